@@ -66,7 +66,7 @@ static const char *last_word(const char *text)
 }
 
 /* Does `word` name the command, now or formerly? */
-static _Bool is_match(const struct cli_cmd *c, const char *word)
+static bool is_match(const struct cli_cmd *c, const char *word)
 {
 	return strcmp(last_word(c->name), word) == 0 ||
 	       cli_has_word(c->similar, word);
@@ -85,7 +85,7 @@ static void list_matches(const char *group, const char *word, struct buf *out)
 			           out->len > 0 ? " or " : "", c->name);
 }
 
-static _Bool is_group(const char *word)
+static bool is_group(const char *word)
 {
 	const struct cli_cmd *c = commands_program.cmds;
 
@@ -94,18 +94,18 @@ static _Bool is_group(const char *word)
 	return c->name != NULL;
 }
 
-static _Bool advise_command(const struct cli *cli, const char *text,
-                            struct err *e)
+static bool advise_command(const struct cli *cli, const char *text,
+                           struct err *e)
 {
 	const char *word = last_word(text);
 	struct buf matches = BUF_INIT(BUF_MAX_LINE);
-	_Bool found;
+	bool found;
 
 	for (size_t i = 0; i < sizeof(command_hints) / sizeof(command_hints[0]);
 	     i++)
 		if (cli_has_word(command_hints[i].words, word)) {
 			(void)err_hint(e, "%s", command_hints[i].hint);
-			return 1;
+			return true;
 		}
 	if (cli->group != NULL)
 		list_matches(cli->group, word, &matches);
@@ -120,42 +120,42 @@ static _Bool advise_command(const struct cli *cli, const char *text,
 	return found;
 }
 
-static _Bool is_in_group(const struct cli *cli, const char *groups)
+static bool is_in_group(const struct cli *cli, const char *groups)
 {
 	return cli->group != NULL && cli_has_word(groups, cli->group);
 }
 
-static _Bool applies_to(const struct cli *cli, const char *commands)
+static bool applies_to(const struct cli *cli, const char *commands)
 {
 	return commands == NULL || is_in_group(cli, commands) ||
 	       (cli->cmd != NULL &&
 	        cli_has_word(commands, last_word(cli->cmd->name)));
 }
 
-static _Bool advise_option(const struct cli *cli, const char *option,
-                           struct err *e)
+static bool advise_option(const struct cli *cli, const char *option,
+                          struct err *e)
 {
 	for (size_t i = 0; i < sizeof(option_hints) / sizeof(option_hints[0]);
 	     i++)
 		if (strcmp(option_hints[i].option, option) == 0 &&
 		    applies_to(cli, option_hints[i].commands)) {
 			(void)err_hint(e, "%s", option_hints[i].hint);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
-_Bool advice_give(const struct cli *cli, enum cli_unknown what,
-                  const char *text, struct err *e)
+bool advice_give(const struct cli *cli, enum cli_unknown what,
+                 const char *text, struct err *e)
 {
 	if (what == CLI_UNKNOWN_COMMAND)
 		return advise_command(cli, text, e);
 	if (cli->program->is_legacy)
-		return 0;
+		return false;
 	if (what == CLI_UNKNOWN_OPTION)
 		return advise_option(cli, text, e);
 	if (!is_in_group(cli, "cluster cert"))
-		return 0;
+		return false;
 	(void)err_hint(e, "use --cluster FILE to name the cluster.yml");
-	return 1;
+	return true;
 }

@@ -5,7 +5,7 @@
 #include "util/cli/cli.h"
 
 /* The `advise` function of lifeboat and of all of its links. */
-_Bool advice_give(const struct cli *cli, enum cli_unknown what,
-                  const char *text, struct err *e);
+bool advice_give(const struct cli *cli, enum cli_unknown what,
+                 const char *text, struct err *e);
 
 #endif

@@ -191,7 +191,7 @@ static const struct cli_cmd commands[] = {
 	  "kept, and is marked as diverged unless a quorum confirms it." },
 	{ .name = "snapshot list", .alias = "snapshot ls",
 	  .args = "[DIR|DESTINATION]", .max_args = 1, .check = usage_list,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_list,
 		STORED VERSIONS SSH "delete-named json quiet" },
 	  .on_cluster = { &provision_schema, provision_cmd_list,
@@ -204,7 +204,7 @@ static const struct cli_cmd commands[] = {
 	  "in the cluster's S3 bucket, and which of them have the same data." },
 	{ .name = "snapshot info", .args = "[SNAPSHOT]", .max_args = 1,
 	  .similar = "status",
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_info,
 		SOURCE PITR "etcd-prefix for-version json" },
 	  .help = "show the size and contents of a snapshot",
@@ -214,7 +214,7 @@ static const struct cli_cmd commands[] = {
 	  "namespace. The whole file is verified." },
 	{ .name = "snapshot extract", .args = "SNAPSHOT DIR", .min_args = 2,
 	  .max_args = 2, .similar = "unpack",
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_extract,
 		SOURCE "files-of json" },
 	  .help = "extract the files in a snapshot",
@@ -225,7 +225,7 @@ static const struct cli_cmd commands[] = {
 	  "overwritten." },
 	{ .name = "snapshot export", .args = "SNAPSHOT FILE", .min_args = 2,
 	  .max_args = 2,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_export,
 		SOURCE PITR REWRITES "token-file" },
 	  .help = "write a point in time as a plain etcd snapshot",
@@ -252,7 +252,7 @@ static const struct cli_cmd commands[] = {
 	  "snapshot is verified and then saved as FILE, in DIR, or in the "
 	  "current directory. An existing file is never overwritten." },
 	{ .name = "snapshot verify", .args = "[SNAPSHOT...]", .max_args = -1,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_verify,
 		STORED VERSIONS "cluster/source " SSH "identity json quiet" },
 	  .help = "check snapshots for corruption",
@@ -324,14 +324,14 @@ static const struct cli_cmd commands[] = {
 	  .text = "The retention rules never delete a pinned snapshot." },
 	{ .name = "snapshot unpin", .args = "SNAPSHOT...", .min_args = 1,
 	  .max_args = -1,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_unpin, STORED "json" },
 	  .help = "remove the protection from pinned snapshots",
 	  .example = "lifeboat snapshot unpin before-upgrade",
 	  .text = "The retention rules apply to them again." },
 	{ .name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_ls,
 		OBJECTS PITR "selector output/ls no-headers accept-loss "
 		"json" },
@@ -343,7 +343,7 @@ static const struct cli_cmd commands[] = {
 	  "slash. With --json, each line is one JSON object." },
 	{ .name = "get", .args = "[SNAPSHOT] KIND/NAME...|/KEY", .min_args = 1,
 	  .max_args = -1,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_get,
 		OBJECTS PITR "selector output no-headers accept-loss "
 		"show-secrets for-version json" },
@@ -353,7 +353,7 @@ static const struct cli_cmd commands[] = {
 	  "so that 'kubectl apply' accepts them even if the object has been "
 	  "recreated. '-o json' prints all fields." },
 	{ .name = "diff", .args = "[A [B]] [KIND[/NAME]|/KEY]", .max_args = 4,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_diff,
 		OBJECTS PITR "until to-revision accept-loss patch name-only "
 		"show-secrets json" },
@@ -365,7 +365,7 @@ static const struct cli_cmd commands[] = {
 	  "and --to-revision select one for B." },
 	{ .name = "log", .args = "[SNAPSHOT|DIR] [KIND[/NAME]|/KEY]",
 	  .max_args = 3,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_log,
 		OBJECTS "since until from-revision to-revision timeline last "
 		"deletions expand patch follow top show-secrets json" },
@@ -380,7 +380,7 @@ static const struct cli_cmd commands[] = {
 	  "only if KIND selects them." },
 	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1,
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_undelete,
 		OBJECTS PITR KEYS "selector show-omitted accept-loss salvage "
 		"list json from-revision/undelete to-revision/undelete "
@@ -406,7 +406,7 @@ static const struct cli_cmd commands[] = {
 	  "standard error.\n\n" KEYS_TEXT },
 	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1, .similar = "undo rollback",
-	  .reads_backups = 1,
+	  .reads_backups = true,
 	  .handler = { &restore_schema, restore_cmd_revert,
 		OBJECTS PITR KEYS "prune "
 		"until/revert to-revision/revert selector "
@@ -851,11 +851,11 @@ static const struct cli_section sections[] = {
 
 static const struct cli_group groups[] = {
 	{ "source options", STORED LOCATION "cluster/source " SSH
-	  "etcd-prefix", 1 },
-	{ "key options", "identity encryption-config token-file", 1 },
-	{ "etcd connection options", CONNECTS, 0 },
-	{ "Kubernetes connection options", "kubeconfig context", 0 },
-	{ "options for the bucket of a cluster.yml", S3_FLAGS_IDS, 0 },
+	  "etcd-prefix", true },
+	{ "key options", "identity encryption-config token-file", true },
+	{ "etcd connection options", CONNECTS, false },
+	{ "Kubernetes connection options", "kubeconfig context", false },
+	{ "options for the bucket of a cluster.yml", S3_FLAGS_IDS, false },
 	{ .title = NULL },
 };
 

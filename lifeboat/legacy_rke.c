@@ -98,7 +98,7 @@ static int remove_cluster(void *config, int argc, char **argv)
 			return cli_fail(&e);
 		}
 	}
-	s->force = 1;
+	s->force = true;
 	return provision_cmd_remove(s, argc, argv);
 }
 
@@ -165,6 +165,6 @@ const struct cli_program legacy_rke = {
 	.text = "This is Lifeboat, called through a link named rke. It accepts "
 	"the RKE commands below, so that existing scripts keep working. Run "
 	"'lifeboat --help' for all other commands.",
-	.cmds = commands, .opts = opts, .env = env, .is_legacy = 1,
+	.cmds = commands, .opts = opts, .env = env, .is_legacy = true,
 	.check = check_options, .advise = advice_give,
 };

@@ -12,7 +12,7 @@
 static int check_config(const char *path, struct err *e)
 {
 	struct yaml *file = NULL;
-	_Bool has_nodes;
+	bool has_nodes;
 
 	if (yaml_read(&file, path, e) < 0)
 		return -1;
@@ -36,7 +36,7 @@ int usage_config(const struct cli *cli, struct err *e)
 	return config != NULL ? check_config(config, e) : 0;
 }
 
-static _Bool is_file_name(const char *text)
+static bool is_file_name(const char *text)
 {
 	static const char *const suffixes[] = {
 		".db", ".snap", ".snapshot", ".bak", ".zip", ".tar", ".gz",
@@ -45,7 +45,7 @@ static _Bool is_file_name(const char *text)
 
 	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
 		if (str_has_suffix(text, suffixes[i]))
-			return 1;
+			return true;
 	return strchr(text, '/') != NULL;
 }
 

@@ -78,7 +78,7 @@ static const struct cli_opt opts[] = {
 	  .arg = "FILE",
 	  .help = "snapshot from which 'cert recover' reads the cluster "
 	  "state: a file, or an ssh:// or s3:// URL" },
-	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
+	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = true,
 	  .offset = AT(identity), .arg = "FILE",
 	  .help = "decrypt snapshots with the age identity (private key) in "
 	  "this file or pipe, or - for standard input; may be repeated" },

@@ -213,7 +213,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "etcd", .type = CLI_PATH, .offset = AT(drill_etcd),
 	  .dflt = "etcd", .arg = "FILE", .yaml = "drill.etcd",
 	  .help = "etcd binary to use for drills" },
-	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
+	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = true,
 	  .offset = AT(identity), .arg = "FILE",
 	  .help = "decrypt snapshots with the age identity (private key) in "
 	  "this file or pipe, or - for standard input; may be repeated" },
@@ -225,7 +225,7 @@ static const struct cli_opt opts[] = {
 	/* The URL is a secret, so no command accepts it as an argument. */
 	{ .name = "ping-url", .similar = "ping heartbeat healthchecks",
 	  .type = CLI_SECRET, .offset = AT(ping_url), .yaml = "ping_url",
-	  .hidden = 1,
+	  .hidden = true,
 	  .help = "report the result of the health check to this URL of a "
 	  "dead man's switch service, such as healthchecks.io" },
 	{ .name = "ping-url-file", .type = CLI_PATH,
@@ -276,11 +276,12 @@ static const struct cli_opt opts[] = {
 	  .help = "encrypt to the age key in this file, and create the file "
 	  "if it does not exist" },
 	{ .name = "identity", .id = "identity/install", .letter = 'i',
-	  .type = CLI_PATH, .repeats = 1, .offset = AT(identity), .arg = "FILE",
+	  .type = CLI_PATH, .repeats = true, .offset = AT(identity),
+	  .arg = "FILE",
 	  .help = "encrypt to the public key of this existing age identity; "
 	  "may be repeated" },
 	{ .name = "request", .type = CLI_FLAG, .offset = AT(install.is_request),
-	  .hidden = 1, .help = "read a daemon_request from standard input" },
+	  .hidden = true, .help = "read a daemon_request from standard input" },
 	CLI_TIMEOUTS_ROW(AT(install.timeout_factor)),
 
 	{ .name = "check", .type = CLI_FLAG, .offset = AT(check),

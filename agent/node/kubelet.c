@@ -39,12 +39,12 @@ enum { FILES = sizeof(files) / sizeof(files[0]) };
 
 /* ---- status ---- */
 
-_Bool kubelet_is_configured(void)
+bool kubelet_is_configured(void)
 {
 	return host_ns_has(SETTINGS) && host_ns_has(FLAGS);
 }
 
-_Bool kubelet_runs(void)
+bool kubelet_runs(void)
 {
 	return systemd_is_active("kubelet");
 }
@@ -193,7 +193,7 @@ static int start_runtime(struct err *e)
 	char runtime[KUBELET_RUNTIME];
 	struct json *settings = NULL;
 	struct cri c = CRI_INIT;
-	_Bool reachable;
+	bool reachable;
 
 	if (kubelet_runtime(runtime, e) < 0)
 		return -1;
@@ -218,12 +218,12 @@ static int drop_removed_flag(struct err *e)
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
-	_Bool had = rc == 0 && kubelet_flags_drop_pause_image(&text);
+	bool had = rc == 0 && kubelet_flags_drop_pause_image(&text);
 
 	if (had)
 		rc = host_ns_call(argv, &output, e);
 	if (had && rc == 0 && kubelet_flags_rejects_pause_image(output.data))
-		rc = atomic_file_save(FLAGS, &text, 0600, 1, e);
+		rc = atomic_file_save(FLAGS, &text, 0600, true, e);
 	buf_close(&output);
 	buf_close(&text);
 	return rc;

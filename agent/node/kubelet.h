@@ -10,8 +10,8 @@
 enum { KUBELET_RUNTIME = 200 };
 
 /* Return true if kubeadm's files for the kubelet exist. */
-_Bool kubelet_is_configured(void);
-_Bool kubelet_runs(void);
+bool kubelet_is_configured(void);
+bool kubelet_runs(void);
 /* Get the endpoint of the kubelet's container runtime.  If the kubelet is not
  * configured, that is containerd's, unless only CRI-O is running.  Fails if the
  * kubelet's files cannot be read, because a query to the wrong runtime would

@@ -61,7 +61,7 @@ static int put_addresses(struct jsonout *o, struct err *e)
 
 int node_facts_put_record(struct jsonout *o, struct err *e)
 {
-	const _Bool committed = host_ns_has(NODE_SETUP_COMMITTED);
+	const bool committed = host_ns_has(NODE_SETUP_COMMITTED);
 	const char *path = committed ? NODE_SETUP_COMMITTED : NODE_SETUP_BEGUN;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct json *record = NULL;

@@ -15,7 +15,7 @@
 struct installation {
 	const struct node_tar *files;
 	char manifests[NODE_TAR_PATH];  /* that directory, without links */
-	_Bool repeats;                  /* an interrupted setup */
+	bool repeats;                   /* an interrupted setup */
 };
 
 /* kubeadm's static pods get the names under which they are stopped. */
@@ -34,7 +34,7 @@ static void target_of(const struct installation *in,
 	(void)snprintf(out, PATH_MAX, "%s", f->path);
 }
 
-static _Bool has_link(const char *path, const struct buf *target)
+static bool has_link(const char *path, const struct buf *target)
 {
 	char text[NODE_TAR_PATH];
 	const ssize_t len = readlink(path, text, sizeof(text));
@@ -118,7 +118,7 @@ static int create_all(const struct installation *in, enum node_tar_type type,
 		else if (type == NODE_TAR_LINK)
 			rc = create_link(path, &f->data, e);
 		else
-			rc = host_ns_write(path, &want, &f->data, 1, e);
+			rc = host_ns_write(path, &want, &f->data, true, e);
 	}
 	return rc;
 }
@@ -157,7 +157,7 @@ int node_install_run(const struct node_tar *files, const struct buf *record,
 	(void)umask(022);
 	if (clear_the_way(&in, e) < 0 ||
 	    create_all(&in, NODE_TAR_DIRECTORY, e) < 0 ||
-	    host_ns_write(path, &file, record, 1, e) < 0 ||
+	    host_ns_write(path, &file, record, true, e) < 0 ||
 	    create_all(&in, NODE_TAR_LINK, e) < 0 ||
 	    create_all(&in, NODE_TAR_FILE, e) < 0 ||
 	    create_directory(is.data_dir, &dir, e) < 0 ||

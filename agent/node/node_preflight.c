@@ -80,10 +80,10 @@ static int check_path(const char *path, struct err *e)
 
 /* ---- the container runtime ---- */
 
-static int check_image(struct cri *c, const char *image, _Bool pulls,
+static int check_image(struct cri *c, const char *image, bool pulls,
                        struct err *e)
 {
-	_Bool has = 0;
+	bool has = false;
 
 	if (cri_has_image(c, image, &has, e) < 0)
 		return -1;
@@ -113,7 +113,7 @@ static int check_cgroups(const struct node_needs *n,
 	                n->uses_systemd_cgroups ? "true" : "false");
 }
 
-static int check_runtime(const struct node_needs *n, _Bool pulls, struct err *e)
+static int check_runtime(const struct node_needs *n, bool pulls, struct err *e)
 {
 	struct json *settings = NULL;
 	struct cri c = CRI_INIT;
@@ -259,7 +259,7 @@ static void note(int rc, struct err *why, struct err *e)
 }
 
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
-                       _Bool pulls, struct err *e)
+                       bool pulls, struct err *e)
 {
 	struct node_needs needs = { .minor = 0 };
 	struct node_profile is;

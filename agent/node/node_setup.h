@@ -27,7 +27,7 @@ int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
 /* Fail with the first problem, and print the others and any warnings, one per
  * line.  Without `pulls`, a missing image is a warning. */
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
-                       _Bool pulls, struct err *e) MUST_USE;
+                       bool pulls, struct err *e) MUST_USE;
 /* Stop the kubelet, and write the record and the files, with kubeadm's static
  * pods stopped.  Prints a warning for each file that it moves aside. */
 int node_install_run(const struct node_tar *files, const struct buf *record,

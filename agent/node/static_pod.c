@@ -48,12 +48,12 @@ static int open_runtime(struct cri *c, struct err *e)
 
 /* ---- status ---- */
 
-static int find_running(struct cri *c, const char *name, _Bool *out,
+static int find_running(struct cri *c, const char *name, bool *out,
                         struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
 
-	*out = 0;
+	*out = false;
 	if (cri_static(c, name, &all, e) < 0)
 		return -1;
 	for (size_t i = 0; i < all.count; i++)
@@ -63,11 +63,11 @@ static int find_running(struct cri *c, const char *name, _Bool *out,
 
 /* An error is not passed on: a host whose runtime is down must still be
  * inspected so that it can be repaired. */
-static _Bool is_known_to_run(const char *name)
+static bool is_known_to_run(const char *name)
 {
 	struct err why = ERR_INIT;
 	struct cri c = CRI_INIT;
-	_Bool running = 0;
+	bool running = false;
 
 	if (open_runtime(&c, &why) == 0)
 		(void)find_running(&c, name, &running, &why);
@@ -78,7 +78,7 @@ static _Bool is_known_to_run(const char *name)
 int static_pod_describe(const char *name, struct jsonout *o, struct err *e)
 {
 	const struct paths p = paths_of(name);
-	_Bool live = host_ns_has(p.live);
+	bool live = host_ns_has(p.live);
 	struct yaml *manifest = NULL;
 	int rc;
 
@@ -119,8 +119,8 @@ static void read_log(const char *path, struct buf *out)
 	}
 }
 
-static _Bool is_newer_than_manifest(const struct cri_container *c,
-                                    const char *name)
+static bool is_newer_than_manifest(const struct cri_container *c,
+                                   const char *name)
 {
 	struct stat st;
 
@@ -154,7 +154,7 @@ int static_pod_why(const char *name, struct err *e)
 /* ---- stopping ---- */
 
 static int stop_once(struct cri *c, const char *name, unsigned grace_s,
-                     _Bool pods, struct err *e)
+                     bool pods, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
 	int rc = cri_static(c, name, &all, e);
@@ -163,14 +163,14 @@ static int stop_once(struct cri *c, const char *name, unsigned grace_s,
 		if (all.list[i].runs)
 			rc = cri_stop(c, all.list[i].id, grace_s, e);
 		if (rc == 0 && pods)
-			rc = cri_stop_pod(c, all.list[i].pod, 0, e);
+			rc = cri_stop_pod(c, all.list[i].pod, false, e);
 	}
 	return rc;
 }
 
 /* Retry, because containerd fails to stop a container that is just exiting. */
 static int stop_all(struct cri *c, const char *name, unsigned grace_s,
-                    _Bool pods, struct err *e)
+                    bool pods, struct err *e)
 {
 	struct wait w = wait_begin_ms(SETTLE_MS);
 
@@ -182,13 +182,13 @@ static int stop_all(struct cri *c, const char *name, unsigned grace_s,
 
 /* Return true once the kubelet has stopped the sandbox and so cannot restart
  * the container. */
-static _Bool is_torn_down(struct cri *c, const char *name)
+static bool is_torn_down(struct cri *c, const char *name)
 {
 	struct cri_containers all = { .count = 0 };
 	struct err ignored = ERR_INIT;
 	struct strvec pods = STRVEC_INIT;
 	int rc = cri_static(c, name, &all, &ignored);
-	_Bool over;
+	bool over;
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		rc = cri_pods(c, all.list[i].pod, &pods, &ignored);
@@ -205,19 +205,19 @@ static int stop_by_kubelet(struct cri *c, const char *name, unsigned grace_s,
                            int (*start_kubelet)(struct err *e), struct err *e)
 {
 	struct wait w = wait_begin_ms(grace_s * INT64_C(1000));
-	_Bool running = 1;
+	bool running = true;
 
 	/* After an error the pod may still be running; stop_all() reports an
 	 * error that persists. */
 	while ((find_running(c, name, &running, e) < 0 || running) &&
 	       wait_more(&w))
 		;
-	if (stop_all(c, name, 0, 0, e) < 0)
+	if (stop_all(c, name, 0, false, e) < 0)
 		return -1;
 	for (w = wait_begin_ms(SETTLE_MS); !is_torn_down(c, name);)
 		if (!wait_more(&w))
 			return kubelet_pause(e) < 0 ||
-			       stop_all(c, name, 0, 1, e) < 0 ? -1
+			       stop_all(c, name, 0, true, e) < 0 ? -1
 			       : start_kubelet(e);
 	return 0;
 }
@@ -231,7 +231,7 @@ int static_pod_halt(const char *name, unsigned grace_s,
 	if (rc == 0 && kubelet_runs())
 		rc = stop_by_kubelet(&c, name, grace_s, start_kubelet, e);
 	else if (rc == 0)
-		rc = stop_all(&c, name, grace_s, 1, e);
+		rc = stop_all(&c, name, grace_s, true, e);
 	cri_close(&c);
 	return rc;
 }
@@ -259,7 +259,7 @@ static void wait_for_cleanup(const char *name)
 	struct wait w = wait_begin_ms(SETTLE_MS);
 	char pattern[160];
 	glob_t found;
-	_Bool exists;
+	bool exists;
 
 	/* Static pod UIDs have no dashes, so they are shorter than others. */
 	(void)snprintf(pattern, sizeof(pattern), KUBELET_DIR "/pods/%s/"
@@ -331,7 +331,7 @@ int static_pod_undo(const char *name, struct err *e)
 
 /* ---- the pods of Lifeboat's services ---- */
 
-_Bool static_pod_has_manifest(const char *name, const struct buf *text)
+bool static_pod_has_manifest(const char *name, const struct buf *text)
 {
 	const struct paths p = paths_of(name);
 	const char *path = host_ns_has(p.live) ? p.live : p.stopped;
@@ -339,12 +339,12 @@ _Bool static_pod_has_manifest(const char *name, const struct buf *text)
 	return text == NULL ? host_ns_has(path) : host_ns_has_text(path, text);
 }
 
-int static_pod_runs(const char *name, _Bool *out, struct err *e)
+int static_pod_runs(const char *name, bool *out, struct err *e)
 {
 	struct cri c = CRI_INIT;
 	int rc;
 
-	*out = 0;
+	*out = false;
 	if (!host_ns_has(paths_of(name).live))
 		return 0;
 	rc = open_runtime(&c, e);
@@ -385,12 +385,12 @@ int static_pod_write(const char *name, const struct buf *text, struct err *e)
 		return -1;
 	/* The kubelet ignores the temporary file, which starts with a dot. */
 	return atomic_file_save(host_ns_has(p.live) ? p.live : p.stopped, text,
-	                        0600, 1, e);
+	                        0600, true, e);
 }
 
 /* A container that exited before the wait began does not count: the kubelet
  * may be about to restart it. */
-static _Bool has_started(const struct cri_containers *all, int64_t since_ns)
+static bool has_started(const struct cri_containers *all, int64_t since_ns)
 {
 	const struct cri_container *newest = &all->list[0];
 

@@ -29,9 +29,9 @@ int static_pod_halt(const char *name, unsigned grace_s,
 
 /* Check whether the pod has a manifest, active or stopped, that equals `text`
  * unless that is NULL. */
-_Bool static_pod_has_manifest(const char *name, const struct buf *text);
+bool static_pod_has_manifest(const char *name, const struct buf *text);
 /* Check whether its manifest is active and its container is running. */
-int static_pod_runs(const char *name, _Bool *out, struct err *e) MUST_USE;
+int static_pod_runs(const char *name, bool *out, struct err *e) MUST_USE;
 /* Append the end of the log of its newest container. */
 int static_pod_log(const char *name, struct buf *out, struct err *e) MUST_USE;
 /* Replace its manifest.  A new pod is stopped. */

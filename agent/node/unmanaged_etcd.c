@@ -130,7 +130,7 @@ void unmanaged_etcd_wal(const struct unmanaged_etcd *etcd, char out[PATH_MAX])
 		(void)snprintf(out, PATH_MAX, "%.3000s/member/wal", etcd->data);
 }
 
-_Bool unmanaged_etcd_would_bootstrap(const struct unmanaged_etcd *etcd)
+bool unmanaged_etcd_would_bootstrap(const struct unmanaged_etcd *etcd)
 {
 	const struct launch *l = &etcd->launch;
 	char wal[PATH_MAX];

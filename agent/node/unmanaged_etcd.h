@@ -6,8 +6,8 @@
 #include "db/distro/distro.h"
 
 struct unmanaged_etcd {
-	_Bool exists;
-	_Bool is_unit;                  /* a systemd service, not a pod */
+	bool exists;
+	bool is_unit;                   /* a systemd service, not a pod */
 	struct distro_etcd found;
 	struct launch launch;
 	/* These paths have no symbolic links. */
@@ -26,7 +26,7 @@ void unmanaged_etcd_database(const struct unmanaged_etcd *etcd,
 void unmanaged_etcd_wal(const struct unmanaged_etcd *etcd, char out[PATH_MAX]);
 /* Check whether the member has no data, and would start a cluster of its
  * own. */
-_Bool unmanaged_etcd_would_bootstrap(const struct unmanaged_etcd *etcd);
+bool unmanaged_etcd_would_bootstrap(const struct unmanaged_etcd *etcd);
 /* Wait until no process has the database open, or fail with ERR_BUSY. */
 int unmanaged_etcd_wait_closed(const struct unmanaged_etcd *etcd,
                                struct err *e) MUST_USE;

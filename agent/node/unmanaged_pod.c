@@ -34,12 +34,12 @@ static struct paths paths_of(const char *name)
 
 /* ---- manifests ---- */
 
-_Bool unmanaged_pod_is_stopped(const char *name)
+bool unmanaged_pod_is_stopped(const char *name)
 {
 	return host_ns_has(paths_of(name).stopped);
 }
 
-_Bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX])
+bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX])
 {
 	const struct paths p = paths_of(name);
 
@@ -49,12 +49,12 @@ _Bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX])
 }
 
 /* An unreadable file counts as the user's, so it is never removed. */
-static _Bool is_temporary(const char *path)
+static bool is_temporary(const char *path)
 {
 	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err ignored = ERR_INIT;
-	_Bool is = file_read(path, &text, &ignored) == 0 && text.len > 0 &&
-	           str_has_prefix(text.data, TEMPORARY);
+	bool is = file_read(path, &text, &ignored) == 0 && text.len > 0 &&
+	          str_has_prefix(text.data, TEMPORARY);
 
 	file_wipe(&text);
 	return is;
@@ -150,7 +150,7 @@ struct join {
 };
 
 /* etcd exits if a flag is also set in its environment. */
-static _Bool is_replaced_variable(const struct yaml_node *n)
+static bool is_replaced_variable(const struct yaml_node *n)
 {
 	static const char *const names[] = {
 		"ETCD_INITIAL_CLUSTER", "ETCD_INITIAL_CLUSTER_STATE", NULL,
@@ -182,19 +182,19 @@ static void put_node(struct jsonout *o, const struct yaml_node *n,
 	jsonout_end(o);
 }
 
-static _Bool has_config_file(const struct yaml_node *list)
+static bool has_config_file(const struct yaml_node *list)
 {
 	for (const struct yaml_node *n = list != NULL ? list->first : NULL;
 	     n != NULL; n = n->next) {
 		if (n->kind == YAML_SCALAR &&
 		    strstr(n->text, "-config-file") != NULL)
-			return 1;
+			return true;
 		if (n->kind == YAML_MAP &&
 		    strcmp(config_text_in(n, "name", ""),
 		           "ETCD_CONFIG_FILE") == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return the list to which etcd's flags can be appended, or NULL. */
@@ -243,7 +243,7 @@ int unmanaged_pod_join(const char *members, struct err *e)
 		buf_puts(&text, TEMPORARY);
 		put_node(&o, yaml_root(manifest), &j);
 		if (buf_check(&text, e) < 0 ||
-		    atomic_file_save(p.live, &text, 0600, 1, e) < 0 ||
+		    atomic_file_save(p.live, &text, 0600, true, e) < 0 ||
 		    unmanaged_pod_start_kubelet(e) < 0)
 			rc = -1;
 	}

@@ -13,9 +13,9 @@
 #include "util/base/err.h"
 
 /* Get the path of the user's manifest, and return whether it exists. */
-_Bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX]);
+bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX]);
 /* Check whether Lifeboat has renamed that manifest. */
-_Bool unmanaged_pod_is_stopped(const char *name);
+bool unmanaged_pod_is_stopped(const char *name);
 /* Fail with ERR_REFUSED if another file also defines one of the pods. */
 int unmanaged_pod_check_unique(struct err *e) MUST_USE;
 

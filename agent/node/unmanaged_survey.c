@@ -25,7 +25,7 @@
 
 /* With `base64`, the file has the data that a kubeconfig embeds. */
 static int put_file(struct jsonout *o, const char *key, const char *path,
-                    _Bool base64, struct err *e)
+                    bool base64, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT), pem = BUF_INIT(BUF_MAX_TEXT);
 	unsigned char *room;
@@ -123,7 +123,7 @@ static int put_certificates(struct jsonout *o, const struct distro_etcd *etcd,
 	rc = strvec_check(&paths, e);
 	jsonout_object(o, "certificates");
 	for (size_t i = 0; rc == 0 && i < paths.count; i++)
-		rc = put_file(o, paths.list[i], paths.list[i], 0, e);
+		rc = put_file(o, paths.list[i], paths.list[i], false, e);
 	for (size_t i = 0; rc == 0 && api->args.count > 0 &&
 	     kubeconfigs[i] != NULL; i++)
 		rc = put_kubeconfig_cert(o, kubeconfigs[i], e);
@@ -134,7 +134,7 @@ static int put_certificates(struct jsonout *o, const struct distro_etcd *etcd,
 
 /* ---- etcd ---- */
 
-static _Bool is_true(const char *value)
+static bool is_true(const char *value)
 {
 	static const char *const words[] = {
 		"1", "t", "T", "true", "TRUE", "True", NULL,
@@ -143,7 +143,7 @@ static _Bool is_true(const char *value)
 	return value != NULL && str_is_one_of(value, words);
 }
 
-static _Bool forces_new_cluster(const struct launch *l)
+static bool forces_new_cluster(const struct launch *l)
 {
 	return strvec_has(&l->args, "--force-new-cluster") ||
 	       strvec_has(&l->args, "-force-new-cluster") ||
@@ -192,9 +192,9 @@ static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	jsonout_str(o, "initialCluster", launch_setting(l, "initial-cluster"));
 	jsonout_bool(o, "forceNewCluster", forces_new_cluster(l));
 	put_data(o, etcd);
-	if (put_file(o, "ca", found->cacert, 0, e) < 0 ||
-	    put_file(o, "cert", found->cert, 0, e) < 0 ||
-	    put_file(o, "key", found->key, 0, e) < 0)
+	if (put_file(o, "ca", found->cacert, false, e) < 0 ||
+	    put_file(o, "cert", found->cert, false, e) < 0 ||
+	    put_file(o, "key", found->key, false, e) < 0)
 		rc = -1;
 	jsonout_end(o);
 	return rc;
@@ -217,7 +217,7 @@ static void put_encryption(struct jsonout *o, const struct launch *api)
 		return;
 	}
 	jsonout_str(o, "encryptionPath", path);
-	if (put_file(o, "encryption", path, 0, &why) < 0)
+	if (put_file(o, "encryption", path, false, &why) < 0)
 		jsonout_str(o, "encryptionError", why.text);
 }
 
@@ -232,16 +232,16 @@ static void put_api(struct jsonout *o, const struct launch *api)
 	jsonout_end(o);
 }
 
-_Bool unmanaged_survey_has_kubelet(void)
+bool unmanaged_survey_has_kubelet(void)
 {
 	return host_ns_has(KUBEADM_DIR "kubelet.conf");
 }
 
-static _Bool has_stopped_component(void)
+static bool has_stopped_component(void)
 {
 	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
 		if (unmanaged_pod_is_stopped(node_inspect_pods[i]))
-			return 1;
+			return true;
 	return unmanaged_unit_is_stopped();
 }
 
@@ -317,7 +317,7 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
 		rc = put_admin(o, e);
 	}
 	if (rc == 0 && host_ns_has(ca))
-		rc = put_file(o, "clusterCa", ca, 0, e);
+		rc = put_file(o, "clusterCa", ca, false, e);
 	if (rc == 0)
 		rc = put_certificates(o, &etcd->found, &api, e);
 	if (rc == 0)

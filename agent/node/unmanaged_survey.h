@@ -11,7 +11,7 @@
 int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
                          struct err *e) MUST_USE;
 /* Check whether the host has a kubelet that has joined a cluster. */
-_Bool unmanaged_survey_has_kubelet(void);
+bool unmanaged_survey_has_kubelet(void);
 /* Read the paths of the executable and the configuration file from
  * lifeboat-snapshotd.service.  Returns 1 on success, 0 if the unit is not
  * installed, and -1 on error. */

@@ -17,7 +17,7 @@
 #define HEADER "# Written by Lifeboat, which removes it when its command " \
 	"has finished.\n"
 
-_Bool unmanaged_unit_is_stopped(void)
+bool unmanaged_unit_is_stopped(void)
 {
 	return host_ns_has(DROP_IN);
 }
@@ -26,7 +26,7 @@ _Bool unmanaged_unit_is_stopped(void)
 static int write_drop_in(const struct buf *text, struct err *e)
 {
 	if (buf_check(text, e) < 0 || host_ns_make_dir(DIRECTORY, e) < 0 ||
-	    atomic_file_save(DROP_IN, text, 0644, 1, e) < 0)
+	    atomic_file_save(DROP_IN, text, 0644, true, e) < 0)
 		return -1;
 	return SYSTEMCTL(e, "daemon-reload");
 }
@@ -65,18 +65,18 @@ int unmanaged_unit_start(struct err *e)
 /* ---- joining ---- */
 
 /* kubespray can run etcd in Docker, through a script that ignores flags. */
-static _Bool takes_flags(const struct launch *l)
+static bool takes_flags(const struct launch *l)
 {
 	struct err ignored = ERR_INIT;  /* the caller refuses such a program */
 	char magic[4] = "";
-	_Bool is_elf;
+	bool is_elf;
 	int fd;
 
 	if (l->commands.count != 1 || l->args.count == 0 ||
 	    strcmp(basename(l->args.list[0]), "etcd") != 0 ||
 	    launch_setting(l, "config-file")[0] != '\0' ||
 	    file_open(l->args.list[0], &fd, &ignored) < 0)
-		return 0;
+		return false;
 	is_elf = file_read_at(fd, magic, 4, 0) == 4 &&
 	         memcmp(magic, "\177ELF", 4) == 0;
 	(void)close(fd);

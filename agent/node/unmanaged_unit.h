@@ -9,7 +9,7 @@
 #include "util/base/err.h"
 
 /* Check whether the service has the drop-in. */
-_Bool unmanaged_unit_is_stopped(void);
+bool unmanaged_unit_is_stopped(void);
 int unmanaged_unit_stop(struct err *e) MUST_USE;
 /* Remove the drop-in, and start etcd without waiting for quorum. */
 int unmanaged_unit_start(struct err *e) MUST_USE;

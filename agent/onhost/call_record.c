@@ -22,7 +22,7 @@
 #define EXCLUSIVE "exclusive"
 #define SHARED "shared"
 
-int call_record_lock(const char *path, _Bool wait, int *out_fd, struct err *e)
+int call_record_lock(const char *path, bool wait, int *out_fd, struct err *e)
 {
 	for (;;) {
 		int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
@@ -63,7 +63,7 @@ static int make_scratch(struct call_record *r, struct err *e)
 }
 
 int call_record_open(struct call_record *r, const char *run_id,
-                     _Bool exclusive, struct err *e)
+                     bool exclusive, struct err *e)
 {
 	if (getpgrp() != getpid() && setpgid(0, 0) < 0)
 		return err_sys(e, "cannot create a process group");
@@ -71,7 +71,7 @@ int call_record_open(struct call_record *r, const char *run_id,
 	               HOST_PATHS_CALLS "/%s.%.15s.%d",
 	               exclusive ? EXCLUSIVE : SHARED, run_id, (int)getpid());
 	if (host_ns_make_dir(HOST_PATHS_CALLS, e) < 0 ||
-	    call_record_lock(r->path, 1, &r->fd, e) < 0)
+	    call_record_lock(r->path, true, &r->fd, e) < 0)
 		return -1;
 	return make_scratch(r, e);
 }
@@ -143,7 +143,7 @@ static int remove_unlocked(const char *path, const char *arg, struct err *e)
 	int fd = -1, rc = 0;
 
 	(void)arg;
-	if (call_record_lock(path, 0, &fd, e) < 0)
+	if (call_record_lock(path, false, &fd, e) < 0)
 		return e->kind == ERR_BUSY ? 0 : -1;
 	if (unlink(path) < 0 && errno != ENOENT)
 		rc = err_sys(e, "cannot remove '%s'", path);

@@ -17,12 +17,12 @@ struct call_record {
 /* Register this process and make it the leader of a process group.  Call
  * call_record_close() even on failure. */
 int call_record_open(struct call_record *r, const char *run_id,
-                     _Bool exclusive, struct err *e) MUST_USE;
+                     bool exclusive, struct err *e) MUST_USE;
 void call_record_close(struct call_record *r);
 
 /* Create `path` and lock it until *out_fd is closed.  If `wait` is false and
  * the file is locked, fail with ERR_BUSY. */
-int call_record_lock(const char *path, _Bool wait, int *out_fd,
+int call_record_lock(const char *path, bool wait, int *out_fd,
                      struct err *e) MUST_USE;
 /* Kill the exclusive calls of all other runs, and wait until they are gone. */
 int call_record_kill_others(const char *run_id, struct err *e) MUST_USE;

@@ -62,7 +62,7 @@ static int create_file(const struct dir_walk_entry *t, void *arg, struct err *e)
 		return err_sys(e, "cannot access '%s'", path);
 	rc = file_read(t->path, &text, e);
 	if (rc == 0)
-		rc = host_ns_write(path, t->st, &text, 0, e);
+		rc = host_ns_write(path, t->st, &text, false, e);
 	jsonout_str(arg, NULL, path);
 	file_wipe(&text);
 	return rc;

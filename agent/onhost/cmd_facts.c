@@ -33,7 +33,7 @@ static void first_line(const char *root, const char *path, char *out,
 	buf_close(&text);
 }
 
-static _Bool exists(const char *root, const char *path)
+static bool exists(const char *root, const char *path)
 {
 	char full[4096];
 	struct stat st;
@@ -155,7 +155,7 @@ static uint64_t cgroup_value(const char *root, const char *file,
 static void append_system(struct jsonout *o, const char *root)
 {
 #define SLICE "system.slice/memory."
-	_Bool v2 = exists("", "/sys/fs/cgroup/cgroup.controllers");
+	bool v2 = exists("", "/sys/fs/cgroup/cgroup.controllers");
 	uint64_t used = v2 ? cgroup_value(root, SLICE "current", NULL)
 	                : cgroup_value(root, "memory/" SLICE "usage_in_bytes",
 	                               NULL);

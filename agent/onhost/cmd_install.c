@@ -17,18 +17,18 @@
 #include "util/files/file.h"
 
 /* Return true if `path` already has this content, mode and owner. */
-static _Bool is_current(const char *path, const struct stat *want,
-                        const struct buf *text)
+static bool is_current(const char *path, const struct stat *want,
+                       const struct buf *text)
 {
 	struct buf old = BUF_INIT(BUF_MAX_STATE);
 	struct err ignored = ERR_INIT;
 	struct stat st;
-	_Bool same = lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-	             st.st_mode == want->st_mode && st.st_uid == want->st_uid &&
-	             st.st_gid == want->st_gid && st.st_size == want->st_size &&
-	             file_read(path, &old, &ignored) == 0 &&
-	             (text->len == 0 ||
-	              memcmp(old.data, text->data, text->len) == 0);
+	bool same = lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	            st.st_mode == want->st_mode && st.st_uid == want->st_uid &&
+	            st.st_gid == want->st_gid && st.st_size == want->st_size &&
+	            file_read(path, &old, &ignored) == 0 &&
+	            (text->len == 0 ||
+	             memcmp(old.data, text->data, text->len) == 0);
 
 	file_wipe(&old);
 	return same;
@@ -53,7 +53,7 @@ static int keep_dropped_keys(const char *path, const struct buf *text,
 		goto out;
 	/* A copy of this name has the same content. */
 	(void)snprintf(copy, sizeof(copy), "%s.replaced-%.16s", path, digest);
-	rc = atomic_file_save(copy, &old, 0600, 1, e);
+	rc = atomic_file_save(copy, &old, 0600, true, e);
 out:
 	file_wipe(&old);
 	return rc;
@@ -76,7 +76,7 @@ static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 	if (rc == 0 && !is_current(path, t->st, &text)) {
 		rc = keep_dropped_keys(path, &text, e);
 		if (rc == 0)
-			rc = host_ns_write(path, t->st, &text, 1, e);
+			rc = host_ns_write(path, t->st, &text, true, e);
 		if (rc == 0)
 			(void)printf("%s\n", name);
 	}

@@ -20,7 +20,7 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 
-static _Bool is_kubelet(const char *name)
+static bool is_kubelet(const char *name)
 {
 	return strcmp(name, "kubelet") == 0;
 }
@@ -107,7 +107,7 @@ static int missing_images(int argc, char **argv, struct err *e)
 	int rc = cri_open(&c, argv[0], e);
 
 	for (int i = 1; rc == 0 && i < argc; i++) {
-		_Bool present = 1;
+		bool present = true;
 
 		rc = cri_has_image(&c, argv[i], &present, e);
 		if (!present)
@@ -127,7 +127,7 @@ static int remove_pods(int argc, char **argv, struct err *e)
 	(void)argc;
 	/* Go in reverse order, so that the pod network is removed last. */
 	for (size_t i = all.count; i-- > 0;)
-		if (cri_stop_pod(&c, all.list[i], 1, e) < 0)
+		if (cri_stop_pod(&c, all.list[i], true, e) < 0)
 			rc = -1;
 	strvec_clear(&all);
 	cri_close(&c);
@@ -310,20 +310,20 @@ static void put_containerd_version(struct jsonout *o)
 	buf_close(&output);
 }
 
-static _Bool has_unit(const char *name, const char *with)
+static bool has_unit(const char *name, const char *with)
 {
 	const char *const argv[] = { "systemctl", "cat", name, NULL };
 	struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	_Bool has = host_ns_call(argv, &output, &ignored) == 0 &&
-	            output.data != NULL && strstr(output.data, with) != NULL;
+	bool has = host_ns_call(argv, &output, &ignored) == 0 &&
+	           output.data != NULL && strstr(output.data, with) != NULL;
 
 	buf_close(&output);
 	return has;
 }
 
 /* Unreadable kubelet files must not block `up`, which rewrites them. */
-static _Bool uses_crio(void)
+static bool uses_crio(void)
 {
 	struct err ignored = ERR_INIT;
 	char runtime[KUBELET_RUNTIME];

@@ -53,7 +53,7 @@ int cmd_lock_cluster(int argc, char **argv, struct err *e)
 		return err_set(e, ERR_USAGE, "lock requires a run ID and a "
 		               "description");
 	if (host_ns_enter(e) < 0 ||
-	    call_record_lock(HOST_PATHS_LOCK, 0, &fd, e) < 0)
+	    call_record_lock(HOST_PATHS_LOCK, false, &fd, e) < 0)
 		return -1;
 	/* The lock is held, and the file only describes its previous holder. */
 	if (ftruncate(fd, 0) < 0 ||
@@ -88,7 +88,7 @@ int cmd_lock_lease(int argc, char **argv, struct err *e)
 	if (argc != 1)
 		return err_set(e, ERR_USAGE, "lease requires a run ID");
 	(void)snprintf(path, sizeof(path), HOST_PATHS_LEASE "%.15s", argv[0]);
-	if (host_ns_enter(e) < 0 || call_record_lock(path, 1, &fd, e) < 0)
+	if (host_ns_enter(e) < 0 || call_record_lock(path, true, &fd, e) < 0)
 		return -1;
 	return hold_forever(e);
 }

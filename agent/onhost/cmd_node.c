@@ -139,7 +139,7 @@ static int endpoint(const struct input *in, struct err *e)
 	if (rc == 0)
 		rc = word_map_replace(&text, "", in->args[0], in->args[1], e);
 	if (rc == 1)
-		rc = atomic_file_save(path, &text, 0600, 1, e);
+		rc = atomic_file_save(path, &text, 0600, true, e);
 	if (rc == 0 && !word_map_occurs(&text, in->args[1]))
 		(void)printf("%s is unchanged, because its server is not %s\n",
 		             path, in->args[0]);

@@ -59,7 +59,7 @@ static int unmount_all(const char *directory, struct err *e)
 enum { SPARED_MAX = 4 };
 
 struct keep {
-	_Bool top;                      /* keep the top directory */
+	bool top;                       /* keep the top directory */
 	const char *file;               /* a file to keep, or NULL */
 	/* Directories to keep with their contents, and the paths at which the
 	 * tree has them. */
@@ -69,7 +69,7 @@ struct keep {
 };
 
 /* Return true if `path` is `file` or one of its ancestors. */
-static _Bool leads_to(const char *path, const char *file)
+static bool leads_to(const char *path, const char *file)
 {
 	size_t n = strlen(path);
 
@@ -170,7 +170,7 @@ int cmd_remove_run(int argc, char **argv, struct err *e)
 	return rc;
 }
 
-static _Bool is_own_command(void)
+static bool is_own_command(void)
 {
 	char target[PATH_MAX] = "";
 

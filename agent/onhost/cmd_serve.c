@@ -38,21 +38,21 @@ struct relay {
 	int status;
 	struct agent_cipher *cipher;
 	struct pollfd watched[WATCHED];
-	_Bool disconnected;
+	bool disconnected;
 };
 
 /* ---- the response ---- */
 
-static _Bool write_all(const void *data, size_t len)
+static bool write_all(const void *data, size_t len)
 {
 	for (size_t at = 0; at < len;) {
 		ssize_t n = write(1, (const char *)data + at, len - at);
 
 		if (n < 0 && errno != EINTR)
-			return 0;
+			return false;
 		at += n > 0 ? (size_t)n : 0;
 	}
-	return 1;
+	return true;
 }
 
 /* This may encrypt `data` in place. */
@@ -65,16 +65,16 @@ static void send_frame(struct relay *r, enum agent_wire_type type, void *data,
 	if (agent_wire_is_encrypted((int)type) &&
 	    agent_cipher_encrypt(r->cipher, data, len, &e) < 0) {
 		(void)fprintf(stderr, "%s\n", e.text);
-		r->disconnected = 1;
+		r->disconnected = true;
 		return;
 	}
 	bytes_put_le32(header + 1, (uint32_t)len);
 	if (!write_all(header, sizeof(header)) || !write_all(data, len))
-		r->disconnected = 1;
+		r->disconnected = true;
 }
 
 /* Relay what one of the program's pipes contains; false if it is empty. */
-static _Bool forward(struct relay *r, int which)
+static bool forward(struct relay *r, int which)
 {
 	static char piece[AGENT_WIRE_MAX];
 	struct pollfd *p = &r->watched[which];
@@ -315,7 +315,7 @@ static void handle_signal(struct relay *r)
 
 	if (read(r->watched[SIGNALS].fd, &info, sizeof(info)) != sizeof(info) ||
 	    info.ssi_signo != SIGCHLD)
-		r->disconnected = 1;
+		r->disconnected = true;
 	else if (waitpid(r->pid, &r->status, WNOHANG) == r->pid)
 		r->pid = 0;
 }
@@ -330,12 +330,12 @@ static void supervise(struct relay *r)
 		if (n == 0)
 			send_frame(r, AGENT_WIRE_KEEPALIVE, NULL, 0);
 		if (n < 0 && errno != EINTR)
-			r->disconnected = 1;
+			r->disconnected = true;
 		if (n <= 0)
 			continue;
 		/* The client sends nothing while the program runs. */
 		if (r->watched[CLIENT].revents != 0)
-			r->disconnected = 1;
+			r->disconnected = true;
 		(void)forward(r, PROGRAM_STDOUT);
 		(void)forward(r, PROGRAM_STDERR);
 		if (r->watched[SIGNALS].revents != 0)
@@ -395,13 +395,13 @@ static int serve_call(const char *bundle, struct agent_cipher *cipher,
 }
 
 /* Send the greeting.  Return false at the end of the input. */
-static _Bool await_request(const struct agent_cipher *cipher)
+static bool await_request(const struct agent_cipher *cipher)
 {
 	struct pollfd p = { .fd = 0, .events = POLLIN };
 	int available = 0;
 
 	if (dprintf(1, "\n" AGENT_WIRE_GREETING "%s\n", cipher->public_key) < 0)
-		return 0;
+		return false;
 	while (poll(&p, 1, -1) < 0 && errno == EINTR)
 		;
 	return ioctl(0, FIONREAD, &available) == 0 && available > 0;

@@ -60,7 +60,7 @@ static int list(const struct request *r, struct err *e)
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "name", names.list[i]);
 		if (service_dir_is_temporary(names.list[i]))
-			jsonout_bool(&o, "lease", 1);
+			jsonout_bool(&o, "lease", true);
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
@@ -74,8 +74,8 @@ static int describe(const struct request *r, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_RPC), spec = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	struct service_spec_status status = { .enabled = 0 };
-	struct service_state state = { .running = 0 };
+	struct service_spec_status status = { .enabled = false };
+	struct service_state state = { .running = false };
 
 	if (r->spec.kind != SERVICE_SPEC_FILES &&
 	    runner_of(r)->status(&r->spec, &status, &state, e) < 0)
@@ -154,7 +154,7 @@ static int create(const struct request *r, struct err *e)
 	if (rc == 0)
 		rc = service_dir_create(r->runtime, &r->spec, e);
 	if (rc == 0 && r->spec.c.runs)
-		rc = runner_of(r)->enable(&r->spec, 1, e);
+		rc = runner_of(r)->enable(&r->spec, true, e);
 	/* If this fails too, the next attempt removes the rest. */
 	if (rc < 0)
 		(void)!remove_one(r, &ignored);
@@ -203,12 +203,12 @@ static int enable(const struct request *r, struct err *e)
 {
 	if (check_runnable(r, e) < 0)
 		return -1;
-	return runner_of(r)->enable(&r->spec, 1, e);
+	return runner_of(r)->enable(&r->spec, true, e);
 }
 
 static int disable(const struct request *r, struct err *e)
 {
-	return runner_of(r)->enable(&r->spec, 0, e);
+	return runner_of(r)->enable(&r->spec, false, e);
 }
 
 static int start(const struct request *r, struct err *e)

@@ -15,7 +15,7 @@
 #include "cluster/config/config.h"
 #include "util/files/file.h"
 
-static _Bool is_etcd(const char *name)
+static bool is_etcd(const char *name)
 {
 	return strcmp(name, "etcd") == 0;
 }
@@ -41,8 +41,8 @@ static int survey(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 
 /* ---- describing components ---- */
 
-static void begin_component(struct jsonout *o, const char *name, _Bool runs,
-                            _Bool stopped)
+static void begin_component(struct jsonout *o, const char *name, bool runs,
+                            bool stopped)
 {
 	jsonout_object(o, NULL);
 	jsonout_str(o, "name", name);
@@ -97,7 +97,7 @@ static int put_component(struct jsonout *o, const struct unmanaged_etcd *etcd,
                          const char *name, struct err *e)
 {
 	char manifest[PATH_MAX];
-	_Bool runs = 0;
+	bool runs = false;
 	int rc = 0;
 
 	if (is_etcd(name) && etcd->is_unit) {
@@ -131,7 +131,7 @@ static int look(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 	for (size_t i = 0; rc == 0 && node_inspect_pods[i] != NULL; i++)
 		rc = put_component(&o, etcd, node_inspect_pods[i], e);
 	if (unmanaged_survey_has_kubelet()) {
-		begin_component(&o, "kubelet", kubelet_runs(), 0);
+		begin_component(&o, "kubelet", kubelet_runs(), false);
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);

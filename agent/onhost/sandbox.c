@@ -164,7 +164,7 @@ static int copy_resolver(struct err *e)
 
 		(void)snprintf(path, sizeof(path), ROOT "%s", files[i]);
 		if (file_read(files[i], &text, e) == 0)
-			rc = host_ns_write(path, &mode, &text, 1, e);
+			rc = host_ns_write(path, &mode, &text, true, e);
 		else if (e->kind != ERR_MISSING)
 			rc = -1;
 		buf_close(&text);
@@ -201,7 +201,7 @@ static int extract_one(struct tarball_in *t, const struct tar_entry *entry,
 		buf_append(&text, data, len);
 	if (rc == 0 && (buf_check(&text, e) < 0 ||
 	                join(path, "", entry->name, e) < 0 ||
-	                host_ns_write(path, &want, &text, 1, e) < 0))
+	                host_ns_write(path, &want, &text, true, e) < 0))
 		rc = -1;
 	file_wipe(&text);
 	return rc;
@@ -212,7 +212,7 @@ static int extract(const struct buf *files, struct err *e)
 	struct buf unread = *files;
 	struct tarball_in *t = NULL;
 	struct tar_entry entry;
-	_Bool found = 0;
+	bool found = false;
 	int rc = tarball_in_stream(&t, pull, &unread, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &entry, &found, e)) == 0 &&

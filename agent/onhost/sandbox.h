@@ -12,7 +12,7 @@
 struct sandbox {
 	const char *bundle;             /* its directory on the host */
 	const char *scratch;            /* holds /tmp, /var/tmp and stage/ */
-	_Bool has_stage;                /* mount stage/ at /stage */
+	bool has_stage;                 /* mount stage/ at /stage */
 	const char *directory, *volumes_of, *network_of; /* see agent.h */
 	const struct buf *files;        /* a tar archive, or empty */
 };

@@ -16,16 +16,16 @@
 #include "util/base/err.h"
 #include "util/base/wait.h"
 
-static _Bool connects(const char *host)
+static bool connects(const char *host)
 {
 	const struct timeval limit = { .tv_sec = 1, .tv_usec = 500000 };
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *a = NULL;
-	_Bool ok;
+	bool ok;
 	int fd;
 
 	if (getaddrinfo(host, "443", &hints, &a) != 0)
-		return 0;
+		return false;
 	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	ok = fd >= 0 &&
 	     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit,

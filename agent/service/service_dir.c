@@ -39,12 +39,12 @@ struct service_dir_path service_dir_entry(const char *name, const char *entry)
 	return p;
 }
 
-_Bool service_dir_exists(const char *name)
+bool service_dir_exists(const char *name)
 {
 	return host_ns_has(service_dir_entry(name, SERVICE_SPEC_FILE).text);
 }
 
-_Bool service_dir_is_temporary(const char *name)
+bool service_dir_is_temporary(const char *name)
 {
 	struct stat st;
 
@@ -241,7 +241,7 @@ static int save(const char *name, const char *entry, struct buf *text,
 	if (rc == 0)
 		/* Only Lifeboat writes to a service's directory. */
 		rc = atomic_file_save(service_dir_entry(name, entry).text, text,
-		                      0600, 1, e);
+		                      0600, true, e);
 	buf_close(text);
 	return rc;
 }
@@ -249,7 +249,7 @@ static int save(const char *name, const char *entry, struct buf *text,
 int service_dir_create(const char *runtime, const struct service_spec *s,
                        struct err *e)
 {
-	_Bool temporary = s->kind == SERVICE_SPEC_TEMPORARY;
+	bool temporary = s->kind == SERVICE_SPEC_TEMPORARY;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct service_spec stored = *s;
 	const char *name = s->c.name;
@@ -349,7 +349,7 @@ int service_dir_remove(const char *runtime, const char *name, struct err *e)
 {
 	struct service_dir_path lease =
 		service_dir_entry(name, SERVICE_DIR_LEASE);
-	_Bool temporary = service_dir_is_temporary(name);
+	bool temporary = service_dir_is_temporary(name);
 	char cleanup[UNIT_SIZE];
 
 	containerd_release(runtime, service_dir_entry(name, IMAGE).text);

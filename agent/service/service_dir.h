@@ -17,10 +17,10 @@ struct service_dir_path {
 
 /* The path of `entry` in the directory; "" gives the directory itself. */
 struct service_dir_path service_dir_entry(const char *name, const char *entry);
-_Bool service_dir_exists(const char *name);
+bool service_dir_exists(const char *name);
 /* Check whether this is the directory of a temporary service, complete or
  * not. */
-_Bool service_dir_is_temporary(const char *name);
+bool service_dir_is_temporary(const char *name);
 /* Append the names of all directories, including incomplete ones. */
 int service_dir_list(struct strvec *out, struct err *e) MUST_USE;
 /* Fails with ERR_MISSING if the service does not exist.  Call

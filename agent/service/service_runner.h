@@ -15,9 +15,9 @@ struct service_runner {
 	                       struct service_spec_status *out,
 	                       struct service_state *out_state, struct err *e);
 	/* Append the end of its log, or only of its standard output. */
-	MUST_USE int (*log)(const struct service_spec *s, _Bool with_stderr,
+	MUST_USE int (*log)(const struct service_spec *s, bool with_stderr,
 	                    struct buf *out, struct err *e);
-	MUST_USE int (*enable)(const struct service_spec *s, _Bool enabled,
+	MUST_USE int (*enable)(const struct service_spec *s, bool enabled,
 	                       struct err *e);
 	/* Return once the program has started. */
 	MUST_USE int (*start)(const struct service_spec *s, struct err *e);

@@ -27,23 +27,23 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 	struct buf want = BUF_INIT(BUF_MAX_TEXT);
 	int rc = service_pod_print(s, &want, e);
 
-	*out_state = (struct service_state){ .running = 0 };
+	*out_state = (struct service_state){ .running = false };
 	if (rc == 0)
 		rc = static_pod_runs(p.name, &out_state->running, e);
-	out->enabled = 1;
+	out->enabled = true;
 	out->edited = rc == 0 && !static_pod_has_manifest(p.name, &want);
 	buf_close(&want);
 	return rc;
 }
 
-static int read_log(const struct service_spec *s, _Bool with_stderr,
+static int read_log(const struct service_spec *s, bool with_stderr,
                     struct buf *out, struct err *e)
 {
 	(void)with_stderr;
 	return static_pod_log(pod_of(s->c.name).name, out, e);
 }
 
-static int enable(const struct service_spec *s, _Bool enabled, struct err *e)
+static int enable(const struct service_spec *s, bool enabled, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = enabled ? service_pod_print(s, &text, e) : 0;
@@ -58,7 +58,7 @@ static int start(const struct service_spec *s, struct err *e)
 {
 	const struct pod p = pod_of(s->c.name);
 
-	if (enable(s, 1, e) < 0 || static_pod_start(p.name, e) < 0)
+	if (enable(s, true, e) < 0 || static_pod_start(p.name, e) < 0)
 		return -1;
 	return static_pod_wait(p.name, e);
 }

@@ -91,7 +91,7 @@ static int read_journal(const struct service_spec *s, struct buf *out,
 }
 
 /* The journal merges a service's standard output and standard error. */
-static int read_log(const struct service_spec *s, _Bool with_stderr,
+static int read_log(const struct service_spec *s, bool with_stderr,
                     struct buf *out, struct err *e)
 {
 	const struct service_dir_path output =
@@ -114,7 +114,7 @@ static int install(const struct service_spec *s, const struct unit *u,
 	int rc = service_unit_print(s, &text, e);
 
 	if (rc == 0 && !host_ns_has_text(u->file, &text)) {
-		rc = atomic_file_save(u->file, &text, 0644, 1, e);
+		rc = atomic_file_save(u->file, &text, 0644, true, e);
 		if (rc == 0)
 			rc = SYSTEMCTL(e, "daemon-reload");
 	}
@@ -129,7 +129,7 @@ static int disable(const struct unit *u, struct err *e)
 	return SYSTEMCTL(e, "disable", u->name);
 }
 
-static int enable(const struct service_spec *s, _Bool enabled, struct err *e)
+static int enable(const struct service_spec *s, bool enabled, struct err *e)
 {
 	const struct unit u = unit_of(s->c.name);
 

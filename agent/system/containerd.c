@@ -108,7 +108,7 @@ void containerd_release(const char *runtime, const char *scratch)
 		                  scratch);
 }
 
-_Bool containerd_uses_systemd(const struct json *settings)
+bool containerd_uses_systemd(const struct json *settings)
 {
 	const struct json *all = json_find(settings, "containerd.runtimes");
 	const char *name = json_text(json_find(settings, "containerd."

@@ -22,6 +22,6 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
 /* Release the image that an interrupted copy left at `scratch`, if any. */
 void containerd_release(const char *runtime, const char *scratch);
 /* Does the result of cri_settings() select the systemd cgroup driver? */
-_Bool containerd_uses_systemd(const struct json *settings);
+bool containerd_uses_systemd(const struct json *settings);
 
 #endif

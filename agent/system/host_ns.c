@@ -51,7 +51,7 @@ int host_ns_unshare(struct err *e)
 
 /* ---- programs ---- */
 
-_Bool host_ns_find(const char *name, char out[PATH_MAX])
+bool host_ns_find(const char *name, char out[PATH_MAX])
 {
 	const char *at = PATH, *directory;
 	size_t len;
@@ -60,9 +60,9 @@ _Bool host_ns_find(const char *name, char out[PATH_MAX])
 		(void)snprintf(out, PATH_MAX, "%.*s/%s", (int)len, directory,
 		               name);
 		if (access(out, X_OK) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Find the error in a program's output. kubeadm prints warnings before it, and
@@ -114,20 +114,20 @@ int host_ns_run(int argc, char **argv, struct err *e)
 
 /* ---- files ---- */
 
-_Bool host_ns_has(const char *path)
+bool host_ns_has(const char *path)
 {
 	return access(path, F_OK) == 0 ||
 	       (errno != ENOENT && errno != ENOTDIR);
 }
 
-_Bool host_ns_has_text(const char *path, const struct buf *text)
+bool host_ns_has_text(const char *path, const struct buf *text)
 {
 	struct buf found = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	_Bool same = file_read(path, &found, &ignored) == 0 &&
-	             found.len == text->len &&
-	             (found.len == 0 ||
-	              memcmp(found.data, text->data, found.len) == 0);
+	bool same = file_read(path, &found, &ignored) == 0 &&
+	            found.len == text->len &&
+	            (found.len == 0 ||
+	             memcmp(found.data, text->data, found.len) == 0);
 
 	buf_close(&found);
 	return same;
@@ -170,13 +170,13 @@ int host_ns_copy(const char *from, const char *to, struct err *e)
 		return host_ns_move(to, NULL, e);
 	rc = file_read(from, &text, e);
 	if (rc == 0)
-		rc = atomic_file_save(to, &text, 0600, 1, e);
+		rc = atomic_file_save(to, &text, 0600, true, e);
 	buf_close(&text);
 	return rc;
 }
 
 int host_ns_write(char *path, const struct stat *want,
-                  const struct buf *text, _Bool replace, struct err *e)
+                  const struct buf *text, bool replace, struct err *e)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	char *slash = strrchr(path, '/');

@@ -17,7 +17,7 @@ int host_ns_unshare(struct err *e) MUST_USE;
 int host_ns_chroot(const char *root, struct err *e) MUST_USE;
 
 /* Search for a program in root's usual PATH. Return false if it is missing. */
-_Bool host_ns_find(const char *name, char out[PATH_MAX]);
+bool host_ns_find(const char *name, char out[PATH_MAX]);
 /* Run a program, and kill it after WAIT_PROGRAM. Its output is appended to
  * `output`, which may be NULL. An error message quotes the last line. */
 int host_ns_call(const char *const *argv, struct buf *output,
@@ -25,16 +25,16 @@ int host_ns_call(const char *const *argv, struct buf *output,
 #define HOST_NS_CALL(output, e, ...) \
 	host_ns_call((const char *const[]){ __VA_ARGS__, NULL }, output, e)
 /* Check whether a file is readable and has exactly this content. */
-_Bool host_ns_has_text(const char *path, const struct buf *text);
+bool host_ns_has_text(const char *path, const struct buf *text);
 /* False only if the path does not exist.  After any other error it is true, so
  * that the caller's next operation on the path reports that error. */
-_Bool host_ns_has(const char *path);
+bool host_ns_has(const char *path);
 /* Create a directory and its parents. */
 int host_ns_make_dir(const char *path, struct err *e) MUST_USE;
 /* Write a file atomically, with the mode and owner of `want`.  Unless `replace`
  * is set, an existing file is refused (ERR_REFUSED). */
 int host_ns_write(char *path, const struct stat *want,
-                  const struct buf *text, _Bool replace, struct err *e)
+                  const struct buf *text, bool replace, struct err *e)
 	MUST_USE;
 /* Durably rename a file, or remove it if `to` is NULL. A missing file is not an
  * error. */

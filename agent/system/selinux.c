@@ -14,12 +14,12 @@
 #define SET_TYPE(type) "-exec", "chcon", "-h", "-t", type, "{}", "+"
 
 /* An unreadable mode counts as enforcing. */
-static _Bool is_permissive(void)
+static bool is_permissive(void)
 {
 	struct buf mode = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	const _Bool is = file_read(ENFORCE, &mode, &ignored) == 0 &&
-	                 mode.len > 0 && mode.data[0] == '0';
+	const bool is = file_read(ENFORCE, &mode, &ignored) == 0 &&
+	                mode.len > 0 && mode.data[0] == '0';
 
 	buf_close(&mode);
 	return is;

@@ -10,7 +10,7 @@
 
 #define SYSTEMCTL(e, ...) HOST_NS_CALL(NULL, e, "systemctl", __VA_ARGS__)
 
-static inline _Bool systemd_is_active(const char *unit)
+static inline bool systemd_is_active(const char *unit)
 {
 	struct err ignored = ERR_INIT;
 

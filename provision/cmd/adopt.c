@@ -36,7 +36,7 @@ static int write_file(const struct settings *s, const char *file, struct err *e)
 	if (rc == 0)
 		rc = adopt_file_print(&found, s->ssh_user, &text, e);
 	if (rc == 0)
-		rc = atomic_file_save(file, &text, 0600, 0, e);
+		rc = atomic_file_save(file, &text, 0600, false, e);
 	file_wipe(&text);
 	adopt_api_clear(&found);
 	return rc;
@@ -75,7 +75,7 @@ static int read_ca(struct state *s, struct fleet_host *h,
  * Lifeboat's. */
 static int make_proxy_client(struct state *s, struct err *e)
 {
-	struct cert_spec w = { .name = "front-proxy-client", .client = 1 };
+	struct cert_spec w = { .name = "front-proxy-client", .client = true };
 	struct cert_pair *p = state_add(s, "kube-apiserver-proxy-client", e);
 
 	pki_set_validity(&w, clock_wall_ns() / CLOCK_NS);
@@ -95,7 +95,7 @@ static int read_keys(struct session *session, struct fleet_host *h,
 	    make_proxy_client(s, e) < 0 ||
 	    (tokens = state_add(s, PKI_TOKENS, e)) == NULL)
 		return -1;
-	s->hardening.loopback = 1;
+	s->hardening.loopback = true;
 	return read_key(h, "sa", ".key", &tokens->key, e);
 }
 
@@ -126,8 +126,8 @@ static void name_of(const char *flag, char out[160])
 
 /* ---- reading the flags ---- */
 
-static _Bool is_in_file(const struct config *c, const struct config_node *node,
-                        const char *name)
+static bool is_in_file(const struct config *c, const struct config_node *node,
+                       const char *name)
 {
 	return yaml_get(service_settings_find(c, node, "kubelet", "extra_args"),
 	                name) != NULL;
@@ -135,7 +135,7 @@ static _Bool is_in_file(const struct config *c, const struct config_node *node,
 
 /* Return false for flags whose path is a cgroup, or a directory that the
  * kubelet creates. */
-static _Bool names_files(const char *name)
+static bool names_files(const char *name)
 {
 	return strstr(name, "cgroup") == NULL &&
 	       !str_list_has("cert-dir root-dir volume-plugin-dir", " ", name);
@@ -191,14 +191,14 @@ static int read_flags(const struct session *session, struct fleet_host *h,
 }
 
 /* A node that is added later gets the shared flags. */
-static _Bool is_shared(const struct config *c, const struct strvec *by_node,
-                       const char *flag)
+static bool is_shared(const struct config *c, const struct strvec *by_node,
+                      const char *flag)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if (!strvec_has(&by_node[i], flag))
-			return 0;
+			return false;
 	if (c->count == 1 && adopt_pod_has_address(flag, c->nodes[0].internal))
-		return 0;
+		return false;
 	return !str_has_prefix(flag, "provider-id=");
 }
 
@@ -212,7 +212,7 @@ struct edit {
 
 /* Select the shared flags of a node, or the others. */
 static struct strvec select_flags(const struct edit *j, size_t node,
-                                  _Bool shared)
+                                  bool shared)
 {
 	const struct strvec *all = &j->by_node[node];
 	struct strvec out = STRVEC_INIT;
@@ -272,12 +272,13 @@ static int print(const struct config *c, const struct strvec *by_node,
 	int rc;
 
 	jsonout_object(&j.o, NULL);
-	put_with_flags(&j, yaml_root(c->file), "nodes", select_flags(&j, 0, 1));
+	put_with_flags(&j, yaml_root(c->file), "nodes",
+	               select_flags(&j, 0, true));
 	jsonout_list(&j.o, "nodes");
 	for (size_t i = 0; i < c->count; i++) {
 		jsonout_object(&j.o, NULL);
 		put_with_flags(&j, c->nodes[i].at, NULL,
-		               select_flags(&j, i, 0));
+		               select_flags(&j, i, false));
 		jsonout_end(&j.o);
 	}
 	jsonout_end(&j.o);
@@ -307,8 +308,8 @@ static int rewrite(const struct session *session, const struct strvec *by_node,
 		               session->file, n);
 	if (print(&session->c, by_node, &new, e) < 0 ||
 	    file_read(session->file, &old, e) < 0 ||
-	    atomic_file_save(backup, &old, 0600, 0, e) < 0 ||
-	    atomic_file_save(session->file, &new, 0600, 1, e) < 0)
+	    atomic_file_save(backup, &old, 0600, false, e) < 0 ||
+	    atomic_file_save(session->file, &new, 0600, true, e) < 0)
 		rc = -1;
 	else
 		reporter_change(&session->events, NULL, session->file,
@@ -352,7 +353,7 @@ static int import_keys(const struct settings *s, const char *file,
 	struct session session = SESSION_INIT;
 	struct fleet_host *etcd_host = NULL;
 	char path[STATE_FILE_PATH] = "";
-	_Bool changed = 0;
+	bool changed = false;
 	int rc = session_read(&session, file, e);
 
 	session.events.json = s->json;
@@ -420,7 +421,7 @@ int provision_cmd_adopt(void *config, int argc, char **argv)
 	if (rc < 0)
 		return provision_fail(&e);
 	if (s->json) {
-		reporter_end(&(struct reporter){ .json = 1 }, NULL, "done");
+		reporter_end(&(struct reporter){ .json = true }, NULL, "done");
 		return 0;
 	}
 	(void)printf("wrote '%s' and its state file; review it, then run:\n  "

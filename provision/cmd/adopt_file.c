@@ -28,7 +28,7 @@ static const char *address_of(const struct json *node)
 	                    "address");
 }
 
-static _Bool has_control_taint(const struct json *node)
+static bool has_control_taint(const struct json *node)
 {
 	return json_lookup_item(json_find(node, "spec.taints"), "key",
 	                        KUBEADM_CONTROL_PLANE) != NULL;
@@ -158,18 +158,18 @@ static void put_names(const struct adopt_api *a, struct jsonout *o)
 
 /* kubeadm writes every key, mostly with a zero value that means the default.
  * For the few keys listed here, zero is a real value. */
-static _Bool has_value(const struct yaml_node *n)
+static bool has_value(const struct yaml_node *n)
 {
 	if (n->key == NULL)
-		return 0;
+		return false;
 	if (n->kind == YAML_MAP) {
 		for (n = n->first; n != NULL; n = n->next)
 			if (has_value(n))
-				return 1;
-		return 0;
+				return true;
+		return false;
 	}
 	if (yaml_is_null(n) || str_list_has("apiVersion kind", " ", n->key))
-		return 0;
+		return false;
 	return n->kind == YAML_LIST ||
 	       (n->text[0] != '\0' && strcmp(n->text, "0s") != 0) ||
 	       str_list_has("clusterCIDR resolvConf tcpCloseWaitTimeout "
@@ -215,7 +215,7 @@ static void put_kubeadm(const struct adopt_api *a, struct jsonout *o)
 	if (a->proxy != NULL)
 		put_settings(o, "proxy_config", yaml_root(a->proxy));
 	else
-		jsonout_bool(o, "kube_proxy", 0);
+		jsonout_bool(o, "kube_proxy", false);
 	jsonout_end(o);
 }
 

@@ -60,7 +60,7 @@ static const char *component_of(const struct json *pod)
 
 /* Flags that are derived from the nodes or other keys, or that kubeadm sets
  * depending on the version. */
-static _Bool is_planned(const char *name)
+static bool is_planned(const char *name)
 {
 	return str_list_has(
 		"advertise-address advertise-client-urls cluster-cidr "
@@ -132,7 +132,7 @@ static void read_binds(const struct json *pod, struct strvec *out)
 		const struct json *m = json_item(all, i);
 		const char *name = json_text_at(m, "name");
 		/* The API server has validated the type. */
-		_Bool ro = json_lookup_flag(m, "readOnly");
+		bool ro = json_lookup_flag(m, "readOnly");
 
 		if (dir_of(pod, name)[0] != '\0' &&
 		    strstr(name, "ca-certificates") == NULL &&
@@ -175,9 +175,9 @@ static struct pod_settings read_settings(const struct json *pod)
 }
 
 /* Return true if an allocation has failed. */
-static _Bool clear_settings(struct pod_settings *s)
+static bool clear_settings(struct pod_settings *s)
 {
-	_Bool failed = 0;
+	bool failed = false;
 
 	for (int i = 0; i < LISTS; i++) {
 		failed |= s->lists[i].failed;
@@ -188,22 +188,22 @@ static _Bool clear_settings(struct pod_settings *s)
 
 /* ---- shared settings ---- */
 
-static _Bool is_same_list(const struct strvec *a, const struct strvec *b)
+static bool is_same_list(const struct strvec *a, const struct strvec *b)
 {
 	for (size_t i = 0; i < a->count && i < b->count; i++)
 		if (strcmp(a->list[i], b->list[i]) != 0)
-			return 0;
+			return false;
 	return a->count == b->count;
 }
 
 /* A colon is part of an IPv6 address, but separates IPv4 from its port. */
-static _Bool extends(char c, const char *address)
+static bool extends(char c, const char *address)
 {
 	return isalnum((unsigned char)c) || c == '.' ||
 	       (c == ':' && strchr(address, ':') != NULL);
 }
 
-_Bool adopt_pod_has_address(const char *text, const char *address)
+bool adopt_pod_has_address(const char *text, const char *address)
 {
 	size_t n = address == NULL ? 0 : strlen(address);
 
@@ -211,8 +211,8 @@ _Bool adopt_pod_has_address(const char *text, const char *address)
 	     at++)
 		if ((at == text || !extends(at[-1], address)) &&
 		    !extends(at[n], address))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Reduce `shared` to what `pod` also has. If it is the only such pod, a setting
@@ -220,7 +220,7 @@ _Bool adopt_pod_has_address(const char *text, const char *address)
  * node that is added later. The order matters in REPEATED and VARIABLES, so
  * they are shared whole. */
 static void intersect(const struct adopt_api *a, const struct json *pod,
-                      _Bool alone, struct pod_settings *shared)
+                      bool alone, struct pod_settings *shared)
 {
 	const char *address = adopt_pod_flag(
 		adopt_pod_find(a, "kube-apiserver",
@@ -282,7 +282,7 @@ static struct pod_settings read_own(const struct adopt_api *a,
 
 /* ---- writing ---- */
 
-static void put_flags(const struct strvec *flags, _Bool repeated,
+static void put_flags(const struct strvec *flags, bool repeated,
                       struct jsonout *o)
 {
 	char name[160];
@@ -347,7 +347,7 @@ void adopt_pod_put_node(const struct adopt_api *a, const char *node,
 		{ "kube-controller", "kube-controller-manager" },
 		{ "scheduler", "kube-scheduler" },
 	};
-	_Bool begun = 0;
+	bool begun = false;
 
 	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
 		struct pod_settings own = read_own(
@@ -362,7 +362,7 @@ void adopt_pod_put_node(const struct adopt_api *a, const char *node,
 		}
 		if (!begun)
 			jsonout_object(o, "services");
-		begun = 1;
+		begun = true;
 		jsonout_object(o, services[i][0]);
 		put_settings(&own, o);
 		jsonout_end(o);

@@ -23,6 +23,6 @@ void adopt_pod_put_shared(const struct adopt_api *a, const char *component,
 void adopt_pod_put_node(const struct adopt_api *a, const char *node,
                         struct jsonout *o);
 /* Return true if `text` contains the whole IP address, which may be NULL. */
-_Bool adopt_pod_has_address(const char *text, const char *address);
+bool adopt_pod_has_address(const char *text, const char *address);
 
 #endif

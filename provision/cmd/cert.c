@@ -117,7 +117,7 @@ static void append_line(struct jsonout *o, const struct line *l)
 }
 
 /* Print all certificates, or append them to `o` when that is not NULL. */
-static int print_list(const struct state *s, struct jsonout *o, _Bool *expired,
+static int print_list(const struct state *s, struct jsonout *o, bool *expired,
                       struct err *e)
 {
 	int64_t now = clock_wall_ns() / CLOCK_NS;
@@ -145,7 +145,7 @@ static int print_list(const struct state *s, struct jsonout *o, _Bool *expired,
 }
 
 static int print_list_json(const struct state *s, const char *path,
-                           _Bool *expired, struct err *e)
+                           bool *expired, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -167,7 +167,7 @@ static int list(const struct settings *s, const char *file, struct err *e)
 {
 	struct state state = STATE_INIT;
 	char path[STATE_FILE_PATH];
-	_Bool expired = 0;
+	bool expired = false;
 	int rc = state_file_read(file, &state, path, e);
 
 	if (rc == 0)
@@ -204,7 +204,7 @@ static int read_ca(struct creation *j, struct err *e)
 
 /* Find the certificates that the state lacks. With `make`, also create them and
  * write the state. */
-static int update(struct creation *j, _Bool make, struct err *e)
+static int update(struct creation *j, bool make, struct err *e)
 {
 	struct state s = STATE_INIT;
 	char path[STATE_FILE_PATH];
@@ -223,7 +223,7 @@ static int update(struct creation *j, _Bool make, struct err *e)
 		rc = state_file_path(j->file, path, e);
 		if (rc == 0)
 			/* This is the locked file's own state, updated. */
-			rc = state_write(&s, path, 1, e);
+			rc = state_write(&s, path, true, e);
 	}
 	state_clear(&s);
 	return rc;
@@ -288,11 +288,11 @@ static int create(const struct settings *s, const char *file, struct err *e)
 	if (rc == 0)
 		rc = read_ca(&j, e);
 	if (rc == 0)
-		rc = update(&j, 0, e);
+		rc = update(&j, false, e);
 	if (rc == 0 && j.changes.count > 0 && !s->dry_run) {
 		rc = state_file_lock(file, &lock, e);
 		if (rc == 0)
-			rc = update(&j, 1, e);
+			rc = update(&j, true, e);
 		lock_drop(&lock);
 	}
 	if (rc == 0) {
@@ -331,7 +331,7 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 
 static int recover(const struct settings *s, const char *file, struct err *e)
 {
-	struct locator l = backup_flags_locator(&s->backups, 0, cli_notice);
+	struct locator l = backup_flags_locator(&s->backups, false, cli_notice);
 	struct state state = STATE_INIT;
 	struct lock lock = LOCK_INIT;
 	struct snapshot_file from;
@@ -350,7 +350,7 @@ static int recover(const struct settings *s, const char *file, struct err *e)
 		rc = state_recover(&from, s->identity, &state, e);
 	locator_close(&l);
 	if (rc == 0)
-		rc = state_write(&state, path, 0, e);
+		rc = state_write(&state, path, false, e);
 	if (rc == 0)
 		(void)printf("written: %s, with %zu certificates\n", path,
 		             state.count);

@@ -91,7 +91,7 @@ static int print_json(const char *file, const struct config *c,
 /* Warn of an unknown version, as `plan` does, at the line that sets it. A
  * missing version is only reported if the hosts were `asked`. */
 static void warn_of_version(const struct config *c, const struct k8s_release *k,
-                            _Bool asked, struct diag *n)
+                            bool asked, struct diag *n)
 {
 	const struct yaml_node *at = NULL;
 	struct version v;
@@ -124,7 +124,7 @@ static int check_version(const struct config *c, struct diag *n, struct err *e)
 	int rc = k8s_release_open(&k, c, e);
 
 	if (rc == 0) {
-		warn_of_version(c, &k, 0, n);
+		warn_of_version(c, &k, false, n);
 		check_etcd(c, &k, n);
 	}
 	k8s_release_close(&k);
@@ -252,18 +252,18 @@ static int check_hosts(const struct settings *s, const char *file,
 	char path[STATE_FILE_PATH];
 	int rc;
 
-	session.may_migrate = session.defer_warning = 1;
+	session.may_migrate = session.defer_warning = true;
 	rc = state_file_read(file, &session.state, path, e);
 	if (rc == 0 || e->kind == ERR_MISSING)
 		rc = session_read(&session, file, e);
 	if (rc == 0)
 		rc = session_connect(&session, &o, e);
 	if (rc == 0)
-		rc = preflight_run(&session, 1, n, e);
+		rc = preflight_run(&session, true, n, e);
 	if (rc == 0 && session.state.count > 0)
 		rc = check_custom_files(&session, n, e);
 	if (rc == 0)
-		warn_of_version(&session.c, &session.k, 1, n);
+		warn_of_version(&session.c, &session.k, true, n);
 	session_close(&session);
 	return rc;
 }

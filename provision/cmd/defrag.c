@@ -16,7 +16,7 @@ static int save(void *arg, struct err *e)
 	struct session *session = arg;
 	size_t taken = 0;
 
-	snapshots_take(session, NULL, 1, NULL);
+	snapshots_take(session, NULL, true, NULL);
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct fleet_host *h = &session->fleet.hosts[i];
 

@@ -45,7 +45,7 @@ static void output_path(const char *output, const char *name,
 }
 
 static int report(const struct snapshot_file *from, const char *path,
-                  uint64_t bytes, _Bool json, struct err *e)
+                  uint64_t bytes, bool json, struct err *e)
 {
 	char size[UNITS_TEXT], shown[ESCAPE_MAX];
 	struct jsonout o;
@@ -66,7 +66,7 @@ static int report(const struct snapshot_file *from, const char *path,
 
 /* Returns 1 if the snapshot is at fault, and -1 if the output is. */
 static int save(const struct snapshot_file *from, const char *output,
-                _Bool json, struct err *e)
+                bool json, struct err *e)
 {
 	char path[PATH_MAX];
 	struct atomic_file to = ATOMIC_FILE_INIT;
@@ -91,7 +91,7 @@ out:
 	return rc;
 }
 
-static int fetch(const struct backup_ref *ref, const char *output, _Bool json,
+static int fetch(const struct backup_ref *ref, const char *output, bool json,
                  struct err *e)
 {
 	struct snapshot_file from;
@@ -136,7 +136,7 @@ int provision_cmd_fetch(void *config, int argc, char **argv)
 	    flags.destination == NULL && access(here, F_OK) == 0)
 		flags.cluster = here;
 	flags.store = &s->store;
-	l = backup_flags_locator(&flags, 0, cli_notice);
+	l = backup_flags_locator(&flags, false, cli_notice);
 	(void)interrupt_by_signal();
 	rc = check_s3_options(s, &l, argv[0], &e);
 	if (rc == 0)

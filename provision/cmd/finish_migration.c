@@ -13,11 +13,11 @@
 
 static int find_proxy(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool runs = 0;
+	bool runs = false;
 	int rc = component_runs(h, "kube-proxy", &runs, e);
 
 	if (runs)
-		__atomic_store_n((_Bool *)arg, 1, __ATOMIC_RELAXED);
+		__atomic_store_n((bool *)arg, true, __ATOMIC_RELAXED);
 	return rc;
 }
 
@@ -25,7 +25,7 @@ static int find_proxy(struct fleet_host *h, void *arg, struct err *e)
  * command makes impossible. */
 static int check(struct session *session, struct err *e)
 {
-	_Bool unfinished = 0;
+	bool unfinished = false;
 
 	if (session->state.engine == ENGINE_RKE ||
 	    session->k.engine == ENGINE_RKE) {
@@ -58,7 +58,7 @@ static int disable_rollback(struct session *session, struct err *e)
 	return session_save(session, e) < 0 ? -1 : rollout_steps_files(&r, e);
 }
 
-static void print_result(_Bool dry, size_t removed,
+static void print_result(bool dry, size_t removed,
                          const struct docker_exit *docker)
 {
 	if (removed == 0)
@@ -80,7 +80,7 @@ static void print_result(_Bool dry, size_t removed,
 		             "containerd\n");
 }
 
-static void report(const struct session *session, _Bool dry, size_t removed,
+static void report(const struct session *session, bool dry, size_t removed,
                    const struct docker_exit *docker)
 {
 	if (session->events.json)
@@ -120,7 +120,7 @@ int provision_cmd_finish_migration(void *config, int argc, char **argv)
 	(void)argc;
 	(void)argv;
 	session.events.json = s->json;
-	session.may_migrate = 1;
+	session.may_migrate = true;
 	if (rc == 0)
 		rc = state_file_lock(file, &lock, &e);
 	if (rc == 0)

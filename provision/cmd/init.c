@@ -45,7 +45,7 @@ static void append_nodes(struct buf *b, const char *addresses,
 
 static void append_file(struct buf *b, const struct answers *a)
 {
-	_Bool workers = a->workers[0] != '\0';
+	bool workers = a->workers[0] != '\0';
 
 	buf_puts(b, "# 'address' is used for SSH. Set 'internal_address' if "
 	         "the hosts reach each\n"
@@ -78,7 +78,7 @@ static int write_new(const char *file, const struct buf *text, struct err *e)
 	struct config c = CONFIG_INIT;
 	int rc;
 
-	if (atomic_file_save(file, text, 0600, 0, e) < 0)
+	if (atomic_file_save(file, text, 0600, false, e) < 0)
 		return err_wrap(e, "write '%s'", file);
 	rc = validate_read(file, &c, e);
 	config_clear(&c);

@@ -252,7 +252,7 @@ static int report_node(const struct plan *p, size_t i, const struct desired *d,
 static int plan_node(struct plan *p, size_t i, struct jsonout *o,
                      struct err *e)
 {
-	_Bool known = p->hosts != NULL && p->hosts[i].file != NULL;
+	bool known = p->hosts != NULL && p->hosts[i].file != NULL;
 	struct drift drift = DRIFT_INIT;
 	struct desired d;
 	int rc;
@@ -308,7 +308,7 @@ static void find_steps(struct plan *p, const struct observed_container *api)
 
 static void find_version(struct plan *p, const char *file)
 {
-	static const struct reporter reporter = { .json = 0 };
+	static const struct reporter reporter = { .json = false };
 	struct observed_container list[K8S_RELEASE_PARTS];
 	const struct observed runs = {
 		.list = list,
@@ -352,7 +352,7 @@ static int find_certs(struct plan *p, struct err *e)
 {
 	return p->no_state[0] != '\0' ? 0
 	       : pki_update(&p->state, &p->c, CERT_RSA_2048,
-	                    clock_wall_ns() / CLOCK_NS, 0, &p->certs, e);
+	                    clock_wall_ns() / CLOCK_NS, false, &p->certs, e);
 }
 
 static void print_certs(const struct plan *p)
@@ -481,7 +481,7 @@ static int print_text(struct plan *p, struct err *e)
 }
 
 /* A state without a version belongs to a cluster that does not exist yet. */
-static _Bool changes_engine(const struct plan *p)
+static bool changes_engine(const struct plan *p)
 {
 	return p->hosts == NULL && p->state.kubernetes[0] != '\0' &&
 	       p->k.engine != p->state.engine;

@@ -165,7 +165,7 @@ int plan_migration_print(const struct settings *s, const char *file,
 	struct diag notes = DIAG_INIT;
 	int rc;
 
-	session.may_migrate = 1;
+	session.may_migrate = true;
 	rc = session_open(&session, file, &o, e) < 0 ||
 	                     k8s_release_check(&session.k, e) < 0
 	             ? -1

@@ -40,7 +40,7 @@ static int print_json(const struct removal *j, struct err *e)
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < j->session.fleet.count; i++) {
 		const struct fleet_host *h = &j->session.fleet.hosts[i];
-		_Bool ok = h->err.kind == ERR_NONE;
+		bool ok = h->err.kind == ERR_NONE;
 
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "host", h->node->address);
@@ -99,11 +99,11 @@ static void save_last(struct removal *j)
 		reporter_warn(&j->session.events, "etcd",
 		              "not available, so no final snapshot is taken; "
 		              "the etcd data is kept");
-		j->clear.keep_data = 1;
+		j->clear.keep_data = true;
 		return;
 	}
 	reporter_step(&j->session.events, "last snapshot");
-	snapshots_take(&j->session, NULL, 0, NULL);
+	snapshots_take(&j->session, NULL, false, NULL);
 	for (size_t i = 0; i < j->session.fleet.count; i++) {
 		const struct fleet_host *h = &j->session.fleet.hosts[i];
 
@@ -181,7 +181,7 @@ int provision_cmd_remove(void *config, int argc, char **argv)
 		.accept_new = j.s->accept_new_hosts,
 		.stop = interrupt_by_signal(),
 		.changes = j.s->force,
-		.removes = 1,
+		.removes = true,
 	};
 	const char *file = j.s->cluster_yml;
 	struct err e = ERR_INIT;

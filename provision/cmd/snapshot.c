@@ -35,7 +35,7 @@ struct saving {
 	struct saved *hosts;            /* likewise */
 };
 
-static _Bool is_asked(const struct fleet_host *h)
+static bool is_asked(const struct fleet_host *h)
 {
 	return (h->node->roles & CONFIG_ETCD) != 0;
 }
@@ -73,7 +73,7 @@ static void read_saved(struct fleet_host *h, const struct buf *output,
 		              "'save': %.300s", h->node->address, why.text);
 }
 
-static _Bool has_different_member(const struct json *manifest)
+static bool has_different_member(const struct json *manifest)
 {
 	return json_lookup_item(json_member(manifest, "members"), "result",
 	                        "different") != NULL;
@@ -87,7 +87,7 @@ static int print_saved_json(const struct saving *j, struct err *e)
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < j->session->fleet.count; i++) {
 		const struct fleet_host *h = &j->session->fleet.hosts[i];
-		_Bool ok = h->err.kind == ERR_NONE;
+		bool ok = h->err.kind == ERR_NONE;
 
 		if (!is_asked(h))
 			continue;
@@ -118,10 +118,10 @@ static void print_saved(const struct saving *j)
 
 /* Print the summary line and choose the exit code. Diverged etcd members take
  * precedence over other failures. */
-static int summarize(const struct saving *j, _Bool json, struct err *e)
+static int summarize(const struct saving *j, bool json, struct err *e)
 {
 	size_t asked = 0, taken = 0, verified = 0, failed = 0;
-	_Bool diverged = 0;
+	bool diverged = false;
 
 	for (size_t i = 0; i < j->session->fleet.count; i++) {
 		const struct fleet_host *h = &j->session->fleet.hosts[i];
@@ -171,7 +171,7 @@ static int save(const struct settings *s, struct session *session,
 	if (s->accept_reset)
 		snapshots_take_reset(session, s->name, j.output);
 	else
-		snapshots_take(session, s->name, 0, j.output);
+		snapshots_take(session, s->name, false, j.output);
 	for (size_t i = 0; i < count; i++)
 		if (is_asked(&session->fleet.hosts[i]))
 			read_saved(&session->fleet.hosts[i], &j.output[i],
@@ -363,7 +363,8 @@ static int find_exemptions(struct listing *s, const struct backup_set_member *m,
 
 		if (en->store == m->store)
 			s->exemptions[i] = prune_scope_reason(&scope, (size_t)(
-				catalog_find(&own, en->name) - own.entries), 0);
+				catalog_find(&own, en->name) - own.entries),
+				false);
 	}
 	prune_scope_clear(&scope);
 	catalog_clear(&own);

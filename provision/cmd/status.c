@@ -160,13 +160,13 @@ static void print_backups(const struct status_collect *l)
 	             l->first_cert);
 }
 
-static _Bool lacks_member(const struct status_collect *l)
+static bool lacks_member(const struct status_collect *l)
 {
 	for (size_t i = 0; i < l->session.fleet.count; i++)
 		if ((l->session.c.nodes[i].roles & CONFIG_ETCD) != 0 &&
 		    !l->etcd[i].answers)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void print_access(const struct status_collect *l)
@@ -357,7 +357,7 @@ static void append_all(const struct status_collect *l,
 /* ---- the command ---- */
 
 static int report(const struct status_collect *l, const struct strvec *problems,
-                  _Bool json, struct err *e)
+                  bool json, struct err *e)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);

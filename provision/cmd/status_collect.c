@@ -180,7 +180,7 @@ static int collect_certs(struct status_collect *l, struct err *e)
 	struct pki_changes stale = PKI_CHANGES_INIT;
 	const struct state *s = &l->session.state;
 	int rc = pki_update(&l->session.state, &l->session.c, CERT_RSA_2048,
-	                    clock_wall_ns() / CLOCK_NS, 0, &stale, e);
+	                    clock_wall_ns() / CLOCK_NS, false, &stale, e);
 
 	l->stale_certs = stale.count;
 	pki_changes_clear(&stale);
@@ -205,13 +205,13 @@ static int collect_certs(struct status_collect *l, struct err *e)
 
 /* Do members respond, but none of them knows a leader?  An API server then
  * accepts requests and lets them time out. */
-static _Bool is_leaderless(const struct status_collect *l)
+static bool is_leaderless(const struct status_collect *l)
 {
-	_Bool any = 0;
+	bool any = false;
 
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
 		if (l->etcd[i].answers && l->etcd[i].is.leader_id != 0)
-			return 0;
+			return false;
 		any |= l->etcd[i].answers;
 	}
 	return any;

@@ -18,12 +18,12 @@ struct status_container {
 struct status_host {
 	struct status_container containers[DESIRED_MAX];
 	size_t count;
-	_Bool has_ca_key;               /* RKE left the CA key on this host */
+	bool has_ca_key;                /* RKE left the CA key on this host */
 	struct strvec stale_files;      /* custom files that `up` would sync */
 	struct host_certs certs;        /* under kubeadm */
 	struct json *daemon;            /* the daemon's status, or NULL */
 	uint64_t quota;                 /* of its etcd; 0: unknown */
-	_Bool compared;                 /* `containers` is complete */
+	bool compared;                  /* `containers` is complete */
 	const struct nodes_one *node;   /* NULL: the host has no Node object */
 };
 
@@ -33,12 +33,12 @@ struct status_collect {
 	struct divergence_one *etcd;  /* indexed by host number */
 	struct etcd_cluster members;    /* as etcd reports them */
 	struct nodes nodes;
-	_Bool leaderless;               /* etcd has no leader, so the API was
+	bool leaderless;                /* etcd has no leader, so the API was
 	                                 * not queried */
-	_Bool has_api;
+	bool has_api;
 	struct err no_api;              /* why the API is unavailable */
 	struct strvec no_pods;          /* system workloads without pods */
-	_Bool has_rke_state;            /* RKE's state, with all keys, is stored
+	bool has_rke_state;             /* RKE's state, with all keys, is stored
 	                                 * in the cluster */
 	struct err no_balancer;         /* why the load balancer check failed */
 	struct backup_set *backups;     /* on the hosts */

@@ -79,16 +79,16 @@ static void check_unlisted(const struct status_collect *l, struct strvec *out)
 
 /* ---- etcd ---- */
 
-static _Bool has_quorum(const struct status_collect *l)
+static bool has_quorum(const struct status_collect *l)
 {
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
 		const struct divergence_one *m = &l->etcd[i];
 
 		if (m->answers && m->data != DIVERGENCE_FOREIGN &&
 		    m->is.leader_id != 0 && !m->is.no_leader)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A survivor names its old leader until the election timeout, and members may
@@ -207,7 +207,7 @@ static void check_quota(const struct status_collect *l, struct strvec *out)
 /* Each member reports the alarms of the whole cluster. */
 static void check_alarms(const struct status_collect *l, struct strvec *out)
 {
-	_Bool full = 0, corrupt = 0;
+	bool full = false, corrupt = false;
 
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
 		full |= l->etcd[i].is.no_space;
@@ -265,7 +265,7 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 }
 
 /* The daemon decides whether the change log is lagging. */
-static _Bool is_late(const struct json *changes)
+static bool is_late(const struct json *changes)
 {
 	return json_lookup_flag(changes, "late");
 }
@@ -328,7 +328,7 @@ static void check_system_pods(const struct status_collect *l,
 
 static void check_engine(const struct session *session, struct strvec *out)
 {
-	_Bool named = kubeadm_is_named(&session->c);
+	bool named = kubeadm_is_named(&session->c);
 
 	if (named && session->state.engine == ENGINE_RKE)
 		strvec_add(out, "the cluster still runs on RKE's containers: "

@@ -40,7 +40,7 @@ struct up {
 	struct session session;
 	struct rollout rollout;
 	struct migrate migration;
-	_Bool new_files;                /* the state has new custom files */
+	bool new_files;                 /* the state has new custom files */
 	const char *etcd_via;           /* see up_upgrade_check_etcd() */
 };
 
@@ -76,7 +76,7 @@ static int find_cluster(struct fleet_host *h, void *arg, struct err *e)
 	static const char *const names[] = { "etcd", "kube-apiserver",
 	                                     "kubelet" };
 	const struct fleet_host **found = arg;
-	_Bool found_one = 0;
+	bool found_one = false;
 
 	for (int i = 0; i < 3 && !found_one; i++)
 		if (component_has(h, names[i], &found_one, e) < 0)
@@ -102,7 +102,7 @@ static int report_findings(const struct up *u, struct diag *n, const char *why,
 }
 
 /* The hosts of an existing cluster get fewer checks. */
-static int preflight(struct up *u, _Bool exists, struct err *e)
+static int preflight(struct up *u, bool exists, struct err *e)
 {
 	static const char failed[] = "these hosts failed the checks above";
 	struct diag n = DIAG_INIT;
@@ -112,10 +112,10 @@ static int preflight(struct up *u, _Bool exists, struct err *e)
 	 * which it failed.  Later steps would skip them in silence. */
 	if (exists && u->session.k.engine == ENGINE_KUBEADM &&
 	    u->session.state.engine == ENGINE_KUBEADM)
-		preflight_kubeadm_check(&u->session.fleet, &u->session.k, 0,
+		preflight_kubeadm_check(&u->session.fleet, &u->session.k, false,
 		                        &n);
 	if ((exists ? preflight_running(&u->session, &n, e)
-	     : preflight_run(&u->session, 0, &n, e)) < 0) {
+	     : preflight_run(&u->session, false, &n, e)) < 0) {
 		diag_clear(&n);
 		return -1;
 	}
@@ -160,7 +160,7 @@ static int check_new(struct up *u, struct err *e)
 	if (fleet_all(&u->session.fleet, ~0U, find_cluster, &found, e) < 0)
 		return -1;
 	if (found == NULL)
-		return preflight(u, 0, e);
+		return preflight(u, false, e);
 	(void)err_set(e, ERR_REFUSED,
 	              "a cluster is running on %s, but '%s' has no state file",
 	              found->node->address, u->session.file);
@@ -209,7 +209,7 @@ static int prepare_keys(struct up *u, struct err *e)
 	else if (rc == 0 && !session->owns && ownership_check(session, e) < 0)
 		rc = -1;
 	else if (rc == 0)
-		rc = preflight(u, 1, e);
+		rc = preflight(u, true, e);
 	if (rc == 0)
 		rc = check_version(u, e);
 	if (rc == 0)
@@ -335,7 +335,7 @@ static int finish_secrets(struct up *u, struct err *e)
 		reporter_change(&session->events, NULL, "snapshot",
 		                "taking one with "
 		                "the new key");
-		snapshots_take(session, NULL, 1, NULL);
+		snapshots_take(session, NULL, true, NULL);
 		return fleet_failure(&session->fleet, CONFIG_ETCD, e);
 	}
 	if (u->certs != UP_WRITE_SECRETS)
@@ -361,7 +361,7 @@ static int back_up_files(struct up *u, struct err *e)
 	reporter_change(&session->events, NULL, "snapshot",
 	                "taking one with the "
 	                "current custom files");
-	snapshots_take(session, NULL, 1, NULL);
+	snapshots_take(session, NULL, true, NULL);
 	/* Hosts that are down are reported at the end. */
 	for (size_t i = 0; i < session->fleet.count; i++)
 		failed += session->fleet.hosts[i].up &&
@@ -441,7 +441,7 @@ int up_run(const struct settings *s, const char *file, enum up_certs certs,
 	const struct fleet_options o = {
 		.accept_new = s->accept_new_hosts,
 		.stop = interrupt_by_signal(),
-		.changes = 1,
+		.changes = true,
 	};
 	int rc;
 

@@ -102,7 +102,7 @@ static int change_tokens(const struct rotation *j, struct err *e)
 
 /* In an RKE cluster, etcd accepts every certificate of the cluster CA. It gets
  * a dedicated CA on request, and always under kubeadm. */
-static _Bool wants_etcd_ca(const struct session *session)
+static bool wants_etcd_ca(const struct session *session)
 {
 	return config_bool(&session->c, "services.etcd.own_ca") ||
 	       engine_traits(session->k.engine)->needs_etcd_ca;
@@ -155,13 +155,13 @@ int up_rotate_change(struct session *session, const struct settings *s,
 
 /* Do nothing unless all hosts are reachable: a member that missed the new etcd
  * CA would be rejected by the others when it returns. */
-_Bool up_rotate_close_etcd(struct session *session, char *path)
+bool up_rotate_close_etcd(struct session *session, char *path)
 {
 	if (!wants_etcd_ca(session) ||
 	    !ca_rotate_etcd_has_old(&session->state) ||
 	    fleet_count(&session->fleet, ~0U) < session->fleet.count)
-		return 0;
+		return false;
 	ca_rotate_etcd_drop_old(&session->state);
 	path[0] = '\0';
-	return 1;
+	return true;
 }

@@ -12,6 +12,6 @@ int up_rotate_change(struct session *session, const struct settings *s,
                      enum up_certs certs, char *path, struct err *e) MUST_USE;
 /* Once all hosts have the etcd CA, make etcd trust only that CA. Returns false
  * if there is nothing to do yet. */
-_Bool up_rotate_close_etcd(struct session *session, char *path);
+bool up_rotate_close_etcd(struct session *session, char *path);
 
 #endif

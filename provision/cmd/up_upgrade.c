@@ -73,7 +73,7 @@ static int find_etcd(struct session *session, struct version *oldest,
 	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
 		struct fleet_host *h = &session->fleet.hosts[i];
 		struct observed runs = OBSERVED_INIT;
-		_Bool first = oldest->text[0] == '\0';
+		bool first = oldest->text[0] == '\0';
 		struct version is;
 
 		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)

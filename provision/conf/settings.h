@@ -9,17 +9,17 @@ struct settings {
 	const struct cli *cli;
 	char *cluster_yml;
 	struct backup_flags backups;
-	_Bool json, hosts, accept_new_hosts;
+	bool json, hosts, accept_new_hosts;
 	char *node_size, *running;
-	_Bool dry_run, force, purge, rotate_ca, drop_old_ca,
-	      drop_old_tokens;
+	bool dry_run, force, purge, rotate_ca, drop_old_ca,
+	     drop_old_tokens;
 	int key_type;                   /* enum cert_key */
 	int service;                    /* index into settings_services */
 	char *ca_cert, *ca_key, *ca_passphrase_file;
 	char *snapshot, *identity;      /* for cert recover */
 	char *name, *output;            /* for snapshot save and fetch */
-	_Bool accept_reset;
-	_Bool skip_snapshot;            /* for defrag */
+	bool accept_reset;
+	bool skip_snapshot;             /* for defrag */
 	struct s3_flags store;          /* overrides s3backupconfig */
 	char *user, *group;             /* for kubeconfig */
 	char *kubeconfig, *ssh_user;    /* for adopt */

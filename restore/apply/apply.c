@@ -67,7 +67,7 @@ static void print_account_patch(FILE *out, const struct apply_step *s)
 	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 	struct buf line = BUF_INIT(BUF_MAX_RPC);
 
-	json_print(s->object, &patch, 0);
+	json_print(s->object, &patch, false);
 	buf_puts(&line, "kubectl patch serviceaccount default -n ");
 	shell_quote(&line, json_text_at(s->object, "metadata.namespace"));
 	buf_puts(&line, " --type=merge -p ");
@@ -143,7 +143,7 @@ static int apply_report_summary(const struct apply_plan *p, struct err *e)
 /* ---- JSON ---- */
 
 static void put_step(struct jsonout *o, const struct apply_step *s,
-                     _Bool applied)
+                     bool applied)
 {
 	static const char *const states[] = {
 		[APPLY_PENDING] = "pending",
@@ -169,7 +169,7 @@ static void put_step(struct jsonout *o, const struct apply_step *s,
 
 /* Print the steps and their states to standard output, on one line. */
 static int apply_report_json(const struct apply_plan *p,
-                             const struct live_cluster *c, _Bool applied,
+                             const struct live_cluster *c, bool applied,
                              struct err *e)
 {
 	struct buf line;
@@ -188,7 +188,7 @@ static int apply_report_json(const struct apply_plan *p,
 static int run_plan(struct apply_plan *p, struct live_cluster *c,
                     const struct settings *s, struct err *e)
 {
-	const _Bool writes = p->count > 0 && !s->dry_run;
+	const bool writes = p->count > 0 && !s->dry_run;
 
 	if (p->count > 0)
 		apply_plan_print(p, c);

@@ -35,7 +35,7 @@ static int send_call(struct attempt *a, const struct buf *body, struct err *e)
 	return kube_client_send(&a->cluster->client, &a->call, e);
 }
 
-static int post(struct attempt *a, _Bool dry_run, struct err *e)
+static int post(struct attempt *a, bool dry_run, struct err *e)
 {
 	const struct json *object = a->step->object;
 	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 64];
@@ -57,7 +57,7 @@ static int post(struct attempt *a, _Bool dry_run, struct err *e)
 	 * from YAML produces that encoding. */
 	if (strcmp(a->step->resource, "controllerrevisions") == 0)
 		a->call.header = "Content-Type: application/yaml";
-	json_print(object, &body, 0);
+	json_print(object, &body, false);
 	rc = send_call(a, &body, e);
 	a->call.path = a->call.body = NULL;
 	file_wipe(&body);
@@ -80,7 +80,7 @@ static int read_target(struct attempt *a, const char *path, struct json **out,
 }
 
 /* Does `live` have all values of `sent`, besides those that the server adds? */
-static _Bool has_values(const struct json *live, const struct json *sent)
+static bool has_values(const struct json *live, const struct json *sent)
 {
 	const struct json *value;
 	const char *key;
@@ -90,8 +90,8 @@ static _Bool has_values(const struct json *live, const struct json *sent)
 		return json_edit_is_equal(live, sent);
 	while ((key = json_each(sent, &it, &value)) != NULL)
 		if (!has_values(json_member(live, key), value))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Set `a->created` if Lifeboat has created the object.  An object that has only
@@ -117,7 +117,7 @@ static int find_created(struct attempt *a, struct err *e)
 }
 
 /* Is the volume reserved for the claim's name, but not for the old claim? */
-static _Bool is_released(const struct apply_step *s, const struct json *volume)
+static bool is_released(const struct apply_step *s, const struct json *volume)
 {
 	const struct json *ref = json_find(volume, "spec.claimRef");
 
@@ -165,7 +165,7 @@ static int rebind(struct attempt *a, struct err *e)
 {
 	char volume[ESCAPE_MAX];
 
-	if (!a->step->only_rebinds && post(a, 1, e) < 0 &&
+	if (!a->step->only_rebinds && post(a, true, e) < 0 &&
 	    strstr(e->text, "does not support dry run") == NULL)
 		return -1;
 	(void)escape_name(json_text_at(a->step->object, "spec.volumeName"),
@@ -177,19 +177,19 @@ static int rebind(struct attempt *a, struct err *e)
 	return 0;
 }
 
-static _Bool is_account_of_new_namespace(const struct apply_plan *p,
-                                         const struct apply_step *s)
+static bool is_account_of_new_namespace(const struct apply_plan *p,
+                                        const struct apply_step *s)
 {
 	if (strcmp(s->resource, "serviceaccounts") != 0 ||
 	    !json_is_text(s->object, "metadata.name", "default"))
-		return 0;
+		return false;
 	for (size_t i = 0; i < p->count; i++)
 		if (strcmp(p->steps[i].resource, "namespaces") == 0 &&
 		    p->steps[i].state != APPLY_EXISTS &&
 		    json_is_text(p->steps[i].object, "metadata.name",
 		                 json_text_at(s->object, "metadata.namespace")))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* A controller creates the default ServiceAccount as soon as the namespace
@@ -203,7 +203,7 @@ static int adopt_account(struct attempt *a, struct err *e)
 	live_cluster_path("v1", "serviceaccounts",
 	                  json_text_at(a->step->object, "metadata.namespace"),
 	                  "default", path);
-	json_print(a->step->object, &body, 0);
+	json_print(a->step->object, &body, false);
 	rc = live_cluster_patch(a->cluster, path, &body, &a->created,
 	                        &a->call.status, e);
 	/* A temporary failure is retried instead of being reported. */
@@ -222,7 +222,7 @@ static int create(struct attempt *a, struct err *e)
 	if (s->old_claim_uid[0] != '\0' && rebind(a, e) < 0)
 		return -1;
 	/* Each repetition removes an address, so the loop ends. */
-	while (post(a, 0, e) < 0) {
+	while (post(a, false, e) < 0) {
 		if (find_created(a, e) < 0)
 			return -1;
 		if (a->created != NULL)
@@ -239,8 +239,8 @@ static int create(struct attempt *a, struct err *e)
 
 /* Is the error likely to go away once controllers have caught up, or once the
  * server of an existing admission webhook runs again? */
-static _Bool is_temporary(const struct apply_plan *p, const struct attempt *a,
-                          const struct err *why)
+static bool is_temporary(const struct apply_plan *p, const struct attempt *a,
+                         const struct err *why)
 {
 	static const char *const forbidden[] = {
 		"error looking up service account", "status unknown for quota",
@@ -250,18 +250,18 @@ static _Bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 	/* The kind is not served until its new definition is established. */
 	for (size_t i = 0; a->call.status == 404 && i < p->count; i++)
 		if (apply_order_is_definition(a->step, &p->steps[i]))
-			return 1;
+			return true;
 	for (size_t i = 0; i < sizeof(forbidden) / sizeof(forbidden[0]); i++)
 		if (a->call.status == 403 &&
 		    strstr(why->text, forbidden[i]) != NULL)
-			return 1;
+			return true;
 	return wait_can_cure(why) || why->kind == ERR_STOPPED ||
 	       strcmp(a->call.reason, "Conflict") == 0;
 }
 
 /* Returns false if the API server did not respond. */
-static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
-                      struct apply_finish *f, struct apply_step *s)
+static bool run_step(const struct apply_plan *p, struct live_cluster *c,
+                     struct apply_finish *f, struct apply_step *s)
 {
 	struct attempt a = {
 		.cluster = c, .step = s, .notes = BUF_INIT(BUF_MAX_TEXT),
@@ -300,13 +300,13 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 
 /* ---- all steps ---- */
 
-static _Bool is_missing(const struct apply_step *s)
+static bool is_missing(const struct apply_step *s)
 {
 	return s->state == APPLY_PENDING || s->state == APPLY_FAILED;
 }
 
 /* Does step `i` need a missing one? All steps before `from` exist. */
-static _Bool is_blocked(struct apply_plan *p, size_t from, size_t i)
+static bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 {
 	struct apply_step *s = &p->steps[i];
 	char title[ESCAPE_MAX];
@@ -320,9 +320,9 @@ static _Bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 		              object_export_title(&earlier->at, title));
 		if (earlier->state == APPLY_FAILED)
 			s->state = APPLY_FAILED;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 static size_t count_pending(const struct apply_plan *p, size_t from, size_t to)

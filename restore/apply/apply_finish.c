@@ -86,8 +86,8 @@ static void record(struct apply_step *s, int rc, int status,
 }
 
 /* Returns false if the step has failed for good. */
-static _Bool finish(struct apply_step *s, struct live_cluster *c,
-                    const struct json *created)
+static bool finish(struct apply_step *s, struct live_cluster *c,
+                   const struct json *created)
 {
 	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
 	char path[LIVE_CLUSTER_PATH];
@@ -154,8 +154,8 @@ static void wait_for_step(struct apply_finish *f)
 void apply_finish_early(struct apply_finish *f, struct apply_step *s,
                         struct live_cluster *c, struct json *created)
 {
-	const _Bool is_ready = s->ownership.owners == NULL &&
-	                       s->held_revision == NULL;
+	const bool is_ready = s->ownership.owners == NULL &&
+	                      s->held_revision == NULL;
 
 	wait_for_step(f);
 	f->copy = *s;
@@ -179,7 +179,7 @@ void apply_finish_close(struct apply_finish *f)
 /* ---- all steps ---- */
 
 /* The next run creates the owner, and finishes the step then. */
-static _Bool lacks_owner(struct apply_plan *p, struct apply_step *s)
+static bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 {
 	const struct json *owners = s->ownership.owners;
 	char title[ESCAPE_MAX];
@@ -194,9 +194,9 @@ static _Bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 		(void)err_set(&s->why, ERR_REFUSED, "its owner %.400s is "
 		              "missing",
 		              object_export_title(&owner->at, title));
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 void apply_finish_range(struct apply_plan *p, struct live_cluster *c,

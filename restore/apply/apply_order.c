@@ -20,27 +20,27 @@ static const char *space_of(const struct apply_step *s)
 	return json_text_at(s->object, "metadata.namespace");
 }
 
-static _Bool is(const struct apply_step *s, const char *resource)
+static bool is(const struct apply_step *s, const char *resource)
 {
 	return strcmp(s->resource, resource) == 0;
 }
 
-static _Bool owns_any(const struct apply_step *owner,
-                      const struct apply_step *others, size_t count)
+static bool owns_any(const struct apply_step *owner,
+                     const struct apply_step *others, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (&others[i] != owner &&
 		    json_lookup_item(others[i].ownership.owners, "uid",
 		                     owner->old_uid) != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Each pass moves the owners of one more level to the end. */
 void apply_order_owners_last(struct apply_plan *p)
 {
 	size_t first = 0, end;
-	_Bool any_owned = 0;
+	bool any_owned = false;
 
 	while (first < p->count && !p->steps[first].is_custom)
 		first++;
@@ -58,8 +58,8 @@ void apply_order_owners_last(struct apply_plan *p)
 		}
 }
 
-_Bool apply_order_is_definition(const struct apply_step *step,
-                                const struct apply_step *earlier)
+bool apply_order_is_definition(const struct apply_step *step,
+                               const struct apply_step *earlier)
 {
 	return str_has_prefix(earlier->resource, "customresourcedefinitions") &&
 	       is(step, name_of(earlier));
@@ -67,7 +67,7 @@ _Bool apply_order_is_definition(const struct apply_step *step,
 
 /* A StatefulSet would replace a missing claim, which is named
  * TEMPLATE-SET-ORDINAL, with one that has an empty disk. */
-static _Bool is_claim_of(const struct apply_step *set, const char *claim)
+static bool is_claim_of(const struct apply_step *set, const char *claim)
 {
 	const struct json *all = json_find(set->object,
 	                                   "spec.volumeClaimTemplates");
@@ -82,30 +82,30 @@ static _Bool is_claim_of(const struct apply_step *set, const char *claim)
 		rest = str_skip_prefix(rest + 1, name_of(set));
 		if (rest != NULL && rest[0] == '-' &&
 		    rest[1 + strspn(rest + 1, "0123456789")] == '\0')
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A webhook without its server can block requests in the whole cluster. */
-static _Bool may_serve(const struct apply_step *server,
-                       const struct apply_step *hook)
+static bool may_serve(const struct apply_step *server,
+                      const struct apply_step *hook)
 {
 	const struct json *all = json_find(hook->object, "webhooks");
 
 	if (!is(server, "services") && pod_spec_find(server->object) == NULL)
-		return 0;
+		return false;
 	for (size_t i = 0; i < json_count(all); i++)
 		if (json_is_text(json_item(all, i),
 		                 "clientConfig.service.namespace",
 		                 space_of(server)))
-			return 1;
+			return true;
 	return json_is_text(hook->object, "spec.service.namespace",
 	                    space_of(server));
 }
 
-_Bool apply_order_needs(const struct apply_step *step,
-                        const struct apply_step *earlier)
+bool apply_order_needs(const struct apply_step *step,
+                       const struct apply_step *earlier)
 {
 	const struct json *annotations = json_find(step->object,
 	                                           "metadata.annotations");
@@ -115,17 +115,17 @@ _Bool apply_order_needs(const struct apply_step *step,
 	if (is(earlier, "namespaces"))
 		return strcmp(name_of(earlier), space_of(step)) == 0;
 	if (apply_order_is_definition(step, earlier))
-		return 1;
+		return true;
 	if (is(earlier, VOLUME_SNAPSHOTS_CONTENTS) &&
 	    json_is_text(step->object, "spec.source.volumeSnapshotContentName",
 	                 name_of(earlier)))
-		return 1;
+		return true;
 	if (strcmp(space_of(step), space_of(earlier)) != 0)
-		return 0;
+		return false;
 	/* A controller would replace what it owns with an empty or new one. */
 	if (json_lookup_item(earlier->ownership.owners, "uid",
 	                     step->old_uid) != NULL)
-		return 1;
+		return true;
 	/* A token Secret without its ServiceAccount is deleted at once. */
 	if (is(step, "secrets") && is(earlier, "serviceaccounts"))
 		return json_is_text(json_member(

@@ -11,10 +11,10 @@
  * otherwise create anew. */
 void apply_order_owners_last(struct apply_plan *p);
 /* Must `step` wait until `earlier` has been created? */
-_Bool apply_order_needs(const struct apply_step *step,
-                        const struct apply_step *earlier);
+bool apply_order_needs(const struct apply_step *step,
+                       const struct apply_step *earlier);
 /* Is `earlier` the definition of the custom resource `step`? */
-_Bool apply_order_is_definition(const struct apply_step *step,
-                                const struct apply_step *earlier);
+bool apply_order_is_definition(const struct apply_step *step,
+                               const struct apply_step *earlier);
 
 #endif

@@ -131,8 +131,8 @@ void apply_plan_volume_path(const struct apply_step *claim,
 	                  json_text_at(claim->object, "spec.volumeName"), out);
 }
 
-_Bool apply_plan_is_reserved(const struct apply_step *claim,
-                             const struct json *ref)
+bool apply_plan_is_reserved(const struct apply_step *claim,
+                            const struct json *ref)
 {
 	const struct json *meta = json_find(claim->object, "metadata");
 
@@ -186,7 +186,7 @@ static int add_pending_claim(struct apply_plan *p, struct live_cluster *c,
 	if (add_step(p, old, 0, claim, e) < 0)
 		return -1;
 	step = &p->steps[p->count - 1];
-	step->only_rebinds = 1;
+	step->only_rebinds = true;
 	if (plan_rebind(step, c, e) < 0)
 		return -1;
 	if (step->old_claim_uid[0] == '\0')

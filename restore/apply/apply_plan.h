@@ -23,9 +23,9 @@ struct apply_step {
 	struct ownership ownership;
 	char *held_revision;            /* see rollouts.h; or NULL */
 	unsigned held_checks;           /* in a row that found it in place */
-	_Bool is_custom;
-	_Bool last;                     /* it has the rank of webhooks */
-	_Bool only_rebinds;             /* `object` is a live, pending claim */
+	bool is_custom;
+	bool last;                      /* it has the rank of webhooks */
+	bool only_rebinds;              /* `object` is a live, pending claim */
 	/* For a claim whose released volume is still reserved for the old
 	 * claim, the UID of that claim; otherwise "". */
 	char old_claim_uid[64];
@@ -36,7 +36,7 @@ struct apply_step {
 struct apply_plan {
 	struct apply_step *steps;
 	size_t count, capacity;
-	_Bool lists_omitted;            /* set by the caller; see recreate.h */
+	bool lists_omitted;             /* set by the caller; see recreate.h */
 	FILE *out;                      /* set by the caller; for the text */
 	size_t replaced;                /* see replaced.h */
 };
@@ -52,8 +52,8 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c);
 void apply_plan_volume_path(const struct apply_step *claim,
                             char out[LIVE_CLUSTER_PATH]);
 /* Does `ref`, the claimRef of a volume, have the claim's namespace and name? */
-_Bool apply_plan_is_reserved(const struct apply_step *claim,
-                             const struct json *ref);
+bool apply_plan_is_reserved(const struct apply_step *claim,
+                            const struct json *ref);
 void apply_plan_clear(struct apply_plan *p);
 
 #endif

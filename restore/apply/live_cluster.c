@@ -156,7 +156,7 @@ enum { LOOKUPS_BEFORE_LIST = 16, LIST_LIMIT = 500 };
 
 /* Returns false if the list is long or fails.  The objects are then read one by
  * one, which also reports any error. */
-static _Bool list_names(struct live_cluster *c, const char *collection)
+static bool list_names(struct live_cluster *c, const char *collection)
 {
 	char path[LIVE_CLUSTER_PATH + 300];
 	struct err unused = ERR_INIT;
@@ -167,7 +167,7 @@ static _Bool list_names(struct live_cluster *c, const char *collection)
 		"as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
 	};
 	const struct json *items;
-	_Bool complete;
+	bool complete;
 
 	(void)snprintf(path, sizeof(path), "%s?limit=%d", collection,
 	               LIST_LIMIT);
@@ -186,22 +186,22 @@ static _Bool list_names(struct live_cluster *c, const char *collection)
 }
 
 /* Does a list of its collection show that the object at `path` is missing? */
-static _Bool is_unlisted(struct live_cluster *c, const char *path,
-                         const char *name)
+static bool is_unlisted(struct live_cluster *c, const char *path,
+                        const char *name)
 {
 	char collection[LIVE_CLUSTER_PATH], item[LIVE_CLUSTER_PATH + 300];
 	const struct tally_one *seen;
 	struct err unused = ERR_INIT;   /* the list is only a shortcut */
 
 	if (tally_find(&c->states, path) != NULL || c->failure.kind != ERR_NONE)
-		return 0;
+		return false;
 	str_copy_upto(collection, sizeof(collection), path,
 	              (size_t)(strrchr(path, '/') - path));
 	seen = tally_find(&c->lookups, collection);
 	if (tally_add(&c->lookups, collection,
 	              seen != NULL && seen->count == LOOKUPS_BEFORE_LIST &&
 	              list_names(c, collection), &unused) < 0)
-		return 0;
+		return false;
 	(void)snprintf(item, sizeof(item), "%s/%.280s", collection, name);
 	return tally_find(&c->lookups, collection)->bytes > 0 &&
 	       tally_find(&c->listed, item) == NULL;
@@ -246,7 +246,7 @@ static int read_object(void *arg, const struct record *r, struct json **out,
 void live_cluster_attach(struct live_cluster *c, struct deleted_objects *m)
 {
 	c->m = m;
-	m->compared = 1;
+	m->compared = true;
 	m->now.source = (struct live_objects_source){ look, read_object, c };
 	m->reader->minor = c->minor;
 	m->reader->cluster = NULL;

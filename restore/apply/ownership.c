@@ -60,15 +60,15 @@ static int find_owner(struct live_cluster *c, const struct json *owner,
 	return 0;
 }
 
-static _Bool has_owner(const struct json *list, const struct json *owner)
+static bool has_owner(const struct json *list, const struct json *owner)
 {
 	for (size_t i = 0; i < json_count(list); i++)
 		if (json_is_text(json_item(list, i), "kind",
 		                 json_text_at(owner, "kind")) &&
 		    json_is_text(json_item(list, i), "name",
 		                 json_text_at(owner, "name")))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* managedFields name each owner reference by its UID. */
@@ -86,7 +86,7 @@ static void put_value(struct jsonout *out, const struct json *value)
 {
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 
-	json_print(value, &text, 0);
+	json_print(value, &text, false);
 	jsonout_raw(out, NULL, text.failed ? "null" : text.data);
 	out->b->failed |= text.failed;
 	buf_close(&text);
@@ -135,7 +135,7 @@ static int put_owners(const struct ownership *o, struct live_cluster *c,
 
 /* ---- field managers ---- */
 
-static _Bool is_same_manager(const struct json *a, const struct json *b)
+static bool is_same_manager(const struct json *a, const struct json *b)
 {
 	static const char *const fields[] = {
 		"manager", "operation", "subresource",
@@ -144,19 +144,19 @@ static _Bool is_same_manager(const struct json *a, const struct json *b)
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		if (strcmp(json_text_at(a, fields[i]),
 		           json_text_at(b, fields[i])) != 0)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-static _Bool has_manager(const struct json *list, const struct json *entry)
+static bool has_manager(const struct json *list, const struct json *entry)
 {
 	for (size_t i = 0; i < json_count(list); i++)
 		if (is_same_manager(json_item(list, i), entry))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool is_own(const struct json *entry)
+static bool is_own(const struct json *entry)
 {
 	return json_is_text(entry, "manager", OWN_MANAGER_UNDELETE);
 }
@@ -236,7 +236,7 @@ int ownership_restore(const struct ownership *o, struct live_cluster *c,
 	int rc = -1;
 
 	if (o->managers != NULL)
-		json_print(o->managers, &text, 0);
+		json_print(o->managers, &text, false);
 	begin_patch(&out, p, live, "ownerReferences");
 	if (put_owners(o, c, p, &out, &text, &added, e) < 0 ||
 	    (added > 0 && send_patch(c, p, &out, &patched, e) < 0) ||

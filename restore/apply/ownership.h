@@ -21,7 +21,7 @@ int ownership_read(struct ownership *o, const struct json *stored,
 struct ownership_patch {
 	const char *path;               /* of the object */
 	const struct json *live;        /* as just created or read */
-	_Bool is_new;                   /* nobody else can have deployed it */
+	bool is_new;                    /* nobody else can have deployed it */
 	struct buf *notes;              /* receives a line for each lost owner
 	                                 */
 	int status;                     /* set to that of the last request */

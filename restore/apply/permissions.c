@@ -28,7 +28,7 @@ static void format_review(const struct permission *p, struct buf *out)
 
 /* Ask the API server, as `kubectl auth can-i` does. */
 static int ask(struct live_cluster *c, const struct permission *p,
-               _Bool *out_allowed, struct err *e)
+               bool *out_allowed, struct err *e)
 {
 	struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	struct json *result = NULL;
@@ -63,7 +63,7 @@ void permissions_deny(struct permissions *r, const char *permission)
 int permissions_require(struct permissions *r, const struct permission *p,
                         struct err *e)
 {
-	_Bool allowed = 0;
+	bool allowed = false;
 	char text[600];
 
 	(void)snprintf(text, sizeof(text), "%s %s%s%s", p->verb, p->resource,

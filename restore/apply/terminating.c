@@ -16,13 +16,13 @@
 /* Set *out if the object is restored. A volume that is at risk of being deleted
  * with its claim is added to `hints`. */
 static int is_restored(struct deleted_objects *m, struct document *one,
-                       struct undelete_hints *hints, _Bool *out, struct err *e)
+                       struct undelete_hints *hints, bool *out, struct err *e)
 {
-	struct volumes_plan volume = { .omit = 0 };
+	struct volumes_plan volume = { .omit = false };
 	struct buf notes = BUF_INIT(BUF_MAX_TEXT);      /* the plan has them */
 	enum volume_snapshots_action snapshot;
 	enum controller_owned owned;
-	_Bool new_disk;
+	bool new_disk;
 	const int rc = volume_snapshots_adapt(m, one, &snapshot, &notes, e);
 
 	buf_close(&notes);
@@ -51,7 +51,7 @@ static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
 	char path[LIVE_CLUSTER_PATH];
 	enum live_objects_state state;
 	struct resource_key n;
-	_Bool restored = 0;
+	bool restored = false;
 	struct record r;
 
 	keyspace_get(&c->m->d.view, i, &r);
@@ -149,10 +149,10 @@ static int advise_detaching(const struct cascade *x, const struct document *one,
 static int advise_keeping(const struct cascade *x, const struct document *one,
                           struct err *e)
 {
-	const _Bool is_claim = strcmp(one->names.resource,
-	                              "persistentvolumeclaims") == 0;
+	const bool is_claim = strcmp(one->names.resource,
+	                             "persistentvolumeclaims") == 0;
 	char space[LIVE_CLUSTER_PATH];
-	_Bool unused;
+	bool unused;
 	int rc = 1;
 
 	live_cluster_path("v1", "namespaces", "", one->names.space, space);
@@ -261,7 +261,7 @@ static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
 {
 	char title[ESCAPE_MAX], cause[ESCAPE_MAX], last[ESCAPE_MAX] = "";
 
-	for (_Bool first = 1; ; first = 0) {
+	for (bool first = true; ; first = false) {
 		if (poll_object(c, path, title, cause, e) < 0)
 			return -1;
 		if (title[0] == '\0')
@@ -287,7 +287,7 @@ int terminating_wait(struct live_cluster *c, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_TERMINATING);
 	struct tally paths = TALLY_INIT;
-	_Bool waited;
+	bool waited;
 	int rc;
 
 	/* Volumes and other objects may change during the wait, so choose

@@ -103,11 +103,11 @@ struct transfer {
 	int fd;                         /* of the current file; -1: skip it */
 	uint64_t at;                    /* in that file */
 	uint64_t bytes, unchecked_bytes;
-	_Bool changed, compared;        /* see compare_chunk() */
+	bool changed, compared;         /* see compare_chunk() */
 };
 
 /* This leaves out preallocated segments and an unfinished defragmentation. */
-static _Bool is_wanted(const char *name)
+static bool is_wanted(const char *name)
 {
 	return strcmp(name, "db") == 0 || str_has_suffix(name, ".snap.db") ||
 	       str_has_suffix(name, ".snap") || str_has_suffix(name, ".wal") ||
@@ -202,7 +202,7 @@ static int compare_chunk(void *arg, const void *data, size_t len, struct err *e)
 		n = len < sizeof(own) ? len : sizeof(own);
 		if (file_read_at(t->database, own, n, t->at) != (ssize_t)n ||
 		    memcmp(own, theirs, n) != 0)
-			t->changed = 1;
+			t->changed = true;
 		t->at += n;
 	}
 	t->compared = t->at >= META_BYTES;
@@ -224,7 +224,7 @@ static int fetch_database(struct transfer *t, struct err *e)
 		if (discard(t, e) < 0 || fetch_directory(t, e) < 0)
 			return -1;
 		t->at = 0;
-		t->changed = t->compared = 0;
+		t->changed = t->compared = false;
 		if (t->database >= 0 && download_run(t->host, &d, e) < 0 &&
 		    !t->compared)
 			return -1;
@@ -244,7 +244,7 @@ static uint64_t read_cluster_id(int fd)
 	struct wal_in w = WAL_IN_INIT;
 	struct err ignored = ERR_INIT;
 	struct wal_record r;
-	_Bool found = 0;
+	bool found = false;
 	uint64_t id = 0;
 
 	wal_in_open(&w, fd, 0);
@@ -290,7 +290,7 @@ static int fetch_part(struct transfer *t,
 		return 0;
 	}
 	if (discard(t, &why) < 0)
-		c->has_data = 0;
+		c->has_data = false;
 	return -1;
 }
 

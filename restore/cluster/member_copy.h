@@ -16,7 +16,7 @@ struct member_copy {
 	size_t count, capacity;
 	uint64_t bytes;                 /* without blocks of zeros */
 	uint64_t cluster_id;            /* from the WAL; 0: unknown */
-	_Bool has_data;                 /* a database or a WAL was copied */
+	bool has_data;                  /* a database or a WAL was copied */
 };
 
 /* Create the empty directory `parent`/`name` for a zeroed `c`.  The caller

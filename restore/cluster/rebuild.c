@@ -17,7 +17,7 @@ const struct json *rebuild_record(const struct rebuild *b)
 	return record;
 }
 
-_Bool rebuild_is_from_destination(const struct rebuild *b)
+bool rebuild_is_from_destination(const struct rebuild *b)
 {
 	const struct backup_set *set = b->r->ref.set;
 
@@ -149,9 +149,9 @@ static int check_resumable(struct rebuild *b, struct err *e)
 	const char *id = json_text_at(rebuild_record(b), "id");
 	struct recovery *r = b->r;
 
-	r->task = recovery_decide(r, 0);
+	r->task = recovery_decide(r, false);
 	if (r->id[0] == '\0') {
-		b->committed = 1;
+		b->committed = true;
 		(void)snprintf(r->id, sizeof(r->id), "%s", id);
 	} else if (b->committed) {
 		return err_set(e, ERR_BUSY, "the restore '%s' is unfinished: "

@@ -28,8 +28,8 @@ struct rebuild {
 	char request[BUF_MAX_LINE];     /* the options that select the data */
 	/* A host has data that clients may have changed.  Until then, each run
 	 * starts from the beginning. */
-	_Bool resumes;
-	_Bool committed;                /* only rebuild_finish() remains */
+	bool resumes;
+	bool committed;                 /* only rebuild_finish() remains */
 };
 
 /* Fetch the data and the node files, and run all checks.  Then install the
@@ -38,7 +38,7 @@ int rebuild_plan(struct rebuild *b, struct err *e) MUST_USE;
 /* Return the record of the rebuild on the first host that has one, or NULL. */
 const struct json *rebuild_record(const struct rebuild *b);
 /* Check whether the data comes from a destination. */
-_Bool rebuild_is_from_destination(const struct rebuild *b);
+bool rebuild_is_from_destination(const struct rebuild *b);
 /* Run the steps that follow the commit of the data. */
 int rebuild_finish(struct rebuild *b, struct err *e) MUST_USE;
 

@@ -69,17 +69,17 @@ static int check_apis(const struct rebuild *b, struct err *e)
 	return 0;
 }
 
-static _Bool is_rebuilt(const struct rebuild *b, const char *name)
+static bool is_rebuilt(const struct rebuild *b, const char *name)
 {
 	for (size_t i = 0; i < b->count; i++)
 		if (json_is_text(b->r->unmanaged.check.surveys[i], "etcd.name",
 		                 name))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Had the node stopped reporting before the control plane was lost? */
-static _Bool was_down(const struct rebuild *b, const struct json *node)
+static bool was_down(const struct rebuild *b, const struct json *node)
 {
 	const struct json *ready = json_lookup_item(
 		json_find(node, "status.conditions"), "type", "Ready");
@@ -99,7 +99,7 @@ static int sort_node(const struct rebuild *b, const struct json *node,
 {
 	const char *name = json_text_at(node, "metadata.name");
 	const struct session *s = &b->r->session;
-	const _Bool is_ours = is_rebuilt(b, name);
+	const bool is_ours = is_rebuilt(b, name);
 	const int lost = is_ours ? 0
 	                 : node_objects_is_lost(s, node, b->r->revision, e);
 
@@ -191,7 +191,7 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 	const struct rebuild *b = arg;
 	const struct reporter *events = &b->r->session.events;
 	struct daemon_request request = DAEMON_REQUEST_INIT;
-	const _Bool is_configured =
+	const bool is_configured =
 		json_lookup_flag(record_of(b, h->number), "daemon") ||
 		json_lookup_flag(b->r->unmanaged.check.surveys[h->number],
 		                 "daemon");
@@ -199,7 +199,7 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 
 	reporter_change(events, h->node->address, "daemon",
 	                "installing, and waiting for its first backup");
-	request.recovery = 1;
+	request.recovery = true;
 	if (!is_configured && rebuild_is_from_destination(b))
 		rc = request_source(b, &request, e);
 	else if (!is_configured)

@@ -66,19 +66,19 @@ static int read_backups(struct planning *p, struct err *e)
 
 /* ---- the endpoint ---- */
 
-static _Bool is_new_host(const struct planning *p, const char *word)
+static bool is_new_host(const struct planning *p, const char *word)
 {
 	for (size_t i = 0; i < p->b->count; i++)
 		if (node_plan_is_host(&p->plans[i], word))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* A load balancer or a DNS name can be repointed, unlike a node's address. */
 static int check_old_endpoint(const struct planning *p, struct err *e)
 {
 	const char *host = p->endpoint.host;
-	_Bool was_node = url_list_has(p->backups.members.data, host, NULL);
+	bool was_node = url_list_has(p->backups.members.data, host, NULL);
 
 	if (is_new_host(p, host))
 		return 0;
@@ -114,7 +114,7 @@ static int choose_endpoint(struct planning *p, struct err *e)
 /* This advice would break a running cluster, so it follows all checks. */
 static void advise_on_endpoint(const struct planning *p)
 {
-	_Bool has_moved = 0;
+	bool has_moved = false;
 
 	for (size_t i = 0; i < p->b->count; i++)
 		has_moved |= !url_list_has(p->backups.members.data,

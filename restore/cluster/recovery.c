@@ -44,12 +44,12 @@ int recovery_note(struct recovery_host *own, const char *id, const char *phase,
 {
 	struct recovery_trace *t = find_trace(own, id);
 	enum recovery_phase is = read_phase(phase);
-	const _Bool committed = is == RECOVERY_ENDED;
-	const _Bool in_place = committed ||
+	const bool committed = is == RECOVERY_ENDED;
+	const bool in_place = committed ||
 		strcmp(phase, dir_swap_phase_word(DIR_SWAP_DONE)) == 0;
 
 	if (strcmp(phase, dir_swap_phase_word(DIR_SWAP_ASIDE)) == 0)
-		own->half_replaced = 1;
+		own->half_replaced = true;
 	if (t != NULL) {
 		if (t->phase != is)
 			t->phase = RECOVERY_MOVED;
@@ -125,7 +125,7 @@ size_t recovery_count(const struct recovery *r, enum recovery_phase phase)
 
 /* Do the hosts that still have the old data form a quorum? Hosts that were
  * added to cluster.yml later have no data. */
-static _Bool serves_old_data(const struct recovery *r)
+static bool serves_old_data(const struct recovery *r)
 {
 	size_t all = 0, old = 0;
 
@@ -140,18 +140,18 @@ static _Bool serves_old_data(const struct recovery *r)
 }
 
 /* Have all hosts that take part in the restore completed the swap? */
-static _Bool is_in_place(const struct recovery *r)
+static bool is_in_place(const struct recovery *r)
 {
 	for (size_t i = 0; i < r->session.c.count; i++)
 		if (r->of[i].phase != RECOVERY_NONE && !r->of[i].in_place)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
+enum recovery_task recovery_decide(const struct recovery *r, bool undo)
 {
-	_Bool moved = recovery_count(r, RECOVERY_MOVED) > 0;
-	_Bool everywhere = recovery_count(r, RECOVERY_NONE) == 0;
+	bool moved = recovery_count(r, RECOVERY_MOVED) > 0;
+	bool everywhere = recovery_count(r, RECOVERY_NONE) == 0;
 
 	/* A restore stops nothing until the new data is staged on all hosts. If
 	 * it got that far, the control plane may be down, and needs a full
@@ -168,18 +168,18 @@ enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
 	return RECOVERY_UNDO_FIRST;
 }
 
-_Bool recovery_rebuilds_unmanaged(const struct recovery *r)
+bool recovery_rebuilds_unmanaged(const struct recovery *r)
 {
 	return r->command == RECOVERY_REBUILD && r->session.c.unmanaged;
 }
 
-_Bool recovery_has_target(const struct recovery *r)
+bool recovery_has_target(const struct recovery *r)
 {
 	return r->ref.kind != BACKUP_NEWEST || pitr_is_asked(&r->target) ||
 	       r->target.timeline != NULL;
 }
 
-_Bool recovery_undoes(const struct recovery *r)
+bool recovery_undoes(const struct recovery *r)
 {
 	return r->task == RECOVERY_UNDO || r->task == RECOVERY_UNDO_REST;
 }
@@ -217,7 +217,7 @@ static const char *last_component(const struct recovery *r,
 static int find_new_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
-	_Bool exists = 0;
+	bool exists = false;
 	int rc = component_has(h, last_component(r, h), &exists, e);
 
 	if ((h->node->roles & CONFIG_ETCD) != 0)
@@ -256,8 +256,8 @@ static int check_certs(struct session *session, struct err *e)
 {
 	struct pki_changes stale = PKI_CHANGES_INIT;
 	int64_t now = clock_wall_ns() / CLOCK_NS;
-	int rc = pki_update(&session->state, &session->c, CERT_RSA_2048, now, 0,
-	                    &stale, e);
+	int rc = pki_update(&session->state, &session->c, CERT_RSA_2048, now,
+	                    false, &stale, e);
 
 	for (size_t i = 0; rc == 0 && i < stale.count; i++) {
 		const char *name = stale.list[i].name;
@@ -282,7 +282,7 @@ static int check_certs(struct session *session, struct err *e)
 
 int recovery_inspect(struct recovery *r, struct err *e)
 {
-	const _Bool managed = !r->session.c.unmanaged;
+	const bool managed = !r->session.c.unmanaged;
 	struct fleet *f = &r->session.fleet;
 
 	r->of = calloc(f->count + 1, sizeof(*r->of));

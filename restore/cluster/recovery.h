@@ -65,8 +65,8 @@ enum recovery_command {
 struct recovery_trace {
 	char id[160];
 	enum recovery_phase phase;
-	_Bool in_place;                 /* all directories have the new data */
-	_Bool committed;                /* at least one has committed it */
+	bool in_place;                  /* all directories have the new data */
+	bool committed;                 /* at least one has committed it */
 };
 
 struct recovery_host {
@@ -74,8 +74,8 @@ struct recovery_host {
 	struct recovery_trace *traces;  /* all restores on this host */
 	size_t trace_count, trace_capacity;
 	enum recovery_phase phase;      /* of the restore r->id */
-	_Bool in_place;                 /* an earlier run completed its swap */
-	_Bool half_replaced;            /* a member replacement was interrupted
+	bool in_place;                  /* an earlier run completed its swap */
+	bool half_replaced;             /* a member replacement was interrupted
 	                                 * while it moved the old data aside */
 	uint64_t revision, hash, keys;  /* of the staged data; 0 if another run
 	                                 * staged it */
@@ -96,19 +96,19 @@ struct recovery {
 	struct pitr target;             /* the recovery target */
 	char at[TIME_PARSE_TEXT];       /* stores `target.at` as an absolute
 	                                 * time */
-	_Bool explicit_target;          /* refuse a plain "latest" while etcd
+	bool explicit_target;           /* refuse a plain "latest" while etcd
 	                                 * has quorum */
 	/* The interrupted run had the same target, such as "10m". */
-	_Bool repeats;
+	bool repeats;
 	struct locator locator;
-	_Bool other_cluster;            /* allow a different cluster's
+	bool other_cluster;             /* allow a different cluster's
 	                                 * snapshot */
 	const char *history;            /* the host whose history is kept */
-	_Bool include_doubtful;         /* see rescue_options */
-	_Bool accept_loss;              /* continue if the members' files are
+	bool include_doubtful;          /* see rescue_options */
+	bool accept_loss;               /* continue if the members' files are
 	                                 * damaged or unreadable */
-	_Bool accept_missing_keys;      /* or if Secrets cannot be decrypted */
-	_Bool abandon_old_cluster;      /* see rebuild_guard.h */
+	bool accept_missing_keys;       /* or if Secrets cannot be decrypted */
+	bool abandon_old_cluster;       /* see rebuild_guard.h */
 	struct backup_ref ref;          /* the command's argument */
 	struct snapshot_file from;      /* the snapshot that was opened last */
 	int file;                       /* the verified plaintext, or -1 */
@@ -118,14 +118,14 @@ struct recovery {
 	char path[40];                  /* opens `archive`, or else `file`; not
 	                                 * for messages */
 	struct verify_report report;    /* of `file` */
-	_Bool own_data;                 /* taken from the members */
-	_Bool compared_files;           /* chosen by a copy of their files */
+	bool own_data;                  /* taken from the members */
+	bool compared_files;            /* chosen by a copy of their files */
 	uint64_t revision, image_bytes, keys;
 	uint32_t status_hash;
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */
-	_Bool committed;                /* by an earlier run, on any host */
-	_Bool lost_are_replaced;        /* the cluster is complete without the
+	bool committed;                 /* by an earlier run, on any host */
+	bool lost_are_replaced;         /* the cluster is complete without the
 	                                 * members in --lost */
 	struct nodes before;            /* node status in the restored data */
 	struct rollout rollout;         /* creates the objects that the snapshot
@@ -151,16 +151,16 @@ void recovery_find_begun(struct recovery *r);
 /* Count the etcd hosts in `phase`. */
 size_t recovery_count(const struct recovery *r, enum recovery_phase phase);
 /* Choose the task; `undo` is set if the user requested a rollback. */
-enum recovery_task recovery_decide(const struct recovery *r, _Bool undo);
+enum recovery_task recovery_decide(const struct recovery *r, bool undo);
 /* Is this `restore rebuild --ssh`?  Its hosts have no old data; see
  * rebuild.h. */
-_Bool recovery_rebuilds_unmanaged(const struct recovery *r);
+bool recovery_rebuilds_unmanaged(const struct recovery *r);
 #define RECOVERY_REBUILD_HINT "the rebuild is unfinished: run the command " \
 	"again to resume it"
 /* After recovery_source_find(): was anything but the newest state requested? */
-_Bool recovery_has_target(const struct recovery *r);
+bool recovery_has_target(const struct recovery *r);
 /* Is the task a rollback? */
-_Bool recovery_undoes(const struct recovery *r);
+bool recovery_undoes(const struct recovery *r);
 /* Run `lifeboat-onhost swap WHAT ID` on the member's directories. `output` may
  * be NULL. */
 int recovery_swap(const struct recovery *r, struct fleet_host *h,
@@ -182,7 +182,7 @@ int recovery_task_dry_run(struct recovery *r, const struct settings *s,
 int recovery_task_resume(struct recovery *r, const char *snapshot,
                          struct err *e) MUST_USE;
 /* Would --abort only start components, without rolling back any data? */
-_Bool recovery_task_only_starts(const struct recovery *r);
+bool recovery_task_only_starts(const struct recovery *r);
 
 /* ---- the snapshot ---- */
 
@@ -203,7 +203,7 @@ int recovery_source_open(struct recovery *r, struct pitr target,
                          struct err *e) MUST_USE;
 int recovery_source_open_file(struct recovery *r, struct err *e) MUST_USE;
 /* Has the data been fetched? */
-_Bool recovery_source_is_open(const struct recovery *r);
+bool recovery_source_is_open(const struct recovery *r);
 /* After the last check of r->file: close it unless r->path refers to it. */
 void recovery_source_keep_upload(struct recovery *r);
 void recovery_source_close(struct recovery *r);

@@ -13,7 +13,7 @@ enum { LISTED_MAX = 8, QUERIED_MAX_BYTES = 64 << 20 };
 struct object_list {
 	size_t count, listed;           /* `names` has the listed ones */
 	size_t system_count;            /* in kube-system */
-	_Bool has_user_objects;         /* outside kube-system */
+	bool has_user_objects;          /* outside kube-system */
 	char names[270];
 };
 
@@ -21,11 +21,11 @@ struct changes {
 	const struct keyspace *restored;
 	size_t next;                    /* its first key that is not compared */
 	struct object_list written, deleted;
-	_Bool too_large;                /* the database was not queried */
+	bool too_large;                 /* the database was not queried */
 };
 
 /* Kubernetes recreates these objects. */
-static _Bool is_transient(const char *name)
+static bool is_transient(const char *name)
 {
 	static const char *const kinds[] = {
 		"events/", "leases/", "masterleases/", "endpointslices/",
@@ -34,8 +34,8 @@ static _Bool is_transient(const char *name)
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if (strncmp(name, kinds[i], strlen(kinds[i])) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void add_object(struct object_list *l, const void *key, size_t len)
@@ -43,7 +43,7 @@ static void add_object(struct object_list *l, const void *key, size_t len)
 	static const char registry[] = "/registry/";
 	size_t at = strlen(l->names);
 	char name[200];
-	_Bool is_system;
+	bool is_system;
 
 	(void)snprintf(name, sizeof(name), "%.*s", (int)len, (const char *)key);
 	if (strncmp(name, registry, strlen(registry)) == 0)
@@ -54,7 +54,7 @@ static void add_object(struct object_list *l, const void *key, size_t len)
 	/* The control plane's own changes must not hide those of users. */
 	is_system = strstr(name, "/kube-system/") != NULL;
 	if (!is_system && !l->has_user_objects) {
-		l->has_user_objects = 1;
+		l->has_user_objects = true;
 		l->listed = at = 0;
 	}
 	l->count++;
@@ -110,8 +110,8 @@ static int compare_keys(struct etcd_client *client, int restored,
                         struct changes *c, struct err *e)
 {
 	const struct etcd_kv_range all = {
-		.key = { "", 1 }, .end = { "", 1 }, .keys_only = 1,
-		.serializable = 1,
+		.key = { "", 1 }, .end = { "", 1 }, .keys_only = true,
+		.serializable = true,
 	};
 	const struct keyspace_options keys = { .filter.keep = keep_key };
 	struct database d = DATABASE_INIT;

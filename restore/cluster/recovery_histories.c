@@ -9,8 +9,8 @@
 
 /* The files of a host without an etcd may be left over from any cluster, unless
  * the backups have the same cluster ID. */
-_Bool recovery_histories_is_candidate(const struct recovery_rescue *x,
-                                      size_t host)
+bool recovery_histories_is_candidate(const struct recovery_rescue *x,
+                                     size_t host)
 {
 	const struct member_copy *c = &x->of[host].copy;
 
@@ -19,7 +19,7 @@ _Bool recovery_histories_is_candidate(const struct recovery_rescue *x,
 	        (c->cluster_id != 0 && c->cluster_id == x->newest_cluster_id));
 }
 
-static _Bool takes_part(const struct recovery_rescue *x, size_t host)
+static bool takes_part(const struct recovery_rescue *x, size_t host)
 {
 	const struct member_copy *c = &x->of[host].copy;
 
@@ -27,8 +27,8 @@ static _Bool takes_part(const struct recovery_rescue *x, size_t host)
 		if (recovery_histories_is_candidate(x, i) &&
 		    (i == host || (c->cluster_id != 0 &&
 		                   c->cluster_id == x->of[i].copy.cluster_id)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Add the hosts that take part and, unless `only` is NULL, are in `only`. */
@@ -45,7 +45,7 @@ static int add_history(struct recovery_rescue *x,
 		if (!takes_part(x, i) ||
 		    (only != NULL && !only->has_argument[argument++]))
 			continue;
-		h->has_host[i] = 1;
+		h->has_host[i] = true;
 		buf_printf(&text, "%s%s", h->host_count++ > 0 ? ", " : "",
 		           address_of(x, i));
 		if (x->of[i].copy.cluster_id != 0)
@@ -105,7 +105,7 @@ int recovery_histories_choose(struct recovery_rescue *x, struct err *e)
 
 /* A higher revision may be that of a member that missed a restore.  It decides
  * only together with a majority, or against a member that started empty. */
-static _Bool is_evident(const struct recovery_rescue *x)
+static bool is_evident(const struct recovery_rescue *x)
 {
 	const struct history *best = x->best != NULL ? x->best->history : NULL;
 	size_t hosts = 0;
@@ -120,9 +120,9 @@ static _Bool is_evident(const struct recovery_rescue *x)
 		      timeline_is_reset(h->revision, 0, best->revision, 0)) &&
 		    !(2 * best->host_count > hosts &&
 		      h->revision < best->revision))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 int recovery_histories_check(const struct recovery_rescue *x, struct err *e)

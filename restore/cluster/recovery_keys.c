@@ -10,7 +10,7 @@ struct inspection {
 	const struct db_check_summary *sum;
 	int fd;
 	struct database data;           /* opened on first use */
-	_Bool opened;
+	bool opened;
 	struct key_set keys;
 };
 
@@ -41,7 +41,7 @@ static void hint_at_keys(const struct recovery *r, struct err *e)
 /* The members' own data is no less readable after the restore, and a resumed
  * restore was accepted when it began. With a cluster.yml, --other-cluster
  * accepts all keys that differ from those of the state. */
-static _Bool only_warns(const struct recovery *r)
+static bool only_warns(const struct recovery *r)
 {
 	return r->accept_missing_keys || r->own_data ||
 	       (r->other_cluster && !r->session.c.unmanaged) ||
@@ -58,7 +58,7 @@ static int check(struct inspection *x, struct err *e)
 		return 0;
 	if (!x->opened && key_check_open(&x->data, x->fd, e) < 0)
 		return -1;
-	x->opened = 1;
+	x->opened = true;
 	if (key_check_view(&c, &x->data.view, e) < 0)
 		return -1;
 	result = key_check_describe(&c, text);

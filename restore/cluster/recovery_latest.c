@@ -148,7 +148,7 @@ static int fetch_served(struct recovery *r, const struct offer *b,
 		               b->newest->last);
 	reporter_change(&r->session.events, h->node->address, "live etcd data",
 	                what);
-	r->own_data = 1;
+	r->own_data = true;
 	return recovery_survivor_fetch(r, h, e);
 }
 
@@ -180,7 +180,7 @@ static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
 		rc = open_backups(r, b, recovery_rescue_revision(x),
 		                  recovery_rescue_beats(x), e);
 	r->own_data = rc > 0;
-	r->compared_files = 1;
+	r->compared_files = true;
 	if (rc < 0)
 		return -1;
 	report_source(r, recovery_rescue_revision(x), b);
@@ -228,7 +228,7 @@ int recovery_latest(struct recovery *r, struct err *e)
 	else if (r->history != NULL)
 		(void)err_set(e, ERR_CORRUPT, "--history: no data can be "
 		              "rescued from the files of '%.200s'", r->history);
-	else if (recovery_rescue_check_loss(x, 0, e) == 0)
+	else if (recovery_rescue_check_loss(x, false, e) == 0)
 		rc = fetch_served(r, &b, e);
 out:
 	recovery_rescue_free(x);

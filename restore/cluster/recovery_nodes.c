@@ -16,27 +16,27 @@
  * independently, so it can start a restored Pod with a later Secret. */
 #define DISCARDED_VALUES "discarded values of Secrets and ConfigMaps"
 
-static _Bool is_control_plane(const struct nodes *all, size_t i)
+static bool is_control_plane(const struct nodes *all, size_t i)
 {
 	return node_objects_is_control_plane(
 		json_item(json_find(all->json, "items"), i));
 }
 
-static _Bool is_on(const struct nodes_one *node, const struct config_node *host)
+static bool is_on(const struct nodes_one *node, const struct config_node *host)
 {
 	return strcasecmp(node->name, host->name) == 0 ||
 	       strcmp(node->address, host->internal) == 0;
 }
 
-static _Bool is_on_any(const struct recovery *r, const struct nodes_one *node)
+static bool is_on_any(const struct recovery *r, const struct nodes_one *node)
 {
 	for (size_t i = 0; i < r->session.c.count; i++)
 		if (is_on(node, &r->session.c.nodes[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool is_lost(const struct recovery *r, const struct nodes_one *node)
+static bool is_lost(const struct recovery *r, const struct nodes_one *node)
 {
 	const struct buf *omitted = &r->unmanaged.check.omitted;
 
@@ -52,7 +52,7 @@ static const char *find_unmarked(const struct recovery *r,
 {
 	const struct json *survey = r->unmanaged.check.surveys[host];
 	const char *hostname = r->session.c.nodes[host].name;
-	const _Bool is_stacked =
+	const bool is_stacked =
 		str_has_suffix(json_text_at(survey, "etcd.source"), ".yaml");
 	const char *name = is_stacked ? json_text_at(survey, "etcd.name")
 	                              : hostname;

@@ -87,7 +87,7 @@ static void report_loss(const struct recovery_rescue *x,
 }
 
 static void report_quorum(const struct recovery_rescue *x,
-                          const struct rescue_report *result, _Bool has_all)
+                          const struct rescue_report *result, bool has_all)
 {
 	const struct reporter *events = &x->r->session.events;
 	char count[40], text[200];
@@ -157,12 +157,12 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
 }
 
 /* Of two attempts for one history, the later one has more sources. */
-static _Bool is_better(const struct attempt *a, const struct attempt *best)
+static bool is_better(const struct attempt *a, const struct attempt *best)
 {
 	const struct rescue_report *x = rescue_result(a->rescue), *y;
 
 	if (best == NULL)
-		return 1;
+		return true;
 	y = rescue_result(best->rescue);
 	if (a->history != best->history)
 		return x->revision > y->revision;
@@ -171,7 +171,7 @@ static _Bool is_better(const struct attempt *a, const struct attempt *best)
 }
 
 static void mark_unusable(struct recovery_rescue *x, const struct history *h,
-                          _Bool unusable)
+                          bool unusable)
 {
 	for (size_t i = 0; i < x->count; i++)
 		if (h->has_host[i])
@@ -183,7 +183,7 @@ static void keep_better(struct recovery_rescue *x, struct attempt *a)
 {
 	struct attempt *worse = a;
 
-	mark_unusable(x, a->history, 0);
+	mark_unusable(x, a->history, false);
 	a->history->revision = rescue_result(a->rescue)->revision;
 	if (is_better(a, x->best)) {
 		worse = x->best;
@@ -209,9 +209,9 @@ static int report_failure(struct recovery_rescue *x, const struct attempt *a,
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	if (x->backup_paths.count == 0)
-		mark_unusable(x, a->history, 1);
+		mark_unusable(x, a->history, true);
 	else if (count_histories(a, e) > 1)
-		x->backups_differ = 1;
+		x->backups_differ = true;
 	/* This drops the hints, which are for `lifeboat rescue`. */
 	shorten(x, e->text, text);
 	reporter_warn(&x->r->session.events, "etcd files", "%s", text);
@@ -219,7 +219,7 @@ static int report_failure(struct recovery_rescue *x, const struct attempt *a,
 }
 
 static int rescue_history(struct recovery_rescue *x, struct history *h,
-                          _Bool may_split, struct err *e)
+                          bool may_split, struct err *e)
 {
 	struct attempt *a = calloc(1, sizeof(*a));
 	int rc;
@@ -247,7 +247,7 @@ static int rescue_each(struct recovery_rescue *x, struct err *e)
 		if ((x->chosen == NULL || x->chosen == h) &&
 		    (x->backup_cluster_id == 0 || h->cluster_id == 0 ||
 		     h->cluster_id == x->backup_cluster_id) &&
-		    rescue_history(x, h, 0, e) < 0)
+		    rescue_history(x, h, false, e) < 0)
 			return -1;
 	}
 	return recovery_histories_check(x, e);
@@ -257,7 +257,7 @@ static int rescue_members(struct recovery_rescue *x, struct err *e)
 {
 	if (recovery_histories_open(x, e) < 0 ||
 	    (x->history_count == 1 &&
-	     rescue_history(x, x->histories, 1, e) < 0))
+	     rescue_history(x, x->histories, true, e) < 0))
 		return -1;
 	if (x->r->history != NULL && recovery_histories_choose(x, e) < 0)
 		return -1;
@@ -282,7 +282,7 @@ static int copy_member(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	if (e->kind == ERR_STOPPED)
 		return -1;
-	own->unread = 1;
+	own->unread = true;
 	err_join_hints(e);
 	reporter_warn(events, h->node->address, "cannot copy etcd's files: %s",
 	              e->text);
@@ -306,7 +306,7 @@ int recovery_rescue_new(struct recovery_rescue **out, struct recovery *r,
 	x->newest_cluster_id = cluster_id;
 	if (socket_dir_open(&x->links, e) < 0)
 		return -1;
-	progress_start_brief(&x->bar, 2, "fetch", 0, 0);
+	progress_start_brief(&x->bar, 2, "fetch", 0, false);
 	rc = fleet_all(&r->session.fleet, CONFIG_ETCD, copy_member, x, e);
 	progress_end(&x->bar);
 	return rc < 0 ? -1 : rescue_members(x, e);
@@ -338,7 +338,7 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
 	    snapshot_file_open(&file, x->r->identity, &fd, e) < 0 ||
 	    add_backup(x, base->name, fd, e) < 0)
 		return -1;
-	l->downloads = 1;
+	l->downloads = true;
 	for (size_t i = 0; c != NULL && i < c->count; i++) {
 		if (!changelog_index_needs(l, c, c->first + i, base->revision,
 		                           c->last))
@@ -357,16 +357,16 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
 
 /* ---- the result ---- */
 
-static _Bool has_unusable(const struct recovery_rescue *x)
+static bool has_unusable(const struct recovery_rescue *x)
 {
 	for (size_t i = 0; i < x->count; i++)
 		if (x->of[i].unusable)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Check whether the result has every write that its members acknowledged. */
-static _Bool is_whole_history(const struct recovery_rescue *x)
+static bool is_whole_history(const struct recovery_rescue *x)
 {
 	return x->best != NULL && result_of(x)->unknown_end == NULL &&
 	       !rescue_has_loss(result_of(x));
@@ -374,7 +374,7 @@ static _Bool is_whole_history(const struct recovery_rescue *x)
 
 /* The quorum of a cluster that a wiped member has started on its own says
  * nothing about the other hosts. */
-static _Bool covers_all_hosts(const struct recovery_rescue *x)
+static bool covers_all_hosts(const struct recovery_rescue *x)
 {
 	unsigned hosts = 0;
 
@@ -383,15 +383,15 @@ static _Bool covers_all_hosts(const struct recovery_rescue *x)
 	return is_whole_history(x) && result_of(x)->voters >= hosts;
 }
 
-static _Bool has_files(const struct recovery_rescue *x)
+static bool has_files(const struct recovery_rescue *x)
 {
 	for (size_t i = 0; i < x->count; i++)
 		if (x->of[i].copy.has_data)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool recovery_rescue_has_gaps(const struct recovery_rescue *x)
+bool recovery_rescue_has_gaps(const struct recovery_rescue *x)
 {
 	const struct rescue_report *result = result_of(x);
 
@@ -417,10 +417,10 @@ uint64_t recovery_rescue_beats(const struct recovery_rescue *x)
 }
 
 /* Report the hosts that add nothing.  Returns true if one has other data. */
-static _Bool report_unused(const struct recovery_rescue *x)
+static bool report_unused(const struct recovery_rescue *x)
 {
 	const struct reporter *events = &x->r->session.events;
-	_Bool found = 0;
+	bool found = false;
 
 	for (size_t i = 0; i < x->count; i++) {
 		const struct member_files *own = &x->of[i];
@@ -438,7 +438,7 @@ static _Bool report_unused(const struct recovery_rescue *x)
 		reporter_warn(events, address_of(x, i), "the files in '%.200s' "
 		              "are not used: they may belong to another etcd "
 		              "cluster or history", x->r->of[i].etcd.is.data);
-		found = 1;
+		found = true;
 	}
 	return found;
 }
@@ -446,7 +446,7 @@ static _Bool report_unused(const struct recovery_rescue *x)
 void recovery_rescue_report(const struct recovery_rescue *x)
 {
 	const struct rescue_report *result = result_of(x);
-	const _Bool has_other_data = report_unused(x);
+	const bool has_other_data = report_unused(x);
 	char text[200];
 
 	if (result == NULL)
@@ -463,13 +463,13 @@ void recovery_rescue_report(const struct recovery_rescue *x)
 	              x->backup_revision <= result->revision);
 }
 
-static _Bool has_lost_end(const struct rescue_report *result)
+static bool has_lost_end(const struct rescue_report *result)
 {
 	return revision_set_has(&result->lost,
 	                        revision_set_at(REVISION_SET_END - 1));
 }
 
-int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
+int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
                                struct err *e)
 {
 	const struct rescue_report *result = result_of(x);

@@ -19,7 +19,7 @@ int recovery_rescue_new(struct recovery_rescue **out, struct recovery *r,
                         uint64_t backup_revision, uint64_t cluster_id,
                         struct err *e) MUST_USE;
 /* Check whether there are files, but they do not give the complete data. */
-_Bool recovery_rescue_has_gaps(const struct recovery_rescue *x);
+bool recovery_rescue_has_gaps(const struct recovery_rescue *x);
 /* Try again with the snapshot and the change log of a plan for r->ref. */
 int recovery_rescue_add_backups(struct recovery_rescue *x,
                                 const struct pitr_plan *plan,
@@ -33,7 +33,7 @@ uint64_t recovery_rescue_revision(const struct recovery_rescue *x);
 uint64_t recovery_rescue_beats(const struct recovery_rescue *x);
 /* Fail if the operator has not accepted a loss.  `is_chosen` says whether the
  * result is restored, or other data that is at least as new. */
-int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
+int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
                                struct err *e) MUST_USE;
 /* Write the result as a snapshot to an anonymous file. */
 int recovery_rescue_open(struct recovery_rescue *x, int *out_fd,

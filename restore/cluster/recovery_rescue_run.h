@@ -9,24 +9,24 @@
 
 struct member_files {
 	struct member_copy copy;
-	_Bool unread;                   /* the copy is incomplete */
-	_Bool unusable;                 /* the rescue of its history failed */
+	bool unread;                    /* the copy is incomplete */
+	bool unusable;                  /* the rescue of its history failed */
 };
 
 /* The hosts whose files do not contradict each other. */
 struct history {
-	_Bool *has_host;                /* indexed by host number */
+	bool *has_host;                 /* indexed by host number */
 	size_t host_count;
 	uint64_t cluster_id;            /* 0: no WAL names one */
 	uint64_t revision;              /* 0: unknown */
-	_Bool began_empty;
+	bool began_empty;
 	char description[200];
 };
 
 /* The rescue of one history. */
 struct attempt {
 	struct history *history;
-	_Bool with_backups;
+	bool with_backups;
 	struct strvec paths;
 	struct rescue_options options;
 	struct rescue *rescue;
@@ -45,7 +45,7 @@ struct recovery_rescue {
 	struct history *histories;
 	size_t history_count;
 	struct history *chosen;         /* by the user; or NULL */
-	_Bool backups_differ;           /* they have another history */
+	bool backups_differ;            /* they have another history */
 	struct attempt *best;           /* NULL if all have failed */
 	size_t count;
 	struct member_files of[];       /* indexed by host number */
@@ -60,8 +60,8 @@ static inline const char *address_of(const struct recovery_rescue *x,
 /* ---- recovery_histories.c ---- */
 
 /* Check whether the files of a host certainly belong to an etcd member. */
-_Bool recovery_histories_is_candidate(const struct recovery_rescue *x,
-                                      size_t host);
+bool recovery_histories_is_candidate(const struct recovery_rescue *x,
+                                     size_t host);
 /* Begin with one history of all usable hosts, or with none. */
 int recovery_histories_open(struct recovery_rescue *x, struct err *e) MUST_USE;
 /* Replace that history with those that its rescue has found. */

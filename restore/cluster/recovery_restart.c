@@ -18,7 +18,7 @@ enum { STOP_S = 10 };
 enum { HEAD_START_MS = 10000 };
 
 /* May this run apply cluster.yml to the hosts and to the cluster? */
-static _Bool applies_config(const struct recovery *r)
+static bool applies_config(const struct recovery *r)
 {
 	return !recovery_undoes(r) && !r->session.c.unmanaged;
 }
@@ -26,7 +26,7 @@ static _Bool applies_config(const struct recovery *r)
 /* ---- containers that refer to old hosts ---- */
 
 /* Is the comma-separated list `a` a subset of `b`? */
-static _Bool is_within(const char *a, const char *b)
+static bool is_within(const char *a, const char *b)
 {
 	while (a[0] != '\0') {
 		size_t n = strcspn(a, ",");
@@ -38,16 +38,16 @@ static _Bool is_within(const char *a, const char *b)
 			at += at[0] == ',';
 		}
 		if (at[0] == '\0')
-			return 0;
+			return false;
 		a += n + (a[n] == ',');
 	}
-	return 1;
+	return true;
 }
 
 /* Do the hosts in the container's `flag` differ from those in cluster.yml? */
 static int compare_hosts(const struct recovery *r, const struct fleet_host *h,
                          const struct observed_container *is, const char *flag,
-                         _Bool *out, struct err *e)
+                         bool *out, struct err *e)
 {
 	const char *has = observed_flag(is, flag);
 	const char *wants;
@@ -69,7 +69,7 @@ static int compare_hosts(const struct recovery *r, const struct fleet_host *h,
  * and set *out if so. Otherwise, an API server could read stale data from a
  * former member that comes back. */
 static int renew(struct recovery *r, struct fleet_host *h, const char *name,
-                 const char *flag, _Bool *out, struct err *e)
+                 const char *flag, bool *out, struct err *e)
 {
 	const char *const names[] = { name, NULL };
 	struct deploy p = { .session = &r->session, .names = names };
@@ -77,7 +77,7 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 	struct err why = ERR_INIT;
 	int rc;
 
-	*out = 0;
+	*out = false;
 	rc = component_read(h, name, &all, &why);
 	if (rc == 0)
 		rc = compare_hosts(r, h, &all.list[0], flag, out, e);
@@ -93,7 +93,7 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 
 /* May a running component have cached data that etcd no longer serves? A
  * restore swaps the data even if the components of a node still run. */
-static _Bool may_be_stale(const struct recovery *r, const char *name)
+static bool may_be_stale(const struct recovery *r, const char *name)
 {
 	if (r->task == RECOVERY_RESUME_REST)
 		return strcmp(name, "kubelet") == 0 ||
@@ -106,7 +106,7 @@ static _Bool may_be_stale(const struct recovery *r, const char *name)
 static int restart(struct recovery *r, struct fleet_host *h, const char *name,
                    struct err *e)
 {
-	_Bool exists = 0, runs = 0;
+	bool exists = false, runs = false;
 
 	if (component_runs(h, name, &runs, e) < 0 ||
 	    (!runs && component_has(h, name, &exists, e) < 0))
@@ -128,7 +128,7 @@ static int wait_api(struct recovery *r, struct fleet_host *h,
                     const char *health, struct err *e)
 {
 	struct desired_container c = { .name = "kube-apiserver" };
-	_Bool exists = 0;
+	bool exists = false;
 
 	(void)snprintf(c.health, sizeof(c.health), "https://127.0.0.1:6443/%s",
 	               health);
@@ -141,7 +141,7 @@ static int wait_api(struct recovery *r, struct fleet_host *h,
  * several seconds to start. */
 static int start_api(struct recovery *r, struct fleet_host *h, struct err *e)
 {
-	_Bool renewed = 0;
+	bool renewed = false;
 
 	if (applies_config(r) &&
 	    renew(r, h, "kube-apiserver", "--etcd-servers", &renewed, e) < 0)
@@ -195,7 +195,7 @@ static int restart_controllers(struct fleet_host *h, void *arg, struct err *e)
 static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct recovery *r = arg;
-	_Bool exists = 0;
+	bool exists = false;
 
 	if (component_has(h, "kubelet", &exists, e) < 0 ||
 	    (exists && component_pause(h, "kubelet", 1, e) < 0))
@@ -217,7 +217,7 @@ void recovery_restart_stop_kubelets(struct recovery *r)
 static int restart_node(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
-	_Bool renewed;
+	bool renewed;
 
 	if (applies_config(r) &&
 	    renew(r, h, "nginx-proxy", "CP_HOSTS", &renewed, e) < 0)

@@ -11,7 +11,7 @@
 #define LARGE_BYTES (UINT64_C(256) << 20)
 
 /* If no member responds, the snapshots report the error. */
-static _Bool is_large(const struct recovery *r)
+static bool is_large(const struct recovery *r)
 {
 	const struct fleet *f = &r->session.fleet;
 	struct etcd_maintenance_status is;
@@ -22,11 +22,11 @@ static _Bool is_large(const struct recovery *r)
 		if (h->up && (h->node->roles & CONFIG_ETCD) != 0 &&
 		    member_status(h, &r->session.id, &is, &ignored) == 0)
 			return is.db_size > LARGE_BYTES;
-	return 0;
+	return false;
 }
 
 /* The daemon writes a change log unless pitr_window is 0. */
-static _Bool has_change_log(const struct config *c)
+static bool has_change_log(const struct config *c)
 {
 	static const char key[] = "services.etcd.pitr_window";
 	struct err ignored = ERR_INIT;
@@ -39,12 +39,12 @@ static _Bool has_change_log(const struct config *c)
 
 /* RKE's own snapshot container has the same name.  If the host cannot be asked,
  * the snapshot reports the error. */
-static _Bool runs_daemon(struct fleet_host *h)
+static bool runs_daemon(struct fleet_host *h)
 {
 	struct observed all = OBSERVED_INIT;
 	struct err ignored = ERR_INIT;
 	const char *config = NULL;
-	_Bool runs;
+	bool runs;
 
 	if (component_read(h, "etcd-rolling-snapshots", &all, &ignored) == 0)
 		config = observed_flag(&all.list[0], "--config");
@@ -59,7 +59,7 @@ static _Bool runs_daemon(struct fleet_host *h)
 static void take_in_turn(struct recovery *r)
 {
 	struct fleet *f = &r->session.fleet;
-	_Bool taken = 0;
+	bool taken = false;
 
 	for (size_t i = 0; i < f->count; i++) {
 		struct fleet_host *h = &f->hosts[i];
@@ -82,14 +82,14 @@ static void take_in_turn(struct recovery *r)
  * the data that the restore discarded. */
 int recovery_snapshot(struct recovery *r, struct err *e)
 {
-	const _Bool unmanaged = r->session.c.unmanaged;
+	const bool unmanaged = r->session.c.unmanaged;
 
 	if (unmanaged)
 		recovery_unmanaged_snapshots(r);
 	else if (has_change_log(&r->session.c) && is_large(r))
 		take_in_turn(r);
 	else
-		snapshots_take(&r->session, NULL, 1, NULL);
+		snapshots_take(&r->session, NULL, true, NULL);
 	return fleet_failure(&r->session.fleet, unmanaged ? ~0U : CONFIG_ETCD,
 	                     e) == 0 ? 0
 	       : err_wrap(e, "the cluster is restored, but taking a new "

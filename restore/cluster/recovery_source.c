@@ -21,11 +21,11 @@
 static int add_hosts(const struct locator *l, struct backup_set *s,
                      struct err *e)
 {
-	s->announces = 0;               /* report_choice() does that */
+	s->announces = false;           /* report_choice() does that */
 	return cluster_backups_add(s, (void *)(uintptr_t)l->arg, e);
 }
 
-static _Bool is_on_hosts(const struct recovery *r)
+static bool is_on_hosts(const struct recovery *r)
 {
 	return r->ref.set != NULL && r->ref.set == r->locator.hosts;
 }
@@ -68,7 +68,7 @@ int recovery_source_find(struct recovery *r, const char *arg, struct err *e)
 
 /* ---- opening a backup ---- */
 
-_Bool recovery_source_is_open(const struct recovery *r)
+bool recovery_source_is_open(const struct recovery *r)
 {
 	return r->file >= 0 || r->archive >= 0;
 }
@@ -172,8 +172,8 @@ int recovery_source_open_file(struct recovery *r, struct err *e)
 static int search(struct recovery *r, const struct pitr *target, struct err *e)
 {
 	const struct backup_set *s = r->ref.set;
-	const _Bool is_first = is_on_hosts(r) &&
-	                       s->points.faults.snapshot.kind == ERR_NONE;
+	const bool is_first = is_on_hosts(r) &&
+	                      s->points.faults.snapshot.kind == ERR_NONE;
 	const int rc = pitr_open(target, &r->ref, r->identity, print_notice,
 	                         &r->from, &r->file, e);
 	struct snapshot_file f;
@@ -192,7 +192,7 @@ static int search(struct recovery *r, const struct pitr *target, struct err *e)
 }
 
 /* Without a key, all copies of a named snapshot would fail alike. */
-static _Bool tries_another(const struct recovery *r, const struct err *why)
+static bool tries_another(const struct recovery *r, const struct err *why)
 {
 	return (why->kind != ERR_REFUSED || r->identity != NULL ||
 	        r->ref.kind == BACKUP_NEWEST) &&
@@ -201,7 +201,7 @@ static _Bool tries_another(const struct recovery *r, const struct err *why)
 
 int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)
 {
-	target.skips_download = 1;
+	target.skips_download = true;
 	target.out_archive = &r->archive;
 	recovery_source_close(r);
 	for (;;) {
@@ -248,8 +248,8 @@ int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 {
 	const int rc = recovery_source_find(r, arg, e);
 	/* The members have only the newest state of the current timeline. */
-	const _Bool is_latest = !recovery_has_target(r) &&
-	                        !recovery_rebuilds_unmanaged(r);
+	const bool is_latest = !recovery_has_target(r) &&
+	                       !recovery_rebuilds_unmanaged(r);
 
 	/* A host that cannot be listed may have the newest backups. */
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) < 0 || rc < 0)
@@ -277,8 +277,8 @@ int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 
 /* Do both states have the same key under `name`? Returns `if_missing` if either
  * lacks it. */
-static _Bool is_same(const struct state *a, const struct state *b,
-                     const char *name, _Bool if_missing)
+static bool is_same(const struct state *a, const struct state *b,
+                    const char *name, bool if_missing)
 {
 	const struct cert_pair *x = state_get(a, name);
 	const struct cert_pair *y = state_get(b, name);
@@ -306,13 +306,13 @@ static int check_cluster(const struct recovery *r, const char *name,
 		              "cluster");
 		rc = 0;
 	} else if (rc == 0 && !r->other_cluster &&
-	           !is_same(own, &saved, PKI_CA, 1) &&
-	           !is_same(own, &saved, PKI_TOKENS, 0)) {
+	           !is_same(own, &saved, PKI_CA, true) &&
+	           !is_same(own, &saved, PKI_TOKENS, false)) {
 		(void)err_set(e, ERR_REFUSED, "'%s' belongs to another "
 		              "cluster: its CA differs from that of '%s'", name,
 		              r->session.file);
 		rc = err_hint(e, "pass --other-cluster to restore it anyway");
-	} else if (rc == 0 && !is_same(own, &saved, PKI_TOKENS, 1))
+	} else if (rc == 0 && !is_same(own, &saved, PKI_TOKENS, true))
 		reporter_warn(&r->session.events, name,
 		              "its service account tokens were signed with a "
 		              "different key: after the restore, delete the "
@@ -324,7 +324,7 @@ static int check_cluster(const struct recovery *r, const char *name,
 static int check_hosts(struct recovery *r, struct err *e)
 {
 	const struct verify_report *v = &r->report;
-	const _Bool unmanaged = r->session.c.unmanaged;
+	const bool unmanaged = r->session.c.unmanaged;
 	const char *name = r->ref.text;
 
 	if (unmanaged && !r->own_data && !r->other_cluster &&

@@ -80,8 +80,8 @@ static void add_args(const struct staging *j, const struct recovery_host *own,
 }
 
 /* A dry run does not create etcd's directories on a host that has no etcd. */
-static _Bool is_skipped(const struct recovery *r,
-                        const struct recovery_host *own)
+static bool is_skipped(const struct recovery *r,
+                       const struct recovery_host *own)
 {
 	return r->session.dry_run && !own->etcd.has_container;
 }
@@ -182,7 +182,7 @@ int recovery_stage(struct recovery *r, struct err *e)
 			           r->of[i].etcd.is.name,
 			           r->of[i].etcd.is.peer_urls);
 	rc = buf_check(&j.members, e);
-	progress_start_brief(&j.bar, 2, "send", 0, 0);
+	progress_start_brief(&j.bar, 2, "send", 0, false);
 	if (rc == 0)
 		rc = fleet_all(&r->session.fleet, CONFIG_ETCD, build, &j, e);
 	progress_end(&j.bar);

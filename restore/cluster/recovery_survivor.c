@@ -133,7 +133,7 @@ static int on_size(void *arg, uint64_t bytes, struct err *e)
 	struct download *t = arg;
 
 	(void)e;
-	progress_start(&t->bar, 2, "fetch", bytes, 0);
+	progress_start(&t->bar, 2, "fetch", bytes, false);
 	return 0;
 }
 

@@ -21,8 +21,8 @@ enum { STOP_S = 0 };
 
 /* The control plane is stopped before any swap. So once all hosts have swapped,
  * a component that runs has seen only the new data. */
-static _Bool may_keep_running(const struct recovery *r,
-                              const struct fleet_host *h, const char *name)
+static bool may_keep_running(const struct recovery *r,
+                             const struct fleet_host *h, const char *name)
 {
 	return r->task == RECOVERY_RESUME_REST ||
 	       (r->task == RECOVERY_RESUME && strcmp(name, "etcd") == 0 &&
@@ -34,7 +34,7 @@ static _Bool may_keep_running(const struct recovery *r,
 static int stop(struct recovery *r, struct fleet_host *h, const char *name,
                 struct err *e)
 {
-	_Bool exists = 0, stays = 0;
+	bool exists = false, stays = false;
 
 	if (component_has(h, name, &exists, e) < 0 ||
 	    (may_keep_running(r, h, name) &&
@@ -161,7 +161,7 @@ static int commit(struct fleet_host *h, void *arg, struct err *e)
 static int start_unstaged(struct recovery *r, struct fleet_host *h,
                           struct err *e)
 {
-	_Bool runs = 0;
+	bool runs = false;
 
 	if (!recovery_undoes(r) || r->session.c.unmanaged ||
 	    !r->of[h->number].etcd.has_container)

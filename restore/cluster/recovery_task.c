@@ -26,7 +26,7 @@ static int roll_back(struct recovery *r, struct err *e)
 	int rc;
 
 	reporter_step(&r->session.events, "back to the old data");
-	r->task = recovery_decide(r, 1);
+	r->task = recovery_decide(r, true);
 	if (r->session.c.unmanaged)
 		return recovery_unmanaged_roll_back(r, e);
 	recovery_switch_back(r);
@@ -60,7 +60,7 @@ static int check_rollback(const struct recovery *r, struct err *e)
 
 /* With --ssh, --abort also starts the components of a restore whose staged data
  * is gone. */
-_Bool recovery_task_only_starts(const struct recovery *r)
+bool recovery_task_only_starts(const struct recovery *r)
 {
 	return r->session.c.unmanaged && r->id[0] == '\0' &&
 	       unmanaged_was_stopped(&r->unmanaged);
@@ -133,11 +133,11 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	/* An earlier restore may have stopped services, even if only one host
 	 * still has its data. Once that is dropped, --abort no longer starts
 	 * them. */
-	_Bool may_be_stopped = r->id[0] != '\0' &&
-	                       strstr(r->id, DRY_RUN_SUFFIX) == NULL;
+	bool may_be_stopped = r->id[0] != '\0' &&
+	                      strstr(r->id, DRY_RUN_SUFFIX) == NULL;
 
 	recovery_stage_drop(r);         /* left by an interrupted run */
-	r->committed = 0;
+	r->committed = false;
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) == 0 &&
 	    prepare(r, snapshot, e) == 0)
 		return 0;
@@ -159,7 +159,7 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 }
 
 /* A destination's newest state changes once the new daemons write to it. */
-static _Bool names_data(const struct recovery *r, const char *snapshot)
+static bool names_data(const struct recovery *r, const char *snapshot)
 {
 	if (recovery_rebuilds_unmanaged(r))
 		return recovery_source_is_open(r) ||
@@ -206,7 +206,7 @@ int recovery_task_resume(struct recovery *r, const char *snapshot,
  * first. */
 static int unify_hosts(struct recovery *r, struct err *e)
 {
-	const _Bool keeps = r->task == RECOVERY_KEEP_FIRST;
+	const bool keeps = r->task == RECOVERY_KEEP_FIRST;
 
 	reporter_warn(&r->session.events, "restore", "'%s' cannot be resumed, "
 	              "because some etcd hosts are not part of it; it is %s, "
@@ -262,7 +262,7 @@ int recovery_task_run(struct recovery *r, const struct settings *s,
 {
 	if (s->abort)
 		return abort_restore(r, e);
-	r->task = recovery_decide(r, 0);
+	r->task = recovery_decide(r, false);
 	if (r->task == RECOVERY_KEEP_FIRST || r->task == RECOVERY_UNDO_FIRST) {
 		if (unify_hosts(r, e) < 0)
 			return -1;
@@ -295,7 +295,7 @@ int recovery_task_run(struct recovery *r, const struct settings *s,
 static int check_nothing_pending(const struct recovery *r, struct err *e)
 {
 	if (r->id[0] != '\0' && (strstr(r->id, DRY_RUN_SUFFIX) == NULL ||
-	                         recovery_decide(r, 0) != RECOVERY_NEW))
+	                         recovery_decide(r, false) != RECOVERY_NEW))
 		return err_set(e, ERR_BUSY, "the restore '%s' is unfinished: "
 		               "run it again%s", r->id, or_abort(r));
 	for (size_t i = 0; i < r->session.c.count; i++)

@@ -33,12 +33,12 @@ static int read_old_cluster(struct fleet_host *h, void *arg, struct err *e)
 	return rc;
 }
 
-static _Bool was_replaced(const struct recovery *r, uint64_t cluster_id)
+static bool was_replaced(const struct recovery *r, uint64_t cluster_id)
 {
 	for (size_t i = 0; i < r->session.c.count; i++)
 		if (r->of[i].old_cluster_id == cluster_id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Other tools keep the cluster ID in a restore, so its last timeline counts. */
@@ -82,14 +82,14 @@ static void add_option(struct buf *out, const char *name, const char *value)
 }
 
 /* Return true if no key is missing.  A pipe cannot be read a second time. */
-static _Bool add_identities(struct buf *out, const char *identity)
+static bool add_identities(struct buf *out, const char *identity)
 {
-	_Bool is_complete = identity != NULL;
+	bool is_complete = identity != NULL;
 	char path[PATH_MAX];
 
 	while (age_identity_next(&identity, path))
 		if (age_identity_is_stream(path))
-			is_complete = 0;
+			is_complete = false;
 		else
 			add_option(out, "identity", path);
 	return is_complete;
@@ -108,7 +108,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 	const char *timeline = old->id.number > 0 ? timeline_format(old->id, id)
 	                                          : old->newest->name;
 	const struct timeline_select_request request = { .name = timeline };
-	_Bool has_keys;
+	bool has_keys;
 	int rc;
 
 	if (base == NULL)

@@ -66,7 +66,7 @@ int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
 
 /* ---- starting what is stopped ---- */
 
-static int is_stopped(struct fleet_host *h, const char *name, _Bool *out,
+static int is_stopped(struct fleet_host *h, const char *name, bool *out,
                       struct err *e)
 {
 	const struct json *look;
@@ -82,7 +82,7 @@ static int is_stopped(struct fleet_host *h, const char *name, _Bool *out,
 static int release_one(struct recovery *r, struct fleet_host *h,
                        const char *name, struct err *e)
 {
-	_Bool stopped = 0;
+	bool stopped = false;
 
 	if (is_stopped(h, name, &stopped, e) < 0)
 		return -1;
@@ -109,7 +109,7 @@ static int release(struct fleet_host *h, void *arg, struct err *e)
 		"kube-scheduler", NULL,
 	};
 	struct recovery *r = arg;
-	_Bool has_kubelet = 0;
+	bool has_kubelet = false;
 
 	if (r->of[h->number].phase == RECOVERY_MOVED)
 		return 0;
@@ -134,7 +134,7 @@ struct old_members {
 	unsigned count, failed;
 };
 
-static _Bool may_reach_quorum(const struct old_members *m)
+static bool may_reach_quorum(const struct old_members *m)
 {
 	return 2 * __atomic_load_n(&m->failed, __ATOMIC_RELAXED) < m->count;
 }
@@ -211,7 +211,7 @@ static int await_component(struct fleet_host *h, const char *name,
                            struct err *e)
 {
 	struct wait w = wait_begin(WAIT_COMPONENT);
-	_Bool exists = 0, runs = 0;
+	bool exists = false, runs = false;
 
 	while (component_has(h, name, &exists, e) == 0 &&
 	       component_runs(h, name, &runs, e) == 0) {
@@ -233,15 +233,15 @@ static int await_controllers(struct fleet_host *h, void *arg, struct err *e)
 	return await_component(h, "kube-scheduler", e);
 }
 
-static _Bool is_member(const struct etcd_cluster *all,
-                       const struct url_list_item *m)
+static bool is_member(const struct etcd_cluster *all,
+                      const struct url_list_item *m)
 {
 	for (size_t i = 0; i < all->count; i++)
 		for (char **url = all->members[i].peer_urls; *url != NULL;
 		     url++)
 			if (url_list_has(*url, m->host, NULL))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 static void advise_replacement(const struct recovery *r, size_t count)
@@ -272,7 +272,7 @@ static int warn_of_lost_members(struct recovery *r, struct err *e)
 	if (c == NULL)
 		return -1;
 	while (url_list_next(&at, &m)) {
-		const _Bool stays = is_member(&all, &m);
+		const bool stays = is_member(&all, &m);
 
 		kept += stays;
 		removed += !stays;
@@ -325,7 +325,7 @@ static int take_snapshot(struct fleet_host *h, void *arg, struct err *e)
 
 void recovery_unmanaged_snapshots(struct recovery *r)
 {
-	_Bool any = 0;
+	bool any = false;
 
 	for (size_t i = 0; i < r->session.c.count; i++)
 		any |= json_lookup_flag(r->unmanaged.check.surveys[i],

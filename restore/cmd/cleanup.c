@@ -62,7 +62,7 @@ static int clean_all(struct recovery *r, struct err *e)
 int restore_cmd_cleanup(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	const struct fleet_options o = { .changes = 1 };
+	const struct fleet_options o = { .changes = true };
 	struct recovery r = RECOVERY_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;

@@ -10,7 +10,7 @@
 #include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
 
-static _Bool rebuilds(const struct recovery *r)
+static bool rebuilds(const struct recovery *r)
 {
 	return r->command == RECOVERY_REBUILD;
 }
@@ -152,7 +152,7 @@ static int run_on_hosts(struct recovery *r, const struct settings *s,
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
 		.accept_new = s->accept_new_hosts,
-		.changes = 1,
+		.changes = true,
 	};
 
 	if (rebuilds(r) && s->ssh != NULL)

@@ -23,7 +23,7 @@ enum { OWNER_NAME_MAX = 255 };
 
 /* Parse a numeric UID or GID. UINT32_MAX is invalid: chown() treats it as "no
  * change". */
-static _Bool read_id(const char *text, uint32_t *out)
+static bool read_id(const char *text, uint32_t *out)
 {
 	uint64_t v = 0;
 	const char *p = text;
@@ -31,9 +31,9 @@ static _Bool read_id(const char *text, uint32_t *out)
 	while (*p >= '0' && *p <= '9' && v < UINT32_MAX)
 		v = v * 10 + (uint64_t)(*p++ - '0');
 	if (p == text || *p != '\0' || v >= UINT32_MAX)
-		return 0;
+		return false;
 	*out = (uint32_t)v;
-	return 1;
+	return true;
 }
 
 static int find_user(const char *name, uid_t *out, struct err *e)
@@ -81,7 +81,7 @@ static int read_owner(const char *text, struct data_dir_options *o,
 	if (find_user(user, &o->uid, e) < 0 ||
 	    find_group(colon + 1, &o->gid, e) < 0)
 		return -1;
-	o->has_owner = 1;
+	o->has_owner = true;
 	return 0;
 }
 
@@ -125,7 +125,7 @@ static int read_settings(const struct settings *s, struct data_dir_options *o,
 }
 
 static int print(const struct data_dir_options *o,
-                 const struct data_dir_report *r, _Bool json, struct err *e)
+                 const struct data_dir_report *r, bool json, struct err *e)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	int rc;
@@ -142,7 +142,7 @@ static int print(const struct data_dir_options *o,
 	return rc;
 }
 
-static _Bool has_member(const char *dir)
+static bool has_member(const char *dir)
 {
 	char path[PATH_MAX];
 

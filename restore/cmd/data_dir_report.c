@@ -23,7 +23,7 @@ static void print_option(struct buf *b, const char *option, const char *path)
 static void print_next(const struct data_dir_options *o,
                        const struct data_dir_report *r, struct buf *b)
 {
-	_Bool alone = r->members == 1 && strstr(o->peer_urls, "//localhost:");
+	bool alone = r->members == 1 && strstr(o->peer_urls, "//localhost:");
 
 	buf_puts(b, "next        ");
 	if (r->members > 1)

@@ -90,7 +90,7 @@ static int print(struct diff *j, enum change c, const struct record *before,
 	return rc;
 }
 
-static _Bool is_equal(const struct record *x, const struct record *y)
+static bool is_equal(const struct record *x, const struct record *y)
 {
 	return x->value_len == y->value_len &&
 	       (x->value_len == 0 ||
@@ -98,18 +98,18 @@ static _Bool is_equal(const struct record *x, const struct record *y)
 }
 
 /* A key rotation changes the stored value of every Secret, but not its data. */
-static _Bool is_changed(struct diff *j, struct record x, struct record y)
+static bool is_changed(struct diff *j, struct record x, struct record y)
 {
 	struct err unused = ERR_INIT;   /* see warn_undecrypted() */
 	struct resource_key n;
 
 	if (is_equal(&x, &y) || !selector_has(&j->pick, &y, &n))
-		return 0;
+		return false;
 	if (object_diff_decrypt(&j->keys, &x, &j->plain[0], &unused) == 0 &&
 	    object_diff_decrypt(&j->keys, &y, &j->plain[1], &unused) == 0)
 		return !is_equal(&x, &y);
 	j->undecrypted++;
-	return 1;
+	return true;
 }
 
 static void warn_undecrypted(const struct diff *j)
@@ -188,7 +188,7 @@ static int check_options(const struct query_args *q, struct err *e)
 static int set_targets(struct diff *j, struct err *e)
 {
 	struct pitr *a = &j->d[0].in.target, *b = &j->d[1].in.target;
-	_Bool is_same;
+	bool is_same;
 
 	*a = settings_pitr(j->s);
 	*b = second_target(j->s);
@@ -204,7 +204,7 @@ static int open_both(struct diff *j, struct query_args *q, struct err *e)
 {
 	struct etcd_prefix *prefix = query_args_prefix(q, &j->pick);
 	const struct keyspace_options o = {
-		.prefix = j->pick.prefix, .unsorted = 1,
+		.prefix = j->pick.prefix, .unsorted = true,
 		.filter = selector_filter_for(&j->pick,
 		                              SELECTOR_FILTER_MATCHES),
 	};
@@ -228,7 +228,7 @@ static int open_both(struct diff *j, struct query_args *q, struct err *e)
 	if (j->pick.n_kinds > 0 &&
 	    !selector_is_recognized(&j->pick, &j->d[0].view) &&
 	    !selector_is_recognized(&j->pick, &j->d[1].view) &&
-	    selector_check_kinds(&j->pick, 1, print_notice, e) < 0)
+	    selector_check_kinds(&j->pick, true, print_notice, e) < 0)
 		return -1;
 	keyspace_drop_same(&j->d[0].view, &j->d[1].view);
 	for (int i = 0; i < 2; i++)
@@ -248,7 +248,7 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 
 	query_args_split(&q, config, 2, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = 1;
+	j.pick.accepts_keys = true;
 	if (rc == 0)
 		rc = check_options(&q, &e);
 	if (rc == 0)

@@ -9,11 +9,11 @@
 #include "util/base/interrupt.h"
 
 /* The default cluster.yml is used only if it exists. */
-static _Bool uses_cluster(const struct settings *s, int argc)
+static bool uses_cluster(const struct settings *s, int argc)
 {
 	if (argc > 0 || s->cluster_yml[0] == '\0' ||
 	    (!s->backups.legacy && cli_typed(s->cli, "endpoints") != NULL))
-		return 0;
+		return false;
 	return strcmp(s->cluster_yml, "cluster.yml") != 0 ||
 	       access(s->cluster_yml, F_OK) == 0;
 }

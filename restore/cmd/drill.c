@@ -38,7 +38,7 @@ struct drill {
 	                                 * etcd */
 	int64_t built_ms, started_ms;   /* durations */
 	uint64_t replayed;              /* revisions after the snapshot */
-	_Bool data_fault;               /* etcd exited because of its data */
+	bool data_fault;                /* etcd exited because of its data */
 	unsigned failed;                /* newer snapshots that failed */
 };
 
@@ -123,7 +123,7 @@ static int build(struct drill *j, struct err *e)
 		strvec_add(&args, "--server-version=%s", j->etcd.version);
 	o.args = (const char *const *)args.list;
 	rc = strvec_check(&args, e);
-	progress_start_brief(&bar, 2, "send", 0, 0);
+	progress_start_brief(&bar, 2, "send", 0, false);
 	if (rc == 0)
 		rc = agent_ask(j->h, &o, &result, e);
 	progress_end(&bar);
@@ -229,15 +229,15 @@ static int drill_one(struct drill *j, struct err *e)
 }
 
 /* Returns false unless "latest" now selects another snapshot. */
-static _Bool exclude_snapshot(const struct recovery *r)
+static bool exclude_snapshot(const struct recovery *r)
 {
 	const struct catalog_entry *en = backup_set_entry(r->ref.set, &r->from);
 	struct catalog *all = &r->ref.set->snapshots;
 
 	if (en == NULL || !catalog_is_usable(en))
-		return 0;
-	all->entries[en - all->entries].excluded = 1;
-	return 1;
+		return false;
+	all->entries[en - all->entries].excluded = true;
+	return true;
 }
 
 /* Test the named snapshot. For "latest", try one after another until etcd
@@ -248,7 +248,7 @@ static int drill_newest(struct drill *j, struct err *e)
 	struct err why = ERR_INIT;
 
 	for (;;) {
-		j->data_fault = 0;
+		j->data_fault = false;
 		if (backup_ref_file(&r->ref, &r->from, &why) == 0 &&
 		    recovery_source_open_file(r, &why) == 0 &&
 		    recovery_source_check(r, &why) == 0 &&
@@ -289,7 +289,7 @@ static int drill_changes(struct drill *j, struct err *e)
 	                "failed");
 }
 
-static int print_result(const struct drill *j, _Bool json, struct err *e)
+static int print_result(const struct drill *j, bool json, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);

@@ -88,8 +88,8 @@ static void write_openshift(const char *program, const struct export_steps *s,
 
 struct server {
 	struct rancher_server is;
-	_Bool is_rke2;
-	_Bool is_local;                 /* the settings are this host's */
+	bool is_rke2;
+	bool is_local;                  /* the settings are this host's */
 };
 
 /* ---- this host's settings ---- */
@@ -124,7 +124,7 @@ static void copy_flags(const struct strvec *args, struct buf *command,
 	for (size_t i = 0; i < args->count; i++) {
 		const char *word = args->list[i], *value = args->list[i + 1];
 		const char *bare = word + strspn(word, "-");
-		const _Bool joined = strchr(word, '=') != NULL;
+		const bool joined = strchr(word, '=') != NULL;
 
 		if (bare == word)
 			continue;
@@ -282,7 +282,7 @@ static void export_k3s_steps(const char *program, const struct export_steps *s,
 
 	rancher_server_init(&v.is, program);
 	if (read_settings(&v, &why) < 0) {
-		v.is_local = 0;
+		v.is_local = false;
 		err_join_hints(&why);
 		buf_printf(out, "  # This host's settings are unknown: %s\n",
 		           escape_name(why.text, shown));

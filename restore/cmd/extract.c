@@ -52,7 +52,7 @@ static int choose_name(const struct tar_entry *p, struct strvec *seen,
 }
 
 static int report_file(const struct tar_entry *p, const char *dir,
-                       const char *name, _Bool json, struct err *e)
+                       const char *name, bool json, struct err *e)
 {
 	char size[UNITS_TEXT], shown[ESCAPE_MAX];
 	struct jsonout o;
@@ -75,7 +75,7 @@ static int report_file(const struct tar_entry *p, const char *dir,
 
 /* The files get mode 0600: they hold keys and Secrets. */
 static int unpack_one(struct archive_in *a, const struct tar_entry *p,
-                      const char *dir, struct strvec *seen, _Bool json,
+                      const char *dir, struct strvec *seen, bool json,
                       struct err *e)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
@@ -89,7 +89,7 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 		return 0;
 	if (choose_name(p, seen, name, e) < 0)
 		return -1;
-	progress_start_brief(&bar, STDERR_FILENO, name, p->size, 0);
+	progress_start_brief(&bar, STDERR_FILENO, name, p->size, false);
 	rc = atomic_file_open(&s, dir, name, 0600, e);
 	while (rc == 0 && len > 0) {
 		rc = archive_in_read(a, &data, &len, e);
@@ -231,7 +231,7 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 	struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
 	struct strvec seen = STRVEC_INIT;
-	_Bool created = 0;
+	bool created = false;
 	struct snapshot_file file;
 	int fd = -1;
 	int rc = s->files_node != NULL

@@ -27,7 +27,7 @@ struct query {
 static int choose_namespace(struct query *j, struct err *e)
 {
 	struct resource_key first = { .name = "" }, n;
-	_Bool has_default = 0;
+	bool has_default = false;
 	struct record r;
 	size_t others = 0;
 
@@ -36,7 +36,7 @@ static int choose_namespace(struct query *j, struct err *e)
 		if (!selector_has(&j->pick, &r, &n))
 			continue;
 		if (strcmp(n.space, "default") == 0)
-			has_default = 1;
+			has_default = true;
 		else if (others++ == 0)
 			first = n;
 	}
@@ -60,7 +60,7 @@ static int print_json(const struct json *parsed, struct err *e)
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
-	json_print(parsed, &text, 1);
+	json_print(parsed, &text, true);
 	rc = buf_check(&text, e);
 	if (rc == 0)
 		(void)printf("%s\n", text.data);
@@ -70,7 +70,7 @@ static int print_json(const struct json *parsed, struct err *e)
 
 /* Omit server-set fields other than the status, so that the output applies to
  * the object that exists now. */
-static _Bool is_server_field(const char *owner, const char *key)
+static bool is_server_field(const char *owner, const char *key)
 {
 	return strcmp(key, "status") != 0 && object_is_server_field(owner, key);
 }
@@ -90,7 +90,7 @@ static int print_object(struct query *j, const struct record *r, struct err *e)
 	return rc;
 }
 
-static _Bool is_secret(const struct record *r)
+static bool is_secret(const struct record *r)
 {
 	struct resource_key n;
 
@@ -164,7 +164,7 @@ static int get(const struct settings *given, int argc, char **argv)
 
 	query_args_split(&q, given, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = 1;
+	j.pick.accepts_keys = true;
 	if (rc == 0)
 		rc = check_object(&q, &e);
 	if (rc == 0)

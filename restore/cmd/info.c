@@ -39,7 +39,7 @@ struct info {
 	struct catalog_entry file;      /* as in `snapshot list` */
 };
 
-static _Bool has_losses(const struct info *j)
+static bool has_losses(const struct info *j)
 {
 	return j->d.in.member.losses.count > 0;
 }
@@ -85,13 +85,13 @@ static void keep_big(struct info *j, const struct record *r)
 }
 
 /* Is the version of --for-version unable to read the object? */
-static _Bool is_unknown(const struct info *j, const struct record *r,
-                        struct object *o)
+static bool is_unknown(const struct info *j, const struct record *r,
+                       struct object *o)
 {
 	unsigned since;
 
 	if (j->minor == 0)
-		return 0;
+		return false;
 	object_read(o, r->value, r->value_len);
 	since = o->form == OBJECT_PROTOBUF
 	        ? proto_schema_dropped_in(o->api_version, o->kind) : 0;
@@ -429,7 +429,7 @@ int restore_cmd_info(void *config, int argc, char **argv)
 		.spaces = TALLY_INIT, .unknown = TALLY_INIT,
 	};
 	const struct keyspace_options o = {
-		.unsorted = 1, .filter = { keep_needed, &j },
+		.unsorted = true, .filter = { keep_needed, &j },
 	};
 	struct locator l = settings_locator(j.s);
 	struct err e = ERR_INIT;
@@ -439,8 +439,8 @@ int restore_cmd_info(void *config, int argc, char **argv)
 
 	j.d.in.identity = j.s->identity;
 	j.d.in.target = settings_pitr(j.s);
-	j.d.in.reports_losses = 1;
-	j.d.needs_summary = 1;
+	j.d.in.reports_losses = true;
+	j.d.needs_summary = true;
 	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
 	if (rc == 0)
 		rc = locator_find(&l, argc > 0 ? argv[0] : NULL, &ref, &e);

@@ -39,7 +39,7 @@ struct query {
 /* ---- one row ---- */
 
 /* Leases and events are hidden unless they are requested. */
-static _Bool is_hidden(const struct query *j, const struct resource_key *n)
+static bool is_hidden(const struct query *j, const struct resource_key *n)
 {
 	return j->pick.prefix == NULL && j->pick.word[0] == '\0' &&
 	       !j->s->top && change_summary_is_routine(n);
@@ -110,8 +110,8 @@ static int show_entry(struct query *j, const struct log_walk_row *row,
 }
 
 /* An object with finalizers is deleted in two steps, and both are listed. */
-static _Bool is_deletion(const struct log_print_entry *en,
-                         const struct previous_version *before)
+static bool is_deletion(const struct log_print_entry *en,
+                        const struct previous_version *before)
 {
 	return en->item->revision.tombstone ||
 	       (en->change.ending && (before == NULL || !before->ending));
@@ -300,7 +300,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 		return -1;
 	if (s->identity != NULL && age_key_read(&j->own, s->identity, e) < 0)
 		return -1;
-	j->pick.accepts_keys = 1;
+	j->pick.accepts_keys = true;
 	j->prefix = query_args_prefix(q, &j->pick);
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =

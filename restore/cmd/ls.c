@@ -32,8 +32,8 @@ struct ls_table_note {
 	int64_t created;                /* Unix time; 0: unknown */
 	int64_t revision;
 	uint64_t bytes;
-	_Bool encrypted;
-	_Bool plain_key;                /* see selector_is_plain_key() */
+	bool encrypted;
+	bool plain_key;                 /* see selector_is_plain_key() */
 };
 
 struct ls_table {
@@ -129,17 +129,17 @@ static enum settings_output format_of(const struct settings *s)
 }
 
 /* Decode the value of `r`, and return whether it is encrypted at rest. */
-static _Bool read_object(struct listing *j, struct record r, struct object *out)
+static bool read_object(struct listing *j, struct record r, struct object *out)
 {
 	/* Without the key, the object is listed without its metadata. */
 	struct err unused = ERR_INIT;
 
 	object_read(out, r.value, r.value_len);
 	if (out->form != OBJECT_ENCRYPTED)
-		return 0;
+		return false;
 	if (object_diff_decrypt(&j->reader.keys, &r, &j->plain, &unused) == 0)
 		object_read(out, r.value, r.value_len);
-	return 1;
+	return true;
 }
 
 /* ---- the table ---- */
@@ -220,7 +220,7 @@ static int print_json(struct listing *j, const struct record *r,
 	char time[CLOCK_TEXT];
 	struct object_meta meta;
 	struct object ob;
-	const _Bool encrypted = read_object(j, *r, &ob);
+	const bool encrypted = read_object(j, *r, &ob);
 
 	object_meta(&ob, &meta);
 	clock_format_utc(meta.created * CLOCK_NS, time);
@@ -308,7 +308,7 @@ static int list(const struct settings *given, int argc, char **argv)
 
 	query_args_split(&q, given, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = 1;
+	j.pick.accepts_keys = true;
 	if (rc == 0)
 		rc = query_args_locate(&q, &e);
 	o.revision = s->revision;

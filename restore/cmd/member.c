@@ -17,7 +17,7 @@
 static int prepare(struct session *session, struct fleet_host *h, struct err *e)
 {
 	struct rollout all = { .session = session };
-	_Bool exists = 0;
+	bool exists = false;
 
 	if (component_has(h, "etcd", &exists, e) < 0)
 		return -1;
@@ -105,7 +105,7 @@ static int replace_on_host(const struct settings *s, const char *name,
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
 		.accept_new = s->accept_new_hosts,
-		.changes = 1,
+		.changes = true,
 	};
 	struct session session = SESSION_INIT;
 	struct lock lock = LOCK_INIT;
@@ -128,7 +128,7 @@ static int replace_on_host(const struct settings *s, const char *name,
  * from `local`.  The order of precedence is an option, the cluster.yml in the
  * current directory, $ETCDCTL_ENDPOINTS, and the etcd of this host. */
 static int choose_members(struct settings *s, struct distro_etcd *local,
-                          _Bool changes_members, struct err *e)
+                          bool changes_members, struct err *e)
 {
 	const char *direct = cli_first_typed(s->cli, changes_members
 		? "start cacert cert key"
@@ -160,7 +160,7 @@ int restore_cmd_member_list(void *config, int argc, char **argv)
 	struct settings s = *(const struct settings *)config;
 	struct distro_etcd local;
 	struct err e = ERR_INIT;
-	int rc = choose_members(&s, &local, 0, &e);
+	int rc = choose_members(&s, &local, false, &e);
 
 	(void)argc;
 	(void)argv;
@@ -178,7 +178,7 @@ int restore_cmd_member_replace(void *config, int argc, char **argv)
 
 	(void)argc;
 	if (rc == 0)
-		rc = s.ssh != NULL ? 1 : choose_members(&s, &local, 1, &e);
+		rc = s.ssh != NULL ? 1 : choose_members(&s, &local, true, &e);
 	if (rc == 1)
 		rc = replace_on_host(&s, argv[0], &e);
 	else if (rc == 0)
@@ -188,7 +188,7 @@ int restore_cmd_member_replace(void *config, int argc, char **argv)
 
 /* ---- lifeboat-restore member, which does both ---- */
 
-static int refuse(const struct settings *s, _Bool has_file, struct err *e)
+static int refuse(const struct settings *s, bool has_file, struct err *e)
 {
 	if (has_file)
 		return err_set(e, ERR_USAGE, "use --host to select a member of "
@@ -203,7 +203,7 @@ static int refuse(const struct settings *s, _Bool has_file, struct err *e)
 int restore_cmd_member(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	_Bool has_file = access(s->cluster_yml, F_OK) == 0;
+	bool has_file = access(s->cluster_yml, F_OK) == 0;
 	const char *which = argc > 0 ? argv[0] : s->host;
 	struct err e = ERR_INIT;
 	int rc;

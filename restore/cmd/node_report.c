@@ -38,8 +38,8 @@ int node_report_complete(struct catalog_node *n, const struct buf *tar,
 }
 
 /* A restore may change etcd's cluster ID, but keeps the node's files. */
-static _Bool is_same_cluster(const struct catalog_entry *a,
-                             const struct catalog_entry *b)
+static bool is_same_cluster(const struct catalog_entry *a,
+                            const struct catalog_entry *b)
 {
 	if (a->kube_uid_crc != 0 && b->kube_uid_crc != 0)
 		return a->kube_uid_crc == b->kube_uid_crc;

@@ -138,7 +138,7 @@ struct listing {
 };
 
 /* One archive can hold the data directories of several histories. */
-static _Bool has_command(const struct rescue_history *h)
+static bool has_command(const struct rescue_history *h)
 {
 	return h->is_usable && h->is_separable;
 }

@@ -52,13 +52,13 @@ static void format_doubtful(const struct rescue_report *r, struct buf *b)
 	format_lines(b, "", &r->doubtful_keys, SHOWN_KEYS);
 }
 
-static _Bool has_line(const struct buf *lines, const char *line, size_t len)
+static bool has_line(const struct buf *lines, const char *line, size_t len)
 {
 	for (size_t at = 0; at < lines->len;
 	     at += strcspn(lines->data + at, "\n") + 1)
 		if (strncmp(lines->data + at, line, len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* The doubtful keys have been listed already. */

@@ -24,7 +24,7 @@ static int check_selection(const struct query_args *q, struct err *e)
 
 /* ---- without a point in time ---- */
 
-static _Bool has_start(const struct query_args *q)
+static bool has_start(const struct query_args *q)
 {
 	return settings_has_pitr(&q->s) ||
 	       (q->given > 0 && !q->refs[0].is_location);

@@ -29,15 +29,15 @@
 struct undelete {
 	struct query_args q;
 	const struct settings *s;
-	_Bool searches;                 /* for the deletion */
+	bool searches;                  /* for the deletion */
 	struct deleted_state state;     /* if no snapshot is given */
 	struct deleted_objects m;
 	struct object_export out;
 	struct undelete_hints todo;
 	struct recreate manifest;
 	struct live_cluster cluster;    /* with --apply */
-	_Bool uncertain;                /* --salvage may have lost data */
-	_Bool suggests_salvage;
+	bool uncertain;                 /* --salvage may have lost data */
+	bool suggests_salvage;
 };
 
 /* ---- the summary ---- */
@@ -193,7 +193,7 @@ static int fail_empty(struct undelete *j, struct err *e)
 
 /* ---- arguments: A [B] [KIND[/NAME] | KIND NAME | /KEY] ---- */
 
-static _Bool is_file(const char *path)
+static bool is_file(const char *path)
 {
 	struct stat st;
 
@@ -224,12 +224,12 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 }
 
 /* Is the argument after A certainly B, the current state, and not a kind? */
-static _Bool is_clearly_b(const struct query_args *q)
+static bool is_clearly_b(const struct query_args *q)
 {
 	const char *arg = q->argv[0];
 
 	if (q->given == 0 || q->argc == 0)
-		return 0;
+		return false;
 	return q->argc == 3 || backup_ref_name(arg) == NULL ||
 	       (q->argc == 2 && strchr(arg, '/') != NULL) || is_file(arg) ||
 	       locator_is_elsewhere(&q->locator, arg);
@@ -237,7 +237,7 @@ static _Bool is_clearly_b(const struct query_args *q)
 
 static void take_b(struct undelete *j)
 {
-	j->m.compared = 1;
+	j->m.compared = true;
 	j->q.given++;
 	j->q.argc--;
 	j->q.argv++;
@@ -476,7 +476,7 @@ static int open_inputs(struct undelete *j, struct err *e)
 
 static int load_keys(struct undelete *j, struct err *e)
 {
-	const _Bool two = j->m.compared && !j->m.now.is_list;
+	const bool two = j->m.compared && !j->m.now.is_list;
 
 	return secret_keys_load(&j->out.keys, &j->m.d,
 	                        two ? &j->m.now.d : NULL, e);
@@ -515,7 +515,7 @@ static int run(struct undelete *j, struct err *e)
 		return -1;
 	if (read_args(j, e) < 0 || check_bursts(j, e) < 0 ||
 	    object_export_open(&j->out, &(struct object_export_options){
-		    .secrets = 1, .omits_managed_fields = !s->apply,
+		    .secrets = true, .omits_managed_fields = !s->apply,
 		    .version = s->for_version, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0)

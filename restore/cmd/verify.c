@@ -31,8 +31,8 @@ static int check(const struct batch *b, const char *path,
 	struct snapshot_file file = { .store = NULL };
 	struct err why = ERR_INIT;
 	int fd = -1, rc = -1;
-	_Bool opened = locator_find_file(&l, path, &file, e) == 0 &&
-	               snapshot_file_open(&file, NULL, &fd, e) == 0;
+	bool opened = locator_find_file(&l, path, &file, e) == 0 &&
+	              snapshot_file_open(&file, NULL, &fd, e) == 0;
 
 	if (opened && snapshot_file_decrypt(&fd, b->s->identity, e) == 0)
 		rc = verify_print_progress(fd, &o, r, e);

@@ -19,45 +19,45 @@ struct settings {
 	char *initial_advertise_peer_urls;
 	char *server_version, *owner, *safe_revision;
 	uint64_t bump_revision, quota_backend_bytes, status_hash;
-	_Bool disable_auth;
-	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
+	bool disable_auth;
+	bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;
-	_Bool accept_loss, include_doubtful, skip_rescue;
+	bool accept_loss, include_doubtful, skip_rescue;
 	char *history;                  /* the host whose history is kept */
 	char *output_file;
 	char *cluster_yml, *snapshot, *host;
 	char *ssh, *lost, *workers, *addresses;         /* comma-separated */
 	char *endpoint;                 /* of the control plane */
-	_Bool dry_run, abort, other_cluster, accept_new_hosts;
-	_Bool abandon_old_cluster;
-	_Bool accept_missing_keys;
-	_Bool explicit_target;          /* refuse a plain "latest" while etcd
+	bool dry_run, abort, other_cluster, accept_new_hosts;
+	bool abandon_old_cluster;
+	bool accept_missing_keys;
+	bool explicit_target;           /* refuse a plain "latest" while etcd
 	                                 * has quorum */
 	char *space;                    /* namespace */
-	_Bool all_namespaces;
+	bool all_namespaces;
 	char *etcd_prefix;
 	char *encryption_config, *token_file;
 	uint64_t revision;
 	char *at, *since, *until;       /* times, not yet parsed */
 	uint64_t from_revision, to_revision, last;      /* 0: not set */
-	_Bool patch, name_only, deletions, expand, follow, top;
+	bool patch, name_only, deletions, expand, follow, top;
 	char *timeline;
 	int output;                     /* enum settings_output */
 	int ls_output;                  /* the same, minus SETTINGS_JSON */
-	_Bool no_headers;
-	_Bool show_secrets;
+	bool no_headers;
+	bool show_secrets;
 	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
 	                                 * cluster's own */
-	_Bool all_kinds, salvage, show_omitted, list;
+	bool all_kinds, salvage, show_omitted, list;
 	char *labels;                   /* a label selector */
-	_Bool exact, prune;             /* for plain etcd keys */
+	bool exact, prune;              /* for plain etcd keys */
 	char *identity;
 	struct s3_flags store;
 	struct etcd_flags etcd;
 	uint64_t timeout_factor;        /* --timeout-factor */
 	char *start;                    /* shell command */
-	_Bool apply, yes, skip_conflicts;
+	bool apply, yes, skip_conflicts;
 	char *kubeconfig, *context;
 };
 
@@ -85,7 +85,7 @@ static inline struct locator settings_locator(const struct settings *s)
 	return l;
 }
 
-static inline _Bool settings_has_pitr(const struct settings *s)
+static inline bool settings_has_pitr(const struct settings *s)
 {
 	return s->at != NULL || s->revision != 0 || s->timeline != NULL;
 }

@@ -15,7 +15,7 @@ static void set_surroundings(struct accident *a)
 	a->surroundings = burst_surroundings(&a->log, &a->scope, &a->burst);
 }
 
-static _Bool has_selected(const struct accident *a, const struct selector *pick)
+static bool has_selected(const struct accident *a, const struct selector *pick)
 {
 	for (size_t i = 0; a->scope.space != NULL && i < a->log.count; i++) {
 		const struct deletion *d = &a->log.list[i];
@@ -26,9 +26,9 @@ static _Bool has_selected(const struct accident *a, const struct selector *pick)
 		struct resource_key n;
 
 		if (burst_has(&a->burst, d) && selector_has(pick, &r, &n))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int accident_find(struct accident *a, const struct selector *pick,
@@ -102,20 +102,20 @@ int accident_open(struct accident *a, struct deleted_objects *m, struct err *e)
 	return 1;
 }
 
-static _Bool is_excluded(const struct accident *a, const struct record *r,
-                         const struct resource_key *n)
+static bool is_excluded(const struct accident *a, const struct record *r,
+                        const struct resource_key *n)
 {
-	const _Bool in_scope = burst_is_in_scope(&a->scope, n);
+	const bool in_scope = burst_is_in_scope(&a->scope, n);
 	const struct deletion *all;
 	const size_t count = deletion_log_find(&a->log, r, &all);
 
 	if (burst_has_key(in_scope ? &a->burst : &a->surroundings, &a->log, r))
-		return 0;
+		return false;
 	/* What refers to a deleted namespace is often cleaned up later. */
 	if (!in_scope && a->burst.container.first != 0)
-		return 0;
+		return false;
 	if (in_scope && a->from_revision != 0)
-		return 1;
+		return true;
 	return count > 0 && all[count - 1].removed &&
 	       all[count - 1].recreated == 0;
 }
@@ -124,14 +124,14 @@ static _Bool is_excluded(const struct accident *a, const struct record *r,
  * none of a Helm hook.  Their other Pods must not come back as bare ones. */
 static int is_orphan(const struct accident *a, struct deleted_objects *m,
                      const struct record *r, const struct resource_key *n,
-                     _Bool *out, struct err *e)
+                     bool *out, struct err *e)
 {
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
 	struct object_meta meta;
 	struct object o;
 	size_t at;
 
-	*out = 0;
+	*out = false;
 	if (!teardown_is_routine(n) || !burst_has_key(&a->burst, &a->log, r) ||
 	    object_export_decrypt(m->reader, r, &o, &unused) < 0)
 		return 0;
@@ -184,8 +184,8 @@ void accident_deselect(struct accident *a, struct deleted_objects *m)
 /* ---- newer versions elsewhere ---- */
 
 /* Does `later` have the selected object `r` in a newer version? */
-static _Bool is_outdated(struct deleted_objects *m, const struct record *r,
-                         const struct keyspace *later, struct resource_key *n)
+static bool is_outdated(struct deleted_objects *m, const struct record *r,
+                        const struct keyspace *later, struct resource_key *n)
 {
 	const size_t at = keyspace_find(later, r->key, r->key_len);
 	struct err unused = ERR_INIT;   /* an unreadable version is newer too */
@@ -193,19 +193,19 @@ static _Bool is_outdated(struct deleted_objects *m, const struct record *r,
 	struct object o;
 
 	if (at == later->count)
-		return 0;
+		return false;
 	keyspace_get(later, at, &newer);
 	if (newer.mod_revision <= r->mod_revision ||
 	    !deleted_objects_is_selected(m, r, n) || teardown_is_routine(n))
-		return 0;
+		return false;
 	if (object_export_decrypt(m->reader, &newer, &o, &unused) == 0 &&
 	    teardown_has_begun(m->reader, &newer, n, &o))
-		return 0;
+		return false;
 	return live_objects_is_lost(live_objects_look(&m->now, r, n));
 }
 
-static _Bool find_outdated(struct deleted_objects *m,
-                           const struct keyspace *later, char title[ESCAPE_MAX])
+static bool find_outdated(struct deleted_objects *m,
+                          const struct keyspace *later, char title[ESCAPE_MAX])
 {
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		struct resource_key n;
@@ -214,17 +214,17 @@ static _Bool find_outdated(struct deleted_objects *m,
 		keyspace_get(&m->d.view, i, &r);
 		if (is_outdated(m, &r, later, &n)) {
 			(void)object_export_title(&r, title);
-			return 1;
+			return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
-static _Bool is_unlogged(const struct deletion_log *l, uint64_t revision)
+static bool is_unlogged(const struct deletion_log *l, uint64_t revision)
 {
 	for (size_t i = 0; i < l->n_gaps; i++)
 		if (revision > l->gaps[i].after && revision <= l->gaps[i].last)
-			return 1;
+			return true;
 	return revision <= l->after;
 }
 

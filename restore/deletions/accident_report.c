@@ -13,7 +13,7 @@ enum { NAMED_MAX = 20 };                /* objects in one note */
 
 /* ---- doubts ---- */
 
-static void warn_gaps(const struct accident *a, _Bool may_exist)
+static void warn_gaps(const struct accident *a, bool may_exist)
 {
 	const struct burst *b = &a->burst;
 	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
@@ -116,7 +116,7 @@ static void warn_versions(const struct accident *a, struct deleted_objects *m)
 }
 
 void accident_report_doubts(const struct accident *a, struct deleted_objects *m,
-                            _Bool may_exist)
+                            bool may_exist)
 {
 	warn_gaps(a, may_exist);
 	if (a->burst.late)
@@ -176,9 +176,9 @@ int accident_report_unlogged(struct deleted_objects *m, uint64_t created,
 
 /* ---- other deletions ---- */
 
-static _Bool is_left_out(const struct accident *a, struct deleted_objects *m,
-                         const struct deletion *d, struct record *r,
-                         struct resource_key *n)
+static bool is_left_out(const struct accident *a, struct deleted_objects *m,
+                        const struct deletion *d, struct record *r,
+                        struct resource_key *n)
 {
 	const size_t at = keyspace_find(&m->d.view, d->key, strlen(d->key));
 
@@ -190,7 +190,7 @@ static _Bool is_left_out(const struct accident *a, struct deleted_objects *m,
 	if (d->routine || d->recreated != 0 ||
 	    (strcmp(n->resource, "serviceaccounts") == 0 &&
 	     strcmp(n->name, "default") == 0))
-		return 0;
+		return false;
 	/* The view has the whole burst, except for Helm's uninstall hooks. */
 	if (at == m->d.view.count)
 		return a->versions.log == NULL || !burst_has(&a->burst, d) ||

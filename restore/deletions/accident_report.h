@@ -9,7 +9,7 @@
 /* Warn about gaps, unknown times, and objects with several versions to choose
  * from.  Gaps after the burst matter only if its objects `may_exist` then. */
 void accident_report_doubts(const struct accident *a, struct deleted_objects *m,
-                            _Bool may_exist);
+                            bool may_exist);
 /* The change log lacks the deletion of the namespace `m->pick.space`, which was
  * created at revision `created`.  Say that its contents may have been deleted
  * before the state `m->d`. */

@@ -5,8 +5,8 @@
 
 /* ---- single deletions ---- */
 
-static _Bool is_container(const struct burst_scope *s,
-                          const struct resource_key *n)
+static bool is_container(const struct burst_scope *s,
+                         const struct resource_key *n)
 {
 	if (s->space != NULL)
 		return strcmp(n->resource, "namespaces") == 0 &&
@@ -16,25 +16,25 @@ static _Bool is_container(const struct burst_scope *s,
 	       strcmp(n->name, s->definition) == 0;
 }
 
-_Bool burst_is_in_scope(const struct burst_scope *s,
-                        const struct resource_key *n)
+bool burst_is_in_scope(const struct burst_scope *s,
+                       const struct resource_key *n)
 {
 	if (is_container(s, n))
-		return 1;
+		return true;
 	if (s->space != NULL)
 		return strcmp(n->space, s->space) == 0;
 	return s->definition == NULL || strcmp(n->resource, s->definition) == 0;
 }
 
 /* Most keys are rejected without being parsed. */
-static _Bool covers(const struct burst_scope *s, const struct deletion *d)
+static bool covers(const struct burst_scope *s, const struct deletion *d)
 {
 	struct resource_key n;
 
 	if (s->space == NULL && s->definition == NULL)
-		return 1;
+		return true;
 	if (s->space != NULL && strstr(d->key, s->space) == NULL)
-		return 0;
+		return false;
 	deletion_log_names(d, &n);
 	return burst_is_in_scope(s, &n);
 }
@@ -52,25 +52,25 @@ static struct deletion span_of(const struct deletion *d)
 	return span;
 }
 
-_Bool burst_has(const struct burst *b, const struct deletion *d)
+bool burst_has(const struct burst *b, const struct deletion *d)
 {
 	return (d->first <= b->last && span_of(d).last >= b->first) ||
 	       (d->last <= b->last && d->last >= b->first);
 }
 
-_Bool burst_has_key(const struct burst *b, const struct deletion_log *l,
-                    const struct record *r)
+bool burst_has_key(const struct burst *b, const struct deletion_log *l,
+                   const struct record *r)
 {
 	const struct deletion *all;
 
 	for (size_t i = deletion_log_find(l, r, &all); i-- > 0; )
 		if (burst_has(b, &all[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Returns true if the burst has grown. */
-static _Bool include(struct burst *b, const struct deletion *d)
+static bool include(struct burst *b, const struct deletion *d)
 {
 	const struct burst old = *b;
 
@@ -86,8 +86,8 @@ static _Bool include(struct burst *b, const struct deletion *d)
 	return b->first != old.first || b->last != old.last;
 }
 
-static _Bool is_near(const struct burst *b, const struct deletion *d,
-                     int64_t ms)
+static bool is_near(const struct burst *b, const struct deletion *d,
+                    int64_t ms)
 {
 	return d->last_ms >= b->first_ms - ms && d->first_ms <= b->last_ms + ms;
 }
@@ -102,7 +102,7 @@ struct search {
 	uint64_t after, before;
 };
 
-static _Bool may_join(const struct search *s, const struct deletion *d)
+static bool may_join(const struct search *s, const struct deletion *d)
 {
 	return d->first > s->after && d->first < s->before &&
 	       covers(s->scope, d);
@@ -143,12 +143,12 @@ static void find_container(struct search *s, uint64_t revision, struct burst *b)
 }
 
 /* Add the deletions of one class that are near the burst. */
-static _Bool add_near(const struct search *s, _Bool routine, int64_t limit_ms,
-                      struct burst *b)
+static bool add_near(const struct search *s, bool routine, int64_t limit_ms,
+                     struct burst *b)
 {
 	const int64_t ms = routine ? BURST_ROUTINE_MS : BURST_PAUSE_MS;
 	const struct burst old = *b;
-	_Bool grew = 0;
+	bool grew = false;
 
 	for (size_t i = 0; i < s->log->count; i++) {
 		const struct deletion d = span_of(&s->log->list[i]);
@@ -180,11 +180,11 @@ void burst_previous(const struct deletion_log *l, const struct burst_scope *s,
 	if (out->container.first != 0)
 		(void)include(out, &out->container);
 	limit_ms = out->first_ms - BURST_LENGTH_MS;
-	while (add_near(&search, 0, limit_ms, out))
+	while (add_near(&search, false, limit_ms, out))
 		continue;
 	if (out->container.recreated != 0 && out->container.last < before)
 		search.before = out->container.last;
-	(void)add_near(&search, 1, 0, out);
+	(void)add_near(&search, true, 0, out);
 }
 
 int burst_search(struct deletion_log *l, const struct burst_scope *s,
@@ -214,7 +214,7 @@ static void collect_range(const struct deletion_log *l,
 		if (burst_has(range, &d) && covers(s, &d))
 			(void)include(out, &d);
 	}
-	out->late = 0;                  /* no times were compared */
+	out->late = false;              /* no times were compared */
 }
 
 int burst_of_range(struct deletion_log *l, const struct burst_scope *s,

@@ -29,16 +29,16 @@ struct burst {
 	int64_t first_ms, last_ms;
 	/* The deletion of the container; `first` is 0 if it has none. */
 	struct deletion container;
-	_Bool late;                     /* the pauses are not known */
+	bool late;                      /* the pauses are not known */
 };
 
-_Bool burst_is_in_scope(const struct burst_scope *s,
-                        const struct resource_key *n);
+bool burst_is_in_scope(const struct burst_scope *s,
+                       const struct resource_key *n);
 /* Does the deletion happen during the burst?  This ignores the scope. */
-_Bool burst_has(const struct burst *b, const struct deletion *d);
+bool burst_has(const struct burst *b, const struct deletion *d);
 /* Does one of the deletions of the key of `r`? */
-_Bool burst_has_key(const struct burst *b, const struct deletion_log *l,
-                    const struct record *r);
+bool burst_has_key(const struct burst *b, const struct deletion_log *l,
+                   const struct record *r);
 
 /* Find the last burst before the revision `before`, in what `l` has read. */
 void burst_previous(const struct deletion_log *l, const struct burst_scope *s,

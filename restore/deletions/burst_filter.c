@@ -4,14 +4,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-static _Bool is_instance(const struct burst_filter *f,
-                         const struct resource_key *n)
+static bool is_instance(const struct burst_filter *f,
+                        const struct resource_key *n)
 {
 	return f->definition != NULL && strcmp(n->resource, f->definition) == 0;
 }
 
-static _Bool is_left_out(const struct burst_filter *f,
-                         const struct resource_key *n)
+static bool is_left_out(const struct burst_filter *f,
+                        const struct resource_key *n)
 {
 	return n->space[0] != '\0' && tally_find(&f->spaces, n->space) == NULL;
 }
@@ -52,7 +52,7 @@ static int find_burst(struct deletion_log *l, const struct burst_scope *scope,
 
 /* A cluster-scoped object of the CRD can own objects in any namespace. */
 static int add_spaces(struct burst_filter *f, const struct deletion_log *l,
-                      const struct burst *b, _Bool *out_all, struct err *e)
+                      const struct burst *b, bool *out_all, struct err *e)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		struct resource_key n;
@@ -75,7 +75,7 @@ int burst_filter_install(struct burst_filter *f, struct backups *b,
 {
 	struct deletion_log l = { .backups = b, .reader = reader };
 	struct burst burst = { .first = 0 };
-	_Bool needs_all = 0;
+	bool needs_all = false;
 	int rc = -1;
 
 	if (scope->space != NULL ||

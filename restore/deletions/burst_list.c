@@ -21,7 +21,7 @@ struct listing {
 	struct burst_scope scope;
 	struct burst bursts[BURSTS_MAX];
 	size_t count;
-	_Bool has_more;
+	bool has_more;
 	struct buf out;
 };
 
@@ -62,7 +62,7 @@ static int read_contents(const struct listing *l, const struct burst *b,
 	}
 	for (size_t i = 0; i < l->log.count; i++) {
 		char line[sizeof(n) + 16];
-		_Bool named;
+		bool named;
 
 		if (member(l, b, i, &n) == NULL)
 			continue;

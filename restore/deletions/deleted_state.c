@@ -219,7 +219,7 @@ static int open_burst(struct deleted_state *t, struct deleted_objects *m,
 		accident_deselect(a, m);
 		return 0;
 	}
-	s->found = 1;
+	s->found = true;
 	s->gone = (struct deletion_search_point){
 		.revision = container->first, .time_ms = container->first_ms,
 		.changed = container->first != 0, .timed = !container->late,
@@ -300,8 +300,8 @@ static int open_last(struct deleted_state *t, struct deleted_objects *m,
 {
 	const struct accident *a = &t->accident;
 	struct deletion_search *s = &t->search;
-	const _Bool single = m->pick.name != NULL &&
-	                     a->scope.definition == NULL;
+	const bool single = m->pick.name != NULL &&
+	                    a->scope.definition == NULL;
 
 	if (choose_subject(t, &m->pick, e) < 0 ||
 	    (single ? open_object(t, m, e) : open_container(t, m, e)) < 0 ||
@@ -343,8 +343,8 @@ static int open_range(struct deleted_state *t, struct deleted_objects *m,
 	if (rc < 0 || accident_select(a, m, e) < 0 ||
 	    accident_check_snapshots(a, m, e) < 0)
 		return -1;
-	t->search.found = 1;
-	accident_report_doubts(a, m, 1);
+	t->search.found = true;
+	accident_report_doubts(a, m, true);
 	report_objects(t, m->d.view.revision);
 	return 0;
 }
@@ -372,7 +372,7 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 		.backups = &t->backups, .reader = m->reader,
 		.space = m->pick.space,
 	};
-	m->compared = 1;
+	m->compared = true;
 	if (deletion_log_open(&a->log, m->now.d.view.revision, e) < 0 ||
 	    (t->query->s.from_revision != 0 ? open_range(t, m, e)
 	                                    : open_last(t, m, e)) < 0 ||
@@ -414,8 +414,8 @@ static int search_within(struct deleted_state *t, struct deleted_objects *m,
 	return deletion_search_within(&t->search, &m->d, e);
 }
 
-_Bool deleted_state_explain(struct deleted_objects *m,
-                            const struct backup_ref *ref, struct err *e)
+bool deleted_state_explain(struct deleted_objects *m,
+                           const struct backup_ref *ref, struct err *e)
 {
 	struct deleted_state t = {
 		.search.reader = m->reader,
@@ -426,7 +426,7 @@ _Bool deleted_state_explain(struct deleted_objects *m,
 	char title[TITLE];
 
 	if (search_within(&t, m, &unused) < 0 || !s->gone.changed)
-		return 0;
+		return false;
 	format_title(s, title);
 	if (s->found)
 		(void)err_set(e, ERR_MISSING, "%s was deleted at revision %"
@@ -438,7 +438,7 @@ _Bool deleted_state_explain(struct deleted_objects *m,
 		(void)err_set(e, ERR_MISSING, "%s was deleted at or before "
 		              "revision %" PRIu64 "; use an older snapshot",
 		              title, s->gone.revision);
-	return 1;
+	return true;
 }
 
 /* ---- the live cluster ---- */

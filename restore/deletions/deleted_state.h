@@ -27,8 +27,8 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 /* If the namespace `m->pick.space` was deleted before the open state `m->d`,
  * set ERR_MISSING with the revision and return true.  Otherwise, including when
  * the history is unreadable, `e` is left unchanged. */
-_Bool deleted_state_explain(struct deleted_objects *m,
-                            const struct backup_ref *ref, struct err *e);
+bool deleted_state_explain(struct deleted_objects *m,
+                           const struct backup_ref *ref, struct err *e);
 /* Call this once `m->now` queries the cluster.  Fails with ERR_REFUSED if the
  * object was recreated after the deletion that was found, and the cluster no
  * longer has that object.  Accepts a zeroed `t`. */

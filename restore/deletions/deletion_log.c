@@ -24,7 +24,7 @@ struct step {
 	uint64_t revision;
 	int64_t time_ms;
 	enum step_type type;
-	_Bool routine, late;
+	bool routine, late;
 };
 
 /* ---- rows ---- */
@@ -38,7 +38,7 @@ struct file_scan {
 	uint64_t reached;                       /* a result */
 };
 
-static _Bool parse_key(struct deletion_log_row *row)
+static bool parse_key(struct deletion_log_row *row)
 {
 	const struct record *r = &row->record;
 
@@ -209,7 +209,7 @@ static int apply_step(struct deletion_log *l, const struct step *s,
 	if (s->type == REMOVED) {
 		d->last = s->revision;
 		d->last_ms = s->time_ms;
-		d->removed = 1;
+		d->removed = true;
 	}
 	return 0;
 }
@@ -240,7 +240,7 @@ static int list_deletions(struct deletion_log *l, struct err *e)
 
 /* Continue before the revisions that the log lacks.  At the start of the log,
  * they are a gap only if an older snapshot shows that backups were running. */
-static int skip_gap(struct deletion_log *l, _Bool gives_up, struct err *e)
+static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 {
 	const struct catalog *all = l->backups->set->points.snapshots;
 	const struct changelog_index_chain *c =
@@ -283,7 +283,7 @@ static int read_previous(struct deletion_log *l, struct err *e)
 	const int found = backups_find_file(l->backups, l->after, &file, e);
 
 	if (found == 0)
-		return skip_gap(l, 0, e);
+		return skip_gap(l, false, e);
 	if (found > 0 && scan_file(l, file, &s, e) == 0) {
 		l->after = s.head.after;
 		l->since_ms = s.head.time_ms;
@@ -295,7 +295,7 @@ static int read_previous(struct deletion_log *l, struct err *e)
 	            "before revision %" PRIu64 ": %s", l->after + 1, e->text);
 	*e = (struct err)ERR_INIT;
 	l->n_steps = n_steps;
-	return skip_gap(l, 1, e);
+	return skip_gap(l, true, e);
 }
 
 int deletion_log_extend(struct deletion_log *l, int64_t since_ms, struct err *e)
@@ -326,7 +326,7 @@ int deletion_log_open(struct deletion_log *l, uint64_t newest, struct err *e)
 	l->after = l->newest = newest;
 	l->since_ms = l->until_ms = timeline != NULL ? timeline->until_ms : 0;
 	l->steps = l->deletions = (struct spill_array)SPILL_ARRAY_INIT;
-	l->is_open = 1;
+	l->is_open = true;
 	if (spill_array_open(&l->steps, STEPS_MAX * sizeof(struct step),
 	                     e) < 0 ||
 	    spill_array_open(&l->deletions, STEPS_MAX * sizeof(*l->list),

@@ -16,9 +16,9 @@ struct deletion {
 	uint64_t first, last;           /* revisions; equal if not removed */
 	int64_t first_ms, last_ms;
 	uint64_t recreated;             /* the next creation of the key, or 0 */
-	_Bool routine;                  /* see teardown_is_routine() */
-	_Bool removed;
-	_Bool late;                     /* it began before `first_ms` */
+	bool routine;                   /* see teardown_is_routine() */
+	bool removed;
+	bool late;                      /* it began before `first_ms` */
 };
 
 /* The log lacks the revisions from `after` + 1 to `last`. */
@@ -36,13 +36,13 @@ struct deletion_log {
 
 	uint64_t after, newest;         /* the revisions that were searched */
 	int64_t since_ms, until_ms;     /* their period */
-	_Bool exhausted;                /* there is no older log */
+	bool exhausted;                 /* there is no older log */
 	struct deletion *list;          /* by key, and then by revision */
 	size_t count;
 	struct deletion_log_gap *gaps;  /* the newest first */
 	size_t n_gaps, gaps_room;
 
-	_Bool is_open;
+	bool is_open;
 	struct spill_array steps, deletions;
 	size_t n_steps;
 	struct spill_arena keys;

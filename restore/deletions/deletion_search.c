@@ -81,7 +81,7 @@ struct row_scan {
 	struct deletion_search *s;
 	uint64_t until;
 	struct deletion_search_point first;
-	_Bool saw_live;                 /* so `first` began the deletion */
+	bool saw_live;                  /* so `first` began the deletion */
 	struct err unreadable;          /* of a row after the last live one */
 };
 
@@ -106,13 +106,13 @@ static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
 		return 0;
 	}
 	if (state == LIVE) {
-		c->first.changed = 0;
-		c->saw_live = 1;
+		c->first.changed = false;
+		c->saw_live = true;
 		c->unreadable.kind = ERR_NONE;
 	} else if (!c->first.changed) {
 		c->first = (struct deletion_search_point){
 			.revision = it->revision.main, .time_ms = it->time_ms,
-			.changed = 1, .timed = it->earliest_ms == 0,
+			.changed = true, .timed = it->earliest_ms == 0,
 		};
 	}
 	return 0;
@@ -253,7 +253,7 @@ static int search_history(struct deletion_search *s, struct database *open,
 		return -1;
 	if (c.first.changed)
 		s->gone = (struct deletion_search_point){
-			.revision = c.first.revision, .changed = 1,
+			.revision = c.first.revision, .changed = true,
 			.time_ms = s->gone.time_ms,
 		};
 	return 0;
@@ -374,7 +374,7 @@ int deletion_search_earlier(struct deletion_search *s, uint64_t created,
 	/* The state that was found does not depend on an earlier deletion. */
 	notice_send(print_notice, "warning: cannot search for an earlier "
 	            "deletion: %s", e->text);
-	s->earlier.changed = 0;
+	s->earlier.changed = false;
 	return 0;
 }
 
@@ -385,7 +385,7 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 	struct record r = { .key = NULL };
 	enum state state;
 
-	s->found = 0;
+	s->found = false;
 	s->snapshot = NULL;
 	s->state_ms = timeline != NULL ? timeline->until_ms : 0;
 	s->next_entry = s->backups->set->points.snapshots->count;

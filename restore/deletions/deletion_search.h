@@ -14,8 +14,8 @@
 struct deletion_search_point {
 	uint64_t revision;
 	int64_t time_ms;                /* at or after it; 0: unknown */
-	_Bool changed;                  /* it is a revision of the object */
-	_Bool timed;                    /* `time_ms` is that of the revision */
+	bool changed;                   /* it is a revision of the object */
+	bool timed;                     /* `time_ms` is that of the revision */
 };
 
 struct deletion_search {
@@ -26,8 +26,8 @@ struct deletion_search {
 
 	struct resource_key names;      /* of the object; empty if never seen */
 	char key[1024];
-	_Bool exists;                   /* it is live in the newest state */
-	_Bool found;
+	bool exists;                    /* it is live in the newest state */
+	bool found;
 	/* The earliest known point of the deletion.  If that is not the
 	 * revision after the state that was found, it began between the two. */
 	struct deletion_search_point gone;

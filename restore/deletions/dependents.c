@@ -9,7 +9,7 @@
 #include "util/base/array.h"
 #include "util/base/str.h"
 
-static _Bool is_excluded(const struct deleted_objects *m, size_t i)
+static bool is_excluded(const struct deleted_objects *m, size_t i)
 {
 	return m->excluded != NULL && m->excluded[i];
 }
@@ -21,7 +21,7 @@ struct ownership_link { size_t object, owner; };
 
 struct family {
 	struct deleted_objects *m;
-	_Bool *excluded;                /* the new selection */
+	bool *excluded;                 /* the new selection */
 	struct tally spaces;            /* of the objects; "" is the cluster */
 	struct ownership_link *links;
 	size_t count, capacity;
@@ -98,21 +98,21 @@ static int read_owners(struct family *f, size_t i, struct err *e)
 	if (object_export_read(f->m->reader, &r, &one, &unused) == 0)
 		rc = add_links(f, i, one.json, e);
 	else
-		f->excluded[i] = 0;
+		f->excluded[i] = false;
 	object_export_free(&one);
 	return rc;
 }
 
 static void add_owned(struct family *f)
 {
-	for (_Bool grew = 1; grew; ) {
-		grew = 0;
+	for (bool grew = true; grew; ) {
+		grew = false;
 		for (size_t i = 0; i < f->count; i++) {
 			const struct ownership_link *l = &f->links[i];
 
 			if (f->excluded[l->object] && !f->excluded[l->owner]) {
-				f->excluded[l->object] = 0;
-				grew = 1;
+				f->excluded[l->object] = false;
+				grew = true;
 			}
 		}
 	}
@@ -122,7 +122,7 @@ static int select_family(struct deleted_objects *m, struct err *e)
 {
 	struct family f = {
 		.m = m, .spaces = TALLY_INIT,
-		.excluded = calloc(m->d.view.count + 1, sizeof(_Bool)),
+		.excluded = calloc(m->d.view.count + 1, sizeof(bool)),
 	};
 	int rc;
 
@@ -139,7 +139,7 @@ static int select_family(struct deleted_objects *m, struct err *e)
 	return rc == 0 ? selector_parse(&m->pick, 0, NULL, NULL, e) : -1;
 }
 
-static _Bool has_selected(struct deleted_objects *m)
+static bool has_selected(struct deleted_objects *m)
 {
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		struct resource_key n;
@@ -147,9 +147,9 @@ static _Bool has_selected(struct deleted_objects *m)
 
 		keyspace_get(&m->d.view, i, &r);
 		if (deleted_objects_is_selected(m, &r, &n))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Without -n, nothing else selects the Namespaces that the objects need. */
@@ -169,7 +169,7 @@ static void include_namespaces(struct deleted_objects *m)
 		(void)snprintf(rest, sizeof(rest), "namespaces/%s", n.space);
 		at = deleted_objects_find(m, &r, rest);
 		if (at < m->d.view.count)
-			m->excluded[at] = 0;
+			m->excluded[at] = false;
 	}
 }
 
@@ -185,19 +185,19 @@ int dependents_widen(struct deleted_objects *m, struct err *e)
 
 /* ---- the objects that refer to a namespace ---- */
 
-static _Bool is_served_from(const struct json *object, const char *space)
+static bool is_served_from(const struct json *object, const char *space)
 {
 	const struct json *all = json_find(object, "webhooks");
 
 	for (size_t i = 0; i < json_count(all); i++)
 		if (json_is_text(json_item(all, i),
 		                 "clientConfig.service.namespace", space))
-			return 1;
+			return true;
 	return json_is_text(object, "spec.service.namespace", space);
 }
 
 /* A ServiceAccount can also be named as a user, or through its group. */
-static _Bool has_subject_in(const struct json *binding, const char *space)
+static bool has_subject_in(const struct json *binding, const char *space)
 {
 	const struct json *all = json_find(binding, "subjects");
 	char user[320], group[320];
@@ -211,9 +211,9 @@ static _Bool has_subject_in(const struct json *binding, const char *space)
 		if (json_is_text(subject, "namespace", space) ||
 		    json_is_text(subject, "name", group) ||
 		    str_has_prefix(json_text_at(subject, "name"), user))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int add_if_missing(struct deleted_objects *m, size_t i, struct err *e)
@@ -252,7 +252,7 @@ static int add_if_dependent(struct deleted_objects *m, size_t i,
 	return add_if_missing(m, deleted_objects_find(m, &one->at, role), e);
 }
 
-static _Bool may_refer_to(const struct resource_key *n, const char *space)
+static bool may_refer_to(const struct resource_key *n, const char *space)
 {
 	if (strcmp(n->resource, "rolebindings") == 0)
 		return strcmp(n->space, space) == 0;

@@ -18,7 +18,7 @@ struct merge {
 	struct keyspace all;            /* a later item replaces an earlier */
 	void *taken;                    /* a tsearch() tree of the last record
 	                                 * of each key from the change log */
-	_Bool *is_intact;               /* for each key of the newest state */
+	bool *is_intact;                /* for each key of the newest state */
 };
 
 static int by_key(const void *a, const void *b)
@@ -36,8 +36,8 @@ static int append(struct merge *g, struct keyspace_item it,
 }
 
 /* Find the version of the key that has been chosen so far. */
-static _Bool find_chosen(const struct merge *g, const struct record *r,
-                         struct record *out)
+static bool find_chosen(const struct merge *g, const struct record *r,
+                        struct record *out)
 {
 	const struct keyspace *base = &g->m->d.view;
 	struct record *const *taken = tfind(r, &g->taken, by_key);
@@ -45,7 +45,7 @@ static _Bool find_chosen(const struct merge *g, const struct record *r,
 
 	if (taken != NULL) {
 		*out = **taken;
-		return 1;
+		return true;
 	}
 	at = keyspace_find(base, r->key, r->key_len);
 	if (at < base->count)
@@ -55,8 +55,8 @@ static _Bool find_chosen(const struct merge *g, const struct record *r,
 
 /* An unreadable version may be the last one, so it must not be skipped.  The
  * error is reported when the object is restored. */
-static _Bool has_begun(struct merge *g, const struct record *r,
-                       const struct resource_key *n)
+static bool has_begun(struct merge *g, const struct record *r,
+                      const struct resource_key *n)
 {
 	struct err unused = ERR_INIT;
 	struct object o;
@@ -84,14 +84,14 @@ static void find_intact(struct merge *g)
 	}
 }
 
-static _Bool still_exists(const struct merge *g, const struct record *r)
+static bool still_exists(const struct merge *g, const struct record *r)
 {
 	const struct keyspace *now = &g->m->now.d.view;
 	const size_t at = keyspace_find(now, r->key, r->key_len);
 	struct record newest;
 
 	if (at == now->count || !g->is_intact[at])
-		return 0;
+		return false;
 	keyspace_get(now, at, &newest);
 	return newest.create_revision == r->create_revision;
 }
@@ -119,12 +119,12 @@ static int add_existing(struct merge *g, struct err *e)
 
 /* ---- the change log ---- */
 
-static _Bool is_caused_by_burst(struct merge *g, const struct record *r)
+static bool is_caused_by_burst(struct merge *g, const struct record *r)
 {
 	struct document before = DOCUMENT_INIT, now = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* as in has_begun() */
 	struct record chosen;
-	_Bool caused = 0;
+	bool caused = false;
 
 	if (object_export_read(g->m->reader, r, &now, &unused) < 0)
 		goto out;
@@ -139,7 +139,7 @@ out:
 	return caused;
 }
 
-static _Bool is_version(struct merge *g, const struct deletion_log_row *row)
+static bool is_version(struct merge *g, const struct deletion_log_row *row)
 {
 	const struct keyspace_filter *filter = &g->v->log->backups->filter;
 	const uint64_t revision = row->item->revision.main;
@@ -148,12 +148,12 @@ static _Bool is_version(struct merge *g, const struct deletion_log_row *row)
 
 	if (row->item->revision.tombstone ||
 	    filter->keep(filter->arg, r) != KEYSPACE_ROW || still_exists(g, r))
-		return 0;
+		return false;
 	if ((uint64_t)r->create_revision > v->until &&
 	    !burst_has_key(&v->burst, v->log, r))
-		return 0;
+		return false;
 	if (has_begun(g, r, &row->names))
-		return 0;
+		return false;
 	return revision < v->burst.first || revision > v->until ||
 	       !is_caused_by_burst(g, r);
 }
@@ -215,7 +215,7 @@ int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
 {
 	struct merge g = {
 		.v = v, .m = m, .all = KEYSPACE_INIT,
-		.is_intact = calloc(m->now.d.view.count + 1, sizeof(_Bool)),
+		.is_intact = calloc(m->now.d.view.count + 1, sizeof(bool)),
 	};
 	const int rc = g.is_intact != NULL ? collect(&g, e) : err_nomem(e);
 

@@ -11,18 +11,18 @@
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 
-static _Bool is_data(const struct resource_key *n)
+static bool is_data(const struct resource_key *n)
 {
 	return strcmp(n->resource, "secrets") == 0 ||
 	       strcmp(n->resource, "configmaps") == 0;
 }
 
-_Bool teardown_is_release(const struct resource_key *n)
+bool teardown_is_release(const struct resource_key *n)
 {
 	return is_data(n) && str_has_prefix(n->name, TEARDOWN_RELEASE);
 }
 
-_Bool teardown_is_routine(const struct resource_key *n)
+bool teardown_is_routine(const struct resource_key *n)
 {
 	static const char *const kinds[] = {
 		"pods", "replicasets", "jobs", "endpoints", "endpointslices",
@@ -43,8 +43,8 @@ _Bool teardown_is_routine(const struct resource_key *n)
 	       (is_data(n) && controller_owned_is_token_name(n->name));
 }
 
-_Bool teardown_has_begun(struct object_export *reader, const struct record *r,
-                         const struct resource_key *n, const struct object *o)
+bool teardown_has_begun(struct object_export *reader, const struct record *r,
+                        const struct resource_key *n, const struct object *o)
 {
 	struct document release = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
@@ -60,7 +60,7 @@ _Bool teardown_has_begun(struct object_export *reader, const struct record *r,
 	return meta.ending;
 }
 
-_Bool teardown_is_hook(const struct json *object)
+bool teardown_is_hook(const struct json *object)
 {
 	const char *events = json_text(json_member(
 		json_find(object, "metadata.annotations"), "helm.sh/hook"));
@@ -69,7 +69,7 @@ _Bool teardown_is_hook(const struct json *object)
 	                          str_list_has(events, ",", "post-delete"));
 }
 
-static _Bool is_status(const char *owner, const char *key)
+static bool is_status(const char *owner, const char *key)
 {
 	if (owner[0] == '\0')
 		return strcmp(key, "status") == 0;
@@ -78,25 +78,25 @@ static _Bool is_status(const char *owner, const char *key)
 	        strcmp(key, "resourceVersion") == 0);
 }
 
-static _Bool is_half_restored(const struct json *object)
+static bool is_half_restored(const struct json *object)
 {
 	return own_manager_remains(object, OWN_MANAGER_UNDELETE) ||
 	       own_manager_remains(object, OWN_MANAGER_REVERT);
 }
 
-_Bool teardown_is_side_effect(struct document *before, struct document *now)
+bool teardown_is_side_effect(struct document *before, struct document *now)
 {
 	/* The older version of a finished Job would run again.  Fields that
 	 * could not be decoded may differ. */
 	if (one_time_has_run(&now->names, now->json) || now->lost.len > 0)
-		return 0;
+		return false;
 	if (is_half_restored(before->json) && !is_half_restored(now->json))
-		return 0;
+		return false;
 	/* Only the status shows that a rollout has begun or ended since. */
 	if (rollouts_is_unfinished(before->json)
 	    ? rollouts_is_complete(now->json)
 	    : rollouts_is_unfinished(now->json))
-		return 0;
+		return false;
 	json_edit_prune(before->json, "", is_status);
 	json_edit_prune(now->json, "", is_status);
 	return json_edit_is_equal(before->json, now->json);

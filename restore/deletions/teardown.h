@@ -9,19 +9,19 @@
 
 /* Do controllers delete such objects in normal operation?  A deleted key has no
  * value, so only its name can decide this. */
-_Bool teardown_is_routine(const struct resource_key *n);
+bool teardown_is_routine(const struct resource_key *n);
 /* Is it the Secret or ConfigMap in which Helm stores a release revision? */
-_Bool teardown_is_release(const struct resource_key *n);
+bool teardown_is_release(const struct resource_key *n);
 /* Does this version have a deletionTimestamp, or is it a Helm release that is
  * being uninstalled?  `o` is the decrypted value of `r`, and becomes
  * invalid. */
-_Bool teardown_has_begun(struct object_export *reader, const struct record *r,
-                         const struct resource_key *n, const struct object *o);
+bool teardown_has_begun(struct object_export *reader, const struct record *r,
+                        const struct resource_key *n, const struct object *o);
 /* Is the object a hook that Helm creates to uninstall a release? */
-_Bool teardown_is_hook(const struct json *object);
+bool teardown_is_hook(const struct json *object);
 /* Does `now` differ from `before` only as an object does when the objects
  * around it are deleted?  A volume becomes Released, for example, and a
  * workload loses its Pods.  Both documents are modified. */
-_Bool teardown_is_side_effect(struct document *before, struct document *now);
+bool teardown_is_side_effect(struct document *before, struct document *now);
 
 #endif

@@ -26,13 +26,13 @@ struct advice_platform {
 	/* How to stop etcd so that the commands with --ssh still find it, if
 	 * that is not obvious. */
 	const char *hide;
-	_Bool manages_members;          /* it adds etcd members itself */
-	_Bool supports_ssh;             /* `restore cluster --ssh` works */
-	_Bool needs_export;             /* it restores with its own tool */
+	bool manages_members;           /* it adds etcd members itself */
+	bool supports_ssh;              /* `restore cluster --ssh` works */
+	bool needs_export;              /* it restores with its own tool */
 };
 const struct advice_platform *advice_step_platform(const struct diagnosis *d);
 /* Do the commands with --ssh work on this etcd? */
-_Bool advice_step_supports_ssh(const struct diagnosis *d);
+bool advice_step_supports_ssh(const struct diagnosis *d);
 
 /* Add a step, and return the buffer for its command. */
 __attribute__((format(printf, 3, 4)))
@@ -66,8 +66,8 @@ void advice_host_address(struct diagnosis *d);
 void advice_host_space(struct diagnosis *d, const struct diagnosis_member *m);
 /* Advise deleting the file that a defragmentation has left in the directory of
  * `m`, and return whether a step was added. */
-_Bool advice_host_leftover(struct diagnosis *d,
-                           const struct diagnosis_member *m);
+bool advice_host_leftover(struct diagnosis *d,
+                          const struct diagnosis_member *m);
 
 /* ---- advice_member.c ---- */
 

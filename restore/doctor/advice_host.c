@@ -72,8 +72,8 @@ void advice_host_address(struct diagnosis *d)
 }
 
 /* Next to a damaged database, the file may be the best copy of the data. */
-_Bool advice_host_leftover(struct diagnosis *d,
-                           const struct diagnosis_member *m)
+bool advice_host_leftover(struct diagnosis *d,
+                          const struct diagnosis_member *m)
 {
 	struct diagnosis_paths paths = { .db = "" };
 	struct err ignored = ERR_INIT;
@@ -82,18 +82,18 @@ _Bool advice_host_leftover(struct diagnosis *d,
 
 	if (!diagnosis_has(d, m, CAUSE_LEFTOVER) ||
 	    diagnosis_worst(d, m) == DIAGNOSIS_DAMAGE)
-		return 0;
+		return false;
 	command = advice_step_add(d, "delete-leftover", "delete the file that "
 	                          "the failed defragmentation has left on %s, "
 	                          "but no other file in etcd's directories",
 	                          diagnosis_label(m));
 	if (m->dir == NULL)
-		return 1;
+		return true;
 	command->failed |= diagnosis_files_paths(m, &paths, &ignored) < 0;
 	(void)snprintf(path, sizeof(path), "%s/%s", paths.snap, m->leftover);
 	buf_puts(command, "rm --");
 	advice_step_word(command, path);
-	return 1;
+	return true;
 }
 
 void advice_host_space(struct diagnosis *d, const struct diagnosis_member *m)

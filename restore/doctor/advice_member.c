@@ -128,16 +128,16 @@ static const char *tls_hint(const struct diagnosis *d)
 	return diagnosis_is_live(d) ? "" : ADVICE_TLS_HINT;
 }
 
-static _Bool advise_distribution(struct diagnosis *d,
-                                 const struct diagnosis_member *m,
-                                 const char *condition)
+static bool advise_distribution(struct diagnosis *d,
+                                const struct diagnosis_member *m,
+                                const char *condition)
 {
 	if (!advice_step_platform(d)->manages_members)
-		return 0;
+		return false;
 	(void)advice_step_add(d, "replace-member", "%sreplace the node of %s "
 	                      "as the %s manual describes", condition,
 	                      diagnosis_label(m), d->distribution);
-	return 1;
+	return true;
 }
 
 void advice_member_remove(struct diagnosis *d, const struct diagnosis_member *m,

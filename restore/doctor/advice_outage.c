@@ -8,18 +8,18 @@ struct census {
 	uint64_t last_index;            /* of the running and startable ones */
 };
 
-static _Bool is_voter(const struct diagnosis *d,
-                      const struct diagnosis_member *m)
+static bool is_voter(const struct diagnosis *d,
+                     const struct diagnosis_member *m)
 {
 	/* A running etcd whose member ID is unknown may also have responded as
 	 * a listed member. */
 	if (m->in_use && !m->listed && d->voters > 0 && diagnosis_is_live(d))
-		return 0;
+		return false;
 	return !m->learner && !m->copy && !m->removed;
 }
 
-static _Bool is_usable(const struct diagnosis *d,
-                       const struct diagnosis_member *m)
+static bool is_usable(const struct diagnosis *d,
+                      const struct diagnosis_member *m)
 {
 	return is_voter(d, m) && diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE;
 }
@@ -60,7 +60,7 @@ static size_t count_behind(const struct census *c, uint64_t index)
 /* Report a directory with committed entries that the usable members lack, and
  * return whether there is one.  A quorum of old copies can elect a leader
  * without the only member that has them. */
-static _Bool would_lose_writes(struct diagnosis *d, const struct census *c)
+static bool would_lose_writes(struct diagnosis *d, const struct census *c)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -92,7 +92,7 @@ static void advise_query(struct diagnosis *d, const char *text)
 {
 	struct buf *command = advice_step_add(d, "check-members",
 	                                      "%s" ADVICE_TLS_HINT, text);
-	_Bool has_url = 0;
+	bool has_url = false;
 
 	buf_puts(command, "lifeboat doctor");
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -139,8 +139,8 @@ static void advise_start(struct diagnosis *d, const struct census *c,
 	const struct diagnosis_finding *added =
 		diagnosis_find(d, CAUSE_UNSTARTED);
 	const struct diagnosis_member *damaged = diagnosis_first_damaged(d);
-	const _Bool too_few = diagnosis_is_live(d) &&
-	                      c->running + c->startable < quorum;
+	const bool too_few = diagnosis_is_live(d) &&
+	                     c->running + c->startable < quorum;
 
 	advice_member_start(d, c->stopped, c->startable, too_few
 	                    ? "if the other members can be started too, " : "");
@@ -164,7 +164,7 @@ static void advise_silent_quorum(struct diagnosis *d)
 
 /* The cluster may be healthy if TLS fails, and directories that could not be
  * compared may not belong together. */
-static _Bool is_unchecked(const struct diagnosis *d, const struct census *c)
+static bool is_unchecked(const struct diagnosis *d, const struct census *c)
 {
 	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_UNCHECKED);
 
@@ -175,7 +175,7 @@ static _Bool is_unchecked(const struct diagnosis *d, const struct census *c)
 void advice_outage(struct diagnosis *d)
 {
 	const size_t quorum = d->voters / 2 + 1;
-	const _Bool known = d->voters > 0;
+	const bool known = d->voters > 0;
 	struct census c = { .running = 0 };
 	size_t usable;
 

@@ -14,21 +14,21 @@ static const struct diagnosis_member *member_with(const struct diagnosis *d,
 /* ---- members ---- */
 
 /* The other members may have started empty when its WAL was deleted. */
-static _Bool is_ahead_of_raft(const struct diagnosis *d,
-                              const struct diagnosis_member *m)
+static bool is_ahead_of_raft(const struct diagnosis *d,
+                             const struct diagnosis_member *m)
 {
 	for (size_t i = 0; i < d->member_count; i++)
 		if (d->members[i].is.raft_index >= m->applied)
-			return 0;
+			return false;
 	return diagnosis_has(d, m, CAUSE_WRITES_HANG);
 }
 
 /* A running member with wrong data can be replaced only from a quorum of
  * others. */
-static _Bool needs_damaged_member(const struct diagnosis *d)
+static bool needs_damaged_member(const struct diagnosis *d)
 {
 	size_t damaged = 0;
-	_Bool serving = 0;
+	bool serving = false;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -37,7 +37,7 @@ static _Bool needs_damaged_member(const struct diagnosis *d)
 		    diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE)
 			continue;
 		if (is_ahead_of_raft(d, m))
-			return 1;
+			return true;
 		damaged++;
 		serving |= diagnosis_is_serving(m);
 	}
@@ -73,7 +73,7 @@ static void advise_stopped(struct diagnosis *d,
 }
 
 /* Return whether a member has failed. */
-static _Bool advise_members(struct diagnosis *d)
+static bool advise_members(struct diagnosis *d)
 {
 	const struct diagnosis_member *damaged = diagnosis_first_damaged(d);
 	const struct diagnosis_member *removed = member_with(d, CAUSE_REMOVED);
@@ -101,7 +101,7 @@ static _Bool advise_members(struct diagnosis *d)
 static void advise_alarm(struct diagnosis *d)
 {
 	const char *host = advice_step_etcdctl_host(d);
-	_Bool agree = 1;
+	bool agree = true;
 
 	for (size_t i = 0; i < d->member_count; i++)
 		if (d->members[i].responds && !d->members[i].learner &&

@@ -35,17 +35,17 @@ static void advise_export(struct diagnosis *d, const char *snapshot)
 
 /* ---- the rescue ---- */
 
-static _Bool runs_here(const struct diagnosis_member *m)
+static bool runs_here(const struct diagnosis_member *m)
 {
 	return m->dir != NULL && m->in_use;
 }
 
-static _Bool any_runs_here(const struct diagnosis *d)
+static bool any_runs_here(const struct diagnosis *d)
 {
 	for (size_t i = 0; i < d->member_count; i++)
 		if (runs_here(&d->members[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void advise_stop(struct diagnosis *d, const char *condition)
@@ -68,7 +68,7 @@ static void advise_stop(struct diagnosis *d, const char *condition)
 }
 
 /* May the directories of other members have data that the rescue lacks? */
-static _Bool needs_other_directories(const struct diagnosis *d)
+static bool needs_other_directories(const struct diagnosis *d)
 {
 	size_t given = 0;
 
@@ -79,7 +79,7 @@ static _Bool needs_other_directories(const struct diagnosis *d)
 		         !m->copy && !m->removed;
 	}
 	if (d->voters > 0 && given >= d->voters)
-		return 0;
+		return false;
 	return d->rescue == NULL || rescue_has_loss(rescue_result(d->rescue)) ||
 	       !rescue_has_quorum(rescue_result(d->rescue));
 }
@@ -87,7 +87,7 @@ static _Bool needs_other_directories(const struct diagnosis *d)
 /* Append the command for all directories, or for those that are ahead of the
  * running cluster. */
 static void put_rescue(struct buf *command, const struct diagnosis *d,
-                       _Bool only_ahead)
+                       bool only_ahead)
 {
 	struct strvec paths = STRVEC_INIT;
 
@@ -106,12 +106,12 @@ static void put_rescue(struct buf *command, const struct diagnosis *d,
 
 static void advise_rescue(struct diagnosis *d, const char *condition)
 {
-	const _Bool partial = needs_other_directories(d);
+	const bool partial = needs_other_directories(d);
 	/* The estimate has not read the files of a running member. */
-	const _Bool loses = !partial && !any_runs_here(d) &&
-	                    d->rescue != NULL &&
-	                    rescue_has_loss(rescue_result(d->rescue));
-	const _Bool doubtful =
+	const bool loses = !partial && !any_runs_here(d) &&
+	                   d->rescue != NULL &&
+	                   rescue_has_loss(rescue_result(d->rescue));
+	const bool doubtful =
 		loses && rescue_result(d->rescue)->doubtful_omitted > 0;
 	const char *text = "rescue the data";
 	struct buf *command;
@@ -132,7 +132,7 @@ static void advise_rescue(struct diagnosis *d, const char *condition)
 		       "arguments";
 	command = advice_step_add(d, "rescue", "%s%s%s", condition, text,
 	                          then_restore(d));
-	put_rescue(command, d, 0);
+	put_rescue(command, d, false);
 	buf_printf(command, " --output " RESCUED "%s%s",
 	           loses ? " --accept-loss" : "",
 	           doubtful ? " --include-doubtful" : "");
@@ -195,7 +195,7 @@ static void advise_copy(struct diagnosis *d, const struct diagnosis_member *m,
 /* ---- the choice ---- */
 
 /* The local files may have stopped receiving writes long ago. */
-static _Bool prefers_survivor(const struct diagnosis *d)
+static bool prefers_survivor(const struct diagnosis *d)
 {
 	const struct rescue_report *r;
 	uint64_t newest = 0;
@@ -216,7 +216,7 @@ static _Bool prefers_survivor(const struct diagnosis *d)
 }
 
 /* A host that is up refuses the connection at once. */
-static _Bool is_host_down(const struct diagnosis_member *m)
+static bool is_host_down(const struct diagnosis_member *m)
 {
 	return m->asked && !m->responds && m->dir == NULL &&
 	       (strstr(m->why, "no connection within") != NULL ||
@@ -224,8 +224,8 @@ static _Bool is_host_down(const struct diagnosis_member *m)
 }
 
 /* Sort the members' addresses.  Return false unless all are known. */
-static _Bool list_hosts(const struct diagnosis *d, struct buf *up,
-                        struct buf *down)
+static bool list_hosts(const struct diagnosis *d, struct buf *up,
+                       struct buf *down)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
 		struct buf *list = is_host_down(&d->members[i]) ? down : up;
@@ -234,7 +234,7 @@ static _Bool list_hosts(const struct diagnosis *d, struct buf *up,
 
 		if (!url_list_next(&url, &peer) ||
 		    etcd_endpoints_is_loopback(peer.url))
-			return 0;
+			return false;
 		buf_printf(list, "%s%s", list->len > 0 ? "," : "", peer.host);
 	}
 	return d->voters > 0 && up->len > 0;
@@ -243,7 +243,7 @@ static _Bool list_hosts(const struct diagnosis *d, struct buf *up,
 static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 {
 	struct buf up = BUF_INIT(BUF_MAX_TEXT), down = BUF_INIT(BUF_MAX_TEXT);
-	const _Bool known = list_hosts(d, &up, &down);
+	const bool known = list_hosts(d, &up, &down);
 	struct buf *command = advice_step_add(
 		d, "restore-cluster", "%srestore the cluster from a machine "
 		"with SSH access; name all etcd and control plane nodes in "
@@ -274,7 +274,7 @@ static void advise_managed_restore(struct diagnosis *d, const char *condition,
 /* The name must not be that of a snapshot from an earlier outage. */
 void advice_restore_snapshot(struct diagnosis *d, const char *condition)
 {
-	const _Bool managed = d->cluster_yml != NULL;
+	const bool managed = d->cluster_yml != NULL;
 	char name[32], words[80];
 	struct buf *command;
 
@@ -301,13 +301,13 @@ static void advise_origin(struct diagnosis *d, const char *condition)
 		"restored from as SNAPSHOT, rescue the writes since then%s",
 		condition, then_restore(d));
 
-	put_rescue(command, d, 0);
+	put_rescue(command, d, false);
 	buf_puts(command, " SNAPSHOT --output " RESCUED " --accept-loss");
 }
 
 static void advise_backup(struct diagnosis *d, const char *condition)
 {
-	_Bool restored = 0;
+	bool restored = false;
 
 	for (size_t i = 0; i < d->member_count; i++)
 		restored |= d->members[i].restored && d->members[i].dir != NULL;
@@ -392,14 +392,14 @@ void advice_restore_choose(struct diagnosis *d)
 {
 	const char *hide = advice_step_platform(d)->hide;
 	struct buf *command;
-	_Bool ahead = 0;
+	bool ahead = false;
 
 	if (d->rescue_refused) {
 		command = advice_step_add(
 			d, "choose-cluster", "do not start or replace a member "
 			"before you know which data to keep; this prints the "
 			"command that rescues each history, or why it cannot");
-		put_rescue(command, d, 0);
+		put_rescue(command, d, false);
 		buf_puts(command, " --dry-run");
 		return;
 	}
@@ -411,7 +411,7 @@ void advice_restore_choose(struct diagnosis *d)
 		                          "data directories of any other "
 		                          "members, which may have newer "
 		                          "data, if they still exist");
-		put_rescue(command, d, 1);
+		put_rescue(command, d, true);
 		buf_puts(command, " --output " RESCUED);
 	}
 	command = advice_step_add(

@@ -14,26 +14,26 @@ static const struct advice_platform platforms[] = {
 	          "/etc/kubernetes/manifests/etcd.yaml /root/stopped/",
 	  .hide = "; to stop it, rename " DISTRO_MANIFESTS "etcd.yaml to "
 	          DISTRO_STOPPED "etcd.yaml in that directory",
-	  .renew = "kubeadm certs renew all", .supports_ssh = 1 },
+	  .renew = "kubeadm certs renew all", .supports_ssh = true },
 	{ .name = "RKE", .start = "docker start etcd",
 	  .stop = "docker stop etcd" },
 	{ .name = "kubespray", .start = "systemctl start etcd",
-	  .stop = "systemctl stop etcd", .supports_ssh = 1 },
+	  .stop = "systemctl stop etcd", .supports_ssh = true },
 	{ .name = "package", .start = "systemctl start etcd",
 	  .stop = "systemctl stop etcd" },
 	{ .name = "k3s", .start = "systemctl start k3s",
 	  .stop = "systemctl stop k3s", .renew = "systemctl restart k3s",
-	  .manages_members = 1, .needs_export = 1 },
+	  .manages_members = true, .needs_export = true },
 	{ .name = "RKE2", .start = "systemctl start rke2-server",
 	  .stop = "systemctl stop rke2-server",
 	  .stop_note = "; if etcd keeps running, rke2-killall.sh stops it and "
 	               "all other pods on this server",
 	  .renew = "systemctl restart rke2-server",
-	  .manages_members = 1, .needs_export = 1 },
+	  .manages_members = true, .needs_export = true },
 	{ .name = "k0s", .start = "systemctl start k0scontroller",
 	  .stop = "systemctl stop k0scontroller",
-	  .renew = "systemctl restart k0scontroller", .manages_members = 1 },
-	{ .name = "OpenShift", .manages_members = 1, .needs_export = 1 },
+	  .renew = "systemctl restart k0scontroller", .manages_members = true },
+	{ .name = "OpenShift", .manages_members = true, .needs_export = true },
 	{ .name = NULL },
 };
 
@@ -48,7 +48,7 @@ const struct advice_platform *advice_step_platform(const struct diagnosis *d)
 }
 
 /* --ssh requires an etcd with client certificates. */
-_Bool advice_step_supports_ssh(const struct diagnosis *d)
+bool advice_step_supports_ssh(const struct diagnosis *d)
 {
 	return advice_step_platform(d)->supports_ssh && d->etcd.cert != NULL;
 }
@@ -62,7 +62,7 @@ struct buf *advice_step_add(struct diagnosis *d, const char *action,
 
 	/* Incomplete advice must not be printed. */
 	if (d->step_count == DIAGNOSIS_STEPS_MAX)
-		step->text.failed = 1;
+		step->text.failed = true;
 	else
 		step = &d->steps[d->step_count++];
 	va_start(ap, fmt);

@@ -90,13 +90,13 @@ const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,
 	return NULL;
 }
 
-_Bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
-                    enum diagnosis_cause cause)
+bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
+                   enum diagnosis_cause cause)
 {
 	for (size_t i = 0; i < d->finding_count; i++)
 		if (d->findings[i].member == m && d->findings[i].cause == cause)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 enum diagnosis_severity diagnosis_worst(const struct diagnosis *d,
@@ -142,7 +142,7 @@ const char *diagnosis_label(const struct diagnosis_member *m)
 	return m->name[0] == '\0' && m->dir != NULL ? m->dir : m->name;
 }
 
-_Bool diagnosis_is_serving(const struct diagnosis_member *m)
+bool diagnosis_is_serving(const struct diagnosis_member *m)
 {
 	return m->responds && m->data != DIVERGENCE_FOREIGN &&
 	       m->is.leader_id != 0 && !m->is.no_leader;
@@ -151,12 +151,12 @@ _Bool diagnosis_is_serving(const struct diagnosis_member *m)
 /* A leader steps down when it loses quorum, so one member that follows it is
  * evidence enough, even if the others are not reachable from here.  See also
  * diagnosis_probe_leader(). */
-_Bool diagnosis_has_quorum(const struct diagnosis *d)
+bool diagnosis_has_quorum(const struct diagnosis *d)
 {
 	for (size_t i = 0; i < d->member_count; i++)
 		if (diagnosis_is_serving(&d->members[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 size_t diagnosis_responding(const struct diagnosis *d)
@@ -168,7 +168,7 @@ size_t diagnosis_responding(const struct diagnosis *d)
 	return n;
 }
 
-_Bool diagnosis_asked_all(const struct diagnosis *d)
+bool diagnosis_asked_all(const struct diagnosis *d)
 {
 	size_t n = 0;
 
@@ -180,15 +180,15 @@ _Bool diagnosis_asked_all(const struct diagnosis *d)
 	return d->voters > 0 && n >= d->voters;
 }
 
-_Bool diagnosis_is_live(const struct diagnosis *d)
+bool diagnosis_is_live(const struct diagnosis *d)
 {
 	for (size_t i = 0; i < d->member_count; i++)
 		if (d->members[i].asked)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool diagnosis_is_tls_error(const char *text)
+bool diagnosis_is_tls_error(const char *text)
 {
 	return strstr(text, ": TLS: ") != NULL;
 }

@@ -172,15 +172,15 @@ struct diagnosis_member {
 	char url[ETCD_CLIENT_URL_MAX];  /* for clients; "": unknown */
 	char peer_url[ETCD_CLIENT_URL_MAX];     /* "": unknown */
 	uint64_t id, cluster_id;        /* 0: unknown */
-	_Bool listed, learner;          /* according to the member list */
-	_Bool unstarted;                /* it was added, but has never run */
-	_Bool removed;                  /* from the cluster */
+	bool listed, learner;           /* according to the member list */
+	bool unstarted;                 /* it was added, but has never run */
+	bool removed;                   /* from the cluster */
 	const struct diagnosis_member *witness; /* of that, or NULL */
 	/* Its files.  A number is 0 if it is unknown. */
 	const char *dir, *wal_dir;      /* local paths, or NULL; borrowed */
-	_Bool examined;                 /* they were checked completely */
-	_Bool in_use;                   /* by a running etcd */
-	_Bool copy;                     /* the member has another directory */
+	bool examined;                  /* they were checked completely */
+	bool in_use;                    /* by a running etcd */
+	bool copy;                      /* the member has another directory */
 	uint64_t revision;              /* of the database */
 	uint64_t applied;               /* the database's Raft index */
 	uint64_t pending;               /* committed requests after that */
@@ -188,14 +188,14 @@ struct diagnosis_member {
 	uint64_t last_index;            /* of the WAL, committed or not */
 	uint64_t bytes;                 /* of the database and the WAL */
 	unsigned minor_version;         /* of the etcd 3 that wrote them */
-	_Bool restored;                 /* the WAL may start with a restore */
+	bool restored;                  /* the WAL may start with a restore */
 	struct diagnosis_write newest;
 	unsigned etcd_uid;              /* the user that should own them */
 	char leftover[NAME_MAX + 1];    /* of a defragmentation */
-	_Bool ahead;                    /* the running cluster lacks its data */
-	_Bool forked;                   /* it continued after its removal */
+	bool ahead;                     /* the running cluster lacks its data */
+	bool forked;                    /* it continued after its removal */
 	/* Its response. */
-	_Bool asked, responds;
+	bool asked, responds;
 	char why[DIAGNOSIS_TEXT / 2];   /* why it does not respond */
 	struct etcd_maintenance_status is;
 	enum divergence_data data;
@@ -226,21 +226,21 @@ struct diagnosis {
 	/* How etcd was found. */
 	const char *cluster_yml;        /* or NULL */
 	const char *distribution;       /* of a discovered etcd, or NULL */
-	_Bool has_hidden_manifest;      /* see DISTRO_STOPPED */
+	bool has_hidden_manifest;       /* see DISTRO_STOPPED */
 	struct etcd_flags etcd;         /* borrowed */
 	struct diagnosis_member members[DIAGNOSIS_MEMBERS_MAX];
 	size_t member_count;
 	size_t voters;                  /* 0: unknown */
 	struct diagnosis_removal *removals;
 	size_t removal_count, removal_capacity;
-	_Bool split_undecided;          /* it is unclear which side to keep */
+	bool split_undecided;           /* it is unclear which side to keep */
 	/* The timeline that had the data before etcd restarted empty, or "". */
 	char lost_timeline[TIMELINE_TEXT];
 	struct diagnosis_finding findings[DIAGNOSIS_FINDINGS_MAX];
 	size_t finding_count;
 	/* What a rescue of the local directories would recover. */
 	struct rescue *rescue;          /* NULL unless it has a result */
-	_Bool rescue_refused;           /* it does not accept them together */
+	bool rescue_refused;            /* it does not accept them together */
 	struct buf recoverable;         /* one statement per line */
 	struct diagnosis_step steps[DIAGNOSIS_STEPS_MAX];
 	size_t step_count;
@@ -260,8 +260,8 @@ void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
 /* Return the first finding with that cause, or NULL. */
 const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,
                                                enum diagnosis_cause cause);
-_Bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
-                    enum diagnosis_cause cause);
+bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
+                   enum diagnosis_cause cause);
 /* Return the first member with damage, or NULL.  Copies do not count. */
 const struct diagnosis_member *
 diagnosis_first_damaged(const struct diagnosis *d);
@@ -272,16 +272,16 @@ enum diagnosis_severity diagnosis_worst(const struct diagnosis *d,
 /* Return the member's name, or else its directory; not escaped. */
 const char *diagnosis_label(const struct diagnosis_member *m);
 /* Does the member respond, belong to the cluster, and follow a leader? */
-_Bool diagnosis_is_serving(const struct diagnosis_member *m);
-_Bool diagnosis_has_quorum(const struct diagnosis *d);
+bool diagnosis_is_serving(const struct diagnosis_member *m);
+bool diagnosis_has_quorum(const struct diagnosis *d);
 /* Count the members that respond. */
 size_t diagnosis_responding(const struct diagnosis *d);
 /* Is the number of voting members known, and was each of them queried? */
-_Bool diagnosis_asked_all(const struct diagnosis *d);
+bool diagnosis_asked_all(const struct diagnosis *d);
 /* Was any member queried? */
-_Bool diagnosis_is_live(const struct diagnosis *d);
+bool diagnosis_is_live(const struct diagnosis *d);
 /* Is `text` the error of a failed TLS handshake? */
-_Bool diagnosis_is_tls_error(const char *text);
+bool diagnosis_is_tls_error(const char *text);
 
 const char *diagnosis_code(enum diagnosis_cause cause);
 const char *diagnosis_effect(enum diagnosis_cause cause);
@@ -317,9 +317,9 @@ int diagnosis_files(struct diagnosis *d, struct diagnosis_member *m,
 /* What etcd finds in the WAL and the Raft snapshots when it starts. */
 struct diagnosis_wal {
 	size_t segments;
-	_Bool damaged;                  /* the fields below are unreliable */
-	_Bool torn;                     /* the last record is incomplete */
-	_Bool restored;                 /* it lacks the cluster's first data */
+	bool damaged;                   /* the fields below are unreliable */
+	bool torn;                      /* the last record is incomplete */
+	bool restored;                  /* it lacks the cluster's first data */
 	uint64_t last_index, commit_index;
 	uint64_t start_index;           /* of the Raft snapshot it would load */
 };
@@ -357,7 +357,7 @@ int diagnosis_peers(struct diagnosis *d, struct diagnosis_member *m,
 /* Record an entry of the member list, and return its member, or NULL on
  * failure. */
 struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
-                                               const char *name, _Bool learner,
+                                               const char *name, bool learner,
                                                struct err *e) MUST_USE;
 /* Match a data directory that has lost its member ID with the only listed
  * member that it can belong to. */
@@ -373,8 +373,8 @@ void diagnosis_backups_check_loss(struct diagnosis *d,
 
 /* Check the PEM text `pem`, and return whether a finding was added.  A CA
  * bundle is valid as long as one of its certificates is. */
-_Bool diagnosis_certs_check(struct diagnosis *d, const char *name,
-                            const struct buf *pem, _Bool is_bundle);
+bool diagnosis_certs_check(struct diagnosis *d, const char *name,
+                           const struct buf *pem, bool is_bundle);
 /* Check the certificate files in d->etcd and, unless it is NULL, in `found`. */
 void diagnosis_certs_files(struct diagnosis *d,
                            const struct distro_etcd *found);
@@ -421,9 +421,9 @@ int diagnosis_history_add_removal(struct diagnosis *d,
                                   struct diagnosis_removal removal,
                                   struct err *e) MUST_USE;
 /* Do the files of `witness` record the removal of the member `id`? */
-_Bool diagnosis_history_records(const struct diagnosis *d,
-                                const struct diagnosis_member *witness,
-                                uint64_t id);
+bool diagnosis_history_records(const struct diagnosis *d,
+                               const struct diagnosis_member *witness,
+                               uint64_t id);
 /* Treat a directory as a copy, which does not count as a member. */
 void diagnosis_history_copy(struct diagnosis *d, struct diagnosis_member *m,
                             const char *reason);
@@ -436,6 +436,6 @@ void diagnosis_history(struct diagnosis *d);
 void diagnosis_members(struct diagnosis *d);
 void diagnosis_advice(struct diagnosis *d);
 /* Print the diagnosis, and return the exit code or -1. */
-int diagnosis_print(const struct diagnosis *d, _Bool json, struct err *e);
+int diagnosis_print(const struct diagnosis *d, bool json, struct err *e);
 
 #endif

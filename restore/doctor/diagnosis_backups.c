@@ -55,7 +55,7 @@ static int read_manifest(struct manifest *m, const struct catalog_entry *en,
 
 /* The directory may also have copies of another cluster's snapshots, whose
  * members can have the same names. */
-static _Bool is_from_here(const struct manifest *m, const char *member)
+static bool is_from_here(const struct manifest *m, const char *member)
 {
 	char host[256] = "";
 

@@ -16,7 +16,7 @@ struct bucket_search {
 	struct page_item item;          /* its key is NULL until it is found */
 };
 
-static _Bool has_key(const struct page_item *it, const char *key)
+static bool has_key(const struct page_item *it, const char *key)
 {
 	return it != NULL &&
 	       page_key_cmp(it->key, it->key_len, key, strlen(key)) == 0;

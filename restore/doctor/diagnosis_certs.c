@@ -8,8 +8,8 @@
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
-_Bool diagnosis_certs_check(struct diagnosis *d, const char *name,
-                            const struct buf *pem, _Bool is_bundle)
+bool diagnosis_certs_check(struct diagnosis *d, const char *name,
+                           const struct buf *pem, bool is_bundle)
 {
 	const int64_t now = clock_wall_ns() / CLOCK_NS;
 	const char *at = pem->len > 0 ? pem->data : "", *block;
@@ -23,15 +23,15 @@ _Bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 		              &why) < 0) {
 			diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check "
 			              "the certificate %s: %s", name, why.text);
-			return 1;
+			return true;
 		}
 		if (is.from <= now && now <= is.until)
-			return 0;
+			return false;
 		if (!is_bundle)
 			break;
 	}
 	if (is.until == 0)
-		return 0;
+		return false;
 	clock_format_utc((now > is.until ? is.until : is.from) * CLOCK_NS,
 	                 time);
 	if (now <= is.until)
@@ -43,18 +43,18 @@ _Bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 	else
 		diagnosis_add(d, NULL, CAUSE_CERTIFICATE, "the certificate %s "
 		              "expired at %s", name, time);
-	return 1;
+	return true;
 }
 
 /* Certificates usually expire together, so one finding is enough. */
-static _Bool check_file(struct diagnosis *d, const char *path, _Bool is_bundle)
+static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 {
 	struct buf pem = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	_Bool found = 0;
+	bool found = false;
 
 	if (path == NULL || path[0] == '\0')
-		return 0;
+		return false;
 	if (file_read(path, &pem, &why) == 0)
 		found = diagnosis_certs_check(d, path, &pem, is_bundle);
 	else
@@ -66,12 +66,12 @@ static _Bool check_file(struct diagnosis *d, const char *path, _Bool is_bundle)
 
 void diagnosis_certs_files(struct diagnosis *d, const struct distro_etcd *found)
 {
-	if (check_file(d, d->etcd.cacert, 1))
+	if (check_file(d, d->etcd.cacert, true))
 		return;
-	if (found != NULL && (check_file(d, found->peer_cacert, 1) ||
-	                      check_file(d, found->server_cert, 0) ||
-	                      check_file(d, found->peer_cert, 0) ||
-	                      check_file(d, found->api_cert, 0)))
+	if (found != NULL && (check_file(d, found->peer_cacert, true) ||
+	                      check_file(d, found->server_cert, false) ||
+	                      check_file(d, found->peer_cert, false) ||
+	                      check_file(d, found->api_cert, false)))
 		return;
-	(void)check_file(d, d->etcd.cert, 0);
+	(void)check_file(d, d->etcd.cert, false);
 }

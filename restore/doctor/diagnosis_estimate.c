@@ -23,8 +23,8 @@ void diagnosis_estimate_sources(const struct diagnosis *d,
 		strvec_add(out, "%s", m->wal_dir);
 }
 
-static _Bool lists_database(const struct buf *lines,
-                            const struct diagnosis_member *m)
+static bool lists_database(const struct buf *lines,
+                           const struct diagnosis_member *m)
 {
 	const char *at = lines->len > 0 ? lines->data : "", *end, *rest;
 	char dir[ESCAPE_MAX];
@@ -37,9 +37,9 @@ static _Bool lists_database(const struct buf *lines,
 		if (rest != NULL && rest[-1] == '/' &&
 		    (str_has_prefix(rest, "member/snap/db\n") ||
 		     str_has_prefix(rest, "snap/db\n")))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A flipped bit or a lost write can leave a valid file, so that only the rescue
@@ -113,27 +113,27 @@ static void describe_histories(struct diagnosis *d,
 }
 
 /* This host may still run other components, which need its disk. */
-static _Bool has_room(struct diagnosis *d)
+static bool has_room(struct diagnosis *d)
 {
 	struct err why = ERR_INIT;
 	uint64_t most = 0;
 
 	if (diagnosis_find(d, CAUSE_DISK_FULL) != NULL)
-		return 0;
+		return false;
 	for (size_t i = 0; i < d->member_count; i++)
 		if (d->members[i].examined && d->members[i].bytes > most)
 			most = d->members[i].bytes;
 	if (most == 0 || member_copy_check_space(most, &why) == 0)
-		return 1;
+		return true;
 	diagnosis_add(d, NULL, CAUSE_NO_ESTIMATE, "the recoverable data was "
 	              "not determined (TMPDIR selects the directory for "
 	              "temporary files): %s", why.text);
-	return 0;
+	return false;
 }
 
 /* The rescue does not keep etcd from starting, and etcd then changes the files
  * that it reads. */
-static _Bool has_started(const struct diagnosis *d)
+static bool has_started(const struct diagnosis *d)
 {
 	struct diagnosis_paths paths = { .db = "" };
 	struct err ignored = ERR_INIT;
@@ -143,8 +143,8 @@ static _Bool has_started(const struct diagnosis *d)
 		    diagnosis_files_paths(&d->members[i], &paths,
 		                          &ignored) == 0 &&
 		    lock_is_held(paths.db))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void report_unrecoverable(struct diagnosis *d, const char *why)
@@ -163,7 +163,7 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	struct strvec paths = STRVEC_INIT;
 	struct rescue_options o = { .identity = NULL };
 	struct rescue *r = NULL;
-	_Bool is_split;
+	bool is_split;
 	int rc;
 
 	if (!has_room(d))

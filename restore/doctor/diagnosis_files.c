@@ -33,7 +33,7 @@ struct database_file {
 	size_t page_size;
 	unsigned metas;                 /* the number of valid meta pages */
 	const char *absence;            /* "missing", "empty" or NULL */
-	_Bool has_index;
+	bool has_index;
 	uint64_t index;                 /* of the last applied Raft entry */
 	uint64_t revision;
 	struct diagnosis_write newest;
@@ -41,7 +41,7 @@ struct database_file {
 
 /* A path that cannot be examined counts as existing, so that opening it reports
  * the cause. */
-static _Bool exists(const char *dir, const char *name)
+static bool exists(const char *dir, const char *name)
 {
 	char path[2 * PATH_MAX];
 
@@ -182,7 +182,7 @@ static void note_write(void *arg, const struct record *r)
 /* A truncated file is padded, which shows whether it has lost pages in use. */
 static int scan(struct database_file *f, struct db_check *check, struct err *e)
 {
-	if (db_check_open(check, f->needed, 0, tempfile_dir(), e) < 0)
+	if (db_check_open(check, f->needed, false, tempfile_dir(), e) < 0)
 		return -1;
 	check->on_row = note_write;
 	check->on_row_arg = &f->newest;
@@ -198,14 +198,14 @@ static int scan(struct database_file *f, struct db_check *check, struct err *e)
 }
 
 /* Return whether the padding of a truncated file has become part of a value. */
-static _Bool cuts_value(const struct database_file *f,
-                        const struct db_check_zeros *all)
+static bool cuts_value(const struct database_file *f,
+                       const struct db_check_zeros *all)
 {
 	for (size_t i = 0; i < all->count; i++)
 		if (all->list[i].page * f->page_size + all->list[i].offset +
 		    all->list[i].item.value_len > f->size)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int check_values(struct diagnosis *d, const struct diagnosis_member *m,
@@ -231,8 +231,8 @@ static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
                          struct database_file *f, const struct db_check *check)
 {
 	struct err pages = ERR_INIT;
-	const _Bool bad_pages = check_errors_check(&check->findings,
-	                                           &pages) < 0;
+	const bool bad_pages = check_errors_check(&check->findings,
+	                                          &pages) < 0;
 
 	f->has_index = !bad_pages;
 	f->index = check->sum.consistent_index;
@@ -316,7 +316,7 @@ static void compare_with_snapshot(struct diagnosis *d,
 {
 	const uint64_t start = wal->start_index;
 	char received[32];
-	_Bool replaceable;
+	bool replaceable;
 
 	/* etcd switches to a database that the leader has sent. */
 	(void)snprintf(received, sizeof(received), "%016" PRIx64 ".snap.db",

@@ -13,18 +13,18 @@
 void diagnosis_history_copy(struct diagnosis *d, struct diagnosis_member *m,
                             const char *reason)
 {
-	m->copy = 1;
+	m->copy = true;
 	m->name[0] = '\0';
 	diagnosis_add(d, m, CAUSE_COPY, "%s", reason);
 }
 
 /* A damaged directory may have been newer than it appears to be. */
-static _Bool is_preferred(const struct diagnosis *d,
-                          const struct diagnosis_member *a,
-                          const struct diagnosis_member *b)
+static bool is_preferred(const struct diagnosis *d,
+                         const struct diagnosis_member *a,
+                         const struct diagnosis_member *b)
 {
-	const _Bool a_damaged = diagnosis_worst(d, a) == DIAGNOSIS_DAMAGE;
-	const _Bool b_damaged = diagnosis_worst(d, b) == DIAGNOSIS_DAMAGE;
+	const bool a_damaged = diagnosis_worst(d, a) == DIAGNOSIS_DAMAGE;
+	const bool b_damaged = diagnosis_worst(d, b) == DIAGNOSIS_DAMAGE;
 
 	if (a->in_use != b->in_use)
 		return a->in_use;
@@ -36,7 +36,7 @@ static _Bool is_preferred(const struct diagnosis *d,
 	                                      : a < b;
 }
 
-static _Bool is_replaced_data(const struct diagnosis_member *m)
+static bool is_replaced_data(const struct diagnosis_member *m)
 {
 	return m->dir != NULL && strstr(m->dir, DIR_SWAP_AREA "/") != NULL &&
 	       (str_has_suffix(m->dir, "/old") ||
@@ -71,15 +71,15 @@ void diagnosis_history_duplicates(struct diagnosis *d)
 
 /* ---- removed members ---- */
 
-_Bool diagnosis_history_records(const struct diagnosis *d,
-                                const struct diagnosis_member *witness,
-                                uint64_t id)
+bool diagnosis_history_records(const struct diagnosis *d,
+                               const struct diagnosis_member *witness,
+                               uint64_t id)
 {
 	for (size_t i = 0; i < d->removal_count; i++)
 		if (d->removals[i].witness == witness &&
 		    d->removals[i].id == id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int diagnosis_history_add_removal(struct diagnosis *d,
@@ -103,7 +103,7 @@ int diagnosis_history_add_removal(struct diagnosis *d,
 static void report_ahead(struct diagnosis *d, struct diagnosis_member *m,
                          const char *evidence)
 {
-	m->ahead = d->split_undecided = 1;
+	m->ahead = d->split_undecided = true;
 	if (!diagnosis_has(d, m, CAUSE_SPLIT))
 		diagnosis_add(d, m, CAUSE_SPLIT, "split brain: %s; do not "
 		              "replace it", evidence);
@@ -131,20 +131,20 @@ static void apply_removal(struct diagnosis *d,
 	/* The list of a running cluster is newer. */
 	if (m->listed && d->cluster_yml == NULL && diagnosis_has_quorum(d))
 		return;
-	m->removed = 1;
+	m->removed = true;
 	m->witness = r->witness;
 	m->forked |= r->index != 0 && m->index >= r->index &&
 	             !diagnosis_history_records(d, m, m->id);
 }
 
-static _Bool is_same(const char *a, const char *b)
+static bool is_same(const char *a, const char *b)
 {
 	return a[0] != '\0' && strcmp(a, b) == 0;
 }
 
 /* A member that has taken the name or the address is its successor. */
-static _Bool is_replaced(const struct diagnosis *d,
-                         const struct diagnosis_member *m)
+static bool is_replaced(const struct diagnosis *d,
+                        const struct diagnosis_member *m)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *other = &d->members[i];
@@ -153,9 +153,9 @@ static _Bool is_replaced(const struct diagnosis *d,
 		    !other->unstarted && !other->learner &&
 		    (is_same(m->name, other->name) ||
 		     is_same(m->peer_url, other->peer_url)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void report_removed(struct diagnosis *d,
@@ -208,8 +208,8 @@ static void compare_files(struct diagnosis *d, struct diagnosis_member *m,
                           const struct etcd_maintenance_status *live)
 {
 	const uint64_t served = (uint64_t)live->revision;
-	const _Bool by_revision = m->revision > served;
-	const _Bool by_index = m->index > live->raft_index &&
+	const bool by_revision = m->revision > served;
+	const bool by_index = m->index > live->raft_index &&
 		(m->revision == 0 || m->revision + m->pending > served);
 	char evidence[DIAGNOSIS_TEXT];
 

@@ -23,7 +23,7 @@ struct hosts {
 	struct divergence_one *etcd;    /* indexed by host number */
 	struct host_report *reports;    /* likewise */
 	struct etcd_cluster members;
-	_Bool has_leader;
+	bool has_leader;
 };
 
 /* ---- on each host ---- */
@@ -180,7 +180,7 @@ static void import_finding(struct diagnosis *d, struct diagnosis_member *m,
 	       !json_is_text(finding, "code", diagnosis_code(cause)))
 		cause++;
 	if (cause == CAUSE_IN_USE)
-		m->in_use = 1;
+		m->in_use = true;
 	/* The member list in one host's files may be out of date. */
 	else if (cause != CAUSE_REMOVED && cause != CAUSE_UNSTARTED &&
 	         cause != CAUSE_AHEAD)
@@ -219,7 +219,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 {
 	const struct fleet_host *h = &all->session.fleet.hosts[i];
 	const struct divergence_one *etcd = &all->etcd[i];
-	const _Bool reached = h->up && h->err.kind == ERR_NONE;
+	const bool reached = h->up && h->err.kind == ERR_NONE;
 	const char *why = reached ? etcd->err.text : fleet_reason(h);
 	struct diagnosis_member *m = diagnosis_add_member(d, e);
 
@@ -227,7 +227,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 		return -1;
 	(void)snprintf(m->name, sizeof(m->name), "%s", h->node->address);
 	str_copy_upto(m->why, sizeof(m->why), why, strlen(why));
-	m->listed = m->asked = 1;
+	m->listed = m->asked = true;
 	m->responds = etcd->answers;
 	m->is = etcd->is;
 	m->id = etcd->is.member_id;
@@ -263,7 +263,7 @@ static void check_split(struct diagnosis *d, const struct hosts *all)
 }
 
 /* Certificates usually expire together, so one finding is enough. */
-static _Bool check_certs(struct diagnosis *d, const struct state *s, _Bool cas)
+static bool check_certs(struct diagnosis *d, const struct state *s, bool cas)
 {
 	static const char *const names[] = {
 		"kube-ca", "kube-node", "kube-admin", "kube-apiserver", NULL,
@@ -275,10 +275,11 @@ static _Bool check_certs(struct diagnosis *d, const struct state *s, _Bool cas)
 		if ((str_is_one_of(entry->name, names) ||
 		     strstr(entry->name, "etcd") != NULL) &&
 		    str_has_suffix(entry->name, "-ca") == cas &&
-		    diagnosis_certs_check(d, entry->name, &entry->pair.cert, 0))
-			return 1;
+		    diagnosis_certs_check(d, entry->name, &entry->pair.cert,
+		                          false))
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int examine(struct diagnosis *d, struct hosts *all, struct err *e)
@@ -295,8 +296,8 @@ static int examine(struct diagnosis *d, struct hosts *all, struct err *e)
 		              d->cluster_yml);
 		return err_hint(e, "for an external etcd, give --endpoints");
 	}
-	if (!check_certs(d, &all->session.state, 1))
-		(void)check_certs(d, &all->session.state, 0);
+	if (!check_certs(d, &all->session.state, true))
+		(void)check_certs(d, &all->session.state, false);
 	divergence_read(&all->session, all->etcd, &all->members);
 	for (size_t i = 0; i < f->count; i++)
 		responding += all->etcd[i].answers;

@@ -23,7 +23,7 @@ static int try_bind(const struct addrinfo *a)
 
 /* etcd accepts no host name except localhost, so none is resolved.  Other
  * errors than EADDRNOTAVAIL do not show that the address is missing. */
-static _Bool is_missing(const char *host)
+static bool is_missing(const char *host)
 {
 	const struct addrinfo hints = {
 		.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM,
@@ -32,18 +32,18 @@ static _Bool is_missing(const char *host)
 	int error;
 
 	if (getaddrinfo(host, NULL, &hints, &a) != 0)
-		return 0;
+		return false;
 	error = try_bind(a);
 	freeaddrinfo(a);
 	return error == EADDRNOTAVAIL;
 }
 
-static _Bool find_missing(const char *urls, struct url_list_item *out)
+static bool find_missing(const char *urls, struct url_list_item *out)
 {
 	while (url_list_next(&urls, out))
 		if (is_missing(out->host))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,

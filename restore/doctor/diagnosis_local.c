@@ -51,7 +51,7 @@ static void forget_list(struct diagnosis *d)
 	size_t kept = 0;
 
 	while (kept < d->member_count && d->members[kept].dir != NULL)
-		d->members[kept++].listed = 0;
+		d->members[kept++].listed = false;
 	d->member_count = kept;
 	d->voters = 0;
 }
@@ -73,7 +73,7 @@ static void check_unlisted(struct diagnosis *d, const struct member_list *l)
 	}
 }
 
-static _Bool is_locked(const struct diagnosis_member *m)
+static bool is_locked(const struct diagnosis_member *m)
 {
 	struct diagnosis_paths paths = { .db = "" };
 	struct err ignored = ERR_INIT;
@@ -86,7 +86,7 @@ static _Bool is_locked(const struct diagnosis_member *m)
  * lost its member ID is a copy if every member responds. */
 static void mark_copies(struct diagnosis *d, const struct member_list *l)
 {
-	_Bool all_respond = 1;
+	bool all_respond = true;
 
 	for (size_t i = 0; i < l->all->count; i++)
 		all_respond &= l->seen[i].answers;
@@ -117,7 +117,7 @@ static void query_learner(struct diagnosis_member *m,
 		struct etcd_client *c =
 			etcd_discovery_connect(reach, *url, &ignored);
 		struct etcd_maintenance_status status;
-		const _Bool responds = c != NULL &&
+		const bool responds = c != NULL &&
 			etcd_maintenance_status(c, 0, &status, &ignored) == 0 &&
 			status.member_id == is->id;
 
@@ -132,7 +132,7 @@ static void query_learner(struct diagnosis_member *m,
 }
 
 static void probe_member(struct diagnosis *d, struct diagnosis_member *m,
-                         const struct etcd_discovery *reach, _Bool compares)
+                         const struct etcd_discovery *reach, bool compares)
 {
 	struct err why = ERR_INIT;
 	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &why);
@@ -232,11 +232,11 @@ static int survey(struct diagnosis *d, char *endpoints, struct err *e)
 
 /* A client cannot mix http and https, and must not send a password without TLS
  * by surprise. */
-static _Bool can_query(const struct diagnosis *d, const char *url)
+static bool can_query(const struct diagnosis *d, const char *url)
 {
-	const _Bool tls = str_has_prefix(d->etcd.endpoints, "https:") ||
-	                  (d->etcd.cacert != NULL &&
-	                   !str_has_prefix(d->etcd.endpoints, "http:"));
+	const bool tls = str_has_prefix(d->etcd.endpoints, "https:") ||
+	                 (d->etcd.cacert != NULL &&
+	                  !str_has_prefix(d->etcd.endpoints, "http:"));
 
 	return str_has_prefix(url, tls ? "https:" : "http:");
 }
@@ -308,14 +308,14 @@ out:
 
 /* The files of this host's member may have lost the member list, or the client
  * URLs, which some releases keep only in the WAL. */
-static _Bool lacks_addresses(const struct diagnosis *d)
+static bool lacks_addresses(const struct diagnosis *d)
 {
 	if (d->distribution == NULL || d->member_count == 0 ||
 	    d->members[0].dir == NULL || d->voters == 1)
-		return 0;
+		return false;
 	for (size_t i = 1; i < d->member_count; i++)
 		if (d->members[i].url[0] == '\0')
-			return 1;
+			return true;
 	return d->member_count == 1;
 }
 
@@ -364,7 +364,7 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 			              "unknown; add it to --endpoints");
 			continue;
 		}
-		m->asked = 1;
+		m->asked = true;
 		if (m->why[0] == '\0')
 			(void)snprintf(m->why, sizeof(m->why), "%s%.290s",
 			               strchr(d->etcd.endpoints, ',') != NULL
@@ -415,7 +415,7 @@ static void check_one_cluster(struct diagnosis *d)
 /* The newest intact member list is used. */
 static int read_member_lists(struct diagnosis *d, struct err *e)
 {
-	_Bool done[DIAGNOSIS_MEMBERS_MAX] = { 0 };
+	bool done[DIAGNOSIS_MEMBERS_MAX] = { 0 };
 	const size_t count = d->member_count;
 
 	for (size_t n = 0; n < count; n++) {
@@ -425,7 +425,7 @@ static int read_member_lists(struct diagnosis *d, struct err *e)
 			if (done[m - d->members] ||
 			    (!done[i] && d->members[i].index > m->index))
 				m = &d->members[i];
-		done[m - d->members] = 1;
+		done[m - d->members] = true;
 		/* After a read error, mapping the file would kill the
 		 * process. */
 		if ((m->examined || m->in_use) && diagnosis_peers(d, m, e) < 0)

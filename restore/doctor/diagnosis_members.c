@@ -10,7 +10,7 @@ enum { REQUEST_BYTES_MAX = 3 << 19 };   /* etcd's default */
 
 /* An SSH tunnel accepts a connection even if nothing listens at its end, and
  * then closes it during the handshake. */
-static _Bool is_closed_port(const struct diagnosis_member *m)
+static bool is_closed_port(const struct diagnosis_member *m)
 {
 	return strstr(m->why, "TLS: the handshake failed") != NULL &&
 	       (m->examined || strstr(m->why, "Broken pipe") != NULL);
@@ -88,11 +88,11 @@ static void check_sides(struct diagnosis *d)
 {
 	int64_t kept = 0, separate = 0;
 	size_t strays = 0;
-	_Bool unknown = 0;
+	bool unknown = false;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
-		const _Bool stray = m->data == DIVERGENCE_FOREIGN;
+		const bool stray = m->data == DIVERGENCE_FOREIGN;
 		int64_t *newest = stray ? &separate : &kept;
 
 		strays += stray;
@@ -102,7 +102,7 @@ static void check_sides(struct diagnosis *d)
 	}
 	if (strays > 0 &&
 	    (strays * 2 >= d->voters || separate > kept || unknown))
-		d->split_undecided = 1;
+		d->split_undecided = true;
 }
 
 /* The comparison lets the leader break a tie, but only a quorum shows which
@@ -155,7 +155,7 @@ static void check_learner(struct diagnosis *d, const struct diagnosis_member *m,
 static void check_alarms(struct diagnosis *d)
 {
 	const struct diagnosis_member *fullest = NULL;
-	_Bool full = 0, corrupt = 0;
+	bool full = false, corrupt = false;
 	char size[ETCD_QUOTA_TEXT];
 
 	for (size_t i = 0; i < d->member_count; i++) {

@@ -98,24 +98,24 @@ static int find_user(const struct distro_etcd *found, struct etcd_user *user,
 /* ---- the files ---- */
 
 /* Return whether a finding was added.  Other checks report a missing file. */
-static _Bool check_path(struct diagnosis *d, const struct diagnosis_member *m,
-                        const struct etcd_user *user, const char *path)
+static bool check_path(struct diagnosis *d, const struct diagnosis_member *m,
+                       const struct etcd_user *user, const char *path)
 {
 	mode_t needed = S_IROTH | S_IWOTH;
 	struct stat st;
 
 	if (stat(path, &st) < 0 || st.st_uid == user->uid)
-		return 0;
+		return false;
 	if (S_ISDIR(st.st_mode))
 		needed |= S_IXOTH;
 	if (st.st_gid == user->gid)
 		needed <<= 3;
 	if ((st.st_mode & needed) == needed)
-		return 0;
+		return false;
 	diagnosis_add(d, m, CAUSE_OWNER, "'%.300s' belongs to user %u, and "
 	              "user %u, %s, cannot write it", path, (unsigned)st.st_uid,
 	              (unsigned)user->uid, user->evidence);
-	return 1;
+	return true;
 }
 
 static int check_paths(struct diagnosis *d, const struct diagnosis_member *m,

@@ -19,30 +19,30 @@ struct peer_reader {
 	struct diagnosis *d;
 	struct diagnosis_member *owner; /* of the database */
 	const struct diagnosis_paths *paths;
-	_Bool adds_members;             /* no earlier list was intact */
-	_Bool damaged;                  /* the voters cannot be counted */
+	bool adds_members;              /* no earlier list was intact */
+	bool damaged;                   /* the voters cannot be counted */
 	uint64_t ids[DIAGNOSIS_MEMBERS_MAX];    /* in this list */
-	_Bool votes[DIAGNOSIS_MEMBERS_MAX];
+	bool votes[DIAGNOSIS_MEMBERS_MAX];
 	size_t id_count;
-	_Bool has_urls;                 /* this release updates the entries */
-	_Bool has_raft_files;           /* the next fields have been read */
+	bool has_urls;                  /* this release updates the entries */
+	bool has_raft_files;            /* the next fields have been read */
 	struct raft_log log;
 	struct raft_roles roles;
 };
 
 /* ---- the member list ---- */
 
-static _Bool is_entry_of(const struct diagnosis_member *m, uint64_t id,
-                         const char *name)
+static bool is_entry_of(const struct diagnosis_member *m, uint64_t id,
+                        const char *name)
 {
 	if (m->copy)
-		return 0;
+		return false;
 	return m->id != 0 ? m->id == id
 	                  : name[0] != '\0' && strcmp(m->name, name) == 0;
 }
 
 struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
-                                               const char *name, _Bool learner,
+                                               const char *name, bool learner,
                                                struct err *e)
 {
 	struct diagnosis_member *m = NULL;
@@ -55,7 +55,7 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
 		return NULL;
 	d->voters += !m->listed && !learner;
 	m->id = id;
-	m->listed = 1;
+	m->listed = true;
 	m->learner = learner;
 	(void)snprintf(m->name, sizeof(m->name), "%s",
 	               etcd_cluster_label(name, id, label));
@@ -88,7 +88,7 @@ void diagnosis_peers_identify(struct diagnosis *d)
 	             sizeof(match->peer_url));
 	(void)memcpy(unknown->why, match->why, sizeof(match->why));
 	unknown->id = match->id;
-	unknown->listed = 1;
+	unknown->listed = true;
 	unknown->learner = match->learner;
 	unknown->unstarted = match->unstarted;
 	unknown->asked = match->asked;
@@ -104,7 +104,7 @@ static int on_lost(void *arg, struct salvage_key from, struct salvage_key to,
 	(void)from;
 	(void)to;
 	(void)e;
-	((struct peer_reader *)arg)->damaged = 1;
+	((struct peer_reader *)arg)->damaged = true;
 	return 0;
 }
 
@@ -128,7 +128,7 @@ static int read_raft_files(struct peer_reader *x, struct err *e)
 {
 	if (x->has_raft_files)
 		return 0;
-	x->has_raft_files = 1;
+	x->has_raft_files = true;
 	if (raft_roles_read(&x->roles, x->paths->snap, e) < 0)
 		return -1;
 	if (raft_log_read(&x->log, x->paths->wal, ".wal", e) == 0)
@@ -138,7 +138,7 @@ static int read_raft_files(struct peer_reader *x, struct err *e)
 }
 
 /* A member whose role is unknown is queried like a voter. */
-static _Bool is_still_learner(struct peer_reader *x, uint64_t id)
+static bool is_still_learner(struct peer_reader *x, uint64_t id)
 {
 	const uint64_t last = x->log.last_index > x->owner->index
 	                      ? x->log.last_index : x->owner->index;
@@ -214,9 +214,9 @@ static void name_owner(struct peer_reader *x, const struct json *stored)
 }
 
 static int enter_stored(struct peer_reader *x, uint64_t id,
-                        const struct json *stored, _Bool learner, struct err *e)
+                        const struct json *stored, bool learner, struct err *e)
 {
-	const _Bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
+	const bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
 	const struct json *attributes = stored;
 	struct diagnosis_member *m = NULL;
 	struct json *published = NULL;
@@ -263,7 +263,7 @@ static int on_member(void *arg, const struct page *p,
 {
 	struct peer_reader *x = arg;
 	struct json *j = NULL;
-	_Bool learner = 0;
+	bool learner = false;
 	int rc;
 
 	(void)p;
@@ -272,7 +272,7 @@ static int on_member(void *arg, const struct page *p,
 	                                    it->value_len, BUF_MAX_TEXT,
 	                                    e) < 0 ||
 	    json_opt_bool(j, "isLearner", &learner, e) < 0) {
-		x->damaged = 1;
+		x->damaged = true;
 		json_free(j);
 		return 0;
 	}
@@ -299,19 +299,19 @@ static int read_members(struct peer_reader *x, struct err *e)
 		d->voters += !x->damaged && m->listed && !m->learner;
 		/* The name may be in a part of the WAL that was not read. */
 		if (!x->has_urls && (x->log.count == 0 || x->log.faults > 0))
-			m->unstarted = 0;
+			m->unstarted = false;
 	}
 	return 0;
 }
 
 /* ---- removed members ---- */
 
-static _Bool is_listed(const struct peer_reader *x, uint64_t id)
+static bool is_listed(const struct peer_reader *x, uint64_t id)
 {
 	for (size_t i = 0; i < x->id_count; i++)
 		if (x->ids[i] == id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int on_removed(void *arg, const struct page *p,
@@ -369,17 +369,17 @@ static int name_removed_owner(struct peer_reader *x, struct err *e)
 }
 
 /* The log has been read if the owner is a learner. */
-static _Bool is_removed(const struct peer_reader *x, uint64_t id)
+static bool is_removed(const struct peer_reader *x, uint64_t id)
 {
 	for (size_t i = 0; i < x->log.count; i++)
 		if (diagnosis_log_removed(&x->log.entries[i]) == id)
-			return 1;
+			return true;
 	return diagnosis_history_records(x->d, x->owner, id);
 }
 
 /* --force-new-cluster on a learner removes all voters.  etcd may crash before
  * it records those entries as committed. */
-static void check_voters(struct peer_reader *x, _Bool owner_removed)
+static void check_voters(struct peer_reader *x, bool owner_removed)
 {
 	struct diagnosis *d = x->d;
 
@@ -402,7 +402,7 @@ int diagnosis_peers(struct diagnosis *d, struct diagnosis_member *m,
 		.d = d, .owner = m, .paths = &paths,
 		.adds_members = d->voters == 0,
 	};
-	_Bool removed;
+	bool removed;
 	int rc = -1;
 
 	if (diagnosis_files_paths(m, &paths, e) < 0 ||

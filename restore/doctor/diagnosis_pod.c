@@ -55,7 +55,7 @@ static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
 	yaml_free(file);
 }
 
-static _Bool ends_with_text(const char *path, const char *text)
+static bool ends_with_text(const char *path, const char *text)
 {
 	char tail[LOG_TAIL_BYTES];
 	struct err ignored = ERR_INIT;
@@ -64,7 +64,7 @@ static _Bool ends_with_text(const char *path, const char *text)
 	int fd;
 
 	if (file_open(path, &fd, &ignored) < 0)
-		return 0;
+		return false;
 	if (fstat(fd, &st) == 0)
 		n = file_read_at(fd, tail, sizeof(tail),
 		                 st.st_size > LOG_TAIL_BYTES
@@ -78,7 +78,7 @@ static _Bool ends_with_text(const char *path, const char *text)
 static void check_log(struct diagnosis *d, const struct diagnosis_member *m)
 {
 	char pods[PATH_MAX], pattern[PATH_MAX + 64], text[80];
-	_Bool found = 0;
+	bool found = false;
 	glob_t logs;
 
 	rooted_path(distro_root(NULL), "/var/log/pods", pods);

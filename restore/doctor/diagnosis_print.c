@@ -262,7 +262,7 @@ static void format_json(const struct diagnosis *d, const char *summary,
 	jsonout_end(&j);
 }
 
-int diagnosis_print(const struct diagnosis *d, _Bool json, struct err *e)
+int diagnosis_print(const struct diagnosis *d, bool json, struct err *e)
 {
 	static const enum err_kind outcomes[] = {
 		[DIAGNOSIS_NOTE] = ERR_NONE,

@@ -7,7 +7,7 @@
 
 static int on_size(void *check, uint64_t bytes, struct err *e)
 {
-	return db_check_open(check, bytes, 1, tempfile_dir(), e);
+	return db_check_open(check, bytes, true, tempfile_dir(), e);
 }
 
 static int on_data(void *check, const void *data, size_t len, struct err *e)
@@ -82,7 +82,7 @@ void diagnosis_probe_write(struct etcd_client *c, struct diagnosis_member *m)
 	const struct etcd_kv_range range = {
 		.key = { m->newest.key, m->newest.key_len },
 		.revision = m->newest.revision,
-		.keys_only = 1, .serializable = 1,
+		.keys_only = true, .serializable = true,
 	};
 	struct err ignored = ERR_INIT;
 	int64_t revision = 0;

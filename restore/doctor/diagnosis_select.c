@@ -85,7 +85,7 @@ static int discover_named(struct diagnosis *d, struct distro_etcd *found,
 {
 	const char *variable = env_get("ETCDCTL_ENDPOINTS");
 	struct err why = ERR_INIT;
-	_Bool named;
+	bool named;
 	int rc;
 
 	if (variable == NULL || strcmp(variable, d->etcd.endpoints) != 0)
@@ -142,7 +142,7 @@ static int add_directory(struct diagnosis *d, const struct settings *s,
 	return 0;
 }
 
-static _Bool is_same_directory(const char *a, const char *b)
+static bool is_same_directory(const char *a, const char *b)
 {
 	struct stat x, y;
 

@@ -77,7 +77,7 @@ static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
 	x->newest_snapshot = file.index;
 	/* Only a restore records a snapshot before the first election. */
 	if (file.sequence <= RAFT_LOG_INITIAL_TERM)
-		x->result->restored = 1;
+		x->result->restored = true;
 	if (file.index > x->result->last_index)
 		x->result->last_index = file.index;
 	usable = is_usable(x, &file, e);
@@ -102,13 +102,13 @@ static int note_record(struct wal_reader *x, const struct wal_record *r,
 
 /* etcd takes a bad record for a torn write, and cuts the WAL off there, if the
  * record's part of any sector is zero. */
-static _Bool has_zero_sector(int fd, uint64_t record)
+static bool has_zero_sector(int fd, uint64_t record)
 {
 	unsigned char data[DISK_SECTOR];
 	uint64_t end;
 
 	if (file_read_at(fd, data, 8, record) != 8)
-		return 1;
+		return true;
 	end = record + 8 + bytes_le32(data);
 	for (uint64_t at = record + 8, len; at < end; at += len) {
 		len = DISK_SECTOR - at % DISK_SECTOR;
@@ -116,7 +116,7 @@ static _Bool has_zero_sector(int fd, uint64_t record)
 			len = end - at;
 		if (file_read_at(fd, data, (size_t)len, at) != (ssize_t)len ||
 		    bytes_are_zero(data, (size_t)len))
-			return 1;
+			return true;
 	}
 	return end == record + 8;
 }
@@ -124,14 +124,14 @@ static _Bool has_zero_sector(int fd, uint64_t record)
 static void report(struct wal_reader *x, enum diagnosis_cause cause,
                    const char *what, uint64_t offset)
 {
-	x->result->damaged = 1;
+	x->result->damaged = true;
 	diagnosis_add(x->d, x->member, cause, "WAL segment %s %s at offset %"
 	              PRIu64 ", after Raft index %" PRIu64, x->segment, what,
 	              offset, x->result->last_index);
 }
 
 /* Classify the position at which the reader stopped. */
-static int check_end(struct wal_reader *x, struct wal_in *w, _Bool is_last,
+static int check_end(struct wal_reader *x, struct wal_in *w, bool is_last,
                      struct err *e)
 {
 	const uint64_t at = w->at;
@@ -141,13 +141,13 @@ static int check_end(struct wal_reader *x, struct wal_in *w, _Bool is_last,
 	if (wal_in_resume(w, &rest, e) < 0)
 		return -1;
 	if (rest == WAL_REST_EMPTY && at == 0) {
-		x->result->damaged = 1;
+		x->result->damaged = true;
 		diagnosis_add(x->d, x->member, CAUSE_WAL_BEHIND, "WAL segment "
 		              "%s is empty", x->segment);
 	} else if (w->is_cut && is_last) {
 		report(x, CAUSE_WAL_GAP, "is cut off inside a record", at);
 	} else if (rest == WAL_REST_TORN && is_last && at > 0) {
-		x->result->torn = 1;
+		x->result->torn = true;
 	} else if (rest == WAL_REST_EMPTY) {
 		return 0;
 	} else if (is_last && has_zero_sector(w->fd, at)) {
@@ -159,11 +159,11 @@ static int check_end(struct wal_reader *x, struct wal_in *w, _Bool is_last,
 }
 
 static int read_segment(struct wal_reader *x, const struct raft_file *file,
-                        _Bool is_last, struct err *e)
+                        bool is_last, struct err *e)
 {
 	struct wal_in w = WAL_IN_INIT;
 	char path[PATH_MAX];
-	_Bool found = 1;
+	bool found = true;
 	int fd, rc = 0;
 
 	if (raft_files_path(x->paths->wal, file, ".wal", path, e) < 0 ||
@@ -247,7 +247,7 @@ int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
 	struct wal_record r = { .type = 0 };
 	struct raft_file *list;
 	char path[PATH_MAX];
-	_Bool found = 1;
+	bool found = true;
 	size_t count;
 	int fd, rc;
 

@@ -21,7 +21,7 @@ enum {
 	RUN_KINDS_SHOWN = 3,
 };
 
-static _Bool is_deletion(const struct log_print_entry *en)
+static bool is_deletion(const struct log_print_entry *en)
 {
 	return en->item->revision.tombstone;
 }
@@ -119,8 +119,8 @@ static void end_line(struct buf *out, const struct changelog_reader_item *it,
 }
 
 /* Such an entry is highlighted, as it deletes everything in the namespace. */
-static _Bool deletes_namespace(const struct log_print_entry *en,
-                               const struct resource_key *n)
+static bool deletes_namespace(const struct log_print_entry *en,
+                              const struct resource_key *n)
 {
 	return strcmp(n->resource, "namespaces") == 0 &&
 	       (en->change.ending || is_deletion(en));
@@ -153,7 +153,7 @@ static int by_name(const void *a, const void *b)
 
 /* Track the objects that the run marks for deletion, until it deletes them. */
 static int track_mark(struct log_print_run *run, const struct resource_key *n,
-                      const char *kind, _Bool is_deleted, struct err *e)
+                      const char *kind, bool is_deleted, struct err *e)
 {
 	char name[sizeof(*n)], *copy;
 	char *const *node;
@@ -239,7 +239,7 @@ static void end_run(struct log_print *p)
 		format_run(&p->text, &p->run);
 		if (p->others.len > 0)
 			buf_puts(&p->text, p->others.data);
-		p->has_merged = 1;
+		p->has_merged = true;
 	}
 	print_held(p);
 	buf_clear(&p->others);
@@ -248,8 +248,8 @@ static void end_run(struct log_print *p)
 
 /* Kubernetes marks most Pods as being deleted just before it deletes them, so
  * such updates are part of a run. */
-static _Bool may_merge(const struct log_print *p,
-                       const struct log_print_entry *en)
+static bool may_merge(const struct log_print *p,
+                      const struct log_print_entry *en)
 {
 	return !p->expand && p->diff == NULL &&
 	       (is_deletion(en) || en->change.ending);
@@ -282,7 +282,7 @@ static int print_text(struct log_print *p, const struct log_print_entry *en,
                       struct err *e)
 {
 	struct resource_key n = en->change.names;
-	_Bool merges;
+	bool merges;
 
 	if (en->change.is_plain_key)
 		resource_key_clear(&n);

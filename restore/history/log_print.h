@@ -22,7 +22,7 @@ struct log_print_run {
 	size_t entries, deletions;
 	struct changelog_reader_item first, last;       /* without values */
 	char space[sizeof(((struct resource_key *)0)->space)];
-	_Bool mixed_spaces;
+	bool mixed_spaces;
 	struct tally kinds;
 	/* The objects that were marked for deletion and still exist. */
 	void *marked;                   /* a tsearch() tree of their names */
@@ -30,13 +30,13 @@ struct log_print_run {
 };
 
 struct log_print {
-	_Bool json;
-	_Bool expand;                   /* never merge deletions */
+	bool json;
+	bool expand;                    /* never merge deletions */
 	struct object_diff *diff;       /* NULL: do not show the fields */
 	struct buf text;                /* output that is not yet printed */
 	struct buf others;              /* its lines that are not in the run */
 	struct log_print_run run;
-	_Bool has_merged;               /* some deletions were merged */
+	bool has_merged;                /* some deletions were merged */
 };
 
 int log_print_entry(struct log_print *p, const struct log_print_entry *en,

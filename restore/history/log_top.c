@@ -87,7 +87,7 @@ int log_top_add(struct log_top *t, const struct log_print_entry *en,
 
 /* ---- printing ---- */
 
-static _Bool ranks_before(const struct writer *a, const struct writer *b)
+static bool ranks_before(const struct writer *a, const struct writer *b)
 {
 	return a->writes != b->writes ? a->writes > b->writes
 	                              : a->bytes > b->bytes;
@@ -177,7 +177,7 @@ static void print_table(const struct log_top *t, const void *tree,
 	}
 }
 
-int log_top_print(const struct log_top *t, _Bool json, struct err *e)
+int log_top_print(const struct log_top *t, bool json, struct err *e)
 {
 	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT], size[UNITS_TEXT];
 

@@ -13,7 +13,7 @@ struct log_top {
 
 int log_top_add(struct log_top *t, const struct log_print_entry *en,
                 struct err *e) MUST_USE;
-int log_top_print(const struct log_top *t, _Bool json, struct err *e) MUST_USE;
+int log_top_print(const struct log_top *t, bool json, struct err *e) MUST_USE;
 void log_top_clear(struct log_top *t);
 
 #endif

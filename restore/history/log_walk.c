@@ -38,21 +38,21 @@ static void notify(const struct log_walk *w, const char *fmt, ...)
 
 /* ---- the requested range ---- */
 
-static _Bool in_period(const struct log_walk *w, int64_t from_ms,
-                       int64_t until_ms)
+static bool in_period(const struct log_walk *w, int64_t from_ms,
+                      int64_t until_ms)
 {
 	return until_ms >= w->range.since_ms && from_ms <= w->range.until_ms;
 }
 
 /* Does the range overlap the revisions from `after` + 1 to `last`? */
-static _Bool in_revisions(const struct log_walk *w, uint64_t after,
-                          uint64_t last)
+static bool in_revisions(const struct log_walk *w, uint64_t after,
+                         uint64_t last)
 {
 	return last >= w->from && (w->to == 0 || after < w->to);
 }
 
-static _Bool has_chain(const struct log_walk *w,
-                       const struct changelog_index_chain *c)
+static bool has_chain(const struct log_walk *w,
+                      const struct changelog_index_chain *c)
 {
 	return in_period(w, c->from_ms, c->until_ms) &&
 	       in_revisions(w, c->after, c->last);
@@ -61,8 +61,8 @@ static _Bool has_chain(const struct log_walk *w,
 /* Check whether a change is certainly after the requested range. For a change
  * that was recorded late, only a time interval is known; it is listed if that
  * interval may overlap the range. */
-static _Bool is_after_range(const struct log_walk *w,
-                            const struct changelog_reader_item *it)
+static bool is_after_range(const struct log_walk *w,
+                           const struct changelog_reader_item *it)
 {
 	return it->time_ms > w->range.until_ms &&
 	       (it->earliest_ms == 0 || it->earliest_ms >= w->range.until_ms);
@@ -225,13 +225,13 @@ static void check_gap(struct log_walk *w, const struct changelog_index_chain *c)
 		warn_period(w, w->at.handled_ms, c->from_ms, has_gap);
 	else if (in_period(w, w->at.handled_ms, c->from_ms) &&
 	         in_revisions(w, w->at.handled, c->after))
-		w->at.covered = 1;
+		w->at.covered = true;
 }
 
-int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
+int log_walk_check_end(struct log_walk *w, bool is_empty, struct err *e)
 {
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
-	const _Bool was_stale = w->at.is_stale;
+	const bool was_stale = w->at.is_stale;
 	struct recovery_unusable_range range = {
 		.after = w->from > 0 ? w->from - 1 : 0,
 		.last = w->to != 0 ? w->to : UINT64_MAX,
@@ -287,9 +287,9 @@ static int add_chain(struct log_walk *w, const struct changelog_index_chain *c,
 	struct log_walk_position *at = &w->at;
 	const struct timelines_one *timeline =
 		recovery_points_timeline(&w->points, c);
-	const _Bool overlaps = timeline == at->timeline &&
-	                       (c->from_ms < at->handled_ms ||
-	                        c->after < at->handled);
+	const bool overlaps = timeline == at->timeline &&
+	                      (c->from_ms < at->handled_ms ||
+	                       c->after < at->handled);
 
 	if (at->handled_ms == 0)
 		check_start(w, c);
@@ -306,7 +306,7 @@ static int add_chain(struct log_walk *w, const struct changelog_index_chain *c,
 	at->timeline = timeline;
 	at->chain_id = w->points.changes.files[c->first].head.chain;
 	if (has_chain(w, c)) {
-		at->covered = 1;
+		at->covered = true;
 		if (c->last > at->handled && read_chain(w, c, e) < 0)
 			return -1;
 	}
@@ -379,7 +379,8 @@ static int check_chain(struct log_walk *w,
 		from[0] = w->from - 1;
 	if (w->to != 0 && w->to < to[1])
 		to[1] = w->to;
-	return recovery_faults_check_log(&w->points, c, from[0], to[1], 1, e);
+	return recovery_faults_check_log(&w->points, c, from[0], to[1], true,
+	                                 e);
 }
 
 /* Find damaged change log files before the walk, so that another node's files
@@ -496,8 +497,8 @@ void log_walk_close(struct log_walk *w)
 /* ---- following ---- */
 
 /* A chain of another timeline takes over if etcd was restored. */
-static _Bool continues(const struct log_walk *w,
-                       const struct changelog_index_chain *c)
+static bool continues(const struct log_walk *w,
+                      const struct changelog_index_chain *c)
 {
 	const struct log_walk_position *at = &w->at;
 
@@ -547,5 +548,5 @@ int log_walk_resume(struct log_walk *w, struct err *e)
 		if (continues(w, &l->chains[i]) &&
 		    add_chain(w, &l->chains[i], e) < 0)
 			return -1;
-	return log_walk_check_end(w, 0, e);
+	return log_walk_check_end(w, false, e);
 }

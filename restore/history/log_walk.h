@@ -16,11 +16,11 @@ struct log_walk_row {
 	const struct changelog_reader_item *item;
 	const struct changelog_index_chain *chain;
 	/* Rows that precede the range in the same file are also visited. */
-	_Bool in_range;
+	bool in_range;
 	/* Every row since this revision and time has been visited. */
 	uint64_t known_after;
 	int64_t known_since_ms;
-	_Bool is_first;                 /* after `known_after` */
+	bool is_first;                  /* after `known_after` */
 };
 
 struct log_walk_visitor {
@@ -38,8 +38,8 @@ struct log_walk_position {
 	/* The period that the chains handled so far span; it may have gaps. */
 	int64_t first_ms, handled_ms;
 	uint64_t first;                 /* the revision that it starts after */
-	_Bool covered;                  /* some part of the range is known */
-	_Bool is_stale;                 /* the log was reported to have ended */
+	bool covered;                   /* some part of the range is known */
+	bool is_stale;                  /* the log was reported to have ended */
 	struct log_walk_row row;
 };
 
@@ -49,7 +49,7 @@ struct log_walk {
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	struct time_parse_range range;
 	uint64_t from, to;              /* revisions, inclusive; 0: no limit */
-	_Bool follows;                  /* log_walk_resume() will be called */
+	bool follows;                   /* log_walk_resume() will be called */
 
 	struct recovery_points points;
 	const struct timelines_one *only;       /* selected by `timeline` */
@@ -66,7 +66,7 @@ int log_walk_run(struct log_walk *w, const struct log_walk_visitor *v,
                  struct err *e) MUST_USE;
 /* After a run, warn if the log ends too early; if `is_empty`, even by seconds.
  * Fails if only an unreadable file may have some of the changes. */
-int log_walk_check_end(struct log_walk *w, _Bool is_empty,
+int log_walk_check_end(struct log_walk *w, bool is_empty,
                        struct err *e) MUST_USE;
 /* After a run, fail with ERR_MISSING if no log covers any of the range. */
 int log_walk_check_covered(const struct log_walk *w, struct err *e) MUST_USE;

@@ -22,7 +22,7 @@ struct comparison {
 	struct object_diff *d;
 	struct jsonout *json;           /* NULL: print text */
 	struct json *versions[2];
-	_Bool is_secret;
+	bool is_secret;
 	struct buf lost;                /* fields that the schema lacks */
 	struct buf text;                /* the value being printed */
 	const char *path;               /* of the field being printed */
@@ -46,16 +46,16 @@ int object_diff_decrypt(struct secret_keys *keys, struct record *r,
 	return 0;
 }
 
-static _Bool is_text(const unsigned char *at, size_t len)
+static bool is_text(const unsigned char *at, size_t len)
 {
 	uint32_t c;
 
 	for (size_t n; len > 0; at += n, len -= n) {
 		n = utf8_decode(at, len, &c);
 		if (n == 0 || c == 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Represent a value that is not an object as {"value": ...}. */
@@ -83,7 +83,7 @@ static int wrap_value(const struct record *r, struct json **out, struct err *e)
 }
 
 /* The key also decides, because a damaged value has no kind. */
-static _Bool is_secret(const struct record *r, const struct object *o)
+static bool is_secret(const struct record *r, const struct object *o)
 {
 	struct resource_key n;
 
@@ -96,7 +96,7 @@ static int decode(struct comparison *c, struct record r, struct json **out,
                   struct err *e)
 {
 	struct object_print p = {
-		.types = &c->d->types, .secrets = 1, .lost = &c->lost,
+		.types = &c->d->types, .secrets = true, .lost = &c->lost,
 	};
 	struct buf plain = BUF_INIT(BUF_MAX_RPC);
 	struct object o;
@@ -139,8 +139,8 @@ static void expand_plain_json(struct json *versions[2])
 	struct json *parsed[2] = {
 		parse_wrapped(versions[0]), parse_wrapped(versions[1]),
 	};
-	const _Bool expands = parsed[0] != NULL && parsed[1] != NULL &&
-	                      !json_edit_is_equal(parsed[0], parsed[1]);
+	const bool expands = parsed[0] != NULL && parsed[1] != NULL &&
+	                     !json_edit_is_equal(parsed[0], parsed[1]);
 
 	for (int i = 0; i < 2; i++) {
 		json_free(expands ? versions[i] : parsed[i]);
@@ -172,7 +172,7 @@ static void print_escaped(const char *text, size_t len)
 	}
 }
 
-static void print_field(const char *path, _Bool added, const char *position,
+static void print_field(const char *path, bool added, const char *position,
                         const char *text, size_t len)
 {
 	const enum colour colour = added ? COLOUR_GOOD : COLOUR_BAD;
@@ -184,7 +184,7 @@ static void print_field(const char *path, _Bool added, const char *position,
 	(void)printf("%s\n", colour_end(colour));
 }
 
-static void print_line(void *arg, _Bool added,
+static void print_line(void *arg, bool added,
                        const struct line_diff_line *line)
 {
 	const struct comparison *c = arg;
@@ -208,12 +208,12 @@ static int format_value(struct comparison *c, const struct json *value,
                         struct err *e)
 {
 	buf_clear(&c->text);
-	json_print(value, &c->text, 0);
+	json_print(value, &c->text, false);
 	return buf_check(&c->text, e);
 }
 
 static int print_change(struct comparison *c, const struct json *const both[2],
-                        _Bool hidden, struct err *e)
+                        bool hidden, struct err *e)
 {
 	static const char placeholder[] = "(hidden)";
 	const char *before = text_of(both[0]), *after = text_of(both[1]);
@@ -239,7 +239,7 @@ static int print_change(struct comparison *c, const struct json *const both[2],
 /* ---- JSON ---- */
 
 static int put_change(struct comparison *c, const struct json *const both[2],
-                      _Bool hidden, struct err *e)
+                      bool hidden, struct err *e)
 {
 	const char *change = both[0] == NULL ? "added" : "changed";
 
@@ -247,7 +247,7 @@ static int put_change(struct comparison *c, const struct json *const both[2],
 	jsonout_str(c->json, "path", c->path);
 	jsonout_str(c->json, "change", both[1] == NULL ? "removed" : change);
 	if (hidden)
-		jsonout_bool(c->json, "hidden", 1);
+		jsonout_bool(c->json, "hidden", true);
 	for (int i = 0; !hidden && i < 2; i++) {
 		if (both[i] == NULL)
 			continue;
@@ -263,14 +263,14 @@ static int put_change(struct comparison *c, const struct json *const both[2],
 
 /* Tools copy a Secret's data into annotations of various names, so only the
  * fields that are known to be harmless are shown. */
-static _Bool is_hidden(const struct comparison *c, const char *path)
+static bool is_hidden(const struct comparison *c, const char *path)
 {
 	static const char *const harmless[] = {
 		"apiVersion", "kind", "type", "immutable", NULL,
 	};
 
 	if (c->d->show_secrets)
-		return 0;
+		return false;
 	if (str_has_prefix(path, "metadata.annotations"))
 		return c->is_secret || strstr(path, LAST_APPLIED) != NULL;
 	return c->is_secret && !str_has_prefix(path, "metadata.") &&

@@ -13,7 +13,7 @@
 
 struct object_diff {
 	struct secret_keys *keys;       /* borrowed */
-	_Bool show_secrets;
+	bool show_secrets;
 	struct proto_schema types;      /* loaded on first use */
 };
 

@@ -94,7 +94,7 @@ void previous_clear(struct previous *p)
 	p->versions = NULL;
 	p->bytes = 0;
 	database_close(&p->snapshot);
-	p->is_open = p->has_failed = 0;
+	p->is_open = p->has_failed = false;
 }
 
 /* ---- versions in a snapshot ---- */

@@ -12,15 +12,15 @@
 
 struct previous_version {
 	struct record record;           /* without a value, unless kept */
-	_Bool ending;                   /* the object is being deleted */
-	_Bool is_readable;              /* it was decrypted, if necessary */
-	_Bool is_plain_key;             /* see selector_is_plain_key() */
+	bool ending;                    /* the object is being deleted */
+	bool is_readable;               /* it was decrypted, if necessary */
+	bool is_plain_key;              /* see selector_is_plain_key() */
 	const struct field_manager_mark *marks;
 	size_t n_marks;
 };
 
 struct previous {
-	_Bool keeps_values;
+	bool keeps_values;
 	const struct log_walk *walk;
 	const char *identity;           /* decrypts the snapshot, or NULL */
 	struct keyspace_options keys;   /* selects the snapshot's keys */
@@ -28,7 +28,7 @@ struct previous {
 	void *versions;                 /* a tsearch() tree */
 	size_t bytes;                   /* of the values in it */
 	struct database snapshot;
-	_Bool is_open, has_failed;      /* the snapshot */
+	bool is_open, has_failed;       /* the snapshot */
 };
 
 /* Return the last version that was stored for the key of `r`, or NULL.  It is

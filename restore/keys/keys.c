@@ -64,16 +64,16 @@ static int check_plain(const struct keys *j, const struct keyspace *v,
 }
 
 /* The other command reports a location that cannot be listed. */
-static _Bool is_of_kubernetes(struct backup_set *set)
+static bool is_of_kubernetes(struct backup_set *set)
 {
 	struct err ignored = ERR_INIT;
 
 	if (set == NULL || backup_set_list(set, &ignored) < 0)
-		return 0;
+		return false;
 	for (size_t i = 0; i < set->snapshots.count; i++)
 		if (set->snapshots.entries[i].kube_uid_crc != 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void announce(const struct keys *j)
@@ -205,7 +205,7 @@ static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
 		               "of these keys, except for keys with a lease");
 	announce(j);
 	j->plan.before = &j->deleted;
-	j->plan.uses_marks = 1;
+	j->plan.uses_marks = true;
 	if (compare(j, e) < 0)
 		return -1;
 	return keys_apply_run(&j->plan, &j->etcd, j->history.cluster_id, e);
@@ -232,12 +232,12 @@ static int search(struct keys *j, struct err *e)
 
 /* ---- the command ---- */
 
-static _Bool has_state(const struct keys *j)
+static bool has_state(const struct keys *j)
 {
 	const struct query_args *q = &j->args.q;
 
 	if (settings_has_pitr(j->s) || q->given > 1)
-		return 1;
+		return true;
 	if (j->command == KEYS_UNDELETE)
 		return q->refs[0].kind != BACKUP_NEWEST;
 	return q->given > 0 && !q->refs[0].is_location;
@@ -247,7 +247,7 @@ static int run(struct keys *j, struct err *e)
 {
 	struct keys_args *a = &j->args;
 
-	if (keys_args_check(j->s, 1, e) < 0)
+	if (keys_args_check(j->s, true, e) < 0)
 		return -1;
 	if (j->s->yes && !j->s->apply)
 		return err_set(e, ERR_USAGE, "--yes requires --apply");
@@ -262,10 +262,10 @@ static int run(struct keys *j, struct err *e)
 	return has_state(j) ? restore_state(j, e) : search(j, e);
 }
 
-_Bool keys_handle(enum keys_command command, const struct settings *s, int argc,
-                  char **argv, int *out_code)
+bool keys_handle(enum keys_command command, const struct settings *s, int argc,
+                 char **argv, int *out_code)
 {
-	const _Bool undeletes = command == KEYS_UNDELETE;
+	const bool undeletes = command == KEYS_UNDELETE;
 	struct keys j = {
 		.command = command, .s = &j.args.q.s, .deleted = KEYSPACE_INIT,
 		.before = DATABASE_INIT, .after = DATABASE_INIT,
@@ -275,10 +275,10 @@ _Bool keys_handle(enum keys_command command, const struct settings *s, int argc,
 	int rc;
 
 	if (!keys_args_split(&j.args, s, undeletes ? 2 : 1, argc, argv)) {
-		if (keys_args_check(s, 0, &e) == 0)
-			return 0;
+		if (keys_args_check(s, false, &e) == 0)
+			return false;
 		*out_code = restore_fail(&e);
-		return 1;
+		return true;
 	}
 	rc = run(&j, &e);
 	keys_plan_close(&j.plan);

@@ -9,7 +9,7 @@ enum keys_command { KEYS_UNDELETE, KEYS_REVERT };
 /* If the arguments select plain keys, run the whole command, set `*out_code` to
  * its exit code and return true.  Return false if they are left to the command
  * for Kubernetes objects; deciding that may read a backup. */
-_Bool keys_handle(enum keys_command command, const struct settings *s, int argc,
-                  char **argv, int *out_code);
+bool keys_handle(enum keys_command command, const struct settings *s, int argc,
+                 char **argv, int *out_code);
 
 #endif

@@ -25,27 +25,27 @@ static void ignore_notice(const char *line)
 
 /* If the newest backup is unreadable, all values are saved.  The directory of a
  * single file is no location that the user has chosen. */
-static _Bool open_newest(const struct keys_args *a, struct database *d)
+static bool open_newest(const struct keys_args *a, struct database *d)
 {
 	const struct keyspace_options o = keys_args_view(a, 0);
 	struct backup_ref ref = a->q.refs[0];
 	struct err ignored = ERR_INIT;
 
 	if (ref.kind == BACKUP_FILE)
-		return 0;
+		return false;
 	ref = backup_ref_in(ref.set, NULL);
-	ref.set->announces = 0;
+	ref.set->announces = false;
 	d->in.identity = a->q.s.identity;
 	return database_open(d, &ref, &o, ignore_notice, &ignored) == 0 &&
 	       database_done(d, &ignored) == 0;
 }
 
-static _Bool is_recorded(const struct keyspace *newest, const struct record *r)
+static bool is_recorded(const struct keyspace *newest, const struct record *r)
 {
 	struct record stored;
 
 	if (newest == NULL)
-		return 0;
+		return false;
 	stored = keys_plan_find(newest, r);
 	return keys_plan_is_same(&stored, r);
 }
@@ -130,7 +130,7 @@ struct application {
 	struct buf undo;
 };
 
-static _Bool writes(const struct settings *s)
+static bool writes(const struct settings *s)
 {
 	return s->apply && !s->dry_run;
 }
@@ -171,14 +171,14 @@ static int check_etcd(struct application *j, uint64_t cluster_id, struct err *e)
 	return keys_write_prepare(&j->write, e);
 }
 
-static _Bool has_new_lease(const struct keys_plan *p)
+static bool has_new_lease(const struct keys_plan *p)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (p->steps[i].action == KEYS_PLAN_LEASED &&
 		    p->steps[i].wanted.mod_revision != 0 &&
 		    p->steps[i].wanted.lease == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int show_plan(const struct application *j, struct err *e)
@@ -226,7 +226,7 @@ static int check_conflicts(const struct application *j, struct err *e)
 /* ---- the result ---- */
 
 /* The command that undoes the revisions would undo their writes too. */
-static _Bool is_interleaved(const struct keys_write *w)
+static bool is_interleaved(const struct keys_write *w)
 {
 	return w->last - w->first >= w->committed;
 }

@@ -19,21 +19,21 @@
 
 /* ---- the command line ---- */
 
-static _Bool parent_exists(const char *path)
+static bool parent_exists(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	char parent[PATH_MAX];
 
 	if (slash == NULL || slash == path)
-		return 0;
+		return false;
 	str_copy_upto(parent, sizeof(parent), path, (size_t)(slash - path));
 	return access(parent, F_OK) == 0;
 }
 
 /* "DIR/NAME" is a snapshot even if no file has exactly that name.  After
  * another backup, a directory is a key if that backup has one. */
-static _Bool is_backup(const struct settings *s, const char *arg,
-                       _Bool is_first)
+static bool is_backup(const struct settings *s, const char *arg,
+                      bool is_first)
 {
 	const struct locator l = settings_locator(s);
 	const char *name = basename(arg);
@@ -49,7 +49,7 @@ static _Bool is_backup(const struct settings *s, const char *arg,
 
 /* A bare word is a kind or a snapshot, and so is "secret/db".  If such a key
  * exists as well, selector_learn() reports the ambiguity. */
-static _Bool is_custom_object(const char *arg)
+static bool is_custom_object(const char *arg)
 {
 	char word[256];
 
@@ -58,14 +58,14 @@ static _Bool is_custom_object(const char *arg)
 	       strcmp(word, "all") != 0 && !resource_key_is_builtin(word);
 }
 
-_Bool keys_args_split(struct keys_args *a, const struct settings *s,
-                      int backups, int argc, char **argv)
+bool keys_args_split(struct keys_args *a, const struct settings *s,
+                     int backups, int argc, char **argv)
 {
 	const char *arg, *prefix;
-	_Bool is_marked;
+	bool is_marked;
 
 	if (argc == 0 || argc > backups + 1 || s->backups.legacy)
-		return 0;
+		return false;
 	arg = argv[argc - 1];
 	prefix = selector_key_prefix(arg);
 	is_marked = str_has_prefix(arg, SELECTOR_KEY_MARK);
@@ -77,21 +77,21 @@ _Bool keys_args_split(struct keys_args *a, const struct settings *s,
 	                   (parent_exists(arg) || access(arg, F_OK) == 0);
 	if (a->prefix[0] == '\0' ||
 	    (!is_marked && argc <= backups && is_backup(s, arg, argc == 1)))
-		return 0;
+		return false;
 	if (!a->is_certain &&
 	    (cli_first_typed(s->cli, OBJECT_OPTIONS) != NULL ||
 	     resource_key_has_default_prefix(arg, strlen(arg) + 1) ||
 	     (a->may_be_kind && !is_custom_object(arg))))
-		return 0;
+		return false;
 	query_args_split(&a->q, s, backups, argc - 1, argv);
 	a->q.count = a->q.given > 1 ? a->q.given : 1;
 	if (a->q.argc == 0)
-		return 1;
+		return true;
 	locator_close(&a->q.locator);
-	return 0;
+	return false;
 }
 
-int keys_args_check(const struct settings *s, _Bool selects_keys, struct err *e)
+int keys_args_check(const struct settings *s, bool selects_keys, struct err *e)
 {
 	const char *foreign = cli_first_typed(s->cli, OBJECT_OPTIONS);
 	const char *own = cli_first_typed(s->cli, KEY_OPTIONS);
@@ -112,7 +112,7 @@ int keys_args_check(const struct settings *s, _Bool selects_keys, struct err *e)
 
 /* ---- keys ---- */
 
-_Bool keys_args_selects(const struct keys_args *a, const struct record *r)
+bool keys_args_selects(const struct keys_args *a, const struct record *r)
 {
 	const size_t len = strlen(a->prefix);
 
@@ -135,7 +135,7 @@ struct keyspace_options keys_args_view(const struct keys_args *a,
 }
 
 /* The API server writes the first key, and k3s and RKE2 write the second. */
-static _Bool is_bookkeeping(const struct record *r)
+static bool is_bookkeeping(const struct record *r)
 {
 	enum { TOKEN_HASH_DIGITS = 12 };
 	const size_t len = strlen(K3S_BOOTSTRAP_PREFIX);
@@ -149,14 +149,14 @@ static _Bool is_bookkeeping(const struct record *r)
 }
 
 /* Any program may store JSON or CBOR, so the key must fit an object too. */
-_Bool keys_args_is_kubernetes(const struct record *r)
+bool keys_args_is_kubernetes(const struct record *r)
 {
 	struct resource_key n;
 	struct object o;
 
 	if (resource_key_has_default_prefix(r->key, r->key_len) ||
 	    is_bookkeeping(r))
-		return 1;
+		return true;
 	object_read(&o, r->value, r->value_len);
 	if (o.form == OBJECT_JSON || o.form == OBJECT_CBOR)
 		return resource_key_parse(&n, r->key, r->key_len) &&

@@ -10,26 +10,26 @@ struct keys_args {
 	const char *prefix;
 	/* Otherwise, the argument may also be Kubernetes objects or a backup,
 	 * and the data must decide. */
-	_Bool is_certain;
-	_Bool may_be_kind;              /* as in "boats/blue" */
-	_Bool may_be_backup;            /* the second one, as "DIR/NAME" */
+	bool is_certain;
+	bool may_be_kind;               /* as in "boats/blue" */
+	bool may_be_backup;             /* the second one, as "DIR/NAME" */
 	int backups;                    /* how many the command accepts */
 };
 
 /* Return whether the last argument may select plain keys, after at most
  * `backups` others.  If so, close `a->q.locator` afterwards. */
-_Bool keys_args_split(struct keys_args *a, const struct settings *s,
-                      int backups, int argc, char **argv);
+bool keys_args_split(struct keys_args *a, const struct settings *s,
+                     int backups, int argc, char **argv);
 /* Fail with ERR_USAGE if an option does not apply to what is selected. */
-int keys_args_check(const struct settings *s, _Bool selects_keys, struct err *e)
+int keys_args_check(const struct settings *s, bool selects_keys, struct err *e)
 	MUST_USE;
 
-_Bool keys_args_selects(const struct keys_args *a, const struct record *r);
+bool keys_args_selects(const struct keys_args *a, const struct record *r);
 /* Return the options for opening a backup.  They borrow `a`. */
 struct keyspace_options keys_args_view(const struct keys_args *a,
                                        uint64_t revision);
 /* Does the record belong to Kubernetes, under any --etcd-prefix? */
-_Bool keys_args_is_kubernetes(const struct record *r);
+bool keys_args_is_kubernetes(const struct record *r);
 /* Set ERR_REFUSED for such a record, and return -1. */
 int keys_args_refuse(const struct record *r, struct err *e);
 

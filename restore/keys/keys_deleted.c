@@ -10,7 +10,7 @@
 struct search {
 	struct keys_history *h;
 	struct burst burst;
-	_Bool is_ongoing;
+	bool is_ongoing;
 	/* Deletions of keys that are still missing, before the burst. */
 	size_t earlier;
 	uint64_t earlier_revision;      /* the last of them */
@@ -21,7 +21,7 @@ struct search {
 };
 
 /* Is the row the deletion of a known value? */
-static _Bool is_deletion(const struct keys_history *h, size_t i)
+static bool is_deletion(const struct keys_history *h, size_t i)
 {
 	const struct keys_history_row *row = &h->rows[i];
 
@@ -30,15 +30,15 @@ static _Bool is_deletion(const struct keys_history *h, size_t i)
 	                    row[-1].key_len) == 0;
 }
 
-static _Bool is_deliberate(const struct keys_history *h, size_t i)
+static bool is_deliberate(const struct keys_history *h, size_t i)
 {
 	return is_deletion(h, i) && !h->rows[i - 1].has_lease;
 }
 
 /* Without times, all deletions since the previous state form one burst.  The
  * oldest snapshot may have years of history, so only its last one counts. */
-static _Bool is_connected(const struct keys_history *h, const struct burst *b,
-                          const struct keys_history_row *row)
+static bool is_connected(const struct keys_history *h, const struct burst *b,
+                         const struct keys_history_row *row)
 {
 	if (!h->is_logged)
 		return h->after != 0;
@@ -72,8 +72,8 @@ static void find_burst(const struct keys_history *h, struct burst *b)
 	}
 }
 
-static _Bool have_same_value(const struct keys_history_row *a,
-                             const struct keys_history_row *b)
+static bool have_same_value(const struct keys_history_row *a,
+                            const struct keys_history_row *b)
 {
 	struct record x, y;
 
@@ -105,7 +105,7 @@ static int add_key(struct search *s, size_t first, size_t end,
 	const struct keys_history *h = s->h;
 	const struct keys_history_row *newest = &h->rows[end - 1];
 	const struct keys_history_row *chosen = s->is_ongoing ? newest : NULL;
-	_Bool in_burst = 0;
+	bool in_burst = false;
 
 	for (size_t i = first; i < end; i++) {
 		const struct keys_history_row *row = &h->rows[i];
@@ -113,7 +113,7 @@ static int add_key(struct search *s, size_t first, size_t end,
 		if (!is_deletion(h, i) || row->revision < s->burst.first ||
 		    row->revision > s->burst.last)
 			continue;
-		in_burst = 1;
+		in_burst = true;
 		s->inferred += row->is_inferred && !row[-1].has_lease;
 		if (!s->is_ongoing || newest->record == NULL)
 			chosen = row - 1;
@@ -173,7 +173,7 @@ static void report(const struct search *s)
 }
 
 /* Does the burst continue up to the deletions that are not recorded? */
-static _Bool reaches_end(const struct keys_history *h, const struct burst *b)
+static bool reaches_end(const struct keys_history *h, const struct burst *b)
 {
 	return h->is_logged && h->backups.timeline != NULL &&
 	       h->backups.timeline->until_ms - b->last_ms <= BURST_PAUSE_MS;
@@ -195,7 +195,7 @@ static int copy_newest(const struct search *s, struct keyspace *out,
 	return 0;
 }
 
-int keys_deleted_find(struct keys_history *h, _Bool is_ongoing,
+int keys_deleted_find(struct keys_history *h, bool is_ongoing,
                       struct keyspace *out, struct err *e)
 {
 	struct search s = { .h = h, .is_ongoing = is_ongoing };

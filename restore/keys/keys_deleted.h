@@ -15,7 +15,7 @@
  * `is_ongoing` means that keys were deleted after the newest backup.  `out`
  * then has all keys of that backup, and only a burst at its very end.  Call
  * keyspace_close() even on failure. */
-int keys_deleted_find(struct keys_history *h, _Bool is_ongoing,
+int keys_deleted_find(struct keys_history *h, bool is_ongoing,
                       struct keyspace *out, struct err *e) MUST_USE;
 
 #endif

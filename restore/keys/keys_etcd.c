@@ -71,7 +71,7 @@ static int discover(const struct yaml *config, struct etcd_flags *f,
 	int found = 0;
 
 	if (config == NULL || yaml_get(yaml_root(config), "host_root") == NULL)
-		found = local_etcd_connect(f, local, 0, e);
+		found = local_etcd_connect(f, local, false, e);
 	if (found != 0)
 		return found < 0 ? -1 : 0;
 	(void)err_set(e, ERR_USAGE, "the address of etcd is unknown");

@@ -21,7 +21,7 @@ int keys_etcd_open(struct keys_etcd *t, const struct settings *s, struct err *e)
  * revision and in order.  The pages are sized for values of `value_bytes`. */
 struct keys_etcd_request {
 	const char *prefix;
-	_Bool exact;
+	bool exact;
 	size_t value_bytes;
 	int (*take)(void *arg, const struct etcd_kv_pair *pair, struct err *e);
 	void *arg;

@@ -190,7 +190,7 @@ static int infer_deletions(struct keys_history *h, struct err *e)
 			continue;
 		row.record = NULL;
 		row.revision = h->last;
-		row.is_inferred = 1;
+		row.is_inferred = true;
 		if (append(h, &row, e) < 0)
 			return -1;
 	}

@@ -16,9 +16,9 @@ struct keys_history_row {
 	uint32_t len, key_len;
 	uint64_t revision, sub;
 	int64_t time_ms;                /* 0: unknown */
-	_Bool has_lease;
+	bool has_lease;
 	/* A deletion that is only known to have happened in the period. */
-	_Bool is_inferred;
+	bool is_inferred;
 };
 
 struct keys_history {
@@ -31,7 +31,7 @@ struct keys_history {
 
 	/* The current period, whose first rows are the state at `after`. */
 	uint64_t after, last;           /* `after` is 0 in the oldest one */
-	_Bool is_logged;
+	bool is_logged;
 	uint64_t oldest;                /* its first recoverable change */
 	struct keys_history_row *rows;  /* by key, and then by revision */
 	size_t count;

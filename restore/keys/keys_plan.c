@@ -12,12 +12,12 @@ static struct record absent(const struct record *r)
 	return (struct record){ .key = r->key, .key_len = r->key_len };
 }
 
-static _Bool exists(const struct record *r)
+static bool exists(const struct record *r)
 {
 	return r->mod_revision != 0;
 }
 
-_Bool keys_plan_is_same(const struct record *a, const struct record *b)
+bool keys_plan_is_same(const struct record *a, const struct record *b)
 {
 	return exists(a) == exists(b) && a->value_len == b->value_len &&
 	       (a->value_len == 0 ||
@@ -48,7 +48,7 @@ struct record keys_plan_record(const struct etcd_kv_pair *pair)
 /* Returns KEYS_PLAN_ACTIONS if there is nothing to do or to report. */
 static enum keys_plan_action decide(const struct keys_plan *p,
                                     const struct record *b,
-                                    const struct record *live, _Bool is_marked)
+                                    const struct record *live, bool is_marked)
 {
 	const struct record x = p->after != NULL ? keys_plan_find(p->after, b)
 	                                         : *live;
@@ -91,7 +91,7 @@ static int copy_live(struct keys_plan *p, struct keys_plan_step *s,
 }
 
 static int add_key(struct keys_plan *p, struct record b, struct record live,
-                   _Bool is_marked, struct err *e)
+                   bool is_marked, struct err *e)
 {
 	struct keys_plan_step s = { .wanted = b, .live = live };
 
@@ -123,7 +123,7 @@ static int advance(struct keys_plan *p, const struct record *live,
                    struct err *e)
 {
 	while (p->next < p->before->count) {
-		const _Bool is_marked = p->before->items[p->next].marked;
+		const bool is_marked = p->before->items[p->next].marked;
 		struct record b;
 		int order = -1;
 
@@ -139,13 +139,13 @@ static int advance(struct keys_plan *p, const struct record *live,
 		if (add_key(p, b, absent(&b), is_marked, e) < 0)
 			return -1;
 	}
-	return live != NULL ? add_key(p, absent(live), *live, 0, e) : 0;
+	return live != NULL ? add_key(p, absent(live), *live, false, e) : 0;
 }
 
 static int begin(struct keys_plan *p, struct err *e)
 {
 	p->bulk = (struct spill_array)SPILL_ARRAY_INIT;
-	p->is_open = 1;
+	p->is_open = true;
 	if (spill_array_open(&p->bulk, STEPS_MAX * sizeof(*p->steps), e) < 0)
 		return -1;
 	p->steps = p->bulk.at;

@@ -24,7 +24,7 @@ struct keys_plan_step {
 	/* A record of an absent key has only `key`, and mod_revision 0. */
 	struct record wanted, live;
 	enum keys_plan_action action;
-	_Bool is_done;
+	bool is_done;
 };
 
 struct keys_plan {
@@ -32,9 +32,9 @@ struct keys_plan {
 	const struct keys_args *args;
 	const struct keyspace *before;  /* B */
 	const struct keyspace *after;   /* X, or NULL if that is L */
-	_Bool only_creates;
+	bool only_creates;
 	/* Report only the marked items of B as KEYS_PLAN_DIFFERS. */
-	_Bool uses_marks;
+	bool uses_marks;
 
 	struct keys_plan_step *steps;   /* in key order */
 	size_t count, counts[KEYS_PLAN_ACTIONS];
@@ -43,7 +43,7 @@ struct keys_plan {
 	struct spill_array bulk;
 	struct spill_arena copies;      /* of the live records */
 	size_t next;                    /* in B */
-	_Bool is_open;
+	bool is_open;
 };
 
 /* Compare with the live etcd, or with a backup that stands for it.  ERR_REFUSED
@@ -55,14 +55,14 @@ int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
                      struct err *e) MUST_USE;
 void keys_plan_close(struct keys_plan *p);
 
-static inline _Bool keys_plan_is_write(const struct keys_plan_step *s)
+static inline bool keys_plan_is_write(const struct keys_plan_step *s)
 {
 	return s->action <= KEYS_PLAN_DELETE;
 }
 
 size_t keys_plan_writes(const struct keys_plan *p);
 /* Are both keys absent, or do they have the same value? */
-_Bool keys_plan_is_same(const struct record *a, const struct record *b);
+bool keys_plan_is_same(const struct record *a, const struct record *b);
 /* Look up the key of `r` in the sorted view `v`. */
 struct record keys_plan_find(const struct keyspace *v, const struct record *r);
 struct record keys_plan_record(const struct etcd_kv_pair *pair);

@@ -63,7 +63,7 @@ static void print_step(const struct keys_plan_step *s, FILE *to)
 /* No selected value is encrypted, so the diff needs no keys. */
 static int print_values(const struct keys_plan_step *s, struct err *e)
 {
-	struct object_diff diff = { .show_secrets = 1 };
+	struct object_diff diff = { .show_secrets = true };
 	const int rc = object_diff_show(
 		&diff, s->live.mod_revision != 0 ? &s->live : NULL,
 		s->wanted.mod_revision != 0 ? &s->wanted : NULL, NULL, e);
@@ -73,7 +73,7 @@ static int print_values(const struct keys_plan_step *s, struct err *e)
 }
 
 static int print_list(const struct keys_plan *p, enum keys_plan_action action,
-                      _Bool with_values, FILE *to, struct err *e)
+                      bool with_values, FILE *to, struct err *e)
 {
 	size_t shown = 0;
 
@@ -99,12 +99,12 @@ void keys_print_action(const struct keys_plan *p, enum keys_plan_action action,
 {
 	struct err unused = ERR_INIT;   /* only values can fail */
 
-	(void)print_list(p, action, 0, to, &unused);
+	(void)print_list(p, action, false, to, &unused);
 }
 
 int keys_print_plan(const struct keys_plan *p, FILE *to, struct err *e)
 {
-	const _Bool shows = p->args->q.s.show_secrets && to == stdout;
+	const bool shows = p->args->q.s.show_secrets && to == stdout;
 
 	for (enum keys_plan_action a = 0; a < KEYS_PLAN_ACTIONS; a++)
 		if (print_list(p, a, shows && (a <= KEYS_PLAN_DELETE ||
@@ -141,7 +141,7 @@ void keys_print_base64(struct jsonout *o, const char *name, const void *data,
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
 
-	base64_encode(&text, data, len, 0);
+	base64_encode(&text, data, len, false);
 	jsonout_str(o, name, text.len > 0 ? text.data : "");
 	o->b->failed |= text.failed;
 	file_wipe(&text);

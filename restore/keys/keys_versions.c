@@ -86,12 +86,12 @@ static void print_key(const struct keys_history *h, size_t first, size_t end)
 	}
 }
 
-static _Bool is_leased(const struct keys_history *h, size_t first, size_t end)
+static bool is_leased(const struct keys_history *h, size_t first, size_t end)
 {
 	for (size_t i = first; i < end; i++)
 		if (h->rows[i].record != NULL && !h->rows[i].has_lease)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* The keys that changed in the period come first.  Returns the number of keys

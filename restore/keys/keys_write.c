@@ -18,8 +18,8 @@ struct batch {
 
 /* Collect the open writes from the step `first` on.  Returns false if there are
  * none. */
-static _Bool fill(const struct keys_write *w, size_t first, _Bool only_compares,
-                  struct batch *b)
+static bool fill(const struct keys_write *w, size_t first, bool only_compares,
+                 struct batch *b)
 {
 	b->count = b->bytes = 0;
 	for (b->end = first; b->end < w->plan->count; b->end++) {
@@ -49,19 +49,19 @@ static _Bool fill(const struct keys_write *w, size_t first, _Bool only_compares,
 }
 
 /* Lower a limit and return true if the server rejected the batch's size. */
-static _Bool shrink(struct keys_write *w, const struct batch *b)
+static bool shrink(struct keys_write *w, const struct batch *b)
 {
 	const enum etcd_errors fault = etcd_client_fault(w->client);
 
 	if (b->count == 1)
-		return 0;
+		return false;
 	if (fault == ETCD_FAULT_TOO_MANY_OPS)
 		w->keys_max = b->count / 2;
 	else if (fault == ETCD_FAULT_TOO_LARGE)
 		w->bytes_max = b->bytes / 2;
 	else
-		return 0;
-	return 1;
+		return false;
+	return true;
 }
 
 int keys_write_prepare(struct keys_write *w, struct err *e)
@@ -71,11 +71,11 @@ int keys_write_prepare(struct keys_write *w, struct err *e)
 
 	w->keys_max = ETCD_KV_TXN_MAX;
 	w->bytes_max = BATCH_BYTES;
-	while (fill(w, 0, 1, &b) &&
+	while (fill(w, 0, true, &b) &&
 	       etcd_kv_txn(w->client, b.writes, b.count, &unused, e) < 0)
 		if (!shrink(w, &b))
 			return -1;
-	for (size_t i = 0; fill(w, i, 1, &b); i = b.end)
+	for (size_t i = 0; fill(w, i, true, &b); i = b.end)
 		w->planned++;
 	return 0;
 }
@@ -85,7 +85,7 @@ int keys_write_prepare(struct keys_write *w, struct err *e)
 struct recheck {
 	const struct keys_plan_step *step;
 	int64_t mod_revision;
-	_Bool has_wanted;
+	bool has_wanted;
 };
 
 static int take_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
@@ -182,7 +182,7 @@ static void note_commit(struct keys_write *w, const struct batch *b,
                         int64_t revision)
 {
 	for (size_t i = 0; i < b->count; i++) {
-		b->steps[i]->is_done = 1;
+		b->steps[i]->is_done = true;
 		w->created += b->steps[i]->action == KEYS_PLAN_CREATE;
 	}
 	w->written += b->count;
@@ -213,7 +213,7 @@ static int send_batch(const struct keys_write *w, const struct batch *b,
 	return rc;
 }
 
-static int run_batches(struct keys_write *w, _Bool only_compares, struct err *e)
+static int run_batches(struct keys_write *w, bool only_compares, struct err *e)
 {
 	struct batch b;
 
@@ -243,7 +243,7 @@ static int run_batches(struct keys_write *w, _Bool only_compares, struct err *e)
 int keys_write_run(struct keys_write *w, struct err *e)
 {
 	/* A change during the confirmation must stop the first write too. */
-	if (w->planned > 1 && run_batches(w, 1, e) < 0)
+	if (w->planned > 1 && run_batches(w, true, e) < 0)
 		return -1;
-	return run_batches(w, 0, e);
+	return run_batches(w, false, e);
 }

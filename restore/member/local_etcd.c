@@ -14,7 +14,7 @@ static int check_unmanaged(const struct distro_etcd *d, struct err *e)
 }
 
 int local_etcd_connect(struct etcd_flags *f, struct distro_etcd *d,
-                       _Bool changes_members, struct err *e)
+                       bool changes_members, struct err *e)
 {
 	int found = f->cacert || f->cert || f->key ? 0
 	                                           : distro_find(NULL, d, e);

@@ -9,6 +9,6 @@
  * on success, and 0 if there is no local etcd or `f` has a TLS file.  With
  * `changes_members`, a distribution that manages its members is refused. */
 int local_etcd_connect(struct etcd_flags *f, struct distro_etcd *d,
-                       _Bool changes_members, struct err *e) MUST_USE;
+                       bool changes_members, struct err *e) MUST_USE;
 
 #endif

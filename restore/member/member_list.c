@@ -66,9 +66,9 @@ static enum err_kind outcome_of(const struct member_list *l)
 static void print_row(const struct etcd_cluster_member *m,
                       const struct member_list_seen *s, int width)
 {
-	_Bool bad = (!s->answers && !m->learner) ||
-	            s->data == DIVERGENCE_FOREIGN ||
-	            s->data == DIVERGENCE_DIFFERENT;
+	bool bad = (!s->answers && !m->learner) ||
+	           s->data == DIVERGENCE_FOREIGN ||
+	           s->data == DIVERGENCE_DIFFERENT;
 	enum colour c = bad ? COLOUR_BAD : COLOUR_NONE;
 	char name[ESCAPE_MAX], size[UNITS_TEXT] = "", revision[24] = "";
 
@@ -233,7 +233,7 @@ static int print_json(const struct member_list *l, struct err *e)
 	return cli_print(&text, e);
 }
 
-int member_list_print(const struct member_list *l, _Bool json, struct err *e)
+int member_list_print(const struct member_list *l, bool json, struct err *e)
 {
 	if ((json ? print_json(l, e) : print_text(l, e)) < 0)
 		return -1;

@@ -6,7 +6,7 @@
 #include "restore/member/split_brain.h"
 
 struct member_list_seen {
-	_Bool answers;
+	bool answers;
 	struct etcd_maintenance_status is;
 	char why[320];                  /* why it does not respond, or "" */
 	char url[ETCD_CLIENT_URL_MAX];  /* where a server responded, or "" */
@@ -18,13 +18,13 @@ struct member_list {
 	const struct member_list_seen *seen;    /* one for each member */
 	const struct split_brain *split;
 	const struct etcd_discovery *reach;     /* for further requests */
-	_Bool has_quorum;               /* a quorum of members follows a
+	bool has_quorum;                /* a quorum of members follows a
 	                                 * leader */
 };
 
 /* Print the members and return the exit code: 3 for a split brain or differing
  * data, 1 if a member does not respond or follow the leader, and otherwise
  * 0. */
-int member_list_print(const struct member_list *l, _Bool json, struct err *e);
+int member_list_print(const struct member_list *l, bool json, struct err *e);
 
 #endif

@@ -27,7 +27,7 @@ static int find_new_hosts(struct addition *a, struct err *e)
 		return err_nomem(e);
 	for (size_t i = 0; i < a->s->fleet.count; i++) {
 		const struct json *facts = a->facts.facts[i];
-		const _Bool begun =
+		const bool begun =
 			node_host_record(facts, NODE_HOST_REPLACE) != NULL;
 
 		if (!begun && !node_host_is_empty(facts))
@@ -41,7 +41,7 @@ static int find_new_hosts(struct addition *a, struct err *e)
 		a->hosts[a->count] = &a->s->fleet.hosts[i];
 		a->plans[a->count++] = (struct node_plan){
 			.host = a->s->c.nodes[i].address, .facts = facts,
-			.from = &a->source, .is_copy = 1,
+			.from = &a->source, .is_copy = true,
 		};
 	}
 	if (a->count < a->s->fleet.count)
@@ -91,14 +91,14 @@ static int remove_lost(struct addition *a, struct err *e)
 	return member_nodes_check_quorum(a, e);
 }
 
-static _Bool is_voter(const struct addition *a, const struct fleet_host *h)
+static bool is_voter(const struct addition *a, const struct fleet_host *h)
 {
 	for (size_t i = 0; i < a->members.count; i++)
 		if (!a->is_absent[h->number] &&
 		    !a->members.members[i].learner &&
 		    quorum_is_at(&a->members.members[i], h->node))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* The manifest lists exactly the members that the new one will find, so etcd
@@ -120,7 +120,7 @@ static int set_members(const struct addition *a, struct node_plan *p,
 }
 
 /* Is this the Node of a lost member, whose name no host has? */
-static _Bool is_vacant(const struct addition *a, size_t node)
+static bool is_vacant(const struct addition *a, size_t node)
 {
 	const struct nodes_one *n = &a->nodes.list[node];
 
@@ -179,7 +179,7 @@ static int join(struct addition *a, struct fleet_host *h, struct node_plan *p,
 	const struct node_host_record record = { .command = NODE_HOST_REPLACE };
 
 	if (!is_voter(a, h)) {
-		a->is_absent[h->number] = 0;
+		a->is_absent[h->number] = false;
 		if (set_members(a, p, e) < 0 ||
 		    node_host_install(a->s, h, p, &record, e) < 0 ||
 		    unmanaged_discover(a->u, a->is_absent, e) < 0 ||
@@ -228,7 +228,7 @@ static int check_node(const struct addition *a, struct fleet_host *h,
 		return -1;
 	if (!json_lookup_flag(a->u->check.surveys[a->donor->number], "daemon"))
 		return 0;
-	request.recovery = 1;
+	request.recovery = true;
 	return unmanaged_daemon_install(h, &request, &a->s->events, e);
 }
 
@@ -253,7 +253,7 @@ static int apply(struct addition *a, struct err *e)
 
 /* An operator who has done the last steps by hand leaves the record behind.  It
  * must not prevent the later replacement of a member's data. */
-static _Bool is_about_data(const struct addition *a)
+static bool is_about_data(const struct addition *a)
 {
 	struct etcd_maintenance_status status;
 	struct err why = ERR_INIT;
@@ -274,11 +274,11 @@ static int run(struct addition *a, const char *addresses, struct err *e)
 	if (a->count == 0)
 		return 0;
 	/* member_nodes_check_members() asks etcd, which knows all names. */
-	a->u->check.allows_missing = 1;
+	a->u->check.allows_missing = true;
 	if (unmanaged_discover(a->u, a->is_absent, e) < 0)
 		return -1;
 	if (is_about_data(a)) {
-		a->u->check.allows_missing = 0;
+		a->u->check.allows_missing = false;
 		return 0;
 	}
 	if (member_nodes_check_members(a, e) < 0 || find_donor(a, e) < 0 ||

@@ -15,8 +15,8 @@ struct addition {
 	struct session *s;
 	const char *names;
 	struct node_host_set facts;
-	_Bool *is_absent;               /* by host: it has no etcd data yet */
-	_Bool resumes;
+	bool *is_absent;                /* by host: it has no etcd data yet */
+	bool resumes;
 	/* The new hosts. */
 	struct fleet_host *hosts[NODE_PLAN_MAX];
 	struct node_plan plans[NODE_PLAN_MAX];
@@ -33,15 +33,15 @@ struct addition {
 	struct nodes nodes;
 };
 
-static inline _Bool is_new_host(const struct addition *a, const char *word)
+static inline bool is_new_host(const struct addition *a, const char *word)
 {
 	for (size_t i = 0; i < a->count; i++)
 		if (node_plan_is_host(&a->plans[i], word))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static inline _Bool is_named(const struct addition *a, const char *word)
+static inline bool is_named(const struct addition *a, const char *word)
 {
 	return str_list_has(a->names, ",", word) ||
 	       str_list_has(a->u->check.lost, ",", word) ||

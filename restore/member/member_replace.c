@@ -32,7 +32,7 @@ struct members {
 	struct member_select lost;
 	/* The state of the other members. */
 	size_t voters, running, healthy;
-	_Bool answers;                  /* the lost member responds */
+	bool answers;                   /* the lost member responds */
 	struct buf urls;                /* of the healthy members */
 	char unreachable[256];               /* another member that does not
 	                                 * respond */
@@ -47,7 +47,7 @@ static void report(const struct members *j, const char *what)
 	reporter_change(&j->events, j->lost.name, "etcd", what);
 }
 
-static _Bool is_stopped(const struct members *j)
+static bool is_stopped(const struct members *j)
 {
 	return *j->options.stop != 0;
 }
@@ -62,16 +62,16 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	const char *url = etcd_client_url(c, k);
 
 	(void)e;
-	m->done = 1;
+	m->done = true;
 	split_brain_add(j->split, url, is);
 	if (j->seen != NULL) {
 		struct member_list_seen *s = &j->seen[m->is - j->all.members];
 
-		*s = (struct member_list_seen){ .answers = 1, .is = *is };
+		*s = (struct member_list_seen){ .answers = true, .is = *is };
 		(void)snprintf(s->url, sizeof(s->url), "%s", url);
 	}
 	if (m->is->id == j->lost.id) {
-		j->answers = 1;
+		j->answers = true;
 		return 0;
 	}
 	j->running++;
@@ -144,10 +144,10 @@ static int ask_members(struct members *j, struct err *e)
 	split_brain_clear(j->split);
 	rc = ask_endpoints(j, r, e);
 	j->running = j->healthy = 0;
-	j->answers = 0;
+	j->answers = false;
 	j->unreachable[0] = '\0';
 	buf_clear(&j->urls);
-	etcd_discovery_enter(r, &j->all, 0);
+	etcd_discovery_enter(r, &j->all, false);
 	j->voters = r->count;
 	if (rc < 0 || etcd_discovery_all(r, visit, j, e) < 0)
 		return -1;
@@ -174,7 +174,7 @@ static int open_client(struct members *j, const char *endpoints, struct err *e)
 
 static int list(struct members *j, struct err *e)
 {
-	return etcd_cluster_list(j->c, ETCD_CLIENT_ANY, 0, &j->all, e);
+	return etcd_cluster_list(j->c, ETCD_CLIENT_ANY, false, &j->all, e);
 }
 
 /* ---- safety checks ---- */
@@ -393,7 +393,7 @@ static int survey_original(struct members *j, struct err *e)
 {
 	struct etcd_client *c =
 		etcd_discovery_connect(j->reach, j->split->original->url, e);
-	int rc = c == NULL ? -1 : etcd_cluster_list(c, 0, 0, &j->all, e);
+	int rc = c == NULL ? -1 : etcd_cluster_list(c, 0, false, &j->all, e);
 
 	etcd_client_free(c);
 	return rc == 0 ? survey(j, e) : -1;
@@ -513,12 +513,12 @@ int member_replace_survey(const struct settings *s, member_replace_use use,
 
 static int print_list(void *json, const struct member_list *l, struct err *e)
 {
-	return member_list_print(l, *(const _Bool *)json, e);
+	return member_list_print(l, *(const bool *)json, e);
 }
 
 int member_replace_list(const struct settings *s, struct err *e)
 {
-	_Bool json = s->json;
+	bool json = s->json;
 
 	return member_replace_survey(s, print_list, &json, e);
 }

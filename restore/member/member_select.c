@@ -19,7 +19,7 @@ enum { PATH = 300 };
 /* ---- matching ---- */
 
 /* Does `url` have this host? IPv6 addresses in URLs are in brackets. */
-static _Bool has_host(const char *url, const char *host)
+static bool has_host(const char *url, const char *host)
 {
 	const char *at = strstr(url, "://");
 	size_t n;
@@ -32,20 +32,20 @@ static _Bool has_host(const char *url, const char *host)
 	return strlen(host) == n && strncmp(at, host, n) == 0;
 }
 
-static _Bool has_url(const char *urls, const char *word)
+static bool has_url(const char *urls, const char *word)
 {
 	size_t n = strlen(word);
 
 	if (strstr(word, "://") == NULL)
-		return 0;
+		return false;
 	for (const char *at = urls; (at = strstr(at, word)) != NULL; at++)
 		if ((at == urls || at[-1] == ',') &&
 		    (at[n] == '\0' || at[n] == ','))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool matches(const struct member_select *l, const char *word)
+static bool matches(const struct member_select *l, const char *word)
 {
 	char id[20];
 
@@ -136,7 +136,7 @@ int member_select_note(const struct member_select *l, uint64_t cluster_id,
 	buf_printf(&text, "%" PRIx64 "\n%s\n%s\n", l->old_id, l->urls, l->name);
 	rc = buf_check(&text, e);
 	if (rc == 0)
-		rc = atomic_file_save(path, &text, 0600, 1, e);
+		rc = atomic_file_save(path, &text, 0600, true, e);
 	buf_close(&text);
 	return rc;
 }
@@ -152,7 +152,7 @@ void member_select_forget(uint64_t cluster_id)
 
 /* Read the note of an earlier run. The directory may be world-writable, so only
  * trust a file that our own user owns. */
-static _Bool read_note(struct member_select *out, uint64_t cluster_id)
+static bool read_note(struct member_select *out, uint64_t cluster_id)
 {
 	char path[PATH], text[BUF_MAX_LINE + 1], *urls, *name;
 	struct stat st;
@@ -162,7 +162,7 @@ static _Bool read_note(struct member_select *out, uint64_t cluster_id)
 	set_path(cluster_id, path);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
-		return 0;
+		return false;
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
 	    st.st_uid == geteuid())
 		n = file_read_at(fd, text, BUF_MAX_LINE, 0);
@@ -171,13 +171,13 @@ static _Bool read_note(struct member_select *out, uint64_t cluster_id)
 	urls = strchr(text, '\n');
 	name = urls == NULL ? NULL : strchr(urls + 1, '\n');
 	if (name == NULL)
-		return 0;
+		return false;
 	*urls++ = *name++ = '\0';
 	*out = (struct member_select){ .old_id = strtoull(text, NULL, 16) };
 	(void)snprintf(out->urls, sizeof(out->urls), "%s", urls);
 	(void)snprintf(out->name, sizeof(out->name), "%.*s",
 	               (int)strcspn(name, "\n"), name);
-	return 1;
+	return true;
 }
 
 /* ---- resolving ---- */
@@ -201,7 +201,7 @@ int member_select_find(struct member_select *out,
 {
 	const char *url = strstr(word, "=http");
 	struct member_select noted = { .id = 0 }, typed = { .id = 0 };
-	_Bool has_note = read_note(&noted, all->cluster_id);
+	bool has_note = read_note(&noted, all->cluster_id);
 	size_t n;
 
 	if (url != NULL) {

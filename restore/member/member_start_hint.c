@@ -101,7 +101,7 @@ static void write_text(const struct member_select *l,
 }
 
 int member_start_hint_print(const struct member_select *l,
-                            const struct strvec *flags, _Bool json,
+                            const struct strvec *flags, bool json,
                             struct err *e)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);

@@ -13,7 +13,7 @@ void member_start_hint_flags(const struct member_select *l,
 /* Print the steps to run on the host, including these options. With `json`,
  * print only the options, as a one-line object. */
 int member_start_hint_print(const struct member_select *l,
-                            const struct strvec *flags, _Bool json,
+                            const struct strvec *flags, bool json,
                             struct err *e) MUST_USE;
 
 #endif

@@ -36,21 +36,22 @@ void split_brain_clear(struct split_brain *s)
 
 /* ---- grouping ---- */
 
-_Bool split_brain_has_one_leader(const struct split_brain *s)
+bool split_brain_has_one_leader(const struct split_brain *s)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (s->list[i].is.leader_id == 0 ||
 		    s->list[i].is.leader_id != s->list[0].is.leader_id ||
 		    s->list[i].is.cluster_id != s->list[0].is.cluster_id)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 static int read_members(struct split_brain_endpoint *p,
                         const struct etcd_discovery *r, struct err *e)
 {
 	struct etcd_client *c = etcd_discovery_connect(r, p->url, e);
-	int rc = c == NULL ? -1 : etcd_cluster_list(c, 0, 0, &p->members, e);
+	int rc = c == NULL ? -1
+	        : etcd_cluster_list(c, 0, false, &p->members, e);
 
 	etcd_client_free(c);
 	if (rc == 0 || e->kind == ERR_STOPPED)
@@ -61,19 +62,19 @@ static int read_members(struct split_brain_endpoint *p,
 	return 0;
 }
 
-static _Bool may_list(const struct split_brain_endpoint *p, uint64_t id)
+static bool may_list(const struct split_brain_endpoint *p, uint64_t id)
 {
 	return p->members.count == 0 ||
 	       etcd_cluster_find(&p->members, id) != NULL;
 }
 
-static _Bool are_together(const struct split_brain_endpoint *a,
-                          const struct split_brain_endpoint *b)
+static bool are_together(const struct split_brain_endpoint *a,
+                         const struct split_brain_endpoint *b)
 {
 	if (a->is.cluster_id != b->is.cluster_id)
-		return 0;
+		return false;
 	if (a->is.leader_id != 0 && a->is.leader_id == b->is.leader_id)
-		return 1;
+		return true;
 	return may_list(a, b->is.member_id) && may_list(b, a->is.member_id);
 }
 
@@ -98,18 +99,18 @@ member_at(const struct split_brain_endpoint *cluster,
 	return NULL;
 }
 
-static _Bool lists_all(const struct split_brain *s,
-                       const struct split_brain_endpoint *cluster)
+static bool lists_all(const struct split_brain *s,
+                      const struct split_brain_endpoint *cluster)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (s->list[i].first != cluster->first &&
 		    member_at(cluster, &s->list[i]) == NULL)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 static const struct split_brain_endpoint *
-find_whole(const struct split_brain *s, _Bool needs_leader)
+find_whole(const struct split_brain *s, bool needs_leader)
 {
 	const struct split_brain_endpoint *whole = NULL;
 
@@ -142,18 +143,18 @@ int split_brain_find(struct split_brain *s, const struct etcd_discovery *r,
 	}
 	if (s->clusters < 2)
 		return 0;
-	s->whole = find_whole(s, 1);
-	s->original = s->whole != NULL ? s->whole : find_whole(s, 0);
+	s->whole = find_whole(s, true);
+	s->original = s->whole != NULL ? s->whole : find_whole(s, false);
 	return 0;
 }
 
-_Bool split_brain_is_apart(const struct split_brain *s, const char *url,
-                           const struct split_brain_endpoint *cluster)
+bool split_brain_is_apart(const struct split_brain *s, const char *url,
+                          const struct split_brain_endpoint *cluster)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (strcmp(s->list[i].url, url) == 0)
 			return s->list[i].first != cluster->first;
-	return 0;
+	return false;
 }
 
 /* ---- describing ---- */
@@ -232,15 +233,15 @@ static void put_strays(struct buf *out, const struct split_brain *s)
 	}
 }
 
-static _Bool is_newest(const struct split_brain *s, size_t first)
+static bool is_newest(const struct split_brain *s, size_t first)
 {
 	const int64_t revision = best_of(s, first)->is.revision;
 
 	for (size_t i = 0; i < s->count; i++)
 		if (s->list[i].first != first &&
 		    s->list[i].is.revision > revision)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 static void put_remedy(struct buf *out, const struct split_brain *s)

@@ -41,10 +41,10 @@ void split_brain_add(struct split_brain *s, const char *url,
 int split_brain_find(struct split_brain *s, const struct etcd_discovery *r,
                      struct err *e) MUST_USE;
 /* Do all endpoints name the same leader? */
-_Bool split_brain_has_one_leader(const struct split_brain *s);
+bool split_brain_has_one_leader(const struct split_brain *s);
 /* Does the endpoint `url` belong to another cluster than `cluster`'s? */
-_Bool split_brain_is_apart(const struct split_brain *s, const char *url,
-                           const struct split_brain_endpoint *cluster);
+bool split_brain_is_apart(const struct split_brain *s, const char *url,
+                          const struct split_brain_endpoint *cluster);
 
 /* Write the JSON field "clusters". */
 void split_brain_json(const struct split_brain *s, struct jsonout *o);

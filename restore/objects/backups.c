@@ -28,7 +28,7 @@ int backups_open_newest(struct backups *b, struct database *d, struct err *e)
 {
 	if (backups_open(b, NULL, 0, d, e) < 0)
 		return -1;
-	b->set->announces = 0;          /* the search reports its own steps */
+	b->set->announces = false;      /* the search reports its own steps */
 	return backups_list(b, e);
 }
 
@@ -63,8 +63,8 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	                    e);
 }
 
-_Bool backups_is_current(const struct backups *b,
-                         const struct catalog_entry *en)
+bool backups_is_current(const struct backups *b,
+                        const struct catalog_entry *en)
 {
 	const size_t i = (size_t)(en - b->set->points.snapshots->entries);
 
@@ -76,8 +76,8 @@ _Bool backups_is_current(const struct backups *b,
 
 /* ---- the change log ---- */
 
-static _Bool is_current(const struct backups *b,
-                        const struct changelog_index_chain *c)
+static bool is_current(const struct backups *b,
+                       const struct changelog_index_chain *c)
 {
 	return b->timeline != NULL &&
 	       recovery_points_timeline(&b->set->points, c) == b->timeline;
@@ -100,8 +100,8 @@ int backups_find_file(struct backups *b, uint64_t revision,
 		if (!is_current(b, c) || revision <= c->after ||
 		    revision > c->last)
 			continue;
-		rc = recovery_faults_check_log(m, c, range.after, revision, 1,
-		                               e);
+		rc = recovery_faults_check_log(m, c, range.after, revision,
+		                               true, e);
 		if (rc < 0)
 			return -1;
 		/* Damage splits a chain and renumbers all of them. */

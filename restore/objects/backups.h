@@ -29,8 +29,8 @@ int backups_open_newest(struct backups *b, struct database *d, struct err *e)
 int backups_open(struct backups *b, const char *name, uint64_t revision,
                  struct database *d, struct err *e) MUST_USE;
 /* Is `en` a usable snapshot of the current timeline? */
-_Bool backups_is_current(const struct backups *b,
-                         const struct catalog_entry *en);
+bool backups_is_current(const struct backups *b,
+                        const struct catalog_entry *en);
 
 /* Find an intact change log of the current timeline with the changes of
  * `revision`.  Returns 1, or 0 if there is none.  Damage is reported on

@@ -29,21 +29,21 @@ static const char *annotation(const struct json *j, const char *key)
 /* ---- objects that Kubernetes creates ---- */
 
 /* The controller creates the Endpoints of a Service that has a selector. */
-static _Bool has_selector(const struct deleted_objects *m,
-                          const struct record *r, const struct resource_key *n)
+static bool has_selector(const struct deleted_objects *m,
+                         const struct record *r, const struct resource_key *n)
 {
 	char rest[sizeof(n->space) + sizeof(n->name) + 32];
 	struct document service = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record found;
-	_Bool selects = 0;
+	bool selects = false;
 	size_t at;
 
 	(void)snprintf(rest, sizeof(rest), "services/specs/%s/%s", n->space,
 	               n->name);
 	at = deleted_objects_find(m, r, rest);
 	if (at == m->d.view.count)
-		return 0;
+		return false;
 	keyspace_get(&m->d.view, at, &found);
 	/* If the Service is unreadable, restoring its Endpoints is safe. */
 	if (object_export_read(m->reader, &found, &service, &unused) == 0)
@@ -55,7 +55,7 @@ static _Bool has_selector(const struct deleted_objects *m,
 
 enum { TOKEN_SUFFIX = sizeof("-token-x7k2p") - 1 };
 
-_Bool controller_owned_is_token_name(const char *name)
+bool controller_owned_is_token_name(const char *name)
 {
 	const size_t len = strlen(name);
 
@@ -64,8 +64,8 @@ _Bool controller_owned_is_token_name(const char *name)
 	       strspn(name + len - 5, "bcdfghjklmnpqrstvwxz2456789") == 5;
 }
 
-_Bool controller_owned_is_token(const struct resource_key *n,
-                                const struct json *j)
+bool controller_owned_is_token(const struct resource_key *n,
+                               const struct json *j)
 {
 	const char *account =
 		annotation(j, "kubernetes.io/service-account.name");
@@ -78,8 +78,8 @@ _Bool controller_owned_is_token(const struct resource_key *n,
 
 /* The API server maintains its default flow control objects unless the
  * annotation disables that. */
-static _Bool is_flow_of_server(const struct resource_key *n,
-                               const struct json *j)
+static bool is_flow_of_server(const struct resource_key *n,
+                              const struct json *j)
 {
 	static const char *const names[] = {
 		"exempt", "catch-all", "system", "system-nodes",
@@ -99,8 +99,8 @@ static _Bool is_flow_of_server(const struct resource_key *n,
 /* The controller creates the default ServiceAccount in every new namespace, so
  * restoring it would fail with AlreadyExists. It is still restored if it was
  * customized. */
-static _Bool is_plain_account(const struct resource_key *n,
-                              const struct json *j)
+static bool is_plain_account(const struct resource_key *n,
+                             const struct json *j)
 {
 	return strcmp(n->name, "default") == 0 &&
 	       json_count(json_find(j, "imagePullSecrets")) == 0 &&
@@ -109,10 +109,10 @@ static _Bool is_plain_account(const struct resource_key *n,
 	       json_count(json_find(j, "metadata.annotations")) == 0;
 }
 
-static _Bool is_system_managed(const struct deleted_objects *m,
-                               const struct record *r,
-                               const struct resource_key *n,
-                               const struct json *j)
+static bool is_system_managed(const struct deleted_objects *m,
+                              const struct record *r,
+                              const struct resource_key *n,
+                              const struct json *j)
 {
 	static const char *const controllers[] = {
 		"endpointslice-controller.k8s.io",
@@ -145,7 +145,7 @@ const struct json *controller_owned_owner(const struct json *j)
 	struct err ignored = ERR_INIT;
 
 	for (size_t i = 0; i < json_count(all); i++) {
-		_Bool controller = 0;
+		bool controller = false;
 
 		(void)!json_opt_bool(json_item(all, i), "controller",
 		                     &controller, &ignored);
@@ -159,8 +159,8 @@ const struct json *controller_owned_owner(const struct json *j)
  * with a new password, or a claim with an empty disk.  Only its Pods and Jobs
  * have no state.  A claim that a StatefulSet owns must be restored as well,
  * whereas one that a Pod owns is recreated with the Pod. */
-static _Bool is_recreated(const struct resource_key *n,
-                          const struct json *owner)
+static bool is_recreated(const struct resource_key *n,
+                         const struct json *owner)
 {
 	static const char *const own_groups[] = {
 		"v1", "apps/v1", "apps/v1beta1", "apps/v1beta2", "batch/v1",
@@ -174,7 +174,7 @@ static _Bool is_recreated(const struct resource_key *n,
 	if (json_is_text(owner, "kind", "Pod") ||
 	    strcmp(n->resource, "pods") == 0 ||
 	    strcmp(n->resource, "jobs") == 0)
-		return 1;
+		return true;
 	return str_is_one_of(json_text_at(owner, "apiVersion"), own_groups) &&
 	       !str_is_one_of(n->resource, with_data);
 }
@@ -186,7 +186,7 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           enum controller_owned *out, struct err *e)
 {
 	const struct json *owner = controller_owned_owner(j);
-	_Bool held, returns = 0;
+	bool held, returns = false;
 
 	*out = CONTROLLER_OWNED_NOT;
 	if (m->pick.name != NULL)       /* requested by name */

@@ -21,8 +21,8 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 const struct json *controller_owned_owner(const struct json *j);
 /* Up to Kubernetes 1.23, a controller creates a token Secret such as
  * "web-token-x7k2p" for each ServiceAccount. These test a name and a Secret. */
-_Bool controller_owned_is_token_name(const char *name);
-_Bool controller_owned_is_token(const struct resource_key *n,
-                                const struct json *j);
+bool controller_owned_is_token_name(const char *name);
+bool controller_owned_is_token(const struct resource_key *n,
+                               const struct json *j);
 
 #endif

@@ -8,10 +8,10 @@
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 
-static _Bool is_true(const struct json *j, const char *path)
+static bool is_true(const struct json *j, const char *path)
 {
 	struct err ignored = ERR_INIT;
-	_Bool value = 0;
+	bool value = false;
 
 	/* A value of another type counts as false. */
 	return json_opt_bool(j, path, &value, &ignored) == 0 && value;
@@ -19,14 +19,14 @@ static _Bool is_true(const struct json *j, const char *path)
 
 /* ---- the definition ---- */
 
-_Bool custom_resource_is(const struct resource_key *n)
+bool custom_resource_is(const struct resource_key *n)
 {
 	return strchr(n->resource, '.') != NULL &&
 	       !str_has_suffix(n->resource, ".apiextensions.k8s.io") &&
 	       !str_has_suffix(n->resource, ".apiregistration.k8s.io");
 }
 
-static _Bool keeps_unknown(const struct json *definition)
+static bool keeps_unknown(const struct json *definition)
 {
 	static const char field[] = "spec.preserveUnknownFields";
 
@@ -153,7 +153,7 @@ static int convert(const struct custom_resource *c, struct json *object,
 struct position {
 	const struct json *schema;
 	const char *path;               /* ".spec.a[0]", or "" at the root */
-	_Bool keeps_unknown;
+	bool keeps_unknown;
 };
 
 static void prune(struct json *value, struct position at, struct buf *notes);

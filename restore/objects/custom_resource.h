@@ -11,10 +11,10 @@
 struct custom_resource {
 	char resource[200];             /* as in struct resource_key */
 	struct json *definition;        /* NULL if there is none */
-	_Bool keeps_unknown;            /* it turns pruning off */
+	bool keeps_unknown;             /* it turns pruning off */
 };
 
-_Bool custom_resource_is(const struct resource_key *n);
+bool custom_resource_is(const struct resource_key *n);
 /* Load the definition that will apply to `one`: the current one if it exists,
  * or else the snapshot's. `c` must be zeroed before its first use. */
 int custom_resource_load(struct custom_resource *c, struct deleted_objects *m,

@@ -54,7 +54,7 @@ unsigned deleted_objects_rank(const char *resource)
 
 /* ---- selecting ---- */
 
-_Bool deleted_objects_is_generated(const struct resource_key *n)
+bool deleted_objects_is_generated(const struct resource_key *n)
 {
 	static const char *const made[] = {
 		"nodes", "events", "leases", "csinodes", "volumeattachments",
@@ -70,11 +70,11 @@ _Bool deleted_objects_is_generated(const struct resource_key *n)
 
 	for (size_t i = 0; i < sizeof(made) / sizeof(made[0]); i++)
 		if (strcmp(made[i], n->resource) == 0)
-			return 1;
+			return true;
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(names[i][0], n->resource) == 0 &&
 		    strcmp(names[i][1], n->name) == 0)
-			return 1;
+			return true;
 	/* The API server's own Service. */
 	return strcmp(n->space, "default") == 0 &&
 	       strcmp(n->name, "kubernetes") == 0 &&
@@ -85,16 +85,16 @@ _Bool deleted_objects_is_generated(const struct resource_key *n)
 
 /* Calico and other software store keys in the same etcd, and some look like
  * objects. */
-_Bool deleted_objects_is_foreign(const struct deleted_objects *m,
-                                 const struct record *r,
-                                 const struct resource_key *n)
+bool deleted_objects_is_foreign(const struct deleted_objects *m,
+                                const struct record *r,
+                                const struct resource_key *n)
 {
 	struct object o;
 
 	if (n->resource[0] == '\0')
-		return 1;
+		return true;
 	if (resource_key_has_default_prefix(r->key, r->key_len))
-		return 0;
+		return false;
 	/* An API server may use another prefix.  Any program may store JSON or
 	 * CBOR, so those count only under a prefix that holds a cluster. */
 	object_read(&o, r->value, r->value_len);
@@ -105,13 +105,13 @@ _Bool deleted_objects_is_foreign(const struct deleted_objects *m,
 }
 
 /* An unreadable object may match, and is reported when it is printed. */
-_Bool deleted_objects_is_selected(struct deleted_objects *m,
-                                  const struct record *r,
-                                  struct resource_key *n)
+bool deleted_objects_is_selected(struct deleted_objects *m,
+                                 const struct record *r,
+                                 struct resource_key *n)
 {
 	struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
-	_Bool matches = selector_has(&m->pick, r, n);
+	bool matches = selector_has(&m->pick, r, n);
 
 	if (matches && m->excluded != NULL)
 		matches = !m->excluded[keyspace_find(&m->d.view, r->key,
@@ -126,13 +126,13 @@ _Bool deleted_objects_is_selected(struct deleted_objects *m,
 
 /* The Namespace is selected along with its contents, which cannot exist without
  * it. */
-static _Bool is_wanted(struct deleted_objects *m, const struct record *r,
-                       struct resource_key *n)
+static bool is_wanted(struct deleted_objects *m, const struct record *r,
+                      struct resource_key *n)
 {
 	const char *space = m->pick.space;
 
 	if (deleted_objects_is_selected(m, r, n)) {
-		const _Bool foreign = deleted_objects_is_foreign(m, r, n);
+		const bool foreign = deleted_objects_is_foreign(m, r, n);
 
 		m->picked++;
 		m->foreign += foreign;
@@ -196,7 +196,7 @@ void deleted_objects_add(struct deleted_objects *m, size_t at)
 /* Select the PersistentVolume of the PVC `r`. If the PVC still exists
  * (`alive`), do so only if it is still bound to that volume. */
 static void add_volume(struct deleted_objects *m, const struct record *r,
-                       _Bool alive)
+                       bool alive)
 {
 	struct document claim = DOCUMENT_INIT;
 	struct live_objects_details now;
@@ -220,7 +220,7 @@ static void add_needs(struct deleted_objects *m, size_t i)
 	keyspace_get(&m->d.view, i, &r);
 	(void)resource_key_parse(&n, r.key, r.key_len);
 	if (strcmp(n.resource, "persistentvolumeclaims") == 0)
-		add_volume(m, &r, 0);
+		add_volume(m, &r, false);
 	else if (strchr(n.resource, '.') != NULL)
 		deleted_objects_add(m,
 		                    deleted_objects_find_definition(m, &r, &n));
@@ -237,7 +237,7 @@ static int choose(struct deleted_objects *m, size_t i, struct err *e)
 	switch (live_objects_look(&m->now, &r, &n)) {
 	case LIVE_OBJECTS_YES:
 		if (strcmp(n.resource, "persistentvolumeclaims") == 0)
-			add_volume(m, &r, 1);
+			add_volume(m, &r, true);
 		return 0;
 	case LIVE_OBJECTS_UNKNOWN:
 		return deleted_objects_is_generated(&n) ? 0
@@ -256,7 +256,7 @@ static int choose(struct deleted_objects *m, size_t i, struct err *e)
 
 /* A Namespace that was deleted is worth restoring even if it was empty.  One
  * that is Terminating in the snapshot is empty because of its deletion. */
-static _Bool is_picked_namespace(struct deleted_objects *m, size_t i)
+static bool is_picked_namespace(struct deleted_objects *m, size_t i)
 {
 	struct err unused = ERR_INIT;   /* the selection then stays empty */
 	struct object_meta meta;
@@ -266,10 +266,10 @@ static _Bool is_picked_namespace(struct deleted_objects *m, size_t i)
 	if (m->pick.space == NULL || m->pick.word[0] != '\0' ||
 	    m->labels != NULL || m->pick.prefix != NULL ||
 	    m->ranks[i] != rank_of("namespaces"))
-		return 0;
+		return false;
 	keyspace_get(&m->d.view, i, &r);
 	if (object_export_decrypt(m->reader, &r, &o, &unused) < 0)
-		return 0;
+		return false;
 	object_meta(&o, &meta);
 	return !meta.ending;
 }
@@ -302,7 +302,7 @@ int deleted_objects_choose(struct deleted_objects *m, struct err *e)
 	return 0;
 }
 
-_Bool deleted_objects_is_reversed(const struct deleted_objects *m)
+bool deleted_objects_is_reversed(const struct deleted_objects *m)
 {
 	return m->compared && !m->now.is_list && m->now.source.look == NULL &&
 	       m->now.d.view.revision < m->d.view.revision;
@@ -310,7 +310,7 @@ _Bool deleted_objects_is_reversed(const struct deleted_objects *m)
 
 /* ---- owners ---- */
 
-static _Bool is_back(struct deleted_objects *m, size_t i)
+static bool is_back(struct deleted_objects *m, size_t i)
 {
 	struct resource_key n;
 	struct record r;
@@ -376,7 +376,7 @@ int deleted_objects_find_uid(struct deleted_objects *m, const char *uid,
 }
 
 int deleted_objects_returns(struct deleted_objects *m, const char *uid,
-                            _Bool *out, struct err *e)
+                            bool *out, struct err *e)
 {
 	size_t at;
 

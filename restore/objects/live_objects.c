@@ -209,12 +209,12 @@ static int read_document(struct live_objects *p, struct json_peek *text,
 {
 	struct json_peek_walk w = { .value = *text };
 	const char *start = text->at;
-	_Bool list = 0;
+	bool list = false;
 
 	while (json_peek_next(&w)) {
 		if (!json_peek_is(&w, "items"))
 			continue;
-		list = p->has_items = 1;
+		list = p->has_items = true;
 		if (read_items(p, w.value, e) < 0)
 			return -1;
 	}
@@ -357,7 +357,7 @@ static int read_output(struct live_objects *p, const char *path, struct err *e)
 	(void)close(fd);
 	if (rc == 0 && p->count > 0)
 		qsort(p->list, p->count, sizeof(*p->list), by_name);
-	p->is_list = 1;
+	p->is_list = true;
 	/* Every cluster has APIServices, so a list without them lacks some
 	 * kinds. */
 	p->some = tally_find(&p->kinds, "APIService") == NULL;
@@ -420,32 +420,32 @@ static const struct live_objects_object *find_item(const struct live_objects *p,
 }
 
 /* Would the list show a cluster-scoped object of this kind if it existed? */
-static _Bool lists_kind(const struct live_objects *p, const char *kind)
+static bool lists_kind(const struct live_objects *p, const char *kind)
 {
 	return p->has_items && tally_find(&p->kinds, kind) != NULL;
 }
 
 /* Custom resources cannot outlive their definition. */
-static _Bool definition_is_lost(const struct live_objects *p, const char *kind,
-                                const struct resource_key *n)
+static bool definition_is_lost(const struct live_objects *p, const char *kind,
+                               const struct resource_key *n)
 {
 	static const char definition[] = "CustomResourceDefinition";
 	const struct live_objects_object *o;
 
 	if (strchr(kind, '.') == NULL || !lists_kind(p, definition))
-		return 0;
+		return false;
 	o = find_item(p, definition, "", n->resource);
 	return o == NULL || o->terminating;
 }
 
 /* Every live namespace has at least a ServiceAccount.  If the list has nothing
  * in a namespace that is not known to be deleted, it was made with -n. */
-static _Bool space_is_unlisted(const struct live_objects *p, const char *space)
+static bool space_is_unlisted(const struct live_objects *p, const char *space)
 {
 	const struct live_objects_object *o;
 
 	if (space[0] == '\0' || tally_find(&p->spaces, space) != NULL)
-		return 0;
+		return false;
 	o = find_item(p, "Namespace", "", space);
 	if (o != NULL)
 		return !o->terminating;
@@ -498,8 +498,8 @@ static enum live_objects_state state_in_list(
 	                           : LIVE_OBJECTS_YES;
 }
 
-static _Bool is_terminating(struct live_objects *p, size_t at,
-                            const char *resource)
+static bool is_terminating(struct live_objects *p, size_t at,
+                           const char *resource)
 {
 	struct err unused = ERR_INIT;
 	struct object_meta meta;
@@ -512,15 +512,15 @@ static _Bool is_terminating(struct live_objects *p, size_t at,
 	 * rarely have finalizers. */
 	if (object_export_decrypt(p->reader, &r, &o, &unused) < 0 &&
 	    strcmp(resource, "secrets") != 0)
-		p->undecrypted = 1;
+		p->undecrypted = true;
 	object_meta(&o, &meta);
 	return meta.ending;
 }
 
 /* Look up "/registry/namespaces/NAME" under the same prefix as the object. */
-static _Bool space_is_terminating(struct live_objects *p,
-                                  const struct record *r,
-                                  const struct resource_key *n)
+static bool space_is_terminating(struct live_objects *p,
+                                 const struct record *r,
+                                 const struct resource_key *n)
 {
 	const char *key = (const char *)r->key;
 	const size_t len = resource_key_prefix_len(key, r->key_len);
@@ -528,7 +528,7 @@ static _Bool space_is_terminating(struct live_objects *p,
 	size_t at;
 
 	if (n->space[0] == '\0' || len == 0 || len > KIND / 2)
-		return 0;
+		return false;
 	(void)snprintf(space, sizeof(space), "%.*s/namespaces/%s", (int)len,
 	               key, n->space);
 	at = keyspace_find(&p->d.view, space, strlen(space));

@@ -12,7 +12,7 @@ struct live_objects_object {
 	char *kind, *space, *name;
 	char *uid, *bound_to;           /* NULL where they are not needed */
 	char *text;                     /* the JSON of a Service or a CRD */
-	_Bool terminating, deletes_disk;
+	bool terminating, deletes_disk;
 };
 
 enum live_objects_state {
@@ -25,13 +25,13 @@ enum live_objects_state {
 };
 
 /* Is the object gone, or about to go? */
-static inline _Bool live_objects_is_lost(enum live_objects_state s)
+static inline bool live_objects_is_lost(enum live_objects_state s)
 {
 	return s == LIVE_OBJECTS_NO || s == LIVE_OBJECTS_TERMINATING ||
 	       s == LIVE_OBJECTS_SPACE_TERMINATING;
 }
 
-static inline _Bool live_objects_is_unknown(enum live_objects_state s)
+static inline bool live_objects_is_unknown(enum live_objects_state s)
 {
 	return s == LIVE_OBJECTS_UNKNOWN || s == LIVE_OBJECTS_SPACE_UNKNOWN;
 }
@@ -43,7 +43,7 @@ struct live_objects_details {
 	char uid[64];
 	char bound_to[512];             /* a claim's volume, or a volume's claim
 	                                 * as "NAMESPACE/NAME" */
-	_Bool deletes_disk;             /* the reclaim policy is Delete */
+	bool deletes_disk;              /* the reclaim policy is Delete */
 };
 
 /* Queries a running cluster. `look` reports a failure as LIVE_OBJECTS_UNKNOWN.
@@ -67,13 +67,13 @@ struct live_objects {
 	struct tally spaces;            /* namespaces with listed objects */
 	/* `is_list`: the source is kubectl output. `some`: it lacks some
 	 * kinds. */
-	_Bool is_list, some;
-	_Bool has_items;                /* a List, not just single objects */
-	_Bool all_kinds;                /* --all-kinds: the list is complete */
+	bool is_list, some;
+	bool has_items;                 /* a List, not just single objects */
+	bool all_kinds;                 /* --all-kinds: the list is complete */
 	unsigned minor;                 /* Kubernetes minor version, or 0 */
 	/* Objects other than Secrets that were taken as alive, because they
 	 * could not be decrypted. */
-	_Bool undecrypted;
+	bool undecrypted;
 };
 #define LIVE_OBJECTS_INIT { .d = DATABASE_INIT, .kinds = TALLY_INIT, \
                             .scopes = TALLY_INIT, .spaces = TALLY_INIT }

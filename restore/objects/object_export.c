@@ -83,20 +83,20 @@ void object_export_free(struct document *one)
 
 /* Is the field within a skipped part? `line` is like "metadata.x[0]: field
  * 3". */
-static _Bool is_skipped(const char *line,
-                        _Bool (*skip)(const char *owner, const char *key))
+static bool is_skipped(const char *line,
+                       bool (*skip)(const char *owner, const char *key))
 {
 	char owner[128] = "", key[128];
 
 	while (strchr(":\n", *line) == NULL) {
 		str_copy_upto(key, sizeof(key), line, strcspn(line, ".[:\n"));
 		if (skip(owner, key))
-			return 1;
+			return true;
 		(void)memcpy(owner, key, sizeof(owner));
 		line += strcspn(line, ".:\n");
 		line += *line == '.';
 	}
-	return 0;
+	return false;
 }
 
 const char *object_export_title(const struct record *r, char out[ESCAPE_MAX])
@@ -113,11 +113,11 @@ const char *object_export_title(const struct record *r, char out[ESCAPE_MAX])
 
 void object_export_report_unknown(struct object_export *d,
                                   const struct document *one,
-                                  _Bool (*skip)(const char *owner,
-                                                const char *key))
+                                  bool (*skip)(const char *owner,
+                                               const char *key))
 {
 	char title[ESCAPE_MAX], line[512], shown[ESCAPE_MAX];
-	_Bool first = 1;
+	bool first = true;
 	size_t n;
 
 	for (const char *at = one->lost.data; at != NULL && *at != '\0';
@@ -134,7 +134,7 @@ void object_export_report_unknown(struct object_export *d,
 			              object_export_title(&one->at, title));
 		str_copy_upto(line, sizeof(line), at, n);
 		(void)fprintf(stderr, "  %s\n", escape_name(line, shown));
-		first = 0;
+		first = false;
 	}
 }
 
@@ -183,12 +183,12 @@ void object_export_format(const struct object_export *d,
 	yamlout_json(&out->yaml, object, NULL);
 }
 
-_Bool object_export_has_labels(struct object_export *d, const struct record *r,
-                               const char *labels)
+bool object_export_has_labels(struct object_export *d, const struct record *r,
+                              const char *labels)
 {
 	struct document one = DOCUMENT_INIT;
 	struct err why = ERR_INIT;
-	_Bool matches = 0;
+	bool matches = false;
 
 	if (labels == NULL || selector_is_plain_key(r))
 		return labels == NULL;
@@ -205,12 +205,12 @@ int object_export_write(struct object_export *d,
                         struct object_export_text *text, struct err *e)
 {
 	/* Several exports of one command share standard output. */
-	static _Bool has_document;
+	static bool has_document;
 	const int rc = buf_check(&text->yaml, e);
 
 	if (rc == 0) {
 		(void)fputs(has_document ? "---\n" : "", stdout);
-		has_document = 1;
+		has_document = true;
 		d->count++;
 		(void)fputs(text->yaml.data, stdout);
 		d->old += text->old;
@@ -220,7 +220,7 @@ int object_export_write(struct object_export *d,
 }
 
 int object_export_print(struct object_export *d, const struct document *one,
-                        _Bool (*skip)(const char *owner, const char *key),
+                        bool (*skip)(const char *owner, const char *key),
                         struct err *e)
 {
 	struct object_export_text text;

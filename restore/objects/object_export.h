@@ -12,8 +12,8 @@
 
 struct object_export {
 	struct proto_schema types;
-	_Bool secrets;                  /* show the data of Secrets */
-	_Bool omits_managed_fields;     /* see struct object_print */
+	bool secrets;                   /* show the data of Secrets */
+	bool omits_managed_fields;      /* see struct object_print */
 	struct secret_keys keys;        /* see secret_keys_load() */
 	struct etcd_prefix *prefix;     /* for searches; borrowed, or NULL */
 	struct buf plain;               /* the last decrypted value */
@@ -30,7 +30,7 @@ struct object_export {
 	{ .types = PROTO_SCHEMA_INIT, .plain = BUF_INIT(BUF_MAX_RPC) }
 
 struct object_export_options {
-	_Bool secrets, omits_managed_fields;
+	bool secrets, omits_managed_fields;
 	const char *version; /* target Kubernetes version, "1.34"; NULL: see
 	                      * object_export_for() */
 	const char *encryption_config;  /* path, or NULL */
@@ -50,7 +50,7 @@ struct document {
 /* A formatted object. */
 struct object_export_text {
 	struct buf yaml;
-	_Bool old;                      /* its API version is obsolete */
+	bool old;                       /* its API version is obsolete */
 };
 
 /* Call object_export_close() even on failure. */
@@ -73,13 +73,13 @@ int object_export_read(struct object_export *d, const struct record *r,
 void object_export_free(struct document *one);
 /* Return whether the object matches the label selector, which may be NULL.  An
  * unreadable object counts as a failure; see object_export_fail(). */
-_Bool object_export_has_labels(struct object_export *d, const struct record *r,
-                               const char *labels);
+bool object_export_has_labels(struct object_export *d, const struct record *r,
+                              const char *labels);
 
 /* Print the object in an API version that the target serves. `skip` is passed
  * to json_edit_prune(). Unknown fields are reported on standard error. */
 int object_export_print(struct object_export *d, const struct document *one,
-                        _Bool (*skip)(const char *owner, const char *key),
+                        bool (*skip)(const char *owner, const char *key),
                         struct err *e) MUST_USE;
 /* The steps of object_export_print(), for callers that edit the object in
  * between. The first returns a copy; free it with json_free(). */
@@ -103,8 +103,8 @@ const char *object_export_title(const struct record *r, char out[ESCAPE_MAX]);
 /* Only report the unknown fields. */
 void object_export_report_unknown(struct object_export *d,
                                   const struct document *one,
-                                  _Bool (*skip)(const char *owner,
-                                                const char *key));
+                                  bool (*skip)(const char *owner,
+                                               const char *key));
 /* Report on standard error that an object cannot be printed, so that the caller
  * can continue with the others. */
 void object_export_fail(struct object_export *d, const struct record *r,

@@ -46,14 +46,14 @@ static const char *const schedule_fields[] = {
 
 /* ---- reading an object ---- */
 
-static _Bool is_one_of(const char *word, const char *const *list)
+static bool is_one_of(const char *word, const char *const *list)
 {
 	while (*list != NULL && strcasecmp(word, *list) != 0)
 		list++;
 	return *list != NULL;
 }
 
-static _Bool kind_ends_in(const struct json *j, const char *const *list)
+static bool kind_ends_in(const struct json *j, const char *const *list)
 {
 	const char *kind = json_text_at(j, "kind");
 
@@ -63,31 +63,31 @@ static _Bool kind_ends_in(const struct json *j, const char *const *list)
 	return *list != NULL;
 }
 
-static _Bool has_any(const struct json *j, const char *const *fields)
+static bool has_any(const struct json *j, const char *const *fields)
 {
 	for (; *fields != NULL; fields++)
 		if (json_text_at(j, *fields)[0] != '\0' ||
 		    json_count(json_find(j, *fields)) > 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool has_condition(const struct json *j, const char *const *types)
+static bool has_condition(const struct json *j, const char *const *types)
 {
 	const struct json *all = json_find(j, "status.conditions");
 
 	for (size_t i = 0; i < json_count(all); i++)
 		if (is_one_of(json_text_at(json_item(all, i), "type"), types) &&
 		    json_is_text(json_item(all, i), "status", "True"))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool reports(const struct json *j, const char *const *words)
+static bool reports(const struct json *j, const char *const *words)
 {
 	for (size_t i = 0; state_fields[i] != NULL; i++)
 		if (is_one_of(json_text_at(j, state_fields[i]), words))
-			return 1;
+			return true;
 	return has_condition(j, words);
 }
 
@@ -95,7 +95,7 @@ static _Bool reports(const struct json *j, const char *const *words)
 
 /* A schedule reports the outcome of its last run.  Crossplane's resources and
  * imported VolumeSnapshots stand for something that exists elsewhere. */
-static _Bool is_long_lived(const struct json *j)
+static bool is_long_lived(const struct json *j)
 {
 	const char *kind = json_text_at(j, "kind");
 
@@ -106,17 +106,17 @@ static _Bool is_long_lived(const struct json *j)
 	       json_find(j, "spec.source.volumeSnapshotContentName") != NULL;
 }
 
-static _Bool custom_has_run(const struct json *j)
+static bool custom_has_run(const struct json *j)
 {
-	const _Bool has_outcome = reports(j, outcomes);
-	const _Bool has_end_time = has_any(j, end_time_fields);
+	const bool has_outcome = reports(j, outcomes);
+	const bool has_end_time = has_any(j, end_time_fields);
 
 	if (json_count(json_member(j, "status")) == 0 || is_long_lived(j))
-		return 0;
+		return false;
 	/* A restore overwrites data, and may have finished after the backup, so
 	 * it is enough that its operator has seen it. */
 	if (kind_ends_in(j, restores))
-		return 1;
+		return true;
 	if (kind_ends_in(j, copies))
 		return has_outcome || has_end_time || reports(j, ready) ||
 		       json_lookup_flag(j, "status.readyToUse");
@@ -126,7 +126,7 @@ static _Bool custom_has_run(const struct json *j)
 	return has_outcome && has_end_time && !reports(j, ready);
 }
 
-_Bool one_time_has_run(const struct resource_key *n, const struct json *object)
+bool one_time_has_run(const struct resource_key *n, const struct json *object)
 {
 	static const char *const job_ends[] = { "Complete", "Failed", NULL };
 

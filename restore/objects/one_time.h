@@ -9,6 +9,6 @@
 /* Does the status of `object` show that it must not run again?  Custom
  * resources have no standard for this, so the answer follows the conventions of
  * common operators. */
-_Bool one_time_has_run(const struct resource_key *n, const struct json *object);
+bool one_time_has_run(const struct resource_key *n, const struct json *object);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include "util/formats/json_lookup.h"
 
-_Bool own_manager_remains(const struct json *object, const char *manager)
+bool own_manager_remains(const struct json *object, const char *manager)
 {
 	return json_lookup_item(json_find(object, "metadata.managedFields"),
 	                        "manager", manager) != NULL;

@@ -9,6 +9,6 @@
 #define OWN_MANAGER_REVERT "lifeboat-revert"
 
 /* Does the object still have this manager, because the second write is due? */
-_Bool own_manager_remains(const struct json *object, const char *manager);
+bool own_manager_remains(const struct json *object, const char *manager);
 
 #endif

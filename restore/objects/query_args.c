@@ -13,19 +13,19 @@
 
 /* ---- a snapshot or a resource type? ---- */
 
-static _Bool is_directory(const char *path)
+static bool is_directory(const char *path)
 {
 	struct stat st;
 
 	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-_Bool query_args_is_kind(const char *word)
+bool query_args_is_kind(const char *word)
 {
 	const char *dot = strchr(word, '.');
 
 	if (strchr(word, ',') != NULL || strcmp(word, "all") == 0)
-		return 1;
+		return true;
 	if (dot != NULL && strchr(dot + 1, '.') != NULL)
 		return strstr(word, ".tar") == NULL &&
 		       strstr(word, ".db") == NULL &&
@@ -37,15 +37,15 @@ _Bool query_args_is_kind(const char *word)
 /* A file or a snapshot of exactly that name takes precedence over a kind, but a
  * directory or the start of a name does not.  With `guess`, an unknown word is
  * the name of a custom resource type. */
-static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
+static bool is_selector(struct locator *l, const char *arg, bool guess)
 {
 	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
 	const char *slash = strchr(arg, '/');
 	char word[256];
-	_Bool is_kind;
+	bool is_kind;
 
 	if (access(arg, F_OK) == 0 && !is_directory(arg))
-		return 0;
+		return false;
 	if (str_has_prefix(arg, SELECTOR_KEY_MARK))
 		return !locator_is_elsewhere(l, arg);
 	if (arg[0] == '/')
@@ -54,11 +54,11 @@ static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
 	if (!isalpha((unsigned char)word[0]) || strpbrk(word, ":_") != NULL ||
 	    backup_ref_name(word) == NULL ||
 	    (slash != NULL && strchr(slash + 1, '/') != NULL))
-		return 0;
+		return false;
 	is_kind = query_args_is_kind(word);
 	if (!is_kind &&
 	    (!guess || strchr(word, '.') != NULL || is_directory(word)))
-		return 0;
+		return false;
 	if (slash != NULL)
 		return !is_directory(word) ||
 		       backup_ref_name(slash + 1) != NULL;
@@ -67,22 +67,22 @@ static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
 			notice_send(print_notice, "warning: using the snapshot "
 			            "'%s'; for the resource type, give "
 			            "'latest' before it", word);
-		return 0;
+		return false;
 	}
 	if (is_kind)
-		return 1;
+		return true;
 	if (location_is_destination(&l->options, word, &ignored) == 1)
-		return 0;
+		return false;
 	notice_send(print_notice, "lifeboat: no snapshot is named '%s'; "
 	            "reading it as a resource type", word);
-	return 1;
+	return true;
 }
 
 void query_args_split(struct query_args *q, const struct settings *s, int count,
                       int argc, char **argv)
 {
-	const _Bool guess = argc == 1 &&
-	                    (s->space != NULL || s->all_namespaces);
+	const bool guess = argc == 1 &&
+	                   (s->space != NULL || s->all_namespaces);
 
 	*q = (struct query_args){
 		.s = *s, .locator = settings_locator(s), .backups = argv,

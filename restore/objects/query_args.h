@@ -19,7 +19,7 @@ struct query_args {
 	int count, given;               /* how many are needed, and named */
 	int argc;                       /* the arguments of the selection */
 	char **argv;
-	_Bool needs_cluster;            /* even without --apply */
+	bool needs_cluster;             /* even without --apply */
 	char state[STATE_FILE_PATH], kubeconfig[STATE_FILE_PATH];
 };
 
@@ -40,7 +40,7 @@ int query_args_locate(struct query_args *q, struct err *e) MUST_USE;
 int query_args_none(const struct query_args *q, const struct selector *pick,
                     const struct keyspace *v, struct err *e) MUST_USE;
 /* Is `word` certainly written like a kind: "pods", "a,b" or "a.example.org"? */
-_Bool query_args_is_kind(const char *word);
+bool query_args_is_kind(const char *word);
 /* Return the backup argument that the user may have meant as an etcd key, or
  * NULL. */
 const char *query_args_possible_key(const struct query_args *q);

@@ -34,13 +34,13 @@ static void list_namespaces(const struct cli *cli, struct strvec *out)
 }
 
 /* A path and a snapshot in a destination can have this form too. */
-static _Bool is_object(const char *argument)
+static bool is_object(const char *argument)
 {
 	const char *slash = strchr(argument, '/');
 	char kind[256];
 
 	if (slash == NULL || strchr(slash + 1, '/') != NULL || slash[1] == '\0')
-		return 0;
+		return false;
 	(void)snprintf(kind, sizeof(kind), "%.*s", (int)(slash - argument),
 	               argument);
 	return resource_key_is_builtin(kind) ? access(argument, F_OK) < 0

@@ -10,8 +10,8 @@
 
 /* ---- workloads ---- */
 
-static _Bool has_old_pods(const struct json *j, const char *all,
-                          const char *updated)
+static bool has_old_pods(const struct json *j, const char *all,
+                         const char *updated)
 {
 	return json_lookup_number(j, updated, 0) <
 	       json_lookup_number(j, all, 0);
@@ -28,25 +28,25 @@ const char *rollouts_held_revision(const struct json *j)
 	return current;
 }
 
-static _Bool is_mixed_deployment(const struct json *j)
+static bool is_mixed_deployment(const struct json *j)
 {
 	return json_is_text(j, "kind", "Deployment") &&
 	       has_old_pods(j, "status.replicas", "status.updatedReplicas");
 }
 
-_Bool rollouts_is_unfinished(const struct json *j)
+bool rollouts_is_unfinished(const struct json *j)
 {
 	return is_mixed_deployment(j) || rollouts_held_revision(j) != NULL;
 }
 
-_Bool rollouts_is_complete(const struct json *j)
+bool rollouts_is_complete(const struct json *j)
 {
 	return !rollouts_is_unfinished(j) &&
 	       json_lookup_number(j, "status.updatedReplicas", 0) > 0 &&
 	       !has_old_pods(j, "spec.replicas", "status.updatedReplicas");
 }
 
-void rollouts_note(const struct json *j, _Bool sets_status, struct buf *notes)
+void rollouts_note(const struct json *j, bool sets_status, struct buf *notes)
 {
 	if (is_mixed_deployment(j))
 		buf_puts(notes, "it was in a rollout, so its ReplicaSets are "
@@ -80,7 +80,7 @@ static const char *workload_of(const struct resource_key *n,
 	                                                    : NULL;
 }
 
-static _Bool may_be_part(const struct resource_key *n)
+static bool may_be_part(const struct resource_key *n)
 {
 	return strcmp(n->resource, "replicasets") == 0 ||
 	       strcmp(n->resource, "controllerrevisions") == 0 ||
@@ -91,7 +91,7 @@ static _Bool may_be_part(const struct resource_key *n)
  * It then no longer has the UID `uid`. */
 static int is_left_paused(struct deleted_objects *m, const struct record *r,
                           const struct record *owner, const char *uid,
-                          _Bool *out, struct err *e)
+                          bool *out, struct err *e)
 {
 	struct resource_key n;
 	struct json *now;
@@ -113,7 +113,7 @@ static int is_left_paused(struct deleted_objects *m, const struct record *r,
 
 int rollouts_needs(struct deleted_objects *m, const struct record *r,
                    const struct resource_key *n, const struct json *j,
-                   _Bool *out, struct err *e)
+                   bool *out, struct err *e)
 {
 	const char *resource = may_be_part(n) ? workload_of(n, j) : NULL;
 	const struct json *owner = controller_owned_owner(j);
@@ -123,7 +123,7 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 	char rest[700];
 	size_t at;
 
-	*out = 0;
+	*out = false;
 	if (resource == NULL)
 		return 0;
 	(void)snprintf(rest, sizeof(rest), "%s/%s/%.300s", resource, n->space,
@@ -150,7 +150,7 @@ static int add_if_needed(struct deleted_objects *m, size_t i,
 	struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct resource_key same;
-	_Bool needed = 0;
+	bool needed = false;
 	int rc = 0;
 
 	/* An unreadable object was not requested, and may be unrelated. */

@@ -181,7 +181,7 @@ static void search_state(struct secret_keys *k)
 
 static void search_host(struct secret_keys *k)
 {
-	k->search_host = 0;
+	k->search_host = false;
 	search_distribution(k);
 	if (k->config.count == 0)
 		search_state(k);

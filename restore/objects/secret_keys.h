@@ -24,10 +24,10 @@ struct secret_keys {
 	struct database *snapshots[SECRET_KEYS_SNAPSHOTS];
 	size_t count;
 	struct key_search backups;
-	_Bool search_host;              /* not yet done, and no file is given */
+	bool search_host;               /* not yet done, and no file is given */
 	char host_token[PATH_MAX];
 	struct err host_error;          /* of that search */
-	_Bool failed;                   /* a value could not be decrypted */
+	bool failed;                    /* a value could not be decrypted */
 };
 
 /* Read the files, either of which may be NULL.  Call secret_keys_clear() even

@@ -23,7 +23,7 @@ struct claimed { struct record at; unsigned rank; };
 struct decoded {
 	struct claimed from;
 	struct document document;       /* `json` is NULL if not decoded yet */
-	_Bool prints;
+	bool prints;
 };
 
 struct formatted { struct record at; struct object_export_text text; };
@@ -52,7 +52,7 @@ static void decode_batch(struct worker *w)
 		const struct record *r = &w->claimed[i].at;
 		struct object o;
 
-		*d = (struct decoded){ w->claimed[i], DOCUMENT_INIT, 0 };
+		*d = (struct decoded){ w->claimed[i], DOCUMENT_INIT, false };
 		object_read(&o, r->value, r->value_len);
 		if (o.form != OBJECT_ENCRYPTED &&
 		    object_export_read(w->s->p->m->reader, r, &d->document,
@@ -115,15 +115,15 @@ static void adapt_batch(struct worker *w)
 }
 
 /* Move to the next object, unless `s` is at one. Returns false at the end. */
-static _Bool find_next(struct shared *s)
+static bool find_next(struct shared *s)
 {
 	const struct deleted_objects *m = s->p->m;
 
 	for (; s->rank < DELETED_OBJECTS_RANKS; s->rank++, s->index = 0)
 		for (; s->index < m->d.view.count; s->index++)
 			if (m->ranks[s->index] == s->rank)
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 static void claim_batch(struct worker *w)
@@ -146,10 +146,10 @@ static void claim_batch(struct worker *w)
 /* ---- the workers ---- */
 
 /* Returns false once no worker has anything left to do. */
-static _Bool take_turn(struct worker *w)
+static bool take_turn(struct worker *w)
 {
 	struct shared *s = w->s;
-	_Bool more;
+	bool more;
 
 	(void)pthread_mutex_lock(&s->mutex);
 	while (s->turn != w->number)
@@ -170,7 +170,7 @@ static _Bool take_turn(struct worker *w)
 
 static void *work(void *arg)
 {
-	_Bool more;
+	bool more;
 
 	do {
 		more = take_turn(arg);

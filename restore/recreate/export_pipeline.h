@@ -18,7 +18,7 @@ struct export_pipeline {
 	int (*adapt)(void *arg, struct document *one, unsigned rank,
 	             struct err *e);
 	void *arg;
-	_Bool single_thread;            /* use only the calling thread */
+	bool single_thread;             /* use only the calling thread */
 };
 
 /* Print the objects that deleted_objects_choose() selected. An object that

@@ -55,23 +55,23 @@ struct keyed_list {
 
 /* Check quickly that a list has distinct strings as keys, as most lists do.
  * Returns false if that is not certain. */
-static _Bool is_distinct(const struct json *list, const struct keyed_list *k)
+static bool is_distinct(const struct json *list, const struct keyed_list *k)
 {
 	const size_t count = json_count(list);
 	const char *seen[128];
 
 	if (count > COUNT(seen))
-		return 0;
+		return false;
 	for (size_t i = 0; i < count; i++) {
 		seen[i] = json_text(json_member(json_item(list, i), k->key));
 		if (seen[i] == NULL)
-			return 0;
+			return false;
 		for (size_t n = 0; n < i; n++)
 			if (seen[n][0] == seen[i][0] &&
 			    strcmp(seen[n], seen[i]) == 0)
-				return 0;
+				return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Return the index of the next entry with the key of entry `i`, or 0. */
@@ -91,7 +91,7 @@ static size_t find_duplicate(const struct json *list,
 
 /* The last definition of a variable wins, but the entries up to it can expand
  * the earlier one as $(NAME). */
-static _Bool is_expanded(const struct json *env, size_t first, size_t last)
+static bool is_expanded(const struct json *env, size_t first, size_t last)
 {
 	char reference[300];
 
@@ -100,8 +100,8 @@ static _Bool is_expanded(const struct json *env, size_t first, size_t last)
 	for (size_t i = first + 1; i <= last; i++)
 		if (strstr(json_text_at(json_item(env, i), "value"),
 		           reference) != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void drop_duplicates(struct json *parent, const struct keyed_list *k,
@@ -116,7 +116,7 @@ static void drop_duplicates(struct json *parent, const struct keyed_list *k,
 		const struct json *entry = json_item(list, i);
 		const struct json *key = json_member(entry, k->key);
 		const size_t later = find_duplicate(list, k, i);
-		_Bool redundant;
+		bool redundant;
 
 		if (later == 0 || key == NULL) {
 			i++;
@@ -128,7 +128,7 @@ static void drop_duplicates(struct json *parent, const struct keyed_list *k,
 			redundant = json_edit_is_equal(entry,
 			                               json_item(list, later));
 		buf_printf(notes, "%s has a duplicate entry ", k->name);
-		json_print(key, notes, 0);
+		json_print(key, notes, false);
 		if (redundant) {
 			buf_puts(notes, "; the earlier one has no effect and "
 			         "is omitted\n");
@@ -162,10 +162,10 @@ void pod_spec_drop_duplicates(struct json *spec, struct buf *notes)
 
 /* Remove the standard token mounts of a volume. Returns whether any other mount
  * of it remains. */
-static _Bool drop_token_mounts(struct json *container, const char *volume)
+static bool drop_token_mounts(struct json *container, const char *volume)
 {
 	struct json *mounts = json_edit_find(container, "volumeMounts");
-	_Bool remains = 0;
+	bool remains = false;
 
 	for (size_t i = json_count(mounts); i-- > 0;) {
 		const struct json *mount = json_item(mounts, i);
@@ -176,7 +176,7 @@ static _Bool drop_token_mounts(struct json *container, const char *volume)
 		                 "kubernetes.io/serviceaccount"))
 			json_edit_remove_item(mounts, i);
 		else
-			remains = 1;
+			remains = true;
 	}
 	return remains;
 }
@@ -189,7 +189,7 @@ void pod_spec_drop_token(struct json *spec, const char *secret,
 	for (size_t v = json_count(volumes); v-- > 0;) {
 		const struct json *volume = json_item(volumes, v);
 		const char *name = json_text_at(volume, "name");
-		_Bool in_use = 0;
+		bool in_use = false;
 
 		if (!json_is_text(volume, "secret.secretName", secret))
 			continue;

@@ -22,7 +22,7 @@
 /* Omit the server-set fields, and the annotations that mark a PVC as bound:
  * Kubernetes would treat a recreated PVC that has them as having lost its
  * volume. */
-static _Bool is_old(const char *owner, const char *key)
+static bool is_old(const char *owner, const char *key)
 {
 	return object_is_server_field(owner, key) ||
 	       (strcmp(owner, "annotations") == 0 &&
@@ -31,43 +31,43 @@ static _Bool is_old(const char *owner, const char *key)
 }
 
 /* The disk is gone, so the claim must get a new volume. */
-static _Bool is_old_claim(const char *owner, const char *key)
+static bool is_old_claim(const char *owner, const char *key)
 {
 	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
 	                              strcmp(key, "volumeName") == 0);
 }
 
 /* See struct volumes_plan. */
-static _Bool is_old_volume(const char *owner, const char *key)
+static bool is_old_volume(const char *owner, const char *key)
 {
 	return is_old(owner, key) ||
 	       strcmp(key, "persistentVolumeReclaimPolicy") == 0;
 }
 
-static _Bool is_claim_uid(const char *owner, const char *key)
+static bool is_claim_uid(const char *owner, const char *key)
 {
 	return strcmp(owner, "claimRef") == 0 && strcmp(key, "uid") == 0;
 }
 
-static _Bool is_old_but_claim_uid(const char *owner, const char *key)
+static bool is_old_but_claim_uid(const char *owner, const char *key)
 {
 	return is_old(owner, key) && !is_claim_uid(owner, key);
 }
 
-static _Bool is_old_volume_but_claim_uid(const char *owner, const char *key)
+static bool is_old_volume_but_claim_uid(const char *owner, const char *key)
 {
 	return is_old_volume(owner, key) && !is_claim_uid(owner, key);
 }
 
 /* The node may be gone; let the scheduler choose one. */
-static _Bool is_old_pod(const char *owner, const char *key)
+static bool is_old_pod(const char *owner, const char *key)
 {
 	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
 	                              strcmp(key, "nodeName") == 0);
 }
 
 /* A controller fills in the new token. */
-static _Bool is_old_token(const char *owner, const char *key)
+static bool is_old_token(const char *owner, const char *key)
 {
 	return is_old(owner, key) ||
 	       (owner[0] == '\0' && strcmp(key, "data") == 0) ||
@@ -76,7 +76,7 @@ static _Bool is_old_token(const char *owner, const char *key)
 
 /* The API server generates a selector from the new UID and rejects the old
  * one. */
-static _Bool is_old_job(const char *owner, const char *key)
+static bool is_old_job(const char *owner, const char *key)
 {
 	return is_old(owner, key) ||
 	       (strcmp(owner, "spec") == 0 && strcmp(key, "selector") == 0) ||
@@ -85,14 +85,14 @@ static _Bool is_old_job(const char *owner, const char *key)
 	         strcmp(key, "batch.kubernetes.io/controller-uid") == 0));
 }
 
-typedef _Bool (*skip)(const char *owner, const char *key);
+typedef bool (*skip)(const char *owner, const char *key);
 
 static skip skip_of(const struct resource_key *n, const struct json *j,
-                    _Bool gone)
+                    bool gone)
 {
 	const char *type = json_text(json_member(j, "type"));
 	struct err ignored = ERR_INIT;
-	_Bool manual = 0;
+	bool manual = false;
 
 	if (strcmp(n->resource, "pods") == 0)
 		return is_old_pod;
@@ -122,7 +122,7 @@ static skip skip_of_volume(const struct volumes_plan *p)
 static int adapt_custom(struct recreate *j, const struct document *one,
                         struct json *object, struct buf *notes, struct err *e)
 {
-	const _Bool had_status = json_count(json_member(object, "status")) > 0;
+	const bool had_status = json_count(json_member(object, "status")) > 0;
 
 	json_edit_prune(json_edit_member(object, "metadata"), "metadata",
 	                object_is_server_field);
@@ -150,7 +150,7 @@ static int adapt_built_in(struct recreate *j, const struct document *one,
                           skip skipped, struct json *object, struct buf *notes,
                           struct err *e)
 {
-	const _Bool is_service = strcmp(one->names.resource, "services") == 0;
+	const bool is_service = strcmp(one->names.resource, "services") == 0;
 	struct json *pod;
 
 	if (is_service)
@@ -178,7 +178,7 @@ static int adapt_built_in(struct recreate *j, const struct document *one,
 static int adapt(struct recreate *j, const struct document *one,
                  struct json *object, skip skipped, struct err *e)
 {
-	const _Bool had_owner =
+	const bool had_owner =
 		json_find(object, "metadata.ownerReferences[0]") != NULL;
 	struct buf notes = BUF_INIT(BUF_MAX_RPC);
 	int rc;
@@ -228,7 +228,7 @@ static int prepare(struct recreate *j, struct document *one, unsigned rank,
 {
 	const struct resource_key *n = &one->names;
 	struct volumes_plan plan;
-	_Bool new_disk = 0;
+	bool new_disk = false;
 	skip skipped;
 
 	if (strcmp(n->resource, "persistentvolumeclaims") == 0 &&
@@ -390,7 +390,7 @@ void recreate_clear(struct recreate *j)
 {
 	custom_resource_clear(&j->definition);
 	service_addresses_clear(&j->addresses);
-	j->omitted_volume = 0;
+	j->omitted_volume = false;
 	tally_clear(&j->ownerless);
 	tally_clear(&j->without_status);
 	tally_clear(&j->remade);

@@ -18,14 +18,14 @@ struct recreate {
 	int (*sink)(void *arg, const struct document *one, unsigned rank,
 	            struct json *object, struct err *e);
 	void *arg;
-	_Bool lists_omitted;            /* name each object that is omitted */
+	bool lists_omitted;             /* name each object that is omitted */
 
 	struct custom_resource definition;
 	struct service_addresses addresses;
 	struct tally remade, ended;     /* omitted objects, by resource */
 	struct tally ownerless, without_status;
 	size_t replaced;                /* see replaced.h */
-	_Bool omitted_volume;           /* `todo` or a note has the reason */
+	bool omitted_volume;            /* `todo` or a note has the reason */
 };
 
 /* Print the objects that deleted_objects_choose() selected. An object that

@@ -8,7 +8,7 @@
 #include "restore/recreate/volumes.h"
 #include "util/formats/json_edit.h"
 
-static _Bool has_other_uid(const struct document *old, const char *uid)
+static bool has_other_uid(const struct document *old, const char *uid)
 {
 	return uid[0] != '\0' && !json_is_text(old->json, "metadata.uid", uid);
 }
@@ -66,7 +66,7 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	char title[ESCAPE_MAX], shown[ESCAPE_MAX], time[ESCAPE_MAX];
 	char command[ESCAPE_LINES_MAX];
 	struct live_objects_details now, volume;
-	_Bool is_taken;
+	bool is_taken;
 
 	if (live_objects_describe(&m->now, &old->at, &now, e) < 0)
 		return -1;
@@ -101,8 +101,8 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 
 /* ---- Secrets and ConfigMaps ---- */
 
-static _Bool is_same(const struct json *a, const struct json *b,
-                     const char *field)
+static bool is_same(const struct json *a, const struct json *b,
+                    const char *field)
 {
 	a = json_member(a, field);
 	b = json_member(b, field);
@@ -140,7 +140,7 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 /* ---- all objects ---- */
 
 static void check_object(struct deleted_objects *m, const struct record *r,
-                         _Bool is_claim, struct undelete_hints *t,
+                         bool is_claim, struct undelete_hints *t,
                          size_t *count)
 {
 	struct document old = DOCUMENT_INIT;
@@ -161,18 +161,18 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 }
 
 /* This needs no decryption key. */
-static _Bool was_never_deleted(const struct deleted_objects *m,
-                               const struct record *r)
+static bool was_never_deleted(const struct deleted_objects *m,
+                              const struct record *r)
 {
 	const struct keyspace *now = &m->now.d.view;
 	struct record current;
 	size_t at;
 
 	if (m->now.source.look != NULL || m->now.is_list)
-		return 0;
+		return false;
 	at = keyspace_find(now, r->key, r->key_len);
 	if (at == now->count)
-		return 0;
+		return false;
 	keyspace_get(now, at, &current);
 	return current.create_revision == r->create_revision;
 }
@@ -184,7 +184,7 @@ size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t)
 	for (size_t i = 0; m->compared && i < m->d.view.count; i++) {
 		struct resource_key n;
 		struct record r;
-		_Bool is_claim;
+		bool is_claim;
 
 		keyspace_get(&m->d.view, i, &r);
 		if (m->ranks[i] != DELETED_OBJECTS_NOT ||

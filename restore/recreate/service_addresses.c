@@ -30,7 +30,7 @@ static void read_value(const struct json *service, const char *path,
 }
 
 /* Read the i-th address of a Service. Returns false after the last one. */
-static _Bool address_at(const struct json *service, size_t i, struct address *a)
+static bool address_at(const struct json *service, size_t i, struct address *a)
 {
 	static const char *const fixed[][3] = {
 		{ "cluster IP", "clusterIP", "clusterIP" },
@@ -46,7 +46,7 @@ static _Bool address_at(const struct json *service, size_t i, struct address *a)
 			.key = fixed[i][1],
 		};
 		read_value(service, fixed[i][2], a);
-		return 1;
+		return true;
 	}
 	*a = (struct address){ .label = "node port", .key = "nodePort" };
 	(void)snprintf(a->owner, sizeof(a->owner), "spec.ports[%zu]",
@@ -91,7 +91,7 @@ int service_addresses_adapt(struct service_addresses *a,
 
 	if (!a->loaded)
 		live_objects_each_service(now, add_used, &a->used);
-	a->loaded = 1;
+	a->loaded = true;
 	name_of(service, name, sizeof(name));
 	for (size_t i = 0; address_at(service, i, &one); i++) {
 		const char *holder = strvec_get(&a->used, one.value);
@@ -106,15 +106,15 @@ int service_addresses_adapt(struct service_addresses *a,
 	return strvec_check(&a->used, e);
 }
 
-_Bool service_addresses_drop_rejected(struct json *service, const char *message,
-                                      struct buf *notes)
+bool service_addresses_drop_rejected(struct json *service, const char *message,
+                                     struct buf *notes)
 {
 	struct address a;
 	char field[100];
 
 	if (strstr(message, "allocate") == NULL &&
 	    strstr(message, "valid range") == NULL)
-		return 0;
+		return false;
 	for (size_t i = 0; address_at(service, i, &a); i++) {
 		/* This error is the only one that does not name its field. */
 		if (strcmp(a.key, "healthCheckNodePort") == 0)
@@ -128,13 +128,13 @@ _Bool service_addresses_drop_rejected(struct json *service, const char *message,
 		buf_printf(notes, "%s %s is not available; Kubernetes "
 		           "allocates another\n", a.label, a.value);
 		drop(service, &a);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 void service_addresses_clear(struct service_addresses *a)
 {
 	strvec_clear(&a->used);
-	a->loaded = 0;
+	a->loaded = false;
 }

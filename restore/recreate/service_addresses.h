@@ -9,7 +9,7 @@
 /* Zero it before its first use. */
 struct service_addresses {
 	struct strvec used;             /* "ADDRESS=NAMESPACE/NAME" */
-	_Bool loaded;
+	bool loaded;
 };
 
 /* Remove the addresses of `service` that another Service has in `now`, so that
@@ -19,8 +19,8 @@ int service_addresses_adapt(struct service_addresses *a,
                             struct buf *notes, struct err *e) MUST_USE;
 /* The same for the address that the API server's error `message` rejects.
  * Returns false if the message is about something else. */
-_Bool service_addresses_drop_rejected(struct json *service, const char *message,
-                                      struct buf *notes);
+bool service_addresses_drop_rejected(struct json *service, const char *message,
+                                     struct buf *notes);
 void service_addresses_clear(struct service_addresses *a);
 
 #endif

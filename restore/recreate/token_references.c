@@ -11,21 +11,21 @@
 
 /* Is `name`, which has the form of one, a generated token Secret in the
  * namespace of `one` that neither exists nor is restored? */
-static _Bool is_lost_token(struct deleted_objects *m,
-                           const struct document *one, const char *name)
+static bool is_lost_token(struct deleted_objects *m,
+                          const struct document *one, const char *name)
 {
 	struct document secret = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record r;
 	char rest[700];
-	_Bool lost;
+	bool lost;
 	size_t at;
 
 	(void)snprintf(rest, sizeof(rest), "secrets/%s/%.300s",
 	               one->names.space, name);
 	at = deleted_objects_find(m, &one->at, rest);
 	if (at == m->d.view.count)
-		return 0;
+		return false;
 	keyspace_get(&m->d.view, at, &r);
 	/* A Secret that cannot be decrypted is not restored either. */
 	lost = object_export_read(m->reader, &r, &secret, &unused) < 0 ||

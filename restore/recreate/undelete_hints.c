@@ -33,7 +33,7 @@ static void add_object(struct buf *list, const char *command,
 		buf_printf(list, " -n %s", shell_name(n->space));
 }
 
-static _Bool is_third_party(const char *finalizer)
+static bool is_third_party(const char *finalizer)
 {
 	return strstr(finalizer, "kubernetes.io/") == NULL &&
 	       strchr(finalizer, '/') != NULL;
@@ -44,7 +44,7 @@ static void add_finalizers(struct undelete_hints *t,
 {
 	const struct json *all = json_find(j, "metadata.finalizers");
 	struct buf *list = &t->lists[UNDELETE_HINTS_FINALIZERS];
-	_Bool found = 0;
+	bool found = false;
 
 	for (size_t i = 0; i < json_count(all); i++) {
 		const char *text = json_text(json_item(all, i));

@@ -33,8 +33,8 @@ static int read_at(struct deleted_objects *m, const struct record *near,
 	return object_export_read(m->reader, &r, out, e);
 }
 
-static _Bool are_bound(const struct document *snapshot,
-                       const struct document *content)
+static bool are_bound(const struct document *snapshot,
+                      const struct document *content)
 {
 	return snapshot->json != NULL && content->json != NULL &&
 	       json_is_text(content->json, "spec.volumeSnapshotRef.uid",
@@ -67,7 +67,7 @@ static size_t index_of(const struct deleted_objects *m,
 }
 
 static int is_snapshot_selected(struct deleted_objects *m,
-                                const struct document *content, _Bool *out,
+                                const struct document *content, bool *out,
                                 struct err *e)
 {
 	const struct json *ref = json_find(content->json,
@@ -90,7 +90,7 @@ static int is_snapshot_selected(struct deleted_objects *m,
 
 /* The policy may have been changed since the backup, to save the data. */
 static int is_retained(struct deleted_objects *m,
-                       const struct document *content, _Bool *out,
+                       const struct document *content, bool *out,
                        struct err *e)
 {
 	struct json *now;
@@ -124,9 +124,9 @@ static int set_key(struct deleted_objects *m, struct document *content,
 /* Give `content` the key of its import.  An interrupted run may have created
  * that; one that has been bound belongs to an earlier recovery. */
 static int choose_key(struct deleted_objects *m, struct document *content,
-                      _Bool *out_exists, struct err *e)
+                      bool *out_exists, struct err *e)
 {
-	_Bool is_bound = 1;
+	bool is_bound = true;
 
 	for (unsigned attempt = 1; is_bound; attempt++) {
 		struct json *now;
@@ -148,7 +148,7 @@ static int add_content(struct deleted_objects *m, const struct record *r,
 {
 	struct document snapshot = DOCUMENT_INIT, content = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is printed */
-	_Bool retained = 0;
+	bool retained = false;
 	int rc = 0;
 
 	if (object_export_read(m->reader, r, &snapshot, &unused) == 0 &&
@@ -185,7 +185,7 @@ void volume_snapshots_add(struct deleted_objects *m)
 /* ---- editing ---- */
 
 /* These annotations make the CSI driver create or delete a snapshot. */
-static _Bool is_of_old_binding(const char *owner, const char *key)
+static bool is_of_old_binding(const char *owner, const char *key)
 {
 	return (strcmp(owner, "volumeSnapshotRef") == 0 &&
 	        (strcmp(key, "uid") == 0 ||
@@ -217,7 +217,7 @@ static int adapt_content(struct deleted_objects *m, struct document *content,
                          enum volume_snapshots_action *out, struct buf *notes,
                          struct err *e)
 {
-	_Bool retained, has_snapshot, exists = 0;
+	bool retained, has_snapshot, exists = false;
 
 	if (handle_of(content->json)[0] == '\0')
 		return 0;
@@ -244,7 +244,7 @@ static int import_from(struct deleted_objects *m, struct document *snapshot,
                        struct err *e)
 {
 	struct json *source = json_edit_find(snapshot->json, "spec.source");
-	_Bool exists;
+	bool exists;
 
 	if (choose_key(m, content, &exists, e) < 0)
 		return -1;
@@ -264,7 +264,7 @@ static int adapt_snapshot(struct deleted_objects *m, struct document *snapshot,
                           struct err *e)
 {
 	struct document content = DOCUMENT_INIT;
-	_Bool retained = 0;
+	bool retained = false;
 	int rc = read_content(m, snapshot, &content, e);
 
 	if (rc < 0 || content.json == NULL)

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static _Bool deletes_disk(const struct json *volume)
+static bool deletes_disk(const struct json *volume)
 {
 	return json_is_text(volume, "spec.persistentVolumeReclaimPolicy",
 	                    "Delete") &&
@@ -30,7 +30,7 @@ static int describe(struct deleted_objects *m, const struct document *volume,
 /* Absence only means deletion in a later state of the same cluster.  The UID of
  * kube-system identifies a cluster, because it cannot be deleted. */
 static int is_later_state(struct deleted_objects *m,
-                          const struct document *volume, _Bool *out,
+                          const struct document *volume, bool *out,
                           struct err *e)
 {
 	static const char rest[] = "namespaces/kube-system";
@@ -55,8 +55,8 @@ static int is_later_state(struct deleted_objects *m,
 /* The current state of a volume and of the claim that it was bound to. */
 struct binding {
 	struct live_objects_details volume, claim;
-	_Bool in_use;                   /* the claim exists and names it */
-	_Bool disk_deleted;
+	bool in_use;                    /* the claim exists and names it */
+	bool disk_deleted;
 };
 
 static int read_binding(struct deleted_objects *m,
@@ -72,7 +72,7 @@ static int read_binding(struct deleted_objects *m,
 	    describe(m, volume, rest, &b->claim, e) < 0)
 		return -1;
 	b->in_use = strcmp(b->claim.bound_to, volume->names.name) == 0;
-	b->disk_deleted = 0;
+	b->disk_deleted = false;
 	/* A volume that was requested by name is restored even if its disk
 	 * seems to have been deleted. */
 	if (!m->compared || m->pick.name != NULL ||
@@ -83,8 +83,8 @@ static int read_binding(struct deleted_objects *m,
 }
 
 /* Will the disk be deleted with the claim, unless the operator steps in? */
-static _Bool is_at_risk(const struct deleted_objects *m,
-                        const struct document *volume, const struct binding *b)
+static bool is_at_risk(const struct deleted_objects *m,
+                       const struct document *volume, const struct binding *b)
 {
 	if (!m->compared || live_objects_is_unknown(b->volume.state))
 		return deletes_disk(volume->json);
@@ -97,7 +97,7 @@ int volumes_plan_volume(struct deleted_objects *m,
 {
 	const char *name = volume->names.name;
 	struct binding b;
-	_Bool alive;
+	bool alive;
 
 	if (read_binding(m, volume, &b, e) < 0)
 		return -1;
@@ -114,7 +114,7 @@ int volumes_plan_volume(struct deleted_objects *m,
 	alive = b.in_use && b.claim.state == LIVE_OBJECTS_YES;
 	if (alive && b.volume.state == LIVE_OBJECTS_TERMINATING) {
 		undelete_hints_volume_in_use(t, name);
-		out->omit = 1;
+		out->omit = true;
 		return 0;
 	}
 	out->keep_claim_uid = alive && json_is_text(
@@ -125,8 +125,8 @@ int volumes_plan_volume(struct deleted_objects *m,
 	return 0;
 }
 
-_Bool volumes_is_taken(const struct live_objects_details *volume,
-                       const struct resource_key *claim)
+bool volumes_is_taken(const struct live_objects_details *volume,
+                      const struct resource_key *claim)
 {
 	const char *holder = volume->bound_to;
 	char own[sizeof(*claim)];
@@ -153,7 +153,7 @@ static void plan_rebind(const struct deleted_objects *m,
 }
 
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
-                       struct undelete_hints *t, _Bool *out_new_disk,
+                       struct undelete_hints *t, bool *out_new_disk,
                        struct err *e)
 {
 	const size_t at = deleted_objects_find_volume(m, claim);
@@ -162,7 +162,7 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
 	struct record r;
 	int rc;
 
-	*out_new_disk = 0;
+	*out_new_disk = false;
 	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &r);

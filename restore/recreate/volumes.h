@@ -10,12 +10,12 @@
 
 struct volumes_plan {
 	/* Its disk was deleted, or a live claim keeps it Terminating. */
-	_Bool omit;
+	bool omit;
 	/* Drop the reclaim policy Delete, which would destroy the disk of a
 	 * volume that is Released. The default is Retain. */
-	_Bool retain;
+	bool retain;
 	/* The claim is alive and only binds again if claimRef has its UID. */
-	_Bool keep_claim_uid;
+	bool keep_claim_uid;
 };
 
 /* Decide how to print a missing volume, and add the operator's steps to `t`. */
@@ -25,10 +25,10 @@ int volumes_plan_volume(struct deleted_objects *m,
 /* Decide how to print a missing claim. *out_new_disk is set if its volume is
  * omitted, in which case the claim must not name that volume. */
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
-                       struct undelete_hints *t, _Bool *out_new_disk,
+                       struct undelete_hints *t, bool *out_new_disk,
                        struct err *e) MUST_USE;
 /* Is the volume now reserved for another claim than this one? */
-_Bool volumes_is_taken(const struct live_objects_details *volume,
-                       const struct resource_key *claim);
+bool volumes_is_taken(const struct live_objects_details *volume,
+                      const struct resource_key *claim);
 
 #endif

@@ -9,7 +9,7 @@
 
 /* ---- operations on sets; JSON_DEPTH_MAX bounds the recursion ---- */
 
-static _Bool is_member(const struct json *node)
+static bool is_member(const struct json *node)
 {
 	return json_count(node) == 0 || json_member(node, ".") != NULL;
 }
@@ -33,7 +33,7 @@ static int unite(struct json *set, const struct json *other, struct err *e)
 
 	while ((key = json_each(other, &it, &child)) != NULL) {
 		struct json *own = json_edit_member(set, key);
-		const _Bool stays_member = is_member(own) || is_member(child);
+		const bool stays_member = is_member(own) || is_member(child);
 
 		if (!json_edit_is_object(own)) {
 			if (json_edit_set(set, key, child, e) < 0)
@@ -48,7 +48,7 @@ static int unite(struct json *set, const struct json *other, struct err *e)
 }
 
 /* Keep the fields of `set` that `other` has, or those that it lacks. */
-static void filter(struct json *set, const struct json *other, _Bool common)
+static void filter(struct json *set, const struct json *other, bool common)
 {
 	const struct json *unused;
 	void *it = NULL;
@@ -58,8 +58,8 @@ static void filter(struct json *set, const struct json *other, _Bool common)
 		const char *next = json_each(set, &it, &unused);
 		const struct json *theirs = json_member(other, key);
 		struct json *own = json_edit_member(set, key);
-		const _Bool in_other = theirs != NULL && is_member(theirs);
-		const _Bool stays_member = is_member(own) && in_other == common;
+		const bool in_other = theirs != NULL && is_member(theirs);
+		const bool stays_member = is_member(own) && in_other == common;
 
 		filter(own, theirs, common);
 		if (json_count(own) == 1 || !stays_member)
@@ -72,12 +72,12 @@ static void filter(struct json *set, const struct json *other, _Bool common)
 
 static void intersect(struct json *set, const struct json *other)
 {
-	filter(set, other, 1);
+	filter(set, other, true);
 }
 
 static void subtract(struct json *set, const struct json *other)
 {
-	filter(set, other, 0);
+	filter(set, other, false);
 }
 
 int field_set_add_object(struct json *set, const struct json *object,
@@ -128,7 +128,7 @@ int field_set_list_key(const struct json *set, struct json **out,
 }
 
 /* A manifest may omit a key field that has a default, such as a protocol. */
-static _Bool has_key(const struct json *item, const struct json *key)
+static bool has_key(const struct json *item, const struct json *key)
 {
 	const struct json *value;
 	const char *field;
@@ -137,7 +137,7 @@ static _Bool has_key(const struct json *item, const struct json *key)
 	while ((field = json_each(key, &it, &value)) != NULL)
 		if (json_member(item, field) != NULL &&
 		    !json_edit_is_equal(json_member(item, field), value))
-			return 0;
+			return false;
 	return key != NULL;
 }
 
@@ -164,7 +164,7 @@ int field_set_item(const struct json *set, const struct json *item,
 /* ---- managers ---- */
 
 /* The API server identifies an Apply entry without its API version. */
-static _Bool is_same_entry(const struct json *a, const struct json *b)
+static bool is_same_entry(const struct json *a, const struct json *b)
 {
 	return json_is_text(a, "manager", json_text_at(b, "manager")) &&
 	       json_is_text(a, "operation", json_text_at(b, "operation")) &&
@@ -274,13 +274,13 @@ static int add_kept(struct json *set, const struct json *entry,
 	return rc;
 }
 
-static _Bool has_old_data(const struct field_set_versions *v, const char *field)
+static bool has_old_data(const struct field_set_versions *v, const char *field)
 {
 	const char *key = str_skip_prefix(field, "f:");
 	const struct json *old, *now;
 
 	if (key == NULL)
-		return 0;
+		return false;
 	old = json_member(json_find(v->before, "data"), key);
 	now = json_member(json_find(v->live, "data"), key);
 	return old == now || json_edit_is_equal(old, now);

@@ -16,7 +16,7 @@ struct release {
 	uint64_t newest_then, deployed_then, newest_now;
 };
 
-_Bool helm_release_is_record(const struct resource_key *n)
+bool helm_release_is_record(const struct resource_key *n)
 {
 	return (strcmp(n->resource, "secrets") == 0 ||
 	        strcmp(n->resource, "configmaps") == 0) &&
@@ -37,11 +37,11 @@ static uint64_t revision_in(const struct release *r, const char *record)
 	return strtoull(rest, NULL, 10);
 }
 
-static _Bool is_deployed(struct revert_source *src, const struct record *r)
+static bool is_deployed(struct revert_source *src, const struct record *r)
 {
 	struct err unused = ERR_INIT;   /* the advice is then `helm history` */
 	struct json *record = NULL;
-	const _Bool deployed =
+	const bool deployed =
 		revert_source_read(src, r, &record, &unused) == 0 &&
 		json_is_text(record, "metadata.labels.status", "deployed");
 
@@ -93,7 +93,8 @@ static int read_cluster(struct release *r, struct live_cluster *c,
 		struct live_list list = {
 			.api_version = "v1", .resource = drivers[i],
 			.space = r->space, .labels = "owner=helm",
-			.only_metadata = 1, .visit = note_live_record, .arg = r,
+			.only_metadata = true, .visit = note_live_record,
+			.arg = r,
 		};
 
 		if (live_list_each(c, &list, e) < 0)

@@ -10,7 +10,7 @@
 /* The name of a record is this, the release's name, ".v" and its revision. */
 #define HELM_RELEASE_PREFIX "sh.helm.release.v1."
 
-_Bool helm_release_is_record(const struct resource_key *n);
+bool helm_release_is_record(const struct resource_key *n);
 /* If the step's release has had a new revision since the start of the period,
  * advise a rollback, and skip the step unless it is named.  Blocks. */
 int helm_release_check(struct revert_plan *p, struct revert_source *src,

@@ -8,7 +8,7 @@ struct live_list {
 	const char *api_version, *resource;
 	const char *space;              /* "": all namespaces */
 	const char *labels;             /* a selector, or NULL */
-	_Bool only_metadata;
+	bool only_metadata;
 	/* `item` is valid only during the call. */
 	int (*visit)(void *arg, const struct json *item, struct err *e);
 	void *arg;

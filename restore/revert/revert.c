@@ -218,7 +218,7 @@ static void print_conclusion(const struct revert_plan *p)
 		(void)printf("nothing to revert\n");
 }
 
-static int carry_out(struct revert_plan *p, _Bool *out_applied, struct err *e)
+static int carry_out(struct revert_plan *p, bool *out_applied, struct err *e)
 {
 	if (check_named(p, e) < 0 || check_blockers(p, e) < 0)
 		return -1;
@@ -231,7 +231,7 @@ static int carry_out(struct revert_plan *p, _Bool *out_applied, struct err *e)
 		return -1;
 	if (!p->s.json)
 		revert_report_saved(p);
-	*out_applied = 1;
+	*out_applied = true;
 	(void)interrupt_by_signal();
 	revert_write_all(p);
 	if (advise_replacing(p, e) < 0 || revert_advice_undo(p, e) < 0)
@@ -241,7 +241,7 @@ static int carry_out(struct revert_plan *p, _Bool *out_applied, struct err *e)
 
 int revert_run(struct revert_plan *p, struct err *e)
 {
-	_Bool applied = 0;
+	bool applied = false;
 	int rc;
 
 	revert_plan_sort(p);

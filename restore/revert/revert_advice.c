@@ -39,7 +39,7 @@ int revert_advice_run(struct revert_plan *p, const char *reason,
                       const char *space, const char *const *words,
                       struct err *e)
 {
-	const _Bool is_helm = strcmp(words[0], "helm") == 0;
+	const bool is_helm = strcmp(words[0], "helm") == 0;
 	const char *file = p->s.kubeconfig != NULL
 	                   ? p->s.kubeconfig : p->cluster.client.node_file;
 	struct buf line = BUF_INIT(BUF_MAX_TEXT);
@@ -112,7 +112,7 @@ int revert_advice_prepare_undo(struct revert_plan *p,
 
 /* Add a command for the written objects from `first` on that share its
  * namespace and fit on one line, and mark them in `is_listed`. */
-static int add_undo(struct revert_plan *p, size_t first, _Bool *is_listed,
+static int add_undo(struct revert_plan *p, size_t first, bool *is_listed,
                     struct err *e)
 {
 	enum { LINE_MAX_BYTES = 400 };
@@ -130,7 +130,7 @@ static int add_undo(struct revert_plan *p, size_t first, _Bool *is_listed,
 		(void)snprintf(object, sizeof(object), "%s/%s", s->resource,
 		               s->name);
 		add_word(&line, "", object);
-		is_listed[i] = 1;
+		is_listed[i] = true;
 	}
 	add_word(&line, " -n", space);
 	burst_command_options(p->s.cli, &line);
@@ -140,7 +140,7 @@ static int add_undo(struct revert_plan *p, size_t first, _Bool *is_listed,
 /* The selection itself would include what other clients wrote meanwhile. */
 int revert_advice_undo(struct revert_plan *p, struct err *e)
 {
-	_Bool *is_listed = calloc(p->count + 1, sizeof(*is_listed));
+	bool *is_listed = calloc(p->count + 1, sizeof(*is_listed));
 	int rc = is_listed != NULL ? 0 : err_nomem(e);
 
 	for (size_t i = 0; rc == 0 && p->undo_start.len > 0 && i < p->count;
@@ -153,7 +153,7 @@ int revert_advice_undo(struct revert_plan *p, struct err *e)
 
 /* ---- one step ---- */
 
-static _Bool has_mark(const struct json *object, const char *name)
+static bool has_mark(const struct json *object, const char *name)
 {
 	return json_member(json_find(object, "metadata.labels"),
 	                   name) != NULL ||
@@ -236,7 +236,7 @@ static int check_certificates(struct revert_step *s, struct err *e)
 	return check_certificate(s, "spec", "caBundle", e);
 }
 
-_Bool revert_advice_deletes_claims(const struct json *object)
+bool revert_advice_deletes_claims(const struct json *object)
 {
 	return json_is_text(object, "spec.persistentVolumeClaimRetentionPolicy."
 	                    "whenScaled", "Delete");

@@ -27,6 +27,6 @@ int revert_advice_undo(struct revert_plan *p, struct err *e) MUST_USE;
 /* Return the name of the GitOps tool that manages an object, or NULL. */
 const char *revert_advice_reconciler(const struct json *object);
 /* Is it a StatefulSet that deletes claims when it is scaled down? */
-_Bool revert_advice_deletes_claims(const struct json *object);
+bool revert_advice_deletes_claims(const struct json *object);
 
 #endif

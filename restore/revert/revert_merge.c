@@ -13,7 +13,7 @@
 /* ---- the content of an object ---- */
 
 /* Stored and served objects differ in these fields. */
-static _Bool is_representation(const char *owner, const char *key)
+static bool is_representation(const char *owner, const char *key)
 {
 	if (strcmp(owner, "volumeClaimTemplates") == 0)
 		return strcmp(key, "kind") == 0 ||
@@ -88,7 +88,7 @@ int revert_merge_content(const struct json *object, struct json **out,
 	return copy_metadata(object, *out, e);
 }
 
-int revert_merge_is_same(const struct json *a, const struct json *b, _Bool *out,
+int revert_merge_is_same(const struct json *a, const struct json *b, bool *out,
                          struct err *e)
 {
 	struct json *x = NULL, *y = NULL;
@@ -102,7 +102,7 @@ int revert_merge_is_same(const struct json *a, const struct json *b, _Bool *out,
 	return rc;
 }
 
-_Bool revert_merge_is_recreated(const struct revert_step *s)
+bool revert_merge_is_recreated(const struct revert_step *s)
 {
 	return s->after != NULL &&
 	       !json_is_text(s->after, "metadata.uid",
@@ -148,7 +148,7 @@ static void clear_change(struct change *c)
 	json_free(c->fields);
 }
 
-static void set_state(struct revert_step *s, _Bool is_same)
+static void set_state(struct revert_step *s, bool is_same)
 {
 	s->why = (struct err)ERR_INIT;
 	if (s->conflicts.count > 0)
@@ -195,7 +195,7 @@ static int keep(const struct exclusion *x, const char *parent, const char *name,
 
 /* ---- workloads ---- */
 
-static _Bool is_scaled_to_zero(const struct json *workload)
+static bool is_scaled_to_zero(const struct json *workload)
 {
 	return json_lookup_number(workload, "spec.replicas", 1) == 0;
 }
@@ -222,7 +222,7 @@ static int keep_claims(const struct exclusion *x)
 
 	if (replicas != json_lookup_number(x->after, "spec.replicas", 1) &&
 	    replicas < json_lookup_number(x->s->live, "spec.replicas", 1)) {
-		x->s->lowers_replicas = 1;
+		x->s->lowers_replicas = true;
 		if (keep(x, "spec", "replicas", reason) < 0)
 			return -1;
 	}
@@ -341,7 +341,7 @@ static int kept_fields_exclude(struct revert_step *s, struct json *before,
 {
 	const struct exclusion x = { s, before, after, e };
 
-	s->lowers_replicas = 0;
+	s->lowers_replicas = false;
 	if (keep_autoscaled(&x) < 0)
 		return -1;
 	if (!s->is_named && (keep(&x, "spec", "caBundle", rotated) < 0 ||
@@ -356,7 +356,7 @@ static int kept_fields_exclude(struct revert_step *s, struct json *before,
 int revert_merge_step(struct revert_step *s, struct err *e)
 {
 	struct change c = { .before = NULL };
-	_Bool is_same = 0;
+	bool is_same = false;
 	int rc = read_change(&c, s->before, s->after, s->live, e);
 
 	json_free(s->merged);
@@ -377,7 +377,7 @@ int revert_merge_step(struct revert_step *s, struct err *e)
 
 /* Repeating the write would change nothing. */
 int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
-                            _Bool *out, struct err *e)
+                            bool *out, struct err *e)
 {
 	struct strvec conflicts = STRVEC_INIT;
 	struct change c = { .before = NULL };
@@ -396,7 +396,7 @@ int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
 	if (rc == 0)
 		rc = revert_merge_is_same(again, now, out, e);
 	if (conflicts.count > 0)
-		*out = 0;
+		*out = false;
 	json_free(again);
 	strvec_clear(&conflicts);
 	clear_change(&c);

@@ -14,12 +14,12 @@ int revert_merge_step(struct revert_step *s, struct err *e) MUST_USE;
 int revert_merge_content(const struct json *object, struct json **out,
                          struct err *e) MUST_USE;
 /* Set *out to whether that part is equal in two objects. */
-int revert_merge_is_same(const struct json *a, const struct json *b, _Bool *out,
+int revert_merge_is_same(const struct json *a, const struct json *b, bool *out,
                          struct err *e) MUST_USE;
 /* Set *out to whether `now` still has every field that the step wrote. */
 int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
-                            _Bool *out, struct err *e) MUST_USE;
+                            bool *out, struct err *e) MUST_USE;
 /* Was the object deleted and created again during the period? */
-_Bool revert_merge_is_recreated(const struct revert_step *s);
+bool revert_merge_is_recreated(const struct revert_step *s);
 
 #endif

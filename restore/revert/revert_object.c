@@ -76,7 +76,7 @@ static int read_before_and_live(struct candidate *c, struct err *e)
 }
 
 /* The change may have added or removed the label. */
-static _Bool has_labels(const struct candidate *c)
+static bool has_labels(const struct candidate *c)
 {
 	const char *labels = c->src->q->s.labels;
 

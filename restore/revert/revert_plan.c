@@ -66,14 +66,14 @@ void revert_plan_sort(struct revert_plan *p)
 		qsort(p->steps, p->count, sizeof(*p->steps), by_order);
 }
 
-_Bool revert_plan_has(const struct revert_plan *p, const struct resource_key *n)
+bool revert_plan_has(const struct revert_plan *p, const struct resource_key *n)
 {
 	for (size_t i = 0; i < p->count; i++)
 		if (strcmp(p->steps[i].name, n->name) == 0 &&
 		    strcmp(p->steps[i].space, n->space) == 0 &&
 		    revert_plan_is(&p->steps[i], n->resource))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 size_t revert_plan_count(const struct revert_plan *p, enum revert_state state)
@@ -98,7 +98,7 @@ void revert_plan_leave(struct revert_step *s, enum revert_state state,
 	(void)err_set(&s->why, ERR_REFUSED, "%s", text);
 }
 
-_Bool revert_plan_is(const struct revert_step *s, const char *resource)
+bool revert_plan_is(const struct revert_step *s, const char *resource)
 {
 	return strcmp(s->resource, resource) == 0;
 }

@@ -24,7 +24,7 @@ enum revert_state {
 struct revert_step {
 	char *resource, *space, *name;  /* as in struct resource_key */
 	char *path;                     /* in the API */
-	_Bool is_named, is_kind_named;  /* by the selection */
+	bool is_named, is_kind_named;   /* by the selection */
 	/* Whole objects at the start and at the end of the period, and now.
 	 * `after` is NULL if the object did not exist. */
 	struct json *before, *after, *live;
@@ -35,9 +35,9 @@ struct revert_step {
 	struct strvec conflicts;        /* paths */
 	struct strvec notes;
 	size_t withheld;                /* changes; see revert_merge.c */
-	_Bool lowers_replicas;          /* a StatefulSet had fewer before */
-	_Bool is_written;               /* by this run */
-	_Bool is_backed_up;             /* `live` is in the change log */
+	bool lowers_replicas;           /* a StatefulSet had fewer before */
+	bool is_written;                /* by this run */
+	bool is_backed_up;              /* `live` is in the change log */
 	char *saved_as;                 /* the file with `live`, or NULL */
 };
 
@@ -65,14 +65,14 @@ void revert_plan_drop(struct revert_plan *p);
 /* Sort the steps so that configuration is written before workloads. */
 void revert_plan_sort(struct revert_plan *p);
 /* Has a step for this object been added? */
-_Bool revert_plan_has(const struct revert_plan *p,
-                      const struct resource_key *n);
+bool revert_plan_has(const struct revert_plan *p,
+                     const struct resource_key *n);
 size_t revert_plan_count(const struct revert_plan *p, enum revert_state state);
 /* Set the state of a step that is not written, and the reason. */
 __attribute__((format(printf, 3, 4)))
 void revert_plan_leave(struct revert_step *s, enum revert_state state,
                        const char *fmt, ...);
-_Bool revert_plan_is(const struct revert_step *s, const char *resource);
+bool revert_plan_is(const struct revert_step *s, const char *resource);
 /* Return the resourceVersion of an object, or 0. */
 uint64_t revert_plan_revision(const struct json *object);
 /* Format "deployments/web in namespace shop".  Returns `out`. */

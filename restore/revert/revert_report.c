@@ -27,7 +27,7 @@ static const char *const words[][2] = {
 #define UNDO_FORMAT "%s --revision %" PRIu64 " --to-revision %" PRIu64 \
 	" --apply"
 
-static _Bool is_shown(const struct revert_step *s)
+static bool is_shown(const struct revert_step *s)
 {
 	return s->state != REVERT_UNCHANGED || s->notes.count > 0;
 }
@@ -159,7 +159,7 @@ void revert_report_saved(const struct revert_plan *p)
 void revert_report_result(const struct revert_plan *p)
 {
 	char shown[ESCAPE_LINES_MAX];
-	_Bool is_first = 1;
+	bool is_first = true;
 
 	for (size_t i = 0; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];
@@ -169,7 +169,7 @@ void revert_report_result(const struct revert_plan *p)
 			continue;
 		(void)printf("%s", is_first ? "not reverted:\n" : "");
 		print_title(s);
-		is_first = 0;
+		is_first = false;
 	}
 	print_advice(&p->advice);
 	for (size_t i = 0; p->first_write != 0 && i < p->undo.count; i++)
@@ -232,7 +232,7 @@ static void put_commands(const struct revert_plan *p, struct jsonout *o)
 	jsonout_end(o);
 }
 
-int revert_report_json(const struct revert_plan *p, _Bool applied,
+int revert_report_json(const struct revert_plan *p, bool applied,
                        struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);

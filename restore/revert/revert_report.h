@@ -13,7 +13,7 @@ void revert_report_saved(const struct revert_plan *p);
 /* After the writes: print the failures, the next steps and the undo command. */
 void revert_report_result(const struct revert_plan *p);
 /* Print everything as one JSON object. */
-int revert_report_json(const struct revert_plan *p, _Bool applied,
+int revert_report_json(const struct revert_plan *p, bool applied,
                        struct err *e) MUST_USE;
 
 #endif

@@ -20,13 +20,13 @@ struct selection {
 	struct revert_source *src;
 	const char *resource;
 	size_t from, to;                /* its records in the view */
-	_Bool *is_handled;              /* for each record of the view */
+	bool *is_handled;               /* for each record of the view */
 	struct strvec listed;           /* the kinds so far */
 	size_t matches;
 };
 
-static _Bool is_selected(const struct selection *x, size_t i, struct record *r,
-                         struct resource_key *n)
+static bool is_selected(const struct selection *x, size_t i, struct record *r,
+                        struct resource_key *n)
 {
 	const struct selector *pick = &x->src->m.pick;
 
@@ -55,16 +55,16 @@ static uint32_t sum_write_times(const struct json *object)
 
 /* A restore can make etcd use a revision twice, so the times are compared too.
  * Without its key, a Secret is judged by the revision alone. */
-static _Bool is_same_version(struct selection *x, const struct record *r,
-                             const struct json *live)
+static bool is_same_version(struct selection *x, const struct record *r,
+                            const struct json *live)
 {
 	struct err unused = ERR_INIT;
 	struct json *old = NULL;
-	_Bool same;
+	bool same;
 
 	if ((uint64_t)r->mod_revision != revert_plan_revision(live) ||
 	    x->p->s.other_cluster)
-		return 0;
+		return false;
 	same = revert_source_read(x->src, r, &old, &unused) < 0 ||
 	       sum_write_times(old) == sum_write_times(live);
 	json_free(old);
@@ -116,7 +116,7 @@ static int visit_live(void *arg, const struct json *live, struct err *e)
 {
 	struct selection *x = arg;
 	const char *labels = x->src->q->s.labels;
-	const _Bool has_labels = labels == NULL || label_selector_matches(
+	const bool has_labels = labels == NULL || label_selector_matches(
 		labels, json_find(live, "metadata.labels"));
 	struct resource_key n;
 	struct record r;
@@ -151,7 +151,7 @@ static int list_live(struct selection *x, const char *api_version,
 	struct live_list list = {
 		.api_version = api_version, .resource = x->resource,
 		.space = space,
-		.only_metadata = 1, .visit = visit_live, .arg = x,
+		.only_metadata = true, .visit = visit_live, .arg = x,
 	};
 
 	strvec_add(&x->listed, "%s", x->resource);
@@ -184,7 +184,7 @@ static int list_like(struct selection *x, const struct record *r,
 
 static int compare_kind(struct selection *x, struct err *e)
 {
-	_Bool needs_list = x->src->m.pick.name == NULL;
+	bool needs_list = x->src->m.pick.name == NULL;
 
 	for (size_t i = x->from; i < x->to; i++) {
 		struct resource_key n;
@@ -203,7 +203,7 @@ static int compare_kind(struct selection *x, struct err *e)
 		}
 		if (needs_list && list_like(x, &r, &n, e) < 0)
 			return -1;
-		needs_list = 0;
+		needs_list = false;
 		rc = x->is_handled[i] ? 0
 		     : revert_object_plan(x->p, x->src, &r, e);
 		if (rc < 0)
@@ -239,12 +239,12 @@ static int compare_kinds(struct selection *x, struct err *e)
 
 /* ---- kinds of which the backup has no selected object ---- */
 
-static _Bool wants_kind(const struct selector *pick, const char *resource)
+static bool wants_kind(const struct selector *pick, const char *resource)
 {
 	for (size_t i = 0; i < pick->n_kinds; i++)
 		if (!pick->kinds[i].custom &&
 		    resource_key_matches(pick->kinds[i].word, resource))
-			return 1;
+			return true;
 	return pick->word[0] == '\0';
 }
 
@@ -296,7 +296,7 @@ int revert_select_run(struct revert_plan *p, struct revert_source *src,
 {
 	struct selection x = {
 		.p = p, .src = src,
-		.is_handled = calloc(src->m.d.view.count + 1, sizeof(_Bool)),
+		.is_handled = calloc(src->m.d.view.count + 1, sizeof(bool)),
 	};
 	int rc = x.is_handled != NULL ? compare_kinds(&x, e) : err_nomem(e);
 

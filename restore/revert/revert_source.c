@@ -60,7 +60,7 @@ static int open_state(struct revert_source *src, struct database *d,
 
 struct logged_row {
 	struct record record;           /* it points into `bytes` */
-	_Bool is_deleted;
+	bool is_deleted;
 	unsigned char bytes[];
 };
 
@@ -159,7 +159,7 @@ static int open_end(struct revert_source *src, struct err *e)
 	} else {
 		const struct backup_ref newest = backup_ref_in(set, NULL);
 
-		src->is_end_open = 1;
+		src->is_end_open = true;
 		if (open_state(src, &src->end, &newest, target, e) < 0)
 			return -1;
 		revision = src->end.view.revision;
@@ -171,8 +171,8 @@ static int open_end(struct revert_source *src, struct err *e)
 	return 0;
 }
 
-_Bool revert_source_find_end(const struct revert_source *src,
-                             const struct record *start, struct record *out)
+bool revert_source_find_end(const struct revert_source *src,
+                            const struct record *start, struct record *out)
 {
 	struct logged_row *const *row;
 	size_t at;
@@ -203,7 +203,7 @@ int revert_source_open(struct revert_source *src, struct err *e)
 	if ((s->labels != NULL && label_selector_check(s->labels, e) < 0) ||
 	    query_args_select(src->q, &m->pick, e) < 0 ||
 	    object_export_open(&src->reader, &(struct object_export_options){
-		    .secrets = 1, .token_file = s->token_file,
+		    .secrets = true, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0 ||
 	    open_state(src, &m->d, &src->q->refs[0], settings_pitr(s), e) < 0 ||
@@ -238,7 +238,7 @@ int revert_source_read(struct revert_source *src, const struct record *r,
 /* ---- the live versions ---- */
 
 /* A log that cannot be listed is of no use for undoing the revert either. */
-_Bool revert_source_has_log(struct revert_source *src)
+bool revert_source_has_log(struct revert_source *src)
 {
 	struct err unused = ERR_INIT;
 

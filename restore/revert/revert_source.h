@@ -16,10 +16,10 @@ struct revert_source {
 	struct backups backups;
 
 	/* The end of the period is either in `changes` or in `end`. */
-	_Bool has_end;
+	bool has_end;
 	void *changes;                  /* a tsearch() tree of log rows */
 	struct database end;
-	_Bool is_end_open;
+	bool is_end_open;
 };
 #define REVERT_SOURCE_INIT { .m = DELETED_OBJECTS_INIT, \
 	.reader = OBJECT_EXPORT_INIT, .end = DATABASE_INIT }
@@ -30,14 +30,14 @@ struct revert_source {
 int revert_source_open(struct revert_source *src, struct err *e) MUST_USE;
 /* With `has_end`, find the version of `start` at the end of the period.
  * Returns false if it did not exist then. */
-_Bool revert_source_find_end(const struct revert_source *src,
-                             const struct record *start, struct record *out);
+bool revert_source_find_end(const struct revert_source *src,
+                            const struct record *start, struct record *out);
 /* Decode a record in an API version that the cluster serves.  Fails with
  * ERR_REFUSED if that would lose fields.  Free *out with json_free(). */
 int revert_source_read(struct revert_source *src, const struct record *r,
                        struct json **out, struct err *e) MUST_USE;
 /* Does the location of the backups have a change log? */
-_Bool revert_source_has_log(struct revert_source *src);
+bool revert_source_has_log(struct revert_source *src);
 /* Set `is_backed_up` in the steps from `first` on whose live version the change
  * log is known to have. */
 void revert_source_find_live(struct revert_source *src, struct revert_plan *p,

@@ -59,7 +59,7 @@ static int merge_again(struct revert_plan *p, struct revert_step *s,
 }
 
 /* On success, the response replaces `s->merged`. */
-static int put(struct revert_plan *p, struct revert_step *s, _Bool dry_run,
+static int put(struct revert_plan *p, struct revert_step *s, bool dry_run,
                int *out_status, struct err *e)
 {
 	struct buf body = BUF_INIT(BUF_MAX_RPC);
@@ -72,7 +72,7 @@ static int put(struct revert_plan *p, struct revert_step *s, _Bool dry_run,
 
 	(void)snprintf(path, sizeof(path), "%s?fieldManager=%s%s", s->path,
 	               p->cluster.manager, dry_run ? "&dryRun=All" : "");
-	json_print(s->merged, &body, 0);
+	json_print(s->merged, &body, false);
 	call.body = body.data;
 	rc = buf_check(&body, e);
 	if (rc == 0)
@@ -88,7 +88,7 @@ static int put(struct revert_plan *p, struct revert_step *s, _Bool dry_run,
 
 /* A request may have taken effect although it has no response, or although it
  * conflicts: libcurl resends a request if the connection breaks. */
-static _Bool may_be_written(int status)
+static bool may_be_written(int status)
 {
 	return status == 0 || status == 409 || status >= 500;
 }
@@ -108,7 +108,7 @@ static uint64_t newest_read(const struct revert_plan *p)
 /* If the live object shows the write, it replaces `s->merged`.  A write that
  * only removes fields leaves no field manager. */
 static int find_write(struct revert_plan *p, struct revert_step *s,
-                      _Bool *out_found, struct err *e)
+                      bool *out_found, struct err *e)
 {
 	struct json *now = NULL;
 	int rc;
@@ -132,13 +132,13 @@ static int find_write(struct revert_plan *p, struct revert_step *s,
 
 /* Returns 0 if the write succeeded, or if the step is no longer pending. */
 static int put_latest(struct revert_plan *p, struct revert_step *s,
-                      _Bool dry_run, int *out_status, struct err *e)
+                      bool dry_run, int *out_status, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_API_LEADER);
 
 	while (s->state == REVERT_PENDING &&
 	       put(p, s, dry_run, out_status, e) < 0) {
-		_Bool found = 0;
+		bool found = false;
 
 		if (!dry_run && may_be_written(*out_status) &&
 		    find_write(p, s, &found, e) < 0)
@@ -180,10 +180,10 @@ static int check_permissions(struct revert_plan *p, struct err *e)
 static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 {
 	char title[ESCAPE_MAX];
-	_Bool is_same = 0;
+	bool is_same = false;
 	int status = 0;
 
-	if (put_latest(p, s, 1, &status, e) == 0) {
+	if (put_latest(p, s, true, &status, e) == 0) {
 		if (s->state == REVERT_PENDING &&
 		    revert_merge_is_same(s->merged, s->live, &is_same, e) < 0)
 			return -1;
@@ -239,13 +239,13 @@ static int save_step(struct revert_step *s, struct err *e)
 	               json_text_at(s->live, "metadata.uid"));
 	json_edit_remove(json_edit_find(copy, "metadata"), "resourceVersion");
 	if (rc == 0) {
-		json_print(copy, &text, 1);
+		json_print(copy, &text, true);
 		buf_puts(&text, "\n");
 		rc = buf_check(&text, e);
 	}
 	/* An earlier run may have saved the same version under this name. */
 	if (rc == 0)
-		rc = atomic_file_save(name, &text, 0600, 1, e);
+		rc = atomic_file_save(name, &text, 0600, true, e);
 	if (rc == 0 && (s->saved_as = strdup(name)) == NULL)
 		rc = err_nomem(e);
 	json_free(copy);
@@ -279,7 +279,7 @@ static int compute_managers(const struct revert_plan *p,
 	const struct json *now = json_find(live, "metadata.managedFields");
 	const struct json *old = json_find(s->before, "metadata.managedFields");
 	const struct field_set_versions all = { s->before, s->after, live };
-	_Bool is_unchanged_since = 0;
+	bool is_unchanged_since = false;
 
 	if (revert_merge_is_recreated(s) && json_count(old) > 0 &&
 	    revert_merge_is_same(s->after, s->live, &is_unchanged_since, e) < 0)
@@ -338,7 +338,7 @@ static void record_write(struct revert_plan *p, struct revert_step *s)
 	char title[ESCAPE_MAX];
 
 	s->state = REVERT_UNFINISHED;
-	s->is_written = 1;
+	s->is_written = true;
 	p->last_write = revert_plan_revision(s->merged);
 	if (p->first_write == 0)
 		p->first_write = p->last_write;
@@ -354,7 +354,7 @@ static void write_step(struct revert_plan *p, struct revert_step *s)
 	struct err why = ERR_INIT;
 	int status = 0;
 
-	if (put_latest(p, s, 0, &status, &why) < 0) {
+	if (put_latest(p, s, false, &status, &why) < 0) {
 		if (may_be_written(status))
 			(void)err_wrap(&why, "the write may have succeeded, "
 			               "but no undo command covers it");
@@ -380,7 +380,7 @@ static void check_lasted(struct revert_plan *p, struct revert_step *s)
 	const char *reconciler = revert_advice_reconciler(s->live);
 	struct err why = ERR_INIT;
 	struct json *now = NULL;
-	_Bool lasted = 0;
+	bool lasted = false;
 
 	if (read_again(p, s, &now, &why) < 0 ||
 	    revert_merge_has_lasted(s, now, &lasted, &why) < 0) {
@@ -398,7 +398,7 @@ static void check_lasted(struct revert_plan *p, struct revert_step *s)
 
 void revert_write_all(struct revert_plan *p)
 {
-	_Bool has_reconciler = 0;
+	bool has_reconciler = false;
 
 	for (size_t i = 0; i < p->count && *interrupt_flag() == 0; i++) {
 		struct revert_step *s = &p->steps[i];

@@ -7,7 +7,7 @@
 #include "restore/revert/helm_release.h"
 #include "util/base/str.h"
 
-_Bool skipped_objects_is_state(const struct resource_key *n)
+bool skipped_objects_is_state(const struct resource_key *n)
 {
 	static const char *const all[] = {
 		"pods", "jobs", "endpoints", "endpointslices", NULL,
@@ -18,7 +18,7 @@ _Bool skipped_objects_is_state(const struct resource_key *n)
 	        strcmp(n->resource, "nodes") != 0);
 }
 
-static _Bool may_be_rotated(const struct json *secret)
+static bool may_be_rotated(const struct json *secret)
 {
 	static const char *const types[] = {
 		"kubernetes.io/tls", "kubernetes.io/service-account-token",

@@ -6,7 +6,7 @@
 #include "restore/revert/revert_plan.h"
 
 /* Is the object, by its key alone, state that Kubernetes maintains? */
-_Bool skipped_objects_is_state(const struct resource_key *n);
+bool skipped_objects_is_state(const struct resource_key *n);
 /* Return why the step must not be written, or NULL.  It needs `s->before` and
  * `s->live`. */
 const char *skipped_objects_reason(const struct revert_step *s,

@@ -16,20 +16,20 @@ struct search {
 	const char *resource;           /* of the listed objects */
 };
 
-static _Bool changes(const struct revert_step *s, const char *path)
+static bool changes(const struct revert_step *s, const char *path)
 {
 	return s->state == REVERT_PENDING &&
 	       !json_edit_is_equal(json_find(s->merged, path),
 	                           json_find(s->live, path));
 }
 
-static _Bool changes_template(const struct revert_step *s)
+static bool changes_template(const struct revert_step *s)
 {
 	return changes(s, "spec.template.spec") ||
 	       changes(s, "spec.template.metadata.annotations");
 }
 
-static _Bool changes_configuration(const struct revert_step *s)
+static bool changes_configuration(const struct revert_step *s)
 {
 	return (revert_plan_is(s, "configmaps") ||
 	        revert_plan_is(s, "secrets")) &&
@@ -55,7 +55,7 @@ static void list(struct search *search, const char *api_version,
 /* ---- users of configuration ---- */
 
 /* Search a Pod specification for a reference to the step's object. */
-static _Bool refers_to(const struct json *j, const struct revert_step *s)
+static bool refers_to(const struct json *j, const struct revert_step *s)
 {
 	static const char *const secrets[] = {
 		"secret", "secretRef", "secretKeyRef", NULL,
@@ -68,17 +68,17 @@ static _Bool refers_to(const struct json *j, const struct revert_step *s)
 
 	for (size_t i = 0; json_item(j, i) != NULL; i++)
 		if (refers_to(json_item(j, i), s))
-			return 1;
+			return true;
 	while ((key = json_each(j, &it, &value)) != NULL) {
 		if (str_is_one_of(key, revert_plan_is(s, "secrets")
 		                  ? secrets : config_maps) &&
 		    (json_is_text(value, "name", s->name) ||
 		     json_is_text(value, "secretName", s->name)))
-			return 1;
+			return true;
 		if (refers_to(value, s))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A workload whose template is reverted replaces its Pods anyway. */
@@ -86,7 +86,7 @@ static int advise_restart(void *arg, const struct json *workload, struct err *e)
 {
 	const char *name = json_text_at(workload, "metadata.name");
 	const struct search *search = arg;
-	_Bool is_user = 0;
+	bool is_user = false;
 
 	for (size_t i = 0; i < search->p->count; i++) {
 		const struct revert_step *s = &search->p->steps[i];

@@ -13,7 +13,7 @@
 struct merge {
 	const struct json *root_fields;
 	struct buf path;                /* of the current value */
-	_Bool is_in_annotation;
+	bool is_in_annotation;
 	struct strvec *conflicts;
 	struct err *e;
 };
@@ -49,8 +49,8 @@ static void shorten_path(struct merge *m, size_t len)
 
 /* ---- lists; the members of `key` name the key fields ---- */
 
-static _Bool is_same_item(const struct json *key, const struct json *a,
-                          const struct json *b)
+static bool is_same_item(const struct json *key, const struct json *a,
+                         const struct json *b)
 {
 	const struct json *unused;
 	const char *field;
@@ -59,8 +59,8 @@ static _Bool is_same_item(const struct json *key, const struct json *a,
 	while ((field = json_each(key, &it, &unused)) != NULL)
 		if (!json_edit_is_equal(json_member(a, field),
 		                        json_member(b, field)))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Return the index of the item with the key of `item`, or the item count. */
@@ -82,19 +82,19 @@ static const struct json *find_item(const struct json *key,
 	return json_item(list, index_of(key, list, item));
 }
 
-static _Bool is_keyed(const struct json *key, const struct json *list)
+static bool is_keyed(const struct json *key, const struct json *list)
 {
 	for (size_t i = 0; i < json_count(list); i++)
 		if (!json_edit_is_object(json_item(list, i)) ||
 		    index_of(key, list, json_item(list, i)) != i)
-			return 0;
+			return false;
 	return list == NULL || json_edit_is_list(list);
 }
 
 /* Do the items that all three lists have appear in the same order in the first
  * two? */
-static _Bool is_same_order(const struct json *key, const struct json *a,
-                           const struct json *b, const struct json *third)
+static bool is_same_order(const struct json *key, const struct json *a,
+                          const struct json *b, const struct json *third)
 {
 	size_t previous = 0;
 
@@ -105,14 +105,14 @@ static _Bool is_same_order(const struct json *key, const struct json *a,
 		    find_item(key, third, json_item(a, i)) == NULL)
 			continue;
 		if (at < previous)
-			return 0;
+			return false;
 		previous = at;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool is_in_both(const struct json *key, const struct three_way *c,
-                        const struct json *item)
+static bool is_in_both(const struct json *key, const struct three_way *c,
+                       const struct json *item)
 {
 	return find_item(key, c->before, item) != NULL &&
 	       find_item(key, c->after, item) != NULL;
@@ -165,7 +165,7 @@ static void add_item_to_path(struct merge *m, const struct json *key,
 		if (json_text(value) != NULL)
 			buf_puts(&m->path, json_text(value));
 		else if (value != NULL)
-			json_print(value, &m->path, 0);
+			json_print(value, &m->path, false);
 		separator = ",";
 	}
 	buf_puts(&m->path, "]");
@@ -289,14 +289,14 @@ static int merge_annotation(struct merge *m, const struct three_way *c,
 	struct buf merged = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
-	m->is_in_annotation = 1;
+	m->is_in_annotation = true;
 	if (all[0] == NULL || all[1] == NULL || all[2] == NULL)
 		rc = add_conflict(m);
 	else
 		rc = merge_map(m, &inner, all[2]);
-	m->is_in_annotation = 0;
+	m->is_in_annotation = false;
 	if (rc == 0 && !json_edit_is_equal(all[2], all[3])) {
-		json_print(all[2], &merged, 0);
+		json_print(all[2], &merged, false);
 		buf_puts(&merged, "\n");
 		rc = buf_check(&merged, m->e);
 	}
@@ -313,7 +313,7 @@ static int merge_annotation(struct merge *m, const struct three_way *c,
 
 /* The members of these maps are independent, so an absent map is an empty one.
  * Any other map may be a structure that is only valid as a whole. */
-static _Bool is_dictionary(const char *name)
+static bool is_dictionary(const char *name)
 {
 	static const char *const all[] = {
 		"labels", "annotations", "data", "binaryData", "stringData",
@@ -323,20 +323,20 @@ static _Bool is_dictionary(const char *name)
 	return str_is_one_of(name, all);
 }
 
-static _Bool is_mergeable_map(const char *name, const struct three_way *c,
-                              const struct json *live)
+static bool is_mergeable_map(const char *name, const struct three_way *c,
+                             const struct json *live)
 {
 	const struct json *const all[] = { c->before, c->after, live };
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (all[i] == NULL ? !is_dictionary(name)
 		                   : !json_edit_is_object(all[i]))
-			return 0;
+			return false;
 	return c->fields == NULL || json_count(c->fields) > 0 ||
 	       strcmp(name, "labels") == 0 || strcmp(name, "annotations") == 0;
 }
 
-static _Bool is_empty(const struct json *j)
+static bool is_empty(const struct json *j)
 {
 	return j != NULL && json_count(j) == 0;
 }
@@ -346,10 +346,10 @@ static int merge_inside_member(struct merge *m, const struct three_way *c,
                                struct json *parent, const char *name)
 {
 	struct json *live = json_edit_member(parent, name), *empty = NULL;
-	const _Bool is_map = is_mergeable_map(name, c, live);
+	const bool is_map = is_mergeable_map(name, c, live);
 	/* An emptied structure, such as emptyDir, still has a meaning. */
-	const _Bool may_vanish = (!is_map || is_dictionary(name)) &&
-	                         !is_empty(c->before) && !is_empty(live);
+	const bool may_vanish = (!is_map || is_dictionary(name)) &&
+	                        !is_empty(c->before) && !is_empty(live);
 	int rc = 0;
 
 	if (strcmp(name, THREE_WAY_LAST_APPLIED) == 0 && !m->is_in_annotation)

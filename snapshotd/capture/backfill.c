@@ -150,7 +150,7 @@ int backfill_rows(struct backfill *b, uint64_t from, uint64_t until,
 	struct tree_cursor c;
 	struct page_item it;
 	struct keyspace_row row;
-	_Bool found;
+	bool found;
 
 	if (tree_bucket(&b->tree, "key", &bucket, e) < 0 ||
 	    tree_seek(&c, &b->tree, &bucket, key, len, e) < 0)

@@ -28,7 +28,7 @@ static uint64_t estimate_bytes(const struct backlog *b, uint64_t revisions)
 	return bytes > usual ? bytes : usual;
 }
 
-_Bool backlog_is_small(const struct backlog *b)
+bool backlog_is_small(const struct backlog *b)
 {
 	uint64_t revisions = b->revision - b->log->last;
 

@@ -30,7 +30,7 @@ struct backlog {
 	uint64_t baseline;
 };
 
-_Bool backlog_is_small(const struct backlog *b);
+bool backlog_is_small(const struct backlog *b);
 
 /* The baseline database size survives restarts in the change log's lock file.
  * Load it before taking the lock, which empties the file. Both calls ignore

@@ -34,7 +34,7 @@ uint64_t capture_mark(const char *name)
 	return UINT64_C(1) << 32 | crc32c_update(0, name, strlen(name));
 }
 
-_Bool capture_is_own(const char *node, const char *name)
+bool capture_is_own(const char *node, const char *name)
 {
 	char own[NAME_NODE_MAX + 1];
 	struct name n;
@@ -51,7 +51,7 @@ static void log_leases(struct capture *f, const struct err *e)
 		log_say(LOG_WARN_LINE, "leases-failed",
 		        LOG_TEXT("cause", err_word(e->kind)),
 		        LOG_TEXT("error", e->text));
-	f->leases_fail = 1;
+	f->leases_fail = true;
 }
 
 static int queue_lease(void *leases, int64_t id, struct err *e)
@@ -79,7 +79,7 @@ static int begin_chain(struct capture *f, struct err *e)
 	struct recorder *r = &f->recorder;
 	struct etcd_maintenance_status member;
 	uint32_t crc = 0;
-	_Bool all_rows;
+	bool all_rows;
 
 	if (digest_random(&r->o.chain, sizeof(r->o.chain), e) < 0 ||
 	    etcd_maintenance_status(f->client, f->endpoint, &member, e) < 0 ||
@@ -100,7 +100,7 @@ static int begin_chain(struct capture *f, struct err *e)
 	state->db_bytes = member.db_size;
 	state->chains++;
 	state->attempts = 0;
-	state->new_chain = 0;
+	state->new_chain = false;
 	return 0;
 }
 
@@ -164,7 +164,7 @@ static int request_leases(struct capture *f, struct err *e)
 			log_leases(f, &why);
 			return 0;
 		}
-		f->leases_fail = 0;
+		f->leases_fail = false;
 		lease_queue_done(&r->leases);
 		if (ttl > 0 && changelog_writer_lease(r->out, id, ttl, e) < 0)
 			return -1;
@@ -210,10 +210,10 @@ static int check_progress(struct capture *f, int64_t safe_ms, struct err *e)
 	       : capture_watch_silent(f, e);
 }
 
-static int record_round(struct capture *f, _Bool end, struct err *e)
+static int record_round(struct capture *f, bool end, struct err *e)
 {
 	struct recorder *r = &f->recorder;
-	_Bool responds = 1;
+	bool responds = true;
 
 	if (take_rows(f, e) < 0)
 		return -1;
@@ -240,7 +240,7 @@ static int follow(struct capture *f, struct err *e)
 
 	f->deadline = wait_begin(WAIT_FOLLOW);
 	for (;;) {
-		_Bool end = settings_stop != 0;
+		bool end = settings_stop != 0;
 		int64_t safe_ms = state->safe_ms;
 
 		if (record_round(f, end, e) < 0) {

@@ -40,7 +40,7 @@ struct capture_state {
 	 * was last up to date. After a few, the missed revisions are given up
 	 * and a new chain begins, which leaves a gap. */
 	_Atomic unsigned attempts;
-	_Atomic _Bool new_chain;             /* do not resume the last chain */
+	_Atomic bool new_chain;              /* do not resume the last chain */
 };
 
 struct capture_task {
@@ -57,6 +57,6 @@ void capture_run(const struct capture_task *task, struct child_result *out);
 /* Return a nonzero hash of a file name. */
 uint64_t capture_mark(const char *name);
 /* Check whether `name` is a change log file written by `node`. */
-_Bool capture_is_own(const char *node, const char *name);
+bool capture_is_own(const char *node, const char *name);
 
 #endif

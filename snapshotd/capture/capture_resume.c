@@ -40,7 +40,7 @@ static int measure(const struct capture *f, const char *name,
 }
 
 /* A crash while a file is being created leaves it without a header. */
-static _Bool is_headless(const struct capture *f, const char *name)
+static bool is_headless(const struct capture *f, const char *name)
 {
 	struct stat st;
 
@@ -117,7 +117,7 @@ static int end_chain(struct capture *f, enum chain how)
 /* Check whether etcd's history continues the change log. `crc` is the CRC of
  * etcd's rows at the last logged revision, and `all_rows` says that none of
  * them was compacted. */
-static enum chain compare(struct capture *f, uint32_t crc, _Bool all_rows)
+static enum chain compare(struct capture *f, uint32_t crc, bool all_rows)
 {
 	const struct changelog_reader_extent *last = &f->last;
 
@@ -140,7 +140,7 @@ static int catch_up_by_watch(struct capture *f, struct err *e)
 {
 	uint64_t after = f->last.last;
 	uint32_t crc = 0;
-	_Bool all_rows;
+	bool all_rows;
 	int rc;
 
 	if (capture_watch_is_whole(f, after, &all_rows, e) < 0)
@@ -186,7 +186,7 @@ static int fill(struct capture *f, struct backfill *b, uint64_t until,
 	if (recorder_resume(r, &f->last, r->checkpoint.revision, e) < 0 ||
 	    backfill_leases(b, r->out, e) < 0 ||
 	    backfill_rows(b, f->last.last + 1, until, fill_row, &how, e) < 0 ||
-	    recorder_flush(r, 0, e) < 0)
+	    recorder_flush(r, false, e) < 0)
 		return -1;
 	log_say(LOG_INFO_LINE, "changes-backfilled",
 	        LOG_U64("after", f->last.last), LOG_U64("until", until),
@@ -250,8 +250,8 @@ static int catch_up_by_snapshot(struct capture *f, struct err *e)
 /* Can the snapshot supply the revisions after the end of the change log? It
  * must be on the current timeline, because one from before a restore can match
  * the end of the log too. */
-static _Bool may_continue(const struct capture *f,
-                          const struct catalog_entry *en)
+static bool may_continue(const struct capture *f,
+                         const struct catalog_entry *en)
 {
 	return en->kind == CATALOG_ARCHIVE &&
 	       (en->verdict == VERDICT_VERIFIED ||
@@ -313,7 +313,7 @@ static int fill_from_directory(struct capture *f, struct err *e)
 static int find_history(struct capture *f, struct err *e)
 {
 	struct err failed = ERR_INIT;
-	_Bool compacted;
+	bool compacted;
 
 	if (etcd_watch_is_compacted(f->client, f->endpoint, f->last.last,
 	                            &compacted, e) < 0)

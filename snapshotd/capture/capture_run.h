@@ -37,7 +37,7 @@ struct capture {
 	int64_t baseline_ms;
 	struct wait deadline;           /* for progress from this member */
 	struct err why;                 /* the member's last error */
-	_Bool leases_fail;              /* the last TTL request failed */
+	bool leases_fail;               /* the last TTL request failed */
 };
 
 /* ---- capture_watch.c ---- */
@@ -55,7 +55,7 @@ int capture_watch_after(struct capture *f, uint64_t revision,
                         uint32_t *out_crc, struct err *e) MUST_USE;
 /* Does etcd have all rows of `revision`?  A compaction at a revision may remove
  * its deletions.  Revision 1 is the empty store, which has no rows. */
-int capture_watch_is_whole(struct capture *f, uint64_t revision, _Bool *out,
+int capture_watch_is_whole(struct capture *f, uint64_t revision, bool *out,
                            struct err *e) MUST_USE;
 /* Set the error for a member that sends nothing. */
 int capture_watch_silent(const struct capture *f, struct err *e);

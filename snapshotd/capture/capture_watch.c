@@ -70,10 +70,10 @@ int capture_watch_after(struct capture *f, uint64_t revision,
 	return 0;
 }
 
-int capture_watch_is_whole(struct capture *f, uint64_t revision, _Bool *out,
+int capture_watch_is_whole(struct capture *f, uint64_t revision, bool *out,
                            struct err *e)
 {
-	_Bool compacted = 1;
+	bool compacted = true;
 
 	if (revision > 1 && etcd_watch_is_compacted(f->client, f->endpoint,
 	                                            revision - 1, &compacted,

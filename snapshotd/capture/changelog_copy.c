@@ -51,19 +51,19 @@ static int check_original(int fd, uint64_t sent, struct err *e)
 /* Files are uploaded in order, so a later one shows that this one was uploaded
  * too.  Both the date and the revision must agree, because either can go
  * backwards. */
-static _Bool has_successor(const struct changelog_copy_target *t,
-                           const struct changelog_copy *f)
+static bool has_successor(const struct changelog_copy_target *t,
+                          const struct changelog_copy *f)
 {
 	struct name own, n;
 
 	if (!name_parse_changelog(f->name, &own))
-		return 0;
+		return false;
 	for (size_t i = t->remote.count; i-- > 0; )
 		if (name_parse_changelog(t->remote.items[i].name, &n) &&
 		    strcmp(n.node, own.node) == 0 && n.time > own.time &&
 		    n.revision >= own.revision)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int read_progress(struct changelog_copy_target *t,
@@ -74,9 +74,9 @@ static int read_progress(struct changelog_copy_target *t,
 	struct err damage = ERR_INIT;   /* the copy then stays as it is */
 	struct store_item item;
 
-	f->known = 1;
+	f->known = true;
 	f->sent = 0;
-	f->in_pieces = f->is_damaged = 0;
+	f->in_pieces = f->is_damaged = false;
 	f->absences = remote == NULL && has_successor(t, f) ? f->absences + 1
 	                                                    : 0;
 	f->is_short = remote == NULL && f->confirmed > 0;
@@ -114,7 +114,7 @@ static int read_back(struct changelog_copy_target *t, struct changelog_copy *f,
                      int fd, uint64_t size, struct err *e)
 {
 	const struct store_item *remote = store_list_find(&t->remote, f->name);
-	_Bool same;
+	bool same;
 
 	if (f->is_damaged || f->sent == 0 || f->sent > size || remote == NULL ||
 	    remote->size > size || settings_stop != 0)
@@ -180,7 +180,7 @@ static void join(struct changelog_copy_target *t,
  * is to be left as it is. */
 static int prepare_repair(struct changelog_copy_target *t,
                           struct changelog_copy *f, int fd,
-                          const struct stat *st, _Bool grows, struct err *e)
+                          const struct stat *st, bool grows, struct err *e)
 {
 	struct changelog_upload_state *state = t->task->state;
 	struct err damage = ERR_INIT;   /* verifying the log reports it */
@@ -206,7 +206,7 @@ static int prepare_repair(struct changelog_copy_target *t,
 	 * the credentials cannot delete it, later files must still follow. */
 	if (store_remove(t->to, f->name, e) == 0) {
 		f->sent = 0;
-		f->in_pieces = 0;
+		f->in_pieces = false;
 		return 0;
 	}
 	state->unrepaired++;
@@ -225,11 +225,11 @@ static void note_sent(const struct changelog_copy_target *t,
 	        LOG_TEXT("file", f->name),
 	        LOG_TEXT("reason", f->is_damaged ? "it was damaged"
 	                 : "it was missing or incomplete"));
-	f->is_short = f->is_damaged = 0;
+	f->is_short = f->is_damaged = false;
 }
 
 int changelog_copy_update(struct changelog_copy_target *t,
-                          struct changelog_copy *f, int fd, _Bool grows,
+                          struct changelog_copy *f, int fd, bool grows,
                           struct err *e)
 {
 	struct stat st;
@@ -267,6 +267,6 @@ int changelog_copy_update(struct changelog_copy_target *t,
 		return 0;
 	if (f->in_pieces)
 		join(t, f, fd);
-	f->done = 1;
+	f->done = true;
 	return 0;
 }

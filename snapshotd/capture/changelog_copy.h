@@ -9,12 +9,12 @@ struct changelog_copy {
 	uint64_t sent;                  /* bytes at the destination */
 	uint64_t confirmed;             /* `sent` after the last upload */
 	/* The copy has lost confirmed bytes, or cannot be extended. */
-	_Bool is_short, is_damaged;
+	bool is_short, is_damaged;
 	/* `sent` was initialised from the destination's listing. */
-	_Bool known;
-	_Bool in_pieces;
-	_Bool done;                     /* nothing more can be uploaded */
-	_Bool seen;                     /* it still exists locally */
+	bool known;
+	bool in_pieces;
+	bool done;                      /* nothing more can be uploaded */
+	bool seen;                      /* it still exists locally */
 	/* Consecutive comparisons that found a later file, but not this. */
 	unsigned absences;
 };
@@ -26,7 +26,7 @@ struct changelog_copy_target {
 	struct store_list remote;       /* the last listing */
 	const char *last_remote;        /* this node's last upload, or NULL */
 	unsigned char *bytes;           /* STORE_BYTES_MAX */
-	_Bool may_repair, has_repaired; /* since the last listing */
+	bool may_repair, has_repaired;  /* since the last listing */
 	unsigned read_backs;            /* attempts to compare the content */
 };
 
@@ -34,7 +34,7 @@ struct changelog_copy_target {
  * `known` is first compared with the listing.  One that cannot be repaired now
  * is counted in the task's state, and is not an error. */
 int changelog_copy_update(struct changelog_copy_target *t,
-                          struct changelog_copy *f, int fd, _Bool grows,
+                          struct changelog_copy *f, int fd, bool grows,
                           struct err *e) MUST_USE;
 
 #endif

@@ -37,7 +37,7 @@ struct shipper {
 	 * no new revision. */
 	int64_t sent_ms;
 	uint64_t sent_file;
-	_Bool was_idle;
+	bool was_idle;
 };
 
 int64_t changelog_upload_every_ms(const struct destination *p)
@@ -80,7 +80,7 @@ static int note_file(struct shipper *s, const char *name, size_t sorted,
 		*f = (struct changelog_copy){ .sent = 0 };
 		str_copy_upto(f->name, sizeof(f->name), name, strlen(name));
 	}
-	f->seen = 1;
+	f->seen = true;
 	return 0;
 }
 
@@ -97,7 +97,7 @@ static int read_dir(struct shipper *s, struct err *e)
 		rc = note_file(s, name, sorted, e);
 	for (size_t i = 0; i < s->count; i++)
 		if (s->files[i].seen) {
-			s->files[i].seen = 0;
+			s->files[i].seen = false;
 			s->files[kept++] = s->files[i];
 		}
 	s->count = kept;
@@ -134,7 +134,7 @@ const char *changelog_upload_last_written(const struct store_list *remote,
 
 /* Upload the new part of one file. It is not an error if the file was just
  * pruned. */
-static int ship(struct shipper *s, struct changelog_copy *f, _Bool grows,
+static int ship(struct shipper *s, struct changelog_copy *f, bool grows,
                 struct err *e)
 {
 	int rc, fd = openat(s->dir, f->name, O_RDONLY | O_NOFOLLOW |
@@ -154,7 +154,7 @@ static int ship_all(struct shipper *s, struct err *e)
 	struct changelog_upload_state *state = s->task->state;
 	const int64_t safe_ms = from->safe_ms, until_ms = from->until_ms;
 	const uint64_t revision = from->revision;
-	_Bool is_complete = 1, has_growing = 0;
+	bool is_complete = true, has_growing = false;
 	uint64_t growing;
 
 	s->sent_ms = clock_monotonic_ms();
@@ -167,8 +167,8 @@ static int ship_all(struct shipper *s, struct err *e)
 	growing = from->file;
 	for (size_t i = 0; i < s->count; i++) {
 		struct changelog_copy *f = &s->files[i];
-		_Bool grows = growing == 0 ? i + 1 == s->count || f->sent > 0
-		              : capture_mark(f->name) == growing;
+		bool grows = growing == 0 ? i + 1 == s->count || f->sent > 0
+		             : capture_mark(f->name) == growing;
 
 		if (!f->done && ship(s, f, grows, e) < 0)
 			return -1;
@@ -211,7 +211,7 @@ static void wait_for_more(const struct shipper *s, int64_t since_ms)
 
 /* Heartbeats only extend the recovery window, so a bucket gets them less often.
  * One upload follows the last revision, for the TTLs of its leases. */
-static _Bool skips_idle(const struct shipper *s)
+static bool skips_idle(const struct shipper *s)
 {
 	const struct capture_state *from = s->task->capture;
 	struct changelog_upload_state *state = s->task->state;
@@ -221,9 +221,9 @@ static _Bool skips_idle(const struct shipper *s)
 	    !store_uses_segments(s->target.to) || !s->was_idle ||
 	    from->revision != state->revision || from->file != s->sent_file ||
 	    clock_monotonic_ms() - s->sent_ms >= IDLE_BUCKET_MS - BUCKET_MS / 2)
-		return 0;
+		return false;
 	state->safe_ms = safe_ms;
-	return 1;
+	return true;
 }
 
 /* The destination is opened again, because a share may have been remounted.
@@ -238,11 +238,11 @@ static int compare(struct shipper *s, struct err *e)
 	t->may_repair = throttle_wait_ms(&task->state->repairs,
 	                                 task->settings->reconcile_ms,
 	                                 clock_monotonic_ms()) == 0;
-	t->has_repaired = s->was_idle = 0;
+	t->has_repaired = s->was_idle = false;
 	t->last_remote = NULL;
 	task->state->unrepaired = 0;
 	for (size_t i = 0; i < s->count; i++)
-		s->files[i].known = s->files[i].done = 0;
+		s->files[i].known = s->files[i].done = false;
 	store_list_clear(&t->remote);
 	store_close(t->to);
 	t->to = NULL;
@@ -256,7 +256,7 @@ static int compare(struct shipper *s, struct err *e)
 	return 0;
 }
 
-static int run_round(struct shipper *s, _Bool is_last, struct err *e)
+static int run_round(struct shipper *s, bool is_last, struct err *e)
 {
 	if (!is_last && s->compares != s->task->state->compares &&
 	    compare(s, e) < 0)
@@ -298,7 +298,7 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 
 	while (rc == 0 && !out->ok) {
 		int64_t begun = clock_monotonic_ms();
-		_Bool is_last = settings_stop != 0;
+		bool is_last = settings_stop != 0;
 
 		rc = run_round(&s, is_last, &out->err);
 		out->ok = rc == 0 && is_last;

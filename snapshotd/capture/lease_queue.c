@@ -63,7 +63,7 @@ int lease_queue_note_put(struct lease_queue *l, const struct record *r,
 	uint64_t hash = (uint64_t)r->lease * 0x9e3779b97f4a7c15u;
 	struct lease_queue_seen *seen =
 		&l->cache[hash >> (64 - LEASE_QUEUE_CACHE_BITS)];
-	_Bool maybe_reused = r->version == 1 && seen->deletes != l->deletes;
+	bool maybe_reused = r->version == 1 && seen->deletes != l->deletes;
 
 	if (r->lease == 0 || (seen->id == r->lease && !maybe_reused))
 		return 0;

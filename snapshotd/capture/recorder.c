@@ -79,17 +79,17 @@ int recorder_check_space(const struct recorder *r, struct err *e)
 	               "space is needed for the reserve and the next snapshot");
 }
 
-static _Bool reaches_checkpoint(const struct recorder *r)
+static bool reaches_checkpoint(const struct recorder *r)
 {
 	return r->checkpoint.revision != 0 && r->last >= r->checkpoint.revision;
 }
 
-static _Bool is_late(const struct recorder *r)
+static bool is_late(const struct recorder *r)
 {
 	uint64_t written = r->task->state->revision;
 
 	if (r->last == written && reaches_checkpoint(r))
-		return 0;
+		return false;
 	return written < r->backlog_until ||
 	       r->last_ms - r->complete_ms > LATE_MS;
 }
@@ -136,16 +136,16 @@ static int write_section(struct recorder *r, struct err *e)
 	return 0;
 }
 
-static _Bool is_heartbeat_due(const struct recorder *r)
+static bool is_heartbeat_due(const struct recorder *r)
 {
 	return reaches_checkpoint(r) &&
 	       clock_monotonic_ms() - r->section_ms >= HEARTBEAT_MS;
 }
 
-int recorder_flush(struct recorder *r, _Bool force, struct err *e)
+int recorder_flush(struct recorder *r, bool force, struct err *e)
 {
-	_Bool due = force || changelog_writer_pending(r->out) > 0 ||
-	            is_heartbeat_due(r);
+	bool due = force || changelog_writer_pending(r->out) > 0 ||
+	           is_heartbeat_due(r);
 
 	if (due && write_section(r, e) < 0)
 		return -1;
@@ -164,7 +164,7 @@ int recorder_flush(struct recorder *r, _Bool force, struct err *e)
 /* Return true if a new section must start before the row `next`. This limits
  * the size of a section, and separates the changes that were caught up after a
  * restart from live ones, whose times are known more precisely. */
-static _Bool ends_section(const struct recorder *r, const struct revision *next)
+static bool ends_section(const struct recorder *r, const struct revision *next)
 {
 	return next->sub == 0 && (r->last == r->backlog_until ||
 	       changelog_writer_pending(r->out) >= SECTION_BYTES);
@@ -175,7 +175,7 @@ int recorder_row(struct recorder *r, const struct revision *at,
 {
 	struct record record;
 
-	if ((ends_section(r, at) && recorder_flush(r, 0, e) < 0) ||
+	if ((ends_section(r, at) && recorder_flush(r, false, e) < 0) ||
 	    changelog_writer_row(r->out, at, value, len, at_ms, e) < 0)
 		return -1;
 	r->last = at->main;

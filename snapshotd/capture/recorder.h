@@ -51,7 +51,7 @@ int recorder_row(struct recorder *r, const struct revision *at,
                  struct err *e) MUST_USE;
 /* Write what is pending, or a heartbeat if one is due or `force` is set.  Call
  * it only between revisions.  It clears a checkpoint that is now on disk. */
-int recorder_flush(struct recorder *r, _Bool force, struct err *e) MUST_USE;
+int recorder_flush(struct recorder *r, bool force, struct err *e) MUST_USE;
 /* ERR_REFUSED when the remaining disk space is reserved for snapshots. */
 int recorder_check_space(const struct recorder *r, struct err *e) MUST_USE;
 void recorder_close(struct recorder *r);

@@ -36,7 +36,7 @@ int timeline_follow_find(const struct timeline_follow *f,
 	struct timeline_id seen;
 	uint64_t cluster_id, reached;
 	int64_t revision;
-	_Bool own_log;
+	bool own_log;
 
 	if (timeline_state_read(f->dir, &s, e) < 0 ||
 	    etcd_kv_revision(f->client, f->endpoint, &revision, e) < 0)

@@ -11,8 +11,8 @@ struct timeline_follow {
 	struct etcd_client *client;
 	size_t endpoint;
 	const struct changelog_reader_extent *log;  /* last file, or zeros */
-	_Bool log_differs;      /* etcd has other rows at the end of `log` */
-	_Bool will_compare;     /* the caller compares those rows next */
+	bool log_differs;       /* etcd has other rows at the end of `log` */
+	bool will_compare;      /* the caller compares those rows next */
 };
 
 /* Compare etcd with the directory's timeline, and begin a new one if etcd has

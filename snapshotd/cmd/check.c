@@ -29,7 +29,7 @@
 #include "util/net/httpd.h"
 #include "util/net/pem.h"
 
-static _Bool is_given(const char *text)
+static bool is_given(const char *text)
 {
 	return text != NULL && text[0] != '\0';
 }
@@ -123,7 +123,7 @@ static int check_listen(const struct settings *s, struct err *e)
 static int check_ping(const struct settings *s, struct err *e)
 {
 	struct buf url = BUF_INIT(BUF_MAX_LINE);
-	int rc = ping_url(s, 0, &url, e);
+	int rc = ping_url(s, false, &url, e);
 
 	file_wipe(&url);
 	return rc;
@@ -292,7 +292,7 @@ static const struct {
 	{ "cluster-state", CHECKS, check_cluster_state },
 };
 
-static _Bool is_connection_from_env(const struct cli *cli)
+static bool is_connection_from_env(const struct cli *cli)
 {
 	const struct cli_opt *opts = cli->handler->schema->opts;
 
@@ -300,17 +300,17 @@ static _Bool is_connection_from_env(const struct cli *cli)
 		if (cli_has_word("endpoints cacert cert key", opts[i].name) &&
 		    cli->origins[i].from != CLI_FROM_DEFAULT &&
 		    cli->origins[i].from != CLI_FROM_ENV)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 void check_settings(struct cli *cli, void *config)
 {
 	struct settings *s = config;
-	_Bool runs = s->check || cli->handler->run == snapshotd_cmd_run ||
-	             cli->handler->run == snapshotd_cmd_install;
-	_Bool takes = runs || cli->handler->run == snapshotd_cmd_save;
-	_Bool no_errors = cli->errors == 0;
+	bool runs = s->check || cli->handler->run == snapshotd_cmd_run ||
+	            cli->handler->run == snapshotd_cmd_install;
+	bool takes = runs || cli->handler->run == snapshotd_cmd_save;
+	bool no_errors = cli->errors == 0;
 
 	s->config_read = cli->file;
 	s->cli = cli;
@@ -409,7 +409,7 @@ static void print_json(const char *schedule, const char *next,
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 
 	jsonout_object(&o, NULL);
-	jsonout_bool(&o, "ok", 1);
+	jsonout_bool(&o, "ok", true);
 	jsonout_str(&o, "schedule", schedule);
 	jsonout_str(&o, "next", next);
 	jsonout_i64(&o, "unavailableDestinations", r->unavailable);

@@ -40,8 +40,8 @@ static int check_one(const struct check *c, const struct destination *p,
 	struct err warning = ERR_INIT;
 	struct store *store = NULL;
 	int rc = destination_open(&store, p, NULL, &settings_stop, e);
-	_Bool denied = rc < 0 && (e->kind == ERR_REFUSED || e->sys == EACCES ||
-	                          e->sys == ENOTDIR);
+	bool denied = rc < 0 && (e->kind == ERR_REFUSED || e->sys == EACCES ||
+	                         e->sys == ENOTDIR);
 
 	if (rc == 0) {
 		rc = store_check_access(store, !p->append_only, &warning, e);
@@ -72,7 +72,7 @@ int check_destinations_run(const struct settings *s, uint64_t cluster_id,
                            struct check_destinations_result *out, struct err *e)
 {
 	const struct check c = { s, cluster_id, warnings, out };
-	_Bool failed = 0;
+	bool failed = false;
 
 	*out = (struct check_destinations_result){ .shared = 0 };
 	for (size_t i = 0; i < s->dests.count && settings_stop == 0; i++) {
@@ -83,7 +83,7 @@ int check_destinations_run(const struct settings *s, uint64_t cluster_id,
 		if (failed)
 			(void)cli_fail(e);
 		*e = why;
-		failed = 1;
+		failed = true;
 	}
 	return failed ? -1 : 0;
 }

@@ -33,7 +33,7 @@ static void print_json(const char *name, const struct sidecar_finding *f)
 	(void)fflush(stdout);
 }
 
-static int check_result(const struct consistency_wait_result *r, _Bool json,
+static int check_result(const struct consistency_wait_result *r, bool json,
                         struct err *e)
 {
 	if (r->different > 0)

@@ -26,7 +26,7 @@ struct local_defrag {
  * defragmentation fills it. */
 static void hint_alternatives(const struct defrag *d, struct err *e)
 {
-	_Bool is_unchecked = 0;
+	bool is_unchecked = false;
 
 	for (size_t i = 0; i < d->count; i++)
 		is_unchecked |= d->members[i].space_unknown;
@@ -71,7 +71,7 @@ static int free_space(void *arg, const struct defrag_member *m,
 	struct err ignored = ERR_INIT;  /* the caller warns */
 	struct distro_etcd local;
 	struct disk_space space;
-	_Bool named;
+	bool named;
 
 	if (local_member_find(l->s->host_root, etcd_client_url(m->client, 0),
 	                      &local, &named, &ignored) != 1 ||

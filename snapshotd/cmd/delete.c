@@ -21,7 +21,7 @@ struct deletion {
 	const char *where;
 	struct repository repo;
 	struct prune_scope scope;
-	_Bool *chosen;                  /* for each entry of `repo` */
+	bool *chosen;                   /* for each entry of `repo` */
 	struct recovery_points_spans lost;
 };
 
@@ -61,7 +61,7 @@ static int check_pin(const struct deletion *d, const struct catalog_entry *en,
 {
 	const struct catalog_entry *own = catalog_find(&d->repo.originals,
 	                                               en->name);
-	const _Bool locally = own != NULL && own->pinned;
+	const bool locally = own != NULL && own->pinned;
 
 	if (!en->pinned && !locally)
 		return 0;
@@ -105,13 +105,13 @@ static int choose(struct deletion *d, const char *arg, struct err *e)
 	}
 	if (check_pin(d, en, e) < 0)
 		return -1;
-	d->chosen[en - d->repo.list.entries] = 1;
+	d->chosen[en - d->repo.list.entries] = true;
 	return 0;
 }
 
 /* On a workstation, no local snapshot selects one of several cluster IDs. The
  * timelines before a restore or a rebuild are still known to have ended. */
-static _Bool is_current(const struct prune_scope *s, size_t i)
+static bool is_current(const struct prune_scope *s, size_t i)
 {
 	const struct timelines_one *one = s->timelines.items[i].timeline;
 
@@ -121,10 +121,10 @@ static _Bool is_current(const struct prune_scope *s, size_t i)
 }
 
 /* Are all verified snapshots chosen, or all those of this timeline? */
-static _Bool takes_last(const struct deletion *d, _Bool own_only)
+static bool takes_last(const struct deletion *d, bool own_only)
 {
 	const struct catalog_entry *en = NULL;
-	_Bool any = 0;
+	bool any = false;
 
 	while ((en = catalog_newest(&d->repo.list, CATALOG_CONFIRMED,
 	                            en)) != NULL) {
@@ -133,8 +133,8 @@ static _Bool takes_last(const struct deletion *d, _Bool own_only)
 		if (own_only && !is_current(&d->scope, i))
 			continue;
 		if (!d->chosen[i])
-			return 0;
-		any = 1;
+			return false;
+		any = true;
 	}
 	return any;
 }
@@ -142,7 +142,7 @@ static _Bool takes_last(const struct deletion *d, _Bool own_only)
 /* Snapshots of other clusters do not count as remaining backups. */
 static int check_remaining(const struct deletion *d, struct err *e)
 {
-	if (!takes_last(d, 1) && !takes_last(d, 0))
+	if (!takes_last(d, true) && !takes_last(d, false))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "no verified snapshot would remain in "
 	              "'%s' for this cluster", d->where);
@@ -174,7 +174,7 @@ static void add_uncovered(struct recovery_points_span one,
 /* Find the periods, on any timeline, that `m` can no longer recover without the
  * snapshots in `removed`, which has a flag for each entry of m->snapshots. */
 static void recovery_loss_find(const struct recovery_points *m,
-                               const _Bool *removed,
+                               const bool *removed,
                                struct recovery_points_spans *out)
 {
 	const struct changelog_index *l = &m->changes;

@@ -65,7 +65,7 @@ static void put_findings(const struct drill_result *r, struct jsonout *o)
 	                               ? f->receipt_error.text : NULL);
 }
 
-static int print_json(const struct drill_result *r, _Bool passed, struct err *e)
+static int print_json(const struct drill_result *r, bool passed, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -144,11 +144,11 @@ int snapshotd_cmd_drill(void *config, int argc, char **argv)
 	const char *name = argc > 0 ? argv[0] : NULL;
 	struct progress bar;
 	struct err why = ERR_INIT, e = ERR_INIT;
-	_Bool passed;
+	bool passed;
 
 	if (s->quiet)
 		progress_disable();
-	progress_start_brief(&bar, 2, "drill", 0, 0);
+	progress_start_brief(&bar, 2, "drill", 0, false);
 	drill_try(s, name, &bar, &r);
 	progress_end(&bar);
 	passed = drill_record_outcome(&r, &why) == 0;

@@ -57,7 +57,7 @@ static int run_request(struct settings *s, struct install_input *in,
 static int check_health(const struct settings *s, struct err *e)
 {
 	struct buf report = BUF_INIT(BUF_MAX_TEXT);
-	_Bool healthy = 0;
+	bool healthy = false;
 	const int rc = status_daemon_fetch(s, &report, &healthy, e);
 
 	buf_close(&report);
@@ -74,7 +74,7 @@ static int check_health(const struct settings *s, struct err *e)
 /* Return the exit code, which does not depend on the output format. */
 static int report_state(struct settings *s, char **argv, struct err *e)
 {
-	const _Bool listens = strcmp(s->listen, "off") != 0;
+	const bool listens = strcmp(s->listen, "off") != 0;
 
 	if (s->json)
 		return listens && check_health(s, e) < 0 ? cli_fail(e) : 0;

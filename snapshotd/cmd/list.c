@@ -96,12 +96,12 @@ enum { COLUMNS = 80, SUFFIX = 8 };      /* ".tar.zst" */
 
 struct table {
 	int name, state, node;          /* widths; 0 omits the column */
-	_Bool cut;                      /* omit the common suffix */
+	bool cut;                       /* omit the common suffix */
 	size_t rows, usable;
 	uint64_t bytes;
 };
 
-static const char *name_of(const struct catalog_entry *en, _Bool cut,
+static const char *name_of(const struct catalog_entry *en, bool cut,
                            char out[ESCAPE_MAX])
 {
 	size_t len = strlen(en->name);
@@ -262,7 +262,7 @@ static void print_rows(const struct settings *s,
 	for (size_t k = 0; k <= groups; k++) {
 		const struct timelines_one *one = k < groups ? all->list[k]
 		                                             : NULL;
-		_Bool heading = groups > 0;
+		bool heading = groups > 0;
 
 		if (one != NULL)
 			print_timeline(one);
@@ -274,7 +274,7 @@ static void print_rows(const struct settings *s,
 				continue;
 			if (heading && one == NULL)
 				(void)printf("no timeline:\n");
-			heading = 0;
+			heading = false;
 			print_row(t, en, prune_plan_exemption(s, scope, i));
 		}
 	}
@@ -285,7 +285,7 @@ static void print_table(const struct settings *s,
                         const struct recovery_points *m)
 {
 	const struct catalog *list = m->snapshots;
-	struct table t = { .cut = 0 };
+	struct table t = { .cut = false };
 
 	measure(&t, list);
 	if (t.rows == 0) {

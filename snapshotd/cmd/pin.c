@@ -17,7 +17,7 @@
 /* A failure is only a warning, because the local snapshot is safe either way.
  * The daemon pins a missing copy when it uploads it. */
 static void set_pin_of_copy(const struct destination *p, const char *name,
-                            _Bool pinned)
+                            bool pinned)
 {
 	struct store *store = NULL;
 	struct err e = ERR_INIT;
@@ -38,9 +38,9 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 
 /* The unpinned file may be in another directory than the snapshot directory
  * `dir`, whose own pin must continue to protect the copies. */
-static _Bool may_unpin_copies(const char *dir, const char *name)
+static bool may_unpin_copies(const char *dir, const char *name)
 {
-	struct store_item own = { .pinned = 0 };
+	struct store_item own = { .pinned = false };
 	struct store *store = NULL;
 	struct err e = ERR_INIT;
 	int rc = local_store_open(&store, dir, &e);
@@ -49,13 +49,13 @@ static _Bool may_unpin_copies(const char *dir, const char *name)
 		rc = store_stat(store, name, &own, &e);
 	store_close(store);
 	if (rc == 0 ? !own.pinned : e.kind == ERR_MISSING)
-		return 1;
+		return true;
 	warnx("warning: the copies in the destinations keep their pins: %s",
 	      rc < 0 ? e.text : "the snapshot directory has a pin too");
-	return 0;
+	return false;
 }
 
-static int report(const struct settings *s, const char *name, _Bool pinned,
+static int report(const struct settings *s, const char *name, bool pinned,
                   struct err *e)
 {
 	char shown[ESCAPE_MAX];
@@ -73,7 +73,7 @@ static int report(const struct settings *s, const char *name, _Bool pinned,
 	return cli_json_print(&o, e);
 }
 
-static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
+static int set_pin(const struct selection *sel, bool pinned, struct err *e)
 {
 	const struct settings *s = &sel->s;
 	struct backup_set *set = sel->ref.set;
@@ -117,7 +117,7 @@ out:
 }
 
 static int set_pins(const struct settings *s, int argc, char **argv,
-                    _Bool pinned)
+                    bool pinned)
 {
 	struct err e = ERR_INIT;
 	struct selection sel;
@@ -134,10 +134,10 @@ static int set_pins(const struct settings *s, int argc, char **argv,
 
 int snapshotd_cmd_pin(void *config, int argc, char **argv)
 {
-	return set_pins(config, argc, argv, 1);
+	return set_pins(config, argc, argv, true);
 }
 
 int snapshotd_cmd_unpin(void *config, int argc, char **argv)
 {
-	return set_pins(config, argc, argv, 0);
+	return set_pins(config, argc, argv, false);
 }

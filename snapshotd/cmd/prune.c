@@ -11,7 +11,7 @@
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
-static void print_table(const struct prune_plan *plan, _Bool dry_run)
+static void print_table(const struct prune_plan *plan, bool dry_run)
 {
 	char bytes[UNITS_TEXT], name[ESCAPE_MAX];
 	int width = 4;

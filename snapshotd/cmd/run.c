@@ -69,30 +69,30 @@ static void reload(struct daemon *d)
 }
 
 /* Return true if the daemon must exit. */
-static _Bool handle_signal(struct daemon *d)
+static bool handle_signal(struct daemon *d)
 {
 	struct signalfd_siginfo info;
 
 	if (read(d->signals, &info, sizeof(info)) != (ssize_t)sizeof(info))
-		return 0;
+		return false;
 	switch (info.ssi_signo) {
 	case SIGHUP:
 		reload(d);
-		return 0;
+		return false;
 	case SIGUSR1:
-		d->snapshot.requested = 1;
-		return 0;
+		d->snapshot.requested = true;
+		return false;
 	default:
 		log_say(LOG_INFO_LINE, "ending", LOG_TEXT("signal",
 		        info.ssi_signo == SIGINT ? "SIGINT" : "SIGTERM"));
-		return 1;
+		return true;
 	}
 }
 
 static void update_dns(struct daemon *d)
 {
 	struct err e = ERR_INIT;
-	const _Bool failing = host_dns_update(&d->dns.host, &e) < 0;
+	const bool failing = host_dns_update(&d->dns.host, &e) < 0;
 
 	if (failing && !d->dns.failing)
 		task_log_error(NULL, LOG_WARN_LINE, "dns-update-failed", &e);
@@ -119,7 +119,7 @@ static void loop(struct daemon *d)
 		[CAPTURE_BEGUN] = { .fd = d->capture.event, .events = POLLIN },
 	};
 
-	for (_Bool done = 0; !done;) {
+	for (bool done = false; !done;) {
 		int ms = start_tasks(d);
 		eventfd_t count;
 

@@ -46,7 +46,7 @@ static void copy_work(const void *task, void *result)
 static void report_copy(const struct copy_task *t,
                         const struct upload_result *r)
 {
-	const _Bool is_older = r->twin_revision < t->taken->manifest.revision;
+	const bool is_older = r->twin_revision < t->taken->manifest.revision;
 	char dest[ESCAPE_MAX], node[ESCAPE_MAX];
 
 	(void)escape_name(destination_name(&t->dest), dest);
@@ -199,7 +199,7 @@ static int save(struct settings *s, const char *password, struct take_result *r,
 	discovery_report(s);
 	discovery_report_node_files(s);
 	settings_take(s, settings_node(s, node), password, &o);
-	progress_start(&bar, 2, "save", 0, 0);
+	progress_start(&bar, 2, "save", 0, false);
 	o.progress = progress_report;
 	o.arg = &bar;
 	rc = repository_save(s, &o, r, e);
@@ -214,7 +214,7 @@ static int save(struct settings *s, const char *password, struct take_result *r,
  * any case. With --json this runs first, so that the output has the final
  * verdict. */
 static int wait_for_check(const struct settings *s, struct take_result *r,
-                          _Bool *differs, struct err *e)
+                          bool *differs, struct err *e)
 {
 	enum verdict first = r->manifest.verdict;
 	struct consistency_wait_result check;
@@ -276,7 +276,7 @@ int snapshotd_cmd_save(void *config, int argc, char **argv)
 	struct take_result r = TAKE_RESULT_INIT;
 	struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
-	_Bool differs = 0;
+	bool differs = false;
 	int rc = -1;
 
 	(void)argc;

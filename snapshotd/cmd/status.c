@@ -22,7 +22,7 @@
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 
-static int print_from_daemon(const struct settings *s, _Bool *healthy,
+static int print_from_daemon(const struct settings *s, bool *healthy,
                              struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -34,7 +34,7 @@ static int print_from_daemon(const struct settings *s, _Bool *healthy,
 	return rc;
 }
 
-static _Bool has_daemon(const char *dir)
+static bool has_daemon(const char *dir)
 {
 	char path[PATH_MAX];
 
@@ -146,7 +146,7 @@ static int read_destination(struct metrics *m, const struct settings *s,
 	return rc;
 }
 
-static const char *state_of(const struct inventory_node *n, _Bool is_late)
+static const char *state_of(const struct inventory_node *n, bool is_late)
 {
 	if (n->snapshot_at == 0 && n->until_ms == 0)
 		return "no backups";
@@ -161,7 +161,7 @@ static void print_nodes(const struct metrics *m, struct buf *b)
 	};
 	const struct metrics_destination *d = &m->dests[0];
 	const struct inventory *v = &d->inventory;
-	const _Bool is_late = d->lag_ms > metrics_max_lag_ms(m, d);
+	const bool is_late = d->lag_ms > metrics_max_lag_ms(m, d);
 	struct strvec cells = STRVEC_INIT;
 
 	if (v->node_count == 0)
@@ -170,7 +170,7 @@ static void print_nodes(const struct metrics *m, struct buf *b)
 		status_table_add(&cells, titles[i]);
 	for (const struct inventory_node *n = v->nodes;
 	     n < v->nodes + v->node_count; n++) {
-		const _Bool has_snapshot = n->snapshot_at != 0;
+		const bool has_snapshot = n->snapshot_at != 0;
 
 		status_table_add(&cells, n->name);
 		status_table_add(&cells, state_of(n, is_late));
@@ -203,7 +203,7 @@ static void print_report(const struct metrics *m, const struct health *h,
 	strvec_clear(&warnings);
 }
 
-static int report(const struct metrics *m, _Bool is_json)
+static int report(const struct metrics *m, bool is_json)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -242,7 +242,7 @@ int snapshotd_cmd_status(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
 	struct err why = ERR_INIT, e = ERR_INIT;
-	_Bool healthy = 0;
+	bool healthy = false;
 
 	(void)argc;
 	(void)argv;

@@ -8,7 +8,7 @@
 #include "util/net/httpd.h"
 
 int status_daemon_fetch(const struct settings *s, struct buf *out,
-                        _Bool *out_healthy, struct err *e)
+                        bool *out_healthy, struct err *e)
 {
 	const struct http_options o = { .name = NULL };
 	const char *host = s->listen[0] == ':' ? "127.0.0.1" : "";

@@ -7,6 +7,6 @@
 /* Append the daemon's report to `out`, as JSON if `s` says so.  This blocks for
  * up to ten seconds, and fails only if there is no report. */
 int status_daemon_fetch(const struct settings *s, struct buf *out,
-                        _Bool *out_healthy, struct err *e) MUST_USE;
+                        bool *out_healthy, struct err *e) MUST_USE;
 
 #endif

@@ -37,12 +37,12 @@ static int ask(struct fleet_host *h, void *arg, struct err *e)
 	return unmanaged_daemon_status(h, &r->answers[h->number], e);
 }
 
-static _Bool is_from_daemon(const struct json *status)
+static bool is_from_daemon(const struct json *status)
 {
 	return status != NULL && json_find(status, "unreachable") == NULL;
 }
 
-static _Bool is_ok(const struct host_row *row)
+static bool is_ok(const struct host_row *row)
 {
 	return strcmp(row->state, "ok") == 0;
 }
@@ -103,12 +103,12 @@ static const char *reason_of(const struct fleet_host *h,
 	                                                   : "unreachable");
 }
 
-static _Bool has_row(const struct report *r, const char *member)
+static bool has_row(const struct report *r, const char *member)
 {
 	for (size_t i = 0; i < r->count; i++)
 		if (strcmp(r->rows[i].member, member) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Hosts need not be named like their members, so members count as omitted only
@@ -149,7 +149,7 @@ static int add_rows(struct report *r, const struct fleet *f, struct err *e)
 /* ---- warnings ---- */
 
 /* A daemon of an earlier release does not report its recipients. */
-static _Bool has_recipients(const struct json *status)
+static bool has_recipients(const struct json *status)
 {
 	return is_from_daemon(status) &&
 	       json_find(status, "recipients_crc") != NULL;
@@ -180,8 +180,8 @@ static void warn_about_recipients(struct report *r)
 }
 
 /* Has another daemon since found the backups that a warning of `d` misses? */
-static _Bool is_outdated(const struct report *r, const struct json *d,
-                         const char *warning)
+static bool is_outdated(const struct report *r, const struct json *d,
+                        const char *warning)
 {
 	const char *name = strstr(warning, OFFSITE_NODE_WARNING);
 
@@ -196,9 +196,9 @@ static _Bool is_outdated(const struct report *r, const struct json *d,
 		if (json_lookup_flag(node, "active") &&
 		    json_lookup_number(other, "checked", 0) >=
 		    json_lookup_number(d, "checked", 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The daemons that share a destination repeat each other's warnings. */
@@ -254,7 +254,7 @@ static void print_json(const struct report *r, struct buf *b)
 		struct buf own = BUF_INIT(BUF_MAX_TEXT);
 
 		if (w->status != NULL)
-			json_print(w->status, &own, 0);
+			json_print(w->status, &own, false);
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "host", w->host[0] != '\0' ? w->host : NULL);
 		jsonout_str(&o, "member",

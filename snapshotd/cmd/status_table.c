@@ -46,7 +46,7 @@ void status_table_print(struct strvec *cells, struct buf *b)
 	strvec_clear(cells);
 }
 
-int status_table_finish(struct buf *report, _Bool is_healthy)
+int status_table_finish(struct buf *report, bool is_healthy)
 {
 	struct err e = ERR_INIT;
 

@@ -87,7 +87,7 @@ static int check_reach(struct backup_set *set, const struct catalog_entry *en,
 	if (rc == 0)
 		rc = recovery_unusable_check_newest(
 			m, timeline, path.found ? path.point.revision
-			                        : en->revision, 1, e);
+			                        : en->revision, true, e);
 	recovery_path_clear(&path);
 	return rc;
 }
@@ -127,7 +127,7 @@ static void fail(struct batch *b, const char *name, struct err *e)
 	note_error(b, e->kind);
 }
 
-static void note_checked(struct batch *b, const char *name, _Bool has_failed)
+static void note_checked(struct batch *b, const char *name, bool has_failed)
 {
 	char shown[ESCAPE_LINES_MAX];
 
@@ -230,7 +230,7 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 	                 l->destination == NULL &&
 	                 (access(arg, F_OK) == 0 ||
 	                  location_is_destination(&l->options, arg, e) == 1) &&
-	                 !locator_has_snapshot(l, arg, 0);
+	                 !locator_has_snapshot(l, arg, false);
 	if (selection_find(&b->sel, arg, e) < 0 ||
 	    (ref->is_location && backup_set_list(ref->set, e) < 0))
 		return -1;
@@ -272,12 +272,12 @@ int snapshotd_cmd_verify(void *config, int argc, char **argv)
 		rc = age_key_read(&keys, b.s->identity, &e);
 	age_key_clear(&keys);
 	selection_init(&b.sel, b.s);
-	b.sel.locator.stored_only = 0;
+	b.sel.locator.stored_only = false;
 	jsonout_list(&o, NULL);
 	for (int i = 0; rc == 0 && i < argc && settings_stop == 0; i++)
 		if (check_argument(&b, argv[i], &e) < 0) {
 			fail(&b, argv[i], &e);
-			note_checked(&b, argv[i], 1);
+			note_checked(&b, argv[i], true);
 		}
 	if (rc == 0 && argc == 0)
 		rc = check_argument(&b, NULL, &e);

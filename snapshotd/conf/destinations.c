@@ -18,7 +18,7 @@ const struct destination *destinations_at(const struct settings *s, size_t i)
 	return (const struct destination *)s->dests.list + i;
 }
 
-static _Bool is_at(const struct destination *p, const char *where)
+static bool is_at(const struct destination *p, const char *where)
 {
 	return p->at != NULL && destination_compare_urls(p->at, where) == 0;
 }
@@ -28,8 +28,8 @@ const struct destination *destinations_of_dir(const struct settings *s,
                                               const char *dir)
 {
 	char real[PATH_MAX];
-	const _Bool resolved = s->dests.count > 0 &&
-	                       realpath(dir, real) != NULL;
+	const bool resolved = s->dests.count > 0 &&
+	                      realpath(dir, real) != NULL;
 
 	for (size_t i = 0; i < s->dests.count; i++) {
 		const struct destination *p = destinations_at(s, i);
@@ -177,7 +177,7 @@ void destinations_warn(const struct settings *s, const struct destination *all,
 
 /* ---- mounts ---- */
 
-static _Bool is_on_device_of(const struct stat *dir, const char *path)
+static bool is_on_device_of(const struct stat *dir, const char *path)
 {
 	struct stat other;
 
@@ -208,7 +208,7 @@ static int check_mount(const struct settings *s, const struct store *to,
 	}
 	buf_printf(&text, "%s\n", path);
 	if (access(record, F_OK) < 0)
-		(void)!atomic_file_save(record, &text, 0600, 1, &unsaved);
+		(void)!atomic_file_save(record, &text, 0600, true, &unsaved);
 	buf_close(&text);
 	return 0;
 }

@@ -24,7 +24,7 @@ static int find(const struct settings *s, struct distro_etcd *out,
 	return found == 1 && distro_check_access(out, e) < 0 ? -1 : found;
 }
 
-static _Bool is_default(const char *url)
+static bool is_default(const char *url)
 {
 	return strncmp(url, "http:", 5) == 0 &&
 	       etcd_endpoints_is_loopback(url) && str_has_suffix(url, ":2379");
@@ -45,7 +45,7 @@ int discovery_probe(const struct settings *s,
 static int adopt(struct settings *s, struct err *e)
 {
 	const struct distro_etcd *d = &s->discovery.etcd;
-	const _Bool peer = s->peer_cert == NULL;
+	const bool peer = s->peer_cert == NULL;
 	const struct {
 		char **setting;
 		const char *value;
@@ -70,7 +70,7 @@ static int adopt(struct settings *s, struct err *e)
 		free(*all[i].setting);
 		*all[i].setting = copy;
 	}
-	s->discovery.found = 1;
+	s->discovery.found = true;
 	return 0;
 }
 
@@ -84,16 +84,16 @@ static int refuse_none(const char *root, struct err *e)
 
 /* Commands for the default endpoint worked before discovery existed.  Their
  * archives must not start to contain private keys. */
-static _Bool has_node_files(const struct settings *s)
+static bool has_node_files(const struct settings *s)
 {
 	return s->format == 0 && !is_default(s->discovery.etcd.endpoint) &&
 	       cli_has_word("kubeadm kubespray",
 	                    s->discovery.etcd.distribution);
 }
 
-static _Bool copies_plaintext(const struct settings *s)
+static bool copies_plaintext(const struct settings *s)
 {
-	_Bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
+	bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
 
 	return copies && (s->recipients == NULL || s->recipients[0] == '\0');
 }
@@ -108,7 +108,7 @@ static void choose_node_files(struct settings *s)
 {
 	struct settings_discovery *d = &s->discovery;
 	struct err ignored = ERR_INIT;  /* the connection works without it */
-	_Bool named;
+	bool named;
 	int found;
 
 	if (settings_node_files(s) != SETTINGS_NODE_FILES_AUTO ||
@@ -131,7 +131,7 @@ static void choose_node_files(struct settings *s)
 		d->omission = OMITTED "copies are not encrypted; set "
 		              "'recipients', or set 'node_files' to 'off'";
 	else
-		d->named_node = 1;
+		d->named_node = true;
 }
 
 static int discover(struct settings *s, struct err *e)
@@ -168,7 +168,7 @@ static int discover(struct settings *s, struct err *e)
 	return found;
 }
 
-_Bool discovery_wants_node_files(const struct settings *s)
+bool discovery_wants_node_files(const struct settings *s)
 {
 	enum settings_node_files mode = settings_node_files(s);
 
@@ -199,13 +199,13 @@ int discovery_apply(struct settings *s, struct err *e)
 	return check_copies(s, e);
 }
 
-_Bool discovery_has_changed(struct settings *s)
+bool discovery_has_changed(struct settings *s)
 {
 	struct settings_discovery *d = &s->discovery;
 	struct err ignored = ERR_INIT;  /* it was logged the first time */
 
 	if (!d->pending || clock_monotonic_ms() - d->checked_ms < RETRY_MS)
-		return 0;
+		return false;
 	d->checked_ms = clock_monotonic_ms();
 	d->pending = find(s, &d->etcd, &ignored) != 1;
 	return !d->pending;

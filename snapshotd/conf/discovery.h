@@ -20,7 +20,7 @@ int discovery_probe(const struct settings *s,
                     struct etcd_maintenance_status *out,
                     struct err *e) MUST_USE;
 /* Do snapshots include the node files (work/node_backup.h)? */
-_Bool discovery_wants_node_files(const struct settings *s);
+bool discovery_wants_node_files(const struct settings *s);
 /* Print the result to standard error in one line. */
 void discovery_report(const struct settings *s);
 /* If the connection was not discovered, say whether snapshots of a kubeadm or
@@ -32,6 +32,6 @@ void discovery_print(const struct settings *s, FILE *to);
 void discovery_log(const struct settings *s);
 /* Has the etcd appeared that a pending discovery did not find?  The files are
  * read at most every few seconds. */
-_Bool discovery_has_changed(struct settings *s);
+bool discovery_has_changed(struct settings *s);
 
 #endif

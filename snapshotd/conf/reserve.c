@@ -12,7 +12,7 @@ void reserve_warn(const struct settings *s, uint64_t db_bytes,
 	char text[DISK_SPACE_TEXT];
 	struct err e = ERR_INIT;
 
-	automatic.automatic = 1;
+	automatic.automatic = true;
 	if (disk_space_read(&rule, s->dir, &space, &e) < 0 ||
 	    disk_space_read(&automatic, s->dir, &advised, &e) < 0) {
 		strvec_add(out, "%s", e.text);
@@ -32,12 +32,12 @@ int reserve_check_copy(const struct settings *s, const struct store *to,
                        uint64_t bytes, struct err *e)
 {
 	struct disk_space_rule rule = settings_space_rule(s, 0);
-	const _Bool is_configured = !rule.automatic;
+	const bool is_configured = !rule.automatic;
 	struct disk_space space;
 
 	if (to->path == NULL)
 		return 0;
-	rule.automatic = 1;
+	rule.automatic = true;
 	if (disk_space_read(&rule, to->path, &space, e) < 0)
 		return -1;
 	/* Some FUSE file systems report no size. */
@@ -45,6 +45,6 @@ int reserve_check_copy(const struct settings *s, const struct store *to,
 		return 0;
 	/* A larger setting was chosen for the snapshot directory's disk. */
 	if (is_configured && rule.bytes < space.reserve_bytes)
-		rule.automatic = 0;
+		rule.automatic = false;
 	return disk_space_check(&rule, to->path, bytes, e);
 }

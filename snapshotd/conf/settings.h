@@ -18,14 +18,14 @@
 /* The result of discovery_apply(). */
 struct settings_discovery {
 	/* The connection settings were taken from the field `etcd` below. */
-	_Bool found;
-	_Bool pending;                  /* an etcd may still appear */
+	bool found;
+	bool pending;                   /* an etcd may still appear */
 	int64_t checked_ms;
 	struct distro_etcd etcd;
 	struct err warning;             /* why the default is used instead */
 	/* ETCDCTL_ variables name the etcd of this kubeadm or kubespray node,
 	 * and snapshots include its files. */
-	_Bool named_node;
+	bool named_node;
 	const char *omission;           /* why they lack such files, or NULL */
 };
 
@@ -40,7 +40,7 @@ struct settings_install {
 	char *ssh, *key_file;
 	struct destination destination; /* `at` may also be a name */
 	uint64_t timeout_factor;
-	_Bool is_request;               /* this is a host of --ssh */
+	bool is_request;                /* this is a host of --ssh */
 };
 
 struct settings {
@@ -60,10 +60,10 @@ struct settings {
 	char *node_files;
 	int format, compression;
 	uint64_t reserve_bytes;         /* use settings_space_rule() */
-	_Bool allow_lower_revision, new_cluster, without_leader, low_priority;
-	_Bool accept_reset;
+	bool allow_lower_revision, new_cluster, without_leader, low_priority;
+	bool accept_reset;
 	int64_t wait_compare_ms;
-	_Bool full_compare;
+	bool full_compare;
 	char *full_compare_at;          /* cron, or "off" */
 	/* schedule */
 	int64_t interval_ms;
@@ -73,7 +73,7 @@ struct settings {
 	uint64_t retries;
 	/* retention */
 	struct retention_rules keep;
-	_Bool delete_named;             /* prune named snapshots too */
+	bool delete_named;              /* prune named snapshots too */
 	int64_t changes_ms;             /* PITR window; 0 disables the log */
 	/* destinations */
 	struct cli_rows dests;          /* of struct destination */
@@ -88,12 +88,12 @@ struct settings {
 	/* monitoring and output */
 	char *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
-	_Bool json, dry_run, check, quiet;
-	_Bool skip_snapshot;            /* for defrag */
-	_Bool has_jitter;               /* it was set explicitly */
-	_Bool has_endpoints;            /* endpoints were set explicitly */
-	_Bool has_connection;           /* endpoints or a TLS file were set */
-	_Bool connection_from_env;      /* only by ETCDCTL_ variables */
+	bool json, dry_run, check, quiet;
+	bool skip_snapshot;             /* for defrag */
+	bool has_jitter;                /* it was set explicitly */
+	bool has_endpoints;             /* endpoints were set explicitly */
+	bool has_connection;            /* endpoints or a TLS file were set */
+	bool connection_from_env;       /* only by ETCDCTL_ variables */
 };
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */

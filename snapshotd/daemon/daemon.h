@@ -23,9 +23,9 @@ struct daemon_shared {
 
 /* The state of TASK_UPLOAD for one destination. */
 struct daemon_upload {
-	_Bool was_woken;                /* by a snapshot or a reload */
-	_Bool prunes;                   /* until such a run has succeeded */
-	_Bool may_repair, reads_back;   /* in the next or the current run */
+	bool was_woken;                 /* by a snapshot or a reload */
+	bool prunes;                    /* until such a run has succeeded */
+	bool may_repair, reads_back;    /* in the next or the current run */
 	int64_t read_back_ms;           /* when that is due */
 	int64_t failed_drill_at;        /* the last one that was followed up */
 	struct throttle repairs;
@@ -33,7 +33,7 @@ struct daemon_upload {
 	/* The change log when the last run began. */
 	unsigned chains;
 	uint64_t since, shipped, logs_repaired;
-	_Bool is_catching_up;           /* it had not been uploaded yet */
+	bool is_catching_up;            /* it had not been uploaded yet */
 	uint64_t repaired, unrepaired;  /* snapshots */
 };
 
@@ -59,7 +59,7 @@ struct daemon {
 		char newest[STORE_NAME_MAX + 1];
 		int64_t newest_at;
 		/* This node's newest snapshot has other recipients. */
-		_Bool has_former_keys;
+		bool has_former_keys;
 		uint32_t checksum;      /* of the listing */
 		int64_t watch_ms;       /* when to compare that again */
 	} dir;
@@ -68,7 +68,7 @@ struct daemon {
 	struct {
 		/* dir.newest when the task was last started. */
 		char tried[STORE_NAME_MAX + 1];
-		_Bool unfinished;
+		bool unfinished;
 	} usage;
 	struct {
 		struct debounce all, keys;
@@ -79,38 +79,38 @@ struct daemon {
 		char handled_keys[DIGEST_HEX + 1];
 		int64_t unsaved_ms;     /* since when they differ, or 0 */
 		int64_t requested_ms, retry_ms;
-		_Bool had_api_server, warned;
+		bool had_api_server, warned;
 	} files;
 	struct {
 		struct schedule schedule;
 		struct schedule_state state;
 		struct schedule_plan plan;      /* as last logged */
-		_Bool planned;
+		bool planned;
 		struct maintenance_window window;
-		_Bool requested;        /* by SIGUSR1 */
-		_Bool files_changed;    /* requested by TASK_NODE_FILES */
-		_Bool withheld;         /* requested by TASK_UPLOAD */
+		bool requested;         /* by SIGUSR1 */
+		bool files_changed;     /* requested by TASK_NODE_FILES */
+		bool withheld;          /* requested by TASK_UPLOAD */
 		/* When the newest snapshot or the current recovery window was
 		 * found lost, or 0. */
 		int64_t lost_ms;
-		_Bool is_needed;        /* to complete a destination */
+		bool is_needed;         /* to complete a destination */
 		struct throttle replacements;   /* for these two reasons */
 		/* Requested by the maintenance window. */
-		_Bool full_compare;
+		bool full_compare;
 		int64_t taken_ms;       /* the last success */
 		/* Its start, and when the settings were last applied. */
 		int64_t begun_ms, configured_ms;
 		unsigned chains;        /* chains that have a base snapshot */
 		unsigned deferred;      /* the last chain logged as deferred */
 		/* The last attempt found no member to read from. */
-		_Bool missed_etcd;
+		bool missed_etcd;
 		unsigned connections;   /* of the change log, at its start */
 	} snapshot;
 	struct {
 		/* Of a snapshot that waits for disk space, or 0. */
 		uint64_t needed_bytes;
 		int64_t check_ms, prune_ms;     /* when each is allowed again */
-		_Bool warned;
+		bool warned;
 	} space;
 	struct {
 		int event;              /* eventfd, signalled after startup */
@@ -120,11 +120,11 @@ struct daemon {
 	struct {
 		struct health health;   /* as last evaluated */
 		struct lock lock;       /* PING_LOCK, held until exit */
-		_Bool locked;
+		bool locked;
 	} ping;
 	struct {
 		struct host_dns host;
-		_Bool failing;
+		bool failing;
 	} dns;
 	/* The destination of each shared->ship entry, or "" if it does not
 	 * receive the change log. */

@@ -22,7 +22,7 @@ void debounce_see(struct debounce *b, const char *checksum, int64_t now_ms)
 	b->since_ms = now_ms;
 }
 
-_Bool debounce_fire(struct debounce *b, int64_t now_ms)
+bool debounce_fire(struct debounce *b, int64_t now_ms)
 {
 	const unsigned allowed = BURST + b->steady;
 	int64_t quiet_ms = b->count < BURST ? BURST_QUIET_MS : QUIET_MS;
@@ -30,9 +30,9 @@ _Bool debounce_fire(struct debounce *b, int64_t now_ms)
 	if (b->count > allowed)
 		quiet_ms <<= b->count - allowed;
 	if (now_ms - b->since_ms < quiet_ms)
-		return 0;
+		return false;
 	b->since_ms = now_ms;
 	if (b->count < allowed + DOUBLINGS_MAX)
 		b->count++;
-	return 1;
+	return true;
 }

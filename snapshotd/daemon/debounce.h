@@ -19,6 +19,6 @@ struct debounce {
 /* Record the current checksum. */
 void debounce_see(struct debounce *b, const char *checksum, int64_t now_ms);
 /* Return true, and count a snapshot, if the quiet period is over. */
-_Bool debounce_fire(struct debounce *b, int64_t now_ms);
+bool debounce_fire(struct debounce *b, int64_t now_ms);
 
 #endif

@@ -70,8 +70,8 @@ int directory_read(struct daemon *d, struct err *e)
 	struct repository repo = REPOSITORY_INIT;
 	struct err why = ERR_INIT;
 	const struct catalog_entry *newest;
-	const _Bool was_lost = d->metrics.data_loss[0] != '\0';
-	const _Bool was_current = d->metrics.history.spans.is_current;
+	const bool was_lost = d->metrics.data_loss[0] != '\0';
+	const bool was_current = d->metrics.history.spans.is_current;
 
 	d->dir.checksum = read_checksum(d->settings->dir);
 	d->metrics.dir_error[0] = '\0';
@@ -174,7 +174,7 @@ void directory_prune(struct daemon *d)
 	directory_reread(d);
 }
 
-void directory_update(struct daemon *d, _Bool verified, _Bool changed)
+void directory_update(struct daemon *d, bool verified, bool changed)
 {
 	if (!verified)
 		directory_reread(d);

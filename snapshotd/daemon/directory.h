@@ -18,6 +18,6 @@ void directory_prune(struct daemon *d);
 /* React to the result of a task.  A newly `verified` snapshot triggers pruning
  * and a check of the change log.  A `changed` snapshot triggers uploads, and
  * pruning too if its comparison is deferred. */
-void directory_update(struct daemon *d, _Bool verified, _Bool changed);
+void directory_update(struct daemon *d, bool verified, bool changed);
 
 #endif

@@ -53,11 +53,11 @@ int64_t maintenance_window_gap_s(const struct maintenance_window *w)
 	return FRESH_S + gap_s + SPREAD_S;
 }
 
-_Bool maintenance_window_is_due(struct maintenance_window *w,
-                                const struct metrics *m, int64_t now)
+bool maintenance_window_is_due(struct maintenance_window *w,
+                               const struct metrics *m, int64_t now)
 {
 	if (w->next == 0 || now < w->next)
-		return 0;
+		return false;
 	w->next = next_window(w, now);
 	return m->archives[VERDICT_UNPROVEN] > 0 &&
 	       now - m->verified.wall > FRESH_S;

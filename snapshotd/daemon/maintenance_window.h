@@ -22,7 +22,7 @@ int maintenance_window_init(struct maintenance_window *w,
  * they are off. */
 int64_t maintenance_window_gap_s(const struct maintenance_window *w);
 /* Return true once per window, if a full comparison is needed. */
-_Bool maintenance_window_is_due(struct maintenance_window *w,
-                                const struct metrics *m, int64_t now);
+bool maintenance_window_is_due(struct maintenance_window *w,
+                               const struct metrics *m, int64_t now);
 
 #endif

@@ -128,7 +128,7 @@ static void finish(struct task *t)
 
 	(void)memset(&r, 0, sizeof(r));
 	if (child_finish(&t->child, &r, sizeof(r), &r.any.err) < 0)
-		r.any.ok = 0;
+		r.any.ok = false;
 	t->type->finish(t, &r);
 }
 

@@ -28,7 +28,7 @@ enum task_id {
 };
 
 struct task_snapshot_result {
-	_Bool ok;                       /* a snapshot was published */
+	bool ok;                        /* a snapshot was published */
 	struct err err;
 	enum verdict verdict;
 	uint64_t revision, file_bytes;
@@ -54,26 +54,26 @@ union task_result {
 	struct drill_result drill;
 	struct consistency_wait_result consistency;
 	struct {
-		_Bool ok;
+		bool ok;
 		struct err err;
 		struct changelog_verify check;
 	} verify_log;
 	struct {
-		_Bool ok;
+		bool ok;
 		struct err err;
 		struct database_status database;
 		struct task_quotas known;
 	} quota;
 	struct {
-		_Bool ok;
+		bool ok;
 		struct err err;
 		struct database_status_parts parts;
 	} usage;
 	struct {
-		_Bool ok;
+		bool ok;
 		struct err err;
 		struct node_changes now;
-		_Bool saved;            /* the newest snapshot has them */
+		bool saved;             /* the newest snapshot has them */
 	} files;
 };
 
@@ -88,11 +88,11 @@ struct task {
 };
 
 struct task_type {
-	_Bool per_destination;
+	bool per_destination;
 	enum { TASK_NORMAL, TASK_CONFIGURABLE, TASK_LOW } priority;
 	/* When stopped, the task gets WAIT_LAST_CHANGES to finish its
 	 * uploads. */
-	_Bool flushes;
+	bool flushes;
 	/* Optional: set up after startup and after each reload. */
 	void (*configure)(struct daemon *d);
 	/* Return the time until an idle task is due, or TASK_NEVER.  It is

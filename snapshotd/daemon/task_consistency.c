@@ -37,7 +37,7 @@ static void run(const struct task *t, union task_result *out)
 static void finish(struct task *t, union task_result *result)
 {
 	const struct consistency_wait_result *r = &result->consistency;
-	_Bool found = r->verified + r->diverged + r->unproven > 0;
+	bool found = r->verified + r->diverged + r->unproven > 0;
 
 	if (!r->ok)
 		task_log_error(t, LOG_WARN_LINE, "compare-failed", &r->err);

@@ -61,7 +61,7 @@ static void write_record(const struct daemon *d)
 	jsonout_end(&o);
 	(void)snprintf(path, sizeof(path), "%s/" RECORD_FILE,
 	               d->settings->dir);
-	if (atomic_file_save(path, &text, 0600, 1, &e) < 0)
+	if (atomic_file_save(path, &text, 0600, true, &e) < 0)
 		log_say(LOG_WARN_LINE, "drill-not-noted",
 		        LOG_TEXT("error", e.text));
 	buf_close(&text);

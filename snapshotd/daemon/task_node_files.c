@@ -58,23 +58,23 @@ static void note_saved(struct daemon *d, const struct node_changes *now)
 	(void)strcpy(d->files.newest, d->dir.newest);
 	(void)strcpy(d->files.handled_keys, now->keys);
 	d->files.unsaved_ms = d->files.requested_ms = 0;
-	d->files.warned = 0;
+	d->files.warned = false;
 }
 
-static _Bool needs_snapshot(struct daemon *d, const struct node_changes *now,
-                            int64_t ms)
+static bool needs_snapshot(struct daemon *d, const struct node_changes *now,
+                           int64_t ms)
 {
 	/* The manifest was moved away to stop the API server.  A snapshot would
 	 * lack it, and the keys that it names. */
 	if (d->files.had_api_server && !now->has_api_server)
-		return 0;
+		return false;
 	/* The requested snapshot has failed. */
 	if (d->files.requested_ms > d->snapshot.taken_ms) {
 		if (ms - d->files.requested_ms < d->files.retry_ms)
-			return 0;
+			return false;
 		if (d->files.retry_ms < RETRY_MAX_MS / 2)
 			d->files.retry_ms *= 2;
-		return 1;
+		return true;
 	}
 	d->files.retry_ms = RETRY_MS;
 	/* Keys have their own quiet period, which no other file prolongs. */
@@ -93,10 +93,10 @@ static void note_unsaved(struct daemon *d, const struct node_changes *now,
 		        strcmp(d->files.handled_keys, now->keys) != 0));
 		(void)strcpy(d->files.handled_keys, now->keys);
 		d->files.requested_ms = ms;
-		d->snapshot.files_changed = 1;
+		d->snapshot.files_changed = true;
 	} else if (!d->files.warned &&
 	           ms - d->files.unsaved_ms >= UNSAVED_WARN_MS) {
-		d->files.warned = 1;
+		d->files.warned = true;
 		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", "no "
 		        "snapshot has the current node files yet; when they "
 		        "are final, run 'lifeboat snapshot save'"));

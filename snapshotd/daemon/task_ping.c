@@ -31,7 +31,7 @@ static void configure(struct daemon *d)
 		return;
 	}
 	lock_drop(&d->ping.lock);
-	d->ping.locked = 0;
+	d->ping.locked = false;
 }
 
 static int64_t until_due(struct task *t)

@@ -59,7 +59,8 @@ static int measure(const struct settings *s, struct etcd_client *c,
 		                                        out->size, out->quota))
 			continue;
 		*out = (struct database_status){
-			.known = 1, .size = is.db_size, .in_use = is.db_in_use,
+			.known = true, .size = is.db_size,
+			.in_use = is.db_in_use,
 			.quota = quota, .no_space = is.no_space,
 		};
 	}
@@ -84,7 +85,7 @@ static void finish(struct task *t, union task_result *r)
 {
 	struct database_status *status = &t->daemon->metrics.database;
 	const struct database_status_parts parts = status->parts;
-	const _Bool warned = database_status_warns(status);
+	const bool warned = database_status_warns(status);
 	char text[DATABASE_STATUS_TEXT];
 
 	t->due_ms = clock_monotonic_ms() + EVERY_MS;

@@ -8,7 +8,7 @@
 
 enum { RESTART_MAX_MS = 30000 };
 
-static _Bool is_enabled(const struct daemon *d, size_t i)
+static bool is_enabled(const struct daemon *d, size_t i)
 {
 	return d->settings->changes_ms != 0 &&
 	       !destinations_at(d->settings, i)->snapshots_only;
@@ -104,7 +104,7 @@ static void report_lag(const struct task *t)
 }
 
 const struct task_type task_ship = {
-	.per_destination = 1, .flushes = 1,
+	.per_destination = true, .flushes = true,
 	.configure = configure, .wait_ms = until_due, .run = run,
 	.finish = finish, .refresh = refresh, .at_exit = report_lag,
 };

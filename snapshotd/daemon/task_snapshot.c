@@ -38,7 +38,7 @@ static void log_plan(struct daemon *d, const struct schedule_plan *p)
 	    p->reason == d->snapshot.plan.reason)
 		return;
 	d->snapshot.plan = *p;
-	d->snapshot.planned = 1;
+	d->snapshot.planned = true;
 	log_say(LOG_INFO_LINE, "next", LOG_TEXT("at", at),
 	        LOG_TEXT("reason", schedule_word(p->reason)),
 	        LOG_TEXT("why", p->why));
@@ -74,7 +74,7 @@ static int64_t until_restore_settles(struct daemon *d)
 	return left;
 }
 
-static _Bool is_on_new_timeline(const struct daemon *d)
+static bool is_on_new_timeline(const struct daemon *d)
 {
 	return d->dir.timeline != 0 &&
 	       d->dir.timeline != d->shared->capture.timeline;
@@ -117,7 +117,7 @@ static int64_t until_base_due(struct daemon *d)
 }
 
 /* One snapshot with the current settings is enough. */
-static _Bool needs_new_keys(const struct daemon *d)
+static bool needs_new_keys(const struct daemon *d)
 {
 	return d->dir.has_former_keys &&
 	       d->snapshot.begun_ms < d->snapshot.configured_ms;
@@ -142,7 +142,7 @@ static const char *why_needed(const struct daemon *d)
 	       ? "a destination cannot restore the current state" : NULL;
 }
 
-static _Bool is_replacement(const struct daemon *d)
+static bool is_replacement(const struct daemon *d)
 {
 	return why_needed(d) != NULL && !needs_new_keys(d);
 }
@@ -176,7 +176,7 @@ static int64_t until_due(struct task *t)
 	log_plan(d, &p);
 	if (maintenance_window_is_due(&d->snapshot.window, &d->metrics,
 	                              state->now.wall))
-		d->snapshot.full_compare = 1;
+		d->snapshot.full_compare = true;
 	if (ms > 0)
 		return ms;
 	if (d->snapshot.requested || d->snapshot.full_compare ||
@@ -195,7 +195,7 @@ enum {
 	PRUNE_MS = 60000,
 };
 
-static _Bool is_blocked(const struct daemon *d)
+static bool is_blocked(const struct daemon *d)
 {
 	struct err refusal = ERR_INIT;  /* the snapshot has reported it */
 
@@ -211,7 +211,7 @@ static int64_t free_space_watch(struct daemon *d)
 {
 	const int64_t now = clock_monotonic_ms();
 	const char *warning = d->metrics.space_warning;
-	const _Bool waits = d->space.needed_bytes > 0;
+	const bool waits = d->space.needed_bytes > 0;
 
 	if (now < d->space.check_ms)
 		return waits ? d->space.check_ms - now : TASK_NEVER;
@@ -275,8 +275,8 @@ static void started(struct task *t)
 			throttle_note(&d->snapshot.replacements, t->started_ms);
 	}
 	d->snapshot.connections = d->shared->capture.connections;
-	d->snapshot.requested = d->snapshot.full_compare = 0;
-	d->snapshot.files_changed = d->snapshot.withheld = 0;
+	d->snapshot.requested = d->snapshot.full_compare = false;
+	d->snapshot.files_changed = d->snapshot.withheld = false;
 }
 
 static void configure(struct daemon *d)
@@ -295,7 +295,7 @@ static void fill(struct task_snapshot_result *out, const struct take_result *r)
 	char label[ETCD_CLUSTER_LABEL];
 	size_t len = 0;
 
-	out->ok = 1;
+	out->ok = true;
 	out->verdict = m->verdict;
 	out->revision = m->revision;
 	out->file_bytes = r->file_bytes;
@@ -332,7 +332,7 @@ static void run(const struct task *t, union task_result *result)
 		o.trigger = d->snapshot.requested ? MANIFEST_MANUAL
 		                                  : MANIFEST_SCHEDULED;
 		/* No operator is present to confirm a new cluster. */
-		o.follow_cluster = 1;
+		o.follow_cluster = true;
 		o.full_compare |= d->snapshot.full_compare;
 		if (repository_save(s, &o, &r, &out->err) == 0)
 			fill(out, &r);
@@ -370,7 +370,7 @@ static void log_result(const struct task_snapshot_result *res, int64_t ms)
 
 /* An unreachable etcd, a held lock and a signal are transient.  Any other error
  * persists until an operator fixes it. */
-static _Bool is_refused(const struct task_snapshot_result *r)
+static bool is_refused(const struct task_snapshot_result *r)
 {
 	return !r->ok && r->err.kind != ERR_REMOTE && r->err.kind != ERR_BUSY &&
 	       r->err.kind != ERR_STOPPED;
@@ -423,7 +423,7 @@ static void finish(struct task *t, union task_result *result)
 	directory_update(d, r->ok && r->verdict == VERDICT_VERIFIED, r->ok);
 	if (r->ok) {
 		d->snapshot.lost_ms = 0;
-		d->snapshot.is_needed = 0;
+		d->snapshot.is_needed = false;
 	}
 }
 

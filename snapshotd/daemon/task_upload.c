@@ -37,13 +37,13 @@ static void configure(struct daemon *d)
 	struct metrics *m = &d->metrics;
 
 	for (size_t i = 0; i < m->destination_count; i++) {
-		m->dests[i].is_unknown = 1;
+		m->dests[i].is_unknown = true;
 		m->dests[i].unknown_until_s = m->configured.mono + m->grace_s;
 		d->uploads[i] =
 			(struct daemon_upload){ .read_back_ms = read_back_ms };
 		reconcile_forget(&d->shared->reconcile[i]);
 	}
-	d->snapshot.is_needed = 0;
+	d->snapshot.is_needed = false;
 	task_reset(d, TASK_UPLOAD);
 }
 
@@ -99,7 +99,7 @@ static void run(const struct task *t, union task_result *out)
 enum { TURNS_S = 900 };
 enum { READ_BACK_ATTEMPTS = 3 };
 
-static _Bool has_log(const struct daemon *d, size_t i)
+static bool has_log(const struct daemon *d, size_t i)
 {
 	return d->ship_names[i][0] != '\0';
 }
@@ -119,7 +119,7 @@ static void destination_state_begin(struct daemon *d, size_t i)
 
 /* Does the destination have all that was uploaded of this node's current chain,
  * and a state that this chain continues? */
-static _Bool continues_log(const struct daemon *d, size_t i)
+static bool continues_log(const struct daemon *d, size_t i)
 {
 	const struct inventory *v = &d->metrics.dests[i].inventory;
 	const struct inventory_node *own =
@@ -149,7 +149,7 @@ static void take_turns(struct daemon *d, size_t i)
 }
 
 static void log_changes(const struct metrics_destination *m,
-                        const struct inventory *now, _Bool had_snapshot)
+                        const struct inventory *now, bool had_snapshot)
 {
 	const struct inventory *was = &m->inventory;
 
@@ -190,13 +190,13 @@ static void destination_state_end(struct daemon *d, size_t i,
 	if (!r->is_read) {
 		if (!m->is_unknown)
 			m->unknown_until_s = now.mono + d->metrics.grace_s;
-		m->is_unknown = 1;
+		m->is_unknown = true;
 		return;
 	}
 	log_changes(m, found, r->had_snapshot);
 	m->inventory = *found;
 	m->checked = now.wall;
-	m->is_unknown = 0;
+	m->is_unknown = false;
 	m->unknown_until_s = 0;
 	m->awaits_snapshot = !r->had_snapshot;
 	m->is_current = continues_log(d, i);
@@ -221,7 +221,7 @@ static void destination_state_refresh(struct daemon *d, size_t i)
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
 
 	if (d->shared->capture.chains != u->chains)
-		m->is_current = 0;
+		m->is_current = false;
 	if (m->is_current)
 		inventory_extend(&m->inventory, d->metrics.node, revision,
 		                 until_ms);
@@ -241,7 +241,7 @@ static void destination_state_refresh(struct daemon *d, size_t i)
 }
 
 /* Did the last reconciliation find all that this node should have there? */
-static _Bool destination_state_is_complete(const struct daemon *d, size_t i)
+static bool destination_state_is_complete(const struct daemon *d, size_t i)
 {
 	const struct metrics_destination *m = &d->metrics.dests[i];
 
@@ -255,7 +255,7 @@ static void started(struct task *t)
 	struct daemon *d = t->daemon;
 
 	if (d->uploads[t->index].chains != d->shared->capture.chains)
-		d->metrics.dests[t->index].is_current = 0;
+		d->metrics.dests[t->index].is_current = false;
 	destination_state_begin(d, t->index);
 	task_sleep(t);
 }
@@ -264,11 +264,11 @@ static void started(struct task *t)
 
 /* A reinstalled node has no record of the lost cluster, so only the destination
  * can show the loss. */
-static void note_data_loss(struct task *t, _Bool lost)
+static void note_data_loss(struct task *t, bool lost)
 {
 	struct metrics *all = &t->daemon->metrics;
 	struct metrics_destination *m = &all->dests[t->index];
-	const _Bool was_known = metrics_data_loss(all) != NULL;
+	const bool was_known = metrics_data_loss(all) != NULL;
 
 	m->data_loss[0] = '\0';
 	if (!lost)
@@ -301,17 +301,17 @@ static void refresh(struct task *t)
 }
 
 /* Would a new snapshot be copied, although the newest one is withheld? */
-static _Bool needs_snapshot(const struct settings *s)
+static bool needs_snapshot(const struct settings *s)
 {
 	struct repository repo = REPOSITORY_INIT;
 	const struct catalog_entry *newest = NULL;
 	struct err ignored = ERR_INIT;  /* the upload fails in the same way */
-	_Bool withheld;
+	bool withheld;
 
 	if ((discovery_wants_node_files(s) &&
 	     (s->recipients == NULL || s->recipients[0] == '\0')) ||
 	    repository_open(&repo, s, &ignored) < 0)
-		return 0;
+		return false;
 	for (size_t i = 0; i < repo.list.count; i++)
 		if (repo.list.entries[i].ours &&
 		    catalog_is_snapshot(&repo.list.entries[i]))
@@ -327,7 +327,7 @@ static void note_failure(struct task *t, const struct upload_result *r)
 {
 	struct daemon *d = t->daemon;
 	/* A snapshot that was completed during the attempt has woken it. */
-	const _Bool woken = t->due_ms == 0;
+	const bool woken = t->due_ms == 0;
 
 	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
 	/* A retry reports only a new error. */
@@ -372,7 +372,7 @@ static void plan_next(struct task *t, const struct reconcile_result *r)
 
 /* A new chain gets its own snapshot, and a snapshot does not replace a change
  * log that cannot be recorded or uploaded. */
-static _Bool lacks_snapshot(const struct daemon *d, size_t i)
+static bool lacks_snapshot(const struct daemon *d, size_t i)
 {
 	const struct inventory *v = &d->metrics.dests[i].inventory;
 	const struct daemon_upload *u = &d->uploads[i];
@@ -402,9 +402,9 @@ static void note_success(struct task *t, const struct reconcile_result *result)
 	/* A new snapshot gets as many rechecks as the previous one. */
 	if (r->copied > r->repaired)
 		u->rechecks = 0;
-	u->prunes = 0;
+	u->prunes = false;
 	plan_next(t, result);
-	d->snapshot.is_needed = 0;
+	d->snapshot.is_needed = false;
 	for (size_t i = 0; i < d->metrics.destination_count; i++)
 		d->snapshot.is_needed |= lacks_snapshot(d, i) &&
 		                         d->tasks[TASK_UPLOAD][i].failures == 0;
@@ -439,7 +439,7 @@ static void finish(struct task *t, union task_result *result)
 }
 
 const struct task_type task_upload = {
-	.per_destination = 1, .priority = TASK_CONFIGURABLE,
+	.per_destination = true, .priority = TASK_CONFIGURABLE,
 	.configure = configure, .wait_ms = until_due, .run = run,
 	.started = started, .finish = finish, .refresh = refresh,
 };

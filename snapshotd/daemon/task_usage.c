@@ -28,7 +28,7 @@ static void started(struct task *t)
 	struct daemon *d = t->daemon;
 
 	(void)memcpy(d->usage.tried, d->dir.newest, sizeof(d->usage.tried));
-	d->usage.unfinished = 1;
+	d->usage.unfinished = true;
 }
 
 static int read_snapshot(const struct daemon *d, const char *name,
@@ -86,7 +86,7 @@ static void finish(struct task *t, union task_result *r)
 	struct database_status_parts *parts = &status->parts;
 	char text[DATABASE_STATUS_TEXT];
 
-	t->daemon->usage.unfinished = 0;
+	t->daemon->usage.unfinished = false;
 	if (r->usage.ok) {
 		*parts = r->usage.parts;
 	} else {
@@ -103,7 +103,7 @@ static void configure(struct daemon *d)
 {
 	if (d->usage.unfinished)
 		d->usage.tried[0] = '\0';
-	d->usage.unfinished = 0;
+	d->usage.unfinished = false;
 }
 
 const struct task_type task_usage = {

@@ -115,7 +115,7 @@ static void finish(struct task *t, union task_result *r)
 	/* The chain cannot be trusted: begin a new one with another member. */
 	task_stop(d, TASK_CAPTURE);
 	task_reset(d, TASK_CAPTURE);
-	d->shared->capture.new_chain = 1;
+	d->shared->capture.new_chain = true;
 	d->capture.endpoint++;
 }
 

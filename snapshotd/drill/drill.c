@@ -33,7 +33,7 @@ enum {
 
 /* A key that fits nothing counts against the backup, because only a drill can
  * show that nobody has the key of a recipient. */
-static _Bool is_bad_file(const struct err *why)
+static bool is_bad_file(const struct err *why)
 {
 	return why->kind == ERR_CORRUPT || why->kind == ERR_FORM ||
 	       drill_failure_is_wrong_key(why);
@@ -41,21 +41,21 @@ static _Bool is_bad_file(const struct err *why)
 
 /* A search for the newest state has failed with `why`.  If every file could be
  * read, the cause is what the files contain, such as a gap. */
-static _Bool search_blames_backup(const struct drill_run *w,
-                                  const struct err *why)
+static bool search_blames_backup(const struct drill_run *w,
+                                 const struct err *why)
 {
 	const struct recovery_points_faults *faults = &w->set->points.faults;
 	const struct catalog *all = &w->set->snapshots;
 
 	if (is_bad_file(why))
-		return 1;
+		return true;
 	if (why->kind != ERR_REFUSED && why->kind != ERR_MISSING)
-		return 0;
+		return false;
 	if (faults->count > 0)
 		return is_bad_file(&faults->list[0]);
 	for (size_t i = 0; i < all->count; i++)
 		if (catalog_is_unknown(&all->entries[i]))
-			return 0;
+			return false;
 	return w->out->is_latest && !disk_space_was_short(why);
 }
 
@@ -100,12 +100,12 @@ static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
 
 	target.out_time_ms = &w->out->data_ms;
 	if (w->bar != NULL)
-		progress_hide(w->bar, 1);       /* the replay has its own */
+		progress_hide(w->bar, true);    /* the replay has its own */
 	rc = pitr_open(&target, w->ref, w->s->identity,
 	               w->is_manual ? print_warning : print_nothing, &used,
 	               out_fd, e);
 	if (w->bar != NULL)
-		progress_hide(w->bar, 0);
+		progress_hide(w->bar, false);
 	if (rc < 0)
 		return -1;
 	en = backup_set_entry(w->set, &used);
@@ -151,7 +151,7 @@ static int fetch(struct drill_run *w, const struct pitr *target,
 static int locate_etcd(struct drill_run *w, struct err *e)
 {
 	const char *path = w->s->drill_etcd;
-	const _Bool is_relative = path[0] != '/' && strchr(path, '/') != NULL;
+	const bool is_relative = path[0] != '/' && strchr(path, '/') != NULL;
 	char cwd[PATH_MAX] = "";
 
 	if (is_relative && getcwd(cwd, sizeof(cwd)) == NULL)
@@ -184,12 +184,12 @@ static int run_inside(struct drill_run *w, const struct atomic_dir *work,
 static int try_one(struct drill_run *w, const struct pitr *target,
                    struct err *e)
 {
-	const _Bool copies = target != NULL || !w->is_in_place;
+	const bool copies = target != NULL || !w->is_in_place;
 	struct atomic_dir work = ATOMIC_DIR_INIT;
 	char path[PATH_MAX], file[PATH_MAX];
 	int rc;
 
-	w->bad_data = 0;
+	w->bad_data = false;
 	w->out->data_ms = 0;
 	if (w->bar != NULL)
 		progress_expect(w->bar, w->base.image_bytes);
@@ -243,7 +243,7 @@ static int choose(struct drill_run *w, struct err *e)
 
 /* Keep the first reason why the change log cannot be relied on. */
 static void note_changes(struct drill_run *w, const struct err *why,
-                         _Bool blames_backup)
+                         bool blames_backup)
 {
 	if (why->kind == ERR_NONE || w->out->changes.kind != ERR_NONE)
 		return;
@@ -262,7 +262,7 @@ static void judge_incomplete(struct drill_run *w, const struct pitr_plan *plan)
 	w->out->skips_snapshot =
 		catalog_skipped(&w->set->snapshots, plan->base, skipped);
 	if (!w->is_manual || (!w->is_destination && w->out->skips_snapshot)) {
-		w->out->is_latest = 0;
+		w->out->is_latest = false;
 		return;
 	}
 	if (why.kind == ERR_MISSING)
@@ -280,7 +280,7 @@ static int note_replaced_snapshot(struct drill_run *w, const char *name)
 	w->out->err = *why;
 	if (!is_bad_file(why))
 		return -1;
-	w->blames_backup = 1;
+	w->blames_backup = true;
 	drill_failure_set(&w->out->bad[w->out->bad_count++], name, why);
 	return 0;
 }
@@ -299,7 +299,7 @@ static int try_replay(struct drill_run *w, const struct pitr_plan *plan)
 	struct err why = ERR_INIT;
 
 	if (check_space(w, COPIES, &why) < 0) {
-		w->out->is_latest = 0;
+		w->out->is_latest = false;
 		if (w->is_manual)
 			notice_send(cli_notice, "warning: the change log is "
 			            "not tested: %s", why.text);
@@ -346,7 +346,7 @@ static int try_snapshots(struct drill_run *w, struct err *e)
 	struct err why = ERR_INIT;
 
 	while (try_one(w, NULL, &why) < 0) {
-		const _Bool is_blamed =
+		const bool is_blamed =
 			drill_failure_is_blamed(&why, w->bad_data);
 		const struct catalog_entry *en;
 		struct snapshot_file file;
@@ -414,12 +414,12 @@ static int try_all(struct drill_run *w, struct err *e)
 		.timeline = w->s->timeline,
 	};
 	struct recovery_points_request request;
-	_Bool is_newest;
+	bool is_newest;
 
 	if (pitr_request(&target, &request, e) < 0 ||
 	    backup_set_list(w->set, e) < 0)
 		return -1;
-	w->set->announces = 0;          /* the result names the snapshot */
+	w->set->announces = false;      /* the result names the snapshot */
 	is_newest = w->ref->kind == BACKUP_NEWEST && target.timeline == NULL &&
 	            recovery_points_wants_newest(&request);
 	w->out->is_latest = is_newest && w->s->backups.versions_at == NULL;
@@ -430,7 +430,7 @@ static int try_all(struct drill_run *w, struct err *e)
 
 /* ---- before and after ---- */
 
-static _Bool is_same_directory(const char *a, const char *b)
+static bool is_same_directory(const char *a, const char *b)
 {
 	struct stat x, y;
 
@@ -445,8 +445,8 @@ static void classify_location(struct drill_run *w, const struct settings *s,
                               const struct selection *sel)
 {
 	const char *dir = w->set->label;
-	const _Bool is_directory = w->set->is_directory;
-	const _Bool is_own = is_directory && is_same_directory(dir, s->dir);
+	const bool is_directory = w->set->is_directory;
+	const bool is_own = is_directory && is_same_directory(dir, s->dir);
 
 	if (!is_directory)
 		w->is_destination = w->set != sel->locator.hosts;

@@ -27,13 +27,13 @@ struct drill_check {
 /* The part of the result that the daemon's drills do not have. */
 struct drill_findings {
 	struct drill_check checks[DRILL_CHECKS];
-	_Bool has_receipt;
+	bool has_receipt;
 	/* Why a receipt was due but could not be written. */
 	struct err receipt_error;
 };
 
 struct drill_result {
-	_Bool ok;                       /* etcd started with the right data */
+	bool ok;                        /* etcd started with the right data */
 	struct err err;                 /* the first error, if there was one */
 	/* Newer snapshots from which etcd did not start. */
 	struct drill_failure bad[DRILL_TRIES];
@@ -49,8 +49,8 @@ struct drill_result {
 	/* The start of the drill, and the time of its data, which is 0 if it is
 	 * unknown. */
 	int64_t began_ms, data_ms;
-	_Bool is_latest;                /* a drill of the newest state */
-	_Bool skips_snapshot;           /* an unusable one has later data */
+	bool is_latest;                 /* a drill of the newest state */
+	bool skips_snapshot;            /* an unusable one has later data */
 	struct drill_findings *findings;        /* set by the caller, or NULL */
 };
 

@@ -24,7 +24,7 @@ struct checks {
 	int db;                         /* the restored database */
 };
 
-static const struct reporter warnings = { .quiet = 1 };
+static const struct reporter warnings = { .quiet = true };
 
 __attribute__((format(printf, 4, 5)))
 static void set(const struct checks *c, enum drill_check_id id,
@@ -40,7 +40,7 @@ static void set(const struct checks *c, enum drill_check_id id,
 	out->note[strcspn(out->note, "\n")] = '\0';
 }
 
-static _Bool is_inconclusive(const struct err *e)
+static bool is_inconclusive(const struct err *e)
 {
 	return err_exit_code(e->kind) == err_exit_code(ERR_SYS);
 }
@@ -48,21 +48,21 @@ static _Bool is_inconclusive(const struct err *e)
 /* ---- recipients ---- */
 
 /* Is `en` the newest snapshot of one of the current members? */
-static _Bool is_newest_of_member(const struct drill_run *w,
-                                 const struct catalog_entry *en)
+static bool is_newest_of_member(const struct drill_run *w,
+                                const struct catalog_entry *en)
 {
 	const struct catalog *all = &w->set->snapshots;
 
 	if (!catalog_is_usable(en) || en->cluster_id != w->base.cluster_id ||
 	    en->member[0] == '\0' ||
 	    !str_list_has(w->base.members, ",", en->member))
-		return 0;
+		return false;
 	for (const struct catalog_entry *later = en + 1;
 	     later < all->entries + all->count; later++)
 		if (later->cluster_id == en->cluster_id &&
 		    strcmp(later->member, en->member) == 0)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* The result must not depend on which node happens to have the newest data. */
@@ -266,7 +266,7 @@ static int check_rebuild(const struct checks *c, struct node_backups *b,
 {
 	/* It is not known here whether a value is encrypted. */
 	const struct db_check_summary sum = {
-		.revision = c->w->expected.revision, .has_encrypted = 1,
+		.revision = c->w->expected.revision, .has_encrypted = true,
 	};
 	enum key_check_result result;
 	char text[KEY_CHECK_TEXT];

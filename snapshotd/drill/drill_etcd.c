@@ -243,7 +243,7 @@ static void check_binary(struct drill_run *w, struct err *e)
 
 	memcpy(empty.etcd, w->etcd, sizeof(empty.etcd));
 	if (start(&empty, "--data-dir=empty", &why) < 0) {
-		w->bad_data = 0;
+		w->bad_data = false;
 		*e = why;
 		(void)err_wrap(e, "'%.200s' does not start even without data",
 		               w->s->drill_etcd);

@@ -46,8 +46,8 @@ int drill_record_outcome(const struct drill_result *r, struct err *e)
 
 /* A snapshot that cannot be verified is not known to be damaged. The drill has
  * failed in any case. */
-static _Bool is_damaged(const struct drill_run *w, struct store *store,
-                        const char *name)
+static bool is_damaged(const struct drill_run *w, struct store *store,
+                       const char *name)
 {
 	const struct verify_options o = {
 		.spill_dir = w->directory, .stop = &settings_stop,
@@ -55,10 +55,10 @@ static _Bool is_damaged(const struct drill_run *w, struct store *store,
 	struct verify_report r = VERIFY_REPORT_INIT;
 	struct err e = ERR_INIT;
 	int fd, rc = -1;
-	_Bool damaged;
+	bool damaged;
 
 	if (store_open(store, name, &fd, &e) < 0)
-		return 0;
+		return false;
 	if (snapshot_file_decrypt(&fd, w->s->identity, &e) == 0)
 		rc = verify_file(fd, &o, &r, &e);
 	damaged = verify_record_damage(&r, rc < 0 ? &e : NULL) != NULL;
@@ -110,17 +110,17 @@ static void leave_receipt(const struct drill_run *w, struct store *store)
 	else if (!receipt.ok)
 		return;
 	if (drill_receipts_add(store, &receipt, &e) == 0)
-		r->findings->has_receipt = 1;
+		r->findings->has_receipt = true;
 	else
 		r->findings->receipt_error = e;
 }
 
-static _Bool has_own_snapshots(const struct catalog *c)
+static bool has_own_snapshots(const struct catalog *c)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if (c->entries[i].ours)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void drill_record_store(struct drill_run *w)

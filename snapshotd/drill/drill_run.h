@@ -17,20 +17,20 @@ struct drill_run {
 	struct backup_set *set;
 	struct drill_result *out;
 	struct progress *bar;           /* or NULL */
-	_Bool is_manual;                /* not the daemon's drill */
-	_Bool is_destination;
-	_Bool is_in_place;              /* `directory` has the snapshots */
+	bool is_manual;                 /* not the daemon's drill */
+	bool is_destination;
+	bool is_in_place;               /* `directory` has the snapshots */
 	char directory[PATH_MAX];       /* contains the work directory */
 	struct memfile identity;        /* for the subprocess */
 	struct catalog_entry base;      /* the snapshot that was used last */
 	/* The first failure was caused by the backup, not by this machine, its
 	 * connection or the command line. */
-	_Bool blames_backup;
+	bool blames_backup;
 
 	char etcd[PATH_MAX];            /* valid in any directory */
 	struct proc proc;
 	struct etcd_digest expected, actual;
-	_Bool bad_data;                 /* etcd exited because of its data */
+	bool bad_data;                  /* etcd exited because of its data */
 };
 
 /* Restore the snapshot `file` in the current directory, start etcd on it,

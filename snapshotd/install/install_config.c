@@ -27,13 +27,13 @@ static const struct yaml_node *root_of(const struct install_config *c)
 	return yaml_root(c->file.doc);
 }
 
-static _Bool is_set(const struct yaml_node *n)
+static bool is_set(const struct yaml_node *n)
 {
 	return n != NULL && !yaml_is_null(n);
 }
 
 /* A list equals its items, joined with commas.  NULL means unset. */
-static _Bool has_value(const struct yaml_node *n, const char *value)
+static bool has_value(const struct yaml_node *n, const char *value)
 {
 	if (value == NULL || !is_set(n))
 		return value == NULL && !is_set(n);
@@ -158,7 +158,7 @@ static int edit_recipients(struct install_config *c, struct err *e)
 {
 	const struct yaml_node *old = yaml_get(root_of(c), "recipients");
 	const char *wanted = c->request->recipients.data;
-	const _Bool encrypts = is_set(old) && !has_value(old, "");
+	const bool encrypts = is_set(old) && !has_value(old, "");
 
 	/* An unset shell variable must not turn encryption off. */
 	if (wanted == NULL && encrypts &&
@@ -255,13 +255,13 @@ static int set_column(struct install_config *c, const struct cli_opt *o,
 }
 
 /* Does the file that the destination names have the same CA or credentials? */
-static _Bool is_current(const char *path, _Bool is_ca, const struct buf *wanted)
+static bool is_current(const char *path, bool is_ca, const struct buf *wanted)
 {
 	const struct aws_keys_from from = { .file = path };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct aws_keys found = AWS_KEYS_INIT;
 	struct err ignored = ERR_INIT;  /* an unusable file is superseded */
-	_Bool same = path != NULL;
+	bool same = path != NULL;
 
 	if (same && is_ca)
 		same = pem_read_certs(path, "CA", &text, &ignored) == 0;
@@ -279,7 +279,7 @@ static _Bool is_current(const char *path, _Bool is_ca, const struct buf *wanted)
 static int set_file(struct install_config *c, const struct cli_opt *o,
                     struct err *e)
 {
-	const _Bool is_ca = strcmp(o->yaml, "ca") == 0;
+	const bool is_ca = strcmp(o->yaml, "ca") == 0;
 	const struct buf *text = is_ca ? &c->request->ca
 	                               : &c->request->credentials;
 	const struct destination *p = row_of(c);

@@ -13,7 +13,7 @@ struct install_config {
 	struct settings *s;
 	const struct daemon_request *request;
 	struct yaml_edit file;          /* YAML_EDIT_INIT(SETTINGS_FILE) */
-	_Bool had_settings;
+	bool had_settings;
 	size_t row;                     /* of the request's destination */
 };
 

@@ -45,7 +45,7 @@ static int check_service(struct install_host *in, struct err *e)
 
 /* Check whether a daemon holds the lock of `dir`. This avoids lock_take(),
  * which would write to the lock file even in a dry run. */
-static _Bool has_daemon(const char *dir)
+static bool has_daemon(const char *dir)
 {
 	char path[PATH_MAX];
 
@@ -189,7 +189,7 @@ static int restore_labels(const struct install_plan *p, struct err *e)
 	return systemctl_label(paths, count, e);
 }
 
-static _Bool needs_snapshot(const struct install_host *in)
+static bool needs_snapshot(const struct install_host *in)
 {
 	return in->restarts || !in->verify.has_own || in->verify.needs_copies;
 }
@@ -198,8 +198,8 @@ static int start(struct install_host *in, struct err *e)
 {
 	const struct install_plan *p = &in->plan;
 	/* The link of a unit that was removed must be replaced. */
-	const _Bool relink = p->count > 0 &&
-	                     p->steps[p->count - 1].action == INSTALL_REMOVE;
+	const bool relink = p->count > 0 &&
+	                    p->steps[p->count - 1].action == INSTALL_REMOVE;
 	struct systemctl_state now;
 
 	in->verify.started_ns = clock_wall_ns();
@@ -244,7 +244,7 @@ static void print_log(const struct install_host *in)
 static int roll_back(struct install_host *in, struct err *e)
 {
 	struct err why = ERR_INIT, ignored = ERR_INIT;
-	const _Bool touched = in->verify.started_ns != 0;
+	const bool touched = in->verify.started_ns != 0;
 	int rc = 0;
 
 	if (touched && in->restarts) {
@@ -268,9 +268,9 @@ static int roll_back(struct install_host *in, struct err *e)
 
 static int handle_failure(struct install_host *in, struct err *e)
 {
-	struct systemctl_state now = { .active = 0 };
+	struct systemctl_state now = { .active = false };
 	struct err ignored = ERR_INIT;  /* the rollback reports it */
-	const _Bool started = in->verify.started_ns != 0;
+	const bool started = in->verify.started_ns != 0;
 
 	if (started && e->kind != ERR_STOPPED)
 		print_log(in);
@@ -287,14 +287,14 @@ int install_host_apply(struct install_host *in, struct err *e)
 	struct err why = ERR_INIT;
 
 	if (in->s->dry_run) {
-		if (install_plan_apply(&in->plan, 1, e) < 0)
+		if (install_plan_apply(&in->plan, true, e) < 0)
 			return -1;
 		install_report(in->s->json,
 		               "would enable and %s " SYSTEMCTL_SERVICE,
 		               in->restarts ? "start" : "reload");
 		return 0;
 	}
-	if (install_plan_apply(&in->plan, 0, e) < 0 ||
+	if (install_plan_apply(&in->plan, false, e) < 0 ||
 	    restore_labels(&in->plan, e) < 0 || start(in, e) < 0 ||
 	    wait_for_backup(in, e) < 0)
 		return handle_failure(in, e);
@@ -315,7 +315,7 @@ static int uninstall(const struct settings *s, struct install_plan *plan,
                      struct err *e)
 {
 	struct systemctl_state state;
-	_Bool runs;
+	bool runs;
 
 	if (systemctl_check(e) < 0 || check_root(s, e) < 0 ||
 	    systemctl_state(&state, e) < 0 ||

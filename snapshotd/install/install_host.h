@@ -14,7 +14,7 @@ struct install_host {
 	struct install_plan plan;
 	struct install_verify verify;
 	struct systemctl_state before;
-	_Bool restarts;                 /* or only reloads the service */
+	bool restarts;                  /* or only reloads the service */
 };
 
 /* Check the host, apply the request to the settings, and plan the changes.

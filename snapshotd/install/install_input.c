@@ -75,7 +75,7 @@ static int read_or_generate(struct install_input *in, const char *path,
 		return err_set(e, ERR_USAGE, "--generate-key requires a file");
 	if (lstat(path, &st) == 0 || errno != ENOENT)
 		return daemon_request_add_identity(&in->request, path, e);
-	in->request.new_key = 1;
+	in->request.new_key = true;
 	if (age_key_generate(&in->key, recipient, e) < 0)
 		return -1;
 	return daemon_request_add_recipients(&in->request, recipient, e);
@@ -137,7 +137,7 @@ int install_input_save_key(struct install_input *in, const struct settings *s,
 
 	if (in->key.len == 0)
 		return 0;
-	if (!s->dry_run && atomic_file_save(path, &in->key, 0600, 0, e) < 0)
+	if (!s->dry_run && atomic_file_save(path, &in->key, 0600, false, e) < 0)
 		return err_wrap(e, "cannot create the age key");
 	install_report(s->json, "%s the age key %s",
 	               s->dry_run ? "would create" : "created", path);

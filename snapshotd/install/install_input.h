@@ -9,7 +9,7 @@ struct install_input {
 	struct daemon_request request;
 	struct buf key;                 /* a generated key that is not saved */
 	/* The operator's snapshotd.yml has the destination's settings. */
-	_Bool is_configured;
+	bool is_configured;
 };
 #define INSTALL_INPUT_INIT \
 	{ .request = DAEMON_REQUEST_INIT, .key = BUF_INIT(BUF_MAX_LINE) }

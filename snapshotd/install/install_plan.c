@@ -17,7 +17,7 @@
 
 /* ---- steps ---- */
 
-_Bool install_plan_exists(const char *path)
+bool install_plan_exists(const char *path)
 {
 	return access(path, F_OK) == 0;
 }
@@ -96,13 +96,13 @@ int install_plan_directory(struct install_plan *p, const char *path,
 	return add(p, INSTALL_MKDIR, path, mode, e) == NULL ? -1 : 0;
 }
 
-_Bool install_plan_has_contents(const char *path, const struct buf *contents)
+bool install_plan_has_contents(const char *path, const struct buf *contents)
 {
 	struct buf text = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	struct err ignored = ERR_INIT;  /* add() reports it */
-	_Bool same = file_read(path, &text, &ignored) == 0 &&
-	             text.len == contents->len &&
-	             memcmp(text.data, contents->data, text.len) == 0;
+	bool same = file_read(path, &text, &ignored) == 0 &&
+	            text.len == contents->len &&
+	            memcmp(text.data, contents->data, text.len) == 0;
 
 	buf_close(&text);
 	return same;
@@ -150,7 +150,7 @@ static int write_file(const struct install_step *step, const struct buf *text,
 	int rc;
 
 	if (!step->existed)
-		return atomic_file_save(step->path, text, step->mode, 0, e);
+		return atomic_file_save(step->path, text, step->mode, false, e);
 	rc = atomic_file_open_path(&f, step->path, step->mode, e);
 	if (rc == 0 && fchown(f.fd, step->uid, step->gid) < 0)
 		rc = err_sys(e, "cannot set the owner of '%s'", step->path);
@@ -187,7 +187,7 @@ static int apply(const struct install_step *step, struct err *e)
 	return make_directory(step, e);
 }
 
-int install_plan_apply(struct install_plan *p, _Bool dry_run, struct err *e)
+int install_plan_apply(struct install_plan *p, bool dry_run, struct err *e)
 {
 	for (size_t i = 0; i < p->count; i++) {
 		const struct install_step *step = &p->steps[i];

@@ -22,19 +22,19 @@ struct install_step {
 	uid_t uid;                      /* the owner, if the file existed */
 	gid_t gid;
 	struct buf contents, former;
-	_Bool existed;
-	_Bool quiet;                    /* the step is not printed */
+	bool existed;
+	bool quiet;                     /* the step is not printed */
 };
 
 struct install_plan {
 	struct install_step steps[INSTALL_PLAN_STEPS];
 	size_t count, applied;
-	_Bool json;                     /* how the steps are reported */
+	bool json;                      /* how the steps are reported */
 };
 
 /* These examine the host as it is.  All paths are absolute. */
-_Bool install_plan_exists(const char *path);
-_Bool install_plan_has_contents(const char *path, const struct buf *contents);
+bool install_plan_exists(const char *path);
+bool install_plan_has_contents(const char *path, const struct buf *contents);
 int install_plan_check_writable(const char *path, struct err *e) MUST_USE;
 
 /* Add a step, and those for missing parent directories, unless the host is
@@ -50,7 +50,7 @@ const struct install_step *install_plan_find(const struct install_plan *p,
                                              const char *path);
 
 /* Carry out the steps and print each.  With `dry_run`, only print them. */
-int install_plan_apply(struct install_plan *p, _Bool dry_run,
+int install_plan_apply(struct install_plan *p, bool dry_run,
                        struct err *e) MUST_USE;
 /* Undo the applied steps.  A directory that is not empty stays.  Continues
  * after an error. */

@@ -7,7 +7,7 @@
 
 #include "cluster/hosts/reporter.h"
 
-void install_report(_Bool json, const char *fmt, ...)
+void install_report(bool json, const char *fmt, ...)
 {
 	const struct reporter events = { .json = json };
 	char line[2 * PATH_MAX];

@@ -2,8 +2,10 @@
 #ifndef SNAPSHOTD_INSTALL_REPORT_H
 #define SNAPSHOTD_INSTALL_REPORT_H
 
+#include <stdbool.h>
+
 /* Print one line on standard output, or with `json` a progress event. */
 __attribute__((format(printf, 2, 3)))
-void install_report(_Bool json, const char *fmt, ...);
+void install_report(bool json, const char *fmt, ...);
 
 #endif

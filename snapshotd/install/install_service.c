@@ -71,7 +71,7 @@ static const char *find_packaged_unit(void)
 	return *unit;
 }
 
-static _Bool is_permanent(const char *executable)
+static bool is_permanent(const char *executable)
 {
 	return cli_has_word("/usr/bin/lifeboat /usr/sbin/lifeboat "
 	                    "/usr/local/bin/lifeboat /usr/local/sbin/lifeboat "
@@ -98,10 +98,10 @@ static int choose_copy(const struct install_plan *p, char out[PATH_MAX],
 /* The running program. */
 struct program {
 	struct loader loader;
-	_Bool has_loader;
+	bool has_loader;
 	char path[PATH_MAX];
 	struct buf contents;
-	_Bool any_version;
+	bool any_version;
 };
 
 static int read_program(struct program *self, struct err *e)
@@ -178,7 +178,7 @@ static int add_runtime_file(struct install_plan *p, const char *dir,
 	if (rc == 0)
 		rc = install_plan_file(p, path, 0755, &data, e);
 	if (p->count > count)
-		p->steps[p->count - 1].quiet = 1;
+		p->steps[p->count - 1].quiet = true;
 	buf_close(&data);
 	return rc;
 }
@@ -208,7 +208,7 @@ static int install_runtime_plan(struct install_plan *p, const struct loader *l,
 
 /* Read the start of a file; a missing one is empty.  False if it is unreadable,
  * in which case the callers leave it and its libraries alone. */
-static _Bool read_head(const char *path, char out[HEAD])
+static bool read_head(const char *path, char out[HEAD])
 {
 	struct err why = ERR_INIT;
 	ssize_t len;
@@ -223,7 +223,7 @@ static _Bool read_head(const char *path, char out[HEAD])
 }
 
 /* Is the file such a script? */
-static _Bool install_runtime_is_script(const char *command)
+static bool install_runtime_is_script(const char *command)
 {
 	char head[HEAD];
 
@@ -231,7 +231,7 @@ static _Bool install_runtime_is_script(const char *command)
 }
 
 /* Is `path` part of a copy that `command` no longer starts? */
-static _Bool install_runtime_is_unused(const char *command, const char *path)
+static bool install_runtime_is_unused(const char *command, const char *path)
 {
 	char home[HOME_MAX], id[ID_DIGITS + 1], head[HEAD];
 	const char *rest;
@@ -240,7 +240,7 @@ static _Bool install_runtime_is_unused(const char *command, const char *path)
 	rest = str_skip_prefix(path, home);
 	if (rest == NULL || rest[0] != '/' ||
 	    strcspn(rest + 1, "/") != ID_DIGITS)
-		return 0;
+		return false;
 	str_copy_upto(id, sizeof(id), rest + 1, ID_DIGITS);
 	return read_head(command, head) && strstr(head, id) == NULL;
 }
@@ -363,7 +363,7 @@ static int plan_service(struct install_plan *p, const struct program *self,
 	return rc;
 }
 
-int install_service_plan(struct install_plan *p, _Bool any_version,
+int install_service_plan(struct install_plan *p, bool any_version,
                          struct err *e)
 {
 	struct program self = {
@@ -397,22 +397,22 @@ int install_service_plan_removal(struct install_plan *p, struct err *e)
 	return install_plan_removal(p, UNIT, e);
 }
 
-_Bool install_service_is_outdated(pid_t pid)
+bool install_service_is_outdated(pid_t pid)
 {
 	char link[40], path[PATH_MAX], command[PATH_MAX];
 	struct stat st;
 
 	(void)snprintf(link, sizeof(link), "/proc/%ld/exe", (long)pid);
 	if (stat(link, &st) == 0 && st.st_nlink == 0)
-		return 1;
+		return true;
 	if (realpath(link, path) == NULL)
-		return 0;
+		return false;
 	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
 		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
 		if (install_runtime_is_unused(command, path))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int install_service_prune(struct err *e)

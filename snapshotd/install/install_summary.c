@@ -46,7 +46,7 @@ static void add_file(struct summary *m, const char *prefix, const char *what,
 }
 
 static void add_credentials(struct summary *m, const struct daemon_request *r,
-                            _Bool uses_config)
+                            bool uses_config)
 {
 	const char *file = strvec_get(&r->destination, "credentials_file");
 	const char *variable = "AWS_SHARED_CREDENTIALS_FILE=";
@@ -71,7 +71,7 @@ static void add_credentials(struct summary *m, const struct daemon_request *r,
 }
 
 static void add_access(struct summary *m, const struct daemon_request *r,
-                       const char *url, _Bool uses_config)
+                       const char *url, bool uses_config)
 {
 	const struct strvec *keys = &r->destination;
 
@@ -120,7 +120,7 @@ static void add_commands(struct summary *m, const struct install_input *in,
                          const struct settings *s, const char *url)
 {
 	const char *hosts = s->install.ssh;
-	const _Bool uses_config = in->is_configured && hosts != NULL;
+	const bool uses_config = in->is_configured && hosts != NULL;
 
 	add_access(m, &in->request, url, uses_config);
 	add_word(m, "", url);

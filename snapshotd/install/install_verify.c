@@ -20,7 +20,7 @@
 enum { SERVICE_POLL_MS = 1000 };
 
 /* Its credentials are in the environment of the service, not in this one. */
-static _Bool is_opaque(const struct destination *p)
+static bool is_opaque(const struct destination *p)
 {
 	return store_url_is_bucket(p->at) && p->keys == NULL &&
 	       !p->machine_role;
@@ -76,7 +76,7 @@ static int check_access(const struct destination *p,
 	return rc;
 }
 
-static _Bool is_on_root_disk(const char *path)
+static bool is_on_root_disk(const char *path)
 {
 	struct stat dir, root;
 
@@ -103,7 +103,7 @@ int install_verify_access(const struct settings *s,
 
 /* ---- the snapshot ---- */
 
-static _Bool is_own(const struct settings *s, const struct catalog_entry *en)
+static bool is_own(const struct settings *s, const struct catalog_entry *en)
 {
 	char host[256];
 
@@ -125,7 +125,7 @@ int install_verify_begin(struct install_verify *v, struct err *e)
 			strvec_add(&v->known, "%s", en->name);
 		if (!is_own(v->s, en))
 			continue;
-		v->has_own = 1;
+		v->has_own = true;
 		v->has_plaintext |= !str_has_suffix(en->name, ENCRYPTED_SUFFIX);
 	}
 	repository_close(&repo);
@@ -155,7 +155,7 @@ static int find_new(struct install_verify *v, struct err *e)
 
 static int check_log(const struct install_verify *v, char *log, struct err *e)
 {
-	const _Bool taken = v->name[0] != '\0';
+	const bool taken = v->name[0] != '\0';
 	const char *line;
 
 	while ((line = strsep(&log, "\n")) != NULL) {
@@ -229,7 +229,7 @@ static int poll_copy(struct install_verify *v, struct store *store,
 	struct wait w = wait_begin(WAIT_SAVE_LOCK);
 	struct err failure = ERR_INIT;
 	struct store_item item;
-	_Bool failed = 0;
+	bool failed = false;
 
 	while (store_stat(store, v->name, &item, e) < 0) {
 		if (e->kind != ERR_MISSING || find_new(v, e) < 0)

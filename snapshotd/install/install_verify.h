@@ -8,10 +8,10 @@
 
 struct install_verify {
 	const struct settings *s;
-	_Bool needs_copies;             /* a local snapshot is not enough */
+	bool needs_copies;              /* a local snapshot is not enough */
 	struct strvec known;            /* the snapshots that existed before */
-	_Bool has_own;                  /* one of them is this node's */
-	_Bool has_plaintext;            /* one of them is not encrypted */
+	bool has_own;                   /* one of them is this node's */
+	bool has_plaintext;             /* one of them is not encrypted */
 	int64_t started_ns;             /* set this before the service starts */
 	int64_t since_ns;               /* earlier failures are irrelevant */
 	int64_t checked_ms;             /* the service's state and log */

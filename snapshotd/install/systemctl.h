@@ -10,8 +10,8 @@
 #define SYSTEMCTL_SERVICE "lifeboat-snapshotd.service"
 
 struct systemctl_state {
-	_Bool enabled, masked;
-	_Bool active;                   /* running, and not about to restart */
+	bool enabled, masked;
+	bool active;                    /* running, and not about to restart */
 	pid_t pid;                      /* 0 if it is not running */
 };
 

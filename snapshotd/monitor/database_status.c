@@ -8,12 +8,12 @@
 #include "util/base/str.h"
 #include "util/base/units.h"
 
-_Bool database_status_warns(const struct database_status *s)
+bool database_status_warns(const struct database_status *s)
 {
 	return s->no_space || etcd_quota_is_near(s->size, s->quota);
 }
 
-_Bool database_status_has_parts(const struct database_status *s)
+bool database_status_has_parts(const struct database_status *s)
 {
 	return database_status_warns(s) && s->parts.usage.count > 0;
 }

@@ -15,17 +15,17 @@ struct database_status_parts {
 };
 
 struct database_status {
-	_Bool known;                    /* the next four fields are valid */
-	_Bool no_space;                 /* the NOSPACE alarm is raised */
+	bool known;                     /* the next four fields are valid */
+	bool no_space;                  /* the NOSPACE alarm is raised */
 	uint64_t size, in_use, quota;   /* bytes; in_use, quota 0: unknown */
 	char why[DATABASE_STATUS_WHY];  /* why the size is unknown */
 	struct database_status_parts parts;
 };
 
 /* Is the database full, or nearly so? */
-_Bool database_status_warns(const struct database_status *s);
+bool database_status_warns(const struct database_status *s);
 /* Are `s->parts` to be shown?  They are kept after a warning has ended. */
-_Bool database_status_has_parts(const struct database_status *s);
+bool database_status_has_parts(const struct database_status *s);
 void database_status_set_error(char why[DATABASE_STATUS_WHY],
                                const struct err *e);
 /* Describe the status in one line, with the remedy, and return `out`. */

@@ -32,7 +32,7 @@ static void fail(struct health *h, const char *fmt, ...)
 {
 	va_list ap;
 
-	h->ok = 0;
+	h->ok = false;
 	va_start(ap, fmt);
 	(void)vsnprintf(h->why, sizeof(h->why), fmt, ap);
 	va_end(ap);
@@ -102,8 +102,8 @@ static void check_copies(const struct metrics *m,
 }
 
 /* After a change of the recipients, the former key may be lost. */
-static _Bool has_former_keys(const struct metrics *m,
-                             const struct metrics_destination *d)
+static bool has_former_keys(const struct metrics *m,
+                            const struct metrics_destination *d)
 {
 	const struct inventory_node *own =
 		inventory_nodes_find(&d->inventory, m->node);
@@ -114,22 +114,22 @@ static _Bool has_former_keys(const struct metrics *m,
 	       recipients_differ(&own->recipients, &m->recipients);
 }
 
-static _Bool awaits_first_copy(const struct metrics *m,
-                               const struct metrics_destination *d)
+static bool awaits_first_copy(const struct metrics *m,
+                              const struct metrics_destination *d)
 {
 	return d->awaits_snapshot &&
 	       since(&m->configured, &m->now) <= m->grace_s;
 }
 
-_Bool health_log_is_late(const struct metrics_changelog *c)
+bool health_log_is_late(const struct metrics_changelog *c)
 {
 	return c->on && c->at_risk_ms >= CHANGES_MS;
 }
 
 /* In a destination, the change log may lag by its upload interval plus the
  * grace period. */
-_Bool health_copy_is_late(const struct metrics *m,
-                          const struct metrics_shipped *c)
+bool health_copy_is_late(const struct metrics *m,
+                         const struct metrics_shipped *c)
 {
 	return c->on && c->at_risk_ms >= c->every_ms + m->grace_s * 1000;
 }
@@ -155,7 +155,7 @@ void health_evaluate_destination(const struct metrics *m,
 	const struct inventory_node *incomplete = inventory_nodes_incomplete(v);
 	char t[UNITS_TEXT];
 
-	*out = (struct health){ .ok = 1 };
+	*out = (struct health){ .ok = true };
 	if (d->is_unknown && m->now.mono >= d->unknown_until_s)
 		fail(out, "destination '%s' cannot be read: %s", d->name,
 		     d->error[0] != '\0' ? d->error : "its first check has "
@@ -206,7 +206,7 @@ void health_evaluate(const struct metrics *m, struct health *out)
 {
 	size_t n;
 
-	*out = (struct health){ .ok = 1 };
+	*out = (struct health){ .ok = true };
 	if (m->verified.wall <= 0)
 		check_none(m, out);
 	else

@@ -15,7 +15,7 @@
 #include "snapshotd/monitor/metrics.h"
 
 struct health {
-	_Bool ok;
+	bool ok;
 	int64_t age_s;          /* of the last verified snapshot; -1: none */
 	char why[400];
 };
@@ -28,9 +28,9 @@ void health_evaluate_destination(const struct metrics *m,
                                  struct health *out);
 /* Check whether the change log lags too far behind etcd, locally or in one
  * destination. */
-_Bool health_log_is_late(const struct metrics_changelog *c);
-_Bool health_copy_is_late(const struct metrics *m,
-                          const struct metrics_shipped *c);
+bool health_log_is_late(const struct metrics_changelog *c);
+bool health_copy_is_late(const struct metrics *m,
+                         const struct metrics_shipped *c);
 /* Append a line of text; return the HTTP status, 200 or 503. */
 unsigned health_print(const struct metrics *m, struct buf *b);
 

@@ -49,7 +49,7 @@ const char *metrics_data_loss(const struct metrics *m)
 	return NULL;
 }
 
-_Bool metrics_is_deferring(const struct metrics *m)
+bool metrics_is_deferring(const struct metrics *m)
 {
 	return m->deferred_at != 0 && m->compare_gap_s != 0 &&
 	       m->now.wall - m->deferred_at <= m->max_age_s;
@@ -350,7 +350,7 @@ static void print_destinations(const struct metrics *m, struct buf *b)
 
 enum { UNKNOWN = -1 };
 
-static int64_t known_if(_Bool is_known, int64_t value)
+static int64_t known_if(bool is_known, int64_t value)
 {
 	return is_known ? value : UNKNOWN;
 }

@@ -33,7 +33,7 @@ enum {
 
 /* The copy of the change log in one destination. */
 struct metrics_shipped {
-	_Bool on;
+	bool on;
 	int64_t every_ms;       /* the upload interval */
 	int64_t at_risk_ms;     /* how far the copy may lag behind etcd */
 	char why[METRICS_ERROR];
@@ -49,14 +49,14 @@ struct metrics_destination {
 	char error[METRICS_ERROR];      /* of the last attempt, or "" */
 	/* The contents have not been read since a reload or an error.  That is
 	 * tolerated until the monotonic time `unknown_until_s`. */
-	_Bool is_unknown;
+	bool is_unknown;
 	int64_t unknown_until_s;
 	/* What the last reconciliation found, at the Unix time `checked`, or 0.
 	 * While `is_current`, each upload of the change log extends it. */
 	struct inventory inventory;
 	int64_t checked;
-	_Bool is_current;
-	_Bool awaits_snapshot;  /* this node had none to copy yet */
+	bool is_current;
+	bool awaits_snapshot;   /* this node had none to copy yet */
 	int64_t lag_ms;         /* the changes that a restore would lack */
 	/* Files that were uploaded again, when that last happened, and those
 	 * that are still missing or damaged. */
@@ -69,13 +69,13 @@ struct metrics_destination {
 /* The last restore drill (drill.h). */
 struct metrics_drill {
 	int64_t at, took_ms;    /* 0: none yet */
-	_Bool ok;
+	bool ok;
 	char why[160];
 };
 
 /* The pings to a dead man's switch service (ping.h). */
 struct metrics_ping {
-	_Bool on;
+	bool on;
 	int64_t at;             /* time of the last delivered one; 0: none */
 	uint64_t failures;      /* consecutive */
 	char why[METRICS_ERROR];
@@ -83,7 +83,7 @@ struct metrics_ping {
 
 /* The local change log (capture.h). */
 struct metrics_changelog {
-	_Bool on;
+	bool on;
 	const char *off;        /* why it is disabled; NULL if not known */
 	int64_t at_risk_ms;     /* how far it may lag behind etcd */
 	uint64_t revision;      /* the last revision on disk */
@@ -111,14 +111,14 @@ struct metrics {
 	struct schedule_time verified;
 	uint64_t verified_revision, verified_bytes;
 	char verified_name[256];        /* of its file */
-	_Bool had_verified;             /* at any time since the start */
+	bool had_verified;              /* at any time since the start */
 	/* When the newest snapshot was taken, if its comparison is deferred. */
 	int64_t deferred_at;
 	/* The setting, and what this node's newest snapshot records. */
 	struct recipients recipients;
 	char member[64], members[CATALOG_MEMBERS_MAX];
 	char unreachable[METRICS_ERROR];        /* why no daemon answers */
-	_Bool is_running;               /* but one has locked the directory */
+	bool is_running;                /* but one has locked the directory */
 	/* the schedule */
 	struct schedule_time configured;        /* the last start or reload */
 	/* The longest time between two full comparisons; 0 if they are off. */
@@ -173,7 +173,7 @@ void metrics_count(struct metrics *m, enum err_kind cause,
  * snapshots are on time but only a full comparison can verify one. */
 int64_t metrics_max_age(const struct metrics *m);
 /* Return true in the latter case. */
-_Bool metrics_is_deferring(const struct metrics *m);
+bool metrics_is_deferring(const struct metrics *m);
 /* Return the lag that a destination's upload interval allows, or without a
  * change log, the schedule. */
 int64_t metrics_max_lag_ms(const struct metrics *m,

@@ -43,8 +43,8 @@ void metrics_update_refresh(struct metrics *m)
 /* Return true if `m` should keep its last verified snapshot: it is still
  * verified, and `newest` has no higher revision. If this process took it, its
  * age is known on the monotonic clock, which is immune to clock changes. */
-static _Bool is_known(const struct metrics *m, const struct catalog *list,
-                      const struct catalog_entry *newest)
+static bool is_known(const struct metrics *m, const struct catalog *list,
+                     const struct catalog_entry *newest)
 {
 	const struct catalog_entry *seen = catalog_find(list, m->verified_name);
 
@@ -81,7 +81,7 @@ static void note_divergence(struct metrics *m, const struct catalog *list)
 static void note_node_files(struct metrics *m, const struct catalog *list)
 {
 	const struct catalog_entry *en = NULL;
-	_Bool is_needed = 0;
+	bool is_needed = false;
 
 	/* The search is slow among many snapshots of other nodes. */
 	for (size_t i = 0; i < list->count; i++)

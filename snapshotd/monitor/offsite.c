@@ -48,8 +48,8 @@ static const char *why_none(const struct metrics *m)
 	return "no destination could restore the cluster";
 }
 
-_Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
-                      char out[OFFSITE_TEXT])
+bool offsite_summary(const struct metrics *m, bool is_healthy,
+                     char out[OFFSITE_TEXT])
 {
 	const struct metrics_destination *best = NULL;
 	char lag[UNITS_TEXT];
@@ -62,7 +62,7 @@ _Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
 	if (metrics_data_loss(m) != NULL) {
 		(void)snprintf(out, OFFSITE_TEXT, "etcd has lost its data; "
 		               "only the backups from before that have it");
-		return 0;
+		return false;
 	}
 	if (best == NULL)
 		(void)snprintf(out, OFFSITE_TEXT, "if all nodes were lost now, "
@@ -92,7 +92,7 @@ const char *offsite_inability(const struct inventory *v)
 	       : "has snapshots, but cannot restore its newest state";
 }
 
-static void describe_reach(const struct inventory *v, _Bool is_healthy,
+static void describe_reach(const struct inventory *v, bool is_healthy,
                            char *out, size_t size)
 {
 	const struct recovery_points_spans *s = &v->history.spans;
@@ -116,10 +116,11 @@ static void describe_reach(const struct inventory *v, _Bool is_healthy,
 }
 
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
-                             _Bool is_healthy, char out[OFFSITE_TEXT])
+                             bool is_healthy, char out[OFFSITE_TEXT])
 {
 	const struct inventory *v = &d->inventory;
-	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 0);
+	const struct drill_receipt *drill = drill_receipts_last(&v->drills,
+	                                                        false);
 	char reach[200], lag[UNITS_TEXT], age[UNITS_TEXT], drilled[60] = "";
 
 	if (d->checked == 0)
@@ -187,7 +188,8 @@ static void warn_about_nodes(const struct inventory *v, struct strvec *out)
 
 static void warn_about_drills(const struct inventory *v, struct strvec *out)
 {
-	const struct drill_receipt *last = drill_receipts_last(&v->drills, 0);
+	const struct drill_receipt *last = drill_receipts_last(&v->drills,
+	                                                       false);
 
 	if (v->drills_error[0] != '\0')
 		strvec_add(out, "%s", v->drills_error);

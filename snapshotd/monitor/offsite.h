@@ -11,14 +11,14 @@ enum { OFFSITE_TEXT = 480, OFFSITE_TIME = 48 };
 const char *offsite_time(int64_t wall, char out[OFFSITE_TIME]);
 /* Say what the loss of all nodes would cost now.  Returns true if that promises
  * a restore, which it does only for a healthy daemon. */
-_Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
-                      char out[OFFSITE_TEXT]);
+bool offsite_summary(const struct metrics *m, bool is_healthy,
+                     char out[OFFSITE_TEXT]);
 /* Describe a destination that is not recoverable, as a predicate. */
 const char *offsite_inability(const struct inventory *v);
 /* Say what one destination can restore, or only what it has if it fails the
  * health check. */
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
-                             _Bool is_healthy, char out[OFFSITE_TEXT]);
+                             bool is_healthy, char out[OFFSITE_TEXT]);
 /* Add what needs attention in a destination, whether or not it is healthy. */
 void offsite_warnings(const struct metrics_destination *d, int64_t now,
                       struct strvec *out);

@@ -18,7 +18,7 @@
 
 enum { TRIES = 3, PAUSE_MS = 1000, RESPONSE_MAX = 32 };
 
-_Bool ping_is_enabled(const struct settings *s)
+bool ping_is_enabled(const struct settings *s)
 {
 	return s->ping_url != NULL || s->ping_url_file != NULL;
 }
@@ -64,7 +64,7 @@ static void append_expanded(struct buf *out, const char *text, size_t len,
 	}
 }
 
-static int build_url(const char *url, const char *node, _Bool ok,
+static int build_url(const char *url, const char *node, bool ok,
                      struct buf *out, struct err *e)
 {
 	size_t path_len = strcspn(url, "?#");
@@ -79,7 +79,7 @@ static int build_url(const char *url, const char *node, _Bool ok,
 	return buf_check(out, e) < 0 ? err_wrap(e, "the ping URL") : 0;
 }
 
-int ping_url(const struct settings *s, _Bool ok, struct buf *out, struct err *e)
+int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const char *url = s->ping_url;
@@ -213,7 +213,7 @@ static void evaluate_save(const struct settings *s, const struct err *failure,
 	}
 	if (failure != NULL)
 		why = failure->text;
-	*out = (struct health){ .ok = 0 };
+	*out = (struct health){ .ok = false };
 	str_copy_upto(out->why, sizeof(out->why), why, strlen(why));
 }
 

@@ -11,10 +11,10 @@
 /* A daemon that sends pings holds this lock in the snapshot directory. */
 #define PING_LOCK "ping"
 
-_Bool ping_is_enabled(const struct settings *s);
+bool ping_is_enabled(const struct settings *s);
 /* Append the URL for success or failure to `out`, which the caller wipes.
  * "{node}" is replaced.  Fails with ERR_USAGE if the URL is invalid. */
-int ping_url(const struct settings *s, _Bool ok, struct buf *out,
+int ping_url(const struct settings *s, bool ok, struct buf *out,
              struct err *e) MUST_USE;
 /* Send one ping.  Blocks for at most WAIT_WEB, including retries. */
 int ping_send(const struct settings *s, const struct health *h,

@@ -13,7 +13,7 @@
 struct lines {
 	struct buf *b;
 	status_line_fn print;
-	_Bool is_healthy;
+	bool is_healthy;
 };
 
 __attribute__((format(printf, 4, 5)))
@@ -31,7 +31,7 @@ static void line(const struct lines *l, enum status_state state,
 	l->print(l->b, state, title, text);
 }
 
-static enum status_state failing_if(_Bool failed)
+static enum status_state failing_if(bool failed)
 {
 	return failed ? STATUS_FAILING : STATUS_NEUTRAL;
 }

@@ -119,7 +119,7 @@ static void put_label(const struct chart *c, const char *name, const char *note,
 /* The caller adds the drills, and closes the element.  With `is_late`, the time
  * since the last window is drawn as a gap. */
 static void begin_lane(const struct chart *c, const struct inventory_history *h,
-                       _Bool is_late, _Bool is_stale)
+                       bool is_late, bool is_stale)
 {
 	const struct recovery_points_span *spans = h->spans.list;
 
@@ -212,15 +212,15 @@ static void choose_ticks(struct chart *c)
 
 static void put_axis(const struct chart *c)
 {
-	_Bool is_second = 0;
+	bool is_second = false;
 	char label[64];
 
 	buf_puts(c->b, "<div class=\"axis\">\n");
 	for (int64_t at = c->first_tick; percent(c, at) < LAST_TICK_PERCENT;
 	     at += c->step_s, is_second = !is_second) {
 		const struct tm tm = local_time(at);
-		const _Bool is_wide = is_second ||
-		                      percent(c, at) > LAST_PHONE_TICK_PERCENT;
+		const bool is_wide = is_second ||
+		                     percent(c, at) > LAST_PHONE_TICK_PERCENT;
 
 		if (strftime(label, sizeof(label), "%H:%M<br>%b %d", &tm) > 0)
 			buf_printf(c->b, "<span%s style=\"left:%.2f%%\">%s"

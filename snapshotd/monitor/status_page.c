@@ -74,13 +74,13 @@ static void put_element(struct buf *b, const char *tag, enum status_state state,
 /* ---- the summary ---- */
 
 /* A drill on this node does not test the copies. */
-static _Bool was_never_drilled(const struct metrics *m)
+static bool was_never_drilled(const struct metrics *m)
 {
 	for (const struct metrics_destination *d = m->dests;
 	     d < m->dests + m->destination_count; d++)
 		if (d->checked == 0 || d->inventory.drills_error[0] != '\0' ||
 		    d->inventory.drills.count > 0)
-			return 0;
+			return false;
 	return m->destination_count > 0 || m->drill.at == 0;
 }
 
@@ -105,7 +105,7 @@ static void print_summary(const struct metrics *m, const struct health *h,
 {
 	const enum status_state health = h->ok ? STATUS_GOOD : STATUS_FAILING;
 	char cost[OFFSITE_TEXT];
-	const _Bool is_recoverable = offsite_summary(m, h->ok, cost);
+	const bool is_recoverable = offsite_summary(m, h->ok, cost);
 
 	cost[0] = (char)toupper((unsigned char)cost[0]);
 	buf_printf(b, "<header%s>\n<p class=\"cost\">",

@@ -10,7 +10,7 @@
  * receives heartbeats, but its modification time may look a minute old. */
 enum { WRITTEN_S = 300 };
 
-static _Bool is_base(const struct retention_entry *en)
+static bool is_base(const struct retention_entry *en)
 {
 	return en->keep && !en->foreign && en->verdict == VERDICT_VERIFIED;
 }
@@ -18,8 +18,8 @@ static _Bool is_base(const struct retention_entry *en)
 /* Return true if no snapshot after `before` has been pruned, or if unproven
  * ones lead up to `since`. The distance to the window is then due to an outage,
  * and only the change log covers it. */
-static _Bool precedes_outage(const struct prune_plan *plan, int64_t before,
-                             int64_t since)
+static bool precedes_outage(const struct prune_plan *plan, int64_t before,
+                            int64_t since)
 {
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct retention_entry *en = &plan->entries[i];
@@ -27,9 +27,9 @@ static _Bool precedes_outage(const struct prune_plan *plan, int64_t before,
 		if (en->keep && en->time >= before && en->time <= since &&
 		    (en->is_recent || (en->verdict == VERDICT_UNPROVEN &&
 		                       since - en->time <= plan->pause_s)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return the earliest time from `from` on at which a node took its last
@@ -42,8 +42,8 @@ static int64_t earliest_base(const struct prune_plan *plan, int64_t from,
 	int64_t earliest = until;
 
 	for (size_t i = 0; i < plan->count; i++) {
-		_Bool is_last = is_base(&all[i]) && all[i].time >= from &&
-		                all[i].time < earliest;
+		bool is_last = is_base(&all[i]) && all[i].time >= from &&
+		               all[i].time < earliest;
 
 		/* Corrected dates are not in the order of the entries. */
 		for (size_t k = 0; is_last && k < plan->count; k++)
@@ -117,7 +117,7 @@ struct expiry {
  * `same_id` for those of its node alone. `bases` has room for the plan's
  * entries. */
 static int64_t end_for(const struct expiry *x,
-                       const struct timelines_item *like, _Bool same_id,
+                       const struct timelines_item *like, bool same_id,
                        struct retention_entry *bases)
 {
 	const struct prune_plan *plan = x->plan;
@@ -153,8 +153,8 @@ static void find_end(struct expiry *x, const struct timelines_item *like,
                      struct retention_entry *bases)
 {
 	const struct timelines *t = &x->scope->timelines;
-	const int64_t of_node = end_for(x, like, 1, bases);
-	int64_t end = end_for(x, like, 0, bases);
+	const int64_t of_node = end_for(x, like, true, bases);
+	int64_t end = end_for(x, like, false, bases);
 
 	if (like->timeline == x->scope->own)
 		x->own_end = end;
@@ -171,7 +171,7 @@ static void find_end(struct expiry *x, const struct timelines_item *like,
 
 /* Nothing confirms the date of a new timeline's first snapshot. Wait for
  * another node, or for the next scheduled snapshot. */
-static _Bool is_established(const struct expiry *x)
+static bool is_established(const struct expiry *x)
 {
 	const struct prune_scope *s = x->scope;
 	const struct catalog_entry *first = &s->list->entries[s->first];
@@ -183,14 +183,14 @@ static _Bool is_established(const struct expiry *x)
 		if (prune_scope_owner(s, i) == PRUNE_SCOPE_OWN &&
 		    (!retention_is_same_node(en->node, first->node) ||
 		     later_s >= x->keep_s || later_s >= x->plan->pause_s / 3))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return true if the timeline has snapshots of more than one node. */
-static _Bool is_shared(const struct prune_scope *s,
-                       const struct timelines_one *one)
+static bool is_shared(const struct prune_scope *s,
+                      const struct timelines_one *one)
 {
 	const char *first = NULL;
 
@@ -202,14 +202,14 @@ static _Bool is_shared(const struct prune_scope *s,
 		if (first == NULL)
 			first = node;
 		if (!retention_is_same_node(first, node))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A fast clock can put a node on a timeline of its own, which seems to have
  * replaced the one that the other nodes are still on. */
-static _Bool is_outnumbered(const struct prune_scope *s, size_t i)
+static bool is_outnumbered(const struct prune_scope *s, size_t i)
 {
 	return s->local != NULL && !is_shared(s, s->own) &&
 	       is_shared(s, s->timelines.items[i].timeline);
@@ -218,7 +218,7 @@ static _Bool is_outnumbered(const struct prune_scope *s, size_t i)
 static int find_ends(struct expiry *x, struct err *e)
 {
 	const struct timelines *t = &x->scope->timelines;
-	const _Bool prunes_ancestors = is_established(x);
+	const bool prunes_ancestors = is_established(x);
 	struct retention_entry *bases;
 
 	x->ends = calloc(t->item_count + 1, sizeof(*x->ends));
@@ -249,9 +249,9 @@ static int64_t end_of_unmatched(const struct expiry *x,
                                 const struct changelog_format_head *head)
 {
 	const struct prune_scope *s = x->scope;
-	const _Bool is_own = head->cluster_id == s->anchor->cluster_id;
+	const bool is_own = head->cluster_id == s->anchor->cluster_id;
 	const int64_t began = s->list->entries[s->first].taken + WRITTEN_S;
-	const _Bool is_recent = is_own && head->time_ms / 1000 > began;
+	const bool is_recent = is_own && head->time_ms / 1000 > began;
 	int64_t end = x->own_end;
 
 	if (!is_recent && prune_scope_is_lost(s))
@@ -297,8 +297,8 @@ static int64_t reach_of(const struct expiry *x, const struct catalog_entry *en,
 /* In the snapshot directory, a slow clock also sets the modification times.
  * Return true if the log begins at a higher revision than a snapshot that is
  * dated from `end` on. The log is then newer than its times claim. */
-static _Bool is_backdated(const struct expiry *x,
-                          const struct changelog_format_head *head, int64_t end)
+static bool is_backdated(const struct expiry *x,
+                         const struct changelog_format_head *head, int64_t end)
 {
 	const struct catalog *list = x->scope->list;
 
@@ -309,12 +309,12 @@ static _Bool is_backdated(const struct expiry *x,
 		    timeline_is_same(en->timeline, head->timeline) &&
 		    en->revision < head->after && en->taken >= end &&
 		    !recency_is_future(en->taken, x->plan->now))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static _Bool has_expired(const struct expiry *x, const struct catalog_entry *en)
+static bool has_expired(const struct expiry *x, const struct catalog_entry *en)
 {
 	const struct prune_scope *s = x->scope;
 	struct err why = ERR_INIT;
@@ -324,10 +324,10 @@ static _Bool has_expired(const struct expiry *x, const struct catalog_entry *en)
 
 	if (!name_parse_changelog(en->name, &n) ||
 	    reach_of(x, en, &n) >= x->latest_end)
-		return 0;
+		return false;
 	/* A file that still exists locally would be uploaded again. */
 	if (s->local != NULL && catalog_find(s->local, en->name) != NULL)
-		return 0;
+		return false;
 	if (store_stat(x->store, en->name, &it, &why) == 0 &&
 	    changelog_index_head(x->store, &it, &head, &why) == 0) {
 		const int64_t end = end_of(x, &head);

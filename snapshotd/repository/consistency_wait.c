@@ -99,7 +99,7 @@ static int check_one(struct waiter *p, const struct catalog_entry *en,
 
 /* ---- all pending snapshots ---- */
 
-static _Bool is_wanted(const struct waiter *p, const struct catalog_entry *en)
+static bool is_wanted(const struct waiter *p, const struct catalog_entry *en)
 {
 	return en->ours && catalog_is_snapshot(en) &&
 	       (p->name == NULL ||

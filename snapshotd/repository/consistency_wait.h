@@ -9,7 +9,7 @@
 #include "snapshotd/conf/settings.h"
 
 struct consistency_wait_result {
-	_Bool ok;
+	bool ok;
 	struct err err;                 /* the error, unless `ok` */
 	unsigned verified, diverged, unproven;  /* results of this call */
 	unsigned different;             /* of those, with a differing member */

@@ -19,7 +19,7 @@ enum { WARNINGS_MAX = 5, MISSING_MAX = 3 };
 
 /* Translate a path of this process.  In a container, a file that is not below
  * the root does not belong to the host. */
-static _Bool to_host(const char *root, const char *path, char out[PATH_MAX])
+static bool to_host(const char *root, const char *path, char out[PATH_MAX])
 {
 	char directory[PATH_MAX] = "";
 	size_t top = strlen(root);
@@ -27,10 +27,10 @@ static _Bool to_host(const char *root, const char *path, char out[PATH_MAX])
 	while (top > 0 && root[top - 1] == '/')
 		top--;
 	if (path == NULL || path[0] == '\0' || strncmp(path, root, top) != 0)
-		return 0;
+		return false;
 	if (path[top] != '/' &&
 	    (top > 0 || getcwd(directory, sizeof(directory)) == NULL))
-		return 0;
+		return false;
 	return snprintf(out, PATH_MAX, "%s%s%s", directory,
 	                path[top] == '/' ? "" : "/", path + top) < PATH_MAX &&
 	       !custom_files_scan_excludes(out);
@@ -47,26 +47,26 @@ static int add_named(const char *root, const char *path,
 }
 
 /* A URL that was commented out may still be valid.  Destroys `text`. */
-static _Bool mentions_ping_url(char *text)
+static bool mentions_ping_url(char *text)
 {
 	const char *line;
 
 	while ((line = strsep(&text, "\n")) != NULL) {
 		line = strstr(line, "ping_url:");
 		if (line != NULL && strstr(line, "://") != NULL)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The file may have been edited since the settings were read from it. */
-static _Bool may_have_secret(const char *config)
+static bool may_have_secret(const char *config)
 {
 	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err why = ERR_INIT;
 	const struct yaml_node *url;
 	struct yaml *y = NULL;
-	_Bool may = 1;
+	bool may = true;
 
 	if (yaml_read(&y, config, &why) == 0 &&
 	    file_read(config, &text, &why) == 0) {
@@ -82,17 +82,19 @@ static _Bool may_have_secret(const char *config)
 static int add_configuration(const struct settings *s, const char *root,
                              struct node_collect *out, struct err *e)
 {
-	const _Bool encrypted = s->recipients != NULL && s->recipients[0] != 0;
+	const bool encrypted = s->recipients != NULL && s->recipients[0] != 0;
 	const char *config = s->cli != NULL ? s->cli->file : NULL;
 	const struct destination *dests = s->dests.list;
 	const struct {
 		const char *path;
-		_Bool is_secret;
+		bool is_secret;
 	} files[] = {
 		{ config, config != NULL && may_have_secret(config) },
-		{ s->etcd.cacert, 0 }, { s->etcd.cert, 0 }, { s->etcd.key, 1 },
-		{ s->peer_cacert, 0 }, { s->peer_cert, 0 }, { s->peer_key, 1 },
-		{ s->etcd.password_file, 1 }, { s->ping_url_file, 1 },
+		{ s->etcd.cacert, false }, { s->etcd.cert, false },
+		{ s->etcd.key, true },
+		{ s->peer_cacert, false }, { s->peer_cert, false },
+		{ s->peer_key, true },
+		{ s->etcd.password_file, true }, { s->ping_url_file, true },
 	};
 
 	if (config == NULL)

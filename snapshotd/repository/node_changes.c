@@ -16,14 +16,14 @@ struct reader {
 	struct digest keys;
 };
 
-_Bool node_changes_apply(const struct settings *s)
+bool node_changes_apply(const struct settings *s)
 {
 	return s->cluster_state != NULL || discovery_wants_node_files(s);
 }
 
 /* ---- the current files ---- */
 
-static _Bool contains(const struct buf *text, const char *word)
+static bool contains(const struct buf *text, const char *word)
 {
 	return text->len > 0 &&
 	       memmem(text->data, text->len, word, strlen(word)) != NULL;
@@ -112,23 +112,23 @@ static int read_zip_manifest(struct manifest *m, int fd, struct err *e)
 	return rc;
 }
 
-static _Bool has_part(const struct manifest *m, const char *checksum)
+static bool has_part(const struct manifest *m, const char *checksum)
 {
 	char saved[DIGEST_HEX + 1];
 
 	for (size_t i = 0; i < m->part_count; i++) {
 		digest_hex(m->parts[i].sha256, DIGEST_LEN, saved);
 		if (strcmp(saved, checksum) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int compare(struct store *store, const struct catalog_entry *en,
                    const struct node_changes *now, struct err *e)
 {
 	struct manifest m = MANIFEST_INIT;
-	_Bool same = 1;
+	bool same = true;
 	int fd, rc;
 
 	if (store_open(store, en->name, &fd, e) < 0)

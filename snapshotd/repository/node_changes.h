@@ -13,11 +13,11 @@ struct node_changes {
 	char parts[TAR_ENTRY_OTHER][DIGEST_HEX + 1];
 	/* Checksums of all files, and of those that contain keys. */
 	char all[DIGEST_HEX + 1], keys[DIGEST_HEX + 1];
-	_Bool has_api_server;           /* its manifest is among the files */
+	bool has_api_server;            /* its manifest is among the files */
 };
 
 /* Do snapshots with these settings include any such file? */
-_Bool node_changes_apply(const struct settings *s);
+bool node_changes_apply(const struct settings *s);
 /* Describe the files as they are now. */
 int node_changes_read(const struct settings *s, struct node_changes *out,
                       struct err *e) MUST_USE;

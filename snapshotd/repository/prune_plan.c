@@ -55,8 +55,8 @@ struct retention_clock {
 	int64_t pause_s;        /* the longest normal time without a snapshot */
 };
 
-static _Bool is_evidence(const struct retention_clock *c,
-                         const struct retention_entry *r)
+static bool is_evidence(const struct retention_clock *c,
+                        const struct retention_entry *r)
 {
 	return !r->foreign && r->spared == NULL && r->time > 0 &&
 	       r->verdict != VERDICT_DIVERGED &&
@@ -64,8 +64,8 @@ static _Bool is_evidence(const struct retention_clock *c,
 }
 
 /* Order two snapshots without the clocks of their nodes. */
-static _Bool precedes(const struct retention_entry *a,
-                      const struct retention_entry *b)
+static bool precedes(const struct retention_entry *a,
+                     const struct retention_entry *b)
 {
 	if (a->revision != b->revision)
 		return a->revision < b->revision;
@@ -108,8 +108,8 @@ static int64_t time_alone_s(const struct retention_clock *c,
 
 /* Snapshots from a script follow no configured schedule, so an interval is also
  * compared with the one before it. */
-static _Bool is_pause(const struct retention_clock *c, int64_t interval,
-                      int64_t interval_before)
+static bool is_pause(const struct retention_clock *c, int64_t interval,
+                     int64_t interval_before)
 {
 	return interval > c->pause_s && interval / 2 > interval_before;
 }
@@ -204,8 +204,8 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 }
 
 /* Has the node of `en` stored a later verified snapshot of its timeline? */
-static _Bool is_superseded(const struct catalog *stored,
-                           const struct catalog_entry *en)
+static bool is_superseded(const struct catalog *stored,
+                          const struct catalog_entry *en)
 {
 	for (size_t i = 0; i < stored->count; i++) {
 		const struct catalog_entry *copy = &stored->entries[i];
@@ -214,30 +214,30 @@ static _Bool is_superseded(const struct catalog *stored,
 		    timeline_is_set(copy->timeline) &&
 		    timeline_is_same(copy->timeline, en->timeline) &&
 		    copy->revision > en->revision)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Is `revision` older than all snapshots that the count or the age keeps? One
  * that was stored before its date only seems recent, due to a fast clock. */
-static _Bool precedes_recent(const struct prune_plan *plan, uint64_t revision)
+static bool precedes_recent(const struct prune_plan *plan, uint64_t revision)
 {
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct retention_entry *r = &plan->entries[i];
 
 		if (r->is_recent && r->revision <= revision &&
 		    !recency_is_future(r->time, r->stored))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* A misdated copy expires together with the snapshots that show its true age.
  * Later plans lack those and would keep it, so revisions decide instead. */
-_Bool prune_plan_wants_copy(const struct prune_plan *plan,
-                            const struct catalog *stored,
-                            const struct catalog_entry *en)
+bool prune_plan_wants_copy(const struct prune_plan *plan,
+                           const struct catalog *stored,
+                           const struct catalog_entry *en)
 {
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct retention_entry *r = &plan->entries[i];
@@ -248,25 +248,25 @@ _Bool prune_plan_wants_copy(const struct prune_plan *plan,
 			return !precedes_recent(plan, en->revision);
 		return r->keep;
 	}
-	return 0;
+	return false;
 }
 
 /* The nodes' clocks and rounds differ slightly.  Another node may therefore
  * have pruned the oldest copy that this node's count or age still keeps, and
  * with it any others from the same second. */
-_Bool prune_plan_was_pruned(const struct prune_plan *plan,
-                            const struct catalog *stored,
-                            const struct catalog_entry *en)
+bool prune_plan_was_pruned(const struct prune_plan *plan,
+                           const struct catalog *stored,
+                           const struct catalog_entry *en)
 {
 	const struct retention_entry *r = plan->entries;
 	const struct retention_entry *end = r + plan->count;
-	_Bool has_own = 0, has_other = 0;
+	bool has_own = false, has_other = false;
 
 	while (r < end &&
 	       !(r->is_recent && retention_is_same_node(r->node, en->node)))
 		r++;
 	if (r == end || en->pinned || r->time != en->taken)
-		return 0;
+		return false;
 	for (size_t i = 0; i < stored->count; i++) {
 		const struct catalog_entry *copy = &stored->entries[i];
 
@@ -274,9 +274,9 @@ _Bool prune_plan_was_pruned(const struct prune_plan *plan,
 		    copy->taken < en->taken)
 			continue;
 		if (retention_is_same_node(copy->node, en->node))
-			has_own = 1;
+			has_own = true;
 		else
-			has_other = 1;
+			has_other = true;
 	}
 	/* If this node has missed the oldest round that is kept, its copy from
 	 * the round before seems to belong to that one. */

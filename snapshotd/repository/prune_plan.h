@@ -26,7 +26,7 @@ struct prune_plan_input {
 	const struct retention_rules *rules;
 	const struct catalog *list, *local;     /* as in prune_scope */
 	int64_t now;                            /* 0: read the clock */
-	_Bool trusts_clock;                     /* it needs no confirmation */
+	bool trusts_clock;                      /* it needs no confirmation */
 };
 
 /* Return why entry `i` of the scope's list is exempt from retention, or
@@ -38,14 +38,14 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
                     struct err *e) MUST_USE;
 /* Return true if the local snapshot `en`, which the destination's listing
  * `stored` lacks, should be uploaded. The plan must cover both. */
-_Bool prune_plan_wants_copy(const struct prune_plan *plan,
-                            const struct catalog *stored,
-                            const struct catalog_entry *en);
+bool prune_plan_wants_copy(const struct prune_plan *plan,
+                           const struct catalog *stored,
+                           const struct catalog_entry *en);
 /* Return true if such a snapshot, which was once in the destination, may have
  * been pruned by another node. It then does not count as lost. */
-_Bool prune_plan_was_pruned(const struct prune_plan *plan,
-                            const struct catalog *stored,
-                            const struct catalog_entry *en);
+bool prune_plan_was_pruned(const struct prune_plan *plan,
+                           const struct catalog *stored,
+                           const struct catalog_entry *en);
 /* Delete the snapshots that the plan does not keep, oldest first, and add their
  * number to `*removed`. Continues after an error that concerns only one file,
  * and returns the first. */

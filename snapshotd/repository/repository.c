@@ -124,15 +124,15 @@ static void describe_previous(const struct catalog *list,
 
 /* Detect a verification record whose snapshot was deleted. A recent one may
  * have been copied here just before its snapshot. */
-static _Bool is_orphan(const struct catalog *list,
-                       const struct catalog_entry *en,
-                       char snapshot[STORE_NAME_MAX + 1])
+static bool is_orphan(const struct catalog *list,
+                      const struct catalog_entry *en,
+                      char snapshot[STORE_NAME_MAX + 1])
 {
 	const struct catalog_entry *file;
 
 	if (!store_is_sidecar(en->name, snapshot) ||
 	    clock_wall_ns() / CLOCK_NS - en->mtime < ORPHAN_S)
-		return 0;
+		return false;
 	file = catalog_find(list, snapshot);
 	return file == NULL || strcmp(file->name, snapshot) != 0;
 }
@@ -178,7 +178,7 @@ static void warn_about_rke(const struct catalog *list, struct manifest *m)
 
 /* The daemon and manual runs share the directory. A run may still hold the lock
  * when its snapshot is already listed. */
-static int wait_for_lock(struct lock *l, const struct settings *s, _Bool report,
+static int wait_for_lock(struct lock *l, const struct settings *s, bool report,
                          struct err *e)
 {
 	struct wait w = wait_begin(WAIT_SAVE_LOCK);
@@ -188,7 +188,7 @@ static int wait_for_lock(struct lock *l, const struct settings *s, _Bool report,
 		if (e->kind != ERR_BUSY || settings_stop != 0 || !wait_more(&w))
 			return -1;
 		if (report && wait_left(&silent) == 0) {
-			report = 0;
+			report = false;
 			warnx("waiting: %s", e->text);
 		}
 	}
@@ -230,8 +230,8 @@ static void note_restored(void *arg, struct manifest *m)
 }
 
 /* Did the newest snapshot of this cluster have an earlier timeline? */
-static _Bool is_first_of_timeline(const struct history *b,
-                                  const struct manifest *m)
+static bool is_first_of_timeline(const struct history *b,
+                                 const struct manifest *m)
 {
 	const struct catalog_entry *en = find_previous(&b->repo->list);
 

@@ -16,7 +16,7 @@ void selection_init(struct selection *sel, const struct settings *s)
 	sel->locator = backup_flags_locator(&sel->flags, s->quiet, cli_notice);
 	sel->locator.options.config = s->config_read;
 	sel->locator.options.stop = &settings_stop;
-	sel->locator.stored_only = 1;
+	sel->locator.stored_only = true;
 }
 
 static int fail_missing(const struct cli *cli, const char *dir, struct err *e)
@@ -30,9 +30,9 @@ static int fail_missing(const struct cli *cli, const char *dir, struct err *e)
 
 int selection_find(struct selection *sel, const char *arg, struct err *e)
 {
-	const _Bool is_bare = arg == NULL ||
-	                      (strchr(arg, '/') == NULL &&
-	                       !locator_is_elsewhere(&sel->locator, arg));
+	const bool is_bare = arg == NULL ||
+	                     (strchr(arg, '/') == NULL &&
+	                      !locator_is_elsewhere(&sel->locator, arg));
 	const struct backup_flags *f = &sel->flags;
 	struct backup_set *set;
 

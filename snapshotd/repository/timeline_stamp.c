@@ -42,16 +42,16 @@ static uint32_t revision_crc(const struct take_facts *f,
 	return row_index_revision_crc(f->rows, revision);
 }
 
-static _Bool rows_differ(const struct take_facts *f, const struct manifest *m,
-                         uint64_t revision, uint32_t expected)
+static bool rows_differ(const struct take_facts *f, const struct manifest *m,
+                        uint64_t revision, uint32_t expected)
 {
 	uint32_t crc = revision_crc(f, m, revision);
 
 	return expected != 0 && crc != 0 && crc != expected;
 }
 
-static _Bool rows_match(const struct take_facts *f, const struct manifest *m,
-                        uint64_t revision, uint32_t expected)
+static bool rows_match(const struct take_facts *f, const struct manifest *m,
+                       uint64_t revision, uint32_t expected)
 {
 	return expected != 0 && revision_crc(f, m, revision) == expected;
 }
@@ -61,9 +61,9 @@ static struct timeline_position position(const struct manifest *m)
 	return (struct timeline_position){ m->revision, m->raft_index };
 }
 
-static _Bool is_new_timeline(const struct timeline_stamp *s,
-                             const struct take_facts *f,
-                             const struct manifest *m)
+static bool is_new_timeline(const struct timeline_stamp *s,
+                            const struct take_facts *f,
+                            const struct manifest *m)
 {
 	const struct timeline_state *old = &s->state;
 
@@ -72,7 +72,7 @@ static _Bool is_new_timeline(const struct timeline_stamp *s,
 	    timeline_contradicts(old->position, position(m)) ||
 	    rows_differ(f, m, old->position.revision, old->revision_crc) ||
 	    rows_differ(f, m, s->logged, s->logged_crc))
-		return 1;
+		return true;
 	return timeline_state_has_returned(old, reached(s), position(m)) &&
 	       !rows_match(f, m, old->position.revision, old->revision_crc) &&
 	       !rows_match(f, m, s->logged, s->logged_crc);
@@ -81,9 +81,9 @@ static _Bool is_new_timeline(const struct timeline_stamp *s,
 /* Compaction removes the rows that two snapshots had in common. A Kubernetes
  * cluster still has its UID. Another etcd whose restore was rolled back keeps
  * its cluster ID and most of its keys, and continues its Raft log. */
-static _Bool descends_from(const struct catalog_entry *en,
-                           const struct timeline_state *state,
-                           const struct manifest *m)
+static bool descends_from(const struct catalog_entry *en,
+                          const struct timeline_state *state,
+                          const struct manifest *m)
 {
 	const struct timeline_position then = { en->revision, en->raft_index };
 
@@ -100,10 +100,10 @@ static _Bool descends_from(const struct catalog_entry *en,
 
 /* Return true if the snapshot continues the data of an earlier one, which shows
  * that etcd was restored. Ignore those of an etcd that had restarted empty. */
-static _Bool has_earlier_data(const struct timeline_stamp *s,
-                              const struct timeline_state *state,
-                              const struct take_facts *f,
-                              const struct manifest *m)
+static bool has_earlier_data(const struct timeline_stamp *s,
+                             const struct timeline_state *state,
+                             const struct take_facts *f,
+                             const struct manifest *m)
 {
 	for (size_t i = 0; i < s->snapshots->count; i++) {
 		const struct catalog_entry *en = &s->snapshots->entries[i];
@@ -111,9 +111,9 @@ static _Bool has_earlier_data(const struct timeline_stamp *s,
 		if (en->origin != TIMELINE_RESET &&
 		    (rows_match(f, m, en->revision, en->revision_crc) ||
 		     descends_from(en, state, m)))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return the set of earlier timelines whose rows the snapshot contradicts. */
@@ -162,7 +162,7 @@ static void advance(const struct timeline_stamp *s,
 		state->origin = TIMELINE_ACCEPTED;
 	if (m->revision < state->position.revision)
 		return;
-	state->has_snapshot = 1;
+	state->has_snapshot = true;
 	state->position = position(m);
 	state->revision_crc = m->revision_crc;
 	state->keys = m->live_keys;
@@ -174,7 +174,7 @@ static int decide(const struct timeline_stamp *s, const struct take_facts *f,
 {
 	struct timeline_state next = s->state;
 	struct timeline_id seen = s->state.id;
-	_Bool is_new = is_new_timeline(s, f, m);
+	bool is_new = is_new_timeline(s, f, m);
 	int rc;
 
 	if (is_new && timeline_state_begin(&next, reached(s), m->cluster_id,

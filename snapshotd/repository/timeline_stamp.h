@@ -14,7 +14,7 @@
 struct timeline_stamp {
 	const char *dir;
 	const struct catalog *snapshots;
-	_Bool accept_reset;             /* the operator has confirmed it */
+	bool accept_reset;              /* the operator has confirmed it */
 
 	struct timeline_state state;
 	uint64_t logged;                /* the change log's last revision */

@@ -114,15 +114,15 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 	return 0;
 }
 
-_Bool timeline_state_has_returned(const struct timeline_state *s,
-                                  uint64_t reached, struct timeline_position p)
+bool timeline_state_has_returned(const struct timeline_state *s,
+                                 uint64_t reached, struct timeline_position p)
 {
 	/* A timeline with a snapshot counts as left only if it began empty and
 	 * was never seen to reach the old revision. If it was, etcd has simply
 	 * grown past that revision. */
 	if (s->has_snapshot &&
 	    (s->origin != TIMELINE_RESET || reached >= s->earlier_revision))
-		return 0;
+		return false;
 	return s->position.revision < s->earlier_revision &&
 	       p.revision >= s->earlier_revision && s->earlier.index != 0 &&
 	       p.index >= s->earlier.index &&
@@ -158,7 +158,7 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 	rc = buf_check(&text, e);
 	/* The daemon's user must be able to read what root's `save` wrote. */
 	if (rc == 0)
-		rc = atomic_file_save(path_in(dir, path), &text, 0644, 1, e);
+		rc = atomic_file_save(path_in(dir, path), &text, 0644, true, e);
 	buf_close(&text);
 	return rc;
 }

@@ -21,7 +21,7 @@ struct timeline_state {
 	struct timeline_position position;
 	uint32_t revision_crc;          /* of its rows; 0: unknown */
 	uint64_t keys;
-	_Bool has_snapshot;
+	bool has_snapshot;
 	/* Where the preceding timeline ended.  The first snapshot is compared
 	 * with these to find the origin. */
 	uint64_t earlier_revision, earlier_keys;
@@ -42,8 +42,8 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
  * been replaced. Only revisions and Raft indexes are compared, because
  * compaction may have removed the rows. If the caller can compare rows, they
  * take precedence. `reached` is as for timeline_state_begin(). */
-_Bool timeline_state_has_returned(const struct timeline_state *s,
-                                  uint64_t reached, struct timeline_position p);
+bool timeline_state_has_returned(const struct timeline_state *s,
+                                 uint64_t reached, struct timeline_position p);
 /* Store `*s` durably if the record still has the ID `seen`, and return 0.
  * Otherwise return 1 with the current record in `*s`. */
 int timeline_state_replace(const char *dir, struct timeline_id seen,

@@ -19,9 +19,9 @@ static void describe(char out[INVENTORY_TEXT], const struct err *why)
 
 /* Is `other` the timeline `one`, or an earlier one of its cluster?  A restore
  * may change the cluster ID, so that decides only among several clusters. */
-static _Bool is_related(const struct timelines *t,
-                        const struct timelines_one *one,
-                        const struct timelines_one *other)
+static bool is_related(const struct timelines *t,
+                       const struct timelines_one *one,
+                       const struct timelines_one *other)
 {
 	char text[OTHER_CLUSTER_TEXT];
 
@@ -110,7 +110,7 @@ static void note_path(struct inventory *out, const struct recovery_points *m,
 
 	if (newest == NULL)
 		newest = path->base;
-	out->is_recoverable = 1;
+	out->is_recoverable = true;
 	(void)strcpy(out->base, path->base->name);
 	describe(out->problem, &path->incomplete);
 	out->revision = path->point.revision;
@@ -154,7 +154,7 @@ static void check_latest(struct inventory *out, const struct timelines *t,
 static void plan(struct inventory *out, struct recovery_points *m,
                  const struct inventory_options *o)
 {
-	struct recovery_points_request request = { .skips_reading = 1 };
+	struct recovery_points_request request = { .skips_reading = true };
 	struct recovery_path path = RECOVERY_PATH_INIT;
 	const struct timelines_one *last;
 	struct err why = ERR_INIT;

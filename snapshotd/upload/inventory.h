@@ -40,12 +40,12 @@ struct inventory_node {
 	/* Of its newest change log chain; `until_ms` is 0 if there is none. */
 	uint64_t after, last;
 	int64_t until_ms;
-	_Bool is_damaged;
-	_Bool is_active;                /* it keeps up with the other nodes */
+	bool is_damaged;
+	bool is_active;                 /* it keeps up with the other nodes */
 };
 
 struct inventory {
-	_Bool is_recoverable;
+	bool is_recoverable;
 	/* Why it is not, or why a later state is out of reach; or "". */
 	char problem[INVENTORY_TEXT];
 	/* Why "latest" does not select this node's timeline, or "". */
@@ -95,8 +95,8 @@ unsigned inventory_nodes_turn(const struct inventory *v, const char *name,
                               unsigned *out_turn);
 /* Get two active nodes whose newest snapshots have different recipients, and
  * return true, if there are any. */
-_Bool inventory_nodes_disagree(const struct inventory *v,
-                               const struct inventory_node *out[2]);
+bool inventory_nodes_disagree(const struct inventory *v,
+                              const struct inventory_node *out[2]);
 /* Return an active node whose newest snapshot lacks essential node files, or
  * NULL if there is none or a rebuild could use those of another one. */
 const struct inventory_node *

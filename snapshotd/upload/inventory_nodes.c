@@ -100,11 +100,11 @@ static size_t mark_active(struct inventory *v,
 	return count;
 }
 
-static _Bool has_member(const struct inventory *v, const char *name)
+static bool has_member(const struct inventory *v, const char *name)
 {
 	for (size_t i = 0; i < v->node_count; i++)
 		if (strcmp(v->nodes[i].member, name) == 0)
-			return 1;
+			return true;
 	return inventory_nodes_find(v, name) != NULL;
 }
 
@@ -170,8 +170,8 @@ unsigned inventory_nodes_turn(const struct inventory *v, const char *name,
 	return count;
 }
 
-_Bool inventory_nodes_disagree(const struct inventory *v,
-                               const struct inventory_node *out[2])
+bool inventory_nodes_disagree(const struct inventory *v,
+                              const struct inventory_node *out[2])
 {
 	for (size_t i = 0; i < v->node_count; i++)
 		for (size_t k = 0; k < i; k++) {
@@ -181,9 +181,9 @@ _Bool inventory_nodes_disagree(const struct inventory *v,
 			    out[1]->is_active && out[1]->snapshot_at != 0 &&
 			    recipients_differ(&out[0]->recipients,
 			                      &out[1]->recipients))
-				return 1;
+				return true;
 		}
-	return 0;
+	return false;
 }
 
 const struct inventory_node *

@@ -7,9 +7,9 @@
 #include "backup/catalog/timeline_lineage.h"
 #include "snapshotd/repository/repository.h"
 
-_Bool other_cluster_find(const struct timelines *t,
-                         const struct timelines_one *one,
-                         char out[OTHER_CLUSTER_TEXT])
+bool other_cluster_find(const struct timelines *t,
+                        const struct timelines_one *one,
+                        char out[OTHER_CLUSTER_TEXT])
 {
 	for (size_t i = t->count; i-- > 0; ) {
 		const struct timelines_one *other = t->list[i];
@@ -22,14 +22,14 @@ _Bool other_cluster_find(const struct timelines *t,
 		               "so 'latest' is ambiguous; "
 		               OTHER_CLUSTER_ADVICE, other->cluster_id,
 		               other->newest->node);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Only a snapshot can show whether etcd was restored from these backups. */
-static _Bool find_by_id(const struct timelines *t, uint64_t cluster_id,
-                        char out[OTHER_CLUSTER_TEXT])
+static bool find_by_id(const struct timelines *t, uint64_t cluster_id,
+                       char out[OTHER_CLUSTER_TEXT])
 {
 	const struct timelines_one *last = NULL;
 
@@ -44,12 +44,12 @@ static _Bool find_by_id(const struct timelines *t, uint64_t cluster_id,
 			last = one;
 	}
 	if (last == NULL)
-		return 0;
+		return false;
 	(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of another "
 	               "cluster (ID %" PRIx64 ", node %.64s); unless etcd was "
 	               "restored from them, give each cluster its own prefix",
 	               last->cluster_id, last->newest->node);
-	return 1;
+	return true;
 }
 
 /* Only the store's files may count as another cluster. */

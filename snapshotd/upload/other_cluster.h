@@ -13,9 +13,9 @@ enum { OTHER_CLUSTER_TEXT = 320 };
 
 /* Describe a cluster other than that of `one` and return true, if there is
  * one. */
-_Bool other_cluster_find(const struct timelines *t,
-                         const struct timelines_one *one,
-                         char out[OTHER_CLUSTER_TEXT]);
+bool other_cluster_find(const struct timelines *t,
+                        const struct timelines_one *one,
+                        char out[OTHER_CLUSTER_TEXT]);
 /* List `store`, and return 1 with a description if it has another cluster.
  * This node's cluster is that of the snapshot directory, or else that with
  * `cluster_id`.  If neither is known, any two clusters are reported. */

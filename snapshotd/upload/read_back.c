@@ -10,7 +10,7 @@
 enum { CHUNK = 64 << 10 };
 
 static int compare_block(int original, uint64_t at, const char *data,
-                         size_t len, _Bool *same, struct err *e)
+                         size_t len, bool *same, struct err *e)
 {
 	char own[CHUNK];
 
@@ -28,7 +28,7 @@ static int compare_block(int original, uint64_t at, const char *data,
 }
 
 static int compare_remote(struct store *s, const char *name, int original,
-                          _Bool *same, struct err *e)
+                          bool *same, struct err *e)
 {
 	struct store_reader r = STORE_READER_INIT;
 	int rc;
@@ -40,12 +40,12 @@ static int compare_remote(struct store *s, const char *name, int original,
 	store_reader_close(&r);
 	if (rc == 0 || e->kind != ERR_CORRUPT)
 		return rc;
-	*same = 0;                      /* by the store's own checksum */
+	*same = false;                  /* by the store's own checksum */
 	return 0;
 }
 
 static int compare_file(struct store *s, const char *name, int original,
-                        _Bool *same, struct err *e)
+                        bool *same, struct err *e)
 {
 	char block[CHUNK];
 	ssize_t n = 1;
@@ -63,9 +63,9 @@ static int compare_file(struct store *s, const char *name, int original,
 }
 
 int read_back_compare(struct store *s, const char *name, int original,
-                      _Bool *out_same, struct err *e)
+                      bool *out_same, struct err *e)
 {
-	*out_same = 1;
+	*out_same = true;
 	if (s->ops->read != NULL)
 		return compare_remote(s, name, original, out_same, e);
 	return compare_file(s, name, original, out_same, e);

@@ -7,6 +7,6 @@
 /* Set `*out_same` if the file `original` begins with the whole copy `name`.  A
  * signal interrupts the comparison with ERR_STOPPED. */
 int read_back_compare(struct store *s, const char *name, int original,
-                      _Bool *out_same, struct err *e) MUST_USE;
+                      bool *out_same, struct err *e) MUST_USE;
 
 #endif

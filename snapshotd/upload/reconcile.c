@@ -82,7 +82,7 @@ static void remember(const struct upload *w, struct reconcile_memory *m)
 /* ---- the steps ---- */
 
 /* A copy that cannot be repaired must not block the upload of new snapshots. */
-static int update(struct upload *w, _Bool reads_back, struct err *e)
+static int update(struct upload *w, bool reads_back, struct err *e)
 {
 	struct err failure = ERR_INIT;
 	const int rc = upload_repair_run(w, reads_back, &failure);
@@ -112,7 +112,7 @@ static void mark_unread(struct upload *w)
 	}
 }
 
-static _Bool is_readable(struct store *s, const char *name)
+static bool is_readable(struct store *s, const char *name)
 {
 	struct err ignored = ERR_INIT;  /* the next listing reports it */
 	struct catalog_entry en;
@@ -155,7 +155,7 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 		remember(w, t->memory);
 	if (read_inventory(&t->memory->inventory, w, &o, e) < 0)
 		return -1;
-	out->is_read = 1;
+	out->is_read = true;
 	return 0;
 }
 

@@ -22,14 +22,14 @@ struct reconcile_task {
 	const struct destination *dest;
 	struct reconcile_memory *memory;
 	/* A run that prunes decides from a catalog that it has read itself. */
-	_Bool prunes, may_repair, reads_back;
+	bool prunes, may_repair, reads_back;
 	struct inventory_options inventory;     /* only the slack is used */
 };
 
 struct reconcile_result {
 	struct upload_result upload;
-	_Bool is_read;                  /* the inventory was taken */
-	_Bool had_snapshot;             /* a usable one existed locally */
+	bool is_read;                   /* the inventory was taken */
+	bool had_snapshot;              /* a usable one existed locally */
 };
 
 void reconcile_forget(struct reconcile_memory *m);

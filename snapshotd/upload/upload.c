@@ -27,8 +27,8 @@ static void note_verified(struct upload *w, const struct catalog_entry *en)
 	w->out->revision = en->revision;
 }
 
-_Bool upload_is_same(const struct catalog_entry *a,
-                     const struct catalog_entry *b)
+bool upload_is_same(const struct catalog_entry *a,
+                    const struct catalog_entry *b)
 {
 	return a->taken == b->taken && a->revision == b->revision &&
 	       a->cluster_id == b->cluster_id && strcmp(a->node, b->node) == 0;
@@ -36,8 +36,8 @@ _Bool upload_is_same(const struct catalog_entry *a,
 
 /* Several nodes may take a named snapshot in parallel, and one upload is
  * enough. */
-static _Bool is_twin(const struct catalog_entry *remote,
-                     const struct catalog_entry *en)
+static bool is_twin(const struct catalog_entry *remote,
+                    const struct catalog_entry *en)
 {
 	return remote->verdict == VERDICT_VERIFIED && remote->cluster_id != 0 &&
 	       remote->cluster_id == en->cluster_id &&
@@ -191,7 +191,7 @@ const struct catalog_entry *upload_find(const struct catalog *list,
 /* Return true if the snapshot is to be skipped without an error: it holds the
  * cluster's keys unencrypted, so it must not leave this host, and a newer local
  * snapshot exists. */
-static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
+static bool stays_local(const struct upload *w, const struct catalog_entry *en)
 {
 	struct err ignored = ERR_INIT;  /* the upload reports it */
 
@@ -200,7 +200,7 @@ static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
 		if (newer->ours && catalog_is_snapshot(newer))
 			return node_backup_is_withheld(w->s, w->from, en->name,
 			                               &ignored) == 1;
-	return 0;
+	return false;
 }
 
 /* Merge the local snapshots that the destination lacks into its listing. */
@@ -248,7 +248,7 @@ static void note_contents(struct upload *w)
 {
 	const struct prune_scope *scope = &w->plan.scope;
 
-	w->out->listed = 1;
+	w->out->listed = true;
 	w->out->data_lost = prune_scope_is_lost(scope);
 	for (size_t i = 0; i < scope->list->count; i++)
 		if (prune_scope_owner(scope, i) == PRUNE_SCOPE_OWN &&
@@ -263,7 +263,7 @@ int upload_again(struct upload *w, const struct catalog_entry *en,
 
 	if (rc <= 0)
 		return rc;
-	w->out->tried_repair = 1;
+	w->out->tried_repair = true;
 	w->out->repaired++;
 	log_say(LOG_WARN_LINE, "copy-repaired",
 	        LOG_TEXT("destination", destination_name(w->dest)),
@@ -313,8 +313,8 @@ static int copy_missing(struct upload *w, struct err *e)
  * Its local original may have been pruned, so look for any local snapshot of
  * the same node that is marked as predating a restore and is at least as
  * new. */
-static _Bool predates_restore(const struct upload *w,
-                              const struct catalog_entry *en)
+static bool predates_restore(const struct upload *w,
+                             const struct catalog_entry *en)
 {
 	for (size_t i = 0; i < w->local.count; i++) {
 		const struct catalog_entry *own = &w->local.entries[i];
@@ -322,9 +322,9 @@ static _Bool predates_restore(const struct upload *w,
 		if (own->restored && own->cluster_id == en->cluster_id &&
 		    own->taken >= en->taken &&
 		    strcmp(own->node, en->node) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int copy_records(const struct upload *w, struct err *e)
@@ -398,7 +398,7 @@ static int prune(struct upload *w, struct err *e)
 
 int upload_synchronise(struct upload *w, struct err *e)
 {
-	_Bool is_full;
+	bool is_full;
 
 	/* Without a snapshot, this node cannot know which files are its own. */
 	if (catalog_history(&w->local) == 0)

@@ -6,7 +6,7 @@
 #include "snapshotd/repository/repository.h"
 
 struct upload_result {
-	_Bool ok;
+	bool ok;
 	struct err err;                 /* the error, unless `ok` */
 	uint64_t copied, removed;
 	uint64_t bytes;                 /* copied */
@@ -18,11 +18,11 @@ struct upload_result {
 	char twin_node[64];
 	uint64_t twin_revision;
 	/* The destination was listed; it shows that etcd has lost its data. */
-	_Bool listed, data_lost;
+	bool listed, data_lost;
 	/* Copies that were uploaded again, that stay damaged, and that are
 	 * missing while repairs are postponed. */
 	uint64_t repaired, damaged, postponed;
-	_Bool tried_repair, read_back;
+	bool tried_repair, read_back;
 	/* See changelog_retention_own_end(). */
 	int64_t logs_needed_from;
 };

@@ -52,8 +52,8 @@ static int check_original(const struct upload *w,
 static int is_damaged(struct upload *w, const struct catalog_entry *own,
                       const struct catalog_entry *copy, struct err *e)
 {
-	_Bool same = copy->size == own->size &&
-	             copy->verdict != VERDICT_DAMAGED;
+	bool same = copy->size == own->size &&
+	            copy->verdict != VERDICT_DAMAGED;
 	int fd, rc = 0;
 
 	if (store_open(w->from, own->name, &fd, e) < 0)
@@ -74,8 +74,8 @@ static int is_damaged(struct upload *w, const struct catalog_entry *own,
 
 /* ---- repairing it ---- */
 
-static _Bool may_replace(const struct upload *w,
-                         const struct catalog_entry *copy)
+static bool may_replace(const struct upload *w,
+                        const struct catalog_entry *copy)
 {
 	return w->may_repair && !w->dest->append_only && !copy->pinned;
 }
@@ -110,7 +110,7 @@ static int repair(struct upload *w, const struct catalog_entry *own,
 		return -1;
 	if (!may_replace(w, copy))
 		return 0;
-	w->out->tried_repair = 1;
+	w->out->tried_repair = true;
 	/* The copy is damaged, and its original has just been verified. */
 	if (store_remove(w->to, own->name, e) < 0 ||
 	    upload_again(w, own, reason, e) < 0)
@@ -121,12 +121,12 @@ static int repair(struct upload *w, const struct catalog_entry *own,
 
 /* Return 1 if the destination was changed. */
 static int examine(struct upload *w, const struct catalog_entry *own,
-                   const struct catalog_entry *copy, _Bool reads_back,
+                   const struct catalog_entry *copy, bool reads_back,
                    struct err *e)
 {
 	const struct catalog_entry *was = upload_find(&w->earlier, own->name);
-	const _Bool is_condemned = copy->verdict == VERDICT_DAMAGED ||
-	                           copy->kind == CATALOG_NO_INDEX;
+	const bool is_condemned = copy->verdict == VERDICT_DAMAGED ||
+	                          copy->kind == CATALOG_NO_INDEX;
 	int rc;
 
 	if (is_condemned && !may_replace(w, copy)) {
@@ -143,7 +143,7 @@ static int examine(struct upload *w, const struct catalog_entry *own,
 	return repair(w, own, copy, e) < 0 ? -1 : 1;
 }
 
-int upload_repair_run(struct upload *w, _Bool reads_back, struct err *e)
+int upload_repair_run(struct upload *w, bool reads_back, struct err *e)
 {
 	int changed = 0;
 

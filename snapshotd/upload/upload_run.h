@@ -13,8 +13,8 @@ struct upload {
 	struct catalog expected;        /* `remote` and what it lacks */
 	/* The copies that the destination had at the last reconciliation. */
 	struct catalog earlier;
-	_Bool may_repair, prunes;
-	_Bool is_compared;              /* upload_repair_run() has succeeded */
+	bool may_repair, prunes;
+	bool is_compared;               /* upload_repair_run() has succeeded */
 	/* The entry of `local` whose copy could not be read back, or NULL. */
 	const struct catalog_entry *unread;
 	struct err unread_error;
@@ -31,8 +31,8 @@ const struct catalog_entry *upload_find(const struct catalog *list,
                                         const char *name);
 /* Do the manifests describe one snapshot?  A name does not show that, because
  * it can be given again, or on several nodes. */
-_Bool upload_is_same(const struct catalog_entry *a,
-                     const struct catalog_entry *b);
+bool upload_is_same(const struct catalog_entry *a,
+                    const struct catalog_entry *b);
 /* Upload a snapshot whose copy is gone, and count and log the repair.  Does
  * nothing if the original was deleted after the listing. */
 int upload_again(struct upload *w, const struct catalog_entry *en,
@@ -45,7 +45,7 @@ int upload_synchronise(struct upload *w, struct err *e) MUST_USE;
 /* Check the copies that differ from their originals or have changed, and with
  * `reads_back` also the newest one.  Damaged copies are marked, and replaced if
  * that is allowed.  Returns 1 if `remote` is out of date, or else 0 or -1. */
-int upload_repair_run(struct upload *w, _Bool reads_back,
+int upload_repair_run(struct upload *w, bool reads_back,
                       struct err *e) MUST_USE;
 
 #endif

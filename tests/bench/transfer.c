@@ -28,7 +28,7 @@ static int put(const char *file, const char *place, struct err *e)
 
 static int get(const char *url, struct err *e)
 {
-	struct locator l = { .legacy = 1 };
+	struct locator l = { .legacy = true };
 	struct snapshot_file file;
 	int fd, rc = locator_find_file(&l, url, &file, e);
 

@@ -86,7 +86,7 @@ int kv_write_compact(struct etcd_client *c, int64_t revision, struct err *e)
 {
 	Kv__Compact m = KV__COMPACT__INIT;
 	struct etcd_client_rpc rpc = { .method = "KV/Compact",
-		.request = &m.base, .slow = 1 };
+		.request = &m.base, .slow = true };
 
 	m.revision = revision;
 	m.physical = 1;

@@ -64,8 +64,8 @@ static int64_t time_ms_of(uint64_t revision)
 /* Fill `out` with the row that etcd stores for a revision. */
 static struct revision make_row(uint64_t revision, struct buf *out)
 {
-	const _Bool deletes = revision >= DELETION &&
-	                      revision < DELETION + SHOP;
+	const bool deletes = revision >= DELETION &&
+	                     revision < DELETION + SHOP;
 	const uint64_t id = deletes ? revision - DELETION + 2 : revision;
 	char key[80] = "/registry/leases/kube-system/leader", value[300];
 	char noise[DIGEST_HEX + 1];

@@ -216,7 +216,7 @@ static int do_members(struct etcd_client *c, char **a, struct err *e)
 	return 0;
 }
 
-static int add(struct etcd_client *c, const char *url, _Bool learner,
+static int add(struct etcd_client *c, const char *url, bool learner,
                struct err *e)
 {
 	uint64_t id;
@@ -229,12 +229,12 @@ static int add(struct etcd_client *c, const char *url, _Bool learner,
 
 static int do_add(struct etcd_client *c, char **a, struct err *e)
 {
-	return add(c, a[0], 0, e);
+	return add(c, a[0], false, e);
 }
 
 static int do_add_learner(struct etcd_client *c, char **a, struct err *e)
 {
-	return add(c, a[0], 1, e);
+	return add(c, a[0], true, e);
 }
 
 static int do_remove(struct etcd_client *c, char **a, struct err *e)

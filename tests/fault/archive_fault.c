@@ -45,7 +45,7 @@ static int fill(struct snapshot_writer *s, struct err *e)
 	return snapshot_writer_finish(s, MANIFEST, strlen(MANIFEST), e);
 }
 
-static int build(const char *dir, _Bool zip, unsigned workers, struct err *e)
+static int build(const char *dir, bool zip, unsigned workers, struct err *e)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
@@ -64,21 +64,21 @@ static int build(const char *dir, _Bool zip, unsigned workers, struct err *e)
 
 static int archive(const char *dir, struct err *e)
 {
-	return build(dir, 0, 0, e);
+	return build(dir, false, 0, e);
 }
 
 static int archive_threaded(const char *dir, struct err *e)
 {
-	return build(dir, 0, 1, e);
+	return build(dir, false, 1, e);
 }
 
 static int zip(const char *dir, struct err *e)
 {
-	return build(dir, 1, 0, e);
+	return build(dir, true, 0, e);
 }
 
 /* Return whether the current archive member contains the database. */
-static _Bool contains_db(struct archive_in *a, struct err *e)
+static bool contains_db(struct archive_in *a, struct err *e)
 {
 	const void *data;
 	size_t len, at = 0;
@@ -86,19 +86,19 @@ static _Bool contains_db(struct archive_in *a, struct err *e)
 	do {
 		if (archive_in_read(a, &data, &len, e) < 0 || at + len > DB ||
 		    (len > 0 && memcmp(db + at, data, len) != 0))
-			return 0;
+			return false;
 		at += len;
 	} while (len > 0);
 	return at == DB;
 }
 
-static _Bool is_complete(const char *dir)
+static bool is_complete(const char *dir)
 {
 	struct archive_in *a = NULL;
 	struct err e = ERR_INIT;
 	const struct tar_entry *p = NULL;
 	char path[300];
-	_Bool ok, found = 0;
+	bool ok, found = false;
 	int fd = -1;
 
 	(void)snprintf(path, sizeof(path), "%s/a", dir);
@@ -117,7 +117,7 @@ static const char *check(const char *dir, const struct torture_case *c)
 	unsigned allowed = c->mode == TORTURE_CRASH ||
 	                   (c->mode == TORTURE_FAIL &&
 	                    strcmp(c->call, "unlinkat") == 0);
-	_Bool before = torture_holds(dir, "a", OLD);
+	bool before = torture_holds(dir, "a", OLD);
 
 	if (!before && !is_complete(dir))
 		return "the file is neither the old one nor a complete archive";

@@ -47,7 +47,7 @@ static const char *check_parts(const char *dir, const struct torture_case *c)
 
 static const char *replaced(const char *dir, const struct torture_case *c)
 {
-	_Bool now = torture_holds(dir, "a", NEW);
+	bool now = torture_holds(dir, "a", NEW);
 
 	if (!now && !torture_holds(dir, "a", OLD))
 		return "the file has neither the old nor the new content";
@@ -74,7 +74,7 @@ static int publish_once(const char *dir, struct err *e)
 
 static const char *published_once(const char *dir, const struct torture_case *c)
 {
-	_Bool now = torture_holds(dir, "b-1", NEW);
+	bool now = torture_holds(dir, "b-1", NEW);
 
 	if (!now && !torture_holds(dir, "b-1", NULL))
 		return "an incomplete file has the final name";

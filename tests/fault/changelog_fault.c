@@ -104,7 +104,7 @@ static const char *check(const char *dir, const struct torture_case *c)
 
 static const struct torture all[] = {
 	{ .name = "changelog: no retry", .run = once, .check = check,
-	  .all_names = 1 },
+	  .all_names = true },
 	{ .name = "changelog: retry", .run = with_retries, .check = check,
 	  .may_ignore = "pwrite fdatasync" },
 };

@@ -79,7 +79,7 @@ static int swapped_content(const char *dir)
 	       dir_swap_apply(&s, &e) < 0 ? -1 : 0;
 }
 
-static _Bool is_either(const char *dir, const char *name, const char *other)
+static bool is_either(const char *dir, const char *name, const char *other)
 {
 	return torture_holds(dir, name, "old") ||
 	       torture_holds(dir, other, "old");
@@ -118,9 +118,9 @@ static const char *check_aside(const char *dir, const struct torture_case *c)
 
 static const struct torture all[] = {
 	{ .name = "swap: move aside", .prepare = old_content, .run = move_aside,
-	  .check = check_aside, .all_names = 1 },
+	  .check = check_aside, .all_names = true },
 	{ .name = "swap: apply", .prepare = old_content, .run = apply,
-	  .check = check_applied, .all_names = 1 },
+	  .check = check_applied, .all_names = true },
 	{ .name = "swap: roll back", .prepare = swapped_content,
 	  .run = roll_back, .check = check_rollback, .may_ignore = "rmdir" },
 };

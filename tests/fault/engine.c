@@ -33,7 +33,7 @@ int engine_step(const char *name, enum engine_kind kind, const int *faults)
 	c->name = name;
 	c->kind = kind;
 	c->faults = faults;
-	c->done = 0;
+	c->done = false;
 	c->path[0] = c->from[0] = '\0';
 	return k == engine_armed->fail_at ? engine_armed->fault : 0;
 }
@@ -96,7 +96,7 @@ void engine_from_path(int dirfd, const char *path)
 	errno = saved;
 }
 
-void engine_done(_Bool ok)
+void engine_done(bool ok)
 {
 	if (engine_armed != NULL)
 		current()->done = ok;

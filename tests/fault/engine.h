@@ -25,7 +25,7 @@ struct engine_call {
 	const char *name;
 	enum engine_kind kind;
 	const int *faults;      /* errnos or TORTURE_SHORT; ends with 0 */
-	_Bool done;             /* the call succeeded */
+	bool done;              /* the call succeeded */
 	char path[ENGINE_PATH], from[ENGINE_PATH];
 };
 
@@ -34,8 +34,8 @@ struct engine_shared {
 	unsigned fail_at;       /* the call to fail, or UINT_MAX */
 	int fault;              /* its errno, or 0 for a crash */
 	enum torture_disk disk;
-	_Bool returned;         /* the scenario returned */
-	_Bool lost_fd;
+	bool returned;          /* the scenario returned */
+	bool lost_fd;
 	int rc;
 	struct err err;
 	struct engine_call call[ENGINE_CALLS_MAX];
@@ -56,11 +56,11 @@ void engine_on_path(int dirfd, const char *path);
 /* Record the source of an ENGINE_NAME call. Call it before engine_on_path(). */
 void engine_from_path(int dirfd, const char *path);
 /* Record whether the current call succeeded. */
-void engine_done(_Bool ok);
+void engine_done(bool ok);
 
 /* Check that the recorded calls make every rename durable and, with
  * `all_names`, every creation and removal too. Returns NULL, or the reason in a
  * static buffer. */
-const char *order_check(const struct engine_shared *s, _Bool all_names);
+const char *order_check(const struct engine_shared *s, bool all_names);
 
 #endif

@@ -91,8 +91,8 @@ static int save_in(const char *dir, struct err *e)
 
 static const char *check_file(const char *dir, const struct torture_case *c)
 {
-	_Bool now = torture_holds(dir, "a", flaw == LATE_WRITE ?
-	                          "some new text!" : "some new text");
+	bool now = torture_holds(dir, "a", flaw == LATE_WRITE ?
+	                         "some new text!" : "some new text");
 
 	if (!now && !torture_holds(dir, "a", NULL) && flaw != IGNORES)
 		return "an incomplete file has the final name";
@@ -172,7 +172,7 @@ int main(void)
 	            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (runs == MAP_FAILED)
 		return 1;
-	torture_run(&t, 0, &res);
+	torture_run(&t, false, &res);
 	passed += res.passed;
 	failed += res.failed;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -180,7 +180,7 @@ int main(void)
 		t.name = cases[i].name;
 		t.run = flaw == NO_SUBDIR_SYNC ? save_dir : save_in;
 		t.check = flaw == NO_SUBDIR_SYNC ? check_nothing : check_file;
-		torture_run(&t, 1, &res);
+		torture_run(&t, true, &res);
 		if (strstr(res.first, cases[i].expected) != NULL) {
 			passed++;
 			continue;

@@ -7,10 +7,10 @@
 /* The unsynced changes of one file or directory. */
 struct mark {
 	char path[ENGINE_PATH];
-	_Bool dirty;            /* the contents were written */
-	_Bool grown;            /* an entry was created */
-	_Bool renamed;             /* an entry was renamed or linked into it */
-	_Bool shrunk;           /* an entry was removed */
+	bool dirty;             /* the contents were written */
+	bool grown;             /* an entry was created */
+	bool renamed;              /* an entry was renamed or linked into it */
+	bool shrunk;            /* an entry was removed */
 };
 
 enum { MARKS_MAX = 1024 };
@@ -26,7 +26,7 @@ static struct mark *mark_of(const char *path)
 		if (strcmp(marks[i].path, path) == 0)
 			return &marks[i];
 	m = &marks[n_marks < MARKS_MAX ? n_marks++ : MARKS_MAX - 1];
-	*m = (struct mark){ .renamed = 0 };
+	*m = (struct mark){ .renamed = false };
 	(void)snprintf(m->path, sizeof(m->path), "%s", path);
 	return m;
 }
@@ -44,7 +44,7 @@ static struct mark *dir_of(const char *path)
 }
 
 /* Return whether `path` is `top` or is inside it. */
-static _Bool under(const char *path, const char *top)
+static bool under(const char *path, const char *top)
 {
 	size_t n = strlen(top);
 
@@ -60,7 +60,7 @@ static const char *check_rename(const struct engine_call *c)
 
 	for (m = marks; m < marks + n_marks; m++) {
 		if (under(m->path, c->path))
-			m->dirty = m->grown = m->renamed = 0;
+			m->dirty = m->grown = m->renamed = false;
 		if (!under(m->path, c->from))
 			continue;
 		if (m->dirty || m->grown) {
@@ -75,7 +75,7 @@ static const char *check_rename(const struct engine_call *c)
 		(void)strcpy(m->path, moved);
 	}
 	m = dir_of(c->path);
-	m->grown = m->renamed = 1;
+	m->grown = m->renamed = true;
 	return NULL;
 }
 
@@ -83,21 +83,21 @@ static const char *walk(const struct engine_call *c)
 {
 	switch (c->kind) {
 	case ENGINE_WRITE:
-		mark_of(c->path)->dirty = 1;
+		mark_of(c->path)->dirty = true;
 		break;
 	case ENGINE_SYNC: {
 		struct mark *m = mark_of(c->path);
 
-		m->dirty = m->grown = m->renamed = m->shrunk = 0;
+		m->dirty = m->grown = m->renamed = m->shrunk = false;
 		break;
 	}
 	case ENGINE_CREATE:
-		dir_of(c->path)->grown = 1;
+		dir_of(c->path)->grown = true;
 		break;
 	case ENGINE_REMOVE:
-		mark_of(c->path)->dirty = 0;
-		mark_of(c->path)->grown = 0;
-		dir_of(c->path)->shrunk = 1;
+		mark_of(c->path)->dirty = false;
+		mark_of(c->path)->grown = false;
+		dir_of(c->path)->shrunk = true;
 		break;
 	case ENGINE_NAME:
 		return check_rename(c);
@@ -109,7 +109,7 @@ static const char *walk(const struct engine_call *c)
 	return NULL;
 }
 
-const char *order_check(const struct engine_shared *s, _Bool all_names)
+const char *order_check(const struct engine_shared *s, bool all_names)
 {
 	const char *bad;
 

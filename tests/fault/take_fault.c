@@ -59,7 +59,7 @@ void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
 		struct grpc_call *c = calls[i];
 
 		c->rc = c->status = 0;
-		c->unsent = c->too_long = c->began = 0;
+		c->unsent = c->too_long = c->began = false;
 		c->err = (struct err)ERR_INIT;
 		if (strstr(c->method, "/Snapshot") != NULL)
 			stream(c);
@@ -135,7 +135,7 @@ static int prepare_answers(void)
 	struct db_check im = DB_CHECK_INIT;
 	struct err e = ERR_INIT;
 
-	if (db_check_open(&im, database.len, 1, "/tmp", &e) < 0 ||
+	if (db_check_open(&im, database.len, true, "/tmp", &e) < 0 ||
 	    db_check_feed(&im, database.data, database.len, &e) < 0 ||
 	    db_check_finish(&im, &e) < 0 ||
 	    db_check_hash_kv(&im, im.sum.revision,
@@ -202,7 +202,7 @@ static int load_database(void)
 /* ---- the scenarios ---- */
 
 static int save(const char *dir, const char *name, enum take_format format,
-                _Bool in_dir, struct err *e)
+                bool in_dir, struct err *e)
 {
 	char config[300], state[300], directory[256];
 	struct take_result r = TAKE_RESULT_INIT;
@@ -243,22 +243,22 @@ static int prepare_old(const char *dir)
 
 static int take_archive(const char *dir, struct err *e)
 {
-	return save(dir, "new", TAKE_ARCHIVE, 0, e);
+	return save(dir, "new", TAKE_ARCHIVE, false, e);
 }
 
 static int take_zip(const char *dir, struct err *e)
 {
-	return save(dir, "new", TAKE_RKE_ZIP, 0, e);
+	return save(dir, "new", TAKE_RKE_ZIP, false, e);
 }
 
 static int save_archive(const char *dir, struct err *e)
 {
-	return save(dir, "new", TAKE_ARCHIVE, 1, e);
+	return save(dir, "new", TAKE_ARCHIVE, true, e);
 }
 
 /* Return whether the file is a complete snapshot, or -1 if it does not
  * exist. */
-static int is_complete(const char *dir, const char *name, _Bool verdict)
+static int is_complete(const char *dir, const char *name, bool verdict)
 {
 	const struct verify_options o = { .spill_dir = "/tmp" };
 	struct verify_report r = VERIFY_REPORT_INIT;
@@ -278,7 +278,7 @@ static int is_complete(const char *dir, const char *name, _Bool verdict)
 }
 
 static const char *check_snapshot(const char *dir, const char *name,
-                                  _Bool verdict, unsigned allowed,
+                                  bool verdict, unsigned allowed,
                                   const struct torture_case *c)
 {
 	static struct bytes now;
@@ -313,12 +313,12 @@ static unsigned may_find(const struct torture_case *c)
 
 static const char *check_taken(const char *dir, const struct torture_case *c)
 {
-	return check_snapshot(dir, "new.tar.zst", 1, may_find(c), c);
+	return check_snapshot(dir, "new.tar.zst", true, may_find(c), c);
 }
 
 static const char *check_zip(const char *dir, const struct torture_case *c)
 {
-	return check_snapshot(dir, "new.zip", 0, may_find(c), c);
+	return check_snapshot(dir, "new.zip", false, may_find(c), c);
 }
 
 /* The timeline record is written while the archive is still unfinished, so a
@@ -331,7 +331,8 @@ static const char *check_saved(const char *dir, const struct torture_case *c)
 	(void)snprintf(part, sizeof(part), "%s/." TIMELINE_STATE_FILE ".part",
 	               dir);
 	parts = access(part, F_OK) == 0 ? 2 : 1;
-	return check_snapshot(dir, "new.tar.zst", 1, parts * may_leave(c), c);
+	return check_snapshot(dir, "new.tar.zst", true, parts * may_leave(c),
+	                      c);
 }
 
 /* Create the older snapshot with the code under test. */
@@ -346,7 +347,7 @@ static int make_old(void)
 		return -1;
 	(void)snprintf(path, sizeof(path), "%s/%s", dir, OLD);
 	if (prepare_parts(dir) == 0 &&
-	    save(dir, "old", TAKE_ARCHIVE, 1, &e) == 0)
+	    save(dir, "old", TAKE_ARCHIVE, true, &e) == 0)
 		rc = load(path, &old);
 	if (rc < 0)
 		(void)printf("FAILED take: %s\n", e.text);

@@ -27,7 +27,7 @@ struct trial {
 	struct engine_shared *shared;
 	struct engine_call *calls;      /* recorded in the clean run */
 	struct torture_case tc;         /* passed to the scenario's check */
-	_Bool quiet;
+	bool quiet;
 	char dir[64];
 	char why[2 * ERR_TEXT];
 };
@@ -60,7 +60,7 @@ _Noreturn static void child(struct trial *r)
 	engine_armed = NULL;
 	s->err = e;
 	s->lost_fd = open_fds() != fds;
-	s->returned = 1;
+	s->returned = true;
 	exit(0);                /* ASan checks for leaks here */
 }
 
@@ -75,7 +75,7 @@ static int run_once(struct trial *r, unsigned fail_at, int fault)
 	s->fail_at = fail_at;
 	s->fault = fault;
 	s->disk = r->t->disk;
-	s->returned = s->lost_fd = 0;
+	s->returned = s->lost_fd = false;
 	s->rc = -1;
 	s->err = (struct err)ERR_INIT;
 	(void)fflush(NULL);
@@ -87,25 +87,25 @@ static int run_once(struct trial *r, unsigned fail_at, int fault)
 	return pid < 0 ? -1 : status;
 }
 
-static _Bool has_word(const char *words, const char *word)
+static bool has_word(const char *words, const char *word)
 {
 	size_t n = strlen(word);
 
 	for (const char *p = words; p != NULL; p = strchr(p, ' ')) {
 		p += *p == ' ';
 		if (strncmp(p, word, n) == 0 && (p[n] == ' ' || p[n] == '\0'))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static _Bool is_retryable(int fault)
+static bool is_retryable(int fault)
 {
 	return fault == EINTR || fault == TORTURE_SHORT;
 }
 
 /* Return whether the run must fail if call `c` fails. */
-static _Bool must_fail(const struct trial *r, const struct engine_call *c)
+static bool must_fail(const struct trial *r, const struct engine_call *c)
 {
 	return c->kind != ENGINE_HINT && c->kind != ENGINE_REMOVE &&
 	       !has_word(r->t->may_ignore, c->name);
@@ -199,7 +199,7 @@ static const char *call_path(const struct trial *r, unsigned k)
 }
 
 static void count(struct trial *r, const char *bad, enum torture_mode mode,
-                  unsigned k, int fault, _Bool after)
+                  unsigned k, int fault, bool after)
 {
 	char text[sizeof(r->res->first)];
 
@@ -231,7 +231,7 @@ static int remove_entry(const char *path, const struct stat *st, int type,
 	return f->level == 0 ? 0 : remove(path);
 }
 
-static _Bool reset_dir(struct trial *r)
+static bool reset_dir(struct trial *r)
 {
 	return nftw(r->dir, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0 &&
 	       (r->t->prepare == NULL || r->t->prepare(r->dir) == 0);
@@ -247,9 +247,9 @@ static void inject(struct trial *r, enum torture_mode mode, unsigned k,
 
 	if (reset_dir(r))
 		bad = check_run(r, mode, c, fault, run_once(r, k, fault));
-	count(r, bad, mode, k, fault, 0);
+	count(r, bad, mode, k, fault, false);
 	bad = check_run(r, TORTURE_RECOVER, c, fault, run_once(r, UINT_MAX, 0));
-	count(r, bad, mode, k, fault, 1);
+	count(r, bad, mode, k, fault, true);
 }
 
 static int clean_run(struct trial *r)
@@ -264,7 +264,7 @@ static int clean_run(struct trial *r)
 		bad = "makes too many calls to record";
 	if (bad == NULL && !r->t->no_order)
 		bad = order_check(r->shared, r->t->all_names);
-	count(r, bad, TORTURE_CLEAN, 0, 0, 0);
+	count(r, bad, TORTURE_CLEAN, 0, 0, false);
 	if (bad != NULL)
 		return -1;
 	r->calls = calloc(r->shared->n + 1, sizeof(*r->calls));
@@ -329,7 +329,7 @@ static void inject_all(struct trial *r)
 	free(p);
 }
 
-void torture_run(const struct torture *t, _Bool quiet,
+void torture_run(const struct torture *t, bool quiet,
                  struct torture_result *out)
 {
 	struct trial r = { .t = t, .res = out, .quiet = quiet };
@@ -370,7 +370,7 @@ int torture_main(int argc, char **argv, const struct torture *all, size_t n)
 			continue;
 		t.runs = setting("FAULT_RUNS");
 		t.seed = setting("FAULT_SEED");
-		torture_run(&t, 0, &res);
+		torture_run(&t, false, &res);
 		(void)printf("%s: %u calls, %u runs correct, %u incorrect\n",
 		             t.name, res.calls, res.passed, res.failed);
 		passed += res.passed;
@@ -403,11 +403,11 @@ int torture_put(const char *dir, const char *name, const char *text)
 	return fclose(f) != 0 || rc < 0 ? -1 : 0;
 }
 
-_Bool torture_holds(const char *dir, const char *name, const char *text)
+bool torture_holds(const char *dir, const char *name, const char *text)
 {
 	size_t want = text != NULL ? strlen(text) : 0;
 	char path[512];
-	_Bool same = 1;
+	bool same = true;
 	FILE *f;
 
 	(void)snprintf(path, sizeof(path), "%s/%s", dir, name);

@@ -81,10 +81,10 @@ struct torture {
 	 * torture_main() reads both from FAULT_RUNS and FAULT_SEED. */
 	unsigned runs, seed;
 	enum torture_disk disk;
-	_Bool no_order;         /* do not check the order of syncs */
+	bool no_order;          /* do not check the order of syncs */
 	/* Also require a directory sync after entries are created or removed,
 	 * and not only after a rename or link. */
-	_Bool all_names;
+	bool all_names;
 };
 
 /* The result of all runs of one scenario. */
@@ -95,7 +95,7 @@ struct torture_result {
 };
 
 /* Run scenario `t`, and print its failures to stdout unless `quiet` is set. */
-void torture_run(const struct torture *t, _Bool quiet,
+void torture_run(const struct torture *t, bool quiet,
                  struct torture_result *out);
 /* Run all scenarios, or the one named by argv[1], and print "N passed, N
  * failed" last. Returns the exit code. FAULT_RUNS limits the number of faults
@@ -110,7 +110,7 @@ void torture_dir(char *out, size_t size);
 int torture_put(const char *dir, const char *name, const char *text);
 /* Return whether `dir`/`name` contains exactly `text` or, if `text` is NULL,
  * does not exist. */
-_Bool torture_holds(const char *dir, const char *name, const char *text);
+bool torture_holds(const char *dir, const char *name, const char *text);
 /* Count the temporary files (".x.part") directly in `dir`. */
 unsigned torture_leftovers(const char *dir);
 

@@ -38,21 +38,21 @@ static int fails(int fault)
 
 /* If the simulated file system lacks this call, set errno to `error` and return
  * true. */
-static _Bool unsupported(enum torture_disk from, int error)
+static bool unsupported(enum torture_disk from, int error)
 {
 	if (engine_armed == NULL || engine_armed->disk < from)
-		return 0;
+		return false;
 	errno = error;
-	return 1;
+	return true;
 }
 
-static _Bool no_tmpfile(int flags)
+static bool no_tmpfile(int flags)
 {
 	return (flags & O_TMPFILE) == O_TMPFILE &&
 	       unsupported(TORTURE_SHARE, EOPNOTSUPP);
 }
 
-static _Bool is_dir(int fd)
+static bool is_dir(int fd)
 {
 	struct stat st;
 
@@ -219,7 +219,7 @@ CALL(int, fsync, int fd)
 	if (fails(fault))
 		return -1;
 	if (is_dir(fd) && unsupported(TORTURE_SHARE, EINVAL)) {
-		engine_done(1);         /* counts as synced on a share */
+		engine_done(true);      /* counts as synced on a share */
 		return -1;
 	}
 	return record(__real_fsync(fd));

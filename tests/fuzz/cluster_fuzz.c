@@ -15,7 +15,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void require(_Bool fact)
+static void require(bool fact)
 {
 	if (!fact)
 		abort();

@@ -21,13 +21,13 @@ enum { MESSAGE_MAX = 600 };
 struct received {
 	struct buf all;                 /* lengths and bytes of the messages */
 	size_t want, got;
-	_Bool open;
+	bool open;
 	uint64_t ended;
 	struct err err;
 	int rc;
 };
 
-static void require(_Bool fact)
+static void require(bool fact)
 {
 	if (!fact)
 		abort();
@@ -39,7 +39,7 @@ static int on_begin(void *arg, size_t len, struct err *e)
 
 	(void)e;
 	require(!h->open && len <= MESSAGE_MAX);
-	h->open = 1;
+	h->open = true;
 	h->want = len;
 	h->got = 0;
 	buf_printf(&h->all, "[%zu]", len);
@@ -63,7 +63,7 @@ static int on_end(void *arg, struct err *e)
 
 	(void)e;
 	require(h->open && h->got == h->want);
-	h->open = 0;
+	h->open = false;
 	h->ended++;
 	return 0;
 }

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct key_check c = { .keys = &k };
 	struct err e = ERR_INIT;
 	char text[KEY_CHECK_TEXT];
-	_Bool is_custom;
+	bool is_custom;
 
 	key_set_init(&k, "input");
 	key_set_from_text(&k, (const char *)data, size);

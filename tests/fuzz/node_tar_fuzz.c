@@ -24,7 +24,7 @@ static void write_back(const struct node_tar *t)
 
 static void rebuild(const struct node_tar *t)
 {
-	const struct reporter events = { .quiet = 1 };
+	const struct reporter events = { .quiet = true };
 	const struct node_adapt a = { .events = &events };
 	struct node_plan_source source = { .files = *t };
 	struct node_plan p = {

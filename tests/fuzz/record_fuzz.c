@@ -14,14 +14,14 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void require(_Bool fact)
+static void require(bool fact)
 {
 	if (!fact)
 		abort();
 }
 
-static _Bool same(const unsigned char *a, size_t n,
-                  const ProtobufCBinaryData *b)
+static bool same(const unsigned char *a, size_t n,
+                 const ProtobufCBinaryData *b)
 {
 	return n == b->len && (n == 0 || memcmp(a, b->data, n) == 0);
 }
@@ -63,7 +63,7 @@ static void decode(const uint8_t *data, size_t size)
 {
 	Etcd__KeyValue *kv = etcd__key_value__unpack(NULL, size, data);
 	struct record r = { .key_len = 77 };
-	_Bool ok = record_parse(&r, data, size);
+	bool ok = record_parse(&r, data, size);
 
 	if (ok) {
 		within(r.key, r.key_len, data, size);

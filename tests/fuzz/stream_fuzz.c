@@ -25,7 +25,7 @@ struct outcome {
 	int rc;
 };
 
-static void require(_Bool fact)
+static void require(bool fact)
 {
 	if (!fact)
 		abort();

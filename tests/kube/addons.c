@@ -6,7 +6,7 @@
 
 static int run(struct session *s, struct err *e)
 {
-	struct rollout r = { .session = s, .wants_network = 1 };
+	struct rollout r = { .session = s, .wants_network = true };
 	int rc = addons_network_check(s, e);
 
 	if (rc == 0)

@@ -33,7 +33,7 @@ static int run_on_host(struct session *s, const char *dir, api_host_step step,
                        struct err *e)
 {
 	struct fleet_host host = {
-		.config = &s->c, .node = &s->c.nodes[0], .up = 1,
+		.config = &s->c, .node = &s->c.nodes[0], .up = true,
 	};
 	int rc;
 

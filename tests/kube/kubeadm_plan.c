@@ -27,7 +27,7 @@ static int print_drift(const struct desired_container *want, const char *dir,
 	(void)snprintf(path, sizeof(path), "%.300s/%s.yaml", dir, want->name);
 	rc = yaml_read(&pod, path, e);
 	if (rc == 0) {
-		observed_pod_put(&o, want->name, yaml_root(pod), 1);
+		observed_pod_put(&o, want->name, yaml_root(pod), true);
 		if (json_parse_buf(&j, &text, e) < 0 ||
 		    observed_add(&runs, j, ENGINE_KUBEADM, e) < 0 ||
 		    drift_compare(&one, &runs, &drift, e) < 0)

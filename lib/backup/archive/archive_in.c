@@ -33,12 +33,12 @@ struct archive_in {
 	struct read_ahead *ahead;       /* decompresses `f` in a thread */
 	struct tarball_in *t;
 	struct tar_entry part;
-	_Bool primed;                   /* `part` was read when opening */
+	bool primed;                    /* `part` was read when opening */
 	/* The first bytes of `part`, read to detect its type. */
 	const void *peek;
 	size_t peek_len;
 	unsigned parts, seen;           /* entry count; bitmask of roles */
-	_Bool has_own_layout;           /* the database has its usual name */
+	bool has_own_layout;            /* the database has its usual name */
 	size_t zeros;                   /* trailing zero bytes read so far */
 };
 
@@ -97,7 +97,7 @@ static int count_bytes(int fd, uint64_t *out, struct err *e)
 	const void *data;
 	size_t len = 0;
 	uint64_t sum = 0;
-	_Bool found;
+	bool found;
 	int rc;
 
 	if (tarball_in_packed(&t, fd, e) < 0)
@@ -115,7 +115,7 @@ static int count_bytes(int fd, uint64_t *out, struct err *e)
 }
 
 /* Other programs also use the names backup/ and manifest.json. */
-static _Bool is_name_decisive(const struct archive_in *a)
+static bool is_name_decisive(const struct archive_in *a)
 {
 	const struct tar_entry *p = &a->part;
 
@@ -123,14 +123,14 @@ static _Bool is_name_decisive(const struct archive_in *a)
 		return a->has_own_layout;
 	/* The size identifies a snapshot whose first pages are damaged. */
 	if (p->role == TAR_ENTRY_DATABASE &&
-	    archive_part_role(p->name, 0) != p->role)
+	    archive_part_role(p->name, false) != p->role)
 		return p->name[0] == '/' ||
 		       (p->size > PAGE && p->size % PAGE == FILE_TYPE_DIGEST);
 	return p->role != TAR_ENTRY_OTHER;
 }
 
 /* Anything that could be a damaged manifest is left to the parser. */
-static _Bool is_foreign_json(const char *text, size_t len, uint64_t size)
+static bool is_foreign_json(const char *text, size_t len, uint64_t size)
 {
 	return len > 0 && (len == size || len >= TARBALL_BLOCK) &&
 	       (text[0] == '{' || text[0] == '[') &&
@@ -196,7 +196,7 @@ static int check_entry(struct archive_in *a, struct err *e)
 }
 
 /* Read the next entry's header into `part`. */
-static int advance(struct archive_in *a, _Bool *found, struct err *e)
+static int advance(struct archive_in *a, bool *found, struct err *e)
 {
 	a->peek = NULL;
 	if (tarball_in_next(a->t, &a->part, found, e) < 0)
@@ -335,11 +335,11 @@ static int drain(struct archive_in *a, struct err *e)
 static int next_member(struct archive_in *a, const struct tar_entry **out,
                        struct err *e)
 {
-	_Bool found = a->primed;
+	bool found = a->primed;
 
 	if (!a->primed && advance(a, &found, e) < 0)
 		return -1;
-	a->primed = 0;
+	a->primed = false;
 	if (found && a->part.size == TARBALL_SIZE_UNKNOWN &&
 	    (count_bytes(a->fd, &a->part.size, e) < 0 ||
 	     archive_part_check_size(&a->part, e) < 0))
@@ -472,7 +472,7 @@ int archive_in_manifest_fast(int fd, struct buf *b, struct err *e)
 	if (a == NULL)
 		return -1;
 	a->form = FILE_TYPE_TAR_ZSTD;
-	a->has_own_layout = 1;
+	a->has_own_layout = true;
 	if (zstd_stream_in_new(&a->f, fd, t.offset, t.length, e) == 0 &&
 	    tarball_in_stream(&a->t, read_tar_block, a, e) == 0)
 		rc = slurp_manifest(a, b, e);

@@ -71,7 +71,7 @@ out:
 
 /* No other program ends an archive with a skippable frame of this exact length,
  * so such a frame without the magic string is a damaged index. */
-static _Bool is_frame(const unsigned char b[ARCHIVE_INDEX_LEN])
+static bool is_frame(const unsigned char b[ARCHIVE_INDEX_LEN])
 {
 	return (b[0] & 0xf0) == 0x50 && memcmp(b + 1, head + 1, 7) == 0;
 }

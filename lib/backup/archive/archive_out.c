@@ -13,12 +13,12 @@ struct archive_out {
 	struct snapshot_writer s;       /* base struct; must be first */
 	struct zstd_stream_out *f;
 	struct digest frame;            /* of the manifest's frame */
-	_Bool in_manifest;              /* set while that frame is written */
+	bool in_manifest;               /* set while that frame is written */
 };
 
 static const char zeros[TARBALL_END];
 
-static _Bool accepts_role(enum tar_entry_role role)
+static bool accepts_role(enum tar_entry_role role)
 {
 	return role != TAR_ENTRY_MANIFEST && role != TAR_ENTRY_OTHER;
 }
@@ -89,10 +89,10 @@ static int finish(struct snapshot_writer *s, const char *text, size_t len,
 	if (zstd_stream_out_cut(a->f, e) < 0 || digest_init(&a->frame, e) < 0)
 		return -1;
 	t.offset = s->packed;
-	a->in_manifest = 1;
+	a->in_manifest = true;
 	if (write_manifest(a, text, len, e) < 0)
 		return -1;
-	a->in_manifest = 0;
+	a->in_manifest = false;
 	t.length = s->packed - t.offset;
 	if (digest_final(&a->frame, t.sha256, e) < 0)
 		return -1;

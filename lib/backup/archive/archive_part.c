@@ -11,14 +11,14 @@
 
 /* Match RKE's two absolute paths in a zip. Some tools drop the leading
  * slash. */
-static _Bool rke_role(const char *name, enum tar_entry_role *role)
+static bool rke_role(const char *name, enum tar_entry_role *role)
 {
 	const char *slash = strrchr(name, '/');
 	size_t dir = slash == NULL ? 0 : (size_t)(slash - name) + 1;
 	size_t skip = name[0] == '/' ? 0 : 1;
 
 	if (slash == NULL || slash[1] == '\0' || strcmp(slash, "/..") == 0)
-		return 0;
+		return false;
 	if (dir == strlen(RKEZIP_OUT_DATABASE) - skip &&
 	    str_has_prefix(name, &RKEZIP_OUT_DATABASE[skip]))
 		*role = TAR_ENTRY_DATABASE;
@@ -27,8 +27,8 @@ static _Bool rke_role(const char *name, enum tar_entry_role *role)
 	         str_has_suffix(name, RKEZIP_OUT_STATE_SUFFIX))
 		*role = TAR_ENTRY_STATE;
 	else
-		return 0;
-	return 1;
+		return false;
+	return true;
 }
 
 static enum tar_entry_role role_of(const char *name)
@@ -52,7 +52,7 @@ static uint64_t max_of(enum tar_entry_role role)
 	}
 }
 
-enum tar_entry_role archive_part_role(const char *name, _Bool zip)
+enum tar_entry_role archive_part_role(const char *name, bool zip)
 {
 	enum tar_entry_role role;
 

@@ -19,7 +19,7 @@ struct archive_source {
 	int fd;                         /* -1 if the file is remote */
 	struct store_reader file;       /* a local file uses it as a buffer */
 	size_t taken;                   /* bytes of file.block */
-	_Bool encrypted;
+	bool encrypted;
 	struct age_file age;
 	const void *first;              /* plaintext that was not yet used */
 	size_t first_len;
@@ -135,7 +135,7 @@ int archive_source_read(void *source, const void **out_data, size_t *out_len,
 
 /* ---- opening ---- */
 
-_Bool archive_source_is_remote(const struct snapshot_file *f)
+bool archive_source_is_remote(const struct snapshot_file *f)
 {
 	return f->store != NULL && f->store->ops->read != NULL;
 }
@@ -146,7 +146,7 @@ static int start_decrypting(struct archive_source *s, const char *identity,
 	struct age_keys own = AGE_KEYS_INIT;
 	int rc = age_key_read(&own, identity, e);
 
-	s->encrypted = 1;
+	s->encrypted = true;
 	if (rc == 0)
 		rc = age_file_read_from(&s->age, &own, read_ciphertext, s, e);
 	age_key_clear(&own);

@@ -9,7 +9,7 @@ struct archive_source;
 
 /* Is the file in a store from which it can be streamed? Do not use that store
  * until the source is closed or read to its end: a thread may be using it. */
-_Bool archive_source_is_remote(const struct snapshot_file *f);
+bool archive_source_is_remote(const struct snapshot_file *f);
 /* Open `f`, with the arguments and errors of snapshot_file_open(). *out is
  * NULL unless the file is remote or encrypted, and compressed with zstd; use
  * snapshot_file_open() for the others. */

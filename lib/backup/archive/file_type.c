@@ -40,7 +40,7 @@ const char *file_type_text(enum file_type form)
 	return texts[form];
 }
 
-_Bool file_type_has_digest(uint64_t size)
+bool file_type_has_digest(uint64_t size)
 {
 	return size % 512 == FILE_TYPE_DIGEST;
 }
@@ -61,47 +61,47 @@ size_t file_type_split(uint64_t done, uint64_t size, const void *data,
  * sizes. */
 static const size_t meta_magics[] = { 16, 4096 + 16, 16384 + 16, 65536 + 16 };
 
-static _Bool is_magic(const void *p)
+static bool is_magic(const void *p)
 {
 	return memcmp(p, "\xed\xda\x0c\xed", 4) == 0;
 }
 
-_Bool file_type_is_database(const void *data, size_t len)
+bool file_type_is_database(const void *data, size_t len)
 {
 	for (size_t i = 0; i < sizeof(meta_magics) / sizeof(size_t); i++)
 		if (len >= meta_magics[i] + 4 &&
 		    is_magic((const char *)data + meta_magics[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool file_type_is_tar(const void *data, size_t len)
+bool file_type_is_tar(const void *data, size_t len)
 {
 	return len >= TAR_MAGIC_AT + 5 &&
 	       memcmp((const char *)data + TAR_MAGIC_AT, "ustar", 5) == 0;
 }
 
-_Bool file_type_starts_as(const void *data, size_t len, enum file_type form)
+bool file_type_starts_as(const void *data, size_t len, enum file_type form)
 {
 	for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++)
 		if (magics[i].form == form && len >= magics[i].len &&
 		    memcmp(data, magics[i].magic, magics[i].len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool holds_database(int fd)
+static bool holds_database(int fd)
 {
 	char b[4];
 
 	for (size_t i = 0; i < sizeof(meta_magics) / sizeof(size_t); i++)
 		if (file_read_at(fd, b, 4, meta_magics[i]) == 4 && is_magic(b))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Recognise an archive whose first bytes were overwritten by its trailer. */
-static _Bool detect_trailer(int fd, uint64_t size, enum file_type *out)
+static bool detect_trailer(int fd, uint64_t size, enum file_type *out)
 {
 	char b[ZIP_END];
 	struct archive_index t;
@@ -114,8 +114,8 @@ static _Bool detect_trailer(int fd, uint64_t size, enum file_type *out)
 	         memcmp(b, "PK\5\6", 4) == 0)
 		*out = FILE_TYPE_RKE_ZIP;
 	else
-		return 0;
-	return 1;
+		return false;
+	return true;
 }
 
 int file_type_recognise(int fd, enum file_type *out, struct err *e)

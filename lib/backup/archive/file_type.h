@@ -35,10 +35,10 @@ const char *file_type_text(enum file_type form);
  * ERR_FORM if the file cannot contain a snapshot. */
 int file_type_recognise(int fd, enum file_type *out, struct err *e) MUST_USE;
 /* Return true if these bytes are the start of an etcd database. */
-_Bool file_type_is_database(const void *data, size_t len);
-_Bool file_type_is_tar(const void *data, size_t len);
+bool file_type_is_database(const void *data, size_t len);
+bool file_type_is_tar(const void *data, size_t len);
 /* Return true if a database of this size ends with etcd's 32-byte checksum. */
-_Bool file_type_has_digest(uint64_t size);
+bool file_type_has_digest(uint64_t size);
 /* Split `len` bytes at offset `done` of a stream that consists of `size` bytes
  * of database and a checksum. Returns the number of database bytes, and copies
  * the rest to `digest`. */
@@ -46,6 +46,6 @@ size_t file_type_split(uint64_t done, uint64_t size, const void *data,
                        size_t len, unsigned char digest[FILE_TYPE_DIGEST]);
 /* Do the bytes start with the magic number of this compressed or encrypted
  * type? */
-_Bool file_type_starts_as(const void *data, size_t len, enum file_type form);
+bool file_type_starts_as(const void *data, size_t len, enum file_type form);
 
 #endif

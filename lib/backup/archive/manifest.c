@@ -78,7 +78,7 @@ static char *copy(struct manifest *m, const char *text)
 		return NULL;
 	s = strndup(text, MANIFEST_TEXT);
 	if (s == NULL)
-		m->failed = 1;
+		m->failed = true;
 	else
 		sanitise(s);
 	return s;
@@ -94,12 +94,12 @@ void manifest_set(struct manifest *m, char **field, const char *text)
 
 /* Return true if a list has room for another item; otherwise mark the manifest
  * as failed. */
-static _Bool can_add(struct manifest *m, size_t count, size_t max)
+static bool can_add(struct manifest *m, size_t count, size_t max)
 {
 	if (count < max)
-		return 1;
-	m->failed = 1;
-	return 0;
+		return true;
+	m->failed = true;
+	return false;
 }
 
 void manifest_add_endpoint(struct manifest *m, const char *url)
@@ -168,12 +168,12 @@ void manifest_warn(struct manifest *m, const char *fmt, ...)
 		m->warnings[m->warning_count++] = copy(m, text);
 }
 
-_Bool manifest_is_deferred(const struct manifest *m)
+bool manifest_is_deferred(const struct manifest *m)
 {
 	for (size_t i = 0; i < m->member_count; i++)
 		if (m->members[i].result != MANIFEST_EQUAL &&
 		    m->members[i].reason != NULL)
-			return 0;
+			return false;
 	return m->verdict == VERDICT_UNPROVEN && m->member_count > 0;
 }
 

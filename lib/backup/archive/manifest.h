@@ -123,9 +123,9 @@ struct manifest {
 	/* Only if `lifeboat rescue` wrote the snapshot.  `rescue_json` is the
 	 * whole report; it is borrowed, and is printed but not parsed. */
 	char *rescue_verdict;
-	_Bool rescue_lost_data;
+	bool rescue_lost_data;
 	const char *rescue_json;
-	_Bool failed;                   /* a setter has failed */
+	bool failed;                    /* a setter has failed */
 };
 #define MANIFEST_INIT { .compact_revision = -1, .hash_compact_revision = -1 }
 
@@ -135,7 +135,7 @@ void manifest_clear(struct manifest *m);
 /* Return true if the snapshot is unproven only because its consistency check
  * was deferred, since hashing large members would block clients. Deferred
  * members have no `reason`. */
-_Bool manifest_is_deferred(const struct manifest *m);
+bool manifest_is_deferred(const struct manifest *m);
 
 /* Return the archive entry with this name, or NULL. */
 const struct manifest_part *manifest_find_part(const struct manifest *m,

@@ -25,41 +25,41 @@ enum { VERDICTS_PUBLISHED = VERDICT_DIVERGED + 1 };
 struct field {
 	const char *path;
 	size_t at;
-	_Bool required;
+	bool required;
 };
 static const struct field texts[] = {
-	{ "name", AT(name), 1 },
-	{ "lifeboat", AT(lifeboat), 0 },
-	{ "host", AT(host), 0 },
-	{ "node", AT(node), 0 },
-	{ "started", AT(started), 0 },
-	{ "finished", AT(finished), 0 },
-	{ "etcd.memberName", AT(member_name), 0 },
-	{ "etcd.serverVersion", AT(server_version), 0 },
-	{ "etcd.clusterVersion", AT(cluster_version), 0 },
-	{ "etcd.storageVersion", AT(storage_version), 0 },
-	{ "nodeFiles.node", AT(files_node), 0 },
-	{ "nodeFiles.address", AT(files_address), 0 },
-	{ "nodeFiles.missing", AT(files_missing), 0 },
-	{ "rescue.verdict", AT(rescue_verdict), 0 },
+	{ "name", AT(name), true },
+	{ "lifeboat", AT(lifeboat), false },
+	{ "host", AT(host), false },
+	{ "node", AT(node), false },
+	{ "started", AT(started), false },
+	{ "finished", AT(finished), false },
+	{ "etcd.memberName", AT(member_name), false },
+	{ "etcd.serverVersion", AT(server_version), false },
+	{ "etcd.clusterVersion", AT(cluster_version), false },
+	{ "etcd.storageVersion", AT(storage_version), false },
+	{ "nodeFiles.node", AT(files_node), false },
+	{ "nodeFiles.address", AT(files_address), false },
+	{ "nodeFiles.missing", AT(files_missing), false },
+	{ "rescue.verdict", AT(rescue_verdict), false },
 };
 static const struct field numbers[] = {
-	{ "durationMs", AT(duration_ms), 0 },
-	{ "database.revision", AT(revision), 1 },
-	{ "database.raftIndex", AT(raft_index), 0 },
-	{ "database.raftTerm", AT(raft_term), 0 },
-	{ "database.totalKeys", AT(total_keys), 0 },
-	{ "database.liveKeys", AT(live_keys), 0 },
-	{ "database.imageSize", AT(image_size), 1 },
-	{ "hashKv.revision", AT(hash_revision), 0 },
+	{ "durationMs", AT(duration_ms), false },
+	{ "database.revision", AT(revision), true },
+	{ "database.raftIndex", AT(raft_index), false },
+	{ "database.raftTerm", AT(raft_term), false },
+	{ "database.totalKeys", AT(total_keys), false },
+	{ "database.liveKeys", AT(live_keys), false },
+	{ "database.imageSize", AT(image_size), true },
+	{ "hashKv.revision", AT(hash_revision), false },
 };
 static const struct field signeds[] = {
-	{ "database.compactRevision", AT(compact_revision), 0 },
-	{ "hashKv.compactRevision", AT(hash_compact_revision), 0 },
+	{ "database.compactRevision", AT(compact_revision), false },
+	{ "hashKv.compactRevision", AT(hash_compact_revision), false },
 };
 static const struct field ids[] = {
-	{ "etcd.clusterId", AT(cluster_id), 1 },
-	{ "etcd.memberId", AT(member_id), 0 },
+	{ "etcd.clusterId", AT(cluster_id), true },
+	{ "etcd.memberId", AT(member_id), false },
 };
 
 /* Parse an optional string of bounded length. */

@@ -12,7 +12,7 @@
 
 enum { REVISION_DIGITS = 12 };
 
-static _Bool is_node(char c)
+static bool is_node(char c)
 {
 	return isalnum((unsigned char)c) || c == '.' || c == '_' || c == '-';
 }
@@ -59,7 +59,7 @@ static const char *expect(const char *s, const char *set)
 }
 
 /* Convert a UTC date to Unix time; return false if the date is invalid. */
-static _Bool to_seconds(struct tm tm, int64_t *out)
+static bool to_seconds(struct tm tm, int64_t *out)
 {
 	struct tm back = tm;
 	time_t t;
@@ -70,13 +70,13 @@ static _Bool to_seconds(struct tm tm, int64_t *out)
 	if (back.tm_mday != tm.tm_mday || back.tm_mon != tm.tm_mon ||
 	    back.tm_hour != tm.tm_hour || back.tm_min != tm.tm_min ||
 	    back.tm_sec != tm.tm_sec)
-		return 0;
+		return false;
 	*out = (int64_t)t;
-	return 1;
+	return true;
 }
 
 /* Parse a date and time, with '-' and ':' separators if `marks` is set. */
-static const char *calendar(const char *s, _Bool marks, int64_t *out)
+static const char *calendar(const char *s, bool marks, int64_t *out)
 {
 	struct tm tm = { 0 };
 	int year = 0, month = 0;
@@ -102,7 +102,7 @@ const char *name_time(const char *s, int64_t *out)
 	int64_t t = 0;
 	int hours = 0, minutes = 0, sign;
 
-	s = calendar(s, 1, &t);
+	s = calendar(s, true, &t);
 	if (s != NULL && *s == '.' && isdigit((unsigned char)s[1]))
 		for (s++; isdigit((unsigned char)*s); s++)
 			;
@@ -134,69 +134,69 @@ size_t name_stem(const char *file)
 	return strlen(file);
 }
 
-static _Bool is_digits(const char *s)
+static bool is_digits(const char *s)
 {
 	return s[strspn(s, "0123456789")] == '\0';
 }
 
 /* Parse the revision at the end of a Lifeboat name: "r" and digits. */
-static _Bool revision(const char *s, uint64_t *out)
+static bool revision(const char *s, uint64_t *out)
 {
 	size_t n = strlen(s);
 
 	if (*s != 'r' || n < 1 + REVISION_DIGITS || n > 20 || !is_digits(s + 1))
-		return 0;
+		return false;
 	*out = strtoull(s + 1, NULL, 10);
-	return 1;
+	return true;
 }
 
 /* Parse the part of a Lifeboat name after the time: "-<node>-r<revision>". */
-static _Bool parse_node_revision(const char *s, struct name *n)
+static bool parse_node_revision(const char *s, struct name *n)
 {
 	const char *end = strrchr(s, '-');
 	size_t len;
 
 	if (*s != '-' || end == s || !revision(end + 1, &n->revision))
-		return 0;
+		return false;
 	len = (size_t)(end - s) - 1;
 	if (len == 0 || len > NAME_NODE_MAX)
-		return 0;
+		return false;
 	for (size_t i = 0; i < len; i++)
 		if (!is_node(s[1 + i]))
-			return 0;
+			return false;
 	(void)memcpy(n->node, s + 1, len);
 	n->form = NAME_OURS;
-	return 1;
+	return true;
 }
 
 /* Parse a ten-digit Unix time suffix, such as "-1766005200" (2001 or later). */
-static _Bool unix_time(const char *s, int64_t *out)
+static bool unix_time(const char *s, int64_t *out)
 {
 	const char *dash = strrchr(s, '-');
 
 	if (dash == NULL || dash == s || strlen(dash) != 11 ||
 	    !is_digits(dash + 1))
-		return 0;
+		return false;
 	*out = strtoll(dash + 1, NULL, 10);
 	return *out >= 1000000000;
 }
 
 /* Parse the time at the end of a name from another program. */
-static _Bool other_time(const char *s, int64_t *out)
+static bool other_time(const char *s, int64_t *out)
 {
 	const char *at = strrchr(s, '_'), *end;
 	int64_t t;
 
 	if (unix_time(s, out))
-		return 1;
+		return true;
 	end = at == NULL || at == s ? NULL : name_time(at + 1, &t);
 	if (end == NULL || *end != '\0')
-		return 0;
+		return false;
 	*out = t;
-	return 1;
+	return true;
 }
 
-_Bool name_parse(const char *file, struct name *out)
+bool name_parse(const char *file, struct name *out)
 {
 	struct name n = { .form = NAME_RKE };
 	char text[NAME_MAX_LEN + 1];
@@ -204,40 +204,40 @@ _Bool name_parse(const char *file, struct name *out)
 	const char *s;
 
 	if (len > NAME_MAX_LEN)
-		return 0;
+		return false;
 	(void)memcpy(text, file, len);
 	text[len] = '\0';
-	s = calendar(text, 0, &n.time);
+	s = calendar(text, false, &n.time);
 	if (s != NULL && *s == 'Z' && parse_node_revision(s + 1, &n)) {
 		*out = n;
-		return 1;
+		return true;
 	}
 	s = name_time(text, &n.time);
 	if (s == NULL || strcmp(s, "_etcd") != 0) {
 		if (!other_time(text, &n.time))
-			return 0;
+			return false;
 		n.form = NAME_OTHER;
 	}
 	*out = n;
-	return 1;
+	return true;
 }
 
-_Bool name_parse_changelog(const char *file, struct name *out)
+bool name_parse_changelog(const char *file, struct name *out)
 {
 	char stem[NAME_MAX_LEN + 1];
 	size_t len = strlen(file);
 	struct name n;
 
 	if (!str_has_suffix(file, NAME_CHANGES))
-		return 0;
+		return false;
 	str_copy_upto(stem, sizeof(stem), file, len - strlen(NAME_CHANGES));
 	if (!name_parse(stem, &n) || n.form != NAME_OURS)
-		return 0;
+		return false;
 	*out = n;
-	return 1;
+	return true;
 }
 
-_Bool name_is_k3s(const char *file)
+bool name_is_k3s(const char *file)
 {
 	char stem[NAME_MAX_LEN + 1];
 	int64_t unused;
@@ -247,7 +247,7 @@ _Bool name_is_k3s(const char *file)
 	       (strcmp(file, stem) == 0 || str_has_suffix(file, ".zip"));
 }
 
-_Bool name_is_given(const char *file)
+bool name_is_given(const char *file)
 {
 	struct name n;
 

@@ -16,19 +16,19 @@ enum { MTIME = 946684800 };
 
 /* ---- paths ---- */
 
-static _Bool is_canonical(const char *path)
+static bool is_canonical(const char *path)
 {
 	if (path[0] != '/' || strlen(path) >= NODE_TAR_PATH)
-		return 0;
+		return false;
 	for (size_t len; *path++ == '/'; path += len) {
 		len = strcspn(path, "/");
 		if (len <= 2 && strncmp(path, "..", len) == 0)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool is_below(const char *path, const char *directory)
+static bool is_below(const char *path, const char *directory)
 {
 	const char *rest = str_skip_prefix(path, directory);
 
@@ -45,8 +45,8 @@ const struct node_tar_file *node_tar_entry(const struct node_tar *t,
 }
 
 /* Append the components of `path` to `out`. */
-static _Bool resolve(const struct node_tar *t, const char *path,
-                     char out[NODE_TAR_PATH], int *links)
+static bool resolve(const struct node_tar *t, const char *path,
+                    char out[NODE_TAR_PATH], int *links)
 {
 	if (path[0] == '/')
 		out[0] = '\0';
@@ -60,7 +60,7 @@ static _Bool resolve(const struct node_tar *t, const char *path,
 		if (len <= 2 && strncmp(path, "..", len) == 0)
 			continue;
 		if (end + 1 + len >= NODE_TAR_PATH)
-			return 0;
+			return false;
 		out[end] = '/';
 		str_copy_upto(out + end + 1, len + 1, path, len);
 		f = node_tar_entry(t, out);
@@ -69,13 +69,13 @@ static _Bool resolve(const struct node_tar *t, const char *path,
 		out[end] = '\0';
 		if (++*links > NODE_TAR_LINKS ||
 		    !resolve(t, f->data.data, out, links))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-_Bool node_tar_resolve(const struct node_tar *t, const char *path,
-                       char out[NODE_TAR_PATH])
+bool node_tar_resolve(const struct node_tar *t, const char *path,
+                      char out[NODE_TAR_PATH])
 {
 	int links = 0;
 

@@ -44,8 +44,8 @@ int node_tar_write(const struct node_tar *t, struct memtar *out,
 
 /* Follow the archive's links in all components of `path`.  The result need not
  * exist.  Returns false for a loop, or a relative or overlong path. */
-_Bool node_tar_resolve(const struct node_tar *t, const char *path,
-                       char out[NODE_TAR_PATH]);
+bool node_tar_resolve(const struct node_tar *t, const char *path,
+                      char out[NODE_TAR_PATH]);
 /* Return the file or directory entry that `path` leads to, or NULL. */
 const struct node_tar_file *node_tar_find(const struct node_tar *t,
                                           const char *path);

@@ -40,29 +40,29 @@ struct unpacker {
 	struct packed_dirs *p;
 	struct tarball_in *in;
 	struct tar_entry entry;
-	_Bool has_other_database;
+	bool has_other_database;
 };
 
 /* ---- names ---- */
 
 /* Remove the last component of `path` if it is `name`. */
-static _Bool strip_component(char *path, const char *name)
+static bool strip_component(char *path, const char *name)
 {
 	char *slash = strrchr(path, '/');
 
 	if (strcmp(slash == NULL ? path : slash + 1, name) != 0)
-		return 0;
+		return false;
 	*(slash == NULL ? path : slash) = '\0';
-	return 1;
+	return true;
 }
 
-static _Bool matches(const char *pattern, const char *name)
+static bool matches(const char *pattern, const char *name)
 {
 	return fnmatch(pattern, name, 0) == 0;
 }
 
 /* Return false if the entry is not one of etcd's files. */
-static _Bool locate(const char *name, struct location *out)
+static bool locate(const char *name, struct location *out)
 {
 	const char *slash = strrchr(name, '/');
 	const char *file = slash == NULL ? name : slash + 1;
@@ -73,7 +73,7 @@ static _Bool locate(const char *name, struct location *out)
 	if (matches(HEX16 "-" HEX16 ".wal", file) ||
 	    matches(HEX16 "-" HEX16 ".wal.broken", file)) {
 		out->subdir = strip_component(out->dir, "wal") ? "wal" : ".";
-		return 1;
+		return true;
 	}
 	out->subdir = "snap";
 	return (strcmp(file, "db") == 0 || matches(HEX16 ".snap.db", file) ||
@@ -96,7 +96,7 @@ static void make_label(const char *name, char out[LABEL_MAX + 1])
 
 /* ---- directories ---- */
 
-static int add_dir(struct packed_dirs *p, const char *name, _Bool is_wal_dir,
+static int add_dir(struct packed_dirs *p, const char *name, bool is_wal_dir,
                    struct err *e)
 {
 	struct packed_dir *d = &p->list[p->count];
@@ -128,7 +128,7 @@ static int add_dir(struct packed_dirs *p, const char *name, _Bool is_wal_dir,
 static struct packed_dir *find_dir(struct packed_dirs *p,
                                    const struct location *at, struct err *e)
 {
-	const _Bool is_wal_dir = strcmp(at->subdir, ".") == 0;
+	const bool is_wal_dir = strcmp(at->subdir, ".") == 0;
 
 	for (size_t i = 0; i < p->count; i++)
 		if (p->list[i].is_wal_dir == is_wal_dir &&
@@ -262,7 +262,7 @@ static int read_entry(struct unpacker *u, struct err *e)
 static int read_entries(struct unpacker *u, struct err *e)
 {
 	const char *target;
-	_Bool found;
+	bool found;
 
 	for (unsigned n = 0; n <= ARCHIVE_IN_PARTS; n++) {
 		if (interrupt_check(e) < 0 ||
@@ -303,11 +303,11 @@ static int unpack(struct unpacker *u, int fd, struct err *e)
 }
 
 /* This saves a pass over Lifeboat's own archives. */
-static _Bool has_manifest(int fd)
+static bool has_manifest(int fd)
 {
 	struct manifest m = MANIFEST_INIT;
 	struct err ignored = ERR_INIT;  /* the entries are then read */
-	const _Bool found = manifest_parse_fast(&m, fd, &ignored) == 0;
+	const bool found = manifest_parse_fast(&m, fd, &ignored) == 0;
 
 	manifest_clear(&m);
 	return found;

@@ -18,9 +18,9 @@ struct packed_dir {
 	char *path;             /* contains "snap" and "wal", or WAL segments */
 	char *wal_dir;          /* its separate WAL directory, or NULL */
 	char *name;             /* of the directory in the archive */
-	_Bool has_database;     /* "snap/db" exists */
-	_Bool has_wal;
-	_Bool is_wal_dir;
+	bool has_database;      /* "snap/db" exists */
+	bool has_wal;
+	bool is_wal_dir;
 };
 
 struct packed_dirs {
@@ -28,7 +28,7 @@ struct packed_dirs {
 	size_t count;
 	/* The directories are all that the file has to offer.  Otherwise, read
 	 * it as a snapshot too. */
-	_Bool is_complete;
+	bool is_complete;
 	int root_fd;
 	char root[PATH_MAX];
 };

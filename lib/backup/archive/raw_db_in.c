@@ -54,7 +54,7 @@ int raw_db_in_read(struct raw_db_in *p, const void **out_data, size_t *out_len,
 	return 0;
 }
 
-_Bool raw_db_in_stays(const struct raw_db_in *p, const void *data)
+bool raw_db_in_stays(const struct raw_db_in *p, const void *data)
 {
 	const unsigned char *at = data;
 

@@ -18,7 +18,7 @@ struct raw_db_in {
 int raw_db_in_read(struct raw_db_in *p, const void **out_data, size_t *out_len,
                    struct err *e) MUST_USE;
 /* Return true if `data` remains valid until raw_db_in_close(). */
-_Bool raw_db_in_stays(const struct raw_db_in *p, const void *data);
+bool raw_db_in_stays(const struct raw_db_in *p, const void *data);
 void raw_db_in_close(struct raw_db_in *p);
 
 #endif

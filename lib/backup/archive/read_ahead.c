@@ -33,17 +33,17 @@ struct read_ahead {
 	pthread_cond_t changed;
 	struct block blocks[READ_AHEAD_BLOCKS];
 	size_t produced, consumed;      /* running totals of blocks */
-	_Bool holds;                    /* the caller has block consumed - 1 */
+	bool holds;                     /* the caller has block consumed - 1 */
 	struct hash_job jobs[READ_AHEAD_BLOCKS];
 	size_t queued, hashed;          /* running totals of jobs */
-	_Bool hashing;                  /* a thread runs the oldest job */
-	_Bool ended, stop;
+	bool hashing;                   /* a thread runs the oldest job */
+	bool ended, stop;
 	int rc;                         /* the producer's result, once ended */
 	struct err err;
 };
 
 /* Return true if a block is neither ready, held by the caller, nor unhashed. */
-static _Bool has_free_block(const struct read_ahead *a)
+static bool has_free_block(const struct read_ahead *a)
 {
 	const size_t oldest = a->hashed < a->queued
 	                      ? a->jobs[a->hashed % READ_AHEAD_BLOCKS].block
@@ -54,20 +54,20 @@ static _Bool has_free_block(const struct read_ahead *a)
 
 /* Run the oldest job, with the mutex released. Returns false if there is
  * none, or if the other thread runs it. */
-static _Bool hash_next(struct read_ahead *a)
+static bool hash_next(struct read_ahead *a)
 {
 	const struct hash_job job = a->jobs[a->hashed % READ_AHEAD_BLOCKS];
 
 	if (a->hashing || a->hashed == a->queued)
-		return 0;
-	a->hashing = 1;
+		return false;
+	a->hashing = true;
 	(void)pthread_mutex_unlock(&a->mutex);
 	digest_update(job.digest, job.data, job.len);
 	(void)pthread_mutex_lock(&a->mutex);
-	a->hashing = 0;
+	a->hashing = false;
 	a->hashed++;
 	(void)pthread_cond_broadcast(&a->changed);
-	return 1;
+	return true;
 }
 
 static void hash_or_wait(struct read_ahead *a)
@@ -84,7 +84,7 @@ static void *run_producer(void *arg)
 
 	while (rc == 0 && len > 0) {
 		struct block *b = &a->blocks[a->produced % READ_AHEAD_BLOCKS];
-		_Bool stop;
+		bool stop;
 
 		(void)pthread_mutex_lock(&a->mutex);
 		while (a->produced - a->consumed >= READY_ENOUGH &&
@@ -106,7 +106,7 @@ static void *run_producer(void *arg)
 	}
 	(void)pthread_mutex_lock(&a->mutex);
 	a->rc = rc;
-	a->ended = 1;
+	a->ended = true;
 	(void)pthread_cond_broadcast(&a->changed);
 	(void)pthread_mutex_unlock(&a->mutex);
 	return NULL;
@@ -158,7 +158,7 @@ int read_ahead_next(struct read_ahead *a, const void **out_data,
 	int rc = 0;
 
 	(void)pthread_mutex_lock(&a->mutex);
-	a->holds = 0;
+	a->holds = false;
 	(void)pthread_cond_broadcast(&a->changed);
 	while (a->queued - a->hashed >= BACKLOG && hash_next(a))
 		continue;
@@ -166,7 +166,7 @@ int read_ahead_next(struct read_ahead *a, const void **out_data,
 		hash_or_wait(a);
 	if (a->consumed < a->produced) {
 		b = &a->blocks[a->consumed++ % READ_AHEAD_BLOCKS];
-		a->holds = 1;
+		a->holds = true;
 	} else {
 		rc = a->rc;
 	}
@@ -180,7 +180,7 @@ int read_ahead_next(struct read_ahead *a, const void **out_data,
 	return 0;
 }
 
-static _Bool is_held(const struct read_ahead *a, const void *data, size_t len)
+static bool is_held(const struct read_ahead *a, const void *data, size_t len)
 {
 	const struct block *b = &a->blocks[(a->consumed - 1) %
 	                                   READ_AHEAD_BLOCKS];
@@ -192,7 +192,7 @@ static _Bool is_held(const struct read_ahead *a, const void *data, size_t len)
 void read_ahead_hash(struct read_ahead *a, struct digest *d, const void *data,
                      size_t len)
 {
-	_Bool deferred;
+	bool deferred;
 
 	(void)pthread_mutex_lock(&a->mutex);
 	deferred = is_held(a, data, len) &&
@@ -220,7 +220,7 @@ void read_ahead_free(struct read_ahead *a)
 	if (a == NULL)
 		return;
 	(void)pthread_mutex_lock(&a->mutex);
-	a->stop = 1;
+	a->stop = true;
 	(void)pthread_cond_broadcast(&a->changed);
 	(void)pthread_mutex_unlock(&a->mutex);
 	(void)pthread_join(a->thread, NULL);

@@ -14,7 +14,7 @@ struct rkezip_out {
 	char name[ATOMIC_FILE_NAME_MAX + 1];
 };
 
-static _Bool takes(enum tar_entry_role role)
+static bool takes(enum tar_entry_role role)
 {
 	return role == TAR_ENTRY_DATABASE || role == TAR_ENTRY_STATE;
 }

@@ -9,7 +9,7 @@ struct snapshot_file {
 	char name[STORE_NAME_MAX + 1];  /* in `store` */
 	const char *path;               /* if set, the file is opened by this */
 	char label[1024];               /* for messages */
-	_Bool accepts_loss;             /* usable even if it lacks writes */
+	bool accepts_loss;              /* usable even if it lacks writes */
 };
 
 /* Open the file for reading.  A remote one is first downloaded to an unnamed

@@ -26,7 +26,7 @@ void snapshot_parts_clear(struct snapshot_parts *p)
 		file_wipe(&p->parts[i]);
 }
 
-static _Bool is_wanted(enum tar_entry_role role)
+static bool is_wanted(enum tar_entry_role role)
 {
 	return role != TAR_ENTRY_DATABASE && role != TAR_ENTRY_OTHER;
 }
@@ -125,11 +125,11 @@ static int read_tail(int fd, const char *identity, size_t bytes,
 }
 
 /* Return true if the entries of `m` were found in `tail`. */
-static _Bool search_tail(const struct buf *tail, const struct manifest *m,
-                         struct snapshot_parts *out)
+static bool search_tail(const struct buf *tail, const struct manifest *m,
+                        struct snapshot_parts *out)
 {
 	static const char magic[] = "\x28\xb5\x2f\xfd";
-	_Bool found = 0;
+	bool found = false;
 	int frames = 0;
 
 	for (size_t len = 4; !found && len <= tail->len && frames < FRAMES_MAX;

@@ -43,8 +43,8 @@ int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
 	return atomic_file_write(s->stage, data, len, e);
 }
 
-_Bool snapshot_writer_takes(const struct snapshot_writer *s,
-                            enum tar_entry_role role)
+bool snapshot_writer_takes(const struct snapshot_writer *s,
+                           enum tar_entry_role role)
 {
 	return s->ops->takes(role);
 }
@@ -55,7 +55,7 @@ int snapshot_writer_begin(struct snapshot_writer *s, const struct tar_entry *p,
 	assert(!s->open && !s->finished && s->ops->takes(p->role));
 	s->part = *p;
 	s->left = p->size;
-	s->open = 1;
+	s->open = true;
 	return s->ops->begin(s, &s->part, e);
 }
 
@@ -78,7 +78,7 @@ int snapshot_writer_end(struct snapshot_writer *s, struct err *e)
 		return err_set(e, ERR_CORRUPT, "%" PRIu64 " of the announced %"
 		               PRIu64 " bytes are missing",
 		               s->left, s->part.size);
-	s->open = 0;
+	s->open = false;
 	return s->ops->end(s, &s->part, e);
 }
 
@@ -103,7 +103,7 @@ int snapshot_writer_finish(struct snapshot_writer *s, const char *manifest,
 	    (s->encrypted != NULL &&
 	     encrypted_end(s->encrypted, manifest, len, e) < 0))
 		return -1;
-	s->finished = 1;
+	s->finished = true;
 	return 0;
 }
 

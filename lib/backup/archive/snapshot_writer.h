@@ -22,7 +22,7 @@ struct snapshot_writer;
 
 /* The operations of a format. The wrappers check call order and sizes. */
 struct snapshot_writer_ops {
-	_Bool (*takes)(enum tar_entry_role role);
+	bool (*takes)(enum tar_entry_role role);
 	int (*begin)(struct snapshot_writer *s, const struct tar_entry *p,
 	             struct err *e);
 	int (*write)(struct snapshot_writer *s, const void *data, size_t len,
@@ -45,14 +45,14 @@ struct snapshot_writer {
 	uint64_t packed;                /* bytes written to the file */
 	struct tar_entry part;          /* the current archive entry */
 	uint64_t left;                  /* its remaining bytes */
-	_Bool open, finished;
+	bool open, finished;
 	struct encrypted *encrypted;    /* NULL without encryption */
 };
 
 /* Return true if the format stores entries with this role. An RKE zip stores
  * only the database and the state. */
-_Bool snapshot_writer_takes(const struct snapshot_writer *s,
-                            enum tar_entry_role role);
+bool snapshot_writer_takes(const struct snapshot_writer *s,
+                           enum tar_entry_role role);
 /* Start an archive entry with the role, size, mode and mtime of `p`. The format
  * chooses its name. */
 int snapshot_writer_begin(struct snapshot_writer *s, const struct tar_entry *p,

@@ -21,17 +21,17 @@ enum {
 static const char *const origins[] = { TIMELINE_ORIGINS(X) };
 #undef X
 
-_Bool timeline_is_set(struct timeline_id id)
+bool timeline_is_set(struct timeline_id id)
 {
 	return id.number != 0;
 }
 
-_Bool timeline_is_same(struct timeline_id a, struct timeline_id b)
+bool timeline_is_same(struct timeline_id a, struct timeline_id b)
 {
 	return a.series == b.series && a.number == b.number;
 }
 
-_Bool timeline_precedes(struct timeline_id a, struct timeline_id b)
+bool timeline_precedes(struct timeline_id a, struct timeline_id b)
 {
 	return timeline_is_set(a) && a.series == b.series &&
 	       a.number < b.number;
@@ -54,19 +54,19 @@ const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT])
 	return out;
 }
 
-_Bool timeline_parse(const char *text, struct timeline_id *out)
+bool timeline_parse(const char *text, struct timeline_id *out)
 {
 	size_t digits = strspn(text, "0123456789");
 	const char *series;
 
 	if (digits == 0 || digits > 9 || text[digits] != '-')
-		return 0;
+		return false;
 	series = text + digits + 1;
 	if (strspn(series, "0123456789abcdef") != 8 || series[8] != '\0')
-		return 0;
+		return false;
 	out->number = (uint32_t)strtoul(text, NULL, 10);
 	out->series = (uint32_t)strtoul(series, NULL, 16);
-	return 1;
+	return true;
 }
 
 const char *timeline_origin_word(enum timeline_origin origin)
@@ -86,16 +86,16 @@ enum timeline_origin timeline_origin_parse(const char *word)
 /* Return true if the revision grew by more than the Raft index did. That is
  * impossible within one history, where every revision uses a Raft entry, but
  * happens after a restore, which restarts the Raft log at index 1. */
-static _Bool outruns_log(struct timeline_position earlier,
-                         struct timeline_position later)
+static bool outruns_log(struct timeline_position earlier,
+                        struct timeline_position later)
 {
 	return earlier.revision < later.revision &&
 	       later.index + INDEX_SLACK <
 	       earlier.index + (later.revision - earlier.revision);
 }
 
-_Bool timeline_contradicts(struct timeline_position a,
-                           struct timeline_position b)
+bool timeline_contradicts(struct timeline_position a,
+                          struct timeline_position b)
 {
 	return a.index != 0 && b.index != 0 &&
 	       (outruns_log(a, b) || outruns_log(b, a));
@@ -110,13 +110,13 @@ uint64_t timeline_earliest_start(struct timeline_position p)
 }
 
 /* An empty etcd starts at revision 1, so a higher start means existing data. */
-_Bool timeline_is_seeded(struct timeline_position p)
+bool timeline_is_seeded(struct timeline_position p)
 {
 	return timeline_earliest_start(p) > 1;
 }
 
-_Bool timeline_is_reset(uint64_t revision, uint64_t keys,
-                        uint64_t earlier_revision, uint64_t earlier_keys)
+bool timeline_is_reset(uint64_t revision, uint64_t keys,
+                       uint64_t earlier_revision, uint64_t earlier_keys)
 {
 	return 2 * revision <= earlier_revision || 2 * keys < earlier_keys;
 }

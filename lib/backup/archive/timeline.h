@@ -8,6 +8,7 @@
 #ifndef ARCHIVE_TIMELINE_H
 #define ARCHIVE_TIMELINE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* All zeros in files that were written without a timeline. */
@@ -39,10 +40,10 @@ enum { TIMELINE_TEXT = 20 };
 /* The file in which a snapshot directory keeps its current timeline. */
 #define TIMELINE_STATE_FILE ".timeline"
 
-_Bool timeline_is_set(struct timeline_id id);
-_Bool timeline_is_same(struct timeline_id a, struct timeline_id b);
+bool timeline_is_set(struct timeline_id id);
+bool timeline_is_same(struct timeline_id a, struct timeline_id b);
 /* Is `a` an earlier timeline of the same directory as `b`? */
-_Bool timeline_precedes(struct timeline_id a, struct timeline_id b);
+bool timeline_precedes(struct timeline_id a, struct timeline_id b);
 /* A timeline records which of its 32 predecessors had other rows at the same
  * revisions, as a set of bits. Return the bit for `earlier` in the set of
  * `later`, or 0 if it has none. */
@@ -51,7 +52,7 @@ uint32_t timeline_differs_bit(struct timeline_id earlier,
 /* Write the ID in the form "2-9c1d2a3f" and return `out`. */
 const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT]);
 /* Return false, with `out` unchanged, unless `text` has that form. */
-_Bool timeline_parse(const char *text, struct timeline_id *out);
+bool timeline_parse(const char *text, struct timeline_id *out);
 
 const char *timeline_origin_word(enum timeline_origin origin);
 /* Return TIMELINE_UNKNOWN for NULL or an unrecognised value, such as one that a
@@ -59,16 +60,16 @@ const char *timeline_origin_word(enum timeline_origin origin);
 enum timeline_origin timeline_origin_parse(const char *word);
 
 /* Is it impossible for one history to contain both positions? */
-_Bool timeline_contradicts(struct timeline_position a,
-                           struct timeline_position b);
+bool timeline_contradicts(struct timeline_position a,
+                          struct timeline_position b);
 /* Does the position prove that etcd was started from existing data? */
-_Bool timeline_is_seeded(struct timeline_position p);
+bool timeline_is_seeded(struct timeline_position p);
 /* For an etcd that timeline_is_seeded() does not recognise: has it so few
  * revisions or keys, compared with its earlier state, that it must have started
  * empty? A copied data directory is not recognised as seeded either, because it
  * keeps its Raft log, but it has most of the revisions and keys. */
-_Bool timeline_is_reset(uint64_t revision, uint64_t keys,
-                        uint64_t earlier_revision, uint64_t earlier_keys);
+bool timeline_is_reset(uint64_t revision, uint64_t keys,
+                       uint64_t earlier_revision, uint64_t earlier_keys);
 /* Return the lowest revision that etcd can have started from, given that it is
  * now at `p`. Each revision since then has used at least one Raft entry. */
 uint64_t timeline_earliest_start(struct timeline_position p);

@@ -22,7 +22,7 @@ struct zstd_stream_out {
 	ZSTD_CCtx *z;
 	zstd_stream_put put;
 	void *arg;
-	_Bool open;                     /* a frame has been started */
+	bool open;                      /* a frame has been started */
 	char out[OUT_SIZE];
 };
 
@@ -32,7 +32,7 @@ struct zstd_stream_in {
 	uint64_t offset, left;
 	zstd_stream_get get;            /* if set, used instead of `fd` */
 	void *arg;
-	_Bool inside;                   /* within a frame */
+	bool inside;                    /* within a frame */
 	ZSTD_inBuffer in;
 	char raw[IN_SIZE];
 	char out[READ_OUT_SIZE];
@@ -59,7 +59,7 @@ static int set_window(struct zstd_stream_out *f, int level, struct err *e)
 }
 
 /* A libzstd built without threads rejects the worker parameters. */
-static _Bool zstd_has_threads(void)
+static bool zstd_has_threads(void)
 {
 	return ZSTD_cParam_getBounds(ZSTD_c_nbWorkers).upperBound > 0;
 }
@@ -132,7 +132,7 @@ int zstd_stream_out_write(struct zstd_stream_out *f, const void *data,
 
 	if (len == 0)
 		return 0;
-	f->open = 1;
+	f->open = true;
 	while (in.pos < in.size)
 		if (step(f, &in, ZSTD_e_continue, &left, e) < 0)
 			return -1;
@@ -160,7 +160,7 @@ int zstd_stream_out_cut(struct zstd_stream_out *f, struct err *e)
 {
 	if (drain(f, ZSTD_e_end, e) < 0)
 		return -1;
-	f->open = 0;
+	f->open = false;
 	return 0;
 }
 
@@ -224,7 +224,7 @@ int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t capacity,
 	ZSTD_outBuffer o = { .dst = to, .size = capacity };
 
 	while (o.pos < o.size) {
-		_Bool full;
+		bool full;
 		size_t rc, before = o.pos;
 
 		if (f->in.pos == f->in.size && refill(f, e) < 0)

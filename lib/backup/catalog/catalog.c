@@ -17,14 +17,14 @@
 
 static const struct {
 	const char *word;
-	_Bool usable;
+	bool usable;
 } kinds[] = {
 #define X(kind, word, usable) [kind] = { word, usable },
 	CATALOG_KINDS(X)
 #undef X
 };
 
-_Bool catalog_has_verdict(const struct catalog_entry *en)
+bool catalog_has_verdict(const struct catalog_entry *en)
 {
 	return en->kind != CATALOG_FOREIGN && en->kind != CATALOG_LEFTOVER &&
 	       en->kind != CATALOG_HELPER;
@@ -35,12 +35,12 @@ const char *catalog_word(enum catalog_kind kind)
 	return kinds[kind].word;
 }
 
-_Bool catalog_is_snapshot(const struct catalog_entry *en)
+bool catalog_is_snapshot(const struct catalog_entry *en)
 {
 	return kinds[en->kind].usable;
 }
 
-_Bool catalog_is_unknown(const struct catalog_entry *en)
+bool catalog_is_unknown(const struct catalog_entry *en)
 {
 	return en->kind == CATALOG_UNREADABLE && classify_is_named(en);
 }
@@ -61,13 +61,13 @@ static int by_time(const void *a, const void *b)
  * has its own verification record. Records of equal size are assumed to be
  * identical. A generated name identifies the data, but a given name may have
  * been used again, so such an archive must also have the same time. */
-static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
-                        const struct catalog *known)
+static bool fill_known(struct catalog_entry *en, const struct store_item *i,
+                       const struct catalog *known)
 {
 	for (size_t k = 0; k < known->count; k++) {
 		const struct catalog_entry *own = &known->entries[k];
-		_Bool same = own->verdict == own->compared &&
-		             own->sidecar_size == i->sidecar_size;
+		bool same = own->verdict == own->compared &&
+		            own->sidecar_size == i->sidecar_size;
 
 		if (!own->ours || own->kind == CATALOG_DAMAGED ||
 		    own->size != i->size || strcmp(own->name, i->name) != 0)
@@ -76,7 +76,7 @@ static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
 		    name_is_given(i->name))
 			continue;
 		if (!same && i->sidecar_size > 0)
-			return 0;
+			return false;
 		*en = *own;
 		en->mtime = i->mtime;
 		en->pinned = i->pinned;
@@ -84,9 +84,9 @@ static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
 		en->verdict = en->compared;
 		if (!same)
 			en->note[0] = '\0';
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Fill the empty `c` from one listing. A file that is not found is left out and
@@ -306,7 +306,7 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 
 /* Return true if Lifeboat wrote the file, or may have: a damaged or unreadable
  * file is judged by its name. */
-static _Bool may_be_ours(const struct catalog_entry *en)
+static bool may_be_ours(const struct catalog_entry *en)
 {
 	return en->ours || (catalog_has_verdict(en) && classify_is_named(en) &&
 	                    !name_is_k3s(en->name));
@@ -384,14 +384,14 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
 	                where);
 }
 
-_Bool catalog_is_usable(const struct catalog_entry *en)
+bool catalog_is_usable(const struct catalog_entry *en)
 {
 	return catalog_is_snapshot(en) && !en->excluded &&
 	       (en->verdict == VERDICT_VERIFIED ||
 	        en->verdict == VERDICT_UNPROVEN);
 }
 
-_Bool catalog_is_deferred(const struct catalog_entry *en)
+bool catalog_is_deferred(const struct catalog_entry *en)
 {
 	return en->verdict == VERDICT_UNPROVEN && en->early &&
 	       en->different == 0;
@@ -452,11 +452,11 @@ uint64_t catalog_history(const struct catalog *c)
 }
 
 /* Return true if `a` ranks before `b`. Ties go to the later entry. */
-static _Bool is_first(const struct recency *n, const struct catalog_entry *a,
-                      const struct catalog_entry *b)
+static bool is_first(const struct recency *n, const struct catalog_entry *a,
+                     const struct catalog_entry *b)
 {
 	if (recency_is_first(n, a->taken, a->history, b->taken, b->history))
-		return 1;
+		return true;
 	return a > b &&
 	       !recency_is_first(n, b->taken, b->history, a->taken, a->history);
 }
@@ -509,9 +509,9 @@ const struct catalog_entry *catalog_newest(const struct catalog *c,
 	return found;
 }
 
-_Bool catalog_skipped(const struct catalog *c,
-                      const struct catalog_entry *chosen,
-                      char out[CATALOG_SKIPPED_MAX])
+bool catalog_skipped(const struct catalog *c,
+                     const struct catalog_entry *chosen,
+                     char out[CATALOG_SKIPPED_MAX])
 {
 	char name[ESCAPE_MAX];
 
@@ -529,7 +529,7 @@ _Bool catalog_skipped(const struct catalog *c,
 		               verdict_word(en->verdict), catalog_is_usable(en)
 		               ? "name it to use it"
 		               : "'lifeboat snapshot verify' checks it");
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }

@@ -59,7 +59,7 @@ struct catalog_entry {
 	char members[CATALOG_MEMBERS_MAX];      /* all voters, with commas */
 	uint64_t cluster_id;            /* 0 when unknown */
 	/* etcd was restored after this snapshot, and kept its cluster ID. */
-	_Bool restored;
+	bool restored;
 	uint64_t history;               /* recency_history(); 0 when unknown */
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
@@ -74,18 +74,18 @@ struct catalog_entry {
 	uint64_t image_bytes;           /* of the database; 0 when unknown */
 	/* The content shows that Lifeboat wrote the file. Retention neither
 	 * counts nor removes other files. */
-	_Bool ours;
+	bool ours;
 	/* The manifest's verdict, updated by the verification record
 	 * (sidecar.h). Without a manifest it is not-checked. */
 	enum verdict verdict;
 	/* The verdict without any damage that is recorded for this file. */
 	enum verdict compared;
 	uint64_t sidecar_size;          /* 0: no verification record */
-	_Bool early;                    /* the consistency check is deferred */
-	_Bool quorum;                   /* a quorum of members confirms it */
+	bool early;                     /* the consistency check is deferred */
+	bool quorum;                    /* a quorum of members confirms it */
 	unsigned different;             /* members that held different data */
-	_Bool pinned;
-	_Bool excluded;                 /* this command has failed to read it */
+	bool pinned;
+	bool excluded;                  /* this command has failed to read it */
 	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */
 };
 
@@ -110,12 +110,12 @@ int catalog_merge(struct catalog *c, struct catalog *from,
                   struct err *e) MUST_USE;
 void catalog_clear(struct catalog *c);
 /* Return true if the entry is of a kind that can be restored. */
-_Bool catalog_is_snapshot(const struct catalog_entry *en);
+bool catalog_is_snapshot(const struct catalog_entry *en);
 /* Return true unless the entry is a foreign, leftover or auxiliary file. */
-_Bool catalog_has_verdict(const struct catalog_entry *en);
+bool catalog_has_verdict(const struct catalog_entry *en);
 /* Return true if the entry is named like a snapshot but could not be read. Its
  * verdict is then unknown, and it must not be skipped silently. */
-_Bool catalog_is_unknown(const struct catalog_entry *en);
+bool catalog_is_unknown(const struct catalog_entry *en);
 /* Return the name of a kind, as used in JSON and tables. */
 const char *catalog_word(enum catalog_kind kind);
 /* Find a snapshot by file name, with or without suffix, or return NULL.  If
@@ -148,9 +148,9 @@ int catalog_timelines(const struct catalog *c, struct timelines *out,
                       struct err *e) MUST_USE;
 /* Return true if the snapshot is verified, or intact but not yet compared, and
  * is not excluded. */
-_Bool catalog_is_usable(const struct catalog_entry *en);
+bool catalog_is_usable(const struct catalog_entry *en);
 /* Return true if it is unproven only because its comparison is deferred. */
-_Bool catalog_is_deferred(const struct catalog_entry *en);
+bool catalog_is_deferred(const struct catalog_entry *en);
 /* Fail if an unreadable snapshot may be newer than `found`, which may be
  * NULL. */
 int catalog_check_latest(const struct catalog *c,
@@ -159,9 +159,9 @@ int catalog_check_latest(const struct catalog *c,
 /* If "latest" has passed over a snapshot that is newer than `chosen`, describe
  * the newest such snapshot and return true. */
 enum { CATALOG_SKIPPED_MAX = 600 };
-_Bool catalog_skipped(const struct catalog *c,
-                      const struct catalog_entry *chosen,
-                      char out[CATALOG_SKIPPED_MAX]);
+bool catalog_skipped(const struct catalog *c,
+                     const struct catalog_entry *chosen,
+                     char out[CATALOG_SKIPPED_MAX]);
 /* Return the current history (recency.h), as shown by the newest snapshot, or 0
  * if it is unknown. */
 uint64_t catalog_history(const struct catalog *c);

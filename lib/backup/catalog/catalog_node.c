@@ -26,7 +26,7 @@ void catalog_node_read(struct catalog_node *out, const struct manifest *m)
 }
 
 /* The kubelet converts the host name to lower case. */
-_Bool catalog_node_is(const struct catalog_node *n, const char *wanted)
+bool catalog_node_is(const struct catalog_node *n, const char *wanted)
 {
 	return n->name[0] != '\0' && wanted[0] != '\0' &&
 	       (strcasecmp(n->name, wanted) == 0 ||

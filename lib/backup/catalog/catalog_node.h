@@ -16,7 +16,7 @@ struct catalog_node {
 
 void catalog_node_read(struct catalog_node *out, const struct manifest *m);
 /* Is `wanted` the node's name or address? */
-_Bool catalog_node_is(const struct catalog_node *n, const char *wanted);
+bool catalog_node_is(const struct catalog_node *n, const char *wanted);
 /* Write "m1 (10.0.0.11)", escaped for a terminal, and return `out`. */
 const char *catalog_node_label(const struct catalog_node *n,
                                char out[ESCAPE_MAX]);

@@ -21,7 +21,7 @@
 /* The number of bytes to fetch from each end of a remote file. */
 enum { PROBE_BYTES = 64 << 10 };
 
-_Bool classify_is_named(const struct catalog_entry *en)
+bool classify_is_named(const struct catalog_entry *en)
 {
 	return name_stem(en->name) < strlen(en->name) ||
 	       str_has_suffix(en->name, "_etcd");
@@ -83,7 +83,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	int64_t t;
 
 	en->kind = kind;
-	en->ours = 1;
+	en->ours = true;
 	en->timeline = m->timeline;
 	en->origin = m->origin;
 	en->timeline_differs = m->timeline_differs;
@@ -141,7 +141,7 @@ static void inspect_packed(struct catalog_entry *en, int fd)
 	archive_in_close(a);
 }
 
-static void inspect_archive(struct catalog_entry *en, int fd, _Bool encrypted)
+static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 {
 	struct manifest m = MANIFEST_INIT;
 	struct err e = ERR_INIT;
@@ -198,7 +198,7 @@ static void inspect_zip(struct catalog_entry *en, int fd)
 	archive_in_close(a);
 }
 
-static void inspect_content(struct catalog_entry *en, int fd, _Bool remote)
+static void inspect_content(struct catalog_entry *en, int fd, bool remote)
 {
 	enum file_type form;
 	struct err e = ERR_INIT;
@@ -253,7 +253,7 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 		if (e.kind != ERR_MISSING && e.kind != ERR_CORRUPT) {
 			note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED,
 			     e.text);
-			en->ours = 0;   /* retention must leave it alone */
+			en->ours = false; /* retention must leave it alone */
 		} else if (e.kind == ERR_CORRUPT && en->note[0] == '\0') {
 			note(en, en->kind, en->verdict, e.text);
 		}
@@ -280,8 +280,8 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 
 /* Classify a file that is not an auxiliary file. Returns false if it was not
  * found. */
-static _Bool inspect_file(struct catalog_entry *en, const struct store_item *i,
-                          struct store *s)
+static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
+                         struct store *s)
 {
 	struct err e = ERR_INIT;
 	struct name n;
@@ -302,12 +302,12 @@ static _Bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 	if (en->sidecar_size > 0 && catalog_has_verdict(en))
 		apply_sidecar(en, s, fd);
 	(void)close(fd);
-	return 1;
+	return true;
 }
 
 /* Recognise auxiliary files: locks, pins, verification records, change logs,
  * and the state of drills and consistency checks. */
-static _Bool is_helper(const char *name)
+static bool is_helper(const char *name)
 {
 	struct name n;
 
@@ -326,8 +326,8 @@ void classify_expect(struct store *s, const struct store_item *i)
 		store_expect(s, i, PROBE_BYTES, PROBE_BYTES);
 }
 
-_Bool classify(struct catalog_entry *en, const struct store_item *i,
-               struct store *s)
+bool classify(struct catalog_entry *en, const struct store_item *i,
+              struct store *s)
 {
 	(void)memcpy(en->name, i->name, sizeof(en->name));
 	en->size = i->size;
@@ -350,5 +350,5 @@ _Bool classify(struct catalog_entry *en, const struct store_item *i,
 		mark_foreign(en, "incomplete file from another program");
 	else
 		return inspect_file(en, i, s);
-	return 1;
+	return true;
 }

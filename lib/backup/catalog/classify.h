@@ -9,9 +9,9 @@
 void classify_expect(struct store *s, const struct store_item *i);
 /* Fill the zeroed `en`.  Returns false if the file was not found; the entry is
  * then unreadable. */
-_Bool classify(struct catalog_entry *en, const struct store_item *i,
-               struct store *s);
+bool classify(struct catalog_entry *en, const struct store_item *i,
+              struct store *s);
 /* Is the file named like a snapshot? */
-_Bool classify_is_named(const struct catalog_entry *en);
+bool classify_is_named(const struct catalog_entry *en);
 
 #endif

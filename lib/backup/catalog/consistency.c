@@ -85,7 +85,7 @@ int consistency_compare(struct db_check *im, uint64_t revision,
 	return 0;
 }
 
-_Bool consistency_is_quorum(size_t count, size_t n)
+bool consistency_is_quorum(size_t count, size_t n)
 {
 	return count > n / 2;
 }

@@ -16,12 +16,12 @@
 struct consistency_member {
 	/* The member's response. Without one, `why` gives the reason, or is
 	 * empty if the check is deferred. */
-	_Bool responded;
+	bool responded;
 	uint32_t hash;
 	int64_t compact_revision;       /* -1: never compacted */
 	/* The hash is for the member's latest revision, which may have advanced
 	 * during hashing, so a mismatch is inconclusive. */
-	_Bool inexact;
+	bool inexact;
 	char why[320];
 	/* Filled by consistency_compare(). */
 	enum manifest_match result;
@@ -36,7 +36,7 @@ int consistency_compare(struct db_check *im, uint64_t revision,
                         enum verdict *out_verdict, struct err *e) MUST_USE;
 
 /* Return true if `count` members are a quorum of `n`. */
-_Bool consistency_is_quorum(size_t count, size_t n);
+bool consistency_is_quorum(size_t count, size_t n);
 /* The number of members in the manifest that have this result. */
 unsigned consistency_count(const struct manifest *m,
                            enum manifest_match result);

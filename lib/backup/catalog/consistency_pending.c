@@ -36,7 +36,7 @@ static int path_of(const char *dir, const char *name, char out[PATH_SIZE],
 	return 0;
 }
 
-_Bool consistency_pending_is(const char *name)
+bool consistency_pending_is(const char *name)
 {
 	return name[0] == '.' && str_has_suffix(name + 1, SUFFIX);
 }

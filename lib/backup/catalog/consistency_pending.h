@@ -35,7 +35,7 @@ int consistency_pending_read(const char *dir, const char *name,
 void consistency_pending_remove(const char *dir, const char *name);
 
 /* Return true if `name` is the name of a .rows file. */
-_Bool consistency_pending_is(const char *name);
+bool consistency_pending_is(const char *name);
 /* Count the snapshots in the list that await a consistency check. */
 size_t consistency_pending_count(const struct catalog *list);
 /* Remove the .rows files of snapshots that no longer exist. */

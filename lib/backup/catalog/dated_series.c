@@ -13,7 +13,7 @@ struct dated_name {
 };
 
 /* A year of this century, or a Unix time. */
-static _Bool starts_date(const char *at)
+static bool starts_date(const char *at)
 {
 	const size_t digits = strspn(at, "0123456789");
 
@@ -23,7 +23,7 @@ static _Bool starts_date(const char *at)
 
 /* Is the number after a date part of a name, as in "m1", "prod-2" or "prod02"?
  * The fields of a date are padded, and at most one letter separates them. */
-static _Bool is_in_name(const char *at)
+static bool is_in_name(const char *at)
 {
 	const size_t digits = strspn(at, "0123456789");
 	const int letters = (isalpha((unsigned char)at[-1]) != 0) +
@@ -34,7 +34,7 @@ static _Bool is_in_name(const char *at)
 
 static void parse(const struct catalog_entry *en, struct dated_name *out)
 {
-	_Bool in_date = 0;
+	bool in_date = false;
 	char *dot;
 
 	(void)memcpy(out->stem, en->name, sizeof(out->stem));
@@ -47,7 +47,7 @@ static void parse(const struct catalog_entry *en, struct dated_name *out)
 		const size_t digits = strspn(at, "0123456789");
 
 		if (in_date ? !is_in_name(at) : starts_date(at)) {
-			in_date = 1;
+			in_date = true;
 			(void)memset(at, '/', digits);
 		}
 		at += digits > 0 ? digits : 1;
@@ -55,7 +55,7 @@ static void parse(const struct catalog_entry *en, struct dated_name *out)
 }
 
 /* A listing does not look for a database in these files. */
-static _Bool is_opaque(const struct catalog_entry *en)
+static bool is_opaque(const struct catalog_entry *en)
 {
 	const char *dot = strrchr(en->name, '.');
 
@@ -64,7 +64,7 @@ static _Bool is_opaque(const struct catalog_entry *en)
 }
 
 static const struct catalog_entry *
-find_last(const struct catalog *c, _Bool (*fits)(const struct catalog_entry *))
+find_last(const struct catalog *c, bool (*fits)(const struct catalog_entry *))
 {
 	for (size_t i = c->count; i-- > 0; )
 		if (fits(&c->entries[i]))
@@ -87,7 +87,7 @@ static void refuse(const struct catalog_entry *a, const struct catalog_entry *b,
 const struct catalog_entry *dated_series_newest(const struct catalog *c,
                                                 struct err *e)
 {
-	_Bool (*counts)(const struct catalog_entry *) =
+	bool (*counts)(const struct catalog_entry *) =
 		find_last(c, catalog_is_snapshot) != NULL ? catalog_is_snapshot
 		                                          : is_opaque;
 	const struct catalog_entry *model = find_last(c, counts), *found = NULL;

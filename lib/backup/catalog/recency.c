@@ -1,19 +1,19 @@
 /* recency.c - order snapshots by history and time. */
 #include "backup/catalog/recency.h"
 
-uint64_t recency_history(uint64_t cluster_id, _Bool restored)
+uint64_t recency_history(uint64_t cluster_id, bool restored)
 {
 	return restored && cluster_id != 0 ? ~cluster_id : cluster_id;
 }
 
-_Bool recency_is_future(int64_t taken, int64_t now)
+bool recency_is_future(int64_t taken, int64_t now)
 {
 	return taken > now && taken - now > RECENCY_SLACK;
 }
 
-_Bool recency_is_newer(int64_t a, int64_t b, int64_t now)
+bool recency_is_newer(int64_t a, int64_t b, int64_t now)
 {
-	_Bool wrong = recency_is_future(a, now);
+	bool wrong = recency_is_future(a, now);
 
 	return wrong != recency_is_future(b, now) ? !wrong : a > b;
 }
@@ -33,14 +33,14 @@ void recency_see(struct recency *n, int64_t taken, uint64_t history,
 
 void recency_mark_current(struct recency *n, uint64_t cluster_id)
 {
-	if (cluster_id != 0 && n->history == recency_history(cluster_id, 1))
+	if (cluster_id != 0 && n->history == recency_history(cluster_id, true))
 		n->history = cluster_id;
 }
 
-_Bool recency_is_first(const struct recency *n, int64_t a, uint64_t a_history,
-                       int64_t b, uint64_t b_history)
+bool recency_is_first(const struct recency *n, int64_t a, uint64_t a_history,
+                      int64_t b, uint64_t b_history)
 {
-	_Bool current = a_history == n->history;
+	bool current = a_history == n->history;
 
 	return current != (b_history == n->history) ? current
 	       : recency_is_newer(a, b, n->now);

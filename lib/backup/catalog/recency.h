@@ -23,11 +23,11 @@ struct recency {
 
 /* Return the history ID of a snapshot: the cluster ID, or a value derived from
  * it if etcd was later restored under the same ID. */
-uint64_t recency_history(uint64_t cluster_id, _Bool restored);
+uint64_t recency_history(uint64_t cluster_id, bool restored);
 
-_Bool recency_is_future(int64_t taken, int64_t now);
+bool recency_is_future(int64_t taken, int64_t now);
 /* Return true if time `a` ranks as newer than time `b`. */
-_Bool recency_is_newer(int64_t a, int64_t b, int64_t now);
+bool recency_is_newer(int64_t a, int64_t b, int64_t now);
 
 /* Step 1: starting with only `now` set, call this for every snapshot with a
  * known history. On equal times the later call wins. A later timeline of the
@@ -39,7 +39,7 @@ void recency_see(struct recency *n, int64_t taken, uint64_t history,
  * the current history, regardless of their times. */
 void recency_mark_current(struct recency *n, uint64_t cluster_id);
 /* Step 3: return true if snapshot `a` ranks before `b`. */
-_Bool recency_is_first(const struct recency *n, int64_t a, uint64_t a_history,
-                       int64_t b, uint64_t b_history);
+bool recency_is_first(const struct recency *n, int64_t a, uint64_t a_history,
+                      int64_t b, uint64_t b_history);
 
 #endif

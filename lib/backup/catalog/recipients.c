@@ -13,7 +13,7 @@ static void add(struct recipients *r, const char *key)
 {
 	const size_t len = strlen(r->label);
 
-	r->encrypted = 1;
+	r->encrypted = true;
 	r->crc += crc32c_update(0, key, strlen(key));
 	if (len + SHOWN + 1 < sizeof(r->label))
 		(void)snprintf(r->label + len, sizeof(r->label) - len, "%s%.*s",
@@ -21,7 +21,7 @@ static void add(struct recipients *r, const char *key)
 }
 
 void recipients_from_manifest(struct recipients *out, const struct manifest *m,
-                              _Bool encrypted)
+                              bool encrypted)
 {
 	*out = (struct recipients){ .encrypted = encrypted };
 	/* A file that was decrypted with `age -d` keeps its manifest. */
@@ -45,7 +45,7 @@ void recipients_from_list(struct recipients *out, const char *list)
 	age_key_clear(&keys);
 }
 
-_Bool recipients_differ(const struct recipients *a, const struct recipients *b)
+bool recipients_differ(const struct recipients *a, const struct recipients *b)
 {
 	return a->encrypted != b->encrypted ||
 	       (a->crc != 0 && b->crc != 0 && a->crc != b->crc);

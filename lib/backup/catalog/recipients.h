@@ -6,7 +6,7 @@
 #include "backup/archive/manifest.h"
 
 struct recipients {
-	_Bool encrypted;
+	bool encrypted;
 	/* Independent of the order of the keys.  0 if they are unknown, as in
 	 * the snapshots of earlier releases. */
 	uint32_t crc;
@@ -14,11 +14,11 @@ struct recipients {
 };
 
 void recipients_from_manifest(struct recipients *out, const struct manifest *m,
-                              _Bool encrypted);
+                              bool encrypted);
 /* Summarise the setting `recipients`, which may be NULL. */
 void recipients_from_list(struct recipients *out, const char *list);
 /* Return true if both are known, and are not the same. */
-_Bool recipients_differ(const struct recipients *a, const struct recipients *b);
+bool recipients_differ(const struct recipients *a, const struct recipients *b);
 /* Return the label, "unknown" or "none". */
 const char *recipients_describe(const struct recipients *r);
 

@@ -125,7 +125,7 @@ int sidecar_read(struct sidecar *out, struct store *s, const char *name,
 {
 	struct buf text = BUF_INIT(RECORD_MAX);
 	int rc = store_get_sidecar(s, name, &text, e);
-	_Bool was_read = rc == 0 || text.failed;
+	bool was_read = rc == 0 || text.failed;
 
 	if (rc == 0)
 		rc = sidecar_parse(out, text.data == NULL ? "" : text.data,
@@ -150,7 +150,7 @@ static int hash_tail(int fd, uint64_t size, unsigned char out[DIGEST_LEN],
 	       : digest_of(end, (size_t)n, out, e);
 }
 
-_Bool sidecar_matches(const struct sidecar *r, int fd, uint64_t size)
+bool sidecar_matches(const struct sidecar *r, int fd, uint64_t size)
 {
 	unsigned char end[DIGEST_LEN];
 	struct err ignored = ERR_INIT;
@@ -194,7 +194,7 @@ static void print_finding(struct jsonout *o, const char *key,
 	if (f->different > 0)
 		jsonout_u64(o, "different", f->different);
 	if (f->quorum)
-		jsonout_bool(o, "quorum", 1);
+		jsonout_bool(o, "quorum", true);
 	jsonout_end(o);
 }
 

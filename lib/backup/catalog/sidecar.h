@@ -48,7 +48,7 @@ struct sidecar_finding {
 	/* Of a comparison: the number of members that hold different data, and
 	 * whether a majority of the voting members confirms the snapshot. */
 	unsigned different;
-	_Bool quorum;
+	bool quorum;
 };
 
 struct sidecar {
@@ -69,7 +69,7 @@ int sidecar_parse(struct sidecar *out, const char *text, size_t len,
                   struct err *e) MUST_USE;
 /* Return true if the record belongs to the open file `fd` of that size. Reads
  * the last SIDECAR_END bytes. */
-_Bool sidecar_matches(const struct sidecar *r, int fd, uint64_t size);
+bool sidecar_matches(const struct sidecar *r, int fd, uint64_t size);
 /* Return the effective verdict of a file whose manifest says `written`.
  * *out_why is the deciding finding, or NULL if the manifest decides. */
 enum verdict sidecar_judge(const struct sidecar *r, enum verdict written,

@@ -6,11 +6,11 @@
 #include "backup/catalog/timelines.h"
 
 /* Has a later timeline of the same cluster taken the place of `one`? */
-_Bool timeline_lineage_has_successor(const struct timelines *t,
-                                     const struct timelines_one *one);
+bool timeline_lineage_has_successor(const struct timelines *t,
+                                    const struct timelines_one *one);
 /* Is `other` the last timeline of a different cluster than that of `one`? */
-_Bool timeline_lineage_is_foreign(const struct timelines *t,
-                                  const struct timelines_one *one,
-                                  const struct timelines_one *other);
+bool timeline_lineage_is_foreign(const struct timelines *t,
+                                 const struct timelines_one *one,
+                                 const struct timelines_one *other);
 
 #endif

@@ -13,7 +13,7 @@ enum { SKEW_MS = 10000 };
 /* The last or first file of a timeline, ignoring those of the node `except`. */
 static const struct timelines_item *find_edge(const struct timelines *t,
                                               const struct timelines_one *one,
-                                              _Bool last, const char *except)
+                                              bool last, const char *except)
 {
 	const struct timelines_item *best = NULL;
 
@@ -32,7 +32,7 @@ static const struct timelines_item *find_edge(const struct timelines *t,
 
 /* Use the second node's time, so that one wrong clock has no effect. */
 static int64_t edge_ms(const struct timelines *t,
-                       const struct timelines_one *one, _Bool last)
+                       const struct timelines_one *one, bool last)
 {
 	const struct timelines_item *first = find_edge(t, one, last, NULL);
 	const struct timelines_item *it = find_edge(t, one, last, first->node);
@@ -43,8 +43,8 @@ static int64_t edge_ms(const struct timelines *t,
 }
 
 /* Do two nodes date a lower revision of its timeline after the file's end? */
-static _Bool is_backdated(const struct timelines *t,
-                          const struct timelines_item *it)
+static bool is_backdated(const struct timelines *t,
+                         const struct timelines_item *it)
 {
 	const char *witness = NULL;
 
@@ -55,10 +55,10 @@ static _Bool is_backdated(const struct timelines *t,
 		    !recency_is_future(w->from_ms / 1000, it->until_ms / 1000))
 			continue;
 		if (witness != NULL && strcmp(witness, w->node) != 0)
-			return 1;
+			return true;
 		witness = w->node;
 	}
-	return 0;
+	return false;
 }
 
 /* Return the time of the timeline's first file, or that of the second node if
@@ -66,72 +66,72 @@ static _Bool is_backdated(const struct timelines *t,
 static int64_t start_ms(const struct timelines *t,
                         const struct timelines_one *one)
 {
-	const struct timelines_item *first = find_edge(t, one, 0, NULL);
+	const struct timelines_item *first = find_edge(t, one, false, NULL);
 
 	for (size_t i = 0; i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
 
 		if (it->timeline == one && strcmp(it->node, first->node) == 0 &&
 		    is_backdated(t, it))
-			return edge_ms(t, one, 0);
+			return edge_ms(t, one, false);
 	}
 	return first->from_ms;
 }
 
-_Bool timeline_order_is_after(const struct timelines *t,
-                              const struct timelines_one *later,
-                              const struct timelines_one *one)
+bool timeline_order_is_after(const struct timelines *t,
+                             const struct timelines_one *later,
+                             const struct timelines_one *one)
 {
-	const int64_t end_ms = edge_ms(t, one, 1);
+	const int64_t end_ms = edge_ms(t, one, true);
 
-	return edge_ms(t, later, 0) + SKEW_MS >= end_ms &&
-	       edge_ms(t, later, 1) >= end_ms;
+	return edge_ms(t, later, false) + SKEW_MS >= end_ms &&
+	       edge_ms(t, later, true) >= end_ms;
 }
 
 /* ---- by the records of the nodes ---- */
 
-static _Bool is_all_restored(const struct timelines *t,
-                             const struct timelines_one *one)
+static bool is_all_restored(const struct timelines *t,
+                            const struct timelines_one *one)
 {
 	for (size_t i = 0; i < t->item_count; i++)
 		if (t->items[i].timeline == one && !t->items[i].is_log &&
 		    !t->items[i].restored)
-			return 0;
+			return false;
 	return one->newest != NULL;
 }
 
 /* Return true if the snapshot directory that issued `id` was on the timeline
  * `one` before that, and never returned to it. */
-static _Bool was_left_for(const struct timelines *t,
-                          const struct timelines_one *one,
-                          struct timeline_id id)
+static bool was_left_for(const struct timelines *t,
+                         const struct timelines_one *one,
+                         struct timeline_id id)
 {
-	_Bool before = 0;
+	bool before = false;
 
 	for (size_t i = 0; i < t->item_count; i++) {
 		if (t->items[i].timeline != one)
 			continue;
 		if (timeline_precedes(id, t->items[i].id))
-			return 0;
+			return false;
 		before |= timeline_precedes(t->items[i].id, id);
 	}
 	return before;
 }
 
-_Bool timeline_order_replaces(const struct timelines *t,
-                              const struct timelines_one *later,
-                              const struct timelines_one *one)
+bool timeline_order_replaces(const struct timelines *t,
+                             const struct timelines_one *later,
+                             const struct timelines_one *one)
 {
 	/* If `later` has no usable snapshot and `one` continued long after it
 	 * began, `later` probably comes from a node that watched a damaged
 	 * member. */
 	if (later->newest == NULL &&
 	    one->until_ms > later->from_ms + RECENCY_SLACK * INT64_C(1000))
-		return 0;
+		return false;
 	for (size_t i = 0; i < t->item_count; i++)
 		if (t->items[i].timeline == later &&
 		    was_left_for(t, one, t->items[i].id))
-			return 1;
+			return true;
 	return later->cluster_id == one->cluster_id && later->newest != NULL &&
 	       is_all_restored(t, one) && !is_all_restored(t, later);
 }

@@ -6,13 +6,13 @@
 #include "backup/catalog/timelines.h"
 
 /* Did `later` begin after the end of `one`? */
-_Bool timeline_order_is_after(const struct timelines *t,
-                              const struct timelines_one *later,
-                              const struct timelines_one *one);
+bool timeline_order_is_after(const struct timelines *t,
+                             const struct timelines_one *later,
+                             const struct timelines_one *one);
 /* Do the files record that `later` has replaced `one`? */
-_Bool timeline_order_replaces(const struct timelines *t,
-                              const struct timelines_one *later,
-                              const struct timelines_one *one);
+bool timeline_order_replaces(const struct timelines *t,
+                             const struct timelines_one *later,
+                             const struct timelines_one *one);
 /* Sort t->list, oldest first, and set `order_ms` and `abandoned`. */
 void timeline_order_sort(struct timelines *t);
 

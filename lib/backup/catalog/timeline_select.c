@@ -41,7 +41,7 @@ static void hint_timeline(const struct timelines_one *one, struct err *e)
 
 /* ---- the current timeline ---- */
 
-static _Bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
+static bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
 {
 	return recency_is_newer(a_ms / 1000, b_ms / 1000, t->now_ms / 1000);
 }
@@ -49,19 +49,19 @@ static _Bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
 /* Can `one` be the current timeline? If it has change logs but no usable
  * snapshot, it may belong to another cluster that shares the store, so it
  * qualifies only if it has replaced an earlier timeline. */
-static _Bool is_candidate(const struct timelines *t,
-                          const struct timelines_one *one)
+static bool is_candidate(const struct timelines *t,
+                         const struct timelines_one *one)
 {
 	if (one->abandoned)
-		return 0;
+		return false;
 	if (one->newest != NULL)
-		return 1;
+		return true;
 	for (size_t i = 0; i < t->item_count; i++)
 		if (timeline_precedes(t->items[i].id, one->id) &&
 		    t->items[i].timeline != NULL &&
 		    t->items[i].timeline->abandoned)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* The timeline that etcd was last seen on, or NULL.  One that has a successor
@@ -72,7 +72,7 @@ static const struct timelines_one *find_current(const struct timelines *t)
 
 	for (size_t i = 0; i < t->count; i++) {
 		const struct timelines_one *one = t->list[i];
-		const _Bool ended = timeline_lineage_has_successor(t, one);
+		const bool ended = timeline_lineage_has_successor(t, one);
 
 		if (is_candidate(t, one) &&
 		    (best[ended] == NULL ||
@@ -85,7 +85,7 @@ static const struct timelines_one *find_current(const struct timelines *t)
 /* Without `any`, skip the timelines that may be those of another cluster. */
 static const struct timelines_one *
 last_with_data(const struct timelines *t, const struct timelines_one *current,
-               _Bool any)
+               bool any)
 {
 	for (size_t i = t->count; i-- > 0; ) {
 		const struct timelines_one *one = t->list[i];
@@ -102,10 +102,10 @@ last_with_data(const struct timelines *t, const struct timelines_one *current,
 static void hint_earlier(const struct timelines *t,
                          const struct timelines_one *current, struct err *e)
 {
-	const struct timelines_one *before = last_with_data(t, current, 0);
-	const struct timelines_one *last = last_with_data(t, current, 1);
+	const struct timelines_one *before = last_with_data(t, current, false);
+	const struct timelines_one *last = last_with_data(t, current, true);
 	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
-	_Bool has_changes;
+	bool has_changes;
 
 	if (before == NULL)
 		return;
@@ -134,9 +134,9 @@ const struct timelines_one *
 timeline_select_before(const struct timelines *t,
                        const struct timelines_one *lost)
 {
-	const struct timelines_one *before = last_with_data(t, lost, 0);
+	const struct timelines_one *before = last_with_data(t, lost, false);
 
-	return before == last_with_data(t, lost, 1) ? before : NULL;
+	return before == last_with_data(t, lost, true) ? before : NULL;
 }
 
 const struct timelines_one *timeline_select_lost(const struct timelines *t)
@@ -171,12 +171,12 @@ int timeline_select_check_loss(const struct timelines *t, struct err *e)
 	                "--accept-reset");
 }
 
-static _Bool has_moved_on(const struct timelines *t, struct timeline_id id)
+static bool has_moved_on(const struct timelines *t, struct timeline_id id)
 {
 	for (size_t i = 0; i < t->item_count; i++)
 		if (timeline_precedes(id, t->items[i].id))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Find a file that a node wrote on an abandoned timeline long after the end of
@@ -273,7 +273,7 @@ static void hint_cluster(const struct timelines_one *one, struct err *e)
 
 /* A request for an earlier point cannot mean a cluster that began later. */
 static int check_one_cluster(const struct timelines *t,
-                             const struct timelines_one *one, _Bool is_newest,
+                             const struct timelines_one *one, bool is_newest,
                              struct err *e)
 {
 	size_t shown = 0;
@@ -298,49 +298,49 @@ static int check_one_cluster(const struct timelines *t,
 
 /* ---- by name, revision or time ---- */
 
-static _Bool is_id(struct timeline_id id, const char *name)
+static bool is_id(struct timeline_id id, const char *name)
 {
 	char text[TIMELINE_TEXT];
 
 	return strcmp(timeline_format(id, text), name) == 0;
 }
 
-static _Bool is_named(const struct timelines *t,
-                      const struct timelines_one *one, const char *name)
+static bool is_named(const struct timelines *t,
+                     const struct timelines_one *one, const char *name)
 {
 	char number[TIMELINE_TEXT];
 
 	(void)snprintf(number, sizeof(number), "%" PRIu32, one->id.number);
 	if (is_id(one->id, name) || strcmp(number, name) == 0)
-		return 1;
+		return true;
 	for (size_t i = 0; i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
 
 		if (it->timeline == one &&
 		    (strcmp(it->name, name) == 0 ||
 		     (timeline_is_set(it->id) && is_id(it->id, name))))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A snapshot is dated to the second, so only change logs cover a time. */
-static _Bool covers_time(const struct timelines *t,
-                         const struct timelines_one *one, int64_t at_ms)
+static bool covers_time(const struct timelines *t,
+                        const struct timelines_one *one, int64_t at_ms)
 {
 	for (size_t i = 0; i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
 
 		if (it->timeline == one && it->is_log &&
 		    it->from_ms <= at_ms && at_ms <= it->until_ms)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* etcd may have run for a while before the timeline's first file was written.
  * Its oldest snapshot then holds earlier revisions, up to a compaction. */
-static _Bool covers_revision(const struct timelines_one *one, uint64_t revision)
+static bool covers_revision(const struct timelines_one *one, uint64_t revision)
 {
 	const struct timelines_item *it = one->oldest;
 
@@ -351,13 +351,13 @@ static _Bool covers_revision(const struct timelines_one *one, uint64_t revision)
 	               it->last, it->raft_index });
 }
 
-static _Bool matches(const struct timelines *t, const struct timelines_one *one,
-                     const struct timeline_select_request *r)
+static bool matches(const struct timelines *t, const struct timelines_one *one,
+                    const struct timeline_select_request *r)
 {
 	if (r->name != NULL)
 		return is_named(t, one, r->name);
 	if (r->cluster_id != 0 && r->cluster_id != one->cluster_id)
-		return 0;
+		return false;
 	if (r->revision != 0)
 		return covers_revision(one, r->revision);
 	return r->at_ms != 0 && covers_time(t, one, r->at_ms);
@@ -398,7 +398,7 @@ int timeline_select(const struct timelines *t,
                     const struct timeline_select_request *r,
                     const struct timelines_one **out, struct err *e)
 {
-	const _Bool is_newest = r->revision == 0 && r->at_ms == 0;
+	const bool is_newest = r->revision == 0 && r->at_ms == 0;
 	const struct timelines_one *found = NULL;
 	size_t n = 0;
 

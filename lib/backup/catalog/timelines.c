@@ -38,8 +38,8 @@ static struct timeline_position position(const struct timelines_item *it)
 	return (struct timeline_position){ it->last, it->raft_index };
 }
 
-static _Bool has_comparable_hash(const struct timelines_item *a,
-                                 const struct timelines_item *b)
+static bool has_comparable_hash(const struct timelines_item *a,
+                                const struct timelines_item *b)
 {
 	return a->hash != 0 && b->hash != 0 && a->last == b->last &&
 	       a->hash_compact_revision == b->hash_compact_revision;
@@ -47,8 +47,8 @@ static _Bool has_comparable_hash(const struct timelines_item *a,
 
 /* Are the dates of one node's snapshots `a` and `b` in the opposite order of
  * their Raft indexes?  Then `a` is dated too early, or `b` too late. */
-static _Bool is_inverted(const struct timelines_item *a,
-                         const struct timelines_item *b)
+static bool is_inverted(const struct timelines_item *a,
+                        const struct timelines_item *b)
 {
 	return a->usable && b->usable && timeline_is_set(a->id) &&
 	       timeline_is_same(a->id, b->id) && a->from_ms < b->from_ms &&
@@ -57,9 +57,9 @@ static _Bool is_inverted(const struct timelines_item *a,
 
 /* Has the node of `it` gone past `other`, in both time and Raft index, without
  * leaving its timeline? */
-static _Bool overtakes(const struct timelines *t,
-                       const struct timelines_item *it,
-                       const struct timelines_item *other)
+static bool overtakes(const struct timelines *t,
+                      const struct timelines_item *it,
+                      const struct timelines_item *other)
 {
 	for (size_t i = 0; timeline_is_set(it->id) && i < t->item_count; i++) {
 		const struct timelines_item *next = &t->items[i];
@@ -67,9 +67,9 @@ static _Bool overtakes(const struct timelines *t,
 		if (next->usable && timeline_is_same(next->id, it->id) &&
 		    next->from_ms > other->from_ms &&
 		    next->raft_index >= other->raft_index)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return true if the later snapshot has less than half the Raft index of the
@@ -79,29 +79,29 @@ static _Bool overtakes(const struct timelines *t,
  * A wrong clock is assumed instead in two cases: one node's dates contradict
  * its own Raft indexes, or each node has a further snapshot that is newer than
  * the other node's in both date and Raft index. */
-static _Bool log_restarted(const struct timelines *t,
-                           const struct timelines_item *earlier,
-                           const struct timelines_item *later)
+static bool log_restarted(const struct timelines *t,
+                          const struct timelines_item *earlier,
+                          const struct timelines_item *later)
 {
 	if (earlier->from_ms >= later->from_ms || later->raft_index == 0 ||
 	    later->raft_index >= earlier->raft_index / 2)
-		return 0;
+		return false;
 	for (size_t i = 0; i < t->item_count; i++)
 		if (is_inverted(earlier, &t->items[i]) ||
 		    is_inverted(&t->items[i], later))
-			return 0;
+			return false;
 	return !overtakes(t, earlier, later) || !overtakes(t, later, earlier);
 }
 
-static _Bool snapshots_conflict(const struct timelines *t,
-                                const struct timelines_item *a,
-                                const struct timelines_item *b)
+static bool snapshots_conflict(const struct timelines *t,
+                               const struct timelines_item *a,
+                               const struct timelines_item *b)
 {
 	if (a->restored != b->restored && strcmp(a->node, b->node) == 0)
-		return 1;
+		return true;
 	/* A diverged member differs without being on another timeline. */
 	if (!a->usable || !b->usable)
-		return 0;
+		return false;
 	return timeline_contradicts(position(a), position(b)) ||
 	       log_restarted(t, a, b) || log_restarted(t, b, a) ||
 	       (has_comparable_hash(a, b) && a->hash != b->hash);
@@ -110,32 +110,32 @@ static _Bool snapshots_conflict(const struct timelines *t,
 /* A node can leave a timeline and come back to it: a restore is rolled back, or
  * a wiped member rejoins.  Its Raft log then continues where it had been.  The
  * log of a restored etcd can reach that index too, but its rows differ. */
-static _Bool resumes(const struct timelines_item *earlier,
-                     const struct timelines_item *later)
+static bool resumes(const struct timelines_item *earlier,
+                    const struct timelines_item *later)
 {
 	if (later->id.number - earlier->id.number < 2 ||
 	    later->first < earlier->last ||
 	    (later->differs & timeline_differs_bit(earlier->id, later->id)))
-		return 0;
+		return false;
 	if (!earlier->usable || !later->usable)
-		return 1;
+		return true;
 	return (earlier->origin == TIMELINE_RESET) ==
 	       (later->origin == TIMELINE_RESET) &&
 	       later->raft_index >= earlier->raft_index +
 	                            (later->last - earlier->last);
 }
 
-static _Bool conflict(const struct timelines *t, const struct timelines_item *a,
-                      const struct timelines_item *b, _Bool may_resume)
+static bool conflict(const struct timelines *t, const struct timelines_item *a,
+                     const struct timelines_item *b, bool may_resume)
 {
 	if (timeline_precedes(a->id, b->id))
 		return !may_resume || !resumes(a, b);
 	if (timeline_precedes(b->id, a->id))
 		return !may_resume || !resumes(b, a);
 	if (timeline_is_set(a->id) && timeline_is_same(a->id, b->id))
-		return 0;
+		return false;
 	if (a->is_log != b->is_log)
-		return 0;
+		return false;
 	if (!a->is_log)
 		return snapshots_conflict(t, a, b);
 	/* A node logs each revision of a timeline only once, so its change logs
@@ -149,25 +149,25 @@ static _Bool conflict(const struct timelines *t, const struct timelines_item *a,
 
 /* Files with the same timeline ID are assigned to a timeline as a group.
  * `leader` is the file that represents the group. */
-static _Bool goes_with(const struct timelines_item *it,
-                       const struct timelines_item *leader)
+static bool goes_with(const struct timelines_item *it,
+                      const struct timelines_item *leader)
 {
 	return it == leader || (timeline_is_set(leader->id) &&
 	                        timeline_is_same(it->id, leader->id) &&
 	                        it->cluster_id == leader->cluster_id);
 }
 
-static _Bool has_id(const struct timelines *t, const struct timelines_one *one,
-                    struct timeline_id id)
+static bool has_id(const struct timelines *t, const struct timelines_one *one,
+                   struct timeline_id id)
 {
 	for (size_t i = 0; i < t->item_count; i++)
 		if (t->items[i].timeline == one &&
 		    timeline_is_same(t->items[i].id, id))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool began_with_restore(const struct timelines_one *one)
+static bool began_with_restore(const struct timelines_one *one)
 {
 	return one->origin == TIMELINE_RESTORE ||
 	       (one->oldest != NULL &&
@@ -183,9 +183,9 @@ static _Bool began_with_restore(const struct timelines_one *one)
  * If `one` began with a restore, the index is not enough: a second restore to
  * an earlier revision reaches the same revisions with a higher index. The files
  * of another node must then show that `one` continued. */
-static _Bool can_resume(const struct timelines *t,
-                        const struct timelines_one *one,
-                        const struct timelines_item *leader)
+static bool can_resume(const struct timelines *t,
+                       const struct timelines_one *one,
+                       const struct timelines_item *leader)
 {
 	const struct timeline_id resumed = {
 		leader->id.series, leader->resumed,
@@ -198,12 +198,12 @@ static _Bool can_resume(const struct timelines *t,
 
 /* Do the files of `leader` and of `one` hold different Kubernetes clusters? One
  * match is enough, because the UID also changes if all keys are deleted. */
-static _Bool is_other_kubernetes(const struct timelines *t,
-                                 const struct timelines_one *one,
-                                 const struct timelines_item *leader)
+static bool is_other_kubernetes(const struct timelines *t,
+                                const struct timelines_one *one,
+                                const struct timelines_item *leader)
 {
 	const struct timelines_item *all = t->items;
-	_Bool differs = 0;
+	bool differs = false;
 
 	for (size_t i = 0; i < t->item_count; i++) {
 		if (all[i].kube_uid_crc == 0 || !goes_with(&all[i], leader))
@@ -212,30 +212,30 @@ static _Bool is_other_kubernetes(const struct timelines *t,
 			if (all[k].kube_uid_crc == 0 || all[k].timeline != one)
 				continue;
 			if (all[k].kube_uid_crc == all[i].kube_uid_crc)
-				return 0;
-			differs = 1;
+				return false;
+			differs = true;
 		}
 	}
 	return differs;
 }
 
-static _Bool fits(const struct timelines *t, const struct timelines_one *one,
-                  const struct timelines_item *leader)
+static bool fits(const struct timelines *t, const struct timelines_one *one,
+                 const struct timelines_item *leader)
 {
-	const _Bool may_resume = can_resume(t, one, leader);
+	const bool may_resume = can_resume(t, one, leader);
 
 	if (one->cluster_id != leader->cluster_id ||
 	    is_other_kubernetes(t, one, leader))
-		return 0;
+		return false;
 	for (size_t i = 0; i < t->item_count; i++) {
 		if (!goes_with(&t->items[i], leader))
 			continue;
 		for (size_t k = 0; k < t->item_count; k++)
 			if (t->items[k].timeline == one &&
 			    conflict(t, &t->items[i], &t->items[k], may_resume))
-				return 0;
+				return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Count the snapshots of `one` that were taken while `log` was written.  The
@@ -307,7 +307,7 @@ static struct timelines_one *begin(struct timelines *t,
 
 static void join(struct timelines_one *one, struct timelines_item *it)
 {
-	const _Bool has_data = it->usable || it->is_log;
+	const bool has_data = it->usable || it->is_log;
 
 	it->timeline = one;
 	if (!timeline_is_set(one->id) && timeline_is_set(it->id))
@@ -381,9 +381,9 @@ static int assign_all(struct timelines *t, struct err *e)
 
 /* ---- origin ---- */
 
-static _Bool has_same_data(const struct timelines *t,
-                           const struct timelines_one *one,
-                           const struct timelines_item *snapshot)
+static bool has_same_data(const struct timelines *t,
+                          const struct timelines_one *one,
+                          const struct timelines_item *snapshot)
 {
 	for (size_t i = 0; i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
@@ -392,43 +392,43 @@ static _Bool has_same_data(const struct timelines *t,
 		    it->hash == snapshot->hash)
 			return snapshot->keys > 0;
 	}
-	return 0;
+	return false;
 }
 
-static _Bool has_node(const struct timelines *t,
-                      const struct timelines_one *one, const char *node)
+static bool has_node(const struct timelines *t,
+                     const struct timelines_one *one, const char *node)
 {
 	for (size_t i = 0; node[0] != '\0' && i < t->item_count; i++)
 		if (t->items[i].timeline == one &&
 		    strcmp(t->items[i].node, node) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* A restore changes the cluster ID, and so does running `kubeadm init` on
  * another node. The node names then link the two timelines. */
-_Bool timelines_share_hosts(const struct timelines *t,
-                            const struct timelines_one *earlier,
-                            const struct timelines_one *later)
+bool timelines_share_hosts(const struct timelines *t,
+                           const struct timelines_one *earlier,
+                           const struct timelines_one *later)
 {
 	if (earlier->cluster_id == later->cluster_id)
-		return 1;
+		return true;
 	if (earlier->newest == NULL || later->oldest == NULL ||
 	    earlier->newest->from_ms > later->oldest->from_ms)
-		return 0;
+		return false;
 	if (!began_with_restore(earlier) &&
 	    !is_other_kubernetes(t, earlier, later->oldest))
-		return 0;
+		return false;
 	for (size_t i = 0; i < t->item_count; i++)
 		if (t->items[i].timeline == later &&
 		    has_node(t, earlier, t->items[i].node))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool began_empty(const struct timelines *t,
-                         const struct timelines_one *one,
-                         const struct timelines_one *before)
+static bool began_empty(const struct timelines *t,
+                        const struct timelines_one *one,
+                        const struct timelines_one *before)
 {
 	const struct timelines_item *first = one->oldest;
 

@@ -26,7 +26,7 @@ struct timelines_item {
 	struct timeline_id id;
 	uint64_t first, last;           /* revisions; equal in a snapshot */
 	int64_t from_ms, until_ms;
-	_Bool is_log;
+	bool is_log;
 
 	/* Change logs only. If the daemon saw etcd return to an earlier
 	 * timeline, as after a rolled-back restore, the number of that
@@ -37,8 +37,8 @@ struct timelines_item {
 	const char *address;            /* of the node; NULL or "": unknown */
 	enum timeline_origin origin;
 	uint32_t differs;               /* see timeline_differs_bit() */
-	_Bool usable;                   /* neither damaged nor diverged */
-	_Bool restored;                 /* etcd was restored after it */
+	bool usable;                    /* neither damaged nor diverged */
+	bool restored;                  /* etcd was restored after it */
 	uint64_t raft_index, keys;
 	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */
 	uint32_t hash;                  /* 0: unknown */
@@ -59,7 +59,7 @@ struct timelines_one {
 	 * NULL. */
 	const struct timelines_item *oldest, *newest;
 	enum timeline_origin origin;
-	_Bool abandoned;                /* a later timeline has replaced it */
+	bool abandoned;                 /* a later timeline has replaced it */
 };
 
 struct timelines {
@@ -79,9 +79,9 @@ void timelines_clear(struct timelines *t);
 
 /* Did `later` take the place of `earlier` on the same hosts, as far as their
  * cluster IDs and node names show? */
-_Bool timelines_share_hosts(const struct timelines *t,
-                            const struct timelines_one *earlier,
-                            const struct timelines_one *later);
+bool timelines_share_hosts(const struct timelines *t,
+                           const struct timelines_one *earlier,
+                           const struct timelines_one *later);
 /* How many timelines have that cluster ID? */
 size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id);
 

@@ -15,7 +15,7 @@ static void put_crc(unsigned char *out, size_t len)
 	bytes_put_le32(out + len - 4, crc32c_update(0, out, len - 4));
 }
 
-static _Bool has_valid_crc(const unsigned char *in, size_t len)
+static bool has_valid_crc(const unsigned char *in, size_t len)
 {
 	return bytes_le32(in + len - 4) == crc32c_update(0, in, len - 4);
 }
@@ -81,13 +81,13 @@ void changelog_format_put_section(const struct changelog_format_section *s,
 	put_crc(out, CHANGELOG_FORMAT_SECTION);
 }
 
-_Bool changelog_format_get_section(
+bool changelog_format_get_section(
 	struct changelog_format_section *s,
 	const unsigned char in[CHANGELOG_FORMAT_SECTION])
 {
 	if (memcmp(in, SECTION_MAGIC, 4) != 0 ||
 	    !has_valid_crc(in, CHANGELOG_FORMAT_SECTION))
-		return 0;
+		return false;
 	*s = (struct changelog_format_section){
 		.len = bytes_le32(in + 4),
 		.crc = bytes_le32(in + 8),
@@ -97,7 +97,7 @@ _Bool changelog_format_get_section(
 		.last = bytes_le64(in + 32),
 		.records_len = bytes_le32(in + 40),
 	};
-	return 1;
+	return true;
 }
 
 void changelog_format_put_late(struct changelog_format_section *s,
@@ -132,7 +132,7 @@ void changelog_format_put_record(const struct changelog_format_record *r,
 	bytes_put_le32(out + 8, r->value_len);
 }
 
-_Bool changelog_format_get_record(
+bool changelog_format_get_record(
 	struct changelog_format_record *r,
 	const unsigned char in[CHANGELOG_FORMAT_RECORD])
 {

@@ -99,7 +99,7 @@ int changelog_format_get_head(struct changelog_format_head *h,
 void changelog_format_put_section(const struct changelog_format_section *s,
                                   unsigned char out[CHANGELOG_FORMAT_SECTION]);
 /* Return false if `in` is not a valid section header. */
-_Bool changelog_format_get_section(
+bool changelog_format_get_section(
 	struct changelog_format_section *s,
 	const unsigned char in[CHANGELOG_FORMAT_SECTION]);
 /* Make `s`, an empty section, a late marker. */
@@ -112,7 +112,7 @@ int64_t changelog_format_get_late(const struct changelog_format_section *s,
 void changelog_format_put_record(const struct changelog_format_record *r,
                                  unsigned char out[CHANGELOG_FORMAT_RECORD]);
 /* Return false if `in` is not a valid record header. */
-_Bool changelog_format_get_record(
+bool changelog_format_get_record(
 	struct changelog_format_record *r,
 	const unsigned char in[CHANGELOG_FORMAT_RECORD]);
 

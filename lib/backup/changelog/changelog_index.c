@@ -46,7 +46,7 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 static int add_skipped(struct changelog_index *l, struct store *s,
                        const char *name, const struct err *why, struct err *e)
 {
-	_Bool invalid = why->kind == ERR_CORRUPT || why->kind == ERR_FORM;
+	bool invalid = why->kind == ERR_CORRUPT || why->kind == ERR_FORM;
 	struct err *note = invalid ? &l->invalid : &l->unreadable;
 	struct changelog_index_skipped *one = array_grow(
 		l->skipped, l->n_skipped, &l->skipped_room, sizeof(*one));
@@ -87,7 +87,7 @@ int changelog_index_exclude(struct changelog_index *l, size_t i,
 
 	if (add_skipped(l, f->store, f->name, why, e) < 0)
 		return -1;
-	f->excluded = 1;
+	f->excluded = true;
 	one = &l->skipped[l->n_skipped - 1];
 	one->timeline = f->timeline;
 	for (size_t k = 0; k < l->count; k++) {
@@ -199,7 +199,7 @@ static int open_file(struct changelog_index *l, struct changelog_index_file *f,
 	if (f->store->ops->read != NULL && !l->downloads &&
 	    (l->window == NULL || l->window->store == f->store))
 		return f->streamed ? 0 : open_remote(l, f, e);
-	f->streamed = 0;
+	f->streamed = false;
 	if (store_open(f->store, f->name, &f->fd, e) == 0)
 		return 0;
 	f->fd = -1;
@@ -222,8 +222,8 @@ int changelog_index_input(struct changelog_index *l, size_t i,
 
 /* ---- chains ---- */
 
-static _Bool is_continued_by(const struct changelog_index_file *a,
-                             const struct changelog_index_file *b)
+static bool is_continued_by(const struct changelog_index_file *a,
+                            const struct changelog_index_file *b)
 {
 	return a->source == b->source && strcmp(a->node, b->node) == 0 &&
 	       a->head.chain == b->head.chain && !a->broken &&
@@ -264,7 +264,7 @@ static int measure(struct changelog_index *l, size_t i,
 		/* The whole file is downloaded anyway, so verify it now. */
 		if (changelog_reader_check_input(in, &f->intact, e) < 0)
 			return -1;
-		f->checked = 1;
+		f->checked = true;
 	}
 	*out = f->intact;
 	return 0;
@@ -290,7 +290,7 @@ static int add_chain(struct changelog_index *l, size_t first, size_t count,
 
 	for (; count > 0 && measure(l, first + count - 1, &x, &why) < 0;
 	     count--) {
-		l->files[first + count - 1].excluded = 1;
+		l->files[first + count - 1].excluded = true;
 		if (skip_file(l, f->store, f[count - 1].name, &why, e) < 0)
 			return -1;
 	}
@@ -412,7 +412,7 @@ int changelog_index_check_skipped(const struct changelog_index *l,
 }
 
 static int report_end(const struct changelog_index_file *f, uint64_t last,
-                      _Bool damaged, struct err *e)
+                      bool damaged, struct err *e)
 {
 	return err_set(e, ERR_CORRUPT, "the change log after revision %" PRIu64
 	               " is %s: '%s' ends there", last,
@@ -547,18 +547,18 @@ int changelog_index_late(struct changelog_index *l,
 
 /* ---- revision ranges ---- */
 
-static _Bool ends_by(const struct changelog_index *l,
-                     const struct changelog_index_chain *c, size_t i,
-                     uint64_t revision)
+static bool ends_by(const struct changelog_index *l,
+                    const struct changelog_index_chain *c, size_t i,
+                    uint64_t revision)
 {
 	return i + 1 < c->first + c->count &&
 	       l->files[i + 1].head.after <= revision;
 }
 
 /* The file that contains `from` is needed even if no change follows. */
-_Bool changelog_index_needs(const struct changelog_index *l,
-                            const struct changelog_index_chain *c, size_t i,
-                            uint64_t from, uint64_t to)
+bool changelog_index_needs(const struct changelog_index *l,
+                           const struct changelog_index_chain *c, size_t i,
+                           uint64_t from, uint64_t to)
 {
 	return !ends_by(l, c, i, from) &&
 	       (l->files[i].head.after < to || i == c->first ||
@@ -572,7 +572,7 @@ static int check_file(struct changelog_index *l,
                       struct err *e)
 {
 	struct changelog_index_file *f = &l->files[i];
-	_Bool last = i + 1 == c->first + c->count;
+	bool last = i + 1 == c->first + c->count;
 	struct changelog_reader_input in;
 
 	if (f->checked)
@@ -580,7 +580,7 @@ static int check_file(struct changelog_index *l,
 	if (changelog_index_input(l, i, &in, e) < 0 ||
 	    changelog_reader_check_input(in, &f->intact, e) < 0)
 		return -1;
-	f->checked = 1;
+	f->checked = true;
 	f->broken = last ? f->intact.last < c->last
 	            : f->intact.last != f[1].head.after;
 	if (!f->broken)
@@ -618,7 +618,7 @@ int changelog_index_check_link(struct changelog_index *l, size_t i,
 	if (found > 0 || (found == 0 && measure(l, i, &x, e) == 0))
 		f->broken = x.last != f[1].head.after;
 	else if (e->kind == ERR_CORRUPT || e->kind == ERR_MISSING)
-		f->broken = 1;
+		f->broken = true;
 	else
 		return err_wrap(e, "'%s'", f->name);
 	return 0;

@@ -20,17 +20,17 @@ struct changelog_index_file {
 	char node[NAME_NODE_MAX + 1];
 	struct changelog_format_head head;
 	uint64_t size;                  /* as listed; see store_item */
-	_Bool in_pieces;
+	bool in_pieces;
 	int fd;                         /* -1 until the file is opened */
-	_Bool streamed;                 /* it is read without `fd` */
+	bool streamed;                  /* it is read without `fd` */
 	/* Valid once `checked` is set: the intact part of the file, and whether
 	 * changes are missing after it. */
 	struct changelog_reader_extent intact;
-	_Bool checked, broken;
-	_Bool measured;                 /* its host has reported `intact` */
+	bool checked, broken;
+	bool measured;                  /* its host has reported `intact` */
 	/* Set by recovery_points_read(). */
 	const struct timelines_one *timeline;
-	_Bool excluded;                 /* from the chains */
+	bool excluded;                  /* from the chains */
 };
 
 /* A file that is in no chain. */
@@ -53,7 +53,7 @@ struct changelog_index_chain {
 	uint64_t after, last;
 	uint32_t last_crc;              /* of the rows of `last`; 0: unknown */
 	int64_t from_ms, until_ms;      /* since 1970 */
-	_Bool damaged;                  /* cut short by damage */
+	bool damaged;                   /* cut short by damage */
 };
 
 struct changelog_index {
@@ -72,7 +72,7 @@ struct changelog_index {
 	/* Decryption keys. Set this after changelog_index_read(). */
 	const struct age_keys *own;
 	/* Set this likewise to copy remote files to disk after all. */
-	_Bool downloads;
+	bool downloads;
 	struct store_window *window;    /* for the streamed files */
 	uint64_t memory_bytes;          /* of the files kept in memory */
 };
@@ -147,9 +147,9 @@ int changelog_index_input(struct changelog_index *l, size_t i,
 	MUST_USE;
 /* Return true if file `i` is needed to replay the chain from revision `from`
  * (exclusive) to `to`. */
-_Bool changelog_index_needs(const struct changelog_index *l,
-                            const struct changelog_index_chain *c, size_t i,
-                            uint64_t from, uint64_t to);
+bool changelog_index_needs(const struct changelog_index *l,
+                           const struct changelog_index_chain *c, size_t i,
+                           uint64_t from, uint64_t to);
 /* Verify the files that hold the revisions after `from`, up to `to`. Fails with
  * ERR_CORRUPT if one is damaged or missing. The chain is then split there,
  * which invalidates all pointers into `chains`. */

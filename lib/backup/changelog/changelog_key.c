@@ -24,7 +24,7 @@ int changelog_key_make(struct age_crypt *c, const char *recipients,
 	if (rc == 0)
 		rc = age_file_finish(&f, e);
 	if (rc == 0)
-		rc = age_crypt_open(c, key, 1, e);
+		rc = age_crypt_open(c, key, true, e);
 	explicit_bzero(key, sizeof(key));
 	age_file_close(&f);
 	age_key_clear(&to);
@@ -71,7 +71,7 @@ int changelog_key_open(struct age_crypt *c, const struct buf *text,
 		rc = err_set(e, ERR_CORRUPT,
 		             "the change log's encryption key is damaged");
 	if (rc == 0)
-		rc = age_crypt_open(c, key, 0, e);
+		rc = age_crypt_open(c, key, false, e);
 	age_file_close(&f);
 	return rc;
 }

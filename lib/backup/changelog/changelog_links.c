@@ -21,7 +21,7 @@ static int by_value(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static _Bool is_known(const struct changelog_links *known, uint32_t sum)
+static bool is_known(const struct changelog_links *known, uint32_t sum)
 {
 	return known != NULL && bsearch(&sum, known->list, known->count,
 	                                sizeof(sum), by_value) != NULL;
@@ -46,7 +46,7 @@ static void remember(struct changelog_links *known,
 int changelog_links_check(struct changelog_index *l,
                           struct changelog_links *known, struct err *e)
 {
-	_Bool is_broken = 0;
+	bool is_broken = false;
 
 	if (l->count == 0)
 		return 0;

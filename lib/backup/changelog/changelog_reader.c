@@ -97,8 +97,8 @@ static int open_head(struct changelog_format_head *h, struct cursor *p,
 	return 0;
 }
 
-static _Bool continues(const struct cursor *p,
-                       const struct changelog_format_section *s)
+static bool continues(const struct cursor *p,
+                      const struct changelog_format_section *s)
 {
 	return s->first == p->last + 1 && s->last >= p->last &&
 	       s->time_ms >= p->time_ms &&
@@ -135,7 +135,7 @@ static void advance(struct cursor *p,
 /* Read a section's payload. *whole is set if its length and CRC match. */
 static int read_payload(const struct cursor *p,
                         const struct changelog_format_section *s,
-                        struct buf *out, _Bool *whole, struct err *e)
+                        struct buf *out, bool *whole, struct err *e)
 {
 	void *to;
 	ssize_t n;
@@ -160,7 +160,7 @@ static int64_t complete_ms(const struct cursor *p)
 }
 
 /* Is there an intact section header anywhere after the one at `p`? */
-static int find_later_header(const struct cursor *p, _Bool *found,
+static int find_later_header(const struct cursor *p, bool *found,
                              struct err *e)
 {
 	enum { STEP = 32 << 10 };
@@ -168,7 +168,7 @@ static int find_later_header(const struct cursor *p, _Bool *found,
 	struct changelog_format_section s;
 	ssize_t n = sizeof(block);
 
-	*found = 0;
+	*found = false;
 	for (uint64_t at = p->at + 1; !*found && n > STEP; at += STEP) {
 		n = read_at(p->in, block, sizeof(block), at, e);
 		if (n < 0)
@@ -195,15 +195,15 @@ static int is_zeroed(const struct cursor *p, uint64_t at, struct err *e)
  * write. An interrupted write leaves one section that is too short or,
  * after a power cut, begins or ends with zeros. A section that is intact by now
  * was being written while the file was read. */
-static int is_damaged(const struct cursor *p, uint64_t size, _Bool *out,
+static int is_damaged(const struct cursor *p, uint64_t size, bool *out,
                       struct err *e)
 {
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_section s;
-	_Bool whole = 0;
+	bool whole = false;
 	int rc;
 
-	*out = 0;
+	*out = false;
 	if (size < p->at + CHANGELOG_FORMAT_SECTION)
 		return 0;
 	rc = read_header(p, &s, e);
@@ -231,7 +231,7 @@ static int fill_extent(const struct changelog_format_head *head,
                        struct changelog_reader_extent *out, struct err *e)
 {
 	uint64_t size = 0;
-	_Bool damaged;
+	bool damaged;
 
 	if (find_size(p->in, &size, e) < 0 ||
 	    is_damaged(p, size, &damaged, e) < 0)
@@ -257,7 +257,7 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_head head;
 	struct cursor p, before;
-	_Bool whole = 0;
+	bool whole = false;
 	int rc;
 
 	if (open_head(&head, &p, local(fd), e) < 0)
@@ -279,7 +279,7 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
  * recognised only after a section that is certainly none: one with changes, or
  * with a later time than its predecessor. Returns false unless such a section
  * precedes the last one. */
-static _Bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
+static bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
 {
 	struct changelog_format_section s;
 	unsigned certain = 0;
@@ -291,7 +291,7 @@ static _Bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
 		    !changelog_format_get_section(&s, tail + p->at) ||
 		    !continues(p, &s) || s.len > len - payload ||
 		    crc32c_update(0, tail + payload, s.len) != s.crc)
-			return 0;
+			return false;
 		if (certain == 0)
 			p->last_crc = s.revision_crc;
 		certain += certain > 0 || s.len > 0 || s.time_ms > p->time_ms;
@@ -300,9 +300,9 @@ static _Bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
 	return certain > 1;
 }
 
-_Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
-                                    const void *tail, size_t len, uint64_t size,
-                                    struct changelog_reader_extent *out)
+bool changelog_reader_measure_tail(const struct changelog_format_head *head,
+                                   const void *tail, size_t len, uint64_t size,
+                                   struct changelog_reader_extent *out)
 {
 	const unsigned char *bytes = tail;
 	struct changelog_format_section s;
@@ -310,7 +310,7 @@ _Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
 
 	for (;; p.at++) {
 		if (p.at + CHANGELOG_FORMAT_SECTION > len)
-			return 0;
+			return false;
 		if (changelog_format_get_section(&s, bytes + p.at))
 			break;
 	}
@@ -318,13 +318,13 @@ _Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
 	p.time_ms = s.time_ms;
 	if (s.first <= head->after || s.time_ms < head->time_ms ||
 	    !walk_tail(&p, bytes, len))
-		return 0;
+		return false;
 	*out = (struct changelog_reader_extent){
 		.head = *head, .last = p.last, .last_crc = p.last_crc,
 		.end_ms = p.time_ms, .complete_ms = complete_ms(&p),
 		.size = size,
 	};
-	return 1;
+	return true;
 }
 
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,
@@ -341,7 +341,7 @@ int changelog_reader_check_input(struct changelog_reader_input in,
 	struct changelog_format_section s;
 	struct changelog_format_head head;
 	struct cursor p;
-	_Bool whole = 0;
+	bool whole = false;
 	int rc = open_head(&head, &p, in, e);
 
 	while (rc == 0 && (rc = read_header(&p, &s, e)) == 1 &&
@@ -489,7 +489,7 @@ static const struct buf *decrypt(struct changelog_reader *c,
 }
 
 /* Advance to the next section. *more is false if no complete one follows. */
-static int next_section(struct changelog_reader *c, _Bool *more, struct err *e)
+static int next_section(struct changelog_reader *c, bool *more, struct err *e)
 {
 	struct changelog_format_section s;
 	const struct buf *packed;
@@ -527,19 +527,19 @@ static int read_records(struct changelog_reader *c, void *to, size_t len,
 }
 
 /* Rows are numbered within their revision, and revisions increase by one. */
-static _Bool follows(const struct changelog_reader *c, const struct revision *r)
+static bool follows(const struct changelog_reader *c, const struct revision *r)
 {
 	if (r->main < c->section.first || r->main > c->section.last)
-		return 0;
+		return false;
 	return r->main == c->row.main ? r->sub == c->row.sub + 1 :
 	       r->main == c->row.main + 1 && r->sub == 0;
 }
 
 /* Decode the buffered key and value. Returns false if they are invalid or out
  * of sequence. */
-static _Bool decode_record(struct changelog_reader *c,
-                           const struct changelog_format_record *r,
-                           struct changelog_reader_item *out)
+static bool decode_record(struct changelog_reader *c,
+                          const struct changelog_format_record *r,
+                          struct changelog_reader_item *out)
 {
 	const unsigned char *key = (const unsigned char *)c->record.data;
 
@@ -557,7 +557,7 @@ static _Bool decode_record(struct changelog_reader *c,
 	} else {
 		if (!revision_parse(&out->revision, key, r->key_len) ||
 		    !follows(c, &out->revision))
-			return 0;
+			return false;
 		c->row = out->revision;
 	}
 	return c->left > 0 || c->row.main == c->section.last;
@@ -569,7 +569,7 @@ int changelog_reader_next(struct changelog_reader *c,
 	unsigned char head[CHANGELOG_FORMAT_RECORD];
 	struct changelog_format_record r;
 	struct changelog_reader_item item;
-	_Bool more = 1;
+	bool more = true;
 	size_t len;
 
 	while (c->left == 0 && more)

@@ -36,7 +36,7 @@ struct changelog_reader_extent {
 	uint64_t rest;                  /* truncated or damaged bytes after
 	                                 * it */
 	/* The `rest` bytes are damage, not an interrupted or ongoing write. */
-	_Bool damaged;
+	bool damaged;
 };
 
 struct changelog_reader_item {
@@ -62,9 +62,9 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
 /* Find where a file of `size` bytes ends from its header and its last `len`
  * bytes; `unpacked` is then 0. Returns false if these bytes are too few, or do
  * not end with an intact section. Needs no key. */
-_Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
-                                    const void *tail, size_t len, uint64_t size,
-                                    struct changelog_reader_extent *out);
+bool changelog_reader_measure_tail(const struct changelog_format_head *head,
+                                   const void *tail, size_t len, uint64_t size,
+                                   struct changelog_reader_extent *out);
 
 /* Find the extent by verifying every section. Needs no key. */
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,
@@ -81,7 +81,7 @@ int changelog_reader_around(struct changelog_reader_input in, int64_t time_ms,
 struct changelog_reader_late {
 	uint64_t last;                  /* their last revision; 0: none */
 	int64_t earliest_ms, latest_ms; /* they happened in this period */
-	_Bool done;                     /* later files cannot add any */
+	bool done;                      /* later files cannot add any */
 };
 
 /* Add this file's changes that were received after `time_ms`, but may precede

@@ -138,7 +138,7 @@ static const struct catalog_entry *find_next(const struct recovery_points *m,
 	return next;
 }
 
-static _Bool lacks_key(const struct chain_check *j)
+static bool lacks_key(const struct chain_check *j)
 {
 	const struct changelog_index *l = j->changes;
 
@@ -146,10 +146,10 @@ static _Bool lacks_key(const struct chain_check *j)
 		if (l->files[j->chain->first + i].head.flags &
 		    CHANGELOG_FORMAT_ENCRYPTED)
 			return l->own == NULL || l->own->count == 0;
-	return 0;
+	return false;
 }
 
-static void set_result(const struct chain_check *j, _Bool compared, uint64_t to,
+static void set_result(const struct chain_check *j, bool compared, uint64_t to,
                        struct changelog_verify *out)
 {
 	uint64_t n = to - j->base->revision;
@@ -178,7 +178,7 @@ static int verify_chain(struct chain_check *j, const struct recovery_points *m,
                         struct changelog_verify *out, struct err *e)
 {
 	uint64_t to;
-	_Bool compares;
+	bool compares;
 
 	j->next = find_next(m, j);
 	to = j->next != NULL ? j->next->revision : j->chain->last;
@@ -203,7 +203,7 @@ static int verify_chains(struct recovery_points *m,
                          const struct row_index *rows,
                          struct changelog_verify *out, struct err *e)
 {
-	_Bool reaches_next = 0;
+	bool reaches_next = false;
 
 	for (size_t i = 0; i < m->changes.count; i++) {
 		struct chain_check j = {

@@ -14,7 +14,7 @@
 struct changelog_verify {
 	/* Skipped, with an empty `note`, if no changes follow the snapshot. */
 	enum manifest_result result;
-	_Bool compared;                 /* false: only checksums were
+	bool compared;                  /* false: only checksums were
 	                                 * verified */
 	uint64_t revisions;
 	char note[ERR_TEXT];

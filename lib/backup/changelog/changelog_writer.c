@@ -37,8 +37,8 @@ struct changelog_writer {
 	 * so far. It is kept after a failed write, for a retry. */
 	struct buf section;
 	uint32_t records_len;
-	_Bool broken;                   /* the zstd stream has lost data */
-	_Bool late;                     /* the late marker has been written */
+	bool broken;                    /* the zstd stream has lost data */
+	bool late;                      /* the late marker has been written */
 	uint64_t written;               /* last revision in a section */
 	struct revision last;           /* last row, written or pending */
 	uint32_t crc;                   /* CRC32C of the rows of `last` */
@@ -164,7 +164,7 @@ fail:
 	return -1;
 }
 
-static _Bool is_broken(const struct changelog_writer *c, struct err *e)
+static bool is_broken(const struct changelog_writer *c, struct err *e)
 {
 	if (c->broken)
 		(void)err_set(e, ERR_LIMIT,
@@ -179,7 +179,7 @@ static int compress(struct changelog_writer *c, const void *data, size_t len,
 {
 	if (zstd_stream_out_write(c->z, data, len, e) == 0)
 		return 0;
-	c->broken = 1;
+	c->broken = true;
 	return -1;
 }
 
@@ -205,7 +205,7 @@ static int add(struct changelog_writer *c,
 
 /* Return true if `r` is the next row. A revision cannot continue after its
  * section has been written. */
-static _Bool follows(const struct changelog_writer *c, const struct revision *r)
+static bool follows(const struct changelog_writer *c, const struct revision *r)
 {
 	if (r->main == c->last.main)
 		return r->main > c->written && r->sub == c->last.sub + 1;
@@ -304,7 +304,7 @@ int changelog_writer_late(struct changelog_writer *c, int64_t earliest_ms,
 	changelog_format_put_section(&s, marker);
 	if (append(c, marker, sizeof(marker), e) < 0)
 		return -1;
-	c->late = 1;
+	c->late = true;
 	return 0;
 }
 
@@ -329,7 +329,7 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 	if (is_broken(c, e))
 		return -1;
 	if (c->records_len > 0 && zstd_stream_out_flush(c->z, e) < 0) {
-		c->broken = 1;
+		c->broken = true;
 		return -1;
 	}
 	b = seal(c, e);
@@ -341,7 +341,7 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 	changelog_format_put_section(&s, at);
 	if (append(c, at, b->len, e) < 0)
 		return -1;
-	c->late = 0;
+	c->late = false;
 	c->written = s.last;
 	c->written_crc = s.revision_crc;
 	c->section_ms = c->row_ms = s.time_ms;

@@ -21,7 +21,7 @@ struct voter {
 	/* The part of its chain in which the clock was not set back. */
 	struct changelog_index_chain run;
 	int64_t distance_ms;            /* from that to the time */
-	_Bool votes;
+	bool votes;
 	struct reading reading;
 	int lead;                       /* nodes that agree, less the others */
 };
@@ -33,8 +33,8 @@ struct vote {
 	size_t count;
 };
 
-static _Bool has_time_twice(const struct vote *v, const struct voter *earlier,
-                            const struct voter *later)
+static bool has_time_twice(const struct vote *v, const struct voter *earlier,
+                           const struct voter *later)
 {
 	/* A run that ends in the future is known to be wrong. */
 	return earlier->clock.chain == later->clock.chain &&
@@ -86,8 +86,8 @@ static int add_chain(struct vote *v, const struct changelog_index_chain *c,
 		one.run.first = i - 1;
 		one.run.count = 1;
 		one.run.last = f->head.after;
-		rc = recovery_faults_check_log(v->m, &one.run, 0, UINT64_MAX, 0,
-		                               e);
+		rc = recovery_faults_check_log(v->m, &one.run, 0, UINT64_MAX,
+		                               false, e);
 		if (rc != 0)
 			return rc;
 		one.run.until_ms = f[-1].intact.end_ms;
@@ -115,7 +115,8 @@ static int read_clock(struct recovery_points *m,
 	out->lowest = at_ms - BEFORE_MS < c->from_ms ? 0 : before[0];
 	if (at_ms + AFTER_MS <= c->until_ms)
 		out->highest = late.last > after[0] ? late.last : after[0];
-	return recovery_faults_check_log(m, c, before[0], after[0] + 1, 0, e);
+	return recovery_faults_check_log(m, c, before[0], after[0] + 1, false,
+	                                 e);
 }
 
 static int admit(struct vote *v, struct voter *one, struct err *e)
@@ -124,7 +125,7 @@ static int admit(struct vote *v, struct voter *one, struct err *e)
 	const struct changelog_index_chain *run = &one->run;
 	struct recovery_clock *c = &one->clock;
 
-	one->votes = 1;
+	one->votes = true;
 	if (one->distance_ms == 0 &&
 	    (changelog_index_around(l, run, v->at_ms, c->around, e) < 0 ||
 	     changelog_index_late(l, run, v->at_ms, &c->late, e) < 0))
@@ -134,7 +135,7 @@ static int admit(struct vote *v, struct voter *one, struct err *e)
 	return read_clock(v->m, run, v->at_ms, &one->reading, e);
 }
 
-static _Bool overlap(struct reading a, struct reading b)
+static bool overlap(struct reading a, struct reading b)
 {
 	return a.lowest <= b.highest && b.lowest <= a.highest;
 }
@@ -201,7 +202,7 @@ static uint64_t deviation(const struct vote *v, const struct voter *one)
 }
 
 /* Return whether most nodes had recorded a later revision by that time. */
-static _Bool is_behind(const struct vote *v, const struct voter *one)
+static bool is_behind(const struct vote *v, const struct voter *one)
 {
 	size_t all = 0, ahead = 0;
 
@@ -216,8 +217,8 @@ static _Bool is_behind(const struct vote *v, const struct voter *one)
 
 /* If no node was watching, the one that stopped last knows the most.  A fast
  * clock must not make another one look like it. */
-static _Bool is_better(const struct vote *v, const struct voter *a,
-                       const struct voter *b)
+static bool is_better(const struct vote *v, const struct voter *a,
+                      const struct voter *b)
 {
 	const struct changelog_reader_late *x = &a->clock.late;
 	const struct changelog_reader_late *y = &b->clock.late;
@@ -250,7 +251,7 @@ static const struct voter *find_winner(const struct vote *v)
 }
 
 /* Without `all`, only the nodes whose logs cover the time take part. */
-static int hold_vote(struct vote *v, _Bool all, struct err *e)
+static int hold_vote(struct vote *v, bool all, struct err *e)
 {
 	int rc = 0;
 

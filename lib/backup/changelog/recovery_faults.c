@@ -40,39 +40,39 @@ void recovery_faults_report(struct recovery_points *m, notice_fn notice,
 			            f->list[f->reported].text);
 }
 
-static _Bool may_be_one_file(struct recovery_points *m, const struct err *why)
+static bool may_be_one_file(struct recovery_points *m, const struct err *why)
 {
 	switch (why->kind) {
 	case ERR_CORRUPT:
 	case ERR_FORM:
 	case ERR_MISSING:
 	case ERR_REFUSED:
-		return 1;
+		return true;
 	case ERR_REMOTE:
 		return ++m->faults.transfers <= TRANSFERS_MAX;
 	case ERR_SYS:
 		return why->sys == EACCES || why->sys == EIO ||
 		       why->sys == ESTALE;
 	default:
-		return 0;
+		return false;
 	}
 }
 
 /* Without any key, one encrypted file stands for all of them. */
-static _Bool lacks_key(const struct recovery_points *m, const struct err *why)
+static bool lacks_key(const struct recovery_points *m, const struct err *why)
 {
 	return why->kind == ERR_REFUSED && m->changes.own != NULL &&
 	       m->changes.own->count == 0;
 }
 
-_Bool recovery_faults_exclude_snapshot(struct recovery_points *m,
-                                       struct catalog *all,
-                                       const struct catalog_entry *en,
-                                       const struct err *why)
+bool recovery_faults_exclude_snapshot(struct recovery_points *m,
+                                      struct catalog *all,
+                                      const struct catalog_entry *en,
+                                      const struct err *why)
 {
 	if (en == NULL || en->excluded || !may_be_one_file(m, why))
-		return 0;
-	all->entries[en - all->entries].excluded = 1;
+		return false;
+	all->entries[en - all->entries].excluded = true;
 	if (lacks_key(m, why) && str_has_suffix(en->name, ".age"))
 		for (size_t i = 0; i < all->count; i++)
 			all->entries[i].excluded |=
@@ -80,10 +80,10 @@ _Bool recovery_faults_exclude_snapshot(struct recovery_points *m,
 	if (m->faults.snapshot.kind == ERR_NONE)
 		m->faults.snapshot = *why;
 	recovery_faults_note(m, why);
-	return 1;
+	return true;
 }
 
-static _Bool is_encrypted(const struct changelog_index_file *f)
+static bool is_encrypted(const struct changelog_index_file *f)
 {
 	return (f->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0;
 }
@@ -135,7 +135,7 @@ int recovery_faults_check_keys(struct recovery_points *m,
 
 int recovery_faults_check_log(struct recovery_points *m,
                               const struct changelog_index_chain *c,
-                              uint64_t from, uint64_t to, _Bool decrypts,
+                              uint64_t from, uint64_t to, bool decrypts,
                               struct err *e)
 {
 	if (changelog_index_check(&m->changes, c, from, to, e) == 0)

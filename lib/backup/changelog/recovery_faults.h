@@ -15,7 +15,7 @@ enum { RECOVERY_FAULTS_AGAIN = 1 };
  * `decrypts` is set and the index has keys, these must fit too. */
 int recovery_faults_check_log(struct recovery_points *m,
                               const struct changelog_index_chain *c,
-                              uint64_t from, uint64_t to, _Bool decrypts,
+                              uint64_t from, uint64_t to, bool decrypts,
                               struct err *e) MUST_USE;
 /* Check only the keys. */
 int recovery_faults_check_keys(struct recovery_points *m,
@@ -27,10 +27,10 @@ int recovery_faults_check_keys(struct recovery_points *m,
 int recovery_faults_exclude_log(struct recovery_points *m,
                                 struct err *e) MUST_USE;
 /* The same for an entry of `all`.  Returns false if it was not excluded. */
-_Bool recovery_faults_exclude_snapshot(struct recovery_points *m,
-                                       struct catalog *all,
-                                       const struct catalog_entry *en,
-                                       const struct err *why);
+bool recovery_faults_exclude_snapshot(struct recovery_points *m,
+                                      struct catalog *all,
+                                      const struct catalog_entry *en,
+                                      const struct err *why);
 
 /* Keep a warning for recovery_faults_report(). */
 void recovery_faults_note(struct recovery_points *m, const struct err *why);

@@ -12,12 +12,12 @@
 
 /* Prefer a snapshot that is known to match the chain, then a verified one, then
  * the one with the fewest changes to replay. */
-static _Bool is_better_base(const struct recovery_points *m,
-                            const struct changelog_index_chain *c,
-                            const struct catalog_entry *a,
-                            const struct catalog_entry *b)
+static bool is_better_base(const struct recovery_points *m,
+                           const struct changelog_index_chain *c,
+                           const struct catalog_entry *a,
+                           const struct catalog_entry *b)
 {
-	_Bool trusted = recovery_points_is_trusted(m, a->timeline, c);
+	bool trusted = recovery_points_is_trusted(m, a->timeline, c);
 
 	if (trusted != recovery_points_is_trusted(m, b->timeline, c))
 		return trusted;
@@ -97,9 +97,9 @@ static const struct changelog_index_chain *find_previous(
 }
 
 /* Go back from revision `last` of `c` to a snapshot, if there is a way. */
-static _Bool trace(const struct recovery_points *m, uint64_t from,
-                   const struct changelog_index_chain *c, uint64_t last,
-                   struct recovery_path *p)
+static bool trace(const struct recovery_points *m, uint64_t from,
+                  const struct changelog_index_chain *c, uint64_t last,
+                  struct recovery_path *p)
 {
 	for (p->count = 0; c != NULL && p->count < RECOVERY_PATH_PARTS;
 	     c = find_previous(m, c)) {
@@ -118,13 +118,13 @@ static _Bool trace(const struct recovery_points *m, uint64_t from,
 		if (last > c->after)
 			last = c->after + 1;
 	}
-	return 0;
+	return false;
 }
 
 /* Within a timeline the newest state has the highest revision, regardless of
  * the nodes' clocks. */
-static _Bool is_better(const struct recovery_path *a,
-                       const struct recovery_path *b)
+static bool is_better(const struct recovery_path *a,
+                      const struct recovery_path *b)
 {
 	if (a->point.revision != b->point.revision)
 		return a->point.revision > b->point.revision;
@@ -162,7 +162,7 @@ static int check_parts(struct recovery_points *m, const struct recovery_path *p,
 	for (size_t i = 0; rc == 0 && i < p->count; i++)
 		rc = recovery_faults_check_log(m, p->parts[i].chain,
 		                               p->parts[i].after,
-		                               p->parts[i].last, 1, e);
+		                               p->parts[i].last, true, e);
 	return rc;
 }
 
@@ -181,7 +181,7 @@ static int try_newest(struct recovery_points *m,
 		p->base = newest;
 		p->point.revision = newest->revision;
 		p->count = 0;
-		p->found = 1;
+		p->found = true;
 	}
 	if (p->count > 0)
 		p->point.time_ms = recovery_path_end(p)->until_ms;
@@ -232,7 +232,7 @@ static int try_time(struct recovery_points *m,
 	/* Also check the next revision: its time shows that nothing else
 	 * happened before the target. */
 	rc = recovery_faults_check_log(m, c->chain, c->around[0],
-	                               c->around[1] + 1, 1, e);
+	                               c->around[1] + 1, true, e);
 	if (rc != 0 || w->from > c->around[1])
 		return rc;
 	if (changelog_index_find(&m->changes, c->chain, w->at_ms, c->around[1],
@@ -245,7 +245,7 @@ static int try_time(struct recovery_points *m,
 	rc = reach(m, w, p->point.revision, p, e);
 	if (p->base != NULL &&
 	    p->base->hash_compact_revision > (int64_t)p->point.revision)
-		p->found = 0;
+		p->found = false;
 	return rc;
 }
 
@@ -274,7 +274,7 @@ int recovery_path_find(struct recovery_points *m,
                        const struct recovery_points_request *w,
                        struct recovery_path *path, struct err *e)
 {
-	const _Bool newest = recovery_points_wants_newest(w);
+	const bool newest = recovery_points_wants_newest(w);
 	/* The newest state after a given snapshot is on a timeline that has
 	 * the snapshot's revision. */
 	const struct timeline_select_request r = {

@@ -23,7 +23,7 @@ struct recovery_path {
 	size_t count;
 	/* Unless this is set, the target cannot be reached.  Without parts, it
 	 * is the snapshot's revision or an earlier one. */
-	_Bool found;
+	bool found;
 	struct changelog_index_point point;
 	struct recovery_clock clock;    /* for a request by time */
 	/* For the newest state: why a later one may exist but is out of reach.

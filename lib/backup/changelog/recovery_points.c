@@ -17,7 +17,7 @@ static int group(struct recovery_points *m, struct err *e)
 		const struct timelines_item item = {
 			.name = l->files[c->first].name, .node = c->node,
 			.cluster_id = c->cluster_id, .id = c->timeline,
-			.first = c->after, .last = c->last, .is_log = 1,
+			.first = c->after, .last = c->last, .is_log = true,
 			.from_ms = c->from_ms, .until_ms = c->until_ms,
 			.resumed = c->resumed,
 		};
@@ -68,9 +68,9 @@ const struct timelines_one *recovery_points_timeline(
 
 /* Accept snapshots that were not compared with the members ("unproven"),
  * because that comparison is impossible once etcd is down. */
-_Bool recovery_points_is_base(const struct recovery_points *m,
-                              const struct catalog_entry *en,
-                              const struct changelog_index_chain *c)
+bool recovery_points_is_base(const struct recovery_points *m,
+                             const struct catalog_entry *en,
+                             const struct changelog_index_chain *c)
 {
 	const struct timelines_one *timeline =
 	        m->timelines.items[en - m->snapshots->entries].timeline;
@@ -80,16 +80,16 @@ _Bool recovery_points_is_base(const struct recovery_points *m,
 	       en->revision >= c->after && en->revision <= c->last;
 }
 
-_Bool recovery_points_is_trusted(const struct recovery_points *m,
-                                 struct timeline_id snapshot,
-                                 const struct changelog_index_chain *c)
+bool recovery_points_is_trusted(const struct recovery_points *m,
+                                struct timeline_id snapshot,
+                                const struct changelog_index_chain *c)
 {
 	return (timeline_is_set(snapshot) &&
 	        timeline_is_same(snapshot, c->timeline)) ||
 	       timelines_in_cluster(&m->timelines, c->cluster_id) == 1;
 }
 
-_Bool recovery_points_wants_newest(const struct recovery_points_request *w)
+bool recovery_points_wants_newest(const struct recovery_points_request *w)
 {
 	return w->at_ms == 0 && w->revision == 0;
 }
@@ -120,7 +120,7 @@ void recovery_points_add(struct recovery_points_spans *s,
 
 void recovery_points_add_chain(const struct recovery_points *m,
                                const struct changelog_index_chain *c,
-                               const _Bool *without,
+                               const bool *without,
                                struct recovery_points_spans *out)
 {
 	struct recovery_points_span one = { INT64_MAX, c->until_ms };

@@ -41,15 +41,15 @@ const struct timelines_one *recovery_points_timeline(
 	const struct recovery_points *m, const struct changelog_index_chain *c);
 /* Is `en`, an entry of `m->snapshots`, a usable snapshot that the chain
  * continues on the same timeline? */
-_Bool recovery_points_is_base(const struct recovery_points *m,
-                              const struct catalog_entry *en,
-                              const struct changelog_index_chain *c);
+bool recovery_points_is_base(const struct recovery_points *m,
+                             const struct catalog_entry *en,
+                             const struct changelog_index_chain *c);
 /* Return true if a snapshot with the timeline ID `snapshot` may be combined
  * with the chain even when they have no rows to compare: the IDs are equal, or
  * the store has only one timeline of that cluster. */
-_Bool recovery_points_is_trusted(const struct recovery_points *m,
-                                 struct timeline_id snapshot,
-                                 const struct changelog_index_chain *c);
+bool recovery_points_is_trusted(const struct recovery_points *m,
+                                struct timeline_id snapshot,
+                                const struct changelog_index_chain *c);
 
 /* ---- the path to one point in time ---- */
 
@@ -61,11 +61,11 @@ struct recovery_points_request {
 	uint64_t cluster_id;            /* 0: any */
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	/* For the newest state: do not download and verify the change logs. */
-	_Bool skips_reading;
+	bool skips_reading;
 };
 
 /* Return true if the request names neither a time nor a revision. */
-_Bool recovery_points_wants_newest(const struct recovery_points_request *w);
+bool recovery_points_wants_newest(const struct recovery_points_request *w);
 
 /* ---- recovery windows ---- */
 
@@ -76,7 +76,7 @@ struct recovery_points_spans {
 		int64_t from_ms, until_ms;
 	} list[RECOVERY_POINTS_SPANS];  /* oldest first, separated by gaps */
 	size_t count;
-	_Bool is_current;               /* the last window has the newest
+	bool is_current;                /* the last window has the newest
 	                                 * change */
 };
 
@@ -87,7 +87,7 @@ void recovery_points_spans(const struct recovery_points *m,
  * is NULL, or flags the entries of m->snapshots to ignore. */
 void recovery_points_add_chain(const struct recovery_points *m,
                                const struct changelog_index_chain *c,
-                               const _Bool *without,
+                               const bool *without,
                                struct recovery_points_spans *out);
 /* Add a window, merging it with any that it overlaps. */
 void recovery_points_add(struct recovery_points_spans *s,

@@ -13,9 +13,9 @@
 /* ---- placing a file by its name ---- */
 
 /* Judge by the node's previous file, or else by its first one. */
-static _Bool may_belong(const struct timelines *t,
-                        const struct timelines_one *timeline, const char *node,
-                        int64_t time_ms)
+static bool may_belong(const struct timelines *t,
+                       const struct timelines_one *timeline, const char *node,
+                       int64_t time_ms)
 {
 	const struct timelines_item *before = NULL, *first = NULL;
 
@@ -33,7 +33,7 @@ static _Bool may_belong(const struct timelines *t,
 	if (before == NULL && first != NULL)
 		return first->timeline == timeline;
 	if (before != NULL && before->timeline == timeline)
-		return 1;
+		return true;
 	return timeline->from_ms <= time_ms + 999 &&
 	       (before == NULL ||
 	        before->timeline->until_ms <= timeline->from_ms + 999);
@@ -68,19 +68,19 @@ find_range(const struct changelog_index *l, const char *name, struct name *n)
 
 /* Did the file stop growing by `time_ms`, or is it a copy of an indexed one?  A
  * failure means that this is unknown. */
-static _Bool ends_by(const struct changelog_index *l, struct store *s,
-                     const char *name, int64_t time_ms)
+static bool ends_by(const struct changelog_index *l, struct store *s,
+                    const char *name, int64_t time_ms)
 {
 	struct err unknown = ERR_INIT;
 	struct store_item item;
 
 	if (store_stat(s, name, &item, &unknown) < 0)
-		return 0;
+		return false;
 	for (size_t i = 0; i < l->n_files; i++)
 		if (l->files[i].store != s && !l->files[i].excluded &&
 		    l->files[i].size >= item.size &&
 		    strcmp(l->files[i].name, name) == 0)
-			return 1;
+			return true;
 	return item.mtime > 0 && item.mtime < time_ms / 1000;
 }
 
@@ -117,7 +117,7 @@ static int64_t last_seen_ms(const struct newest *n)
 
 /* A lower revision after the end of all timelines may be the only trace of a
  * restore. */
-static _Bool is_later(const struct newest *n, uint64_t revision, int64_t ms)
+static bool is_later(const struct newest *n, uint64_t revision, int64_t ms)
 {
 	const struct timelines *t = &n->m->timelines;
 
@@ -125,7 +125,7 @@ static _Bool is_later(const struct newest *n, uint64_t revision, int64_t ms)
 		return revision > n->revision;
 	for (size_t i = 0; i < t->count; i++)
 		if (ms <= t->list[i]->until_ms + RECENCY_SLACK * INT64_C(1000))
-			return 0;
+			return false;
 	return !recency_is_future(ms / 1000, t->now_ms / 1000);
 }
 
@@ -151,9 +151,9 @@ static uint64_t listed_size(const struct changelog_index *l, struct store *s,
 /* Find the last intact section header in the first `size` bytes, and the number
  * of bytes after its payload.  `s` is unchanged if there is none.  Returns
  * false on failure. */
-static _Bool find_last_section(int fd, uint64_t size,
-                               struct changelog_format_section *s,
-                               int64_t *out_rest)
+static bool find_last_section(int fd, uint64_t size,
+                              struct changelog_format_section *s,
+                              int64_t *out_rest)
 {
 	enum { STEP = 32 << 10 };
 	unsigned char block[STEP + CHANGELOG_FORMAT_SECTION];
@@ -162,7 +162,7 @@ static _Bool find_last_section(int fd, uint64_t size,
 
 	*out_rest = INT64_MAX;
 	if (fstat(fd, &st) < 0)
-		return 0;
+		return false;
 	if ((uint64_t)st.st_size > size)
 		st.st_size = (off_t)size;
 	for (int64_t at = st.st_size / STEP * STEP; at >= 0; at -= STEP) {
@@ -170,7 +170,7 @@ static _Bool find_last_section(int fd, uint64_t size,
 		                         (uint64_t)at);
 
 		if (n < 0)
-			return 0;
+			return false;
 		if (n > st.st_size - at)
 			n = st.st_size - at;
 		for (; n >= CHANGELOG_FORMAT_SECTION; n--)
@@ -178,16 +178,16 @@ static _Bool find_last_section(int fd, uint64_t size,
 				&found, block + n - CHANGELOG_FORMAT_SECTION)) {
 				*s = found;
 				*out_rest = st.st_size - at - n - s->len;
-				return 1;
+				return true;
 			}
 	}
-	return 1;
+	return true;
 }
 
 /* The section headers after damage still show how far a log went.  If its end
  * is destroyed too, other files must at least continue from there. */
-static _Bool log_may_be_later(const struct newest *n, struct store *store,
-                              const char *name, _Bool is_damaged)
+static bool log_may_be_later(const struct newest *n, struct store *store,
+                             const char *name, bool is_damaged)
 {
 	const struct changelog_index *l = &n->m->changes;
 	struct name parsed;
@@ -196,12 +196,12 @@ static _Bool log_may_be_later(const struct newest *n, struct store *store,
 		.last = r.after, .time_ms = r.from_ms,
 	};
 	struct err unreadable = ERR_INIT;
-	_Bool was_read = 0;
+	bool was_read = false;
 	int64_t rest = 0;
 	int fd;
 
 	if (r.last <= n->revision)
-		return 0;
+		return false;
 	if (is_damaged &&
 	    (store_open(store, name, &fd, &unreadable) == 0 ||
 	     segments_open_last(store, name, &fd, &unreadable) == 0)) {
@@ -210,16 +210,16 @@ static _Bool log_may_be_later(const struct newest *n, struct store *store,
 		(void)close(fd);
 	}
 	if (is_later(n, s.last, s.time_ms))
-		return 1;
+		return true;
 	if (!was_read)
 		return !ends_by(l, store, name, n->time_ms);
 	return rest > CHANGELOG_FORMAT_SECTION && s.last == n->revision &&
 	       s.time_ms >= n->time_ms;
 }
 
-static _Bool is_on(const struct recovery_points *m,
-                   const struct changelog_index_skipped *s,
-                   const struct timelines_one *timeline)
+static bool is_on(const struct recovery_points *m,
+                  const struct changelog_index_skipped *s,
+                  const struct timelines_one *timeline)
 {
 	struct name n;
 
@@ -252,13 +252,13 @@ static int check_logs(const struct newest *n, struct err *e)
 		if (!c->damaged || f->timeline != n->timeline)
 			continue;
 		if ((f->broken && c->last == n->revision) ||
-		    log_may_be_later(n, f->store, f->name, 1))
+		    log_may_be_later(n, f->store, f->name, true))
 			return changelog_index_check_end(l, c, e);
 	}
 	return 0;
 }
 
-static _Bool snapshot_may_be_later(const struct newest *n, size_t i)
+static bool snapshot_may_be_later(const struct newest *n, size_t i)
 {
 	const struct catalog_entry *en = &n->m->snapshots->entries[i];
 	const struct timelines *t = &n->m->timelines;
@@ -270,7 +270,7 @@ static _Bool snapshot_may_be_later(const struct newest *n, size_t i)
 		        catalog_is_unknown(en));
 	if (!catalog_is_unknown(en) && en->kind != CATALOG_DAMAGED &&
 	    en->kind != CATALOG_NO_INDEX)
-		return 0;
+		return false;
 	if (en->revision != 0)
 		return may_belong(t, n->timeline, en->node, en->taken * 1000) &&
 		       is_later(n, en->revision, en->taken * 1000);
@@ -299,7 +299,7 @@ static int check_snapshots(const struct newest *n, struct err *e)
 
 int recovery_unusable_check_newest(const struct recovery_points *m,
                                    const struct timelines_one *timeline,
-                                   uint64_t reached, _Bool only_logs,
+                                   uint64_t reached, bool only_logs,
                                    struct err *e)
 {
 	struct newest n = { .m = m, .timeline = timeline, .revision = reached };
@@ -341,10 +341,10 @@ static void skip_covered(const struct recovery_points *m,
 	}
 }
 
-static _Bool is_needed(const struct recovery_points *m,
-                       const struct changelog_index_skipped *s,
-                       const struct timelines_one *timeline,
-                       struct recovery_unusable_range wanted)
+static bool is_needed(const struct recovery_points *m,
+                      const struct changelog_index_skipped *s,
+                      const struct timelines_one *timeline,
+                      struct recovery_unusable_range wanted)
 {
 	struct name n;
 	struct recovery_unusable_range r = find_range(&m->changes, s->name, &n);
@@ -358,7 +358,7 @@ static _Bool is_needed(const struct recovery_points *m,
 		r.from_ms = wanted.from_ms;
 	if (r.after >= r.last || r.after >= wanted.last ||
 	    r.from_ms > wanted.until_ms || r.until_ms < wanted.from_ms)
-		return 0;
+		return false;
 	return r.last != UINT64_MAX ||
 	       !ends_by(&m->changes, s->store, s->name, r.from_ms);
 }

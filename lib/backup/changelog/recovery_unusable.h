@@ -10,7 +10,7 @@
  * `reached`.  With `only_logs`, later snapshots do not count. */
 int recovery_unusable_check_newest(const struct recovery_points *m,
                                    const struct timelines_one *timeline,
-                                   uint64_t reached, _Bool only_logs,
+                                   uint64_t reached, bool only_logs,
                                    struct err *e) MUST_USE;
 
 /* The revisions from `after` + 1 to `last` that fall into a period. */

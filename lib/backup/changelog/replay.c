@@ -144,7 +144,7 @@ static int begin_file(struct replay_state *j,
                       const struct changelog_format_head *h,
                       struct position *done, struct err *e)
 {
-	const _Bool is_first = done->revision == 0;
+	const bool is_first = done->revision == 0;
 	const uint64_t last = is_first ? j->from : done->revision;
 
 	if (h->after > last || (h->after < last && !is_first && !j->o->joins))
@@ -203,7 +203,7 @@ static int read_file(struct replay_state *j, struct changelog_reader_input file,
 	 * section. */
 	while (rc == 0 && (read_rc = changelog_reader_next(c, &it, e)) == 0 &&
 	       it.type != 0 && it.section_first <= j->o->revision) {
-		const _Bool is_row = it.type == CHANGELOG_FORMAT_ROW;
+		const bool is_row = it.type == CHANGELOG_FORMAT_ROW;
 
 		if (it.revision.main > j->o->revision)
 			continue;
@@ -244,32 +244,32 @@ static const struct row *indexed_row(const struct replay_state *j)
 }
 
 /* Get the revision of the snapshot's next row to compare, if there is one. */
-static _Bool next_base_row(struct replay_state *j, struct revision *out)
+static bool next_base_row(struct replay_state *j, struct revision *out)
 {
 	const struct row_index *r;
 	const struct row *row;
 
 	if (j->checked == NULL) {
 		if (j->compared == j->number)
-			return 0;
+			return false;
 		*out = keyspace_item_row(&j->rows.items[j->compared]).at;
-		return 1;
+		return true;
 	}
 	r = &j->checked->rows;
 	for (; j->run < r->n_runs && j->compared == r->runs[j->run].count;
 	     j->run++)
 		j->compared = 0;
 	if (j->run == r->n_runs)
-		return 0;
+		return false;
 	row = indexed_row(j);
 	*out = (struct revision){ row->main, row->sub, row->tombstone };
-	return 1;
+	return true;
 }
 
 /* Does that row have the same value as `it`? The row index has only the length
  * and the CRC32C of each row, including its revision. */
-static _Bool is_base_value(const struct replay_state *j,
-                           const struct changelog_reader_item *it)
+static bool is_base_value(const struct replay_state *j,
+                          const struct changelog_reader_item *it)
 {
 	unsigned char key[REVISION_TOMBSTONE_BYTES];
 	const struct row *row;
@@ -366,7 +366,7 @@ static int load_value(struct replay_state *j,
  * which may have removed some of the rows. */
 static int check_history(const struct replay_state *j, struct err *e)
 {
-	_Bool known = j->crc != 0 && j->base_crc != 0;
+	bool known = j->crc != 0 && j->base_crc != 0;
 
 	if (known && j->crc != j->base_crc && j->compacted < j->from)
 		return other_timeline(j->from, e);
@@ -543,7 +543,7 @@ static int copy_others(const struct replay_state *j, struct bulk_load *d,
 	struct tree_bucket top, b;
 	struct tree_cursor c, in;
 	struct page_item name, it;
-	_Bool found;
+	bool found;
 
 	tree_top(t, &top);
 	if (tree_first(&c, t, &top, e) < 0)

@@ -23,7 +23,7 @@ struct replay_options {
 	 * `joins`: they may then overlap, and are compared where they meet. */
 	const struct changelog_reader_input *files;
 	size_t n_files;
-	_Bool joins;
+	bool joins;
 	/* Optional: receives the name of a file that could not be read. */
 	const char **out_failed;
 	const struct age_keys *own;     /* decryption keys, or NULL */
@@ -31,7 +31,7 @@ struct replay_options {
 	uint64_t revision;
 	/* Optional: get the chain's next file after `files`, or return false.
 	 * It is called only while a lease's TTL is unknown. */
-	_Bool (*later_file)(void *arg, struct changelog_reader_input *out);
+	bool (*later_file)(void *arg, struct changelog_reader_input *out);
 	void *later_arg;
 	/* Optional: receives the number of leases that got REPLAY_TTL. */
 	size_t *out_unknown_leases;

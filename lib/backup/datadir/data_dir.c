@@ -130,7 +130,7 @@ static int choose_token(struct builder *j, struct err *e)
 	return 0;
 }
 
-static _Bool derives_token(const struct builder *j)
+static bool derives_token(const struct builder *j)
 {
 	return j->o->token == NULL && j->members.n > 1;
 }
@@ -470,7 +470,7 @@ int data_dir_make(const struct data_dir_options *o, struct data_dir_report *r,
 	const int64_t start = clock_monotonic_ms();
 	int rc = 0;
 
-	for (_Bool again = 1; again; ) {
+	for (bool again = true; again; ) {
 		struct builder j = {
 			.o = o, .r = r, .members = INITIAL_CLUSTER_INIT,
 			.in = DATABASE_EXTRACT_INIT, .to = DATA_DIR_LAYOUT_INIT,

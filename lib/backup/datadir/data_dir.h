@@ -28,15 +28,15 @@ struct data_dir_options {
 	uint64_t bump_revision;         /* 0: none */
 	const char *safe_revision;      /* see revision_bump_parse() */
 	uint64_t quota_bytes;           /* etcd's backend quota */
-	_Bool mark_compacted;           /* required with bump_revision */
-	_Bool compact;                  /* defragment the database */
-	_Bool clear_alarms;
-	_Bool disable_auth;             /* for the private copy of a drill */
-	_Bool skip_hash_check;          /* accept a database without a digest */
+	bool mark_compacted;            /* required with bump_revision */
+	bool compact;                   /* defragment the database */
+	bool clear_alarms;
+	bool disable_auth;              /* for the private copy of a drill */
+	bool skip_hash_check;           /* accept a database without a digest */
 	/* The caller has verified the data, and found this status hash, which
 	 * is much faster to check.  0: check the digest. */
 	uint32_t status_hash;
-	_Bool has_owner;
+	bool has_owner;
 	uid_t uid;
 	gid_t gid;
 	/* Optional.  It gets a sorted view of the data if a value is encrypted
@@ -44,7 +44,7 @@ struct data_dir_options {
 	int (*check)(const void *arg, const struct keyspace *v,
 	             struct buf *warnings, struct err *e);
 	const void *arg;
-	_Bool check_always;
+	bool check_always;
 };
 
 enum { DATA_DIR_TOKEN_MAX = 255, DATA_DIR_WARNINGS_MAX = 32 << 10 };
@@ -58,7 +58,7 @@ struct data_dir_report {
 	uint64_t keys, leases;
 	uint64_t size_bytes;            /* of the database written */
 	const char *form;               /* file type of the input */
-	_Bool had_digest;
+	bool had_digest;
 	char storage_version[32], cluster_version[32];
 	uint64_t time_ms;
 	struct buf warnings;            /* one per line */

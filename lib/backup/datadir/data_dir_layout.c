@@ -50,7 +50,7 @@ static void find_owner(struct data_dir_layout *l)
 	if (l->has_owner || !l->data.inside || geteuid() != 0 ||
 	    fstat(l->data.parent, &st) < 0)
 		return;
-	l->has_owner = 1;
+	l->has_owner = true;
 	l->uid = st.st_uid;
 	l->gid = st.st_gid;
 }

@@ -19,10 +19,10 @@
 
 struct data_dir_layout {
 	struct atomic_dir data, wal;
-	_Bool apart;                    /* the WAL has its own directory */
+	bool apart;                     /* the WAL has its own directory */
 	int member, snap, wal_dir;      /* directories */
 	int db, wal_fd, snap_fd;        /* files */
-	_Bool has_owner;
+	bool has_owner;
 	uid_t uid;
 	gid_t gid;
 };

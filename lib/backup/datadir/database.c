@@ -37,7 +37,7 @@ static int send_warnings(const struct database *d, struct err *e)
 /* Check that the database is intact and has a supported storage version. */
 static int check(struct database *d, struct err *e)
 {
-	d->judged = 1;
+	d->judged = true;
 	if (database_extract_judge(&d->in, e) < 0 || send_warnings(d, e) < 0)
 		return -1;
 	if (!d->streamed)       /* free memory for a second file */
@@ -55,7 +55,7 @@ static int unpack(struct database *d, struct err *e)
 
 	if (rc == 0)
 		rc = outfile_open(&out, d->copy.fd, 0, "database", e);
-	out.lazy = 1;
+	out.lazy = true;
 	if (rc == 0)
 		rc = database_extract_copy(&d->in, &out, e);
 	if (rc == 0)
@@ -77,7 +77,7 @@ static int explain_failure(struct database *d, const struct err *why,
 
 static int load_tree(struct database *d, struct err *e)
 {
-	const _Bool plain = database_extract_is_plain(&d->in);
+	const bool plain = database_extract_is_plain(&d->in);
 	struct err why = ERR_INIT;
 
 	if ((plain ? database_extract_inspect(&d->in, e) : unpack(d, e)) < 0)
@@ -90,7 +90,7 @@ static int load_whole(struct database *d, const struct backup_ref *ref,
                       struct err *e)
 {
 	if (open_scratch(d, e) < 0 ||
-	    database_extract_open(&d->in, ref, 1, d->scratch, e) < 0)
+	    database_extract_open(&d->in, ref, true, d->scratch, e) < 0)
 		return -1;
 	return load_tree(d, e);
 }
@@ -100,7 +100,7 @@ int database_load_file(struct database *d, const struct snapshot_file *file,
 {
 	d->in.notice = notice;
 	if (open_scratch(d, e) < 0 ||
-	    database_extract_open_file(&d->in, file, 0, d->scratch, e) < 0)
+	    database_extract_open_file(&d->in, file, false, d->scratch, e) < 0)
 		return -1;
 	return load_tree(d, e);
 }
@@ -109,7 +109,7 @@ int database_load_file(struct database *d, const struct snapshot_file *file,
 
 static int load_subset(struct database *d, struct err *e)
 {
-	d->streamed = 1;
+	d->streamed = true;
 	if (database_extract_select(&d->in, &d->subset, e) < 0 ||
 	    check(d, e) < 0 ||
 	    keyspace_subset_finish(&d->subset, &d->in.image, e) < 0)
@@ -126,7 +126,7 @@ int database_stream(struct database *d, const struct snapshot_file *file,
 	if (d->streamed)
 		return 0;
 	if (open_scratch(d, e) < 0 ||
-	    database_extract_open_file(&d->in, file, 1, d->scratch, e) < 0)
+	    database_extract_open_file(&d->in, file, true, d->scratch, e) < 0)
 		return -1;
 	return load_subset(d, e);
 }
@@ -144,9 +144,9 @@ static int load_filtered(struct database *d, const struct backup_ref *ref,
 	if (!d->streamed && database_loan_take(d, &file, e) < 0)
 		return -1;
 	if (!d->streamed) {
-		d->in.is_stored = 1;
+		d->in.is_stored = true;
 		if (open_scratch(d, e) < 0 ||
-		    database_extract_open_file(&d->in, &file, 1, d->scratch,
+		    database_extract_open_file(&d->in, &file, true, d->scratch,
 		                               e) < 0)
 			return -1;
 		if (database_extract_is_plain(&d->in))
@@ -163,7 +163,7 @@ int database_load(struct database *d, const struct backup_ref *ref,
                   notice_fn notice, struct err *e)
 {
 	const struct database settings = *d;
-	const _Bool filters = d->subset.filter.keep != NULL;
+	const bool filters = d->subset.filter.keep != NULL;
 
 	for (;;) {
 		d->in.notice = notice;
@@ -245,7 +245,7 @@ int database_open_verified(struct database *d, int fd,
 		return database_view(d, &d->view, o, e);
 	}
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	d->in.reports_losses = 1;
+	d->in.reports_losses = true;
 	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
 	                   drop_notice, e);
 	if (rc == 0)

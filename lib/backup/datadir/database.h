@@ -16,15 +16,15 @@ struct database {
 	struct database_extract in;
 	struct tempfile copy;           /* the extracted database */
 	int scratch;                    /* the directory that holds the copy */
-	_Bool judged;
+	bool judged;
 	/* Set this before opening if `in.image.sum` and `in.form` must describe
 	 * the database after a replay. The filter must not drop any key. */
-	_Bool needs_summary;
+	bool needs_summary;
 	/* Optional, and set before opening; see database_loan.h. */
-	_Bool lends;
+	bool lends;
 	struct database *lender;
 	struct database_loan loan;
-	_Bool streamed;                 /* `subset` is used instead of `tree` */
+	bool streamed;                  /* `subset` is used instead of `tree` */
 	struct keyspace_subset subset;
 	struct tree tree;
 	struct keyspace view;

@@ -50,7 +50,7 @@ static int open_archive(struct database_extract *in, struct err *e)
 	return 0;
 }
 
-_Bool database_extract_is_plain(const struct database_extract *in)
+bool database_extract_is_plain(const struct database_extract *in)
 {
 	return in->form == FILE_TYPE_DB || in->form == FILE_TYPE_DB_BARE;
 }
@@ -92,7 +92,7 @@ static int next_entry(struct database_extract *in, const struct tar_entry **p,
 }
 
 /* Advance to the archive entry that holds the database. */
-static int find_database(struct database_extract *in, _Bool skip_hash_check,
+static int find_database(struct database_extract *in, bool skip_hash_check,
                          struct err *e)
 {
 	const struct tar_entry *p;
@@ -118,7 +118,7 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 	}
 	/* A packed replay is as exact as a snapshot, unlike a member's file. */
 	if (in->checks_status_hash && in->form == FILE_TYPE_TAR_ZSTD)
-		in->has_digest = 1;
+		in->has_digest = true;
 	return 0;
 }
 
@@ -129,7 +129,7 @@ static void begin(struct database_extract *in, int scratch)
 	               "/proc/self/fd/%d", scratch);
 }
 
-static int open_file(struct database_extract *in, _Bool skip_hash_check,
+static int open_file(struct database_extract *in, bool skip_hash_check,
                      struct err *e)
 {
 	if (open_archive(in, e) < 0 ||
@@ -142,9 +142,9 @@ static int open_file(struct database_extract *in, _Bool skip_hash_check,
  * digest, because it is never copied, but its structure is still checked. */
 static int open_in_place(struct database_extract *in, struct err *e)
 {
-	if (open_archive(in, e) < 0 || find_database(in, 1, e) < 0)
+	if (open_archive(in, e) < 0 || find_database(in, true, e) < 0)
 		return -1;
-	in->is_in_place = in->has_digest = 1;
+	in->is_in_place = in->has_digest = true;
 	in->form = FILE_TYPE_DB;
 	return 0;
 }
@@ -177,8 +177,8 @@ static int open_source(struct database_extract *in, struct err *e)
 }
 
 /* A remote archive is always streamed, which saves two temporary copies. */
-static int open_stored(struct database_extract *in, _Bool streams,
-                       _Bool skip_hash_check, struct err *e)
+static int open_stored(struct database_extract *in, bool streams,
+                       bool skip_hash_check, struct err *e)
 {
 	if ((streams || archive_source_is_remote(&in->file)) &&
 	    open_source(in, e) < 0)
@@ -191,12 +191,12 @@ static int open_stored(struct database_extract *in, _Bool streams,
 }
 
 int database_extract_open(struct database_extract *in,
-                          const struct backup_ref *ref, _Bool skip_hash_check,
+                          const struct backup_ref *ref, bool skip_hash_check,
                           int scratch, struct err *e)
 {
 	begin(in, scratch);
 	in->set = ref->set;
-	in->target.skips_download = 1;
+	in->target.skips_download = true;
 	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
 	              &in->fd, e) < 0)
 		return -1;
@@ -204,33 +204,33 @@ int database_extract_open(struct database_extract *in,
 		return open_in_place(in, e);
 	if (in->fd >= 0)
 		return open_file(in, skip_hash_check, e);
-	in->is_stored = 1;
-	return stop_if_failed(in, open_stored(in, 0, skip_hash_check, e));
+	in->is_stored = true;
+	return stop_if_failed(in, open_stored(in, false, skip_hash_check, e));
 }
 
 int database_extract_open_file(struct database_extract *in,
-                               const struct snapshot_file *file, _Bool streams,
+                               const struct snapshot_file *file, bool streams,
                                int scratch, struct err *e)
 {
 	in->file = *file;
 	begin(in, scratch);
-	return stop_if_failed(in, open_stored(in, streams, 1, e));
+	return stop_if_failed(in, open_stored(in, streams, true, e));
 }
 
 /* ---- copying ---- */
 
-static _Bool needs_digest(const struct database_extract *in)
+static bool needs_digest(const struct database_extract *in)
 {
 	return !in->checks_status_hash && !in->is_in_place;
 }
 
-static int start_check(struct database_extract *in, _Bool copies,
+static int start_check(struct database_extract *in, bool copies,
                        struct err *e)
 {
 	if (bar.fd < 0)
-		progress_start_brief(&bar, STDERR_FILENO, "read", 0, 0);
+		progress_start_brief(&bar, STDERR_FILENO, "read", 0, false);
 	progress_expect(&bar, in->image_size);
-	progress_hide(&bar, 0);
+	progress_hide(&bar, false);
 	if (db_check_open(&in->image, in->image_size, in->has_digest,
 	                  in->spill_dir, e) < 0)
 		return -1;
@@ -303,7 +303,7 @@ static int read_all(struct database_extract *in, struct outfile *out,
 int database_extract_copy(struct database_extract *in, struct outfile *out,
                           struct err *e)
 {
-	int rc = start_check(in, 1, e);
+	int rc = start_check(in, true, e);
 
 	if (rc == 0)
 		rc = read_all(in, in->is_in_place ? NULL : out, e);
@@ -333,7 +333,7 @@ int database_extract_select(struct database_extract *in,
 
 	if (!subset->summarizes)
 		use_status_hash(in);
-	rc = start_check(in, 0, e);
+	rc = start_check(in, false, e);
 	if (rc == 0)
 		rc = keyspace_subset_open(subset, &in->image, e);
 	if (rc == 0)
@@ -352,28 +352,28 @@ static void *inspect(void *arg)
 
 int database_extract_inspect(struct database_extract *in, struct err *e)
 {
-	if (start_check(in, 0, e) < 0)
+	if (start_check(in, false, e) < 0)
 		return -1;
 	errno = pthread_create(&in->thread, NULL, inspect, in);
 	if (errno != 0)
 		return err_sys(e, "cannot start a thread");
-	in->inspecting = 1;
+	in->inspecting = true;
 	return 0;
 }
 
 static void end_inspection(struct database_extract *in)
 {
 	if (in->inspecting) {
-		progress_hide(&bar, 0);
+		progress_hide(&bar, false);
 		(void)pthread_join(in->thread, NULL);
 	}
-	in->inspecting = 0;
+	in->inspecting = false;
 	database_extract_hide_bar();
 }
 
 void database_extract_hide_bar(void)
 {
-	progress_hide(&bar, 1);
+	progress_hide(&bar, true);
 }
 
 /* ---- the result ---- */
@@ -465,7 +465,7 @@ static int check_structure(const struct database_extract *in, struct err *e)
 int database_extract_judge(struct database_extract *in, struct err *e)
 {
 	end_inspection(in);
-	in->has_failed = 1;
+	in->has_failed = true;
 	if (check_unchanged(in, e) < 0)
 		return -1;
 	if (in->rc < 0) {
@@ -475,13 +475,13 @@ int database_extract_judge(struct database_extract *in, struct err *e)
 	if (check_structure(in, e) < 0 || check_digest(in, e) < 0 ||
 	    check_losses(in, e) < 0)
 		return err_wrap(e, "'%s'", in->path);
-	in->has_failed = 0;
+	in->has_failed = false;
 	return 0;
 }
 
-_Bool database_extract_reject(const struct database_extract *in,
-                              const struct backup_ref *ref,
-                              const struct err *why)
+bool database_extract_reject(const struct database_extract *in,
+                             const struct backup_ref *ref,
+                             const struct err *why)
 {
 	return in->is_stored && in->has_failed &&
 	       backup_ref_reject(ref, &in->file, why);

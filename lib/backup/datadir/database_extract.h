@@ -27,12 +27,12 @@ struct database_extract {
 	const char *identity;
 	struct pitr target;
 	notice_fn notice;               /* required; see pitr_open() */
-	_Bool reports_losses;           /* the caller reports lost data
+	bool reports_losses;            /* the caller reports lost data
 	                                 * itself */
-	_Bool is_stored;                /* `file` is read without a replay */
-	_Bool is_in_place;              /* a replay wrote to `target.into` */
-	_Bool has_failed;               /* reading or checking it */
-	_Bool is_lossy_rescue;          /* according to its manifest */
+	bool is_stored;                 /* `file` is read without a replay */
+	bool is_in_place;               /* a replay wrote to `target.into` */
+	bool has_failed;                /* reading or checking it */
+	bool is_lossy_rescue;           /* according to its manifest */
 	uint64_t cluster_id;            /* likewise; 0: unknown */
 	int fd;                         /* -1 if `source` is set */
 	struct archive_source *source;
@@ -42,19 +42,19 @@ struct database_extract {
 	/* The entries that may have the keys for Secrets, by their role. */
 	struct buf parts[TAR_ENTRY_OTHER];
 	uint64_t image_size;            /* bytes, without the digest */
-	_Bool has_digest;
+	bool has_digest;
 	unsigned char digest[DIGEST_LEN];       /* stored in the input */
 	char spill_dir[32];
 	uint64_t done;                  /* bytes read so far */
 	struct digest_thread hasher;    /* computes the digest */
 	/* If set, `status_hash` is checked instead. */
-	_Bool checks_status_hash;
+	bool checks_status_hash;
 	uint32_t status_hash;
 	struct db_check image;
 	struct member_db member;        /* only for a database without a
 	                                 * digest */
 	pthread_t thread;               /* of database_extract_inspect() */
-	_Bool inspecting;
+	bool inspecting;
 	int rc;                         /* result of that thread */
 	struct err err;
 };
@@ -66,16 +66,16 @@ struct database_extract {
  * is set. `scratch` is a directory for the check's anonymous temporary file.
  * Call database_extract_close() afterwards. */
 int database_extract_open(struct database_extract *in,
-                          const struct backup_ref *ref, _Bool skip_hash_check,
+                          const struct backup_ref *ref, bool skip_hash_check,
                           int scratch, struct err *e) MUST_USE;
 /* Like database_extract_open(), but ignore the target, and accept a database
  * without a digest.  With `streams`, avoid downloading or decrypting the file
  * in advance. */
 int database_extract_open_file(struct database_extract *in,
-                               const struct snapshot_file *file, _Bool streams,
+                               const struct snapshot_file *file, bool streams,
                                int scratch, struct err *e) MUST_USE;
 /* Is the input a plain database rather than an archive? */
-_Bool database_extract_is_plain(const struct database_extract *in);
+bool database_extract_is_plain(const struct database_extract *in);
 /* Copy the database to the empty file `out` while checking it.  With
  * `is_in_place`, the file already has it, and it is only checked. */
 int database_extract_copy(struct database_extract *in, struct outfile *out,
@@ -98,9 +98,9 @@ int database_extract_inspect(struct database_extract *in, struct err *e)
 int database_extract_judge(struct database_extract *in, struct err *e) MUST_USE;
 /* After any failure `why`: if the snapshot caused it, and others may replace
  * that, return true.  The caller then closes `in` and starts again. */
-_Bool database_extract_reject(const struct database_extract *in,
-                              const struct backup_ref *ref,
-                              const struct err *why);
+bool database_extract_reject(const struct database_extract *in,
+                             const struct backup_ref *ref,
+                             const struct err *why);
 /* After the check, append the warnings and accepted losses, one per line. */
 void database_extract_warnings(const struct database_extract *in,
                                struct buf *lines);

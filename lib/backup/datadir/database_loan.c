@@ -13,7 +13,7 @@ int database_loan_keep_rows(struct database *d, struct err *e)
 	if (!d->lends || d->subset.summarizes)
 		return 0;
 	*copy = (struct keyspace)KEYSPACE_INIT;
-	d->loan.has_rows = 1;
+	d->loan.has_rows = true;
 	if (keyspace_create(copy, rows->count, e) < 0)
 		return -1;
 	for (size_t i = 0; i < rows->count; i++)
@@ -29,12 +29,12 @@ void database_loan_keep_index(struct database *d)
 	if (!d->loan.has_rows)
 		return;
 	d->loan.index = d->in.image.rows;
-	d->loan.has_index = 1;
+	d->loan.has_index = true;
 	d->in.image.rows = (struct row_index)ROW_INDEX_INIT;
 }
 
-static _Bool can_lend(const struct database *from, const struct database *to,
-                      const struct snapshot_file *file)
+static bool can_lend(const struct database *from, const struct database *to,
+                     const struct snapshot_file *file)
 {
 	const struct snapshot_file *own = &from->in.file;
 
@@ -73,7 +73,7 @@ int database_loan_take(struct database *d, const struct snapshot_file *file,
 		database_loan_close(&from->loan);
 		return 0;
 	}
-	d->streamed = d->judged = 1;
+	d->streamed = d->judged = true;
 	d->in.file = *file;
 	d->in.path = d->in.file.label;
 	d->in.form = from->in.form;
@@ -86,7 +86,7 @@ int database_loan_take(struct database *d, const struct snapshot_file *file,
 	if (from->subset.memory_bytes > database_size(from))
 		d->subset.memory_bytes = from->subset.memory_bytes -
 		                         database_size(from);
-	from->loan = (struct database_loan){ .has_rows = 0 };
+	from->loan = (struct database_loan){ .has_rows = false };
 	return copy_parts(&from->in, &d->in, e) < 0 ? -1 : 1;
 }
 
@@ -96,5 +96,5 @@ void database_loan_close(struct database_loan *l)
 		keyspace_close(&l->rows);
 	if (l->has_index)
 		row_index_close(&l->index);
-	*l = (struct database_loan){ .has_rows = 0 };
+	*l = (struct database_loan){ .has_rows = false };
 }

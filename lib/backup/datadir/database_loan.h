@@ -12,7 +12,7 @@
 #include "db/mvcc/row_index.h"
 
 struct database_loan {
-	_Bool has_rows, has_index;
+	bool has_rows, has_index;
 	struct keyspace rows;           /* as they were before a replay */
 	struct row_index index;
 };

@@ -52,8 +52,8 @@ static int patch(struct database_rewrite *w,
                  const struct membership_reset_options *o, int fd,
                  struct err *e)
 {
-	const _Bool unchanged = o->keep_members && !o->clear_alarms &&
-	                        !revision_bump_is_set(&w->bump) && !w->compact;
+	const bool unchanged = o->keep_members && !o->clear_alarms &&
+	                       !revision_bump_is_set(&w->bump) && !w->compact;
 	struct tree t = TREE_INIT;
 	int rc = tree_open(&t, fd, e);
 
@@ -68,7 +68,7 @@ static int patch(struct database_rewrite *w,
 	return rc;
 }
 
-static int copy_to(struct database_rewrite *w, int fd, _Bool temporary,
+static int copy_to(struct database_rewrite *w, int fd, bool temporary,
                    struct err *e)
 {
 	struct outfile out = OUTFILE_INIT;
@@ -111,7 +111,7 @@ static int write_in_place(struct database_rewrite *w,
 {
 	const struct db_check_summary *s = &w->in->image.sum;
 
-	if (copy_to(w, w->fd, 0, e) < 0)
+	if (copy_to(w, w->fd, false, e) < 0)
 		return -1;
 	if (fsync(w->fd) < 0)
 		return err_sys(e, "cannot sync the database");
@@ -135,7 +135,7 @@ static int write_compact_from_archive(struct database_rewrite *w,
 	int rc = tempfile_open(&t, w->in->spill_dir, e);
 
 	if (rc == 0)
-		rc = copy_to(w, t.fd, 1, e);
+		rc = copy_to(w, t.fd, true, e);
 	if (rc == 0)
 		rc = database_extract_judge(w->in, e);
 	if (rc == 0)

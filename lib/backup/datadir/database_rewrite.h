@@ -14,7 +14,7 @@ struct database_rewrite {
 	struct database_extract *in;    /* open, and not yet read; borrowed */
 	int fd;                         /* an empty file; borrowed */
 	const char *name;               /* of that file, for messages */
-	_Bool compact;                  /* defragment the database */
+	bool compact;                   /* defragment the database */
 	struct revision_bump bump;
 	/* Optional.  It is called once with the input, before the options are
 	 * read, and may fill in their members. */
@@ -23,7 +23,7 @@ struct database_rewrite {
 	/* The results. */
 	struct membership_reset reset;
 	uint64_t old_revision, size_bytes;
-	_Bool cleared_alarms;
+	bool cleared_alarms;
 };
 
 /* Copy the database with `w->bump` and the changes in `o`, which must have no

@@ -10,7 +10,7 @@
 
 /* ---- the target ---- */
 
-_Bool pitr_is_asked(const struct pitr *m)
+bool pitr_is_asked(const struct pitr *m)
 {
 	return m->at != NULL || m->revision != 0;
 }
@@ -64,7 +64,7 @@ static int find_path(struct pitr_run *j, struct err *e)
 }
 
 /* Can the caller read the target from the snapshot as it is? */
-static _Bool is_plain(const struct pitr_run *j)
+static bool is_plain(const struct pitr_run *j)
 {
 	return j->path.count == 0 && j->path.incomplete.kind == ERR_NONE &&
 	       (recovery_points_wants_newest(&j->request) ||
@@ -148,8 +148,8 @@ static int list_latest(struct backup_set *s, const struct catalog_entry **out,
 
 static int choose_base(struct pitr_run *j, struct err *e)
 {
-	const _Bool only_timeline = j->m->timeline != NULL &&
-	                            !pitr_is_asked(j->m);
+	const bool only_timeline = j->m->timeline != NULL &&
+	                           !pitr_is_asked(j->m);
 	const struct catalog_entry *foreign;
 	char shown[ESCAPE_MAX];
 
@@ -267,7 +267,7 @@ int pitr_select(struct database *d, const struct backup_ref *ref,
 {
 	struct pitr_run j = {
 		.m = &d->in.target, .ref = ref, .identity = d->in.identity,
-		.notice = d->in.notice, .d = d, .streams = 1,
+		.notice = d->in.notice, .d = d, .streams = true,
 	};
 
 	return resolve(&j, file, e);

@@ -17,7 +17,7 @@ struct pitr {
 	const char *at;                 /* a time, "latest", or NULL */
 	uint64_t revision;              /* 0: none */
 	const char *timeline;           /* as in timeline_select.h, or NULL */
-	_Bool looks_back;               /* the caller can read older revisions
+	bool looks_back;                /* the caller can read older revisions
 	                                 * from the snapshot itself */
 	/* If set, a replay adds no digest, and this receives a compressed copy
 	 * of its result (pitr_archive.h), which the caller closes. */
@@ -30,14 +30,14 @@ struct pitr {
 	int64_t *out_time_ms;
 	/* If a snapshot is used as it is, pitr_open() sets *out_fd to -1
 	 * instead of opening it. */
-	_Bool skips_download;
+	bool skips_download;
 	/* If set, a replay writes to this empty file instead of a temporary
 	 * one, and adds no digest. */
 	const int *into;
 };
 
 /* Is a time or a revision set? */
-_Bool pitr_is_asked(const struct pitr *m);
+bool pitr_is_asked(const struct pitr *m);
 /* Convert the target to a request; ERR_USAGE if it is invalid. */
 int pitr_request(const struct pitr *m, struct recovery_points_request *out,
                  struct err *e) MUST_USE;

@@ -84,7 +84,7 @@ int pitr_archive_make(const struct buf parts[TAR_ENTRY_OTHER], int db,
 
 	if (rc == 0)
 		rc = outfile_open(&out, t.fd, 0, "archive", e);
-	out.lazy = 1;
+	out.lazy = true;
 	if (rc == 0)
 		rc = zstd_stream_out_new(&z, LEVEL, WORKERS, append, &out, e);
 	if (rc == 0)

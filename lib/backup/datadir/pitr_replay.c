@@ -26,7 +26,7 @@ int pitr_replay_load(struct pitr_run *j, struct err *e)
 
 /* An operator who names both a snapshot and a timeline vouches that they belong
  * together.  Rows that differ are refused in any case. */
-static _Bool is_trusted(const struct pitr_run *j)
+static bool is_trusted(const struct pitr_run *j)
 {
 	return (!j->latest && j->m->timeline != NULL) ||
 	       recovery_points_is_trusted(&j->set->points, j->timeline,
@@ -47,7 +47,7 @@ static void hint_override(const struct pitr_run *j, char *out, size_t size)
 
 /* Open the next change log after the target revision, to find lease TTLs in it.
  * If one cannot be opened, TTLs remain unknown, which causes a warning. */
-static _Bool later_file(void *arg, struct changelog_reader_input *out)
+static bool later_file(void *arg, struct changelog_reader_input *out)
 {
 	struct pitr_run *j = arg;
 	struct changelog_index *l = &j->set->points.changes;
@@ -59,16 +59,16 @@ static _Bool later_file(void *arg, struct changelog_reader_input *out)
 
 		if (l->files[i].head.after >= j->path.point.revision &&
 		    changelog_index_input(l, i, out, &ignored) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
                     struct err *e)
 {
-	const _Bool is_temporary = j->m->into == NULL;
-	const _Bool adds_digest = is_temporary && j->m->out_archive == NULL;
+	const bool is_temporary = j->m->into == NULL;
+	const bool adds_digest = is_temporary && j->m->out_archive == NULL;
 	struct outfile out = OUTFILE_INIT;
 	int rc = outfile_open(&out, fd, 0, "database", e);
 

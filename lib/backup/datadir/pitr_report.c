@@ -204,7 +204,7 @@ int pitr_report_unreachable(struct pitr_run *j, struct err *e)
 	return backup_set_miss(j->set, e);
 }
 
-static _Bool follows(const char *name, const struct changelog_index_chain *c)
+static bool follows(const char *name, const struct changelog_index_chain *c)
 {
 	struct name n;
 
@@ -213,16 +213,16 @@ static _Bool follows(const char *name, const struct changelog_index_chain *c)
 }
 
 /* A chain has ended if its node has begun a later file. */
-static _Bool may_grow(const struct changelog_index *l,
-                      const struct changelog_index_chain *c)
+static bool may_grow(const struct changelog_index *l,
+                     const struct changelog_index_chain *c)
 {
 	for (size_t i = 0; i < l->n_skipped; i++)
 		if (follows(l->skipped[i].name, c))
-			return 0;
+			return false;
 	for (size_t i = 0; i < l->count; i++)
 		if (l->chains[i].from_ms > c->from_ms &&
 		    follows(l->files[l->chains[i].first].name, c))
-			return 0;
+			return false;
 	return !c->damaged;
 }
 
@@ -242,7 +242,7 @@ static void hint_at_repetition(const struct pitr_run *j, struct err *e)
 int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 {
 	const struct recovery_path *p = &j->path;
-	const _Bool several = j->set->points.timelines.count > 1;
+	const bool several = j->set->points.timelines.count > 1;
 	char id[TIMELINE_TEXT];
 
 	/* ERR_MISSING would mean that there are no backups. */

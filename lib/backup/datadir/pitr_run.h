@@ -11,11 +11,11 @@ struct pitr_run {
 	const char *identity;
 	notice_fn notice;
 	struct database *d;             /* receives the base snapshot */
-	_Bool streams;                  /* replay only onto `d->subset` */
+	bool streams;                   /* replay only onto `d->subset` */
 
 	struct backup_set *set;
 	struct recovery_points_request request;
-	_Bool latest;                   /* the search chooses the snapshot */
+	bool latest;                    /* the search chooses the snapshot */
 	struct recovery_path path;
 	struct snapshot_file base;
 	struct timeline_id timeline;    /* recorded in the base snapshot */

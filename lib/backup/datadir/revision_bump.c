@@ -26,7 +26,7 @@ static uint64_t revision_at(uint64_t time_s)
 
 struct revision_bump revision_bump_now(void)
 {
-	return (struct revision_bump){ .time_s = now_s(), .is_now = 1 };
+	return (struct revision_bump){ .time_s = now_s(), .is_now = true };
 }
 
 /* Other time formats depend on each member's clock or time zone. */
@@ -64,12 +64,12 @@ int revision_bump_parse(struct revision_bump *out, uint64_t fixed,
 	                "--safe-revision %" PRIu64, out->time_s);
 }
 
-_Bool revision_bump_is_set(const struct revision_bump *b)
+bool revision_bump_is_set(const struct revision_bump *b)
 {
 	return b->fixed > 0 || b->time_s > 0 || b->is_now;
 }
 
-_Bool revision_bump_is_recent(const struct revision_bump *b)
+bool revision_bump_is_recent(const struct revision_bump *b)
 {
 	return b->time_s > 0 && b->time_s + BEHIND_S >= now_s();
 }

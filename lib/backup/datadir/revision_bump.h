@@ -16,7 +16,7 @@
 struct revision_bump {
 	uint64_t fixed;                 /* the value of --bump-revision */
 	uint64_t time_s;                /* Unix time of the safe revision */
-	_Bool is_now;                   /* that time is from the local clock */
+	bool is_now;                    /* that time is from the local clock */
 	uint64_t recorded;              /* the highest revision in the backups;
 	                                 * 0: unknown */
 };
@@ -28,9 +28,9 @@ struct revision_bump revision_bump_now(void);
  * ERR_USAGE. */
 int revision_bump_parse(struct revision_bump *out, uint64_t fixed,
                         const char *safe, size_t runs, struct err *e) MUST_USE;
-_Bool revision_bump_is_set(const struct revision_bump *b);
+bool revision_bump_is_set(const struct revision_bump *b);
 /* Return whether the bump has a time, and that is within the last hour. */
-_Bool revision_bump_is_recent(const struct revision_bump *b);
+bool revision_bump_is_recent(const struct revision_bump *b);
 /* Return the amount to add to a database at `revision`.  Unless `is_now` is
  * set, it depends neither on the clock nor on `recorded`, so it is the same for
  * all members. */

@@ -47,7 +47,7 @@ static int check_output(const char *path, struct err *e)
 static int write_database(struct exporter *x, struct err *e)
 {
 	const struct membership_reset_options changes = {
-		.keep_members = 1, .clear_alarms = x->o->clear_alarms,
+		.keep_members = true, .clear_alarms = x->o->clear_alarms,
 	};
 
 	x->db = (struct database_rewrite){
@@ -182,7 +182,7 @@ int snapshot_export_write(const struct snapshot_export_options *o,
 {
 	int rc = 0;
 
-	for (_Bool again = 1; again; ) {
+	for (bool again = true; again; ) {
 		struct exporter x = {
 			.o = o, .r = r, .in = DATABASE_EXTRACT_INIT,
 			.file = ATOMIC_FILE_INIT,

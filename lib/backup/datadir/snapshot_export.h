@@ -19,9 +19,9 @@ struct snapshot_export_options {
 	const char *output;
 	uint64_t bump_revision;         /* implies compaction; 0: none */
 	const char *safe_revision;      /* see revision_bump_parse() */
-	_Bool compact;                  /* defragment the database */
-	_Bool clear_alarms;
-	_Bool skip_hash_check;          /* accept a database without a digest */
+	bool compact;                   /* defragment the database */
+	bool clear_alarms;
+	bool skip_hash_check;           /* accept a database without a digest */
 	/* Optional.  It is called with a sorted view of the exported keys, and
 	 * the file is discarded if it fails. */
 	int (*check)(void *arg, const struct keyspace *v, struct err *e);

@@ -23,7 +23,7 @@ struct typed {
 	const char *text;
 	struct tm tm;
 	int ms;
-	_Bool has_date;
+	bool has_date;
 	const char *zone;               /* "Z", "+01:00", or "" for local */
 };
 
@@ -39,15 +39,18 @@ static const char *read_fraction(const char *s, int *ms)
 	return s;
 }
 
-static _Bool read_fields(const char *text, struct typed *out)
+static bool read_fields(const char *text, struct typed *out)
 {
 	static const struct {
 		const char *format;
-		_Bool has_date, has_seconds;
+		bool has_date, has_seconds;
 	} forms[] = {
-		{ "%Y-%m-%d %H:%M:%S", 1, 1 }, { "%Y-%m-%dT%H:%M:%S", 1, 1 },
-		{ "%Y-%m-%d %H:%M", 1, 0 }, { "%Y-%m-%dT%H:%M", 1, 0 },
-		{ "%Y-%m-%d", 1, 0 }, { "%H:%M:%S", 0, 1 }, { "%H:%M", 0, 0 },
+		{ "%Y-%m-%d %H:%M:%S", true, true }, { "%Y-%m-%dT%H:%M:%S",
+		                                       true, true },
+		{ "%Y-%m-%d %H:%M", true, false }, { "%Y-%m-%dT%H:%M", true,
+		                                     false },
+		{ "%Y-%m-%d", true, false }, { "%H:%M:%S", false, true },
+		{ "%H:%M", false, false },
 	};
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
@@ -64,7 +67,7 @@ static _Bool read_fields(const char *text, struct typed *out)
 			out->zone = read_fraction(out->zone, &out->ms);
 		return out->has_date || out->zone[0] == '\0';
 	}
-	return 0;
+	return false;
 }
 
 static int invalid(const char *text, struct err *e)
@@ -89,8 +92,8 @@ static int from_local(const struct typed *t, time_t wall_s, int64_t *out_ms,
 {
 	const time_t first = wall_s - utc_offset_s(wall_s - DAY_S);
 	const time_t second = wall_s - utc_offset_s(wall_s + DAY_S);
-	const _Bool first_ok = first + utc_offset_s(first) == wall_s;
-	const _Bool second_ok = second + utc_offset_s(second) == wall_s;
+	const bool first_ok = first + utc_offset_s(first) == wall_s;
+	const bool second_ok = second + utc_offset_s(second) == wall_s;
 	char one[TIME_PARSE_TEXT], other[TIME_PARSE_TEXT];
 
 	if (!first_ok && !second_ok) {
@@ -160,7 +163,7 @@ static int from_time_of_day(const struct typed *t, int64_t now_ms,
 }
 
 /* Read "10m", "1h30m ago" or "10 minutes ago" as a duration. */
-static _Bool read_age(const char *text, int64_t *out_ms)
+static bool read_age(const char *text, int64_t *out_ms)
 {
 	static const char *const units[] = {
 		"second", "sec", "minute", "min", "hour", "day", "week",
@@ -173,7 +176,7 @@ static _Bool read_age(const char *text, int64_t *out_ms)
 		len -= 4;
 	/* A number without a unit is not a duration, not even 0. */
 	if (len == 0 || len >= sizeof(duration) || text[len - 1] < 'a')
-		return 0;
+		return false;
 	(void)snprintf(duration, sizeof(duration), "%.*s", (int)len, text);
 	unit = duration + strspn(duration, "0123456789.");
 	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
@@ -192,16 +195,16 @@ static _Bool read_age(const char *text, int64_t *out_ms)
 
 /* Require ten digits, which covers the years 2001 to 2286, so that a revision
  * or a date without dashes is less likely to be taken for a Unix time. */
-static _Bool read_unix_time(const char *text, int64_t *out_ms)
+static bool read_unix_time(const char *text, int64_t *out_ms)
 {
 	int ms = 0;
 
 	text += text[0] == '@';
 	if (strspn(text, "0123456789") != 10 ||
 	    *read_fraction(text + 10, &ms) != '\0')
-		return 0;
+		return false;
 	*out_ms = strtoll(text, NULL, 10) * 1000 + ms;
-	return 1;
+	return true;
 }
 
 /* Parse any form.  `since_ms` is the start of the range that `text` ends, or

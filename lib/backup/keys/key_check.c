@@ -13,8 +13,8 @@
 
 #define SECRETS "/registry/secrets/"
 
-_Bool key_check_is_needed(const struct key_set *keys,
-                          const struct db_check_summary *sum)
+bool key_check_is_needed(const struct key_set *keys,
+                         const struct db_check_summary *sum)
 {
 	return sum->has_encrypted || keys->config.rejects_plaintext;
 }
@@ -30,19 +30,19 @@ static enum keyspace_keep keep_encrypted(const void *arg,
 int key_check_open(struct database *d, int fd, struct err *e)
 {
 	const struct keyspace_options o = {
-		.unsorted = 1, .filter.keep = keep_encrypted,
+		.unsorted = true, .filter.keep = keep_encrypted,
 	};
 
 	return database_open_verified(d, fd, &o, e);
 }
 
 /* Count an unreadable value, and return true if it is the oldest. */
-static _Bool count_unreadable(struct key_check *c, const struct record *r)
+static bool count_unreadable(struct key_check *c, const struct record *r)
 {
 	if (c->unreadable++ > 0 && r->mod_revision >= c->first_revision)
-		return 0;
+		return false;
 	c->first_revision = r->mod_revision;
-	return 1;
+	return true;
 }
 
 static void blame_key(struct key_check *c,
@@ -50,7 +50,7 @@ static void blame_key(struct key_check *c,
 {
 	const struct encryption_config *all = &c->keys->config;
 	char name[ESCAPE_MAX];
-	_Bool listed = 0;
+	bool listed = false;
 
 	for (size_t i = 0; i < all->count; i++)
 		listed |= strcmp(all->keys[i].name, wanted->name) == 0 &&
@@ -71,12 +71,12 @@ static void check_plaintext(struct key_check *c, const struct record *r)
 
 /* Each cluster in a shared etcd has its own keys.  If one has the default
  * prefix, only its values are required to fit the keys. */
-static _Bool may_be_foreign(const struct key_check *c, const struct record *r)
+static bool may_be_foreign(const struct key_check *c, const struct record *r)
 {
 	struct etcd_prefix own;
 
 	if (!c->is_shared)
-		return 0;
+		return false;
 	etcd_prefix_init(&own, "/registry", NULL);
 	return !etcd_prefix_has(&own, r);
 }

@@ -21,15 +21,15 @@ enum { KEY_CHECK_TEXT = 400 };
 struct key_check {
 	const struct key_set *keys;
 	uint64_t readable, unreadable, unchecked;
-	_Bool is_shared;                /* the etcd has several clusters */
+	bool is_shared;                 /* the etcd has several clusters */
 	uint64_t foreign;               /* unchecked for that reason */
 	int64_t first_revision;         /* of the oldest unreadable value */
 	char problem[140];              /* why that value is unreadable */
 };
 
 /* Could the check of this database have any result but "unneeded"? */
-_Bool key_check_is_needed(const struct key_set *keys,
-                          const struct db_check_summary *sum);
+bool key_check_is_needed(const struct key_set *keys,
+                         const struct db_check_summary *sum);
 /* Open a view of the verified, decrypted snapshot `fd` that has only the values
  * to check.  Call database_close() even on failure. */
 int key_check_open(struct database *d, int fd, struct err *e) MUST_USE;

@@ -20,7 +20,7 @@ enum {
 struct key_search_source {
 	struct key_search_source *next;
 	struct key_set keys;
-	_Bool is_announced;
+	bool is_announced;
 	char label[];
 };
 
@@ -48,11 +48,11 @@ static int try_source(const struct request *q, struct key_search_source *from,
 	if (!from->is_announced)
 		notice_send(q->s->notice, "using the encryption keys in %s",
 		            escape_name(from->label, shown));
-	from->is_announced = 1;
+	from->is_announced = true;
 	return 1;
 }
 
-static _Bool was_tried(const struct key_search *s, const char *label)
+static bool was_tried(const struct key_search *s, const char *label)
 {
 	const struct key_search_source *from = s->sources;
 
@@ -61,7 +61,7 @@ static _Bool was_tried(const struct key_search *s, const char *label)
 	return from != NULL;
 }
 
-static _Bool has_keys(const struct buf *parts)
+static bool has_keys(const struct buf *parts)
 {
 	return parts[TAR_ENTRY_STATE].len + parts[TAR_ENTRY_NODE_FILES].len > 0;
 }
@@ -108,15 +108,15 @@ static int try_snapshot(const struct request *q, const struct catalog_entry *en,
 
 /* ---- choosing the snapshots ---- */
 
-static _Bool is_before(const struct catalog_entry *a,
-                       const struct catalog_entry *b)
+static bool is_before(const struct catalog_entry *a,
+                      const struct catalog_entry *b)
 {
 	return a->revision != b->revision ? a->revision < b->revision : a < b;
 }
 
 /* Return the next snapshot on one side of the value.  `last` may be NULL. */
 static const struct catalog_entry *
-next_neighbour(const struct request *q, _Bool later,
+next_neighbour(const struct request *q, bool later,
                const struct catalog_entry *last)
 {
 	const struct catalog *all = &q->set->snapshots;
@@ -140,7 +140,7 @@ static int try_neighbours(const struct request *q, struct err *e)
 	int rc = 0;
 
 	for (int i = 0; rc == 0 && i < 2 * NEIGHBOURS; i++) {
-		const _Bool later = i % 2 == 0;
+		const bool later = i % 2 == 0;
 		const struct catalog_entry *en =
 			next_neighbour(q, later, last[later]);
 

@@ -47,7 +47,7 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len)
 }
 
 void key_set_from_cluster(struct key_set *k, const struct buf *text,
-                          _Bool is_custom, const struct yaml_node *cluster_yml)
+                          bool is_custom, const struct yaml_node *cluster_yml)
 {
 	const struct yaml_node *api =
 		yaml_get(yaml_get(cluster_yml, "services"), "kube-api");
@@ -71,7 +71,7 @@ void key_set_from_cluster(struct key_set *k, const struct buf *text,
 
 struct search {
 	struct key_set *all;
-	_Bool has_api_server, has_invalid;
+	bool has_api_server, has_invalid;
 };
 
 /* Operators keep old copies of the file, which repeat most keys. */
@@ -146,7 +146,7 @@ static void load_cluster(struct key_set *k, const struct buf *parts)
 	struct buf own = BUF_INIT(BUF_MAX_STATE);
 	struct err why = ERR_INIT;      /* it may quote a key */
 	struct yaml *y = NULL;
-	_Bool is_custom;
+	bool is_custom;
 
 	if (state_keys_find(&parts[TAR_ENTRY_STATE], &own, &is_custom,
 	                    &why) < 0 ||
@@ -172,5 +172,5 @@ void key_set_from_snapshot(struct key_set *k, const struct buf *parts)
 		key_set_unknown(k, "the snapshot has neither node files nor a "
 		                "cluster state");
 	/* Unencrypted Secrets need no key from the backup. */
-	k->config.rejects_plaintext = 0;
+	k->config.rejects_plaintext = false;
 }

@@ -23,7 +23,7 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len);
 /* Load the keys of a managed cluster.  `text` and `is_custom` are from its
  * state (state_keys.h).  `text` and `cluster_yml` may be NULL. */
 void key_set_from_cluster(struct key_set *k, const struct buf *text,
-                          _Bool is_custom, const struct yaml_node *cluster_yml);
+                          bool is_custom, const struct yaml_node *cluster_yml);
 /* Load the keys of every EncryptionConfiguration among the node files. */
 void key_set_from_node_tar(struct key_set *k, const struct node_tar *t);
 void key_set_from_node_files(struct key_set *k, const struct buf *tar);

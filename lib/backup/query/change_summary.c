@@ -51,15 +51,15 @@ void change_summary_text(const struct change_summary *c, char *out, size_t size)
 	               c->ending ? " (being deleted)" : "");
 }
 
-_Bool change_summary_is_routine(const struct resource_key *n)
+bool change_summary_is_routine(const struct resource_key *n)
 {
 	return strcmp(n->resource, "leases") == 0 ||
 	       strcmp(n->resource, "masterleases") == 0 ||
 	       strcmp(n->resource, "events") == 0;
 }
 
-static _Bool row_is_routine(const struct revision *r, const void *value,
-                            size_t len)
+static bool row_is_routine(const struct revision *r, const void *value,
+                           size_t len)
 {
 	struct change_summary c;
 

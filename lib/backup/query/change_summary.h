@@ -10,8 +10,8 @@
 struct change_summary {
 	struct record record;
 	const char *verb;               /* "create", "update", "delete" */
-	_Bool ending;                   /* the object has a deletionTimestamp */
-	_Bool is_plain_key;             /* see selector_is_plain_key() */
+	bool ending;                    /* the object has a deletionTimestamp */
+	bool is_plain_key;              /* see selector_is_plain_key() */
 	struct resource_key names;      /* empty if the key is not an object */
 };
 
@@ -23,7 +23,7 @@ void change_summary_read(struct change_summary *out, const struct revision *r,
 void change_summary_text(const struct change_summary *c, char *out,
                          size_t size);
 /* Is it a lease renewal or an event, which Kubernetes writes all the time? */
-_Bool change_summary_is_routine(const struct resource_key *n);
+bool change_summary_is_routine(const struct resource_key *n);
 /* If the next change after `p` is routine, replace it with the first later one
  * that is not.  `p` stays as it is if there is none nearby, or on failure. */
 int change_summary_skip_routine(struct changelog_index *l,

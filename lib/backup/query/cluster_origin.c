@@ -8,17 +8,17 @@
 
 #define NODES "/registry/minions/"
 
-static _Bool has_prefix(const struct keyspace *v, size_t i, const char *prefix,
-                        struct record *out)
+static bool has_prefix(const struct keyspace *v, size_t i, const char *prefix,
+                       struct record *out)
 {
 	if (i >= v->count)
-		return 0;
+		return false;
 	keyspace_get(v, i, out);
 	return out->key_len >= strlen(prefix) &&
 	       memcmp(out->key, prefix, strlen(prefix)) == 0;
 }
 
-static _Bool has_keys(const struct keyspace *v, const char *prefix)
+static bool has_keys(const struct keyspace *v, const char *prefix)
 {
 	struct record r;
 
@@ -45,7 +45,7 @@ static size_t count_nodes(const struct keyspace *v, const char *text)
  * name. If that does not decide it, return both. */
 static unsigned k3s_or_rke2(const struct keyspace *v)
 {
-	const _Bool k3s = has_keys(v, "k3s/apiaddresses");
+	const bool k3s = has_keys(v, "k3s/apiaddresses");
 
 	if (k3s == has_keys(v, "rke2/apiaddresses"))
 		return CLUSTER_ORIGIN_K3S | CLUSTER_ORIGIN_RKE2;

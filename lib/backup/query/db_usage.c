@@ -118,7 +118,7 @@ static int on_leaf(void *arg, const struct page *p, struct scan_leaf *sum,
 	return 0;
 }
 
-static size_t on_edge(void *arg, const struct scan_leaf *sum, _Bool last,
+static size_t on_edge(void *arg, const struct scan_leaf *sum, bool last,
                       unsigned char *key)
 {
 	struct counter *n = arg;
@@ -130,7 +130,7 @@ static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 {
 	struct counter *n = arg;
 
-	if (db_check_open(&n->check, image_bytes, 1, n->spill_dir, e) < 0)
+	if (db_check_open(&n->check, image_bytes, true, n->spill_dir, e) < 0)
 		return -1;
 	n->check.scan.owner = (struct scan_owner){ on_leaf, on_edge, n };
 	return 0;

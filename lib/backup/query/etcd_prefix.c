@@ -28,7 +28,7 @@ void etcd_prefix_init(struct etcd_prefix *p, const char *option,
 	               option);
 }
 
-static _Bool is_below(const struct record *r, const char *prefix)
+static bool is_below(const struct record *r, const char *prefix)
 {
 	const size_t len = strlen(prefix);
 
@@ -38,7 +38,7 @@ static _Bool is_below(const struct record *r, const char *prefix)
 
 /* ---- finding the clusters ---- */
 
-_Bool etcd_prefix_is_marker(const struct record *r)
+bool etcd_prefix_is_marker(const struct record *r)
 {
 	const size_t len = sizeof(MARKER) - 1;
 
@@ -53,7 +53,7 @@ static int scan_marker(struct etcd_prefix *p, const struct record *r,
 	char prefix[ETCD_PREFIX_MAX];
 	struct object_meta meta;
 	struct object o;
-	_Bool is_namespace;
+	bool is_namespace;
 
 	/* A custom resource or another program can have such a key too. */
 	object_read(&o, r->value, r->value_len);
@@ -77,7 +77,7 @@ static int scan_marker(struct etcd_prefix *p, const struct record *r,
 int etcd_prefix_scan(struct etcd_prefix *p, const struct keyspace *v,
                      struct err *e)
 {
-	p->has_read_view = 1;
+	p->has_read_view = true;
 	for (size_t i = 0; i < v->count; i++) {
 		struct record r;
 
@@ -99,7 +99,7 @@ int etcd_prefix_scan_row(struct etcd_prefix *p, const struct record *r,
 
 	if (p == NULL)
 		return 0;
-	p->has_read_log = 1;
+	p->has_read_log = true;
 	if (etcd_prefix_is_marker(r))
 		return scan_marker(p, r, e);
 	if (r->value_len < 3 || memcmp(r->value, "k8s", 3) != 0)
@@ -143,7 +143,7 @@ static const char *find_only(const struct etcd_prefix *p, const char *uid)
 	return found;
 }
 
-_Bool etcd_prefix_is_ambiguous(const struct etcd_prefix *p)
+bool etcd_prefix_is_ambiguous(const struct etcd_prefix *p)
 {
 	return p != NULL && p->selected[0] == '\0' && p->known.count > 1;
 }
@@ -161,7 +161,7 @@ int etcd_prefix_select(struct etcd_prefix *p, struct err *e)
 	found = find_only(p, uid);
 	if (found != NULL) {
 		(void)snprintf(p->selected, sizeof(p->selected), "%s", found);
-		p->has_matched = 1;
+		p->has_matched = true;
 		notice_send(p->notice, "using --etcd-prefix %s, which matches "
 		            "the live cluster", found);
 		return 0;
@@ -176,19 +176,19 @@ int etcd_prefix_select(struct etcd_prefix *p, struct err *e)
 }
 
 /* The layout of a key also shows a nested prefix that is not known yet. */
-static _Bool has_longer_prefix(const struct etcd_prefix *p,
-                               const struct record *r)
+static bool has_longer_prefix(const struct etcd_prefix *p,
+                              const struct record *r)
 {
 	const size_t len = strlen(p->selected);
 
 	for (size_t i = 0; i < p->known.count; i++)
 		if (strlen(p->known.list[i].name) > len &&
 		    is_below(r, p->known.list[i].name))
-			return 1;
+			return true;
 	return resource_key_prefix_len(r->key, r->key_len) > len;
 }
 
-_Bool etcd_prefix_has(struct etcd_prefix *p, const struct record *r)
+bool etcd_prefix_has(struct etcd_prefix *p, const struct record *r)
 {
 	if (p == NULL || p->selected[0] == '\0')
 		return !etcd_prefix_is_ambiguous(p);
@@ -196,9 +196,9 @@ _Bool etcd_prefix_has(struct etcd_prefix *p, const struct record *r)
 		return strcmp(p->selected, OPENSHIFT_CORE) == 0 &&
 		       is_below(r, OPENSHIFT_OWN);
 	if (has_longer_prefix(p, r))
-		return 0;
-	p->has_matched = 1;
-	return 1;
+		return false;
+	p->has_matched = true;
+	return true;
 }
 
 int etcd_prefix_restrict(struct etcd_prefix *p, struct keyspace *v,

@@ -28,14 +28,14 @@ struct etcd_prefix {
 	char selected[ETCD_PREFIX_MAX]; /* without a final slash; "": none */
 	struct tally known;             /* the prefixes of the clusters */
 	struct strvec uids;             /* "UID PREFIX" */
-	_Bool has_matched, has_read_view, has_read_log;
+	bool has_matched, has_read_view, has_read_log;
 };
 
 /* `option` is the value of --etcd-prefix, or NULL. */
 void etcd_prefix_init(struct etcd_prefix *p, const char *option,
                       notice_fn notice);
 /* Can the key be that of kube-system?  A keyspace_filter must keep its row. */
-_Bool etcd_prefix_is_marker(const struct record *r);
+bool etcd_prefix_is_marker(const struct record *r);
 
 /* Record the clusters in a view, or the one that a row shows. */
 int etcd_prefix_scan(struct etcd_prefix *p, const struct keyspace *v,
@@ -43,12 +43,12 @@ int etcd_prefix_scan(struct etcd_prefix *p, const struct keyspace *v,
 int etcd_prefix_scan_row(struct etcd_prefix *p, const struct record *r,
                          struct err *e) MUST_USE;
 /* Are several clusters known, and none selected? */
-_Bool etcd_prefix_is_ambiguous(const struct etcd_prefix *p);
+bool etcd_prefix_is_ambiguous(const struct etcd_prefix *p);
 /* If so, select the live cluster, or fail with ERR_USAGE and list them.  The
  * live cluster is not looked for until a view has shown the UIDs. */
 int etcd_prefix_select(struct etcd_prefix *p, struct err *e) MUST_USE;
 /* Is the key selected?  None is while the prefix is ambiguous. */
-_Bool etcd_prefix_has(struct etcd_prefix *p, const struct record *r);
+bool etcd_prefix_has(struct etcd_prefix *p, const struct record *r);
 /* Scan `v`, select a prefix, and remove all other keys from `v`. */
 int etcd_prefix_restrict(struct etcd_prefix *p, struct keyspace *v,
                          struct err *e) MUST_USE;

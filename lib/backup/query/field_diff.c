@@ -42,7 +42,7 @@ static int compare_fields(struct walk *w, const struct json *a,
 
 	for (int i = 0; a != NULL && b != NULL && i < 2; i++) {
 		buf_clear(&w->text[i]);
-		json_print(both[i], &w->text[i], 0);
+		json_print(both[i], &w->text[i], false);
 		if (buf_check(&w->text[i], w->e) < 0)
 			return -1;
 	}
@@ -112,20 +112,20 @@ static size_t find_item(const struct json *list, const char *key,
 	return i;
 }
 
-static _Bool has_unique_names(const struct json *list, const char *key)
+static bool has_unique_names(const struct json *list, const char *key)
 {
 	if (json_count(list) > NAMED_ITEMS_MAX)
-		return 0;
+		return false;
 	for (size_t i = 0; i < json_count(list); i++) {
 		const char *name = name_at(list, i, key);
 
 		if (name[0] == '\0' || find_item(list, key, name) != i)
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool is_in_same_order(const struct json *a, const struct json *b)
+static bool is_in_same_order(const struct json *a, const struct json *b)
 {
 	size_t previous = 0;
 
@@ -135,10 +135,10 @@ static _Bool is_in_same_order(const struct json *a, const struct json *b)
 		if (k == json_count(b))
 			continue;
 		if (k < previous)
-			return 0;
+			return false;
 		previous = k;
 	}
-	return 1;
+	return true;
 }
 
 static int compare_item(struct walk *w, const char *key, const char *name,

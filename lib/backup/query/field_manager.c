@@ -73,15 +73,15 @@ static void read_json_entry(struct json_peek entry,
 
 /* Initialise the next entry.  If the list is already at its maximum, empty the
  * list and return false. */
-static _Bool prepare_entry(struct field_manager_list *l)
+static bool prepare_entry(struct field_manager_list *l)
 {
 	if (l->count == FIELD_MANAGER_ENTRIES) {
 		l->count = 0;
-		return 0;
+		return false;
 	}
 	l->marks[l->count] = (struct field_manager_mark){ .id = 0 };
 	l->names[l->count][0] = '\0';
-	return 1;
+	return true;
 }
 
 static void read_protobuf(struct field_manager_list *l, const struct object *o)
@@ -133,10 +133,10 @@ void field_manager_read(struct field_manager_list *out, const struct object *o)
 
 /* Return the name of the newest of the flagged entries, unless it ties. */
 static const char *newest(const struct field_manager_list *l,
-                          const _Bool *flagged)
+                          const bool *flagged)
 {
 	size_t best = l->count;
-	_Bool tied = 0;
+	bool tied = false;
 
 	for (size_t i = 0; i < l->count; i++) {
 		if (!flagged[i])
@@ -144,9 +144,9 @@ static const char *newest(const struct field_manager_list *l,
 		if (best == l->count ||
 		    l->marks[i].time_s > l->marks[best].time_s) {
 			best = i;
-			tied = 0;
+			tied = false;
 		} else if (l->marks[i].time_s == l->marks[best].time_s) {
-			tied = 1;
+			tied = true;
 		}
 	}
 	if (best == l->count || tied || l->names[best][0] == '\0')
@@ -155,29 +155,29 @@ static const char *newest(const struct field_manager_list *l,
 }
 
 /* A field set also shrinks when another client takes or removes a field. */
-static _Bool has_written(const struct field_manager_mark *m,
-                         const struct field_manager_mark *before, size_t count)
+static bool has_written(const struct field_manager_mark *m,
+                        const struct field_manager_mark *before, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (before[i].id == m->id)
 			return m->time_s != before[i].time_s ||
 			       m->fields_len > before[i].fields_len;
-	return 1;
+	return true;
 }
 
-static _Bool has_temporary(const struct field_manager_mark *marks, size_t count)
+static bool has_temporary(const struct field_manager_mark *marks, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
 		if (marks[i].is_temporary)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 const char *field_manager_changed(const struct field_manager_list *now,
                                   const struct field_manager_mark *before,
                                   size_t count)
 {
-	_Bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
+	bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
 
 	/* Lifeboat has only returned its fields to their old managers. */
 	if (has_temporary(before, count) &&
@@ -191,7 +191,7 @@ const char *field_manager_changed(const struct field_manager_list *now,
 const char *field_manager_since(const struct field_manager_list *now,
                                 int64_t time_ms)
 {
-	_Bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
+	bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
 
 	for (size_t i = 0; i < now->count; i++)
 		flagged[i] = now->marks[i].time_s > time_ms / 1000;

@@ -19,7 +19,7 @@ enum {
 struct field_manager_mark {
 	uint32_t id;                    /* a checksum of its identity */
 	uint32_t fields_len;            /* the size of its field set */
-	_Bool is_temporary;             /* it is that of undelete or revert */
+	bool is_temporary;              /* it is that of undelete or revert */
 	int64_t time_s;                 /* 0: none */
 };
 

@@ -37,8 +37,8 @@ static int split(struct lines *out, const char *text, struct err *e)
 	return 0;
 }
 
-static _Bool is_same(const struct line_diff_line *a,
-                     const struct line_diff_line *b)
+static bool is_same(const struct line_diff_line *a,
+                    const struct line_diff_line *b)
 {
 	return a->len == b->len &&
 	       (a->len == 0 || memcmp(a->text, b->text, a->len) == 0);
@@ -94,17 +94,17 @@ static int report(struct lines a, struct lines b, line_diff_fn fn, void *arg,
 				i++;
 				k++;
 			} else if (cell[width] >= cell[1]) {
-				fn(arg, 0, &a.at[i++]);
+				fn(arg, false, &a.at[i++]);
 			} else {
-				fn(arg, 1, &b.at[k++]);
+				fn(arg, true, &b.at[k++]);
 			}
 		}
 		free(table);
 	}
 	while (i < a.count)
-		fn(arg, 0, &a.at[i++]);
+		fn(arg, false, &a.at[i++]);
 	while (k < b.count)
-		fn(arg, 1, &b.at[k++]);
+		fn(arg, true, &b.at[k++]);
 	return 0;
 }
 

@@ -12,7 +12,7 @@ struct line_diff_line {
 	size_t number;                  /* in its own text, from 1 */
 };
 
-typedef void (*line_diff_fn)(void *arg, _Bool added,
+typedef void (*line_diff_fn)(void *arg, bool added,
                              const struct line_diff_line *line);
 
 /* Call `fn` for each removed and added line.  The list is the shortest one,

@@ -40,7 +40,7 @@ static void drop_version(char *word)
 
 /* Does the name belong to a built-in API group? The name of a custom resource
  * always includes its group. */
-static _Bool is_builtin(const char *resource)
+static bool is_builtin(const char *resource)
 {
 	const char *group = strchr(resource, '.');
 	const size_t n = group == NULL ? 0 : strlen(group);
@@ -49,12 +49,12 @@ static _Bool is_builtin(const char *resource)
 	       (n > 7 && strcmp(group + n - 7, ".k8s.io") == 0);
 }
 
-static _Bool is_well_known(const char *word)
+static bool is_well_known(const char *word)
 {
 	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
 		if (resource_key_matches(word, own[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void add_kind(struct selector *p, const char *word, size_t len)
@@ -64,7 +64,7 @@ static void add_kind(struct selector *p, const char *word, size_t len)
 	if (len == 0)
 		return;
 	if (p->n_kinds == SELECTOR_KINDS) {
-		p->overflow = 1;
+		p->overflow = true;
 		return;
 	}
 	p->n_kinds++;
@@ -117,13 +117,13 @@ const char *selector_key_prefix(const char *arg)
 	return NULL;
 }
 
-_Bool selector_has_maybe_key(const struct selector *p, const struct record *r)
+bool selector_has_maybe_key(const struct selector *p, const struct record *r)
 {
 	const size_t len = p->maybe_key == NULL ? 0 : strlen(p->maybe_key);
 
 	if (len == 0 || r->key_len < len ||
 	    memcmp(r->key, p->maybe_key, len) != 0)
-		return 0;
+		return false;
 	return r->key_len == len || r->key[len] == '/' ||
 	       r->key[len - 1] == '/';
 }
@@ -155,21 +155,21 @@ static int check_ambiguity(struct selector *p, const struct keyspace *v,
 /* ---- CustomResourceDefinitions ---- */
 
 /* Is the word in a list such as ["wg","wdg"]? */
-static _Bool lists(struct json_peek names, const char *key, const char *word)
+static bool lists(struct json_peek names, const char *key, const char *word)
 {
 	char quoted[210];
 	struct json_peek list;
 	const char *end;
 
 	if (!json_peek_member(names, key, &list))
-		return 0;
+		return false;
 	end = memchr(list.at, ']', (size_t)(list.end - list.at));
 	(void)snprintf(quoted, sizeof(quoted), "\"%s\"", word);
 	return end != NULL && memmem(list.at, (size_t)(end - list.at), quoted,
 	                             strlen(quoted)) != NULL;
 }
 
-static _Bool is_called(struct json_peek names, const char *word)
+static bool is_called(struct json_peek names, const char *word)
 {
 	static const char *const keys[] = { "plural", "singular", "kind" };
 	struct json_peek value;
@@ -180,7 +180,7 @@ static _Bool is_called(struct json_peek names, const char *word)
 			continue;
 		json_peek_text(value, text, sizeof(text));
 		if (strcasecmp(text, word) == 0)
-			return 1;
+			return true;
 	}
 	return lists(names, "shortNames", word) ||
 	       lists(names, "categories", word);
@@ -233,7 +233,7 @@ int selector_learn(struct selector *p, const struct keyspace *v,
 
 void selector_warn_encrypted(const struct selector *p, notice_fn notice)
 {
-	_Bool needs_crds = strcmp(p->word, "all") == 0;
+	bool needs_crds = strcmp(p->word, "all") == 0;
 
 	for (size_t i = 0; i < p->n_kinds; i++)
 		needs_crds |= !p->kinds[i].own && !p->kinds[i].custom &&
@@ -279,52 +279,52 @@ int selector_parse(struct selector *p, int argc, char **argv, const char *space,
 	return check_overflow(p, e);
 }
 
-static _Bool kind_means(const struct selector_kind *k, const char *resource)
+static bool kind_means(const struct selector_kind *k, const char *resource)
 {
 	return resource_key_matches(k->word, resource) &&
 	       !(is_builtin(resource) ? k->custom : k->own);
 }
 
-static _Bool has_kind(const struct selector *p, const char *resource)
+static bool has_kind(const struct selector *p, const char *resource)
 {
 	for (size_t i = 0; i < p->n_kinds; i++)
 		if (kind_means(&p->kinds[i], resource))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool selector_has(const struct selector *p, const struct record *r,
-                   struct resource_key *out)
+bool selector_has(const struct selector *p, const struct record *r,
+                  struct resource_key *out)
 {
-	_Bool is_object = resource_key_parse(out, r->key, r->key_len);
+	bool is_object = resource_key_parse(out, r->key, r->key_len);
 
 	/* A deletion has no value that could show what the key was. */
 	if (is_object && r->value_len > 0 && selector_is_plain_key(r)) {
 		resource_key_clear(out);
-		is_object = 0;
+		is_object = false;
 	}
 	if (p->prefix != NULL)
 		return r->key_len >= strlen(p->prefix) &&
 		       memcmp(r->key, p->prefix, strlen(p->prefix)) == 0;
 	if ((p->word[0] == '\0' && p->space == NULL) ||
 	    (p->accepts_keys && selector_has_maybe_key(p, r)))
-		return 1;
+		return true;
 	return is_object &&
 	       (p->word[0] == '\0' || has_kind(p, out->resource)) &&
 	       (p->space == NULL || strcmp(p->space, out->space) == 0) &&
 	       (p->name == NULL || strcmp(p->name, out->name) == 0);
 }
 
-_Bool selector_has_cluster_scoped(const struct selector *p,
-                                  const struct resource_key *n)
+bool selector_has_cluster_scoped(const struct selector *p,
+                                 const struct resource_key *n)
 {
-	const _Bool is_namespace = strcmp(n->resource, "namespaces") == 0;
+	const bool is_namespace = strcmp(n->resource, "namespaces") == 0;
 
 	if (p->prefix != NULL || p->space == NULL || n->resource[0] == '\0' ||
 	    n->space[0] != '\0')
-		return 0;
+		return false;
 	if (p->word[0] == '\0' ? !is_namespace : !has_kind(p, n->resource))
-		return 0;
+		return false;
 	if (p->name != NULL)
 		return strcmp(p->name, n->name) == 0;
 	return !is_namespace || strcmp(p->space, n->name) == 0;
@@ -332,30 +332,30 @@ _Bool selector_has_cluster_scoped(const struct selector *p,
 
 /* ---- unrecognized kinds ---- */
 
-_Bool selector_is_recognized(const struct selector *p, const struct keyspace *v)
+bool selector_is_recognized(const struct selector *p, const struct keyspace *v)
 {
 	struct record r;
 	struct resource_key n;
 
 	for (size_t i = 0; i < p->n_kinds; i++)
 		if (p->kinds[i].own && is_well_known(p->kinds[i].word))
-			return 1;
+			return true;
 	for (size_t i = 0; i < v->count; i++) {
 		keyspace_get(v, i, &r);
 		if (selector_has(p, &r, &n) || has_kind(p, n.resource))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void selector_note_kind(struct selector *p, const char *resource)
 {
 	for (size_t i = 0; i < p->n_kinds; i++)
 		if (!p->kinds[i].seen && kind_means(&p->kinds[i], resource))
-			p->kinds[i].seen = 1;
+			p->kinds[i].seen = true;
 }
 
-int selector_check_kinds(const struct selector *p, _Bool strict,
+int selector_check_kinds(const struct selector *p, bool strict,
                          notice_fn notice, struct err *e)
 {
 	const size_t n_own = sizeof(own) / sizeof(own[0]);
@@ -380,12 +380,12 @@ int selector_check_kinds(const struct selector *p, _Bool strict,
 
 /* ---- names ---- */
 
-_Bool selector_is_plain_key(const struct record *r)
+bool selector_is_plain_key(const struct record *r)
 {
 	struct object o;
 
 	if (resource_key_has_default_prefix(r->key, r->key_len))
-		return 0;
+		return false;
 	object_read(&o, r->value, r->value_len);
 	return o.form == OBJECT_OTHER;
 }
@@ -426,11 +426,11 @@ static void add_word(struct words *w, const char *word)
 
 /* Collect the names of the requested kind, or else all kinds. Returns true for
  * names. */
-static _Bool collect_candidates(const struct selector *p,
-                                const struct keyspace *v, struct words *w)
+static bool collect_candidates(const struct selector *p,
+                               const struct keyspace *v, struct words *w)
 {
 	struct selector kind = *p;
-	_Bool names = 0;
+	bool names = false;
 
 	kind.name = NULL;
 	for (int pass = 0; pass < 2 && !names; pass++)
@@ -442,7 +442,7 @@ static _Bool collect_candidates(const struct selector *p,
 			if (pass == 0 && p->name != NULL &&
 			    selector_has(&kind, &r, &n)) {
 				add_word(w, n.name);
-				names = 1;
+				names = true;
 			} else if (pass == 1 &&
 			           resource_key_parse(&n, r.key, r.key_len)) {
 				add_word(w, n.resource);
@@ -456,7 +456,7 @@ int selector_none(const struct selector *p, const struct keyspace *v,
 {
 	struct words *w = calloc(1, sizeof(*w));
 	const char *what = p->word[0] != '\0' ? p->word : "objects";
-	_Bool names;
+	bool names;
 
 	if (w == NULL)
 		return err_nomem(e);

@@ -14,9 +14,9 @@ enum { SELECTOR_KINDS = 256 };
 
 struct selector_kind {
 	char word[200];                 /* "deploy", "boats.example.org" */
-	_Bool own, custom;              /* built in, or a custom resource;
+	bool own, custom;               /* built in, or a custom resource;
 	                                 * neither is set if unknown */
-	_Bool seen;                     /* see selector_note_kind() */
+	bool seen;                      /* see selector_note_kind() */
 };
 
 struct selector {
@@ -25,22 +25,22 @@ struct selector {
 	/* expanded from `word` */
 	struct selector_kind kinds[SELECTOR_KINDS];
 	size_t n_kinds;
-	_Bool overflow;                 /* a kind did not fit */
-	_Bool has_encrypted_crds;       /* selector_learn() skipped a CRD */
+	bool overflow;                  /* a kind did not fit */
+	bool has_encrypted_crds;        /* selector_learn() skipped a CRD */
 	const char *name;               /* "web", or NULL */
 	const char *space;              /* namespace, or NULL: all */
 	/* Set these after parsing.  `maybe_key` is an argument such as
 	 * "config/db", which may be an etcd key instead of objects, or NULL. */
 	const char *maybe_key;
-	_Bool accepts_keys;             /* otherwise, such a key is an error */
-	_Bool has_keys, has_objects;    /* that match it, as far as known */
+	bool accepts_keys;              /* otherwise, such a key is an error */
+	bool has_keys, has_objects;     /* that match it, as far as known */
 };
 
 /* Return the key prefix if `arg` cannot name objects: "/KEY", "key:KEY" or
  * "A/B/C".  Otherwise, return NULL. */
 const char *selector_key_prefix(const char *arg);
 /* Is the key `p->maybe_key`, or below it? */
-_Bool selector_has_maybe_key(const struct selector *p, const struct record *r);
+bool selector_has_maybe_key(const struct selector *p, const struct record *r);
 /* Parse a key, "KINDS", "KINDS/NAME" or "KINDS" "NAME", starting at argv[0].
  * KINDS is written as for kubectl: "deploy", "pods,svc" or "all". */
 int selector_parse(struct selector *p, int argc, char **argv, const char *space,
@@ -56,26 +56,26 @@ int selector_learn(struct selector *p, const struct keyspace *v,
 void selector_warn_encrypted(const struct selector *p, notice_fn notice);
 /* Is one of the kinds a well-known one, or does `v` have a key of such a kind
  * or with the requested prefix? */
-_Bool selector_is_recognized(const struct selector *p,
-                             const struct keyspace *v);
+bool selector_is_recognized(const struct selector *p,
+                            const struct keyspace *v);
 /* Does the record match? `out` receives the parsed key, which is empty if the
  * key is not an object. */
-_Bool selector_has(const struct selector *p, const struct record *r,
-                   struct resource_key *out);
+bool selector_has(const struct selector *p, const struct record *r,
+                  struct resource_key *out);
 /* Match cluster-scoped objects in spite of a namespace filter: the Namespace
  * itself and, as in kubectl, objects whose kind was requested. */
-_Bool selector_has_cluster_scoped(const struct selector *p,
-                                  const struct resource_key *n);
+bool selector_has_cluster_scoped(const struct selector *p,
+                                 const struct resource_key *n);
 /* Record that `resource` occurs in the data being searched. */
 void selector_note_kind(struct selector *p, const char *resource);
 /* Warn about each requested kind that is not a well-known one and did not
  * occur.  If `strict`, a probable typo is ERR_MISSING instead. */
-int selector_check_kinds(const struct selector *p, _Bool strict,
+int selector_check_kinds(const struct selector *p, bool strict,
                          notice_fn notice, struct err *e) MUST_USE;
 /* Return true if the record is not a Kubernetes object, and is therefore shown
  * by its whole key. Outside the default registry prefix, a key such as
  * "/app/jobs/1" may only look like an object's, so the value decides. */
-_Bool selector_is_plain_key(const struct record *r);
+bool selector_is_plain_key(const struct record *r);
 /* Format the display name: "deployments/web", or the key of a non-object. */
 void selector_title(const struct record *r, const struct resource_key *n,
                     char *out, size_t size);

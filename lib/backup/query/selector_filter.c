@@ -8,31 +8,31 @@
 #include "util/base/str.h"
 #include "util/base/suggest.h"
 
-static _Bool has_prefix(const struct record *r, const char *prefix)
+static bool has_prefix(const struct record *r, const char *prefix)
 {
 	return r->key_len >= strlen(prefix) &&
 	       memcmp(r->key, prefix, strlen(prefix)) == 0;
 }
 
 /* Is the kind certainly a built-in one, and spelt correctly? */
-static _Bool is_certain(const struct selector_kind *k)
+static bool is_certain(const struct selector_kind *k)
 {
 	return k->own && strchr(k->word, '.') == NULL;
 }
 
 /* Can selector_learn() add custom resources to the selection? */
-static _Bool may_learn(const struct selector *p)
+static bool may_learn(const struct selector *p)
 {
 	for (size_t i = 0; i < p->n_kinds; i++)
 		if (!p->kinds[i].own)
-			return 1;
+			return true;
 	return strcmp(p->word, "all") == 0;
 }
 
 /* Decide how much to keep of an object whose kind may match the request. */
 static enum keyspace_keep keep_of_kind(const struct selector *p,
                                        const struct resource_key *n,
-                                       _Bool certain)
+                                       bool certain)
 {
 	if (p->space != NULL && n->space[0] != '\0' &&
 	    strcmp(p->space, n->space) != 0)
@@ -45,7 +45,7 @@ static enum keyspace_keep keep_by_kind(const struct selector *p,
                                        const struct resource_key *n)
 {
 	const char *resource = n->resource;
-	_Bool certain = 1, matches = 0;
+	bool certain = true, matches = false;
 
 	for (size_t i = 0; i < p->n_kinds; i++) {
 		certain &= is_certain(&p->kinds[i]);
@@ -54,7 +54,7 @@ static enum keyspace_keep keep_by_kind(const struct selector *p,
 	if (strchr(resource, '.') != NULL && may_learn(p)) {
 		if (str_has_prefix(resource, "customresourcedefinitions."))
 			return KEYSPACE_ROW;
-		matches = 1;
+		matches = true;
 	}
 	if (matches)
 		return keep_of_kind(p, n, certain);
@@ -62,18 +62,18 @@ static enum keyspace_keep keep_by_kind(const struct selector *p,
 	       ? KEYSPACE_KEY : KEYSPACE_DROP;
 }
 
-static _Bool shows_version(const struct resource_key *n)
+static bool shows_version(const struct resource_key *n)
 {
 	return strcmp(n->resource, "nodes") == 0 ||
 	       str_has_prefix(n->resource, "apiservices.");
 }
 
-static _Bool is_related(const struct selector *p, const struct resource_key *n)
+static bool is_related(const struct selector *p, const struct resource_key *n)
 {
 	/* `undelete A B /KEY` is first parsed as a kind and a name, and a key
 	 * can select objects of any namespace. */
 	if (p->name != NULL && p->name[0] == '/')
-		return 1;
+		return true;
 	return p->space == NULL || n->space[0] == '\0' ||
 	       strcmp(p->space, n->space) == 0 ||
 	       strcmp(n->resource, "services") == 0;

@@ -7,11 +7,11 @@
 #include "util/base/array.h"
 
 /* Return the index of `name`, or the index at which to insert it. */
-static size_t find(const struct tally *t, const char *name, _Bool *found)
+static size_t find(const struct tally *t, const char *name, bool *found)
 {
 	size_t low = 0, high = t->count;
 
-	*found = 0;
+	*found = false;
 	while (low < high && !*found) {
 		size_t mid = low + (high - low) / 2;
 		int c = strcmp(t->list[mid].name, name);
@@ -48,7 +48,7 @@ static int insert(struct tally *t, size_t at, const char *name, struct err *e)
 int tally_add(struct tally *t, const char *name, uint64_t bytes,
               struct err *e)
 {
-	_Bool found;
+	bool found;
 	size_t at = find(t, name, &found);
 
 	if (!found && insert(t, at, name, e) < 0)
@@ -60,7 +60,7 @@ int tally_add(struct tally *t, const char *name, uint64_t bytes,
 
 const struct tally_one *tally_find(const struct tally *t, const char *name)
 {
-	_Bool found;
+	bool found;
 	size_t at = find(t, name, &found);
 
 	return found ? &t->list[at] : NULL;

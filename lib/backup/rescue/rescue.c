@@ -166,8 +166,8 @@ int rescue_make_row(struct spill_arena *values, const struct record *record,
 	return rc;
 }
 
-_Bool rescue_looks_damaged(const unsigned char *copy,
-                           const unsigned char *original, size_t len)
+bool rescue_looks_damaged(const unsigned char *copy,
+                          const unsigned char *original, size_t len)
 {
 	size_t changed = 0;
 
@@ -190,9 +190,9 @@ void rescue_close_data(struct rescue_data *d)
 /* ---- the base ---- */
 
 /* Rank the sources whose state the final replay could start from. */
-static _Bool is_better_base(const struct rescue *r,
-                            const struct rescue_source *a,
-                            const struct rescue_source *b)
+static bool is_better_base(const struct rescue *r,
+                           const struct rescue_source *a,
+                           const struct rescue_source *b)
 {
 	const struct rescue_source *const both[2] = { a, b };
 	uint64_t ranks[2][6];
@@ -228,8 +228,8 @@ static struct rescue_source *choose_base(const struct rescue *r)
 	return best;
 }
 
-static _Bool has_same_auth(const struct rescue_state *a,
-                           const struct rescue_state *b)
+static bool has_same_auth(const struct rescue_state *a,
+                          const struct rescue_state *b)
 {
 	static const char key[] = "authRevision";
 	const struct mem_bucket_item *x, *y;
@@ -337,7 +337,7 @@ static int finish(struct rescue *r, struct err *e)
 	base->state.damaged |= disputed;
 	if (rescue_values(r, base, e) < 0 ||
 	    rescue_replay(r, base, &r->data, e) < 0 ||
-	    rescue_keys(r, &r->data.store, 0, &r->report.wrong_keys, e) < 0)
+	    rescue_keys(r, &r->data.store, false, &r->report.wrong_keys, e) < 0)
 		return -1;
 	rescue_doubt_result(r, base);
 	rescue_v2_warn(r);

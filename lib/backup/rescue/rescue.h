@@ -68,27 +68,27 @@ struct rescue_options {
 	const struct snapshot_file *stored;     /* more snapshots */
 	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */
-	_Bool include_doubtful;         /* see rescue_report.doubtful_count */
+	bool include_doubtful;          /* see rescue_report.doubtful_count */
 };
 
 /* Sources that do not contradict each other. */
 struct rescue_history {
-	_Bool *has_argument;            /* for each path, then each stored one
+	bool *has_argument;             /* for each path, then each stored one
 	                                 */
 	/* Of the newest files, without a replay of their WAL; 0: unknown. */
 	uint64_t revision, index;
 	int64_t modified_ms;
-	_Bool is_restored;              /* a WAL of it begins at a restore */
-	_Bool began_empty;              /* one begins with an empty cluster */
-	_Bool is_usable;                /* it has a state to start from */
-	_Bool is_separable;             /* its arguments have no other files */
+	bool is_restored;               /* a WAL of it begins at a restore */
+	bool began_empty;               /* one begins with an empty cluster */
+	bool is_usable;                 /* it has a state to start from */
+	bool is_separable;              /* its arguments have no other files */
 	struct buf reason;              /* why it is not an earlier one */
 };
 
 struct rescue_report {
 	enum rescue_verdict verdict;
 	/* It is uncertain only because writes after `revision` may be lost. */
-	_Bool lost_only_end;
+	bool lost_only_end;
 	uint64_t cluster_id;            /* 0: unknown */
 	uint64_t revision, keys;
 	uint64_t index;                 /* of the last applied Raft entry */
@@ -102,8 +102,8 @@ struct rescue_report {
 	/* Revisions whose rows are lost or guessed.  The last range ends at
 	 * REVISION_SET_END if the newest writes are among them. */
 	struct revision_set lost;
-	_Bool has_dispute;              /* sources differ in an intact row */
-	_Bool has_unconfirmed_zeros;    /* see zeroed_values.h */
+	bool has_dispute;               /* sources differ in an intact row */
+	bool has_unconfirmed_zeros;     /* see zeroed_values.h */
 	/* The rows and the keys that the WAL or a compaction contradicts. */
 	uint64_t wrong_values, wrong_keys;
 	uint64_t affected;              /* estimated keys that a loss affects */
@@ -165,11 +165,11 @@ void rescue_free(struct rescue *r);
 
 const char *rescue_verdict_word(enum rescue_verdict v);
 const char *rescue_verdict_text(const struct rescue_report *r);
-static inline _Bool rescue_has_loss(const struct rescue_report *r)
+static inline bool rescue_has_loss(const struct rescue_report *r)
 {
 	return r->verdict >= RESCUE_KEYS_MISSING;
 }
-static inline _Bool rescue_has_quorum(const struct rescue_report *r)
+static inline bool rescue_has_quorum(const struct rescue_report *r)
 {
 	return r->voters > 0 && r->intact_logs > r->voters / 2;
 }

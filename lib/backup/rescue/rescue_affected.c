@@ -171,7 +171,7 @@ static int offer_doubtful(struct rescue *r, struct err *e)
 		all = certain;
 		out->doubtful_omitted = 0;
 		out->verdict = RESCUE_UNCERTAIN;
-		out->lost_only_end = 0;
+		out->lost_only_end = false;
 		buf_puts(&out->losses, "the doubtful keys come from "
 		         "unreachable pages, older backups or the WAL\n");
 	}

@@ -122,7 +122,7 @@ void rescue_align_close(struct rescue *r)
 
 /* ---- anchors ---- */
 
-static _Bool precedes(const void *a, const void *b)
+static bool precedes(const void *a, const void *b)
 {
 	return by_id(a, b) < 0;
 }
@@ -151,8 +151,8 @@ static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
 	return 1;
 }
 
-_Bool rescue_align_keeps(const struct rescue *r, const struct record *p,
-                         uint64_t first, uint64_t last)
+bool rescue_align_keeps(const struct rescue *r, const struct record *p,
+                        uint64_t first, uint64_t last)
 {
 	const uint64_t id = fingerprint_of(r->seed, p->key, p->key_len);
 	const size_t at = position_of(&r->puts, id, first);
@@ -176,19 +176,19 @@ enum rescue_writers rescue_align_writers(const struct rescue *r,
 	                                                : RESCUE_ONE_WRITER;
 }
 
-_Bool rescue_align_entry(const struct rescue *r,
-                         const struct row_store_row *row, uint64_t *out_index)
+bool rescue_align_entry(const struct rescue *r,
+                        const struct row_store_row *row, uint64_t *out_index)
 {
 	return !row->tombstone &&
 	       rescue_align_writers(r, row, out_index) == RESCUE_ONE_WRITER;
 }
 
-static _Bool find_anchor(const struct rescue *r, const struct rescue_data *d,
-                         uint64_t before, uint64_t last, uint64_t distance,
-                         uint64_t *out_revision, uint64_t *out_index)
+static bool find_anchor(const struct rescue *r, const struct rescue_data *d,
+                        uint64_t before, uint64_t last, uint64_t distance,
+                        uint64_t *out_revision, uint64_t *out_index)
 {
 	size_t at = row_store_position(&d->known, revision_set_at(before));
-	_Bool found = 0;
+	bool found = false;
 
 	for (unsigned tried = 0; at > 0 && tried < ANCHOR_ROWS_MAX; tried++) {
 		const struct row_store_row *row = &d->known.rows[--at];
@@ -201,32 +201,32 @@ static _Bool find_anchor(const struct rescue *r, const struct rescue_data *d,
 			continue;
 		*out_revision = row->main;
 		*out_index = index;
-		found = 1;
+		found = true;
 		if (row->main + distance <= before)
 			break;
 	}
 	return found;
 }
 
-_Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
-                          uint64_t before, uint64_t last,
-                          uint64_t *out_revision, uint64_t *out_index)
+bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
+                         uint64_t before, uint64_t last,
+                         uint64_t *out_revision, uint64_t *out_index)
 {
 	return find_anchor(r, d, before, last, ANCHOR_DISTANCE, out_revision,
 	                   out_index);
 }
 
-_Bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
-                           uint64_t before, uint64_t *out_revision,
-                           uint64_t *out_index)
+bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
+                          uint64_t before, uint64_t *out_revision,
+                          uint64_t *out_index)
 {
 	return find_anchor(r, d, before, UINT64_MAX, 0, out_revision,
 	                   out_index);
 }
 
-_Bool rescue_align_is_anchor(const struct rescue *r,
-                             const struct rescue_data *d, uint64_t revision,
-                             uint64_t index)
+bool rescue_align_is_anchor(const struct rescue *r,
+                            const struct rescue_data *d, uint64_t revision,
+                            uint64_t index)
 {
 	uint64_t found = 0;
 
@@ -235,28 +235,28 @@ _Bool rescue_align_is_anchor(const struct rescue *r,
 	     at < d->known.count && d->known.rows[at].main == revision; at++)
 		if (rescue_align_entry(r, &d->known.rows[at], &found))
 			return found == index;
-	return 0;
+	return false;
 }
 
 /* Advance `*index` past the next `count` entries that may write. */
-static _Bool skip_writes(const struct raft_log *log, uint64_t count,
-                         uint64_t *index)
+static bool skip_writes(const struct raft_log *log, uint64_t count,
+                        uint64_t *index)
 {
 	while (count > 0) {
 		const struct raft_log_entry *entry =
 			raft_log_find(log, ++*index);
 
 		if (entry == NULL)
-			return 0;
+			return false;
 		count -= request_changes_data(entry->request, entry->len, NULL);
 	}
-	return 1;
+	return true;
 }
 
 /* Return whether the first anchor after the compaction revision is as many
  * writes after the entry `index` as it is revisions after the compaction. */
-static _Bool leads_to_anchor(const struct rescue *r,
-                             const struct rescue_data *d, uint64_t index)
+static bool leads_to_anchor(const struct rescue *r,
+                            const struct rescue_data *d, uint64_t index)
 {
 	size_t at = row_store_position(&d->known,
 	                               revision_set_at(d->compacted + 1));
@@ -270,11 +270,11 @@ static _Bool leads_to_anchor(const struct rescue *r,
 			return skip_writes(r->log, row->main - d->compacted,
 			                   &index) && index == anchor;
 	}
-	return 0;
+	return false;
 }
 
-_Bool rescue_align_compaction(const struct rescue *r,
-                              const struct rescue_data *d, uint64_t *out_index)
+bool rescue_align_compaction(const struct rescue *r,
+                             const struct rescue_data *d, uint64_t *out_index)
 {
 	size_t at =
 		row_store_position(&d->known, revision_set_at(d->compacted));
@@ -287,7 +287,7 @@ _Bool rescue_align_compaction(const struct rescue *r,
 			                   out_index) &&
 			       leads_to_anchor(r, d, *out_index);
 	}
-	return 0;
+	return false;
 }
 
 /* ---- leases ---- */
@@ -302,8 +302,8 @@ static uint64_t next_mention(const struct rescue_mentions *m, uint64_t id,
 	                                             : UINT64_MAX;
 }
 
-_Bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
-                                 uint64_t index)
+bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
+                                uint64_t index)
 {
 	return next_mention(&r->leases, lease, index) != UINT64_MAX;
 }
@@ -322,7 +322,7 @@ static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
 
 /* Return whether the entry `at` grants a lease during an alarm that has ended
  * by the entry `index`. */
-static _Bool seems_rejected(const struct rescue *r, uint64_t at, uint64_t index)
+static bool seems_rejected(const struct rescue *r, uint64_t at, uint64_t index)
 {
 	const uint64_t disarm = rescue_align_next_disarm(r, at);
 
@@ -393,7 +393,7 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 			return -1;
 	}
 	for (size_t i = 0; i < r->leases.count; i = end) {
-		_Bool changed = 0;
+		bool changed = false;
 
 		for (end = i; end < r->leases.count &&
 		     list[end].id == list[i].id; end++)

@@ -9,8 +9,8 @@ enum {
 
 /* Each etcd 3.4 member hashes a password with its own salt.  Such hashes differ
  * in most bytes, whereas damage changes few. */
-static _Bool is_same_user(const struct mem_bucket_item *a,
-                          const struct mem_bucket_item *b)
+static bool is_same_user(const struct mem_bucket_item *a,
+                         const struct mem_bucket_item *b)
 {
 	const struct protobuf_field hash =
 		protobuf_find(a->value, a->value_len, USER_PASSWORD);
@@ -18,18 +18,18 @@ static _Bool is_same_user(const struct mem_bucket_item *a,
 	size_t start, differing = 0;
 
 	if (a->value_len != b->value_len || hash.len == 0)
-		return 0;
+		return false;
 	start = (size_t)(hash.data - x);
 	for (size_t i = 0; i < a->value_len; i++) {
 		if ((i < start || i >= start + hash.len) && x[i] != y[i])
-			return 0;
+			return false;
 		differing += x[i] != y[i];
 	}
 	return differing >= SALTED_BYTES_MIN;
 }
 
-static _Bool is_same(const struct rescue_source *s,
-                     const struct rescue_source *t, enum rescue_bucket b)
+static bool is_same(const struct rescue_source *s,
+                    const struct rescue_source *t, enum rescue_bucket b)
 {
 	const struct mem_bucket *x = &s->state.buckets[b];
 	const struct mem_bucket *y = &t->state.buckets[b];
@@ -42,15 +42,15 @@ static _Bool is_same(const struct rescue_source *s,
 		    (page_key_cmp(p->value, p->value_len, q->value,
 		                  q->value_len) != 0 &&
 		     !(b == RESCUE_USERS && is_same_user(p, q))))
-			return 0;
+			return false;
 	}
 	return x->n == y->n;
 }
 
 /* A replay never changes these buckets, so two sources must have the same ones
  * if they were at the same index at any time. */
-static _Bool can_vote(const struct rescue_source *s,
-                      const struct rescue_source *base, enum rescue_bucket b)
+static bool can_vote(const struct rescue_source *s,
+                     const struct rescue_source *base, enum rescue_bucket b)
 {
 	return s->has_state && s->kind != RESCUE_EMPTY &&
 	       (s->state.damaged & 1u << b) == 0 &&
@@ -84,7 +84,7 @@ static int vote(struct rescue *r, struct rescue_source *base,
 {
 	const struct rescue_source *best = NULL;
 	unsigned most = 0;
-	_Bool tied = 0;
+	bool tied = false;
 
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
@@ -94,13 +94,13 @@ static int vote(struct rescue *r, struct rescue_source *base,
 		if (votes > most) {
 			best = s;
 			most = votes;
-			tied = 0;
+			tied = false;
 		} else if (votes > 0 && votes == most && !is_same(s, best, b)) {
-			tied = 1;
+			tied = true;
 		}
 	}
 	if (b == RESCUE_USERS && most < 2 && base->state.buckets[b].n > 0)
-		r->auth_unconfirmed = 1;
+		r->auth_unconfirmed = true;
 	if (best == NULL || (!tied && is_same(best, base, b)))
 		return 0;
 	/* The wrong settings may be what let the replay go further. */

@@ -68,7 +68,7 @@ static int read_source(struct rescue *r, struct rescue_source *s,
 	struct rescue_input *in = rescue_input_current(r);
 
 	s->weight = RESCUE_CHECKED;
-	s->verified = s->identified = 1;
+	s->verified = s->identified = true;
 	s->state.revision = s->after = head->after;
 	s->after_crc = head->after_crc;
 	in->cluster_id = head->cluster_id;

@@ -4,7 +4,7 @@
 #include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 
-static _Bool is_unrelated(const struct rescue_source *s)
+static bool is_unrelated(const struct rescue_source *s)
 {
 	return s->differed > 0 && s->agreed == 0;
 }
@@ -41,8 +41,8 @@ static int find_member(const struct rescue *r, struct rescue_source *s,
 
 /* Another history has entries with the same indexes, so a WAL that the database
  * did not come with must reproduce its last rows. */
-static _Bool has_foreign_log(const struct rescue *r,
-                             const struct rescue_source *s)
+static bool has_foreign_log(const struct rescue *r,
+                            const struct rescue_source *s)
 {
 	const struct rescue_input *in = &r->inputs[s->input];
 	const struct rescue_input *chosen = r->log_input;
@@ -87,7 +87,7 @@ static int check_related(struct rescue *r, struct err *e)
 /* A database that ends before its compaction is taken to be at that revision.
  * Its last changes were deletions, or else a stale page hides the later rows.
  */
-static _Bool has_inferred_end(const struct rescue_source *s)
+static bool has_inferred_end(const struct rescue_source *s)
 {
 	return rescue_is_member(s) && s->own_revision < s->compacted;
 }
@@ -95,9 +95,9 @@ static _Bool has_inferred_end(const struct rescue_source *s)
 /* Return whether `w` has a row after the end of `s`, from an entry that `s` has
  * applied.  Rows that were replayed onto a member do not count: if it has lost
  * a key, it accepts requests that etcd rejected. */
-static _Bool has_hidden_row(const struct rescue *r,
-                            const struct rescue_source *w,
-                            const struct rescue_source *s)
+static bool has_hidden_row(const struct rescue *r,
+                           const struct rescue_source *w,
+                           const struct rescue_source *s)
 {
 	const struct revision from = revision_set_at(s->state.revision + 1);
 
@@ -111,12 +111,12 @@ static _Bool has_hidden_row(const struct rescue *r,
 		if (rescue_align_entry(r, row, &index))
 			return index <= s->own_index;
 	}
-	return 0;
+	return false;
 }
 
 /* Return whether `s`, which the WAL leads to `end`, lacks revisions. */
-static _Bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
-                          const struct rescue_state *end)
+static bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
+                         const struct rescue_state *end)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
@@ -124,21 +124,21 @@ static _Bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
 		if (rescue_has_own_replay(w) && w->state.index == end->index &&
 		    w->state.revision > end->revision &&
 		    has_hidden_row(r, w, s))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return whether the replay took an old database through the WAL of a later
  * one, with another result.  One damaged key is enough for that, so the result
  * is neither another history nor a second opinion. */
-static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
+static bool went_astray(const struct rescue *r, const struct rescue_source *s)
 {
 	const struct rescue_input *in = &r->inputs[s->input];
 
 	if (s->kind != RESCUE_DATABASE || in->log == NULL ||
 	    s->own_index > in->log->last_index)
-		return 0;
+		return false;
 	for (size_t i = 0; i < r->input_count; i++) {
 		const struct rescue_source *later = r->inputs[i].source;
 
@@ -146,20 +146,20 @@ static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
 		    later->own_index <= s->state.index &&
 		    rescue_relation(r, in, &r->inputs[i])->is_disjoint &&
 		    rescue_rows_compare(s, later) != NULL)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A replay from a state that is ahead of its index accepts puts that etcd
  * rejected.  It must not outvote the rows that etcd wrote.  The replay of a
  * member is left to rescue_history_recheck(). */
-static _Bool is_refuted(const struct rescue *r, const struct rescue_source *s)
+static bool is_refuted(const struct rescue *r, const struct rescue_source *s)
 {
 	for (size_t i = 0; !s->has_own_log && i < r->source_count; i++)
 		if (rescue_rows_refute(s, r->sources[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Exchange the rows and the state of `s` with those of its replay, unless
@@ -171,9 +171,9 @@ static int keep_replay(const struct rescue *r, struct rescue_source *s,
 
 	next.rows = d->known;
 	next.state = d->state;
-	next.derived = next.has_end = 1;
+	next.derived = next.has_end = true;
 	next.aligned = d->aligned;
-	next.end_unsure = 0;
+	next.end_unsure = false;
 	if (d->state.index > r->log_committed)
 		next.uncommitted = d->state.index - r->log_committed;
 	if (s->kind == RESCUE_SNAPSHOT && d->aligned)
@@ -216,7 +216,7 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
 		return -1;
 	s->weight = RESCUE_CHECKED;
-	s->verified = s->identified = s->has_state = s->has_end = 1;
+	s->verified = s->identified = s->has_state = s->has_end = true;
 	s->state.revision = 1;
 	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
 	     sizeof(copied[0]); i++)
@@ -250,42 +250,42 @@ static int survey(struct rescue *r, struct err *e)
 }
 
 /* Return whether a member's database has exactly the rows of the WAL. */
-static _Bool has_logged_member(const struct rescue *r)
+static bool has_logged_member(const struct rescue *r)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
 		if (rescue_is_member(s) && s->derived && s->own_revision > 1 &&
 		    s->agreed > 0 && s->outvoted == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return whether a member has data that its WAL does not explain.  The cluster
  * may have been started from a copied database, or --force-new-cluster may have
  * discarded entries that the member had already applied.  Both add revisions;
  * without those, a member that differs from another one is merely damaged. */
-static _Bool has_unlogged_rows(const struct rescue *r,
-                               const struct rescue_source *empty)
+static bool has_unlogged_rows(const struct rescue *r,
+                              const struct rescue_source *empty)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
-		const _Bool is_ahead = s->state.revision >
-		                       empty->state.revision;
+		const bool is_ahead = s->state.revision >
+		                      empty->state.revision;
 
 		if (!rescue_is_member(s) || !s->has_own_log || s->outvoted == 0)
 			continue;
 		if (is_ahead && r->log->has_discarded)
-			return 1;
+			return true;
 		if (rescue_rows_compare(s, empty) != NULL &&
 		    (is_ahead || !has_logged_member(r)))
-			return 1;
+			return true;
 	}
 	return is_unrelated(empty);
 }
 
-static int derive_some(struct rescue *r, _Bool inferred_end, struct err *e)
+static int derive_some(struct rescue *r, bool inferred_end, struct err *e)
 {
 	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
 		struct rescue_source *s = r->sources[i];
@@ -301,7 +301,7 @@ static int derive_some(struct rescue *r, _Bool inferred_end, struct err *e)
 static int derive_all(struct rescue *r, struct err *e)
 {
 	rescue_close_data(&r->data);
-	if (derive_some(r, 0, e) < 0 || derive_some(r, 1, e) < 0 ||
+	if (derive_some(r, false, e) < 0 || derive_some(r, true, e) < 0 ||
 	    rescue_history_recheck(r, e) < 0)
 		return -1;
 	rescue_doubt_compactions(r);

@@ -13,8 +13,8 @@
 #define OTHER_MEMBERS "have different members, as after --force-new-cluster"
 
 /* Damage to the start of a WAL leaves its cluster ID unknown. */
-static _Bool have_other_cluster_ids(const struct rescue_input *a,
-                                    const struct rescue_input *b)
+static bool have_other_cluster_ids(const struct rescue_input *a,
+                                   const struct rescue_input *b)
 {
 	return a->cluster_id != 0 && b->cluster_id != 0 &&
 	       a->cluster_id != b->cluster_id;
@@ -22,7 +22,7 @@ static _Bool have_other_cluster_ids(const struct rescue_input *a,
 
 /* ---- databases and snapshots ---- */
 
-static _Bool has_position(const struct rescue_source *s)
+static bool has_position(const struct rescue_source *s)
 {
 	return s != NULL && s->has_state && s->has_end && !s->end_unsure &&
 	       !s->corrupt && s->compacted <= s->own_revision &&
@@ -35,8 +35,8 @@ static struct timeline_position position_of(const struct rescue_source *s)
 }
 
 /* etcd never forgets that it has removed a member. */
-static _Bool forgot_removal(const struct rescue_source *earlier,
-                            const struct rescue_source *later)
+static bool forgot_removal(const struct rescue_source *earlier,
+                           const struct rescue_source *later)
 {
 	const struct mem_bucket *removed =
 		&earlier->state.buckets[RESCUE_REMOVED];
@@ -44,13 +44,13 @@ static _Bool forgot_removal(const struct rescue_source *earlier,
 		&later->state.buckets[RESCUE_MEMBERS];
 
 	if (later->state.revision <= earlier->state.revision)
-		return 0;
+		return false;
 	for (size_t i = 0; i < removed->n; i++)
 		if (rescue_is_removed(&earlier->state, &removed->items[i]) &&
 		    mem_bucket_find(members, removed->items[i].key,
 		                    removed->items[i].key_len) != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static const char *compare_states(const struct rescue_source *a,
@@ -68,8 +68,8 @@ static const char *compare_states(const struct rescue_source *a,
 /* Return whether `stored` has more revisions than the replay of `s` leaves room
  * for.  In a vote, `s` would deny them.  A stale page may hide rows of `s`
  * unless the WAL has confirmed its end. */
-static _Bool outruns_replay(const struct rescue_source *stored,
-                            const struct rescue_source *s)
+static bool outruns_replay(const struct rescue_source *stored,
+                           const struct rescue_source *s)
 {
 	const struct timeline_position
 		end = { s->state.revision, s->state.index - s->uncommitted },
@@ -93,8 +93,8 @@ const char *rescue_compare_replayed(const struct rescue_source *a,
 
 /* A WAL that begins with the cluster has every put, so it can stand in for a
  * database that is missing or damaged. */
-static _Bool lacks_puts(const struct rescue_input *in,
-                        const struct rescue_source *s)
+static bool lacks_puts(const struct rescue_input *in,
+                       const struct rescue_source *s)
 {
 	const struct raft_log *log = in->log;
 
@@ -117,8 +117,8 @@ static uint64_t committed_in(const struct rescue_input *in)
 
 /* No parent checks the root page of the rows.  A stale one leaves too few
  * revisions for the index.  If the member has a WAL, the WALs are compared. */
-_Bool rescue_compare_hides_end(const struct rescue_input *in,
-                               const struct rescue_input *other)
+bool rescue_compare_hides_end(const struct rescue_input *in,
+                              const struct rescue_input *other)
 {
 	const struct rescue_source *s = in->source, *later = other->source;
 
@@ -133,21 +133,21 @@ _Bool rescue_compare_hides_end(const struct rescue_input *in,
 
 /* ---- timelines ---- */
 
-static _Bool is_resumed(const struct rescue *r, struct timeline_id earlier,
-                        struct timeline_id later)
+static bool is_resumed(const struct rescue *r, struct timeline_id earlier,
+                       struct timeline_id later)
 {
 	for (size_t i = 0; i < r->input_count; i++)
 		if (timeline_is_same(r->inputs[i].timeline, later) &&
 		    r->inputs[i].resumed == earlier.number)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* The origin of a restore is the last state of one timeline, and the first of
  * the next. */
-static _Bool is_abandoned(const struct rescue *r,
-                          const struct rescue_input *earlier,
-                          const struct rescue_input *later)
+static bool is_abandoned(const struct rescue *r,
+                         const struct rescue_input *earlier,
+                         const struct rescue_input *later)
 {
 	return timeline_precedes(earlier->timeline, later->timeline) &&
 	       !rescue_is_origin(earlier) &&
@@ -173,7 +173,7 @@ static const struct rescue_input *find_head(const struct rescue *r,
 
 /* Return whether the WAL ends before its own database, or is damaged before its
  * first write.  Its end then says nothing about the member. */
-static _Bool is_cut_off(const struct rescue_input *in)
+static bool is_cut_off(const struct rescue_input *in)
 {
 	return committed_in(in) > in->log->last_index ||
 	       (in->log->damaged_end &&
@@ -182,12 +182,12 @@ static _Bool is_cut_off(const struct rescue_input *in)
 
 /* Return whether the newest WALs of most members of `later` end before an entry
  * that it has committed. */
-static _Bool outruns_quorum(const struct rescue *r,
-                            const struct rescue_input *later)
+static bool outruns_quorum(const struct rescue *r,
+                           const struct rescue_input *later)
 {
 	const struct mem_bucket *members = later->source != NULL
 		? &later->source->state.buckets[RESCUE_MEMBERS] : NULL;
-	const _Bool is_listed = members != NULL && members->n > 0;
+	const bool is_listed = members != NULL && members->n > 0;
 	size_t given = 0, behind = 0;
 
 	for (size_t i = 0; i < r->input_count; i++) {
@@ -206,16 +206,16 @@ static _Bool outruns_quorum(const struct rescue *r,
 
 /* Until its first write, a restored etcd has no row that distinguishes its own
  * change logs from those of the history that the restore has abandoned. */
-static _Bool continues_abandoned(const struct rescue *r,
-                                 const struct rescue_input *in,
-                                 const struct rescue_input *later)
+static bool continues_abandoned(const struct rescue *r,
+                                const struct rescue_input *in,
+                                const struct rescue_input *later)
 {
 	const struct raft_log *log;
 
 	if (in->log == NULL || in->source == NULL || !in->source->has_state ||
 	    later->source == NULL || later->source->kind != RESCUE_CHANGES ||
 	    later->source->state.revision <= in->source->state.revision)
-		return 0;
+		return false;
 	log = find_head(r, in)->log;
 	return log->restored_index > 0 && log->faults == 0 &&
 	       rescue_match_first_write(log) == NULL;
@@ -248,8 +248,8 @@ static const char *compare_directly(const struct rescue *r,
 }
 
 /* Return whether the source of `x` is a state of the same cluster as `in`. */
-static _Bool is_state_of(const struct rescue *r, const struct rescue_input *x,
-                         const struct rescue_input *in)
+static bool is_state_of(const struct rescue *r, const struct rescue_input *x,
+                        const struct rescue_input *in)
 {
 	return x == in || rescue_relation(r, x, in)->overlaps ||
 	       (x->log == NULL && in->log != NULL &&
@@ -261,7 +261,7 @@ static _Bool is_state_of(const struct rescue *r, const struct rescue_input *x,
  * cluster that was restored from `later` has them in the opposite order. */
 static int links(const struct rescue *r, const struct rescue_input *x,
                  const struct raft_log *log, const struct rescue_input *later,
-                 _Bool *out, struct err *e)
+                 bool *out, struct err *e)
 {
 	const struct row_store_list *rows = &x->source->rows;
 	size_t at = 0;
@@ -295,13 +295,13 @@ static int links(const struct rescue *r, const struct rescue_input *x,
  * copy, or else a restore began it.  Only in the first two cases can `later`
  * have rows that it wrote. */
 static int missed_restore(const struct rescue *r, const struct rescue_input *in,
-                          const struct rescue_input *later, _Bool *out,
+                          const struct rescue_input *later, bool *out,
                           struct err *e)
 {
 	const struct rescue_input *head;
-	_Bool has_row = 0;
+	bool has_row = false;
 
-	*out = 0;
+	*out = false;
 	if (in->log == NULL)
 		return 0;
 	head = find_head(r, in);
@@ -326,8 +326,8 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 }
 
 /* A member stops when it is removed, so its WAL cannot begin after that. */
-static _Bool outlives_removal(const struct raft_log *own,
-                              const struct raft_log *other)
+static bool outlives_removal(const struct raft_log *own,
+                             const struct raft_log *other)
 {
 	const uint64_t removal = raft_roles_removal(other, own->member_id);
 
@@ -335,7 +335,7 @@ static _Bool outlives_removal(const struct raft_log *own,
 	       own->entries[0].index > removal;
 }
 
-static _Bool ends_before(const struct raft_log *a, const struct raft_log *b)
+static bool ends_before(const struct raft_log *a, const struct raft_log *b)
 {
 	return b->count > 0 && a->last_index < b->entries[0].index;
 }
@@ -365,7 +365,7 @@ int rescue_compare(const struct rescue *r, const struct rescue_input *a,
                    const struct rescue_input *b, const char **out,
                    struct err *e)
 {
-	_Bool missed = 0;
+	bool missed = false;
 
 	*out = compare_directly(r, a, b);
 	if (*out != NULL)

@@ -72,7 +72,7 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 
 	s->origin = RESCUE_COPY;
 	d.in.identity = r->options->identity;
-	d.in.reports_losses = 1;
+	d.in.reports_losses = true;
 	rc = database_load_file(&d, f, ignore_notice, e);
 	if (rc == 0)
 		rc = database_check(&d, e);
@@ -88,7 +88,7 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 		err_join_hints(e);
 		buf_printf(&r->report.warnings, "%s\n", e->text);
 		*e = (struct err)ERR_INIT;
-		s->corrupt = 1;
+		s->corrupt = true;
 		rc = read_manifest(r, s, d.in.fd, e);
 	}
 	if (rc == 0)

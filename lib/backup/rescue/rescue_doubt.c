@@ -22,7 +22,7 @@ void rescue_doubt_stale(struct rescue *r, struct rescue_source *s)
 	buf_printf(&r->report.warnings, "%s has a stale page, which hides its "
 	           "newest rows\n", s->name);
 	buf_printf(&r->report.outvoted, "%s\n", s->name);
-	s->has_end = 0;
+	s->has_end = false;
 	s->finished = s->covered.count = 0;
 }
 
@@ -62,7 +62,7 @@ static void discard(struct rescue *r, struct rescue_source *s)
 	buf_printf(&r->report.warnings, "%s was not used, because its "
 	           "compaction revision %" PRIu64 " is damaged\n", s->name,
 	           s->compacted);
-	s->has_state = s->has_end = 0;
+	s->has_state = s->has_end = false;
 	s->compacted = s->finished = 0;
 	s->rows.count = s->covered.count = 0;
 }
@@ -88,36 +88,36 @@ void rescue_doubt_compactions(struct rescue *r)
 
 /* ---- the result ---- */
 
-static _Bool has_other_member(const struct rescue *r,
-                              const struct rescue_source *s)
+static bool has_other_member(const struct rescue *r,
+                             const struct rescue_source *s)
 {
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i] != s && r->sources[i]->has_state &&
 		    rescue_is_member(r->sources[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* A compaction can leave a source of another cluster no row to differ in. */
-static _Bool may_be_foreign(const struct rescue *r,
-                            const struct rescue_source *base)
+static bool may_be_foreign(const struct rescue *r,
+                           const struct rescue_source *base)
 {
 	if ((base->identified && r->log_count > 0) || base->related ||
 	    base->is_origin || base->continues_member || r->data.aligned)
-		return 0;
+		return false;
 	return has_other_member(r, base) ||
 	       (r->log_count > 0 && base->own_index > r->log->last_index);
 }
 
 /* A restore resets the Raft index, but not the revision.  If no member could be
  * replayed, then the later revisions may be in the WAL alone. */
-static _Bool precedes_restore(const struct rescue *r,
-                              const struct rescue_source *base)
+static bool precedes_restore(const struct rescue *r,
+                             const struct rescue_source *base)
 {
-	_Bool replayed = 0;
+	bool replayed = false;
 
 	if (base->origin != RESCUE_COPY)
-		return 0;
+		return false;
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
@@ -125,7 +125,7 @@ static _Bool precedes_restore(const struct rescue *r,
 			continue;
 		if (s->state.index < base->own_index &&
 		    s->state.revision > base->state.revision)
-			return 1;
+			return true;
 		replayed = replayed || s->derived;
 	}
 	return !replayed && !base->continues_member &&
@@ -133,21 +133,21 @@ static _Bool precedes_restore(const struct rescue *r,
 	       r->log->last_index < base->own_index;
 }
 
-static _Bool is_in_own_log(const struct rescue *r,
-                           const struct rescue_source *s)
+static bool is_in_own_log(const struct rescue *r,
+                          const struct rescue_source *s)
 {
 	for (size_t i = 0; s->origin != 0 && i < r->log_count; i++)
 		if (r->logs[i].log.member_id == s->origin &&
 		    r->logs[i].log.last_index >= s->own_index)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* etcd 3.4 stores no term, so its database does not show whether it has applied
  * the uncommitted entries of the WAL, or those of a later leader.  A single
  * database that matches the WAL is taken to be the WAL's own. */
-static _Bool may_have_other_entries(const struct rescue *r,
-                                    const struct rescue_source *s)
+static bool may_have_other_entries(const struct rescue *r,
+                                   const struct rescue_source *s)
 {
 	return s->has_state && s->own_index > r->log_committed &&
 	       !rescue_stores_term(&s->state) &&

@@ -22,7 +22,7 @@ struct gatherer {
 
 /* ---- gathering ---- */
 
-static _Bool is_known(const struct rescue_data *d, struct revision at)
+static bool is_known(const struct rescue_data *d, struct revision at)
 {
 	const size_t i = row_store_position(&d->known, at);
 
@@ -48,7 +48,7 @@ static int add_gap(struct gatherer *g, struct revision to, struct err *e)
 }
 
 static int add_row(struct gatherer *g, struct row_store_row row,
-                   _Bool follows_previous, struct err *e)
+                   bool follows_previous, struct err *e)
 {
 	const struct revision at = row_store_revision(&row);
 
@@ -71,7 +71,7 @@ static int on_item(void *arg, const struct page *p, const struct page_item *it,
 	struct row_store_row row;
 
 	if (rescue_salvage_row(p, it, &row))
-		return add_row(g, row, 1, e);
+		return add_row(g, row, true, e);
 	g->next = revision_set_at(0);
 	return 0;
 }
@@ -149,8 +149,8 @@ static void settle_rows(struct gatherer *g)
 }
 
 /* A buried row must not hide a key that the result has for certain. */
-static _Bool is_wanted(const struct row_store *result,
-                       const struct row_store_row *row, uint64_t floor)
+static bool is_wanted(const struct row_store *result,
+                      const struct row_store_row *row, uint64_t floor)
 {
 	const struct record r = row_store_record(row);
 	const struct row_store_row *last =
@@ -195,5 +195,5 @@ int rescue_doubtful(struct rescue *r, struct row_store *out, struct err *e)
 	free(g.gaps);
 	if (rc < 0)
 		return -1;
-	return rescue_keys(r, out, 1, &corrected, e);
+	return rescue_keys(r, out, true, &corrected, e);
 }

@@ -28,7 +28,7 @@ static enum raft_role role_of(const struct rescue *r,
 	       ? RAFT_ROLE_LEARNER : RAFT_ROLE_VOTER;
 }
 
-static _Bool is_voter(const struct rescue *r, uint64_t member_id)
+static bool is_voter(const struct rescue *r, uint64_t member_id)
 {
 	const struct mem_bucket_item *member =
 		rescue_find_member(&r->members, member_id);
@@ -76,8 +76,8 @@ static unsigned count_founders(const struct rescue *r)
 
 /* ---- their WALs ---- */
 
-static _Bool may_belong_to(const struct rescue_log *l,
-                           const struct rescue_source *s)
+static bool may_belong_to(const struct rescue_log *l,
+                          const struct rescue_source *s)
 {
 	return s->origin == l->log.member_id ||
 	       (l->is_unmatched && s->origin == 0);
@@ -85,33 +85,33 @@ static _Bool may_belong_to(const struct rescue_log *l,
 
 /* Of several copies of a member's WAL, the newest counts.  None counts if one
  * has a damaged end, because that one may have been the newest. */
-static _Bool represents_member(const struct rescue *r, size_t n)
+static bool represents_member(const struct rescue *r, size_t n)
 {
 	const struct raft_log *log = &r->logs[n].log;
 
 	for (size_t i = 0; i < r->log_count; i++)
 		if (!r->logs[i].is_copy && r->logs[i].log.damaged_end &&
 		    r->logs[i].log.member_id == log->member_id)
-			return 0;
+			return false;
 	return rescue_wal_newest(r, log) == log;
 }
 
-static _Bool is_intact_log(const struct rescue *r, size_t n)
+static bool is_intact_log(const struct rescue *r, size_t n)
 {
 	const struct raft_log *log = &r->logs[n].log;
 
 	if (!represents_member(r, n))
-		return 0;
+		return false;
 	/* A member that starts with an empty data directory gets its old IDs
 	 * again, but has forgotten the writes that it acknowledged. */
 	if (log->last_term <= RAFT_LOG_INITIAL_TERM &&
 	    r->log->last_term > RAFT_LOG_INITIAL_TERM)
-		return 0;
+		return false;
 	/* A log that ends before its own database has been truncated. */
 	for (size_t i = 0; i < r->source_count; i++)
 		if (may_belong_to(&r->logs[n], r->sources[i]) &&
 		    r->sources[i]->own_index > log->last_index)
-			return 0;
+			return false;
 	return log->known_index <= log->last_index;
 }
 

@@ -23,8 +23,8 @@ static uint64_t revision_of(const struct rescue_input *in)
 	return in->source != NULL ? in->source->state.revision : 0;
 }
 
-static _Bool continues_timeline(const struct rescue_input *earlier,
-                                const struct rescue_input *later)
+static bool continues_timeline(const struct rescue_input *earlier,
+                               const struct rescue_input *later)
 {
 	return ((timeline_is_set(earlier->timeline) &&
 	         timeline_is_same(earlier->timeline, later->timeline)) ||
@@ -91,7 +91,7 @@ static int by_priority(const void *x, const void *y)
 struct grouping {
 	struct rescue *r;
 	const struct rescue_input **order;      /* by priority */
-	_Bool *placed, *chosen;         /* indexed like `order` */
+	bool *placed, *chosen;          /* indexed like `order` */
 };
 
 /* Return an input of the current history that contradicts `in`, or NULL. */
@@ -106,8 +106,8 @@ static const struct rescue_input *find_opponent(const struct grouping *g,
 }
 
 /* An input of another history is shared only if it is an older part of this. */
-static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
-                       const struct rescue_input *first)
+static bool may_share(const struct rescue *r, const struct rescue_input *in,
+                      const struct rescue_input *first)
 {
 	if (in->log != NULL)
 		return rescue_relation(r, in, first)->overlaps &&
@@ -119,13 +119,13 @@ static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
 }
 
 /* A snapshot counts as an origin only together with a member that shows it. */
-static _Bool is_stray_origin(const struct grouping *g,
-                             const struct rescue_input *in)
+static bool is_stray_origin(const struct grouping *g,
+                            const struct rescue_input *in)
 {
 	for (size_t i = 0; i < g->r->input_count; i++)
 		if (g->chosen[i] &&
 		    rescue_relation(g->r, in, g->order[i])->is_origin)
-			return 0;
+			return false;
 	return rescue_is_origin(in) && in->log == NULL;
 }
 
@@ -134,7 +134,7 @@ static void choose_history(const struct grouping *g, size_t first)
 	const size_t count = g->r->input_count;
 
 	(void)memset(g->chosen, 0, count * sizeof(*g->chosen));
-	g->chosen[first] = 1;
+	g->chosen[first] = true;
 	for (size_t i = 0; i < count; i++)
 		g->chosen[i] |= !g->placed[i] &&
 		                find_opponent(g, g->order[i]) == NULL;
@@ -151,7 +151,7 @@ static void describe_input(const struct rescue_input *in,
 	const struct rescue_source *s = in->source;
 
 	for (size_t i = 0; i < in->argument_count; i++)
-		h->has_argument[in->argument + i] = 1;
+		h->has_argument[in->argument + i] = true;
 	if (revision_of(in) > h->revision)
 		h->revision = revision_of(in);
 	if (in->log != NULL && in->log->last_index > h->index)
@@ -197,10 +197,10 @@ static int add_history(const struct grouping *g, size_t first, struct err *e)
 			describe_input(g->order[i], h);
 		g->placed[i] |= g->chosen[i];
 	}
-	h->is_separable = 1;
+	h->is_separable = true;
 	for (size_t i = 0; i < g->r->input_count; i++)
 		if (!g->chosen[i] && h->has_argument[g->order[i]->argument])
-			h->is_separable = 0;
+			h->is_separable = false;
 	explain(g, first, h);
 	return buf_check(&h->reason, e);
 }
@@ -248,7 +248,7 @@ void rescue_history_clear(struct rescue *r)
 
 int rescue_history_require_one(struct rescue *r, struct err *e)
 {
-	_Bool has_conflict = 0;
+	bool has_conflict = false;
 
 	for (size_t i = 0; i < r->input_count * r->input_count; i++)
 		has_conflict |= r->relations[i].conflict != NULL;
@@ -280,7 +280,7 @@ void rescue_history_describe(const struct rescue_history *h, struct buf *out)
 
 /* ---- one history ---- */
 
-static _Bool has_removed(const struct rescue_source *s, uint64_t member)
+static bool has_removed(const struct rescue_source *s, uint64_t member)
 {
 	return s != NULL && rescue_is_removed(&s->state, rescue_find_member(
 		&s->state.buckets[RESCUE_REMOVED], member));
@@ -308,7 +308,7 @@ static void describe_outdated(struct rescue *r, const struct rescue_input *in)
 	}
 }
 
-static _Bool is_ahead_of_log(const struct rescue_input *in)
+static bool is_ahead_of_log(const struct rescue_input *in)
 {
 	return in->source->own_index > in->log->last_index;
 }
@@ -355,8 +355,8 @@ int rescue_history_check(struct rescue *r, struct err *e)
 
 /* Return whether the requests that were replayed onto `in` gave a peer other
  * rows, which are those of `s`.  The database of `in` is then damaged. */
-static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
-                          const struct rescue_source *s)
+static bool is_overruled(const struct rescue *r, const struct rescue_input *in,
+                         const struct rescue_source *s)
 {
 	for (size_t i = 0; in->source->derived && i < r->input_count; i++) {
 		const struct rescue_source *peer = r->inputs[i].source;
@@ -366,9 +366,9 @@ static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
 		    peer->state.index == in->source->state.index &&
 		    rescue_rows_compare(in->source, peer) != NULL &&
 		    rescue_rows_share_newest(peer, s))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The rows that were replayed onto an origin are those of the WAL's member. */

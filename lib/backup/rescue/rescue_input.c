@@ -36,7 +36,7 @@ static int join(char out[PATH_MAX], const char *dir, const char *name,
 
 /* A path that cannot be examined counts as existing, so that opening it reports
  * the cause. */
-static _Bool exists(const char *path)
+static bool exists(const char *path)
 {
 	return access(path, F_OK) == 0 || errno != ENOENT;
 }
@@ -119,7 +119,7 @@ static int check_version(const struct raft_log *log, const char *name,
 	return 0;
 }
 
-static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
+static int read_log(struct rescue *r, const char *dir, bool is_copy,
                     struct err *e)
 {
 	struct rescue_log *l = array_grow(r->logs, r->log_count,
@@ -153,9 +153,9 @@ static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
 
 static int read_logs(struct rescue *r, const char *dir, struct err *e)
 {
-	if (read_log(r, dir, 0, e) < 0)
+	if (read_log(r, dir, false, e) < 0)
 		return -1;
-	return read_log(r, dir, 1, e);
+	return read_log(r, dir, true, e);
 }
 
 /* ---- data directories ---- */
@@ -266,7 +266,7 @@ static int read_directory(struct rescue *r, const char *dir,
 	if (read_logs(r, dir, e) < 0)
 		return -1;
 	for (size_t i = logs; i < r->log_count; i++)
-		r->logs[i].is_unmatched = 1;
+		r->logs[i].is_unmatched = true;
 	if (r->log_count > logs)
 		return 0;
 	(void)err_set(e, ERR_MISSING, "'%.200s' is neither an etcd data "
@@ -320,7 +320,7 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 /* ---- separate WAL directories ---- */
 
 /* A path that cannot be examined is reported when it is read. */
-static _Bool lacks_wal(const char *path)
+static bool lacks_wal(const char *path)
 {
 	char member[PATH_MAX], wal[PATH_MAX];
 	struct err ignored = ERR_INIT;
@@ -333,7 +333,7 @@ static _Bool lacks_wal(const char *path)
 	       !raft_files_has_wal(wal);
 }
 
-static _Bool starts_pair(const struct rescue_options *o, size_t i)
+static bool starts_pair(const struct rescue_options *o, size_t i)
 {
 	return i + 1 < o->path_count && raft_files_has_wal(o->paths[i + 1]) &&
 	       lacks_wal(o->paths[i]);
@@ -342,9 +342,9 @@ static _Bool starts_pair(const struct rescue_options *o, size_t i)
 /* A database does not name its member, so only the order of the paths shows
  * which WAL is its own.  If both kinds of directories are left over, the paths
  * are probably in another order, such as all data directories first. */
-static _Bool is_in_pairs(const struct rescue_options *o)
+static bool is_in_pairs(const struct rescue_options *o)
 {
-	_Bool has_data = 0, has_wal = 0;
+	bool has_data = false, has_wal = false;
 
 	for (size_t i = 0; i < o->path_count; i++) {
 		if (starts_pair(o, i)) {
@@ -420,7 +420,7 @@ static void sort_inputs(struct rescue *r)
 int rescue_input(struct rescue *r, struct err *e)
 {
 	const struct rescue_options *o = r->options;
-	const _Bool in_pairs = is_in_pairs(o);
+	const bool in_pairs = is_in_pairs(o);
 
 	if (!in_pairs)
 		buf_puts(&r->report.warnings, "the WAL directories were not "
@@ -428,7 +428,7 @@ int rescue_input(struct rescue *r, struct err *e)
 		         "after its data directory\n");
 	for (; r->argument < o->path_count; r->argument += r->argument_count) {
 		char *const *path = &o->paths[r->argument];
-		const _Bool is_pair = in_pairs && starts_pair(o, r->argument);
+		const bool is_pair = in_pairs && starts_pair(o, r->argument);
 
 		r->argument_count = is_pair ? 2 : 1;
 		if ((is_pair ? read_directory(r, path[0], path[1], e)

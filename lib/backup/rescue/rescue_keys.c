@@ -18,14 +18,14 @@
 struct audit {
 	struct rescue *r;
 	struct row_store *store;
-	_Bool wants_absent;             /* list every put of an absent key */
+	bool wants_absent;              /* list every put of an absent key */
 	struct rescue_writes *found;
 	const struct raft_log_entry *entry;     /* the current one */
 	struct fingerprint_set settled; /* keys that need no older request */
 	struct rescue_writes ranges;    /* the later deletions of ranges */
 	/* Whether etcd was free of alarms, and had today's auth setting. */
-	_Bool no_alarm, same_auth;
-	_Bool has_written;              /* if it may write, it has done so */
+	bool no_alarm, same_auth;
+	bool has_written;               /* if it may write, it has done so */
 	uint64_t next_revoke;           /* of a lease; UINT64_MAX: none */
 	uint64_t compaction;            /* see find_compaction() */
 	/* For applying a request to one key. */
@@ -41,7 +41,7 @@ static uint64_t id_of(const struct audit *a, const void *key, size_t len)
 }
 
 /* Return whether the lease exists from the current entry to the end. */
-static _Bool has_lease(const struct audit *a, uint64_t lease)
+static bool has_lease(const struct audit *a, uint64_t lease)
 {
 	return state_machine_find_lease(&a->r->data.state.buckets[RESCUE_LEASE],
 	                                lease) != NULL &&
@@ -52,7 +52,7 @@ static _Bool has_lease(const struct audit *a, uint64_t lease)
 
 /* All other keys count as lost, so that reading one of them is a guess.  So is
  * any read at a revision, which may have been compacted at the time. */
-static int apply_alone(struct audit *a, struct mem_bucket *leases, _Bool *out,
+static int apply_alone(struct audit *a, struct mem_bucket *leases, bool *out,
                        struct err *e)
 {
 	const struct rescue_state *s = &a->r->data.state;
@@ -62,7 +62,7 @@ static int apply_alone(struct audit *a, struct mem_bucket *leases, _Bool *out,
 		.alarms = &alarms, .auth = &s->buckets[RESCUE_AUTH],
 		.users = &s->buckets[RESCUE_USERS], .revision = s->revision,
 		.compact_revision = UINT64_MAX, .lost = &a->everything,
-		.leases_unsure = 1,
+		.leases_unsure = true,
 	};
 	const char *undecided = NULL;
 	const int rc = state_machine_apply(&m, a->entry->request, a->entry->len,
@@ -88,8 +88,8 @@ static int count_write(void *arg, const struct protobuf_field *op,
 
 /* An absent key may have existed at the current entry, until its lease ended.
  * After the last compaction, that leaves a tombstone. */
-static _Bool may_have_expired(const struct audit *a,
-                              const struct row_store_row *row)
+static bool may_have_expired(const struct audit *a,
+                             const struct row_store_row *row)
 {
 	if (row == NULL)
 		return a->next_revoke < a->compaction;
@@ -100,7 +100,7 @@ static _Bool may_have_expired(const struct audit *a,
  * `row`, or NULL. */
 static int changes_key(struct audit *a, struct protobuf_field key,
                        const struct row_store_row *row, uint64_t lease,
-                       _Bool *out, struct err *e)
+                       bool *out, struct err *e)
 {
 	struct mem_bucket leases = MEM_BUCKET_INIT;
 	const struct protobuf_field body =
@@ -135,7 +135,7 @@ static int changes_key(struct audit *a, struct protobuf_field key,
 /* ---- the requests for a key ---- */
 
 static int add_found(struct audit *a, const struct protobuf_field *op,
-                     struct protobuf_field key, _Bool is_certain, struct err *e)
+                     struct protobuf_field key, bool is_certain, struct err *e)
 {
 	const struct rescue_write w = {
 		.id = id_of(a, key.data, key.len), .entry = a->entry,
@@ -146,8 +146,8 @@ static int add_found(struct audit *a, const struct protobuf_field *op,
 	return rescue_writes_add(a->found, &w, e);
 }
 
-static _Bool may_have_written(const struct protobuf_field *put,
-                              const struct row_store_row *row)
+static bool may_have_written(const struct protobuf_field *put,
+                             const struct row_store_row *row)
 {
 	const struct protobuf_field value = field_of(put, PUT_VALUE);
 	const struct record r = row_store_record(row);
@@ -165,8 +165,8 @@ static int check_live(struct audit *a, const struct protobuf_field *op,
 	const struct record r = row_store_record(row);
 	const struct protobuf_field key = { .data = r.key, .len = r.key_len };
 	const uint64_t id = id_of(a, r.key, r.key_len);
-	const _Bool is_put = op->number == OP_PUT;
-	_Bool changes;
+	const bool is_put = op->number == OP_PUT;
+	bool changes;
 
 	if (fingerprint_set_has(&a->settled, id))
 		return 0;
@@ -177,11 +177,11 @@ static int check_live(struct audit *a, const struct protobuf_field *op,
 	if (changes_key(a, key, row, is_put ? field_of(op, PUT_LEASE).varint
 	                                    : 0, &changes, e) < 0)
 		return -1;
-	return changes ? add_found(a, op, key, 1, e) : 0;
+	return changes ? add_found(a, op, key, true, e) : 0;
 }
 
-static _Bool may_be_deleted_later(const struct audit *a,
-                                  const struct protobuf_field *put)
+static bool may_be_deleted_later(const struct audit *a,
+                                 const struct protobuf_field *put)
 {
 	const uint64_t lease = field_of(put, PUT_LEASE).varint;
 
@@ -196,7 +196,7 @@ static int check_absent(struct audit *a, const struct protobuf_field *op,
 {
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const uint64_t id = id_of(a, key.data, key.len);
-	_Bool changes;
+	bool changes;
 
 	if (fingerprint_set_has(&a->settled, id))
 		return 0;
@@ -207,11 +207,11 @@ static int check_absent(struct audit *a, const struct protobuf_field *op,
 	/* After a loss, a missing row shows nothing new. */
 	if (a->r->data.lost.count > 0)
 		return a->wants_absent && (row == NULL || row->suspect)
-		       ? add_found(a, op, key, 0, e) : 0;
+		       ? add_found(a, op, key, false, e) : 0;
 	if (changes_key(a, key, row, field_of(op, PUT_LEASE).varint, &changes,
 	                e) < 0)
 		return -1;
-	return changes ? add_found(a, op, key, 1, e) : 0;
+	return changes ? add_found(a, op, key, true, e) : 0;
 }
 
 /* Check the keys in a->rows, which the current entry may delete. */
@@ -236,7 +236,7 @@ static int settle_write(void *arg, const struct protobuf_field *op,
 	const struct rescue_write range = { .entry = a->entry, .op = *op };
 	const struct row_store_row *row =
 		row_store_find(a->store, key.data, key.len);
-	const _Bool is_live = row != NULL && !row->tombstone;
+	const bool is_live = row != NULL && !row->tombstone;
 
 	(void)depth;
 	if (op->number == OP_DELETE && field_of(op, DELETE_END).len > 0)
@@ -281,9 +281,9 @@ static int check_entry(struct audit *a, struct err *e)
 	/* Health checks list the alarms, which also goes through Raft. */
 	if (body.number == REQUEST_ALARM &&
 	    field_of(&body, ALARM_ACTION).varint >= ALARM_ACTIVATE)
-		a->no_alarm = 0;
+		a->no_alarm = false;
 	if (body.number == AUTH_DISABLE)
-		a->same_auth = 0;
+		a->same_auth = false;
 	if (body.number == REQUEST_LEASE_REVOKE && lease != 0) {
 		a->next_revoke = a->entry->index;
 		if (row_store_leased(a->store, (int64_t)lease, &a->rows, e) < 0)
@@ -327,7 +327,7 @@ static int check_entries(struct audit *a, size_t first, size_t end,
 		/* An alarm would have rejected the put of an anchor. */
 		for (; n < anchors->count &&
 		     anchors->list[n].index == a->entry->index; n++)
-			a->no_alarm = 1;
+			a->no_alarm = true;
 		a->has_written = n < anchors->count &&
 		                 anchors->list[n].is_exact &&
 		                 a->entry->index <= anchors->end;
@@ -337,7 +337,7 @@ static int check_entries(struct audit *a, size_t first, size_t end,
 	return 0;
 }
 
-int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
+int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
                 uint64_t *out_wrong, struct err *e)
 {
 	const struct rescue_state *s = &r->data.state;
@@ -347,7 +347,7 @@ int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
 	struct audit a = {
 		.r = r, .store = store, .wants_absent = add_absent,
 		.found = &found, .settled = FINGERPRINT_SET_INIT,
-		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = 1,
+		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = true,
 		.next_revoke = UINT64_MAX,
 		.compaction = find_compaction(r, first, end),
 		.single = ROW_STORE_INIT, .values = SPILL_ARENA_INIT,

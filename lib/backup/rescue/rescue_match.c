@@ -10,7 +10,7 @@ enum { FOREIGN_PUTS_MIN = 3 };
 
 struct matcher {
 	const struct row_store_row *row;        /* NULL: any */
-	_Bool found;
+	bool found;
 };
 
 static int match_write(void *arg, const struct protobuf_field *op,
@@ -24,7 +24,7 @@ static int match_write(void *arg, const struct protobuf_field *op,
 	(void)depth;
 	(void)e;
 	if (m->row == NULL) {
-		m->found = 1;
+		m->found = true;
 		return 0;
 	}
 	r = row_store_record(m->row);
@@ -36,8 +36,8 @@ static int match_write(void *arg, const struct protobuf_field *op,
 	return 0;
 }
 
-_Bool rescue_match_writes(const struct raft_log_entry *entry,
-                          const struct row_store_row *row)
+bool rescue_match_writes(const struct raft_log_entry *entry,
+                         const struct row_store_row *row)
 {
 	const struct protobuf_field body =
 		request_body(entry->request, entry->len);
@@ -59,9 +59,9 @@ const struct raft_log_entry *rescue_match_first_write(
 
 /* Return whether `log` has one of the last `count` puts of `s`, at or before
  * its index.  `*out_tried` is the number of puts that were searched for. */
-static _Bool has_last_put(const struct rescue_source *s,
-                          const struct raft_log *log, size_t count,
-                          size_t *out_tried)
+static bool has_last_put(const struct rescue_source *s,
+                         const struct raft_log *log, size_t count,
+                         size_t *out_tried)
 {
 	const size_t end = raft_log_position(log, s->state.index + 1);
 
@@ -74,21 +74,21 @@ static _Bool has_last_put(const struct rescue_source *s,
 		++*out_tried;
 		for (size_t i = end; i-- > 0;)
 			if (rescue_match_writes(&log->entries[i], row))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool rescue_match_ends_in(const struct rescue_source *s,
-                           const struct raft_log *log)
+bool rescue_match_ends_in(const struct rescue_source *s,
+                          const struct raft_log *log)
 {
 	size_t tried;
 
 	return has_last_put(s, log, 1, &tried);
 }
 
-_Bool rescue_match_ends_elsewhere(const struct rescue_source *s,
-                                  const struct raft_log *log)
+bool rescue_match_ends_elsewhere(const struct rescue_source *s,
+                                 const struct raft_log *log)
 {
 	size_t tried;
 
@@ -112,7 +112,7 @@ int rescue_match_find_written(const struct raft_log *log,
 }
 
 int rescue_match_wrote_any(const struct raft_log *log,
-                           const struct row_store_list *rows, _Bool *out,
+                           const struct row_store_list *rows, bool *out,
                            struct err *e)
 {
 	size_t at = 0;

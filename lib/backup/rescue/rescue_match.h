@@ -6,17 +6,17 @@
 
 /* Return whether `entry` has a put or a deletion that can have written `row`.
  */
-_Bool rescue_match_writes(const struct raft_log_entry *entry,
-                          const struct row_store_row *row);
+bool rescue_match_writes(const struct raft_log_entry *entry,
+                         const struct row_store_row *row);
 /* Return whether `log` has the last put of `s`, at or before its index. */
-_Bool rescue_match_ends_in(const struct rescue_source *s,
-                           const struct raft_log *log);
+bool rescue_match_ends_in(const struct rescue_source *s,
+                          const struct raft_log *log);
 /* Return whether `log` has none of the last few puts of `s` up to its index. */
-_Bool rescue_match_ends_elsewhere(const struct rescue_source *s,
-                                  const struct raft_log *log);
+bool rescue_match_ends_elsewhere(const struct rescue_source *s,
+                                 const struct raft_log *log);
 /* Find out whether `log` has the put of any of the `rows`. */
 int rescue_match_wrote_any(const struct raft_log *log,
-                           const struct row_store_list *rows, _Bool *out,
+                           const struct row_store_list *rows, bool *out,
                            struct err *e) MUST_USE;
 /* Advance `*at` to the next row that `log` wrote, or to the end of `rows`. */
 int rescue_match_find_written(const struct raft_log *log,

@@ -23,8 +23,8 @@ struct cursor {
 	struct rescue_source *source;
 	size_t at;
 	const struct row_store_row *row;        /* at the current revision */
-	_Bool is_zeroed;                /* that row has lost a disk block */
-	_Bool below_floor;              /* it is used up to the floor too */
+	bool is_zeroed;                 /* that row has lost a disk block */
+	bool below_floor;               /* it is used up to the floor too */
 	struct cursor *voter;           /* the first one of the same origin */
 	unsigned ballot;                /* of that origin; see cast() */
 };
@@ -33,8 +33,8 @@ struct merge {
 	struct cursor *cursors;
 	size_t count;
 	uint64_t floor;
-	_Bool unfinished;               /* see is_compacted_cleanly() */
-	_Bool has_deleted;              /* see was_deleted() */
+	bool unfinished;                /* see is_compacted_cleanly() */
+	bool has_deleted;               /* see was_deleted() */
 	struct rescue_data *data;
 };
 
@@ -73,13 +73,13 @@ static uint64_t find_floor(const struct rescue_data *d)
 
 /* An unfinished compaction has left superseded rows, and a lost page may hold
  * the rows that supersede them. */
-static _Bool is_compacted_cleanly(const struct rescue_source *s)
+static bool is_compacted_cleanly(const struct rescue_source *s)
 {
 	for (size_t i = 0; i < s->covered.count; i++)
 		if (revision_set_order(s->covered.ranges[i].from,
 		                       revision_set_at(s->finished + 1)) <= 0 &&
 		    s->covered.ranges[i].to.main > s->compacted)
-			return 1;
+			return true;
 	return s->finished == s->compacted;
 }
 
@@ -87,7 +87,7 @@ static _Bool is_compacted_cleanly(const struct rescue_source *s)
  * with an unfinished compaction, which makes more of their losses harmful. */
 static void choose_below_floor(struct merge *m)
 {
-	_Bool any = 0;
+	bool any = false;
 
 	for (size_t i = 0; i < m->count; i++) {
 		const struct rescue_source *s = m->cursors[i].source;
@@ -147,21 +147,21 @@ static int find_lost(struct merge *m, struct err *e)
 
 /* ---- voting ---- */
 
-static _Bool is_used(const struct merge *m, const struct cursor *c)
+static bool is_used(const struct merge *m, const struct cursor *c)
 {
 	return c->row != NULL && (c->below_floor || c->row->main > m->floor);
 }
 
 /* Return whether the source of `c` shows that the row that `holder` has at `at`
  * does not exist. */
-static _Bool denies(const struct merge *m, const struct cursor *c,
-                    const struct rescue_source *holder, struct revision at)
+static bool denies(const struct merge *m, const struct cursor *c,
+                   const struct rescue_source *holder, struct revision at)
 {
 	const struct rescue_source *s = c->source;
 
 	/* Up to the floor, an unused source may lack any row. */
 	if (c->row != NULL || (!c->below_floor && at.main <= m->floor))
-		return 0;
+		return false;
 	if (!revision_set_has(&s->covered, at))
 		return s->has_end && !s->end_unsure && holder->has_state &&
 		       !holder->end_unsure && at.main > s->state.revision &&
@@ -175,7 +175,7 @@ static _Bool denies(const struct merge *m, const struct cursor *c,
 /* Return whether the source of `c` shows that a compaction has deleted the row
  * at `at`.  A database that ends before its compaction may have a stale root.
  */
-static _Bool was_deleted(const struct cursor *c, struct revision at)
+static bool was_deleted(const struct cursor *c, struct revision at)
 {
 	const struct rescue_source *s = c->source;
 
@@ -200,13 +200,13 @@ static unsigned weight_of(const struct cursor *c)
 /* Return whether `other` has data where `row` has a block of zeros.  A single
  * bit may have flipped in either, so that is left to the vote.  Rows point into
  * the mapped file, so they have its alignment. */
-static _Bool lacks_block(const struct row_store_row *row,
-                         const struct row_store_row *other)
+static bool lacks_block(const struct row_store_row *row,
+                        const struct row_store_row *other)
 {
 	int bits = 0;
 
 	if (other == NULL || other == row || other->len != row->len)
-		return 0;
+		return false;
 	for (size_t i = 0; i < row->len && bits < 2; i++)
 		bits += __builtin_popcount(row->value[i] ^ other->value[i]);
 	return bits > 1 &&
@@ -225,12 +225,12 @@ static void find_zeroed(const struct merge *m)
 			continue;
 		for (size_t k = 0; k < m->count; k++)
 			if (lacks_block(c->row, m->cursors[k].row))
-				c->is_zeroed = c->source->has_lost_block = 1;
+				c->is_zeroed = c->source->has_lost_block = true;
 	}
 }
 
-static _Bool has_same_origin(const struct rescue_source *a,
-                             const struct rescue_source *b)
+static bool has_same_origin(const struct rescue_source *a,
+                            const struct rescue_source *b)
 {
 	return a == b || a->parent == b ||
 	       (a->origin != 0 && a->origin == b->origin &&
@@ -261,8 +261,8 @@ static unsigned tally(const struct merge *m)
 	return sum > copies ? sum : copies;
 }
 
-static _Bool confirms(const struct rescue_source *s,
-                      const struct rescue_source *own)
+static bool confirms(const struct rescue_source *s,
+                     const struct rescue_source *own)
 {
 	return s->verified ||
 	       (s->origin != own->origin && s->origin > RESCUE_COPY &&
@@ -271,7 +271,7 @@ static _Bool confirms(const struct rescue_source *s,
 
 /* Members often have the same page layout, and can lose the same block.  Equal
  * zeros confirm each other only if they are aligned differently. */
-static _Bool may_share_damage(const struct cursor *a, const struct cursor *b)
+static bool may_share_damage(const struct cursor *a, const struct cursor *b)
 {
 	return a->row->has_zeros && b->row->has_zeros &&
 	       (uintptr_t)a->row->value % DISK_BLOCK ==
@@ -280,7 +280,7 @@ static _Bool may_share_damage(const struct cursor *a, const struct cursor *b)
 
 /* Return the weight of the sources that have the same row as `c`. */
 static unsigned support(const struct merge *m, const struct cursor *c,
-                        _Bool *out_confirmed)
+                        bool *out_confirmed)
 {
 	struct rescue_source *own = c->source;
 
@@ -290,7 +290,7 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 		const struct cursor *other = &m->cursors[i];
 		const struct rescue_source *s = other->source;
 		/* Histories that have separated share their old rows too. */
-		const _Bool both_used = is_used(m, c) && is_used(m, other);
+		const bool both_used = is_used(m, c) && is_used(m, other);
 
 		if (other == c || other->row == NULL)
 			continue;
@@ -324,7 +324,7 @@ static const struct cursor *count_votes(const struct merge *m,
 	find_zeroed(m);
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *c = &m->cursors[i];
-		_Bool confirmed;
+		bool confirmed;
 		unsigned votes;
 
 		if (c->row == NULL)
@@ -356,7 +356,7 @@ static const struct cursor *count_votes(const struct merge *m,
 }
 
 /* Return whether only corrupt snapshots have `row`. */
-static _Bool is_tainted(const struct merge *m, const struct row_store_row *row)
+static bool is_tainted(const struct merge *m, const struct row_store_row *row)
 {
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *c = &m->cursors[i];
@@ -364,9 +364,9 @@ static _Bool is_tainted(const struct merge *m, const struct row_store_row *row)
 		if (c->row != NULL &&
 		    (!c->source->corrupt || c->row->confirmed) &&
 		    row_store_equal(c->row, row))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 static int vote(struct merge *m, struct revision at, struct err *e)
@@ -396,7 +396,7 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 		return 0;
 	if (best != NULL && at.main <= m->floor &&
 	    at.main > best->source->finished)
-		m->unfinished = 1;
+		m->unfinished = true;
 	if (row_store_append(&d->rejected, &row, e) < 0)
 		return -1;
 	return revision_set_add(&d->lost, at, (struct revision){
@@ -404,7 +404,7 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 }
 
 /* Point the cursors at the rows of the next revision, if there is one. */
-static _Bool advance(struct merge *m, struct revision *out)
+static bool advance(struct merge *m, struct revision *out)
 {
 	const struct row_store_row *first = NULL;
 
@@ -438,7 +438,7 @@ static int merge_rows(struct merge *m, struct err *e)
 	struct revision at;
 
 	while (advance(m, &at)) {
-		_Bool any_used = 0;
+		bool any_used = false;
 
 		for (size_t i = 0; i < m->count; i++) {
 			any_used = any_used || is_used(m, &m->cursors[i]);
@@ -542,10 +542,10 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
 			first++;
 		m.cursors[i].source = sources[i];
 		m.cursors[i].voter = &m.cursors[first];
-		sources[i]->related = sources[i]->has_deleted_row = 0;
+		sources[i]->related = sources[i]->has_deleted_row = false;
 		sources[i]->agreed = sources[i]->differed = 0;
 		sources[i]->outvoted = 0;
-		sources[i]->has_lost_block = 0;
+		sources[i]->has_lost_block = false;
 	}
 	rc = find_lost(&m, e);
 	if (rc == 0)

@@ -137,8 +137,8 @@ static int run_trial(struct trial *t, uint64_t *out_bump, struct err *e)
 
 /* Return whether `x` has a state to compare with the snapshot `s`.  A database
  * that has lost all later rows shows no more than a missing one. */
-static _Bool is_comparable(const struct rescue_source *x,
-                           const struct rescue_source *s)
+static bool is_comparable(const struct rescue_source *x,
+                          const struct rescue_source *s)
 {
 	return x != NULL && x->has_state &&
 	       (!rescue_is_member(x) || x->has_end ||
@@ -146,9 +146,9 @@ static _Bool is_comparable(const struct rescue_source *x,
 }
 
 /* This cheap test spares most snapshots a replay. */
-static _Bool may_continue(const struct rescue_source *member,
-                          const struct rescue_source *s,
-                          const struct raft_log *log)
+static bool may_continue(const struct rescue_source *member,
+                         const struct rescue_source *s,
+                         const struct raft_log *log)
 {
 	return is_comparable(member, s) &&
 	       member->state.revision > s->state.revision &&
@@ -186,7 +186,7 @@ static int find_later(const struct rescue *r, struct trial *t,
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
 		struct rescue_source *x = r->sources[i];
-		_Bool has_row;
+		bool has_row;
 
 		if (!x->has_state || x->own_index <= t->log->last_index ||
 		    x->state.revision <= t->snapshot->state.revision ||
@@ -201,31 +201,31 @@ static int find_later(const struct rescue *r, struct trial *t,
 	return 0;
 }
 
-static _Bool is_only_state(const struct rescue *r,
-                           const struct rescue_source *s)
+static bool is_only_state(const struct rescue *r,
+                          const struct rescue_source *s)
 {
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i] != s && is_comparable(r->sources[i], s))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-static _Bool is_newest(const struct rescue *r, const struct raft_log *log)
+static bool is_newest(const struct rescue *r, const struct raft_log *log)
 {
 	for (size_t i = 0; i < r->input_count; i++)
 		if (r->inputs[i].log != NULL &&
 		    raft_log_is_newer(r->inputs[i].log, log))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* A row from the WAL suggests that `s` was taken after the WAL's end, although
  * a client may have repeated a write.  If `s` is the only backup, it was given
  * as the origin.  rescue_doubt_result() reports either choice. */
 static int seems_later(const struct rescue *r, const struct rescue_source *s,
-                       const struct raft_log *log, _Bool *out, struct err *e)
+                       const struct raft_log *log, bool *out, struct err *e)
 {
-	*out = 0;
+	*out = false;
 	if (s->own_index <= log->last_index)
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++)
@@ -241,7 +241,7 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 {
 	const uint64_t end = s->state.revision + 1;
 
-	s->is_origin = s->has_own_log = 1;
+	s->is_origin = s->has_own_log = true;
 	s->state.index = s->own_index = member->log->restored_index;
 	s->state.term = RAFT_LOG_INITIAL_TERM;
 	s->state.revision += bump;
@@ -261,7 +261,7 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 {
 	const struct raft_log *log = member->log;
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
-	_Bool is_later = 0;
+	bool is_later = false;
 
 	if (log == NULL || log->restored_index == 0 ||
 	    rescue_match_ends_in(s, log))
@@ -281,8 +281,8 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	else if (t.matches == 0 || t.mismatches > 0)
 		return 0;
 	else if (t.member != member->source)
-		t.member->continues_member = 1;
-	rescue_relation(r, &r->inputs[s->input], member)->is_origin = 1;
+		t.member->continues_member = true;
+	rescue_relation(r, &r->inputs[s->input], member)->is_origin = true;
 	return 0;
 }
 
@@ -320,7 +320,7 @@ static int try_own_database(struct rescue *r, struct rescue_source *s,
 		.snapshot = s, .log = in->log, .store = ROW_STORE_INIT,
 	};
 	uint64_t bump = 0;
-	_Bool has_row;
+	bool has_row;
 
 	if (in->log == NULL || in->log->restored_index == 0 || s->end_unsure)
 		return 0;

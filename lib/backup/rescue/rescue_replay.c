@@ -31,7 +31,7 @@ struct replay {
 	const struct rescue_source *base;
 	struct rescue_data *d;
 	size_t fed;                     /* known rows that start the store */
-	_Bool base_unsure;              /* see rescue_rewind() */
+	bool base_unsure;               /* see rescue_rewind() */
 };
 
 struct pass {
@@ -40,10 +40,10 @@ struct pass {
 	struct mem_bucket leases, alarms;
 	struct revision_set lost;       /* up to `from_revision` */
 	const char *undecided;
-	_Bool guessed;                  /* at any revision */
+	bool guessed;                   /* at any revision */
 	uint64_t unsure_from;           /* first unconfirmed guess, or 0 */
 	/* The comparison with the known rows. */
-	_Bool matches;
+	bool matches;
 	size_t reproduced;
 	struct revision checked_to;     /* after the last reproduced row */
 };
@@ -138,8 +138,8 @@ static void close_pass(struct pass *p)
 	revision_set_close(&p->lost);
 }
 
-static _Bool reproduces(const struct row_store_row *made,
-                        const struct row_store_row *known)
+static bool reproduces(const struct row_store_row *made,
+                       const struct row_store_row *known)
 {
 	struct record a, b;
 
@@ -175,7 +175,7 @@ static void compare_pass(const struct replay *x, struct pass *p)
 	p->matches = at == end;
 }
 
-static _Bool guessed_lost_rows(const struct replay *x, const struct pass *p)
+static bool guessed_lost_rows(const struct replay *x, const struct pass *p)
 {
 	return revision_set_overlaps(&x->d->lost,
 	                             revision_set_at(p->m.guessed_from),
@@ -190,7 +190,7 @@ static void check_guesses(const struct replay *x, struct pass *p)
 	if (p->unsure_from == 0 && p->m.ambiguous && guessed_lost_rows(x, p))
 		p->unsure_from = p->m.guessed_from;
 	p->m.guessed_from = 0;
-	p->m.ambiguous = 0;
+	p->m.ambiguous = false;
 }
 
 /* Return the first revision that depends on an unconfirmed guess, or 0. */
@@ -202,7 +202,7 @@ static uint64_t first_unsure(const struct replay *x, const struct pass *p)
 	                                                 : 0;
 }
 
-static _Bool has_reached(const struct pass *p, uint64_t until)
+static bool has_reached(const struct pass *p, uint64_t until)
 {
 	return p->m.revision >= until &&
 	       (p->m.guessed_from == 0 ||
@@ -367,14 +367,14 @@ static int align_base(struct replay *x, struct err *e)
 	if (rc < 0 || p.index != d->state.index)
 		goto out;
 	if (p.matches && base->has_end && p.m.revision == d->state.revision) {
-		d->aligned = 1;
+		d->aligned = true;
 		check_guesses(x, &p);
 		rc = adopt_all(x, &p, e);
 	} else if (p.guessed && p.lost.count == 0 && base->has_end &&
 	           !base->end_unsure) {
 		/* The pass misjudged a lease, and the database is right. */
 	} else if (p.matches && p.reproduced >= EVIDENCE_MIN) {
-		d->aligned = 1;
+		d->aligned = true;
 		rc = adopt_all(x, &p, e);
 	} else {
 		doubt(d, p.from_revision + 1, "the last rows of the database "
@@ -403,7 +403,7 @@ static int finish_with(struct replay *x, struct pass *p, struct err *e)
 	swap_buckets(&s->buckets[RESCUE_LEASE], &p->leases);
 	swap_buckets(&s->buckets[RESCUE_ALARM], &p->alarms);
 	x->d->undecided = p->undecided;
-	x->d->beyond_log = 0;
+	x->d->beyond_log = false;
 	if (p->m.stale_before > 0 && p->m.revision > last_known(x->d))
 		doubt(x->d, last_known(x->d) + 1, "the WAL was replayed onto "
 		      "keys that may be stale");
@@ -501,7 +501,7 @@ static int bridge(struct replay *x, struct err *e)
 	if (last <= d->state.revision)
 		return 0;
 	d->state.revision = last;
-	d->skipped = d->beyond_log = 1;
+	d->skipped = d->beyond_log = true;
 	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX,
 	                         &p.from_revision, &p.index))
 		return 0;

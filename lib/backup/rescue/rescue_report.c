@@ -44,7 +44,7 @@ static int report_end(struct rescue *r, struct err *e)
 	const struct rescue_data *d = &r->data;
 	struct buf *losses = &r->report.losses;
 	uint64_t last = r->committed;
-	_Bool damaged = 0;
+	bool damaged = false;
 
 	if (r->log->last_term >= d->state.term && r->log->last_index > last)
 		last = r->log->last_index;
@@ -99,7 +99,7 @@ static void report_buckets(struct rescue *r)
 		if ((r->data.state.damaged & 1u << b) == 0)
 			continue;
 		r->report.verdict = RESCUE_UNCERTAIN;
-		r->report.lost_only_end = 0;
+		r->report.lost_only_end = false;
 		buf_printf(&r->report.losses, "entries of the bucket '%s' are "
 		           "lost or disputed; check etcd's users, roles and "
 		           "alarms\n", rescue_bucket_name(b));
@@ -110,7 +110,7 @@ static void report_buckets(struct rescue *r)
 
 /* Without a loss, each row must continue the previous row of its key, and one
  * after the compaction must have that row unless it creates the key. */
-static _Bool continues(const struct rescue_data *d, size_t i)
+static bool continues(const struct rescue_data *d, size_t i)
 {
 	const struct row_store *s = &d->store;
 	const struct row_store_row *row = &s->list.rows[i];
@@ -120,7 +120,7 @@ static _Bool continues(const struct rescue_data *d, size_t i)
 
 	if (row->tombstone || row->len == 0 || row->suspect ||
 	    (link == 0 && row->main <= d->compacted))
-		return 1;
+		return true;
 	if (link == 0 || s->list.rows[link - 1].tombstone)
 		return r.version == 1 && r.create_revision == r.mod_revision;
 	previous = row_store_record(&s->list.rows[link - 1]);
@@ -129,13 +129,13 @@ static _Bool continues(const struct rescue_data *d, size_t i)
 }
 
 /* A finished compaction leaves no earlier tombstone, and no superseded row. */
-static _Bool escaped_compaction(const struct rescue_data *d, size_t i)
+static bool escaped_compaction(const struct rescue_data *d, size_t i)
 {
 	const struct row_store_row *rows = d->store.list.rows;
 	const uint32_t next = d->store.links[i].next;
 
 	if (rows[i].len == 0 || rows[i].suspect)
-		return 0;
+		return false;
 	return (rows[i].tombstone && rows[i].main < d->finished) ||
 	       (next != 0 && !rows[next - 1].suspect &&
 	        rows[next - 1].main <= d->finished);
@@ -148,7 +148,7 @@ static int report_stale(struct rescue *r, uint64_t count, const char *what,
 	if (count == 0)
 		return 0;
 	r->report.verdict = RESCUE_UNCERTAIN;
-	r->report.lost_only_end = 0;
+	r->report.lost_only_end = false;
 	buf_printf(&r->report.losses, "a page is stale or damaged; %s: %" PRIu64
 	           "\n", what, count);
 	return revision_set_add(&r->report.lost, revision_set_at(2),
@@ -160,7 +160,7 @@ static int inspect_rows(struct rescue *r, struct err *e)
 	const struct rescue_data *d = &r->data;
 	const struct row_store *s = &d->store;
 	struct rescue_report *out = &r->report;
-	const _Bool had_loss = rescue_has_loss(out);
+	const bool had_loss = rescue_has_loss(out);
 	uint64_t broken = 0, escaped = 0, last_broken = 0;
 
 	for (size_t i = 0; i < s->list.count; i++) {
@@ -248,7 +248,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	const uint64_t index = r->data.state.index;
 	const uint64_t applied = r->database_index;
 	const uint64_t committed = rescue_known_index(r);
-	_Bool has_rows;
+	bool has_rows;
 
 	out->revision = r->data.state.revision;
 	out->index = index;

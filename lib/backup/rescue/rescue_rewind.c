@@ -20,7 +20,7 @@ struct rewind {
 	struct state_machine m;
 	uint64_t alarm_until;           /* the entry that clears it, or 0 */
 	uint64_t index;                 /* of the entry that is examined */
-	_Bool rejects;                  /* the correction rejects a request */
+	bool rejects;                   /* the correction rejects a request */
 };
 
 /* Return a stored lease whose next request is a grant after the entry `index`.
@@ -118,13 +118,13 @@ static int withdraw(struct rewind *x, size_t from, struct err *e)
 }
 
 /* correct() needs an earlier request, which the WAL may not have. */
-static _Bool may_be_ahead(const struct rewind *x)
+static bool may_be_ahead(const struct rewind *x)
 {
 	const uint64_t index = x->base->index;
 
 	for (size_t i = 0; i < x->r->leases.count; i++)
 		if (find_early_lease(x, x->r->leases.list[i].id, index) != NULL)
-			return 1;
+			return true;
 	return rescue_align_next_disarm(x->r, index) != UINT64_MAX;
 }
 
@@ -140,16 +140,16 @@ uint64_t rescue_rewind_open_grant(const struct rescue *r,
 	return grant;
 }
 
-static _Bool has_discarded(const struct rescue *r)
+static bool has_discarded(const struct rescue *r)
 {
 	for (size_t i = 0; i < r->log_count; i++)
 		if (r->logs[i].log.has_discarded)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
-                  struct rescue_data *d, _Bool *out_unsure, struct err *e)
+                  struct rescue_data *d, bool *out_unsure, struct err *e)
 {
 	const size_t end = raft_log_position(r->log, base->index + 1);
 	struct mem_bucket *buckets = d->state.buckets;
@@ -161,7 +161,7 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 	} };
 	int rc;
 
-	*out_unsure = 0;
+	*out_unsure = false;
 	/* A stored alarm rejects those puts anyway. */
 	if (rescue_stores_term(base) || x.m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)

@@ -43,23 +43,23 @@ static struct row_pair start_pair(const struct rescue_source *a,
 	return pair_at(a, end_of(a), b, end_of(b));
 }
 
-_Bool rescue_rows_follow_gap(const struct rescue_source *s, uint64_t revision)
+bool rescue_rows_follow_gap(const struct rescue_source *s, uint64_t revision)
 {
 	return s->kind == RESCUE_DATABASE && revision > s->compacted + 1 &&
 	       !revision_set_has(&s->covered, revision_set_at(revision - 1));
 }
 
 /* A tombstone does not repeat its revision, so a flipped bit can move it. */
-static _Bool is_intact(const struct rescue_source *s,
-                       const struct row_store_row *row)
+static bool is_intact(const struct rescue_source *s,
+                      const struct row_store_row *row)
 {
 	return !row->has_zeros &&
 	       (!row->tombstone || !rescue_rows_follow_gap(s, row->main));
 }
 
 /* Move to the previous revision at which both sources have an intact row. */
-static _Bool previous_pair(const struct rescue_source *a,
-                           const struct rescue_source *b, struct row_pair *p)
+static bool previous_pair(const struct rescue_source *a,
+                          const struct rescue_source *b, struct row_pair *p)
 {
 	for (unsigned n = 0;
 	     p->at[0] > 0 && p->at[1] > 0 && n < UNSHARED_ROWS_MAX; n++) {
@@ -73,19 +73,19 @@ static _Bool previous_pair(const struct rescue_source *a,
 		p->at[1] -= order <= 0;
 		if (order == 0 && is_intact(a, p->row[0]) &&
 		    is_intact(b, p->row[1]))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-static _Bool has_checksum(const struct rescue_source *s,
-                          const struct row_store_row *row)
+static bool has_checksum(const struct rescue_source *s,
+                         const struct row_store_row *row)
 {
 	return s->verified || row->main > s->own_revision;
 }
 
-static _Bool may_be_damaged_copy(const struct row_store_row *a,
-                                 const struct row_store_row *b)
+static bool may_be_damaged_copy(const struct row_store_row *a,
+                                const struct row_store_row *b)
 {
 	return a->len == b->len &&
 	       (rescue_looks_damaged(a->value, b->value, a->len) ||
@@ -94,9 +94,9 @@ static _Bool may_be_damaged_copy(const struct row_store_row *a,
 
 /* If only the first block of a page is stale, a row begins in it and ends with
  * other data.  The rest of that page is then unreadable. */
-static _Bool may_be_torn(const struct rescue_source *s,
-                         const struct row_store_row *row,
-                         const struct row_store_row *original)
+static bool may_be_torn(const struct rescue_source *s,
+                        const struct row_store_row *row,
+                        const struct row_store_row *original)
 {
 	const size_t head = -(uintptr_t)row->value % DISK_BLOCK;
 	const struct record parsed = row_store_record(row);
@@ -110,29 +110,29 @@ static _Bool may_be_torn(const struct rescue_source *s,
 
 /* Once two histories have separated, their newest rows differ.  Damage is as
  * likely in any other row, and changes little. */
-static _Bool have_other_rows(const struct rescue_source *a,
-                             const struct rescue_source *b, struct row_pair p)
+static bool have_other_rows(const struct rescue_source *a,
+                            const struct rescue_source *b, struct row_pair p)
 {
 	if (!previous_pair(a, b, &p) || row_store_equal(p.row[0], p.row[1]))
-		return 0;
+		return false;
 	if ((has_checksum(a, p.row[0]) && has_checksum(b, p.row[1])) ||
 	    (!may_be_damaged_copy(p.row[0], p.row[1]) &&
 	     !may_be_torn(a, p.row[0], p.row[1]) &&
 	     !may_be_torn(b, p.row[1], p.row[0])))
-		return 1;
+		return true;
 	return previous_pair(a, b, &p) && !row_store_equal(p.row[0], p.row[1]);
 }
 
-_Bool rescue_rows_refute(const struct rescue_source *a,
-                         const struct rescue_source *b)
+bool rescue_rows_refute(const struct rescue_source *a,
+                        const struct rescue_source *b)
 {
 	const uint64_t stored = b->derived ? b->own_revision : end_of(b);
 
 	return have_other_rows(a, b, pair_at(a, a->state.revision, b, stored));
 }
 
-_Bool rescue_rows_share_from(const struct rescue_source *a, size_t first,
-                             const struct rescue_source *b)
+bool rescue_rows_share_from(const struct rescue_source *a, size_t first,
+                            const struct rescue_source *b)
 {
 	struct row_pair p = start_pair(a, b);
 
@@ -140,15 +140,15 @@ _Bool rescue_rows_share_from(const struct rescue_source *a, size_t first,
 	       row_store_equal(p.row[0], p.row[1]);
 }
 
-_Bool rescue_rows_share_newest(const struct rescue_source *a,
-                               const struct rescue_source *b)
+bool rescue_rows_share_newest(const struct rescue_source *a,
+                              const struct rescue_source *b)
 {
 	return rescue_rows_share_from(a, 0, b);
 }
 
 /* A change log records the checksum of the revision before its first one. */
-static _Bool starts_elsewhere(const struct rescue_source *log,
-                              const struct rescue_source *s)
+static bool starts_elsewhere(const struct rescue_source *log,
+                             const struct rescue_source *s)
 {
 	const struct revision from = revision_set_at(log->after);
 	const struct revision to = revision_set_at(log->after + 1);
@@ -159,7 +159,7 @@ static _Bool starts_elsewhere(const struct rescue_source *log,
 	if (log->after_crc == 0 || log->after <= s->compacted || first == end ||
 	    log->after > end_of(s) ||
 	    !revision_set_covers(&s->covered, from, to))
-		return 0;
+		return false;
 	for (size_t i = first; i < end; i++) {
 		const struct row_store_row *row = &s->rows.rows[i];
 		const struct revision at = row_store_revision(row);
@@ -167,7 +167,7 @@ static _Bool starts_elsewhere(const struct rescue_source *log,
 		/* Only the newest rows are unlikely enough to be damaged. */
 		if (row->has_zeros ||
 		    (!has_checksum(s, row) && row->main < s->state.revision))
-			return 0;
+			return false;
 		crc = changelog_format_crc(crc, &at, row->value, row->len);
 	}
 	return crc != log->after_crc;

@@ -57,12 +57,12 @@ struct rescue_source {
 	                                 */
 	const struct rescue_source *parent;     /* of unreachable pages */
 	unsigned weight;
-	_Bool verified;                 /* its rows need no confirmation */
-	_Bool identified;               /* its cluster ID is known */
-	_Bool corrupt;                  /* a snapshot that failed its check */
-	_Bool has_own_log;              /* it came with the WAL */
-	_Bool continues_member;         /* it is a later state of one */
-	_Bool is_origin;                /* the members were restored from it */
+	bool verified;                  /* its rows need no confirmation */
+	bool identified;                /* its cluster ID is known */
+	bool corrupt;                   /* a snapshot that failed its check */
+	bool has_own_log;               /* it came with the WAL */
+	bool continues_member;          /* it is a later state of one */
+	bool is_origin;                 /* the members were restored from it */
 	/* Of a change log: the revision before its first, and the checksum of
 	 * that revision's rows or 0. */
 	uint64_t after;
@@ -78,50 +78,50 @@ struct rescue_source {
 	struct revision_set covered;
 	uint64_t compacted;             /* rows up to here may be deleted */
 	uint64_t finished;              /* superseded rows up to here are */
-	_Bool has_state;
+	bool has_state;
 	struct rescue_state state;
 	uint64_t own_index;             /* state.index before any replay */
 	uint64_t own_revision;          /* of its last row before any replay */
-	_Bool has_end;                  /* state.revision is known */
-	_Bool end_unsure;               /* it may not belong to state.index */
-	_Bool has_stale_page;           /* its readable pages do not agree */
-	_Bool derived;                  /* the WAL has been applied to it */
-	_Bool aligned;                  /* which reproduced its last rows */
+	bool has_end;                   /* state.revision is known */
+	bool end_unsure;                /* it may not belong to state.index */
+	bool has_stale_page;            /* its readable pages do not agree */
+	bool derived;                   /* the WAL has been applied to it */
+	bool aligned;                   /* which reproduced its last rows */
 	uint64_t uncommitted;           /* applied entries; at most one
 	                                 * revision each */
 	/* Set by rescue_merge(): the rows that it shares with other sources,
 	 * those that differ from another's, and those that lost the vote. */
 	uint64_t agreed, differed, outvoted;
-	_Bool has_lost_block;           /* another source has its data */
-	_Bool related;                  /* it shares a row with a member, or
+	bool has_lost_block;            /* another source has its data */
+	bool related;                   /* it shares a row with a member, or
 	                                 * with an identified source */
-	_Bool has_deleted_row;          /* a later compaction did not leave it
+	bool has_deleted_row;           /* a later compaction did not leave it
 	                                 */
 };
 
 /* Return whether `s` is a member's own database. */
-static inline _Bool rescue_is_member(const struct rescue_source *s)
+static inline bool rescue_is_member(const struct rescue_source *s)
 {
 	return s->kind == RESCUE_DATABASE && s->origin != RESCUE_COPY;
 }
 
 /* An unverified snapshot repeats the damage of the member that it came from, so
  * it is not a second opinion. */
-static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
+static inline bool rescue_is_mere_copy(const struct rescue_source *s)
 {
 	return s->origin == RESCUE_COPY && !s->verified;
 }
 
 /* An export is compacted at its last revision, but has the Raft index of the
  * snapshot that its change log was applied to. */
-static inline _Bool rescue_may_be_export(const struct rescue_source *s)
+static inline bool rescue_may_be_export(const struct rescue_source *s)
 {
 	return s->kind == RESCUE_SNAPSHOT && !s->verified && !s->is_origin &&
 	       s->compacted > 0 && s->compacted >= s->own_revision;
 }
 
 /* Return whether the WAL that was applied to `s` is known to continue it. */
-static inline _Bool rescue_has_own_replay(const struct rescue_source *s)
+static inline bool rescue_has_own_replay(const struct rescue_source *s)
 {
 	return s->derived && (s->has_own_log || s->kind == RESCUE_EMPTY);
 }
@@ -129,8 +129,8 @@ static inline _Bool rescue_has_own_replay(const struct rescue_source *s)
 struct rescue_log {
 	struct raft_log log;
 	size_t input;
-	_Bool is_copy;                  /* from the .broken files of a repair */
-	_Bool is_unmatched;             /* its data directory is unknown */
+	bool is_copy;                   /* from the .broken files of a repair */
+	bool is_unmatched;              /* its data directory is unknown */
 };
 
 /* Files that are known to belong together: a data directory with its WAL, or a
@@ -149,24 +149,24 @@ struct rescue_input {
 	const struct raft_log *log;
 };
 
-static inline _Bool rescue_is_origin(const struct rescue_input *in)
+static inline bool rescue_is_origin(const struct rescue_input *in)
 {
 	return in->source != NULL && in->source->is_origin;
 }
 
 struct rescue_relation {
-	_Bool overlaps;                 /* their WALs share a request */
-	_Bool is_forced;                /* see RAFT_LOG_FORCED */
-	_Bool is_origin;                /* one was restored from the other */
+	bool overlaps;                  /* their WALs share a request */
+	bool is_forced;                 /* see RAFT_LOG_FORCED */
+	bool is_origin;                 /* one was restored from the other */
 	/* One WAL begins after the other's end.  This is stored because
 	 * raft_log_fill() later extends the chosen WAL. */
-	_Bool is_disjoint;
+	bool is_disjoint;
 	const char *conflict;           /* "have ...", or NULL */
 };
 
 /* Return whether nothing has confirmed or contradicted one history yet.  WALs
  * that overlap confirm it, because they have checksums. */
-static inline _Bool rescue_is_open(const struct rescue_relation *relation)
+static inline bool rescue_is_open(const struct rescue_relation *relation)
 {
 	return relation->conflict == NULL && !relation->overlaps;
 }
@@ -175,7 +175,7 @@ static inline _Bool rescue_is_open(const struct rescue_relation *relation)
 struct rescue_anchor {
 	uint64_t revision, index;
 	/* Every request that may write, up to the next anchor, has written. */
-	_Bool is_exact;
+	bool is_exact;
 };
 
 struct rescue_anchors {
@@ -189,7 +189,7 @@ struct rescue_write {
 	uint64_t id;                    /* fingerprint of the key */
 	const struct raft_log_entry *entry;
 	struct protobuf_field key, op;
-	_Bool is_certain;               /* etcd has executed it */
+	bool is_certain;                /* etcd has executed it */
 };
 
 struct rescue_writes {
@@ -223,10 +223,10 @@ struct rescue_data {
 	/* Set by rescue_replay().  A `suspect` row in `store` is doubtful. */
 	struct row_store store;
 	struct rescue_state state;
-	_Bool aligned;                  /* the WAL reproduces the last rows */
-	_Bool may_be_ahead;             /* see rescue_rewind() */
-	_Bool skipped;                  /* entries were bridged by known rows */
-	_Bool beyond_log;               /* the last rows are in no WAL */
+	bool aligned;                   /* the WAL reproduces the last rows */
+	bool may_be_ahead;              /* see rescue_rewind() */
+	bool skipped;                   /* entries were bridged by known rows */
+	bool beyond_log;                /* the last rows are in no WAL */
 	const char *undecided;          /* why the next entry was not applied */
 	const char *doubt;              /* why the last revisions are unsure */
 	uint64_t doubt_from;            /* the first of them */
@@ -251,7 +251,7 @@ struct rescue {
 	const struct rescue_input *log_input;   /* that has it, or NULL */
 	uint64_t committed;             /* highest index known to be */
 	uint64_t log_committed;         /* likewise, among the log's entries */
-	_Bool from_start;               /* a log begins with an empty cluster */
+	bool from_start;                /* a log begins with an empty cluster */
 	uint64_t seed;
 	struct rescue_mentions puts, leases, alarms;
 	size_t deletions;               /* in the log */
@@ -263,7 +263,7 @@ struct rescue {
 	struct mem_bucket members;      /* of that database, if intact */
 	struct raft_roles roles;
 	uint64_t doubt_from;            /* set by rescue_doubt.c; 0: no doubt */
-	_Bool auth_unconfirmed;         /* users or roles have only one source
+	bool auth_unconfirmed;          /* users or roles have only one source
 	                                 */
 	struct rescue_data data;
 	struct rescue_report report;
@@ -309,7 +309,7 @@ const char *rescue_bucket_name(enum rescue_bucket b);
 uint64_t rescue_meta_number(const struct mem_bucket *meta, const char *key);
 /* Return false for a database of etcd 3.4.  It has no term, or the initial one
  * that a restore wrote. */
-static inline _Bool rescue_stores_term(const struct rescue_state *s)
+static inline bool rescue_stores_term(const struct rescue_state *s)
 {
 	return rescue_meta_number(&s->buckets[RESCUE_META], "term") >
 	       RAFT_LOG_INITIAL_TERM;
@@ -326,8 +326,8 @@ const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
                                                  uint64_t id);
 /* Return whether an entry among the removed members of `s` is still valid.
  * etcd 3.4 keeps it when a restore adds a member with the same ID. */
-static inline _Bool rescue_is_removed(const struct rescue_state *s,
-                                      const struct mem_bucket_item *removed)
+static inline bool rescue_is_removed(const struct rescue_state *s,
+                                     const struct mem_bucket_item *removed)
 {
 	return removed != NULL &&
 	       mem_bucket_find(&s->buckets[RESCUE_MEMBERS], removed->key,
@@ -339,8 +339,8 @@ int rescue_make_row(struct spill_arena *values, const struct record *record,
                     struct row_store_row *out, struct err *e) MUST_USE;
 /* Return whether `copy` differs from `original` in at most one byte, apart from
  * those that are zero. */
-_Bool rescue_looks_damaged(const unsigned char *copy,
-                           const unsigned char *original, size_t len);
+bool rescue_looks_damaged(const unsigned char *copy,
+                          const unsigned char *original, size_t len);
 
 /* ---- the steps ---- */
 
@@ -366,8 +366,8 @@ int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
 /* Read the mapped file of `s`. */
 int rescue_salvage(struct rescue_source *s, struct err *e) MUST_USE;
 /* Return false if the entry contradicts itself or its revision. */
-_Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
-                         struct row_store_row *out);
+bool rescue_salvage_row(const struct page *p, const struct page_item *it,
+                        struct row_store_row *out);
 /* Add the rows in `wanted` from the unreachable pages of `from` to `to`. */
 int rescue_salvage_unreached(const struct rescue_source *from,
                              const struct revision_set *wanted,
@@ -391,8 +391,8 @@ const char *rescue_compare_replayed(const struct rescue_source *a,
                                     const struct rescue_source *b);
 /* Return whether `other` shows that the database of `in` has lost its newest
  * rows, although its tree appears to end normally. */
-_Bool rescue_compare_hides_end(const struct rescue_input *in,
-                               const struct rescue_input *other);
+bool rescue_compare_hides_end(const struct rescue_input *in,
+                              const struct rescue_input *other);
 /* Return what is known about two inputs.  It is the same in either order. */
 static inline struct rescue_relation *rescue_relation(
 	const struct rescue *r, const struct rescue_input *a,
@@ -434,7 +434,7 @@ int rescue_values(struct rescue *r, const struct rescue_source *base,
  * set *out_unsure instead.  Set d->may_be_ahead if they can be the result of a
  * later entry.  d->store must be empty. */
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
-                  struct rescue_data *d, _Bool *out_unsure, struct err *e)
+                  struct rescue_data *d, bool *out_unsure, struct err *e)
 	MUST_USE;
 /* Return the entry that may have granted a lease of `base` after its index, if
  * the WAL has no earlier request to settle that; otherwise return 0. */
@@ -448,13 +448,13 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
 /* Count the keys in `store` that the WAL contradicts, and add a doubtful row
  * with the WAL's version of each.  With `add_absent`, do the same for the keys
  * that may have been lost. */
-int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
+int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
                 uint64_t *out_wrong, struct err *e) MUST_USE;
 int rescue_writes_add(struct rescue_writes *all, const struct rescue_write *w,
                       struct err *e) MUST_USE;
 /* Return whether one of the `ranges` after the entry `after` includes `key`. */
-_Bool rescue_writes_delete(const struct rescue_writes *ranges,
-                           struct protobuf_field key, uint64_t after);
+bool rescue_writes_delete(const struct rescue_writes *ranges,
+                          struct protobuf_field key, uint64_t after);
 /* For each key in `all`, add the row to `store` that the entries at the
  * positions from `first` up to `end` have probably left. */
 int rescue_writes_apply(struct rescue *r, struct rescue_writes *all,

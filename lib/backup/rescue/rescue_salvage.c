@@ -12,7 +12,7 @@
 
 #define KEY_BUCKET "key"
 
-static _Bool has_key(const struct page_item *it, const char *key)
+static bool has_key(const struct page_item *it, const char *key)
 {
 	return page_key_cmp(it->key, it->key_len, key, strlen(key)) == 0;
 }
@@ -21,34 +21,34 @@ static _Bool has_key(const struct page_item *it, const char *key)
 
 /* A single zero byte in the last disk block is certain to be the client's only
  * if it ends a Kubernetes protobuf object. */
-static _Bool may_have_lost_block(const struct page *p,
-                                 const struct page_item *it,
-                                 const struct record *r)
+static bool may_have_lost_block(const struct page *p,
+                                const struct page_item *it,
+                                const struct record *r)
 {
 	struct object object;
 
 	if (db_check_zeros_in(p, p->size, it))
-		return 1;
+		return true;
 	if (!db_check_zeros_at_end(p, p->size, it))
-		return 0;
+		return false;
 	if (r->value_len == 0 ||
 	    r->value + r->value_len != it->value + it->value_len)
-		return 1;
+		return true;
 	object_read(&object, r->value, r->value_len);
 	return object.form != OBJECT_PROTOBUF;
 }
 
 /* The key of the next row follows directly, and begins with its revision. */
-static _Bool zeros_reach_next_row(const struct page *p,
-                                  const struct page_item *it)
+static bool zeros_reach_next_row(const struct page *p,
+                                 const struct page_item *it)
 {
 	const unsigned char *end = it->value + it->value_len;
 
 	return p->data + p->size - end >= 8 && bytes_are_zero(end - 1, 9);
 }
 
-_Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
-                         struct row_store_row *out)
+bool rescue_salvage_row(const struct page *p, const struct page_item *it,
+                        struct row_store_row *out)
 {
 	struct revision rev;
 	struct record r;
@@ -58,7 +58,7 @@ _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 	    !revision_parse(&rev, it->key, it->key_len) ||
 	    rev.sub >= UINT32_MAX || rev.main >= INT64_MAX ||
 	    !record_parse(&r, it->value, it->value_len))
-		return 0;
+		return false;
 	*out = (struct row_store_row){
 		.value = it->value, .len = it->value_len & ROW_STORE_VALUE_MAX,
 		.main = rev.main, .sub = (uint32_t)rev.sub,
@@ -69,7 +69,7 @@ _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 	                                  zeroed_values_is_malformed(it));
 	/* A revision bump leaves a row without a value. */
 	if (it->value_len == 0 || (rev.tombstone && r.key_len > 0))
-		return 1;
+		return true;
 	return r.key_len > 0 && r.mod_revision == (int64_t)rev.main &&
 	       r.create_revision > 0 && r.create_revision <= r.mod_revision &&
 	       (r.version > 1 ||
@@ -82,7 +82,7 @@ static struct revision after(const struct row_store_row *row)
 	return (struct revision){ .main = row->main, .sub = row->sub + 1u };
 }
 
-static _Bool is_next(const struct row_store_row *row, struct revision next)
+static bool is_next(const struct row_store_row *row, struct revision next)
 {
 	return (row->main == next.main && row->sub == next.sub) ||
 	       (row->main == next.main + 1 && row->sub == 0 && next.sub > 0);
@@ -92,14 +92,14 @@ struct row_reader {
 	struct rescue_source *source;
 	struct revision next;           /* all earlier revisions were visited */
 	struct revision covered_from;   /* start of the current range */
-	_Bool in_gap;                   /* revisions from `next` on are lost */
+	bool in_gap;                    /* revisions from `next` on are lost */
 };
 
 static int end_range(struct row_reader *x, struct revision at, struct err *e)
 {
 	if (x->in_gap)
 		return 0;
-	x->in_gap = 1;
+	x->in_gap = true;
 	return revision_set_add(&x->source->covered, x->covered_from, at, e);
 }
 
@@ -137,7 +137,7 @@ static int on_row(void *arg, const struct page *p, const struct page_item *it,
 		return -1;
 	if (x->in_gap)
 		x->covered_from = row_store_revision(&row);
-	x->in_gap = 0;
+	x->in_gap = false;
 	x->next = after(&row);
 	return row_store_append(&x->source->rows, &row, e);
 }
@@ -182,10 +182,10 @@ static int read_rows(struct rescue_source *s, const struct page_item *bucket,
 
 struct bucket_reader {
 	struct mem_bucket *entries;
-	_Bool is_leases, damaged;
+	bool is_leases, damaged;
 };
 
-static _Bool is_lease(const struct page_item *it)
+static bool is_lease(const struct page_item *it)
 {
 	struct record_lease l;
 
@@ -195,7 +195,7 @@ static _Bool is_lease(const struct page_item *it)
 }
 
 /* A role can end with the range end "\0", which stands for all later keys. */
-static _Bool has_lost_end(const struct page *p, const struct page_item *it)
+static bool has_lost_end(const struct page *p, const struct page_item *it)
 {
 	return db_check_zeros_at_end(p, p->size, it) &&
 	       (it->value_len < 2 || it->value[it->value_len - 2] != 1);
@@ -209,7 +209,7 @@ static int on_entry(void *arg, const struct page *p, const struct page_item *it,
 	if (it == NULL || it->is_bucket || it->key_len > PAGE_KEY_MAX ||
 	    db_check_zeros_in(p, p->size, it) || has_lost_end(p, it) ||
 	    (x->is_leases && !is_lease(it))) {
-		x->damaged = 1;
+		x->damaged = true;
 		return 0;
 	}
 	return mem_bucket_put(x->entries, it->key, it->key_len, it->value,
@@ -222,7 +222,7 @@ static int on_lost_entries(void *arg, struct salvage_key from,
 	(void)from;
 	(void)to;
 	(void)e;
-	((struct bucket_reader *)arg)->damaged = 1;
+	((struct bucket_reader *)arg)->damaged = true;
 	return 0;
 }
 
@@ -245,7 +245,7 @@ static int read_bucket(struct salvage *file, const struct page_item *bucket,
 
 struct root {
 	struct page_item rows, buckets[RESCUE_BUCKET_COUNT];
-	_Bool damaged;
+	bool damaged;
 	uint64_t index, compacted, finished;
 };
 
@@ -256,7 +256,7 @@ static int on_bucket(void *arg, const struct page *p,
 
 	(void)e;
 	if (it == NULL || !it->is_bucket || db_check_zeros_in(p, p->size, it)) {
-		root->damaged = 1;
+		root->damaged = true;
 		return 0;
 	}
 	if (has_key(it, KEY_BUCKET))
@@ -273,7 +273,7 @@ static int on_lost_buckets(void *arg, struct salvage_key from,
 	(void)from;
 	(void)to;
 	(void)e;
-	((struct root *)arg)->damaged = 1;
+	((struct root *)arg)->damaged = true;
 	return 0;
 }
 
@@ -285,7 +285,7 @@ static int check_root(struct salvage *file, struct root *root, struct err *e)
 	int rc;
 
 	if (root->rows.key == NULL || root->buckets[RESCUE_META].key == NULL)
-		root->damaged = 1;
+		root->damaged = true;
 	if (root->damaged)
 		return 0;
 	rc = read_bucket(file, &root->buckets[RESCUE_META], RESCUE_META, &state,
@@ -300,7 +300,7 @@ static int check_root(struct salvage *file, struct root *root, struct err *e)
 	return rc;
 }
 
-static _Bool is_newer(const struct root *a, const struct root *b)
+static bool is_newer(const struct root *a, const struct root *b)
 {
 	if (a->index != b->index)
 		return a->index > b->index;
@@ -312,7 +312,7 @@ static _Bool is_newer(const struct root *a, const struct root *b)
 static int search_root(struct salvage *file, struct root *best, struct err *e)
 {
 	for (uint64_t id = 0; id < file->pages; id++) {
-		struct root root = { .damaged = 0 };
+		struct root root = { .damaged = false };
 		const struct salvage_visitor v = { on_bucket, NULL, &root };
 
 		if (salvage_unreached(file, id, &v, e) < 0 ||
@@ -330,7 +330,7 @@ static int find_root(struct rescue_source *s, struct root *root, struct err *e)
 	struct salvage *file = &s->file;
 
 	for (unsigned i = 0; i < file->meta_count; i++) {
-		*root = (struct root){ .damaged = 0 };
+		*root = (struct root){ .damaged = false };
 		if (salvage_walk(file, file->metas[i].root, &v, e) < 0 ||
 		    check_root(file, root, e) < 0)
 			return -1;
@@ -340,13 +340,13 @@ static int find_root(struct rescue_source *s, struct root *root, struct err *e)
 			return file->meta_count < 2 ? search_root(file, root, e)
 			                            : 0;
 	}
-	s->end_unsure = root->damaged = 1;
+	s->end_unsure = root->damaged = true;
 	return search_root(file, root, e);
 }
 
 int rescue_salvage(struct rescue_source *s, struct err *e)
 {
-	struct root root = { .damaged = 0 };
+	struct root root = { .damaged = false };
 
 	if (salvage_open(&s->file, s->map, s->map_size, e) < 0 ||
 	    find_root(s, &root, e) < 0)
@@ -354,7 +354,7 @@ int rescue_salvage(struct rescue_source *s, struct err *e)
 	if (root.damaged)
 		return 0;
 	salvage_restart(&s->file);
-	s->has_state = 1;
+	s->has_state = true;
 	s->state.index = s->own_index = root.index;
 	s->state.compact_revision = s->compacted = root.compacted;
 	s->finished = root.finished;
@@ -409,7 +409,7 @@ static int drop_duplicates(struct rescue_source *s, struct err *e)
 	if (rows != NULL)
 		qsort(rows, s->rows.count, sizeof(*rows), by_revision);
 	for (size_t i = 0; i < s->rows.count; i = end) {
-		_Bool same = 1;
+		bool same = true;
 
 		for (end = i + 1; end < s->rows.count &&
 		     by_revision(&rows[i], &rows[end]) == 0; end++)

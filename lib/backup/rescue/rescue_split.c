@@ -53,22 +53,22 @@ static void close_part(struct part *p)
 }
 
 /* This spares the members of one cluster a second replay. */
-static _Bool may_have_conflict(const struct rescue *r, const struct part *p)
+static bool may_have_conflict(const struct rescue *r, const struct part *p)
 {
 	for (size_t a = 0; a < p->input_count; a++)
 		for (size_t b = 0; p->inputs[a]->log != NULL &&
 		     b < p->input_count; b++)
 			if (a != b && rescue_is_open(rescue_relation(
 				r, p->inputs[a], p->inputs[b])))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* Return whether any conflict of `own`, the rescue of `p`, was new to `r`. */
-static _Bool copy_conflicts(const struct rescue *r, const struct part *p,
-                            const struct rescue *own)
+static bool copy_conflicts(const struct rescue *r, const struct part *p,
+                           const struct rescue *own)
 {
-	_Bool is_new = 0;
+	bool is_new = false;
 
 	for (size_t a = 0; a < p->input_count; a++)
 		for (size_t b = 0; b < a; b++) {
@@ -80,7 +80,7 @@ static _Bool copy_conflicts(const struct rescue *r, const struct part *p,
 
 			if (why != NULL && pair->conflict == NULL) {
 				pair->conflict = why;
-				is_new = 1;
+				is_new = true;
 			}
 		}
 	return is_new;
@@ -89,7 +89,7 @@ static _Bool copy_conflicts(const struct rescue *r, const struct part *p,
 /* Any other failure, such as a full disk, must not hide the list of histories.
  * The command of that history reports it. */
 static int try_part(const struct rescue *r, const struct part *p,
-                    _Bool *out_changed, struct err *e)
+                    bool *out_changed, struct err *e)
 {
 	struct err why = ERR_INIT;
 	struct rescue *own;
@@ -105,12 +105,12 @@ static int try_part(const struct rescue *r, const struct part *p,
 	return -1;
 }
 
-static int try_histories(const struct rescue *r, _Bool *out_changed,
+static int try_histories(const struct rescue *r, bool *out_changed,
                          struct err *e)
 {
 	int rc = 0;
 
-	*out_changed = 0;
+	*out_changed = false;
 	for (size_t i = 0; rc == 0 && i < r->report.history_count; i++) {
 		const struct rescue_history *h = &r->report.histories[i];
 		struct part p = { .input_count = 0 };
@@ -125,7 +125,7 @@ static int try_histories(const struct rescue *r, _Bool *out_changed,
 
 int rescue_split(struct rescue *r, struct err *e)
 {
-	_Bool changed;
+	bool changed;
 	int rc = 0;
 
 	while (try_histories(r, &changed, e) == 0) {

@@ -10,12 +10,12 @@
 
 enum { V2_METHOD = 2, V2_PATH = 3 };    /* fields of etcdserverpb.Request */
 
-static _Bool starts_with(struct protobuf_field f, const char *text)
+static bool starts_with(struct protobuf_field f, const char *text)
 {
 	return f.len >= strlen(text) && memcmp(f.data, text, strlen(text)) == 0;
 }
 
-static _Bool writes_key(const void *request, size_t len)
+static bool writes_key(const void *request, size_t len)
 {
 	const struct protobuf_field method =
 		protobuf_find(request, len, V2_METHOD);
@@ -24,7 +24,7 @@ static _Bool writes_key(const void *request, size_t len)
 	       starts_with(protobuf_find(request, len, V2_PATH), KEYS);
 }
 
-static _Bool has_keys(const struct rescue *r)
+static bool has_keys(const struct rescue *r)
 {
 	static const char node[] = "\"Path\":\"" KEYS;
 	const struct snapfile *store = &r->roles.snapshot;
@@ -39,7 +39,7 @@ static _Bool has_keys(const struct rescue *r)
 		if (body.number == REQUEST_V2 &&
 		    (writes_key(entry->request, entry->len) ||
 		     writes_key(body.data, body.len)))
-			return 1;
+			return true;
 	}
 	return store->data_len > 0 &&
 	       memmem(store->data, store->data_len, node, strlen(node)) != NULL;

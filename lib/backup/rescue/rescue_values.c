@@ -59,8 +59,8 @@ static int open_checker(struct checker *c, struct err *e)
 
 /* An old row can have the same value as a later request.  That request then has
  * too few entries after it for the revisions up to the next anchor. */
-static _Bool fits(const struct checker *c, struct rescue_anchor a,
-                  struct rescue_anchor next)
+static bool fits(const struct checker *c, struct rescue_anchor a,
+                 struct rescue_anchor next)
 {
 	return a.index >= c->r->log->entries[c->first].index &&
 	       a.index <= next.index &&
@@ -159,7 +159,7 @@ static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
 }
 
 /* Return whether there is one original, of which the row has lost sectors. */
-static _Bool has_lost_sectors(const struct original *o)
+static bool has_lost_sectors(const struct original *o)
 {
 	return o->count == 1 && zeroed_values_is_exact_copy(
 		o->damaged.value, o->value.data, o->value.len,
@@ -220,13 +220,13 @@ static int reject(const struct checker *c, size_t position, struct err *e)
 }
 
 /* The oldest anchor may be a coincidence. */
-static _Bool is_reliable(const struct rescue_anchors *all, size_t n)
+static bool is_reliable(const struct rescue_anchors *all, size_t n)
 {
 	return all->list[n].is_exact ||
 	       all->list[all->count - 1].index < all->list[n].index;
 }
 
-static _Bool is_after(const void *anchor, const void *revision)
+static bool is_after(const void *anchor, const void *revision)
 {
 	return ((const struct rescue_anchor *)anchor)->revision >
 	       *(const uint64_t *)revision;
@@ -251,16 +251,16 @@ static const struct rescue_anchor *anchor_before(
 }
 
 /* Rows point into the mapped file, so they have its alignment. */
-static _Bool has_zero_sector(const struct row_store_row *row)
+static bool has_zero_sector(const struct row_store_row *row)
 {
 	for (size_t at = -(uintptr_t)row->value % DISK_SECTOR;
 	     at + DISK_SECTOR <= row->len; at += DISK_SECTOR)
 		if (bytes_are_zero(row->value + at, DISK_SECTOR))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool has_zeros(const struct row_store_row *row)
+static bool has_zeros(const struct row_store_row *row)
 {
 	static const unsigned char zeros[ZEROS_MIN];
 

@@ -18,10 +18,10 @@ const struct raft_log *rescue_wal_newest(const struct rescue *r,
 
 /* Raft elects the member with the newest log.  A log that lacks entries that
  * are known to be committed was truncated, so any other is preferred. */
-static _Bool is_better(const struct rescue *r, const struct raft_log *a,
-                       const struct raft_log *b)
+static bool is_better(const struct rescue *r, const struct raft_log *a,
+                      const struct raft_log *b)
 {
-	const _Bool a_whole = a->last_index >= r->committed;
+	const bool a_whole = a->last_index >= r->committed;
 
 	if (a_whole != (b->last_index >= r->committed))
 		return a_whole;
@@ -61,7 +61,7 @@ int rescue_wal_choose(struct rescue *r, struct err *e)
 		if (log->known_index > r->committed)
 			r->committed = log->known_index;
 		if (!log->may_be_restored && raft_log_find(log, 1) != NULL)
-			r->from_start = 1;
+			r->from_start = true;
 	}
 	for (size_t i = 1; i < r->log_count; i++)
 		if (is_better(r, &r->logs[i].log, &best->log))

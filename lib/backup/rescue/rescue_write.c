@@ -171,7 +171,7 @@ static int read_back(struct writer *w, int fd, struct err *e)
 			rc = err_sys(e, "cannot read '%s' back", w->path);
 			break;
 		}
-		digest_thread_update(&w->hasher, block, len, 0);
+		digest_thread_update(&w->hasher, block, len, false);
 		if (interrupt_check(e) < 0 ||
 		    db_check_feed(&w->check, block, len, e) < 0 ||
 		    (w->archive != NULL &&
@@ -188,7 +188,7 @@ static int check_database(struct writer *w, int fd, struct err *e)
 	const struct rescue_report *report = &w->r->report;
 	struct manifest *m = &w->manifest;
 
-	if (db_check_open(&w->check, w->size, 1, w->dir, e) < 0 ||
+	if (db_check_open(&w->check, w->size, true, w->dir, e) < 0 ||
 	    digest_thread_start(&w->hasher, e) < 0 || read_back(w, fd, e) < 0 ||
 	    db_check_finish(&w->check, e) < 0)
 		return -1;

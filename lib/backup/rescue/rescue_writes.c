@@ -27,8 +27,8 @@ int rescue_writes_add(struct rescue_writes *all, const struct rescue_write *w,
 }
 
 /* The nearest deletion in time is the last one, and the most likely match. */
-_Bool rescue_writes_delete(const struct rescue_writes *ranges,
-                           struct protobuf_field key, uint64_t after)
+bool rescue_writes_delete(const struct rescue_writes *ranges,
+                          struct protobuf_field key, uint64_t after)
 {
 	for (size_t i = ranges->count; i-- > 0;) {
 		const struct rescue_write *w = &ranges->list[i];
@@ -39,9 +39,9 @@ _Bool rescue_writes_delete(const struct rescue_writes *ranges,
 		    page_key_cmp(key.data, key.len, from.data, from.len) >= 0 &&
 		    (range_is_unbounded(to) ||
 		     page_key_cmp(key.data, key.len, to.data, to.len) < 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- collecting the requests ---- */
@@ -108,7 +108,7 @@ static int by_key(const void *x, const void *y)
 
 /* ---- choosing one ---- */
 
-static _Bool find_guard(const struct rescue_write *w, uint64_t *out)
+static bool find_guard(const struct rescue_write *w, uint64_t *out)
 {
 	const struct protobuf_field body =
 		request_body(w->entry->request, w->entry->len);
@@ -119,13 +119,13 @@ static _Bool find_guard(const struct rescue_write *w, uint64_t *out)
 }
 
 /* Return whether `w` fails if the request `earlier` has succeeded. */
-static _Bool fails_after(const struct rescue_write *w,
-                         const struct rescue_write *earlier)
+static bool fails_after(const struct rescue_write *w,
+                        const struct rescue_write *earlier)
 {
 	uint64_t expected, before;
 
 	if (w->is_certain || !find_guard(w, &expected))
-		return 0;
+		return false;
 	if (earlier->op.number == OP_DELETE)
 		return expected != 0;
 	return expected == 0 ||
@@ -147,13 +147,13 @@ static const struct rescue_write *choose(const struct rescue_write *list,
 	return last;
 }
 
-static _Bool is_deleted(const struct rescue *r, const struct rescue_write *w,
-                        const struct rescue_writes *ranges)
+static bool is_deleted(const struct rescue *r, const struct rescue_write *w,
+                       const struct rescue_writes *ranges)
 {
 	unsigned char lease[8];
 
 	if (w->op.number != OP_PUT)
-		return 1;
+		return true;
 	bytes_put_be64(lease, field_of(&w->op, PUT_LEASE).varint);
 	return rescue_writes_delete(ranges, w->key, w->entry->index) ||
 	       (!bytes_are_zero(lease, sizeof(lease)) &&
@@ -163,12 +163,12 @@ static _Bool is_deleted(const struct rescue *r, const struct rescue_write *w,
 
 /* The revision of the request is unknown, so its row joins the last one. */
 static int add_row(struct rescue *r, const struct rescue_write *w,
-                   _Bool deletes, struct row_store *store, struct err *e)
+                   bool deletes, struct row_store *store, struct err *e)
 {
 	const struct row_store_list *rows = &store->list;
 	const struct row_store_row *old =
 		row_store_find(store, w->key.data, w->key.len);
-	const _Bool exists = old != NULL && !old->tombstone;
+	const bool exists = old != NULL && !old->tombstone;
 	const int64_t revision = (int64_t)r->data.state.revision;
 	struct record record = { .key = w->key.data, .key_len = w->key.len };
 	struct row_store_row row;

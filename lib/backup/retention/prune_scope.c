@@ -46,14 +46,14 @@ static const struct catalog_entry *find_anchor(const struct prune_scope *s,
 }
 
 /* A diverged member can be at any revision. */
-static _Bool is_on_timeline(const struct prune_scope *s, size_t i)
+static bool is_on_timeline(const struct prune_scope *s, size_t i)
 {
 	return s->timelines.items[i].timeline == s->own &&
 	       s->list->entries[i].verdict != VERDICT_DIVERGED;
 }
 
 /* Did any node follow the timeline both before entry `at` and from it on? */
-static _Bool is_bridged(const struct prune_scope *s, size_t at)
+static bool is_bridged(const struct prune_scope *s, size_t at)
 {
 	const struct catalog_entry *all = s->list->entries;
 
@@ -62,8 +62,8 @@ static _Bool is_bridged(const struct prune_scope *s, size_t at)
 		     k++)
 			if (is_on_timeline(s, k) &&
 			    timeline_is_same(all[i].timeline, all[k].timeline))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 /* Grouping joins files unless they contradict each other, which is not enough
@@ -72,7 +72,7 @@ static _Bool is_bridged(const struct prune_scope *s, size_t at)
 static void find_range(struct prune_scope *s)
 {
 	uint64_t reached = 0;
-	_Bool unreadable = 0;
+	bool unreadable = false;
 
 	for (size_t i = 0; i < s->list->count; i++) {
 		const struct catalog_entry *en = &s->list->entries[i];
@@ -91,19 +91,19 @@ static void find_range(struct prune_scope *s)
 			s->first = i;
 		}
 		reached = en->revision;
-		unreadable = 0;
+		unreadable = false;
 	}
 }
 
-static _Bool is_own(const struct prune_scope *s, size_t i)
+static bool is_own(const struct prune_scope *s, size_t i)
 {
 	if (s->own == NULL || s->timelines.items[i].timeline != s->own)
-		return 0;
+		return false;
 	return !is_on_timeline(s, i) || (i >= s->first && i < s->end);
 }
 
 /* Have other nodes found etcd empty since this node's last snapshot? */
-static _Bool has_missed_loss(const struct prune_scope *s)
+static bool has_missed_loss(const struct prune_scope *s)
 {
 	const struct timelines_one *empty = timeline_select_lost(&s->timelines);
 
@@ -149,22 +149,22 @@ void prune_scope_clear(struct prune_scope *s)
 	*s = (struct prune_scope)PRUNE_SCOPE_INIT;
 }
 
-_Bool prune_scope_is_lost(const struct prune_scope *s)
+bool prune_scope_is_lost(const struct prune_scope *s)
 {
 	return s->own != NULL && s->own->origin == TIMELINE_RESET;
 }
 
 /* Did this node move on from `one`, or was the same Kubernetes cluster restored
  * onto new nodes? A timeline that has continued is someone else's. */
-static _Bool is_ancestor(const struct prune_scope *s,
-                         const struct timelines_one *one)
+static bool is_ancestor(const struct prune_scope *s,
+                        const struct timelines_one *one)
 {
 	const struct catalog_entry *own = s->anchor;
-	const _Bool is_restored = timeline_is_seeded(
+	const bool is_restored = timeline_is_seeded(
 		(struct timeline_position){ own->revision, own->raft_index });
 
 	if (recency_is_future(one->until_ms / 1000, s->own->from_ms / 1000))
-		return 0;
+		return false;
 	for (size_t i = 0; i < s->timelines.item_count; i++) {
 		const struct timelines_item *it = &s->timelines.items[i];
 
@@ -173,9 +173,9 @@ static _Bool is_ancestor(const struct prune_scope *s,
 		if (timeline_precedes(it->id, own->timeline) ||
 		    (is_restored && it->kube_uid_crc != 0 &&
 		     it->kube_uid_crc == own->kube_uid_crc))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i)
@@ -207,7 +207,7 @@ const char *prune_scope_exemption(const struct prune_scope *s, size_t i)
 }
 
 /* Nodes on their first timeline did not see the loss themselves. */
-static _Bool loss_is_inferred(const struct prune_scope *s)
+static bool loss_is_inferred(const struct prune_scope *s)
 {
 	return s->timelines.count > 1 && s->own->id.number <= 1 &&
 	       (s->own->origin == TIMELINE_RESET ||
@@ -217,14 +217,14 @@ static _Bool loss_is_inferred(const struct prune_scope *s)
 /* Keep the first snapshot of each node that was there at the start, so that one
  * lost object does not remove the evidence, and the first one that records the
  * acceptance of a loss. */
-_Bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
+bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
 {
 	const struct catalog_entry *all = s->list->entries;
-	_Bool starts = all[i].taken - all[s->first].taken <= RETENTION_ROUND_S;
-	_Bool accepts = all[i].origin == TIMELINE_ACCEPTED;
+	bool starts = all[i].taken - all[s->first].taken <= RETENTION_ROUND_S;
+	bool accepts = all[i].origin == TIMELINE_ACCEPTED;
 
 	if (!is_own(s, i) || (!s->shares_id && !loss_is_inferred(s)))
-		return 0;
+		return false;
 	for (size_t k = s->first; k < i; k++) {
 		if (!is_own(s, k) || !catalog_is_usable(&all[k]))
 			continue;
@@ -235,7 +235,7 @@ _Bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
 }
 
 const char *prune_scope_reason(const struct prune_scope *s, size_t i,
-                               _Bool deletes_named)
+                               bool deletes_named)
 {
 	const struct catalog_entry *en = &s->list->entries[i];
 	const char *reason = prune_scope_exemption(s, i);

@@ -30,7 +30,7 @@ struct prune_scope {
 	/* The range of entries in which `own` is certainly unbroken. */
 	size_t first, end;
 	/* Other snapshots have the same cluster ID and no restore marker. */
-	_Bool shares_id;
+	bool shares_id;
 };
 #define PRUNE_SCOPE_INIT { .timelines = TIMELINES_INIT }
 
@@ -42,7 +42,7 @@ int prune_scope_find(struct prune_scope *out, const struct catalog *list,
 void prune_scope_clear(struct prune_scope *s);
 /* Return true if etcd has restarted empty, and has neither been restored nor
  * had the loss accepted. */
-_Bool prune_scope_is_lost(const struct prune_scope *s);
+bool prune_scope_is_lost(const struct prune_scope *s);
 
 /* The following functions describe entry `i` of the list. */
 enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i);
@@ -51,10 +51,10 @@ const char *prune_scope_exemption(const struct prune_scope *s, size_t i);
 /* Return true if the snapshot shows where or how this timeline began. Without
  * it, a new cluster that has outgrown a lost one would look like its
  * continuation. */
-_Bool prune_scope_marks_start(const struct prune_scope *s, size_t i);
+bool prune_scope_marks_start(const struct prune_scope *s, size_t i);
 /* Return why the retention rules do not apply to the snapshot, or NULL. */
 const char *prune_scope_reason(const struct prune_scope *s, size_t i,
-                               _Bool deletes_named);
+                               bool deletes_named);
 /* Return the released wording of a reason, for the JSON field "spared". */
 const char *prune_scope_spared(const char *reason);
 

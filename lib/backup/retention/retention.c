@@ -15,7 +15,7 @@ struct counted {
 	const char *node;
 	size_t round;           /* 0 is the newest */
 	int64_t age;            /* with gaps capped; see retention.h */
-	_Bool is_recent;
+	bool is_recent;
 	char rule[64];          /* the rule that keeps it, or "" */
 };
 
@@ -29,17 +29,17 @@ struct series {
 	/* `step` is the most that one interval between snapshots adds to an
 	 * age. */
 	int64_t now, step;
-	_Bool by_period;        /* an hourly to monthly rule is set */
+	bool by_period;         /* an hourly to monthly rule is set */
 };
 
-_Bool retention_has_rules(const struct retention_rules *r)
+bool retention_has_rules(const struct retention_rules *r)
 {
 #define X(type, field, key, option, dflt, help, name) r->field != 0 ||
 	return RETENTION_RULES(X) 0;
 #undef X
 }
 
-_Bool retention_is_same_node(const char *a, const char *b)
+bool retention_is_same_node(const char *a, const char *b)
 {
 	return a == NULL || b == NULL || strcmp(a, b) == 0;
 }
@@ -50,17 +50,17 @@ static int64_t taken(const struct retention_entry *r)
 	return r->time > 0 ? r->time : 0;
 }
 
-static _Bool is_future(const struct retention_entry *r, int64_t now)
+static bool is_future(const struct retention_entry *r, int64_t now)
 {
 	return recency_is_future(taken(r), now);
 }
 
-static _Bool is_suspect(const struct retention_entry *r)
+static bool is_suspect(const struct retention_entry *r)
 {
 	return r->verdict == VERDICT_DIVERGED || r->verdict == VERDICT_DAMAGED;
 }
 
-static _Bool counts(const struct retention_entry *r, int64_t now)
+static bool counts(const struct retention_entry *r, int64_t now)
 {
 	return !r->foreign && r->spared == NULL &&
 	       r->verdict == VERDICT_VERIFIED && !is_future(r, now);
@@ -190,7 +190,7 @@ RETENTION_RULES(X)
 #undef X
 
 /* Do at least two clocks agree on the date of the round at `first`? */
-static _Bool is_confirmed(const struct series *l, size_t first)
+static bool is_confirmed(const struct series *l, size_t first)
 {
 	return first + 1 < round_end(l, first) &&
 	       l->v[first].time - l->v[first + 1].time <= RETENTION_ROUND_S &&
@@ -206,7 +206,7 @@ static void keep_periods(struct series *l, uint64_t many,
 {
 	char last[sizeof(l->v->rule)] = "", name[sizeof(l->v->rule)];
 	size_t end = 0;
-	_Bool has_confirmed = 0;
+	bool has_confirmed = false;
 
 	l->by_period |= many > 0;
 	for (size_t i = 0; i < l->n; i++) {
@@ -222,11 +222,11 @@ static void keep_periods(struct series *l, uint64_t many,
 			many--;
 			(void)strcpy(last, name);
 			end = round_end(l, i);
-			has_confirmed = 0;
+			has_confirmed = false;
 		}
 		if (!has_confirmed && is_confirmed(l, i)) {
 			end = round_end(l, i);
-			has_confirmed = 1;
+			has_confirmed = true;
 		}
 		if (i < end)
 			(void)strcpy(l->v[i].rule, name);
@@ -249,7 +249,7 @@ static void apply_rules(struct series *l)
 	for (size_t i = 0; i < l->n; i++) {
 		struct counted *s = &l->v[i];
 
-		s->is_recent = 1;
+		s->is_recent = true;
 		if (s->round < l->at_least)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "newest %u verified", l->at_least);
@@ -261,11 +261,11 @@ static void apply_rules(struct series *l)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "not older than %s", span(l->age_s, t));
 		else
-			s->is_recent = 0;
+			s->is_recent = false;
 	}
 }
 
-static void decide(struct retention_entry *r, _Bool keep, const char *reason)
+static void decide(struct retention_entry *r, bool keep, const char *reason)
 {
 	r->keep = keep;
 	(void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
@@ -273,8 +273,8 @@ static void decide(struct retention_entry *r, _Bool keep, const char *reason)
 
 static void keep_in_doubt(struct retention_entry *r, const char *reason)
 {
-	decide(r, 1, reason);
-	r->is_doubtful = 1;
+	decide(r, true, reason);
+	r->is_doubtful = true;
 }
 
 /* Return the number of rounds that are kept regardless of their age. */
@@ -292,7 +292,7 @@ static void mark_expired(const struct series *l, struct retention_entry *r)
 	if (l->age_s > 0)
 		(void)snprintf(old, sizeof(old), "older than %s and ",
 		               span(l->age_s, t));
-	r->keep = 0;
+	r->keep = false;
 	(void)snprintf(r->reason, sizeof(r->reason), "%sbeyond the %" PRIu64
 	               " newest%s", old, kept_rounds(l),
 	               l->by_period ? ", not kept by a periodic rule" : "");
@@ -310,7 +310,7 @@ static void plan_unverified(const struct series *l, struct retention_entry *r)
 		limit = RETENTION_SUSPECT_S;
 		age = t < l->now ? l->now - t : 0;
 	}
-	r->keep = 1;
+	r->keep = true;
 	if (rounds_after(l, t) < l->at_least) {
 		(void)snprintf(r->reason, sizeof(r->reason), "%s, but fewer "
 		               "than %u newer snapshots are verified",
@@ -319,7 +319,7 @@ static void plan_unverified(const struct series *l, struct retention_entry *r)
 		(void)snprintf(r->reason, sizeof(r->reason),
 		               "%s, not older than %s", w, span(limit, b));
 	} else {
-		r->keep = 0;
+		r->keep = false;
 		(void)snprintf(r->reason, sizeof(r->reason),
 		               "%s%s%s, with %u newer verified", w,
 		               limit > 0 ? ", older than " : "",
@@ -334,23 +334,23 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 	r->is_recent = counts(r, l->now) && c->is_recent;
 	r->ends_count = r->is_recent && c->round > 0 &&
 	                c->round + 1 == kept_rounds(l);
-	r->is_doubtful = 0;
+	r->is_doubtful = false;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
 	if (r->foreign) {
-		decide(r, 1, "not created by Lifeboat");
+		decide(r, true, "not created by Lifeboat");
 	} else if (r->pinned) {
-		decide(r, 1, "pinned");
+		decide(r, true, "pinned");
 	} else if (r->spared != NULL) {
-		decide(r, 1, r->spared);
+		decide(r, true, r->spared);
 	} else if (is_future(r, l->now)) {
-		decide(r, 1, "dated in the future");
+		decide(r, true, "dated in the future");
 		r->is_doubtful = retention_has_rules(l->rules);
 	} else if (!retention_has_rules(l->rules)) {
-		decide(r, 1, "no retention rule is set");
+		decide(r, true, "no retention rule is set");
 	} else if (r->verdict != VERDICT_VERIFIED) {
 		plan_unverified(l, r);
 	} else if (c->rule[0] != '\0') {
-		decide(r, 1, c->rule);
+		decide(r, true, c->rule);
 	} else {
 		mark_expired(l, r);
 	}
@@ -375,12 +375,12 @@ static int plan_by_date(struct retention_entry *v, size_t n,
 
 struct ranked {
 	struct retention_entry *entry;
-	_Bool is_kept;          /* by the rules alone */
+	bool is_kept;           /* by the rules alone */
 	/* A snapshot with a lower revision but a later date, or NULL. */
 	struct retention_entry *conflict;
 };
 
-static _Bool is_ranked(const struct retention_entry *r, int64_t now)
+static bool is_ranked(const struct retention_entry *r, int64_t now)
 {
 	return !r->foreign && r->revision != 0 && r->spared == NULL &&
 	       !is_future(r, now) && !is_suspect(r);
@@ -423,7 +423,7 @@ static size_t rank(struct retention_entry *v, size_t n, int64_t now,
 static void keep_misdated(struct ranked *order, size_t count, int64_t now)
 {
 	struct retention_entry *latest = NULL;
-	_Bool next_is_kept = 1;
+	bool next_is_kept = true;
 
 	for (size_t i = 0; i < count; i++) {
 		struct retention_entry *r = order[i].entry;
@@ -494,7 +494,7 @@ static int expire_deferred(struct retention_entry *v, size_t n,
                            const struct retention_rules *r, int64_t now,
                            struct err *e)
 {
-	_Bool has_verified = 0, has_deferred = 0;
+	bool has_verified = false, has_deferred = false;
 	struct retention_entry *other;
 	int rc;
 
@@ -517,7 +517,7 @@ static int expire_deferred(struct retention_entry *v, size_t n,
 		rc = allow_for_clocks(other, n, r, now, e);
 	for (size_t i = 0; rc == 0 && i < n; i++)
 		if (v[i].is_deferred && v[i].keep && !other[i].keep)
-			decide(&v[i], 0, other[i].reason);
+			decide(&v[i], false, other[i].reason);
 	free(other);
 	return rc;
 }

@@ -80,18 +80,18 @@ struct retention_entry {
 	int64_t stored;         /* the file's modification time */
 	const char *node;       /* NULL: unknown */
 	uint64_t revision;      /* 0: unknown */
-	_Bool foreign;          /* Lifeboat did not write it */
+	bool foreign;           /* Lifeboat did not write it */
 	enum verdict verdict;
-	_Bool is_deferred;      /* see catalog_is_deferred() */
-	_Bool pinned;
+	bool is_deferred;       /* see catalog_is_deferred() */
+	bool pinned;
 	const char *spared;     /* why it is exempt, or NULL */
 	uint64_t size;
 	/* Set by retention_plan(). */
-	_Bool keep;
-	_Bool is_recent;        /* the count or the age keeps it */
-	_Bool ends_count;       /* in the last of several rounds that count */
-	_Bool is_doubtful;      /* kept only because a clock may be wrong */
-	_Bool report;           /* warn the operator about it */
+	bool keep;
+	bool is_recent;         /* the count or the age keeps it */
+	bool ends_count;        /* in the last of several rounds that count */
+	bool is_doubtful;       /* kept only because a clock may be wrong */
+	bool report;            /* warn the operator about it */
 	char reason[120];       /* "daily 2026-11-20", "newest 3 verified" */
 };
 
@@ -101,9 +101,9 @@ struct retention_sum {
 };
 
 /* Compare two node names. An unknown node is the same as any other. */
-_Bool retention_is_same_node(const char *a, const char *b);
+bool retention_is_same_node(const char *a, const char *b);
 /* Return true if any rule is set. */
-_Bool retention_has_rules(const struct retention_rules *r);
+bool retention_has_rules(const struct retention_rules *r);
 /* Fill in the plan for `n` entries in any order, without reordering them. The
  * caller should delete the oldest first, so that an interrupted run leaves the
  * newer ones. Planning again afterwards deletes nothing more. Fails, with the

@@ -130,7 +130,7 @@ static int read_value(struct reader *r, unsigned *out, struct err *e)
 	return refuse_char(r, e);
 }
 
-static _Bool is_star(char c)
+static bool is_star(char c)
 {
 	return c == '*' || c == '?';
 }
@@ -265,7 +265,7 @@ static int read_fields(struct cron *c, const char *all, const char *text,
 {
 	struct reader r = { .text = all, .p = text };
 	uint64_t bits[FIELDS];
-	_Bool star[FIELDS];
+	bool star[FIELDS];
 
 	if (*text == '@' && (r.text = r.p = expand(text)) == NULL)
 		return err_set(e, ERR_USAGE, "unknown nickname\nhint: use "
@@ -303,14 +303,14 @@ static int read_fields(struct cron *c, const char *all, const char *text,
 
 /* ---- slots ---- */
 
-static _Bool fires_on(const struct cron *c, int64_t day)
+static bool fires_on(const struct cron *c, int64_t day)
 {
 	time_t t = (time_t)(day * DAY);
 	struct tm tm;
-	_Bool m, w;
+	bool m, w;
 
 	if (gmtime_r(&t, &tm) == NULL || !(c->month >> (tm.tm_mon + 1) & 1))
-		return 0;
+		return false;
 	m = c->mday >> tm.tm_mday & 1;
 	w = c->wday >> tm.tm_wday & 1;
 	return c->mday_star || c->wday_star ? m && w : m || w;

@@ -30,7 +30,7 @@ enum { CRON_TEXT_MAX = 255 };
 struct cron {
 	uint64_t minute;                /* bit i is set if value i matches */
 	uint32_t hour, mday, month, wday;
-	_Bool mday_star, wday_star;     /* the field begins with "*" */
+	bool mday_star, wday_star;      /* the field begins with "*" */
 	char text[CRON_TEXT_MAX + 1];   /* the expression without its zone */
 	char zone[TIME_ZONE_NAME_MAX + 1];
 };

@@ -272,11 +272,11 @@ static void plan_slot(const struct schedule *s, const struct position *v,
 
 /* Check whether the newest snapshot is older than one schedule period. */
 static int is_stale(const struct schedule *s, const struct position *v,
-                    _Bool *out, struct err *e)
+                    bool *out, struct err *e)
 {
 	int64_t slot = v->slot;
 
-	*out = 1;
+	*out = true;
 	if (v->good == 0)
 		return 0;
 	if (s->interval_s > 0) {
@@ -295,7 +295,7 @@ int schedule_next(const struct schedule *s, const struct schedule_state *st,
 {
 	struct schedule_plan p;
 	struct position v;
-	_Bool stale, fresh_start = st->good.mono < 0 && st->attempt.mono < 0;
+	bool stale, fresh_start = st->good.mono < 0 && st->attempt.mono < 0;
 
 	if (read_position(s, st, &v, e) < 0 || is_stale(s, &v, &stale, e) < 0)
 		return -1;

@@ -68,7 +68,7 @@ struct schedule_state {
 	struct schedule_time good;      /* the last successful snapshot */
 	struct schedule_time attempt;   /* when the last attempt ended */
 	int failures;                   /* consecutive failed attempts */
-	_Bool final;                    /* a retry would fail in the same way */
+	bool final;                     /* a retry would fail in the same way */
 };
 
 /* The reasons for a snapshot, with their names in logs and JSON. */

@@ -15,7 +15,7 @@
  * once within this time. */
 #define OFFSET_MAX ((int64_t)26 * 3600)
 
-static _Bool is_utc(const char *zone)
+static bool is_utc(const char *zone)
 {
 	return strcmp(zone, "UTC") == 0;
 }
@@ -25,7 +25,7 @@ int time_zone_check(const char *zone, struct err *e)
 	char path[sizeof(ZONE_DIR) + TIME_ZONE_NAME_MAX], magic[4] = "";
 	struct stat st;
 	FILE *f;
-	_Bool ok;
+	bool ok;
 
 	if (is_utc(zone))
 		return 0;
@@ -68,7 +68,7 @@ int time_zone_enter(struct time_zone *z, const char *name, struct err *e)
 		return err_nomem(e);
 	}
 	tzset();
-	z->active = 1;
+	z->active = true;
 	return 0;
 }
 

@@ -13,8 +13,8 @@
 enum { TIME_ZONE_NAME_MAX = 63 };
 
 struct time_zone {
-	_Bool active;           /* TZ has been overridden */
-	_Bool had_tz;           /* TZ was set, and `saved` is its value */
+	bool active;            /* TZ has been overridden */
+	bool had_tz;            /* TZ was set, and `saved` is its value */
 	char *saved;
 };
 #define TIME_ZONE_INIT { .active = 0 }

@@ -102,8 +102,8 @@ static const struct catalog_entry *find_next(const struct backup_ref *ref)
 }
 
 /* Hosts may have different snapshots under one name. */
-static _Bool is_copy(const struct catalog_entry *en,
-                     const struct catalog_entry *of)
+static bool is_copy(const struct catalog_entry *en,
+                    const struct catalog_entry *of)
 {
 	return en != NULL && en->cluster_id == of->cluster_id &&
 	       en->revision == of->revision &&
@@ -111,8 +111,8 @@ static _Bool is_copy(const struct catalog_entry *en,
 	        en->hash_compact_revision != of->hash_compact_revision);
 }
 
-_Bool backup_ref_reject(const struct backup_ref *ref,
-                        const struct snapshot_file *file, const struct err *why)
+bool backup_ref_reject(const struct backup_ref *ref,
+                       const struct snapshot_file *file, const struct err *why)
 {
 	struct backup_set *s = ref->set;
 	const struct catalog_entry *en =
@@ -122,29 +122,29 @@ _Bool backup_ref_reject(const struct backup_ref *ref,
 	if (en == NULL || !catalog_is_usable(en) ||
 	    !recovery_faults_exclude_snapshot(&s->points, &s->snapshots, en,
 	                                      why))
-		return 0;
+		return false;
 	failed = *en;
 	return ref->kind == BACKUP_NEWEST || is_copy(find_next(ref), &failed) ||
 	       (backup_set_widen(s) && is_copy(find_next(ref), &failed));
 }
 
-_Bool backup_ref_next_copy(const struct backup_ref *ref,
-                           struct snapshot_file *file, struct err *why)
+bool backup_ref_next_copy(const struct backup_ref *ref,
+                          struct snapshot_file *file, struct err *why)
 {
 	struct backup_set *s = ref->set;
 	const struct catalog_entry *next =
 		backup_ref_reject(ref, file, why) ? find_next(ref) : NULL;
 
 	if (next == NULL)
-		return 0;
+		return false;
 	if (!is_copy(next, backup_set_entry(s, file))) {
 		(void)err_hint(why, "to accept an earlier snapshot, name it: "
 		               "'%s'", next->name);
-		return 0;
+		return false;
 	}
 	recovery_faults_report(&s->points, s->notice, NULL);
 	backup_set_file(s, next->store, next->name, file);
 	notice_send(s->notice, "using %s, which has the same revision",
 	            file->label);
-	return 1;
+	return true;
 }

@@ -20,8 +20,8 @@ struct backup_ref {
 	const char *path;
 	const char *text;               /* for messages */
 	/* The argument named only a directory or a destination. */
-	_Bool is_location;
-	_Bool accepts_loss;             /* for a file; see snapshot_file */
+	bool is_location;
+	bool accepts_loss;              /* for a file; see snapshot_file */
 };
 /* A file on its own, without the change log next to it. */
 #define BACKUP_REF_FILE(file, shown) ((struct backup_ref){ \
@@ -38,12 +38,12 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 /* Call this if reading `file` has failed with `why`.  It excludes the file from
  * the set's searches, and returns true if another search may succeed.  The
  * set's entries and index can become invalid. */
-_Bool backup_ref_reject(const struct backup_ref *ref,
-                        const struct snapshot_file *file,
-                        const struct err *why);
+bool backup_ref_reject(const struct backup_ref *ref,
+                       const struct snapshot_file *file,
+                       const struct err *why);
 /* The same for a result of backup_ref_file(), which is replaced with another
  * file of the same revision.  Returns false if there is none. */
-_Bool backup_ref_next_copy(const struct backup_ref *ref,
-                           struct snapshot_file *file, struct err *why);
+bool backup_ref_next_copy(const struct backup_ref *ref,
+                          struct snapshot_file *file, struct err *why);
 
 #endif

@@ -50,7 +50,7 @@ void backup_set_forget(struct backup_set *s)
 {
 	forget_index(s);
 	catalog_clear(&s->snapshots);
-	s->is_listed = 0;
+	s->is_listed = false;
 }
 
 void backup_set_free(struct backup_set *s)
@@ -76,16 +76,16 @@ static const struct backup_set_member *find_shared(const struct backup_set *s)
 	return &s->members[s->count - 1];
 }
 
-static _Bool is_in_scope(const struct backup_set *s,
-                         const struct backup_set_member *m)
+static bool is_in_scope(const struct backup_set *s,
+                        const struct backup_set_member *m)
 {
 	return m->open_shared == NULL || s->scope != BACKUP_SET_HOSTS;
 }
 
-_Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id)
+bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id)
 {
 	const struct backup_set_member *shared = find_shared(s);
-	_Bool is_known = 0;
+	bool is_known = false;
 
 	for (size_t i = 0; shared != NULL && i < s->snapshots.count; i++) {
 		const struct catalog_entry *en = &s->snapshots.entries[i];
@@ -93,13 +93,13 @@ _Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id)
 		if (en->store == shared->store)
 			continue;
 		if (en->cluster_id == cluster_id)
-			return 0;
+			return false;
 		is_known |= catalog_is_usable(en);
 	}
 	return is_known && cluster_id != 0;
 }
 
-static _Bool is_omitted(const struct backup_set *s, uint64_t cluster_id)
+static bool is_omitted(const struct backup_set *s, uint64_t cluster_id)
 {
 	return s->scope == BACKUP_SET_OURS &&
 	       backup_set_is_foreign(s, cluster_id);
@@ -116,7 +116,7 @@ static void filter_shared(const struct backup_set *s, struct catalog *copies)
 			catalog_find(&s->snapshots, en.name);
 
 		if (own != NULL && own->restored && own->taken == en.taken) {
-			en.restored = 1;
+			en.restored = true;
 			en.history = own->history;
 		}
 		if (!is_omitted(s, en.cluster_id))
@@ -162,7 +162,7 @@ int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
 		if (is_in_scope(s, &s->members[i]) &&
 		    list_member(s, &s->members[i], e) < 0)
 			return -1;
-	s->is_listed = 1;
+	s->is_listed = true;
 	return 0;
 }
 
@@ -189,21 +189,21 @@ int backup_set_list(struct backup_set *s, struct err *e)
 	return 0;
 }
 
-_Bool backup_set_widen(struct backup_set *s)
+bool backup_set_widen(struct backup_set *s)
 {
 	const struct recovery_points_faults faults = s->points.faults;
 	struct err e = ERR_INIT;
 
 	if (s->scope != BACKUP_SET_HOSTS || find_shared(s) == NULL)
-		return 0;
+		return false;
 	forget_index(s);
 	s->points.faults = faults;
 	s->scope = BACKUP_SET_ALL;
 	if (list_member(s, &s->members[s->count - 1], &e) == 0 &&
 	    backup_set_list(s, &e) == 0)
-		return 1;
+		return true;
 	notice_send(s->notice, "warning: %s", e.text);
-	return 0;
+	return false;
 }
 
 static int index_member(const struct backup_set *s,
@@ -319,10 +319,10 @@ const struct catalog_entry *backup_set_entry(const struct backup_set *s,
 	return NULL;
 }
 
-_Bool backup_set_is_remote(const struct backup_set *s)
+bool backup_set_is_remote(const struct backup_set *s)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (s->members[i].store != NULL && s->members[i].store->remote)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }

@@ -46,17 +46,17 @@ struct backup_set_hooks {
 
 struct backup_set {
 	char label[PATH_MAX];           /* names the location in messages */
-	_Bool is_directory;             /* neither a destination nor hosts */
+	bool is_directory;              /* neither a destination nor hosts */
 	notice_fn notice;
-	_Bool accepts_loss;             /* passed on to its files */
-	_Bool announces;                /* name the files that are chosen */
+	bool accepts_loss;              /* passed on to its files */
+	bool announces;                 /* name the files that are chosen */
 	struct backup_set_hooks hooks;  /* optional */
 	struct backup_set_member *members;
 	size_t count, room;
 
 	/* Set by backup_set_list(). */
 	struct catalog snapshots;
-	_Bool is_listed;
+	bool is_listed;
 	enum backup_set_scope scope;
 	size_t reported;                /* `unknown` at the last warning */
 	size_t unknown;                 /* stores that could not be listed */
@@ -84,9 +84,9 @@ int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
                     struct err *e) MUST_USE;
 /* Add the bucket to a listing of the hosts alone, and return whether that was
  * done.  It invalidates the entries and the index, but keeps the exclusions. */
-_Bool backup_set_widen(struct backup_set *s);
+bool backup_set_widen(struct backup_set *s);
 /* Do the hosts have usable snapshots, but none of that cluster? */
-_Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
+bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
 /* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */
 int backup_set_index(struct backup_set *s, const char *identity,
                      struct err *e) MUST_USE;
@@ -111,6 +111,6 @@ void backup_set_file(const struct backup_set *s, struct store *store,
 const struct catalog_entry *backup_set_entry(const struct backup_set *s,
                                              const struct snapshot_file *f);
 /* Does reading the set need the network? */
-_Bool backup_set_is_remote(const struct backup_set *s);
+bool backup_set_is_remote(const struct backup_set *s);
 
 #endif

@@ -20,7 +20,7 @@ struct destination {
 	int addressing;
 	struct retention_rules keep;    /* if empty, the directory's rules */
 	int64_t changes_ms;             /* upload interval; 0: automatic */
-	_Bool append_only, snapshots_only, machine_role;
+	bool append_only, snapshots_only, machine_role;
 	int64_t versions_at_ms;         /* not a key; see store_url.h */
 };
 

@@ -28,7 +28,7 @@ int location_config_from_env(const char **out, struct err *e)
 }
 
 /* Return false if the check itself fails: opening the file then reports why. */
-static _Bool is_absent(const char *path)
+static bool is_absent(const char *path)
 {
 	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
 }
@@ -112,7 +112,7 @@ int location_dir(const struct location_options *o, char out[PATH_MAX],
 	return 0;
 }
 
-_Bool location_has_dir(const struct location_options *o)
+bool location_has_dir(const struct location_options *o)
 {
 	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
 	char dir[PATH_MAX];

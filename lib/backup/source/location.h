@@ -34,7 +34,7 @@ int location_read_config(const struct location_options *o, struct yaml **out,
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e) MUST_USE;
 /* Return false only if the snapshot directory certainly does not exist. */
-_Bool location_has_dir(const struct location_options *o);
+bool location_has_dir(const struct location_options *o);
 /* Return 1 if a destination has that name, and 0 if none does. */
 int location_is_destination(const struct location_options *o, const char *name,
                             struct err *e) MUST_USE;

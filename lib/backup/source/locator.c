@@ -21,7 +21,7 @@ enum location_kind { DIRECTORY, DESTINATION };
 /* ---- locations ---- */
 
 /* An option must never be ignored.  A destination checks its own kind. */
-static int check_options(const struct locator *l, _Bool is_destination,
+static int check_options(const struct locator *l, bool is_destination,
                          struct err *e)
 {
 	if (l->invalid.kind != ERR_NONE) {
@@ -62,7 +62,7 @@ static int drop_set(struct locator *l, struct backup_set **set)
 static int open_set(struct locator *l, enum location_kind kind,
                     const char *where, struct backup_set **out, struct err *e)
 {
-	const _Bool is_named = kind == DESTINATION && !strchr(where, '/');
+	const bool is_named = kind == DESTINATION && !strchr(where, '/');
 	struct backup_set_member *m;
 	char label[PATH_MAX];
 
@@ -91,7 +91,7 @@ static int open_set(struct locator *l, enum location_kind kind,
 
 static int open_hosts(struct locator *l, struct backup_set **out, struct err *e)
 {
-	if (check_options(l, 0, e) < 0)
+	if (check_options(l, false, e) < 0)
 		return -1;
 	if (l->hosts == NULL) {
 		if (new_set(l, "the hosts", &l->hosts, e) < 0)
@@ -142,7 +142,7 @@ static int open_default(struct locator *l, struct backup_set **out,
 	return hint_k3s(e);
 }
 
-_Bool locator_has_snapshot(struct locator *l, const char *name, _Bool or_prefix)
+bool locator_has_snapshot(struct locator *l, const char *name, bool or_prefix)
 {
 	struct err why = ERR_INIT;      /* reported when the location is used */
 	const struct catalog_entry *en;
@@ -150,7 +150,7 @@ _Bool locator_has_snapshot(struct locator *l, const char *name, _Bool or_prefix)
 
 	if (open_default(l, &s, &why) < 0 ||
 	    backup_set_find(s, name, &en, &why) < 0)
-		return 0;
+		return false;
 	return catalog_has_verdict(en) &&
 	       (or_prefix || catalog_find(&s->snapshots, name) != NULL);
 }
@@ -203,7 +203,7 @@ static int find_file(struct locator *l, const char *path,
 	struct err ignored = ERR_INIT;
 	char real[PATH_MAX];
 
-	if (check_options(l, 0, e) < 0)
+	if (check_options(l, false, e) < 0)
 		return -1;
 	*out = BACKUP_REF_FILE(path, path);
 	out->accepts_loss = l->accepts_loss;
@@ -214,7 +214,7 @@ static int find_file(struct locator *l, const char *path,
 	return keep_text(l, strrchr(real, '/') + 1, &out->name, e);
 }
 
-static _Bool has_extension(const char *name)
+static bool has_extension(const char *name)
 {
 	return name_stem(name) < strlen(name) || str_has_suffix(name, ".db");
 }
@@ -240,7 +240,7 @@ static int find_url(struct locator *l, const char *url, struct backup_ref *out,
 }
 
 /* etcd's data directory is not a location, and opening it explains that. */
-static _Bool is_backup_directory(const char *path)
+static bool is_backup_directory(const char *path)
 {
 	static const char *const marks[] = { "member", "snap/db" };
 	char mark[PATH_MAX];
@@ -249,7 +249,7 @@ static _Bool is_backup_directory(const char *path)
 	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
 		(void)snprintf(mark, sizeof(mark), "%s/%s", path, marks[i]);
 		if (access(mark, F_OK) == 0)
-			return 0;
+			return false;
 	}
 	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
@@ -258,7 +258,7 @@ static int find_path(struct locator *l, const char *path,
                      struct backup_ref *out, struct err *e)
 {
 	const char *name = basename(path);
-	const _Bool is_latest = backup_ref_name(name) == NULL;
+	const bool is_latest = backup_ref_name(name) == NULL;
 
 	if (is_backup_directory(path))
 		return find_in(l, DIRECTORY, path, strlen(path), out, e);
@@ -294,7 +294,7 @@ static int has_destination(const struct locator *l, const char *arg,
 	return location_is_destination(&l->options, name, e);
 }
 
-_Bool locator_is_elsewhere(const struct locator *l, const char *arg)
+bool locator_is_elsewhere(const struct locator *l, const char *arg)
 {
 	struct err ignored = ERR_INIT;  /* locator_find() reports it */
 
@@ -349,7 +349,7 @@ static int find_word(struct locator *l, const char *name,
 static int find_bare(struct locator *l, const char *name,
                      struct backup_ref *out, struct err *e)
 {
-	const _Bool exists = access(name, F_OK) == 0;
+	const bool exists = access(name, F_OK) == 0;
 
 	if (!l->is_implicit)
 		return find_default(l, name, out, e);

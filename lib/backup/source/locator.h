@@ -27,14 +27,14 @@ struct locator {
 	                 struct err *e);
 	const void *arg;                /* for add_hosts() */
 	/* No option selected that location, so a bare name may be a file. */
-	_Bool is_implicit;
+	bool is_implicit;
 	/* A path is a directory and a name, and a link is never followed. */
-	_Bool stored_only;
+	bool stored_only;
 	/* For the old program names: a file named "latest" is that file, and
 	 * choices are not announced. */
-	_Bool legacy;
-	_Bool quiet;
-	_Bool accepts_loss;             /* passed on to every file */
+	bool legacy;
+	bool quiet;
+	bool accepts_loss;              /* passed on to every file */
 	notice_fn notice;
 	struct err invalid;             /* why an option cannot be used */
 
@@ -52,11 +52,11 @@ int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
 int locator_find_file(struct locator *l, const char *arg,
                       struct snapshot_file *out, struct err *e) MUST_USE;
 /* Is `arg` a URL or "DESTINATION:NAME"? */
-_Bool locator_is_elsewhere(const struct locator *l, const char *arg);
+bool locator_is_elsewhere(const struct locator *l, const char *arg);
 /* Does the default location have a snapshot called `name` or, with `or_prefix`,
  * one whose name starts with it?  False if that is unknown. */
-_Bool locator_has_snapshot(struct locator *l, const char *name,
-                           _Bool or_prefix);
+bool locator_has_snapshot(struct locator *l, const char *name,
+                          bool or_prefix);
 /* Close all locations, which invalidates the references. */
 void locator_close(struct locator *l);
 

@@ -11,7 +11,7 @@
 
 enum { PATH_SIZE = 4096 };
 
-static _Bool from_environment(struct s3_keys *out)
+static bool from_environment(struct s3_keys *out)
 {
 	out->access = env_get("AWS_ACCESS_KEY_ID");
 	out->secret = env_get("AWS_SECRET_ACCESS_KEY");
@@ -47,7 +47,7 @@ static char *clean_value(char *value)
 	return trim(value);
 }
 
-static void parse_line(struct aws_keys *k, char *line, _Bool nested)
+static void parse_line(struct aws_keys *k, char *line, bool nested)
 {
 	struct s3_keys *out = &k->keys;
 	char *value = strchr(line, '=');
@@ -79,15 +79,15 @@ static void parse_line(struct aws_keys *k, char *line, _Bool nested)
 /* Parse the section "[NAME]" or "[profile NAME]" of an INI file. Settings
  * before the first section belong to "default", and indented ones to one AWS
  * service. `text` may be NULL. */
-static _Bool from_file(struct aws_keys *k, char *text, const char *profile)
+static bool from_file(struct aws_keys *k, char *text, const char *profile)
 {
 	char section[2][200], *rest = text, *line;
-	_Bool in = strcmp(profile, "default") == 0;
+	bool in = strcmp(profile, "default") == 0;
 
 	(void)snprintf(section[0], sizeof(section[0]), "[%s]", profile);
 	(void)snprintf(section[1], sizeof(section[1]), "[profile %s]", profile);
 	while ((line = strsep(&rest, "\n")) != NULL) {
-		const _Bool nested = line[0] == ' ' || line[0] == '\t';
+		const bool nested = line[0] == ' ' || line[0] == '\t';
 
 		line = trim(line);
 		if (line[0] == '[')
@@ -117,14 +117,14 @@ static int read_shared(const char *variable, const char *name,
 }
 
 /* The credentials file takes precedence. Keys of the two are never mixed. */
-static _Bool from_profile(struct aws_keys *k, const char *profile)
+static bool from_profile(struct aws_keys *k, const char *profile)
 {
-	const _Bool in_config = from_file(k, k->config.data, profile);
+	const bool in_config = from_file(k, k->config.data, profile);
 	const struct s3_keys of_config = k->keys;
 
 	k->keys = (struct s3_keys){ .access = NULL };
 	if (from_file(k, k->file.data, profile))
-		return 1;
+		return true;
 	k->keys = of_config;
 	return in_config;
 }

@@ -18,7 +18,7 @@ struct aws_keys {
 struct aws_keys_from {
 	/* If set, use only this file, which must be private to its owner. */
 	const char *file;
-	_Bool machine;                  /* use only the instance role */
+	bool machine;                   /* use only the instance role */
 	struct aws_role_sts sts;
 };
 

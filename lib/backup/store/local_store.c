@@ -31,21 +31,21 @@ int local_store_fd(const struct store *s)
 	return ((const struct local_store *)s)->fd;
 }
 
-_Bool local_store_is_pin(const char *name)
+bool local_store_is_pin(const char *name)
 {
 	return name[0] == '.' && str_has_suffix(name + 1, ".pin");
 }
 
 /* Hidden files, such as pins and locks, may be removed only if they are
  * leftover temporary files. */
-static _Bool is_removable(const struct store_item *i)
+static bool is_removable(const struct store_item *i)
 {
 	return i->type == STORE_FILE &&
 	       (i->name[0] != '.' || atomic_file_is_leftover(i->name));
 }
 
 /* Build the name of the pin file. Returns false if it would be too long. */
-static _Bool pin_name(const char *name, char out[PIN_SIZE])
+static bool pin_name(const char *name, char out[PIN_SIZE])
 {
 	int n = snprintf(out, PIN_SIZE, ".%s.pin", name);
 
@@ -54,7 +54,7 @@ static _Bool pin_name(const char *name, char out[PIN_SIZE])
 
 /* Treat the file as pinned if the check fails, so that it is never removed by
  * mistake. */
-static _Bool is_pinned(int fd, const char *name)
+static bool is_pinned(int fd, const char *name)
 {
 	char pin[PIN_SIZE];
 	struct stat st;
@@ -348,7 +348,7 @@ static int create_pin(int fd, const char *pin, const char *name, struct err *e)
 	return rc;
 }
 
-static int set_pin(struct store *s, const char *name, _Bool on, struct err *e)
+static int set_pin(struct store *s, const char *name, bool on, struct err *e)
 {
 	char pin[PIN_SIZE];
 	int fd = local_store_fd(s);
@@ -399,7 +399,7 @@ static int note(struct store *s, const char *name, const struct buf *text,
 }
 
 /* Creating and deleting a file need the same permission on the directory. */
-static int check_access(struct store *s, _Bool deletes, struct err *warning,
+static int check_access(struct store *s, bool deletes, struct err *warning,
                         struct err *e)
 {
 	struct tempfile t = TEMPFILE_INIT;

@@ -21,7 +21,7 @@ int local_store_open(struct store **out, const char *path, struct err *e)
  * or an unmount, its path leads to another directory. */
 int local_store_fd(const struct store *s);
 /* Return true if `name` is the name of a pin file. */
-_Bool local_store_is_pin(const char *name);
+bool local_store_is_pin(const char *name);
 /* Map a file mode to an item type. */
 enum store_type local_store_type(mode_t mode);
 

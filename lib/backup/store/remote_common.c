@@ -53,7 +53,7 @@ void remote_common_mark_pinned(const struct store_list *l)
 			(void)snprintf(pin, sizeof(pin), ".%s.pin",
 			               l->items[i].name);
 			if (strcmp(pin, l->items[p].name) == 0)
-				l->items[i].pinned = 1;
+				l->items[i].pinned = true;
 		}
 }
 

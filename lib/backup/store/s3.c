@@ -28,9 +28,9 @@ struct s3 {
 	char bucket[64], region[64];
 	char scheme[9], host[300];      /* "https://", "b.s3.example.org" */
 	char name[300];                 /* for messages */
-	_Bool in_path;                  /* path-style addressing */
-	_Bool hurry;                    /* as in the options */
-	_Bool serial;                   /* parallel requests got no response */
+	bool in_path;                   /* path-style addressing */
+	bool hurry;                     /* as in the options */
+	bool serial;                    /* parallel requests got no response */
 	int64_t ahead_s;                /* server clock minus local clock */
 	const volatile sig_atomic_t *stop;
 };
@@ -39,7 +39,7 @@ struct s3 {
 
 /* Return true for providers that use virtual-hosted addressing. Their wildcard
  * certificates cover one label, so the bucket name must have no dot. */
-static _Bool uses_virtual_host(const char *endpoint, const char *bucket)
+static bool uses_virtual_host(const char *endpoint, const char *bucket)
 {
 	return strchr(bucket, '.') == NULL &&
 	       (str_has_suffix(endpoint, ".amazonaws.com") ||
@@ -148,7 +148,7 @@ const char *s3_name(const struct s3 *s)
 	return s->name;
 }
 
-_Bool s3_requests_sse(const struct s3 *s)
+bool s3_requests_sse(const struct s3 *s)
 {
 	return s->sse.count > 0;
 }
@@ -160,7 +160,7 @@ struct attempt {
 	struct buf *text;               /* response body */
 	struct s3_refusal refusal;
 	int64_t date;                   /* server time; 0: unknown */
-	_Bool truncated;                /* the response is truncated */
+	bool truncated;                 /* the response is truncated */
 	struct http_call http;
 	struct buf url;
 	struct strvec headers;
@@ -184,14 +184,14 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 	return buf_collect(((const struct attempt *)arg)->text, data, len, e);
 }
 
-static _Bool has_method(const struct s3_call *c, const char *method)
+static bool has_method(const struct s3_call *c, const char *method)
 {
 	return c->method != NULL && strcmp(c->method, method) == 0;
 }
 
 /* Return true for the requests that take the encryption headers: a plain PUT,
  * and the start of a multipart upload. All others must not have them. */
-static _Bool creates_object(const struct s3_call *c)
+static bool creates_object(const struct s3_call *c)
 {
 	if (c->query == NULL || c->query->count == 0)
 		return has_method(c, "PUT");
@@ -217,7 +217,7 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 		strvec_add(out, "%s", s->sse.list[i]);
 	if ((c->body_len > 0 || has_method(c, "PUT")) &&
 	    digest_md5_of(c->body == NULL ? "" : c->body, c->body_len, md5)) {
-		base64_encode(&text, md5, sizeof(md5), 0);
+		base64_encode(&text, md5, sizeof(md5), false);
 		rc = buf_check(&text, e);
 		if (rc == 0)
 			strvec_add(out, "content-md5:%s", text.data);
@@ -318,7 +318,7 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 		t[i].text = calls[i]->out;
 		if (prepare(s, &t[i], &unused) == 0)
 			ready[count++] = &t[i].http;
-		t[i].http.shares_ca = 1;
+		t[i].http.shares_ca = true;
 	}
 	http_run_all(s->http, ready, count, s->stop);
 	s->serial = n > 1;
@@ -326,7 +326,7 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 		calls[i]->succeeded = t[i].http.rc == 0 &&
 		                      t[i].http.status / 100 == 2;
 		if (t[i].http.status != 0)
-			s->serial = 0;
+			s->serial = false;
 		release(&t[i]);
 	}
 	free(t);
@@ -336,32 +336,32 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 
 /* Switch to the region that the server named. Returns false if nothing
  * changed. */
-static _Bool switch_region(struct s3 *s, const char *region)
+static bool switch_region(struct s3 *s, const char *region)
 {
 	size_t start = s->in_path ? 0 : strlen(s->bucket) + 1;
-	_Bool moved = s3_endpoint_rewrite(s->host + start,
-	                                  sizeof(s->host) - start, s->region,
-	                                  region) ||
-	              strcmp(s->region, region) != 0;
+	bool moved = s3_endpoint_rewrite(s->host + start,
+	                                 sizeof(s->host) - start, s->region,
+	                                 region) ||
+	             strcmp(s->region, region) != 0;
 
 	(void)snprintf(s->region, sizeof(s->region), "%s", region);
 	return moved;
 }
 
 /* Correct the region or the clock if needed. Returns true to retry. */
-static _Bool adapt(struct s3 *s, const struct attempt *t, enum s3_next next)
+static bool adapt(struct s3 *s, const struct attempt *t, enum s3_next next)
 {
 	int64_t ahead_s = t->date - clock_wall_ns() / CLOCK_NS;
 
 	if (next == S3_OTHER_REGION && switch_region(s, t->refusal.region))
-		return 1;
+		return true;
 	/* A response to HEAD has no body, and therefore no error code. */
 	if ((next == S3_OTHER_CLOCK ||
 	     (t->refusal.status == 403 && t->refusal.code[0] == '\0')) &&
 	    t->date != 0 && s->ahead_s == 0 &&
 	    (ahead_s > SKEW_S || ahead_s < -SKEW_S)) {
 		s->ahead_s = ahead_s;
-		return 1;
+		return true;
 	}
 	return next == S3_AGAIN;
 }
@@ -378,19 +378,19 @@ static void back_off(unsigned tries)
 
 /* Return true if the request succeeded. For a long POST, servers send status
  * 200 at once, and the body may still contain an <Error> or be truncated. */
-static _Bool succeeded(struct attempt *t)
+static bool succeeded(struct attempt *t)
 {
-	_Bool ok = t->refusal.status / 100 == 2;
+	bool ok = t->refusal.status / 100 == 2;
 
 	if (ok && !has_method(t->c, "POST"))
-		return 1;
+		return true;
 	t->truncated =
 		!s3_errors_read(&t->refusal, t->text->data, t->text->len) && ok;
 	if (ok && !t->truncated && t->refusal.code[0] == '\0')
-		return 1;
+		return true;
 	if (ok)
 		t->refusal.status = 500;
-	return 0;
+	return false;
 }
 
 /* The IAM permission that the request needs. */

@@ -31,7 +31,7 @@ struct s3_options {
 	enum s3_style style;
 	/* Fail fast, for optional interactive lookups: until the server has
 	 * responded once, make a single attempt with a short timeout. */
-	_Bool hurry;
+	bool hurry;
 	struct s3_keys keys;
 	struct s3_sse sse;              /* for every object that is created */
 	const volatile sig_atomic_t *stop;      /* or NULL */
@@ -47,7 +47,7 @@ void s3_close(struct s3 *s);
 /* "endpoint/bucket", for messages. */
 const char *s3_name(const struct s3 *s);
 /* Return true if new objects are to be encrypted by the server. */
-_Bool s3_requests_sse(const struct s3 *s);
+bool s3_requests_sse(const struct s3 *s);
 
 struct s3_call {
 	const char *method;             /* NULL: GET */
@@ -62,7 +62,7 @@ struct s3_call {
 	struct buf *out;                /* body; NULL: discard it */
 	void (*on_header)(void *arg, const char *name, const char *value);
 	void *arg;
-	_Bool succeeded;                /* set by s3_try_all() */
+	bool succeeded;                 /* set by s3_try_all() */
 };
 
 /* Send a request. Fails with ERR_MISSING if the key does not exist, ERR_USAGE

@@ -107,7 +107,7 @@ struct s3_cache_object *s3_cache_update(struct s3_cache *c,
 		TAILQ_INSERT_TAIL(&c->all, o, all);
 	}
 	o->mtime = i->mtime_ms / 1000;
-	o->unlisted = 0;
+	o->unlisted = false;
 	return o;
 }
 
@@ -140,7 +140,7 @@ static size_t room_for(const struct s3_cache_object *o)
 	return o->size <= S3_CACHE_OBJECT_BYTES ? o->size : LARGE_OBJECT_BYTES;
 }
 
-_Bool s3_cache_is_expected(const struct s3_cache_object *o)
+bool s3_cache_is_expected(const struct s3_cache_object *o)
 {
 	return o->head.expected > 0 || o->tail.expected > 0;
 }
@@ -161,13 +161,13 @@ void s3_cache_expect(struct s3_cache *c, struct s3_cache_object *o,
 	if (!s3_cache_is_expected(o))
 		return;
 	TAILQ_INSERT_TAIL(&c->queue, o, queue);
-	c->keeps_bytes = 1;
+	c->keeps_bytes = true;
 }
 
 /* ---- bytes ---- */
 
-_Bool s3_cache_lacks(const struct s3_cache_object *o, uint64_t *from,
-                     uint64_t *to)
+bool s3_cache_lacks(const struct s3_cache_object *o, uint64_t *from,
+                    uint64_t *to)
 {
 	if (*from < o->head.len)
 		*from = o->head.len;
@@ -201,7 +201,7 @@ void s3_cache_copy(struct s3_cache *c, struct s3_cache_object *o, uint64_t from,
 void s3_cache_keep(struct s3_cache *c, struct s3_cache_object *o, uint64_t at,
                    const char *data, size_t len)
 {
-	const _Bool at_head = at == o->head.len;
+	const bool at_head = at == o->head.len;
 	struct s3_cache_end *end = at_head ? &o->head : &o->tail;
 	char *all;
 

@@ -27,7 +27,7 @@ struct s3_cache_object {
 	char sha256[DIGEST_HEX + 1];    /* from the metadata, or "" */
 	char served[S3_LIST_ETAG];      /* the content's tag in a GET, or "" */
 	struct s3_cache_end head, tail; /* they never overlap */
-	_Bool unlisted;                 /* not yet seen in this listing */
+	bool unlisted;                  /* not yet seen in this listing */
 	TAILQ_ENTRY(s3_cache_object) all, filled, queue;
 };
 
@@ -39,7 +39,7 @@ struct s3_cache {
 	 * that will be read, in that order. */
 	struct s3_cache_list all, filled, queue;
 	size_t bytes;
-	_Bool keeps_bytes;              /* set by s3_cache_expect() */
+	bool keeps_bytes;               /* set by s3_cache_expect() */
 };
 
 void s3_cache_init(struct s3_cache *c);
@@ -61,11 +61,11 @@ void s3_cache_end_listing(struct s3_cache *c);
 /* Move `o` to the end of the queue, or take it out if both counts are 0. */
 void s3_cache_expect(struct s3_cache *c, struct s3_cache_object *o,
                      uint64_t head, uint64_t tail);
-_Bool s3_cache_is_expected(const struct s3_cache_object *o);
+bool s3_cache_is_expected(const struct s3_cache_object *o);
 /* Narrow a range to the part that is not cached. Returns false if that is
  * empty. */
-_Bool s3_cache_lacks(const struct s3_cache_object *o, uint64_t *from,
-                     uint64_t *to);
+bool s3_cache_lacks(const struct s3_cache_object *o, uint64_t *from,
+                    uint64_t *to);
 /* Copy the cached parts of a range to their positions in `out`. */
 void s3_cache_copy(struct s3_cache *c, struct s3_cache_object *o, uint64_t from,
                    uint64_t to, char *out);

@@ -6,7 +6,7 @@
 
 #define GLOBAL "s3.amazonaws.com"
 
-static _Bool can_be_host(const char *region)
+static bool can_be_host(const char *region)
 {
 	size_t n = strlen(region);
 
@@ -27,23 +27,23 @@ static char *find(char *endpoint, const char *region)
 	return NULL;
 }
 
-_Bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
-                          const char *region)
+bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                         const char *region)
 {
 	char rest[300];
 	char *at = find(endpoint, old);
 
 	if (!can_be_host(region) || (at != NULL && strcmp(old, region) == 0))
-		return 0;
+		return false;
 	if (at != NULL) {
 		(void)snprintf(rest, sizeof(rest), "%s", at + strlen(old));
 	} else if (strncmp(endpoint, GLOBAL, strlen(GLOBAL)) == 0) {
 		at = endpoint + strlen("s3.");
 		(void)snprintf(rest, sizeof(rest), ".%s", at);
 	} else {
-		return 0;
+		return false;
 	}
 	(void)snprintf(at, size - (size_t)(at - endpoint), "%s%s", region,
 	               rest);
-	return 1;
+	return true;
 }

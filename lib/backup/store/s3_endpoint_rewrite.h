@@ -2,13 +2,14 @@
 #ifndef STORE_S3_ENDPOINT_REWRITE_H
 #define STORE_S3_ENDPOINT_REWRITE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Replace the region `old` with `region` in an endpoint such as
  * "s3.us-1.example.org:443", or insert it into the global AWS endpoint. Returns
  * false, with the endpoint unchanged, if neither applies or the region is not
  * valid in a host name. */
-_Bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
-                          const char *region);
+bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                         const char *region);
 
 #endif

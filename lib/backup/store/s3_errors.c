@@ -7,7 +7,7 @@
 
 #include "util/net/xml.h"
 
-_Bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
+bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
 {
 	struct xml_field fields[] = {
 		{ "Code", r->code, sizeof(r->code) },
@@ -82,7 +82,7 @@ static void hint_permission(const struct s3_refusal *r, struct err *e)
 }
 
 /* AWS has codes such as KMS.NotFoundException, and MinIO kms:KeyNotFound. */
-static _Bool rejects_encryption(const struct s3_refusal *r)
+static bool rejects_encryption(const struct s3_refusal *r)
 {
 	return r->sse && (r->status == 501 ||
 	                  ((r->status == 400 || r->status == 404) &&

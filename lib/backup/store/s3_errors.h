@@ -9,7 +9,7 @@
 struct s3_refusal {
 	int status;
 	const char *permission;         /* needed by the request; or NULL */
-	_Bool sse;                      /* the request asked for encryption */
+	bool sse;                       /* the request asked for encryption */
 	char code[64], message[200], region[64], request[64];
 };
 
@@ -23,7 +23,7 @@ enum s3_next {
 
 /* Parse the code, message and region from a response body. Returns false if the
  * body is not complete XML. */
-_Bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len);
+bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len);
 /* Fill `e` and return the next step. `name` is the bucket; `what` is the object
  * key or "". */
 enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,

@@ -137,7 +137,7 @@ struct request {
 	struct strvec query, headers;
 	struct buf data;
 	struct s3_get_head head;
-	_Bool resized;                  /* the object has another size now */
+	bool resized;                   /* the object has another size now */
 };
 
 static void on_range_header(void *arg, const char *name, const char *value)
@@ -198,7 +198,7 @@ static const char *content_tag(const struct s3_get_head *h)
 	return weak != NULL ? weak : h->etag;
 }
 
-static _Bool differ(const char *a, const char *b)
+static bool differ(const char *a, const char *b)
 {
 	return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;
 }
@@ -252,7 +252,7 @@ static void add_request(struct batch *b, struct s3_cache_object *o,
 	b->bytes += to - from;
 }
 
-static _Bool has_room(const struct batch *b, const struct s3_cache_object *o)
+static bool has_room(const struct batch *b, const struct s3_cache_object *o)
 {
 	return b->count == 0 ||
 	       (b->count + 2 <= S3_PARALLEL &&
@@ -336,15 +336,15 @@ static struct s3_cache_object *look_up(struct s3_get *g, const char *key,
 }
 
 /* Call this after a failed read. Returns true if the object was replaced. */
-static _Bool forget_failed(struct s3_get *g, const char *key, struct err *e)
+static bool forget_failed(struct s3_get *g, const char *key, struct err *e)
 {
 	if (e->kind == ERR_BUSY || e->kind == ERR_MISSING ||
 	    e->kind == ERR_CORRUPT)
 		s3_cache_forget(&g->cache, key);
 	if (e->kind != ERR_BUSY)
-		return 0;
+		return false;
 	e->kind = ERR_REMOTE;
-	return 1;
+	return true;
 }
 
 int s3_get_range(struct s3_get *g, const char *key, uint64_t from, uint64_t to,

@@ -13,19 +13,19 @@
 
 struct listing {
 	const char *prefix;
-	_Bool versions;
+	bool versions;
 	s3_list_visit on_item;
 	void *arg;
 	/* The current page. */
-	_Bool more, encoded;
-	_Bool is_listing;               /* not some other XML document */
+	bool more, encoded;
+	bool is_listing;                /* not some other XML document */
 	char token[BUF_MAX_LINE + 1];   /* V2 token, or next version ID */
 	char marker[BUF_MAX_LINE + 1];  /* V1 marker, or next key */
 	char last[BUF_MAX_LINE + 1];    /* greatest key on the page */
 	char key[BUF_MAX_LINE + 1];
 	char etag[S3_LIST_ETAG], version[BUF_MAX_LINE + 1];
 	struct s3_list_item one;
-	_Bool skip;
+	bool skip;
 	struct err err;
 };
 
@@ -53,10 +53,10 @@ static void on_head(void *arg, const char *path, const char *text)
 /* Decode a form-encoded key, in which '+' is a space. Returns false if it
  * contains a NUL, which no file name does. The part before the NUL sorts just
  * before the key, so it is still a valid marker. */
-static _Bool decode(const struct listing *j, char *name)
+static bool decode(const struct listing *j, char *name)
 {
 	if (!j->encoded)
-		return 1;
+		return true;
 	for (char *at = name; (at = strchr(at, '+')) != NULL; )
 		*at = ' ';
 	return url_unescape(name) == strlen(name);
@@ -92,7 +92,7 @@ static void on_prefix(struct listing *j, const char *text)
 	    !str_has_suffix(j->key, "/"))
 		return;
 	j->key[strlen(j->key) - 1] = '\0';
-	j->one.is_prefix = 1;
+	j->one.is_prefix = true;
 	add_item(j);
 }
 
@@ -135,7 +135,7 @@ static void on_name(void *arg, const char *path, const char *text)
 static int read_page(struct listing *j, const struct buf *response,
                      struct err *e)
 {
-	j->more = j->encoded = j->is_listing = 0;
+	j->more = j->encoded = j->is_listing = false;
 	j->token[0] = j->marker[0] = j->last[0] = '\0';
 	if (xml_read(response->data, response->len, on_head, j, e) < 0 ||
 	    xml_read(response->data, response->len, on_name, j, e) < 0)
@@ -161,7 +161,7 @@ static int next_query(const struct listing *j, struct strvec *from,
                       struct err *e)
 {
 	struct strvec next = STRVEC_INIT;
-	_Bool advances = 0;
+	bool advances = false;
 	int rc;
 
 	if (j->versions) {
@@ -243,7 +243,8 @@ int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
                      void *arg, struct err *e)
 {
 	struct listing j = {
-		.prefix = prefix, .versions = 1, .on_item = on_item, .arg = arg,
+		.prefix = prefix, .versions = true, .on_item = on_item,
+		.arg = arg,
 	};
 
 	return read_pages(s, &j, e);

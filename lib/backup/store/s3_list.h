@@ -15,8 +15,8 @@ struct s3_list_item {
 	const char *etag, *version;     /* "" if there is none */
 	uint64_t size;
 	int64_t mtime_ms;               /* since 1970; 0: unknown */
-	_Bool deleted;                  /* this version is a delete marker */
-	_Bool is_prefix;                /* a directory of segments */
+	bool deleted;                   /* this version is a delete marker */
+	bool is_prefix;                 /* a directory of segments */
 };
 
 typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,

@@ -49,10 +49,10 @@ void s3_multipart_log_open(struct atomic_file *marker, const char *dir,
 	struct err ignored = ERR_INIT;
 
 	if (dir != NULL && write_marker(marker, dir, b, &ignored) < 0)
-		s3_multipart_log_close(marker, 1);
+		s3_multipart_log_close(marker, true);
 }
 
-void s3_multipart_log_close(struct atomic_file *marker, _Bool finished)
+void s3_multipart_log_close(struct atomic_file *marker, bool finished)
 {
 	if (finished && marker->fd >= 0 && marker->part[0] == '\0')
 		(void)unlinkat(marker->dirfd, marker->name, 0);
@@ -62,19 +62,19 @@ void s3_multipart_log_close(struct atomic_file *marker, _Bool finished)
 /* ---- abandoned uploads ---- */
 
 /* Split a marker file into its three fields. */
-static _Bool read_marker(int fd, char text[BUF_MAX_LINE + 1],
-                         struct s3_multipart_log *out)
+static bool read_marker(int fd, char text[BUF_MAX_LINE + 1],
+                        struct s3_multipart_log *out)
 {
 	ssize_t n = file_read_at(fd, text, BUF_MAX_LINE, 0);
 	char *upload, *key;
 
 	if (n <= 0)
-		return 0;
+		return false;
 	text[n] = '\0';
 	upload = strchr(text, '\n');
 	key = upload == NULL ? NULL : strchr(upload + 1, '\n');
 	if (key == NULL)
-		return 0;
+		return false;
 	*upload++ = '\0';
 	*key++ = '\0';
 	*out = (struct s3_multipart_log){
@@ -84,8 +84,8 @@ static _Bool read_marker(int fd, char text[BUF_MAX_LINE + 1],
 }
 
 static void abort_if_stale(int dir, const char *name, const char *store,
-                           _Bool (*end)(void *arg,
-                                        const struct s3_multipart_log *b),
+                           bool (*end)(void *arg,
+                                       const struct s3_multipart_log *b),
                            void *arg)
 {
 	char text[BUF_MAX_LINE + 1];
@@ -104,8 +104,8 @@ static void abort_if_stale(int dir, const char *name, const char *store,
 }
 
 void s3_multipart_log_end(const char *dir, const char *store,
-                          _Bool (*end)(void *arg,
-                                       const struct s3_multipart_log *b),
+                          bool (*end)(void *arg,
+                                      const struct s3_multipart_log *b),
                           void *arg)
 {
 	int fd = dir == NULL ? -1 : open(dir, O_RDONLY | O_DIRECTORY |

@@ -21,12 +21,12 @@ void s3_multipart_log_open(struct atomic_file *marker, const char *dir,
                            const struct s3_multipart_log *b);
 /* Remove the marker if the upload is `finished`; otherwise a later run aborts
  * the upload. */
-void s3_multipart_log_close(struct atomic_file *marker, _Bool finished);
+void s3_multipart_log_close(struct atomic_file *marker, bool finished);
 /* Call `end` for each abandoned upload to the bucket `store`. It returns true
  * if the upload no longer exists. */
 void s3_multipart_log_end(const char *dir, const char *store,
-                          _Bool (*end)(void *arg,
-                                       const struct s3_multipart_log *b),
+                          bool (*end)(void *arg,
+                                      const struct s3_multipart_log *b),
                           void *arg);
 
 #endif

@@ -23,7 +23,7 @@ struct transfer {
 	char *buffer;                   /* S3_BODY_MAX */
 	char upload[1024];              /* upload ID */
 	char tag[200];                  /* the last ETag, which is opaque */
-	_Bool encrypted;                /* confirmed by the server */
+	bool encrypted;                 /* confirmed by the server */
 	struct strvec tags;             /* ETags of the parts */
 };
 
@@ -70,7 +70,7 @@ static void on_header(void *arg, const char *name, const char *value)
 	if (strcmp(name, "etag") == 0)
 		(void)snprintf(j->tag, sizeof(j->tag), "%s", value);
 	if (strcmp(name, S3_SSE_HEADER) == 0)
-		j->encrypted = 1;
+		j->encrypted = true;
 }
 
 static int request(struct transfer *j, const char *method,
@@ -171,7 +171,7 @@ static int finish(struct transfer *j, struct err *e)
 }
 
 /* Abort the upload. Returns true if it no longer exists. */
-static _Bool abort_upload(struct transfer *j, struct err *e)
+static bool abort_upload(struct transfer *j, struct err *e)
 {
 	return request(j, "DELETE", NULL, NULL, 0, NULL, e) == 0 ||
 	       e->kind == ERR_MISSING;
@@ -199,7 +199,7 @@ static int upload_parts(struct transfer *j, const char *notes, struct err *e)
 	uint64_t parts = (j->size + S3_BODY_MAX - 1) / S3_BODY_MAX;
 	struct atomic_file marker = ATOMIC_FILE_INIT;
 	struct err why = ERR_INIT;
-	_Bool finished;
+	bool finished;
 	int rc;
 
 	if (parts > PARTS_MAX)
@@ -293,7 +293,7 @@ int s3_put_check(struct s3 *s, const char *key, struct err *warning,
 
 /* ---- abandoned uploads ---- */
 
-static _Bool abort_stale(void *arg, const struct s3_multipart_log *b)
+static bool abort_stale(void *arg, const struct s3_multipart_log *b)
 {
 	struct transfer j = { .s = arg, .key = b->key };
 	struct err ignored = ERR_INIT;

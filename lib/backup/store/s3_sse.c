@@ -5,7 +5,7 @@
 
 enum { KEY_ID_MAX = 2048 };             /* the limit of AWS KMS */
 
-static _Bool is_key_id(const char *id)
+static bool is_key_id(const char *id)
 {
 	size_t len = 0;
 
@@ -17,7 +17,7 @@ static _Bool is_key_id(const char *id)
 int s3_sse_check(const struct s3_sse *sse, struct err *e)
 {
 	const char *name = sse->algorithm;
-	_Bool kms = name != NULL && strcmp(name, "aws:kms") == 0;
+	bool kms = name != NULL && strcmp(name, "aws:kms") == 0;
 
 	if (name != NULL && !kms && strcmp(name, "AES256") != 0)
 		return err_set(e, ERR_USAGE, "'sse' must be AES256 or aws:kms");

@@ -22,7 +22,7 @@ struct bucket {
 	struct s3_get get;
 	char prefix[PREFIX_MAX];        /* "" or "a/b/" */
 	char *notes;                    /* as in the options */
-	_Bool clean;                    /* abandoned uploads were aborted */
+	bool clean;                     /* abandoned uploads were aborted */
 };
 
 static const struct bucket *of(const struct store *s)
@@ -156,7 +156,7 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 
 	if (!b->clean)
 		s3_put_clean(b->get.s3, b->notes);
-	b->clean = 1;
+	b->clean = true;
 	set_changed_key(s, name, key);
 	return s3_put_file(b->get.s3, key, fd, b->notes, e);
 }
@@ -200,7 +200,7 @@ static void count_deleted(void *arg, const char *path, const char *text)
 
 /* Return true if the server confirms every deletion. Some services lack this
  * request. The caller then deletes singly, which reports any real error. */
-static _Bool delete_batch(struct s3 *s, char *const *keys, size_t n)
+static bool delete_batch(struct s3 *s, char *const *keys, size_t n)
 {
 	struct buf body = BUF_INIT(S3_BODY_MAX), result = BUF_INIT(BUF_MAX_RPC);
 	struct strvec query = STRVEC_INIT;
@@ -289,7 +289,7 @@ static int remove_file(struct store *s, const char *name, struct err *e)
 	return delete(s, key, e);
 }
 
-static int pin(struct store *s, const char *name, _Bool on, struct err *e)
+static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
 	char key[KEY_MAX];
 	struct s3_call c = { .method = "PUT", .key = key, .body = "" };
@@ -339,7 +339,7 @@ static int check_read(struct store *s, struct err *e)
 	return rc;
 }
 
-static int check_access(struct store *s, _Bool deletes, struct err *warning,
+static int check_access(struct store *s, bool deletes, struct err *warning,
                         struct err *e)
 {
 	char key[KEY_MAX];
@@ -369,7 +369,7 @@ static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .read = read_next,
 	.glance = remote_common_open_ends, .range = range, .expect = expect,
 	.list_segments = list_prefix, .remove_segments = remove_segments,
-	.put = put, .append = append, .appends_segments = 1,
+	.put = put, .append = append, .appends_segments = true,
 	.remove = remove_file, .pin = pin, .note = note,
 	.check_access = check_access, .close = release,
 };
@@ -401,7 +401,8 @@ int s3_store_open(struct store **out, const struct s3_store_options *o,
 	if (b == NULL)
 		return err_nomem(e);
 	b->s = (struct store){
-		.ops = &ops, .remote = 1, .read_only = o->versions_at_ms != 0,
+		.ops = &ops, .remote = true,
+		.read_only = o->versions_at_ms != 0,
 	};
 	b->get.versions_at_ms = o->versions_at_ms;
 	s3_cache_init(&b->get.cache);

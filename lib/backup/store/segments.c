@@ -29,7 +29,7 @@ struct segments {
 
 /* ---- names ---- */
 
-_Bool segments_are_possible(const struct store *s, const char *name)
+bool segments_are_possible(const struct store *s, const char *name)
 {
 	return s->ops->list_segments != NULL && name[0] != '.' &&
 	       str_has_suffix(name, LOG) &&
@@ -68,7 +68,7 @@ void segments_name(const struct store *s, struct store_list *l)
 			continue;
 		(void)memmove(it->name, it->name + 1, len);
 		it->name[len - strlen(FIRST)] = '\0';
-		it->in_pieces = 1;
+		it->in_pieces = true;
 	}
 	qsort(l->items, l->count, sizeof(*l->items), by_name_whole_first);
 	for (size_t i = 0; i < l->count; i++) {
@@ -149,7 +149,7 @@ static struct segments *find_known(const struct store *s, const char *name)
 	return f;
 }
 
-_Bool segments_are_known(const struct store *s, const char *name)
+bool segments_are_known(const struct store *s, const char *name)
 {
 	return find_known(s, name) != NULL;
 }
@@ -206,7 +206,7 @@ int segments_stat(struct store *s, const char *name, struct store_item *out,
 		return -1;
 	*out = f->unbroken;
 	out->type = STORE_FILE;
-	out->in_pieces = 1;
+	out->in_pieces = true;
 	(void)memcpy(out->name, f->name, sizeof(out->name));
 	free(f);
 	return 0;
@@ -214,7 +214,7 @@ int segments_stat(struct store *s, const char *name, struct store_item *out,
 
 /* ---- content ---- */
 
-static _Bool overlaps(const struct segment *one, const struct store_reader *r)
+static bool overlaps(const struct segment *one, const struct store_reader *r)
 {
 	return one->len > 0 && one->at < r->at + r->block.len &&
 	       one->at + one->len > r->at;

@@ -25,7 +25,7 @@ enum { SEGMENTS_PATH = STORE_NAME_MAX + 32 };
 enum { SEGMENTS_GAP_MAX = 64 * STORE_BYTES_MAX };
 
 /* Return true if a file with this name can have segments in `s`. */
-_Bool segments_are_possible(const struct store *s, const char *name);
+bool segments_are_possible(const struct store *s, const char *name);
 /* Build the path of the segment at offset `at`, relative to the store. */
 void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH]);
 /* Rename each first segment in the list to the name of its file, or drop it if
@@ -33,7 +33,7 @@ void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH]);
 void segments_name(const struct store *s, struct store_list *l);
 
 /* The store remembers the segments that were found, until segments_forget(). */
-_Bool segments_are_known(const struct store *s, const char *name);
+bool segments_are_known(const struct store *s, const char *name);
 void segments_forget(struct store *s);
 
 /* These correspond to the functions of store.h. */

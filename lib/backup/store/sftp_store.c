@@ -233,7 +233,7 @@ static int read_next(struct store *s, const char *name, struct store_reader *r,
 struct comparison {
 	int fd;                         /* the local original */
 	const char *name;
-	_Bool differs;
+	bool differs;
 };
 
 static int compare_chunk(void *arg, uint64_t at, const void *data, size_t len,
@@ -258,7 +258,7 @@ static int compare_chunk(void *arg, uint64_t at, const void *data, size_t len,
 
 /* Compare a remote file with `fd` by reading it back; SFTP has no checksums. */
 static int compare(const struct store *s, const char *path, const char *name,
-                   int fd, _Bool *same, struct err *e)
+                   int fd, bool *same, struct err *e)
 {
 	struct comparison t = { .fd = fd, .name = name };
 	struct sftp_item i;
@@ -282,7 +282,7 @@ static int find_same(const struct store *s, const char *name, int fd,
                      struct err *e)
 {
 	char path[PATH_SIZE];
-	_Bool same = 0;
+	bool same = false;
 
 	set_path(s, name, path);
 	if (compare(s, path, name, fd, &same, e) < 0)
@@ -296,7 +296,7 @@ static int write_part(const struct store *s, const char *part, const char *name,
                       int fd, struct err *e)
 {
 	char path[PATH_SIZE];
-	_Bool same = 0;
+	bool same = false;
 
 	if (sftp_io_write(of(s)->sftp, part, fd, e) < 0 ||
 	    compare(s, part, name, fd, &same, e) < 0)
@@ -370,7 +370,7 @@ static int make_pin(const struct store *s, const char *path, struct err *e)
 	return rc;
 }
 
-static int pin(struct store *s, const char *name, _Bool on, struct err *e)
+static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
 	char path[PATH_SIZE];
 	int rc;
@@ -446,7 +446,7 @@ static int write_and_compare(const struct store *s, const char *part,
                              struct err *e)
 {
 	struct tempfile t = TEMPFILE_INIT;
-	_Bool same = 0;
+	bool same = false;
 	int rc = -1;
 
 	if (tempfile_open(&t, NULL, e) == 0 &&
@@ -460,7 +460,7 @@ static int write_and_compare(const struct store *s, const char *part,
 	return rc;
 }
 
-static int check_access(struct store *s, _Bool deletes, struct err *warning,
+static int check_access(struct store *s, bool deletes, struct err *warning,
                         struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;
@@ -519,7 +519,7 @@ int sftp_store_open(struct store **out, const struct sftp_store_options *o,
 
 	if (f == NULL)
 		return err_nomem(e);
-	f->s = (struct store){ .ops = &ops, .remote = 1 };
+	f->s = (struct store){ .ops = &ops, .remote = true };
 	if (set_up(f, o, e) < 0) {
 		release(&f->s);
 		return -1;

@@ -38,15 +38,15 @@ static int by_name(const void *a, const void *b)
 	              ((const struct store_item *)b)->name);
 }
 
-_Bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1])
+bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1])
 {
 	if (name[0] != '.' || !str_has_suffix(name + 1, SUFFIX))
-		return 0;
+		return false;
 	if (of != NULL)
 		(void)snprintf(of, STORE_NAME_MAX + 1, "%.*s",
 		               (int)(strlen(name + 1) - strlen(SUFFIX)),
 		               name + 1);
-	return 1;
+	return true;
 }
 
 struct store_item *store_list_find(const struct store_list *l, const char *name)
@@ -118,7 +118,7 @@ void store_list_clear(struct store_list *l)
 
 /* Build the name of a file's verification record. Returns false for hidden
  * files and for names that are too long. */
-static _Bool sidecar_name(const char *name, char out[STORE_NAME_MAX + 1])
+static bool sidecar_name(const char *name, char out[STORE_NAME_MAX + 1])
 {
 	return name[0] != '.' && snprintf(out, STORE_NAME_MAX + 1, ".%s" SUFFIX,
 	                                  name) <= STORE_NAME_MAX;
@@ -127,8 +127,8 @@ static _Bool sidecar_name(const char *name, char out[STORE_NAME_MAX + 1])
 /* Return true if the failure `e` may mean that the file has its other form:
  * segments instead of a whole file, or the reverse. A merge can happen at any
  * time, so the whole file is always tried last. */
-static _Bool may_have_other_form(const struct store *s, const char *name,
-                                 const struct err *e)
+static bool may_have_other_form(const struct store *s, const char *name,
+                                const struct err *e)
 {
 	return e->kind == ERR_MISSING && segments_are_possible(s, name);
 }
@@ -186,7 +186,7 @@ int store_open(struct store *s, const char *name, int *out_fd, struct err *e)
 }
 
 static int read_block(struct store *s, const char *name, struct store_reader *r,
-                      _Bool in_pieces, struct err *e)
+                      bool in_pieces, struct err *e)
 {
 	r->in_pieces = in_pieces;
 	return in_pieces ? segments_read(s, name, r, e)
@@ -199,9 +199,9 @@ static int read_first_block(struct store *s, const char *name,
 	int rc = read_block(s, name, r, segments_are_known(s, name), e);
 
 	if (rc < 0 && may_have_other_form(s, name, e))
-		rc = read_block(s, name, r, 1, e);
+		rc = read_block(s, name, r, true, e);
 	if (rc < 0 && may_have_other_form(s, name, e))
-		rc = read_block(s, name, r, 0, e);
+		rc = read_block(s, name, r, false, e);
 	return rc;
 }
 
@@ -314,12 +314,12 @@ int store_append(struct store *s, const char *name, const struct store_bytes *b,
 	       ? begin(s, name, b, e) : s->ops->append(s, name, b, e);
 }
 
-_Bool store_uses_segments(const struct store *s)
+bool store_uses_segments(const struct store *s)
 {
 	return s->ops->appends_segments;
 }
 
-int store_join(struct store *s, const char *name, int fd, _Bool tidy,
+int store_join(struct store *s, const char *name, int fd, bool tidy,
                struct err *e)
 {
 	if (store_put(s, name, fd, e) < 0)
@@ -362,14 +362,14 @@ int store_pin(struct store *s, const char *name, struct err *e)
 {
 	if (check_writable(s, name, e) < 0)
 		return -1;
-	return s->ops->pin(s, name, 1, e);
+	return s->ops->pin(s, name, true, e);
 }
 
 int store_unpin(struct store *s, const char *name, struct err *e)
 {
 	if (check_writable(s, name, e) < 0)
 		return -1;
-	return s->ops->pin(s, name, 0, e);
+	return s->ops->pin(s, name, false, e);
 }
 
 static int check_sidecar(const char *name, char sidecar[STORE_NAME_MAX + 1],
@@ -416,7 +416,7 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
 	return s->ops->note(s, sidecar, text, e);
 }
 
-int store_check_access(struct store *s, _Bool deletes, struct err *warning,
+int store_check_access(struct store *s, bool deletes, struct err *warning,
                        struct err *e)
 {
 	return s->ops->check_access(s, deletes, warning, e);

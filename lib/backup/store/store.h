@@ -33,11 +33,11 @@ struct store_item {
 	enum store_type type;
 	uint64_t size;
 	int64_t mtime;          /* seconds since 1970 */
-	_Bool pinned;
+	bool pinned;
 	uint64_t sidecar_size;  /* 0 if there is no sidecar */
 	/* The file is stored as segments (segments.h). A listing then reports
 	 * only the size of the first. */
-	_Bool in_pieces;
+	bool in_pieces;
 };
 
 struct store_list {
@@ -60,7 +60,7 @@ struct store_reader {
 	/* For S3: the SHA-256 recorded at upload or "", and the actual one. */
 	char sha256[DIGEST_HEX + 1];
 	struct digest digest;
-	_Bool in_pieces;
+	bool in_pieces;
 };
 #define STORE_READER_INIT \
 	{ .block = BUF_INIT(STORE_READ_MAX), .digest = DIGEST_INIT }
@@ -81,13 +81,13 @@ struct store_ops {
 	int (*put)(struct store *s, const char *name, int fd, struct err *e);
 	int (*append)(struct store *s, const char *name,
 	              const struct store_bytes *b, struct err *e);
-	_Bool appends_segments;         /* see store_uses_segments() */
+	bool appends_segments;          /* see store_uses_segments() */
 	int (*remove)(struct store *s, const char *name, struct err *e);
-	int (*pin)(struct store *s, const char *name, _Bool on, struct err *e);
+	int (*pin)(struct store *s, const char *name, bool on, struct err *e);
 	/* Replace a small file with `text`, or remove it if `text` is NULL. */
 	int (*note)(struct store *s, const char *name, const struct buf *text,
 	            struct err *e);
-	int (*check_access)(struct store *s, _Bool deletes, struct err *warning,
+	int (*check_access)(struct store *s, bool deletes, struct err *warning,
 	                    struct err *e);
 	void (*close)(struct store *s);
 
@@ -107,9 +107,9 @@ struct store_ops {
 struct store {
 	const struct store_ops *ops;
 	/* store_open_ends() fetches only the ends of a file. */
-	_Bool remote;
+	bool remote;
 	const char *path;               /* of a local directory; else NULL */
-	_Bool read_only;                /* it shows earlier object versions */
+	bool read_only;                 /* it shows earlier object versions */
 	struct segments *segments;      /* found since the last listing */
 };
 
@@ -167,10 +167,10 @@ int store_append(struct store *s, const char *name, const struct store_bytes *b,
                  struct err *e) MUST_USE;
 /* Return true if each store_append() creates a separate object (a "segment"),
  * as in S3. */
-_Bool store_uses_segments(const struct store *s);
+bool store_uses_segments(const struct store *s);
 /* If store_uses_segments(), upload the finished file `fd` as one object. With
  * `tidy`, then delete its segments. */
-int store_join(struct store *s, const char *name, int fd, _Bool tidy,
+int store_join(struct store *s, const char *name, int fd, bool tidy,
                struct err *e) MUST_USE;
 /* Durably remove a file or a leftover temporary file, and then its sidecar.
  * Fails with ERR_REFUSED if it is pinned or cannot be a snapshot. */
@@ -188,11 +188,11 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
                       struct err *e) MUST_USE;
 /* Return true if `name` is a sidecar, and copy the name of its file to `of`
  * unless that is NULL. */
-_Bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1]);
+bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1]);
 /* Test that files can be listed, read and written, and with `deletes` also
  * deleted.  Existing files are not changed.  If the test cannot clean up after
  * itself, `warning` is filled and the test still passes. */
-int store_check_access(struct store *s, _Bool deletes, struct err *warning,
+int store_check_access(struct store *s, bool deletes, struct err *warning,
                        struct err *e) MUST_USE;
 /* Free `s`, which may be NULL. */
 void store_close(struct store *s);

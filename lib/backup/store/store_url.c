@@ -21,12 +21,12 @@ static const char *skip_ssh(const char *text)
 	return at != NULL ? at : str_skip_prefix(text, "sftp://");
 }
 
-_Bool store_url_is_remote(const char *text)
+bool store_url_is_remote(const char *text)
 {
 	return store_url_is_bucket(text) || skip_ssh(text) != NULL;
 }
 
-_Bool store_url_is_bucket(const char *text)
+bool store_url_is_bucket(const char *text)
 {
 	return str_has_prefix(text, S3);
 }
@@ -44,7 +44,7 @@ static const char *find_endpoint(const char *given)
 	return value_or_env(given, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
 }
 
-_Bool store_url_lacks_tls(const char *text, const char *endpoint)
+bool store_url_lacks_tls(const char *text, const char *endpoint)
 {
 	endpoint = find_endpoint(endpoint);
 	return store_url_is_bucket(text) && endpoint != NULL &&
@@ -168,16 +168,16 @@ static int open_ssh(struct store **out, const char *at,
 
 /* Return true if the path has a "." or ".." component. These are normalised
  * away before the request reaches S3, which invalidates the signature. */
-static _Bool has_dots(const char *path)
+static bool has_dots(const char *path)
 {
 	while (*path != '\0') {
 		size_t n = strcspn(path, "/");
 
 		if (n > 0 && n < 3 && strspn(path, ".") == n)
-			return 1;
+			return true;
 		path += n + (path[n] != '\0');
 	}
-	return 0;
+	return false;
 }
 
 int store_url_check(const char *text, struct err *e)

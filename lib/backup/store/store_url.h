@@ -17,10 +17,10 @@ struct store_url {
 	struct s3_keys keys;
 	const char *keys_file;          /* in the format of
 	                                 * ~/.aws/credentials */
-	_Bool machine_role;             /* use the instance's IAM role */
+	bool machine_role;              /* use the instance's IAM role */
 	enum s3_style style;
 	struct s3_sse sse;
-	_Bool hurry;                    /* see s3.h */
+	bool hurry;                     /* see s3.h */
 	const char *notes;              /* see s3_store.h */
 	/* Read a versioned bucket as it was at this time, and refuse to change
 	 * it; 0: as it is. Other stores fail with ERR_USAGE. */
@@ -28,10 +28,10 @@ struct store_url {
 };
 
 /* Return true for an S3 or SFTP URL, and false for a local path. */
-_Bool store_url_is_remote(const char *text);
-_Bool store_url_is_bucket(const char *text);
+bool store_url_is_remote(const char *text);
+bool store_url_is_bucket(const char *text);
 /* Return true for a bucket that uses plain HTTP. `endpoint` may be NULL. */
-_Bool store_url_lacks_tls(const char *text, const char *endpoint);
+bool store_url_lacks_tls(const char *text, const char *endpoint);
 /* Check the syntax without connecting. Fails with ERR_USAGE. */
 int store_url_check(const char *text, struct err *e) MUST_USE;
 /* Get the settings, except for the bucket, that an S3 URL is opened with. They

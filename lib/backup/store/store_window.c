@@ -27,14 +27,14 @@ static uint64_t block_start(const struct store_window *w)
 static int download(struct store_window *w, const char *name, uint64_t at,
                     struct err *e)
 {
-	_Bool restart = strcmp(w->name, name) != 0 || at < block_start(w);
+	bool restart = strcmp(w->name, name) != 0 || at < block_start(w);
 
 	if (restart) {
 		(void)snprintf(w->name, sizeof(w->name), "%s", name);
 		w->file.at = 0;
 	}
 	for (; restart || (at >= w->file.at && w->file.at < w->file.size);
-	     restart = 0)
+	     restart = false)
 		if (interrupt_check(e) < 0 ||
 		    store_read(w->store, name, &w->file, e) < 0) {
 			w->name[0] = '\0';

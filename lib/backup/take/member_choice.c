@@ -36,8 +36,8 @@ static const char *append_reason(const struct member_choice *s,
 	return hint == NULL ? NULL : hint + strlen(HINT);
 }
 
-static _Bool better(const struct member_choice *a,
-                    const struct member_choice *b)
+static bool better(const struct member_choice *a,
+                   const struct member_choice *b)
 {
 	if (a->applied_index != b->applied_index)
 		return a->applied_index > b->applied_index;
@@ -78,7 +78,7 @@ static int same_cluster(const struct member_choice *all, size_t n,
 static int alarms(const struct member_choice *all, size_t n,
                   struct buf *warnings, struct err *e)
 {
-	_Bool no_space = 0;
+	bool no_space = false;
 
 	for (size_t i = 0; i < n; i++) {
 		no_space = no_space || all[i].no_space;
@@ -101,7 +101,7 @@ static int report_no_member(const struct member_choice *all, size_t n,
 {
 	struct buf why = BUF_INIT(BUF_MAX_LINE);
 	const char *hint = NULL, *next;
-	_Bool responded = 0, leaderless = 0;
+	bool responded = false, leaderless = false;
 
 	for (size_t i = 0; i < n; i++) {
 		responded = responded || all[i].responded;

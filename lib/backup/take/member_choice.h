@@ -15,17 +15,17 @@
 
 struct member_choice {
 	const char *endpoint;           /* URL */
-	_Bool responded;
+	bool responded;
 	const char *why;                /* the error, if it did not respond */
 	uint64_t cluster_id, member_id, leader;         /* leader 0: none */
 	uint64_t applied_index, revision;
 	uint64_t db_size, db_in_use;    /* bytes */
-	_Bool learner, corrupt, no_space;
+	bool learner, corrupt, no_space;
 };
 
 struct member_choice_policy {
 	uint64_t cluster_id;            /* expected cluster ID; 0: any */
-	_Bool without_leader;           /* accept a member without a leader */
+	bool without_leader;            /* accept a member without a leader */
 };
 
 /* Choose one of `n` endpoints, and append warnings to `warnings`, one per line.

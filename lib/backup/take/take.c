@@ -29,7 +29,7 @@ static const char *suffix(const struct take_run *t)
 	return ARCHIVE_OUT_SUFFIX;
 }
 
-static _Bool is_taken(const struct take_run *t)
+static bool is_taken(const struct take_run *t)
 {
 	char file[sizeof(t->name) + 16];
 

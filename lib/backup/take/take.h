@@ -46,14 +46,14 @@ struct take_options {
 	/* Comma-separated age public keys to encrypt to, or NULL. */
 	const char *recipients;
 	int level;                      /* zstd compression level */
-	_Bool one_thread;               /* compress without a worker thread */
+	bool one_thread;                /* compress without a worker thread */
 	enum manifest_trigger trigger;
-	_Bool allow_lower_revision;     /* accept a revision below `previous` */
-	_Bool new_cluster;              /* accept another cluster ID */
-	_Bool follow_cluster;           /* accept both, with a warning, if a
+	bool allow_lower_revision;      /* accept a revision below `previous` */
+	bool new_cluster;               /* accept another cluster ID */
+	bool follow_cluster;            /* accept both, with a warning, if a
 	                                 * quorum confirms a restore */
-	_Bool without_leader;           /* for use after quorum loss */
-	_Bool full_compare;             /* download members that are too large
+	bool without_leader;            /* for use after quorum loss */
+	bool full_compare;              /* download members that are too large
 	                                 * for HashKV */
 	/* Files to add to the archive, or NULL. */
 	const char *config_file, *state_file;
@@ -80,7 +80,7 @@ struct take_result {
 	uint64_t file_bytes;
 	/* The consistency check is deferred until etcd's next compaction
 	 * (consistency_pending.h). */
-	_Bool pending;
+	bool pending;
 	/* The size of etcd's database, and the space that the snapshot was
 	 * estimated to need.  They are also set if space was short. */
 	uint64_t db_bytes, needed_bytes;

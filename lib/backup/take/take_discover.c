@@ -18,7 +18,7 @@ static void fill_source(struct member_choice *s, const char *url,
 		s->why = r->err.text;
 		return;
 	}
-	s->responded = 1;
+	s->responded = true;
 	s->cluster_id = st->cluster_id;
 	s->member_id = st->member_id;
 	s->leader = st->no_leader ? 0 : st->leader_id;
@@ -43,13 +43,13 @@ static void keep_warnings(struct manifest *m, struct buf *text)
 
 /* Return true if a new cluster ID is to be accepted. A restore changes the ID,
  * and the new revisions are unrelated to the old ones. */
-static _Bool is_new_history(const struct take_options *o,
-                            const struct member_choice *all, size_t n)
+static bool is_new_history(const struct take_options *o,
+                           const struct member_choice *all, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (all[i].responded &&
 		    all[i].cluster_id == o->previous.cluster_id)
-			return 0;
+			return false;
 	return o->follow_cluster && o->previous.cluster_id != 0;
 }
 
@@ -129,7 +129,7 @@ static int check_revision(struct take_run *t, struct err *e)
 {
 	const struct take_options *o = t->o;
 	const struct take_previous *p = &o->previous;
-	_Bool allowed = o->allow_lower_revision || o->new_cluster;
+	bool allowed = o->allow_lower_revision || o->new_cluster;
 	int64_t now;
 
 	if ((uint64_t)t->status.revision >= p->revision ||
@@ -151,7 +151,7 @@ static int check_revision(struct take_run *t, struct err *e)
 	if (!allowed && !o->follow_cluster)
 		return refuse_lower(t, "a quorum confirms that etcd was "
 		                    "restored or lost data", e);
-	t->new_history = 1;
+	t->new_history = true;
 	warn_restored(t);
 	return 0;
 }
@@ -183,7 +183,7 @@ static int detect_balancer(struct take_run *t, struct err *e)
 		return e->kind == ERR_SYS ? -1 : 0;
 	if (st.member_id == t->status.member_id)
 		return 0;
-	t->balanced = 1;
+	t->balanced = true;
 	manifest_warn(t->m, "%s forwards to several members, so the source of "
 	              "the snapshot is unknown", url);
 	return 0;

@@ -14,7 +14,7 @@ static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 {
 	struct download *w = arg;
 
-	return db_check_open(&w->image, image_bytes, 1, w->t->o->dir, e);
+	return db_check_open(&w->image, image_bytes, true, w->t->o->dir, e);
 }
 
 static int on_data(void *arg, const void *data, size_t len, struct err *e)

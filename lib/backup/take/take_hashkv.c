@@ -8,8 +8,8 @@
 struct poll {
 	struct take_run *t;
 	struct take_hashkv *p;
-	_Bool timed_out;                /* a request was sent and timed out */
-	_Bool is_learner[ETCD_DISCOVERY_MEMBERS];
+	bool timed_out;                 /* a request was sent and timed out */
+	bool is_learner[ETCD_DISCOVERY_MEMBERS];
 };
 
 /* Where to send the request: endpoint `k` of a client, or else a peer URL. */
@@ -23,7 +23,7 @@ struct answer {
 	int rc;
 	struct err err;
 	enum etcd_errors fault;
-	_Bool unsent;
+	bool unsent;
 	struct etcd_maintenance_hash hash;
 };
 
@@ -61,7 +61,7 @@ static void hash_with_retry(const struct take_run *t, struct target *to,
  * equal the snapshot's. Up to 3.4.26 and 3.5.9, etcd rejects a request at
  * exactly the compact revision. A member may also return the cached hash of its
  * last compaction, although it has since compacted at that revision. */
-static _Bool needs_newest(const struct take_run *t, const struct answer *a)
+static bool needs_newest(const struct take_run *t, const struct answer *a)
 {
 	int64_t compacted = db_check_effective_compaction(&t->image.sum);
 
@@ -76,17 +76,17 @@ static void set_reason(struct etcd_discovery_member *m, const char *why)
 }
 
 static void record_hash(struct poll *l, struct etcd_discovery_member *m,
-                        const struct etcd_maintenance_hash *h, _Bool newest)
+                        const struct etcd_maintenance_hash *h, bool newest)
 {
 	if (newest && h->revision != (int64_t)l->t->image.sum.revision) {
 		set_reason(m,
 		           "the member has compacted the snapshot's revision");
 		return;
 	}
-	m->done = 1;
+	m->done = true;
 	m->why[0] = '\0';
 	l->p->answer[m - l->p->reach.members] = (struct consistency_member){
-		.responded = 1, .hash = h->hash,
+		.responded = true, .hash = h->hash,
 		.compact_revision = h->compact_revision, .inexact = newest,
 	};
 }
@@ -98,7 +98,7 @@ static int request_hash(struct poll *l, struct etcd_discovery_member *m,
                         struct target *to, struct err *e)
 {
 	struct answer a = { .rc = -1 };
-	_Bool newest;
+	bool newest;
 
 	hash_with_retry(l->t, to, &a);
 	newest = needs_newest(l->t, &a);
@@ -114,7 +114,7 @@ static int request_hash(struct poll *l, struct etcd_discovery_member *m,
 	}
 	set_reason(m, a.err.text);
 	if (a.fault == ETCD_ERRORS_NONE && !a.unsent)
-		m->done = l->timed_out = 1;
+		m->done = l->timed_out = true;
 	return 0;
 }
 
@@ -124,9 +124,9 @@ static int download_member(struct poll *l, struct etcd_discovery_member *m,
 	struct etcd_maintenance_hash h = { .hash = 0 };
 	struct err why = ERR_INIT;
 
-	m->done = 1;
+	m->done = true;
 	if (take_full_compare(l->t, c, k, &h, &why) == 0) {
-		record_hash(l, m, &h, 0);
+		record_hash(l, m, &h, false);
 		return 0;
 	}
 	set_reason(m, why.text);
@@ -143,7 +143,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	struct poll *l = arg;
 
 	if (l->t->behind_proxy && status->learner) {
-		m->done = l->is_learner[m - l->p->reach.members] = 1;
+		m->done = l->is_learner[m - l->p->reach.members] = true;
 		return 0;
 	}
 	if (!l->timed_out && etcd_maintenance_hash_is_quick(status))
@@ -153,7 +153,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 		return download_member(l, m, c, k, e);
 	set_reason(m, l->timed_out
 	           ? "skipped because another member timed out" : "");
-	m->done = 1;
+	m->done = true;
 	return 0;
 }
 
@@ -172,7 +172,7 @@ static int visit_peer(struct poll *l, struct etcd_discovery_member *m,
 		return 0;
 	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s", to.peer.url);
 	if (!l->timed_out && etcd_maintenance_hash_is_quick(&l->t->status)) {
-		l->p->used_peers = 1;
+		l->p->used_peers = true;
 		return request_hash(l, m, &to, e);
 	}
 	set_reason(m, l->timed_out
@@ -197,7 +197,7 @@ static void record_source(struct poll *l)
 		return;
 	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s",
 	               etcd_client_url(r->client, r->endpoint));
-	record_hash(l, m, &h, 0);
+	record_hash(l, m, &h, false);
 }
 
 /* Behind a proxy, a learner is known only from its own response. */

@@ -22,11 +22,11 @@ struct take_run {
 	/* The ID of the member behind each endpoint, or 0. */
 	uint64_t member_at[ETCD_CLIENT_ENDPOINTS_MAX];
 	uint64_t outvoted;              /* member not to read from; or 0 */
-	_Bool balanced;                 /* `endpoint` is a load balancer */
-	_Bool new_history;              /* a restored or different cluster */
+	bool balanced;                  /* `endpoint` is a load balancer */
+	bool new_history;               /* a restored or different cluster */
 	uint64_t confirmed_revision;    /* as in struct take_facts */
 	struct etcd_cluster members;
-	_Bool behind_proxy;                     /* a proxy hides the members */
+	bool behind_proxy;                      /* a proxy hides the members */
 	struct atomic_file stage;
 	struct snapshot_writer *sink;
 	struct age_keys to;                     /* recipients, if any */
@@ -44,7 +44,7 @@ struct take_run {
 struct take_hashkv {
 	struct etcd_discovery reach;
 	struct consistency_member answer[ETCD_DISCOVERY_MEMBERS];
-	_Bool used_peers;               /* see etcd_peer.h */
+	bool used_peers;                /* see etcd_peer.h */
 };
 _Static_assert((int)ETCD_DISCOVERY_MEMBERS == (int)MANIFEST_MEMBERS, "all fit");
 
@@ -72,6 +72,6 @@ int take_full_compare(struct take_run *t, struct etcd_client *c, size_t k,
 int take_verify(struct take_run *t, struct err *e) MUST_USE;
 /* After take_verify(), return true if a quorum differs from the source member
  * and another member is reachable. */
-_Bool take_verify_is_outvoted(const struct take_run *t);
+bool take_verify_is_outvoted(const struct take_run *t);
 
 #endif

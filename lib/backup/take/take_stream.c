@@ -12,7 +12,7 @@ static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 		.mode = 0600, .mtime = t->started,
 	};
 
-	if (db_check_open(&t->image, image_bytes, 1, t->o->dir, e) < 0)
+	if (db_check_open(&t->image, image_bytes, true, t->o->dir, e) < 0)
 		return -1;
 	t->image.on_row = kube_identity_see;
 	t->image.on_row_arg = &t->kubernetes;

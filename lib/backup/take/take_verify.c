@@ -14,12 +14,12 @@
 
 /* ---- the member list ---- */
 
-static _Bool is_listed(const struct take_run *t)
+static bool is_listed(const struct take_run *t)
 {
 	for (size_t i = 0; i < t->members.count; i++)
 		if (t->members.members[i].id == t->status.member_id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int copy_urls(struct etcd_cluster_member *m, const struct json *member,
@@ -79,7 +79,7 @@ static int find_members(struct take_run *t, struct err *e)
 
 	if (is_listed(t))
 		return 0;
-	t->behind_proxy = 1;
+	t->behind_proxy = true;
 	if (text->len == 0)
 		return 0;
 	buf_puts(text, "}");
@@ -146,7 +146,7 @@ static void describe(struct take_run *t)
 }
 
 static void add_hash_check(struct manifest *m, enum verdict verdict,
-                           _Bool used_peers)
+                           bool used_peers)
 {
 	const char *note = used_peers ? "members that serve clients only on "
 	                   "loopback were compared at their peer URLs" : NULL;
@@ -191,19 +191,19 @@ static void add_results(struct take_run *t, const struct take_hashkv *p,
 
 /* ---- entry points ---- */
 
-_Bool take_verify_is_outvoted(const struct take_run *t)
+bool take_verify_is_outvoted(const struct take_run *t)
 {
 	const struct manifest *m = t->m;
 
 	if (t->balanced ||
 	    !consistency_is_quorum(consistency_count(m, MANIFEST_DIFFERENT),
 	                           m->member_count))
-		return 0;
+		return false;
 	for (size_t k = 0; k < etcd_client_count(t->client); k++)
 		if (t->member_at[k] != 0 &&
 		    t->member_at[k] != t->status.member_id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int take_verify(struct take_run *t, struct err *e)

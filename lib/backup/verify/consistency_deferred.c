@@ -27,7 +27,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 		&v->out->members[m - v->reach->members];
 	struct err why = ERR_INIT;
 
-	m->done = 1;
+	m->done = true;
 	m->why[0] = '\0';
 	(void)snprintf(to->version, sizeof(to->version), "%s", is->version);
 	to->revision = is->revision;
@@ -89,7 +89,7 @@ static int survey(struct etcd_discovery *r, struct etcd_cluster *members,
 			rc = 0;
 		}
 	free(is);
-	return rc < 0 ? -1 : etcd_cluster_list(r->client, r->endpoint, 1,
+	return rc < 0 ? -1 : etcd_cluster_list(r->client, r->endpoint, true,
 	                                       members, e);
 }
 
@@ -129,7 +129,7 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 	if (r->client == NULL || survey(r, &members, e) < 0)
 		goto out;
 	out->cluster_id = members.cluster_id;
-	etcd_discovery_enter(r, &members, 0);
+	etcd_discovery_enter(r, &members, false);
 	local = etcd_discovery_find(r, r->member_at[r->endpoint]);
 	if (local == NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s does not list all members",
@@ -157,8 +157,8 @@ static int64_t compaction(int64_t revision)
 }
 
 /* Return true if the snapshot contains all rows that the hash covers. */
-static _Bool is_usable(const struct etcd_compaction *c,
-                       const struct consistency_pending *p)
+static bool is_usable(const struct etcd_compaction *c,
+                      const struct consistency_pending *p)
 {
 	return c->revision <= (int64_t)p->revision &&
 	       compaction(c->before) >= compaction(p->compaction);
@@ -167,14 +167,14 @@ static _Bool is_usable(const struct etcd_compaction *c,
 /* Return true if a quorum responded and no member has reached the snapshot's
  * revision. The cluster was then restored under the same ID, and its
  * compactions are unrelated to the snapshot. */
-static _Bool is_behind(const struct consistency_deferred *l,
-                       const struct consistency_pending *p)
+static bool is_behind(const struct consistency_deferred *l,
+                      const struct consistency_pending *p)
 {
 	size_t behind = 0;
 
 	for (size_t i = 0; i < l->count; i++) {
 		if (l->members[i].revision >= (int64_t)p->revision)
-			return 0;
+			return false;
 		behind += l->members[i].revision > 0;
 	}
 	return behind > l->count / 2;
@@ -226,16 +226,16 @@ static const struct etcd_compaction *choose(
 	return best;
 }
 
-static _Bool differ(const struct consistency_deferred *l,
-                    const struct etcd_compaction *c)
+static bool differ(const struct consistency_deferred *l,
+                   const struct etcd_compaction *c)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		const struct etcd_compaction *s = find_hash(&l->members[i], c);
 
 		if (s != NULL && s->hash != c->hash)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 __attribute__((format(printf, 3, 4)))
@@ -258,7 +258,7 @@ static void compare(const struct consistency_deferred *l,
 {
 	char who[120] = "";
 	unsigned different = 0;
-	_Bool reliable = 1, quorum;
+	bool reliable = true, quorum;
 
 	for (size_t i = 0; i < l->count; i++) {
 		const struct consistency_deferred_member *m = &l->members[i];
@@ -360,7 +360,7 @@ int consistency_deferred_judge(const struct consistency_deferred *l,
 	    out->different == 0 && count_holders(l, c) < l->count) {
 		*out_state = CONSISTENCY_DEFERRED_WAITS;
 		report_missing(l, c, out);
-		out->quorum = 1;
+		out->quorum = true;
 	}
 	return rc;
 }

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-_Bool drill_failure_is_blamed(const struct err *why, _Bool bad_data)
+bool drill_failure_is_blamed(const struct err *why, bool bad_data)
 {
 	return why->kind == ERR_CORRUPT ||
 	       (bad_data && why->kind != ERR_STOPPED);
 }
 
-_Bool drill_failure_is_wrong_key(const struct err *why)
+bool drill_failure_is_wrong_key(const struct err *why)
 {
 	return why->kind == ERR_REFUSED && why->sys == EKEYREJECTED;
 }

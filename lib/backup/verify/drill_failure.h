@@ -18,9 +18,9 @@ struct drill_failure {
 /* Can the snapshot be the cause of `why`? A full disk, a timeout or a killed
  * process is no evidence against it. `bad_data` says that etcd exited because
  * of its data. */
-_Bool drill_failure_is_blamed(const struct err *why, _Bool bad_data);
+bool drill_failure_is_blamed(const struct err *why, bool bad_data);
 /* Did a file fail because none of the given age keys decrypts it? */
-_Bool drill_failure_is_wrong_key(const struct err *why);
+bool drill_failure_is_wrong_key(const struct err *why);
 void drill_failure_set(struct drill_failure *f, const char *name,
                        const struct err *why);
 

@@ -51,8 +51,8 @@ static void append(struct drill_receipts *all, const struct drill_receipt *r)
 	if (all->count == DRILL_RECEIPTS_MAX) {
 		size_t i = 0;
 
-		while (&all->list[i] == drill_receipts_last(all, 0) ||
-		       &all->list[i] == drill_receipts_last(all, 1))
+		while (&all->list[i] == drill_receipts_last(all, false) ||
+		       &all->list[i] == drill_receipts_last(all, true))
 			i++;
 		all->count--;
 		(void)memmove(all->list + i, all->list + i + 1,
@@ -124,7 +124,7 @@ int drill_receipts_add(struct store *s, const struct drill_receipt *r,
 }
 
 const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
-                                                _Bool passed)
+                                                bool passed)
 {
 	for (size_t i = r->count; i-- > 0; )
 		if (r->list[i].is_latest && (r->list[i].ok || !passed))
@@ -135,7 +135,7 @@ const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
 const struct drill_receipt *drill_receipts_failed(
 	const struct drill_receipts *r)
 {
-	const struct drill_receipt *last = drill_receipts_last(r, 0);
+	const struct drill_receipt *last = drill_receipts_last(r, false);
 
 	return last != NULL && !last->ok ? last : NULL;
 }

@@ -13,8 +13,8 @@ enum { DRILL_RECEIPTS_MAX = 12 };
 
 struct drill_receipt {
 	int64_t at;                     /* Unix time */
-	_Bool ok;
-	_Bool is_latest;                /* it tested the newest state */
+	bool ok;
+	bool is_latest;                 /* it tested the newest state */
 	int64_t took_ms;
 	uint64_t revision;
 	uint32_t recipients_crc;        /* of the snapshot; see recipients.h */
@@ -41,7 +41,7 @@ int drill_receipts_add(struct store *s, const struct drill_receipt *r,
 /* Return the last drill of the newest state, or with `passed` the last one that
  * passed.  Returns NULL if there is none. */
 const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
-                                                _Bool passed);
+                                                bool passed);
 /* Return the last drill of the newest state if it failed, or NULL. */
 const struct drill_receipt *drill_receipts_failed(
 	const struct drill_receipts *r);

@@ -26,7 +26,7 @@ struct unapplied {
 	int fd;                         /* of the database; borrowed */
 	struct tree tree;
 	struct keyspace keys;           /* opened for the first such entry */
-	_Bool has_keys;
+	bool has_keys;
 	uint64_t *writes;               /* their indexes, in rising order */
 	size_t count, room;
 };
@@ -49,7 +49,7 @@ static int check_zeros(struct member_db *db, const struct db_check *im,
 		return -1;
 	if (doubt.count > 0)
 		add_warning(db, doubt.text);
-	db->has_checked_zeros = 1;
+	db->has_checked_zeros = true;
 	return 0;
 }
 
@@ -57,7 +57,7 @@ static int check_zeros(struct member_db *db, const struct db_check *im,
 
 /* Find the path of the file, or return false if it is not in a data directory.
  * *out_dir_len is the length of the directory "member" in that path. */
-static _Bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
+static bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
 {
 	const size_t snap_len = strlen(SNAP_DIR);
 	char link[32];
@@ -67,14 +67,14 @@ static _Bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
 	(void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	n = readlink(link, path, PATH_MAX - 1);
 	if (n < 0)
-		return 0;               /* reported as "not compared" */
+		return false;           /* reported as "not compared" */
 	path[n] = '\0';
 	slash = strrchr(path, '/');
 	if (slash == NULL || (size_t)(slash - path) < snap_len ||
 	    strncmp(slash - snap_len, SNAP_DIR, snap_len) != 0)
-		return 0;
+		return false;
 	*out_dir_len = (int)(slash - snap_len - path);
-	return 1;
+	return true;
 }
 
 static int newest_raft_snapshot(const char *snap_dir, uint64_t *out_index,
@@ -98,7 +98,7 @@ static int open_keys(struct unapplied *u, struct err *e)
 
 	if (u->has_keys)
 		return 0;
-	u->has_keys = 1;
+	u->has_keys = true;
 	if (tree_open(&u->tree, u->fd, e) < 0)
 		return -1;
 	return keyspace_open(&u->keys, &u->tree, &newest, e);
@@ -225,7 +225,7 @@ static int compare_unpacked(struct member_db *db, const struct packed_dir *d,
 	char path[PATH_MAX];
 	int fd, rc;
 
-	db->is_packed_dir = 1;
+	db->is_packed_dir = true;
 	(void)snprintf(path, sizeof(path), "%s" SNAP_DIR "/db", d->path);
 	if (file_open(path, &fd, e) < 0)
 		return -1;
@@ -254,7 +254,7 @@ static int check_packed(struct member_db *db, int fd, const struct db_check *im,
 {
 	struct packed_dirs p = PACKED_DIRS_INIT;
 	int rc = packed_dirs_open(&p, fd, NULL, e);
-	const _Bool is_local_failure = rc < 0 && e->kind == ERR_SYS;
+	const bool is_local_failure = rc < 0 && e->kind == ERR_SYS;
 
 	for (size_t i = 0; rc == 0 && i < p.count; i++)
 		if (p.list[i].has_database)

@@ -19,8 +19,8 @@ struct member_db {
 	/* A phrase for messages that says whether the database was compared
 	 * with its WAL, and with what result. */
 	const char *wal_note;
-	_Bool has_checked_zeros;
-	_Bool is_packed_dir;            /* the file is an archive of a data
+	bool has_checked_zeros;
+	bool is_packed_dir;             /* the file is an archive of a data
 	                                 * directory */
 };
 #define MEMBER_DB_INIT { .losses = CHECK_ERRORS_INIT, .wal_note = "" }

@@ -16,7 +16,7 @@
 /* The size and checksum of an archive entry, kept until the manifest has been
  * read. */
 struct seen {
-	_Bool exists;
+	bool exists;
 	uint64_t size;
 	unsigned char sha256[DIGEST_LEN];
 };
@@ -30,7 +30,7 @@ struct run {
 	struct digest_thread hasher;    /* hashes the database */
 	struct seen seen[TAR_ENTRY_OTHER + 1];  /* the last of each role */
 	uint64_t done;                  /* bytes of the database */
-	_Bool hash_differs;             /* HashKV differs from the manifest */
+	bool hash_differs;              /* HashKV differs from the manifest */
 };
 
 const char *verify_name(enum verify_check c)
@@ -92,7 +92,7 @@ static int stopped(const struct run *v, struct err *e)
  * trailing checksum. After the checker has failed, only hashing continues. */
 static int check_block(struct run *v, const unsigned char *data, size_t len,
                        uint64_t image_bytes, unsigned char *trailer,
-                       _Bool *broken, struct err *e)
+                       bool *broken, struct err *e)
 {
 	size_t body = file_type_split(v->done, image_bytes, data, len, trailer);
 
@@ -101,7 +101,7 @@ static int check_block(struct run *v, const unsigned char *data, size_t len,
 	if (!*broken && db_check_feed(&v->image, data, body, e) < 0) {
 		if (damage(v, VERIFY_PAGES, e) < 0)
 			return -1;
-		*broken = 1;
+		*broken = true;
 	}
 	v->done += len;
 	if (v->o->progress != NULL)
@@ -175,7 +175,7 @@ static int check_image(struct run *v, struct err *e)
 static int check_database(struct run *v, const struct tar_entry *p,
                           struct seen *s, struct err *e)
 {
-	_Bool has = file_type_has_digest(p->size), broken = 0;
+	bool has = file_type_has_digest(p->size), broken = false;
 	uint64_t image_bytes = p->size - (has ? DIGEST_LEN : 0);
 	unsigned char trailer[DIGEST_LEN];
 	const void *data;
@@ -187,7 +187,7 @@ static int check_database(struct run *v, const struct tar_entry *p,
 	    digest_thread_start_spare(&v->hasher, archive_in_threads(v->in),
 	                              e) < 0)
 		return -1;
-	v->r->has_database = 1;
+	v->r->has_database = true;
 	v->r->image_bytes = image_bytes;
 	do {
 		rc = archive_in_read(v->in, &data, &len, e);
@@ -221,7 +221,7 @@ static int check_small(struct run *v, const struct tar_entry *p, struct seen *s,
 	if (rc == 0 && p->role == TAR_ENTRY_MANIFEST) {
 		if (manifest_parse(&v->r->manifest, text.data, text.len,
 		                   e) == 0)
-			v->r->has_manifest = 1;
+			v->r->has_manifest = true;
 		else
 			rc = damage(v, VERIFY_MANIFEST, e);
 	}

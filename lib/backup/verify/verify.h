@@ -41,8 +41,8 @@ struct verify_report {
 	enum file_type form;
 	struct verify_result checks[VERIFY_N];
 	struct manifest manifest;
-	_Bool has_manifest, has_database;
-	_Bool has_warning;              /* in the note of a check that passed */
+	bool has_manifest, has_database;
+	bool has_warning;               /* in the note of a check that passed */
 	struct db_check_summary sum;    /* of the database */
 	uint64_t image_bytes;
 	uint32_t hash_kv;               /* at sum.revision */
@@ -56,7 +56,7 @@ struct verify_report {
 	struct buf parts[TAR_ENTRY_OTHER];
 	struct check_errors findings;   /* descriptions of database damage */
 	enum verdict verdict;           /* of all checks together */
-	_Bool ok;                       /* nothing failed, and there was a
+	bool ok;                        /* nothing failed, and there was a
 	                                 * database */
 };
 #define VERIFY_REPORT_INIT { \
@@ -71,7 +71,7 @@ struct verify_options {
 	                                 * database; may be NULL */
 	/* The caller has just built this raw database from verified files.  It
 	 * has no digest, but is otherwise checked like a snapshot. */
-	_Bool is_replayed;
+	bool is_replayed;
 };
 
 /* Verify the regular file `fd`. Fails only if the file is unreadable or refused

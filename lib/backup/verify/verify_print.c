@@ -15,7 +15,7 @@ int verify_print_progress(int fd, const struct verify_options *o,
 
 	with.progress = progress_report;
 	with.arg = &bar;
-	progress_start_brief(&bar, 2, "verify", 0, 0);
+	progress_start_brief(&bar, 2, "verify", 0, false);
 	rc = verify_file(fd, &with, out, e);
 	progress_end(&bar);
 	return rc;

@@ -55,7 +55,7 @@ int verify_record_write(const struct snapshot_file *v,
                         const struct err *failure,
                         const volatile sig_atomic_t *stop, struct err *e)
 {
-	_Bool damaged = verify_record_damage(r, failure) != NULL;
+	bool damaged = verify_record_damage(r, failure) != NULL;
 	struct catalog_entry en;
 
 	if (v->store == NULL || (!damaged && failure != NULL))

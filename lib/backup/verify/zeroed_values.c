@@ -23,7 +23,7 @@ enum {
 struct suspect {
 	const struct db_check_zeros_value *found;
 	struct record row;
-	_Bool is_logged, is_damaged;
+	bool is_logged, is_damaged;
 };
 
 struct suspects {
@@ -31,23 +31,23 @@ struct suspects {
 	size_t count;
 };
 
-_Bool zeroed_values_is_malformed(const struct page_item *it)
+bool zeroed_values_is_malformed(const struct page_item *it)
 {
 	const unsigned char *end = it->value + it->value_len;
 	struct record r;
 
 	if (!record_parse(&r, it->value, it->value_len) || r.key_len == 0)
-		return 1;
+		return true;
 	/* The other fields are numbers, which never end with a zero byte. */
 	if (end[-1] == 0 && end != (r.value_len > 0 ? r.value + r.value_len
 	                                            : r.key + r.key_len))
-		return 1;
+		return true;
 	return object_zeros_are_damage(r.value, r.value_len);
 }
 
-_Bool zeroed_values_is_copy(const unsigned char *copy,
-                            const unsigned char *original, size_t len,
-                            size_t offset, size_t unit)
+bool zeroed_values_is_copy(const unsigned char *copy,
+                           const unsigned char *original, size_t len,
+                           size_t offset, size_t unit)
 {
 	for (size_t at = 0, n; at < len; at += n) {
 		n = unit - (offset + at) % unit;
@@ -55,19 +55,19 @@ _Bool zeroed_values_is_copy(const unsigned char *copy,
 			n = len - at;
 		if (memcmp(copy + at, original + at, n) != 0 &&
 		    !bytes_are_zero(copy + at, n))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-_Bool zeroed_values_is_exact_copy(const unsigned char *copy,
-                                  const unsigned char *original, size_t len,
-                                  size_t offset, size_t unit)
+bool zeroed_values_is_exact_copy(const unsigned char *copy,
+                                 const unsigned char *original, size_t len,
+                                 size_t offset, size_t unit)
 {
 	size_t first = 0, last = 0, count = 0;
 
 	if (!zeroed_values_is_copy(copy, original, len, offset, unit))
-		return 0;
+		return false;
 	for (size_t i = 0; i < len; i++) {
 		if (copy[i] == original[i])
 			continue;
@@ -118,7 +118,7 @@ static int by_key(const void *x, const void *y)
 	                    b->row.key_len);
 }
 
-static _Bool precedes(const void *a, const void *b)
+static bool precedes(const void *a, const void *b)
 {
 	return by_key(a, b) < 0;
 }

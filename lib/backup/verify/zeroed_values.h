@@ -22,18 +22,18 @@ struct zeroed_values_doubt {
 };
 
 /* Return whether the row `it`, which has such a block, no longer parses. */
-_Bool zeroed_values_is_malformed(const struct page_item *it);
+bool zeroed_values_is_malformed(const struct page_item *it);
 /* Return whether `copy` is `original` after the loss of disk sectors of `unit`
  * bytes.  `offset` is the position of `copy` in its file. */
-_Bool zeroed_values_is_copy(const unsigned char *copy,
-                            const unsigned char *original, size_t len,
-                            size_t offset, size_t unit);
+bool zeroed_values_is_copy(const unsigned char *copy,
+                           const unsigned char *original, size_t len,
+                           size_t offset, size_t unit);
 /* Likewise for an `original` that may be another version of the value.  A
  * client does not know where the sectors are, so the difference must also begin
  * and end exactly where they do. */
-_Bool zeroed_values_is_exact_copy(const unsigned char *copy,
-                                  const unsigned char *original, size_t len,
-                                  size_t offset, size_t unit);
+bool zeroed_values_is_exact_copy(const unsigned char *copy,
+                                 const unsigned char *original, size_t len,
+                                 size_t offset, size_t unit);
 /* Add `r` to `doubt`, unless zeros are usual in such a value. */
 void zeroed_values_note(struct zeroed_values_doubt *doubt,
                         const struct record *r);

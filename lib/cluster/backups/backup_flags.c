@@ -78,7 +78,7 @@ static int add_hosts(const struct locator *l, struct backup_set *s,
 	return cluster_backups_add(s, &c->session, e);
 }
 
-static _Bool has_cluster_state(void)
+static bool has_cluster_state(void)
 {
 	struct state state = STATE_INIT;
 	struct err ignored = ERR_INIT;  /* --cluster reports it */
@@ -90,10 +90,10 @@ static _Bool has_cluster_state(void)
 	return rc == 0;
 }
 
-struct locator backup_flags_locator(const struct backup_flags *f, _Bool quiet,
+struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
                                     notice_fn notice)
 {
-	const _Bool has_hosts = f->cluster != NULL || f->ssh != NULL;
+	const bool has_hosts = f->cluster != NULL || f->ssh != NULL;
 	struct locator l = {
 		.options = { .config = f->config, .stop = interrupt_flag() },
 		.dir = f->dir, .destination = f->destination, .arg = f,

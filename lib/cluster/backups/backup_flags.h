@@ -13,8 +13,8 @@ struct backup_flags {
 	char *dir, *destination, *versions_at;
 	char *cluster, *ssh;
 	const struct s3_flags *store;   /* overrides the cluster's bucket */
-	_Bool accept_new_hosts;
-	_Bool legacy;                   /* called by an old program name */
+	bool accept_new_hosts;
+	bool legacy;                    /* called by an old program name */
 };
 
 /* Rows for a schema; `at` is the offset of the struct.  The ID of each option
@@ -57,7 +57,7 @@ struct backup_flags {
 /* Return a locator that borrows `f`.  If no option selects a location, and this
  * machine has no snapshot directory, a cluster.yml in the current directory
  * selects its hosts. */
-struct locator backup_flags_locator(const struct backup_flags *f, _Bool quiet,
+struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
                                     notice_fn notice);
 /* Return the cluster.yml that was given, or whose hosts such a locator has
  * opened; or NULL. */

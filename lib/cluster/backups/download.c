@@ -72,7 +72,7 @@ static int pull(void *arg, const void **out_data, size_t *out_len,
 
 static int unpack_file(struct transfer *f, struct err *e)
 {
-	_Bool found;
+	bool found;
 
 	if (tarball_read_one(pull, f, f->d->write, f->d->arg, &found, e) < 0)
 		return -1;
@@ -88,7 +88,7 @@ static int unpack_directory(struct transfer *f, struct err *e)
 	struct tar_entry file;
 	const void *data;
 	size_t len;
-	_Bool found;
+	bool found;
 	int rc = tarball_in_stream(&t, pull, f, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &file, &found, e)) == 0 &&

@@ -38,20 +38,20 @@ static void put_extent(struct jsonout *o,
 	jsonout_end(o);
 }
 
-static _Bool ends_chain(const struct changelog_index *l, const char *name)
+static bool ends_chain(const struct changelog_index *l, const char *name)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		const struct changelog_index_chain *c = &l->chains[i];
 
 		if (strcmp(l->files[c->first + c->count - 1].name, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* After an error, the reader downloads the file and finds that error itself. */
 static void put_content(struct jsonout *o, const struct catalog_entry *en,
-                        size_t len, _Bool with_extent)
+                        size_t len, bool with_extent)
 {
 	unsigned char start[HOST_LISTING_START_MAX];
 	char hex[2 * sizeof(start) + 1];
@@ -72,8 +72,8 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 }
 
 /* Is the size in the catalog certainly that of the whole file? */
-static _Bool is_whole(const struct catalog_entry *en,
-                      const struct changelog_index *logs)
+static bool is_whole(const struct catalog_entry *en,
+                     const struct changelog_index *logs)
 {
 	struct err unknown = ERR_INIT;
 	struct store_item item;
@@ -98,7 +98,7 @@ static void put_entry(struct jsonout *o, const struct catalog_entry *in,
 		put_content(o, in, CHANGELOG_FORMAT_HEAD,
 		            ends_chain(logs, in->name));
 	} else if (store_is_sidecar(in->name, NULL)) {
-		put_content(o, in, in->size, 0);
+		put_content(o, in, in->size, false);
 	}
 }
 

@@ -181,7 +181,7 @@ struct transfer {
 	const struct host_file *file;
 	struct tempfile *to;
 	uint64_t at, end, received;
-	_Bool skips;                    /* this entry is not a segment */
+	bool skips;                     /* this entry is not a segment */
 	struct progress bar;
 };
 
@@ -213,7 +213,7 @@ static int begin_segment(void *arg, const struct tar_entry *entry,
 	return 0;
 }
 
-static int receive(struct transfer *t, const char *name, _Bool is_directory,
+static int receive(struct transfer *t, const char *name, bool is_directory,
                    struct err *e)
 {
 	char path[PATH_MAX];
@@ -236,8 +236,8 @@ static int receive_segments(struct transfer *t, struct err *e)
 
 	segments_path(t->file->name, 0, first);
 	(void)snprintf(later, sizeof(later), SEGMENTS_DIR "/%s", t->file->name);
-	if ((receive(t, first, 0, &why) < 0 && why.kind != ERR_MISSING) ||
-	    (receive(t, later, 1, &why) < 0 && why.kind != ERR_MISSING)) {
+	if ((receive(t, first, false, &why) < 0 && why.kind != ERR_MISSING) ||
+	    (receive(t, later, true, &why) < 0 && why.kind != ERR_MISSING)) {
 		*e = why;
 		return -1;
 	}
@@ -260,8 +260,8 @@ static int host_file_fetch(const struct host_file *f, struct tempfile *to,
 	if (tempfile_open(to, tempfile_dir(), e) < 0)
 		return -1;
 	interrupt_scope_begin(&signals, f->h->stop);
-	progress_start_brief(&t.bar, 2, "fetch", f->size, 0);
-	rc = receive(&t, f->name, 0, e);
+	progress_start_brief(&t.bar, 2, "fetch", f->size, false);
+	rc = receive(&t, f->name, false, e);
 	if (rc < 0 && e->kind == ERR_MISSING && t.received == 0 &&
 	    str_has_suffix(f->name, NAME_CHANGES))
 		rc = receive_segments(&t, e);
@@ -382,7 +382,7 @@ int host_store_add(struct backup_set *s, struct fleet_host *h, struct err *e)
 	if (own == NULL)
 		return err_nomem(e);
 	*own = (struct host_store){
-		.s = { .ops = &ops, .remote = 1 }, .h = h,
+		.s = { .ops = &ops, .remote = true }, .h = h,
 		.kept = TEMPFILE_INIT,
 	};
 	*m = (struct backup_set_member){

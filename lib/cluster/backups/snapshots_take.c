@@ -10,7 +10,7 @@
 struct request {
 	struct session *session;
 	const char *name;
-	_Bool local_only, accept_reset;
+	bool local_only, accept_reset;
 	size_t first;                   /* earlier hosts are done */
 	struct buf *output;               /* indexed by host number */
 };
@@ -106,7 +106,7 @@ static void take_all(struct request j)
 	(void)fleet_each(&session->fleet, CONFIG_ETCD, take, &j);
 }
 
-void snapshots_take(struct session *session, const char *name, _Bool local_only,
+void snapshots_take(struct session *session, const char *name, bool local_only,
                     struct buf *output)
 {
 	take_all((struct request){
@@ -119,7 +119,7 @@ void snapshots_take(struct session *session, const char *name, _Bool local_only,
 
 void snapshots_take_one(struct session *session, size_t host)
 {
-	struct request j = { .session = session, .local_only = 1 };
+	struct request j = { .session = session, .local_only = true };
 
 	(void)fleet_one(&session->fleet, host, CONFIG_ETCD, take, &j);
 }
@@ -130,7 +130,7 @@ void snapshots_take_reset(struct session *session, const char *name,
 	take_all((struct request){
 		.session = session,
 		.name = name,
-		.accept_reset = 1,
+		.accept_reset = true,
 		.output = output,
 	});
 }

@@ -12,7 +12,7 @@
  *
  * Hosts run in parallel, but for a named snapshot they run one at a time until
  * one has uploaded the copy. */
-void snapshots_take(struct session *session, const char *name, _Bool local_only,
+void snapshots_take(struct session *session, const char *name, bool local_only,
                     struct buf *output);
 /* Like snapshots_take() without a name or uploads, on one host. */
 void snapshots_take_one(struct session *session, size_t host);

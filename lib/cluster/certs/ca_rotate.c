@@ -26,24 +26,24 @@ static const struct cert_pair *cross_cert_of(const struct state *s,
 	return state_get(s, name);
 }
 
-_Bool ca_rotate_is_ca(const char *name)
+bool ca_rotate_is_ca(const char *name)
 {
 	for (int i = 0; i < COUNT; i++) {
 		size_t n = strlen(ca_names[i]);
 
 		if (strncmp(name, ca_names[i], n) == 0 &&
 		    (name[n] == '\0' || strcmp(name + n, CROSS) == 0))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool ca_rotate_has_old(const struct state *s)
+bool ca_rotate_has_old(const struct state *s)
 {
 	for (int i = 0; i < COUNT; i++)
 		if (cross_cert_of(s, ca_names[i]) != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void ca_rotate_add_cross_cert(const struct state *s, const char *ca,
@@ -113,7 +113,7 @@ static int renew_named(struct state *s, const char *ca, const char *before,
                        enum cert_key key, int64_t now, struct err *e)
 {
 	char name[STATE_NAME], time[CLOCK_TEXT];
-	struct cert_spec w = { .name = name, .authority = 1, .key = key };
+	struct cert_spec w = { .name = name, .authority = true, .key = key };
 
 	clock_format_compact(now * CLOCK_NS, time);
 	(void)snprintf(name, sizeof(name), "%s-%.20s", ca, time);
@@ -188,7 +188,7 @@ void ca_rotate_drop_old(struct state *s)
 		drop_old(s, ca_names[i]);
 }
 
-_Bool ca_rotate_etcd_has_old(const struct state *s)
+bool ca_rotate_etcd_has_old(const struct state *s)
 {
 	return cross_cert_of(s, PKI_ETCD_CA) != NULL;
 }

@@ -9,9 +9,9 @@
 #include "cluster/certs/state.h"
 
 /* Return true if the state entry `name` is a CA or a cross-signed CA. */
-_Bool ca_rotate_is_ca(const char *name);
+bool ca_rotate_is_ca(const char *name);
 /* Return true if `s` still trusts CAs from before the last rotation. */
-_Bool ca_rotate_has_old(const struct state *s);
+bool ca_rotate_has_old(const struct state *s);
 /* Create new CAs. Existing certificates stay valid until they are reissued. */
 int ca_rotate_renew(struct state *s, enum cert_key key, int64_t now,
                     struct err *e) MUST_USE;
@@ -24,7 +24,7 @@ void ca_rotate_drop_old(struct state *s);
 int ca_rotate_split_etcd(struct state *s, enum cert_key key, int64_t now,
                          struct err *e) MUST_USE;
 /* Test whether etcd still trusts its previous CA, and remove that trust. */
-_Bool ca_rotate_etcd_has_old(const struct state *s);
+bool ca_rotate_etcd_has_old(const struct state *s);
 void ca_rotate_etcd_drop_old(struct state *s);
 /* Append the cross-signed certificate of `ca` to the chain `cert`, for clients
  * that trust only the old CA. Nothing is appended once it has expired. */

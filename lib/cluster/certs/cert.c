@@ -29,7 +29,7 @@ static int fail(const char *what, struct err *e)
 
 /* ---- PEM ---- */
 
-_Bool cert_next(const char **at, const char **out, size_t *out_len)
+bool cert_next(const char **at, const char **out, size_t *out_len)
 {
 	static const char begin[] = "-----BEGIN ", end[] = "-----END ";
 	const char *from = *at, *to, *line;
@@ -38,14 +38,14 @@ _Bool cert_next(const char **at, const char **out, size_t *out_len)
 		to = strstr(from, end);
 		line = to == NULL ? NULL : strstr(to + strlen(end), "-----");
 		if (line == NULL)
-			return 0;
+			return false;
 		*out = from;
 		*out_len = (size_t)(line + 5 - from);
 		from = *at = line + 5;
 		if (memmem(*out, *out_len, "CERTIFICATE-----", 16) != NULL)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 size_t cert_count(const struct buf *pem)
@@ -76,12 +76,12 @@ int cert_generate_key(enum cert_key kind, struct buf *out, struct err *e)
 	return rc;
 }
 
-static _Bool set_serial(X509 *x)
+static bool set_serial(X509 *x)
 {
 	BIGNUM *n = BN_new();
-	_Bool ok = n != NULL && BN_rand(n, SERIAL_BITS, BN_RAND_TOP_ANY,
-	                                BN_RAND_BOTTOM_ANY) == 1 &&
-	           BN_to_ASN1_INTEGER(n, X509_get_serialNumber(x)) != NULL;
+	bool ok = n != NULL && BN_rand(n, SERIAL_BITS, BN_RAND_TOP_ANY,
+	                               BN_RAND_BOTTOM_ANY) == 1 &&
+	          BN_to_ASN1_INTEGER(n, X509_get_serialNumber(x)) != NULL;
 
 	BN_free(n);
 	return ok;
@@ -89,7 +89,7 @@ static _Bool set_serial(X509 *x)
 
 /* Passing the text as a UTF8String bypasses the standard's limit of 64
  * characters, which node names can exceed. Go accepts such names. */
-static _Bool add_name(X509_NAME *n, const char *field, const char *text)
+static bool add_name(X509_NAME *n, const char *field, const char *text)
 {
 	return text == NULL ||
 	       X509_NAME_add_entry_by_txt(n, field, V_ASN1_UTF8STRING,
@@ -97,7 +97,7 @@ static _Bool add_name(X509_NAME *n, const char *field, const char *text)
 	                                  0) == 1;
 }
 
-static _Bool add_groups(X509_NAME *n, const char *groups)
+static bool add_groups(X509_NAME *n, const char *groups)
 {
 	const char *at = groups == NULL ? "" : groups, *one;
 	char group[128];
@@ -105,36 +105,36 @@ static _Bool add_groups(X509_NAME *n, const char *groups)
 
 	while (str_list_next(&at, ",", &one, &len)) {
 		if (len >= sizeof(group))
-			return 0;
+			return false;
 		(void)snprintf(group, sizeof(group), "%.*s", (int)len, one);
 		if (!add_name(n, "O", group))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool add_extension(X509 *x, X509V3_CTX *c, int nid, const char *text)
+static bool add_extension(X509 *x, X509V3_CTX *c, int nid, const char *text)
 {
 	X509_EXTENSION *ext = X509V3_EXT_conf_nid(NULL, c, nid, text);
-	_Bool ok = ext != NULL && X509_add_ext(x, ext, -1) == 1;
+	bool ok = ext != NULL && X509_add_ext(x, ext, -1) == 1;
 
 	X509_EXTENSION_free(ext);
 	return ok;
 }
 
-static _Bool add_hosts(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
+static bool add_hosts(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	_Bool ok;
+	bool ok;
 
 	for (size_t i = 0; i < w->n_hosts; i++) {
-		_Bool address = config_is_address(w->hosts[i]);
+		bool address = config_is_address(w->hosts[i]);
 
 		/* A comma would inject another entry of any type. */
 		if (!address && !config_is_host(w->hosts[i])) {
 			buf_close(&text);
-			return 0;
+			return false;
 		}
 		buf_printf(&text, "%s%s:%s", i > 0 ? "," : "",
 		           address ? "IP" : "DNS", w->hosts[i]);
@@ -145,7 +145,7 @@ static _Bool add_hosts(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
 	return ok;
 }
 
-static _Bool add_uses(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
+static bool add_uses(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
 {
 	const char *usage = "clientAuth";
 
@@ -165,19 +165,19 @@ static _Bool add_uses(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
 
 /* Strict clients require an authority key identifier, but not every CA has a
  * subject key identifier to copy it from. */
-static _Bool add_signer(X509 *x, X509V3_CTX *c, X509 *ca)
+static bool add_signer(X509 *x, X509V3_CTX *c, X509 *ca)
 {
 	return ca == NULL || X509_get0_subject_key_id(ca) == NULL ||
 	       add_extension(x, c, NID_authority_key_identifier, "keyid");
 }
 
-static _Bool set_period(X509 *x, const struct cert_spec *w)
+static bool set_period(X509 *x, const struct cert_spec *w)
 {
 	return ASN1_TIME_set(X509_getm_notBefore(x), (time_t)w->from) != NULL &&
 	       ASN1_TIME_set(X509_getm_notAfter(x), (time_t)w->until) != NULL;
 }
 
-static _Bool fill(X509 *x, EVP_PKEY *key, X509 *ca, const struct cert_spec *w)
+static bool fill(X509 *x, EVP_PKEY *key, X509 *ca, const struct cert_spec *w)
 {
 	X509V3_CTX c;
 
@@ -251,8 +251,8 @@ static int verify(X509 *x, const struct signer *s, int purpose)
 	X509_STORE_CTX *c = X509_STORE_CTX_new();
 	STACK_OF(X509) *untrusted = sk_X509_new_null();
 	int result = X509_V_ERR_OUT_OF_MEM;
-	_Bool ok = store != NULL && c != NULL && untrusted != NULL &&
-	           X509_STORE_add_cert(store, s->chain[s->count - 1]) == 1;
+	bool ok = store != NULL && c != NULL && untrusted != NULL &&
+	          X509_STORE_add_cert(store, s->chain[s->count - 1]) == 1;
 
 	for (int i = 0; ok && i + 1 < s->count; i++)
 		ok = sk_X509_push(untrusted, s->chain[i]) > 0;
@@ -338,11 +338,11 @@ int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
 	return rc;
 }
 
-static _Bool extend_hosts(X509 *x, const struct cert_spec *w)
+static bool extend_hosts(X509 *x, const struct cert_spec *w)
 {
 	GENERAL_NAMES *all = X509_get_ext_d2i(x, NID_subject_alt_name, NULL,
 	                                      NULL);
-	_Bool ok = all != NULL || (all = GENERAL_NAMES_new()) != NULL;
+	bool ok = all != NULL || (all = GENERAL_NAMES_new()) != NULL;
 
 	for (size_t i = 0; ok && i < w->n_hosts; i++) {
 		GENERAL_NAME *one = a2i_GENERAL_NAME(NULL, NULL, NULL,
@@ -391,7 +391,7 @@ void cert_pair_clear(struct cert_pair *p)
 static int64_t chain_expiry(const char *pem, size_t len, int64_t until)
 {
 	const char *at = pem, *text;
-	_Bool root = 0;
+	bool root = false;
 	size_t n;
 
 	while (!root && cert_next(&at, &text, &n) && text + n <= pem + len) {
@@ -460,18 +460,18 @@ int cert_read(const char *pem, size_t len, struct cert_info *out,
 	return 0;
 }
 
-_Bool cert_is_for(const char *pem, size_t len, const char *host)
+bool cert_is_for(const char *pem, size_t len, const char *host)
 {
 	X509 *x = cert_pem_read(pem, len);
-	_Bool ok = x != NULL &&
-	           (config_is_address(host) ? X509_check_ip_asc(x, host, 0)
-	            : X509_check_host(x, host, 0, 0, NULL)) == 1;
+	bool ok = x != NULL &&
+	          (config_is_address(host) ? X509_check_ip_asc(x, host, 0)
+	           : X509_check_host(x, host, 0, 0, NULL)) == 1;
 
 	X509_free(x);
 	return ok;
 }
 
-static _Bool has_attribute(const X509 *x, int nid, const char *value)
+static bool has_attribute(const X509 *x, int nid, const char *value)
 {
 	const X509_NAME *subject = X509_get_subject_name(x);
 	int i = -1;
@@ -482,50 +482,50 @@ static _Bool has_attribute(const X509 *x, int nid, const char *value)
 
 		if ((size_t)ASN1_STRING_length(s) == strlen(value) &&
 		    memcmp(ASN1_STRING_get0_data(s), value, strlen(value)) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool cert_has_subject(const struct buf *cert, const char *name,
-                       const char *group)
+bool cert_has_subject(const struct buf *cert, const char *name,
+                      const char *group)
 {
 	X509 *x = cert_pem_read(cert->data, cert->len);
-	_Bool ok = x != NULL && has_attribute(x, NID_commonName, name) &&
-	           (group == NULL ||
-	            has_attribute(x, NID_organizationName, group));
+	bool ok = x != NULL && has_attribute(x, NID_commonName, name) &&
+	          (group == NULL ||
+	           has_attribute(x, NID_organizationName, group));
 
 	X509_free(x);
 	return ok;
 }
 
-_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca)
+bool cert_is_signed_by(const struct buf *cert, const struct buf *ca)
 {
 	X509 *x = cert_pem_read(cert->data, cert->len);
 	X509 *issuer = cert_pem_read(ca->data, ca->len);
-	_Bool is = x != NULL && issuer != NULL &&
-	           X509_verify(x, X509_get0_pubkey(issuer)) == 1;
+	bool is = x != NULL && issuer != NULL &&
+	          X509_verify(x, X509_get0_pubkey(issuer)) == 1;
 
 	X509_free(x);
 	X509_free(issuer);
 	return is;
 }
 
-_Bool cert_is_same(const struct buf *a, const struct buf *b)
+bool cert_is_same(const struct buf *a, const struct buf *b)
 {
 	X509 *x = cert_pem_read(a->data, a->len);
 	X509 *y = cert_pem_read(b->data, b->len);
-	_Bool same = x != NULL && y != NULL && X509_cmp(x, y) == 0;
+	bool same = x != NULL && y != NULL && X509_cmp(x, y) == 0;
 
 	X509_free(x);
 	X509_free(y);
 	return same;
 }
 
-static _Bool has_key(const struct buf *all, X509 *x)
+static bool has_key(const struct buf *all, X509 *x)
 {
 	const char *at = all->data, *text;
-	_Bool same = 0;
+	bool same = false;
 	size_t len;
 
 	while (!same && cert_next(&at, &text, &len)) {
@@ -538,10 +538,10 @@ static _Bool has_key(const struct buf *all, X509 *x)
 	return same;
 }
 
-_Bool cert_share_key(const struct buf *a, const struct buf *b)
+bool cert_share_key(const struct buf *a, const struct buf *b)
 {
 	const char *at = a->data, *text;
-	_Bool same = 0;
+	bool same = false;
 	size_t len;
 
 	while (!same && cert_next(&at, &text, &len)) {
@@ -553,7 +553,7 @@ _Bool cert_share_key(const struct buf *a, const struct buf *b)
 	return same;
 }
 
-_Bool cert_matches(const struct cert_pair *p)
+bool cert_matches(const struct cert_pair *p)
 {
 	return pem_match(&p->cert, &p->key);
 }

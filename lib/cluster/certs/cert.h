@@ -23,7 +23,7 @@ struct cert_spec {
 	const char *groups;             /* O, "a,b"; NULL: none */
 	const char *const *hosts;       /* subject alternative names */
 	size_t n_hosts;
-	_Bool authority, server, client;
+	bool authority, server, client;
 	enum cert_key key;
 	const struct buf *keep;         /* key to use; NULL generates one */
 	int64_t from, until;            /* Unix time */
@@ -32,7 +32,7 @@ struct cert_spec {
 struct cert_info {
 	char name[128], group[128], signer[128];
 	int64_t from, until;
-	_Bool authority;
+	bool authority;
 	unsigned bits;                  /* of the key */
 	char kind[24];                  /* "RSA 2048", "ECDSA P-256" */
 };
@@ -59,7 +59,7 @@ int cert_generate_key(enum cert_key kind, struct buf *out,
 
 /* Find the next certificate's PEM block and advance `*at` past it. Return false
  * if there are no more. */
-_Bool cert_next(const char **at, const char **out, size_t *out_len);
+bool cert_next(const char **at, const char **out, size_t *out_len);
 /* Count the certificates in a PEM text. */
 size_t cert_count(const struct buf *pem);
 /* Describe the first certificate in `pem`. `until` is the earliest expiry in
@@ -68,18 +68,18 @@ size_t cert_count(const struct buf *pem);
 int cert_read(const char *pem, size_t len, struct cert_info *out,
               struct err *e) MUST_USE;
 /* Return true if the certificate is valid for this DNS name or IP address. */
-_Bool cert_is_for(const char *pem, size_t len, const char *host);
+bool cert_is_for(const char *pem, size_t len, const char *host);
 /* Return true if the subject has exactly this common name and includes this
  * organization.  A NULL `group` is not checked. */
-_Bool cert_has_subject(const struct buf *cert, const char *name,
-                       const char *group);
+bool cert_has_subject(const struct buf *cert, const char *name,
+                      const char *group);
 /* Return true if the first certificate of `ca` has signed `cert`. */
-_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca);
+bool cert_is_signed_by(const struct buf *cert, const struct buf *ca);
 /* Return true if both chains begin with the same certificate. */
-_Bool cert_is_same(const struct buf *a, const struct buf *b);
+bool cert_is_same(const struct buf *a, const struct buf *b);
 /* Return true if any certificate in `a` has the same key as one in `b`. */
-_Bool cert_share_key(const struct buf *a, const struct buf *b);
+bool cert_share_key(const struct buf *a, const struct buf *b);
 /* Return true if the private key matches the certificate. */
-_Bool cert_matches(const struct cert_pair *p);
+bool cert_matches(const struct cert_pair *p);
 
 #endif

@@ -32,7 +32,7 @@ static void print_provider(const struct encryption_config *x, size_t first,
 			continue;
 		yamlout_line(out, "      - name", x->keys[i].name);
 		buf_puts(out, "        secret: ");
-		base64_encode(out, x->keys[i].key, x->keys[i].len, 0);
+		base64_encode(out, x->keys[i].key, x->keys[i].len, false);
 		buf_puts(out, "\n");
 	}
 }
@@ -154,22 +154,22 @@ static void usable_keys(const struct buf *text, struct encryption_config *out)
 }
 
 /* Operators reuse names such as "key1", so the name alone proves nothing. */
-static _Bool has_key(const struct encryption_config *x,
-                     const struct encryption_config_key *k)
+static bool has_key(const struct encryption_config *x,
+                    const struct encryption_config_key *k)
 {
 	for (size_t i = 0; i < x->count; i++)
 		if (strcmp(x->keys[i].name, k->name) == 0 &&
 		    x->keys[i].len == k->len &&
 		    memcmp(x->keys[i].key, k->key, k->len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
+bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
 {
 	struct encryption_config old_keys = { .count = 0 };
 	struct encryption_config new_keys = { .count = 0 };
-	_Bool drops = 0;
+	bool drops = false;
 
 	usable_keys(old, &old_keys);
 	usable_keys(new, &new_keys);

@@ -18,6 +18,6 @@ int encryption_rotate_switch(struct state *s, struct err *e) MUST_USE;
 /* Record that all Secrets have been rewritten with the new key. */
 void encryption_rotate_end(struct state *s);
 /* Return true if the configuration `old` has a key that `new` lacks. */
-_Bool encryption_rotate_drops(const struct buf *old, const struct buf *new);
+bool encryption_rotate_drops(const struct buf *old, const struct buf *new);
 
 #endif

@@ -14,7 +14,7 @@ enum { CERTS_MAX = 64 };
 
 struct entry {
 	X509 *x;
-	_Bool authority;
+	bool authority;
 };
 
 struct ca {
@@ -32,7 +32,7 @@ struct prompt {
 	const struct external_ca_passphrase *phrase;
 	const char *file;
 	struct buf passphrase;
-	_Bool asked;
+	bool asked;
 	int rc;
 	struct err *e;
 };
@@ -46,7 +46,7 @@ static int on_phrase(char *to, int size, int writing, void *arg)
 	if (!q->asked)
 		q->rc = q->phrase->get(q->phrase->arg, q->file, &q->passphrase,
 		                       q->e);
-	q->asked = 1;
+	q->asked = true;
 	if (q->rc < 0 || q->passphrase.len > (size_t)size)
 		return -1;
 	if (q->passphrase.len > 0)
@@ -146,7 +146,7 @@ static int read_certs(struct ca *ca, struct err *e)
 	return rc;
 }
 
-static _Bool signed_by(X509 *x, X509 *by)
+static bool signed_by(X509 *x, X509 *by)
 {
 	return X509_NAME_cmp(X509_get_issuer_name(x),
 	                     X509_get_subject_name(by)) == 0 &&
@@ -200,7 +200,7 @@ static int check_time(const struct ca *ca, X509 *x, int64_t now, struct err *e)
 {
 	const ASN1_TIME *from = X509_get0_notBefore(x);
 	const ASN1_TIME *until = X509_get0_notAfter(x);
-	_Bool early = ASN1_TIME_cmp_time_t(from, (time_t)now) > 0;
+	bool early = ASN1_TIME_cmp_time_t(from, (time_t)now) > 0;
 	char name[128], day[CLOCK_TEXT] = "";
 	struct tm tm;
 

@@ -15,7 +15,7 @@
 static void write_data(struct buf *out, const char *key, const struct buf *text)
 {
 	buf_printf(out, "    %s: ", key);
-	base64_encode(out, text->data, text->len, 0);
+	base64_encode(out, text->data, text->len, false);
 	buf_puts(out, "\n");
 }
 
@@ -113,7 +113,7 @@ int kubeconfig_issue(const struct config *c, const struct state *s,
                      struct err *e)
 {
 	const struct cert_spec w = {
-		.name = p->user, .groups = p->groups, .client = 1,
+		.name = p->user, .groups = p->groups, .client = true,
 		.key = p->key, .from = p->from, .until = p->until,
 	};
 	const struct cert_pair *ca = state_get(s, PKI_CA);
@@ -148,7 +148,7 @@ int kubeconfig_admin_write(const char *file, const struct config *c,
 	if (rc == 0 && (file_read(path, &old, &ignored) < 0 ||
 	                old.len != text.len ||
 	                memcmp(old.data, text.data, text.len) != 0))
-		rc = atomic_file_save(path, &text, 0600, 1, e);
+		rc = atomic_file_save(path, &text, 0600, true, e);
 	file_wipe(&old);
 	file_wipe(&text);
 	return rc;

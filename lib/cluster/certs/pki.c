@@ -27,7 +27,7 @@ struct issuer {
 	enum cert_key key;
 	int64_t now;
 	struct key_pool *keys;          /* NULL: only list the changes */
-	_Bool etcd_ca;                  /* etcd has a dedicated CA */
+	bool etcd_ca;                   /* etcd has a dedicated CA */
 	struct config_hardening hardening;
 	struct pki_changes *out;
 };
@@ -56,8 +56,8 @@ static int add_change(struct pki_changes *o, const char *name, const char *why,
 }
 
 /* Return true if the certificate must be reissued, with the reason in `why`. */
-static _Bool is_stale(const struct issuer *j, const char *name,
-                      const struct strvec *hosts, char why[160])
+static bool is_stale(const struct issuer *j, const char *name,
+                     const struct strvec *hosts, char why[160])
 {
 	const struct cert_pair *p = state_get(j->s, name);
 	struct cert_info i;
@@ -65,36 +65,36 @@ static _Bool is_stale(const struct issuer *j, const char *name,
 
 	if (p == NULL) {
 		(void)snprintf(why, 160, "it is missing");
-		return 1;
+		return true;
 	}
 	if (cert_read(p->cert.data, p->cert.len, &i, &e) < 0 ||
 	    i.until <= j->now) {
 		(void)snprintf(why, 160, "it has expired");
-		return 1;
+		return true;
 	}
 	for (size_t k = 0; hosts != NULL && k < hosts->count; k++)
 		if (!cert_is_for(p->cert.data, p->cert.len, hosts->list[k])) {
 			(void)snprintf(why, 160, "it is not valid for %.120s",
 			               hosts->list[k]);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
 /* Kubernetes grants the built-in "system:" users their rights by subject, so it
  * must match.  Other subjects carry no meaning, and RKE, kubeadm and operators
  * each choose their own. */
-static _Bool has_wrong_subject(const struct cert_pair *p,
-                               const struct cert_spec *spec, char why[160])
+static bool has_wrong_subject(const struct cert_pair *p,
+                              const struct cert_spec *spec, char why[160])
 {
 	if (strncmp(spec->name, "system:", 7) != 0 ||
 	    strcmp(spec->name, ANY_NODE) == 0 ||
 	    cert_has_subject(&p->cert, spec->name, spec->groups))
-		return 0;
+		return false;
 	(void)snprintf(why, 160, "its subject is not CN=%.100s%s%.20s",
 	               spec->name, spec->groups == NULL ? "" : ", O=",
 	               spec->groups == NULL ? "" : spec->groups);
-	return 1;
+	return true;
 }
 
 /* Check that the CA `name` has its key and has not expired. */
@@ -246,7 +246,8 @@ static int ensure_cas(const struct issuer *j, struct err *e)
 	if (check_ca(j->s, e) < 0)
 		return -1;
 	for (int i = 0; i < (j->etcd_ca ? 3 : 2); i++) {
-		const struct cert_spec w = { .name = names[i], .authority = 1 };
+		const struct cert_spec w = { .name = names[i],
+		                             .authority = true };
 
 		/* ca_rotate_renew() replaces an expired CA. */
 		if (state_get(j->s, names[i]) == NULL &&
@@ -273,7 +274,8 @@ static int ensure_clients(const struct issuer *j, struct err *e)
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
 		const struct cert_spec w = {
-			.name = all[i].cn, .groups = all[i].group, .client = 1,
+			.name = all[i].cn, .groups = all[i].group,
+			.client = true,
 		};
 
 		if (ensure(j, all[i].name, w, all[i].ca, NULL, e) < 0)
@@ -289,7 +291,7 @@ static const char *etcd_signer(const struct issuer *j)
 
 static int ensure_etcd_client(const struct issuer *j, struct err *e)
 {
-	const struct cert_spec w = { .name = PKI_ETCD_CLIENT, .client = 1 };
+	const struct cert_spec w = { .name = PKI_ETCD_CLIENT, .client = true };
 
 	return j->etcd_ca ? ensure(j, PKI_ETCD_CLIENT, w, PKI_ETCD_CA, NULL, e)
 	       : 0;
@@ -341,7 +343,7 @@ static void api_hosts(const struct config *c, struct strvec *hosts)
 static int ensure_api(const struct issuer *j, struct err *e)
 {
 	const struct cert_spec w = {
-		.name = "kube-apiserver", .server = 1, .client = 1,
+		.name = "kube-apiserver", .server = true, .client = true,
 	};
 	struct strvec hosts = STRVEC_INIT;
 	int rc;
@@ -356,7 +358,7 @@ static int ensure_member(const struct issuer *j, const struct config_node *n,
                          struct err *e)
 {
 	const struct cert_spec w = {
-		.name = "kube-etcd", .server = 1, .client = 1,
+		.name = "kube-etcd", .server = true, .client = true,
 	};
 	struct strvec hosts = STRVEC_INIT;
 	char name[STATE_NAME];
@@ -373,7 +375,7 @@ static int ensure_member(const struct issuer *j, const struct config_node *n,
 
 /* RKE uses one certificate for all kubelets. Keep it while it is valid, because
  * replacing it restarts every kubelet. kubeadm restarts them anyway. */
-static _Bool is_shared(const struct issuer *j, const char *own)
+static bool is_shared(const struct issuer *j, const char *own)
 {
 	char why[160];
 
@@ -389,7 +391,7 @@ static _Bool is_shared(const struct issuer *j, const char *own)
 static int ensure_shared(const struct issuer *j, struct err *e)
 {
 	const struct cert_spec w = {
-		.name = ANY_NODE, .groups = "system:nodes", .client = 1,
+		.name = ANY_NODE, .groups = "system:nodes", .client = true,
 	};
 	char own[STATE_NAME];
 
@@ -406,7 +408,7 @@ static int ensure_node(const struct issuer *j, const struct config_node *n,
 {
 	char cn[300], name[STATE_NAME];
 	const struct cert_spec w = {
-		.name = cn, .groups = "system:nodes", .client = 1,
+		.name = cn, .groups = "system:nodes", .client = true,
 	};
 
 	pki_host_name("kube-node", n, name);
@@ -422,8 +424,8 @@ static int ensure_serving(const struct issuer *j, const struct config_node *n,
                           struct err *e)
 {
 	const struct cert_spec w = {
-		.name = ANY_NODE, .groups = "system:nodes", .server = 1,
-		.client = 1,
+		.name = ANY_NODE, .groups = "system:nodes", .server = true,
+		.client = true,
 	};
 	struct strvec hosts = STRVEC_INIT;
 	char name[STATE_NAME];
@@ -452,12 +454,12 @@ static int ensure_encryption(const struct issuer *j, struct err *e)
 }
 
 /* The state of a new cluster contains at most a user-supplied CA. */
-static _Bool is_new(const struct state *s)
+static bool is_new(const struct state *s)
 {
 	return s->count == 0 || (s->count == 1 && state_get(s, PKI_CA) != NULL);
 }
 
-_Bool pki_has_etcd_ca(const struct state *s, const struct config *c)
+bool pki_has_etcd_ca(const struct state *s, const struct config *c)
 {
 	return state_get(s, PKI_ETCD_CA) != NULL ||
 	       (is_new(s) && config_find(c, "services.etcd.external_urls") ==
@@ -472,7 +474,7 @@ static struct config_hardening hardening_of(const struct state *s,
                                             const struct config *c)
 {
 	struct config_hardening d = {
-		.loopback = 1, .kubelet_certs =
+		.loopback = true, .kubelet_certs =
 		config_text(c, "cloud_provider.name")[0] == '\0',
 	};
 
@@ -516,7 +518,7 @@ static int ensure_all(const struct issuer *j, struct err *e)
 
 /* The first pass counts the keys that the second pass needs. */
 int pki_update(struct state *s, const struct config *c, enum cert_key key,
-               int64_t now, _Bool make, struct pki_changes *out, struct err *e)
+               int64_t now, bool make, struct pki_changes *out, struct err *e)
 {
 	struct key_pool keys = KEY_POOL_INIT;
 	struct issuer j = {
@@ -542,7 +544,7 @@ int pki_update(struct state *s, const struct config *c, enum cert_key key,
 
 /* ---- rotation ---- */
 
-static _Bool is_for(const char *name, const char *service)
+static bool is_for(const char *name, const char *service)
 {
 	static const struct {
 		const char *service, *name;
@@ -558,8 +560,8 @@ static _Bool is_for(const char *name, const char *service)
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (strcmp(all[i].service, service) == 0 &&
 		    strncmp(name, all[i].name, strlen(all[i].name)) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void pki_retire(struct state *s, const char *service)

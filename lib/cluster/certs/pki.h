@@ -52,10 +52,10 @@ int pki_adopt(struct state *s, const struct cert_pair *ca,
  * created when the cluster.yml asks for one and `s` has none. `now` is Unix
  * time. Free `out` with pki_changes_clear(). */
 int pki_update(struct state *s, const struct config *c, enum cert_key key,
-               int64_t now, _Bool make, struct pki_changes *out,
+               int64_t now, bool make, struct pki_changes *out,
                struct err *e) MUST_USE;
 /* Return true if etcd has a dedicated CA, or will get one as a new cluster. */
-_Bool pki_has_etcd_ca(const struct state *s, const struct config *c);
+bool pki_has_etcd_ca(const struct state *s, const struct config *c);
 /* Copy the CA type and the hardening settings from the state into `c`. */
 void pki_configure(const struct state *s, struct config *c);
 /* Discard valid certificates so that pki_update() reissues them: those of one

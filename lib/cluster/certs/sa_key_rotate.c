@@ -23,7 +23,7 @@ static int make_next(struct state *s, enum cert_key key, int64_t now,
 	/* A state entry needs a certificate, although this one is never
 	 * used. */
 	struct cert_spec w = {
-		.name = PKI_TOKENS_NEXT, .client = 1, .key = key,
+		.name = PKI_TOKENS_NEXT, .client = true, .key = key,
 	};
 	struct cert_pair made = CERT_PAIR_INIT;
 	struct cert_pair *to = NULL;
@@ -85,7 +85,7 @@ int sa_key_rotate_switch(struct state *s, struct err *e)
 	return 0;
 }
 
-_Bool sa_key_rotate_has_old(const struct state *s)
+bool sa_key_rotate_has_old(const struct state *s)
 {
 	const struct cert_pair *tokens = state_get(s, PKI_TOKENS);
 

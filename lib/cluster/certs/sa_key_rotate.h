@@ -14,7 +14,7 @@ int sa_key_rotate_begin(struct state *s, enum cert_key key, int64_t now,
 /* Sign with the new key, once all API servers accept it. */
 int sa_key_rotate_switch(struct state *s, struct err *e) MUST_USE;
 /* Return true if the old key no longer signs but is still accepted. */
-_Bool sa_key_rotate_has_old(const struct state *s);
+bool sa_key_rotate_has_old(const struct state *s);
 void sa_key_rotate_drop_old(struct state *s);
 
 #endif

@@ -337,7 +337,7 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 	return buf_check(text, e);
 }
 
-int state_write(const struct state *s, const char *path, _Bool replace,
+int state_write(const struct state *s, const char *path, bool replace,
                 struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);

@@ -53,7 +53,7 @@ int state_recover(const struct snapshot_file *from, const char *identity,
                   struct state *out, struct err *e) MUST_USE;
 /* Write the file atomically with mode 0600. Unless `replace` is set, an
  * existing file causes ERR_REFUSED. The caller must hold the state lock. */
-int state_write(const struct state *s, const char *path, _Bool replace,
+int state_write(const struct state *s, const char *path, bool replace,
                 struct err *e) MUST_USE;
 /* Return the named pair, or NULL. */
 const struct cert_pair *state_get(const struct state *s, const char *name);

@@ -220,7 +220,7 @@ static void print_file(const struct state_file *f, struct jsonout *o)
 	jsonout_object(o, NULL);
 	state_custom_files_print_header(f, o);
 	jsonout_u64(o, "generation", f->generation);
-	base64_encode(&text, f->data.data, f->data.len, 0);
+	base64_encode(&text, f->data.data, f->data.len, false);
 	jsonout_str(o, "base64", text.len == 0 ? "" : text.data);
 	o->b->failed |= text.failed;
 	jsonout_end(o);
@@ -249,7 +249,7 @@ void state_custom_files_print(const struct state_custom_files *s,
 
 /* ---- choosing the files of a node ---- */
 
-static _Bool suits(const struct state_fileset *set, const struct config_node *n)
+static bool suits(const struct state_fileset *set, const struct config_node *n)
 {
 	return (n->roles & (CONFIG_CONTROL | CONFIG_ETCD)) != 0 &&
 	       set->control == ((n->roles & CONFIG_CONTROL) != 0);
@@ -297,14 +297,14 @@ state_custom_files_source(const struct state_custom_files *s,
 	return best;
 }
 
-static _Bool is_everywhere(const struct state_custom_files *s,
-                           const struct config_node *n, const char *path)
+static bool is_everywhere(const struct state_custom_files *s,
+                          const struct config_node *n, const char *path)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (suits(&s->list[i], n) &&
 		    state_custom_files_find(&s->list[i], path) == NULL)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 static const struct state_file *newest_copy(const struct state_custom_files *s,
@@ -321,11 +321,11 @@ static const struct state_file *newest_copy(const struct state_custom_files *s,
 }
 
 int state_custom_files_select(const struct state_custom_files *s,
-                              const struct config_node *n, _Bool fresh,
+                              const struct config_node *n, bool fresh,
                               struct state_fileset *out, struct err *e)
 {
 	const struct state_fileset *from = state_custom_files_source(s, n);
-	_Bool own = state_custom_files_own(s, n) != NULL;
+	bool own = state_custom_files_own(s, n) != NULL;
 
 	for (size_t i = 0; from != NULL && i < from->count; i++) {
 		const struct state_file *f = &from->list[i];
@@ -390,7 +390,7 @@ static int keep_set(const struct state_custom_files *s,
 	*out = *old;
 	out->list = NULL;
 	out->count = out->room = 0;
-	return state_custom_files_select(s, n, 0, out, e);
+	return state_custom_files_select(s, n, false, out, e);
 }
 
 int state_custom_files_update(struct state_custom_files *s,

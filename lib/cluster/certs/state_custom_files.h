@@ -36,7 +36,7 @@ struct state_file {
 
 struct state_fileset {
 	char name[254], address[254];   /* of the node it was collected from */
-	_Bool control;                  /* false: the node only runs etcd */
+	bool control;                   /* false: the node only runs etcd */
 	struct state_file *list;
 	size_t count, room;
 };
@@ -74,7 +74,7 @@ state_custom_files_source(const struct state_custom_files *s,
  * `fresh` host gets the newest encryption configuration of any node, because
  * keys may have been rotated while it was down. */
 int state_custom_files_select(const struct state_custom_files *s,
-                              const struct config_node *n, _Bool fresh,
+                              const struct config_node *n, bool fresh,
                               struct state_fileset *out,
                               struct err *e) MUST_USE;
 /* Store newly collected sets.  `sets` has one slot for each node of `c`; a slot

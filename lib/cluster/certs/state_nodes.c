@@ -126,7 +126,7 @@ void state_nodes_print(const struct state_nodes *s, struct jsonout *o)
 /* ---- updating from cluster.yml ---- */
 
 /* RKE records its default user and port if cluster.yml sets none. */
-static _Bool is_same(const struct state_node *old, const struct state_node *n)
+static bool is_same(const struct state_node *old, const struct state_node *n)
 {
 	return strcmp(old->address, n->address) == 0 &&
 	       strcmp(old->internal, n->internal) == 0 &&
@@ -136,7 +136,7 @@ static _Bool is_same(const struct state_node *old, const struct state_node *n)
 }
 
 int state_nodes_update(struct state_nodes *s, const struct config *c,
-                       _Bool *out_changed, struct err *e)
+                       bool *out_changed, struct err *e)
 {
 	for (size_t i = 0; i < c->count; i++) {
 		const struct config_node *node = &c->nodes[i];
@@ -155,7 +155,7 @@ int state_nodes_update(struct state_nodes *s, const struct config *c,
 			continue;
 		if (set_node(s, &n, e) < 0)
 			return -1;
-		*out_changed = 1;
+		*out_changed = true;
 	}
 	return 0;
 }

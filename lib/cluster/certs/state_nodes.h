@@ -19,7 +19,7 @@ struct state_node {
 struct state_nodes {
 	struct state_node *list;
 	size_t count, room;
-	_Bool known;                    /* the state file had a node list */
+	bool known;                     /* the state file had a node list */
 };
 #define STATE_NODES_INIT { .list = NULL }
 
@@ -32,7 +32,7 @@ void state_nodes_put_roles(struct jsonout *o, const char *key, unsigned roles);
 void state_nodes_print(const struct state_nodes *s, struct jsonout *o);
 /* Add or update the nodes of cluster.yml. Set *out_changed if any differed. */
 int state_nodes_update(struct state_nodes *s, const struct config *c,
-                       _Bool *out_changed, struct err *e) MUST_USE;
+                       bool *out_changed, struct err *e) MUST_USE;
 /* Find a node by name or by address. Return NULL if there is none. */
 const struct state_node *state_nodes_find(const struct state_nodes *s,
                                           const char *name);

@@ -26,68 +26,68 @@ static int parse_address(const char *text, struct range *r)
 }
 
 /* Parse the range at *at, and advance past it and its comma. */
-static _Bool next_range(const char **at, struct range *r)
+static bool next_range(const char **at, struct range *r)
 {
 	char text[64], *slash, *end;
 	size_t len = strcspn(*at, ",");
 	unsigned long bits;
 
 	if (len == 0 || len >= sizeof(text))
-		return 0;
+		return false;
 	(void)memcpy(text, *at, len);
 	text[len] = '\0';
 	if ((*at)[len] == ',' && (*at)[len + 1] == '\0')
-		return 0;
+		return false;
 	*at += len + ((*at)[len] == ',');
 	slash = strchr(text, '/');
 	if (slash == NULL)
-		return 0;
+		return false;
 	*slash = '\0';
 	bits = strtoul(slash + 1, &end, 10);
 	if (slash[1] < '0' || slash[1] > '9' || *end != '\0' ||
 	    !parse_address(text, r) || bits > r->bits)
-		return 0;
+		return false;
 	r->bits = (unsigned)bits;
-	return 1;
+	return true;
 }
 
-_Bool cidr_is_valid(const char *ranges)
+bool cidr_is_valid(const char *ranges)
 {
 	struct range r;
 
 	do
 		if (!next_range(&ranges, &r))
-			return 0;
+			return false;
 	while (*ranges != '\0');
-	return 1;
+	return true;
 }
 
-static _Bool same_prefix(const struct range *a, const struct range *b,
-                         unsigned bits)
+static bool same_prefix(const struct range *a, const struct range *b,
+                        unsigned bits)
 {
 	unsigned whole = bits / 8, rest = bits % 8;
 	unsigned mask = 0xffU << (8 - rest) & 0xffU;
 
 	if (a->family != b->family ||
 	    memcmp(a->address, b->address, whole) != 0)
-		return 0;
+		return false;
 	return rest == 0 ||
 	       ((a->address[whole] ^ b->address[whole]) & mask) == 0;
 }
 
-_Bool cidr_contains(const char *ranges, const char *address)
+bool cidr_contains(const char *ranges, const char *address)
 {
 	struct range r, a;
 
 	if (!parse_address(address, &a))
-		return 0;
+		return false;
 	while (next_range(&ranges, &r))
 		if (same_prefix(&r, &a, r.bits))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool cidr_overlap(const char *a, const char *b)
+bool cidr_overlap(const char *a, const char *b)
 {
 	struct range x, y;
 
@@ -95,13 +95,13 @@ _Bool cidr_overlap(const char *a, const char *b)
 		for (const char *at = b; next_range(&at, &y); )
 			if (same_prefix(&x, &y,
 			                x.bits < y.bits ? x.bits : y.bits))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
-_Bool cidr_has_both(const char *ranges)
+bool cidr_has_both(const char *ranges)
 {
-	_Bool v4 = 0, v6 = 0;
+	bool v4 = false, v6 = false;
 	struct range r;
 
 	while (next_range(&ranges, &r)) {
@@ -111,13 +111,13 @@ _Bool cidr_has_both(const char *ranges)
 	return v4 && v6;
 }
 
-_Bool cidr_address(const char *ranges, unsigned n, char out[64])
+bool cidr_address(const char *ranges, unsigned n, char out[64])
 {
 	struct range r;
 	int last;
 
 	if (!next_range(&ranges, &r))
-		return 0;
+		return false;
 	last = r.family == AF_INET ? 3 : 15;
 	for (unsigned i = r.bits; i < 8U * ((unsigned)last + 1); i++)
 		r.address[i / 8] &= (unsigned char)~(0x80U >> i % 8);

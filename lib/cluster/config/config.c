@@ -51,7 +51,7 @@ static struct yaml_node default_of(const char *path)
 	return n;
 }
 
-_Bool config_is_address(const char *text)
+bool config_is_address(const char *text)
 {
 	unsigned char a[16];
 
@@ -59,7 +59,7 @@ _Bool config_is_address(const char *text)
 	       inet_pton(AF_INET6, text, a) == 1;
 }
 
-_Bool config_is_host(const char *text)
+bool config_is_host(const char *text)
 {
 	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz"
 	                    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.*");
@@ -112,7 +112,7 @@ const char *config_text(const struct config *c, const char *path)
 	return n->kind == YAML_SCALAR ? n->text : "";
 }
 
-_Bool config_cloud_names(const struct config *c)
+bool config_cloud_names(const struct config *c)
 {
 	const char *cloud = config_text(c, "cloud_provider.name");
 
@@ -147,10 +147,10 @@ long long config_number(const struct config *c, const char *path)
 	return v;
 }
 
-_Bool config_bool(const struct config *c, const char *path)
+bool config_bool(const struct config *c, const char *path)
 {
 	const struct yaml_node *n = config_find(c, path), d = default_of(path);
-	_Bool v = 0;
+	bool v = false;
 
 	if (n == NULL || !type_check_bool(n, &v))
 		(void)type_check_bool(&d, &v);
@@ -296,8 +296,8 @@ void config_clear(struct config *c)
 	*c = (struct config)CONFIG_INIT;
 }
 
-_Bool config_kubelet_certs(const struct config *c,
-                           const struct config_hardening *hardening)
+bool config_kubelet_certs(const struct config *c,
+                          const struct config_hardening *hardening)
 {
 	static const char key[] = "services.kubelet."
 	                          "generate_serving_certificate";
@@ -322,7 +322,7 @@ int64_t config_snapshot_ms(const struct config *c)
 
 void config_url_host(const char *address, char out[CONFIG_URL_HOST])
 {
-	_Bool v6 = strchr(address, ':') != NULL;
+	bool v6 = strchr(address, ':') != NULL;
 
 	(void)snprintf(out, CONFIG_URL_HOST, "%s%.256s%s", v6 ? "[" : "",
 	               address, v6 ? "]" : "");

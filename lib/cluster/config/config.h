@@ -25,16 +25,16 @@ enum { CONFIG_NODES_MAX = 10000, CONFIG_URL_HOST = 260 };
 struct config_host {
 	char docker_root[256];          /* Docker's data directory; "" if
 	                                 * unknown, meaning the default */
-	_Bool arm64;
+	bool arm64;
 	/* the API server has an admission configuration (RKE 1.4.4 and
 	 * later) */
-	_Bool admission;
-	_Bool unnamed;                  /* the kubelet gets its node name from
+	bool admission;
+	bool unnamed;                   /* the kubelet gets its node name from
 	                                 * the cloud provider */
 	char runtime[120];              /* the kubelet's CRI endpoint, or "" */
 	/* Whether each runtime uses the systemd cgroup driver. */
-	_Bool docker_systemd, containerd_systemd;
-	_Bool resolved;                 /* the host uses systemd-resolved */
+	bool docker_systemd, containerd_systemd;
+	bool resolved;                  /* the host uses systemd-resolved */
 	/* Discovered settings that override Lifeboat's own; NULL if unset. */
 	const char *peer_urls;          /* of the etcd member */
 	const char *api_name;           /* in the API server's certificate */
@@ -54,11 +54,11 @@ struct config_node {
 
 /* Hardening that Lifeboat applies to new clusters and RKE did not. */
 struct config_hardening {
-	_Bool loopback;                 /* the controller manager and scheduler
+	bool loopback;                  /* the controller manager and scheduler
 	                                 * listen only on loopback */
 	/* Kubelets get CA-signed serving certificates, unless cluster.yml
 	 * overrides it. */
-	_Bool kubelet_certs;
+	bool kubelet_certs;
 };
 
 /* How the cluster CA is stored in the state file. */
@@ -76,13 +76,13 @@ struct config {
 	size_t count;
 	size_t warnings;                /* counted by validate_read() */
 	/* These are copied from the cluster state by pki_configure(). */
-	_Bool etcd_ca;
+	bool etcd_ca;
 	struct config_hardening hardening;
 	enum config_ca ca;
 	/* True if the nodes were given with --ssh instead of a cluster.yml.
 	 * Lifeboat must not modify the configuration of such nodes.  See
 	 * cluster/unmanaged/. */
-	_Bool unmanaged;
+	bool unmanaged;
 };
 #define CONFIG_INIT { .file = NULL }
 
@@ -102,9 +102,9 @@ void config_roles_text(unsigned roles, char out[CONFIG_ROLES_TEXT]);
 /* Count the nodes that have the role. */
 unsigned config_count(const struct config *c, unsigned role);
 
-_Bool config_is_address(const char *text);
+bool config_is_address(const char *text);
 /* Return true if `text` is a host name or an IP address. */
-_Bool config_is_host(const char *text);
+bool config_is_host(const char *text);
 
 /* Keys that have an older name, which remains valid. */
 struct config_alias {
@@ -121,7 +121,7 @@ const struct yaml_node *config_find_exact(const struct config *c,
 /* Return the string at `path`, or else RKE's default, or else "". */
 const char *config_text(const struct config *c, const char *path);
 /* Return true if the cloud provider assigns node names, overriding the file. */
-_Bool config_cloud_names(const struct config *c);
+bool config_cloud_names(const struct config *c);
 /* Return `prefix_path`, which is prepended to host paths; "" for "/". */
 const char *config_prefix(const struct config *c);
 /* Return the string under `key` in `map`, which may be NULL, or `missing` if
@@ -130,11 +130,11 @@ const char *config_text_in(const struct yaml_node *map, const char *key,
                            const char *missing);
 /* Return the value at `path`, or else RKE's default, or else 0. */
 long long config_number(const struct config *c, const char *path);
-_Bool config_bool(const struct config *c, const char *path);
+bool config_bool(const struct config *c, const char *path);
 
 /* Return true if kubelets have serving certificates that API servers verify. */
-_Bool config_kubelet_certs(const struct config *c,
-                           const struct config_hardening *hardening);
+bool config_kubelet_certs(const struct config *c,
+                          const struct config_hardening *hardening);
 /* Return the snapshot interval. */
 int64_t config_snapshot_ms(const struct config *c);
 

@@ -15,7 +15,7 @@ static struct diag_item *append_item(struct diag *n)
 		return NULL;
 	more = array_grow(n->items, n->count, &n->room, sizeof(*more));
 	if (more == NULL) {
-		n->no_memory = 1;
+		n->no_memory = true;
 		return NULL;
 	}
 	n->items = more;

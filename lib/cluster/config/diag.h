@@ -24,7 +24,7 @@ struct diag {
 	struct diag_item *items;
 	size_t count, room;
 	size_t errors, warnings;        /* including those beyond DIAG_MAX */
-	_Bool no_memory;
+	bool no_memory;
 };
 #define DIAG_INIT { .items = NULL }
 

@@ -3,12 +3,13 @@
 
 static const struct engine_traits traits[] = {
 	[ENGINE_RKE] = {
-		.needs_docker = 1, .runs_kube_proxy = 1,
-		.shares_kubelet_cert = 1, .api_health_path = "healthz",
+		.needs_docker = true, .runs_kube_proxy = true,
+		.shares_kubelet_cert = true, .api_health_path = "healthz",
 	},
 	[ENGINE_KUBEADM] = {
-		.has_static_pods = 1, .is_native = 1, .needs_etcd_ca = 1,
-		.uses_kubeadm_settings = 1, .uses_kubeadm_pki = 1,
+		.has_static_pods = true, .is_native = true,
+		.needs_etcd_ca = true,
+		.uses_kubeadm_settings = true, .uses_kubeadm_pki = true,
 		.api_health_path = "readyz",
 	},
 };

@@ -6,19 +6,21 @@
 #ifndef CONFIG_ENGINE_TRAITS_H
 #define CONFIG_ENGINE_TRAITS_H
 
+#include <stdbool.h>
+
 #include "cluster/config/engine_id.h"
 
 struct engine_traits {
-	_Bool needs_docker;             /* it cannot use the sudo transport */
-	_Bool has_static_pods;          /* for etcd and the control plane */
+	bool needs_docker;              /* it cannot use the sudo transport */
+	bool has_static_pods;           /* for etcd and the control plane */
 	/* Hosts get the agent on connecting, and use their own tools and CNI
 	 * plugins instead of those in an image. */
-	_Bool is_native;
-	_Bool runs_kube_proxy;          /* as a component, not as an addon */
-	_Bool uses_kubeadm_settings;    /* of cluster.yml; see kubeadm.h */
-	_Bool uses_kubeadm_pki;         /* the file names in KUBEADM_PKI */
-	_Bool needs_etcd_ca;            /* one that signs only for etcd */
-	_Bool shares_kubelet_cert;      /* if the cluster already has one */
+	bool is_native;
+	bool runs_kube_proxy;           /* as a component, not as an addon */
+	bool uses_kubeadm_settings;     /* of cluster.yml; see kubeadm.h */
+	bool uses_kubeadm_pki;          /* the file names in KUBEADM_PKI */
+	bool needs_etcd_ca;             /* one that signs only for etcd */
+	bool shares_kubelet_cert;       /* if the cluster already has one */
 	const char *api_health_path;    /* without the leading slash */
 };
 

@@ -42,7 +42,7 @@ static int read_head(const struct yaml_node *root, const char *source,
 
 /* Detect the output of `kubectl get -o yaml`. The API server rejects an object
  * with these fields. */
-static _Bool was_exported(const struct yaml_node *root)
+static bool was_exported(const struct yaml_node *root)
 {
 	const struct yaml_node *meta = yaml_get(root, "metadata");
 
@@ -188,27 +188,27 @@ void kube_manifests_id(const struct kube_object *o, char out[KUBE_MANIFESTS_ID])
 	               o->space[0] == '\0' ? "-" : o->space, o->name);
 }
 
-_Bool kube_manifests_parse_id(const char *line, struct kube_object *out)
+bool kube_manifests_parse_id(const char *line, struct kube_object *out)
 {
 	*out = (struct kube_object){ .text = NULL };
 	if (sscanf(line, "%159s %79s %79s %253s", out->api, out->kind,
 	           out->space, out->name) != 4)
-		return 0;
+		return false;
 	if (strcmp(out->space, "-") == 0)
 		out->space[0] = '\0';
-	return 1;
+	return true;
 }
 
-_Bool kube_manifests_has(const struct kube_manifests *m, const char *id)
+bool kube_manifests_has(const struct kube_manifests *m, const char *id)
 {
 	char one[KUBE_MANIFESTS_ID];
 
 	for (size_t i = 0; i < m->count; i++) {
 		kube_manifests_id(&m->list[i], one);
 		if (strcmp(one, id) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int kube_manifests_json(const struct kube_object *o, struct buf *out,

@@ -32,11 +32,11 @@ enum { KUBE_MANIFESTS_ID = 600 };
 void kube_manifests_id(const struct kube_object *o,
                        char out[KUBE_MANIFESTS_ID]);
 /* Parse an ID into an object without a document. Return false if invalid. */
-_Bool kube_manifests_parse_id(const char *line, struct kube_object *out);
+bool kube_manifests_parse_id(const char *line, struct kube_object *out);
 /* Convert the document to JSON. */
 int kube_manifests_json(const struct kube_object *o, struct buf *out,
                         struct err *e) MUST_USE;
-_Bool kube_manifests_has(const struct kube_manifests *m, const char *id);
+bool kube_manifests_has(const struct kube_manifests *m, const char *id);
 void kube_manifests_clear(struct kube_manifests *m);
 
 #endif

@@ -7,17 +7,17 @@
 #include "cluster/config/service_settings.h"
 #include "cluster/config/version.h"
 
-_Bool kubeadm_is_named(const struct config *c)
+bool kubeadm_is_named(const struct config *c)
 {
 	return strcmp(config_text(c, "engine"), "kubeadm") == 0;
 }
 
-_Bool kubeadm_is_plain(const struct config *c)
+bool kubeadm_is_plain(const struct config *c)
 {
 	return strcmp(config_text(c, "kubeadm.defaults"), "kubeadm") == 0;
 }
 
-_Bool kubeadm_has_no_range(const struct config *c)
+bool kubeadm_has_no_range(const struct config *c)
 {
 	return kubeadm_is_plain(c) &&
 	       config_find(c, "services.kube-controller.cluster_cidr") == NULL;
@@ -38,7 +38,7 @@ const char *kubeadm_runtime(const struct config *c, const struct config_node *n)
 	return KUBEADM_CONTAINERD;
 }
 
-_Bool kubeadm_is_docker(const char *runtime)
+bool kubeadm_is_docker(const char *runtime)
 {
 	return strstr(runtime, "cri-dockerd") != NULL;
 }
@@ -53,7 +53,7 @@ void kubeadm_endpoint_host(const struct config *c, char out[CONFIG_URL_HOST])
 	               text + bracket);
 }
 
-_Bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL])
+bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL])
 {
 	const char *text = config_text(c, "kubeadm.control_plane_endpoint");
 

@@ -38,23 +38,23 @@ enum { KUBEADM_OLDEST = 30, KUBEADM_WITHOUT_RKE = 33, KUBEADM_NEWEST = 37 };
 #define KUBEADM_DOCKER "unix:///var/run/cri-dockerd.sock"
 
 /* Return true if `engine` is "kubeadm". */
-_Bool kubeadm_is_named(const struct config *c);
+bool kubeadm_is_named(const struct config *c);
 /* Return true if components use kubeadm's default flags instead of RKE's. */
-_Bool kubeadm_is_plain(const struct config *c);
+bool kubeadm_is_plain(const struct config *c);
 /* Return true if, in addition, no pod CIDR is set because the pod network
  * assigns addresses itself. */
-_Bool kubeadm_has_no_range(const struct config *c);
+bool kubeadm_has_no_range(const struct config *c);
 /* Return the CRI endpoint for a node's kubelet: the configured one, or else the
  * current one, or else containerd's. */
 const char *kubeadm_runtime(const struct config *c,
                             const struct config_node *n);
 /* Return true if the endpoint is that of cri-dockerd. */
-_Bool kubeadm_is_docker(const char *runtime);
+bool kubeadm_is_docker(const char *runtime);
 /* Extract the host from kubeadm.control_plane_endpoint; "" if it is unset. */
 void kubeadm_endpoint_host(const struct config *c, char out[CONFIG_URL_HOST]);
 /* Format that endpoint as a URL. Return false if it is unset. */
 enum { KUBEADM_URL = CONFIG_URL_HOST + 24 };
-_Bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL]);
+bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL]);
 
 /* Add an error for each setting that kubeadm does not support. */
 void kubeadm_check(const struct config *c, struct diag *notes);

@@ -8,13 +8,13 @@
 #include "cluster/config/cidr.h"
 
 static const struct network_plugin all[] = {
-	{ "none", NETWORK_PLUGIN_BY_USER, 0, NULL },
-	{ "routes", NETWORK_PLUGIN_ON_HOSTS, 1, NULL },
-	{ "flannel", NETWORK_PLUGIN_WITH_ADDONS, 1, NULL },
-	{ "calico", NETWORK_PLUGIN_UPSTREAM, 0, "calico-node" },
-	{ "canal", NETWORK_PLUGIN_UPSTREAM, 0, "canal" },
-	{ "weave", NETWORK_PLUGIN_BY_USER, 0, NULL },
-	{ "aci", NETWORK_PLUGIN_BY_USER, 0, NULL },
+	{ "none", NETWORK_PLUGIN_BY_USER, false, NULL },
+	{ "routes", NETWORK_PLUGIN_ON_HOSTS, true, NULL },
+	{ "flannel", NETWORK_PLUGIN_WITH_ADDONS, true, NULL },
+	{ "calico", NETWORK_PLUGIN_UPSTREAM, false, "calico-node" },
+	{ "canal", NETWORK_PLUGIN_UPSTREAM, false, "canal" },
+	{ "weave", NETWORK_PLUGIN_BY_USER, false, NULL },
+	{ "aci", NETWORK_PLUGIN_BY_USER, false, NULL },
 };
 
 const struct network_plugin *network_plugin_of(const struct config *c)
@@ -28,15 +28,15 @@ const struct network_plugin *network_plugin_of(const struct config *c)
 	return NULL;
 }
 
-_Bool network_plugin_is(const struct config *c,
-                        enum network_plugin_installer installer)
+bool network_plugin_is(const struct config *c,
+                       enum network_plugin_installer installer)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 
 	return n != NULL && n->installer == installer;
 }
 
-_Bool network_plugin_comes_later(const struct config *c)
+bool network_plugin_comes_later(const struct config *c)
 {
 	return network_plugin_is(c, NETWORK_PLUGIN_WITH_ADDONS) ||
 	       network_plugin_is(c, NETWORK_PLUGIN_UPSTREAM);

@@ -18,7 +18,7 @@ enum network_plugin_installer {
 struct network_plugin {
 	const char *name;               /* the value of `network.plugin` */
 	enum network_plugin_installer installer;
-	_Bool fixed_mtu;                /* `network.mtu` cannot change it */
+	bool fixed_mtu;                 /* `network.mtu` cannot change it */
 	const char *daemon;             /* the DaemonSet that shows it is
 	                                 * installed, or NULL */
 };
@@ -27,11 +27,11 @@ struct network_plugin {
  * cluster keeps its network and a new cluster gets `routes`. */
 const struct network_plugin *network_plugin_of(const struct config *c);
 /* Return true if a network is named and is installed in this way. */
-_Bool network_plugin_is(const struct config *c,
-                        enum network_plugin_installer installer);
+bool network_plugin_is(const struct config *c,
+                       enum network_plugin_installer installer);
 /* Return true if `up` installs the network after the control plane is
  * running. */
-_Bool network_plugin_comes_later(const struct config *c);
+bool network_plugin_comes_later(const struct config *c);
 /* The cluster's pod CIDR: kube-controller's --cluster-cidr from `extra_args`,
  * or else `cluster_cidr`. */
 const char *network_plugin_cidr(const struct config *c);

@@ -11,7 +11,7 @@
 
 /* ---- settings in cluster.yml ---- */
 
-_Bool nginx_conf_wanted(const struct config *c)
+bool nginx_conf_wanted(const struct config *c)
 {
 	return config_find(c, KEY) != NULL;
 }
@@ -80,7 +80,7 @@ void nginx_conf_address(const struct config *c, char out[CONFIG_URL_HOST + 16])
 
 /* ---- nginx.conf ---- */
 
-static _Bool is_served(const struct nginx_conf *b, const struct config_node *n)
+static bool is_served(const struct nginx_conf *b, const struct config_node *n)
 {
 	return (n->roles & CONFIG_CONTROL) != 0 && n != b->resting;
 }

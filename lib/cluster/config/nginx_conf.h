@@ -21,7 +21,7 @@ struct nginx_conf {
 /* nginx_conf_wanted() tests whether cluster.yml has `load_balancer`.
  * nginx_conf_read() copies the values that are set there and leaves the rest of
  * `out` unchanged. It fails with ERR_USAGE for an invalid value. */
-_Bool nginx_conf_wanted(const struct config *c);
+bool nginx_conf_wanted(const struct config *c);
 int nginx_conf_read(const struct config *c, struct nginx_conf *out,
                     struct err *e) MUST_USE;
 /* Format the address of the load balancer: "10.0.0.5:6443". */

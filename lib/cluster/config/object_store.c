@@ -12,11 +12,11 @@ static const char *text_of(const struct config *c, const char *key)
 	       : config_text_in(yaml_root(c->store), key, text);
 }
 
-static _Bool is_on(const struct config *c, const char *key)
+static bool is_on(const struct config *c, const char *key)
 {
 	const struct yaml_node *n = yaml_get(config_find(c, OBJECT_STORE_KEY),
 	                                     key);
-	_Bool on = 0;
+	bool on = false;
 
 	return n != NULL && type_check_bool(n, &on) && on;
 }

@@ -19,7 +19,7 @@ struct object_store {
 #define X(name) const char *name;       /* "" if unset */
 	OBJECT_STORE_TEXTS(X)
 #undef X
-#define X(name) _Bool name;
+#define X(name) bool name;
 	OBJECT_STORE_SWITCHES(X)
 #undef X
 };

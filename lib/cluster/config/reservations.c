@@ -22,21 +22,21 @@ static const struct {
 	{ "Ti", 1099511627776e3 },
 };
 
-_Bool reservations_quantity(const char *text, int64_t *out_milli)
+bool reservations_quantity(const char *text, int64_t *out_milli)
 {
 	char *end;
 	double v = strtod(text, &end);
 
 	if (end == text || text[0] < '0' || text[0] > '9' ||
 	    text[strspn(text, "0123456789.")] == 'x')
-		return 0;
+		return false;
 	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
 		if (strcmp(end, suffixes[i].suffix) == 0 &&
 		    v * suffixes[i].factor < 9e18) {
 			*out_milli = (int64_t)(v * suffixes[i].factor);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
 int reservations_parse_size(const char *text, struct reservations_size *out,
@@ -230,7 +230,7 @@ int reservations_limits(const struct config *c,
 	return reservations_limits_on(c, NULL, out);
 }
 
-_Bool reservations_is_systems(const struct reservations_limit *l)
+bool reservations_is_systems(const struct reservations_limit *l)
 {
 	const char *slash = strrchr(l->group, '/');
 	const char *name = slash == NULL ? l->group : slash + 1;
@@ -238,15 +238,15 @@ _Bool reservations_is_systems(const struct reservations_limit *l)
 	return strcmp(name, "system.slice") == 0 || strcmp(name, "system") == 0;
 }
 
-_Bool reservations_is_tight(const struct reservations_limit *l, char out[300])
+bool reservations_is_tight(const struct reservations_limit *l, char out[300])
 {
 	if (l->memory == 0 || l->memory >= CONTROL_PLANE ||
 	    !reservations_is_systems(l))
-		return 0;
+		return false;
 	(void)snprintf(out, 300, "the kubelet limits %.60s to %" PRId64 " MiB "
 	               "of memory; that cgroup contains Docker, sshd and, in a "
 	               "cluster built by RKE, the control plane, which needs "
 	               "741 MB even in an empty cluster", l->group,
 	               l->memory >> 20);
-	return 1;
+	return true;
 }

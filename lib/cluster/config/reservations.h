@@ -14,7 +14,7 @@ struct reservations_size {
 
 /* Parse a Kubernetes quantity ("1", "100m", "1.5Gi") into thousandths. Return
  * false if it is invalid. */
-_Bool reservations_quantity(const char *text, int64_t *out_milli);
+bool reservations_quantity(const char *text, int64_t *out_milli);
 /* Parse cores, memory and disk: "32,64Gi,100Gi". */
 int reservations_parse_size(const char *text, struct reservations_size *out,
                             struct err *e) MUST_USE;
@@ -42,9 +42,9 @@ int reservations_limits_on(const struct config *c,
                            const struct config_node *node,
                            struct reservations_limit out[RESERVATIONS_LIMITS]);
 /* Return true for system.slice, which has systemd services and Docker. */
-_Bool reservations_is_systems(const struct reservations_limit *l);
+bool reservations_is_systems(const struct reservations_limit *l);
 /* Return true if the limit is too low for that cgroup, with a warning in
  * `out`. */
-_Bool reservations_is_tight(const struct reservations_limit *l, char out[300]);
+bool reservations_is_tight(const struct reservations_limit *l, char out[300]);
 
 #endif

@@ -346,19 +346,19 @@ static void read_kind(const char *at, struct schema_key *out)
 		               (int)strcspn(at + 1, " "), at + 1);
 }
 
-_Bool schema_find(const char *map, const char *key, struct schema_key *out)
+bool schema_find(const char *map, const char *key, struct schema_key *out)
 {
 	size_t len = strlen(key);
 
 	for (const char *at = keys_of(map); *at != '\0'; at = next_key(at))
 		if (name_length(at) == len && strncmp(at, key, len) == 0) {
 			read_kind(at + len, out);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
-_Bool schema_nearest(const char *map, const char *key, char out[64])
+bool schema_nearest(const char *map, const char *key, char out[64])
 {
 	enum { KEYS = 160, LENGTH = 64 };
 	char names[KEYS][LENGTH];
@@ -373,7 +373,7 @@ _Bool schema_nearest(const char *map, const char *key, char out[64])
 	}
 	near = suggest_word(key, all, count);
 	if (near == NULL)
-		return 0;
+		return false;
 	(void)snprintf(out, LENGTH, "%s", near);
-	return 1;
+	return true;
 }

@@ -6,6 +6,8 @@
 #ifndef CONFIG_SCHEMA_H
 #define CONFIG_SCHEMA_H
 
+#include <stdbool.h>
+
 enum schema_kind {
 	SCHEMA_TEXT,            /* also accepts numbers and booleans */
 	SCHEMA_NUMBER,
@@ -24,8 +26,8 @@ struct schema_key {
 };
 
 /* Look up `key` in `map`. Return false if it is unknown there. */
-_Bool schema_find(const char *map, const char *key, struct schema_key *out);
+bool schema_find(const char *map, const char *key, struct schema_key *out);
 /* Suggest a similar key of `map` in `out`. Return false if there is none. */
-_Bool schema_nearest(const char *map, const char *key, char out[64]);
+bool schema_nearest(const char *map, const char *key, char out[64]);
 
 #endif

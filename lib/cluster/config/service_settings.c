@@ -24,8 +24,8 @@ const char *service_settings_kubelet_flag(const struct config *c,
 		c, node, "kubelet", "extra_args"), flag, shared);
 }
 
-static _Bool has_flag(const struct config *c, const struct config_node *node,
-                      const char *service, const char *flag)
+static bool has_flag(const struct config *c, const struct config_node *node,
+                     const char *service, const char *flag)
 {
 	return yaml_get(service_settings_find(c, node, service, "extra_args"),
 	                flag) != NULL ||
@@ -34,11 +34,11 @@ static _Bool has_flag(const struct config *c, const struct config_node *node,
 	                flag) != NULL;
 }
 
-_Bool service_settings_has_flag(const struct config *c, const char *service,
-                                const char *flag)
+bool service_settings_has_flag(const struct config *c, const char *service,
+                               const char *flag)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if (has_flag(c, &c->nodes[i], service, flag))
-			return 1;
+			return true;
 	return has_flag(c, NULL, service, flag);
 }

@@ -19,7 +19,7 @@ const char *service_settings_kubelet_flag(const struct config *c,
                                           const struct config_node *node,
                                           const char *flag);
 /* Return true if extra_args or extra_args_array sets the flag on any node. */
-_Bool service_settings_has_flag(const struct config *c, const char *service,
-                                const char *flag);
+bool service_settings_has_flag(const struct config *c, const char *service,
+                               const char *flag);
 
 #endif

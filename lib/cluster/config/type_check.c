@@ -26,13 +26,13 @@ static void check_map(const struct cursor *s);
 /* ---- scalars, as RKE's YAML parser reads them ---- */
 
 /* Copy an unquoted number without the underscores that group its digits. */
-static _Bool copy_digits(const struct yaml_node *n, char out[64])
+static bool copy_digits(const struct yaml_node *n, char out[64])
 {
 	size_t len = 0;
 
 	if (n->kind != YAML_SCALAR || n->quoted || strlen(n->text) >= 64 ||
 	    strchr("0123456789+-.", n->text[0]) == NULL)
-		return 0;
+		return false;
 	for (const char *c = n->text; *c != '\0'; c++)
 		if (*c != '_')
 			out[len++] = *c;
@@ -41,32 +41,32 @@ static _Bool copy_digits(const struct yaml_node *n, char out[64])
 }
 
 /* 0x10, 0o20, 020 and 0b10000 are 16. */
-_Bool type_check_whole(const struct yaml_node *n, long long *out)
+bool type_check_whole(const struct yaml_node *n, long long *out)
 {
 	char text[64], *digits, *end;
 	int base = 0;
 	long long v;
 
 	if (!copy_digits(n, text))
-		return 0;
+		return false;
 	digits = text + strspn(text, "+-");
 	if (digits - text > 1)
-		return 0;
+		return false;
 	if (digits[0] == '0' && (digits[1] == 'o' || digits[1] == 'b')) {
 		base = digits[1] == 'o' ? 8 : 2;
 		(void)memmove(digits, digits + 2, strlen(digits + 2) + 1);
 	}
 	if (!isdigit((unsigned char)digits[0]))
-		return 0;
+		return false;
 	errno = 0;
 	v = strtoll(text, &end, base);
 	if (*end != '\0' || errno != 0)
-		return 0;
+		return false;
 	*out = v;
-	return 1;
+	return true;
 }
 
-_Bool type_check_fraction(const struct yaml_node *n, double *out)
+bool type_check_fraction(const struct yaml_node *n, double *out)
 {
 	char text[64], *end;
 	long long whole;
@@ -74,33 +74,33 @@ _Bool type_check_fraction(const struct yaml_node *n, double *out)
 
 	if (type_check_whole(n, &whole)) {
 		*out = (double)whole;
-		return 1;
+		return true;
 	}
 	if (!copy_digits(n, text) ||
 	    text[strspn(text, "0123456789.+-eE")] != '\0')
-		return 0;
+		return false;
 	v = strtod(text, &end);
 	if (end == text || *end != '\0' || !isfinite(v))
-		return 0;
+		return false;
 	*out = v;
-	return 1;
+	return true;
 }
 
-_Bool type_check_number(const struct yaml_node *n, long long *out)
+bool type_check_number(const struct yaml_node *n, long long *out)
 {
 	const double limit = 9.2e18;
 	double v;
 
 	if (type_check_whole(n, out))
-		return 1;
+		return true;
 	if (!type_check_fraction(n, &v) || v > limit || v < -limit)
-		return 0;
+		return false;
 	*out = (long long)v;
-	return 1;
+	return true;
 }
 
 /* "yes", "Yes" and "YES" are booleans; "yEs" is a string. */
-static _Bool has_bool_case(const char *text)
+static bool has_bool_case(const char *text)
 {
 	size_t capitals = 0;
 
@@ -110,29 +110,29 @@ static _Bool has_bool_case(const char *text)
 	       (capitals == 1 && isupper((unsigned char)text[0]));
 }
 
-_Bool type_check_bool(const struct yaml_node *n, _Bool *out)
+bool type_check_bool(const struct yaml_node *n, bool *out)
 {
 	static const char *const words[] = {
 		"false", "true", "no", "yes", "off", "on", "n", "y",
 	};
 
 	if (n->kind != YAML_SCALAR || n->quoted || !has_bool_case(n->text))
-		return 0;
+		return false;
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (strcasecmp(n->text, words[i]) == 0) {
 			*out = i % 2 == 1;
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
-_Bool type_check_is_missing(const struct yaml_node *n)
+bool type_check_is_missing(const struct yaml_node *n)
 {
 	return n->kind == YAML_SCALAR ? n->text[0] == '\0' || yaml_is_null(n)
 	       : n->first == NULL;
 }
 
-_Bool type_check_is_empty(const struct yaml_node *n)
+bool type_check_is_empty(const struct yaml_node *n)
 {
 	double v;
 
@@ -143,14 +143,14 @@ _Bool type_check_is_empty(const struct yaml_node *n)
 /* ---- unknown keys ---- */
 
 /* Detect a no-break space or a similar Unicode space by its UTF-8 prefix. */
-static _Bool has_unicode_space(const char *key)
+static bool has_unicode_space(const char *key)
 {
 	return strncmp(key, "\xc2\xa0", 2) == 0 ||
 	       strncmp(key, "\xe2\x80", 2) == 0 ||
 	       strncmp(key, "\xe3\x80\x80", 3) == 0;
 }
 
-static _Bool is_parent(const char *map, const char *name, const char *key)
+static bool is_parent(const char *map, const char *name, const char *key)
 {
 	struct schema_key up, k;
 
@@ -176,7 +176,7 @@ static const char *likely_parent(const struct cursor *s,
 static void report_unknown(const struct cursor *s, const struct yaml_node *n)
 {
 	/* The search for a hint is slow, and later notes are only counted. */
-	const _Bool is_shown = s->notes->count < DIAG_MAX;
+	const bool is_shown = s->notes->count < DIAG_MAX;
 	const char *parent = is_shown ? likely_parent(s, n) : NULL;
 	char near[64], key[ESCAPE_MAX], hint[160] = "";
 
@@ -237,13 +237,13 @@ static const char *type_name(const struct yaml_node *n)
 
 /* Return true for one short word, which a message may quote because it is
  * unlikely to be a secret. */
-static _Bool is_word(const struct yaml_node *n)
+static bool is_word(const struct yaml_node *n)
 {
 	size_t len = n->kind == YAML_SCALAR ? strlen(n->text) : 0;
 
 	for (size_t i = 0; i < len; i++)
 		if (!isalnum((unsigned char)n->text[i]) && n->text[i] != '-')
-			return 0;
+			return false;
 	return len > 0 && len < 24;
 }
 
@@ -260,7 +260,7 @@ static void check_number(const struct cursor *s)
 
 	if (type_check_number(s->node, &v))
 		return;
-	plain.quoted = 0;
+	plain.quoted = false;
 	if (type_check_number(&plain, &v))
 		report_type(s, "expected a number, not a quoted string: write "
 		            "%lld", v);
@@ -272,11 +272,11 @@ static void check_number(const struct cursor *s)
 static void check_bool(const struct cursor *s)
 {
 	struct yaml_node plain = *s->node;
-	_Bool v;
+	bool v;
 
 	if (type_check_bool(s->node, &v))
 		return;
-	plain.quoted = 0;
+	plain.quoted = false;
 	if (type_check_bool(&plain, &v))
 		report_type(s, "expected true or false, not a quoted string: "
 		            "write %s", v ? "true" : "false");
@@ -285,24 +285,24 @@ static void check_bool(const struct cursor *s)
 		            type_name(s->node));
 }
 
-static _Bool is_list(const struct cursor *s)
+static bool is_list(const struct cursor *s)
 {
 	if (s->node->kind == YAML_LIST)
-		return 1;
+		return true;
 	if (is_word(s->node))
 		report_type(s, "expected a list, not a string: write [%s]",
 		            s->node->text);
 	else
 		report_type(s, "expected a list, not %s", type_name(s->node));
-	return 0;
+	return false;
 }
 
-static _Bool is_map(const struct cursor *s)
+static bool is_map(const struct cursor *s)
 {
 	if (s->node->kind == YAML_MAP)
-		return 1;
+		return true;
 	report_type(s, "expected a map, not %s", type_name(s->node));
-	return 0;
+	return false;
 }
 
 /* Call `check` for each child of a map or list. */

@@ -11,13 +11,13 @@
 
 void type_check_run(const struct yaml_node *root, struct diag *notes);
 /* Null, "", [] and {} are missing. Those values and the number 0 are empty. */
-_Bool type_check_is_missing(const struct yaml_node *n);
-_Bool type_check_is_empty(const struct yaml_node *n);
+bool type_check_is_missing(const struct yaml_node *n);
+bool type_check_is_empty(const struct yaml_node *n);
 /* Parse a YAML scalar; return false if it has another type. Like RKE,
  * type_check_number() truncates a fraction where an integer is expected. */
-_Bool type_check_whole(const struct yaml_node *n, long long *out);
-_Bool type_check_fraction(const struct yaml_node *n, double *out);
-_Bool type_check_number(const struct yaml_node *n, long long *out);
-_Bool type_check_bool(const struct yaml_node *n, _Bool *out);
+bool type_check_whole(const struct yaml_node *n, long long *out);
+bool type_check_fraction(const struct yaml_node *n, double *out);
+bool type_check_number(const struct yaml_node *n, long long *out);
+bool type_check_bool(const struct yaml_node *n, bool *out);
 
 #endif

@@ -104,7 +104,7 @@ static void check_external_etcd(const struct validator *j)
 
 /* Warn that the etcd certificates in cluster.yml are ignored. RKE copies them
  * into its state file, and Lifeboat reads only that file. */
-static void check_etcd_certificates(const struct validator *j, _Bool external)
+static void check_etcd_certificates(const struct validator *j, bool external)
 {
 	static const char *const keys[] = {
 		"services.etcd.ca_cert", "services.etcd.cert",
@@ -210,8 +210,8 @@ static void check_snapshots(const struct validator *j)
 static void check_members(const struct validator *j)
 {
 	unsigned members = config_count(j->c, CONFIG_ETCD);
-	_Bool external = config_find(j->c, "services.etcd.external_urls") !=
-	                 NULL;
+	bool external = config_find(j->c, "services.etcd.external_urls") !=
+	                NULL;
 
 	if (external)
 		check_external_etcd(j);
@@ -293,7 +293,7 @@ static void check_ranges(const struct validator *j)
 /* ---- API server names and load balancer ---- */
 
 /* Reject 10.0.0.300, which a certificate would accept as a useless DNS name. */
-static _Bool is_host(const char *text)
+static bool is_host(const char *text)
 {
 	const char *last = strrchr(text, '.');
 
@@ -317,14 +317,14 @@ static void check_sans(const struct validator *j)
 			         n->text);
 }
 
-static _Bool is_node(const struct config *c, const char *host)
+static bool is_node(const struct config *c, const char *host)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if (strcmp(c->nodes[i].address, host) == 0 ||
 		    strcmp(c->nodes[i].internal, host) == 0 ||
 		    strcmp(c->nodes[i].name, host) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void check_balancer(const struct validator *j)

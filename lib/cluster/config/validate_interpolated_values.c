@@ -92,7 +92,7 @@ static void check_registries(const struct config *c, struct diag *notes)
 
 	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next, i++) {
 		const struct yaml_node *flag = yaml_get(n, "is_default");
-		_Bool is_default = 0;
+		bool is_default = false;
 
 		if (flag == NULL || !type_check_bool(flag, &is_default) ||
 		    !is_default)

@@ -33,33 +33,33 @@ static void report(const struct validator *j, enum diag_level level, size_t i,
 
 /* Detect template placeholders: "<IP of node 1>", "{{ address }}",
  * "$ADDRESS". */
-static _Bool is_placeholder(const char *text)
+static bool is_placeholder(const char *text)
 {
 	return text[strcspn(text, "<>${}")] != '\0';
 }
 
 /* Check for a valid node name (RFC 1123). An IPv4 address qualifies. */
-static _Bool is_name(const char *s)
+static bool is_name(const char *s)
 {
 	size_t len = strlen(s), label = 0;
 
 	if (len == 0 || len > 253)
-		return 0;
+		return false;
 	for (size_t i = 0; i <= len; i++) {
-		_Bool alnum = (s[i] >= 'a' && s[i] <= 'z') ||
-		              (s[i] >= '0' && s[i] <= '9');
+		bool alnum = (s[i] >= 'a' && s[i] <= 'z') ||
+		             (s[i] >= '0' && s[i] <= '9');
 
 		if (s[i] == '.' || s[i] == '\0') {
 			if (label == 0 || s[i - 1] == '-')
-				return 0;
+				return false;
 			label = 0;
 		} else if (alnum || (s[i] == '-' && label > 0)) {
 			label++;
 		} else {
-			return 0;
+			return false;
 		}
 	}
-	return 1;
+	return true;
 }
 
 static void check_roles(const struct validator *j, size_t i)
@@ -184,7 +184,7 @@ void validate_nodes(const struct config *c, struct diag *notes)
 	for (size_t i = 0; i < c->count; i++)
 		check_node(&j, i);
 	if (all == NULL)
-		notes->no_memory = 1;
+		notes->no_memory = true;
 	for (int i = 0; all != NULL && i < 3; i++)
 		check_unique(&j, all, i);
 	free(all);

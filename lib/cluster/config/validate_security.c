@@ -53,21 +53,21 @@ void validate_security(const struct config *c, struct diag *notes)
 	check_copies(c, notes);
 }
 
-static _Bool has(const struct yaml_node *map, const char *key)
+static bool has(const struct yaml_node *map, const char *key)
 {
 	return config_text_in(map, key, "")[0] != '\0';
 }
 
-_Bool validate_security_has_secret(const struct config *c)
+bool validate_security_has_secret(const struct config *c)
 {
 	const struct yaml_node *n = config_find(c, "private_registries");
 
 	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
 		if (has(n, "password"))
-			return 1;
+			return true;
 	for (size_t i = 0; i < c->count; i++)
 		if (has(c->nodes[i].at, "ssh_key"))
-			return 1;
+			return true;
 	return config_text(c, "bastion_host.ssh_key")[0] != '\0' ||
 	       object_store_of(c).secret_key[0] != '\0';
 }

@@ -6,6 +6,6 @@
 
 void validate_security(const struct config *c, struct diag *notes);
 /* Return true if the file itself contains a private key or a password. */
-_Bool validate_security_has_secret(const struct config *c);
+bool validate_security_has_secret(const struct config *c);
 
 #endif

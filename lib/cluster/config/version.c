@@ -18,39 +18,39 @@ static const char *number(const char *s, unsigned *out)
 	return s + n;
 }
 
-_Bool version_parse(const char *text, struct version *out)
+bool version_parse(const char *text, struct version *out)
 {
 	struct version v = { .patch = 0 };
 	const char *s = number(text + (text[0] == 'v'), &v.major);
 
 	if (s == NULL || *s != '.')
-		return 0;
+		return false;
 	s = number(s + 1, &v.minor);
 	if (s != NULL && *s == '.')
 		s = number(s + 1, &v.patch);
 	if (s == NULL || (*s != '\0' && *s != '-' && *s != '+') ||
 	    strlen(text) >= sizeof(v.text))
-		return 0;
+		return false;
 	(void)snprintf(v.text, sizeof(v.text), "%s", text);
 	*out = v;
-	return 1;
+	return true;
 }
 
-_Bool version_of_image(const char *image, struct version *out)
+bool version_of_image(const char *image, struct version *out)
 {
 	const char *slash = strrchr(image, '/'), *tag;
 	char text[sizeof(out->text)];
 
 	tag = strchr(slash == NULL ? image : slash, ':');
 	if (tag == NULL || strcspn(tag + 1, "@") >= sizeof(text))
-		return 0;
+		return false;
 	(void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(tag + 1, "@"),
 	               tag + 1);
 	return version_parse(text, out);
 }
 
-_Bool version_of(const struct config *c, struct version *out,
-                 const struct yaml_node **at)
+bool version_of(const struct config *c, struct version *out,
+                const struct yaml_node **at)
 {
 	static const char *const paths[] = {
 		"kubernetes_version", "system_images.kubernetes",
@@ -66,5 +66,5 @@ _Bool version_of(const struct config *c, struct version *out,
 		return i == 0 ? version_parse(n->text, out)
 		       : version_of_image(n->text, out);
 	}
-	return 0;
+	return false;
 }

@@ -10,14 +10,14 @@ struct version {
 };
 
 /* Parse "v1.20.4-rancher1-1", "1.20.4" or "v1.20"; otherwise return false. */
-_Bool version_parse(const char *text, struct version *out);
+bool version_parse(const char *text, struct version *out);
 /* Parse the tag of an image such as "rancher/hyperkube:v1.20.4-rancher1", which
  * may be followed by a digest. */
-_Bool version_of_image(const char *image, struct version *out);
+bool version_of_image(const char *image, struct version *out);
 /* Parse `kubernetes_version`, or else the tag of `system_images.kubernetes`.
  * Return false if neither gives a version. If `at` is not NULL, it receives the
  * node that was used. */
-_Bool version_of(const struct config *c, struct version *out,
-                 const struct yaml_node **at);
+bool version_of(const struct config *c, struct version *out,
+                const struct yaml_node **at);
 
 #endif

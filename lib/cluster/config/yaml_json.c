@@ -21,7 +21,7 @@ void yaml_json_put(struct jsonout *o, const char *key,
 	char text[32];
 	double fraction;
 	long long number;
-	_Bool yes;
+	bool yes;
 
 	if (n->kind != YAML_SCALAR) {
 		if (n->kind == YAML_LIST)

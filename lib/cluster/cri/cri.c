@@ -13,7 +13,7 @@ enum { CONTAINER_RUNNING = 1, CONTAINER_EXITED = 2, SANDBOX_READY = 0 };
 /* A registry password may be a whole service account key. */
 enum { REQUEST_MAX = 32 << 10 };
 
-_Bool cri_is_crio(const char *address)
+bool cri_is_crio(const char *address)
 {
 	return strstr(address, "/crio.sock") != NULL;
 }
@@ -172,7 +172,7 @@ int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
 	return 0;
 }
 
-int cri_has_image(struct cri *c, const char *image, _Bool *out, struct err *e)
+int cri_has_image(struct cri *c, const char *image, bool *out, struct err *e)
 {
 	char id[CRI_ID];
 
@@ -351,7 +351,7 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out, struct err *e)
 	return strvec_check(out, e);
 }
 
-int cri_stop_pod(struct cri *c, const char *id, _Bool remove, struct err *e)
+int cri_stop_pod(struct cri *c, const char *id, bool remove, struct err *e)
 {
 	const Runtime__Id m = id_of(id);
 	struct call q = { "RuntimeService/StopPodSandbox", &m.base, NULL, 0 };

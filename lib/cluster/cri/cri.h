@@ -16,7 +16,7 @@ struct cri {
 
 #define CRI_CRIO_SOCKET "/run/crio/crio.sock"
 
-_Bool cri_is_crio(const char *address);
+bool cri_is_crio(const char *address);
 /* Fail with ERR_REFUSED for CRI-O.  Call this before using containerd's `ctr`
  * for an operation that CRI lacks. */
 int cri_refuse_crio(const char *address, struct err *e) MUST_USE;
@@ -28,7 +28,7 @@ void cri_close(struct cri *c);
 /* Query the runtime's status. *out receives its configuration, to be freed with
  * json_free(), or NULL: only containerd reports one. */
 int cri_settings(struct cri *c, struct json **out, struct err *e) MUST_USE;
-int cri_has_image(struct cri *c, const char *image, _Bool *out,
+int cri_has_image(struct cri *c, const char *image, bool *out,
                   struct err *e) MUST_USE;
 /* Get the ID of an image, or "" if the runtime does not have it. */
 int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
@@ -41,7 +41,7 @@ int cri_remove_image(struct cri *c, const char *image, struct err *e) MUST_USE;
 
 struct cri_container {
 	char id[CRI_ID], pod[CRI_ID];   /* container ID and sandbox ID */
-	_Bool runs, ended;
+	bool runs, ended;
 	int64_t made_ns;
 };
 
@@ -71,7 +71,7 @@ int cri_end(struct cri *c, const char *id, struct cri_end *out,
 int cri_pods(struct cri *c, const char *id, struct strvec *out,
              struct err *e) MUST_USE;
 /* Stop the sandbox and its containers. With `remove`, also delete them. */
-int cri_stop_pod(struct cri *c, const char *id, _Bool remove,
+int cri_stop_pod(struct cri *c, const char *id, bool remove,
                  struct err *e) MUST_USE;
 
 #endif

@@ -38,7 +38,7 @@ static void print_host(struct jsonout *o, const struct container_spec *s)
 	jsonout_str(o, "Name", s->restarts ? "always" : "");
 	jsonout_end(o);
 	if (s->removes_itself)
-		jsonout_bool(o, "AutoRemove", 1);
+		jsonout_bool(o, "AutoRemove", true);
 	if (s->volumes_from != NULL) {
 		jsonout_list(o, "VolumesFrom");
 		jsonout_str(o, NULL, s->volumes_from);
@@ -67,8 +67,8 @@ void container_spec_print(const struct container_spec *s, struct buf *out)
 	if (s->user != NULL && s->user[0] != '\0')
 		jsonout_str(&o, "User", s->user);
 	if (s->has_stdin) {
-		jsonout_bool(&o, "OpenStdin", 1);
-		jsonout_bool(&o, "StdinOnce", 1);
+		jsonout_bool(&o, "OpenStdin", true);
+		jsonout_bool(&o, "StdinOnce", true);
 	}
 	if (s->volume != NULL) {
 		jsonout_object(&o, "Volumes");

@@ -20,11 +20,11 @@ struct container_spec {
 	const char *group;              /* parent cgroup */
 	const char *log_driver;
 	unsigned cpu_shares;            /* Docker's default is 1024 */
-	_Bool host_pid;                 /* share the host's PID namespace */
-	_Bool privileged, confined;     /* see struct desired_container */
-	_Bool restarts;                 /* restart policy "always" */
-	_Bool removes_itself;           /* Docker removes it when it exits */
-	_Bool has_stdin;                /* see docker_attach() */
+	bool host_pid;                  /* share the host's PID namespace */
+	bool privileged, confined;      /* see struct desired_container */
+	bool restarts;                  /* restart policy "always" */
+	bool removes_itself;            /* Docker removes it when it exits */
+	bool has_stdin;                 /* see docker_attach() */
 	struct { const char *name, *value; } labels[2];
 };
 

@@ -103,7 +103,7 @@ int docker_inspect(struct docker *d, const char *name, struct json **out,
 	return docker_call_for(d, &c, "/containers/", name, "/json", e);
 }
 
-int docker_has(struct docker *d, const char *name, _Bool *out, struct err *e)
+int docker_has(struct docker *d, const char *name, bool *out, struct err *e)
 {
 	struct err why = ERR_INIT;
 	struct json *j = NULL;
@@ -133,7 +133,7 @@ static int create(struct docker *d, struct docker_call *c, const char *name,
 	c->json = &body;
 	/* If the request were interrupted, Docker could finish creating the
 	 * container after our cleanup has looked for it. */
-	c->whole = 1;
+	c->whole = true;
 	container_spec_print(spec, &body);
 	rc = buf_check(&body, e);
 	if (rc == 0)
@@ -180,16 +180,16 @@ int docker_start(struct docker *d, const char *name, struct err *e)
 
 /* Wait for a removal that an interrupted call has started. Do not remove the
  * container again, because its name may soon belong to another one. */
-static _Bool wait_until_removed(struct docker *d, const char *name)
+static bool wait_until_removed(struct docker *d, const char *name)
 {
 	struct wait w = wait_begin(WAIT_END);
 	struct err ignored = ERR_INIT;
-	_Bool exists = 1;
+	bool exists = true;
 
 	while (docker_has(d, name, &exists, &ignored) == 0)
 		if (!exists || !wait_more(&w))
 			return !exists;
-	return 0;
+	return false;
 }
 
 /* "v=1" deletes only anonymous volumes. etcd's data and the snapshots are in

@@ -50,7 +50,7 @@ int docker_inspect(struct docker *d, const char *name, struct json **out,
 /* List all containers, running or not, with their `Names` and `Labels`. */
 int docker_list(struct docker *d, struct json **out, struct err *e) MUST_USE;
 /* Check whether the container exists, running or not. */
-int docker_has(struct docker *d, const char *name, _Bool *out,
+int docker_has(struct docker *d, const char *name, bool *out,
                struct err *e) MUST_USE;
 
 int docker_create(struct docker *d, const char *name,

@@ -79,7 +79,7 @@ static int finish(const struct docker *d, struct docker_call *c,
 	return 0;
 }
 
-static _Bool ignores_stop(const struct docker *d, const struct docker_call *c)
+static bool ignores_stop(const struct docker *d, const struct docker_call *c)
 {
 	return c->lasts == DOCKER_AFTER_STOP ||
 	       (c->whole && d->stop != NULL && *d->stop == 0);

@@ -27,7 +27,7 @@ struct docker_call {
 	struct json **out;              /* the parsed one; all NULL: discard */
 	enum docker_limit lasts;
 	unsigned extra_ms;              /* see enum docker_limit */
-	_Bool whole;                    /* signals do not interrupt it */
+	bool whole;                     /* signals do not interrupt it */
 	int status;                     /* output: HTTP status */
 };
 

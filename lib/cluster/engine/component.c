@@ -9,7 +9,7 @@ int component_engine(struct fleet_host *h, const char *name,
                      const struct engine **out, struct err *e)
 {
 	enum engine_presence kubeadm = ENGINE_ABSENT, rke = ENGINE_ABSENT;
-	_Bool exists = 0;
+	bool exists = false;
 
 	/* Such a host has no RKE containers and no Lifeboat services. */
 	if (h->config->unmanaged) {
@@ -27,7 +27,7 @@ int component_engine(struct fleet_host *h, const char *name,
 	return 0;
 }
 
-int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
+int component_is_kubeadms(struct fleet_host *h, const char *name, bool *out,
                           struct err *e)
 {
 	const struct engine *engine = NULL;
@@ -37,12 +37,12 @@ int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
 	return rc;
 }
 
-int component_has(struct fleet_host *h, const char *name, _Bool *out,
+int component_has(struct fleet_host *h, const char *name, bool *out,
                   struct err *e)
 {
 	const struct engine *engine;
 
-	*out = 0;
+	*out = false;
 	if (component_engine(h, name, &engine, e) < 0)
 		return -1;
 	return engine->has(h, name, out, e);
@@ -58,7 +58,7 @@ int component_read(struct fleet_host *h, const char *name, struct observed *out,
 	return engine->read(h, name, out, e);
 }
 
-int component_runs(struct fleet_host *h, const char *name, _Bool *out,
+int component_runs(struct fleet_host *h, const char *name, bool *out,
                    struct err *e)
 {
 	struct observed r = OBSERVED_INIT;
@@ -112,7 +112,7 @@ int component_remove(struct fleet_host *h, const char *name, struct err *e)
 	return kubeadm == ENGINE_ABSENT ? 0 : engine_kubeadm.remove(h, name, e);
 }
 
-int component_remove_containers(struct fleet_host *h, _Bool pods, struct err *e)
+int component_remove_containers(struct fleet_host *h, bool pods, struct err *e)
 {
 	struct service_names names = { .all = STRVEC_INIT };
 	const struct strvec *chosen = pods ? &names.pods : &names.managed;

@@ -12,12 +12,12 @@
 /* Get the engine of the active variant; it is RKE's if there is none. */
 int component_engine(struct fleet_host *h, const char *name,
                      const struct engine **out, struct err *e) MUST_USE;
-int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
+int component_is_kubeadms(struct fleet_host *h, const char *name, bool *out,
                           struct err *e) MUST_USE;
 /* Check whether the component exists, running or not. */
-int component_has(struct fleet_host *h, const char *name, _Bool *out,
+int component_has(struct fleet_host *h, const char *name, bool *out,
                   struct err *e) MUST_USE;
-int component_runs(struct fleet_host *h, const char *name, _Bool *out,
+int component_runs(struct fleet_host *h, const char *name, bool *out,
                    struct err *e) MUST_USE;
 /* Add the component's settings to `out`, or fail with ERR_MISSING. Call
  * observed_clear() even on failure. */
@@ -41,7 +41,7 @@ int component_remove(struct fleet_host *h, const char *name,
                      struct err *e) MUST_USE;
 /* With `pods`, remove the containers of all pods. Otherwise remove all
  * containers that RKE or Lifeboat created. */
-int component_remove_containers(struct fleet_host *h, _Bool pods,
+int component_remove_containers(struct fleet_host *h, bool pods,
                                 struct err *e) MUST_USE;
 /* Wait for the old component if the revert has succeeded. Add the outcome (`rc`
  * and `why`) to `e`, and return -1. */

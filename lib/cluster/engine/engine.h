@@ -43,7 +43,7 @@ struct engine {
 	/* A component is active if it runs or will be restarted. */
 	MUST_USE int (*find)(struct fleet_host *h, const char *name,
 	                     enum engine_presence *out, struct err *e);
-	MUST_USE int (*has)(struct fleet_host *h, const char *name, _Bool *out,
+	MUST_USE int (*has)(struct fleet_host *h, const char *name, bool *out,
 	                    struct err *e);
 	/* Prepare the change while the old component still runs; or NULL. */
 	MUST_USE int (*stage)(const struct engine_change *c, struct err *e);

@@ -11,7 +11,7 @@
 
 /* Get the agent's description of a component; *out is NULL if there is none.
  * Unless `fresh` is set, its state may be outdated. */
-static int describe(struct fleet_host *h, const char *name, _Bool fresh,
+static int describe(struct fleet_host *h, const char *name, bool fresh,
                     const struct json **out, struct err *e)
 {
 	const struct json *look = NULL, *all;
@@ -31,7 +31,7 @@ static int find(struct fleet_host *h, const char *name,
                 enum engine_presence *out, struct err *e)
 {
 	const struct json *j;
-	int rc = describe(h, name, 1, &j, e);
+	int rc = describe(h, name, true, &j, e);
 
 	*out = j == NULL ? ENGINE_ABSENT : ENGINE_STOPPED;
 	if (json_is_text(j, "state", "running"))
@@ -39,11 +39,11 @@ static int find(struct fleet_host *h, const char *name,
 	return rc;
 }
 
-static int has(struct fleet_host *h, const char *name, _Bool *out,
+static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
 	const struct json *j;
-	int rc = describe(h, name, 0, &j, e);
+	int rc = describe(h, name, false, &j, e);
 
 	*out = j != NULL;
 	return rc;
@@ -54,7 +54,7 @@ static int read_component(struct fleet_host *h, const char *name,
 {
 	const struct json *j;
 
-	if (describe(h, name, 1, &j, e) < 0)
+	if (describe(h, name, true, &j, e) < 0)
 		return -1;
 	if (j == NULL)
 		return err_set(e, ERR_MISSING, "%s: kubeadm does not run %s",

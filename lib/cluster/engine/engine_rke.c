@@ -35,7 +35,7 @@ static int find(struct fleet_host *h, const char *name,
 	return -1;
 }
 
-static int has(struct fleet_host *h, const char *name, _Bool *out,
+static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
 	return h->services->has(h, name, out, e);
@@ -52,13 +52,13 @@ static int crash_log(struct fleet_host *h, const char *name, struct buf *out,
 	if (state.running && state.restarts < CRASHES)
 		return 0;
 	buf_puts(out, "\n");
-	(void)!h->services->logs(h, name, 1, LAST_LINES, out, &ignored);
+	(void)!h->services->logs(h, name, true, LAST_LINES, out, &ignored);
 	return 0;
 }
 
 static int start(struct fleet_host *h, const char *name, struct err *e)
 {
-	if (h->services->enable(h, name, 1, e) < 0)
+	if (h->services->enable(h, name, true, e) < 0)
 		return -1;
 	return h->services->start(h, name, e);
 }
@@ -72,7 +72,7 @@ static int pause_container(struct fleet_host *h, const char *name,
 static int stop(struct fleet_host *h, const char *name, unsigned grace_s,
                 struct err *e)
 {
-	if (h->services->enable(h, name, 0, e) < 0)
+	if (h->services->enable(h, name, false, e) < 0)
 		return -1;
 	return h->services->stop(h, name, grace_s, e);
 }
@@ -150,7 +150,7 @@ static int apply(const struct engine_change *c, struct err *e)
 	const char *name = c->want->name;
 	struct err why = ERR_INIT;
 	char old[NAME_SIZE];
-	_Bool has_old = 1;
+	bool has_old = true;
 	int rc;
 
 	if (c->from != &engine_rke)

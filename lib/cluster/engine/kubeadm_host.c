@@ -22,7 +22,7 @@ static int query(struct fleet_host *h, const char *verb, struct json **out,
                  struct err *e)
 {
 	const char *const args[] = { command_for(h), verb, NULL };
-	const struct agent o = { .args = args, .host_pid = 1 };
+	const struct agent o = { .args = args, .host_pid = true };
 
 	return agent_ask(h, &o, out, e);
 }
@@ -55,10 +55,10 @@ int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
                       const char *more, struct buf *output, struct err *e)
 {
 	const char *const args[] = { command_for(h), verb, word, more, NULL };
-	const struct agent o = { .args = args, .host_pid = 1 };
+	const struct agent o = { .args = args, .host_pid = true };
 
 	if (str_list_has("start stop pause", " ", verb))
-		h->look_is_stale = 1;
+		h->look_is_stale = true;
 	else if (strcmp(verb, "why") != 0)
 		fleet_forget_look(h);
 	return agent_run(h, &o, output, e);
@@ -146,7 +146,7 @@ int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
 	struct desired d = { .count = 0 };
 	struct memtar files = MEMTAR_INIT;
 	struct strvec args = STRVEC_INIT;
-	struct agent o = { .files = &files, .host_pid = 1 };
+	struct agent o = { .files = &files, .host_pid = true };
 	int rc = desired_node(cluster.c, cluster.k, h->number, &d, e);
 
 	strvec_add(&args, "kubeadm");
@@ -170,7 +170,7 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct memtar files = MEMTAR_INIT;
 	const struct agent o = {
-		.args = args, .files = &files, .host_pid = 1,
+		.args = args, .files = &files, .host_pid = true,
 	};
 	int rc;
 
@@ -188,7 +188,7 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        struct buf *out, struct err *e)
 {
 	struct strvec args = STRVEC_INIT;
-	struct agent o = { .host_pid = 1 };
+	struct agent o = { .host_pid = true };
 	int rc;
 
 	strvec_add(&args, "kubeadm");

@@ -19,8 +19,8 @@ const char *runtime_switch_of(struct engine_cluster cluster,
 	return flag[0] != '\0' ? flag : KUBEADM_DOCKER;
 }
 
-_Bool runtime_switch_changes(struct engine_cluster cluster,
-                             const struct fleet_host *h)
+bool runtime_switch_changes(struct engine_cluster cluster,
+                            const struct fleet_host *h)
 {
 	const char *current = h->node->host.runtime;
 
@@ -43,7 +43,7 @@ static void leave(const struct engine_change *c, const char *old)
 	                kubeadm_is_docker(old) ? "leaving Docker"
 	                : "leaving containerd");
 	/* The volumes stay, and the kubelet recreates the containers. */
-	if ((kubeadm_is_docker(old) ? component_remove_containers(h, 1, &why)
+	if ((kubeadm_is_docker(old) ? component_remove_containers(h, true, &why)
 	     : kubeadm_host_call(h, "empty", old, NULL, NULL, &why)) < 0)
 		reporter_warn(c->cluster.events, h->node->address,
 		              "old pods may remain on the host: %.300s",

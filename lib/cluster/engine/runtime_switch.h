@@ -9,8 +9,8 @@
 const char *runtime_switch_of(struct engine_cluster cluster,
                               const struct config_node *n);
 /* Check whether the runtime changes, which restarts all pods on the node. */
-_Bool runtime_switch_changes(struct engine_cluster cluster,
-                             const struct fleet_host *h);
+bool runtime_switch_changes(struct engine_cluster cluster,
+                            const struct fleet_host *h);
 /* Stop the old component, whichever engine runs it. A kubelet that switches
  * runtimes would not see the pods in the old runtime, so they are removed. */
 int runtime_switch_stop_old(const struct engine_change *c,

@@ -22,7 +22,7 @@ static int run_onhost(struct fleet_host *h, const char *const *first,
                       const char *const *words, struct err *e)
 {
 	struct strvec args = STRVEC_INIT;
-	struct agent o = { .host_pid = 1 };
+	struct agent o = { .host_pid = true };
 	int rc;
 
 	while (*first != NULL)

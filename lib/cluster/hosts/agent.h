@@ -24,7 +24,7 @@ struct agent {
 	/* Services whose volumes and network are shared. NULL means no
 	 * volumes and the host network. */
 	const char *volumes_of, *network_of;
-	_Bool host_pid;                 /* share the host's PID namespace */
+	bool host_pid;                  /* share the host's PID namespace */
 };
 
 /* Run a program to completion and append its standard output to `output`,

@@ -34,21 +34,21 @@ int agent_cipher_open(struct agent_cipher *c, struct err *e)
 	return 0;
 }
 
-static _Bool derive_secret(EVP_PKEY *own, const char *peer_key,
-                           unsigned char out[SECRET_BYTES])
+static bool derive_secret(EVP_PKEY *own, const char *peer_key,
+                          unsigned char out[SECRET_BYTES])
 {
 	unsigned char point[AGENT_CIPHER_POINT];
 	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(own, NULL);
 	EVP_PKEY *peer = EVP_PKEY_new();
 	size_t len = SECRET_BYTES;
-	_Bool ok = ctx != NULL && peer != NULL &&
-	           digest_unhex(peer_key, point, sizeof(point)) &&
-	           EVP_PKEY_copy_parameters(peer, own) == 1 &&
-	           EVP_PKEY_set1_encoded_public_key(peer, point,
-	                                            sizeof(point)) == 1 &&
-	           EVP_PKEY_derive_init(ctx) == 1 &&
-	           EVP_PKEY_derive_set_peer(ctx, peer) == 1 &&
-	           EVP_PKEY_derive(ctx, out, &len) == 1 && len == SECRET_BYTES;
+	bool ok = ctx != NULL && peer != NULL &&
+	          digest_unhex(peer_key, point, sizeof(point)) &&
+	          EVP_PKEY_copy_parameters(peer, own) == 1 &&
+	          EVP_PKEY_set1_encoded_public_key(peer, point,
+	                                           sizeof(point)) == 1 &&
+	          EVP_PKEY_derive_init(ctx) == 1 &&
+	          EVP_PKEY_derive_set_peer(ctx, peer) == 1 &&
+	          EVP_PKEY_derive(ctx, out, &len) == 1 && len == SECRET_BYTES;
 
 	EVP_PKEY_CTX_free(ctx);
 	EVP_PKEY_free(peer);
@@ -94,7 +94,7 @@ int agent_cipher_agree(struct agent_cipher *c, const char *peer_key,
 }
 
 /* In counter mode, encryption and decryption are the same operation. */
-static _Bool transform(EVP_CIPHER_CTX *stream, void *data, size_t len)
+static bool transform(EVP_CIPHER_CTX *stream, void *data, size_t len)
 {
 	int n = 0;
 

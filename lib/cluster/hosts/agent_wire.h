@@ -9,6 +9,8 @@
 #ifndef HOSTS_AGENT_WIRE_H
 #define HOSTS_AGENT_WIRE_H
 
+#include <stdbool.h>
+
 #define AGENT_WIRE_GREETING "lifeboat-serve "
 
 enum { AGENT_WIRE_HEADER = 5, AGENT_WIRE_MAX = 128 << 10 };
@@ -37,7 +39,7 @@ enum agent_wire_type {
 
 /* Files and output can contain secrets; see agent_cipher.h.  Arguments never
  * do, and stay readable so that sudo's log still shows what was run. */
-static inline _Bool agent_wire_is_encrypted(int type)
+static inline bool agent_wire_is_encrypted(int type)
 {
 	return type == AGENT_WIRE_FILES || type == AGENT_WIRE_FILE ||
 	       type == AGENT_WIRE_STDOUT || type == AGENT_WIRE_STDERR;

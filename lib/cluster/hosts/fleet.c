@@ -71,7 +71,7 @@ void fleet_forget_look(struct fleet_host *h)
 {
 	json_free(h->look);
 	h->look = NULL;
-	h->look_is_stale = 0;
+	h->look_is_stale = false;
 }
 
 void fleet_close(struct fleet *f)
@@ -100,7 +100,7 @@ struct step_queue {
 	size_t next, failed;
 };
 
-static _Bool is_ready(const struct fleet_host *h, unsigned roles)
+static bool is_ready(const struct fleet_host *h, unsigned roles)
 {
 	return h->up && h->err.kind == ERR_NONE &&
 	       (h->node->roles & roles) != 0;

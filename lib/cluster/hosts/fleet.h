@@ -38,24 +38,24 @@ struct fleet_host {
 	const struct agent_bundle *bundle;      /* see fleet_options */
 	char dir[96];                   /* directory of its sockets */
 	char run_id[16];                /* random; unique to this run */
-	_Bool exclusive;                /* the run takes the cluster lock */
-	_Bool probe_failed;             /* see transport_choice_confirm() */
+	bool exclusive;                 /* the run takes the cluster lock */
+	bool probe_failed;              /* see transport_choice_confirm() */
 	enum engine_id engine;          /* kubeadm, if the host may have kubeadm
 	                                 * components */
 	struct json *look;              /* cached by kubeadm_host_look() */
-	_Bool look_is_stale;            /* it has outdated component states */
+	bool look_is_stale;             /* it has outdated component states */
 	char architecture[32];          /* as in `uname -m`; "": unknown */
-	_Bool up;
+	bool up;
 	struct err err;                 /* why it is down or a step failed */
 };
 
 struct fleet_options {
 	unsigned roles;                 /* connect only to these; 0: all */
-	_Bool accept_new;               /* accept unknown SSH host keys */
-	_Bool changes;                  /* take the cluster lock */
+	bool accept_new;                /* accept unknown SSH host keys */
+	bool changes;                   /* take the cluster lock */
 	/* The cluster is being removed, so locking a minority of the hosts is
 	 * enough. */
-	_Bool removes;
+	bool removes;
 	enum engine_id engine;          /* of the nodes; see fleet_host */
 	const volatile sig_atomic_t *stop;
 	/* For hosts without Docker, where every operation needs the agent.  It

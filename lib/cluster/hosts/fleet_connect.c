@@ -28,15 +28,15 @@ struct queue {
 	const struct fleet *f;
 	struct connection *all;
 	size_t at_once;
-	_Bool progressed;                     /* since the last poll */
+	bool progressed;                      /* since the last poll */
 };
 
-static void finish(struct queue *q, struct connection *g, _Bool up)
+static void finish(struct queue *q, struct connection *g, bool up)
 {
 	g->host->up = up;
 	g->phase = DONE;
 	ssh_config_clear(&g->login);
-	q->progressed = 1;
+	q->progressed = true;
 }
 
 static void begin(struct queue *q, struct connection *g)
@@ -45,15 +45,15 @@ static void begin(struct queue *q, struct connection *g)
 
 	g->phase = LOGGING_IN;
 	g->tries++;
-	q->progressed = 1;
+	q->progressed = true;
 	if (g->tries == 1 && ssh_config_build(&g->login, q->f->c, h->node,
 	                                      h->dir, &h->err) < 0) {
-		finish(q, g, 0);
+		finish(q, g, false);
 		return;
 	}
 	g->login.options.accept_new = q->f->options.accept_new;
 	if (ssh_start(&h->ssh, &g->login.options, &h->err) < 0)
-		finish(q, g, 0);
+		finish(q, g, false);
 }
 
 /* The user's SSH configuration may name a jump host that we cannot see, so use
@@ -66,7 +66,7 @@ static void try_again(struct queue *q, struct connection *g)
 	g->not_before_ms = clock_monotonic_ms() +
 	                   ((int64_t)FIRST_PAUSE_MS << (g->tries - 1));
 	g->phase = QUEUED;
-	q->progressed = 1;
+	q->progressed = true;
 }
 
 static void poll_login(struct queue *q, struct connection *g)
@@ -82,7 +82,7 @@ static void poll_login(struct queue *q, struct connection *g)
 
 /* Poll the pending logins and start queued ones in the free slots. Returns
  * false when all are done. */
-static _Bool advance(struct queue *q)
+static bool advance(struct queue *q)
 {
 	int64_t now_ms = clock_monotonic_ms();
 	size_t busy = 0, left = 0;
@@ -106,7 +106,7 @@ static _Bool advance(struct queue *q)
 }
 
 /* Abort the pending logins and, with `all`, the queued ones too. */
-static void give_up(struct queue *q, _Bool all)
+static void give_up(struct queue *q, bool all)
 {
 	for (size_t i = 0; i < q->f->count; i++) {
 		struct connection *g = &q->all[i];
@@ -117,7 +117,7 @@ static void give_up(struct queue *q, _Bool all)
 		       : err_set(&g->host->err, ERR_REMOTE,
 		                 "%s: SSH login timed out",
 		                 g->host->node->address));
-		finish(q, g, 0);
+		finish(q, g, false);
 	}
 }
 
@@ -128,14 +128,14 @@ static void run(struct queue *q)
 
 	while (advance(q)) {
 		if (stop != NULL && *stop != 0) {
-			give_up(q, 1);
+			give_up(q, true);
 			return;
 		}
 		if (q->progressed)
 			w = wait_begin(WAIT_SSH);
-		q->progressed = 0;
+		q->progressed = false;
 		if (!wait_more(&w))
-			give_up(q, 0);
+			give_up(q, false);
 	}
 }
 

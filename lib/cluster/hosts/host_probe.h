@@ -6,9 +6,9 @@
 #include "cluster/hosts/fleet.h"
 
 struct host_probe {
-	_Bool has_docker;               /* installed, but maybe not running */
-	_Bool has_services;             /* Lifeboat's, outside of Docker */
-	_Bool is_root;                  /* the login user */
+	bool has_docker;                /* installed, but maybe not running */
+	bool has_services;              /* Lifeboat's, outside of Docker */
+	bool is_root;                   /* the login user */
 	char architecture[32];          /* as in `uname -m` */
 	int64_t now_ns;                 /* 0 if `date` is not that precise */
 };

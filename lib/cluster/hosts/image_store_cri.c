@@ -20,7 +20,7 @@ static int call(struct fleet_host *h, const char *verb, const char *image,
 	};
 
 	o.args = args;
-	o.host_pid = 1;
+	o.host_pid = true;
 	return agent_run(h, &o, output, e);
 }
 

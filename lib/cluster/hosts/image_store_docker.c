@@ -48,7 +48,7 @@ static int registry_auth_header(const struct config *c, const char *image,
 	jsonout_end(&j);
 	rc = buf_check(&json, e);
 	if (rc == 0) {
-		base64_encode(out, json.data, json.len, 1);
+		base64_encode(out, json.data, json.len, true);
 		rc = buf_check(out, e);
 	}
 	file_wipe(&json);

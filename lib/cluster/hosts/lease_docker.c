@@ -29,8 +29,8 @@ static int create(struct fleet_host *h, const char *name,
 	char holder[TRANSPORT_HOLDER];
 	const struct container_spec spec = {
 		.image = DESIRED_OWN_IMAGE, .entrypoint = program,
-		.network = "none", .log_driver = "none", .has_stdin = 1,
-		.removes_itself = 1,
+		.network = "none", .log_driver = "none", .has_stdin = true,
+		.removes_itself = true,
 		.labels = {
 			{ HOLDER_LABEL, holder },
 			{ RUN_LABEL, h->run_id },
@@ -130,7 +130,7 @@ int lease_docker_read_lock(struct fleet_host *h, struct transport_lock *out,
 		(void)snprintf(out->holder, sizeof(out->holder), "%s", holder);
 	(void)snprintf(out->id, sizeof(out->id), "%s",
 	               id != NULL ? id : LOCK_NAME);
-	out->exists = 1;
+	out->exists = true;
 	out->is_this_run = run_id != NULL && strcmp(run_id, h->run_id) == 0;
 	out->idle = json_is_text(j, "State.Status", "created") ||
 	            json_is_text(j, "State.Status", "exited") ||

@@ -19,17 +19,17 @@
  * releases ran drills without a lease, and one of those may take hours. */
 enum { IDLE_MAX_S = 600, UNLEASED_DRILL_MAX_S = 6 * 3600 };
 
-static _Bool lease_exists(const struct json *all, const char *lease)
+static bool lease_exists(const struct json *all, const char *lease)
 {
 	for (size_t i = 0; i < json_count(all); i++)
 		if (strcmp(container_name(json_item(all, i)), lease) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Check whether `name` is the helper container of a run that took the cluster
  * lock. Older releases used HELPER_NAME without a suffix. */
-static _Bool is_lock_holders(const char *name)
+static bool is_lock_holders(const char *name)
 {
 	return strcmp(name, HELPER_NAME) == 0 ||
 	       str_has_prefix(name, HELPER_EXCLUSIVE);
@@ -68,13 +68,13 @@ static int read_age_s(struct fleet_host *h, const struct json *container,
 }
 
 static int is_orphan(struct fleet_host *h, const struct json *all,
-                     const struct json *container, _Bool *out, struct err *e)
+                     const struct json *container, bool *out, struct err *e)
 {
 	const char *lease = json_text(json_member(
 		json_member(container, "Labels"), LEASE_LABEL));
 	int64_t limit_s = max_age_s(container), age_s = 0;
 
-	*out = 0;
+	*out = false;
 	if (lease != NULL) {
 		*out = !lease_exists(all, lease);
 	} else if (is_lock_holders(container_name(container))) {
@@ -92,7 +92,7 @@ static int remove_if_orphan(struct fleet_host *h, const struct json *all,
                             const struct json *container, struct err *e)
 {
 	const char *id = json_text(json_member(container, "Id"));
-	_Bool orphan = 0;
+	bool orphan = false;
 
 	if (is_orphan(h, all, container, &orphan, e) < 0 ||
 	    (orphan && id != NULL && docker_remove(docker_of(h), id, e) < 0))
@@ -101,7 +101,7 @@ static int remove_if_orphan(struct fleet_host *h, const struct json *all,
 	return 0;
 }
 
-static _Bool may_change_host(const struct json *container)
+static bool may_change_host(const struct json *container)
 {
 	return is_lock_holders(container_name(container)) &&
 	       (json_is_text(container, "State", "running") ||

@@ -6,8 +6,8 @@
 #include "cluster/config/diag.h"
 
 struct reporter {
-	_Bool json;
-	_Bool quiet;                    /* in text mode, show only warnings */
+	bool json;
+	bool quiet;                     /* in text mode, show only warnings */
 };
 
 /* All functions are thread-safe. */

@@ -15,7 +15,7 @@ struct fleet_host;
 enum { SERVICE_LOG_COMMAND = 80 };
 
 struct service_state {
-	_Bool running, out_of_memory;
+	bool running, out_of_memory;
 	int64_t exit_code;
 	uint64_t restarts;
 };
@@ -34,7 +34,7 @@ static inline void service_names_clear(struct service_names *n)
 }
 
 struct service_manager {
-	MUST_USE int (*has)(struct fleet_host *h, const char *name, _Bool *out,
+	MUST_USE int (*has)(struct fleet_host *h, const char *name, bool *out,
 	                    struct err *e);
 	MUST_USE int (*list)(struct fleet_host *h, struct service_names *out,
 	                     struct err *e);
@@ -45,14 +45,14 @@ struct service_manager {
 	                      struct service_state *out, struct err *e);
 	/* Append the last lines of its output, and optionally of its errors. */
 	MUST_USE int (*logs)(struct fleet_host *h, const char *name,
-	                     _Bool with_stderr, unsigned lines, struct buf *out,
+	                     bool with_stderr, unsigned lines, struct buf *out,
 	                     struct err *e);
 	/* Get the parent cgroup of new services, or "" for the default. */
 	MUST_USE int (*cgroup)(struct fleet_host *h, const char **out,
 	                       struct err *e);
 	/* Check whether the kubelet would run this service as a static pod.
 	 * NULL if that is never so. */
-	_Bool (*is_pod)(const struct desired_container *want);
+	bool (*is_pod)(const struct desired_container *want);
 	/* For messages: get the command that shows a service's log. */
 	void (*log_command)(const char *name, char out[SERVICE_LOG_COMMAND]);
 
@@ -69,7 +69,7 @@ struct service_manager {
 	                                 const char *volume, struct err *e);
 	/* An enabled service starts at boot and whenever it exits. */
 	MUST_USE int (*enable)(struct fleet_host *h, const char *name,
-	                       _Bool enabled, struct err *e);
+	                       bool enabled, struct err *e);
 	/* start() and stop() succeed if the service is already in that state.
 	 * stop() kills it if it has not exited after `grace_s`. */
 	MUST_USE int (*start)(struct fleet_host *h, const char *name,

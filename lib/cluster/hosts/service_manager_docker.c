@@ -12,7 +12,7 @@ enum { TEMPORARY_SHARES = 128 };
 
 /* ---- queries ---- */
 
-static int has(struct fleet_host *h, const char *name, _Bool *out,
+static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
 	return docker_has(docker_of(h), name, out, e);
@@ -66,7 +66,7 @@ static int read_state(struct fleet_host *h, const char *name,
 	struct json *j = NULL;
 	int rc = docker_inspect(docker_of(h), name, &j, e);
 
-	*out = (struct service_state){ .running = 1 };
+	*out = (struct service_state){ .running = true };
 	if (rc == 0 &&
 	    (json_get_bool(j, "State.Running", &out->running, e) < 0 ||
 	     json_opt_i64(j, "State.ExitCode", &out->exit_code, e) < 0 ||
@@ -77,7 +77,7 @@ static int read_state(struct fleet_host *h, const char *name,
 	return rc;
 }
 
-static int logs(struct fleet_host *h, const char *name, _Bool with_stderr,
+static int logs(struct fleet_host *h, const char *name, bool with_stderr,
                 unsigned lines, struct buf *out, struct err *e)
 {
 	unsigned which = DOCKER_STDOUT | (with_stderr ? DOCKER_STDERR : 0);
@@ -147,7 +147,7 @@ static int post(struct fleet_host *h, const char *name, const char *action,
 	                       e);
 }
 
-static int enable(struct fleet_host *h, const char *name, _Bool enabled,
+static int enable(struct fleet_host *h, const char *name, bool enabled,
                   struct err *e)
 {
 	struct buf body = BUF_INIT(BUF_MAX_LINE);

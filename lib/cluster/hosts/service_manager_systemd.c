@@ -24,7 +24,7 @@ static int call(struct fleet_host *h, struct request r, struct json **out,
 		r.first, r.second, NULL,
 	};
 	const struct agent o = {
-		.args = args, .files = r.files, .host_pid = 1,
+		.args = args, .files = r.files, .host_pid = true,
 	};
 
 	return out != NULL ? agent_ask(h, &o, out, e)
@@ -63,7 +63,7 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 	return strvec_check(&out->managed, e);
 }
 
-static int has(struct fleet_host *h, const char *name, _Bool *out,
+static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
 	struct service_names names = { .all = STRVEC_INIT };
@@ -96,7 +96,7 @@ static int parse_report(const struct json *j, const char *name,
 	    json_get_object(j, "spec", &stored, e) < 0)
 		return -1;
 	r->status.running = r->state.running;
-	json_print(stored, &spec, 0);
+	json_print(stored, &spec, false);
 	rc = service_spec_parse(&r->spec, name, &spec, e);
 	buf_close(&spec);
 	return rc;
@@ -140,7 +140,7 @@ static int read_state(struct fleet_host *h, const char *name,
 	return rc;
 }
 
-static int logs(struct fleet_host *h, const char *name, _Bool with_stderr,
+static int logs(struct fleet_host *h, const char *name, bool with_stderr,
                 unsigned lines, struct buf *out, struct err *e)
 {
 	char count[16];
@@ -162,7 +162,7 @@ static int cgroup(struct fleet_host *h, const char **out, struct err *e)
 	return 0;
 }
 
-static _Bool is_pod(const struct desired_container *want)
+static bool is_pod(const struct desired_container *want)
 {
 	return service_spec_kind_of(want) == SERVICE_SPEC_POD;
 }
@@ -233,8 +233,8 @@ static int create_temporary(struct fleet_host *h, const char *name,
 	struct service_spec s = {
 		.kind = SERVICE_SPEC_TEMPORARY, .digest = "", .image_id = "",
 		.c = {
-			.name = name, .volume = volume, .low_priority = 1,
-			.confined = 1,
+			.name = name, .volume = volume, .low_priority = true,
+			.confined = true,
 		},
 	};
 	int rc;
@@ -250,7 +250,7 @@ static int create_temporary(struct fleet_host *h, const char *name,
 	return rc;
 }
 
-static int enable(struct fleet_host *h, const char *name, _Bool enabled,
+static int enable(struct fleet_host *h, const char *name, bool enabled,
                   struct err *e)
 {
 	return change(h, enabled ? "enable" : "disable", name, NULL, e);

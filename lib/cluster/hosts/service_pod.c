@@ -71,7 +71,7 @@ int service_pod_print(const struct service_spec *s, struct buf *out,
 	jsonout_str(&o, "namespace", "kube-system");
 	jsonout_end(&o);
 	jsonout_object(&o, "spec");
-	jsonout_bool(&o, "hostNetwork", 1);
+	jsonout_bool(&o, "hostNetwork", true);
 	jsonout_str(&o, "priorityClassName", "system-node-critical");
 	jsonout_u64(&o, "priority", NODE_CRITICAL);
 	jsonout_u64(&o, "terminationGracePeriodSeconds", GRACE_S);

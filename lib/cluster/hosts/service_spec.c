@@ -32,14 +32,14 @@ enum service_spec_kind service_spec_kind_of(const struct desired_container *c)
 	return SERVICE_SPEC_DAEMON;
 }
 
-static _Bool is_supported(const struct service_spec *s)
+static bool is_supported(const struct service_spec *s)
 {
 	const struct desired_container *c = &s->c;
-	_Bool mounts = c->binds.count > 0 || c->volumes_from != NULL;
+	bool mounts = c->binds.count > 0 || c->volumes_from != NULL;
 
 	if (c->user[0] != '\0' || c->entrypoint.count == 0 ||
 	    (c->env.count > 0 && s->kind != SERVICE_SPEC_POD))
-		return 0;
+		return false;
 	switch (s->kind) {
 	case SERVICE_SPEC_DAEMON:
 		return c->host_network;
@@ -92,8 +92,8 @@ int service_spec_host_path(const struct service_spec *s, const char *prefix,
                            const char *path, char out[PATH_MAX], struct err *e)
 {
 	const char *volume = s->c.volume;
-	_Bool private = s->kind == SERVICE_SPEC_TEMPORARY &&
-	                below(path, volume, strlen(volume)) != NULL;
+	bool private = s->kind == SERVICE_SPEC_TEMPORARY &&
+	               below(path, volume, strlen(volume)) != NULL;
 
 	if (s->kind == SERVICE_SPEC_POD)
 		return err_set(e, ERR_MISSING, "the static pod %s does not "
@@ -215,7 +215,7 @@ void service_spec_clear(struct service_spec *s)
 /* ---- the form that drift detection reads ---- */
 
 static void print_host_config(struct jsonout *o, const struct service_spec *s,
-                              _Bool enabled)
+                              bool enabled)
 {
 	jsonout_object(o, "HostConfig");
 	json_strvec_put(o, "Binds", &s->c.binds);

@@ -64,8 +64,8 @@ void service_spec_clear(struct service_spec *s);
 
 /* What the host reports about a service besides its definition. */
 struct service_spec_status {
-	_Bool running, enabled;
-	_Bool edited;                   /* its unit or manifest differs */
+	bool running, enabled;
+	bool edited;                    /* its unit or manifest differs */
 };
 
 /* Add the service to `out` as the container that it stands for.  An edited

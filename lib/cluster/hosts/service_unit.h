@@ -10,7 +10,7 @@ extern const char service_unit_properties[];
 
 struct service_unit_state {
 	struct service_state is;
-	_Bool enabled;
+	bool enabled;
 	long pid;                       /* of the main process, or 0 */
 };
 

@@ -142,7 +142,7 @@ int ssh_poll(struct ssh *s, struct err *e)
 		return -1;
 	}
 	if (s->ready || access(s->last, F_OK) == 0) {
-		s->ready = 1;
+		s->ready = true;
 		return 1;
 	}
 	return 0;
@@ -178,10 +178,10 @@ int ssh_forward(const struct ssh *s, const char *dir, size_t i,
 	return rc;
 }
 
-_Bool ssh_refused(const struct ssh *s, struct err *e)
+bool ssh_refused(const struct ssh *s, struct err *e)
 {
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	_Bool found;
+	bool found;
 
 	proc_output(&s->proc, &output);
 	found = output.data != NULL &&
@@ -193,5 +193,5 @@ _Bool ssh_refused(const struct ssh *s, struct err *e)
 void ssh_close(struct ssh *s)
 {
 	proc_stop(&s->proc);
-	s->ready = 0;
+	s->ready = false;
 }

@@ -21,7 +21,7 @@ struct ssh_login {
 struct ssh_options {
 	struct ssh_login to;
 	const struct ssh_login *jump;   /* jump host, or NULL */
-	_Bool accept_new;               /* accept an unknown host key */
+	bool accept_new;                /* accept an unknown host key */
 	/* Socket i in the private directory `dir` forwards to target i, which
 	 * is a socket path or "host:port" as seen from the host. */
 	const char *dir;
@@ -33,9 +33,9 @@ struct ssh {
 	struct proc proc;
 	char address[256], user[64];
 	char last[108];                 /* the socket that is created last */
-	_Bool ready;
-	_Bool turned_away;              /* sshd was busy; a retry may work */
-	_Bool unreachable;              /* nothing responded to the login */
+	bool ready;
+	bool turned_away;               /* sshd was busy; a retry may work */
+	bool unreachable;               /* nothing responded to the login */
 };
 #define SSH_INIT { .proc = PROC_INIT }
 
@@ -50,7 +50,7 @@ int ssh_forward(const struct ssh *s, const char *dir, size_t i,
                 const char *target, struct err *e) MUST_USE;
 /* Check whether sshd refused a forwarded connection, and put its reason in
  * `e`. */
-_Bool ssh_refused(const struct ssh *s, struct err *e);
+bool ssh_refused(const struct ssh *s, struct err *e);
 /* The path of socket number `i` in `dir`. */
 void ssh_socket(const char *dir, size_t i, char out[108]);
 /* The path of the socket through which commands use the connection. */

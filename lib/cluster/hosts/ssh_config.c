@@ -43,7 +43,7 @@ static const char *keep_text(struct ssh_config *l, const char *text,
 /* Store the path of a file, expanding "~/". A file that cluster.yml names must
  * exist. RKE's default key need not, because ssh has its own defaults. */
 static const char *keep_path(struct ssh_config *l, const char *path,
-                             _Bool named, const char *what, struct err *e)
+                             bool named, const char *what, struct err *e)
 {
 	const char *home = getenv("HOME");
 	char full[BUF_MAX_LINE];
@@ -70,7 +70,7 @@ static int find_keys(struct ssh_config *l, const struct config *c,
 	const char *path = text_at(own, "ssh_key_path");
 	const char *cert = text_at(own, "ssh_cert");
 	const char *cert_path = text_at(own, "ssh_cert_path");
-	_Bool named = path != NULL || text_at(root, "ssh_key_path") != NULL;
+	bool named = path != NULL || text_at(root, "ssh_key_path") != NULL;
 
 	if (path == NULL)
 		path = config_text(c, "ssh_key_path");
@@ -82,11 +82,12 @@ static int find_keys(struct ssh_config *l, const struct config *c,
 	if (e->kind == ERR_NONE && cert != NULL)
 		to->cert_file = keep_text(l, cert, e);
 	else if (e->kind == ERR_NONE && cert_path != NULL)
-		to->cert_file = keep_path(l, cert_path, 1, "ssh_cert_path", e);
+		to->cert_file = keep_path(l, cert_path, true, "ssh_cert_path",
+		                          e);
 	return e->kind == ERR_NONE ? 0 : -1;
 }
 
-_Bool ssh_config_has_docker_socket(const struct config_node *n)
+bool ssh_config_has_docker_socket(const struct config_node *n)
 {
 	const char *path = text_at(n->at, "docker_socket");
 

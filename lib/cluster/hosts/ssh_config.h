@@ -27,6 +27,6 @@ int ssh_config_build(struct ssh_config *l, const struct config *c,
                      struct err *e) MUST_USE;
 void ssh_config_clear(struct ssh_config *l);
 /* Does the node name a Docker socket other than the default? */
-_Bool ssh_config_has_docker_socket(const struct config_node *n);
+bool ssh_config_has_docker_socket(const struct config_node *n);
 
 #endif

@@ -15,7 +15,7 @@
 
 enum { STOP_POLL_MS = 100, SKIPPED_MAX = 1 << 20, SSH_FAILED = 255 };
 
-_Bool ssh_exec_is_available(const struct fleet_host *h)
+bool ssh_exec_is_available(const struct fleet_host *h)
 {
 	char control[108];
 
@@ -57,8 +57,8 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
 	return rc;
 }
 
-_Bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
-                     enum wait_limit limit)
+bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
+                    enum wait_limit limit)
 {
 	x->h = h;
 	x->limit = limit;
@@ -105,7 +105,7 @@ int ssh_exec_write(struct ssh_exec *x, const void *data, size_t len,
 			len -= (size_t)n;
 			wait_renew(&x->deadline, x->limit);
 		} else if (errno == EPIPE || errno == ECONNRESET) {
-			x->input_closed = 1;
+			x->input_closed = true;
 		} else if (errno != EAGAIN && errno != EINTR) {
 			return err_sys(e, "cannot write to ssh");
 		}
@@ -117,7 +117,7 @@ void ssh_exec_end_input(struct ssh_exec *x)
 {
 	/* This fails only if ssh has already closed its end. */
 	(void)shutdown(x->fd, SHUT_WR);
-	x->input_closed = 1;
+	x->input_closed = true;
 }
 
 /* Explains why a command on a host failed to start, and suggests remedies. */
@@ -245,7 +245,7 @@ int ssh_exec_expect(struct ssh_exec *x, const char *marker, char *out,
 	return found != NULL ? 0 : -1;
 }
 
-static _Bool drain(int fd)
+static bool drain(int fd)
 {
 	const struct wait w = wait_begin_ms(wait_ms(WAIT_END));
 	struct pollfd p = { .fd = fd, .events = POLLIN };
@@ -255,14 +255,14 @@ static _Bool drain(int fd)
 		wait_report("ssh to exit", w.since_ms);
 		if (poll(&p, 1, STOP_POLL_MS) > 0 &&
 		    read(fd, ignored, sizeof(ignored)) <= 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool ssh_exec_close(struct ssh_exec *x)
+bool ssh_exec_close(struct ssh_exec *x)
 {
-	_Bool exited = 1;
+	bool exited = true;
 
 	if (x->fd >= 0) {
 		ssh_exec_end_input(x);

@@ -15,12 +15,12 @@ struct ssh_exec {
 	int fd;                         /* its standard input and output */
 	enum wait_limit limit;
 	struct wait deadline;           /* renewed by each write */
-	_Bool input_closed;             /* the command reads no more */
+	bool input_closed;              /* the command reads no more */
 };
 #define SSH_EXEC_INIT { .proc = PROC_INIT, .fd = -1 }
 
 /* Can the connection to this host run commands? */
-_Bool ssh_exec_is_available(const struct fleet_host *h);
+bool ssh_exec_is_available(const struct fleet_host *h);
 /* Start the command `words`, a NULL-terminated list.  The words are visible to
  * the host's users, and pass through the login shell in quotes.  Call
  * ssh_exec_close() even on failure. */
@@ -29,8 +29,8 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
                    struct err *e) MUST_USE;
 /* Use a running command for another task, with a new time limit.  Returns false
  * if it has exited. */
-_Bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
-                     enum wait_limit limit);
+bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
+                    enum wait_limit limit);
 /* If the command has exited, this sets x->input_closed and discards the data,
  * so that the caller can read the reason. */
 int ssh_exec_write(struct ssh_exec *x, const void *data, size_t len,
@@ -46,6 +46,6 @@ int ssh_exec_expect(struct ssh_exec *x, const char *marker, char *out,
                     size_t size, struct err *e) MUST_USE;
 /* Close the command's input and wait for it to exit, for at most WAIT_END, even
  * after a stop signal.  Returns false if it may still be running. */
-_Bool ssh_exec_close(struct ssh_exec *x);
+bool ssh_exec_close(struct ssh_exec *x);
 
 #endif

@@ -154,7 +154,7 @@ static int read_frame(struct channel *x, int *out_type, size_t *out_len,
 }
 
 static int read_response(struct channel *x, const struct sudo_call *c,
-                         _Bool *out_exited, struct err *e)
+                         bool *out_exited, struct err *e)
 {
 	const struct stream_sink *out = c->output;
 	const char *piece = x->piece;
@@ -164,7 +164,7 @@ static int read_response(struct channel *x, const struct sudo_call *c,
 
 	while (read_frame(x, &type, &len, e) == 0) {
 		if (type == AGENT_WIRE_EXIT && len == 1) {
-			*out_exited = 1;
+			*out_exited = true;
 			if (piece[0] == 0 && !c->background)
 				return 0;
 			return agent_failed(x->exec->h, (unsigned char)piece[0],
@@ -201,7 +201,7 @@ static int read_greeting(struct channel *x, struct err *e)
 }
 
 int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
-                  _Bool *out_exited, struct err *e)
+                  bool *out_exited, struct err *e)
 {
 	struct channel channel = {
 		.exec = x, .cipher = AGENT_CIPHER_INIT,
@@ -209,7 +209,7 @@ int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
 	};
 	int rc = -1;
 
-	*out_exited = 0;
+	*out_exited = false;
 	if (channel.piece == NULL)
 		return err_nomem(e);
 	if (read_greeting(&channel, e) == 0 &&

@@ -8,17 +8,17 @@
 
 struct sudo_call {
 	const struct agent *agent;
-	_Bool exclusive;                /* see AGENT_WIRE_EXCLUSIVE */
+	bool exclusive;                 /* see AGENT_WIRE_EXCLUSIVE */
 	const struct stream_sink *output;       /* or NULL */
 	/* Return as soon as the program prints something, and leave it running
 	 * until `x` is closed. */
-	_Bool background;
+	bool background;
 };
 
 /* Send the request to the server that was started in `x`, and read the
  * response.  Errors are as for agent_run().  *out_exited is set if the program
  * has exited, with any code, and the server awaits the next call. */
 int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
-                  _Bool *out_exited, struct err *e) MUST_USE;
+                  bool *out_exited, struct err *e) MUST_USE;
 
 #endif

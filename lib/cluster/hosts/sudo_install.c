@@ -71,7 +71,7 @@ static int converse(struct ssh_exec *x, const struct agent_bundle *b,
 }
 
 static int install(struct fleet_host *h, const struct agent_bundle *b,
-                   _Bool activate, struct err *e)
+                   bool activate, struct err *e)
 {
 	struct sudo_link *l = sudo_link_of(h);
 	struct strvec words = STRVEC_INIT;
@@ -117,7 +117,7 @@ static int open_private_home(struct fleet_host *h, struct err *e)
 	                       e);
 }
 
-int sudo_install_bundle(struct fleet_host *h, _Bool activate, struct err *e)
+int sudo_install_bundle(struct fleet_host *h, bool activate, struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
 	const char *foreign = agent_bundle_foreign(l->host.architecture);

@@ -22,7 +22,7 @@ static int hold(struct fleet_host *h, const char *const *args,
                 struct ssh_exec *held, struct err *e)
 {
 	const struct agent o = { .args = args };
-	const struct sudo_call c = { .agent = &o, .background = 1 };
+	const struct sudo_call c = { .agent = &o, .background = true };
 
 	return transport_sudo_call(h, &c, held, e);
 }

@@ -29,8 +29,8 @@ struct transport_facts {
 enum { TRANSPORT_LOCK_ID = 65, TRANSPORT_HOLDER = 200 };
 
 struct transport_lock {
-	_Bool exists, is_this_run;
-	_Bool idle;                     /* not yet or no longer held */
+	bool exists, is_this_run;
+	bool idle;                      /* not yet or no longer held */
 	char id[TRANSPORT_LOCK_ID];     /* differs each time it is taken */
 	char holder[TRANSPORT_HOLDER];  /* for messages */
 };

@@ -35,7 +35,7 @@ static int refuse_rke(const struct fleet_host *h, struct err *e)
 
 /* Docker needs no shell, so the user may not have one.  A failed probe
  * therefore leaves the result to Docker. */
-static _Bool probe(const struct fleet_host *h, struct host_probe *out)
+static bool probe(const struct fleet_host *h, struct host_probe *out)
 {
 	struct err ignored = ERR_INIT;
 
@@ -61,7 +61,7 @@ static int open_unmanaged(struct fleet_host *h, struct err *e)
 static int open_balancer(struct fleet_host *h, struct err *e)
 {
 	struct host_probe host;
-	_Bool has_docker, is_unit = 0;
+	bool has_docker, is_unit = false;
 
 	if (!probe(h, &host))
 		return h->transport->open(h, e);
@@ -84,9 +84,9 @@ static int open_balancer(struct fleet_host *h, struct err *e)
 
 int transport_choice_open(struct fleet_host *h, struct err *e)
 {
-	const _Bool allows_sudo = !engine_traits(h->engine)->needs_docker;
-	struct host_probe host = { .has_docker = 1 };
-	_Bool known;
+	const bool allows_sudo = !engine_traits(h->engine)->needs_docker;
+	struct host_probe host = { .has_docker = true };
+	bool known;
 
 	if (h->config->unmanaged)
 		return open_unmanaged(h, e);

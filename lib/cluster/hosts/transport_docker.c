@@ -81,15 +81,15 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 
 /* ---- sending the bundle ---- */
 
-static _Bool has_image(struct fleet_host *h, const struct agent_bundle *o)
+static bool has_image(struct fleet_host *h, const struct agent_bundle *o)
 {
 	struct err ignored = ERR_INIT;
 	struct json *j = NULL;
 	const char *label;
-	_Bool same;
+	bool same;
 
 	if (docker_image_find(docker_of(h), o->name, &j, &ignored) < 0)
-		return 0;
+		return false;
 	label = json_text(json_member(json_find(j, "Config.Labels"),
 	                              "lifeboat.digest"));
 	same = label != NULL && strcmp(label, o->digest) == 0;
@@ -152,7 +152,7 @@ static int create(struct fleet_host *h, const struct agent *o,
 		.host_pid = o->host_pid,
 		/* SELinux or missing capabilities would block the program's
 		 * access to the host. */
-		.privileged = 1,
+		.privileged = true,
 		/* Its output is read by docker_logs(). */
 		.log_driver = "json-file",
 		/* Docker must remove a background program's container, because

@@ -96,7 +96,7 @@ void transport_sudo_open_docker(const struct fleet_host *h)
 }
 
 /* Check whether this run may change a host on which Lifeboat is installed. */
-static _Bool manages_host(const struct fleet_host *h)
+static bool manages_host(const struct fleet_host *h)
 {
 	return h->exclusive && !h->config->unmanaged;
 }
@@ -157,7 +157,7 @@ static int install(struct fleet_host *h, const struct agent_bundle *bundle,
 	if (strcmp(bundle->name, h->bundle->name) != 0)
 		return err_set(e, ERR_REFUSED, "%s: the image %s requires "
 		               "Docker", h->node->address, bundle->name);
-	return sudo_install_bundle(h, 0, e);
+	return sudo_install_bundle(h, false, e);
 }
 
 /* ---- running programs ---- */
@@ -184,14 +184,14 @@ int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
                         struct ssh_exec *held, struct err *e)
 {
 	struct ssh_exec own = SSH_EXEC_INIT, *x = held != NULL ? held : &own;
-	_Bool exited = 0;
+	bool exited = false;
 	int rc;
 
 	if (c->agent->image != NULL)
 		return err_set(e, ERR_REFUSED, "%s: running the image %s "
 		               "requires Docker", h->node->address,
 		               c->agent->image);
-	if (sudo_install_bundle(h, 0, e) < 0)
+	if (sudo_install_bundle(h, false, e) < 0)
 		return -1;
 	rc = open_agent(x, h, agent_time_limit(c->agent), e);
 	if (rc == 0)
@@ -267,7 +267,7 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 
 static int start(struct fleet_host *h, const struct agent *o, struct err *e)
 {
-	const struct sudo_call c = { .agent = o, .background = 1 };
+	const struct sudo_call c = { .agent = o, .background = true };
 	struct sudo_link *l = sudo_link_of(h);
 
 	/* An earlier program exits once the host sees the closed input. */

@@ -12,7 +12,7 @@ struct sudo_link {
 	char home[64];                  /* has the bundles and scratch files */
 	struct ssh_exec private_home;   /* removes `home` when it is closed */
 	char digest[65];                /* of the installed bundle, or "" */
-	_Bool activated;                /* it is the host's current bundle */
+	bool activated;                 /* it is the host's current bundle */
 	struct ssh_exec lock, lease, background;
 	struct ssh_exec idle;           /* an agent that waits for a call */
 	pthread_mutex_t idle_mutex;
@@ -43,7 +43,7 @@ int transport_sudo_uninstall(struct fleet_host *h, struct err *e) MUST_USE;
 
 /* Install h->bundle, unless this run has done so.  With `activate`, also make
  * it the bundle that new services and the `lifeboat` command use. */
-int sudo_install_bundle(struct fleet_host *h, _Bool activate,
+int sudo_install_bundle(struct fleet_host *h, bool activate,
                         struct err *e) MUST_USE;
 
 /* Operations of struct transport. */

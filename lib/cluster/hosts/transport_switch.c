@@ -11,21 +11,21 @@ static const char *const services[] = { HOST_PATHS_SERVICES, NULL };
  * that it does not connect to Docker a second time. */
 static int open_copy(struct fleet_host *sudo, struct err *e)
 {
-	_Bool exclusive = sudo->exclusive;
+	bool exclusive = sudo->exclusive;
 
 	sudo->link = NULL;
-	sudo->probe_failed = 0;
+	sudo->probe_failed = false;
 	sudo->transport = &transport_sudo;
 	sudo->services = &service_manager_systemd;
 	sudo->images = &image_store_cri;
-	sudo->exclusive = 0;
+	sudo->exclusive = false;
 	if (!ssh_exec_is_available(sudo))
 		return err_set(e, ERR_REFUSED, "the SSH connection cannot run "
 		               "commands");
 	if (transport_sudo.open(sudo, e) < 0)
 		return -1;
 	sudo->exclusive = exclusive;
-	return exclusive ? sudo_install_bundle(sudo, 1, e) : 0;
+	return exclusive ? sudo_install_bundle(sudo, true, e) : 0;
 }
 
 /* Runs that use sudo also take Docker's lock, so that lock excludes them. */

@@ -17,17 +17,18 @@ enum { RESPONSE_MAX = 256 << 20 };
  * for the host's address. */
 static const struct {
 	const char *name;
-	_Bool tls, cluster_signed, by_address;
+	bool tls, cluster_signed, by_address;
 } tunnels[FLEET_TUNNELS] = {
-	[FLEET_ETCD] = { "etcd", 1, 1, 1 },
-	[FLEET_ETCD_PEER] = { "etcd", 1, 1, 1 },
-	[FLEET_API] = { "kube-apiserver", 1, 1, 0 },
-	[FLEET_CONTROLLER] = { "kube-controller-manager", 0, 0, 0 },
-	[FLEET_CONTROLLER_TLS] = { "kube-controller-manager", 1, 0, 0 },
-	[FLEET_SCHEDULER] = { "kube-scheduler", 0, 0, 0 },
-	[FLEET_SCHEDULER_TLS] = { "kube-scheduler", 1, 0, 0 },
-	[FLEET_KUBELET] = { "kubelet", 0, 0, 0 },
-	[FLEET_PROXY] = { "kube-proxy", 0, 0, 0 },
+	[FLEET_ETCD] = { "etcd", true, true, true },
+	[FLEET_ETCD_PEER] = { "etcd", true, true, true },
+	[FLEET_API] = { "kube-apiserver", true, true, false },
+	[FLEET_CONTROLLER] = { "kube-controller-manager", false, false, false },
+	[FLEET_CONTROLLER_TLS] = { "kube-controller-manager", true, false,
+	                           false },
+	[FLEET_SCHEDULER] = { "kube-scheduler", false, false, false },
+	[FLEET_SCHEDULER_TLS] = { "kube-scheduler", true, false, false },
+	[FLEET_KUBELET] = { "kubelet", false, false, false },
+	[FLEET_PROXY] = { "kube-proxy", false, false, false },
 };
 
 /* A cached connection; a TLS handshake takes longer than most requests. */
@@ -64,7 +65,7 @@ static int open_credentials(struct tunnel_http_creds *c, const struct state *s,
 int tunnel_http_identity_open(struct tunnel_http_identity *id,
                               const struct state *s, struct err *e)
 {
-	_Bool own = state_get(s, PKI_ETCD_CA) != NULL;
+	bool own = state_get(s, PKI_ETCD_CA) != NULL;
 
 	id->kept = malloc(sizeof(*id->kept));
 	if (id->kept == NULL)

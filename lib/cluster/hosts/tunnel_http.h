@@ -42,7 +42,7 @@ struct tunnel_http_call {
 	unsigned limit_ms;              /* 0: WAIT_WEB */
 	/* Allow reuse of the cached connection. Health checks must not set
 	 * this, because they also test that the server accepts new clients. */
-	_Bool reuses;
+	bool reuses;
 	int status;                     /* output: HTTP status */
 };
 

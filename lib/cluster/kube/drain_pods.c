@@ -38,7 +38,7 @@ void drain_pods_read(struct drain_pods_rules *out, const struct config *c)
 
 /* ---- classifying pods ---- */
 
-static _Bool has_terminated(const struct json *pod)
+static bool has_terminated(const struct json *pod)
 {
 	return json_is_text(pod, "status.phase", "Succeeded") ||
 	       json_is_text(pod, "status.phase", "Failed");
@@ -61,29 +61,29 @@ static const char *controller(const struct json *pod)
 
 /* Check whether this is a static pod. Before Kubernetes 1.17 such pods have no
  * owner. */
-static _Bool is_static(const struct json *pod)
+static bool is_static(const struct json *pod)
 {
 	return json_member(json_find(pod, "metadata.annotations"),
 	                   "kubernetes.io/config.mirror") != NULL ||
 	       strcmp(controller(pod), "Node") == 0;
 }
 
-static _Bool has_local_data(const struct json *pod)
+static bool has_local_data(const struct json *pod)
 {
 	const struct json *all = json_find(pod, "spec.volumes");
 
 	for (size_t i = 0; i < json_count(all); i++)
 		if (json_member(json_item(all, i), "emptyDir") != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool drain_pods_evicts(const struct json *pod,
-                        const struct drain_pods_rules *r)
+bool drain_pods_evicts(const struct json *pod,
+                       const struct drain_pods_rules *r)
 {
 	if (r->spares && ((!r->force && controller(pod)[0] == '\0') ||
 	                  (!r->local_data && has_local_data(pod))))
-		return 0;
+		return false;
 	return !has_terminated(pod) && !is_static(pod) &&
 	       strcmp(controller(pod), "DaemonSet") != 0;
 }
@@ -102,12 +102,12 @@ static const struct {
 
 /* Check whether the pod blocks the drain for the reason `why`. A pod that is
  * already terminating never does. */
-static _Bool blocks_drain(const struct json *pod, enum reason why,
-                          const struct drain_pods_rules *r)
+static bool blocks_drain(const struct json *pod, enum reason why,
+                         const struct drain_pods_rules *r)
 {
 	if (r->spares || has_terminated(pod) || is_static(pod) ||
 	    json_find(pod, "metadata.deletionTimestamp") != NULL)
-		return 0;
+		return false;
 	if (strcmp(controller(pod), "DaemonSet") == 0)
 		return why == DAEMON_SET && !r->daemon_sets;
 	if (why == UNMANAGED)

@@ -10,10 +10,10 @@
 #define DRAIN_PODS_KEY "upgrade_strategy.node_drain_input"
 
 struct drain_pods_rules {
-	_Bool force;                    /* evict pods without a controller */
-	_Bool local_data;               /* evict pods with emptyDir data */
-	_Bool daemon_sets;              /* ignore DaemonSet pods */
-	_Bool spares;                   /* leave protected pods running instead
+	bool force;                     /* evict pods without a controller */
+	bool local_data;                /* evict pods with emptyDir data */
+	bool daemon_sets;               /* ignore DaemonSet pods */
+	bool spares;                    /* leave protected pods running instead
 	                                 * of refusing the drain */
 	long long grace_s;              /* per pod; -1: the pod's own */
 	long long timeout_s;            /* for all pods; 0: no limit */
@@ -22,8 +22,8 @@ struct drain_pods_rules {
 void drain_pods_read(struct drain_pods_rules *out, const struct config *c);
 /* Check whether the pod must be evicted. Static pods and DaemonSet pods
  * stay. */
-_Bool drain_pods_evicts(const struct json *pod,
-                        const struct drain_pods_rules *r);
+bool drain_pods_evicts(const struct json *pod,
+                       const struct drain_pods_rules *r);
 /* Append the pods of the API list `pods` that block a drain, with the keys that
  * would allow their eviction. Appends nothing if there are none. */
 void drain_pods_kept(const struct json *pods, const struct drain_pods_rules *r,

@@ -30,7 +30,7 @@ static int read_version(struct exec_plugin *p, const struct yaml_node *exec,
 		[EXEC_PLUGIN_ALWAYS] = "Always",
 	};
 	const char *version = config_text_in(exec, "apiVersion", ""), *mode;
-	const _Bool beta = strcmp(version, V1BETA1) == 0;
+	const bool beta = strcmp(version, V1BETA1) == 0;
 
 	if (!beta && strcmp(version, V1) != 0)
 		return err_set(e, ERR_USAGE, "'apiVersion' must be " V1 " or "
@@ -47,13 +47,13 @@ static int read_version(struct exec_plugin *p, const struct yaml_node *exec,
 	               "IfAvailable or Always");
 }
 
-static _Bool is_list_of(const struct yaml_node *list, enum yaml_kind kind)
+static bool is_list_of(const struct yaml_node *list, enum yaml_kind kind)
 {
 	if (list == NULL || yaml_is_null(list))
-		return 1;
+		return true;
 	for (const struct yaml_node *n = list->first; n != NULL; n = n->next)
 		if (n->kind != kind)
-			return 0;
+			return false;
 	return list->kind == YAML_LIST;
 }
 
@@ -112,7 +112,7 @@ static void add_default(struct strvec *env, const char *entry)
 	strvec_add(env, "%s", entry);
 }
 
-static int build_environment(const struct exec_plugin *p, _Bool interactive,
+static int build_environment(const struct exec_plugin *p, bool interactive,
                              struct strvec *env, struct err *e)
 {
 	struct buf info = BUF_INIT(BUF_MAX_RPC);
@@ -212,7 +212,7 @@ static int read_response(const struct exec_plugin *p, const struct buf *text,
 static int explain(const struct exec_plugin *p, struct err *e)
 {
 	const struct err cause = *e;
-	const _Bool missing = cause.kind == ERR_MISSING;
+	const bool missing = cause.kind == ERR_MISSING;
 	char shown[ESCAPE_LINES_MAX];
 
 	if (cause.kind == ERR_STOPPED)

@@ -12,7 +12,7 @@ static int request(const struct session *session, struct tunnel_http_call *c,
 	c->status = 0;
 	(void)err_set(e, ERR_REMOTE, "no control plane node is reachable");
 	c->way = FLEET_API;
-	c->reuses = 1;
+	c->reuses = true;
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct fleet_host *h = &session->fleet.hosts[i];
 
@@ -85,7 +85,7 @@ int kube_api_delete(const struct session *session, const char *path,
 }
 
 int kube_api_put(const struct session *session, const char *path,
-                 const char *name, const char *text, _Bool *out_changed,
+                 const char *name, const char *text, bool *out_changed,
                  struct err *e)
 {
 	char one[600];

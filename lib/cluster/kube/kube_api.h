@@ -26,7 +26,7 @@ int kube_api_delete(const struct session *session, const char *path,
 /* Create the object `text` below `path` unless one named `name` exists.
  * *out_changed is set if it did not. */
 int kube_api_put(const struct session *session, const char *path,
-                 const char *name, const char *text, _Bool *out_changed,
+                 const char *name, const char *text, bool *out_changed,
                  struct err *e) MUST_USE;
 
 #endif

@@ -18,12 +18,12 @@ enum { URL_MAX = 4096 };
 
 struct kube_client_session {
 	struct kubeconfig_in config;
-	_Bool borrows_config;
+	bool borrows_config;
 	struct http *http;
 	struct buf authorization;       /* the header line; may be empty */
 	/* With tls-server-name, `url` has that name instead of `host`. */
 	char url[URL_MAX / 2], host[1024], host_header[1040];
-	_Bool has_plugin_cert;
+	bool has_plugin_cert;
 	int64_t renew_at_ns;            /* when the plugin must run again */
 	struct err plugin_error;
 };
@@ -93,7 +93,7 @@ static int use_token(struct kube_client_session *s, const struct buf *token,
 	return buf_check(&s->authorization, e);
 }
 
-static _Bool has_plugin(const struct kube_client_session *s)
+static bool has_plugin(const struct kube_client_session *s)
 {
 	return s->config.plugin.argv.count > 0;
 }
@@ -141,7 +141,7 @@ int kube_client_open_second(struct kube_client *out,
 	if (s == NULL)
 		return err_nomem(e);
 	s->config = c->session->config;
-	s->borrows_config = 1;
+	s->borrows_config = true;
 	s->authorization = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	return open_session(s, e);
 }
@@ -167,7 +167,7 @@ static int run_plugin(struct kube_client_session *s, struct err *e)
 {
 	struct exec_plugin_credentials got;
 	int rc = exec_plugin_run(&s->config.plugin, &got, e);
-	const _Bool has_cert = got.cert.fd >= 0;
+	const bool has_cert = got.cert.fd >= 0;
 
 	if (rc == 0 && (has_cert || s->has_plugin_cert) &&
 	    use_certificate(s, got.cert.path, got.key.path, e) < 0)

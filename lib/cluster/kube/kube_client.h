@@ -10,7 +10,7 @@ struct kube_client_session;
 
 struct kube_client {
 	char context[256], server[1024];
-	_Bool insecure;                 /* the server is not verified */
+	bool insecure;                  /* the server is not verified */
 	const char *node_file;          /* the admin.conf chosen, or NULL */
 	struct kube_client_session *session;
 };

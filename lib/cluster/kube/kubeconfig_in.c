@@ -57,19 +57,19 @@ static int add_file(struct files *f, const char *path, struct err *e)
 	return strvec_check(&f->paths, e);
 }
 
-static _Bool find_node_file(struct files *f, char out[PATH_MAX])
+static bool find_node_file(struct files *f, char out[PATH_MAX])
 {
 	const char *root = distro_root(NULL);
 	char path[PATH_MAX];
 
 	if (root == NULL || geteuid() != 0)
-		return 0;
+		return false;
 	rooted_path(root, KUBEADM_DIR "admin.conf", path);
 	if (access(path, F_OK) < 0 && errno == ENOENT)
-		return 0;
+		return false;
 	f->root = root;
 	(void)snprintf(out, PATH_MAX, "%s", path);
-	return 1;
+	return true;
 }
 
 /* Like kubectl, skip the files that do not exist. */
@@ -131,7 +131,7 @@ static const char *text_of(const struct entry *from, const char *key)
 	return config_text_in(from->map, key, "");
 }
 
-static _Bool is_true(const struct entry *from, const char *key)
+static bool is_true(const struct entry *from, const char *key)
 {
 	static const char *const spellings[] = { "true", "True", "TRUE", NULL };
 
@@ -165,8 +165,8 @@ static void resolve(const struct entry *from, const char *path,
                     char out[PATH_MAX])
 {
 	const char *slash = strrchr(from->file, '/');
-	const _Bool relative = path[0] != '/' && path[0] != '\0' &&
-	                       slash != NULL;
+	const bool relative = path[0] != '/' && path[0] != '\0' &&
+	                      slash != NULL;
 	char on_host[PATH_MAX];
 
 	if (from->root != NULL && path[0] != '\0') {
@@ -303,7 +303,7 @@ static int put_ca(struct jsonout *o, const struct kubeconfig_in *k,
 	}
 	rc = pem_read_certs(k->ca.path, "CA", &pem, e);
 	if (rc == 0) {
-		base64_encode(&text, pem.data, pem.len, 0);
+		base64_encode(&text, pem.data, pem.len, false);
 		jsonout_str(o, key, text.data);
 		rc = buf_check(&text, e);
 	}
@@ -338,7 +338,7 @@ static int describe_cluster(struct kubeconfig_in *k,
 	if (k->server_name[0] != '\0')
 		jsonout_str(&o, "tls-server-name", k->server_name);
 	if (k->insecure)
-		jsonout_bool(&o, "insecure-skip-tls-verify", 1);
+		jsonout_bool(&o, "insecure-skip-tls-verify", true);
 	if (put_ca(&o, k, cluster, e) < 0)
 		return -1;
 	if (k->proxy.len > 0) {
@@ -346,7 +346,7 @@ static int describe_cluster(struct kubeconfig_in *k,
 		jsonout_str(&o, "proxy-url", proxy);
 	}
 	if (is_true(cluster, "disable-compression"))
-		jsonout_bool(&o, "disable-compression", 1);
+		jsonout_bool(&o, "disable-compression", true);
 	put_plugin_config(&o, cluster);
 	jsonout_end(&o);
 	return buf_check(&k->plugin.cluster, e);

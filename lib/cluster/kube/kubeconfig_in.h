@@ -21,7 +21,7 @@ struct kubeconfig_in {
 	char context[256];
 	char server[1024];              /* https URL without a trailing slash */
 	struct kubeconfig_in_pem ca, cert, key;
-	_Bool insecure;                 /* insecure-skip-tls-verify */
+	bool insecure;                  /* insecure-skip-tls-verify */
 	char server_name[256];          /* tls-server-name, or "" */
 	struct buf proxy;               /* proxy-url; may contain a password */
 	struct buf token;

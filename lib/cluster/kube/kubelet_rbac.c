@@ -41,7 +41,7 @@ int kubelet_rbac_put(const struct session *session, size_t *out_changed,
 
 	n -= !config_cloud_names(&session->c);
 	for (size_t i = 0; i < n; i++) {
-		_Bool changed = 0;
+		bool changed = false;
 
 		if (kube_api_put(session, objects[i].path, objects[i].name,
 		                 objects[i].body, &changed, e) < 0)

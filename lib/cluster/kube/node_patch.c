@@ -41,7 +41,7 @@ static void list_own(const struct yaml_node *all, struct buf *out)
 	}
 }
 
-static _Bool has_own(const struct yaml_node *all, const char *name)
+static bool has_own(const struct yaml_node *all, const char *name)
 {
 	char other[600];
 
@@ -49,22 +49,22 @@ static _Bool has_own(const struct yaml_node *all, const char *name)
 	     own != NULL; own = own->next) {
 		name_own(own, other);
 		if (strcmp(other, name) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Take the next name from the comma-separated `*list`; returns false at the
  * end. */
-static _Bool next_name(const char **list, char out[600])
+static bool next_name(const char **list, char out[600])
 {
 	size_t len = *list == NULL ? 0 : strcspn(*list, ",");
 
 	if (len == 0 || len >= 600)
-		return 0;
+		return false;
 	(void)snprintf(out, 600, "%.*s", (int)len, *list);
 	*list += len + ((*list)[len] == ',');
-	return 1;
+	return true;
 }
 
 /* ---- labels and annotations ---- */
@@ -74,7 +74,7 @@ static _Bool next_name(const char **list, char out[600])
 struct map_patch {
 	struct jsonout *o;
 	const struct json *current;
-	_Bool differs;
+	bool differs;
 };
 
 static void patch_entry(struct map_patch *m, const char *key, const char *value)
@@ -84,11 +84,11 @@ static void patch_entry(struct map_patch *m, const char *key, const char *value)
 	if (value == NULL ? current == NULL
 	                  : current != NULL && strcmp(current, value) == 0)
 		return;
-	m->differs = 1;
+	m->differs = true;
 	jsonout_str(m->o, key, value);
 }
 
-static _Bool is_role(const char *key)
+static bool is_role(const char *key)
 {
 	return strncmp(key, "node-role.kubernetes.io/", 24) == 0 &&
 	       config_role(key + 24) != 0;
@@ -118,17 +118,17 @@ static void write_labels(struct map_patch *m, const struct config_node *n,
 
 /* ---- taints, which are replaced as a whole list ---- */
 
-static _Bool has_taint(const struct json *all, const char *key,
-                       const char *effect)
+static bool has_taint(const struct json *all, const char *key,
+                      const char *effect)
 {
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *t = json_item(all, i);
 
 		if (json_is_text(t, "key", key) &&
 		    json_is_text(t, "effect", effect))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static void write_taint(struct jsonout *o, const char *key, const char *value,
@@ -152,22 +152,22 @@ static const struct {
 
 /* Check whether the node needs the taint of that role. A node that is also a
  * worker accepts all pods. */
-static _Bool needs_taint(const struct config_node *n, unsigned role)
+static bool needs_taint(const struct config_node *n, unsigned role)
 {
 	return (n->roles & CONFIG_WORKER) == 0 && (n->roles & role) != 0;
 }
 
 /* Check whether `key` is a role taint that the node no longer needs. */
-static _Bool is_obsolete(const struct config_node *n, const char *key)
+static bool is_obsolete(const struct config_node *n, const char *key)
 {
 	for (int i = 0; i < 2; i++)
 		if (key != NULL && strcmp(key, role_taints[i].key) == 0)
 			return !needs_taint(n, role_taints[i].role);
-	return 0;
+	return false;
 }
 
-static _Bool is_stale(const struct yaml_node *own, const char *before,
-                      const char *key, const char *effect)
+static bool is_stale(const struct yaml_node *own, const char *before,
+                     const char *key, const char *effect)
 {
 	char current[600], name[600];
 
@@ -176,17 +176,17 @@ static _Bool is_stale(const struct yaml_node *own, const char *before,
 	while (next_name(&before, name))
 		if (strcmp(name, current) == 0)
 			return !has_own(own, current);
-	return 0;
+	return false;
 }
 
 /* Write the complete list: the node's current taints, minus the stale ones,
  * plus the missing ones. */
-static _Bool write_taints(struct jsonout *o, const struct config_node *n,
-                          _Bool of_roles, const struct json *current,
-                          const char *before)
+static bool write_taints(struct jsonout *o, const struct config_node *n,
+                         bool of_roles, const struct json *current,
+                         const char *before)
 {
 	const struct yaml_node *own = yaml_get(n->at, "taints");
-	_Bool differs = 0;
+	bool differs = false;
 
 	jsonout_list(o, "taints");
 	for (size_t i = 0; i < json_count(current); i++) {
@@ -195,7 +195,7 @@ static _Bool write_taints(struct jsonout *o, const struct config_node *n,
 		const char *effect = json_text(json_member(t, "effect"));
 
 		if (is_obsolete(n, key) || is_stale(own, before, key, effect))
-			differs = 1;
+			differs = true;
 		else
 			write_taint(o, key, json_text_at(t, "value"), effect);
 	}
@@ -205,7 +205,7 @@ static _Bool write_taints(struct jsonout *o, const struct config_node *n,
 		               role_taints[i].effect)) {
 			write_taint(o, role_taints[i].key, "true",
 			            role_taints[i].effect);
-			differs = 1;
+			differs = true;
 		}
 	for (own = own == NULL ? NULL : own->first; own != NULL;
 	     own = own->next)
@@ -214,7 +214,7 @@ static _Bool write_taints(struct jsonout *o, const struct config_node *n,
 		    !is_obsolete(n, text(own, "key"))) {
 			write_taint(o, text(own, "key"), text(own, "value"),
 			            text(own, "effect"));
-			differs = 1;
+			differs = true;
 		}
 	jsonout_end(o);
 	return differs;
@@ -236,11 +236,11 @@ static void write_list(struct map_patch *m, const char *key,
  * node's container runtime by this annotation. */
 #define RUNTIME "kubeadm.alpha.kubernetes.io/cri-socket"
 
-_Bool node_patch(const struct config *c, const struct config_node *n,
-                 enum engine_id engine, const struct json *current,
-                 struct buf *out)
+bool node_patch(const struct config *c, const struct config_node *n,
+                enum engine_id engine, const struct json *current,
+                struct buf *out)
 {
-	_Bool kubeadm = engine == ENGINE_KUBEADM;
+	bool kubeadm = engine == ENGINE_KUBEADM;
 	struct jsonout o = JSONOUT_INIT(out, 0);
 	struct map_patch labels = {
 		.o = &o, .current = json_find(current, "metadata.labels"),
@@ -248,7 +248,7 @@ _Bool node_patch(const struct config *c, const struct config_node *n,
 	struct map_patch annots = {
 		.o = &o, .current = json_find(current, "metadata.annotations"),
 	};
-	_Bool taints;
+	bool taints;
 
 	jsonout_object(&o, NULL);
 	jsonout_object(&o, "metadata");

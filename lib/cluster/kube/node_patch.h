@@ -8,8 +8,8 @@
 
 /* Append the merge patch that makes the Node object `current` match
  * cluster.yml. Returns false if nothing needs to change. */
-_Bool node_patch(const struct config *c, const struct config_node *n,
-                 enum engine_id engine, const struct json *current,
-                 struct buf *out);
+bool node_patch(const struct config *c, const struct config_node *n,
+                enum engine_id engine, const struct json *current,
+                struct buf *out);
 
 #endif

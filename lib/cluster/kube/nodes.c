@@ -39,7 +39,7 @@ static void read_one(struct nodes_one *out, const struct json *j)
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *c = json_item(all, i);
 		const char *type = json_text_at(c, "type");
-		_Bool holds = json_is_text(c, "status", "True");
+		bool holds = json_is_text(c, "status", "True");
 
 		if (strstr(type, "Pressure") != NULL && holds)
 			(void)snprintf(out->pressure, sizeof(out->pressure),
@@ -55,7 +55,7 @@ static void read_one(struct nodes_one *out, const struct json *j)
 }
 
 /* Check whether the Node object `j` has the node's internal address. */
-static _Bool has_address(const struct json *j, const struct config_node *node)
+static bool has_address(const struct json *j, const struct config_node *node)
 {
 	const struct json *all = json_find(j, "status.addresses");
 
@@ -64,9 +64,9 @@ static _Bool has_address(const struct json *j, const struct config_node *node)
 
 		if (json_is_text(a, "type", "InternalIP") &&
 		    json_is_text(a, "address", node->internal))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Match by name first, because the old object of a renamed node has the same
@@ -80,7 +80,7 @@ static void match_config_nodes(struct nodes *n, const struct config *c)
 			if (strcmp(n->list[i].name, c->nodes[k].name) == 0)
 				n->list[i].of = &c->nodes[k];
 	for (size_t k = 0; config_cloud_names(c) && k < c->count; k++) {
-		_Bool found = nodes_of(n, &c->nodes[k]) != NULL;
+		bool found = nodes_of(n, &c->nodes[k]) != NULL;
 
 		for (size_t i = 0; i < n->count && !found; i++) {
 			found = n->list[i].of == NULL &&
@@ -147,7 +147,7 @@ int nodes_remove(const struct session *session, const char *name, struct err *e)
 
 /* ---- waiting ---- */
 
-static _Bool has_reached(const struct nodes_one *n, enum nodes_state to)
+static bool has_reached(const struct nodes_one *n, enum nodes_state to)
 {
 	if (to == NODES_RANGED)
 		return n->pods[0] != '\0';
@@ -156,7 +156,7 @@ static _Bool has_reached(const struct nodes_one *n, enum nodes_state to)
 
 /* Check whether the kubelet has reported since `before` was read. Until then,
  * the node's conditions date from before the restore or restart. */
-static _Bool has_reported(const struct nodes_one *n, const struct nodes *before)
+static bool has_reported(const struct nodes_one *n, const struct nodes *before)
 {
 	const struct nodes_one *old = before == NULL ? NULL
 	                              : nodes_of(before, n->of);
@@ -210,7 +210,7 @@ struct node_maker {
 	char pods[64];                  /* the cluster's pod CIDR, or "" */
 };
 
-static _Bool must_register(const struct config *c)
+static bool must_register(const struct config *c)
 {
 	static const char *const flags[] = {
 		"node-labels", "register-with-taints", "register-node",
@@ -219,7 +219,7 @@ static _Bool must_register(const struct config *c)
 
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
 		if (service_settings_has_flag(c, "kubelet", flags[i]))
-			return 1;
+			return true;
 	return config_find(c, "cloud_provider.name") != NULL &&
 	       config_text(c, "cloud_provider.name")[0] != '\0';
 }
@@ -227,7 +227,7 @@ static _Bool must_register(const struct config *c)
 /* Check whether the controller manager assigns each node a /24 of the pod CIDR.
  * It starts doing so only after ten seconds, so we assign the subnets of a new
  * cluster's nodes ourselves; it then sees them as taken. */
-static _Bool has_default_subnets(const struct strvec *flags)
+static bool has_default_subnets(const struct strvec *flags)
 {
 	const char *pods = strvec_get(flags, "--cluster-cidr");
 	const char *parts = strvec_get(flags, "--allocate-node-cidrs");
@@ -292,7 +292,7 @@ static void write_resources(struct jsonout *o)
 }
 
 static int create_node(const struct node_maker *j, size_t number,
-                       _Bool *out_changed, struct err *e)
+                       bool *out_changed, struct err *e)
 {
 	const char *name = j->session->c.nodes[number].name;
 	struct buf body = BUF_INIT(BUF_MAX_LINE);
@@ -317,7 +317,7 @@ static int create_node(const struct node_maker *j, size_t number,
 }
 
 int nodes_create(const struct session *session, size_t *out_changed,
-                 _Bool *out_all, struct err *e)
+                 bool *out_all, struct err *e)
 {
 	struct node_maker j = { .session = session };
 	struct nodes now = NODES_INIT;
@@ -330,7 +330,7 @@ int nodes_create(const struct session *session, size_t *out_changed,
 	if (rc == 0 && now.count == 0)
 		rc = find_pod_cidr(&j, e);
 	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
-		_Bool changed = 0;
+		bool changed = false;
 
 		if (session->fleet.hosts[i].up &&
 		    nodes_of(&now, &session->c.nodes[i]) == NULL)
@@ -345,7 +345,7 @@ int nodes_create(const struct session *session, size_t *out_changed,
 
 static int patch_node(const struct session *session,
                       const struct config_node *n, const char *name,
-                      const struct json *is, _Bool *out_changed, struct err *e)
+                      const struct json *is, bool *out_changed, struct err *e)
 {
 	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 	char path[300];
@@ -366,7 +366,7 @@ int nodes_mark(const struct session *session, size_t *out_changed,
 {
 	struct nodes all = NODES_INIT;
 	const struct json *items;
-	_Bool changed;
+	bool changed;
 	int rc = nodes_read(&all, session, e);
 
 	items = json_member(all.json, "items");

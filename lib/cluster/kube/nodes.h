@@ -11,10 +11,10 @@ struct nodes_one {
 	char pods[64];                  /* pod CIDR, or "" */
 	char address[64];               /* InternalIP, or "" */
 	char version[64];               /* kubelet version, or "" */
-	_Bool closed;                   /* cordoned */
+	bool closed;                    /* cordoned */
 	char pressure[64];              /* such as "DiskPressure", which blocks
 	                                 * new pods; or "" */
-	_Bool seen, ready;              /* seen: the kubelet has reported */
+	bool seen, ready;               /* seen: the kubelet has reported */
 	char heartbeat[32];             /* lastHeartbeatTime */
 	char why[200];                  /* why it is not ready */
 };
@@ -57,7 +57,7 @@ int nodes_wait(struct nodes *out, const struct session *session,
  * false if the kubelets must register themselves, because some of their flags
  * apply only at registration. */
 int nodes_create(const struct session *session, size_t *out_changed,
-                 _Bool *out_all, struct err *e) MUST_USE;
+                 bool *out_all, struct err *e) MUST_USE;
 /* Update the labels, annotations and taints of each node, and add the number of
  * changed nodes to *out_changed. */
 int nodes_mark(const struct session *session, size_t *out_changed,

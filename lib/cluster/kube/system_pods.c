@@ -73,7 +73,7 @@ static int64_t count_rolled_out(const struct json *set)
 }
 
 int system_pods_wait_rollout(const struct session *session, const char *path,
-                             _Bool *out_done, struct err *e)
+                             bool *out_done, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_COMPONENT);
 	int64_t most = -1;

@@ -16,6 +16,6 @@ void system_pods_compare(const struct json *list, const char *kind,
 /* Wait until all pods of the DaemonSet at `path` are current and ready.
  * *out_done is false if the rollout has stalled. */
 int system_pods_wait_rollout(const struct session *session, const char *path,
-                             _Bool *out_done, struct err *e) MUST_USE;
+                             bool *out_done, struct err *e) MUST_USE;
 
 #endif

@@ -46,12 +46,12 @@ static int refuse_unhealthy(struct err *e)
 
 /* Count attempts instead of time: a slow member gets several timeouts to
  * respond, and one that refuses connections is reported promptly. */
-static _Bool try_again(unsigned *tries, const struct err *e)
+static bool try_again(unsigned *tries, const struct err *e)
 {
 	if (!wait_can_cure(e) || ++*tries == TRIES)
-		return 0;
+		return false;
 	clock_pause(PAUSE_MS);
-	return 1;
+	return true;
 }
 
 static int list_members(struct etcd_client *c, size_t endpoint,
@@ -59,7 +59,7 @@ static int list_members(struct etcd_client *c, size_t endpoint,
 {
 	unsigned tries = 0;
 
-	while (etcd_cluster_list(c, endpoint, 0, out, e) < 0)
+	while (etcd_cluster_list(c, endpoint, false, out, e) < 0)
 		if (!try_again(&tries, e))
 			return -1;
 	return 0;
@@ -103,7 +103,7 @@ static int add_found(void *arg, struct etcd_discovery_member *m,
 	struct search *s = arg;
 	char label[ETCD_CLUSTER_LABEL];
 
-	m->done = 1;
+	m->done = true;
 	return defrag_add(s->d, etcd_cluster_label(m->is->name, is->member_id,
 	                                           label),
 	                  etcd_discovery_connect(&s->reach,
@@ -151,7 +151,7 @@ static int search_members(struct search *s, struct etcd_cluster *all,
 
 	if (list_members(s->reach.client, ETCD_CLIENT_ANY, all, e) < 0)
 		return -1;
-	etcd_discovery_enter(&s->reach, all, 0);
+	etcd_discovery_enter(&s->reach, all, false);
 	while (search_once(s, all, e) < 0)
 		if (!try_again(&tries, e))
 			return refuse_unhealthy(e);
@@ -330,7 +330,7 @@ static int show_plan(struct defrag *d, int64_t revision, struct err *e)
 		report(d, NULL, "snapshot", "would be taken");
 	report(d, NULL, "history", "before revision %" PRId64 " would be "
 	       "compacted", revision);
-	for (; (m = next_member(d)) != NULL; m->done = 1)
+	for (; (m = next_member(d)) != NULL; m->done = true)
 		report(d, m, role_of(m), "would be defragmented");
 	if (defrag_learner_check(d, e) < 0)
 		return -1;
@@ -405,8 +405,8 @@ static int disarm(const struct defrag *d, struct err *e)
 static int finish(struct defrag *d, struct err *e)
 {
 	const struct defrag_member *m = fullest(d);
-	const _Bool near = etcd_quota_is_near(m->is.db_size, m->quota);
-	const _Bool full = near && m->is.db_size >= m->quota;
+	const bool near = etcd_quota_is_near(m->is.db_size, m->quota);
+	const bool full = near && m->is.db_size >= m->quota;
 	struct db_usage usage;
 	char size[ETCD_QUOTA_TEXT];
 
@@ -525,7 +525,7 @@ int defrag_run(struct defrag *d, struct err *e)
 			return err_wrap(e, "etcd was not changed");
 	}
 	reporter_step(d->events, "defragment");
-	for (; (m = next_member(d)) != NULL; m->done = 1) {
+	for (; (m = next_member(d)) != NULL; m->done = true) {
 		/* The snapshot may have been written to the same disk. */
 		if (d->snapshot != NULL && defrag_space_check(d, m, e) < 0)
 			return -1;

@@ -15,13 +15,13 @@ struct defrag_member {
 	struct etcd_client *client;     /* for this member only */
 	struct etcd_maintenance_status is;
 	uint64_t quota;                 /* 0: unknown */
-	_Bool done, space_unknown;
+	bool done, space_unknown;
 };
 
 struct defrag {
 	/* Set by the caller. */
 	const struct reporter *events;
-	_Bool dry_run;
+	bool dry_run;
 	const char *host_root;          /* see distro_root() */
 	/* Takes the snapshot, and fails if the members differ; NULL skips the
 	 * step.  It is called again after ERR_REMOTE or ERR_REFUSED. */

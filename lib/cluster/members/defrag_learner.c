@@ -13,7 +13,7 @@ struct learner {
 	const struct etcd_cluster_member *listed;
 	struct etcd_maintenance_status is;
 	uint64_t quota;                 /* 0: unknown */
-	_Bool responds;
+	bool responds;
 };
 
 /* Failures are reported as an unknown size or quota. */
@@ -26,7 +26,7 @@ static void query(const struct defrag *d, struct etcd_client *c,
 	    etcd_maintenance_status(c, 0, &l->is, &ignored) < 0 ||
 	    l->is.member_id != l->listed->id)
 		return;
-	l->responds = 1;
+	l->responds = true;
 	(void)!local_member_quota(d->host_root, c, 0, &l->is, &l->quota,
 	                          &ignored);
 }
@@ -50,18 +50,18 @@ static void measure(const struct defrag *d, struct learner *l)
 	}
 }
 
-static _Bool is_full(const struct learner *l,
-                     const struct etcd_maintenance_alarms *alarms)
+static bool is_full(const struct learner *l,
+                    const struct etcd_maintenance_alarms *alarms)
 {
-	const _Bool near = etcd_quota_is_near(l->is.db_size, l->quota);
+	const bool near = etcd_quota_is_near(l->is.db_size, l->quota);
 
 	if (near && l->is.db_size + LARGEST_REQUEST_BYTES >= l->quota)
-		return 1;
+		return true;
 	for (size_t i = 0; i < alarms->count; i++)
 		if (alarms->list[i].member_id == l->listed->id &&
 		    alarms->list[i].type == ETCD_MAINTENANCE_NOSPACE)
 			return near || l->quota == 0;
-	return 0;
+	return false;
 }
 
 static int check_one(const struct defrag *d,

@@ -42,8 +42,8 @@ static int request_status(struct fleet_host *h, void *arg, struct err *e)
 
 /* Check whether a member list contains any member of `all`. It is searched as
  * text, because IDs may be too large for JSON numbers. */
-static _Bool names_any(const struct buf *response,
-                       const struct etcd_cluster *all)
+static bool names_any(const struct buf *response,
+                      const struct etcd_cluster *all)
 {
 	char id[40];
 
@@ -51,9 +51,9 @@ static _Bool names_any(const struct buf *response,
 		(void)snprintf(id, sizeof(id), "\"id\":%" PRIu64 ",",
 		               all->members[i].id);
 		if (strstr(response->data, id) != NULL)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A fleet_step: query an unresponsive member on its peer port. An old member
@@ -83,7 +83,7 @@ static void find_foreign_members(struct session *session, struct query *q,
 {
 	const size_t n = session->fleet.count;
 	struct err ignored = ERR_INIT;
-	_Bool live = 0;
+	bool live = false;
 	size_t rival;
 
 	divergence_find_foreign(q->of, n);
@@ -121,8 +121,8 @@ void divergence_read(struct session *session, struct divergence_one *of,
 
 /* ---- detecting separate clusters ---- */
 
-static _Bool follows_same(const struct divergence_one *a,
-                          const struct divergence_one *b)
+static bool follows_same(const struct divergence_one *a,
+                         const struct divergence_one *b)
 {
 	return a->answers && a->is.leader_id == b->is.leader_id &&
 	       a->is.cluster_id == b->is.cluster_id;
@@ -187,13 +187,13 @@ size_t divergence_find_ahead(const struct divergence_one *of, size_t n)
 	return n;
 }
 
-static _Bool has_leader(const struct divergence_one *m)
+static bool has_leader(const struct divergence_one *m)
 {
 	return m->answers && m->is.leader_id != 0;
 }
 
-_Bool divergence_have_two_leaders(const struct divergence_one *of, size_t n,
-                                  size_t except)
+bool divergence_have_two_leaders(const struct divergence_one *of, size_t n,
+                                 size_t except)
 {
 	const struct divergence_one *first = NULL;
 
@@ -201,10 +201,10 @@ _Bool divergence_have_two_leaders(const struct divergence_one *of, size_t n,
 		if (i == except || !has_leader(&of[i]))
 			continue;
 		if (first != NULL && !follows_same(&of[i], first))
-			return 1;
+			return true;
 		first = &of[i];
 	}
-	return 0;
+	return false;
 }
 
 static int check_answers(const struct session *session,

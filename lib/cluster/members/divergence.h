@@ -19,7 +19,7 @@ enum divergence_data {
 const char *divergence_data_word(enum divergence_data data);
 
 struct divergence_one {
-	_Bool answers;
+	bool answers;
 	struct err err;                 /* why it does not respond */
 	struct etcd_maintenance_status is;
 	struct etcd_maintenance_hash hash;
@@ -67,15 +67,15 @@ size_t divergence_find_rival(const struct divergence_one *of, size_t n,
 size_t divergence_find_ahead(const struct divergence_one *of, size_t n);
 /* Check whether the members other than `except` follow different leaders. After
  * --force-new-cluster, both sides have the same cluster ID. */
-_Bool divergence_have_two_leaders(const struct divergence_one *of, size_t n,
-                                  size_t except);
+bool divergence_have_two_leaders(const struct divergence_one *of, size_t n,
+                                 size_t except);
 /* Compare the hashes at `revision`, or at each member's newest revision if that
  * is 0. Returns true if the result is conclusive. */
-_Bool divergence_compare_hashes(struct divergence_one *of, size_t n,
-                                int64_t revision);
+bool divergence_compare_hashes(struct divergence_one *of, size_t n,
+                               int64_t revision);
 /* Compare the hashes of the newest compaction that most members have
  * recorded. */
-_Bool divergence_compare_compactions(struct divergence_one *of, size_t n);
+bool divergence_compare_compactions(struct divergence_one *of, size_t n);
 /* Compare revisions, relying on all members applying the same entries in the
  * same order. Equal hashes at an earlier revision do not rule out a difference
  * here. */

@@ -14,10 +14,10 @@ struct comparison {
 	int64_t revision;               /* to hash; 0: each member's newest */
 	/* Set when a database is so large that hashing would block clients, or
 	 * when a hash request timed out. */
-	_Bool skip_hashes;
+	bool skip_hashes;
 };
 
-static _Bool is_peer(const struct divergence_one *m)
+static bool is_peer(const struct divergence_one *m)
 {
 	return m->answers && m->data != DIVERGENCE_FOREIGN;
 }
@@ -128,8 +128,8 @@ static void measure_revisions(const struct comparison *q)
 
 /* Check whether `m` has applied all the entries that `other` had applied, but
  * still has a lower revision. */
-static _Bool has_lost(const struct divergence_one *m,
-                      const struct divergence_one *other)
+static bool has_lost(const struct divergence_one *m,
+                     const struct divergence_one *other)
 {
 	return is_peer(m) && is_peer(other) &&
 	       m->is.raft_applied >= other->had.applied &&
@@ -140,7 +140,7 @@ static _Bool has_lost(const struct divergence_one *m,
  * lost revisions, so a second measurement must confirm the difference. */
 static void compare_revisions(const struct comparison *q)
 {
-	_Bool suspected = 0;
+	bool suspected = false;
 
 	measure_revisions(q);
 	for (size_t i = 0; i < q->n; i++)
@@ -161,7 +161,7 @@ void divergence_compare_data(struct divergence_one *of, size_t n,
 		.of = of, .n = n, .connect = connect, .arg = arg,
 	};
 	size_t peers = 0;
-	_Bool conclusive = 0;
+	bool conclusive = false;
 
 	for (size_t i = 0; i < n; i++)
 		peers += is_peer(&of[i]);
@@ -185,8 +185,8 @@ void divergence_compare_data(struct divergence_one *of, size_t n,
 
 /* ---- comparing hashes at a revision ---- */
 
-static _Bool can_compare(const struct divergence_one *a,
-                         const struct divergence_one *b, int64_t revision)
+static bool can_compare(const struct divergence_one *a,
+                        const struct divergence_one *b, int64_t revision)
 {
 	return a->hash.revision != 0 && b->hash.revision != 0 &&
 	       a->hash.compact_revision == b->hash.compact_revision &&
@@ -221,8 +221,8 @@ static void compare_hash(struct divergence_one *of, size_t n,
 
 /* With only one response there is nothing to compare, so the result is
  * final. */
-_Bool divergence_compare_hashes(struct divergence_one *of, size_t n,
-                                int64_t revision)
+bool divergence_compare_hashes(struct divergence_one *of, size_t n,
+                               int64_t revision)
 {
 	size_t answered = 0, unknown = 0;
 
@@ -257,7 +257,7 @@ static size_t count_members_with(const struct divergence_one *of, size_t n,
 	return found;
 }
 
-_Bool divergence_compare_compactions(struct divergence_one *of, size_t n)
+bool divergence_compare_compactions(struct divergence_one *of, size_t n)
 {
 	const struct etcd_compaction none = { .revision = 0 }, *best = &none;
 
@@ -286,14 +286,14 @@ _Bool divergence_compare_compactions(struct divergence_one *of, size_t n)
 
 /* ---- comparing revisions ---- */
 
-static _Bool revisions_differ(const struct divergence_one *a,
-                              const struct divergence_one *b)
+static bool revisions_differ(const struct divergence_one *a,
+                             const struct divergence_one *b)
 {
 	return has_lost(a, b) || has_lost(b, a);
 }
 
-static _Bool is_outvoted(const struct divergence_one *of, size_t n,
-                         const struct divergence_one *one)
+static bool is_outvoted(const struct divergence_one *of, size_t n,
+                        const struct divergence_one *one)
 {
 	unsigned same = 0, others = 0;
 
@@ -307,7 +307,7 @@ static _Bool is_outvoted(const struct divergence_one *of, size_t n,
 }
 
 /* Check whether `m` is known to be correct, or is at least the leader. */
-static _Bool is_reference(const struct divergence_one *m)
+static bool is_reference(const struct divergence_one *m)
 {
 	return m->data == DIVERGENCE_SAME || (m->data == DIVERGENCE_UNKNOWN &&
 	                                      etcd_maintenance_leads(&m->is));

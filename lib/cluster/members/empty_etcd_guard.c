@@ -10,7 +10,7 @@ struct survey {
 	const struct session *session;
 	const struct fleet_host *in_cluster;  /* has a kubelet or API server */
 	const struct fleet_host *old_etcd; /* has etcd, but not the etcd role */
-	_Bool has_etcd, has_data;       /* on a host with the etcd role */
+	bool has_etcd, has_data;        /* on a host with the etcd role */
 };
 
 static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
@@ -19,7 +19,7 @@ static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
 	const char *const args[] = { "look", AGENT_ROOT, planned.data, NULL };
 	const struct agent o = { .args = args };
 	struct json *host = NULL;
-	_Bool data = 0;
+	bool data = false;
 	int rc = etcd_paths_planned(&planned, &j->session->c, &j->session->k,
 	                            h->number, e);
 
@@ -28,14 +28,14 @@ static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
 	if (rc == 0)
 		rc = json_opt_bool(host, "etcdData", &data, e);
 	if (data)
-		__atomic_store_n(&j->has_data, 1, __ATOMIC_RELAXED);
+		__atomic_store_n(&j->has_data, true, __ATOMIC_RELAXED);
 	json_free(host);
 	return rc;
 }
 
 static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool kubelet = 0, api = 0, etcd = 0;
+	bool kubelet = false, api = false, etcd = false;
 	struct survey *j = arg;
 
 	if (component_has(h, "kubelet", &kubelet, e) < 0 ||
@@ -50,7 +50,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	}
 	if (etcd)
-		__atomic_store_n(&j->has_etcd, 1, __ATOMIC_RELAXED);
+		__atomic_store_n(&j->has_etcd, true, __ATOMIC_RELAXED);
 	return check_data(h, j, e);
 }
 

@@ -74,7 +74,7 @@ static int by_container(struct fleet_host *h, struct member *out, struct err *e)
 	if (rc == 0) {
 		const struct observed_container *c = &all.list[0];
 
-		out->has_container = 1;
+		out->has_container = true;
 		copy_container(out, c->user, c->image);
 		rc = etcd_paths_read(&out->is, &c->args, &c->env, &c->binds,
 		                     e);
@@ -106,7 +106,7 @@ int member_find(const struct session *session, struct fleet_host *h,
 {
 	int rc;
 
-	*out = (struct member){ .has_container = 0 };
+	*out = (struct member){ .has_container = false };
 	rc = by_container(h, out, e);
 	return rc < 0 && e->kind == ERR_MISSING
 	       ? by_plan(session, h->number, out, e) : rc;

@@ -8,7 +8,7 @@
 #include "db/etcd/etcd_maintenance.h"
 
 struct member {
-	_Bool has_container;            /* `etcd` exists, running or not */
+	bool has_container;             /* `etcd` exists, running or not */
 	char user[64];                  /* "UID:GID", or "" */
 	char version[16];               /* of its image: "3.4", or "" */
 	struct etcd_paths is;

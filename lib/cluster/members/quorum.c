@@ -35,12 +35,12 @@ static int request(struct fleet_host *h, void *arg, struct err *e)
 	return 0;                       /* an unhealthy host is not an error */
 }
 
-_Bool quorum_has_leader(struct session *session)
+bool quorum_has_leader(struct session *session)
 {
 	return quorum_healthy(session, NULL) > 0;
 }
 
-_Bool quorum_api_is_healthy(struct session *session)
+bool quorum_api_is_healthy(struct session *session)
 {
 	struct query q = {
 		.id = &session->id, .way = FLEET_API, .path = "/healthz",
@@ -68,7 +68,7 @@ static size_t count_members(struct session *session,
  * of the first that provides it. */
 static struct etcd_client *request_list(const struct session *session,
                                         const struct fleet_host *except,
-                                        _Bool linearizable,
+                                        bool linearizable,
                                         struct etcd_cluster *out, struct err *e)
 {
 	(void)err_set(e, ERR_REMOTE, "no etcd member is reachable");
@@ -98,7 +98,7 @@ static size_t half_of_voters(const struct session *session,
 	struct err ignored = ERR_INIT;
 	size_t voters = 0;
 
-	etcd_client_free(request_list(session, except, 0, &all, &ignored));
+	etcd_client_free(request_list(session, except, false, &all, &ignored));
 	for (size_t i = 0; i < all.count; i++)
 		voters += !all.members[i].learner;
 	etcd_cluster_clear(&all);
@@ -172,7 +172,7 @@ size_t quorum_leader(struct session *session)
 
 /* In etcd 3.5.0 to 3.5.5, a killed member could restart with inconsistent
  * data. */
-static _Bool survives_kill(const char *version)
+static bool survives_kill(const char *version)
 {
 	struct version v;
 
@@ -180,8 +180,8 @@ static _Bool survives_kill(const char *version)
 	       (v.major != 3 || v.minor != 5 || v.patch > 5);
 }
 
-_Bool quorum_step_down(const struct fleet_host *h,
-                       const struct session *session)
+bool quorum_step_down(const struct fleet_host *h,
+                      const struct session *session)
 {
 	struct etcd_maintenance_status own, other;
 	struct err ignored = ERR_INIT;
@@ -189,9 +189,9 @@ _Bool quorum_step_down(const struct fleet_host *h,
 	if (config_count(&session->c, CONFIG_ETCD) < 3 ||
 	    member_status(h, &session->id, &own, &ignored) < 0 ||
 	    !survives_kill(own.version))
-		return 0;
+		return false;
 	if (!etcd_maintenance_leads(&own))
-		return 1;
+		return true;
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct fleet_host *to = &session->fleet.hosts[i];
 
@@ -202,7 +202,7 @@ _Bool quorum_step_down(const struct fleet_host *h,
 			                          other.member_id,
 			                          &ignored) == 0;
 	}
-	return 0;
+	return false;
 }
 
 struct statuses {
@@ -305,8 +305,8 @@ int quorum_check_alarms(const struct session *session, struct err *e)
 
 /* ---- membership ---- */
 
-_Bool quorum_is_at(const struct etcd_cluster_member *m,
-                   const struct config_node *n)
+bool quorum_is_at(const struct etcd_cluster_member *m,
+                  const struct config_node *n)
 {
 	char host[CONFIG_URL_HOST], url[CONFIG_URL_HOST + 16];
 
@@ -316,37 +316,37 @@ _Bool quorum_is_at(const struct etcd_cluster_member *m,
 		if (strcmp(*u, url) == 0 ||
 		    (n->host.peer_urls != NULL &&
 		     str_list_has(n->host.peer_urls, ",", *u)))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool quorum_is_known(const struct config *c,
-                      const struct etcd_cluster_member *m)
+bool quorum_is_known(const struct config *c,
+                     const struct etcd_cluster_member *m)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if ((c->nodes[i].roles & CONFIG_ETCD) != 0 &&
 		    quorum_is_at(m, &c->nodes[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 struct etcd_client *quorum_list(const struct session *session,
                                 const struct fleet_host *except,
                                 struct etcd_cluster *out, struct err *e)
 {
-	return request_list(session, except, 1, out, e);
+	return request_list(session, except, true, out, e);
 }
 
 /* Check whether a voting member runs on that node. A member without a name was
  * added but never started, and a learner has not caught up yet. */
-static _Bool has_member(const struct etcd_cluster *all,
-                        const struct config_node *n)
+static bool has_member(const struct etcd_cluster *all,
+                       const struct config_node *n)
 {
 	for (size_t i = 0; i < all->count; i++)
 		if (quorum_is_at(&all->members[i], n))
 			return all->members[i].name[0] != '\0' &&
 			       !all->members[i].learner;
-	return 0;
+	return false;
 }
 
 int quorum_newcomer(struct session *session, struct fleet_host **out,

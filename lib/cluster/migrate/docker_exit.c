@@ -20,10 +20,10 @@ static const char *const host_services[] = {
 
 struct move {
 	struct session *session;
-	_Bool dry;
+	bool dry;
 	struct docker_exit *result;
 	struct images images;
-	_Bool has_network;              /* on some host, still in Docker */
+	bool has_network;               /* on some host, still in Docker */
 };
 
 static void keep_docker(const struct move *m, const char *host,
@@ -111,7 +111,7 @@ static int share_image(struct move *m, struct fleet_host *h, struct err *e)
 {
 	struct strvec image = STRVEC_INIT;
 	struct fleet_host *docker = NULL;
-	_Bool sent = 0;
+	bool sent = false;
 	int rc = transport_switch_docker(h, &docker, e);
 
 	strvec_add(&image, "%s", m->session->k.images[K8S_RELEASE_TOOLS]);
@@ -124,7 +124,7 @@ static int share_image(struct move *m, struct fleet_host *h, struct err *e)
 }
 
 static int find_pending(const struct move *m, struct fleet_host *h,
-                        const char *name, _Bool *out, struct err *e)
+                        const char *name, bool *out, struct err *e)
 {
 	if (service_move_is_pending(h, name, out, e) < 0)
 		return -1;
@@ -137,7 +137,7 @@ static int find_pending(const struct move *m, struct fleet_host *h,
 
 static int move_services(struct move *m, struct fleet_host *h, struct err *e)
 {
-	_Bool pending = 0;
+	bool pending = false;
 
 	for (const char *const *name = host_services; *name != NULL; name++) {
 		const char *const names[] = { *name, NULL };
@@ -176,11 +176,11 @@ static int move_host(struct move *m, struct fleet_host *h, struct err *e)
 
 /* Lifeboat's temporary containers do not count.  In a dry run, neither do those
  * that a real run would move or remove. */
-static _Bool remains(const struct move *m, const struct service_names *names,
-                     const char *name)
+static bool remains(const struct move *m, const struct service_names *names,
+                    const char *name)
 {
 	if (strcmp(name, DESIRED_BALANCER) == 0)
-		return 1;
+		return true;
 	if (strvec_has(&names->managed, name))
 		return !m->dry;
 	return !str_has_prefix(name, "lifeboat-");
@@ -234,7 +234,7 @@ static int report_host(const struct move *m, struct fleet_host *h,
 
 static int find_transport(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool *uses_docker = arg;
+	bool *uses_docker = arg;
 
 	(void)e;
 	*uses_docker = h->transport == &transport_docker;
@@ -248,7 +248,7 @@ static void report_balancer(const struct move *m)
 	const char *host = config_text_in(config_find(c, "load_balancer"),
 	                                  "host", "");
 	struct err why = ERR_INIT;
-	_Bool uses_docker = 0;
+	bool uses_docker = false;
 
 	for (size_t i = 0; i < c->count; i++)
 		if (strcmp(c->nodes[i].address, host) == 0)
@@ -262,7 +262,7 @@ static void report_balancer(const struct move *m)
 		keep_docker(m, host, "it runs the load balancer");
 }
 
-int docker_exit_run(struct session *session, _Bool dry, struct docker_exit *out,
+int docker_exit_run(struct session *session, bool dry, struct docker_exit *out,
                     struct err *e)
 {
 	struct move m = {

@@ -14,7 +14,7 @@ struct docker_exit {
 /* Move the services, one host at a time, or only report them if `dry` is set.
  * A host that must keep Docker is not an error: a warning gives the reason.  A
  * second run continues an interrupted one. */
-int docker_exit_run(struct session *session, _Bool dry, struct docker_exit *out,
+int docker_exit_run(struct session *session, bool dry, struct docker_exit *out,
                     struct err *e) MUST_USE;
 
 #endif

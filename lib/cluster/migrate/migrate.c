@@ -19,7 +19,7 @@ static int count_containers(struct fleet_host *h, void *arg, struct err *e)
 {
 	for (const char *const *name = desired_components; *name != NULL;
 	     name++) {
-		_Bool exists = 0, by_kubeadm = 0;
+		bool exists = false, by_kubeadm = false;
 
 		if (component_has(h, *name, &exists, e) < 0 ||
 		    component_is_kubeadms(h, *name, &by_kubeadm, e) < 0)
@@ -30,7 +30,7 @@ static int count_containers(struct fleet_host *h, void *arg, struct err *e)
 	return 0;
 }
 
-int migrate_is_unfinished(struct session *session, _Bool *out, struct err *e)
+int migrate_is_unfinished(struct session *session, bool *out, struct err *e)
 {
 	size_t count = 0;
 	int rc = fleet_all(&session->fleet, ~0U, count_containers, &count, e);
@@ -39,7 +39,7 @@ int migrate_is_unfinished(struct session *session, _Bool *out, struct err *e)
 	return rc;
 }
 
-_Bool migrate_can_roll_back(const struct state *s, const struct version *to)
+bool migrate_can_roll_back(const struct state *s, const struct version *to)
 {
 	struct version was;
 
@@ -64,7 +64,7 @@ static int refuse_rollback(const struct session *session, struct err *e)
 
 int migrate_find(struct migrate *h, struct session *session, struct err *e)
 {
-	_Bool unfinished = 0;
+	bool unfinished = false;
 
 	h->session = session;
 	if (session->k.engine == ENGINE_RKE) {
@@ -82,7 +82,7 @@ int migrate_find(struct migrate *h, struct session *session, struct err *e)
 	return 0;
 }
 
-_Bool migrate_is_new(const struct migrate *h)
+bool migrate_is_new(const struct migrate *h)
 {
 	return h->way == MIGRATE_TO_KUBEADM &&
 	       h->session->state.engine == ENGINE_RKE;
@@ -102,7 +102,7 @@ int migrate_begin(struct migrate *h, struct err *e)
 		return 0;
 	reporter_step(&session->events, "snapshot");
 	k8s_release_set_engine(&session->k, &session->c, session->state.engine);
-	snapshots_take(session, NULL, 1, NULL);
+	snapshots_take(session, NULL, true, NULL);
 	k8s_release_set_engine(&session->k, &session->c, wanted);
 	rc = fleet_failure(&session->fleet, CONFIG_ETCD, e);
 	fleet_clear_errors(&session->fleet);
@@ -153,7 +153,7 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 	/* Create the kube-proxy pods now: later there is a period without a
 	 * leading controller manager, in which no pods are created. */
 	return rc < 0 || h->postcheck.token.len == 0 ? rc
-	       : kubeadm_objects_rollout(r, 1, e);
+	       : kubeadm_objects_rollout(r, true, e);
 }
 
 /* ---- after a rollback ---- */

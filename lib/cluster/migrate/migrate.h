@@ -27,7 +27,7 @@ int migrate_find(struct migrate *h, struct session *session,
                  struct err *e) MUST_USE;
 /* Check whether this is the first run of a migration, to which the checks of
  * precheck.h apply. */
-_Bool migrate_is_new(const struct migrate *h);
+bool migrate_is_new(const struct migrate *h);
 /* Take a snapshot, and record the Kubernetes version for a rollback in the
  * state. `session` must be logged in with the previous keys. */
 int migrate_begin(struct migrate *h, struct err *e) MUST_USE;
@@ -42,10 +42,10 @@ int migrate_end(struct migrate *h, struct rollout *r, struct err *e) MUST_USE;
 void migrate_clear(struct migrate *h);
 
 /* Check whether Docker still runs a component on any connected host. */
-int migrate_is_unfinished(struct session *session, _Bool *out,
+int migrate_is_unfinished(struct session *session, bool *out,
                           struct err *e) MUST_USE;
 /* Check whether the cluster can be rolled back to RKE's containers of version
  * `to`. */
-_Bool migrate_can_roll_back(const struct state *s, const struct version *to);
+bool migrate_can_roll_back(const struct state *s, const struct version *to);
 
 #endif

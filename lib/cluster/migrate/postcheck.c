@@ -54,7 +54,7 @@ static int check_token(const struct postcheck *p, const struct fleet_host *h,
 {
 	struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	struct json *response = NULL;
-	_Bool accepted = 0;
+	bool accepted = false;
 	int rc;
 
 	buf_printf(&body, "{\"spec\":{\"token\":\"%s\"}}", p->token.data);
@@ -94,7 +94,7 @@ static int check_api(const struct postcheck *p, const struct fleet_host *h,
 /* ---- the probe pod ---- */
 
 static void print_pod(const struct postcheck *p, const struct fleet_host *h,
-                      const char *name, unsigned seconds, _Bool by_name,
+                      const char *name, unsigned seconds, bool by_name,
                       struct buf *out)
 {
 	struct jsonout o = JSONOUT_INIT(out, 0);
@@ -106,7 +106,7 @@ static void print_pod(const struct postcheck *p, const struct fleet_host *h,
 	jsonout_object(&o, "spec");
 	jsonout_str(&o, "nodeName", h->node->name);
 	jsonout_str(&o, "restartPolicy", "Never");
-	jsonout_bool(&o, "automountServiceAccountToken", 0);
+	jsonout_bool(&o, "automountServiceAccountToken", false);
 	jsonout_raw(&o, "tolerations", "[{\"operator\":\"Exists\"}]");
 	jsonout_raw(&o, "dnsConfig", "{\"options\":[{\"name\":\"timeout\","
 	            "\"value\":\"1\"}]}");
@@ -142,7 +142,7 @@ static int read_exit_code(const struct json *pod, char why[300])
 
 struct attempt {
 	unsigned seconds;
-	_Bool by_name;
+	bool by_name;
 	enum wait_limit limit;
 	enum postcheck_pod result;        /* output */
 	char why[300];
@@ -191,7 +191,7 @@ static int send_image(const struct postcheck *p, struct fleet_host *h,
 {
 	struct images im = { .events = &p->session->events };
 	struct strvec own = STRVEC_INIT;
-	_Bool sent = 0;
+	bool sent = false;
 	int rc;
 
 	strvec_add(&own, DESIRED_PROBE_IMAGE);
@@ -207,8 +207,8 @@ static const char *const fails[] = {
 };
 
 /* Draining the only worker may leave DNS with no node to run on. */
-static _Bool drains_dns(const struct session *session,
-                        const struct fleet_host *h)
+static bool drains_dns(const struct session *session,
+                       const struct fleet_host *h)
 {
 	return (h->node->roles & CONFIG_WORKER) != 0 &&
 	       config_count(&session->c, CONFIG_WORKER) == 1 &&
@@ -233,7 +233,7 @@ static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 		.by_name = p->has_dns && !drains_dns(p->session, h),
 	};
 	struct engine_cluster cluster = session_for_engine(p->session);
-	_Bool runs = 0, by_kubeadm = 0;
+	bool runs = false, by_kubeadm = false;
 
 	if (component_runs(h, "kubelet", &runs, e) < 0 ||
 	    component_is_kubeadms(h, "kubelet", &by_kubeadm, e) < 0)
@@ -312,7 +312,7 @@ static int check_kubelet(struct postcheck *p, const struct fleet_host *h,
 /* Check whether the new kubelet has started a pod, and run a probe pod if it
  * has not. During a rollback no probe has run yet, and the probe image may be
  * gone. */
-static _Bool has_pod(const struct fleet_host *h, void *arg)
+static bool has_pod(const struct fleet_host *h, void *arg)
 {
 	struct attempt a = { .limit = WAIT_HEALTH };
 	struct err ignored = ERR_INIT;
@@ -376,10 +376,10 @@ static int request_token(struct postcheck *p, const struct fleet_host *h,
 	return rc;
 }
 
-int postcheck_open(struct postcheck *p, struct session *session, _Bool rollback,
+int postcheck_open(struct postcheck *p, struct session *session, bool rollback,
                    struct deploy_check *out, struct err *e)
 {
-	_Bool asked = 0;
+	bool asked = false;
 
 	p->session = session;
 	p->members = quorum_healthy(session, NULL);
@@ -392,7 +392,7 @@ int postcheck_open(struct postcheck *p, struct session *session, _Bool rollback,
 	for (size_t i = session->fleet.count; i-- > 0;) {
 		if (!p->ready[i])
 			continue;
-		asked = 1;
+		asked = true;
 		if (request_token(p, &session->fleet.hosts[i], e) == 0)
 			return 0;
 		if (e->kind == ERR_STOPPED)

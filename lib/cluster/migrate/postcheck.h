@@ -21,13 +21,13 @@ enum postcheck_pod {
 struct postcheck {
 	struct session *session;
 	size_t members;                 /* etcd members that were healthy */
-	_Bool ready[CONFIG_NODES_MAX];  /* API servers that were ready */
+	bool ready[CONFIG_NODES_MAX];   /* API servers that were ready */
 	struct buf token;               /* empty if none was issued */
 	enum postcheck_pod *pods;       /* baseline per host, or NULL */
 	/* the new kubelet ran a probe */
-	_Bool started[CONFIG_NODES_MAX];
+	bool started[CONFIG_NODES_MAX];
 	struct agent_bundle image;      /* image of the probe pods */
-	_Bool has_dns;
+	bool has_dns;
 };
 #define POSTCHECK_INIT \
 	{ .token = BUF_INIT(BUF_MAX_TEXT), .image = AGENT_BUNDLE_INIT }
@@ -36,7 +36,7 @@ struct postcheck {
  * server is ready but issues no token.  If none is ready, or for a `rollback`,
  * the checks that need the token are skipped with a warning: the run may be
  * what repairs the cluster.  End with postcheck_clear(). */
-int postcheck_open(struct postcheck *p, struct session *session, _Bool rollback,
+int postcheck_open(struct postcheck *p, struct session *session, bool rollback,
                    struct deploy_check *out, struct err *e) MUST_USE;
 /* Run a probe pod on each node that has RKE's kubelet. The result is the
  * baseline that the new kubelet must match. Without this call, kubelets are not

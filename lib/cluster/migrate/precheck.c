@@ -86,8 +86,8 @@ int precheck_find(struct session *session, struct diag *notes, struct err *e)
 	if (check_ca(&session->state, notes, e) < 0 ||
 	    check_flags(session, notes, e) < 0)
 		return -1;
-	preflight_kubeadm_check(&session->fleet, &session->k, 1, notes);
-	preflight_ports_check(&session->fleet, 0, notes);
+	preflight_kubeadm_check(&session->fleet, &session->k, true, notes);
+	preflight_ports_check(&session->fleet, false, notes);
 	precheck_hosts(session, notes);
 	note_failures(&session->fleet, notes);
 	check_members(session, notes);

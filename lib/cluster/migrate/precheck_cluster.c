@@ -16,7 +16,7 @@ enum { ETCD_CPU = 100, CONTROL_CPU = 550 };
 
 /* ---- DaemonSets ---- */
 
-static _Bool reads_keys(const struct json *set)
+static bool reads_keys(const struct json *set)
 {
 	const struct json *all = json_find(set, "spec.template.spec.volumes");
 
@@ -26,9 +26,9 @@ static _Bool reads_keys(const struct json *set)
 
 		if (path != NULL && strncmp(path, DESIRED_SSL,
 		                            strlen(DESIRED_SSL) - 1) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Report a DaemonSet that affects the migration. Rancher's node agent, for

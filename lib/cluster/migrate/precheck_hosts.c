@@ -99,7 +99,7 @@ static int check_data(const struct host_check *j, struct err *e)
 
 /* Check whether `saved` contains every key of the host's encryption
  * configuration. */
-static _Bool has_keys(char *host_config, const struct buf *saved)
+static bool has_keys(char *host_config, const struct buf *saved)
 {
 	const char *line;
 
@@ -108,9 +108,9 @@ static _Bool has_keys(char *host_config, const struct buf *saved)
 
 		if (key != NULL && (saved->len == 0 ||
 		                    strstr(saved->data, key + 8) == NULL))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 static int check_secrets(struct host_check *j, struct err *e)

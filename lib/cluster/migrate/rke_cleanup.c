@@ -16,7 +16,7 @@
 
 struct cleanup {
 	struct session *session;
-	_Bool dry;
+	bool dry;
 	size_t count;
 };
 
@@ -117,7 +117,7 @@ static int unbind_nodes(struct cleanup *j, struct err *e)
 /* The migration is complete, and the operator has given up the rollback. Only
  * RKE's fixed names are deleted, and its jobs do not own the addons that they
  * applied. */
-int rke_cleanup_remove(struct session *session, _Bool dry, size_t *out_count,
+int rke_cleanup_remove(struct session *session, bool dry, size_t *out_count,
                        struct err *e)
 {
 	/* The service account of RKE's jobs has full access. */

@@ -7,7 +7,7 @@
 
 /* Remove them, or only report them if `dry` is set; *out_count is their number.
  * Anything that kubeadm or cluster.yml still needs is kept. */
-int rke_cleanup_remove(struct session *session, _Bool dry, size_t *out_count,
+int rke_cleanup_remove(struct session *session, bool dry, size_t *out_count,
                        struct err *e) MUST_USE;
 
 #endif

@@ -24,7 +24,7 @@ struct builder {
 
 /* Return true for flags that name a component's output files, which are not
  * configuration and are not saved. */
-static _Bool is_output(const char *flag)
+static bool is_output(const char *flag)
 {
 	return str_has_suffix(flag, "-dir") || str_has_suffix(flag, "_DIR") ||
 	       str_list_has("--audit-log-path --log-file --log-outputs "
@@ -91,7 +91,7 @@ static void add_container(struct builder *b, const struct desired_container *d)
 	strvec_clear(&b->binds);
 }
 
-static void join(const struct builder *b, _Bool pods, struct strvec *out)
+static void join(const struct builder *b, bool pods, struct strvec *out)
 {
 	for (size_t i = 0; i < b->skip.count; i++)
 		strvec_add(out, CUSTOM_FILES_SCAN_SKIP "%s", b->skip.list[i]);
@@ -140,12 +140,12 @@ out:
 
 /* ---- the host and the state ---- */
 
-static _Bool can_save(const struct custom_files_scan_item *item)
+static bool can_save(const struct custom_files_scan_item *item)
 {
 	return item->target[0] != '\0';
 }
 
-static _Bool is_same(const struct state_file *a, const struct state_file *b)
+static bool is_same(const struct state_file *a, const struct state_file *b)
 {
 	return strcmp(a->digest, b->digest) == 0 && a->kind == b->kind &&
 	       memcmp(&a->access, &b->access, sizeof(a->access)) == 0;
@@ -155,9 +155,9 @@ static _Bool is_same(const struct state_file *a, const struct state_file *b)
  * the scan did not reach `f`, check the file that refers to it instead, and so
  * on up the chain: the scan cannot follow the references in a file that it
  * could not read. */
-static _Bool is_unavailable(const struct state_fileset *saved,
-                            const struct custom_files_scan *host,
-                            const struct state_file *f)
+static bool is_unavailable(const struct state_fileset *saved,
+                           const struct custom_files_scan *host,
+                           const struct state_file *f)
 {
 	const struct custom_files_scan_item *item = NULL;
 
@@ -168,7 +168,7 @@ static _Bool is_unavailable(const struct state_fileset *saved,
 	return item != NULL && !can_save(item);
 }
 
-void custom_files_plan_compare(const struct state_fileset *saved, _Bool own,
+void custom_files_plan_compare(const struct state_fileset *saved, bool own,
                                const struct custom_files_scan *host,
                                struct strvec *out)
 {

@@ -23,7 +23,7 @@ int custom_files_plan_request(const struct config *c,
 /* Append one line for each difference between the `saved` files and the host.
  * Saved files that the host no longer uses are reported only with `own`, which
  * means that `saved` was collected from this host. */
-void custom_files_plan_compare(const struct state_fileset *saved, _Bool own,
+void custom_files_plan_compare(const struct state_fileset *saved, bool own,
                                const struct custom_files_scan *host,
                                struct strvec *out);
 /* Append one line for each problem that restoring `saved` does not solve.  Fail

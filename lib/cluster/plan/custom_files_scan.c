@@ -28,7 +28,7 @@ struct scanner {
 	struct strvec binds;            /* of the current container */
 	struct strvec directories;      /* that all_pods has postponed */
 	size_t bytes;
-	_Bool all_pods;                 /* the control plane is included */
+	bool all_pods;                  /* the control plane is included */
 	struct custom_files_scan *out;
 };
 
@@ -38,15 +38,15 @@ struct reference {
 	const char *inside;             /* in the container, or NULL */
 	const char *source;
 	enum state_file_kind kind;
-	_Bool required;                 /* report it if it does not exist */
-	_Bool requested;                /* by name, so it is never excluded */
+	bool required;                  /* report it if it does not exist */
+	bool requested;                 /* by name, so it is never excluded */
 };
 
 static int visit(struct scanner *s, const struct reference *r, struct err *e);
 
 /* ---- paths ---- */
 
-static _Bool is_below(const char *path, const char *directory, size_t len)
+static bool is_below(const char *path, const char *directory, size_t len)
 {
 	while (len > 0 && directory[len - 1] == '/')
 		len--;
@@ -54,15 +54,15 @@ static _Bool is_below(const char *path, const char *directory, size_t len)
 	       (path[len] == '/' || path[len] == '\0');
 }
 
-static _Bool is_below_any(const char *path, const char *directories)
+static bool is_below_any(const char *path, const char *directories)
 {
 	const char *item;
 	size_t len;
 
 	while (str_list_next(&directories, " ", &item, &len))
 		if (is_below(path, item, len))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Remove ".", ".." and repeated slashes. */
@@ -87,12 +87,12 @@ static void normalize(const char *path, char out[PATH_MAX])
 	out[n] = '\0';
 }
 
-_Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
-                                char out[PATH_MAX])
+bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
+                               char out[PATH_MAX])
 {
 	char inside[PATH_MAX], to[PATH_MAX], joined[2 * PATH_MAX];
 	struct kubeadm_patch_volume v;
-	_Bool found = 0;
+	bool found = false;
 	size_t best = 0;
 
 	normalize(path, inside);
@@ -105,12 +105,12 @@ _Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
 		(void)snprintf(joined, sizeof(joined), "%s%s", v.from,
 		               inside + best);
 		normalize(joined, out);
-		found = 1;
+		found = true;
 	}
 	return found;
 }
 
-_Bool custom_files_scan_excludes(const char *path)
+bool custom_files_scan_excludes(const char *path)
 {
 	return is_below_any(path, "/dev /proc /run /sys /var/log /var/run "
 	                    "/var/lib/kubelet /etc/hostname /etc/hosts "
@@ -118,13 +118,13 @@ _Bool custom_files_scan_excludes(const char *path)
 	                    KUBEADM_DIR "lifeboat");
 }
 
-static _Bool is_excluded(const struct scanner *s, const char *path)
+static bool is_excluded(const struct scanner *s, const char *path)
 {
 	return strvec_has(&s->skip, path) || custom_files_scan_excludes(path);
 }
 
 /* Mounted directories are saved only if they hold a pod's configuration. */
-static _Bool is_config_directory(const char *path)
+static bool is_config_directory(const char *path)
 {
 	return strncmp(path, "/etc/", 5) == 0 &&
 	       !str_list_has("/etc/kubernetes /etc/ssl", " ", path) &&
@@ -207,7 +207,7 @@ void custom_files_scan_clear(struct custom_files_scan *s)
 
 /* Return true for YAML keys whose value is a file path in a kubeconfig, or in
  * an admission, authorization, egress selector or scheduler configuration. */
-static _Bool is_path_key(const char *key)
+static bool is_path_key(const char *key)
 {
 	return str_has_suffix(key, "File") ||
 	       str_list_has("caBundle certificate-authority client-certificate "
@@ -321,8 +321,8 @@ static void add_mounts(struct scanner *s, const struct yaml_node *spec,
 }
 
 /* Outside /etc, an argument may name a log or a database. */
-static _Bool is_configuration(const struct scanner *s, const char *word,
-                              const char *path)
+static bool is_configuration(const struct scanner *s, const char *word,
+                             const char *path)
 {
 	char flag[64];
 
@@ -379,7 +379,7 @@ static int follow_volume(struct scanner *s, const struct reference *pod,
 	if (visit(s, &r, e) < 0)
 		return -1;
 	r.inside = NULL;
-	r.required = 0;
+	r.required = false;
 	if (!is_config_directory(path))
 		return 0;
 	if (!s->all_pods)
@@ -479,7 +479,7 @@ static struct state_file_access access_of(const struct stat *st)
 }
 
 /* Does a directory above `path` keep other users out?  Destroys `path`. */
-static _Bool is_private(char *path)
+static bool is_private(char *path)
 {
 	struct stat st;
 	char *slash;
@@ -487,9 +487,9 @@ static _Bool is_private(char *path)
 	while ((slash = strrchr(path, '/')) != NULL && slash != path) {
 		*slash = '\0';
 		if (stat(path, &st) < 0 || (st.st_mode & S_IXOTH) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Record the mode and owner of a file and of its directory. The directories
@@ -572,7 +572,7 @@ static const char *parse(const struct scanner *s, const struct reference *r,
                          const struct buf *text,
                          struct custom_files_scan_item *item, struct yaml **out)
 {
-	_Bool manifest = r->kind == STATE_FILE_MANIFEST;
+	bool manifest = r->kind == STATE_FILE_MANIFEST;
 	struct err why = ERR_INIT;      /* never shown: it may quote a secret */
 
 	if ((r->inside == NULL && !manifest) || text->len == 0)
@@ -644,7 +644,7 @@ static int scan_flag(struct scanner *s, const char *word, struct err *e)
 	size_t n = strcspn(word, "=");
 	struct reference r = {
 		.path = path, .inside = word + n + (word[n] == '='),
-		.source = flag, .required = 1,
+		.source = flag, .required = true,
 	};
 
 	(void)snprintf(flag, sizeof(flag), "%.*s", (int)n, word);
@@ -673,7 +673,7 @@ static int scan_mounts(struct scanner *s, struct err *e)
 static int scan_path(struct scanner *s, const char *path, struct err *e)
 {
 	const struct reference r = {
-		.path = path, .source = "the request", .requested = 1,
+		.path = path, .source = "the request", .requested = true,
 	};
 
 	return visit(s, &r, e) < 0 ? -1 : visit_directory(s, &r, DEPTH_MAX, e);

@@ -34,7 +34,7 @@ struct custom_files_scan_item {
 	                                       * "" if the file cannot be saved
 	                                       */
 	char problem[120];              /* "does not exist", or "" */
-	_Bool missing;
+	bool missing;
 };
 
 struct custom_files_scan {
@@ -50,11 +50,11 @@ int custom_files_scan_run(const char *root, const char *const *request,
                           struct custom_files_scan *out,
                           struct err *e) MUST_USE;
 /* Is this runtime data, the identity of the host, or Lifeboat's own file? */
-_Bool custom_files_scan_excludes(const char *path);
+bool custom_files_scan_excludes(const char *path);
 /* Translate a path in a container to a path on the host.  Return false if no
  * bind covers it. */
-_Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
-                                char out[PATH_MAX]);
+bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
+                               char out[PATH_MAX]);
 const struct custom_files_scan_item *custom_files_scan_find(
 	const struct custom_files_scan *s, const char *path);
 

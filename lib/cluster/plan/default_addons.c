@@ -67,7 +67,7 @@ static void write_upstream(const struct config *c, struct buf *out)
 
 /* The `ready` plugin waits until the Services are loaded.  CoreDNS has had it
  * since 1.5. */
-static _Bool has_ready_plugin(const char *image)
+static bool has_ready_plugin(const char *image)
 {
 	struct version v;
 
@@ -105,14 +105,14 @@ static void write_word(const char *word, size_t len, const struct config *c,
 		         : "{path: /health, port: 8080}");
 }
 
-static _Bool is_wanted(const struct default_addons *b, const struct config *c)
+static bool is_wanted(const struct default_addons *b, const struct config *c)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 
 	if (b->network == NULL)
 		return strcmp(config_text(c, b->provider), "none") != 0;
 	if (config_find(c, "network.manifest") != NULL)
-		return 0;
+		return false;
 	/* If cluster.yml names no plugin, the pod network addon still counts as
 	 * wanted. Omitting it would delete the objects that an earlier run
 	 * applied. */

@@ -13,12 +13,12 @@ static void add_sidekick(const struct desired_builder *p)
 	struct desired_container *d = desired_builder_add(p, "service-sidekick",
 	                                                  K8S_RELEASE_TOOLS);
 
-	d->host_network = d->runs = 0;
+	d->host_network = d->runs = false;
 	strvec_add(&d->entrypoint, "/bin/bash");
 }
 
 static int build(const struct config *c, const struct k8s_release *k,
-                 size_t node, _Bool shared, struct desired *out, struct err *e)
+                 size_t node, bool shared, struct desired *out, struct err *e)
 {
 	const struct desired_builder p = {
 		.c = c, .k = k, .node = &c->nodes[node], .out = out,
@@ -46,13 +46,13 @@ static int build(const struct config *c, const struct k8s_release *k,
 int desired_node(const struct config *c, const struct k8s_release *k,
                  size_t node, struct desired *out, struct err *e)
 {
-	return build(c, k, node, 0, out, e);
+	return build(c, k, node, false, out, e);
 }
 
 int desired_shared(const struct config *c, const struct k8s_release *k,
                    size_t node, struct desired *out, struct err *e)
 {
-	return build(c, k, node, 1, out, e);
+	return build(c, k, node, true, out, e);
 }
 
 struct desired_container *desired_find(const struct desired *d,
@@ -90,7 +90,7 @@ const char *const desired_components[] = {
 	"kube-scheduler", NULL,
 };
 
-_Bool desired_is_component(const char *name)
+bool desired_is_component(const char *name)
 {
 	const char *const *at = desired_components;
 

@@ -59,12 +59,12 @@ struct desired_container {
 	const char *volume;             /* image directory to export; NULL if
 	                                 * the image declares it */
 	char user[32];                  /* "UID:GID", or "" */
-	_Bool host_network, host_pid, privileged;
-	_Bool runs;                     /* false: created but never started */
-	_Bool low_priority;             /* yields to the other containers */
-	_Bool confined;                 /* keeps only root's capability to read
+	bool host_network, host_pid, privileged;
+	bool runs;                      /* false: created but never started */
+	bool low_priority;              /* yields to the other containers */
+	bool confined;                  /* keeps only root's capability to read
 	                                 * and write all files */
-	_Bool known_kubeadm;            /* the flags that kubeadm adds are
+	bool known_kubeadm;             /* the flags that kubeadm adds are
 	                                 * known, so any other is drift */
 	char health[80];                /* health check URL */
 };
@@ -94,6 +94,6 @@ struct desired_container *desired_find(const struct desired *d,
 const char *desired_flag(const struct desired_container *c, const char *flag);
 /* The components that kubeadm can install, in start order; NULL-terminated. */
 extern const char *const desired_components[];
-_Bool desired_is_component(const char *name);
+bool desired_is_component(const char *name);
 
 #endif

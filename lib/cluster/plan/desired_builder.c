@@ -17,13 +17,13 @@ struct desired_container *desired_builder_add(const struct desired_builder *p,
 	struct desired_container *d = &p->out->list[p->out->count++];
 
 	*d = (struct desired_container){
-		.name = name, .host_network = 1, .runs = 1,
+		.name = name, .host_network = true, .runs = true,
 	};
 	(void)snprintf(d->image, sizeof(d->image), "%s", p->k->images[image]);
 	return d;
 }
 
-_Bool desired_builder_since(const struct desired_builder *p, unsigned minor)
+bool desired_builder_since(const struct desired_builder *p, unsigned minor)
 {
 	return p->k->version.major > 1 || p->k->version.minor >= minor;
 }

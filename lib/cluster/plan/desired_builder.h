@@ -11,7 +11,7 @@ struct desired_builder {
 	const struct k8s_release *k;
 	const struct config_node *node;
 	struct desired *out;
-	_Bool shared;                   /* ignore the node's own `services` */
+	bool shared;                    /* ignore the node's own `services` */
 };
 
 /* Append an empty container that always runs and uses the host network. */
@@ -43,7 +43,7 @@ void desired_builder_etcd_cert(const struct config_node *n, char out[160]);
 void desired_builder_cloud(const struct desired_builder *p,
                            struct strvec *flags);
 /* Return true for Kubernetes 1.`minor` or later. */
-_Bool desired_builder_since(const struct desired_builder *p, unsigned minor);
+bool desired_builder_since(const struct desired_builder *p, unsigned minor);
 
 /* Each appends the containers of a role to p->out. The etcd role includes the
  * snapshot daemon. */

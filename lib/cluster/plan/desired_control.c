@@ -85,7 +85,7 @@ static void set_api(const struct desired_builder *p, struct strvec *flags)
 	set_etcd(p, flags);
 }
 
-static _Bool is_on(const struct desired_builder *p, const char *key)
+static bool is_on(const struct desired_builder *p, const char *key)
 {
 	char path[80];
 
@@ -108,7 +108,7 @@ static void set_from(const struct desired_builder *p, struct strvec *flags,
 
 /* RKE enables audit logging by default in versions that have the fix for its
  * memory usage. */
-static _Bool wants_audit(const struct desired_builder *p)
+static bool wants_audit(const struct desired_builder *p)
 {
 	const struct version *v = &p->k->version;
 

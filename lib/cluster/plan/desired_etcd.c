@@ -9,8 +9,8 @@ static const char ciphers[] = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"
                               "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
 
 /* Return true if the etcd image's tag is older than 3.`minor`.`patch`. */
-static _Bool is_before(const struct desired_builder *p, unsigned minor,
-                       unsigned patch)
+static bool is_before(const struct desired_builder *p, unsigned minor,
+                      unsigned patch)
 {
 	struct version v;
 
@@ -68,7 +68,7 @@ static void set_flags(const struct desired_builder *p, const char *cert,
 }
 
 /* Before 3.5, etcd exits on ARM unless ETCD_UNSUPPORTED_ARCH is set. */
-static _Bool is_unsupported_arch(const struct desired_builder *p)
+static bool is_unsupported_arch(const struct desired_builder *p)
 {
 	return p->node->host.arm64 && is_before(p, 5, 0);
 }
@@ -126,7 +126,7 @@ static void add_programs(const struct desired_builder *p)
 	struct desired_container *d = desired_builder_add(p, DESIRED_PROGRAMS,
 	                                                  K8S_RELEASE_ETCD);
 
-	d->host_network = d->runs = 0;
+	d->host_network = d->runs = false;
 	d->volume = "/usr/local/bin";
 	strvec_add(&d->entrypoint, DESIRED_ETCD);
 }
@@ -154,7 +154,7 @@ static void add_snapshots(const struct desired_builder *p)
 	desired_builder_bind(p, d, "/etc:" HOST_DNS_ROOT "/etc:ro");
 	desired_builder_bind(p, d, "/run/systemd/resolve:" HOST_DNS_ROOT
 	                     "/run/systemd/resolve:ro");
-	d->confined = 1;
+	d->confined = true;
 	if (config_find(p->c, "services.etcd.drill") != NULL)
 		d->volumes_from = DESIRED_PROGRAMS;
 	/* snapshotd.yml also has this setting, so that a change alters the

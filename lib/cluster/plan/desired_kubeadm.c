@@ -54,7 +54,7 @@ static const struct {
 };
 enum { USUAL = sizeof(usual) / sizeof(usual[0]) };
 
-_Bool desired_kubeadm_is_usual(const char *component, const char *flag)
+bool desired_kubeadm_is_usual(const char *component, const char *flag)
 {
 	char text[160];
 
@@ -63,13 +63,13 @@ _Bool desired_kubeadm_is_usual(const char *component, const char *flag)
 		               usual[i].value);
 		if (strcmp(usual[i].component, component) == 0 &&
 		    strcmp(text, flag) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The other flags that kubeadm 1.30 to KUBEADM_NEWEST writes. */
-_Bool desired_kubeadm_adds(const char *component, const char *flag)
+bool desired_kubeadm_adds(const char *component, const char *flag)
 {
 	static const char *const all[][2] = {
 		{ "etcd", "experimental-initial-corrupt-check "
@@ -93,7 +93,7 @@ _Bool desired_kubeadm_adds(const char *component, const char *flag)
 		if (strcmp(all[i][0], component) == 0)
 			return str_has_prefix(name, "--") &&
 			       str_list_has(all[i][1], " ", name + 2);
-	return 0;
+	return false;
 }
 
 /* ---- other differences, by component ---- */
@@ -180,8 +180,8 @@ static void change_kubelet(const struct desired_builder *p,
 	};
 	const struct config_host *host = &p->node->host;
 	const char *runtime = kubeadm_runtime(p->c, p->node);
-	_Bool systemd = kubeadm_is_docker(runtime) ? host->docker_systemd
-	                                           : host->containerd_systemd;
+	bool systemd = kubeadm_is_docker(runtime) ? host->docker_systemd
+	                                          : host->containerd_systemd;
 
 	for (size_t i = 0; i < sizeof(gone) / sizeof(gone[0]); i++)
 		strvec_drop(flags, gone[i]);
@@ -224,8 +224,8 @@ static void change_proxy(struct desired_container *d, struct strvec *flags)
 /* Discard the Docker settings, except for the audit log directory. */
 static void reset(struct desired_container *d)
 {
-	_Bool audit = strvec_has(&d->binds, "/var/log/kube-audit:"
-	                         "/var/log/kube-audit");
+	bool audit = strvec_has(&d->binds, "/var/log/kube-audit:"
+	                        "/var/log/kube-audit");
 
 	strvec_clear(&d->entrypoint);
 	strvec_clear(&d->args);
@@ -295,13 +295,13 @@ static void move_data(struct desired_container *d)
 
 /* Return true if a flag names a file in KUBEADM_DIR that kubeadm does not
  * mount. */
-static _Bool needs_config_dir(const struct desired_container *d)
+static bool needs_config_dir(const struct desired_container *d)
 {
 	for (size_t i = 0; i < d->args.count; i++)
 		if (strstr(d->args.list[i], KUBEADM_DIR) != NULL &&
 		    !desired_kubeadm_is_usual(d->name, d->args.list[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void desired_kubeadm_end(struct desired_container *d)

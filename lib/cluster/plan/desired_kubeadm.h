@@ -11,8 +11,8 @@ void desired_kubeadm_begin(const struct desired_builder *p,
                            struct desired_container *d, struct strvec *flags);
 void desired_kubeadm_end(struct desired_container *d);
 /* Return true if kubeadm sets this "--flag=value" by itself. */
-_Bool desired_kubeadm_is_usual(const char *component, const char *flag);
+bool desired_kubeadm_is_usual(const char *component, const char *flag);
 /* Return true if kubeadm may add a flag of this name that the plan lacks. */
-_Bool desired_kubeadm_adds(const char *component, const char *flag);
+bool desired_kubeadm_adds(const char *component, const char *flag);
 
 #endif

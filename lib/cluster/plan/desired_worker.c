@@ -11,7 +11,7 @@
 
 /* Return true if the image's entrypoint gets the node name from the cloud
  * provider. The kubelet's in-tree AWS provider looks it up by itself. */
-static _Bool is_named_by_cloud(const struct desired_builder *p, _Bool kubelet)
+static bool is_named_by_cloud(const struct desired_builder *p, bool kubelet)
 {
 	const char *cloud = config_text(p->c, "cloud_provider.name");
 
@@ -32,7 +32,7 @@ static void set_kubelet(const struct desired_builder *p, struct strvec *flags)
 	           p->c, "services.kubelet.cluster_domain"));
 	strvec_set(flags, "fail-swap-on", "%s", config_bool(
 	           p->c, "services.kubelet.fail_swap_on") ? "true" : "false");
-	if (!is_named_by_cloud(p, 1))
+	if (!is_named_by_cloud(p, true))
 		strvec_set(flags, "hostname-override", "%s", p->node->name);
 	strvec_set(flags, "kubeconfig", DESIRED_SSL "kubecfg-kube-node.yaml");
 	strvec_set(flags, "pod-infra-container-image", "%s",
@@ -223,7 +223,7 @@ static void add_kubelet(const struct desired_builder *p)
 	const char *dns = config_text(p->c, "dns.nodelocal.ip_address");
 	struct strvec flags = STRVEC_INIT;
 
-	d->host_pid = d->privileged = 1;
+	d->host_pid = d->privileged = true;
 	bind_kubelet(p, d);
 	set_kubelet(p, &flags);
 	set_serving(p, &flags);
@@ -242,12 +242,12 @@ static void add_proxy(const struct desired_builder *p)
 	struct desired_container *d = desired_builder_kube(p, "kube-proxy");
 	struct strvec flags = STRVEC_INIT;
 
-	d->host_pid = d->privileged = 1;
+	d->host_pid = d->privileged = true;
 	desired_builder_bind(p, d, "/run:/run");
 	desired_builder_bind(p, d, "/lib/modules:/lib/modules:ro");
 	strvec_set(&flags, "cluster-cidr", "%s", config_text(
 	           p->c, "services.kube-controller.cluster_cidr"));
-	if (!is_named_by_cloud(p, 0))
+	if (!is_named_by_cloud(p, false))
 		strvec_set(&flags, "hostname-override", "%s", p->node->name);
 	strvec_set(&flags, "kubeconfig", DESIRED_SSL "kubecfg-kube-proxy.yaml");
 	desired_builder_flags(p, "kube-proxy", &flags);
@@ -282,7 +282,7 @@ static void add_nginx(const struct desired_builder *p)
 void desired_worker(const struct desired_builder *p)
 {
 	const struct engine_traits *engine = engine_traits(p->k->engine);
-	const _Bool has_endpoint =
+	const bool has_endpoint =
 		engine->uses_kubeadm_settings && kubeadm_is_plain(p->c) &&
 		config_find(p->c, "kubeadm.control_plane_endpoint") != NULL;
 

@@ -27,7 +27,7 @@ static const char *same_name(const struct strvec *t, const char *entry)
 	return NULL;
 }
 
-_Bool drift_is_for_first_start(const char *entry)
+bool drift_is_for_first_start(const char *entry)
 {
 	static const char *const names[] = {
 		"--initial-cluster=", "--initial-cluster-state=",
@@ -36,24 +36,24 @@ _Bool drift_is_for_first_start(const char *entry)
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strncmp(entry, names[i], strlen(names[i])) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Describe a changed flag or variable; internal to drift.c. */
 
 enum { LIST_MAX = 4096 };               /* longest list that is split up */
 
-static _Bool has_item(const char *list, const char *item, size_t len)
+static bool has_item(const char *list, const char *item, size_t len)
 {
 	for (;; list++) {
 		size_t n = strcspn(list, ",");
 
 		if (n == len && strncmp(list, item, n) == 0)
-			return 1;
+			return true;
 		list += n;
 		if (*list == '\0')
-			return 0;
+			return false;
 	}
 }
 
@@ -78,9 +78,9 @@ static size_t add_missing(struct buf *b, const char *list, const char *other)
 
 /* Describe the items that differ. Return false unless both values are lists
  * with an item in common. */
-static _Bool add_list(struct strvec *reasons, const char *kind,
-                      const char *name, int name_len, const char *was,
-                      const char *is)
+static bool add_list(struct strvec *reasons, const char *kind,
+                     const char *name, int name_len, const char *was,
+                     const char *is)
 {
 	struct buf removed = BUF_INIT(4 * LIST_MAX);
 	struct buf added = BUF_INIT(4 * LIST_MAX);
@@ -188,15 +188,15 @@ static size_t bind_len(const char *bind)
 	       (bind[n - 2] == ',' || bind[n - 2] == ':') ? n - 2 : n;
 }
 
-static _Bool has_bind(const struct strvec *binds, const char *bind)
+static bool has_bind(const struct strvec *binds, const char *bind)
 {
 	size_t n = bind_len(bind);
 
 	for (size_t i = 0; i < binds->count; i++)
 		if (bind_len(binds->list[i]) == n &&
 		    strncmp(binds->list[i], bind, n) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void compare_binds(const struct strvec *was, const struct strvec *is,
@@ -259,8 +259,8 @@ static void add_flag(struct strvec *flags, const char *name, const char *value)
 
 /* `next` is the following word, or NULL. Return true if it was used as a
  * value. */
-static _Bool read_word(struct drift_normalize *s, const char *text,
-                       const char *next)
+static bool read_word(struct drift_normalize *s, const char *text,
+                      const char *next)
 {
 	char name[NAME_SIZE];
 	const char *value = split(text, name);
@@ -276,9 +276,9 @@ static _Bool read_word(struct drift_normalize *s, const char *text,
 		add_flag(&s->flags, name, "true");
 	} else {
 		add_flag(&s->flags, name, next);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return word `i` of the entrypoint followed by the arguments, or NULL. */
@@ -354,8 +354,8 @@ static void compare_settings(const struct desired_container *d,
                              const struct observed_container *r,
                              struct strvec *reasons)
 {
-	_Bool network = strcmp(r->network, "host") == 0;
-	_Bool pid = strcmp(r->pid, "host") == 0;
+	bool network = strcmp(r->network, "host") == 0;
+	bool pid = strcmp(r->pid, "host") == 0;
 
 	if (d->user[0] != '\0')
 		compare_text("user", r->user, d->user, reasons);
@@ -400,15 +400,15 @@ static int compare(const struct desired_container *d,
 	return rc;
 }
 
-_Bool drift_is_added_flag(const struct desired_container *d,
-                          const struct observed_container *r, const char *flag)
+bool drift_is_added_flag(const struct desired_container *d,
+                         const struct observed_container *r, const char *flag)
 {
 	const char *wanted = same_name(&d->args, flag);
 
 	if (d->kind != DESIRED_POD || !d->known_kubeadm ||
 	    r->engine != ENGINE_KUBEADM || drift_is_for_first_start(flag) ||
 	    strvec_has(&d->args, flag))
-		return 0;
+		return false;
 	/* A changed value is not an added flag. */
 	return wanted != NULL ? strvec_has(&r->args, wanted)
 	                      : !desired_kubeadm_adds(d->name, flag);
@@ -440,7 +440,7 @@ static void compare_kubeadm(const struct desired_container *d,
 
 /* Return the reason to remove a container, or NULL if it is not one of
  * RKE's. */
-static const char *why_remove(const char *name, _Bool runs)
+static const char *why_remove(const char *name, bool runs)
 {
 	static const char *const parts[] = {
 		"etcd", "etcd-rolling-snapshots", "service-sidekick",
@@ -469,9 +469,9 @@ static const char *why_remove(const char *name, _Bool runs)
 	return NULL;
 }
 
-_Bool drift_is_rke(const char *name)
+bool drift_is_rke(const char *name)
 {
-	return why_remove(name, 0) != NULL;
+	return why_remove(name, false) != NULL;
 }
 
 /* ---- the whole host ---- */

@@ -58,13 +58,13 @@ void drift_clear(struct drift *d);
 
 /* Return true if neither the plan nor kubeadm sets this argument of the static
  * pod `r`. */
-_Bool drift_is_added_flag(const struct desired_container *d,
-                          const struct observed_container *r, const char *flag);
+bool drift_is_added_flag(const struct desired_container *d,
+                         const struct observed_container *r, const char *flag);
 /* Return true if RKE creates containers with this name. */
-_Bool drift_is_rke(const char *name);
+bool drift_is_rke(const char *name);
 /* Return true if etcd reads this "--flag=value" only when its data directory is
  * empty. */
-_Bool drift_is_for_first_start(const char *entry);
+bool drift_is_for_first_start(const char *entry);
 
 const char *drift_word(enum drift_verdict v);
 const char *drift_action(enum drift_verdict v);

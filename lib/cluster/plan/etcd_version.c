@@ -21,12 +21,12 @@ const char *etcd_version_default(unsigned minor)
 }
 
 /* Since 1.36, kubeadm always passes --feature-gates, which etcd 3.5 lacks. */
-_Bool etcd_version_fits_kubeadm(const struct version *etcd, unsigned minor)
+bool etcd_version_fits_kubeadm(const struct version *etcd, unsigned minor)
 {
 	return minor < 36 || etcd->major != 3 || etcd->minor >= 6;
 }
 
-_Bool etcd_version_is_older(const struct version *a, const struct version *b)
+bool etcd_version_is_older(const struct version *a, const struct version *b)
 {
 	return a->minor != b->minor ? a->minor < b->minor : a->patch < b->patch;
 }
@@ -77,7 +77,7 @@ int etcd_version_check_step(const struct version *from,
 
 /* Return why etcd 3.`minor` rejects the flag, or NULL. `gated` is true if
  * Lifeboat sets the feature gate InitialCorruptCheck. */
-static const char *why_rejected(const char *flag, unsigned minor, _Bool gated)
+static const char *why_rejected(const char *flag, unsigned minor, bool gated)
 {
 	if (minor < 6)
 		return NULL;
@@ -96,14 +96,14 @@ static const char *why_rejected(const char *flag, unsigned minor, _Bool gated)
 }
 
 int etcd_version_check_flags(const struct config *c, const struct version *etcd,
-                             _Bool by_kubeadm, struct err *e)
+                             bool by_kubeadm, struct err *e)
 {
 	for (size_t i = 0; etcd->major == 3 && i <= c->count; i++) {
 		const struct config_node *node = i < c->count ? &c->nodes[i]
 		                                              : NULL;
 		const struct yaml_node *n = service_settings_find(
 			c, node, "etcd", "extra_args");
-		_Bool gated = by_kubeadm && !service_settings_has_flag(
+		bool gated = by_kubeadm && !service_settings_has_flag(
 			c, "etcd", "feature-gates");
 
 		for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next) {

@@ -11,8 +11,8 @@ enum { ETCD_VERSION_TAG = 24 };
  * that version uses RKE's image. */
 const char *etcd_version_default(unsigned minor);
 /* Return true if kubeadm 1.`minor` can start this etcd. */
-_Bool etcd_version_fits_kubeadm(const struct version *etcd, unsigned minor);
-_Bool etcd_version_is_older(const struct version *a, const struct version *b);
+bool etcd_version_fits_kubeadm(const struct version *etcd, unsigned minor);
+bool etcd_version_is_older(const struct version *a, const struct version *b);
 
 /* Check the change from `from`, the version of the oldest member, to `to`.
  * *out_via receives the tag of a patch release that all members must run first,
@@ -23,6 +23,6 @@ int etcd_version_check_step(const struct version *from,
                             struct err *e) MUST_USE;
 /* Fails with ERR_USAGE if cluster.yml sets a flag that `etcd` rejects. */
 int etcd_version_check_flags(const struct config *c, const struct version *etcd,
-                             _Bool by_kubeadm, struct err *e) MUST_USE;
+                             bool by_kubeadm, struct err *e) MUST_USE;
 
 #endif

@@ -82,7 +82,7 @@ void k8s_release_newest(const char *release, char out[64])
 }
 
 /* Return true if cluster.yml names all essential images. */
-static _Bool names_all(const struct config *c)
+static bool names_all(const struct config *c)
 {
 	return config_find(c, "system_images.etcd") != NULL &&
 	       config_find(c, "system_images.kubernetes") != NULL &&
@@ -94,7 +94,7 @@ static _Bool names_all(const struct config *c)
 void k8s_release_registry(const struct config *c, char out[128])
 {
 	const struct yaml_node *n = config_find(c, "private_registries");
-	_Bool is = 0;
+	bool is = false;
 
 	out[0] = '\0';
 	for (n = n == NULL ? NULL : n->first; n != NULL && !is; n = n->next) {
@@ -169,7 +169,7 @@ static void read_named_images(struct k8s_release *k, const struct config *c)
 }
 
 /* Without `engine`, use kubeadm for versions that have no RKE images. */
-static _Bool wants_kubeadm(const struct k8s_release *k, const struct config *c)
+static bool wants_kubeadm(const struct k8s_release *k, const struct config *c)
 {
 	return config_find(c, "engine") != NULL
 	               ? kubeadm_is_named(c)
@@ -319,7 +319,7 @@ int k8s_release_open(struct k8s_release *k, const struct config *c,
 void k8s_release_set_engine(struct k8s_release *k, const struct config *c,
                             enum engine_id engine)
 {
-	k->engine_set = 1;
+	k->engine_set = true;
 	k->engine = engine;
 	resolve(k, c);
 }
@@ -394,12 +394,12 @@ const char *const k8s_release_parts[K8S_RELEASE_PARTS] = {
 	"kube-apiserver", "kubelet", "etcd", "service-sidekick",
 };
 
-_Bool k8s_release_is_unknown(const struct k8s_release *k)
+bool k8s_release_is_unknown(const struct k8s_release *k)
 {
 	return !k->named || k->source == K8S_RELEASE_GUESS;
 }
 
-static _Bool is_same_release(const struct version *a, const struct version *b)
+static bool is_same_release(const struct version *a, const struct version *b)
 {
 	return a->major == b->major && a->minor == b->minor &&
 	       a->patch == b->patch;
@@ -454,7 +454,7 @@ void k8s_release_take_running(struct k8s_release *k, const struct config *c,
 		(void)snprintf(k->not_taken, sizeof(k->not_taken), "%s",
 		               k->version.text);
 	k->version = is;
-	k->assumed = 0;
+	k->assumed = false;
 	resolve(k, c);
 	if (r == NULL)
 		return;
@@ -469,7 +469,7 @@ void k8s_release_take_running(struct k8s_release *k, const struct config *c,
 static const char unknown[] = "is not a known version";
 
 /* Return true if the flags come from the same minor version. */
-static _Bool has_own_flags(const struct k8s_release *k)
+static bool has_own_flags(const struct k8s_release *k)
 {
 	struct version like;
 
@@ -481,8 +481,8 @@ static _Bool has_own_flags(const struct k8s_release *k)
 	       like.minor == k->version.minor;
 }
 
-_Bool k8s_release_warning(const struct k8s_release *k,
-                          char out[K8S_RELEASE_UNTESTED])
+bool k8s_release_warning(const struct k8s_release *k,
+                         char out[K8S_RELEASE_UNTESTED])
 {
 	const char *is = k->version.text;
 
@@ -535,7 +535,7 @@ int k8s_release_check(const struct k8s_release *k, struct err *e)
 int k8s_release_check_etcd(const struct k8s_release *k, const struct config *c,
                            struct err *e)
 {
-	_Bool by_kubeadm = k->engine == ENGINE_KUBEADM;
+	bool by_kubeadm = k->engine == ENGINE_KUBEADM;
 	struct version etcd;
 
 	if (!version_of_image(k->images[K8S_RELEASE_ETCD], &etcd))

@@ -40,10 +40,10 @@ struct k8s_release {
 	struct version version;
 	enum k8s_release_source source;
 	enum engine_id engine;
-	_Bool engine_set;               /* by k8s_release_set_engine() */
-	_Bool named;                    /* cluster.yml sets the version */
-	_Bool assumed;                  /* the version is only a default */
-	_Bool untold;                   /* containers exist, but do not show
+	bool engine_set;                /* by k8s_release_set_engine() */
+	bool named;                     /* cluster.yml sets the version */
+	bool assumed;                   /* the version is only a default */
+	bool untold;                    /* containers exist, but do not show
 	                                 * their version */
 	char not_taken[64];             /* the configured version if another is
 	                                 * used; otherwise "" */
@@ -99,11 +99,11 @@ void k8s_release_set_etcd(struct k8s_release *k, const struct config *c,
                           const char *tag);
 /* Return true if the version or its images are undetermined, so that inspecting
  * the hosts can help. */
-_Bool k8s_release_is_unknown(const struct k8s_release *k);
+bool k8s_release_is_unknown(const struct k8s_release *k);
 /* Format a warning about the version. Return false if there is none. */
 enum { K8S_RELEASE_UNTESTED = 300 };
-_Bool k8s_release_warning(const struct k8s_release *k,
-                          char out[K8S_RELEASE_UNTESTED]);
+bool k8s_release_warning(const struct k8s_release *k,
+                         char out[K8S_RELEASE_UNTESTED]);
 /* Fails with ERR_USAGE if a cluster cannot be built or upgraded to the
  * release. */
 int k8s_release_check(const struct k8s_release *k, struct err *e) MUST_USE;

@@ -68,7 +68,7 @@ static int check_known(const char *flag, struct err *e)
 }
 
 /* Parse a boolean flag as Go does. */
-static _Bool is_on(const char *text)
+static bool is_on(const char *text)
 {
 	return text[0] == 't' || text[0] == 'T' || text[0] == '1';
 }

@@ -31,7 +31,7 @@ static void begin(const struct kubeadm_config *t, struct jsonout *o,
 /* ---- flags and volumes ---- */
 
 /* Return true if the value of the flag differs between nodes. */
-static _Bool is_per_node(const char *flag, const char *name)
+static bool is_per_node(const char *flag, const char *name)
 {
 	return drift_is_for_first_start(flag) ||
 	       str_list_has("name advertise-address advertise-client-urls "
@@ -40,21 +40,21 @@ static _Bool is_per_node(const char *flag, const char *name)
 
 /* Return true if kubeadm sets the flag by itself. In a list, any entry with the
  * same name replaces kubeadm's value. */
-static _Bool is_implied(const struct desired_container *d, size_t i, _Bool list)
+static bool is_implied(const struct desired_container *d, size_t i, bool list)
 {
 	const char *flag = d->args.list[i];
 	size_t n = strcspn(flag, "=") + 1;
 
 	for (size_t k = 1; list && k < d->args.count; k++)
 		if (k != i && strncmp(d->args.list[k], flag, n) == 0)
-			return 0;
+			return false;
 	return desired_kubeadm_is_usual(d->name, flag);
 }
 
 static void put_flags(const struct kubeadm_config *t, struct jsonout *o,
                       const char *key, const struct desired_container *d)
 {
-	_Bool list = kubeadm_patch_has_lists(t->k);
+	bool list = kubeadm_patch_has_lists(t->k);
 	char name[160];
 
 	(list ? jsonout_list : jsonout_object)(o, key);

@@ -11,7 +11,7 @@ struct kubeadm_config {
 	const struct desired *d;        /* of that node */
 	/* The file will be stored in the cluster, so omit node-specific
 	 * flags. */
-	_Bool shared;
+	bool shared;
 };
 
 /* Append the file for kubeadm's --config. Fails with ERR_USAGE if a kube-proxy

@@ -10,19 +10,19 @@
 #include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
-_Bool kubeadm_patch_has_lists(const struct k8s_release *k)
+bool kubeadm_patch_has_lists(const struct k8s_release *k)
 {
 	return k->version.minor >= 31;
 }
 
-_Bool kubeadm_patch_repeats(const struct desired_container *d, size_t i)
+bool kubeadm_patch_repeats(const struct desired_container *d, size_t i)
 {
 	size_t n = strcspn(d->args.list[i], "=") + 1;
 
 	for (size_t k = 0; k < i; k++)
 		if (strncmp(d->args.list[k], d->args.list[i], n) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void kubeadm_patch_volume(const char *bind, struct kubeadm_patch_volume *out)
@@ -57,7 +57,7 @@ static size_t path_length(const char *path)
 	return n;
 }
 
-static _Bool is_same_path(const char *a, const char *b)
+static bool is_same_path(const char *a, const char *b)
 {
 	return path_length(a) == path_length(b) &&
 	       strncmp(a, b, path_length(a)) == 0;
@@ -90,20 +90,20 @@ void kubeadm_patch_trust_binds(struct strvec *out)
 }
 
 /* Is the name of `v` in use for another mount path? */
-static _Bool is_taken(const struct strvec *binds, size_t n,
-                      const struct kubeadm_patch_volume *v)
+static bool is_taken(const struct strvec *binds, size_t n,
+                     const struct kubeadm_patch_volume *v)
 {
 	struct kubeadm_patch_volume other;
 
 	for (size_t i = 0; i < BUILTIN; i++)
 		if (strcmp(builtin[i].name, v->name) == 0)
-			return 1;
+			return true;
 	for (size_t i = 0; i < n; i++) {
 		kubeadm_patch_volume(binds->list[i], &other);
 		if (strcmp(other.name, v->name) == 0)
 			return !is_same_path(other.to, v->to);
 	}
-	return 0;
+	return false;
 }
 
 void kubeadm_patch_volume_at(const struct strvec *binds, size_t n,
@@ -164,9 +164,9 @@ static void put_env(struct jsonout *o, const struct strvec *env)
 /* kubeadm mounts etcd's data directory, which is the first bind, but has no
  * setting for additional etcd volumes. */
 static void put_dirs(struct jsonout *o, const struct desired_container *d,
-                     _Bool mounts)
+                     bool mounts)
 {
-	struct kubeadm_patch_volume v = { .read_only = 0 };
+	struct kubeadm_patch_volume v = { .read_only = false };
 
 	if (strcmp(d->name, "etcd") != 0 || d->binds.count < 2)
 		return;
@@ -233,12 +233,12 @@ void kubeadm_patch_pod(const struct desired_container *d, const char *digest,
 	jsonout_str(&o, "image", d->image);
 	if (d->env.count > 0)
 		put_env(&o, &d->env);
-	put_dirs(&o, d, 1);
+	put_dirs(&o, d, true);
 	put_user(&o, d->user);
 	put_probes(&o, d);
 	jsonout_end(&o);
 	jsonout_end(&o);
-	put_dirs(&o, d, 0);
+	put_dirs(&o, d, false);
 	jsonout_end(&o);
 	jsonout_end(&o);
 }
@@ -267,7 +267,7 @@ void kubeadm_patch_flags(const struct k8s_release *k,
 
 /* Append one quoted word, escaped so that systemd expands nothing in it.
  * systemd expands variables only in commands. */
-static void put_word(struct buf *out, const char *text, _Bool command)
+static void put_word(struct buf *out, const char *text, bool command)
 {
 	buf_puts(out, "\"");
 	for (; *text != '\0'; text++)
@@ -290,12 +290,12 @@ void kubeadm_patch_unit(const struct desired_container *d, const char *digest,
 	           "[Service]\nSlice=" DESIRED_SLICE "\n", digest);
 	for (size_t i = 0; i < d->entrypoint.count; i++) {
 		buf_puts(out, i == 0 ? "ExecStartPre=" : " ");
-		put_word(out, d->entrypoint.list[i], 1);
+		put_word(out, d->entrypoint.list[i], true);
 	}
 	buf_puts(out, d->entrypoint.count > 0 ? "\n" : "");
 	for (size_t i = 0; i < d->env.count; i++) {
 		buf_puts(out, "Environment=");
-		put_word(out, d->env.list[i], 0);
+		put_word(out, d->env.list[i], false);
 		buf_puts(out, "\n");
 	}
 }

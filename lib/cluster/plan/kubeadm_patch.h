@@ -23,13 +23,13 @@ void kubeadm_patch_unit(const struct desired_container *d, const char *digest,
                         struct buf *out);
 
 /* Return true if flags are lists in this version's configuration (v1beta4). */
-_Bool kubeadm_patch_has_lists(const struct k8s_release *k);
+bool kubeadm_patch_has_lists(const struct k8s_release *k);
 /* Return true if argument `i` repeats the name of an earlier one. */
-_Bool kubeadm_patch_repeats(const struct desired_container *d, size_t i);
+bool kubeadm_patch_repeats(const struct desired_container *d, size_t i);
 
 struct kubeadm_patch_volume {
 	char name[64], from[1024], to[1024];
-	_Bool read_only;
+	bool read_only;
 };
 
 /* Parse a bind, "FROM:TO:ro".  The name is derived from the mount path, and may

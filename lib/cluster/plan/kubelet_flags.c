@@ -4,23 +4,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Bool kubelet_flags_drop_pause_image(struct buf *text)
+bool kubelet_flags_drop_pause_image(struct buf *text)
 {
 	char *flag = text->len == 0 ? NULL
 	             : strstr(text->data, "--pod-infra-container-image=");
 	size_t n;
 
 	if (flag == NULL)
-		return 0;
+		return false;
 	n = strcspn(flag, " \"\n");
 	n += flag[n] == ' ';
 	text->len -= n;
 	(void)memmove(flag, flag + n,
 	              text->len - (size_t)(flag - text->data) + 1);
-	return 1;
+	return true;
 }
 
-_Bool kubelet_flags_rejects_pause_image(const char *version)
+bool kubelet_flags_rejects_pause_image(const char *version)
 {
 	const char *at = version == NULL ? NULL : strstr(version, "v1.");
 

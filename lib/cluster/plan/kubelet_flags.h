@@ -6,9 +6,9 @@
 
 /* Remove --pod-infra-container-image from the contents of the file. Return
  * false if the flag is not there. */
-_Bool kubelet_flags_drop_pause_image(struct buf *text);
+bool kubelet_flags_drop_pause_image(struct buf *text);
 /* Return true if the kubelet no longer has that flag. `version` is the output
  * of `kubelet --version`, or NULL. */
-_Bool kubelet_flags_rejects_pause_image(const char *version);
+bool kubelet_flags_rejects_pause_image(const char *version);
 
 #endif

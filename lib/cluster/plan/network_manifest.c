@@ -37,15 +37,15 @@ static void take_named(const struct config *c, struct network_manifest *out)
 {
 	const char *url = config_text(c, "network.manifest.url");
 
-	out->named = 1;
+	out->named = true;
 	(void)snprintf(out->from, sizeof(out->from), "%s", url[0] != '\0' ? url
 	               : config_text(c, "network.manifest.file"));
 	(void)snprintf(out->sha256, sizeof(out->sha256), "%s",
 	               config_text(c, "network.manifest.sha256"));
 }
 
-_Bool network_manifest_find(const struct config *c, const struct k8s_release *k,
-                            struct network_manifest *out)
+bool network_manifest_find(const struct config *c, const struct k8s_release *k,
+                           struct network_manifest *out)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 
@@ -169,7 +169,7 @@ struct print {
 	const char *network;
 	struct jsonout o;
 	const char *container;          /* name of the current container */
-	_Bool placed;                   /* the pod CIDR has been written */
+	bool placed;                    /* the pod CIDR has been written */
 };
 
 static enum inside where(enum inside in, const struct yaml_node *n)
@@ -191,7 +191,7 @@ static void print_pool(struct print *p)
 	jsonout_str(&p->o, "name", POOL);
 	jsonout_str(&p->o, "value", config_text(p->c, PODS));
 	jsonout_end(&p->o);
-	p->placed = 1;
+	p->placed = true;
 }
 
 static void print_node(struct print *p, const struct yaml_node *n,

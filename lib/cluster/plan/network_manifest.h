@@ -15,13 +15,13 @@ struct network_manifest {
 	char from[400];                 /* a URL, or a path relative to
 	                                 * cluster.yml */
 	char sha256[DIGEST_HEX + 1];    /* expected digest, or "" */
-	_Bool named;                    /* from cluster.yml, not the table */
+	bool named;                     /* from cluster.yml, not the table */
 };
 
 /* Find the manifest for the configured pod network. Return false if it needs
  * none, or none is known for this Kubernetes version. */
-_Bool network_manifest_find(const struct config *c, const struct k8s_release *k,
-                            struct network_manifest *out);
+bool network_manifest_find(const struct config *c, const struct k8s_release *k,
+                           struct network_manifest *out);
 /* Append all inputs of network_manifest_set(). If this text is unchanged, so is
  * the result. */
 void network_manifest_settings(const struct config *c, struct buf *out);

@@ -131,7 +131,7 @@ static const char *descend(struct walk *w, const char *path)
 }
 
 /* One backup must not contain the key that decrypts all the others. */
-static _Bool has_age_identity(const struct buf *text)
+static bool has_age_identity(const struct buf *text)
 {
 	static const char mark[] = "AGE-SECRET-KEY-";
 
@@ -185,7 +185,7 @@ int node_collect_file(const char *root, const char *path,
 /* ---- all files ---- */
 
 /* The archive alone cannot show that the host had these. */
-static _Bool is_essential(const struct state_file *f)
+static bool is_essential(const struct state_file *f)
 {
 	if (f->kind == STATE_FILE_MANIFEST)
 		return strstr(f->path, DISTRO_STOPPED) == NULL;
@@ -195,7 +195,7 @@ static _Bool is_essential(const struct state_file *f)
 }
 
 /* The kubelet ignores an empty manifest, but an empty key is a lost one. */
-static _Bool is_saved(const struct node_tar *t, const struct state_file *f)
+static bool is_saved(const struct node_tar *t, const struct state_file *f)
 {
 	const struct node_tar_file *saved = node_tar_find(t, f->path);
 
@@ -204,13 +204,13 @@ static _Bool is_saved(const struct node_tar *t, const struct state_file *f)
 }
 
 /* Is the file already listed as missing, possibly by the name of a link? */
-static _Bool is_listed(const struct node_collect *c, const char *path)
+static bool is_listed(const struct node_collect *c, const char *path)
 {
 	const struct node_tar_file *f = node_tar_find(&c->files, path);
 
 	for (size_t i = 0; f != NULL && i < c->missing.count; i++)
 		if (node_tar_find(&c->files, c->missing.list[i]) == f)
-			return 1;
+			return true;
 	return strvec_has(&c->missing, path);
 }
 

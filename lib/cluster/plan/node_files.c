@@ -33,7 +33,7 @@ struct lister {
 /* "virtual_center" is the section "VirtualCenter". */
 static void write_camel(struct buf *out, const char *key)
 {
-	_Bool upper = 1;
+	bool upper = true;
 	char c;
 
 	for (; *key != '\0'; key++) {
@@ -59,7 +59,7 @@ static void write_quoted(struct buf *out, const char *text)
 
 /* AWS keys have no dashes and are case-insensitive. */
 static void write_values(struct buf *out, const struct yaml_node *map,
-                         _Bool dashes)
+                         bool dashes)
 {
 	for (const struct yaml_node *n = map->first; n != NULL; n = n->next) {
 		if (n->kind != YAML_SCALAR || type_check_is_empty(n))
@@ -74,7 +74,7 @@ static void write_values(struct buf *out, const struct yaml_node *map,
 }
 
 static void write_section(struct buf *out, const struct yaml_node *section,
-                          const struct yaml_node *values, _Bool dashes)
+                          const struct yaml_node *values, bool dashes)
 {
 	buf_puts(out, "[");
 	write_camel(out, section->key);
@@ -87,7 +87,7 @@ static void write_section(struct buf *out, const struct yaml_node *section,
 }
 
 static void write_ini(struct buf *out, const struct yaml_node *map,
-                      _Bool dashes)
+                      bool dashes)
 {
 	for (const struct yaml_node *s = map->first; s != NULL; s = s->next) {
 		if (s->kind != YAML_MAP || type_check_is_empty(s))
@@ -107,11 +107,11 @@ static void node_files_cloud(const struct node_files_render *t, struct buf *out)
 {
 	static const struct {
 		const char *key;
-		_Bool dashes;
+		bool dashes;
 	} ini[] = {
-		{ "cloud_provider.awsCloudProvider", 0 },
-		{ "cloud_provider.openstackCloudProvider", 1 },
-		{ "cloud_provider.vsphereCloudProvider", 1 },
+		{ "cloud_provider.awsCloudProvider", false },
+		{ "cloud_provider.openstackCloudProvider", true },
+		{ "cloud_provider.vsphereCloudProvider", true },
 	};
 	const struct yaml_node *azure = config_find(
 		t->c, "cloud_provider.azureCloudProvider");
@@ -133,23 +133,24 @@ static void node_files_cloud(const struct node_files_render *t, struct buf *out)
 static const struct {
 	const char *path;
 	enum node_files_kind kind;
-	_Bool secret;
+	bool secret;
 	void (*write)(const struct node_files_render *t, struct buf *out);
 } known[] = {
-	{DIRECTORY "admission.yaml", NODE_FILES_TEXT, 0,
+	{DIRECTORY "admission.yaml", NODE_FILES_TEXT, false,
          node_files_render_admission},
-	{DIRECTORY "audit-policy.yaml", NODE_FILES_TEXT, 0,
+	{DIRECTORY "audit-policy.yaml", NODE_FILES_TEXT, false,
          node_files_render_audit},
-	{DIRECTORY "cloud-config", NODE_FILES_TEXT, 1, node_files_cloud},
-	{DIRECTORY "kube-api-authn-webhook.yaml", NODE_FILES_TEXT, 1,
+	{DIRECTORY "cloud-config", NODE_FILES_TEXT, true, node_files_cloud},
+	{DIRECTORY "kube-api-authn-webhook.yaml", NODE_FILES_TEXT, true,
          node_files_render_webhook},
-	{OWN "cluster.lifeboat", NODE_FILES_STATE, 1, NULL},
-	{OWN "cluster.yml", NODE_FILES_CLUSTER, 1, NULL},
-	{NODE_FILES_S3_CA, NODE_FILES_TEXT, 0, node_files_s3_ca},
-	{NODE_FILES_S3_KEYS, NODE_FILES_TEXT, 1, node_files_s3_keys},
-	{DESIRED_GROUPS, NODE_FILES_TEXT, 0, node_files_render_groups},
-	{DESIRED_SNAPSHOTD, NODE_FILES_TEXT, 0, node_files_render_snapshotd},
-	{DESIRED_SSL "encryption.yaml", NODE_FILES_ENCRYPTION, 1, NULL},
+	{OWN "cluster.lifeboat", NODE_FILES_STATE, true, NULL},
+	{OWN "cluster.yml", NODE_FILES_CLUSTER, true, NULL},
+	{NODE_FILES_S3_CA, NODE_FILES_TEXT, false, node_files_s3_ca},
+	{NODE_FILES_S3_KEYS, NODE_FILES_TEXT, true, node_files_s3_keys},
+	{DESIRED_GROUPS, NODE_FILES_TEXT, false, node_files_render_groups},
+	{DESIRED_SNAPSHOTD, NODE_FILES_TEXT, false,
+	  node_files_render_snapshotd},
+	{DESIRED_SSL "encryption.yaml", NODE_FILES_ENCRYPTION, true, NULL},
 };
 enum { KNOWN = sizeof(known) / sizeof(known[0]) };
 
@@ -177,7 +178,7 @@ static int add_pem(const struct lister *j, const char *path, struct err *e)
 {
 	const char *name = path + strlen(DESIRED_SSL);
 	size_t len = strlen(name) - strlen(".pem");
-	_Bool key = len > 4 && strncmp(name + len - 4, "-key", 4) == 0;
+	bool key = len > 4 && strncmp(name + len - 4, "-key", 4) == 0;
 	struct node_files_entry *n = add(j, path, e);
 
 	if (n == NULL)
@@ -227,7 +228,7 @@ static size_t find_known(const char *path)
 }
 
 /* `s` is a `services` map, or NULL. */
-static _Bool is_in_extra_args(const struct yaml_node *s, const char *path)
+static bool is_in_extra_args(const struct yaml_node *s, const char *path)
 {
 	const struct yaml_node *n;
 
@@ -236,13 +237,13 @@ static _Bool is_in_extra_args(const struct yaml_node *s, const char *path)
 		for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
 			if (n->kind == YAML_SCALAR &&
 			    strcmp(n->text, path) == 0)
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 /* Return true if cluster.yml defines the contents of this file in DIRECTORY. */
-static _Bool is_configured(const struct config *c, const char *name)
+static bool is_configured(const struct config *c, const char *name)
 {
 #define API "services.kube-api."
 	if (strcmp(name, "admission.yaml") == 0)
@@ -259,13 +260,13 @@ static _Bool is_configured(const struct config *c, const char *name)
 	if (strcmp(name, "kube-api-authn-webhook.yaml") == 0)
 		return strstr(config_text(c, "authentication.strategy"),
 		              "webhook") != NULL;
-	return 1;
+	return true;
 }
 
 /* An adopted cluster may have a file of its own at one of RKE's paths.  The
  * Kubernetes documentation suggests the same path for the audit policy. */
-static _Bool is_custom(const struct config *c, const struct config_node *node,
-                       const char *path)
+static bool is_custom(const struct config *c, const struct config_node *node,
+                      const char *path)
 {
 	return kubeadm_is_plain(c) &&
 	       (is_in_extra_args(config_find(c, "services"), path) ||
@@ -294,34 +295,34 @@ static int add_known(const struct lister *j, const char *path, struct err *e)
 	return buf_check(&n->text, e);
 }
 
-_Bool node_files_have(const struct node_files *f, const char *path)
+bool node_files_have(const struct node_files *f, const char *path)
 {
 	for (size_t i = 0; i < f->count; i++)
 		if (strcmp(f->list[i].path, path) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool node_files_stale(const struct node_files *f, const char *path)
+bool node_files_stale(const struct node_files *f, const char *path)
 {
 	return strncmp(path, OWN, strlen(OWN)) == 0 &&
 	       find_known(path) < KNOWN && !node_files_have(f, path);
 }
 
-static _Bool is_kubeconfig(const char *path)
+static bool is_kubeconfig(const char *path)
 {
 	return strncmp(path, KUBECONFIG, strlen(KUBECONFIG)) == 0 &&
 	       str_has_suffix(path, ".yaml");
 }
 
-static _Bool is_pem(const char *path)
+static bool is_pem(const char *path)
 {
 	return strncmp(path, DESIRED_SSL "kube-",
 	               strlen(DESIRED_SSL "kube-")) == 0 &&
 	       str_has_suffix(path, ".pem");
 }
 
-_Bool node_files_stale_rke(const struct node_files *f, const char *path)
+bool node_files_stale_rke(const struct node_files *f, const char *path)
 {
 	return (is_kubeconfig(path) || is_pem(path)) &&
 	       !node_files_have(f, path);
@@ -402,7 +403,7 @@ static int add_registries(const struct lister *j, struct err *e)
 		file_wipe(&text);
 		return -1;
 	}
-	n->secret = 1;
+	n->secret = true;
 	n->text = text;
 	return buf_check(&text, e);
 }

@@ -33,7 +33,7 @@ struct node_files_entry {
 	char server[CONFIG_URL_HOST + 24];
 	char join_server[CONFIG_URL_HOST + 24]; /* see kubeconfig_target */
 	char owner[32];         /* "UID:GID", or "" for root */
-	_Bool secret;           /* readable only by its owner; never shown */
+	bool secret;            /* readable only by its owner; never shown */
 	struct buf text;
 };
 
@@ -48,12 +48,12 @@ struct node_files {
 int node_files_list(const struct config *c, const struct k8s_release *k,
                     size_t node, const struct desired *d,
                     struct node_files *out, struct err *e) MUST_USE;
-_Bool node_files_have(const struct node_files *f, const char *path);
+bool node_files_have(const struct node_files *f, const char *path);
 /* Return true if `path` is a known file in Lifeboat's directory that `f` does
  * not need. Files elsewhere may be the user's. */
-_Bool node_files_stale(const struct node_files *f, const char *path);
+bool node_files_stale(const struct node_files *f, const char *path);
 /* Likewise for the keys, certificates and kubeconfigs in RKE's directory. */
-_Bool node_files_stale_rke(const struct node_files *f, const char *path);
+bool node_files_stale_rke(const struct node_files *f, const char *path);
 void node_files_clear(struct node_files *f);
 
 #endif

@@ -15,27 +15,27 @@ static const struct row {
 	const char *file;               /* below KUBEADM_DIR */
 	enum node_files_kind kind;
 	const char *name;               /* in the state */
-	_Bool per_host;                      /* each host has its own entry */
+	bool per_host;                       /* each host has its own entry */
 } rows[] = {
-	PAIR("ca", PKI_CA, 0),
-	PAIR("apiserver", "kube-apiserver", 0),
-	PAIR("apiserver-kubelet-client", "kube-apiserver", 0),
-	PAIR("apiserver-etcd-client", PKI_ETCD_CLIENT, 0),
-	PAIR("front-proxy-ca", PKI_FRONT_CA, 0),
-	PAIR("front-proxy-client", "kube-apiserver-proxy-client", 0),
-	PAIR("etcd/ca", PKI_ETCD_CA, 0),
-	PAIR("etcd/server", "kube-etcd", 1),
-	PAIR("etcd/peer", "kube-etcd", 1),
-	PAIR("etcd/healthcheck-client", PKI_ETCD_CLIENT, 0),
-	PAIR("kubelet", "kube-kubelet", 1),
-	{ "pki/ca-signing.crt", NODE_FILES_SIGNER, PKI_CA, 0 },
-	{ "pki/sa.key", NODE_FILES_KEY, PKI_TOKENS, 0 },
-	{ "pki/sa.pub", NODE_FILES_PUBLIC, PKI_TOKENS, 0 },
-	{ "admin.conf", NODE_FILES_KUBECONFIG, "kube-admin", 0 },
+	PAIR("ca", PKI_CA, false),
+	PAIR("apiserver", "kube-apiserver", false),
+	PAIR("apiserver-kubelet-client", "kube-apiserver", false),
+	PAIR("apiserver-etcd-client", PKI_ETCD_CLIENT, false),
+	PAIR("front-proxy-ca", PKI_FRONT_CA, false),
+	PAIR("front-proxy-client", "kube-apiserver-proxy-client", false),
+	PAIR("etcd/ca", PKI_ETCD_CA, false),
+	PAIR("etcd/server", "kube-etcd", true),
+	PAIR("etcd/peer", "kube-etcd", true),
+	PAIR("etcd/healthcheck-client", PKI_ETCD_CLIENT, false),
+	PAIR("kubelet", "kube-kubelet", true),
+	{ "pki/ca-signing.crt", NODE_FILES_SIGNER, PKI_CA, false },
+	{ "pki/sa.key", NODE_FILES_KEY, PKI_TOKENS, false },
+	{ "pki/sa.pub", NODE_FILES_PUBLIC, PKI_TOKENS, false },
+	{ "admin.conf", NODE_FILES_KUBECONFIG, "kube-admin", false },
 	{ "controller-manager.conf", NODE_FILES_KUBECONFIG,
-	  "kube-controller-manager", 0 },
-	{ "scheduler.conf", NODE_FILES_KUBECONFIG, "kube-scheduler", 0 },
-	{ "kubelet.conf", NODE_FILES_KUBECONFIG, "kube-node", 1 },
+	  "kube-controller-manager", false },
+	{ "scheduler.conf", NODE_FILES_KUBECONFIG, "kube-scheduler", false },
+	{ "kubelet.conf", NODE_FILES_KUBECONFIG, "kube-node", true },
 };
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 
@@ -50,7 +50,7 @@ static const struct row *find(const char *path)
 	return NULL;
 }
 
-_Bool node_files_kubeadm_has(const char *path)
+bool node_files_kubeadm_has(const char *path)
 {
 	return find(path) != NULL;
 }

@@ -6,7 +6,7 @@
 #include "cluster/plan/node_files.h"
 #include "cluster/plan/node_files_render.h"
 
-_Bool node_files_kubeadm_has(const char *path);
+bool node_files_kubeadm_has(const char *path);
 /* Describe the contents of f->path, which must be one of these paths. */
 void node_files_kubeadm_describe(const struct node_files_render *t,
                                  struct node_files_entry *f);

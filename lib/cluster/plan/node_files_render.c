@@ -45,8 +45,8 @@ void node_files_render_audit(const struct node_files_render *t, struct buf *out)
 		         "- level: Metadata\n");
 }
 
-_Bool node_files_render_encryption(const struct node_files_render *t,
-                                   struct buf *out)
+bool node_files_render_encryption(const struct node_files_render *t,
+                                  struct buf *out)
 {
 	const struct yaml_node *own = config_find(
 		t->c, "services.kube-api.secrets_encryption_config."
@@ -301,7 +301,7 @@ static void write_password(struct jsonout *o, const char *url, const char *user,
 
 	buf_printf(&plain, "%s:%s", user, password);
 	if (plain.data != NULL)
-		base64_encode(&coded, plain.data, plain.len, 0);
+		base64_encode(&coded, plain.data, plain.len, false);
 	jsonout_object(o, key_of(url));
 	jsonout_str(o, "auth", coded.data);
 	jsonout_end(o);
@@ -309,11 +309,11 @@ static void write_password(struct jsonout *o, const char *url, const char *user,
 	file_wipe(&coded);
 }
 
-_Bool node_files_render_registries(const struct config *c, struct buf *out)
+bool node_files_render_registries(const struct config *c, struct buf *out)
 {
 	const struct yaml_node *n = config_find(c, "private_registries");
 	struct jsonout o = JSONOUT_INIT(out, 1);
-	_Bool any = 0;
+	bool any = false;
 
 	jsonout_object(&o, NULL);
 	jsonout_object(&o, "auths");
@@ -324,7 +324,7 @@ _Bool node_files_render_registries(const struct config *c, struct buf *out)
 			continue;
 		write_password(&o, config_text_in(n, "url", "docker.io"), user,
 		    config_text_in(n, "password", ""));
-		any = 1;
+		any = true;
 	}
 	jsonout_end(&o);
 	jsonout_end(&o);

@@ -25,11 +25,11 @@ void node_files_render_admission(const struct node_files_render *t,
 void node_files_render_webhook(const struct node_files_render *t,
                                struct buf *out);
 /* Return false if cluster.yml has no custom_config. */
-_Bool node_files_render_encryption(const struct node_files_render *t,
-                                   struct buf *out);
+bool node_files_render_encryption(const struct node_files_render *t,
+                                  struct buf *out);
 /* Append the credentials of `private_registries` in Docker's config.json
  * format, which kubelets read. Return false if no registry has a user. */
-_Bool node_files_render_registries(const struct config *c, struct buf *out);
+bool node_files_render_registries(const struct config *c, struct buf *out);
 /* Append the kubeconfig of the component `name` ("kube-proxy"). */
 void node_files_render_kubeconfig(const char *name, struct buf *out);
 

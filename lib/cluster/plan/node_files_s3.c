@@ -89,7 +89,7 @@ int node_files_s3_open(struct store **out, const struct config *c,
 	struct memfile f = MEMFILE_INIT;
 	struct store_url a = {
 		.at = at, .endpoint = endpoint, .region = s.region,
-		.hurry = 1,
+		.hurry = true,
 	};
 	int rc = ca[0] == '\0' ? 0 : memfile_open(&f, ca, strlen(ca), e);
 

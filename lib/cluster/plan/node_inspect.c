@@ -124,23 +124,23 @@ void node_inspect_owner(const struct node_tar *t,
 
 /* ---- essential files ---- */
 
-_Bool node_inspect_has(const struct node_tar *t, const char *path)
+bool node_inspect_has(const struct node_tar *t, const char *path)
 {
 	char real[NODE_TAR_PATH];
 
 	if (!node_tar_resolve(t, path, real))
-		return 0;
+		return false;
 	for (size_t i = 0; i < t->count; i++) {
 		const char *rest = str_skip_prefix(t->list[i].path, real);
 
 		if (rest != NULL && (rest[0] == '\0' || rest[0] == '/'))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A full disk leaves empty files.  Some, such as a token list, may be empty. */
-static _Bool is_truncated(const struct node_tar *t, const char *path)
+static bool is_truncated(const struct node_tar *t, const char *path)
 {
 	const struct node_tar_file *f = node_tar_find(t, path);
 
@@ -158,7 +158,7 @@ static void require(const struct node_tar *t, const char *path,
 }
 
 /* Does the flag name a file that its program reads? */
-static _Bool is_input_flag(const char *name)
+static bool is_input_flag(const char *name)
 {
 	static const char *const endings[] = {
 		"file", "config", "-key", "-cert", "-certificate", "-authority",
@@ -167,11 +167,11 @@ static _Bool is_input_flag(const char *name)
 	/* The value of --tls-sni-cert-key is a list. */
 	if (name[0] != '-' || strstr(name, "-log") != NULL ||
 	    strstr(name, "-sni-") != NULL)
-		return 0;
+		return false;
 	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
 		if (str_has_suffix(name, endings[i]))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Require the host files that start with `prefix` and that a flag names. */
@@ -213,8 +213,8 @@ static void require_for_api_server(const struct node_tar *t,
 static int require_for_pod(const struct node_tar *t, const char *name,
                            struct strvec *out, struct err *e)
 {
-	_Bool is_core = str_is_one_of(name, control_plane) ||
-	                strcmp(name, "etcd.yaml") == 0;
+	bool is_core = str_is_one_of(name, control_plane) ||
+	               strcmp(name, "etcd.yaml") == 0;
 	char path[2 * NODE_TAR_PATH], container[NODE_TAR_PATH];
 	struct launch l = LAUNCH_INIT;
 	int found;
@@ -253,7 +253,7 @@ static int require_for_service(const struct node_tar *t, struct strvec *out,
 
 static void require_for_roles(const struct node_tar *t, struct strvec *out)
 {
-	_Bool is_control_plane = node_inspect_has(t, PKI "sa.key");
+	bool is_control_plane = node_inspect_has(t, PKI "sa.key");
 	char paths[3][NODE_TAR_PATH];
 
 	for (size_t i = 0; i < 3; i++) {
@@ -272,7 +272,7 @@ int node_inspect_missing(const struct node_tar *t, struct strvec *out,
                          struct err *e)
 {
 	char manifests[NODE_TAR_PATH];
-	_Bool has_pods = node_tar_resolve(t, DISTRO_MANIFESTS, manifests);
+	bool has_pods = node_tar_resolve(t, DISTRO_MANIFESTS, manifests);
 
 	for (size_t i = 0; has_pods && i < t->count; i++) {
 		const char *rest = str_skip_prefix(t->list[i].path, manifests);

@@ -31,7 +31,7 @@ int node_inspect_pod(const struct node_tar *t, const char *component,
 void node_inspect_owner(const struct node_tar *t,
                         struct node_inspect_owner *out);
 /* Is there an entry at `path`, or below it? */
-_Bool node_inspect_has(const struct node_tar *t, const char *path);
+bool node_inspect_has(const struct node_tar *t, const char *path);
 /* Add the paths of the files that the node cannot start without, and that `t`
  * lacks.  An invalid manifest or an empty key counts as missing.
  *

@@ -138,7 +138,7 @@ static void clear_container(struct observed_container *c)
 static int read_container(struct observed_container *c, const struct json *j,
                           struct err *e)
 {
-	_Bool docker = c->engine == ENGINE_RKE;
+	bool docker = c->engine == ENGINE_RKE;
 	const struct json *config;
 	const char *name;
 

@@ -28,7 +28,7 @@ struct observed_container {
 	const char *restart;            /* "always", "no" ... */
 	const char *hostname_file;      /* "/var/lib/docker/containers/..." */
 	const char *state;              /* "running", "exited" ... */
-	_Bool privileged;
+	bool privileged;
 	enum engine_id engine;
 	struct strvec entrypoint, args, env, binds, volumes_from;
 	struct strvec labels;           /* "NAME=VALUE" */

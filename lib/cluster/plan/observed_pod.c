@@ -79,7 +79,7 @@ static void put_binds(struct jsonout *o, const struct yaml_node *spec,
 }
 
 void observed_pod_put(struct jsonout *o, const char *name,
-                      const struct yaml_node *pod, _Bool runs)
+                      const struct yaml_node *pod, bool runs)
 {
 	const struct yaml_node *spec = yaml_get(pod, "spec");
 	const struct yaml_node *container = first_of(spec, "containers");

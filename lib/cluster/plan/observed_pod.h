@@ -7,6 +7,6 @@
 
 /* Write the first container of the manifest `pod`, under that name. */
 void observed_pod_put(struct jsonout *o, const char *name,
-                      const struct yaml_node *pod, _Bool runs);
+                      const struct yaml_node *pod, bool runs);
 
 #endif

@@ -1,19 +1,20 @@
 /* redact.c - heuristics for values that may be secret. */
 #include "cluster/plan/redact.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 enum { SHORT = 3 };
 
-static _Bool begins_with_any(const char *text, const char *const *list)
+static bool begins_with_any(const char *text, const char *const *list)
 {
 	for (; *list != NULL; list++)
 		if (strncmp(text, *list, strlen(*list)) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool is_harmless(const char *value)
+static bool is_harmless(const char *value)
 {
 	/* A leading slash is not enough: a base64 key may also have one. */
 	static const char *const directories[] = {
@@ -26,7 +27,7 @@ static _Bool is_harmless(const char *value)
 	       begins_with_any(value, directories);
 }
 
-static _Bool is_public_variable(const char *text)
+static bool is_public_variable(const char *text)
 {
 	static const char *const names[] = {
 		"ETCDCTL_API=", "ETCDCTL_CACERT=", "ETCDCTL_CERT=",
@@ -37,7 +38,7 @@ static _Bool is_public_variable(const char *text)
 	return begins_with_any(text, names);
 }
 
-static _Bool is_public_flag(const char *text, size_t name_len)
+static bool is_public_flag(const char *text, size_t name_len)
 {
 	static const char *const words[] = {
 		"token", "passw", "secret", "key", "credential",
@@ -47,13 +48,13 @@ static _Bool is_public_flag(const char *text, size_t name_len)
 	static const char known[] = "--initial-cluster-token=";
 
 	if (strncmp(text, known, strlen(known)) == 0)
-		return 1;
+		return true;
 	for (size_t i = 0; i < name_len; i++)
 		for (size_t k = 0; k < sizeof(words) / sizeof(words[0]); k++)
 			if (strncasecmp(text + i, words[k],
 			                strlen(words[k])) == 0)
-				return 0;
-	return 1;
+				return false;
+	return true;
 }
 
 size_t redact_shown(const char *text)

@@ -11,7 +11,7 @@ struct s3_flags {
 #define X(name) char *name;
 	OBJECT_STORE_TEXTS(X)
 #undef X
-	_Bool on;
+	bool on;
 };
 
 #define S3_FLAGS_OTHERWISE "without a cluster.yml, give an s3:// URL, and " \

@@ -31,7 +31,7 @@ struct facts {
 	struct transport_facts system;
 	int64_t skew_ms;                /* clock offset, beyond what the
 	                                 * request's duration explains */
-	_Bool runs[COMPONENTS];
+	bool runs[COMPONENTS];
 	struct etcd_paths etcd;         /* where its data would be stored */
 	const char *kubeadm;            /* a file that shows that kubeadm
 	                                 * manages the host, or NULL */
@@ -126,7 +126,7 @@ static int read_all(struct fleet_host *h, void *arg, struct err *e)
 	return read_host_facts(j, h, e);
 }
 
-static _Bool is_node(const struct fleet_host *h)
+static bool is_node(const struct fleet_host *h)
 {
 	return h->node->roles != CONFIG_BALANCER;
 }
@@ -200,7 +200,7 @@ static void check_clock(const struct preflight *j, size_t host)
 static void check_machine(const struct preflight *j, size_t host,
                           const struct facts *f)
 {
-	_Bool control = (j->f->hosts[host].node->roles & CONFIG_CONTROL) != 0;
+	bool control = (j->f->hosts[host].node->roles & CONFIG_CONTROL) != 0;
 	uint64_t memory = number(f->host, "memoryBytes");
 	char size[UNITS_TEXT];
 
@@ -219,7 +219,7 @@ static void check_machine(const struct preflight *j, size_t host,
 		     "systemd.unified_cgroup_hierarchy=0", CGROUP2_SINCE);
 }
 
-static _Bool has_port(const struct json *host, uint64_t port)
+static bool has_port(const struct json *host, uint64_t port)
 {
 	const struct json *all = json_member(host, "ports");
 	struct err ignored = ERR_INIT;
@@ -228,8 +228,8 @@ static _Bool has_port(const struct json *host, uint64_t port)
 	for (size_t i = 0; i < json_count(all); i++)
 		if (json_get_u64(json_item(all, i), "", &v, &ignored) == 0 &&
 		    v == port)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Check for data of an earlier cluster, and for other programs on our ports. */
@@ -325,8 +325,8 @@ static void check_limit(const struct preflight *j, size_t host,
 
 /* The kubelet talks to Docker through cri-dockerd from rke-tools. Versions
  * before 0.3.16 support the Docker API only up to 1.43. */
-_Bool preflight_old_tools(const struct transport_facts *d,
-                          const struct k8s_release *k, char out[PREFLIGHT_TEXT])
+bool preflight_old_tools(const struct transport_facts *d,
+                         const struct k8s_release *k, char out[PREFLIGHT_TEXT])
 {
 	enum { KNOWN_API = 43, NEWER_TOOLS = 108 };
 	const char *image = k->images[K8S_RELEASE_TOOLS];
@@ -336,13 +336,13 @@ _Bool preflight_old_tools(const struct transport_facts *d,
 	    strstr(image, "/rke-tools:") == NULL ||
 	    !version_of_image(image, &v) || v.major > 0 || v.minor > 1 ||
 	    v.patch >= NEWER_TOOLS)
-		return 0;
+		return false;
 	(void)snprintf(out, PREFLIGHT_TEXT, "Docker %s requires API version "
 	               "1.%u or later, but the kubelet of Kubernetes %s uses "
 	               "an older client (%.80s); set \"min-api-version\": "
 	               "\"1.24\" in /etc/docker/daemon.json", d->docker_version,
 	               d->docker_oldest_api, k->version.text, image);
-	return 1;
+	return true;
 }
 
 static void check_tools(const struct preflight *j, size_t host,
@@ -364,8 +364,8 @@ static void check_tools(const struct preflight *j, size_t host,
 		     j->k->version.text, d->docker_version);
 }
 
-_Bool preflight_wants_bridge(const struct config *c,
-                             const struct k8s_release *k)
+bool preflight_wants_bridge(const struct config *c,
+                            const struct k8s_release *k)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 	struct version v;
@@ -379,7 +379,7 @@ static void check_bridge(const struct preflight *j, size_t host,
                          const struct facts *f)
 {
 	struct err ignored = ERR_INIT;
-	_Bool there = 1;
+	bool there = true;
 
 	(void)!json_opt_bool(f->host, "bridgeFilter", &there, &ignored);
 	if (!there && preflight_wants_bridge(j->f->c, j->k))
@@ -464,7 +464,7 @@ int preflight_running(struct session *session, struct diag *notes,
 	return 0;
 }
 
-int preflight_run(struct session *session, _Bool check_exposure,
+int preflight_run(struct session *session, bool check_exposure,
                   struct diag *notes, struct err *e)
 {
 	struct preflight j;
@@ -476,7 +476,7 @@ int preflight_run(struct session *session, _Bool check_exposure,
 	(void)fleet_each(j.f, ~0U, read_all, &j);
 	preflight_ports_check(j.f, check_exposure, notes);
 	if (engine_traits(j.k->engine)->is_native)
-		preflight_kubeadm_check(j.f, j.k, 0, notes);
+		preflight_kubeadm_check(j.f, j.k, false, notes);
 	for (size_t i = 0; i < j.f->count; i++) {
 		note_failure(&j, i);
 		if (j.of[i].host == NULL)

@@ -11,7 +11,7 @@
 /* Add findings to `notes`, with the host's address as their path. Unreachable
  * hosts are findings, too. For `check_exposure`, see
  * preflight_ports_check(). */
-int preflight_run(struct session *session, _Bool check_exposure,
+int preflight_run(struct session *session, bool check_exposure,
                   struct diag *notes, struct err *e) MUST_USE;
 /* Check a running cluster: the clock and Docker version of each connected host,
  * and the node requirements on hosts that have no kubelet yet. */
@@ -22,10 +22,10 @@ int preflight_running(struct session *session, struct diag *notes,
  * kubelet's client, and whether the pod network requires br_netfilter, as
  * flannel does since 0.26. */
 enum { PREFLIGHT_TEXT = 340 };
-_Bool preflight_old_tools(const struct transport_facts *d,
-                          const struct k8s_release *k,
-                          char out[PREFLIGHT_TEXT]);
-_Bool preflight_wants_bridge(const struct config *c,
-                             const struct k8s_release *k);
+bool preflight_old_tools(const struct transport_facts *d,
+                         const struct k8s_release *k,
+                         char out[PREFLIGHT_TEXT]);
+bool preflight_wants_bridge(const struct config *c,
+                            const struct k8s_release *k);
 
 #endif

@@ -23,15 +23,15 @@ struct host_facts {
 	const char *address;            /* of the host */
 	const char *runtime;            /* endpoint its kubelet will use */
 	const struct json *programs, *look;     /* see kubeadm_host.h */
-	_Bool check_space;
-	_Bool uses_docker;              /* as its transport */
-	_Bool allows_cgroup1;           /* according to cluster.yml */
+	bool check_space;
+	bool uses_docker;               /* as its transport */
+	bool allows_cgroup1;            /* according to cluster.yml */
 };
 
-static _Bool has(const struct host_facts *p, const char *what)
+static bool has(const struct host_facts *p, const char *what)
 {
 	struct err ignored = ERR_INIT;
-	_Bool there = 0;
+	bool there = false;
 
 	(void)!json_opt_bool(p->programs, what, &there, &ignored);
 	return there;
@@ -61,7 +61,7 @@ static void check_version(const struct host_facts *p, const char *name,
 }
 
 /* A host that also has the configured runtime can switch to it. */
-static _Bool depends_on_crio(const struct host_facts *p)
+static bool depends_on_crio(const struct host_facts *p)
 {
 	return cri_is_crio(p->runtime) ||
 	       (has(p, "crio") && !kubeadm_is_docker(p->runtime) &&
@@ -131,7 +131,7 @@ static void check_free_space(const struct host_facts *p, struct diag *notes)
 }
 
 /* The agent lists the missing programs of both transports. */
-static _Bool is_needed(const struct host_facts *p, const char *program)
+static bool is_needed(const struct host_facts *p, const char *program)
 {
 	if (strcmp(program, "docker") == 0)
 		return p->uses_docker || kubeadm_is_docker(p->runtime);
@@ -181,7 +181,7 @@ static int read_programs(struct fleet_host *h, void *arg, struct err *e)
 	       : kubeadm_host_programs(h, &programs[h->number], e);
 }
 
-static _Bool allows_cgroup1(const struct config *c)
+static bool allows_cgroup1(const struct config *c)
 {
 	static const char key[] = "kubeadm.kubelet_config.failCgroupV1";
 
@@ -209,12 +209,12 @@ static void evaluate(const struct fleet *f, struct fleet_host *h,
 }
 
 void preflight_kubeadm_check(struct fleet *f, const struct k8s_release *k,
-                             _Bool check_space, struct diag *notes)
+                             bool check_space, struct diag *notes)
 {
 	struct json **programs = calloc(f->count + 1, sizeof(struct json *));
 
 	if (programs == NULL) {
-		notes->no_memory = 1;
+		notes->no_memory = true;
 		return;
 	}
 	(void)fleet_each(f, ~0U, read_programs, programs);

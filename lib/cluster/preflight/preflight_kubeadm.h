@@ -10,6 +10,6 @@
  * `check_space`, full disks. The hosts must have Lifeboat's image. A host that
  * fails keeps its error in the fleet. */
 void preflight_kubeadm_check(struct fleet *f, const struct k8s_release *k,
-                             _Bool check_space, struct diag *notes);
+                             bool check_space, struct diag *notes);
 
 #endif

@@ -26,7 +26,7 @@ enum { NEEDS = sizeof(needs) / sizeof(needs[0]) };
 struct port_check {
 	struct fleet *f;
 	struct diag *notes;
-	_Bool exposure;
+	bool exposure;
 	size_t exposed;               /* workers that can reach etcd */
 	const char *example;           /* one of them */
 	pthread_mutex_t lock;           /* guards the notes, `exposed` and
@@ -60,7 +60,7 @@ static const char *port_name(const char *port)
 }
 
 /* Check whether the host needs no access to etcd. */
-static _Bool is_outsider(const struct fleet_host *h)
+static bool is_outsider(const struct fleet_host *h)
 {
 	return (h->node->roles & (CONFIG_ETCD | CONFIG_CONTROL)) == 0;
 }
@@ -162,7 +162,7 @@ static int reach(struct fleet_host *h, void *arg, struct err *e)
 
 /* All hosts listen on the ports that they will need while they try to connect
  * to each other, which also reveals firewalls between them. */
-void preflight_ports_check(struct fleet *f, _Bool exposure, struct diag *notes)
+void preflight_ports_check(struct fleet *f, bool exposure, struct diag *notes)
 {
 	struct port_check j = {
 		.f = f, .notes = notes, .exposure = exposure,

@@ -8,7 +8,7 @@
 
 /* Add findings to `notes`. With `exposure`, workers also try the etcd ports,
  * which takes a while if a firewall correctly blocks them. */
-void preflight_ports_check(struct fleet *f, _Bool exposure, struct diag *notes);
+void preflight_ports_check(struct fleet *f, bool exposure, struct diag *notes);
 /* Stop the listeners that an interrupted run left behind. */
 void preflight_ports_free(struct fleet *f);
 

@@ -16,8 +16,8 @@
 
 /* In these files, the node's address refers to the node itself.  In any other,
  * it may be one entry in a list of all nodes. */
-static _Bool describes_own_node(const struct node_plan *p,
-                                const struct node_tar_file *f)
+static bool describes_own_node(const struct node_plan *p,
+                               const struct node_tar_file *f)
 {
 	static const char *const paths[] = {
 		(ETCD_MANIFEST), (DISTRO_MANIFESTS "kube-apiserver.yaml"),
@@ -29,7 +29,7 @@ static _Bool describes_own_node(const struct node_plan *p,
 
 	for (size_t i = 0; paths[i] != NULL; i++)
 		if (node_tar_find(&p->files, paths[i]) == f)
-			return 1;
+			return true;
 	return str_has_prefix(f->path, NODE_PROFILE_KUBELET_DIR);
 }
 
@@ -90,7 +90,7 @@ static int substitute(const struct node_adapt *a, struct node_plan *p,
 	word_map_add_all(&own, &a->moved);
 	for (size_t i = 0; rc >= 0 && i < p->files.count; i++) {
 		struct node_tar_file *f = &p->files.list[i];
-		const _Bool is_own = describes_own_node(p, f);
+		const bool is_own = describes_own_node(p, f);
 		const char *left;
 
 		if (f->type != NODE_TAR_FILE || f->data.len == 0 ||

@@ -59,9 +59,9 @@ int node_adapt_certs_issue(const struct node_adapt *a,
 int node_adapt_kubeconfigs(const struct node_adapt *a, struct node_plan *p,
                            struct err *e) MUST_USE;
 /* Check whether that step handles the file. */
-_Bool node_adapt_kubeconfigs_has(const struct node_plan *p,
-                                 const struct node_tar_file *f);
+bool node_adapt_kubeconfigs_has(const struct node_plan *p,
+                                const struct node_tar_file *f);
 /* Check whether that step creates the file if it is missing. */
-_Bool node_adapt_kubeconfigs_creates(const char *path);
+bool node_adapt_kubeconfigs_creates(const char *path);
 
 #endif

@@ -45,7 +45,7 @@ int node_adapt_certs_issue(const struct node_adapt *a,
 {
 	const struct cert_pair ca = node_profile_pair(&p->files, "ca");
 	const struct cert_spec spec = {
-		.name = user, .groups = group, .client = 1,
+		.name = user, .groups = group, .client = true,
 		.key = CERT_ECDSA_P256,
 		.from = a->now - BACKDATE_S, .until = a->now + VALIDITY_S,
 	};
@@ -99,7 +99,7 @@ int node_adapt_certs_renew(const struct node_adapt *a,
 	};
 	struct err not_a_certificate = ERR_INIT;
 	struct cert_info is;
-	_Bool expires;
+	bool expires;
 	int rc;
 
 	if (cert_read(pem->data, pem->len, &is, &not_a_certificate) < 0 ||

@@ -10,15 +10,15 @@
 
 /* The kubelet would run a copy such as etcd.yaml.bak before etcd has data.  It
  * ignores a file that it cannot parse. */
-static _Bool is_stray_copy(const struct node_tar *files, const char *path,
-                           const char *file_name)
+static bool is_stray_copy(const struct node_tar *files, const char *path,
+                          const char *file_name)
 {
 	struct err ignored = ERR_INIT;
 	struct yaml *manifest = NULL;
-	_Bool is;
+	bool is;
 
 	if (node_profile_yaml(&manifest, files, path, &ignored) < 0)
-		return 0;
+		return false;
 	is = node_inspect_stray_pod(manifest, file_name) != NULL;
 	yaml_free(manifest);
 	return is;
@@ -66,7 +66,7 @@ int node_adapt_exclude_pods(const struct node_adapt *a, struct node_plan *p,
 
 /* ---- the kubelet ---- */
 
-static _Bool is_own_address(const struct node_plan *p, const char *address)
+static bool is_own_address(const struct node_plan *p, const char *address)
 {
 	return strcmp(address, p->from->is.address) == 0 ||
 	       str_list_has("0.0.0.0 ::", " ", address) ||

@@ -25,24 +25,24 @@ static const struct kubeconfig {
 	{ NULL, NULL },
 };
 
-_Bool node_adapt_kubeconfigs_has(const struct node_plan *p,
-                                 const struct node_tar_file *f)
+bool node_adapt_kubeconfigs_has(const struct node_plan *p,
+                                const struct node_tar_file *f)
 {
 	for (const struct kubeconfig *k = kubeconfigs; k->path != NULL; k++)
 		if (node_tar_find(&p->files, k->path) == f)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-_Bool node_adapt_kubeconfigs_creates(const char *path)
+bool node_adapt_kubeconfigs_creates(const char *path)
 {
 	for (const struct kubeconfig *k = kubeconfigs; k->path != NULL; k++)
 		if (strcmp(k->path, path) == 0)
 			return k->user != NULL;
-	return 0;
+	return false;
 }
 
-static _Bool is_kubelet(const struct kubeconfig *k)
+static bool is_kubelet(const struct kubeconfig *k)
 {
 	return k->user != NULL && strcmp(k->user, NODE_USER) == 0;
 }
@@ -72,7 +72,7 @@ static void choose_server(const struct node_adapt *a, const struct node_plan *p,
 static void put_data(struct buf *out, const char *key, const struct buf *pem)
 {
 	buf_printf(out, "    %s-data: ", key);
-	base64_encode(out, pem->data, pem->len, 0);
+	base64_encode(out, pem->data, pem->len, false);
 	buf_puts(out, "\n");
 }
 
@@ -157,7 +157,7 @@ static int renew_embedded(const struct node_adapt *a, const struct node_plan *p,
 		rc = node_adapt_certs_renew(a, p, f->path, &pem, e);
 	}
 	if (rc == 1) {
-		base64_encode(&text, pem.data, pem.len, 0);
+		base64_encode(&text, pem.data, pem.len, false);
 		rc = buf_check(&text, e);
 		if (rc == 0)
 			rc = word_map_replace(&f->data, "", old, text.data, e);

@@ -13,7 +13,7 @@ enum { KEY_NEIGHBOURS = 8 };
 
 struct node_backups_snapshot {
 	const struct catalog_entry *entry;      /* NULL for a file on its own */
-	_Bool is_earlier_timeline;
+	bool is_earlier_timeline;
 	struct node_plan_source *source;        /* NULL until it is read */
 	struct err problem;
 };
@@ -43,11 +43,11 @@ static int list_related(struct node_backups *b,
 
 	for (size_t i = 0; rc == 0 && i < c->count; i++) {
 		const struct catalog_entry *en = &c->entries[i];
-		const _Bool same = t.items[i].timeline ==
-		                   t.items[base - c->entries].timeline;
-		const _Bool earlier = !same && base->kube_uid_crc != 0 &&
-		                      en->kube_uid_crc == base->kube_uid_crc &&
-		                      en->revision < base->revision;
+		const bool same = t.items[i].timeline ==
+		                  t.items[base - c->entries].timeline;
+		const bool earlier = !same && base->kube_uid_crc != 0 &&
+		                     en->kube_uid_crc == base->kube_uid_crc &&
+		                     en->revision < base->revision;
 
 		if (en->files.name[0] != '\0' && (same || earlier))
 			b->snapshots[b->snapshot_count++] =
@@ -181,18 +181,18 @@ static int read_members(struct node_backups *b,
 }
 
 /* Is this a member whose files have not been found yet? */
-static _Bool is_wanted(const struct node_backups *b, const char *name)
+static bool is_wanted(const struct node_backups *b, const char *name)
 {
 	const char *at = b->members.data;
 	struct url_list_item m;
 
 	for (size_t i = 0; i < b->count; i++)
 		if (strcmp(b->nodes[i]->is.name, name) == 0)
-			return 0;
+			return false;
 	while (url_list_next(&at, &m))
 		if (strcmp(m.name, name) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* API servers with different signing keys would reject each other's tokens. */
@@ -233,15 +233,15 @@ static int add_node(struct node_backups *b,
 }
 
 /* Has a newer snapshot of the same node been read, with this result? */
-static _Bool follows(const struct node_backups *b,
-                     const struct node_backups_snapshot *s, _Bool usable)
+static bool follows(const struct node_backups *b,
+                    const struct node_backups_snapshot *s, bool usable)
 {
 	for (const struct node_backups_snapshot *o = b->snapshots; o < s; o++)
 		if (o->source != NULL &&
 		    (o->problem.kind == ERR_NONE) == usable &&
 		    strcmp(o->entry->files.name, s->entry->files.name) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int report_problems(const struct node_backups *b, struct err *e)
@@ -258,7 +258,7 @@ static int report_problems(const struct node_backups *b, struct err *e)
 	for (size_t i = 0; i < b->snapshot_count; i++) {
 		const struct node_backups_snapshot *s = &b->snapshots[i];
 
-		if (s->problem.kind != ERR_NONE && !follows(b, s, 0))
+		if (s->problem.kind != ERR_NONE && !follows(b, s, false))
 			reporter_warn(b->events, "node files", "skipping %.*s",
 			              (int)strcspn(s->problem.text, "\n"),
 			              s->problem.text);
@@ -274,7 +274,7 @@ int node_backups_read(struct node_backups *b, struct err *e)
 	for (size_t i = 0; i < b->snapshot_count && b->count < NODE_PLAN_MAX;
 	     i++) {
 		struct node_backups_snapshot *s = &b->snapshots[i];
-		const int usable = follows(b, s, 1) ? 0 : load(b, s, e);
+		const int usable = follows(b, s, true) ? 0 : load(b, s, e);
 
 		if (usable < 0 || (usable == 1 && add_node(b, s, e) < 0))
 			return -1;
@@ -282,7 +282,7 @@ int node_backups_read(struct node_backups *b, struct err *e)
 	return report_problems(b, e);
 }
 
-_Bool node_backups_are_stacked(const struct node_backups *b)
+bool node_backups_are_stacked(const struct node_backups *b)
 {
 	struct err why = ERR_INIT;      /* node_backups_read() reports it */
 
@@ -291,9 +291,9 @@ _Bool node_backups_are_stacked(const struct node_backups *b)
 
 		if (s != NULL &&
 		    node_profile_check_stacked(&s->files, &why) == 0)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- the keys for Secrets ---- */
@@ -302,7 +302,7 @@ struct key_trial {
 	int fd;
 	const struct db_check_summary *sum;
 	struct database data;           /* opened on first use */
-	_Bool opened;
+	bool opened;
 	enum key_check_result result;
 	char text[KEY_CHECK_TEXT];
 };
@@ -321,7 +321,7 @@ static int try_keys(struct key_trial *t, const struct node_plan_source *s,
 	if (key_check_is_needed(&keys, t->sum)) {
 		if (!t->opened)
 			rc = key_check_open(&t->data, t->fd, e);
-		t->opened = 1;
+		t->opened = true;
 		if (rc == 0)
 			rc = key_check_view(&c, &t->data.view, e);
 	}
@@ -341,8 +341,8 @@ static int search_keys(struct node_backups *b, struct key_trial *t,
 		at++;
 	for (size_t i = 0; i < b->snapshot_count; i++) {
 		struct node_backups_snapshot *s = &b->snapshots[i];
-		const _Bool is_near = i + KEY_NEIGHBOURS >= at &&
-		                      i < at + KEY_NEIGHBOURS;
+		const bool is_near = i + KEY_NEIGHBOURS >= at &&
+		                     i < at + KEY_NEIGHBOURS;
 		const int usable = is_near || s->source ? load(b, s, e) : 0;
 
 		if (usable < 0 || (usable && try_keys(t, s->source, e) < 0))
@@ -359,7 +359,7 @@ static int search_keys(struct node_backups *b, struct key_trial *t,
 /* Encryption was being turned on or off when the cluster was lost. */
 static void drop_other_nodes(struct node_backups *b)
 {
-	const _Bool encrypts = b->keys->is.encryption[0] != '\0';
+	const bool encrypts = b->keys->is.encryption[0] != '\0';
 	size_t kept = 0;
 
 	for (size_t i = 0; i < b->count; i++)

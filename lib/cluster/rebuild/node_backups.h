@@ -32,7 +32,7 @@ struct node_backups {
 int node_backups_read(struct node_backups *b, struct err *e) MUST_USE;
 /* Did that find any files of a node with kubeadm's stacked etcd, even unusable
  * ones?  If not, a rebuild does not apply to this cluster. */
-_Bool node_backups_are_stacked(const struct node_backups *b);
+bool node_backups_are_stacked(const struct node_backups *b);
 /* Set `keys` to the newest files that decrypt the verified snapshot `fd`, and
  * drop the nodes that would not use them.  If there are none, the result and
  * `text` describe the newest files. */

@@ -34,7 +34,8 @@ static int call(const struct session *s, struct fleet_host *h,
                 const char *const *args, const struct memtar *files,
                 struct err *e)
 {
-	const struct agent o = { .args = args, .files = files, .host_pid = 1 };
+	const struct agent o = { .args = args, .files = files,
+	                         .host_pid = true };
 	struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	const int rc = agent_run(h, &o, &output, e);
 
@@ -47,7 +48,7 @@ static int call(const struct session *s, struct fleet_host *h,
 
 static int inspect(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct agent o = { .args = ARGS("facts"), .host_pid = 1 };
+	const struct agent o = { .args = ARGS("facts"), .host_pid = true };
 	struct node_host_set *s = arg;
 
 	return agent_ask(h, &o, &s->facts[h->number], e);
@@ -70,7 +71,7 @@ void node_host_clear(struct node_host_set *s)
 	s->facts = NULL;
 }
 
-_Bool node_host_is_empty(const struct json *facts)
+bool node_host_is_empty(const struct json *facts)
 {
 	return json_find(facts, "controlPlane") == NULL &&
 	       !json_lookup_flag(facts, "kubelet");
@@ -217,7 +218,7 @@ int node_host_finish(struct fleet_host *h, void *arg, struct err *e)
 int node_host_collect(const struct session *s, struct fleet_host *h,
                       struct node_plan_source *out, struct err *e)
 {
-	const struct agent o = { .args = ARGS("collect"), .host_pid = 1 };
+	const struct agent o = { .args = ARGS("collect"), .host_pid = true };
 	struct buf output = BUF_INIT(BUF_MAX_RPC);
 	int rc = agent_run(h, &o, &output, e);
 	const size_t start = output.len > 0 ? strlen(output.data) + 1 : 1;

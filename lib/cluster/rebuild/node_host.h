@@ -43,7 +43,7 @@ struct node_host_set {
 /* Read the facts of all hosts, which invalidates any earlier ones. */
 int node_host_inspect(struct node_host_set *s, struct err *e) MUST_USE;
 void node_host_clear(struct node_host_set *s);
-_Bool node_host_is_empty(const struct json *facts);
+bool node_host_is_empty(const struct json *facts);
 /* Return the host's record if `command` has written it, or else NULL. */
 const struct json *node_host_record(const struct json *facts,
                                     const char *command);

@@ -32,7 +32,7 @@ static int get(const struct session *s, const char *prefix, const char *name,
 
 /* Kubernetes' other keys describe the former host or its condition, and so do
  * those of storage drivers. */
-static _Bool is_inherited(const char *key)
+static bool is_inherited(const char *key)
 {
 	return str_has_prefix(key, "node-role.kubernetes.io/") ||
 	       strcmp(key, NOT_BALANCED) == 0 ||
@@ -41,7 +41,7 @@ static _Bool is_inherited(const char *key)
 	        strstr(key, "topology") == NULL);
 }
 
-_Bool node_objects_is_control_plane(const struct json *node)
+bool node_objects_is_control_plane(const struct json *node)
 {
 	return json_member(json_find(node, "metadata.labels"),
 	                   KUBEADM_CONTROL_PLANE) != NULL;
@@ -165,7 +165,7 @@ int node_objects_mark(const struct session *s, const char *name,
 /* ---- former nodes ---- */
 
 /* Revisions need no synchronised clocks. */
-static _Bool is_renewed(const struct json *lease, uint64_t revision)
+static bool is_renewed(const struct json *lease, uint64_t revision)
 {
 	return strtoull(json_text_at(lease, "metadata.resourceVersion"), NULL,
 	                10) > revision;
@@ -276,14 +276,14 @@ int node_objects_warn_unready(const struct session *s, struct err *e)
 {
 	struct nodes all = NODES_INIT;
 	const int rc = nodes_read(&all, s, e);
-	_Bool found = 0;
+	bool found = false;
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++) {
 		if (all.list[i].ready || all.list[i].of == NULL)
 			continue;
 		reporter_warn(&s->events, all.list[i].name, "the node is not "
 		              "Ready yet: %s", all.list[i].why);
-		found = 1;
+		found = true;
 	}
 	if (found)
 		reporter_warn(&s->events, "nodes", "a new node becomes Ready "

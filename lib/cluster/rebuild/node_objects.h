@@ -5,7 +5,7 @@
 
 #include "cluster/kube/nodes.h"
 
-_Bool node_objects_is_control_plane(const struct json *node);
+bool node_objects_is_control_plane(const struct json *node);
 /* Wait until the Node `name` has registered.  If it is new, give it the roles,
  * taints and custom labels of the Node `source`, or else kubeadm's. */
 int node_objects_mark(const struct session *s, const char *name,

@@ -10,18 +10,18 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
-static _Bool has_name(const struct node_plan *p, const char *name)
+static bool has_name(const struct node_plan *p, const char *name)
 {
 	return json_is_text(p->facts, "hostname", name);
 }
 
-static _Bool has_address(const struct node_plan *p, const char *address)
+static bool has_address(const struct node_plan *p, const char *address)
 {
 	return json_lookup_item(json_member(p->facts, "addresses"), "address",
 	                        address) != NULL;
 }
 
-_Bool node_plan_is_host(const struct node_plan *p, const char *word)
+bool node_plan_is_host(const struct node_plan *p, const char *word)
 {
 	return has_name(p, word) || has_address(p, word) ||
 	       strcmp(p->host, word) == 0;
@@ -31,8 +31,8 @@ _Bool node_plan_is_host(const struct node_plan *p, const char *word)
 
 enum criterion { BY_NAME, BY_ADDRESS, BY_ORDER, CRITERIA };
 
-static _Bool fits(const struct node_plan *p, const struct node_plan_source *s,
-                  enum criterion by)
+static bool fits(const struct node_plan *p, const struct node_plan_source *s,
+                 enum criterion by)
 {
 	if (by == BY_NAME)
 		return has_name(p, s->is.name);
@@ -73,24 +73,24 @@ void node_plan_match(struct node_plan *plans, size_t count,
 	for (size_t i = 0; i < count; i++)
 		if (plans[i].from == NULL) {
 			plans[i].from = sources[0];
-			plans[i].is_copy = 1;
+			plans[i].is_copy = true;
 		}
 }
 
 /* ---- addresses ---- */
 
 /* Do both have the same address family, and the same first `bits`? */
-static _Bool share_prefix(const char *a, const char *b, int64_t bits)
+static bool share_prefix(const char *a, const char *b, int64_t bits)
 {
 	const int family = strchr(a, ':') != NULL ? AF_INET6 : AF_INET;
 	unsigned char x[16] = { 0 }, y[16] = { 0 };
 
 	if (inet_pton(family, a, x) != 1 || inet_pton(family, b, y) != 1)
-		return 0;
+		return false;
 	for (int64_t i = 0; i < bits && i < 128; i++)
 		if (((x[i / 8] ^ y[i / 8]) & (0x80 >> (i % 8))) != 0)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* A host that an interrupted run has set up may meanwhile hold the virtual IP,
@@ -99,14 +99,14 @@ enum preference {
 	REQUESTED, RECORDED, UNCHANGED, SAME_SUBNET, ANY, PREFERENCES,
 };
 
-static _Bool is_preferred(const struct node_plan *p, const struct json *one,
-                          const char *requested, enum preference level)
+static bool is_preferred(const struct node_plan *p, const struct json *one,
+                         const char *requested, enum preference level)
 {
 	const char *old = p->from->is.address;
 	const char *address = json_text_at(one, "address");
 
 	if (!share_prefix(address, old, 0))
-		return 0;
+		return false;
 	if (level == REQUESTED)
 		return str_list_has(requested, ",", address);
 	if (level == RECORDED)
@@ -155,7 +155,7 @@ static int check_requested(const struct node_plan *plans, size_t count,
 	size_t len;
 
 	while (str_list_next(&at, ",", &item, &len)) {
-		_Bool is_used = 0;
+		bool is_used = false;
 
 		str_copy_upto(address, sizeof(address), item, len);
 		for (size_t i = 0; i < count; i++)
@@ -173,8 +173,8 @@ static int check_requested(const struct node_plan *plans, size_t count,
 static int choose_name(struct node_plan *p, struct err *e)
 {
 	const struct node_profile *old = &p->from->is;
-	const _Bool keeps = old->overrides_hostname && !p->is_copy &&
-	                    strcmp(old->address, p->address) == 0;
+	const bool keeps = old->overrides_hostname && !p->is_copy &&
+	                   strcmp(old->address, p->address) == 0;
 
 	(void)snprintf(p->name, sizeof(p->name), "%s",
 	               keeps ? old->name : json_text_at(p->facts, "hostname"));

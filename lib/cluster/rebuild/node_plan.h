@@ -24,14 +24,14 @@ struct node_plan {
 
 	const struct node_plan_source *from;
 	/* The host does not take the place of `from`, which may still exist. */
-	_Bool is_copy;
+	bool is_copy;
 	char name[NODE_PROFILE_NAME], address[NODE_PROFILE_ADDRESS];
 	char peer_url[sizeof(((struct url_list_item *)0)->url)];
 	struct node_tar files;          /* set by node_adapt_run() */
 };
 
 /* Check whether the host has this name or address. */
-_Bool node_plan_is_host(const struct node_plan *p, const char *word);
+bool node_plan_is_host(const struct node_plan *p, const char *word);
 /* Set each `from`: by host name, else by address, else in the alphabetical
  * order of the unused sources.  Further hosts become copies of sources[0]. */
 void node_plan_match(struct node_plan *plans, size_t count,

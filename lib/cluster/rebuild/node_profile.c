@@ -137,7 +137,7 @@ static int read_endpoint(struct node_profile *p, const struct node_tar *files,
 {
 	struct yaml *admin = NULL;
 	const char *server;
-	_Bool found;
+	bool found;
 
 	if (node_profile_yaml(&admin, files, KUBEADM_DIR "admin.conf", e) < 0)
 		return -1;
@@ -150,7 +150,7 @@ static int read_endpoint(struct node_profile *p, const struct node_tar *files,
 
 int node_profile_check_stacked(const struct node_tar *files, struct err *e)
 {
-	const _Bool has_api = node_tar_find(
+	const bool has_api = node_tar_find(
 		files, DISTRO_MANIFESTS "kube-apiserver.yaml") != NULL;
 
 	if (has_api &&

@@ -14,7 +14,7 @@ enum { NODE_PROFILE_NAME = 254, NODE_PROFILE_ADDRESS = 64 };
 
 struct node_profile {
 	char name[NODE_PROFILE_NAME];   /* of the Node and the etcd member */
-	_Bool overrides_hostname;
+	bool overrides_hostname;
 	char address[NODE_PROFILE_ADDRESS], api_port[8];
 	struct url_list_item peer, client;      /* etcd's URLs */
 	struct url_list_item endpoint;  /* the server in admin.conf */

@@ -57,9 +57,9 @@ out:
 /* ---- the change logs ---- */
 
 /* A restore changes etcd's cluster ID, but not the UID of kube-system. */
-static _Bool is_ours(const struct old_cluster_logs *l,
-                     const struct recovery_points *p,
-                     const struct changelog_index_chain *c)
+static bool is_ours(const struct old_cluster_logs *l,
+                    const struct recovery_points *p,
+                    const struct changelog_index_chain *c)
 {
 	const struct timelines_one *t = recovery_points_timeline(p, c);
 
@@ -81,17 +81,17 @@ int old_cluster_read_logs(struct old_cluster_logs *l, struct err *e)
 	return 0;
 }
 
-static _Bool reaches(const struct changelog_index *logs,
-                     const struct changelog_index_chain *c)
+static bool reaches(const struct changelog_index *logs,
+                    const struct changelog_index_chain *c)
 {
 	for (size_t i = 0; i < logs->count; i++) {
 		const struct changelog_index_chain *was = &logs->chains[i];
 
 		if (was->cluster_id == c->cluster_id && was->last >= c->last &&
 		    timeline_is_same(was->timeline, c->timeline))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int old_cluster_find_growth(const struct old_cluster_logs *l,

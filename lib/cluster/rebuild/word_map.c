@@ -22,34 +22,34 @@ void word_map_add_all(struct word_map *m, const struct word_map *more)
 	m->words.failed |= more->words.failed;
 }
 
-static _Bool is_name_character(char c)
+static bool is_name_character(char c)
 {
 	return isalnum((unsigned char)c) || c == '-' || c == '_';
 }
 
 /* A colon continues an IPv6 address, but precedes the port of any other. */
-static _Bool is_ipv6(const char *word)
+static bool is_ipv6(const char *word)
 {
 	return strchr(word, ':') != strrchr(word, ':') &&
 	       word[strspn(word, "0123456789abcdefABCDEF:")] == '\0';
 }
 
-static _Bool matches(const struct buf *text, size_t at, const char *word)
+static bool matches(const struct buf *text, size_t at, const char *word)
 {
 	const char *start = text->data + at, *end;
 
 	if (*start != *word || strncmp(start, word, strlen(word)) != 0)
-		return 0;
+		return false;
 	end = start + strlen(word);
 	if (at > 0 && (is_name_character(start[-1]) || start[-1] == '.' ||
 	               (start[-1] == ':' && is_ipv6(word))))
-		return 0;
+		return false;
 	return !is_name_character(end[0]) &&
 	       (end[0] != '.' || !is_name_character(end[1])) &&
 	       (end[0] != ':' || !is_ipv6(word));
 }
 
-static _Bool is_text(const struct buf *text)
+static bool is_text(const struct buf *text)
 {
 	return text->len > 0 && strlen(text->data) == text->len;
 }
@@ -103,14 +103,14 @@ int word_map_replace(struct buf *text, const char *prefix, const char *from,
 	return rc;
 }
 
-_Bool word_map_occurs(const struct buf *text, const char *word)
+bool word_map_occurs(const struct buf *text, const char *word)
 {
 	if (!is_text(text))
-		return 0;
+		return false;
 	for (size_t at = 0; at < text->len; at++)
 		if (matches(text, at, word))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void word_map_clear(struct word_map *m)

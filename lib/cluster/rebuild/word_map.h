@@ -23,7 +23,7 @@ int word_map_apply(const struct word_map *m, struct buf *text,
 /* The same for a single word. */
 int word_map_replace(struct buf *text, const char *prefix, const char *from,
                      const char *to, struct err *e) MUST_USE;
-_Bool word_map_occurs(const struct buf *text, const char *word);
+bool word_map_occurs(const struct buf *text, const char *word);
 void word_map_clear(struct word_map *m);
 
 #endif

@@ -21,7 +21,7 @@ static struct strvec copy(const struct strvec *from)
 
 /* Return true for the paths that kubeadm mounts by itself, and that a pod must
  * not mount twice. */
-static _Bool is_kubeadms(const struct observed_container *r, const char *bind)
+static bool is_kubeadms(const struct observed_container *r, const char *bind)
 {
 	const char *data = observed_flag(r, "--data-dir");
 	struct kubeadm_patch_volume v;
@@ -62,15 +62,15 @@ static void merge(const struct session *session, const struct fleet_host *h,
                   const struct observed_container *r,
                   struct desired_container *out)
 {
-	_Bool keep = !session->removes_flags &&
-	             strcmp(r->image, want->image) == 0;
+	bool keep = !session->removes_flags &&
+	            strcmp(r->image, want->image) == 0;
 
 	for (size_t i = 1; i < r->args.count; i++) {
 		const char *flag = r->args.list[i];
 		size_t n = strcspn(flag, "=");
-		_Bool has_value = flag[n] == '=';
-		_Bool split = !has_value && i + 1 < r->args.count &&
-		              !str_has_prefix(r->args.list[i + 1], "--");
+		bool has_value = flag[n] == '=';
+		bool split = !has_value && i + 1 < r->args.count &&
+		             !str_has_prefix(r->args.list[i + 1], "--");
 		const char *value = has_value ? flag + n + 1
 		                    : split ? r->args.list[i + 1] : "true";
 

@@ -12,7 +12,7 @@
 /* Check whether Lifeboat manages the addon. It does not if the cluster got it
  * from elsewhere, such as RKE. */
 static int is_managed(const struct apply_set *a, const struct rollout *r,
-                      const struct default_addons *b, _Bool *out, struct err *e)
+                      const struct default_addons *b, bool *out, struct err *e)
 {
 	struct buf response = BUF_INIT(BUF_MAX_RPC);
 	struct tunnel_http_call c = { .path = b->path, .text = &response };
@@ -34,7 +34,7 @@ static int add_builtins(struct apply_set *a, const struct rollout *r,
 	for (size_t i = 0; i < DEFAULT_ADDONS_COUNT; i++) {
 		const struct default_addons *b = &default_addons_all[i];
 		struct buf text = BUF_INIT(BUF_MAX_TEXT);
-		_Bool managed = 0;
+		bool managed = false;
 
 		if (default_addons_print(b, &r->session->c, &r->session->k,
 		                         &text, e) < 0 ||

@@ -48,7 +48,7 @@ static int fetch(const struct session *session, const char *url,
 	       : err_set(e, ERR_REMOTE, "'%s' returned HTTP %d", url, c.status);
 }
 
-_Bool addons_load_is_url(const char *from)
+bool addons_load_is_url(const char *from)
 {
 	return strncmp(from, "http://", 7) == 0 ||
 	       strncmp(from, "https://", 8) == 0;

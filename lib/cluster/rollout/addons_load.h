@@ -20,7 +20,7 @@ int addons_load_read(struct addons_load *t, const struct session *session,
 /* Append the contents of the URL or file `from`, resolved in the same way. */
 int addons_load_take(const struct session *session, const char *from,
                      struct buf *out, struct err *e) MUST_USE;
-_Bool addons_load_is_url(const char *from);
+bool addons_load_is_url(const char *from);
 /* Add a manifest, taking ownership of `text`. */
 int addons_load_add(struct addons_load *t, const char *source, struct buf *text,
                     struct err *e) MUST_USE;

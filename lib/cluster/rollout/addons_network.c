@@ -72,7 +72,7 @@ static int add(struct addons_load *t, const struct session *session,
 /* Return true if the manifest could not be downloaded from its default upstream
  * URL. That is not fatal: this machine may be offline, and the user can supply
  * the manifest instead. */
-static _Bool is_tolerable(const struct network_manifest *m, const struct err *e)
+static bool is_tolerable(const struct network_manifest *m, const struct err *e)
 {
 	return !m->named && e->kind != ERR_REFUSED && e->kind != ERR_USAGE;
 }
@@ -100,8 +100,8 @@ int addons_network_check(const struct session *session, struct err *e)
 /* ---- detecting another pod network ---- */
 
 /* Check whether the user's own addons include the pod network. */
-static _Bool addons_have_network(const struct kube_manifests *own,
-                                 const struct config *c)
+static bool addons_have_network(const struct kube_manifests *own,
+                                const struct config *c)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 
@@ -110,24 +110,24 @@ static _Bool addons_have_network(const struct kube_manifests *own,
 		    (n->daemon != NULL &&
 		     strcmp(own->list[i].kind, "DaemonSet") == 0 &&
 		     strcmp(own->list[i].name, n->daemon) == 0))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Check whether an earlier run applied a different network. It is never
  * replaced, because running pods would lose their addresses. */
-static _Bool has_other(const struct apply_set *a, const char *network)
+static bool has_other(const struct apply_set *a, const char *network)
 {
 	size_t len = strcspn(a->last_note, " ");
 
 	if (a->last.count == 0 || (strlen(network) == len &&
 	                           strncmp(a->last_note, network, len) == 0))
-		return 0;
+		return false;
 	reporter_warn(&a->session->events, "network.plugin",
 	              "the cluster already uses the pod network %.*s, which is "
 	              "not replaced",
 	              (int)len, a->last_note);
-	return 1;
+	return true;
 }
 
 /* ---- applying ---- */
@@ -197,7 +197,7 @@ int addons_network_rollout(struct rollout *r, const struct kube_manifests *own,
 {
 	struct apply_set a = APPLY_SET_INIT(r->session, "lifeboat-network");
 	struct network_manifest m;
-	_Bool found = network_manifest_find(&r->session->c, &r->session->k, &m);
+	bool found = network_manifest_find(&r->session->c, &r->session->k, &m);
 	int rc = apply_set_read(&a, e);
 
 	if (rc == 0 && m.network[0] != '\0' && !has_other(&a, m.network) &&

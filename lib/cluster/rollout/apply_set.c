@@ -80,7 +80,7 @@ enum { KUBE_APPLY_UID = 64 };
 /* ---- finding an object's API path ---- */
 
 static int find_kind(const struct session *session, const char *base,
-                     const char *kind, char plural[80], _Bool *out_namespaced,
+                     const char *kind, char plural[80], bool *out_namespaced,
                      struct err *e)
 {
 	struct json *j = NULL;
@@ -111,11 +111,11 @@ static int find_kind(const struct session *session, const char *base,
 }
 
 static int find_path(const struct session *session, const struct kube_object *o,
-                     _Bool is_new_kind, struct buf *out, struct err *e)
+                     bool is_new_kind, struct buf *out, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_KIND);
 	char base[200], plural[80];
-	_Bool namespaced = 0;
+	bool namespaced = false;
 
 	(void)snprintf(base, sizeof(base), "/%s/%s",
 	               strchr(o->api, '/') == NULL ? "api" : "apis", o->api);
@@ -191,7 +191,7 @@ static int merge_patch(const struct session *session,
  * `is_new_kind`, wait for the kind, because the API serves it only shortly
  * after its CRD is created. */
 static int kube_apply(const struct session *session,
-                      const struct kube_object *o, _Bool is_new_kind,
+                      const struct kube_object *o, bool is_new_kind,
                       struct err *e)
 {
 	struct buf path = BUF_INIT(BUF_MAX_LINE);
@@ -210,7 +210,7 @@ static int kube_apply_delete(const struct session *session,
                              const struct kube_object *o, struct err *e)
 {
 	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	int rc = find_path(session, o, 0, &path, e);
+	int rc = find_path(session, o, false, &path, e);
 
 	if (rc == 0)
 		rc = send(session, "DELETE", path.data, NULL, NULL, e);
@@ -225,7 +225,7 @@ static int kube_apply_uid(const struct session *session,
 	struct buf path = BUF_INIT(BUF_MAX_LINE);
 	struct json *object = NULL;
 	const char *uid = "";
-	int rc = find_path(session, o, 0, &path, e);
+	int rc = find_path(session, o, false, &path, e);
 
 	if (rc == 0)
 		rc = kube_api_get(session, path.data, &object, e);
@@ -264,7 +264,7 @@ static int save_list(const struct apply_set *a, const char *digest,
 		(void)snprintf(kept.name, sizeof(kept.name), "%s", a->name);
 		kept.text = body.data;
 		kept.len = body.len;
-		rc = kube_apply(a->session, &kept, 0, e);
+		rc = kube_apply(a->session, &kept, false, e);
 	}
 	buf_close(&all);
 	buf_close(&body);
@@ -273,12 +273,12 @@ static int save_list(const struct apply_set *a, const char *digest,
 
 /* ---- applying ---- */
 
-static _Bool defines_kinds(const struct kube_manifests *all)
+static bool defines_kinds(const struct kube_manifests *all)
 {
 	for (size_t i = 0; i < all->count; i++)
 		if (strcmp(all->list[i].kind, "CustomResourceDefinition") == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int apply(const struct apply_set *a, const struct kube_object *o,
@@ -316,13 +316,13 @@ static void change_object(struct apply_set *a, const struct kube_object *o,
 /* Another API version, or an explicit default namespace, changes the ID of an
  * object but not its UID. */
 static int is_still_listed(const struct apply_set *a,
-                           const struct kube_object *old, _Bool *out,
+                           const struct kube_object *old, bool *out,
                            struct err *e)
 {
 	const struct kube_manifests *m = &a->text.objects;
 	char old_uid[KUBE_APPLY_UID], uid[KUBE_APPLY_UID];
 
-	*out = 0;
+	*out = false;
 	for (size_t i = 0; !*out && i < m->count; i++) {
 		if (strcmp(m->list[i].kind, old->kind) != 0 ||
 		    strcmp(m->list[i].name, old->name) != 0)
@@ -341,7 +341,7 @@ static int is_still_listed(const struct apply_set *a,
 static int prune(struct apply_set *a, const struct kube_object *old,
                  struct err *e)
 {
-	_Bool listed;
+	bool listed;
 
 	if (is_still_listed(a, old, &listed, e) < 0)
 		return -1;

@@ -52,7 +52,7 @@ static void find_obsolete(const struct session *session,
 
 	for (int i = 0; i < 2; i++) {
 		const char *group;
-		_Bool same = 0;
+		bool same = false;
 
 		(void)snprintf(flag, sizeof(flag), "--%s-cgroup", flags[i]);
 		group = observed_flag(r, flag);

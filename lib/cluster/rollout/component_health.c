@@ -55,7 +55,7 @@ static int request(const struct fleet_host *h,
 
 /* Check whether a log line is a fatal error, in any of the formats that
  * Kubernetes, etcd and nginx use. */
-static _Bool is_error_line(const char *line, size_t len)
+static bool is_error_line(const char *line, size_t len)
 {
 	static const char *const words[] = {
 		"Error: ", "panic: ", " C | ", "\"level\":\"fatal\"",
@@ -64,7 +64,7 @@ static _Bool is_error_line(const char *line, size_t len)
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if (memmem(line, len, words[i], strlen(words[i])) != NULL)
-			return 1;
+			return true;
 	return len > 5 && line[0] == 'F' && strspn(line + 1, "0123456789") == 4;
 }
 
@@ -74,8 +74,8 @@ static void find_error(char *log, const char **out)
 	char *line;
 
 	*out = "no output";
-	for (_Bool found = 0; (line = strsep(&log, "\n")) != NULL;) {
-		_Bool is = is_error_line(line, strlen(line));
+	for (bool found = false; (line = strsep(&log, "\n")) != NULL;) {
+		bool is = is_error_line(line, strlen(line));
 
 		if (line[0] != '\0' && (is || !found))
 			*out = line;

@@ -28,7 +28,7 @@ static void report(struct deploy *p, const struct fleet_host *h,
 /* Check whether the container runs the image that want->image now refers to.
  * The result is false if the host lacks that image. */
 static int is_newest(struct fleet_host *h, const struct desired_container *want,
-                     const struct observed_container *r, _Bool *out,
+                     const struct observed_container *r, bool *out,
                      struct err *e)
 {
 	char id[IMAGE_STORE_ID] = "";
@@ -44,7 +44,7 @@ static int is_newest(struct fleet_host *h, const struct desired_container *want,
  * and so must be recreated. RKE's containers stay there until another change
  * replaces them, because adopting a cluster must not restart anything. */
 static int is_limited(const struct session *session, struct fleet_host *h,
-                      const struct observed_container *r, _Bool *out,
+                      const struct observed_container *r, bool *out,
                       struct err *e)
 {
 	struct reservations_limit all[RESERVATIONS_LIMITS];
@@ -73,7 +73,7 @@ int deploy_compare(const struct session *session, struct fleet_host *h,
 	struct drift drift = DRIFT_INIT;
 	const struct observed_container *r;
 	const char *files;
-	_Bool newest = 1, limited = 0;
+	bool newest = true, limited = false;
 	int rc = component_read(h, want->name, &running, e);
 
 	if (rc < 0 && e->kind == ERR_MISSING)
@@ -101,7 +101,7 @@ int deploy_compare(const struct session *session, struct fleet_host *h,
 
 /* ---- changing a component ---- */
 
-_Bool deploy_migrates(const struct deploy *p)
+bool deploy_migrates(const struct deploy *p)
 {
 	return p->check.run != NULL;
 }
@@ -111,8 +111,8 @@ unsigned deploy_stop_s(const char *name)
 	return strcmp(name, "kube-apiserver") == 0 ? SOON_S : STOP_S;
 }
 
-static _Bool is_pod_service(const struct fleet_host *h,
-                            const struct desired_container *want)
+static bool is_pod_service(const struct fleet_host *h,
+                           const struct desired_container *want)
 {
 	return want->kind == DESIRED_CONTAINER && h->services->is_pod != NULL &&
 	       h->services->is_pod(want);
@@ -163,7 +163,7 @@ static int ensure_kubelet(struct fleet_host *h, const struct session *session,
 {
 	static const char *const names[] = { "kubelet", NULL };
 	struct deploy p = { .session = session, .names = names };
-	_Bool exists = 0, by_kubeadm = 0;
+	bool exists = false, by_kubeadm = false;
 
 	if (component_has(h, "kubelet", &exists, e) < 0 ||
 	    component_is_kubeadms(h, "kubelet", &by_kubeadm, e) < 0)
@@ -217,7 +217,7 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		.digest = digest, .wait_healthy = wait_healthy,
 		.wait_reverted = wait_reverted, .arg = p,
 	};
-	_Bool moves = 0;
+	bool moves = false;
 	int may = 0;
 
 	if ((want->kind == DESIRED_POD || is_pod_service(h, want)) &&
@@ -319,7 +319,7 @@ static int remove_files(const struct removal *j, const char *name,
 static int remove_container(const struct removal *j, const char *name,
                             struct err *e)
 {
-	_Bool exists = 0;
+	bool exists = false;
 
 	if (component_has(j->h, name, &exists, e) < 0)
 		return -1;
@@ -358,12 +358,12 @@ int deploy_leave(struct fleet_host *h, void *arg, struct err *e)
 
 /* ---- deploying to a host ---- */
 
-static _Bool is_selected(const struct deploy *p, const char *name)
+static bool is_selected(const struct deploy *p, const char *name)
 {
 	for (size_t i = 0; p->names[i] != NULL; i++)
 		if (strcmp(p->names[i], name) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int deploy_host(struct fleet_host *h, void *arg, struct err *e)

@@ -16,7 +16,7 @@ struct deploy_check {
 	int (*run)(struct fleet_host *h, const char *name, void *arg,
 	           struct err *e);
 	/* Checks whether the host's new kubelet has started a pod. */
-	_Bool (*has_pod)(const struct fleet_host *h, void *arg);
+	bool (*has_pod)(const struct fleet_host *h, void *arg);
 	void *arg;
 };
 
@@ -35,7 +35,7 @@ struct deploy {
 };
 
 /* Check whether the deployment is part of a migration or its rollback. */
-_Bool deploy_migrates(const struct deploy *p);
+bool deploy_migrates(const struct deploy *p);
 /* A fleet_step; `arg` is the struct deploy. */
 int deploy_host(struct fleet_host *h, void *arg, struct err *e);
 /* A fleet_step with the same `arg`: remove the containers in `names` that the

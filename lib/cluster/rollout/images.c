@@ -65,7 +65,7 @@ static int read_archive(struct images_archive *a, struct err *e)
 {
 	struct tarball_in *t = NULL;
 	struct tar_entry p;
-	_Bool found = 1, known = 0;
+	bool found = true, known = false;
 	int fd = open(a->path, O_RDONLY | O_CLOEXEC), rc;
 
 	if (fd < 0)
@@ -157,7 +157,7 @@ static int get(struct fleet_host *h, struct images *im, const char *image,
 }
 
 int images_one(struct fleet_host *h, struct images *im, const char *image,
-               _Bool *out_sent, struct err *e)
+               bool *out_sent, struct err *e)
 {
 	char id[IMAGE_STORE_ID];
 	int rc;
@@ -167,16 +167,16 @@ int images_one(struct fleet_host *h, struct images *im, const char *image,
 	rc = h->images->find(h, image, id, e);
 	if (rc == 0 || e->kind != ERR_MISSING)
 		return rc;
-	*out_sent = 1;
+	*out_sent = true;
 	return get(h, im, image, e);
 }
 
 int images_for_pods(struct fleet_host *h, struct images *im,
                     const char *runtime, const struct strvec *all,
-                    const char *pause, _Bool *out_sent, struct err *e)
+                    const char *pause, bool *out_sent, struct err *e)
 {
 	struct buf missing = BUF_INIT(BUF_MAX_TEXT);
-	_Bool docker = kubeadm_is_docker(runtime);
+	bool docker = kubeadm_is_docker(runtime);
 	int rc = strvec_check(all, e);
 
 	if (rc == 0 && !docker && all->count > 0)
@@ -198,7 +198,7 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 		rc = images_one(h, im, image, out_sent, e);
 		if (rc < 0 || docker || h->images->share == NULL)
 			continue;
-		*out_sent = 1;
+		*out_sent = true;
 		reporter_change(im->events, h->node->address, image,
 		                "importing into containerd");
 		rc = h->images->share(h, runtime, image, e);
@@ -243,7 +243,7 @@ static int find_pause_image(struct fleet_host *h, const struct images *im,
 }
 
 static int send_kubeadm_images(struct fleet_host *h, struct images *im,
-                               struct strvec *pod_images, _Bool *out_sent,
+                               struct strvec *pod_images, bool *out_sent,
                                struct err *e)
 {
 	const char *runtime = kubeadm_runtime(im->c, h->node), *pause = NULL;
@@ -264,7 +264,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 	struct images *im = arg;
 	struct desired d = { .count = 0 };
 	struct strvec pod_images = STRVEC_INIT;
-	_Bool sent = 0;
+	bool sent = false;
 	int rc = desired_node(im->c, im->k, h->number, &d, e);
 
 	for (size_t i = 0; rc == 0 && i < d.count; i++) {

@@ -35,12 +35,12 @@ void images_close(struct images *im);
 int images_host(struct fleet_host *h, void *arg, struct err *e);
 /* Make sure that the host has `image`, and set *out_sent if it did not. */
 int images_one(struct fleet_host *h, struct images *im, const char *image,
-               _Bool *out_sent, struct err *e) MUST_USE;
+               bool *out_sent, struct err *e) MUST_USE;
 /* Do the same for pod images in `runtime`. containerd gets them from Docker.
  * Warn if it lacks the image `pause`, which may be NULL. */
 int images_for_pods(struct fleet_host *h, struct images *im,
                     const char *runtime, const struct strvec *all,
-                    const char *pause, _Bool *out_sent, struct err *e)
+                    const char *pause, bool *out_sent, struct err *e)
 	MUST_USE;
 
 #endif

@@ -34,8 +34,8 @@ struct objects {
 	struct json *kept;              /* CONFIG, or NULL */
 	struct buf config;
 	char digest[DIGEST_HEX + 1], proxy[DIGEST_HEX + 1];     /* or "" */
-	_Bool new_proxy;                /* there was no DaemonSet */
-	_Bool early;                    /* do not wait for kube-proxy on new
+	bool new_proxy;                 /* there was no DaemonSet */
+	bool early;                     /* do not wait for kube-proxy on new
 	                                 * hosts, which cannot run pods yet */
 };
 
@@ -81,7 +81,7 @@ static int plan(struct objects *j, struct err *e)
 		.k = &session->k,
 		.node = j->host->node,
 		.d = &d,
-		.shared = 1,
+		.shared = true,
 	};
 	int rc = desired_shared(&session->c, &session->k, j->host->number, &d,
 	                        e);
@@ -124,7 +124,7 @@ static int put_proxy(struct objects *j, struct err *e)
 		return -1;
 	if (j->new_proxy)
 		return 0;
-	j->r->proxy_changed = 1;
+	j->r->proxy_changed = true;
 	return kube_api_send(session, "PATCH", PROXY, patch, e);
 }
 
@@ -132,9 +132,9 @@ static int put_proxy(struct objects *j, struct err *e)
  * update. */
 static int put(struct objects *j, struct err *e)
 {
-	_Bool proxy = strcmp(annotation(j, PROXY_DIGEST), j->proxy) != 0;
-	_Bool incomplete = annotation(j, DESIRED_DIGEST)[0] == '\0' ||
-	                   strcmp(annotation(j, PROXY_DIGEST), REMOVING) == 0;
+	bool proxy = strcmp(annotation(j, PROXY_DIGEST), j->proxy) != 0;
+	bool incomplete = annotation(j, DESIRED_DIGEST)[0] == '\0' ||
+	                  strcmp(annotation(j, PROXY_DIGEST), REMOVING) == 0;
 	char patch[300];
 
 	if (!proxy && strcmp(annotation(j, DESIRED_DIGEST), j->digest) == 0)
@@ -188,7 +188,7 @@ static int switch_proxy(struct fleet_host *h, void *arg, struct err *e)
 	};
 	struct objects *j = arg;
 	struct err ignored = ERR_INIT;
-	_Bool old = 0;
+	bool old = false;
 
 	if (component_runs(h, pod.name, &old, e) < 0)
 		return -1;
@@ -300,7 +300,7 @@ static int render(const struct session *session, const char *old,
 	int rc;
 
 	if (ca != NULL)
-		base64_encode(&encoded, ca->cert.data, ca->cert.len, 0);
+		base64_encode(&encoded, ca->cert.data, ca->cert.len, false);
 	set_value(old, " server: ",
 	          kubeadm_endpoint_url(&session->c, url) ? url : NULL, &text);
 	rc = buf_check(&encoded, e) < 0 ? -1 : buf_check(&text, e);
@@ -358,7 +358,7 @@ static int cluster_info_rollout(struct rollout *r, struct err *e)
 	return rc;
 }
 
-int kubeadm_objects_rollout(struct rollout *r, _Bool early, struct err *e)
+int kubeadm_objects_rollout(struct rollout *r, bool early, struct err *e)
 {
 	struct session *session = r->session;
 	struct objects j = {
@@ -394,7 +394,7 @@ int kubeadm_objects_rollout(struct rollout *r, _Bool early, struct err *e)
 int kubeadm_objects_wait_proxy(const struct rollout *r, struct err *e)
 {
 	const struct session *session = r->session;
-	_Bool done = 0;
+	bool done = false;
 
 	if (!r->proxy_changed ||
 	    fleet_count(&session->fleet, ~0U) < session->fleet.count)

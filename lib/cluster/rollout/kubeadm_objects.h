@@ -9,7 +9,7 @@
  * engine, remove those that Lifeboat created. A node's old kube-proxy is
  * stopped only when the new one runs. With `early`, hosts that have no
  * kube-proxy yet are not waited for. */
-int kubeadm_objects_rollout(struct rollout *r, _Bool early,
+int kubeadm_objects_rollout(struct rollout *r, bool early,
                             struct err *e) MUST_USE;
 /* If that has changed kube-proxy, wait until its new pods are ready.  Does
  * nothing while a host is down. */

@@ -69,7 +69,7 @@ static void finish(struct balancer *j)
 
 /* ---- nginx ---- */
 
-static _Bool uses_docker(const struct fleet_host *h)
+static bool uses_docker(const struct fleet_host *h)
 {
 	return h->transport == &transport_docker;
 }
@@ -168,7 +168,7 @@ static void describe(const struct balancer *j, const struct fleet_host *h,
                      struct desired_container *d)
 {
 	*d = (struct desired_container){
-		.name = DESIRED_BALANCER, .host_network = 1, .runs = 1,
+		.name = DESIRED_BALANCER, .host_network = true, .runs = true,
 	};
 	(void)snprintf(d->image, sizeof(d->image), "%s", image_of(j, h));
 	if (uses_docker(h)) {
@@ -250,7 +250,7 @@ static int set_up(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct balancer *j = arg;
 	const char *image = image_of(j, h);
-	_Bool sent = 0;
+	bool sent = false;
 
 	if (agent_bundle_send(h, &j->session->own, e) < 0 ||
 	    images_one(h, &j->images, image, &sent, e) < 0 ||
@@ -286,7 +286,7 @@ int load_balancer_rollout(struct rollout *r, struct err *e)
 
 static int set_up_again(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool there = 0;
+	bool there = false;
 
 	if (h->services->has(h, DESIRED_BALANCER, &there, e) < 0)
 		return -1;

@@ -22,7 +22,7 @@
 struct join {
 	struct session *session;
 	const struct unmanaged *unmanaged;      /* or NULL */
-	_Bool is_prepared;              /* see member_join_prepared() */
+	bool is_prepared;               /* see member_join_prepared() */
 	struct fleet_host *h;
 	struct etcd_client *c;          /* connected to another member */
 	struct etcd_cluster all;
@@ -56,7 +56,7 @@ static int find_other(struct join *j, struct err *e)
 }
 
 /* Check whether `m` is this host's previous member. */
-static _Bool is_own(const struct join *j, const struct etcd_cluster_member *m)
+static bool is_own(const struct join *j, const struct etcd_cluster_member *m)
 {
 	return strcmp(m->name, j->own.is.name) == 0 ||
 	       quorum_is_at(m, j->h->node);
@@ -67,7 +67,7 @@ static _Bool is_own(const struct join *j, const struct etcd_cluster_member *m)
 static int check_quorum(const struct join *j, size_t healthy, struct err *e)
 {
 	size_t voters = 0;
-	_Bool leaves = 0;
+	bool leaves = false;
 
 	for (size_t i = 0; i < j->all.count; i++) {
 		voters += !j->all.members[i].learner;
@@ -98,7 +98,7 @@ static int check_others(struct join *j, struct err *e)
 static int list_members(struct join *j, struct err *e)
 {
 	etcd_cluster_clear(&j->all);
-	return etcd_cluster_list(j->c, 0, 1, &j->all, e);
+	return etcd_cluster_list(j->c, 0, true, &j->all, e);
 }
 
 /* ---- removing old members ---- */
@@ -113,8 +113,8 @@ static int stop_own(const struct join *j, struct err *e)
 	return j->unmanaged != NULL ? 0 : component_remove(j->h, "etcd", e);
 }
 
-static _Bool is_lost(const struct unmanaged *u,
-                     const struct etcd_cluster_member *m)
+static bool is_lost(const struct unmanaged *u,
+                    const struct etcd_cluster_member *m)
 {
 	const char *url = m->peer_urls[0];
 	struct url_list_item peer;
@@ -126,16 +126,16 @@ static _Bool is_lost(const struct unmanaged *u,
 
 /* Check whether the member's host is not an etcd node in cluster.yml, or is
  * named by --lost. */
-static _Bool is_unlisted(const struct join *j,
-                         const struct etcd_cluster_member *m)
+static bool is_unlisted(const struct join *j,
+                        const struct etcd_cluster_member *m)
 {
 	return j->unmanaged != NULL ? is_lost(j->unmanaged, m)
 	       : !quorum_is_known(&j->session->c, m);
 }
 
 /* etcd allows only one learner at a time. */
-static _Bool blocks_join(const struct join *j,
-                         const struct etcd_cluster_member *m)
+static bool blocks_join(const struct join *j,
+                        const struct etcd_cluster_member *m)
 {
 	return is_own(j, m) || (m->learner && is_unlisted(j, m));
 }
@@ -144,8 +144,8 @@ static _Bool blocks_join(const struct join *j,
  * next. If the leader was stopped, a new one is elected first. No data is lost:
  * the others have quorum, and the files of a removed member are kept. */
 static int remove_all(struct join *j,
-                      _Bool (*leaves)(const struct join *j,
-                                    const struct etcd_cluster_member *m),
+                      bool (*leaves)(const struct join *j,
+                                   const struct etcd_cluster_member *m),
                       struct err *e)
 {
 	size_t i = 0;
@@ -399,7 +399,8 @@ int member_join_prepared(struct unmanaged *u, struct fleet_host *h,
                          struct err *e)
 {
 	return run((struct join){
-		.session = u->session, .unmanaged = u, .h = h, .is_prepared = 1,
+		.session = u->session, .unmanaged = u, .h = h,
+		.is_prepared = true,
 	}, e);
 }
 

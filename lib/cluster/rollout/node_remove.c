@@ -48,7 +48,7 @@ static void copy_known(const struct state_node *n, struct config_node *out)
 
 /* Read the addresses that `up` and RKE put on the Node. They cannot be trusted,
  * because anyone who may edit the Node can change them. */
-static _Bool read_annotations(const struct json *node, struct config_node *out)
+static bool read_annotations(const struct json *node, struct config_node *out)
 {
 	const char *address = text_of(node, "metadata.annotations",
 	                              "rke.cattle.io/external-ip");
@@ -57,7 +57,7 @@ static _Bool read_annotations(const struct json *node, struct config_node *out)
 	char label[64];
 
 	if (address == NULL)
-		return 0;
+		return false;
 	*out = (struct config_node){
 		.address = address, .roles = CONFIG_WORKER,
 		.internal = internal != NULL ? internal : address,
@@ -68,39 +68,39 @@ static _Bool read_annotations(const struct json *node, struct config_node *out)
 		if (text_of(node, "metadata.labels", label) != NULL)
 			out->roles |= 1U << i;
 	}
-	return 1;
+	return true;
 }
 
 /* Look up the node in the state by name or, since cloud providers rename nodes,
  * by address. A state from an earlier version lists no nodes; only then are the
  * annotations used on their own. */
-static _Bool has_left(const struct session *session, const struct nodes_one *n,
-                      const struct json *node, struct config_node *out)
+static bool has_left(const struct session *session, const struct nodes_one *n,
+                     const struct json *node, struct config_node *out)
 {
 	const struct state_nodes *all = &session->state.nodes;
 	const struct state_node *known = state_nodes_find(all, n->name);
-	_Bool annotated = known == NULL && read_annotations(node, out);
+	bool annotated = known == NULL && read_annotations(node, out);
 
 	if (n->of != NULL)
-		return 0;
+		return false;
 	if (annotated)
 		known = state_nodes_at(all, out->address);
 	if (known != NULL)
 		copy_known(known, out);
 	else if (!annotated || all->known)
-		return 0;
+		return false;
 	(void)snprintf(out->name, sizeof(out->name), "%s", n->name);
-	return 1;
+	return true;
 }
 
 /* Check whether the host is still in cluster.yml under another name. */
-static _Bool is_used(const struct config *c, const struct config_node *n)
+static bool is_used(const struct config *c, const struct config_node *n)
 {
 	for (size_t i = 0; i < c->count; i++)
 		if (strcmp(c->nodes[i].address, n->address) == 0 ||
 		    strcmp(c->nodes[i].internal, n->internal) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* ---- etcd members ---- */
@@ -241,11 +241,11 @@ static void warn_if_remains(const struct session *session, struct fleet_host *h,
 static int stop_member(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct deploy *p = arg;
-	struct member m = { .has_container = 0 };
+	struct member m = { .has_container = false };
 
 	if ((h->node->roles & CONFIG_ETCD) == 0 &&
 	    member_find(p->session, h, &m, e) < 0)
-		m.has_container = 0;
+		m.has_container = false;
 	if (deploy_leave(h, arg, e) < 0)
 		return -1;
 	if (m.has_container) {
@@ -297,7 +297,8 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 static int uninstall_if_owned(const struct removal *j, struct fleet *f,
                               struct err *e)
 {
-	struct uninstall c = { .session = j->r->session, .keep_old_data = 1 };
+	struct uninstall c = { .session = j->r->session,
+	                       .keep_old_data = true };
 
 	if (fleet_all(f, ~0U, uninstall_check, &c, e) == 0)
 		return fleet_all(f, ~0U, clear, &c, e);
@@ -364,7 +365,7 @@ static int for_each_removed(struct removal *j, const struct nodes *all,
 static int check_pods(const struct removal *j, struct err *e)
 {
 	const struct drain_pods_rules only_data = {
-		.force = 1, .daemon_sets = 1,
+		.force = true, .daemon_sets = true,
 	};
 	struct buf kept = BUF_INIT(BUF_MAX_TEXT);
 	int rc = 0;
@@ -393,7 +394,7 @@ int node_remove_rollout(struct rollout *r, struct err *e)
 	 * unless cluster.yml says so. */
 	if (config_find(&r->session->c, DRAIN_PODS_KEY ".delete_local_data") ==
 	    NULL)
-		j.rules.local_data = 1;
+		j.rules.local_data = true;
 	if (rc == 0)
 		rc = for_each_removed(&j, &all, check_pods, e);
 	if (rc == 0)

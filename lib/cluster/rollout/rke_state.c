@@ -12,7 +12,7 @@ static const char *const paths[] = {
 enum { PATHS = sizeof(paths) / sizeof(paths[0]) };
 
 static int request(const struct session *session, const char *method,
-                   const char *path, _Bool *out, struct err *e)
+                   const char *path, bool *out, struct err *e)
 {
 	struct json *response = NULL;
 	struct tunnel_http_call c = {
@@ -24,9 +24,9 @@ static int request(const struct session *session, const char *method,
 	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
 
-int rke_state_find(const struct session *session, _Bool *out, struct err *e)
+int rke_state_find(const struct session *session, bool *out, struct err *e)
 {
-	*out = 0;
+	*out = false;
 	for (int i = 0; i < PATHS && !*out; i++)
 		if (request(session, NULL, paths[i], out, e) < 0)
 			return -1;
@@ -37,7 +37,7 @@ int rke_state_find(const struct session *session, _Bool *out, struct err *e)
 int rke_state_remove(struct rollout *r, struct err *e)
 {
 	for (int i = 0; i < PATHS; i++) {
-		_Bool exists = 0;
+		bool exists = false;
 
 		if (request(r->session, NULL, paths[i], &exists, e) < 0)
 			return -1;

@@ -9,7 +9,7 @@
 #include "cluster/rollout/rollout_steps.h"
 
 /* Check whether the cluster has RKE's copy of the state. */
-int rke_state_find(const struct session *session, _Bool *out,
+int rke_state_find(const struct session *session, bool *out,
                    struct err *e) MUST_USE;
 /* Remove RKE's copy. The state file next to cluster.yml and the copies in
  * snapshots are sufficient. */

@@ -22,12 +22,12 @@
 enum { DEFAULT_PERCENT = 10, MAX_PARALLEL = 50 };
 
 struct turn {
-	_Bool started, ready, new_kubelet;
-	_Bool counts;                   /* holds a max_unavailable slot */
-	_Bool drained;
-	_Bool alone;                    /* holds cp_lock */
-	_Bool restarts;                 /* the new kubelet restarts all pods */
-	_Bool pods_stopped;                    /* its static pods are stopped */
+	bool started, ready, new_kubelet;
+	bool counts;                    /* holds a max_unavailable slot */
+	bool drained;
+	bool alone;                     /* holds cp_lock */
+	bool restarts;                  /* the new kubelet restarts all pods */
+	bool pods_stopped;                     /* its static pods are stopped */
 	char heartbeat[32];             /* the old kubelet's last heartbeat */
 };
 
@@ -71,7 +71,7 @@ static int read_node(const struct update *j, const struct fleet_host *h,
 	return 0;
 }
 
-static _Bool has_failed(struct update *j, struct err *out)
+static bool has_failed(struct update *j, struct err *out)
 {
 	(void)pthread_mutex_lock(&j->lock);
 	*out = j->why;
@@ -87,9 +87,9 @@ static void note_failure(struct update *j, const struct err *why)
 	(void)pthread_mutex_unlock(&j->lock);
 }
 
-_Bool rolling_update_drains(const struct session *session,
-                            const struct fleet_host *h,
-                            const struct version *from)
+bool rolling_update_drains(const struct session *session,
+                           const struct fleet_host *h,
+                           const struct version *from)
 {
 	if (config_find(&session->c, DRAIN) != NULL)
 		return config_bool(&session->c, DRAIN);
@@ -103,7 +103,7 @@ _Bool rolling_update_drains(const struct session *session,
 /* Check whether the node counts against max_unavailable. During a migration, a
  * node that is not a worker and is not drained does not, so it need not wait
  * for the workers. */
-static _Bool counts(const struct update *j, const struct fleet_host *h)
+static bool counts(const struct update *j, const struct fleet_host *h)
 {
 	return !deploy_migrates(&j->deploy) ||
 	       (h->node->roles & CONFIG_WORKER) != 0 ||
@@ -128,7 +128,7 @@ static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 	t->counts = !t->alone || counts(j, h);
 	while (t->counts && sem_wait(&j->free) < 0 && errno == EINTR)
 		;
-	t->started = 1;
+	t->started = true;
 	if (has_failed(j, e))
 		return err_wrap(e, "%s was not updated because another node "
 		                "failed", h->node->address);
@@ -164,7 +164,7 @@ static int stop_static_pods(struct update *j, struct fleet_host *h,
 	struct turn *t = &j->of[h->number];
 
 	for (const char *const *name = pods; *name != NULL; name++) {
-		_Bool exists = 0;
+		bool exists = false;
 
 		if (component_is_kubeadms(h, *name, &exists, e) < 0)
 			return -1;
@@ -176,7 +176,7 @@ static int stop_static_pods(struct update *j, struct fleet_host *h,
 		if (!t->pods_stopped &&
 		    config_count(&j->session->c, CONFIG_CONTROL) > 1)
 			load_balancer_skip(j->session, h->node);
-		t->pods_stopped = 1;
+		t->pods_stopped = true;
 		if (component_stop(h, *name, deploy_stop_s(*name), e) < 0)
 			return -1;
 	}
@@ -204,7 +204,7 @@ static int may_stop(struct fleet_host *h, const char *container, void *arg,
 		return -1;
 	if (strcmp(container, "kubelet") != 0)
 		return 0;
-	t->new_kubelet = 1;
+	t->new_kubelet = true;
 	if ((t->restarts ||
 	     runtime_switch_changes(session_for_engine(j->session), h)) &&
 	    stop_static_pods(j, h, e) < 0)
@@ -219,7 +219,7 @@ static void pass_turn(struct update *j, struct turn *t)
 		(void)sem_post(&j->free);
 	if (t->alone)
 		(void)pthread_mutex_unlock(&j->cp_lock);
-	t->counts = t->alone = 0;
+	t->counts = t->alone = false;
 }
 
 /* Wait until the node is as ready as it was before, and uncordon it. A replaced
@@ -233,7 +233,7 @@ static int end_turn(struct update *j, const struct fleet_host *h, struct err *e)
 {
 	const struct deploy_check *check = &j->deploy.check;
 	struct turn *t = &j->of[h->number];
-	_Bool probe =
+	bool probe =
 		deploy_migrates(&j->deploy) && !t->drained && !t->restarts;
 	struct wait w = wait_begin(WAIT_NODE);
 	struct nodes all = NODES_INIT;

@@ -15,8 +15,8 @@ int rolling_update_run(struct session *session, struct deploy *p,
  * Unless cluster.yml decides, it is drained if its runtime changes, or if all
  * its pods would restart and can move elsewhere. A NULL `h` means that the
  * runtime is unchanged, and a NULL `from` that the version is. */
-_Bool rolling_update_drains(const struct session *session,
-                            const struct fleet_host *h,
-                            const struct version *from);
+bool rolling_update_drains(const struct session *session,
+                           const struct fleet_host *h,
+                           const struct version *from);
 
 #endif

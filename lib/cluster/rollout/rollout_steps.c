@@ -72,20 +72,20 @@ static int deploy_all(struct rollout *r, unsigned roles, struct deploy *p,
  * pod. With fewer than three members, etcd is down meanwhile. The kubelet
  * queries the API twice before it starts a static pod, and an API server
  * without etcd blocks each request for half a minute. */
-static _Bool blocks_kubelet(const struct session *session,
-                            const struct fleet_host *h)
+static bool blocks_kubelet(const struct session *session,
+                           const struct fleet_host *h)
 {
 	return engine_traits(h->engine)->has_static_pods &&
 	       config_count(&session->c, CONFIG_ETCD) < 3;
 }
 
-static int switch_servers(struct session *session, _Bool run, struct err *e)
+static int switch_servers(struct session *session, bool run, struct err *e)
 {
 	static const char name[] = "kube-apiserver";
 
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		struct fleet_host *h = &session->fleet.hosts[i];
-		_Bool exists = 0;
+		bool exists = false;
 
 		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
 			continue;
@@ -117,11 +117,11 @@ static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
 	if (may_stop_etcd(h, name, session, e) < 0)
 		return -1;
 	if (blocks_kubelet(session, h))
-		return switch_servers(session, 0, e);
+		return switch_servers(session, false, e);
 	return quorum_step_down(h, session) ? DEPLOY_SOON : 0;
 }
 
-static _Bool is_down(const struct session *session, const struct fleet_host *h)
+static bool is_down(const struct session *session, const struct fleet_host *h)
 {
 	struct etcd_maintenance_status status;
 	struct err ignored = ERR_INIT;
@@ -138,7 +138,7 @@ static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 	size_t last = quorum_leader(r->session), failed = 0;
 	struct fleet *f = &r->session->fleet;
 	struct err ignored = ERR_INIT;
-	_Bool was_down[CONFIG_NODES_MAX] = { 0 };
+	bool was_down[CONFIG_NODES_MAX] = { 0 };
 
 	p->may_stop = may_stop_live_etcd;
 	p->arg = r->session;
@@ -154,7 +154,7 @@ static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 		failed = fleet_one(f, last, CONFIG_ETCD, deploy_host, p);
 	r->changed += p->changed;
 	if (failed > 0 && blocks_kubelet(r->session, f->hosts))
-		(void)!switch_servers(r->session, 1, &ignored);
+		(void)!switch_servers(r->session, true, &ignored);
 	for (size_t i = 0; i < f->count && failed > 0; i++)
 		if (f->hosts[i].up)
 			component_health_hint_etcd(&f->hosts[i],
@@ -235,7 +235,7 @@ static int remove_control(struct rollout *r, struct deploy *p, struct err *e)
  * others are replaced. */
 static int deploy_if_new(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool exists = 0;
+	bool exists = false;
 
 	if (component_has(h, "kube-apiserver", &exists, e) < 0)
 		return -1;
@@ -249,7 +249,7 @@ static int deploy_if_new(struct fleet_host *h, void *arg, struct err *e)
 static void make_nodes_early(struct rollout *r)
 {
 	struct err ignored = ERR_INIT;
-	_Bool all;
+	bool all;
 
 	(void)!nodes_create(r->session, &r->changed, &all, &ignored);
 }
@@ -331,7 +331,7 @@ int rollout_steps_control(struct rollout *r, struct err *e)
  * network exist when it starts, its first report is already "ready". */
 int rollout_steps_nodes(struct rollout *r, struct err *e)
 {
-	_Bool all = 0;
+	bool all = false;
 
 	if (kubelet_rbac_put(r->session, &r->changed, e) < 0 ||
 	    nodes_create(r->session, &r->changed, &all, e) < 0)
@@ -349,7 +349,7 @@ int rollout_steps_nodes_rest(struct rollout *r, struct err *e)
 	if (r->unmade && (route_network_rollout(r, e) < 0 ||
 	                  nodes_mark(r->session, &r->changed, e) < 0))
 		return -1;
-	return kubeadm_objects_rollout(r, 0, e);
+	return kubeadm_objects_rollout(r, false, e);
 }
 
 int rollout_steps_workers(struct rollout *r, struct err *e)
@@ -441,7 +441,7 @@ int rollout_steps_network_ready(struct rollout *r, struct err *e)
 		return 0;
 	reporter_step(&r->session->events, "pod network");
 	rc = nodes_wait(&all, r->session, NODES_READY, NULL, WAIT_NODE, e);
-	r->wants_network = 0;
+	r->wants_network = false;
 	nodes_clear(&all);
 	return rc;
 }

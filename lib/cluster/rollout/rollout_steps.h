@@ -15,15 +15,15 @@ struct rollout {
 	struct session *session;
 	struct deploy_check check;      /* checks for replaced components */
 	size_t changed;                 /* containers, files and images */
-	_Bool bare;                     /* all hosts are new, even if restored
+	bool bare;                      /* all hosts are new, even if restored
 	                                 * Node objects show them as ready */
 	/* Set for a new cluster whose network plugin comes from the user or
 	 * with the addons. Nodes cannot become Ready without it. */
-	_Bool wants_network;
-	_Bool no_manifest;              /* its manifest is unavailable */
-	_Bool unmade;                   /* kubelets must create the Nodes */
-	_Bool no_place;                 /* no node accepts pods */
-	_Bool proxy_changed;            /* kube-proxy's pods are restarting */
+	bool wants_network;
+	bool no_manifest;               /* its manifest is unavailable */
+	bool unmade;                    /* kubelets must create the Nodes */
+	bool no_place;                  /* no node accepts pods */
+	bool proxy_changed;             /* kube-proxy's pods are restarting */
 };
 
 int rollout_steps_images(struct rollout *r, struct err *e) MUST_USE;

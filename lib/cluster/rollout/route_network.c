@@ -31,7 +31,7 @@ struct setup {
 static int count_existing(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct setup *setup = arg;
-	_Bool exists = 0;
+	bool exists = false;
 	int rc = h->services->has(h, NAME, &exists, e);
 
 	if (rc == 0 && !exists)
@@ -55,7 +55,7 @@ static void write_path(const struct config *c, char out[200])
 
 /* Check whether the cluster has another pod network. Such a network runs as a
  * DaemonSet, or was set up manually, in which case nodes are ready. */
-static int has_other(const struct setup *setup, _Bool *out, struct err *e)
+static int has_other(const struct setup *setup, bool *out, struct err *e)
 {
 	struct json *j = NULL;
 	char path[200];
@@ -73,10 +73,10 @@ static int has_other(const struct setup *setup, _Bool *out, struct err *e)
 	return 0;
 }
 
-static int is_managed(struct setup *setup, _Bool *out, struct err *e)
+static int is_managed(struct setup *setup, bool *out, struct err *e)
 {
 	const struct config *c = &setup->r->session->c;
-	_Bool named = network_plugin_of(c) != NULL, other = 0;
+	bool named = network_plugin_of(c) != NULL, other = false;
 
 	*out = network_plugin_is(c, NETWORK_PLUGIN_ON_HOSTS);
 	if (*out)
@@ -116,13 +116,14 @@ static void add_arguments(const struct setup *setup, const struct fleet_host *h,
 static void describe(const struct setup *setup, struct desired_container *d)
 {
 	*d = (struct desired_container){
-		.name = NAME, .host_network = 1, .privileged = 1, .runs = 1,
+		.name = NAME, .host_network = true, .privileged = true,
+		.runs = true,
 	};
 	if (engine_traits(setup->r->session->k.engine)->is_native) {
 		/* The kubeadm images lack the required tools, so use the
 		 * host's. */
 		(void)snprintf(d->image, sizeof(d->image), DESIRED_OWN_IMAGE);
-		d->host_pid = 1;
+		d->host_pid = true;
 		strvec_add(&d->entrypoint, "/usr/bin/lifeboat-onhost");
 		strvec_add(&d->entrypoint, "host");
 	} else {
@@ -162,7 +163,7 @@ static int read_result(struct fleet_host *h, struct err *e)
 	int rc;
 
 	do
-		rc = h->services->logs(h, NAME, 0, 1, &line, e);
+		rc = h->services->logs(h, NAME, false, 1, &line, e);
 	while (rc == 0 && line.len == 0 && wait_more(&w));
 	if (rc < 0)
 		rc = err_wrap(e, "status unknown");
@@ -256,10 +257,10 @@ int route_network_rollout(struct rollout *r, struct err *e)
 {
 	struct setup setup = {
 		.r = r,
-		.install = { .session = r->session, .plugins = 1 },
+		.install = { .session = r->session, .plugins = true },
 		.deploy = { .session = r->session },
 	};
-	_Bool ours = 0;
+	bool ours = false;
 	int rc = engine_traits(r->session->k.engine)->uses_kubeadm_settings &&
 	         kubeadm_has_no_range(&r->session->c)
 	         ? nodes_read(&setup.nodes, r->session, e)

@@ -6,7 +6,7 @@
 #include "cluster/hosts/transport_switch.h"
 
 /* A container of the user's may have the same name, but is not managed. */
-int service_move_is_pending(struct fleet_host *h, const char *name, _Bool *out,
+int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
                             struct err *e)
 {
 	struct service_names names = { .all = STRVEC_INIT };
@@ -14,7 +14,7 @@ int service_move_is_pending(struct fleet_host *h, const char *name, _Bool *out,
 	struct fleet_host *docker = NULL;
 	int rc;
 
-	*out = 0;
+	*out = false;
 	/* The transport has warned about a Docker that does not respond. */
 	if (h->transport != &transport_sudo ||
 	    transport_switch_docker(h, &docker, &ignored) < 0 || docker == NULL)

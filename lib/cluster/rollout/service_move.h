@@ -10,7 +10,7 @@
 
 /* Check whether the host uses sudo, but Docker still has this service.  A
  * Docker that does not respond counts as having none. */
-int service_move_is_pending(struct fleet_host *h, const char *name, _Bool *out,
+int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
                             struct err *e) MUST_USE;
 /* Move a pending service and wait until it is healthy.  If it is not, restart
  * the container, and fail. */

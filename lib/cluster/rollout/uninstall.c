@@ -42,7 +42,7 @@ static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
 	struct observed kubelet = OBSERVED_INIT;
 	struct err ignored = ERR_INIT;
 	const char *runtime;
-	_Bool exists = 0;
+	bool exists = false;
 	int rc = component_is_kubeadms(h, "kubelet", &exists, e);
 
 	if (rc < 0 || !exists)
@@ -63,9 +63,9 @@ static int remove_containers(struct fleet_host *h, struct err *e)
 {
 	if (remove_kubeadm_kubelet(h, e) < 0 ||
 	    h->services->remove(h, "kubelet", e) < 0 ||
-	    component_remove_containers(h, 0, e) < 0)
+	    component_remove_containers(h, false, e) < 0)
 		return -1;
-	return component_remove_containers(h, 1, e);
+	return component_remove_containers(h, true, e);
 }
 
 /* ---- the network ---- */
@@ -192,7 +192,7 @@ static void report(const struct fleet_host *h, const struct uninstall *c)
 /* Check whether the host belongs to this cluster. A host without a CA must have
  * no cluster containers. */
 static int check(struct fleet_host *h, const struct uninstall *c,
-                 _Bool *out_ours, struct err *e)
+                 bool *out_ours, struct err *e)
 {
 	struct uninstall_count n = { .own = 0 };
 
@@ -211,7 +211,7 @@ static int check(struct fleet_host *h, const struct uninstall *c,
 
 int uninstall_check(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool ours;
+	bool ours;
 
 	return check(h, arg, &ours, e);
 }
@@ -263,7 +263,7 @@ static int wipe_host(struct fleet_host *h, const struct uninstall *c,
 int uninstall_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct uninstall *c = arg;
-	_Bool ours = 0;
+	bool ours = false;
 
 	if (check(h, c, &ours, e) < 0)
 		return -1;
@@ -285,10 +285,10 @@ static int check_balancer(struct fleet_host *h, const struct uninstall *c,
 	struct err why = ERR_INIT;
 	const struct config *all = &c->session->c;
 	char server[CONFIG_URL_HOST + 16], host[CONFIG_URL_HOST];
-	_Bool ours = file_sync_read_host(h, config_prefix(all),
-	                                 DESIRED_BALANCER_FILES "/nginx.conf",
-	                                 &conf, &why) < 0 &&
-	             why.kind == ERR_MISSING;
+	bool ours = file_sync_read_host(h, config_prefix(all),
+	                                DESIRED_BALANCER_FILES "/nginx.conf",
+	                                &conf, &why) < 0 &&
+	            why.kind == ERR_MISSING;
 
 	for (size_t i = 0; conf.data != NULL && i < all->count; i++) {
 		config_url_host(all->nodes[i].internal, host);

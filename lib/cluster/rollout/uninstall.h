@@ -6,12 +6,12 @@
 
 struct uninstall {
 	struct session *session;
-	_Bool purge;                    /* also remove snapshots and images */
-	_Bool keep_data;                /* keep the etcd data */
-	_Bool keep_old_data;            /* that a restore has moved aside */
+	bool purge;                     /* also remove snapshots and images */
+	bool keep_data;                 /* keep the etcd data */
+	bool keep_old_data;             /* that a restore has moved aside */
 	/* Keep the CA certificate, so that a later run can identify the owner
 	 * of the remaining files. */
-	_Bool keep_owner;
+	bool keep_owner;
 };
 
 /* The number of cluster components and of pod containers on a host. */

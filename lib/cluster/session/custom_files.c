@@ -13,7 +13,7 @@
 
 /* What is known about the custom files of one node. */
 struct host_files {
-	_Bool live;                     /* the node has its components */
+	bool live;                      /* the node has its components */
 	struct custom_files_plan_request request;
 	struct state_fileset saved;
 	struct custom_files_scan found;
@@ -209,7 +209,7 @@ static void warn_about_key_mismatch(const struct session *session)
 	}
 }
 
-int custom_files_collect(struct session *session, _Bool *out_changed,
+int custom_files_collect(struct session *session, bool *out_changed,
                          struct err *e)
 {
 	struct collection c = { .session = session };
@@ -223,7 +223,7 @@ int custom_files_collect(struct session *session, _Bool *out_changed,
 	if (rc == 0 && c.differences > 0) {
 		rc = state_custom_files_update(&session->state.files,
 		                               &session->c, c.sets, e);
-		*out_changed = 1;
+		*out_changed = true;
 	}
 	if (rc == 0)
 		warn_about_key_mismatch(session);
@@ -256,7 +256,7 @@ static int pack(const struct state_file *f, struct memtar *p,
 }
 
 static int send_files(const struct host_files *n, struct fleet_host *h,
-                      const struct session *session, _Bool *out_changed,
+                      const struct session *session, bool *out_changed,
                       struct err *e)
 {
 	struct strvec directories = STRVEC_INIT;
@@ -274,7 +274,7 @@ static int send_files(const struct host_files *n, struct fleet_host *h,
 	for (size_t i = 0; i < json_count(created); i++) {
 		reporter_change(&session->events, h->node->address,
 		                json_text(json_item(created, i)), "restored");
-		*out_changed = 1;
+		*out_changed = true;
 	}
 	json_free(created);
 	memtar_clear(&p);
@@ -283,7 +283,7 @@ static int send_files(const struct host_files *n, struct fleet_host *h,
 }
 
 static int restore_live(struct host_files *n, struct fleet_host *h,
-                        const struct session *session, _Bool *out_changed,
+                        const struct session *session, bool *out_changed,
                         struct err *e)
 {
 	if (n->saved.count == 0)
@@ -311,8 +311,8 @@ static void warn_about_static_pods(const struct host_files *n,
 		for (size_t k = 0; k < all->list[i].count; k++) {
 			const struct state_fileset *set = &all->list[i];
 			const struct state_file *f = &set->list[k];
-			_Bool copied = state_custom_files_find(&n->saved,
-			                                       f->path) != NULL;
+			bool copied = state_custom_files_find(&n->saved,
+			                                      f->path) != NULL;
 
 			if (f->kind != STATE_FILE_MANIFEST)
 				continue;
@@ -334,7 +334,7 @@ static void warn_about_static_pods(const struct host_files *n,
 }
 
 static int restore_fresh(struct host_files *n, struct fleet_host *h,
-                         const struct session *session, _Bool *out_changed,
+                         const struct session *session, bool *out_changed,
                          struct err *e)
 {
 	if (n->saved.count == 0 && n->request.files == 0)
@@ -360,7 +360,7 @@ static int restore_fresh(struct host_files *n, struct fleet_host *h,
 }
 
 int custom_files_restore(struct fleet_host *h, const struct session *session,
-                         _Bool *out_changed, struct err *e)
+                         bool *out_changed, struct err *e)
 {
 	struct host_files n;
 	int rc = open_node(&n, h, session, e);

@@ -11,13 +11,13 @@
 /* Update session->state from the reachable nodes, and set *out_changed if the
  * caller must save it. Files that cannot be saved are reported as warnings; a
  * missing encryption configuration is an error. */
-int custom_files_collect(struct session *session, _Bool *out_changed,
+int custom_files_collect(struct session *session, bool *out_changed,
                          struct err *e) MUST_USE;
 /* Create the files that the host lacks, and set *out_changed if there were any.
  * Static pods are created only on a host that has no components yet.  Fails if
  * such a host is left without its encryption configuration. */
 int custom_files_restore(struct fleet_host *h, const struct session *session,
-                         _Bool *out_changed, struct err *e) MUST_USE;
+                         bool *out_changed, struct err *e) MUST_USE;
 /* Append one line to `outdated` for each difference that `up` would resolve,
  * and one to `problems`, unless that is NULL, for each file that it could not
  * save. */

@@ -77,8 +77,8 @@ static int compare(struct tarball_in *t, const struct tar_entry *p,
 	const char *want = w->text->data;
 	size_t at = 0, len;
 	const void *data;
-	_Bool same = p->size == w->text->len && p->uid == w->part.uid &&
-	             p->gid == w->part.gid && p->mode == w->part.mode;
+	bool same = p->size == w->text->len && p->uid == w->part.uid &&
+	            p->gid == w->part.gid && p->mode == w->part.mode;
 	int rc;
 
 	while ((rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0) {
@@ -105,7 +105,7 @@ static int read_tar(const struct list *l, struct buf *tar, struct err *e)
 {
 	struct tarball_in *t;
 	struct tar_entry p;
-	_Bool found = 1;
+	bool found = true;
 	int rc = tarball_in_stream(&t, pull, tar, e);
 
 	if (rc < 0)
@@ -149,7 +149,7 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 /* Append the content of the only file of `tar`. */
 static int extract_file(struct buf *tar, struct buf *out, struct err *e)
 {
-	_Bool found;
+	bool found;
 
 	if (tarball_read_one(pull, tar, buf_collect, out, &found, e) < 0)
 		return -1;
@@ -216,8 +216,8 @@ int file_sync_compare(struct fleet_host *h, struct file_sync_file *list,
 /* ---- sending ---- */
 
 /* Sets *out_changed if any file on the host differed. */
-static int send(struct fleet_host *h, const struct list *l, _Bool plugins,
-                _Bool *out_changed, struct err *e)
+static int send(struct fleet_host *h, const struct list *l, bool plugins,
+                bool *out_changed, struct err *e)
 {
 	static const char *const args[] = {
 		"install", "/stage", AGENT_ROOT, NULL,
@@ -263,7 +263,7 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
                     struct file_sync_file *list, size_t n, struct err *e)
 {
 	const struct list l = { .all = list, .count = n };
-	_Bool all_there = 1, changed = 0;
+	bool all_there = true, changed = false;
 	int rc;
 
 	/* Let the agent compare the files on the host. Downloading the
@@ -304,7 +304,7 @@ int file_sync_host(struct fleet_host *h, void *arg, struct err *e)
 	struct file_sync *in = arg;
 	struct node_files files = NODE_FILES_INIT;
 	struct list l = { .all = NULL };
-	_Bool restored = 0;
+	bool restored = false;
 	int rc = plan(in->session, h, &files, e);
 
 	if (rc == 0)
@@ -327,14 +327,14 @@ int file_sync_host(struct fleet_host *h, void *arg, struct err *e)
  * of a directory in /etc/kubernetes. */
 static int find_unused(const struct session *session,
                        const struct node_files *files,
-                       _Bool (*is_unused)(const struct node_files *f,
-                                        const char *path),
+                       bool (*is_unused)(const struct node_files *f,
+                                       const char *path),
                       struct buf *tar, struct strvec *out, struct err *e)
 {
 	struct tarball_in *t;
 	char path[1100];
 	struct tar_entry p;
-	_Bool found = 1;
+	bool found = true;
 	int rc = tarball_in_stream(&t, pull, tar, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &p, &found, e)) == 0 &&
@@ -374,12 +374,12 @@ int file_sync_find_rkes(struct fleet_host *h, const struct session *session,
 /* RKE puts the CA key on every control plane node, although it is rarely needed
  * there. It may be deleted only if the state has it. */
 static int find_ca_key(struct fleet_host *h, const struct session *session,
-                       const struct node_files *files, _Bool *out,
+                       const struct node_files *files, bool *out,
                        struct err *e)
 {
 	static const char *const key[] = { CA_KEY };
 	const struct cert_pair *ca = state_get(&session->state, PKI_CA);
-	_Bool kubelet = 0;
+	bool kubelet = false;
 	int found = -1;
 
 	if (ca != NULL && ca->key.len > 0 && !node_files_have(files, CA_KEY) &&
@@ -392,7 +392,7 @@ static int find_ca_key(struct fleet_host *h, const struct session *session,
 }
 
 int file_sync_has_ca_key(struct fleet_host *h, const struct session *session,
-                         _Bool *out, struct err *e)
+                         bool *out, struct err *e)
 {
 	struct node_files files = NODE_FILES_INIT;
 	int rc = plan(session, h, &files, e) < 0 ? -1
@@ -411,7 +411,7 @@ int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 	struct node_files files = NODE_FILES_INIT;
 	struct strvec args = STRVEC_INIT;
 	int rc = fetch(h, "/etc/kubernetes/lifeboat", &tar, e);
-	_Bool ours = rc == 0, key = 0;
+	bool ours = rc == 0, key = false;
 
 	if (rc < 0 && e->kind != ERR_MISSING) {
 		file_wipe(&tar);

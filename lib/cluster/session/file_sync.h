@@ -10,7 +10,7 @@
 
 struct file_sync {
 	const struct session *session;
-	_Bool plugins;                  /* also install the CNI plugins */
+	bool plugins;                   /* also install the CNI plugins */
 	size_t changed;                 /* hosts on which files were written */
 };
 
@@ -30,14 +30,14 @@ int file_sync_find_rkes(struct fleet_host *h, const struct session *session,
 /* Check whether the host has an unused copy of the CA key, which
  * file_sync_sweep() would remove. */
 int file_sync_has_ca_key(struct fleet_host *h, const struct session *session,
-                         _Bool *out, struct err *e) MUST_USE;
+                         bool *out, struct err *e) MUST_USE;
 
 struct file_sync_file {
 	char path[320];                 /* on the host */
 	const char *inside;             /* in containers, below /etc */
 	const struct buf *text;
 	struct tar_entry part;          /* its mode and owner */
-	_Bool there;                    /* output: already up to date */
+	bool there;                     /* output: already up to date */
 };
 
 /* Read a host file by its path inside containers. Fails with ERR_MISSING if the

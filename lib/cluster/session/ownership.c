@@ -18,7 +18,7 @@ int ownership_kubeadm(struct fleet_host *h, const char **out, struct err *e)
 		AGENT_ROOT "/etc/kubernetes/manifests/kube-apiserver.yaml",
 		AGENT_ROOT "/etc/kubernetes/kubelet.conf",
 	};
-	_Bool kubelet = 0;
+	bool kubelet = false;
 	int found = -1;
 
 	/* If a kubelet container exists, kubelet.conf alone is not evidence:
@@ -70,12 +70,12 @@ static int check_ca(const struct session *session, struct fleet_host *h,
 /* Read the CA that the host's components trust. Fails with ERR_MISSING if it
  * has no components, unless `include_leftover` is set and kubeadm left a CA
  * behind. */
-static int read_ca(struct fleet_host *h, _Bool include_leftover,
+static int read_ca(struct fleet_host *h, bool include_leftover,
                    struct buf *out, struct err *e)
 {
 	const struct json *look = NULL;
 	const char *text;
-	_Bool kubelet = 0;
+	bool kubelet = false;
 
 	if (kubeadm_host_look(h, &look, e) < 0 ||
 	    (look != NULL && h->services->has(h, "kubelet", &kubelet, e) < 0))
@@ -99,7 +99,7 @@ int ownership_look(const struct session *session, struct fleet_host *h,
 	struct err why = ERR_INIT;
 	int rc = 0;
 
-	if (read_ca(h, 0, &host_ca, &why) == 0) {
+	if (read_ca(h, false, &host_ca, &why) == 0) {
 		rc = check_ca(session, h, &host_ca, e);
 	} else if (why.kind != ERR_MISSING) {
 		*e = why;
@@ -116,7 +116,7 @@ static int check(struct fleet_host *h, void *arg, struct err *e)
 
 static int send_image(struct fleet_host *h, void *arg, struct err *e)
 {
-	_Bool kubelet = 0;
+	bool kubelet = false;
 
 	if (h->services->has(h, "kubelet", &kubelet, e) < 0)
 		return -1;
@@ -141,13 +141,13 @@ int ownership_check(struct session *session, struct err *e)
 }
 
 int ownership_verify(const struct session *session, struct fleet_host *h,
-                     _Bool *out_ours, struct err *e)
+                     bool *out_ours, struct err *e)
 {
 	struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
 	int rc = check_kubeadm(session, h, e);
 
-	if (rc == 0 && read_ca(h, 1, &host_ca, &why) < 0 &&
+	if (rc == 0 && read_ca(h, true, &host_ca, &why) < 0 &&
 	    why.kind == ERR_MISSING) {
 		why = (struct err)ERR_INIT;
 		(void)!file_sync_read_host(h, config_prefix(&session->c),
@@ -156,9 +156,9 @@ int ownership_verify(const struct session *session, struct fleet_host *h,
 	}
 	if (rc == 0 && why.kind == ERR_NONE) {
 		rc = check_ca(session, h, &host_ca, e);
-		*out_ours = 1;
+		*out_ours = true;
 	} else if (rc == 0 && why.kind == ERR_MISSING) {
-		*out_ours = 0;
+		*out_ours = false;
 	} else if (rc == 0) {
 		*e = why;
 		rc = -1;

@@ -29,6 +29,6 @@ int ownership_kubeadm(struct fleet_host *h, const char **out,
  * ERR_REFUSED if it belongs to another cluster. *out_ours is false if the host
  * has no CA, so that the owner of its files is unknown. */
 int ownership_verify(const struct session *session, struct fleet_host *h,
-                     _Bool *out_ours, struct err *e) MUST_USE;
+                     bool *out_ours, struct err *e) MUST_USE;
 
 #endif

@@ -13,7 +13,7 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct session *session = arg;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	_Bool has_api = 0;
+	bool has_api = false;
 	int rc = component_has(h, "kube-apiserver", &has_api, e);
 
 	if (rc < 0 || !has_api)

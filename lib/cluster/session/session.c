@@ -60,7 +60,7 @@ static void read_running(struct session *s, struct observed *out)
 				break;
 			if (why.kind != ERR_MISSING) {
 				h->err = why;
-				h->up = 0;
+				h->up = false;
 			}
 		}
 }
@@ -180,7 +180,7 @@ static int open_fleet(struct session *s, const struct fleet_options *o,
 {
 	struct image_search search = { .image = &s->own, .why = ERR_INIT };
 	pthread_t thread;
-	_Bool threaded =
+	bool threaded =
 		pthread_create(&thread, NULL, find_image, &search) == 0;
 	int rc = fleet_open(&s->fleet, &s->c, o, e);
 
@@ -235,7 +235,7 @@ int session_connect_unmanaged(struct session *s, const struct fleet_options *o,
 }
 
 /* Return true if `planned` is the member's release or a later patch release. */
-static _Bool can_join(const struct version *planned, const struct version *is)
+static bool can_join(const struct version *planned, const struct version *is)
 {
 	return planned->minor == is->minor && planned->patch >= is->patch;
 }
@@ -246,7 +246,7 @@ int session_keep_running_etcd(struct session *s,
 	char *image = s->k.images[K8S_RELEASE_ETCD];
 	char found[sizeof(s->k.images[0])] = "";
 	struct version planned, oldest = { .minor = ~0U }, is;
-	_Bool fits = !version_of_image(image, &planned);
+	bool fits = !version_of_image(image, &planned);
 	int rc = 0;
 
 	for (size_t i = 0; !fits && i < s->fleet.count; i++) {
@@ -299,13 +299,13 @@ int session_settle(struct session *s, enum cert_key key,
 	struct pki_changes made = PKI_CHANGES_INIT;
 	char *built = s->state.kubernetes;
 	const char *tag = k8s_release_etcd_record(&s->k, &s->c);
-	_Bool other = strcmp(built, s->k.version.text) != 0 ||
-	              strcmp(s->state.etcd_tag, tag) != 0 ||
-	              engine_in_use(s) != s->state.engine;
+	bool other = strcmp(built, s->k.version.text) != 0 ||
+	             strcmp(s->state.etcd_tag, tag) != 0 ||
+	             engine_in_use(s) != s->state.engine;
 	int rc;
 
 	s->state.engine = engine_in_use(s);
-	rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, 1,
+	rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, true,
 	                &made, e);
 	(void)snprintf(built, sizeof(s->state.kubernetes), "%s",
 	               s->k.version.text);
@@ -314,7 +314,7 @@ int session_settle(struct session *s, enum cert_key key,
 		rc = state_nodes_update(&s->state.nodes, &s->c, &other, e);
 	if (rc == 0 && (made.count > 0 || other || path[0] == '\0') &&
 	    (rc = state_file_path(s->file, path, e)) == 0)
-		rc = state_write(&s->state, path, 1, e);
+		rc = state_write(&s->state, path, true, e);
 	pki_changes_clear(&made);
 	return rc == 0 ? kubeconfig_admin_write(s->file, &s->c, &s->state, e)
 	       : -1;
@@ -327,7 +327,7 @@ int session_save(struct session *s, struct err *e)
 
 	file_wipe(&s->contents.state_text);
 	return state_file_path(s->file, path, e) < 0 ||
-	       state_write(&s->state, path, 1, e) < 0 ? -1
+	       state_write(&s->state, path, true, e) < 0 ? -1
 	       : file_read(path, &s->contents.state_text, e);
 }
 

@@ -18,13 +18,13 @@ struct session {
 	const struct s3_flags *store;           /* S3 options, or NULL */
 	/* Use the engine that cluster.yml requests, even if the state has the
 	 * other one. */
-	_Bool may_migrate;
+	bool may_migrate;
 	/* Remove the flags that were added to static pods by hand. */
-	_Bool removes_flags;
+	bool removes_flags;
 	/* The caller prints the warning of k8s_release_warning() itself. */
-	_Bool defer_warning;
+	bool defer_warning;
 	/* Report damaged snapshots, but do not mark them as damaged. */
-	_Bool dry_run;
+	bool dry_run;
 	struct config c;
 	struct k8s_release k;
 	struct fleet fleet;
@@ -32,7 +32,7 @@ struct session {
 	struct file_contents contents;
 	struct tunnel_http_identity id;
 	struct agent_bundle own;
-	_Bool owns;                     /* every connected host belongs to this
+	bool owns;                      /* every connected host belongs to this
 	                                 * cluster or to none */
 };
 #define SESSION_INIT \

@@ -31,7 +31,7 @@ int daemon_request_print_keys(const struct s3_keys *k, struct buf *out,
 static int add_connection(struct daemon_request *r, const struct destination *p,
                           struct err *e)
 {
-	const _Bool has_role = p->machine_role && p->keys == NULL;
+	const bool has_role = p->machine_role && p->keys == NULL;
 	const struct store_url url = {
 		.at = p->at, .endpoint = p->endpoint, .region = p->region,
 		.ca_file = p->ca, .keys_file = p->keys,
@@ -193,9 +193,9 @@ int daemon_request_parse(struct daemon_request *r, const struct buf *text,
 		const char type = text->data[at], *value = text->data + at + 1;
 
 		if (type == RECOVERY)
-			r->recovery = 1;
+			r->recovery = true;
 		else if (type == NEW_KEY)
-			r->new_key = 1;
+			r->new_key = true;
 		else if (type == KEY)
 			strvec_add(&r->destination, "%s", value);
 		else if (type == CA || type == CREDENTIALS)

@@ -16,9 +16,9 @@ struct daemon_request {
 	/* The host has just been rebuilt, and any backup is better than none.
 	 * A missing snapshot directory is created, a lifeboat that the user has
 	 * put there is used, and a running service is never rolled back. */
-	_Bool recovery;
+	bool recovery;
 	/* A recipient's key is new, so refuse to replace existing ones. */
-	_Bool new_key;
+	bool new_key;
 	/* Options of `daemon install` without secrets: "--interval=6h". */
 	struct strvec options;
 	/* The functions below set the other fields. */

@@ -44,13 +44,13 @@ static int remove_orphans(struct fleet_host *h, void *arg, struct err *e)
 
 struct discovery {
 	struct unmanaged *u;
-	const _Bool *absent;
+	const bool *absent;
 };
 
 static int survey(struct fleet_host *h, void *arg, struct err *e)
 {
 	static const char *const args[] = { "unmanaged", "survey", NULL };
-	const struct agent o = { .args = args, .host_pid = 1 };
+	const struct agent o = { .args = args, .host_pid = true };
 	const struct discovery *d = arg;
 	const struct unmanaged *u = d->u;
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
@@ -118,7 +118,7 @@ static int open_tunnels(struct fleet_host *h, void *arg, struct err *e)
 
 	if (j == NULL || u->has_tunnels[h->number])
 		return 0;
-	u->has_tunnels[h->number] = 1;
+	u->has_tunnels[h->number] = true;
 	if (url_list_next(&clients, &etcd) &&
 	    forward(h, FLEET_ETCD, etcd.host, etcd.port, e) < 0)
 		return -1;
@@ -165,7 +165,7 @@ static int log_in(struct unmanaged *u, struct err *e)
 		return -1;
 	if (u->logged_in)
 		return 0;
-	u->logged_in = 1;
+	u->logged_in = true;
 	if (add_credentials(u, "admin", PKI_CA, "kube-admin", e) < 0 ||
 	    add_credentials(u, "etcd", PKI_ETCD_CA, PKI_ETCD_CLIENT, e) < 0)
 		return -1;
@@ -195,18 +195,18 @@ int unmanaged_lock(struct unmanaged *u, struct session *session,
 	if (unmanaged_connect(session, hosts, o, e) < 0)
 		return -1;
 	u->check.surveys = calloc(session->c.count + 1, sizeof(struct json *));
-	u->has_tunnels = calloc(session->c.count + 1, sizeof(_Bool));
+	u->has_tunnels = calloc(session->c.count + 1, sizeof(bool));
 	if (u->check.surveys == NULL || u->has_tunnels == NULL)
 		return err_nomem(e);
 	if (check_all_up(&session->fleet, e) < 0 ||
 	    cluster_lock_take(session, e) < 0)
 		return -1;
-	u->locked = 1;
+	u->locked = true;
 	return fleet_all(&session->fleet, ~0U, remove_orphans, &session->events,
 	                 e);
 }
 
-int unmanaged_discover(struct unmanaged *u, const _Bool *absent, struct err *e)
+int unmanaged_discover(struct unmanaged *u, const bool *absent, struct err *e)
 {
 	struct discovery d = { .u = u, .absent = absent };
 
@@ -228,12 +228,12 @@ int unmanaged_open(struct unmanaged *u, struct session *session,
 /* ---- lost members ---- */
 
 /* A snapshot may have a loopback address for a member, or none. */
-static _Bool next_remote(const char **at, struct url_list_item *m)
+static bool next_remote(const char **at, struct url_list_item *m)
 {
 	while (url_list_next(at, m))
 		if (m->port[0] != '\0' && !etcd_endpoints_is_loopback(m->url))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* A firewall may still keep a new host away from the members. */
@@ -314,7 +314,7 @@ static int list_api_servers(const struct unmanaged *u,
 	const struct etcd_kv_range leases = {
 		.key = { API_LEASES "/", sizeof(API_LEASES) },
 		.end = { API_LEASES "0", sizeof(API_LEASES) },
-		.keys_only = 1, .serializable = 1,
+		.keys_only = true, .serializable = true,
 	};
 	struct etcd_client *c = member_client(h, &u->session->id, e);
 	int rc = c == NULL ? -1
@@ -330,7 +330,7 @@ static int check_api_servers(const struct unmanaged *u, struct err *e)
 	const struct fleet *f = &u->session->fleet;
 	struct strvec all = STRVEC_INIT;
 	struct err why = ERR_INIT;
-	_Bool listed = 0;
+	bool listed = false;
 	int rc = 0;
 
 	for (size_t i = 0; i < f->count; i++)
@@ -383,12 +383,12 @@ int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
 	               "'%.100s'", name);
 }
 
-_Bool unmanaged_was_stopped(const struct unmanaged *u)
+bool unmanaged_was_stopped(const struct unmanaged *u)
 {
 	for (size_t i = 0; i < u->session->c.count; i++)
 		if (json_lookup_flag(u->check.surveys[i], "stopped"))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static int uninstall(struct fleet_host *h, void *arg, struct err *e)

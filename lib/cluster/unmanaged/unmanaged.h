@@ -17,8 +17,8 @@ struct unmanaged {
 	struct unmanaged_check check;
 	struct strvec addresses;        /* that the nodes point to */
 	size_t probed;                  /* bytes of check.omitted */
-	_Bool *has_tunnels;             /* by host number */
-	_Bool locked, logged_in;
+	bool *has_tunnels;              /* by host number */
+	bool locked, logged_in;
 };
 #define UNMANAGED_INIT { .session = NULL }
 
@@ -39,7 +39,7 @@ int unmanaged_open(struct unmanaged *u, struct session *session,
 int unmanaged_lock(struct unmanaged *u, struct session *session,
                    const char *hosts, const char *lost,
                    const struct fleet_options *o, struct err *e) MUST_USE;
-int unmanaged_discover(struct unmanaged *u, const _Bool *absent,
+int unmanaged_discover(struct unmanaged *u, const bool *absent,
                        struct err *e) MUST_USE;
 /* Also check that the components can start again, that no API server is
  * missing, and that the lost members are down. */
@@ -54,7 +54,7 @@ int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
 int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
                         struct fleet_host **out, struct err *e) MUST_USE;
 /* Check whether an earlier run had left components stopped. */
-_Bool unmanaged_was_stopped(const struct unmanaged *u);
+bool unmanaged_was_stopped(const struct unmanaged *u);
 void unmanaged_close(struct unmanaged *u);
 
 #endif

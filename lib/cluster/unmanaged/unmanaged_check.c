@@ -20,7 +20,7 @@ static const char *text_of(const struct unmanaged_check *u, size_t host,
 	return json_text_at(u->surveys[host], path);
 }
 
-static _Bool has(const struct unmanaged_check *u, size_t host, const char *path)
+static bool has(const struct unmanaged_check *u, size_t host, const char *path)
 {
 	return json_find(u->surveys[host], path) != NULL;
 }
@@ -36,8 +36,8 @@ static uint64_t cluster_id_of(const struct unmanaged_check *u, size_t host)
 }
 
 /* Check whether the etcd of `host` has the address of the URL. */
-static _Bool is_at(const struct unmanaged_check *u, size_t host,
-                   const struct url_list_item *m)
+static bool is_at(const struct unmanaged_check *u, size_t host,
+                  const struct url_list_item *m)
 {
 	return url_list_has(text_of(u, host, "etcd.peerUrls"), m->host,
 	                    m->port) ||
@@ -45,21 +45,21 @@ static _Bool is_at(const struct unmanaged_check *u, size_t host,
 	                    m->port);
 }
 
-static _Bool is_at_any(const struct unmanaged_check *u,
-                       const struct url_list_item *m)
+static bool is_at_any(const struct unmanaged_check *u,
+                      const struct url_list_item *m)
 {
 	for (size_t i = 0; i < u->c->count; i++)
 		if (is_at(u, i, m))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool is_listed_name(const struct unmanaged_check *u, const char *name)
+static bool is_listed_name(const struct unmanaged_check *u, const char *name)
 {
 	for (size_t i = 0; name[0] != '\0' && i < u->c->count; i++)
 		if (strcmp(text_of(u, i, "etcd.name"), name) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* ---- each host ---- */
@@ -115,8 +115,8 @@ static int check_host(const struct unmanaged_check *u, size_t i, struct err *e)
 
 /* ---- one cluster ---- */
 
-static _Bool share_ca(const struct unmanaged_check *u, size_t a, size_t b,
-                      const char *path)
+static bool share_ca(const struct unmanaged_check *u, size_t a, size_t b,
+                     const char *path)
 {
 	const char *x = text_of(u, a, path), *y = text_of(u, b, path);
 	const struct buf first = {
@@ -149,19 +149,19 @@ static int check_cas(const struct unmanaged_check *u, struct err *e)
 	return 0;
 }
 
-static _Bool lists(const struct unmanaged_check *u, size_t a, const char *path,
-                   size_t b)
+static bool lists(const struct unmanaged_check *u, size_t a, const char *path,
+                  size_t b)
 {
 	const char *at = text_of(u, a, path);
 	struct url_list_item m;
 
 	while (url_list_next(&at, &m))
 		if (is_at(u, b, &m))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool knows(const struct unmanaged_check *u, size_t a, size_t b)
+static bool knows(const struct unmanaged_check *u, size_t a, size_t b)
 {
 	return lists(u, a, "etcd.members", b) ||
 	       lists(u, a, "etcd.initialCluster", b) ||
@@ -169,9 +169,9 @@ static _Bool knows(const struct unmanaged_check *u, size_t a, size_t b)
 	        cluster_id_of(u, a) == cluster_id_of(u, b));
 }
 
-static void mark_related(const struct unmanaged_check *u, size_t a, _Bool *seen)
+static void mark_related(const struct unmanaged_check *u, size_t a, bool *seen)
 {
-	seen[a] = 1;
+	seen[a] = true;
 	for (size_t b = 0; b < u->c->count; b++)
 		if (!seen[b] && (knows(u, a, b) || knows(u, b, a)))
 			mark_related(u, b, seen);
@@ -183,7 +183,7 @@ static void mark_related(const struct unmanaged_check *u, size_t a, _Bool *seen)
 static int check_related(const struct unmanaged_check *u, size_t first,
                          struct err *e)
 {
-	_Bool *seen = calloc(u->c->count + 1, sizeof(*seen));
+	bool *seen = calloc(u->c->count + 1, sizeof(*seen));
 	int rc = 0;
 
 	if (seen == NULL)
@@ -201,23 +201,23 @@ static int check_related(const struct unmanaged_check *u, size_t first,
 
 /* The database of etcd 3.5.16 lacks the names of members that joined later, as
  * with kubeadm.  For those, the names in --lost are taken as host names. */
-static _Bool is_lost(const struct unmanaged_check *u,
-                     const struct url_list_item *m)
+static bool is_lost(const struct unmanaged_check *u,
+                    const struct url_list_item *m)
 {
 	const char *at = u->lost, *item;
 	char name[sizeof(m->host)];
 	size_t len;
 
 	if (str_list_has(u->lost, ",", m->host))
-		return 1;
+		return true;
 	if (m->name[0] != '\0')
 		return str_list_has(u->lost, ",", m->name);
 	while (str_list_next(&at, ",", &item, &len)) {
 		(void)snprintf(name, sizeof(name), "%.*s", (int)len, item);
 		if (resolve_matches(name, m->host))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* A member with several URLs is listed once for each of them. */
@@ -262,7 +262,7 @@ static int omit(struct unmanaged_check *u, const struct url_list_item *m,
  * name members that were removed long ago. */
 static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
 {
-	const _Bool by_data = text_of(u, i, "etcd.members")[0] != '\0';
+	const bool by_data = text_of(u, i, "etcd.members")[0] != '\0';
 	const char *at = text_of(u, i, by_data ? "etcd.members"
 	                                       : "etcd.initialCluster");
 	struct url_list_item m;
@@ -281,12 +281,12 @@ static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
 /* ---- API servers ---- */
 
 static void locate_etcd(const struct unmanaged_check *u, size_t i,
-                        _Bool *local, _Bool *known)
+                        bool *local, bool *known)
 {
 	const char *at = text_of(u, i, "api.etcdServers");
 	struct url_list_item m;
 
-	*local = *known = 0;
+	*local = *known = false;
 	while (url_list_next(&at, &m)) {
 		*local |= etcd_endpoints_is_loopback(m.url);
 		*known |= is_at_any(u, &m);
@@ -296,7 +296,7 @@ static void locate_etcd(const struct unmanaged_check *u, size_t i,
 static int check_local_etcd(const struct unmanaged_check *u, size_t i,
                             struct err *e)
 {
-	_Bool local, known;
+	bool local, known;
 
 	locate_etcd(u, i, &local, &known);
 	if (!local || known || has(u, i, "etcd"))
@@ -314,7 +314,7 @@ static int check_etcd_servers(const struct unmanaged_check *u, size_t i,
 {
 	const char *all = text_of(u, i, "api.etcdServers"), *at;
 	struct url_list_item m;
-	_Bool local, known;
+	bool local, known;
 
 	locate_etcd(u, i, &local, &known);
 	if (!local && !known) {
@@ -381,7 +381,7 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e)
 	return check_roles(u, e);
 }
 
-_Bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u)
+bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u)
 {
 	for (size_t i = 0; i < u->c->count; i++) {
 		const char *at = text_of(u, i, "api.etcdServers");
@@ -389,9 +389,9 @@ _Bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u)
 
 		while (url_list_next(&at, &m))
 			if (!etcd_endpoints_is_loopback(m.url))
-				return 1;
+				return true;
 	}
-	return 0;
+	return false;
 }
 
 int unmanaged_check_api_server(const struct unmanaged_check *u,
@@ -459,8 +459,8 @@ int unmanaged_check_startable(const struct unmanaged_check *u, int64_t now,
 
 /* Many clusters use the same names, so a name counts only in a snapshot that is
  * known to be ours, or if the snapshot has no address for the member. */
-static _Bool is_listed(const struct unmanaged_check *u,
-                       const struct url_list_item *m, _Bool same_id)
+static bool is_listed(const struct unmanaged_check *u,
+                      const struct url_list_item *m, bool same_id)
 {
 	if (m->url[0] == '\0' || etcd_endpoints_is_loopback(m->url))
 		return is_listed_name(u, m->name);
@@ -471,7 +471,7 @@ int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
                              uint64_t cluster_id, const char *members,
                              struct err *e)
 {
-	_Bool same_id = 0, related = 0;
+	bool same_id = false, related = false;
 	struct url_list_item m;
 	char source[300];
 

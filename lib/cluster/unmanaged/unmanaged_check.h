@@ -31,7 +31,7 @@ struct unmanaged_check {
 	const struct config *c;
 	const struct reporter *events;
 	struct json **surveys;          /* by host number; NULL: ignore it */
-	_Bool allows_missing;           /* the caller checks the members */
+	bool allows_missing;            /* the caller checks the members */
 	const char *lost;               /* the value of --lost, or "" */
 	/* The checks add the members that `lost` has excused to this list. */
 	struct buf omitted;
@@ -50,7 +50,7 @@ int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
                              uint64_t cluster_id, const char *members,
                              struct err *e) MUST_USE;
 /* Check whether API servers on other hosts could use this etcd. */
-_Bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u);
+bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u);
 /* Check that the API server with this advertised address is not missing. */
 int unmanaged_check_api_server(const struct unmanaged_check *u,
                                const char *address, struct err *e) MUST_USE;

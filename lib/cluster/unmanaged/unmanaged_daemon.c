@@ -34,7 +34,7 @@ static int pack(const struct daemon_request *r, struct memtar *out,
 }
 
 static int add_arguments(struct strvec *out, const struct fleet_host *h,
-                         const struct daemon_request *r, _Bool dry_run,
+                         const struct daemon_request *r, bool dry_run,
                          struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
@@ -57,7 +57,7 @@ static int add_arguments(struct strvec *out, const struct fleet_host *h,
 }
 
 /* A recovery creates all files of the host, so it does not list them. */
-static void report(const struct fleet_host *h, char *output, _Bool is_recovery,
+static void report(const struct fleet_host *h, char *output, bool is_recovery,
                    const struct reporter *events, uint64_t *out_cluster_id)
 {
 	const char *line, *rest;
@@ -87,11 +87,11 @@ static int run(struct fleet_host *h, const struct daemon_request *r,
 	struct strvec args = STRVEC_INIT;
 	/* A named program gets the time limit for a whole database. */
 	struct agent o = {
-		.program = "lifeboat-onhost", .files = &files, .host_pid = 1,
+		.program = "lifeboat-onhost", .files = &files, .host_pid = true,
 	};
 	int rc = -1;
 
-	if (sudo_install_bundle(h, 0, e) == 0 && pack(r, &files, e) == 0 &&
+	if (sudo_install_bundle(h, false, e) == 0 && pack(r, &files, e) == 0 &&
 	    add_arguments(&args, h, r, out_cluster_id != NULL, e) == 0) {
 		o.args = (const char *const *)args.list;
 		rc = agent_run(h, &o, &output, e);
@@ -133,10 +133,10 @@ int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
 	const char *const args[] = {
 		"host", program, "status", "--json", NULL,
 	};
-	const struct agent o = { .args = args, .host_pid = 1 };
+	const struct agent o = { .args = args, .host_pid = true };
 	int rc;
 
-	if (sudo_install_bundle(h, 0, e) < 0)
+	if (sudo_install_bundle(h, false, e) < 0)
 		return -1;
 	(void)snprintf(program, sizeof(program), PROGRAM, l->home, l->digest);
 	rc = agent_run(h, &o, &output, e);

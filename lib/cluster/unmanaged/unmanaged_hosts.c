@@ -8,7 +8,7 @@
 #include "util/files/memfile.h"
 #include "util/formats/jsonout.h"
 
-static _Bool is_port(const char *text)
+static bool is_port(const char *text)
 {
 	const size_t digits = strspn(text, "0123456789");
 
@@ -16,14 +16,14 @@ static _Bool is_port(const char *text)
 	       text[0] != '0' && strtoul(text, NULL, 10) <= 65535;
 }
 
-static _Bool is_user(const char *text)
+static bool is_user(const char *text)
 {
 	if (text[0] == '\0' || text[0] == '-')
-		return 0;
+		return false;
 	for (; *text != '\0'; text++)
 		if (*text <= ' ' || *text > '~')
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* Cut the port, or else NULL, and the brackets of an IPv6 address off. */
@@ -113,7 +113,7 @@ int unmanaged_hosts_parse(struct config *out, const char *list, struct err *e)
 	if (rc == 0)
 		rc = config_read(out, file.path, &notes, e);
 	if (rc == 0) {
-		out->unmanaged = 1;
+		out->unmanaged = true;
 		rc = check_unique(out, e);
 	}
 	diag_clear(&notes);

@@ -10,7 +10,7 @@ static void split_url(struct url_list_item *out)
 {
 	const char *scheme = strstr(out->url, "://");
 	const char *host = scheme != NULL ? scheme + 3 : out->url, *rest;
-	const _Bool brackets = host[0] == '[';
+	const bool brackets = host[0] == '[';
 	const size_t len = strcspn(host += brackets, brackets ? "]" : ":/");
 
 	str_copy_upto(out->host, sizeof(out->host), host, len);
@@ -20,14 +20,14 @@ static void split_url(struct url_list_item *out)
 		              strspn(rest + 1, "0123456789"));
 }
 
-_Bool url_list_next(const char **at, struct url_list_item *out)
+bool url_list_next(const char **at, struct url_list_item *out)
 {
 	const char *item, *equals;
 	size_t len;
 
 	*out = (struct url_list_item){ .name = "" };
 	if (!str_list_next(at, ",", &item, &len))
-		return 0;
+		return false;
 	equals = memchr(item, '=', len);
 	if (equals != NULL) {
 		str_copy_upto(out->name, sizeof(out->name), item,
@@ -37,16 +37,16 @@ _Bool url_list_next(const char **at, struct url_list_item *out)
 	}
 	str_copy_upto(out->url, sizeof(out->url), item, len);
 	split_url(out);
-	return 1;
+	return true;
 }
 
-_Bool url_list_has(const char *list, const char *host, const char *port)
+bool url_list_has(const char *list, const char *host, const char *port)
 {
 	struct url_list_item item;
 
 	while (url_list_next(&list, &item))
 		if (strcasecmp(item.host, host) == 0 &&
 		    (port == NULL || strcmp(item.port, port) == 0))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }

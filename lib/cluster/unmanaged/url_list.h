@@ -3,6 +3,8 @@
 #ifndef UNMANAGED_URL_LIST_H
 #define UNMANAGED_URL_LIST_H
 
+#include <stdbool.h>
+
 struct url_list_item {
 	char name[256];                 /* "" if there is none */
 	char url[320];
@@ -11,9 +13,9 @@ struct url_list_item {
 };
 
 /* Parse the next item and advance `*at`.  Returns false at the end. */
-_Bool url_list_next(const char **at, struct url_list_item *out);
+bool url_list_next(const char **at, struct url_list_item *out);
 /* Check whether a URL in the list has this host, and this port unless that is
  * NULL. */
-_Bool url_list_has(const char *list, const char *host, const char *port);
+bool url_list_has(const char *list, const char *host, const char *port);
 
 #endif

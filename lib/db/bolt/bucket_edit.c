@@ -18,7 +18,7 @@ struct editor {
 	const struct bucket_edit *p;
 	struct tree *t;
 	struct bulk_load d;
-	_Bool rewrite;
+	bool rewrite;
 };
 
 static struct bulk_load_element row_element(const struct bucket_edit *p)
@@ -64,14 +64,14 @@ static int edge_leaf(struct editor *ed, const struct page *p, struct edge *out,
 	items[n] = row_element(ed->p);
 	out->up[0] = items[0];
 	out->up[1] = items[n];
-	out->n = bulk_load_size(1, items, n + 1) <= ed->d.page_size ? 1 : 2;
+	out->n = bulk_load_size(true, items, n + 1) <= ed->d.page_size ? 1 : 2;
 	if (out->n == 1) {
-		rc = bulk_load_page(&ed->d, 1, items, n + 1, &out->up[0].child,
-		                    e);
+		rc = bulk_load_page(&ed->d, true, items, n + 1,
+		                    &out->up[0].child, e);
 	} else {
 		out->up[0].child = p->id;
-		rc = bulk_load_page(&ed->d, 1, items + n, 1, &out->up[1].child,
-		                    e);
+		rc = bulk_load_page(&ed->d, true, items + n, 1,
+		                    &out->up[1].child, e);
 	}
 	free(items);
 	return rc;
@@ -98,14 +98,14 @@ static int edge_branch(struct editor *ed, const struct page *p,
 	items[n].child = below->up[0].child;
 	if (below->n == 2)
 		items[n + 1] = below->up[1];
-	if (total >= 4 && bulk_load_size(0, items, total) > ed->d.page_size)
+	if (total >= 4 && bulk_load_size(false, items, total) > ed->d.page_size)
 		left = total / 2;
 	out->n = left == total ? 1 : 2;
 	out->up[0] = items[0];
-	rc = bulk_load_page(&ed->d, 0, items, left, &out->up[0].child, e);
+	rc = bulk_load_page(&ed->d, false, items, left, &out->up[0].child, e);
 	if (rc == 0 && out->n == 2) {
 		out->up[1] = items[left];
-		rc = bulk_load_page(&ed->d, 0, items + left, total - left,
+		rc = bulk_load_page(&ed->d, false, items + left, total - left,
 		                    &out->up[1].child, e);
 	}
 	free(items);
@@ -143,11 +143,11 @@ static int append_to_tree(struct editor *ed, const struct tree_cursor *c,
 	}
 	/* The root was split, so add a new root above it. */
 	now.up[0] = first_of(&c->path[0].page, now.up[0].child);
-	return bulk_load_page(&ed->d, 0, now.up, 2, out_root, e);
+	return bulk_load_page(&ed->d, false, now.up, 2, out_root, e);
 }
 
 static int copy_bucket(struct editor *ed, const struct page_item *name,
-                       const struct tree_bucket *b, _Bool with_row,
+                       const struct tree_bucket *b, bool with_row,
                        struct err *e)
 {
 	const struct bucket_edit *p = ed->p;
@@ -155,7 +155,7 @@ static int copy_bucket(struct editor *ed, const struct page_item *name,
 	struct tree_cursor c;
 	struct page_item it;
 	uint64_t n = 0;
-	_Bool found;
+	bool found;
 
 	if (bulk_load_bucket(&ed->d, name->key, name->key_len, b->sequence, e) <
 	            0 ||
@@ -211,7 +211,7 @@ static int append_row(struct editor *ed, const struct page_item *name,
 		return -1;
 	/* An inline bucket or an empty leaf is cheap to copy. */
 	if (b->root == 0 || c.path[c.depth - 1].page.count == 0)
-		return copy_bucket(ed, name, b, 1, e);
+		return copy_bucket(ed, name, b, true, e);
 	if (check_key_order(ed->p, &c.path[c.depth - 1].page, e) < 0)
 		return -1;
 	if (ed->p->filter != NULL)
@@ -256,8 +256,8 @@ static int old_bucket(struct editor *ed, const struct page_item *it,
 {
 	const char *row = ed->p->append_to;
 	struct tree_bucket b;
-	_Bool with_row = row != NULL && strlen(row) == it->key_len &&
-	                 memcmp(row, it->key, it->key_len) == 0;
+	bool with_row = row != NULL && strlen(row) == it->key_len &&
+	                memcmp(row, it->key, it->key_len) == 0;
 
 	if (replaced(ed->p, it) != NULL)
 		return 0;
@@ -276,7 +276,7 @@ static int apply(struct editor *ed, struct meta *out_meta, struct err *e)
 	struct tree_bucket top;
 	struct tree_cursor c;
 	struct page_item it;
-	_Bool found;
+	bool found;
 
 	tree_top(ed->t, &top);
 	if (tree_first(&c, ed->t, &top, e) < 0)
@@ -322,7 +322,7 @@ int bucket_edit_rewrite(const struct bucket_edit *p, struct tree *t,
                         struct meta *out_meta, struct err *e)
 {
 	struct editor ed = {
-		.p = p, .t = t, .d = BULK_LOAD_INIT, .rewrite = 1,
+		.p = p, .t = t, .d = BULK_LOAD_INIT, .rewrite = true,
 	};
 	int rc = -1;
 

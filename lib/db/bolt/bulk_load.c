@@ -23,13 +23,13 @@ int bulk_load_open(struct bulk_load *d, struct outfile *out, uint32_t page_size,
 	return 0;
 }
 
-static uint64_t element_size(_Bool leaf, const struct bulk_load_element *el)
+static uint64_t element_size(bool leaf, const struct bulk_load_element *el)
 {
 	return PAGE_ELEMENT + (uint64_t)el->key_len +
 	       (leaf ? el->value_len : 0);
 }
 
-uint64_t bulk_load_size(_Bool leaf, const struct bulk_load_element *items,
+uint64_t bulk_load_size(bool leaf, const struct bulk_load_element *items,
                         size_t n)
 {
 	uint64_t size = PAGE_HEADER;
@@ -41,7 +41,7 @@ uint64_t bulk_load_size(_Bool leaf, const struct bulk_load_element *items,
 
 /* ---- one page ---- */
 
-static int put_elements(struct bulk_load *d, _Bool leaf,
+static int put_elements(struct bulk_load *d, bool leaf,
                         const struct bulk_load_element *items, size_t n,
                         struct err *e)
 {
@@ -69,7 +69,7 @@ static int put_elements(struct bulk_load *d, _Bool leaf,
 	return 0;
 }
 
-static int put_data(struct bulk_load *d, _Bool leaf,
+static int put_data(struct bulk_load *d, bool leaf,
                     const struct bulk_load_element *items, size_t n,
                     struct err *e)
 {
@@ -93,7 +93,7 @@ static int put_data(struct bulk_load *d, _Bool leaf,
 	return 0;
 }
 
-static void page_header(unsigned char *h, uint64_t id, _Bool leaf, size_t n,
+static void page_header(unsigned char *h, uint64_t id, bool leaf, size_t n,
                         uint64_t overflow)
 {
 	bytes_put_le64(h, id);
@@ -102,7 +102,7 @@ static void page_header(unsigned char *h, uint64_t id, _Bool leaf, size_t n,
 	bytes_put_le32(h + 12, (uint32_t)overflow);
 }
 
-int bulk_load_page(struct bulk_load *d, _Bool leaf,
+int bulk_load_page(struct bulk_load *d, bool leaf,
                    const struct bulk_load_element *items, size_t n,
                    uint64_t *out_page, struct err *e)
 {
@@ -131,7 +131,7 @@ static void format_leaf(unsigned char *p, uint64_t id, uint64_t overflow,
 {
 	size_t at = PAGE_HEADER + n * PAGE_ELEMENT;
 
-	page_header(p, id, 1, n, overflow);
+	page_header(p, id, true, n, overflow);
 	for (size_t i = 0; i < n; i++) {
 		const struct bulk_load_element *el = &items[i];
 		size_t head = PAGE_HEADER + i * PAGE_ELEMENT;
@@ -152,7 +152,7 @@ int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
                         const struct bulk_load_element *items, size_t n,
                         struct err *e)
 {
-	uint64_t size = bulk_load_size(1, items, n);
+	uint64_t size = bulk_load_size(true, items, n);
 	size_t pages = (size_t)((size + d->page_size - 1) / d->page_size);
 	unsigned char *p;
 	int rc;
@@ -192,14 +192,14 @@ static int level_flush(struct bulk_load *d, unsigned at, size_t n,
 	return level_add(d, at + 1, &up, e);
 }
 
-static _Bool is_full(const struct bulk_load *d, unsigned at,
-                     const struct bulk_load_element *el)
+static bool is_full(const struct bulk_load *d, unsigned at,
+                    const struct bulk_load_element *el)
 {
 	const struct bulk_load_level *l = &d->levels[at];
 	uint64_t size = l->size + element_size(at == 0, el);
 
 	if (l->n == 0 || (size <= d->limit && l->n < COUNT_MAX))
-		return 0;
+		return false;
 	/* Put at least two entries in a leaf, using overflow pages, unless
 	 * together they exceed BULK_LOAD_RUN_MAX. */
 	if (at == 0)
@@ -248,7 +248,7 @@ static int tree_end(struct bulk_load *d, uint64_t *out_root, struct err *e)
 	const struct bulk_load_level *l;
 
 	if (d->height == 0)
-		return bulk_load_page(d, 1, NULL, 0, out_root, e);
+		return bulk_load_page(d, true, NULL, 0, out_root, e);
 	/* Flushing may increase the height, so re-read it in each iteration. */
 	for (unsigned at = 0; at + 1 < d->height; at++)
 		if (level_flush(d, at, d->levels[at].n, e) < 0)
@@ -395,7 +395,7 @@ int bulk_load_finish(struct bulk_load *d, uint64_t txid, uint64_t sequence,
 		const struct bulk_load_element el = {
 			.key = it->key, .key_len = it->key_len,
 			.value = it->value, .value_len = it->value_len,
-			.is_bucket = 1,
+			.is_bucket = true,
 		};
 
 		if (put(d, &el, e) < 0)

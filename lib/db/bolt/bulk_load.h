@@ -34,7 +34,7 @@ struct bulk_load_element {
 	const unsigned char *key, *value;
 	uint32_t key_len, value_len;    /* branch elements have no value */
 	uint64_t child;
-	_Bool is_bucket;
+	bool is_bucket;
 };
 
 static inline struct bulk_load_element
@@ -95,7 +95,7 @@ void bulk_load_close(struct bulk_load *d);
 
 /* Append one page with exactly these `n` elements, and return its ID in
  * *out_page. */
-int bulk_load_page(struct bulk_load *d, _Bool leaf,
+int bulk_load_page(struct bulk_load *d, bool leaf,
                    const struct bulk_load_element *items, size_t n,
                    uint64_t *out_page, struct err *e) MUST_USE;
 /* Replace the existing leaf `old` with a subset of its entries.  Overflow pages
@@ -104,7 +104,7 @@ int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
                         const struct bulk_load_element *items, size_t n,
                         struct err *e) MUST_USE;
 /* Return the size of a page with these elements, including its header. */
-uint64_t bulk_load_size(_Bool leaf, const struct bulk_load_element *items,
+uint64_t bulk_load_size(bool leaf, const struct bulk_load_element *items,
                         size_t n);
 
 #endif

@@ -48,7 +48,7 @@ const char *check_errors_key(const void *key, size_t len, char *out)
 {
 	const unsigned char *k = key;
 	size_t shown = len < 40 ? len : 40, n = 0;
-	_Bool text = len > 0;
+	bool text = len > 0;
 
 	for (size_t i = 0; i < shown; i++)
 		text = text && isprint(k[i]) && k[i] != '\'';

@@ -16,7 +16,7 @@ struct leaf_filter {
 	uint64_t count;                 /* entries in the bucket */
 };
 
-static inline _Bool leaf_filter_keeps(const struct leaf_filter *f, uint64_t i)
+static inline bool leaf_filter_keeps(const struct leaf_filter *f, uint64_t i)
 {
 	return i < f->count && (f->bits[i / 8] >> i % 8 & 1) != 0;
 }

@@ -9,18 +9,18 @@
 
 /* Return the index of `key`, or the index at which to insert it. */
 static size_t search(const struct mem_bucket *s, const void *key, size_t len,
-                     _Bool *found)
+                     bool *found)
 {
 	size_t low = 0, high = s->n;
 
-	*found = 0;
+	*found = false;
 	while (low < high) {
 		size_t mid = low + (high - low) / 2;
 		const struct mem_bucket_item *it = &s->items[mid];
 		int c = page_key_cmp(it->key, it->key_len, key, len);
 
 		if (c == 0) {
-			*found = 1;
+			*found = true;
 			return mid;
 		}
 		if (c < 0)
@@ -54,7 +54,7 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 {
 	struct mem_bucket_item it = { .key_len = (uint32_t)key_len,
 	                              .value_len = (uint32_t)value_len };
-	_Bool found;
+	bool found;
 	size_t at;
 
 	if (reserve(s, key_len, value_len, e) < 0)
@@ -78,7 +78,7 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 
 void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len)
 {
-	_Bool found;
+	bool found;
 	size_t at = search(s, key, key_len, &found);
 
 	if (!found)
@@ -93,7 +93,7 @@ void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len)
 const struct mem_bucket_item *mem_bucket_find(const struct mem_bucket *s,
                                               const void *key, size_t key_len)
 {
-	_Bool found;
+	bool found;
 	size_t at = search(s, key, key_len, &found);
 
 	return found ? &s->items[at] : NULL;

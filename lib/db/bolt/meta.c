@@ -81,8 +81,8 @@ int meta_parse(struct meta *m, const void *page, size_t len, struct err *e)
 	return 0;
 }
 
-_Bool meta_find_second(struct meta *out, const struct meta *first,
-                       const unsigned char *head, size_t len)
+bool meta_find_second(struct meta *out, const struct meta *first,
+                      const unsigned char *head, size_t len)
 {
 	struct err ignored;
 
@@ -92,9 +92,9 @@ _Bool meta_find_second(struct meta *out, const struct meta *first,
 		if (at + META_BYTES <= len &&
 		    meta_parse(out, head + at, META_BYTES, &ignored) == 0 &&
 		    out->page_size == at)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 void meta_format(const struct meta *m, uint64_t id, void *page)

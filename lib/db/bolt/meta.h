@@ -33,8 +33,8 @@ int meta_parse(struct meta *m, const void *page, size_t len,
                struct err *e) MUST_USE;
 /* Find meta 1 in the first `len` bytes of a database. If meta 0 is damaged, the
  * page size is unknown: pass NULL for `first` to try each possible one. */
-_Bool meta_find_second(struct meta *out, const struct meta *first,
-                       const unsigned char *head, size_t len);
+bool meta_find_second(struct meta *out, const struct meta *first,
+                      const unsigned char *head, size_t len);
 /* Serialise `m` as page `id` into the META_BYTES at `page`. */
 void meta_format(const struct meta *m, uint64_t id, void *page);
 /* Return the active meta. Pass NULL for one that is invalid. */

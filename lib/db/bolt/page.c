@@ -16,7 +16,7 @@ const char *page_fault_text(enum page_fault fault)
 	return texts[fault];
 }
 
-_Bool page_fault_is_limit(enum page_fault fault)
+bool page_fault_is_limit(enum page_fault fault)
 {
 	return fault == PAGE_TOO_LARGE || fault == PAGE_CROWDED;
 }
@@ -74,8 +74,8 @@ struct page_child page_child(const struct page *p, unsigned i)
 
 /* Check that the `len` bytes at offset `pos` from element `i` are inside the
  * page and after the element array. */
-static _Bool inside(const struct page *p, unsigned i, uint64_t pos,
-                    uint64_t len)
+static bool inside(const struct page *p, unsigned i, uint64_t pos,
+                   uint64_t len)
 {
 	uint64_t at = PAGE_HEADER + (uint64_t)i * PAGE_ELEMENT + pos;
 

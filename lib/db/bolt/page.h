@@ -44,7 +44,7 @@ enum page_fault {
 /* Return the description of `fault`. */
 const char *page_fault_text(enum page_fault fault);
 /* Return whether `fault` is a limit of this program rather than damage. */
-_Bool page_fault_is_limit(enum page_fault fault);
+bool page_fault_is_limit(enum page_fault fault);
 
 struct page {
 	const unsigned char *data;
@@ -57,7 +57,7 @@ struct page {
 struct page_item {                      /* an element of a leaf */
 	const unsigned char *key, *value;
 	uint32_t key_len, value_len;
-	_Bool is_bucket;
+	bool is_bucket;
 };
 
 struct page_child {                     /* an element of a branch */

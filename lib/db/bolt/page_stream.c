@@ -47,14 +47,14 @@ static int deliver_page(struct page_stream *w, const unsigned char *data,
 /* Check the header of the page at position `id`. If it starts a run of several
  * pages, record the run as open and set `*run`. */
 static int begin(struct page_stream *w, const unsigned char *data, uint64_t id,
-                 _Bool *run, struct err *e)
+                 bool *run, struct err *e)
 {
 	struct page p;
 	uint64_t pages;
 
 	page_view(&p, data, w->page_size);
 	pages = (uint64_t)p.overflow + 1;
-	*run = 0;
+	*run = false;
 	if (p.id != id)
 		return deliver_fault(w, id, PAGE_WRONG_ID, e);
 	if (p.flags != PAGE_LEAF && p.flags != PAGE_BRANCH &&
@@ -71,7 +71,7 @@ static int begin(struct page_stream *w, const unsigned char *data, uint64_t id,
 	w->open[w->n_open].first = id;
 	w->open[w->n_open].last = id + pages - 1;
 	w->n_open++;
-	*run = 1;
+	*run = true;
 	return 0;
 }
 
@@ -138,7 +138,7 @@ static int past_end(const struct page_stream *w, struct err *e)
 static int feed_direct(struct page_stream *w, const unsigned char *data,
                        struct err *e)
 {
-	_Bool run;
+	bool run;
 
 	if (begin(w, data, w->next, &run, e) < 0)
 		return -1;
@@ -152,7 +152,7 @@ static int feed_direct(struct page_stream *w, const unsigned char *data,
 static int feed_held(struct page_stream *w, const unsigned char *data,
                      size_t take, struct err *e)
 {
-	_Bool run;
+	bool run;
 
 	if (hold(w, data, take, e) < 0)
 		return -1;

@@ -17,19 +17,19 @@ struct walk {
 
 /* ---- opening ---- */
 
-static _Bool has_header(const struct salvage *s, size_t page_size, uint64_t id)
+static bool has_header(const struct salvage *s, size_t page_size, uint64_t id)
 {
 	struct page p;
 
 	if (id < 2 || id > s->size / page_size ||
 	    s->size - id * page_size < PAGE_HEADER)
-		return 0;
+		return false;
 	page_view(&p, s->data + id * page_size, PAGE_HEADER);
 	return p.id == id && (p.flags == PAGE_LEAF || p.flags == PAGE_BRANCH ||
 	                      p.flags == PAGE_FREELIST);
 }
 
-static _Bool read_meta(struct salvage *s, size_t offset)
+static bool read_meta(struct salvage *s, size_t offset)
 {
 	struct meta *m = &s->metas[s->meta_count];
 	struct err why = ERR_INIT;
@@ -38,10 +38,10 @@ static _Bool read_meta(struct salvage *s, size_t offset)
 	if (offset >= s->size ||
 	    meta_parse(m, s->data + offset, s->size - offset, &why) < 0 ||
 	    (offset != 0 && m->page_size != offset))
-		return 0;
+		return false;
 	s->page_size = m->page_size;
 	s->meta_count++;
-	return 1;
+	return true;
 }
 
 /* Each page starts with its own number, which matches only one page size. */
@@ -87,7 +87,7 @@ int salvage_open(struct salvage *s, const void *data, size_t size,
 void salvage_restart(struct salvage *s)
 {
 	(void)memset(s->visited, 0, s->pages / 8 + 1);
-	s->has_misfit = 0;
+	s->has_misfit = false;
 }
 
 void salvage_close(struct salvage *s)
@@ -98,20 +98,20 @@ void salvage_close(struct salvage *s)
 
 /* ---- pages ---- */
 
-static _Bool is_visited(const struct salvage *s, uint64_t id)
+static bool is_visited(const struct salvage *s, uint64_t id)
 {
 	return (s->visited[id / 8] >> id % 8 & 1) != 0;
 }
 
 /* A value with a table of small numbers can resemble a page header.  In a real
  * leaf or branch, the first key also follows the elements directly. */
-static _Bool is_reused(const struct salvage *s, uint64_t id)
+static bool is_reused(const struct salvage *s, uint64_t id)
 {
 	struct page p;
 
 	if (!has_header(s, s->page_size, id) ||
 	    s->size - id * s->page_size < PAGE_HEADER + PAGE_ELEMENT)
-		return 0;
+		return false;
 	page_view(&p, s->data + id * s->page_size, PAGE_HEADER);
 	if (p.count == 0 || p.flags == PAGE_FREELIST)
 		return p.count > 0;
@@ -121,20 +121,20 @@ static _Bool is_reused(const struct salvage *s, uint64_t id)
 
 /* Get page `id`.  Its overflow pages end early at the end of the file, or at a
  * page that has been reused. */
-static _Bool read_page(const struct salvage *s, uint64_t id, struct page *out)
+static bool read_page(const struct salvage *s, uint64_t id, struct page *out)
 {
 	uint64_t end = id + 1;
 
 	if (id >= s->pages || !has_header(s, s->page_size, id) ||
 	    is_visited(s, id))
-		return 0;
+		return false;
 	page_view(out, s->data + id * s->page_size, 0);
 	while (end <= id + out->overflow && end < s->pages &&
 	       !is_visited(s, end) && !is_reused(s, end))
 		end++;
 	out->size = (end < s->pages ? end * s->page_size : s->size) -
 	            id * s->page_size;
-	return 1;
+	return true;
 }
 
 /* bbolt stores the entries of a leaf without space between them, so a damaged
@@ -197,8 +197,8 @@ static int visit_leaf(const struct salvage_visitor *v, const struct page *p,
 /* ---- trees ---- */
 
 /* A stale page, left by a lost write, has other keys than its parent says. */
-static _Bool fits(const struct page *p, unsigned count, struct salvage_key from,
-                  struct salvage_key to)
+static bool fits(const struct page *p, unsigned count, struct salvage_key from,
+                 struct salvage_key to)
 {
 	if (count == 0)
 		return from.data == NULL && p->count == 0;
@@ -208,7 +208,7 @@ static _Bool fits(const struct page *p, unsigned count, struct salvage_key from,
 
 /* The keys of a branch directly follow its elements, so a damaged count shows.
  */
-static _Bool is_intact_branch(const struct page *p)
+static bool is_intact_branch(const struct page *p)
 {
 	unsigned at;
 

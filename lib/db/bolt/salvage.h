@@ -18,7 +18,7 @@ struct salvage {
 	struct meta metas[2];           /* the valid ones, newest first */
 	unsigned meta_count;
 	unsigned char *visited;         /* bitmap of pages */
-	_Bool has_misfit;               /* a page has other keys than its parent
+	bool has_misfit;                /* a page has other keys than its parent
 	                                 * says, so one of them is stale */
 };
 #define SALVAGE_INIT { .data = NULL }

@@ -10,7 +10,7 @@
 enum { PROBES = 7 };                    /* page sizes to try if meta 0 is bad */
 
 int scan_open(struct scan *s, const struct scan_owner *owner,
-              uint64_t image_size, _Bool exact, const char *spill_dir,
+              uint64_t image_size, bool exact, const char *spill_dir,
               struct check_errors *f, struct err *e)
 {
 	*s = (struct scan)SCAN_INIT;
@@ -70,7 +70,7 @@ static int spill(struct scan *s, struct scan_record *r, const void *data,
 	    tempfile_write(&s->spill, s->spilled + sizeof(head), data, len,
 	                   e) < 0)
 		return -1;
-	r->leaf.is_spilled = 1;
+	r->leaf.is_spilled = true;
 	r->content.at = s->spilled;
 	s->spilled += sizeof(head) + len;
 	return 0;
@@ -240,7 +240,7 @@ static int start(struct scan *s, struct err *e)
 	s->reached = calloc(s->meta.pages / 8 + 1, 1);
 	if (s->refs == NULL || s->reached == NULL)
 		return err_nomem(e);
-	s->started = 1;
+	s->started = true;
 	return page_stream_open(&s->window, &owner, s->meta.page_size, 2,
 	                        s->meta.pages, e);
 }
@@ -251,7 +251,7 @@ static int read_head(struct scan *s, struct err *e)
 {
 	struct meta m0, m1;
 	struct err why0, why1;
-	_Bool ok0 = meta_parse(&m0, s->head, s->head_len, &why0) == 0, ok1;
+	bool ok0 = meta_parse(&m0, s->head, s->head_len, &why0) == 0, ok1;
 	uint64_t probe = ((uint64_t)META_PAGE_MIN << (PROBES - 1)) + META_BYTES;
 	size_t size;
 

@@ -36,9 +36,9 @@ struct scan_leaf {
 	uint16_t count;                 /* element count; set by the scan */
 	uint16_t fault_at;              /* opaque, for the owner */
 	uint8_t kind, fault;            /* opaque, for the owner */
-	_Bool keep;                     /* retain a copy of the page */
-	_Bool is_branch : 1;            /* private to the scan */
-	_Bool is_spilled : 1;           /* private: content is in the file */
+	bool keep;                      /* retain a copy of the page */
+	bool is_branch : 1;             /* private to the scan */
+	bool is_spilled : 1;            /* private: content is in the file */
 };
 
 struct scan_owner {
@@ -47,7 +47,7 @@ struct scan_owner {
 	            struct err *e);
 	/* Write the first or last key of a leaf that was not retained to `key`,
 	 * which holds SCAN_EDGE bytes, and return its length. */
-	size_t (*edge)(void *arg, const struct scan_leaf *sum, _Bool last,
+	size_t (*edge)(void *arg, const struct scan_leaf *sum, bool last,
 	               unsigned char *key);
 	void *arg;
 };
@@ -64,10 +64,10 @@ struct scan {
 	struct scan_owner owner;
 	struct check_errors *findings;  /* borrowed */
 	uint64_t image_size;            /* announced size of the file */
-	_Bool exact;                    /* no byte may follow the last page */
+	bool exact;                     /* no byte may follow the last page */
 	unsigned char *head;            /* the bytes before page 2 */
 	size_t head_len, head_want;
-	_Bool started;                  /* the meta pages have been read */
+	bool started;                   /* the meta pages have been read */
 	struct meta meta;               /* the active meta */
 	/* The number of the invalid meta page, or -1. A power failure can tear
 	 * a meta page in a live file, and bbolt then uses the other one. Only
@@ -92,7 +92,7 @@ struct scan {
  * file, free space may follow. `spill_dir` is the directory for the temporary
  * file. It and `f` are borrowed. */
 int scan_open(struct scan *s, const struct scan_owner *owner,
-              uint64_t image_size, _Bool exact, const char *spill_dir,
+              uint64_t image_size, bool exact, const char *spill_dir,
               struct check_errors *f, struct err *e) MUST_USE;
 /* Process the next bytes. Fails with ERR_CORRUPT if the scan cannot continue,
  * because there is no valid meta page or the size is impossible. Other damage

@@ -19,17 +19,17 @@ struct walk {
 	const struct scan_visitor *visitor;
 };
 
-static _Bool mark(struct scan *s, uint64_t page)
+static bool mark(struct scan *s, uint64_t page)
 {
 	unsigned char bit = (unsigned char)(1u << (page & 7));
 
 	if ((s->reached[page >> 3] & bit) != 0)
-		return 0;
+		return false;
 	s->reached[page >> 3] |= bit;
-	return 1;
+	return true;
 }
 
-static _Bool reached(const struct scan *s, uint64_t page)
+static bool reached(const struct scan *s, uint64_t page)
 {
 	return (s->reached[page >> 3] >> (page & 7) & 1) != 0;
 }
@@ -62,16 +62,16 @@ static int look_up(const struct walk *w, uint64_t page,
 	return 0;
 }
 
-static _Bool mark_run(const struct walk *w, uint64_t page, uint32_t overflow)
+static bool mark_run(const struct walk *w, uint64_t page, uint32_t overflow)
 {
 	for (uint64_t p = page; p <= page + overflow; p++)
 		if (!mark(w->s, p)) {
 			check_errors_add(w->s->findings, "page %" PRIu64
 			                 " of bucket '%s' is referenced "
 			                 "more than once", p, w->bucket);
-			return 0;
+			return false;
 		}
-	return 1;
+	return true;
 }
 
 static void check_edges(const struct walk *w, uint64_t page,
@@ -112,8 +112,8 @@ static int visit_leaf(const struct walk *w, uint64_t page,
 		first = (struct key){ f.key, f.key_len };
 		last = (struct key){ l.key, l.key_len };
 	} else if (r->leaf.count > 0) {
-		first.len = o->edge(o->arg, &r->leaf, 0, a);
-		last.len = o->edge(o->arg, &r->leaf, 1, b);
+		first.len = o->edge(o->arg, &r->leaf, false, a);
+		last.len = o->edge(o->arg, &r->leaf, true, b);
 	}
 	if (first.len > 0)
 		check_edges(w, page, &first, &last, low, high);
@@ -141,7 +141,7 @@ static int walk_branch(const struct walk *w, const struct position *at,
 		check_edges(w, at->page, &first, &first, at->low, at->high);
 	}
 	for (unsigned i = 0; i < r->leaf.count; i++) {
-		_Bool more = i + 1u < r->leaf.count;
+		bool more = i + 1u < r->leaf.count;
 		struct key from, to;
 		struct position below = {.depth = at->depth + 1,
 		                            .low = &from};

@@ -15,8 +15,8 @@
 static int read_metas(struct tree *t, struct err *e)
 {
 	struct meta m0, m1;
-	_Bool ok0 = meta_parse(&m0, t->map, t->map_len, e) == 0;
-	_Bool ok1 = meta_find_second(&m1, ok0 ? &m0 : NULL, t->map, t->map_len);
+	bool ok0 = meta_parse(&m0, t->map, t->map_len, e) == 0;
+	bool ok1 = meta_find_second(&m1, ok0 ? &m0 : NULL, t->map, t->map_len);
 	const struct meta *m = meta_choose(ok0 ? &m0 : NULL, ok1 ? &m1 : NULL);
 
 	if (m == NULL)
@@ -174,7 +174,7 @@ int tree_bucket(struct tree *t, const char *name, struct tree_bucket *out,
 {
 	struct tree_bucket top;
 	struct page_item it;
-	_Bool found;
+	bool found;
 
 	tree_top(t, &top);
 	if (tree_get(t, &top, name, strlen(name), &it, &found, e) < 0)
@@ -190,7 +190,7 @@ int tree_bucket(struct tree *t, const char *name, struct tree_bucket *out,
 struct target {
 	const void *key;                /* NULL for the first or last key */
 	size_t len;
-	_Bool last;
+	bool last;
 };
 
 static int visit(struct tree_cursor *c, uint64_t id, struct err *e)
@@ -217,7 +217,7 @@ static int visit(struct tree_cursor *c, uint64_t id, struct err *e)
 /* Count the elements whose keys are less than the target, or with `equal`, less
  * than or equal to it. */
 static unsigned count_below(const struct page *p, const struct target *g,
-                            _Bool equal)
+                            bool equal)
 {
 	unsigned low = 0, high = p->count;
 
@@ -329,7 +329,7 @@ int tree_seek(struct tree_cursor *c, struct tree *t,
 int tree_right_edge(struct tree_cursor *c, struct tree *t,
                     const struct tree_bucket *b, struct err *e)
 {
-	const struct target g = { .last = 1 };
+	const struct target g = { .last = true };
 
 	return start(c, t, b, &g, e);
 }
@@ -356,7 +356,7 @@ static int climb(struct tree_cursor *c, struct err *e)
 	return 0;
 }
 
-int tree_next(struct tree_cursor *c, struct page_item *out, _Bool *found,
+int tree_next(struct tree_cursor *c, struct page_item *out, bool *found,
               struct err *e)
 {
 	struct tree_step *s;
@@ -401,11 +401,11 @@ int tree_next_leaf(struct tree_cursor *c, const struct page **out,
 }
 
 int tree_get(struct tree *t, const struct tree_bucket *b, const void *key,
-             size_t len, struct page_item *out, _Bool *found, struct err *e)
+             size_t len, struct page_item *out, bool *found, struct err *e)
 {
 	struct tree_cursor c;
 	struct page_item it;
-	_Bool any;
+	bool any;
 
 	if (tree_seek(&c, t, b, key, len, e) < 0 ||
 	    tree_next(&c, &it, &any, e) < 0)
@@ -417,7 +417,7 @@ int tree_get(struct tree *t, const struct tree_bucket *b, const void *key,
 }
 
 int tree_last(struct tree *t, const struct tree_bucket *b,
-              struct page_item *out, _Bool *found, struct err *e)
+              struct page_item *out, bool *found, struct err *e)
 {
 	struct tree_cursor c;
 	const struct tree_step *s;

@@ -76,7 +76,7 @@ int tree_seek(struct tree_cursor *c, struct tree *t,
               const struct tree_bucket *b, const void *key, size_t len,
               struct err *e) MUST_USE;
 /* Get the next entry. *found is false at the end. */
-int tree_next(struct tree_cursor *c, struct page_item *out, _Bool *found,
+int tree_next(struct tree_cursor *c, struct page_item *out, bool *found,
               struct err *e) MUST_USE;
 /* Get the next leaf that has entries, and skip those.  *out is NULL at the end,
  * and otherwise valid until the cursor moves. */
@@ -84,11 +84,11 @@ int tree_next_leaf(struct tree_cursor *c, const struct page **out,
                    struct err *e) MUST_USE;
 /* Look up `key`. *found is false if it does not exist. */
 int tree_get(struct tree *t, const struct tree_bucket *b, const void *key,
-             size_t len, struct page_item *out, _Bool *found,
+             size_t len, struct page_item *out, bool *found,
              struct err *e) MUST_USE;
 /* Get the last entry. *found is false if the bucket is empty. */
 int tree_last(struct tree *t, const struct tree_bucket *b,
-              struct page_item *out, _Bool *found, struct err *e) MUST_USE;
+              struct page_item *out, bool *found, struct err *e) MUST_USE;
 /* Get the path to the last key. path[0] is the root, and depth is at least
  * 1. */
 int tree_right_edge(struct tree_cursor *c, struct tree *t,

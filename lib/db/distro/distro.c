@@ -34,7 +34,7 @@ struct candidate {
 	struct launch launch;           /* of etcd */
 	enum rank rank;
 	struct distro_etcd etcd;
-	_Bool failed;
+	bool failed;
 	struct err why;
 };
 
@@ -47,7 +47,7 @@ struct distro {
 	/* The client certificate and key, without suffix, relative to the
 	 * directory of the CA; or NULL. */
 	const char *client;
-	_Bool loopback;                 /* etcd's certificate is valid for it */
+	bool loopback;                  /* etcd's certificate is valid for it */
 };
 
 /* ---- paths ---- */
@@ -87,7 +87,7 @@ static void set_below(const struct candidate *c, char out[DISTRO_TEXT],
 
 /* A file that cannot be examined counts as present, so that its user reports
  * the cause. */
-static _Bool is_missing(const char *path)
+static bool is_missing(const char *path)
 {
 	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
 }
@@ -242,7 +242,7 @@ static int is_rke_node(const char *root, struct err *e)
 static int read_rke(struct candidate *c, struct err *e)
 {
 	char *keys = c->etcd.encryption_config;
-	_Bool running = 0;
+	bool running = false;
 	int found = is_rke_node(c->root, e);
 
 	if (found == 1)
@@ -346,15 +346,15 @@ static int read_k0s(struct candidate *c, struct err *e)
 }
 
 static const struct distro distros[] = {
-	{ "OpenShift", read_openshift, NULL, NULL, 0 },
-	{ "kubeadm", read_kubeadm, NULL, "healthcheck-client", 1 },
-	{ "kubespray", read_kubespray, NULL, NULL, 1 },
-	{ "RKE", read_rke, NULL, NULL, 0 },
-	{ "k3s", read_rancher, "k3s", "client", 1 },
-	{ "RKE2", read_rancher, "rke2", "client", 1 },
-	{ "k0s", read_k0s, NULL, "../apiserver-etcd-client", 1 },
-	{ "package", read_package, NULL, NULL, 0 },
-	{ "kubeadm", read_external_etcd, NULL, NULL, 0 },
+	{ "OpenShift", read_openshift, NULL, NULL, false },
+	{ "kubeadm", read_kubeadm, NULL, "healthcheck-client", true },
+	{ "kubespray", read_kubespray, NULL, NULL, true },
+	{ "RKE", read_rke, NULL, NULL, false },
+	{ "k3s", read_rancher, "k3s", "client", true },
+	{ "RKE2", read_rancher, "rke2", "client", true },
+	{ "k0s", read_k0s, NULL, "../apiserver-etcd-client", true },
+	{ "package", read_package, NULL, NULL, false },
+	{ "kubeadm", read_external_etcd, NULL, NULL, false },
 };
 
 /* ---- etcd's own settings ---- */
@@ -392,7 +392,7 @@ static void replace_wildcard(char url[DISTRO_TEXT])
 }
 
 /* Set the endpoint to the first suitable URL in the setting `name`. */
-static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
+static bool choose_url(struct candidate *c, const char *name, bool loopback)
 {
 	const char *list = launch_setting(&c->launch, name), *item;
 	char url[DISTRO_TEXT];
@@ -406,9 +406,9 @@ static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
 		    (loopback && url[4] == 's' && !c->distro->loopback))
 			continue;
 		set_text(c->etcd.endpoint, url);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 static void choose_client(struct candidate *c)
@@ -461,8 +461,8 @@ static int describe(struct candidate *c, struct err *e)
 	         launch_setting(l, "peer-trusted-ca-file"));
 	set_path(c, l, d->peer_cert, launch_setting(l, "peer-cert-file"));
 	set_path(c, l, d->peer_key, launch_setting(l, "peer-key-file"));
-	if (!choose_url(c, "listen-client-urls", 1) &&
-	    !choose_url(c, "advertise-client-urls", 0)) {
+	if (!choose_url(c, "listen-client-urls", true) &&
+	    !choose_url(c, "advertise-client-urls", false)) {
 		/* Only a bare service runs with etcd's default address. */
 		if (c->distro->read != read_package)
 			return err_set(e, ERR_USAGE, "%.200s has no client URL",

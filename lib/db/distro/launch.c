@@ -103,10 +103,10 @@ void launch_add_command(struct launch *l, const char *text)
 
 /* Read the next line that is neither empty nor a comment, together with its
  * continuation lines.  Return false at the end of the text. */
-static _Bool next_line(const char **text, struct buf *line)
+static bool next_line(const char **text, struct buf *line)
 {
 	const char *at = *text;
-	_Bool more = 1;
+	bool more = true;
 
 	buf_clear(line);
 	if (str_skip_prefix(at, "\xef\xbb\xbf") != NULL)
@@ -161,7 +161,7 @@ static const char *read_quoted(const char *at, struct buf *out)
 	const char quote = *at++;
 
 	for (; *at != '\0' && *at != quote; at++) {
-		const _Bool is_escape = quote == '"' && at[0] == '\\' &&
+		const bool is_escape = quote == '"' && at[0] == '\\' &&
 			at[1] != '\0' && strchr("\"\\`$\n", at[1]) != NULL;
 
 		at += is_escape;
@@ -181,7 +181,7 @@ static const char *read_env_value(const char *at, struct buf *out)
 		at = read_quoted(at, out);
 	for (kept = out->len; *at != '\0' && strchr("\r\n", *at) == NULL;
 	     at++) {
-		const _Bool is_escape = at[0] == '\\' && at[1] != '\0';
+		const bool is_escape = at[0] == '\\' && at[1] != '\0';
 
 		at += is_escape;
 		if (is_escape && strchr("\r\n", *at) != NULL)
@@ -320,8 +320,8 @@ const char *launch_setting(const struct launch *l, const char *name)
 	return value == NULL ? "" : value;
 }
 
-_Bool launch_host_path(const struct launch *l, const char *path,
-                       char out[PATH_MAX])
+bool launch_host_path(const struct launch *l, const char *path,
+                      char out[PATH_MAX])
 {
 	const char *host = l->mounts.count == 0 ? "" : NULL;
 	size_t best = 0;
@@ -360,5 +360,5 @@ void launch_clear(struct launch *l)
 	strvec_clear(&l->mounts);
 	strvec_clear(&l->env_files);
 	strvec_clear(&l->commands);
-	l->too_long = 0;
+	l->too_long = false;
 }

@@ -20,7 +20,7 @@ struct launch {
 	/* Of a systemd unit: */
 	struct strvec env_files;
 	struct strvec commands;         /* ExecStart, not yet expanded */
-	_Bool too_long;
+	bool too_long;
 };
 #define LAUNCH_INIT { .too_long = 0 }
 
@@ -43,8 +43,8 @@ const char *launch_setting(const struct launch *l, const char *name);
 /* Translate a path as the server sees it, possibly in a container, to the
  * host's path. Return false if it is relative, or if the server has mounts and
  * none of them contains it. */
-_Bool launch_host_path(const struct launch *l, const char *path,
-                       char out[PATH_MAX]);
+bool launch_host_path(const struct launch *l, const char *path,
+                      char out[PATH_MAX]);
 
 int launch_check(const struct launch *l, struct err *e) MUST_USE;
 void launch_clear(struct launch *l);

@@ -300,7 +300,7 @@ static int inspect(const char *socket, const char *container, struct buf *text,
 }
 
 int launch_read_docker(struct launch *l, const char *root,
-                       const char *container, _Bool *out_running, struct err *e)
+                       const char *container, bool *out_running, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct json *j = NULL;
@@ -346,7 +346,7 @@ static int add_unit_file(struct launch *l, const char *root, const char *path,
 	return found;
 }
 
-static _Bool is_masked(const char *root, const char *name)
+static bool is_masked(const char *root, const char *name)
 {
 	char local[PATH_MAX], path[2 * PATH_MAX], target[16] = "";
 

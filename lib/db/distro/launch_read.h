@@ -21,7 +21,7 @@ int launch_read_pod_text(struct launch *l, const char *path,
                          struct err *e) MUST_USE;
 /* Ask the host's Docker daemon for a container. */
 int launch_read_docker(struct launch *l, const char *root,
-                       const char *container, _Bool *out_running,
+                       const char *container, bool *out_running,
                        struct err *e) MUST_USE;
 int launch_read_env_file(struct launch *l, const char *root, const char *path,
                          struct err *e) MUST_USE;

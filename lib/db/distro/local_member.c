@@ -8,10 +8,10 @@
 struct comparison {
 	const char *own_urls;
 	const char *endpoint;
-	_Bool equal;
+	bool equal;
 };
 
-static _Bool is_local(const char *url)
+static bool is_local(const char *url)
 {
 	return etcd_endpoints_is_loopback(url) ||
 	       strstr(url, "//0.0.0.0:") != NULL ||
@@ -38,26 +38,26 @@ static int compare_endpoint(void *arg, const char *url, struct err *e)
 	struct comparison *c = arg;
 
 	c->endpoint = url;
-	return etcd_endpoints_parse(c->own_urls, 0, compare_url, c, e);
+	return etcd_endpoints_parse(c->own_urls, false, compare_url, c, e);
 }
 
-static _Bool overlap(const char *endpoints, const char *own_urls)
+static bool overlap(const char *endpoints, const char *own_urls)
 {
 	struct comparison c = { .own_urls = own_urls };
 	struct err ignored = ERR_INIT;  /* an invalid URL matches nothing */
 
-	(void)!etcd_endpoints_parse(endpoints, 0, compare_endpoint, &c,
+	(void)!etcd_endpoints_parse(endpoints, false, compare_endpoint, &c,
 	                            &ignored);
 	return c.equal;
 }
 
 int local_member_find(const char *root, const char *endpoints,
-                      struct distro_etcd *out, _Bool *out_named, struct err *e)
+                      struct distro_etcd *out, bool *out_named, struct err *e)
 {
 	struct launch l;
 	const int found = distro_find_launch(root, out, &l, e);
 
-	*out_named = 0;
+	*out_named = false;
 	if (found != 1)
 		return found;
 	*out_named = overlap(endpoints, out->endpoint) ||
@@ -73,7 +73,7 @@ int local_member_quota(const char *root, struct etcd_client *c, size_t endpoint,
 {
 	struct err ignored = ERR_INIT;  /* `e` says that the quota is unknown */
 	struct distro_etcd local;
-	_Bool named;
+	bool named;
 
 	if (etcd_quota_read(c, endpoint, is, out_bytes, e) == 0)
 		return 0;

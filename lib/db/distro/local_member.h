@@ -8,7 +8,7 @@
 /* Like distro_find(), and also report whether one of `endpoints` is a client
  * URL of that etcd.  Host names are not resolved. */
 int local_member_find(const char *root, const char *endpoints,
-                      struct distro_etcd *out, _Bool *out_named,
+                      struct distro_etcd *out, bool *out_named,
                       struct err *e) MUST_USE;
 /* Like etcd_quota_read().  If the member does not report its quota and is the
  * etcd of this host, use the quota in its configuration. */

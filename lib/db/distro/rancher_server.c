@@ -9,7 +9,7 @@
 
 void rancher_server_init(struct rancher_server *s, const char *program)
 {
-	const _Bool is_k3s = strcmp(program, "k3s") == 0;
+	const bool is_k3s = strcmp(program, "k3s") == 0;
 
 	*s = (struct rancher_server){
 		.program = program, .service = is_k3s ? "k3s" : "rke2-server",
@@ -20,12 +20,12 @@ void rancher_server_init(struct rancher_server *s, const char *program)
 	(void)snprintf(s->data_dir, PATH_MAX, "/var/lib/rancher/%s", program);
 }
 
-static _Bool apply(char out[PATH_MAX], const char *value)
+static bool apply(char out[PATH_MAX], const char *value)
 {
 	if (value == NULL || value[0] == '\0')
-		return 0;
+		return false;
 	(void)snprintf(out, PATH_MAX, "%s", value);
-	return 1;
+	return true;
 }
 
 static const char *variable(const struct rancher_server *s, const char *suffix)
@@ -39,7 +39,7 @@ static const char *variable(const struct rancher_server *s, const char *suffix)
 /* A -c before the subcommand belongs to a wrapper, such as a shell. */
 static const char *config_flag(const struct strvec *args)
 {
-	_Bool is_server = 0;
+	bool is_server = false;
 
 	for (size_t i = 0; i < args->count; i++) {
 		const char *word = args->list[i];

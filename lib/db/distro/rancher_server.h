@@ -13,7 +13,7 @@ struct rancher_server {
 	const char *service;
 	const char *env_prefix;         /* "K3S_" or "RKE2_" */
 	char config[PATH_MAX], data_dir[PATH_MAX];      /* the host's paths */
-	_Bool is_config_from_env;
+	bool is_config_from_env;
 	struct launch unit;
 };
 

@@ -38,32 +38,32 @@ struct disk {
 	dev_t device;
 };
 
-static _Bool find_disk(const char *path, struct disk *out)
+static bool find_disk(const char *path, struct disk *out)
 {
 	struct stat st;
 
 	if (path == NULL || stat(path, &st) < 0 || statfs(path, &out->fs) < 0)
-		return 0;
+		return false;
 	out->type = (uint32_t)out->fs.f_type;
 	out->device = st.st_dev;
-	return 1;
+	return true;
 }
 
 /* The volumes of a btrfs or ZFS pool have their own device numbers, but share
  * their free space.  ZFS does not show which pool a volume belongs to. */
-static _Bool holds(const struct disk *d, const char *path)
+static bool holds(const struct disk *d, const char *path)
 {
 	struct disk other;
 
 	if (!find_disk(path, &other) || other.type != d->type)
-		return 0;
+		return false;
 	return other.device == d->device || d->type == TYPE_ZFS ||
 	       (d->type == BTRFS_SUPER_MAGIC &&
 	        other.fs.f_blocks == d->fs.f_blocks);
 }
 
-static _Bool may_hold_etcd(const struct disk *d,
-                           const struct disk_space_rule *rule)
+static bool may_hold_etcd(const struct disk *d,
+                          const struct disk_space_rule *rule)
 {
 	if (rule->data_dir != NULL && access(rule->data_dir, F_OK) == 0)
 		return holds(d, rule->data_dir) || holds(d, rule->wal_dir);
@@ -73,7 +73,7 @@ static _Bool may_hold_etcd(const struct disk *d,
 
 /* ---- the kubelet ---- */
 
-static _Bool host_has(const char *root, const char *path)
+static bool host_has(const char *root, const char *path)
 {
 	char seen[PATH_MAX];
 
@@ -81,8 +81,8 @@ static _Bool host_has(const char *root, const char *path)
 	return access(seen, F_OK) == 0;
 }
 
-static _Bool holds_on_host(const struct disk *d, const char *root,
-                           const char *path)
+static bool holds_on_host(const struct disk *d, const char *root,
+                          const char *path)
 {
 	char seen[PATH_MAX];
 
@@ -91,7 +91,7 @@ static _Bool holds_on_host(const struct disk *d, const char *root,
 }
 
 /* A pod, and the daemon of a cluster.yml, cannot see the kubelet's files. */
-static _Bool is_confined_on_node(void)
+static bool is_confined_on_node(void)
 {
 	return env_get("KUBERNETES_SERVICE_HOST") != NULL ||
 	       access("/etc/kubernetes/lifeboat", F_OK) == 0;
@@ -165,7 +165,7 @@ int disk_space_read(const struct disk_space_rule *rule, const char *dir,
 	return 0;
 }
 
-_Bool disk_space_fits(const struct disk_space *s, uint64_t bytes)
+bool disk_space_fits(const struct disk_space *s, uint64_t bytes)
 {
 	return s->free_bytes >= s->reserve_bytes &&
 	       s->free_bytes - s->reserve_bytes >= bytes;
@@ -191,20 +191,20 @@ int disk_space_check(const struct disk_space_rule *rule, const char *dir,
 	                s.purpose);
 }
 
-_Bool disk_space_was_short(const struct err *e)
+bool disk_space_was_short(const struct err *e)
 {
 	return e->kind == ERR_REFUSED && e->sys == ENOSPC;
 }
 
 /* The alert LifeboatFolderLow has the same threshold. */
-_Bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
-                       char out[DISK_SPACE_TEXT])
+bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
+                      char out[DISK_SPACE_TEXT])
 {
 	char left[UNITS_TEXT], reserve[UNITS_TEXT];
 
 	out[0] = '\0';
 	if (disk_space_fits(s, s->reserve_bytes / 4 + 3 * snapshot_bytes))
-		return 0;
+		return false;
 	(void)snprintf(out, DISK_SPACE_TEXT, "%s: the snapshot directory has "
 	               "%s free, and %s must stay free %s",
 	               disk_space_fits(s, snapshot_bytes)
@@ -213,7 +213,7 @@ _Bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
 	               units_format_bytes(s->free_bytes, left),
 	               units_format_bytes(s->reserve_bytes, reserve),
 	               s->purpose);
-	return 1;
+	return true;
 }
 
 uint64_t disk_space_for_repair(uint64_t db_bytes)

@@ -14,7 +14,7 @@ enum { DISK_SPACE_TEXT = 200 };
 
 /* The strings are borrowed.  All zeros means that nothing is reserved. */
 struct disk_space_rule {
-	_Bool automatic;
+	bool automatic;
 	uint64_t bytes;                 /* the reserve, unless `automatic` */
 	const char *host_root;          /* NULL: do not look for a kubelet */
 	/* Of the local etcd.  If `data_dir` is NULL, "" or not visible, etcd
@@ -35,12 +35,12 @@ int disk_space_read(const struct disk_space_rule *rule, const char *dir,
  * the error is ERR_REFUSED, and satisfies disk_space_was_short(). */
 int disk_space_check(const struct disk_space_rule *rule, const char *dir,
                      uint64_t bytes, struct err *e) MUST_USE;
-_Bool disk_space_was_short(const struct err *e);
-_Bool disk_space_fits(const struct disk_space *s, uint64_t bytes);
+bool disk_space_was_short(const struct err *e);
+bool disk_space_fits(const struct disk_space *s, uint64_t bytes);
 /* Return whether snapshots of this size are refused or soon will be, and if so,
  * describe that in `out`. */
-_Bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
-                       char out[DISK_SPACE_TEXT]);
+bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
+                      char out[DISK_SPACE_TEXT]);
 /* Return the free space that a repair needs to write a database of this size
  * next to a running etcd. */
 uint64_t disk_space_for_repair(uint64_t db_bytes);

@@ -20,7 +20,7 @@ enum {
 struct server {
 	char url[ETCD_CLIENT_URL_MAX];
 	char *token;            /* NULL if not authenticated */
-	_Bool auth_off;         /* authentication is disabled there */
+	bool auth_off;          /* authentication is disabled there */
 };
 
 struct etcd_client {
@@ -31,7 +31,7 @@ struct etcd_client {
 	unsigned connect_ms, call_ms, slow_ms, idle_ms;
 	const volatile sig_atomic_t *stop;
 	enum etcd_errors fault;         /* of the last call */
-	_Bool too_long, unsent;
+	bool too_long, unsent;
 };
 
 /* One call to one endpoint. */
@@ -42,7 +42,7 @@ struct attempt {
 	int rc;
 	struct err err;
 	enum etcd_errors fault;
-	_Bool unsent;
+	bool unsent;
 };
 
 /* ---- new and free ---- */
@@ -139,12 +139,12 @@ enum etcd_errors etcd_client_fault(const struct etcd_client *c)
 	return c->fault;
 }
 
-_Bool etcd_client_unsent(const struct etcd_client *c)
+bool etcd_client_unsent(const struct etcd_client *c)
 {
 	return c->unsent;
 }
 
-_Bool etcd_client_too_long(const struct etcd_client *c)
+bool etcd_client_too_long(const struct etcd_client *c)
 {
 	return c->too_long;
 }
@@ -186,7 +186,7 @@ static void record_result(struct attempt *a)
 
 /* Run the attempts for which `due` is set, all with the same method and
  * request. */
-static void run(struct etcd_client *c, struct attempt *a, const _Bool *due,
+static void run(struct etcd_client *c, struct attempt *a, const bool *due,
                 size_t n, const struct grpc_call *model)
 {
 	struct grpc_call *calls[ETCD_CLIENT_ENDPOINTS_MAX];
@@ -233,12 +233,12 @@ static int keep_token(struct attempt *a)
 
 /* Authenticate where needed. On failure, clear due[i] and store the error in
  * a[i]. */
-static void login(struct etcd_client *c, struct attempt *a, _Bool *due,
+static void login(struct etcd_client *c, struct attempt *a, bool *due,
                   size_t n)
 {
 	Etcd__AuthenticateRequest m = ETCD__AUTHENTICATE_REQUEST__INIT;
 	struct buf request = BUF_INIT(BUF_MAX_LINE);
-	_Bool want[ETCD_CLIENT_ENDPOINTS_MAX];
+	bool want[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct err e = ERR_INIT;
 	int packed;
 
@@ -251,7 +251,7 @@ static void login(struct etcd_client *c, struct attempt *a, _Bool *due,
 		if (want[i] && packed < 0) {
 			a[i].rc = -1;
 			a[i].err = e;
-			want[i] = due[i] = 0;
+			want[i] = due[i] = false;
 		}
 	}
 	run(c, a, want, n, &(struct grpc_call){
@@ -262,28 +262,28 @@ static void login(struct etcd_client *c, struct attempt *a, _Bool *due,
 		if (!want[i])
 			continue;
 		if (a[i].rc < 0 && a[i].fault == ETCD_FAULT_AUTH_OFF) {
-			a[i].server->auth_off = 1;
+			a[i].server->auth_off = true;
 		} else if (a[i].rc < 0 || keep_token(&a[i]) < 0) {
 			a[i].rc = -1;
-			a[i].unsent = 1;
-			due[i] = 0;
+			a[i].unsent = true;
+			due[i] = false;
 		}
 	}
 	file_wipe(&request);
 }
 
 /* Return whether authenticating again could help, and if so, drop the token. */
-static _Bool login_is_stale(struct attempt *a)
+static bool login_is_stale(struct attempt *a)
 {
 	if (a->rc == 0 || a->call.began)
-		return 0;
+		return false;
 	if (a->fault != ETCD_FAULT_BAD_TOKEN &&
 	    a->fault != ETCD_FAULT_OLD_TOKEN &&
 	    !(a->fault == ETCD_FAULT_NO_USER && a->server->auth_off))
-		return 0;
+		return false;
 	wipe(&a->server->token);
-	a->server->auth_off = 0;
-	return 1;
+	a->server->auth_off = false;
+	return true;
 }
 
 /* ---- calls ---- */
@@ -303,7 +303,7 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
                  const struct etcd_client_rpc *rpc)
 {
 	struct buf request = BUF_INIT(BUF_MAX_RPC);
-	_Bool due[ETCD_CLIENT_ENDPOINTS_MAX];
+	bool due[ETCD_CLIENT_ENDPOINTS_MAX];
 	char method[METHOD_MAX];
 	struct err e = ERR_INIT;
 	struct grpc_call model = { .method = method, .sink = rpc->sink,
@@ -322,7 +322,7 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
 	model.request = request.data;
 	model.request_len = request.len;
 	for (size_t i = 0; i < n; i++)
-		due[i] = 1;
+		due[i] = true;
 	for (int round = 0; round < 2; round++) {
 		if (c->user != NULL)
 			login(c, a, due, n);
@@ -337,13 +337,13 @@ out:
 }
 
 /* Return whether it is safe to retry on another endpoint. */
-static _Bool try_next(const struct attempt *a,
-                      const struct etcd_client_rpc *rpc)
+static bool try_next(const struct attempt *a,
+                     const struct etcd_client_rpc *rpc)
 {
 	if (a->call.began)              /* part of the response has arrived */
-		return 0;
+		return false;
 	if (a->fault == ETCD_FAULT_LEARNER)
-		return 1;
+		return true;
 	return a->err.kind == ERR_REMOTE && (rpc->idempotent || a->unsent);
 }
 

@@ -57,10 +57,10 @@ const char *etcd_client_url(const struct etcd_client *c, size_t i);
 /* Return the etcd error of the last call, if it failed. */
 enum etcd_errors etcd_client_fault(const struct etcd_client *c);
 /* Return whether the last call failed before the request was sent. */
-_Bool etcd_client_unsent(const struct etcd_client *c);
+bool etcd_client_unsent(const struct etcd_client *c);
 
 /* Return whether the last response exceeded the size limit of its buffer. */
-_Bool etcd_client_too_long(const struct etcd_client *c);
+bool etcd_client_too_long(const struct etcd_client *c);
 
 /* ---- for the modules that implement RPCs ---- */
 
@@ -70,13 +70,13 @@ struct ProtobufCMessageDescriptor;
 struct etcd_client_rpc {
 	const char *method;             /* "Service/Method" in etcdserverpb */
 	const struct ProtobufCMessage *request;
-	_Bool idempotent;               /* safe to retry */
-	_Bool slow;                     /* use slow_ms instead of call_ms */
+	bool idempotent;                /* safe to retry */
+	bool slow;                      /* use slow_ms instead of call_ms */
 	unsigned total_ms;              /* overrides both if non-zero */
 	/* Receives the bytes of a stream, whose only timeout is idle_ms. */
 	const struct grpc_frame_sink *sink;
 	size_t max;
-	_Bool endless;                  /* no timeout at all, only `stop` */
+	bool endless;                   /* no timeout at all, only `stop` */
 };
 
 /* The result of one of several concurrent calls. Always close `reply`. */

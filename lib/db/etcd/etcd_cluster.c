@@ -90,12 +90,12 @@ const char *etcd_cluster_label(const char *name, uint64_t id,
 }
 
 int etcd_cluster_list(struct etcd_client *c, size_t endpoint,
-                      _Bool linearizable, struct etcd_cluster *out,
+                      bool linearizable, struct etcd_cluster *out,
                       struct err *e)
 {
 	Etcd__MemberListRequest m = ETCD__MEMBER_LIST_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberList",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	struct etcd_cluster list = ETCD_CLUSTER_INIT;
 	Etcd__Members *r;
 	int rc;
@@ -116,7 +116,7 @@ int etcd_cluster_list(struct etcd_client *c, size_t endpoint,
 }
 
 int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
-                     _Bool learner, uint64_t *out_id, struct err *e)
+                     bool learner, uint64_t *out_id, struct err *e)
 {
 	Etcd__MemberAddRequest m = ETCD__MEMBER_ADD_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberAdd",

@@ -15,7 +15,7 @@ struct etcd_cluster_member {
 	uint64_t id;
 	char *name;                     /* "" if it has never started */
 	char **peer_urls, **client_urls;        /* NULL-terminated */
-	_Bool learner;
+	bool learner;
 };
 
 struct etcd_cluster {
@@ -41,11 +41,11 @@ const char *etcd_cluster_label(const char *name, uint64_t id,
  * needs quorum. Otherwise, and always with etcd 3.4, it is the member's local
  * view. */
 int etcd_cluster_list(struct etcd_client *c, size_t endpoint,
-                      _Bool linearizable, struct etcd_cluster *out,
+                      bool linearizable, struct etcd_cluster *out,
                       struct err *e) MUST_USE;
 /* Add a member with the comma-separated `peer_urls`, and return its ID. */
 int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
-                     _Bool learner, uint64_t *out_id, struct err *e) MUST_USE;
+                     bool learner, uint64_t *out_id, struct err *e) MUST_USE;
 int etcd_cluster_remove(struct etcd_client *c, uint64_t id,
                         struct err *e) MUST_USE;
 /* Promote a learner to a voting member. Until the learner is in sync, this

@@ -14,7 +14,7 @@
 
 enum { NUMBER_MAX = 20 };
 
-static _Bool is_since(const char *version, unsigned patch)
+static bool is_since(const char *version, unsigned patch)
 {
 	unsigned v[3] = { 0 };
 
@@ -23,12 +23,12 @@ static _Bool is_since(const char *version, unsigned patch)
 	                                   (v[1] == 5 && v[2] >= patch))));
 }
 
-_Bool etcd_compaction_is_cached(const char *version)
+bool etcd_compaction_is_cached(const char *version)
 {
 	return is_since(version, 5);
 }
 
-_Bool etcd_compaction_is_reliable(const char *version)
+bool etcd_compaction_is_reliable(const char *version)
 {
 	return is_since(version, 10);
 }
@@ -36,12 +36,12 @@ _Bool etcd_compaction_is_reliable(const char *version)
 /* Read COMPACT_KEY at `revision`. Whether or not the key exists, `out_past`
  * reports whether that revision has been compacted. */
 static int read_compact_key(struct etcd_client *c, size_t endpoint,
-                            int64_t revision, _Bool *out_past, int64_t *out,
+                            int64_t revision, bool *out_past, int64_t *out,
                             struct err *e)
 {
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	Etcd__RangeResponse *r;
 	char number[NUMBER_MAX + 1] = "";
 
@@ -66,7 +66,7 @@ static int read_compact_key(struct etcd_client *c, size_t endpoint,
 }
 
 static int is_past(struct etcd_client *c, size_t endpoint, int64_t revision,
-                   _Bool *out, struct err *e)
+                   bool *out, struct err *e)
 {
 	int64_t ignored;
 
@@ -78,7 +78,7 @@ int etcd_compaction_last(struct etcd_client *c, size_t endpoint, int64_t since,
 {
 	int64_t past = since > 0 ? since : 1, open;
 	struct etcd_maintenance_status status;
-	_Bool compacted;
+	bool compacted;
 
 	if (is_past(c, endpoint, past, &compacted, e) < 0)
 		return -1;
@@ -109,7 +109,7 @@ int etcd_compaction_before(struct etcd_client *c, size_t endpoint, int64_t last,
                            int64_t *out, struct err *e)
 {
 	int64_t before;
-	_Bool compacted;
+	bool compacted;
 
 	if (read_compact_key(c, endpoint, last, &compacted, &before, e) < 0)
 		return -1;
@@ -125,7 +125,7 @@ int etcd_compaction_read(struct etcd_client *c, size_t endpoint, int64_t from,
 
 	for (int64_t at = from; at > 0 && n < ETCD_COMPACTION_KEPT; n++) {
 		struct etcd_maintenance_hash h;
-		_Bool compacted;
+		bool compacted;
 
 		if (is_past(c, endpoint, at, &compacted, e) < 0)
 			return -1;

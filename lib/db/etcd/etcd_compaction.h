@@ -23,10 +23,10 @@ struct etcd_compaction {
 };
 
 /* Return whether this etcd version caches compaction hashes. */
-_Bool etcd_compaction_is_cached(const char *version);
+bool etcd_compaction_is_cached(const char *version);
 /* Return whether the cached hashes are always correct. Up to 3.5.9, they are
  * wrong if the server was restarted during the previous compaction. */
-_Bool etcd_compaction_is_reliable(const char *version);
+bool etcd_compaction_is_reliable(const char *version);
 /* Get the revision of the member's last compaction, or 0 if there was none.
  * `since` is an earlier result or 0. If there has been no compaction since
  * then, the call costs one small read. */

@@ -69,7 +69,7 @@ int etcd_digest_compare(const struct etcd_digest *got,
  * the restored revision too. If that one has been compacted, no comparison is
  * possible, and the check passes. */
 static int compare_hash(struct etcd_client *c, const struct etcd_digest *want,
-                        _Bool *out_same, struct err *e)
+                        bool *out_same, struct err *e)
 {
 	struct etcd_maintenance_hash got;
 
@@ -87,10 +87,10 @@ static int compare_hash(struct etcd_client *c, const struct etcd_digest *want,
 /* Counting the keys is a cheap substitute for hashing: etcd answers from its
  * in-memory index, which it built by reading the whole database. */
 static int compare_keys(struct etcd_client *c, const struct etcd_digest *want,
-                        _Bool *out_same, struct err *e)
+                        bool *out_same, struct err *e)
 {
 	const struct etcd_kv_range all = {
-		.key = { "", 1 }, .end = { "", 1 }, .serializable = 1,
+		.key = { "", 1 }, .end = { "", 1 }, .serializable = true,
 		.revision = (int64_t)want->revision,
 	};
 	struct etcd_kv_range_info got = { .count = want->keys };
@@ -106,7 +106,7 @@ int etcd_digest_check(struct etcd_client *c, const struct etcd_digest *want,
                       struct err *e)
 {
 	struct etcd_maintenance_status got;
-	_Bool same = 1;
+	bool same = true;
 	int rc = etcd_maintenance_status(c, 0, &got, e);
 
 	if (rc == 0 && want->revision > 0)

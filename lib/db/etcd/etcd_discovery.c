@@ -30,7 +30,7 @@ struct walk {
 
 /* ---- addresses ---- */
 
-static _Bool is_secure(const char *url)
+static bool is_secure(const char *url)
 {
 	return strncmp(url, "https:", 6) == 0;
 }
@@ -52,25 +52,25 @@ struct etcd_client *etcd_discovery_connect(const struct etcd_discovery *r,
 
 /* An advertised URL comes from the member's configuration and may be
  * invalid. */
-static _Bool is_usable(const struct etcd_discovery *r, const char *url)
+static bool is_usable(const struct etcd_discovery *r, const char *url)
 {
 	struct err e = ERR_INIT;
 	struct etcd_client *c = etcd_discovery_connect(r, url, &e);
-	_Bool usable = c != NULL && etcd_client_count(c) == 1 &&
-	               strlen(url) < ETCD_CLIENT_URL_MAX;
+	bool usable = c != NULL && etcd_client_count(c) == 1 &&
+	              strlen(url) < ETCD_CLIENT_URL_MAX;
 
 	etcd_client_free(c);
 	return usable;
 }
 
-static _Bool is_user_endpoint(const struct etcd_discovery *r, uint64_t id,
-                              const char *url)
+static bool is_user_endpoint(const struct etcd_discovery *r, uint64_t id,
+                             const char *url)
 {
 	for (size_t k = 0; k < etcd_client_count(r->client); k++)
 		if (r->member_at[k] == id &&
 		    strcmp(etcd_client_url(r->client, k), url) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Return address number `n` of a member. The user's endpoints that led to it
@@ -78,9 +78,9 @@ static _Bool is_user_endpoint(const struct etcd_discovery *r, uint64_t id,
  * with the scheme that the user did not choose. */
 static const char *address(const struct etcd_discovery *r,
                            const struct etcd_cluster_member *m, size_t n,
-                           _Bool other)
+                           bool other)
 {
-	_Bool secure = is_secure(etcd_client_url(r->client, r->endpoint));
+	bool secure = is_secure(etcd_client_url(r->client, r->endpoint));
 
 	for (size_t k = 0; !other && k < etcd_client_count(r->client); k++)
 		if (r->member_at[k] == m->id && n-- == 0)
@@ -96,7 +96,7 @@ static const char *address(const struct etcd_discovery *r,
 /* ---- members ---- */
 
 static const char *why_not_reached(const struct etcd_cluster_member *m,
-                                   _Bool behind_proxy)
+                                   bool behind_proxy)
 {
 	if (m->client_urls != NULL && m->client_urls[0] != NULL)
 		return "none of its advertised client URLs is usable";
@@ -106,7 +106,7 @@ static const char *why_not_reached(const struct etcd_cluster_member *m,
 }
 
 void etcd_discovery_enter(struct etcd_discovery *r,
-                          const struct etcd_cluster *all, _Bool behind_proxy)
+                          const struct etcd_cluster *all, bool behind_proxy)
 {
 	r->count = 0;
 	for (size_t i = 0; i < all->count; i++) {
@@ -206,7 +206,7 @@ static void add(struct round *o, struct etcd_discovery_member *m,
 }
 
 /* Probe each missing member at its address number `n`. */
-static int probe_missing(const struct walk *w, size_t n, _Bool other,
+static int probe_missing(const struct walk *w, size_t n, bool other,
                          struct err *e)
 {
 	struct round *o = calloc(1, sizeof(*o));
@@ -246,12 +246,12 @@ static uint64_t responding_member(const struct etcd_discovery *r, size_t k)
 	return st.member_id;
 }
 
-_Bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k)
+bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k)
 {
 	for (int i = 0; i < CONNECTIONS && r->member_at[k] != 0; i++)
 		if (responding_member(r, k) != r->member_at[k])
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Each new connection may reach a different member, so keep connecting as long
@@ -293,9 +293,9 @@ int etcd_discovery_all(struct etcd_discovery *r,
 	int rc = 0;
 
 	for (size_t n = 0; rc == 0 && missing(r) > 0 && n < URL_TRIES; n++)
-		rc = probe_missing(&w, n, 0, e);
+		rc = probe_missing(&w, n, false, e);
 	if (rc == 0 && missing(r) > 0)
-		rc = probe_missing(&w, 0, 1, e);
+		rc = probe_missing(&w, 0, true, e);
 	for (size_t k = 0; rc == 0 && k < etcd_client_count(r->client); k++)
 		if (missing(r) > 0 && etcd_discovery_is_balanced(r, k))
 			rc = probe_balancer(&w, k, e);

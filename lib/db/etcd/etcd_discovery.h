@@ -18,7 +18,7 @@ enum { ETCD_DISCOVERY_MEMBERS = 64 };
 
 struct etcd_discovery_member {
 	const struct etcd_cluster_member *is;
-	_Bool done;                     /* no further search is needed */
+	bool done;                      /* no further search is needed */
 	char endpoint[ETCD_CLIENT_URL_MAX];     /* the last address tried */
 	char why[320];                  /* why it was not reached; or "" */
 	/* A server that is not in the member list but responded at this
@@ -41,7 +41,7 @@ struct etcd_discovery {
 /* Register the voting members of `all`, which must outlive `r`. The caller must
  * first set the fields of `r` that precede `members`. */
 void etcd_discovery_enter(struct etcd_discovery *r,
-                          const struct etcd_cluster *all, _Bool behind_proxy);
+                          const struct etcd_cluster *all, bool behind_proxy);
 /* Returns NULL unless `id` is a voting member. */
 struct etcd_discovery_member *etcd_discovery_find(struct etcd_discovery *r,
                                                   uint64_t id);
@@ -50,7 +50,7 @@ struct etcd_discovery_member *etcd_discovery_find(struct etcd_discovery *r,
 struct etcd_client *etcd_discovery_connect(const struct etcd_discovery *r,
                                            const char *url, struct err *e);
 /* Return whether the user's endpoint `k` leads to more than one member. */
-_Bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k);
+bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k);
 /* Call `visit` for each member whose `done` is false; the member is reachable
  * as endpoint `k` of the client `c`. The leader comes last, because all writes
  * depend on it. Unless `visit` sets `done`, the member's next address is tried

@@ -13,7 +13,7 @@
 
 #define PORT "2379"
 
-static _Bool is_port(const char *s)
+static bool is_port(const char *s)
 {
 	size_t n = strspn(s, "0123456789");
 
@@ -24,14 +24,14 @@ static _Bool is_port(const char *s)
 /* ---- hosts ---- */
 
 /* Allow non-ASCII host names, but reject punctuation left over from a shell. */
-static _Bool is_host(const char *host)
+static bool is_host(const char *host)
 {
 	for (; *host != '\0'; host++)
 		if ((unsigned char)*host < 0x80 &&
 		    !isalnum((unsigned char)*host) &&
 		    strchr(".-_:[]%", *host) == NULL)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 /* In "::1:2379", the last component may or may not be a port. */
@@ -105,7 +105,7 @@ static int check_characters(const char *item, struct err *e)
 
 /* ---- schemes ---- */
 
-static _Bool is_word(const char *s, size_t len, const char *word)
+static bool is_word(const char *s, size_t len, const char *word)
 {
 	return strlen(word) == len && strncasecmp(s, word, len) == 0;
 }
@@ -145,7 +145,7 @@ static int refuse_scheme(const char *item, size_t len, struct err *e)
 	                host);
 }
 
-static int read_one(const char *item, _Bool tls, char *url, size_t size,
+static int read_one(const char *item, bool tls, char *url, size_t size,
                     struct err *e)
 {
 	const char *mark = strstr(item, "://");
@@ -189,7 +189,7 @@ static int read_one(const char *item, _Bool tls, char *url, size_t size,
 
 /* ---- lists ---- */
 
-int etcd_endpoints_parse(const char *list, _Bool tls,
+int etcd_endpoints_parse(const char *list, bool tls,
                          int (*on_url)(void *arg, const char *url,
                                        struct err *e),
                          void *arg, struct err *e)
@@ -224,7 +224,7 @@ void etcd_endpoints_explain(const char *url, struct err *e)
 		               url[4] == 's' ? 443 : 80, url);
 }
 
-_Bool etcd_endpoints_is_loopback(const char *url)
+bool etcd_endpoints_is_loopback(const char *url)
 {
 	const char *scheme = strstr(url, "://");
 	const char *host = scheme != NULL ? scheme + 3 : url;

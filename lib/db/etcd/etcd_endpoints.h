@@ -15,13 +15,13 @@
 #include "util/base/err.h"
 
 /* Call `on_url` for each endpoint. If it is NULL, only validate the list. */
-int etcd_endpoints_parse(const char *list, _Bool tls,
+int etcd_endpoints_parse(const char *list, bool tls,
                          int (*on_url)(void *arg, const char *url,
                                        struct err *e),
                          void *arg, struct err *e) MUST_USE;
 /* After a failed connection to `url`, add a hint if the URL has no port. */
 void etcd_endpoints_explain(const char *url, struct err *e);
 /* Is the host of `url` "localhost" or a loopback address? */
-_Bool etcd_endpoints_is_loopback(const char *url);
+bool etcd_endpoints_is_loopback(const char *url);
 
 #endif

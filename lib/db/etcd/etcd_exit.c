@@ -6,7 +6,7 @@
 
 enum { SIGNALLED = 128 };
 
-_Bool etcd_exit_blames_data(int code, const char *log)
+bool etcd_exit_blames_data(int code, const char *log)
 {
 	static const int external[] = { SIGHUP, SIGINT, SIGKILL, SIGTERM };
 	/* These messages come from the Go runtime. */
@@ -18,9 +18,9 @@ _Bool etcd_exit_blames_data(int code, const char *log)
 
 	for (size_t i = 0; i < sizeof(external) / sizeof(external[0]); i++)
 		if (code == SIGNALLED + external[i])
-			return 0;
+			return false;
 	for (size_t i = 0; i < sizeof(shortages) / sizeof(shortages[0]); i++)
 		if (strstr(log, shortages[i]) != NULL)
-			return 0;
+			return false;
 	return code != 0;
 }

@@ -26,7 +26,7 @@ struct walk {
 	Etcd__RangeRequest m;
 	struct buf next;                /* first key of the next page */
 	struct etcd_kv_range_info info;
-	_Bool more;
+	bool more;
 	int (*on_pair)(void *arg, const struct etcd_kv_pair *pair,
 	               struct err *e);
 	void *arg;
@@ -97,7 +97,7 @@ out:
 static int walk(struct etcd_client *c, struct walk *w, struct err *e)
 {
 	struct etcd_client_rpc rpc = { .method = "KV/Range",
-		.request = &w->m.base, .idempotent = 1 };
+		.request = &w->m.base, .idempotent = true };
 	struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
@@ -105,7 +105,7 @@ static int walk(struct etcd_client *c, struct walk *w, struct err *e)
 		rc = etcd_client_call(c, ETCD_CLIENT_ANY, &rpc, &reply, e);
 		if (rc < 0 && etcd_client_too_long(c) && w->m.limit > 1) {
 			w->m.limit = w->m.limit / 8 + 1;
-			w->more = 1;
+			w->more = true;
 			rc = 0;
 			continue;
 		}
@@ -161,7 +161,7 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 {
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
@@ -218,7 +218,7 @@ int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
 {
 	struct txn t = { .m = ETCD__TXN_REQUEST__INIT };
 	struct etcd_client_rpc rpc = { .method = "KV/Txn",
-		.request = &t.m.base, .slow = 1 };
+		.request = &t.m.base, .slow = true };
 	Etcd__TxnResponse *r;
 	int rc = 0;
 

@@ -24,8 +24,8 @@ struct etcd_kv_range {
 	/* An empty `end` selects one key. If both are a NUL byte, all keys. */
 	struct etcd_kv_bytes key, end;
 	int64_t revision;               /* 0: the newest */
-	_Bool keys_only;
-	_Bool serializable;             /* local read, without quorum */
+	bool keys_only;
+	bool serializable;              /* local read, without quorum */
 	unsigned page;                  /* pairs per response; 0: 1000 */
 };
 

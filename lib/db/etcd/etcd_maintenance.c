@@ -69,7 +69,7 @@ uint64_t etcd_maintenance_used_bytes(const struct etcd_maintenance_status *s)
 	return s->db_in_use > 0 ? s->db_in_use : s->db_size;
 }
 
-_Bool etcd_maintenance_leads(const struct etcd_maintenance_status *s)
+bool etcd_maintenance_leads(const struct etcd_maintenance_status *s)
 {
 	return s->leader_id != 0 && s->leader_id == s->member_id;
 }
@@ -79,7 +79,7 @@ int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
 {
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Status",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	int rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
 
@@ -94,7 +94,7 @@ void etcd_maintenance_status_all(
 {
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Status",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	struct etcd_client_result answers[ETCD_CLIENT_ENDPOINTS_MAX];
 
 	etcd_client_call_all(c, &rpc, answers);
@@ -162,7 +162,7 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
 {
 	Etcd__HashKvRequest m = ETCD__HASH_KV_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/HashKV",
-		.request = &m.base, .idempotent = 1, .slow = 1 };
+		.request = &m.base, .idempotent = true, .slow = true };
 	Etcd__HashKvResponse *r;
 
 	m.revision = revision;
@@ -185,7 +185,7 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
 	return 0;
 }
 
-_Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
+bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
 {
 	return etcd_maintenance_used_bytes(s) <= QUICK_BYTES;
 }
@@ -197,7 +197,7 @@ int etcd_maintenance_alarms(struct etcd_client *c, size_t endpoint,
 {
 	Etcd__AlarmRequest m = ETCD__ALARM_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Alarm",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	Etcd__AlarmResponse *r;
 
 	m.action = ALARM_GET;
@@ -225,7 +225,7 @@ int etcd_maintenance_disarm(struct etcd_client *c,
 {
 	Etcd__AlarmRequest m = ETCD__ALARM_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Alarm",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 
 	m.action = ALARM_DEACTIVATE;
 	m.member_id = alarm->member_id;
@@ -246,7 +246,7 @@ int etcd_maintenance_snapshot(struct etcd_client *c, size_t endpoint,
 	const char *url = etcd_client_url(c, endpoint);
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Snapshot",
-		.request = &m.base, .idempotent = 1, .sink = &frames,
+		.request = &m.base, .idempotent = true, .sink = &frames,
 		.max = SNAPSHOT_STREAM_MESSAGE_MAX };
 
 	snapshot_stream_init(&s, sink);

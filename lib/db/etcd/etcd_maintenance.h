@@ -23,13 +23,13 @@ struct etcd_maintenance_status {
 	uint64_t db_quota;              /* 0: not reported; see etcd_quota.h */
 	char version[ETCD_MAINTENANCE_VERSION_MAX];             /* "3.5.16" */
 	char storage_version[ETCD_MAINTENANCE_VERSION_MAX];     /* "" <= 3.5 */
-	_Bool learner, no_space, corrupt, no_leader;
+	bool learner, no_space, corrupt, no_leader;
 };
 
 /* Return the bytes in use, or the file size if etcd does not report them. */
 uint64_t etcd_maintenance_used_bytes(const struct etcd_maintenance_status *s);
 /* Return whether the member is the leader. */
-_Bool etcd_maintenance_leads(const struct etcd_maintenance_status *s);
+bool etcd_maintenance_leads(const struct etcd_maintenance_status *s);
 
 struct etcd_maintenance_status_result {
 	int rc;                         /* 0, or -1 and `err` */
@@ -79,7 +79,7 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
                           struct err *e) MUST_USE;
 /* Return whether the database is small enough to hash without clients noticing.
  * Hashing blocks reads and writes for about one second per GB in use. */
-_Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s);
+bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s);
 
 enum etcd_maintenance_alarm_type {
 	ETCD_MAINTENANCE_NOSPACE = 1,

@@ -7,38 +7,38 @@
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/str.h"
 
-_Bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
-                            const struct err *e)
+bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
+                           const struct err *e)
 {
 	if (etcd_client_fault(c) == ETCD_FAULT_LEARNER_BEHIND)
 		wait_renew(w, WAIT_MEMBERS);
 	else if (!wait_can_cure(e))
-		return 0;
+		return false;
 	return wait_more_after(w, e);
 }
 
-static _Bool is_learner_at(const struct etcd_cluster_member *m,
-                           const char *peer_urls)
+static bool is_learner_at(const struct etcd_cluster_member *m,
+                          const char *peer_urls)
 {
 	const char *own = m->learner ? m->peer_urls[0] : NULL, *url;
 	size_t len;
 
 	while (own != NULL && str_list_next(&peer_urls, ",", &url, &len))
 		if (strlen(own) == len && memcmp(own, url, len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
                         uint64_t *out_id, struct err *e)
 {
 	struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	int rc = etcd_cluster_add(c, peer_urls, 1, out_id, e);
+	int rc = etcd_cluster_add(c, peer_urls, true, out_id, e);
 
 	if (rc == 0 || (etcd_client_fault(c) != ETCD_FAULT_PEER_EXISTS &&
 	                etcd_client_fault(c) != ETCD_FAULT_MEMBER_EXISTS))
 		return rc;
-	if (etcd_cluster_list(c, ETCD_CLIENT_ANY, 1, &all, e) < 0)
+	if (etcd_cluster_list(c, ETCD_CLIENT_ANY, true, &all, e) < 0)
 		return -1;
 	for (size_t i = 0; i < all.count; i++) {
 		if (!is_learner_at(&all.members[i], peer_urls))

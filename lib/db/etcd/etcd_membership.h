@@ -16,8 +16,8 @@
 /* If the call that failed with `e` is worth retrying, sleep and return true.
  * `w` is a WAIT_MEMBERS wait, and is restarted while a learner is catching
  * up. */
-_Bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
-                            const struct err *e);
+bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
+                           const struct err *e);
 /* Try once to add a learner with the comma-separated `peer_urls`. */
 int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
                         uint64_t *out_id, struct err *e) MUST_USE;

@@ -90,7 +90,7 @@ int etcd_peer_hash(struct etcd_peer *p, int64_t revision,
 	int status, rc = -1;
 
 	p->fault = ETCD_ERRORS_NONE;
-	p->timed_out = 0;
+	p->timed_out = false;
 	if (strncmp(p->url, "https:", 6) == 0 &&
 	    p->options->peer_cert_file == NULL)
 		return err_set(e, ERR_USAGE, "it serves clients only on "

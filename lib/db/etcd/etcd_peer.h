@@ -17,7 +17,7 @@ struct etcd_peer {
 	uint64_t cluster_id;            /* another cluster refuses to answer */
 	/* The result of the last request: */
 	enum etcd_errors fault;
-	_Bool timed_out;                /* the member may still be hashing */
+	bool timed_out;                 /* the member may still be hashing */
 };
 
 /* Return the member's peer URL if that is its only address for other hosts, and

@@ -66,13 +66,13 @@ static double percent(uint64_t size, uint64_t quota)
 	return 100 * (double)size / (double)quota;
 }
 
-_Bool etcd_quota_is_near(uint64_t size, uint64_t quota)
+bool etcd_quota_is_near(uint64_t size, uint64_t quota)
 {
 	return quota > 0 && percent(size, quota) >= ETCD_QUOTA_WARN_PERCENT;
 }
 
-_Bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
-                           uint64_t other_quota)
+bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
+                          uint64_t other_quota)
 {
 	if (quota == 0 || other_quota == 0)
 		return size > other_size;

@@ -26,11 +26,11 @@ uint64_t etcd_quota_of_setting(const char *value);
 /* In these functions, a quota of 0 is unknown. */
 
 /* Has the database reached ETCD_QUOTA_WARN_PERCENT of the quota? */
-_Bool etcd_quota_is_near(uint64_t size, uint64_t quota);
+bool etcd_quota_is_near(uint64_t size, uint64_t quota);
 /* Is the first database closer to its quota than the other?  If a quota is
  * unknown, the sizes are compared. */
-_Bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
-                           uint64_t other_quota);
+bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
+                          uint64_t other_quota);
 /* Format "1.7 GiB, 85% of the 2.0 GiB quota", and return `out`. */
 const char *etcd_quota_format(uint64_t size, uint64_t quota,
                               char out[ETCD_QUOTA_TEXT]);

@@ -14,8 +14,8 @@ int etcd_watch(struct etcd_client *c, size_t endpoint, uint64_t from,
 	Etcd__WatchCreateRequest create = ETCD__WATCH_CREATE_REQUEST__INIT;
 	Etcd__WatchRequest m = ETCD__WATCH_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Watch/Watch",
-		.request = &m.base, .idempotent = 1, .sink = &frames,
-		.max = WATCH_STREAM_MESSAGE_MAX, .endless = 1 };
+		.request = &m.base, .idempotent = true, .sink = &frames,
+		.max = WATCH_STREAM_MESSAGE_MAX, .endless = true };
 	const char *url = etcd_client_url(c, endpoint);
 	int rc;
 
@@ -41,7 +41,7 @@ int etcd_watch_lease(struct etcd_client *c, size_t endpoint, int64_t id,
 {
 	Etcd__LeaseTimeToLiveRequest m = ETCD__LEASE_TIME_TO_LIVE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseTimeToLive",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	Etcd__LeaseTimeToLiveResponse *r;
 
 	m.id = id;
@@ -60,7 +60,7 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 {
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseLeases",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	Etcd__LeaseLeasesResponse *r = etcd_client_ask(
 		c, endpoint, &rpc, &etcd__lease_leases_response__descriptor, e);
 	int rc = 0;
@@ -74,12 +74,12 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 }
 
 int etcd_watch_is_compacted(struct etcd_client *c, size_t endpoint,
-                            uint64_t revision, _Bool *out, struct err *e)
+                            uint64_t revision, bool *out, struct err *e)
 {
 	static uint8_t key[] = { 0 };
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
-		.request = &m.base, .idempotent = 1 };
+		.request = &m.base, .idempotent = true };
 	int rc;
 
 	m.key = (ProtobufCBinaryData){ 1, key };

@@ -30,7 +30,7 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 /* Report whether the member has compacted at a revision above `revision`. If
  * not, a watch still receives every event after `revision`. */
 int etcd_watch_is_compacted(struct etcd_client *c, size_t endpoint,
-                            uint64_t revision, _Bool *out,
+                            uint64_t revision, bool *out,
                             struct err *e) MUST_USE;
 
 #endif

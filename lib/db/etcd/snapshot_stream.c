@@ -43,7 +43,7 @@ static int learn_size(struct snapshot_stream *s, struct err *e)
 		               (unsigned long long)s->blob_len,
 		               (unsigned long long)s->remaining);
 	s->size = size;
-	s->sized = 1;
+	s->sized = true;
 	if (s->sink->size == NULL)
 		return 0;
 	s->sink_failed = s->sink->size(s->sink->arg, size, e) < 0;
@@ -56,7 +56,7 @@ static int begin_blob(struct snapshot_stream *s, struct err *e)
 
 	if (s->has_blob)
 		return malformed(e);
-	s->has_blob = 1;
+	s->has_blob = true;
 	s->blob_len = s->left;
 	if (!s->sized && learn_size(s, e) < 0)
 		return -1;
@@ -134,7 +134,7 @@ int snapshot_stream_begin(void *arg, size_t len, struct err *e)
 	s->varint = 0;
 	s->remaining = 0;
 	s->blob_len = 0;
-	s->has_blob = 0;
+	s->has_blob = false;
 	return 0;
 }
 

@@ -38,9 +38,9 @@ struct snapshot_stream {
 	size_t digest_len;              /* digest bytes received */
 	char version[SNAPSHOT_STREAM_VERSION_MAX];      /* storage, "" <= 3.5 */
 	unsigned empty;                 /* consecutive empty blobs */
-	_Bool sized;
+	bool sized;
 	/* Whether a failure came from the sink, or from an invalid stream. */
-	_Bool sink_failed, refused;
+	bool sink_failed, refused;
 
 	/* The message being read. */
 	int state;
@@ -48,7 +48,7 @@ struct snapshot_stream {
 	uint64_t varint, left;
 	uint64_t remaining, blob_len;
 	size_t version_len;
-	_Bool has_blob;
+	bool has_blob;
 };
 
 void snapshot_stream_init(struct snapshot_stream *s,

@@ -62,7 +62,7 @@ static int count_row(struct watch_stream *s, uint64_t main, struct err *e)
 }
 
 /* For a deleted key, the database stores only the key field. */
-static _Bool cut_to_key(const unsigned char **kv, size_t *len)
+static bool cut_to_key(const unsigned char **kv, size_t *len)
 {
 	const unsigned char *at = *kv, *end = at + *len, *from = at;
 	struct protobuf_field f;
@@ -71,9 +71,9 @@ static _Bool cut_to_key(const unsigned char **kv, size_t *len)
 		if (f.number == 1) {
 			*kv = from;
 			*len = (size_t)(at - from);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
 static int take_event(struct watch_stream *s, const unsigned char *at,
@@ -102,7 +102,7 @@ static int take_event(struct watch_stream *s, const unsigned char *at,
 		return malformed(e);
 	if (count_row(s, (uint64_t)rec.mod_revision, e) < 0)
 		return -1;
-	s->rows = 1;
+	s->rows = true;
 	r = (struct revision){ s->main, s->sub, type == DELETE };
 	return blame_sink(s, s->sink->row(s->sink->arg, &r, kv, kv_len, e));
 }
@@ -129,8 +129,8 @@ static int take_header(struct watch_stream *s, const unsigned char *at,
 static int take_field(struct watch_stream *s, const struct protobuf_field *f,
                       struct err *e)
 {
-	_Bool bytes = f->number == FIELD_HEADER || f->number == FIELD_REASON ||
-	              f->number == FIELD_EVENT;
+	bool bytes = f->number == FIELD_HEADER || f->number == FIELD_REASON ||
+	             f->number == FIELD_EVENT;
 
 	if (bytes && f->type != PROTOBUF_BYTES)
 		return malformed(e);
@@ -168,7 +168,7 @@ int watch_stream_begin(void *arg, size_t len, struct err *e)
 	(void)len;
 	(void)e;
 	buf_clear(&s->held);
-	s->created = s->cancel = s->fragment = s->rows = 0;
+	s->created = s->cancel = s->fragment = s->rows = false;
 	s->compacted = 0;
 	s->reason[0] = '\0';
 	return 0;
@@ -245,7 +245,7 @@ static int end_message(struct watch_stream *s, struct err *e)
 	if (s->cancel)
 		return take_cancel(s, e);
 	if (s->created && !s->begun) {
-		s->begun = 1;
+		s->begun = true;
 		if (s->next == 0)
 			s->next = s->revision + 1;
 		return blame_sink(s, k->begin(k->arg, s->cluster_id,

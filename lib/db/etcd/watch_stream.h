@@ -40,15 +40,15 @@ struct watch_stream {
 	uint64_t next;                  /* the next revision */
 	uint64_t main, sub;             /* of the last row; 0: none yet */
 	enum etcd_errors fault;         /* why etcd cancelled the watch */
-	_Bool begun;
-	_Bool sink_failed;              /* a sink callback returned an error */
-	_Bool refused;                  /* the stream failed, not the sink */
+	bool begun;
+	bool sink_failed;               /* a sink callback returned an error */
+	bool refused;                   /* the stream failed, not the sink */
 
 	/* The message being read. */
 	struct buf held;                /* an incomplete field */
 	uint64_t cluster_id, revision;  /* from its header */
 	uint64_t compacted;
-	_Bool created, cancel, fragment, rows;
+	bool created, cancel, fragment, rows;
 	char reason[200];
 };
 

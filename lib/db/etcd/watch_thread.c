@@ -23,7 +23,7 @@ struct watch_thread {
 	size_t endpoint;
 	uint64_t from;
 	pthread_t thread;
-	_Bool running;
+	bool running;
 	volatile sig_atomic_t stop;
 	pthread_mutex_t lock;
 	pthread_cond_t moved;           /* signals changes to the fields
@@ -33,7 +33,7 @@ struct watch_thread {
 	size_t limit;                   /* BUFFER_MAX or HOLD_MAX */
 	uint64_t last, whole;           /* revisions */
 	uint64_t cluster_id, revision;  /* at the start of the watch */
-	_Bool begun, ended;
+	bool begun, ended;
 	struct err err;                 /* why it ended */
 };
 
@@ -52,7 +52,7 @@ static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
 
 	(void)e;
 	(void)pthread_mutex_lock(&t->lock);
-	t->begun = 1;
+	t->begun = true;
 	t->cluster_id = cluster_id;
 	t->revision = revision;
 	t->whole = t->from > 0 ? t->from - 1 : revision;
@@ -153,13 +153,13 @@ int watch_thread_start(struct watch_thread **out,
 		watch_thread_stop(t);
 		return -1;
 	}
-	t->running = 1;
+	t->running = true;
 	*out = t;
 	return 0;
 }
 
 /* Wait with the lock held. Returns false on timeout. */
-static _Bool wait_until(struct watch_thread *t, int64_t end_ms)
+static bool wait_until(struct watch_thread *t, int64_t end_ms)
 {
 	const struct timespec at = {
 		.tv_sec = end_ms / 1000, .tv_nsec = end_ms % 1000 * 1000000,
@@ -235,16 +235,16 @@ int watch_thread_take(struct watch_thread *t, struct watch_thread_rows *r,
 	return rc;
 }
 
-_Bool watch_thread_next(struct watch_thread_rows *r,
-                        struct watch_thread_row *out)
+bool watch_thread_next(struct watch_thread_rows *r,
+                       struct watch_thread_row *out)
 {
 	if (r->at >= r->data.len)
-		return 0;
+		return false;
 	(void)memcpy(out, r->data.data + r->at, sizeof(*out));
 	r->at += sizeof(*out);
 	out->value = r->data.data + r->at;
 	r->at += out->len;
-	return 1;
+	return true;
 }
 
 void watch_thread_stop(struct watch_thread *t)

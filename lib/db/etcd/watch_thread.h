@@ -20,7 +20,7 @@ struct watch_thread_rows {
 	struct buf data;
 	size_t at;                      /* offset of the next row */
 	uint64_t whole;                 /* the last complete revision */
-	_Bool cut;                      /* a partial revision follows it */
+	bool cut;                       /* a partial revision follows it */
 };
 
 struct watch_thread_row {
@@ -53,8 +53,8 @@ void watch_thread_hold(struct watch_thread *t);
 int watch_thread_take(struct watch_thread *t, struct watch_thread_rows *r,
                       struct err *e) MUST_USE;
 /* Get the next row of a batch. Returns false at the end. */
-_Bool watch_thread_next(struct watch_thread_rows *r,
-                        struct watch_thread_row *out);
+bool watch_thread_next(struct watch_thread_rows *r,
+                       struct watch_thread_row *out);
 /* Stop the watch and free it. `t` may be NULL. */
 void watch_thread_stop(struct watch_thread *t);
 

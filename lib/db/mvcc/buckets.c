@@ -11,7 +11,7 @@ int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,
 	struct tree_bucket b;
 	struct tree_cursor c;
 	struct page_item it;
-	_Bool found;
+	bool found;
 
 	if (tree_bucket(t, name, &b, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
@@ -59,7 +59,7 @@ int buckets_revision(struct tree *t, const struct mem_bucket *meta,
 	struct page_item it;
 	/* the revision of an empty store */
 	struct revision rev = { .main = 1 };
-	_Bool found;
+	bool found;
 
 	if (tree_bucket(t, "key", &b, e) < 0 ||
 	    tree_last(t, &b, &it, &found, e) < 0)

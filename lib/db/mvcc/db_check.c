@@ -4,7 +4,7 @@
 #include "db/mvcc/db_check_buckets.h"
 #include "db/mvcc/db_check_leaf.h"
 
-int db_check_open(struct db_check *check, uint64_t image_size, _Bool exact,
+int db_check_open(struct db_check *check, uint64_t image_size, bool exact,
                   const char *spill_dir, struct err *e)
 {
 	const struct scan_owner owner = {

@@ -48,7 +48,7 @@ struct db_check_summary {
 	char cluster_version[DB_CHECK_TEXT_MAX + 1];
 	uint64_t members, leases, alarms;
 	/* A row, possibly an obsolete one, is encrypted by Kubernetes. */
-	_Bool has_encrypted;
+	bool has_encrypted;
 	unsigned n_buckets;
 	struct db_check_bucket buckets[DB_CHECK_BUCKETS_MAX];
 };
@@ -82,7 +82,7 @@ struct db_check {
 /* Start a check. `check` must be DB_CHECK_INIT. `image_size` and `exact` are as
  * for scan_open(), and `spill_dir` as for row_index_open(). Call
  * db_check_close() afterwards. */
-int db_check_open(struct db_check *check, uint64_t image_size, _Bool exact,
+int db_check_open(struct db_check *check, uint64_t image_size, bool exact,
                   const char *spill_dir, struct err *e) MUST_USE;
 int db_check_feed(struct db_check *check, const void *data, size_t len,
                   struct err *e) MUST_USE;

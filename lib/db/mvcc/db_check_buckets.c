@@ -22,35 +22,35 @@ static void copy_text(char *out, const struct page_item *it)
 	               (const char *)it->value);
 }
 
-static _Bool named(const struct page_item *it, const char *name)
+static bool named(const struct page_item *it, const char *name)
 {
 	return it->key_len == strlen(name) &&
 	       memcmp(it->key, name, it->key_len) == 0;
 }
 
-static _Bool read_u64(const struct page_item *it, uint64_t *out)
+static bool read_u64(const struct page_item *it, uint64_t *out)
 {
 	if (it->value_len != 8)
-		return 0;
+		return false;
 	*out = bytes_be64(it->value);
-	return 1;
+	return true;
 }
 
-static _Bool read_revision(const struct page_item *it, int64_t *out)
+static bool read_revision(const struct page_item *it, int64_t *out)
 {
 	struct revision rev;
 
 	if (!revision_parse(&rev, it->value, it->value_len))
-		return 0;
+		return false;
 	*out = (int64_t)rev.main;
-	return 1;
+	return true;
 }
 
 static void read_meta(struct db_check *c, const struct page_item *it)
 {
 	struct db_check_summary *s = &c->sum;
 	char text[CHECK_ERRORS_KEY];
-	_Bool ok = 1;
+	bool ok = true;
 
 	if (named(it, "consistent_index"))
 		ok = read_u64(it, &s->consistent_index);
@@ -344,7 +344,7 @@ static int visit_top(void *arg, uint64_t page, const struct scan_leaf *sum,
 
 static void check_buckets(struct db_check *c)
 {
-	_Bool key = 0, meta = 0, empty = 0;
+	bool key = false, meta = false, empty = false;
 
 	for (unsigned i = 0; i < c->sum.n_buckets; i++) {
 		if (strcmp(c->sum.buckets[i].name, "key") == 0)

@@ -38,7 +38,7 @@ const char *db_check_leaf_fault_text(const struct scan_leaf *sum)
 
 /* A user or role name can look like a revision if its ninth byte is `_`, but
  * its sub-revision would then be impossibly large. */
-static _Bool is_row(const struct page_item *it)
+static bool is_row(const struct page_item *it)
 {
 	struct revision rev;
 
@@ -66,7 +66,7 @@ static int leaf_kind(const struct page *p)
 }
 
 static enum row_fault check_row(const struct revision *rev,
-                                const struct record *rec, _Bool blank)
+                                const struct record *rec, bool blank)
 {
 	if (rev->sub > UINT32_MAX)
 		return ROW_SUB;
@@ -155,7 +155,7 @@ static int sum_rows(struct db_check *c, const struct page *p,
 	return 0;
 }
 
-static _Bool is_lease(const struct page_item *it)
+static bool is_lease(const struct page_item *it)
 {
 	struct record_lease l;
 
@@ -167,7 +167,7 @@ static _Bool is_lease(const struct page_item *it)
 static int sum_others(struct db_check *c, const struct page *p,
                       struct scan_leaf *sum, struct err *e)
 {
-	_Bool leases = sum->kind == DB_CHECK_LEAF_LEASES;
+	bool leases = sum->kind == DB_CHECK_LEAF_LEASES;
 	struct row edge = { 0 };
 
 	for (unsigned i = 0; i < p->count; i++) {
@@ -208,7 +208,7 @@ int db_check_leaf_take(void *arg, const struct page *p, struct scan_leaf *sum,
 	return sum_rows(c, p, sum, e);
 }
 
-size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, _Bool last,
+size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, bool last,
                           unsigned char *key)
 {
 	struct db_check *c = arg;

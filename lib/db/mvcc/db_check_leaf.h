@@ -17,7 +17,7 @@ enum db_check_leaf_kind {
  * summary's tag is the index of the page's first row in the row index. */
 int db_check_leaf_take(void *arg, const struct page *p, struct scan_leaf *sum,
                        struct err *e) MUST_USE;
-size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, _Bool last,
+size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, bool last,
                           unsigned char *key);
 /* Return the text for sum->fault, which follows "revision N", or NULL if there
  * is no fault. */

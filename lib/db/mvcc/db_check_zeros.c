@@ -11,7 +11,7 @@
 
 enum { ZEROS_MIN = 2 };                 /* minimum used bytes in a block */
 
-static _Bool parse_row(const struct page_item *it, struct record *out)
+static bool parse_row(const struct page_item *it, struct record *out)
 {
 	struct revision rev;
 
@@ -22,8 +22,8 @@ static _Bool parse_row(const struct page_item *it, struct record *out)
 /* Return whether a client stored a value that is all zeros. `block` is the
  * value's first zeroed disk block. The value must start before it, because
  * otherwise lost blocks alone could explain the zeros. */
-static _Bool is_all_zeros(const struct page_item *it,
-                          const unsigned char *block)
+static bool is_all_zeros(const struct page_item *it,
+                         const unsigned char *block)
 {
 	struct record r;
 
@@ -31,8 +31,8 @@ static _Bool is_all_zeros(const struct page_item *it,
 	       bytes_are_zero(r.value, r.value_len);
 }
 
-_Bool db_check_zeros_in(const struct page *p, size_t used,
-                        const struct page_item *it)
+bool db_check_zeros_in(const struct page *p, size_t used,
+                       const struct page_item *it)
 {
 	const size_t start = (size_t)(it->value - p->data);
 	const size_t end = start + it->value_len;
@@ -44,11 +44,11 @@ _Bool db_check_zeros_in(const struct page *p, size_t used,
 		if (len >= ZEROS_MIN && bytes_are_zero(p->data + at, len))
 			return !is_all_zeros(it, p->data + at);
 	}
-	return 0;
+	return false;
 }
 
-_Bool db_check_zeros_at_end(const struct page *p, size_t used,
-                            const struct page_item *it)
+bool db_check_zeros_at_end(const struct page *p, size_t used,
+                           const struct page_item *it)
 {
 	const unsigned char *end = p->data + used;
 
@@ -57,7 +57,7 @@ _Bool db_check_zeros_at_end(const struct page *p, size_t used,
 	       !is_all_zeros(it, end - 1);
 }
 
-_Bool db_check_zeros_any(const struct page *p)
+bool db_check_zeros_any(const struct page *p)
 {
 	const size_t used = page_used(p);
 
@@ -65,9 +65,9 @@ _Bool db_check_zeros_any(const struct page *p)
 		const struct page_item it = page_item(p, i);
 
 		if (db_check_zeros_in(p, used, &it))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,

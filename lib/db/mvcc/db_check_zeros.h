@@ -30,14 +30,14 @@ struct db_check_zeros {
 };
 
 /* Return whether `it` is such a value.  `used` bytes of its leaf are in use. */
-_Bool db_check_zeros_in(const struct page *p, size_t used,
-                        const struct page_item *it);
+bool db_check_zeros_in(const struct page *p, size_t used,
+                       const struct page_item *it);
 /* Return whether `it` ends with a block that holds just one zero byte, and its
  * value is not all zeros.  db_check_zeros_in() accepts such a block. */
-_Bool db_check_zeros_at_end(const struct page *p, size_t used,
-                            const struct page_item *it);
+bool db_check_zeros_at_end(const struct page *p, size_t used,
+                           const struct page_item *it);
 /* Return whether the validated leaf `p` contains such a value. */
-_Bool db_check_zeros_any(const struct page *p);
+bool db_check_zeros_any(const struct page *p);
 /* Add each such value to `all`. `p` is the content of page `page`. */
 int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,
                            uint64_t page, const char *bucket, struct err *e)

@@ -26,17 +26,17 @@ static uint64_t *find(const struct fingerprint_set *s, uint64_t key)
 	return &s->slots[i];
 }
 
-_Bool fingerprint_set_add(const struct fingerprint_set *s, uint64_t key)
+bool fingerprint_set_add(const struct fingerprint_set *s, uint64_t key)
 {
 	uint64_t *slot = find(s, key);
 
 	if (*slot == key)
-		return 0;
+		return false;
 	*slot = key;
-	return 1;
+	return true;
 }
 
-_Bool fingerprint_set_has(const struct fingerprint_set *s, uint64_t key)
+bool fingerprint_set_has(const struct fingerprint_set *s, uint64_t key)
 {
 	return *find(s, key) == key;
 }

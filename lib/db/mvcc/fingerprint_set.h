@@ -21,8 +21,8 @@ struct fingerprint_set {                /* 0 marks a free slot */
 int fingerprint_set_open(struct fingerprint_set *s, size_t n,
                          struct err *e) MUST_USE;
 /* Returns false if `key` is already in the set. */
-_Bool fingerprint_set_add(const struct fingerprint_set *s, uint64_t key);
-_Bool fingerprint_set_has(const struct fingerprint_set *s, uint64_t key);
+bool fingerprint_set_add(const struct fingerprint_set *s, uint64_t key);
+bool fingerprint_set_has(const struct fingerprint_set *s, uint64_t key);
 /* Prefetch the slot for `key`. */
 static inline void fingerprint_set_prefetch(const struct fingerprint_set *s,
                                             uint64_t key)

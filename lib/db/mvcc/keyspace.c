@@ -106,8 +106,8 @@ struct keyspace_row keyspace_item_row(const struct keyspace_item *it)
 	return row;
 }
 
-static _Bool is_selected(const struct loader *ld,
-                         const struct keyspace_row *row)
+static bool is_selected(const struct loader *ld,
+                        const struct keyspace_row *row)
 {
 	/* A restore that bumps the revision adds an entry without a key. */
 	return row->at.main <= ld->v->revision && row->key_len > 0 &&
@@ -130,7 +130,7 @@ int keyspace_each(struct tree *t, keyspace_row_fn take, void *arg,
 	struct tree_bucket b;
 	struct tree_cursor c;
 	struct page_item it;
-	_Bool found;
+	bool found;
 
 	if (tree_bucket(t, "key", &b, e) < 0 || tree_first(&c, t, &b, e) < 0)
 		return -1;
@@ -197,7 +197,7 @@ int keyspace_open(struct keyspace *v, struct tree *t,
 	struct tree_bucket b;
 	struct page_item last;
 	struct revision r = { .main = 0 };
-	_Bool found;
+	bool found;
 
 	/* Each row needs at least a 16-byte element in its page. */
 	if (begin(&ld, t->map_len / 16, o, e) < 0 ||

@@ -30,7 +30,7 @@ struct keyspace_filter {
 struct keyspace_options {
 	uint64_t revision;              /* 0 means the newest */
 	const char *prefix;             /* key prefix; NULL means all keys */
-	_Bool unsorted;                 /* keep revision order, which is
+	bool unsorted;                  /* keep revision order, which is
 	                                 * faster */
 	struct keyspace_filter filter;  /* optional; see database_open() */
 };

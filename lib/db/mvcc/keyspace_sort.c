@@ -30,7 +30,7 @@ static uint64_t part(const struct keyspace_item *i, size_t at)
 	return v << 8 | (left > STEP ? STEP + 1 : left);
 }
 
-static _Bool has_more(const struct keyspace_item *i)
+static bool has_more(const struct keyspace_item *i)
 {
 	return (i->part & 0xff) > STEP;
 }
@@ -86,10 +86,10 @@ static int by_key(const void *a, const void *b)
 
 /* Sort by the key bytes at offset `at`. Returns false if these are equal in all
  * items and the keys continue. */
-static _Bool sort_step(struct keyspace_item *items, size_t n, size_t at)
+static bool sort_step(struct keyspace_item *items, size_t n, size_t at)
 {
 	uint64_t random = (uintptr_t)items;
-	_Bool differ = 0;
+	bool differ = false;
 
 	for (size_t i = 0; i < n; i++) {
 		keyspace_prefetch(items, i, n);
@@ -97,9 +97,9 @@ static _Bool sort_step(struct keyspace_item *items, size_t n, size_t at)
 		differ = differ || items[i].part != items[0].part;
 	}
 	if (!differ && has_more(&items[0]))
-		return 0;
+		return false;
 	sort_parts(items, n, &random);
-	return 1;
+	return true;
 }
 
 static void sort_from(struct keyspace_item *items, size_t n, unsigned step)

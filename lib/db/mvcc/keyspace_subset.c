@@ -130,7 +130,7 @@ int keyspace_subset_offer(struct keyspace_subset *s, uint32_t number,
 	return rc == 1 ? keyspace_append(&s->offered, &item, e) : rc;
 }
 
-static _Bool has_lower_number(const void *item, const void *number)
+static bool has_lower_number(const void *item, const void *number)
 {
 	return ((const struct keyspace_item *)item)->part <
 	       *(const uint32_t *)number;

@@ -28,7 +28,7 @@ struct keyspace_subset {
 	struct keyspace_filter filter;
 	/* Also keep what subset_summary.h needs: the other buckets, and the
 	 * checksums of the rows. The filter must not drop any key. */
-	_Bool summarizes;
+	bool summarizes;
 	struct keyspace_subset_bucket buckets[DB_CHECK_BUCKETS_MAX];
 	size_t n_buckets;
 	size_t memory_bytes;            /* records beyond this are spilled */

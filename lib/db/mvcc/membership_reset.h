@@ -30,11 +30,11 @@ struct membership_reset_options {
 	/* With a bump, the rows that survive its compaction.  If NULL, etcd
 	 * compacts when it starts. */
 	const struct leaf_filter *live;
-	_Bool clear_alarms;
-	_Bool disable_auth;             /* the users and roles are kept */
+	bool clear_alarms;
+	bool disable_auth;              /* the users and roles are kept */
 	/* Make only the optional changes, because another program resets the
 	 * membership.  `n_members` must be 0. */
-	_Bool keep_members;
+	bool keep_members;
 };
 
 struct membership_reset {

@@ -5,25 +5,25 @@
 
 #include "util/formats/protobuf.h"
 
-static _Bool put_varint(const struct protobuf_field *f, int64_t *slot)
+static bool put_varint(const struct protobuf_field *f, int64_t *slot)
 {
 	if (f->type != PROTOBUF_VARINT)
-		return 0;
+		return false;
 	*slot = (int64_t)f->varint;
-	return 1;
+	return true;
 }
 
-static _Bool put_bytes(const struct protobuf_field *f,
-                       const unsigned char **data, size_t *len)
+static bool put_bytes(const struct protobuf_field *f,
+                      const unsigned char **data, size_t *len)
 {
 	if (f->type != PROTOBUF_BYTES)
-		return 0;
+		return false;
 	*data = f->data;
 	*len = f->len;
-	return 1;
+	return true;
 }
 
-static _Bool record_put(struct record *r, const struct protobuf_field *f)
+static bool record_put(struct record *r, const struct protobuf_field *f)
 {
 	switch (f->number) {
 	case 1:
@@ -39,11 +39,11 @@ static _Bool record_put(struct record *r, const struct protobuf_field *f)
 	case 6:
 		return put_varint(f, &r->lease);
 	default:
-		return 1;
+		return true;
 	}
 }
 
-_Bool record_parse(struct record *r, const void *data, size_t len)
+bool record_parse(struct record *r, const void *data, size_t len)
 {
 	const unsigned char *at = data, *end = at + len;
 	struct protobuf_field f;
@@ -51,13 +51,13 @@ _Bool record_parse(struct record *r, const void *data, size_t len)
 
 	while (at < end)
 		if (!protobuf_next(&f, &at, end) || !record_put(&got, &f))
-			return 0;
+			return false;
 	*r = got;
-	return 1;
+	return true;
 }
 
-_Bool record_key(const void *data, size_t len, const unsigned char **key,
-                 size_t *key_len)
+bool record_key(const void *data, size_t len, const unsigned char **key,
+                size_t *key_len)
 {
 	const unsigned char *at = data;
 	struct protobuf_field f;
@@ -68,25 +68,25 @@ _Bool record_key(const void *data, size_t len, const unsigned char **key,
 	    f.type == PROTOBUF_BYTES) {
 		*key = f.data;
 		*key_len = f.len;
-		return 1;
+		return true;
 	}
 	*key = data;
 	*key_len = 0;
 	if (!record_parse(&r, data, len))
-		return 0;
+		return false;
 	*key = r.key;
 	*key_len = r.key_len;
-	return 1;
+	return true;
 }
 
-_Bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
+bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
 {
 	const unsigned char *at = data, *end = at + len;
 	struct protobuf_field f;
 	struct record_lease got = { 0 };
 
 	while (at < end) {
-		_Bool ok = protobuf_next(&f, &at, end);
+		bool ok = protobuf_next(&f, &at, end);
 
 		if (ok && f.number == 1)
 			ok = put_varint(&f, &got.id);
@@ -95,10 +95,10 @@ _Bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
 		else if (ok && f.number == 3)
 			ok = put_varint(&f, &got.remaining_ttl);
 		if (!ok)
-			return 0;
+			return false;
 	}
 	*l = got;
-	return 1;
+	return true;
 }
 
 static void format_number(struct buf *out, unsigned field, int64_t value)
@@ -118,7 +118,7 @@ void record_format(const struct record *r, struct buf *out)
 	format_number(out, 6, r->lease);
 }
 
-_Bool record_is_encrypted(const struct record *r)
+bool record_is_encrypted(const struct record *r)
 {
 	return r->value_len >= 8 && memcmp(r->value, "k8s:enc:", 8) == 0;
 }

@@ -6,6 +6,7 @@
 #ifndef MVCC_RECORD_H
 #define MVCC_RECORD_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,13 +21,13 @@ struct record_lease {                   /* leasepb.Lease */
 };
 
 /* Returns false if the bytes are not a valid message. */
-_Bool record_parse(struct record *r, const void *data, size_t len);
+bool record_parse(struct record *r, const void *data, size_t len);
 /* Decode only the key, without validating the fields after it. */
-_Bool record_key(const void *data, size_t len, const unsigned char **key,
-                 size_t *key_len);
-_Bool record_parse_lease(struct record_lease *l, const void *data, size_t len);
+bool record_key(const void *data, size_t len, const unsigned char **key,
+                size_t *key_len);
+bool record_parse_lease(struct record_lease *l, const void *data, size_t len);
 /* Has the Kubernetes API server encrypted the value? */
-_Bool record_is_encrypted(const struct record *r);
+bool record_is_encrypted(const struct record *r);
 /* Append `r` in etcd's encoding.  Errors are recorded in the buffer. */
 struct buf;
 void record_format(const struct record *r, struct buf *out);

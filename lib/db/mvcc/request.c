@@ -5,15 +5,15 @@
 
 enum outcome { SUCCEEDS, FAILS, UNDECIDED };
 
-static _Bool deletes_keys(const struct protobuf_field *request,
-                          const struct keyspace *keys)
+static bool deletes_keys(const struct protobuf_field *request,
+                         const struct keyspace *keys)
 {
 	const struct protobuf_field key = field_of(request, DELETE_KEY);
 	const struct protobuf_field end = field_of(request, DELETE_END);
 	size_t first;
 
 	if (keys == NULL)
-		return 1;
+		return true;
 	if (end.len == 0)
 		return keyspace_find(keys, key.data, key.len) < keys->count;
 	first = keyspace_from(keys, key.data, key.len);
@@ -22,20 +22,20 @@ static _Bool deletes_keys(const struct protobuf_field *request,
 	return first < keyspace_from(keys, end.data, end.len);
 }
 
-static _Bool revokes_keys(const struct protobuf_field *request,
-                          const struct keyspace *keys)
+static bool revokes_keys(const struct protobuf_field *request,
+                         const struct keyspace *keys)
 {
 	const uint64_t lease = field_of(request, REVOKE_ID).varint;
 	struct record r;
 
 	if (keys == NULL)
-		return 1;
+		return true;
 	for (size_t i = 0; i < keys->count; i++) {
 		keyspace_get(keys, i, &r);
 		if ((uint64_t)r.lease == lease)
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- transactions ---- */
@@ -56,8 +56,8 @@ static int order_of(const struct record *r, uint64_t target,
 	return (numbers[target] > wanted) - (numbers[target] < wanted);
 }
 
-_Bool request_compare(const struct protobuf_field *compare,
-                      const struct record *r)
+bool request_compare(const struct protobuf_field *compare,
+                     const struct record *r)
 {
 	static const struct record missing;
 	const uint64_t result = field_of(compare, COMPARE_RESULT).varint;
@@ -68,7 +68,7 @@ _Bool request_compare(const struct protobuf_field *compare,
 
 	/* A missing key compares as zeros, but fails every value comparison. */
 	if (target > TARGET_LEASE || (r == NULL && target == TARGET_VALUE))
-		return 0;
+		return false;
 	order = order_of(r != NULL ? r : &missing, target, &operand);
 	return (result == EQUAL && order == 0) ||
 	       (result == GREATER && order > 0) ||
@@ -113,11 +113,11 @@ static enum outcome evaluate_all(const struct protobuf_field *txn,
 	return all;
 }
 
-static _Bool txn_changes_data(const struct protobuf_field *txn,
-                              const struct keyspace *keys, unsigned depth);
+static bool txn_changes_data(const struct protobuf_field *txn,
+                             const struct keyspace *keys, unsigned depth);
 
-static _Bool op_changes_data(const struct protobuf_field *op,
-                             const struct keyspace *keys, unsigned depth)
+static bool op_changes_data(const struct protobuf_field *op,
+                            const struct keyspace *keys, unsigned depth)
 {
 	const unsigned char *at = op->data;
 	struct protobuf_field f;
@@ -132,37 +132,37 @@ static _Bool op_changes_data(const struct protobuf_field *op,
 	return f.number == OP_PUT;
 }
 
-static _Bool txn_changes_data(const struct protobuf_field *txn,
-                              const struct keyspace *keys, unsigned depth)
+static bool txn_changes_data(const struct protobuf_field *txn,
+                             const struct keyspace *keys, unsigned depth)
 {
 	const unsigned char *at = txn->data, *end = at + txn->len;
 	const enum outcome outcome = evaluate_all(txn, keys);
 	struct protobuf_field f;
 
 	if (depth == TXN_DEPTH_MAX)
-		return 1;
+		return true;
 	while (at < end) {
 		if (!protobuf_next(&f, &at, end) || f.type != PROTOBUF_BYTES)
-			return 1;
+			return true;
 		if (((f.number == TXN_SUCCESS && outcome != FAILS) ||
 		     (f.number == TXN_FAILURE && outcome != SUCCEEDS)) &&
 		    op_changes_data(&f, keys, depth))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- requests ---- */
 
-_Bool request_changes_data(const void *request, size_t len,
-                           const struct keyspace *keys)
+bool request_changes_data(const void *request, size_t len,
+                          const struct keyspace *keys)
 {
 	const unsigned char *at = request, *end = at + len;
 	struct protobuf_field f;
 
 	while (at < end) {
 		if (!protobuf_next(&f, &at, end))
-			return 1;
+			return true;
 		if (f.type != PROTOBUF_BYTES)
 			continue;
 		switch (f.number) {
@@ -170,7 +170,7 @@ _Bool request_changes_data(const void *request, size_t len,
 			/* A legacy v2 request that is not wrapped in an
 			 * InternalRaftRequest also has this field. Stop here,
 			 * because its other fields would be misread. */
-			return 0;
+			return false;
 		case REQUEST_DELETE:
 			return deletes_keys(&f, keys);
 		case REQUEST_TXN:
@@ -178,13 +178,13 @@ _Bool request_changes_data(const void *request, size_t len,
 		case REQUEST_LEASE_REVOKE:
 			return revokes_keys(&f, keys);
 		case REQUEST_PUT:
-			return 1;
+			return true;
 		default:
 			if (changes_auth(f.number))
-				return 1;
+				return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 struct protobuf_field request_body(const void *request, size_t len)
@@ -235,25 +235,25 @@ int request_each_write(const struct protobuf_field *body,
 	return visit(arg, &op, 0, e);
 }
 
-_Bool request_guard(const struct protobuf_field *body,
-                    struct protobuf_field *out_key, uint64_t *out_revision)
+bool request_guard(const struct protobuf_field *body,
+                   struct protobuf_field *out_key, uint64_t *out_revision)
 {
 	const unsigned char *at = body->data, *end = at + body->len;
 	struct protobuf_field f, compare = { .number = 0 };
 	unsigned count = 0;
 
 	if (body->number != REQUEST_TXN)
-		return 0;
+		return false;
 	while (protobuf_next(&f, &at, end))
 		if (f.number == TXN_COMPARE && count++ == 0)
 			compare = f;
 	if (count != 1 || field_of(&compare, COMPARE_END).len > 0 ||
 	    field_of(&compare, COMPARE_RESULT).varint != EQUAL ||
 	    field_of(&compare, COMPARE_TARGET).varint != TARGET_MOD)
-		return 0;
+		return false;
 	*out_key = field_of(&compare, COMPARE_KEY);
 	*out_revision = field_of(&compare, COMPARE_OPERAND + TARGET_MOD).varint;
-	return 1;
+	return true;
 }
 
 uint64_t request_lease(const struct protobuf_field *body)

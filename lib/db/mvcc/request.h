@@ -16,20 +16,20 @@
  * or, if that is NULL, whether it could change any data. When in doubt, return
  * true: a put counts even if etcd would reject it, and so does a malformed
  * request. */
-_Bool request_changes_data(const void *request, size_t len,
-                           const struct keyspace *keys);
+bool request_changes_data(const void *request, size_t len,
+                          const struct keyspace *keys);
 /* Evaluate one Compare message for the key `r`, or for a missing key if `r` is
  * NULL. */
-_Bool request_compare(const struct protobuf_field *compare,
-                      const struct record *r);
+bool request_compare(const struct protobuf_field *compare,
+                     const struct record *r);
 /* Return the field that holds the request itself.  Its number is 0 if there is
  * none, and UINT32_MAX if the message is malformed. */
 struct protobuf_field request_body(const void *request, size_t len);
 /* Return whether `body` is a transaction whose only condition is that a key was
  * last modified at a revision, as those of Kubernetes are.  The revision 0
  * stands for a key that does not exist. */
-_Bool request_guard(const struct protobuf_field *body,
-                    struct protobuf_field *out_key, uint64_t *out_revision);
+bool request_guard(const struct protobuf_field *body,
+                   struct protobuf_field *out_key, uint64_t *out_revision);
 /* Set the value and the lease of `r` as the request `put` does. */
 void request_put_record(const struct protobuf_field *put, struct record *r);
 /* Call `visit` for each put and delete in any branch of `body`.  The number of

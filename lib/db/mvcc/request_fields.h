@@ -51,21 +51,21 @@ static inline struct protobuf_field field_of(
 }
 
 /* Return whether a request with this field number changes users or roles. */
-static inline _Bool changes_auth(uint32_t number)
+static inline bool changes_auth(uint32_t number)
 {
 	switch (number) {
 	case AUTH_ENABLE: case AUTH_DISABLE:
 	case USER_ADD: case USER_DELETE: case USER_PASSWORD:
 	case USER_GRANT: case USER_REVOKE:
 	case ROLE_ADD: case ROLE_DELETE: case ROLE_GRANT: case ROLE_REVOKE:
-		return 1;
+		return true;
 	default:
-		return 0;
+		return false;
 	}
 }
 
 /* A single NUL byte as its end means that a range has no upper bound. */
-static inline _Bool range_is_unbounded(struct protobuf_field end)
+static inline bool range_is_unbounded(struct protobuf_field end)
 {
 	return end.len == 1 && end.data[0] == 0;
 }

@@ -3,14 +3,14 @@
 
 #include "util/base/bytes.h"
 
-_Bool revision_parse(struct revision *r, const void *key, size_t len)
+bool revision_parse(struct revision *r, const void *key, size_t len)
 {
 	const unsigned char *k = key;
 
 	if (len != REVISION_BYTES && len != REVISION_TOMBSTONE_BYTES)
-		return 0;
+		return false;
 	if (k[8] != '_' || (len == REVISION_TOMBSTONE_BYTES && k[17] != 't'))
-		return 0;
+		return false;
 	r->main = bytes_be64(k);
 	r->sub = bytes_be64(k + 9);
 	r->tombstone = len == REVISION_TOMBSTONE_BYTES;

@@ -3,6 +3,7 @@
 #ifndef MVCC_REVISION_H
 #define MVCC_REVISION_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,11 +11,11 @@ enum { REVISION_BYTES = 17, REVISION_TOMBSTONE_BYTES = 18 };
 
 struct revision {
 	uint64_t main, sub;
-	_Bool tombstone;
+	bool tombstone;
 };
 
 /* Returns false if the bytes are not a revision. */
-_Bool revision_parse(struct revision *r, const void *key, size_t len);
+bool revision_parse(struct revision *r, const void *key, size_t len);
 /* Encode `r` into `out` and return the length: 17, or 18 for a tombstone. */
 size_t revision_format(const struct revision *r, void *out);
 

@@ -6,7 +6,7 @@
 
 #include "util/base/array.h"
 
-static _Bool is_before(struct revision a, struct revision b)
+static bool is_before(struct revision a, struct revision b)
 {
 	return revision_set_order(a, b) < 0;
 }
@@ -101,15 +101,15 @@ int revision_set_remove_except(struct revision_set *s, struct revision from,
 	return revision_set_remove(s, from, to, e);
 }
 
-_Bool revision_set_has(const struct revision_set *s, struct revision r)
+bool revision_set_has(const struct revision_set *s, struct revision r)
 {
 	const size_t at = first_after(s, r);
 
 	return at < s->count && !is_before(r, s->ranges[at].from);
 }
 
-_Bool revision_set_overlaps(const struct revision_set *s, struct revision from,
-                            struct revision to)
+bool revision_set_overlaps(const struct revision_set *s, struct revision from,
+                           struct revision to)
 {
 	const size_t at = first_after(s, from);
 
@@ -117,8 +117,8 @@ _Bool revision_set_overlaps(const struct revision_set *s, struct revision from,
 	       is_before(s->ranges[at].from, to);
 }
 
-_Bool revision_set_covers(const struct revision_set *s, struct revision from,
-                          struct revision to)
+bool revision_set_covers(const struct revision_set *s, struct revision from,
+                         struct revision to)
 {
 	const size_t at = first_after(s, from);
 

@@ -44,13 +44,13 @@ int revision_set_remove_except(struct revision_set *s, struct revision from,
                                struct revision to,
                                const struct revision_set *except, struct err *e)
 	MUST_USE;
-_Bool revision_set_has(const struct revision_set *s, struct revision r);
+bool revision_set_has(const struct revision_set *s, struct revision r);
 /* Return whether any revision from `from` up to `to` is in the set. */
-_Bool revision_set_overlaps(const struct revision_set *s, struct revision from,
-                            struct revision to);
+bool revision_set_overlaps(const struct revision_set *s, struct revision from,
+                           struct revision to);
 /* Return whether all revisions from `from` up to `to` are in the set. */
-_Bool revision_set_covers(const struct revision_set *s, struct revision from,
-                          struct revision to);
+bool revision_set_covers(const struct revision_set *s, struct revision from,
+                         struct revision to);
 void revision_set_close(struct revision_set *s);
 
 #endif

@@ -121,7 +121,7 @@ int row_index_append_run(struct row_index *r, const struct row_index_run *run,
 		r->cap_runs = cap;
 	}
 	release_mapped(r, r->n_runs);
-	r->marked = 0;
+	r->marked = false;
 	r->runs[r->n_runs++] = *run;
 	return 0;
 }
@@ -163,7 +163,7 @@ int row_index_map(struct row_index *r, struct err *e)
 	const char *const dirs[] = { tempfile_dir(), TEMPFILE_DEFAULT };
 	void *p;
 
-	r->sealed = 1;
+	r->sealed = true;
 	if (r->n_spilled == 0 || r->mapped != NULL)
 		return 0;
 	p = map(r);
@@ -226,7 +226,7 @@ void row_index_close(struct row_index *r)
 struct seen {
 	uint64_t key;                   /* 0: empty slot */
 	uint32_t version;               /* of the next newer row */
-	_Bool check;                    /* whether `version` is meaningful */
+	bool check;                     /* whether `version` is meaningful */
 };
 
 struct table {
@@ -350,7 +350,7 @@ static int mark_newest(struct row_index *r, uint64_t revision,
 
 	if (r->marked && r->marked_at == revision)
 		return 0;
-	r->marked = 0;
+	r->marked = false;
 	r->n_newest = r->n_nameless = 0;
 	rc = table_open(&t, r->n_rows, e);
 	for (uint32_t part = 0; rc == 0 && part < t.parts; part++)
@@ -420,15 +420,15 @@ int row_index_finish(struct row_index *r, struct row_index_summary *sum,
 struct hash_args {                            /* the arguments of HashKV */
 	uint64_t revision;
 	uint64_t compact;               /* 0: never compacted */
-	_Bool drop_old;                 /* skip superseded rows */
+	bool drop_old;                  /* skip superseded rows */
 };
 
-static _Bool is_hashed(const struct row *row, const struct hash_args *c)
+static bool is_hashed(const struct row *row, const struct hash_args *c)
 {
 	if (row->main > c->revision)
-		return 0;
+		return false;
 	if (row->main <= c->compact && c->drop_old && !row->newest)
-		return 0;
+		return false;
 	/* etcd 3.4.34, 3.5.16 and later keep a tombstone at the compaction
 	 * revision, and older versions do not. It is never hashed. */
 	return !(row->main == c->compact && row->tombstone);

@@ -45,7 +45,7 @@ struct row_index {
 	uint32_t n_chunks, n_rows, n_spilled;
 	struct row *tail;               /* the chunk being filled */
 	size_t extra_bytes;             /* more memory to use before spilling */
-	_Bool sealed;                   /* spilling has stopped */
+	bool sealed;                    /* spilling has stopped */
 	struct tempfile spill;          /* open when n_spilled > 0 */
 	const char *spill_dir;          /* borrowed */
 	struct row *mapped;             /* the spilled rows */
@@ -54,7 +54,7 @@ struct row_index {
 	uint64_t seed;
 	/* Whether the rows' `newest` flags are valid, for which revision, how
 	 * many are set, and how many of those rows have no key. */
-	_Bool marked;
+	bool marked;
 	uint64_t marked_at, n_newest, n_nameless;
 };
 #define ROW_INDEX_INIT { .spill = TEMPFILE_INIT }

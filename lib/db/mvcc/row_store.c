@@ -21,8 +21,8 @@ struct record row_store_record(const struct row_store_row *row)
 	return r;
 }
 
-_Bool row_store_equal(const struct row_store_row *a,
-                      const struct row_store_row *b)
+bool row_store_equal(const struct row_store_row *a,
+                     const struct row_store_row *b)
 {
 	return a->tombstone == b->tombstone && a->len == b->len &&
 	       memcmp(a->value, b->value, a->len) == 0;
@@ -48,7 +48,7 @@ void row_store_list_close(struct row_store_list *list)
 	*list = (struct row_store_list){ .rows = NULL };
 }
 
-static _Bool is_earlier(const void *row, const void *revision)
+static bool is_earlier(const void *row, const void *revision)
 {
 	return revision_set_order(row_store_revision(row),
 	                          *(const struct revision *)revision) < 0;
@@ -308,7 +308,7 @@ static uint32_t next_leased(const struct row_store *s, uint32_t n,
 	return n;
 }
 
-_Bool row_store_has_lease(const struct row_store *s, int64_t lease)
+bool row_store_has_lease(const struct row_store *s, int64_t lease)
 {
 	return next_leased(s, *lease_chain(s, lease), lease) != 0;
 }

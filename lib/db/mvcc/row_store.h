@@ -66,7 +66,7 @@ static inline struct revision row_store_revision(const struct row_store_row *r)
 }
 
 /* Return whether row `i` is the current row of an existing key. */
-static inline _Bool row_store_is_live(const struct row_store *s, size_t i)
+static inline bool row_store_is_live(const struct row_store *s, size_t i)
 {
 	return s->links[i].next == 0 && !s->list.rows[i].tombstone &&
 	       s->list.rows[i].len > 0;
@@ -75,8 +75,8 @@ static inline _Bool row_store_is_live(const struct row_store *s, size_t i)
 /* Decode the value of a row. */
 struct record row_store_record(const struct row_store_row *row);
 /* Return whether two rows have the same value and tombstone flag. */
-_Bool row_store_equal(const struct row_store_row *a,
-                      const struct row_store_row *b);
+bool row_store_equal(const struct row_store_row *a,
+                     const struct row_store_row *b);
 int row_store_append(struct row_store_list *list,
                      const struct row_store_row *row, struct err *e) MUST_USE;
 /* Free the rows, and leave the list empty. */
@@ -103,7 +103,7 @@ int row_store_range(struct row_store *s, const void *key, size_t key_len,
 int row_store_leased(const struct row_store *s, int64_t lease,
                      struct row_store_list *out, struct err *e) MUST_USE;
 /* Return whether an existing key has that lease. */
-_Bool row_store_has_lease(const struct row_store *s, int64_t lease);
+bool row_store_has_lease(const struct row_store *s, int64_t lease);
 void row_store_close(struct row_store *s);
 
 #endif

@@ -106,7 +106,7 @@ static const struct mem_bucket_item *find_text(const struct mem_bucket *b,
 	return mem_bucket_find(b, key, strlen(key));
 }
 
-static _Bool has_root_role(const struct mem_bucket_item *user)
+static bool has_root_role(const struct mem_bucket_item *user)
 {
 	const unsigned char *at = user->value, *end = at + user->value_len;
 	struct protobuf_field f;
@@ -115,13 +115,13 @@ static _Bool has_root_role(const struct mem_bucket_item *user)
 		if (f.number == USER_ROLE &&
 		    page_key_cmp(f.data, f.len, ROOT_ROLE,
 		                 strlen(ROOT_ROLE)) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Return whether etcd certainly permits a request with this header. */
-static _Bool is_permitted(const struct state_machine *m,
-                          const struct protobuf_field *header)
+static bool is_permitted(const struct state_machine *m,
+                         const struct protobuf_field *header)
 {
 	const struct protobuf_field name = field_of(header, HEADER_USER);
 	const struct mem_bucket_item *on = find_text(m->auth, "authEnabled");
@@ -129,7 +129,7 @@ static _Bool is_permitted(const struct state_machine *m,
 	const struct mem_bucket_item *user;
 
 	if (on == NULL || on->value_len != 1 || on->value[0] == 0)
-		return 1;
+		return true;
 	user = mem_bucket_find(m->users, name.data, name.len);
 	return user != NULL && has_root_role(user) && at != NULL &&
 	       at->value_len == 8 &&
@@ -139,7 +139,7 @@ static _Bool is_permitted(const struct state_machine *m,
 
 /* ---- requests ---- */
 
-static _Bool has_no_effect(uint32_t number)
+static bool has_no_effect(uint32_t number)
 {
 	switch (number) {
 	case 0: case REQUEST_V2: case REQUEST_RANGE:
@@ -148,9 +148,9 @@ static _Bool has_no_effect(uint32_t number)
 	case REQUEST_DOWNGRADE_SET: case REQUEST_DOWNGRADE_TEST:
 	case AUTH_LOG_IN: case AUTH_STATUS:
 	case USER_GET: case USER_LIST: case ROLE_LIST: case ROLE_GET:
-		return 1;
+		return true;
 	default:
-		return 0;
+		return false;
 	}
 }
 

@@ -24,16 +24,16 @@ struct state_machine {
 	/* The gaps in that state, which the caller also sets. */
 	const struct revision_set *lost;        /* rows that may be missing */
 	uint64_t stale_before;          /* older rows may be superseded */
-	_Bool leases_unsure;            /* an absent lease may exist; a lease
+	bool leases_unsure;             /* an absent lease may exist; a lease
 	                                 * with an empty value may not */
 	/* The first revision that may be wrong because of these gaps, or 0. */
 	uint64_t guessed_from;
 	/* While this is false, each guess since then took a revision, and the
 	 * alternative was to write nothing.  A wrong guess then leaves too many
 	 * revisions.  The caller clears both fields once it has checked. */
-	_Bool ambiguous;
+	bool ambiguous;
 	/* Private. */
-	_Bool alarms_overlapped;
+	bool alarms_overlapped;
 	struct protobuf_field *steps;
 	size_t step_count, step_capacity;
 	struct row_store_list found;

@@ -14,46 +14,46 @@ struct txn {
 	struct state_machine *m;
 	const char *undecided;
 	uint32_t rows;                  /* written so far */
-	_Bool may_delete_lost;          /* it may delete a key that is lost */
-	_Bool guessed;                  /* its result depends on a guess */
+	bool may_delete_lost;           /* it may delete a key that is lost */
+	bool guessed;                   /* its result depends on a guess */
 	/* A lost key that a comparison shows to exist, and its revision. */
 	struct protobuf_field assumed;
 	int64_t assumed_revision;
 };
 
-static _Bool has_unknown_field(const struct protobuf_field *message,
-                               uint32_t last_known)
+static bool has_unknown_field(const struct protobuf_field *message,
+                              uint32_t last_known)
 {
 	const unsigned char *at = message->data, *end = at + message->len;
 	struct protobuf_field f;
 
 	while (at < end)
 		if (!protobuf_next(&f, &at, end) || f.number > last_known)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* ---- gaps in the state ---- */
 
-static _Bool has_losses(const struct txn *t)
+static bool has_losses(const struct txn *t)
 {
 	return t->m->lost != NULL && t->m->lost->count > 0;
 }
 
 /* Return whether a key whose newest known row is `row` may have a lost one. */
-static _Bool is_unsure(const struct txn *t, const struct row_store_row *row)
+static bool is_unsure(const struct txn *t, const struct row_store_row *row)
 {
 	return has_losses(t) && (row == NULL || row->main < t->m->stale_before);
 }
 
 static void note_guess(struct txn *t)
 {
-	t->guessed = 1;
+	t->guessed = true;
 }
 
 /* After a wrong guess, any later row may be wrong, if only in its revision. */
 static void note_read(struct txn *t, const struct protobuf_field *key,
-                      _Bool is_range)
+                      bool is_range)
 {
 	const struct row_store_row *row;
 
@@ -66,7 +66,7 @@ static void note_read(struct txn *t, const struct protobuf_field *key,
 
 struct writes {
 	size_t count;
-	_Bool nested;
+	bool nested;
 };
 
 static int count_write(void *arg, const struct protobuf_field *op,
@@ -97,11 +97,11 @@ static int record_guess(const struct txn *t,
 	if (m->guessed_from == 0)
 		m->guessed_from = m->revision + 1;
 	if (t->rows == 0 || all.nested || selected < all.count)
-		m->ambiguous = 1;
+		m->ambiguous = true;
 	return 0;
 }
 
-static _Bool is_assumed(const struct txn *t, const struct protobuf_field *key)
+static bool is_assumed(const struct txn *t, const struct protobuf_field *key)
 {
 	return t->assumed_revision != 0 &&
 	       page_key_cmp(t->assumed.data, t->assumed.len, key->data,
@@ -110,7 +110,7 @@ static _Bool is_assumed(const struct txn *t, const struct protobuf_field *key)
 
 /* A client that expects a key at a lost revision has probably read it there.
  * No later row of the key is known, so the comparison is guessed to be true. */
-static _Bool assume(struct txn *t, const struct protobuf_field *compare)
+static bool assume(struct txn *t, const struct protobuf_field *compare)
 {
 	const struct protobuf_field key = field_of(compare, COMPARE_KEY);
 	const struct row_store_row *row =
@@ -121,26 +121,26 @@ static _Bool assume(struct txn *t, const struct protobuf_field *compare)
 
 	if (field_of(compare, COMPARE_END).len > 0) {
 		note_guess(t);
-		return 0;
+		return false;
 	}
 	if (!is_unsure(t, row)) {
 		if (row != NULL && row->approximate && target <= TARGET_CREATE)
 			note_guess(t);
-		return 0;
+		return false;
 	}
 	if (target != TARGET_MOD || expected == 0 || expected > INT64_MAX ||
 	    field_of(compare, COMPARE_RESULT).varint != EQUAL ||
 	    (row != NULL && row->main >= expected)) {
 		note_guess(t);
-		return 0;
+		return false;
 	}
 	if (!revision_set_overlaps(t->m->lost, revision_set_at(expected),
 	                           revision_set_at(expected + 1)))
-		return 0;
+		return false;
 	note_guess(t);
 	t->assumed = key;
 	t->assumed_revision = (int64_t)expected;
-	return 1;
+	return true;
 }
 
 /* ---- selecting the steps ---- */
@@ -156,7 +156,7 @@ static int find_keys(struct txn *t, const struct protobuf_field *key,
 
 /* Clear *holds unless the comparison is true for every key in its range. */
 static int evaluate(struct txn *t, const struct protobuf_field *compare,
-                    _Bool *holds, struct err *e)
+                    bool *holds, struct err *e)
 {
 	const struct protobuf_field key = field_of(compare, COMPARE_KEY);
 	const struct protobuf_field end = field_of(compare, COMPARE_END);
@@ -208,7 +208,7 @@ static int select_txn(struct txn *t, const struct protobuf_field *txn,
 {
 	const unsigned char *at = txn->data, *end = at + txn->len;
 	struct protobuf_field f, op;
-	_Bool holds = 1;
+	bool holds = true;
 
 	if (depth > TXN_DEPTH_MAX || has_unknown_field(txn, TXN_FAILURE)) {
 		t->undecided = STATE_MACHINE_TXN_UNKNOWN;
@@ -230,51 +230,51 @@ static int select_txn(struct txn *t, const struct protobuf_field *txn,
 
 /* ---- checking the steps ---- */
 
-static _Bool has_lease(struct txn *t, uint64_t id)
+static bool has_lease(struct txn *t, uint64_t id)
 {
 	const struct mem_bucket_item *lease =
 		state_machine_find_lease(t->m->leases, id);
 
 	if (t->m->leases_unsure && (lease == NULL || lease->value_len == 0)) {
 		if (row_store_has_lease(t->m->store, (int64_t)id))
-			return 1;
+			return true;
 		note_guess(t);
 	}
 	return lease != NULL;
 }
 
-static _Bool needs_key(const struct protobuf_field *put)
+static bool needs_key(const struct protobuf_field *put)
 {
 	return field_of(put, PUT_KEEP_VALUE).varint != 0 ||
 	       field_of(put, PUT_KEEP_LEASE).varint != 0;
 }
 
-static _Bool is_valid_put(struct txn *t, const struct protobuf_field *put)
+static bool is_valid_put(struct txn *t, const struct protobuf_field *put)
 {
 	const struct protobuf_field key = field_of(put, PUT_KEY);
 	const uint64_t lease = field_of(put, PUT_LEASE).varint;
 	const struct row_store_row *row;
 
 	if (key.len == 0 || (lease != 0 && !has_lease(t, lease)))
-		return 0;
+		return false;
 	if (!needs_key(put))
-		return 1;
+		return true;
 	row = row_store_find(t->m->store, key.data, key.len);
-	note_read(t, &key, 0);
+	note_read(t, &key, false);
 	/* The value or the lease that the put keeps may be stale. */
 	if (is_unsure(t, row))
-		t->guessed = t->m->ambiguous = 1;
+		t->guessed = t->m->ambiguous = true;
 	return row != NULL && !row->tombstone;
 }
 
-static _Bool precedes(struct protobuf_field a, struct protobuf_field b)
+static bool precedes(struct protobuf_field a, struct protobuf_field b)
 {
 	return page_key_cmp(a.data, a.len, b.data, b.len) < 0;
 }
 
 /* etcd refuses a transaction that deletes and puts one key, but overlooks an
  * unbounded range.  It panics if the put then needs the deleted key. */
-static _Bool needs_deleted_key(const struct state_machine *m)
+static bool needs_deleted_key(const struct state_machine *m)
 {
 	struct protobuf_field from = { .len = 0 };      /* no key is empty */
 
@@ -283,33 +283,33 @@ static _Bool needs_deleted_key(const struct state_machine *m)
 
 		if (step->number == OP_PUT && needs_key(step) && from.len > 0 &&
 		    !precedes(field_of(step, PUT_KEY), from))
-			return 1;
+			return true;
 		if (step->number != OP_DELETE ||
 		    !range_is_unbounded(field_of(step, DELETE_END)))
 			continue;
 		if (from.len == 0 || precedes(field_of(step, DELETE_KEY), from))
 			from = field_of(step, DELETE_KEY);
 	}
-	return 0;
+	return false;
 }
 
 /* Return whether etcd executes the steps. */
-static _Bool check_steps(struct txn *t)
+static bool check_steps(struct txn *t)
 {
 	const struct state_machine *m = t->m;
-	_Bool writes = 0, bad_range = 0;
+	bool writes = false, bad_range = false;
 
 	for (size_t i = 0; i < m->step_count; i++) {
 		const struct protobuf_field *step = &m->steps[i];
 		const uint64_t at = field_of(step, RANGE_REVISION).varint;
 
 		if (step->number == OP_PUT && !is_valid_put(t, step))
-			return 0;
+			return false;
 		if (step->number != OP_RANGE)
-			writes = 1;
+			writes = true;
 		else if (at != 0 &&
 		         (at < m->compact_revision || at > m->revision))
-			bad_range = 1;
+			bad_range = true;
 	}
 	/* etcd rejects this, but applies it when it replays its own WAL. */
 	if (writes && bad_range)
@@ -335,7 +335,7 @@ static int count_put(void *arg, const struct protobuf_field *op,
 /* NOSPACE rejects a request with a put in either branch.  Only some releases
  * look into nested transactions. */
 static int check_space(struct txn *t, const struct protobuf_field *request,
-                       _Bool *out_fits, struct err *e)
+                       bool *out_fits, struct err *e)
 {
 	unsigned least_depth = UINT32_MAX;
 
@@ -351,7 +351,7 @@ static int check_space(struct txn *t, const struct protobuf_field *request,
 /* ---- writing rows ---- */
 
 /* Add a row, which is a tombstone if `r` has only a key. */
-static int add_row(struct txn *t, const struct record *r, _Bool approximate,
+static int add_row(struct txn *t, const struct record *r, bool approximate,
                    struct err *e)
 {
 	struct buf *b = &t->m->encoded;
@@ -381,7 +381,7 @@ static int execute_put(struct txn *t, const struct protobuf_field *put,
 		.key = key.data, .key_len = key.len, .value = key.data,
 		.create_revision = (int64_t)t->m->revision + 1,
 	};
-	_Bool approximate = is_unsure(t, row);
+	bool approximate = is_unsure(t, row);
 
 	if (row != NULL && !row->tombstone) {
 		r = row_store_record(row);
@@ -401,7 +401,7 @@ static int add_tombstone(struct txn *t, const unsigned char *key, size_t len,
 {
 	const struct record r = { .key = key, .key_len = len };
 
-	return add_row(t, &r, 0, e);
+	return add_row(t, &r, false, e);
 }
 
 static int delete_found(struct txn *t, struct err *e)
@@ -431,7 +431,7 @@ static int execute_delete(struct txn *t, const struct protobuf_field *request,
 		return delete_found(t, e);
 	if (!is_unsure(t, row_store_find(t->m->store, key.data, key.len)))
 		return 0;
-	t->may_delete_lost = 1;
+	t->may_delete_lost = true;
 	return is_assumed(t, &key) ? add_tombstone(t, key.data, key.len, e) : 0;
 }
 
@@ -478,11 +478,11 @@ static int run(struct txn *t, const struct protobuf_field *request,
 
 int state_machine_txn_apply(struct state_machine *m,
                             const struct protobuf_field *request,
-                            _Bool no_space, const char **out_undecided,
+                            bool no_space, const char **out_undecided,
                             struct err *e)
 {
 	struct txn t = { .m = m };
-	_Bool fits = 1;
+	bool fits = true;
 
 	m->step_count = 0;
 	if ((no_space && check_space(&t, request, &fits, e) < 0) ||

@@ -11,7 +11,7 @@
  * the NOSPACE alarm is active. */
 int state_machine_txn_apply(struct state_machine *m,
                             const struct protobuf_field *request,
-                            _Bool no_space, const char **out_undecided,
+                            bool no_space, const char **out_undecided,
                             struct err *e) MUST_USE;
 
 #endif

@@ -26,7 +26,7 @@ int stored_members_read(int fd, struct buf *out, struct err *e)
 	struct tree_bucket members;
 	struct tree_cursor cursor;
 	struct page_item item;
-	_Bool found = 0;
+	bool found = false;
 	int rc = tree_open(&t, fd, e);
 
 	if (rc == 0)

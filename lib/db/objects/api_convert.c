@@ -19,7 +19,7 @@ static const char *const nothing[] = { NULL };
 static void put_text(struct jsonout *o, const char *key, struct buf *text)
 {
 	if (text->failed || text->data == NULL)
-		o->b->failed = 1;
+		o->b->failed = true;
 	else
 		jsonout_raw(o, key, text->data);
 	file_wipe(text);
@@ -31,7 +31,7 @@ static void put(struct jsonout *o, const char *key, const struct json *value)
 
 	if (value == NULL)
 		return;
-	json_print(value, &text, 0);
+	json_print(value, &text, false);
 	put_text(o, key, &text);
 }
 
@@ -77,7 +77,7 @@ static void put_columns(struct jsonout *o, const struct json *columns)
 
 #define PRESERVE "x-kubernetes-preserve-unknown-fields"
 
-static _Bool is_object(const struct json *j)
+static bool is_object(const struct json *j)
 {
 	const struct json *object;
 	struct err other_type = ERR_INIT;
@@ -86,10 +86,10 @@ static _Bool is_object(const struct json *j)
 }
 
 static void put_preserving(struct jsonout *o, const char *key,
-                           const struct json *schema, _Bool root);
+                           const struct json *schema, bool root);
 
 static void put_properties(struct jsonout *o, const struct json *properties,
-                           _Bool root)
+                           bool root)
 {
 	const struct json *schema;
 	const char *name;
@@ -101,7 +101,7 @@ static void put_properties(struct jsonout *o, const struct json *properties,
 		if (root && strcmp(name, "metadata") == 0)
 			put(o, name, schema);
 		else
-			put_preserving(o, name, schema, 0);
+			put_preserving(o, name, schema, false);
 	}
 	jsonout_end(o);
 }
@@ -110,18 +110,18 @@ static void put_properties(struct jsonout *o, const struct json *properties,
  * object whose own schema does not preserve them. Each level has its own
  * writer, because a schema can be deeper than JSONOUT_DEPTH. */
 static void put_preserving(struct jsonout *o, const char *key,
-                           const struct json *schema, _Bool root)
+                           const struct json *schema, bool root)
 {
 	static const char *const nested[] = {
 		"items", "additionalProperties", NULL,
 	};
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout level = JSONOUT_INIT(&text, 0);
-	const _Bool untyped =
+	const bool untyped =
 		json_member(schema, "type") == NULL &&
 		json_member(schema, "x-kubernetes-int-or-string") == NULL;
-	const _Bool preserve = untyped ||
-	                       json_is_text(schema, "type", "object");
+	const bool preserve = untyped ||
+	                      json_is_text(schema, "type", "object");
 	const struct json *value;
 	const char *name;
 	void *it = NULL;
@@ -135,20 +135,20 @@ static void put_preserving(struct jsonout *o, const char *key,
 		if (strcmp(name, "properties") == 0)
 			put_properties(&level, value, root);
 		else if (str_is_one_of(name, nested))
-			put_preserving(&level, name, value, 0);
+			put_preserving(&level, name, value, false);
 		else if (!preserve || strcmp(name, PRESERVE) != 0)
 			put(&level, name, value);
 	}
 	if (root && untyped)
 		jsonout_str(&level, "type", "object");
 	if (preserve)
-		jsonout_bool(&level, PRESERVE, 1);
+		jsonout_bool(&level, PRESERVE, true);
 	jsonout_end(&level);
 	put_text(o, key, &text);
 }
 
 static void put_schema(struct jsonout *o, const struct json *validation,
-                       _Bool keep_unknown)
+                       bool keep_unknown)
 {
 	static const char *const changed[] = { "openAPIV3Schema", NULL };
 
@@ -159,7 +159,7 @@ static void put_schema(struct jsonout *o, const struct json *validation,
 	jsonout_object(o, "schema");
 	put_members(o, validation, changed);
 	put_preserving(o, "openAPIV3Schema",
-	               json_member(validation, "openAPIV3Schema"), 1);
+	               json_member(validation, "openAPIV3Schema"), true);
 	jsonout_end(o);
 }
 
@@ -171,14 +171,14 @@ static void put_version(struct jsonout *o, const struct json *spec,
 		"selectableFields", NULL,
 	};
 	struct err ignored = ERR_INIT;
-	_Bool keep = 1;                 /* the default of v1beta1 */
+	bool keep = true;               /* the default of v1beta1 */
 
 	(void)!json_opt_bool(spec, "preserveUnknownFields", &keep, &ignored);
 	jsonout_object(o, NULL);
 	if (version == NULL) {
 		put(o, "name", json_member(spec, "version"));
-		jsonout_bool(o, "served", 1);
-		jsonout_bool(o, "storage", 1);
+		jsonout_bool(o, "served", true);
+		jsonout_bool(o, "storage", true);
 	}
 	put_members(o, version, moved);
 	put_schema(o, either(json_member(version, "schema"),
@@ -524,7 +524,7 @@ static const struct served *find(const struct json *j, unsigned minor)
 
 	/* Set once a row names this kind; rows with a NULL kind then do not
 	 * apply. */
-	_Bool named = 0;
+	bool named = false;
 
 	for (size_t i = 0; version != NULL && kind != NULL &&
 	     i < sizeof(all) / sizeof(all[0]); i++) {
@@ -539,7 +539,7 @@ static const struct served *find(const struct json *j, unsigned minor)
 	return NULL;
 }
 
-_Bool api_convert_is_old(const struct json *j, unsigned minor)
+bool api_convert_is_old(const struct json *j, unsigned minor)
 {
 	return find(j, minor) == NULL && find(j, 0) != NULL;
 }

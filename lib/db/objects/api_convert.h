@@ -16,6 +16,6 @@ int api_convert_object(const struct json *j, unsigned minor, struct json **out,
                        struct err *e) MUST_USE;
 /* Return whether the object's API version has been removed from current
  * Kubernetes, but Kubernetes 1.MINOR is too old to serve its replacement. */
-_Bool api_convert_is_old(const struct json *j, unsigned minor);
+bool api_convert_is_old(const struct json *j, unsigned minor);
 
 #endif

@@ -11,21 +11,21 @@ static void space(struct json_peek *s)
 }
 
 /* Skip the string whose opening quote is at `s->at`. */
-static _Bool string(struct json_peek *s)
+static bool string(struct json_peek *s)
 {
 	for (s->at++; s->at < s->end; s->at++)
 		if (*s->at == '\\' && s->at + 1 < s->end) {
 			s->at++;
 		} else if (*s->at == '"') {
 			s->at++;
-			return 1;
+			return true;
 		}
 	s->at = s->end;
-	return 0;
+	return false;
 }
 
 /* Skip a value of any type. */
-static _Bool value(struct json_peek *s)
+static bool value(struct json_peek *s)
 {
 	size_t depth = 0;
 
@@ -33,10 +33,10 @@ static _Bool value(struct json_peek *s)
 		char c = *s->at;
 
 		if (depth == 0 && (c == ',' || c == '}' || c == ']'))
-			return 1;
+			return true;
 		if (c == '"') {
 			if (!string(s))
-				return 0;
+				return false;
 			continue;
 		}
 		depth += c == '{' || c == '[';
@@ -46,39 +46,39 @@ static _Bool value(struct json_peek *s)
 	return depth == 0;
 }
 
-_Bool json_peek_next(struct json_peek_walk *w)
+bool json_peek_next(struct json_peek_walk *w)
 {
 	struct json_peek *s = &w->value;
 
 	if (w->name != NULL && !value(s))
-		return 0;
+		return false;
 	space(s);
 	if (s->at == s->end || *s->at != (w->name == NULL ? '{' : ','))
-		return 0;
+		return false;
 	s->at++;
 	space(s);
 	if (s->at == s->end || *s->at != '"')
-		return 0;
+		return false;
 	w->name = s->at + 1;
 	if (!string(s))
-		return 0;
+		return false;
 	w->name_len = (size_t)(s->at - w->name) - 1;
 	space(s);
 	if (s->at == s->end || *s->at++ != ':')
-		return 0;
+		return false;
 	space(s);
-	return 1;
+	return true;
 }
 
-_Bool json_peek_next_item(struct json_peek_walk *w)
+bool json_peek_next_item(struct json_peek_walk *w)
 {
 	struct json_peek *s = &w->value;
 
 	if (w->name != NULL && !value(s))
-		return 0;
+		return false;
 	space(s);
 	if (s->at == s->end || *s->at != (w->name == NULL ? '[' : ','))
-		return 0;
+		return false;
 	w->name = s->at++;
 	space(s);
 	return s->at < s->end && *s->at != ']';
@@ -100,23 +100,23 @@ struct json_peek json_peek_value(struct json_peek from)
 	return (struct json_peek){ from.at, rest.at };
 }
 
-_Bool json_peek_is(const struct json_peek_walk *w, const char *name)
+bool json_peek_is(const struct json_peek_walk *w, const char *name)
 {
 	return w->name_len == strlen(name) &&
 	       memcmp(w->name, name, w->name_len) == 0;
 }
 
-_Bool json_peek_member(struct json_peek object, const char *name,
-                       struct json_peek *out)
+bool json_peek_member(struct json_peek object, const char *name,
+                      struct json_peek *out)
 {
 	struct json_peek_walk w = { .value = object };
 
 	while (json_peek_next(&w))
 		if (json_peek_is(&w, name)) {
 			*out = w.value;
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }
 
 void json_peek_text(struct json_peek value, char *out, size_t size)

@@ -6,6 +6,7 @@
 #ifndef OBJECTS_JSON_PEEK_H
 #define OBJECTS_JSON_PEEK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct json_peek { const char *at, *end; };
@@ -24,11 +25,11 @@ struct json_peek_walk {
 	const char *name;               /* as written, not unescaped */
 	size_t name_len;
 };
-_Bool json_peek_next(struct json_peek_walk *w);
-_Bool json_peek_is(const struct json_peek_walk *w, const char *name);
+bool json_peek_next(struct json_peek_walk *w);
+bool json_peek_is(const struct json_peek_walk *w, const char *name);
 
 /* Iterate over the items of a list, which have no names. */
-_Bool json_peek_next_item(struct json_peek_walk *w);
+bool json_peek_next_item(struct json_peek_walk *w);
 /* After the last member or item, return the position that follows the object or
  * list, or NULL if it is truncated. */
 const char *json_peek_end(const struct json_peek_walk *w);
@@ -37,8 +38,8 @@ struct json_peek json_peek_value(struct json_peek from);
 
 /* Find the member `name` in the object at the start of `object`, and set `*out`
  * to start at its value. Returns false if there is no such member or object. */
-_Bool json_peek_member(struct json_peek object, const char *name,
-                       struct json_peek *out);
+bool json_peek_member(struct json_peek object, const char *name,
+                      struct json_peek *out);
 /* Copy the contents of a string that has no escapes, truncated to fit. Other
  * values yield "". */
 void json_peek_text(struct json_peek value, char *out, size_t size);

@@ -10,7 +10,7 @@
 
 enum { WORD_MAX = 253 + 1 + 63 };       /* a prefix, a slash and a name */
 
-static _Bool take(const char **at, const char *token)
+static bool take(const char **at, const char *token)
 {
 	const char *rest;
 
@@ -22,7 +22,7 @@ static _Bool take(const char **at, const char *token)
 }
 
 /* The word may be empty.  Returns false if it is too long. */
-static _Bool take_word(const char **at, char out[WORD_MAX + 1])
+static bool take_word(const char **at, char out[WORD_MAX + 1])
 {
 	size_t len;
 
@@ -34,43 +34,43 @@ static _Bool take_word(const char **at, char out[WORD_MAX + 1])
 }
 
 /* Read one value or a list, and find out whether it has `value`. */
-static _Bool take_values(const char **at, _Bool is_list, const char *value,
-                         _Bool *out_has)
+static bool take_values(const char **at, bool is_list, const char *value,
+                        bool *out_has)
 {
 	char word[WORD_MAX + 1];
 
-	*out_has = 0;
+	*out_has = false;
 	if (is_list && !take(at, "("))
-		return 0;
+		return false;
 	do {
 		if (!take_word(at, word))
-			return 0;
+			return false;
 		*out_has |= value != NULL && strcmp(word, value) == 0;
 	} while (is_list && take(at, ","));
 	return !is_list || take(at, ")");
 }
 
-static _Bool take_requirement(const char **at, const struct json *labels,
-                              _Bool *out_holds)
+static bool take_requirement(const char **at, const struct json *labels,
+                             bool *out_holds)
 {
-	const _Bool is_absent = take(at, "!");
+	const bool is_absent = take(at, "!");
 	char key[WORD_MAX + 1];
 	const char *value;
-	_Bool negated, is_list, valid;
+	bool negated, is_list, valid;
 
 	if (!take_word(at, key) || key[0] == '\0')
-		return 0;
+		return false;
 	value = json_text(json_member(labels, key));
 	*out_holds = (value == NULL) == is_absent;
 	if (is_absent)
-		return 1;
+		return true;
 	is_list = take(at, "in");
 	negated = !is_list && take(at, "notin");
 	is_list |= negated;
 	if (!is_list) {
 		negated = take(at, "!=");
 		if (!negated && !take(at, "==") && !take(at, "="))
-			return 1;
+			return true;
 	}
 	valid = take_values(at, is_list, value, out_holds);
 	*out_holds ^= negated;
@@ -79,11 +79,11 @@ static _Bool take_requirement(const char **at, const struct json *labels,
 
 /* Return where `text` stops being valid, or NULL. */
 static const char *evaluate(const char *text, const struct json *labels,
-                            _Bool *out_matches)
+                            bool *out_matches)
 {
-	*out_matches = 1;
+	*out_matches = true;
 	do {
-		_Bool holds = 0;
+		bool holds = false;
 
 		if (!take_requirement(&text, labels, &holds))
 			return text;
@@ -94,7 +94,7 @@ static const char *evaluate(const char *text, const struct json *labels,
 
 int label_selector_check(const char *text, struct err *e)
 {
-	_Bool unused;
+	bool unused;
 	const char *stop = evaluate(text, NULL, &unused);
 
 	if (stop == NULL)
@@ -105,9 +105,9 @@ int label_selector_check(const char *text, struct err *e)
 	                "(a,b)'");
 }
 
-_Bool label_selector_matches(const char *text, const struct json *labels)
+bool label_selector_matches(const char *text, const struct json *labels)
 {
-	_Bool matches;
+	bool matches;
 
 	return evaluate(text, labels, &matches) == NULL && matches;
 }

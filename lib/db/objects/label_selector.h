@@ -10,6 +10,6 @@
 int label_selector_check(const char *text, struct err *e) MUST_USE;
 /* Return whether the object `labels`, which may be NULL, meets every
  * requirement.  An invalid selector matches nothing. */
-_Bool label_selector_matches(const char *text, const struct json *labels);
+bool label_selector_matches(const char *text, const struct json *labels);
 
 #endif

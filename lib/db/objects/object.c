@@ -167,7 +167,7 @@ void object_meta(const struct object *o, struct object_meta *out)
 			read_meta(out, &f);
 }
 
-_Bool object_is_server_field(const char *owner, const char *key)
+bool object_is_server_field(const char *owner, const char *key)
 {
 	static const char *const all[][2] = {
 		{ "", "status" }, { "metadata", "uid" },
@@ -184,8 +184,8 @@ _Bool object_is_server_field(const char *owner, const char *key)
 		if (all[i][0][0] == owner[0] &&
 		    strcmp(all[i][0], owner) == 0 &&
 		    strcmp(all[i][1], key) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* ---- detecting the encoding ---- */

@@ -34,7 +34,7 @@ struct object_meta {
 	int64_t created;                /* Unix time; 0 if unknown */
 	char uid[OBJECT_UID];
 	char controller[OBJECT_UID];    /* the UID of its controlling owner */
-	_Bool ending;                   /* it is being deleted */
+	bool ending;                    /* it is being deleted */
 };
 /* Read the metadata of an object. Fields that are unknown are left empty. */
 void object_meta(const struct object *o, struct object_meta *out);
@@ -42,14 +42,14 @@ void object_meta(const struct object *o, struct object_meta *out);
 /* Return whether a field is set by the API server or refers to the object's
  * previous incarnation, and so must be omitted to recreate it. Suitable as the
  * `skip` callback of yamlout_json(). */
-_Bool object_is_server_field(const char *owner, const char *key);
+bool object_is_server_field(const char *owner, const char *key);
 
 struct object_print {
 	const struct proto_schema *types;
-	_Bool secrets;                  /* show the contents of Secrets */
+	bool secrets;                   /* show the contents of Secrets */
 	/* Let object_json_parse() return metadata.managedFields as an empty
 	 * list. It is often most of an object. */
-	_Bool omits_managed_fields;
+	bool omits_managed_fields;
 	/* If not NULL, receives a line such as "spec.containers[0]: field 3"
 	 * for each non-empty field that is omitted because the schema lacks
 	 * it. */

@@ -21,7 +21,7 @@ enum { DEPTH_MAX = 40 };
 struct printer {
 	struct object_print *p;
 	struct jsonout *o;
-	_Bool hide;                     /* redact the contents of a Secret */
+	bool hide;                      /* redact the contents of a Secret */
 	unsigned depth;
 	char path[400];                 /* path of the current message */
 	size_t path_len;
@@ -62,7 +62,7 @@ static void leave(struct printer *j, size_t old_len)
 
 /* Return whether a field holds any non-zero value. Go also writes empty fields,
  * and messages that consist only of those. */
-static _Bool has_content(const struct protobuf_field *f, unsigned depth)
+static bool has_content(const struct protobuf_field *f, unsigned depth)
 {
 	const unsigned char *at = f->data, *read = at;
 	struct protobuf_field in;
@@ -70,10 +70,10 @@ static _Bool has_content(const struct protobuf_field *f, unsigned depth)
 	if (f->type != PROTOBUF_BYTES)
 		return f->varint != 0;
 	if (depth == DEPTH_MAX)
-		return 1;
+		return true;
 	for (; protobuf_next(&in, &at, f->data + f->len); read = at)
 		if (has_content(&in, depth + 1))
-			return 1;
+			return true;
 	/* Bytes that did not parse as a field are a non-empty string. Test
 	 * `read`, because a failed protobuf_next() may have advanced `at`. */
 	return read != f->data + f->len;
@@ -113,7 +113,7 @@ static struct bytes text_of(struct bytes in, uint32_t number)
 }
 
 static void put_time(struct printer *j, const char *key, struct bytes in,
-                     _Bool micro)
+                     bool micro)
 {
 	time_t seconds = (time_t)number_of(in, 1);
 	char text[64] = "", fraction[32] = "";
@@ -182,16 +182,16 @@ static void put_raw(struct printer *j, const char *key, struct bytes in)
 		jsonout_str(j->o, key, NULL);
 	} else if (json_parse_stored(&parsed, (const char *)raw.data, raw.len,
 	                             BUF_MAX_RPC, &why) == 0) {
-		json_print(parsed, &text, 0);
+		json_print(parsed, &text, false);
 		if (!text.failed)
 			jsonout_raw(j->o, key, text.data);
 	} else {
-		base64_encode(&text, raw.data, raw.len, 0);
+		base64_encode(&text, raw.data, raw.len, false);
 		jsonout_str(j->o, key, text.data);
 	}
 	/* Fail the whole object rather than print it with a wrong field. */
 	if (text.failed || why.kind == ERR_SYS)
-		j->o->b->failed = 1;
+		j->o->b->failed = true;
 	json_free(parsed);
 	buf_close(&text);
 }
@@ -209,13 +209,13 @@ static void put_text(struct printer *j, const char *key, struct bytes v)
 	jsonout_text(j->o, key, v.data, v.len);
 }
 
-static _Bool put_special(struct printer *j, const char *key, const char *name,
-                         struct bytes in)
+static bool put_special(struct printer *j, const char *key, const char *name,
+                        struct bytes in)
 {
 	if (strcmp(name, "meta/v1.Time") == 0)
-		put_time(j, key, in, 0);
+		put_time(j, key, in, false);
 	else if (strcmp(name, "meta/v1.MicroTime") == 0)
-		put_time(j, key, in, 1);
+		put_time(j, key, in, true);
 	else if (strcmp(name, "meta/v1.Duration") == 0)
 		put_duration(j, key, in);
 	else if (strcmp(name, "resource.Quantity") == 0)
@@ -229,8 +229,8 @@ static _Bool put_special(struct printer *j, const char *key, const char *name,
 	         strcmp(name, "meta/v1.FieldsV1") == 0)
 		put_raw(j, key, in);
 	else
-		return 0;
-	return 1;
+		return false;
+	return true;
 }
 
 /* ---- one value ---- */
@@ -241,7 +241,7 @@ static int corrupt(const struct printer *j, const char *what)
 	               what);
 }
 
-static _Bool is_list(const struct proto_schema_message *m)
+static bool is_list(const struct proto_schema_message *m)
 {
 	return m->count == 1 && strcmp(m->fields[0].name, "[]") == 0;
 }
@@ -303,10 +303,10 @@ static int put_value(struct printer *j, const char *key,
 	case PROTO_SCHEMA_BYTES:
 		if (v->type != PROTOBUF_BYTES)
 			return corrupt(j, f->name);
-		base64_encode(&text, in.data, in.len, 0);
+		base64_encode(&text, in.data, in.len, false);
 		jsonout_str(j->o, key, text.data == NULL ? "" : text.data);
 		if (text.failed)
-			j->o->b->failed = 1;
+			j->o->b->failed = true;
 		buf_close(&text);
 		return 0;
 	case PROTO_SCHEMA_BOOL:
@@ -324,11 +324,11 @@ static int put_value(struct printer *j, const char *key,
 	}
 }
 
-static _Bool is_empty(const struct proto_schema_field *f,
-                      const struct protobuf_field *v)
+static bool is_empty(const struct proto_schema_field *f,
+                     const struct protobuf_field *v)
 {
 	if (f->kind == PROTO_SCHEMA_MESSAGE || f->pointer)
-		return 0;
+		return false;
 	return f->kind == PROTO_SCHEMA_STRING || f->kind == PROTO_SCHEMA_BYTES
 	       ? v->len == 0 : v->varint == 0;
 }
@@ -484,7 +484,7 @@ static void put_redacted(struct jsonout *o, const char *owner, const char *key,
 			put_redacted(o, key != NULL ? key : "", name, member);
 		jsonout_end(o);
 	} else {
-		json_print(value, &text, 0);
+		json_print(value, &text, false);
 		jsonout_raw(o, key, text.failed ? "null" : text.data);
 		o->b->failed |= text.failed;
 		buf_close(&text);
@@ -493,7 +493,7 @@ static void put_redacted(struct jsonout *o, const char *owner, const char *key,
 
 /* ---- objects ---- */
 
-static _Bool is_hidden(const struct object *o, const struct object_print *p)
+static bool is_hidden(const struct object *o, const struct object_print *p)
 {
 	return !p->secrets && strcmp(o->kind, "Secret") == 0 &&
 	       strcmp(o->api_version, "v1") == 0;

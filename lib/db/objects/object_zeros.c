@@ -28,8 +28,8 @@ static const struct proto_schema_message *type_of(const struct object *o)
 
 /* A string may contain zeros, but no field has the number 0.  If `type` is
  * NULL, the contents of the fields are not checked. */
-static _Bool parses(const struct proto_schema_message *type,
-                    const unsigned char *at, size_t len, unsigned depth)
+static bool parses(const struct proto_schema_message *type,
+                   const unsigned char *at, size_t len, unsigned depth)
 {
 	const unsigned char *end = at + len;
 
@@ -38,18 +38,18 @@ static _Bool parses(const struct proto_schema_message *type,
 		struct protobuf_field f;
 
 		if (!protobuf_next(&f, &at, end))
-			return 0;
+			return false;
 		if (type != NULL && f.type == PROTOBUF_BYTES)
 			field = proto_schema_field(type, f.number);
 		if (field != NULL && (field->map || field->message != NULL) &&
 		    !parses(field->map ? NULL : field->message, f.data, f.len,
 		            depth + 1))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-_Bool object_zeros_are_damage(const void *value, size_t len)
+bool object_zeros_are_damage(const void *value, size_t len)
 {
 	static const unsigned char never_in_ciphertext[64];
 	struct object o;
@@ -66,7 +66,7 @@ _Bool object_zeros_are_damage(const void *value, size_t len)
 	return BEGINS(value, len, "k8s\0\n");
 }
 
-_Bool object_zeros_are_usual(const void *value, size_t len)
+bool object_zeros_are_usual(const void *value, size_t len)
 {
 	struct object o;
 

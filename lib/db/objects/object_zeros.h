@@ -2,12 +2,13 @@
 #ifndef OBJECTS_OBJECT_ZEROS_H
 #define OBJECTS_OBJECT_ZEROS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Return whether the value begins like one that an API server wrote, but no
  * longer has that format.  Any other value may have any content. */
-_Bool object_zeros_are_damage(const void *value, size_t len);
+bool object_zeros_are_damage(const void *value, size_t len);
 /* Return whether the value is an allocation bitmap, which is mostly zeros. */
-_Bool object_zeros_are_usual(const void *value, size_t len);
+bool object_zeros_are_usual(const void *value, size_t len);
 
 #endif

@@ -26,11 +26,11 @@ struct proto_schema_field {
 	enum proto_schema_kind kind;
 	/* For PROTO_SCHEMA_MESSAGE; NULL if the type is not in the table. */
 	const struct proto_schema_message *message;
-	_Bool list, map;                /* a map's keys are strings */
+	bool list, map;                 /* a map's keys are strings */
 	/* Like Go's omitempty tag, and a Go pointer, which is omitted only if
 	 * the field is absent. */
-	_Bool omit_empty, pointer;
-	_Bool inlined;                  /* its fields are merged into the
+	bool omit_empty, pointer;
+	bool inlined;                   /* its fields are merged into the
 	                                 * parent */
 };
 

@@ -32,18 +32,18 @@ static const char cluster_scoped[] =
 	"validatingadmissionpolicybindings devicetaintrules "
 	"storageversionmigrations ";
 
-static _Bool is_listed(const char *list, const char *word, size_t len)
+static bool is_listed(const char *list, const char *word, size_t len)
 {
 	for (const char *at = list; at[1] != '\0'; at = strchr(at + 1, ' '))
 		if (at[1] == word[0] && strcspn(at + 1, " ") == len &&
 		    memcmp(at + 1, word, len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Can an object's key continue with the path component `word`, if `rest` more
  * components follow it? */
-static _Bool is_directory(const char *word, size_t len, size_t rest)
+static bool is_directory(const char *word, size_t len, size_t rest)
 {
 	if (memchr(word, '.', len) != NULL)     /* an API group */
 		return rest == 2 || rest == 3;
@@ -55,7 +55,7 @@ static _Bool is_directory(const char *word, size_t len, size_t rest)
 }
 
 /* `*is_known` is set if an API group or a built-in resource ends the prefix. */
-static size_t find_prefix(const void *key, size_t len, _Bool *is_known)
+static size_t find_prefix(const void *key, size_t len, bool *is_known)
 {
 	const char *start = key, *end = start + len;
 	const char *first = len < 3 || start[0] != '/' ? NULL
@@ -63,7 +63,7 @@ static size_t find_prefix(const void *key, size_t len, _Bool *is_known)
 	const char *next;
 	size_t rest = 0;
 
-	*is_known = 0;
+	*is_known = false;
 	if (first == NULL)
 		return 0;
 	for (const char *at = first + 1; at < end; at++)
@@ -79,14 +79,14 @@ static size_t find_prefix(const void *key, size_t len, _Bool *is_known)
 
 size_t resource_key_prefix_len(const void *key, size_t len)
 {
-	_Bool is_known;
+	bool is_known;
 
 	return find_prefix(key, len, &is_known);
 }
 
-_Bool resource_key_has_known_layout(const void *key, size_t len)
+bool resource_key_has_known_layout(const void *key, size_t len)
 {
-	_Bool is_known;
+	bool is_known;
 
 	return find_prefix(key, len, &is_known) > 0 && is_known;
 }
@@ -103,13 +103,13 @@ static const char *const renamed[][2] = {
 
 /* Copy the next path component. Returns false at the end, or if it is empty or
  * too long. */
-static _Bool part(const char **at, const char *end, char *out, size_t size)
+static bool part(const char **at, const char *end, char *out, size_t size)
 {
 	const char *slash;
 	size_t n;
 
 	if (*at >= end)
-		return 0;
+		return false;
 	slash = memchr(*at, '/', (size_t)(end - *at));
 	n = (size_t)((slash == NULL ? end : slash) - *at);
 	str_copy_upto(out, size, *at, n);
@@ -128,7 +128,7 @@ static void rename_resource(struct resource_key *n)
 
 /* Other programs store keys in the same etcd that can look like object keys.
  * `key` has a prefix, and therefore at least two bytes. */
-static _Bool is_foreign(const char *key, size_t len)
+static bool is_foreign(const char *key, size_t len)
 {
 	static const char *const all[] = {
 		"/calico/", "/coreos.com/", "/cilium/", "/skydns/",
@@ -137,8 +137,8 @@ static _Bool is_foreign(const char *key, size_t len)
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (key[1] == all[i][1] && len > strlen(all[i]) &&
 		    memcmp(key, all[i], strlen(all[i])) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 void resource_key_clear(struct resource_key *n)
@@ -146,18 +146,18 @@ void resource_key_clear(struct resource_key *n)
 	n->resource[0] = n->space[0] = n->name[0] = '\0';
 }
 
-_Bool resource_key_has_default_prefix(const void *key, size_t len)
+bool resource_key_has_default_prefix(const void *key, size_t len)
 {
 	static const char *const all[] = { "/registry/", "/kubernetes.io/" };
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (len > strlen(all[i]) &&
 		    memcmp(key, all[i], strlen(all[i])) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool split_key(struct resource_key *out, const void *key, size_t len)
+static bool split_key(struct resource_key *out, const void *key, size_t len)
 {
 	const size_t prefix_len = resource_key_prefix_len(key, len);
 	const char *at = key, *end = at + len;
@@ -165,16 +165,16 @@ static _Bool split_key(struct resource_key *out, const void *key, size_t len)
 
 	if (prefix_len == 0 || memchr(key, '\0', len) != NULL ||
 	    is_foreign(key, len))
-		return 0;
+		return false;
 	at += prefix_len + 1;
 	if (!part(&at, end, first, sizeof(first)))
-		return 0;
+		return false;
 	str_copy_upto(out->resource, sizeof(out->resource), first,
 	              strlen(first));
 	/* Keys of non-core API groups start with the group. */
 	if (strchr(first, '.') != NULL || strcmp(first, "services") == 0) {
 		if (!part(&at, end, second, sizeof(second)))
-			return 0;
+			return false;
 		if (strchr(first, '.') != NULL)
 			(void)snprintf(out->resource, sizeof(out->resource),
 			               "%s.%s", second, first);
@@ -184,21 +184,21 @@ static _Bool split_key(struct resource_key *out, const void *key, size_t len)
 	}
 	rename_resource(out);
 	if (at >= end)
-		return 0;
+		return false;
 	if (memchr(at, '/', (size_t)(end - at)) != NULL &&
 	    !part(&at, end, out->space, sizeof(out->space)))
-		return 0;
+		return false;
 	str_copy_upto(out->name, sizeof(out->name), at, (size_t)(end - at));
 	return out->name[0] != '\0';
 }
 
-_Bool resource_key_parse(struct resource_key *out, const void *key, size_t len)
+bool resource_key_parse(struct resource_key *out, const void *key, size_t len)
 {
 	resource_key_clear(out);
 	if (split_key(out, key, len))
-		return 1;
+		return true;
 	resource_key_clear(out);
-	return 0;
+	return false;
 }
 
 /* ---- resource names ---- */
@@ -224,13 +224,13 @@ static const char *const short_names[][2] = {
 
 /* Match a singular or plural: "policy" and "policies", "class" and "classes",
  * "pod" and "pods". */
-static _Bool matches_plural(const char *word, size_t n, const char *plural,
-                            size_t m)
+static bool matches_plural(const char *word, size_t n, const char *plural,
+                           size_t m)
 {
 	if (n == m)
 		return strncasecmp(word, plural, n) == 0;
 	if (strncasecmp(word, plural, n > 0 ? n - 1 : 0) != 0)
-		return 0;
+		return false;
 	if (m == n + 2 && (word[n - 1] == 'y' || word[n - 1] == 'Y'))
 		return strncmp(plural + n - 1, "ies", 3) == 0;
 	return strncasecmp(word, plural, n) == 0 &&
@@ -238,7 +238,7 @@ static _Bool matches_plural(const char *word, size_t n, const char *plural,
 	        (m == n + 2 && strncmp(plural + n, "es", 2) == 0));
 }
 
-_Bool resource_key_matches(const char *word, const char *resource)
+bool resource_key_matches(const char *word, const char *resource)
 {
 	size_t n = strcspn(word, "."), m = strcspn(resource, ".");
 
@@ -248,15 +248,15 @@ _Bool resource_key_matches(const char *word, const char *resource)
 		    strncasecmp(word, short_names[i][0], n) == 0 &&
 		    strlen(short_names[i][1]) == m &&
 		    strncmp(short_names[i][1], resource, m) == 0)
-			return 1;
+			return true;
 	if (!matches_plural(word, n, resource, m))
-		return 0;
+		return false;
 	/* If both `word` and the key name a group, they must match. */
 	return word[n] == '\0' || resource[m] == '\0' ||
 	       strcasecmp(word + n, resource + m) == 0;
 }
 
-static _Bool matches_any(const char *word, const char *list)
+static bool matches_any(const char *word, const char *list)
 {
 	struct resource_key n;
 	size_t len;
@@ -266,12 +266,12 @@ static _Bool matches_any(const char *word, const char *list)
 		str_copy_upto(n.resource, sizeof(n.resource), at, len);
 		rename_resource(&n);
 		if (resource_key_matches(word, n.resource))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool resource_key_is_builtin(const char *word)
+bool resource_key_is_builtin(const char *word)
 {
 	return matches_any(word, namespaced) ||
 	       matches_any(word, cluster_scoped) ||

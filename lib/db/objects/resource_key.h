@@ -3,6 +3,7 @@
 #ifndef OBJECTS_RESOURCE_KEY_H
 #define OBJECTS_RESOURCE_KEY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct resource_key {
@@ -13,21 +14,21 @@ struct resource_key {
 
 /* Split a key such as "/registry/deployments/shop/web".  Returns false, with
  * all names empty, if the key does not have the form of an object key. */
-_Bool resource_key_parse(struct resource_key *out, const void *key, size_t len);
+bool resource_key_parse(struct resource_key *out, const void *key, size_t len);
 /* Return the length of the key's --etcd-prefix without a final slash, or 0 if
  * it has none.  The prefix ends before the first API group or built-in resource
  * that fits the rest of the key, or else after its first part. */
 size_t resource_key_prefix_len(const void *key, size_t len);
 /* Return whether an API group or a built-in resource fits the key. */
-_Bool resource_key_has_known_layout(const void *key, size_t len);
+bool resource_key_has_known_layout(const void *key, size_t len);
 void resource_key_clear(struct resource_key *n);
 /* Return whether the key is under the default --etcd-prefix of Kubernetes or
  * OpenShift. */
-_Bool resource_key_has_default_prefix(const void *key, size_t len);
+bool resource_key_has_default_prefix(const void *key, size_t len);
 /* Return whether `word`, such as "deploy", "deployment", "deployments.apps" or
  * "Deployment", refers to `resource`. */
-_Bool resource_key_matches(const char *word, const char *resource);
+bool resource_key_matches(const char *word, const char *resource);
 /* Return whether `word` refers to a resource of Kubernetes itself. */
-_Bool resource_key_is_builtin(const char *word);
+bool resource_key_is_builtin(const char *word);
 
 #endif

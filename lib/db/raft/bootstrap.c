@@ -23,7 +23,7 @@ uint64_t bootstrap_index(const struct initial_cluster *m)
 static void append_record(struct wal_out *w, unsigned type, struct buf *b)
 {
 	if (b->failed)
-		w->b->failed = 1;
+		w->b->failed = true;
 	else
 		wal_put(w, type, b->data, b->len);
 	buf_clear(b);
@@ -48,7 +48,7 @@ static void append_entries(struct wal_out *w, const struct initial_cluster *m,
 		protobuf_put_u64(b, 3, i + 1);
 		protobuf_put_bytes(b, 4, change.data, change.len);
 		if (json.failed || change.failed)
-			b->failed = 1;
+			b->failed = true;
 		append_record(w, WAL_ENTRY, b);
 	}
 	buf_close(&json);
@@ -85,7 +85,7 @@ static void append_all(struct wal_out *w, const struct initial_cluster *m,
 	protobuf_put_u64(b, 2, BOOTSTRAP_TERM);
 	protobuf_put_bytes(b, 3, conf.data, conf.len);
 	if (conf.failed)
-		b->failed = 1;
+		b->failed = true;
 	append_record(w, WAL_SNAPSHOT, b);
 	buf_close(&conf);
 }
@@ -144,7 +144,7 @@ static void store_member(const struct initial_cluster_one *m, size_t index,
 	quoted(b, &attributes);
 	buf_puts(b, ",\"Children\":null}}}");
 	if (attributes.failed)
-		b->failed = 1;
+		b->failed = true;
 	buf_close(&attributes);
 }
 
@@ -181,7 +181,7 @@ int bootstrap_snap(const struct initial_cluster *m, struct buf *b,
 	s.data = (const unsigned char *)json.data;
 	s.data_len = json.len;
 	if (json.failed)
-		b->failed = 1;
+		b->failed = true;
 	else
 		snapfile_write(&s, b);
 	buf_close(&json);
@@ -198,7 +198,7 @@ static int verify_wal(const struct initial_cluster *m,
 	struct buf want = BUF_INIT(BOOTSTRAP_MAX);
 	struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
-	_Bool found = 1;
+	bool found = true;
 	int rc = bootstrap_wal(m, self, &want, e);
 	char head[4096];
 

@@ -46,13 +46,13 @@ static struct initial_cluster_one *named(const struct initial_cluster *m,
 	return NULL;
 }
 
-static _Bool url_taken(const struct initial_cluster *m, const char *url)
+static bool url_taken(const struct initial_cluster *m, const char *url)
 {
 	for (size_t i = 0; i < m->n; i++)
 		for (size_t k = 0; k < m->list[i].n_urls; k++)
 			if (strcmp(m->list[i].urls[k], url) == 0)
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
 static int add_url(struct initial_cluster_one *one, const char *text,

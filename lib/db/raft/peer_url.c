@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Check that `s` is exactly host:port. An IPv6 host must be in brackets. */
-static _Bool is_host_port(const char *s)
+static bool is_host_port(const char *s)
 {
 	const char *port = strrchr(s, ':');
 	size_t host = port == NULL ? 0 : (size_t)(port - s);
@@ -15,10 +15,10 @@ static _Bool is_host_port(const char *s)
 	long n;
 
 	if (host == 0 || !isdigit((unsigned char)port[1]))
-		return 0;
+		return false;
 	n = strtol(port + 1, &end, 10);
 	if (*end != '\0' || end - port > 6 || n < 1 || n > 65535)
-		return 0;
+		return false;
 	if (s[0] == '[')
 		return host > 2 && memchr(s, ']', host) == s + host - 1;
 	return memchr(s, ':', host) == NULL && strpbrk(s, "[]") == NULL;

@@ -21,19 +21,19 @@ struct files {
 	size_t count, capacity;
 };
 
-static _Bool parse(const char *name, const char *suffix, struct raft_file *out)
+static bool parse(const char *name, const char *suffix, struct raft_file *out)
 {
 	const char *second;
 
 	if (strspn(name, HEX) != DIGITS || name[DIGITS] != '-')
-		return 0;
+		return false;
 	second = name + DIGITS + 1;
 	if (strspn(second, HEX) != DIGITS ||
 	    strcmp(second + DIGITS, suffix) != 0)
-		return 0;
+		return false;
 	out->sequence = strtoull(name, NULL, 16);
 	out->index = strtoull(second, NULL, 16);
-	return 1;
+	return true;
 }
 
 static int by_age(const void *a, const void *b)
@@ -91,7 +91,7 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 	return 0;
 }
 
-_Bool raft_files_has_wal(const char *dir)
+bool raft_files_has_wal(const char *dir)
 {
 	struct err ignored = ERR_INIT;
 	struct raft_file *list = NULL;

@@ -23,7 +23,7 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
                     size_t *out_count, struct err *e) MUST_USE;
 /* Return whether `dir` is a directory with WAL segments.  An error gives false;
  * it is reported when the path is read. */
-_Bool raft_files_has_wal(const char *dir);
+bool raft_files_has_wal(const char *dir);
 /* Format the path of a listed file. */
 int raft_files_path(const char *dir, const struct raft_file *file,
                     const char *suffix, char out[PATH_MAX], struct err *e)

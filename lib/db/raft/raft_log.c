@@ -18,7 +18,7 @@
 
 /* ---- lookups ---- */
 
-static _Bool has_lower_index(const void *entry, const void *index)
+static bool has_lower_index(const void *entry, const void *index)
 {
 	return ((const struct raft_log_entry *)entry)->index <
 	       *(const uint64_t *)index;
@@ -41,8 +41,8 @@ const struct raft_log_entry *raft_log_find(const struct raft_log *log,
 	return &log->entries[at];
 }
 
-_Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
-                        uint64_t last)
+bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
+                       uint64_t last)
 {
 	return raft_log_position(log, last + 1) -
 	       raft_log_position(log, first) == last + 1 - first;
@@ -73,10 +73,10 @@ static void drop_uncommitted(struct raft_log *log)
 static void note_fault(struct raft_log *log)
 {
 	log->faults++;
-	log->damaged_end = 1;
+	log->damaged_end = true;
 	/* The record that marks a restore may be among the lost ones. */
 	if (log->last_term <= RAFT_LOG_INITIAL_TERM)
-		log->may_be_restored = 1;
+		log->may_be_restored = true;
 }
 
 static int add_entry(struct raft_log *log, const struct wal_record *r,
@@ -109,7 +109,7 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 		drop_uncommitted(log);
 	if (entry.index <= log->last_index) {
 		log->count = raft_log_position(log, entry.index);
-		log->has_discarded = 1;
+		log->has_discarded = true;
 	}
 	list = array_grow(log->entries, log->count, &log->capacity,
 	                  sizeof(*list));
@@ -119,7 +119,7 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 	log->entries[log->count++] = entry;
 	log->last_index = entry.index;
 	log->last_term = entry.term;
-	log->damaged_end = 0;
+	log->damaged_end = false;
 	return 0;
 }
 
@@ -140,7 +140,7 @@ static void note_snapshot(struct raft_log *log, uint64_t index, uint64_t term)
 	const struct raft_log_entry *entry = raft_log_find(log, index);
 
 	if (index > 0 && term <= RAFT_LOG_INITIAL_TERM) {
-		log->may_be_restored = 1;
+		log->may_be_restored = true;
 		log->restored_index = index;
 	}
 	if ((index <= log->commit_index && index <= log->last_index) ||
@@ -253,7 +253,7 @@ int raft_log_read(struct raft_log *log, const char *wal_dir, const char *suffix,
 
 /* ---- comparing and combining logs ---- */
 
-_Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b)
+bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b)
 {
 	if (a->last_term != b->last_term)
 		return a->last_term > b->last_term;
@@ -261,13 +261,13 @@ _Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b)
 }
 
 /* The terms of committed entries never fall. */
-static _Bool has_later_term(const struct raft_log *a, const struct raft_log *b)
+static bool has_later_term(const struct raft_log *a, const struct raft_log *b)
 {
 	const size_t end = raft_log_position(a, a->commit_index + 1);
 	size_t next;
 
 	if (end == 0)
-		return 0;
+		return false;
 	next = raft_log_position(b, a->entries[end - 1].index);
 	return next < b->count && b->entries[next].index <= b->commit_index &&
 	       b->entries[next].term < a->entries[end - 1].term;
@@ -275,9 +275,9 @@ static _Bool has_later_term(const struct raft_log *a, const struct raft_log *b)
 
 /* --force-new-cluster discards the entries that are not recorded as committed,
  * and puts changes of the members in their place, without a new term. */
-static _Bool is_forced(const struct raft_log *log,
-                       const struct raft_log_entry *entry,
-                       const struct raft_log *other)
+static bool is_forced(const struct raft_log *log,
+                      const struct raft_log_entry *entry,
+                      const struct raft_log *other)
 {
 	return entry->changes_members && entry->index <= log->commit_index &&
 	       entry->index > other->commit_index;
@@ -338,7 +338,7 @@ int raft_log_fill(struct raft_log *log, const struct raft_log *other,
 	size_t own = log->count, at = capacity;
 	size_t theirs = usable_count(log, other);
 	uint64_t next_term = log->last_term;
-	_Bool matched = 0;
+	bool matched = false;
 
 	if (list == NULL)
 		return err_nomem(e);

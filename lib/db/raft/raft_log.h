@@ -18,7 +18,7 @@ struct raft_log_entry {
 	uint64_t index, term;
 	const unsigned char *request;   /* in the mapping */
 	uint32_t len;                   /* 0 if the entry has no request */
-	_Bool changes_members;          /* it is a configuration change */
+	bool changes_members;           /* it is a configuration change */
 	uint16_t change_len;            /* of that change's start, which
 	                                 * `request` points to */
 };
@@ -40,11 +40,11 @@ struct raft_log {
 	                                 * which may be after the last entry */
 	int64_t modified_ms;            /* of the last segment's file */
 	unsigned faults;                /* damaged areas and missing segments */
-	_Bool damaged_end;              /* no entry follows the last fault */
-	_Bool has_discarded;            /* an entry has replaced another */
+	bool damaged_end;               /* no entry follows the last fault */
+	bool has_discarded;             /* an entry has replaced another */
 	/* The cluster may have started with data that is not in the log, as it
 	 * does after a restore. */
-	_Bool may_be_restored;
+	bool may_be_restored;
 	uint64_t restored_index;        /* of the Raft snapshot that a restore
 	                                 * wrote; 0: the log does not have it */
 };
@@ -63,12 +63,12 @@ size_t raft_log_position(const struct raft_log *log, uint64_t index);
 const struct raft_log_entry *raft_log_find(const struct raft_log *log,
                                            uint64_t index);
 /* Return whether the log has all entries from `first` to `last`. */
-_Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
-                        uint64_t last);
+bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
+                       uint64_t last);
 /* Return the position from which the entries before `end` have no gap. */
 size_t raft_log_run_start(const struct raft_log *log, size_t end);
 /* Return whether `a` would win an election against `b`. */
-_Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
+bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
 enum raft_log_relation {
 	RAFT_LOG_APART,                 /* the logs alone do not show it */
 	RAFT_LOG_OVERLAPPING,           /* they share their requests */

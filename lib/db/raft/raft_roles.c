@@ -47,16 +47,16 @@ static uint64_t number_in(const struct raft_log_entry *entry, uint32_t field)
 	return protobuf_find(entry->request, entry->change_len, field).varint;
 }
 
-static _Bool is_snapshot_voter(const struct raft_roles *r, uint64_t id)
+static bool is_snapshot_voter(const struct raft_roles *r, uint64_t id)
 {
 	for (size_t i = 0; i < r->snapshot.n_voters; i++)
 		if (r->snapshot.voters[i] == id)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool is_change(const struct raft_log_entry *entry, uint64_t type,
-                       uint64_t id)
+static bool is_change(const struct raft_log_entry *entry, uint64_t type,
+                      uint64_t id)
 {
 	return entry->change_len > 0 && number_in(entry, CHANGE_MEMBER) == id &&
 	       number_in(entry, CHANGE_TYPE) == type;
@@ -92,14 +92,14 @@ uint64_t raft_roles_removal(const struct raft_log *log, uint64_t id)
 	return UINT64_MAX;
 }
 
-_Bool raft_roles_is_removed(const struct raft_roles *r,
-                            const struct raft_log *log, uint64_t id,
-                            uint64_t index)
+bool raft_roles_is_removed(const struct raft_roles *r,
+                           const struct raft_log *log, uint64_t id,
+                           uint64_t index)
 {
 	const uint64_t removal = raft_roles_removal(log, id);
 
 	if (removal != UINT64_MAX && removal <= index)
-		return 1;
+		return true;
 	return r->snapshot.index > 0 && r->snapshot.index <= index &&
 	       raft_roles_find(r, log, id, index) == RAFT_ROLE_LEARNER;
 }

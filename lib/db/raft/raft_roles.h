@@ -31,9 +31,9 @@ enum raft_role raft_roles_find(const struct raft_roles *r,
 uint64_t raft_roles_removal(const struct raft_log *log, uint64_t id);
 /* Return whether the member `id`, which the database lists as a voter, is known
  * to be removed after the entry `index`. */
-_Bool raft_roles_is_removed(const struct raft_roles *r,
-                            const struct raft_log *log, uint64_t id,
-                            uint64_t index);
+bool raft_roles_is_removed(const struct raft_roles *r,
+                           const struct raft_log *log, uint64_t id,
+                           uint64_t index);
 void raft_roles_close(struct raft_roles *r);
 
 #endif

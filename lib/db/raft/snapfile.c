@@ -33,7 +33,7 @@ void snapfile_write(const struct snapfile *s, struct buf *b)
 	protobuf_put_bytes(&snap, 1, s->data, s->data_len);
 	protobuf_put_bytes(&snap, 2, meta.data, meta.len);
 	if (conf.failed || meta.failed || snap.failed) {
-		b->failed = 1;
+		b->failed = true;
 	} else {
 		protobuf_put_u64(b, 1, crc32c_update(0, snap.data, snap.len));
 		protobuf_put_bytes(b, 2, snap.data, snap.len);
@@ -43,16 +43,16 @@ void snapfile_write(const struct snapfile *s, struct buf *b)
 	buf_close(&snap);
 }
 
-static _Bool add_voter(struct snapfile *s, uint64_t id)
+static bool add_voter(struct snapfile *s, uint64_t id)
 {
 	if (s->n_voters == SNAPFILE_VOTERS)
-		return 0;
+		return false;
 	s->voters[s->n_voters++] = id;
-	return 1;
+	return true;
 }
 
-static _Bool read_conf(struct snapfile *s, const unsigned char *at,
-                       const unsigned char *end)
+static bool read_conf(struct snapfile *s, const unsigned char *at,
+                      const unsigned char *end)
 {
 	struct protobuf_field f;
 
@@ -60,46 +60,46 @@ static _Bool read_conf(struct snapfile *s, const unsigned char *at,
 		if (!protobuf_next(&f, &at, end) ||
 		    (f.number == 1 && (f.type != PROTOBUF_VARINT ||
 		                       !add_voter(s, f.varint))))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-static _Bool read_meta(struct snapfile *s, const unsigned char *at,
-                       const unsigned char *end)
+static bool read_meta(struct snapfile *s, const unsigned char *at,
+                      const unsigned char *end)
 {
 	struct protobuf_field f;
 
 	while (at < end) {
 		if (!protobuf_next(&f, &at, end))
-			return 0;
+			return false;
 		if (f.number == 1 && (f.type != PROTOBUF_BYTES ||
 		    !read_conf(s, f.data, f.data + f.len)))
-			return 0;
+			return false;
 		if (f.number == 2)
 			s->index = f.varint;
 		if (f.number == 3)
 			s->term = f.varint;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool read_snapshot(struct snapfile *s, const unsigned char *at,
-                           const unsigned char *end)
+static bool read_snapshot(struct snapfile *s, const unsigned char *at,
+                          const unsigned char *end)
 {
 	struct protobuf_field f;
 
 	while (at < end) {
 		if (!protobuf_next(&f, &at, end) ||
 		    (f.number <= 2 && f.type != PROTOBUF_BYTES))
-			return 0;
+			return false;
 		if (f.number == 1) {
 			s->data = f.data;
 			s->data_len = f.len;
 		}
 		if (f.number == 2 && !read_meta(s, f.data, f.data + f.len))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 int snapfile_read(struct snapfile *s, const void *data, size_t len,

@@ -41,7 +41,7 @@ static void append_frame(struct wal_out *w, unsigned type, const void *data,
 	buf_append(w->b, w->scratch.data, w->scratch.len);
 	buf_append(w->b, zeros, pad);
 	if (w->scratch.failed)
-		w->b->failed = 1;
+		w->b->failed = true;
 }
 
 void wal_begin(struct wal_out *w, struct buf *b, uint32_t crc)
@@ -143,7 +143,7 @@ static int check_crc(struct wal_in *w, const struct wal_record *r,
 			           "previous segment",
 			           e);
 		w->crc = r->crc;
-		w->seeded = 1;
+		w->seeded = true;
 		return 0;
 	}
 	if (!w->seeded)
@@ -155,16 +155,16 @@ static int check_crc(struct wal_in *w, const struct wal_record *r,
 }
 
 /* Decode the length field of a frame. Returns false if it is invalid. */
-static _Bool frame_size(uint64_t field, size_t *out_len, size_t *out_pad)
+static bool frame_size(uint64_t field, size_t *out_len, size_t *out_pad)
 {
 	uint64_t len = field & LENGTH_MASK;
 	size_t pad = field >> 63 != 0 ? field >> 56 & 7 : 0;
 
 	if (len == 0 || len > WAL_RECORD_MAX || (len + pad) % 8 != 0)
-		return 0;
+		return false;
 	*out_len = (size_t)len;
 	*out_pad = pad;
-	return 1;
+	return true;
 }
 
 /* Read the record at w->at without checking its checksum.  *out_size is the
@@ -192,13 +192,13 @@ static int read_record(struct wal_in *w, struct wal_record *out,
 	return 0;
 }
 
-int wal_in_next(struct wal_in *w, struct wal_record *out, _Bool *found,
+int wal_in_next(struct wal_in *w, struct wal_record *out, bool *found,
                 struct err *e)
 {
 	struct wal_record r = { .type = 0 };
 	size_t size;
 
-	*found = 0;
+	*found = false;
 	if (read_record(w, &r, &size, e) < 0)
 		return -1;
 	if (size == 0)
@@ -207,7 +207,7 @@ int wal_in_next(struct wal_in *w, struct wal_record *out, _Bool *found,
 		return -1;
 	w->at += size;
 	*out = r;
-	*found = 1;
+	*found = true;
 	return 0;
 }
 
@@ -215,19 +215,19 @@ int wal_in_next(struct wal_in *w, struct wal_record *out, _Bool *found,
 
 /* Check for a record at `offset` whose checksum the next record continues. If
  * there is one, the reader is left at that next record. */
-static int try_resume(struct wal_in *w, uint64_t offset, _Bool *found,
+static int try_resume(struct wal_in *w, uint64_t offset, bool *found,
                       struct err *e)
 {
 	struct wal_record first = { .type = 0 }, second;
 	size_t size;
 	int rc;
 
-	*found = 0;
+	*found = false;
 	w->at = offset;
 	rc = read_record(w, &first, &size, e);
 	w->at += size;
 	w->crc = first.crc;
-	w->seeded = 1;
+	w->seeded = true;
 	if (rc == 0 && size > 0)
 		rc = wal_in_next(w, &second, found, e);
 	w->at = offset + size;
@@ -243,7 +243,7 @@ struct search {
 	uint64_t first_start;           /* no record begins before it */
 	uint64_t data_end;              /* end of the last non-zero word */
 	uint64_t file_end;
-	_Bool found;
+	bool found;
 };
 
 static int search_chunk(struct wal_in *w, struct search *s,
@@ -276,7 +276,7 @@ static int search_chunk(struct wal_in *w, struct search *s,
 /* Return whether the unreadable record extends past the last sector that has
  * data. A power failure during a write loses whole sectors, so that indicates a
  * torn write rather than damage. */
-static _Bool is_torn(const struct search *s)
+static bool is_torn(const struct search *s)
 {
 	uint64_t written = (s->data_end + DISK_SECTOR - 1) / DISK_SECTOR *
 	                   DISK_SECTOR;
@@ -334,7 +334,7 @@ static int visit_intact(struct wal_in *w, wal_record_fn visit, void *arg,
 
 	while (rest == WAL_REST_RECORDS) {
 		struct wal_record r;
-		_Bool found;
+		bool found;
 
 		if (interrupt_check(e) < 0 ||
 		    (wal_in_next(w, &r, &found, e) < 0 &&

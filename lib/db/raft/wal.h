@@ -58,8 +58,8 @@ struct wal_in {
 	int fd;                         /* borrowed */
 	uint64_t at;
 	uint32_t crc;
-	_Bool seeded;                   /* a crc record was seen */
-	_Bool is_cut;                   /* a short file ends inside a record */
+	bool seeded;                    /* a crc record was seen */
+	bool is_cut;                    /* a short file ends inside a record */
 	unsigned false_starts;          /* failed attempts of wal_in_resume() */
 	unsigned char *frame;
 	size_t cap;
@@ -73,7 +73,7 @@ void wal_in_open(struct wal_in *w, int fd, uint32_t crc);
 /* Read the next record and verify its checksum. *found is false at a zero
  * length field or the end of the file. Fails with ERR_CORRUPT, naming the
  * offset. */
-int wal_in_next(struct wal_in *w, struct wal_record *out, _Bool *found,
+int wal_in_next(struct wal_in *w, struct wal_record *out, bool *found,
                 struct err *e) MUST_USE;
 
 /* What follows the position at which wal_in_next() failed or found the end. */

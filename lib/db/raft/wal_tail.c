@@ -26,9 +26,9 @@ static int take_entry(struct wal_tail *t, const struct wal_record *r,
 	};
 
 	if (entry.index > larger(t->last_index, t->after) + 1)
-		t->has_gap = 1;
+		t->has_gap = true;
 	t->last_index = entry.index;
-	t->damaged_end = 0;
+	t->damaged_end = false;
 	if (entry.index <= t->after)
 		return 0;
 	if (protobuf_find(r->data, r->len, WAL_ENTRY_TYPE).varint ==
@@ -47,7 +47,7 @@ static int take_record(void *arg, const struct wal_record *r, struct err *e)
 	struct wal_tail *t = arg;
 
 	if (r == NULL) {
-		t->damaged_end = 1;
+		t->damaged_end = true;
 		return 0;
 	}
 	if (r->type == WAL_ENTRY)
@@ -95,13 +95,13 @@ int wal_tail_read(struct wal_tail *t, const char *wal_dir, struct err *e)
 		if (list[i].index <= t->after + 1)
 			first = i;
 	if (count > 0 && list[first].index > t->after + 1)
-		t->has_gap = 1;
+		t->has_gap = true;
 	if (count > 0 && list[first].index > 0)
 		t->last_index = list[first].index - 1;
 	for (size_t i = first; rc == 0 && i < count; i++)
 		rc = read_named(t, wal_dir, &list[i], e);
 	free(list);
 	if (t->commit_index > larger(t->last_index, t->after))
-		t->has_gap = 1;
+		t->has_gap = true;
 	return rc;
 }

@@ -34,8 +34,8 @@ struct wal_tail {
 	uint64_t commit_index;          /* as recorded; the real one may be
 	                                 * higher */
 	uint64_t snapshot_index;        /* of the newest Raft snapshot */
-	_Bool has_gap;                  /* entries after `after` are missing */
-	_Bool damaged_end;              /* no entry follows the last damage */
+	bool has_gap;                   /* entries after `after` are missing */
+	bool damaged_end;               /* no entry follows the last damage */
 };
 
 /* Read the segments in `wal_dir` that can hold entries after t->after.

@@ -69,29 +69,29 @@ static const struct yaml_node *first_of(const struct yaml_node *map,
 	return list == NULL ? NULL : list->first;
 }
 
-static _Bool covers_secrets(const struct yaml_node *entry)
+static bool covers_secrets(const struct yaml_node *entry)
 {
 	for (const struct yaml_node *n = first_of(entry, "resources");
 	     n != NULL; n = n->next)
 		if (n->kind == YAML_SCALAR &&
 		    str_list_has("secrets *. *.*", " ", n->text))
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool has_identity(const struct yaml_node *entry)
+static bool has_identity(const struct yaml_node *entry)
 {
 	for (const struct yaml_node *n = first_of(entry, "providers");
 	     n != NULL; n = n->next)
 		if (yaml_get(n, "identity") != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 int encryption_config_load(struct encryption_config *x,
                            const struct yaml_node *root, struct err *e)
 {
-	_Bool covered = 0, identity = 0;
+	bool covered = false, identity = false;
 
 	x->count = 0;
 	for (const struct yaml_node *r = first_of(root, "resources"); r != NULL;
@@ -146,7 +146,7 @@ void encryption_config_clear(struct encryption_config *x)
 /* ---- decryption ---- */
 
 /* aescbc has no authentication: one wrong key in 256 gives valid padding. */
-static _Bool is_object(const unsigned char *plain, size_t len)
+static bool is_object(const unsigned char *plain, size_t len)
 {
 	struct object o;
 
@@ -155,15 +155,15 @@ static _Bool is_object(const unsigned char *plain, size_t len)
 	       (len >= 2 && memcmp(plain, "{\"", 2) == 0);
 }
 
-static _Bool try_key(const struct encryption_config_key *k,
-                     const struct secret_decrypt *d, struct buf *out)
+static bool try_key(const struct encryption_config_key *k,
+                    const struct secret_decrypt *d, struct buf *out)
 {
 	unsigned char *dest = buf_reserve(out, d->len + SECRET_DECRYPT_MORE);
 	size_t n = 0;
-	_Bool ok;
+	bool ok;
 
 	if (dest == NULL)
-		return 0;
+		return false;
 	if (strcmp(k->provider, "secretbox") == 0)
 		ok = secret_decrypt_secretbox(d, k->key, k->len, dest, &n);
 	else if (strcmp(k->provider, "aesgcm") == 0)
@@ -172,9 +172,9 @@ static _Bool try_key(const struct encryption_config_key *k,
 		ok = secret_decrypt_aes_cbc(d, k->key, k->len, dest, &n) &&
 		     is_object(dest, n);
 	if (!ok)
-		return 0;
+		return false;
 	out->len += n;
-	return 1;
+	return true;
 }
 
 /* Only for messages.  A key name may contain colons, so it extends to the last
@@ -194,16 +194,16 @@ static size_t guess_name_len(const char *name, const char *end)
 }
 
 /* Find the first five colon-separated fields. */
-static _Bool split(const char *at, const char *end, const char *part[5])
+static bool split(const char *at, const char *end, const char *part[5])
 {
 	for (int i = 0; i < 5; i++) {
 		part[i] = at;
 		at = memchr(at, ':', (size_t)(end - at));
 		if (at == NULL)
-			return 0;
+			return false;
 		at++;
 	}
-	return 1;
+	return true;
 }
 
 void encryption_config_key_of(const void *value, size_t len,

@@ -18,7 +18,7 @@ struct encryption_config {
 	struct encryption_config_key keys[ENCRYPTION_CONFIG_KEYS];
 	size_t count;
 	/* Secrets have providers, and `identity` is not among them. */
-	_Bool rejects_plaintext;
+	bool rejects_plaintext;
 };
 
 /* Read the keys from an EncryptionConfiguration or a cluster state file. Wipe

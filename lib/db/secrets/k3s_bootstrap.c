@@ -186,17 +186,17 @@ int k3s_bootstrap_file(const struct buf *plain, const char *name,
 
 /* ---- the keys in etcd ---- */
 
-static _Bool is_bootstrap_key(const struct record *r)
+static bool is_bootstrap_key(const struct record *r)
 {
 	if (r->key_len != KEY_LEN)
-		return 0;
+		return false;
 	for (size_t i = PREFIX_LEN; i < KEY_LEN; i++)
 		if (!isxdigit(r->key[i]))
-			return 0;
+			return false;
 	return memcmp(r->key, K3S_BOOTSTRAP_PREFIX, PREFIX_LEN) == 0;
 }
 
-_Bool k3s_bootstrap_exists(const struct keyspace *v)
+bool k3s_bootstrap_exists(const struct keyspace *v)
 {
 	/* '0' follows '/', so this is the end of the prefix. */
 	const size_t end = keyspace_from(v, "/bootstrap0", PREFIX_LEN);
@@ -206,9 +206,9 @@ _Bool k3s_bootstrap_exists(const struct keyspace *v)
 	     i < end; i++) {
 		keyspace_get(v, i, &r);
 		if (is_bootstrap_key(&r))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 static int wrong_token(const struct k3s_bootstrap_token *t, struct err *e)

@@ -24,7 +24,7 @@ struct k3s_bootstrap_token {
 	const char *path;               /* for messages; borrowed */
 	char text[BUF_MAX_LINE];
 	size_t password_at;             /* offset in `text` */
-	_Bool is_agent;                 /* it names the user of agent tokens */
+	bool is_agent;                  /* it names the user of agent tokens */
 };
 
 /* Read a token from a file that only its owner can access.  ERR_USAGE if it is
@@ -37,7 +37,7 @@ int k3s_bootstrap_parse_token(struct k3s_bootstrap_token *out, const char *path,
 void k3s_bootstrap_clear_token(struct k3s_bootstrap_token *t);
 
 /* Does the sorted view contain bootstrap data? */
-_Bool k3s_bootstrap_exists(const struct keyspace *v);
+bool k3s_bootstrap_exists(const struct keyspace *v);
 /* Decrypt the bootstrap data in the sorted view.  Fails with ERR_REFUSED if
  * there is none or the token is wrong, and with ERR_CORRUPT if the token is
  * right and the data is invalid.  Wipe `plain` with file_wipe(). */

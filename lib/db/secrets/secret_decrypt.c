@@ -87,18 +87,18 @@ static void block(const unsigned char *key, const unsigned char *nonce,
 		bytes_put_le32(out + 4 * i, x[i] + y[i]);
 }
 
-static _Bool tag_matches(const unsigned char *key, const unsigned char *box,
-                         size_t len)
+static bool tag_matches(const unsigned char *key, const unsigned char *box,
+                        size_t len)
 {
 	unsigned char tag[SECRETBOX_TAG];
 	EVP_PKEY *k = EVP_PKEY_new_raw_private_key(EVP_PKEY_POLY1305, NULL, key,
 	                                           POLY_KEY);
 	EVP_MD_CTX *c = EVP_MD_CTX_new();
 	size_t n = sizeof(tag);
-	_Bool ok = k != NULL && c != NULL &&
-	           EVP_DigestSignInit(c, NULL, NULL, NULL, k) == 1 &&
-	           EVP_DigestSign(c, tag, &n, box + SECRETBOX_TAG, len) == 1 &&
-	           CRYPTO_memcmp(tag, box, sizeof(tag)) == 0;
+	bool ok = k != NULL && c != NULL &&
+	          EVP_DigestSignInit(c, NULL, NULL, NULL, k) == 1 &&
+	          EVP_DigestSign(c, tag, &n, box + SECRETBOX_TAG, len) == 1 &&
+	          CRYPTO_memcmp(tag, box, sizeof(tag)) == 0;
 
 	EVP_MD_CTX_free(c);
 	EVP_PKEY_free(k);
@@ -106,11 +106,11 @@ static _Bool tag_matches(const unsigned char *key, const unsigned char *box,
 }
 
 /* `box` is the tag followed by `len` bytes of ciphertext. */
-static _Bool open_box(const unsigned char *key, const unsigned char *nonce,
-                      const unsigned char *box, size_t len, unsigned char *out)
+static bool open_box(const unsigned char *key, const unsigned char *nonce,
+                     const unsigned char *box, size_t len, unsigned char *out)
 {
 	unsigned char subkey[SECRETBOX_KEY], stream[BLOCK];
-	_Bool ok;
+	bool ok;
 
 	derive(key, nonce, subkey);
 	block(subkey, nonce + 16, 0, stream);
@@ -128,14 +128,14 @@ static _Bool open_box(const unsigned char *key, const unsigned char *nonce,
 	return ok;
 }
 
-_Bool secret_decrypt_secretbox(const struct secret_decrypt *d,
-                               const unsigned char *key, size_t key_len,
-                               unsigned char *out, size_t *out_len)
+bool secret_decrypt_secretbox(const struct secret_decrypt *d,
+                              const unsigned char *key, size_t key_len,
+                              unsigned char *out, size_t *out_len)
 {
 	const size_t head = SECRETBOX_NONCE + SECRETBOX_TAG;
 
 	if (key_len != SECRETBOX_KEY || d->len < head)
-		return 0;
+		return false;
 	*out_len = d->len - head;
 	return open_box(key, d->data, d->data + SECRETBOX_NONCE, *out_len, out);
 }
@@ -151,43 +151,43 @@ static const EVP_CIPHER *aes(size_t key_len, const char *mode)
 	return EVP_get_cipherbyname(name);
 }
 
-static _Bool finish(EVP_CIPHER_CTX *x, const unsigned char *in, size_t len,
-                    unsigned char *out, size_t *out_len)
+static bool finish(EVP_CIPHER_CTX *x, const unsigned char *in, size_t len,
+                   unsigned char *out, size_t *out_len)
 {
 	int n = 0, last = 0;
-	_Bool ok = EVP_DecryptUpdate(x, out, &n, in, (int)len) == 1 &&
-	           EVP_DecryptFinal_ex(x, out + n, &last) == 1;
+	bool ok = EVP_DecryptUpdate(x, out, &n, in, (int)len) == 1 &&
+	          EVP_DecryptFinal_ex(x, out + n, &last) == 1;
 
 	*out_len = ok ? (size_t)(n + last) : 0;
 	return ok;
 }
 
-_Bool secret_decrypt_aes_cbc(const struct secret_decrypt *d,
-                             const unsigned char *key, size_t key_len,
-                             unsigned char *out, size_t *out_len)
+bool secret_decrypt_aes_cbc(const struct secret_decrypt *d,
+                            const unsigned char *key, size_t key_len,
+                            unsigned char *out, size_t *out_len)
 {
 	const EVP_CIPHER *cipher = aes(key_len, "cbc");
 	EVP_CIPHER_CTX *x = EVP_CIPHER_CTX_new();
-	_Bool ok = x != NULL && cipher != NULL && d->len > 16 &&
-	           d->len < INT_MAX &&
-	           EVP_DecryptInit_ex(x, cipher, NULL, key, d->data) == 1 &&
-	           finish(x, d->data + 16, d->len - 16, out, out_len);
+	bool ok = x != NULL && cipher != NULL && d->len > 16 &&
+	          d->len < INT_MAX &&
+	          EVP_DecryptInit_ex(x, cipher, NULL, key, d->data) == 1 &&
+	          finish(x, d->data + 16, d->len - 16, out, out_len);
 
 	EVP_CIPHER_CTX_free(x);
 	return ok;
 }
 
-_Bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
-                             const unsigned char *key, size_t key_len,
-                             unsigned char *out, size_t *out_len)
+bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
+                            const unsigned char *key, size_t key_len,
+                            unsigned char *out, size_t *out_len)
 {
 	const EVP_CIPHER *cipher = aes(key_len, "gcm");
 	EVP_CIPHER_CTX *x = EVP_CIPHER_CTX_new();
 	unsigned char tag[16];
 	int n = 0;
-	_Bool ok = x != NULL && cipher != NULL && d->len > 12 + sizeof(tag) &&
-	           d->len < INT_MAX &&
-	           EVP_DecryptInit_ex(x, cipher, NULL, key, d->data) == 1;
+	bool ok = x != NULL && cipher != NULL && d->len > 12 + sizeof(tag) &&
+	          d->len < INT_MAX &&
+	          EVP_DecryptInit_ex(x, cipher, NULL, key, d->data) == 1;
 
 	if (ok) {
 		(void)memcpy(tag, d->data + d->len - sizeof(tag), sizeof(tag));
@@ -202,9 +202,9 @@ _Bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
 	return ok;
 }
 
-_Bool secret_decrypt_derive(const char *password, const void *salt,
-                            size_t salt_len, int iterations,
-                            unsigned char *out, size_t out_len)
+bool secret_decrypt_derive(const char *password, const void *salt,
+                           size_t salt_len, int iterations,
+                           unsigned char *out, size_t out_len)
 {
 	return PKCS5_PBKDF2_HMAC_SHA1(password, (int)strlen(password), salt,
 	                              (int)salt_len, iterations, (int)out_len,

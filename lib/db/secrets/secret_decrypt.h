@@ -7,6 +7,7 @@
 #ifndef SECRETS_SECRET_DECRYPT_H
 #define SECRETS_SECRET_DECRYPT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum { SECRET_DECRYPT_MORE = 32 };
@@ -18,20 +19,20 @@ struct secret_decrypt {
 	size_t aad_len;
 };
 
-_Bool secret_decrypt_secretbox(const struct secret_decrypt *d,
-                               const unsigned char *key, size_t key_len,
-                               unsigned char *out, size_t *out_len);
-_Bool secret_decrypt_aes_cbc(const struct secret_decrypt *d,
-                             const unsigned char *key, size_t key_len,
-                             unsigned char *out, size_t *out_len);
-_Bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
-                             const unsigned char *key, size_t key_len,
-                             unsigned char *out, size_t *out_len);
+bool secret_decrypt_secretbox(const struct secret_decrypt *d,
+                              const unsigned char *key, size_t key_len,
+                              unsigned char *out, size_t *out_len);
+bool secret_decrypt_aes_cbc(const struct secret_decrypt *d,
+                            const unsigned char *key, size_t key_len,
+                            unsigned char *out, size_t *out_len);
+bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
+                            const unsigned char *key, size_t key_len,
+                            unsigned char *out, size_t *out_len);
 
 /* Derive a key with PBKDF2-HMAC-SHA1.  Returns false if OpenSSL refuses, as it
  * may in FIPS mode. */
-_Bool secret_decrypt_derive(const char *password, const void *salt,
-                            size_t salt_len, int iterations,
-                            unsigned char *out, size_t out_len);
+bool secret_decrypt_derive(const char *password, const void *salt,
+                           size_t salt_len, int iterations,
+                           unsigned char *out, size_t out_len);
 
 #endif

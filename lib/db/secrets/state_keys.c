@@ -30,7 +30,7 @@ static int find_custom(const struct json *nodes, const char **out,
 	return 0;
 }
 
-static int find_text(const struct json *j, struct buf *out, _Bool *is_custom,
+static int find_text(const struct json *j, struct buf *out, bool *is_custom,
                      struct err *e)
 {
 	const char *custom = NULL;
@@ -60,7 +60,7 @@ static int find_text(const struct json *j, struct buf *out, _Bool *is_custom,
 	return buf_check(out, e);
 }
 
-int state_keys_find(const struct buf *state, struct buf *out, _Bool *is_custom,
+int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
                     struct err *e)
 {
 	struct json *j = NULL;
@@ -76,7 +76,7 @@ int state_keys_read(const char *path, struct buf *out, struct err *e)
 {
 	struct buf file = BUF_INIT(BUF_MAX_STATE);
 	struct err no_state = ERR_INIT;
-	_Bool is_custom;
+	bool is_custom;
 	int rc = file_read(path, &file, e);
 
 	if (rc == 0 && file.len > 0 &&

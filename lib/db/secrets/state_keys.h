@@ -8,7 +8,7 @@
  * empty buffer `out`, if there is one.  `is_custom` reports whether it is the
  * operator's own file.  The rest of the state is not checked.  Wipe `out` with
  * file_wipe(). */
-int state_keys_find(const struct buf *state, struct buf *out, _Bool *is_custom,
+int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
                     struct err *e) MUST_USE;
 /* Read the configuration in `path`, which is one or is a cluster state. */
 int state_keys_read(const char *path, struct buf *out, struct err *e) MUST_USE;

@@ -50,7 +50,7 @@ static const char *next_line(struct age_armor *a, size_t *len, struct err *e)
 	return line;
 }
 
-static _Bool is_line(const char *line, size_t len, const char *text)
+static bool is_line(const char *line, size_t len, const char *text)
 {
 	return len == strlen(text) && memcmp(line, text, len) == 0;
 }

@@ -44,7 +44,7 @@ int age_crypt_public(const unsigned char secret[AGE_CRYPT_KEY],
 	EVP_PKEY *k = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL,
 	                                           secret, AGE_CRYPT_KEY);
 	size_t len = AGE_CRYPT_KEY;
-	_Bool ok = k != NULL && EVP_PKEY_get_raw_public_key(k, out, &len) == 1;
+	bool ok = k != NULL && EVP_PKEY_get_raw_public_key(k, out, &len) == 1;
 
 	EVP_PKEY_free(k);
 	return ok ? 0 : fail("compute a public key", e);
@@ -76,7 +76,7 @@ int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
 /* ---- ChaCha20-Poly1305 ---- */
 
 int age_crypt_open(struct age_crypt *c, const unsigned char key[AGE_CRYPT_KEY],
-                   _Bool seals, struct err *e)
+                   bool seals, struct err *e)
 {
 	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
 
@@ -103,15 +103,15 @@ int age_crypt_seal(struct age_crypt *c,
 	return fail("encrypt", e);
 }
 
-_Bool age_crypt_unseal(struct age_crypt *c,
-                       const unsigned char nonce[AGE_CRYPT_NONCE],
-                       const void *data, size_t len, unsigned char *out)
+bool age_crypt_unseal(struct age_crypt *c,
+                      const unsigned char nonce[AGE_CRYPT_NONCE],
+                      const void *data, size_t len, unsigned char *out)
 {
 	unsigned char tag[AGE_CRYPT_TAG];
 	int n = 0, end = 0;
 
 	if (len < AGE_CRYPT_TAG)
-		return 0;
+		return false;
 	len -= AGE_CRYPT_TAG;
 	(void)memcpy(tag, (const unsigned char *)data + len, sizeof(tag));
 	return EVP_CipherInit_ex(c->ctx, NULL, NULL, NULL, nonce, -1) == 1 &&

@@ -32,16 +32,16 @@ struct age_crypt {
 #define AGE_CRYPT_INIT { .ctx = NULL }
 
 int age_crypt_open(struct age_crypt *c, const unsigned char key[AGE_CRYPT_KEY],
-                   _Bool seals, struct err *e) MUST_USE;
+                   bool seals, struct err *e) MUST_USE;
 /* Encrypt `len` bytes, and write `len` + AGE_CRYPT_TAG bytes to `out`. */
 int age_crypt_seal(struct age_crypt *c,
                    const unsigned char nonce[AGE_CRYPT_NONCE], const void *data,
                    size_t len, unsigned char *out, struct err *e) MUST_USE;
 /* Decrypt `len` bytes, which include the tag. Returns false if the data was
  * modified or the key is wrong. */
-_Bool age_crypt_unseal(struct age_crypt *c,
-                       const unsigned char nonce[AGE_CRYPT_NONCE],
-                       const void *data, size_t len, unsigned char *out);
+bool age_crypt_unseal(struct age_crypt *c,
+                      const unsigned char nonce[AGE_CRYPT_NONCE],
+                      const void *data, size_t len, unsigned char *out);
 void age_crypt_close(struct age_crypt *c);
 
 #endif

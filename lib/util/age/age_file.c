@@ -18,7 +18,7 @@ static int alloc_buffers(struct age_file *f, struct err *e)
 	return f->in != NULL && f->out != NULL ? 0 : err_nomem(e);
 }
 
-static void nonce_of(const struct age_file *f, _Bool last,
+static void nonce_of(const struct age_file *f, bool last,
                      unsigned char out[AGE_CRYPT_NONCE])
 {
 	(void)memset(out, 0, AGE_CRYPT_NONCE);
@@ -29,7 +29,7 @@ static void nonce_of(const struct age_file *f, _Bool last,
 
 static int open_payload(struct age_file *f,
                         const unsigned char key[AGE_HEADER_KEY],
-                        const unsigned char salt[SALT], _Bool seals,
+                        const unsigned char salt[SALT], bool seals,
                         struct err *e)
 {
 	unsigned char own[AGE_CRYPT_KEY];
@@ -65,7 +65,7 @@ int age_file_write_to(struct age_file *f, const struct age_keys *to,
 		rc = age_header_end(note, f->key, &head, e);
 	}
 	if (rc == 0)
-		rc = open_payload(f, f->key, salt, 1, e);
+		rc = open_payload(f, f->key, salt, true, e);
 	if (rc == 0)
 		rc = buf_collect(&head, salt, sizeof(salt), e);
 	if (rc == 0)
@@ -74,7 +74,7 @@ int age_file_write_to(struct age_file *f, const struct age_keys *to,
 	return rc;
 }
 
-static int write_chunk(struct age_file *f, _Bool last, struct err *e)
+static int write_chunk(struct age_file *f, bool last, struct err *e)
 {
 	unsigned char nonce[AGE_CRYPT_NONCE];
 
@@ -97,7 +97,7 @@ int age_file_put(struct age_file *f, const void *data, size_t len,
 
 		/* Hold back a full chunk until more data arrives: the last
 		 * chunk is encrypted with a different nonce. */
-		if (n == 0 && write_chunk(f, 0, e) < 0)
+		if (n == 0 && write_chunk(f, false, e) < 0)
 			return -1;
 		n = AGE_FILE_CHUNK - f->have;
 		n = n < len ? n : len;
@@ -111,7 +111,7 @@ int age_file_put(struct age_file *f, const void *data, size_t len,
 
 int age_file_finish(struct age_file *f, struct err *e)
 {
-	return write_chunk(f, 1, e);
+	return write_chunk(f, true, e);
 }
 
 /* ---- reading ---- */
@@ -159,7 +159,7 @@ int age_file_read_from(struct age_file *f, const struct age_keys *own,
 		rc = err_set(e, ERR_CORRUPT, "the encrypted file is truncated "
 		             "after its header");
 	if (rc == 0)
-		rc = open_payload(f, key, f->in, 0, e);
+		rc = open_payload(f, key, f->in, false, e);
 	if (rc == 0) {
 		f->have -= SALT;
 		(void)memmove(f->in, f->in + SALT, f->have);
@@ -173,7 +173,7 @@ int age_file_next(struct age_file *f, const unsigned char **out,
                   size_t *out_len, struct err *e)
 {
 	unsigned char nonce[AGE_CRYPT_NONCE];
-	_Bool last;
+	bool last;
 	size_t n;
 
 	*out_len = 0;

@@ -24,7 +24,7 @@ struct age_file {
 	uint64_t number;                /* chunk counter */
 	unsigned char *in, *out;        /* one chunk each */
 	size_t have;                    /* bytes buffered in `in` */
-	_Bool ended;
+	bool ended;
 	int (*write)(void *arg, const void *data, size_t len, struct err *e);
 	void *arg;
 	struct age_armor *input;        /* for readers */

@@ -57,7 +57,7 @@ static int wrap_key(const unsigned char secret[AGE_CRYPT_KEY],
 
 static void append_bytes(struct buf *out, const void *data, size_t len)
 {
-	base64_encode(out, data, len, 0);
+	base64_encode(out, data, len, false);
 	while (out->len > 0 && out->data[out->len - 1] == '=')
 		out->data[--out->len] = '\0';
 }
@@ -77,7 +77,7 @@ static int write_stanza(const unsigned char recipient[AGE_CRYPT_KEY],
 	if (rc == 0)
 		rc = wrap_key(secret, recipient, share, recipient, wrap, e);
 	if (rc == 0)
-		rc = age_crypt_open(&c, wrap, 1, e);
+		rc = age_crypt_open(&c, wrap, true, e);
 	if (rc == 0)
 		rc = age_crypt_seal(&c, nonce, key, AGE_HEADER_KEY, sealed, e);
 	age_crypt_close(&c);
@@ -95,7 +95,7 @@ static int write_stanza(const unsigned char recipient[AGE_CRYPT_KEY],
 
 /* Try to unwrap the file key with the identity `own`, and set `*out_found`. */
 static int unwrap_stanza(const struct stanza *s, const unsigned char *own,
-                         unsigned char out[AGE_HEADER_KEY], _Bool *out_found,
+                         unsigned char out[AGE_HEADER_KEY], bool *out_found,
                          struct err *e)
 {
 	static const unsigned char nonce[AGE_CRYPT_NONCE];
@@ -112,7 +112,7 @@ static int unwrap_stanza(const struct stanza *s, const unsigned char *own,
 	if (rc == 0)
 		rc = wrap_key(own, share, share, recipient, wrap, e);
 	if (rc == 0)
-		rc = age_crypt_open(&c, wrap, 0, e);
+		rc = age_crypt_open(&c, wrap, false, e);
 	if (rc == 0)
 		*out_found = age_crypt_unseal(&c, nonce, s->body, SEALED, out);
 	age_crypt_close(&c);
@@ -216,32 +216,32 @@ int age_header_fetch(struct buf *head,
 }
 
 /* Get the next line without its newline. Returns false if there is none. */
-static _Bool next_line(const char **at, const char *end, const char **out,
-                       size_t *out_len)
+static bool next_line(const char **at, const char *end, const char **out,
+                      size_t *out_len)
 {
 	const char *n = memchr(*at, '\n', (size_t)(end - *at));
 
 	if (n == NULL)
-		return 0;
+		return false;
 	*out = *at;
 	*out_len = (size_t)(n - *at);
 	*at = n + 1;
-	return 1;
+	return true;
 }
 
 /* Check for printable ASCII arguments separated by single spaces. */
-static _Bool valid_args(const char *text, size_t len)
+static bool valid_args(const char *text, size_t len)
 {
 	for (size_t i = 0; i < len; i++)
 		if (text[i] == ' ' ? i == 0 || i + 1 == len ||
 		                     text[i - 1] == ' '
 		    : text[i] < '!' || text[i] > '~')
-			return 0;
+			return false;
 	return len > 0;
 }
 
 /* Read a stanza body, which ends with the first line that is not full. */
-static _Bool read_body(const char **at, const char *end, struct stanza *s)
+static bool read_body(const char **at, const char *end, struct stanza *s)
 {
 	unsigned char part[LINE];
 	const char *line;
@@ -251,20 +251,20 @@ static _Bool read_body(const char **at, const char *end, struct stanza *s)
 	do {
 		if (!next_line(at, end, &line, &len) || len > LINE ||
 		    !base64_decode(line, len, part, sizeof(part), &n))
-			return 0;
+			return false;
 		if (s->body_len + n <= SEALED)
 			(void)memcpy(s->body + s->body_len, part, n);
 		s->body_len += n;
 	} while (len == LINE);
-	return 1;
+	return true;
 }
 
 static int try_identities(const struct stanza *s, const struct age_keys *own,
-                          unsigned char out[AGE_HEADER_KEY], _Bool *found,
+                          unsigned char out[AGE_HEADER_KEY], bool *found,
                           struct err *e)
 {
 	unsigned char key[AGE_HEADER_KEY];
-	_Bool fits = 0;
+	bool fits = false;
 
 	if (s->len < 6 || memcmp(s->args, "X25519", 6) != 0 ||
 	    (s->len > 6 && s->args[6] != ' '))
@@ -302,7 +302,7 @@ static int check_mac(const char *text, const char *end, const char *line,
 	return rc;
 }
 
-static _Bool is_mac(const char *line, size_t len)
+static bool is_mac(const char *line, size_t len)
 {
 	unsigned char mac[AGE_CRYPT_KEY];
 	size_t n = 0;
@@ -317,7 +317,7 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 {
 	const char *at = text + sizeof(VERSION) - 1, *end = text + len;
 	const char *line = "";
-	_Bool found = 0;
+	bool found = false;
 	size_t n = 0;
 
 	if (len < sizeof(VERSION) ||

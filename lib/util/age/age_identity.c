@@ -36,21 +36,21 @@ static void wipe_streams(void)
 	}
 }
 
-_Bool age_identity_next(const char **identity, char path[PATH_MAX])
+bool age_identity_next(const char **identity, char path[PATH_MAX])
 {
 	const char *at = *identity;
 	size_t len;
 
 	if (at == NULL)
-		return 0;
+		return false;
 	len = strcspn(at, "\n");
 	str_copy_upto(path, PATH_MAX, at, len);
 	*identity = at[len] != '\0' ? at + len + 1 : NULL;
-	return 1;
+	return true;
 }
 
 /* After sudo, /dev/stdin may belong to another user, so it is not opened. */
-static _Bool is_stdin(const char *path)
+static bool is_stdin(const char *path)
 {
 	return strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0;
 }
@@ -64,10 +64,10 @@ static struct stream *find_stream(const char *path)
 	return s;
 }
 
-_Bool age_identity_is_stream(const char *path)
+bool age_identity_is_stream(const char *path)
 {
 	struct stat st;
-	_Bool known;
+	bool known;
 
 	/* The writer may have removed a named pipe since it was read. */
 	(void)pthread_mutex_lock(&lock);

@@ -13,8 +13,8 @@
 
 /* Copy the first path of `*identity` and advance it.  Returns false if it is
  * NULL, as it is after the last path. */
-_Bool age_identity_next(const char **identity, char path[PATH_MAX]);
-_Bool age_identity_is_stream(const char *path);
+bool age_identity_next(const char **identity, char path[PATH_MAX]);
+bool age_identity_is_stream(const char *path);
 /* Append the text of one path.  A regular file must be accessible only by its
  * owner.  Blocks until a stream ends.  Wipe `text` with file_wipe(). */
 int age_identity_read(const char *path, struct buf *text,

@@ -46,9 +46,9 @@ static unsigned mix_name(const char *name)
 }
 
 /* Bech32 does not allow mixed case. */
-static _Bool is_one_case(const char *text, size_t len)
+static bool is_one_case(const char *text, size_t len)
 {
-	_Bool lower = 0, upper = 0;
+	bool lower = false, upper = false;
 
 	for (size_t i = 0; i < len; i++) {
 		lower |= islower((unsigned char)text[i]) != 0;
@@ -58,22 +58,22 @@ static _Bool is_one_case(const char *text, size_t len)
 }
 
 /* Decode a Bech32 key whose prefix must be `name`. */
-static _Bool decode(const char *name, const char *text, size_t len,
-                    unsigned char out[AGE_CRYPT_KEY])
+static bool decode(const char *name, const char *text, size_t len,
+                   unsigned char out[AGE_CRYPT_KEY])
 {
 	size_t at = strlen(name) + 1, n = 0, bits = 0;
 	unsigned sum = mix_name(name), v = 0;
 
 	if (len > LETTERS_MAX || len <= at + CHECK || text[at - 1] != '1' ||
 	    strncasecmp(text, name, at - 1) != 0 || !is_one_case(text, len))
-		return 0;
+		return false;
 	for (size_t i = at; i < len; i++) {
 		int c = tolower((unsigned char)text[i]);
 		const char *l = strchr(letters, c);
 		unsigned five = l == NULL ? 0 : (unsigned)(l - letters);
 
 		if (l == NULL)
-			return 0;
+			return false;
 		sum = mix(sum, five);
 		if (i >= len - CHECK)
 			continue;
@@ -83,7 +83,7 @@ static _Bool decode(const char *name, const char *text, size_t len,
 			continue;
 		bits -= 8;
 		if (n == AGE_CRYPT_KEY)
-			return 0;
+			return false;
 		out[n++] = (unsigned char)(v >> bits);
 	}
 	return sum == 1 && n == AGE_CRYPT_KEY && bits < 5 &&

@@ -4,7 +4,7 @@
 /* The URL-safe alphabet differs only in its last two characters. */
 #define ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
-void base64_encode(struct buf *out, const void *data, size_t len, _Bool url)
+void base64_encode(struct buf *out, const void *data, size_t len, bool url)
 {
 	const char *alphabet = url ? ALNUM "-_" : ALNUM "+/";
 	const unsigned char *p = data;
@@ -36,19 +36,19 @@ static const signed char values[128] = {
 	41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, -1, -1, -1, -1, -1,
 };
 
-_Bool base64_decode(const char *text, size_t len, unsigned char *out,
-                    size_t size, size_t *out_len)
+bool base64_decode(const char *text, size_t len, unsigned char *out,
+                   size_t size, size_t *out_len)
 {
 	unsigned v = 0;
 	size_t n = 0;
 
 	if (len % 4 == 1 || len / 4 * 3 + len % 4 * 3 / 4 > size)
-		return 0;
+		return false;
 	for (size_t i = 0; i < len; i++) {
 		const unsigned char c = (unsigned char)text[i];
 
 		if (c >= sizeof(values) || values[c] < 0)
-			return 0;
+			return false;
 		v = v << 6 | (unsigned char)values[c];
 		if (i % 4 > 0)
 			out[n++] = (unsigned char)(v >> (6 - i % 4 * 2));

@@ -13,7 +13,7 @@ void *buf_reserve(struct buf *b, size_t len)
 
 	/* One extra byte is reserved for the terminating NUL. */
 	if (b->failed || len > b->max || b->len > b->max - len) {
-		b->failed = 1;
+		b->failed = true;
 		return NULL;
 	}
 	want = b->len + len + 1;
@@ -23,7 +23,7 @@ void *buf_reserve(struct buf *b, size_t len)
 			cap = want;
 		p = realloc(b->data, cap);
 		if (p == NULL) {
-			b->failed = 1;
+			b->failed = true;
 			return NULL;
 		}
 		b->data = p;
@@ -66,7 +66,7 @@ void buf_printf(struct buf *b, const char *fmt, ...)
 	n = vsnprintf(NULL, 0, fmt, ap);
 	va_end(ap);
 	if (n < 0 || (p = buf_reserve(b, (size_t)n)) == NULL) {
-		b->failed = 1;
+		b->failed = true;
 		return;
 	}
 	va_start(ap, fmt);
@@ -88,7 +88,7 @@ int buf_check(const struct buf *b, struct err *e)
 void buf_clear(struct buf *b)
 {
 	b->len = 0;
-	b->failed = 0;
+	b->failed = false;
 	if (b->data != NULL)
 		b->data[0] = '\0';
 }

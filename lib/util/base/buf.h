@@ -13,7 +13,7 @@
 struct buf {
 	char *data;
 	size_t len, cap, max;
-	_Bool failed;           /* over `max`, or out of memory */
+	bool failed;            /* over `max`, or out of memory */
 };
 #define BUF_INIT(maximum) { .max = (maximum) }
 

@@ -3,11 +3,12 @@
 #define BASE_BYTES_H
 
 #include <endian.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
 /* Also true if `len` is 0. */
-static inline _Bool bytes_are_zero(const void *p, size_t len)
+static inline bool bytes_are_zero(const void *p, size_t len)
 {
 	const unsigned char *b = p;
 

@@ -31,7 +31,7 @@ void clock_pause(unsigned ms)
 	(void)nanosleep(&t, NULL);
 }
 
-static void format(int64_t wall_ns, _Bool compact, char *out)
+static void format(int64_t wall_ns, bool compact, char *out)
 {
 	time_t s = (time_t)(wall_ns / CLOCK_NS);
 	struct tm tm;
@@ -45,15 +45,15 @@ static void format(int64_t wall_ns, _Bool compact, char *out)
 
 void clock_format_utc(int64_t wall_ns, char out[CLOCK_TEXT])
 {
-	format(wall_ns, 0, out);
+	format(wall_ns, false, out);
 }
 
 void clock_format_compact(int64_t wall_ns, char out[CLOCK_TEXT])
 {
-	format(wall_ns, 1, out);
+	format(wall_ns, true, out);
 }
 
-static void format_local(int64_t wall_ns, _Bool seconds, char out[CLOCK_TEXT])
+static void format_local(int64_t wall_ns, bool seconds, char out[CLOCK_TEXT])
 {
 	time_t s = (time_t)(wall_ns / CLOCK_NS);
 	struct tm tm;
@@ -77,71 +77,71 @@ static void format_local(int64_t wall_ns, _Bool seconds, char out[CLOCK_TEXT])
 
 void clock_format_local(int64_t wall_ns, char out[CLOCK_TEXT])
 {
-	format_local(wall_ns, 0, out);
+	format_local(wall_ns, false, out);
 }
 
 void clock_format_local_seconds(int64_t wall_ns, char out[CLOCK_TEXT])
 {
-	format_local(wall_ns, 1, out);
+	format_local(wall_ns, true, out);
 }
 
 /* Parse exactly `n` decimal digits. Returns false if there are fewer. */
-static _Bool digits(const char **at, int n, int *out)
+static bool digits(const char **at, int n, int *out)
 {
 	*out = 0;
 	for (; n > 0; n--, (*at)++) {
 		if (**at < '0' || **at > '9')
-			return 0;
+			return false;
 		*out = *out * 10 + (**at - '0');
 	}
-	return 1;
+	return true;
 }
 
-static _Bool literal(const char **at, char c, _Bool compact)
+static bool literal(const char **at, char c, bool compact)
 {
 	if (compact)
-		return 1;
+		return true;
 	if (**at != c)
-		return 0;
+		return false;
 	(*at)++;
-	return 1;
+	return true;
 }
 
-static _Bool fraction(const char **at, int64_t *ns)
+static bool fraction(const char **at, int64_t *ns)
 {
 	int64_t unit = CLOCK_NS / 10;
 
 	*ns = 0;
 	if (**at != '.')
-		return 1;
+		return true;
 	(*at)++;
 	if (**at < '0' || **at > '9')
-		return 0;
+		return false;
 	for (; **at >= '0' && **at <= '9'; (*at)++, unit /= 10)
 		*ns += (**at - '0') * unit;
-	return 1;
+	return true;
 }
 
-static _Bool offset(const char **at, int *minutes)
+static bool offset(const char **at, int *minutes)
 {
 	int sign = **at == '-' ? -1 : 1, h, m;
 
 	*minutes = 0;
 	if (**at == 'Z' || **at == 'z') {
 		(*at)++;
-		return 1;
+		return true;
 	}
 	if (**at != '+' && **at != '-')
-		return 0;
+		return false;
 	(*at)++;
-	if (!digits(at, 2, &h) || !literal(at, ':', 0) || !digits(at, 2, &m) ||
-	    h > 23 || m > 59)
-		return 0;
+	if (!digits(at, 2, &h) || !literal(at, ':', false) ||
+	    !digits(at, 2, &m) || h > 23 || m > 59)
+		return false;
 	*minutes = sign * (h * 60 + m);
-	return 1;
+	return true;
 }
 
-static _Bool in_range(const struct tm *tm)
+static bool in_range(const struct tm *tm)
 {
 	static const int days[] = {
 		31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31,
@@ -155,9 +155,9 @@ static _Bool in_range(const struct tm *tm)
 	       tm->tm_hour < 24 && tm->tm_min < 60 && tm->tm_sec <= 60;
 }
 
-static _Bool read_time(const char *at, int64_t *out)
+static bool read_time(const char *at, int64_t *out)
 {
-	_Bool compact = strlen(at) >= 9 && (at[8] == 'T' || at[8] == 't');
+	bool compact = strlen(at) >= 9 && (at[8] == 'T' || at[8] == 't');
 	struct tm tm = { 0 };
 	int64_t ns, s, sum;
 	int minutes;
@@ -165,23 +165,23 @@ static _Bool read_time(const char *at, int64_t *out)
 	if (!digits(&at, 4, &tm.tm_year) || !literal(&at, '-', compact) ||
 	    !digits(&at, 2, &tm.tm_mon) || !literal(&at, '-', compact) ||
 	    !digits(&at, 2, &tm.tm_mday) || (*at != 'T' && *at != 't'))
-		return 0;
+		return false;
 	at++;
 	if (!digits(&at, 2, &tm.tm_hour) || !literal(&at, ':', compact) ||
 	    !digits(&at, 2, &tm.tm_min) || !literal(&at, ':', compact) ||
 	    !digits(&at, 2, &tm.tm_sec) || !fraction(&at, &ns) ||
 	    !offset(&at, &minutes) || *at != '\0')
-		return 0;
+		return false;
 	tm.tm_year -= 1900;
 	tm.tm_mon -= 1;
 	if (!in_range(&tm))
-		return 0;
+		return false;
 	s = (int64_t)timegm(&tm) - minutes * INT64_C(60);
 	if (s < 0 || __builtin_mul_overflow(s, CLOCK_NS, &sum) ||
 	    __builtin_add_overflow(sum, ns, &sum))
-		return 0;
+		return false;
 	*out = sum;
-	return 1;
+	return true;
 }
 
 int clock_parse(const char *text, int64_t *out_wall_ns, struct err *e)

@@ -1,12 +1,13 @@
 /* colour.c - ANSI colour codes, enabled only on a terminal. */
 #include "util/base/colour.h"
 
+#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "util/base/env.h"
 
-static _Bool is_enabled(void)
+static bool is_enabled(void)
 {
 	static int known = -1;
 

@@ -13,7 +13,7 @@ int digest_init(struct digest *d, struct err *e)
 		d->ctx = EVP_MD_CTX_new();
 	if (d->ctx == NULL)
 		return err_nomem(e);
-	d->failed = 0;
+	d->failed = false;
 	if (EVP_DigestInit_ex(d->ctx, EVP_sha256(), NULL) != 1)
 		return err_set(e, ERR_SYS, "cannot start a sha-256 digest");
 	return 0;
@@ -22,7 +22,7 @@ int digest_init(struct digest *d, struct err *e)
 void digest_update(struct digest *d, const void *data, size_t len)
 {
 	if (EVP_DigestUpdate(d->ctx, data, len) != 1)
-		d->failed = 1;
+		d->failed = true;
 }
 
 int digest_final(struct digest *d, unsigned char out[DIGEST_LEN],
@@ -57,7 +57,7 @@ int digest_so_far(const struct digest *d, unsigned char out[DIGEST_LEN],
 	if (copy.ctx == NULL)
 		return err_nomem(e);
 	if (EVP_MD_CTX_copy_ex(copy.ctx, d->ctx) != 1)
-		copy.failed = 1;
+		copy.failed = true;
 	rc = digest_final(&copy, out, e);
 	digest_clear(&copy);
 	return rc;
@@ -105,8 +105,8 @@ int digest_hmac(const void *key, size_t key_len, const void *data, size_t len,
 	return 0;
 }
 
-static _Bool compute(const EVP_MD *type, const void *data, size_t len,
-                     unsigned char *out, int out_len)
+static bool compute(const EVP_MD *type, const void *data, size_t len,
+                    unsigned char *out, int out_len)
 {
 	return EVP_MD_get_size(type) == out_len &&
 	       EVP_Digest(data, len, out, NULL, type, NULL) == 1;
@@ -120,8 +120,8 @@ int digest_sha1_of(const void *data, size_t len,
 	return 0;
 }
 
-_Bool digest_md5_of(const void *data, size_t len,
-                    unsigned char out[DIGEST_MD5_LEN])
+bool digest_md5_of(const void *data, size_t len,
+                   unsigned char out[DIGEST_MD5_LEN])
 {
 	return compute(EVP_md5(), data, len, out, DIGEST_MD5_LEN);
 }
@@ -149,19 +149,19 @@ static int nibble(char c)
 	return -1;
 }
 
-_Bool digest_unhex(const char *text, void *out, size_t len)
+bool digest_unhex(const char *text, void *out, size_t len)
 {
 	unsigned char *p = out;
 
 	if (strlen(text) != 2 * len)
-		return 0;
+		return false;
 	for (const char *c = text; *c != '\0'; c++)
 		if (nibble(*c) < 0)
-			return 0;
+			return false;
 	for (size_t i = 0; i < len; i++)
 		p[i] = (unsigned char)(nibble(text[2 * i]) << 4 |
 		                       nibble(text[2 * i + 1]));
-	return 1;
+	return true;
 }
 
 int digest_random(void *out, size_t len, struct err *e)

@@ -23,7 +23,7 @@ enum {
 
 struct digest {
 	void *ctx;
-	_Bool failed;
+	bool failed;
 };
 #define DIGEST_INIT { .ctx = NULL }
 
@@ -55,14 +55,14 @@ int digest_hmac(const void *key, size_t key_len, const void *data, size_t len,
 int digest_sha1_of(const void *data, size_t len,
                    unsigned char out[DIGEST_SHA1_LEN], struct err *e) MUST_USE;
 /* Returns false if OpenSSL does not allow MD5, as in FIPS mode. */
-_Bool digest_md5_of(const void *data, size_t len,
-                    unsigned char out[DIGEST_MD5_LEN]);
+bool digest_md5_of(const void *data, size_t len,
+                   unsigned char out[DIGEST_MD5_LEN]);
 
 /* Write 2 * len lower-case hex digits and a NUL to `out`. */
 void digest_hex(const void *data, size_t len, char *out);
 /* Parse a string of exactly 2 * len hex digits in either case. For any other
  * input, return false and leave `out` unchanged. */
-_Bool digest_unhex(const char *text, void *out, size_t len);
+bool digest_unhex(const char *text, void *out, size_t len);
 
 /* Fill `out` with cryptographically secure random bytes. */
 int digest_random(void *out, size_t len, struct err *e) MUST_USE;

@@ -46,7 +46,7 @@ int digest_thread_start(struct digest_thread *b, struct err *e)
 	errno = pthread_create(&b->thread, NULL, thread_main, b);
 	if (errno != 0)
 		return err_sys(e, "cannot start a thread");
-	b->running = 1;
+	b->running = true;
 	return 0;
 }
 
@@ -65,20 +65,20 @@ int digest_thread_start_spare(struct digest_thread *b, unsigned busy_cpus,
 
 /* Extend the last queued range if it is still pending and `data` directly
  * follows it. */
-static _Bool try_extend(struct digest_thread *b, const unsigned char *data,
-                        size_t len)
+static bool try_extend(struct digest_thread *b, const unsigned char *data,
+                       size_t len)
 {
 	size_t last = (b->given - 1) % DIGEST_THREAD_BLOCKS;
 
 	if (b->given == b->digested ||
 	    b->todo[last].at + b->todo[last].len != data)
-		return 0;
+		return false;
 	b->todo[last].len += len;
-	return 1;
+	return true;
 }
 
 static void enqueue(struct digest_thread *b, const unsigned char *data,
-                    size_t len, _Bool stable)
+                    size_t len, bool stable)
 {
 	size_t n = b->given % DIGEST_THREAD_BLOCKS;
 
@@ -101,7 +101,7 @@ static void enqueue(struct digest_thread *b, const unsigned char *data,
 }
 
 void digest_thread_update(struct digest_thread *b, const void *data, size_t len,
-                          _Bool stable)
+                          bool stable)
 {
 	const unsigned char *p = data;
 
@@ -119,22 +119,22 @@ void digest_thread_update(struct digest_thread *b, const void *data, size_t len,
 	}
 }
 
-static void join_worker(struct digest_thread *b, _Bool drop)
+static void join_worker(struct digest_thread *b, bool drop)
 {
 	if (!b->running)
 		return;
 	(void)pthread_mutex_lock(&b->lock);
-	b->ended = 1;
+	b->ended = true;
 	b->dropped = drop;
 	(void)pthread_cond_signal(&b->moved);
 	(void)pthread_mutex_unlock(&b->lock);
 	(void)pthread_join(b->thread, NULL);
-	b->running = 0;
+	b->running = false;
 }
 
 struct digest *digest_thread_take(struct digest_thread *b)
 {
-	join_worker(b, 0);
+	join_worker(b, false);
 	return &b->digest;
 }
 
@@ -146,7 +146,7 @@ int digest_thread_finish(struct digest_thread *b, unsigned char out[DIGEST_LEN],
 
 void digest_thread_close(struct digest_thread *b)
 {
-	join_worker(b, 1);
+	join_worker(b, true);
 	digest_clear(&b->digest);
 	free(b->blocks);
 	b->blocks = NULL;

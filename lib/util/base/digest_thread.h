@@ -19,7 +19,7 @@ enum { DIGEST_THREAD_BLOCK = 256 << 10, DIGEST_THREAD_BLOCKS = 32 };
 struct digest_thread {
 	unsigned char *blocks;          /* copies of the caller's input */
 	pthread_t thread;
-	_Bool running;
+	bool running;
 	pthread_mutex_t lock;           /* protects the fields below */
 	pthread_cond_t moved;
 	/* The queue. An entry points either to a copy in `blocks`, or to the
@@ -30,7 +30,7 @@ struct digest_thread {
 		size_t len;
 	} todo[DIGEST_THREAD_BLOCKS];
 	unsigned long given, digested;  /* counts of queue entries */
-	_Bool ended, dropped;
+	bool ended, dropped;
 	struct digest digest;           /* owned by the running thread */
 };
 #define DIGEST_THREAD_INIT { .blocks = NULL, .digest = DIGEST_INIT, \
@@ -45,7 +45,7 @@ int digest_thread_start_spare(struct digest_thread *b, unsigned busy_cpus,
  * until the digest is finished, so they are not copied. Otherwise they are
  * copied, and the call blocks if the thread falls too far behind. */
 void digest_thread_update(struct digest_thread *b, const void *data, size_t len,
-                          _Bool stable);
+                          bool stable);
 /* Wait for the thread and write the digest of all input. */
 int digest_thread_finish(struct digest_thread *b, unsigned char out[DIGEST_LEN],
                          struct err *e) MUST_USE;

@@ -9,7 +9,7 @@
 static const struct {
 	const char *word;
 	int code;
-	_Bool transient;
+	bool transient;
 } kinds[] = {
 #define X(kind, word, code, transient, text) [kind] = { word, code, transient },
 	ERR_KINDS(X)
@@ -126,7 +126,7 @@ const char *err_word(enum err_kind kind)
 	return kinds[kind].word;
 }
 
-_Bool err_is_transient(enum err_kind kind)
+bool err_is_transient(enum err_kind kind)
 {
 	return kinds[kind].transient;
 }

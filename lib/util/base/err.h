@@ -8,7 +8,7 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-#include <stddef.h>
+#include "util/base/macro.h"
 
 /* Columns: kind, name in --json output and logs, exit code, whether the error
  * may be transient, and text for EXIT STATUS ("" if another kind with the same
@@ -48,9 +48,6 @@ struct err {
 	"and use the copies; for a data directory, 'lifeboat doctor DIR' " \
 	"prints the command"
 
-/* Make the compiler warn if the result is ignored. */
-#define MUST_USE __attribute__((warn_unused_result))
-
 /* These functions fill `e` and return -1, to allow `return err_set(...)`. */
 __attribute__((format(printf, 3, 4)))
 int err_set(struct err *e, enum err_kind kind, const char *fmt, ...);
@@ -78,6 +75,6 @@ int err_exit_code(enum err_kind kind);
 const char *err_word(enum err_kind kind);
 /* Return whether a retry within minutes could succeed. Corruption and invalid
  * settings are permanent; a member without a leader may recover. */
-_Bool err_is_transient(enum err_kind kind);
+bool err_is_transient(enum err_kind kind);
 
 #endif

@@ -13,15 +13,15 @@
 
 #include "util/base/version.h"
 
-_Bool executable_is_static(void)
+bool executable_is_static(void)
 {
 	/* NOLINTNEXTLINE(performance-no-int-to-ptr) */
 	const ElfW(Phdr) *headers = (const void *)getauxval(AT_PHDR);
 
 	for (size_t i = 0; i < getauxval(AT_PHNUM); i++)
 		if (headers[i].p_type == PT_INTERP)
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 void executable_restrict_nss(void)
@@ -70,7 +70,7 @@ int executable_find(const char *name, char out[PATH_MAX], struct err *e)
 }
 
 /* The section headers are at the end, so they reveal a truncated file. */
-static _Bool is_complete(const Elf64_Ehdr *h, unsigned machine, uint64_t size)
+static bool is_complete(const Elf64_Ehdr *h, unsigned machine, uint64_t size)
 {
 	return memcmp(h->e_ident, ELFMAG, SELFMAG) == 0 &&
 	       h->e_machine == machine && h->e_shoff <= size &&
@@ -80,7 +80,7 @@ static _Bool is_complete(const Elf64_Ehdr *h, unsigned machine, uint64_t size)
 int executable_find_for(const char *architecture, char out[PATH_MAX],
                         struct err *e)
 {
-	_Bool arm64 = strcmp(architecture, "arm64") == 0;
+	bool arm64 = strcmp(architecture, "arm64") == 0;
 	Elf64_Ehdr header = { 0 };
 	struct stat st;
 	char name[80];

@@ -10,7 +10,7 @@
 #define EXECUTABLE_SELF "/proc/self/exe"
 
 /* Is the running executable linked statically, as by `make dist`? */
-_Bool executable_is_static(void);
+bool executable_is_static(void);
 
 /* Call this first in main().  A static executable then resolves users and
  * groups from /etc only, and host names from /etc/hosts and DNS.  The other NSS

@@ -30,30 +30,30 @@ static const char priorities[] = {      /* syslog priorities */
 static struct {
 	int fd;
 	enum log_level level;
-	_Bool json, journal;
+	bool json, journal;
 } to = { .fd = -1 };
 
 struct line {
 	size_t len;
-	_Bool full;
+	bool full;
 	char text[LOG_LINE_MAX];
 };
 
 /* systemd sets JOURNAL_STREAM to the device and inode of the journal stream. */
-static _Bool is_journal(int fd)
+static bool is_journal(int fd)
 {
 	const char *stream = env_get("JOURNAL_STREAM");
 	char own[64];
 	struct stat st;
 
 	if (stream == NULL || fstat(fd, &st) < 0)
-		return 0;
+		return false;
 	(void)snprintf(own, sizeof(own), "%ju:%ju", (uintmax_t)st.st_dev,
 	               (uintmax_t)st.st_ino);
 	return strcmp(stream, own) == 0;
 }
 
-void log_init(int fd, enum log_level level, _Bool json)
+void log_init(int fd, enum log_level level, bool json)
 {
 	to.journal = is_journal(fd);
 	to.fd = fd;
@@ -65,7 +65,7 @@ void log_init(int fd, enum log_level level, _Bool json)
 static void append(struct line *l, const char *s, size_t n)
 {
 	if (l->full || l->len + n > BODY) {
-		l->full = 1;
+		l->full = true;
 		return;
 	}
 	(void)memcpy(l->text + l->len, s, n);
@@ -117,20 +117,20 @@ static void append_quoted(struct line *l, const char *s)
 }
 
 /* Return whether `s` can be written without quotes. */
-static _Bool is_word(const char *s)
+static bool is_word(const char *s)
 {
 	size_t n, left = strnlen(s, LOG_LINE_MAX);
 	uint32_t c;
 
 	if (left == 0 || left == LOG_LINE_MAX || strcmp(s, "-") == 0)
-		return 0;
+		return false;
 	for (; left > 0; s += n, left -= n) {
 		n = utf8_decode(s, left, &c);
 		if (n == 0 || c == ' ' || c == 0xa0 || c == '"' || c == '\\' ||
 		    c == '=' || utf8_is_control(c))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
 /* Truncate a string that does not fit. Its closing quote may use the reserved

@@ -36,7 +36,7 @@ struct log_field {
 		const char *text;       /* NULL: "-", null in JSON */
 		uint64_t u64;
 		int64_t i64;
-		_Bool flag;
+		bool flag;
 	} value;
 };
 #define LOG_FIELD(k, t, member, v) \
@@ -50,7 +50,7 @@ struct log_field {
 #define LOG_MS(key, v) LOG_FIELD(key, LOG_TYPE_MS, i64, v)
 
 /* Log events of `level` and above to `fd`, which the caller still owns. */
-void log_init(int fd, enum log_level level, _Bool json);
+void log_init(int fd, enum log_level level, bool json);
 /* `event` and the keys must be trusted strings without whitespace. */
 void log_event(enum log_level level, const char *event,
                const struct log_field *fields, size_t n);

@@ -147,7 +147,7 @@ int proc_start_filter(struct proc *p, const char *const *argv, int *out_fd,
 	return start_connected(p, argv, 0, out_fd, e);
 }
 
-_Bool proc_exited(struct proc *p)
+bool proc_exited(struct proc *p)
 {
 	if (p->pid != 0 && waitpid(p->pid, &p->status, WNOHANG) == p->pid)
 		p->pid = 0;
@@ -195,7 +195,7 @@ void proc_dismiss(struct proc *p)
 		(void)kill(p->pid, SIGTERM);
 }
 
-static _Bool exits_soon(struct proc *p)
+static bool exits_soon(struct proc *p)
 {
 	/* Use wait_begin_ms(), so that expiry does not set wait_timed_out() and
 	 * make a later error suggest --timeout-factor. */
@@ -204,8 +204,8 @@ static _Bool exits_soon(struct proc *p)
 	w.what = "a process to exit";
 	while (!proc_exited(p))
 		if (!wait_more(&w))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
 void proc_stop(struct proc *p)

@@ -37,7 +37,7 @@ int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
 int proc_start_filter(struct proc *p, const char *const *argv, int *out_fd,
                       struct err *e) MUST_USE;
 /* Has the process exited?  Does not block. */
-_Bool proc_exited(struct proc *p);
+bool proc_exited(struct proc *p);
 /* Wait until it exits; ERR_REMOTE, naming it as `name`, if it is still running
  * at `limit`.  proc_stop() then kills it. */
 int proc_wait(struct proc *p, const char *name, enum wait_limit limit,

@@ -23,7 +23,7 @@ enum {
 /* All bars share one lock, because they share the terminal's last line. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct progress *drawn;          /* the visible bar, or NULL */
-static _Bool disabled;
+static bool disabled;
 
 static size_t terminal_width(int fd)
 {
@@ -112,7 +112,7 @@ size_t progress_format(const struct progress *p, int64_t elapsed_ms,
 	return n;
 }
 
-static void draw(struct progress *p, int64_t now_ms, _Bool last)
+static void draw(struct progress *p, int64_t now_ms, bool last)
 {
 	char line[PROGRESS_WIDTH_MAX + 1];
 	char text[2 * PROGRESS_WIDTH_MAX + 4];
@@ -153,34 +153,34 @@ static void wipe(struct progress *p)
 
 /* ---- public functions ---- */
 
-static _Bool begin(struct progress *p, int fd, const char *label,
-                   uint64_t total_bytes, _Bool force)
+static bool begin(struct progress *p, int fd, const char *label,
+                  uint64_t total_bytes, bool force)
 {
 	*p = (struct progress)PROGRESS_INIT;
 	if (disabled || (!force && !isatty(fd)))
-		return 0;
+		return false;
 	p->fd = fd;
 	p->label = label;
 	p->total_bytes = total_bytes;
 	p->start_ms = clock_monotonic_ms();
-	return 1;
+	return true;
 }
 
 void progress_start(struct progress *p, int fd, const char *label,
-                    uint64_t total_bytes, _Bool force)
+                    uint64_t total_bytes, bool force)
 {
 	(void)pthread_mutex_lock(&lock);
 	if (begin(p, fd, label, total_bytes, force))
-		draw(p, p->start_ms, 0);
+		draw(p, p->start_ms, false);
 	(void)pthread_mutex_unlock(&lock);
 }
 
 void progress_start_brief(struct progress *p, int fd, const char *label,
-                          uint64_t total_bytes, _Bool force)
+                          uint64_t total_bytes, bool force)
 {
 	(void)pthread_mutex_lock(&lock);
 	if (begin(p, fd, label, total_bytes, force))
-		p->brief = 1;
+		p->brief = true;
 	(void)pthread_mutex_unlock(&lock);
 }
 
@@ -202,7 +202,7 @@ static void advance(struct progress *p, uint64_t done_bytes)
 	now_ms = clock_monotonic_ms();
 	if (!p->hidden && now_ms - p->drawn_ms >= INTERVAL_MS &&
 	    (!p->brief || now_ms - p->start_ms >= BRIEF_MS))
-		draw(p, now_ms, 0);
+		draw(p, now_ms, false);
 }
 
 void progress_add(struct progress *p, uint64_t bytes)
@@ -226,7 +226,7 @@ void progress_report(void *p, uint64_t done, uint64_t total)
 	(void)pthread_mutex_unlock(&lock);
 }
 
-void progress_hide(struct progress *p, _Bool hidden)
+void progress_hide(struct progress *p, bool hidden)
 {
 	(void)pthread_mutex_lock(&lock);
 	p->hidden = hidden;
@@ -241,14 +241,14 @@ void progress_end(struct progress *p)
 	if (p->fd >= 0 && p->brief)
 		wipe(p);
 	else if (p->fd >= 0)
-		draw(p, clock_monotonic_ms(), 1);
+		draw(p, clock_monotonic_ms(), true);
 	p->fd = -1;
 	(void)pthread_mutex_unlock(&lock);
 }
 
 void progress_disable(void)
 {
-	disabled = 1;
+	disabled = true;
 }
 
 void progress_clear_line(void)

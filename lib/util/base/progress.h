@@ -8,6 +8,7 @@
 #ifndef BASE_PROGRESS_H
 #define BASE_PROGRESS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -19,18 +20,18 @@ struct progress {
 	uint64_t done_bytes, total_bytes;
 	int64_t start_ms, drawn_ms;
 	size_t drawn;                   /* characters on the line */
-	_Bool brief, hidden;
+	bool brief, hidden;
 };
 #define PROGRESS_INIT { .fd = -1 }
 
 /* Start a bar. `label` must outlive `p`. A total of 0 means unknown. `force`
  * draws the bar even if `fd` is not a terminal. */
 void progress_start(struct progress *p, int fd, const char *label,
-                    uint64_t total_bytes, _Bool force);
+                    uint64_t total_bytes, bool force);
 /* Start a bar for an operation that is usually quick. It appears only after one
  * second and is erased at the end. */
 void progress_start_brief(struct progress *p, int fd, const char *label,
-                          uint64_t total_bytes, _Bool force);
+                          uint64_t total_bytes, bool force);
 /* Add `bytes` to the total. */
 void progress_expect(struct progress *p, uint64_t bytes);
 /* Add `bytes` to the amount completed. */
@@ -39,7 +40,7 @@ void progress_add(struct progress *p, uint64_t bytes);
 void progress_report(void *p, uint64_t done, uint64_t total);
 /* Hide or show the bar. A hidden bar keeps counting, so a thread can continue
  * to work while results are printed. */
-void progress_hide(struct progress *p, _Bool hidden);
+void progress_hide(struct progress *p, bool hidden);
 /* Draw the bar a last time and end the line. Safe to call twice, or on a
  * PROGRESS_INIT value. */
 void progress_end(struct progress *p);

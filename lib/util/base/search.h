@@ -2,9 +2,10 @@
 #ifndef BASE_SEARCH_H
 #define BASE_SEARCH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-typedef _Bool (*search_before_fn)(const void *item, const void *key);
+typedef bool (*search_before_fn)(const void *item, const void *key);
 
 /* Return the position of the first item that is not before `key`, or `count` if
  * there is none.  Each item has `size` bytes. */

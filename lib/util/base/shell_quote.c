@@ -4,12 +4,12 @@
 #include <ctype.h>
 #include <string.h>
 
-_Bool shell_quote_is_plain(const char *text)
+bool shell_quote_is_plain(const char *text)
 {
 	for (const char *at = text; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) &&
 		    strchr("%+,-./:=@_", *at) == NULL)
-			return 0;
+			return false;
 	return text[0] != '\0';
 }
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-_Bool str_has_prefix(const char *s, const char *prefix)
+bool str_has_prefix(const char *s, const char *prefix)
 {
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
@@ -13,14 +13,14 @@ const char *str_skip_prefix(const char *s, const char *prefix)
 	return str_has_prefix(s, prefix) ? s + strlen(prefix) : NULL;
 }
 
-_Bool str_has_suffix(const char *s, const char *suffix)
+bool str_has_suffix(const char *s, const char *suffix)
 {
 	size_t n = strlen(s), m = strlen(suffix);
 
 	return n > m && strcmp(s + n - m, suffix) == 0;
 }
 
-_Bool str_is_one_of(const char *s, const char *const *list)
+bool str_is_one_of(const char *s, const char *const *list)
 {
 	while (*list != NULL && strcmp(*list, s) != 0)
 		list++;
@@ -35,13 +35,13 @@ void str_copy_upto(char *out, size_t size, const void *data, size_t len)
 	out[len] = '\0';
 }
 
-static _Bool is_trimmed(char c)
+static bool is_trimmed(char c)
 {
 	return c != '\0' && strchr(" \t\r\n\"'", c) != NULL;
 }
 
-_Bool str_list_next(const char **at, const char *separators, const char **item,
-                    size_t *len)
+bool str_list_next(const char **at, const char *separators, const char **item,
+                   size_t *len)
 {
 	while (**at != '\0') {
 		const char *from = *at;
@@ -60,18 +60,18 @@ _Bool str_list_next(const char **at, const char *separators, const char **item,
 			continue;
 		*item = from;
 		*len = n;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
-_Bool str_list_has(const char *list, const char *separators, const char *name)
+bool str_list_has(const char *list, const char *separators, const char *name)
 {
 	const char *one;
 	size_t len;
 
 	while (str_list_next(&list, separators, &one, &len))
 		if (len == strlen(name) && strncmp(one, name, len) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }

@@ -2,15 +2,16 @@
 #ifndef BASE_STR_H
 #define BASE_STR_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-_Bool str_has_prefix(const char *s, const char *prefix);
+bool str_has_prefix(const char *s, const char *prefix);
 /* Return the text after the prefix, or NULL if it does not match. */
 const char *str_skip_prefix(const char *s, const char *prefix);
 /* Return whether `s` ends with `suffix` and is longer than it. */
-_Bool str_has_suffix(const char *s, const char *suffix);
+bool str_has_suffix(const char *s, const char *suffix);
 /* Return whether `s` equals an entry of the NULL-terminated `list`. */
-_Bool str_is_one_of(const char *s, const char *const *list);
+bool str_is_one_of(const char *s, const char *const *list);
 
 /* Copy as many of the `len` bytes as fit into `out`, and NUL-terminate it. */
 void str_copy_upto(char *out, size_t size, const void *data, size_t len);
@@ -21,9 +22,9 @@ void str_copy_upto(char *out, size_t size, const void *data, size_t len);
 
 /* Find the next item in `*at`, delimited by any of `separators`, and store it
  * in `*item` and `*len`. Returns false at the end of the list. */
-_Bool str_list_next(const char **at, const char *separators, const char **item,
-                    size_t *len);
+bool str_list_next(const char **at, const char *separators, const char **item,
+                   size_t *len);
 /* Return whether the list contains `name`. */
-_Bool str_list_has(const char *list, const char *separators, const char *name);
+bool str_list_has(const char *list, const char *separators, const char *name);
 
 #endif

@@ -16,7 +16,7 @@ static void insert(struct strvec *t, size_t at, char *text)
 	                         sizeof(*more));
 
 	if (more == NULL) {
-		t->failed = 1;
+		t->failed = true;
 		free(text);
 		return;
 	}
@@ -34,13 +34,13 @@ void strvec_add(struct strvec *t, const char *fmt, ...)
 
 	va_start(ap, fmt);
 	if (vasprintf(&text, fmt, ap) < 0)
-		t->failed = 1;
+		t->failed = true;
 	else
 		insert(t, t->count, text);
 	va_end(ap);
 }
 
-_Bool strvec_has(const struct strvec *t, const char *text)
+bool strvec_has(const struct strvec *t, const char *text)
 {
 	size_t i = 0;
 
@@ -80,7 +80,7 @@ static void put(struct strvec *t, const char *name, char *text)
 	size_t at = find(t, name);
 
 	if (text == NULL) {
-		t->failed = 1;
+		t->failed = true;
 	} else if (at < t->count && compare(t->list[at], name) == 0) {
 		free(t->list[at]);
 		t->list[at] = text;

@@ -12,13 +12,13 @@
 struct strvec {
 	char **list;                    /* NULL-terminated */
 	size_t count, room;
-	_Bool failed;
+	bool failed;
 };
 #define STRVEC_INIT { .list = NULL }
 
 __attribute__((format(printf, 2, 3)))
 void strvec_add(struct strvec *t, const char *fmt, ...);
-_Bool strvec_has(const struct strvec *t, const char *text);
+bool strvec_has(const struct strvec *t, const char *text);
 
 /* These operate on a list of "NAME=VALUE" entries sorted by name. strvec_set()
  * adds or replaces an entry, strvec_set_list() does so with the comma-joined

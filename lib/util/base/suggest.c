@@ -31,7 +31,7 @@ static unsigned distance(const char *a, size_t la, const char *b, size_t lb)
 		before = rows[(i + 1) % 3];
 		row[0] = (unsigned)i;
 		for (j = 1; j <= lb; j++) {
-			_Bool same = lower(a[i - 1]) == lower(b[j - 1]);
+			bool same = lower(a[i - 1]) == lower(b[j - 1]);
 
 			row[j] = min(above[j] + 1, row[j - 1] + 1);
 			row[j] = min(row[j], above[j - 1] + !same);

@@ -34,7 +34,7 @@ struct number {
 
 enum outcome { VALID, INVALID, TOO_LARGE };
 
-static _Bool is_digit(char c)
+static bool is_digit(char c)
 {
 	return c >= '0' && c <= '9';
 }

@@ -40,19 +40,19 @@ size_t utf8_decode(const void *s, size_t len, uint32_t *out)
 	return n;
 }
 
-_Bool utf8_is_control(uint32_t c)
+bool utf8_is_control(uint32_t c)
 {
 	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x2028 ||
 	       c == 0x2029;
 }
 
-_Bool utf8_is_typographic(uint32_t c)
+bool utf8_is_typographic(uint32_t c)
 {
 	return c == 0xa0 || c == 0xab || c == 0xbb ||
 	       (c >= 0x2000 && c <= 0x206f) || c == 0x3000 || c == 0xfeff;
 }
 
-_Bool utf8_is_utf16(const void *s, size_t len)
+bool utf8_is_utf16(const void *s, size_t len)
 {
 	return len >= 2 && (memcmp(s, "\xff\xfe", 2) == 0 ||
 	                    memcmp(s, "\xfe\xff", 2) == 0);
@@ -70,7 +70,7 @@ static void append(uint32_t c, struct buf *out)
 	buf_append(out, text, n);
 }
 
-_Bool utf8_from_utf16(const void *s, size_t len, struct buf *out)
+bool utf8_from_utf16(const void *s, size_t len, struct buf *out)
 {
 	const unsigned char *p = s;
 	size_t high = p[0] == 0xff;     /* index of the high byte */
@@ -79,7 +79,7 @@ _Bool utf8_from_utf16(const void *s, size_t len, struct buf *out)
 	for (size_t i = 2; i + 1 < len; i += 2) {
 		c = (uint32_t)p[i + high] << 8 | p[i + 1 - high];
 		if ((lead != 0) != (c >= 0xdc00 && c < 0xe000))
-			return 0;
+			return false;
 		if (c >= 0xd800 && c < 0xdc00) {
 			lead = c;
 			continue;

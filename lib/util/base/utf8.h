@@ -13,14 +13,14 @@
 size_t utf8_decode(const void *s, size_t len, uint32_t *out);
 /* Return whether `c` is a C0 or C1 control, DEL, or a line or paragraph
  * separator. A terminal interprets these instead of displaying them. */
-_Bool utf8_is_control(uint32_t c);
+bool utf8_is_control(uint32_t c);
 /* Return whether `c` is one of the spaces, quotes and dashes that word
  * processors and web pages substitute for ' ', '"' and '-'. */
-_Bool utf8_is_typographic(uint32_t c);
+bool utf8_is_typographic(uint32_t c);
 /* Return whether the bytes start with a UTF-16 byte order mark. */
-_Bool utf8_is_utf16(const void *s, size_t len);
+bool utf8_is_utf16(const void *s, size_t len);
 /* Append UTF-16 text as UTF-8, without the byte order mark. Returns false if
  * the input is invalid or `out` is full. */
-_Bool utf8_from_utf16(const void *s, size_t len, struct buf *out);
+bool utf8_from_utf16(const void *s, size_t len, struct buf *out);
 
 #endif

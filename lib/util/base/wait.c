@@ -58,12 +58,12 @@ void wait_postpone_report(void)
 	silent_since_ms = clock_monotonic_ms();
 }
 
-static _Bool is_report_due(int64_t since_ms, int64_t now_ms)
+static bool is_report_due(int64_t since_ms, int64_t now_ms)
 {
 	int64_t silent_ms;
 
 	if (now_ms - since_ms < BRIEF_MS)
-		return 0;
+		return false;
 	/* A wait that directly follows another continues its silence. */
 	if (since_ms > last_waited_ms + BRIEF_MS && since_ms > silent_since_ms)
 		silent_since_ms = since_ms;
@@ -112,7 +112,7 @@ void wait_set_default_factor(unsigned factor)
 		by_file = clamp_factor(factor);
 }
 
-_Bool wait_timed_out(void)
+bool wait_timed_out(void)
 {
 	return timed_out;
 }
@@ -144,7 +144,7 @@ struct wait wait_begin(enum wait_limit limit)
 	struct wait w = wait_begin_ms(wait_ms(limit));
 
 	w.what = subjects[limit];
-	w.listed = 1;
+	w.listed = true;
 	return w;
 }
 
@@ -164,14 +164,14 @@ int wait_left(const struct wait *w)
 
 /* ---- retries ---- */
 
-static _Bool back_off(struct wait *w, const char *reason)
+static bool back_off(struct wait *w, const char *reason)
 {
 	int left = wait_left(w);
 
 	if (left == 0) {
 		if (w->listed)
-			timed_out = 1;
-		return 0;
+			timed_out = true;
+		return false;
 	}
 	report(w->what, w->since_ms, reason);
 	clock_pause((unsigned)left < w->pause_ms ? (unsigned)left
@@ -179,15 +179,15 @@ static _Bool back_off(struct wait *w, const char *reason)
 	w->pause_ms += w->pause_ms / 2;
 	if (w->pause_ms > PAUSE_MAX_MS)
 		w->pause_ms = PAUSE_MAX_MS;
-	return 1;
+	return true;
 }
 
-_Bool wait_more(struct wait *w)
+bool wait_more(struct wait *w)
 {
 	return back_off(w, "");
 }
 
-_Bool wait_more_after(struct wait *w, const struct err *why)
+bool wait_more_after(struct wait *w, const struct err *why)
 {
 	return why->kind != ERR_STOPPED && back_off(w, why->text);
 }
@@ -197,12 +197,12 @@ void wait_mark_permanent(struct err *e)
 	e->sys = ENOTRECOVERABLE;
 }
 
-_Bool wait_can_cure(const struct err *why)
+bool wait_can_cure(const struct err *why)
 {
 	return why->kind == ERR_REMOTE && why->sys != ENOTRECOVERABLE;
 }
 
-_Bool wait_retry(struct wait *w, const struct err *why)
+bool wait_retry(struct wait *w, const struct err *why)
 {
 	return wait_can_cure(why) && wait_more_after(w, why);
 }

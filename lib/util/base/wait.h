@@ -84,7 +84,7 @@ struct wait {
 	const char *what;               /* for reports; may be replaced */
 	int64_t since_ms, until_ms;
 	unsigned pause_ms;
-	_Bool listed;                   /* the timeout is from WAIT_LIMITS */
+	bool listed;                    /* the timeout is from WAIT_LIMITS */
 };
 
 enum { WAIT_FACTOR_MAX = 100 };
@@ -96,7 +96,7 @@ void wait_set_factor(unsigned factor);
 void wait_set_default_factor(unsigned factor);
 /* Return whether a timeout from the table has expired, in which case a larger
  * timeout factor may help. */
-_Bool wait_timed_out(void);
+bool wait_timed_out(void);
 /* Return the timeout in milliseconds, multiplied by the factor. */
 unsigned wait_ms(enum wait_limit limit);
 
@@ -107,14 +107,14 @@ struct wait wait_begin_ms(int64_t ms);
 void wait_renew(struct wait *w, enum wait_limit limit);
 /* Sleep before the next attempt, with a backoff of up to 250 ms. A signal cuts
  * the sleep short. Returns false at once if the deadline has passed. */
-_Bool wait_more(struct wait *w);
+bool wait_more(struct wait *w);
 /* The same after the failure `why`, which the reports include. This is for a
  * server that is starting or reloading, so that any error may be temporary. */
-_Bool wait_more_after(struct wait *w, const struct err *why);
+bool wait_more_after(struct wait *w, const struct err *why);
 /* The same, but return false at once unless wait_can_cure(why). */
-_Bool wait_retry(struct wait *w, const struct err *why);
+bool wait_retry(struct wait *w, const struct err *why);
 /* Return whether `why` is an ERR_REMOTE that is not marked as permanent. */
-_Bool wait_can_cure(const struct err *why);
+bool wait_can_cure(const struct err *why);
 /* Mark `e` as a rejection of a certificate, of credentials or of the request
  * itself. Its kind, and therefore the exit code, does not change. */
 void wait_mark_permanent(struct err *e);

@@ -32,7 +32,7 @@ static const struct cli *running;
 
 /* ---- lookups ---- */
 
-static _Bool is_named(const char *name, const char *alias, const char *word)
+static bool is_named(const char *name, const char *alias, const char *word)
 {
 	return strcmp(name, word) == 0 ||
 	       (alias != NULL && strcmp(alias, word) == 0);
@@ -70,7 +70,7 @@ const struct cli_opt *cli_find_option(const struct cli_program *p,
                                       const struct cli_handler *h,
                                       const char *name)
 {
-	const _Bool is_letter = name[0] == '-' && strlen(name) == 2;
+	const bool is_letter = name[0] == '-' && strlen(name) == 2;
 	const struct cli_opt *o;
 
 	for (size_t at = 0; (o = cli_next_option(p, h, &at)) != NULL; )
@@ -108,7 +108,7 @@ const char *cli_subcommand(const struct cli_cmd *cmd, const char *group)
 	return cmd->name + len + 1;
 }
 
-_Bool cli_has_word(const char *list, const char *word)
+bool cli_has_word(const char *list, const char *word)
 {
 	return list != NULL && str_list_has(list, " ", word);
 }
@@ -123,7 +123,7 @@ static ptrdiff_t find_field(const struct cli *cli, const char *id)
 	return o != NULL ? o - opts : -1;
 }
 
-_Bool cli_is_given(const struct cli *cli, const char *name)
+bool cli_is_given(const struct cli *cli, const char *name)
 {
 	const ptrdiff_t i = find_field(cli, name);
 
@@ -329,7 +329,7 @@ void cli_notice(const char *line)
 int cli_fail(const struct err *e)
 {
 	/* Overwrite the "^C" that the terminal has echoed. */
-	_Bool overwrite = e->kind == ERR_STOPPED && isatty(STDERR_FILENO);
+	bool overwrite = e->kind == ERR_STOPPED && isatty(STDERR_FILENO);
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char shown[ESCAPE_LINES_MAX];
 

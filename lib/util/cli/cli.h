@@ -16,7 +16,7 @@
 #include "util/base/err.h"
 
 enum cli_type {                 /* with the type of the field at `offset` */
-	CLI_FLAG,               /* _Bool; takes no value */
+	CLI_FLAG,               /* bool; takes no value */
 	CLI_TEXT,               /* char *, NULL if unset */
 	CLI_PATH,               /* char *; completed as a file name */
 	CLI_SECRET,             /* char *; overwritten in argv, so that ps does
@@ -52,12 +52,12 @@ struct cli_opt {
 	uint64_t min, max;      /* for count, size and span; max 0: no limit */
 	enum cli_type type;
 	char letter;            /* short name, or 0 */
-	_Bool shorthand;        /* a scalar in place of the enclosing YAML map
+	bool shorthand;         /* a scalar in place of the enclosing YAML map
 	                         * sets this option: "retention: 7d" */
-	_Bool repeats;          /* a path option whose values are joined, one
+	bool repeats;           /* a path option whose values are joined, one
 	                         * per line */
-	_Bool hidden;           /* internal, left out of all documentation */
-	_Bool needs_cluster;    /* set by cli_help_options() */
+	bool hidden;            /* internal, left out of all documentation */
+	bool needs_cluster;     /* set by cli_help_options() */
 };
 
 /* A YAML key whose value is a list of maps.  Each map has the keys of `opts`
@@ -118,7 +118,7 @@ struct cli_cmd {
 	int min_args, max_args; /* max -1: no limit */
 	/* The argument sets this option, if the schema has it; or NULL. */
 	const char *operand;
-	_Bool reads_backups;    /* a hint that names it repeats their source */
+	bool reads_backups;     /* a hint that names it repeats their source */
 	const char *implies;    /* flag that is always set, or NULL */
 	struct cli_handler handler;
 	/* If set, this handler is used with --cluster.  It is also used if the
@@ -139,7 +139,7 @@ struct cli_section {
 struct cli_group {
 	const char *title;
 	const char *options;            /* their IDs, separated by spaces */
-	_Bool is_repeated;              /* by hints; see cli_hint.h */
+	bool is_repeated;               /* by hints; see cli_hint.h */
 };
 
 enum cli_unknown { CLI_UNKNOWN_COMMAND, CLI_UNKNOWN_OPTION, CLI_UNKNOWN_ARG };
@@ -160,7 +160,7 @@ struct cli_program {
 	const char *config_file;        /* the default, for the man page */
 	/* An earlier command line: it prints the former keys for
 	 * --print-config, and ignores `excludes`. */
-	_Bool is_legacy;
+	bool is_legacy;
 	/* Options that only this program has, or spells differently; or NULL.
 	 * Each sets the schema's option `same_as`, or nothing. */
 	const struct cli_opt *opts;
@@ -169,8 +169,8 @@ struct cli_program {
 	int (*check)(const struct cli *cli, struct err *e);
 	/* Explain a word that the user may know from another tool: add a hint
 	 * to `e` and return true, or return false.  May be NULL. */
-	_Bool (*advise)(const struct cli *cli, enum cli_unknown what,
-	                const char *text, struct err *e);
+	bool (*advise)(const struct cli *cli, enum cli_unknown what,
+	               const char *text, struct err *e);
 };
 
 enum cli_from { CLI_FROM_DEFAULT, CLI_FROM_FILE, CLI_FROM_LINE, CLI_FROM_ENV };
@@ -206,7 +206,7 @@ struct cli {
 	struct cli_word *words;         /* in the order given */
 	int n_args, n_words;
 	enum cli_output output;
-	_Bool print_config;
+	bool print_config;
 	/* Set by cli_load(). */
 	struct cli_origin origins[CLI_OPTIONS_MAX];     /* as in the schema */
 	const char *file;               /* YAML file that was read, or NULL */
@@ -246,13 +246,13 @@ const struct cli_cmd *cli_find_command(const struct cli_program *p,
  * otherwise NULL. */
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group);
 /* Is `word` one of the space-separated words of `list`, which may be NULL? */
-_Bool cli_has_word(const char *list, const char *word);
+bool cli_has_word(const char *list, const char *word);
 
 /* Record that the value of an option is invalid.  The message is prefixed with
  * its position in the file, or with the variable that it came from. */
 void cli_refuse(struct cli *cli, const char *name, const struct err *e);
 /* Was the option set on the command line, in the file or by a variable? */
-_Bool cli_is_given(const struct cli *cli, const char *name);
+bool cli_is_given(const struct cli *cli, const char *name);
 /* Return the option's last value on the command line, or NULL. */
 const char *cli_typed(const struct cli *cli, const char *name);
 /* Append the option for a shell, after a space. */

@@ -11,8 +11,8 @@ enum { WORD_MAX = 64 };
 
 /* Copy the first word of a command's name.  Return false if the previous
  * command has the same one; the commands of a group are adjacent. */
-static _Bool first_word(const struct cli_program *p, const struct cli_cmd *c,
-                        char out[WORD_MAX])
+static bool first_word(const struct cli_program *p, const struct cli_cmd *c,
+                       char out[WORD_MAX])
 {
 	(void)snprintf(out, WORD_MAX, "%.*s", (int)strcspn(c->name, " "),
 	               c->name);
@@ -20,8 +20,8 @@ static _Bool first_word(const struct cli_program *p, const struct cli_cmd *c,
 }
 
 /* Is `c` the first command of a group?  The group's name is copied to `out`. */
-static _Bool starts_group(const struct cli_program *p, const struct cli_cmd *c,
-                          char out[WORD_MAX])
+static bool starts_group(const struct cli_program *p, const struct cli_cmd *c,
+                         char out[WORD_MAX])
 {
 	return first_word(p, c, out) && cli_subcommand(c, out) != NULL;
 }
@@ -34,24 +34,24 @@ static void append_choices(const struct cli_opt *o, struct buf *b)
 
 /* Does the first argument consist of literal words, as in "bash|zsh|fish", or
  * name a command? */
-static _Bool takes_words(const struct cli_cmd *c)
+static bool takes_words(const struct cli_cmd *c)
 {
 	return c->args != NULL && (islower((unsigned char)c->args[0]) ||
 	                           strcmp(c->args, "[COMMAND]") == 0);
 }
 
-static _Bool takes_files(const struct cli_cmd *c)
+static bool takes_files(const struct cli_cmd *c)
 {
 	return c->max_args != 0 && (!takes_words(c) || strchr(c->args, ' '));
 }
 
-static _Bool takes_kinds(const struct cli_program *p, const struct cli_cmd *c)
+static bool takes_kinds(const struct cli_program *p, const struct cli_cmd *c)
 {
 	return p->kinds != NULL && c->args != NULL && strstr(c->args, "KIND");
 }
 
-static _Bool takes_destination(const struct cli_program *p,
-                               const struct cli_opt *o)
+static bool takes_destination(const struct cli_program *p,
+                              const struct cli_opt *o)
 {
 	return p->list_destinations != NULL &&
 	       cli_has_word("destination to", o->name);
@@ -359,7 +359,7 @@ void cli_completion_zsh(const struct cli_program *p, struct buf *b)
 
 /* Start a rule that applies after the command words `after`. */
 static void fish_rule(const struct cli_program *p, const char *after,
-                      _Bool directly, struct buf *b)
+                      bool directly, struct buf *b)
 {
 	buf_printf(b, "complete -c %s -n '__%s_after \"%s%s\"'", p->name,
 	           p->name, after, directly ? "" : "( .*)?");
@@ -398,16 +398,16 @@ static void fish_arguments(const struct cli_program *p, const struct cli_cmd *c,
                            struct buf *b)
 {
 	if (takes_words(c)) {
-		fish_rule(p, c->name, 1, b);
+		fish_rule(p, c->name, true, b);
 		buf_puts(b, " -f -a '");
 		append_words(p, c, b);
 		buf_puts(b, "'\n");
 	}
 	if (!takes_files(c)) {
-		fish_rule(p, c->name, 0, b);
+		fish_rule(p, c->name, false, b);
 		buf_puts(b, " -f\n");
 	} else if (p->names != NULL) {
-		fish_rule(p, c->name, 0, b);
+		fish_rule(p, c->name, false, b);
 		buf_printf(b, " -a 'latest (command ls %s 2>/dev/null | "
 		           "string match -v \"*.changes\") %s'\n", p->names,
 		           takes_kinds(p, c) ? p->kinds : "");
@@ -422,16 +422,16 @@ static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
 	const char *sub;
 
 	if (starts_group(p, c, word)) {
-		fish_rule(p, "", 1, b);
+		fish_rule(p, "", true, b);
 		buf_printf(b, " -f -a %s -d '%s commands'\n", word, word);
 	}
 	sub = cli_subcommand(c, word);
-	fish_rule(p, sub != NULL ? word : "", 1, b);
+	fish_rule(p, sub != NULL ? word : "", true, b);
 	buf_printf(b, " -f -a %s", sub != NULL ? sub : word);
 	fish_describe(c->help, b);
 	cli_help_options(p, c, opts);
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
-		fish_rule(p, c->name, 0, b);
+		fish_rule(p, c->name, false, b);
 		fish_option(p, o, b);
 	}
 	fish_arguments(p, c, b);

@@ -68,16 +68,16 @@ const struct cli_opt *cli_help_first(const struct cli_opt *list,
 	return list;
 }
 
-_Bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o)
+bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o)
 {
 	for (; (list = cli_help_first(list, o->name))->name != NULL; list++)
 		if (strcmp(list->help, o->help) == 0 &&
 		    list->needs_cluster == o->needs_cluster)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static void add_option(struct cli_opt *list, struct cli_opt o, _Bool on_cluster)
+static void add_option(struct cli_opt *list, struct cli_opt o, bool on_cluster)
 {
 	const ptrdiff_t count = cli_help_first(list, "") - list;
 
@@ -105,13 +105,13 @@ void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
 		if (c != NULL && i != c)
 			continue;
 		while ((o = cli_next_option(p, &i->handler, &at)) != NULL)
-			add_option(out, *o, 0);
+			add_option(out, *o, false);
 		at = 0;
 		while ((o = cli_next_option(p, &i->on_cluster, &at)) != NULL)
 			if (cli_find_option(p, &i->handler, o->name) == NULL)
-				add_option(out, *o, 1);
+				add_option(out, *o, true);
 		if (i->handler.schema->find_file != NULL)
-			add_option(out, print_config, 0);
+			add_option(out, print_config, false);
 	}
 }
 
@@ -146,7 +146,7 @@ static void print_option(const struct cli_opt *o, struct buf *b)
 	buf_close(&text);
 }
 
-_Bool cli_help_exit(int code, struct buf *b)
+bool cli_help_exit(int code, struct buf *b)
 {
 	static const struct {
 		int code;
@@ -156,12 +156,12 @@ _Bool cli_help_exit(int code, struct buf *b)
 		ERR_KINDS(X)
 #undef X
 	};
-	_Bool any = 0;
+	bool any = false;
 
 	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
 		if (codes[i].code == code && codes[i].text[0] != '\0') {
 			buf_printf(b, "%s%s", any ? "; " : "", codes[i].text);
-			any = 1;
+			any = true;
 		}
 	return any;
 }

@@ -23,7 +23,7 @@ void cli_help_option(const struct cli_opt *o, struct buf *b);
 void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
                       struct cli_opt out[CLI_OPTIONS_MAX]);
 /* Does such a list have an option that is documented like `o`? */
-_Bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o);
+bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o);
 /* Return the first option in it with this name, or its end. */
 const struct cli_opt *cli_help_first(const struct cli_opt *list,
                                      const char *name);
@@ -33,6 +33,6 @@ const struct cli_schema *cli_help_file(const struct cli_program *p);
 #define CLI_HELP_ARGS(c) (c)->args ? " " : "", (c)->args ? (c)->args : ""
 /* Append the meaning of an exit code; return false if it is not used. */
 enum { CLI_HELP_EXIT_MAX = 15 };
-_Bool cli_help_exit(int code, struct buf *b);
+bool cli_help_exit(int code, struct buf *b);
 
 #endif

@@ -31,26 +31,26 @@ void cli_hint_set_location(const char *option, const char *value)
 
 /* `text` follows a quote.  Return false unless it is a command that reads
  * backups. */
-static _Bool read_command(const struct cli_program *p, const char *text,
-                          struct quoted *out)
+static bool read_command(const struct cli_program *p, const char *text,
+                         struct quoted *out)
 {
 	const char *name = str_skip_prefix(text, p->name);
 
 	out->start = text;
 	out->end = strchr(text, '\'');
 	if (name == NULL || *name++ != ' ' || out->end == NULL)
-		return 0;
+		return false;
 	for (out->cmd = p->cmds; out->cmd->name != NULL; out->cmd++) {
 		const char *rest = str_skip_prefix(name, out->cmd->name);
 
 		if (rest != NULL && (rest == out->end || *rest == ' '))
 			return out->cmd->reads_backups;
 	}
-	return 0;
+	return false;
 }
 
-static _Bool lacks(const struct cli *cli, const struct quoted *q,
-                   const char *option)
+static bool lacks(const struct cli *cli, const struct quoted *q,
+                  const char *option)
 {
 	char word[64];
 
@@ -88,7 +88,7 @@ const char *cli_hint_complete(const struct cli *cli, const char *text,
 
 	while (cli != NULL && (quote = strchr(at, '\'')) != NULL) {
 		struct quoted q;
-		const _Bool found = read_command(cli->program, quote + 1, &q);
+		const bool found = read_command(cli->program, quote + 1, &q);
 		const char *end = found ? q.end : quote + 1;
 
 		buf_append(out, at, (size_t)(end - at));

@@ -11,8 +11,8 @@
 
 enum { WORDS_MAX = 256, NAME_MAX_LEN = 64, COMMAND_MAX = 2 * NAME_MAX_LEN };
 
-static _Bool advise(const struct cli *cli, enum cli_unknown what,
-                    const char *text, struct err *e)
+static bool advise(const struct cli *cli, enum cli_unknown what,
+                   const char *text, struct err *e)
 {
 	return cli->program->advise != NULL &&
 	       cli->program->advise(cli, what, text, e);
@@ -20,7 +20,7 @@ static _Bool advise(const struct cli *cli, enum cli_unknown what,
 
 /* ---- options ---- */
 
-static _Bool is_option(const char *word)
+static bool is_option(const char *word)
 {
 	return word[0] == '-' && word[1] != '\0';
 }
@@ -113,7 +113,7 @@ static int unknown_option(const struct cli *cli, const char *word,
 
 /* Only other commands have this option.  bind_word() reports that, so its value
  * is not checked. */
-static _Bool is_foreign(const struct cli *cli, const struct cli_opt *o)
+static bool is_foreign(const struct cli *cli, const struct cli_opt *o)
 {
 	return cli->cmd != NULL &&
 	       find_in(cli->program, cli->cmd, o->name) != o;
@@ -142,7 +142,7 @@ static int add_word(struct cli *cli, const struct cli_opt *o, const char *name,
 }
 
 /* Handle the options that every program has; return false for any other. */
-static _Bool common_option(struct cli *cli, const char *word)
+static bool common_option(struct cli *cli, const char *word)
 {
 	static const struct {
 		const char *word;
@@ -157,17 +157,17 @@ static _Bool common_option(struct cli *cli, const char *word)
 	};
 
 	if (strcmp(word, "--print-config") == 0) {
-		cli->print_config = 1;
-		return 1;
+		cli->print_config = true;
+		return true;
 	}
 	for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
 		if (strcmp(word, common[i].word) != 0)
 			continue;
 		if (cli->output != CLI_HELP)
 			cli->output = common[i].output;
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 /* "-o json" means --json to a command that has no --output of its own. */
@@ -210,12 +210,12 @@ static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 
 /* ---- commands ---- */
 
-static _Bool is_group(const struct cli_program *p, const char *word)
+static bool is_group(const struct cli_program *p, const char *word)
 {
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
 		if (cli_subcommand(c, word) != NULL)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Suggest a command of cli->group, or a first word if there is no group. */
@@ -284,12 +284,12 @@ static int takes_next(struct cli *cli, char *word)
  * depends on it.  Return the number of words that name it, or -1. */
 static int find_command(struct cli *cli, int argc, char **argv, struct err *e)
 {
-	_Bool options = 1;
+	bool options = true;
 	int words = 0;
 
 	for (int i = 1; i < argc && cli->cmd == NULL; i++) {
 		if (options && strcmp(argv[i], "--") == 0) {
-			options = 0;
+			options = false;
 		} else if (options && is_option(argv[i])) {
 			int skip = takes_next(cli, argv[i]);
 
@@ -311,7 +311,7 @@ static int find_command(struct cli *cli, int argc, char **argv, struct err *e)
 int cli_line_parse(struct cli *cli, int argc, char **argv, struct err *e)
 {
 	int words = find_command(cli, argc, argv, e);
-	_Bool options = 1;
+	bool options = true;
 
 	if (words < 0)
 		return -1;
@@ -319,7 +319,7 @@ int cli_line_parse(struct cli *cli, int argc, char **argv, struct err *e)
 		int n = 1;
 
 		if (options && strcmp(argv[i], "--") == 0)
-			options = 0;
+			options = false;
 		else if (options && is_option(argv[i]))
 			n = parse_option(cli, argc - i, argv + i, e);
 		else if (words > 0)

@@ -58,7 +58,7 @@ static void section(struct buf *b, const char *title)
 /* Blank lines separate paragraphs; lines that start with a tab are verbatim. */
 static void free_text(const char *text, struct buf *b)
 {
-	_Bool verbatim = 0;
+	bool verbatim = false;
 
 	while (*text != '\0') {
 		size_t n = strcspn(text, "\n");

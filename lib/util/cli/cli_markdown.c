@@ -7,7 +7,7 @@
 #include "util/cli/cli_help.h"
 
 /* Does an option name start at `at`, within the text at `start`? */
-static _Bool is_option(const char *start, const char *at)
+static bool is_option(const char *start, const char *at)
 {
 	return strncmp(at, "--", 2) == 0 && islower((unsigned char)at[2]) &&
 	       (at == start || strchr(" (\n", at[-1]) != NULL);
@@ -104,7 +104,7 @@ static void command(const struct cli_program *p, const struct cli_cmd *c,
 	}
 }
 
-static _Bool is_first_alias(const struct cli_opt *list, const struct cli_opt *o)
+static bool is_first_alias(const struct cli_opt *list, const struct cli_opt *o)
 {
 	while (list->alias == NULL || strcmp(list->alias, o->alias) != 0)
 		list++;
@@ -175,7 +175,7 @@ static const char *type_name(const struct cli_opt *o)
 	return names[o->type];
 }
 
-static void keys(const struct cli_opt *o, _Bool have_options, struct buf *b)
+static void keys(const struct cli_opt *o, bool have_options, struct buf *b)
 {
 	if (have_options)
 		buf_puts(b, "| Key | Option | Type | Default | Description |\n"
@@ -218,13 +218,13 @@ void cli_markdown_config(const struct cli_program *p, struct buf *b)
 	if (s == NULL)
 		return;
 	buf_puts(b, "## Keys\n\n");
-	keys(s->opts, 1, b);
+	keys(s->opts, true, b);
 	for (t = s->tables; t != NULL && t->key != NULL; t++) {
 		buf_printf(b, "\n## %s\n\n`%s` is a list of maps: ", t->key,
 		           t->key);
 		append(b, t->help);
 		buf_puts(b, ".\n\n");
-		keys(t->opts, 0, b);
+		keys(t->opts, false, b);
 	}
 	buf_puts(b, "\n## Former key names\n\nThese names are still accepted. "
 	         "Setting both names of a key is an error.\n\n"

@@ -16,14 +16,14 @@ static void print_report(const char *line)
 void cli_timeouts_apply(const struct cli *cli)
 {
 	const char *factor = cli_typed(cli, CLI_TIMEOUTS);
-	const _Bool is_silent = cli_first_typed(cli, "quiet json") != NULL;
+	const bool is_silent = cli_first_typed(cli, "quiet json") != NULL;
 
 	wait_set_reporter(is_silent ? NULL : print_report);
 	/* The parser has checked the value. */
 	wait_set_factor(factor ? (unsigned)strtoul(factor, NULL, 10) : 0);
 }
 
-_Bool cli_timeouts_helps(const struct cli *cli, const struct err *e)
+bool cli_timeouts_helps(const struct cli *cli, const struct err *e)
 {
 	return e->kind == ERR_REMOTE && wait_timed_out() &&
 	       cli->handler != NULL &&

@@ -18,6 +18,6 @@
  * error unless --quiet or --json is given. */
 void cli_timeouts_apply(const struct cli *cli);
 /* Could a larger --timeout-factor have prevented the failure `e`? */
-_Bool cli_timeouts_helps(const struct cli *cli, const struct err *e);
+bool cli_timeouts_helps(const struct cli *cli, const struct err *e);
 
 #endif

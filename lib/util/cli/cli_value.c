@@ -11,7 +11,7 @@
 #include "util/base/suggest.h"
 #include "util/base/units.h"
 
-_Bool cli_value_is_text(const struct cli_opt *o)
+bool cli_value_is_text(const struct cli_opt *o)
 {
 	return o->type == CLI_TEXT || o->type == CLI_PATH ||
 	       o->type == CLI_SECRET ||
@@ -85,9 +85,9 @@ static int set_text(char **to, const char *text, struct err *e)
 	return 0;
 }
 
-static int set_flag(_Bool *to, const char *text, struct err *e)
+static int set_flag(bool *to, const char *text, struct err *e)
 {
-	_Bool on = strcasecmp(text, "true") == 0;
+	bool on = strcasecmp(text, "true") == 0;
 
 	if (!on && strcasecmp(text, "false") != 0)
 		return err_set(e, ERR_USAGE, "'%.64s' is neither true nor "
@@ -112,7 +112,7 @@ static int set_count(const struct cli_opt *o, uint64_t *to, const char *text,
 	return 0;
 }
 
-static _Bool allows_auto(const struct cli_opt *o)
+static bool allows_auto(const struct cli_opt *o)
 {
 	return o->dflt != NULL && strcmp(o->dflt, "auto") == 0;
 }
@@ -171,7 +171,7 @@ int cli_value_set(const struct cli_opt *o, void *config, const char *text,
                   struct err *e)
 {
 	union {
-		_Bool flag;
+		bool flag;
 		int choice;
 		uint64_t count;
 	} unused;
@@ -215,40 +215,40 @@ int cli_value_add(const struct cli_opt *o, void *config, const char *text,
 	return rc;
 }
 
-_Bool cli_value_print(const struct cli_opt *o, const void *config,
-                      struct buf *b)
+bool cli_value_print(const struct cli_opt *o, const void *config,
+                     struct buf *b)
 {
 	const void *from = (const char *)config + o->offset;
 	char span[UNITS_TEXT];
 
 	switch (o->type) {
 	case CLI_FLAG:
-		buf_puts(b, *(const _Bool *)from ? "true" : "false");
-		return 1;
+		buf_puts(b, *(const bool *)from ? "true" : "false");
+		return true;
 	case CLI_TEXT:
 	case CLI_PATH:
 	case CLI_SECRET:
 	case CLI_LIST:
 		if (*(char *const *)from == NULL)
-			return 0;
+			return false;
 		buf_puts(b, *(char *const *)from);
-		return 1;
+		return true;
 	case CLI_COUNT:
 	case CLI_SIZE:
 		if (allows_auto(o) && *(const uint64_t *)from == CLI_VALUE_AUTO)
 			buf_puts(b, "auto");
 		else
 			buf_printf(b, "%" PRIu64, *(const uint64_t *)from);
-		return 1;
+		return true;
 	case CLI_SPAN:
 		format_exact(*(const int64_t *)from, span);
 		buf_puts(b, span);
-		return 1;
+		return true;
 	case CLI_CHOICE:
 		buf_puts(b, o->choices[*(const int *)from]);
-		return 1;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 void cli_value_clear(const struct cli_opt *o, void *config)

@@ -9,7 +9,7 @@
 #define CLI_VALUE_AUTO UINT64_MAX
 
 /* Is the option's field a char *? */
-_Bool cli_value_is_text(const struct cli_opt *o);
+bool cli_value_is_text(const struct cli_opt *o);
 /* Set the option's field from `text`, which is "true" or "false" for a flag.
  * If `config` is NULL, the text is only checked.  An error describes the value,
  * but does not name the option. */
@@ -20,8 +20,8 @@ int cli_value_add(const struct cli_opt *o, void *config, const char *text,
                   struct err *e) MUST_USE;
 /* Append the field's value in a form that cli_value_set() accepts.  Return
  * false if the field is unset. */
-_Bool cli_value_print(const struct cli_opt *o, const void *config,
-                      struct buf *b);
+bool cli_value_print(const struct cli_opt *o, const void *config,
+                     struct buf *b);
 /* Free the memory that the field owns. */
 void cli_value_clear(const struct cli_opt *o, void *config);
 

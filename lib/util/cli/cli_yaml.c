@@ -26,13 +26,13 @@ static void record(const struct reader *r, const struct err *e)
 	cli_refuse(r->cli, "", e);
 }
 
-static _Bool is_key(const char *known, const char *key)
+static bool is_key(const char *known, const char *key)
 {
 	return known != NULL && strcmp(known, key) == 0;
 }
 
 /* Is `known` nested directly or indirectly under `key`? */
-static _Bool is_below(const char *known, const char *key)
+static bool is_below(const char *known, const char *key)
 {
 	size_t n = strlen(key);
 
@@ -314,12 +314,12 @@ int cli_yaml_read(struct cli *cli, const char *path, void *config,
 	return rc;
 }
 
-static _Bool is_row(const struct yaml_node *n, const struct cli_yaml_match *m)
+static bool is_row(const struct yaml_node *n, const struct cli_yaml_match *m)
 {
 	const struct yaml_node *v;
 
 	if (n->kind != YAML_MAP)
-		return 0;
+		return false;
 	v = yaml_get(n, m->column->yaml);
 	if (v == NULL && m->column->yaml_alias != NULL)
 		v = yaml_get(n, m->column->yaml_alias);

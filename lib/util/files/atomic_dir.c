@@ -17,7 +17,7 @@ enum { DEPTH = 8 };
 
 /* ---- recursive removal ---- */
 
-static _Bool is_dot(const char *name)
+static bool is_dot(const char *name)
 {
 	return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
 }
@@ -97,7 +97,7 @@ static int check_empty(const struct atomic_dir *s, int dir, struct err *e)
 }
 
 /* Resolve symbolic links in the path, once and for all later steps. */
-static int resolve(struct atomic_dir *s, const char *path, _Bool *exists,
+static int resolve(struct atomic_dir *s, const char *path, bool *exists,
                    struct err *e)
 {
 	char copy[PATH_MAX], parent[PATH_MAX], *slash;
@@ -153,7 +153,7 @@ static int lock(const struct atomic_dir *s, int dir, struct err *e)
 /* The target directory already exists, so stage inside it. */
 static int open_inside(struct atomic_dir *s, struct err *e)
 {
-	s->inside = 1;
+	s->inside = true;
 	s->parent = open(s->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (s->parent < 0)
 		return err_sys(e, "cannot open directory '%s'", s->path);
@@ -162,7 +162,7 @@ static int open_inside(struct atomic_dir *s, struct err *e)
 	return lock(s, s->parent, e);
 }
 
-static int open_parent(struct atomic_dir *s, _Bool exists, struct err *e)
+static int open_parent(struct atomic_dir *s, bool exists, struct err *e)
 {
 	char parent[PATH_MAX];
 	const char *name = strrchr(s->path, '/') + 1;
@@ -231,7 +231,7 @@ static void drop_outer_part(const struct atomic_dir *s)
 
 int atomic_dir_open(struct atomic_dir *s, const char *path, struct err *e)
 {
-	_Bool exists;
+	bool exists;
 
 	if (resolve(s, path, &exists, e) < 0 || open_parent(s, exists, e) < 0)
 		return -1;
@@ -277,7 +277,7 @@ static int publish_inside(struct atomic_dir *s, struct err *e)
 		return -1;
 	if (fs_compat_rename_new(s->dir, name, s->parent, name, e) < 0)
 		return err_wrap(e, "'%s'", s->path);
-	s->published = 1;
+	s->published = true;
 	(void)unlinkat(s->parent, s->part, AT_REMOVEDIR);
 	return 0;
 }
@@ -291,7 +291,7 @@ static int publish_sibling(struct atomic_dir *s, struct err *e)
 			               s->path);
 		return err_sys(e, "cannot publish '%s'", s->path);
 	}
-	s->published = 1;
+	s->published = true;
 	return 0;
 }
 
@@ -330,17 +330,17 @@ static int reclaim(struct atomic_dir *s, struct err *e)
 int atomic_dir_reclaim(const char *path, struct err *e)
 {
 	struct atomic_dir s = ATOMIC_DIR_INIT;
-	_Bool exists;
+	bool exists;
 	int rc = -1;
 
-	s.reclaiming = 1;
+	s.reclaiming = true;
 	if (resolve(&s, path, &exists, e) == 0 &&
 	    open_parent(&s, exists, e) == 0)
 		rc = exists ? reclaim(&s, e)
 		     : err_set(e, ERR_MISSING, "'%s' does not exist", path);
 	/* Keep the staging directory for the next atomic_dir_open() to
 	 * remove. */
-	s.published = 1;
+	s.published = true;
 	atomic_dir_close(&s);
 	return rc;
 }

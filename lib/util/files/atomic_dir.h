@@ -25,9 +25,9 @@ struct atomic_dir {
 	char part[ATOMIC_DIR_NAME_MAX + 32];    /* staging directory name */
 	int parent;                     /* contains the staging directory */
 	int dir;                        /* the staging directory; build here */
-	_Bool inside;                   /* the target existed and is `parent` */
-	_Bool published;
-	_Bool reclaiming;              /* in atomic_dir_reclaim() */
+	bool inside;                    /* the target existed and is `parent` */
+	bool published;
+	bool reclaiming;               /* in atomic_dir_reclaim() */
 };
 #define ATOMIC_DIR_INIT { .parent = -1, .dir = -1 }
 

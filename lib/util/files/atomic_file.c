@@ -130,7 +130,7 @@ void atomic_file_close(struct atomic_file *s)
 }
 
 int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
-                     _Bool replace, struct err *e)
+                     bool replace, struct err *e)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	int rc = -1;
@@ -143,7 +143,7 @@ int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
 	return rc;
 }
 
-_Bool atomic_file_is_leftover(const char *name)
+bool atomic_file_is_leftover(const char *name)
 {
 	return name[0] == '.' && str_has_suffix(name + 1, ".part");
 }

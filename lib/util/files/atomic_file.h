@@ -56,8 +56,8 @@ void atomic_file_close(struct atomic_file *s);
 /* Write `text` to `path` atomically. Fails with ERR_REFUSED if `path` exists
  * and `replace` is false. */
 int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
-                     _Bool replace, struct err *e) MUST_USE;
+                     bool replace, struct err *e) MUST_USE;
 /* Return whether `name` is the temporary file of an interrupted write. */
-_Bool atomic_file_is_leftover(const char *name);
+bool atomic_file_is_leftover(const char *name);
 
 #endif

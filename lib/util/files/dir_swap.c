@@ -57,7 +57,7 @@ static int set_phase(struct dir_swap *s, enum dir_swap_phase to, struct err *e)
 	buf_puts(&text, phase_names[to]);
 	rc = buf_check(&text, e);
 	if (rc == 0)
-		rc = atomic_file_save(path, &text, 0600, 1, e);
+		rc = atomic_file_save(path, &text, 0600, true, e);
 	buf_close(&text);
 	if (rc == 0)
 		s->phase = to;
@@ -115,7 +115,7 @@ static int create_dir(const char *at, const char *name, struct err *e)
 	return rc;
 }
 
-static _Bool is_excluded(const char *name)
+static bool is_excluded(const char *name)
 {
 	return strcmp(name, DIR_SWAP_AREA) == 0 ||
 	       strcmp(name, "lost+found") == 0;
@@ -125,7 +125,7 @@ static _Bool is_excluded(const char *name)
  * until none is left. */
 static int move_entries(int from, int to, struct err *e)
 {
-	_Bool moved = 1;
+	bool moved = true;
 	int rc = 0;
 
 	while (rc == 0 && moved) {
@@ -134,12 +134,12 @@ static int move_entries(int from, int to, struct err *e)
 
 		if (dir_iter_open(&all, from, e) < 0)
 			return -1;
-		moved = 0;
+		moved = false;
 		while (rc == 0 && (name = dir_iter_next(&all)) != NULL) {
 			if (is_excluded(name))
 				continue;
 			rc = fs_compat_rename_new(from, name, to, name, e);
-			moved = 1;
+			moved = true;
 		}
 		rc = dir_iter_close(&all, rc, e);
 	}
@@ -162,7 +162,7 @@ static int move_all(const char *from, const char *from_name, const char *to,
 	return rc;
 }
 
-static int has_entry(const struct dir_swap *s, const char *name, _Bool *out,
+static int has_entry(const struct dir_swap *s, const char *name, bool *out,
                      struct err *e)
 {
 	char path[3500];
@@ -237,7 +237,7 @@ static int check_new(const struct dir_swap *s, struct err *e)
 	int fd = open_dir(s->own, "new", e), rc;
 	struct dir_iter all;
 	const char *name;
-	_Bool found = 0;
+	bool found = false;
 
 	if (fd < 0)
 		return -1;
@@ -378,7 +378,7 @@ static int keep_new(const struct dir_swap *s, struct err *e)
 
 int dir_swap_drop(struct dir_swap *s, struct err *e)
 {
-	_Bool has_new, unused;
+	bool has_new, unused;
 
 	if (read_phase(s, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;

@@ -41,7 +41,7 @@ struct dir_swap {
 	char id[160];
 	char directory[3072], area[3200], own[3400];    /* .../ID */
 	enum dir_swap_phase phase;      /* as last read */
-	_Bool kept;                     /* set by dir_swap_drop() */
+	bool kept;                      /* set by dir_swap_drop() */
 };
 
 /* Initialise `s` without any I/O. Fails with ERR_USAGE if `id` is not a valid

@@ -10,8 +10,8 @@
 struct dir_walk_entry {
 	const char *path;
 	const struct stat *st;
-	_Bool directory;                /* visited after its contents */
-	_Bool top;                      /* the root of the traversal */
+	bool directory;                 /* visited after its contents */
+	bool top;                       /* the root of the traversal */
 };
 
 /* Call `visit` for each entry until it returns non-zero. A missing directory is

@@ -12,7 +12,7 @@ struct move {
 	const char *from, *to;
 };
 
-_Bool fs_compat_unsupported(int error)
+bool fs_compat_unsupported(int error)
 {
 	return error == EINVAL || error == ENOSYS || error == EOPNOTSUPP;
 }
@@ -52,7 +52,7 @@ static int by_rename(const struct move *m, struct err *e)
 }
 
 /* Return whether the target is an empty file, which is safe to replace. */
-static _Bool is_empty(const struct move *m)
+static bool is_empty(const struct move *m)
 {
 	struct stat st;
 
@@ -81,7 +81,7 @@ static int by_reservation(const struct move *m, struct err *e)
 }
 
 /* NFS may create the link, lose the reply, and fail the retry with EEXIST. */
-static _Bool is_linked(const struct move *m)
+static bool is_linked(const struct move *m)
 {
 	struct stat a, b;
 

@@ -12,7 +12,7 @@
 #include "util/base/err.h"
 
 /* Return whether the errno value `error` means "operation not supported". */
-_Bool fs_compat_unsupported(int error);
+bool fs_compat_unsupported(int error);
 
 /* Sync the directory `dir`. `of` names one of its entries, for the error
  * message. Succeeds if the file system cannot sync directories, since there is

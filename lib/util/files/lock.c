@@ -17,7 +17,7 @@
 enum { TEXT = 64 };                     /* "<pid> <time>\n" */
 
 /* Parse the holder's PID and start time. The file may contain garbage. */
-static _Bool read_holder(int fd, long *pid, char since[CLOCK_TEXT])
+static bool read_holder(int fd, long *pid, char since[CLOCK_TEXT])
 {
 	char text[TEXT], *end, *line;
 	ssize_t n = pread(fd, text, sizeof(text) - 1, 0);
@@ -25,19 +25,19 @@ static _Bool read_holder(int fd, long *pid, char since[CLOCK_TEXT])
 	struct err ignored;
 
 	if (n <= 0)
-		return 0;
+		return false;
 	text[n] = '\0';
 	errno = 0;
 	*pid = strtol(text, &end, 10);
 	line = strchr(text, '\n');
 	if (errno != 0 || *pid <= 0 || *pid > INT_MAX || *end != ' ' ||
 	    line == NULL)
-		return 0;
+		return false;
 	*line = '\0';
 	if (clock_parse(end + 1, &ns, &ignored) < 0)
-		return 0;
+		return false;
 	clock_format_utc(ns, since);
-	return 1;
+	return true;
 }
 
 static int report_busy(int fd, const char *dir, struct err *e)
@@ -146,13 +146,13 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
 	return 0;
 }
 
-_Bool lock_is_held(const char *path)
+bool lock_is_held(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	_Bool held;
+	bool held;
 
 	if (fd < 0)
-		return 0;
+		return false;
 	held = flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 	(void)close(fd);
 	return held;

@@ -34,7 +34,7 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
               struct err *e) MUST_USE;
 /* Is a process known to hold an exclusive flock(2) on `path`? This neither
  * creates nor changes the file. */
-_Bool lock_is_held(const char *path);
+bool lock_is_held(const char *path);
 /* Release the lock. Safe on a LOCK_INIT value. */
 void lock_drop(struct lock *l);
 /* In a forked child: close the inherited descriptors, and leave the lock with

@@ -21,7 +21,7 @@ struct outfile {
 	unsigned char *buffer;
 	size_t used;                    /* bytes of `buffer` not yet written */
 	uint64_t hinted;                /* write-back started up to here */
-	_Bool lazy;                     /* no write-back, for temporary files */
+	bool lazy;                      /* no write-back, for temporary files */
 };
 #define OUTFILE_INIT { .fd = -1 }
 

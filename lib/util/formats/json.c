@@ -30,9 +30,9 @@ static const struct json *out_of(const json_t *v)
 
 /* Jansson recurses up to 2048 levels. Apply a lower limit to untrusted
  * input. */
-static _Bool too_deep(const char *text, size_t len)
+static bool too_deep(const char *text, size_t len)
 {
-	_Bool quoted = 0;
+	bool quoted = false;
 	int depth = 0;
 
 	for (size_t i = 0; i < len; i++) {
@@ -45,11 +45,11 @@ static _Bool too_deep(const char *text, size_t len)
 		else if (quoted)
 			continue;
 		else if ((c == '{' || c == '[') && ++depth > JSON_DEPTH_MAX)
-			return 1;
+			return true;
 		else if (c == '}' || c == ']')
 			depth--;
 	}
-	return 0;
+	return false;
 }
 
 /* Return the length of Jansson's message without the input that it quotes,
@@ -112,12 +112,12 @@ struct compact { const char *at, *end; };
 
 static json_t *compact_value(struct compact *c, int depth);
 
-static _Bool compact_take(struct compact *c, char expected)
+static bool compact_take(struct compact *c, char expected)
 {
 	if (c->at == c->end || *c->at != expected)
-		return 0;
+		return false;
 	c->at++;
-	return 1;
+	return true;
 }
 
 /* Consume a string if it is ASCII without escapes, and return its content. */
@@ -142,7 +142,7 @@ static json_t *compact_token(struct compact *c)
 {
 	const char *start = c->at;
 	const size_t left = (size_t)(c->end - start);
-	_Bool quoted = 0;
+	bool quoted = false;
 	size_t n = 0;
 
 	for (; n < left && (quoted || !strchr(",:[]{}", start[n])); n++)
@@ -154,12 +154,12 @@ static json_t *compact_token(struct compact *c)
 	return json_loadb(start, n, STORED_FLAGS, NULL);
 }
 
-static _Bool compact_key(struct compact *c, char out[KEY_MAX])
+static bool compact_key(struct compact *c, char out[KEY_MAX])
 {
 	size_t len = 0;
 	const char *text = compact_plain(c, &len);
 	json_t *token = NULL;
-	_Bool usable;
+	bool usable;
 
 	if (text == NULL) {
 		token = compact_token(c);
@@ -177,7 +177,7 @@ static _Bool compact_key(struct compact *c, char out[KEY_MAX])
 }
 
 /* Add the next member or item to an object or array. */
-static _Bool compact_add(struct compact *c, json_t *to, int depth)
+static bool compact_add(struct compact *c, json_t *to, int depth)
 {
 	char key[KEY_MAX];
 	size_t count;
@@ -338,7 +338,7 @@ const char *json_text(const struct json *j)
 	return json_string_value(in(j));
 }
 
-_Bool json_is_text(const struct json *j, const char *path, const char *text)
+bool json_is_text(const struct json *j, const char *path, const char *text)
 {
 	const char *has = json_text(json_find(j, path));
 
@@ -433,20 +433,20 @@ int json_opt_str(const struct json *j, const char *path, const char **out,
 }
 
 /* Parse all of `s` as an unsigned number in `base`, allowing only digits. */
-static _Bool digits(const char *s, int base, uint64_t *out)
+static bool digits(const char *s, int base, uint64_t *out)
 {
 	const char *set = base == 16 ? "0123456789abcdefABCDEF" : "0123456789";
 	size_t n = strlen(s);
 	unsigned long long v;
 
 	if (n == 0 || n > 20 || strspn(s, set) != n || (base == 16 && n > 16))
-		return 0;
+		return false;
 	errno = 0;
 	v = strtoull(s, NULL, base);
 	if (errno != 0)
-		return 0;
+		return false;
 	*out = v;
-	return 1;
+	return true;
 }
 
 int json_opt_u64(const struct json *j, const char *path, uint64_t *out,
@@ -475,7 +475,7 @@ int json_opt_i64(const struct json *j, const char *path, int64_t *out,
 	const struct json *v = json_find(j, path);
 	const char *s;
 	uint64_t u;
-	_Bool minus;
+	bool minus;
 
 	if (v == NULL)
 		return 0;
@@ -504,7 +504,7 @@ int json_opt_hex(const struct json *j, const char *path, uint64_t *out,
 	return 0;
 }
 
-int json_opt_bool(const struct json *j, const char *path, _Bool *out,
+int json_opt_bool(const struct json *j, const char *path, bool *out,
                   struct err *e)
 {
 	const struct json *v = json_find(j, path);
@@ -556,7 +556,7 @@ GET(str, const char *)
 GET(u64, uint64_t)
 GET(i64, int64_t)
 GET(hex, uint64_t)
-GET(bool, _Bool)
+GET(bool, bool)
 GET(list, const struct json *)
 #undef GET
 
@@ -566,13 +566,13 @@ static int to_buf(const char *text, size_t len, void *b)
 	return ((struct buf *)b)->failed ? -1 : 0;
 }
 
-void json_print(const struct json *j, struct buf *b, _Bool indent)
+void json_print(const struct json *j, struct buf *b, bool indent)
 {
 	size_t flags = JSON_ENCODE_ANY | (indent ? JSON_INDENT(2) :
 	                                           JSON_COMPACT);
 
 	if (json_dump_callback(in(j), to_buf, b, flags) != 0)
-		b->failed = 1;
+		b->failed = true;
 }
 
 /* ---- editing ---- */
@@ -647,12 +647,12 @@ int json_edit_insert(struct json *list, size_t i, const struct json *value,
 	return 0;
 }
 
-_Bool json_edit_is_object(const struct json *j)
+bool json_edit_is_object(const struct json *j)
 {
 	return json_is_object(in(j));
 }
 
-_Bool json_edit_is_list(const struct json *j)
+bool json_edit_is_list(const struct json *j)
 {
 	return json_is_array(in(j));
 }
@@ -670,7 +670,7 @@ void json_edit_remove_item(struct json *list, size_t i)
 }
 
 void json_edit_prune(struct json *j, const char *owner,
-                     _Bool (*skip)(const char *owner, const char *key))
+                     bool (*skip)(const char *owner, const char *key))
 {
 	json_t *v = editable(j);
 	void *next = json_is_object(v) ? json_object_iter(v) : NULL;
@@ -689,7 +689,7 @@ void json_edit_prune(struct json *j, const char *owner,
 	}
 }
 
-_Bool json_edit_is_equal(const struct json *a, const struct json *b)
+bool json_edit_is_equal(const struct json *a, const struct json *b)
 {
 	return a == b || json_equal(in(a), in(b));
 }

@@ -54,7 +54,7 @@ const char *json_text_at(const struct json *j, const char *path);
 /* Return the length of a string in bytes, or 0 for other types. */
 size_t json_text_len(const struct json *j);
 /* Return whether the value at `path` is the string `text`. */
-_Bool json_is_text(const struct json *j, const char *path, const char *text);
+bool json_is_text(const struct json *j, const char *path, const char *text);
 
 /* Getters for required values. Strings are UTF-8 without NUL. */
 int json_get_str(const struct json *j, const char *path, const char **out,
@@ -67,7 +67,7 @@ int json_get_i64(const struct json *j, const char *path, int64_t *out,
 /* A string of 1 to 16 hex digits, as used for etcd IDs. */
 int json_get_hex(const struct json *j, const char *path, uint64_t *out,
                  struct err *e) MUST_USE;
-int json_get_bool(const struct json *j, const char *path, _Bool *out,
+int json_get_bool(const struct json *j, const char *path, bool *out,
                   struct err *e) MUST_USE;
 int json_get_list(const struct json *j, const char *path,
                   const struct json **out, struct err *e) MUST_USE;
@@ -83,12 +83,12 @@ int json_opt_i64(const struct json *j, const char *path, int64_t *out,
                  struct err *e) MUST_USE;
 int json_opt_hex(const struct json *j, const char *path, uint64_t *out,
                  struct err *e) MUST_USE;
-int json_opt_bool(const struct json *j, const char *path, _Bool *out,
+int json_opt_bool(const struct json *j, const char *path, bool *out,
                   struct err *e) MUST_USE;
 int json_opt_list(const struct json *j, const char *path,
                   const struct json **out, struct err *e) MUST_USE;
 
 /* Append a value as JSON text, either compact or indented by two spaces. */
-void json_print(const struct json *j, struct buf *b, _Bool indent);
+void json_print(const struct json *j, struct buf *b, bool indent);
 
 #endif

@@ -26,14 +26,14 @@ int json_edit_set(struct json *object, const char *key,
 /* Insert a copy of `value` before item `i`, which may be the item count. */
 int json_edit_insert(struct json *list, size_t i, const struct json *value,
                      struct err *e) MUST_USE;
-_Bool json_edit_is_object(const struct json *j);
-_Bool json_edit_is_list(const struct json *j);
+bool json_edit_is_object(const struct json *j);
+bool json_edit_is_list(const struct json *j);
 void json_edit_remove(struct json *object, const char *key);
 void json_edit_remove_item(struct json *list, size_t i);
 /* Remove the members, at any depth, for which `skip` returns true. `owner` is
  * the key of the enclosing object, as in yamlout_json(). */
 void json_edit_prune(struct json *j, const char *owner,
-                     _Bool (*skip)(const char *owner, const char *key));
-_Bool json_edit_is_equal(const struct json *a, const struct json *b);
+                     bool (*skip)(const char *owner, const char *key));
+bool json_edit_is_equal(const struct json *a, const struct json *b);
 
 #endif

@@ -1,10 +1,10 @@
 /* json_lookup.c - lookups in JSON that return a default instead of an error. */
 #include "util/formats/json_lookup.h"
 
-_Bool json_lookup_flag(const struct json *j, const char *path)
+bool json_lookup_flag(const struct json *j, const char *path)
 {
 	struct err ignored = ERR_INIT;
-	_Bool flag = 0;
+	bool flag = false;
 
 	return json_get_bool(j, path, &flag, &ignored) == 0 && flag;
 }

@@ -8,7 +8,7 @@
 #include "util/formats/json.h"
 
 /* Return whether the value at `path` is true. */
-_Bool json_lookup_flag(const struct json *j, const char *path);
+bool json_lookup_flag(const struct json *j, const char *path);
 /* Return the integer at `path`, or `missing` if there is none. */
 int64_t json_lookup_number(const struct json *j, const char *path,
                            int64_t missing);

@@ -69,7 +69,7 @@ static void before(struct jsonout *o, const char *key)
 	assert((key == NULL) == o->list[o->depth - 1]);
 	if (o->more[o->depth - 1])
 		buf_append(o->b, ",", 1);
-	o->more[o->depth - 1] = 1;
+	o->more[o->depth - 1] = true;
 	newline(o);
 	if (key != NULL) {
 		quote(o->b, key, strlen(key));
@@ -77,24 +77,24 @@ static void before(struct jsonout *o, const char *key)
 	}
 }
 
-static void open_one(struct jsonout *o, const char *key, _Bool list)
+static void open_one(struct jsonout *o, const char *key, bool list)
 {
 	assert(o->depth < JSONOUT_DEPTH);
 	before(o, key);
 	buf_puts(o->b, list ? "[" : "{");
 	o->list[o->depth] = list;
-	o->more[o->depth] = 0;
+	o->more[o->depth] = false;
 	o->depth++;
 }
 
 void jsonout_object(struct jsonout *o, const char *key)
 {
-	open_one(o, key, 0);
+	open_one(o, key, false);
 }
 
 void jsonout_list(struct jsonout *o, const char *key)
 {
-	open_one(o, key, 1);
+	open_one(o, key, true);
 }
 
 void jsonout_end(struct jsonout *o)
@@ -168,7 +168,7 @@ void jsonout_raw(struct jsonout *o, const char *key, const char *text)
 	buf_puts(o->b, text);
 }
 
-void jsonout_bool(struct jsonout *o, const char *key, _Bool value)
+void jsonout_bool(struct jsonout *o, const char *key, bool value)
 {
 	before(o, key);
 	buf_puts(o->b, value ? "true" : "false");

@@ -22,9 +22,9 @@ enum { JSONOUT_DEPTH = 48 };
 
 struct jsonout {
 	struct buf *b;
-	_Bool indent;
+	bool indent;
 	int depth;
-	_Bool list[JSONOUT_DEPTH], more[JSONOUT_DEPTH];
+	bool list[JSONOUT_DEPTH], more[JSONOUT_DEPTH];
 };
 #define JSONOUT_INIT(buffer, pretty) { .b = (buffer), .indent = (pretty) }
 
@@ -48,6 +48,6 @@ void jsonout_i64(struct jsonout *o, const char *key, int64_t value);
 void jsonout_hex(struct jsonout *o, const char *key, uint64_t value);
 /* A value that is already encoded as JSON. */
 void jsonout_raw(struct jsonout *o, const char *key, const char *text);
-void jsonout_bool(struct jsonout *o, const char *key, _Bool value);
+void jsonout_bool(struct jsonout *o, const char *key, bool value);
 
 #endif

@@ -5,8 +5,8 @@
 
 /* ---- reading ---- */
 
-static _Bool read_varint(uint64_t *out, const unsigned char **at,
-                         const unsigned char *end)
+static bool read_varint(uint64_t *out, const unsigned char **at,
+                        const unsigned char *end)
 {
 	uint64_t v = 0;
 
@@ -19,28 +19,28 @@ static _Bool read_varint(uint64_t *out, const unsigned char **at,
 			return shift < 63 || c <= 1;
 		}
 	}
-	return 0;
+	return false;
 }
 
-static _Bool read_bytes(struct protobuf_field *f, const unsigned char **at,
-                        const unsigned char *end, uint64_t len)
+static bool read_bytes(struct protobuf_field *f, const unsigned char **at,
+                       const unsigned char *end, uint64_t len)
 {
 	if (len > (uint64_t)(end - *at))
-		return 0;
+		return false;
 	f->data = *at;
 	f->len = (size_t)len;
 	*at += len;
-	return 1;
+	return true;
 }
 
-_Bool protobuf_next(struct protobuf_field *f, const unsigned char **at,
-                    const unsigned char *end)
+bool protobuf_next(struct protobuf_field *f, const unsigned char **at,
+                   const unsigned char *end)
 {
 	uint64_t tag, len;
 
 	if (*at == end || !read_varint(&tag, at, end) || tag >> 3 == 0 ||
 	    tag >> 3 > UINT32_MAX >> 3)
-		return 0;
+		return false;
 	f->number = (uint32_t)(tag >> 3);
 	f->type = (uint32_t)(tag & 7);
 	f->varint = 0;
@@ -54,16 +54,16 @@ _Bool protobuf_next(struct protobuf_field *f, const unsigned char **at,
 		                                                len);
 	case PROTOBUF_FIXED64:
 		if (!read_bytes(f, at, end, 8))
-			return 0;
+			return false;
 		f->varint = bytes_le64(f->data);
-		return 1;
+		return true;
 	case PROTOBUF_FIXED32:
 		if (!read_bytes(f, at, end, 4))
-			return 0;
+			return false;
 		f->varint = bytes_le32(f->data);
-		return 1;
+		return true;
 	default:
-		return 0;
+		return false;
 	}
 }
 

@@ -27,8 +27,8 @@ struct protobuf_field {
 /* Read the field at *at and advance past it. Returns false at the end of the
  * message (*at == end) or on malformed input. The caller must skip unknown
  * fields, as protobuf requires. */
-_Bool protobuf_next(struct protobuf_field *f, const unsigned char **at,
-                    const unsigned char *end);
+bool protobuf_next(struct protobuf_field *f, const unsigned char **at,
+                   const unsigned char *end);
 /* Return the last occurrence of field `number`. If there is none before the end
  * or before malformed bytes, return an empty field with the value 0. */
 struct protobuf_field protobuf_find(const void *message, size_t len,

@@ -175,7 +175,7 @@ const struct yaml_node *yaml_first(const struct yaml_node *map,
 	return n != NULL ? n->first : NULL;
 }
 
-_Bool yaml_is_null(const struct yaml_node *n)
+bool yaml_is_null(const struct yaml_node *n)
 {
 	return n->kind == YAML_SCALAR && !n->quoted &&
 	       (n->text[0] == '\0' || strcmp(n->text, "~") == 0 ||

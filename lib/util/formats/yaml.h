@@ -20,7 +20,7 @@ struct yaml_node {
 	const char *key;                /* in a map, else NULL */
 	unsigned key_line, key_column;
 	const char *text;               /* of a scalar; "" when empty */
-	_Bool quoted;                   /* a quoted scalar is never null */
+	bool quoted;                    /* a quoted scalar is never null */
 	const struct yaml_node *first;  /* child of a map or list */
 	const struct yaml_node *next;   /* sibling */
 };
@@ -58,7 +58,7 @@ const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key);
 const struct yaml_node *yaml_first(const struct yaml_node *map,
                                    const char *key);
 /* Return whether `n` is an unquoted scalar that is empty, "null" or "~". */
-_Bool yaml_is_null(const struct yaml_node *n);
+bool yaml_is_null(const struct yaml_node *n);
 /* Set ERR_USAGE with the position of `at`, or of its key if it has one. */
 __attribute__((format(printf, 4, 5)))
 int yaml_error(const struct yaml *c, const struct yaml_node *at, struct err *e,

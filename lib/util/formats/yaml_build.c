@@ -142,7 +142,7 @@ struct build {
 	unsigned depth, nodes, documents;
 	const struct yaml_notes *notes; /* NULL selects strict parsing */
 	const struct yaml_alias *aliases;
-	_Bool end;                      /* ignore the remaining input */
+	bool end;                       /* ignore the remaining input */
 	const char *key;                /* a key that awaits its value */
 	unsigned key_line, key_column;
 };
@@ -226,7 +226,7 @@ static struct yaml_node *add(struct build *b, enum yaml_kind kind,
 	return n;
 }
 
-static _Bool wants_key(const struct build *b)
+static bool wants_key(const struct build *b)
 {
 	return b->depth > 0 && b->key == NULL &&
 	       b->levels[b->depth - 1].node->kind == YAML_MAP;
@@ -398,7 +398,7 @@ static int keep_anchor(struct build *b, const yaml_event_t *ev, struct err *e)
 
 static void end_early(struct build *b, yaml_mark_t at)
 {
-	b->end = 1;
+	b->end = true;
 	if (b->notes->report == NULL)
 		return;
 	b->notes->report(
@@ -454,7 +454,7 @@ static int handle_event(struct build *b, const yaml_event_t *ev, struct err *e)
 static int read_events(struct build *b, struct err *e)
 {
 	yaml_event_t ev;
-	_Bool end = 0;
+	bool end = false;
 	int rc = 0;
 
 	while (rc == 0 && !end && !b->end) {

@@ -55,7 +55,7 @@ static int sort(const struct yaml_node *map, struct sorted *s, struct err *e)
 	return 0;
 }
 
-static _Bool is_duplicate(const struct sorted *s, size_t i)
+static bool is_duplicate(const struct sorted *s, size_t i)
 {
 	return i > 0 && i < s->n &&
 	       strcmp(s->all[i - 1]->key, s->all[i]->key) == 0;
@@ -80,7 +80,7 @@ int yaml_duplicates_find(const struct yaml_node *map,
 }
 
 static void warn(const struct yaml_notes *notes, const struct yaml_node *first,
-                 const struct yaml_node *again, _Bool joined)
+                 const struct yaml_node *again, bool joined)
 {
 	char text[200];
 
@@ -112,16 +112,16 @@ static int join(struct yaml_node **same, size_t n,
                 const struct yaml_notes *notes, struct err *e)
 {
 	struct yaml_node *first = same[0];
-	_Bool joined = 0;
+	bool joined = false;
 
 	for (size_t i = 1; i < n; i++) {
 		struct yaml_node *again = same[i];
-		_Bool maps = first->kind == YAML_MAP && again->kind == YAML_MAP;
+		bool maps = first->kind == YAML_MAP && again->kind == YAML_MAP;
 
 		warn(notes, first, again, maps);
 		if (maps) {
 			append(first, again->first);
-			joined = 1;
+			joined = true;
 		} else {
 			first->kind = again->kind;
 			first->text = again->text;

@@ -34,7 +34,7 @@ static const char *start_of(const struct yaml_edit *y,
 	return locate(y, n->line, n->column);
 }
 
-static _Bool is_flow(const struct yaml_edit *y, const struct yaml_node *n)
+static bool is_flow(const struct yaml_edit *y, const struct yaml_node *n)
 {
 	return n->kind != YAML_SCALAR &&
 	       *start_of(y, n) == (n->kind == YAML_MAP ? '{' : '[');
@@ -208,8 +208,8 @@ int yaml_edit_add_row(struct yaml_edit *y, const char *list, const char *key,
 {
 	const struct yaml_node *root = yaml_root(y->doc);
 	const struct yaml_node *rows = yaml_get(root, list);
-	const _Bool creates = rows == NULL || yaml_is_null(rows);
-	const _Bool flow = is_flow(y, creates ? root : rows);
+	const bool creates = rows == NULL || yaml_is_null(rows);
+	const bool flow = is_flow(y, creates ? root : rows);
 	struct buf item = BUF_INIT(y->text.max);
 	int rc;
 

@@ -9,29 +9,30 @@
 
 static const struct {
 	const char *problem;            /* substring of libyaml's message */
-	_Bool from_start;               /* report the start of the context */
+	bool from_start;                /* report the start of the context */
 	const char *text;
 } reasons[] = {
-	{ "could not find expected ':'", 1,
+	{ "could not find expected ':'", true,
 	  "a key must be followed by ':' and a space" },
-	{ "mapping values are not allowed", 0,
+	{ "mapping values are not allowed", false,
 	  "unexpected ':'\nhint: align the keys of a map and follow each with "
 	  "': '; quote a value that contains ': '" },
-	{ "unexpected end of stream", 1, "unclosed quote" },
-	{ "expected ',' or ']'", 1,
+	{ "unexpected end of stream", true, "unclosed quote" },
+	{ "expected ',' or ']'", true,
 	  "unclosed '[', or a missing comma after it" },
-	{ "expected ',' or '}'", 1,
+	{ "expected ',' or '}'", true,
 	  "unclosed '{', or a missing comma after it" },
-	{ "did not find expected key", 0,
+	{ "did not find expected key", false,
 	  "unexpected indentation: the keys of a map must start in the same "
 	  "column" },
-	{ "sequence entries are not allowed", 0,
+	{ "sequence entries are not allowed", false,
 	  "a list must start on its own line" },
-	{ "expected node content", 0, "a value is missing, or a '[' or '{' is "
+	{ "expected node content", false,
+	  "a value is missing, or a '[' or '{' is "
 	  "not closed" },
-	{ "cannot start any token", 0,
+	{ "cannot start any token", false,
 	  "a key or value cannot start with this character" },
-	{ "", 0, "invalid YAML" },
+	{ "", false, "invalid YAML" },
 };
 
 /* ---- positions ---- */
@@ -61,7 +62,7 @@ static char char_at(const struct yaml_errors *w, struct yaml_errors_position at)
 
 /* ---- Unicode spaces ---- */
 
-static _Bool is_odd(uint32_t c)
+static bool is_odd(uint32_t c)
 {
 	return c == 0xa0 || (c >= 0x2000 && c <= 0x200b) || c == 0x202f ||
 	       c == 0x205f || c == 0x3000;
@@ -75,8 +76,8 @@ static void name_odd(uint32_t c, char *out, size_t size)
 	               (unsigned)c);
 }
 
-_Bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
-                            size_t size)
+bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
+                           size_t size)
 {
 	size_t len = strlen(text), n, i = 0;
 	char last = '\0';
@@ -85,21 +86,21 @@ _Bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
 	for (*before = 0; i < len; i += n, ++*before) {
 		n = utf8_decode(text + i, len - i, &c);
 		if (n == 0)
-			return 0;
+			return false;
 		if (is_odd(c) && (i == 0 || last == ':' ||
 		                  (i == 1 && last == '-'))) {
 			name_odd(c, what, size);
-			return 1;
+			return true;
 		}
 		last = n == 1 ? (char)c : '\0';
 	}
-	return 0;
+	return false;
 }
 
 /* Find a Unicode space in a line, ignoring comments. With `after_key`, only one
  * that directly follows a ':' counts. */
-static _Bool odd_in_line(const char *p, const char *end, _Bool after_key,
-                         size_t *column, char out[YAML_ERRORS_MAX])
+static bool odd_in_line(const char *p, const char *end, bool after_key,
+                        size_t *column, char out[YAML_ERRORS_MAX])
 {
 	uint32_t c = 0, last;
 
@@ -108,18 +109,18 @@ static _Bool odd_in_line(const char *p, const char *end, _Bool after_key,
 		p += utf8_decode(p, (size_t)(end - p), &c);
 		if (is_odd(c) && (!after_key || last == ':')) {
 			name_odd(c, out, YAML_ERRORS_MAX);
-			return 1;
+			return true;
 		}
 	}
-	return 0;
+	return false;
 }
 
 /* Find the first Unicode space between the start of the context and the
  * problem. Also check the previous line: such a space after a key's ':' turns
  * that line into a scalar, and the parser fails only on the next one. */
-static _Bool find_odd(const struct yaml_errors *w,
-                      struct yaml_errors_position *at,
-                      char out[YAML_ERRORS_MAX])
+static bool find_odd(const struct yaml_errors *w,
+                     struct yaml_errors_position *at,
+                     char out[YAML_ERRORS_MAX])
 {
 	const char *end, *p, *last = w->text + w->len;
 
@@ -129,29 +130,29 @@ static _Bool find_odd(const struct yaml_errors *w,
 	for (p = line_of(w, at->line, &end); at->line <= w->at.line;
 	     at->line++) {
 		if (odd_in_line(p, end, at->line < from, &at->column, out))
-			return 1;
+			return true;
 		if (end == last)
-			return 0;
+			return false;
 		p = end + 1;
 		end = memchr(p, '\n', (size_t)(last - p));
 		if (end == NULL)
 			end = last;
 	}
-	return 0;
+	return false;
 }
 
 /* ---- reasons ---- */
 
 /* Return whether the line is a Markdown code fence. */
-static _Bool is_fence(const struct yaml_errors *w)
+static bool is_fence(const struct yaml_errors *w)
 {
 	const char *end, *p = line_of(w, w->at.line, &end);
 
 	return end - p >= 3 && strncmp(p, "```", 3) == 0;
 }
 
-static _Bool find_tab(const struct yaml_errors *w,
-                      struct yaml_errors_position *at)
+static bool find_tab(const struct yaml_errors *w,
+                     struct yaml_errors_position *at)
 {
 	const char *end, *p = line_of(w, w->at.line, &end);
 
@@ -163,8 +164,8 @@ static _Bool find_tab(const struct yaml_errors *w,
 
 /* Detect values that start with a YAML indicator, as in "cron: *\/5 * * * *"
  * and "cron: @daily". */
-static _Bool find_mark(const struct yaml_errors *w,
-                       struct yaml_errors_position *at)
+static bool find_mark(const struct yaml_errors *w,
+                      struct yaml_errors_position *at)
 {
 	char c;
 

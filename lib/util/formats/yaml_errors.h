@@ -6,6 +6,7 @@
 #ifndef FORMATS_YAML_ERRORS_H
 #define FORMATS_YAML_ERRORS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum { YAML_ERRORS_MAX = 320 };
@@ -30,7 +31,7 @@ struct yaml_errors_position yaml_errors_explain(const struct yaml_errors *w,
  * its ':' or leading '-'. YAML does not treat these as whitespace. If one is
  * found, store the number of characters before it and a description, and return
  * true. */
-_Bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
-                            size_t size);
+bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
+                           size_t size);
 
 #endif

@@ -10,7 +10,7 @@
 /* ---- deciding whether a string needs quotes ---- */
 
 /* Words that YAML 1.1 parsers do not read as strings. */
-static _Bool is_keyword(const char *s, size_t len)
+static bool is_keyword(const char *s, size_t len)
 {
 	static const char words[][sizeof("false")] = {
 		"", "~", "null", "true", "false", "yes", "no", "on", "off", "y",
@@ -18,13 +18,13 @@ static _Bool is_keyword(const char *s, size_t len)
 	};
 
 	if (len >= sizeof(words[0]))
-		return 0;
+		return false;
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
 		if ((s[0] | 0x20) == (words[i][0] | 0x20) &&
 		    words[i][len] == '\0' &&
 		    strcasecmp(s, words[i]) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static size_t digits(const char *s)
@@ -33,28 +33,28 @@ static size_t digits(const char *s)
 }
 
 /* Match a date such as "2026-01-31", optionally followed by a time. */
-static _Bool is_date(const char *s)
+static bool is_date(const char *s)
 {
 	size_t month, day;
 
 	if (digits(s) != 4 || s[4] != '-')
-		return 0;
+		return false;
 	month = digits(s + 5);
 	if (month < 1 || month > 2 || s[5 + month] != '-')
-		return 0;
+		return false;
 	day = digits(s + 6 + month);
 	return (day == 1 || day == 2) &&
 	       strchr("Tt ", s[6 + month + day]) != NULL;
 }
 
 /* Match a number in any base, including "1_000", "1:30:00" and "1e3". */
-static _Bool is_number(const char *s)
+static bool is_number(const char *s)
 {
 	size_t n;
 
 	s += s[0] == '-' || s[0] == '+';
 	if (digits(s + (s[0] == '.')) == 0)
-		return 0;
+		return false;
 	if (s[0] == '0' && s[1] != '\0' && strchr("xXoObB", s[1]) != NULL)
 		return s[2 + strspn(s + 2, "0123456789abcdefABCDEF_")] == '\0';
 	n = strspn(s, "0123456789_.:");
@@ -67,14 +67,14 @@ static _Bool is_number(const char *s)
 
 /* Characters that YAML parsers reject or treat as line breaks. In YAML 1.1, the
  * latter include U+0085, U+2028 and U+2029. */
-static _Bool is_escaped(uint32_t c)
+static bool is_escaped(uint32_t c)
 {
 	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x2028 ||
 	       c == 0x2029 || c == 0xfeff || c == 0xfffe || c == 0xffff;
 }
 
 /* Return whether the text needs no escapes other than for newlines. */
-static _Bool is_printable(const char *s, size_t len)
+static bool is_printable(const char *s, size_t len)
 {
 	uint32_t c;
 
@@ -82,32 +82,32 @@ static _Bool is_printable(const char *s, size_t len)
 		c = (unsigned char)s[i];
 		n = c < 0x80 ? 1 : utf8_decode(s + i, len - i, &c);
 		if (n == 0 || (is_escaped(c) && c != '\n'))
-			return 0;
+			return false;
 	}
-	return 1;
+	return true;
 }
 
-static _Bool is_plain(const char *s)
+static bool is_plain(const char *s)
 {
 	size_t n = strlen(s);
 
 	if (strchr("-?:", s[0]) != NULL && (s[1] == ' ' || s[1] == '\0'))
-		return 0;
+		return false;
 	return strchr(" ,[]{}#&*!|>'\"%@`", s[0]) == NULL &&
 	       s[n - 1] != ' ' && s[n - 1] != ':' && strstr(s, ": ") == NULL &&
 	       strstr(s, " #") == NULL;
 }
 
-static _Bool is_letter(char c)
+static bool is_letter(char c)
 {
 	return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
 }
 
 /* A quick test for most keys and values, which certainly need no quotes: a
  * letter, followed by letters, digits and "-./:", but not ending in ":". */
-static _Bool is_name(const char *s, size_t len)
+static bool is_name(const char *s, size_t len)
 {
-	_Bool valid = is_letter(s[0]) && s[len - 1] != ':';
+	bool valid = is_letter(s[0]) && s[len - 1] != ':';
 
 	/* Branches on each character would often be mispredicted. */
 	for (size_t i = 1; i < len; i++)
@@ -195,7 +195,7 @@ static void put_lines(struct buf *out, const char *s, int indent)
 
 static void put_text(struct buf *out, const char *s, size_t len, int indent)
 {
-	_Bool lines, printable;
+	bool lines, printable;
 
 	if (is_name(s, len)) {
 		buf_append(out, s, len);
@@ -224,7 +224,7 @@ void yamlout_line(struct buf *out, const char *key, const char *text)
 
 struct writer {
 	struct buf *out;
-	_Bool (*skip)(const char *owner, const char *key);
+	bool (*skip)(const char *owner, const char *key);
 };
 
 struct member { const char *key; const struct json *value; };
@@ -256,7 +256,7 @@ static void sort_members(struct member *all, size_t n)
 static void put_value(const struct writer *w, const char *owner,
                       const struct json *j, int indent);
 
-static _Bool is_list(const struct json *j)
+static bool is_list(const struct json *j)
 {
 	return json_item(j, 0) != NULL;
 }
@@ -269,7 +269,7 @@ static void put_scalar(struct buf *out, const struct json *j, int indent)
 	if (text != NULL)
 		put_text(out, text, json_text_len(j), indent);
 	else
-		json_print(j, out, 0);
+		json_print(j, out, false);
 }
 
 static void put_member(const struct writer *w, const struct member *m,
@@ -301,7 +301,7 @@ static void put_map(const struct writer *w, const char *owner,
 	size_t n = 0;
 
 	if (all == NULL) {
-		w->out->failed = 1;
+		w->out->failed = true;
 		return;
 	}
 	while ((key = json_each(j, &it, &value)) != NULL)
@@ -342,7 +342,7 @@ static void put_value(const struct writer *w, const char *owner,
 }
 
 void yamlout_json(struct buf *out, const struct json *j,
-                  _Bool (*skip)(const char *owner, const char *key))
+                  bool (*skip)(const char *owner, const char *key))
 {
 	const struct writer w = { .out = out, .skip = skip };
 

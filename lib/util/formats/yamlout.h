@@ -10,7 +10,7 @@
  * `skip` returns true are omitted; `owner` is the key of the enclosing map, or
  * "" at the top level. `skip` may be NULL. */
 void yamlout_json(struct buf *out, const struct json *j,
-                  _Bool (*skip)(const char *owner, const char *key));
+                  bool (*skip)(const char *owner, const char *key));
 
 /* Append the line `key: "text"`. `key` is written verbatim. `text` is always
  * quoted and escaped, so it is safe for user input. */

@@ -17,7 +17,7 @@ struct exchange {
 	struct grpc_frame frame;
 	struct grpc_frame_sink whole;   /* assembles messages in call->reply */
 	struct buf body;
-	_Bool is_grpc;                  /* according to the content-type */
+	bool is_grpc;                   /* according to the content-type */
 	char url[URL_MAX], timeout[32], token[TOKEN_MAX];
 	const char *headers[7];
 };
@@ -140,7 +140,7 @@ static int set_up(struct exchange *x, struct grpc_call *c)
 	};
 	c->rc = -1;
 	c->status = GRPC_STATUS_NONE;
-	c->unsent = c->too_long = c->began = 0;
+	c->unsent = c->too_long = c->began = false;
 	c->message[0] = '\0';
 	c->err = (struct err)ERR_INIT;
 	set_headers(x);
@@ -198,7 +198,7 @@ void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
 {
 	struct exchange *x = calloc(n > 0 ? n : 1, sizeof(*x));
 	struct http_call **http = calloc(n > 0 ? n : 1, sizeof(*http));
-	_Bool ok = x != NULL && http != NULL;
+	bool ok = x != NULL && http != NULL;
 
 	for (size_t i = 0; ok && i < n; i++) {
 		ok = set_up(&x[i], calls[i]) == 0;

@@ -35,9 +35,9 @@ struct grpc_call {
 	/* Results: */
 	int rc;
 	int status;                     /* enum grpc_status; NONE if absent */
-	_Bool unsent;                   /* the request was never sent */
-	_Bool too_long;                 /* a message exceeded the limit */
-	_Bool began;                    /* part of the response was delivered */
+	bool unsent;                    /* the request was never sent */
+	bool too_long;                  /* a message exceeded the limit */
+	bool began;                     /* part of the response was delivered */
 	char message[GRPC_MESSAGE_MAX]; /* the decoded grpc-message */
 	struct err err;
 };

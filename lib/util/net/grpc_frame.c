@@ -43,7 +43,7 @@ static int begin_message(struct grpc_frame *f, struct err *e)
 		               "the response is unexpectedly compressed" :
 		               "the response is not gRPC");
 	if (len > f->max) {
-		f->too_long = 1;
+		f->too_long = true;
 		return err_set(e, ERR_REMOTE, "a message of %lu bytes exceeds "
 		               "the limit of %zu",
 		               (unsigned long)len, f->max);

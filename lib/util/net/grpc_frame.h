@@ -27,8 +27,8 @@ struct grpc_frame {
 	size_t have;            /* header bytes received */
 	size_t left;            /* message bytes outstanding */
 	uint64_t messages;      /* number of complete messages */
-	_Bool too_long;         /* a message exceeded `max` */
-	_Bool sink_failed;      /* the error came from the sink */
+	bool too_long;          /* a message exceeded `max` */
+	bool sink_failed;       /* the error came from the sink */
 	unsigned char head[GRPC_FRAME_HEAD];
 };
 

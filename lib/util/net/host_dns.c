@@ -10,14 +10,14 @@
 
 #define RESOLV_CONF "/etc/resolv.conf"
 
-static _Bool is_current(const struct buf *text)
+static bool is_current(const struct buf *text)
 {
 	struct buf own = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;  /* an unreadable file is rewritten */
-	const _Bool same = file_read(RESOLV_CONF, &own, &ignored) == 0 &&
-	                   own.len == text->len &&
-	                   (own.len == 0 ||
-	                    memcmp(own.data, text->data, own.len) == 0);
+	const bool same = file_read(RESOLV_CONF, &own, &ignored) == 0 &&
+	                  own.len == text->len &&
+	                  (own.len == 0 ||
+	                   memcmp(own.data, text->data, own.len) == 0);
 
 	buf_close(&own);
 	return same;
@@ -58,7 +58,7 @@ int host_dns_update(struct host_dns *h, struct err *e)
 		return 0;
 	rooted_path(HOST_DNS_ROOT, RESOLV_CONF, path);
 	if (copy(path, e) == 0) {
-		h->followed = 1;
+		h->followed = true;
 		return 0;
 	}
 	/* The first error is the one to report. */

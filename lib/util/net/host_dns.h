@@ -15,7 +15,7 @@
 
 /* Initialise it with zeros. */
 struct host_dns {
-	_Bool followed;                 /* the fallback may be outdated */
+	bool followed;                  /* the fallback may be outdated */
 };
 
 /* Copy the host's file if it differs; the C library then reloads it.  Does

@@ -32,7 +32,7 @@ struct http {
 	char *ca_file;          /* for `shares_ca`; may be NULL */
 	struct buf proxy;       /* libcurl's form of the URL; may be empty */
 	struct curl_slist *connect_to;
-	_Bool stale;            /* a call timed out: see reset_stale_pool() */
+	bool stale;             /* a call timed out: see reset_stale_pool() */
 };
 
 #define SET(t, option, value) \
@@ -47,7 +47,7 @@ struct transfer {
 	struct curl_slist *headers;
 	int64_t active_ms;      /* time of the last activity */
 	curl_off_t sent;        /* bytes sent by then */
-	_Bool done;
+	bool done;
 	int socket_errno;       /* errno from socket(), or 0 */
 	char detail[CURL_ERROR_SIZE];
 };
@@ -57,7 +57,7 @@ static unsigned connect_ms(const struct http_call *c)
 	return c->connect_ms != 0 ? c->connect_ms : wait_ms(WAIT_TCP);
 }
 
-static _Bool stopped(const volatile sig_atomic_t *stop)
+static bool stopped(const volatile sig_atomic_t *stop)
 {
 	return stop != NULL && *stop != 0;
 }
@@ -173,7 +173,7 @@ static void origin(const struct transfer *t, char *out, size_t size)
 		http_errors_origin(t->call->url, id->unix_socket, out, size);
 }
 
-static enum http_errors_what classify(CURLcode code, _Bool unsent)
+static enum http_errors_what classify(CURLcode code, bool unsent)
 {
 	switch (code) {
 	case CURLE_URL_MALFORMAT:
@@ -248,7 +248,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		(void)curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT,
 		                        &w.verify);
 	if (w.what == HTTP_ERRORS_TIMEOUT)
-		t->http->stale = 1;
+		t->http->stale = true;
 	if (t->http->proxy.len > 0 && check_proxy(t, code, &w, e) < 0)
 		return -1;
 	return http_errors_explain(&w, e);
@@ -343,7 +343,7 @@ static void set_method(struct transfer *t)
 {
 	const struct http_call *c = t->call;
 	const char *method = c->method != NULL ? c->method : "GET";
-	_Bool post = strcmp(method, "POST") == 0;
+	bool post = strcmp(method, "POST") == 0;
 
 	if (c->on_body != NULL) {
 		SET(t, UPLOAD, 1L);
@@ -365,7 +365,7 @@ static void set_method(struct transfer *t)
 
 /* libcurl 7.88 fails every second request on a cleartext HTTP/2 connection.
  * This is fixed in 8.0. */
-static _Bool reuse_is_broken(void)
+static bool reuse_is_broken(void)
 {
 	unsigned version = curl_version_info(CURLVERSION_NOW)->version_num;
 
@@ -496,7 +496,7 @@ static void finish(struct transfer *t, CURLcode code)
 	struct http_call *c = t->call;
 	curl_off_t ready = 0;
 
-	t->done = 1;
+	t->done = true;
 	(void)curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &ready);
 	c->unsent = ready == 0 && c->status == 0;
 	if (code == CURLE_OK)
@@ -523,7 +523,7 @@ static void expire(struct transfer *t)
 		return;
 	}
 	origin(t, where, sizeof(where));
-	t->http->stale = 1;
+	t->http->stale = true;
 	t->call->rc = err_set(&t->call->err, ERR_REMOTE,
 	                      "%s: no data for %u ms", where, idle_ms);
 	finish(t, CURLE_OPERATION_TIMEDOUT);
@@ -603,7 +603,7 @@ static void reset_stale_pool(struct http *h)
 		return;
 	(void)curl_multi_cleanup(h->multi);
 	h->multi = m;
-	h->stale = 0;
+	h->stale = false;
 }
 
 void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
@@ -615,7 +615,7 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 	for (size_t i = 0; i < n; i++) {
 		calls[i]->rc = -1;
 		calls[i]->status = 0;
-		calls[i]->unsent = 0;
+		calls[i]->unsent = false;
 		calls[i]->err = (struct err)ERR_INIT;
 		if (t == NULL) {
 			(void)err_nomem(&calls[i]->err);
@@ -626,7 +626,7 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 		t[i].stop = stop;
 		if (set_up(&t[i]) < 0) {
 			(void)err_nomem(&calls[i]->err);
-			t[i].done = 1;
+			t[i].done = true;
 		}
 	}
 	if (t == NULL)

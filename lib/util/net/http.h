@@ -34,7 +34,7 @@ struct http_options {
 	/* Skip server verification. Use this only if the server is
 	 * authenticated in another way, such as by an SSH tunnel to the host's
 	 * loopback address. */
-	_Bool any_server;
+	bool any_server;
 };
 
 enum http_version {
@@ -74,12 +74,12 @@ struct http_call {
 	unsigned idle_ms;               /* idle timeout; 0: no limit */
 	/* Parse the CA file once for all such calls, instead of once for each
 	 * connection. The system's CA directory is then not consulted. */
-	_Bool shares_ca;
+	bool shares_ca;
 
 	/* Results: */
 	int rc;                         /* 0, or -1 with `err` set */
 	int status;                     /* HTTP status, or 0 if no response */
-	_Bool unsent;                   /* the request was never sent */
+	bool unsent;                    /* the request was never sent */
 	struct err err;
 };
 

@@ -51,7 +51,7 @@ static const struct {
 	 "the server does not speak TLS"},
 };
 
-static const char *tls_text(long verify, const char *detail, _Bool have_cert)
+static const char *tls_text(long verify, const char *detail, bool have_cert)
 {
 	for (size_t i = 0; i < sizeof(verify_errors) / sizeof(verify_errors[0]);
 	     i++)

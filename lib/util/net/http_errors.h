@@ -29,12 +29,12 @@ struct http_errors {
 	const char *detail;     /* libcurl's message; may be "" */
 	long sys;               /* errno from connect(), or 0 */
 	long verify;            /* OpenSSL's verification result; 0 is OK */
-	_Bool have_cert;        /* we offered a client certificate */
-	_Bool no_ca;            /* only the system's CAs are trusted */
+	bool have_cert;         /* we offered a client certificate */
+	bool no_ca;             /* only the system's CAs are trusted */
 	const char *ca_bundle;  /* the system's CA file, or NULL */
-	_Bool is_tunnel;        /* https through a Unix socket */
-	_Bool connecting;       /* failed before the request was sent */
-	_Bool no_response;      /* no response was received */
+	bool is_tunnel;         /* https through a Unix socket */
+	bool connecting;        /* failed before the request was sent */
+	bool no_response;       /* no response was received */
 	unsigned limit_ms;      /* the timeout that applied */
 };
 

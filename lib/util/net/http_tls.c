@@ -7,7 +7,7 @@
 #include "util/files/file.h"
 #include "util/net/pem.h"
 
-static _Bool is_given(const char *file)
+static bool is_given(const char *file)
 {
 	return file != NULL && file[0] != '\0';
 }

@@ -10,7 +10,7 @@
 struct http_tls {
 	struct buf ca, cert, key;       /* PEM; empty: none */
 	char *unix_socket, *name;       /* or NULL */
-	_Bool any_server;
+	bool any_server;
 };
 
 /* Fill the zeroed `id`. Call http_tls_clear() afterwards, even on failure. */

@@ -55,7 +55,7 @@ static int read_raw(const char *file, const char *what, struct buf *text,
 
 /* ---- encodings ---- */
 
-static _Bool is_pem(const struct buf *b)
+static bool is_pem(const struct buf *b)
 {
 	return b->len > 0 &&
 	       memmem(b->data, b->len, BEGIN, strlen(BEGIN)) != NULL;
@@ -65,7 +65,7 @@ static _Bool is_pem(const struct buf *b)
  * copied from YAML or JSON. */
 static void tidy_pem(const struct buf *in, struct buf *out)
 {
-	_Bool begins = 1;               /* at the start of a line */
+	bool begins = true;             /* at the start of a line */
 
 	(void)buf_reserve(out, in->len);
 	for (size_t i = 0; i < in->len; i++) {
@@ -93,7 +93,7 @@ static void copy_bio(BIO *bio, struct buf *out)
 
 /* Convert DER to PEM. An encrypted key stays encrypted and is reported
  * later. */
-static _Bool from_der(const struct buf *in, _Bool is_key, struct buf *out)
+static bool from_der(const struct buf *in, bool is_key, struct buf *out)
 {
 	const unsigned char *p = (unsigned char *)in->data, *q = p;
 	BIO *bio = BIO_new(BIO_s_mem());
@@ -120,12 +120,12 @@ static _Bool from_der(const struct buf *in, _Bool is_key, struct buf *out)
 	return ok && !out->failed;
 }
 
-static _Bool from_base64(const struct buf *in, struct buf *out)
+static bool from_base64(const struct buf *in, struct buf *out)
 {
 	EVP_ENCODE_CTX *c = EVP_ENCODE_CTX_new();
 	unsigned char *to = buf_reserve(out, in->len);
 	int n = 0, rest = 0;
-	_Bool ok = c != NULL && to != NULL;
+	bool ok = c != NULL && to != NULL;
 
 	if (ok)
 		EVP_DecodeInit(c);
@@ -137,10 +137,10 @@ static _Bool from_base64(const struct buf *in, struct buf *out)
 	return ok && out->len > 0;
 }
 
-static _Bool to_pem(const struct buf *in, _Bool is_key, struct buf *out)
+static bool to_pem(const struct buf *in, bool is_key, struct buf *out)
 {
 	struct buf plain = BUF_INIT(BUF_MAX_CONFIG);
-	_Bool ok = 1;
+	bool ok = true;
 
 	if (utf8_is_utf16(in->data, in->len))
 		ok = utf8_from_utf16(in->data, in->len, &plain) &&
@@ -188,7 +188,7 @@ static X509 *first_cert(const struct buf *certs)
 
 /* Describe what a PEM text contains if it is of the wrong type, or return
  * NULL. */
-static const char *wrong_type(const char *pem, _Bool is_key)
+static const char *wrong_type(const char *pem, bool is_key)
 {
 	static const struct {
 		const char *label, *text;
@@ -237,7 +237,7 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
 	X509 *x = NULL;
 	int rc = read_raw(file, what, &raw, e);
 
-	if (rc == 0 && !to_pem(&raw, 0, out))
+	if (rc == 0 && !to_pem(&raw, false, out))
 		rc = refuse_form(file, what, &raw, e);
 	if (rc == 0 && (x = first_cert(out)) == NULL)
 		rc = refuse_content(file, what, out->data, e);
@@ -253,11 +253,11 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
 static int on_password(char *to, int size, int writing, void *asked)
 {
 	(void)to, (void)size, (void)writing;
-	*(_Bool *)asked = 1;
+	*(bool *)asked = true;
 	return -1;
 }
 
-static EVP_PKEY *parse_key(const struct buf *key, _Bool *encrypted)
+static EVP_PKEY *parse_key(const struct buf *key, bool *encrypted)
 {
 	BIO *bio = BIO_new_mem_buf(key->data, (int)key->len);
 	EVP_PKEY *k = bio == NULL ? NULL
@@ -272,10 +272,10 @@ int pem_read_key(const char *file, struct buf *out, struct err *e)
 {
 	struct buf raw = BUF_INIT(BUF_MAX_CONFIG);
 	EVP_PKEY *k = NULL;
-	_Bool encrypted = 0;
+	bool encrypted = false;
 	int rc = read_raw(file, "key", &raw, e);
 
-	if (rc == 0 && !to_pem(&raw, 1, out))
+	if (rc == 0 && !to_pem(&raw, true, out))
 		rc = refuse_form(file, "key", &raw, e);
 	if (rc == 0 && (k = parse_key(out, &encrypted)) == NULL) {
 		rc = refuse_content(file, "key", out->data, e);
@@ -293,12 +293,12 @@ int pem_read_key(const char *file, struct buf *out, struct err *e)
 	return rc;
 }
 
-_Bool pem_match(const struct buf *certs, const struct buf *key)
+bool pem_match(const struct buf *certs, const struct buf *key)
 {
-	_Bool encrypted = 0;
+	bool encrypted = false;
 	X509 *x = first_cert(certs);
 	EVP_PKEY *k = parse_key(key, &encrypted);
-	_Bool fits = x != NULL && k != NULL && X509_check_private_key(x, k);
+	bool fits = x != NULL && k != NULL && X509_check_private_key(x, k);
 
 	X509_free(x);
 	EVP_PKEY_free(k);
@@ -314,7 +314,7 @@ void pem_print(const char *label, const unsigned char *der, size_t len,
 	if (bio != NULL && PEM_write_bio(bio, label, "", der, (long)len) > 0)
 		copy_bio(bio, out);
 	else
-		out->failed = 1;
+		out->failed = true;
 	BIO_free(bio);
 }
 

@@ -18,7 +18,7 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
  * must wipe `out`. */
 int pem_read_key(const char *file, struct buf *out, struct err *e) MUST_USE;
 /* Return whether the PEM key matches the first of the PEM certificates. */
-_Bool pem_match(const struct buf *certs, const struct buf *key);
+bool pem_match(const struct buf *certs, const struct buf *key);
 /* Append DER bytes as a PEM block. */
 void pem_print(const char *label, const unsigned char *der, size_t len,
                struct buf *out);

@@ -4,15 +4,15 @@
 #include <netdb.h>
 #include <string.h>
 
-_Bool resolve_matches(const char *name, const char *address)
+bool resolve_matches(const char *name, const char *address)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *all;
 	char text[NI_MAXHOST];
-	_Bool found = 0;
+	bool found = false;
 
 	if (getaddrinfo(name, NULL, &hints, &all) != 0)
-		return 0;
+		return false;
 	for (struct addrinfo *a = all; a != NULL && !found; a = a->ai_next)
 		found = getnameinfo(a->ai_addr, a->ai_addrlen, text,
 		                    sizeof(text), NULL, 0,

@@ -2,8 +2,10 @@
 #ifndef NET_RESOLVE_H
 #define NET_RESOLVE_H
 
+#include <stdbool.h>
+
 /* Check whether `name` resolves to the numeric `address`.  A failed lookup
  * counts as no match. */
-_Bool resolve_matches(const char *name, const char *address);
+bool resolve_matches(const char *name, const char *address);
 
 #endif

@@ -12,7 +12,7 @@ static const char posix_rename[] = "posix-rename@openssh.com";
 
 /* ---- connecting ---- */
 
-static _Bool is_extension(const char *name, size_t len, const char *wanted)
+static bool is_extension(const char *name, size_t len, const char *wanted)
 {
 	return len == strlen(wanted) && memcmp(name, wanted, len) == 0;
 }
@@ -29,7 +29,7 @@ static int handshake(struct sftp *s, struct err *e)
 	if (a.type != SFTP_VERSION || a.id < 3)
 		return err_set(e, ERR_REMOTE, "%s: the SFTP server is too old",
 		               s->w.host);
-	s->has_fsync = s->has_posix_rename = 0;
+	s->has_fsync = s->has_posix_rename = false;
 	while (sftp_wire_get_text(&a, &name, &len) &&
 	       sftp_wire_get_text(&a, &version, &n)) {
 		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");

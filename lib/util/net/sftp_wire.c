@@ -17,43 +17,43 @@
 enum { HAS_SIZE = 1, HAS_OWNER = 2, HAS_MODE = 4, HAS_TIMES = 8 };
 #define HAS_EXTENDED UINT32_C(0x80000000)
 
-static _Bool get(struct sftp_response *a, void *out, size_t len)
+static bool get(struct sftp_response *a, void *out, size_t len)
 {
 	if ((size_t)(a->end - a->at) < len)
-		return 0;
+		return false;
 	(void)memcpy(out, a->at, len);
 	a->at += len;
-	return 1;
+	return true;
 }
 
-_Bool sftp_wire_get_u32(struct sftp_response *a, uint32_t *out)
+bool sftp_wire_get_u32(struct sftp_response *a, uint32_t *out)
 {
 	uint32_t v;
 
 	if (!get(a, &v, sizeof(v)))
-		return 0;
+		return false;
 	*out = be32toh(v);
-	return 1;
+	return true;
 }
 
-_Bool sftp_wire_get_text(struct sftp_response *a, const char **out, size_t *len)
+bool sftp_wire_get_text(struct sftp_response *a, const char **out, size_t *len)
 {
 	uint32_t n;
 
 	if (!sftp_wire_get_u32(a, &n) || (size_t)(a->end - a->at) < n)
-		return 0;
+		return false;
 	*out = (const char *)a->at;
 	*len = n;
 	a->at += n;
-	return 1;
+	return true;
 }
 
-_Bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len)
+bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len)
 {
 	const unsigned char *from = data;
 
 	if (len < 5)
-		return 0;
+		return false;
 	*a = (struct sftp_response){
 		.type = (enum sftp_type)from[0], .at = from + 1,
 		.end = from + len,
@@ -62,21 +62,21 @@ _Bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len)
 }
 
 /* Skip the extended attributes, which are pairs of strings. */
-static _Bool skip_extended(struct sftp_response *a)
+static bool skip_extended(struct sftp_response *a)
 {
 	const char *text;
 	uint32_t n;
 	size_t len;
 
 	if (!sftp_wire_get_u32(a, &n))
-		return 0;
+		return false;
 	for (uint64_t left = 2 * (uint64_t)n; left > 0; left--)
 		if (!sftp_wire_get_text(a, &text, &len))
-			return 0;
-	return 1;
+			return false;
+	return true;
 }
 
-_Bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out)
+bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out)
 {
 	uint32_t has, owner[2], accessed, changed = 0;
 	uint64_t size = 0;
@@ -88,13 +88,13 @@ _Bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out)
 	    ((has & HAS_MODE) != 0 && !sftp_wire_get_u32(a, &out->mode)) ||
 	    ((has & HAS_TIMES) != 0 && (!sftp_wire_get_u32(a, &accessed) ||
 	                                !sftp_wire_get_u32(a, &changed))))
-		return 0;
+		return false;
 	out->size = be64toh(size);
 	out->mtime = changed;
 	return (has & HAS_EXTENDED) == 0 || skip_extended(a);
 }
 
-_Bool sftp_wire_get_item(struct sftp_response *a, struct sftp_item *out)
+bool sftp_wire_get_item(struct sftp_response *a, struct sftp_item *out)
 {
 	const char *name, *line;
 	size_t len, line_len;
@@ -102,10 +102,10 @@ _Bool sftp_wire_get_item(struct sftp_response *a, struct sftp_item *out)
 	if (!sftp_wire_get_text(a, &name, &len) ||
 	    !sftp_wire_get_text(a, &line, &line_len) ||
 	    !sftp_wire_get_attrs(a, out))
-		return 0;
+		return false;
 	if (len < sizeof(out->name) && memchr(name, '\0', len) == NULL)
 		(void)memcpy(out->name, name, len);
-	return 1;
+	return true;
 }
 
 /* ---- the connection ---- */
@@ -332,7 +332,7 @@ int sftp_wire_request(struct sftp *s, uint32_t id, struct sftp_response *out,
 	return out->id == id ? 0 : sftp_wire_stray(s, e);
 }
 
-_Bool sftp_wire_is_end(struct sftp_response *a)
+bool sftp_wire_is_end(struct sftp_response *a)
 {
 	uint32_t code;
 

@@ -38,16 +38,16 @@ struct sftp_item {
 
 /* Parse a packet without its length prefix. Returns false if it is too
  * short. */
-_Bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len);
+bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len);
 
 /* Read the next field. These return false if it is truncated. */
-_Bool sftp_wire_get_u32(struct sftp_response *a, uint32_t *out);
-_Bool sftp_wire_get_text(struct sftp_response *a, const char **out,
-                         size_t *len);
+bool sftp_wire_get_u32(struct sftp_response *a, uint32_t *out);
+bool sftp_wire_get_text(struct sftp_response *a, const char **out,
+                        size_t *len);
 /* Read file attributes. */
-_Bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out);
+bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out);
 /* Read a directory entry. A name that is too long is returned as "". */
-_Bool sftp_wire_get_item(struct sftp_response *a, struct sftp_item *out);
+bool sftp_wire_get_item(struct sftp_response *a, struct sftp_item *out);
 
 /* ---- the connection ---- */
 
@@ -84,7 +84,7 @@ int sftp_wire_receive(struct sftp_wire *w, struct sftp_response *out,
 struct sftp {
 	struct strvec argv;             /* the ssh command */
 	struct sftp_wire w;
-	_Bool has_fsync, has_posix_rename;
+	bool has_fsync, has_posix_rename;
 };
 
 /* The server's handle for an open file or directory. */
@@ -111,7 +111,7 @@ int sftp_wire_stray(const struct sftp *s, struct err *e);
 /* Convert a status response to an error. `path` is used in the message. */
 int sftp_wire_check(const struct sftp *s, struct sftp_response *a,
                     const char *path, struct err *e) MUST_USE;
-_Bool sftp_wire_is_end(struct sftp_response *a);
+bool sftp_wire_is_end(struct sftp_response *a);
 
 /* Send the current request and receive the handle that it opens. */
 int sftp_wire_request_handle(struct sftp *s, uint32_t id, const char *path,

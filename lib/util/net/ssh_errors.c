@@ -121,25 +121,25 @@ int ssh_errors(const char *output, const char *user, const char *address,
 	return -1;
 }
 
-_Bool ssh_errors_is_throttled(const char *output)
+bool ssh_errors_is_throttled(const char *output)
 {
 	return strcmp(find(output)->output, CLOSED) == 0;
 }
 
-_Bool ssh_errors_is_unreachable(const char *output)
+bool ssh_errors_is_unreachable(const char *output)
 {
 	const char *what = find(output)->what;
 
 	return what == unresolved || what == unreachable || what == silent;
 }
 
-_Bool ssh_errors_forward(const char *output, const char *user,
-                         const char *address, struct err *e)
+bool ssh_errors_forward(const char *output, const char *user,
+                        const char *address, struct err *e)
 {
 	for (size_t i = 0; i < sizeof(forwards) / sizeof(forwards[0]); i++)
 		if (strstr(output, forwards[i].output) != NULL) {
 			report(&forwards[i], output, user, address, e);
-			return 1;
+			return true;
 		}
-	return 0;
+	return false;
 }

@@ -10,13 +10,13 @@ int ssh_errors(const char *output, const char *user, const char *address,
                struct err *e);
 /* Return whether sshd disconnected before sending its banner, as it does when
  * there are too many concurrent logins. */
-_Bool ssh_errors_is_throttled(const char *output);
+bool ssh_errors_is_throttled(const char *output);
 /* Return whether nothing responded at the host's address.  A host that refuses
  * or closes the connection is running. */
-_Bool ssh_errors_is_unreachable(const char *output);
+bool ssh_errors_is_unreachable(const char *output);
 /* Explain why a forwarded connection failed. Returns false if `output` does not
  * contain a known forwarding error. */
-_Bool ssh_errors_forward(const char *output, const char *user,
-                         const char *address, struct err *e);
+bool ssh_errors_forward(const char *output, const char *user,
+                        const char *address, struct err *e);
 
 #endif

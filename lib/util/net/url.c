@@ -33,10 +33,10 @@ size_t url_unescape(char *text)
 	return (size_t)(out - text);
 }
 
-_Bool url_is_one_word(const char *text)
+bool url_is_one_word(const char *text)
 {
 	for (; *text != '\0'; text++)
 		if (*text <= ' ' || *text > '~')
-			return 0;
-	return 1;
+			return false;
+	return true;
 }

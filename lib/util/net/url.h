@@ -12,6 +12,6 @@ void url_escape(struct buf *out, const char *text, const char *also);
 size_t url_unescape(char *text);
 /* Return whether `text` has only printable ASCII and no space, as a URL or a
  * bearer token must. */
-_Bool url_is_one_word(const char *text);
+bool url_is_one_word(const char *text);
 
 #endif

@@ -15,7 +15,7 @@ struct reader {
 	char path[PATH_MAX_LEN];
 	size_t len;                     /* length of `path` */
 	unsigned depth;
-	_Bool stopped;                  /* expat may still report one end tag */
+	bool stopped;                   /* expat may still report one end tag */
 	struct buf text;
 	void (*on_end)(void *arg, const char *path, const char *text);
 	void *arg;
@@ -23,7 +23,7 @@ struct reader {
 
 static void stop(struct reader *r)
 {
-	r->stopped = 1;
+	r->stopped = true;
 	(void)XML_StopParser(r->parser, XML_FALSE);
 }
 

@@ -88,7 +88,7 @@ int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
 	struct tarball_in *t = NULL;
 	struct tar_entry entry;
 	const char *target;
-	_Bool found;
+	bool found;
 	int rc = tarball_in_stream(&t, memtar_pull, &rest, e);
 
 	while (rc == 0 &&

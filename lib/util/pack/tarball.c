@@ -19,7 +19,7 @@ struct tarball_zip {
 	tarball_put put;
 	void *arg;
 	struct err err;                 /* error from `put` */
-	_Bool dead;                     /* being freed: discard output */
+	bool dead;                      /* being freed: discard output */
 };
 
 struct tarball_in {
@@ -30,7 +30,7 @@ struct tarball_in {
 	int fd;
 	uint64_t at, size;              /* offset and size of `fd` */
 	size_t chunk;                   /* read size; grows while sequential */
-	_Bool zip;
+	bool zip;
 	char what[TAR_ENTRY_NAME_MAX + 1];  /* the open member, for messages */
 	uint64_t member_size, member_left;
 	int64_t member_at;
@@ -78,7 +78,7 @@ static struct archive_entry *entry_new(const char *name,
 
 struct header {
 	struct buf *b;
-	_Bool done;
+	bool done;
 };
 
 /* After the header, libarchive would pad the missing data with zeros. Reject
@@ -129,7 +129,7 @@ int tarball_link_header(struct buf *b, const char *name,
 		             e);
 	else
 		rc = buf_check(b, e);
-	h.done = 1;
+	h.done = true;
 out:
 	archive_entry_free(en);
 	(void)archive_write_free(a);
@@ -216,7 +216,7 @@ void tarball_zip_free(struct tarball_zip *z)
 		return;
 	/* Let libarchive finish the open entry, which it would otherwise leak,
 	 * but discard the output. */
-	z->dead = 1;
+	z->dead = true;
 	(void)archive_write_free(z->a);
 	free(z);
 }
@@ -359,7 +359,7 @@ int tarball_in_zip(struct tarball_in **out, int fd, uint64_t size,
 		return err_nomem(e);
 	t->fd = fd;
 	t->size = size;
-	t->zip = 1;
+	t->zip = true;
 	(void)archive_read_support_format_zip_seekable(t->a);
 	(void)archive_read_set_skip_callback(t->a, skip_fd);
 	(void)archive_read_set_seek_callback(t->a, seek_fd);
@@ -404,7 +404,7 @@ static int read_entry(struct tarball_in *t, struct archive_entry *en,
 	return 0;
 }
 
-int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
+int tarball_in_next(struct tarball_in *t, struct tar_entry *out, bool *found,
                     struct err *e)
 {
 	struct archive_entry *en;
@@ -413,7 +413,7 @@ int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
 	do {
 		rc = archive_read_next_header(t->a, &en);
 		if (rc == ARCHIVE_EOF) {
-			*found = 0;
+			*found = false;
 			return 0;
 		}
 		if (rc != ARCHIVE_OK && rc != ARCHIVE_WARN)
@@ -422,12 +422,12 @@ int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
 	         archive_entry_hardlink(en) != NULL);
 	if (read_entry(t, en, out, e) < 0)
 		return -1;
-	*found = 1;
+	*found = true;
 	return 0;
 }
 
 int tarball_in_next_any(struct tarball_in *t, struct tar_entry *out,
-                        const char **out_target, _Bool *found, struct err *e)
+                        const char **out_target, bool *found, struct err *e)
 {
 	struct archive_entry *en;
 	int rc = archive_read_next_header(t->a, &en);
@@ -529,7 +529,7 @@ void tarball_in_free(struct tarball_in *t)
 }
 
 int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
-                     _Bool *found, struct err *e)
+                     bool *found, struct err *e)
 {
 	struct tarball_in *t = NULL;
 	struct tar_entry entry;

@@ -62,13 +62,13 @@ int tarball_in_zip(struct tarball_in **out, int fd, uint64_t size,
                    struct err *e) MUST_USE;
 /* Advance to the next regular file and get its name, size (TARBALL_SIZE_UNKNOWN
  * for an unnamed member), mode and mtime. *found is false at the end. */
-int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
+int tarball_in_next(struct tarball_in *t, struct tar_entry *out, bool *found,
                     struct err *e) MUST_USE;
 /* Like tarball_in_next(), but skip nothing. The mode includes the file type,
  * except for a hard link. *out_target is NULL or the target of a symbolic link,
  * and is valid until the next call. */
 int tarball_in_next_any(struct tarball_in *t, struct tar_entry *out,
-                        const char **out_target, _Bool *found,
+                        const char **out_target, bool *found,
                         struct err *e) MUST_USE;
 /* Read the holes of the current member as zeros instead of refusing it, until
  * those of all members add up to `max_bytes`, which must not change. */
@@ -82,6 +82,6 @@ void tarball_in_free(struct tarball_in *t);
 /* Pass the content of the first regular file of a plain tar stream to `put`.
  * *found is false if there is none. */
 int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
-                     _Bool *found, struct err *e) MUST_USE;
+                     bool *found, struct err *e) MUST_USE;
 
 #endif

@@ -23,7 +23,7 @@ enum { CHILD_RESULT_MAX = 4096 };       /* pipe writes are atomic up to this */
 
 /* The result of a child that reports only success or an error. */
 struct child_result {
-	_Bool ok;
+	bool ok;
 	struct err err;
 };
 
@@ -31,7 +31,7 @@ struct child_work {
 	void (*run)(const void *task, void *result);
 	const void *task;
 	size_t size;                    /* of the result, initially zeroed */
-	_Bool low_priority;             /* lowest CPU and I/O priority */
+	bool low_priority;              /* lowest CPU and I/O priority */
 };
 
 int child_start(struct child *c, const struct child_work *w,

@@ -94,7 +94,7 @@ static int collect(const struct foreground *f, struct proc *p, int fd,
 	char limit[UNITS_TEXT];
 
 	for (;;) {
-		const _Bool exited = proc_exited(p);
+		const bool exited = proc_exited(p);
 
 		if (interrupt_check(e) < 0 || drain(&from, out, e) < 0)
 			return -1;

@@ -10,7 +10,7 @@
 struct foreground {
 	const struct strvec *argv;      /* the program is searched in PATH */
 	const struct strvec *env;       /* the complete environment */
-	_Bool shares_input;             /* otherwise, it reads /dev/null */
+	bool shares_input;              /* otherwise, it reads /dev/null */
 	unsigned timeout_ms;
 };
 

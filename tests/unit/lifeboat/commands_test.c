@@ -26,7 +26,7 @@ static const struct cli_opt *option(const char *command, const char *name)
 
 /* --output is a format for `get`, as in kubectl, and a file for `rescue`.  Both
  * take a value, so the command can be found before its options are known. */
-static _Bool is_compatible(const struct cli_opt *a, const struct cli_opt *b)
+static bool is_compatible(const struct cli_opt *a, const struct cli_opt *b)
 {
 	if (strcmp(a->name, "output") == 0)
 		return a->type != CLI_FLAG && b->type != CLI_FLAG;
@@ -41,7 +41,7 @@ static void names_and_letters_have_one_meaning(void **state)
 	cli_help_options(&commands_program, NULL, all);
 	for (const struct cli_opt *a = all; a->name != NULL; a++) {
 		for (const struct cli_opt *b = all; b < a; b++) {
-			_Bool same = strcmp(a->name, b->name) == 0;
+			bool same = strcmp(a->name, b->name) == 0;
 
 			if (same && !is_compatible(a, b))
 				fail_msg("--%s has two types", a->name);

@@ -319,7 +319,7 @@ static const char *failing;
 /* Another host's component fails while one is handed over to kubeadm. */
 static void fail_elsewhere(struct host *h, const char *what)
 {
-	_Bool etcd = strcmp(failing, "etcd") == 0;
+	bool etcd = strcmp(failing, "etcd") == 0;
 	struct host *other = &world.hosts[etcd ? ETCD3 : CONTROL2];
 
 	if (h != other && world_running(other, failing) != NULL &&

@@ -3,7 +3,7 @@
 
 static void fill(void)
 {
-	world_live_etcd()->no_space = 1;
+	world_live_etcd()->no_space = true;
 	for (int i = 0; i < 3; i++)
 		world.hosts[i].db_size = ETCD_QUOTA;
 }

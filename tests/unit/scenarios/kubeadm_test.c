@@ -81,7 +81,7 @@ static void status_reports_the_certificates_on_the_hosts(void **state)
 {
 	struct cert_pair ca = CERT_PAIR_INIT;
 	const struct cert_spec spec = {
-		.name = "renewed", .authority = 1, .key = CERT_ECDSA_P256,
+		.name = "renewed", .authority = true, .key = CERT_ECDSA_P256,
 		.from = SCENARIO_START_S, .until = SCENARIO_START_S + 5 * 86400,
 	};
 	struct err e = ERR_INIT;
@@ -140,7 +140,7 @@ static void cluster_info_follows_the_ca(void **state)
 	struct buf encoded = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)state;
-	base64_encode(&encoded, ca, strlen(ca), 0);
+	base64_encode(&encoded, ca, strlen(ca), false);
 	world_put_object(INFO, world_text(
 		"{\"data\":{\"kubeconfig\":\"- cluster:\\n    "
 		"certificate-authority-data: %s\\n  name: x\\n\"}}",
@@ -150,7 +150,7 @@ static void cluster_info_follows_the_ca(void **state)
 	                "cluster-info");
 	ca = world_file(world.hosts, PKI "ca.crt")->data;
 	buf_clear(&encoded);
-	base64_encode(&encoded, ca, strlen(ca), 0);
+	base64_encode(&encoded, ca, strlen(ca), false);
 	assert_non_null(strstr(world_object(INFO),
 	                       world_text(": %s\\n  name: x", encoded.data)));
 	buf_close(&encoded);

@@ -7,7 +7,7 @@
 #define REPLACE "member replace node1"
 
 /* Add a container that another operator's command has created. */
-static struct process *add_container(int host, const char *name, _Bool runs)
+static struct process *add_container(int host, const char *name, bool runs)
 {
 	struct process *p = &world.hosts[host].containers[CONTAINERS - 1];
 
@@ -46,7 +46,7 @@ static void every_changing_command_waits_for_the_holder(void **state)
 	};
 
 	(void)state;
-	(void)add_container(2, "lifeboat-lock", 1);
+	(void)add_container(2, "lifeboat-lock", true);
 	for (const char *const *c = commands; *c != NULL; c++)
 		scenario_expect_no_change(*c, EXIT_BUSY, "is locked by bob");
 	scenario_expect_no_change("snapshot list --cluster cluster.yml", 0, "");
@@ -65,7 +65,7 @@ static const char *lose_the_race(void)
 {
 	if (world_container(world.hosts, "lifeboat-lock") != NULL &&
 	    world_container(&world.hosts[1], "lifeboat-lock") == NULL)
-		(void)add_container(1, "lifeboat-lock", 1);
+		(void)add_container(1, "lifeboat-lock", true);
 	return NULL;
 }
 
@@ -86,15 +86,15 @@ static void loses_a_race_without_a_change(void **state)
 static void hold_briefly(struct host *h, const char *what)
 {
 	static struct process *other;
-	static _Bool released;
+	static bool released;
 
 	if (world_number(h) != 1 || released)
 		return;
 	if (other != NULL) {
 		(void)memset(other, 0, sizeof(*other));
-		released = 1;
+		released = true;
 	} else if (strstr(what, "create?name=lifeboat-lock") != NULL) {
-		other = add_container(1, "lifeboat-lock", 1);
+		other = add_container(1, "lifeboat-lock", true);
 	}
 }
 
@@ -147,7 +147,7 @@ static void removes_an_abandoned_lock_after_a_while(void **state)
 	const int64_t began_ms = world_now_ms;
 
 	(void)state;
-	(void)add_container(0, "lifeboat-lock", 0);
+	(void)add_container(0, "lifeboat-lock", false);
 	scenario_expect(REPLACE, 0, "waiting for bob");
 	/* The simulated clock: its creator had time to start it. */
 	assert_true(world_now_ms - began_ms >= SCENARIO_GAP_MS + 30000);
@@ -156,9 +156,9 @@ static void removes_an_abandoned_lock_after_a_while(void **state)
 static void removes_only_the_helpers_of_dead_commands(void **state)
 {
 	(void)state;
-	(void)add_container(0, "lifeboat-onhost-killed", 1);
-	(void)add_container(1, "lifeboat-onhost.live", 1);
-	add_container(2, "lifeboat-drill.killed", 1)->labels =
+	(void)add_container(0, "lifeboat-onhost-killed", true);
+	(void)add_container(1, "lifeboat-onhost.live", true);
+	add_container(2, "lifeboat-drill.killed", true)->labels =
 		"{\"lifeboat.lease\":\"lifeboat-lease.killed\"}";
 	scenario_expect("snapshot list --cluster cluster.yml", 0, "");
 	assert_non_null(world_container(world.hosts, "lifeboat-onhost-killed"));
@@ -173,8 +173,8 @@ static void removes_only_the_helpers_of_dead_commands(void **state)
 static void locking_survives_every_fault(void **state)
 {
 	(void)state;
-	scenario_options.every_request = 1;
-	(void)add_container(0, "lifeboat-onhost-killed", 1);
+	scenario_options.every_request = true;
+	(void)add_container(0, "lifeboat-onhost-killed", true);
 	scenario_explore(&(struct exploration){
 		.command = REPLACE, .succeeded = checks_cluster_runs,
 		.recovery_stride = 3,

@@ -227,7 +227,7 @@ static void removes_an_abandoned_learner_but_no_other_alarm(void **state)
 	struct etcd *etcd = world_live_etcd();
 
 	(void)state;
-	etcd->members[5] = (struct etcd_member){ .id = 9, .learner = 1 };
+	etcd->members[5] = (struct etcd_member){ .id = 9, .learner = true };
 	etcd->alarm = etcd->members[1].id;
 	scenario_expect(REPLACE, 0, "has rejoined");
 	assert_int_equal(world_count_members(etcd), 3);

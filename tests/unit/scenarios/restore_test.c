@@ -17,20 +17,20 @@ static struct world before;
 /* ---- checks ---- */
 
 /* Data that is staged or being swapped. */
-static _Bool has_unfinished_swap(const struct host *h)
+static bool has_unfinished_swap(const struct host *h)
 {
 	for (int i = 0; i < SWAPS; i++)
 		if (h->swaps[i].id != NULL &&
 		    h->swaps[i].phase != DIR_SWAP_ENDED)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
-static _Bool has_staged(const struct host *h)
+static bool has_staged(const struct host *h)
 {
 	for (int i = 0; i < SWAPS; i++)
 		if (h->swaps[i].new.cluster_id != 0)
-			return 1;
+			return true;
 	return h->data.hash != SCENARIO_LIVE_HASH;
 }
 
@@ -323,7 +323,7 @@ static void leaves_large_snapshots_to_running_daemons(void **state)
 	(void)state;
 	scenario_options.invariant = NULL;
 	assert_int_equal(restore_large(0, "left to the daemon"), 100);
-	world_running(&world.hosts[2], "etcd-rolling-snapshots")->runs = 0;
+	world_running(&world.hosts[2], "etcd-rolling-snapshots")->runs = false;
 	assert_int_equal(restore_large(0, "left to the daemon"), 101);
 	world.hosts[0].troubles = SNAPSHOT_FAILS;
 	assert_int_equal(restore_large(1, "a new snapshot failed"), 11);
@@ -349,12 +349,12 @@ static void refuse_ranges(struct host *h, const char *what)
 
 static void drop_one_hash_of_the_new_data(struct host *h, const char *what)
 {
-	static _Bool dropped;
+	static bool dropped;
 
 	if (dropped || strcmp(what, "hash") != 0 ||
 	    h->data.hash == SCENARIO_LIVE_HASH)
 		return;
-	dropped = 1;
+	dropped = true;
 	scenario_options.fail_at = "hash";
 }
 
@@ -375,7 +375,7 @@ static void lists_changes_without_overloading_etcd(void **state)
 	scenario_options.before_call = refuse_ranges;
 	scenario_options.fail_at = NULL;
 	world.hosts[0].db_size = 1 << 30;
-	world.hosts[0].db_is_full = 1;
+	world.hosts[0].db_is_full = true;
 	scenario_expect(RESTORE " --dry-run", 0, "discards revisions 9 to ");
 }
 

@@ -92,13 +92,13 @@ static void updates_one_instance_at_a_time(void **state)
 
 static void drop_one_status_of_the_new_members(struct host *h, const char *what)
 {
-	static _Bool dropped;
+	static bool dropped;
 
 	(void)h;
 	if (dropped || strcmp(what, "status") != 0 ||
 	    checks_count_with("etcd", CHANGED) < 3)
 		return;
-	dropped = 1;
+	dropped = true;
 	scenario_options.fail_at = "status";
 }
 
@@ -372,7 +372,7 @@ static const char *drains_first(void)
 static void drains_only_on_request_or_for_removal(void **state)
 {
 	(void)state;
-	world.hosts[3].has_pod = 1;
+	world.hosts[3].has_pod = true;
 	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
 	scenario_expect(UP, 0, "the cluster is up");
 	assert_true(world.hosts[3].has_pod);
@@ -382,7 +382,7 @@ static void drains_only_on_request_or_for_removal(void **state)
 	scenario_expect(UP, 0, "the cluster is up");
 	assert_false(world.hosts[3].has_pod);
 
-	world.hosts[3].has_pod = 1;
+	world.hosts[3].has_pod = true;
 	world.hosts[3].troubles = NAMESPACE_TERMINATES;
 	scenario_configure("ce ce ce", "");
 	scenario_expect(UP, 0, "node4 leaving");
@@ -435,7 +435,7 @@ static void changes_the_runtime_of_one_member_at_a_time(void **state)
 static void keeps_a_node_whose_pods_would_be_lost(void **state)
 {
 	(void)state;
-	world.hosts[0].has_pod = 1;
+	world.hosts[0].has_pod = true;
 	world.hosts[0].troubles = POD_IS_UNMANAGED;
 	scenario_configure("- ce ce w", "");
 	scenario_expect(UP, EXIT_REFUSED, "pods would be lost");

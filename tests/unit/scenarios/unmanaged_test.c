@@ -234,7 +234,7 @@ static void crash_scheduler(struct host *h, const char *what)
 {
 	(void)what;
 	if (h->data.hash != SCENARIO_LIVE_HASH)
-		world_kubeadm(h, "kube-scheduler")->live.runs = 0;
+		world_kubeadm(h, "kube-scheduler")->live.runs = false;
 }
 
 static void resumes_after_a_scheduler_did_not_start(void **state)

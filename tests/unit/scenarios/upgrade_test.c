@@ -258,7 +258,7 @@ static void hosts_need_cgroup_v2_and_containerd_2(void **state)
 }
 
 /* Upgrade while the DaemonSet keeps this status. */
-static _Bool proxy_stalls(int observed, int updated, int ready)
+static bool proxy_stalls(int observed, int updated, int ready)
 {
 	assert_int_equal(scenario_reset(NULL), 0);
 	world.proxy = world_text("{\"metadata\":{\"generation\":2},\"status\":{"
@@ -289,7 +289,7 @@ static void a_pause_image_outside_the_registry_is_named(void **state)
 	world.hosts[3].pause = "registry.k8s.io/pause:3.10";
 	upgrade(34, REGISTRY);
 	assert_null(strstr(scenario_output(), "no pod starts"));
-	world.hosts[3].lacks_pause = 1;
+	world.hosts[3].lacks_pause = true;
 	upgrade(34, CONTAINERD);
 	assert_null(strstr(scenario_output(), "no pod starts"));
 	upgrade(34, REGISTRY);

@@ -17,7 +17,7 @@ enum { WORDS = 16 };                    /* maximum on a command line */
 
 struct settings {
 	char *config, *dir, *user, *secret;
-	_Bool dry_run, deep;
+	bool dry_run, deep;
 	uint64_t count, size;
 	int64_t wait_ms;
 	int form;
@@ -50,7 +50,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "count", .letter = 'n', .type = CLI_COUNT, .arg = "N",
 	  .offset = AT(count), .dflt = "3", .min = 1, .max = 10,
 	  .help = "keep N", .yaml = "keep.count",
-	  .shorthand = 1 },
+	  .shorthand = true },
 	{ .name = "size", .type = CLI_SIZE, .arg = "SIZE", .offset = AT(size),
 	  .min = 4096, .dflt = "1MiB", .help = "at most SIZE",
 	  .yaml = "keep.size" },

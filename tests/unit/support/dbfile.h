@@ -53,7 +53,7 @@ static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 	text[0] = '\0';
 	assert_int_equal(fstat(fd, &st), 0);
 	assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
-	if (db_check_open(&im, (uint64_t)st.st_size, 1, "/tmp", &e) < 0)
+	if (db_check_open(&im, (uint64_t)st.st_size, true, "/tmp", &e) < 0)
 		fail_msg("%s", e.text);
 	while ((n = read(fd, block, sizeof(block))) > 0)
 		if (db_check_feed(&im, block, (size_t)n, &e) < 0)

@@ -23,7 +23,7 @@ int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
 	return 0;
 }
 
-_Bool host_ns_has(const char *path)
+bool host_ns_has(const char *path)
 {
 	return strstr(path, "kubeadm-flags.env") != NULL;
 }

@@ -54,7 +54,7 @@ static void put_file(const char *name, const void *data, size_t len)
 	assert_int_equal(fclose(f), 0);
 }
 
-static void build(const char *name, _Bool zip)
+static void build(const char *name, bool zip)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct snapshot_writer *s = NULL;
@@ -84,8 +84,8 @@ static int make_dir(void **state)
 	for (size_t i = 0; i < DB; i++)
 		db[i] = (char)((i * i * i) >> 7);
 	(void)memcpy(db + 16, "\xed\xda\x0c\xed", 4);
-	build("a.tar.zst", 0);
-	build("s1.zip", 1);
+	build("a.tar.zst", false);
+	build("s1.zip", true);
 	put_file("db", db, DB);
 	put_file("bare", db, DB - 32);
 	return sh("mkdir t && tar --zstd -xf a.tar.zst -C t && "
@@ -234,7 +234,7 @@ static void truncation_is_damage(void **state)
 	struct stat st;
 	struct err e = ERR_INIT;
 	struct archive_index t;
-	_Bool early = 0;
+	bool early = false;
 	int fd;
 
 	(void)state;
@@ -363,25 +363,25 @@ static void members_get_their_roles(void **state)
 {
 	static const struct {
 		const char *name;
-		_Bool zip;
+		bool zip;
 		enum tar_entry_role role;
 	} m[] = {
-		{ "/backup/n1", 1, TAR_ENTRY_DATABASE },
-		{ "backup/n1", 1, TAR_ENTRY_DATABASE },
-		{ "/etc/kubernetes/n1.rkestate", 1, TAR_ENTRY_STATE },
-		{ "etc/kubernetes/n1.rkestate", 1, TAR_ENTRY_STATE },
-		{ "backup/n1", 0, TAR_ENTRY_OTHER },
-		{ "./db", 0, TAR_ENTRY_DATABASE },
-		{ "x/manifest.json", 0, TAR_ENTRY_MANIFEST },
-		{ "cluster.yml.bak", 0, TAR_ENTRY_OTHER },
-		{ "/etc/kubernetes/n1.yml", 1, TAR_ENTRY_OTHER },
-		{ "/backup/x/n1", 1, TAR_ENTRY_OTHER },
-		{ "/backup/", 1, TAR_ENTRY_OTHER },
-		{ "/backup/..", 1, TAR_ENTRY_OTHER },
-		{ "/backup/n1", 0, TAR_ENTRY_OTHER },
-		{ "", 0, TAR_ENTRY_OTHER },
-		{ "..", 0, TAR_ENTRY_OTHER },
-		{ "..db", 0, TAR_ENTRY_OTHER },
+		{ "/backup/n1", true, TAR_ENTRY_DATABASE },
+		{ "backup/n1", true, TAR_ENTRY_DATABASE },
+		{ "/etc/kubernetes/n1.rkestate", true, TAR_ENTRY_STATE },
+		{ "etc/kubernetes/n1.rkestate", true, TAR_ENTRY_STATE },
+		{ "backup/n1", false, TAR_ENTRY_OTHER },
+		{ "./db", false, TAR_ENTRY_DATABASE },
+		{ "x/manifest.json", false, TAR_ENTRY_MANIFEST },
+		{ "cluster.yml.bak", false, TAR_ENTRY_OTHER },
+		{ "/etc/kubernetes/n1.yml", true, TAR_ENTRY_OTHER },
+		{ "/backup/x/n1", true, TAR_ENTRY_OTHER },
+		{ "/backup/", true, TAR_ENTRY_OTHER },
+		{ "/backup/..", true, TAR_ENTRY_OTHER },
+		{ "/backup/n1", false, TAR_ENTRY_OTHER },
+		{ "", false, TAR_ENTRY_OTHER },
+		{ "..", false, TAR_ENTRY_OTHER },
+		{ "..db", false, TAR_ENTRY_OTHER },
 	};
 
 	(void)state;

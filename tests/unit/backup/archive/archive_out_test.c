@@ -246,7 +246,7 @@ static void large_sizes_get_a_pax_header(void **state)
 	assert_int_equal(archive_out_new(&s, &st, 1, 0, &e), 0);
 	assert_int_equal(snapshot_writer_begin(s, &p, &e), 0);
 	/* The member is left incomplete; only its header matters here. */
-	s->open = 0;
+	s->open = false;
 	assert_int_equal(snapshot_writer_finish(s, "{}", 2, &e), 0);
 	assert_int_equal(archive_in_open(&a, st.fd, &e), 0);
 	assert_int_equal(archive_in_next(a, &q, &e), 0);

@@ -12,7 +12,7 @@
 /* A producer of numbered blocks that ends or fails after a given count. */
 struct maker {
 	unsigned made, blocks;
-	_Bool fails;
+	bool fails;
 	size_t len;
 };
 
@@ -83,7 +83,7 @@ static void an_error_follows_earlier_blocks(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
-		struct maker m = { .blocks = counts[i], .fails = 1,
+		struct maker m = { .blocks = counts[i], .fails = true,
 		                   .len = 1000 };
 		struct read_ahead *a = NULL;
 		struct err e = ERR_INIT;

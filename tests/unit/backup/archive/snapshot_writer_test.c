@@ -20,7 +20,7 @@ static char data[SIZE];
 static struct atomic_file st;
 static struct snapshot_writer *s;
 
-static void make(_Bool zip)
+static void make(bool zip)
 {
 	struct err e = ERR_INIT;
 
@@ -101,7 +101,7 @@ static void readback_sees_a_wrong_size(void **state)
 	char want[128];
 
 	(void)state;
-	make(0);
+	make(false);
 	fill();
 	assert_int_equal(pwrite(st.fd, "x", 1, (off_t)st.size), 1);
 	(void)snprintf(want, sizeof(want), "the file has %d bytes, but %d were "
@@ -144,12 +144,12 @@ static void announced_sizes_are_kept(void **state)
 static void formats_report_their_roles(void **state)
 {
 	(void)state;
-	make(0);
+	make(false);
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_DATABASE));
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_CONFIG));
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_STATE));
 	drop();
-	make(1);
+	make(true);
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_DATABASE));
 	assert_false(snapshot_writer_takes(s, TAR_ENTRY_CONFIG));
 	assert_true(snapshot_writer_takes(s, TAR_ENTRY_STATE));

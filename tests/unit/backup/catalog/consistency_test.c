@@ -25,7 +25,8 @@ static int load(const char *name)
 	f = popen(cmd, "r");
 	len = fread(data, 1, sizeof(data), f) - 32;
 	im = (struct db_check)DB_CHECK_INIT;
-	return pclose(f) != 0 || db_check_open(&im, len, 1, "/tmp", &e) < 0 ||
+	return pclose(f) != 0 ||
+	       db_check_open(&im, len, true, "/tmp", &e) < 0 ||
 	       db_check_feed(&im, data, len, &e) < 0 ||
 	       db_check_finish(&im, &e) < 0;
 }
@@ -42,15 +43,17 @@ static enum verdict judge(struct consistency_member *m, size_t n, uint64_t rev)
 static void equal_on_all_is_verified(void **state)
 {
 	struct consistency_member m[] = {
-		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .responded = 1, .hash = 2535833480u, .compact_revision = 16 },
+		{ .responded = true, .hash = 84752913u,
+		  .compact_revision = -1 },
+		{ .responded = true, .hash = 2535833480u,
+		  .compact_revision = 16 },
 	};
 
 	(void)state;
 	assert_int_equal(load("hk-3.5.30-0"), 0);
 	assert_int_equal(judge(m, 2, 17), VERDICT_VERIFIED);
 	assert_int_equal(judge(m, 0, 17), VERDICT_UNPROVEN);
-	m[1].responded = 0;
+	m[1].responded = false;
 	(void)strcpy(m[1].why, "no answer");
 	assert_int_equal(judge(m, 2, 17), VERDICT_UNPROVEN);
 	assert_string_equal(m[1].why, "no answer");
@@ -60,9 +63,10 @@ static void equal_on_all_is_verified(void **state)
 static void different_is_named(void **state)
 {
 	struct consistency_member m[] = {
-		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .responded = 1, .hash = 5, .compact_revision = -1 },
-		{ .responded = 0, .why = "down" },
+		{ .responded = true, .hash = 84752913u,
+		  .compact_revision = -1 },
+		{ .responded = true, .hash = 5, .compact_revision = -1 },
+		{ .responded = false, .why = "down" },
 	};
 
 	(void)state;
@@ -73,7 +77,7 @@ static void different_is_named(void **state)
 	assert_int_equal(m[2].result, MANIFEST_NOT_COMPARED);
 	assert_string_equal(m[1].why, "hash 5 differs from the snapshot's hash "
 	                    "84752913 at revision 17");
-	m[1].inexact = 1;
+	m[1].inexact = true;
 	assert_int_equal(judge(m, 3, 17), VERDICT_UNPROVEN);
 	assert_string_equal(m[1].why,
 	                    "the member cannot hash this exact revision "
@@ -84,10 +88,12 @@ static void different_is_named(void **state)
 static void a_majority_outvotes_a_different_member(void **state)
 {
 	struct consistency_member m[] = {
-		{ .responded = 1, .hash = 5, .compact_revision = -1 },
-		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .responded = 0, .why = "down" },
+		{ .responded = true, .hash = 5, .compact_revision = -1 },
+		{ .responded = true, .hash = 84752913u,
+		  .compact_revision = -1 },
+		{ .responded = true, .hash = 84752913u,
+		  .compact_revision = -1 },
+		{ .responded = false, .why = "down" },
 	};
 
 	(void)state;
@@ -103,7 +109,7 @@ static void a_majority_outvotes_a_different_member(void **state)
 static void incomparable_compactions(void **state)
 {
 	struct consistency_member m = {
-		.responded = 1, .hash = 987427458u, .compact_revision = -1,
+		.responded = true, .hash = 987427458u, .compact_revision = -1,
 	};
 
 	(void)state;

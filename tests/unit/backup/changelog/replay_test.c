@@ -254,7 +254,7 @@ static void schedule_compaction(uint64_t revision)
 	struct err e = ERR_INIT;
 	struct tree_bucket meta;
 	struct page_item it;
-	_Bool found;
+	bool found;
 
 	assert_int_equal(tree_bucket(&base, "meta", &meta, &e), 0);
 	assert_int_equal(tree_get(&base, &meta, BUCKETS_COMPACTING,

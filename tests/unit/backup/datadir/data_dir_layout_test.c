@@ -29,7 +29,7 @@ static void build(struct data_dir_layout *l, const char *data, const char *wal)
 	initial_cluster_close(&m);
 }
 
-static _Bool exists(const char *name)
+static bool exists(const char *name)
 {
 	return access(tempdir_path(name), F_OK) == 0;
 }

@@ -42,7 +42,7 @@ static struct err e;
 static struct data_dir_options options;
 static struct data_dir_report made;
 static struct snapshot_export_options export_options;
-static _Bool accepts_loss;
+static bool accepts_loss;
 static struct snapshot_export_report exported;
 
 /* ---- helpers ---- */
@@ -88,7 +88,7 @@ static void expect(enum err_kind kind, const char *text)
 static const struct backup_ref *find(const char *text)
 {
 	static struct locator l = {
-		.is_implicit = 1, .legacy = 1, .notice = note,
+		.is_implicit = true, .legacy = true, .notice = note,
 	};
 	static struct backup_ref ref;
 
@@ -177,7 +177,7 @@ static int reset(void **state)
 	export_options = (struct snapshot_export_options){
 		.notice = note, .output = "out.db",
 	};
-	accepts_loss = 0;
+	accepts_loss = false;
 	return 0;
 }
 
@@ -223,9 +223,9 @@ static void a_known_status_hash_replaces_the_digest(void **state)
 static void damaged_pages_are_found_without_a_digest(void **state)
 {
 	(void)state;
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	make("pages.db", ERR_CORRUPT, "page");
-	options.compact = 1;
+	options.compact = true;
 	make("pages.db", ERR_CORRUPT, "page");
 }
 
@@ -234,7 +234,7 @@ static void a_missing_digest_must_be_accepted(void **state)
 	(void)state;
 	make("bare.db", ERR_REFUSED, "has no trailing digest");
 	export("bare.db", ERR_REFUSED, "has no trailing digest");
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	make("bare.db", ERR_NONE, "the database has no digest");
 }
 
@@ -260,16 +260,16 @@ static void a_members_database_must_be_complete(void **state)
 	(void)state;
 	make("good.db", ERR_NONE, "");
 	shell("mv data own");
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	make("own/member/snap/db", ERR_NONE, "every write that is in its WAL");
 
 	/* The database has applied index 1. */
 	shell(": >own/member/snap/0000000000000001-0000000000000002.snap");
 	make("own/member/snap/db", ERR_CORRUPT, "behind the member's Raft");
-	accepts_loss = 1;
+	accepts_loss = true;
 	make("own/member/snap/db", ERR_NONE, "accepted loss: the database is");
 
-	accepts_loss = 0;
+	accepts_loss = false;
 	shell("cd own/member && rm snap/*2.snap wal/*.wal && "
 	      "mkdir wal/0000000000000000-0000000000000000.wal");
 	make("own/member/snap/db", ERR_CORRUPT, "may lack writes");
@@ -320,26 +320,26 @@ static void members_with_different_data_reject_each_other(void **state)
 	options.initial_cluster = ONE ",b=http://b:2380";
 	id = cluster_id_of("good.db");
 	assert_int_not_equal(cluster_id_of("au.db"), id);
-	options.compact = 1;
+	options.compact = true;
 	assert_int_equal(cluster_id_of("good.tar.zst"), id);
-	options.bump_revision = options.mark_compacted = 1;
+	options.bump_revision = options.mark_compacted = true;
 	assert_int_not_equal(cluster_id_of("good.db"), id);
 
-	options.bump_revision = options.mark_compacted = 0;
+	options.bump_revision = options.mark_compacted = false;
 	id = cluster_id_of("al.db");
-	options.clear_alarms = 1;
+	options.clear_alarms = true;
 	assert_int_not_equal(cluster_id_of("al.db"), id);
 }
 
 static void a_bump_must_be_marked_as_compacted(void **state)
 {
 	(void)state;
-	options.mark_compacted = 1;
+	options.mark_compacted = true;
 	make("good.db", ERR_USAGE, "must be used together");
 	options.bump_revision = 100;
-	options.mark_compacted = 0;
+	options.mark_compacted = false;
 	make("good.db", ERR_USAGE, "must be used together");
-	options.mark_compacted = 1;
+	options.mark_compacted = true;
 	make("good.db", ERR_NONE, "");
 	assert_int_equal(made.revision, REVISION + 100);
 	assert_int_equal(made.compact_revision, REVISION + 100);
@@ -380,7 +380,7 @@ static void members_get_the_same_safe_revision(void **state)
 
 	options.name = "b";
 	options.peer_urls = "http://b:2380";
-	options.compact = 1;
+	options.compact = true;
 	make("good.db", ERR_NONE, "");
 	assert_int_equal(made.cluster_id, cluster_id);
 	options.safe_revision = "1577923201";
@@ -396,7 +396,7 @@ static void a_falling_revision_causes_a_warning(void **state)
 	make("good.db", ERR_NONE, "the revision is not bumped");
 	options.target.revision = 20;
 	make("changes/latest", ERR_NONE, "goes back to 20");
-	options.bump_revision = options.mark_compacted = 1;
+	options.bump_revision = options.mark_compacted = true;
 	make("changes/latest", ERR_NONE, "had reached 32");
 	options.bump_revision = 0;
 	options.safe_revision = "now";
@@ -432,8 +432,8 @@ static void a_bump_leaves_no_history_to_compact(void **state)
 
 	(void)state;
 	assert_true(sum.rows.rows > keys && sum.rows.tombstones > 0);
-	options.bump_revision = options.mark_compacted = 1;
-	options.skip_hash_check = 1;
+	options.bump_revision = options.mark_compacted = true;
+	options.skip_hash_check = true;
 	shell("cp bare.db again.db");
 	/* The second round also removes the row of the first bump. */
 	for (int round = 1; round <= 2; round++) {
@@ -462,7 +462,7 @@ static void warns_of_a_cluster_that_would_not_work(void **state)
 	make("al.db", ERR_NONE, "the NOSPACE alarm is kept");
 	options.quota_bytes = made.size_bytes;
 	make("al.db", ERR_NONE, "etcd rejects writes at its quota");
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	make("tri-3.5.30-restored.db", ERR_NONE, "split brain");
 	options.initial_cluster = THREE;
 	options.token = NULL;
@@ -494,13 +494,13 @@ static void members_without_a_token_form_one_new_cluster(void **state)
 	options.safe_revision = earlier;
 	options.name = "b";
 	options.peer_urls = "http://b:2380";
-	options.compact = 1;
+	options.compact = true;
 	assert_int_equal(cluster_id_of("good.tar.zst"), id);
 	assert_int_not_equal(cluster_id_of("al.db"), id);
 
 	/* The restored cluster has the same keys, but other members. */
 	options.safe_revision = NULL;
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	id = cluster_id_of("good.db");
 	assert_int_equal(rename("data/member/snap/db", "restored.db"), 0);
 	assert_int_not_equal(cluster_id_of("restored.db"), id);
@@ -513,7 +513,7 @@ static void an_export_clears_alarms_only_on_request(void **state)
 	(void)state;
 	export("al.db", ERR_NONE, "");
 	make("out.db", ERR_NONE, "NOSPACE");
-	export_options.clear_alarms = 1;
+	export_options.clear_alarms = true;
 	export("al.db", ERR_NONE, "");
 	make("out.db", ERR_NONE, "");
 	assert_null(strstr(messages, "NOSPACE"));
@@ -593,7 +593,8 @@ static void reaches_exactly_the_target(void **state)
 
 static void a_packed_replay_is_checked_against_the_original(void **state)
 {
-	const struct verify_options o = { .spill_dir = ".", .is_replayed = 1 };
+	const struct verify_options o = { .spill_dir = ".",
+	                                  .is_replayed = true };
 	struct verify_report v = VERIFY_REPORT_INIT;
 	int raw = -1, archive = -1;
 	const struct pitr target = { .out_archive = &archive };
@@ -608,7 +609,7 @@ static void a_packed_replay_is_checked_against_the_original(void **state)
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", archive);
 	options.status_hash = v.sum.status_hash;
 	make(path, ERR_REFUSED, "has no trailing digest");
-	options.skip_hash_check = 1;
+	options.skip_hash_check = true;
 	make(path, ERR_NONE, "");
 	assert_null(strstr(messages, "no digest"));
 	assert_int_equal(made.revision, 32);

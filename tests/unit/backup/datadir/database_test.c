@@ -84,8 +84,8 @@ static void make_history(enum fault f)
 
 	for (size_t i = 0; i < ROWS; i++) {
 		const unsigned k = (unsigned)draw(KEYS);
-		const _Bool same = i > 0 && at.sub == 0 && draw(4) == 0 &&
-		                   history[i - 1].name != k;
+		const bool same = i > 0 && at.sub == 0 && draw(4) == 0 &&
+		                  history[i - 1].name != k;
 
 		at = (struct revision){ at.main + !same, same,
 		                        version[k] > 0 && draw(4) == 0 };
@@ -102,7 +102,7 @@ static void make_history(enum fault f)
 	compacted = draw(3) == 0 ? 0 : base - 2 - draw(15);
 }
 
-static _Bool is_in_snapshot(size_t i)
+static bool is_in_snapshot(size_t i)
 {
 	const struct change *c = &history[i];
 
@@ -110,7 +110,7 @@ static _Bool is_in_snapshot(size_t i)
 		return c->at.main <= base;
 	while (++i < ROWS && history[i].at.main <= compacted)
 		if (history[i].name == c->name)
-			return 0;
+			return false;
 	return !c->at.tombstone;
 }
 
@@ -125,7 +125,7 @@ static void put_free_page(struct bulk_load *d)
 	};
 	uint64_t page;
 
-	OK(bulk_load_page(d, 1, &row, 1, &page, &e));
+	OK(bulk_load_page(d, true, &row, 1, &page, &e));
 }
 
 static void write_database(struct outfile *out)
@@ -323,7 +323,7 @@ static enum keyspace_keep keep_keys(const void *arg, const struct record *r)
 static int open_archive(struct database *d, const struct keyspace_options *o,
                         notice_fn notice, struct err *why)
 {
-	struct locator l = { .is_implicit = 1, .notice = notice };
+	struct locator l = { .is_implicit = true, .notice = notice };
 	struct backup_ref ref;
 	int rc;
 
@@ -333,7 +333,7 @@ static int open_archive(struct database *d, const struct keyspace_options *o,
 	return rc;
 }
 
-static void summarize(uint64_t revision, _Bool filtered, struct buf *out)
+static void summarize(uint64_t revision, bool filtered, struct buf *out)
 {
 	const struct keyspace_options o = {
 		.filter.keep = filtered ? keep_keys : NULL,
@@ -341,7 +341,7 @@ static void summarize(uint64_t revision, _Bool filtered, struct buf *out)
 	struct database d = DATABASE_INIT;
 	const struct db_check_summary *s = &d.in.image.sum;
 
-	d.needs_summary = 1;
+	d.needs_summary = true;
 	d.in.identity = identity;
 	d.in.target.revision = revision;
 	notices = out;
@@ -364,15 +364,15 @@ static void compare_summaries(uint64_t revision)
 	struct buf whole = BUF_INIT(BUF_MAX_TEXT);
 	struct buf streamed = BUF_INIT(BUF_MAX_TEXT);
 
-	summarize(revision, 0, &whole);
-	summarize(revision, 1, &streamed);
+	summarize(revision, false, &whole);
+	summarize(revision, true, &streamed);
 	assert_string_equal(streamed.data, whole.data);
 	buf_close(&whole);
 	buf_close(&streamed);
 }
 
 /* Describe everything that a command can observe. Returns the kind of error. */
-static enum err_kind query(uint64_t revision, _Bool filtered, struct buf *out)
+static enum err_kind query(uint64_t revision, bool filtered, struct buf *out)
 {
 	struct keyspace_options o = { .revision = revision };
 	struct database d = DATABASE_INIT;
@@ -409,9 +409,9 @@ static enum err_kind compare(uint64_t revision, enum fault f)
 {
 	struct buf whole = BUF_INIT(BUF_MAX_TEXT);
 	struct buf streamed = BUF_INIT(BUF_MAX_TEXT);
-	const enum err_kind kind = query(revision, 0, &whole);
+	const enum err_kind kind = query(revision, false, &whole);
 
-	assert_int_equal(query(revision, 1, &streamed), kind);
+	assert_int_equal(query(revision, true, &streamed), kind);
 	/* Without a filter, the message names a page of the result. */
 	if (f != INVALID_ROW || kind != ERR_CORRUPT)
 		assert_string_equal(streamed.data, whole.data);

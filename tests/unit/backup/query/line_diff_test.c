@@ -18,7 +18,7 @@ struct texts {
 	size_t reported;
 };
 
-static void strike(void *arg, _Bool added, const struct line_diff_line *line)
+static void strike(void *arg, bool added, const struct line_diff_line *line)
 {
 	struct texts *t = arg;
 

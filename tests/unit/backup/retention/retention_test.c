@@ -58,7 +58,7 @@ static struct retention_sum plan(struct retention_entry *v, size_t n,
 }
 
 
-static void expect(const struct retention_entry *r, _Bool keep, const char *why)
+static void expect(const struct retention_entry *r, bool keep, const char *why)
 {
 	assert_string_equal(r->reason, why);
 	assert_int_equal(r->keep, keep);
@@ -77,7 +77,7 @@ static void without_rules_all_stay(void **state)
 	assert_int_equal(sum.deleted, 0);
 	assert_int_equal(sum.kept_bytes, 500);
 	assert_int_equal(sum.reported, 1);
-	expect(&v[49], 1, "no retention rule is set");
+	expect(&v[49], true, "no retention rule is set");
 }
 
 static void counts_and_ages_apply_together(void **state)
@@ -93,21 +93,21 @@ static void counts_and_ages_apply_together(void **state)
 	sum = plan(v, 20, &p);
 	assert_int_equal(sum.deleted, 7);
 	assert_int_equal(sum.deleted_bytes, 70);
-	expect(&v[2], 1, "newest 3 verified");
-	expect(&v[5], 1, "one of the 6 newest");
-	expect(&v[12], 1, "not older than 72h");
-	expect(&v[13], 0, "older than 72h and beyond the 6 newest");
+	expect(&v[2], true, "newest 3 verified");
+	expect(&v[5], true, "one of the 6 newest");
+	expect(&v[12], true, "not older than 72h");
+	expect(&v[13], false, "older than 72h and beyond the 6 newest");
 	p.age_ms = 0;
 	plan(v, 20, &p);
-	expect(&v[6], 0, "beyond the 6 newest");
+	expect(&v[6], false, "beyond the 6 newest");
 	p.count = 1;
 	plan(v, 20, &p);
-	expect(&v[2], 1, "newest 3 verified");
-	expect(&v[3], 0, "beyond the 3 newest");
+	expect(&v[2], true, "newest 3 verified");
+	expect(&v[3], false, "beyond the 3 newest");
 	p.at_least = 0;
 	plan(v, 20, &p);
-	expect(&v[0], 1, "newest 1 verified");
-	expect(&v[1], 0, "beyond the 1 newest");
+	expect(&v[0], true, "newest 1 verified");
+	expect(&v[1], false, "beyond the 1 newest");
 }
 
 static void generations_keep_the_newest_of_each(void **state)
@@ -124,17 +124,18 @@ static void generations_keep_the_newest_of_each(void **state)
 	p.at_least = 1;
 	series(v, 400, 6 * H);
 	sum = plan(v, 400, &p);
-	expect(&v[0], 1, "newest 1 verified");
-	expect(&v[1], 1, "hourly 2026-11-20T00");
-	expect(&v[2], 1, "daily 2026-11-19");
-	expect(&v[3], 1, "hourly 2026-11-19T12");
-	expect(&v[4], 1, "hourly 2026-11-19T06");
-	expect(&v[5], 0, "beyond the 1 newest, not kept by a periodic rule");
-	expect(&v[6], 1, "daily 2026-11-18");
+	expect(&v[0], true, "newest 1 verified");
+	expect(&v[1], true, "hourly 2026-11-20T00");
+	expect(&v[2], true, "daily 2026-11-19");
+	expect(&v[3], true, "hourly 2026-11-19T12");
+	expect(&v[4], true, "hourly 2026-11-19T06");
+	expect(&v[5], false,
+	       "beyond the 1 newest, not kept by a periodic rule");
+	expect(&v[6], true, "daily 2026-11-18");
 	/* Sunday the 15th, and the last of October and of September. */
-	expect(&v[18], 1, "weekly 2026-W46");
-	expect(&v[78], 1, "monthly 2026-10");
-	expect(&v[202], 1, "monthly 2026-09");
+	expect(&v[18], true, "weekly 2026-W46");
+	expect(&v[78], true, "monthly 2026-10");
+	expect(&v[202], true, "monthly 2026-09");
 	assert_int_equal(sum.kept, 9);
 	/* Days without snapshots are not counted, even after two years. */
 	series(v, 4, 6 * H);
@@ -143,8 +144,9 @@ static void generations_keep_the_newest_of_each(void **state)
 	p = (struct retention_rules){ .at_least = 3 };
 	p.daily = 5;
 	sum = plan(v, 8, &p);
-	expect(&v[6], 1, "daily 2024-11-14");
-	expect(&v[7], 0, "beyond the 3 newest, not kept by a periodic rule");
+	expect(&v[6], true, "daily 2024-11-14");
+	expect(&v[7], false,
+	       "beyond the 3 newest, not kept by a periodic rule");
 }
 
 static void pinned_and_foreign_stay(void **state)
@@ -155,16 +157,16 @@ static void pinned_and_foreign_stay(void **state)
 	(void)state;
 	p.count = 1;
 	series(v, 6, D);
-	v[4].pinned = 1;
-	v[5].foreign = 1;
+	v[4].pinned = true;
+	v[5].foreign = true;
 	plan(v, 6, &p);
-	expect(&v[3], 0, "beyond the 3 newest");
-	expect(&v[4], 1, "pinned");
-	expect(&v[5], 1, "not created by Lifeboat");
+	expect(&v[3], false, "beyond the 3 newest");
+	expect(&v[4], true, "pinned");
+	expect(&v[5], true, "not created by Lifeboat");
 	/* Foreign files are not counted. */
-	v[0].foreign = 1;
+	v[0].foreign = true;
 	plan(v, 6, &p);
-	expect(&v[3], 1, "newest 3 verified");
+	expect(&v[3], true, "newest 3 verified");
 }
 
 static void exempt_files_stay_uncounted(void **state)
@@ -178,13 +180,13 @@ static void exempt_files_stay_uncounted(void **state)
 	v[0].spared = "named";
 	v[5].spared = "of another cluster";
 	plan(v, 6, &p);
-	expect(&v[0], 1, "named");
-	expect(&v[3], 1, "newest 3 verified");
-	expect(&v[4], 0, "beyond the 3 newest");
-	expect(&v[5], 1, "of another cluster");
+	expect(&v[0], true, "named");
+	expect(&v[3], true, "newest 3 verified");
+	expect(&v[4], false, "beyond the 3 newest");
+	expect(&v[5], true, "of another cluster");
 	v[5].verdict = VERDICT_DAMAGED;
 	assert_int_equal(plan(v, 6, &p).reported, 1);
-	expect(&v[5], 1, "of another cluster");
+	expect(&v[5], true, "of another cluster");
 }
 
 static void unverified_stay_until_replaced(void **state)
@@ -204,18 +206,18 @@ static void unverified_stay_until_replaced(void **state)
 	sum = plan(v, 10, &p);
 	assert_int_equal(sum.reported, 2);
 	assert_true(v[5].report && v[6].report && !v[4].report);
-	expect(&v[2], 1,
+	expect(&v[2], true,
 	       "unproven, but fewer than 3 newer snapshots are verified");
-	expect(&v[3], 1, "newest 3 verified");
-	expect(&v[4], 0, "unproven, with 3 newer verified");
-	expect(&v[5], 1, "diverged, not older than 7d");
-	expect(&v[6], 0, "damaged, older than 7d, with 3 newer verified");
-	expect(&v[7], 0, "not-checked, with 3 newer verified");
+	expect(&v[3], true, "newest 3 verified");
+	expect(&v[4], false, "unproven, with 3 newer verified");
+	expect(&v[5], true, "diverged, not older than 7d");
+	expect(&v[6], false, "damaged, older than 7d, with 3 newer verified");
+	expect(&v[7], false, "not-checked, with 3 newer verified");
 	p.age_ms = 26 * H * MS;
 	p.at_least = 1;
 	plan(v, 10, &p);
-	expect(&v[4], 1, "unproven, not older than 26h");
-	expect(&v[5], 0, "diverged, older than 26h, with 1 newer verified");
+	expect(&v[4], true, "unproven, not older than 26h");
+	expect(&v[5], false, "diverged, older than 26h, with 1 newer verified");
 }
 
 static void deferred_snapshots_expire_and_displace_nothing(void **state)
@@ -227,13 +229,13 @@ static void deferred_snapshots_expire_and_displace_nothing(void **state)
 	series(v, 43, H + 1);
 	for (size_t i = 0; i < 43; i++) {
 		v[i].verdict = VERDICT_UNPROVEN;
-		v[i].is_deferred = 1;
+		v[i].is_deferred = true;
 	}
 	/* Nothing is deleted before the first verified snapshot. */
 	assert_int_equal(plan(v, 43, &p).deleted, 0);
 	v[10] = good(10 * H);
 	v[34] = good(34 * H);
-	v[20].is_deferred = 0;
+	v[20].is_deferred = false;
 	(void)plan(v, 43, &p);
 	for (size_t i = 0; i < 43; i++)
 		assert_int_equal(v[i].keep,
@@ -254,10 +256,11 @@ static void future_dates_are_not_counted(void **state)
 		v[i] = good(-i * 30 * D);
 	v[0].time += RECENCY_SLACK;     /* clocks differ a little */
 	sum = plan(v, 12, &p);
-	expect(&v[0], 1, "newest 3 verified");
-	expect(&v[2], 1, "newest 3 verified");
-	expect(&v[3], 0, "beyond the 3 newest, not kept by a periodic rule");
-	expect(&v[9], 1, "dated in the future");
+	expect(&v[0], true, "newest 3 verified");
+	expect(&v[2], true, "newest 3 verified");
+	expect(&v[3], false,
+	       "beyond the 3 newest, not kept by a periodic rule");
+	expect(&v[9], true, "dated in the future");
 	assert_int_equal(sum.reported, 4);
 	/* The clock fell back to 1970: nothing is known to be old. */
 	assert_int_equal(plan_at(1000, v, 12, &p).deleted, 0);
@@ -277,8 +280,8 @@ static void a_clock_jump_expires_nothing(void **state)
 	/* Three years: the last gap counts as a day, a third of 72 hours. */
 	now += 1095 * D;
 	assert_int_equal(plan_at(now, v, 13, &p).deleted, 4);
-	expect(&v[8], 1, "not older than 72h");
-	expect(&v[9], 0, "older than 72h and beyond the 3 newest");
+	expect(&v[8], true, "not older than 72h");
+	expect(&v[9], false, "older than 72h and beyond the 3 newest");
 	/* The first snapshot after the jump does not change that. */
 	left = 9;
 	v[left++] = good(-1095 * D);
@@ -339,8 +342,8 @@ static void rejects_negative_times(void **state)
 	v[0].time = INT64_MIN;
 	v[1].time = INT64_MAX;
 	plan(v, 2, &p);
-	expect(&v[0], 1, "newest 3 verified");
-	expect(&v[1], 1, "dated in the future");
+	expect(&v[0], true, "newest 3 verified");
+	expect(&v[1], true, "dated in the future");
 	assert_int_equal(plan(NULL, 0, &p).kept, 0);
 }
 
@@ -385,8 +388,8 @@ static void check_deleted(const struct retention_entry *v, size_t n, size_t i,
                           const struct retention_rules *p, int64_t now)
 {
 	size_t newer = newer_good(v, n, v[i].time, now);
-	_Bool suspect = v[i].verdict == VERDICT_DIVERGED ||
-	                v[i].verdict == VERDICT_DAMAGED;
+	bool suspect = v[i].verdict == VERDICT_DIVERGED ||
+	               v[i].verdict == VERDICT_DAMAGED;
 
 	assert_true(p->count || p->age_ms || p->hourly || p->daily ||
 	            p->weekly || p->monthly);

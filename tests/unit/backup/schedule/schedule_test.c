@@ -166,11 +166,11 @@ static void failures_are_retried_with_backoff(void **state)
 	expect(&s, &st, "retry", 15, "retry 1 of 4");
 	/* Corruption is permanent, so there are no retries. */
 	st.failures = 1;
-	st.final = 1;
+	st.final = true;
 	expect(&s, &st, "resume", 6 * H, "slot 2026-11-20T12:00:00Z: the last "
 	       "error is permanent, so there are no retries");
 	st.failures = 6;
-	st.final = 0;
+	st.final = false;
 	/* A slot does not wait for a retry. */
 	s.retry_first_s = 600;
 	st.now.wall += 6 * H - 60;

@@ -20,7 +20,7 @@ static struct s3_cache_object *listed(const char *key, const char *etag,
 	}, &e);
 }
 
-static _Bool has(const struct s3_cache_object *o, uint64_t from, uint64_t to)
+static bool has(const struct s3_cache_object *o, uint64_t from, uint64_t to)
 {
 	return !s3_cache_lacks(o, &from, &to);
 }

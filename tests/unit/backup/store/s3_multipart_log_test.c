@@ -11,15 +11,15 @@
 
 static int aborts;
 
-static _Bool abort_upload(void *succeeds, const struct s3_multipart_log *b)
+static bool abort_upload(void *succeeds, const struct s3_multipart_log *b)
 {
 	assert_string_equal(b->key, "prod/one");
 	assert_string_equal(b->upload, "id");
 	aborts++;
-	return *(_Bool *)succeeds;
+	return *(bool *)succeeds;
 }
 
-static int count_aborts(const char *bucket, _Bool succeeds)
+static int count_aborts(const char *bucket, bool succeeds)
 {
 	aborts = 0;
 	s3_multipart_log_end(tempdir, bucket, abort_upload, &succeeds);
@@ -34,12 +34,12 @@ static void aborts_an_abandoned_upload_until_that_succeeds(void **state)
 	s3_multipart_log_open(&marker, tempdir, &(struct s3_multipart_log){
 		.store = "backups", .key = "prod/one", .upload = "id",
 	});
-	assert_int_equal(count_aborts("backups", 1), 0);        /* running */
-	s3_multipart_log_close(&marker, 0);
-	assert_int_equal(count_aborts("other", 1), 0);
-	assert_int_equal(count_aborts("backups", 0), 1);
-	assert_int_equal(count_aborts("backups", 1), 1);
-	assert_int_equal(count_aborts("backups", 1), 0);
+	assert_int_equal(count_aborts("backups", true), 0);     /* running */
+	s3_multipart_log_close(&marker, false);
+	assert_int_equal(count_aborts("other", true), 0);
+	assert_int_equal(count_aborts("backups", false), 1);
+	assert_int_equal(count_aborts("backups", true), 1);
+	assert_int_equal(count_aborts("backups", true), 0);
 }
 
 int main(void)

@@ -16,7 +16,7 @@ static void reset(void)
 
 	for (unsigned i = 0; i < 3; i++)
 		three[i] = (struct member_choice){
-			.endpoint = urls[i], .responded = 1, .cluster_id = 7,
+			.endpoint = urls[i], .responded = true, .cluster_id = 7,
 			.member_id = i + 1, .leader = 1, .applied_index = 100,
 			.revision = 50,
 		};
@@ -47,7 +47,7 @@ static void takes_the_freshest_follower(void **state)
 	assert_int_equal(choose(&any, &at, &w, &e), 0);
 	assert_int_equal(at, 0);        /* a higher index wins */
 	three[0].leader = 0;
-	three[2].learner = 1;
+	three[2].learner = true;
 	assert_int_equal(choose(&any, &at, &w, &e), 0);
 	assert_int_equal(at, 1);
 	assert_string_equal(w.data, "a has no leader\n"
@@ -75,7 +75,7 @@ static void refuses_what_cannot_be_trusted(void **state)
 
 	(void)state;
 	reset();
-	three[1].corrupt = 1;
+	three[1].corrupt = true;
 	refuses(&p, ERR_REFUSED,
 	        "the cluster has a CORRUPT alarm (reported by b)\nhint: the "
 	        "members have different data; determine which is correct "
@@ -93,7 +93,7 @@ static void refuses_what_cannot_be_trusted(void **state)
 	        "directory");
 	p.cluster_id = 7;
 	for (int i = 0; i < 3; i++) {
-		three[i].responded = 0;
+		three[i].responded = false;
 		three[i].why = "x: connection refused";
 	}
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: x: "
@@ -125,7 +125,7 @@ static void a_member_without_a_leader_is_taken_on_request(void **state)
 	        "no member to take a snapshot from: x: refused; x: refused; c "
 	        "has no leader\nhint: if quorum is permanently lost, 'lifeboat "
 	        "snapshot save --without-leader' saves this member's data");
-	p.without_leader = 1;
+	p.without_leader = true;
 	assert_int_equal(choose(&p, &at, &w, &e), 0);
 	assert_int_equal(at, 2);
 	buf_close(&w);
@@ -140,7 +140,7 @@ static void warns_of_a_full_cluster(void **state)
 
 	(void)state;
 	reset();
-	three[0].no_space = 1;
+	three[0].no_space = true;
 	assert_int_equal(choose(&any, &at, &w, &e), 0);
 	assert_string_equal(w.data, "the cluster has a NOSPACE alarm and "
 	                    "rejects writes\n");

@@ -39,7 +39,7 @@ static struct member {
 	struct etcd_maintenance_status status;
 	const struct database *database;
 	uint32_t hash;
-	_Bool hash_times_out, sends_wrong_digest;
+	bool hash_times_out, sends_wrong_digest;
 	unsigned hashes;                /* the requests that it has received */
 } members[MEMBERS];
 
@@ -112,7 +112,7 @@ FAKE(int, etcd_kv_revision, struct etcd_client *c, size_t endpoint,
 }
 
 FAKE(int, etcd_cluster_list, struct etcd_client *c, size_t endpoint,
-     _Bool linearizable, struct etcd_cluster *out, struct err *e)
+     bool linearizable, struct etcd_cluster *out, struct err *e)
 {
 	(void)c;
 	(void)endpoint;
@@ -200,7 +200,7 @@ static int reset(void **state)
 	quorum_revision = REVISION;
 	options = (struct take_options){
 		.etcd = { .endpoints = URL "1" }, .dir = tempdir, .node = "n",
-		.level = 1, .one_thread = 1, .stamp = stamp,
+		.level = 1, .one_thread = true, .stamp = stamp,
 	};
 	return 0;
 }
@@ -246,9 +246,9 @@ static int teardown(void **state)
 static void refuses_a_damaged_stream_or_database(void **state)
 {
 	(void)state;
-	members[0].sends_wrong_digest = 1;
+	members[0].sends_wrong_digest = true;
 	expect_failure(ERR_CORRUPT, "does not match the SHA-256");
-	members[0].sends_wrong_digest = 0;
+	members[0].sends_wrong_digest = false;
 	members[0].database = &damaged;
 	expect_failure(ERR_CORRUPT, "is damaged");
 }
@@ -281,13 +281,13 @@ static void refuses_another_cluster_unless_allowed(void **state)
 	(void)state;
 	options.previous = (struct take_previous){ CLUSTER + 1, 100, 0, 0 };
 	expect_failure(ERR_REFUSED, "cluster");
-	options.allow_lower_revision = 1;
+	options.allow_lower_revision = true;
 	expect_failure(ERR_REFUSED, "cluster");
-	options.allow_lower_revision = 0;
-	options.new_cluster = 1;
+	options.allow_lower_revision = false;
+	options.new_cluster = true;
 	take();
-	options.new_cluster = 0;
-	options.follow_cluster = 1;
+	options.new_cluster = false;
+	options.follow_cluster = true;
 	take();
 	assert_non_null(strstr(result.manifest.warnings[0], "after a restore"));
 }
@@ -300,7 +300,7 @@ static void refuses_a_lower_revision_unless_allowed(void **state)
 	assert_int_equal(result.manifest.warning_count, 0);
 	options.previous.revision++;
 	expect_failure(ERR_REFUSED, "a quorum confirms that etcd was restored");
-	options.allow_lower_revision = 1;
+	options.allow_lower_revision = true;
 	take();
 	assert_non_null(strstr(result.manifest.warnings[0], "or lost data"));
 }
@@ -310,14 +310,14 @@ static void only_a_quorum_confirms_a_restore(void **state)
 	(void)state;
 	options.previous =
 		(struct take_previous){ CLUSTER, REVISION + 1, 0, 0 };
-	options.follow_cluster = 1;
+	options.follow_cluster = true;
 	take();
 	/* The member is merely behind, so its database is outdated. */
 	quorum_revision = REVISION + 1;
 	expect_failure(ERR_REFUSED, "the snapshot is at revision 8, below");
 	quorum_revision = -1;
 	expect_failure(ERR_REMOTE, "no quorum is available to confirm it");
-	options.without_leader = 1;
+	options.without_leader = true;
 	expect_failure(ERR_REFUSED, "the cluster's revision is unknown");
 }
 
@@ -339,10 +339,10 @@ static void a_lagging_member_starts_no_timeline(void **state)
 static void refuses_an_unhealthy_source(void **state)
 {
 	(void)state;
-	members[0].status.corrupt = 1;
+	members[0].status.corrupt = true;
 	expect_failure(ERR_REFUSED, "CORRUPT");
-	members[0].status.corrupt = 0;
-	members[0].status.no_leader = 1;
+	members[0].status.corrupt = false;
+	members[0].status.no_leader = true;
 	expect_failure(ERR_REFUSED, "leader");
 }
 
@@ -376,7 +376,7 @@ static void leaves_a_source_that_is_outvoted(void **state)
 static void a_timeout_spares_the_other_members(void **state)
 {
 	(void)state;
-	members[1].hash_times_out = 1;
+	members[1].hash_times_out = true;
 	expect_verdict(VERDICT_UNPROVEN);
 	assert_true(result.pending);
 	expect_reason(2, "another member timed out");
@@ -388,17 +388,17 @@ static void downloads_a_member_that_is_too_large_to_hash(void **state)
 	(void)state;
 	members[1].status.db_size = members[2].status.db_size = UINT32_MAX;
 	expect_verdict(VERDICT_UNPROVEN);
-	options.full_compare = 1;
+	options.full_compare = true;
 	expect_verdict(VERDICT_VERIFIED);
 	assert_int_equal(members[1].hashes, 0);
 
 	members[1].database = &damaged;
-	members[2].sends_wrong_digest = 1;
+	members[2].sends_wrong_digest = true;
 	expect_verdict(VERDICT_UNPROVEN);
 	expect_reason(1, "the member's database");
 	expect_reason(2, "does not match the SHA-256");
 
-	members[2].sends_wrong_digest = 0;
+	members[2].sends_wrong_digest = false;
 	members[1].database = &other;
 	members[2].database = &compacted;
 	expect_verdict(VERDICT_DIVERGED);

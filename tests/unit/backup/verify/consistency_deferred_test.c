@@ -32,7 +32,7 @@ static int load(struct db_check *im, const char *name)
 	f = popen(cmd, "r");
 	len = fread(data, 1, sizeof(data), f) - 32;
 	*im = (struct db_check)DB_CHECK_INIT;
-	return pclose(f) != 0 || db_check_open(im, len, 1, "/tmp", &e) < 0 ||
+	return pclose(f) != 0 || db_check_open(im, len, true, "/tmp", &e) < 0 ||
 	       db_check_feed(im, data, len, &e) < 0 ||
 	       db_check_finish(im, &e) < 0;
 }

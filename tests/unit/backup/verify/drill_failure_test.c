@@ -14,10 +14,10 @@ static const struct err stopped = { .kind = ERR_STOPPED };
 static void only_damage_and_bad_data_are_blamed(void **state)
 {
 	(void)state;
-	assert_true(drill_failure_is_blamed(&corrupt, 0));
-	assert_true(drill_failure_is_blamed(&exited, 1));
-	assert_false(drill_failure_is_blamed(&exited, 0));
-	assert_false(drill_failure_is_blamed(&stopped, 1));
+	assert_true(drill_failure_is_blamed(&corrupt, false));
+	assert_true(drill_failure_is_blamed(&exited, true));
+	assert_false(drill_failure_is_blamed(&exited, false));
+	assert_false(drill_failure_is_blamed(&stopped, true));
 }
 
 static void the_reason_omits_the_hint(void **state)

@@ -54,8 +54,8 @@ static void judge_db(void)
 	struct db_check im = DB_CHECK_INIT;
 	struct err e = ERR_INIT;
 
-	assert_int_equal(db_check_open(&im, db_len - DIGEST_LEN, 1, "/tmp", &e),
-	                 0);
+	assert_int_equal(db_check_open(&im, db_len - DIGEST_LEN, true, "/tmp",
+	                               &e), 0);
 	assert_int_equal(db_check_feed(&im, db, db_len - DIGEST_LEN, &e), 0);
 	assert_int_equal(db_check_finish(&im, &e), 0);
 	sum = im.sum;
@@ -122,7 +122,7 @@ static int tear_down(void **state)
 
 /* Write an archive, omitting members that are NULL. The manifest is `text`, or
  * `m` if that is NULL. */
-static void pack(_Bool with_db, _Bool with_config, const char *text)
+static void pack(bool with_db, bool with_config, const char *text)
 {
 	struct atomic_file st = ATOMIC_FILE_INIT;
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
@@ -200,7 +200,7 @@ static void assert_note(enum verify_check c, const char *want)
 static void an_intact_archive_passes(void **state)
 {
 	(void)state;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("++++++");
 	assert_true(r.has_manifest && r.has_database);
 	assert_int_equal(r.form, FILE_TYPE_TAR_ZSTD);
@@ -220,7 +220,7 @@ static void a_changed_database_is_named(void **state)
 	/* Neither its checksum nor the manifest's matches. */
 	(void)memcpy(was, db + db_len - DIGEST_LEN, DIGEST_LEN);
 	db[db_len - 1] ^= 1;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("+-+-++");
 	assert_memory_equal(r.checks[VERIFY_DIGEST].note,
 	                    "the database has SHA-256 ", 25);
@@ -230,7 +230,7 @@ static void a_changed_database_is_named(void **state)
 	/* The pages were changed and the checksum was recomputed. */
 	(void)memset(db + 2 * PAGE, 0x5a, db_len - DIGEST_LEN - 2 * PAGE);
 	digest_db();
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("++--..");
 	assert_true(r.findings.count > 0);
 	assert_non_null(strstr(r.checks[VERIFY_PAGES].note, "page "));
@@ -244,7 +244,7 @@ static void a_lying_manifest_is_named(void **state)
 
 	(void)state;
 	m.revision++;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("++++-+");
 	(void)snprintf(want, sizeof(want),
 	               "revision: the manifest has %llu, the database has %llu",
@@ -253,12 +253,12 @@ static void a_lying_manifest_is_named(void **state)
 	assert_note(VERIFY_MANIFEST, want);
 	m.revision--;
 	m.live_keys += 3;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("++++-+");
 	assert_memory_equal(r.checks[VERIFY_MANIFEST].note, "live keys: ", 11);
 	m.live_keys -= 3;
 	m.hash ^= 1;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("+++++-");
 	(void)snprintf(want, sizeof(want),
 	               "the database hash is %u, but the manifest has %u",
@@ -270,12 +270,12 @@ static void uses_the_manifest_verdict(void **state)
 {
 	(void)state;
 	m.verdict = VERDICT_DIVERGED;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("+++++-");
 	assert_note(VERIFY_HASH_KV,
 	            "a member had different data when the snapshot was taken");
 	m.verdict = VERDICT_UNPROVEN;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("+++++.");
 	assert_note(VERIFY_HASH_KV, "not every voting member could be compared "
 	            "when the snapshot was taken");
@@ -284,15 +284,15 @@ static void uses_the_manifest_verdict(void **state)
 static void missing_or_changed_members_fail(void **state)
 {
 	(void)state;
-	pack(1, 0, NULL);
+	pack(true, false, NULL);
 	assert_checks("+++-++");
 	assert_note(VERIFY_PARTS, "archive member 'cluster.yml' is missing");
 	m.parts[1].sha256[0] ^= 1;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	assert_checks("+++-++");
 	assert_note(VERIFY_PARTS,
 	            "archive member 'cluster.yml' does not match the manifest");
-	pack(0, 1, NULL);
+	pack(false, true, NULL);
 	assert_checks("-..-..");
 	assert_note(VERIFY_FILE, "the file contains no database");
 }
@@ -300,10 +300,10 @@ static void missing_or_changed_members_fail(void **state)
 static void an_invalid_manifest_fails(void **state)
 {
 	(void)state;
-	pack(1, 1, "{\"schema\": 1}");
+	pack(true, true, "{\"schema\": 1}");
 	assert_checks("-++.-.");
 	assert_memory_equal(r.checks[VERIFY_MANIFEST].note, "manifest: ", 10);
-	pack(1, 1, "no json at all");
+	pack(true, true, "no json at all");
 	assert_checks("-++.-.");
 }
 
@@ -316,7 +316,7 @@ static void no_damage_of_the_file_passes(void **state)
 	FILE *f;
 
 	(void)state;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	f = fopen(path, "r");
 	assert_non_null(f);
 	len = fread(whole, 1, sizeof(whole), f);
@@ -389,7 +389,7 @@ static void stops_on_request(void **state)
 	int fd;
 
 	(void)state;
-	pack(1, 1, NULL);
+	pack(true, true, NULL);
 	fd = open(path, O_RDONLY);
 	assert_int_equal(verify_file(fd, &o, &r, &e), -1);
 	assert_int_equal(e.kind, ERR_STOPPED);

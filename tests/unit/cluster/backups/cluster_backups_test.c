@@ -163,7 +163,7 @@ static void pending_check_counts_as_good(void **state)
 	(void)state;
 	USE(list);
 	is_found(NULL, 0);
-	list[1].early = 1;
+	list[1].early = true;
 	is_found(NULL, 1);
 	list[1].verdict = VERDICT_DIVERGED;
 	is_found(NULL, 0);

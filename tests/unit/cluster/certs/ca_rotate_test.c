@@ -39,7 +39,7 @@ static size_t update_at(struct state *s, int64_t now)
 	put("cluster.yml", text, strlen(text));
 	assert_int_equal(config_read(&c, tempdir_path("cluster.yml"), &n, &e),
 	                 0);
-	if (pki_update(s, &c, CERT_ECDSA_P256, now, 1, &out, &e) < 0)
+	if (pki_update(s, &c, CERT_ECDSA_P256, now, true, &out, &e) < 0)
 		fail_msg("%s", e.text);
 	made = out.count;
 	pki_changes_clear(&out);
@@ -54,7 +54,7 @@ static void update(struct state *s)
 }
 
 /* Verify the chain `cert` as a TLS peer would. */
-static _Bool is_trusted(const struct buf *cert, const struct buf *roots)
+static bool is_trusted(const struct buf *cert, const struct buf *roots)
 {
 	char cmd[512];
 

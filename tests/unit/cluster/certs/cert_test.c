@@ -16,7 +16,7 @@ static struct cert_pair ca = CERT_PAIR_INIT;
 static int make_ca(void **state)
 {
 	const struct cert_spec w = {
-		.name = "kube-ca", .authority = 1,
+		.name = "kube-ca", .authority = true,
 		.from = FROM, .until = FROM + 3650 * (int64_t)DAY,
 	};
 	struct err e = ERR_INIT;
@@ -57,7 +57,7 @@ static void a_ca_issues_for_given_names(void **state)
 	};
 	const struct cert_spec w = {
 		.name = "system:node:m1", .groups = "system:nodes",
-		.hosts = hosts, .n_hosts = 4, .server = 1, .client = 1,
+		.hosts = hosts, .n_hosts = 4, .server = true, .client = true,
 		.key = CERT_ECDSA_P256, .from = FROM, .until = FROM + DAY,
 	};
 	struct cert_pair p = CERT_PAIR_INIT, mixed;
@@ -88,7 +88,7 @@ static void make_middle(const struct cert_pair *by, int64_t until,
                         struct cert_pair *out)
 {
 	const struct cert_spec w = {
-		.name = "middle", .authority = 1, .key = CERT_ECDSA_P256,
+		.name = "middle", .authority = true, .key = CERT_ECDSA_P256,
 		.from = FROM, .until = until,
 	};
 	struct err e = ERR_INIT;
@@ -100,7 +100,7 @@ static void make_middle(const struct cert_pair *by, int64_t until,
 static void intermediates_are_appended(void **state)
 {
 	const struct cert_spec w = {
-		.name = "x", .client = 1, .key = CERT_ECDSA_P256,
+		.name = "x", .client = true, .key = CERT_ECDSA_P256,
 		.from = FROM - DAY, .until = FROM + 9000 * (int64_t)DAY,
 	}, late = { .name = "x", .from = FROM + 9 * DAY,
 	            .until = FROM + 10 * DAY };
@@ -134,7 +134,7 @@ static void intermediates_are_appended(void **state)
 static void a_key_can_be_kept(void **state)
 {
 	const struct cert_spec w = {
-		.name = "x", .client = 1, .keep = &ca.key,
+		.name = "x", .client = true, .keep = &ca.key,
 		.key = CERT_ECDSA_P256, .from = FROM, .until = FROM + DAY,
 	};
 	struct cert_pair p = CERT_PAIR_INIT;
@@ -158,7 +158,7 @@ static void invalid_pem_is_rejected(void **state)
 	};
 	static const char *const host = "a,email:b";
 	const struct cert_spec w = {
-		.name = "x", .hosts = &host, .n_hosts = 1, .server = 1,
+		.name = "x", .hosts = &host, .n_hosts = 1, .server = true,
 		.key = CERT_ECDSA_P256, .from = FROM, .until = FROM + DAY,
 	};
 	struct cert_pair none = CERT_PAIR_INIT, p = CERT_PAIR_INIT;

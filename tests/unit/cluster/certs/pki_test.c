@@ -38,7 +38,7 @@ static void read_config(struct config *c, const char *more)
 }
 
 /* Format the changes as "name: reason", one per line. */
-static void expect(struct state *s, const struct config *c, _Bool make,
+static void expect(struct state *s, const struct config *c, bool make,
                    const char *want)
 {
 	struct pki_changes out = PKI_CHANGES_INIT;
@@ -113,10 +113,10 @@ static void a_second_run_issues_nothing(void **state)
 
 	(void)state;
 	read_config(&c, "authentication: {sans: [lb.example.com]}\n");
-	expect(&s, &c, 0, ALL);
+	expect(&s, &c, false, ALL);
 	assert_int_equal(s.count, 0);
-	expect(&s, &c, 1, ALL);
-	expect(&s, &c, 1, "");
+	expect(&s, &c, true, ALL);
+	expect(&s, &c, true, "");
 	check_pair(&s, "kube-node-10-0-0-11", "kube-ca",
 	           "system:node:master-1", "system:nodes");
 	check_pair(&s, "kube-admin", "kube-ca", "kube-admin",
@@ -133,24 +133,24 @@ static void a_second_run_issues_nothing(void **state)
 	assert_false(cert_is_for(p->cert.data, p->cert.len, "10.0.0.14"));
 
 	/* The state survives a round trip, and only its owner can read it. */
-	assert_int_equal(state_write(&s, tempdir_path("cluster.lifeboat"), 1,
+	assert_int_equal(state_write(&s, tempdir_path("cluster.lifeboat"), true,
 	                             &e), 0);
 	assert_int_equal(stat(tempdir_path("cluster.lifeboat"), &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
 	assert_int_equal(state_read(&again, tempdir_path("cluster.lifeboat"),
 	                            &e), 0);
 	assert_int_equal(again.count, s.count);
-	expect(&again, &c, 0, "");
+	expect(&again, &c, false, "");
 	state_clear(&again);
 	config_clear(&c);
 
 	/* A new name changes only the API server's certificate. */
 	read_config(&c, "authentication: {sans: [lb.example.com, new]}\n");
-	expect(&s, &c, 1, "kube-apiserver: it is not valid for new\n");
-	expect(&s, &c, 1, "");
+	expect(&s, &c, true, "kube-apiserver: it is not valid for new\n");
+	expect(&s, &c, true, "");
 	config_clear(&c);
 	read_config(&c, "load_balancer: {host: lb2}\n");
-	expect(&s, &c, 1, "kube-apiserver: it is not valid for lb2\n");
+	expect(&s, &c, true, "kube-apiserver: it is not valid for lb2\n");
 	state_clear(&s);
 	config_clear(&c);
 }
@@ -165,8 +165,8 @@ static void a_lost_ca_is_not_recreated(void **state)
 	(void)state;
 	read_config(&c, "");
 	assert_non_null(state_add(&s, "kube-admin", &e));
-	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, 1, &out, &e),
-	                 -1);
+	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
+	                            &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_string_equal(e.text, "the state file has certificates, but "
 	                    "their CA 'kube-ca' is missing\n"
@@ -182,8 +182,8 @@ static void make_old(struct state *s, const struct config *c, int64_t from)
 	struct pki_changes out = PKI_CHANGES_INIT;
 	struct err e = ERR_INIT;
 
-	assert_int_equal(pki_update(s, c, CERT_ECDSA_P256, from, 1, &out, &e),
-	                 0);
+	assert_int_equal(pki_update(s, c, CERT_ECDSA_P256, from, true, &out,
+	                            &e), 0);
 	pki_changes_clear(&out);
 }
 
@@ -193,7 +193,7 @@ static void let_end(struct state *s, const char *name)
 	struct cert_pair *to, p = CERT_PAIR_INIT;
 	struct err e = ERR_INIT;
 	struct cert_spec w = {
-		.name = name, .client = 1, .from = NOW - 9000,
+		.name = name, .client = true, .from = NOW - 9000,
 		.until = NOW - 1,
 	};
 
@@ -217,11 +217,11 @@ static void token_key_survives_expiry(void **state)
 	let_end(&s, "kube-admin");
 	buf_puts(&before, state_get(
 	         &s, "kube-service-account-token")->key.data);
-	expect(&s, &c, 1, "kube-admin: it has expired\n"
+	expect(&s, &c, true, "kube-admin: it has expired\n"
 	       "kube-service-account-token: it has expired\n");
 	assert_string_equal(before.data, state_get(
 	                    &s, "kube-service-account-token")->key.data);
-	expect(&s, &c, 0, "");
+	expect(&s, &c, false, "");
 	buf_close(&before);
 	state_clear(&s);
 	config_clear(&c);
@@ -238,8 +238,8 @@ static void an_unusable_ca_is_reported(void **state)
 	(void)state;
 	read_config(&c, "");
 	make_old(&s, &c, NOW - INT64_C(11) * 365 * 86400);
-	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, 1, &out, &e),
-	                 -1);
+	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
+	                            &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_string_equal(e.text, "CA 'kube-ca' expired on 2026-01-17 and "
 	                    "cannot issue certificates\n"
@@ -247,8 +247,8 @@ static void an_unusable_ca_is_reported(void **state)
 	                    "replace the CA and all certificates");
 	ca = state_add(&s, "kube-ca", &e);
 	buf_close(&ca->key);
-	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, 1, &out, &e),
-	                 -1);
+	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
+	                            &e), -1);
 	assert_string_equal(e.text, "the state file has no private key for CA "
 	                    "'kube-ca'\n"
 	                    "hint: supply the CA with --ca-cert and --ca-key");
@@ -260,7 +260,7 @@ static void an_unusable_ca_is_reported(void **state)
 static void a_ca_is_adopted_once(void **state)
 {
 	const struct cert_spec w = {
-		.name = "Acme", .authority = 1, .key = CERT_ECDSA_P256,
+		.name = "Acme", .authority = true, .key = CERT_ECDSA_P256,
 		.from = NOW - 9, .until = NOW + 86400,
 	};
 	struct cert_pair acme = CERT_PAIR_INIT, other = CERT_PAIR_INIT;
@@ -302,14 +302,14 @@ static void an_etcd_ca_can_be_added_later(void **state)
 	state_remove(&s, PKI_ETCD_CA);
 	state_remove(&s, PKI_ETCD_CLIENT);
 	pki_retire(&s, "etcd");
-	expect(&s, &c, 1, "kube-etcd-10-0-0-11: it is missing\n");
+	expect(&s, &c, true, "kube-etcd-10-0-0-11: it is missing\n");
 	check_pair(&s, etcd, PKI_CA, "kube-etcd", "");
 	assert_false(pki_has_etcd_ca(&s, &c));
 
 	assert_int_equal(ca_rotate_split_etcd(&s, CERT_ECDSA_P256, NOW, &e),
 	                 0);
 	assert_true(pki_has_etcd_ca(&s, &c));
-	expect(&s, &c, 1, "kube-apiserver-etcd-client: it is missing\n"
+	expect(&s, &c, true, "kube-apiserver-etcd-client: it is missing\n"
 	       "kube-etcd-10-0-0-11: it is missing\n");
 	check_pair(&s, etcd, PKI_ETCD_CA, "kube-etcd", "");
 	assert_true(ca_rotate_etcd_has_old(&s));
@@ -319,7 +319,7 @@ static void an_etcd_ca_can_be_added_later(void **state)
 	assert_false(ca_rotate_etcd_has_old(&s));
 	assert_false(cert_share_key(&state_get(&s, PKI_ETCD_CA)->cert,
 	                            &state_get(&s, PKI_CA)->cert));
-	expect(&s, &c, 1, "");
+	expect(&s, &c, true, "");
 	state_clear(&s);
 	config_clear(&c);
 }
@@ -334,9 +334,9 @@ static void a_truncated_state_is_rejected(void **state)
 
 	(void)state;
 	read_config(&c, "");
-	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, 1, &out, &e),
-	                 0);
-	assert_int_equal(state_write(&s, tempdir_path("s"), 1, &e), 0);
+	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
+	                            &e), 0);
+	assert_int_equal(state_write(&s, tempdir_path("s"), true, &e), 0);
 	assert_int_equal(stat(tempdir_path("s"), &st), 0);
 	for (off_t at = st.st_size - 3; at >= 0; at -= 997) {
 		assert_int_equal(truncate(tempdir_path("s"), at), 0);
@@ -358,12 +358,12 @@ static void a_shared_node_cert_is_kept(void **state)
 
 	(void)state;
 	read_config(&c, SELF_SIGNED);
-	expect(&s, &c, 1, ALL_SELF_SIGNED);
+	expect(&s, &c, true, ALL_SELF_SIGNED);
 	/* the name in RKE's state */
 	(void)snprintf(s.list[s.count - 1]->name, STATE_NAME,
 	               "kube-node");
 	(void)snprintf(s.list[s.count - 2]->name, STATE_NAME, "old");
-	expect(&s, &c, 0, "");
+	expect(&s, &c, false, "");
 	state_clear(&s);
 	config_clear(&c);
 }
@@ -376,13 +376,13 @@ static void cloud_named_nodes_share_a_cert(void **state)
 
 	(void)state;
 	read_config(&c, "cloud_provider: {name: aws}\n");
-	expect(&s, &c, 1, COMMON "kube-node: it is missing\n"
+	expect(&s, &c, true, COMMON "kube-node: it is missing\n"
 	       "kube-etcd-10-0-0-11: it is missing\n");
 	check_pair(&s, "kube-node", "kube-ca", "system:node", "system:nodes");
 	assert_null(state_get(&s, "kube-node-10-0-0-11"));
-	expect(&s, &c, 0, "");
+	expect(&s, &c, false, "");
 	pki_retire(&s, "kubelet");
-	expect(&s, &c, 0, "kube-node: it is missing\n");
+	expect(&s, &c, false, "kube-node: it is missing\n");
 	state_clear(&s);
 	config_clear(&c);
 }
@@ -395,11 +395,11 @@ static void serving_certs_are_optional(void **state)
 
 	(void)state;
 	read_config(&c, SELF_SIGNED);
-	expect(&s, &c, 1, ALL_SELF_SIGNED);
+	expect(&s, &c, true, ALL_SELF_SIGNED);
 	config_clear(&c);
 	read_config(&c, "services:\n  kubelet: "
 	            "{generate_serving_certificate: true}\n");
-	expect(&s, &c, 1, "kube-kubelet-10-0-0-11: it is missing\n"
+	expect(&s, &c, true, "kube-kubelet-10-0-0-11: it is missing\n"
 	       "kube-kubelet-10-1-0-14: it is missing\n");
 	p = state_get(&s, "kube-kubelet-10-1-0-14");
 	assert_true(cert_is_for(p->cert.data, p->cert.len, "10.0.0.14"));
@@ -417,14 +417,14 @@ static void valid_certs_can_be_rotated(void **state)
 
 	(void)state;
 	read_config(&c, "");
-	expect(&s, &c, 1, ALL);
+	expect(&s, &c, true, ALL);
 	buf_puts(&key, state_get(&s, tokens)->key.data);
 	pki_retire(&s, "etcd");
-	expect(&s, &c, 1, "kube-etcd-10-0-0-11: it is missing\n");
+	expect(&s, &c, true, "kube-etcd-10-0-0-11: it is missing\n");
 	pki_retire(&s, "kubelet");
-	expect(&s, &c, 1, NODES);
+	expect(&s, &c, true, NODES);
 	pki_retire(&s, NULL);
-	expect(&s, &c, 1, "kube-apiserver: it is missing\n"
+	expect(&s, &c, true, "kube-apiserver: it is missing\n"
 	       "kube-apiserver-proxy-client: it is missing\n"
 	       "kube-controller-manager: it is missing\n"
 	       "kube-scheduler: it is missing\n"
@@ -434,7 +434,7 @@ static void valid_certs_can_be_rotated(void **state)
 	       "kube-apiserver-etcd-client: it is missing\n"
 	       "kube-etcd-10-0-0-11: it is missing\n" NODES);
 	assert_string_equal(key.data, state_get(&s, tokens)->key.data);
-	expect(&s, &c, 1, "");
+	expect(&s, &c, true, "");
 	buf_close(&key);
 	state_clear(&s);
 	config_clear(&c);
@@ -448,10 +448,10 @@ static void a_renamed_host_gets_a_new_kubelet_certificate(void **state)
 
 	(void)state;
 	read_config(&c, SELF_SIGNED);
-	expect(&s, &c, 1, ALL_SELF_SIGNED);
+	expect(&s, &c, true, ALL_SELF_SIGNED);
 	name = c.nodes[1].name;
 	(void)strcpy(name, "n1");
-	expect(&s, &c, 1, "kube-node-10-1-0-14: its subject is not "
+	expect(&s, &c, true, "kube-node-10-1-0-14: its subject is not "
 	       "CN=system:node:n1, O=system:nodes\n");
 	check_pair(&s, "kube-node-10-1-0-14", PKI_CA, "system:node:n1",
 	           "system:nodes");
@@ -461,11 +461,11 @@ static void a_renamed_host_gets_a_new_kubelet_certificate(void **state)
 		struct err e = ERR_INIT;
 
 		(void)sprintf(name, "%0200d%c", 0, last);
-		assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, 1,
+		assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true,
 		                            &out, &e), 0);
 		assert_int_equal(out.count, 1);
 		pki_changes_clear(&out);
-		expect(&s, &c, 0, "");
+		expect(&s, &c, false, "");
 	}
 	state_clear(&s);
 	config_clear(&c);
@@ -475,7 +475,7 @@ static void reissue(struct state *s, const char *name, const char *cn,
                     const char *groups)
 {
 	struct cert_spec w = {
-		.name = cn, .groups = groups, .client = 1,
+		.name = cn, .groups = groups, .client = true,
 		.key = CERT_ECDSA_P256,
 	};
 	struct err e = ERR_INIT;
@@ -493,14 +493,14 @@ static void only_subjects_that_grant_rights_must_match(void **state)
 
 	(void)state;
 	read_config(&c, "");
-	expect(&s, &c, 1, ALL);
+	expect(&s, &c, true, ALL);
 	reissue(&s, "kube-apiserver-proxy-client", "front-proxy-client", NULL);
 	reissue(&s, PKI_TOKENS, "kube-apiserver", NULL);
 	reissue(&s, "kube-admin", "admin", "system:masters");
 	reissue(&s, "kube-proxy", "system:kube-proxy", "system:node-proxier");
-	expect(&s, &c, 0, "");
+	expect(&s, &c, false, "");
 	reissue(&s, "kube-node-10-0-0-11", "system:node:master-1", "other");
-	expect(&s, &c, 0, "kube-node-10-0-0-11: its subject is not "
+	expect(&s, &c, false, "kube-node-10-0-0-11: its subject is not "
 	       "CN=system:node:master-1, O=system:nodes\n");
 	state_clear(&s);
 	config_clear(&c);
@@ -513,7 +513,7 @@ static void no_key_is_used_twice(void **state)
 
 	(void)state;
 	read_config(&c, "");
-	expect(&s, &c, 1, ALL);
+	expect(&s, &c, true, ALL);
 	for (size_t i = 0; i < s.count; i++) {
 		assert_true(cert_matches(&s.list[i]->pair));
 		for (size_t k = 0; k < i; k++)

@@ -20,7 +20,7 @@ static struct cert_pair *tokens(struct state *s)
 /* Create a state with a service account signing key. */
 static void set_up(struct state *s)
 {
-	struct cert_spec w = { .name = PKI_TOKENS, .client = 1,
+	struct cert_spec w = { .name = PKI_TOKENS, .client = true,
 	                       .key = CERT_ECDSA_P256 };
 	struct err e = ERR_INIT;
 

@@ -23,13 +23,13 @@ static void read_list(struct state_nodes *s, const char *text)
 }
 
 /* Add the nodes of this cluster.yml. Return true if the list changed. */
-static _Bool update(struct state_nodes *s, const char *nodes)
+static bool update(struct state_nodes *s, const char *nodes)
 {
 	FILE *f = fopen(tempdir_path("cluster.yml"), "w");
 	struct config c = CONFIG_INIT;
 	struct diag n = DIAG_INIT;
 	struct err e = ERR_INIT;
-	_Bool changed = 0;
+	bool changed = false;
 
 	assert_non_null(f);
 	(void)fprintf(f, "nodes:\n%s", nodes);

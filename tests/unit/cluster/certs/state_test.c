@@ -21,7 +21,7 @@ static struct cert_pair pair = CERT_PAIR_INIT, other = CERT_PAIR_INIT;
 static int set_up(void **state)
 {
 	const struct cert_spec w = {
-		.name = "kube-ca", .authority = 1, .key = CERT_ECDSA_P256,
+		.name = "kube-ca", .authority = true, .key = CERT_ECDSA_P256,
 		.from = 1700000000, .until = 1800000000,
 	};
 	struct err e = ERR_INIT;
@@ -94,7 +94,7 @@ static void state_survives_a_round_trip(void **state)
 	buf_puts(&p->key, pair.key.data);
 	buf_puts(&s.encryption, "kind: \"x\"\n- y");
 	(void)strcpy(s.kubernetes, "v1.30.3-rancher1-1");
-	assert_int_equal(state_write(&s, path, 0, &e), 0);
+	assert_int_equal(state_write(&s, path, false, &e), 0);
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
 	assert_int_equal(state_read(&again, path, &e), 0);
@@ -104,13 +104,13 @@ static void state_survives_a_round_trip(void **state)
 	assert_string_equal(again.encryption.data, "kind: \"x\"\n- y");
 	assert_string_equal(again.kubernetes, "v1.30.3-rancher1-1");
 	assert_null(state_get(&again, "kube"));
-	assert_int_equal(state_write(&s, path, 0, &e), -1);
+	assert_int_equal(state_write(&s, path, false, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(again.engine, ENGINE_RKE);
 	state_clear(&again);
 	s.engine = ENGINE_KUBEADM;
 	(void)strcpy(s.rke, "v1.30.3");
-	assert_int_equal(state_write(&s, path, 1, &e), 0);
+	assert_int_equal(state_write(&s, path, true, &e), 0);
 	assert_int_equal(state_read(&again, path, &e), 0);
 	assert_int_equal(again.engine, ENGINE_KUBEADM);
 	assert_string_equal(again.rke, "v1.30.3");

@@ -59,7 +59,7 @@ static void addon_networks_have_manifests(void **state)
 	(void)state;
 	network_plugin_names(names);
 	for (char *at = names, *name; (name = strsep(&at, " ")) != NULL;) {
-		_Bool has = 0;
+		bool has = false;
 
 		for (size_t i = 0; i < DEFAULT_ADDONS_COUNT; i++) {
 			const char *of = default_addons_all[i].network;

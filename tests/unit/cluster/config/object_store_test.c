@@ -47,7 +47,7 @@ static void options_override_the_file(void **state)
 
 static void a_missing_bucket_is_rejected(void **state)
 {
-	const struct s3_flags f = { .on = 1 };
+	const struct s3_flags f = { .on = true };
 	struct err e = ERR_INIT;
 	struct config c;
 

@@ -112,13 +112,13 @@ static void only_enforced_limits_are_listed(void **state)
 	static const struct {
 		const char *enforced, *group, *memory;
 		int count;
-		_Bool tight;
+		bool tight;
 	} cases[] = {
-		{ "pods,system-reserved", "/system.slice", "500Mi", 1, 1 },
-		{ "pods,system-reserved", "/system.slice", "1Gi", 1, 0 },
-		{ "pods,system-reserved", "/system", "500Mi", 1, 1 },
-		{ "pods,system-reserved", "/apart", "500Mi", 1, 0 },
-		{ "pods", "/system.slice", "500Mi", 0, 0 },
+		{ "pods,system-reserved", "/system.slice", "500Mi", 1, true },
+		{ "pods,system-reserved", "/system.slice", "1Gi", 1, false },
+		{ "pods,system-reserved", "/system", "500Mi", 1, true },
+		{ "pods,system-reserved", "/apart", "500Mi", 1, false },
+		{ "pods", "/system.slice", "500Mi", 0, false },
 	};
 
 	(void)state;

@@ -59,7 +59,7 @@ static void scalars_are_read_as_by_rke(void **state)
 		struct yaml *y;
 		long long v;
 		double d;
-		_Bool b = 0;
+		bool b = false;
 
 		(void)snprintf(line, sizeof(line), "v: %s\n", scalars[i].text);
 		read_text(line, &y);

@@ -41,8 +41,8 @@ static void every_field_is_sent(void **state)
 		.image = "a:1", .user = "1:2", .entrypoint = program,
 		.args = args, .env = env, .binds = binds, .volume = "/data",
 		.volumes_from = "b", .network = "container:c", .group = "d",
-		.log_driver = "none", .cpu_shares = 128, .host_pid = 1,
-		.privileged = 1, .removes_itself = 1, .has_stdin = 1,
+		.log_driver = "none", .cpu_shares = 128, .host_pid = true,
+		.privileged = true, .removes_itself = true, .has_stdin = true,
 		.labels = { { "l", "m" }, { "n", "o" } },
 	};
 
@@ -62,7 +62,8 @@ static void every_field_is_sent(void **state)
 static void planned_container_matches_rke(void **state)
 {
 	struct desired_container c = {
-		.name = "etcd", .image = "e:1", .host_network = 1, .runs = 1,
+		.name = "etcd", .image = "e:1", .host_network = true,
+		.runs = true,
 	};
 	struct container_spec s;
 

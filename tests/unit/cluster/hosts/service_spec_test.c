@@ -27,7 +27,7 @@ static int clear(void **state)
 static void begin(const char *name, const char *image, const char *program)
 {
 	s = (struct service_spec){
-		.c = { .name = name, .host_network = 1, .runs = 1 },
+		.c = { .name = name, .host_network = true, .runs = true },
 		.digest = "d1", .image_id = "i1",
 	};
 	(void)snprintf(s.c.image, sizeof(s.c.image), "%s", image);
@@ -42,7 +42,7 @@ static void begin_daemon(void)
 	strvec_add(&s.c.binds, "/srv/a:/opt/a:z");
 	strvec_add(&s.c.binds, "/etc/kubernetes:/etc/kubernetes:ro,z");
 	s.c.volumes_from = DESIRED_PROGRAMS;
-	s.c.confined = 1;
+	s.c.confined = true;
 }
 
 static void expect_line(const char *line)
@@ -78,19 +78,21 @@ static enum drift_verdict verdict_of(const struct service_spec *stored,
 
 static void a_stored_service_matches_its_plan(void **state)
 {
-	struct service_spec_status status = { .running = 1, .enabled = 1 };
+	struct service_spec_status status = { .running = true,
+	                                      .enabled = true };
 	struct service_spec stored;
 
 	(void)state;
 	begin_daemon();
-	s.c.low_priority = 1;
+	s.c.low_priority = true;
 	service_spec_print(&s, &text);
 	assert_int_equal(service_spec_parse(&stored, s.c.name, &text, &e), 0);
 	assert_true(stored.c.low_priority && stored.c.confined);
 	assert_int_equal(verdict_of(&stored, status, "d1"), DRIFT_SAME);
-	status.running = 0;
+	status.running = false;
 	assert_int_equal(verdict_of(&stored, status, "d1"), DRIFT_STOPPED);
-	status = (struct service_spec_status){ .running = 1, .edited = 1 };
+	status = (struct service_spec_status){ .running = true,
+	                                       .edited = true };
 	assert_int_equal(verdict_of(&stored, status, "edited"),
 	                 DRIFT_DIFFERENT);
 	service_spec_clear(&stored);
@@ -160,7 +162,7 @@ static void the_daemon_is_confined_and_can_yield(void **state)
 	expect_line("Restart=always");
 	expect_line("Slice=lifeboat.slice");
 	buf_clear(&text);
-	s.c.low_priority = 1;
+	s.c.low_priority = true;
 	assert_int_equal(service_unit_print(&s, &text, &e), 0);
 	expect_line("Slice=-.slice\nCPUWeight=10");
 }
@@ -201,7 +203,7 @@ static void a_temporary_service_has_no_network_or_restart(void **state)
 	(void)state;
 	begin("drill", "etcd:3", "/usr/local/bin/etcd");
 	s.kind = SERVICE_SPEC_TEMPORARY;
-	s.c.host_network = s.c.runs = 0;
+	s.c.host_network = s.c.runs = false;
 	s.c.volume = "/drill";
 	assert_int_equal(service_unit_print(&s, &text, &e), 0);
 	expect_line("PrivateNetwork=yes");

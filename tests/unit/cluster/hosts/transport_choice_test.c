@@ -9,7 +9,7 @@
 #include "cluster/hosts/host_probe.h"
 #include "cluster/hosts/transport_choice.h"
 
-static struct host_probe facts = { .is_root = 1 };
+static struct host_probe facts = { .is_root = true };
 
 int __wrap_host_probe_run(const struct fleet_host *h, struct host_probe *out,
                           struct err *e);
@@ -25,9 +25,10 @@ int __wrap_host_probe_run(const struct fleet_host *h, struct host_probe *out,
 
 static int open_host(struct err *e)
 {
-	const struct config c = { .unmanaged = 1 };
+	const struct config c = { .unmanaged = true };
 	const struct config_node node = { .address = "127.0.0.1" };
-	struct fleet_host h = { .config = &c, .node = &node, .exclusive = 1 };
+	struct fleet_host h = { .config = &c, .node = &node,
+	                        .exclusive = true };
 	int rc;
 
 	transport_choice_default(&h);
@@ -42,7 +43,7 @@ static void ssh_refuses_only_a_host_with_services(void **state)
 
 	(void)state;
 	assert_int_equal(open_host(&e), 0);
-	facts.has_services = 1;
+	facts.has_services = true;
 	assert_int_equal(open_host(&e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_non_null(strstr(e.text, "use its cluster.yml instead of --ssh"));

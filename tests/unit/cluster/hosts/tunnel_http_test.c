@@ -39,7 +39,7 @@ static void *serve(void *arg)
 
 static int connection_of(const struct fleet_host *h,
                          const struct tunnel_http_identity *id,
-                         const char *path, _Bool reuses)
+                         const char *path, bool reuses)
 {
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct tunnel_http_call c = {
@@ -75,15 +75,15 @@ static void connection_is_reused_when_allowed(void **state)
 	assert_non_null(state_add(&s, "kube-admin", &e));
 	assert_int_equal(tunnel_http_identity_open(&id, &s, &e), 0);
 
-	assert_int_equal(connection_of(&h, &id, "/", 1), 1);
-	assert_int_equal(connection_of(&other, &id, "/", 1), -1);
-	assert_int_equal(connection_of(&h, &id, "/bye", 1), 1);
-	assert_int_equal(connection_of(&h, &id, "/", 1), 2);
+	assert_int_equal(connection_of(&h, &id, "/", true), 1);
+	assert_int_equal(connection_of(&other, &id, "/", true), -1);
+	assert_int_equal(connection_of(&h, &id, "/bye", true), 1);
+	assert_int_equal(connection_of(&h, &id, "/", true), 2);
 	/* New keys, as after a rotation. */
 	tunnel_http_identity_close(&id);
 	assert_int_equal(tunnel_http_identity_open(&id, &s, &e), 0);
-	assert_int_equal(connection_of(&h, &id, "/", 0), 3);
-	assert_int_equal(connection_of(&h, &id, "/", 0), 4);
+	assert_int_equal(connection_of(&h, &id, "/", false), 3);
+	assert_int_equal(connection_of(&h, &id, "/", false), 4);
 
 	tunnel_http_identity_close(&id);
 	state_clear(&s);

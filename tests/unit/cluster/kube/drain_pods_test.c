@@ -22,27 +22,28 @@
 
 static const struct {
 	const char *pod;
-	_Bool evicted;
+	bool evicted;
 	const char *kept;               /* with the default rules */
 } cases[] = {
-	{ POD("a", "", ""), 1, "n/a without a controller (force)" },
-	{ POD("a", OWNER("ReplicaSet"), ""), 1, "" },
-	{ POD("a", OWNER("ReplicaSet"), LOCAL), 1,
+	{ POD("a", "", ""), true, "n/a without a controller (force)" },
+	{ POD("a", OWNER("ReplicaSet"), ""), true, "" },
+	{ POD("a", OWNER("ReplicaSet"), LOCAL), true,
 	  "n/a with data in an emptyDir (delete_local_data)" },
-	{ POD("a", "", LOCAL), 1, "n/a without a controller (force); "
+	{ POD("a", "", LOCAL), true, "n/a without a controller (force); "
 	  "n/a with data in an emptyDir (delete_local_data)" },
-	{ POD("a", ",\"ownerReferences\":[{\"kind\":\"ReplicaSet\"}]", ""), 1,
+	{ POD("a", ",\"ownerReferences\":[{\"kind\":\"ReplicaSet\"}]", ""),
+	  true,
 	  "n/a without a controller (force)" },
 	/* Static pods, in the current form and that before Kubernetes 1.17. */
-	{ POD("a", OWNER("Node"), LOCAL), 0, "" },
+	{ POD("a", OWNER("Node"), LOCAL), false, "" },
 	{ POD("a", ",\"annotations\":{\"kubernetes.io/config.mirror\":\"1\"}",
-	      LOCAL), 0, "" },
-	{ POD("a", OWNER("DaemonSet"), LOCAL), 0, "" },
-	{ POD("a", "", PHASE("Succeeded")), 0, "" },
-	{ POD("a", "", PHASE("Failed")), 0, "" },
-	{ POD("a", "", PHASE("Running")), 1,
+	      LOCAL), false, "" },
+	{ POD("a", OWNER("DaemonSet"), LOCAL), false, "" },
+	{ POD("a", "", PHASE("Succeeded")), false, "" },
+	{ POD("a", "", PHASE("Failed")), false, "" },
+	{ POD("a", "", PHASE("Running")), true,
 	  "n/a without a controller (force)" },
-	{ POD("a", ",\"deletionTimestamp\":\"2024-01-01T00:00:00Z\"", ""), 1,
+	{ POD("a", ",\"deletionTimestamp\":\"2024-01-01T00:00:00Z\"", ""), true,
 	  "" },
 };
 
@@ -96,11 +97,11 @@ static void pods_are_evicted_or_kept(void **state)
 		                 0);
 		assert_int_equal(drain_pods_evicts(j, &r), cases[i].evicted);
 		/* An implicit drain leaves protected pods running. */
-		r.spares = 1;
+		r.spares = true;
 		expect_kept(list, &r, "");
 		if (cases[i].kept[0] != '\0')
 			assert_false(drain_pods_evicts(j, &r));
-		r.spares = 0;
+		r.spares = false;
 		json_free(j);
 	}
 }

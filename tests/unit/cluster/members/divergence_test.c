@@ -13,7 +13,7 @@ static void three(struct divergence_one of[3])
 {
 	for (size_t i = 0; i < 3; i++)
 		of[i] = (struct divergence_one){
-			.answers = 1,
+			.answers = true,
 			.is = { .cluster_id = 9, .member_id = i + 1,
 			        .leader_id = 1, .revision = 500,
 			        .raft_applied = 70 },
@@ -50,7 +50,7 @@ static void leader_breaks_a_tie(void **state)
 	(void)state;
 	three(of);
 	of[1].hash.hash = 8;
-	of[2].answers = 0;
+	of[2].answers = false;
 	assert_true(divergence_compare_hashes(of, 3, 500));
 	expect(of, DIVERGENCE_SAME, DIVERGENCE_DIFFERENT, DIVERGENCE_UNKNOWN);
 }
@@ -186,7 +186,7 @@ static void a_survivor_does_not_join_an_empty_cluster(void **state)
 	of[0].is.cluster_id = 5;
 	of[0].is.revision = 20;
 	of[1].is.leader_id = 0;
-	of[2].answers = 0;
+	of[2].answers = false;
 	assert_int_equal(divergence_find_ahead(of, 3), 1);
 }
 

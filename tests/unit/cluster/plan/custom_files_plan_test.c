@@ -126,15 +126,15 @@ static void collect(size_t node)
 
 	scan();
 	strvec_clear(&lines);
-	assert_int_equal(state_custom_files_select(&s.files, n, 0, &saved, &e),
-	                 0);
-	custom_files_plan_compare(&saved, 1, &found, &lines);
+	assert_int_equal(state_custom_files_select(&s.files, n, false, &saved,
+	                                           &e), 0);
+	custom_files_plan_compare(&saved, true, &found, &lines);
 	assert_int_equal(custom_files_plan_merge(&saved, &found, read_local,
 	                                         NULL, &sets[node], &e),
 	                 0);
 	(void)strcpy(sets[node].name, n->name);
 	(void)strcpy(sets[node].address, n->address);
-	sets[node].control = 1;
+	sets[node].control = true;
 	assert_int_equal(state_custom_files_update(&s.files, &c, sets, &e), 0);
 	state_custom_files_clear_set(&saved);
 }
@@ -145,9 +145,8 @@ static void expect(size_t node, const char *want)
 	struct state_fileset set = STATE_FILESET_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	assert_int_equal(state_custom_files_select(&s.files, &c.nodes[node], 1,
-	                                           &set, &e),
-	                 0);
+	assert_int_equal(state_custom_files_select(&s.files, &c.nodes[node],
+	                                           true, &set, &e), 0);
 	buf_puts(&text, "");
 	for (size_t i = 0; i < set.count; i++) {
 		buf_puts(&text, set.list[i].path);
@@ -360,13 +359,13 @@ static void the_state_file_keeps_them_and_detects_damage(void **state)
 
 	(void)state;
 	configure(ADOPTED, ENCRYPTED);
-	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, 1800000000, 1,
+	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, 1800000000, true,
 	                            &made, &e), 0);
 	pki_changes_clear(&made);
 	put(KEYS, "\xff\xfe");
 	put(PODS "empty", "");
 	collect(M1);
-	assert_int_equal(state_write(&s, tempdir_path("state"), 1, &e), 0);
+	assert_int_equal(state_write(&s, tempdir_path("state"), true, &e), 0);
 	assert_int_equal(reread_with("\"//4=", "\"//4="), 0);
 	expect(M1, KEYS "=\xff\xfe " PODS "empty= ");
 	collect(M1);
@@ -377,11 +376,11 @@ static void the_state_file_keeps_them_and_detects_damage(void **state)
 	assert_non_null(strstr(e.text, "invalid path"));
 }
 
-static _Bool generates(const char *path)
+static bool generates(const char *path)
 {
 	struct desired d = { .count = 0 };
 	struct node_files f = NODE_FILES_INIT;
-	_Bool yes;
+	bool yes;
 
 	assert_int_equal(desired_node(&c, &k, M1, &d, &e), 0);
 	assert_int_equal(node_files_list(&c, &k, M1, &d, &f, &e), 0);

@@ -37,8 +37,8 @@ static int tear_down(void **state)
 
 /* Plan an all-in-one node on this host, with `more` added to its cluster.yml.
  * Return true if `container` has `word`. */
-static _Bool has(const char *container, const char *word,
-                 const struct config_host *host, const char *more)
+static bool has(const char *container, const char *word,
+                const struct config_host *host, const char *more)
 {
 	struct config c = CONFIG_INIT;
 	struct diag n = DIAG_INIT;
@@ -47,7 +47,7 @@ static _Bool has(const char *container, const char *word,
 	const struct desired_container *one;
 	struct err e = ERR_INIT;
 	FILE *f = fopen(path, "w");
-	_Bool found;
+	bool found;
 
 	assert_non_null(f);
 	(void)fprintf(f, "nodes:\n- address: 10.0.0.1\n  user: u\n"
@@ -75,8 +75,8 @@ static const struct config_host usual;
 static void host_settings_are_preserved(void **state)
 {
 	const struct config_host h = {
-		.docker_root = "/data/docker", .arm64 = 1, .admission = 1,
-		.unnamed = 1,
+		.docker_root = "/data/docker", .arm64 = true, .admission = true,
+		.unnamed = true,
 	};
 	static const struct {
 		const char *container, *word, *more;
@@ -103,7 +103,7 @@ static void host_settings_are_preserved(void **state)
 
 static void docker_info_gives_host_facts(void **state)
 {
-	struct config_host h = { .admission = 1 };
+	struct config_host h = { .admission = true };
 
 	(void)state;
 	host_facts_by_docker(&h, "/data/docker", "", "aarch64");
@@ -116,13 +116,15 @@ static void cloud_providers_can_name_nodes(void **state)
 {
 	static const struct {
 		const char *cloud;
-		_Bool kubelet, proxy;
+		bool kubelet, proxy;
 	} t[] = {
-		{ "name: external-aws, useInstanceMetadataHostname: true", 0,
-		  0 },
-		{ "name: external-aws", 1, 1 },
-		{ "name: aws, useInstanceMetadataHostname: true", 1, 0 },
-		{ "name: azure, useInstanceMetadataHostname: true", 1, 1 },
+		{ "name: external-aws, useInstanceMetadataHostname: true",
+		  false,
+		  false },
+		{ "name: external-aws", true, true },
+		{ "name: aws, useInstanceMetadataHostname: true", true, false },
+		{ "name: azure, useInstanceMetadataHostname: true", true,
+		  true },
 	};
 	char more[120];
 

@@ -29,7 +29,8 @@ static struct desired_container *want(struct desired *d, const char *name,
 	struct desired_container *c = &d->list[d->count++];
 
 	*c = (struct desired_container){
-		.name = name, .image = "i:1", .host_network = 1, .runs = 1,
+		.name = name, .image = "i:1", .host_network = true,
+		.runs = true,
 	};
 	fill(&c->args, args);
 	fill(&c->env, env);
@@ -114,8 +115,8 @@ static void each_difference_is_named(void **state)
 	c = want(&d, "kubelet", "", "");
 	(void)snprintf(c->image, sizeof(c->image), "i:2");
 	(void)snprintf(c->user, sizeof(c->user), "1:1");
-	c->host_network = 0;
-	c->host_pid = c->privileged = 1;
+	c->host_network = false;
+	c->host_pid = c->privileged = true;
 	c->volumes_from = "service-sidekick";
 	strvec_add(&c->binds, "/a:/a");
 	strvec_add(&c->binds, "/c:/c:rw");
@@ -176,7 +177,7 @@ static void only_rke_leftovers_are_listed(void **state)
 	(void)state;
 	(void)want(&d, "kubelet", "", "");
 	(void)want(&d, "kube-proxy", "", "");
-	want(&d, "service-sidekick", "", "")->runs = 0;
+	want(&d, "service-sidekick", "", "")->runs = false;
 	have(&r, "kube-proxy", "exited", "", "");
 	have(&r, "service-sidekick", "created", "", "");
 	have(&r, "k8s_POD_x", "running", "", "");

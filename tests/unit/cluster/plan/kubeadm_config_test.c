@@ -144,7 +144,7 @@ static void shared_config_has_no_node_flags(void **state)
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("name: initial-advertise-peer-urls");
 	buf_close(&out);
-	t.shared = 1;
+	t.shared = true;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), 0);
 	SAYS("dataDir: /var/lib/etcd");
 	assert_null(strstr(out.data, "advertise-peer-urls"));

@@ -68,7 +68,7 @@ static const struct node_files_entry *find(const struct node_files *f,
 }
 
 static void expect_text(const char *more, const char *name, const char *want,
-                        _Bool secret)
+                        bool secret)
 {
 	const struct node_files_entry *n;
 	struct node_files f;
@@ -163,27 +163,27 @@ static void snapshotd_follows_cluster_yml(void **state)
 
 	(void)state;
 	expect_text("", "snapshotd.yml", HEAD "creation: \"12h\"\n"
-	            "retention: {age: \"72h\"}\n", 0);
+	            "retention: {age: \"72h\"}\n", false);
 	expect_text("services:\n  etcd: {creation: 6h, retention: 24h}\n",
 	            "snapshotd.yml", HEAD "creation: \"6h\"\n"
-	            "retention: {age: \"24h\"}\n", 0);
+	            "retention: {age: \"24h\"}\n", false);
 	expect_text("services:\n  etcd:\n    creation: 6h\n    backup_config:\n"
 	            "      interval_hours: 3\n      retention: 60\n",
 	            "snapshotd.yml", HEAD "creation: 3h\n"
-	            "retention: {count: 60, age: 0}\n", 0);
+	            "retention: {count: 60, age: 0}\n", false);
 	expect_text("kubernetes_version: v1.20.15-rancher2-1\n"
 	            "services:\n  etcd: {drill: 7d}\n", "snapshotd.yml",
 	            HEAD "creation: \"12h\"\nretention: {age: \"72h\"}\n"
 	            "drill:  # with the etcd of rancher/mirrored-coreos-etcd:"
 	            "v3.4.15-rancher1\n"
-	            "  every: \"7d\"\n  etcd: /usr/local/bin/etcd\n", 0);
+	            "  every: \"7d\"\n  etcd: /usr/local/bin/etcd\n", false);
 	expect_text("services:\n  etcd: {recipients: [age1x, age1y]}\n",
 	            "snapshotd.yml", HEAD "creation: \"12h\"\n"
 	            "retention: {age: \"72h\"}\n"
-	            "recipients:\n  - age1x\n  - age1y\n", 0);
+	            "recipients:\n  - age1x\n  - age1y\n", false);
 	expect_text("services:\n  etcd: {gentle: true}\n",
 	            "snapshotd.yml", HEAD "creation: \"12h\"\n"
-	            "retention: {age: \"72h\"}\ngentle: true\n", 0);
+	            "retention: {age: \"72h\"}\ngentle: true\n", false);
 	make("etcd", "", &f);
 	assert_false(
 		node_files_stale(&f, "/etc/kubernetes/lifeboat/cluster.yml"));
@@ -209,13 +209,13 @@ static void copies_go_to_rkes_bucket(void **state)
 	            "retention: {count: 4, age: 0}\nplaces:\n"
 	            "  - at: \"s3://b/\"\n"
 	            "    endpoint: \"https://s3.example.org:9000\"\n"
-	            "    retention: {count: 4}\n", 0);
+	            "    retention: {count: 4}\n", false);
 	expect_text(S3 "        machine_role: yes\n", "snapshotd.yml", HEAD
 	            "creation: 12h\nretention: {count: 4, age: 0}\nplaces:\n"
 	            "  - at: \"s3://b/\"\n"
 	            "    endpoint: \"https://s3.example.org:9000\"\n"
 	            "    machine_role: true\n"
-	            "    retention: {count: 4}\n", 0);
+	            "    retention: {count: 4}\n", false);
 	expect_text(S3 "        access_key: k\n        secret_key: s\n"
 	            "        folder: /a/b\n        region: eu\n"
 	            "        custom_ca: |\n          PEM\n",
@@ -226,12 +226,12 @@ static void copies_go_to_rkes_bucket(void **state)
 	            "    region: \"eu\"\n"
 	            "    keys: /etc/kubernetes/lifeboat/store.keys\n"
 	            "    ca: /etc/kubernetes/lifeboat/store-ca.pem\n"
-	            "    retention: {count: 4}\n", 0);
+	            "    retention: {count: 4}\n", false);
 	expect_text(S3 "        access_key: k\n        secret_key: s\n",
 	            "store.keys", "[default]\naws_access_key_id = k\n"
-	            "aws_secret_access_key = s\n", 1);
+	            "aws_secret_access_key = s\n", true);
 	expect_text(S3 "        custom_ca: |\n          PEM\n", "store-ca.pem",
-	            "PEM\n\n", 0);
+	            "PEM\n\n", false);
 	/* User-supplied text cannot inject YAML into the daemon's file. */
 	expect_text(S3 "        folder: team\\prod\n"
 	            "        region: \"eu\\nlisten: 0.0.0.0:1\"\n",
@@ -240,7 +240,7 @@ static void copies_go_to_rkes_bucket(void **state)
 	            "  - at: \"s3://b/team\\\\prod\"\n"
 	            "    endpoint: \"https://s3.example.org:9000\"\n"
 	            "    region: \"eu\\nlisten: 0.0.0.0:1\"\n"
-	            "    retention: {count: 4}\n", 0);
+	            "    retention: {count: 4}\n", false);
 }
 
 static void the_users_rules_reach_the_api_server(void **state)
@@ -258,14 +258,14 @@ static void the_users_rules_reach_the_api_server(void **state)
 	            "      \"level\": \"None\",\n      \"users\": [\n"
 	            "        \"1\",\n        \"x\"\n      ],\n"
 	            "      \"omit\": true,\n      \"n\": 3\n    }\n  ]\n"
-	            "}\n", 0);
+	            "}\n", false);
 	expect_text("services:\n  kube-api:\n    secrets_encryption_config:\n"
 	            "      enabled: true\n      custom_config:\n"
 	            "        resources: []\n        x: 'y'\n",
 	            "encryption.yaml",
 	            "{\n  \"apiVersion\": \"apiserver.config.k8s.io/v1\",\n"
 	            "  \"kind\": \"EncryptionConfiguration\",\n"
-	            "  \"resources\": [],\n  \"x\": \"y\"\n}\n", 1);
+	            "  \"resources\": [],\n  \"x\": \"y\"\n}\n", true);
 }
 
 static void a_rate_limit_has_rkes_default(void **state)
@@ -299,17 +299,17 @@ static void cloud_configs_are_rendered(void **state)
 	            "[VirtualCenter \"vc.example\"]\nuser = \"a\\\\b\"\n"
 	            "password = \"p\\\"q\"\n"
 	            "[VirtualCenter \"10.0.0.9\"]\nport = \"443\"\n"
-	            "[Workspace]\ndefault-datastore = \"d\"\n", 1);
+	            "[Workspace]\ndefault-datastore = \"d\"\n", true);
 	expect_text("cloud_provider:\n  name: aws\n  awsCloudProvider:\n"
 	            "    global: {subnet-id: s}\n", "cloud-config",
-	            "[Global]\nsubnetid = \"s\"\n", 1);
+	            "[Global]\nsubnetid = \"s\"\n", true);
 	expect_text("cloud_provider:\n  name: azure\n  azureCloudProvider:\n"
 	            "    tenantId: t\n    useInstanceMetadata: true\n",
 	            "cloud-config", "{\n  \"tenantId\": \"t\",\n"
-	            "  \"useInstanceMetadata\": true\n}\n", 1);
+	            "  \"useInstanceMetadata\": true\n}\n", true);
 	expect_text("cloud_provider:\n  name: own\n"
 	            "  customCloudProvider: |\n    a = b\n", "cloud-config",
-	            "a = b\n", 1);
+	            "a = b\n", true);
 }
 
 int main(void)

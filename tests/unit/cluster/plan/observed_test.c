@@ -164,7 +164,7 @@ static void a_static_pod_is_read_from_its_description(void **state)
 
 	(void)state;
 	assert_int_equal(yaml_parse(&y, "pod", pod, strlen(pod), &e), 0);
-	observed_pod_put(&o, "etcd", yaml_root(y), 1);
+	observed_pod_put(&o, "etcd", yaml_root(y), true);
 	assert_int_equal(json_parse(&j, text.data, text.len, text.max, &e), 0);
 	assert_int_equal(observed_add(&r, j, ENGINE_KUBEADM, &e), 0);
 	c = observed_find(&r, "etcd");

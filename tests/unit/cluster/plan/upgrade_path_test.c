@@ -9,7 +9,7 @@
 
 #include "cluster/plan/upgrade_path.h"
 
-static void expect(const char *from, const char *to, _Bool back,
+static void expect(const char *from, const char *to, bool back,
                    const char *want)
 {
 	struct version a, b;
@@ -29,24 +29,24 @@ static void expect(const char *from, const char *to, _Bool back,
 static void minor_versions_are_not_skipped(void **state)
 {
 	(void)state;
-	expect("v1.20.4", "v1.20.15-rancher2-2", 0, "");
-	expect("v1.20.4", "v1.21.1", 0, "v1.21.1 ");
-	expect("v1.20.15-rancher2", "v1.23.4-rancher1-1", 0,
+	expect("v1.20.4", "v1.20.15-rancher2-2", false, "");
+	expect("v1.20.4", "v1.21.1", false, "v1.21.1 ");
+	expect("v1.20.15-rancher2", "v1.23.4-rancher1-1", false,
 	       "v1.21.14-rancher1-1 v1.22.17-rancher1-2 v1.23.4-rancher1-1 ");
 	/* The last 1.31 images require a subscription, and there is no 1.33. */
-	expect("v1.30.3", "v1.34.1", 0, "v1.31.10-rancher1-1 "
+	expect("v1.30.3", "v1.34.1", false, "v1.31.10-rancher1-1 "
 	       "v1.32.6-rancher1-1 v1.33 v1.34.1 ");
 }
 
 static void downgrades_are_detected(void **state)
 {
 	(void)state;
-	expect("v1.30.1", "v1.29.9", 1, "");
-	expect("v1.30.9", "v1.30.1", 0, "");
-	expect("v2.0.0", "v1.40.0", 1, "");
+	expect("v1.30.1", "v1.29.9", true, "");
+	expect("v1.30.9", "v1.30.1", false, "");
+	expect("v2.0.0", "v1.40.0", true, "");
 }
 
-static _Bool restarts(unsigned from, unsigned to)
+static bool restarts(unsigned from, unsigned to)
 {
 	return upgrade_path_restart(
 		&(struct version){ .major = 1, .minor = from },

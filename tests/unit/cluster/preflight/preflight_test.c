@@ -26,14 +26,14 @@ static void old_tools_fail_with_a_new_docker(void **state)
 	static const struct {
 		const char *config;
 		unsigned oldest_api;
-		_Bool bad;
+		bool bad;
 	} t[] = {
-		{ "kubernetes_version: v1.30.7-rancher1-1", 44, 1 },
-		{ "kubernetes_version: v1.30.7-rancher1-1", 24, 0 },
-		{ "kubernetes_version: v1.30.8-rancher1-1", 44, 0 },
-		{ "kubernetes_version: v1.20.4-rancher1-1", 44, 1 },
+		{ "kubernetes_version: v1.30.7-rancher1-1", 44, true },
+		{ "kubernetes_version: v1.30.7-rancher1-1", 24, false },
+		{ "kubernetes_version: v1.30.8-rancher1-1", 44, false },
+		{ "kubernetes_version: v1.20.4-rancher1-1", 44, true },
 		{ "kubernetes_version: v1.30.7\nsystem_images: "
-		  "{kubernetes_services_sidecar: \"my/tools:v1\"}", 44, 0 },
+		  "{kubernetes_services_sidecar: \"my/tools:v1\"}", 44, false },
 	};
 	char text[PREFLIGHT_TEXT];
 
@@ -67,14 +67,15 @@ static void new_flannel_needs_br_netfilter(void **state)
 {
 	static const struct {
 		const char *config;
-		_Bool wants;
+		bool wants;
 	} t[] = {
 		{ "kubernetes_version: v1.32.4\nnetwork: {plugin: flannel}",
-		  1 },
+		  true },
 		{ "kubernetes_version: v1.30.5\nnetwork: {plugin: flannel}",
-		  0 },
-		{ "kubernetes_version: v1.32.4\nnetwork: {plugin: canal}", 0 },
-		{ "kubernetes_version: v1.32.4", 0 },
+		  false },
+		{ "kubernetes_version: v1.32.4\nnetwork: {plugin: canal}",
+		  false },
+		{ "kubernetes_version: v1.32.4", false },
 	};
 
 	(void)state;

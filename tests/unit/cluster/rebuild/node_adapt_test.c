@@ -29,7 +29,7 @@
 
 enum { ISSUED = 1700000000, YEAR = 365 * 86400 };
 
-static const struct reporter events = { .quiet = 1 };
+static const struct reporter events = { .quiet = true };
 static struct node_plan_source m1;
 static struct node_adapt a;
 static struct node_plan p;
@@ -44,7 +44,7 @@ static void put(const char *path, const char *text)
 static void put_ca(const char *name, struct cert_pair *out)
 {
 	const struct cert_spec spec = {
-		.name = name, .authority = 1, .key = CERT_ECDSA_P256,
+		.name = name, .authority = true, .key = CERT_ECDSA_P256,
 		.from = ISSUED, .until = ISSUED + 10 * YEAR,
 	};
 	char path[80];
@@ -76,7 +76,7 @@ static void put_credentials(void)
 	         "clusters:\n- name: k\n  cluster:\n"
 	         "    server: https://10.0.0.1:6443\n"
 	         "users:\n- name: u\n  user:\n    client-certificate-data: ");
-	base64_encode(&text, leaf.cert.data, leaf.cert.len, 0);
+	base64_encode(&text, leaf.cert.data, leaf.cert.len, false);
 	put(ADMIN, text.data);
 	cert_pair_clear(&leaf);
 	spec.n_hosts = 3;
@@ -126,7 +126,7 @@ static int tear_down(void **state)
 #define ASSERT_HAS(path, text) assert_non_null(strstr(RESULT(path)->data, text))
 #define ADAPT() assert_int_equal(node_adapt_run(&a, &p, &e), 0)
 
-static _Bool serves(const char *host)
+static bool serves(const char *host)
 {
 	return cert_is_for(RESULT(SERVER)->data, RESULT(SERVER)->len, host);
 }
@@ -149,7 +149,7 @@ static void substitutes_but_keeps_the_token_issuer(void **state)
 static void a_copy_still_refers_to_its_source(void **state)
 {
 	(void)state;
-	p.is_copy = 1;
+	p.is_copy = true;
 	ADAPT();
 	ASSERT_HAS("/etc/peers", "10.0.0.1 10.0.0.2");
 	assert_string_equal(RESULT(ADMIN)->data, SAVED(ADMIN)->data);
@@ -159,7 +159,7 @@ static void a_copy_still_refers_to_its_source(void **state)
 static void a_copy_does_not_impersonate_its_source(void **state)
 {
 	(void)state;
-	p.is_copy = 1;
+	p.is_copy = true;
 	put("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\"--node-ip=10.0.0.1,"
 	    "fd00::1 --provider-id=aws:///a/i-1\"");
 	put(DISTRO_MANIFESTS "vip", "spec: {containers: [{name: keepalived}]}");

@@ -101,9 +101,9 @@ static void names_must_be_usable_and_distinct(void **state)
 	assert_int_equal(PLAN(NULL, HOST("a: b", AT("10.0.0.1"))), -1);
 	assert_int_equal(PLAN(NULL, HOST("a", AT("10.0.0.1")),
 	                      HOST("a", AT("10.0.0.2"))), -1);
-	m1.is.overrides_hostname = 1;
+	m1.is.overrides_hostname = true;
 	assert_int_equal(PLAN(NULL, HOST("localhost", AT("10.0.0.1"))), 0);
-	m1.is.overrides_hostname = 0;
+	m1.is.overrides_hostname = false;
 	assert_string_equal(plans[0].name, "m1");
 }
 

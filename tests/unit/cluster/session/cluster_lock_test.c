@@ -111,7 +111,7 @@ static void lost_lock_is_acquired_again(void **state)
 		.address = "m1", .roles = CONFIG_ETCD,
 	};
 	struct fleet_host h = {
-		.node = &node, .transport = &transport_docker, .up = 1,
+		.node = &node, .transport = &transport_docker, .up = true,
 	};
 	struct session s = SESSION_INIT;
 	struct err e = ERR_INIT;

@@ -23,7 +23,7 @@ struct host {
 	int number;
 	const char *members, *initial, *servers, *ca, *certificate;
 	uint64_t cluster_id;
-	_Bool forces, bare;
+	bool forces, bare;
 };
 
 static struct config c;
@@ -88,7 +88,7 @@ static int clear(void **state)
 
 static int check(const char *lost, size_t count, const struct host *hosts)
 {
-	static const struct reporter events = { .quiet = 1 };
+	static const struct reporter events = { .quiet = true };
 	char list[] = "a,b,c,d";
 
 	(void)clear(NULL);
@@ -150,7 +150,7 @@ static void every_member_must_be_listed_or_lost(void **state)
 	assert_string_equal(u.omitted.data, M(2) "," M(3));
 	fails(CHECK("m1", STACKED(1)), ERR_USAGE, "which --lost names");
 	fails(CHECK("", STACKED(1), STACKED(1)), ERR_USAGE, "the same etcd");
-	fails(CHECK("", STACKED(1), { .bare = 1 }), ERR_REFUSED, "neither");
+	fails(CHECK("", STACKED(1), { .bare = true }), ERR_REFUSED, "neither");
 }
 
 static void a_member_without_a_name_is_lost_by_its_host_name(void **state)
@@ -274,7 +274,7 @@ static void refuses_what_could_not_start_again(void **state)
 	assert_int_equal(unmanaged_check_startable(&u, 1999, &e), 0);
 	fails(unmanaged_check_startable(&u, 2000, &e), ERR_REFUSED,
 	      "'/pki/peer.crt' expired");
-	h.forces = 1;
+	h.forces = true;
 	assert_int_equal(CHECK("", h), 0);
 	fails(unmanaged_check_startable(&u, 1999, &e), ERR_REFUSED,
 	      "force-new-cluster");

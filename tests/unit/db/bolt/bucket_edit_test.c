@@ -15,7 +15,7 @@ enum { KEY = 24 };
 
 static unsigned char blob[3 << 20];     /* backs all values */
 /* Removing rows of a single key would leave gaps in its versions. */
-static _Bool has_distinct_keys;
+static bool has_distinct_keys;
 
 /* Use etcd's key format, so that the database check accepts the rows. */
 static size_t row_key(unsigned char *key, uint64_t main)
@@ -277,7 +277,7 @@ static void long_keys_make_a_tree(void **state)
 	struct page_item it;
 	struct meta m;
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 	size_t n = 0;
 	int fd = dbfile_new();
 
@@ -358,7 +358,7 @@ static void check_rows(int fd, const struct leaf_filter *f,
 	struct page_item it;
 	struct err e = ERR_INIT;
 	unsigned char key[KEY];
-	_Bool found;
+	bool found;
 
 	assert_int_equal(tree_open(&t, fd, &e), 0);
 	assert_int_equal(tree_bucket(&t, "key", &b, &e), 0);
@@ -395,7 +395,7 @@ static void removes_any_subset_of_rows(void **state)
 	unsigned seed = 1;
 
 	(void)state;
-	has_distinct_keys = 1;
+	has_distinct_keys = true;
 	for (size_t i = 0; i < 6 * sizeof(shapes) / sizeof(shapes[0]); i++) {
 		struct leaf_filter f = { bits, shapes[i / 6].n };
 		int fd = build(shapes[i / 6].page_size, 100, f.count,
@@ -415,7 +415,7 @@ static void removes_any_subset_of_rows(void **state)
 		assert_non_null(strstr(edit(fd, 100001, &f, NULL), "expected"));
 		(void)close(fd);
 	}
-	has_distinct_keys = 0;
+	has_distinct_keys = false;
 }
 
 static void replaces_buckets(void **state)
@@ -437,7 +437,7 @@ static void replaces_buckets(void **state)
 		struct page_item it;
 		struct meta m;
 		struct err e = ERR_INIT;
-		_Bool found;
+		bool found;
 		uint64_t txid;
 
 		assert_int_equal(mem_bucket_put(&meta, "consistent_index", 16,

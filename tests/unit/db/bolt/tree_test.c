@@ -15,7 +15,7 @@ static uint64_t count(struct tree *t, const struct tree_bucket *b)
 	struct tree_cursor c;
 	struct page_item it;
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 	uint64_t n = 0;
 
 	assert_int_equal(tree_first(&c, t, b, &e), 0);
@@ -33,7 +33,7 @@ static void walks_and_finds(void **state)
 	struct tree_cursor c;
 	struct page_item it, same;
 	struct err e = ERR_INIT;
-	_Bool found = 0;
+	bool found = false;
 	uint64_t n = 0;
 
 	(void)state;
@@ -53,7 +53,7 @@ static void walks_and_finds(void **state)
 	assert_int_equal(tree_first(&c, &t, &key, &e), 0);
 	while (tree_next(&c, &it, &found, &e) == 0 && found) {
 		struct tree_cursor s;
-		_Bool there = 0;
+		bool there = false;
 
 		n++;
 		assert_int_equal(tree_get(&t, &key, it.key, it.key_len, &same,
@@ -90,7 +90,7 @@ static const char *walk_all(int fd)
 	struct tree_cursor c, in;
 	struct page_item it, row;
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 	int rc = tree_open(&t, fd, &e);
 
 	if (rc == 0) {
@@ -98,7 +98,7 @@ static const char *walk_all(int fd)
 		rc = tree_first(&c, &t, &top, &e);
 	}
 	while (rc == 0 && (rc = tree_next(&c, &it, &found, &e)) == 0 && found) {
-		_Bool more = 1;
+		bool more = true;
 
 		rc = tree_bucket_of(&t, &it, &b, &e);
 		if (rc == 0)

@@ -27,10 +27,10 @@ int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
 	return 0;
 }
 
-_Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
+bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
 {
 	(void)s;
-	return 1;
+	return true;
 }
 
 int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,

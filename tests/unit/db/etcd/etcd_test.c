@@ -56,7 +56,7 @@ static void varint(struct buf *b, uint64_t v)
 
 /* Build a message as etcd 3.6 writes it, with unknown fields if `strange`. */
 static void message(struct buf *b, uint64_t remaining, const void *blob,
-		    size_t len, _Bool strange)
+		    size_t len, bool strange)
 {
 	buf_clear(b);
 	if (strange) {
@@ -125,7 +125,7 @@ static void start(struct test_stream *t)
 static int send(struct test_stream *t, uint64_t remaining, const void *blob,
 		size_t len)
 {
-	message(&t->b, remaining, blob, len, 0);
+	message(&t->b, remaining, blob, len, false);
 	return feed(&t->s, &t->b, SIZE_MAX / 2, &t->e);
 }
 
@@ -142,14 +142,14 @@ static void snapshots_arrive_whole_however_split(void **state)
 	(void)state;
 	for (size_t piece = 1; piece < 1100; piece += piece < 40 ? 1 : 97) {
 		start(&t);
-		message(&t.b, 1048, image, 1000, 1);
+		message(&t.b, 1048, image, 1000, true);
 		assert_int_equal(feed(&t.s, &t.b, piece, &t.e), 0);
-		message(&t.b, 1048, "", 0, 0);
+		message(&t.b, 1048, "", 0, false);
 		assert_int_equal(feed(&t.s, &t.b, piece, &t.e), 0);
-		message(&t.b, 0, image + 1000, 1048, 1);
+		message(&t.b, 0, image + 1000, 1048, true);
 		assert_int_equal(feed(&t.s, &t.b, piece, &t.e), 0);
 		assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
-		message(&t.b, 0, digest, sizeof(digest), 0);
+		message(&t.b, 0, digest, sizeof(digest), false);
 		assert_int_equal(feed(&t.s, &t.b, piece, &t.e), 0);
 		assert_int_equal(snapshot_stream_finish(&t.s, &t.e), 0);
 		assert_int_equal(t.taken.size, sizeof(image));
@@ -167,7 +167,7 @@ static void blobs_are_not_copied(void **state)
 
 	(void)state;
 	start(&t);
-	message(&t.b, 0, image, 1024, 0);
+	message(&t.b, 0, image, 1024, false);
 	/* One input chunk yields one output chunk. */
 	assert_int_equal(feed(&t.s, &t.b, t.b.len, &t.e), 0);
 	assert_int_equal(t.taken.data.len, 1024);

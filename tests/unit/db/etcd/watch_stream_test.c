@@ -16,7 +16,7 @@ struct taken {
 	struct buf rows;                /* "5_0 key=value\n" */
 	uint64_t cluster_id, revision;
 	unsigned begins, wholes;
-	_Bool full;
+	bool full;
 };
 
 static int on_begin(void *arg, uint64_t cluster_id, uint64_t revision,
@@ -107,7 +107,7 @@ static void put_header(struct watch *w, uint64_t revision)
 	buf_close(&h);
 }
 
-static void put_event(struct watch *w, _Bool deleted, const char *key,
+static void put_event(struct watch *w, bool deleted, const char *key,
                       uint64_t revision)
 {
 	struct buf kv = BUF_INIT(1000), event = BUF_INIT(1000);
@@ -143,14 +143,14 @@ static void events_become_rows_however_split(void **state)
 		w.piece = piece;
 		assert_int_equal(create(&w, 4), 0);
 		put_header(&w, 6);
-		put_event(&w, 0, "a", 5);
-		put_event(&w, 1, "b", 5);
+		put_event(&w, false, "a", 5);
+		put_event(&w, true, "b", 5);
 		protobuf_put_u64(&w.b, 7, 1);   /* a fragment */
 		assert_int_equal(send(&w), 0);
 		assert_int_equal(w.taken.wholes, 0);
 		put_header(&w, 6);
-		put_event(&w, 1, "c", 5);
-		put_event(&w, 0, "a", 6);
+		put_event(&w, true, "c", 5);
+		put_event(&w, false, "a", 6);
 		protobuf_put_bytes(&w.b, 100, "later", 5);
 		assert_int_equal(send(&w), 0);
 		assert_string_equal(w.taken.rows.data,
@@ -171,7 +171,7 @@ static void a_missing_revision_is_noticed(void **state)
 	(void)state;
 	start(&w, 0);
 	assert_int_equal(create(&w, 4), 0);
-	put_event(&w, 0, "a", 6);
+	put_event(&w, false, "a", 6);
 	assert_int_equal(send(&w), -1);
 	assert_int_equal(w.e.kind, ERR_CORRUPT);
 	assert_string_equal(w.e.text,
@@ -181,17 +181,17 @@ static void a_missing_revision_is_noticed(void **state)
 
 	start(&w, 3);
 	assert_int_equal(create(&w, 9), 0);
-	put_event(&w, 0, "a", 3);
-	put_event(&w, 0, "a", 5);
+	put_event(&w, false, "a", 3);
+	put_event(&w, false, "a", 5);
 	assert_int_equal(send(&w), -1);
 	assert_int_equal(w.e.kind, ERR_CORRUPT);
 	stop(&w);
 
 	start(&w, 3);
 	assert_int_equal(create(&w, 9), 0);
-	put_event(&w, 0, "a", 3);
-	put_event(&w, 0, "a", 4);
-	put_event(&w, 0, "b", 3);
+	put_event(&w, false, "a", 3);
+	put_event(&w, false, "a", 4);
+	put_event(&w, false, "b", 3);
 	assert_int_equal(send(&w), -1);
 	stop(&w);
 }
@@ -258,7 +258,7 @@ static void rejects_malformed_messages(void **state)
 	(void)state;
 	start(&w, 0);                   /* an event before the watch is
 	                                 * created */
-	put_event(&w, 0, "a", 5);
+	put_event(&w, false, "a", 5);
 	refuse(&w, broken);
 	for (int i = 0; i < 8; i++) {
 		start(&w, 0);
@@ -268,13 +268,13 @@ static void rejects_malformed_messages(void **state)
 			buf_append(&w.b, "\x5a\x05" "abc", 5);
 			break;
 		case 1:
-			put_event(&w, 0, "", 5);
+			put_event(&w, false, "", 5);
 			break;
 		case 2:
-			put_event(&w, 0, "a", 0);
+			put_event(&w, false, "a", 0);
 			break;
 		case 3:
-			put_event(&w, 0, "a", UINT64_MAX);
+			put_event(&w, false, "a", UINT64_MAX);
 			break;
 		case 4:                 /* an unknown event type */
 			protobuf_put_bytes(&w.b, 11,
@@ -304,8 +304,8 @@ static void sink_errors_are_passed_through(void **state)
 	(void)state;
 	start(&w, 0);
 	assert_int_equal(create(&w, 4), 0);
-	w.taken.full = 1;
-	put_event(&w, 0, "a", 5);
+	w.taken.full = true;
+	put_event(&w, false, "a", 5);
 	assert_int_equal(send(&w), -1);
 	assert_string_equal(w.e.text, "the disk is full");
 	assert_true(w.s.sink_failed && !w.s.refused);

@@ -136,7 +136,7 @@ static const char *check_values(size_t size, struct db_check_summary *sum)
 			.value = values[i], .value_len = (uint32_t)size,
 		};
 	}
-	must(&db, bulk_load_page(&db.d, 1, items, 4, &page, &db.e));
+	must(&db, bulk_load_page(&db.d, true, items, 4, &page, &db.e));
 	bytes_put_le64(header, page);
 	must(&db, bulk_load_adopt(&db.d, "key", 3, header, sizeof(header),
 	                          &db.e));
@@ -169,7 +169,7 @@ static void many_old_pages(void **state)
 	static const char json[] = "{\"id\":1}";
 	const struct bulk_load_element old = {
 		.key = (const unsigned char *)"alarm", .key_len = 5,
-		.value = value, .value_len = sizeof(value), .is_bucket = 1,
+		.value = value, .value_len = sizeof(value), .is_bucket = true,
 	};
 	unsigned char header[16] = { 0 };
 	struct bulk_load_element members[100];
@@ -181,7 +181,7 @@ static void many_old_pages(void **state)
 	(void)state;
 	begin(&db);
 	for (int i = 0; i < SCAN_KEPT_MAX / 3600 + 100; i++)
-		must(&db, bulk_load_page(&db.d, 1, &old, 1, &page, &db.e));
+		must(&db, bulk_load_page(&db.d, true, &old, 1, &page, &db.e));
 	for (int i = 0; i < 100; i++) {
 		(void)snprintf(ids[i], sizeof(ids[i]), "%03x", i);
 		members[i] = (struct bulk_load_element){
@@ -190,7 +190,7 @@ static void many_old_pages(void **state)
 			.value_len = sizeof(json) - 1,
 		};
 	}
-	must(&db, bulk_load_page(&db.d, 1, members, 100, &page, &db.e));
+	must(&db, bulk_load_page(&db.d, true, members, 100, &page, &db.e));
 	bytes_put_le64(header, page);
 	bucket(&db, "key");
 	end_bucket(&db);

@@ -37,7 +37,7 @@ static void load(const char *name)
 static int check(struct db_check *im, size_t piece, struct err *e)
 {
 	*im = (struct db_check)DB_CHECK_INIT;
-	if (db_check_open(im, file.len, 1, "/tmp", e) < 0)
+	if (db_check_open(im, file.len, true, "/tmp", e) < 0)
 		return -1;
 	for (size_t at = 0; at < file.len; at += piece) {
 		size_t n = file.len - at < piece ? file.len - at : piece;

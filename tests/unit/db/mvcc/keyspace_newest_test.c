@@ -19,11 +19,11 @@ static uint64_t draw(uint64_t below)
 	return (state >> 33) % below;
 }
 
-static _Bool is_newest(const struct keyspace_item *items, size_t n, size_t i)
+static bool is_newest(const struct keyspace_item *items, size_t n, size_t i)
 {
 	for (size_t k = i + 1; k < n; k++)
 		if (items[k].part == items[i].part)
-			return 0;
+			return false;
 	return !items[i].tombstone;
 }
 

@@ -33,24 +33,24 @@ static void take(struct side *s, unsigned char *row)
 	s->n++;
 }
 
-static _Bool has(const struct keyspace_item *items, size_t n,
-                 const unsigned char *row)
+static bool has(const struct keyspace_item *items, size_t n,
+                const unsigned char *row)
 {
 	for (size_t i = 0; i < n; i++)
 		if (memcmp(items[i].record, row, LEN) == 0)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 /* Rows unique to one view are kept in order, and every dropped row was in both.
  * With one row per revision, all common rows are dropped. */
-static void check(const struct side *s, const struct side *other, _Bool single)
+static void check(const struct side *s, const struct side *other, bool single)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->n; i++) {
 		const unsigned char *row = s->all[i].record;
-		_Bool both = has(other->all, other->n, row);
+		bool both = has(other->all, other->n, row);
 
 		if (kept < s->v.count && s->items[kept].record == row) {
 			assert_false(single && both);

@@ -35,10 +35,10 @@ static int close_sample(void **state)
 }
 
 /* A request whose field `number` is the given message. */
-static _Bool changes(unsigned number, const void *message, size_t len)
+static bool changes(unsigned number, const void *message, size_t len)
 {
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
-	_Bool yes;
+	bool yes;
 
 	protobuf_put_u64(&b, 1, 42);
 	protobuf_put_bytes(&b, number, message, len);

@@ -49,7 +49,7 @@ static int make_history(void **state)
 	}
 	for (uint32_t i = 0; i < ROWS; i++) {
 		uint32_t k = next_random(&x) % KEYS;
-		_Bool gone = versions[k] > 0 && next_random(&x) % 5 == 0;
+		bool gone = versions[k] > 0 && next_random(&x) % 5 == 0;
 		unsigned char bytes[BYTES];
 
 		versions[k] = gone ? 0 : versions[k] + 1;
@@ -133,7 +133,7 @@ static uint32_t plain_hash(uint32_t n_rows, uint64_t revision, int64_t compact)
 {
 	int32_t *newest = newest_at(n_rows, revision);
 	uint32_t crc = crc32c_update(0, "key", 3);
-	_Bool any = 0;
+	bool any = false;
 
 	for (uint32_t k = 0; k < KEYS; k++)
 		any = any || newest[k] >= 0;

@@ -19,7 +19,7 @@ static void check(const char *old, unsigned minor, const char *want)
 	assert_int_equal(json_parse(&j, old, strlen(old), 10000, &e), 0);
 	assert_int_equal(api_convert_object(j, minor, &now, &e), 0);
 	if (now != NULL)
-		json_print(now, &text, 0);
+		json_print(now, &text, false);
 	assert_string_equal(now == NULL ? "" : text.data, want);
 	json_free(now);
 	json_free(j);
@@ -177,7 +177,7 @@ static void print_converted(const char *old, struct buf *out)
 	assert_int_equal(json_parse_buf(&j, &text, &e), 0);
 	assert_int_equal(api_convert_object(j, 0, &now, &e), 0);
 	assert_non_null(now);
-	json_print(now, out, 0);
+	json_print(now, out, false);
 	for (char *at = out->data; (at = strchr(at, '"')) != NULL;)
 		*at = '\'';
 	json_free(now);

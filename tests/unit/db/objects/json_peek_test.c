@@ -10,7 +10,7 @@
 #include "db/objects/json_peek.h"
 
 /* Return whether the member exists and its value has the expected prefix. */
-static _Bool finds(const char *text, const char *name, const char *value)
+static bool finds(const char *text, const char *name, const char *value)
 {
 	struct json_peek found;
 

@@ -40,7 +40,7 @@ static void compare(const struct proto_schema *t, const char *name,
                     const struct upstream *upstream)
 {
 	struct buf lost = BUF_INIT(BUF_MAX_TEXT);
-	struct object_print p = { .types = t, .secrets = 1, .lost = &lost };
+	struct object_print p = { .types = t, .secrets = true, .lost = &lost };
 	struct buf text = BUF_INIT(BUF_MAX_RPC), yaml = BUF_INIT(BUF_MAX_RPC);
 	struct err e = ERR_INIT;
 	struct json *parsed = NULL;
@@ -179,7 +179,7 @@ static void hides_the_values_of_secrets_stored_as_json(void **state)
 		struct json *j = NULL;
 
 		assert_int_equal(object_json_parse(&o, &p, &j, &e), 0);
-		json_print(j, &text, 0);
+		json_print(j, &text, false);
 		assert_string_equal(text.data, shown ? stored : hidden);
 		json_free(j);
 		buf_close(&text);
@@ -192,7 +192,7 @@ static void omits_only_the_objects_own_managed_fields(void **state)
 		"{\"apiVersion\":\"v1\",\"kind\":\"Boat\",\"spec\":{"
 		"\"managedFields\":[1]},\"metadata\":{\"managedFields\": [{"
 		"\"k:{\\\"a\\\":\\\"]\\\"}\":{}}] ,\"name\":\"a\"}}";
-	struct object_print p = { .omits_managed_fields = 1 };
+	struct object_print p = { .omits_managed_fields = true };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 	struct json *j = NULL;
@@ -205,7 +205,7 @@ static void omits_only_the_objects_own_managed_fields(void **state)
 	}
 	object_read(&o, stored, strlen(stored));
 	assert_int_equal(object_json_parse(&o, &p, &j, &e), 0);
-	json_print(j, &text, 0);
+	json_print(j, &text, false);
 	assert_string_equal(text.data,
 		"{\"apiVersion\":\"v1\",\"kind\":\"Boat\",\"spec\":{"
 		"\"managedFields\":[1]},\"metadata\":{\"managedFields\":[],"

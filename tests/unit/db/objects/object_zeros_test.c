@@ -20,18 +20,19 @@ static void only_a_broken_format_is_damage(void **state)
 	static const struct {
 		const char *value;
 		size_t len;
-		_Bool is_damage, is_usual;
+		bool is_damage, is_usual;
 	} cases[] = {
-		{ VALUE(BITMAP "\12\32\10" ZEROS), 0, 1 },
-		{ VALUE(BITMAP "\12\32\10" ZEROS "\0\0"), 1, 0 },
-		{ VALUE(SECRET "\17\22\15\n\1k\22\10" ZEROS), 0, 0 },
-		{ VALUE(SECRET "\15\22\13\n\1k" ZEROS), 1, 0 },
-		{ VALUE(CONFIG_MAP "\17\22\15\n\1k\22\10" ZEROS), 0, 0 },
-		{ VALUE(POD "\14\22\12\22\10" ZEROS), 1, 0 },
-		{ VALUE("{\"apiVersion\":\"" ZEROS "\"}"), 1, 0 },
-		{ VALUE("{\"header\":1}" ZEROS), 0, 0 },
-		{ VALUE("k8s" ZEROS), 0, 0 },   /* a tar archive of "k8s" */
-		{ VALUE("k8s:enc:aescbc:v1:k:xyz\0\0"), 0, 0 },
+		{ VALUE(BITMAP "\12\32\10" ZEROS), false, true },
+		{ VALUE(BITMAP "\12\32\10" ZEROS "\0\0"), true, false },
+		{ VALUE(SECRET "\17\22\15\n\1k\22\10" ZEROS), false, false },
+		{ VALUE(SECRET "\15\22\13\n\1k" ZEROS), true, false },
+		{ VALUE(CONFIG_MAP "\17\22\15\n\1k\22\10" ZEROS), false,
+		  false },
+		{ VALUE(POD "\14\22\12\22\10" ZEROS), true, false },
+		{ VALUE("{\"apiVersion\":\"" ZEROS "\"}"), true, false },
+		{ VALUE("{\"header\":1}" ZEROS), false, false },
+		{ VALUE("k8s" ZEROS), false, false }, /* a tar file of "k8s" */
+		{ VALUE("k8s:enc:aescbc:v1:k:xyz\0\0"), false, false },
 	};
 
 	(void)state;

@@ -113,7 +113,7 @@ static void reads_what_etcd_wrote(void **state)
 	struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 	int fd = open("tests/data/etcd/tri-3.4.23.wal-head1024", O_RDONLY);
 
 	(void)state;
@@ -139,7 +139,7 @@ static const char *read_wal(const void *data, size_t len, uint32_t crc)
 	struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 	int fd = dbfile_new(), rc = 0;
 
 	assert_int_equal(write(fd, data, len), len);

@@ -15,9 +15,9 @@ static const unsigned char remove_peer[] = { 0x10, 1, 0x18, PEER };
 
 /* Ask about the entry `index`.  The log has the entries from `first` to 12, of
  * which 11 is `change` unless that is NULL. */
-static _Bool is_removed(const struct raft_roles *r, uint64_t first,
-                        const unsigned char *change, uint64_t id,
-                        uint64_t index)
+static bool is_removed(const struct raft_roles *r, uint64_t first,
+                       const unsigned char *change, uint64_t id,
+                       uint64_t index)
 {
 	struct raft_log_entry entries[12] = { { 0 } };
 	struct raft_log log = { .entries = entries, .last_index = 12 };
@@ -30,7 +30,7 @@ static _Bool is_removed(const struct raft_roles *r, uint64_t first,
 			continue;
 		entry->request = change;
 		entry->change_len = sizeof(add_peer);
-		entry->changes_members = 1;
+		entry->changes_members = true;
 	}
 	return raft_roles_is_removed(r, &log, id, index);
 }

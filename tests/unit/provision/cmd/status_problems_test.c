@@ -56,17 +56,17 @@ static void set_up(struct cluster *c)
 		(void)snprintf(c->nodes[i].name, 8, "m%zu", i + 1);
 		c->fleet[i] = (struct fleet_host){
 			.services = &service_manager_docker,
-			.node = &c->nodes[i], .number = i, .up = 1,
+			.node = &c->nodes[i], .number = i, .up = true,
 		};
 		c->seen[i] = (struct nodes_one){
-			.of = &c->nodes[i], .seen = 1, .ready = 1,
+			.of = &c->nodes[i], .seen = true, .ready = true,
 		};
 		c->hosts[i] = (struct status_host){
 			.containers = { { "etcd", DRIFT_SAME } }, .count = 1,
 			.node = &c->seen[i],
 		};
 		c->etcd[i] = (struct divergence_one){
-			.answers = 1, .data = DIVERGENCE_SAME,
+			.answers = true, .data = DIVERGENCE_SAME,
 			.is = { .member_id = i + 1, .leader_id = 1 },
 		};
 	}
@@ -78,7 +78,7 @@ static void set_up(struct cluster *c)
 	c->l.session.fleet.count = 2;
 	c->l.hosts = c->hosts;
 	c->l.etcd = c->etcd;
-	c->l.has_api = 1;
+	c->l.has_api = true;
 	c->l.nodes.list = c->seen;
 	c->l.nodes.count = 2;
 	c->l.backups = &c->backups;
@@ -137,9 +137,9 @@ static void hosts_and_nodes_are_named(void **state)
 	set_up(&c);
 	(void)err_set(&c.fleet[0].err, ERR_REMOTE, "10.0.0.1: no way");
 	(void)err_hint(&c.fleet[0].err, "of no use here");
-	c.fleet[0].up = 0;
+	c.fleet[0].up = false;
 	c.hosts[1].containers[0].verdict = DRIFT_DIFFERENT;
-	c.seen[0].ready = 0;
+	c.seen[0].ready = false;
 	(void)snprintf(c.seen[0].why, sizeof(c.seen[0].why), "disk pressure");
 	c.hosts[1].node = NULL;
 	(void)snprintf(c.seen[1].name, sizeof(c.seen[1].name), "old");
@@ -148,7 +148,7 @@ static void hosts_and_nodes_are_named(void **state)
 	       "10.0.0.2: etcd would be replaced by 'up'\nnode m2 has not "
 	       "joined the cluster\nnode old is not in cluster.yml: ...\n");
 	set_up(&c);
-	c.seen[0].closed = 1;
+	c.seen[0].closed = true;
 	(void)snprintf(c.seen[1].pressure, sizeof(c.seen[1].pressure),
 	               "DiskPressure");
 	expect(&c, "node m1 is cordoned: ...\nnode m2 accepts no pods: "
@@ -159,7 +159,7 @@ static void hosts_and_nodes_are_named(void **state)
 	strvec_clear(&c.l.no_pods);
 	/* Without the API, the state of the nodes is unknown. */
 	set_up(&c);
-	c.l.has_api = 0;
+	c.l.has_api = false;
 	c.hosts[0].node = NULL;
 	(void)err_set(&c.l.no_api, ERR_REMOTE, "refused");
 	(void)err_set(&c.l.no_balancer, ERR_REMOTE, "timed out");
@@ -178,9 +178,9 @@ static void member_problems_are_distinguished(void **state)
 	(void)state;
 	set_up(&c);
 	c.etcd[0].is.leader_id = 0;
-	c.etcd[0].is.learner = 1;
+	c.etcd[0].is.learner = true;
 	c.etcd[1].data = DIVERGENCE_DIFFERENT;
-	c.etcd[1].is.no_space = 1;
+	c.etcd[1].is.no_space = true;
 	c.l.members = (struct etcd_cluster){
 		.members = &stranger, .count = 1,
 	};
@@ -190,13 +190,13 @@ static void member_problems_are_distinguished(void **state)
 	       "and rejects writes (NOSPACE alarm): ...\netcd member x, ab "
 	       "belongs to no host in cluster.yml\n");
 	set_up(&c);
-	c.etcd[1].is.no_space = 1;
+	c.etcd[1].is.no_space = true;
 	expect(&c, "etcd is full and rejects writes (NOSPACE alarm): run "
 	       "'lifeboat defrag'\n");
 	set_up(&c);
 	c.etcd[0].data = DIVERGENCE_FOREIGN;
-	c.etcd[0].answers = 0;
-	c.etcd[1].answers = 0;
+	c.etcd[0].answers = false;
+	c.etcd[1].answers = false;
 	(void)err_set(&c.etcd[1].err, ERR_REMOTE, "refused");
 	expect(&c, "etcd may have lost quorum: 0 of 2 members respond\n"
 	       "10.0.0.1: etcd belongs to another cluster, ...\n10.0.0.2: "
@@ -205,7 +205,7 @@ static void member_problems_are_distinguished(void **state)
 	c.etcd[0].data = DIVERGENCE_FOREIGN;
 	expect(&c, "10.0.0.1: split brain: ...\n");
 	set_up(&c);
-	c.etcd[1].answers = 0;
+	c.etcd[1].answers = false;
 	expect(&c, "etcd may have lost quorum: 1 of 2 members respond\n"
 	       "10.0.0.2: etcd does not respond: ...\n"
 	       "10.0.0.2: if etcd cannot start because its data or WAL is "
@@ -249,7 +249,7 @@ static void unknown_is_not_reported_as_none(void **state)
 	expect(&c, "snapshots are unknown on 1 of 2 etcd hosts\n"
 	       "there is no verified snapshot on the other hosts\n");
 	c.backups.unknown = 2;
-	c.l.has_api = c.fleet[0].up = c.fleet[1].up = 0;
+	c.l.has_api = c.fleet[0].up = c.fleet[1].up = false;
 	expect(&c, "the state of the API servers and nodes is unknown: ...\n"
 	       "snapshots are unknown: no etcd host could be queried\n");
 }

@@ -36,7 +36,7 @@ static void the_report_matches_the_outcome(void **state)
 {
 	const struct config_node node = { .roles = CONFIG_ETCD };
 	struct fleet_host hosts[2] = {
-		{ .node = &node, .up = 1 }, { .node = &node, .up = 1 },
+		{ .node = &node, .up = true }, { .node = &node, .up = true },
 	};
 	struct session session = { .fleet = { .hosts = hosts, .count = 2 } };
 	struct rollout r = { .session = &session };
@@ -50,16 +50,16 @@ static void the_report_matches_the_outcome(void **state)
 	r.changed = 1;
 	assert_int_equal(report(&r, out, &e), 0);
 	assert_string_equal(out, "the cluster is up\n");
-	session.events.json = 1;
+	session.events.json = true;
 	assert_int_equal(report(&r, out, &e), 0);
 	assert_non_null(strstr(out, "\"done\""));
-	r.no_place = 1;
+	r.no_place = true;
 	assert_int_equal(report(&r, out, &e), -1);
 	assert_string_equal(e.text, "the cluster is running, but no node can "
 	                    "start pods\nhint: run 'lifeboat cluster status' "
 	                    "for details");
 	/* An unreachable host lacks the changes. */
-	hosts[1].up = 0;
+	hosts[1].up = false;
 	assert_int_equal(report(&r, out, &e), -1);
 	assert_string_equal(out, "");
 	assert_int_equal(e.kind, ERR_REMOTE);
@@ -69,7 +69,7 @@ static void the_report_matches_the_outcome(void **state)
 static void a_missing_pod_network_gets_a_hint(void **state)
 {
 	struct session session = { .file = "some/cluster.yml" };
-	struct rollout r = { .session = &session, .wants_network = 1 };
+	struct rollout r = { .session = &session, .wants_network = true };
 	struct err e = ERR_INIT;
 	char out[1024];
 

@@ -24,10 +24,10 @@ static struct apply_step step(char *resource, const char *name,
 	return s;
 }
 
-static _Bool needs(const struct apply_step *s, char *resource, const char *name)
+static bool needs(const struct apply_step *s, char *resource, const char *name)
 {
 	struct apply_step earlier = step(resource, name, "");
-	const _Bool result = apply_order_needs(s, &earlier);
+	const bool result = apply_order_needs(s, &earlier);
 
 	json_free(earlier.object);
 	return result;
@@ -56,7 +56,7 @@ static void a_webhook_waits_only_for_possible_servers(void **state)
 		"{\"service\":{\"namespace\":\"shop\"}}}]");
 
 	(void)state;
-	hook.last = 1;
+	hook.last = true;
 	assert_true(needs(&hook, services, "web"));
 	assert_false(needs(&hook, maps, "prices"));
 	json_free(hook.object);

@@ -45,39 +45,39 @@ static void the_phases_determine_the_task(void **state)
 {
 	static const struct {
 		const char *hosts;
-		_Bool undo;
+		bool undo;
 		enum recovery_task want;
 	} cases[] = {
-		{ "---w", 0, RECOVERY_NEW },
+		{ "---w", false, RECOVERY_NEW },
 		/* Killed while staging, before anything was stopped. */
-		{ "s--w", 0, RECOVERY_NEW },
-		{ "sssw", 0, RECOVERY_NEW },
+		{ "s--w", false, RECOVERY_NEW },
+		{ "sssw", false, RECOVERY_NEW },
 		/* Killed after etcd had stopped. */
-		{ "mssw", 0, RECOVERY_RESUME },
-		{ "mmhw", 0, RECOVERY_RESUME },
-		{ "mmmw", 0, RECOVERY_RESUME_REST },
-		{ "emmw", 0, RECOVERY_RESUME_REST },
+		{ "mssw", false, RECOVERY_RESUME },
+		{ "mmhw", false, RECOVERY_RESUME },
+		{ "mmmw", false, RECOVERY_RESUME_REST },
+		{ "emmw", false, RECOVERY_RESUME_REST },
 		/* An earlier release rolled back a part of a commit. */
-		{ "eesw", 0, RECOVERY_RESUME },
+		{ "eesw", false, RECOVERY_RESUME },
 		/* The others were rolled back, or are new in cluster.yml. */
-		{ "m--w", 0, RECOVERY_UNDO_FIRST },
-		{ "mhxw", 0, RECOVERY_UNDO_FIRST },
+		{ "m--w", false, RECOVERY_UNDO_FIRST },
+		{ "mhxw", false, RECOVERY_UNDO_FIRST },
 		/* Clients may have written to the new data. */
-		{ "mmxw", 0, RECOVERY_KEEP_FIRST },
-		{ "mmm-", 0, RECOVERY_KEEP_FIRST },
-		{ "emxw", 0, RECOVERY_KEEP_FIRST },
+		{ "mmxw", false, RECOVERY_KEEP_FIRST },
+		{ "mmm-", false, RECOVERY_KEEP_FIRST },
+		{ "emxw", false, RECOVERY_KEEP_FIRST },
 
-		{ "mmmw", 1, RECOVERY_UNDO },
-		{ "mssw", 1, RECOVERY_UNDO },
+		{ "mmmw", true, RECOVERY_UNDO },
+		{ "mssw", true, RECOVERY_UNDO },
 		/* A rollback was killed before the API servers started. */
-		{ "sssw", 1, RECOVERY_UNDO },
-		{ "s--w", 1, RECOVERY_UNDO_REST },
-		{ "ss-w", 1, RECOVERY_UNDO_REST },
+		{ "sssw", true, RECOVERY_UNDO },
+		{ "s--w", true, RECOVERY_UNDO_REST },
+		{ "ss-w", true, RECOVERY_UNDO_REST },
 		/* One host was down when the others were rolled back. */
-		{ "m--w", 1, RECOVERY_UNDO_REST },
+		{ "m--w", true, RECOVERY_UNDO_REST },
 		/* No quorum has the old data, so etcd serves the new data. */
-		{ "mm-w", 1, RECOVERY_UNDO },
-		{ "mxxw", 1, RECOVERY_UNDO },
+		{ "mm-w", true, RECOVERY_UNDO },
+		{ "mxxw", true, RECOVERY_UNDO },
 	};
 
 	(void)state;
@@ -133,16 +133,16 @@ static void a_host_between_two_phases_has_moved_data(void **state)
 	static const struct {
 		const char *data, *log;
 		enum recovery_phase want;
-		_Bool in_place, committed;
+		bool in_place, committed;
 	} cases[] = {
-		{ "begun", "begun", RECOVERY_STAGED, 0, 0 },
-		{ "swapped", "begun", RECOVERY_MOVED, 0, 0 },
-		{ "swapped", "entering", RECOVERY_MOVED, 0, 0 },
-		{ "begun", "swapped", RECOVERY_MOVED, 0, 0 },
-		{ "begun", "returning", RECOVERY_MOVED, 0, 0 },
-		{ "swapped", "swapped", RECOVERY_MOVED, 1, 0 },
-		{ "ended", "swapped", RECOVERY_MOVED, 1, 1 },
-		{ "ended", "ended", RECOVERY_ENDED, 1, 1 },
+		{ "begun", "begun", RECOVERY_STAGED, false, false },
+		{ "swapped", "begun", RECOVERY_MOVED, false, false },
+		{ "swapped", "entering", RECOVERY_MOVED, false, false },
+		{ "begun", "swapped", RECOVERY_MOVED, false, false },
+		{ "begun", "returning", RECOVERY_MOVED, false, false },
+		{ "swapped", "swapped", RECOVERY_MOVED, true, false },
+		{ "ended", "swapped", RECOVERY_MOVED, true, true },
+		{ "ended", "ended", RECOVERY_ENDED, true, true },
 	};
 
 	(void)state;

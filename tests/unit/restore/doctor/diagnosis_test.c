@@ -27,7 +27,7 @@ static int setup(void **state)
 
 		(void)snprintf(m->name, sizeof(m->name), "m%zu", d->voters + 1);
 		m->id = d->voters + 1;
-		m->listed = m->asked = 1;
+		m->listed = m->asked = true;
 	}
 	m1 = &d->members[0];
 	m2 = &d->members[1];
@@ -46,7 +46,7 @@ static int teardown(void **state)
 static void responds(struct diagnosis_member *m, uint64_t leader,
                      int64_t revision)
 {
-	m->responds = 1;
+	m->responds = true;
 	m->is.cluster_id = 0xc1;
 	m->is.leader_id = leader;
 	m->is.revision = revision;
@@ -56,7 +56,7 @@ static void responds(struct diagnosis_member *m, uint64_t leader,
 static void damaged(struct diagnosis_member *m, uint64_t revision,
                     uint64_t index)
 {
-	m->examined = 1;
+	m->examined = true;
 	m->dir = m->name;
 	m->cluster_id = 0xc1;
 	m->revision = revision;
@@ -155,7 +155,7 @@ static void loss_is_accepted_with_all_directories(void **state)
 	assert_non_null(strstr(advises("rescue"), "--accept-loss"));
 }
 
-static void lose_quorum_on(const char *distribution, _Bool tls)
+static void lose_quorum_on(const char *distribution, bool tls)
 {
 	static char cert[] = "client.crt";
 
@@ -169,7 +169,7 @@ static void lose_quorum_on(const char *distribution, _Bool tls)
 static void kubeadm_is_restored_with_ssh(void **state)
 {
 	(void)state;
-	lose_quorum_on("kubeadm", 1);
+	lose_quorum_on("kubeadm", true);
 	(void)strcpy(m3->peer_url, "https://[fd00::3]:2380");
 	(void)advises("save-snapshot");
 	assert_string_equal(d->steps[1].action, "restore-cluster");
@@ -180,7 +180,7 @@ static void kubeadm_is_restored_with_ssh(void **state)
 static void an_incomplete_host_list_is_not_printed(void **state)
 {
 	(void)state;
-	lose_quorum_on("kubespray", 1);
+	lose_quorum_on("kubespray", true);
 	(void)advises("save-snapshot");
 	assert_non_null(strstr(d->steps[1].command.data, "--ssh HOST1,"));
 }
@@ -188,7 +188,7 @@ static void an_incomplete_host_list_is_not_printed(void **state)
 static void ssh_is_not_advised_without_tls(void **state)
 {
 	(void)state;
-	lose_quorum_on("kubeadm", 0);
+	lose_quorum_on("kubeadm", false);
 	(void)advises("save-snapshot");
 	assert_int_equal(d->step_count, 2);
 }
@@ -197,7 +197,7 @@ static void a_damaged_member_is_not_started(void **state)
 {
 	(void)state;
 	d->cluster_yml = "cluster.yml";
-	m1->examined = m2->examined = 1;
+	m1->examined = m2->examined = true;
 	m1->last_index = m2->last_index = 100;
 	damaged(m3, 100, 100);
 	(void)advises("replace-member");
@@ -209,7 +209,7 @@ static void a_damaged_member_is_not_started(void **state)
 
 static void intact(struct diagnosis_member *m, uint64_t index, uint64_t last)
 {
-	m->examined = 1;
+	m->examined = true;
 	m->dir = m->name;
 	m->cluster_id = 0xc1;
 	m->index = index;
@@ -320,7 +320,7 @@ static void nothing_is_started_if_the_rescue_refuses(void **state)
 	intact(m1, 100, 100);
 	intact(m2, 100, 100);
 	damaged(m3, 100, 100);
-	d->rescue_refused = 1;
+	d->rescue_refused = true;
 	assert_string_equal(advises("choose-cluster"),
 	                    "lifeboat rescue m1 m2 m3 --dry-run");
 	assert_nothing_is_started_or_replaced();
@@ -331,7 +331,7 @@ static void nothing_is_started_if_the_rescue_refuses(void **state)
 static void rke2_gets_an_export_of_the_survivor(void **state)
 {
 	(void)state;
-	lose_quorum_on("RKE2", 1);
+	lose_quorum_on("RKE2", true);
 	assert_non_null(strstr(advises("export-snapshot"),
 	                       "lifeboat snapshot export survivor-"));
 }
@@ -345,7 +345,7 @@ static void k3s_gets_an_export_of_a_backup(void **state)
 
 /* ---- certificates ---- */
 
-static void check_certificate(int first_day, _Bool is_ca)
+static void check_certificate(int first_day, bool is_ca)
 {
 	const int64_t from = time(NULL) + first_day * 86400;
 	const struct cert_spec spec = {
@@ -356,14 +356,14 @@ static void check_certificate(int first_day, _Bool is_ca)
 	struct err e = ERR_INIT;
 
 	assert_int_equal(cert_issue(&spec, NULL, &pair, &e), 0);
-	assert_true(diagnosis_certs_check(d, "etcd", &pair.cert, 0));
+	assert_true(diagnosis_certs_check(d, "etcd", &pair.cert, false));
 	cert_pair_clear(&pair);
 }
 
 static void a_wrong_clock_renews_nothing(void **state)
 {
 	(void)state;
-	check_certificate(10, 0);
+	check_certificate(10, false);
 	(void)advises("check-clock");
 }
 
@@ -371,7 +371,7 @@ static void an_expired_ca_is_rotated(void **state)
 {
 	(void)state;
 	d->cluster_yml = "cluster.yml";
-	check_certificate(-10, 1);
+	check_certificate(-10, true);
 	assert_string_equal(advises("rotate-ca"),
 	                    "lifeboat cert rotate --rotate-ca");
 }

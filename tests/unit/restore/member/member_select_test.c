@@ -20,7 +20,7 @@ static struct etcd_cluster_member members[] = {
 	{ .id = 0x1a, .name = "m1", .peer_urls = urls[0] },
 	{ .id = 0x2b, .name = "m2", .peer_urls = urls[1] },
 	{ .id = 0x3c, .name = "m3", .peer_urls = urls[2] },
-	{ .id = 0x4d, .name = "", .peer_urls = urls[3], .learner = 1 },
+	{ .id = 0x4d, .name = "", .peer_urls = urls[3], .learner = true },
 };
 static const struct etcd_cluster all = {
 	.cluster_id = 0xc1, .members = members, .count = 4,

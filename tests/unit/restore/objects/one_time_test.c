@@ -13,13 +13,13 @@
 #define IS_NOT(type) "'conditions':[{'type':'" type "','status':'False'}]"
 #define ENDED ",'completionTime':'2026-01-02T03:04:05Z'"
 
-static _Bool has_run(const char *kind, const char *spec, const char *status)
+static bool has_run(const char *kind, const char *spec, const char *status)
 {
 	const struct resource_key n = { .resource = "things.example.org" };
 	struct err e = ERR_INIT;
 	struct json *j;
 	char text[400], *quote;
-	_Bool result;
+	bool result;
 
 	(void)snprintf(text, sizeof(text), "{'kind':'%s','spec':{%s},"
 	               "'status':{%s}}", kind, spec, status);

@@ -29,7 +29,7 @@ static inline void assert_json(const struct json *got, const char *expected)
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct json *want = parse(expected);
 
-	json_print(got, &b, 0);
+	json_print(got, &b, false);
 	if (!json_edit_is_equal(got, want))
 		fail_msg("got %s, expected %s", b.data, expected);
 	json_free(want);

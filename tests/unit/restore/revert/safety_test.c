@@ -105,7 +105,7 @@ static void unsafe_fields_are_kept_and_counted(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < COUNT(fields); i++) {
-		const _Bool kept = fields[i].result == KEPT;
+		const bool kept = fields[i].result == KEPT;
 		struct revert_step *s = add_step(fields[i].key, fields[i].flags,
 		                                 fields[i].before,
 		                                 fields[i].live);
@@ -121,13 +121,13 @@ static void unsafe_fields_are_kept_and_counted(void **state)
 static void an_autoscaler_may_take_over_after_the_revert(void **state)
 {
 	static const struct {
-		_Bool has_lasted;
+		bool has_lasted;
 		unsigned flags;
 		const char *now;
 	} all[] = {
-		{ 1, AUTOSCALED, REPLICAS(5) },
-		{ 0, AUTOSCALED, REPLICAS(0) },
-		{ 0, 0, REPLICAS(5) },
+		{ true, AUTOSCALED, REPLICAS(5) },
+		{ false, AUTOSCALED, REPLICAS(0) },
+		{ false, 0, REPLICAS(5) },
 	};
 
 	(void)state;
@@ -136,7 +136,7 @@ static void an_autoscaler_may_take_over_after_the_revert(void **state)
 		                                 REPLICAS(0));
 		struct json *now = parse(all[i].now);
 		struct err e = ERR_INIT;
-		_Bool got = 0;
+		bool got = false;
 
 		assert_int_equal(revert_merge_step(s, &e), 0);
 		assert_int_equal(revert_merge_has_lasted(s, now, &got, &e), 0);

@@ -205,7 +205,7 @@ static void assert_old_order(const struct json *got, const struct model *before)
 }
 
 /* Returns whether there was a conflict. */
-static _Bool check_history(uint64_t seed)
+static bool check_history(uint64_t seed)
 {
 	const struct model b = mutate((struct model){ { 0 } }, 16, &seed);
 	const struct model x = mutate(b, 5, &seed), l = mutate(x, 4, &seed);
@@ -213,7 +213,7 @@ static _Bool check_history(uint64_t seed)
 	struct json *live = parse(format(&l, texts[2])), *again;
 	struct err e = ERR_INIT;
 	struct model want = l;
-	_Bool conflicts = 0;
+	bool conflicts = false;
 
 	for (unsigned i = 0; i < FIELDS; i++) {
 		if (b.values[i] == x.values[i] || l.values[i] == b.values[i])

@@ -18,7 +18,7 @@ static int change(struct debounce *b, int times, int64_t every_ms)
 
 	for (int i = 0; i < times; i++) {
 		const int64_t end_ms = now_ms + every_ms;
-		_Bool saved = 0;
+		bool saved = false;
 
 		debounce_see(b, b->seen[0] == 'a' ? "b" : "a", now_ms);
 		for (; now_ms < end_ms; now_ms += POLL_MS)

@@ -33,15 +33,15 @@ static int reset(void **state)
 	m.destination_count = 1;
 	(void)strcpy(d->name, "s3");
 	d->verified = d->checked = d->inventory.snapshot_at = NOW;
-	d->inventory.is_recoverable = 1;
+	d->inventory.is_recoverable = true;
 	return 0;
 }
 
-static _Bool shows(void (*print)(const struct metrics *, struct buf *),
-                   const char *text)
+static bool shows(void (*print)(const struct metrics *, struct buf *),
+                  const char *text)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
-	_Bool found;
+	bool found;
 
 	print(&m, &b);
 	found = strstr(b.data, text) != NULL;
@@ -53,8 +53,8 @@ static _Bool shows(void (*print)(const struct metrics *, struct buf *),
  * the alert LifeboatUnhealthy, and withdraw the promise of a restore. */
 static void expect(const char *why)
 {
-	const _Bool promises = why == NULL && !d->is_unknown &&
-	                       d->inventory.is_recoverable;
+	const bool promises = why == NULL && !d->is_unknown &&
+	                      d->inventory.is_recoverable;
 	struct health h;
 
 	health_evaluate(&m, &h);
@@ -87,9 +87,10 @@ static void every_failed_check_fails_health(void **state)
 	m.drill.at = NOW;
 	expect("the restore drill failed");
 	m.changes = (struct metrics_changelog){
-		.on = 1, .verified = MANIFEST_FAILED, .verify_note = "wrong" };
+		.on = true, .verified = MANIFEST_FAILED,
+		.verify_note = "wrong" };
 	expect("wrong");
-	d->changes = (struct metrics_shipped){ .on = 1, .at_risk_ms = NOW };
+	d->changes = (struct metrics_shipped){ .on = true, .at_risk_ms = NOW };
 	expect("behind etcd in destination");
 	d->verified = NOW - 3 * H;
 	expect("the newest verified snapshot in destination");
@@ -104,7 +105,7 @@ static void every_failed_check_fails_health(void **state)
 	expect("in the future");
 	m.verified.wall = 0;
 	expect("no verified snapshot since");
-	m.had_verified = 1;
+	m.had_verified = true;
 	expect("gone or damaged");
 }
 
@@ -114,11 +115,11 @@ static void a_destination_needs_the_files_of_one_active_node(void **state)
 
 	(void)state;
 	v->nodes[v->node_count++] = (struct inventory_node){
-		.is_active = 1,
+		.is_active = true,
 		.files = { .name = "m2", .missing = "sa.key" } };
 	v->nodes[v->node_count++].files = (struct catalog_node){ .name = "m3" };
 	expect("lacks sa.key");
-	v->nodes[1].is_active = 1;
+	v->nodes[1].is_active = true;
 	expect(NULL);
 }
 
@@ -126,13 +127,13 @@ static void only_a_new_destination_may_be_empty(void **state)
 {
 	(void)state;
 	expect(NULL);
-	d->inventory.is_recoverable = 0;
+	d->inventory.is_recoverable = false;
 	expect("'s3' can restore nothing");
-	d->awaits_snapshot = 1;
+	d->awaits_snapshot = true;
 	expect("'s3' can restore nothing");
 	m.configured = (struct schedule_time){ NOW - 60, m.now.mono - 60 };
 	expect(NULL);
-	d->awaits_snapshot = 0;
+	d->awaits_snapshot = false;
 	expect("'s3' can restore nothing");
 	d->inventory.history.snapshots[0].verdict = VERDICT_VERIFIED;
 	d->inventory.history.snapshot_count = 1;
@@ -142,7 +143,7 @@ static void only_a_new_destination_may_be_empty(void **state)
 static void a_short_outage_is_tolerated(void **state)
 {
 	(void)state;
-	d->is_unknown = 1;
+	d->is_unknown = true;
 	d->unknown_until_s = m.now.mono + 1;
 	(void)strcpy(d->error, "access denied");
 	expect(NULL);
@@ -156,22 +157,22 @@ static void a_failed_drill_lasts_until_the_newest_state_passes(void **state)
 
 	(void)state;
 	r->list[r->count++] = (struct drill_receipt){
-		.at = NOW, .is_latest = 1, .reason = "no key matches" };
+		.at = NOW, .is_latest = true, .reason = "no key matches" };
 	expect("no key matches");
-	r->list[r->count++] = (struct drill_receipt){ .at = NOW, .ok = 1 };
+	r->list[r->count++] = (struct drill_receipt){ .at = NOW, .ok = true };
 	expect("no key matches");
-	r->list[r->count++] =
-		(struct drill_receipt){ .at = NOW, .ok = 1, .is_latest = 1 };
+	r->list[r->count++] = (struct drill_receipt){ .at = NOW, .ok = true,
+	                                              .is_latest = true };
 	expect(NULL);
 }
 
 static void new_recipients_need_a_new_snapshot(void **state)
 {
 	(void)state;
-	m.recipients = (struct recipients){ .encrypted = 1, .crc = 2 };
+	m.recipients = (struct recipients){ .encrypted = true, .crc = 2 };
 	d->inventory.nodes[d->inventory.node_count++] = (struct inventory_node){
 		.name = "m1", .snapshot_at = NOW - H,
-		.recipients = { .encrypted = 1, .crc = 1 },
+		.recipients = { .encrypted = true, .crc = 1 },
 	};
 	m.configured = (struct schedule_time){ NOW - 60, m.now.mono - 60 };
 	expect(NULL);

@@ -377,14 +377,14 @@ static void failed_drill_is_unhealthy(void **state)
 	struct metrics m = sample();
 
 	(void)state;
-	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = 1,
+	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = true,
 	                                  .took_ms = 2500 };
 	has(page(&m), "lifeboat_drill_ok 1");
 	has(page(&m), "lifeboat_drill_duration_seconds 2");
 	assert_int_equal(check_page(page(&m)), 33);
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
-	m.drill.ok = 0;
+	m.drill.ok = false;
 	(void)snprintf(m.drill.why, sizeof(m.drill.why), "etcd ended");
 	health(&m, 503, "failing: the restore drill failed: etcd ended\n");
 }
@@ -395,7 +395,7 @@ static void lagging_change_log_is_unhealthy(void **state)
 
 	(void)state;
 	assert_null(strstr(page(&m), "lifeboat_changes"));
-	m.changes = (struct metrics_changelog){ .on = 1, .at_risk_ms = 59999,
+	m.changes = (struct metrics_changelog){ .on = true, .at_risk_ms = 59999,
 	                                        .revision = 12, .gaps = 2 };
 	has(page(&m), "lifeboat_changes_at_risk_seconds 59.999");
 	has(page(&m), "lifeboat_changes_revision 12");
@@ -409,7 +409,7 @@ static void lagging_change_log_is_unhealthy(void **state)
 	               "\nhint: x");
 	health(&m, 503,
 	       "failing: the change log is 1m behind etcd: the disk is full\n");
-	m.changes.on = 0;
+	m.changes.on = false;
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
 }
@@ -434,9 +434,10 @@ static void json_marks_late_change_logs(void **state)
 		&m.dests[m.destination_count++].changes;
 
 	(void)state;
-	m.changes = (struct metrics_changelog){ .on = 1, .at_risk_ms = 59999 };
+	m.changes = (struct metrics_changelog){ .on = true,
+	                                        .at_risk_ms = 59999 };
 	*copy = (struct metrics_shipped){
-		.on = 1, .every_ms = 1000, .at_risk_ms = H * 1000 + 999,
+		.on = true, .every_ms = 1000, .at_risk_ms = H * 1000 + 999,
 	};
 	assert_int_equal(count_late(&m), 0);
 	copy->at_risk_ms++;
@@ -535,7 +536,7 @@ static struct metrics full_sample(void)
 {
 	struct metrics m = sample();
 
-	m.changes = (struct metrics_changelog){ .on = 1, .gaps = 2,
+	m.changes = (struct metrics_changelog){ .on = true, .gaps = 2,
 	                                        .verified = MANIFEST_OK };
 	recovery_points_add(&m.history.spans,
 	                    (struct recovery_points_span){1000, 5000});
@@ -543,23 +544,23 @@ static struct metrics full_sample(void)
 	                    (struct recovery_points_span){60000, 90000});
 	m.dests[m.destination_count++] = (struct metrics_destination){
 		.name = "nas", .verified = NOW, .copied = 4, .removed = 1,
-		.changes = { .on = 1, .at_risk_ms = 1500 },
+		.changes = { .on = true, .at_risk_ms = 1500 },
 		.checked = NOW - 60, .lag_ms = 1500,
 		.inventory = {
-			.is_recoverable = 1, .snapshot_at = NOW - H,
+			.is_recoverable = true, .snapshot_at = NOW - H,
 			.until_ms = NOW * 1000 - 1500,
 			.history.spans.list = { { 60000, NOW * 1000 - 1500 } },
 			.history.spans.count = 1,
-			.drills = { { { .at = NOW - H, .ok = 1,
-			                .is_latest = 1 } }, 1 },
+			.drills = { { { .at = NOW - H, .ok = true,
+			                .is_latest = true } }, 1 },
 		},
 	};
-	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = 1 };
+	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = true };
 	m.database = (struct database_status){
-		.known = 1, .size = 90, .quota = 100,
+		.known = true, .size = 90, .quota = 100,
 		.parts.usage = { .largest = { { "pods", 50, 0 } }, .count = 1 },
 	};
-	m.ping.on = 1;
+	m.ping.on = true;
 	return m;
 }
 
@@ -597,10 +598,10 @@ static void legacy_metrics_keep_their_labels(void **state)
 	has(t, "lifeboat_moments_unbroken_timestamp_seconds 60");
 }
 
-static _Bool html_has(const struct metrics *m, const char *text)
+static bool html_has(const struct metrics *m, const char *text)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
-	_Bool found;
+	bool found;
 
 	status_page_print(m, &b);
 	found = strstr(b.data, text) != NULL;
@@ -655,7 +656,7 @@ static void status_page_claims_no_changes_that_it_lacks(void **state)
 	assert_false(html_has(&m, "complete until"));
 	m.changes.revision = 7;
 	m.dests[0].changes = (struct metrics_shipped){
-		.on = 1, .at_risk_ms = 60000, .why = "not mounted",
+		.on = true, .at_risk_ms = 60000, .why = "not mounted",
 	};
 	assert_true(html_has(&m, "the change log cannot be uploaded: not "
 	                     "mounted"));
@@ -675,10 +676,10 @@ static void status_page_lists_a_truncated_archive(void **state)
 	assert_true(html_has(&m, "<td>cut.tar.zst\n"));
 }
 
-static _Bool json_has(const struct metrics *m, const char *text)
+static bool json_has(const struct metrics *m, const char *text)
 {
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
-	_Bool found;
+	bool found;
 
 	(void)status_json_print(m, &b);
 	found = strstr(b.data, text) != NULL;
@@ -701,12 +702,12 @@ static void exports_what_a_destination_restores(void **state)
 	has(page(&m), NAS("max_lag_seconds") " 3610");
 	has(page(&m), NAS("window_start_timestamp_seconds") " 60");
 	has(page(&m), NAS("drill_passed_timestamp_seconds") " 1795150800");
-	d->changes.on = 0;
+	d->changes.on = false;
 	has(page(&m), NAS("max_lag_seconds") " 48960");
-	d->inventory.drills.list[0].ok = 0;
+	d->inventory.drills.list[0].ok = false;
 	has(page(&m), NAS("drill_ok") " 0");
 	assert_null(strstr(page(&m), NAS("drill_passed_timestamp_seconds")));
-	d->inventory = (struct inventory){ .is_recoverable = 0 };
+	d->inventory = (struct inventory){ .is_recoverable = false };
 	has(page(&m), NAS("healthy") " 0");
 	has(page(&m), NAS("recoverable") " 0");
 	assert_null(strstr(page(&m), NAS("lag_seconds")));
@@ -722,7 +723,7 @@ static void check_that_did_not_run_has_not_passed(void **state)
 	m.changes.verified = MANIFEST_SKIPPED;
 	assert_null(strstr(page(&m), "lifeboat_changes_verified"));
 	assert_true(json_has(&m, "\"verified\": \"skipped\""));
-	d->is_unknown = 1;
+	d->is_unknown = true;
 	d->unknown_until_s = m.now.mono + 1;
 	has(page(&m), "lifeboat_healthy 1");
 	assert_null(strstr(page(&m), NAS("healthy")));
@@ -731,7 +732,7 @@ static void check_that_did_not_run_has_not_passed(void **state)
 	assert_true(html_has(&m, "'nas' is not known to restore"));
 	assert_true(html_has(&m, "class=\"lane stale\""));
 	d->checked = 0;
-	d->inventory = (struct inventory){ .is_recoverable = 0 };
+	d->inventory = (struct inventory){ .is_recoverable = false };
 	assert_null(strstr(page(&m), NAS("drill_ok")));
 	assert_null(strstr(page(&m), NAS("recipients_differ")));
 	assert_null(strstr(page(&m), NAS("other_cluster")));
@@ -756,7 +757,7 @@ static void chart_draws_each_item_at_its_time(void **state)
 		.snapshot_count = 2,
 		.timelines_ms = { now_ms - 13 * hour_ms }, .timeline_count = 1,
 	};
-	m.drill = (struct metrics_drill){ .at = NOW - 20 * H, .ok = 1 };
+	m.drill = (struct metrics_drill){ .at = NOW - 20 * H, .ok = true };
 	assert_true(html_has(&m, "window\" style=\"left:2.38%;width:47.62%"));
 	assert_true(html_has(&m, "gap\" style=\"left:50.00%;width:16.67%"));
 	assert_true(html_has(&m, "snapshot damaged\" style=\"left:66.67%"));
@@ -764,7 +765,7 @@ static void chart_draws_each_item_at_its_time(void **state)
 	assert_true(html_has(&m, "drill passed\" style=\"left:50.00%"));
 	assert_true(html_has(&m, "older snapshots are not drawn"));
 	assert_false(html_has(&m, "gap\" style=\"left:83.33%"));
-	m.changes = (struct metrics_changelog){ .on = 1,
+	m.changes = (struct metrics_changelog){ .on = true,
 	                                        .at_risk_ms = 6 * hour_ms };
 	assert_true(html_has(&m, "gap\" style=\"left:83.33%;width:14.29%"));
 }

@@ -14,7 +14,7 @@
 
 enum { NOW = 1000000, H = 3600, GAP = 24 * H };
 
-static struct retention_entry taken(int64_t ago, _Bool keep, enum verdict v)
+static struct retention_entry taken(int64_t ago, bool keep, enum verdict v)
 {
 	return (struct retention_entry){ .time = NOW - ago, .keep = keep,
 	                                 .verdict = v };
@@ -29,12 +29,12 @@ static int64_t end(const struct prune_plan *plan, int64_t keep_s,
 static void keeps_what_the_window_needs(void **state)
 {
 	struct retention_entry all[] = {
-		taken(90 * H, 0, VERDICT_VERIFIED),     /* pruned now */
-		taken(48 * H, 1, VERDICT_VERIFIED),
-		taken(36 * H, 1, VERDICT_VERIFIED),
-		taken(30 * H, 1, VERDICT_UNPROVEN),
-		taken(20 * H, 1, VERDICT_VERIFIED),
-		taken(60, 1, VERDICT_VERIFIED),
+		taken(90 * H, false, VERDICT_VERIFIED), /* pruned now */
+		taken(48 * H, true, VERDICT_VERIFIED),
+		taken(36 * H, true, VERDICT_VERIFIED),
+		taken(30 * H, true, VERDICT_UNPROVEN),
+		taken(20 * H, true, VERDICT_VERIFIED),
+		taken(60, true, VERDICT_VERIFIED),
 	};
 	const struct prune_plan plan = { .entries = all, .count = 6 };
 
@@ -47,15 +47,15 @@ static void keeps_what_the_window_needs(void **state)
 	assert_int_equal(end(&plan, 0, GAP), NOW - 48 * H);
 	/* A file that may still be written is kept. */
 	assert_int_equal(end(&plan, 30, GAP), NOW - 300);
-	all[2].foreign = 1;
+	all[2].foreign = true;
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 48 * H);
 }
 
 static void exempt_snapshot_does_not_keep_change_log(void **state)
 {
 	struct retention_entry all[] = {
-		taken(200 * H, 1, VERDICT_VERIFIED),    /* a named snapshot */
-		taken(12 * H, 1, VERDICT_VERIFIED),
+		taken(200 * H, true, VERDICT_VERIFIED), /* a named snapshot */
+		taken(12 * H, true, VERDICT_VERIFIED),
 	};
 	struct prune_plan plan = { .entries = all, .count = 2 };
 
@@ -72,9 +72,9 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 static void outage_does_not_shorten_the_window(void **state)
 {
 	struct retention_entry all[] = {
-		taken(60 * H, 1, VERDICT_VERIFIED),
-		taken(0, 1, VERDICT_VERIFIED),
-		taken(36 * H, 1, VERDICT_UNPROVEN),
+		taken(60 * H, true, VERDICT_VERIFIED),
+		taken(0, true, VERDICT_VERIFIED),
+		taken(36 * H, true, VERDICT_UNPROVEN),
 	};
 	struct prune_plan plan = { .entries = all, .count = 3, .pause_s = GAP };
 	const struct retention_rules rules = { .count = 2 };
@@ -90,7 +90,7 @@ static void outage_does_not_shorten_the_window(void **state)
 
 static void keeps_all_without_a_snapshot(void **state)
 {
-	struct retention_entry all[] = { taken(H, 1, VERDICT_UNPROVEN) };
+	struct retention_entry all[] = { taken(H, true, VERDICT_UNPROVEN) };
 	const struct prune_plan plan = { .entries = all, .count = 1 };
 
 	(void)state;
@@ -100,7 +100,8 @@ static void keeps_all_without_a_snapshot(void **state)
 static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
 {
 	struct catalog_entry en = {
-		.kind = CATALOG_ARCHIVE, .ours = 1, .verdict = VERDICT_VERIFIED,
+		.kind = CATALOG_ARCHIVE, .ours = true,
+		.verdict = VERDICT_VERIFIED,
 		.cluster_id = 7, .history = 7, .timeline = { 1, 1 },
 		.taken = NOW - ago, .mtime = NOW - ago, .revision = revision,
 	};
@@ -111,7 +112,7 @@ static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
 
 /* Prune a snapshot directory whose window starts from revision 200, 30 hours
  * ago. Return true if a log with these times and this start is deleted. */
-static _Bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
+static bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 {
 	struct catalog_entry all[] = {
 		{ .kind = CATALOG_HELPER, .mtime = NOW - written_ago },
@@ -121,7 +122,7 @@ static _Bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 		.interval_hours = 12, .changes_ms = 24 * H * 1000,
 	};
 	const struct prune_plan_input in = {
-		.settings = &s, .trusts_clock = 1,
+		.settings = &s, .trusts_clock = true,
 		.rules = &(struct retention_rules){ .count = 3 },
 		.list = &(struct catalog){ all, 4 }, .now = NOW,
 	};

@@ -23,7 +23,7 @@ struct cluster {
 	uint64_t revision;
 	enum timeline_origin origin;
 	int64_t skew_s[NODES];
-	_Bool is_down[NODES];
+	bool is_down[NODES];
 };
 
 static struct catalog_entry files[FILES_MAX];
@@ -33,7 +33,7 @@ static struct catalog_entry originals[FILES_MAX];
 static size_t original_count;
 static struct retention_rules rules;
 static int64_t now;
-static _Bool is_lost;
+static bool is_lost;
 
 static int setup(void **state)
 {
@@ -82,7 +82,8 @@ static void take(struct cluster *c, unsigned node)
 {
 	const int64_t time = now + 20 * (int64_t)node;
 	struct catalog_entry en = {
-		.kind = CATALOG_ARCHIVE, .ours = 1, .verdict = VERDICT_VERIFIED,
+		.kind = CATALOG_ARCHIVE, .ours = true,
+		.verdict = VERDICT_VERIFIED,
 		.cluster_id = 7, .history = 7, .kube_uid_crc = c->uid,
 		.timeline = { c->series + node, 1 }, .origin = c->origin,
 		.taken = time + c->skew_s[node], .mtime = time,
@@ -298,7 +299,7 @@ static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 
 	(void)state;
 	run_rounds(&c, 8);
-	c.is_down[1] = c.is_down[2] = 1;
+	c.is_down[1] = c.is_down[2] = true;
 	run_rounds(&c, 8);
 	assert_int_equal(bucket.count, 7);
 	c.skew_s[0] = 365 * DAY;
@@ -310,7 +311,7 @@ static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 
 /* Count the snapshots that node 1 would upload, if it still had them all.
  * After a restart, it no longer `remembers` that it has uploaded them. */
-static size_t count_uploads(_Bool remembers)
+static size_t count_uploads(bool remembers)
 {
 	static struct catalog_entry merged[FILES_MAX];
 	const struct settings s = { .interval_hours = 12 };
@@ -353,7 +354,7 @@ static void pruned_copies_are_not_uploaded_again(void **state)
 		for (int round = 0; round < 20; round++) {
 			c.skew_s[1] = round >= 3 && round < 6 ? skews[i] : 0;
 			run_rounds(&c, 1);
-			assert_int_equal(count_uploads(0), 0);
+			assert_int_equal(count_uploads(false), 0);
 		}
 	}
 }
@@ -370,12 +371,12 @@ static void misdated_copies_are_replaced_until_they_expire(void **state)
 	c.skew_s[1] = 0;
 	run_rounds(&c, 1);
 	memmove(files, files + 1, --bucket.count * sizeof(files[0]));
-	assert_int_equal(count_uploads(0), 1);
+	assert_int_equal(count_uploads(false), 1);
 	/* An empty destination also gets those dated in the future. */
 	c.skew_s[1] = -400 * DAY;
 	run_rounds(&c, 1);
 	bucket.count = 0;
-	assert_int_equal(count_uploads(0), original_count);
+	assert_int_equal(count_uploads(false), original_count);
 }
 
 static void a_node_that_misses_rounds_reports_no_loss(void **state)
@@ -391,11 +392,11 @@ static void a_node_that_misses_rounds_reports_no_loss(void **state)
 
 			now += 41;
 			take(&c, node);
-			assert_int_equal(count_uploads(1), 0);
+			assert_int_equal(count_uploads(true), 0);
 			if (node != 1)
 				continue;
 			bucket.count--;         /* a real loss */
-			assert_int_equal(count_uploads(1), 1);
+			assert_int_equal(count_uploads(true), 1);
 			bucket.count++;
 		}
 	}
@@ -416,7 +417,7 @@ static void snapshots_of_one_second_are_pruned_together(void **state)
 		for (int step = 0; step < 40; step++) {
 			now += rand_r(&seed) % 2;
 			take(&c, (unsigned)rand_r(&seed) % NODES);
-			assert_int_equal(count_uploads(1), 0);
+			assert_int_equal(count_uploads(true), 0);
 		}
 	}
 }

@@ -18,7 +18,7 @@
 
 static const struct etcd_data no_data;
 
-static _Bool is(const char *a, const char *b)
+static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
 }
@@ -160,7 +160,7 @@ static int swap_forth(struct program *p, struct swap *s)
 	if (s->phase == DIR_SWAP_ENTERING && !p->fails) {
 		move_data(p->host, &s->new, &p->host->data);
 		s->phase = DIR_SWAP_DONE;
-		s->used = 1;
+		s->used = true;
 	}
 	return 0;
 }
@@ -266,7 +266,7 @@ static void require_argument(const struct program *p, const char *wanted)
 }
 
 /* Does the command hold a temporary file with a database without a digest? */
-static _Bool holds_bare_database(void)
+static bool holds_bare_database(void)
 {
 	struct err e = ERR_INIT;
 	enum file_type form;
@@ -277,8 +277,8 @@ static _Bool holds_bare_database(void)
 		    st.st_nlink == 0 &&
 		    file_type_recognise(fd, &form, &e) == 0 &&
 		    form == FILE_TYPE_DB_BARE)
-			return 1;
-	return 0;
+			return true;
+	return false;
 }
 
 static void read_snapshot(const struct program *p, struct etcd_data *out)
@@ -345,7 +345,7 @@ static int list_backups(struct program *p)
 	    json_edit_set_text(j, "directory", LOCATION_DIR, &e) < 0)
 		return fail(p, e.kind, e.text);
 	buf_clear(&p->output);
-	json_print(j, &p->output, 0);
+	json_print(j, &p->output, false);
 	json_free(j);
 	return 0;
 }

@@ -9,7 +9,7 @@
 #define NODES "/api/v1/nodes"
 #define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 
-static _Bool has(const struct request *r, const char *part)
+static bool has(const struct request *r, const char *part)
 {
 	return strstr(r->path, part) != NULL;
 }
@@ -35,12 +35,12 @@ static void print_status(struct host *h, struct buf *out)
 {
 	const struct process *kubelet = world_running(h, "kubelet");
 	int64_t reported_ms = 0;
-	_Bool ready = kubelet != NULL;
+	bool ready = kubelet != NULL;
 
 	if (ready && kubelet->healthy_at_ms <= world_now_ms - 5 * STARTUP_MS)
 		reported_ms = kubelet->healthy_at_ms;
 	if (reported_ms != 0 && (h->troubles & NODE_STAYS_UNREADY) != 0)
-		ready = 0;
+		ready = false;
 	buf_printf(out, "\"status\":{\"allocatable\":{\"cpu\":\"%s\"},"
 	           "\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\","
 	           "\"lastHeartbeatTime\":\"%" PRId64 "\"}]}",
@@ -92,7 +92,7 @@ static int serve_pods(struct request *r)
 	if (has(r, "/eviction")) {
 		world_require_lock(r->path);
 		h = host_after(r, "/pods/web-", '0');
-		h->has_pod = 0;
+		h->has_pod = false;
 		if ((h->troubles & NAMESPACE_TERMINATES) == 0)
 			return reply(r, "{}");
 		(void)reply(r, "{\"message\":\"unable to create new content in "

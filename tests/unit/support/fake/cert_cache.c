@@ -24,24 +24,24 @@ __typeof__(cert_is_for) __real_cert_is_for;
 __typeof__(cert_has_subject) __real_cert_has_subject;
 __typeof__(cert_read) __real_cert_read;
 
-FAKE(_Bool, cert_matches, const struct cert_pair *p)
+FAKE(bool, cert_matches, const struct cert_pair *p)
 {
 	CACHED(__real_cert_matches(p), "matches %p %p", id_of(&p->cert),
 	       id_of(&p->key));
 }
 
-FAKE(_Bool, cert_share_key, const struct buf *a, const struct buf *b)
+FAKE(bool, cert_share_key, const struct buf *a, const struct buf *b)
 {
 	CACHED(__real_cert_share_key(a, b), "share %p %p", id_of(a), id_of(b));
 }
 
-FAKE(_Bool, cert_is_for, const char *pem, size_t len, const char *host)
+FAKE(bool, cert_is_for, const char *pem, size_t len, const char *host)
 {
 	CACHED(__real_cert_is_for(pem, len, host), "for %p %s",
 	       (const void *)world_keep(pem, len), host);
 }
 
-FAKE(_Bool, cert_has_subject, const struct buf *cert, const char *name,
+FAKE(bool, cert_has_subject, const struct buf *cert, const char *name,
      const char *group)
 {
 	CACHED(__real_cert_has_subject(cert, name, group), "subject %p %s %s",

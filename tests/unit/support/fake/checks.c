@@ -11,7 +11,7 @@ const char *const checks_control_plane[] = {
 };
 
 static const char *check_component(struct host *h, const char *name,
-                                   _Bool wanted)
+                                   bool wanted)
 {
 	const struct process *p = world_running(h, name);
 	int node = world_number(h) + 1;
@@ -27,16 +27,16 @@ static const char *check_component(struct host *h, const char *name,
 
 static const char *check_node(struct host *h, const struct etcd *etcd)
 {
-	_Bool member = strchr(h->roles, 'e') != NULL;
+	bool member = strchr(h->roles, 'e') != NULL;
 	const char *problem = check_component(h, "etcd", member);
 
 	for (int i = 1; problem == NULL && checks_control_plane[i] != NULL; i++)
 		problem = check_component(h, checks_control_plane[i],
 		                          strchr(h->roles, 'c') != NULL);
 	if (problem == NULL)
-		problem = check_component(h, "kubelet", 1);
+		problem = check_component(h, "kubelet", true);
 	if (problem == NULL && !world_by_kubeadm(h, "kubelet"))
-		problem = check_component(h, "kube-proxy", 1);
+		problem = check_component(h, "kube-proxy", true);
 	if (problem != NULL)
 		return problem;
 	if (member && !world_votes(etcd, world_number(h)))
@@ -86,22 +86,22 @@ const char *checks_output_has(const char *text)
 }
 
 /* Clients may have written to the data since. */
-static _Bool continues(struct etcd_data now, const struct etcd_data *was)
+static bool continues(struct etcd_data now, const struct etcd_data *was)
 {
 	now.writes &= was->writes;
 	return memcmp(&now, was, sizeof(now)) == 0;
 }
 
-_Bool checks_has_data(const struct host *h, const struct etcd_data *data)
+bool checks_has_data(const struct host *h, const struct etcd_data *data)
 {
-	_Bool found = continues(h->data, data);
+	bool found = continues(h->data, data);
 
 	EACH(s, h->swaps)
 		found |= continues(s->old, data);
 	return found;
 }
 
-_Bool checks_is_untouched(struct world *before, int host, const char *name)
+bool checks_is_untouched(struct world *before, int host, const char *name)
 {
 	const struct process *was = world_running(&before->hosts[host], name);
 	const struct process *is = world_running(&world.hosts[host], name);
@@ -110,23 +110,23 @@ _Bool checks_is_untouched(struct world *before, int host, const char *name)
 	       was->config == is->config;
 }
 
-_Bool checks_abort_replaces_data(void)
+bool checks_abort_replaces_data(void)
 {
 	const struct etcd *etcd = world_live_etcd();
 
 	for (int i = 0; etcd != NULL && i < HOSTS; i++)
 		EACH(s, world.hosts[i].swaps)
 			if (s->phase == DIR_SWAP_DONE && world_votes(etcd, i))
-				return 1;
-	return 0;
+				return true;
+	return false;
 }
 
-_Bool checks_restore_replaces_data(void)
+bool checks_restore_replaces_data(void)
 {
 	return !checks_abort_replaces_data();
 }
 
-_Bool checks_restore_is_complete(void)
+bool checks_restore_is_complete(void)
 {
 	unsigned committed = 0;
 
@@ -137,7 +137,7 @@ _Bool checks_restore_is_complete(void)
 	return committed == 3;
 }
 
-_Bool checks_is_cordoned(int host)
+bool checks_is_cordoned(int host)
 {
 	const char *node = world_object(
 		world_text("/api/v1/nodes/node%d", host + 1));
@@ -202,9 +202,9 @@ void checks_power_off(struct host *h)
 {
 	h->troubles |= UNREACHABLE;
 	EACH(p, h->containers)
-		p->runs = 0;
+		p->runs = false;
 	EACH(k, h->kubeadm)
-		k->live.runs = 0;
+		k->live.runs = false;
 }
 
 void checks_remove_helpers(void)

@@ -33,17 +33,17 @@ const char *checks_output_has(const char *text);
 /* ---- questions ---- */
 
 /* Check whether the host has this data, in use or moved aside. */
-_Bool checks_has_data(const struct host *h, const struct etcd_data *data);
+bool checks_has_data(const struct host *h, const struct etcd_data *data);
 /* Check whether a component has been running without a restart since
  * `before`. */
-_Bool checks_is_untouched(struct world *before, int host, const char *name);
+bool checks_is_untouched(struct world *before, int host, const char *name);
 /* For `replaces_data` of an exploration: a restore does so unless it resumes
  * with the data that etcd serves, and a rollback unless that is the old one. */
-_Bool checks_restore_replaces_data(void);
-_Bool checks_abort_replaces_data(void);
+bool checks_restore_replaces_data(void);
+bool checks_abort_replaces_data(void);
 /* Check whether the three members have committed a restore. */
-_Bool checks_restore_is_complete(void);
-_Bool checks_is_cordoned(int host);
+bool checks_restore_is_complete(void);
+bool checks_is_cordoned(int host);
 /* Count the hosts on which a component runs with this text in its command. */
 unsigned checks_count_with(const char *component, const char *text);
 /* The undo command in the last output, as an argument for scenario_run(). */

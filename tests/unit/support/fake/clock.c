@@ -19,7 +19,7 @@ enum { PAUSE_FACTOR = 10, STACK_BYTES = 4 << 20 };
 struct coroutine {
 	ucontext_t context;
 	int64_t wake_ms;                /* 0 while it waits for a lock */
-	_Bool done;
+	bool done;
 };
 
 static ucontext_t scheduler;
@@ -94,7 +94,7 @@ FAKE(int, pthread_create, pthread_t *thread, const pthread_attr_t *attributes,
 static void run_current(void)
 {
 	(void)work(work_arg);
-	current->done = 1;
+	current->done = true;
 }
 
 static void create(struct coroutine *c, char *stack)
@@ -104,7 +104,7 @@ static void create(struct coroutine *c, char *stack)
 	c->context.uc_stack.ss_size = STACK_BYTES;
 	c->context.uc_link = &scheduler;
 	c->wake_ms = 0;
-	c->done = 0;
+	c->done = false;
 	makecontext(&c->context, run_current, 0);
 }
 
@@ -117,10 +117,10 @@ static void resume(struct coroutine *c)
 
 /* Resume each coroutine that is due, and then advance the clock to the next
  * one.  Returns false when all are done. */
-static _Bool run_round(struct coroutine *all, size_t count)
+static bool run_round(struct coroutine *all, size_t count)
 {
 	int64_t next_ms = INT64_MAX;
-	_Bool unfinished = 0;
+	bool unfinished = false;
 
 	for (struct coroutine *c = all; c < all + count; c++) {
 		if (!c->done && c->wake_ms <= world_now_ms)

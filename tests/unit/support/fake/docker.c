@@ -15,18 +15,18 @@
 /* The files that were sent to each host's helper container. */
 static struct file uploads[HOSTS][FILES];
 
-static _Bool starts_with(const char *text, const char *prefix)
+static bool starts_with(const char *text, const char *prefix)
 {
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static _Bool is_helper(const char *name)
+static bool is_helper(const char *name)
 {
 	return starts_with(name, HELPER);
 }
 
 /* Helpers, the lock and leases are not part of the cluster. */
-static _Bool is_temporary(const char *name)
+static bool is_temporary(const char *name)
 {
 	return is_helper(name) || starts_with(name, "lifeboat-lock") ||
 	       starts_with(name, "lifeboat-lease.") ||
@@ -233,7 +233,7 @@ static int upload(struct request *r)
 	struct tar_entry entry;
 	const void *block;
 	size_t len;
-	_Bool found;
+	bool found;
 
 	while (f->path != NULL)
 		f++;
@@ -284,7 +284,7 @@ static int run_helper(struct request *r, struct process *p)
 		program.args[i] = json_string_value(json_array_get(args, i));
 	p->exit_code = agent_serve(&program);
 	p->output = world_keep(program.output.data, program.output.len);
-	p->runs = 1;
+	p->runs = true;
 	buf_close(&program.output);
 	json_decref(config);
 	return 204;
@@ -308,7 +308,7 @@ static int change(struct request *r, struct process *p, const char *verb)
 	} else if (starts_with(verb, "update")) {
 		p->starts_at_boot = strstr(r->body.data, "always") != NULL;
 	} else if (starts_with(verb, "attach")) {
-		p->attached = 1;
+		p->attached = true;
 	} else if (starts_with(verb, "rename")) {
 		read_parameter(r->path, "name=", name);
 		if (world_container(r->host, name) != NULL)
@@ -344,7 +344,7 @@ static int serve_container(struct request *r, const char *name,
 		return run_helper(r, p);
 	if (!starts_with(verb, "wait"))
 		return change(r, p, verb);
-	p->runs = 0;
+	p->runs = false;
 	buf_printf(&r->response, "{\"StatusCode\":%d}", p->exit_code);
 	return 200;
 }
@@ -354,8 +354,8 @@ static int serve_container(struct request *r, const char *name,
 /* A host has all images except Lifeboat's own. */
 static int serve_image(struct request *r)
 {
-	_Bool own = strstr(r->path, "lifeboat") != NULL &&
-	            strstr(r->path, "lifeboat-probe") == NULL;
+	bool own = strstr(r->path, "lifeboat") != NULL &&
+	           strstr(r->path, "lifeboat-probe") == NULL;
 
 	if (own && strcmp(r->method, "GET") != 0)
 		r->host->has_image = strcmp(r->method, "POST") == 0;
@@ -387,7 +387,7 @@ int docker_serve(struct request *r)
 	return 200;
 }
 
-const char *docker_describe(const struct request *r, _Bool *out_auxiliary)
+const char *docker_describe(const struct request *r, bool *out_auxiliary)
 {
 	static __thread char text[200];
 	char name[512];

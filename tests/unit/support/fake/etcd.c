@@ -29,7 +29,7 @@ struct etcd *world_etcd_of(const struct host *h)
 	return id == 0 ? NULL : find_cluster(id);
 }
 
-static _Bool serves(const struct etcd *c, int host)
+static bool serves(const struct etcd *c, int host)
 {
 	struct host *h = &world.hosts[host];
 
@@ -38,7 +38,7 @@ static _Bool serves(const struct etcd *c, int host)
 	       world_is_healthy(h, "etcd");
 }
 
-_Bool world_votes(const struct etcd *c, int host)
+bool world_votes(const struct etcd *c, int host)
 {
 	return serves(c, host) && !c->members[host].learner;
 }
@@ -68,7 +68,7 @@ static int leader_of(const struct etcd *c)
 	return world_votes(c, c->leader) ? c->leader : first;
 }
 
-_Bool world_has_quorum(const struct etcd *c)
+bool world_has_quorum(const struct etcd *c)
 {
 	return leader_of(c) >= 0;
 }
@@ -123,7 +123,7 @@ uint64_t world_stored_writes(void)
 /* ---- starting and stopping ---- */
 
 /* Check whether a value of --initial-cluster has the host. */
-static _Bool lists(const char *initial_cluster, int host)
+static bool lists(const char *initial_cluster, int host)
 {
 	return strstr(initial_cluster,
 	              world_text("=https://192.0.2.%d:2380", host + 1)) != NULL;
@@ -165,7 +165,7 @@ static void join(struct host *h, const char *initial_cluster)
 	h->data.member_id = c->members[own].id;
 }
 
-_Bool etcd_boot(struct host *h, const struct process *p)
+bool etcd_boot(struct host *h, const struct process *p)
 {
 	const char *initial_cluster = world_flag(p, "--initial-cluster");
 	const struct etcd *live = world_live_etcd();
@@ -179,7 +179,7 @@ _Bool etcd_boot(struct host *h, const struct process *p)
 			world_violate("etcd on node%d is started on data that "
 			              "is half moved", own + 1);
 	if ((h->troubles & ETCD_CRASHES) != 0)
-		return 0;
+		return false;
 	if (h->data.cluster_id == 0 &&
 	    strcmp(world_flag(p, "--initial-cluster-state"), "existing") == 0)
 		join(h, initial_cluster);
@@ -190,9 +190,9 @@ _Bool etcd_boot(struct host *h, const struct process *p)
 			world_flag(p, "--initial-cluster-token"));
 	c = world_etcd_of(h);
 	if (c == NULL || c->members[own].id != h->data.member_id)
-		return 0;
-	c->members[own].started = 1;
-	return 1;
+		return false;
+	c->members[own].started = true;
+	return true;
 }
 
 void etcd_note_stop(struct host *h)
@@ -235,7 +235,7 @@ FAKE(enum etcd_errors, etcd_client_fault, const struct etcd_client *c)
 	return c->error;
 }
 
-static _Bool is_stopped(const struct etcd_client *c)
+static bool is_stopped(const struct etcd_client *c)
 {
 	return c->stop != NULL && *c->stop != 0;
 }
@@ -243,15 +243,15 @@ static _Bool is_stopped(const struct etcd_client *c)
 enum need { ANY_MEMBER, QUORUM, QUORUM_AND_LOCK };
 
 /* Begin a call, and return whether the member executes it. */
-static _Bool begin(struct etcd_client *c, const char *what, enum need need)
+static bool begin(struct etcd_client *c, const char *what, enum need need)
 {
 	c->error = ETCD_ERRORS_NONE;
-	c->fault = scenario_begin_call(c->host, what, 1);
+	c->fault = scenario_begin_call(c->host, what, true);
 	c->cluster = world_etcd_of(c->host);
 	if (is_stopped(c) || !world_is_healthy(c->host, "etcd"))
 		c->fault = FAULT_ERROR;
 	if (c->fault != FAULT_NONE && c->fault != FAULT_LOST_RESPONSE)
-		return 0;
+		return false;
 	if (need != ANY_MEMBER &&
 	    c->cluster->members[world_number(c->host)].learner)
 		c->error = ETCD_FAULT_LEARNER;
@@ -318,7 +318,7 @@ static void list_members(const struct etcd *c, struct etcd_cluster *out)
 }
 
 FAKE(int, etcd_cluster_list, struct etcd_client *c, size_t endpoint,
-     _Bool linearizable, struct etcd_cluster *out, struct err *e)
+     bool linearizable, struct etcd_cluster *out, struct err *e)
 {
 	(void)endpoint;
 	if (begin(c, "member list", linearizable ? QUORUM : ANY_MEMBER))
@@ -343,7 +343,7 @@ static enum etcd_errors check_addition(const struct etcd *c, int host)
 }
 
 FAKE(int, etcd_cluster_add, struct etcd_client *c, const char *peer_urls,
-     _Bool learner, uint64_t *out_id, struct err *e)
+     bool learner, uint64_t *out_id, struct err *e)
 {
 	int host = world_number(world_host_at(peer_urls));
 
@@ -390,7 +390,7 @@ FAKE(int, etcd_cluster_promote, struct etcd_client *c, uint64_t id,
 	         (world.hosts[host].troubles & LEARNER_STAYS_BEHIND) != 0)
 		c->error = ETCD_FAULT_LEARNER_BEHIND;
 	else
-		c->cluster->members[host].learner = 0;
+		c->cluster->members[host].learner = false;
 	return end(c, e);
 }
 
@@ -469,7 +469,7 @@ FAKE(int, etcd_maintenance_disarm, struct etcd_client *c,
 	if (!begin(c, "alarm disarm", QUORUM_AND_LOCK))
 		return end(c, e);
 	if (alarm->type == ETCD_MAINTENANCE_NOSPACE)
-		c->cluster->no_space = 0;
+		c->cluster->no_space = false;
 	else if (c->cluster->alarm == alarm->member_id)
 		c->cluster->alarm = 0;
 	return end(c, e);
@@ -481,7 +481,7 @@ FAKE(int, etcd_maintenance_compact, struct etcd_client *c, size_t endpoint,
 	(void)endpoint;
 	(void)revision;
 	if (begin(c, "compact", QUORUM_AND_LOCK))
-		c->cluster->compacted = 1;
+		c->cluster->compacted = true;
 	return end(c, e);
 }
 

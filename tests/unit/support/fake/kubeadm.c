@@ -10,7 +10,7 @@
 
 #define KUBE_SYSTEM "/api/v1/namespaces/kube-system/"
 
-static _Bool is(const char *a, const char *b)
+static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
 }

@@ -44,7 +44,7 @@ static struct {
 
 /* The state of a child process. */
 static struct {
-	_Bool explores;                 /* fork a faulty run at each call */
+	bool explores;                  /* fork a faulty run at each call */
 	const char *fault;              /* the fault of this run, or NULL */
 	unsigned call_stride;           /* or only at every so many calls */
 	size_t call_offset;
@@ -54,14 +54,14 @@ static struct {
 	/* The current call. */
 	const char *what;
 	struct host *host;
-	_Bool numbered;
+	bool numbered;
 } run;
 
 static struct world saved;
 static const char *source_dir, *last_output, *context;
 static int terminal = -1;               /* the test's own standard error */
 
-static _Bool is_set(const char *variable)
+static bool is_set(const char *variable)
 {
 	const char *value = getenv(variable);
 
@@ -69,7 +69,7 @@ static _Bool is_set(const char *variable)
 }
 
 /* The worlds start zeroed and are copied whole, so their padding is equal. */
-static _Bool is_same(const void *world_a, const void *world_b)
+static bool is_same(const void *world_a, const void *world_b)
 {
 	return memcmp(world_a, world_b, sizeof(struct world)) == 0;
 }
@@ -121,7 +121,7 @@ static void settle(struct world *w)
 			p->healthy_at_ms = 0;
 			if (p->attached && p->runs)
 				(void)memset(p, 0, sizeof(*p));
-			p->attached = 0;
+			p->attached = false;
 		}
 		EACH(k, h->kubeadm)
 			k->live.healthy_at_ms = 0;
@@ -155,7 +155,7 @@ static void report(const char *fault, int exit_code)
 
 /* Return true in a child whose output is captured.  The parent waits for it,
  * and prints that output after a crash: it has the sanitizer's report. */
-static _Bool fork_child(_Bool *out_crashed)
+static bool fork_child(bool *out_crashed)
 {
 	const int fd = memfd_create("output", MFD_CLOEXEC);
 	int status = 1;
@@ -191,25 +191,25 @@ static const char *describe(enum fault fault)
 }
 
 /* Continue the command in a copy of this process.  Returns true in the copy. */
-static _Bool fork_faulty_run(enum fault fault)
+static bool fork_faulty_run(enum fault fault)
 {
 	const char *state;
-	_Bool crashed;
+	bool crashed;
 
 	/* A copy of a download's thread could not continue the command. */
 	if (!run.explores || gettid() != getpid() ||
 	    (shared->calls + run.call_offset) % run.call_stride != 0)
-		return 0;
+		return false;
 	state = read_file(STATE_FILE);
 	if (fork_child(&crashed)) {
-		run.explores = 0;
+		run.explores = false;
 		run.fault = describe(fault);
-		return 1;
+		return true;
 	}
 	if (crashed)
 		world_violate("the command crashed after %s", describe(fault));
 	restore_state_file(state);
-	return 0;
+	return false;
 }
 
 static enum fault choose_fault(void)
@@ -231,7 +231,7 @@ static enum fault choose_fault(void)
 }
 
 enum fault scenario_begin_call(struct host *h, const char *what,
-                               _Bool numbered)
+                               bool numbered)
 {
 	enum fault fault = FAULT_NONE;
 
@@ -255,10 +255,10 @@ enum fault scenario_begin_call(struct host *h, const char *what,
 
 /* Check whether the world has changed since the last check.  Helper containers
  * count only with `every_request`. */
-static _Bool has_changed(void)
+static bool has_changed(void)
 {
 	static struct world now;
-	_Bool changed;
+	bool changed;
 
 	(void)memcpy(&now, &world, sizeof(world));
 	EACH(h, now.hosts)
@@ -275,7 +275,7 @@ static _Bool has_changed(void)
 
 /* After a call that changes nothing, a kill or a lost response is the same as
  * one that has been injected already. */
-_Bool scenario_end_call(void)
+bool scenario_end_call(void)
 {
 	const char *kill_after = scenario_options.kill_after, *problem = NULL;
 
@@ -284,7 +284,7 @@ _Bool scenario_end_call(void)
 		_exit(0);
 	}
 	if (!run.numbered || !has_changed())
-		return 0;
+		return false;
 	if ((world.writes & ~world_stored_writes()) != 0)
 		problem = "an acknowledged write is destroyed";
 	else if (scenario_options.invariant != NULL)
@@ -298,7 +298,7 @@ _Bool scenario_end_call(void)
 	return fork_faulty_run(FAULT_LOST_RESPONSE);
 }
 
-_Bool scenario_has_called(void)
+bool scenario_has_called(void)
 {
 	return run.what != NULL;
 }
@@ -342,9 +342,9 @@ static void enter(const struct outcome *o)
 		fail_test(world.violation);
 }
 
-static int start(const char *command, _Bool explores)
+static int start(const char *command, bool explores)
 {
-	_Bool crashed;
+	bool crashed;
 
 	write_file("cluster.yml", world.cluster_yml);
 	restore_state_file(world.state_file);
@@ -362,7 +362,7 @@ static int start(const char *command, _Bool explores)
 
 int scenario_run(const char *command)
 {
-	return start(command, 0);
+	return start(command, false);
 }
 
 const char *scenario_output(void)
@@ -443,7 +443,7 @@ static void recover(const struct exploration *x)
 	scenario_assert(x->succeeded);
 }
 
-static _Bool replaces_data(const struct exploration *x)
+static bool replaces_data(const struct exploration *x)
 {
 	return x->replaces_data != NULL && x->replaces_data();
 }
@@ -467,7 +467,7 @@ static void explore_second_run(const struct exploration *x)
 		writes = 0;
 	shared->from = shared->count;
 	/* A failure is for `recover` to judge: there may be nothing to do. */
-	if (start(x->command, 1) == 0)
+	if (start(x->command, true) == 0)
 		scenario_assert(x->succeeded);
 	assert_served(writes);
 	for (size_t i = shared->from; i < shared->count; i++) {
@@ -484,7 +484,7 @@ static void explore_second_run(const struct exploration *x)
 }
 
 /* Enter the next result of the first run that can be resumed, if any. */
-static _Bool enter_resumable(const struct exploration *x, size_t *next)
+static bool enter_resumable(const struct exploration *x, size_t *next)
 {
 	while (*next < shared->count) {
 		const struct outcome *o = &shared->faulty[(*next)++];
@@ -492,9 +492,9 @@ static _Bool enter_resumable(const struct exploration *x, size_t *next)
 		enter_faulty(x, o, "");
 		if (o->exit_code != 0 &&
 		    (x->is_complete == NULL || !x->is_complete()))
-			return 1;
+			return true;
 	}
-	return 0;
+	return false;
 }
 
 /* The failed runs are evenly spaced, and a single one is a late one. */
@@ -522,7 +522,7 @@ static void explore_second_runs(const struct exploration *x)
 	print_message("%zu second runs\n", shared->runs);
 }
 
-_Bool scenario_is_second_run(void)
+bool scenario_is_second_run(void)
 {
 	return shared->from > 0;
 }
@@ -533,7 +533,7 @@ void scenario_explore(const struct exploration *x)
 
 	shared->from = shared->count = shared->runs = 0;
 	run.call_stride = stride_of(x->call_stride);
-	if (start(x->command, 1) != 0)
+	if (start(x->command, true) != 0)
 		fail_test("the command fails even without a fault");
 	scenario_assert(x->succeeded);
 	plain = shared->plain;
@@ -566,7 +566,7 @@ void scenario_configure(const char *roles, const char *more_yaml)
 		h->roles = NULL;
 	for (int i = 1; *roles != '\0'; i++) {
 		size_t n = strcspn(roles, " ");
-		_Bool etcd = memchr(roles, 'e', n) != NULL;
+		bool etcd = memchr(roles, 'e', n) != NULL;
 
 		if (*roles != '-')
 			world.hosts[i - 1].roles = world_keep(roles, n);

@@ -37,7 +37,7 @@ extern struct scenario_options {
 	scenario_check invariant;       /* checked after every change */
 	/* Also inject faults into the requests that create and remove a helper
 	 * container.  Otherwise, running a helper counts as one call. */
-	_Bool every_request;
+	bool every_request;
 	/* Kill the command after the first call whose description has this
 	 * text, or make that call fail. */
 	const char *kill_after, *fail_at;
@@ -105,9 +105,9 @@ struct exploration {
 	/* For a command that replaces etcd's data, checks whether a run from
 	 * the current world would do so.  Otherwise, etcd must still serve all
 	 * its writes after a second and a third run. */
-	_Bool (*replaces_data)(void);
+	bool (*replaces_data)(void);
 	/* Checks whether a failed run has left nothing to resume; or NULL. */
-	_Bool (*is_complete)(void);
+	bool (*is_complete)(void);
 };
 
 /* Run the command once for each call and each fault, always from the current
@@ -120,6 +120,6 @@ struct exploration {
  * all calls.  Afterwards, the world is that of a run without faults. */
 void scenario_explore(const struct exploration *x);
 /* Tells `recover` whether two runs have failed. */
-_Bool scenario_is_second_run(void);
+bool scenario_is_second_run(void);
 
 #endif

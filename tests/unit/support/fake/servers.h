@@ -27,10 +27,10 @@
  * fault to inject into the call, and the second whether its response is
  * lost.  A call that is not `numbered` gets no fault. */
 enum fault scenario_begin_call(struct host *h, const char *what,
-                               _Bool numbered);
-_Bool scenario_end_call(void);
+                               bool numbered);
+bool scenario_end_call(void);
 /* Check whether the command has made its first call. */
-_Bool scenario_has_called(void);
+bool scenario_has_called(void);
 
 /* ---- the servers ---- */
 
@@ -40,7 +40,7 @@ struct request {
 	struct buf body, response;
 	/* The call fails.  A server that cannot be interrupted halfway is not
 	 * called at all. */
-	_Bool fails;
+	bool fails;
 };
 
 /* These return the HTTP status, or 0 if the connection is refused. */
@@ -49,7 +49,7 @@ int api_serve(struct request *r, enum fleet_tunnel tunnel);
 
 /* Describe a Docker request, and say whether it only prepares or cleans up a
  * helper container. */
-const char *docker_describe(const struct request *r, _Bool *out_auxiliary);
+const char *docker_describe(const struct request *r, bool *out_auxiliary);
 
 /* One run of a program in a helper container. */
 struct program {
@@ -57,7 +57,7 @@ struct program {
 	const char *name;
 	const char *args[FILES];        /* NULL-terminated */
 	const struct file *files;       /* uploaded; ends at a NULL path */
-	_Bool fails;
+	bool fails;
 	struct buf output;              /* or the error message */
 };
 
@@ -70,7 +70,7 @@ const char *agent_uploaded(const struct program *p, const char *path);
 
 /* Start etcd on the host's data, or create that.  Returns false if etcd
  * exits. */
-_Bool etcd_boot(struct host *h, const struct process *p);
+bool etcd_boot(struct host *h, const struct process *p);
 void etcd_note_stop(struct host *h);
 /* Return the identity of the host's member in a new cluster. */
 struct etcd_data etcd_bootstrap(struct host *h, const char *initial_cluster,

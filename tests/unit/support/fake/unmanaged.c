@@ -6,7 +6,7 @@
 #include "servers.h"
 #include "util/formats/jsonout.h"
 
-static _Bool is(const char *a, const char *b)
+static bool is(const char *a, const char *b)
 {
 	return strcmp(a, b) == 0;
 }
@@ -85,13 +85,13 @@ static int print_survey(struct program *p)
 	struct host *h = p->host;
 	const struct process *etcd = &world_kubeadm(h, "etcd")->live;
 	struct jsonout o = JSONOUT_INIT(&p->output, 0);
-	_Bool stopped = 0;
+	bool stopped = false;
 
 	EACH(k, h->kubeadm)
 		stopped |= k->hidden;
 	jsonout_object(&o, NULL);
 	jsonout_fmt(&o, "hostname", "node%d", world_number(h) + 1);
-	jsonout_bool(&o, "kubelet", 1);
+	jsonout_bool(&o, "kubelet", true);
 	jsonout_bool(&o, "stopped", stopped);
 	jsonout_bool(&o, "daemon", etcd->name != NULL);
 	if (etcd->name != NULL)

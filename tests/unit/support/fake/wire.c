@@ -23,7 +23,7 @@ FAKE(int, ssh_start, struct ssh *s, const struct ssh_options *o, struct err *e)
 {
 	if ((world_host_at(o->to.address)->troubles & UNREACHABLE) == 0)
 		return 0;
-	s->unreachable = 1;
+	s->unreachable = true;
 	return err_set(e, ERR_REMOTE, "%s: no route to host", o->to.address);
 }
 
@@ -93,7 +93,7 @@ static int read_body(const struct http_call *call, struct buf *out,
 /* Returns the HTTP status, or 0 if there is no response. */
 static int exchange(const struct http *h, struct request *r)
 {
-	_Bool docker = h->tunnel == FLEET_DOCKER, auxiliary = 0;
+	bool docker = h->tunnel == FLEET_DOCKER, auxiliary = false;
 	const char *what = docker ? docker_describe(r, &auxiliary) : NULL;
 	enum fault fault = scenario_begin_call(
 		h->host, what != NULL ? what : r->path, !auxiliary);

@@ -148,7 +148,7 @@ struct kubeadm_component *world_kubeadm(struct host *h, const char *name)
 	return NULL;
 }
 
-_Bool world_by_kubeadm(struct host *h, const char *component)
+bool world_by_kubeadm(struct host *h, const char *component)
 {
 	const struct kubeadm_component *k = world_kubeadm(h, component);
 
@@ -164,7 +164,7 @@ struct process *world_running(struct host *h, const char *component)
 	       ? &world_kubeadm(h, component)->live : NULL;
 }
 
-_Bool world_is_healthy(struct host *h, const char *component)
+bool world_is_healthy(struct host *h, const char *component)
 {
 	const struct process *p = world_running(h, component);
 
@@ -183,7 +183,7 @@ unsigned world_count_healthy(const char *component)
 /* A second instance that is only enabled would start after a reboot. */
 static void check_single_instance(struct host *h, const struct process *p)
 {
-	_Bool other = world_running(h, p->component) != NULL;
+	bool other = world_running(h, p->component) != NULL;
 
 	EACH(c, h->containers)
 		other |= c != p && c->starts_at_boot &&
@@ -208,7 +208,7 @@ void world_stop(struct host *h, struct process *p)
 {
 	if (p->runs && strcmp(p->component, "etcd") == 0)
 		etcd_note_stop(h);
-	p->runs = 0;
+	p->runs = false;
 }
 
 void world_crash(struct host *h, const char *component)
@@ -240,13 +240,13 @@ struct file *world_file(struct host *h, const char *path)
 	return NULL;
 }
 
-_Bool world_write_file(struct host *h, struct file f)
+bool world_write_file(struct host *h, struct file f)
 {
 	struct file *to = world_file(h, f.path);
 
 	if (to != NULL && to->data == f.data && to->mode == f.mode &&
 	    to->uid == f.uid && to->gid == f.gid)
-		return 0;
+		return false;
 	EACH(unused, h->files)
 		if (to == NULL && unused->path == NULL)
 			to = unused;
@@ -256,10 +256,10 @@ _Bool world_write_file(struct host *h, struct file f)
 	to->mode = f.mode;
 	to->uid = f.uid;
 	to->gid = f.gid;
-	return 1;
+	return true;
 }
 
-_Bool world_is_below(const char *path, const char *directory)
+bool world_is_below(const char *path, const char *directory)
 {
 	size_t n = strlen(directory);
 

@@ -47,14 +47,14 @@ struct process {
 	int64_t healthy_at_ms;
 	int exit_code;
 	unsigned starts;
-	_Bool runs, starts_at_boot;
-	_Bool attached;                 /* removed when the command exits */
+	bool runs, starts_at_boot;
+	bool attached;                  /* removed when the command exits */
 };
 
 struct kubeadm_component {
 	struct process live;
 	const char *staged, *previous;  /* manifests, or NULL */
-	_Bool hidden;                   /* stopped by a command with --ssh */
+	bool hidden;                    /* stopped by a command with --ssh */
 };
 
 struct file {
@@ -73,7 +73,7 @@ struct swap {
 	const char *id;                 /* NULL: unused */
 	enum dir_swap_phase phase;
 	struct etcd_data new, old;
-	_Bool used;                     /* `new` has been swapped in */
+	bool used;                      /* `new` has been swapped in */
 };
 
 /* Problems that a test can give a host. */
@@ -108,15 +108,15 @@ struct host {
 	const char *platform;           /* more members for `kubeadm programs`,
 	                                 * each followed by a comma; or NULL */
 	const char *pause;              /* containerd's pause image, or NULL */
-	_Bool lacks_pause;
-	_Bool has_image;                /* Lifeboat's own */
-	_Bool has_pod;                  /* one that a drain evicts */
+	bool lacks_pause;
+	bool has_image;                 /* Lifeboat's own */
+	bool has_pod;                   /* one that a drain evicts */
 	struct process containers[CONTAINERS];
 	struct kubeadm_component kubeadm[KUBEADM_COMPONENTS];
 	struct file files[FILES];
 	struct etcd_data data;
 	uint64_t db_size;
-	_Bool db_is_full;               /* has no free pages */
+	bool db_is_full;                /* has no free pages */
 	struct swap swaps[SWAPS];
 	const char *encryption;         /* of an unmanaged API server */
 	const char *snapshot_dir;       /* a local directory, or NULL */
@@ -125,14 +125,14 @@ struct host {
 
 struct etcd_member {
 	uint64_t id;                    /* 0: the host has no member */
-	_Bool started, learner;
+	bool started, learner;
 };
 
 /* One etcd cluster.  Every restore creates another. */
 struct etcd {
 	uint64_t id, last_member_id;
 	uint64_t alarm;                 /* the member that raised one, or 0 */
-	_Bool no_space, compacted;      /* the NOSPACE alarm; no history */
+	bool no_space, compacted;       /* the NOSPACE alarm; no history */
 	struct etcd_member members[HOSTS];
 	int leader;                     /* a host number */
 	unsigned elections;             /* leaders that were simply stopped */
@@ -184,11 +184,11 @@ struct process *world_container(struct host *h, const char *name);
 struct kubeadm_component *world_kubeadm(struct host *h, const char *name);
 /* Return the running instance of a component under either engine, or NULL. */
 struct process *world_running(struct host *h, const char *component);
-_Bool world_is_healthy(struct host *h, const char *component);
+bool world_is_healthy(struct host *h, const char *component);
 /* Count the hosts on which the component is healthy. */
 unsigned world_count_healthy(const char *component);
 /* Check whether kubeadm runs the component. */
-_Bool world_by_kubeadm(struct host *h, const char *component);
+bool world_by_kubeadm(struct host *h, const char *component);
 void world_start(struct host *h, struct process *p);
 void world_stop(struct host *h, struct process *p);
 /* Stop a component as if it had crashed, or as if its host had no power. */
@@ -200,9 +200,9 @@ const char *world_flag(const struct process *p, const char *flag);
 
 struct file *world_file(struct host *h, const char *path);
 /* Returns false if the host already has this file. */
-_Bool world_write_file(struct host *h, struct file f);
+bool world_write_file(struct host *h, struct file f);
 /* Check whether `path` is `directory` or is inside it. */
-_Bool world_is_below(const char *path, const char *directory);
+bool world_is_below(const char *path, const char *directory);
 /* Return the JSON of an API object, or NULL. */
 const char *world_object(const char *path);
 /* Create or replace an API object, or delete it if `json` is NULL. */
@@ -212,11 +212,11 @@ void world_put_object(const char *path, const char *json);
 
 /* Return the cluster that the host's data belongs to, or NULL. */
 struct etcd *world_etcd_of(const struct host *h);
-_Bool world_has_quorum(const struct etcd *c);
+bool world_has_quorum(const struct etcd *c);
 /* Return the first cluster that has quorum, or NULL. */
 struct etcd *world_live_etcd(void);
 /* Check whether the host runs a healthy voting member of `c`. */
-_Bool world_votes(const struct etcd *c, int host);
+bool world_votes(const struct etcd *c, int host);
 unsigned world_count_members(const struct etcd *c);
 /* Let a client write to etcd, and return the bit of that write, or 0 without
  * quorum.  A command that deletes its last copy fails the test. */

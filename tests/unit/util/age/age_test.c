@@ -265,14 +265,14 @@ static void armor(const struct buf *file, const char *newline, struct buf *out)
 	buf_printf(out, "-----BEGIN AGE ENCRYPTED FILE-----%s", newline);
 	for (size_t at = 0; at < file->len; at += 48) {
 		base64_encode(out, file->data + at,
-		              file->len - at < 48 ? file->len - at : 48, 0);
+		              file->len - at < 48 ? file->len - at : 48, false);
 		buf_puts(out, newline);
 	}
 	buf_puts(out, "-----END AGE ENCRYPTED FILE-----");
 }
 
-static _Bool opens(const struct buf *file, size_t cut,
-                   const struct age_keys *own)
+static bool opens(const struct buf *file, size_t cut,
+                  const struct age_keys *own)
 {
 	struct memory m = { file->data, file->len - cut, 0 };
 	char hex[DIGEST_HEX + 1];

@@ -21,7 +21,7 @@ static void decodes_exactly_the_alphabet_of_the_encoder(void **state)
 		if (!base64_decode(text, 4, bytes, sizeof(bytes), &len))
 			continue;
 		accepted++;
-		base64_encode(&again, bytes, len, 0);
+		base64_encode(&again, bytes, len, false);
 		assert_string_equal(again.data, text);
 		buf_close(&again);
 	}

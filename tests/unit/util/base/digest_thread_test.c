@@ -44,9 +44,9 @@ static void matches_the_plain_digest(void **state_)
 			n = n < SIZE - at ? n : SIZE - at;
 			(void)memcpy(piece, all + at, n);
 			if (draw(3) == 0)
-				digest_thread_update(&b, piece, n, 0);
+				digest_thread_update(&b, piece, n, false);
 			else
-				digest_thread_update(&b, all + at, n, 1);
+				digest_thread_update(&b, all + at, n, true);
 			(void)memset(piece, 0, n);
 		}
 		assert_int_equal(digest_thread_finish(&b, got, &e), 0);
@@ -66,7 +66,7 @@ static void can_be_abandoned(void **state_)
 	(void)state_;
 	assert_non_null(all);
 	assert_int_equal(digest_thread_start(&b, &e), 0);
-	digest_thread_update(&b, all, SIZE, 1);
+	digest_thread_update(&b, all, SIZE, true);
 	digest_thread_close(&b);
 	free(all);
 }

@@ -57,7 +57,8 @@ static void tls_failures_refer_to_the_settings(void **state)
 static void a_specific_tls_hint_is_enough(void **state)
 {
 	const struct err e = hinted((struct http_errors){
-		.what = HTTP_ERRORS_TLS, .verify = UNKNOWN_ISSUER, .no_ca = 1,
+		.what = HTTP_ERRORS_TLS, .verify = UNKNOWN_ISSUER,
+		.no_ca = true,
 	});
 
 	(void)state;

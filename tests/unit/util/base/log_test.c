@@ -28,7 +28,7 @@ static int open_pipe(void **state)
 static int close_pipe(void **state)
 {
 	(void)state;
-	log_init(-1, LOG_INFO_LINE, 0);
+	log_init(-1, LOG_INFO_LINE, false);
 	(void)close(ends[0]);
 	(void)close(ends[1]);
 	return 0;
@@ -71,7 +71,7 @@ static char *json_value(const char *text)
 static void writes_text(void **state)
 {
 	(void)state;
-	log_init(ends[1], LOG_DEBUG_LINE, 0);
+	log_init(ends[1], LOG_DEBUG_LINE, false);
 	log_say(LOG_INFO_LINE, "snapshot", LOG_TEXT("name", "a.db"),
 	        LOG_U64("rev", UINT64_MAX), LOG_I64("skew", -3),
 	        LOG_BOOL("good", 1), LOG_BOOL("bad", 0), LOG_MS(NULL, 345),
@@ -87,7 +87,7 @@ static void writes_text(void **state)
 static void quotes_text(void **state)
 {
 	(void)state;
-	log_init(ends[1], LOG_DEBUG_LINE, 0);
+	log_init(ends[1], LOG_DEBUG_LINE, false);
 	log_say(LOG_DEBUG_LINE, "e", LOG_TEXT("a", ""), LOG_TEXT("b", "x y"),
 	        LOG_TEXT("c", "x=y"), LOG_TEXT("d", "say \"\\\""),
 	        LOG_TEXT("e", "1\n2\r\x1b[2J\x7f"),
@@ -109,7 +109,7 @@ static void writes_json(void **state)
 	int64_t i;
 
 	(void)state;
-	log_init(ends[1], LOG_DEBUG_LINE, 1);
+	log_init(ends[1], LOG_DEBUG_LINE, true);
 	log_say(LOG_WARN_LINE, "snapshot", LOG_TEXT("name", "a \"b\"\n"),
 	        LOG_U64("rev", UINT64_MAX), LOG_U64("small", 12),
 	        LOG_I64("low", INT64_MIN), LOG_MS("took", 5),
@@ -139,7 +139,7 @@ static void writes_json(void **state)
 static void escapes_json(void **state)
 {
 	(void)state;
-	log_init(ends[1], LOG_DEBUG_LINE, 1);
+	log_init(ends[1], LOG_DEBUG_LINE, true);
 	assert_string_equal(json_value(""), "\"\"}\n");
 	assert_string_equal(json_value("\\\x1b\x7f"),
 	                    "\"\\\\\\u001b\\u007f\"}\n");
@@ -156,7 +156,7 @@ static void truncates_long_lines(void **state)
 	struct err e = ERR_INIT;
 	struct json *j;
 	size_t len, n;
-	_Bool told;
+	bool told;
 
 	(void)state;
 	for (int mode = 0; mode < 4; mode++) {
@@ -188,7 +188,7 @@ static void filters_by_level(void **state)
 {
 	(void)state;
 	log_event(LOG_ERROR_LINE, "early", NULL, 0);
-	log_init(ends[1], LOG_WARN_LINE, 0);
+	log_init(ends[1], LOG_WARN_LINE, false);
 	log_event(LOG_INFO_LINE, "no", NULL, 0);
 	assert_string_equal(lines(), "");
 	log_event(LOG_WARN_LINE, "yes", NULL, 0);
@@ -198,7 +198,7 @@ static void filters_by_level(void **state)
 static void preserves_errno(void **state)
 {
 	(void)state;
-	log_init(ends[0], LOG_DEBUG_LINE, 0);   /* not writable */
+	log_init(ends[0], LOG_DEBUG_LINE, false); /* not writable */
 	errno = ENOTTY;
 	log_event(LOG_ERROR_LINE, "lost", NULL, 0);
 	assert_int_equal(errno, ENOTTY);

@@ -114,12 +114,12 @@ static void bytes_are_letters(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
 		buf_clear(&b);
-		base64_encode(&b, t[i].in, strlen(t[i].in), 0);
+		base64_encode(&b, t[i].in, strlen(t[i].in), false);
 		assert_string_equal(b.data == NULL ? "" : b.data, t[i].out);
 	}
 	buf_clear(&b);
-	base64_encode(&b, "\xfb\xff", 2, 0);
-	base64_encode(&b, "\xfb\xff", 2, 1);
+	base64_encode(&b, "\xfb\xff", 2, false);
+	base64_encode(&b, "\xfb\xff", 2, true);
 	assert_string_equal(b.data, "+/8=-_8=");
 	buf_close(&b);
 }

@@ -85,7 +85,7 @@ static void writes_nothing_to_a_pipe(void **state)
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
 	progress_add(&p, 5);
 	progress_end(&p);
-	progress_start(&p, ends[1], "save", 100, 0);
+	progress_start(&p, ends[1], "save", 100, false);
 	progress_add(&p, 50);
 	progress_end(&p);
 	n = read(ends[0], got, sizeof(got));
@@ -105,7 +105,7 @@ static void limits_the_redraw_rate(void **state)
 
 	(void)state;
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
-	progress_start(&p, ends[1], "save", 300000, 1);
+	progress_start(&p, ends[1], "save", 300000, true);
 	for (int i = 0; i < 300000; i++)
 		progress_add(&p, 1);
 	progress_end(&p);
@@ -135,10 +135,10 @@ static void brief_bars_are_erased(void **state)
 
 	(void)state;
 	assert_int_equal(pipe2(ends, O_NONBLOCK), 0);
-	progress_start_brief(&p, ends[1], "read", 100, 1);
+	progress_start_brief(&p, ends[1], "read", 100, true);
 	progress_end(&p);
 	assert_int_equal(read(ends[0], got, sizeof(got)), -1);
-	progress_start_brief(&p, ends[1], "read", 100, 1);
+	progress_start_brief(&p, ends[1], "read", 100, true);
 	progress_expect(&p, 100);
 	p.start_ms -= 5000;             /* simulate a slow operation */
 	progress_add(&p, 50);
@@ -154,11 +154,11 @@ static void brief_bars_are_erased(void **state)
 	got[n] = '\0';
 	assert_int_equal(strspn(got, "\r "), n);
 	assert_int_equal(got[n - 1], '\r');
-	progress_hide(&p, 1);
+	progress_hide(&p, true);
 	p.drawn_ms -= 5000;
 	progress_add(&p, 50);
 	assert_int_equal(read(ends[0], got, sizeof(got)), -1);
-	progress_hide(&p, 0);
+	progress_hide(&p, false);
 	progress_add(&p, 50);
 	assert_true(read(ends[0], got, sizeof(got)) > 0);
 	progress_end(&p);
@@ -207,7 +207,7 @@ static void fits_the_terminal(void **state)
 		return;
 	}
 	if (ioctl(tty, TIOCSWINSZ, &w) == 0) {
-		progress_start(&p, tty, "save", 100, 0);
+		progress_start(&p, tty, "save", 100, false);
 		progress_end(&p);
 		n = read_all(pt, got, sizeof(got), 26);
 	}

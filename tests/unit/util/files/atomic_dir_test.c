@@ -27,7 +27,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static _Bool exists(const char *name)
+static bool exists(const char *name)
 {
 	return access(name, F_OK) == 0;
 }

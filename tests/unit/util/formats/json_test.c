@@ -31,7 +31,7 @@ static void values_are_found_by_path(void **state)
 	struct err e = ERR_INIT;
 	uint64_t u = 0;
 	int64_t i = 0;
-	_Bool b = 0;
+	bool b = false;
 
 	(void)state;
 	assert_int_equal(json_get_u64(j, "a.b[0].n", &u, &e), 0);
@@ -66,7 +66,7 @@ static void errors_name_the_path(void **state)
 	const struct json *v;
 	const char *s;
 	uint64_t u = 5;
-	_Bool b;
+	bool b;
 
 	(void)state;
 	assert_int_equal(json_get_u64(j, "a[0]", &u, &e), -1);
@@ -171,7 +171,7 @@ static void written_text_is_read_back(void **state)
 	jsonout_i64(&o, NULL, -7);
 	jsonout_i64(&o, NULL, INT64_MIN);
 	jsonout_hex(&o, NULL, 0xbeef);
-	jsonout_bool(&o, NULL, 1);
+	jsonout_bool(&o, NULL, true);
 	jsonout_end(&o);
 	jsonout_object(&o, "e");
 	jsonout_end(&o);
@@ -185,13 +185,13 @@ static void written_text_is_read_back(void **state)
 	                    "\"-9223372036854775808\",\"beef\",true],"
 	                    "\"e\":{}}");
 	j = parse(b.data);
-	json_print(j, &c, 0);
+	json_print(j, &c, false);
 	assert_non_null(strstr(c.data, "\"l\":[9007199254740992,"));
 	json_free(j);
 	buf_clear(&b);
 	o = (struct jsonout)JSONOUT_INIT(&b, 1);
 	jsonout_object(&o, NULL);
-	jsonout_bool(&o, "a", 0);
+	jsonout_bool(&o, "a", false);
 	jsonout_list(&o, "b");
 	jsonout_end(&o);
 	jsonout_end(&o);

@@ -81,7 +81,7 @@ static void detects_a_truncated_stream(void **state)
 
 	(void)state;
 	for (size_t a = 0; a <= STREAM; a++) {
-		_Bool whole = a == 0 || a == 8 || a == 13 || a == STREAM;
+		bool whole = a == 0 || a == 8 || a == 13 || a == STREAM;
 		struct err e = ERR_INIT;
 
 		grpc_frame_init(&f, &sink, 100);

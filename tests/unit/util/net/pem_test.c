@@ -94,7 +94,7 @@ static void put(const char *to, const void *data, size_t len)
 }
 
 /* Assert that the file yields our certificate or key. */
-static void assert_reads(const void *data, size_t len, _Bool is_key)
+static void assert_reads(const void *data, size_t len, bool is_key)
 {
 	struct buf out = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
@@ -160,7 +160,7 @@ static void mangled_pem_is_read(void **state)
 				buf_puts(&b, ends[i]);
 			else
 				buf_append(&b, made.cert_pem.data + k, 1);
-		assert_reads(b.data, b.len, 0);
+		assert_reads(b.data, b.len, false);
 		buf_close(&b);
 	}
 }
@@ -175,12 +175,12 @@ static void utf16_is_read(void **state)
 		buf_append(&b, made.cert_pem.data + i, 1);
 		buf_append(&b, "", 1);
 	}
-	assert_reads(b.data, b.len, 0);
+	assert_reads(b.data, b.len, false);
 	buf_close(&b);
 }
 
 /* `why` is the expected message after the file name. */
-static void assert_refused(const void *data, size_t len, _Bool is_key,
+static void assert_refused(const void *data, size_t len, bool is_key,
                            const char *why)
 {
 	struct buf out = BUF_INIT(BUF_MAX_TEXT);
@@ -210,31 +210,32 @@ static void errors_suggest_a_remedy(void **state)
 	(void)PEM_write_bio_PrivateKey(bio, made.key, EVP_aes_128_cbc(), NULL,
 	                               0, NULL, pass);
 	keep(bio, &b);
-	assert_refused(b.data, b.len, 1,
+	assert_refused(b.data, b.len, true,
 	               "is encrypted\nhint: remove the passphrase with "
 	               "\"openssl pkey -in '/");
 	buf_close(&b);
 	(void)i2d_PKCS8PrivateKey_bio(bio, made.key, EVP_aes_128_cbc(), NULL,
 	                              0, NULL, pass);
 	keep(bio, &b);
-	assert_refused(b.data, b.len, 1, "is encrypted\nhint: ");
+	assert_refused(b.data, b.len, true, "is encrypted\nhint: ");
 	buf_close(&b);
 	assert_int_equal(i2d_PKCS12_bio(bio, store), 1);
 	keep(bio, &b);
-	assert_refused(b.data, b.len, 0, "is a PKCS #12 store\nhint: convert "
+	assert_refused(b.data, b.len, false,
+	               "is a PKCS #12 store\nhint: convert "
 	               "it with \"openssl pkcs12 -nodes -in '/");
 	buf_close(&b);
 	PKCS12_free(store);
 	BIO_free(bio);
-	assert_refused("", 0, 0, "is neither PEM nor DER");
-	assert_refused("hello, world", 12, 1, "is neither PEM nor DER");
-	assert_refused(made.key_pem.data, made.key_pem.len, 0,
+	assert_refused("", 0, false, "is neither PEM nor DER");
+	assert_refused("hello, world", 12, true, "is neither PEM nor DER");
+	assert_refused(made.key_pem.data, made.key_pem.len, false,
 	               "is a private key");
-	assert_refused(made.cert_pem.data, made.cert_pem.len, 1,
+	assert_refused(made.cert_pem.data, made.cert_pem.len, true,
 	               "is a certificate");
-	assert_refused(made.cert_pem.data, 100, 0,
+	assert_refused(made.cert_pem.data, 100, false,
 	               "is damaged or of an unknown type (");
-	assert_refused(made.key_pem.data, 100, 1,
+	assert_refused(made.key_pem.data, 100, true,
 	               "is damaged or of an unknown type (");
 }
 

@@ -87,17 +87,18 @@ static void only_a_silent_host_is_unreachable(void **state)
 #define BANNER "Connection timed out during banner exchange\r\nConnection to "
 	static const struct {
 		const char *output;
-		_Bool want;
+		bool want;
 	} t[] = {
-		{ "ssh: connect to host h port 22: No route to host", 1 },
-		{ "ssh: connect to host h port 22: Connection timed out", 1 },
-		{ "ssh: Could not resolve hostname h", 1 },
-		{ BANNER "UNKNOWN port 65535 timed out", 1 },
-		{ BANNER "192.0.2.1 port 22 timed out", 0 },
-		{ "ssh: connect to host h port 22: Connection refused", 0 },
-		{ "Connection closed by 192.0.2.1 port 22", 0 },
-		{ "rke@h: Permission denied (publickey).", 0 },
-		{ "an unknown error", 0 },
+		{ "ssh: connect to host h port 22: No route to host", true },
+		{ "ssh: connect to host h port 22: Connection timed out",
+		  true },
+		{ "ssh: Could not resolve hostname h", true },
+		{ BANNER "UNKNOWN port 65535 timed out", true },
+		{ BANNER "192.0.2.1 port 22 timed out", false },
+		{ "ssh: connect to host h port 22: Connection refused", false },
+		{ "Connection closed by 192.0.2.1 port 22", false },
+		{ "rke@h: Permission denied (publickey).", false },
+		{ "an unknown error", false },
 	};
 
 	(void)state;

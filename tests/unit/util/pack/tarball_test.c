@@ -31,7 +31,7 @@ static int read_first(size_t len, struct buf *out, struct err *e)
 	const struct tar_entry entry = { .mode = 0600 };
 	struct memtar m = MEMTAR_INIT;
 	struct input in;
-	_Bool found = 0;
+	bool found = false;
 	int rc;
 
 	assert_int_equal(memtar_add(&m, "a", &entry, "first", 5, e), 0);
@@ -71,7 +71,7 @@ static void an_empty_archive_has_no_file(void **state)
 	static const char end[TARBALL_END];
 	struct input in = { end, sizeof(end) };
 	struct err e = ERR_INIT;
-	_Bool found = 1;
+	bool found = true;
 
 	(void)state;
 	assert_int_equal(tarball_read_one(pull, &in, NULL, NULL, &found, &e),
