@@ -101,8 +101,7 @@ static bool advise_command(const struct cli *cli, const char *text,
 	struct buf matches = BUF_INIT(BUF_MAX_LINE);
 	bool found;
 
-	for (size_t i = 0; i < sizeof(command_hints) / sizeof(command_hints[0]);
-	     i++)
+	for (size_t i = 0; i < COUNT(command_hints); i++)
 		if (cli_has_word(command_hints[i].words, word)) {
 			(void)err_hint(e, "%s", command_hints[i].hint);
 			return true;
@@ -135,8 +134,7 @@ static bool applies_to(const struct cli *cli, const char *commands)
 static bool advise_option(const struct cli *cli, const char *option,
                           struct err *e)
 {
-	for (size_t i = 0; i < sizeof(option_hints) / sizeof(option_hints[0]);
-	     i++)
+	for (size_t i = 0; i < COUNT(option_hints); i++)
 		if (strcmp(option_hints[i].option, option) == 0 &&
 		    applies_to(cli, option_hints[i].commands)) {
 			(void)err_hint(e, "%s", option_hints[i].hint);

@@ -43,7 +43,7 @@ static bool is_file_name(const char *text)
 		".tgz", ".zst",
 	};
 
-	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
+	for (size_t i = 0; i < COUNT(suffixes); i++)
 		if (str_has_suffix(text, suffixes[i]))
 			return true;
 	return strchr(text, '/') != NULL;

@@ -35,7 +35,7 @@ static const struct {
 	OWN("/config.yaml"),
 #undef OWN
 };
-enum { FILES = sizeof(files) / sizeof(files[0]) };
+enum { FILES = COUNT(files) };
 
 /* ---- status ---- */
 

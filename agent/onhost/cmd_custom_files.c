@@ -54,8 +54,7 @@ static int create_file(const struct dir_walk_entry *t, void *arg, struct err *e)
 
 	if (!S_ISREG(t->st->st_mode))
 		return 0;
-	(void)snprintf(path, sizeof(path), "%s",
-	               t->path + strcspn(t->path, "/"));
+	STR_COPY(path, t->path + strcspn(t->path, "/"));
 	if (lstat(path, &st) == 0)
 		return 0;
 	if (errno != ENOENT)

@@ -72,7 +72,7 @@ static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 	if (!S_ISREG(t->st->st_mode))
 		return 0;
 	rc = file_read(t->path, &text, e);
-	(void)snprintf(path, sizeof(path), "%s", name);
+	STR_COPY(path, name);
 	if (rc == 0 && !is_current(path, t->st, &text)) {
 		rc = keep_dropped_keys(path, &text, e);
 		if (rc == 0)

@@ -375,7 +375,7 @@ static int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	jsonout_bool(&o, "criDockerd", has_unit("cri-docker.socket", "Listen"));
 	jsonout_bool(&o, "crio", uses_crio());
 	jsonout_list(&o, "lacks");
-	for (size_t i = 0; i < sizeof(tools) / sizeof(tools[0]); i++)
+	for (size_t i = 0; i < COUNT(tools); i++)
 		if (!host_ns_find(tools[i], path))
 			jsonout_str(&o, NULL, tools[i]);
 	jsonout_end(&o);
@@ -402,7 +402,7 @@ int cmd_kubeadm_run(int argc, char **argv, struct err *e)
 	};
 	char from[] = "/stage", root[] = "/host", *files[] = { from, root };
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
+	for (size_t i = 0; i < COUNT(verbs); i++)
 		if (argc > verbs[i].min_args &&
 		    strcmp(argv[0], verbs[i].name) == 0)
 			return cmd_install_run(2, files, e) < 0 ||

@@ -180,7 +180,7 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 	};
 	int rc = -1;
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+	for (size_t i = 0; i < COUNT(verbs); i++) {
 		if (argc != verbs[i].args + 1 ||
 		    strcmp(argv[0], verbs[i].name) != 0)
 			continue;

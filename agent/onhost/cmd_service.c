@@ -278,7 +278,7 @@ static int run_verb(const struct verb *v, struct request *r, struct err *e)
 
 int cmd_service_run(int argc, char **argv, struct err *e)
 {
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
+	for (size_t i = 0; i < COUNT(verbs); i++)
 		if (argc == 2 + verbs[i].args &&
 		    strcmp(argv[1], verbs[i].name) == 0) {
 			struct request r = {

@@ -119,7 +119,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 		return list(argc - 2, argv + 2, e);
 	if (strcmp(argv[0], "identify") == 0)
 		return identify(argv[1], argc - 2, argv + 2, e);
-	for (size_t i = 0; i < sizeof(cmds) / sizeof(cmds[0]); i++) {
+	for (size_t i = 0; i < COUNT(cmds); i++) {
 		if (strcmp(argv[0], cmds[i].name) != 0)
 			continue;
 		for (int k = 2; k < argc; k++)

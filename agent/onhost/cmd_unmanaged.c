@@ -235,7 +235,7 @@ int cmd_unmanaged_run(int argc, char **argv, struct err *e)
 	struct unmanaged_etcd etcd;
 	int rc;
 
-	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+	for (size_t i = 0; i < COUNT(verbs); i++) {
 		if (argc != verbs[i].args + 1 ||
 		    strcmp(argv[0], verbs[i].name) != 0)
 			continue;

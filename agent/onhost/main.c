@@ -30,7 +30,7 @@ int main(int argc, char **argv)
 	};
 	struct err e = ERR_INIT;
 
-	for (size_t i = 0; argc > 1 && i < sizeof(cmds) / sizeof(cmds[0]); i++)
+	for (size_t i = 0; argc > 1 && i < COUNT(cmds); i++)
 		if (strcmp(argv[1], cmds[i].name) == 0) {
 			if (cmds[i].run(argc - 2, argv + 2, &e) == 0)
 				return 0;

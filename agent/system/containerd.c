@@ -67,7 +67,7 @@ int containerd_import(const char *runtime, const char *archive, struct err *e)
 		return -1;
 	if (CTR_IMAGES(runtime, e, "import", snapshotter, archive) == 0)
 		return 0;
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+	for (size_t i = 0; i < COUNT(invalid); i++)
 		if (strstr(e->text, invalid[i]) != NULL)
 			e->kind = ERR_CORRUPT;
 	return err_wrap(e, "cannot import the image archive");

@@ -109,7 +109,7 @@ static void add_defaults(const struct json *pod, struct strvec *flags)
 		{ "kube-apiserver", "enable-admission-plugins", "" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strcmp(all[i][0], component_of(pod)) == 0 &&
 		    strvec_get(flags, all[i][1]) == NULL)
 			strvec_add(flags, "%s=%s", all[i][1], all[i][2]);
@@ -349,7 +349,7 @@ void adopt_pod_put_node(const struct adopt_api *a, const char *node,
 	};
 	bool begun = false;
 
-	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
+	for (size_t i = 0; i < COUNT(services); i++) {
 		struct pod_settings own = read_own(
 			a, adopt_pod_find(a, services[i][1], node));
 		size_t count = 0;

@@ -48,7 +48,7 @@ static const char *purpose(const char *name)
 		{ "kube-node", "kubelets of all nodes" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strncmp(name, all[i].name, strlen(all[i].name)) == 0)
 			return all[i].text;
 	return "";

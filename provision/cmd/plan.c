@@ -294,7 +294,7 @@ static int read_state(struct plan *p, const char *file, struct err *e)
 	/* Running hosts have certificates, which cannot be compared without the
 	 * state. */
 	if (p->hosts != NULL)
-		(void)snprintf(p->no_state, sizeof(p->no_state), "%s", path);
+		STR_COPY(p->no_state, path);
 	return 0;
 }
 

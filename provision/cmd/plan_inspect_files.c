@@ -59,13 +59,13 @@ static int guess_node(const struct config *c, const struct observed *r)
 	static const char *const parts[] = { "kubelet", "etcd" };
 	int node = NO_NODE;
 
-	for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+	for (size_t i = 0; i < COUNT(signs); i++) {
 		const char *value = flag(r, signs[i].container, signs[i].start);
 		char name[256];
 
 		if (value == NULL)
 			continue;
-		(void)snprintf(name, sizeof(name), "%s", value);
+		STR_COPY(name, value);
 		if (strstr(signs[i].start, "urls") != NULL &&
 		    strrchr(name, ':') != NULL)
 			*strrchr(name, ':') = '\0';

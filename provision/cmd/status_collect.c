@@ -193,8 +193,7 @@ static int collect_certs(struct status_collect *l, struct err *e)
 		rc = cert_read(pem->data, pem->len, &is, e);
 		if (rc == 0 && (l->first_end == 0 || is.until < l->first_end)) {
 			l->first_end = is.until;
-			(void)snprintf(l->first_cert, sizeof(l->first_cert),
-			               "%s", s->list[i]->name);
+			STR_COPY(l->first_cert, s->list[i]->name);
 		}
 	}
 	add_host_certs(l);

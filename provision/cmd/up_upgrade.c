@@ -187,7 +187,7 @@ static void warn_of_lost(const struct session *session,
 		  "podsecuritypolicies", 24 },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		struct json *reply = NULL;
 		struct tunnel_http_call c = {.path = all[i].path,
 		                             .out = &reply};

@@ -251,7 +251,7 @@ static bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 	for (size_t i = 0; a->call.status == 404 && i < p->count; i++)
 		if (apply_order_is_definition(a->step, &p->steps[i]))
 			return true;
-	for (size_t i = 0; i < sizeof(forbidden) / sizeof(forbidden[0]); i++)
+	for (size_t i = 0; i < COUNT(forbidden); i++)
 		if (a->call.status == 403 &&
 		    strstr(why->text, forbidden[i]) != NULL)
 			return true;

@@ -38,8 +38,7 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 		.held_revision = held != NULL ? strdup(held) : NULL,
 		.state = object != NULL ? APPLY_PENDING : APPLY_UNFINISHED,
 	};
-	(void)snprintf(s->old_uid, sizeof(s->old_uid), "%s",
-	               json_text_at(one->json, "metadata.uid"));
+	STR_COPY(s->old_uid, json_text_at(one->json, "metadata.uid"));
 	if (held != NULL && s->held_revision == NULL)
 		return err_nomem(e);
 	return ownership_read(&s->ownership, one->json, e);
@@ -159,9 +158,7 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
 	ref = json_find(volume, "spec.claimRef");
 	if (apply_plan_is_reserved(claim, ref) &&
 	    !json_is_text(ref, "uid", json_text_at(meta, "uid")))
-		(void)snprintf(claim->old_claim_uid,
-		               sizeof(claim->old_claim_uid), "%s",
-		               json_text_at(ref, "uid"));
+		STR_COPY(claim->old_claim_uid, json_text_at(ref, "uid"));
 	json_free(volume);
 	return 0;
 }

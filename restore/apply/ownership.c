@@ -141,7 +141,7 @@ static bool is_same_manager(const struct json *a, const struct json *b)
 		"manager", "operation", "subresource",
 	};
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+	for (size_t i = 0; i < COUNT(fields); i++)
 		if (strcmp(json_text_at(a, fields[i]),
 		           json_text_at(b, fields[i])) != 0)
 			return false;

@@ -308,7 +308,7 @@ int member_copy_fetch(struct member_copy *c, struct fleet_host *h,
 	(void)snprintf(snap.from, sizeof(snap.from), "%s/member/snap",
 	               from->data);
 	if (from->wal[0] != '\0')
-		(void)snprintf(wal.from, sizeof(wal.from), "%s", from->wal);
+		STR_COPY(wal.from, from->wal);
 	else
 		(void)snprintf(wal.from, sizeof(wal.from), "%s/member/wal",
 		               from->data);

@@ -152,7 +152,7 @@ static int check_resumable(struct rebuild *b, struct err *e)
 	r->task = recovery_decide(r, false);
 	if (r->id[0] == '\0') {
 		b->committed = true;
-		(void)snprintf(r->id, sizeof(r->id), "%s", id);
+		STR_COPY(r->id, id);
 	} else if (b->committed) {
 		return err_set(e, ERR_BUSY, "the restore '%s' is unfinished: "
 		               "run 'lifeboat restore cluster' again", r->id);

@@ -57,16 +57,14 @@ int recovery_note(struct recovery_host *own, const char *id, const char *phase,
 		t->committed |= committed;
 		return 0;
 	}
-	t = array_grow(own->traces, own->trace_count, &own->trace_capacity,
-	               sizeof(*t));
-	if (t == NULL)
-		return err_nomem(e);
-	own->traces = t;
-	t += own->trace_count++;
+	if (ARRAY_RESERVE(own->traces, own->trace_count, own->trace_capacity,
+	                  e) < 0)
+		return -1;
+	t = &own->traces[own->trace_count++];
 	t->phase = is;
 	t->in_place = in_place;
 	t->committed = committed;
-	(void)snprintf(t->id, sizeof(t->id), "%s", id);
+	STR_COPY(t->id, id);
 	return 0;
 }
 
@@ -99,8 +97,7 @@ void recovery_find_begun(struct recovery *r)
 			const struct recovery_trace *t = &r->of[i].traces[k];
 
 			if (t->phase != RECOVERY_ENDED)
-				(void)snprintf(r->id, sizeof(r->id), "%s",
-				               t->id);
+				STR_COPY(r->id, t->id);
 		}
 	for (size_t i = 0; r->id[0] != '\0' && i < r->session.c.count; i++) {
 		const struct recovery_trace *t = find_trace(&r->of[i], r->id);

@@ -32,7 +32,7 @@ static bool is_transient(const char *name)
 		"minions/", "services/endpoints/", "ranges/",
 	};
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (size_t i = 0; i < COUNT(kinds); i++)
 		if (strncmp(name, kinds[i], strlen(kinds[i])) == 0)
 			return true;
 	return false;

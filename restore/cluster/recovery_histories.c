@@ -57,8 +57,7 @@ static int add_history(struct recovery_rescue *x,
 		buf_puts(&text, ": ");
 		rescue_history_describe(only, &text);
 	}
-	(void)snprintf(h->description, sizeof(h->description), "%s",
-	               text.len > 0 ? text.data : "");
+	STR_COPY(h->description, text.len > 0 ? text.data : "");
 	buf_close(&text);
 	return 0;
 }

@@ -182,7 +182,7 @@ int recovery_task_resume(struct recovery *r, const char *snapshot,
 	const char *wanted, *data;
 	char id[sizeof(r->id)];
 
-	(void)snprintf(id, sizeof(id), "%s", r->id);
+	STR_COPY(id, r->id);
 	if (names_data(r, snapshot) && recovery_source(r, snapshot, e) < 0)
 		return err_hint(e, "the restore '%s' is unfinished; %s "
 		                "completes it without a snapshot", id,
@@ -197,7 +197,7 @@ int recovery_task_resume(struct recovery *r, const char *snapshot,
 		                or_abort(r));
 	}
 	r->revision = strtoull(data + 2, NULL, 10);
-	(void)snprintf(r->id, sizeof(r->id), "%s", id);
+	STR_COPY(r->id, id);
 	return 0;
 }
 

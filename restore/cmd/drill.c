@@ -148,7 +148,7 @@ static int compare(struct drill *j, const struct json *reply, struct err *e)
 	    json_get_u64(reply, "keys", &j->is.keys, e) < 0 ||
 	    json_get_str(reply, "version", &version, e) < 0)
 		return agent_bad_response(j->h, e);
-	(void)snprintf(j->is.version, sizeof(j->is.version), "%s", version);
+	STR_COPY(j->is.version, version);
 	j->want.keys = j->r.keys;
 	return etcd_digest_compare(&j->is, &j->want, e) == 0 ? 0
 	       : err_wrap(e, "%s", j->h->node->address);

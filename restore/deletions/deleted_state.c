@@ -210,7 +210,7 @@ static int open_burst(struct deleted_state *t, struct deleted_objects *m,
 	if (rc <= 0)
 		return rc;
 	if (container->first != 0) {
-		(void)snprintf(s->key, sizeof(s->key), "%s", container->key);
+		STR_COPY(s->key, container->key);
 		deletion_log_names(container, &s->names);
 	}
 	if (accident_select(a, m, e) < 0)

@@ -249,7 +249,7 @@ static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 		.last = l->after, .until_ms = l->since_ms,
 		.after = c != NULL ? c->last : 0,
 		.from_ms = c != NULL ? c->until_ms : 0,
-	}, *gaps;
+	};
 
 	l->exhausted = c == NULL;
 	for (size_t i = 0; c == NULL && i < all->count; i++) {
@@ -263,11 +263,9 @@ static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 	}
 	if (c == NULL && gap.after == 0)
 		return 0;
-	gaps = array_grow(l->gaps, l->n_gaps, &l->gaps_room, sizeof(*gaps));
-	if (gaps == NULL)
-		return err_nomem(e);
-	l->gaps = gaps;
-	gaps[l->n_gaps++] = gap;
+	if (ARRAY_RESERVE(l->gaps, l->n_gaps, l->gaps_room, e) < 0)
+		return -1;
+	l->gaps[l->n_gaps++] = gap;
 	if (c != NULL) {
 		l->after = c->last;
 		l->since_ms = c->until_ms;

@@ -60,18 +60,14 @@ static int add_links(struct family *f, size_t i, const struct json *object,
 	const struct json *all = json_find(object, "metadata.ownerReferences");
 
 	for (size_t k = 0; k < json_count(all); k++) {
-		struct ownership_link *links = array_grow(
-			f->links, f->count, &f->capacity, sizeof(*links));
-
-		if (links == NULL)
-			return err_nomem(e);
-		f->links = links;
-		links[f->count].object = i;
+		if (ARRAY_RESERVE(f->links, f->count, f->capacity, e) < 0)
+			return -1;
+		f->links[f->count].object = i;
 		if (deleted_objects_find_uid(
 			f->m, json_text_at(json_item(all, k), "uid"),
-			&links[f->count].owner, e) < 0)
+			&f->links[f->count].owner, e) < 0)
 			return -1;
-		f->count += links[f->count].owner < f->m->d.view.count;
+		f->count += f->links[f->count].owner < f->m->d.view.count;
 	}
 	return 0;
 }

@@ -51,7 +51,7 @@ static const struct diagnosis_member *find_stopped(const struct diagnosis *d)
 	};
 
 	for (size_t i = 0; i < d->finding_count; i++)
-		for (size_t k = 0; k < sizeof(causes) / sizeof(*causes); k++)
+		for (size_t k = 0; k < COUNT(causes); k++)
 			if (d->findings[i].cause == causes[k] &&
 			    d->findings[i].member->listed)
 				return d->findings[i].member;

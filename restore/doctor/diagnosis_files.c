@@ -120,8 +120,7 @@ static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
 			diagnosis_add(d, m, CAUSE_LEFTOVER, "a failed "
 			              "defragmentation has left the file "
 			              "member/snap/%s of %s", name, size);
-			(void)snprintf(m->leftover, sizeof(m->leftover), "%s",
-			               name);
+			STR_COPY(m->leftover, name);
 		}
 		free(names[i]);
 	}

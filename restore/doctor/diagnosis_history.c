@@ -86,17 +86,13 @@ int diagnosis_history_add_removal(struct diagnosis *d,
                                   struct diagnosis_removal removal,
                                   struct err *e)
 {
-	struct diagnosis_removal *list;
-
 	if (removal.id == 0 ||
 	    diagnosis_history_records(d, removal.witness, removal.id))
 		return 0;
-	list = array_grow(d->removals, d->removal_count, &d->removal_capacity,
-	                  sizeof(*list));
-	if (list == NULL)
-		return err_nomem(e);
-	d->removals = list;
-	list[d->removal_count++] = removal;
+	if (ARRAY_RESERVE(d->removals, d->removal_count, d->removal_capacity,
+	                  e) < 0)
+		return -1;
+	d->removals[d->removal_count++] = removal;
 	return 0;
 }
 

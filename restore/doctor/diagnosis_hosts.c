@@ -225,7 +225,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 
 	if (m == NULL)
 		return -1;
-	(void)snprintf(m->name, sizeof(m->name), "%s", h->node->address);
+	STR_COPY(m->name, h->node->address);
 	str_copy_upto(m->why, sizeof(m->why), why, strlen(why));
 	m->listed = m->asked = true;
 	m->responds = etcd->answers;

@@ -36,12 +36,12 @@ static void note_response(struct diagnosis_member *m,
 	m->responds = seen->answers || (m->learner && m->in_use);
 	m->is = seen->is;
 	m->data = seen->data;
-	(void)snprintf(m->why, sizeof(m->why), "%s", seen->why);
+	STR_COPY(m->why, seen->why);
 	if (m->cluster_id != 0 && m->cluster_id != l->all->cluster_id)
 		m->data = DIVERGENCE_FOREIGN;
 	if (!seen->answers)
 		return;
-	(void)snprintf(m->url, sizeof(m->url), "%s", seen->url);
+	STR_COPY(m->url, seen->url);
 	read_quota(m, l->reach);
 }
 
@@ -125,7 +125,7 @@ static void query_learner(struct diagnosis_member *m,
 		if (!responds)
 			continue;
 		m->is = status;
-		(void)snprintf(m->url, sizeof(m->url), "%s", *url);
+		STR_COPY(m->url, *url);
 		read_quota(m, reach);
 		return;
 	}
@@ -192,8 +192,7 @@ static int use_survey(void *arg, const struct member_list *l, struct err *e)
 		if (m == NULL)
 			return -1;
 		if (is->peer_urls[0] != NULL)
-			(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s",
-			               is->peer_urls[0]);
+			STR_COPY(m->peer_url, is->peer_urls[0]);
 		m->unstarted = is->name[0] == '\0';
 		note_response(m, &l->seen[i], l);
 		if (!l->has_quorum && l->seen[i].answers)
@@ -348,8 +347,7 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 	if (d->member_count == 0) {
 		if (diagnosis_add_member(d, e) == NULL)
 			return -1;
-		(void)snprintf(d->members[0].name, sizeof(d->members[0].name),
-		               "%s", d->etcd.endpoints);
+		STR_COPY(d->members[0].name, d->etcd.endpoints);
 	}
 	diagnosis_peers_identify(d);
 	for (size_t i = 0; i < d->member_count; i++) {

@@ -130,7 +130,7 @@ static int check_paths(struct diagnosis *d, const struct diagnosis_member *m,
 
 	if (diagnosis_files_paths(m, &p, e) < 0)
 		return -1;
-	for (size_t i = 0; i < sizeof(fixed) / sizeof(*fixed); i++)
+	for (size_t i = 0; i < COUNT(fixed); i++)
 		if (check_path(d, m, user, fixed[i]))
 			return 0;
 	if (raft_files_list(p.wal, ".wal", &segments, &count, e) < 0)

@@ -57,8 +57,7 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
 	m->id = id;
 	m->listed = true;
 	m->learner = learner;
-	(void)snprintf(m->name, sizeof(m->name), "%s",
-	               etcd_cluster_label(name, id, label));
+	STR_COPY(m->name, etcd_cluster_label(name, id, label));
 	return m;
 }
 
@@ -117,7 +116,7 @@ static void choose_url(struct diagnosis_member *m, const struct json *urls)
 		if (url != NULL && str_has_prefix(url, "http") &&
 		    strchr(url, ',') == NULL && (m->url[0] == '\0' ||
 		    !etcd_endpoints_is_loopback(url)))
-			(void)snprintf(m->url, sizeof(m->url), "%s", url);
+			STR_COPY(m->url, url);
 	}
 }
 
@@ -200,7 +199,7 @@ static void set_peer_url(struct diagnosis_member *m, const struct json *stored)
 		json_text(json_item(json_find(stored, "peerURLs"), 0));
 
 	if (url != NULL)
-		(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s", url);
+		STR_COPY(m->peer_url, url);
 }
 
 /* The owner may be missing from a newer list. */
@@ -210,7 +209,7 @@ static void name_owner(struct peer_reader *x, const struct json *stored)
 	const char *name = json_text_at(stored, "name");
 
 	if (m->name[0] == '\0' && !m->copy)
-		(void)snprintf(m->name, sizeof(m->name), "%s", name);
+		STR_COPY(m->name, name);
 }
 
 static int enter_stored(struct peer_reader *x, uint64_t id,

@@ -68,7 +68,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 		struct member_list_seen *s = &j->seen[m->is - j->all.members];
 
 		*s = (struct member_list_seen){ .answers = true, .is = *is };
-		(void)snprintf(s->url, sizeof(s->url), "%s", url);
+		STR_COPY(s->url, url);
 	}
 	if (m->is->id == j->lost.id) {
 		j->answers = true;
@@ -119,8 +119,8 @@ static void note_unreachable(struct members *j,
 	char label[ETCD_CLUSTER_LABEL];
 	struct member_list_seen *s;
 
-	(void)snprintf(j->unreachable, sizeof(j->unreachable), "%s",
-	               etcd_cluster_label(m->is->name, m->is->id, label));
+	STR_COPY(j->unreachable,
+	         etcd_cluster_label(m->is->name, m->is->id, label));
 	/* The rest is only for `member list`. A replacement ignores a server
 	 * that merely has a member's address, which may have been given to
 	 * another cluster. */

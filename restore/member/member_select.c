@@ -61,7 +61,7 @@ static void copy_member(struct member_select *out,
 	size_t len = 0;
 
 	*out = (struct member_select){ .id = m->id, .old_id = m->id };
-	(void)snprintf(out->name, sizeof(out->name), "%s", m->name);
+	STR_COPY(out->name, m->name);
 	for (char **url = m->peer_urls; *url != NULL; url++)
 		if (len < sizeof(out->urls))
 			len += (size_t)snprintf(out->urls + len,
@@ -174,7 +174,7 @@ static bool read_note(struct member_select *out, uint64_t cluster_id)
 		return false;
 	*urls++ = *name++ = '\0';
 	*out = (struct member_select){ .old_id = strtoull(text, NULL, 16) };
-	(void)snprintf(out->urls, sizeof(out->urls), "%s", urls);
+	STR_COPY(out->urls, urls);
 	(void)snprintf(out->name, sizeof(out->name), "%.*s",
 	               (int)strcspn(name, "\n"), name);
 	return true;
@@ -187,7 +187,7 @@ static int ensure_name(struct member_select *out, const char *name,
                        struct err *e)
 {
 	if (out->name[0] == '\0')
-		(void)snprintf(out->name, sizeof(out->name), "%s", name);
+		STR_COPY(out->name, name);
 	if (out->name[0] != '\0')
 		return 0;
 	return err_set(e, ERR_USAGE, "the member at %s has never been started, "

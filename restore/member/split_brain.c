@@ -23,7 +23,7 @@ void split_brain_add(struct split_brain *s, const char *url,
 	*p = (struct split_brain_endpoint){ .is = *is };
 	if (is->no_leader)
 		p->is.leader_id = 0;
-	(void)snprintf(p->url, sizeof(p->url), "%s", url);
+	STR_COPY(p->url, url);
 }
 
 void split_brain_clear(struct split_brain *s)

@@ -78,8 +78,7 @@ int custom_resource_load(struct custom_resource *c, struct deleted_objects *m,
 		json_free(c->definition);
 		c->definition = current;
 	}
-	(void)snprintf(c->resource, sizeof(c->resource), "%s",
-	               one->names.resource);
+	STR_COPY(c->resource, one->names.resource);
 	return 0;
 }
 

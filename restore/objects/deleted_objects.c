@@ -31,7 +31,7 @@ static const char *const last[] = {
 	"validatingwebhookconfigurations", NULL,
 };
 
-#define FIRST (sizeof(first) / sizeof(first[0]))
+#define FIRST COUNT(first)
 _Static_assert(FIRST < DELETED_OBJECTS_CUSTOM, "each has its rank");
 
 static unsigned char rank_of(const char *resource)
@@ -68,10 +68,10 @@ bool deleted_objects_is_generated(const struct resource_key *n)
 		{ "servicecidrs", "kubernetes" },
 	};
 
-	for (size_t i = 0; i < sizeof(made) / sizeof(made[0]); i++)
+	for (size_t i = 0; i < COUNT(made); i++)
 		if (strcmp(made[i], n->resource) == 0)
 			return true;
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT(names); i++)
 		if (strcmp(names[i][0], n->resource) == 0 &&
 		    strcmp(names[i][1], n->name) == 0)
 			return true;

@@ -55,14 +55,12 @@ struct item {
 static void describe_item(const struct item *i,
                           struct live_objects_details *out)
 {
-	(void)snprintf(out->uid, sizeof(out->uid), "%s",
-	               i->uid != NULL ? i->uid : "");
+	STR_COPY(out->uid, i->uid != NULL ? i->uid : "");
 	if (i->claim != NULL && i->claim_space != NULL)
 		(void)snprintf(out->bound_to, sizeof(out->bound_to), "%s/%s",
 		               i->claim_space, i->claim);
 	else
-		(void)snprintf(out->bound_to, sizeof(out->bound_to), "%s",
-		               i->volume != NULL ? i->volume : "");
+		STR_COPY(out->bound_to, i->volume != NULL ? i->volume : "");
 	out->deletes_disk = i->policy != NULL &&
 	                    strcmp(i->policy, "Delete") == 0;
 }
@@ -86,12 +84,10 @@ static int keep_details(struct live_objects_object *o, const struct item *i,
 static int keep(struct live_objects *p, const char *kind, const char *space,
                 const struct item *i, struct err *e)
 {
-	struct live_objects_object *o = array_grow(p->list, p->count,
-	                                           &p->capacity, sizeof(*o));
+	struct live_objects_object *o;
 
-	if (o == NULL)
-		return err_nomem(e);
-	p->list = o;
+	if (ARRAY_RESERVE(p->list, p->count, p->capacity, e) < 0)
+		return -1;
 	o = &p->list[p->count++];
 	*o = (struct live_objects_object){
 		.kind = strdup(kind), .space = strdup(space),
@@ -614,8 +610,8 @@ int live_objects_describe(struct live_objects *p, const struct record *r,
 	out->state = state_in_list(p, r, &n, &o);
 	if (o == NULL || o->uid == NULL)
 		return 0;
-	(void)snprintf(out->uid, sizeof(out->uid), "%s", o->uid);
-	(void)snprintf(out->bound_to, sizeof(out->bound_to), "%s", o->bound_to);
+	STR_COPY(out->uid, o->uid);
+	STR_COPY(out->bound_to, o->bound_to);
 	out->deletes_disk = o->deletes_disk;
 	return 0;
 }

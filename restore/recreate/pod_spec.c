@@ -6,8 +6,6 @@
 
 #include "util/formats/json_edit.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 struct json *pod_spec_find(struct json *object)
 {
 	static const char *const paths[] = {

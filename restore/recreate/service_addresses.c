@@ -24,7 +24,7 @@ static void read_value(const struct json *service, const char *path,
 	uint64_t port = 0;
 
 	if (json_text(v) != NULL && strcmp(json_text(v), "None") != 0)
-		(void)snprintf(a->value, sizeof(a->value), "%s", json_text(v));
+		STR_COPY(a->value, json_text(v));
 	else if (json_opt_u64(v, "", &port, &ignored) == 0 && port != 0)
 		(void)snprintf(a->value, sizeof(a->value), "%" PRIu64, port);
 }
@@ -38,7 +38,7 @@ static bool address_at(const struct json *service, size_t i, struct address *a)
 		{ "health check node port", "healthCheckNodePort",
 		  "healthCheckNodePort" },
 	};
-	const size_t count = sizeof(fixed) / sizeof(fixed[0]);
+	const size_t count = COUNT(fixed);
 
 	if (i < count) {
 		*a = (struct address){

@@ -177,7 +177,7 @@ const char *revert_advice_reconciler(const struct json *object)
 		{ "helm.toolkit.fluxcd.io/name", "Flux" },
 	};
 
-	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+	for (size_t i = 0; i < COUNT(marks); i++)
 		if (has_mark(object, marks[i][0]))
 			return marks[i][1];
 	return NULL;

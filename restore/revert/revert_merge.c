@@ -33,7 +33,7 @@ static void remove_controller_annotations(struct json *metadata)
 	};
 	struct json *annotations = json_edit_member(metadata, "annotations");
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		json_edit_remove(annotations, all[i]);
 	if (json_count(annotations) == 0)
 		json_edit_remove(metadata, "annotations");
@@ -258,7 +258,7 @@ static int keep_addresses(const struct exclusion *x)
 	static const char reason[] = "the recreated Service has its own";
 	struct json *ports = json_edit_find(x->before, "spec.ports");
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (json_member(json_find(x->before, "spec"), all[i]) != NULL &&
 		    json_member(json_find(x->after, "spec"), all[i]) != NULL &&
 		    keep(x, "spec", all[i], reason) < 0)

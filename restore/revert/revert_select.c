@@ -122,11 +122,9 @@ static int visit_live(void *arg, const struct json *live, struct err *e)
 	struct record r;
 	size_t at;
 
-	(void)snprintf(n.resource, sizeof(n.resource), "%s", x->resource);
-	(void)snprintf(n.space, sizeof(n.space), "%s",
-	               json_text_at(live, "metadata.namespace"));
-	(void)snprintf(n.name, sizeof(n.name), "%s",
-	               json_text_at(live, "metadata.name"));
+	STR_COPY(n.resource, x->resource);
+	STR_COPY(n.space, json_text_at(live, "metadata.namespace"));
+	STR_COPY(n.name, json_text_at(live, "metadata.name"));
 	at = find_record(x, &n);
 	if (at == x->to) {
 		/* -n selects only one of the Namespaces. */
@@ -267,7 +265,7 @@ static int find_new_kinds(struct selection *x, struct err *e)
 	const struct selector *pick = &x->src->m.pick;
 
 	x->from = x->to = 0;
-	for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
+	for (size_t i = 0; i < COUNT(common); i++) {
 		x->resource = common[i][1];
 		if (wants_kind(pick, x->resource) &&
 		    !strvec_has(&x->listed, x->resource) &&

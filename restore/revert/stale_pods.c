@@ -120,7 +120,7 @@ static void find_users(struct revert_plan *p, size_t at)
 		if (strcmp(p->steps[i].space, search.s->space) == 0 &&
 		    changes_configuration(&p->steps[i]))
 			return;
-	for (size_t i = 0; i < sizeof(workloads) / sizeof(workloads[0]); i++) {
+	for (size_t i = 0; i < COUNT(workloads); i++) {
 		search.resource = workloads[i];
 		list(&search, "apps/v1", NULL, advise_restart);
 	}

@@ -303,7 +303,7 @@ static int merge_annotation(struct merge *m, const struct three_way *c,
 	if (rc == 0 && merged.len > 0)
 		rc = json_edit_set_text(annotations, THREE_WAY_LAST_APPLIED,
 		                        merged.data, m->e);
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		json_free(all[i]);
 	file_wipe(&merged);
 	return rc;
@@ -328,7 +328,7 @@ static bool is_mergeable_map(const char *name, const struct three_way *c,
 {
 	const struct json *const all[] = { c->before, c->after, live };
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (all[i] == NULL ? !is_dictionary(name)
 		                   : !json_edit_is_object(all[i]))
 			return false;

@@ -72,11 +72,9 @@ static int note_file(struct shipper *s, const char *name, size_t sorted,
 	if (f == NULL && !capture_is_own(s->node, name))
 		return 0;
 	if (f == NULL) {
-		f = array_grow(s->files, s->count, &s->capacity, sizeof(*f));
-		if (f == NULL)
-			return err_nomem(e);
-		s->files = f;
-		f += s->count++;
+		if (ARRAY_RESERVE(s->files, s->count, s->capacity, e) < 0)
+			return -1;
+		f = &s->files[s->count++];
 		*f = (struct changelog_copy){ .sent = 0 };
 		str_copy_upto(f->name, sizeof(f->name), name, strlen(name));
 	}

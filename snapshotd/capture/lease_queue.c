@@ -29,8 +29,6 @@ static void remove_duplicates(struct lease_queue *l)
  * size depends on the number of leases and not on the number of puts. */
 static int reserve(struct lease_queue *l, struct err *e)
 {
-	int64_t *queue;
-
 	if (l->count < l->capacity)
 		return 0;
 	if (l->count > 0) {
@@ -38,10 +36,8 @@ static int reserve(struct lease_queue *l, struct err *e)
 		if (l->count < l->capacity / 2)
 			return 0;
 	}
-	queue = array_grow(l->queue, l->capacity, &l->capacity, sizeof(*queue));
-	if (queue == NULL)
-		return err_nomem(e);
-	l->queue = queue;
+	if (ARRAY_RESERVE(l->queue, l->capacity, l->capacity, e) < 0)
+		return -1;
 	return 0;
 }
 

@@ -320,7 +320,7 @@ void check_settings(struct cli *cli, void *config)
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
 	s->connection_from_env = is_connection_from_env(cli);
-	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
+	for (size_t i = 0; i < COUNT(checks); i++) {
 		struct err e = ERR_INIT;
 
 		if ((checks[i].when == TAKES && !takes) ||

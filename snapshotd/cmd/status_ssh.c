@@ -79,7 +79,7 @@ static const char *member_of(const struct fleet_host *h,
 		h->node->address,
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT(names); i++)
 		if (json_lookup_item(members, "", names[i]) != NULL)
 			return names[i];
 	return "";

@@ -106,7 +106,7 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	                         r->has_database ? rows : NULL, &p, e) < 0)
 		return err_wrap(e, "the change log after the snapshot");
 	r->changes.result = p.result;
-	(void)snprintf(r->changes.note, sizeof(r->changes.note), "%s", p.note);
+	STR_COPY(r->changes.note, p.note);
 	if (p.result == MANIFEST_FAILED) {
 		note_error(b, ERR_CORRUPT);
 	} else if (check_reach(set, en, e) < 0) {

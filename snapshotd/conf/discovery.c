@@ -59,7 +59,7 @@ static int adopt(struct settings *s, struct err *e)
 		{ &s->peer_key, peer ? d->peer_key : "" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		char *copy;
 
 		if (all[i].value[0] == '\0')
@@ -265,7 +265,7 @@ void discovery_print(const struct settings *s, FILE *to)
 		return;
 	(void)fprintf(to, "found etcd (%s) in %s\n", d->distribution,
 	              d->source);
-	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+	for (size_t i = 0; i < COUNT(lines); i++)
 		if (lines[i][1][0] != '\0')
 			(void)fprintf(to, "  %-12s %s\n", lines[i][0],
 			              lines[i][1]);

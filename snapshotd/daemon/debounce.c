@@ -18,7 +18,7 @@ void debounce_see(struct debounce *b, const char *checksum, int64_t now_ms)
 		return;
 	if (now_ms - b->since_ms >= RESET_MS)
 		b->count = 0;
-	(void)snprintf(b->seen, sizeof(b->seen), "%s", checksum);
+	STR_COPY(b->seen, checksum);
 	b->since_ms = now_ms;
 }
 

@@ -56,8 +56,7 @@ static void note_newest(struct daemon *d, const struct catalog *list)
 	if (d->dir.newest[0] != '\0' &&
 	    (was == NULL || (1U << was->verdict & CATALOG_INTACT) == 0))
 		d->snapshot.lost_ms = clock_monotonic_ms();
-	(void)snprintf(d->dir.newest, sizeof(d->dir.newest), "%s",
-	               newest != NULL ? newest->name : "");
+	STR_COPY(d->dir.newest, newest != NULL ? newest->name : "");
 	d->dir.newest_at = newest != NULL ? newest->taken : 0;
 	/* Unknown recipients count as other ones. */
 	d->dir.has_former_keys = own != NULL &&

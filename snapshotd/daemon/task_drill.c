@@ -38,7 +38,7 @@ static void read_record(struct daemon *d)
 	    json_get_bool(j, "ok", &m->ok, &ignored) == 0 &&
 	    json_get_i64(j, "tookMs", &m->took_ms, &ignored) == 0 &&
 	    json_get_str(j, "why", &why, &ignored) == 0)
-		(void)snprintf(m->why, sizeof(m->why), "%s", why);
+		STR_COPY(m->why, why);
 	else
 		m->at = 0;              /* missing or damaged */
 	json_free(j);

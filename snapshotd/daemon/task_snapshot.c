@@ -299,7 +299,7 @@ static void fill(struct task_snapshot_result *out, const struct take_result *r)
 	out->verdict = m->verdict;
 	out->revision = m->revision;
 	out->file_bytes = r->file_bytes;
-	(void)snprintf(out->file, sizeof(out->file), "%s", r->file);
+	STR_COPY(out->file, r->file);
 	for (size_t i = 0; i < m->member_count; i++)
 		out->different += m->members[i].result == MANIFEST_DIFFERENT;
 	for (size_t i = 0; i < m->warning_count; i++)
@@ -392,8 +392,7 @@ static void update_metrics(struct metrics *m,
 	m->verified = metrics_update_now();
 	m->verified_revision = r->revision;
 	m->verified_bytes = r->file_bytes;
-	(void)snprintf(m->verified_name, sizeof(m->verified_name), "%s",
-	               r->file);
+	STR_COPY(m->verified_name, r->file);
 }
 
 static void finish(struct task *t, union task_result *result)

@@ -50,8 +50,7 @@ static int read_snapshot(const struct daemon *d, const char *name,
 		                        &settings_stop, e);
 	buf_close(&path);
 	if (rc == 0)
-		(void)snprintf(out->snapshot, sizeof(out->snapshot), "%s",
-		               name);
+		STR_COPY(out->snapshot, name);
 	return rc;
 }
 

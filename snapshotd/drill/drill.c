@@ -508,8 +508,7 @@ static void fill_result(const struct drill_run *w, int64_t begun)
 
 	out->keys = w->actual.keys;
 	out->revision = w->expected.revision;
-	(void)snprintf(out->version, sizeof(out->version), "%s",
-	               w->actual.version);
+	STR_COPY(out->version, w->actual.version);
 	out->took_ms = clock_monotonic_ms() - begun;
 	if (!out->ok)
 		return;

@@ -60,8 +60,7 @@ static void note_newest(struct metrics *m, const struct catalog_entry *newest)
 	                                      .mono = -1 };
 	m->verified_revision = newest->revision;
 	m->verified_bytes = newest->size;
-	(void)snprintf(m->verified_name, sizeof(m->verified_name), "%s",
-	               newest->name);
+	STR_COPY(m->verified_name, newest->name);
 }
 
 /* A divergence is reported until a later comparison finds none. */
@@ -74,8 +73,7 @@ static void note_divergence(struct metrics *m, const struct catalog *list)
 	if (en == NULL || en->history != catalog_history(list))
 		return;
 	m->members_diverged = en->different;
-	(void)snprintf(m->diverged_note, sizeof(m->diverged_note), "%s",
-	               en->note);
+	STR_COPY(m->diverged_note, en->note);
 }
 
 static void note_node_files(struct metrics *m, const struct catalog *list)
@@ -88,8 +86,7 @@ static void note_node_files(struct metrics *m, const struct catalog *list)
 		is_needed |= list->entries[i].files.missing[0] != '\0';
 	if (is_needed)
 		en = node_backup_newest(list, m->node);
-	(void)snprintf(m->missing_files, sizeof(m->missing_files), "%s",
-	               en != NULL ? en->files.missing : "");
+	STR_COPY(m->missing_files, en != NULL ? en->files.missing : "");
 }
 
 /* The snapshots of a large etcd are intact, but may wait a day for one of them

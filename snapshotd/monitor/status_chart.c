@@ -202,7 +202,7 @@ static void choose_ticks(struct chart *c)
 	};
 	size_t i = 0;
 
-	while (i + 1 < sizeof(steps_s) / sizeof(steps_s[0]) &&
+	while (i + 1 < COUNT(steps_s) &&
 	       c->now - c->from > (int64_t)steps_s[i] * TICKS_MAX)
 		i++;
 	c->step_s = steps_s[i];

@@ -99,7 +99,7 @@ static int add_configuration(const struct settings *s, const char *root,
 
 	if (config == NULL)
 		return 0;
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+	for (size_t i = 0; i < COUNT(files); i++)
 		if ((encrypted || !files[i].is_secret) &&
 		    add_named(root, files[i].path, out, e) < 0)
 			return -1;

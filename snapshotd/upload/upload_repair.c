@@ -94,7 +94,7 @@ static int mark(const struct upload *w, const struct catalog_entry *copy,
 	log_say(LOG_ERROR_LINE, "copy-damaged",
 	        LOG_TEXT("destination", destination_name(w->dest)),
 	        LOG_TEXT("file", copy->name), LOG_TEXT("reason", reason));
-	(void)snprintf(f.text, sizeof(f.text), "%s", reason);
+	STR_COPY(f.text, reason);
 	return sidecar_add(w->to, copy->name, &f, e);
 }
 

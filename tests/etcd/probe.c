@@ -479,7 +479,7 @@ static int run(struct etcd_client *c, char **a, struct err *e)
 
 	while (a[n] != NULL)
 		n++;
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
+	for (size_t i = 0; i < COUNT(commands); i++)
 		if (n > 0 && strcmp(a[0], commands[i].name) == 0 &&
 		    n > commands[i].args)
 			return commands[i].run(c, a + 1, e);

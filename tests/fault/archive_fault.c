@@ -145,5 +145,5 @@ int main(int argc, char **argv)
 		x = x * 6364136223846793005 + 1442695040888963407;
 		db[i] = (unsigned char)(x >> 60);
 	}
-	return torture_main(argc, argv, all, sizeof(all) / sizeof(all[0]));
+	return torture_main(argc, argv, all, COUNT(all));
 }

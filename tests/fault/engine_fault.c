@@ -175,7 +175,7 @@ int main(void)
 	torture_run(&t, false, &res);
 	passed += res.passed;
 	failed += res.failed;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		flaw = cases[i].flaw;
 		t.name = cases[i].name;
 		t.run = flaw == NO_SUBDIR_SYNC ? save_dir : save_in;

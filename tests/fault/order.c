@@ -27,7 +27,7 @@ static struct mark *mark_of(const char *path)
 			return &marks[i];
 	m = &marks[n_marks < MARKS_MAX ? n_marks++ : MARKS_MAX - 1];
 	*m = (struct mark){ .renamed = false };
-	(void)snprintf(m->path, sizeof(m->path), "%s", path);
+	STR_COPY(m->path, path);
 	return m;
 }
 
@@ -36,7 +36,7 @@ static struct mark *dir_of(const char *path)
 	char directory[ENGINE_PATH];
 	char *slash;
 
-	(void)snprintf(directory, sizeof(directory), "%s", path);
+	STR_COPY(directory, path);
 	slash = strrchr(directory, '/');
 	if (slash != NULL && slash != directory)
 		*slash = '\0';

@@ -214,7 +214,7 @@ static int save(const char *dir, const char *name, enum take_format format,
 	};
 	int rc;
 
-	(void)snprintf(directory, sizeof(directory), "%s", dir);
+	STR_COPY(directory, dir);
 	(void)snprintf(config, sizeof(config), "%s/parts/yml", dir);
 	(void)snprintf(state, sizeof(state), "%s/parts/state", dir);
 	rc = in_dir ? repository_save(&s, &o, &r, e)
@@ -371,5 +371,5 @@ int main(int argc, char **argv)
 {
 	if (load_database() < 0 || prepare_answers() < 0 || make_old() < 0)
 		return 1;
-	return torture_main(argc, argv, all, sizeof(all) / sizeof(all[0]));
+	return torture_main(argc, argv, all, COUNT(all));
 }

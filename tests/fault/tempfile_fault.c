@@ -48,5 +48,5 @@ static const struct torture all[] = {
 
 int main(int argc, char **argv)
 {
-	return torture_main(argc, argv, all, sizeof(all) / sizeof(all[0]));
+	return torture_main(argc, argv, all, COUNT(all));
 }

@@ -37,7 +37,7 @@ static int run_on_host(struct session *s, const char *dir, api_host_step step,
 	};
 	int rc;
 
-	(void)snprintf(host.dir, sizeof(host.dir), "%s", dir);
+	STR_COPY(host.dir, dir);
 	s->fleet.hosts = &host;
 	s->fleet.count = 1;
 	rc = step(s, e);

@@ -83,7 +83,7 @@ bool file_type_is_tar(const void *data, size_t len)
 
 bool file_type_starts_as(const void *data, size_t len, enum file_type form)
 {
-	for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++)
+	for (size_t i = 0; i < COUNT(magics); i++)
 		if (magics[i].form == form && len >= magics[i].len &&
 		    memcmp(data, magics[i].magic, magics[i].len) == 0)
 			return true;
@@ -128,7 +128,7 @@ int file_type_recognise(int fd, enum file_type *out, struct err *e)
 		return err_sys(e, "cannot read the file");
 	if (n == 0)
 		return err_set(e, ERR_CORRUPT, "the file is empty");
-	for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++)
+	for (size_t i = 0; i < COUNT(magics); i++)
 		if (file_type_starts_as(b, (size_t)n, magics[i].form)) {
 			*out = magics[i].form;
 			return 0;

@@ -13,7 +13,6 @@ static const char *const matches[] = { MANIFEST_MATCHES(X) };
 static const char *const results[] = { MANIFEST_RESULTS(X) };
 static const char *const triggers[] = { MANIFEST_TRIGGERS(X) };
 #undef X
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 /* The verdicts that a published snapshot can have. */
 #define X(verdict, word, text) word,
 static const char *const verdicts[] = { VERDICTS(X) };
@@ -312,8 +311,7 @@ static int parse_rest(struct manifest *m, const struct json *j, struct err *e)
 	unsigned verdict = 0, trigger = 0;
 	unsigned char b[4];
 
-	if (word(j, "verdict", verdicts, VERDICTS_PUBLISHED, &verdict,
-	         e) < 0 ||
+	if (word(j, "verdict", verdicts, VERDICTS_PUBLISHED, &verdict, e) < 0 ||
 	    word(j, "trigger", triggers, COUNT(triggers), &trigger, e) < 0 ||
 	    json_opt_bool(j, "rescue.lostData", &m->rescue_lost_data, e) < 0 ||
 	    u32(j, "hashKv.hash", &m->hash, e) < 0 ||

@@ -88,7 +88,7 @@ int rkezip_out_new(struct snapshot_writer **out, struct atomic_file *st,
 	r = calloc(1, sizeof(*r));
 	if (r == NULL)
 		return err_nomem(e);
-	(void)snprintf(r->name, sizeof(r->name), "%s", name);
+	STR_COPY(r->name, name);
 	snapshot_writer_init(&r->s, &ops, st);
 	if (tarball_zip_new(&r->z, snapshot_writer_put, &r->s, e) < 0) {
 		snapshot_writer_free(&r->s);

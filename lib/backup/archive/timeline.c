@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/base/macro.h"
+
 enum {
 	/* The tolerance for comparing Raft indexes. etcd 3.5.0 to 3.5.2 can
 	 * store an index before its entry is applied, and a live member reports
@@ -76,8 +78,7 @@ const char *timeline_origin_word(enum timeline_origin origin)
 
 enum timeline_origin timeline_origin_parse(const char *word)
 {
-	for (size_t i = 0; word != NULL &&
-	     i < sizeof(origins) / sizeof(origins[0]); i++)
+	for (size_t i = 0; word != NULL && i < COUNT(origins); i++)
 		if (strcmp(word, origins[i]) == 0)
 			return (enum timeline_origin)i;
 	return TIMELINE_UNKNOWN;

@@ -63,8 +63,7 @@ static void note_members(struct catalog_entry *en, const struct manifest *m)
 	size_t len = 0;
 
 	if (m->member_name != NULL)
-		(void)snprintf(en->member, sizeof(en->member), "%s",
-		               m->member_name);
+		STR_COPY(en->member, m->member_name);
 	for (size_t i = 0; i < m->member_count; i++) {
 		const char *name = m->members[i].name;
 
@@ -107,7 +106,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	catalog_node_read(&en->files, m);
 	note_members(en, m);
 	if (m->node != NULL)
-		(void)snprintf(en->node, sizeof(en->node), "%s", m->node);
+		STR_COPY(en->node, m->node);
 	if (m->started != NULL && name_time(m->started, &t) != NULL) {
 		en->taken = t;
 		en->taken_by = CATALOG_BY_MANIFEST;
@@ -291,7 +290,7 @@ static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 		en->taken = n.time;
 		en->taken_by = CATALOG_BY_NAME;
 		en->revision = n.revision;
-		(void)snprintf(en->node, sizeof(en->node), "%s", n.node);
+		STR_COPY(en->node, n.node);
 	}
 	if (open_ends(s, i, &fd, &e) < 0) {
 		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e.text);

@@ -11,14 +11,10 @@
 int timelines_add(struct timelines *t, const struct timelines_item *item,
                   struct err *e)
 {
-	struct timelines_item *items = array_grow(
-		t->items, t->item_count, &t->item_room, sizeof(*items));
-
-	if (items == NULL)
-		return err_nomem(e);
-	t->items = items;
-	items[t->item_count] = *item;
-	items[t->item_count++].timeline = NULL;
+	if (ARRAY_RESERVE(t->items, t->item_count, t->item_room, e) < 0)
+		return -1;
+	t->items[t->item_count] = *item;
+	t->items[t->item_count++].timeline = NULL;
 	return 0;
 }
 

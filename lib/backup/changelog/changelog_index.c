@@ -48,17 +48,15 @@ static int add_skipped(struct changelog_index *l, struct store *s,
 {
 	bool invalid = why->kind == ERR_CORRUPT || why->kind == ERR_FORM;
 	struct err *note = invalid ? &l->invalid : &l->unreadable;
-	struct changelog_index_skipped *one = array_grow(
-		l->skipped, l->n_skipped, &l->skipped_room, sizeof(*one));
+	struct changelog_index_skipped *one;
 
-	if (one == NULL)
-		return err_nomem(e);
-	l->skipped = one;
-	one += l->n_skipped++;
+	if (ARRAY_RESERVE(l->skipped, l->n_skipped, l->skipped_room, e) < 0)
+		return -1;
+	one = &l->skipped[l->n_skipped++];
 	*one = (struct changelog_index_skipped){
 		.store = s, .why = *why, .last = UINT64_MAX,
 	};
-	(void)snprintf(one->name, sizeof(one->name), "%s", name);
+	STR_COPY(one->name, name);
 	(void)err_wrap(&one->why, "change log '%s' is %s", name,
 	               invalid ? "unusable" : "unreadable");
 	if (note->kind == ERR_NONE)
@@ -119,8 +117,8 @@ static int add_file(struct changelog_index *l, struct store *s,
 	if (list == NULL)
 		return err_nomem(e);
 	l->files = list;
-	(void)snprintf(f.name, sizeof(f.name), "%s", i->name);
-	(void)snprintf(f.node, sizeof(f.node), "%s", n.node);
+	STR_COPY(f.name, i->name);
+	STR_COPY(f.node, n.node);
 	l->files[l->n_files++] = f;
 	return 0;
 }
@@ -285,7 +283,6 @@ static int add_chain(struct changelog_index *l, size_t first, size_t count,
 {
 	const struct changelog_index_file *f = &l->files[first];
 	struct changelog_reader_extent x;
-	struct changelog_index_chain *list;
 	struct err why = ERR_INIT;
 
 	for (; count > 0 && measure(l, first + count - 1, &x, &why) < 0;
@@ -296,11 +293,9 @@ static int add_chain(struct changelog_index *l, size_t first, size_t count,
 	}
 	if (count == 0)
 		return 0;
-	list = array_grow(l->chains, l->count, &l->room, sizeof(*list));
-	if (list == NULL)
-		return err_nomem(e);
-	l->chains = list;
-	list[l->count++] = (struct changelog_index_chain){
+	if (ARRAY_RESERVE(l->chains, l->count, l->room, e) < 0)
+		return -1;
+	l->chains[l->count++] = (struct changelog_index_chain){
 		.node = f->node, .first = first, .count = count,
 		.cluster_id = f->head.cluster_id,
 		.timeline = x.head.timeline, .resumed = x.head.resumed,

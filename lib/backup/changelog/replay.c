@@ -67,13 +67,9 @@ struct replay_state {
 static int lease_add(struct leases *l, uint64_t id, int64_t ttl_s,
                      struct err *e)
 {
-	struct lease *list = array_grow(l->list, l->count, &l->room,
-	                                sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	l->list = list;
-	list[l->count] = (struct lease){ id, ttl_s, l->count };
+	if (ARRAY_RESERVE(l->list, l->count, l->room, e) < 0)
+		return -1;
+	l->list[l->count] = (struct lease){ id, ttl_s, l->count };
 	l->count++;
 	return 0;
 }

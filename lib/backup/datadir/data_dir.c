@@ -340,10 +340,8 @@ static int fill_report(struct builder *j, struct err *e)
 	r->leases = s->leases;
 	r->form = file_type_text(j->in.form);
 	r->had_digest = j->in.has_digest;
-	(void)snprintf(r->storage_version, sizeof(r->storage_version), "%s",
-	               s->storage_version);
-	(void)snprintf(r->cluster_version, sizeof(r->cluster_version), "%s",
-	               s->cluster_version);
+	STR_COPY(r->storage_version, s->storage_version);
+	STR_COPY(r->cluster_version, s->cluster_version);
 	if (revision_bump_is_set(&j->bump)) {
 		r->compact_revision = (int64_t)r->revision;
 		if (count_bump(j, &im->rows, e) < 0)

@@ -53,7 +53,7 @@ static bool read_fields(const char *text, struct typed *out)
 		{ "%H:%M", false, false },
 	};
 
-	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+	for (size_t i = 0; i < COUNT(forms); i++) {
 		*out = (struct typed){
 			.text = text, .has_date = forms[i].has_date,
 		};
@@ -179,7 +179,7 @@ static bool read_age(const char *text, int64_t *out_ms)
 		return false;
 	(void)snprintf(duration, sizeof(duration), "%.*s", (int)len, text);
 	unit = duration + strspn(duration, "0123456789.");
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+	for (size_t i = 0; i < COUNT(units); i++) {
 		const char *word = unit + (unit[0] == ' ');
 		const size_t n = strlen(units[i]);
 

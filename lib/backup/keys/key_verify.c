@@ -98,7 +98,7 @@ static void report(const struct key_check *c, const char *log_error,
 	} else {
 		if (result == KEY_CHECK_PASSED)
 			out->result = MANIFEST_OK;
-		(void)snprintf(out->note, sizeof(out->note), "%s", text);
+		STR_COPY(out->note, text);
 	}
 }
 

@@ -88,13 +88,9 @@ static int note_row(struct counter *n, uint32_t row, const struct page_item *it,
 
 	/* Pages of leases also add rows, which are never counted. */
 	while (n->rows <= row) {
-		uint16_t *list = array_grow(n->slot_of, n->rows, &n->room,
-		                            sizeof(*list));
-
-		if (list == NULL)
-			return err_nomem(e);
-		n->slot_of = list;
-		list[n->rows++] = slot;
+		if (ARRAY_RESERVE(n->slot_of, n->rows, n->room, e) < 0)
+			return -1;
+		n->slot_of[n->rows++] = slot;
 	}
 	return 0;
 }

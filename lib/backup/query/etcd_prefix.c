@@ -160,7 +160,7 @@ int etcd_prefix_select(struct etcd_prefix *p, struct err *e)
 		return -1;
 	found = find_only(p, uid);
 	if (found != NULL) {
-		(void)snprintf(p->selected, sizeof(p->selected), "%s", found);
+		STR_COPY(p->selected, found);
 		p->has_matched = true;
 		notice_send(p->notice, "using --etcd-prefix %s, which matches "
 		            "the live cluster", found);

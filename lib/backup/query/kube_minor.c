@@ -38,7 +38,7 @@ unsigned kube_minor_of_service(const char *name)
 		{ "v1.resource.k8s.io", 34 },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strcmp(all[i].name, name) == 0)
 			return all[i].minor;
 	return 0;

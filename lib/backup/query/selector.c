@@ -51,7 +51,7 @@ static bool is_builtin(const char *resource)
 
 static bool is_well_known(const char *word)
 {
-	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
+	for (size_t i = 0; i < COUNT(own); i++)
 		if (resource_key_matches(word, own[i]))
 			return true;
 	return false;
@@ -98,7 +98,7 @@ static void add_kinds(struct selector *p)
 			add_kind(p, at, n);
 			continue;
 		}
-		for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+		for (size_t i = 0; i < COUNT(all); i++)
 			add_kind(p, all[i], strlen(all[i]));
 	}
 }
@@ -175,7 +175,7 @@ static bool is_called(struct json_peek names, const char *word)
 	struct json_peek value;
 	char text[200];
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+	for (size_t i = 0; i < COUNT(keys); i++) {
 		if (!json_peek_member(names, keys[i], &value))
 			continue;
 		json_peek_text(value, text, sizeof(text));
@@ -358,7 +358,7 @@ void selector_note_kind(struct selector *p, const char *resource)
 int selector_check_kinds(const struct selector *p, bool strict,
                          notice_fn notice, struct err *e)
 {
-	const size_t n_own = sizeof(own) / sizeof(own[0]);
+	const size_t n_own = COUNT(own);
 
 	for (size_t i = 0; !p->has_keys && i < p->n_kinds; i++) {
 		const struct selector_kind *k = &p->kinds[i];

@@ -27,12 +27,8 @@ static size_t find(const struct tally *t, const char *name, bool *found)
 
 static int insert(struct tally *t, size_t at, const char *name, struct err *e)
 {
-	struct tally_one *list = array_grow(t->list, t->count, &t->capacity,
-	                                    sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	t->list = list;
+	if (ARRAY_RESERVE(t->list, t->count, t->capacity, e) < 0)
+		return -1;
 	(void)memmove(&t->list[at + 1], &t->list[at],
 	              (t->count - at) * sizeof(*t->list));
 	t->list[at] = (struct tally_one){ .name = strdup(name) };

@@ -38,13 +38,9 @@ static uint64_t put_id(uint64_t seed, const void *key, size_t key_len,
 static int add_mention(struct rescue_mentions *m, uint64_t id, uint64_t index,
                        struct err *e)
 {
-	struct rescue_mention *list =
-		array_grow(m->list, m->count, &m->capacity, sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	m->list = list;
-	list[m->count++] = (struct rescue_mention){ id, index };
+	if (ARRAY_RESERVE(m->list, m->count, m->capacity, e) < 0)
+		return -1;
+	m->list[m->count++] = (struct rescue_mention){ id, index };
 	return 0;
 }
 

@@ -218,8 +218,7 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	s->weight = RESCUE_CHECKED;
 	s->verified = s->identified = s->has_state = s->has_end = true;
 	s->state.revision = 1;
-	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
-	     sizeof(copied[0]); i++)
+	for (size_t i = 0; newest != NULL && i < COUNT(copied); i++)
 		if (rescue_copy_bucket(&s->state.buckets[copied[i]],
 		                       &newest->state.buckets[copied[i]],
 		                       e) < 0)

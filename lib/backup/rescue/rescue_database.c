@@ -119,7 +119,7 @@ static int open_file(struct rescue *r, struct rescue_source *s,
 	}
 	if (type == FILE_TYPE_DB_BARE)
 		return map_file(s, fd, e);
-	(void)snprintf(f.label, sizeof(f.label), "%s", path);
+	STR_COPY(f.label, path);
 	return open_snapshot(r, s, &f, e);
 }
 

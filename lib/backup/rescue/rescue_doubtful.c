@@ -33,17 +33,12 @@ static bool is_known(const struct rescue_data *d, struct revision at)
 
 static int add_gap(struct gatherer *g, struct revision to, struct err *e)
 {
-	struct revision_set_range *gaps;
-
 	if (g->next.main == 0 || revision_set_order(g->next, to) >= 0 ||
 	    !revision_set_overlaps(&g->d->lost, g->next, to))
 		return 0;
-	gaps = array_grow(g->gaps, g->gap_count, &g->gap_capacity,
-	                  sizeof(*gaps));
-	if (gaps == NULL)
-		return err_nomem(e);
-	g->gaps = gaps;
-	gaps[g->gap_count++] = (struct revision_set_range){ g->next, to };
+	if (ARRAY_RESERVE(g->gaps, g->gap_count, g->gap_capacity, e) < 0)
+		return -1;
+	g->gaps[g->gap_count++] = (struct revision_set_range){ g->next, to };
 	return 0;
 }
 

@@ -64,14 +64,12 @@ const char *rescue_input_name(const struct rescue *r, const char *path,
 /* Begin the next input, which gets all sources and logs that follow. */
 static int add_input(struct rescue *r, const char *path, struct err *e)
 {
-	struct rescue_input *in = array_grow(r->inputs, r->input_count,
-	                                     &r->input_capacity, sizeof(*in));
+	struct rescue_input *in;
 	char name[ESCAPE_MAX];
 
-	if (in == NULL)
-		return err_nomem(e);
-	r->inputs = in;
-	in += r->input_count++;
+	if (ARRAY_RESERVE(r->inputs, r->input_count, r->input_capacity, e) < 0)
+		return -1;
+	in = &r->inputs[r->input_count++];
 	*in = (struct rescue_input){
 		.name = strdup(rescue_input_name(r, path, name)),
 		.argument = r->argument, .argument_count = r->argument_count,
@@ -122,15 +120,13 @@ static int check_version(const struct raft_log *log, const char *name,
 static int read_log(struct rescue *r, const char *dir, bool is_copy,
                     struct err *e)
 {
-	struct rescue_log *l = array_grow(r->logs, r->log_count,
-	                                  &r->log_capacity, sizeof(*l));
+	struct rescue_log *l;
 	struct rescue_input *in = rescue_input_current(r);
 	char name[ESCAPE_MAX];
 
-	if (l == NULL)
-		return err_nomem(e);
-	r->logs = l;
-	l += r->log_count++;
+	if (ARRAY_RESERVE(r->logs, r->log_count, r->log_capacity, e) < 0)
+		return -1;
+	l = &r->logs[r->log_count++];
 	*l = (struct rescue_log){
 		.log = RAFT_LOG_INIT, .input = r->input_count - 1,
 		.is_copy = is_copy,
@@ -211,7 +207,7 @@ static int read_member(struct rescue *r, const char *member,
 	    join(snap, member, "snap", e) < 0 || join(db, snap, "db", e) < 0)
 		return -1;
 	if (wal_dir != NULL)
-		(void)snprintf(wal, sizeof(wal), "%s", wal_dir);
+		STR_COPY(wal, wal_dir);
 	/* The database comes first, because it shows whether etcd is running.
 	 */
 	if (!exists(db))

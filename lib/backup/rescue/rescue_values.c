@@ -71,25 +71,18 @@ static bool fits(const struct checker *c, struct rescue_anchor a,
 static int add_anchor(struct rescue_anchors *all, struct rescue_anchor a,
                       struct err *e)
 {
-	struct rescue_anchor *list = array_grow(all->list, all->count,
-	                                        &all->capacity, sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	all->list = list;
-	list[all->count++] = a;
+	if (ARRAY_RESERVE(all->list, all->count, all->capacity, e) < 0)
+		return -1;
+	all->list[all->count++] = a;
 	return 0;
 }
 
 static int add_unmatched(struct checker *c, size_t position, struct err *e)
 {
-	size_t *list = array_grow(c->unmatched, c->unmatched_count,
-	                          &c->unmatched_capacity, sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	c->unmatched = list;
-	list[c->unmatched_count++] = position;
+	if (ARRAY_RESERVE(c->unmatched, c->unmatched_count,
+	                  c->unmatched_capacity, e) < 0)
+		return -1;
+	c->unmatched[c->unmatched_count++] = position;
 	return 0;
 }
 

@@ -224,7 +224,7 @@ static void fill_manifest(struct writer *w)
 	struct manifest *m = &w->manifest;
 	char name[ATOMIC_FILE_NAME_MAX + 1], now[CLOCK_TEXT];
 
-	(void)snprintf(name, sizeof(name), "%s", w->file.name);
+	STR_COPY(name, w->file.name);
 	if (str_has_suffix(name, ARCHIVE_OUT_SUFFIX))
 		name[strlen(name) - strlen(ARCHIVE_OUT_SUFFIX)] = '\0';
 	clock_format_utc(clock_wall_ns(), now);

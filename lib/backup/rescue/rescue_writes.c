@@ -16,13 +16,9 @@
 int rescue_writes_add(struct rescue_writes *all, const struct rescue_write *w,
                       struct err *e)
 {
-	struct rescue_write *list = array_grow(all->list, all->count,
-	                                       &all->capacity, sizeof(*list));
-
-	if (list == NULL)
-		return err_nomem(e);
-	all->list = list;
-	list[all->count++] = *w;
+	if (ARRAY_RESERVE(all->list, all->count, all->capacity, e) < 0)
+		return -1;
+	all->list[all->count++] = *w;
 	return 0;
 }
 

@@ -268,7 +268,7 @@ static void apply_rules(struct series *l)
 static void decide(struct retention_entry *r, bool keep, const char *reason)
 {
 	r->keep = keep;
-	(void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
+	STR_COPY(r->reason, reason);
 }
 
 static void keep_in_doubt(struct retention_entry *r, const char *reason)

@@ -37,7 +37,7 @@ static const struct field {
 	{ "month", 1, 12, month_names, NULL, NULL },
 	{ "day of week", 0, 7, wday_names, NULL, NULL },
 };
-enum { FIELDS = sizeof(fields) / sizeof(fields[0]) };
+enum { FIELDS = COUNT(fields) };
 
 static const struct {
 	const char *name, *text;
@@ -229,7 +229,7 @@ static int read_field(struct reader *r, uint64_t *out, struct err *e)
 /* Return the expression for a nickname such as "@daily", or NULL. */
 static const char *expand(const char *text)
 {
-	for (size_t i = 0; i < sizeof(nicknames) / sizeof(nicknames[0]); i++)
+	for (size_t i = 0; i < COUNT(nicknames); i++)
 		if (strcasecmp(text, nicknames[i].name) == 0)
 			return nicknames[i].text;
 	return NULL;
@@ -418,8 +418,8 @@ int cron_parse(struct cron *c, const char *text, const char *zone,
 	if (read_fields(&n, text, expr, e) < 0 ||
 	    next_in(&n, &utc, 0, &t, e) < 0)
 		return err_wrap(e, "cron expression '%s'", text);
-	(void)snprintf(n.text, sizeof(n.text), "%s", expr);
-	(void)snprintf(n.zone, sizeof(n.zone), "%s", zone);
+	STR_COPY(n.text, expr);
+	STR_COPY(n.zone, zone);
 	*c = n;
 	return 0;
 }

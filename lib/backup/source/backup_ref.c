@@ -69,7 +69,7 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 			                ref->name, out);
 		out->path = ref->path;
 		out->accepts_loss = ref->accepts_loss;
-		(void)snprintf(out->label, sizeof(out->label), "%s", ref->text);
+		STR_COPY(out->label, ref->text);
 		return 0;
 	}
 	found = find_unlisted(ref, out, e);

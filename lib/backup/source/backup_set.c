@@ -15,7 +15,7 @@ int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
 
 	if (s == NULL)
 		return err_nomem(e);
-	(void)snprintf(s->label, sizeof(s->label), "%s", label);
+	STR_COPY(s->label, label);
 	s->notice = notice;
 	*out = s;
 	return 0;
@@ -24,19 +24,15 @@ int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
 struct backup_set_member *backup_set_add(struct backup_set *s,
                                          const char *label, struct err *e)
 {
-	struct backup_set_member *m =
-		array_grow(s->members, s->count, &s->room, sizeof(*m));
+	struct backup_set_member *m;
 
-	if (m == NULL) {
-		(void)err_nomem(e);
+	if (ARRAY_RESERVE(s->members, s->count, s->room, e) < 0)
 		return NULL;
-	}
-	s->members = m;
-	m += s->count++;
+	m = &s->members[s->count++];
 	*m = (struct backup_set_member){
 		.read_catalog = catalog_read, .add_logs = changelog_index_add,
 	};
-	(void)snprintf(m->label, sizeof(m->label), "%s", label);
+	STR_COPY(m->label, label);
 	return m;
 }
 
@@ -301,7 +297,7 @@ void backup_set_file(const struct backup_set *s, struct store *store,
 			where = s->members[i].label;
 	*out = (struct snapshot_file){ .store = store };
 	out->accepts_loss = s->accepts_loss;
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	STR_COPY(out->name, name);
 	(void)snprintf(out->label, sizeof(out->label), "%.700s%s%s", where,
 	               str_has_suffix(where, "/") || str_has_suffix(where, ":")
 	               ? "" : "/", name);

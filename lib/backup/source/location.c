@@ -127,7 +127,7 @@ static int find_enclosing(struct destination *out, const char *path,
 	char prefix[PATH_MAX], *slash;
 	int found;
 
-	(void)snprintf(prefix, sizeof(prefix), "%s", url);
+	STR_COPY(prefix, url);
 	while ((found = destination_find_url(out, path, prefix, e)) == 0 &&
 	       (slash = strrchr(strstr(prefix, "://") + 3, '/')) != NULL)
 		*slash = '\0';
@@ -158,7 +158,7 @@ static int open_url(struct store **out, const struct location_options *o,
 		struct destination inner = dest;
 		char at[PATH_MAX];
 
-		(void)snprintf(at, sizeof(at), "%s", url);
+		STR_COPY(at, url);
 		inner.at = at;
 		inner.versions_at_ms = o->versions_at_ms;
 		rc = destination_open(out, &inner, NULL, o->stop, e);

@@ -37,17 +37,13 @@ static int check_options(const struct locator *l, bool is_destination,
 static int new_set(struct locator *l, const char *label,
                    struct backup_set **out, struct err *e)
 {
-	struct backup_set **sets =
-		array_grow(l->sets, l->count, &l->room, sizeof(*sets));
-
-	if (sets == NULL)
-		return err_nomem(e);
-	l->sets = sets;
+	if (ARRAY_RESERVE(l->sets, l->count, l->room, e) < 0)
+		return -1;
 	if (backup_set_new(out, label, l->notice, e) < 0)
 		return -1;
 	(*out)->announces = !l->legacy && !l->quiet;
 	(*out)->accepts_loss = l->accepts_loss;
-	sets[l->count++] = *out;
+	l->sets[l->count++] = *out;
 	return 0;
 }
 
@@ -246,7 +242,7 @@ static bool is_backup_directory(const char *path)
 	char mark[PATH_MAX];
 	struct stat st;
 
-	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+	for (size_t i = 0; i < COUNT(marks); i++) {
 		(void)snprintf(mark, sizeof(mark), "%s/%s", path, marks[i]);
 		if (access(mark, F_OK) == 0)
 			return false;

@@ -84,7 +84,7 @@ static int stat_item(int fd, const char *name, struct store_item *out,
 			               name);
 		return err_sys(e, "cannot stat '%s'", name);
 	}
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	STR_COPY(out->name, name);
 	out->type = local_store_type(st.st_mode);
 	out->size = (uint64_t)st.st_size;
 	out->mtime = st.st_mtime;

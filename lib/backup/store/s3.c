@@ -67,8 +67,8 @@ static int set_address(struct s3 *s, const struct s3_options *o, struct err *e)
 	(void)snprintf(own, sizeof(own), "s3.%s.amazonaws.com", s->region);
 	if (at == NULL || at[0] == '\0')
 		at = own;
-	(void)snprintf(s->scheme, sizeof(s->scheme), "%s",
-	               strncmp(at, "http://", 7) == 0 ? "http://" : "https://");
+	STR_COPY(s->scheme,
+	         strncmp(at, "http://", 7) == 0 ? "http://" : "https://");
 	at += strncmp(at, s->scheme, strlen(s->scheme)) == 0
 	      ? strlen(s->scheme) : 0;
 	n = strcspn(at, "/");
@@ -114,10 +114,9 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 		return err_nomem(e);
 	s->stop = o->stop;
 	s->hurry = o->hurry;
-	(void)snprintf(s->bucket, sizeof(s->bucket), "%s", o->bucket);
-	(void)snprintf(s->region, sizeof(s->region), "%s",
-	               o->region == NULL || o->region[0] == '\0' ? "us-east-1"
-	               : o->region);
+	STR_COPY(s->bucket, o->bucket);
+	STR_COPY(s->region, o->region == NULL ||
+	         o->region[0] == '\0' ? "us-east-1" : o->region);
 	s->sse = (struct strvec)STRVEC_INIT;
 	s3_sse_headers(&o->sse, &s->sse);
 	if (set_address(s, o, e) == 0 && copy_keys(s, &o->keys, e) == 0 &&
@@ -173,8 +172,7 @@ static void on_header(void *arg, const char *name, const char *value)
 	if (strcmp(name, "date") == 0)
 		t->date = http_header_time(value);
 	if (strcmp(name, "x-amz-bucket-region") == 0)
-		(void)snprintf(t->refusal.region, sizeof(t->refusal.region),
-		               "%s", value);
+		STR_COPY(t->refusal.region, value);
 	if (t->c->on_header != NULL)
 		t->c->on_header(t->c->arg, name, value);
 }
@@ -344,7 +342,7 @@ static bool switch_region(struct s3 *s, const char *region)
 	                                 region) ||
 	             strcmp(s->region, region) != 0;
 
-	(void)snprintf(s->region, sizeof(s->region), "%s", region);
+	STR_COPY(s->region, region);
 	return moved;
 }
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/macro.h"
+
 #define GLOBAL "s3.amazonaws.com"
 
 static bool can_be_host(const char *region)
@@ -36,7 +38,7 @@ bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
 	if (!can_be_host(region) || (at != NULL && strcmp(old, region) == 0))
 		return false;
 	if (at != NULL) {
-		(void)snprintf(rest, sizeof(rest), "%s", at + strlen(old));
+		STR_COPY(rest, at + strlen(old));
 	} else if (strncmp(endpoint, GLOBAL, strlen(GLOBAL)) == 0) {
 		at = endpoint + strlen("s3.");
 		(void)snprintf(rest, sizeof(rest), ".%s", at);

@@ -101,7 +101,7 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 	 * proxy or a wrong endpoint, and says nothing about the objects. */
 	if (kind == ERR_MISSING && what[0] == '\0')
 		kind = ERR_REMOTE;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	for (size_t i = 0; i < COUNT(known); i++)
 		if (strcmp(r->code, known[i].code) == 0) {
 			kind = known[i].kind;
 			next = known[i].next;

@@ -23,7 +23,7 @@ static void on_header(void *arg, const char *name, const char *value)
 	if (strcmp(name, "content-length") == 0)
 		h->size = strtoull(value, NULL, 10);
 	else if (strcmp(name, "etag") == 0)
-		(void)snprintf(h->etag, sizeof(h->etag), "%s", value);
+		STR_COPY(h->etag, value);
 	else if (strcmp(name, "last-modified") == 0)
 		h->mtime = http_header_time(value);
 	else if (strcmp(name, "x-amz-meta-sha256") == 0 &&
@@ -108,7 +108,7 @@ static int add_item(void *arg, const struct s3_list_item *i, struct err *e)
 	p->type = STORE_FILE;
 	p->size = i->size;
 	p->mtime = i->mtime_ms / 1000;
-	(void)snprintf(p->name, sizeof(p->name), "%s", name);
+	STR_COPY(p->name, name);
 	return add_entry(l->cache, i, e);
 }
 
@@ -219,7 +219,7 @@ static int accept_response(struct s3_get *g, const struct request *q,
 		               q->to - q->from);
 	if (sha256[0] != '\0')
 		(void)memcpy(o->sha256, sha256, sizeof(o->sha256));
-	(void)snprintf(o->served, sizeof(o->served), "%s", tag);
+	STR_COPY(o->served, tag);
 	s3_cache_keep(&g->cache, o, q->from, q->call.out->data,
 	              q->call.out->len);
 	return 0;

@@ -44,10 +44,10 @@ static void on_head(void *arg, const char *path, const char *text)
 		j->encoded = strcmp(text, "url") == 0;
 	else if (strcmp(path, "NextContinuationToken") == 0 ||
 	         strcmp(path, "NextVersionIdMarker") == 0)
-		(void)snprintf(j->token, sizeof(j->token), "%s", text);
+		STR_COPY(j->token, text);
 	else if (strcmp(path, "NextMarker") == 0 ||
 	         strcmp(path, "NextKeyMarker") == 0)
-		(void)snprintf(j->marker, sizeof(j->marker), "%s", text);
+		STR_COPY(j->marker, text);
 }
 
 /* Decode a form-encoded key, in which '+' is a space. Returns false if it
@@ -64,7 +64,7 @@ static bool decode(const struct listing *j, char *name)
 
 static void copy_name(struct listing *j, const char *text)
 {
-	(void)snprintf(j->key, sizeof(j->key), "%s", text);
+	STR_COPY(j->key, text);
 	j->skip = !decode(j, j->key);
 	if (strcmp(j->key, j->last) > 0)
 		(void)memcpy(j->last, j->key, sizeof(j->last));
@@ -109,9 +109,9 @@ static void on_field(struct listing *j, const char *field, const char *text)
 	else if (strcmp(field, "/Size") == 0)
 		j->one.size = strtoull(text, NULL, 10);
 	else if (strcmp(field, "/ETag") == 0)
-		(void)snprintf(j->etag, sizeof(j->etag), "%s", text);
+		STR_COPY(j->etag, text);
 	else if (strcmp(field, "/VersionId") == 0 && j->versions)
-		(void)snprintf(j->version, sizeof(j->version), "%s", text);
+		STR_COPY(j->version, text);
 	else if (strcmp(field, "/LastModified") == 0 &&
 	         clock_parse(text, &ns, &ignored) == 0)
 		j->one.mtime_ms = ns / CLOCK_MS;

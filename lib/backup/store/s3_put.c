@@ -68,7 +68,7 @@ static void on_header(void *arg, const char *name, const char *value)
 	struct transfer *j = arg;
 
 	if (strcmp(name, "etag") == 0)
-		(void)snprintf(j->tag, sizeof(j->tag), "%s", value);
+		STR_COPY(j->tag, value);
 	if (strcmp(name, S3_SSE_HEADER) == 0)
 		j->encrypted = true;
 }
@@ -298,7 +298,7 @@ static bool abort_stale(void *arg, const struct s3_multipart_log *b)
 	struct transfer j = { .s = arg, .key = b->key };
 	struct err ignored = ERR_INIT;
 
-	(void)snprintf(j.upload, sizeof(j.upload), "%s", b->upload);
+	STR_COPY(j.upload, b->upload);
 	return abort_upload(&j, &ignored);
 }
 

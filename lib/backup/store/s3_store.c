@@ -78,7 +78,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 	*out = (struct store_item){
 		.type = STORE_FILE, .size = o->size, .mtime = o->mtime,
 	};
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	STR_COPY(out->name, name);
 	if (name[0] == '.')             /* hidden files cannot be pinned */
 		return 0;
 	set_pin(s, name, key);

@@ -69,11 +69,9 @@ static int add_version(void *arg, const struct s3_list_item *i, struct err *e)
 	if (h->count == VERSIONS_MAX)
 		return err_set(e, ERR_LIMIT, "more than %d object versions",
 		               VERSIONS_MAX);
-	v = array_grow(h->list, h->count, &h->room, sizeof(*v));
-	if (v == NULL)
-		return err_nomem(e);
-	h->list = v;
-	v += h->count;
+	if (ARRAY_RESERVE(h->list, h->count, h->room, e) < 0)
+		return -1;
+	v = &h->list[h->count];
 	*v = (struct version){ .item = *i, .position = h->count++ };
 	v->item.key = copy(&h->strings, i->key);
 	/* A version never changes, so its ID identifies the content. */

@@ -127,7 +127,7 @@ static struct segments *list(struct store *s, const char *name, struct err *e)
 		(void)err_nomem(e);
 		goto out;
 	}
-	(void)snprintf(f->name, sizeof(f->name), "%s", name);
+	STR_COPY(f->name, name);
 	if (later.count > 1)
 		qsort(later.items, later.count, sizeof(first),
 		      by_name_whole_first);

@@ -52,7 +52,7 @@ static void describe(const struct sftp_item *i, const char *name,
 		.type = local_store_type(i->mode),
 		.size = i->size, .mtime = i->mtime,
 	};
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	STR_COPY(out->name, name);
 }
 
 static int add(void *arg, const struct sftp_item *i, struct err *e)

@@ -99,12 +99,8 @@ struct store_item *store_list_add(struct store_list *l, struct err *e)
 		              STORE_ITEMS_MAX);
 		return NULL;
 	}
-	p = array_grow(l->items, l->count, &l->room, sizeof(*p));
-	if (p == NULL) {
-		(void)err_nomem(e);
+	if (ARRAY_RESERVE(l->items, l->count, l->room, e) < 0)
 		return NULL;
-	}
-	l->items = p;
 	p = &l->items[l->count++];
 	(void)memset(p, 0, sizeof(*p));
 	return p;

@@ -30,7 +30,7 @@ static int download(struct store_window *w, const char *name, uint64_t at,
 	bool restart = strcmp(w->name, name) != 0 || at < block_start(w);
 
 	if (restart) {
-		(void)snprintf(w->name, sizeof(w->name), "%s", name);
+		STR_COPY(w->name, name);
 		w->file.at = 0;
 	}
 	for (; restart || (at >= w->file.at && w->file.at < w->file.size);

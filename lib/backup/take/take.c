@@ -67,7 +67,7 @@ static int choose_name(struct take_run *t, struct err *e)
 
 		if (name_check(t->o->name, checked, e) < 0)
 			return -1;
-		(void)snprintf(t->name, sizeof(t->name), "%s", checked);
+		STR_COPY(t->name, checked);
 	} else if (t->o->format == TAKE_RKE_ZIP) {
 		make_name(t);
 	} else {

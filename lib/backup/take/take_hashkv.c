@@ -170,7 +170,7 @@ static int visit_peer(struct poll *l, struct etcd_discovery_member *m,
 
 	if (m->done || to.peer.url == NULL)
 		return 0;
-	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s", to.peer.url);
+	STR_COPY(m->endpoint, to.peer.url);
 	if (!l->timed_out && etcd_maintenance_hash_is_quick(&l->t->status)) {
 		l->p->used_peers = true;
 		return request_hash(l, m, &to, e);
@@ -195,8 +195,7 @@ static void record_source(struct poll *l)
 	if (m == NULL || l->t->balanced ||
 	    (r->count > 1 && etcd_discovery_is_balanced(r, r->endpoint)))
 		return;
-	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s",
-	               etcd_client_url(r->client, r->endpoint));
+	STR_COPY(m->endpoint, etcd_client_url(r->client, r->endpoint));
 	record_hash(l, m, &h, false);
 }
 
@@ -234,8 +233,6 @@ int take_hashkv(struct take_run *t, struct take_hashkv *p, struct err *e)
 		rc = visit_peer(&l, &p->reach.members[i], e);
 	for (size_t i = 0; i < p->reach.count; i++)
 		if (!p->answer[i].responded)
-			(void)snprintf(p->answer[i].why,
-			               sizeof(p->answer[i].why), "%s",
-			               p->reach.members[i].why);
+			STR_COPY(p->answer[i].why, p->reach.members[i].why);
 	return rc;
 }

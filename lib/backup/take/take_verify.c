@@ -118,7 +118,7 @@ static void add_checks(struct manifest *m)
 	};
 
 	/* A snapshot that fails one of these is never published. */
-	for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+	for (size_t i = 0; i < COUNT(passed); i++)
 		manifest_add_check(m, passed[i], MANIFEST_OK, NULL);
 }
 

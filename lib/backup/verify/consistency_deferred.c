@@ -29,7 +29,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 
 	m->done = true;
 	m->why[0] = '\0';
-	(void)snprintf(to->version, sizeof(to->version), "%s", is->version);
+	STR_COPY(to->version, is->version);
 	to->revision = is->revision;
 	if (etcd_compaction_read(c, k, v->out->from, to->kept, &to->count,
 	                         &why) == 0)
@@ -103,9 +103,8 @@ static void copy_members(const struct etcd_discovery *r,
 		const struct etcd_discovery_member *m = &r->members[i];
 		struct consistency_deferred_member *to = &out->members[i];
 
-		(void)snprintf(to->name, sizeof(to->name), "%s",
-		               etcd_cluster_label(m->is->name, m->is->id,
-		                                  label));
+		STR_COPY(to->name,
+		         etcd_cluster_label(m->is->name, m->is->id, label));
 		(void)snprintf(to->why, sizeof(to->why), "%.199s", m->why);
 		to->why[strcspn(to->why, "\n")] = '\0';
 	}

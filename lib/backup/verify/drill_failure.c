@@ -19,7 +19,7 @@ bool drill_failure_is_wrong_key(const struct err *why)
 void drill_failure_set(struct drill_failure *f, const char *name,
                        const struct err *why)
 {
-	(void)snprintf(f->name, sizeof(f->name), "%s", name);
+	STR_COPY(f->name, name);
 	(void)snprintf(f->why, sizeof(f->why), "%.*s",
 	               (int)strcspn(why->text, "\n"), why->text);
 }

@@ -112,7 +112,6 @@ static int note_entry(void *arg, const struct wal_tail_entry *entry,
                       struct err *e)
 {
 	struct unapplied *u = arg;
-	uint64_t *writes;
 
 	while (u->count > 0 && u->writes[u->count - 1] >= entry->index)
 		u->count--;
@@ -124,10 +123,8 @@ static int note_entry(void *arg, const struct wal_tail_entry *entry,
 		if (!request_changes_data(entry->request, entry->len, &u->keys))
 			return 0;
 	}
-	writes = array_grow(u->writes, u->count, &u->room, sizeof(*writes));
-	if (writes == NULL)
-		return err_nomem(e);
-	u->writes = writes;
+	if (ARRAY_RESERVE(u->writes, u->count, u->room, e) < 0)
+		return -1;
 	u->writes[u->count++] = entry->index;
 	return 0;
 }

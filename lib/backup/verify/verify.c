@@ -318,7 +318,7 @@ static void compare_numbers(struct run *v)
 	};
 
 	pass(v, VERIFY_MANIFEST);
-	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
+	for (size_t i = 0; i < COUNT(pairs); i++)
 		if (pairs[i].manifest != pairs[i].database) {
 			set(v, VERIFY_MANIFEST, MANIFEST_FAILED,
 			    "%s: the manifest has %" PRIu64 ", the database "

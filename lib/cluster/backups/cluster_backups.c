@@ -40,7 +40,7 @@ int cluster_backups_add(struct backup_set *s, struct session *session,
 	struct backup_set_member *bucket;
 
 	if (session->file != NULL)
-		(void)snprintf(s->label, sizeof(s->label), "%s", session->file);
+		STR_COPY(s->label, session->file);
 	s->hooks.prepare = query_hosts;
 	s->hooks.arg = session;
 	for (size_t i = 0; i < f->count; i++)

@@ -151,7 +151,7 @@ out:
 /* ---- parsing ---- */
 
 #define GET_TEXT(field) \
-	(void)snprintf(out->field, sizeof(out->field), "%s", \
+	STR_COPY(out->field, \
 	               json_text_at(json_member(j, #field), ""));
 #define GET_NUMBER(field) \
 	rc |= json_get_hex(json_member(j, #field), "", &number, e); \

@@ -15,7 +15,7 @@ static const char *const ca_names[] = {
 	PKI_CA, PKI_FRONT_CA, PKI_ETCD_CA,
 };
 
-enum { COUNT = sizeof(ca_names) / sizeof(ca_names[0]) };
+enum { CAS = COUNT(ca_names) };
 
 static const struct cert_pair *cross_cert_of(const struct state *s,
                                              const char *ca)
@@ -28,7 +28,7 @@ static const struct cert_pair *cross_cert_of(const struct state *s,
 
 bool ca_rotate_is_ca(const char *name)
 {
-	for (int i = 0; i < COUNT; i++) {
+	for (int i = 0; i < CAS; i++) {
 		size_t n = strlen(ca_names[i]);
 
 		if (strncmp(name, ca_names[i], n) == 0 &&
@@ -40,7 +40,7 @@ bool ca_rotate_is_ca(const char *name)
 
 bool ca_rotate_has_old(const struct state *s)
 {
-	for (int i = 0; i < COUNT; i++)
+	for (int i = 0; i < CAS; i++)
 		if (cross_cert_of(s, ca_names[i]) != NULL)
 			return true;
 	return false;
@@ -124,7 +124,7 @@ static int renew_named(struct state *s, const char *ca, const char *before,
 int ca_rotate_renew(struct state *s, enum cert_key key, int64_t now,
                     struct err *e)
 {
-	for (int i = 0; i < COUNT; i++)
+	for (int i = 0; i < CAS; i++)
 		if ((strcmp(ca_names[i], PKI_ETCD_CA) != 0 ||
 		     state_get(s, PKI_ETCD_CA) != NULL) &&
 		    renew_named(s, ca_names[i], ca_names[i], key, now,
@@ -184,7 +184,7 @@ static void drop_old(struct state *s, const char *authority)
 
 void ca_rotate_drop_old(struct state *s)
 {
-	for (int i = 0; i < COUNT; i++)
+	for (int i = 0; i < CAS; i++)
 		drop_old(s, ca_names[i]);
 }
 

@@ -102,8 +102,7 @@ int encryption_rotate_begin(struct state *s, struct err *e)
 	if (parse(s, &x, e) == 0 && add_key(&x, e) == 0)
 		rc = print(&x, s, e);
 	if (rc == 0)
-		(void)snprintf(s->encryption_next, sizeof(s->encryption_next),
-		               "%s", x.keys[x.count - 1].name);
+		STR_COPY(s->encryption_next, x.keys[x.count - 1].name);
 	encryption_config_clear(&x);
 	return rc;
 }

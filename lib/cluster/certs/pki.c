@@ -43,15 +43,13 @@ void pki_host_name(const char *kind, const struct config_node *n,
 static int add_change(struct pki_changes *o, const char *name, const char *why,
                       struct err *e)
 {
-	struct pki_change *n = array_grow(o->list, o->count, &o->room,
-	                                  sizeof(*n));
+	struct pki_change *n;
 
-	if (n == NULL)
-		return err_nomem(e);
-	o->list = n;
-	n += o->count++;
-	(void)snprintf(n->name, sizeof(n->name), "%s", name);
-	(void)snprintf(n->why, sizeof(n->why), "%s", why);
+	if (ARRAY_RESERVE(o->list, o->count, o->room, e) < 0)
+		return -1;
+	n = &o->list[o->count++];
+	STR_COPY(n->name, name);
+	STR_COPY(n->why, why);
 	return 0;
 }
 
@@ -272,7 +270,7 @@ static int ensure_clients(const struct issuer *j, struct err *e)
 		{ PKI_TOKENS, PKI_TOKENS, NULL, PKI_CA },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		const struct cert_spec w = {
 			.name = all[i].cn, .groups = all[i].group,
 			.client = true,
@@ -330,7 +328,7 @@ static void api_hosts(const struct config *c, struct strvec *hosts)
 	add_host(hosts, config_text(c, "load_balancer.host"));
 	kubeadm_endpoint_host(c, text);
 	add_host(hosts, text);
-	for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++)
+	for (size_t i = 0; i < COUNT(always); i++)
 		add_host(hosts, always[i]);
 	(void)snprintf(text, sizeof(text), "kubernetes.default.svc.%.250s",
 	               config_text(c, "services.kubelet.cluster_domain"));
@@ -557,7 +555,7 @@ static bool is_for(const char *name, const char *service)
 		{ "kube-proxy", "kube-proxy" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strcmp(all[i].service, service) == 0 &&
 		    strncmp(name, all[i].name, strlen(all[i].name)) == 0)
 			return true;

@@ -61,7 +61,7 @@ struct cert_pair *state_add(struct state *s, const char *name, struct err *e)
 		return NULL;
 	}
 	*n = (struct state_entry){ .pair = CERT_PAIR_INIT };
-	(void)snprintf(n->name, sizeof(n->name), "%s", name);
+	STR_COPY(n->name, name);
 	s->list[s->count++] = n;
 	return &n->pair;
 }
@@ -145,8 +145,7 @@ static void parse_version(struct state *s, const struct json *j)
 	const char *text = json_text(j);
 
 	if (s->kubernetes[0] == '\0' && text != NULL)
-		(void)snprintf(s->kubernetes, sizeof(s->kubernetes), "%s",
-		               text);
+		STR_COPY(s->kubernetes, text);
 }
 
 /* RKE stores both the desired state and the last applied state. */
@@ -199,10 +198,9 @@ static int parse_lifeboat(struct state *s, const struct json *root,
 	    json_opt_str(root, "handedOver", &rke, e) < 0)
 		return -1;
 	s->engine = schema == SCHEMA_KUBEADM ? ENGINE_KUBEADM : ENGINE_RKE;
-	(void)snprintf(s->rke, sizeof(s->rke), "%s", rke);
-	(void)snprintf(s->etcd_tag, sizeof(s->etcd_tag), "%s", etcd);
-	(void)snprintf(s->encryption_next, sizeof(s->encryption_next), "%s",
-	               next);
+	STR_COPY(s->rke, rke);
+	STR_COPY(s->etcd_tag, etcd);
+	STR_COPY(s->encryption_next, next);
 	parse_version(s, json_find(root, "kubernetes"));
 	return parse_encryption(s, json_find(root, "encryption"), e);
 }

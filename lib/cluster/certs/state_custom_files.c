@@ -31,13 +31,11 @@ int state_custom_files_add(struct state_fileset *set,
                            const struct state_file *f, const struct buf *data,
                            struct err *e)
 {
-	struct state_file *more = array_grow(set->list, set->count, &set->room,
-	                                     sizeof(*more));
+	struct state_file *more;
 
-	if (more == NULL)
-		return err_nomem(e);
-	set->list = more;
-	more += set->count++;
+	if (ARRAY_RESERVE(set->list, set->count, set->room, e) < 0)
+		return -1;
+	more = &set->list[set->count++];
 	*more = *f;
 	more->data = (struct buf)BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	return buf_collect(&more->data, data->len == 0 ? "" : data->data,
@@ -64,16 +62,10 @@ void state_custom_files_clear(struct state_custom_files *s)
 static struct state_fileset *add_set(struct state_custom_files *s,
                                      struct err *e)
 {
-	struct state_fileset *more = array_grow(s->list, s->count, &s->room,
-	                                        sizeof(*more));
-
-	if (more == NULL) {
-		(void)err_nomem(e);
+	if (ARRAY_RESERVE(s->list, s->count, s->room, e) < 0)
 		return NULL;
-	}
-	s->list = more;
-	more[s->count] = (struct state_fileset)STATE_FILESET_INIT;
-	return &more[s->count++];
+	s->list[s->count] = (struct state_fileset)STATE_FILESET_INIT;
+	return &s->list[s->count++];
 }
 
 /* ---- reading ---- */
@@ -120,7 +112,7 @@ int state_custom_files_read_header(struct state_file *f, const struct json *j,
 	if (f->path[0] != '/' || strstr(f->path, "/../") != NULL ||
 	    str_has_suffix(f->path, "/.."))
 		return err_set(e, ERR_CORRUPT, "invalid path");
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (size_t i = 0; i < COUNT(kinds); i++)
 		if (json_is_text(j, "kind", kinds[i]))
 			f->kind = (enum state_file_kind)i;
 	return 0;

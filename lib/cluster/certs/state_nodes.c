@@ -35,13 +35,11 @@ const struct state_node *state_nodes_at(const struct state_nodes *s,
 static int set_node(struct state_nodes *s, const struct state_node *n,
                     struct err *e)
 {
-	struct state_node *to = find(s, n->name), *more;
+	struct state_node *to = find(s, n->name);
 
 	if (to == NULL) {
-		more = array_grow(s->list, s->count, &s->room, sizeof(*more));
-		if (more == NULL)
-			return err_nomem(e);
-		s->list = more;
+		if (ARRAY_RESERVE(s->list, s->count, s->room, e) < 0)
+			return -1;
 		to = &s->list[s->count++];
 	}
 	*to = *n;
@@ -143,14 +141,11 @@ int state_nodes_update(struct state_nodes *s, const struct config *c,
 		const struct state_node *old = find(s, node->name);
 		struct state_node n = { .roles = node->roles };
 
-		(void)snprintf(n.name, sizeof(n.name), "%s", node->name);
-		(void)snprintf(n.address, sizeof(n.address), "%s",
-		               node->address);
-		(void)snprintf(n.internal, sizeof(n.internal), "%s",
-		               node->internal);
-		(void)snprintf(n.user, sizeof(n.user), "%s", node->user);
-		(void)snprintf(n.port, sizeof(n.port), "%s",
-		               node->port == NULL ? "" : node->port);
+		STR_COPY(n.name, node->name);
+		STR_COPY(n.address, node->address);
+		STR_COPY(n.internal, node->internal);
+		STR_COPY(n.user, node->user);
+		STR_COPY(n.port, node->port == NULL ? "" : node->port);
 		if (old != NULL && is_same(old, &n))
 			continue;
 		if (set_node(s, &n, e) < 0)

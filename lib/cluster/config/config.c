@@ -45,7 +45,7 @@ static struct yaml_node default_of(const char *path)
 {
 	struct yaml_node n = { .kind = YAML_SCALAR, .text = "" };
 
-	for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++)
+	for (size_t i = 0; i < COUNT(defaults); i++)
 		if (strcmp(defaults[i].path, path) == 0)
 			n.text = defaults[i].value;
 	return n;

@@ -37,7 +37,7 @@ static void add(struct diag *n, enum diag_level level, unsigned line,
 	*item = (struct diag_item){
 		.level = level, .line = line, .column = column,
 	};
-	(void)snprintf(item->path, sizeof(item->path), "%s", path);
+	STR_COPY(item->path, path);
 	(void)vsnprintf(item->text, sizeof(item->text), fmt, ap);
 }
 

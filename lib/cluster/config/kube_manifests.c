@@ -21,14 +21,10 @@ static int read_head(const struct yaml_node *root, const char *source,
 	const struct yaml_node *meta = yaml_get(root, "metadata");
 	const char *missing;
 
-	(void)snprintf(o->api, sizeof(o->api), "%s",
-	               config_text_in(root, "apiVersion", ""));
-	(void)snprintf(o->kind, sizeof(o->kind), "%s",
-	               config_text_in(root, "kind", ""));
-	(void)snprintf(o->name, sizeof(o->name), "%s",
-	               config_text_in(meta, "name", ""));
-	(void)snprintf(o->space, sizeof(o->space), "%s",
-	               config_text_in(meta, "namespace", ""));
+	STR_COPY(o->api, config_text_in(root, "apiVersion", ""));
+	STR_COPY(o->kind, config_text_in(root, "kind", ""));
+	STR_COPY(o->name, config_text_in(meta, "name", ""));
+	STR_COPY(o->space, config_text_in(meta, "namespace", ""));
 	if (o->api[0] == '\0')
 		missing = "apiVersion";
 	else if (o->kind[0] == '\0')
@@ -95,13 +91,11 @@ static int add_one(struct kube_manifests *m, const char *source,
                    const struct yaml_node *root, const char *text, size_t len,
                    struct err *e)
 {
-	struct kube_object *o = array_grow(m->list, m->count, &m->room,
-	                                   sizeof(*o));
+	struct kube_object *o;
 
-	if (o == NULL)
-		return err_nomem(e);
-	m->list = o;
-	o += m->count;
+	if (ARRAY_RESERVE(m->list, m->count, m->room, e) < 0)
+		return -1;
+	o = &m->list[m->count];
 	*o = (struct kube_object){ .text = text, .len = len };
 	if (read_head(root, source, o, e) < 0 || set_text(m, root, o, e) < 0)
 		return -1;

@@ -21,7 +21,7 @@ const struct network_plugin *network_plugin_of(const struct config *c)
 {
 	static const char key[] = "network.plugin";
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (config_find(c, key) != NULL &&
 		    strcmp(config_text(c, key), all[i].name) == 0)
 			return &all[i];
@@ -74,7 +74,7 @@ void network_plugin_names(char out[NETWORK_PLUGIN_NAMES])
 {
 	size_t len = 0;
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		len += (size_t)snprintf(out + len, NETWORK_PLUGIN_NAMES - len,
 		                        "%s%s", i == 0 ? "" : " ", all[i].name);
 }

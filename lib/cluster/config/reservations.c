@@ -30,7 +30,7 @@ bool reservations_quantity(const char *text, int64_t *out_milli)
 	if (end == text || text[0] < '0' || text[0] > '9' ||
 	    text[strspn(text, "0123456789.")] == 'x')
 		return false;
-	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
+	for (size_t i = 0; i < COUNT(suffixes); i++)
 		if (strcmp(end, suffixes[i].suffix) == 0 &&
 		    v * suffixes[i].factor < 9e18) {
 			*out_milli = (int64_t)(v * suffixes[i].factor);

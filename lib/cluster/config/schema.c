@@ -304,7 +304,7 @@ static const struct {
 
 static const char *keys_of(const char *map)
 {
-	for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++)
+	for (size_t i = 0; i < COUNT(maps); i++)
 		if (strcmp(maps[i].map, map) == 0)
 			return maps[i].keys;
 	return "";

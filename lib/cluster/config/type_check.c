@@ -118,7 +118,7 @@ bool type_check_bool(const struct yaml_node *n, bool *out)
 
 	if (n->kind != YAML_SCALAR || n->quoted || !has_bool_case(n->text))
 		return false;
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (size_t i = 0; i < COUNT(words); i++)
 		if (strcasecmp(n->text, words[i]) == 0) {
 			*out = i % 2 == 1;
 			return true;

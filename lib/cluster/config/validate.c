@@ -83,7 +83,7 @@ static void check_enums(const struct validator *j)
 	};
 
 	network_plugin_names(networks);
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < COUNT(known); i++) {
 		const char *word = config_text(j->c, known[i].path);
 
 		if (word[0] != '\0' && !str_list_has(known[i].words, " ", word))
@@ -111,7 +111,7 @@ static void check_etcd_certificates(const struct validator *j, bool external)
 		"services.etcd.key",
 	};
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+	for (size_t i = 0; i < COUNT(keys); i++)
 		if (config_find(j->c, keys[i]) != NULL)
 			report(j, DIAG_WARNING, keys[i], "this setting is "
 			       "ignored: %s", external

@@ -119,7 +119,7 @@ void validate_interpolated_values(const struct config *c, struct diag *notes)
 {
 	const struct object_store store = object_store_of(c);
 
-	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
+	for (size_t i = 0; i < COUNT(rules); i++)
 		check_rule(c, &rules[i], notes);
 	check_registries(c, notes);
 	check_credential(c, "access_key", store.access_key, notes);

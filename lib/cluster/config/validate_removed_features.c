@@ -90,8 +90,8 @@ static void check_flags(const struct config *c, const struct config_node *node,
 	char path[200];
 
 	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next) {
-		unsigned since = n->key == NULL ? 0 : find(flags, sizeof(flags)
-		                 / sizeof(flags[0]), service, n->key);
+		unsigned since = n->key == NULL ? 0
+		        : find(flags, COUNT(flags), service, n->key);
 
 		if (since == 0 || minor < since)
 			continue;
@@ -119,9 +119,8 @@ static void check_cloud(const struct config *c, unsigned minor,
 {
 	static const char key[] = "cloud_provider.name";
 	const struct yaml_node *n = config_find(c, key);
-	unsigned since = n == NULL || n->text == NULL ? 0
-	                 : find(clouds, sizeof(clouds) / sizeof(clouds[0]), "",
-	                        n->text);
+	unsigned since = n == NULL ||
+	        n->text == NULL ? 0 : find(clouds, COUNT(clouds), "", n->text);
 
 	if (since != 0 && minor >= since)
 		diag_add(notes, DIAG_WARNING, n->line, n->column, key,
@@ -142,7 +141,7 @@ void validate_removed_features(const struct config *c, struct diag *notes)
 
 	if (!version_of(c, &v, NULL) || v.major != 1)
 		return;
-	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++)
+	for (size_t i = 0; i < COUNT(services); i++)
 		check_service(c, v.minor, services[i], notes);
 	check_cloud(c, v.minor, notes);
 	if (v.minor >= 25 && config_bool(c, policies)) {

@@ -31,7 +31,7 @@ bool version_parse(const char *text, struct version *out)
 	if (s == NULL || (*s != '\0' && *s != '-' && *s != '+') ||
 	    strlen(text) >= sizeof(v.text))
 		return false;
-	(void)snprintf(v.text, sizeof(v.text), "%s", text);
+	STR_COPY(v.text, text);
 	*out = v;
 	return true;
 }

@@ -256,8 +256,8 @@ static void add(struct cri_containers *out, const Runtime__Container *item)
 	    out->count == CRI_CONTAINERS)
 		return;
 	n = &out->list[out->count++];
-	(void)snprintf(n->id, sizeof(n->id), "%s", item->id);
-	(void)snprintf(n->pod, sizeof(n->pod), "%s", item->pod_sandbox_id);
+	STR_COPY(n->id, item->id);
+	STR_COPY(n->pod, item->pod_sandbox_id);
 	n->runs = item->state == CONTAINER_RUNNING;
 	n->ended = item->state == CONTAINER_EXITED;
 	n->made_ns = item->created_at;
@@ -318,9 +318,8 @@ int cri_end(struct cri *c, const char *id, struct cri_end *out, struct err *e)
 	*out = (struct cri_end){ .at_ns = 0 };
 	if (item != NULL) {
 		out->at_ns = item->finished_at;
-		(void)snprintf(out->why, sizeof(out->why), "%s", item->message);
-		(void)snprintf(out->log, sizeof(out->log), "%s",
-		               item->log_path);
+		STR_COPY(out->why, item->message);
+		STR_COPY(out->log, item->log_path);
 	}
 	free_reply(response);
 	return 0;

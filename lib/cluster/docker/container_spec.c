@@ -54,7 +54,7 @@ static void print_host(struct jsonout *o, const struct container_spec *s)
 
 void container_spec_print(const struct container_spec *s, struct buf *out)
 {
-	size_t labels = sizeof(s->labels) / sizeof(s->labels[0]);
+	size_t labels = COUNT(s->labels);
 	struct jsonout o = JSONOUT_INIT(out, 0);
 
 	jsonout_object(&o, NULL);

@@ -16,7 +16,7 @@ static int connect_to(const char *path)
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	(void)snprintf(to.sun_path, sizeof(to.sun_path), "%s", path);
+	STR_COPY(to.sun_path, path);
 	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0) {
 		(void)close(fd);
 		fd = -1;

@@ -89,7 +89,7 @@ static enum err_kind kind_of(int status)
 		ERR_CORRUPT, ERR_REFUSED, ERR_BUSY, ERR_MISSING,
 	};
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+	for (size_t i = 0; i < COUNT(kinds); i++)
 		if (err_exit_code(kinds[i]) == status)
 			return kinds[i];
 	return ERR_REMOTE;

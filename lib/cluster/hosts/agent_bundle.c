@@ -139,7 +139,7 @@ static void add_plugins(struct agent_bundle *o, const char *foreign)
 	 * calls agent_bundle_check_network(). */
 	if (find_plugins(foreign, dir, &ignored) < 0)
 		return;
-	for (size_t i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++) {
+	for (size_t i = 0; i < COUNT(plugins); i++) {
 		strvec_add(&o->paths, "%s/%s", dir, plugins[i]);
 		strvec_add(&o->names, "cni/opt/cni/bin/%s", plugins[i]);
 	}

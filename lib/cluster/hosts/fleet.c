@@ -27,7 +27,7 @@ static int make_dirs(struct fleet *f, struct err *e)
 
 		(void)snprintf(h->dir, sizeof(h->dir), "%s/%zu", f->dir.path,
 		               i);
-		(void)snprintf(h->run_id, sizeof(h->run_id), "%s", run_id);
+		STR_COPY(h->run_id, run_id);
 		if (mkdir(h->dir, 0700) < 0)
 			return err_sys(e, "cannot create directory '%s'",
 			               h->dir);

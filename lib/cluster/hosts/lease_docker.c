@@ -127,9 +127,8 @@ int lease_docker_read_lock(struct fleet_host *h, struct transport_lock *out,
 	run_id = json_text(json_member(labels, RUN_LABEL));
 	id = json_text(json_member(j, "Id"));
 	if (holder != NULL)
-		(void)snprintf(out->holder, sizeof(out->holder), "%s", holder);
-	(void)snprintf(out->id, sizeof(out->id), "%s",
-	               id != NULL ? id : LOCK_NAME);
+		STR_COPY(out->holder, holder);
+	STR_COPY(out->id, id != NULL ? id : LOCK_NAME);
 	out->exists = true;
 	out->is_this_run = run_id != NULL && strcmp(run_id, h->run_id) == 0;
 	out->idle = json_is_text(j, "State.Status", "created") ||

@@ -83,7 +83,7 @@ void reporter_warn(const struct reporter *ev, const char *where,
 	struct diag_item n = { .level = DIAG_WARNING };
 	va_list ap;
 
-	(void)snprintf(n.path, sizeof(n.path), "%s", where);
+	STR_COPY(n.path, where);
 	va_start(ap, fmt);
 	(void)vsnprintf(n.text, sizeof(n.text), fmt, ap);
 	va_end(ap);

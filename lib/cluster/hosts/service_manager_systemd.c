@@ -239,8 +239,7 @@ static int create_temporary(struct fleet_host *h, const char *name,
 	};
 	int rc;
 
-	(void)snprintf(s.c.image, sizeof(s.c.image), "%s",
-	               image != NULL ? image : "");
+	STR_COPY(s.c.image, image != NULL ? image : "");
 	for (; *command != NULL; command++)
 		strvec_add(&s.c.entrypoint, "%s", *command);
 	rc = strvec_check(&s.c.entrypoint, e);

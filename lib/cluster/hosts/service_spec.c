@@ -15,7 +15,7 @@ static const char *const kinds[] = {
 	[SERVICE_SPEC_TEMPORARY] = "temporary", [SERVICE_SPEC_POD] = "pod",
 	[SERVICE_SPEC_FILES] = "files",
 };
-enum { KINDS = sizeof(kinds) / sizeof(kinds[0]) };
+enum { KINDS = COUNT(kinds) };
 
 /* ---- kinds and names ---- */
 
@@ -196,7 +196,7 @@ int service_spec_parse(struct service_spec *out, const char *name,
 	    json_get_bool(j, "lowPriority", &c->low_priority, e) < 0 ||
 	    json_get_bool(j, "confined", &c->confined, e) < 0)
 		return -1;
-	(void)snprintf(c->image, sizeof(c->image), "%s", image);
+	STR_COPY(c->image, image);
 	c->runs = out->kind != SERVICE_SPEC_FILES &&
 	          out->kind != SERVICE_SPEC_TEMPORARY;
 	return service_spec_check(out, e);

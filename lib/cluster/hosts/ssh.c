@@ -99,8 +99,8 @@ int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 	int rc;
 
 	*s = (struct ssh)SSH_INIT;
-	(void)snprintf(s->address, sizeof(s->address), "%s", o->to.address);
-	(void)snprintf(s->user, sizeof(s->user), "%s", o->to.user);
+	STR_COPY(s->address, o->to.address);
+	STR_COPY(s->user, o->to.user);
 	ssh_socket(o->dir, o->n - 1, s->last);
 	strvec_add(&a, "ssh");
 	strvec_add(&a, "-N");

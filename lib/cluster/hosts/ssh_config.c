@@ -51,7 +51,7 @@ static const char *keep_path(struct ssh_config *l, const char *path,
 	if (strncmp(path, "~/", 2) == 0 && home != NULL)
 		(void)snprintf(full, sizeof(full), "%s%s", home, path + 1);
 	else
-		(void)snprintf(full, sizeof(full), "%s", path);
+		STR_COPY(full, path);
 	if (access(full, R_OK) == 0)
 		return keep(l, full);
 	if (named)

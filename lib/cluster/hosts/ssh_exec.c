@@ -154,7 +154,7 @@ static int sudo_errors(const char *output, int status, const char *user,
 
 	if (user[0] != '\0')
 		(void)snprintf(who, sizeof(who), "user '%.40s'", user);
-	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+	for (size_t i = 0; i < COUNT(reasons); i++)
 		if (strstr(output, reasons[i].output) != NULL) {
 			(void)err_set(e, ERR_REFUSED, "%s cannot become root: "
 			              "%s", who, reasons[i].what);

@@ -125,7 +125,7 @@ static struct http *swap_kept(struct tunnel_http_cache *k, const char *socket,
 	(void)pthread_mutex_lock(&k->lock);
 	before = k->http;
 	k->http = http;
-	(void)snprintf(k->socket, sizeof(k->socket), "%s", socket);
+	STR_COPY(k->socket, socket);
 	(void)pthread_mutex_unlock(&k->lock);
 	return before;
 }

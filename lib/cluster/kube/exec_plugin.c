@@ -38,7 +38,7 @@ static int read_version(struct exec_plugin *p, const struct yaml_node *exec,
 	p->api_version = beta ? V1BETA1 : V1;
 	mode = config_text_in(exec, "interactiveMode",
 	                      beta ? modes[EXEC_PLUGIN_IF_AVAILABLE] : "");
-	for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++)
+	for (size_t i = 0; i < COUNT(modes); i++)
 		if (strcmp(mode, modes[i]) == 0) {
 			p->interactive = (enum exec_plugin_mode)i;
 			return 0;

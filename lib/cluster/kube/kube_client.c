@@ -45,7 +45,7 @@ static void choose_url(struct kube_client_session *s)
 	                   : strcspn(host, ":/");
 
 	if (name[0] == '\0' || len > with_port) {
-		(void)snprintf(s->url, sizeof(s->url), "%s", s->config.server);
+		STR_COPY(s->url, s->config.server);
 		return;
 	}
 	str_copy_upto(s->host, sizeof(s->host), host, len);
@@ -121,8 +121,8 @@ int kube_client_open(struct kube_client *c, const char *kubeconfig,
 	if (kubeconfig_in_read(&s->config, kubeconfig, context, e) < 0)
 		return -1;
 	k = &s->config;
-	(void)snprintf(c->context, sizeof(c->context), "%s", k->context);
-	(void)snprintf(c->server, sizeof(c->server), "%s", k->server);
+	STR_COPY(c->context, k->context);
+	STR_COPY(c->server, k->server);
 	c->insecure = k->insecure;
 	c->node_file = k->node_file[0] != '\0' ? k->node_file : NULL;
 	return open_session(s, e);

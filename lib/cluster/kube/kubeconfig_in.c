@@ -146,7 +146,7 @@ static int refuse_unsupported(const struct entry *from, struct err *e)
 		{ "as", "impersonation" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		const struct yaml_node *n = yaml_get(from->map, all[i][0]);
 
 		if (n == NULL || (n->first == NULL &&

@@ -37,7 +37,7 @@ static const struct {
 int kubelet_rbac_put(const struct session *session, size_t *out_changed,
                      struct err *e)
 {
-	size_t n = sizeof(objects) / sizeof(objects[0]);
+	size_t n = COUNT(objects);
 
 	n -= !config_cloud_names(&session->c);
 	for (size_t i = 0; i < n; i++) {

@@ -217,7 +217,7 @@ static bool must_register(const struct config *c)
 		"provider-id", "cloud-provider",
 	};
 
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+	for (size_t i = 0; i < COUNT(flags); i++)
 		if (service_settings_has_flag(c, "kubelet", flags[i]))
 			return true;
 	return config_find(c, "cloud_provider.name") != NULL &&
@@ -253,8 +253,7 @@ static int find_pod_cidr(struct node_maker *j, struct err *e)
 	if (rc == 0)
 		c = desired_find(&d, "kube-controller-manager");
 	if (c != NULL && has_default_subnets(&c->entrypoint))
-		(void)snprintf(j->pods, sizeof(j->pods), "%s",
-		               strvec_get(&c->entrypoint, "--cluster-cidr"));
+		STR_COPY(j->pods, strvec_get(&c->entrypoint, "--cluster-cidr"));
 	desired_clear(&d);
 	return rc;
 }

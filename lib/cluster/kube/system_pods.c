@@ -46,7 +46,7 @@ int system_pods_missing(const struct session *session, struct strvec *out,
 #undef PREFIX
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		struct json *response = NULL;
 		struct tunnel_http_call c = {.path = all[i].path,
 		                             .out = &response};

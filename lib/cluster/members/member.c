@@ -62,7 +62,7 @@ static void parse_version(const char *image, char *out, size_t size)
 static void copy_container(struct member *out, const char *user,
                            const char *image)
 {
-	(void)snprintf(out->user, sizeof(out->user), "%s", user);
+	STR_COPY(out->user, user);
 	parse_version(image, out->version, sizeof(out->version));
 }
 

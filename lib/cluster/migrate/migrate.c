@@ -115,8 +115,7 @@ int migrate_begin(struct migrate *h, struct err *e)
 	if (rc < 0)
 		return err_wrap(e, "cannot take a snapshot before the "
 		                "migration, so nothing was changed");
-	(void)snprintf(session->state.rke, sizeof(session->state.rke), "%s",
-	               session->k.version.text);
+	STR_COPY(session->state.rke, session->k.version.text);
 	return 0;
 }
 

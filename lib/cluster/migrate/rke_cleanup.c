@@ -132,8 +132,7 @@ int rke_cleanup_remove(struct session *session, bool dry, size_t *out_count,
 	struct cleanup j = { .session = session, .dry = dry };
 	int rc = fleet_all(&session->fleet, ~0U, clear_host, &j, e);
 
-	for (size_t i = 0; rc == 0 && i < sizeof(objects) / sizeof(*objects);
-	     i++)
+	for (size_t i = 0; rc == 0 && i < COUNT(objects); i++)
 		rc = remove_object(&j, objects[i], e);
 	if (rc == 0)
 		rc = unbind_nodes(&j, e);

@@ -147,13 +147,9 @@ const struct custom_files_scan_item *custom_files_scan_find(
 static int append(struct custom_files_scan *s,
                   const struct custom_files_scan_item *item, struct err *e)
 {
-	struct custom_files_scan_item *more =
-		array_grow(s->list, s->count, &s->room, sizeof(*more));
-
-	if (more == NULL)
-		return err_nomem(e);
-	s->list = more;
-	more[s->count++] = *item;
+	if (ARRAY_RESERVE(s->list, s->count, s->room, e) < 0)
+		return -1;
+	s->list[s->count++] = *item;
 	return 0;
 }
 
@@ -188,9 +184,8 @@ int custom_files_scan_read(struct custom_files_scan *out,
 		    json_get_str(j, "problem", &problem, e) < 0 ||
 		    json_get_bool(j, "missing", &item.missing, e) < 0)
 			return -1;
-		(void)snprintf(item.target, sizeof(item.target), "%s", target);
-		(void)snprintf(item.problem, sizeof(item.problem), "%s",
-		               problem);
+		STR_COPY(item.target, target);
+		STR_COPY(item.problem, problem);
 		if (append(out, &item, e) < 0)
 			return -1;
 	}
@@ -341,7 +336,7 @@ static int follow_arguments(struct scanner *s, const struct reference *pod,
 	static const char *const keys[] = { "command", "args", "env" };
 	char path[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+	for (size_t i = 0; i < COUNT(keys); i++)
 		for (const struct yaml_node *n = first_of(container, keys[i]);
 		     n != NULL; n = n->next) {
 			const char *word = n->kind == YAML_SCALAR ? n->text
@@ -625,8 +620,7 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	(void)snprintf(item.file.path, STATE_CUSTOM_FILES_PATH, "%s", r->path);
 	(void)snprintf(item.file.source, STATE_CUSTOM_FILES_PATH, "%s",
 	               r->source);
-	(void)snprintf(item.problem, sizeof(item.problem), "%s",
-	               problem == NULL ? "" : problem);
+	STR_COPY(item.problem, problem == NULL ? "" : problem);
 	rc = append(s->out, &item, e);
 	if (rc == 0 && problem == NULL && yaml != NULL)
 		rc = r->kind == STATE_FILE_MANIFEST

@@ -19,7 +19,7 @@ struct desired_container *desired_builder_add(const struct desired_builder *p,
 	*d = (struct desired_container){
 		.name = name, .host_network = true, .runs = true,
 	};
-	(void)snprintf(d->image, sizeof(d->image), "%s", p->k->images[image]);
+	STR_COPY(d->image, p->k->images[image]);
 	return d;
 }
 

@@ -77,7 +77,7 @@ static void set_api(const struct desired_builder *p, struct strvec *flags)
 		  DESIRED_SSL "kube-apiserver-key.pem" },
 	};
 
-	set_all(flags, pairs, sizeof(pairs) / sizeof(pairs[0]));
+	set_all(flags, pairs, COUNT(pairs));
 	strvec_set(flags, "service-cluster-ip-range", "%s", config_text(
 	           p->c, "services.kube-api.service_cluster_ip_range"));
 	strvec_set(flags, "service-node-port-range", "%s", config_text(

@@ -52,7 +52,7 @@ static const struct {
 	{ SCHEDULER, "authorization-kubeconfig", CONF("scheduler") },
 	{ SCHEDULER, "kubeconfig", CONF("scheduler") },
 };
-enum { USUAL = sizeof(usual) / sizeof(usual[0]) };
+enum { USUAL = COUNT(usual) };
 
 bool desired_kubeadm_is_usual(const char *component, const char *flag)
 {
@@ -89,7 +89,7 @@ bool desired_kubeadm_adds(const char *component, const char *flag)
 
 	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(flag, "="),
 	               flag);
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strcmp(all[i][0], component) == 0)
 			return str_has_prefix(name, "--") &&
 			       str_list_has(all[i][1], " ", name + 2);
@@ -183,7 +183,7 @@ static void change_kubelet(const struct desired_builder *p,
 	bool systemd = kubeadm_is_docker(runtime) ? host->docker_systemd
 	                                          : host->containerd_systemd;
 
-	for (size_t i = 0; i < sizeof(gone) / sizeof(gone[0]); i++)
+	for (size_t i = 0; i < COUNT(gone); i++)
 		strvec_drop(flags, gone[i]);
 	strvec_set(flags, "hostname-override", "%s", p->node->name);
 	strvec_set(flags, "container-runtime-endpoint", "%s", runtime);

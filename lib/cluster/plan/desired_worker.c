@@ -122,7 +122,7 @@ static void bind_kubelet(const struct desired_builder *p,
 	desired_builder_bind(p, d, "/etc/cni:/etc/cni:rw,z");
 	desired_builder_bind(p, d, "/opt/cni:/opt/cni:rw,z");
 	desired_builder_bind_prefixed(p, d, "/var/lib/cni", "/var/lib/cni:z");
-	for (size_t i = 0; i < sizeof(binds) / sizeof(binds[0]); i++)
+	for (size_t i = 0; i < COUNT(binds); i++)
 		desired_builder_bind(p, d, binds[i]);
 	if (root[0] == '\0')
 		root = "/var/lib/docker";
@@ -132,10 +132,10 @@ static void bind_kubelet(const struct desired_builder *p,
 	               "%.200s/var/lib/kubelet:shared,z",
 	               config_prefix(p->c));
 	desired_builder_bind_prefixed(p, d, "/var/lib/kubelet", kubelet);
-	for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++)
+	for (size_t i = 0; i < COUNT(more); i++)
 		desired_builder_bind(p, d, more[i]);
 	desired_builder_bind_prefixed(p, d, "/etc/ceph", "/etc/ceph");
-	for (size_t i = 0; i < sizeof(host) / sizeof(host[0]); i++)
+	for (size_t i = 0; i < COUNT(host); i++)
 		desired_builder_bind(p, d, host[i]);
 	if (config_prefix(p->c)[0] != '\0')
 		desired_builder_bind(p, d, "/var/lib/kubelet/volumeplugins:"

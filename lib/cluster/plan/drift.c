@@ -34,7 +34,7 @@ bool drift_is_for_first_start(const char *entry)
 		"--initial-cluster-token=", peer_urls,
 	};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT(names); i++)
 		if (strncmp(entry, names[i], strlen(names[i])) == 0)
 			return true;
 	return false;

@@ -81,8 +81,8 @@ int etcd_paths_read(struct etcd_paths *out, const struct strvec *args,
 		return missing_flag("data-dir", e);
 	if (urls == NULL)
 		return missing_flag("initial-advertise-peer-urls", e);
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
-	(void)snprintf(out->peer_urls, sizeof(out->peer_urls), "%s", urls);
+	STR_COPY(out->name, name);
+	STR_COPY(out->peer_urls, urls);
 	out->wal[0] = '\0';
 	if (to_host(binds, data, out->data, e) < 0)
 		return -1;

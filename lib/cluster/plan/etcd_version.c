@@ -14,7 +14,7 @@ const char *etcd_version_default(unsigned minor)
 		const char *tag;
 	} rows[] = { { 37, "3.7.0-0" }, { 36, "3.6.8-0" }, { 35, "3.6.6-0" } };
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+	for (size_t i = 0; i < COUNT(rows); i++)
 		if (minor >= rows[i].minor)
 			return rows[i].tag;
 	return "";

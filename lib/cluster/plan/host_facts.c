@@ -13,8 +13,7 @@ void host_facts_by_containers(struct config_host *h, const struct observed *r)
 		observed_flag(kubelet, "--container-runtime-endpoint");
 	const char *driver = observed_flag(kubelet, "--cgroup-driver");
 
-	(void)snprintf(h->runtime, sizeof(h->runtime), "%s",
-	               runtime == NULL ? "" : runtime);
+	STR_COPY(h->runtime, runtime == NULL ? "" : runtime);
 	/* A fallback until containerd reports its cgroup driver. */
 	h->containerd_systemd = driver == NULL ||
 	                        strcmp(driver, "systemd") == 0;
@@ -37,8 +36,7 @@ void host_facts_by_docker(struct config_host *h, const char *root,
 {
 	h->docker_systemd = strcmp(cgroup_driver, "systemd") == 0;
 	if (root[0] != '\0')
-		(void)snprintf(h->docker_root, sizeof(h->docker_root), "%s",
-		               root);
+		STR_COPY(h->docker_root, root);
 	h->arm64 = strcmp(architecture, "aarch64") == 0;
 }
 

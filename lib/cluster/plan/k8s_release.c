@@ -163,8 +163,7 @@ static void read_named_images(struct k8s_release *k, const struct config *c)
 		               (int)len, key);
 		n = config_find(c, path);
 		if (n != NULL && n->kind == YAML_SCALAR)
-			(void)snprintf(k->images[i], sizeof(k->images[i]),
-			               "%s", n->text);
+			STR_COPY(k->images[i], n->text);
 	}
 }
 
@@ -199,7 +198,7 @@ static void choose_etcd(struct k8s_release *k, const struct config *c)
 	if (k->engine != ENGINE_KUBEADM ||
 	    config_find(c, "system_images.etcd") != NULL)
 		tag = "";
-	(void)snprintf(k->etcd_tag, sizeof(k->etcd_tag), "%s", tag);
+	STR_COPY(k->etcd_tag, tag);
 	if (tag[0] != '\0')
 		k8s_release_set_etcd(k, c, tag);
 }
@@ -219,7 +218,7 @@ static void choose_coredns(struct k8s_release *k, const struct config *c)
 	char repository[128];
 
 	k8s_release_repository(c, repository);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+	for (size_t i = 0; i < COUNT(rows); i++) {
 		if (k->version.minor < rows[i].minor)
 			continue;
 		(void)snprintf(k->images[K8S_RELEASE_COREDNS],
@@ -302,8 +301,7 @@ int k8s_release_open(struct k8s_release *k, const struct config *c,
 	k->named = version_of(c, &k->version, &node);
 	if (!k->named) {
 		if (node != NULL)
-			(void)snprintf(k->not_taken, sizeof(k->not_taken),
-			               "%s", node->text);
+			STR_COPY(k->not_taken, node->text);
 		k8s_release_newest("", newest);
 		(void)version_parse(newest, &k->version);
 	}
@@ -354,7 +352,7 @@ void k8s_release_keep_etcd(struct k8s_release *k, const struct config *c,
 	    (tag[0] == '\0' && !etcd_version_fits_kubeadm(&rkes_etcd, v.minor)))
 		return;
 	k->kept_minor = v.minor;
-	(void)snprintf(k->kept_etcd_tag, sizeof(k->kept_etcd_tag), "%s", tag);
+	STR_COPY(k->kept_etcd_tag, tag);
 	resolve(k, c);
 }
 
@@ -421,10 +419,9 @@ static void set_images(struct k8s_release *k, const struct observed *runs,
 			"--pod-infra-container-image"),
 	};
 
-	for (size_t i = 0; i < sizeof(images) / sizeof(images[0]); i++)
+	for (size_t i = 0; i < COUNT(images); i++)
 		if (images[i] != NULL)
-			(void)snprintf(k->images[i], sizeof(k->images[i]),
-			               "%s", images[i]);
+			STR_COPY(k->images[i], images[i]);
 }
 
 void k8s_release_take_running(struct k8s_release *k, const struct config *c,
@@ -451,8 +448,7 @@ void k8s_release_take_running(struct k8s_release *k, const struct config *c,
 	if (k->named && is_same_release(&is, &k->version))
 		is = k->version;
 	else if (k->named)
-		(void)snprintf(k->not_taken, sizeof(k->not_taken), "%s",
-		               k->version.text);
+		STR_COPY(k->not_taken, k->version.text);
 	k->version = is;
 	k->assumed = false;
 	resolve(k, c);

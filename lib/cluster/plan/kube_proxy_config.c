@@ -49,7 +49,7 @@ static const struct row {
 	{ "--logging-format", "logging", "format", TEXT },
 	{ "--v", "logging", "verbosity", NUMBER },
 };
-enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
+enum { ROWS = COUNT(rows) };
 
 static int check_known(const char *flag, struct err *e)
 {

@@ -264,8 +264,7 @@ int kubeadm_config_print(const struct kubeadm_config *t, struct buf *out,
 
 	buf_puts(out, "# Made from the cluster.yml, which is the place to "
 	         "change it.\n");
-	for (size_t i = 0; rc == 0 && i < sizeof(parts) / sizeof(parts[0]);
-	     i++) {
+	for (size_t i = 0; rc == 0 && i < COUNT(parts); i++) {
 		struct buf text = BUF_INIT(BUF_MAX_TEXT);
 		struct jsonout o = JSONOUT_INIT(&text, 0);
 		struct json *j = NULL;

@@ -79,7 +79,7 @@ static const struct {
 	{ "flexvolume-dir", NULL }, { "k8s-certs", NULL },
 	{ "kubeconfig", NULL },
 };
-enum { BUILTIN = sizeof(builtin) / sizeof(builtin[0]) };
+enum { BUILTIN = COUNT(builtin) };
 
 void kubeadm_patch_trust_binds(struct strvec *out)
 {
@@ -115,8 +115,7 @@ void kubeadm_patch_volume_at(const struct strvec *binds, size_t n,
 	for (size_t i = 0; i < BUILTIN; i++)
 		if (builtin[i].path != NULL &&
 		    is_same_path(builtin[i].path, out->to)) {
-			(void)snprintf(out->name, sizeof(out->name), "%s",
-			               builtin[i].name);
+			STR_COPY(out->name, builtin[i].name);
 			return;
 		}
 	if (out->name[0] != '\0' && !is_taken(binds, n, out))
@@ -208,7 +207,7 @@ static void put_probes(struct jsonout *o, const struct desired_container *d)
 		"livenessProbe", "readinessProbe", "startupProbe",
 	};
 
-	for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]); i++)
+	for (size_t i = 0; i < COUNT(probes); i++)
 		if (strcmp(d->name, "kube-apiserver") == 0 &&
 		    strvec_has(&d->args, "--anonymous-auth=false"))
 			jsonout_raw(o, probes[i], "{\"httpGet\":null,"

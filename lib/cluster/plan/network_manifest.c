@@ -28,8 +28,8 @@ static void find_row(const char *network, const struct version *v,
 		    !version_parse(since, &first) || first.major != v->major ||
 		    first.minor > v->minor)
 			continue;
-		(void)snprintf(out->from, sizeof(out->from), "%s", from);
-		(void)snprintf(out->sha256, sizeof(out->sha256), "%s", sha256);
+		STR_COPY(out->from, from);
+		STR_COPY(out->sha256, sha256);
 	}
 }
 
@@ -38,10 +38,9 @@ static void take_named(const struct config *c, struct network_manifest *out)
 	const char *url = config_text(c, "network.manifest.url");
 
 	out->named = true;
-	(void)snprintf(out->from, sizeof(out->from), "%s", url[0] != '\0' ? url
-	               : config_text(c, "network.manifest.file"));
-	(void)snprintf(out->sha256, sizeof(out->sha256), "%s",
-	               config_text(c, "network.manifest.sha256"));
+	STR_COPY(out->from, url[0] != '\0' ? url
+	         : config_text(c, "network.manifest.file"));
+	STR_COPY(out->sha256, config_text(c, "network.manifest.sha256"));
 }
 
 bool network_manifest_find(const struct config *c, const struct k8s_release *k,
@@ -127,7 +126,7 @@ static void print_image(const struct config *c, const char *network,
 	size_t len = tag == NULL ? strlen(image) : (size_t)(tag - image);
 	char key[80], registry[128];
 
-	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+	for (size_t i = 0; i < COUNT(parts); i++) {
 		size_t n = strlen(parts[i][0]);
 
 		(void)snprintf(key, sizeof(key), "system_images.%s_%s",

@@ -121,7 +121,7 @@ static void node_files_cloud(const struct node_files_render *t, struct buf *out)
 	                          "harvesterCloudProvider.cloud_config"));
 	if (azure != NULL)
 		yaml_json_print(azure, out);
-	for (size_t i = 0; i < sizeof(ini) / sizeof(ini[0]); i++) {
+	for (size_t i = 0; i < COUNT(ini); i++) {
 		const struct yaml_node *map = config_find(t->c, ini[i].key);
 
 		if (map != NULL)
@@ -152,23 +152,19 @@ static const struct {
 	  node_files_render_snapshotd},
 	{DESIRED_SSL "encryption.yaml", NODE_FILES_ENCRYPTION, true, NULL},
 };
-enum { KNOWN = sizeof(known) / sizeof(known[0]) };
+enum { KNOWN = COUNT(known) };
 
 static struct node_files_entry *add(const struct lister *j, const char *path,
                                     struct err *e)
 {
 	struct node_files *f = j->out;
-	struct node_files_entry *n = array_grow(f->list, f->count, &f->room,
-	                                        sizeof(*n));
+	struct node_files_entry *n;
 
-	if (n == NULL) {
-		(void)err_nomem(e);
+	if (ARRAY_RESERVE(f->list, f->count, f->room, e) < 0)
 		return NULL;
-	}
-	f->list = n;
-	n += f->count++;
+	n = &f->list[f->count++];
 	*n = (struct node_files_entry){ .text = BUF_INIT(BUF_MAX_TEXT) };
-	(void)snprintf(n->path, sizeof(n->path), "%s", path);
+	STR_COPY(n->path, path);
 	return n;
 }
 
@@ -202,7 +198,7 @@ static int add_kubeconfig(const struct lister *j, const char *path,
 
 	if (n == NULL)
 		return -1;
-	(void)snprintf(name, sizeof(name), "%s", path + strlen(KUBECONFIG));
+	STR_COPY(name, path + strlen(KUBECONFIG));
 	name[strlen(name) - strlen(".yaml")] = '\0';
 	node_files_render_kubeconfig(name, &n->text);
 	return buf_check(&n->text, e);

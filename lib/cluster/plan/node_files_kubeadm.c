@@ -37,7 +37,7 @@ static const struct row {
 	{ "scheduler.conf", NODE_FILES_KUBECONFIG, "kube-scheduler", false },
 	{ "kubelet.conf", NODE_FILES_KUBECONFIG, "kube-node", true },
 };
-enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
+enum { ROWS = COUNT(rows) };
 
 static const struct row *find(const char *path)
 {
@@ -66,7 +66,7 @@ void node_files_kubeadm_describe(const struct node_files_render *t,
 	if (r->per_host)
 		pki_host_name(r->name, t->node, f->name);
 	else
-		(void)snprintf(f->name, sizeof(f->name), "%s", r->name);
+		STR_COPY(f->name, r->name);
 	/* This port has the API server, or nginx-proxy on other nodes. */
 	if (r->kind == NODE_FILES_KUBECONFIG &&
 	    ((t->node->roles & CONFIG_CONTROL) != 0 ||

@@ -168,7 +168,7 @@ static bool is_input_flag(const char *name)
 	if (name[0] != '-' || strstr(name, "-log") != NULL ||
 	    strstr(name, "-sni-") != NULL)
 		return false;
-	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
+	for (size_t i = 0; i < COUNT(endings); i++)
 		if (str_has_suffix(name, endings[i]))
 			return true;
 	return false;

@@ -43,7 +43,7 @@ static int read_texts(struct observed_container *c, const struct json *j,
 		{ { "HostnamePath" }, &c->hostname_file },
 	};
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+	for (size_t i = 0; i < COUNT(fields); i++)
 		if (read_text(c, j, fields[i].path[c->engine], fields[i].to,
 		              e) < 0)
 			return -1;
@@ -98,7 +98,7 @@ static int read_lists(struct observed_container *c, const struct json *j,
 		{ { "HostConfig.VolumesFrom" }, &c->volumes_from },
 	};
 
-	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+	for (size_t i = 0; i < COUNT(fields); i++)
 		if (read_list(j, fields[i].path[c->engine], fields[i].to,
 		              e) < 0)
 			return -1;

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "util/base/macro.h"
+
 enum { SHORT = 3 };
 
 static bool begins_with_any(const char *text, const char *const *list)
@@ -50,7 +52,7 @@ static bool is_public_flag(const char *text, size_t name_len)
 	if (strncmp(text, known, strlen(known)) == 0)
 		return true;
 	for (size_t i = 0; i < name_len; i++)
-		for (size_t k = 0; k < sizeof(words) / sizeof(words[0]); k++)
+		for (size_t k = 0; k < COUNT(words); k++)
 			if (strncasecmp(text + i, words[k],
 			                strlen(words[k])) == 0)
 				return false;

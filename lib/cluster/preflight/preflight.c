@@ -250,7 +250,7 @@ static void check_leftovers(const struct preflight *j, size_t host,
 		     f->kubeadm);
 		return;
 	}
-	for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++)
+	for (size_t i = 0; i < COUNT(ports); i++)
 		if ((n->roles & ports[i].role) != 0 &&
 		    !f->runs[ports[i].component] &&
 		    has_port(f->host, ports[i].port))

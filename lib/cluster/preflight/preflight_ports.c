@@ -21,7 +21,7 @@ static const struct {
 	{ ~0U, CONFIG_CONTROL, "6443", "the API server" },
 };
 
-enum { NEEDS = sizeof(needs) / sizeof(needs[0]) };
+enum { NEEDS = COUNT(needs) };
 
 struct port_check {
 	struct fleet *f;

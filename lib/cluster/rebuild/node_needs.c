@@ -68,7 +68,7 @@ static void add_images(struct node_needs *n, const struct yaml_node *container)
 		if (strcmp(config_text_in(c, "name", ""),
 		           "kube-apiserver") != 0)
 			continue;
-		(void)snprintf(n->api_image, sizeof(n->api_image), "%s", image);
+		STR_COPY(n->api_image, image);
 		n->minor = tag != NULL ? strtoul(tag + 4, NULL, 10) : 0;
 	}
 }

@@ -143,7 +143,7 @@ static int choose_address(struct node_plan *p, const char *requested,
 	if (found == NULL)
 		return err_set(e, ERR_REFUSED, "the host has no address of the "
 		               "same IP version as %s", old);
-	(void)snprintf(p->address, sizeof(p->address), "%s", found);
+	STR_COPY(p->address, found);
 	return 0;
 }
 
@@ -176,8 +176,8 @@ static int choose_name(struct node_plan *p, struct err *e)
 	const bool keeps = old->overrides_hostname && !p->is_copy &&
 	                   strcmp(old->address, p->address) == 0;
 
-	(void)snprintf(p->name, sizeof(p->name), "%s",
-	               keeps ? old->name : json_text_at(p->facts, "hostname"));
+	STR_COPY(p->name,
+	         keeps ? old->name : json_text_at(p->facts, "hostname"));
 	if (config_is_host(p->name) && strchr(p->name, '_') == NULL &&
 	    !str_has_prefix(p->name, "localhost"))
 		return 0;

@@ -99,9 +99,8 @@ static int read_api(struct node_profile *p, const struct launch *api,
 	if (address == NULL || !config_is_address(address))
 		return err_set(e, ERR_REFUSED, "kube-apiserver.yaml does not "
 		               "set --advertise-address to an IP address");
-	(void)snprintf(p->address, sizeof(p->address), "%s", address);
-	(void)snprintf(p->api_port, sizeof(p->api_port), "%s",
-	               port != NULL ? port : "6443");
+	STR_COPY(p->address, address);
+	STR_COPY(p->api_port, port != NULL ? port : "6443");
 	if (keys != NULL && keys[0] != '\0' &&
 	    !launch_host_path(api, keys, p->encryption))
 		return err_set(e, ERR_REFUSED, "kube-apiserver.yaml does not "
@@ -116,8 +115,7 @@ static int read_etcd(struct node_profile *p, const struct launch *etcd,
 	const char *clients = launch_setting(etcd, "advertise-client-urls");
 	const char *wal = launch_setting(etcd, "wal-dir");
 
-	(void)snprintf(p->name, sizeof(p->name), "%s",
-	               launch_setting(etcd, "name"));
+	STR_COPY(p->name, launch_setting(etcd, "name"));
 	if (!config_is_host(p->name) || strchr(peers, ',') != NULL ||
 	    !url_list_next(&peers, &p->peer) ||
 	    !url_list_next(&clients, &p->client))

@@ -33,7 +33,7 @@ static void pin(struct network_manifest *m, const char *note)
 	if (m->sha256[0] == '\0' && addons_load_is_url(m->from) &&
 	    sscanf(note, "%31s %399s %64s", network, from, sha256) == 3 &&
 	    strcmp(from, m->from) == 0)
-		(void)snprintf(m->sha256, sizeof(m->sha256), "%s", sha256);
+		STR_COPY(m->sha256, sha256);
 }
 
 static int digest_mismatch(const struct network_manifest *m, const char *actual,

@@ -261,7 +261,7 @@ static int save_list(const struct apply_set *a, const char *digest,
 	print_list(a, digest, all.data == NULL ? "" : all.data, &body);
 	rc = buf_check(&all, e) < 0 ? -1 : buf_check(&body, e);
 	if (rc == 0) {
-		(void)snprintf(kept.name, sizeof(kept.name), "%s", a->name);
+		STR_COPY(kept.name, a->name);
 		kept.text = body.data;
 		kept.len = body.len;
 		rc = kube_apply(a->session, &kept, false, e);

@@ -19,8 +19,7 @@ static void add_group(struct strvec *args, const char *group)
 	char name[200], path[600] = "";
 	size_t n;
 
-	(void)snprintf(name, sizeof(name), "%s", slash == NULL ? group
-	               : slash + 1);
+	STR_COPY(name, slash == NULL ? group : slash + 1);
 	n = strlen(name);
 	if (n > 6 && strcmp(name + n - 6, ".slice") == 0)
 		name[n - 6] = '\0';

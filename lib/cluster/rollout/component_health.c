@@ -30,7 +30,7 @@ static const struct component *find_component(const char *url)
 		{ ":10256/", FLEET_PROXY, WAIT_COMPONENT },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (strstr(url, all[i].port) != NULL)
 			return &all[i];
 	return NULL;
@@ -62,7 +62,7 @@ static bool is_error_line(const char *line, size_t len)
 		"provided but not defined", "[emerg]", "\"command failed\"",
 	};
 
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (size_t i = 0; i < COUNT(words); i++)
 		if (memmem(line, len, words[i], strlen(words[i])) != NULL)
 			return true;
 	return len > 5 && line[0] == 'F' && strspn(line + 1, "0123456789") == 4;

@@ -244,7 +244,7 @@ static int remove_all(const struct objects *j, struct err *e)
 	                  "\"}}}", e) < 0)
 		return -1;
 	/* The migration created these objects, and RKE does not use them. */
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (kube_api_delete(j->r->session, all[i], &j->r->changed, e) <
 		    0)
 			return -1;

@@ -56,7 +56,7 @@ static int connect_host(struct balancer *j, struct session *session,
 		.port = config_text_in(own, "ssh_port", NULL),
 		.api_port = j->b.listen, .roles = CONFIG_BALANCER,
 	};
-	(void)snprintf(n.name, sizeof(n.name), "%s", host);
+	STR_COPY(n.name, host);
 	return extra_host_open(&j->at, session, &n, e);
 }
 
@@ -170,7 +170,7 @@ static void describe(const struct balancer *j, const struct fleet_host *h,
 	*d = (struct desired_container){
 		.name = DESIRED_BALANCER, .host_network = true, .runs = true,
 	};
-	(void)snprintf(d->image, sizeof(d->image), "%s", image_of(j, h));
+	STR_COPY(d->image, image_of(j, h));
 	if (uses_docker(h)) {
 		strvec_add(&d->binds, "%s" DESIRED_BALANCER_FILES ":"
 		           DESIRED_BALANCER_FILES,

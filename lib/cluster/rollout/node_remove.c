@@ -89,7 +89,7 @@ static bool has_left(const struct session *session, const struct nodes_one *n,
 		copy_known(known, out);
 	else if (!annotated || all->known)
 		return false;
-	(void)snprintf(out->name, sizeof(out->name), "%s", n->name);
+	STR_COPY(out->name, n->name);
 	return true;
 }
 

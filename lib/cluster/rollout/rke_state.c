@@ -9,7 +9,7 @@
 static const char *const paths[] = {
 	KUBE_API_SYSTEM "configmaps/" NAME, KUBE_API_SYSTEM "secrets/" NAME,
 };
-enum { PATHS = sizeof(paths) / sizeof(paths[0]) };
+enum { PATHS = COUNT(paths) };
 
 static int request(const struct session *session, const char *method,
                    const char *path, bool *out, struct err *e)

@@ -106,9 +106,9 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 	};
 	const char *prefix = config_prefix(&c->session->c);
 
-	for (size_t i = 0; i < sizeof(with_prefix) / sizeof(*with_prefix); i++)
+	for (size_t i = 0; i < COUNT(with_prefix); i++)
 		strvec_add(out, "%s%s", prefix, with_prefix[i]);
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+	for (size_t i = 0; i < COUNT(others); i++)
 		strvec_add(out, "%s", others[i]);
 	/* With kubeadm, the CNI plugins belong to a system package and are
 	 * kept. */

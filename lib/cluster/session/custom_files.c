@@ -164,9 +164,8 @@ static int collect_live(struct collection *c, struct fleet_host *h,
 	if (custom_files_plan_merge(&n->saved, &n->found, read_file, h, set,
 	                            e) < 0)
 		return err_wrap(e, "%s", h->node->address);
-	(void)snprintf(set->name, sizeof(set->name), "%s", h->node->name);
-	(void)snprintf(set->address, sizeof(set->address), "%s",
-	               h->node->address);
+	STR_COPY(set->name, h->node->name);
+	STR_COPY(set->address, h->node->address);
 	set->control = (h->node->roles & CONFIG_CONTROL) != 0;
 	compare(n, h, c->session, &lines);
 	for (size_t i = 0; i < lines.count; i++)

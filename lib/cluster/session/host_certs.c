@@ -19,7 +19,7 @@ static int compare(const struct node_files_entry *f, const struct buf *wanted,
 	if (out->replaced++ > 0 && is.until >= out->first_end)
 		return 0;
 	out->first_end = is.until;
-	(void)snprintf(out->first_path, sizeof(out->first_path), "%s", f->path);
+	STR_COPY(out->first_path, f->path);
 	return 0;
 }
 

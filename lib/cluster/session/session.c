@@ -92,8 +92,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	int rc = h->transport->facts(h, &facts, e);
 
 	if (rc == 0)
-		(void)snprintf(h->architecture, sizeof(h->architecture), "%s",
-		               facts.architecture);
+		STR_COPY(h->architecture, facts.architecture);
 	if (rc == 0 && h->exclusive)
 		rc = h->transport->remove_orphans(h, &s->events, e);
 	if (rc == 0 && engine_traits(h->engine)->is_native)
@@ -262,8 +261,7 @@ int session_keep_running_etcd(struct session *s,
 			fits = can_join(&planned, &is);
 			if (etcd_version_is_older(&is, &oldest)) {
 				oldest = is;
-				(void)snprintf(found, sizeof(found), "%s",
-				               runs.list[0].image);
+				STR_COPY(found, runs.list[0].image);
 			}
 		} else if (why.kind != ERR_NONE && why.kind != ERR_MISSING) {
 			*e = why;
@@ -309,7 +307,7 @@ int session_settle(struct session *s, enum cert_key key,
 	                &made, e);
 	(void)snprintf(built, sizeof(s->state.kubernetes), "%s",
 	               s->k.version.text);
-	(void)snprintf(s->state.etcd_tag, sizeof(s->state.etcd_tag), "%s", tag);
+	STR_COPY(s->state.etcd_tag, tag);
 	if (rc == 0)
 		rc = state_nodes_update(&s->state.nodes, &s->c, &other, e);
 	if (rc == 0 && (made.count > 0 || other || path[0] == '\0') &&

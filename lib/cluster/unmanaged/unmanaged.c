@@ -86,8 +86,7 @@ static int describe_node(struct unmanaged *u, size_t i, struct err *e)
 			return -1;
 		n->internal = u->addresses.list[u->addresses.count - 1];
 	}
-	(void)snprintf(n->name, sizeof(n->name), "%s",
-	               json_text_at(j, "hostname"));
+	STR_COPY(n->name, json_text_at(j, "hostname"));
 	n->host.peer_urls = json_text_at(j, "etcd.peerUrls");
 	/* kubeadm's certificates are not valid for "localhost". */
 	n->host.api_name = "kubernetes";

@@ -34,18 +34,14 @@ static size_t search(const struct mem_bucket *s, const void *key, size_t len,
 static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
                    struct err *e)
 {
-	struct mem_bucket_item *p;
-
 	if (key_len == 0 || key_len > PAGE_KEY_MAX ||
 	    value_len > MEM_BUCKET_BYTES_MAX ||
 	    s->bytes + key_len + value_len > MEM_BUCKET_BYTES_MAX)
 		return err_set(e, ERR_LIMIT,
 		               "a metadata bucket is larger than %d bytes",
 		               MEM_BUCKET_BYTES_MAX);
-	p = array_grow(s->items, s->n, &s->cap, sizeof(*p));
-	if (p == NULL)
-		return err_nomem(e);
-	s->items = p;
+	if (ARRAY_RESERVE(s->items, s->n, s->cap, e) < 0)
+		return -1;
 	return 0;
 }
 

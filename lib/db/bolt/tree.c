@@ -153,8 +153,7 @@ int tree_bucket_of(const struct tree *t, const struct page_item *it,
 	struct tree_bucket b = { .root = 0 };
 	char text[CHECK_ERRORS_KEY];
 
-	(void)snprintf(b.name, sizeof(b.name), "%s",
-	               check_errors_key(it->key, it->key_len, text));
+	STR_COPY(b.name, check_errors_key(it->key, it->key_len, text));
 	if (!it->is_bucket || it->value_len < PAGE_BUCKET_HEADER)
 		return err_set(e, ERR_CORRUPT,
 		               "top-level key '%s' is not a bucket",

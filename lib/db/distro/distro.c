@@ -233,8 +233,7 @@ static int is_rke_node(const char *root, struct err *e)
 	};
 	int found = 0;
 
-	for (size_t i = 0; found == 0 && i < sizeof(signs) / sizeof(*signs);
-	     i++)
+	for (size_t i = 0; found == 0 && i < COUNT(signs); i++)
 		found = launch_read_exists(root, signs[i], e);
 	return found;
 }
@@ -339,7 +338,7 @@ static int read_k0s(struct candidate *c, struct err *e)
 	(void)gethostname(c->etcd.name, DISTRO_TEXT - 1);
 	strvec_add(&c->launch.args,
 	           "--listen-client-urls=https://127.0.0.1:2379");
-	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+	for (size_t i = 0; i < COUNT(paths); i++)
 		strvec_add(&c->launch.args, "--%s=%s/%s", paths[i][0], dir,
 		           paths[i][1]);
 	return 1;
@@ -530,8 +529,7 @@ int distro_find_launch(const char *root, struct distro_etcd *out,
 	struct err tie = ERR_INIT;
 
 	root = distro_root(root);
-	for (size_t i = 0; root != NULL &&
-	     i < sizeof(distros) / sizeof(distros[0]); i++) {
+	for (size_t i = 0; root != NULL && i < COUNT(distros); i++) {
 		struct candidate c = {
 			.distro = &distros[i], .root = root,
 			.rank = RANK_ACTIVE,
@@ -574,7 +572,7 @@ int distro_check_access(const struct distro_etcd *d, struct err *e)
 {
 	const char *const files[] = { d->cacert, d->cert, d->key };
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+	for (size_t i = 0; i < COUNT(files); i++) {
 		int fd;
 
 		if (files[i][0] == '\0')

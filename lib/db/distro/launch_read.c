@@ -330,7 +330,7 @@ static const char *const unit_dirs[] = {
 	"/etc/systemd/system", "/usr/local/lib/systemd/system",
 	"/usr/lib/systemd/system", "/lib/systemd/system",
 };
-enum { UNIT_DIRS = sizeof(unit_dirs) / sizeof(unit_dirs[0]) };
+enum { UNIT_DIRS = COUNT(unit_dirs) };
 
 static int add_unit_file(struct launch *l, const char *root, const char *path,
                          const char *name, struct err *e)

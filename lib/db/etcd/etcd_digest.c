@@ -45,7 +45,7 @@ int etcd_digest_read(struct etcd_client *c, uint64_t revision,
 		.revision = (uint64_t)got.revision, .hash = hash.hash,
 		.keys = (uint64_t)info.count,
 	};
-	(void)snprintf(out->version, sizeof(out->version), "%s", got.version);
+	STR_COPY(out->version, got.version);
 	return 0;
 }
 

@@ -116,8 +116,7 @@ void etcd_discovery_enter(struct etcd_discovery *r,
 		if (is->learner || r->count == ETCD_DISCOVERY_MEMBERS)
 			continue;
 		*m = (struct etcd_discovery_member){ .is = is };
-		(void)snprintf(m->why, sizeof(m->why), "%s",
-		               why_not_reached(is, behind_proxy));
+		STR_COPY(m->why, why_not_reached(is, behind_proxy));
 		r->count++;
 	}
 }
@@ -175,7 +174,7 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 	}
 	if (m == NULL || m->done)
 		return 0;
-	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s", url);
+	STR_COPY(m->endpoint, url);
 	return w->visit(w->arg, m, o->client, k, &result->status, e);
 }
 
@@ -201,7 +200,7 @@ static void add(struct round *o, struct etcd_discovery_member *m,
 	(void)snprintf(o->urls + len, sizeof(o->urls) - len, "%s%s",
 	               len > 0 ? "," : "", url);
 	if (m != NULL)
-		(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s", url);
+		STR_COPY(m->endpoint, url);
 	o->member[o->n++] = m;
 }
 

@@ -16,7 +16,7 @@ static const struct {
 
 enum etcd_errors etcd_errors_of(const char *message)
 {
-	for (size_t i = 1; i < sizeof(faults) / sizeof(faults[0]); i++)
+	for (size_t i = 1; i < COUNT(faults); i++)
 		if (strstr(message, faults[i].words) != NULL)
 			return (enum etcd_errors)i;
 	return ETCD_ERRORS_NONE;

@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <string.h>
 
+#include "util/base/macro.h"
+
 enum { SIGNALLED = 128 };
 
 bool etcd_exit_blames_data(int code, const char *log)
@@ -16,10 +18,10 @@ bool etcd_exit_blames_data(int code, const char *log)
 		"too many open files",
 	};
 
-	for (size_t i = 0; i < sizeof(external) / sizeof(external[0]); i++)
+	for (size_t i = 0; i < COUNT(external); i++)
 		if (code == SIGNALLED + external[i])
 			return false;
-	for (size_t i = 0; i < sizeof(shortages) / sizeof(shortages[0]); i++)
+	for (size_t i = 0; i < COUNT(shortages); i++)
 		if (strstr(log, shortages[i]) != NULL)
 			return false;
 	return code != 0;

@@ -178,7 +178,7 @@ static void visit_others(struct db_check *c, const struct db_check_bucket *b,
                          uint64_t page, const struct scan_leaf *sum,
                          const struct page *content)
 {
-	size_t i = 0, n = sizeof(readers) / sizeof(readers[0]);
+	size_t i = 0, n = COUNT(readers);
 
 	while (i < n && strcmp(b->name, readers[i].name) != 0)
 		i++;

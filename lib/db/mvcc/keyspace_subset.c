@@ -150,7 +150,7 @@ struct mem_bucket *keyspace_subset_bucket(struct keyspace_subset *s,
 		return NULL;
 	}
 	s->n_buckets++;
-	(void)snprintf(b->name, sizeof(b->name), "%s", name);
+	STR_COPY(b->name, name);
 	return &b->entries;
 }
 

@@ -167,10 +167,8 @@ int row_index_map(struct row_index *r, struct err *e)
 	if (r->n_spilled == 0 || r->mapped != NULL)
 		return 0;
 	p = map(r);
-	for (size_t i = 0;
-	     i < sizeof(dirs) / sizeof(dirs[0]) && p == MAP_FAILED &&
-	     (errno == ENODEV || fs_compat_unsupported(errno));
-	     i++) {
+	for (size_t i = 0; i < COUNT(dirs) && p == MAP_FAILED &&
+	     (errno == ENODEV || fs_compat_unsupported(errno)); i++) {
 		if (move_log(r, dirs[i], e) < 0)
 			return -1;
 		p = map(r);

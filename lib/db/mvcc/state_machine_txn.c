@@ -186,7 +186,6 @@ static int select_op(struct txn *t, const struct protobuf_field *op,
                      unsigned depth, struct err *e)
 {
 	struct state_machine *m = t->m;
-	struct protobuf_field *steps;
 
 	if (op->number == OP_TXN)
 		return select_txn(t, op, depth + 1, e);
@@ -194,12 +193,9 @@ static int select_op(struct txn *t, const struct protobuf_field *op,
 	    (op->number == OP_PUT && has_unknown_field(op, PUT_KEEP_LEASE)) ||
 	    (op->number == OP_DELETE && has_unknown_field(op, DELETE_PREVIOUS)))
 		t->undecided = STATE_MACHINE_TXN_UNKNOWN;
-	steps = array_grow(m->steps, m->step_count, &m->step_capacity,
-	                   sizeof(*steps));
-	if (steps == NULL)
-		return err_nomem(e);
-	m->steps = steps;
-	steps[m->step_count++] = *op;
+	if (ARRAY_RESERVE(m->steps, m->step_count, m->step_capacity, e) < 0)
+		return -1;
+	m->steps[m->step_count++] = *op;
 	return 0;
 }
 

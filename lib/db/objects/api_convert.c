@@ -526,8 +526,8 @@ static const struct served *find(const struct json *j, unsigned minor)
 	 * apply. */
 	bool named = false;
 
-	for (size_t i = 0; version != NULL && kind != NULL &&
-	     i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; version != NULL && kind != NULL && i < COUNT(all);
+	     i++) {
 		if (strcmp(all[i].from, version) != 0 ||
 		    (all[i].kind == NULL ? named
 		     : strcmp(all[i].kind, kind) != 0))

@@ -180,7 +180,7 @@ bool object_is_server_field(const char *owner, const char *key)
 		{ "claimRef", "resourceVersion" },
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (all[i][0][0] == owner[0] &&
 		    strcmp(all[i][0], owner) == 0 &&
 		    strcmp(all[i][1], key) == 0)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "util/base/macro.h"
 #include "util/base/str.h"
 
 /* ---- the API server's --etcd-prefix ---- */
@@ -119,11 +120,10 @@ static bool part(const char **at, const char *end, char *out, size_t size)
 
 static void rename_resource(struct resource_key *n)
 {
-	for (size_t i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++)
+	for (size_t i = 0; i < COUNT(renamed); i++)
 		if (n->resource[0] == renamed[i][0][0] &&
 		    strcmp(n->resource, renamed[i][0]) == 0)
-			(void)snprintf(n->resource, sizeof(n->resource), "%s",
-			               renamed[i][1]);
+			STR_COPY(n->resource, renamed[i][1]);
 }
 
 /* Other programs store keys in the same etcd that can look like object keys.
@@ -134,7 +134,7 @@ static bool is_foreign(const char *key, size_t len)
 		"/calico/", "/coreos.com/", "/cilium/", "/skydns/",
 	};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (key[1] == all[i][1] && len > strlen(all[i]) &&
 		    memcmp(key, all[i], strlen(all[i])) == 0)
 			return true;
@@ -150,7 +150,7 @@ bool resource_key_has_default_prefix(const void *key, size_t len)
 {
 	static const char *const all[] = { "/registry/", "/kubernetes.io/" };
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+	for (size_t i = 0; i < COUNT(all); i++)
 		if (len > strlen(all[i]) &&
 		    memcmp(key, all[i], strlen(all[i])) == 0)
 			return true;
@@ -242,8 +242,7 @@ bool resource_key_matches(const char *word, const char *resource)
 {
 	size_t n = strcspn(word, "."), m = strcspn(resource, ".");
 
-	for (size_t i = 0; i < sizeof(short_names) / sizeof(short_names[0]);
-	     i++)
+	for (size_t i = 0; i < COUNT(short_names); i++)
 		if (n == strlen(short_names[i][0]) &&
 		    strncasecmp(word, short_names[i][0], n) == 0 &&
 		    strlen(short_names[i][1]) == m &&

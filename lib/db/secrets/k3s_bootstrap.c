@@ -238,7 +238,7 @@ int k3s_bootstrap_open(const struct keyspace *v,
 		return err_set(e, ERR_REFUSED, "the snapshot has no bootstrap "
 		               "data, so it is not from k3s or RKE2 and "
 		               "--token-file does not apply");
-	for (size_t i = 0; i < sizeof(passwords) / sizeof(passwords[0]); i++) {
+	for (size_t i = 0; i < COUNT(passwords); i++) {
 		size_t found;
 
 		if (digest_of_hex(passwords[i], strlen(passwords[i]), hex,

@@ -2,6 +2,7 @@
 #include "util/base/array.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 {
@@ -14,4 +15,18 @@ void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 	if (grown != NULL)
 		*capacity = new_capacity;
 	return grown;
+}
+
+int array_reserve(void *list_at, size_t count, size_t *capacity, size_t size,
+                  struct err *e)
+{
+	void *list;
+
+	/* The caller's pointer has another type, so it must be copied. */
+	(void)memcpy(&list, list_at, sizeof(list));
+	list = array_grow(list, count, capacity, size);
+	if (list == NULL)
+		return err_nomem(e);
+	(void)memcpy(list_at, &list, sizeof(list));
+	return 0;
 }

@@ -11,5 +11,10 @@
  * array unchanged. */
 void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 	MUST_USE;
+/* Likewise, but update the pointer `list` itself.  Returns 0 or -1. */
+#define ARRAY_RESERVE(list, count, capacity, e) \
+	array_reserve(&(list), count, &(capacity), sizeof(*(list)), e)
+int array_reserve(void *list_at, size_t count, size_t *capacity, size_t size,
+                  struct err *e) MUST_USE;
 
 #endif

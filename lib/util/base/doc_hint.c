@@ -22,8 +22,7 @@ const char *doc_hint_path(char out[PATH_MAX])
 
 	self[n < 0 ? 0 : n] = '\0';
 	slash = strrchr(self, '/');
-	for (size_t i = 0; slash != NULL &&
-	     i < sizeof(locations) / sizeof(locations[0]); i++) {
+	for (size_t i = 0; slash != NULL && i < COUNT(locations); i++) {
 		slash[1] = '\0';
 		(void)snprintf(path, sizeof(path), "%s%s", self, locations[i]);
 		if (realpath(path, out) != NULL)

@@ -55,7 +55,7 @@ int executable_find(const char *name, char out[PATH_MAX], struct err *e)
 		return err_sys(e, "cannot locate the lifeboat executable");
 	self[n] = '\0';
 	*(strrchr(self, '/') + 1) = '\0';
-	for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
+	for (size_t i = 0; i < COUNT(dirs); i++) {
 		(void)snprintf(dir, sizeof(dir), "%s%s", self, dirs[i]);
 		/* Resolve links only in the directory. `name` may be a link to
 		 * lifeboat, which selects its behaviour by the name that it is

@@ -96,7 +96,7 @@ size_t progress_format(const struct progress *p, int64_t elapsed_ms,
 	format_rate(p, elapsed_ms, rate, left);
 	format_bar(p, bar, &percent);
 	if (p->total_bytes == 0)
-		(void)snprintf(amount, sizeof(amount), "%s", done);
+		STR_COPY(amount, done);
 	else
 		(void)snprintf(amount, sizeof(amount), "[%s] %3u%%  %s/%s",
 		               bar, percent, done, total);

@@ -23,8 +23,8 @@ static const struct unit sizes[] = {
 	{ "MB", UINT64_C(1000000) }, { "KB", UINT64_C(1000) }, { "B", 1 },
 };
 enum {
-	DURATIONS = sizeof(durations) / sizeof(durations[0]),
-	SIZES = sizeof(sizes) / sizeof(sizes[0]),
+	DURATIONS = COUNT(durations),
+	SIZES = COUNT(sizes),
 	FRACTION = 1000000,
 };
 

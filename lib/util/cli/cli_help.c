@@ -158,7 +158,7 @@ bool cli_help_exit(int code, struct buf *b)
 	};
 	bool any = false;
 
-	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
+	for (size_t i = 0; i < COUNT(codes); i++)
 		if (codes[i].code == code && codes[i].text[0] != '\0') {
 			buf_printf(b, "%s%s", any ? "; " : "", codes[i].text);
 			any = true;

@@ -26,7 +26,7 @@ void cli_hint_set_location(const char *option, const char *value)
 	if (location.option != NULL)
 		return;
 	location.option = option;
-	(void)snprintf(location.value, sizeof(location.value), "%s", value);
+	STR_COPY(location.value, value);
 }
 
 /* `text` follows a quote.  Return false unless it is a command that reads

@@ -160,7 +160,7 @@ static bool common_option(struct cli *cli, const char *word)
 		cli->print_config = true;
 		return true;
 	}
-	for (size_t i = 0; i < sizeof(common) / sizeof(common[0]); i++) {
+	for (size_t i = 0; i < COUNT(common); i++) {
 		if (strcmp(word, common[i].word) != 0)
 			continue;
 		if (cli->output != CLI_HELP)

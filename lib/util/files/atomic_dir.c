@@ -172,7 +172,7 @@ static int open_parent(struct atomic_dir *s, bool exists, struct err *e)
 		return err_set(e, ERR_USAGE,
 		               "cannot create a directory named '%.100s'",
 		               s->path);
-	(void)snprintf(s->name, sizeof(s->name), "%s", name);
+	STR_COPY(s->name, name);
 	(void)snprintf(s->part, sizeof(s->part), ".%s.lifeboat-part", name);
 	if (exists)
 		return open_inside(s, e);

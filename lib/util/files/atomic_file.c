@@ -30,7 +30,7 @@ int atomic_file_open_in(struct atomic_file *s, int dirfd, const char *dir,
 		return err_set(e, ERR_USAGE, "file name too long: '%s'", name);
 	if (n == 0 || strchr(name, '/') != NULL)
 		return err_set(e, ERR_USAGE, "invalid file name '%s'", name);
-	(void)snprintf(s->name, sizeof(s->name), "%s", name);
+	STR_COPY(s->name, name);
 	(void)snprintf(s->part, sizeof(s->part), ".%s.part", name);
 	s->dirfd = dirfd >= 0 ? fcntl(dirfd, F_DUPFD_CLOEXEC, 0)
 	                      : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -37,8 +37,8 @@ int dir_swap_set(struct dir_swap *s, const char *directory, const char *id,
 		return err_set(e, ERR_USAGE,
 		               "invalid restore ID or directory for '%.100s'",
 		               id);
-	(void)snprintf(s->id, sizeof(s->id), "%s", id);
-	(void)snprintf(s->directory, sizeof(s->directory), "%s", directory);
+	STR_COPY(s->id, id);
+	STR_COPY(s->directory, directory);
 	(void)snprintf(s->area, sizeof(s->area), "%s/" DIR_SWAP_AREA,
 	               s->directory);
 	(void)snprintf(s->own, sizeof(s->own), "%s/%s", s->area, s->id);

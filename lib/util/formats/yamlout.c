@@ -19,7 +19,7 @@ static bool is_keyword(const char *s, size_t len)
 
 	if (len >= sizeof(words[0]))
 		return false;
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+	for (size_t i = 0; i < COUNT(words); i++)
 		if ((s[0] | 0x20) == (words[i][0] | 0x20) &&
 		    words[i][len] == '\0' &&
 		    strcasecmp(s, words[i]) == 0)
@@ -134,7 +134,7 @@ static void put_escape(struct buf *out, uint32_t c)
 		{ '\r', 'r' }, { 0x85, 'N' }, { 0x2028, 'L' }, { 0x2029, 'P' },
 	};
 
-	for (size_t i = 0; i < sizeof(letters) / sizeof(letters[0]); i++)
+	for (size_t i = 0; i < COUNT(letters); i++)
 		if (letters[i].c == c) {
 			buf_printf(out, "\\%c", letters[i].letter);
 			return;

@@ -19,7 +19,7 @@ static const struct {
 
 static int known(int status)
 {
-	int count = (int)(sizeof(statuses) / sizeof(statuses[0]));
+	int count = (int)COUNT(statuses);
 
 	return status >= 0 && status < count ? status : GRPC_STATUS_UNKNOWN;
 }

@@ -53,11 +53,10 @@ static const struct {
 
 static const char *tls_text(long verify, const char *detail, bool have_cert)
 {
-	for (size_t i = 0; i < sizeof(verify_errors) / sizeof(verify_errors[0]);
-	     i++)
+	for (size_t i = 0; i < COUNT(verify_errors); i++)
 		if (verify == verify_errors[i].verify)
 			return verify_errors[i].text;
-	for (size_t i = 0; i < sizeof(phrases) / sizeof(phrases[0]); i++)
+	for (size_t i = 0; i < COUNT(phrases); i++)
 		if (strstr(detail, phrases[i].part) != NULL)
 			return have_cert ? phrases[i].with_cert
 					 : phrases[i].without_cert;

@@ -203,8 +203,7 @@ static const char *wrong_type(const char *pem, bool is_key)
 	const char *end = from == NULL ? NULL
 	                  : strstr(from + strlen(BEGIN), "-----");
 
-	for (size_t i = 0; end != NULL && i < sizeof(known) / sizeof(known[0]);
-	     i++) {
+	for (size_t i = 0; end != NULL && i < COUNT(known); i++) {
 		at = strstr(from, known[i].label);
 		if (at == NULL || at > end)
 			continue;

@@ -74,9 +74,8 @@ int sftp_open(struct sftp **out, const struct sftp_options *o, struct err *e)
 	if (s == NULL)
 		return err_nomem(e);
 	s->w.stop = o->stop;
-	(void)snprintf(s->w.host, sizeof(s->w.host), "%s", o->host);
-	(void)snprintf(s->w.user, sizeof(s->w.user), "%s",
-	               o->user == NULL ? "" : o->user);
+	STR_COPY(s->w.host, o->host);
+	STR_COPY(s->w.user, o->user == NULL ? "" : o->user);
 	s->w.fd = -1;
 	s->w.proc = (struct proc)PROC_INIT;
 	s->argv = (struct strvec)STRVEC_INIT;

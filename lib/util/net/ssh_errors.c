@@ -136,7 +136,7 @@ bool ssh_errors_is_unreachable(const char *output)
 bool ssh_errors_forward(const char *output, const char *user,
                         const char *address, struct err *e)
 {
-	for (size_t i = 0; i < sizeof(forwards) / sizeof(forwards[0]); i++)
+	for (size_t i = 0; i < COUNT(forwards); i++)
 		if (strstr(output, forwards[i].output) != NULL) {
 			report(&forwards[i], output, user, address, e);
 			return true;

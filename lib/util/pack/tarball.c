@@ -391,7 +391,7 @@ static int read_entry(struct tarball_in *t, struct archive_entry *en,
 		               name);
 	else
 		out->size = (uint64_t)archive_entry_size(en);
-	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	STR_COPY(out->name, name);
 	out->role = TAR_ENTRY_OTHER;
 	out->mode = archive_entry_perm(en);
 	out->mtime = archive_entry_mtime(en);

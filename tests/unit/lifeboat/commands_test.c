@@ -139,7 +139,7 @@ static void snapshots_are_located_by_the_same_options(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+	for (size_t i = 0; i < COUNT(commands); i++) {
 		assert_non_null(option(commands[i], "dir"));
 		assert_non_null(option(commands[i], "config"));
 		assert_non_null(option(commands[i], "destination"));

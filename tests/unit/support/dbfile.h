@@ -60,7 +60,7 @@ static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 			break;
 	if (n > 0 || db_check_finish(&im, &e) < 0 ||
 	    check_errors_check(&im.findings, &e) < 0)
-		(void)snprintf(text, sizeof(text), "%s", e.text);
+		STR_COPY(text, e.text);
 	dbfile_kind = e.kind;
 	if (sum != NULL)
 		*sum = im.sum;

@@ -148,7 +148,7 @@ static void reads_every_file_type(void **state)
 	enum file_type form = FILE_TYPE_DB;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+	for (size_t i = 0; i < COUNT(files); i++) {
 		assert_string_equal(scan(files[i].name, &form), files[i].roles);
 		assert_int_equal(form, files[i].form);
 	}
@@ -203,7 +203,7 @@ static void any_ordinary_packing_is_read(void **state)
 	(void)state;
 	assert_int_equal(sh("mkdir p && cp db p/etcd-snapshot-node1-1766005200 "
 	                    "&& echo a > p/._x && ln -s x p/latest"), 0);
-	for (size_t i = 0; i < sizeof(packed) / sizeof(packed[0]); i++) {
+	for (size_t i = 0; i < COUNT(packed); i++) {
 		const char *roles;
 
 		assert_int_equal(sh("%s", packed[i].command), 0);
@@ -385,7 +385,7 @@ static void members_get_their_roles(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(m) / sizeof(m[0]); i++)
+	for (size_t i = 0; i < COUNT(m); i++)
 		if (archive_part_role(m[i].name, m[i].zip) != m[i].role)
 			fail_msg("'%s' is no %d", m[i].name, (int)m[i].role);
 }

@@ -132,7 +132,7 @@ static void stock_tools_read_it(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
+	for (size_t i = 0; i < COUNT(ways); i++) {
 		struct atomic_file st = ATOMIC_FILE_INIT;
 		struct snapshot_writer *s = NULL;
 		struct err e = ERR_INIT;

@@ -133,7 +133,7 @@ static void damage_is_named(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct manifest m = MANIFEST_INIT;
 		struct err e = ERR_INIT;
 

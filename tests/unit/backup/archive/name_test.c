@@ -47,7 +47,7 @@ static void parses_rke_names(void **state)
 	struct name n;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(name_parse(good[i].text, &n));
 		assert_int_equal(n.form, NAME_RKE);
 		assert_int_equal(n.time, good[i].time);
@@ -65,7 +65,7 @@ static void parses_other_tools_names(void **state)
 	struct name n;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(name_parse(good[i], &n));
 		assert_int_equal(n.form, NAME_OTHER);
 		assert_int_equal(n.time, 1614945600);
@@ -94,7 +94,7 @@ static void rejects_names_without_a_time(void **state)
 	struct name n = { .time = 7 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < COUNT(bad); i++)
 		if (name_parse(bad[i], &n))
 			fail_msg("'%s' was taken", bad[i]);
 	assert_int_equal(n.time, 7);
@@ -155,11 +155,11 @@ static void users_names_are_checked(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(name_check(t[i].text, out, &e), 0);
 		assert_string_equal(out, t[i].result);
 	}
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(name_check(bad[i].text, out, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
 		assert_string_equal(e.text, bad[i].error);

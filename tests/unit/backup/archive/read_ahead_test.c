@@ -57,7 +57,7 @@ static void returns_blocks_in_order(void **state)
 	static const unsigned counts[] = { 0, 1, 3, 4, 5, 100 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+	for (size_t i = 0; i < COUNT(counts); i++) {
 		struct maker m = { .blocks = counts[i],
 			           .len = READ_AHEAD_BLOCK };
 		struct read_ahead *a = NULL;
@@ -82,7 +82,7 @@ static void an_error_follows_earlier_blocks(void **state)
 	static const unsigned counts[] = { 0, 1, 4, 9 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+	for (size_t i = 0; i < COUNT(counts); i++) {
 		struct maker m = { .blocks = counts[i], .fails = true,
 		                   .len = 1000 };
 		struct read_ahead *a = NULL;

@@ -87,7 +87,7 @@ static enum err_kind read_with(const char *identity)
 	const struct snapshot_file f = { .path = path };
 	struct node_tar t = NODE_TAR_INIT;
 
-	(void)snprintf(path, sizeof(path), "%s", tempdir_path("s"));
+	STR_COPY(path, tempdir_path("s"));
 	if (snapshot_parts_node_files(&f, identity ? tempdir_path(identity)
 	                              : NULL, &t, &e) < 0)
 		return e.kind;

@@ -334,8 +334,8 @@ static void find_out(const char *name, enum verdict v, const char *by,
 	struct store *s = NULL;
 	struct err e = ERR_INIT;
 
-	(void)snprintf(f.by, sizeof(f.by), "%s", by);
-	(void)snprintf(f.text, sizeof(f.text), "%s", text);
+	STR_COPY(f.by, by);
+	STR_COPY(f.text, text);
 	assert_int_equal(local_store_open(&s, tempdir, &e), 0);
 	if (sidecar_add(s, name, &f, &e) < 0)
 		fail_msg("%s", e.text);

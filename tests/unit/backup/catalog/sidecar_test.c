@@ -51,8 +51,8 @@ static void add(enum verdict v, const char *by, const char *text)
 	struct sidecar_finding f = { .verdict = v, .at = 1700000000 };
 	struct err e = ERR_INIT;
 
-	(void)snprintf(f.by, sizeof(f.by), "%s", by);
-	(void)snprintf(f.text, sizeof(f.text), "%s", text);
+	STR_COPY(f.by, by);
+	STR_COPY(f.text, text);
 	if (sidecar_add(s, A, &f, &e) < 0)
 		fail_msg("%s", e.text);
 }
@@ -196,7 +196,7 @@ static void invalid_content_is_rejected(void **state)
 	const char *prefix = "verification record of 'a.tar.zst': ";
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 		struct sidecar r;
 

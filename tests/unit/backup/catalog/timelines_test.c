@@ -80,7 +80,7 @@ static void ids_are_parsed_strictly(void **state)
 	char text[TIMELINE_TEXT];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+	for (size_t i = 0; i < COUNT(invalid); i++)
 		assert_false(timeline_parse(invalid[i], &id));
 	assert_true(timeline_parse("12-0c1d2a3f", &id));
 	assert_string_equal(timeline_format(id, text), "12-0c1d2a3f");
@@ -302,7 +302,7 @@ static const struct timelines_one *place_log(uint32_t resumed)
 		{ "log4", "a", { 1, 4 }, 990, 0, 0, 3, 960 },
 	};
 
-	add(files, sizeof(files) / sizeof(files[0]));
+	add(files, COUNT(files));
 	all.items[all.item_count - 1].resumed = resumed;
 	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
 	return timeline_of("log4");

@@ -499,7 +499,7 @@ static void rejects_invalid_records(void **state)
 
 	(void)state;
 	assert_int_equal(read_made(&good, 1, 11, 0, &e), 0);
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(read_made(bad[i].m, bad[i].n, bad[i].last,
 		                           bad[i].more, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);

@@ -362,7 +362,7 @@ static void members_get_the_same_safe_revision(void **state)
 	options.token = "t";
 	options.safe_revision = "now";
 	make("good.db", ERR_USAGE, "a different revision");
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++) {
+	for (size_t i = 0; i < COUNT(invalid); i++) {
 		options.safe_revision = invalid[i];
 		make("good.db", ERR_USAGE, "must be 'now' or");
 	}

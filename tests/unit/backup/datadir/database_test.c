@@ -431,7 +431,7 @@ static void streaming_changes_no_result(void **state)
 	int fd;
 
 	(void)state;
-	(void)snprintf(identity, sizeof(identity), "%s", tempdir_path("key"));
+	STR_COPY(identity, tempdir_path("key"));
 	fd = open(identity, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	assert_int_equal(file_write_at(fd, SECRET, strlen(SECRET), 0), 0);
 	(void)close(fd);

@@ -35,7 +35,7 @@ static void versions_are_checked(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		char warning[ETCD_COMPAT_TEXT] = "";
 		struct err e = ERR_INIT;
 		int rc = etcd_compat_check(cases[i].storage, cases[i].cluster,

@@ -71,7 +71,7 @@ static void valid_times_survive_a_round_trip(void **state)
 
 	(void)state;
 	assert_int_equal(instant(NOW), INT64_C(1798122753250));
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		set_zone(cases[i][0]);
 		if (time_parse(cases[i][2], instant(cases[i][1]), &ms,
 		               &e) < 0)
@@ -117,7 +117,7 @@ static void doubtful_times_are_refused(void **state)
 	int64_t ms;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		set_zone(cases[i][0]);
 		if (time_parse(cases[i][2], instant(cases[i][1]), &ms,
 		               &e) == 0)
@@ -146,7 +146,7 @@ static void a_range_may_end_in_the_future(void **state)
 
 	(void)state;
 	set_zone("UTC");
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		if (time_parse_range(cases[i][1], cases[i][2],
 		                     instant(cases[i][0]), &r, &e) < 0)
 			fail_msg("%s", e.text);

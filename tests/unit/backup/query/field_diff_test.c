@@ -55,7 +55,7 @@ static void differences_are_listed_by_path(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *a = parse(cases[i][0]), *b = parse(cases[i][1]);
 		struct buf out = BUF_INIT(BUF_MAX_LINE);
 		struct err e = ERR_INIT;

@@ -76,7 +76,7 @@ static void the_entry_that_changed_names_the_writer(void **state)
 
 	(void)state;
 	read_entries(&before, earlier);
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *name;
 
 		read_entries(&now, cases[i].now);

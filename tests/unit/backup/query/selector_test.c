@@ -21,7 +21,7 @@ static void kubectl_arguments_are_parsed(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct selector p;
 		struct err e = ERR_INIT;
 		char *args[3];

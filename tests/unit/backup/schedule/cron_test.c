@@ -193,7 +193,7 @@ static void every_minute_of_years_is_consistent(void **state)
 
 	(void)state;
 	srand(7);
-	for (size_t i = 0; i < sizeof(zones) / sizeof(zones[0]); i++) {
+	for (size_t i = 0; i < COUNT(zones); i++) {
 		assert_int_equal(cron_parse(&c, "7-59/13 1-3,22 * * *",
 		                            zones[i], &e), 0);
 		t = utc("2026-01-01 00:00") + rand() % 86400;

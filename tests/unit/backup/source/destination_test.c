@@ -53,7 +53,7 @@ static void there_may_be_none(void **state)
 	struct err e;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+	for (size_t i = 0; i < COUNT(texts); i++) {
 		assert_int_equal(find(&p, texts[i], "b", &e), 0);
 		destination_clear(&p);
 	}

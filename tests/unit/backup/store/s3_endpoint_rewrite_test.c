@@ -8,12 +8,13 @@
 #include <cmocka.h>
 
 #include "backup/store/s3_endpoint_rewrite.h"
+#include "util/base/macro.h"
 
 static void expect(const char *endpoint, const char *region, const char *moved)
 {
 	char text[40];
 
-	(void)snprintf(text, sizeof(text), "%s", endpoint);
+	STR_COPY(text, endpoint);
 	assert_int_equal(s3_endpoint_rewrite(text, sizeof(text), "us-east-1",
 	                                     region),
 	                 strcmp(endpoint, moved) != 0);

@@ -205,8 +205,7 @@ static void reports_a_damaged_rows_file(void **state)
 	FILE *f;
 
 	(void)state;
-	(void)snprintf(path, sizeof(path), "%s",
-	               tempdir_path(".s.tar.zst.rows"));
+	STR_COPY(path, tempdir_path(".s.tar.zst.rows"));
 	f = fopen(path, "r+");
 	assert_non_null(f);
 	(void)fseek(f, 200, SEEK_SET);

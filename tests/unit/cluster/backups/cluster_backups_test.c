@@ -18,7 +18,7 @@ enum { BUCKET = 2 };
 	.revision = (time), .cluster_id = (id), .history = (id), .name = text, \
 	.verdict = VERDICT_##word, .ours = 1, .size = __LINE__ }
 #define USE(list) (files = (struct catalog){ \
-	list, sizeof(list) / sizeof(list[0]) })
+	list, COUNT(list) })
 
 static struct store stores[3];
 static struct catalog files;

@@ -166,7 +166,7 @@ static void invalid_pem_is_rejected(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	for (size_t k = 0; k < sizeof(bad) / sizeof(bad[0]); k++) {
+	for (size_t k = 0; k < COUNT(bad); k++) {
 		assert_int_equal(cert_read(bad[k], strlen(bad[k]), &i, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
 	}

@@ -128,7 +128,7 @@ static void a_second_run_issues_nothing(void **state)
 	check_pair(&s, "kube-apiserver-etcd-client", "kube-etcd-ca",
 	           "kube-apiserver-etcd-client", "");
 	p = state_get(&s, "kube-apiserver");
-	for (size_t i = 0; i < sizeof(api) / sizeof(api[0]); i++)
+	for (size_t i = 0; i < COUNT(api); i++)
 		assert_true(cert_is_for(p->cert.data, p->cert.len, api[i]));
 	assert_false(cert_is_for(p->cert.data, p->cert.len, "10.0.0.14"));
 

@@ -47,7 +47,7 @@ static void a_key_is_added_before_it_signs(void **state)
 	(void)state;
 	set_up(&s);
 	assert_false(sa_key_rotate_has_old(&s));
-	(void)snprintf(old, sizeof(old), "%s", tokens(&s)->key.data);
+	STR_COPY(old, tokens(&s)->key.data);
 
 	/* Both keys are accepted and the old one signs. This is idempotent. */
 	for (int i = 0; i < 2; i++) {
@@ -58,8 +58,7 @@ static void a_key_is_added_before_it_signs(void **state)
 		assert_true(cert_matches(tokens(&s)));
 		assert_false(sa_key_rotate_has_old(&s));
 	}
-	(void)snprintf(new, sizeof(new), "%s", tokens(&s)->key.data +
-	               strlen(old));
+	STR_COPY(new, tokens(&s)->key.data + strlen(old));
 
 	/* The new key signs. This is idempotent, too. */
 	for (int i = 0; i < 2; i++) {

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "cluster/config/cidr.h"
+#include "util/base/macro.h"
 
 static void ranges_are_validated(void **state)
 {
@@ -20,9 +21,9 @@ static void ranges_are_validated(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+	for (size_t i = 0; i < COUNT(good); i++)
 		assert_true(cidr_is_valid(good[i]));
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < COUNT(bad); i++)
 		if (cidr_is_valid(bad[i]))
 			fail_msg("'%s' was taken", bad[i]);
 }

@@ -94,11 +94,11 @@ static void quantities_are_parsed(void **state)
 	int64_t v;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(reservations_quantity(good[i].text, &v));
 		assert_int_equal(v, good[i].milli);
 	}
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < COUNT(bad); i++)
 		if (reservations_quantity(bad[i], &v))
 			fail_msg("'%s' was taken", bad[i]);
 	assert_int_equal(reservations_parse_size("32,64Gi", &s, &e), -1);
@@ -122,7 +122,7 @@ static void only_enforced_limits_are_listed(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct reservations_limit all[RESERVATIONS_LIMITS];
 		struct config c = CONFIG_INIT;
 		char args[400], text[300] = "";

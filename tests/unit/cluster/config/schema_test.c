@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "cluster/config/schema.h"
+#include "util/base/macro.h"
 
 static void keys_have_their_types(void **state)
 {
@@ -30,7 +31,7 @@ static void keys_have_their_types(void **state)
 	struct schema_key k;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_true(schema_find(t[i].map, t[i].key, &k));
 		assert_int_equal(k.kind, t[i].kind);
 		assert_string_equal(k.map, t[i].to);

@@ -53,7 +53,7 @@ static void read_text(const char *text, struct yaml **out)
 static void scalars_are_read_as_by_rke(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < sizeof(scalars) / sizeof(scalars[0]); i++) {
+	for (size_t i = 0; i < COUNT(scalars); i++) {
 		char line[64], whole[32] = "-", fraction[32] = "-";
 		const struct yaml_node *n;
 		struct yaml *y;
@@ -105,7 +105,7 @@ static void fields_accept_what_rke_accepts(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct diag notes = DIAG_INIT;
 		struct yaml *y;
 

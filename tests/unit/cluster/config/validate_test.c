@@ -275,7 +275,7 @@ static void the_version_is_found(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct config c = CONFIG_INIT;
 		struct diag n = DIAG_INIT;
 		struct version v = { .text = "" };

@@ -56,7 +56,7 @@ static int set_up(void **state)
 
 	(void)state;
 	tempname(path, sizeof(path), "docker");
-	(void)snprintf(to.sun_path, sizeof(to.sun_path), "%s", path);
+	STR_COPY(to.sun_path, path);
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	return bind(listener, (struct sockaddr *)&to, sizeof(to)) < 0 ? -1
 	       : listen(listener, 4);
@@ -98,7 +98,7 @@ static void pulls_by_tag_or_digest(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(pull(t[i][0], "{\"status\":\"done\"}", &e), 0);
@@ -115,7 +115,7 @@ static void both_error_formats_are_reported(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(pull("kube:v1", t[i], &e), -1);

@@ -62,7 +62,7 @@ static void does_not_encrypt_without_a_valid_key(void **state)
 	(void)state;
 	/* This point is not on the curve. */
 	(void)memset(agent.public_key + 2, '1', sizeof(agent.public_key) - 3);
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+	for (size_t i = 0; i < COUNT(keys); i++) {
 		assert_int_equal(agent_cipher_agree(&client, keys[i], &e), -1);
 		assert_int_equal(e.kind, ERR_REMOTE);
 	}

@@ -30,7 +30,7 @@ static void begin(const char *name, const char *image, const char *program)
 		.c = { .name = name, .host_network = true, .runs = true },
 		.digest = "d1", .image_id = "i1",
 	};
-	(void)snprintf(s.c.image, sizeof(s.c.image), "%s", image);
+	STR_COPY(s.c.image, image);
 	strvec_add(&s.c.entrypoint, "%s", program);
 	s.kind = service_spec_kind_of(&s.c);
 }
@@ -119,7 +119,7 @@ static void unsupported_settings_and_names_are_refused(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < COUNT(names); i++)
 		assert_int_equal(service_spec_check_name(names[i], &e), -1);
 	assert_int_equal(service_spec_check_name("lifeboat-drill.aB3", &e), 0);
 	begin("balancer", "nginx:1", "nginx");
@@ -189,7 +189,7 @@ static void a_path_that_systemd_would_split_is_refused(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(binds) / sizeof(binds[0]); i++) {
+	for (size_t i = 0; i < COUNT(binds); i++) {
 		begin_daemon();
 		strvec_add(&s.c.binds, "%s", binds[i]);
 		assert_int_equal(service_unit_print(&s, &text, &e), -1);

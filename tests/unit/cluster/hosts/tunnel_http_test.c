@@ -65,7 +65,7 @@ static void connection_is_reused_when_allowed(void **state)
 	pthread_t server;
 
 	(void)state;
-	(void)snprintf(h.dir, sizeof(h.dir), "%s", tempdir);
+	STR_COPY(h.dir, tempdir);
 	ssh_socket(h.dir, FLEET_KUBELET, to.sun_path);
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&to, sizeof(to)), 0);

@@ -85,7 +85,7 @@ static void pods_are_evicted_or_kept(void **state)
 
 	(void)state;
 	read_rules(&r, "");
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		struct json *j = NULL;
 		char list[600];

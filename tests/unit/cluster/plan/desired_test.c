@@ -88,7 +88,7 @@ static void host_settings_are_preserved(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_true(has(t[i].container, t[i].word, &h, t[i].more));
 		assert_false(has(t[i].container, t[i].word, &usual,
 		                 t[i].more));
@@ -129,7 +129,7 @@ static void cloud_providers_can_name_nodes(void **state)
 	char more[120];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		(void)snprintf(more, sizeof(more), "cloud_provider: {%s}\n",
 		               t[i].cloud);
 		assert_int_equal(has("kubelet", NAME, &usual, more),

@@ -216,7 +216,7 @@ static void secrets_are_redacted(void **state)
 	struct observed r = OBSERVED_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++)
+	for (size_t i = 0; i < COUNT(t); i++)
 		assert_int_equal(redact_shown(t[i].text),
 		                 strlen(t[i].shown));
 	(void)want(&d, "etcd", "--x-token=geheim1 --y-token=geheim",

@@ -361,7 +361,7 @@ static void image_tag_gives_the_version(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct version v = { .text = "" };
 
 		assert_int_equal(version_of_image(t[i].image, &v),
@@ -383,7 +383,7 @@ static void new_versions_get_kubeadm_and_its_etcd(void **state)
 	char text[100];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		(void)snprintf(text, sizeof(text), "kubernetes_version: %s\n",
 		               cases[i][0]);
 		k = open_with(text);

@@ -235,23 +235,23 @@ static void different_mount_paths_get_different_volume_names(void **state)
 		"/etc/foo.d", "/etc/foo-d", "/etc/Foo/d", "/", "/k8s/certs",
 		"/etc/ssl/certs", "/etc/ssl-certs", "/ca/certs", "/etc/foo-d/",
 	};
-	enum { COUNT = sizeof(paths) / sizeof(paths[0]) };
-	struct kubeadm_patch_volume v[COUNT];
+	enum { PATHS = COUNT(paths) };
+	struct kubeadm_patch_volume v[PATHS];
 	struct strvec binds = STRVEC_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < COUNT; i++) {
+	for (size_t i = 0; i < PATHS; i++) {
 		strvec_add(&binds, "/srv:%s", paths[i]);
 		kubeadm_patch_volume_at(&binds, i, &v[i]);
 		assert_string_not_equal(v[i].name, "");
-		for (size_t n = 0; i < COUNT - 1 && n < i; n++)
+		for (size_t n = 0; i < PATHS - 1 && n < i; n++)
 			assert_string_not_equal(v[i].name, v[n].name);
 	}
 	assert_string_equal(v[0].name, "etc-foo-d");
 	assert_string_not_equal(v[4].name, "k8s-certs");
 	assert_string_equal(v[5].name, "ca-certs");
 	/* kubeadm merges two binds of one path by their name. */
-	assert_string_equal(v[COUNT - 1].name, v[1].name);
+	assert_string_equal(v[PATHS - 1].name, v[1].name);
 	strvec_clear(&binds);
 }
 

@@ -24,7 +24,7 @@ static void only_that_flag_is_removed(void **state)
 
 	(void)state;
 	assert_false(kubelet_flags_drop_pause_image(&text));
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		buf_puts(&text, cases[i][0]);
 		assert_int_equal(kubelet_flags_drop_pause_image(&text),
 		                 strstr(cases[i][0], FLAG) != NULL);

@@ -103,7 +103,7 @@ static void errors_name_the_bad_field(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct observed r = OBSERVED_INIT;
 		struct err e = ERR_INIT;
 

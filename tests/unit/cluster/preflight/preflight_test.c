@@ -38,7 +38,7 @@ static void old_tools_fail_with_a_new_docker(void **state)
 	char text[PREFLIGHT_TEXT];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		const struct transport_facts d = {
 			.docker_version = "29.0.4",
 			.docker_oldest_api = t[i].oldest_api,
@@ -79,7 +79,7 @@ static void new_flannel_needs_br_netfilter(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct config c;
 		struct k8s_release k;
 

@@ -180,7 +180,7 @@ static void etcd_never_starts_an_empty_cluster(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(styles) / sizeof(styles[0]); i++) {
+	for (size_t i = 0; i < COUNT(styles); i++) {
 		struct launch l = LAUNCH_INIT;
 
 		put(ETCD, styles[i]);

@@ -120,7 +120,7 @@ static void parses_an_endpoint(void **state)
 	struct url_list_item url;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(endpoint_parse(&url, cases[i][0], "6443", &e),
 		                 cases[i][1] != NULL ? 0 : -1);
 		if (cases[i][1] != NULL)

@@ -55,7 +55,7 @@ static void expect(char *container, const char *want)
 	assert_int_equal(bind(listener, (struct sockaddr *)&to, sizeof(to)), 0);
 	assert_int_equal(listen(listener, 4), 0);
 	assert_int_equal(pthread_create(&server, NULL, serve, container), 0);
-	(void)snprintf(h.dir, sizeof(h.dir), "%s", tempdir);
+	STR_COPY(h.dir, tempdir);
 	assert_int_equal(transport_docker.open(&h, &e), 0);
 	(void)err_set(&e, ERR_REMOTE, "failed");
 	component_health_hint_etcd(&h, &e);

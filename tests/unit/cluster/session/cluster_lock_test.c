@@ -118,7 +118,7 @@ static void lost_lock_is_acquired_again(void **state)
 	pthread_t server;
 
 	(void)state;
-	(void)snprintf(h.dir, sizeof(h.dir), "%s", tempdir);
+	STR_COPY(h.dir, tempdir);
 	(void)snprintf(s.own.digest, sizeof(s.own.digest), "0f");
 	s.fleet.hosts = &h;
 	s.fleet.count = 1;

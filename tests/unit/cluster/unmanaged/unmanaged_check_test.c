@@ -132,7 +132,7 @@ static void parses_users_ports_and_ipv6(void **state)
 	assert_string_equal(c.nodes[1].port, "2222");
 	assert_string_equal(c.nodes[2].address, "fd00::3");
 	assert_string_equal(c.nodes[3].address, "fd00::4");
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++) {
+	for (size_t i = 0; i < COUNT(invalid); i++) {
 		config_clear(&c);
 		fails(unmanaged_hosts_parse(&c, invalid[i], &e), ERR_USAGE,
 		      "--ssh");

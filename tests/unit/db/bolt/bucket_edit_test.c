@@ -127,7 +127,7 @@ static void bulk_loaded_trees_are_valid(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		int fd = build(cases[i].page_size, cases[i].fill, cases[i].n,
 		               cases[i].pad);
 		struct db_check_summary sum;
@@ -173,7 +173,7 @@ static void rewrite_keeps_the_hash(void **state)
 	const struct bucket_edit none = { .n_replace = 0 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+	for (size_t i = 0; i < COUNT(known); i++)
 		for (unsigned fill = 50; fill <= 100; fill += 25) {
 			int from = dbfile_load(known[i].name);
 			int to = dbfile_new();
@@ -227,7 +227,7 @@ static const char *edit(int fd, uint64_t main, const struct leaf_filter *filter,
 	tree_close(&t);
 	if (rc == 0)
 		return sum == NULL ? "" : dbfile_check(fd, sum);
-	(void)snprintf(why, sizeof(why), "%s", e.text);
+	STR_COPY(why, e.text);
 	return why;
 }
 
@@ -320,7 +320,7 @@ static void appends_at_every_shape(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		int fd = build(cases[i].page_size, 100, cases[i].n,
 		               cases[i].pad);
 		struct db_check_summary sum;
@@ -396,7 +396,7 @@ static void removes_any_subset_of_rows(void **state)
 
 	(void)state;
 	has_distinct_keys = true;
-	for (size_t i = 0; i < 6 * sizeof(shapes) / sizeof(shapes[0]); i++) {
+	for (size_t i = 0; i < 6 * COUNT(shapes); i++) {
 		struct leaf_filter f = { bits, shapes[i / 6].n };
 		int fd = build(shapes[i / 6].page_size, 100, f.count,
 		               shapes[i / 6].pad);

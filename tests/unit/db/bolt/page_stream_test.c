@@ -95,7 +95,7 @@ static void assert_events(uint64_t first, uint64_t pages, const char *want)
 		1, 7, 511, 512, 513, 1024, 4000, 1 << 20,
 	};
 
-	for (size_t i = 0; i < sizeof(pieces) / sizeof(pieces[0]); i++) {
+	for (size_t i = 0; i < COUNT(pieces); i++) {
 		struct events t = { .stop_at = -1 };
 		struct err e = ERR_INIT;
 

@@ -107,7 +107,7 @@ static const char *walk_all(int fd)
 			rc = tree_next(&in, &row, &more, &e);
 	}
 	tree_close(&t);
-	(void)snprintf(text, sizeof(text), "%s", rc == 0 ? "" : e.text);
+	STR_COPY(text, rc == 0 ? "" : e.text);
 	return text;
 }
 

@@ -37,7 +37,7 @@ static void an_env_file_is_read_as_systemd_reads_it(void **state)
 	char text[80];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct launch l = LAUNCH_INIT;
 
 		(void)snprintf(text, sizeof(text), "ETCD_NAME = %s\n"

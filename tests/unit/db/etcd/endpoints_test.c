@@ -53,7 +53,7 @@ static void endpoints_are_read_as_etcdctl_does(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_read(cases[i].list, cases[i].tls, cases[i].result);
 }
 
@@ -123,7 +123,7 @@ static void errors_suggest_the_correct_form(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_read(cases[i].list, cases[i].tls, cases[i].error);
 }
 
@@ -160,7 +160,7 @@ static void hints_at_a_missing_port(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = {.kind = ERR_REMOTE, .text = "x"};
 
 		etcd_endpoints_explain(cases[i].url, &e);

@@ -30,7 +30,7 @@ static void accepts_only_a_complete_positive_number(void **state)
 	assert_int_equal(parse("2.147483648e+09\n"), UINT64_C(2) << 30);
 	assert_int_equal(parse("4000\nother 1\n"), 4000);
 	assert_int_equal(etcd_quota_parse("other 1\n"), 0);
-	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+	for (size_t i = 0; i < COUNT(invalid); i++)
 		assert_int_equal(parse(invalid[i]), 0);
 }
 

@@ -287,7 +287,7 @@ static void rejects_malformed_messages(void **state)
 	struct test_stream t;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		start(&t);
 		buf_append(&t.b, bad[i].bytes, bad[i].len);
 		assert_int_equal(feed(&t.s, &t.b, 1, &t.e), -1);

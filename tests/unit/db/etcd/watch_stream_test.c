@@ -223,7 +223,7 @@ static void classifies_cancellations(void **state)
 	struct watch w;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		start(&w, 3);
 		put_header(&w, 20);
 		protobuf_put_u64(&w.b, 3, 1);

@@ -78,7 +78,7 @@ static void agrees_with_etcd(void **state)
 	static const size_t pieces[] = { 1, 777, 4096, 65536 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < COUNT(known); i++) {
 		load(known[i].name);
 		for (size_t p = 0; p < 4; p++) {
 			struct db_check im;
@@ -120,7 +120,7 @@ static void hash_kv_at_any_revision(void **state)
 	(void)state;
 	load("hk-3.5.30-0");
 	assert_int_equal(check(&im, 4096, &e), 0);
-	for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {
+	for (size_t i = 0; i < COUNT(cuts); i++) {
 		uint32_t kv = 0;
 
 		assert_int_equal(db_check_hash_kv(&im, cuts[i].revision,

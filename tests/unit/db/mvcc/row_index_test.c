@@ -178,7 +178,7 @@ static void compare(uint32_t runs, struct check_errors *f)
 	assert_int_equal(sum.tombstones, tombstones);
 	assert_int_equal(sum.revision, last);
 	assert_int_equal(sum.live_keys, count_live(runs * PER_RUN));
-	for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {
+	for (size_t i = 0; i < COUNT(cuts); i++) {
 		uint32_t hash = 0;
 
 		assert_int_equal(row_index_hash(&r, cuts[i].revision,
@@ -201,7 +201,7 @@ static void hash_matches_the_reference(void **state)
 	struct check_errors f = CHECK_ERRORS_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(runs) / sizeof(runs[0]); i++)
+	for (size_t i = 0; i < COUNT(runs); i++)
 		compare(runs[i], &f);
 	assert_int_equal(f.count, 0);
 	check_errors_close(&f);

@@ -14,7 +14,7 @@ static void grows_in_place(void **state)
 	                               3 * (size_t)SPILL_ARRAY_IN_MEMORY};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct spill_array b = SPILL_ARRAY_INIT;
 		struct err e = ERR_INIT;
 		unsigned char *at;

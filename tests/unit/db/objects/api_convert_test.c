@@ -234,7 +234,7 @@ static void unknown_fields_are_copied_at_every_level(void **state)
 	char old[1000];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
+	for (size_t i = 0; i < COUNT(samples); i++)
 		for (const char *at = samples[i];
 		     (at = strchr(at, '{')) != NULL;) {
 			at++;

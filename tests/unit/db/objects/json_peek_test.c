@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "db/objects/json_peek.h"
+#include "util/base/macro.h"
 
 /* Return whether the member exists and its value has the expected prefix. */
 static bool finds(const char *text, const char *name, const char *value)
@@ -43,7 +44,7 @@ static void non_objects_have_no_members(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++)
+	for (size_t i = 0; i < COUNT(none); i++)
 		assert_false(finds(none[i], "b", ""));
 }
 

@@ -26,10 +26,10 @@ static void each_operator_selects_as_in_kubectl(void **state)
 
 	(void)state;
 	assert_int_equal(json_parse(&labels, text, strlen(text), 100, &e), 0);
-	for (size_t i = 0; i < sizeof(matching) / sizeof(*matching); i++)
+	for (size_t i = 0; i < COUNT(matching); i++)
 		if (!label_selector_matches(matching[i], labels))
 			fail_msg("'%s' does not match", matching[i]);
-	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+	for (size_t i = 0; i < COUNT(others); i++)
 		if (label_selector_check(others[i], &e) < 0 ||
 		    label_selector_matches(others[i], labels))
 			fail_msg("'%s' is invalid, or matches", others[i]);
@@ -45,7 +45,7 @@ static void invalid_selectors_are_refused(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 
 		if (label_selector_check(all[i], &e) == 0 ||

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "db/objects/object_zeros.h"
+#include "util/base/macro.h"
 
 #define ZEROS "\0\0\0\0\0\0\0\0"
 /* The first bytes of an envelope; the length of the object follows. */
@@ -36,7 +37,7 @@ static void only_a_broken_format_is_damage(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < COUNT(cases); i++)
 		if (object_zeros_are_damage(cases[i].value, cases[i].len) !=
 		    cases[i].is_damage ||
 		    object_zeros_are_usual(cases[i].value, cases[i].len) !=

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "db/objects/resource_key.h"
+#include "util/base/macro.h"
 
 static void keys_are_objects(void **state)
 {
@@ -48,14 +49,14 @@ static void keys_are_objects(void **state)
 	struct resource_key n;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_true(resource_key_parse(&n, cases[i][0],
 		                               strlen(cases[i][0])));
 		assert_string_equal(n.resource, cases[i][1]);
 		assert_string_equal(n.space, cases[i][2]);
 		assert_string_equal(n.name, cases[i][3]);
 	}
-	for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++)
+	for (size_t i = 0; i < COUNT(none); i++)
 		if (resource_key_parse(&n, none[i], strlen(none[i])))
 			fail_msg("'%s' was taken", none[i]);
 }
@@ -81,10 +82,10 @@ static void words_mean_resources(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+	for (size_t i = 0; i < COUNT(good); i++)
 		if (!resource_key_matches(good[i][0], good[i][1]))
 			fail_msg("'%s' is not %s", good[i][0], good[i][1]);
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < COUNT(bad); i++)
 		if (resource_key_matches(bad[i][0], bad[i][1]))
 			fail_msg("'%s' is %s", bad[i][0], bad[i][1]);
 }

@@ -119,7 +119,7 @@ static void reads_what_etcd_wrote(void **state)
 	(void)state;
 	assert_true(fd >= 0);
 	wal_in_open(&w, fd, 0);
-	for (size_t i = 0; i < sizeof(want) / sizeof(want[0]); i++) {
+	for (size_t i = 0; i < COUNT(want); i++) {
 		assert_int_equal(wal_in_next(&w, &r, &found, &e), 0);
 		assert_true(found);
 		assert_int_equal(r.type, want[i].type);
@@ -148,7 +148,7 @@ static const char *read_wal(const void *data, size_t len, uint32_t crc)
 		rc = wal_in_next(&w, &r, &found, &e);
 	wal_in_close(&w);
 	(void)close(fd);
-	(void)snprintf(text, sizeof(text), "%s", rc == 0 ? "" : e.text);
+	STR_COPY(text, rc == 0 ? "" : e.text);
 	return text;
 }
 

@@ -40,7 +40,7 @@ static const struct {
 static void ids_match_etcd(void **state)
 {
 	(void)state;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < COUNT(known); i++) {
 		struct initial_cluster m = INITIAL_CLUSTER_INIT;
 		const struct initial_cluster_one *one = NULL;
 		struct err e = ERR_INIT;
@@ -88,7 +88,7 @@ static void refuses_what_etcd_refuses(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct initial_cluster m = INITIAL_CLUSTER_INIT;
 		struct err e = ERR_INIT;
 

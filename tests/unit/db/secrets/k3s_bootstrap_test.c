@@ -39,7 +39,7 @@ static void finds_the_password(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct k3s_bootstrap_token t;
 		struct err e = ERR_INIT;
 		int rc = k3s_bootstrap_parse_token(&t, "f", cases[i].token,

@@ -57,7 +57,7 @@ static void settings_that_would_be_lost_are_refused(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(adopt(cases[i][0]), -1);
 		assert_int_equal(e.kind, ERR_REFUSED);
 		assert_non_null(strstr(e.text, "kube-apiserver-m1"));

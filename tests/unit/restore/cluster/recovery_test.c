@@ -81,7 +81,7 @@ static void the_phases_determine_the_task(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct cluster c;
 
 		set_up(&c, cases[i].hosts);
@@ -146,7 +146,7 @@ static void a_host_between_two_phases_has_moved_data(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct cluster c;
 
 		set_up(&c, "-");

@@ -50,7 +50,7 @@ static void a_member_is_found_by_name_id_or_address(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		struct member_select l;
 
@@ -79,7 +79,7 @@ static void unknown_or_ambiguous_names_are_refused(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		struct member_select l;
 

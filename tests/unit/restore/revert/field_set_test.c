@@ -30,7 +30,7 @@ static void only_the_reverted_fields_change_their_manager(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][0]);
 		struct json *old = parse(cases[i][1]), *result = NULL;
 		struct err e = ERR_INIT;
@@ -68,7 +68,7 @@ static void only_the_claims_of_the_change_are_undone(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *old = parse(cases[i][0]);
 		struct json *now = parse(cases[i][1]), *list = NULL;
 		const struct field_set_versions v = { old, now, now };

@@ -6,8 +6,6 @@
 #include "restore/revert/revert_merge.h"
 #include "restore/revert/skipped_objects.h"
 
-#define COUNT(table) (sizeof(table) / sizeof((table)[0]))
-
 enum { NAMED = 1, KIND_NAMED = 2, AUTOSCALED = 4 };
 
 static struct revert_plan plan;

@@ -71,7 +71,7 @@ static void later_changes_are_kept(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][2]);
 
 		assert_string_equal(revert(cases[i][0], cases[i][1], live), "");
@@ -108,7 +108,7 @@ static void a_field_that_changed_twice_is_a_conflict(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct json *live = parse(cases[i][2]);
 
 		assert_string_equal(revert(cases[i][0], cases[i][1], live),

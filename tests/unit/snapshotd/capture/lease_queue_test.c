@@ -55,12 +55,12 @@ static void an_id_is_requested_again_after_a_delete(void **state)
 
 static void no_lease_is_dropped(void **state)
 {
-	enum { COUNT = 200000 };
+	enum { LEASES = 200000 };
 
 	(void)state;
-	for (int64_t id = 1; id <= COUNT; id++)
+	for (int64_t id = 1; id <= LEASES; id++)
 		put(id << 20, 1);
-	assert_int_equal(drain(), COUNT);
+	assert_int_equal(drain(), LEASES);
 }
 
 static void repeated_ids_do_not_grow_the_queue(void **state)

@@ -77,7 +77,7 @@ static void endpoints_are_a_string_or_a_list(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct read r;
 
 		read_text(&r, cases[i][0]);

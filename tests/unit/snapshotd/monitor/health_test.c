@@ -74,7 +74,7 @@ static void every_reported_error_fails_health(void **state)
 		d->inventory.problem, d->inventory.not_latest,
 	};
 
-	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+	for (size_t i = 0; i < COUNT(errors); i++) {
 		(void)reset(state);
 		(void)strcpy(errors[i], "the cause");
 		expect("the cause");

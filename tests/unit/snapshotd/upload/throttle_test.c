@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "snapshotd/upload/throttle.h"
+#include "util/base/macro.h"
 
 #define HOUR_MS INT64_C(3600000)
 
@@ -16,7 +17,7 @@ static void pauses_double_up_to_a_day_and_are_forgotten(void **state)
 	int64_t now = 1;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(hours) / sizeof(hours[0]); i++) {
+	for (size_t i = 0; i < COUNT(hours); i++) {
 		assert_int_equal(throttle_wait_ms(&t, 5 * HOUR_MS, now),
 		                 hours[i] * HOUR_MS);
 		now += hours[i] * HOUR_MS;

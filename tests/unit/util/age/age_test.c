@@ -194,7 +194,7 @@ static void every_recipient_can_decrypt(void **state)
 	assert_int_equal(age_key_add(&other, "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc"
 	                             "7w3j2elw8zmrj2kg5sfn9aqmcac8p", &e), 0);
 	assert_int_equal(age_key_add(&to, PUBLIC, &e), 0);
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct buf file = BUF_INIT(BUF_MAX_RPC);
 		struct memory m = { .at = 0 };
 
@@ -230,7 +230,7 @@ static void note_is_public_and_authenticated(void **state)
 	read_key(&own, SECRET);
 	assert_int_equal(age_key_add(&to, PUBLIC, &e), 0);
 	(void)memset(data, 'x', sizeof(data));
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < COUNT(sizes); i++) {
 		const struct age_note note = { "about", "w", data, sizes[i] };
 		struct buf file = BUF_INIT(BUF_MAX_RPC), got = file;
 		struct memory m = { .at = 0 };
@@ -323,7 +323,7 @@ static void explains_unsupported_keys(void **state)
 	struct age_keys k = AGE_KEYS_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+	for (size_t i = 0; i < COUNT(all); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(age_key_add(&k, all[i].text, &e), -1);

@@ -25,7 +25,7 @@ static void formats(void **state)
 	char text[CLOCK_TEXT];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		int64_t ns = cases[i].s * CLOCK_NS, back = -1;
 		struct err e = ERR_INIT;
 
@@ -65,7 +65,7 @@ static void parses_every_form(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		int64_t ns = -1;
 
@@ -95,7 +95,7 @@ static void rejects_invalid_times(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 		char want[160] = "invalid time '";
 		int64_t ns = 77;

@@ -46,7 +46,7 @@ static void tls_failures_refer_to_the_settings(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
+	for (size_t i = 0; i < COUNT(failures); i++) {
 		const struct err e = hinted(failures[i]);
 
 		assert_null(strstr(e.text, RUNBOOK_HINT));

@@ -112,7 +112,7 @@ static void bytes_are_letters(void **state)
 	struct buf b = BUF_INIT(BUF_MAX_LINE);
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		buf_clear(&b);
 		base64_encode(&b, t[i].in, strlen(t[i].in), false);
 		assert_string_equal(b.data == NULL ? "" : b.data, t[i].out);

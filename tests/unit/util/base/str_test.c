@@ -21,7 +21,7 @@ static void items_are_trimmed(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct buf seen = BUF_INIT(BUF_MAX_LINE);
 		const char *at = cases[i][0], *item;
 		size_t len;

@@ -15,7 +15,7 @@ static const char *const words[] = {
 
 static const char *guess(const char *word)
 {
-	return suggest_word(word, words, sizeof(words) / sizeof(words[0]));
+	return suggest_word(word, words, COUNT(words));
 }
 
 static void finds_near_words(void **state)

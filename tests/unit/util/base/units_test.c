@@ -26,7 +26,7 @@ static void reads_durations(void **state)
 	int64_t ms;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		ms = -1;
 		assert_int_equal(units_parse_ms(t[i].text, &ms, &e), 0);
 		assert_int_equal(ms, t[i].ms);
@@ -44,7 +44,7 @@ static void refuses_durations(void **state)
 	int64_t ms = 42;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_ms(t[i], &ms, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
 		assert_non_null(strstr(e.text, "invalid duration '"));
@@ -80,7 +80,7 @@ static void reads_sizes(void **state)
 	uint64_t bytes;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		bytes = 1;
 		assert_int_equal(units_parse_bytes(t[i].text, &bytes, &e), 0);
 		assert_int_equal(bytes, t[i].bytes);
@@ -97,7 +97,7 @@ static void refuses_sizes(void **state)
 	uint64_t bytes = 42;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_bytes(t[i], &bytes, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
 		assert_non_null(strstr(e.text, "invalid size '"));
@@ -129,7 +129,7 @@ static void prints_durations(void **state)
 	char out[UNITS_TEXT];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		units_format_ms(t[i].ms, out);
 		assert_string_equal(out, t[i].text);
 	}
@@ -149,7 +149,7 @@ static void prints_sizes(void **state)
 	char out[UNITS_TEXT];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		units_format_bytes(t[i].bytes, out);
 		assert_string_equal(out, t[i].text);
 	}

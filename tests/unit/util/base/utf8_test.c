@@ -24,7 +24,7 @@ static void reads_characters(void **state)
 	uint32_t c;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(utf8_decode(t[i].text, t[i].n, &c), t[i].n);
 		assert_int_equal(c, t[i].c);
 		assert_int_equal(utf8_decode(t[i].text, t[i].n - 1, &c), 0);
@@ -42,7 +42,7 @@ static void rejects_invalid_sequences(void **state)
 	uint32_t c = 7;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++)
+	for (size_t i = 0; i < COUNT(t); i++)
 		assert_int_equal(utf8_decode(t[i], strlen(t[i]), &c), 0);
 	assert_int_equal(c, 7);
 }
@@ -78,7 +78,7 @@ static void reads_utf16(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf b = BUF_INIT(BUF_MAX_LINE);
 
 		assert_true(utf8_is_utf16(t[i].text, t[i].len));

@@ -101,7 +101,7 @@ static char reported[200];
 
 static void keep_report(const char *line)
 {
-	(void)snprintf(reported, sizeof(reported), "%s", line);
+	STR_COPY(reported, line);
 }
 
 static void a_long_wait_reports_its_subject_and_error(void **state)

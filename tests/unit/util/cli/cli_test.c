@@ -258,7 +258,7 @@ static void usage_errors_are_explained(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_refused(cases[i][0], cases[i][1]);
 }
 
@@ -300,7 +300,7 @@ static void file_errors_have_positions(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		char words[200], want[400];
 
 		yaml(cases[i].yaml);
@@ -348,7 +348,7 @@ static void help_needs_no_valid_arguments(void **state)
 	struct line l;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		parse(&l, cases[i]);
 		assert_int_equal(l.rc, 0);
 		assert_true(l.cli.output != CLI_RUN);

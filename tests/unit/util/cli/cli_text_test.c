@@ -73,7 +73,7 @@ static void the_completion_completes(void **state)
 	(void)state;
 	cli_completion_bash(&program, &b);
 	assert_accepted("bash -n", &b);
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		char cmd[600];
 
 		(void)snprintf(cmd, sizeof(cmd), "bash -c '. %s/text\n"

@@ -73,7 +73,7 @@ static void a_leftover_may_be_a_published_file(void **state)
 	assert_int_equal(atomic_file_write(&s, "whole", 5, &e), 0);
 	assert_int_equal(atomic_file_publish_as(&s, "d", &e), 0);
 	atomic_file_close(&s);
-	(void)snprintf(from, sizeof(from), "%s", tempdir_path("d"));
+	STR_COPY(from, tempdir_path("d"));
 	assert_int_equal(link(from, tempdir_path(".tmp.part")), 0);
 	assert_int_equal(atomic_file_open(&s, tempdir, "tmp", 0600, &e), 0);
 	assert_int_equal(stat(from, &st), 0);

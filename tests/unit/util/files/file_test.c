@@ -52,7 +52,7 @@ static void reads_up_to_the_maximum(void **state)
 	static const size_t sizes[] = { 0, 1, 99, 100, 101, 5000 };
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct buf b = BUF_INIT(100);
 		struct err e = ERR_INIT;
 		char text[5000];
@@ -143,8 +143,7 @@ static void secrets_must_be_private(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(open_modes) / sizeof(open_modes[0]);
-	     i++) {
+	for (size_t i = 0; i < COUNT(open_modes); i++) {
 		char hint[160];
 
 		put("secret\n", 7, open_modes[i]);
@@ -173,7 +172,7 @@ static void secrets_lose_trailing_newlines(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct buf b = BUF_INIT(100);
 
 		put(cases[i][0], strlen(cases[i][0]), 0600);

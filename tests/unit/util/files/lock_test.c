@@ -130,7 +130,7 @@ static void tolerates_garbage_content(void **state)
 	(void)snprintf(want, sizeof(want),
 	               "'%s' is in use by another process", dir);
 	assert_int_equal(lock_take(&l, dir, "run", &e), 0);
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(ftruncate(l.fd, 0), 0);
 		assert_int_equal(pwrite(l.fd, t[i], strlen(t[i]), 0),
 		                 strlen(t[i]));

@@ -115,7 +115,7 @@ static void hostile_texts_are_refused(void **state)
 	char deep[200];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(json_parse(&j, bad[i].text,
 		                            strlen(bad[i].text), 4096, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);

@@ -53,7 +53,7 @@ static void expands_aliases(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf said = BUF_INIT(BUF_MAX_TEXT);
 		struct err e = ERR_INIT;
 		struct yaml *c;

@@ -109,7 +109,7 @@ static void an_empty_file_is_an_empty_map(void **state)
 	struct yaml *c;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		c = parse(t[i]);
 		assert_int_equal(yaml_root(c)->kind, YAML_MAP);
 		assert_null(yaml_root(c)->first);
@@ -164,7 +164,7 @@ static void rejects_advanced_features(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++)
+	for (size_t i = 0; i < COUNT(t); i++)
 		refuse(t[i].text, strlen(t[i].text), t[i].why);
 }
 
@@ -216,7 +216,7 @@ static void explains_syntax_errors(void **state)
 	struct yaml *c;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(yaml_parse(&c, "f", t[i].text,

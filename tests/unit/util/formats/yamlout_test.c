@@ -48,7 +48,7 @@ static void text_is_written_as_kubectl_does(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct buf out = BUF_INIT(1000);
 
 		print(&out, t[i][0]);
@@ -80,7 +80,7 @@ static size_t random_text(char *out, size_t room, uint64_t *seed)
 
 	for (uint32_t i = 1 + draw(seed) % 10; i > 0; i--)
 		n += (size_t)snprintf(out + n, room - n, "%s", parts[
-			draw(seed) % (sizeof(parts) / sizeof(parts[0]))]);
+			draw(seed) % COUNT(parts)]);
 	return n;
 }
 

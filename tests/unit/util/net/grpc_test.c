@@ -173,8 +173,8 @@ static void messages_are_decoded(void **state)
 	char text[32];
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		(void)snprintf(text, sizeof(text), "%s", cases[i][0]);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		STR_COPY(text, cases[i][0]);
 		grpc_status_decode(text);
 		assert_string_equal(text, cases[i][1]);
 	}

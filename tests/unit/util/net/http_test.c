@@ -181,7 +181,7 @@ static void failures_have_clear_messages(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(http_errors_explain(&cases[i].w, &e), -1);
@@ -230,7 +230,7 @@ static void headers_are_read(void **state)
 	struct http_header h;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < COUNT(cases); i++) {
 		http_header_parse(&h, cases[i].line, strlen(cases[i].line));
 		assert_int_equal(h.status, cases[i].status);
 		assert_string_equal(h.name, cases[i].name);

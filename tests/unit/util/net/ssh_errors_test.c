@@ -61,7 +61,7 @@ static void explains_cause_and_remedy(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+	for (size_t i = 0; i < COUNT(t); i++) {
 		struct err e = ERR_INIT;
 
 		assert_int_equal(ssh_errors(t[i].output, "rke", "h", &e), -1);
@@ -102,7 +102,7 @@ static void only_a_silent_host_is_unreachable(void **state)
 	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++)
+	for (size_t i = 0; i < COUNT(t); i++)
 		if (ssh_errors_is_unreachable(t[i].output) != t[i].want)
 			fail_msg("%s", t[i].output);
 }

@@ -62,7 +62,7 @@ static void rejects_invalid_responses(void **state)
 	char deep[1000] = "<a>", wide[BUF_MAX_LINE + 100] = "<a><b>";
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+	for (size_t i = 0; i < COUNT(bad); i++)
 		refuse(bad[i], strlen(bad[i]));
 	/* An empty element whose path is too long. */
 	(void)memset(deep + 3, 'x', 900);
