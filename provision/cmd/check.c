@@ -120,15 +120,13 @@ static void check_etcd(const struct config *c, const struct k8s_release *k,
 
 static int check_version(const struct config *c, struct diag *n, struct err *e)
 {
-	struct k8s_release k = K8S_RELEASE_INIT;
-	int rc = k8s_release_open(&k, c, e);
+	AUTO(k8s_release_close) struct k8s_release k = K8S_RELEASE_INIT;
 
-	if (rc == 0) {
-		warn_of_version(c, &k, false, n);
-		check_etcd(c, &k, n);
-	}
-	k8s_release_close(&k);
-	return rc;
+	if (k8s_release_open(&k, c, e) < 0)
+		return -1;
+	warn_of_version(c, &k, false, n);
+	check_etcd(c, &k, n);
+	return 0;
 }
 
 /* Warn if a file that contains keys is accessible to other users. */

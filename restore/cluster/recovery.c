@@ -70,24 +70,21 @@ int recovery_note(struct recovery_host *own, const char *id, const char *phase,
 
 static int find_traces(struct recovery *r, struct fleet_host *h, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct json *j = NULL;
-	int rc = recovery_swap(r, h, "list", "-", &output, e);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0)
-		rc = json_parse_buf(&j, &output, e);
-	for (size_t i = 0; rc == 0 && i < json_count(j); i++) {
+	if (recovery_swap(r, h, "list", "-", &output, e) < 0 ||
+	    json_parse_buf(&j, &output, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(j); i++) {
 		const char *id = NULL, *phase = NULL;
 
-		rc = json_get_str(json_item(j, i), "id", &id, e);
-		if (rc == 0)
-			rc = json_get_str(json_item(j, i), "phase", &phase, e);
-		if (rc == 0)
-			rc = recovery_note(&r->of[h->number], id, phase, e);
+		if (json_get_str(json_item(j, i), "id", &id, e) < 0 ||
+		    json_get_str(json_item(j, i), "phase", &phase, e) < 0 ||
+		    recovery_note(&r->of[h->number], id, phase, e) < 0)
+			return -1;
 	}
-	json_free(j);
-	buf_close(&output);
-	return rc;
+	return 0;
 }
 
 void recovery_find_begun(struct recovery *r)
@@ -193,11 +190,11 @@ int recovery_swap(const struct recovery *r, struct fleet_host *h,
 static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
-	int rc = agent_bundle_send(h, &r->session.own, e);
 
-	if (rc == 0)
-		rc = member_find(&r->session, h, &r->of[h->number].etcd, e);
-	return rc == 0 ? find_traces(r, h, e) : -1;
+	if (agent_bundle_send(h, &r->session.own, e) < 0 ||
+	    member_find(&r->session, h, &r->of[h->number].etcd, e) < 0)
+		return -1;
+	return find_traces(r, h, e);
 }
 
 /* Return the last component that `lifeboat cluster up` starts on the host. */

@@ -142,18 +142,16 @@ void recovery_nodes_warn_of_pods(const struct recovery *r)
 
 int recovery_nodes_update(const struct recovery *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
-	int rc = nodes_read(&all, &r->session, e);
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 
-	if (rc == 0)
-		rc = mark_new_nodes(r, &all, e);
-	for (size_t i = 0; rc == 0 && i < all.count; i++)
+	if (nodes_read(&all, &r->session, e) < 0 ||
+	    mark_new_nodes(r, &all, e) < 0)
+		return -1;
+	for (size_t i = 0; i < all.count; i++)
 		if (r->lost_are_replaced && is_control_plane(&all, i) &&
-		    is_lost(r, &all.list[i]))
-			rc = node_objects_remove(&r->session, all.list[i].name,
-			                         e);
-	if (rc == 0)
-		warn_of_other_nodes(r, &all);
-	nodes_clear(&all);
-	return rc;
+		    is_lost(r, &all.list[i]) &&
+		    node_objects_remove(&r->session, all.list[i].name, e) < 0)
+			return -1;
+	warn_of_other_nodes(r, &all);
+	return 0;
 }

@@ -19,18 +19,14 @@
 static int read_old_cluster(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct json *j = NULL;
-	int rc = recovery_swap(r, h, "identify", r->id, &output, e);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0)
-		rc = json_parse_buf(&j, &output, e);
-	if (rc == 0)
-		rc = json_opt_hex(j, "clusterId",
-		                  &r->of[h->number].old_cluster_id, e);
-	json_free(j);
-	buf_close(&output);
-	return rc;
+	if (recovery_swap(r, h, "identify", r->id, &output, e) < 0 ||
+	    json_parse_buf(&j, &output, e) < 0)
+		return -1;
+	return json_opt_hex(j, "clusterId", &r->of[h->number].old_cluster_id,
+	                    e);
 }
 
 static bool was_replaced(const struct recovery *r, uint64_t cluster_id)
@@ -100,7 +96,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
                           const struct timelines_one *old, struct err *e)
 {
 	const struct reporter *events = &r->session.events;
-	struct buf command = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 	const struct catalog_entry *base =
 		catalog_newest_on(all, t, old, CATALOG_ELIGIBLE);
 	char id[TIMELINE_TEXT];
@@ -109,7 +105,6 @@ static int report_command(const struct recovery *r, const struct settings *s,
 	                                          : old->newest->name;
 	const struct timeline_select_request request = { .name = timeline };
 	bool has_keys;
-	int rc;
 
 	if (base == NULL)
 		return err_set(e, ERR_REFUSED, "the old data has no verified "
@@ -126,22 +121,20 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		buf_printf(&command, " --timeout-factor %" PRIu64,
 		           s->timeout_factor);
 	add_option(&command, "timeline", timeline);
-	rc = buf_check(&command, e);
-	if (rc == 0) {
-		reporter_step(events, "to return to the last backup before "
-		              "this restore, and discard all later writes");
-		reporter_change(events, NULL, "undo:", command.data);
-		if (s->lost != NULL && !r->lost_are_replaced)
-			reporter_warn(events, "undo", "once the lost members "
-			              "are replaced, add the new hosts to "
-			              "--ssh, and keep in --lost only the old "
-			              "addresses that no host uses");
-		if (!has_keys && str_has_suffix(base->name, ".age"))
-			reporter_warn(events, "undo", "that backup is "
-			              "encrypted, so add --identity FILE");
-	}
-	buf_close(&command);
-	return rc;
+	if (buf_check(&command, e) < 0)
+		return -1;
+	reporter_step(events, "to return to the last backup before "
+	              "this restore, and discard all later writes");
+	reporter_change(events, NULL, "undo:", command.data);
+	if (s->lost != NULL && !r->lost_are_replaced)
+		reporter_warn(events, "undo", "once the lost members "
+		              "are replaced, add the new hosts to "
+		              "--ssh, and keep in --lost only the old "
+		              "addresses that no host uses");
+	if (!has_keys && str_has_suffix(base->name, ".age"))
+		reporter_warn(events, "undo", "that backup is "
+		              "encrypted, so add --identity FILE");
+	return 0;
 }
 
 void recovery_undo_report(struct recovery *r, const struct settings *s)

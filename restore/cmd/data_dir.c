@@ -127,19 +127,17 @@ static int read_settings(const struct settings *s, struct data_dir_options *o,
 static int print(const struct data_dir_options *o,
                  const struct data_dir_report *r, bool json, struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
 	if (json)
 		data_dir_report_json(o, r, &b);
 	else
 		data_dir_report_text(o, r, &b);
-	rc = buf_check(&b, e);
-	if (rc == 0 && (fwrite(b.data, 1, b.len, stdout) != b.len ||
-	    fflush(stdout) != 0))
-		rc = err_sys(e, "cannot write the result");
-	buf_close(&b);
-	return rc;
+	if (buf_check(&b, e) < 0)
+		return -1;
+	if (fwrite(b.data, 1, b.len, stdout) != b.len || fflush(stdout) != 0)
+		return err_sys(e, "cannot write the result");
+	return 0;
 }
 
 static bool has_member(const char *dir)

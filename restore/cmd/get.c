@@ -57,15 +57,13 @@ static int choose_namespace(struct query *j, struct err *e)
 
 static int print_json(const struct json *parsed, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	json_print(parsed, &text, true);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text.data);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	(void)printf("%s\n", text.data);
+	return 0;
 }
 
 /* Omit server-set fields other than the status, so that the output applies to

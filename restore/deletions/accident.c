@@ -231,23 +231,22 @@ static bool is_unlogged(const struct deletion_log *l, uint64_t revision)
 static int check_snapshot(struct accident *a, struct deleted_objects *m,
                           const char *name, struct err *e)
 {
-	struct database d = DATABASE_INIT;
+	AUTO(database_close) struct database d = DATABASE_INIT;
 	char title[ESCAPE_MAX], shown[ESCAPE_MAX];
-	int rc;
 
 	(void)fprintf(stderr, "searching snapshot %s\n",
 	              escape_name(name, shown));
-	rc = backups_open(a->log.backups, name, 0, &d, e);
-	if (rc == 0 && find_outdated(m, &d.view, title)) {
+	if (backups_open(a->log.backups, name, 0, &d, e) < 0)
+		return -1;
+	if (find_outdated(m, &d.view, title)) {
 		(void)err_set(e, ERR_REFUSED, "%.120s was deleted again where "
 		              "the change log has a gap; snapshot %.100s has a "
 		              "newer version", title, shown);
-		rc = err_hint(e, "to use that snapshot, give its name as the "
-		              "first argument; for the older version, add "
-		              "--revision %" PRIu64, m->d.view.revision);
+		return err_hint(e, "to use that snapshot, give its name as the "
+		                "first argument; for the older version, add "
+		                "--revision %" PRIu64, m->d.view.revision);
 	}
-	database_close(&d);
-	return rc;
+	return 0;
 }
 
 int accident_check_snapshots(struct accident *a, struct deleted_objects *m,

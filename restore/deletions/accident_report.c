@@ -206,10 +206,9 @@ static int print_left_out(const struct accident *a, struct deleted_objects *m,
                           const struct burst_scope *scope, const char *heading,
                           struct err *e)
 {
-	struct buf command = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_TEXT);
 	char shown[ESCAPE_LINES_MAX];
 	size_t count = 0;
-	int rc;
 
 	for (size_t i = 0; i < a->log.count; i++) {
 		struct resource_key n;
@@ -228,12 +227,12 @@ static int print_left_out(const struct accident *a, struct deleted_objects *m,
 	if (count > NAMED_MAX)
 		(void)fprintf(stderr, "  and %zu more\n", count - NAMED_MAX);
 	burst_command_format(q, b, scope->space, &command);
-	rc = buf_check(&command, e);
-	if (rc == 0 && count > 0)
+	if (buf_check(&command, e) < 0)
+		return -1;
+	if (count > 0)
 		(void)fprintf(stderr, "to restore them too, run:\n  %s\n",
 		              escape_lines(command.data, shown));
-	buf_close(&command);
-	return rc;
+	return 0;
 }
 
 int accident_report_others(struct accident *a, struct deleted_objects *m,

@@ -80,18 +80,15 @@ static int read_committed(struct diagnosis *d, struct diagnosis_member *m,
 int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
                   const char *wal_dir, struct err *e)
 {
-	struct raft_log log = RAFT_LOG_INIT;
-	int rc = raft_log_read(&log, wal_dir, ".wal", e);
+	AUTO(raft_log_close) struct raft_log log = RAFT_LOG_INIT;
 
-	if (rc == 0) {
-		m->id = log.member_id;
-		m->cluster_id = log.cluster_id;
-		m->restored = log.may_be_restored;
-		m->last_index = log.last_index;
-		m->index = log.known_index > m->applied ? log.known_index
-		                                        : m->applied;
-		rc = read_committed(d, m, &log, e);
-	}
-	raft_log_close(&log);
-	return rc;
+	if (raft_log_read(&log, wal_dir, ".wal", e) < 0)
+		return -1;
+	m->id = log.member_id;
+	m->cluster_id = log.cluster_id;
+	m->restored = log.may_be_restored;
+	m->last_index = log.last_index;
+	m->index = log.known_index > m->applied ? log.known_index
+	                                        : m->applied;
+	return read_committed(d, m, &log, e);
 }

@@ -130,9 +130,8 @@ static void put_ranking(struct jsonout *o, const void *tree)
 
 static int print_json(const struct log_top *t, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	if (t->writes > 0) {
@@ -148,11 +147,10 @@ static int print_json(const struct log_top *t, struct err *e)
 	jsonout_list(&o, "managers");
 	put_ranking(&o, t->managers);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text.data);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	(void)printf("%s\n", text.data);
+	return 0;
 }
 
 static void print_table(const struct log_top *t, const void *tree,

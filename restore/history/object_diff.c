@@ -61,9 +61,8 @@ static bool is_text(const unsigned char *at, size_t len)
 /* Represent a value that is not an object as {"value": ...}. */
 static int wrap_value(const struct record *r, struct json **out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	if (r->value_len == 0)
@@ -75,11 +74,9 @@ static int wrap_value(const struct record *r, struct json **out, struct err *e)
 		            r->value_len,
 		            (unsigned)crc32c_update(0, r->value, r->value_len));
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = json_parse_buf(out, &text, e);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return json_parse_buf(out, &text, e);
 }
 
 /* The key also decides, because a damaged value has no kind. */

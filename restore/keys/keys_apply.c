@@ -53,9 +53,8 @@ static bool is_recorded(const struct keyspace *newest, const struct record *r)
 static int write_record(struct atomic_file *f, const struct record *r,
                         struct err *e)
 {
-	struct buf line = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf line = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&line, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	keys_print_json_key(&o, r);
@@ -63,11 +62,9 @@ static int write_record(struct atomic_file *f, const struct record *r,
 	jsonout_i64(&o, "modRevision", r->mod_revision);
 	jsonout_end(&o);
 	buf_puts(&line, "\n");
-	rc = buf_check(&line, e);
-	if (rc == 0)
-		rc = atomic_file_write(f, line.data, line.len, e);
-	file_wipe(&line);
-	return rc;
+	if (buf_check(&line, e) < 0)
+		return -1;
+	return atomic_file_write(f, line.data, line.len, e);
 }
 
 static int write_all(const struct keys_plan *p, const struct keyspace *newest,

@@ -187,10 +187,9 @@ static void put_result(struct jsonout *o, const struct keys_write *w,
 int keys_print_json(const struct keys_write *w,
                     const struct keys_print_result *r, struct err *e)
 {
-	struct buf line = BUF_INIT(BUF_MAX_STATE);
-	int rc = 0;
+	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_STATE);
 
-	for (size_t i = 0; rc == 0 && i <= w->plan->count; i++) {
+	for (size_t i = 0; i <= w->plan->count; i++) {
 		struct jsonout o = JSONOUT_INIT(&line, 0);
 
 		buf_clear(&line);
@@ -200,10 +199,9 @@ int keys_print_json(const struct keys_write *w,
 		else
 			put_result(&o, w, r);
 		jsonout_end(&o);
-		rc = buf_check(&line, e);
-		if (rc == 0)
-			(void)printf("%s\n", line.data);
+		if (buf_check(&line, e) < 0)
+			return -1;
+		(void)printf("%s\n", line.data);
 	}
-	buf_close(&line);
-	return rc;
+	return 0;
 }

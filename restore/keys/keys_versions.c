@@ -41,9 +41,8 @@ static int print_json(const struct keys_history *h,
                       const struct keys_history_row *row, struct err *e)
 {
 	const struct record r = record_of(row);
-	struct buf line = BUF_INIT(BUF_MAX_STATE);
+	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&line, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	keys_print_json_key(&o, &r);
@@ -53,11 +52,10 @@ static int print_json(const struct keys_history *h,
 		log_print_time(&o, "time", row->time_ms);
 	jsonout_u64(&o, "bytes", r.value_len);
 	jsonout_end(&o);
-	rc = buf_check(&line, e);
-	if (rc == 0)
-		(void)printf("%s\n", line.data);
-	buf_close(&line);
-	return rc;
+	if (buf_check(&line, e) < 0)
+		return -1;
+	(void)printf("%s\n", line.data);
+	return 0;
 }
 
 static void print_key(const struct keys_history *h, size_t first, size_t end)

@@ -128,17 +128,14 @@ static void set_path(uint64_t cluster_id, char out[PATH])
 int member_select_note(const struct member_select *l, uint64_t cluster_id,
                        struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char path[PATH];
-	int rc;
 
 	set_path(cluster_id, path);
 	buf_printf(&text, "%" PRIx64 "\n%s\n%s\n", l->old_id, l->urls, l->name);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = atomic_file_save(path, &text, 0600, true, e);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return atomic_file_save(path, &text, 0600, true, e);
 }
 
 /* The member list has everything that the note recorded. */

@@ -224,19 +224,17 @@ int object_export_print(struct object_export *d, const struct document *one,
                         struct err *e)
 {
 	struct object_export_text text;
-	struct json *served = NULL;
-	int rc = object_export_convert(d, one, &served, e);
+	AUTO_JSON struct json *served = NULL;
 
-	if (rc == 0 && skip != NULL)
+	if (object_export_convert(d, one, &served, e) < 0)
+		return -1;
+	if (skip != NULL)
 		json_edit_prune(served, "", skip);
-	if (rc == 0) {
-		object_export_format(d, served, &text);
-		rc = object_export_write(d, &text, e);
-	}
-	if (rc == 0)
-		object_export_report_unknown(d, one, skip);
-	json_free(served);
-	return rc;
+	object_export_format(d, served, &text);
+	if (object_export_write(d, &text, e) < 0)
+		return -1;
+	object_export_report_unknown(d, one, skip);
+	return 0;
 }
 
 void object_export_fail(struct object_export *d, const struct record *r,

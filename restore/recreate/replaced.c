@@ -19,18 +19,16 @@ static int format_command(const struct deleted_objects *m, const char *verb,
                           const struct document *old,
                           char out[ESCAPE_LINES_MAX], struct err *e)
 {
-	struct buf command = BUF_INIT(ESCAPE_LINES_MAX - 1);
+	AUTO(buf_close) struct buf command = BUF_INIT(ESCAPE_LINES_MAX - 1);
 	uint64_t revision = m->d.view.revision;
-	int rc;
 
 	if ((uint64_t)old->at.mod_revision > revision)
 		revision = (uint64_t)old->at.mod_revision;
 	burst_command_object(m->query, verb, &old->names, revision, &command);
-	rc = buf_check(&command, e);
-	if (rc == 0)
-		(void)escape_lines(command.data, out);
-	buf_close(&command);
-	return rc;
+	if (buf_check(&command, e) < 0)
+		return -1;
+	(void)escape_lines(command.data, out);
+	return 0;
 }
 
 /* ---- claims ---- */

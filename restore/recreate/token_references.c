@@ -77,8 +77,8 @@ int token_references_adapt(struct deleted_objects *m,
                            struct buf *notes, struct err *e)
 {
 	const char *resource = one->names.resource;
-	struct strvec found = STRVEC_INIT, remaining = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec found = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec remaining = STRVEC_INIT;
 
 	if (strcmp(resource, "secrets") == 0)
 		return 0;
@@ -95,10 +95,7 @@ int token_references_adapt(struct deleted_objects *m,
 		buf_printf(notes, "it refers to the generated token Secret %s, "
 		           "which is not restored; change the reference to a "
 		           "new token\n", remaining.list[i]);
-	rc = strvec_check(&found, e);
-	if (rc == 0)
-		rc = strvec_check(&remaining, e);
-	strvec_clear(&found);
-	strvec_clear(&remaining);
-	return rc;
+	if (strvec_check(&found, e) < 0)
+		return -1;
+	return strvec_check(&remaining, e);
 }

@@ -16,13 +16,11 @@ static bool is_member(const struct json *node)
 
 static int add_self(struct json *node, struct err *e)
 {
-	struct json *empty = NULL;
-	int rc = json_edit_new_object(&empty, e);
+	AUTO_JSON struct json *empty = NULL;
 
-	if (rc == 0)
-		rc = json_edit_set(node, ".", empty, e);
-	json_free(empty);
-	return rc;
+	if (json_edit_new_object(&empty, e) < 0)
+		return -1;
+	return json_edit_set(node, ".", empty, e);
 }
 
 static int unite(struct json *set, const struct json *other, struct err *e)
@@ -291,11 +289,11 @@ static bool has_old_data(const struct field_set_versions *v, const char *field)
 static int add_string_data(struct json *set, const struct field_set_versions *v,
                            struct err *e)
 {
-	struct json *all = NULL, *keys = NULL;
+	AUTO_JSON struct json *all = NULL;
+	AUTO_JSON struct json *keys = NULL;
 	const struct json *node;
 	const char *field;
 	void *it = NULL;
-	int rc = 0;
 
 	if (!json_is_text(v->live, "apiVersion", "v1") ||
 	    !json_is_text(v->live, "kind", "Secret"))
@@ -304,16 +302,16 @@ static int add_string_data(struct json *set, const struct field_set_versions *v,
 	    json_edit_new_object(&keys, e) < 0 ||
 	    field_set_add_object(all, v->before, e) < 0 ||
 	    field_set_add_object(all, v->after, e) < 0)
-		rc = -1;
-	while (rc == 0 && (field = json_each(json_member(all, "f:stringData"),
-	                                     &it, &node)) != NULL)
-		if (has_old_data(v, field))
-			rc = json_edit_set(keys, field, node, e);
-	if (rc == 0 && json_count(keys) > 0)
-		rc = json_edit_set(set, "f:stringData", keys, e);
-	json_free(all);
-	json_free(keys);
-	return rc;
+		return -1;
+	while ((field = json_each(json_member(all, "f:stringData"), &it,
+	                          &node)) != NULL)
+		if (has_old_data(v, field) &&
+		    json_edit_set(keys, field, node, e) < 0)
+			return -1;
+	if (json_count(keys) > 0 &&
+	    json_edit_set(set, "f:stringData", keys, e) < 0)
+		return -1;
+	return 0;
 }
 
 /* Remove the fields of `within` that the manager gained during the change. */

@@ -47,16 +47,13 @@ static int show_fields(const struct revert_plan *p, const struct revert_step *s,
                        struct jsonout *json, struct err *e)
 {
 	struct object_diff diff = { .show_secrets = p->s.show_secrets };
-	struct json *live = NULL, *merged = NULL;
-	int rc = content_of(s->live, &live, e);
+	AUTO_JSON struct json *live = NULL;
+	AUTO_JSON struct json *merged = NULL;
 
-	if (rc == 0)
-		rc = content_of(s->merged, &merged, e);
-	if (rc == 0)
-		rc = object_diff_show_decoded(&diff, live, merged, json, e);
-	json_free(live);
-	json_free(merged);
-	return rc;
+	if (content_of(s->live, &live, e) < 0 ||
+	    content_of(s->merged, &merged, e) < 0)
+		return -1;
+	return object_diff_show_decoded(&diff, live, merged, json, e);
 }
 
 /* ---- text ---- */

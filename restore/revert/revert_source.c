@@ -218,21 +218,20 @@ int revert_source_open(struct revert_source *src, struct err *e)
 int revert_source_read(struct revert_source *src, const struct record *r,
                        struct json **out, struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
-	int rc = object_export_read(&src->reader, r, &one, e);
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 
-	if (rc == 0 && one.lost.len > 0)
-		rc = err_set(e, ERR_REFUSED, "this version of Lifeboat cannot "
-		             "decode %.*s", (int)strcspn(one.lost.data, "\n"),
-		             one.lost.data);
-	if (rc == 0)
-		rc = object_export_convert_in_place(&src->reader, &one, e);
-	if (rc == 0) {
-		*out = one.json;
-		one.json = NULL;
-	}
-	object_export_free(&one);
-	return rc;
+	if (object_export_read(&src->reader, r, &one, e) < 0)
+		return -1;
+	if (one.lost.len > 0)
+		return err_set(e, ERR_REFUSED,
+		               "this version of Lifeboat cannot "
+		               "decode %.*s", (int)strcspn(one.lost.data, "\n"),
+		               one.lost.data);
+	if (object_export_convert_in_place(&src->reader, &one, e) < 0)
+		return -1;
+	*out = one.json;
+	one.json = NULL;
+	return 0;
 }
 
 /* ---- the live versions ---- */

@@ -197,13 +197,13 @@ static void recovery_loss_find(const struct recovery_points *m,
 
 static int find_loss(struct deletion *d, struct err *e)
 {
-	struct recovery_points points = RECOVERY_POINTS_INIT;
-	int rc = recovery_points_read(&points, d->repo.store, &d->repo.list, e);
+	AUTO(recovery_points_clear) struct recovery_points points =
+		RECOVERY_POINTS_INIT;
 
-	if (rc == 0)
-		recovery_loss_find(&points, d->chosen, &d->lost);
-	recovery_points_clear(&points);
-	return rc;
+	if (recovery_points_read(&points, d->repo.store, &d->repo.list, e) < 0)
+		return -1;
+	recovery_loss_find(&points, d->chosen, &d->lost);
+	return 0;
 }
 
 static int plan(struct deletion *d, int argc, char **argv, struct err *e)

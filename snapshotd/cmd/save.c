@@ -144,13 +144,12 @@ static void report_warnings(const struct manifest *m)
 
 static int report_json(const struct take_result *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = manifest_print(&r->manifest, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		(void)fwrite(text.data, 1, text.len, stdout);
-	buf_close(&text);
-	return rc;
+	if (manifest_print(&r->manifest, &text, e) < 0)
+		return -1;
+	(void)fwrite(text.data, 1, text.len, stdout);
+	return 0;
 }
 
 static FILE *find_terminal(void)

@@ -36,22 +36,19 @@ static int read_snapshot(const struct daemon *d, const char *name,
 {
 	const struct database_status_parts *last = &d->metrics.database.parts;
 	const char *dir = d->settings->dir;
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	if (strcmp(name, last->snapshot) == 0) {
 		*out = *last;
 		return 0;
 	}
 	buf_printf(&path, "%s/%s", dir, name);
-	rc = buf_check(&path, e);
-	if (rc == 0)
-		rc = db_usage_read_file(&out->usage, path.data, dir,
-		                        &settings_stop, e);
-	buf_close(&path);
-	if (rc == 0)
-		STR_COPY(out->snapshot, name);
-	return rc;
+	if (buf_check(&path, e) < 0 ||
+	    db_usage_read_file(&out->usage, path.data, dir, &settings_stop,
+	                       e) < 0)
+		return -1;
+	STR_COPY(out->snapshot, name);
+	return 0;
 }
 
 /* If no snapshot is readable, the error is that of the newest one. */

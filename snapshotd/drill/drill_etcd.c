@@ -69,24 +69,21 @@ static int report_output(const struct proc *p, const char *what, struct err *e)
 
 static int read_built(struct drill_run *w, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct json *j = NULL;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *j = NULL;
 	const char *at;
-	int rc;
 
 	proc_output(&w->proc, &output);
 	/* Warnings may precede the JSON. */
 	at = output.data == NULL ? NULL : strchr(output.data, '{');
-	rc = json_parse(&j, at == NULL ? "" : at, at == NULL ? 0 : strlen(at),
-	                output.max, e);
-	if (rc == 0 &&
-	    (json_get_u64(j, "revision", &w->expected.revision, e) < 0 ||
-	     json_get_u64(j, "hash_kv", &w->expected.hash, e) < 0 ||
-	     json_get_u64(j, "keys", &w->expected.keys, e) < 0))
-		rc = -1;
-	json_free(j);
-	buf_close(&output);
-	return rc;
+	if (json_parse(&j, at == NULL ? "" : at, at == NULL ? 0 : strlen(at),
+	               output.max, e) < 0)
+		return -1;
+	if (json_get_u64(j, "revision", &w->expected.revision, e) < 0 ||
+	    json_get_u64(j, "hash_kv", &w->expected.hash, e) < 0 ||
+	    json_get_u64(j, "keys", &w->expected.keys, e) < 0)
+		return -1;
+	return 0;
 }
 
 /* Advance the progress bar by the growth of the database beyond `*seen`

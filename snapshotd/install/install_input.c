@@ -16,13 +16,11 @@
 
 static int read_request(struct daemon_request *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	int rc = file_read("/dev/stdin", &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 
-	if (rc == 0)
-		rc = daemon_request_parse(r, &text, e);
-	file_wipe(&text);
-	return rc;
+	if (file_read("/dev/stdin", &text, e) < 0)
+		return -1;
+	return daemon_request_parse(r, &text, e);
 }
 
 /* The result borrows from both arguments. */

@@ -272,8 +272,7 @@ static int install_runtime_prune(const char *command, struct err *e)
 static int add_copy(struct install_plan *p, const struct program *self,
                     const char *path, const char *copy, struct err *e)
 {
-	struct buf script = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf script = BUF_INIT(BUF_MAX_LINE);
 
 	if (install_plan_has_contents(path, &self->contents))
 		return 0;
@@ -282,11 +281,9 @@ static int add_copy(struct install_plan *p, const struct program *self,
 		return keep_foreign(self, path, e);
 	if (!self->has_loader)
 		return install_plan_file(p, path, 0755, &self->contents, e);
-	rc = install_runtime_plan(p, &self->loader, path, &script, e);
-	if (rc == 0)
-		rc = install_plan_file(p, path, 0755, &script, e);
-	buf_close(&script);
-	return rc;
+	if (install_runtime_plan(p, &self->loader, path, &script, e) < 0)
+		return -1;
+	return install_plan_file(p, path, 0755, &script, e);
 }
 
 /* Set `path` to the service's executable, and `copy` to the same if this

@@ -192,9 +192,8 @@ int metrics_update_windows(struct metrics *m, struct store *store,
 int metrics_update_read(struct metrics *m, const struct settings *s,
                         char node[256], struct err *warning, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	struct schedule schedule;
-	int rc;
 
 	m->dir = s->dir;
 	m->space_rule = settings_space_rule(s, 0);
@@ -202,20 +201,15 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 	m->started = metrics_update_now();
 	recipients_from_list(&m->recipients, s->recipients);
 	metrics_update_refresh(m);
-	rc = repository_open(&repo, s, e);
-	if (rc == 0)
-		rc = settings_schedule(s, &schedule, e);
-	if (rc == 0)
-		rc = schedule_allows_age(&schedule, m->now.wall, &m->max_age_s,
-		                         e);
-	if (rc == 0) {
-		metrics_update_dir(m, &repo.list);
-		if (metrics_update_windows(m, repo.store, &repo.list, NULL,
-		                           e) < 0)
-			*warning = *e;
-	}
-	repository_close(&repo);
-	return rc;
+	if (repository_open(&repo, s, e) < 0 ||
+	    settings_schedule(s, &schedule, e) < 0 ||
+	    schedule_allows_age(&schedule, m->now.wall, &m->max_age_s, e) < 0)
+		return -1;
+	metrics_update_dir(m, &repo.list);
+	if (metrics_update_windows(m, repo.store, &repo.list, NULL,
+	                           e) < 0)
+		*warning = *e;
+	return 0;
 }
 
 int64_t metrics_update_newest(const struct catalog *list)

@@ -176,15 +176,15 @@ static void describe(const struct settings *s, const struct node_collect *c,
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e)
 {
-	struct node_collect c = NODE_COLLECT_INIT;
-	int rc = node_backup_read(s, &c, e);
+	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
 
-	if (rc == 0 && discovery_wants_node_files(s))
+	if (node_backup_read(s, &c, e) < 0)
+		return -1;
+	if (discovery_wants_node_files(s))
 		describe(s, &c, m);
-	if (rc == 0 && c.files.count > 0)
-		rc = node_tar_write(&c.files, out, e);
-	node_collect_clear(&c);
-	return rc;
+	if (c.files.count > 0 && node_tar_write(&c.files, out, e) < 0)
+		return -1;
+	return 0;
 }
 
 /* ---- saved snapshots ---- */

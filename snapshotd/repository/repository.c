@@ -297,15 +297,12 @@ int repository_record(const struct settings *s, struct store *store,
                       const char *name, const struct sidecar_finding *f,
                       struct err *e)
 {
-	struct lock lock = LOCK_INIT;
-	int rc = 0;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 
 	/* Remote destinations have no locks. */
-	if (!store->remote && s->dest == NULL)
-		rc = sidecar_lock(&lock, s->dir, &settings_stop, e);
-	if (rc == 0)
-		rc = f != NULL ? sidecar_add(store, name, f, e)
-		               : sidecar_clear_damage(store, name, e);
-	lock_drop(&lock);
-	return rc;
+	if (!store->remote && s->dest == NULL &&
+	    sidecar_lock(&lock, s->dir, &settings_stop, e) < 0)
+		return -1;
+	return f != NULL ? sidecar_add(store, name, f, e)
+	       : sidecar_clear_damage(store, name, e);
 }

@@ -131,10 +131,9 @@ bool timeline_state_has_returned(const struct timeline_state *s,
 
 static int store(const char *dir, const struct timeline_state *s, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	char id[TIMELINE_TEXT], path[PATH_MAX];
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "id", timeline_format(s->id, id));
@@ -155,12 +154,10 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 	jsonout_u64(&o, "earlierSnapshot", s->earlier.revision);
 	jsonout_u64(&o, "earlierRaftIndex", s->earlier.index);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
+	if (buf_check(&text, e) < 0)
+		return -1;
 	/* The daemon's user must be able to read what root's `save` wrote. */
-	if (rc == 0)
-		rc = atomic_file_save(path_in(dir, path), &text, 0644, true, e);
-	buf_close(&text);
-	return rc;
+	return atomic_file_save(path_in(dir, path), &text, 0644, true, e);
 }
 
 int timeline_state_replace(const char *dir, struct timeline_id seen,

@@ -24,23 +24,19 @@ static int find_marker(struct store *dest, const char *name, struct err *e)
 
 int pin_copy_add(struct store *dest, const char *name, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char marker[MARKER_SIZE];
 	struct store_item copy;
-	int rc;
 
 	if (store_stat(dest, name, &copy, e) < 0)
 		return -1;
 	if (copy.pinned)
 		return 0;
 	buf_puts(&text, "{\"inherited\": true}\n");
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = store_set_sidecar(dest, marker_of(name, marker), &text, e);
-	if (rc == 0)
-		rc = store_pin(dest, name, e);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0 ||
+	    store_set_sidecar(dest, marker_of(name, marker), &text, e) < 0)
+		return -1;
+	return store_pin(dest, name, e);
 }
 
 int pin_copy_remove(struct store *dest, const char *name, struct err *e)

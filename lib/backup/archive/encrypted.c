@@ -202,18 +202,16 @@ static int compute_digest(int fd, const struct header *s,
 
 int encrypted_check(int fd, struct err *e)
 {
-	struct header s = HEADER_INIT;
+	AUTO(header_close) struct header s = HEADER_INIT;
 	char hex[DIGEST_HEX + 1];
-	int rc = read_header(&s, fd, e);
 
-	if (rc == 0)
-		rc = compute_digest(fd, &s, hex, e);
-	if (rc == 0 && strcmp(hex, s.sha256) != 0)
-		rc = err_set(e, ERR_CORRUPT,
-		             "the encrypted archive is damaged or truncated: "
-		             "its checksum does not match the header");
-	header_close(&s);
-	return rc;
+	if (read_header(&s, fd, e) < 0 || compute_digest(fd, &s, hex, e) < 0)
+		return -1;
+	if (strcmp(hex, s.sha256) != 0)
+		return err_set(e, ERR_CORRUPT,
+		               "the encrypted archive is damaged or truncated: "
+		               "its checksum does not match the header");
+	return 0;
 }
 
 int encrypted_open(int fd, const struct age_keys *own, const char *dir,

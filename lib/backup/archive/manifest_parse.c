@@ -361,11 +361,9 @@ int manifest_parse(struct manifest *m, const char *data, size_t len,
 
 int manifest_parse_fast(struct manifest *m, int fd, struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_TEXT);
-	int rc = archive_in_manifest_fast(fd, &b, e);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = manifest_parse(m, b.data == NULL ? "" : b.data, b.len, e);
-	buf_close(&b);
-	return rc;
+	if (archive_in_manifest_fast(fd, &b, e) < 0)
+		return -1;
+	return manifest_parse(m, b.data == NULL ? "" : b.data, b.len, e);
 }

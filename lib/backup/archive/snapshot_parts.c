@@ -190,15 +190,14 @@ static int read_checked(struct archive_in *a, struct snapshot_parts *out,
                         struct err *e)
 {
 	const struct buf *text = &out->parts[TAR_ENTRY_MANIFEST];
-	struct manifest m = MANIFEST_INIT;
-	int rc = read_entries(a, out, e);
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 
-	if (rc == 0 && text->len > 0 &&
-	    (manifest_parse(&m, text->data, text->len, e) < 0 ||
-	     check_entries(out, &m, e) < 0))
-		rc = -1;
-	manifest_clear(&m);
-	return rc;
+	if (read_entries(a, out, e) < 0)
+		return -1;
+	if (text->len > 0 && (manifest_parse(&m, text->data, text->len, e) <
+	                      0 || check_entries(out, &m, e) < 0))
+		return -1;
+	return 0;
 }
 
 static int read_whole(const struct snapshot_file *f, const char *identity,

@@ -352,19 +352,15 @@ static int choose_current(const struct catalog *c, const char *where,
                           const struct catalog_entry **out, struct err *e)
 {
 	const struct timeline_select_request current = { .name = NULL };
-	struct timelines t = TIMELINES_INIT;
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 	const struct timelines_one *one = NULL;
-	int rc = catalog_timelines(c, &t, e);
 
-	if (rc == 0)
-		rc = timeline_select(&t, &current, &one, e);
-	if (rc == 0)
-		rc = accept_newest(
-			c, where,
-			catalog_newest_on(c, &t, one, CATALOG_ELIGIBLE),
-			out, e);
-	timelines_clear(&t);
-	return rc;
+	if (catalog_timelines(c, &t, e) < 0 ||
+	    timeline_select(&t, &current, &one, e) < 0)
+		return -1;
+	return accept_newest(c, where,
+	                     catalog_newest_on(c, &t, one, CATALOG_ELIGIBLE),
+	                     out, e);
 }
 
 int catalog_choose_to_read(const struct catalog *c, const char *name,

@@ -109,15 +109,12 @@ int sidecar_parse(struct sidecar *out, const char *text, size_t len,
                   struct err *e)
 {
 	struct sidecar r = { .size = 0 };
-	struct json *j = NULL;
-	int rc = json_parse(&j, text, len, RECORD_MAX, e);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0)
-		rc = parse(&r, j, e);
-	if (rc == 0)
-		*out = r;
-	json_free(j);
-	return rc;
+	if (json_parse(&j, text, len, RECORD_MAX, e) < 0 || parse(&r, j, e) < 0)
+		return -1;
+	*out = r;
+	return 0;
 }
 
 int sidecar_read(struct sidecar *out, struct store *s, const char *name,
@@ -201,10 +198,9 @@ static void print_finding(struct jsonout *o, const char *key,
 static int write_record(struct store *s, const char *name,
                         const struct sidecar *r, struct err *e)
 {
-	struct buf text = BUF_INIT(RECORD_MAX);
+	AUTO(buf_close) struct buf text = BUF_INIT(RECORD_MAX);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	char end[DIGEST_HEX + 1], at[CLOCK_TEXT];
-	int rc;
 
 	digest_hex(r->end, DIGEST_LEN, end);
 	jsonout_object(&o, NULL);
@@ -218,11 +214,9 @@ static int write_record(struct store *s, const char *name,
 	}
 	jsonout_end(&o);
 	buf_puts(&text, "\n");
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = store_set_sidecar(s, name, &text, e);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return store_set_sidecar(s, name, &text, e);
 }
 
 /* Load the record of a file, or start an empty one if the existing record is

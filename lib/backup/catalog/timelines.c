@@ -360,19 +360,19 @@ static int by_kind_and_time(const void *a, const void *b)
 static int assign_all(struct timelines *t, struct err *e)
 {
 	const size_t size = sizeof(struct timelines_item *);
-	struct timelines_item **order = calloc(t->item_count + 1, size);
-	int rc = 0;
+	AUTO_FREE struct timelines_item **order = calloc(t->item_count + 1,
+	                                                 size);
 
 	if (order == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < t->item_count; i++)
 		order[i] = &t->items[i];
 	qsort(order, t->item_count, size, by_kind_and_time);
-	for (size_t i = 0; rc == 0 && i < t->item_count; i++)
-		if (order[i]->cluster_id != 0 && order[i]->timeline == NULL)
-			rc = assign(t, order[i], e);
-	free(order);
-	return rc;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (order[i]->cluster_id != 0 && order[i]->timeline == NULL &&
+		    assign(t, order[i], e) < 0)
+			return -1;
+	return 0;
 }
 
 /* ---- origin ---- */

@@ -495,11 +495,10 @@ static void resolve_leases(struct replay_state *j)
 static int put_leases(struct replay_state *j, struct mem_bucket *out,
                       struct err *e)
 {
-	struct buf value = BUF_INIT(BUF_MAX_LINE);
-	int rc = 0;
+	AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_LINE);
 
 	resolve_leases(j);
-	for (size_t i = 0; rc == 0 && i < j->named.count; i++) {
+	for (size_t i = 0; i < j->named.count; i++) {
 		uint64_t id = j->named.list[i].id;
 		int64_t ttl_s = j->named.list[i].ttl_s;
 		unsigned char key[8];
@@ -509,13 +508,12 @@ static int put_leases(struct replay_state *j, struct mem_bucket *out,
 		protobuf_put_u64(&value, 1, id);
 		protobuf_put_u64(&value, 2,
 		                 ttl_s > 0 ? (uint64_t)ttl_s : REPLAY_TTL);
-		rc = buf_check(&value, e);
-		if (rc == 0)
-			rc = mem_bucket_put(out, key, sizeof(key), value.data,
-			                    value.len, e);
+		if (buf_check(&value, e) < 0 ||
+		    mem_bucket_put(out, key, sizeof(key), value.data, value.len,
+		                   e) < 0)
+			return -1;
 	}
-	buf_close(&value);
-	return rc;
+	return 0;
 }
 
 static int put_bucket(struct bulk_load *d, const char *name,
@@ -677,13 +675,11 @@ static int measure(struct replay_state *j, struct err *e)
 
 int replay_base(struct tree *base, uint64_t *out, struct err *e)
 {
-	struct mem_bucket meta = MEM_BUCKET_INIT;
-	int rc = buckets_copy(base, "meta", &meta, e);
+	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
 
-	if (rc == 0)
-		rc = buckets_revision(base, &meta, out, e);
-	mem_bucket_close(&meta);
-	return rc;
+	if (buckets_copy(base, "meta", &meta, e) < 0)
+		return -1;
+	return buckets_revision(base, &meta, out, e);
 }
 
 static uint32_t choose_page_size(uint32_t of_base)

@@ -179,15 +179,12 @@ int data_dir_layout_open(struct data_dir_layout *l, const char *data_dir,
 static int write_file(int fd, const char *name, const struct buf *b,
                       struct err *e)
 {
-	struct outfile out = OUTFILE_INIT;
-	int rc = outfile_open(&out, fd, 0, name, e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
 
-	if (rc == 0)
-		rc = outfile_append(&out, b->data, b->len, e);
-	if (rc == 0)
-		rc = outfile_sync(&out, e);
-	outfile_close(&out);
-	return rc;
+	if (outfile_open(&out, fd, 0, name, e) < 0 ||
+	    outfile_append(&out, b->data, b->len, e) < 0)
+		return -1;
+	return outfile_sync(&out, e);
 }
 
 /* Preallocate the WAL segment, as etcd does for faster writes. */
@@ -203,37 +200,28 @@ static int preallocate(int fd, struct err *e)
 static int write_wal(struct data_dir_layout *l, const struct initial_cluster *m,
                      const struct initial_cluster_one *self, struct err *e)
 {
-	struct buf b = BUF_INIT(BOOTSTRAP_MAX);
+	AUTO(buf_close) struct buf b = BUF_INIT(BOOTSTRAP_MAX);
 	char name[WAL_NAME_LEN + 1];
-	int rc;
 
 	wal_name(0, 0, name);
-	rc = bootstrap_wal(m, self, &b, e);
-	if (rc == 0)
-		rc = make_file(l, l->wal_dir, name, &l->wal_fd, e);
-	if (rc == 0)
-		rc = preallocate(l->wal_fd, e);
-	if (rc == 0)
-		rc = write_file(l->wal_fd, name, &b, e);
-	buf_close(&b);
-	return rc;
+	if (bootstrap_wal(m, self, &b, e) < 0 ||
+	    make_file(l, l->wal_dir, name, &l->wal_fd, e) < 0 ||
+	    preallocate(l->wal_fd, e) < 0)
+		return -1;
+	return write_file(l->wal_fd, name, &b, e);
 }
 
 static int write_snap(struct data_dir_layout *l,
                       const struct initial_cluster *m, struct err *e)
 {
-	struct buf b = BUF_INIT(BOOTSTRAP_MAX);
+	AUTO(buf_close) struct buf b = BUF_INIT(BOOTSTRAP_MAX);
 	char name[SNAPFILE_NAME_LEN + 1];
-	int rc;
 
 	snapfile_name(BOOTSTRAP_TERM, bootstrap_index(m), name);
-	rc = bootstrap_snap(m, &b, e);
-	if (rc == 0)
-		rc = make_file(l, l->snap, name, &l->snap_fd, e);
-	if (rc == 0)
-		rc = write_file(l->snap_fd, name, &b, e);
-	buf_close(&b);
-	return rc;
+	if (bootstrap_snap(m, &b, e) < 0 ||
+	    make_file(l, l->snap, name, &l->snap_fd, e) < 0)
+		return -1;
+	return write_file(l->snap_fd, name, &b, e);
 }
 
 static int write_note(struct data_dir_layout *l, struct err *e)

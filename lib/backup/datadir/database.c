@@ -234,7 +234,6 @@ int database_open_verified(struct database *d, int fd,
 {
 	enum file_type form;
 	char path[32];
-	int rc;
 
 	if (file_type_recognise(fd, &form, e) < 0)
 		return -1;
@@ -246,11 +245,10 @@ int database_open_verified(struct database *d, int fd,
 	}
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	d->in.reports_losses = true;
-	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
-	                   drop_notice, e);
-	if (rc == 0)
-		rc = database_check(d, e);
-	return rc;
+	if (database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
+	                  drop_notice, e) < 0)
+		return -1;
+	return database_check(d, e);
 }
 
 int database_check(struct database *d, struct err *e)

@@ -18,13 +18,11 @@ static int add_header(struct zstd_stream_out *z, enum tar_entry_role role,
                       uint64_t size, struct err *e)
 {
 	const struct tar_entry p = { .role = role, .size = size, .mode = 0600 };
-	struct buf head = BUF_INIT(BUF_MAX_TEXT);
-	int rc = tarball_header(&head, tar_entry_name(role), &p, e);
+	AUTO(buf_close) struct buf head = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = zstd_stream_out_write(z, head.data, head.len, e);
-	buf_close(&head);
-	return rc;
+	if (tarball_header(&head, tar_entry_name(role), &p, e) < 0)
+		return -1;
+	return zstd_stream_out_write(z, head.data, head.len, e);
 }
 
 static int add_padding(struct zstd_stream_out *z, uint64_t size, struct err *e)

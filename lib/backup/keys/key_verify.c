@@ -8,13 +8,11 @@
 
 static int check_database(struct key_check *c, int fd, struct err *e)
 {
-	struct database d = DATABASE_INIT;
-	int rc = key_check_open(&d, fd, e);
+	AUTO(database_close) struct database d = DATABASE_INIT;
 
-	if (rc == 0)
-		rc = key_check_view(c, &d.view, e);
-	database_close(&d);
-	return rc;
+	if (key_check_open(&d, fd, e) < 0)
+		return -1;
+	return key_check_view(c, &d.view, e);
 }
 
 /* ---- the change log ---- */

@@ -151,19 +151,16 @@ const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
 int rescue_make_row(struct spill_arena *values, const struct record *record,
                     struct row_store_row *out, struct err *e)
 {
-	struct buf b = BUF_INIT(ROW_STORE_VALUE_MAX);
-	int rc;
+	AUTO(buf_close) struct buf b = BUF_INIT(ROW_STORE_VALUE_MAX);
 
 	record_format(record, &b);
 	*out = (struct row_store_row){
 		.len = b.len & ROW_STORE_VALUE_MAX,
 		.tombstone = record->version == 0,
 	};
-	rc = buf_check(&b, e);
-	if (rc == 0)
-		rc = spill_arena_copy(values, b.data, b.len, &out->value, e);
-	buf_close(&b);
-	return rc;
+	if (buf_check(&b, e) < 0)
+		return -1;
+	return spill_arena_copy(values, b.data, b.len, &out->value, e);
 }
 
 bool rescue_looks_damaged(const unsigned char *copy,

@@ -54,10 +54,11 @@ static int write_rows(const struct writer *w, struct bulk_load *d,
                       struct err *e)
 {
 	const struct row_store *s = &w->r->data.store;
-	struct spill_arena keys = SPILL_ARENA_INIT;
-	int rc = bulk_load_bucket(d, "key", 3, 0, e);
+	AUTO(spill_arena_close) struct spill_arena keys = SPILL_ARENA_INIT;
 
-	for (size_t i = 0; rc == 0 && i < s->list.count; i++) {
+	if (bulk_load_bucket(d, "key", 3, 0, e) < 0)
+		return -1;
+	for (size_t i = 0; i < s->list.count; i++) {
 		const struct row_store_row *row = &s->list.rows[i];
 		const struct revision rev = row_store_revision(row);
 		const uint32_t next = s->links[i].next;
@@ -69,15 +70,11 @@ static int write_rows(const struct writer *w, struct bulk_load *d,
 		    (row->tombstone || (next != 0 &&
 		     s->list.rows[next - 1].main <= w->compact_revision)))
 			continue;
-		rc = spill_arena_copy(&keys, bytes, len, &key, e);
-		if (rc == 0)
-			rc = bulk_load_put(d, key, len, row->value, row->len,
-			                   e);
+		if (spill_arena_copy(&keys, bytes, len, &key, e) < 0 ||
+		    bulk_load_put(d, key, len, row->value, row->len, e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = bulk_load_bucket_end(d, e);
-	spill_arena_close(&keys);
-	return rc;
+	return bulk_load_bucket_end(d, e);
 }
 
 static int write_bucket(struct bulk_load *d, enum rescue_bucket b,

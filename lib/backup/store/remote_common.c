@@ -12,18 +12,16 @@
 static int copy_range(struct store *s, const char *name, uint64_t from,
                       uint64_t to, const struct tempfile *out, struct err *e)
 {
-	struct buf data = BUF_INIT(STORE_READ_MAX);
-	int rc = 0;
+	AUTO(buf_close) struct buf data = BUF_INIT(STORE_READ_MAX);
 
-	for (; rc == 0 && from < to; from += data.len) {
+	for (; from < to; from += data.len) {
 		uint64_t end = to - from < data.max ? to : from + data.max;
 
-		rc = s->ops->range(s, name, from, end, &data, e);
-		if (rc == 0)
-			rc = tempfile_write(out, from, data.data, data.len, e);
+		if (s->ops->range(s, name, from, end, &data, e) < 0 ||
+		    tempfile_write(out, from, data.data, data.len, e) < 0)
+			return -1;
 	}
-	buf_close(&data);
-	return rc;
+	return 0;
 }
 
 int remote_common_open_ends(struct store *s, const struct store_item *i,

@@ -204,8 +204,7 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
                            struct strvec *out, struct err *e)
 {
 	unsigned char md5[DIGEST_MD5_LEN];
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
-	int rc = 0;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	/* libcurl would add its own type, and Ceph rejects an unsigned one. */
 	strvec_add(out, "content-type:application/octet-stream");
@@ -216,18 +215,17 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 	if ((c->body_len > 0 || has_method(c, "PUT")) &&
 	    digest_md5_of(c->body == NULL ? "" : c->body, c->body_len, md5)) {
 		base64_encode(&text, md5, sizeof(md5), false);
-		rc = buf_check(&text, e);
-		if (rc == 0)
-			strvec_add(out, "content-md5:%s", text.data);
+		if (buf_check(&text, e) < 0)
+			return -1;
+		strvec_add(out, "content-md5:%s", text.data);
 	}
-	buf_close(&text);
-	return rc < 0 ? -1 : strvec_check(out, e);
+	return strvec_check(out, e);
 }
 
 static int set_up(const struct s3 *s, const struct s3_call *c,
                   struct buf *url, struct strvec *headers, struct err *e)
 {
-	struct strvec to_sign = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec to_sign = STRVEC_INIT;
 	const struct s3_keys keys = {
 		.access = s->access.data, .secret = s->secret.data,
 		.token = s->token.data,
@@ -238,27 +236,19 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 		.host = s->host, .path = path, .query = c->query,
 		.headers = &to_sign, .sha256 = hex,
 	};
-	struct buf target = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf target = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)snprintf(path, sizeof(path), "/%s%s%s",
 	               s->in_path ? s->bucket : "",
 	               s->in_path && c->key != NULL ? "/" : "",
 	               c->key == NULL ? "" : c->key);
-	rc = digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex,
-	                   e);
-	if (rc == 0)
-		rc = collect_headers(s, c, &to_sign, e);
-	if (rc == 0)
-		rc = s3_sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
-		             s->ahead_s, &target, headers, e);
-	if (rc == 0) {
-		buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
-		rc = buf_check(url, e);
-	}
-	strvec_clear(&to_sign);
-	buf_close(&target);
-	return rc;
+	if (digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex, e) <
+	    0 || collect_headers(s, c, &to_sign, e) < 0 ||
+	    s3_sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
+	            s->ahead_s, &target, headers, e) < 0)
+		return -1;
+	buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
+	return buf_check(url, e);
 }
 
 /* Fill `t->http`. Call release() afterwards, even on failure. */

@@ -192,23 +192,20 @@ static int request(struct s3 *s, const struct listing *j,
                    const struct strvec *from, struct buf *response,
                    struct err *e)
 {
-	struct strvec q = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
 	struct s3_call c = {
 		.query = &q, .out = response,
 		.permission = j->versions ? "s3:ListBucketVersions" : NULL,
 	};
-	int rc;
 
 	for (size_t i = 0; i < from->count; i++)
 		strvec_add(&q, "%s", from->list[i]);
 	strvec_add(&q, "delimiter=/");
 	strvec_add(&q, "encoding-type=url");
 	strvec_add(&q, "prefix=%s", j->prefix);
-	rc = strvec_check(&q, e);
-	if (rc == 0)
-		rc = s3_call(s, &c, e);
-	strvec_clear(&q);
-	return rc;
+	if (strvec_check(&q, e) < 0)
+		return -1;
+	return s3_call(s, &c, e);
 }
 
 static int read_pages(struct s3 *s, struct listing *j, struct err *e)

@@ -115,17 +115,16 @@ static int begin(struct transfer *j, struct err *e)
 	struct xml_field fields[] = {
 		{ "UploadId", j->upload, sizeof(j->upload) }, { .path = NULL },
 	};
-	struct buf response = BUF_INIT(BUF_MAX_TEXT);
-	int rc = request(j, "POST", "uploads=", "", 0, &response, e);
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = xml_read_fields(response.data, response.len, fields, e);
-	if (rc == 0 && j->upload[0] == '\0')
-		rc = err_set(e, ERR_REMOTE,
-		             "'%s' returned no upload ID for '%s'",
-		             s3_name(j->s), j->key);
-	buf_close(&response);
-	return rc;
+	if (request(j, "POST", "uploads=", "", 0, &response, e) < 0 ||
+	    xml_read_fields(response.data, response.len, fields, e) < 0)
+		return -1;
+	if (j->upload[0] == '\0')
+		return err_set(e, ERR_REMOTE,
+		               "'%s' returned no upload ID for '%s'",
+		               s3_name(j->s), j->key);
+	return 0;
 }
 
 static int upload_part(struct transfer *j, unsigned number, struct err *e)

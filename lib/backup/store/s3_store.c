@@ -257,19 +257,16 @@ static int s3_delete(struct s3 *s, const struct strvec *keys, struct err *e)
 static int remove_segments(struct store *s, const struct strvec *paths,
                            struct err *e)
 {
-	struct strvec keys = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec keys = STRVEC_INIT;
 	char key[KEY_MAX];
-	int rc;
 
 	for (size_t i = 0; i < paths->count; i++) {
 		set_changed_key(s, paths->list[i], key);
 		strvec_add(&keys, "%s", key);
 	}
-	rc = strvec_check(&keys, e);
-	if (rc == 0)
-		rc = s3_delete(of(s)->get.s3, &keys, e);
-	strvec_clear(&keys);
-	return rc;
+	if (strvec_check(&keys, e) < 0)
+		return -1;
+	return s3_delete(of(s)->get.s3, &keys, e);
 }
 
 static int delete(const struct store *s, const char *key, struct err *e)

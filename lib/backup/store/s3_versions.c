@@ -23,8 +23,8 @@ struct history {
 
 int s3_versions_check(struct s3 *s, struct err *e)
 {
-	struct buf response = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec query = STRVEC_INIT;
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec query = STRVEC_INIT;
 	struct s3_call c = {
 		.query = &query, .out = &response,
 		.permission = "s3:GetBucketVersioning",
@@ -33,21 +33,16 @@ int s3_versions_check(struct s3 *s, struct err *e)
 	struct xml_field fields[] = {
 		{ "Status", status, sizeof(status) }, { .path = NULL },
 	};
-	int rc;
 
 	strvec_add(&query, "versioning=");
-	rc = strvec_check(&query, e);
-	if (rc == 0)
-		rc = s3_call(s, &c, e);
-	if (rc == 0)
-		rc = xml_read_fields(response.data, response.len, fields, e);
-	if (rc == 0 && status[0] == '\0')
-		rc = err_set(e, ERR_REFUSED, "'%s' has no earlier versions: "
-		             "versioning is not enabled for the bucket",
-		             s3_name(s));
-	strvec_clear(&query);
-	buf_close(&response);
-	return rc;
+	if (strvec_check(&query, e) < 0 || s3_call(s, &c, e) < 0 ||
+	    xml_read_fields(response.data, response.len, fields, e) < 0)
+		return -1;
+	if (status[0] == '\0')
+		return err_set(e, ERR_REFUSED, "'%s' has no earlier versions: "
+		               "versioning is not enabled for the bucket",
+		               s3_name(s));
+	return 0;
 }
 
 static const char *copy(struct strvec *strings, const char *text)

@@ -228,17 +228,15 @@ static int copy_overlap(struct store *s, const char *name,
 	const uint64_t from = one->at > r->at ? one->at : r->at;
 	const uint64_t end = r->at + r->block.len;
 	const uint64_t to = one->at + one->len < end ? one->at + one->len : end;
-	struct buf data = BUF_INIT(STORE_READ_MAX);
+	AUTO(buf_close) struct buf data = BUF_INIT(STORE_READ_MAX);
 	char path[SEGMENTS_PATH];
-	int rc;
 
 	segments_path(name, one->at, path);
-	rc = s->ops->range(s, path, from - one->at, to - one->at, &data, e);
-	if (rc == 0)
-		(void)memcpy(r->block.data + (from - r->at), data.data,
-		             to - from);
-	buf_close(&data);
-	return rc;
+	if (s->ops->range(s, path, from - one->at, to - one->at, &data, e) < 0)
+		return -1;
+	(void)memcpy(r->block.data + (from - r->at), data.data,
+	             to - from);
+	return 0;
 }
 
 static int read_block(struct store *s, const struct segments *f,
@@ -421,19 +419,16 @@ int segments_open_last(struct store *s, const char *name, int *out_fd,
 static int remove_some(struct store *s, const struct segments *f, size_t from,
                        size_t to, struct err *e)
 {
-	struct strvec paths = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 	char path[SEGMENTS_PATH];
-	int rc;
 
 	while (to > from) {
 		segments_path(f->name, f->list[--to].at, path);
 		strvec_add(&paths, "%s", path);
 	}
-	rc = strvec_check(&paths, e);
-	if (rc == 0)
-		rc = s->ops->remove_segments(s, &paths, e);
-	strvec_clear(&paths);
-	return rc;
+	if (strvec_check(&paths, e) < 0)
+		return -1;
+	return s->ops->remove_segments(s, &paths, e);
 }
 
 /* Delete the first segment last, so that a later run can find any leftovers. */

@@ -289,15 +289,12 @@ int store_put(struct store *s, const char *name, int fd, struct err *e)
 static int begin(struct store *s, const char *name, const struct store_bytes *b,
                  struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = tempfile_open(&t, NULL, e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
-	if (rc == 0)
-		rc = tempfile_write(&t, 0, b->data, b->len, e);
-	if (rc == 0)
-		rc = s->ops->put(s, name, t.fd, e);
-	tempfile_close(&t);
-	return rc;
+	if (tempfile_open(&t, NULL, e) < 0 ||
+	    tempfile_write(&t, 0, b->data, b->len, e) < 0)
+		return -1;
+	return s->ops->put(s, name, t.fd, e);
 }
 
 int store_append(struct store *s, const char *name, const struct store_bytes *b,

@@ -131,16 +131,13 @@ static int add_part(struct take_run *t, enum tar_entry_role role,
 static int add_file(struct take_run *t, enum tar_entry_role role,
                     const char *path, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
 	if (path == NULL || !snapshot_writer_takes(t->sink, role))
 		return 0;
-	rc = file_read(path, &text, e);
-	if (rc == 0)
-		rc = add_part(t, role, &text, e);
-	file_wipe(&text);
-	return rc;
+	if (file_read(path, &text, e) < 0)
+		return -1;
+	return add_part(t, role, &text, e);
 }
 
 static int finish_file(struct take_run *t, struct err *e)

@@ -74,8 +74,7 @@ static int choose(struct take_run *t,
 	struct member_choice_policy policy = {.without_leader =
 	                                              o->without_leader};
 	struct member_choice all[ETCD_CLIENT_ENDPOINTS_MAX];
-	struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 
 	for (size_t i = 0; i < n; i++) {
 		fill_source(&all[i], etcd_client_url(t->client, i),
@@ -89,14 +88,13 @@ static int choose(struct take_run *t,
 	t->new_history = is_new_history(o, all, n);
 	if (!t->new_history && !o->new_cluster)
 		policy.cluster_id = o->previous.cluster_id;
-	rc = member_choice_choose(all, n, &policy, &t->endpoint, &warnings, e);
-	if (rc == 0) {
-		t->status = results[t->endpoint].status;
-		keep_warnings(t->m, &warnings);
-		warn_new_history(t);
-	}
-	buf_close(&warnings);
-	return rc;
+	if (member_choice_choose(all, n, &policy, &t->endpoint, &warnings,
+	                         e) < 0)
+		return -1;
+	t->status = results[t->endpoint].status;
+	keep_warnings(t->m, &warnings);
+	warn_new_history(t);
+	return 0;
 }
 
 /* ---- restored under the same id ---- */

@@ -104,10 +104,9 @@ int drill_receipts_read(struct drill_receipts *out, struct store *s,
 int drill_receipts_add(struct store *s, const struct drill_receipt *r,
                        struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct drill_receipts all;
-	int rc;
 
 	if (drill_receipts_read(&all, s, e) < 0 && e->kind != ERR_CORRUPT)
 		return -1;
@@ -115,12 +114,10 @@ int drill_receipts_add(struct store *s, const struct drill_receipt *r,
 	jsonout_object(&o, NULL);
 	drill_receipts_print(&all, "drills", &o);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
+	if (buf_check(&text, e) < 0)
+		return -1;
 	/* This overwrites only earlier receipts, which are no backup data. */
-	if (rc == 0)
-		rc = store_set_sidecar(s, OWNER, &text, e);
-	buf_close(&text);
-	return rc;
+	return store_set_sidecar(s, OWNER, &text, e);
 }
 
 const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,

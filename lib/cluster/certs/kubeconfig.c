@@ -94,18 +94,15 @@ int kubeconfig_admin(const struct config *c, const struct state *s,
                      struct buf *out, struct err *e)
 {
 	const struct cert_pair *admin = state_get(s, "kube-admin");
-	struct buf user = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf user = BUF_INIT(BUF_MAX_LINE);
 
 	if (admin == NULL)
 		return err_set(e, ERR_MISSING, "the state file has no "
 		               "certificate 'kube-admin'");
 	buf_printf(&user, "kube-admin-%s", config_text(c, "cluster_name"));
-	rc = buf_check(&user, e);
-	if (rc == 0)
-		rc = print(c, s, user.data, admin, out, e);
-	buf_close(&user);
-	return rc;
+	if (buf_check(&user, e) < 0)
+		return -1;
+	return print(c, s, user.data, admin, out, e);
 }
 
 int kubeconfig_issue(const struct config *c, const struct state *s,
@@ -138,18 +135,17 @@ int kubeconfig_issue(const struct config *c, const struct state *s,
 int kubeconfig_admin_write(const char *file, const struct config *c,
                            const struct state *s, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT), old = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 	char path[STATE_FILE_PATH];
-	int rc = state_file_admin_path(file, path, e);
 
-	if (rc == 0)
-		rc = kubeconfig_admin(c, s, &text, e);
-	if (rc == 0 && (file_read(path, &old, &ignored) < 0 ||
-	                old.len != text.len ||
-	                memcmp(old.data, text.data, text.len) != 0))
-		rc = atomic_file_save(path, &text, 0600, true, e);
-	file_wipe(&old);
-	file_wipe(&text);
-	return rc;
+	if (state_file_admin_path(file, path, e) < 0 ||
+	    kubeconfig_admin(c, s, &text, e) < 0)
+		return -1;
+	if ((file_read(path, &old, &ignored) < 0 || old.len != text.len ||
+	     memcmp(old.data, text.data, text.len) != 0) &&
+	    atomic_file_save(path, &text, 0600, true, e) < 0)
+		return -1;
+	return 0;
 }

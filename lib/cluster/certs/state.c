@@ -338,11 +338,9 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 int state_write(const struct state *s, const char *path, bool replace,
                 struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc = print(s, &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
-	if (rc == 0)
-		rc = atomic_file_save(path, &text, 0600, replace, e);
-	file_wipe(&text);
-	return rc;
+	if (print(s, &text, e) < 0)
+		return -1;
+	return atomic_file_save(path, &text, 0600, replace, e);
 }

@@ -71,19 +71,15 @@ static int print_written(const struct yaml_node *root, struct buf *out,
 static int set_text(struct kube_manifests *m, const struct yaml_node *root,
                     struct kube_object *o, struct err *e)
 {
-	struct buf own = BUF_INIT(BUF_MAX_CONFIG);
-	int rc;
+	AUTO(file_wipe) struct buf own = BUF_INIT(BUF_MAX_CONFIG);
 
 	if (o->text != NULL && !was_exported(root))
 		return 0;
-	rc = print_written(root, &own, e);
-	if (rc == 0) {
-		o->text = arena_text(&m->texts, own.data, own.len);
-		o->len = own.len;
-		rc = o->text == NULL ? err_nomem(e) : 0;
-	}
-	file_wipe(&own);
-	return rc;
+	if (print_written(root, &own, e) < 0)
+		return -1;
+	o->text = arena_text(&m->texts, own.data, own.len);
+	o->len = own.len;
+	return o->text == NULL ? err_nomem(e) : 0;
 }
 
 /* `text` is NULL for an item of a List. */

@@ -59,13 +59,13 @@ int agent_clean(struct fleet_host *h, const struct strvec *paths, struct err *e)
 int agent_ask(struct fleet_host *h, const struct agent *o,
               struct json **out, struct err *e)
 {
-	struct buf output = BUF_INIT(ANSWER_MAX);
-	int rc = agent_run(h, o, &output, e);
+	AUTO(buf_close) struct buf output = BUF_INIT(ANSWER_MAX);
 
-	if (rc == 0 && json_parse_buf(out, &output, e) < 0)
-		rc = agent_bad_response(h, e);
-	buf_close(&output);
-	return rc;
+	if (agent_run(h, o, &output, e) < 0)
+		return -1;
+	if (json_parse_buf(out, &output, e) < 0 && agent_bad_response(h, e) < 0)
+		return -1;
+	return 0;
 }
 
 int agent_bad_response(const struct fleet_host *h, struct err *e)

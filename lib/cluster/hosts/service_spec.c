@@ -236,9 +236,8 @@ int service_spec_observe(const struct service_spec *s,
                          struct service_spec_status status,
                          struct observed *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "Name", s->c.name);
@@ -257,9 +256,7 @@ int service_spec_observe(const struct service_spec *s,
 	jsonout_end(&o);
 	print_host_config(&o, s, status.enabled);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = observed_read(out, text.data, text.len, e);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return observed_read(out, text.data, text.len, e);
 }

@@ -136,15 +136,12 @@ int drain_kept(const struct session *session, const char *node,
                const struct drain_pods_rules *r, struct buf *out,
                struct err *e)
 {
-	struct json *all = NULL;
-	int rc = read_pods(session, node, &all, e);
+	AUTO_JSON struct json *all = NULL;
 
-	if (rc == 0) {
-		drain_pods_kept(json_member(all, "items"), r, out);
-		rc = buf_check(out, e);
-	}
-	json_free(all);
-	return rc;
+	if (read_pods(session, node, &all, e) < 0)
+		return -1;
+	drain_pods_kept(json_member(all, "items"), r, out);
+	return buf_check(out, e);
 }
 
 int drain_check(const struct session *session, const char *node,

@@ -115,9 +115,8 @@ static void add_default(struct strvec *env, const char *entry)
 static int build_environment(const struct exec_plugin *p, bool interactive,
                              struct strvec *env, struct err *e)
 {
-	struct buf info = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf info = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&info, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kind", "ExecCredential");
@@ -128,17 +127,14 @@ static int build_environment(const struct exec_plugin *p, bool interactive,
 	jsonout_bool(&o, "interactive", interactive);
 	jsonout_end(&o);
 	jsonout_end(&o);
-	rc = buf_check(&info, e);
-	if (rc == 0) {
-		strvec_add(env, "KUBERNETES_EXEC_INFO=%s", info.data);
-		for (size_t i = 0; i < p->env.count; i++)
-			add_default(env, p->env.list[i]);
-		for (char **entry = environ; *entry != NULL; entry++)
-			add_default(env, *entry);
-		rc = strvec_check(env, e);
-	}
-	buf_close(&info);
-	return rc;
+	if (buf_check(&info, e) < 0)
+		return -1;
+	strvec_add(env, "KUBERNETES_EXEC_INFO=%s", info.data);
+	for (size_t i = 0; i < p->env.count; i++)
+		add_default(env, p->env.list[i]);
+	for (char **entry = environ; *entry != NULL; entry++)
+		add_default(env, *entry);
+	return strvec_check(env, e);
 }
 
 /* ---- the response ---- */

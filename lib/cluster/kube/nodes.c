@@ -294,9 +294,8 @@ static int create_node(const struct node_maker *j, size_t number,
                        bool *out_changed, struct err *e)
 {
 	const char *name = j->session->c.nodes[number].name;
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", "v1");
@@ -307,12 +306,10 @@ static int create_node(const struct node_maker *j, size_t number,
 	write_pod_cidr(j, (unsigned)number, &o);
 	write_resources(&o);
 	jsonout_end(&o);
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = kube_api_put(j->session, "/api/v1/nodes", name, body.data,
-		                  out_changed, e);
-	buf_close(&body);
-	return rc;
+	if (buf_check(&body, e) < 0)
+		return -1;
+	return kube_api_put(j->session, "/api/v1/nodes", name, body.data,
+	                    out_changed, e);
 }
 
 int nodes_create(const struct session *session, size_t *out_changed,

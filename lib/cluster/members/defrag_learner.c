@@ -93,10 +93,9 @@ static int check_one(const struct defrag *d,
 
 int defrag_learner_check(const struct defrag *d, struct err *e)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < d->listed.count; i++)
-		if (d->listed.members[i].learner)
-			rc = check_one(d, &d->listed.members[i], e);
-	return rc;
+	for (size_t i = 0; i < d->listed.count; i++)
+		if (d->listed.members[i].learner &&
+		    check_one(d, &d->listed.members[i], e) < 0)
+			return -1;
+	return 0;
 }

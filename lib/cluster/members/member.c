@@ -131,11 +131,9 @@ int member_free_space(struct fleet_host *h, const struct member *m,
 {
 	const char *args[] = { "look", AGENT_ROOT, m->is.data, NULL };
 	const struct agent o = { .args = args };
-	struct json *facts = NULL;
-	int rc = agent_ask(h, &o, &facts, e);
+	AUTO_JSON struct json *facts = NULL;
 
-	if (rc == 0)
-		rc = json_get_u64(facts, "disks[0].freeBytes", out_bytes, e);
-	json_free(facts);
-	return rc;
+	if (agent_ask(h, &o, &facts, e) < 0)
+		return -1;
+	return json_get_u64(facts, "disks[0].freeBytes", out_bytes, e);
 }

@@ -274,16 +274,16 @@ int docker_exit_run(struct session *session, bool dry, struct docker_exit *out,
 	};
 	struct rollout r = { .session = session };
 	struct fleet *f = &session->fleet;
-	int rc = 0;
 
 	*out = (struct docker_exit){ .moved = 0 };
-	for (size_t i = 0; rc == 0 && i < f->count; i++)
-		rc = move_host(&m, &f->hosts[i], e);
-	if (rc == 0 && m.has_network && !dry)
-		rc = route_network_rollout(&r, e);
-	for (size_t i = 0; rc == 0 && i < f->count; i++)
-		rc = report_host(&m, &f->hosts[i], e);
-	if (rc == 0)
-		report_balancer(&m);
-	return rc;
+	for (size_t i = 0; i < f->count; i++)
+		if (move_host(&m, &f->hosts[i], e) < 0)
+			return -1;
+	if (m.has_network && !dry && route_network_rollout(&r, e) < 0)
+		return -1;
+	for (size_t i = 0; i < f->count; i++)
+		if (report_host(&m, &f->hosts[i], e) < 0)
+			return -1;
+	report_balancer(&m);
+	return 0;
 }

@@ -35,23 +35,22 @@ static int check_ca(const struct state *s, struct diag *notes,
 static int check_flags(const struct session *session, struct diag *notes,
                        struct err *e)
 {
-	struct desired d = { .count = 0 };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	const struct kubeadm_config t = {
 		.c = &session->c,
 		.k = &session->k,
 		.node = session->c.nodes,
 		.d = &d,
 	};
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	int rc = desired_node(&session->c, &session->k, 0, &d, e);
 
-	if (rc == 0 && kubeadm_config_proxy(&t, &text, &why) < 0)
+	if (desired_node(&session->c, &session->k, 0, &d, e) < 0)
+		return -1;
+	if (kubeadm_config_proxy(&t, &text, &why) < 0)
 		diag_add(notes, DIAG_ERROR, 0, 0, session->file, "%s",
 		         why.text);
-	buf_close(&text);
-	desired_clear(&d);
-	return rc;
+	return 0;
 }
 
 static void check_members(struct session *session, struct diag *notes)

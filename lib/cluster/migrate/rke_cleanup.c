@@ -58,17 +58,16 @@ static int remove_containers(struct cleanup *j, struct fleet_host *h,
 /* RKE keeps copies of all keys in .tmp. */
 static int remove_files(struct cleanup *j, struct fleet_host *h, struct err *e)
 {
-	struct strvec paths = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
 	strvec_add(&paths, "/etc/kubernetes/.tmp");
-	rc = file_sync_find_rkes(h, j->session, &paths, e);
-	if (rc == 0 && paths.count > 1)
+	if (file_sync_find_rkes(h, j->session, &paths, e) < 0)
+		return -1;
+	if (paths.count > 1)
 		report(j, h->node->address, "keys in /etc/kubernetes/ssl");
-	if (rc == 0 && !j->dry)
-		rc = agent_clean(h, &paths, e);
-	strvec_clear(&paths);
-	return rc;
+	if (!j->dry && agent_clean(h, &paths, e) < 0)
+		return -1;
+	return 0;
 }
 
 static int clear_host(struct fleet_host *h, void *arg, struct err *e)

@@ -260,9 +260,8 @@ static int set_one(struct print *p, struct kube_manifests *all,
                    struct kube_object *o, struct err *e)
 {
 	const struct yaml_notes no_warnings = { .report = NULL };
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct yaml *y = NULL;
-	int rc;
 
 	if (yaml_parse_loose(&y, o->name, o->text, o->len, &no_warnings, e) < 0)
 		return -1;
@@ -272,14 +271,11 @@ static int set_one(struct print *p, struct kube_manifests *all,
 	else
 		print_node(p, yaml_root(y), ELSEWHERE);
 	yaml_free(y);
-	rc = buf_check(&text, e);
-	if (rc == 0) {
-		o->text = arena_text(&all->texts, text.data, text.len);
-		o->len = text.len;
-		rc = o->text == NULL ? err_nomem(e) : 0;
-	}
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	o->text = arena_text(&all->texts, text.data, text.len);
+	o->len = text.len;
+	return o->text == NULL ? err_nomem(e) : 0;
 }
 
 int network_manifest_set(const struct network_manifest *m,

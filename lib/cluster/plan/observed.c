@@ -204,17 +204,14 @@ static int add_all(struct observed *r, const struct json *j, struct err *e)
 int observed_read(struct observed *out, const char *text, size_t len,
                   struct err *e)
 {
-	struct json *j = NULL;
-	int rc;
+	AUTO_JSON struct json *j = NULL;
 
 	if (len == 0)
 		return err_set(e, ERR_CORRUPT,
 		               "the input is empty: Docker returned no data");
-	rc = json_parse(&j, text, len, OBSERVED_TEXT_MAX, e);
-	if (rc == 0)
-		rc = add_all(out, j, e);
-	json_free(j);
-	return rc;
+	if (json_parse(&j, text, len, OBSERVED_TEXT_MAX, e) < 0)
+		return -1;
+	return add_all(out, j, e);
 }
 
 const struct observed_container *observed_find(const struct observed *r,

@@ -51,15 +51,13 @@ static int add_builtins(struct apply_set *a, const struct rollout *r,
 
 static int digest_all(struct apply_set *a, struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	int rc = digest_init(&d, e);
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 
-	for (size_t i = 0; rc == 0 && i < a->text.count; i++)
+	if (digest_init(&d, e) < 0)
+		return -1;
+	for (size_t i = 0; i < a->text.count; i++)
 		digest_update(&d, a->text.list[i].data, a->text.list[i].len);
-	if (rc == 0)
-		rc = digest_final_hex(&d, a->digest, e);
-	digest_clear(&d);
-	return rc;
+	return digest_final_hex(&d, a->digest, e);
 }
 
 int addons_rollout(struct rollout *r, struct err *e)

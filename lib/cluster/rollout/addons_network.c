@@ -137,16 +137,13 @@ static bool has_other(const struct apply_set *a, const char *network)
 static int digest_all(struct apply_set *a, const struct network_manifest *m,
                       const char *sha256, struct err *e)
 {
-	struct buf all = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_RPC);
 
 	buf_printf(&all, "%s\n%s\n%s\n", m->network, m->from, sha256);
 	network_manifest_settings(&a->session->c, &all);
-	rc = buf_check(&all, e);
-	if (rc == 0)
-		rc = digest_of_hex(all.data, all.len, a->digest, e);
-	buf_close(&all);
-	return rc;
+	if (buf_check(&all, e) < 0)
+		return -1;
+	return digest_of_hex(all.data, all.len, a->digest, e);
 }
 
 static int change(struct apply_set *a, const struct network_manifest *m,

@@ -194,15 +194,13 @@ static int kube_apply(const struct session *session,
                       const struct kube_object *o, bool is_new_kind,
                       struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	int rc = find_path(session, o, is_new_kind, &path, e);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
-	if (rc == 0)
-		rc = strncmp(o->api, "apiregistration.k8s.io/", 23) == 0
-		     ? merge_patch(session, o, &path, e)
-		     : server_side_apply(session, o, &path, e);
-	buf_close(&path);
-	return rc;
+	if (find_path(session, o, is_new_kind, &path, e) < 0)
+		return -1;
+	return strncmp(o->api, "apiregistration.k8s.io/", 23) == 0
+	       ? merge_patch(session, o, &path, e)
+	       : server_side_apply(session, o, &path, e);
 }
 
 /* Delete an object. A missing object is not an error. */

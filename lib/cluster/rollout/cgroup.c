@@ -85,17 +85,15 @@ static void remove_limits(const struct session *session, struct fleet_host *h,
 int cgroup_free(const struct session *session, struct fleet_host *h,
                 struct err *e)
 {
-	struct observed all = OBSERVED_INIT;
-	struct strvec args = STRVEC_INIT;
-	int rc = component_read(h, "kubelet", &all, e);
+	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 
-	if (rc == 0)
-		find_obsolete(session, h->node, &all.list[0], &args);
-	if (rc == 0)
-		rc = strvec_check(&args, e);
-	if (rc == 0 && args.count > 0)
+	if (component_read(h, "kubelet", &all, e) < 0)
+		return -1;
+	find_obsolete(session, h->node, &all.list[0], &args);
+	if (strvec_check(&args, e) < 0)
+		return -1;
+	if (args.count > 0)
 		remove_limits(session, h, &args);
-	strvec_clear(&args);
-	observed_clear(&all);
-	return rc;
+	return 0;
 }

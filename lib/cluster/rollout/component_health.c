@@ -86,14 +86,14 @@ static void find_error(char *log, const char **out)
 int component_health_check_state(struct fleet_host *h, const char *name,
                                  struct err *e)
 {
-	struct buf log = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_RPC);
 	const struct engine *engine;
 	const char *why;
-	int rc = component_engine(h, name, &engine, e);
 
-	if (rc == 0)
-		rc = engine->crash_log(h, name, &log, e);
-	if (rc == 0 && log.len > 0) {
+	if (component_engine(h, name, &engine, e) < 0 ||
+	    engine->crash_log(h, name, &log, e) < 0)
+		return -1;
+	if (log.len > 0) {
 		/* This matches the output of `lifeboat-onhost kubeadm why`. */
 		if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
 			name = "kubelet";
@@ -101,12 +101,12 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 		/* A leader exits when its API server was unavailable for a
 		 * while, and is then restarted. */
 		if (strstr(why, "eaderelection lost") == NULL)
-			rc = err_set(e, ERR_REMOTE, "%s: %s exits right after "
-			             "starting: %.300s",
-			             h->node->address, name, why);
+			return err_set(e, ERR_REMOTE,
+			               "%s: %s exits right after "
+			               "starting: %.300s", h->node->address,
+			               name, why);
 	}
-	buf_close(&log);
-	return rc;
+	return 0;
 }
 
 void component_health_hint_etcd(struct fleet_host *h, struct err *e)

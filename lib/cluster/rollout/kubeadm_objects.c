@@ -317,9 +317,8 @@ static int render(const struct session *session, const char *old,
 /* The controller manager signs the new contents for each bootstrap token. */
 static int replace(struct rollout *r, const char *kubeconfig, struct err *e)
 {
-	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&patch, 0);
-	int rc;
 
 	r->changed++;
 	reporter_change(&r->session->events, NULL, "cluster-info", "applying");
@@ -328,11 +327,9 @@ static int replace(struct rollout *r, const char *kubeconfig, struct err *e)
 	jsonout_str(&o, "kubeconfig", kubeconfig);
 	jsonout_end(&o);
 	jsonout_end(&o);
-	rc = buf_check(&patch, e);
-	if (rc == 0)
-		rc = kube_api_send(r->session, "PATCH", PATH, patch.data, e);
-	buf_close(&patch);
-	return rc;
+	if (buf_check(&patch, e) < 0)
+		return -1;
+	return kube_api_send(r->session, "PATCH", PATH, patch.data, e);
 }
 
 /* Update kube-public/cluster-info, if it exists, with the current CA and with
@@ -340,22 +337,20 @@ static int replace(struct rollout *r, const char *kubeconfig, struct err *e)
  * plane node's admin.conf, which has the loopback address. */
 static int cluster_info_rollout(struct rollout *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *map = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *map = NULL;
 	const char *old;
-	int rc = 0;
 
 	if (kube_api_get(r->session, PATH, &map, e) < 0)
 		return -1;
 	old = json_text_at(map, "data.kubeconfig");
 	if (old[0] != '\0') {
-		rc = render(r->session, old, &text, e);
-		if (rc == 0 && strcmp(old, text.data) != 0)
-			rc = replace(r, text.data, e);
+		if (render(r->session, old, &text, e) < 0)
+			return -1;
+		if (strcmp(old, text.data) != 0 && replace(r, text.data, e) < 0)
+			return -1;
 	}
-	buf_close(&text);
-	json_free(map);
-	return rc;
+	return 0;
 }
 
 int kubeadm_objects_rollout(struct rollout *r, bool early, struct err *e)

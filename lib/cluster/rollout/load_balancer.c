@@ -101,20 +101,17 @@ static int try_in_container(struct fleet_host *h, const char *image,
 		"error_log stderr;", NULL,
 	};
 	const struct tar_entry p = { .mode = 0644 };
-	struct memtar files = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
 	const struct agent o = {
 		.image = image, .program = "nginx", .args = args,
 		.files = &files,
 	};
-	int rc = memtar_add(&files, "stage/nginx.conf", &p, conf->data,
-	                    conf->len, e);
 
-	if (rc == 0)
-		rc = memtar_finish(&files, e);
-	if (rc == 0)
-		rc = agent_run(h, &o, NULL, e);
-	memtar_clear(&files);
-	return rc;
+	if (memtar_add(&files, "stage/nginx.conf", &p, conf->data, conf->len,
+	               e) < 0 ||
+	    memtar_finish(&files, e) < 0)
+		return -1;
+	return agent_run(h, &o, NULL, e);
 }
 
 static int compare_on_host(const struct balancer *j, struct fleet_host *h,

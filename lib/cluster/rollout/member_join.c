@@ -338,13 +338,13 @@ static void report_alarm(const void *arg)
  * the member is removed, or the restore could not be resumed either. */
 static int check_no_restore(const struct join *j, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct json *all = NULL;
-	int rc = member_swap(j->h, &j->own, "list", "-", &output, e);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *all = NULL;
 
-	if (rc == 0)
-		rc = json_parse_buf(&all, &output, e);
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
+	if (member_swap(j->h, &j->own, "list", "-", &output, e) < 0 ||
+	    json_parse_buf(&all, &output, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *one = json_item(all, i);
 		const char *phase = json_text_at(one, "phase");
 
@@ -354,12 +354,10 @@ static int check_no_restore(const struct join *j, struct err *e)
 		(void)err_set(e, ERR_BUSY, "%s: the restore '%.160s' is "
 		              "unfinished", j->h->node->address,
 		              json_text_at(one, "id"));
-		rc = err_hint(e, "first resume it, or roll it back with "
-		              "'lifeboat restore cluster --abort'");
+		return err_hint(e, "first resume it, or roll it back with "
+		                "'lifeboat restore cluster --abort'");
 	}
-	json_free(all);
-	buf_close(&output);
-	return rc;
+	return 0;
 }
 
 static int join(struct join *j, struct err *e)

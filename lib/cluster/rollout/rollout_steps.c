@@ -28,22 +28,19 @@ static int finish(const struct rollout *r, size_t failed, struct err *e)
 
 int rollout_steps_images(struct rollout *r, struct err *e)
 {
-	struct images all = IMAGES_INIT;
+	AUTO(images_close) struct images all = IMAGES_INIT;
 	size_t failed = 0;
-	int rc = images_open(&all, &r->session->c, &r->session->k,
-	                     r->session->file, e);
 
-	if (rc == 0) {
-		all.events = &r->session->events;
-		failed = fleet_each(&r->session->fleet, ~0U, agent_bundle_send,
-		                    &r->session->own);
-		failed +=
-			fleet_each(&r->session->fleet, ~0U, images_host, &all);
-		r->changed += all.sent;
-		rc = finish(r, failed, e);
-	}
-	images_close(&all);
-	return rc;
+	if (images_open(&all, &r->session->c, &r->session->k, r->session->file,
+	                e) < 0)
+		return -1;
+	all.events = &r->session->events;
+	failed = fleet_each(&r->session->fleet, ~0U, agent_bundle_send,
+	                    &r->session->own);
+	failed +=
+		fleet_each(&r->session->fleet, ~0U, images_host, &all);
+	r->changed += all.sent;
+	return finish(r, failed, e);
 }
 
 int rollout_steps_files(struct rollout *r, struct err *e)

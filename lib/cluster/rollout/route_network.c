@@ -142,17 +142,14 @@ static void describe(const struct setup *setup, struct desired_container *d)
 static int digest_setup(const struct strvec *args, char out[DIGEST_HEX + 1],
                         struct err *e)
 {
-	struct buf all = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_RPC);
 
 	buf_puts(&all, network_script);
 	for (size_t i = 0; i < args->count; i++)
 		buf_printf(&all, "%s\n", args->list[i]);
-	rc = buf_check(&all, e);
-	if (rc == 0)
-		rc = digest_of_hex(all.data, all.len, out, e);
-	buf_close(&all);
-	return rc;
+	if (buf_check(&all, e) < 0)
+		return -1;
+	return digest_of_hex(all.data, all.len, out, e);
 }
 
 /* Wait for the script's first result, and fail unless the latest is "ok". */

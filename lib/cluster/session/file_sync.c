@@ -159,30 +159,25 @@ static int extract_file(struct buf *tar, struct buf *out, struct err *e)
 int file_sync_read(struct fleet_host *h, const char *inside, struct buf *out,
                    struct err *e)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	int rc = fetch(h, inside, &tar, e);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 
-	if (rc == 0)
-		rc = extract_file(&tar, out, e);
-	file_wipe(&tar);
-	return rc;
+	if (fetch(h, inside, &tar, e) < 0)
+		return -1;
+	return extract_file(&tar, out, e);
 }
 
 int file_sync_read_host(struct fleet_host *h, const char *prefix,
                         const char *inside, struct buf *out, struct err *e)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 	const struct stream_sink to = { .write = buf_collect, .arg = &tar };
 	char path[400];
-	int rc;
 
 	(void)snprintf(path, sizeof(path), AGENT_ROOT "%.150s%.200s", prefix,
 	               inside);
-	rc = h->transport->read(h, NULL, path, &to, e);
-	if (rc == 0)
-		rc = extract_file(&tar, out, e);
-	file_wipe(&tar);
-	return rc;
+	if (h->transport->read(h, NULL, path, &to, e) < 0)
+		return -1;
+	return extract_file(&tar, out, e);
 }
 
 /* Compare the host's files below `path`. If the host has no container to read
@@ -289,14 +284,11 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 static int plan(const struct session *session, const struct fleet_host *h,
                 struct node_files *out, struct err *e)
 {
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&session->c, &session->k, h->number, &d, e);
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 
-	if (rc == 0)
-		rc = node_files_list(&session->c, &session->k, h->number, &d,
-		                     out, e);
-	desired_clear(&d);
-	return rc;
+	if (desired_node(&session->c, &session->k, h->number, &d, e) < 0)
+		return -1;
+	return node_files_list(&session->c, &session->k, h->number, &d, out, e);
 }
 
 int file_sync_host(struct fleet_host *h, void *arg, struct err *e)

@@ -129,25 +129,21 @@ static int add_public_keys(struct daemon_request *r, const struct age_keys *k,
 int daemon_request_add_recipients(struct daemon_request *r, const char *list,
                                   struct err *e)
 {
-	struct age_keys keys = AGE_KEYS_INIT;
-	int rc = age_key_add_all(&keys, list, e);
+	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
 
-	if (rc == 0)
-		rc = add_public_keys(r, &keys, e);
-	age_key_clear(&keys);
-	return rc;
+	if (age_key_add_all(&keys, list, e) < 0)
+		return -1;
+	return add_public_keys(r, &keys, e);
 }
 
 int daemon_request_add_identity(struct daemon_request *r, const char *identity,
                                 struct err *e)
 {
-	struct age_keys keys = AGE_KEYS_INIT;
-	int rc = age_key_read_public(&keys, identity, e);
+	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
 
-	if (rc == 0)
-		rc = add_public_keys(r, &keys, e);
-	age_key_clear(&keys);
-	return rc;
+	if (age_key_read_public(&keys, identity, e) < 0)
+		return -1;
+	return add_public_keys(r, &keys, e);
 }
 
 void daemon_request_clear(struct daemon_request *r)

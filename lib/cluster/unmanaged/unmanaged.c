@@ -53,18 +53,17 @@ static int survey(struct fleet_host *h, void *arg, struct err *e)
 	const struct agent o = { .args = args, .host_pid = true };
 	const struct discovery *d = arg;
 	const struct unmanaged *u = d->u;
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	if (u->check.surveys[h->number] != NULL ||
 	    (d->absent != NULL && d->absent[h->number]))
 		return 0;
-	rc = agent_run(h, &o, &text, e);
-	if (rc == 0 &&
-	    json_parse_buf(&u->check.surveys[h->number], &text, e) < 0)
-		rc = agent_bad_response(h, e);
-	file_wipe(&text);
-	return rc;
+	if (agent_run(h, &o, &text, e) < 0)
+		return -1;
+	if (json_parse_buf(&u->check.surveys[h->number], &text, e) < 0 &&
+	    agent_bad_response(h, e) < 0)
+		return -1;
+	return 0;
 }
 
 /* `internal` is the name in etcd's certificate.  The node borrows strings from
@@ -327,10 +326,9 @@ static int list_api_servers(const struct unmanaged *u,
 static int check_api_servers(const struct unmanaged *u, struct err *e)
 {
 	const struct fleet *f = &u->session->fleet;
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 	struct err why = ERR_INIT;
 	bool listed = false;
-	int rc = 0;
 
 	for (size_t i = 0; i < f->count; i++)
 		if ((f->hosts[i].node->roles & CONFIG_ETCD) != 0)
@@ -340,10 +338,10 @@ static int check_api_servers(const struct unmanaged *u, struct err *e)
 		reporter_warn(&u->session->events, "API servers", "etcd cannot "
 		              "list them (%.200s); afterwards, restart any "
 		              "that is not on a host of --ssh", why.text);
-	for (size_t i = 0; rc == 0 && i < all.count; i++)
-		rc = unmanaged_check_api_server(&u->check, all.list[i], e);
-	strvec_clear(&all);
-	return rc;
+	for (size_t i = 0; i < all.count; i++)
+		if (unmanaged_check_api_server(&u->check, all.list[i], e) < 0)
+			return -1;
+	return 0;
 }
 
 int unmanaged_preflight(struct unmanaged *u, struct err *e)

@@ -183,18 +183,17 @@ static void mark_related(const struct unmanaged_check *u, size_t a, bool *seen)
 static int check_related(const struct unmanaged_check *u, size_t first,
                          struct err *e)
 {
-	bool *seen = calloc(u->c->count + 1, sizeof(*seen));
-	int rc = 0;
+	AUTO_FREE bool *seen = calloc(u->c->count + 1, sizeof(*seen));
 
 	if (seen == NULL)
 		return err_nomem(e);
 	mark_related(u, first, seen);
-	for (size_t i = 0; rc == 0 && i < u->c->count; i++)
-		if (!seen[i] && has(u, i, "etcd"))
-			rc = refuse_two(u, first, i, "their etcd members do "
-			                "not list each other", e);
-	free(seen);
-	return rc;
+	for (size_t i = 0; i < u->c->count; i++)
+		if (!seen[i] && has(u, i, "etcd") &&
+		    refuse_two(u, first, i, "their etcd members do "
+		               "not list each other", e) < 0)
+			return -1;
+	return 0;
 }
 
 /* ---- missing members ---- */

@@ -103,21 +103,14 @@ static int check_unique(const struct config *c, struct err *e)
 
 int unmanaged_hosts_parse(struct config *out, const char *list, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct memfile file = MEMFILE_INIT;
-	struct diag notes = DIAG_INIT;
-	int rc = print_nodes(list, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(memfile_close) struct memfile file = MEMFILE_INIT;
+	AUTO(diag_clear) struct diag notes = DIAG_INIT;
 
-	if (rc == 0)
-		rc = memfile_open(&file, text.data, text.len, e);
-	if (rc == 0)
-		rc = config_read(out, file.path, &notes, e);
-	if (rc == 0) {
-		out->unmanaged = true;
-		rc = check_unique(out, e);
-	}
-	diag_clear(&notes);
-	memfile_close(&file);
-	buf_close(&text);
-	return rc;
+	if (print_nodes(list, &text, e) < 0 ||
+	    memfile_open(&file, text.data, text.len, e) < 0 ||
+	    config_read(out, file.path, &notes, e) < 0)
+		return -1;
+	out->unmanaged = true;
+	return check_unique(out, e);
 }

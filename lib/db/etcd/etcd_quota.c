@@ -43,17 +43,14 @@ int etcd_quota_read(struct etcd_client *c, size_t endpoint,
                     const struct etcd_maintenance_status *is,
                     uint64_t *out_bytes, struct err *e)
 {
-	struct buf metrics = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf metrics = BUF_INIT(BUF_MAX_RPC);
 	uint64_t bytes = is->db_quota;
-	int rc = 0;
 
-	if (bytes == 0)
-		rc = etcd_client_get(c, endpoint, "/metrics", &metrics, e);
-	if (rc == 0 && metrics.data != NULL)
-		bytes = etcd_quota_parse(metrics.data);
-	buf_close(&metrics);
-	if (rc < 0)
+	if (bytes == 0 &&
+	    etcd_client_get(c, endpoint, "/metrics", &metrics, e) < 0)
 		return -1;
+	if (metrics.data != NULL)
+		bytes = etcd_quota_parse(metrics.data);
 	if (bytes == 0)
 		return err_set(e, ERR_MISSING, "%s reports no quota",
 		               etcd_client_url(c, endpoint));

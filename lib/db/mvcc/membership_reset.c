@@ -46,19 +46,16 @@ static int put_voters(struct membership_reset *r,
                       const struct membership_reset_options *opts,
                       struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&b, "{\"voters\":[");
 	for (size_t i = 0; i < opts->n_members; i++)
 		buf_printf(&b, "%s%" PRIu64, i == 0 ? "" : ",",
 		           opts->members[i].id);
 	buf_puts(&b, "],\"auto_leave\":false}");
-	rc = buf_check(&b, e);
-	if (rc == 0)
-		rc = mem_bucket_put(&r->meta, "confState", 9, b.data, b.len, e);
-	buf_close(&b);
-	return rc;
+	if (buf_check(&b, e) < 0)
+		return -1;
+	return mem_bucket_put(&r->meta, "confState", 9, b.data, b.len, e);
 }
 
 static int plan_meta(struct membership_reset *r, struct tree *t,

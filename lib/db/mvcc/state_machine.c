@@ -40,21 +40,21 @@ static int apply_alarm(struct state_machine *m, const struct protobuf_field *r,
 	const uint64_t action = field_of(r, ALARM_ACTION).varint;
 	const uint64_t member = field_of(r, ALARM_MEMBER).varint;
 	const uint64_t type = field_of(r, ALARM_TYPE).varint;
-	struct buf key = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf key = BUF_INIT(BUF_MAX_LINE);
 
 	if (type == 0)
 		return 0;
 	if (member != 0)
 		protobuf_put_u64(&key, STORED_ALARM_MEMBER, member);
 	protobuf_put_u64(&key, STORED_ALARM_TYPE, type);
-	rc = buf_check(&key, e);
-	if (rc == 0 && action == ALARM_ACTIVATE)
-		rc = mem_bucket_put(m->alarms, key.data, key.len, "", 0, e);
-	if (rc == 0 && action == ALARM_DEACTIVATE)
+	if (buf_check(&key, e) < 0)
+		return -1;
+	if (action == ALARM_ACTIVATE &&
+	    mem_bucket_put(m->alarms, key.data, key.len, "", 0, e) < 0)
+		return -1;
+	if (action == ALARM_DEACTIVATE)
 		mem_bucket_delete(m->alarms, key.data, key.len);
-	buf_close(&key);
-	return rc;
+	return 0;
 }
 
 /* ---- leases ---- */
@@ -71,19 +71,16 @@ const struct mem_bucket_item *state_machine_find_lease(
 int state_machine_put_lease(struct mem_bucket *leases, int64_t id,
                             int64_t ttl_s, struct err *e)
 {
-	struct buf value = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_LINE);
 	unsigned char key[8];
-	int rc;
 
 	bytes_put_be64(key, (uint64_t)id);
 	protobuf_put_u64(&value, LEASE_ID, (uint64_t)id);
 	protobuf_put_u64(&value, LEASE_TTL, (uint64_t)(ttl_s < 1 ? 1 : ttl_s));
-	rc = buf_check(&value, e);
-	if (rc == 0)
-		rc = mem_bucket_put(leases, key, sizeof(key), value.data,
-		                    value.len, e);
-	buf_close(&value);
-	return rc;
+	if (buf_check(&value, e) < 0)
+		return -1;
+	return mem_bucket_put(leases, key, sizeof(key), value.data, value.len,
+	                      e);
 }
 
 static int grant_lease(struct state_machine *m, const struct protobuf_field *r,

@@ -549,9 +549,8 @@ int api_convert_object(const struct json *j, unsigned minor, struct json **out,
 {
 	static const char *const own[] = { "apiVersion", "spec", NULL };
 	const struct served *s = find(j, minor);
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc;
 
 	*out = NULL;
 	if (s == NULL)
@@ -565,9 +564,7 @@ int api_convert_object(const struct json *j, unsigned minor, struct json **out,
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = json_parse_stored(out, text.data, text.len, text.max, e);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return json_parse_stored(out, text.data, text.len, text.max, e);
 }

@@ -591,15 +591,11 @@ static int parse_text(const struct object_print *p, struct json_peek all,
 int object_json_parse(const struct object *o, struct object_print *p,
                       struct json **out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	if (o->form == OBJECT_JSON && !is_hidden(o, p))
 		return parse_text(p, json_peek_bytes(o->data, o->len), out, e);
-	rc = object_json(o, p, &text, e);
-	if (rc == 0)
-		rc = parse_text(p, json_peek_bytes(text.data, text.len), out,
-		                e);
-	file_wipe(&text);
-	return rc;
+	if (object_json(o, p, &text, e) < 0)
+		return -1;
+	return parse_text(p, json_peek_bytes(text.data, text.len), out, e);
 }

@@ -135,18 +135,17 @@ static int sha1_id(const struct buf *b, uint64_t *out, struct err *e)
 static int member_id(struct initial_cluster_one *one, const char *token,
                      struct err *e)
 {
-	struct buf b = BUF_INIT(INITIAL_CLUSTER_TEXT_MAX);
-	int rc;
+	AUTO(buf_close) struct buf b = BUF_INIT(INITIAL_CLUSTER_TEXT_MAX);
 
 	for (size_t i = 0; i < one->n_urls; i++)
 		buf_puts(&b, one->urls[i]);
 	buf_puts(&b, token);
-	rc = sha1_id(&b, &one->id, e);
-	buf_close(&b);
-	if (rc == 0 && one->id == 0)
+	if (sha1_id(&b, &one->id, e) < 0)
+		return -1;
+	if (one->id == 0)
 		return err_set(e, ERR_USAGE, "the ID of member '%s' would be "
 		               "0; use a different token", one->name);
-	return rc;
+	return 0;
 }
 
 static int cluster_id(struct initial_cluster *m, struct err *e)

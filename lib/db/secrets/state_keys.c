@@ -63,13 +63,11 @@ static int find_text(const struct json *j, struct buf *out, bool *is_custom,
 int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
                     struct err *e)
 {
-	struct json *j = NULL;
-	int rc = json_parse(&j, state->data, state->len, BUF_MAX_STATE, e);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0)
-		rc = find_text(j, out, is_custom, e);
-	json_free(j);
-	return rc;
+	if (json_parse(&j, state->data, state->len, BUF_MAX_STATE, e) < 0)
+		return -1;
+	return find_text(j, out, is_custom, e);
 }
 
 int state_keys_read(const char *path, struct buf *out, struct err *e)

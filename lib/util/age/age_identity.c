@@ -141,17 +141,13 @@ int age_identity_read(const char *path, struct buf *text, struct err *e)
 
 int age_identity_share(const char *identity, struct memfile *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char path[PATH_MAX];
-	int rc = 0;
 
-	while (rc == 0 && age_identity_next(&identity, path)) {
-		rc = age_identity_read(path, &text, e);
-		if (rc == 0)
-			rc = buf_collect(&text, "\n", 1, e);
+	while (age_identity_next(&identity, path)) {
+		if (age_identity_read(path, &text, e) < 0 ||
+		    buf_collect(&text, "\n", 1, e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = memfile_open(out, text.data, text.len, e);
-	file_wipe(&text);
-	return rc;
+	return memfile_open(out, text.data, text.len, e);
 }

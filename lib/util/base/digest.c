@@ -72,15 +72,12 @@ void digest_clear(struct digest *d)
 int digest_of(const void *data, size_t len, unsigned char out[DIGEST_LEN],
               struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	int rc = digest_init(&d, e);
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 
-	if (rc == 0) {
-		digest_update(&d, data, len);
-		rc = digest_final(&d, out, e);
-	}
-	digest_clear(&d);
-	return rc;
+	if (digest_init(&d, e) < 0)
+		return -1;
+	digest_update(&d, data, len);
+	return digest_final(&d, out, e);
 }
 
 int digest_of_hex(const void *data, size_t len, char out[DIGEST_HEX + 1],

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Make the compiler warn if the result is ignored. */
 #define MUST_USE __attribute__((warn_unused_result))
@@ -14,5 +15,22 @@
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 /* Copy as much of a string as fits into an array, and NUL-terminate it. */
 #define STR_COPY(array, text) ((void)snprintf(array, COUNT(array), "%s", text))
+
+/* Scoped cleanup: `close(&variable)` runs when the variable leaves its scope,
+ * in the reverse order of the declarations, and after the result of a `return`
+ * has been computed.
+ *
+ *	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+ *
+ * The variable needs an initialiser, and no `goto` may jump past it.  Do not
+ * use this for a value whose ownership moves out of the function. */
+#define AUTO(close) __attribute__((cleanup(close)))
+
+/* The same for a pointer from malloc(). */
+#define AUTO_FREE AUTO(macro_free_at)
+static inline void macro_free_at(void *pointer)
+{
+	free(*(void **)pointer);
+}
 
 #endif

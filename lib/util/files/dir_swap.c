@@ -49,19 +49,16 @@ int dir_swap_set(struct dir_swap *s, const char *directory, const char *id,
 
 static int set_phase(struct dir_swap *s, enum dir_swap_phase to, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char path[3500];
-	int rc;
 
 	(void)snprintf(path, sizeof(path), "%s/phase", s->own);
 	buf_puts(&text, phase_names[to]);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = atomic_file_save(path, &text, 0600, true, e);
-	buf_close(&text);
-	if (rc == 0)
-		s->phase = to;
-	return rc;
+	if (buf_check(&text, e) < 0 ||
+	    atomic_file_save(path, &text, 0600, true, e) < 0)
+		return -1;
+	s->phase = to;
+	return 0;
 }
 
 /* Fails with ERR_MISSING if the swap has not started. */

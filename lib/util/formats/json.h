@@ -34,6 +34,12 @@ int json_parse_buf(struct json **out, const struct buf *text,
 int json_parse_stored(struct json **out, const char *text, size_t len,
                       size_t max, struct err *e) MUST_USE;
 void json_free(struct json *j);
+/* Free a document at the end of its scope; see AUTO(). */
+#define AUTO_JSON AUTO(json_free_at)
+static inline void json_free_at(struct json **j)
+{
+	json_free(*j);
+}
 
 /* Return the value at `path`, or NULL if it is absent or null. */
 const struct json *json_find(const struct json *j, const char *path);

@@ -192,15 +192,12 @@ static void print_pair(struct buf *out, const char *key, const char *value)
 int yaml_edit_set(struct yaml_edit *y, const struct yaml_node *map,
                   const char *key, const char *value, struct err *e)
 {
-	struct buf pair = BUF_INIT(y->text.max);
-	int rc;
+	AUTO(buf_close) struct buf pair = BUF_INIT(y->text.max);
 
 	print_pair(&pair, key, value);
-	rc = buf_check(&pair, e);
-	if (rc == 0)
-		rc = put(y, map, key, pair.data, e);
-	buf_close(&pair);
-	return rc;
+	if (buf_check(&pair, e) < 0)
+		return -1;
+	return put(y, map, key, pair.data, e);
 }
 
 int yaml_edit_add_row(struct yaml_edit *y, const char *list, const char *key,
@@ -210,8 +207,7 @@ int yaml_edit_add_row(struct yaml_edit *y, const char *list, const char *key,
 	const struct yaml_node *rows = yaml_get(root, list);
 	const bool creates = rows == NULL || yaml_is_null(rows);
 	const bool flow = is_flow(y, creates ? root : rows);
-	struct buf item = BUF_INIT(y->text.max);
-	int rc;
+	AUTO(buf_close) struct buf item = BUF_INIT(y->text.max);
 
 	if (!creates && rows->kind != YAML_LIST)
 		return refuse(y, list, e);
@@ -223,12 +219,10 @@ int yaml_edit_add_row(struct yaml_edit *y, const char *list, const char *key,
 	print_pair(&item, key, value);
 	if (flow)
 		buf_puts(&item, creates ? "}]" : "}");
-	rc = buf_check(&item, e);
-	if (rc == 0)
-		rc = creates ? put(y, root, list, item.data, e)
-		             : append(y, rows, list, item.data, e);
-	buf_close(&item);
-	return rc;
+	if (buf_check(&item, e) < 0)
+		return -1;
+	return creates ? put(y, root, list, item.data, e)
+	       : append(y, rows, list, item.data, e);
 }
 
 void yaml_edit_close(struct yaml_edit *y)

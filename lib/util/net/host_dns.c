@@ -40,13 +40,13 @@ static int overwrite(const struct buf *text, struct err *e)
 
 static int copy(const char *from, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = file_read(from, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0 && !is_current(&text))
-		rc = overwrite(&text, e);
-	buf_close(&text);
-	return rc;
+	if (file_read(from, &text, e) < 0)
+		return -1;
+	if (!is_current(&text) && overwrite(&text, e) < 0)
+		return -1;
+	return 0;
 }
 
 int host_dns_update(struct host_dns *h, struct err *e)
