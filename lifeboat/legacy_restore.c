@@ -4,6 +4,8 @@
 #include "backup/source/location.h"
 #include "restore/cmd/commands.h"
 #include "restore/options.h"
+#include "snapshotd/cmd/commands.h"
+#include "snapshotd/options.h"
 
 #define ETCD "endpoints cacert cert key user password-file "
 #define PITR "at revision timeline "
@@ -54,7 +56,7 @@ static const struct cli_cmd commands[] = {
 		PITR "for-version identity json" } },
 	{ .name = "verify", LEGACY_FOR("snapshot verify"),
 	  .args = "SNAPSHOT...", .min_args = 1, .max_args = -1,
-	  .handler = { &restore_schema, restore_cmd_verify,
+	  .handler = { &snapshotd_schema_no_file, snapshotd_cmd_verify_files,
 		"identity json quiet" } },
 	{ .name = "unpack", LEGACY_FOR("snapshot extract"),
 	  .args = "SNAPSHOT DIR", .min_args = 2, .max_args = 2,

@@ -354,3 +354,7 @@ const struct cli_schema snapshotd_schema = {
 	.env = etcd_flags_env, .find_file = find_file,
 	.finish = check_settings, .set_signals = set_signals,
 };
+
+const struct cli_schema snapshotd_schema_no_file = {
+	.opts = opts, .size = sizeof(struct settings),
+};

@@ -5,5 +5,7 @@
 #include "util/cli/cli.h"
 
 extern const struct cli_schema snapshotd_schema;
+/* The same options, for a command that must not depend on snapshotd.yml. */
+extern const struct cli_schema snapshotd_schema_no_file;
 
 #endif

@@ -18,7 +18,6 @@ int restore_cmd_cleanup(void *config, int argc, char **argv);
 /* Commands that only work on files. */
 int restore_cmd_data_dir(void *config, int argc, char **argv);
 int restore_cmd_info(void *config, int argc, char **argv);
-int restore_cmd_verify(void *config, int argc, char **argv);
 int restore_cmd_extract(void *config, int argc, char **argv);
 int restore_cmd_export(void *config, int argc, char **argv);
 int restore_cmd_rescue(void *config, int argc, char **argv);

@@ -18,6 +18,7 @@ int snapshotd_cmd_drill(void *config, int argc, char **argv);
 int snapshotd_cmd_status(void *config, int argc, char **argv);
 int snapshotd_cmd_list(void *config, int argc, char **argv);
 int snapshotd_cmd_verify(void *config, int argc, char **argv);
+int snapshotd_cmd_verify_files(void *config, int argc, char **argv);
 int snapshotd_cmd_prune(void *config, int argc, char **argv);
 int snapshotd_cmd_delete(void *config, int argc, char **argv);
 int snapshotd_cmd_pin(void *config, int argc, char **argv);

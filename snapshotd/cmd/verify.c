@@ -16,6 +16,7 @@
 #include "backup/verify/verify_record.h"
 #include "snapshotd/repository/selection.h"
 #include "util/base/escape.h"
+#include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
@@ -25,8 +26,10 @@ enum { NAMED_MAX = 10 };
 
 struct batch {
 	const struct settings *s;
+	int (*check)(struct batch *b, const char *arg, struct err *e);
+	const volatile sig_atomic_t *stop;
 	struct selection sel;
-	struct jsonout *out;
+	struct jsonout out;
 	enum err_kind worst;
 	size_t errors;                  /* a snapshot may have several */
 	size_t checked, failed;         /* snapshots */
@@ -49,14 +52,14 @@ struct target {
 
 /* Store the result in the snapshot's verification record. A failure to write it
  * is only a warning, so that users with read-only access can still verify. */
-static void record(const struct target *t, const struct verify_report *r,
-                   const struct err *failure)
+static void record(const struct batch *b, const struct target *t,
+                   const struct verify_report *r, const struct err *failure)
 {
 	struct err e = ERR_INIT;
 	int rc = t->entry == NULL
-	         ? verify_record_write(&t->file, r, failure, &settings_stop, &e)
+	         ? verify_record_write(&t->file, r, failure, b->stop, &e)
 	         : verify_record_entry(t->entry->store, t->entry, r, failure,
-	                               &settings_stop, &e);
+	                               b->stop, &e);
 
 	if (rc < 0)
 		warnx("warning: cannot write the verification record: %s",
@@ -141,9 +144,8 @@ static void note_checked(struct batch *b, const char *name, bool has_failed)
 static void print_failed(const struct batch *b)
 {
 	if (b->checked < 2 || b->failed_names.len == 0 || b->s->json ||
-	    settings_stop != 0)
+	    *b->stop != 0)
 		return;
-	(void)fflush(stdout);
 	warnx("%zu of %zu snapshots failed verification%s:%s", b->failed,
 	      b->checked, b->failed > NAMED_MAX ? ", including" : "",
 	      b->failed_names.data);
@@ -156,8 +158,8 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	struct verify_report r = VERIFY_REPORT_INIT;
 	struct row_index rows = ROW_INDEX_INIT;
 	const struct verify_options o = {
-		.spill_dir = tempfile_dir(), .stop = &settings_stop,
-		.rows = &rows,
+		.spill_dir = tempfile_dir(), .stop = b->stop,
+		.rows = ours != NULL ? &rows : NULL,
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
@@ -167,7 +169,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
 	    snapshot_file_decrypt(&fd, b->s->identity, &e) == 0)
 		rc = verify_print_progress(fd, &o, &r, &e);
-	record(t, &r, rc < 0 ? &e : NULL);
+	record(b, t, &r, rc < 0 ? &e : NULL);
 	/* Use the catalog's verdict, which includes any consistency check that
 	 * finished after the manifest was written. */
 	if (rc == 0 && r.ok && ours != NULL) {
@@ -180,7 +182,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	if (rc < 0) {
 		fail(b, name, &e);
 	} else if (b->s->json) {
-		verify_print_json(b->out, name, &r);
+		verify_print_json(&b->out, name, &r);
 	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
 	           r.keys.result == MANIFEST_FAILED || r.has_warning ||
 	           !b->s->quiet) {
@@ -202,7 +204,7 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < set->snapshots.count && !settings_stop; i++) {
+	for (size_t i = 0; i < set->snapshots.count && *b->stop == 0; i++) {
 		const struct catalog_entry *en = &set->snapshots.entries[i];
 		struct target t = { .entry = en };
 
@@ -254,41 +256,73 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 	return 0;
 }
 
-int snapshotd_cmd_verify(void *config, int argc, char **argv)
+static int check_file(struct batch *b, const char *arg, struct err *e)
 {
-	struct buf text = BUF_INIT((size_t)64 << 20);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct batch b = {
-		.s = config, .out = &o, .failed_names = BUF_INIT(BUF_MAX_TEXT),
-	};
-	struct age_keys keys = AGE_KEYS_INIT;
+	struct target t = { .entry = NULL };
+
+	if (locator_find_file(&b->sel.locator, arg, &t.file, e) < 0)
+		return -1;
+	check_one(b, arg, &t);
+	return 0;
+}
+
+/* Returns the exit code. */
+static int run(struct batch *b, int argc, char **argv)
+{
+	AUTO(buf_close) struct buf text = BUF_INIT((size_t)64 << 20);
 	struct err e = ERR_INIT;
 	int rc = 0;
 
-	if (b.s->quiet)
+	if (b->s->quiet)
 		progress_disable();
+	b->failed_names = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	b->out = (struct jsonout)JSONOUT_INIT(&text, 1);
+	jsonout_list(&b->out, NULL);
+	for (int i = 0; i < argc && *b->stop == 0; i++)
+		if (b->check(b, argv[i], &e) < 0) {
+			fail(b, argv[i], &e);
+			note_checked(b, argv[i], true);
+		}
+	if (argc == 0)
+		rc = b->check(b, NULL, &e);
+	jsonout_end(&b->out);
+	if (rc < 0 || (b->s->json && cli_print(&text, &e) < 0))
+		fail(b, NULL, &e);
+	(void)fflush(stdout);
+	print_failed(b);
+	buf_close(&b->failed_names);
+	selection_close(&b->sel);
+	return err_exit_code(b->worst);
+}
+
+int snapshotd_cmd_verify(void *config, int argc, char **argv)
+{
+	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
+	struct batch b = {
+		.s = config, .check = check_argument, .stop = &settings_stop,
+	};
+	struct err e = ERR_INIT;
+
 	/* A bad key file is one error, and not one for each snapshot. */
-	if (b.s->identity != NULL)
-		rc = age_key_read(&keys, b.s->identity, &e);
-	age_key_clear(&keys);
+	if (b.s->identity != NULL && age_key_read(&keys, b.s->identity, &e) < 0)
+		return cli_fail(&e);
 	selection_init(&b.sel, b.s);
 	b.sel.locator.stored_only = false;
-	jsonout_list(&o, NULL);
-	for (int i = 0; rc == 0 && i < argc && settings_stop == 0; i++)
-		if (check_argument(&b, argv[i], &e) < 0) {
-			fail(&b, argv[i], &e);
-			note_checked(&b, argv[i], true);
-		}
-	if (rc == 0 && argc == 0)
-		rc = check_argument(&b, NULL, &e);
-	jsonout_end(&o);
-	if (rc < 0)
-		fail(&b, NULL, &e);
-	else if (b.s->json && text.data != NULL)
-		(void)printf("%s\n", text.data);
-	print_failed(&b);
-	buf_close(&b.failed_names);
-	buf_close(&text);
-	selection_close(&b.sel);
-	return err_exit_code(b.worst);
+	return run(&b, argc, argv);
+}
+
+/* For `lifeboat-restore verify`, each argument selects one snapshot file, and
+ * the change log is not checked. */
+int snapshotd_cmd_verify_files(void *config, int argc, char **argv)
+{
+	const struct backup_flags flags = { .legacy = true };
+	struct batch b = {
+		.s = config, .check = check_file, .stop = interrupt_by_signal(),
+	};
+	int code;
+
+	b.sel.locator = backup_flags_locator(&flags, b.s->quiet, cli_notice);
+	code = run(&b, argc, argv);
+	interrupt_end();
+	return code;
 }
