@@ -1,29 +1,28 @@
-/* drill.c - test a restore by starting an isolated etcd on a cluster host. */
+/* drill.c - test a restore by starting an isolated etcd on a cluster host.
+ *
+ * The data is selected, checked and sent by the code of `restore cluster`, so
+ * the drill fails where that restore would. */
 #include "restore/cmd/commands.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/verify/drill_attempt.h"
 #include "backup/verify/drill_failure.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"
-#include "db/etcd/etcd_digest.h"
-#include "db/etcd/etcd_exit.h"
 #include "restore/cluster/recovery.h"
 #include "restore/conf/settings.h"
-#include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/base/wait.h"
-#include "util/formats/jsonout.h"
+#include "util/cli/cli_json.h"
 
 /* The drill container has no network, and its data is in a volume that is
  * removed with it. A killed drill leaves it behind as an orphan. */
 #define NAME_PREFIX "lifeboat-drill."
 #define DIRECTORY "/drill"
-#define CLIENTS "http://127.0.0.1:2379"
-#define PEERS "http://127.0.0.1:2380"
 
 /* The maximum number of snapshots to try; each host may have an equally new
  * one. */
@@ -34,11 +33,8 @@ struct drill {
 	struct fleet_host *h;
 	char name[40];                  /* of the container */
 	struct member etcd;
-	struct etcd_digest want, is;    /* of the snapshot and the running
-	                                 * etcd */
-	int64_t built_ms, started_ms;   /* durations */
+	struct drill_attempt attempt;   /* the last one */
 	uint64_t replayed;              /* revisions after the snapshot */
-	bool data_fault;                /* etcd exited because of its data */
 	unsigned failed;                /* newer snapshots that failed */
 };
 
@@ -79,85 +75,92 @@ static int prepare_host(struct drill *j, struct err *e)
 static int create(struct drill *j, struct err *e)
 {
 	static const char *const command[] = {
-		DESIRED_ETCD, "--name=drill", "--data-dir=" DIRECTORY "/data",
-		"--listen-client-urls=" CLIENTS,
-		"--advertise-client-urls=" CLIENTS,
-		"--listen-peer-urls=" PEERS,
-		"--initial-advertise-peer-urls=" PEERS,
-		"--quota-backend-bytes=17179869184", NULL,
+		DESIRED_ETCD, DRILL_ETCD_FLAGS, "--data-dir=" DIRECTORY "/data",
+		"--listen-client-urls=" DRILL_CLIENT_URL,
+		"--listen-peer-urls=" DRILL_PEER_URL, NULL,
 	};
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&j->r.session.c, &j->r.session.k, j->h->number,
-	                      &d, e);
-	const struct desired_container *etcd = NULL;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	const struct desired_container *etcd;
 
-	if (rc == 0)
-		etcd = desired_find(&d, "etcd");
-	if (rc == 0)
-		rc = j->h->services->create_temporary(
-			j->h, j->name, etcd != NULL ? etcd->image : NULL,
-			command, DIRECTORY, e);
-	desired_clear(&d);
-	return rc;
+	if (j->h->services->remove(j->h, j->name, e) < 0 ||
+	    desired_node(&j->r.session.c, &j->r.session.k, j->h->number, &d,
+	                 e) < 0)
+		return -1;
+	etcd = desired_find(&d, "etcd");
+	return j->h->services->create_temporary(
+		j->h, j->name, etcd != NULL ? etcd->image : NULL, command,
+		DIRECTORY, e);
 }
 
-static int build(struct drill *j, struct err *e)
+static int build(void *arg, struct etcd_digest *out, struct err *e)
 {
+	static const char *const flags[] = { DRILL_BUILD_FLAGS };
+	const struct drill *j = arg;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	AUTO_JSON struct json *result = NULL;
 	struct progress bar;
-	struct strvec args = STRVEC_INIT;
 	struct agent o = {
 		.program = "lifeboat-restore", .file = j->r.path,
 		.volumes_of = j->name, .bar = &bar,
 	};
-	struct json *result = NULL;
-	int64_t begun = clock_monotonic_ms();
 	int rc;
 
+	reporter_change(&j->r.session.events, j->h->node->address, "data",
+	                "building");
 	recovery_stage_command(&j->r, &args);
 	strvec_add(&args, "--data-dir=" DIRECTORY "/data");
-	strvec_add(&args, "--name=drill");
-	strvec_add(&args, "--disable-auth");
-	strvec_add(&args, "--initial-advertise-peer-urls=" PEERS);
-	strvec_add(&args, "--initial-cluster=drill=" PEERS);
+	for (size_t i = 0; i < COUNT(flags); i++)
+		strvec_add(&args, "%s", flags[i]);
 	if (j->etcd.version[0] != '\0')
 		strvec_add(&args, "--server-version=%s", j->etcd.version);
+	if (strvec_check(&args, e) < 0)
+		return -1;
 	o.args = (const char *const *)args.list;
-	rc = strvec_check(&args, e);
 	progress_start_brief(&bar, 2, "send", 0, false);
-	if (rc == 0)
-		rc = agent_ask(j->h, &o, &result, e);
+	rc = agent_ask(j->h, &o, &result, e);
 	progress_end(&bar);
-	if (rc == 0 &&
-	    (json_get_u64(result, "revision", &j->want.revision, e) < 0 ||
-	     json_get_u64(result, "hash_kv", &j->want.hash, e) < 0))
-		rc = agent_bad_response(j->h, e);
-	j->built_ms = clock_monotonic_ms() - begun;
-	json_free(result);
-	strvec_clear(&args);
+	if (rc == 0 && drill_attempt_read_built(result, out, e) < 0)
+		return agent_bad_response(j->h, e);
 	return rc;
 }
 
-/* ---- checking its data ---- */
-
-static int compare(struct drill *j, const struct json *reply, struct err *e)
+static int start(void *arg, struct err *e)
 {
-	const char *version = "";
+	const struct drill *j = arg;
 
-	if (json_get_u64(reply, "revision", &j->is.revision, e) < 0 ||
-	    json_get_u64(reply, "hash", &j->is.hash, e) < 0 ||
-	    json_get_u64(reply, "keys", &j->is.keys, e) < 0 ||
-	    json_get_str(reply, "version", &version, e) < 0)
-		return agent_bad_response(j->h, e);
-	STR_COPY(j->is.version, version);
-	j->want.keys = j->r.keys;
-	return etcd_digest_compare(&j->is, &j->want, e) == 0 ? 0
-	       : err_wrap(e, "%s", j->h->node->address);
+	reporter_change(&j->r.session.events, j->h->node->address, "etcd",
+	                "starting without network access");
+	return j->h->services->start(j->h, j->name, e);
 }
 
-/* Fail if etcd is no longer running or its state is unknown. j->data_fault is
- * only set if the data may have caused the exit. */
-static int check_running(struct drill *j, struct err *e)
+static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
+                       struct err *e)
 {
+	const struct drill *j = arg;
+	char number[24];
+	const char *const args[] = { "ask", DRILL_CLIENT_URL, number, NULL };
+	const struct agent o = { .args = args, .network_of = j->name };
+	AUTO_JSON struct json *reply = NULL;
+	const char *version = "";
+
+	(void)snprintf(number, sizeof(number), "%" PRIu64, revision);
+	if (agent_ask(j->h, &o, &reply, e) < 0)
+		return -1;
+	if (json_get_u64(reply, "revision", &out->revision, e) < 0 ||
+	    json_get_u64(reply, "hash", &out->hash, e) < 0 ||
+	    json_get_u64(reply, "keys", &out->keys, e) < 0 ||
+	    json_get_str(reply, "version", &version, e) < 0) {
+		(void)agent_bad_response(j->h, e);
+		wait_mark_permanent(e);
+		return -1;
+	}
+	STR_COPY(out->version, version);
+	return 0;
+}
+
+static int check_running(void *arg, struct drill_exit *out, struct err *e)
+{
+	const struct drill *j = arg;
 	struct service_state state;
 
 	if (j->h->services->state(j->h, j->name, &state, e) < 0)
@@ -168,65 +171,28 @@ static int check_running(struct drill *j, struct err *e)
 	if (component_health_check_state(j->h, j->name, e) == 0)
 		(void)err_set(e, ERR_REMOTE, "%s: etcd exited",
 		              j->h->node->address);
-	j->data_fault = !state.out_of_memory && e->kind != ERR_STOPPED &&
-	           etcd_exit_blames_data((int)state.exit_code, e->text);
-	if (j->data_fault)
-		return -1;
-	return err_wrap(e, ETCD_EXIT_INCONCLUSIVE, (int)state.exit_code);
+	out->has_exited = true;
+	out->out_of_memory = state.out_of_memory;
+	out->code = (int)state.exit_code;
+	buf_puts(&out->log, e->text);
+	return -1;
 }
-
-static int check_content(struct drill *j, struct err *e)
-{
-	char revision[24];
-	const char *const args[] = { "ask", CLIENTS, revision, NULL };
-	const struct agent o = { .args = args, .network_of = j->name };
-	struct json *reply = NULL;
-	int64_t begun = clock_monotonic_ms();
-	struct wait w = wait_begin(WAIT_DRILL);
-	int rc;
-
-	(void)snprintf(revision, sizeof(revision), "%" PRIu64,
-	               j->want.revision);
-	while ((rc = agent_ask(j->h, &o, &reply, e)) < 0) {
-		struct err why = *e;
-
-		if (check_running(j, e) < 0)
-			break;
-		*e = why;
-		if (!wait_retry(&w, &why))
-			break;
-	}
-	j->started_ms = clock_monotonic_ms() - begun;
-	if (rc == 0)
-		rc = compare(j, reply, e);
-	json_free(reply);
-	return rc;
-}
-
-/* ---- the drill ---- */
 
 static int drill_one(struct drill *j, struct err *e)
 {
-	struct fleet_host *h = j->h;
-	int rc = h->services->remove(h, j->name, e);
+	static const struct drill_runner runner = {
+		.build = build, .start = start, .read = read_digest,
+		.check_running = check_running,
+	};
+	int rc = create(j, e);
 
 	if (rc == 0)
-		rc = create(j, e);
-	if (rc == 0) {
-		reporter_change(&j->r.session.events, j->h->node->address,
-		                "data", "building");
-		rc = build(j, e);
-	}
-	if (rc == 0) {
-		reporter_change(&j->r.session.events, j->h->node->address,
-		                "etcd", "starting without network access");
-		rc = h->services->start(h, j->name, e);
-	}
-	if (rc == 0)
-		rc = check_content(j, e);
-	h->services->discard(h, j->name);
+		rc = drill_attempt_run(&runner, j, &j->attempt, e);
+	j->h->services->discard(j->h, j->name);
 	return rc;
 }
+
+/* ---- choosing the data ---- */
 
 /* Returns false unless "latest" now selects another snapshot. */
 static bool exclude_snapshot(const struct recovery *r)
@@ -248,7 +214,7 @@ static int drill_newest(struct drill *j, struct err *e)
 	struct err why = ERR_INIT;
 
 	for (;;) {
-		j->data_fault = false;
+		j->attempt.bad_data = false;
 		if (backup_ref_file(&r->ref, &r->from, &why) == 0 &&
 		    recovery_source_open_file(r, &why) == 0 &&
 		    recovery_source_check(r, &why) == 0 &&
@@ -257,7 +223,7 @@ static int drill_newest(struct drill *j, struct err *e)
 		if (j->failed == 0)
 			*e = why;
 		if (r->ref.kind != BACKUP_NEWEST ||
-		    !drill_failure_is_blamed(&why, j->data_fault) ||
+		    !drill_failure_is_blamed(&why, j->attempt.bad_data) ||
 		    ++j->failed == TRIES || !exclude_snapshot(r))
 			return -1;
 		reporter_warn(&r->session.events, r->from.name,
@@ -291,32 +257,32 @@ static int drill_changes(struct drill *j, struct err *e)
 
 static int print_result(const struct drill *j, bool json, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&text, 0);
+	const struct drill_attempt *a = &j->attempt;
+	struct buf text;
+	struct jsonout o;
 
 	if (!json) {
 		(void)printf("etcd %s started from the snapshot%s: %" PRIu64 " "
 		             "keys at revision %" PRIu64 ", as expected; "
 		             "restored in %.1f s, started in %.1f s\n",
-		             j->is.version, j->replayed > 0
+		             a->actual.version, j->replayed > 0
 		             ? " and its change log" : "",
-		             j->is.keys, j->want.revision,
-		             (double)j->built_ms / 1000,
-		             (double)j->started_ms / 1000);
+		             a->actual.keys, a->expected.revision,
+		             (double)a->build_ms / 1000,
+		             (double)a->start_ms / 1000);
 		return 0;
 	}
-	jsonout_object(&o, NULL);
+	o = cli_json_begin(&text);
 	jsonout_str(&o, "event", "end");
 	jsonout_str(&o, "how", "done");
 	jsonout_str(&o, "host", j->h->node->address);
-	jsonout_str(&o, "version", j->is.version);
-	jsonout_u64(&o, "revision", j->want.revision);
+	jsonout_str(&o, "version", a->actual.version);
+	jsonout_u64(&o, "revision", a->expected.revision);
 	jsonout_u64(&o, "replayed", j->replayed);
-	jsonout_u64(&o, "keys", j->is.keys);
-	jsonout_i64(&o, "buildMs", j->built_ms);
-	jsonout_i64(&o, "startMs", j->started_ms);
-	jsonout_end(&o);
-	return cli_print(&text, e);
+	jsonout_u64(&o, "keys", a->actual.keys);
+	jsonout_i64(&o, "buildMs", a->build_ms);
+	jsonout_i64(&o, "startMs", a->start_ms);
+	return cli_json_print(&o, e);
 }
 
 int restore_cmd_drill(void *config, int argc, char **argv)

@@ -189,7 +189,7 @@ static int try_one(struct drill_run *w, const struct pitr *target,
 	char path[PATH_MAX], file[PATH_MAX];
 	int rc;
 
-	w->bad_data = false;
+	w->attempt.bad_data = false;
 	w->out->data_ms = 0;
 	if (w->bar != NULL)
 		progress_expect(w->bar, w->base.image_bytes);
@@ -307,7 +307,8 @@ static int try_replay(struct drill_run *w, const struct pitr_plan *plan)
 	}
 	if (try_one(w, &target, &why) == 0)
 		return note_replaced_snapshot(w, first.name) < 0 ? -1 : 1;
-	note_changes(w, &why, w->bad_data || search_blames_backup(w, &why));
+	note_changes(w, &why, w->attempt.bad_data ||
+	             search_blames_backup(w, &why));
 	set_base(w, &chosen);
 	return 0;
 }
@@ -347,7 +348,7 @@ static int try_snapshots(struct drill_run *w, struct err *e)
 
 	while (try_one(w, NULL, &why) < 0) {
 		const bool is_blamed =
-			drill_failure_is_blamed(&why, w->bad_data);
+			drill_failure_is_blamed(&why, w->attempt.bad_data);
 		const struct catalog_entry *en;
 		struct snapshot_file file;
 
@@ -403,7 +404,7 @@ static int try_target(struct drill_run *w, const struct pitr *target,
 		return -1;
 	if (try_one(w, target, e) == 0)
 		return 0;
-	w->blames_backup = w->bad_data || is_bad_file(e);
+	w->blames_backup = w->attempt.bad_data || is_bad_file(e);
 	return -1;
 }
 
@@ -506,9 +507,11 @@ static void fill_result(const struct drill_run *w, int64_t begun)
 {
 	struct drill_result *out = w->out;
 
-	out->keys = w->actual.keys;
-	out->revision = w->expected.revision;
-	STR_COPY(out->version, w->actual.version);
+	out->keys = w->attempt.actual.keys;
+	out->revision = w->attempt.expected.revision;
+	STR_COPY(out->version, w->attempt.actual.version);
+	out->build_ms = w->attempt.build_ms;
+	out->start_ms = w->attempt.start_ms;
 	out->took_ms = clock_monotonic_ms() - begun;
 	if (!out->ok)
 		return;
@@ -542,8 +545,7 @@ void drill_try(const struct settings *s, const char *name, struct progress *bar,
 	struct selection sel;
 	struct drill_run w = {
 		.s = &sel.s, .ref = &sel.ref, .out = out, .bar = bar,
-		.is_manual = out->findings != NULL, .proc = PROC_INIT,
-		.identity = MEMFILE_INIT,
+		.is_manual = out->findings != NULL, .identity = MEMFILE_INIT,
 	};
 
 	(void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);

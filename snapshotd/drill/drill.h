@@ -1,7 +1,7 @@
 /* drill.h - restore drills, which check that a real etcd starts from a backup.
  *
  *	drill.c         choosing the data, and falling back to older snapshots
- *	drill_etcd.c    the data directory and the temporary etcd
+ *	drill_etcd.c    the local runner for drill_attempt.h
  *	drill_checks.c  recipients, Secrets and node files
  *	drill_record.c  the outcome, the receipt, and the marks of damage */
 #ifndef SNAPSHOTD_DRILL_H

@@ -188,7 +188,7 @@ static int check_secrets(const struct checks *c, struct err *e)
 
 		if (!catalog_is_usable(en) ||
 		    en->cluster_id != w->base.cluster_id ||
-		    en->revision < w->expected.revision)
+		    en->revision < w->attempt.expected.revision)
 			continue;
 		tries++;
 		rc = try_later_keys(c, &d.view, en, e);
@@ -266,7 +266,8 @@ static int check_rebuild(const struct checks *c, struct node_backups *b,
 {
 	/* It is not known here whether a value is encrypted. */
 	const struct db_check_summary sum = {
-		.revision = c->w->expected.revision, .has_encrypted = true,
+		.revision = c->w->attempt.expected.revision,
+		.has_encrypted = true,
 	};
 	enum key_check_result result;
 	char text[KEY_CHECK_TEXT];
@@ -330,7 +331,7 @@ int drill_checks_run(struct drill_run *w, int work, struct err *e)
 		return err_sys(e, "cannot open the restored database");
 	backup_set_file(w->set, w->base.store, w->base.name, &c.base);
 	set(&c, DRILL_HASH, DRILL_PASSED, "etcd computes the expected hash, %"
-	    PRIu64, w->actual.hash);
+	    PRIu64, w->attempt.actual.hash);
 	rc = snapshot_parts_read(&c.base, w->s->identity, &c.parts, e);
 	if (rc == 0)
 		rc = run_recipients(&c, e);

@@ -6,23 +6,26 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "db/etcd/etcd_exit.h"
 #include "snapshotd/drill/drill_run.h"
 #include "util/base/clock.h"
+#include "util/base/proc.h"
 #include "util/base/wait.h"
-#include "util/formats/json.h"
 
 /* etcd creates a socket with this name in its working directory. It requires
  * the other addresses, but does not listen on them. */
 #define SOCKET "client:1"
-#define CLIENTS "http://127.0.0.1:2379"
-#define ADVERTISE "--initial-advertise-peer-urls=http://127.0.0.1:2380"
-#define CLUSTER "--initial-cluster=drill=http://127.0.0.1:2380"
 #define HINT "hint: "
 /* The file that `restore data-dir` is writing (files/atomic_dir.h). */
 #define GROWING ".data.lifeboat-part/member/snap/db"
 
 enum { POLL_MS = 20 };                  /* for the exit of a subprocess */
+
+struct local {
+	const struct drill_run *w;
+	const char *file;               /* NULL starts etcd without data */
+	struct proc proc;               /* builds the data, and then is etcd */
+	struct etcd_client *client;
+};
 
 /* Remove the last line and return it, or NULL if there is none. */
 static const char *cut_line(struct buf *b)
@@ -67,23 +70,20 @@ static int report_output(const struct proc *p, const char *what, struct err *e)
 	return -1;
 }
 
-static int read_built(struct drill_run *w, struct err *e)
+static int read_built(const struct proc *p, struct etcd_digest *out,
+                      struct err *e)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	AUTO_JSON struct json *j = NULL;
 	const char *at;
 
-	proc_output(&w->proc, &output);
+	proc_output(p, &output);
 	/* Warnings may precede the JSON. */
 	at = output.data == NULL ? NULL : strchr(output.data, '{');
 	if (json_parse(&j, at == NULL ? "" : at, at == NULL ? 0 : strlen(at),
 	               output.max, e) < 0)
 		return -1;
-	if (json_get_u64(j, "revision", &w->expected.revision, e) < 0 ||
-	    json_get_u64(j, "hash_kv", &w->expected.hash, e) < 0 ||
-	    json_get_u64(j, "keys", &w->expected.keys, e) < 0)
-		return -1;
-	return 0;
+	return drill_attempt_read_built(j, out, e);
 }
 
 /* Advance the progress bar by the growth of the database beyond `*seen`
@@ -99,24 +99,22 @@ static void show_progress(const struct drill_run *w, uint64_t *seen)
 	*seen = (uint64_t)st.st_size;
 }
 
-/* The drill may have no credentials that the snapshot accepts.  Its etcd is
- * reachable only through a private directory, so it needs none. */
-static int build(struct drill_run *w, const char *file, struct err *e)
+static int build(void *arg, struct etcd_digest *out, struct err *e)
 {
+	struct local *l = arg;
+	const struct drill_run *w = l->w;
 	const char *const argv[] = {
-		"lifeboat-restore", "data-dir", file, "--json",
-		"--data-dir=data", "--name=drill", CLUSTER, ADVERTISE,
-		"--disable-auth",
+		"lifeboat-restore", "data-dir", l->file, "--json",
+		"--data-dir=data", DRILL_BUILD_FLAGS,
 		w->identity.fd >= 0 ? "--identity" : NULL, w->identity.path,
 		NULL,
 	};
-	int64_t begun = clock_monotonic_ms();
 	const struct wait deadline = wait_begin(WAIT_DATA_JOB);
 	uint64_t seen = 0;
 
-	if (proc_start_self(&w->proc, argv, e) < 0)
+	if (proc_start_self(&l->proc, argv, e) < 0)
 		return -1;
-	while (!proc_exited(&w->proc)) {
+	while (!proc_exited(&l->proc)) {
 		if (settings_stop != 0)
 			return err_set(e, ERR_STOPPED, "stopped by a signal");
 		if (wait_left(&deadline) == 0)
@@ -126,55 +124,36 @@ static int build(struct drill_run *w, const char *file, struct err *e)
 		wait_report("the drill's data directory", deadline.since_ms);
 		clock_pause(POLL_MS);
 	}
-	w->out->build_ms = clock_monotonic_ms() - begun;
-	if (w->proc.status != 0)
-		return report_output(&w->proc, "cannot build a data directory",
+	if (l->proc.status != 0)
+		return report_output(&l->proc, "cannot build a data directory",
 		                     e);
-	return read_built(w, e);
+	return read_built(&l->proc, out, e);
 }
 
-static int report_exit(struct drill_run *w, struct err *e)
+static int check_running(void *arg, struct drill_exit *out, struct err *e)
 {
-	int status = w->proc.status;
-	int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status)
-	           : WEXITSTATUS(status);
-	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	struct proc *p = &((struct local *)arg)->proc;
 
-	proc_output(&w->proc, &log);
-	w->bad_data = etcd_exit_blames_data(code, log.data == NULL ? ""
-	                                    : log.data);
-	buf_close(&log);
-	(void)report_output(&w->proc, "etcd exited", e);
+	if (!proc_exited(p))
+		return 0;
+	out->has_exited = true;
+	out->code = WIFSIGNALED(p->status) ? 128 + WTERMSIG(p->status)
+	                                   : WEXITSTATUS(p->status);
+	proc_output(p, &out->log);
+	(void)report_output(p, "etcd exited", e);
 	e->kind = ERR_SYS;              /* etcd's exit codes are not ours */
-	if (w->bad_data)
-		return -1;
-	return err_wrap(e, ETCD_EXIT_INCONCLUSIVE, code);
+	return -1;
 }
 
-/* etcd can take long to start with a large database. */
-static int wait_for_etcd(struct drill_run *w, struct err *e)
+static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
+                       struct err *e)
 {
-	const struct etcd_client_options o = {
-		.endpoints = CLIENTS, .unix_socket = SOCKET,
-		.stop = &settings_stop,
-	};
-	struct etcd_client *c = etcd_client_new(&o, e);
-	struct wait up = wait_begin(WAIT_DRILL);
-	int rc = -1;
+	const struct local *l = arg;
+	const int rc = etcd_digest_read(l->client, revision, 0, out, e);
 
-	while (c != NULL &&
-	       (rc = etcd_digest_read(c, w->expected.revision, 0, &w->actual,
-	                              e)) < 0 && settings_stop == 0) {
-		if (proc_exited(&w->proc)) {
-			rc = report_exit(w, e);
-			break;
-		}
-		if (!wait_retry(&up, e))
-			break;
-	}
-	etcd_client_free(c);
-	return rc < 0 && settings_stop != 0
-	       ? err_set(e, ERR_STOPPED, "stopped by a signal") : rc;
+	if (rc < 0 && settings_stop != 0)
+		return err_set(e, ERR_STOPPED, "stopped by a signal");
+	return rc;
 }
 
 /* etcd also reads options from the environment, and some of them open ports.
@@ -213,55 +192,62 @@ static int explain_missing(const char *etcd, struct err *e)
 	return err_hint(e, "use a statically linked etcd, such as upstream's");
 }
 
-static int start(struct drill_run *w, const char *data_flag, struct err *e)
+static int start(void *arg, struct err *e)
 {
+	struct local *l = arg;
 	const char *const argv[] = {
-		w->etcd, "--name=drill", data_flag,
+		l->w->etcd, DRILL_ETCD_FLAGS,
+		l->file != NULL ? "--data-dir=data" : "--data-dir=empty",
 		"--listen-client-urls=unix://client:1",
-		"--advertise-client-urls=http://127.0.0.1:2379",
-		"--listen-peer-urls=unix://peer:1",
-		ADVERTISE, CLUSTER,
-		"--quota-backend-bytes=17179869184", NULL,
+		"--listen-peer-urls=unix://peer:1", NULL,
+	};
+	const struct etcd_client_options o = {
+		.endpoints = DRILL_CLIENT_URL, .unix_socket = SOCKET,
+		.stop = &settings_stop,
 	};
 
-	proc_stop(&w->proc);
+	proc_stop(&l->proc);
 	clear_environment();
-	if (proc_start(&w->proc, argv, e) < 0)
+	if (proc_start(&l->proc, argv, e) < 0)
 		return e->kind != ERR_MISSING ? -1
-		                              : explain_missing(w->etcd, e);
-	return wait_for_etcd(w, e);
+		                              : explain_missing(l->w->etcd, e);
+	l->client = etcd_client_new(&o, e);
+	return l->client != NULL ? 0 : -1;
 }
+
+static void stop(struct local *l)
+{
+	etcd_client_free(l->client);
+	proc_stop(&l->proc);
+}
+
+static const struct drill_runner runner = {
+	.build = build, .start = start, .read = read_digest,
+	.check_running = check_running,
+};
 
 /* A receipt must not blame the backup for a binary that never starts. */
 static void check_binary(struct drill_run *w, struct err *e)
 {
-	struct drill_run empty = { .s = w->s, .proc = PROC_INIT };
+	AUTO(stop) struct local empty = { .w = w, .proc = PROC_INIT };
+	struct drill_attempt attempt = { .bad_data = false };
 	struct err why = ERR_INIT;
 
-	memcpy(empty.etcd, w->etcd, sizeof(empty.etcd));
-	if (start(&empty, "--data-dir=empty", &why) < 0) {
-		w->bad_data = false;
-		*e = why;
-		(void)err_wrap(e, "'%.200s' does not start even without data",
-		               w->s->drill_etcd);
-	}
-	proc_stop(&empty.proc);
+	if (drill_attempt_start(&runner, &empty, &attempt, &why) == 0)
+		return;
+	w->attempt.bad_data = false;
+	*e = why;
+	(void)err_wrap(e, "'%.200s' does not start even without data",
+	               w->s->drill_etcd);
 }
 
 int drill_etcd_run(struct drill_run *w, const char *file, struct err *e)
 {
-	int64_t begun;
-	int rc = build(w, file, e);
+	struct local l = { .w = w, .file = file, .proc = PROC_INIT };
+	const int rc = drill_attempt_run(&runner, &l, &w->attempt, e);
 
-	begun = clock_monotonic_ms();
-	if (rc == 0)
-		rc = start(w, "--data-dir=data", e);
-	if (rc == 0) {
-		w->out->start_ms = clock_monotonic_ms() - begun;
-		rc = etcd_digest_compare(&w->actual, &w->expected, e);
-	}
-	proc_stop(&w->proc);
-	if (w->bad_data && w->is_destination)
+	stop(&l);
+	if (w->attempt.bad_data && w->is_destination)
 		check_binary(w, e);
 	return rc;
 }

@@ -3,9 +3,8 @@
 #define SNAPSHOTD_DRILL_RUN_H
 
 #include "backup/datadir/pitr.h"
-#include "db/etcd/etcd_digest.h"
+#include "backup/verify/drill_attempt.h"
 #include "snapshotd/drill/drill.h"
-#include "util/base/proc.h"
 #include "util/files/memfile.h"
 
 /* The restored database, relative to the work directory. */
@@ -28,9 +27,7 @@ struct drill_run {
 	bool blames_backup;
 
 	char etcd[PATH_MAX];            /* valid in any directory */
-	struct proc proc;
-	struct etcd_digest expected, actual;
-	bool bad_data;                  /* etcd exited because of its data */
+	struct drill_attempt attempt;   /* the last one */
 };
 
 /* Restore the snapshot `file` in the current directory, start etcd on it,
