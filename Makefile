@@ -107,7 +107,7 @@ $(BUILD)/gen/%.o: $(BUILD)/gen/%.c
 
 define compile
 $(call say,CC,$<)
-$(Q)mkdir -p $(@D)
+$(if $(wildcard $(@D)),,$(Q)mkdir -p $(@D))
 $(Q)$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 endef
 $(BUILD)/%.o: %.c | $(PB_C)

@@ -178,18 +178,24 @@ Invalid read of size 1: read_it (x.c:7)" ]
 
 # shellcheck disable=SC2016  # for the linter script
 @test "lint-once repeats a linter unless it passed with the same input" {
-	lint() { "$root/scripts/lint-once" ./linter "${@:2}" <<<"$1"; }
+	lint() { "$root/scripts/lint-once" "$1" ./linter {} -Ilib <<<"$2"; }
 	program linter <<<'echo "$1" >>runs; echo finding; [ "$1" != bad ]'
 	export XDG_CACHE_HOME=$PWD/cache LIFEBOAT_LONG=
+	mkdir -p lib/a
+	echo '#include "a/outer.h"' >good
+	echo '#include "inner.h"' >lib/a/outer.h
+	touch bad lib/a/inner.h
 	for _ in 1 2; do
 		run -0 lint text good
 		[ -z "$output" ]
-		run -1 lint text bad
+		run -1 lint text $'bad\ngood'
 		[ "$output" = finding ]
 	done
 	lint changed good
 	LIFEBOAT_LONG=1 lint text good
-	[ "$(paste -sd ' ' runs)" = "good bad bad good good" ]
+	echo '#include "outer.h"' >lib/a/inner.h
+	lint text good
+	[ "$(paste -sd ' ' runs)" = "good bad bad good good good" ]
 }
 
 @test "why-failed shows the output of the failed command" {

@@ -1,6 +1,6 @@
 """Compare the hand-written reference pages with the C source.
 
-Usage, from the repository root: check_docs.py messages|json|events
+Usage, from the repository root: check_docs.py messages|json|events|links
 Prints each mismatch, and exits with 1 if there is one.
 
 `check_docs.py commands` prints the commands that the source quotes in messages.
@@ -66,6 +66,7 @@ JSON_STORED = (
 # Files that write JSON for Docker, Kubernetes or Lifeboat's own use.
 JSON_INTERNAL = (
     "agent/*",
+    "lib/cluster/hosts/image_store_docker.c",
     "lib/cluster/hosts/service_pod.c",
     "lib/cluster/hosts/service_spec.c",
     "lib/backup/changelog/recovery_points.c",
@@ -212,6 +213,22 @@ def check_events():
         yield f"log-events.md: the event '{event}' is not in the source"
 
 
+def anchors(page):
+    prose = re.sub(r"(?ms)^ *```.*?^ *```", "", page.read_text())
+    return {re.sub(r"[^a-z0-9_-]", "", heading.lower().replace(" ", "-"))
+            for heading in re.findall(r"(?m)^#+ (.*)", prose)}
+
+
+def check_links():
+    top = pathlib.Path()
+    for page in sorted([*top.glob("*.md"), *top.glob("docs/**/*.md")]):
+        for link in re.findall(r"\]\(([^):\n]+)\)", page.read_text()):
+            name, _, anchor = link.partition("#")
+            target = page.parent / name if name else page
+            if not target.exists() or anchor and anchor not in anchors(target):
+                yield f"{page}: broken link to {link}"
+
+
 def quoted_commands():
     """Yield the commands that messages quote, with a number for each conversion."""
     for _, text in sources():
@@ -224,7 +241,8 @@ def main():
     if sys.argv[1] == "commands":
         print(*sorted(set(quoted_commands())), sep="\n")
         return 0
-    checks = {"messages": check_messages, "json": check_json, "events": check_events}
+    checks = {"messages": check_messages, "json": check_json, "events": check_events,
+              "links": check_links}
     problems = list(checks[sys.argv[1]]())
     for problem in problems:
         print(problem)

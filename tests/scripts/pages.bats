@@ -59,7 +59,11 @@ setup() {
 		docs/reference/{objects,restores,space,storage,timelines,upgrading}.md)
 }
 
-headings() { awk '/^ *```/ { code = !code } !code && sub(/^#+ /, "")' "$1"; }
+# Print the headings whose section may have a code block.
+code_headings() { # FILE
+	awk '/^ *```/ { code = !code } !code && sub(/^#+ /, "") { heading = $0; next }
+		(code || /^    /) && !seen[heading]++ { print heading }' "$1"
+}
 
 # Print the code blocks of all pages, each terminated by a NUL.
 all_blocks() { # LANGUAGE
@@ -68,7 +72,7 @@ all_blocks() { # LANGUAGE
 	for file in "${pages[@]}"; do
 		while read -r heading; do
 			page "$file" "$heading" "$1"
-		done < <(headings "$file")
+		done < <(code_headings "$file")
 	done
 }
 
@@ -87,7 +91,7 @@ all_blocks() { # LANGUAGE
 					"add them to tests/etcd/pages.bats, or name a test here"
 				failed=1
 			}
-		done < <(headings "$file")
+		done < <(code_headings "$file")
 	done
 	[ $failed -eq 0 ]
 }
@@ -198,21 +202,7 @@ nodes: [{address: 10.0.0.11, user: rke, role: [controlplane, etcd, worker]}]'
 }
 
 @test "links point to pages and headings that exist" {
-	local file link page anchor failed=0
-
-	while IFS=: read -r file link; do
-		link=${link#](} link=${link%)}
-		page=${link%%#*} anchor=
-		[[ $link != *'#'* ]] || anchor=${link#*#}
-		page=${page:+$(dirname "$file")/$page}
-		[ -e "${page:=$file}" ] && { [ -z "$anchor" ] ||
-			headings "$page" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-' |
-				grep -qxF -e "$anchor"; } || {
-			echo "$file: broken link to $link"
-			failed=1
-		}
-	done < <(grep -oE '\]\([^):]+\)' ./*.md docs/*.md docs/reference/*.md)
-	[ $failed -eq 0 ]
+	python3 tests/scripts/check_docs.py links
 }
 
 @test "the manual has at most 30 pages and 28,000 words outside the reference" {
