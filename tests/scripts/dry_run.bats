@@ -135,6 +135,21 @@ interrupted() { # PHASE [ID]
 	run ! changes
 }
 
+@test "a rebuild is refused while the endpoint responds with the cluster's CA" {
+	jq -r '.certificates["kube-apiserver"] | .cert, .key' cluster.lifeboat >api.pem
+	openssl s_server -www -cert api.pem -accept 127.0.0.1:0 >../api.out 2>&1 3>&- &
+	started+=("$!")
+	await printed api ^ACCEPT
+	endpoint=$(sed -n 's/^ACCEPT //p' ../api.out)
+	echo "kubeadm: {control_plane_endpoint: '$endpoint'}" >>cluster.yml
+	clear_log
+	run -4 "$bin/lifeboat" restore rebuild "$archive"
+	[[ $output == *"still running: https://$endpoint"*--abandon-old-cluster* ]]
+	run ! changes
+	run -0 "$bin/lifeboat" restore rebuild "$archive" --dry-run --abandon-old-cluster
+	[[ $output == *"it is abandoned"*"ready to rebuild"* ]]
+}
+
 @test "provision cert: no action writes a file" {
 	sed -i 's/\.3,/.4,/' cluster.yml
 	dry_run_with_flags provision cert create
