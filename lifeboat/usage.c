@@ -58,12 +58,13 @@ static int refuse_file(const char *path, struct err *e)
 	int dir_len = slash != NULL && slash > path ? (int)(slash - path) : 1;
 	int name_len = (int)strcspn(name, ".");
 
-	return err_set(e, ERR_USAGE,
-		"'snapshot save' takes a snapshot name, not a file name\n"
-		"hint: 'lifeboat snapshot save %.*s --dir %.*s' saves an "
-		"archive in that directory\n"
-		"hint: 'lifeboat snapshot extract' gets the plain etcd "
-		"database from an archive", name_len, name, dir_len, dir);
+	(void)err_set(e, ERR_USAGE, "'snapshot save' takes a snapshot name, "
+	              "not a file name");
+	(void)err_hint(e, "'lifeboat snapshot save %.*s --dir %.*s' saves an "
+	               "archive in that directory", name_len, name, dir_len,
+	               dir);
+	return err_hint(e, "'lifeboat snapshot extract' gets the plain etcd "
+	                "database from an archive");
 }
 
 int usage_save(const struct cli *cli, struct err *e)

@@ -242,7 +242,7 @@ int kubelet_start(struct err *e)
 	 * stopped. */
 	if (drop_removed_flag(&why) < 0)
 		(void)fprintf(stderr, "warning: " FLAGS " is unchanged: %s\n",
-		              why.text);
+		              ERR_TEXT(&why));
 	return SYSTEMCTL(e, "restart", "kubelet");
 }
 

@@ -92,7 +92,6 @@ static int check_image(struct cri *c, const char *image, bool pulls,
 		             "test whether it can be pulled\n", image);
 	if (has || !pulls || cri_pull_image(c, image, "", "", e) == 0)
 		return 0;
-	err_make_room(e, 280);
 	e->kind = ERR_REFUSED;
 	(void)err_wrap(e, "the image %.100s is missing and cannot be pulled",
 	               image);

@@ -164,7 +164,7 @@ static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 	    stored_members_read(fd, &members, &why) == 0)
 		jsonout_str(o, "members", members.data);
 	else if (why.kind != ERR_MISSING)
-		jsonout_str(o, "membersError", why.text);
+		jsonout_str(o, "membersError", ERR_TEXT(&why));
 	if (fd >= 0)
 		(void)close(fd);
 	buf_close(&members);
@@ -218,7 +218,7 @@ static void put_encryption(struct jsonout *o, const struct launch *api)
 	}
 	jsonout_str(o, "encryptionPath", path);
 	if (put_file(o, "encryption", path, false, &why) < 0)
-		jsonout_str(o, "encryptionError", why.text);
+		jsonout_str(o, "encryptionError", ERR_TEXT(&why));
 }
 
 static void put_api(struct jsonout *o, const struct launch *api)

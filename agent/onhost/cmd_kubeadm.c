@@ -216,7 +216,7 @@ static void put_containerd(struct jsonout *o)
 	jsonout_object(o, "containerd");
 	if (cri_open(&c, KUBEADM_CONTAINERD, &why) < 0 ||
 	    cri_settings(&c, &settings, &why) < 0)
-		jsonout_str(o, "error", why.text);
+		jsonout_str(o, "error", ERR_TEXT(&why));
 	else if (settings != NULL)
 		put_settings(o, settings);
 	jsonout_end(o);

@@ -99,6 +99,6 @@ int cmd_lock_orphans(int argc, char **argv, struct err *e)
 	    (argc > 0 && call_record_kill_others(argv[0], e) < 0))
 		return -1;
 	if (call_record_sweep(e) < 0)
-		(void)printf("%s\n", e->text);
+		(void)printf("%s\n", ERR_TEXT(e));
 	return 0;
 }

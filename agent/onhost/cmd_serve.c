@@ -64,7 +64,7 @@ static void send_frame(struct relay *r, enum agent_wire_type type, void *data,
 
 	if (agent_wire_is_encrypted((int)type) &&
 	    agent_cipher_encrypt(r->cipher, data, len, &e) < 0) {
-		(void)fprintf(stderr, "%s\n", e.text);
+		(void)fprintf(stderr, "%s\n", ERR_TEXT(&e));
 		r->disconnected = true;
 		return;
 	}
@@ -298,7 +298,7 @@ static int start(struct relay *r, const struct serve_request *q,
 	if (pid == 0) {
 		if (dup2(out[1], 1) >= 0 && dup2(errors[1], 2) >= 0 &&
 		    exec_program(q, bundle, self, e) < 0)
-			(void)fprintf(stderr, "%s\n", e->text);
+			(void)fprintf(stderr, "%s\n", ERR_TEXT(e));
 		_exit(1);
 	}
 	(void)close(out[1]);

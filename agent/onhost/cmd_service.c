@@ -272,7 +272,7 @@ static int run_verb(const struct verb *v, struct request *r, struct err *e)
 		return 0;
 	/* To the caller, ERR_MISSING means that the service does not exist. */
 	if (e->kind == ERR_MISSING)
-		e->kind = ERR_REMOTE;
+		(void)err_reclassify(e, ERR_REMOTE);
 	return -1;
 }
 

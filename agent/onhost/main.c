@@ -2,6 +2,7 @@
  * in the image that Lifeboat builds, and is not meant to be run by hand. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/onhost/commands.h"
 #include "agent/system/host_ns.h"
@@ -34,8 +35,7 @@ int main(int argc, char **argv)
 		if (strcmp(argv[1], cmds[i].name) == 0) {
 			if (cmds[i].run(argc - 2, argv + 2, &e) == 0)
 				return 0;
-			(void)fprintf(stderr, "%s\n", e.text);
-			return err_exit_code(e.kind);
+			return err_export(&e, STDERR_FILENO);
 		}
 	(void)fprintf(stderr, "this is an internal helper of lifeboat\n");
 	return 2;

@@ -69,7 +69,7 @@ int containerd_import(const char *runtime, const char *archive, struct err *e)
 		return 0;
 	for (size_t i = 0; i < COUNT(invalid); i++)
 		if (strstr(e->text, invalid[i]) != NULL)
-			e->kind = ERR_CORRUPT;
+			(void)err_reclassify(e, ERR_CORRUPT);
 	return err_wrap(e, "cannot import the image archive");
 }
 

@@ -115,7 +115,7 @@ static void check_etcd(const struct config *c, const struct k8s_release *k,
 
 	if (k8s_release_check_etcd(k, c, &why) < 0)
 		diag_add(n, k->etcd_tag[0] == '\0' ? DIAG_ERROR : DIAG_WARNING,
-		         0, 0, "", "%s", why.text);
+		         0, 0, "", "%s", ERR_TEXT(&why));
 }
 
 static int check_version(const struct config *c, struct diag *n, struct err *e)

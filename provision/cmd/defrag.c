@@ -32,7 +32,7 @@ static int save(void *arg, struct err *e)
 		if (e->kind == ERR_CORRUPT || e->kind == ERR_STOPPED)
 			return -1;
 		reporter_warn(&session->events, h->node->address, "no snapshot "
-		              "was taken: %s", fleet_reason(h));
+		              "was taken: %s", FLEET_REASON(h));
 	}
 	if (taken > 0)
 		return 0;
@@ -69,8 +69,8 @@ static int add_members(struct defrag *d, const struct session *session,
 		if ((h->node->roles & CONFIG_ETCD) == 0)
 			continue;
 		if (!h->up)
-			return err_set(e, ERR_REFUSED, "all etcd hosts must be "
-			               "reachable: %.400s", h->err.text);
+			return err_from(e, ERR_REFUSED, &h->err,
+			                "all etcd hosts must be reachable");
 		if (defrag_add(d, h->node->address,
 		               member_client(h, &session->id, e), e) < 0)
 			return -1;

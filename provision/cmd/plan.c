@@ -326,7 +326,7 @@ static void find_version(struct plan *p, const char *file)
 	if (k8s_release_warning(&p->k, warning))
 		reporter_warn(&reporter, file, "%s", warning);
 	if (k8s_release_check_etcd(&p->k, &p->c, &why) < 0)
-		reporter_warn(&reporter, file, "%s", why.text);
+		reporter_warn(&reporter, file, "%s", ERR_TEXT(&why));
 }
 
 static void print_steps(const struct plan *p)
@@ -396,7 +396,7 @@ static void print_left(const struct plan *p)
 {
 	if (p->none_left.kind != ERR_NONE)
 		(void)printf("warning: on a node with %s: %s\n",
-		             p->s->node_size, p->none_left.text);
+		             p->s->node_size, ERR_TEXT(&p->none_left));
 	else
 		(void)printf("allocatable on a node with %s: %.4g cores, %.4g "
 		             "Gi of memory, %.4g Gi of disk\n", p->s->node_size,
@@ -413,7 +413,7 @@ static void append_left(struct jsonout *o, const struct plan *p)
 	jsonout_i64(o, "memoryBytes", p->left.memory);
 	jsonout_i64(o, "diskBytes", p->left.storage);
 	jsonout_str(o, "warning", p->none_left.kind == ERR_NONE ? NULL
-	            : p->none_left.text);
+	            : ERR_TEXT(&p->none_left));
 	jsonout_end(o);
 }
 

@@ -44,7 +44,7 @@ static int print_json(const struct removal *j, struct err *e)
 
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "host", h->node->address);
-		jsonout_str(&o, "error", ok ? NULL : h->err.text);
+		jsonout_str(&o, "error", ok ? NULL : ERR_TEXT(&h->err));
 		jsonout_u64(&o, "containers", j->of[i].own);
 		jsonout_u64(&o, "podContainers", j->of[i].pods);
 		jsonout_end(&o);
@@ -61,7 +61,7 @@ static void print_all(const struct removal *j)
 		const struct fleet_host *h = &j->session.fleet.hosts[i];
 
 		if (h->err.kind != ERR_NONE)
-			(void)printf("%s\n", h->err.text);
+			(void)printf("%s\n", ERR_TEXT(&h->err));
 		else
 			(void)printf("%-15s  %10zu  %zu\n", h->node->address,
 			             j->of[i].own, j->of[i].pods);
@@ -113,7 +113,7 @@ static void save_last(struct removal *j)
 		failed += h->up && h->err.kind != ERR_NONE;
 		if (h->err.kind != ERR_NONE)
 			reporter_warn(&j->session.events, h->node->address,
-			              "%.200s", h->err.text);
+			              "%s", ERR_TEXT(&h->err));
 	}
 	fleet_clear_errors(&j->session.fleet);
 	j->clear.keep_data = taken == 0 || failed > 0;
@@ -130,7 +130,8 @@ static int report(const struct removal *j, struct err *e)
 	for (size_t i = 0; i < f->count; i++)
 		if (f->hosts[i].err.kind != ERR_NONE) {
 			failed++;
-			(void)fprintf(stderr, "%s\n", f->hosts[i].err.text);
+			(void)fprintf(stderr, "%s\n",
+			              ERR_TEXT(&f->hosts[i].err));
 		}
 	if (failed > 0) {
 		(void)err_set(e, ERR_REMOTE, "the cluster is not fully removed "
@@ -165,8 +166,8 @@ static int clear(struct removal *j, struct err *e)
 	(void)fleet_each(&j->session.fleet, ~0U, uninstall_host, &j->clear);
 	if (load_balancer_host(&j->session, uninstall_balancer, &j->clear,
 	                       &why) < 0)
-		reporter_warn(&j->session.events, "load balancer", "%.200s",
-		              why.text);
+		reporter_warn(&j->session.events, "load balancer", "%s",
+		              ERR_TEXT(&why));
 	return report(j, e);
 }
 

@@ -48,7 +48,7 @@ static void print_host_errors(const struct session *session)
 		const struct fleet_host *h = &session->fleet.hosts[i];
 
 		if (is_asked(h) && h->err.kind != ERR_NONE)
-			(void)fprintf(stderr, "%s\n", h->err.text);
+			(void)fprintf(stderr, "%s\n", ERR_TEXT(&h->err));
 	}
 }
 
@@ -93,7 +93,7 @@ static int print_saved_json(const struct saving *j, struct err *e)
 			continue;
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "host", h->node->address);
-		jsonout_str(&o, "error", ok ? NULL : h->err.text);
+		jsonout_str(&o, "error", ok ? NULL : ERR_TEXT(&h->err));
 		jsonout_raw(&o, "snapshot", j->hosts[i].manifest != NULL
 		            ? j->output[i].data : "null");
 		jsonout_end(&o);
@@ -413,7 +413,8 @@ static int read_listing(struct listing *s, struct session *session,
 
 		if (m->address == NULL && m->err.kind != ERR_NONE)
 			reporter_warn(&session->events, m->label,
-			              "cannot list snapshots: %s", m->err.text);
+			              "cannot list snapshots: %s",
+			              ERR_TEXT(&m->err));
 		if (m->address != NULL && m->err.kind == ERR_NONE &&
 		    find_exemptions(s, m, e) < 0)
 			return -1;

@@ -214,7 +214,7 @@ static void print_text(const struct status_collect *l,
 static void append_err(struct jsonout *o, const struct err *e)
 {
 	if (e->kind != ERR_NONE)
-		jsonout_str(o, "error", e->text);
+		jsonout_str(o, "error", ERR_TEXT(e));
 }
 
 static void append_destinations(const struct json *changes, const char *key,

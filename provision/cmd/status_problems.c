@@ -20,8 +20,7 @@ enum { SOON_S = 30 * 86400 };
 static void add_err(struct strvec *out, const char *where, const char *what,
                     const struct err *e)
 {
-	strvec_add(out, "%s%s%.*s", where, what, (int)strcspn(e->text, "\n"),
-	           e->text);
+	strvec_add(out, "%s%s%s", where, what, ERR_BRIEF(e));
 }
 
 /* ---- hosts and their nodes ---- */

@@ -259,7 +259,8 @@ static int add_rest(struct rollout *r, struct err *e)
 		return rc < 0 || rke_state_remove(r, e) < 0 ? -1
 		       : rollout_steps_network_ready(r, e);
 	if (rc < 0)
-		reporter_warn(&r->session->events, "addons", "%s", why.text);
+		reporter_warn(&r->session->events, "addons", "%s",
+		              ERR_TEXT(&why));
 	else
 		*e = why;
 	return -1;
@@ -380,7 +381,8 @@ static int report_down(const struct fleet *f, size_t down, struct err *e)
 {
 	for (size_t i = 0; i < f->count; i++)
 		if (!f->hosts[i].up)
-			(void)fprintf(stderr, "%s\n", f->hosts[i].err.text);
+			(void)fprintf(stderr, "%s\n",
+			              ERR_TEXT(&f->hosts[i].err));
 	(void)err_set(e, ERR_REMOTE, "%zu of %zu hosts could not be reached; "
 	              "the others are up to date", down, f->count);
 	return err_hint(e, "run 'lifeboat cluster up' again when they are "

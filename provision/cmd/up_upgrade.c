@@ -201,8 +201,8 @@ static void warn_of_lost(const struct session *session,
 			reporter_warn(
 				&session->events, session->file,
 				"cannot list the %s "
-				"objects that this upgrade removes: %.200s",
-				all[i].kind, why.text);
+				"objects that this upgrade removes: %s",
+				all[i].kind, ERR_TEXT(&why));
 		items = json_member(reply, "items");
 		for (size_t k = 0; k < json_count(items); k++) {
 			const char *name = json_text(json_find(

@@ -283,11 +283,12 @@ static bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	} else if (!is_temporary(p, &a, &why)) {
 		s->state = APPLY_FAILED;
 	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
-		notice_send(print_notice, "retrying %s: %s", title, why.text);
+		notice_send(print_notice, "retrying %s: %s", title,
+		            ERR_TEXT(&why));
 	}
-	s->why = why;
+	s->why = err_record_of(&why);
 	if (s->state == APPLY_UNFINISHED)
-		s->why = (struct err)ERR_INIT;
+		s->why = (struct err_record)ERR_INIT;
 	(void)fflush(p->out);
 	recreate_print_notes(&s->at, &a.notes);
 	if (s->state == APPLY_UNFINISHED)
@@ -316,8 +317,10 @@ static bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 
 		if (!is_missing(earlier) || !apply_order_needs(s, earlier))
 			continue;
-		(void)err_set(&s->why, ERR_REFUSED, "it needs %.400s",
-		              object_export_title(&earlier->at, title));
+		s->why.kind = ERR_REFUSED;
+		(void)snprintf(s->why.text, sizeof(s->why.text),
+		               "it needs %.400s",
+		               object_export_title(&earlier->at, title));
 		if (earlier->state == APPLY_FAILED)
 			s->state = APPLY_FAILED;
 		return true;

@@ -74,13 +74,13 @@ static void record(struct apply_step *s, int rc, int status,
 {
 	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
 
-	s->why = *why;
+	s->why = err_record_of(why);
 	if (rc < 0 && status == 403)
 		(void)fprintf(stderr, "warning: %s lacks its field managers "
 		              "and owners, so its next deployment may report a "
 		              "conflict: %s\n",
 		              object_export_title(&s->at, title),
-		              escape_lines(why->text, shown));
+		              escape_lines(ERR_TEXT(why), shown));
 	if (rc == 0 || status == 403)
 		s->state = APPLY_CREATED;
 }
@@ -191,9 +191,10 @@ static bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 		     owner->state != APPLY_FAILED) ||
 		    json_lookup_item(owners, "uid", owner->old_uid) == NULL)
 			continue;
-		(void)err_set(&s->why, ERR_REFUSED, "its owner %.400s is "
-		              "missing",
-		              object_export_title(&owner->at, title));
+		s->why.kind = ERR_REFUSED;
+		(void)snprintf(s->why.text, sizeof(s->why.text),
+		               "its owner %.400s is missing",
+		               object_export_title(&owner->at, title));
 		return true;
 	}
 	return false;

@@ -30,7 +30,7 @@ struct apply_step {
 	 * claim, the UID of that claim; otherwise "". */
 	char old_claim_uid[64];
 	enum apply_state state;
-	struct err why;                 /* of the last attempt */
+	struct err_record why;          /* of the last attempt */
 };
 
 struct apply_plan {

@@ -192,7 +192,7 @@ static void find_dependents(const struct cascade *x)
 	if (unknown > 0)
 		(void)fprintf(stderr, "warning: cannot check whether %zu "
 		              "objects depend on a Terminating one: %s\n",
-		              unknown, escape_lines(why.text, shown));
+		              unknown, escape_lines(ERR_TEXT(&why), shown));
 }
 
 /* ---- waiting ---- */

@@ -13,8 +13,6 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
-enum { TWO_HINTS_BYTES = 200 };
-
 static const struct json *record_of(const struct rebuild *b, size_t host)
 {
 	return node_host_record(b->hosts.facts[host], NODE_HOST_REBUILD);
@@ -234,7 +232,6 @@ static int install_daemons(struct rebuild *b, struct err *e)
 		return 0;
 	if (e->kind == ERR_STOPPED)
 		return -1;
-	err_make_room(e, TWO_HINTS_BYTES);
 	return err_hint(e, "'lifeboat daemon install --ssh' changes the "
 	                "daemons' destination or credentials");
 }
@@ -253,7 +250,8 @@ static int run(struct rebuild *b, struct err *e)
 	if (update_endpoint(b, e) < 0 || check_apis(b, e) < 0 ||
 	    update_nodes(b, e) < 0) {
 		if (e->kind != ERR_STOPPED && install_daemons(b, &why) < 0)
-			reporter_warn(&s->events, "backups", "%s", why.text);
+			reporter_warn(&s->events, "backups", "%s",
+			              ERR_TEXT(&why));
 		return -1;
 	}
 	if (install_daemons(b, e) < 0 || node_objects_warn_unready(s, e) < 0)
@@ -265,11 +263,9 @@ int rebuild_finish(struct rebuild *b, struct err *e)
 {
 	if (run(b, e) == 0)
 		return 0;
-	if (strstr(e->text, "calling webhook") != NULL) {
-		err_make_room(e, TWO_HINTS_BYTES);
+	if (strstr(e->text, "calling webhook") != NULL)
 		(void)err_hint(e, "set that webhook's failurePolicy to Ignore "
 		               "until the rebuild has finished");
-	}
 	return err_hint(e, "the data is restored; run the command again to "
 	                "finish, which keeps all new writes");
 }

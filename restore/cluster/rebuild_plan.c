@@ -254,7 +254,7 @@ static int check_hosts(struct planning *p, struct err *e)
 		if (h->err.kind != ERR_NONE && failed++ > 0) {
 			err_join_hints(&h->err);
 			reporter_warn(&p->session->events, h->node->address,
-			              "%s", fleet_reason(h));
+			              "%s", FLEET_REASON(h));
 		}
 	return -1;
 }

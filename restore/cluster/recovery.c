@@ -240,7 +240,8 @@ static int check_all_up(const struct session *session, struct err *e)
 			                       CLUSTER_LOCK_LOST_HOST_HINT, e);
 		}
 		reporter_warn(&session->events, h->node->address, "%.200s; its "
-		              "kubelet will not be restarted", h->err.text);
+		              "kubelet will not be restarted",
+		              ERR_TEXT(&h->err));
 	}
 	return 0;
 }

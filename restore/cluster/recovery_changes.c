@@ -208,6 +208,6 @@ void recovery_changes_report(const struct recovery *r)
 	if (why.kind != ERR_NONE && why.kind != ERR_STOPPED)
 		reporter_warn(&r->session.events, "etcd",
 		              "cannot list the objects "
-		              "that changed after the snapshot: %.300s",
-		              why.text);
+		              "that changed after the snapshot: %s",
+		              ERR_TEXT(&why));
 }

@@ -56,8 +56,8 @@ static int find_offer(struct backup_set *s, struct offer *b, struct err *e)
 
 static void warn(const struct recovery *r, const struct err *why)
 {
-	reporter_warn(&r->session.events, "backups", "%.*s",
-	              (int)strcspn(why->text, "\n"), why->text);
+	reporter_warn(&r->session.events, "backups", "%s",
+	              ERR_BRIEF(why));
 }
 
 /* Open what the intact files reach or, if the change log does not fit, the
@@ -109,16 +109,12 @@ static int open_backups(struct recovery *r, const struct offer *b,
 	if (rc == 0 || e->kind == ERR_STOPPED || b->newest == NULL)
 		return rc;
 	if (b->revision > revision && !r->accept_loss) {
-		char *hint = strstr(e->text, "\nhint: to accept");
-
 		if (revision == 0)
 			return -1;
-		/* That hint would also discard the members' data. */
-		if (hint != NULL)
-			*hint = '\0';
 		(void)err_wrap(e, "a backup has newer writes than the members");
-		return err_hint(e, "pass --accept-loss to restore the cluster "
-		                "without them");
+		/* An earlier revision would also discard the members' data. */
+		return err_fallback(e, "pass --accept-loss to restore the "
+		                    "cluster without them");
 	}
 	warn(r, e);
 	rc = b->revision > revision ? open_remainder(r, b, revision, e) : 1;
@@ -201,7 +197,7 @@ static int fill_gaps(struct recovery *r, struct recovery_rescue *x,
 	    (e->kind == ERR_REFUSED && !r->accept_loss))
 		return -1;
 	reporter_warn(&r->session.events, "backups", "cannot combine them with "
-	              "the members' files: %s", e->text);
+	              "the members' files: %s", ERR_TEXT(e));
 	return 0;
 }
 

@@ -203,8 +203,8 @@ static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 			&r->session.events, h->node->address,
 			"cannot stop the "
 			"kubelet, which may mark restored pods as failed: "
-			"%.300s",
-			e->text);
+			"%s",
+			ERR_TEXT(e));
 	return 0;
 }
 
@@ -257,7 +257,7 @@ static void complete(struct recovery *r, const char *what,
 	if (applies_config(r) && step(&r->rollout, &why) < 0)
 		reporter_warn(&r->session.events, what,
 		              "%.300s; run 'lifeboat cluster up' to retry",
-		              why.text);
+		              ERR_TEXT(&why));
 }
 
 int recovery_restart(struct recovery *r, struct err *e)
@@ -285,8 +285,8 @@ int recovery_restart(struct recovery *r, struct err *e)
 		reporter_warn(&r->session.events, "nodes",
 		              "cannot read their status "
 		              "before the kubelets restart, so a Ready status "
-		              "may be stale: %.300s",
-		              why.text);
+		              "may be stale: %s",
+		              ERR_TEXT(&why));
 	(void)fleet_each(f, ~0U, restart_node, r);
 	(void)fleet_each(f, CONFIG_CONTROL, finish_api, r);
 	return fleet_failure(f, CONFIG_ETCD | CONFIG_CONTROL, e);
@@ -326,8 +326,8 @@ int recovery_restart_new_hosts(struct recovery *r, struct err *e)
 		return -1;
 	/* The API is also reachable without the load balancer. */
 	if (load_balancer_rollout(all, &why) < 0)
-		reporter_warn(&r->session.events, "load balancer", "%.200s",
-		              why.text);
+		reporter_warn(&r->session.events, "load balancer", "%s",
+		              ERR_TEXT(&why));
 	return rollout_steps_snapshots(all, e);
 }
 

@@ -130,7 +130,7 @@ void recovery_source_mark(const struct recovery *r,
 	          ? sidecar_add(f->store, f->name, &finding, &e)
 	          : sidecar_clear_damage(f->store, f->name, &e)) < 0)
 		reporter_warn(&r->session.events, f->name, "cannot save the "
-		              "verification record: %s", e.text);
+		              "verification record: %s", ERR_TEXT(&e));
 }
 
 static int verify(struct recovery *r, const char *label, struct err *e)

@@ -95,7 +95,7 @@ static int roll_back_failed(struct recovery *r, struct err *e)
 	if (roll_back(r, &why) == 0)
 		return err_hint(e,
 		                "the cluster was rolled back to its old data");
-	if (strcmp(why.text, e->text) != 0)
+	if (!err_is_same(&why, e))
 		(void)err_wrap(e, "the rollback is incomplete (%.150s)",
 		               why.text);
 	return err_hint(e, "%sfix the cause, then rerun the command with "

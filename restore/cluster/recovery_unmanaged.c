@@ -55,7 +55,7 @@ int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
 		reporter_warn(&r->session.events, name, "the snapshot's "
 		              "members are unknown, so it cannot be checked "
 		              "that it belongs to this cluster: %.200s",
-		              why.kind != ERR_NONE ? why.text
+		              why.kind != ERR_NONE ? ERR_TEXT(&why)
 		                                   : "it lists none");
 	else if (rc == 0)
 		rc = unmanaged_check_snapshot(&r->unmanaged.check, name,

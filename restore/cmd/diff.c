@@ -122,7 +122,7 @@ static void warn_undecrypted(const struct diff *j)
 	              "be decrypted, and may only have been re-encrypted; "
 	              "--encryption-config gives the keys", j->undecrypted);
 	secret_keys_hint(&j->keys, &note);
-	notice_send(print_notice, "note: %s", note.text);
+	notice_send(print_notice, "note: %s", ERR_TEXT(&note));
 }
 
 /* Merge the two views, which are sorted by key. */

@@ -62,7 +62,7 @@ static int prepare_host(struct drill *j, struct err *e)
 	for (struct fleet_host *h = f->hosts; h < f->hosts + f->count; h++)
 		if (h->up && h->transport->remove_orphans(h, events, e) < 0)
 			reporter_warn(events, h->node->address, "cannot remove "
-			              "leftover containers: %.300s", e->text);
+			              "leftover containers: %s", ERR_TEXT(e));
 	(void)snprintf(j->name, sizeof(j->name), NAME_PREFIX "%s",
 	               j->h->run_id);
 	if (agent_bundle_send(j->h, &j->r.session.own, e) < 0)
@@ -151,7 +151,7 @@ static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
 	    json_get_u64(reply, "keys", &out->keys, e) < 0 ||
 	    json_get_str(reply, "version", &version, e) < 0) {
 		(void)agent_bad_response(j->h, e);
-		wait_mark_permanent(e);
+		e->cause = ERR_CAUSE_OTHER;
 		return -1;
 	}
 	STR_COPY(out->version, version);
@@ -174,7 +174,7 @@ static int check_running(void *arg, struct drill_exit *out, struct err *e)
 	out->has_exited = true;
 	out->out_of_memory = state.out_of_memory;
 	out->code = (int)state.exit_code;
-	buf_puts(&out->log, e->text);
+	buf_puts(&out->log, ERR_TEXT(e));
 	return -1;
 }
 
@@ -227,8 +227,8 @@ static int drill_newest(struct drill *j, struct err *e)
 		    ++j->failed == TRIES || !exclude_snapshot(r))
 			return -1;
 		reporter_warn(&r->session.events, r->from.name,
-		              "etcd cannot start from this snapshot: %.*s",
-		              (int)strcspn(why.text, "\n"), why.text);
+		              "etcd cannot start from this snapshot: %s",
+		              ERR_BRIEF(&why));
 	}
 }
 

@@ -135,7 +135,7 @@ static void report_node(int fd, const char *dir)
 	(void)snprintf(path, sizeof(path), "%s/" TAR_ENTRY_NAME_NODE_FILES,
 	               dir);
 	if (file_read(path, &tar, &e) < 0 || read_owner(fd, &tar, &n, &e) < 0)
-		notice_send(print_notice, "warning: %s", e.text);
+		notice_send(print_notice, "warning: %s", ERR_TEXT(&e));
 	else
 		notice_send(print_notice, "the node files are those of node "
 		            "%s; do not install them on another node",

@@ -65,7 +65,7 @@ static int read_entry(struct info *j, struct err *e)
 		j->file.verdict = VERDICT_DAMAGED;
 	if (node_report_complete(&j->file.files,
 	                         &j->d.in.parts[TAR_ENTRY_NODE_FILES], e) < 0)
-		notice_send(print_notice, "warning: %s", e->text);
+		notice_send(print_notice, "warning: %s", ERR_TEXT(e));
 	return 0;
 }
 

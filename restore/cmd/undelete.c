@@ -347,7 +347,7 @@ static int retry_as_b(struct undelete *j, struct err *e)
 	}
 	if (selector_none(&j->m.pick, &j->m.d.view, j->q.refs[0].text, e) < 0)
 		(void)err_hint(e, "it is not a snapshot or list to compare "
-		               "with either: %s", why.text);
+		               "with either: %s", ERR_TEXT(&why));
 	return -1;
 }
 

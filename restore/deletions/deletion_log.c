@@ -290,7 +290,8 @@ static int read_previous(struct deletion_log *l, struct err *e)
 	if (l->after == l->newest || e->kind == ERR_STOPPED)
 		return -1;
 	notice_send(print_notice, "warning: cannot search the change log "
-	            "before revision %" PRIu64 ": %s", l->after + 1, e->text);
+	            "before revision %" PRIu64 ": %s", l->after + 1,
+	            ERR_TEXT(e));
 	*e = (struct err)ERR_INIT;
 	l->n_steps = n_steps;
 	return skip_gap(l, true, e);

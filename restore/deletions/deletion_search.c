@@ -373,7 +373,7 @@ int deletion_search_earlier(struct deletion_search *s, uint64_t created,
 		return -1;
 	/* The state that was found does not depend on an earlier deletion. */
 	notice_send(print_notice, "warning: cannot search for an earlier "
-	            "deletion: %s", e->text);
+	            "deletion: %s", ERR_TEXT(e));
 	s->earlier.changed = false;
 	return 0;
 }

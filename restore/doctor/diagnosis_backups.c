@@ -33,8 +33,8 @@ static int open_backups(struct backups *b)
 static void close_backups(struct backups *b, int rc)
 {
 	if (rc < 0)
-		warnx("warning: this host's backups are not examined: %.*s",
-		      (int)strcspn(b->why.text, "\n"), b->why.text);
+		warnx("warning: this host's backups are not examined: %s",
+		      ERR_BRIEF(&b->why));
 	catalog_clear(&b->list);
 	store_close(b->store);
 }
@@ -106,7 +106,7 @@ static void report_loss(struct diagnosis *d, const struct timelines *t,
 	struct err loss = ERR_INIT;
 
 	if (timeline_select_check_loss(t, &loss) < 0)
-		diagnosis_add(d, NULL, CAUSE_DATA_LOST, "%s", loss.text);
+		diagnosis_add(d, NULL, CAUSE_DATA_LOST, "%s", ERR_TEXT(&loss));
 	if (before != NULL)
 		buf_printf(&d->recoverable, "from this host's backups: "
 		           "timeline %s, up to revision %" PRIu64 "\n",

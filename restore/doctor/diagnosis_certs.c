@@ -22,7 +22,8 @@ bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 		if (cert_read(block, is_bundle ? len : strlen(block), &is,
 		              &why) < 0) {
 			diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check "
-			              "the certificate %s: %s", name, why.text);
+			              "the certificate %s: %s", name,
+			              ERR_TEXT(&why));
 			return true;
 		}
 		if (is.from <= now && now <= is.until)
@@ -58,7 +59,7 @@ static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 	if (file_read(path, &pem, &why) == 0)
 		found = diagnosis_certs_check(d, path, &pem, is_bundle);
 	else
-		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "%s", why.text);
+		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "%s", ERR_TEXT(&why));
 	/* The file may also contain the private key. */
 	file_wipe(&pem);
 	return found;

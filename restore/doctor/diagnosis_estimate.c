@@ -127,7 +127,7 @@ static bool has_room(struct diagnosis *d)
 		return true;
 	diagnosis_add(d, NULL, CAUSE_NO_ESTIMATE, "the recoverable data was "
 	              "not determined (TMPDIR selects the directory for "
-	              "temporary files): %s", why.text);
+	              "temporary files): %s", ERR_TEXT(&why));
 	return false;
 }
 
@@ -198,11 +198,12 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	d->rescue_refused = rc < 0 && e->kind == ERR_REFUSED;
 	if (rc == 0 ? diagnosis_find(d, CAUSE_NO_DATA) != NULL
 	            : e->kind == ERR_CORRUPT)
-		report_unrecoverable(d, rc < 0 ? e->text : "data is missing");
+		report_unrecoverable(d,
+		                     rc < 0 ? ERR_TEXT(e) : "data is missing");
 	else if (d->rescue_refused && is_split)
-		diagnosis_add(d, NULL, CAUSE_SPLIT, "%s", e->text);
+		diagnosis_add(d, NULL, CAUSE_SPLIT, "%s", ERR_TEXT(e));
 	else if (rc < 0)
 		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot determine what "
-		              "is recoverable: %s", e->text);
+		              "is recoverable: %s", ERR_TEXT(e));
 	return 0;
 }

@@ -219,7 +219,7 @@ static int check_values(struct diagnosis *d, const struct diagnosis_member *m,
 
 	if (check_errors_check(&damage, &first) < 0)
 		diagnosis_add(d, m, CAUSE_DB_ZEROED, "the database is "
-		              "damaged: %s", first.text);
+		              "damaged: %s", ERR_TEXT(&first));
 	else if (doubt.count > 0)
 		diagnosis_add(d, m, CAUSE_DB_SPARSE, "%s", doubt.text);
 	check_errors_close(&damage);
@@ -245,7 +245,7 @@ static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
 		              PRIu64 " bytes", f->size, f->needed);
 	else if (bad_pages)
 		diagnosis_add(d, m, CAUSE_DB_DAMAGED, "the database is "
-		              "damaged: %s", pages.text);
+		              "damaged: %s", ERR_TEXT(&pages));
 	if (f->metas == 1)
 		diagnosis_add(d, m, CAUSE_DB_META, "one of the database's two "
 		              "meta pages is invalid");
@@ -265,7 +265,7 @@ static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
 	if (rc == 0)
 		rc = scan(f, &check, e);
 	if (rc < 0 && e->kind == ERR_CORRUPT) {
-		check_errors_add(&check.findings, "%s", e->text);
+		check_errors_add(&check.findings, "%s", ERR_TEXT(e));
 		rc = 0;
 	}
 	if (rc == 0)
@@ -417,7 +417,7 @@ int diagnosis_files(struct diagnosis *d, struct diagnosis_member *m,
 		rc = m->in_use ? read_running(m, &paths, e)
 		               : check_files(d, m, &paths, e);
 	if (rc < 0 && e->sys == EIO) {
-		diagnosis_add(d, m, CAUSE_READ_ERROR, "%s", e->text);
+		diagnosis_add(d, m, CAUSE_READ_ERROR, "%s", ERR_TEXT(e));
 		return 0;
 	}
 	if (rc < 0)

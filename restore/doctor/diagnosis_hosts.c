@@ -168,7 +168,7 @@ static void import_position(struct diagnosis *d, struct diagnosis_member *m,
 	     json_opt_u64(dir, "lastRaftIndex", &m->last_index, &why) < 0 ||
 	     import_removals(d, m, json_find(dir, "removedMembers"), &why) < 0))
 		diagnosis_add(d, m, CAUSE_UNCHECKED, "cannot compare its files "
-		              "with the cluster: %s", why.text);
+		              "with the cluster: %s", ERR_TEXT(&why));
 }
 
 static void import_finding(struct diagnosis *d, struct diagnosis_member *m,
@@ -198,10 +198,10 @@ static void import_files(struct diagnosis *d, struct diagnosis_member *m,
 	if (r->files == NULL && strstr(r->why.text, "o space left") != NULL)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "%s", r->why.text);
 	else if (r->files == NULL && r->why.kind == ERR_MISSING)
-		diagnosis_add(d, m, CAUSE_NO_DATA, "%s", r->why.text);
+		diagnosis_add(d, m, CAUSE_NO_DATA, "%s", ERR_TEXT(&r->why));
 	else if (r->files == NULL)
 		diagnosis_add(d, m, CAUSE_UNCHECKED, "cannot check its disk "
-		              "and files: %s", r->why.text);
+		              "and files: %s", ERR_TEXT(&r->why));
 	if (r->files == NULL)
 		return;
 	findings = json_find(r->files, "findings");
@@ -220,7 +220,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 	const struct fleet_host *h = &all->session.fleet.hosts[i];
 	const struct divergence_one *etcd = &all->etcd[i];
 	const bool reached = h->up && h->err.kind == ERR_NONE;
-	const char *why = reached ? etcd->err.text : fleet_reason(h);
+	const char *why = reached ? ERR_TEXT(&etcd->err) : FLEET_REASON(h);
 	struct diagnosis_member *m = diagnosis_add_member(d, e);
 
 	if (m == NULL)

@@ -265,8 +265,8 @@ static int query_each(const struct diagnosis *d, const char *urls,
 		if (of[i].rc == 0)
 			responses++;
 		else
-			str_copy_upto(members[i]->why, sizeof(members[i]->why),
-			              of[i].err.text, strlen(of[i].err.text));
+			(void)err_format(&of[i].err, members[i]->why,
+			                 sizeof(members[i]->why));
 out:
 	etcd_client_free(c);
 	file_wipe(&password);
@@ -367,7 +367,7 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 			(void)snprintf(m->why, sizeof(m->why), "%s%.290s",
 			               strchr(d->etcd.endpoints, ',') != NULL
 			               ? "all endpoints fail, such as " : "",
-			               why->text);
+			               ERR_TEXT(why));
 	}
 	return 0;
 }

@@ -46,7 +46,7 @@ void diagnosis_probe_failed(struct diagnosis *d,
                             const struct err *why)
 {
 	diagnosis_add(d, m, CAUSE_NO_PROBE, "cannot check from a snapshot "
-	              "whether it accepts writes: %s", why->text);
+	              "whether it accepts writes: %s", ERR_TEXT(why));
 }
 
 /* The read lasts until a quorum confirms the leader, or until the member has

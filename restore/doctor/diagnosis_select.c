@@ -95,7 +95,7 @@ static int discover_named(struct diagnosis *d, struct distro_etcd *found,
 		return add_local_member(d, found, e) < 0 ? -1 : 1;
 	if (rc != 0)
 		warnx("warning: this host's etcd files are not examined: %s",
-		      rc < 0 ? why.text : "ETCDCTL_ENDPOINTS names other "
+		      rc < 0 ? ERR_TEXT(&why) : "ETCDCTL_ENDPOINTS names other "
 		      "addresses; unset it to examine them");
 	return 0;
 }

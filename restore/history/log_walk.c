@@ -401,13 +401,13 @@ static int report_damage(struct log_walk *w, struct err *e)
 	if (l->count == 0)
 		return fail_no_log(w, e);
 	if (l->unreadable.kind != ERR_NONE)
-		notify(w, "warning: %s", l->unreadable.text);
+		notify(w, "warning: %s", ERR_TEXT(&l->unreadable));
 	if (l->invalid.kind != ERR_NONE)
-		notify(w, "warning: %s", l->invalid.text);
+		notify(w, "warning: %s", ERR_TEXT(&l->invalid));
 	for (size_t i = 0; i < l->count; i++)
 		if (l->chains[i].from_ms <= w->range.until_ms &&
 		    changelog_index_check_end(l, &l->chains[i], &why) < 0)
-			notify(w, "warning: %s", why.text);
+			notify(w, "warning: %s", ERR_TEXT(&why));
 	return 0;
 }
 

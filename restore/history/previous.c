@@ -181,7 +181,7 @@ static int open_snapshot(struct previous *p, const struct log_walk_row *row,
 	}
 	if (p->has_failed)
 		notice_send(print_warning, "warning: cannot read previous "
-		            "versions from a snapshot: %s", why.text);
+		            "versions from a snapshot: %s", ERR_TEXT(&why));
 	return 0;
 }
 

@@ -148,7 +148,7 @@ static int check_identity(const struct application *j, uint64_t cluster_id,
 		*e = why;
 		return -1;
 	}
-	notice_send(print_notice, "warning: %s", why.text);
+	notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
 	return 0;
 }
 
@@ -281,7 +281,7 @@ static int write_keys(struct application *j, struct err *e)
 	rc = keys_write_run(&j->write, e);
 	if (j->write.committed > 0 && format_undo(j, &why) < 0) {
 		notice_send(print_notice, "warning: cannot show the command "
-		            "that undoes this: %s", why.text);
+		            "that undoes this: %s", ERR_TEXT(&why));
 		buf_clear(&j->undo);
 	}
 	summarize(j, keys, conflicts);

@@ -185,7 +185,7 @@ static int check_quota(const struct keys_etcd *t, size_t i,
 	if (!is->no_space &&
 	    etcd_quota_read(t->client, i, is, &quota, &why) < 0)
 		notice_send(print_notice, "warning: the free quota is unknown: "
-		            "%s", why.text);
+		            "%s", ERR_TEXT(&why));
 	if (is->no_space)
 		(void)err_set(e, ERR_REFUSED, "etcd has the NOSPACE alarm and "
 		              "rejects writes; nothing was changed");
@@ -215,7 +215,7 @@ int keys_etcd_check_members(const struct keys_etcd *t, size_t puts,
 
 		if (etcd_maintenance_status(t->client, i, &is, &why) < 0)
 			notice_send(print_notice, "warning: the free quota is "
-			            "unknown: %s", why.text);
+			            "unknown: %s", ERR_TEXT(&why));
 		else if (is.cluster_id != t->cluster_id)
 			return err_set(e, ERR_REFUSED, "the endpoints belong "
 			               "to different clusters; nothing was "

@@ -170,7 +170,7 @@ static void put_result(struct jsonout *o, const struct keys_write *w,
 
 	jsonout_str(o, "result", err_word(r->error != NULL ? r->error->kind
 	                                                   : ERR_NONE));
-	jsonout_str(o, "error", r->error != NULL ? r->error->text : NULL);
+	jsonout_str(o, "error", r->error != NULL ? ERR_TEXT(r->error) : NULL);
 	jsonout_object(o, "actions");
 	for (size_t i = 0; i < KEYS_PLAN_ACTIONS; i++)
 		jsonout_u64(o, actions[i].word, w->plan->counts[i]);

@@ -243,7 +243,7 @@ void object_export_fail(struct object_export *d, const struct record *r,
 	char title[ESCAPE_MAX];
 
 	notice_send(print_notice, "warning: %s is omitted: %s",
-	            object_export_title(r, title), why->text);
+	            object_export_title(r, title), ERR_TEXT(why));
 	if (d->failed++ == 0)
 		d->why = why->kind;
 }

@@ -99,7 +99,7 @@ static int load_all(struct secret_keys *k, struct err *e)
 		return -1;
 	}
 	if (failed > 0)
-		notice_send(print_notice, "warning: %s", why.text);
+		notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
 	return 0;
 }
 
@@ -245,10 +245,10 @@ void secret_keys_hint(const struct secret_keys *k, struct err *e)
 		return;
 	if (k->backups.problem.kind != ERR_NONE)
 		(void)err_hint(e, "a snapshot's keys are unavailable: %s",
-		               k->backups.problem.text);
+		               ERR_TEXT(&k->backups.problem));
 	if (k->host_error.kind != ERR_NONE)
 		(void)err_hint(e, "this host's keys are unavailable: %s",
-		               k->host_error.text);
+		               ERR_TEXT(&k->host_error));
 	if (k->token.path == NULL && k->count > 0 &&
 	    open_view(&v, k->snapshots[0], &unused) == 0 &&
 	    k3s_bootstrap_exists(&v))

@@ -154,7 +154,7 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 		(void)fprintf(stderr, "note: %s exists, but was not compared "
 		              "with the backup: %s\n",
 		              object_export_title(r, title),
-		              escape_lines(why.text, shown));
+		              escape_lines(ERR_TEXT(&why), shown));
 	object_export_free(&old);
 }
 

@@ -150,7 +150,7 @@ static void clear_change(struct change *c)
 
 static void set_state(struct revert_step *s, bool is_same)
 {
-	s->why = (struct err)ERR_INIT;
+	s->why = (struct err_record)ERR_INIT;
 	if (s->conflicts.count > 0)
 		revert_plan_leave(s, REVERT_CONFLICT, "%s", s->after == NULL
 		                  ? "it was deleted, and recreated later with "

@@ -88,14 +88,13 @@ size_t revert_plan_count(const struct revert_plan *p, enum revert_state state)
 void revert_plan_leave(struct revert_step *s, enum revert_state state,
                        const char *fmt, ...)
 {
-	char text[sizeof(s->why.text)];
 	va_list ap;
 
 	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	(void)vsnprintf(s->why.text, sizeof(s->why.text), fmt, ap);
 	va_end(ap);
 	s->state = state;
-	(void)err_set(&s->why, ERR_REFUSED, "%s", text);
+	s->why.kind = ERR_REFUSED;
 }
 
 bool revert_plan_is(const struct revert_step *s, const char *resource)

@@ -31,7 +31,7 @@ struct revert_step {
 	struct json *merged;            /* what is, or was, written */
 	const char *keeps_replicas;     /* the reason, or NULL */
 	enum revert_state state;
-	struct err why;                 /* of a state that is not a success */
+	struct err_record why;          /* of a state that is not a success */
 	struct strvec conflicts;        /* paths */
 	struct strvec notes;
 	size_t withheld;                /* changes; see revert_merge.c */

@@ -50,7 +50,7 @@ static int merge_again(struct revert_plan *p, struct revert_step *s,
 	if (read_again(p, s, &s->live, e) < 0) {
 		if (e->kind != ERR_MISSING)
 			return -1;
-		revert_plan_leave(s, REVERT_CONFLICT, "%s", e->text);
+		revert_plan_leave(s, REVERT_CONFLICT, "%s", ERR_TEXT(e));
 		return 0;
 	}
 	if (revert_merge_step(s, e) < 0)
@@ -195,7 +195,7 @@ static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 		strvec_add(&s->notes, "an admission webhook does not allow a "
 		           "dry run, so the write may still be rejected");
 	} else if (e->kind == ERR_REFUSED && status != 401) {
-		revert_plan_leave(s, REVERT_REJECTED, "%s", e->text);
+		revert_plan_leave(s, REVERT_REJECTED, "%s", ERR_TEXT(e));
 	} else {
 		return err_wrap(e, "the dry run for %.200s failed, so nothing "
 		                "was changed", revert_plan_title(s, title));
@@ -359,7 +359,7 @@ static void write_step(struct revert_plan *p, struct revert_step *s)
 			(void)err_wrap(&why, "the write may have succeeded, "
 			               "but no undo command covers it");
 		s->state = REVERT_FAILED;
-		s->why = why;
+		s->why = err_record_of(&why);
 		return;
 	}
 	/* Another client has made the same change in the meantime. */
@@ -371,7 +371,7 @@ static void write_step(struct revert_plan *p, struct revert_step *s)
 		(void)err_wrap(&why, "its content is reverted, but not its "
 		               "field managers");
 		s->state = REVERT_FAILED;
-		s->why = why;
+		s->why = err_record_of(&why);
 	}
 }
 
@@ -386,7 +386,7 @@ static void check_lasted(struct revert_plan *p, struct revert_step *s)
 	    revert_merge_has_lasted(s, now, &lasted, &why) < 0) {
 		(void)err_wrap(&why, "it was reverted, but cannot be checked");
 		s->state = REVERT_FAILED;
-		s->why = why;
+		s->why = err_record_of(&why);
 	} else if (!lasted) {
 		revert_plan_leave(s, REVERT_FAILED, "it was reverted, but then "
 		                  "overwritten; suspend %s first",

@@ -49,7 +49,7 @@ static void list(struct search *search, const char *api_version,
 
 	if (live_list_each(&search->p->cluster, &l, &why) < 0)
 		notice_send(print_notice, "warning: Pods may need a restart "
-		            "that is not shown: %s", why.text);
+		            "that is not shown: %s", ERR_TEXT(&why));
 }
 
 /* ---- users of configuration ---- */

@@ -50,7 +50,7 @@ static void log_leases(struct capture *f, const struct err *e)
 	if (!f->leases_fail && e->kind != ERR_STOPPED)
 		log_say(LOG_WARN_LINE, "leases-failed",
 		        LOG_TEXT("cause", err_word(e->kind)),
-		        LOG_TEXT("error", e->text));
+		        LOG_TEXT("error", ERR_TEXT(e)));
 	f->leases_fail = true;
 }
 
@@ -118,8 +118,8 @@ static int begin(struct capture *f, struct err *e)
 		f->task->state->gaps++;
 		log_say(LOG_WARN_LINE, "changes-missed",
 		        LOG_U64("after", f->last.last),
-		        LOG_TEXT("why", f->chain_error.text),
-		        LOG_TEXT("reason", f->chain_error.text));
+		        LOG_TEXT("why", ERR_TEXT(&f->chain_error)),
+		        LOG_TEXT("reason", ERR_TEXT(&f->chain_error)));
 	}
 	f->task->state->connections++;
 	if (write(f->task->event, &one, sizeof(one)) < 0)
@@ -205,9 +205,11 @@ static int check_progress(struct capture *f, int64_t safe_ms, struct err *e)
 	}
 	if (wait_left(&f->deadline) > 0)
 		return 0;
-	return f->why.kind != ERR_NONE
-	       ? err_set(e, ERR_REMOTE, "%s", f->why.text)
-	       : capture_watch_silent(f, e);
+	if (f->why.kind == ERR_NONE)
+		return capture_watch_silent(f, e);
+	*e = f->why;
+	e->kind = ERR_REMOTE;
+	return -1;
 }
 
 static int record_round(struct capture *f, bool end, struct err *e)

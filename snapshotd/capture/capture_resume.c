@@ -323,7 +323,7 @@ static int find_history(struct capture *f, struct err *e)
 	if (fill_from_directory(f, &failed) < 0)
 		log_say(LOG_WARN_LINE, "backfill-failed",
 		        LOG_TEXT("cause", err_word(failed.kind)),
-		        LOG_TEXT("error", failed.text));
+		        LOG_TEXT("error", ERR_TEXT(&failed)));
 	/* Reading the snapshots may have taken a while, so ask etcd again. */
 	if (capture_watch_checkpoint(f, e) < 0 ||
 	    etcd_watch_is_compacted(f->client, f->endpoint, f->last.last,

@@ -172,7 +172,8 @@ static void join(struct changelog_copy_target *t,
 	    store_join(t->to, f->name, fd, !p->append_only, &e) < 0)
 		log_say(LOG_WARN_LINE, "pieces-stay",
 		        LOG_TEXT("place", destination_name(p)),
-		        LOG_TEXT("file", f->name), LOG_TEXT("error", e.text),
+		        LOG_TEXT("file", f->name),
+		        LOG_TEXT("error", ERR_TEXT(&e)),
 		        LOG_TEXT("destination", destination_name(p)));
 }
 

@@ -141,8 +141,9 @@ static int check_json(const struct settings *s, struct err *e)
 {
 	if (!s->json || s->check || s->cli->handler->run != snapshotd_cmd_run)
 		return 0;
-	return err_set(e, ERR_USAGE, "the daemon has no result to print as "
-	               "JSON\nhint: for JSON logs, use --log-format json");
+	(void)err_set(e, ERR_USAGE,
+	              "the daemon has no result to print as JSON");
+	return err_hint(e, "for JSON logs, use --log-format json");
 }
 
 /* ---- checks of files and directories ---- */
@@ -373,7 +374,7 @@ static int probe_etcd(const struct settings *s, uint64_t *out_cluster_id,
 	etcd_maintenance_status_all(c, status);
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		if (status[i].rc < 0) {
-			strvec_add(out, "%s", status[i].err.text);
+			strvec_add(out, "%s", ERR_TEXT(&status[i].err));
 			continue;
 		}
 		*out_cluster_id = status[i].status.cluster_id;

@@ -23,7 +23,8 @@ static void warn_about_sharing(const struct check *c,
 
 	if (rc < 0)
 		strvec_add(c->warnings, "destination '%s' was not searched for "
-		           "other clusters: %s", destination_name(p), e.text);
+		           "other clusters: %s", destination_name(p),
+		           ERR_TEXT(&e));
 	if (rc <= 0)
 		return;
 	strvec_add(c->warnings, "destination '%s': %s", destination_name(p),
@@ -59,10 +60,10 @@ static int check_one(const struct check *c, const struct destination *p,
 	}
 	if (rc < 0)
 		strvec_add(c->warnings, "destination '%s' was not checked: %s",
-		           destination_name(p), e->text);
+		           destination_name(p), ERR_TEXT(e));
 	else if (warning.kind != ERR_NONE)
 		strvec_add(c->warnings, "destination '%s': %s",
-		           destination_name(p), warning.text);
+		           destination_name(p), ERR_TEXT(&warning));
 	c->out->unavailable += rc < 0;
 	return 0;
 }

@@ -29,7 +29,7 @@ static void print_json(const char *name, const struct sidecar_finding *f)
 	jsonout_str(&o, "verdict", verdict_word(f->verdict));
 	jsonout_str(&o, "note", f->text);
 	if (cli_json_print(&o, &e) < 0)
-		cli_notice(e.text);
+		cli_notice(ERR_TEXT(&e));
 	(void)fflush(stdout);
 }
 

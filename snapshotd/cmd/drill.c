@@ -62,7 +62,7 @@ static void put_findings(const struct drill_result *r, struct jsonout *o)
 	jsonout_end(o);
 	jsonout_bool(o, "receipt", f->has_receipt);
 	jsonout_str(o, "receiptError", f->receipt_error.kind != ERR_NONE
-	                               ? f->receipt_error.text : NULL);
+	                               ? ERR_TEXT(&f->receipt_error) : NULL);
 }
 
 static int print_json(const struct drill_result *r, bool passed, struct err *e)

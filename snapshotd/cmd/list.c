@@ -226,7 +226,7 @@ static void print_window(const struct recovery_points *m,
 static void print_warning(const struct err *e)
 {
 	(void)fflush(stdout);
-	warnx("warning: %s", e->text);
+	warnx("warning: %s", ERR_TEXT(e));
 }
 
 static void print_warnings(const struct recovery_points *m)

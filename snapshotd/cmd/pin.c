@@ -32,7 +32,7 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 	else if (store == NULL || e.kind != ERR_MISSING)
 		warnx("warning: cannot %s the copy in '%s'; repeat the command "
 		      "later: %s", pinned ? "pin" : "unpin",
-		      destination_name(p), e.text);
+		      destination_name(p), ERR_TEXT(&e));
 	store_close(store);
 }
 
@@ -51,7 +51,7 @@ static bool may_unpin_copies(const char *dir, const char *name)
 	if (rc == 0 ? !own.pinned : e.kind == ERR_MISSING)
 		return true;
 	warnx("warning: the copies in the destinations keep their pins: %s",
-	      rc < 0 ? e.text : "the snapshot directory has a pin too");
+	      rc < 0 ? ERR_TEXT(&e) : "the snapshot directory has a pin too");
 	return false;
 }
 

@@ -264,7 +264,7 @@ static void send_ping(const struct settings *s, const struct err *failure)
 	    ping_after_save(s, failure, &e) == 0)
 		return;
 	if (e.kind != ERR_BUSY)
-		warnx("warning: the ping was not delivered: %s", e.text);
+		warnx("warning: the ping was not delivered: %s", ERR_TEXT(&e));
 	else if (!s->quiet)
 		warnx("no ping was sent, because the daemon sends them");
 }

@@ -77,9 +77,8 @@ static int print_from_directory(const struct settings *s, const struct err *why,
 	if (rc < 0 && e->kind != ERR_MISSING)
 		return -1;
 	if (warning.kind != ERR_NONE)
-		warnx("warning: %s", warning.text);
-	str_copy_upto(m.unreachable, sizeof(m.unreachable), why->text,
-	              strcspn(why->text, "\n"));
+		warnx("warning: %s", ERR_TEXT(&warning));
+	(void)err_brief(why, m.unreachable, sizeof(m.unreachable));
 	if (s->json)
 		(void)status_json_print(&m, &text);
 	else if (rc == 0)
@@ -253,7 +252,8 @@ int snapshotd_cmd_status(void *config, int argc, char **argv)
 	if (print_from_daemon(s, &healthy, &why) == 0)
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
 	if (!s->json)
-		(void)printf("%-10s unreachable: %s\n", "daemon", why.text);
+		(void)printf("%-10s unreachable: %s\n", "daemon",
+		             ERR_TEXT(&why));
 	(void)print_from_directory(s, &why, &e);
 	return cli_fail(&e);
 }

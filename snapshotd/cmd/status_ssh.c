@@ -21,6 +21,7 @@ struct host_row {
 	const char *host, *member;      /* "": unknown */
 	const char *state, *reason;
 	const struct json *status;      /* the host's report, or NULL */
+	char error[ERR_TEXT_MAX];       /* storage for `reason` */
 };
 
 struct report {
@@ -95,10 +96,11 @@ static const char *state_of(const struct json *status)
 }
 
 static const char *reason_of(const struct fleet_host *h,
-                             const struct json *status)
+                             const struct json *status, char out[ERR_TEXT_MAX])
 {
 	if (status == NULL)
-		return fleet_reason(h);
+		return err_skip_context(err_format(&h->err, out, ERR_TEXT_MAX),
+		                        h->node->address);
 	return json_text_at(status, is_from_daemon(status) ? "reason"
 	                                                   : "unreachable");
 }
@@ -128,8 +130,8 @@ static int add_rows(struct report *r, const struct fleet *f, struct err *e)
 			.host = h->node->address, .status = status,
 			.member = member_of(h, status, members),
 			.state = state_of(status),
-			.reason = reason_of(h, status),
 		};
+		r->rows[i].reason = reason_of(h, status, r->rows[i].error);
 	}
 	for (size_t i = 0; i < json_count(members); i++) {
 		const char *name = json_text_at(json_item(members, i), "");

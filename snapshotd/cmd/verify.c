@@ -188,7 +188,7 @@ static void record(const struct batch *b, const struct target *t,
 
 	if (rc < 0)
 		warnx("warning: cannot write the verification record: %s",
-		      e.text);
+		      ERR_TEXT(&e));
 }
 
 /* After a timeline's newest snapshot, intact files are not enough: a recovery
@@ -240,8 +240,7 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	} else if (check_reach(set, en, e) < 0) {
 		r->changes.result = MANIFEST_FAILED;
 		(void)err_wrap(e, "the newest state cannot be recovered");
-		str_copy_upto(r->changes.note, sizeof(r->changes.note), e->text,
-		              strcspn(e->text, "\n"));
+		(void)err_brief(e, r->changes.note, sizeof(r->changes.note));
 		note_error(b, e->kind);
 	}
 	return 0;
@@ -369,7 +368,7 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 		if (arg != NULL || l->hosts != NULL)
 			return -1;
 		/* Scripts verify the directory before its first snapshot. */
-		warnx("warning: %s", e->text);
+		warnx("warning: %s", ERR_TEXT(e));
 		return 0;
 	}
 	if (backup_ref_file(ref, &t.file, e) < 0 ||

@@ -221,7 +221,7 @@ static void print_warning(const struct settings *s)
 {
 	if (s->discovery.warning.kind != ERR_NONE)
 		warnx("warning: " USING_DEFAULT ": %s", s->etcd.endpoints,
-		      s->discovery.warning.text);
+		      ERR_TEXT(&s->discovery.warning));
 }
 
 void discovery_report(const struct settings *s)
@@ -256,7 +256,7 @@ void discovery_print(const struct settings *s, FILE *to)
 		{ "key", d->key },
 		{ "data", d->data_dir },
 		{ "encryption", d->encryption_error.kind != ERR_NONE
-		  ? d->encryption_error.text : d->encryption_config },
+		  ? ERR_TEXT(&d->encryption_error) : d->encryption_config },
 	};
 
 	print_warning(s);
@@ -281,7 +281,8 @@ void discovery_log(const struct settings *s)
 
 	if (line.kind != ERR_NONE) {
 		(void)err_wrap(&line, USING_DEFAULT, s->etcd.endpoints);
-		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", line.text));
+		log_say(LOG_WARN_LINE, "warning",
+		        LOG_TEXT("text", ERR_TEXT(&line)));
 	}
 	if (d->omission != NULL)
 		log_say(LOG_WARN_LINE, "warning",

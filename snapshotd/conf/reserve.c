@@ -15,7 +15,7 @@ void reserve_warn(const struct settings *s, uint64_t db_bytes,
 	automatic.automatic = true;
 	if (disk_space_read(&rule, s->dir, &space, &e) < 0 ||
 	    disk_space_read(&automatic, s->dir, &advised, &e) < 0) {
-		strvec_add(out, "%s", e.text);
+		strvec_add(out, "%s", ERR_TEXT(&e));
 		return;
 	}
 	/* The first snapshot is assumed not to compress. */

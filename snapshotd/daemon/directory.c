@@ -75,8 +75,7 @@ int directory_read(struct daemon *d, struct err *e)
 	d->dir.checksum = read_checksum(d->settings->dir);
 	d->metrics.dir_error[0] = '\0';
 	if (repository_open(&repo, d->settings, e) < 0) {
-		str_copy_upto(d->metrics.dir_error, METRICS_ERROR, e->text,
-		              strcspn(e->text, "\n"));
+		(void)err_brief(e, d->metrics.dir_error, METRICS_ERROR);
 		d->dir.checksum = 0;
 		return -1;
 	}

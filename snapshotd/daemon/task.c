@@ -210,14 +210,21 @@ void task_back_off(struct task *t, int64_t first_ms, int64_t max_ms)
 	t->failures++;
 }
 
+bool task_note_error(struct task *t, const struct err *e)
+{
+	char before[sizeof(t->error)];
+
+	(void)memcpy(before, t->error, sizeof(before));
+	(void)err_format(e, t->error, sizeof(t->error));
+	return strcmp(before, t->error) != 0;
+}
+
 void task_restart(struct task *t, int64_t max_ms, const char *event,
                   const struct err *e)
 {
 	task_back_off(t, RESTART_MS, max_ms);
-	if (strncmp(t->error, e->text, sizeof(t->error) - 1) == 0)
-		return;
-	str_copy_upto(t->error, sizeof(t->error), e->text, strlen(e->text));
-	task_log_error(t, LOG_WARN_LINE, event, e);
+	if (task_note_error(t, e))
+		task_log_error(t, LOG_WARN_LINE, event, e);
 }
 
 void task_note_progress(struct task *t, int64_t good_ms)
@@ -235,11 +242,11 @@ void task_log_error(const struct task *t, enum log_level level,
 
 	if (t == NULL || !t->type->per_destination) {
 		log_say(level, event, LOG_TEXT("cause", err_word(e->kind)),
-		        LOG_TEXT("error", e->text));
+		        LOG_TEXT("error", ERR_TEXT(e)));
 		return;
 	}
 	name = t->daemon->metrics.dests[t->index].name;
 	log_say(level, event, LOG_TEXT("place", name),
 	        LOG_TEXT("cause", err_word(e->kind)),
-	        LOG_TEXT("error", e->text), LOG_TEXT("destination", name));
+	        LOG_TEXT("error", ERR_TEXT(e)), LOG_TEXT("destination", name));
 }

@@ -84,7 +84,7 @@ struct task {
 	struct child child;
 	int64_t started_ms, due_ms;     /* monotonic; see task_type.wait_ms */
 	unsigned failures;              /* consecutive */
-	char error[METRICS_ERROR];      /* see task_restart() */
+	char error[METRICS_ERROR];      /* see task_note_error() */
 };
 
 struct task_type {
@@ -144,6 +144,8 @@ void task_reset(struct daemon *d, enum task_id id);
 /* Count a failure, and delay the task.  The delay starts at `first_ms` and
  * doubles with each consecutive failure, up to `max_ms`. */
 void task_back_off(struct task *t, int64_t first_ms, int64_t max_ms);
+/* Remember `e`, and return whether it differs from the previous error. */
+bool task_note_error(struct task *t, const struct err *e);
 /* Back off after a long-running task has failed, and log `event` unless the
  * error is the same as last time. */
 void task_restart(struct task *t, int64_t max_ms, const char *event,

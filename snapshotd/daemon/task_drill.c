@@ -9,6 +9,7 @@
 
 #include "snapshotd/daemon/directory.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
@@ -63,7 +64,7 @@ static void write_record(const struct daemon *d)
 	               d->settings->dir);
 	if (atomic_file_save(path, &text, 0600, true, &e) < 0)
 		log_say(LOG_WARN_LINE, "drill-not-noted",
-		        LOG_TEXT("error", e.text));
+		        LOG_TEXT("error", ERR_TEXT(&e)));
 	buf_close(&text);
 }
 
@@ -110,21 +111,26 @@ static void log_result(const struct drill_result *r, int64_t ms)
 		log_failed(r->bad[i].name, err_word(ERR_CORRUPT),
 		           r->bad[i].why);
 	if (r->ok && r->bad_count == 0 && r->changes.kind != ERR_NONE)
-		log_failed(r->name, err_word(r->changes.kind), r->changes.text);
+		log_failed(r->name, err_word(r->changes.kind),
+		           ERR_TEXT(&r->changes));
 	else if (r->ok)
 		log_say(LOG_INFO_LINE, "drill", LOG_TEXT("name", r->name),
 		        LOG_TEXT("etcd", r->version), LOG_U64("keys", r->keys),
 		        LOG_U64("rev", r->revision), LOG_MS(NULL, ms));
 	else
 		log_failed(r->bad_count > 0 ? r->bad[0].name : r->name,
-		           err_word(r->err.kind), r->err.text);
+		           err_word(r->err.kind), ERR_TEXT(&r->err));
 }
 
-static const char *find_error(const struct drill_result *r)
+static void describe_failure(const struct drill_result *r,
+                             struct metrics_drill *m)
 {
-	if (!r->ok)
-		return r->err.text;
-	return r->bad_count > 0 ? r->bad[0].why : r->changes.text;
+	if (r->ok && r->bad_count > 0)
+		str_copy_upto(m->why, sizeof(m->why), r->bad[0].why,
+		              strlen(r->bad[0].why));
+	else
+		(void)err_brief(r->ok ? &r->changes : &r->err, m->why,
+		                sizeof(m->why));
 }
 
 /* The drill counts as failed if the newest snapshot failed, even if an older
@@ -134,7 +140,6 @@ static void finish(struct task *t, union task_result *result)
 {
 	const struct drill_result *r = &result->drill;
 	struct metrics_drill *m = &t->daemon->metrics.drill;
-	const char *error = find_error(r);
 
 	*m = (struct metrics_drill){
 		.at = clock_wall_ns() / CLOCK_NS,
@@ -143,8 +148,7 @@ static void finish(struct task *t, union task_result *result)
 		.took_ms = r->build_ms + r->start_ms,
 	};
 	if (!m->ok)
-		(void)snprintf(m->why, sizeof(m->why), "%.*s",
-		               (int)strcspn(error, "\n"), error);
+		describe_failure(r, m);
 	log_result(r, m->took_ms);
 	write_record(t->daemon);
 	directory_reread(t->daemon);

@@ -73,11 +73,11 @@ static void started(struct task *t)
 static void finish(struct task *t, union task_result *r)
 {
 	struct metrics_ping *m = &t->daemon->metrics.ping;
-	const char *error = r->any.ok ? "" : r->any.err.text;
 
-	if (!r->any.ok && strncmp(t->error, error, sizeof(t->error) - 1) != 0)
+	if (r->any.ok)
+		t->error[0] = '\0';
+	else if (task_note_error(t, &r->any.err))
 		task_log_error(t, LOG_WARN_LINE, "ping-failed", &r->any.err);
-	str_copy_upto(t->error, sizeof(t->error), error, strlen(error));
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 	m->failures = r->any.ok ? 0 : m->failures + 1;
 	if (r->any.ok)

@@ -358,7 +358,8 @@ static void log_result(const struct task_snapshot_result *res, int64_t ms)
 	if (!res->ok) {
 		log_say(LOG_ERROR_LINE, "snapshot-failed",
 		        LOG_TEXT("cause", err_word(res->err.kind)),
-		        LOG_TEXT("error", res->err.text), LOG_MS(NULL, ms));
+		        LOG_TEXT("error", ERR_TEXT(&res->err)),
+		        LOG_MS(NULL, ms));
 		return;
 	}
 	log_say(res->different > 0 ? LOG_ERROR_LINE
@@ -379,9 +380,9 @@ static bool is_refused(const struct task_snapshot_result *r)
 static void update_metrics(struct metrics *m,
                            const struct task_snapshot_result *r, int64_t ms)
 {
-	(void)snprintf(m->last_error, sizeof(m->last_error), "%.*s",
-	               r->ok ? 0 : (int)strcspn(r->err.text, "\n"),
-	               r->err.text);
+	m->last_error[0] = '\0';
+	if (!r->ok)
+		(void)err_brief(&r->err, m->last_error, sizeof(m->last_error));
 	if (r->ok || is_refused(r))
 		(void)memcpy(m->refused, m->last_error, sizeof(m->refused));
 	metrics_count(m, r->ok ? ERR_NONE : r->err.kind, r->verdict,

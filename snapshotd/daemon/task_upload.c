@@ -331,11 +331,8 @@ static void note_failure(struct task *t, const struct upload_result *r)
 
 	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
 	/* A retry reports only a new error. */
-	if (d->uploads[t->index].was_woken ||
-	    strncmp(t->error, r->err.text, sizeof(t->error) - 1) != 0)
+	if (task_note_error(t, &r->err) || d->uploads[t->index].was_woken)
 		task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
-	str_copy_upto(t->error, sizeof(t->error), r->err.text,
-	              strlen(r->err.text));
 	if (woken)
 		t->due_ms = 0;
 	/* One snapshot with the current settings is enough, even if a wrong

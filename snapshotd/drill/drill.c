@@ -302,7 +302,7 @@ static int try_replay(struct drill_run *w, const struct pitr_plan *plan)
 		w->out->is_latest = false;
 		if (w->is_manual)
 			notice_send(cli_notice, "warning: the change log is "
-			            "not tested: %s", why.text);
+			            "not tested: %s", ERR_TEXT(&why));
 		return 0;
 	}
 	if (try_one(w, &target, &why) == 0)

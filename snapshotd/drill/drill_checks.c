@@ -228,7 +228,7 @@ static int fail_node_files(const struct checks *c, const struct err *why)
 	if (is_inconclusive(why))
 		return -1;
 	set(c, DRILL_NODE_FILES, DRILL_FAILED, "a rebuild would fail: %s",
-	    why->text);
+	    ERR_TEXT(why));
 	return 0;
 }
 
@@ -285,7 +285,7 @@ static int explain_unusable(const struct checks *c,
 	if (is_inconclusive(why) || node_backups_are_stacked(b))
 		return fail_node_files(c, why);
 	set(c, DRILL_NODE_FILES, DRILL_SKIPPED, "%s",
-	    c->parts.parts[TAR_ENTRY_NODE_FILES].len > 0 ? why->text
+	    c->parts.parts[TAR_ENTRY_NODE_FILES].len > 0 ? ERR_TEXT(why)
 	    : "the snapshot has no node files, as with plain etcd");
 	return 0;
 }

@@ -104,7 +104,7 @@ static void leave_receipt(const struct drill_run *w, struct store *store)
 
 	receipt.ok = drill_record_outcome(r, &why) == 0;
 	if (w->blames_backup)
-		drill_receipts_set_reason(&receipt, why.text);
+		drill_receipts_set_reason(&receipt, ERR_TEXT(&why));
 	else if (failed != NULL)
 		drill_receipts_set_reason(&receipt, failed->note);
 	else if (!receipt.ok)

@@ -92,12 +92,11 @@ static int check_etcd(struct settings *s, struct err *e)
 	else
 		discovery_print(s, s->json ? stderr : stdout);
 	if (discovery_probe(s, &status, e) < 0) {
-		if (s->discovery.pending)
-			(void)err_set(e, ERR_MISSING, "no etcd found on this "
-			              "host\nhint: run the command on an etcd "
-			              "host, or give --endpoints, --cacert, "
-			              "--cert and --key");
-		return -1;
+		if (!s->discovery.pending)
+			return -1;
+		(void)err_set(e, ERR_MISSING, "no etcd found on this host");
+		return err_hint(e, "run the command on an etcd host, or give "
+		                "--endpoints, --cacert, --cert and --key");
 	}
 	if (s->install.is_request && s->dry_run)
 		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64 "\n",
@@ -234,7 +233,7 @@ static void print_log(const struct install_host *in)
 	struct err e = ERR_INIT;
 
 	if (systemctl_log(in->verify.started_ns, &log, &e) < 0)
-		warnx("warning: %s", e.text);
+		warnx("warning: %s", ERR_TEXT(&e));
 	else if (log.len > 0)
 		(void)fprintf(stderr, "the service logged:\n%s", log.data);
 	buf_close(&log);
@@ -262,7 +261,7 @@ static int roll_back(struct install_host *in, struct err *e)
 		rc |= systemctl_run("start", &why);
 	if (rc < 0)
 		return err_hint(e, "the rollback failed too: %.200s; run "
-		                "'lifeboat daemon uninstall'", why.text);
+		                "'lifeboat daemon uninstall'", ERR_TEXT(&why));
 	return err_hint(e, "the installation was rolled back");
 }
 
@@ -299,7 +298,7 @@ int install_host_apply(struct install_host *in, struct err *e)
 	    wait_for_backup(in, e) < 0)
 		return handle_failure(in, e);
 	if (install_service_prune(&why) < 0)
-		warnx("warning: %s", why.text);
+		warnx("warning: %s", ERR_TEXT(&why));
 	return 0;
 }
 

@@ -90,7 +90,7 @@ static int choose_copy(const struct install_plan *p, char out[PATH_MAX],
 	if (install_plan_check_writable(out, e) < 0)
 		return err_wrap(e, "cannot install the executable: %s; and",
 		                first.text);
-	install_report(p->json, "%s; using %s instead", first.text,
+	install_report(p->json, "%s; using %s instead", ERR_TEXT(&first),
 	               copy_dirs[1]);
 	return 0;
 }
@@ -125,7 +125,7 @@ static int keep_foreign(const struct program *self, const char *path,
 	if (!self->any_version)
 		return err_hint(e, "replace or remove that file, and run the "
 		                "command again");
-	warnx("warning: %s; the service uses it", e->text);
+	warnx("warning: %s; the service uses it", ERR_TEXT(e));
 	return 0;
 }
 

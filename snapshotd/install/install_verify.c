@@ -44,13 +44,7 @@ static int preview(const struct install_plan *plan, char **path,
 /* Put the file's real path into the message, and close the preview. */
 static void end_preview(struct memfile *file, const char *path, struct err *e)
 {
-	const struct err old = *e;
-	const char *at = file->path[0] != '\0' ? strstr(old.text, file->path)
-	                                       : NULL;
-
-	if (at != NULL)
-		(void)err_set(e, old.kind, "%.*s%s%s", (int)(at - old.text),
-		              old.text, path, at + strlen(file->path));
+	err_rename(e, file->path, path);
 	memfile_close(file);
 }
 
@@ -69,7 +63,7 @@ static int check_access(const struct destination *p,
 		rc = store_check_access(store, !p->append_only, &warning, e);
 	if (warning.kind != ERR_NONE)
 		warnx("warning: destination '%s': %s", destination_name(p),
-		      warning.text);
+		      ERR_TEXT(&warning));
 	store_close(store);
 	end_preview(&keys, p->keys, e);
 	end_preview(&ca, p->ca, e);

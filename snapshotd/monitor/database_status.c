@@ -21,8 +21,7 @@ bool database_status_has_parts(const struct database_status *s)
 void database_status_set_error(char why[DATABASE_STATUS_WHY],
                                const struct err *e)
 {
-	str_copy_upto(why, DATABASE_STATUS_WHY, e->text,
-	              strcspn(e->text, "\n"));
+	(void)err_brief(e, why, DATABASE_STATUS_WHY);
 }
 
 static void format_warning(const struct database_status *s, const char *size,

@@ -154,8 +154,7 @@ static void note_data_loss(struct metrics *m, const struct timelines *t)
 
 	if (timeline_select_check_loss(t, &e) < 0)
 		err_join_hints(&e);
-	str_copy_upto(m->data_loss, sizeof(m->data_loss), e.text,
-	              strlen(e.text));
+	(void)err_format(&e, m->data_loss, sizeof(m->data_loss));
 }
 
 static void note_latest(struct metrics *m, const struct timelines *t)

@@ -139,22 +139,18 @@ static int post(struct http *http, const char *url, const char *body,
 		"Content-Type: text/plain; charset=utf-8",
 		"User-Agent: lifeboat", NULL,
 	};
-	char response[RESPONSE_MAX] = "", *details;
+	char response[RESPONSE_MAX] = "";
 	struct http_call c = {
 		.method = "POST", .url = url, .headers = headers,
 		.body = body, .body_len = strlen(body),
 		.on_data = keep_start, .arg = response,
-		.total_ms = (unsigned)timeout_ms,
+		.total_ms = (unsigned)timeout_ms, .has_secret_url = true,
 	};
 
 	if (http_run(http, &c, &settings_stop, e) == 0)
 		return check_response(c.status, response, e);
-	/* Cut the error short: libcurl's details can reveal part of the secret
-	 * URL, and the hints apply only to etcd connections. */
-	e->text[strcspn(e->text, "\n")] = '\0';
-	details = strstr(e->text, " (");
-	if (details != NULL)
-		*details = '\0';
+	/* The hints apply only to etcd connections. */
+	e->hints[0] = '\0';
 	return -1;
 }
 
@@ -199,8 +195,6 @@ static void evaluate_save(const struct settings *s, const struct err *failure,
 {
 	struct metrics m = { .dir = s->dir };
 	struct err warning = ERR_INIT, e = ERR_INIT;
-	const char *why = "the snapshot is not verified, and neither is any "
-	                  "earlier one";
 	char node[256];
 
 	/* Like the health check, ignore a warning about an old change log. */
@@ -211,10 +205,12 @@ static void evaluate_save(const struct settings *s, const struct err *failure,
 		health_evaluate(&m, out);
 		return;
 	}
-	if (failure != NULL)
-		why = failure->text;
 	*out = (struct health){ .ok = false };
-	str_copy_upto(out->why, sizeof(out->why), why, strlen(why));
+	if (failure != NULL)
+		(void)err_format(failure, out->why, sizeof(out->why));
+	else
+		STR_COPY(out->why, "the snapshot is not verified, and neither "
+		         "is any earlier one");
 }
 
 int ping_after_save(const struct settings *s, const struct err *failure,

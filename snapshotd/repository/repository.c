@@ -189,7 +189,7 @@ static int wait_for_lock(struct lock *l, const struct settings *s, bool report,
 			return -1;
 		if (report && wait_left(&silent) == 0) {
 			report = false;
-			warnx("waiting: %s", e->text);
+			warnx("waiting: %s", ERR_TEXT(e));
 		}
 	}
 	return 0;
@@ -226,7 +226,8 @@ static void note_restored(void *arg, struct manifest *m)
 	lock_drop(&lock);
 	if (rc < 0)
 		manifest_warn(m, "retention will count snapshots from before "
-		              "the restore together with new ones: %s", e.text);
+		              "the restore together with new ones: %s",
+		              ERR_TEXT(&e));
 }
 
 /* Did the newest snapshot of this cluster have an earlier timeline? */

@@ -208,7 +208,8 @@ static int fail(const struct timeline_stamp *s, struct manifest *m,
 		*e = s->failure;
 		return err_wrap(e, "timeline record");
 	}
-	manifest_warn(m, "the snapshot has no timeline: %s", s->failure.text);
+	manifest_warn(m, "the snapshot has no timeline: %s",
+	              ERR_TEXT(&s->failure));
 	return 0;
 }
 

@@ -12,7 +12,7 @@
 
 static void describe(char out[INVENTORY_TEXT], const struct err *why)
 {
-	str_copy_upto(out, INVENTORY_TEXT, why->text, strcspn(why->text, "\n"));
+	(void)err_brief(why, out, INVENTORY_TEXT);
 }
 
 /* ---- the history ---- */

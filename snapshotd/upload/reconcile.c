@@ -108,7 +108,7 @@ static void mark_unread(struct upload *w)
 		en->kind = CATALOG_UNREADABLE;
 		en->verdict = VERDICT_NOT_CHECKED;
 		(void)snprintf(en->note, sizeof(en->note), "%.200s",
-		               w->unread_error.text);
+		               ERR_TEXT(&w->unread_error));
 	}
 }
 

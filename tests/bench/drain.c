@@ -37,7 +37,7 @@ int main(int argc, char **argv)
 	if (c != NULL)
 		rc = etcd_maintenance_snapshot(c, 0, &sink, &got, &e);
 	if (rc < 0)
-		(void)fprintf(stderr, "drain: %s\n", e.text);
+		(void)fprintf(stderr, "drain: %s\n", ERR_TEXT(&e));
 	else
 		(void)printf("%" PRIu64 " bytes\n", bytes);
 	etcd_client_free(c);

@@ -171,7 +171,7 @@ int main(int argc, char **argv)
 		rc = put_batch(c, argc == 8 ? argv[7] : "/registry", n, batch,
 		               &bytes, &e);
 	if (rc < 0)
-		(void)fprintf(stderr, "fill: %s\n", e.text);
+		(void)fprintf(stderr, "fill: %s\n", ERR_TEXT(&e));
 	else
 		(void)printf("%" PRIu64 " writes, %" PRIu64 " bytes\n", n,
 		             bytes);

@@ -104,7 +104,7 @@ int main(int argc, char **argv)
 	         bulk_load_finish(&d, 1, 0, &m, &e) < 0 ||
 	         outfile_flush(&out, &e) < 0;
 	if (failed)
-		(void)fprintf(stderr, "large: %s\n", e.text);
+		(void)fprintf(stderr, "large: %s\n", ERR_TEXT(&e));
 	bulk_load_close(&d);
 	outfile_close(&out);
 	return failed;

@@ -140,7 +140,7 @@ int main(int argc, char **argv)
 		       (double)n / (written - begin),
 		       (double)n / (end - written));
 	else
-		(void)fprintf(stderr, "%s\n", e.text);
+		(void)fprintf(stderr, "%s\n", ERR_TEXT(&e));
 	outfile_close(&out);
 	tree_close(&base);
 	tempfile_close(&from);

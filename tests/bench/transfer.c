@@ -48,6 +48,6 @@ int main(int argc, char **argv)
 	else if (argc == 3 && strcmp(argv[1], "get") == 0)
 		rc = get(argv[2], &e);
 	if (rc < 0)
-		(void)fprintf(stderr, "transfer: %s\n", e.text);
+		(void)fprintf(stderr, "transfer: %s\n", ERR_TEXT(&e));
 	return rc < 0;
 }

@@ -96,7 +96,7 @@ int main(int argc, char **argv)
 		from = clock_monotonic_ms() - from;
 	}
 	if (e.kind != ERR_NONE)
-		(void)fprintf(stderr, "writes: %s\n", e.text);
+		(void)fprintf(stderr, "writes: %s\n", ERR_TEXT(&e));
 	if (rc == 0 && n > 0) {
 		qsort(took, n, sizeof(took[0]), compare);
 		(void)printf("%.2f %.2f %.2f %.2f\n", (double)from / 1e3,

@@ -106,7 +106,7 @@ int main(int argc, char **argv)
 	    f.out != NULL && changelog_writer_revision(f.out, &crc) >= f.until)
 		rc = 0;
 	if (rc != 0)
-		(void)fprintf(stderr, "%s\n", e.text);
+		(void)fprintf(stderr, "%s\n", ERR_TEXT(&e));
 	changelog_writer_free(f.out);
 	etcd_client_free(c);
 	etcd_client_free(f.asks);

@@ -44,8 +44,8 @@ static void must(int rc)
 {
 	if (rc >= 0)
 		return;
-	(void)fprintf(stderr, "make_history: %s\n",
-	              e.kind != ERR_NONE ? e.text : "a system call failed");
+	(void)fprintf(stderr, "make_history: %s\n", e.kind != ERR_NONE
+	              ? ERR_TEXT(&e) : "a system call failed");
 	exit(1);
 }
 

@@ -70,7 +70,7 @@ static int do_status_all(struct etcd_client *c, char **a, struct err *e)
 		if (r[i].rc == 0)
 			print_status(&r[i].status);
 		else
-			printf("error=%s\n", r[i].err.text);
+			printf("error=%s\n", ERR_TEXT(&r[i].err));
 	}
 	return 0;
 }
@@ -541,6 +541,7 @@ int main(int argc, char **argv)
 		rc = run(c, a, &e);
 	etcd_client_free(c);
 	if (rc < 0)
-		(void)fprintf(stderr, "%s: %s\n", err_word(e.kind), e.text);
+		(void)fprintf(stderr, "%s: %s\n", err_word(e.kind),
+		              ERR_TEXT(&e));
 	return rc < 0 ? err_exit_code(e.kind) : 0;
 }

@@ -21,7 +21,7 @@ static int take_twice(const char *dir, struct err *e)
 static const char *check_lock(const char *dir, const struct torture_case *c)
 {
 	(void)dir;
-	if (strcmp(c->err.text, "the lock was acquired twice") == 0)
+	if (strcmp(ERR_TEXT(&c->err), "the lock was acquired twice") == 0)
 		return c->err.text;
 	return NULL;
 }

@@ -76,8 +76,8 @@ static int drop_pinned(const char *dir, struct err *e)
 
 	if (rc == 0)
 		return err_set(e, ERR_CORRUPT, "a pinned file was removed");
-	return e->kind == ERR_REFUSED && strcmp(e->text, "'" A "' is pinned") ==
-	       0 ? 0 : -1;
+	return e->kind == ERR_REFUSED &&
+	       strcmp(ERR_TEXT(e), "'" A "' is pinned") == 0 ? 0 : -1;
 }
 
 static int set_sidecar(struct store *s, const char *name, struct err *e)

@@ -221,7 +221,7 @@ static int save(const char *dir, const char *name, enum take_format format,
 	            : take_snapshot(&o, &r, e);
 	take_clear(&r);
 	/* An interrupted run may have published the snapshot already. */
-	if (rc < 0 && e->kind == ERR_REFUSED && strstr(e->text, "exists"))
+	if (rc < 0 && e->kind == ERR_REFUSED && strstr(ERR_TEXT(e), "exists"))
 		rc = 0;
 	return rc;
 }
@@ -350,7 +350,7 @@ static int make_old(void)
 	    save(dir, "old", TAKE_ARCHIVE, true, &e) == 0)
 		rc = load(path, &old);
 	if (rc < 0)
-		(void)printf("FAILED take: %s\n", e.text);
+		(void)printf("FAILED take: %s\n", ERR_TEXT(&e));
 	(void)snprintf(cmd, sizeof(cmd), "rm -rf %s", dir);
 	return system(cmd) != 0 ? -1 : rc;
 }

@@ -29,7 +29,7 @@ struct trial {
 	struct torture_case tc;         /* passed to the scenario's check */
 	bool quiet;
 	char dir[64];
-	char why[2 * ERR_TEXT];
+	char why[2 * ERR_MESSAGE_MAX];
 };
 
 static unsigned open_fds(void)
@@ -153,7 +153,7 @@ static const char *check_result(struct trial *r, enum torture_mode mode,
 		return "failed without an error message";
 	if (s->rc < 0 && (mode != TORTURE_FAIL || is_retryable(fault))) {
 		(void)snprintf(r->why, sizeof(r->why), "failed: %s",
-		               s->err.text);
+		               ERR_TEXT(&s->err));
 		return r->why;
 	}
 	if (mode == TORTURE_FAIL && s->rc >= 0 && !is_retryable(fault) &&

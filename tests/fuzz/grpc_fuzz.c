@@ -99,7 +99,8 @@ static void cut(const uint8_t *data, size_t size)
 
 	feed(&a, data, size, 0);
 	feed(&b, data, size, (unsigned)size * 2654435761u + data[0] + 1);
-	require(a.rc == b.rc && strcmp(a.err.text, b.err.text) == 0);
+	require(a.rc == b.rc &&
+	        strcmp(ERR_TEXT(&a.err), ERR_TEXT(&b.err)) == 0);
 	require(a.ended == b.ended && a.all.len == b.all.len);
 	require(a.all.len == 0 ||
 	        memcmp(a.all.data, b.all.data, a.all.len) == 0);

@@ -19,8 +19,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)!json_parse(&plain, text, size, BUF_MAX_TEXT, &e);
 	/* Only stored objects may have NULs and integers beyond 64 bits. */
 	if (!json_edit_is_equal(stored, plain) &&
-	    strstr(e.text, "u0000") == NULL &&
-	    strstr(e.text, "too big") == NULL)
+	    strstr(ERR_TEXT(&e), "u0000") == NULL &&
+	    strstr(ERR_TEXT(&e), "too big") == NULL)
 		abort();
 	json_free(stored);
 	json_free(plain);

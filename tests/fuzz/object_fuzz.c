@@ -39,9 +39,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		 * nesting. */
 		if (json_parse(&parsed, json.data, json.len, json.max, &e) == 0)
 			yamlout_json(&yaml, parsed, NULL);
-		else if (strstr(e.text, "duplicate") == NULL &&
-		         strstr(e.text, "u0000") == NULL &&
-		         strstr(e.text, "deep") == NULL)
+		else if (strstr(ERR_TEXT(&e), "duplicate") == NULL &&
+		         strstr(ERR_TEXT(&e), "u0000") == NULL &&
+		         strstr(ERR_TEXT(&e), "deep") == NULL)
 			abort();
 	}
 	json_free(parsed);

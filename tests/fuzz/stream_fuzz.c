@@ -103,7 +103,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	receive(&a, data, size, 0);
 	receive(&b, data, size, (unsigned)size * 2654435761u + 1);
-	require(a.rc == b.rc && strcmp(a.err.text, b.err.text) == 0);
+	require(a.rc == b.rc &&
+	        strcmp(ERR_TEXT(&a.err), ERR_TEXT(&b.err)) == 0);
 	require(a.stream.size == b.stream.size);
 	require(a.stream.taken == b.stream.taken);
 	require(a.stream.digest_len == b.stream.digest_len);

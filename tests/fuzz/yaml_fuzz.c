@@ -56,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (yaml_parse(&c, "x", (const char *)data, size, &e) < 0) {
 		require(c == NULL && e.kind == ERR_USAGE);
-		require(strncmp(e.text, "'x'", 3) == 0);
+		require(strncmp(ERR_TEXT(&e), "'x'", 3) == 0);
 		return 0;
 	}
 	require(walk(yaml_root(c), 0) <= YAML_NODES_MAX);

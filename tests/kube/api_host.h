@@ -60,7 +60,7 @@ static int api_host_main(int argc, char **argv, api_host_step step)
 	    open_key(argv[1], "client.crt", &s.id.api.cert, &e) < 0 ||
 	    open_key(argv[1], "client.key", &s.id.api.key, &e) < 0 ||
 	    run_on_host(&s, argv[1], step, &e) < 0) {
-		(void)fprintf(stderr, "%s\n", e.text);
+		(void)fprintf(stderr, "%s\n", ERR_TEXT(&e));
 		code = err_exit_code(e.kind);
 	}
 	session_close(&s);

@@ -79,7 +79,7 @@ int main(int argc, char **argv)
 	if (rc == 0)
 		rc = run(&t, argv[3], &e);
 	if (rc < 0)
-		(void)fprintf(stderr, "%s\n", e.text);
+		(void)fprintf(stderr, "%s\n", ERR_TEXT(&e));
 	desired_clear(&d);
 	k8s_release_close(&k);
 	config_clear(&c);

@@ -268,11 +268,11 @@ int name_check(const char *text, char out[NAME_MAX_LEN + 1], struct err *e)
 		if ((unsigned char)text[i] < 0x20 || text[i] == 0x7f)
 			return err_set(e, ERR_USAGE, "the snapshot name "
 			               "contains a control character");
-	if (strchr(text, '/') != NULL || text[0] == '.' || text[0] == '-')
-		return err_set(e, ERR_USAGE,
-		               "invalid snapshot name '%s'\nhint: a name must "
-		               "not contain '/' or start with '.' or '-'",
-		               text);
+	if (strchr(text, '/') != NULL || text[0] == '.' || text[0] == '-') {
+		(void)err_set(e, ERR_USAGE, "invalid snapshot name '%s'", text);
+		return err_hint(e, "a name must not contain '/' or start with "
+		                "'.' or '-'");
+	}
 	(void)memcpy(out, text, n);
 	out[n] = '\0';
 	return 0;

@@ -270,7 +270,7 @@ int snapshot_parts_node_files(const struct snapshot_file *f,
 	if (snapshot_parts_read(f, identity, &p, e) < 0) {
 		/* A missing key file does not mean that there are no files. */
 		if (e->kind == ERR_MISSING)
-			e->kind = ERR_REFUSED;
+			(void)err_reclassify(e, ERR_REFUSED);
 		return -1;
 	}
 	if (tar->len == 0)

@@ -47,11 +47,11 @@ static void mark_foreign(struct catalog_entry *en, const char *text)
 static void classify_error(struct catalog_entry *en, const struct err *e)
 {
 	if (e->kind == ERR_SYS)
-		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e->text);
+		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, ERR_TEXT(e));
 	else if (e->kind == ERR_REFUSED)
-		mark_foreign(en, e->text);
+		mark_foreign(en, ERR_TEXT(e));
 	else if (en->ours || classify_is_named(en))
-		note(en, CATALOG_DAMAGED, VERDICT_DAMAGED, e->text);
+		note(en, CATALOG_DAMAGED, VERDICT_DAMAGED, ERR_TEXT(e));
 	else
 		mark_foreign(en, "not a snapshot");
 }
@@ -152,7 +152,7 @@ static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 		inspect_packed(en, fd);
 	} else if (e.kind == ERR_REFUSED) {
 		/* A newer version of Lifeboat wrote this archive. */
-		note(en, CATALOG_ARCHIVE, VERDICT_NOT_UNDERSTOOD, e.text);
+		note(en, CATALOG_ARCHIVE, VERDICT_NOT_UNDERSTOOD, ERR_TEXT(&e));
 	} else {
 		en->ours = e.kind == ERR_CORRUPT;
 		classify_error(en, &e);
@@ -251,10 +251,10 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 	if (sidecar_read(&r, s, en->name, &e) < 0) {
 		if (e.kind != ERR_MISSING && e.kind != ERR_CORRUPT) {
 			note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED,
-			     e.text);
+			     ERR_TEXT(&e));
 			en->ours = false; /* retention must leave it alone */
 		} else if (e.kind == ERR_CORRUPT && en->note[0] == '\0') {
-			note(en, en->kind, en->verdict, e.text);
+			note(en, en->kind, en->verdict, ERR_TEXT(&e));
 		}
 		return;
 	}
@@ -293,7 +293,7 @@ static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 		STR_COPY(en->node, n.node);
 	}
 	if (open_ends(s, i, &fd, &e) < 0) {
-		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e.text);
+		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, ERR_TEXT(&e));
 		return e.kind != ERR_MISSING;
 	}
 	inspect_content(en, fd, s->remote);

@@ -128,7 +128,7 @@ int sidecar_read(struct sidecar *out, struct store *s, const char *name,
 		rc = sidecar_parse(out, text.data == NULL ? "" : text.data,
 		                   text.len, e);
 	if (rc < 0 && was_read)
-		e->kind = ERR_CORRUPT;
+		(void)err_reclassify(e, ERR_CORRUPT);
 	buf_close(&text);
 	return rc == 0 || e->kind == ERR_MISSING ? rc
 	       : err_wrap(e, "verification record of '%s'", name);

@@ -44,8 +44,10 @@ int changelog_format_get_head(struct changelog_format_head *h,
 {
 	uint16_t flags = bytes_le16(in + 6);
 
-	if (memcmp(in, HEAD_MAGIC, 5) != 0)
-		return err_set(e, ERR_FORM, "not a change log");
+	if (memcmp(in, HEAD_MAGIC, 5) != 0) {
+		(void)err_set(e, ERR_FORM, "not a change log");
+		return err_because(e, ERR_CAUSE_DAMAGED, NULL);
+	}
 	if (in[5] != HEAD_MAGIC[5] ||
 	    (flags & ~(unsigned)CHANGELOG_FORMAT_ENCRYPTED) != 0)
 		return err_set(e, ERR_FORM, "the change log was written by a "

@@ -650,8 +650,8 @@ int changelog_index_check(struct changelog_index *l,
 			continue;
 		if (l->files[i].broken)
 			(void)!changelog_index_relink(l, e); /* may set `e` */
-		else if (e->kind == ERR_CORRUPT)
-			e->kind = ERR_REMOTE;   /* damaged in transfer */
+		else if (e->kind == ERR_CORRUPT)        /* only in transfer */
+			(void)err_reclassify(e, ERR_REMOTE);
 		return -1;
 	}
 	return 0;

@@ -233,6 +233,6 @@ int changelog_verify_run(struct recovery_points *m,
 	if (e->kind != ERR_CORRUPT)
 		return -1;
 	*out = (struct changelog_verify){ .result = MANIFEST_FAILED };
-	STR_COPY(out->note, e->text);
+	STR_COPY(out->note, ERR_TEXT(e));
 	return 0;
 }

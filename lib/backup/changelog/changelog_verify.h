@@ -17,7 +17,7 @@ struct changelog_verify {
 	bool compared;                  /* false: only checksums were
 	                                 * verified */
 	uint64_t revisions;
-	char note[ERR_TEXT];
+	char note[ERR_MESSAGE_MAX];
 };
 
 /* Verify each node's change log from `base` to the next snapshot. `rows` are

@@ -13,14 +13,12 @@ enum { TRANSFERS_MAX = 6 };
 void recovery_faults_note(struct recovery_points *m, const struct err *why)
 {
 	struct recovery_points_faults *f = &m->faults;
-	struct err line = *why;
 
-	line.text[strcspn(line.text, "\n")] = '\0';
 	for (size_t i = 0; i < f->count && i < RECOVERY_POINTS_FAULTS; i++)
-		if (strcmp(f->list[i].text, line.text) == 0)
+		if (err_is_same(&f->list[i], why))
 			return;
 	if (f->count < RECOVERY_POINTS_FAULTS)
-		f->list[f->count] = line;
+		f->list[f->count] = *why;
 	f->count++;
 }
 
@@ -37,7 +35,7 @@ void recovery_faults_report(struct recovery_points *m, notice_fn notice,
 		         (error == NULL ||
 		          !strstr(error->text, f->list[f->reported].text)))
 			notice_send(notice, "warning: %s",
-			            f->list[f->reported].text);
+			            ERR_BRIEF(&f->list[f->reported]));
 }
 
 static bool may_be_one_file(struct recovery_points *m, const struct err *why)

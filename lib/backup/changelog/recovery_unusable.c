@@ -311,12 +311,13 @@ int recovery_unusable_check_newest(const struct recovery_points *m,
 	for (size_t i = 0; i < m->timelines.item_count; i++) {
 		const struct timelines_item *it = &m->timelines.items[i];
 
-		if (it->timeline == timeline && it->is_log &&
-		    it->last > reached)
-			return err_set(e, ERR_REFUSED, "the change log of %s "
-			               "ends at revision %" PRIu64 ", but has "
-			               "a gap after the snapshot", it->node,
-			               it->last);
+		if (it->timeline != timeline || !it->is_log ||
+		    it->last <= reached)
+			continue;
+		(void)err_set(e, ERR_REFUSED, "the change log of %s ends at "
+		              "revision %" PRIu64 ", but has a gap after the "
+		              "snapshot", it->node, it->last);
+		return err_because(e, ERR_CAUSE_ABSENT, it->node);
 	}
 	return 0;
 }

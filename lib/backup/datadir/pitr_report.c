@@ -243,18 +243,21 @@ int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 {
 	const struct recovery_path *p = &j->path;
 	const bool several = j->set->points.timelines.count > 1;
-	char id[TIMELINE_TEXT];
+	char id[TIMELINE_TEXT], after[48] = "";
 
+	if (!err_is_loss(&p->incomplete))
+		(void)snprintf(after, sizeof(after), " (after revision %" PRIu64
+		               ")", p->point.revision);
 	/* ERR_MISSING would mean that there are no backups. */
-	(void)err_set(e, p->incomplete.kind == ERR_MISSING ? ERR_REFUSED
-	                                                   : p->incomplete.kind,
-	              "cannot recover the newest state: %.320s",
-	              p->incomplete.text);
-	(void)err_hint(e, "to accept an earlier state, use --revision %" PRIu64
-	               "%s%s%s", p->point.revision,
-	               several ? " --timeline " : "",
-	               several ? timeline_format(p->timeline->id, id) : "",
-	               j->m->at != NULL ? " instead of --at" : "");
-	hint_at_repetition(j, e);
+	(void)err_from(e, p->incomplete.kind == ERR_MISSING
+	               ? ERR_REFUSED : p->incomplete.kind, &p->incomplete,
+	               "cannot recover the newest state%s", after);
+	(void)err_fallback(e, "to accept an earlier state, use --revision %"
+	                   PRIu64 "%s%s%s", p->point.revision,
+	                   several ? " --timeline " : "",
+	                   several ? timeline_format(p->timeline->id, id) : "",
+	                   j->m->at != NULL ? " instead of --at" : "");
+	if (err_is_loss(e))
+		hint_at_repetition(j, e);
 	return -1;
 }

@@ -267,10 +267,11 @@ static int read_fields(struct cron *c, const char *all, const char *text,
 	uint64_t bits[FIELDS];
 	bool star[FIELDS];
 
-	if (*text == '@' && (r.text = r.p = expand(text)) == NULL)
-		return err_set(e, ERR_USAGE, "unknown nickname\nhint: use "
-		               "@hourly, @daily, @weekly, @monthly, @yearly, "
-		               "'@every 6h', or five fields");
+	if (*text == '@' && (r.text = r.p = expand(text)) == NULL) {
+		(void)err_set(e, ERR_USAGE, "unknown nickname");
+		return err_hint(e, "use @hourly, @daily, @weekly, @monthly, "
+		                "@yearly, '@every 6h', or five fields");
+	}
 	if (refuse_seconds(r.p, e) < 0)
 		return -1;
 	for (int i = 0; i < FIELDS; i++) {

@@ -41,12 +41,11 @@ int time_zone_check(const char *zone, struct err *e)
 		ok = fread(magic, 1, 4, f) == 4 && !memcmp(magic, "TZif", 4);
 		(void)fclose(f);
 	}
-	if (!ok)
-		return err_set(e, ERR_USAGE,
-		               "unknown time zone '%s'\nhint: use UTC, or a "
-		               "name in " ZONE_DIR " such as Europe/Berlin",
-		               zone);
-	return 0;
+	if (ok)
+		return 0;
+	(void)err_set(e, ERR_USAGE, "unknown time zone '%s'", zone);
+	return err_hint(e, "use UTC, or a name in " ZONE_DIR " such as "
+	                "Europe/Berlin");
 }
 
 int time_zone_enter(struct time_zone *z, const char *name, struct err *e)

@@ -179,7 +179,7 @@ int backup_set_list(struct backup_set *s, struct err *e)
 			notice_send(s->notice, "warning: cannot list %s, which "
 			            "may have newer backups: %s",
 			            m->address != NULL ? m->address : m->label,
-			            m->err.text);
+			            ERR_TEXT(&m->err));
 	}
 	s->reported = s->unknown;
 	return 0;
@@ -198,7 +198,7 @@ bool backup_set_widen(struct backup_set *s)
 	if (list_member(s, &s->members[s->count - 1], &e) == 0 &&
 	    backup_set_list(s, &e) == 0)
 		return true;
-	notice_send(s->notice, "warning: %s", e.text);
+	notice_send(s->notice, "warning: %s", ERR_TEXT(&e));
 	return false;
 }
 
@@ -282,7 +282,7 @@ int backup_set_miss(const struct backup_set *s, struct err *e)
 		               "URL reads the off-site copies instead");
 	if (s->unknown == 0)
 		return -1;
-	e->kind = ERR_REMOTE;
+	(void)err_reclassify(e, ERR_REMOTE);
 	return err_hint(e, "%zu of the %zu locations could not be listed, and "
 	                "may have it", s->unknown, s->count);
 }

@@ -169,7 +169,7 @@ static int open_url(struct store **out, const struct location_options *o,
 		rc = store_url_open(out, &plain, o->stop, e);
 		if (rc < 0 && found < 0)
 			(void)err_hint(e, "the configured destinations are "
-			               "unknown: %s", why.text);
+			               "unknown: %s", ERR_TEXT(&why));
 	}
 	destination_clear(&dest);
 	return rc;

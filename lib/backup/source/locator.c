@@ -113,7 +113,7 @@ static int hint_k3s(struct err *e)
 		               "itself are in --dir %s/db/snapshots",
 		               d.distribution, d.server_dir);
 	else if (found < 0 && why.kind == ERR_REFUSED)
-		(void)err_hint(e, "%s", why.text);
+		(void)err_hint(e, "%s", ERR_TEXT(&why));
 	return -1;
 }
 
@@ -335,7 +335,7 @@ static int find_word(struct locator *l, const char *name,
 	              strerror(ENOENT));
 	e->sys = ENOENT;
 	if (out->set != NULL)
-		(void)err_hint(e, "there is also %s", why.text);
+		(void)err_hint(e, "there is also %s", ERR_TEXT(&why));
 	if (strchr(name, ':') == NULL)
 		return -1;
 	return err_hint(e, "for DESTINATION:NAME, give the snapshotd.yml with "

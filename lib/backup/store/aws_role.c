@@ -193,7 +193,7 @@ static int read_keys(struct buf *response, struct buf *out, struct err *e)
 		rc = -1;
 	/* Callers would take ERR_CORRUPT for damage to the requested file. */
 	if (rc < 0)
-		e->kind = ERR_REMOTE;
+		(void)err_reclassify(e, ERR_REMOTE);
 	else
 		rc = write_keys(out, access, secret, token, e);
 	json_free(j);

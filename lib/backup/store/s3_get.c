@@ -343,7 +343,7 @@ static bool forget_failed(struct s3_get *g, const char *key, struct err *e)
 		s3_cache_forget(&g->cache, key);
 	if (e->kind != ERR_BUSY)
 		return false;
-	e->kind = ERR_REMOTE;
+	(void)err_reclassify(e, ERR_REMOTE);
 	return true;
 }
 

@@ -2,18 +2,15 @@
 #include "backup/take/member_choice.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "util/base/doc_hint.h"
-
-#define HINT "\nhint: "
 
 /* Return the reason why `s` cannot be used, or NULL. */
 static const char *unusable_reason(const struct member_choice *s,
                                    const struct member_choice_policy *policy)
 {
 	if (!s->responded)
-		return s->why;
+		return s->why->text;
 	if (s->learner)
 		return "is a learner, which may lag behind";
 	if (s->leader == 0 && !policy->without_leader)
@@ -21,19 +18,13 @@ static const char *unusable_reason(const struct member_choice *s,
 	return NULL;
 }
 
-/* Append the reason why `s` cannot be used, and return its hint separately, or
- * NULL if it has none. */
-static const char *append_reason(const struct member_choice *s,
-                                 const struct member_choice_policy *policy,
-                                 struct buf *out)
+static void append_reason(const struct member_choice *s,
+                          const struct member_choice_policy *policy,
+                          struct buf *out)
 {
-	const char *why = unusable_reason(s, policy), *hint = strstr(why, HINT);
-
 	if (s->responded)
 		buf_printf(out, "%s ", s->endpoint);
-	buf_printf(out, "%.*s", hint == NULL ? (int)strlen(why)
-	                                     : (int)(hint - why), why);
-	return hint == NULL ? NULL : hint + strlen(HINT);
+	buf_puts(out, unusable_reason(s, policy));
 }
 
 static bool better(const struct member_choice *a,
@@ -100,7 +91,7 @@ static int report_no_member(const struct member_choice *all, size_t n,
                             struct err *e)
 {
 	struct buf why = BUF_INIT(BUF_MAX_LINE);
-	const char *hint = NULL, *next;
+	const struct err *hinted = NULL, *tls = NULL;
 	bool responded = false, leaderless = false;
 
 	for (size_t i = 0; i < n; i++) {
@@ -109,9 +100,13 @@ static int report_no_member(const struct member_choice *all, size_t n,
 			leaderless || (all[i].responded && !all[i].learner);
 		if (i > 0)
 			buf_puts(&why, "; ");
-		next = append_reason(&all[i], policy, &why);
-		if (hint == NULL)
-			hint = next;
+		append_reason(&all[i], policy, &why);
+		if (all[i].responded)
+			continue;
+		if (hinted == NULL && err_has_hint(all[i].why))
+			hinted = all[i].why;
+		if (err_is_tls(all[i].why->detail))
+			tls = all[i].why;
 	}
 	(void)err_set(e, responded ? ERR_REFUSED : ERR_REMOTE,
 	              "no member to take a snapshot from: %s",
@@ -121,9 +116,13 @@ static int report_no_member(const struct member_choice *all, size_t n,
 		return err_hint(e, "if quorum is permanently lost, 'lifeboat "
 		                "snapshot save --without-leader' saves this "
 		                "member's data");
-	if (hint != NULL)
-		return err_hint(e, "%s", hint);
-	return responded ? -1 : doc_hint_add(e);
+	if (tls != NULL) {
+		e->cause = tls->cause;
+		e->detail = tls->detail;
+	}
+	if (hinted != NULL)
+		STR_COPY(e->hints, hinted->hints);
+	return responded || hinted != NULL ? -1 : doc_hint_add(e);
 }
 
 int member_choice_choose(const struct member_choice *all, size_t n,
@@ -137,7 +136,7 @@ int member_choice_choose(const struct member_choice *all, size_t n,
 		return -1;
 	for (size_t i = 0; i < n; i++) {
 		if (unusable_reason(&all[i], policy) != NULL) {
-			(void)append_reason(&all[i], policy, warnings);
+			append_reason(&all[i], policy, warnings);
 			buf_puts(warnings, "\n");
 			continue;
 		}

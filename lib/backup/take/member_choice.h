@@ -16,7 +16,7 @@
 struct member_choice {
 	const char *endpoint;           /* URL */
 	bool responded;
-	const char *why;                /* the error, if it did not respond */
+	const struct err *why;          /* the error, if it did not respond */
 	uint64_t cluster_id, member_id, leader;         /* leader 0: none */
 	uint64_t applied_index, revision;
 	uint64_t db_size, db_in_use;    /* bytes */

@@ -183,7 +183,7 @@ static void keep_rows(struct take_run *t, struct take_result *out)
 	if (!out->pending)
 		manifest_warn(t->m, "cannot prepare the deferred consistency "
 		              "check: %s",
-		              why.text);
+		              ERR_TEXT(&why));
 }
 
 static int publish(struct take_run *t, struct take_result *out, struct err *e)

@@ -15,7 +15,7 @@ static void fill_source(struct member_choice *s, const char *url,
 
 	*s = (struct member_choice){ .endpoint = url };
 	if (r->rc != 0) {
-		s->why = r->err.text;
+		s->why = &r->err;
 		return;
 	}
 	s->responded = true;

@@ -112,7 +112,7 @@ static int request_hash(struct poll *l, struct etcd_discovery_member *m,
 		*e = a.err;
 		return -1;
 	}
-	set_reason(m, a.err.text);
+	set_reason(m, ERR_TEXT(&a.err));
 	if (a.fault == ETCD_ERRORS_NONE && !a.unsent)
 		m->done = l->timed_out = true;
 	return 0;
@@ -129,7 +129,7 @@ static int download_member(struct poll *l, struct etcd_discovery_member *m,
 		record_hash(l, m, &h, false);
 		return 0;
 	}
-	set_reason(m, why.text);
+	set_reason(m, ERR_TEXT(&why));
 	if (why.kind != ERR_SYS && why.kind != ERR_STOPPED)
 		return 0;
 	*e = why;

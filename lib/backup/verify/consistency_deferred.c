@@ -34,7 +34,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	if (etcd_compaction_read(c, k, v->out->from, to->kept, &to->count,
 	                         &why) == 0)
 		return 0;
-	(void)snprintf(m->why, sizeof(m->why), "%.300s", why.text);
+	(void)snprintf(m->why, sizeof(m->why), "%.300s", ERR_TEXT(&why));
 	if (why.kind != ERR_SYS && why.kind != ERR_STOPPED)
 		return 0;
 	*e = why;
@@ -61,7 +61,7 @@ static int visit_peer(const struct visit *v, struct etcd_discovery_member *m,
 	m->why[0] = '\0';
 	if (etcd_peer_compactions(&peer, v->out->from, to->kept, &to->count,
 	                          e) < 0) {
-		(void)snprintf(m->why, sizeof(m->why), "%.300s", e->text);
+		(void)snprintf(m->why, sizeof(m->why), "%.300s", ERR_TEXT(e));
 		return e->kind == ERR_SYS || e->kind == ERR_STOPPED ? -1 : 0;
 	}
 	(void)memcpy(to->version, local->version, sizeof(to->version));

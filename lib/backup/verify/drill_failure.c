@@ -20,6 +20,5 @@ void drill_failure_set(struct drill_failure *f, const char *name,
                        const struct err *why)
 {
 	STR_COPY(f->name, name);
-	(void)snprintf(f->why, sizeof(f->why), "%.*s",
-	               (int)strcspn(why->text, "\n"), why->text);
+	(void)err_brief(why, f->why, sizeof(f->why));
 }

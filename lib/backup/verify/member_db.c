@@ -239,8 +239,8 @@ static int note_failure(struct member_db *db, const struct err *e)
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	check_errors_add(&db->losses, "the database cannot be compared with "
-	                 "its WAL, and may lack writes: %.*s",
-	                 (int)strcspn(e->text, "\n"), e->text);
+	                 "its WAL, and may lack writes: %s",
+	                 ERR_BRIEF(e));
 	return 0;
 }
 

@@ -75,7 +75,7 @@ static int damage(struct run *v, enum verify_check c, struct err *e)
 {
 	if (e->kind != ERR_CORRUPT)
 		return -1;
-	set(v, c, MANIFEST_FAILED, "%s", e->text);
+	set(v, c, MANIFEST_FAILED, "%s", ERR_TEXT(e));
 	return 0;
 }
 
@@ -418,7 +418,7 @@ static void conclude(struct run *v)
 /* Record an unsupported format or an exceeded limit; neither is damage. */
 static int not_checked(struct run *v, const struct err *e)
 {
-	set(v, VERIFY_FILE, MANIFEST_FAILED, "%s", e->text);
+	set(v, VERIFY_FILE, MANIFEST_FAILED, "%s", ERR_TEXT(e));
 	v->r->verdict = e->kind == ERR_FORM ? VERDICT_NOT_UNDERSTOOD
 	                                    : VERDICT_NOT_CHECKED;
 	return 0;

@@ -34,7 +34,7 @@ enum verify_check {
 
 struct verify_result {
 	enum manifest_result result;
-	char note[ERR_TEXT];            /* why it failed, or was skipped */
+	char note[ERR_MESSAGE_MAX];     /* why it failed, or was skipped */
 };
 
 struct verify_report {

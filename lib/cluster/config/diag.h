@@ -17,7 +17,7 @@ struct diag_item {
 	enum diag_level level;
 	unsigned line, column;          /* 1-based; 0 if there is no position */
 	char path[DIAG_PATH];           /* "nodes[1].role", or "" */
-	char text[360];
+	char text[ERR_TEXT_MAX];
 };
 
 struct diag {

@@ -128,7 +128,7 @@ static void check_duration(const struct validator *j, const char *key)
 
 	if (config_find(j->c, key) != NULL &&
 	    units_parse_ms(config_text(j->c, key), &ms, &e) < 0)
-		report(j, DIAG_ERROR, key, "%s", e.text);
+		report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 }
 
 static void check_reserve(const struct validator *j)
@@ -140,7 +140,7 @@ static void check_reserve(const struct validator *j)
 	if (config_find(j->c, key) != NULL &&
 	    strcmp(config_text(j->c, key), "auto") != 0 &&
 	    units_parse_bytes(config_text(j->c, key), &bytes, &e) < 0)
-		report(j, DIAG_ERROR, key, "%s", e.text);
+		report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 }
 
 static void check_recipients(const struct validator *j)
@@ -154,7 +154,7 @@ static void check_recipients(const struct validator *j)
 		return;
 	for (const struct yaml_node *n = list->first; n != NULL; n = n->next)
 		if (age_key_add(&all, n->text == NULL ? "" : n->text, &e) < 0)
-			report(j, DIAG_ERROR, key, "%s", e.text);
+			report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 	age_key_clear(&all);
 	if (config_find(j->c, "services.etcd.drill") != NULL)
 		report(j, DIAG_ERROR, "services.etcd.drill",
@@ -342,7 +342,7 @@ static void check_balancer(const struct validator *j)
 		report(j, DIAG_ERROR, "load_balancer.host",
 		       "'%.60s' is not a DNS name or IP address", host);
 	if (nginx_conf_read(j->c, &b, &e) < 0)
-		report(j, DIAG_ERROR, key, "%s", e.text);
+		report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 	if (b.listen == 6443 && is_node(j->c, host))
 		report(j, DIAG_ERROR, key,
 		       "port 6443 is already in use on cluster nodes: choose "
@@ -412,10 +412,10 @@ static void check_routes(const struct validator *j)
 	if (network_plugin_check_routes(j->c, &e) == 0)
 		return;
 	if (network_plugin_is(j->c, NETWORK_PLUGIN_ON_HOSTS))
-		report(j, DIAG_ERROR, key, "%s", e.text);
+		report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 	else if (config_find(j->c, key) == NULL)
 		report(j, DIAG_WARNING, key, "a new cluster cannot use the "
-		       "default: %s", e.text);
+		       "default: %s", ERR_TEXT(&e));
 }
 
 static void check_manifest(const struct validator *j)

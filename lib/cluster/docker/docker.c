@@ -84,7 +84,7 @@ void docker_close(struct docker *d)
 
 int docker_bad_response(const struct docker *d, struct err *e)
 {
-	e->kind = ERR_REMOTE;
+	(void)err_reclassify(e, ERR_REMOTE);
 	return err_wrap(e, "%s: unexpected response from Docker", d->host);
 }
 
@@ -162,7 +162,7 @@ int docker_create_exclusive(struct docker *d, const char *name,
 
 	if (create(d, &c, name, spec, e) < 0) {
 		if (c.status == 409)
-			e->kind = ERR_BUSY;
+			(void)err_reclassify(e, ERR_BUSY);
 		return -1;
 	}
 	id = json_text(json_member(j, "Id"));

@@ -46,8 +46,8 @@ static void leave(const struct engine_change *c, const char *old)
 	if ((kubeadm_is_docker(old) ? component_remove_containers(h, true, &why)
 	     : kubeadm_host_call(h, "empty", old, NULL, NULL, &why)) < 0)
 		reporter_warn(c->cluster.events, h->node->address,
-		              "old pods may remain on the host: %.300s",
-		              why.text);
+		              "old pods may remain on the host: %s",
+		              ERR_TEXT(&why));
 }
 
 int runtime_switch_stop_old(const struct engine_change *c, struct err *e)

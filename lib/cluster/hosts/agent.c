@@ -70,7 +70,7 @@ int agent_ask(struct fleet_host *h, const struct agent *o,
 
 int agent_bad_response(const struct fleet_host *h, struct err *e)
 {
-	e->kind = ERR_REMOTE;
+	(void)err_reclassify(e, ERR_REMOTE);
 	return err_wrap(e, "%s: unexpected response from %s", h->node->address,
 	                h->transport->name);
 }
@@ -98,20 +98,11 @@ static enum err_kind kind_of(int status)
 int agent_failed(const struct fleet_host *h, int status, const char *errors,
                  struct err *e)
 {
-	enum { TAIL = 400 };
-	size_t len = strlen(errors);
-
-	while (len > 0 && errors[len - 1] == '\n')
-		len--;
-	if (len == 0)
-		return err_set(e, kind_of(status), "%s: the helper failed",
-		               h->node->address);
-	/* This is more than one message, and the last gives the reason. */
-	if (len >= sizeof(e->text))
-		return err_set(e, kind_of(status), "%s: ...%.*s",
-		               h->node->address, TAIL, errors + len - TAIL);
-	return err_set(e, kind_of(status), "%s: %.*s", h->node->address,
-	               (int)len, errors);
+	(void)err_import(e, kind_of(status), errors);
+	if (e->text[0] == '\0')
+		(void)err_set(e, e->kind, "the helper failed");
+	(void)err_about(e, h->node->address);
+	return err_wrap(e, "%s", h->node->address);
 }
 
 void agent_describe_run(char out[TRANSPORT_HOLDER])

@@ -275,10 +275,11 @@ int agent_bundle_find_foreign(struct agent_bundle *o,
 	char single[PATH_MAX];
 
 	if (executable_find_for(foreign, single, &why) < 0) {
-		(void)err_set(e, ERR_REFUSED, "the host's CPU architecture is "
-		              "%s, but the local Lifeboat binaries, which must "
-		              "run there, are built for %s: %s", foreign,
-		              executable_architecture(), why.text);
+		(void)err_from(e, ERR_REFUSED, &why,
+		               "the host's CPU architecture is "
+	               "%s, but the local Lifeboat binaries, which must run "
+	               "there, are built for %s", foreign,
+	               executable_architecture());
 		return err_hint(e, "install all executables from the release "
 		                "tarball, or run Lifeboat on a machine with "
 		                "the host's architecture");

@@ -185,15 +185,6 @@ unsigned fleet_count(const struct fleet *f, unsigned roles)
 	return n;
 }
 
-const char *fleet_reason(const struct fleet_host *h)
-{
-	const char *text = h->err.text;
-	size_t n = strlen(h->node->address);
-
-	return strncmp(text, h->node->address, n) == 0 && text[n] == ':'
-	       ? text + n + 2 : text;
-}
-
 /* A failed step explains more than a failed login, and that explains more than
  * an unreachable host. */
 static int progress_of(const struct fleet_host *h)
@@ -233,7 +224,7 @@ int fleet_hint_lost(const struct fleet *f, unsigned roles, const char *hint,
 
 	if (h != NULL && h->ssh.unreachable)
 		return err_hint(e, "%s", hint);
-	if (e->kind != ERR_REMOTE || strstr(e->text, "\nhint: ") != NULL)
+	if (e->kind != ERR_REMOTE || err_has_hint(e))
 		return -1;
 	return err_hint(e, "the host may still be running and have the newest "
 	                "data; restore access to it, and try again");

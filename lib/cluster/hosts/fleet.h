@@ -96,8 +96,9 @@ size_t fleet_one(struct fleet *f, size_t i, unsigned roles, fleet_step step,
 void fleet_clear_errors(struct fleet *f);
 /* Count the connected hosts that have one of `roles`. */
 unsigned fleet_count(const struct fleet *f, unsigned roles);
-/* Return the host's error text without the address prefix. */
-const char *fleet_reason(const struct fleet_host *h);
+/* The ERR_TEXT() of the host's error, without the address prefix. */
+#define FLEET_REASON(h) \
+	err_skip_context(ERR_TEXT(&(h)->err), (h)->node->address)
 /* Copy the first error of a host with one of `roles` to `e` and return -1, or
  * return 0 if there is none. */
 int fleet_failure(const struct fleet *f, unsigned roles,

@@ -61,7 +61,7 @@ static int hold(struct fleet_host *h, const char *name, int *out_fd,
 		(void)close(fd);
 	}
 	if (e->kind == ERR_MISSING)
-		e->kind = ERR_BUSY;
+		(void)err_reclassify(e, ERR_BUSY);
 	else
 		docker_tidy(docker_of(h), out_id);
 	return -1;

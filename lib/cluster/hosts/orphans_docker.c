@@ -122,8 +122,8 @@ int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
 		if (e->kind == ERR_STOPPED || may_change_host(container))
 			rc = -1;
 		else if (events != NULL)
-			reporter_warn(events, h->node->address, "%.400s",
-			              e->text);
+			reporter_warn(events, h->node->address, "%s",
+			              ERR_TEXT(e));
 	}
 	json_free(all);
 	return rc;

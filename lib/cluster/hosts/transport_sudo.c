@@ -228,7 +228,7 @@ static int sweep_services(struct fleet_host *h, const struct reporter *events,
 		return -1;
 	if (events != NULL)
 		reporter_warn(events, h->node->address, "cannot remove "
-		              "leftover services: %.300s", e->text);
+		              "leftover services: %s", ERR_TEXT(e));
 	return 0;
 }
 
@@ -240,7 +240,7 @@ static void warn_without_docker_lock(const struct fleet_host *h,
 	if (events != NULL && docker->err.kind != ERR_NONE)
 		reporter_warn(events, h->node->address, "the cluster lock does "
 		              "not exclude Lifeboat commands that use Docker "
-		              "on this host: %.300s", fleet_reason(docker));
+		              "on this host: %.300s", FLEET_REASON(docker));
 }
 
 static int remove_orphans(struct fleet_host *h, const struct reporter *events,

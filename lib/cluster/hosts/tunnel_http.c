@@ -166,8 +166,10 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
 	(void)err_set(e, kind, "%s returned HTTP %d: %.300s", name, c->status,
 	              why);
 	/* 403 is temporary while an API server loads the RBAC rules. */
-	if (c->status == 400 || c->status == 401)
-		wait_mark_permanent(e);
+	if (c->status == 401)
+		e->cause = ERR_CAUSE_DENIED;
+	else if (c->status == 400)
+		e->cause = ERR_CAUSE_OTHER;
 	json_free(j);
 	return -1;
 }

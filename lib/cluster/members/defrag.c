@@ -415,7 +415,7 @@ static int finish(struct defrag *d, struct err *e)
 	if (!full && (defrag_learner_check(d, e) < 0 || disarm(d, e) < 0))
 		return -1;
 	if (near && report_usage(d, &usage, e) < 0)
-		reporter_warn(d->events, "etcd", "%s", e->text);
+		reporter_warn(d->events, "etcd", "%s", ERR_TEXT(e));
 	if (full) {
 		(void)err_set(e, ERR_REFUSED, "etcd still rejects writes: "
 		              "without its history, the database of %s is %s",

@@ -66,7 +66,6 @@ static int check_programs(struct fleet_host *h, struct err *e)
 /* The host keeps using Docker if it does not meet the requirements. */
 static int try_switch(const struct move *m, struct fleet_host *h, struct err *e)
 {
-	size_t n = strlen(h->node->address);
 	struct err why = ERR_INIT;
 
 	if (check_runtime(h, &why) == 0 && check_programs(h, &why) == 0 &&
@@ -78,8 +77,7 @@ static int try_switch(const struct move *m, struct fleet_host *h, struct err *e)
 	}
 	err_join_hints(&why);
 	keep_docker(m, h->node->address,
-	            str_has_prefix(why.text, h->node->address) &&
-	            why.text[n] == ':' ? why.text + n + 2 : why.text);
+	            err_skip_context(why.text, h->node->address));
 	return 0;
 }
 
@@ -101,7 +99,7 @@ static void cancel_switch(const struct move *m, struct fleet_host *h)
 	service_names_clear(&own);
 	if (rc < 0 && why.kind != ERR_STOPPED)
 		reporter_warn(&m->session->events, h->node->address, "cannot "
-		              "return the host to Docker: %.300s", why.text);
+		              "return the host to Docker: %s", ERR_TEXT(&why));
 }
 
 /* ---- moving its services ---- */
@@ -256,8 +254,8 @@ static void report_balancer(const struct move *m)
 	if (load_balancer_host(m->session, find_transport, &uses_docker,
 	                       &why) < 0)
 		reporter_warn(&m->session->events, host, "cannot check whether "
-		              "the load balancer needs Docker: %.300s",
-		              why.text);
+		              "the load balancer needs Docker: %s",
+		              ERR_TEXT(&why));
 	else if (uses_docker)
 		keep_docker(m, host, "it runs the load balancer");
 }

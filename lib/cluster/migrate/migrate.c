@@ -108,8 +108,8 @@ int migrate_begin(struct migrate *h, struct err *e)
 	fleet_clear_errors(&session->fleet);
 	if (h->way == MIGRATE_ROLLBACK) {
 		if (rc < 0)
-			reporter_warn(&session->events, "snapshot", "%.300s",
-			              e->text);
+			reporter_warn(&session->events, "snapshot", "%s",
+			              ERR_TEXT(e));
 		return 0;
 	}
 	if (rc < 0)

@@ -346,8 +346,8 @@ static int note_ready(struct fleet_host *h, void *arg, struct err *e)
 		reporter_warn(&p->session->events, h->node->address,
 		              "the API server "
 		              "is not ready, so it is not checked while the "
-		              "others are replaced: %.250s",
-		              e->text);
+		              "others are replaced: %s",
+		              ERR_TEXT(e));
 	return 0;
 }
 
@@ -408,7 +408,7 @@ int postcheck_open(struct postcheck *p, struct session *session, bool rollback,
 	              "skipping the service account token "
 	              "check%s: %.300s",
 	              rollback ? "" : " and the probe pods",
-	              asked ? e->text : "no API server is ready");
+	              asked ? ERR_TEXT(e) : "no API server is ready");
 	return 0;
 }
 

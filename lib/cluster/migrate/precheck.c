@@ -49,7 +49,7 @@ static int check_flags(const struct session *session, struct diag *notes,
 		return -1;
 	if (kubeadm_config_proxy(&t, &text, &why) < 0)
 		diag_add(notes, DIAG_ERROR, 0, 0, session->file, "%s",
-		         why.text);
+		         ERR_TEXT(&why));
 	return 0;
 }
 
@@ -71,9 +71,9 @@ static void note_failures(struct fleet *f, struct diag *notes)
 
 		if (h->err.kind != ERR_NONE)
 			diag_add(notes, DIAG_ERROR, 0, 0, h->node->address,
-			         "the migration requires all hosts: %.*s",
-			         (int)strcspn(fleet_reason(h), "\n"),
-			         fleet_reason(h));
+			         "the migration requires all hosts: %s",
+			         err_skip_context(ERR_BRIEF(&h->err),
+			                          h->node->address));
 	}
 	fleet_clear_errors(f);
 }
@@ -91,6 +91,7 @@ int precheck_find(struct session *session, struct diag *notes, struct err *e)
 	note_failures(&session->fleet, notes);
 	check_members(session, notes);
 	if (precheck_cluster(session, notes, &why) < 0)
-		diag_add(notes, DIAG_ERROR, 0, 0, "API", "%.300s", why.text);
+		diag_add(notes, DIAG_ERROR, 0, 0, "API", "%.300s",
+		         ERR_TEXT(&why));
 	return diag_finish(notes, e);
 }

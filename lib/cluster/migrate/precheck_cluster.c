@@ -96,7 +96,7 @@ static void check_admission(const struct session *session, struct diag *notes)
 	                  "dryRun=All", text, &why) < 0)
 		diag_add(notes, DIAG_ERROR, 0, 0, "kube-system",
 		         "this namespace rejects pods like kubeadm's: %.280s",
-		         why.text);
+		         ERR_TEXT(&why));
 }
 
 /* ---- CPU on control plane nodes ---- */

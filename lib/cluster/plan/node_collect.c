@@ -268,7 +268,7 @@ int node_collect_run(const char *root, struct node_collect *out, struct err *e)
 	int rc;
 
 	if (custom_files_scan_run(root, request, &found, &why) < 0)
-		strvec_add(&out->problems, "%s", why.text);
+		strvec_add(&out->problems, "%s", ERR_TEXT(&why));
 	rc = add_found(root, &found, out, e);
 	custom_files_scan_clear(&found);
 	return rc < 0 ? -1 : strvec_check(&out->problems, e);

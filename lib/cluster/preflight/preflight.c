@@ -415,7 +415,7 @@ static void note_failure(const struct preflight *j, size_t host)
 	const struct fleet_host *h = &j->f->hosts[host];
 
 	if (h->err.kind != ERR_NONE)
-		note(j, host, DIAG_ERROR, "%s", fleet_reason(h));
+		note(j, host, DIAG_ERROR, "%s", FLEET_REASON(h));
 }
 
 /* ---- running the checks ---- */

@@ -259,9 +259,8 @@ static int report_problems(const struct node_backups *b, struct err *e)
 		const struct node_backups_snapshot *s = &b->snapshots[i];
 
 		if (s->problem.kind != ERR_NONE && !follows(b, s, false))
-			reporter_warn(b->events, "node files", "skipping %.*s",
-			              (int)strcspn(s->problem.text, "\n"),
-			              s->problem.text);
+			reporter_warn(b->events, "node files", "skipping %s",
+			              ERR_BRIEF(&s->problem));
 	}
 	return 0;
 }

@@ -76,7 +76,7 @@ static int include(struct addons_load *t, const struct session *session,
 	if (addons_load_take(session, from, &text, e) == 0)
 		return addons_load_add(t, from, &text, e);
 	file_wipe(&text);
-	if (addons_load_is_url(from) && strstr(e->text, "\nhint") == NULL)
+	if (addons_load_is_url(from) && !err_has_hint(e))
 		(void)err_hint(e, "download it, and list the file in "
 		               "addons_include");
 	return err_wrap(e, "addons_include");

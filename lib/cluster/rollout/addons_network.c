@@ -177,7 +177,8 @@ static int apply(struct rollout *r, struct apply_set *a,
 	}
 	rc = fetch_manifest(r->session, m, &text, sha256, e);
 	if (rc < 0 && is_tolerable(m, e)) {
-		reporter_warn(&r->session->events, "network", "%s", e->text);
+		reporter_warn(&r->session->events, "network", "%s",
+		              ERR_TEXT(e));
 		r->no_manifest = a->last.count == 0;
 		rc = 0;
 	} else if (rc == 0) {

@@ -305,8 +305,8 @@ static void change_object(struct apply_set *a, const struct kube_object *o,
 	a->changed++;
 	if (change(a, o, &why) == 0)
 		return;
-	reporter_warn(&a->session->events, o->kind, "%s: %.200s", o->name,
-	              why.text);
+	reporter_warn(&a->session->events, o->kind, "%s: %s", o->name,
+	              ERR_TEXT(&why));
 	if (a->failed++ == 0)
 		a->first = why;
 }
@@ -376,11 +376,11 @@ int apply_set_change(struct apply_set *a, struct err *e)
 			return -1;
 	if (save_list(a, a->failed > 0 ? "" : a->digest, e) < 0)
 		return -1;
-	return a->failed == 0 ? 0
-	       : err_set(e, ERR_REMOTE,
-	                 "%zu of %zu addon objects failed: %.300s",
-	                 a->failed, a->changed,
-	                 a->first.text);
+	if (a->failed == 0)
+		return 0;
+	return err_from(e, ERR_REMOTE, &a->first,
+	                "%zu of %zu addon objects failed", a->failed,
+	                a->changed);
 }
 
 void apply_set_clear(struct apply_set *a)

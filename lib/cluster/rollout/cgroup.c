@@ -78,8 +78,8 @@ static void remove_limits(const struct session *session, struct fleet_host *h,
 	                (const char *const *)args->list, &why) < 0)
 		reporter_warn(&session->events, h->node->address,
 		              "cannot remove the previous kubelet's limits; "
-		              "they apply until the host reboots: %.200s",
-		              why.text);
+		              "they apply until the host reboots: %s",
+		              ERR_TEXT(&why));
 }
 
 int cgroup_free(const struct session *session, struct fleet_host *h,

@@ -154,7 +154,7 @@ static void wait_reverted(const struct engine_change *c)
 	reporter_change(events, host, name, "reverting");
 	if (wait_serving(c, &e) < 0 && e.kind != ERR_STOPPED)
 		reporter_warn(events, host, "%s has not recovered from the "
-		              "failed change: %.300s", name, e.text);
+		              "failed change: %s", name, ERR_TEXT(&e));
 }
 
 /* A static pod needs kubeadm's kubelet, so a new host gets that first. */

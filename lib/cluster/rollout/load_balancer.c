@@ -309,8 +309,8 @@ void load_balancer_skip(struct session *session,
 		               &e);
 	finish(&j);
 	if (rc < 0)
-		reporter_warn(&session->events, "load balancer", "%.200s",
-		              e.text);
+		reporter_warn(&session->events, "load balancer", "%s",
+		              ERR_TEXT(&e));
 }
 
 int load_balancer_host(struct session *session, fleet_step step, void *arg,

@@ -181,7 +181,7 @@ static void transfer_leadership(const struct removal *j, struct etcd_client *c,
 	if (move_leader(j->r->session, m, stays.member_id, &why) < 0)
 		reporter_warn(events_of(j), m->name,
 		              "etcd will be unavailable for a few seconds "
-		              "while it elects a leader: %.250s", why.text);
+		              "while it elects a leader: %s", ERR_TEXT(&why));
 }
 
 /* cluster.yml no longer lists the member, and check() has found a healthy
@@ -227,8 +227,8 @@ static void warn_if_remains(const struct session *session, struct fleet_host *h,
 		reporter_warn(&session->events, h->node->address,
 		              "cannot check "
 		              "whether %s, which contains Secrets, remains on "
-		              "the host: %.200s",
-		              directory, why.text);
+		              "the host: %s",
+		              directory, ERR_TEXT(&why));
 	else if (found == 0)
 		reporter_warn(&session->events, h->node->address,
 		              "%s remains on the host and contains the "
@@ -305,7 +305,7 @@ static int uninstall_if_owned(const struct removal *j, struct fleet *f,
 	if (e->kind != ERR_REFUSED)
 		return -1;
 	reporter_warn(events_of(j), j->node.address,
-	              "the host was not cleaned: %.300s", e->text);
+	              "the host was not cleaned: %s", ERR_TEXT(e));
 	return 0;
 }
 
@@ -321,8 +321,8 @@ static int free_host(const struct removal *j, struct err *e)
 	else
 		reporter_warn(events_of(j), j->node.address,
 		              "the host is unreachable and was not cleaned; "
-		              "reinstall it before you use it again: %.200s",
-		              why.text);
+		              "reinstall it before you use it again: %s",
+		              ERR_TEXT(&why));
 	extra_host_close(&l);
 	return rc;
 }

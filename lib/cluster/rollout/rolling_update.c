@@ -271,8 +271,8 @@ static void uncordon(const struct update *j, const struct fleet_host *h)
 		reporter_warn(&j->session->events, h->node->address,
 		              "the node may "
 		              "still be cordoned; run 'kubectl uncordon %s': "
-		              "%.200s",
-		              h->node->name, why.text);
+		              "%s",
+		              h->node->name, ERR_TEXT(&why));
 	nodes_clear(&all);
 }
 

@@ -190,7 +190,7 @@ static int warn_about_failures(const struct setup *setup, struct fleet_host *h,
 	h->services->log_command(NAME, command);
 	reporter_warn(&setup->r->session->events, h->node->address,
 	              "pod network setup %.250s; see '%s' on this host",
-	              why.text, command);
+	              ERR_TEXT(&why), command);
 	return 0;
 }
 

@@ -232,8 +232,8 @@ static void warn_if_data_remains(struct fleet_host *h,
 	                       &e) < 0)
 		reporter_warn(&c->session->events, h->node->address,
 		              "cannot check "
-		              "whether etcd data remains: %.200s",
-		              e.text);
+		              "whether etcd data remains: %s",
+		              ERR_TEXT(&e));
 	else if (found >= 0)
 		reporter_warn(&c->session->events, h->node->address,
 		              "%s was kept because its cluster is unknown",

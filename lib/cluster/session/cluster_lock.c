@@ -166,7 +166,7 @@ static int check_quorum(const struct session *session, unsigned role,
 	               "reachable, %u needed", up, listed,
 	               role == CONFIG_ETCD ? "etcd" : "control plane",
 	               listed / 2 + 1);
-	if (strstr(e->text, "\nhint: ") != NULL)
+	if (err_has_hint(e))
 		return -1;
 	if (session->state.count == 0)
 		return err_hint(e,

@@ -114,7 +114,7 @@ static int list_problems(const struct host_files *n, struct strvec *out,
 	struct err why = ERR_INIT;
 
 	if (custom_files_plan_problems(&n->saved, &n->found, out, &why) < 0)
-		strvec_add(out, "%.*s", (int)strcspn(why.text, "\n"), why.text);
+		strvec_add(out, "%s", ERR_BRIEF(&why));
 	return strvec_check(out, e);
 }
 

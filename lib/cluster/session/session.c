@@ -152,7 +152,7 @@ static int check_owner(struct session *s, struct err *e)
 				"cannot "
 				"check which cluster the host belongs to: "
 				"%.300s",
-				fleet_reason(h));
+				FLEET_REASON(h));
 	}
 	fleet_clear_errors(&s->fleet);
 	return 0;

@@ -337,7 +337,7 @@ static int check_api_servers(const struct unmanaged *u, struct err *e)
 	if (!listed)
 		reporter_warn(&u->session->events, "API servers", "etcd cannot "
 		              "list them (%.200s); afterwards, restart any "
-		              "that is not on a host of --ssh", why.text);
+		              "that is not on a host of --ssh", ERR_TEXT(&why));
 	for (size_t i = 0; i < all.count; i++)
 		if (unmanaged_check_api_server(&u->check, all.list[i], e) < 0)
 			return -1;
@@ -392,7 +392,7 @@ static int uninstall(struct fleet_host *h, void *arg, struct err *e)
 {
 	if (transport_sudo_uninstall(h, e) < 0 && e->kind != ERR_STOPPED)
 		reporter_warn(arg, h->node->address, "cannot remove Lifeboat's "
-		              "programs: %.300s", e->text);
+		              "programs: %s", ERR_TEXT(e));
 	return 0;
 }
 

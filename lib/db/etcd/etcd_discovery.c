@@ -142,10 +142,12 @@ static size_t missing(const struct etcd_discovery *r)
 /* ---- probing ---- */
 
 static void set_reason(struct etcd_discovery_member *m, const char *what,
-                       const char *more)
+                       const char *more, enum err_detail detail)
 {
-	if (m != NULL && !m->done)
-		(void)snprintf(m->why, sizeof(m->why), "%.250s%s", what, more);
+	if (m == NULL || m->done)
+		return;
+	(void)snprintf(m->why, sizeof(m->why), "%.250s%s", what, more);
+	m->detail = detail;
 }
 
 /* A local system error is not the member's fault, and aborts the discovery. */
@@ -157,7 +159,8 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 	struct etcd_discovery_member *m;
 
 	if (result->rc != 0) {
-		set_reason(o->member[k], result->err.text, "");
+		set_reason(o->member[k], ERR_TEXT(&result->err), "",
+		           result->err.detail);
 		if (result->err.kind != ERR_SYS &&
 		    result->err.kind != ERR_STOPPED)
 			return 0;
@@ -166,7 +169,8 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 	}
 	m = etcd_discovery_find(w->r, result->status.member_id);
 	if (m != o->member[k])
-		set_reason(o->member[k], url, " leads to a different member");
+		set_reason(o->member[k], url, " leads to a different member",
+		           ERR_DETAIL_NONE);
 	if (m == NULL && o->member[k] != NULL) {
 		o->member[k]->unknown_server = result->status;
 		(void)snprintf(o->member[k]->stranger_url, ETCD_CLIENT_URL_MAX,

@@ -21,6 +21,7 @@ struct etcd_discovery_member {
 	bool done;                      /* no further search is needed */
 	char endpoint[ETCD_CLIENT_URL_MAX];     /* the last address tried */
 	char why[320];                  /* why it was not reached; or "" */
+	enum err_detail detail;         /* of that error */
 	/* A server that is not in the member list but responded at this
 	 * member's address `stranger_url`. Its member_id is 0 if there was
 	 * none. */

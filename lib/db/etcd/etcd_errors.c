@@ -26,7 +26,7 @@ void etcd_errors_refine(enum etcd_errors fault, struct err *e)
 {
 	if (fault == ETCD_ERRORS_NONE)
 		return;
-	e->kind = faults[fault].kind;
+	(void)err_reclassify(e, faults[fault].kind);
 	if (faults[fault].hint[0] != '\0')
 		(void)err_hint(e, "%s", faults[fault].hint);
 }

@@ -40,7 +40,7 @@ int doc_hint_add(struct err *e)
 		                doc_hint_path(path));
 	/* A TLS failure shows that etcd is running, so do not refer to the
 	 * runbook. Keep the error's own hint if it has one. */
-	if (strstr(e->text, "\nhint: ") != NULL)
+	if (err_has_hint(e))
 		return -1;
 	return err_hint(e, "check the endpoints, CA, client certificate and "
 	                "key");

@@ -1,10 +1,8 @@
 /* wait.c - deadlines, retry backoff, the timeout factor and reports. */
 #include "util/base/wait.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdatomic.h>
-#include <string.h>
 
 #include "util/base/clock.h"
 #include "util/base/notice.h"
@@ -82,11 +80,10 @@ static void report(const char *what, int64_t since_ms, const char *reason)
 
 	if (to == NULL || !is_report_due(since_ms, now_ms))
 		return;
-	notice_send(to, "still waiting for %s (%s)%s%.*s",
+	notice_send(to, "still waiting for %s (%s)%s%s",
 	            what != NULL ? what : "the current step",
 	            units_format_ms(now_ms - since_ms, time),
-	            reason[0] != '\0' ? ": " : "", (int)strcspn(reason, "\n"),
-	            reason);
+	            reason[0] != '\0' ? ": " : "", reason);
 }
 
 void wait_report(const char *what, int64_t since_ms)
@@ -189,17 +186,12 @@ bool wait_more(struct wait *w)
 
 bool wait_more_after(struct wait *w, const struct err *why)
 {
-	return why->kind != ERR_STOPPED && back_off(w, why->text);
-}
-
-void wait_mark_permanent(struct err *e)
-{
-	e->sys = ENOTRECOVERABLE;
+	return why->kind != ERR_STOPPED && back_off(w, ERR_BRIEF(why));
 }
 
 bool wait_can_cure(const struct err *why)
 {
-	return why->kind == ERR_REMOTE && why->sys != ENOTRECOVERABLE;
+	return why->kind == ERR_REMOTE && why->cause == ERR_CAUSE_UNAVAILABLE;
 }
 
 bool wait_retry(struct wait *w, const struct err *why)

@@ -113,11 +113,8 @@ bool wait_more(struct wait *w);
 bool wait_more_after(struct wait *w, const struct err *why);
 /* The same, but return false at once unless wait_can_cure(why). */
 bool wait_retry(struct wait *w, const struct err *why);
-/* Return whether `why` is an ERR_REMOTE that is not marked as permanent. */
+/* Return whether `why` reports a server that is unavailable. */
 bool wait_can_cure(const struct err *why);
-/* Mark `e` as a rejection of a certificate, of credentials or of the request
- * itself. Its kind, and therefore the exit code, does not change. */
-void wait_mark_permanent(struct err *e);
 /* Return the remaining milliseconds, for poll(), or 0 after the deadline. */
 int wait_left(const struct wait *w);
 

@@ -318,7 +318,7 @@ void cli_refuse(struct cli *cli, const char *name, const struct err *e)
 		cli->first = located;
 	else
 		buf_printf(&cli->more, "%s: %s\n", cli->program->name,
-		           located.text);
+		           ERR_TEXT(&located));
 }
 
 void cli_notice(const char *line)
@@ -336,8 +336,8 @@ int cli_fail(const struct err *e)
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "%s%s: %s\n", overwrite ? "\r" : "",
 	              program_name(),
-	              escape_lines(cli_hint_complete(running, e->text, &text),
-	                           shown));
+	              escape_lines(cli_hint_complete(running, ERR_TEXT(e),
+	                                             &text), shown));
 	buf_close(&text);
 	if (running != NULL && cli_timeouts_helps(running, e))
 		(void)fprintf(stderr, "hint: on slow machines, --" CLI_TIMEOUTS
@@ -350,8 +350,7 @@ int cli_fail_usage(const struct err *e)
 	int code = cli_fail(e);
 	const char *command;
 
-	if (running == NULL || e->kind != ERR_USAGE ||
-	    strstr(e->text, "hint: ") != NULL)
+	if (running == NULL || e->kind != ERR_USAGE || err_has_hint(e))
 		return code;
 	command = running->cmd != NULL ? running->cmd->name : running->group;
 	if (command == NULL)

@@ -147,9 +147,11 @@ static int set_value(const struct reader *r, const struct yaml_node *n,
 
 	if (rc == 0) {
 		rc = cli_value_set(o, config, text.data, &cause);
-		if (rc < 0)
+		if (rc < 0) {
 			(void)yaml_error(r->conf, n, e, "%s: %s", key,
 			                 cause.text);
+			STR_COPY(e->hints, cause.hints);
+		}
 	}
 	buf_close(&text);
 	return rc;

@@ -43,7 +43,7 @@ int file_open(const char *path, int *out_fd, struct err *e)
 		return 0;
 	(void)err_sys(e, "cannot open '%s'", path);
 	if (e->sys == ENOENT)
-		e->kind = ERR_MISSING;
+		(void)err_reclassify(e, ERR_MISSING);
 	return -1;
 }
 

@@ -181,12 +181,14 @@ static int fail_yaml(const struct build *b, struct err *e)
 	};
 	struct yaml_errors_position pos;
 	char why[YAML_ERRORS_MAX];
+	const char *hint;
 
 	if (y->error == YAML_MEMORY_ERROR || y->problem == NULL)
 		return err_nomem(e);
-	pos = yaml_errors_explain(&w, why);
-	return fail_mark(b->c, (yaml_mark_t){ .line = pos.line,
-	                 .column = pos.column }, e, "%s", why);
+	pos = yaml_errors_explain(&w, why, &hint);
+	(void)fail_mark(b->c, (yaml_mark_t){ .line = pos.line,
+	                .column = pos.column }, e, "%s", why);
+	return hint != NULL ? err_hint(e, "%s", hint) : -1;
 }
 
 /* Add a node to the open map or list, or as the root if none is open. */
@@ -288,11 +290,12 @@ static int add_alias(struct build *b, const yaml_event_t *ev, struct err *e)
 	for (unsigned i = 0; i < b->depth; i++)
 		if (b->levels[i].node == from)
 			from = NULL;            /* a recursive alias */
-	if (from == NULL || wants_key(b))
+	if (from == NULL || wants_key(b)) {
 		/* Do not quote the name: it may be a password. */
-		return fail_mark(b->c, ev->start_mark, e,
-		                 "'*' starts an alias that is not valid here\n"
-		                 "hint: quote a value that starts with '*'");
+		(void)fail_mark(b->c, ev->start_mark, e,
+		                "'*' starts an alias that is not valid here");
+		return err_hint(e, "quote a value that starts with '*'");
+	}
 	size = yaml_alias_size(from, YAML_NODES_MAX - b->nodes, &depth);
 	if (size >= YAML_NODES_MAX - b->nodes ||
 	    b->depth + depth >= YAML_DEPTH_MAX)

@@ -7,6 +7,8 @@
 
 #include "util/base/utf8.h"
 
+#define STRAY_COLON "mapping values are not allowed"
+
 static const struct {
 	const char *problem;            /* substring of libyaml's message */
 	bool from_start;                /* report the start of the context */
@@ -14,9 +16,7 @@ static const struct {
 } reasons[] = {
 	{ "could not find expected ':'", true,
 	  "a key must be followed by ':' and a space" },
-	{ "mapping values are not allowed", false,
-	  "unexpected ':'\nhint: align the keys of a map and follow each with "
-	  "': '; quote a value that contains ': '" },
+	{ STRAY_COLON, false, "unexpected ':'" },
 	{ "unexpected end of stream", true, "unclosed quote" },
 	{ "expected ',' or ']'", true,
 	  "unclosed '[', or a missing comma after it" },
@@ -176,17 +176,19 @@ static bool find_mark(const struct yaml_errors *w,
 }
 
 struct yaml_errors_position yaml_errors_explain(const struct yaml_errors *w,
-                                                char out[YAML_ERRORS_MAX])
+                                                char out[YAML_ERRORS_MAX],
+                                                const char **out_hint)
 {
 	struct yaml_errors_position at;
-	const char *hint;
 	size_t i = 0;
 
+	*out_hint = NULL;
 	if (find_odd(w, &at, out))
 		return at;
 	if (is_fence(w)) {
 		(void)snprintf(out, YAML_ERRORS_MAX, "``` is a Markdown code "
-		               "fence, not YAML\nhint: delete the line");
+		               "fence, not YAML");
+		*out_hint = "delete the line";
 		return (struct yaml_errors_position){ w->at.line, 0 };
 	}
 	if (find_tab(w, &at)) {
@@ -202,10 +204,11 @@ struct yaml_errors_position yaml_errors_explain(const struct yaml_errors *w,
 	}
 	while (strstr(w->problem, reasons[i].problem) == NULL)
 		i++;
-	hint = reasons[i].text + strcspn(reasons[i].text, "\n");
-	(void)snprintf(out, YAML_ERRORS_MAX, "%.*s (%s%s%s)%s",
-	               (int)(hint - reasons[i].text), reasons[i].text,
+	if (strstr(w->problem, STRAY_COLON) != NULL)
+		*out_hint = "align the keys of a map and follow each with "
+		            "': '; quote a value that contains ': '";
+	(void)snprintf(out, YAML_ERRORS_MAX, "%s (%s%s%s)", reasons[i].text,
 	               w->problem, w->context[0] != '\0' ? " " : "",
-	               w->context, hint);
+	               w->context);
 	return reasons[i].from_start ? w->from : w->at;
 }

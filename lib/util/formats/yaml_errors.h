@@ -24,9 +24,11 @@ struct yaml_errors {
 	struct yaml_errors_position from;  /* start of the context */
 };
 
-/* Write the explanation to `out` and return the position to report. */
+/* Write the explanation to `out` and return the position to report.  The hint
+ * is a constant, or NULL. */
 struct yaml_errors_position yaml_errors_explain(const struct yaml_errors *w,
-                                                char out[YAML_ERRORS_MAX]);
+                                                char out[YAML_ERRORS_MAX],
+                                                const char **out_hint);
 /* Detect a Unicode space, such as U+00A0, that starts a plain scalar or follows
  * its ':' or leading '-'. YAML does not treat these as whitespace. If one is
  * found, store the number of characters before it and a description, and return

@@ -233,6 +233,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		.have_cert = t->http->id.cert.len > 0,
 		.no_ca = t->http->id.ca.len == 0,
 		.ca_bundle = t->http->ca_bundle,
+		.hides_detail = c->has_secret_url,
 		.is_tunnel = t->http->id.unix_socket != NULL &&
 		             strncmp(c->url, "https:", 6) == 0,
 		.connecting = c->unsent,

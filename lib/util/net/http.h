@@ -75,6 +75,8 @@ struct http_call {
 	/* Parse the CA file once for all such calls, instead of once for each
 	 * connection. The system's CA directory is then not consulted. */
 	bool shares_ca;
+	/* Omit libcurl's message from `err`, because it can quote the URL. */
+	bool has_secret_url;
 
 	/* Results: */
 	int rc;                         /* 0, or -1 with `err` set */

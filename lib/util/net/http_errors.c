@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "util/base/wait.h"
-
 enum { NOT_YET_VALID = 9 };
 
 static const struct {
@@ -87,13 +85,19 @@ static int hint_scheme(const struct http_errors *w, struct err *e)
 /* A tunnel accepts a connection, and closes it if the server does not. */
 #define NOT_LISTENING "the server may not be listening"
 
+static const char *shown_detail(const struct http_errors *w)
+{
+	return w->hides_detail ? "details omitted" : w->detail;
+}
+
 static int tls_failed(const struct http_errors *w, struct err *e)
 {
 	if (w->is_tunnel)
 		return err_set(e, ERR_REMOTE, "%s: " NOT_LISTENING "; TLS: the "
-		               "handshake failed (%s)", w->where, w->detail);
+		               "handshake failed (%s)", w->where,
+		               shown_detail(w));
 	(void)err_set(e, ERR_REMOTE, "%s: TLS: the handshake failed (%s)",
-		      w->where, w->detail);
+		      w->where, shown_detail(w));
 	if (strstr(w->detail, "SSL_ERROR_SYSCALL") != NULL ||
 	    strstr(w->detail, "reset by peer") != NULL)
 		return hint_scheme(w, e);
@@ -105,7 +109,7 @@ static int lost(const struct http_errors *w, struct err *e)
 	(void)err_set(e, ERR_REMOTE, "%s: connection lost: %s (%s)", w->where,
 		      w->no_response ? "the server sent no response"
 				 : "the response was incomplete",
-		      w->detail);
+		      shown_detail(w));
 	if (!w->no_response)
 		return -1;
 	if (strncmp(w->where, "https:", 6) != 0)
@@ -138,7 +142,7 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 	if (tls != NULL) {
 		(void)err_set(e, ERR_REMOTE, "%s: TLS: %s", w->where, tls);
 		if (w->verify != NOT_YET_VALID)
-			wait_mark_permanent(e);
+			e->cause = ERR_CAUSE_DENIED;
 		if (strstr(tls, "speak TLS") != NULL)
 			return hint_scheme(w, e);
 		if (w->no_ca && strstr(tls, "trusted CA") != NULL)
@@ -165,8 +169,8 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 			return err_set(e, ERR_REMOTE, "%s: cannot connect: "
 			               NOT_LISTENING, w->where);
 		return err_set(e, ERR_REMOTE, "%s: cannot connect: %s",
-			       w->where,
-			       w->sys != 0 ? strerror((int)w->sys) : w->detail);
+		               w->where, w->sys != 0 ? strerror((int)w->sys)
+		               : shown_detail(w));
 	case HTTP_ERRORS_TIMEOUT:
 		return timed_out(w, e);
 	case HTTP_ERRORS_TLS:
@@ -174,7 +178,7 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 	case HTTP_ERRORS_OUR_TLS:
 		return err_set(e, ERR_USAGE, "%s: TLS: cannot use the client "
 		               "certificate, key or CA (%s)",
-		               w->where, w->detail);
+		               w->where, shown_detail(w));
 	case HTTP_ERRORS_MEMORY:
 		return err_nomem(e);
 	case HTTP_ERRORS_LOST:

@@ -27,6 +27,7 @@ struct http_errors {
 	enum http_errors_what what;
 	const char *where;      /* "scheme://host:port", for messages */
 	const char *detail;     /* libcurl's message; may be "" */
+	bool hides_detail;      /* it must not be shown */
 	long sys;               /* errno from connect(), or 0 */
 	long verify;            /* OpenSSL's verification result; 0 is OK */
 	bool have_cert;         /* we offered a client certificate */

@@ -49,9 +49,8 @@ static int split(const char *address, char host[64], char port[8],
 	(void)snprintf(port, 8, "%s", colon + 1);
 	return 0;
 bad:
-	return err_set(e, ERR_USAGE, "invalid listen address '%.80s'\nhint: "
-	               "use a form such as 127.0.0.1:9420 or [::1]:9420",
-	               address);
+	(void)err_set(e, ERR_USAGE, "invalid listen address '%.80s'", address);
+	return err_hint(e, "use a form such as 127.0.0.1:9420 or [::1]:9420");
 }
 
 static int listen_on(const char *address, const struct addrinfo *a,

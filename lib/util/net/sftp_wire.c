@@ -312,7 +312,7 @@ int sftp_wire_check(const struct sftp *s, struct sftp_response *a,
 	              (int)(len < 200 ? len : 200), text);
 	/* A gateway may have lost the connection to its own storage. */
 	if (code != NO_CONNECTION && code != CONNECTION_LOST)
-		wait_mark_permanent(e);
+		e->cause = ERR_CAUSE_OTHER;
 	return -1;
 }
 

@@ -462,10 +462,11 @@ void tarball_in_allow_holes(struct tarball_in *t, uint64_t max_bytes)
 static int note_hole(struct tarball_in *t, la_int64_t end, struct err *e)
 {
 	if (t->holes_max == 0 || end < t->member_at ||
-	    (uint64_t)(end - t->member_at) > t->holes_max - t->holes)
-		return err_set(e, ERR_REFUSED,
-		               "archive entry '%.200s' is a sparse file\nhint: "
-		               "create the archive without --sparse", t->what);
+	    (uint64_t)(end - t->member_at) > t->holes_max - t->holes) {
+		(void)err_set(e, ERR_REFUSED, "archive entry '%.200s' is a "
+		              "sparse file", t->what);
+		return err_hint(e, "create the archive without --sparse");
+	}
 	t->hole_left = (uint64_t)(end - t->member_at);
 	t->holes += t->hole_left;
 	return 0;

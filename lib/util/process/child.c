@@ -91,15 +91,21 @@ void child_await(const struct child *c, const volatile sig_atomic_t *stop)
 int child_finish(struct child *c, void *out, size_t size, struct err *e)
 {
 	int status = 0;
-	ssize_t n;
+	size_t got = 0;
 
-	while ((n = read(c->pipe, out, size)) < 0 && errno == EINTR)
-		continue;
+	while (got < size) {
+		const ssize_t n = read(c->pipe, (char *)out + got, size - got);
+
+		if (n > 0)
+			got += (size_t)n;
+		else if (n == 0 || errno != EINTR)
+			break;
+	}
 	while (waitpid(c->pid, &status, 0) < 0 && errno == EINTR)
 		continue;
 	(void)close(c->pipe);
 	*c = (struct child)CHILD_INIT;
-	return n == (ssize_t)size ? 0 : report_death(status, e);
+	return got == size ? 0 : report_death(status, e);
 }
 
 void child_stop(struct child *c, struct wait *w)

@@ -19,7 +19,7 @@ struct child {
 };
 #define CHILD_INIT { .pipe = -1 }
 
-enum { CHILD_RESULT_MAX = 4096 };       /* pipe writes are atomic up to this */
+enum { CHILD_RESULT_MAX = 8192 };       /* fits into a pipe's buffer */
 
 /* The result of a child that reports only success or an error. */
 struct child_result {

@@ -227,7 +227,8 @@ static void a_change_log_that_fails_is_not_left_out_unasked(void **state)
 	give_samples(1, "changes", "true");
 	lose_quorum(20);
 	scenario_options.fail_at = ".changes";
-	scenario_expect("restore cluster latest --dry-run", 1, "--accept-loss");
+	scenario_expect("restore cluster latest --dry-run", 1,
+	                "repeat the command");
 	scenario_options.fail_at = ".changes";
 	scenario_expect("restore cluster latest --dry-run --accept-loss", 0,
 	                "live etcd data revision 20");

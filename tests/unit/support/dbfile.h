@@ -43,7 +43,7 @@ static enum err_kind dbfile_kind;
 /* Check the whole file and return the first finding, or "". */
 static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 {
-	static char text[ERR_TEXT];
+	static char text[ERR_MESSAGE_MAX];
 	static unsigned char block[65536];
 	struct db_check im = DB_CHECK_INIT;
 	struct err e = ERR_INIT;
@@ -60,7 +60,7 @@ static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 			break;
 	if (n > 0 || db_check_finish(&im, &e) < 0 ||
 	    check_errors_check(&im.findings, &e) < 0)
-		STR_COPY(text, e.text);
+		STR_COPY(text, ERR_TEXT(&e));
 	dbfile_kind = e.kind;
 	if (sum != NULL)
 		*sum = im.sum;

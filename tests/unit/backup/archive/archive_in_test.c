@@ -125,7 +125,7 @@ static const char *scan(const char *name, enum file_type *form)
 	*o = '\0';
 	if (rc < 0)
 		(void)snprintf(out, sizeof(out), "%s: %s", err_word(e.kind),
-		               e.text);
+		               ERR_TEXT(&e));
 	return out;
 }
 
@@ -400,7 +400,7 @@ static void manifest_without_an_index(void **state)
 	fd = open(path("c.tar.zst"), O_RDONLY | O_CLOEXEC);
 	assert_int_equal(archive_in_manifest_fast(fd, &b, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	assert_string_equal(e.text, "the archive has no index");
+	assert_string_equal(ERR_TEXT(&e), "the archive has no index");
 	(void)close(fd);
 	buf_close(&b);
 }

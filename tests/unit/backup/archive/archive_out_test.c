@@ -170,12 +170,12 @@ static void index_locates_the_manifest(void **state)
 	assert_int_equal(pwrite(st.fd, "\xff\x01", 2, (off_t)t.offset + 9), 2);
 	assert_int_equal(archive_in_manifest_fast(st.fd, &b, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the archive's manifest is damaged");
 	/* An index with a wrong offset is detected. */
 	assert_int_equal(pwrite(st.fd, "\x01", 1, (off_t)st.size - 48), 1);
 	assert_int_equal(archive_in_manifest_fast(st.fd, &b, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the archive's index does not match the file size");
 	buf_close(&b);
 	snapshot_writer_free(s);
@@ -193,11 +193,11 @@ static void readback_sees_a_changed_byte(void **state)
 	assert_int_equal(pwrite(st.fd, "\x55\x66", 2, 5000), 2);
 	assert_int_equal(snapshot_writer_readback(s, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the data read back differs from what was written");
 	assert_int_equal(ftruncate(st.fd, 5000), 0);
 	assert_int_equal(snapshot_writer_readback(s, &e), -1);
-	assert_memory_equal(e.text, "the file has 5000 bytes, ", 25);
+	assert_memory_equal(ERR_TEXT(&e), "the file has 5000 bytes, ", 25);
 	snapshot_writer_free(s);
 	atomic_file_close(&st);
 }
@@ -214,7 +214,7 @@ static void sizes_are_enforced(void **state)
 	assert_int_equal(atomic_file_open(&st, tempdir, "s", 0600, &e), 0);
 	assert_int_equal(archive_out_new(&s, &st, 20, 0, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "compression level 20 is outside the range -50 to "
 	                    "19");
 	assert_int_equal(archive_out_new(&s, &st, 1, 0, &e), 0);
@@ -223,9 +223,10 @@ static void sizes_are_enforced(void **state)
 	assert_int_equal(snapshot_writer_begin(s, &p, &e), 0);
 	assert_int_equal(snapshot_writer_write(s, "1234567", 7, &e), 0);
 	assert_int_equal(snapshot_writer_end(s, &e), -1);
-	assert_string_equal(e.text, "3 of the announced 10 bytes are missing");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "3 of the announced 10 bytes are missing");
 	assert_int_equal(snapshot_writer_write(s, "1234", 4, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "received more than the announced 10 bytes");
 	snapshot_writer_free(s);
 	atomic_file_close(&st);
@@ -265,7 +266,7 @@ static void rke_zip_has_rkes_names(void **state)
 	(void)state;
 	assert_int_equal(atomic_file_open(&st, tempdir, "n1.zip", 0600, &e), 0);
 	assert_int_equal(rkezip_out_new(&s, &st, "a/b", &e), -1);
-	assert_string_equal(e.text, "invalid snapshot name 'a/b'");
+	assert_string_equal(ERR_TEXT(&e), "invalid snapshot name 'a/b'");
 	assert_int_equal(rkezip_out_new(&s, &st, "n1", &e), 0);
 	assert_false(snapshot_writer_takes(s, TAR_ENTRY_CONFIG));
 	feed(s, &e);
@@ -333,8 +334,9 @@ static void a_full_disk_is_reported(void **state)
 			assert_int_equal(snapshot_writer_finish(s, "", 0, &e),
 			                 -1);
 		assert_int_equal(e.kind, ERR_SYS);
-		assert_string_equal(e.text, "cannot write 'f': No space left "
-		                            "on device");
+		assert_string_equal(ERR_TEXT(&e),
+		                    "cannot write 'f': No space left "
+		                    "on device");
 		snapshot_writer_free(s);
 		atomic_file_close(&st);
 	}

@@ -139,7 +139,7 @@ static void damage_is_named(void **state)
 
 		assert_int_equal(manifest_parse(&m, bad[i].text,
 		                                strlen(bad[i].text), &e), -1);
-		assert_string_equal(e.text, bad[i].error);
+		assert_string_equal(ERR_TEXT(&e), bad[i].error);
 		assert_int_equal(e.kind, strstr(bad[i].text, "\": 2}") &&
 		                 bad[i].text[11] == '2' ? ERR_REFUSED
 		                                        : ERR_CORRUPT);
@@ -171,18 +171,19 @@ static void overflow_is_reported(void **state)
 	for (int i = 0; i <= MANIFEST_WARNINGS; i++)
 		manifest_warn(&m, "w%d", i);
 	assert_int_equal(manifest_print(&m, &b, &e), -1);
-	assert_string_equal(e.text, "cannot build the manifest: too many "
+	assert_string_equal(ERR_TEXT(&e), "cannot build the manifest: too many "
 	                    "entries, or out of memory");
 	manifest_clear(&m);
 	(void)memset(text, '[', sizeof(text));
 	assert_int_equal(manifest_parse(&m, text, sizeof(text), &e), -1);
-	assert_string_equal(e.text, "manifest: JSON text is nested deeper than "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "manifest: JSON text is nested deeper than "
 	                    "64 levels");
 	(void)snprintf(text, sizeof(text),
 	               "{\"schema\": 1, \"name\": \"%03000d\","
 	               "\"etcd\": {\"clusterId\": \"a\"}, " DATA "}", 1);
 	assert_int_equal(manifest_parse(&m, text, strlen(text), &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "manifest: 'name' is longer than 2048 bytes");
 	manifest_clear(&m);
 	buf_close(&b);

@@ -162,12 +162,12 @@ static void users_names_are_checked(void **state)
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		assert_int_equal(name_check(bad[i].text, out, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_string_equal(e.text, bad[i].error);
+		assert_string_equal(ERR_TEXT(&e), bad[i].error);
 	}
 	(void)memset(longer, 'a', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
 	assert_int_equal(name_check(longer, out, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the snapshot name is longer than 200 bytes");
 }
 

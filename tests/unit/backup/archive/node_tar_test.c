@@ -48,7 +48,7 @@ static void unsafe_entries_are_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(parse(cases[i][0]), -1);
-		assert_non_null(strstr(e.text, cases[i][1]));
+		assert_non_null(strstr(ERR_TEXT(&e), cases[i][1]));
 		assert_int_equal(t.count, 0);
 	}
 }

@@ -98,11 +98,11 @@ static void an_error_follows_earlier_blocks(void **state)
 		assert_int_equal(take(a, &m, &blocks, &e), -1);
 		assert_int_equal(blocks, counts[i]);
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_string_equal(e.text, want);
+		assert_string_equal(ERR_TEXT(&e), want);
 		/* The error repeats, and the outputs are unchanged. */
 		e = (struct err)ERR_INIT;
 		assert_int_equal(read_ahead_next(a, &data, &len, &e), -1);
-		assert_string_equal(e.text, want);
+		assert_string_equal(ERR_TEXT(&e), want);
 		assert_null(data);
 		assert_int_equal(len, 77);
 		read_ahead_free(a);

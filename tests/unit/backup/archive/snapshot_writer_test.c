@@ -70,7 +70,7 @@ static void refused(const char *said)
 
 	assert_int_equal(snapshot_writer_readback(s, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text, said);
+	assert_string_equal(ERR_TEXT(&e), said);
 }
 
 /* The readback detects a flipped bit anywhere in the file. */
@@ -127,7 +127,8 @@ static void announced_sizes_are_kept(void **state)
 		assert_int_equal(snapshot_writer_write(s, data, 4, &e), 0);
 		assert_int_equal(snapshot_writer_write(s, data, 7, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_string_equal(e.text, "received more than the announced "
+		assert_string_equal(ERR_TEXT(&e),
+		                    "received more than the announced "
 		                    "10 bytes");
 		drop();
 		make(zip != 0);
@@ -135,7 +136,7 @@ static void announced_sizes_are_kept(void **state)
 		assert_int_equal(snapshot_writer_write(s, data, 4, &e), 0);
 		assert_int_equal(snapshot_writer_end(s, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_string_equal(e.text,
+		assert_string_equal(ERR_TEXT(&e),
 		                    "6 of the announced 10 bytes are missing");
 		drop();
 	}

@@ -160,7 +160,8 @@ static void is_removed_with_its_file(void **state)
 	assert_int_equal(store_remove(s, A, &e), 0);
 	assert_int_equal(access(tempdir_path(BESIDE), F_OK), -1);
 	assert_int_equal(sidecar_clear_damage(s, A, &e), -1);
-	assert_string_equal(e.text, "cannot update the verification record of "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cannot update the verification record of "
 	                    "'a.tar.zst': 'a.tar.zst' does not exist");
 }
 
@@ -206,9 +207,11 @@ static void invalid_content_is_rejected(void **state)
 			continue;
 		}
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_int_equal(strncmp(e.text, prefix, strlen(prefix)), 0);
+		assert_int_equal(strncmp(ERR_TEXT(&e), prefix, strlen(prefix)),
+		                 0);
 		assert_non_null(all[i].error);
-		assert_string_equal(e.text + strlen(prefix), all[i].error);
+		assert_string_equal(ERR_TEXT(&e) + strlen(prefix),
+		                    all[i].error);
 	}
 }
 
@@ -223,7 +226,8 @@ static void a_large_one_is_refused(void **state)
 	               tempdir_path(BESIDE));
 	assert_int_equal(system(cmd), 0);
 	assert_int_equal(sidecar_read(&r, s, A, &e), -1);
-	assert_string_equal(e.text, "verification record of 'a.tar.zst': text "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "verification record of 'a.tar.zst': text "
 	                    "is longer than 16384 bytes, or out of memory");
 }
 

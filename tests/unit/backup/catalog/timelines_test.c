@@ -187,8 +187,8 @@ static void data_loss_is_found_in_files_without_an_origin(void **state)
 	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
-	assert_non_null(strstr(e.text, "etcd lost its data"));
-	assert_non_null(strstr(e.text, "'good'"));
+	assert_non_null(strstr(ERR_TEXT(&e), "etcd lost its data"));
+	assert_non_null(strstr(ERR_TEXT(&e), "'good'"));
 }
 
 static void a_timeline_without_a_snapshot_is_not_skipped(void **state)
@@ -201,7 +201,7 @@ static void a_timeline_without_a_snapshot_is_not_skipped(void **state)
 	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
-	assert_non_null(strstr(e.text, "no usable snapshot yet"));
+	assert_non_null(strstr(ERR_TEXT(&e), "no usable snapshot yet"));
 }
 
 static void nodes_that_disagree_are_refused(void **state)
@@ -216,7 +216,7 @@ static void nodes_that_disagree_are_refused(void **state)
 	(void)state;
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
-	assert_non_null(strstr(e.text, "the nodes disagree"));
+	assert_non_null(strstr(ERR_TEXT(&e), "the nodes disagree"));
 
 	/* Node b was retired, and the reader's clock is a little slow. */
 	add(files, 3);
@@ -345,7 +345,7 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 		all.items[1 - skip].cluster_id = 10;
 		assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
 		assert_null(select_by(NULL, 0));
-		assert_non_null(strstr(e.text, "--timeline 2-00000001"));
+		assert_non_null(strstr(ERR_TEXT(&e), "--timeline 2-00000001"));
 	}
 	/* On other nodes, it may also be a clone. */
 	files[1].node = "x1";
@@ -353,7 +353,8 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 	all.items[1].cluster_id = 10;
 	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
 	assert_null(select_by(NULL, 0));
-	assert_non_null(strstr(e.text, "2-00000001 may have restored it"));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "2-00000001 may have restored it"));
 }
 
 /* The nodes a and b have one cluster ID, and the others a second one. */
@@ -382,10 +383,12 @@ static void only_a_restored_successor_is_the_same_cluster(void **state)
 	assert_int_equal(select_of_two(files, 0, 0)->last, 5001);
 	assert_int_equal(select_of_two(files, 7, 7)->last, 5001);
 	assert_null(select_of_two(files, 7, 8));
-	assert_non_null(strstr(e.text, "--timeline 1-00000001: revisions "));
-	assert_non_null(strstr(e.text, "; 'b1' of node "));
-	assert_non_null(strstr(e.text, "--timeline 1-00000003: revisions "));
-	assert_non_null(strstr(e.text, "; 'y1' of node "));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "--timeline 1-00000001: revisions "));
+	assert_non_null(strstr(ERR_TEXT(&e), "; 'b1' of node "));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "--timeline 1-00000003: revisions "));
+	assert_non_null(strstr(ERR_TEXT(&e), "; 'y1' of node "));
 	assert_null(select_by(NULL, 5001));
 	assert_ptr_equal(select_by(NULL, 905), timeline_of("a1"));
 

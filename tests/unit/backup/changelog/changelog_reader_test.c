@@ -504,7 +504,7 @@ static void rejects_invalid_records(void **state)
 		                           bad[i].more, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
 	}
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the change log is damaged from revision 11");
 }
 
@@ -575,13 +575,14 @@ static void checks_the_file_header(void **state)
 	(void)state;
 	assert_int_equal(changelog_reader_new(&c, fd, NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_FORM);
-	assert_string_equal(e.text, "not a change log");
+	assert_string_equal(ERR_TEXT(&e), "not a change log");
 	(void)close(fd);
 	(void)memcpy(text, file.data, CHANGELOG_FORMAT_HEAD);
 	text[5] = '2';
 	fd = put(text, CHANGELOG_FORMAT_HEAD);
 	assert_int_equal(changelog_reader_new(&c, fd, NULL, &e), -1);
-	assert_string_equal(e.text, "the change log was written by a newer "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the change log was written by a newer "
 	                    "version of Lifeboat");
 	(void)close(fd);
 }

@@ -112,7 +112,8 @@ static void refuses_a_gap(void **state)
 	(void)state;
 	assert_int_equal(row(c, 202, 0, "", &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "revision 202.0 does not follow 200.0");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "revision 202.0 does not follow 200.0");
 	assert_int_equal(row(c, 200, 1, "", &e), -1);
 	assert_int_equal(row(c, 201, 1, "", &e), -1);
 	assert_int_equal(row(c, 201, 0, "", &e), 0);

@@ -134,7 +134,8 @@ static void continues_the_snapshot(void **state)
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(replay(fds + 1, 1, from + 3, &sum, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "the change log has a gap between"));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "the change log has a gap between"));
 	(void)close(fds[0]);
 	(void)close(fds[1]);
 }
@@ -151,7 +152,7 @@ static void refuses_another_history(void **state)
 	fd = end(c);
 	assert_int_equal(replay(&fd, 1, from + 1, &sum, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "a different timeline"));
+	assert_non_null(strstr(ERR_TEXT(&e), "a different timeline"));
 	(void)close(fd);
 }
 
@@ -169,7 +170,7 @@ static void refuses_other_rows_in_the_overlap(void **state)
 	fd = end(c);
 	assert_int_equal(replay(&fd, 1, from + 1, &sum, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "they differ at revision"));
+	assert_non_null(strstr(ERR_TEXT(&e), "they differ at revision"));
 	(void)close(fd);
 }
 
@@ -294,9 +295,9 @@ static void unfinished_compaction_counts(void **state)
 	assert_int_equal(open_view(from, &e), 0);
 	assert_int_equal(replay(NULL, 0, from, &sum, &e), 0);
 	assert_int_equal(open_view(from - 1, &e), -1);
-	assert_non_null(strstr(e.text, "has been compacted"));
+	assert_non_null(strstr(ERR_TEXT(&e), "has been compacted"));
 	assert_int_equal(replay(NULL, 0, from - 1, &sum, &e), -1);
-	assert_non_null(strstr(e.text, "was compacted"));
+	assert_non_null(strstr(ERR_TEXT(&e), "was compacted"));
 }
 
 static int setup(void **state)

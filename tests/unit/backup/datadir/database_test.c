@@ -399,7 +399,7 @@ static enum err_kind query(uint64_t revision, bool filtered, struct buf *out)
 		OK(database_each_row(&d, describe_row, out, &e));
 		OK(database_done(&d, &e));
 	} else {
-		buf_printf(out, "%s\n", why.text);
+		buf_printf(out, "%s\n", ERR_TEXT(&why));
 	}
 	database_close(&d);
 	return rc == 0 ? ERR_NONE : why.kind;

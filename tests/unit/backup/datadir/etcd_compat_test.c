@@ -40,7 +40,7 @@ static void versions_are_checked(void **state)
 		struct err e = ERR_INIT;
 		int rc = etcd_compat_check(cases[i].storage, cases[i].cluster,
 		                           cases[i].server, warning, &e);
-		const char *text = rc == 0 ? warning : e.text;
+		const char *text = rc == 0 ? warning : ERR_TEXT(&e);
 
 		assert_int_equal(rc == 0 ? ERR_NONE : e.kind, cases[i].kind);
 		if (cases[i].text[0] == '\0')

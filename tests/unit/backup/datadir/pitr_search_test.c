@@ -168,7 +168,7 @@ static uint64_t recover(struct pitr target)
 		revision = d.view.revision;
 		assert_int_equal(d.view.count, revision - 1);
 	} else {
-		note(e.text);
+		note(ERR_TEXT(&e));
 	}
 	database_close(&d);
 	backup_set_free(set);
@@ -238,7 +238,10 @@ static void an_earlier_state_must_be_requested(void **state)
 			RECORD("a", 0, INTACT, f, in_last ? MISSING : INTACT);
 			RECORD("b", 0, INTACT, MISSING, MISSING);
 			assert_int_equal(RECOVER(0), 0);
-			expect_message("use --revision 11\n");
+			expect_message(f == WRONG_KEY ? "(after revision 11)"
+			                              : "use --revision 11\n");
+			if (f == WRONG_KEY)
+				assert_null(strstr(messages, "--revision"));
 			assert_int_equal(RECOVER(.revision = 11), 11);
 			assert_int_equal(RECOVER(.revision = 12), 0);
 			assert_int_equal(recover_at(15), 0);

@@ -123,7 +123,7 @@ static void doubtful_times_are_refused(void **state)
 		               &e) == 0)
 			fail_msg("'%s' was accepted", cases[i][2]);
 		assert_int_equal(e.kind, ERR_USAGE);
-		if (strstr(e.text, cases[i][3]) == NULL)
+		if (strstr(ERR_TEXT(&e), cases[i][3]) == NULL)
 			fail_msg("'%s': %s", cases[i][2], e.text);
 	}
 }
@@ -155,7 +155,7 @@ static void a_range_may_end_in_the_future(void **state)
 	assert_int_equal(
 		time_parse_range("14:00", "13:00", instant(NOW), &r, &e),
 		-1);
-	assert_non_null(strstr(e.text, "is before --since"));
+	assert_non_null(strstr(ERR_TEXT(&e), "is before --since"));
 	assert_int_equal(
 		time_parse_range("14:33", NULL, instant(NOW), &r, &e),
 		-1);

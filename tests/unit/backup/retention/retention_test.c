@@ -334,10 +334,12 @@ static void rejects_negative_times(void **state)
 	p.age_ms = -1;
 	assert_int_equal(retention_plan(v, 1, &p, NOW, &sum, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, "the retention age is negative: -1 ms");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the retention age is negative: -1 ms");
 	p.age_ms = 0;
 	assert_int_equal(retention_plan(v, 1, &p, -5, &sum, &e), -1);
-	assert_string_equal(e.text, "the system clock is set before 1970");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the system clock is set before 1970");
 	p.age_ms = 1;
 	v[0].time = INT64_MIN;
 	v[1].time = INT64_MAX;

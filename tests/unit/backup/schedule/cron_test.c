@@ -53,7 +53,7 @@ static void refused(const char *expr, const char *zone, const char *want)
 
 	assert_int_equal(cron_parse(&c, expr, zone, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 	assert_int_equal(c.minute, 42);
 }
 
@@ -318,10 +318,10 @@ static void bounds_text_and_time(void **state)
 	refused(longer, NULL, "the cron expression is longer than 255 bytes");
 	assert_int_equal(cron_parse(&c, "@daily", NULL, &e), 0);
 	assert_int_equal(cron_next(&c, INT64_MAX, &t, &e), -1);
-	assert_string_equal(e.text, "time is out of range: "
+	assert_string_equal(ERR_TEXT(&e), "time is out of range: "
 	                            "9223372036854775807");
 	assert_int_equal(cron_next(&c, -1, &t, &e), -1);
-	assert_string_equal(e.text, "time is out of range: -1");
+	assert_string_equal(ERR_TEXT(&e), "time is out of range: -1");
 }
 
 int main(void)

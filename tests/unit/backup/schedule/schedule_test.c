@@ -387,22 +387,25 @@ static void prints_and_refuses(void **state)
 	buf_close(&b);
 	assert_int_equal(schedule_every(&s, 0, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "the interval must be between 1s and 366d, but is "
 	                    "0s");
 	assert_int_equal(schedule_every(&s, 367 * D, &e), -1);
 	assert_int_equal(schedule_cron(&s, "@every 6x", NULL, &e), -1);
-	assert_string_equal(e.text, "cron expression '@every 6x': invalid "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cron expression '@every 6x': invalid "
 	                    "duration '6x' (examples: 90s, 1h30m, 7d)");
 	assert_int_equal(schedule_cron(&s, "@every 500ms", NULL, &e), -1);
-	assert_string_equal(e.text, "cron expression '@every 500ms': the "
+	assert_string_equal(ERR_TEXT(&e), "cron expression '@every 500ms': the "
 	                    "interval must be between 1s and 366d, but is 0s");
 	assert_int_equal(schedule_cron(&s, "every 6h", NULL, &e), -1);
-	assert_string_equal(e.text, "cron expression 'every 6h': minute field, "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cron expression 'every 6h': minute field, "
 	                    "column 1: unexpected 'e'\n"
 	                    "hint: write '@every 6h'");
 	assert_int_equal(schedule_cron(&s, "* *", NULL, &e), -1);
-	assert_string_equal(e.text, "cron expression '* *': the day of month "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cron expression '* *': the day of month "
 	                    "field is missing: found 2 of 5 fields");
 }
 

@@ -67,8 +67,9 @@ static void tells_what_is_wrong_with_it(void **state)
 	(void)state;
 	assert_int_equal(find(&p, "places:\n  - name: b\n    endpont: x\n"
 	                      "    retention: {daily: no}\n", "b", &e), -1);
-	assert_non_null(strstr(e.text, "snapshotd.yml':3:"));
-	assert_non_null(strstr(e.text, "unknown key 'endpont', did you mean "
+	assert_non_null(strstr(ERR_TEXT(&e), "snapshotd.yml':3:"));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "unknown key 'endpont', did you mean "
 	                       "'endpoint'?"));
 	destination_clear(&p);
 	assert_int_equal(find(&p, "{", "b", &e), -1);

@@ -74,17 +74,17 @@ static void opens_files_only(void **state)
 	assert_int_equal(b[0], 'a');
 	(void)close(fd);
 	assert_int_equal(store_open(s, "l.zip", &fd, &e), -1);
-	assert_string_equal(e.text, "'l.zip' is not a regular file");
+	assert_string_equal(ERR_TEXT(&e), "'l.zip' is not a regular file");
 	assert_int_equal(store_open(s, "f.zip", &fd, &e), -1);
-	assert_string_equal(e.text, "'f.zip' is not a regular file");
+	assert_string_equal(ERR_TEXT(&e), "'f.zip' is not a regular file");
 	assert_int_equal(store_open(s, "d.zip", &fd, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(store_open(s, "none", &fd, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	assert_string_equal(e.text, "'none' does not exist");
+	assert_string_equal(ERR_TEXT(&e), "'none' does not exist");
 	assert_int_equal(store_open(s, "../x", &fd, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, "invalid file name '../x'");
+	assert_string_equal(ERR_TEXT(&e), "invalid file name '../x'");
 	assert_int_equal(store_open(s, "..", &fd, &e), -1);
 }
 
@@ -101,14 +101,14 @@ static void removes_only_files(void **state)
 		assert_int_equal(store_remove(s, others[k], &e), -1);
 		assert_int_equal(e.kind, ERR_REFUSED);
 	}
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "cannot remove 'f.zip': not a snapshot");
 	assert_int_equal(store_remove(s, "a.tar.zst", &e), 0);
 	assert_int_equal(store_stat(s, "a.tar.zst", &i, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_int_equal(store_remove(s, ".x.part", &e), 0);
 	assert_int_equal(store_remove(s, "a.tar.zst", &e), -1);
-	assert_string_equal(e.text, "'a.tar.zst' does not exist");
+	assert_string_equal(ERR_TEXT(&e), "'a.tar.zst' does not exist");
 }
 
 static void pins_protect(void **state)
@@ -130,16 +130,16 @@ static void pins_protect(void **state)
 	assert_int_equal(store_stat(s, ".b.zip.pin", &i, &e), 0);
 	assert_int_equal(store_remove(s, "b.zip", &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "'b.zip' is pinned");
+	assert_string_equal(ERR_TEXT(&e), "'b.zip' is pinned");
 	assert_int_equal(store_remove(s, ".b.zip.pin", &e), -1);
 	assert_int_equal(store_unpin(s, "b.zip", &e), 0);
 	assert_int_equal(store_unpin(s, "b.zip", &e), 0);
 	assert_int_equal(store_unpin(s, "none", &e), -1);
-	assert_string_equal(e.text, "'none' does not exist");
+	assert_string_equal(ERR_TEXT(&e), "'none' does not exist");
 	assert_int_equal(store_pin(s, "none.zip", &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
 	assert_int_equal(store_pin(s, "d.zip", &e), -1);
-	assert_string_equal(e.text, "'d.zip' is not a snapshot");
+	assert_string_equal(ERR_TEXT(&e), "'d.zip' is not a snapshot");
 	assert_int_equal(store_remove(s, "b.zip", &e), 0);
 	(void)memset(longer, 'n', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = '\0';
@@ -155,7 +155,7 @@ static void reports_a_missing_directory(void **state)
 	(void)state;
 	assert_int_equal(local_store_open(&t, "/nonexistent", &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "snapshot directory '/nonexistent' does not exist");
 	store_close(t);
 }

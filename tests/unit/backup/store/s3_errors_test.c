@@ -20,7 +20,7 @@ static void expect(int status, const char *body, enum s3_next next,
 	s3_errors_read(&r, body, strlen(body));
 	assert_int_equal(s3_errors_judge(&r, "s3://b", "one", &e), next);
 	assert_int_equal(e.kind, kind);
-	assert_string_equal(e.text, text);
+	assert_string_equal(ERR_TEXT(&e), text);
 }
 
 #define SAYS(code, more) \

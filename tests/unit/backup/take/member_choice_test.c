@@ -8,6 +8,13 @@
 
 #include "backup/take/member_choice.h"
 
+static const struct err refused = { .text = "x: connection refused" };
+static const struct err refused_briefly = { .text = "x: refused" };
+static const struct err no_tls[] = {
+	{ .text = "y: no TLS", .hints = "\nhint: write http://y" },
+	{ .text = "z: no TLS", .hints = "\nhint: write http://z" },
+};
+
 static struct member_choice three[3];
 
 static void reset(void)
@@ -64,7 +71,7 @@ static void refuses(const struct member_choice_policy *p, enum err_kind kind,
 
 	assert_int_equal(choose(p, &at, &w, &e), -1);
 	assert_int_equal(e.kind, kind);
-	assert_string_equal(e.text, text);
+	assert_string_equal(ERR_TEXT(&e), text);
 	assert_int_equal(at, 9);
 	buf_close(&w);
 }
@@ -94,14 +101,14 @@ static void refuses_what_cannot_be_trusted(void **state)
 	p.cluster_id = 7;
 	for (int i = 0; i < 3; i++) {
 		three[i].responded = false;
-		three[i].why = "x: connection refused";
+		three[i].why = &refused;
 	}
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: x: "
 	        "connection refused; x: connection refused; x: connection "
 	        "refused\nhint: if etcd is down, see runbook.md in the "
 	        "Lifeboat manual");
-	three[1].why = "y: no TLS\nhint: write http://y";
-	three[2].why = "z: no TLS\nhint: write http://z";
+	three[1].why = &no_tls[0];
+	three[2].why = &no_tls[1];
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: "
 	        "x: connection refused; y: no TLS; z: no TLS\n"
 	        "hint: write http://y");
@@ -119,7 +126,7 @@ static void a_member_without_a_leader_is_taken_on_request(void **state)
 	for (int i = 0; i < 3; i++) {
 		three[i].responded = i == 2;
 		three[i].leader = 0;
-		three[i].why = "x: refused";
+		three[i].why = &refused_briefly;
 	}
 	refuses(&p, ERR_REFUSED,
 	        "no member to take a snapshot from: x: refused; x: refused; c "

@@ -162,7 +162,7 @@ static void expect_failure(enum err_kind kind, const char *text)
 
 	assert_int_equal(take_snapshot(&options, &failed, &e), -1);
 	take_clear(&failed);
-	if (e.kind != kind || strstr(e.text, text) == NULL)
+	if (e.kind != kind || strstr(ERR_TEXT(&e), text) == NULL)
 		fail_msg("error %d: %s", e.kind, e.text);
 }
 

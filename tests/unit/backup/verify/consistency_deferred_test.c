@@ -215,13 +215,13 @@ static void reports_a_damaged_rows_file(void **state)
 		consistency_pending_read(tempdir, "s.tar.zst", &is, &r, &e),
 		-1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_non_null(strstr(e.text, "checksum mismatch"));
+	assert_non_null(strstr(ERR_TEXT(&e), "checksum mismatch"));
 	row_index_close(&r);
 	assert_int_equal(truncate(path, 100), 0);
 	assert_int_equal(
 		consistency_pending_read(tempdir, "s.tar.zst", &is, &r, &e),
 		-1);
-	assert_non_null(strstr(e.text, "the file is truncated"));
+	assert_non_null(strstr(ERR_TEXT(&e), "the file is truncated"));
 	row_index_close(&r);
 	consistency_pending_remove(tempdir, "s.tar.zst");
 	assert_int_equal(

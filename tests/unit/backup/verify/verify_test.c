@@ -393,7 +393,7 @@ static void stops_on_request(void **state)
 	fd = open(path, O_RDONLY);
 	assert_int_equal(verify_file(fd, &o, &r, &e), -1);
 	assert_int_equal(e.kind, ERR_STOPPED);
-	assert_string_equal(e.text, "stopped by a signal");
+	assert_string_equal(ERR_TEXT(&e), "stopped by a signal");
 	(void)close(fd);
 }
 

@@ -159,7 +159,7 @@ static void a_new_ca_needs_the_old_key(void **state)
 	buf_clear(&state_add(&s, "kube-ca", &e)->key);
 	assert_int_equal(ca_rotate_renew(&s, CERT_RSA_2048, NOW, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "CA 'kube-ca': the state file has no "
+	assert_string_equal(ERR_TEXT(&e), "CA 'kube-ca': the state file has no "
 	                    "private key for the current CA, which must sign "
 	                    "the new one");
 	state_clear(&s);

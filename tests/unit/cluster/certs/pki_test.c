@@ -168,7 +168,8 @@ static void a_lost_ca_is_not_recreated(void **state)
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
 	                            &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "the state file has certificates, but "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the state file has certificates, but "
 	                    "their CA 'kube-ca' is missing\n"
 	                    "hint: restore the state file from a backup");
 	pki_changes_clear(&out);
@@ -241,7 +242,8 @@ static void an_unusable_ca_is_reported(void **state)
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
 	                            &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "CA 'kube-ca' expired on 2026-01-17 and "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "CA 'kube-ca' expired on 2026-01-17 and "
 	                    "cannot issue certificates\n"
 	                    "hint: run 'lifeboat cert rotate --rotate-ca' to "
 	                    "replace the CA and all certificates");
@@ -249,7 +251,8 @@ static void an_unusable_ca_is_reported(void **state)
 	buf_close(&ca->key);
 	assert_int_equal(pki_update(&s, &c, CERT_ECDSA_P256, NOW, true, &out,
 	                            &e), -1);
-	assert_string_equal(e.text, "the state file has no private key for CA "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the state file has no private key for CA "
 	                    "'kube-ca'\n"
 	                    "hint: supply the CA with --ca-cert and --ca-key");
 	pki_changes_clear(&out);

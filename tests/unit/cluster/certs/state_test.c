@@ -75,7 +75,7 @@ static void expect_refused(const char *text, enum err_kind kind,
 	buf_puts(&b, text);
 	assert_int_equal(state_parse(&s, &b, &e), -1);
 	assert_int_equal(e.kind, kind);
-	assert_string_equal(e.text, why);
+	assert_string_equal(ERR_TEXT(&e), why);
 	assert_int_equal(s.count, 0);
 	buf_close(&b);
 }
@@ -165,7 +165,7 @@ static void expect_missing(const char *file, const char *message)
 
 	assert_int_equal(state_file_read(file, &s, found, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	if (strstr(e.text, message) == NULL)
+	if (strstr(ERR_TEXT(&e), message) == NULL)
 		fail_msg("%s", e.text);
 }
 

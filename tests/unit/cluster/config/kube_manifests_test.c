@@ -21,7 +21,7 @@ static void expect(const char *text, const char *want)
 	struct err e = ERR_INIT;
 
 	if (kube_manifests_add(&all, "x.yml", text, &e) < 0)
-		buf_puts(&said, e.text);
+		buf_puts(&said, ERR_TEXT(&e));
 	for (size_t i = 0; i < all.count && e.kind == ERR_NONE; i++) {
 		struct buf json = BUF_INIT(BUF_MAX_TEXT);
 		struct kube_object again;

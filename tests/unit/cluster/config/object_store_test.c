@@ -54,7 +54,7 @@ static void a_missing_bucket_is_rejected(void **state)
 	(void)state;
 	read_config(&c, "a: b");
 	assert_int_equal(s3_flags_apply(&f, &c, &e), -1);
-	assert_string_equal(e.text, "--s3 needs --bucket-name, or "
+	assert_string_equal(ERR_TEXT(&e), "--s3 needs --bucket-name, or "
 	                    "s3backupconfig in cluster.yml");
 	config_clear(&c);
 }

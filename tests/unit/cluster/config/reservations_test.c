@@ -70,11 +70,13 @@ static void reservations_are_subtracted(void **state)
 	assert_int_equal(s.memory, 4 * GIB - 100 * MIB);
 	assert_int_equal(s.storage, 9 * GIB - 16);
 	assert_int_equal(allocatable(recipe, "2,4Gi,100Gi", &s, &e), -1);
-	assert_string_equal(e.text, "the kubelet's reservations leave no CPU "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the kubelet's reservations leave no CPU "
 	                    "for pods");
 	assert_int_equal(allocatable("      kube-reserved: cpu=one\n",
 	                             "2,4Gi,100Gi", &s, &e), -1);
-	assert_string_equal(e.text, "the kubelet flag 'kube-reserved' has an "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the kubelet flag 'kube-reserved' has an "
 	                    "invalid quantity 'one'");
 }
 

@@ -119,7 +119,7 @@ static void both_error_formats_are_reported(void **state)
 		struct err e = ERR_INIT;
 
 		assert_int_equal(pull("kube:v1", t[i], &e), -1);
-		assert_string_equal(e.text, "m1: Docker error: no!");
+		assert_string_equal(ERR_TEXT(&e), "m1: Docker error: no!");
 	}
 }
 

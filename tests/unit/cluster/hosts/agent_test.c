@@ -21,12 +21,12 @@ static void a_long_error_is_whole_or_marked_as_cut(void **state)
 		(void)snprintf(errors, sizeof(errors), "first%*slast\n", len,
 		               "");
 		(void)agent_failed(&h, 1, errors, &e);
-		assert_true(strstr(e.text, "cp1: first") != NULL ||
-		            strstr(e.text, "cp1: ...") != NULL);
-		assert_true(strstr(e.text, "last") != NULL ||
-		            strstr(e.text, "...(truncated)") != NULL);
+		assert_true(strstr(ERR_TEXT(&e), "cp1: first") != NULL ||
+		            strstr(ERR_TEXT(&e), "cp1: ...") != NULL);
+		assert_true(strstr(ERR_TEXT(&e), "last") != NULL ||
+		            strstr(ERR_TEXT(&e), "...(truncated)") != NULL);
 	}
-	assert_non_null(strstr(e.text, "last"));
+	assert_non_null(strstr(ERR_TEXT(&e), "last"));
 }
 
 int main(void)

@@ -126,7 +126,7 @@ static void unsupported_settings_and_names_are_refused(void **state)
 	assert_int_equal(service_spec_check(&s, &e), 0);
 	strvec_add(&s.c.binds, "/a:/a");
 	assert_int_equal(service_spec_check(&s, &e), -1);
-	assert_string_equal(e.text, "balancer cannot run without Docker");
+	assert_string_equal(ERR_TEXT(&e), "balancer cannot run without Docker");
 }
 
 static void paths_are_resolved_through_mounts(void **state)

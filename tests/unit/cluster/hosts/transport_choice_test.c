@@ -46,7 +46,8 @@ static void ssh_refuses_only_a_host_with_services(void **state)
 	facts.has_services = true;
 	assert_int_equal(open_host(&e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "use its cluster.yml instead of --ssh"));
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "use its cluster.yml instead of --ssh"));
 }
 
 int main(void)

@@ -267,11 +267,11 @@ static void a_missing_encryption_configuration_is_an_error(void **state)
 	configure(ADOPTED, ENCRYPTED);
 	assert_int_equal(problems(), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, KEYS " does not exist"));
+	assert_non_null(strstr(ERR_TEXT(&e), KEYS " does not exist"));
 	put(KEYS, "");
 	assert_int_equal(truncate(tempdir_path(KEYS), 2 << 20), 0);
 	assert_int_equal(problems(), -1);
-	assert_non_null(strstr(e.text, "larger than 1 MiB"));
+	assert_non_null(strstr(ERR_TEXT(&e), "larger than 1 MiB"));
 	configure(ADOPTED, "extra_args: {token-auth-file: /etc/kubernetes/t}");
 	assert_int_equal(problems(), 0);
 	assert_int_equal(lines.count, 1);
@@ -371,9 +371,9 @@ static void the_state_file_keeps_them_and_detects_damage(void **state)
 	collect(M1);
 	assert_int_equal(lines.count, 0);
 	assert_int_equal(reread_with("\"//4=", "\"A/4="), -1);
-	assert_non_null(strstr(e.text, "checksum mismatch"));
+	assert_non_null(strstr(ERR_TEXT(&e), "checksum mismatch"));
 	assert_int_equal(reread_with("/srv/enc/", "/../enc//"), -1);
-	assert_non_null(strstr(e.text, "invalid path"));
+	assert_non_null(strstr(ERR_TEXT(&e), "invalid path"));
 }
 
 static bool generates(const char *path)

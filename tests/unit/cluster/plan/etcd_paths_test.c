@@ -93,7 +93,7 @@ static void refuses_data_in_the_container(void **state)
 	assert_int_equal(read_it(&m, args, env, binds, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(read_it(&m, args + 1, env, binds, &e), -1);
-	assert_string_equal(e.text, "etcd was started without --name");
+	assert_string_equal(ERR_TEXT(&e), "etcd was started without --name");
 }
 
 int main(void)

@@ -125,7 +125,7 @@ static void a_version_without_flags_is_refused(void **state)
 	                                          options, &e),
 	                 -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text, "the built-in flags for Kubernetes "
+	assert_string_equal(ERR_TEXT(&e), "the built-in flags for Kubernetes "
 	                    "v1.33.2-a are missing\n"
 	                    "hint: this version is in "
 	                    "share/kubernetes/images.tsv but not in "
@@ -165,9 +165,9 @@ static void unknown_versions_get_newest_flags(void **state)
 	                       "/hyperkube:v1.99.0-rancher1"));
 	assert_int_equal(k8s_release_check(&k, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_ptr_equal(strstr(e.text, "Kubernetes v1.99.0-rancher1-1 is not "
-	                        "a known version"),
-	                 e.text);
+	assert_ptr_equal(strstr(ERR_TEXT(&e),
+	                        "Kubernetes v1.99.0-rancher1-1 is not "
+	                        "a known version"), ERR_TEXT(&e));
 	k8s_release_close(&k);
 
 	k = open_with("kubernetes_version: v1.40.1\n" IMAGES);
@@ -229,7 +229,8 @@ static void running_version_is_the_default(void **state)
 	k = open_with("");
 	take(&k, "latest", "");
 	assert_int_equal(k8s_release_check(&k, &e), -1);
-	assert_string_equal(e.text, "no Kubernetes version is set, and the "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "no Kubernetes version is set, and the "
 	                    "cluster's images do not show it\n"
 	                    "hint: set 'kubernetes_version' to the running "
 	                    "version");

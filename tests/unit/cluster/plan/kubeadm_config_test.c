@@ -180,7 +180,7 @@ static void a_flag_without_a_key_is_never_dropped(void **state)
 	(void)state;
 	assert_int_equal(kubeadm_config_print(&t, &out, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_non_null(strstr(e.text, "--proxy-mod has no known key"));
+	assert_non_null(strstr(ERR_TEXT(&e), "--proxy-mod has no known key"));
 }
 
 static void etcd_keeps_its_dirs_on_the_host(void **state)

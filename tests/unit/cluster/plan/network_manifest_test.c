@@ -132,7 +132,7 @@ static void set(const char *config, const char *manifest, struct buf *out)
 	assert_true(network_manifest_find(&c, &k, &m));
 	assert_int_equal(kube_manifests_add(&all, "m", manifest, &e), 0);
 	if (network_manifest_set(&m, &c, &all, &e) < 0)
-		buf_puts(out, e.text);
+		buf_puts(out, ERR_TEXT(&e));
 	else
 		for (size_t i = 0; i < all.count; i++)
 			if (kube_manifests_json(&all.list[i], out, &e) < 0)

@@ -109,7 +109,7 @@ static void errors_name_the_bad_field(void **state)
 
 		assert_int_equal(parse(&r, bad[i].text, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_string_equal(e.text, bad[i].error);
+		assert_string_equal(ERR_TEXT(&e), bad[i].error);
 		observed_clear(&r);
 	}
 }
@@ -127,7 +127,8 @@ static void oversized_input_is_rejected(void **state)
 	buf_puts(&b, "]}}]");
 	assert_int_equal(observed_read(&r, b.data, b.len, &e), -1);
 	assert_int_equal(e.kind, ERR_LIMIT);
-	assert_string_equal(e.text, "container 1: 'Config.Cmd' has more than "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "container 1: 'Config.Cmd' has more than "
 	                    "4096 strings or 1048576 bytes");
 	observed_clear(&r);
 

@@ -104,7 +104,8 @@ static void wrong_cpu_is_refused_before_sending(void **state)
 	(void)state;
 	assert_int_equal(agent_bundle_send(&h, &o, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "10.0.0.1: the host's CPU architecture "
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "10.0.0.1: the host's CPU architecture "
 	                       "is riscv64, but the local Lifeboat binaries, "
 	                       "which must run there, are built for "));
 }

@@ -216,7 +216,7 @@ static void renews_expired_certificates_but_no_ca(void **state)
 	assert_string_not_equal(RESULT(ADMIN)->data, SAVED(ADMIN)->data);
 	a.now += 9 * YEAR;
 	assert_int_equal(node_adapt_run(&a, &p, &e), -1);
-	assert_non_null(strstr(e.text, "ca.crt expired"));
+	assert_non_null(strstr(ERR_TEXT(&e), "ca.crt expired"));
 }
 
 static void sets_the_endpoint_and_the_shared_keys(void **state)
@@ -241,10 +241,10 @@ static void refuses_an_external_ca_or_etcd(void **state)
 	(void)state;
 	node_tar_remove(&m1.files, KUBEADM_PKI "ca.key");
 	assert_int_equal(node_adapt_run(&a, &p, &e), -1);
-	assert_non_null(strstr(e.text, "external CA"));
+	assert_non_null(strstr(ERR_TEXT(&e), "external CA"));
 	node_tar_remove(&m1.files, ETCD);
 	assert_int_equal(node_profile_read(&m1.is, &m1.files, &e), -1);
-	assert_non_null(strstr(e.text, "external etcd"));
+	assert_non_null(strstr(ERR_TEXT(&e), "external etcd"));
 }
 
 static void lists_what_the_host_must_provide(void **state)

@@ -74,7 +74,7 @@ static void never_guesses_an_address(void **state)
 
 	(void)state;
 	assert_int_equal(PLAN(NULL, two), -1);
-	assert_non_null(strstr(e.text, "--advertise-addresses"));
+	assert_non_null(strstr(ERR_TEXT(&e), "--advertise-addresses"));
 	assert_int_equal(PLAN("10.2.0.1", two), 0);
 	assert_string_equal(plans[0].address, "10.2.0.1");
 	assert_int_equal(PLAN("10.2.0.1,10.3.0.1", two), -1);

@@ -64,7 +64,7 @@ static void expect(char *container, const char *want)
 	assert_int_equal(pthread_join(server, NULL), 0);
 	(void)close(listener);
 	assert_int_equal(unlink(to.sun_path), 0);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 }
 
 static void only_a_crashing_member_gets_the_hint(void **state)

@@ -29,16 +29,17 @@ static void missing_cluster_yml_is_not_a_missing_state(void **state)
 	(void)state;
 	assert_int_equal(chdir(tempdir), 0);
 	open_fails("cluster.yml", &e);
-	assert_non_null(strstr(e.text, "cluster.yml not found in the current "
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "cluster.yml not found in the current "
 	                       "directory"));
 	open_fails("prod/cluster.yml", &e);
-	assert_non_null(strstr(e.text, "prod/cluster.yml not found\n"));
+	assert_non_null(strstr(ERR_TEXT(&e), "prod/cluster.yml not found\n"));
 
 	f = fopen("cluster.yml", "w");
 	assert_non_null(f);
 	assert_int_equal(fclose(f), 0);
 	open_fails("cluster.yml", &e);
-	assert_non_null(strstr(e.text, ".rkestate"));
+	assert_non_null(strstr(ERR_TEXT(&e), ".rkestate"));
 	assert_int_equal(chdir("/"), 0);
 }
 

@@ -111,7 +111,7 @@ static int check(const char *lost, size_t count, const struct host *hosts)
 static void fails(int rc, enum err_kind kind, const char *text)
 {
 	assert_int_equal(rc, -1);
-	if (strstr(e.text, text) == NULL)
+	if (strstr(ERR_TEXT(&e), text) == NULL)
 		fail_msg("'%s' lacks '%s'", e.text, text);
 	assert_int_equal(e.kind, kind);
 }

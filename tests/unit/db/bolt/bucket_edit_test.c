@@ -154,9 +154,9 @@ static void bulk_load_rejects_unsorted_keys(void **state)
 	assert_int_equal(bulk_load_bucket(&d, "key", 3, 0, &e), 0);
 	assert_int_equal(bulk_load_put(&d, "b", 1, "", 0, &e), 0);
 	assert_int_equal(bulk_load_put(&d, "a", 1, "", 0, &e), -1);
-	assert_string_equal(e.text, "key 'a' is out of order");
+	assert_string_equal(ERR_TEXT(&e), "key 'a' is out of order");
 	assert_int_equal(bulk_load_put(&d, "", 0, "", 0, &e), -1);
-	assert_string_equal(e.text, "an entry is too large");
+	assert_string_equal(ERR_TEXT(&e), "an entry is too large");
 	bulk_load_close(&d);
 	outfile_close(&out);
 	(void)close(fd);
@@ -204,7 +204,7 @@ static void rewrite_keeps_the_hash(void **state)
 static const char *edit(int fd, uint64_t main, const struct leaf_filter *filter,
                         struct db_check_summary *sum)
 {
-	static char why[ERR_TEXT];
+	static char why[ERR_MESSAGE_MAX];
 	unsigned char key[KEY];
 	struct bucket_edit p = { .append_to = "key", .key = key,
 	                         .value = (const unsigned char *)"",
@@ -227,7 +227,7 @@ static const char *edit(int fd, uint64_t main, const struct leaf_filter *filter,
 	tree_close(&t);
 	if (rc == 0)
 		return sum == NULL ? "" : dbfile_check(fd, sum);
-	STR_COPY(why, e.text);
+	STR_COPY(why, ERR_TEXT(&e));
 	return why;
 }
 

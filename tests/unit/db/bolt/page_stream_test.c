@@ -219,7 +219,7 @@ static void stops_on_error_and_at_file_end(void **state)
 	clear_image();
 	for (size_t piece = 100; piece <= 2048; piece += 487) {
 		assert_int_equal(run(&t, 2, 9, piece, &e), -1);
-		assert_string_equal(e.text, "enough");
+		assert_string_equal(ERR_TEXT(&e), "enough");
 		assert_string_equal(t.text.data, "2 3 ");
 		buf_close(&t.text);
 	}
@@ -233,7 +233,7 @@ static void stops_on_error_and_at_file_end(void **state)
 	assert_int_equal(
 		page_stream_feed(&w, image + 2 * PAGE, 2 * PAGE + 1, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "data continues after the 4 pages of the database");
 	page_stream_close(&w);
 	buf_close(&t.text);

@@ -45,7 +45,7 @@ static void walks_and_finds(void **state)
 	assert_int_equal(tree_bucket(&t, "meta", &meta, &e), 0);
 	assert_int_equal(tree_bucket(&t, "lost", &none, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	assert_string_equal(e.text, "bucket 'lost' does not exist");
+	assert_string_equal(ERR_TEXT(&e), "bucket 'lost' does not exist");
 	assert_int_equal(tree_get(&t, &meta, "consistent_index", 16, &it,
 	                          &found, &e), 0);
 	assert_true(found);
@@ -74,7 +74,8 @@ static void walks_and_finds(void **state)
 	assert_int_equal(tree_unchanged(&t, &e), 0);
 	assert_int_equal(pwrite(fd, "", 1, t.st.st_size), 1);
 	assert_int_equal(tree_unchanged(&t, &e), -1);
-	assert_string_equal(e.text, "the database was modified while it was "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the database was modified while it was "
 	                    "being read");
 	tree_close(&t);
 	tree_close(&t);
@@ -84,7 +85,7 @@ static void walks_and_finds(void **state)
 /* Walk everything and return the first error, or "". */
 static const char *walk_all(int fd)
 {
-	static char text[ERR_TEXT];
+	static char text[ERR_MESSAGE_MAX];
 	struct tree t = TREE_INIT;
 	struct tree_bucket top, b;
 	struct tree_cursor c, in;
@@ -107,7 +108,7 @@ static const char *walk_all(int fd)
 			rc = tree_next(&in, &row, &more, &e);
 	}
 	tree_close(&t);
-	STR_COPY(text, rc == 0 ? "" : e.text);
+	STR_COPY(text, rc == 0 ? "" : ERR_TEXT(&e));
 	return text;
 }
 

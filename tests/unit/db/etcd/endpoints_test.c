@@ -21,7 +21,7 @@ static void assert_read(const char *list, bool tls, const char *result)
 	struct err e = ERR_INIT;
 	int rc = etcd_endpoints_parse(list, tls, add_url, &seen, &e);
 
-	assert_string_equal(rc == 0 ? seen.data : e.text, result);
+	assert_string_equal(rc == 0 ? seen.data : ERR_TEXT(&e), result);
 	if (rc < 0)
 		assert_int_equal(e.kind, ERR_USAGE);
 	buf_close(&seen);
@@ -164,7 +164,7 @@ static void hints_at_a_missing_port(void **state)
 		struct err e = {.kind = ERR_REMOTE, .text = "x"};
 
 		etcd_endpoints_explain(cases[i].url, &e);
-		assert_string_equal(e.text, cases[i].text);
+		assert_string_equal(ERR_TEXT(&e), cases[i].text);
 	}
 }
 

@@ -182,14 +182,15 @@ static void rejects_an_inconsistent_size(void **state)
 	start(&t);
 	assert_int_equal(send(&t, 1024, image, 1024), 0);
 	assert_int_equal(send(&t, 100, image, 512), -1);
-	assert_string_equal(t.e.text,
+	assert_string_equal(ERR_TEXT(&t.e),
 			    "snapshot: the server reports 100 remaining bytes, "
 			    "but 512 of 2048 remain");
 	assert_int_equal(t.e.kind, ERR_REMOTE);
 	stop(&t);
 	start(&t);
 	assert_int_equal(send(&t, 1024, image, 1000), -1);
-	assert_string_equal(t.e.text, "snapshot: the server announced 1000 + "
+	assert_string_equal(ERR_TEXT(&t.e),
+	                    "snapshot: the server announced 1000 + "
 	                    "1024 bytes, which is not a valid database size");
 	assert_int_equal(t.taken.data.len, 0);
 	stop(&t);
@@ -198,7 +199,8 @@ static void rejects_an_inconsistent_size(void **state)
 	stop(&t);
 	start(&t);
 	assert_int_equal(send(&t, 0, "", 0), -1);
-	assert_string_equal(t.e.text, "snapshot: the server announced 0 + 0 "
+	assert_string_equal(ERR_TEXT(&t.e),
+	                    "snapshot: the server announced 0 + 0 "
 	                    "bytes, which is not a valid database size");
 	stop(&t);
 }
@@ -211,7 +213,7 @@ static void rejects_excess_data(void **state)
 	start(&t);
 	assert_int_equal(send(&t, 512, image, 512), 0);
 	assert_int_equal(send(&t, 0, image, 544), -1);
-	assert_string_equal(t.e.text,
+	assert_string_equal(ERR_TEXT(&t.e),
 			    "snapshot: the server sent more than the 1024 "
 			    "bytes it announced");
 	assert_int_equal(t.taken.data.len, 512);
@@ -234,15 +236,16 @@ static void rejects_a_truncated_stream(void **state)
 	(void)state;
 	start(&t);
 	assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
-	assert_string_equal(t.e.text, "snapshot: the server sent nothing");
+	assert_string_equal(ERR_TEXT(&t.e),
+	                    "snapshot: the server sent nothing");
 	assert_int_equal(send(&t, 1024, image, 1024), 0);
 	assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
-	assert_string_equal(t.e.text,
+	assert_string_equal(ERR_TEXT(&t.e),
 			    "snapshot: the stream ended after 1024 of 2048 "
 			    "bytes");
 	assert_int_equal(send(&t, 0, image + 1024, 1024), 0);
 	assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
-	assert_string_equal(t.e.text,
+	assert_string_equal(ERR_TEXT(&t.e),
 	                    "snapshot: the stream ended without a digest");
 	assert_int_equal(send(&t, 0, digest, 31), 0);
 	assert_int_equal(snapshot_stream_finish(&t.s, &t.e), -1);
@@ -261,7 +264,7 @@ static void rejects_endless_empty_messages(void **state)
 	for (int i = 0; i < SNAPSHOT_STREAM_EMPTY_MAX; i++)
 		assert_int_equal(send(&t, 512, "", 0), 0);
 	assert_int_equal(send(&t, 512, "", 0), -1);
-	assert_string_equal(t.e.text,
+	assert_string_equal(ERR_TEXT(&t.e),
 			    "snapshot: the server sent only empty messages "
 			    "after 1024 of 1536 bytes");
 	stop(&t);
@@ -322,9 +325,9 @@ static void classifies_errors_by_message(void **state)
 	assert_int_equal(etcd_errors_of("something new"), ETCD_ERRORS_NONE);
 	assert_int_equal(etcd_errors_of(""), ETCD_ERRORS_NONE);
 	(void)err_set(&e, ERR_REMOTE, "x: auth: permission denied");
-	etcd_errors_refine(etcd_errors_of(e.text), &e);
+	etcd_errors_refine(etcd_errors_of(ERR_TEXT(&e)), &e);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 			    "x: auth: permission denied\nhint: snapshots and "
 			    "hashes require a user with the root role");
 }

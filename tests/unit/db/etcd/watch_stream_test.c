@@ -174,7 +174,7 @@ static void a_missing_revision_is_noticed(void **state)
 	put_event(&w, false, "a", 6);
 	assert_int_equal(send(&w), -1);
 	assert_int_equal(w.e.kind, ERR_CORRUPT);
-	assert_string_equal(w.e.text,
+	assert_string_equal(ERR_TEXT(&w.e),
 	                    "watch: received revision 6, expected 5");
 	assert_true(w.s.refused);
 	stop(&w);
@@ -235,7 +235,7 @@ static void classifies_cancellations(void **state)
 		assert_int_equal(w.s.fault, cases[i].fault);
 		assert_int_equal(w.e.kind, cases[i].kind);
 		assert_int_equal(w.taken.begins, 0);
-		assert_memory_equal(w.e.text, cases[i].told,
+		assert_memory_equal(ERR_TEXT(&w.e), cases[i].told,
 		                    strlen(cases[i].told));
 		stop(&w);
 	}
@@ -245,7 +245,7 @@ static void refuse(struct watch *w, const char *why)
 {
 	assert_int_equal(send(w), -1);
 	assert_int_equal(w->e.kind, ERR_REMOTE);
-	assert_string_equal(w->e.text, why);
+	assert_string_equal(ERR_TEXT(&w->e), why);
 	assert_null(w->taken.rows.data);
 	stop(w);
 }
@@ -307,7 +307,7 @@ static void sink_errors_are_passed_through(void **state)
 	w.taken.full = true;
 	put_event(&w, false, "a", 5);
 	assert_int_equal(send(&w), -1);
-	assert_string_equal(w.e.text, "the disk is full");
+	assert_string_equal(ERR_TEXT(&w.e), "the disk is full");
 	assert_true(w.s.sink_failed && !w.s.refused);
 	stop(&w);
 }

@@ -295,7 +295,7 @@ static void reports_the_spill_directory(void **state)
 		rc = row_index_add(&r, &row, &e);
 	assert_int_equal(rc, -1);
 	assert_int_equal(e.kind, ERR_SYS);
-	assert_string_equal(e.text, "cannot create a temporary file in "
+	assert_string_equal(ERR_TEXT(&e), "cannot create a temporary file in "
 	                    "'/nonexistent': No such file or directory");
 	assert_int_equal(r.n_rows,
 	                 ROW_INDEX_CHUNK * ROW_INDEX_CHUNKS_IN_MEMORY);

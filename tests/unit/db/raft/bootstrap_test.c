@@ -135,7 +135,7 @@ static void reads_what_etcd_wrote(void **state)
 /* Read these bytes as a WAL to the end, and return the error or "". */
 static const char *read_wal(const void *data, size_t len, uint32_t crc)
 {
-	static char text[ERR_TEXT];
+	static char text[ERR_MESSAGE_MAX];
 	struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
 	struct err e = ERR_INIT;
@@ -148,7 +148,7 @@ static const char *read_wal(const void *data, size_t len, uint32_t crc)
 		rc = wal_in_next(&w, &r, &found, &e);
 	wal_in_close(&w);
 	(void)close(fd);
-	STR_COPY(text, rc == 0 ? "" : e.text);
+	STR_COPY(text, rc == 0 ? "" : ERR_TEXT(&e));
 	return text;
 }
 
@@ -221,11 +221,11 @@ static void snapshot_as_etcd_reads_it(void **state)
 	assert_string_equal(name, "0000000000000001-0000000000000003.snap");
 	b.data[200] ^= 4;
 	assert_int_equal(snapfile_read(&mine, b.data, b.len, &e), -1);
-	assert_string_equal(e.text, "raft snapshot checksum mismatch");
+	assert_string_equal(ERR_TEXT(&e), "raft snapshot checksum mismatch");
 	assert_int_equal(snapfile_read(&mine, "", 0, &e), -1);
-	assert_string_equal(e.text, "the raft snapshot is empty");
+	assert_string_equal(ERR_TEXT(&e), "the raft snapshot is empty");
 	assert_int_equal(snapfile_read(&mine, "\xff", 1, &e), -1);
-	assert_string_equal(e.text, "not a raft snapshot");
+	assert_string_equal(ERR_TEXT(&e), "not a raft snapshot");
 	buf_close(&b);
 	initial_cluster_close(&m);
 }
@@ -257,14 +257,16 @@ static void reads_back(void **state)
 	                 0);
 	assert_int_equal(bootstrap_verify(&m, &m.list[0], wal_fd, snap_fd, &e),
 	                 -1);
-	assert_string_equal(e.text, "the WAL differs from what was written");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the WAL differs from what was written");
 	(void)close(wal_fd);
 	buf_clear(&wal);
 	assert_int_equal(bootstrap_wal(&other, &other.list[1], &wal, &e), 0);
 	wal_fd = file_of(&wal);
 	assert_int_equal(bootstrap_verify(&other, &other.list[1], wal_fd,
 	                                  snap_fd, &e), -1);
-	assert_string_equal(e.text, "the raft snapshot lists the wrong voters");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the raft snapshot lists the wrong voters");
 	(void)close(wal_fd);
 	(void)close(snap_fd);
 	buf_close(&wal);

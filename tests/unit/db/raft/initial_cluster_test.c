@@ -95,8 +95,8 @@ static void refuses_what_etcd_refuses(void **state)
 		assert_int_equal(
 			initial_cluster_parse(&m, bad[i].cluster, "t", &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_memory_equal(e.text, "initial cluster: ", 17);
-		assert_string_equal(e.text + 17, bad[i].why);
+		assert_memory_equal(ERR_TEXT(&e), "initial cluster: ", 17);
+		assert_string_equal(ERR_TEXT(&e) + 17, bad[i].why);
 		initial_cluster_close(&m);
 	}
 }
@@ -120,23 +120,28 @@ static void finds_the_local_member(void **state)
 	assert_string_equal(one->name, "a");
 	assert_int_equal(initial_cluster_self(&m, "c", "http://h:2", &one, &e),
 	                 -1);
-	assert_string_equal(e.text, "member 'c' is not in the initial cluster");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "member 'c' is not in the initial cluster");
 	assert_int_equal(initial_cluster_self(&m, "b", "http://h:4", &one, &e),
 	                 -1);
-	assert_string_equal(e.text, "member 'b' advertises http://h:4, but the "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "member 'b' advertises http://h:4, but the "
 	                    "initial cluster has http://h:3");
 	assert_int_equal(initial_cluster_self(&m, "a", "http://h:2", &one, &e),
 	                 -1);
-	assert_string_equal(e.text, "member 'a' advertises http://h:2, but the "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "member 'a' advertises http://h:2, but the "
 	                    "initial cluster has http://[::1]:1");
 	assert_int_equal(
 		initial_cluster_self(&m, "b", " http://h:3,\n", &one, &e), 0);
 	assert_string_equal(one->name, "b");
 	assert_int_equal(initial_cluster_self(&m, "b", ",", &one, &e), -1);
-	assert_string_equal(e.text, "member 'b' advertises fewer URLs, but the "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "member 'b' advertises fewer URLs, but the "
 	                    "initial cluster has http://h:3");
 	assert_int_equal(initial_cluster_self(&m, "b", "h:3", &one, &e), -1);
-	assert_string_equal(e.text, "advertised peer URLs: URL scheme must be "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "advertised peer URLs: URL scheme must be "
 	                    "http, https, unix or unixs: 'h:3'");
 	initial_cluster_close(&m);
 	initial_cluster_close(&m);

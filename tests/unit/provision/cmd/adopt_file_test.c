@@ -60,8 +60,8 @@ static void settings_that_would_be_lost_are_refused(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(adopt(cases[i][0]), -1);
 		assert_int_equal(e.kind, ERR_REFUSED);
-		assert_non_null(strstr(e.text, "kube-apiserver-m1"));
-		assert_non_null(strstr(e.text, cases[i][1]));
+		assert_non_null(strstr(ERR_TEXT(&e), "kube-apiserver-m1"));
+		assert_non_null(strstr(ERR_TEXT(&e), cases[i][1]));
 	}
 }
 
@@ -203,10 +203,10 @@ static void every_node_is_checked(void **state)
 {
 	(void)state;
 	assert_int_equal(adopt_nodes("\"--v=2\"" END, "\"--v\",\"2\"" END), -1);
-	assert_non_null(strstr(e.text, "'--v'"));
+	assert_non_null(strstr(ERR_TEXT(&e), "'--v'"));
 	assert_int_equal(adopt_nodes("\"--v=2\"" END,
 	                             "\"--v=2\"],\"image\":\"x:v1.35.0\""), -1);
-	assert_non_null(strstr(e.text, "same image on all nodes"));
+	assert_non_null(strstr(ERR_TEXT(&e), "same image on all nodes"));
 }
 
 int main(void)

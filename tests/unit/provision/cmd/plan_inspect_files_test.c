@@ -52,7 +52,7 @@ static void expect_error(const char *list, enum err_kind kind, const char *text)
 	assert_int_equal(plan_inspect_files_read(list, &config, &hosts, &e),
 	                 -1);
 	assert_int_equal(e.kind, kind);
-	if (strstr(e.text, text) == NULL)
+	if (strstr(ERR_TEXT(&e), text) == NULL)
 		fail_msg("'%s' instead of '%s'", e.text, text);
 	plan_inspect_files_clear(hosts, &config);
 }

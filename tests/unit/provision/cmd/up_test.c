@@ -55,7 +55,8 @@ static void the_report_matches_the_outcome(void **state)
 	assert_non_null(strstr(out, "\"done\""));
 	r.no_place = true;
 	assert_int_equal(report(&r, out, &e), -1);
-	assert_string_equal(e.text, "the cluster is running, but no node can "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the cluster is running, but no node can "
 	                    "start pods\nhint: run 'lifeboat cluster status' "
 	                    "for details");
 	/* An unreachable host lacks the changes. */
@@ -63,7 +64,8 @@ static void the_report_matches_the_outcome(void **state)
 	assert_int_equal(report(&r, out, &e), -1);
 	assert_string_equal(out, "");
 	assert_int_equal(e.kind, ERR_REMOTE);
-	assert_memory_equal(e.text, "1 of 2 hosts could not be reached", 33);
+	assert_memory_equal(ERR_TEXT(&e), "1 of 2 hosts could not be reached",
+	                    33);
 }
 
 static void a_missing_pod_network_gets_a_hint(void **state)

@@ -86,7 +86,7 @@ static void unknown_or_ambiguous_names_are_refused(void **state)
 		assert_int_equal(
 			member_select_find(&l, &all, cases[i].word, &e), -1);
 		assert_int_equal(e.kind, cases[i].kind);
-		assert_non_null(strstr(e.text, cases[i].text));
+		assert_non_null(strstr(ERR_TEXT(&e), cases[i].text));
 	}
 }
 

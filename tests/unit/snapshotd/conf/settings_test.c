@@ -122,7 +122,7 @@ static void assert_wrong(const char *text, char *more, const char *want)
 	assert_int_equal(r.rc, -1);
 	assert_int_equal(r.e.kind, ERR_USAGE);
 	(void)snprintf(dest, sizeof(dest), "'%s':", r.path);
-	buf_printf(&all, "%s\n%s", r.e.text,
+	buf_printf(&all, "%s\n%s", ERR_TEXT(&r.e),
 	           r.cli.more.len > 0 ? r.cli.more.data : "");
 	for (const char *p = all.data, *at; p != NULL; p = at) {
 		at = strstr(p, dest);
@@ -193,7 +193,7 @@ static void validates_destinations(void **state)
 	assert_int_equal(fchmod(fd, 0644), 0);
 	read_with(&r, text, check);
 	assert_int_equal(r.rc, -1);
-	assert_non_null(strstr(r.e.text, path));
+	assert_non_null(strstr(ERR_TEXT(&r.e), path));
 	done(&r);
 	(void)close(fd);
 	(void)unlink(path);
@@ -211,7 +211,7 @@ static void check_validates_files(void **state)
 
 	(void)state;
 	read_with(&r, good, check);
-	assert_string_equal(r.e.text, "");
+	assert_string_equal(ERR_TEXT(&r.e), "");
 	assert_int_equal(r.rc, 0);
 	done(&r);
 	read_text(&r, bad);             /* the files may appear later */
@@ -230,7 +230,8 @@ static void check_validates_files(void **state)
 	             P "7:1: cannot read '/nowhere/y': No such file or "
 	             "directory\n");
 	read_with(&r, good, json);
-	assert_string_equal(r.e.text, "the daemon has no result to print as "
+	assert_string_equal(ERR_TEXT(&r.e),
+	                    "the daemon has no result to print as "
 	                    "JSON\nhint: for JSON logs, use --log-format json");
 	done(&r);
 }

@@ -88,8 +88,8 @@ static const char *decrypt(struct memory *m, const struct age_keys *own,
 	assert_int_equal(digest_init(&d, &e), 0);
 	if (age_file_read_from(&f, own, read_memory, m, &e) < 0)
 		out = e.kind == ERR_REFUSED ? "no match"
-		      : strstr(e.text, "MAC mismatch") != NULL ? "HMAC failure"
-		      : "header failure";
+		        : strstr(ERR_TEXT(&e), "MAC mismatch") != NULL
+		        ? "HMAC failure" : "header failure";
 	else
 		while (len > 0) {
 			if (age_file_next(&f, &data, &len, &e) < 0) {
@@ -328,9 +328,9 @@ static void explains_unsupported_keys(void **state)
 
 		assert_int_equal(age_key_add(&k, all[i].text, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_non_null(strstr(e.text, all[i].why));
+		assert_non_null(strstr(ERR_TEXT(&e), all[i].why));
 		/* The message is logged, so it must not contain the secret. */
-		assert_null(strstr(e.text, "EGTZVFFV"));
+		assert_null(strstr(ERR_TEXT(&e), "EGTZVFFV"));
 	}
 	assert_int_equal(k.count, 0);
 	age_key_clear(&k);

@@ -104,7 +104,7 @@ static void rejects_invalid_times(void **state)
 		(void)strcat(want, "' (example: 2026-11-23T05:06:07Z)");
 		assert_int_equal(clock_parse(cases[i], &ns, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_string_equal(e.text, want);
+		assert_string_equal(ERR_TEXT(&e), want);
 		assert_int_equal(ns, 77);
 	}
 }

@@ -34,7 +34,7 @@ static void refused_connection_refers_to_the_runbook(void **state)
 	});
 
 	(void)state;
-	assert_non_null(strstr(e.text, RUNBOOK_HINT));
+	assert_non_null(strstr(ERR_TEXT(&e), RUNBOOK_HINT));
 }
 
 static void tls_failures_refer_to_the_settings(void **state)
@@ -49,8 +49,8 @@ static void tls_failures_refer_to_the_settings(void **state)
 	for (size_t i = 0; i < COUNT(failures); i++) {
 		const struct err e = hinted(failures[i]);
 
-		assert_null(strstr(e.text, RUNBOOK_HINT));
-		assert_non_null(strstr(e.text, TLS_HINT));
+		assert_null(strstr(ERR_TEXT(&e), RUNBOOK_HINT));
+		assert_non_null(strstr(ERR_TEXT(&e), TLS_HINT));
 	}
 }
 
@@ -62,9 +62,9 @@ static void a_specific_tls_hint_is_enough(void **state)
 	});
 
 	(void)state;
-	assert_non_null(strstr(e.text, "\nhint: no CA was given"));
-	assert_null(strstr(e.text, RUNBOOK_HINT));
-	assert_null(strstr(e.text, TLS_HINT));
+	assert_non_null(strstr(ERR_TEXT(&e), "\nhint: no CA was given"));
+	assert_null(strstr(ERR_TEXT(&e), RUNBOOK_HINT));
+	assert_null(strstr(ERR_TEXT(&e), TLS_HINT));
 }
 
 int main(void)

@@ -193,7 +193,7 @@ static void refused(const char *name, enum err_kind kind, const char *text)
 	(void)setenv("NOTIFY_SOCKET", name, 1);
 	assert_int_equal(notify_open(&n, &e), -1);
 	assert_int_equal(e.kind, kind);
-	assert_string_equal(e.text, text);
+	assert_string_equal(ERR_TEXT(&e), text);
 	assert_int_equal(notify_ready(&n, NULL, &e), 0);
 	notify_close(&n);
 }
@@ -222,7 +222,7 @@ static void refuses_bad_addresses(void **state)
 	(void)close(peer);
 	peer = -1;
 	assert_int_equal(notify_watchdog(&n, &e), -1);
-	assert_string_equal(e.text, "cannot notify the service manager: "
+	assert_string_equal(ERR_TEXT(&e), "cannot notify the service manager: "
 	                            "Connection refused");
 	notify_close(&n);
 }

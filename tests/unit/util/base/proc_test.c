@@ -58,7 +58,7 @@ static void a_wait_for_a_program_has_a_deadline(void **state)
 	assert_int_equal(proc_start(&p, hangs, &e), 0);
 	/* Any limit will do; this is the shortest. */
 	assert_int_equal(proc_wait(&p, "sleep", WAIT_LAST_CHANGES, &e), -1);
-	assert_non_null(strstr(e.text, "sleep did not exit within"));
+	assert_non_null(strstr(ERR_TEXT(&e), "sleep did not exit within"));
 	proc_dismiss(&p);
 	assert_int_equal(proc_wait(&p, "sleep", WAIT_END, &e), 0);
 	proc_stop(&p);
@@ -73,8 +73,8 @@ static void a_missing_program_is_named(void **state)
 	(void)state;
 	assert_int_equal(proc_start(&p, none, &e), -1);
 	assert_int_equal(e.kind, ERR_MISSING);
-	assert_string_equal(e.text, "program 'lifeboat-no-such-thing' not "
-	                            "found");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "program 'lifeboat-no-such-thing' not " "found");
 }
 
 static void a_secret_is_a_file_for_our_programs(void **state)

@@ -47,18 +47,18 @@ static void refuses_durations(void **state)
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_ms(t[i], &ms, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_non_null(strstr(e.text, "invalid duration '"));
+		assert_non_null(strstr(ERR_TEXT(&e), "invalid duration '"));
 	}
 	assert_int_equal(units_parse_ms("5 min", &ms, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	        "invalid duration '5 min' (examples: 90s, 1h30m, 7d)");
 	assert_int_equal(units_parse_ms("9223372036854775808ms", &ms, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	        "duration '9223372036854775808ms' is too large");
 	assert_int_equal(units_parse_ms("99999999999999999w", &ms, &e), -1);
-	assert_non_null(strstr(e.text, "is too large"));
+	assert_non_null(strstr(ERR_TEXT(&e), "is too large"));
 	assert_int_equal(units_parse_ms("99999999999999999999s", &ms, &e), -1);
-	assert_non_null(strstr(e.text, "is too large"));
+	assert_non_null(strstr(ERR_TEXT(&e), "is too large"));
 	assert_int_equal(ms, 42);
 }
 
@@ -100,16 +100,16 @@ static void refuses_sizes(void **state)
 	for (size_t i = 0; i < COUNT(t); i++) {
 		assert_int_equal(units_parse_bytes(t[i], &bytes, &e), -1);
 		assert_int_equal(e.kind, ERR_USAGE);
-		assert_non_null(strstr(e.text, "invalid size '"));
+		assert_non_null(strstr(ERR_TEXT(&e), "invalid size '"));
 	}
 	assert_int_equal(units_parse_bytes("64M", &bytes, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	        "invalid size '64M' (examples: 64MiB, 1.5GiB, 4096)");
 	assert_int_equal(units_parse_bytes("16777216TiB", &bytes, &e), -1);
-	assert_string_equal(e.text, "size '16777216TiB' is too large");
+	assert_string_equal(ERR_TEXT(&e), "size '16777216TiB' is too large");
 	assert_int_equal(units_parse_bytes("18446744073709551616", &bytes, &e),
 	                 -1);
-	assert_non_null(strstr(e.text, "is too large"));
+	assert_non_null(strstr(ERR_TEXT(&e), "is too large"));
 	assert_int_equal(bytes, 42);
 }
 

@@ -50,7 +50,7 @@ static void assert_refused(const char *words, const char *text)
 
 	parse(&l, words);
 	assert_int_equal(l.rc, -1);
-	assert_string_equal(l.e.text, text);
+	assert_string_equal(ERR_TEXT(&l.e), text);
 	assert_int_equal(l.e.kind, ERR_USAGE);
 	done(&l);
 }
@@ -143,11 +143,11 @@ static void errors_in_a_list_are_reported(void **state)
 	done(&l);
 	yaml("spots: {at: one}\n");
 	parse(&l, "save a");
-	assert_non_null(strstr(l.e.text, "'spots' must be a list"));
+	assert_non_null(strstr(ERR_TEXT(&l.e), "'spots' must be a list"));
 	done(&l);
 	yaml("spots:\n- {att: one}\n- {keep: {count: 10}}\n- two\n");
 	parse(&l, "save a");
-	assert_non_null(strstr(l.e.text, "2:4: unknown key 'att'"));
+	assert_non_null(strstr(ERR_TEXT(&l.e), "2:4: unknown key 'att'"));
 	assert_int_equal(l.cli.errors, 3);
 	done(&l);
 	program.config_file = NULL;
@@ -333,8 +333,9 @@ static void overridden_keys_are_still_validated(void **state)
 	parse(&l, "save x -c /nonexistent/c.yml");
 	assert_int_equal(l.rc, -1);
 	assert_int_equal(l.e.kind, ERR_MISSING);
-	assert_string_equal(l.e.text, "cannot open '/nonexistent/c.yml': No "
-	                              "such file or directory");
+	assert_string_equal(ERR_TEXT(&l.e),
+	                    "cannot open '/nonexistent/c.yml': No "
+	                    "such file or directory");
 	done(&l);
 }
 

@@ -67,7 +67,7 @@ static void publishes_atomically(void **state)
 
 	assert_int_equal(atomic_dir_open(&s, path, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "/d' is not empty"));
+	assert_non_null(strstr(ERR_TEXT(&e), "/d' is not empty"));
 	atomic_dir_close(&s);
 	assert_true(exists(file));
 }
@@ -129,7 +129,8 @@ static void existing_dir_takes_only_one_entry(void **state)
 	put(s.dir, "g");
 	assert_int_equal(atomic_dir_publish(&s, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "only one entry can be published in the "
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "only one entry can be published in the "
 	                       "existing directory '"));
 	atomic_dir_close(&s);
 	assert_int_equal(rmdir(path), 0);
@@ -166,7 +167,7 @@ static void keeps_a_concurrently_created_dir(void **state)
 	put(AT_FDCWD, name);
 	assert_int_equal(atomic_dir_publish(&s, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_non_null(strstr(e.text, "/d' is not empty"));
+	assert_non_null(strstr(ERR_TEXT(&e), "/d' is not empty"));
 	atomic_dir_close(&s);
 	assert_true(exists(name));
 	assert_false(exists(part));
@@ -184,7 +185,7 @@ static void reclaims_a_published_dir(void **state)
 	/* The lock is held until atomic_dir_close(). */
 	assert_int_equal(atomic_dir_reclaim(path, &e), -1);
 	assert_int_equal(e.kind, ERR_BUSY);
-	assert_non_null(strstr(e.text, "another restore to '/tmp/"));
+	assert_non_null(strstr(ERR_TEXT(&e), "another restore to '/tmp/"));
 	atomic_dir_close(&s);
 	assert_int_equal(atomic_dir_reclaim(path, &e), 0);
 	assert_true(exists(inner));
@@ -203,20 +204,21 @@ static void refuses_bad_names(void **state)
 
 	(void)state;
 	assert_int_equal(atomic_dir_open(&s, "", &e), -1);
-	assert_string_equal(e.text, "invalid directory name ''");
+	assert_string_equal(ERR_TEXT(&e), "invalid directory name ''");
 	assert_int_equal(atomic_dir_open(&s, "/", &e), -1);
-	assert_string_equal(e.text, "cannot create a directory named '/'");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cannot create a directory named '/'");
 	(void)snprintf(name, sizeof(name), "%s/none/d", tempdir);
 	assert_int_equal(atomic_dir_open(&s, name, &e), -1);
-	assert_non_null(strstr(e.text, "/none' does not exist"));
+	assert_non_null(strstr(ERR_TEXT(&e), "/none' does not exist"));
 	(void)snprintf(name, sizeof(name), "%s/f", tempdir);
 	put(AT_FDCWD, name);
 	assert_int_equal(atomic_dir_open(&s, name, &e), -1);
-	assert_non_null(strstr(e.text, "cannot open directory '"));
+	assert_non_null(strstr(ERR_TEXT(&e), "cannot open directory '"));
 	(void)snprintf(name, sizeof(name), "%s/f/d", tempdir);
 	assert_int_equal(atomic_dir_open(&s, name, &e), -1);
-	assert_non_null(strstr(e.text, "/f/d': Not a directory"));
-	assert_null(strstr(e.text, "parent directory"));
+	assert_non_null(strstr(ERR_TEXT(&e), "/f/d': Not a directory"));
+	assert_null(strstr(ERR_TEXT(&e), "parent directory"));
 	atomic_dir_close(&s);
 }
 

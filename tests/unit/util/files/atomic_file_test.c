@@ -56,7 +56,7 @@ static void publish_as_refuses_an_existing_name(void **state)
 	assert_int_equal(atomic_file_open(&s, tempdir, "tmp", 0600, &e), 0);
 	assert_int_equal(atomic_file_publish_as(&s, "c", &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, "'c' already exists");
+	assert_string_equal(ERR_TEXT(&e), "'c' already exists");
 	atomic_file_close(&s);
 }
 
@@ -94,10 +94,11 @@ static void refuses_bad_names(void **state)
 	assert_int_equal(atomic_file_open(&s, tempdir, longer, 0600, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
 	assert_int_equal(atomic_file_open(&s, tempdir, "../x", 0600, &e), -1);
-	assert_string_equal(e.text, "invalid file name '../x'");
+	assert_string_equal(ERR_TEXT(&e), "invalid file name '../x'");
 	assert_int_equal(atomic_file_open(&s, "/nonexistent", "x", 0600, &e),
 	                 -1);
-	assert_string_equal(e.text, "cannot open directory '/nonexistent': No "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cannot open directory '/nonexistent': No "
 	                    "such file or directory");
 	atomic_file_close(&s);
 	assert_true(atomic_file_is_leftover(".x.part"));

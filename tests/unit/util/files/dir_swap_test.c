@@ -28,7 +28,7 @@ static void aside_is_neither_applied_nor_rolled_back(void **state)
 	assert_int_equal(dir_swap_rollback(&s, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(dir_swap_apply(&s, &e), -1);
-	assert_non_null(strstr(e.text, "was interrupted"));
+	assert_non_null(strstr(ERR_TEXT(&e), "was interrupted"));
 	assert_int_equal(dir_swap_aside(&s, &e), 0);
 	assert_int_equal(s.phase, DIR_SWAP_ENDED);
 }

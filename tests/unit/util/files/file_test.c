@@ -44,7 +44,7 @@ static void assert_message(const struct err *e, enum err_kind kind,
 	(void)snprintf(want, sizeof(want), "%.*s%s%s", (int)(at - fmt), fmt,
 	               path, at + 2);
 	assert_int_equal(e->kind, kind);
-	assert_string_equal(e->text, want);
+	assert_string_equal(ERR_TEXT(e), want);
 }
 
 static void reads_up_to_the_maximum(void **state)
@@ -131,7 +131,7 @@ static void reads_only_regular_files(void **state)
 	assert_int_equal(file_read(path, &b, &e), -1);
 	assert_message(&e, ERR_USAGE, "'%s' is not a regular file");
 	assert_int_equal(file_read("/dev/zero", &b, &e), -1);
-	assert_string_equal(e.text, "'/dev/zero' is not a regular file");
+	assert_string_equal(ERR_TEXT(&e), "'/dev/zero' is not a regular file");
 	assert_int_equal(b.len, 0);
 	buf_close(&b);
 }
@@ -151,10 +151,11 @@ static void secrets_must_be_private(void **state)
 		assert_int_equal(e.kind, ERR_USAGE);
 		(void)snprintf(hint, sizeof(hint), "\nhint: chmod 600 '%s'",
 		               path);
-		assert_non_null(strstr(e.text, "' is accessible by users other "
+		assert_non_null(strstr(ERR_TEXT(&e),
+		                       "' is accessible by users other "
 		                       "than its owner"));
-		assert_non_null(strstr(e.text, hint));
-		assert_null(strstr(e.text, "secret"));
+		assert_non_null(strstr(ERR_TEXT(&e), hint));
+		assert_null(strstr(ERR_TEXT(&e), "secret"));
 		assert_int_equal(b.len, 0);
 	}
 	put("secret\n", 7, 0400);

@@ -151,15 +151,16 @@ static void rejects_non_regular_files(void **state)
 	assert_int_equal(lock_take(&l, dir, "run", &e), -1);
 	(void)snprintf(want, sizeof(want), "cannot open '%s': Too many levels "
 	               "of symbolic links", file);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 	assert_int_equal(unlink(file), 0);
 	assert_int_equal(mkfifo(file, 0600), 0);
 	assert_int_equal(lock_take(&l, dir, "run", &e), -1);
 	(void)snprintf(want, sizeof(want), "'%s' is not a regular file", file);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	assert_int_equal(lock_take(&l, "/nonexistent", "run", &e), -1);
-	assert_string_equal(e.text, "cannot open '/nonexistent/.run.lock': No "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cannot open '/nonexistent/.run.lock': No "
 	                    "such file or directory");
 	assert_int_equal(l.fd, -1);
 }

@@ -71,27 +71,28 @@ static void errors_name_the_path(void **state)
 	(void)state;
 	assert_int_equal(json_get_u64(j, "a[0]", &u, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "'a[0]': expected a number, found a string");
 	assert_int_equal(json_get_u64(j, "a[1]", &u, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "'a[1]': expected a number, found a floating-point "
 	                    "number");
 	assert_int_equal(json_get_u64(j, "a[2]", &u, &e), -1);
-	assert_string_equal(e.text, "'a[2]' is negative");
+	assert_string_equal(ERR_TEXT(&e), "'a[2]' is negative");
 	assert_int_equal(json_get_u64(j, "a[3]", &u, &e), -1);
 	assert_int_equal(json_get_hex(j, "a[0]", &u, &e), -1);
-	assert_string_equal(e.text, "'a[0]': expected hex digits, found a "
-	                            "string");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "'a[0]': expected hex digits, found a " "string");
 	assert_int_equal(u, 5);
 	assert_int_equal(json_get_str(j, "b.c", &s, &e), -1);
-	assert_string_equal(e.text, "'b.c' is missing");
+	assert_string_equal(ERR_TEXT(&e), "'b.c' is missing");
 	assert_int_equal(json_get_bool(j, "o", &b, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "'o': expected true or false, found an object");
 	assert_int_equal(json_get_list(j, "o", &v, &e), -1);
 	assert_int_equal(json_get_object(j, "a", &v, &e), -1);
-	assert_string_equal(e.text, "'a': expected an object, found a list");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "'a': expected an object, found a list");
 	json_free(j);
 }
 
@@ -119,13 +120,13 @@ static void hostile_texts_are_refused(void **state)
 		assert_int_equal(json_parse(&j, bad[i].text,
 		                            strlen(bad[i].text), 4096, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
-		assert_string_equal(e.text, bad[i].error);
+		assert_string_equal(ERR_TEXT(&e), bad[i].error);
 	}
 	assert_int_equal(json_parse(&j, "[ 1 ]", 5, 4, &e), -1);
-	assert_string_equal(e.text, "JSON text is longer than 4 bytes");
+	assert_string_equal(ERR_TEXT(&e), "JSON text is longer than 4 bytes");
 	(void)memset(deep, '[', 65);
 	assert_int_equal(json_parse(&j, deep, 65, 4096, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "JSON text is nested deeper than 64 levels");
 	(void)memset(deep + 64, ']', 64);
 	assert_int_equal(json_parse(&j, deep, 128, 4096, &e), 0);
@@ -228,7 +229,7 @@ static void assert_parsers_agree(const char *text, size_t len)
 	(void)!json_parse_stored(&stored, text, len, 4096, &e);
 	(void)!json_parse(&plain, text, len, 4096, &plain_e);
 	if (!json_edit_is_equal(stored, plain) ||
-	    strcmp(e.text, plain_e.text) != 0)
+	    strcmp(ERR_TEXT(&e), ERR_TEXT(&plain_e)) != 0)
 		fail_msg("%.*s: '%s', '%s'", (int)len, text, e.text,
 		         plain_e.text);
 	json_free(stored);

@@ -75,7 +75,7 @@ static void refuse(const char *text, const char *why)
 
 	assert_int_equal(yaml_parse_loose(&c, "f", text, strlen(text), &notes,
 	                                  &e), -1);
-	assert_string_equal(e.text, why);
+	assert_string_equal(ERR_TEXT(&e), why);
 }
 
 static void stays_within_bounds(void **state)

@@ -33,7 +33,7 @@ static void refuse(const char *text, size_t len, const char *why)
 	assert_int_equal(yaml_parse(&c, "f.yml", text, len, &e), -1);
 	assert_null(c);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, why);
+	assert_string_equal(ERR_TEXT(&e), why);
 }
 
 static void at(const struct yaml_node *n, unsigned line, unsigned column)
@@ -221,8 +221,8 @@ static void explains_syntax_errors(void **state)
 
 		assert_int_equal(yaml_parse(&c, "f", t[i].text,
 		                            strlen(t[i].text), &e), -1);
-		e.text[3 + strlen(t[i].why)] = '\0';
-		assert_string_equal(e.text + 3, t[i].why);
+		assert_memory_equal(ERR_TEXT(&e) + 3, t[i].why,
+		                    strlen(t[i].why));
 	}
 	/* Unicode spaces are allowed where they are intended. */
 	c = parse("# a:\xc2\xa0" "b\na: 'b:\xc2\xa0" "c'\nd: e\xc2\xa0" "f\n");
@@ -292,11 +292,11 @@ static void reports_positions(void **state)
 	(void)state;
 	assert_int_equal(yaml_error(c, b, &e, "bad %d", 7), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, "'f.yml':2:1: bad 7");
+	assert_string_equal(ERR_TEXT(&e), "'f.yml':2:1: bad 7");
 	assert_int_equal(yaml_error(c, b->first, &e, "worse"), -1);
-	assert_string_equal(e.text, "'f.yml':3:5: worse");
+	assert_string_equal(ERR_TEXT(&e), "'f.yml':3:5: worse");
 	assert_int_equal(yaml_error(c, NULL, &e, "no name"), -1);
-	assert_string_equal(e.text, "'f.yml':1:1: no name");
+	assert_string_equal(ERR_TEXT(&e), "'f.yml':1:1: no name");
 	yaml_free(c);
 }
 
@@ -320,7 +320,7 @@ static void reads_a_file(void **state)
 	(void)unlink(path);
 	assert_int_equal(wrote, 10);
 	assert_int_equal(whole, -1);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 	assert_int_equal(half, 0);
 	assert_string_equal(yaml_get(yaml_root(c), "a")->text, "1");
 	yaml_free(c);
@@ -379,7 +379,7 @@ static void loose_mode_accepts_foreign_files(void **state)
 	c = NULL;
 	assert_int_equal(yaml_parse_loose(&c, "f", "$ cat f\n# x\na: 1\n", 17,
 	                                  &notes, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "'f':1:1: expected a map of keys and values");
 	buf_close(&said);
 }

@@ -88,7 +88,8 @@ static void detects_a_truncated_stream(void **state)
 		assert_int_equal(grpc_frame_feed(&f, stream, a, &e), 0);
 		assert_int_equal(grpc_frame_finish(&f, &e), whole ? 0 : -1);
 		if (!whole)
-			assert_string_equal(e.text, "the response ended in the "
+			assert_string_equal(ERR_TEXT(&e),
+			                    "the response ended in the "
 			                    "middle of a message");
 	}
 	buf_close(&seen);
@@ -104,19 +105,20 @@ static void rejects_invalid_frames(void **state)
 	(void)state;
 	grpc_frame_init(&f, &sink, 2);
 	assert_int_equal(grpc_frame_feed(&f, stream, STREAM, &e), -1);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 	                    "a message of 3 bytes exceeds the limit of 2");
 	assert_true(f.too_long);
 	grpc_frame_init(&f, &sink, 100);
 	assert_int_equal(grpc_frame_feed(&f, "\1\0\0\0\1x", 6, &e), -1);
-	assert_string_equal(e.text, "the response is unexpectedly compressed");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "the response is unexpectedly compressed");
 	grpc_frame_init(&f, &sink, 100);
 	assert_int_equal(grpc_frame_feed(&f, "HTTP/", 5, &e), -1);
-	assert_string_equal(e.text, "the response is not gRPC");
+	assert_string_equal(ERR_TEXT(&e), "the response is not gRPC");
 	sink.bytes = full;
 	grpc_frame_init(&f, &sink, 100);
 	assert_int_equal(grpc_frame_feed(&f, stream, STREAM, &e), -1);
-	assert_string_equal(e.text, "the disk is full");
+	assert_string_equal(ERR_TEXT(&e), "the disk is full");
 	buf_close(&seen);
 }
 

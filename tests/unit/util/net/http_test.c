@@ -185,7 +185,7 @@ static void failures_have_clear_messages(void **state)
 		struct err e = ERR_INIT;
 
 		assert_int_equal(http_errors_explain(&cases[i].w, &e), -1);
-		assert_string_equal(e.text, cases[i].text);
+		assert_string_equal(ERR_TEXT(&e), cases[i].text);
 		assert_int_equal(e.kind, cases[i].kind);
 	}
 }
@@ -250,11 +250,13 @@ static void identities_are_checked(void **state)
 	(void)state;
 	assert_null(http_new(&o, &e));
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text, "cannot read the CA '/nonexistent/ca.pem': "
-				    "No such file or directory");
+	assert_string_equal(ERR_TEXT(&e),
+	                    "cannot read the CA '/nonexistent/ca.pem': "
+	                    "No such file or directory");
 	o = (struct http_options){.cert_file = "/dev/null"};
 	assert_null(http_new(&o, &e));
-	assert_string_equal(e.text, "a client certificate and its key must be "
+	assert_string_equal(ERR_TEXT(&e),
+	                    "a client certificate and its key must be "
 	                    "given together");
 }
 
@@ -269,7 +271,7 @@ static void invalid_url_is_a_usage_error(void **state)
 	assert_non_null(h);
 	assert_int_equal(http_run(h, &c, NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_string_equal(e.text,
+	assert_string_equal(ERR_TEXT(&e),
 			    "invalid URL 'ftp://127.0.0.1'");
 	assert_true(c.unsent);
 	http_free(h);

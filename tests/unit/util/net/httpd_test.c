@@ -238,7 +238,7 @@ static void refused(const char *address, enum err_kind kind, const char *text)
 	assert_int_equal(httpd_open(&h, address, routes, NULL, &e), -1);
 	assert_null(h);
 	assert_int_equal(e.kind, kind);
-	assert_string_equal(e.text, text);
+	assert_string_equal(ERR_TEXT(&e), text);
 }
 
 static void addresses_may_be_short(void **state)
@@ -287,7 +287,7 @@ static void listens_on_ipv6(void **state)
 
 	(void)state;
 	if (httpd_open(&h, "[::1]:0", routes, NULL, &e) < 0) {
-		print_message("skipped: no IPv6 here: %s\n", e.text);
+		print_message("skipped: no IPv6 here: %s\n", ERR_TEXT(&e));
 		skip();
 	}
 	assert_int_equal(strncmp(httpd_address(h), "[::1]:", 6), 0);

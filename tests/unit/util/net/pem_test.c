@@ -103,7 +103,7 @@ static void assert_reads(const void *data, size_t len, bool is_key)
 	put(path, data, len);
 	rc = is_key ? pem_read_key(path, &out, &e)
 	            : pem_read_certs(path, "CA", &out, &e);
-	assert_string_equal(e.text, "");
+	assert_string_equal(ERR_TEXT(&e), "");
 	assert_int_equal(rc, 0);
 	assert_true(is_key ? pem_match(&made.cert_pem, &out)
 	                   : pem_match(&out, &made.key_pem));
@@ -193,8 +193,7 @@ static void assert_refused(const void *data, size_t len, bool is_key,
 	assert_int_equal(is_key ? pem_read_key(path, &out, &e)
 	                        : pem_read_certs(path, "CA", &out, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	e.text[strlen(want)] = '\0';
-	assert_string_equal(e.text, want);
+	assert_memory_equal(ERR_TEXT(&e), want, strlen(want));
 	buf_close(&out);
 }
 
@@ -260,7 +259,7 @@ static void key_must_match_certificate(void **state)
 	               "x509 -noout -pubkey -in CERT' and 'openssl pkey "
 	               "-pubout -in KEY' print the same public key",
 	               other_path, path);
-	assert_string_equal(e.text, want);
+	assert_string_equal(ERR_TEXT(&e), want);
 	assert_int_equal(e.kind, ERR_USAGE);
 	buf_close(&b);
 	BIO_free(bio);

@@ -65,7 +65,7 @@ static void explains_cause_and_remedy(void **state)
 		struct err e = ERR_INIT;
 
 		assert_int_equal(ssh_errors(t[i].output, "rke", "h", &e), -1);
-		assert_string_equal(e.text, t[i].want);
+		assert_string_equal(ERR_TEXT(&e), t[i].want);
 		assert_int_equal(e.kind, t[i].kind);
 	}
 }
@@ -117,12 +117,14 @@ static void explains_forwarding_failures(void **state)
 	assert_true(ssh_errors_forward(
 		"channel 2: open failed: administratively prohibited: open "
 		"failed\n", "rke", "h", &e));
-	assert_non_null(strstr(e.text, "sshd does not allow forwarding to the "
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "sshd does not allow forwarding to the "
 	                       "Docker socket"));
 	assert_true(ssh_errors_forward(
 		"channel 2: open failed: connect failed: open failed\n",
 		"rke", "h", &e));
-	assert_non_null(strstr(e.text, "dockerd is not running, or the user is "
+	assert_non_null(strstr(ERR_TEXT(&e),
+	                       "dockerd is not running, or the user is "
 	                       "not in the docker group"));
 }
 

@@ -26,7 +26,7 @@ static void check_fails(const char *script, unsigned timeout_ms,
 	strvec_add(&env, "PATH=/usr/bin:/bin");
 	assert_int_equal(foreground_run(&f, &out, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_string_equal(e.text, message);
+	assert_string_equal(ERR_TEXT(&e), message);
 	/* No process is left. */
 	assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 	assert_int_equal(errno, ECHILD);
