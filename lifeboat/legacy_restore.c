@@ -30,7 +30,7 @@ static const struct cli_cmd commands[] = {
 	  .handler = { &restore_schema, restore_cmd_data_dir,
 		"data-dir wal-dir name initial-cluster initial-cluster-token "
 		"initial-advertise-peer-urls server-version "
-		"quota-backend-bytes owner status-hash disable-auth "
+		"quota-backend-bytes owner status-hash fork disable-auth "
 		REWRITES } },
 	{ .name = "cluster", LEGACY_FOR("restore cluster"),
 	  .handler = { &restore_schema, restore_cmd_cluster,

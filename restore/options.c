@@ -75,6 +75,9 @@ static const struct cli_opt opts[] = {
 	{ .name = "status-hash", .type = CLI_COUNT, .offset = AT(status_hash),
 	  .max = UINT32_MAX, .hidden = true, .arg = "N",
 	  .help = "check this status hash instead of the digest" },
+	{ .name = "fork", .type = CLI_TEXT, .offset = AT(fork),
+	  .hidden = true, .arg = "JSON",
+	  .help = "the cause and the parent to record" },
 	{ .name = "accept-loss", .type = CLI_FLAG, .offset = AT(accept_loss),
 	  .help = "use a member's database even if it is behind its WAL or "
 	  "has stale or zeroed pages; the missing data is lost" },

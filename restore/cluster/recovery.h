@@ -119,6 +119,7 @@ struct recovery {
 	                                 * for messages */
 	struct verify_report report;    /* of `file` */
 	bool own_data;                  /* taken from the members */
+	uint64_t own_cluster_id;        /* of those members; 0: unknown */
 	bool compared_files;            /* chosen by a copy of their files */
 	uint64_t revision, image_bytes, keys;
 	uint32_t status_hash;

@@ -536,6 +536,7 @@ int recovery_rescue_open(struct recovery_rescue *x, int *out_fd, struct err *e)
 	if (check_space(x, e) < 0 ||
 	    rescue_write(x->best->rescue, path, &hash, e) < 0)
 		return -1;
+	x->r->own_cluster_id = result_of(x)->cluster_id;
 	rc = file_open(path, out_fd, e);
 	/* rescue_write() has just created it, and never replaces a file. */
 	if (unlink(path) < 0)

@@ -11,11 +11,13 @@
 #include "util/base/progress.h"
 #include "util/base/units.h"
 #include "util/files/dir_swap.h"
+#include "util/formats/jsonout.h"
 
 struct staging {
 	struct recovery *r;
 	struct buf members;             /* the value of --initial-cluster */
-	uint64_t bump;                 /* added to the snapshot's revision */
+	struct buf fork;                /* the value of --fork */
+	uint64_t bump;                  /* added to the snapshot's revision */
 	struct progress bar;            /* upload of the snapshot */
 };
 
@@ -53,6 +55,27 @@ void recovery_stage_command(const struct recovery *r, struct strvec *out)
 		strvec_add(out, "--skip-hash-check");
 }
 
+/* The hosts may get a bare database, which does not show where it is from. */
+static int format_fork(const struct recovery *r, struct buf *out, struct err *e)
+{
+	struct jsonout o = JSONOUT_INIT(out, false);
+	struct timeline_fork f = { .cause = "cluster" };
+	const struct catalog_entry *base = NULL;
+
+	if (r->command == RECOVERY_REBUILD)
+		STR_COPY(f.cause, "rebuild");
+	if (r->own_data)
+		f.cluster_id = r->own_cluster_id;
+	else if (r->ref.set != NULL)
+		base = backup_set_entry(r->ref.set, &r->from);
+	if (base != NULL) {
+		f.cluster_id = base->cluster_id;
+		f.parent = base->timeline;
+	}
+	timeline_fork_print(&f, &o, NULL);
+	return buf_check(out, e);
+}
+
 static void add_args(const struct staging *j, const struct recovery_host *own,
                      struct strvec *out)
 {
@@ -71,6 +94,7 @@ static void add_args(const struct staging *j, const struct recovery_host *own,
 	strvec_add(out, "--initial-cluster=%s", j->members.data);
 	strvec_add(out, "--initial-cluster-token=%s", id);
 	strvec_add(out, "--bump-revision=%" PRIu64, j->bump);
+	strvec_add(out, "--fork=%s", j->fork.data);
 	strvec_add(out, "--mark-compacted");
 	strvec_add(out, "--clear-alarms");
 	if (own->etcd.version[0] != '\0')
@@ -171,6 +195,7 @@ int recovery_stage(struct recovery *r, struct err *e)
 	const struct revision_bump safe = revision_bump_now();
 	struct staging j = {
 		.r = r, .members = BUF_INIT(BUF_MAX_TEXT),
+		.fork = BUF_INIT(BUF_MAX_LINE),
 		.bump = revision_bump_amount(&safe, r->revision),
 	};
 	int rc;
@@ -182,11 +207,14 @@ int recovery_stage(struct recovery *r, struct err *e)
 			           r->of[i].etcd.is.name,
 			           r->of[i].etcd.is.peer_urls);
 	rc = buf_check(&j.members, e);
+	if (rc == 0)
+		rc = format_fork(r, &j.fork, e);
 	progress_start_brief(&j.bar, 2, "send", 0, false);
 	if (rc == 0)
 		rc = fleet_all(&r->session.fleet, CONFIG_ETCD, build, &j, e);
 	progress_end(&j.bar);
 	buf_close(&j.members);
+	buf_close(&j.fork);
 	return rc == 0 ? compare(r, e) : -1;
 }
 

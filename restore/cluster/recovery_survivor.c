@@ -154,10 +154,15 @@ int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
 		.size = on_size, .data = on_data, .arg = &t,
 	};
 	struct etcd_maintenance_snapshot got;
+	struct etcd_maintenance_status is;
 	struct etcd_client *c = member_client(h, &r->session.id, e);
-	int rc = c == NULL || tempfile_open(&t.to, tempfile_dir(), e) < 0 ? -1
-	         : etcd_maintenance_snapshot(c, 0, &sink, &got, e);
+	int rc = -1;
 
+	if (c != NULL && etcd_maintenance_status(c, 0, &is, e) == 0 &&
+	    tempfile_open(&t.to, tempfile_dir(), e) == 0) {
+		r->own_cluster_id = is.cluster_id;
+		rc = etcd_maintenance_snapshot(c, 0, &sink, &got, e);
+	}
 	progress_end(&t.bar);
 	etcd_client_free(c);
 	if (rc == 0)

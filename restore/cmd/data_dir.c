@@ -114,6 +114,7 @@ static int read_settings(const struct settings *s, struct data_dir_options *o,
 		.disable_auth = s->disable_auth,
 		.skip_hash_check = s->skip_hash_check,
 		.status_hash = (uint32_t)s->status_hash,
+		.fork = timeline_fork_parse(s->fork),
 		/* A cluster restore passes the hash, and checks the keys. */
 		.check = s->status_hash == 0 ? check_keys : NULL,
 		.arg = s,

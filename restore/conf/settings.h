@@ -41,7 +41,7 @@ struct settings {
 	char *at, *since, *until;       /* times, not yet parsed */
 	uint64_t from_revision, to_revision, last;      /* 0: not set */
 	bool patch, name_only, deletions, expand, follow, top;
-	char *timeline;
+	char *timeline, *fork;
 	int output;                     /* enum settings_output */
 	int ls_output;                  /* the same, minus SETTINGS_JSON */
 	bool no_headers;

@@ -90,6 +90,7 @@ struct manifest {
 	struct timeline_id timeline;
 	enum timeline_origin origin;    /* of the timeline */
 	uint32_t timeline_differs;      /* see timeline_differs_bit() */
+	struct timeline_fork fork;      /* as found in the database */
 
 	uint64_t revision;
 	/* The result of row_index_revision_crc(); 0: unknown. */

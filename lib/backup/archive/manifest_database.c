@@ -8,6 +8,7 @@ void manifest_database_fill(struct manifest *m, const struct db_check *check)
 
 	manifest_set(m, &m->cluster_version, s->cluster_version);
 	manifest_set(m, &m->storage_version, s->storage_version);
+	m->fork = timeline_fork_parse(s->fork);
 	m->revision = s->revision;
 	m->compact_revision = s->compact_revision;
 	m->raft_index = s->consistent_index;

@@ -302,6 +302,7 @@ static int parse_timeline(struct manifest *m, const struct json *j,
 		return err_set(e, ERR_CORRUPT, "'timeline.id': invalid ID "
 		               "'%.40s'", id);
 	m->origin = timeline_origin_parse(origin);
+	m->fork = timeline_fork_read(json_member(j, "fork"));
 	return 0;
 }
 

@@ -155,6 +155,8 @@ int manifest_print(const struct manifest *m, struct buf *b, struct err *e)
 	print_head(&o, m);
 	print_etcd(&o, m);
 	print_timeline(&o, m);
+	if (m->fork.start != 0)
+		timeline_fork_print(&m->fork, &o, "fork");
 	print_database(&o, m);
 	print_members(&o, m);
 	print_checks(&o, m);

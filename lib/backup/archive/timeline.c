@@ -1,4 +1,4 @@
-/* timeline.c - timeline IDs, and what Raft indexes reveal about a history. */
+/* timeline.c - timeline IDs, fork records, and what Raft indexes reveal. */
 #include "backup/archive/timeline.h"
 
 #include <inttypes.h>
@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/base/macro.h"
+#include "util/formats/json.h"
+#include "util/formats/jsonout.h"
 
 enum {
 	/* The tolerance for comparing Raft indexes. etcd 3.5.0 to 3.5.2 can
@@ -82,6 +83,59 @@ enum timeline_origin timeline_origin_parse(const char *word)
 		if (strcmp(word, origins[i]) == 0)
 			return (enum timeline_origin)i;
 	return TIMELINE_UNKNOWN;
+}
+
+void timeline_fork_print(const struct timeline_fork *f, struct jsonout *o,
+                         const char *key)
+{
+	char id[TIMELINE_TEXT];
+
+	jsonout_object(o, key);
+	jsonout_str(o, "cause", f->cause);
+	jsonout_hex(o, "clusterId", f->cluster_id);
+	if (timeline_is_set(f->parent))
+		jsonout_str(o, "parent", timeline_format(f->parent, id));
+	jsonout_u64(o, "revision", f->revision);
+	jsonout_u64(o, "startRevision", f->start);
+	jsonout_u64(o, "tokenCrc", f->token_crc);
+	jsonout_end(o);
+}
+
+struct timeline_fork timeline_fork_read(const struct json *j)
+{
+	struct timeline_fork f = { .start = 0 };
+	struct err ignored = ERR_INIT;
+	uint64_t crc;
+
+	if (j == NULL ||
+	    json_get_hex(j, "clusterId", &f.cluster_id, &ignored) < 0 ||
+	    json_get_u64(j, "revision", &f.revision, &ignored) < 0 ||
+	    json_get_u64(j, "startRevision", &f.start, &ignored) < 0 ||
+	    json_get_u64(j, "tokenCrc", &crc, &ignored) < 0 ||
+	    f.start < f.revision)
+		return (struct timeline_fork){ .start = 0 };
+	STR_COPY(f.cause, json_text_at(j, "cause"));
+	(void)timeline_parse(json_text_at(j, "parent"), &f.parent);
+	f.token_crc = (uint32_t)crc;
+	return f;
+}
+
+struct timeline_fork timeline_fork_parse(const char *text)
+{
+	AUTO_JSON struct json *j = NULL;
+	struct err ignored = ERR_INIT;
+
+	if (text == NULL || text[0] == '\0' ||
+	    json_parse(&j, text, strlen(text), BUF_MAX_LINE, &ignored) < 0)
+		return (struct timeline_fork){ .start = 0 };
+	return timeline_fork_read(j);
+}
+
+bool timeline_fork_is_same(const struct timeline_fork *a,
+                           const struct timeline_fork *b)
+{
+	return a->start != 0 && a->start == b->start &&
+	       a->revision == b->revision && a->token_crc == b->token_crc;
 }
 
 /* Return true if the revision grew by more than the Raft index did. That is

@@ -4,7 +4,7 @@
  * cluster ID.  etcd stores nothing that identifies such a history, so each
  * snapshot directory numbers the histories that it has seen and records the
  * number in every snapshot and change log.  timelines.h combines the records
- * of several directories. */
+ * of several directories, and lineage.h relates the timelines. */
 #ifndef ARCHIVE_TIMELINE_H
 #define ARCHIVE_TIMELINE_H
 
@@ -36,6 +36,21 @@ struct timeline_position {
 	uint64_t revision, index;
 };
 
+/* The record that a restore leaves in the database that it writes.  etcd keeps
+ * it and leaves it out of HashKV, so it reaches every later snapshot. */
+struct timeline_fork {
+	char cause[16];                 /* the command, such as "rebuild" */
+	uint64_t cluster_id;            /* of the parent; 0: unknown */
+	struct timeline_id parent;      /* not set: unknown */
+	uint64_t revision;              /* the last one taken from the parent */
+	uint64_t start;                 /* after the bump; 0: no record */
+	uint32_t token_crc;             /* tells two restores of one state
+	                                 * apart */
+};
+
+struct json;
+struct jsonout;
+
 enum { TIMELINE_TEXT = 20 };
 /* The file in which a snapshot directory keeps its current timeline. */
 #define TIMELINE_STATE_FILE ".timeline"
@@ -58,6 +73,18 @@ const char *timeline_origin_word(enum timeline_origin origin);
 /* Return TIMELINE_UNKNOWN for NULL or an unrecognised value, such as one that a
  * newer release wrote. */
 enum timeline_origin timeline_origin_parse(const char *word);
+
+/* Write the record as a JSON object. */
+void timeline_fork_print(const struct timeline_fork *f, struct jsonout *o,
+                         const char *key);
+/* Read that object, or its text.  NULL and invalid input give all zeros,
+ * because a backup is usable without the record. */
+struct timeline_fork timeline_fork_read(const struct json *j);
+struct timeline_fork timeline_fork_parse(const char *text);
+/* Are both the record of one restore?  Its members may have been restored from
+ * the snapshots of different nodes, so the parent's ID is not compared. */
+bool timeline_fork_is_same(const struct timeline_fork *a,
+                           const struct timeline_fork *b);
 
 /* Is it impossible for one history to contain both positions? */
 bool timeline_contradicts(struct timeline_position a,

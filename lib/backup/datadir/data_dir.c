@@ -175,6 +175,8 @@ static int store_members(void *arg, struct tree *t, struct err *e)
 	    (data_dir_token_derive(t, &j->bump, j->r->token, e) < 0 ||
 	     read_members(j, e) < 0))
 		return -1;
+	j->db.fork.token_crc = crc32c_update(0, j->r->token,
+	                                     strlen(j->r->token));
 	for (size_t i = 0; i < j->members.n; i++) {
 		j->json[i] = (struct buf)BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
 		initial_cluster_json(&j->members.list[i], &j->json[i]);
@@ -199,8 +201,10 @@ static int write_database(struct builder *j, struct err *e)
 	j->db = (struct database_rewrite){
 		.in = &j->in, .fd = j->to.db, .name = "db", .bump = j->bump,
 		.compact = j->o->compact, .reset = MEMBERSHIP_RESET_INIT,
-		.prepare = store_members, .arg = j,
+		.prepare = store_members, .arg = j, .fork = j->o->fork,
 	};
+	if (j->db.fork.cause[0] == '\0')
+		STR_COPY(j->db.fork.cause, "data-dir");
 	rc = database_rewrite_run(&j->db, &opts, e);
 	j->r->size_bytes = j->db.size_bytes;
 	for (size_t i = 0; i < opts.n_members; i++)

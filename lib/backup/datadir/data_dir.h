@@ -36,6 +36,8 @@ struct data_dir_options {
 	/* The caller has verified the data, and found this status hash, which
 	 * is much faster to check.  0: check the digest. */
 	uint32_t status_hash;
+	/* The cause and the parent, if the caller has chosen the data. */
+	struct timeline_fork fork;
 	bool has_owner;
 	uid_t uid;
 	gid_t gid;

@@ -68,6 +68,7 @@ static int read_manifest(struct database_extract *in, struct err *e)
 	    manifest_parse(&m, text.data, text.len, &ignored) == 0) {
 		in->is_lossy_rescue = m.rescue_lost_data;
 		in->cluster_id = m.cluster_id;
+		in->timeline = m.timeline;
 	}
 	manifest_clear(&m);
 	buf_close(&text);

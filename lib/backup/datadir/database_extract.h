@@ -34,6 +34,7 @@ struct database_extract {
 	bool has_failed;                /* reading or checking it */
 	bool is_lossy_rescue;           /* according to its manifest */
 	uint64_t cluster_id;            /* likewise; 0: unknown */
+	struct timeline_id timeline;    /* likewise */
 	int fd;                         /* -1 if `source` is set */
 	struct archive_source *source;
 	struct stat st;                 /* at the time of opening */

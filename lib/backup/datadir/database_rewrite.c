@@ -4,10 +4,14 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "db/mvcc/buckets.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
+#include "util/formats/jsonout.h"
 
 enum { DENSE_FILL = 100 };
 
@@ -46,26 +50,71 @@ static int plan(struct database_rewrite *w, struct tree *t,
 	return membership_reset_plan(&w->reset, t, &bumped, e);
 }
 
+/* A replay has no manifest, so the catalog describes its base snapshot. */
+static void name_parent(struct timeline_fork *f,
+                        const struct database_extract *in)
+{
+	const struct catalog_entry *base = NULL;
+
+	if (!in->is_stored && in->set != NULL)
+		base = backup_set_entry(in->set, &in->file);
+	f->cluster_id = base != NULL ? base->cluster_id : in->cluster_id;
+	f->parent = base != NULL ? base->timeline : in->timeline;
+}
+
+static struct timeline_fork read_fork(const struct mem_bucket *meta)
+{
+	const struct mem_bucket_item *it =
+		mem_bucket_find(meta, BUCKETS_FORK, strlen(BUCKETS_FORK));
+	char text[DB_CHECK_FORK_MAX + 1] = "";
+
+	if (it != NULL)
+		str_copy_upto(text, sizeof(text), it->value, it->value_len);
+	return timeline_fork_parse(text);
+}
+
+static int record_fork(struct database_rewrite *w, struct err *e)
+{
+	const struct timeline_fork last = read_fork(&w->reset.meta);
+	AUTO(buf_close) struct buf text = BUF_INIT(DB_CHECK_FORK_MAX);
+	struct jsonout o = JSONOUT_INIT(&text, false);
+	struct timeline_fork *f = &w->fork;
+
+	f->revision = w->old_revision;
+	f->start = w->reset.revision;
+	if (f->cluster_id == 0)
+		name_parent(f, w->in);
+	/* An exported file has no manifest, but names its own source. */
+	if (f->cluster_id == 0 && last.start == f->revision) {
+		f->cluster_id = last.cluster_id;
+		f->parent = last.parent;
+		f->revision = last.revision;
+	}
+	timeline_fork_print(f, &o, NULL);
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return mem_bucket_put(&w->reset.meta, BUCKETS_FORK,
+	                      strlen(BUCKETS_FORK), text.data, text.len, e);
+}
+
 /* Patch the database at `fd`, either in place or by writing a compacted copy.
  * The integrity check may still be running. */
 static int patch(struct database_rewrite *w,
                  const struct membership_reset_options *o, int fd,
                  struct err *e)
 {
-	const bool unchanged = o->keep_members && !o->clear_alarms &&
-	                       !revision_bump_is_set(&w->bump) && !w->compact;
-	struct tree t = TREE_INIT;
-	int rc = tree_open(&t, fd, e);
+	const bool unchanged = w->in->is_stored && o->keep_members &&
+	                       !o->clear_alarms && !w->compact &&
+	                       !revision_bump_is_set(&w->bump);
+	AUTO(tree_close) struct tree t = TREE_INIT;
 
+	if (tree_open(&t, fd, e) < 0)
+		return -1;
 	w->size_bytes = t.meta.pages * t.meta.page_size;
-	if (rc == 0 && w->prepare != NULL)
-		rc = w->prepare(w->arg, &t, e);
-	if (rc == 0)
-		rc = plan(w, &t, o, e);
-	if (rc == 0 && !unchanged)
-		rc = apply(w, &t, e);
-	tree_close(&t);
-	return rc;
+	if ((w->prepare != NULL && w->prepare(w->arg, &t, e) < 0) ||
+	    plan(w, &t, o, e) < 0 || record_fork(w, e) < 0)
+		return -1;
+	return unchanged ? 0 : apply(w, &t, e);
 }
 
 static int copy_to(struct database_rewrite *w, int fd, bool temporary,

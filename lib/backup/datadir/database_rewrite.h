@@ -16,6 +16,9 @@ struct database_rewrite {
 	const char *name;               /* of that file, for messages */
 	bool compact;                   /* defragment the database */
 	struct revision_bump bump;
+	/* The record to store.  Its revisions are filled in, and so is the
+	 * parent if that is unknown.  An unchanged copy gets no record. */
+	struct timeline_fork fork;
 	/* Optional.  It is called once with the input, before the options are
 	 * read, and may fill in their members. */
 	int (*prepare)(void *arg, struct tree *t, struct err *e);

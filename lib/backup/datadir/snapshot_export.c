@@ -53,7 +53,7 @@ static int write_database(struct exporter *x, struct err *e)
 	x->db = (struct database_rewrite){
 		.in = &x->in, .fd = x->file.fd, .name = x->o->output,
 		.compact = x->o->compact, .reset = MEMBERSHIP_RESET_INIT,
-		.bump = x->bump,
+		.bump = x->bump, .fork.cause = "export",
 	};
 	if (database_rewrite_run(&x->db, &changes, e) < 0 ||
 	    etcd_compat_check(x->in.image.sum.storage_version, "", NULL, NULL,

@@ -9,6 +9,8 @@
 #define BUCKETS_INDEX "consistent_index"
 #define BUCKETS_COMPACTED "finishedCompactRev"
 #define BUCKETS_COMPACTING "scheduledCompactRev"
+/* Lifeboat's record of the last restore, which etcd ignores. */
+#define BUCKETS_FORK "lifeboatFork"
 
 /* Add all entries of a bucket to `out`. A missing bucket counts as empty. */
 int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,

@@ -20,6 +20,7 @@
 
 enum {
 	DB_CHECK_BUCKETS_MAX = 64,
+	DB_CHECK_FORK_MAX = 511,
 	DB_CHECK_NAME_MAX = 63,
 	DB_CHECK_TEXT_MAX = 31
 };
@@ -46,6 +47,7 @@ struct db_check_summary {
 	uint64_t term;                  /* of that entry; 0: not recorded */
 	char storage_version[DB_CHECK_TEXT_MAX + 1];    /* "" below 3.6 */
 	char cluster_version[DB_CHECK_TEXT_MAX + 1];
+	char fork[DB_CHECK_FORK_MAX + 1];       /* see BUCKETS_FORK */
 	uint64_t members, leases, alarms;
 	/* A row, possibly an obsolete one, is encrypted by Kubernetes. */
 	bool has_encrypted;

@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/db_check_zeros.h"
 #include "db/mvcc/keyspace_subset.h"
 #include "db/mvcc/revision.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
+#include "util/base/str.h"
 #include "util/formats/protobuf.h"
 
 static void copy_text(char *out, const struct page_item *it)
@@ -62,6 +64,9 @@ static void read_meta(struct db_check *c, const struct page_item *it)
 		ok = read_revision(it, &s->scheduled_compact);
 	else if (named(it, "storageVersion"))
 		copy_text(s->storage_version, it);
+	else if (named(it, BUCKETS_FORK))
+		str_copy_upto(s->fork, sizeof(s->fork), it->value,
+		              it->value_len);
 	if (!ok)
 		check_errors_add(&c->findings,
 		                 "bucket 'meta': key '%s' has an invalid value",

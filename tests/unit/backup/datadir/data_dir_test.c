@@ -591,6 +591,47 @@ static void reaches_exactly_the_target(void **state)
 	assert_int_equal(made.revision, 20);
 }
 
+static uint64_t expect_fork(const char *cause, uint64_t revision,
+                            uint64_t start)
+{
+	const struct db_check_summary s = summary_of("data/member/snap/db");
+	const struct timeline_fork f = timeline_fork_parse(s.fork);
+
+	assert_string_equal(f.cause, cause);
+	assert_int_equal(f.revision, revision);
+	assert_int_equal(f.start, start);
+	return f.cluster_id;
+}
+
+static void a_restore_records_its_fork(void **state)
+{
+	uint64_t parent;
+	uint32_t hash;
+
+	(void)state;
+	make("changes/" BASE, ERR_NONE, "");
+	parent = expect_fork("data-dir", 1, 1);
+	assert_int_not_equal(parent, 0);
+	make("changes/latest", ERR_NONE, "");
+	assert_int_equal(expect_fork("data-dir", 32, 32), parent);
+	export_options.bump_revision = 100;
+	export("changes/latest", ERR_NONE, "");
+	make("out.db", ERR_NONE, "");
+	assert_int_equal(expect_fork("data-dir", 32, 132), parent);
+
+	/* Members that name their parent differently still form a cluster. */
+	options.initial_cluster = THREE;
+	make("good.db", ERR_NONE, "");
+	assert_int_equal(expect_fork("data-dir", REVISION, REVISION), 0);
+	parent = made.cluster_id;
+	hash = made.hash_kv;
+	options.fork = (struct timeline_fork){ "rebuild", .cluster_id = 7 };
+	make("good.db", ERR_NONE, "");
+	assert_int_equal(expect_fork("rebuild", REVISION, REVISION), 7);
+	assert_int_equal(made.cluster_id, parent);
+	assert_int_equal(made.hash_kv, hash);
+}
+
 static void a_packed_replay_is_checked_against_the_original(void **state)
 {
 	const struct verify_options o = { .spill_dir = ".",
@@ -711,6 +752,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(every_way_of_copying_checks_the_digest),
+		TEST(a_restore_records_its_fork),
 		TEST(a_known_status_hash_replaces_the_digest),
 		TEST(damaged_pages_are_found_without_a_digest),
 		TEST(a_missing_digest_must_be_accepted),

@@ -300,6 +300,11 @@ static void read_snapshot(const struct program *p, struct etcd_data *out)
 		require_argument(p, "--skip-hash-check");
 	if (strtoul(option(p, "--status-hash="), NULL, 10) != v.sum.status_hash)
 		world_violate("the status hash of the snapshot is not passed");
+	/* A replay is the only input without a digest. */
+	if (v.checks[VERIFY_DIGEST].result != MANIFEST_OK &&
+	    strcmp(option(p, "--name="), "drill") != 0 &&
+	    timeline_fork_parse(option(p, "--fork=")).cluster_id == 0)
+		world_violate("the parent of a replay is not passed");
 	out->revision = v.sum.revision;
 	out->keys = v.sum.rows.served_keys;
 	out->hash = v.hash_kv;
