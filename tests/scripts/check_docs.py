@@ -17,7 +17,6 @@ STRING = r'"(?:\\.|[^"\\\n])*"'
 JSON_SECTIONS = {
     "lib/backup/query/selector.c": "ls, diff and log",
     "lib/backup/rescue/*.c": "rescue",
-    "lib/backup/verify/verify_print.c": "snapshot verify",
     "lib/cluster/config/diag.c": "cluster check",
     "lib/cluster/hosts/reporter.c": "Progress events",
     "provision/cmd/cert.c": "cert list and cert create",
