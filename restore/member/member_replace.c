@@ -17,6 +17,7 @@
 #include "util/base/doc_hint.h"
 #include "util/base/interrupt.h"
 #include "util/base/proc.h"
+#include "util/base/wait.h"
 #include "util/files/file.h"
 
 enum { PAUSE_MS = 100 };
@@ -47,9 +48,10 @@ static void report(const struct members *j, const char *what)
 	reporter_change(&j->events, j->lost.name, "etcd", what);
 }
 
-static bool is_stopped(const struct members *j)
+static int check_signal(void *arg, struct err *e)
 {
-	return *j->options.stop != 0;
+	(void)arg;
+	return interrupt_check(e);
 }
 
 /* ---- querying the members ---- */
@@ -250,15 +252,12 @@ static int check(struct members *j, struct err *e)
 
 static int add(struct members *j, struct err *e)
 {
-	struct wait w = wait_begin(WAIT_MEMBERS);
-
 	report(j, "joining");
-	while (etcd_membership_add(j->c, j->lost.urls, &j->lost.id, e) < 0)
-		if (is_stopped(j) || !etcd_membership_retry(j->c, &w, e))
-			return -1;
-	return list(j, e) < 0
-	               ? -1
-	               : member_select_find(&j->lost, &j->all, j->lost.urls, e);
+	if (etcd_membership_add(j->c, j->lost.urls, check_signal, NULL,
+	                        &j->lost.id, e) < 0 ||
+	    list(j, e) < 0)
+		return -1;
+	return member_select_find(&j->lost, &j->all, j->lost.urls, e);
 }
 
 static int remove_and_add(struct members *j, struct err *e)
@@ -301,8 +300,7 @@ static int run(const struct members *j, const struct strvec *flags,
 	while (rc == 0 && !proc_exited(&p)) {
 		wait_report("the --start command", since_ms);
 		clock_pause(PAUSE_MS);
-		if (is_stopped(j))
-			rc = err_set(e, ERR_STOPPED, "stopped by a signal");
+		rc = interrupt_check(e);
 	}
 	if (rc == 0 && p.status != 0) {
 		proc_output(&p, &output);
@@ -339,13 +337,10 @@ static int start(struct members *j, struct err *e)
  * time to transfer. */
 static int promote(struct members *j, struct err *e)
 {
-	struct wait silence = wait_begin(WAIT_MEMBERS);
-
 	report(j, "waiting for the learner to start and catch up");
-	while (etcd_membership_promote(j->c, j->lost.id, e) < 0)
-		if (is_stopped(j) || !etcd_membership_retry(j->c, &silence, e))
-			return err_wrap(e, "'%s' is still a learner",
-			                j->lost.name);
+	if (etcd_membership_promote(&j->c, j->lost.id, check_signal, NULL,
+	                            e) < 0)
+		return err_wrap(e, "'%s' is still a learner", j->lost.name);
 	return list(j, e);
 }
 

@@ -17,6 +17,7 @@
 #include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_membership.h"
 #include "util/base/clock.h"
+#include "util/base/wait.h"
 #include "util/files/dir_swap.h"
 
 struct join {
@@ -29,6 +30,8 @@ struct join {
 	struct member own;
 	struct desired planned;
 	uint64_t id;                    /* of the new member */
+	struct wait sync;               /* until it must have caught up */
+	bool is_down;                   /* it is not known to run */
 };
 
 static void report(const struct join *j, const char *where, const char *what)
@@ -169,19 +172,24 @@ static int remove_all(struct join *j,
 
 /* ---- adding the new member ---- */
 
-/* Add the new member as a learner. etcd refuses that while a member is down,
- * and only then are the members that cluster.yml no longer lists removed.
- * Otherwise they support the quorum until the new member is promoted. */
+/* etcd refuses a learner while a member is down, and only then are the members
+ * that cluster.yml no longer lists removed. Otherwise they support the quorum
+ * until the new member is promoted. */
+static int unblock_add(void *arg, struct err *e)
+{
+	struct join *j = arg;
+
+	if (etcd_client_fault(j->c) != ETCD_FAULT_UNHEALTHY)
+		return 0;
+	return remove_all(j, is_unlisted, e);
+}
+
 static int add(struct join *j, struct err *e)
 {
-	struct wait w = wait_begin(WAIT_MEMBERS);
-
 	report(j, j->h->node->address, "joining");
-	while (etcd_membership_add(j->c, j->own.is.peer_urls, &j->id, e) < 0)
-		if (!etcd_membership_retry(j->c, &w, e) ||
-		    (etcd_client_fault(j->c) == ETCD_FAULT_UNHEALTHY &&
-		     remove_all(j, is_unlisted, e) < 0))
-			return -1;
+	if (etcd_membership_add(j->c, j->own.is.peer_urls, unblock_add, j,
+	                        &j->id, e) < 0)
+		return -1;
 	return list_members(j, e);
 }
 
@@ -224,31 +232,33 @@ static void find_another(struct join *j)
 	j->all = all;
 }
 
+static int watch_learner(void *arg, struct err *e)
+{
+	struct join *j = arg;
+
+	if (wait_left(&j->sync) == 0)
+		return -1;
+	if (etcd_client_fault(j->c) != ETCD_FAULT_LEARNER_BEHIND)
+		find_another(j);
+	j->is_down = component_health_check_state(j->h, "etcd", e) < 0;
+	return j->is_down ? -1 : 0;
+}
+
 /* Promote the learner once it is in sync. The time limit is long, because a
  * large database is slow to copy; a shorter one applies while quorum is
  * missing. */
 static int catch_up(struct join *j, const struct desired_container *want,
                     struct err *e)
 {
-	struct wait all = wait_begin(WAIT_LEARNER);
-	struct wait retry = wait_begin(WAIT_MEMBERS);
-	struct err why = ERR_INIT;
-
-	while (etcd_membership_promote(j->c, j->id, &why) < 0) {
-		if (wait_left(&all) == 0 ||
-		    !etcd_membership_retry(j->c, &retry, &why)) {
-			*e = why;
-			(void)err_wrap(e, "%s: cannot promote the etcd learner",
-			               j->h->node->address);
-			return err_hint(e, "run the same command again when "
-			                "the other members are healthy");
-		}
-		if (etcd_client_fault(j->c) != ETCD_FAULT_LEARNER_BEHIND)
-			find_another(j);
-		if (component_health_check_state(j->h, want->name, e) < 0)
-			return -1;
-	}
-	return component_health_wait(j->h, &j->session->id, want, e);
+	j->sync = wait_begin(WAIT_LEARNER);
+	if (etcd_membership_promote(&j->c, j->id, watch_learner, j, e) == 0)
+		return component_health_wait(j->h, &j->session->id, want, e);
+	if (j->is_down)
+		return -1;
+	(void)err_wrap(e, "%s: cannot promote the etcd learner",
+	               j->h->node->address);
+	return err_hint(e, "run the same command again when the other members "
+	                "are healthy");
 }
 
 /* Plan the new member while the old one still shows its added flags. */

@@ -6,9 +6,11 @@
 
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/str.h"
+#include "util/base/wait.h"
 
-bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
-                           const struct err *e)
+/* If the call that failed with `e` is worth retrying, sleep and return true. */
+static bool retry(const struct etcd_client *c, struct wait *w,
+                  const struct err *e)
 {
 	if (etcd_client_fault(c) == ETCD_FAULT_LEARNER_BEHIND)
 		wait_renew(w, WAIT_MEMBERS);
@@ -29,8 +31,8 @@ static bool is_learner_at(const struct etcd_cluster_member *m,
 	return false;
 }
 
-int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
-                        uint64_t *out_id, struct err *e)
+static int try_add(struct etcd_client *c, const char *peer_urls,
+                   uint64_t *out_id, struct err *e)
 {
 	struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	int rc = etcd_cluster_add(c, peer_urls, true, out_id, e);
@@ -50,11 +52,35 @@ int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
 	return rc;
 }
 
-int etcd_membership_promote(struct etcd_client *c, uint64_t id, struct err *e)
+int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
+                        etcd_membership_hook before_retry, void *arg,
+                        uint64_t *out_id, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_MEMBERS);
+
+	while (try_add(c, peer_urls, out_id, e) < 0)
+		if (!retry(c, &w, e) || before_retry(arg, e) < 0)
+			return -1;
+	return 0;
+}
+
+static int try_promote(struct etcd_client *c, uint64_t id, struct err *e)
 {
 	if (etcd_cluster_promote(c, id, e) == 0)
 		return 0;
 	return etcd_client_fault(c) == ETCD_FAULT_NOT_A_LEARNER ? 0 : -1;
+}
+
+int etcd_membership_promote(struct etcd_client *const *c, uint64_t id,
+                            etcd_membership_hook before_retry, void *arg,
+                            struct err *e)
+{
+	struct wait w = wait_begin(WAIT_MEMBERS);
+
+	while (try_promote(*c, id, e) < 0)
+		if (!retry(*c, &w, e) || before_retry(arg, e) < 0)
+			return -1;
+	return 0;
 }
 
 int etcd_membership_remove(struct etcd_client *c, uint64_t id, struct err *e)
@@ -65,7 +91,7 @@ int etcd_membership_remove(struct etcd_client *c, uint64_t id, struct err *e)
 		/* An earlier attempt succeeded, but its response was lost. */
 		if (etcd_client_fault(c) == ETCD_FAULT_MEMBER_MISSING)
 			return 0;
-		if (!etcd_membership_retry(c, &w, e))
+		if (!retry(c, &w, e))
 			return -1;
 	}
 	return 0;

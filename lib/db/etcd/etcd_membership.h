@@ -11,18 +11,19 @@
 
 #include "db/etcd/etcd_cluster.h"
 #include "util/base/strvec.h"
-#include "util/base/wait.h"
 
-/* If the call that failed with `e` is worth retrying, sleep and return true.
- * `w` is a WAIT_MEMBERS wait, and is restarted while a learner is catching
- * up. */
-bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
-                           const struct err *e);
-/* Try once to add a learner with the comma-separated `peer_urls`. */
+/* Runs before a request is repeated, with its error in `e`.  Returning -1 ends
+ * the retries. */
+typedef int (*etcd_membership_hook)(void *arg, struct err *e);
+
+/* Add a learner with the comma-separated `peer_urls`, with retries. */
 int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
+                        etcd_membership_hook before_retry, void *arg,
                         uint64_t *out_id, struct err *e) MUST_USE;
-/* Try once to make a learner a voting member. */
-int etcd_membership_promote(struct etcd_client *c, uint64_t id,
+/* Make a learner a voting member.  There is no time limit while etcd reports
+ * that it is not in sync.  The hook may replace the client. */
+int etcd_membership_promote(struct etcd_client *const *c, uint64_t id,
+                            etcd_membership_hook before_retry, void *arg,
                             struct err *e) MUST_USE;
 /* Remove a member, with retries. Succeeds if it does not exist. */
 int etcd_membership_remove(struct etcd_client *c, uint64_t id,
