@@ -146,7 +146,7 @@ static int update_nodes(const struct rebuild *b, struct err *e)
 		                      json_text_at(record_of(b, i), "source"),
 		                      e) < 0)
 			return -1;
-	rc = kube_api_get(s, "/api/v1/nodes", &all, e);
+	rc = kube_api_list(s, "/api/v1/nodes", &all, e);
 	items = json_find(all, "items");
 	for (size_t i = 0; rc == 0 && i < json_count(items); i++)
 		rc = sort_node(b, json_item(items, i), &expected, e);

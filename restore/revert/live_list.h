@@ -2,6 +2,7 @@
 #ifndef RESTORE_LIVE_LIST_H
 #define RESTORE_LIVE_LIST_H
 
+#include "cluster/kube/kube_pager.h"
 #include "restore/apply/live_cluster.h"
 
 struct live_list {
@@ -9,8 +10,7 @@ struct live_list {
 	const char *space;              /* "": all namespaces */
 	const char *labels;             /* a selector, or NULL */
 	bool only_metadata;
-	/* `item` is valid only during the call. */
-	int (*visit)(void *arg, const struct json *item, struct err *e);
+	kube_pager_visit visit;
 	void *arg;
 	int status;                     /* set to that of the last request */
 };

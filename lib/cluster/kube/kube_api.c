@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "util/base/wait.h"
+#include "util/formats/json_edit.h"
+
+enum { LIST_PAGE = 50 };                /* about 1 MB of Nodes */
 
 static int request(const struct session *session, struct tunnel_http_call *c,
                    struct err *e)
@@ -54,6 +57,46 @@ int kube_api_get(const struct session *session, const char *path,
 	return kube_api_call(session, &c, e) == 0 || e->kind == ERR_MISSING
 	               ? 0
 	               : -1;
+}
+
+static int get_page(const void *session, const char *path, struct json **out,
+                    struct err *e)
+{
+	struct tunnel_http_call c = { .path = path, .out = out };
+
+	return kube_api_call(session, &c, e);
+}
+
+int kube_api_each(const struct session *session, const char *collection,
+                  unsigned limit, kube_pager_visit visit, void *arg,
+                  struct err *e)
+{
+	const struct kube_pager p = {
+		.collection = collection, .limit = limit, .get = get_page,
+		.client = session,
+	};
+
+	return kube_pager_each(&p, visit, arg, e);
+}
+
+static int append(void *list, const struct json *item, struct err *e)
+{
+	return json_edit_insert(list, json_count(list), item, e);
+}
+
+int kube_api_list(const struct session *session, const char *collection,
+                  struct json **out, struct err *e)
+{
+	static const char empty[] = "{\"items\":[]}";
+
+	*out = NULL;
+	if (json_parse(out, empty, strlen(empty), sizeof(empty), e) == 0 &&
+	    kube_api_each(session, collection, LIST_PAGE, append,
+	                  json_edit_member(*out, "items"), e) == 0)
+		return 0;
+	json_free(*out);
+	*out = NULL;
+	return -1;
 }
 
 int kube_api_send(const struct session *session, const char *method,

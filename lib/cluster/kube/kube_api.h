@@ -2,6 +2,7 @@
 #ifndef KUBE_KUBE_API_H
 #define KUBE_KUBE_API_H
 
+#include "cluster/kube/kube_pager.h"
 #include "cluster/session/session.h"
 
 /* The path prefix of core objects in kube-system. */
@@ -16,6 +17,14 @@ int kube_api_call(const struct session *session, struct tunnel_http_call *c,
  * not exist. */
 int kube_api_get(const struct session *session, const char *path,
                  struct json **out, struct err *e) MUST_USE;
+/* Visit the objects of a collection, in pages of `limit`. */
+int kube_api_each(const struct session *session, const char *collection,
+                  unsigned limit, kube_pager_visit visit, void *arg,
+                  struct err *e) MUST_USE;
+/* Join the pages of a collection into one object with the key "items".  Free
+ * *out with json_free(); it is NULL on failure. */
+int kube_api_list(const struct session *session, const char *collection,
+                  struct json **out, struct err *e) MUST_USE;
 /* Send a JSON body. "PATCH" sends it as a merge patch. "POST" succeeds if the
  * object exists, because an attempt without a response may have created it. */
 int kube_api_send(const struct session *session, const char *method,

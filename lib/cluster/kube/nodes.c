@@ -112,12 +112,10 @@ int nodes_take(struct nodes *out, struct json *response, const struct config *c,
 int nodes_read(struct nodes *out, const struct session *session, struct err *e)
 {
 	struct json *response = NULL;
-	struct tunnel_http_call c = {
-		.path = "/api/v1/nodes", .out = &response,
-	};
 
-	return kube_api_call(session, &c, e) < 0 ? -1
-	       : nodes_take(out, response, &session->c, e);
+	if (kube_api_list(session, "/api/v1/nodes", &response, e) < 0)
+		return -1;
+	return nodes_take(out, response, &session->c, e);
 }
 
 void nodes_clear(struct nodes *n)

@@ -218,7 +218,7 @@ static int list_silent(const struct session *s, const struct strvec *names,
 	struct json *all = NULL;
 
 	strvec_clear(out);
-	if (kube_api_get(s, LEASES, &all, e) < 0)
+	if (kube_api_list(s, LEASES, &all, e) < 0)
 		return -1;
 	for (size_t i = 0; i < names->count; i++)
 		if (!is_renewed(json_lookup_item(json_find(all, "items"),

@@ -64,8 +64,12 @@ static struct host *host_of_node(struct host *usual)
 	return usual;
 }
 
+/* A server may end a page before the limit. */
+enum { FIRST_PAGE_NODES = 5 };
+
 static int list_nodes(struct request *r)
 {
+	const bool is_rest = has(r, "&continue=a%2Bb");
 	const char *separator = "";
 
 	buf_puts(&r->response, "{\"items\":[");
@@ -73,8 +77,12 @@ static int list_nodes(struct request *r)
 		const char *node = world_object(
 			world_text(NODES "/node%d", world_number(h) + 1));
 
-		if (node == NULL)
+		if (node == NULL ||
+		    (is_rest && world_number(h) < FIRST_PAGE_NODES))
 			continue;
+		if (!is_rest && world_number(h) >= FIRST_PAGE_NODES)
+			return reply(r,
+			             "],\"metadata\":{\"continue\":\"a+b\"}}");
 		buf_printf(&r->response, "%s{", separator);
 		print_status(host_of_node(h), &r->response);
 		buf_printf(&r->response, ",%s", node + 1);
@@ -213,7 +221,7 @@ static int serve_kubernetes(struct request *r)
 		return 500;
 	if (has(r, "/healthz") || has(r, "/readyz"))
 		return reply(r, "ok");
-	if (strcmp(r->path, NODES) == 0 && strcmp(r->method, "GET") == 0)
+	if (has(r, NODES "?limit="))
 		return list_nodes(r);
 	if (has(r, "/pods/") || strncmp(last, "/pods?", 6) == 0 ||
 	    strcmp(last, "/pods") == 0)
