@@ -4,7 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/archive/manifest_parse.h"
+#include "backup/archive/manifest.h"
+#include "backup/archive/snapshot_parts.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/source/location.h"
@@ -39,18 +40,6 @@ static void close_backups(struct backups *b, int rc)
 	store_close(b->store);
 }
 
-static int read_manifest(struct manifest *m, const struct catalog_entry *en,
-                         struct err *e)
-{
-	int fd, rc;
-
-	if (store_open(en->store, en->name, &fd, e) < 0)
-		return -1;
-	rc = manifest_parse_fast(m, fd, e);
-	(void)close(fd);
-	return rc;
-}
-
 /* ---- the other members ---- */
 
 /* The directory may also have copies of another cluster's snapshots, whose
@@ -76,7 +65,7 @@ static int add_newest(const struct catalog *c, const char *member,
 
 		if (en->kind != CATALOG_ARCHIVE || !en->ours)
 			continue;
-		rc = read_manifest(&m, en, e);
+		rc = snapshot_parts_stored_manifest(en->store, en->name, &m, e);
 		for (size_t i = 0; rc == 0 && i < m.member_count; i++)
 			if (m.members[i].id != m.member_id &&
 			    m.members[i].endpoint != NULL &&
@@ -123,12 +112,13 @@ static int check_loss(struct diagnosis *d, const struct diagnosis_member *m,
 	const struct timelines_one *lost =
 		timeline_select_lost(&all->timelines);
 	struct manifest empty = MANIFEST_INIT;
+	const struct catalog_entry *en;
 	int rc;
 
 	if (lost == NULL || lost->cluster_id != m->is.cluster_id)
 		return 0;
-	rc = read_manifest(&empty, &all->snapshots->entries[
-		lost->newest - all->timelines.items], e);
+	en = &all->snapshots->entries[lost->newest - all->timelines.items];
+	rc = snapshot_parts_stored_manifest(en->store, en->name, &empty, e);
 	if (rc == 0 && empty.member_id == m->is.member_id &&
 	    empty.member_count >= d->voters)
 		report_loss(d, &all->timelines, lost);

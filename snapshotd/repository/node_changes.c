@@ -2,10 +2,9 @@
 #include "snapshotd/repository/node_changes.h"
 
 #include <string.h>
-#include <unistd.h>
 
-#include "backup/archive/archive_in.h"
-#include "backup/archive/manifest_parse.h"
+#include "backup/archive/manifest.h"
+#include "backup/archive/snapshot_parts.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/repository/node_backup.h"
 #include "snapshotd/repository/repository.h"
@@ -95,23 +94,6 @@ out:
 
 /* ---- the saved files ---- */
 
-static int read_zip_manifest(struct manifest *m, int fd, struct err *e)
-{
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct archive_in *a = NULL;
-	const struct tar_entry *p;
-	int rc = archive_in_open(&a, fd, e);
-
-	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL)
-		if (p->role == TAR_ENTRY_MANIFEST)
-			rc = archive_in_slurp(a, &text, e);
-	if (rc == 0)
-		rc = manifest_parse(m, text.data, text.len, e);
-	archive_in_close(a);
-	buf_close(&text);
-	return rc;
-}
-
 static bool has_part(const struct manifest *m, const char *checksum)
 {
 	char saved[DIGEST_HEX + 1];
@@ -127,19 +109,14 @@ static bool has_part(const struct manifest *m, const char *checksum)
 static int compare(struct store *store, const struct catalog_entry *en,
                    const struct node_changes *now, struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	bool same = true;
-	int fd, rc;
 
-	if (store_open(store, en->name, &fd, e) < 0)
+	if (snapshot_parts_stored_manifest(store, en->name, &m, e) < 0)
 		return -1;
-	rc = en->kind == CATALOG_RKE_ZIP ? read_zip_manifest(&m, fd, e)
-	                                 : manifest_parse_fast(&m, fd, e);
 	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++)
 		same &= now->parts[i][0] == '\0' || has_part(&m, now->parts[i]);
-	manifest_clear(&m);
-	(void)close(fd);
-	return rc < 0 ? err_wrap(e, "'%s'", en->name) : same;
+	return same;
 }
 
 int node_changes_are_saved(const struct settings *s,

@@ -247,16 +247,53 @@ int snapshot_parts_read(const struct snapshot_file *f, const char *identity,
 	return -1;
 }
 
+/* A zip has no index that locates the manifest, so the whole file is needed. */
+static int read_zip_manifest(const struct snapshot_file *f,
+                             struct manifest *out, struct err *e)
+{
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct archive_in *a = NULL;
+	const struct tar_entry *p;
+	int fd, rc;
+
+	if (snapshot_file_open(f, NULL, &fd, e) < 0)
+		return -1;
+	rc = archive_in_open(&a, fd, e);
+	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL)
+		if (p->role == TAR_ENTRY_MANIFEST)
+			rc = archive_in_slurp(a, &text, e);
+	archive_in_close(a);
+	(void)close(fd);
+	if (rc < 0)
+		return -1;
+	return manifest_parse(out, text.data, text.len, e);
+}
+
 int snapshot_parts_manifest(const struct snapshot_file *f, struct manifest *out,
                             struct err *e)
 {
+	enum file_type form;
 	int fd, rc;
 
 	if (open_ends(f, MANIFEST_BYTES, &fd, e) < 0)
 		return -1;
-	rc = manifest_parse_fast(out, fd, e);
+	rc = file_type_recognise(fd, &form, e);
+	if (rc == 0)
+		rc = form == FILE_TYPE_RKE_ZIP
+		     ? read_zip_manifest(f, out, e)
+		     : manifest_parse_fast(out, fd, e);
 	(void)close(fd);
 	return rc < 0 ? err_wrap(e, "'%s'", f->label) : 0;
+}
+
+int snapshot_parts_stored_manifest(struct store *s, const char *name,
+                                   struct manifest *out, struct err *e)
+{
+	struct snapshot_file f = { .store = s };
+
+	STR_COPY(f.name, name);
+	STR_COPY(f.label, name);
+	return snapshot_parts_manifest(&f, out, e);
 }
 
 int snapshot_parts_node_files(const struct snapshot_file *f,

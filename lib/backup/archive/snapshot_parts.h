@@ -20,10 +20,13 @@ struct snapshot_parts {
 int snapshot_parts_read(const struct snapshot_file *f, const char *identity,
                         struct snapshot_parts *out, struct err *e) MUST_USE;
 void snapshot_parts_clear(struct snapshot_parts *p);
-/* Read the manifest of an archive that Lifeboat wrote, which needs no key. */
+/* Read the manifest of an archive or zip that Lifeboat wrote, without a key. */
 struct manifest;
 int snapshot_parts_manifest(const struct snapshot_file *f, struct manifest *out,
                             struct err *e) MUST_USE;
+int snapshot_parts_stored_manifest(struct store *s, const char *name,
+                                   struct manifest *out,
+                                   struct err *e) MUST_USE;
 /* Read the node files into the empty `out`.  Fails with ERR_MISSING only if the
  * snapshot has none. */
 int snapshot_parts_node_files(const struct snapshot_file *f,
