@@ -29,11 +29,17 @@ static int find_offer(struct backup_set *s, struct offer *b, struct err *e)
 	/* If only the change logs leave the timeline in doubt, the members may
 	 * still have newer data than the backups. */
 	if (pitr_plan(s, NULL, &b->plan, e) < 0) {
-		struct err same = ERR_INIT;     /* without the change logs */
+		struct err why = ERR_INIT;
 
-		if (e->kind != ERR_REFUSED ||
-		    backup_set_find(s, NULL, &en, &same) < 0 ||
-		    pitr_plan(s, en->name, &b->plan, e) < 0)
+		if (e->kind != ERR_REFUSED)
+			return -1;
+		if (backup_set_find(s, NULL, &en, &why) < 0) {
+			/* The first refusal also covers the change logs. */
+			if (why.kind != ERR_REFUSED)
+				*e = why;
+			return -1;
+		}
+		if (pitr_plan(s, en->name, &b->plan, e) < 0)
 			return -1;
 		b->timeline = en->name;
 	}
