@@ -1,6 +1,7 @@
 /* apply_finish.c - restore what a create request cannot set. */
 #include "restore/apply/apply_finish.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -120,24 +121,39 @@ static bool finish(struct apply_step *s, struct live_cluster *c,
 
 /* ---- overlapping with the next step ---- */
 
+static void await(sem_t *s)
+{
+	while (sem_wait(s) < 0 && errno == EINTR)
+		;
+}
+
+/* The thread exits when it is woken without a step. */
+static void *finish_steps(void *arg)
+{
+	struct apply_finish *f = arg;
+
+	for (;;) {
+		await(&f->begun);
+		if (f->step == NULL)
+			return NULL;
+		(void)finish(&f->copy, &f->second, f->created);
+		json_free(f->created);
+		(void)sem_post(&f->done);
+	}
+}
+
 /* Without a second connection, the requests are only slower. */
 void apply_finish_open(struct apply_finish *f, const struct live_cluster *c)
 {
 	struct err ignored = ERR_INIT;
 
 	*f = (struct apply_finish){ .second = { .manager = c->manager } };
-	if (kube_client_open_second(&f->second.client, &c->client,
-	                            &ignored) < 0)
-		kube_client_close(&f->second.client);
-}
-
-static void *finish_copy(void *arg)
-{
-	struct apply_finish *f = arg;
-
-	(void)finish(&f->copy, &f->second, f->created);
-	json_free(f->created);
-	return NULL;
+	(void)sem_init(&f->begun, 0, 0);
+	(void)sem_init(&f->done, 0, 0);
+	f->has_thread = kube_client_open_second(&f->second.client, &c->client,
+	                                        &ignored) == 0 &&
+	                f->second.client.session != NULL &&
+	                parallel_start(&f->thread, finish_steps, f) == 0;
 }
 
 /* Wait for the thread, and record the result of its step. */
@@ -145,7 +161,7 @@ static void wait_for_step(struct apply_finish *f)
 {
 	if (f->step == NULL)
 		return;
-	(void)pthread_join(f->thread, NULL);
+	await(&f->done);
 	f->step->state = f->copy.state;
 	f->step->why = f->copy.why;
 	f->step = NULL;
@@ -158,11 +174,11 @@ void apply_finish_early(struct apply_finish *f, struct apply_step *s,
 	                      s->held_revision == NULL;
 
 	wait_for_step(f);
-	f->copy = *s;
-	f->created = created;
-	if (is_ready && f->second.client.session != NULL &&
-	    parallel_start(&f->thread, finish_copy, f) == 0) {
+	if (is_ready && f->has_thread) {
 		f->step = s;
+		f->copy = *s;
+		f->created = created;
+		(void)sem_post(&f->begun);
 		return;
 	}
 	if (is_ready)
@@ -173,6 +189,12 @@ void apply_finish_early(struct apply_finish *f, struct apply_step *s,
 void apply_finish_close(struct apply_finish *f)
 {
 	wait_for_step(f);
+	if (f->has_thread) {
+		(void)sem_post(&f->begun);
+		(void)pthread_join(f->thread, NULL);
+	}
+	(void)sem_destroy(&f->begun);
+	(void)sem_destroy(&f->done);
 	kube_client_close(&f->second.client);
 }
 

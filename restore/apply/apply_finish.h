@@ -4,13 +4,16 @@
 #define RESTORE_APPLY_FINISH_H
 
 #include <pthread.h>
+#include <semaphore.h>
 
 #include "restore/apply/apply_plan.h"
 
 /* Finishes one step on a second connection while the next one is created. */
 struct apply_finish {
-	struct live_cluster second;     /* without a session, none is used */
+	struct live_cluster second;
+	bool has_thread;
 	pthread_t thread;
+	sem_t begun, done;              /* each is posted once per step */
 	struct apply_step *step;        /* that the thread works on, or NULL */
 	struct apply_step copy;         /* which the thread changes instead */
 	struct json *created;
