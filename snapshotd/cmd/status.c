@@ -5,7 +5,6 @@
 #include <err.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "snapshotd/capture/changelog_upload.h"
@@ -90,59 +89,46 @@ static int print_from_directory(const struct settings *s, const struct err *why,
 	return rc < 0 ? report_missing(s, e) : report_unreachable(&m, e);
 }
 
-/* `lifeboat status --destination`. */
+/* ---- --destination ---- */
 
-/* Describe a daemon that has this machine's schedule and no snapshots of its
- * own, so that the daemon's health rule applies. */
-static int init_metrics(struct metrics *m, const struct settings *s,
-                        struct err *e)
+static int read_intervals(const struct settings *s, int64_t now,
+                          struct inventory_options *out, struct err *e)
 {
-	struct metrics_destination *d = &m->dests[m->destination_count++];
 	struct schedule schedule;
 	struct destination p;
 
-	m->node = "";
-	m->now = m->started = m->configured = metrics_update_now();
-	m->grace_s = METRICS_GRACE_S;
-	/* The nodes may defer their comparisons, so any intact snapshot
-	 * counts. */
-	m->deferred_at = m->now.wall;
-	m->compare_gap_s = SCHEDULE_INTERVAL_MAX;
 	if (destinations_find(s, s->dest, &p, e) < 0 ||
 	    settings_schedule(s, &schedule, e) < 0)
 		return -1;
-	str_copy_upto(d->name, sizeof(d->name), s->dest, strlen(s->dest));
-	d->changes.every_ms = changelog_upload_every_ms(&p);
-	return schedule_allows_age(&schedule, m->now.wall, &m->max_age_s, e);
+	out->upload_every_ms = changelog_upload_every_ms(&p);
+	return schedule_allows_age(&schedule, now, &out->snapshot_slack_s, e);
 }
 
-static int read_destination(struct metrics *m, const struct settings *s,
+static int read_destination(const struct settings *s,
+                            struct metrics_destination *d, struct health *h,
                             struct err *e)
 {
-	struct metrics_destination *d = &m->dests[0];
-	const struct inventory_options o = {
-		.upload_every_ms = d->changes.every_ms,
-		.snapshot_slack_s = m->max_age_s,
-	};
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
-	struct repository repo = REPOSITORY_INIT;
-	int rc = repository_open(&repo, s, e);
+	struct inventory_options o = { .upload_every_ms = 0 };
 
-	if (rc == 0)
-		rc = inventory_read(&d->inventory, repo.store, &repo.list, &o,
-		                    e);
-	repository_close(&repo);
-	d->checked = m->now.wall;
+	str_copy_upto(d->name, sizeof(d->name), s->dest, strlen(s->dest));
+	d->checked = now_ms / 1000;
+	if (read_intervals(s, d->checked, &o, e) < 0 ||
+	    repository_open(&repo, s, e) < 0 ||
+	    inventory_read(&d->inventory, repo.store, &repo.list, &o, e) < 0)
+		return -1;
 	if (now_ms > d->inventory.until_ms)
 		d->lag_ms = now_ms - d->inventory.until_ms;
 	d->changes.on = s->changes_ms != 0 &&
 	                d->inventory.history.spans.count > 0;
+	d->changes.every_ms = o.upload_every_ms;
 	d->changes.at_risk_ms = d->lag_ms;
 	/* This machine's schedule need not be that of the nodes, so it decides
 	 * only if there is no change log. */
-	if (d->changes.on)
-		m->max_age_s = SCHEDULE_INTERVAL_MAX;
-	return rc;
+	health_evaluate_contents(d, d->changes.on ? SCHEDULE_INTERVAL_MAX
+	                                          : o.snapshot_slack_s, h);
+	return 0;
 }
 
 static const char *state_of(const struct inventory_node *n, bool is_late)
@@ -152,15 +138,15 @@ static const char *state_of(const struct inventory_node *n, bool is_late)
 	return n->is_active && !is_late ? "active" : "behind";
 }
 
-static void print_nodes(const struct metrics *m, struct buf *b)
+static void print_nodes(const struct metrics_destination *d, struct buf *b)
 {
 	static const char *const titles[STATUS_TABLE_COLUMNS] = {
 		"NODE", "STATE", "SNAPSHOT AGE", "VERDICT", "LOG AGE",
 		"RECIPIENTS",
 	};
-	const struct metrics_destination *d = &m->dests[0];
 	const struct inventory *v = &d->inventory;
-	const bool is_late = d->lag_ms > metrics_max_lag_ms(m, d);
+	const bool is_late = v->until_ms == 0 ||
+	                     health_copy_is_late(&d->changes, METRICS_GRACE_S);
 	struct strvec cells = STRVEC_INIT;
 
 	if (v->node_count == 0)
@@ -183,14 +169,13 @@ static void print_nodes(const struct metrics *m, struct buf *b)
 	status_table_print(&cells, b);
 }
 
-static void print_report(const struct metrics *m, const struct health *h,
-                         struct buf *b)
+static void print_report(const struct metrics_destination *d,
+                         const struct health *h, struct buf *b)
 {
-	const struct metrics_destination *d = &m->dests[0];
 	struct strvec warnings = STRVEC_INIT;
 	char text[OFFSITE_TEXT];
 
-	print_nodes(m, b);
+	print_nodes(d, b);
 	status_print_health(b, h);
 	if (d->inventory.is_recoverable)
 		status_print_line(b, "copies",
@@ -202,39 +187,25 @@ static void print_report(const struct metrics *m, const struct health *h,
 	strvec_clear(&warnings);
 }
 
-static int report(const struct metrics *m, bool is_json)
-{
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct health h;
-
-	health_evaluate_destination(m, &m->dests[0], &h);
-	if (is_json) {
-		jsonout_object(&o, NULL);
-		status_json_destination(m, &m->dests[0], &o);
-		jsonout_end(&o);
-	} else {
-		print_report(m, &h, &text);
-	}
-	return status_table_finish(&text, h.ok);
-}
-
 /* Read and report the backups in s->dest.  Returns the exit code. */
 static int status_destination_run(const struct settings *s)
 {
-	struct metrics *m = calloc(1, sizeof(*m));
+	struct metrics_destination d = { .checked = 0 };
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct err e = ERR_INIT;
-	int code;
+	struct health h;
 
-	if (m == NULL)
-		(void)err_nomem(&e);
-	if (m == NULL || init_metrics(m, s, &e) < 0 ||
-	    read_destination(m, s, &e) < 0)
-		code = cli_fail(&e);
-	else
-		code = report(m, s->json);
-	free(m);
-	return code;
+	if (read_destination(s, &d, &h, &e) < 0)
+		return cli_fail(&e);
+	if (s->json) {
+		jsonout_object(&o, NULL);
+		status_json_destination(&d, &h, d.checked, &o);
+		jsonout_end(&o);
+	} else {
+		print_report(&d, &h, &text);
+	}
+	return status_table_finish(&text, h.ok);
 }
 
 int snapshotd_cmd_status(void *config, int argc, char **argv)

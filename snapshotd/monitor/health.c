@@ -78,6 +78,17 @@ static void check_age(const struct metrics *m, struct health *h)
 		               duration(max, limit));
 }
 
+static void check_intact_age(const struct metrics_destination *d, int64_t now,
+                             int64_t limit_s, struct health *h)
+{
+	const int64_t age = now - d->inventory.snapshot_at;
+	char t[UNITS_TEXT];
+
+	if (d->inventory.is_recoverable && age > limit_s)
+		fail(h, "the newest snapshot in destination '%s' is %s old",
+		     d->name, duration(age, t));
+}
+
 /* The newest snapshot in a destination may exceed the local age limit by the
  * grace period, which leaves time for the upload. */
 static void check_copies(const struct metrics *m,
@@ -85,7 +96,6 @@ static void check_copies(const struct metrics *m,
 {
 	const int64_t limit = metrics_max_age(m) + m->grace_s;
 	const int64_t age = m->now.wall - d->verified;
-	const int64_t intact_age = m->now.wall - d->inventory.snapshot_at;
 	char t[UNITS_TEXT];
 
 	if (d->verified == 0 && m->now.mono >= d->unknown_until_s &&
@@ -94,11 +104,8 @@ static void check_copies(const struct metrics *m,
 	else if (d->verified != 0 && age > limit)
 		fail(h, "the newest verified snapshot in destination '%s' is "
 		     "%s old", d->name, duration(age, t));
-	else if (d->inventory.is_recoverable &&
-	         intact_age > m->max_age_s + m->grace_s &&
-	         metrics_is_deferring(m))
-		fail(h, "the newest snapshot in destination '%s' is %s old",
-		     d->name, duration(intact_age, t));
+	else if (metrics_is_deferring(m))
+		check_intact_age(d, m->now.wall, m->max_age_s + m->grace_s, h);
 }
 
 /* After a change of the recipients, the former key may be lost. */
@@ -128,10 +135,9 @@ bool health_log_is_late(const struct metrics_changelog *c)
 
 /* In a destination, the change log may lag by its upload interval plus the
  * grace period. */
-bool health_copy_is_late(const struct metrics *m,
-                         const struct metrics_shipped *c)
+bool health_copy_is_late(const struct metrics_shipped *c, int64_t grace_s)
 {
-	return c->on && c->at_risk_ms >= c->every_ms + m->grace_s * 1000;
+	return c->on && c->at_risk_ms >= c->every_ms + grace_s * 1000;
 }
 
 static void check_changes(const struct metrics *m, struct health *h)
@@ -146,32 +152,30 @@ static void check_changes(const struct metrics *m, struct health *h)
 		     (int)strcspn(c->why, "\n"), c->why);
 }
 
-void health_evaluate_destination(const struct metrics *m,
-                                 const struct metrics_destination *d,
-                                 struct health *out)
+/* Does "latest" select this cluster's data in the destination? */
+static void check_latest(const struct metrics_destination *d, bool may_be_empty,
+                         struct health *out)
+{
+	const struct inventory *v = &d->inventory;
+
+	if (!v->is_recoverable && !may_be_empty)
+		fail(out, "destination '%s' %s: %.240s", d->name,
+		     offsite_inability(v),
+		     d->error[0] != '\0' ? d->error : v->problem);
+	else if (v->not_latest[0] != '\0')
+		fail(out, "destination '%s': %s", d->name, v->not_latest);
+}
+
+/* Would a recovery from that data be complete? */
+static void check_complete(const struct metrics_destination *d, int64_t grace_s,
+                           struct health *out)
 {
 	const struct inventory *v = &d->inventory;
 	const struct drill_receipt *drill = drill_receipts_failed(&v->drills);
 	const struct inventory_node *incomplete = inventory_nodes_incomplete(v);
 	char t[UNITS_TEXT];
 
-	*out = (struct health){ .ok = true };
-	if (d->is_unknown && m->now.mono >= d->unknown_until_s)
-		fail(out, "destination '%s' cannot be read: %s", d->name,
-		     d->error[0] != '\0' ? d->error : "its first check has "
-		     "not finished");
-	else if (d->checked != 0 && !v->is_recoverable &&
-	         !awaits_first_copy(m, d))
-		fail(out, "destination '%s' %s: %.240s", d->name,
-		     offsite_inability(v),
-		     d->error[0] != '\0' ? d->error : v->problem);
-	else if (v->not_latest[0] != '\0')
-		fail(out, "destination '%s': %s", d->name, v->not_latest);
-	else
-		check_copies(m, d, out);
-	if (!out->ok)
-		return;
-	if (health_copy_is_late(m, &d->changes))
+	if (health_copy_is_late(&d->changes, grace_s))
 		fail(out, "the change log is %s behind etcd in destination "
 		     "'%s'", duration(d->changes.at_risk_ms / 1000, t),
 		     d->name);
@@ -186,7 +190,37 @@ void health_evaluate_destination(const struct metrics *m,
 		fail(out, "the last drill of destination '%s' failed: %s; "
 		     "repeat it once the cause is fixed", d->name,
 		     drill->reason);
-	else if (has_former_keys(m, d))
+}
+
+void health_evaluate_contents(const struct metrics_destination *d,
+                              int64_t max_age_s, struct health *out)
+{
+	*out = (struct health){ .ok = true };
+	check_latest(d, false, out);
+	if (out->ok)
+		check_intact_age(d, d->checked, max_age_s + METRICS_GRACE_S,
+		                 out);
+	if (out->ok)
+		check_complete(d, METRICS_GRACE_S, out);
+}
+
+void health_evaluate_destination(const struct metrics *m,
+                                 const struct metrics_destination *d,
+                                 struct health *out)
+{
+	*out = (struct health){ .ok = true };
+	if (d->is_unknown && m->now.mono >= d->unknown_until_s) {
+		fail(out, "destination '%s' cannot be read: %s", d->name,
+		     d->error[0] != '\0' ? d->error : "its first check has "
+		     "not finished");
+		return;
+	}
+	check_latest(d, d->checked == 0 || awaits_first_copy(m, d), out);
+	if (out->ok)
+		check_copies(m, d, out);
+	if (out->ok)
+		check_complete(d, m->grace_s, out);
+	if (out->ok && has_former_keys(m, d))
 		fail(out, "destination '%s' has no snapshot of this node for "
 		     "the current recipients", d->name);
 }

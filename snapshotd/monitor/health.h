@@ -26,11 +26,14 @@ void health_evaluate(const struct metrics *m, struct health *out);
 void health_evaluate_destination(const struct metrics *m,
                                  const struct metrics_destination *d,
                                  struct health *out);
+/* The same without a daemon, for a destination that has just been read.  The
+ * nodes may defer their comparisons, so any intact snapshot counts. */
+void health_evaluate_contents(const struct metrics_destination *d,
+                              int64_t max_age_s, struct health *out);
 /* Check whether the change log lags too far behind etcd, locally or in one
  * destination. */
 bool health_log_is_late(const struct metrics_changelog *c);
-bool health_copy_is_late(const struct metrics *m,
-                         const struct metrics_shipped *c);
+bool health_copy_is_late(const struct metrics_shipped *c, int64_t grace_s);
 /* Append a line of text; return the HTTP status, 200 or 503. */
 unsigned health_print(const struct metrics *m, struct buf *b);
 

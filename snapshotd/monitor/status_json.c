@@ -48,23 +48,21 @@ static void print_contents(const struct metrics_destination *d,
 	jsonout_end(o);
 }
 
-void status_json_destination(const struct metrics *m,
-                             const struct metrics_destination *d,
+void status_json_destination(const struct metrics_destination *d,
+                             const struct health *h, int64_t now,
                              struct jsonout *o)
 {
 	struct strvec warnings = STRVEC_INIT;
-	struct health h;
 
-	health_evaluate_destination(m, d, &h);
 	jsonout_str(o, "name", d->name);
-	if (status_of_destination(d, &h) == STATUS_WARNING)
+	if (status_of_destination(d, h) == STATUS_WARNING)
 		jsonout_raw(o, "healthy", "null");
 	else
-		jsonout_bool(o, "healthy", h.ok);
-	jsonout_str(o, "reason", h.why);
+		jsonout_bool(o, "healthy", h->ok);
+	jsonout_str(o, "reason", h->why);
 	if (d->checked != 0)
 		print_contents(d, o);
-	offsite_warnings(d, m->now.wall, &warnings);
+	offsite_warnings(d, now, &warnings);
 	json_strvec_put(o, "warnings", &warnings);
 	o->b->failed |= warnings.failed;
 	strvec_clear(&warnings);
@@ -74,8 +72,11 @@ static void print_offsite(const struct metrics *m, struct jsonout *o)
 {
 	jsonout_list(o, "destinations");
 	for (size_t i = 0; i < m->destination_count; i++) {
+		struct health h;
+
+		health_evaluate_destination(m, &m->dests[i], &h);
 		jsonout_object(o, NULL);
-		status_json_destination(m, &m->dests[i], o);
+		status_json_destination(&m->dests[i], &h, m->now.wall, o);
 		jsonout_u64(o, "repaired", m->dests[i].repaired);
 		jsonout_u64(o, "unrepaired", m->dests[i].unrepaired);
 		jsonout_end(o);
@@ -112,7 +113,7 @@ static void print_uploads(const struct metrics *m, const char *key,
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", m->dests[i].name);
 		jsonout_i64(o, "at_risk_ms", c->at_risk_ms);
-		jsonout_bool(o, "late", health_copy_is_late(m, c));
+		jsonout_bool(o, "late", health_copy_is_late(c, m->grace_s));
 		jsonout_str(o, "reason", c->why);
 		jsonout_str(o, "why", c->why);
 		jsonout_end(o);

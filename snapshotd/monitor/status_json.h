@@ -2,13 +2,13 @@
 #ifndef SNAPSHOTD_STATUS_JSON_H
 #define SNAPSHOTD_STATUS_JSON_H
 
-#include "snapshotd/monitor/metrics.h"
+#include "snapshotd/monitor/health.h"
 
 /* Append one object; return the HTTP status, 200 or 503. */
 unsigned status_json_print(const struct metrics *m, struct buf *b);
 /* Add the fields that describe a destination to the current object. */
-void status_json_destination(const struct metrics *m,
-                             const struct metrics_destination *d,
+void status_json_destination(const struct metrics_destination *d,
+                             const struct health *h, int64_t now,
                              struct jsonout *o);
 
 #endif
