@@ -13,6 +13,8 @@
 #define LOG ".changes"
 
 enum { DIGITS = 12, TAIL_SEGMENTS = 4 };
+/* Readers scan the zeros of a gap, and a stray name could imply terabytes. */
+enum { GAP_MAX = 64 * STORE_BYTES_MAX };
 
 struct segment {
 	uint64_t at, len;
@@ -43,6 +45,13 @@ void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH])
 	else
 		(void)snprintf(out, SEGMENTS_PATH,
 		               SEGMENTS_DIR "/%s/%0*" PRIu64, name, DIGITS, at);
+}
+
+uint64_t segments_offset(const char *entry)
+{
+	if (strspn(entry, "0123456789") != DIGITS || entry[DIGITS] != '\0')
+		return 0;
+	return strtoull(entry, NULL, 10);
 }
 
 static int by_name_whole_first(const void *a, const void *b)
@@ -85,14 +94,6 @@ void segments_name(const struct store *s, struct store_list *l)
 
 /* ---- listing ---- */
 
-/* Return 0 if the item is not a segment. */
-static uint64_t offset_of(const struct store_item *i)
-{
-	if (strspn(i->name, "0123456789") != DIGITS || i->name[DIGITS] != '\0')
-		return 0;
-	return strtoull(i->name, NULL, 10);
-}
-
 static void add(struct segments *f, uint64_t at, const struct store_item *i)
 {
 	f->list[f->count++] = (struct segment){ at, i->size };
@@ -107,10 +108,53 @@ static void add(struct segments *f, uint64_t at, const struct store_item *i)
 }
 
 /* The caller frees the result, which is NULL on failure. */
+static struct segments *arrange(const char *name,
+                                const struct store_item *first,
+                                struct store_list *later, struct err *e)
+{
+	struct segments *f =
+		calloc(1, sizeof(*f) + (later->count + 1) * sizeof(f->list[0]));
+
+	if (f == NULL) {
+		(void)err_nomem(e);
+		return NULL;
+	}
+	STR_COPY(f->name, name);
+	if (later->count > 1)
+		qsort(later->items, later->count, sizeof(*first),
+		      by_name_whole_first);
+	add(f, 0, first);
+	for (size_t i = 0; i < later->count; i++) {
+		const uint64_t at = segments_offset(later->items[i].name);
+
+		if (at > 0)
+			add(f, at, &later->items[i]);
+	}
+	return f;
+}
+
+static int check_gaps(const struct segments *f, struct err *e)
+{
+	if (f->largest_gap <= GAP_MAX)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments after "
+	               "byte %" PRIu64 " are missing", f->name,
+	               f->unbroken.size);
+}
+
+int segments_check(const char *name, uint64_t first_size,
+                   struct store_list *later, struct err *e)
+{
+	const struct store_item first = { .size = first_size };
+	AUTO_FREE struct segments *f = arrange(name, &first, later, e);
+
+	return f != NULL ? check_gaps(f, e) : -1;
+}
+
+/* The result is that of arrange(). */
 static struct segments *list(struct store *s, const char *name, struct err *e)
 {
-	struct store_list later = STORE_LIST_INIT;
-	struct segments *f = NULL;
+	AUTO(store_list_clear) struct store_list later = STORE_LIST_INIT;
 	char path[SEGMENTS_PATH];
 	struct store_item first;
 
@@ -121,23 +165,8 @@ static struct segments *list(struct store *s, const char *name, struct err *e)
 	/* A file with only one segment has no directory. */
 	if (s->ops->list_segments(s, path, &later, e) < 0 &&
 	    e->kind != ERR_MISSING)
-		goto out;
-	f = calloc(1, sizeof(*f) + (later.count + 1) * sizeof(f->list[0]));
-	if (f == NULL) {
-		(void)err_nomem(e);
-		goto out;
-	}
-	STR_COPY(f->name, name);
-	if (later.count > 1)
-		qsort(later.items, later.count, sizeof(first),
-		      by_name_whole_first);
-	add(f, 0, &first);
-	for (size_t i = 0; i < later.count; i++)
-		if (offset_of(&later.items[i]) > 0)
-			add(f, offset_of(&later.items[i]), &later.items[i]);
-out:
-	store_list_clear(&later);
-	return f;
+		return NULL;
+	return arrange(name, &first, &later, e);
 }
 
 static struct segments *find_known(const struct store *s, const char *name)
@@ -272,12 +301,8 @@ int segments_read(struct store *s, const char *name, struct store_reader *r,
 {
 	const struct segments *f = find(s, name, e);
 
-	if (f == NULL)
+	if (f == NULL || check_gaps(f, e) < 0)
 		return -1;
-	if (f->largest_gap > SEGMENTS_GAP_MAX)
-		return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments "
-		               "after byte %" PRIu64 " are missing", name,
-		               f->unbroken.size);
 	if (r->at == 0)
 		r->size = f->size;
 	return read_block(s, f, r, e);
@@ -334,9 +359,10 @@ static int find_last(struct store *s, const char *name, struct segment *out,
 	if (segments_are_possible(s, name))
 		rc = s->ops->list_segments(s, path, &all, e);
 	for (size_t i = 0; i < all.count; i++)
-		if (offset_of(&all.items[i]) > out->at)
+		if (segments_offset(all.items[i].name) > out->at)
 			*out = (struct segment){
-				offset_of(&all.items[i]), all.items[i].size,
+				segments_offset(all.items[i].name),
+				all.items[i].size,
 			};
 	store_list_clear(&all);
 	if (rc == 0 && out->at == 0)

@@ -21,13 +21,17 @@
 #define SEGMENTS_DIR ".pieces"
 
 enum { SEGMENTS_PATH = STORE_NAME_MAX + 32 };
-/* Readers scan the zeros of a gap, and a stray name could imply terabytes. */
-enum { SEGMENTS_GAP_MAX = 64 * STORE_BYTES_MAX };
 
 /* Return true if a file with this name can have segments in `s`. */
 bool segments_are_possible(const struct store *s, const char *name);
 /* Build the path of the segment at offset `at`, relative to the store. */
 void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH]);
+/* Return the offset of an entry of .pieces/NAME, or 0 for a stray file. */
+uint64_t segments_offset(const char *entry);
+/* For a caller that has downloaded all entries at once: fail with ERR_CORRUPT
+ * if segments_open() would.  This sorts `later`. */
+int segments_check(const char *name, uint64_t first_size,
+                   struct store_list *later, struct err *e) MUST_USE;
 /* Rename each first segment in the list to the name of its file, or drop it if
  * the complete file is listed too. */
 void segments_name(const struct store *s, struct store_list *l);

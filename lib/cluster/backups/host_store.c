@@ -180,7 +180,9 @@ struct host_file {
 struct transfer {
 	const struct host_file *file;
 	struct tempfile *to;
-	uint64_t at, end, received;
+	uint64_t at, received;
+	uint64_t first_size;
+	struct store_list later;        /* the other segments */
 	bool skips;                     /* this entry is not a segment */
 	struct progress bar;
 };
@@ -194,8 +196,8 @@ static int write_chunk(void *arg, const void *data, size_t len, struct err *e)
 	progress_add(&t->bar, len);
 	t->received += len;
 	t->at += len;
-	if (t->at > t->end)
-		t->end = t->at;
+	if (t->later.count == 0)
+		t->first_size += len;
 	return tempfile_write(t->to, t->at - len, data, len, e);
 }
 
@@ -203,13 +205,19 @@ static int begin_segment(void *arg, const struct tar_entry *entry,
                          struct err *e)
 {
 	struct transfer *t = arg;
-	char path[SEGMENTS_PATH];
+	const char *slash = strchr(entry->name, '/');
+	struct store_item *item;
 
-	(void)e;
-	t->at = strtoull(basename(entry->name), NULL, 10);
-	segments_path(t->file->name, t->at, path);
-	t->skips = t->at == 0 ||
-	           strcmp(path + strlen(SEGMENTS_DIR "/"), entry->name) != 0;
+	t->at = slash != NULL ? segments_offset(slash + 1) : 0;
+	t->skips = t->at == 0;
+	if (t->skips)
+		return 0;
+	item = store_list_add(&t->later, e);
+	if (item == NULL)
+		return -1;
+	*item = (struct store_item){ .size = entry->size };
+	str_copy_upto(item->name, sizeof(item->name), slash + 1,
+	              strlen(slash + 1));
 	return 0;
 }
 
@@ -241,10 +249,9 @@ static int receive_segments(struct transfer *t, struct err *e)
 		*e = why;
 		return -1;
 	}
-	if (t->end > t->received + SEGMENTS_GAP_MAX)
-		return err_set(e, ERR_CORRUPT, "'%s' is damaged: many of its "
-		               "segments are missing", t->file->name);
-	return t->received > 0 ? 0 : -1;
+	if (t->received == 0)
+		return -1;
+	return segments_check(t->file->name, t->first_size, &t->later, e);
 }
 
 /* Download the file in one agent call, or fail with ERR_MISSING.  A change log
@@ -266,6 +273,7 @@ static int host_file_fetch(const struct host_file *f, struct tempfile *to,
 	    str_has_suffix(f->name, NAME_CHANGES))
 		rc = receive_segments(&t, e);
 	progress_end(&t.bar);
+	store_list_clear(&t.later);
 	return interrupt_scope_end(&signals, rc, e);
 }
 
