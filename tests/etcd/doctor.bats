@@ -502,6 +502,8 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	mv empty "$(data one)"
 	etcd_relaunch one
 	etcd_wait one
+	etcd_ctl_at one put key again
+	lifeboat snapshot save zip --format rke-zip "${to[@]}"
 	doctor 3 restarted-empty "check-members restore-cluster accept-reset"
 	eval "$last ${to[*]}"
 	doctor 0 "" ""
