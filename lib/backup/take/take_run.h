@@ -62,11 +62,6 @@ int take_stream(struct take_run *t, struct err *e) MUST_USE;
  * only on a local error or when interrupted. */
 int take_hashkv(struct take_run *t, struct take_hashkv *p,
                 struct err *e) MUST_USE;
-/* Download the database from endpoint `k` and hash it locally at the snapshot's
- * revision. This does not block clients. */
-int take_full_compare(struct take_run *t, struct etcd_client *c, size_t k,
-                      struct etcd_maintenance_hash *out, struct err *e)
-	MUST_USE;
 /* Run the consistency check and fill the manifest, except for names and
  * times. */
 int take_verify(struct take_run *t, struct err *e) MUST_USE;

@@ -46,12 +46,4 @@ int transport_sudo_uninstall(struct fleet_host *h, struct err *e) MUST_USE;
 int sudo_install_bundle(struct fleet_host *h, bool activate,
                         struct err *e) MUST_USE;
 
-/* Operations of struct transport. */
-int sudo_lock_take(struct fleet_host *h, struct err *e) MUST_USE;
-int sudo_lock_release(struct fleet_host *h, struct err *e) MUST_USE;
-int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
-                   struct err *e) MUST_USE;
-void sudo_lock_break(struct fleet_host *h, const char *id);
-int sudo_lock_lease(struct fleet_host *h, struct err *e) MUST_USE;
-
 #endif

@@ -5,7 +5,6 @@
  * again would lose the operator's edits.  Nothing here contacts a host.
  *
  *	node_adapt.c              manifests and other text files
- *	node_adapt_exclude.c      what must not apply to the new host
  *	node_adapt_certs.c        certificates
  *	node_adapt_kubeconfigs.c  kubeconfigs, and the kubelet's credentials */
 #ifndef REBUILD_NODE_ADAPT_H
@@ -36,13 +35,6 @@ int node_adapt_members(struct node_plan *p, const char *members,
 
 /* ---- the steps ---- */
 
-/* Hide the manifests that must not start. */
-int node_adapt_exclude_pods(const struct node_adapt *a, struct node_plan *p,
-                            struct err *e) MUST_USE;
-/* Add substitutions for the kubelet settings that identify another host. */
-int node_adapt_exclude_identity(const struct node_adapt *a,
-                                const struct node_plan *p, struct word_map *m,
-                                struct err *e) MUST_USE;
 /* Sign the certificates again that lack a new name or address, or expire within
  * 30 days.  The second function does that for one of them, and returns 1 if it
  * has changed `pem`. */
