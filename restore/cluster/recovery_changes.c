@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "restore/cluster/recovery.h"

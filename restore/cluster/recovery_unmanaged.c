@@ -1,7 +1,7 @@
 /* recovery_unmanaged.c - the steps that differ in a cluster without a
  * cluster.yml, where no `cluster up` can start what a restore has stopped. */
 #include "backup/archive/manifest.h"
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/members/quorum.h"
@@ -25,8 +25,8 @@ static int read_members(const struct recovery *r, int fd, struct buf *out,
 	if (stored_members_read(fd, out, e) == 0)
 		return 0;
 	buf_clear(out);
-	rc = database_load(&d, &BACKUP_REF_FILE(r->path, "the snapshot"),
-	                   print_notice, e);
+	rc = database_open_tree(&d, &BACKUP_REF_FILE(r->path, "the snapshot"),
+	                        print_notice, e);
 	if (rc == 0)
 		rc = stored_members_read(d.copy.fd >= 0 ? d.copy.fd : fd, out,
 		                         e);

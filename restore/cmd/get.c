@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"

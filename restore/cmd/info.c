@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "backup/catalog/catalog.h"
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/query/etcd_prefix.h"
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"

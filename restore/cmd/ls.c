@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace.h"
 #include "db/mvcc/keyspace_sort.h"

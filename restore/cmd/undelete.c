@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "db/objects/label_selector.h"
 #include "restore/apply/apply.h"

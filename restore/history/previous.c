@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/datadir/database_open.h"
 #include "util/base/str.h"
 
 enum { VALUES_MAX = 512 << 20 };

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "backup/datadir/database_open.h"
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
 #include "restore/keys/keys_versions.h"

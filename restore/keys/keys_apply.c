@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "restore/apply/apply.h"
 #include "restore/keys/keys_plan.h"
 #include "restore/keys/keys_print.h"

@@ -4,6 +4,7 @@
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
+#include "backup/datadir/database_open.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/str.h"
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/datadir/database_open.h"
 #include "backup/query/kube_minor.h"
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"

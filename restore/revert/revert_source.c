@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backup/changelog/recovery_path.h"
+#include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "db/objects/label_selector.h"
 #include "restore/deletions/deletion_log.h"

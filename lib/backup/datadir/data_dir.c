@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/datadir/data_dir_layout.h"
+#include "backup/datadir/database_open.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
 #include "backup/datadir/revision_bump.h"
@@ -448,8 +449,8 @@ static int build(struct builder *j, struct err *e)
 	j->to.gid = o->gid;
 	if (plan(j, e) < 0 ||
 	    data_dir_layout_open(&j->to, o->data_dir, o->wal_dir, e) < 0 ||
-	    database_extract_open(&j->in, &o->backup, o->skip_hash_check,
-	                          j->to.data.dir, e) < 0)
+	    database_open_input(&j->in, &o->backup, o->skip_hash_check,
+	                        j->to.data.dir, e) < 0)
 		return -1;
 	if (write_database(j, e) < 0 || check_versions(j, e) < 0 ||
 	    write_raft(j, e) < 0 || fill_report(j, e) < 0 ||

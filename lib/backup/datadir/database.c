@@ -8,7 +8,7 @@
 
 #include "backup/datadir/etcd_compat.h"
 
-static int open_scratch(struct database *d, struct err *e)
+int database_find_scratch(struct database *d, struct err *e)
 {
 	const char *dir = tempfile_dir();
 
@@ -64,10 +64,8 @@ static int unpack(struct database *d, struct err *e)
 	return rc == 0 ? check(d, e) : -1;
 }
 
-/* Reading the tree failed with `why`. If the database is damaged, report the
- * error from the check instead, which locates the damage. */
-static int explain_failure(struct database *d, const struct err *why,
-                           struct err *e)
+int database_explain(struct database *d, const struct err *why,
+                     struct err *e)
 {
 	if (database_check(d, e) < 0)
 		return -1;
@@ -75,7 +73,7 @@ static int explain_failure(struct database *d, const struct err *why,
 	return err_wrap(e, "'%s'", d->in.path);
 }
 
-static int load_tree(struct database *d, struct err *e)
+int database_load(struct database *d, struct err *e)
 {
 	const bool plain = database_extract_is_plain(&d->in);
 	struct err why = ERR_INIT;
@@ -83,26 +81,17 @@ static int load_tree(struct database *d, struct err *e)
 	if ((plain ? database_extract_inspect(&d->in, e) : unpack(d, e)) < 0)
 		return -1;
 	return tree_open(&d->tree, plain ? d->in.fd : d->copy.fd, &why) == 0
-	       ? 0 : explain_failure(d, &why, e);
-}
-
-static int load_whole(struct database *d, const struct backup_ref *ref,
-                      struct err *e)
-{
-	if (open_scratch(d, e) < 0 ||
-	    database_extract_open(&d->in, ref, true, d->scratch, e) < 0)
-		return -1;
-	return load_tree(d, e);
+	       ? 0 : database_explain(d, &why, e);
 }
 
 int database_load_file(struct database *d, const struct snapshot_file *file,
                        notice_fn notice, struct err *e)
 {
 	d->in.notice = notice;
-	if (open_scratch(d, e) < 0 ||
+	if (database_find_scratch(d, e) < 0 ||
 	    database_extract_open_file(&d->in, file, false, d->scratch, e) < 0)
 		return -1;
-	return load_tree(d, e);
+	return database_load(d, e);
 }
 
 /* ---- streaming ---- */
@@ -125,56 +114,33 @@ int database_stream(struct database *d, const struct snapshot_file *file,
 		return -1;
 	if (d->streamed)
 		return 0;
-	if (open_scratch(d, e) < 0 ||
+	if (database_find_scratch(d, e) < 0 ||
 	    database_extract_open_file(&d->in, file, true, d->scratch, e) < 0)
 		return -1;
 	return load_subset(d, e);
 }
 
-static int load_filtered(struct database *d, const struct backup_ref *ref,
-                         struct err *e)
+int database_load_filtered(struct database *d, const struct snapshot_file *file,
+                           struct err *e)
 {
-	struct snapshot_file file;
-
-	d->in.set = ref->set;
-	if (pitr_select(d, ref, &file, e) < 0)
-		return -1;
 	if (d->subset.summarizes)
 		d->in.form = FILE_TYPE_DB;
-	if (!d->streamed && database_loan_take(d, &file, e) < 0)
+	if (!d->streamed && database_loan_take(d, file, e) < 0)
 		return -1;
 	if (!d->streamed) {
 		d->in.is_stored = true;
-		if (open_scratch(d, e) < 0 ||
-		    database_extract_open_file(&d->in, &file, true, d->scratch,
+		if (database_find_scratch(d, e) < 0 ||
+		    database_extract_open_file(&d->in, file, true, d->scratch,
 		                               e) < 0)
 			return -1;
 		if (database_extract_is_plain(&d->in))
-			return load_tree(d, e);
+			return database_load(d, e);
 		if (load_subset(d, e) < 0)
 			return -1;
 	}
 	database_loan_keep_index(d);
 	database_extract_release(&d->in);
 	return 0;
-}
-
-int database_load(struct database *d, const struct backup_ref *ref,
-                  notice_fn notice, struct err *e)
-{
-	const struct database settings = *d;
-	const bool filters = d->subset.filter.keep != NULL;
-
-	for (;;) {
-		d->in.notice = notice;
-		if (filters ? load_filtered(d, ref, e) == 0
-		            : load_whole(d, ref, e) == 0)
-			return 0;
-		if (!database_extract_reject(&d->in, ref, e))
-			return -1;
-		database_close(d);
-		*d = settings;
-	}
 }
 
 /* ---- views ---- */
@@ -205,50 +171,6 @@ size_t database_size(const struct database *d)
 {
 	return d->streamed ? d->subset.base.used + d->subset.logged.used
 	                   : d->tree.map_len;
-}
-
-int database_open(struct database *d, const struct backup_ref *ref,
-                  const struct keyspace_options *o, notice_fn notice,
-                  struct err *e)
-{
-	struct err why = ERR_INIT;
-
-	d->in.target.looks_back = o->revision != 0;
-	d->subset.filter = o->filter;
-	if (database_load(d, ref, notice, e) < 0)
-		return -1;
-	if (database_view(d, &d->view, o, &why) < 0)
-		return explain_failure(d, &why, e);
-	database_extract_hide_bar();
-	return 0;
-}
-
-/* The verification has already reported the database's warnings and losses. */
-static void drop_notice(const char *line)
-{
-	(void)line;
-}
-
-int database_open_verified(struct database *d, int fd,
-                           const struct keyspace_options *o, struct err *e)
-{
-	enum file_type form;
-	char path[32];
-
-	if (file_type_recognise(fd, &form, e) < 0)
-		return -1;
-	/* A raw database is read in place, and need not be checked again. */
-	if (form == FILE_TYPE_DB || form == FILE_TYPE_DB_BARE) {
-		if (tree_open(&d->tree, fd, e) < 0)
-			return -1;
-		return database_view(d, &d->view, o, e);
-	}
-	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	d->in.reports_losses = true;
-	if (database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
-	                  drop_notice, e) < 0)
-		return -1;
-	return database_check(d, e);
 }
 
 int database_check(struct database *d, struct err *e)

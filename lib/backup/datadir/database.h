@@ -36,21 +36,12 @@ struct database {
 		.subset = KEYSPACE_SUBSET_INIT \
 	}
 
-/* Open `ref` and index the keys that `o` selects.  `notice` receives the
- * warnings of this and later calls.  With `o->filter`, do not use `d->tree`,
- * and expect only the selected rows in any view.  Call database_close() even on
- * failure. */
-int database_open(struct database *d, const struct backup_ref *ref,
-                  const struct keyspace_options *o, notice_fn notice,
-                  struct err *e) MUST_USE;
-/* The same for an open, unencrypted snapshot that has been verified. */
-int database_open_verified(struct database *d, int fd,
-                           const struct keyspace_options *o,
-                           struct err *e) MUST_USE;
-/* Like database_open(), but only `d->tree` is set up. */
-int database_load(struct database *d, const struct backup_ref *ref,
-                  notice_fn notice, struct err *e) MUST_USE;
-/* The same for a file that is already chosen.  The target is ignored. */
+/* Open the temporary directory as `d->scratch`. */
+int database_find_scratch(struct database *d, struct err *e) MUST_USE;
+/* Set up `d->tree` for the open input `d->in`.  Call database_close() even on
+ * failure.  Most callers use database_open.h instead. */
+int database_load(struct database *d, struct err *e) MUST_USE;
+/* The same for `file`.  The target is ignored. */
 int database_load_file(struct database *d, const struct snapshot_file *file,
                        notice_fn notice, struct err *e) MUST_USE;
 /* Open another view of an open database, like keyspace_open(). */
@@ -65,6 +56,12 @@ size_t database_size(const struct database *d);
  * be set. The row index in `d->in.image` remains open. */
 int database_stream(struct database *d, const struct snapshot_file *file,
                     struct err *e) MUST_USE;
+/* Finish loading with a filter.  `file` is read unless it has been streamed. */
+int database_load_filtered(struct database *d, const struct snapshot_file *file,
+                           struct err *e) MUST_USE;
+/* Reading the tree failed with `why`. If the database is damaged, report the
+ * error from the check instead, which locates the damage. */
+int database_explain(struct database *d, const struct err *why, struct err *e);
 /* Wait for the integrity check; ERR_CORRUPT describes the damage. Call this
  * before printing anything that the user may apply to a cluster. */
 int database_check(struct database *d, struct err *e) MUST_USE;

@@ -191,16 +191,10 @@ static int open_stored(struct database_extract *in, bool streams,
 	return open_file(in, skip_hash_check, e);
 }
 
-int database_extract_open(struct database_extract *in,
-                          const struct backup_ref *ref, bool skip_hash_check,
+int database_extract_open(struct database_extract *in, bool skip_hash_check,
                           int scratch, struct err *e)
 {
 	begin(in, scratch);
-	in->set = ref->set;
-	in->target.skips_download = true;
-	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
-	              &in->fd, e) < 0)
-		return -1;
 	if (in->fd >= 0 && in->target.into != NULL)
 		return open_in_place(in, e);
 	if (in->fd >= 0)

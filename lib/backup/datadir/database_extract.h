@@ -63,13 +63,13 @@ struct database_extract {
 	{ .fd = -1, .hasher = DIGEST_THREAD_INIT, .image = DB_CHECK_INIT, \
 	  .member = MEMBER_DB_INIT }
 
-/* Open `ref`. A database without a digest is refused unless `skip_hash_check`
- * is set. `scratch` is a directory for the check's anonymous temporary file.
- * Call database_extract_close() afterwards. */
-int database_extract_open(struct database_extract *in,
-                          const struct backup_ref *ref, bool skip_hash_check,
+/* Open the result of a replay in `in->fd`, or else `in->file`; see
+ * database_open_input(). A database without a digest is refused unless
+ * `skip_hash_check` is set. `scratch` is a directory for the check's anonymous
+ * temporary file. Call database_extract_close() afterwards. */
+int database_extract_open(struct database_extract *in, bool skip_hash_check,
                           int scratch, struct err *e) MUST_USE;
-/* Like database_extract_open(), but ignore the target, and accept a database
+/* Like database_extract_open(), but for `file`, and accept a database
  * without a digest.  With `streams`, avoid downloading or decrypting the file
  * in advance. */
 int database_extract_open_file(struct database_extract *in,

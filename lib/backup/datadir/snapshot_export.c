@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/datadir/database_open.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
 #include "backup/query/cluster_origin.h"
@@ -167,8 +168,8 @@ static int run(struct exporter *x, struct err *e)
 	                        e) < 0 ||
 	    check_output(o->output, e) < 0 ||
 	    atomic_file_open_path(&x->file, o->output, 0600, e) < 0 ||
-	    database_extract_open(&x->in, &o->backup, o->skip_hash_check,
-	                          x->file.dirfd, e) < 0 ||
+	    database_open_input(&x->in, &o->backup, o->skip_hash_check,
+	                        x->file.dirfd, e) < 0 ||
 	    write_database(x, e) < 0 || inspect_keys(x, e) < 0 ||
 	    add_digest(x, e) < 0 || read_back(x, e) < 0)
 		return -1;

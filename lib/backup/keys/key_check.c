@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/datadir/database_open.h"
 #include "backup/query/etcd_prefix.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"

@@ -17,7 +17,7 @@
 
 #include "backup/archive/archive_out.h"
 #include "backup/datadir/data_dir.h"
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/datadir/revision_bump.h"
 #include "backup/datadir/snapshot_export.h"
 #include "backup/source/locator.h"
@@ -280,7 +280,7 @@ static void query(const char *file, const char *command, enum err_kind kind,
                   const char *text)
 {
 	struct database d = DATABASE_INIT;
-	int rc = database_load(&d, find(file), note, &e);
+	int rc = database_open_tree(&d, find(file), note, &e);
 
 	messages[0] = '\0';
 	shell(command);

@@ -11,7 +11,7 @@
 #include "backup/archive/archive_out.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/changelog/changelog_writer.h"
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/source/locator.h"
 #include "db/bolt/bulk_load.h"

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "backup/changelog/changelog_writer.h"
-#include "backup/datadir/database.h"
+#include "backup/datadir/database_open.h"
 #include "backup/store/local_store.h"
 #include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
