@@ -6,7 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/datadir/etcd_compat.h"
+#include "db/mvcc/keyspace.h"
+#include "db/mvcc/row_index.h"
 
 int database_find_scratch(struct database *d, struct err *e)
 {
@@ -94,6 +97,107 @@ int database_load_file(struct database *d, const struct snapshot_file *file,
 	return database_load(d, e);
 }
 
+/* ---- reaching two revisions from one pass over a snapshot ---- */
+
+/* Accepts a zeroed struct. */
+static void loan_close(struct database_loan *l)
+{
+	if (l->has_rows)
+		keyspace_close(&l->rows);
+	if (l->has_index)
+		row_index_close(&l->index);
+	*l = (struct database_loan){ .has_rows = false };
+}
+
+/* Call this after the snapshot is read, and before a replay. */
+static int loan_keep_rows(struct database *d, struct err *e)
+{
+	const struct keyspace *rows = &d->subset.rows;
+	struct keyspace *copy = &d->loan.rows;
+
+	if (!d->lends || d->subset.summarizes)
+		return 0;
+	*copy = (struct keyspace)KEYSPACE_INIT;
+	d->loan.has_rows = true;
+	if (keyspace_create(copy, rows->count, e) < 0)
+		return -1;
+	for (size_t i = 0; i < rows->count; i++)
+		if (keyspace_append(copy, &rows->items[i], e) < 0)
+			return -1;
+	copy->revision = rows->revision;
+	copy->compact_revision = rows->compact_revision;
+	return 0;
+}
+
+/* Call this after the replay. */
+static void loan_keep_index(struct database *d)
+{
+	if (!d->loan.has_rows)
+		return;
+	d->loan.index = d->in.image.rows;
+	d->loan.has_index = true;
+	d->in.image.rows = (struct row_index)ROW_INDEX_INIT;
+}
+
+static bool can_lend(const struct database *from, const struct database *to,
+                     const struct snapshot_file *file)
+{
+	const struct snapshot_file *own = &from->in.file;
+
+	return from->loan.has_index && !to->subset.summarizes &&
+	       from->subset.filter.keep == to->subset.filter.keep &&
+	       from->subset.filter.arg == to->subset.filter.arg &&
+	       own->store == file->store &&
+	       own->accepts_loss == file->accepts_loss &&
+	       strcmp(own->name, file->name) == 0 &&
+	       strcmp(own->label, file->label) == 0;
+}
+
+static int copy_parts(const struct database_extract *from,
+                      struct database_extract *to, struct err *e)
+{
+	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++) {
+		if (from->parts[i].len == 0)
+			continue;
+		to->parts[i] = (struct buf)BUF_INIT(BUF_MAX_STATE);
+		buf_append(&to->parts[i], from->parts[i].data,
+		           from->parts[i].len);
+		if (buf_check(&to->parts[i], e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Returns 1 if `d` is now as if it had streamed `file`, 0 if it must read the
+ * file, or -1.  The loan ends in each case. */
+static int loan_take(struct database *d,
+                     const struct snapshot_file *file, struct err *e)
+{
+	struct database *from = d->lender;
+
+	if (from == NULL)
+		return 0;
+	if (!can_lend(from, d, file)) {
+		loan_close(&from->loan);
+		return 0;
+	}
+	d->streamed = d->judged = true;
+	d->in.file = *file;
+	d->in.path = d->in.file.label;
+	d->in.form = from->in.form;
+	d->in.image.sum = from->in.image.sum;
+	d->in.image.rows = from->loan.index;
+	d->in.image.subset = &d->subset;
+	d->subset.seed = from->subset.seed;
+	d->subset.rows = from->loan.rows;
+	/* The two databases share one memory budget. */
+	if (from->subset.memory_bytes > database_size(from))
+		d->subset.memory_bytes = from->subset.memory_bytes -
+		                         database_size(from);
+	from->loan = (struct database_loan){ .has_rows = false };
+	return copy_parts(&from->in, &d->in, e) < 0 ? -1 : 1;
+}
+
 /* ---- streaming ---- */
 
 static int load_subset(struct database *d, struct err *e)
@@ -103,14 +207,14 @@ static int load_subset(struct database *d, struct err *e)
 	    check(d, e) < 0 ||
 	    keyspace_subset_finish(&d->subset, &d->in.image, e) < 0)
 		return -1;
-	return database_loan_keep_rows(d, e);
+	return loan_keep_rows(d, e);
 }
 
 int database_stream(struct database *d, const struct snapshot_file *file,
                     struct err *e)
 {
 	d->subset.summarizes = d->needs_summary;
-	if (database_loan_take(d, file, e) < 0)
+	if (loan_take(d, file, e) < 0)
 		return -1;
 	if (d->streamed)
 		return 0;
@@ -125,7 +229,7 @@ int database_load_filtered(struct database *d, const struct snapshot_file *file,
 {
 	if (d->subset.summarizes)
 		d->in.form = FILE_TYPE_DB;
-	if (!d->streamed && database_loan_take(d, file, e) < 0)
+	if (!d->streamed && loan_take(d, file, e) < 0)
 		return -1;
 	if (!d->streamed) {
 		d->in.is_stored = true;
@@ -138,7 +242,7 @@ int database_load_filtered(struct database *d, const struct snapshot_file *file,
 		if (load_subset(d, e) < 0)
 			return -1;
 	}
-	database_loan_keep_index(d);
+	loan_keep_index(d);
 	database_extract_release(&d->in);
 	return 0;
 }
@@ -196,7 +300,7 @@ void database_drop_copy(struct database *d)
 void database_close(struct database *d)
 {
 	database_drop_copy(d);
-	database_loan_close(&d->loan);
+	loan_close(&d->loan);
 	keyspace_subset_close(&d->subset);
 	database_extract_close(&d->in);
 	if (d->scratch >= 0)

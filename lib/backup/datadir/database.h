@@ -8,9 +8,19 @@
 #define DATADIR_DATABASE_H
 
 #include "backup/datadir/database_extract.h"
-#include "backup/datadir/database_loan.h"
 #include "db/mvcc/keyspace.h"
+#include "db/mvcc/row_index.h"
 #include "util/files/tempfile.h"
+
+/* A streamed database with `lends` set keeps the snapshot's selected rows and
+ * its row index.  The next database that names it as `lender` takes them, if it
+ * needs the same snapshot.  Its rows then point into the lender, which must
+ * stay open while they are read. */
+struct database_loan {
+	bool has_rows, has_index;
+	struct keyspace rows;           /* as they were before a replay */
+	struct row_index index;
+};
 
 struct database {
 	struct database_extract in;
@@ -20,7 +30,7 @@ struct database {
 	/* Set this before opening if `in.image.sum` and `in.form` must describe
 	 * the database after a replay. The filter must not drop any key. */
 	bool needs_summary;
-	/* Optional, and set before opening; see database_loan.h. */
+	/* Optional, and set before opening. */
 	bool lends;
 	struct database *lender;
 	struct database_loan loan;
