@@ -212,7 +212,7 @@ static int put_cluster(const struct kubeadm_config *t, struct jsonout *o,
 	return 0;
 }
 
-/* ---- the kubelet and kube-proxy ---- */
+/* ---- the kubelet ---- */
 
 /* Lifeboat's kubelet flags override this, but nodes added with `kubeadm join`
  * have no other configuration. */
