@@ -12,6 +12,7 @@
 #include "backup/query/selector.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
+#include "util/cli/cli_json.h"
 
 enum { ROWS = 10 };
 
@@ -130,10 +131,9 @@ static void put_ranking(struct jsonout *o, const void *tree)
 
 static int print_json(const struct log_top *t, struct err *e)
 {
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct buf text;
+	struct jsonout o = cli_json_begin(&text);
 
-	jsonout_object(&o, NULL);
 	if (t->writes > 0) {
 		log_print_time(&o, "from", t->first_ms);
 		log_print_time(&o, "until", t->last_ms);
@@ -146,11 +146,7 @@ static int print_json(const struct log_top *t, struct err *e)
 	put_ranking(&o, t->objects);
 	jsonout_list(&o, "managers");
 	put_ranking(&o, t->managers);
-	jsonout_end(&o);
-	if (buf_check(&text, e) < 0)
-		return -1;
-	(void)printf("%s\n", text.data);
-	return 0;
+	return cli_json_print(&o, e);
 }
 
 static void print_table(const struct log_top *t, const void *tree,

@@ -6,6 +6,7 @@
 #include "restore/history/object_diff.h"
 #include "util/base/base64.h"
 #include "util/base/units.h"
+#include "util/cli/cli_json.h"
 #include "util/files/file.h"
 
 enum { LIST_MAX = 50 };                 /* keys shown for each action */
@@ -187,21 +188,16 @@ static void put_result(struct jsonout *o, const struct keys_write *w,
 int keys_print_json(const struct keys_write *w,
                     const struct keys_print_result *r, struct err *e)
 {
-	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_STATE);
-
 	for (size_t i = 0; i <= w->plan->count; i++) {
-		struct jsonout o = JSONOUT_INIT(&line, 0);
+		struct buf line;
+		struct jsonout o = cli_json_begin(&line);
 
-		buf_clear(&line);
-		jsonout_object(&o, NULL);
 		if (i < w->plan->count)
 			put_step(&o, &w->plan->steps[i]);
 		else
 			put_result(&o, w, r);
-		jsonout_end(&o);
-		if (buf_check(&line, e) < 0)
+		if (cli_json_print(&o, e) < 0)
 			return -1;
-		(void)printf("%s\n", line.data);
 	}
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include "restore/history/log_print.h"
 #include "restore/keys/keys_print.h"
 #include "util/base/units.h"
+#include "util/cli/cli_json.h"
 
 enum { KEYS_MAX = 20, VERSIONS_MAX = 20 };      /* in text */
 
@@ -41,21 +42,16 @@ static int print_json(const struct keys_history *h,
                       const struct keys_history_row *row, struct err *e)
 {
 	const struct record r = record_of(row);
-	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_STATE);
-	struct jsonout o = JSONOUT_INIT(&line, 0);
+	struct buf line;
+	struct jsonout o = cli_json_begin(&line);
 
-	jsonout_object(&o, NULL);
 	keys_print_json_key(&o, &r);
 	jsonout_str(&o, "change", change_of(h, &r));
 	jsonout_u64(&o, "revision", revision_of(h, row));
 	if (row->time_ms != 0)
 		log_print_time(&o, "time", row->time_ms);
 	jsonout_u64(&o, "bytes", r.value_len);
-	jsonout_end(&o);
-	if (buf_check(&line, e) < 0)
-		return -1;
-	(void)printf("%s\n", line.data);
-	return 0;
+	return cli_json_print(&o, e);
 }
 
 static void print_key(const struct keys_history *h, size_t first, size_t end)
