@@ -70,7 +70,7 @@ static void finish(int rc, struct buf *warnings, const char *result)
 	note(warnings->len > 0 ? warnings->data : "");
 	buf_close(warnings);
 	if (rc < 0)
-		note(e.text);
+		note(ERR_TEXT(&e));
 	else
 		e.kind = ERR_NONE;
 	assert_int_equal(access(result, F_OK), rc);
@@ -287,7 +287,7 @@ static void query(const char *file, const char *command, enum err_kind kind,
 	if (rc == 0 && database_done(&d, &e) == 0)
 		e.kind = ERR_NONE;
 	else
-		note(e.text);
+		note(ERR_TEXT(&e));
 	database_close(&d);
 	expect(kind, text);
 }
