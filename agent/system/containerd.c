@@ -10,9 +10,10 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
-#define CTR_IMAGES(runtime, e, ...) \
-	HOST_NS_CALL(NULL, e, "ctr", "--address", containerd_socket(runtime), \
-	             "--namespace", "k8s.io", "images", __VA_ARGS__)
+#define CTR_IMAGES(runtime, output, e, ...) \
+	HOST_NS_CALL(output, e, "ctr", "--address", \
+	             containerd_socket(runtime), "--namespace", "k8s.io", \
+	             "images", __VA_ARGS__)
 
 enum { SNAPSHOTTER_FLAG = 80 };
 
@@ -60,15 +61,17 @@ int containerd_import(const char *runtime, const char *archive, struct err *e)
 		"archive/tar", "unrecognized image format", "unexpected EOF",
 		"invalid character",
 	};
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	char snapshotter[SNAPSHOTTER_FLAG];
 
 	if (need_ctr(runtime, e) < 0 ||
 	    find_snapshotter(runtime, snapshotter, e) < 0)
 		return -1;
-	if (CTR_IMAGES(runtime, e, "import", snapshotter, archive) == 0)
+	if (CTR_IMAGES(runtime, &output, e, "import", snapshotter,
+	               archive) == 0)
 		return 0;
 	for (size_t i = 0; i < COUNT(invalid); i++)
-		if (strstr(e->text, invalid[i]) != NULL)
+		if (output.len > 0 && strstr(output.data, invalid[i]) != NULL)
 			(void)err_reclassify(e, ERR_CORRUPT);
 	return err_wrap(e, "cannot import the image archive");
 }
@@ -83,11 +86,12 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
 	if (need_ctr(runtime, e) < 0 ||
 	    find_snapshotter(runtime, snapshotter, e) < 0 ||
 	    host_ns_make_dir(scratch, e) < 0 || host_ns_unshare(e) < 0 ||
-	    CTR_IMAGES(runtime, e, "mount", snapshotter, image, scratch) < 0)
+	    CTR_IMAGES(runtime, NULL, e, "mount", snapshotter, image,
+	               scratch) < 0)
 		return err_wrap(e, "cannot mount the image");
 	(void)snprintf(from, sizeof(from), "%s%s/.", scratch, path);
 	rc = HOST_NS_CALL(NULL, e, "cp", "-a", from, to);
-	if (CTR_IMAGES(runtime, &why, "unmount", "--rm", snapshotter,
+	if (CTR_IMAGES(runtime, NULL, &why, "unmount", "--rm", snapshotter,
 	               scratch) < 0) {
 		if (rc == 0)
 			*e = why;
@@ -104,7 +108,7 @@ void containerd_release(const char *runtime, const char *scratch)
 	struct err ignored = ERR_INIT;
 
 	if (host_ns_has(scratch))
-		(void)!CTR_IMAGES(runtime, &ignored, "unmount", "--rm",
+		(void)!CTR_IMAGES(runtime, NULL, &ignored, "unmount", "--rm",
 		                  scratch);
 }
 

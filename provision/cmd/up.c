@@ -66,8 +66,7 @@ static int check_hosts(const struct up *u, struct err *e)
 		                "cluster");
 	return fleet_hint_lost(f, ~0U, "'up' needs one control plane node and "
 	                       "a quorum of etcd hosts; if they are "
-	                       "permanently lost, see 'lifeboat restore "
-	                       "rebuild --help'", e);
+	                       "permanently lost, run 'lifeboat doctor'", e);
 }
 
 /* Record the host in `arg` if it has any cluster component. */

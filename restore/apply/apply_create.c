@@ -166,7 +166,7 @@ static int rebind(struct attempt *a, struct err *e)
 	char volume[ESCAPE_MAX];
 
 	if (!a->step->only_rebinds && post(a, true, e) < 0 &&
-	    strstr(e->text, "does not support dry run") == NULL)
+	    e->detail != ERR_DETAIL_NO_DRY_RUN)
 		return -1;
 	(void)escape_name(json_text_at(a->step->object, "spec.volumeName"),
 	                  volume);
@@ -228,7 +228,8 @@ static int create(struct attempt *a, struct err *e)
 		if (a->created != NULL)
 			return 0;
 		if (strcmp(s->resource, "services") != 0 ||
-		    !service_addresses_drop_rejected(s->object, e->text,
+		    !service_addresses_drop_rejected(s->object,
+		                                     a->call.explanation,
 		                                     &a->notes))
 			return -1;
 	}
@@ -253,7 +254,7 @@ static bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 			return true;
 	for (size_t i = 0; i < COUNT(forbidden); i++)
 		if (a->call.status == 403 &&
-		    strstr(why->text, forbidden[i]) != NULL)
+		    strstr(a->call.explanation, forbidden[i]) != NULL)
 			return true;
 	return wait_can_cure(why) || why->kind == ERR_STOPPED ||
 	       strcmp(a->call.reason, "Conflict") == 0;

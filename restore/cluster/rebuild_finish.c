@@ -263,7 +263,7 @@ int rebuild_finish(struct rebuild *b, struct err *e)
 {
 	if (run(b, e) == 0)
 		return 0;
-	if (strstr(e->text, "calling webhook") != NULL)
+	if (e->detail == ERR_DETAIL_WEBHOOK)
 		(void)err_hint(e, "set that webhook's failurePolicy to Ignore "
 		               "until the rebuild has finished");
 	return err_hint(e, "the data is restored; run the command again to "

@@ -183,8 +183,8 @@ static int search(struct recovery *r, const struct pitr *target, struct err *e)
 		const struct err *why = &s->points.faults.snapshot;
 
 		backup_set_file(s, en->store, en->name, &f);
-		if (en->excluded && why->kind == ERR_CORRUPT &&
-		    strstr(why->text, f.label) != NULL &&
+		if (en->excluded && why->cause == ERR_CAUSE_DAMAGED &&
+		    err_is_about(why, f.label) &&
 		    !store_url_is_bucket(f.label))
 			recovery_source_mark(r, &f, why->text);
 	}

@@ -235,7 +235,7 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 	if (rc < 0)
 		reporter_warn(&r->session.events, h->node->address,
 		              "cannot remove the staged data, which stays "
-		              "until the next run: %s", e->text);
+		              "until the next run: %s", ERR_TEXT(e));
 	else if (output.len > 0 && strstr(output.data, DIR_SWAP_KEPT) != NULL)
 		reporter_warn(&r->session.events, h->node->address,
 		              "the restored data and any writes to it are kept "

@@ -46,8 +46,8 @@ static int query_member(struct fleet_host *h, void *arg, struct err *e)
 	if (component_start(h, "etcd", e) < 0) {
 		reporter_warn(&r->session.events, h->node->address,
 		              "cannot start "
-		              "etcd, so its data is not considered: %.300s",
-		              e->text);
+		              "etcd, so its data is not considered: %s",
+		              ERR_TEXT(e));
 		return 0;
 	}
 	w = wait_begin(WAIT_ETCD);
@@ -58,8 +58,8 @@ static int query_member(struct fleet_host *h, void *arg, struct err *e)
 		;
 	if (own->served == 0)
 		reporter_warn(&r->session.events, h->node->address,
-		              "etcd does not respond: %.300s",
-		              why.text);
+		              "etcd does not respond: %s",
+		              ERR_TEXT(&why));
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 
 #include "backup/verify/drill_attempt.h"
 #include "backup/verify/drill_failure.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"
 #include "restore/cluster/recovery.h"
@@ -161,12 +162,16 @@ static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
 static int check_running(void *arg, struct drill_exit *out, struct err *e)
 {
 	const struct drill *j = arg;
+	const struct engine *engine;
 	struct service_state state;
 
 	if (j->h->services->state(j->h, j->name, &state, e) < 0)
 		return -1;
 	if (state.running)
 		return 0;
+	if (component_engine(j->h, j->name, &engine, e) < 0 ||
+	    engine->crash_log(j->h, j->name, &out->log, e) < 0)
+		return -1;
 	/* This only adds the reason from etcd's log. */
 	if (component_health_check_state(j->h, j->name, e) == 0)
 		(void)err_set(e, ERR_REMOTE, "%s: etcd exited",
@@ -174,7 +179,6 @@ static int check_running(void *arg, struct drill_exit *out, struct err *e)
 	out->has_exited = true;
 	out->out_of_memory = state.out_of_memory;
 	out->code = (int)state.exit_code;
-	buf_puts(&out->log, ERR_TEXT(e));
 	return -1;
 }
 

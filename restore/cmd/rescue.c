@@ -114,9 +114,9 @@ static int fail_with_loss(const struct settings *s, const struct outcome *o,
 	              o->file != NULL ? "; the rest was written"
 	                              : "; no file was written");
 	if (!s->accept_loss)
-		(void)err_hint(e, "add the data directories of other members, "
-		               "snapshots or change logs, or pass "
-		               "--accept-loss");
+		(void)err_fallback(e, "add the data directories of other "
+		                   "members, snapshots or change logs, or pass "
+		                   "--accept-loss");
 	if (!s->accept_loss && cli_first_typed(s->cli, LOCATIONS) != NULL)
 		(void)err_hint(e, "a named snapshot comes without its change "
 		               "log; 'lifeboat snapshot export' writes both "

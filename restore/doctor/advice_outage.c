@@ -168,8 +168,10 @@ static bool is_unchecked(const struct diagnosis *d, const struct census *c)
 {
 	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_UNCHECKED);
 
-	return f != NULL && (diagnosis_is_tls_error(f->text) ||
-	                     (f->member == NULL && c->damaged == 0));
+	if (f == NULL)
+		return false;
+	return f->member != NULL ? err_is_tls(f->member->detail)
+	       : c->damaged == 0;
 }
 
 void advice_outage(struct diagnosis *d)

@@ -219,8 +219,7 @@ static bool prefers_survivor(const struct diagnosis *d)
 static bool is_host_down(const struct diagnosis_member *m)
 {
 	return m->asked && !m->responds && m->dir == NULL &&
-	       (strstr(m->why, "no connection within") != NULL ||
-	        strstr(m->why, "No route to host") != NULL);
+	       m->detail == ERR_DETAIL_SILENT_HOST;
 }
 
 /* Sort the members' addresses.  Return false unless all are known. */

@@ -187,8 +187,3 @@ bool diagnosis_is_live(const struct diagnosis *d)
 			return true;
 	return false;
 }
-
-bool diagnosis_is_tls_error(const char *text)
-{
-	return strstr(text, ": TLS: ") != NULL;
-}

@@ -197,6 +197,7 @@ struct diagnosis_member {
 	/* Its response. */
 	bool asked, responds;
 	char why[DIAGNOSIS_TEXT / 2];   /* why it does not respond */
+	enum err_detail detail;         /* of that error */
 	struct etcd_maintenance_status is;
 	enum divergence_data data;
 	uint64_t quota;                 /* 0: unknown */
@@ -280,8 +281,6 @@ size_t diagnosis_responding(const struct diagnosis *d);
 bool diagnosis_asked_all(const struct diagnosis *d);
 /* Was any member queried? */
 bool diagnosis_is_live(const struct diagnosis *d);
-/* Is `text` the error of a failed TLS handshake? */
-bool diagnosis_is_tls_error(const char *text);
 
 const char *diagnosis_code(enum diagnosis_cause cause);
 const char *diagnosis_effect(enum diagnosis_cause cause);

@@ -195,8 +195,8 @@ static void import_files(struct diagnosis *d, struct diagnosis_member *m,
 	const struct json *findings;
 	const char *recoverable;
 
-	if (r->files == NULL && strstr(r->why.text, "o space left") != NULL)
-		diagnosis_add(d, m, CAUSE_DISK_FULL, "%s", r->why.text);
+	if (r->files == NULL && r->why.cause == ERR_CAUSE_FULL)
+		diagnosis_add(d, m, CAUSE_DISK_FULL, "%s", ERR_TEXT(&r->why));
 	else if (r->files == NULL && r->why.kind == ERR_MISSING)
 		diagnosis_add(d, m, CAUSE_NO_DATA, "%s", ERR_TEXT(&r->why));
 	else if (r->files == NULL)
@@ -227,6 +227,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 		return -1;
 	STR_COPY(m->name, h->node->address);
 	str_copy_upto(m->why, sizeof(m->why), why, strlen(why));
+	m->detail = reached ? etcd->err.detail : h->err.detail;
 	m->listed = m->asked = true;
 	m->responds = etcd->answers;
 	m->is = etcd->is;
@@ -240,7 +241,7 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 		diagnosis_probe_failed(d, m, &all->reports[i].probe);
 	if (reached)
 		import_files(d, m, &all->reports[i]);
-	else if (strstr(why, "o space left") != NULL)
+	else if (h->err.cause == ERR_CAUSE_FULL)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "%s", why);
 	return 0;
 }

@@ -37,6 +37,7 @@ static void note_response(struct diagnosis_member *m,
 	m->is = seen->is;
 	m->data = seen->data;
 	STR_COPY(m->why, seen->why);
+	m->detail = seen->detail;
 	if (m->cluster_id != 0 && m->cluster_id != l->all->cluster_id)
 		m->data = DIVERGENCE_FOREIGN;
 	if (!seen->answers)
@@ -262,11 +263,13 @@ static int query_each(const struct diagnosis *d, const char *urls,
 	etcd_maintenance_status_all(c, of);
 	responses = 0;
 	for (size_t i = 0; i < etcd_client_count(c); i++)
-		if (of[i].rc == 0)
+		if (of[i].rc == 0) {
 			responses++;
-		else
-			(void)err_format(&of[i].err, members[i]->why,
-			                 sizeof(members[i]->why));
+		} else {
+			(void)err_brief(&of[i].err, members[i]->why,
+			                sizeof(members[i]->why));
+			members[i]->detail = of[i].err.detail;
+		}
 out:
 	etcd_client_free(c);
 	file_wipe(&password);
@@ -363,11 +366,13 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 			continue;
 		}
 		m->asked = true;
-		if (m->why[0] == '\0')
-			(void)snprintf(m->why, sizeof(m->why), "%s%.290s",
-			               strchr(d->etcd.endpoints, ',') != NULL
-			               ? "all endpoints fail, such as " : "",
-			               ERR_TEXT(why));
+		if (m->why[0] != '\0')
+			continue;
+		(void)snprintf(m->why, sizeof(m->why), "%s%.290s",
+		               strchr(d->etcd.endpoints, ',') != NULL
+		               ? "all endpoints fail, such as " : "",
+		               ERR_TEXT(why));
+		m->detail = why->detail;
 	}
 	return 0;
 }
@@ -378,7 +383,7 @@ static int query_members(struct diagnosis *d, struct err *e)
 
 	if (survey(d, d->etcd.endpoints, &own) == 0)
 		return interrupt_check(e);
-	if (own.kind != ERR_REMOTE && !diagnosis_is_tls_error(own.text)) {
+	if (own.kind != ERR_REMOTE && !err_is_tls(own.detail)) {
 		*e = own;
 		return -1;
 	}

@@ -12,8 +12,7 @@ enum { REQUEST_BYTES_MAX = 3 << 19 };   /* etcd's default */
  * then closes it during the handshake. */
 static bool is_closed_port(const struct diagnosis_member *m)
 {
-	return strstr(m->why, "TLS: the handshake failed") != NULL &&
-	       (m->examined || strstr(m->why, "Broken pipe") != NULL);
+	return m->detail == ERR_DETAIL_TLS_HANDSHAKE && m->examined;
 }
 
 static void check_silent(struct diagnosis *d, const struct diagnosis_member *m)
@@ -24,13 +23,11 @@ static void check_silent(struct diagnosis *d, const struct diagnosis_member *m)
 	     diagnosis_find(d, CAUSE_CLOCK) != NULL) && !m->examined &&
 	    diagnosis_responding(d) == 0)
 		return;
-	if (diagnosis_is_tls_error(m->why) &&
-	    strstr(m->why, "has expired") != NULL) {
+	if (m->detail == ERR_DETAIL_TLS_EXPIRED) {
 		diagnosis_add(d, m, CAUSE_CERTIFICATE, "%s", m->why);
-	} else if (diagnosis_is_tls_error(m->why) &&
-	           strstr(m->why, "not yet valid") != NULL) {
+	} else if (m->detail == ERR_DETAIL_TLS_NOT_YET_VALID) {
 		diagnosis_add(d, m, CAUSE_CLOCK, "%s", m->why);
-	} else if (diagnosis_is_tls_error(m->why) && !is_closed_port(m)) {
+	} else if (err_is_tls(m->detail) && !is_closed_port(m)) {
 		diagnosis_add(d, m, CAUSE_UNCHECKED, "%s", m->why);
 	} else if (m->in_use) {
 		diagnosis_add(d, m, CAUSE_DOWN, "etcd is running, so its files "

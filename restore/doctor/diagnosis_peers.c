@@ -86,6 +86,7 @@ void diagnosis_peers_identify(struct diagnosis *d)
 	(void)memcpy(unknown->peer_url, match->peer_url,
 	             sizeof(match->peer_url));
 	(void)memcpy(unknown->why, match->why, sizeof(match->why));
+	unknown->detail = match->detail;
 	unknown->id = match->id;
 	unknown->listed = true;
 	unknown->learner = match->learner;

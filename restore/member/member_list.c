@@ -161,8 +161,9 @@ static void print_summary(const struct member_list *l)
 	else if (l->has_quorum)
 		print_replace_hint(l);
 	else
-		(void)printf("quorum is lost, so etcd rejects writes; see %s\n",
-		             doc_hint_path(path));
+		(void)printf("the others could not be reached, so quorum is "
+		             "not confirmed; repeat the command, and if etcd "
+		             "is down, see %s\n", doc_hint_path(path));
 	if (responding > 1 && count_data(l, DIVERGENCE_UNKNOWN) > 0)
 		(void)printf("  unknown data: no hashes could be compared, "
 		             "only revisions; a large database is not hashed "

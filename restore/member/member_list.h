@@ -9,6 +9,7 @@ struct member_list_seen {
 	bool answers;
 	struct etcd_maintenance_status is;
 	char why[320];                  /* why it does not respond, or "" */
+	enum err_detail detail;         /* of that error */
 	char url[ETCD_CLIENT_URL_MAX];  /* where a server responded, or "" */
 	enum divergence_data data;
 };

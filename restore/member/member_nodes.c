@@ -77,19 +77,17 @@ static const struct json *node_at(const struct addition *a, size_t i)
 /* Refresh a->etcd and a->members, which needs quorum. */
 static int check_quorum(struct addition *a, struct err *e)
 {
-	struct err why = ERR_INIT;
-
 	etcd_client_free(a->etcd);
 	etcd_cluster_clear(&a->members);
-	a->etcd = quorum_list(a->s, NULL, &a->members, &why);
+	a->etcd = quorum_list(a->s, NULL, &a->members, e);
 	if (a->etcd != NULL)
 		return 0;
-	*e = why;
-	if (why.kind == ERR_STOPPED)
+	if (e->kind == ERR_STOPPED)
 		return -1;
-	(void)err_set(e, ERR_REFUSED, "etcd has no quorum: %.200s", why.text);
-	return err_hint(e, "first run 'lifeboat restore cluster' with the "
-	                "surviving hosts in --ssh");
+	(void)err_from(e, ERR_REFUSED, e,
+	               "cannot confirm that etcd has quorum");
+	return err_hint(e, "repeat the command; if etcd is down, run 'lifeboat "
+	                "doctor'");
 }
 
 static int check_lost(const struct addition *a,
@@ -257,8 +255,9 @@ static int find_new_hosts(struct addition *a, struct err *e)
 	if (a->count < a->s->fleet.count)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "--ssh names only empty hosts");
-	return err_hint(e, "add the surviving control plane nodes; if there "
-	                "are none, run 'lifeboat restore rebuild'");
+	e->cause = ERR_CAUSE_ABSENT;
+	return err_fallback(e, "add the surviving control plane nodes; if "
+	                    "there are none, run 'lifeboat restore rebuild'");
 }
 
 static int find_donor(struct addition *a, struct err *e)

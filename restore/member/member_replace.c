@@ -130,6 +130,7 @@ static void note_unreachable(struct members *j,
 		return;
 	s = &j->seen[m->is - j->all.members];
 	(void)strcpy(s->why, m->why);
+	s->detail = m->detail;
 	if (m->unknown_server.member_id != 0) {
 		(void)strcpy(s->url, m->stranger_url);
 		split_brain_add(j->split, s->url, &m->unknown_server);
@@ -201,13 +202,14 @@ static int check_quorum(struct members *j, struct err *e)
 	         wait_more(&w));
 	if (j->healthy > j->voters / 2)
 		return 0;
-	(void)err_set(e, ERR_REFUSED, "cannot replace a member without quorum: "
-	              "only %zu of the %zu members respond and follow a "
-	              "leader, not counting '%s'",
-	              j->healthy, j->voters, j->lost.name);
-	return err_hint(e, "pass the endpoints of all running members; if "
-	                "quorum is permanently lost, create a new cluster with "
-	                "'lifeboat restore data-dir'");
+	(void)err_set(e, ERR_REFUSED, "cannot confirm that etcd has quorum: "
+	              "only %zu of the %zu members could be reached and follow "
+	              "a leader, not counting '%s'", j->healthy, j->voters,
+	              j->lost.name);
+	e->cause = ERR_CAUSE_UNAVAILABLE;
+	return err_hint(e, "repeat the command with the endpoints of all "
+	                "running members; if etcd is down, run 'lifeboat "
+	                "doctor'");
 }
 
 /* Refuse if etcd would remove the old member and then reject the new one. */
@@ -448,7 +450,7 @@ static int list_members(struct members *j, member_replace_use use, void *arg,
 
 	if (list(j, e) < 0) {
 		/* A TLS error is a wrong option, not an outage. */
-		if (e->kind != ERR_REMOTE || strstr(e->text, "TLS: ") != NULL)
+		if (e->kind != ERR_REMOTE || err_is_tls(e->detail))
 			return -1;
 		return doc_hint_add(e);
 	}

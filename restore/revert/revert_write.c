@@ -191,7 +191,7 @@ static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 			s->state = own_manager_remains(s->live,
 			                               OWN_MANAGER_REVERT)
 			           ? REVERT_UNFINISHED : REVERT_UNCHANGED;
-	} else if (strstr(e->text, "does not support dry run") != NULL) {
+	} else if (e->detail == ERR_DETAIL_NO_DRY_RUN) {
 		strvec_add(&s->notes, "an admission webhook does not allow a "
 		           "dry run, so the write may still be rejected");
 	} else if (e->kind == ERR_REFUSED && status != 401) {

@@ -30,7 +30,7 @@ static void hint_alternatives(const struct defrag *d, struct err *e)
 
 	for (size_t i = 0; i < d->count; i++)
 		is_unchecked |= d->members[i].space_unknown;
-	if (is_unchecked && (e->sys == ENOSPC || e->sys == EDQUOT))
+	if (is_unchecked && e->cause == ERR_CAUSE_FULL)
 		(void)err_hint(e, "check that the disk of each member has the "
 		               "space named above; then select a snapshot "
 		               "directory on another disk with --dir");

@@ -49,7 +49,7 @@ static int run_request(struct settings *s, struct install_input *in,
 	if (errors < 0)
 		return cli_fail(e);
 	if (rc < 0)
-		(void)dprintf(errors, "%s", ERR_TEXT(e));
+		(void)err_export(e, errors);
 	(void)close(errors);
 	return rc < 0 ? err_exit_code(e->kind) : 0;
 }

@@ -149,6 +149,11 @@ static enum err_kind kind_of_report(const struct verify_report *r)
 
 /* ---- the snapshots ---- */
 
+struct names {
+	size_t count;
+	struct buf lines;               /* of the first NAMED_MAX */
+};
+
 struct batch {
 	const struct settings *s;
 	int (*check)(struct batch *b, const char *arg, struct err *e);
@@ -156,14 +161,12 @@ struct batch {
 	struct selection sel;
 	struct jsonout out;
 	enum err_kind worst;
-	size_t errors;                  /* a snapshot may have several */
-	size_t checked, failed;         /* snapshots */
-	struct buf failed_names;
+	size_t checked;                 /* snapshots */
+	struct names failed, unchecked;
 };
 
 static void note_error(struct batch *b, enum err_kind kind)
 {
-	b->errors += kind != ERR_NONE;
 	/* Corruption takes precedence over a failure to read. */
 	if (b->worst == ERR_NONE || kind == ERR_CORRUPT)
 		b->worst = kind;
@@ -238,6 +241,8 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	if (p.result == MANIFEST_FAILED) {
 		note_error(b, ERR_CORRUPT);
 	} else if (check_reach(set, en, e) < 0) {
+		if (e->cause == ERR_CAUSE_UNAVAILABLE)
+			return -1;
 		r->changes.result = MANIFEST_FAILED;
 		(void)err_wrap(e, "the newest state cannot be recovered");
 		(void)err_brief(e, r->changes.note, sizeof(r->changes.note));
@@ -254,25 +259,30 @@ static void fail(struct batch *b, const char *name, struct err *e)
 	note_error(b, e->kind);
 }
 
-static void note_checked(struct batch *b, const char *name, bool has_failed)
+static void add_name(struct names *list, const char *name)
 {
 	char shown[ESCAPE_LINES_MAX];
 
-	b->checked++;
-	if (has_failed && b->failed++ < NAMED_MAX)
-		buf_printf(&b->failed_names, "\n  %s",
-		           escape_name(name, shown));
+	if (list->count++ < NAMED_MAX)
+		buf_printf(&list->lines, "\n  %s", escape_name(name, shown));
 }
 
-/* The report of a failed snapshot may have scrolled off the screen. */
-static void print_failed(const struct batch *b)
+/* An error other than a loss says nothing about the snapshot. */
+static void fail_snapshot(struct batch *b, const char *name, struct err *e)
 {
-	if (b->checked < 2 || b->failed_names.len == 0 || b->s->json ||
+	fail(b, name, e);
+	add_name(err_is_loss(e) ? &b->failed : &b->unchecked, name);
+}
+
+/* The report of a snapshot may have scrolled off the screen. */
+static void print_names(const struct batch *b, const struct names *list,
+                        const char *outcome)
+{
+	if (b->checked < 2 || list->lines.len == 0 || b->s->json ||
 	    *b->stop != 0)
 		return;
-	warnx("%zu of %zu snapshots failed verification%s:%s", b->failed,
-	      b->checked, b->failed > NAMED_MAX ? ", including" : "",
-	      b->failed_names.data);
+	warnx("%zu of %zu snapshots %s%s:%s", list->count, b->checked, outcome,
+	      list->count > NAMED_MAX ? ", including" : "", list->lines.data);
 }
 
 static void check_one(struct batch *b, const char *name, const struct target *t)
@@ -287,7 +297,6 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	const size_t errors = b->errors;
 	int fd = -1, rc = -1;
 
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
@@ -304,7 +313,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 		rc = key_verify_run(fd, ours != NULL ? &b->sel.ref.set->points
 		                                     : NULL, ours, &r, &e);
 	if (rc < 0) {
-		fail(b, name, &e);
+		fail_snapshot(b, name, &e);
 	} else if (b->s->json) {
 		print_json(&b->out, name, &r);
 	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
@@ -316,7 +325,10 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	}
 	if (rc == 0)
 		note_error(b, kind_of_report(&r));
-	note_checked(b, name, b->errors > errors);
+	if (rc == 0 && (kind_of_report(&r) != ERR_NONE ||
+	                r.changes.result == MANIFEST_FAILED))
+		add_name(&b->failed, name);
+	b->checked++;
 	verify_clear(&r);
 	row_index_close(&rows);
 	if (fd >= 0)
@@ -399,13 +411,14 @@ static int run(struct batch *b, int argc, char **argv)
 
 	if (b->s->quiet)
 		progress_disable();
-	b->failed_names = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	b->failed.lines = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	b->unchecked.lines = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	b->out = (struct jsonout)JSONOUT_INIT(&text, 1);
 	jsonout_list(&b->out, NULL);
 	for (int i = 0; i < argc && *b->stop == 0; i++)
 		if (b->check(b, argv[i], &e) < 0) {
-			fail(b, argv[i], &e);
-			note_checked(b, argv[i], true);
+			fail_snapshot(b, argv[i], &e);
+			b->checked++;
 		}
 	if (argc == 0)
 		rc = b->check(b, NULL, &e);
@@ -413,8 +426,11 @@ static int run(struct batch *b, int argc, char **argv)
 	if (rc < 0 || (b->s->json && cli_print(&text, &e) < 0))
 		fail(b, NULL, &e);
 	(void)fflush(stdout);
-	print_failed(b);
-	buf_close(&b->failed_names);
+	print_names(b, &b->unchecked,
+	            "could not be checked, and need another run");
+	print_names(b, &b->failed, "failed verification");
+	buf_close(&b->failed.lines);
+	buf_close(&b->unchecked.lines);
 	selection_close(&b->sel);
 	return err_exit_code(b->worst);
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_faults.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/drill/drill_run.h"
 #include "snapshotd/repository/selection.h"
@@ -330,7 +331,7 @@ static int try_changes(struct drill_run *w)
 		judge_incomplete(w, &plan);
 	/* The first fault becomes the drill's error, and needs no warning. */
 	if (w->set->points.faults.count > 0 &&
-	    strstr(w->out->changes.text, fault->text) != NULL)
+	    recovery_faults_repeats(&w->out->changes, fault))
 		w->set->points.faults.reported = 1;
 	if (plan.revision > w->base.revision)
 		rc = try_replay(w, &plan);

@@ -9,12 +9,12 @@
 #include "snapshotd/drill/drill_run.h"
 #include "util/base/clock.h"
 #include "util/base/proc.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 
 /* etcd creates a socket with this name in its working directory. It requires
  * the other addresses, but does not listen on them. */
 #define SOCKET "client:1"
-#define HINT "hint: "
 /* The file that `restore data-dir` is writing (files/atomic_dir.h). */
 #define GROWING ".data.lifeboat-part/member/snap/db"
 
@@ -27,21 +27,6 @@ struct local {
 	struct etcd_client *client;
 };
 
-/* Remove the last line and return it, or NULL if there is none. */
-static const char *cut_line(struct buf *b)
-{
-	char *last;
-
-	while (b->len > 0 && b->data[b->len - 1] == '\n')
-		b->data[--b->len] = '\0';
-	if (b->len == 0)
-		return NULL;
-	last = strrchr(b->data, '\n');
-	last = last == NULL ? b->data : last + 1;
-	b->len = (size_t)(last - b->data);
-	return last;
-}
-
 static enum err_kind kind_of_exit(int code)
 {
 	if (code == err_exit_code(ERR_CORRUPT))
@@ -49,25 +34,28 @@ static enum err_kind kind_of_exit(int code)
 	return code == err_exit_code(ERR_REFUSED) ? ERR_REFUSED : ERR_SYS;
 }
 
+/* Return the last line that is not a hint, with the hints after it. */
+static const char *last_message(const char *output)
+{
+	const char *found = output;
+
+	for (const char *at = output; (at = strchr(at, '\n')) != NULL; )
+		if (*++at != '\0' && *at != '\n' &&
+		    !str_has_prefix(at, "hint: "))
+			found = at;
+	return found;
+}
+
 /* Build an error from the last output of a failed subprocess. */
 static int report_output(const struct proc *p, const char *what, struct err *e)
 {
 	int code = WIFEXITED(p->status) ? WEXITSTATUS(p->status) : 0;
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	const char *last, *hint = NULL;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 
 	proc_output(p, &output);
-	last = cut_line(&output);
-	if (last != NULL && strncmp(last, HINT, strlen(HINT)) == 0) {
-		hint = last + strlen(HINT);
-		last = cut_line(&output);
-	}
-	(void)err_set(e, kind_of_exit(code), "%s: %.400s", what,
-	              last != NULL ? last : "no output");
-	if (hint != NULL)
-		(void)err_hint(e, "%s", hint);
-	buf_close(&output);
-	return -1;
+	(void)err_import(e, kind_of_exit(code), output.len > 0
+	                 ? last_message(output.data) : "no output");
+	return err_wrap(e, "%s", what);
 }
 
 static int read_built(const struct proc *p, struct etcd_digest *out,
@@ -141,8 +129,8 @@ static int check_running(void *arg, struct drill_exit *out, struct err *e)
 	                                   : WEXITSTATUS(p->status);
 	proc_output(p, &out->log);
 	(void)report_output(p, "etcd exited", e);
-	e->kind = ERR_SYS;              /* etcd's exit codes are not ours */
-	return -1;
+	/* etcd's exit codes are not ours. */
+	return err_reclassify(e, ERR_SYS);
 }
 
 static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,

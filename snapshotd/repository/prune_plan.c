@@ -31,6 +31,7 @@ static void add_entry(struct prune_plan *plan,
 		.name = en->name, .time = en->taken, .stored = en->mtime,
 		.node = en->node, .revision = en->revision, .size = en->size,
 		.foreign = !en->ours, .verdict = en->verdict, .spared = spared,
+		.unreadable = !en->ours && en->kind == CATALOG_UNREADABLE,
 		.is_deferred = catalog_is_deferred(en),
 		.pinned = en->pinned || (original != NULL && original->pinned),
 	};

@@ -205,6 +205,7 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	rm "$2"
 	run ! "$lifeboat" ls s3://bucket/a/latest ns "${key[@]}"
 	[[ $output == *"cannot recover the newest state"*InvalidObjectState* ]]
+	[[ $output == *"repeat the command" && $output != *--revision* ]]
 }
 
 @test "AWS_CONFIG_FILE can be /dev/null" {

@@ -119,6 +119,7 @@ unprivileged() { # COMMAND...
 	[[ $output == *"'newer.tar.zst' is unreadable: "*"Permission denied"* ]]
 	run -1 unprivileged "$snapshotd" verify --dir "$folder"
 	[[ $output == *"verify 'newer.tar.zst'"*"Permission denied"* ]]
+	[[ $output == *"1 of 2 snapshots could not be checked"* && $output != *"failed verif"* ]]
 	echo "dir: $folder" >"$D/c.yml"
 	for denied in "$folder" "$D/c.yml"; do
 		chmod 0 "$denied"

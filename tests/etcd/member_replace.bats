@@ -127,7 +127,7 @@ interrupt_at() { # SIGNAL PATTERN ARG...
 	replace m2
 	wait_for_replace
 	[ "$status" -eq 4 ]
-	grep "cannot replace a member without quorum: .* not counting 'm2'" "$D/stderr"
+	grep "cannot confirm that etcd has quorum: .* not counting 'm2'" "$D/stderr"
 	etcd_relaunch m2
 	etcd_wait m2
 	# etcd now knows the member only by its peer URL.
@@ -250,7 +250,7 @@ refused() { # EXIT TEXT ARG...
 	[[ $output == *"  m2: "*"Connection refused"* ]]
 	etcd_kill m3
 	run -1 --separate-stderr "${list[@]}"
-	[[ $output == *"1 of 3 members respond: quorum is lost"*"/docs/runbook.md"* ]]
+	[[ $output == *"1 of 3 members respond: the others could not be reached"*"/docs/runbook.md"* ]]
 	run -1 --separate-stderr "${list[@]}" --json
 	[ "$(jq -c '[.majority, (.members | map(select(.answers)) | length)]' \
 		<<<"$output")" = "[false,1]" ]

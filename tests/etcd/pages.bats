@@ -41,7 +41,7 @@ recover_from_quorum_loss() { # WORK BIN
 
 @test "restore-etcd.md recovers from quorum loss with the last member's database" {
 	run -0 hosts_run recover_from_quorum_loss "$etcd_dir" "$bin"
-	[[ $output == *$'\nm3      unreachable '*"of 3 "*"quorum is lost"* ]]
+	[[ $output == *$'\nm3      unreachable '*"of 3 "*"quorum is not confirmed"* ]]
 }
 
 restore_and_undo() { # WORK BIN

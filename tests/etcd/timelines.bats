@@ -482,7 +482,7 @@ overwrite() { # FILE OFFSET
 	[ "$(id -u)" -ne 0 ] || reader=(setpriv --bounding-set
 		'-dac_override,-dac_read_search')
 	run -1 "${reader[@]}" "$restore" ls "$folder/latest"
-	[[ $output == *"${file##*/}' is unreadable"*"--revision 2"* ]]
+	[[ $output == *"after revision 2"*"${file##*/}' is unreadable"* && $output != *--revision* ]]
 	run -0 "${reader[@]}" "$restore" ls "$folder/latest" --revision 2
 	run -1 "${reader[@]}" "$restore" log "$folder"
 	run -1 "${reader[@]}" "$snapshotd" verify --dir "$folder"

@@ -184,8 +184,10 @@ static int start(struct archive_source *s, const struct snapshot_file *f,
 		rc = start_decrypting(s, identity, e);
 	else if (s->fd >= 0)
 		return 0;
-	if (rc < 0 || read_plaintext(s, &s->first, &s->first_len, e) < 0)
+	if (rc < 0 || read_plaintext(s, &s->first, &s->first_len, e) < 0) {
+		(void)err_about(e, f->label);
 		return err_wrap(e, "'%s'", f->label);
+	}
 	return file_type_starts_as(s->first, s->first_len, FILE_TYPE_TAR_ZSTD);
 }
 

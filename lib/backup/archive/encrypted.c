@@ -264,6 +264,7 @@ int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
 int encrypted_require_identity(struct err *e)
 {
 	(void)err_set(e, ERR_REFUSED, "the snapshot is encrypted");
+	e->cause = ERR_CAUSE_DENIED;
 	return err_hint(e, "pass --identity FILE with the age secret key of "
 	                "one of its recipients");
 }

@@ -57,6 +57,7 @@ int snapshot_file_open(const struct snapshot_file *f, const char *identity,
 		return -1;
 	if (snapshot_file_decrypt(&fd, identity, e) < 0) {
 		(void)close(fd);
+		(void)err_about(e, f->label);
 		return err_wrap(e, "'%s'", f->label);
 	}
 	*out_fd = fd;

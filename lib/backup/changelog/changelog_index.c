@@ -57,6 +57,7 @@ static int add_skipped(struct changelog_index *l, struct store *s,
 		.store = s, .why = *why, .last = UINT64_MAX,
 	};
 	STR_COPY(one->name, name);
+	(void)err_about(&one->why, name);
 	(void)err_wrap(&one->why, "change log '%s' is %s", name,
 	               invalid ? "unusable" : "unreadable");
 	if (note->kind == ERR_NONE)
@@ -409,9 +410,11 @@ int changelog_index_check_skipped(const struct changelog_index *l,
 static int report_end(const struct changelog_index_file *f, uint64_t last,
                       bool damaged, struct err *e)
 {
-	return err_set(e, ERR_CORRUPT, "the change log after revision %" PRIu64
-	               " is %s: '%s' ends there", last,
-	               damaged ? "damaged" : "missing", f->name);
+	(void)err_set(e, ERR_CORRUPT, "the change log after revision %" PRIu64
+	              " is %s: '%s' ends there", last,
+	              damaged ? "damaged" : "missing", f->name);
+	return err_because(e, damaged ? ERR_CAUSE_DAMAGED : ERR_CAUSE_ABSENT,
+	                   f->name);
 }
 
 int changelog_index_check_end(const struct changelog_index *l,

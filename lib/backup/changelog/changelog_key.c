@@ -61,6 +61,7 @@ int changelog_key_open(struct age_crypt *c, const struct buf *text,
 
 	if (own == NULL || own->count == 0) {
 		(void)err_set(e, ERR_REFUSED, "the change log is encrypted");
+		e->cause = ERR_CAUSE_DENIED;
 		return err_hint(e, "pass --identity FILE with the age secret "
 		                "key of one of its recipients");
 	}

@@ -22,6 +22,32 @@ void recovery_faults_note(struct recovery_points *m, const struct err *why)
 	f->count++;
 }
 
+bool recovery_faults_repeats(const struct err *error, const struct err *fault)
+{
+	return err_is_same(error, fault) ||
+	       (err_is_about(error, fault->subject) &&
+	        error->cause == fault->cause);
+}
+
+void recovery_faults_doubt_loss(const struct recovery_points *m,
+                                size_t unlisted, struct err *e)
+{
+	const struct recovery_points_faults *f = &m->faults;
+
+	if (!err_is_loss(e))
+		return;
+	/* A log that only the listing failed to read may not be needed. */
+	for (size_t i = 0; i < f->count && i < RECOVERY_POINTS_FAULTS; i++)
+		if (!err_is_loss(&f->list[i]) &&
+		    !err_is_same(&f->list[i], &m->changes.unreadable))
+			e->cause = f->list[i].cause;
+	if (f->transfers > 0 || unlisted > 0)
+		e->cause = ERR_CAUSE_UNAVAILABLE;
+	/* The other copy may have the same name, and needs its warning. */
+	if (!err_is_loss(e))
+		(void)err_about(e, "");
+}
+
 void recovery_faults_report(struct recovery_points *m, notice_fn notice,
                             const struct err *error)
 {
@@ -33,7 +59,8 @@ void recovery_faults_report(struct recovery_points *m, notice_fn notice,
 			       "snapshot verify' checks all of them");
 		else if (f->reported < RECOVERY_POINTS_FAULTS &&
 		         (error == NULL ||
-		          !strstr(error->text, f->list[f->reported].text)))
+		          !recovery_faults_repeats(error,
+		                                   &f->list[f->reported])))
 			notice_send(notice, "warning: %s",
 			            ERR_BRIEF(&f->list[f->reported]));
 }

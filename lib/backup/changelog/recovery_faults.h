@@ -34,6 +34,13 @@ bool recovery_faults_exclude_snapshot(struct recovery_points *m,
 
 /* Keep a warning for recovery_faults_report(). */
 void recovery_faults_note(struct recovery_points *m, const struct err *why);
+/* Does `error` already report `fault`? */
+bool recovery_faults_repeats(const struct err *error, const struct err *fault);
+/* A damaged or absent file is no loss while another copy may be intact.  Change
+ * the cause of `e` if a file was tried but not read, or if there are `unlisted`
+ * locations. */
+void recovery_faults_doubt_loss(const struct recovery_points *m,
+                                size_t unlisted, struct err *e);
 /* Send the new warnings, except one that `error` repeats; that may be NULL. */
 void recovery_faults_report(struct recovery_points *m, notice_fn notice,
                             const struct err *error);

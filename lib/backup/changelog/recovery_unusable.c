@@ -229,14 +229,16 @@ static bool is_on(const struct recovery_points *m,
 	       may_belong(&m->timelines, timeline, n.node, n.time * 1000);
 }
 
-static int check_logs(const struct newest *n, struct err *e)
+/* Check either the skipped logs that are `lost`, or the others. */
+static int check_skipped(const struct newest *n, bool lost, struct err *e)
 {
 	const struct changelog_index *l = &n->m->changes;
 
 	for (size_t i = 0; i < l->n_skipped; i++) {
 		const struct changelog_index_skipped *s = &l->skipped[i];
 
-		if (is_on(n->m, s, n->timeline) && s->last > n->revision &&
+		if (err_is_loss(&s->why) == lost &&
+		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
 		    (s->last != UINT64_MAX ||
 		     log_may_be_later(n, s->store, s->name,
 		                      s->why.kind == ERR_CORRUPT))) {
@@ -244,6 +246,13 @@ static int check_logs(const struct newest *n, struct err *e)
 			return -1;
 		}
 	}
+	return 0;
+}
+
+static int check_chains(const struct newest *n, struct err *e)
+{
+	const struct changelog_index *l = &n->m->changes;
+
 	for (size_t i = 0; i < l->count; i++) {
 		const struct changelog_index_chain *c = &l->chains[i];
 		const struct changelog_index_file *f =
@@ -278,14 +287,15 @@ static bool snapshot_may_be_later(const struct newest *n, size_t i)
 	       (catalog_is_unknown(en) || strstr(en->name, ".tar.zst") != NULL);
 }
 
-static int check_snapshots(const struct newest *n, struct err *e)
+static int check_snapshots(const struct newest *n, bool unread, struct err *e)
 {
 	for (size_t i = n->m->snapshots->count; i-- > 0; ) {
 		const struct catalog_entry *en = &n->m->snapshots->entries[i];
 
-		if (!snapshot_may_be_later(n, i))
+		if (catalog_is_unknown(en) != unread ||
+		    !snapshot_may_be_later(n, i))
 			continue;
-		if (catalog_is_unknown(en))
+		if (unread)
 			return err_set(e, ERR_SYS, "snapshot '%s' is "
 			               "unreadable: %s", en->name, en->note);
 		if (!en->excluded)
@@ -305,7 +315,11 @@ int recovery_unusable_check_newest(const struct recovery_points *m,
 	struct newest n = { .m = m, .timeline = timeline, .revision = reached };
 
 	n.time_ms = last_seen_ms(&n);
-	if (check_logs(&n, e) < 0 || (!only_logs && check_snapshots(&n, e) < 0))
+	/* Unread files come first, because they may make up for lost ones. */
+	if (check_skipped(&n, false, e) < 0 ||
+	    (!only_logs && check_snapshots(&n, true, e) < 0) ||
+	    check_skipped(&n, true, e) < 0 || check_chains(&n, e) < 0 ||
+	    (!only_logs && check_snapshots(&n, false, e) < 0))
 		return -1;
 	/* The items have the chains as they were before any was split. */
 	for (size_t i = 0; i < m->timelines.item_count; i++) {

@@ -48,7 +48,7 @@ static int check(struct database *d, struct err *e)
 	return etcd_compat_check(d->in.image.sum.storage_version, "", NULL,
 	                         NULL, e) == 0
 	               ? 0
-	               : err_wrap(e, "'%s'", d->in.path);
+	               : database_extract_blame(&d->in, e);
 }
 
 static int unpack(struct database *d, struct err *e)
@@ -73,7 +73,7 @@ int database_explain(struct database *d, const struct err *why,
 	if (database_check(d, e) < 0)
 		return -1;
 	*e = *why;
-	return err_wrap(e, "'%s'", d->in.path);
+	return database_extract_blame(&d->in, e);
 }
 
 int database_load(struct database *d, struct err *e)
@@ -287,7 +287,7 @@ int database_done(struct database *d, struct err *e)
 	if (database_check(d, e) < 0)
 		return -1;
 	return d->streamed || tree_unchanged(&d->tree, e) == 0 ? 0
-	       : err_wrap(e, "'%s'", d->in.path);
+	       : database_extract_blame(&d->in, e);
 }
 
 void database_drop_copy(struct database *d)

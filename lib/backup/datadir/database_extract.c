@@ -45,7 +45,7 @@ static int open_archive(struct database_extract *in, struct err *e)
 	if (fstat(in->fd, &in->st) < 0)
 		return err_sys(e, "cannot stat '%s'", in->path);
 	if (archive_in_open(&in->archive, in->fd, e) < 0)
-		return err_wrap(e, "'%s'", in->path);
+		return database_extract_blame(in, e);
 	in->form = archive_in_form(in->archive);
 	return 0;
 }
@@ -100,7 +100,7 @@ static int find_database(struct database_extract *in, bool skip_hash_check,
 
 	do
 		if (next_entry(in, &p, e) < 0)
-			return err_wrap(e, "'%s'", in->path);
+			return database_extract_blame(in, e);
 	while (p != NULL && p->role != TAR_ENTRY_DATABASE);
 	if (p == NULL)
 		return err_set(e, ERR_MISSING, "'%s' contains no database",
@@ -169,7 +169,7 @@ static int open_source(struct database_extract *in, struct err *e)
 		return 0;
 	if (archive_in_open_zstd(&in->archive, archive_source_read, in->source,
 	                         e) < 0)
-		return err_wrap(e, "'%s'", in->path);
+		return database_extract_blame(in, e);
 	if (in->archive == NULL) {
 		archive_source_close(in->source);
 		in->source = NULL;
@@ -254,7 +254,7 @@ static int feed(struct database_extract *in, const unsigned char *data,
 	if (out != NULL && outfile_append(out, data, n, e) < 0)
 		return -1;
 	if (db_check_feed(&in->image, data, n, e) < 0)
-		return err_wrap(e, "'%s'", in->path);
+		return database_extract_blame(in, e);
 	in->done += len;
 	return 0;
 }
@@ -266,7 +266,7 @@ int database_extract_skip(struct database_extract *in, struct err *e)
 
 	do
 		if (next_entry(in, &p, e) < 0)
-			return err_wrap(e, "'%s'", in->path);
+			return database_extract_blame(in, e);
 	while (p != NULL);
 	return 0;
 }
@@ -281,7 +281,7 @@ static int read_all(struct database_extract *in, struct outfile *out,
 
 	do {
 		if (archive_in_read(in->archive, &data, &len, e) < 0)
-			rc = err_wrap(e, "'%s'", in->path);
+			rc = database_extract_blame(in, e);
 		else
 			rc = feed(in, data, len, out, e);
 	} while (rc == 0 && len > 0);
@@ -291,7 +291,7 @@ static int read_all(struct database_extract *in, struct outfile *out,
 	if (database_extract_skip(in, e) < 0)
 		return -1;
 	if (db_check_finish(&in->image, e) < 0)
-		return err_wrap(e, "'%s'", in->path);
+		return database_extract_blame(in, e);
 	return 0;
 }
 
@@ -443,9 +443,9 @@ static int check_losses(struct database_extract *in, struct err *e)
 	if (in->reports_losses || in->file.accepts_loss ||
 	    check_errors_check(&in->member.losses, e) == 0)
 		return 0;
-	return err_hint(e, "'lifeboat rescue %s' may recover that data; to use "
-	                "this file as it is, pass --accept-loss",
-	                in->member.is_packed_dir ? "ARCHIVE" : "DATA-DIR");
+	return err_fallback(e, "'lifeboat rescue %s' may recover that data; to "
+	                    "use this file as it is, pass --accept-loss",
+	                    in->member.is_packed_dir ? "ARCHIVE" : "DATA-DIR");
 }
 
 static int check_structure(const struct database_extract *in, struct err *e)
@@ -469,9 +469,15 @@ int database_extract_judge(struct database_extract *in, struct err *e)
 	}
 	if (check_structure(in, e) < 0 || check_digest(in, e) < 0 ||
 	    check_losses(in, e) < 0)
-		return err_wrap(e, "'%s'", in->path);
+		return database_extract_blame(in, e);
 	in->has_failed = false;
 	return 0;
+}
+
+int database_extract_blame(const struct database_extract *in, struct err *e)
+{
+	(void)err_about(e, in->file.label);
+	return err_wrap(e, "'%s'", in->path);
 }
 
 bool database_extract_reject(const struct database_extract *in,

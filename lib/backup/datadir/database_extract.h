@@ -97,6 +97,8 @@ int database_extract_inspect(struct database_extract *in, struct err *e)
  * describes the database. A database that has lost data (member_db.h) counts as
  * damaged unless the loss is accepted. */
 int database_extract_judge(struct database_extract *in, struct err *e) MUST_USE;
+/* Make the file the subject and the context of `e`.  Returns -1. */
+int database_extract_blame(const struct database_extract *in, struct err *e);
 /* After any failure `why`: if the snapshot caused it, and others may replace
  * that, return true.  The caller then closes `in` and starts again. */
 bool database_extract_reject(const struct database_extract *in,

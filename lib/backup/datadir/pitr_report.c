@@ -245,12 +245,13 @@ int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 	const bool several = j->set->points.timelines.count > 1;
 	char id[TIMELINE_TEXT], after[48] = "";
 
-	if (!err_is_loss(&p->incomplete))
+	*e = p->incomplete;
+	recovery_faults_doubt_loss(&j->set->points, j->set->unknown, e);
+	if (!err_is_loss(e))
 		(void)snprintf(after, sizeof(after), " (after revision %" PRIu64
 		               ")", p->point.revision);
 	/* ERR_MISSING would mean that there are no backups. */
-	(void)err_from(e, p->incomplete.kind == ERR_MISSING
-	               ? ERR_REFUSED : p->incomplete.kind, &p->incomplete,
+	(void)err_from(e, e->kind == ERR_MISSING ? ERR_REFUSED : e->kind, e,
 	               "cannot recover the newest state%s", after);
 	(void)err_fallback(e, "to accept an earlier state, use --revision %"
 	                   PRIu64 "%s%s%s", p->point.revision,

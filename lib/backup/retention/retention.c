@@ -337,7 +337,8 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 	r->is_doubtful = false;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
 	if (r->foreign) {
-		decide(r, true, "not created by Lifeboat");
+		decide(r, true, r->unreadable ? "could not be read"
+		       : "not created by Lifeboat");
 	} else if (r->pinned) {
 		decide(r, true, "pinned");
 	} else if (r->spared != NULL) {

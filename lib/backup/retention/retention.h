@@ -80,7 +80,8 @@ struct retention_entry {
 	int64_t stored;         /* the file's modification time */
 	const char *node;       /* NULL: unknown */
 	uint64_t revision;      /* 0: unknown */
-	bool foreign;           /* Lifeboat did not write it */
+	bool foreign;           /* Lifeboat did not write it, or */
+	bool unreadable;        /* that is unknown; `foreign` is also set */
 	enum verdict verdict;
 	bool is_deferred;       /* see catalog_is_deferred() */
 	bool pinned;

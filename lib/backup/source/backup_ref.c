@@ -138,8 +138,9 @@ bool backup_ref_next_copy(const struct backup_ref *ref,
 	if (next == NULL)
 		return false;
 	if (!is_copy(next, backup_set_entry(s, file))) {
-		(void)err_hint(why, "to accept an earlier snapshot, name it: "
-		               "'%s'", next->name);
+		recovery_faults_doubt_loss(&s->points, s->unknown, why);
+		(void)err_fallback(why, "to accept an earlier snapshot, name "
+		                   "it: '%s'", next->name);
 		return false;
 	}
 	recovery_faults_report(&s->points, s->notice, NULL);

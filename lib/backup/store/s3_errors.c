@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "util/net/http_errors.h"
 #include "util/net/xml.h"
 
 bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
@@ -24,49 +25,58 @@ bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
 static const struct {
 	const char *code;
 	enum err_kind kind;
-	enum s3_next next;
+	enum err_cause cause;
 	const char *hint;
 } known[] = {
-	{ "NoSuchKey", ERR_MISSING, S3_GIVE_UP, NULL },
-	{ "NoSuchUpload", ERR_MISSING, S3_GIVE_UP, NULL },
-	{ "NoSuchBucket", ERR_USAGE, S3_GIVE_UP,
+	{ "NoSuchKey", ERR_MISSING, ERR_CAUSE_ABSENT, NULL },
+	{ "NoSuchUpload", ERR_MISSING, ERR_CAUSE_ABSENT, NULL },
+	{ "NoSuchBucket", ERR_USAGE, ERR_CAUSE_OTHER,
 	  "check the bucket name, or create the bucket; Lifeboat does not "
 	  "create buckets" },
-	{ "InvalidAccessKeyId", ERR_USAGE, S3_GIVE_UP,
+	{ "InvalidAccessKeyId", ERR_USAGE, ERR_CAUSE_DENIED,
 	  "check the access key ID" },
-	{ "SignatureDoesNotMatch", ERR_USAGE, S3_GIVE_UP,
+	{ "SignatureDoesNotMatch", ERR_USAGE, ERR_CAUSE_DENIED,
 	  "the secret key does not match the access key" },
-	{ "AccessDenied", ERR_REFUSED, S3_GIVE_UP, NULL },
-	{ "QuotaExceeded", ERR_REFUSED, S3_GIVE_UP,
+	{ "AccessDenied", ERR_REFUSED, ERR_CAUSE_DENIED, NULL },
+	{ "QuotaExceeded", ERR_REFUSED, ERR_CAUSE_FULL,
 	  "the object store is full" },
-	{ "XMinioStorageFull", ERR_REFUSED, S3_GIVE_UP,
+	{ "XMinioStorageFull", ERR_REFUSED, ERR_CAUSE_FULL,
 	  "the object store is full" },
-	{ "InvalidObjectState", ERR_REFUSED, S3_GIVE_UP,
+	{ "InvalidObjectState", ERR_REFUSED, ERR_CAUSE_OTHER,
 	  "the object is in an archive storage class and must be restored "
 	  "first" },
-	{ "RequestTimeTooSkewed", ERR_REMOTE, S3_OTHER_CLOCK,
+	{ "RequestTimeTooSkewed", ERR_REMOTE, ERR_CAUSE_OTHER,
 	  "check the clocks; a very slow connection can also cause this" },
-	{ "SlowDown", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "InternalError", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "RequestTimeout", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "OperationAborted", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "BadDigest", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "XAmzContentSHA256Mismatch", ERR_REMOTE, S3_AGAIN, NULL },
-	{ "ExpiredToken", ERR_USAGE, S3_GIVE_UP,
+	{ "SlowDown", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
+	{ "InternalError", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
+	{ "RequestTimeout", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
+	{ "OperationAborted", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
+	{ "BadDigest", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
+	{ "XAmzContentSHA256Mismatch", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE,
+	  NULL },
+	{ "ExpiredToken", ERR_USAGE, ERR_CAUSE_DENIED,
 	  "the session token has expired" },
 };
 
-/* Classify a response by its HTTP status, for unknown error codes. */
-static enum s3_next by_status(int status, enum err_kind *out)
+/* Only an object can be missing.  A 404 for a listing comes from a proxy or a
+ * wrong endpoint, and says nothing about the objects. */
+static enum err_kind kind_of_status(int status, const char *key)
 {
-	if (status == 404)
-		*out = ERR_MISSING;
-	else if (status == 403)
-		*out = ERR_REFUSED;
-	else
-		*out = ERR_REMOTE;
-	return status == 408 || status == 429 || status == 500 ||
-	       (status >= 502 && status <= 504) ? S3_AGAIN : S3_GIVE_UP;
+	if (status == 404 && key[0] != '\0')
+		return ERR_MISSING;
+	return status == 403 ? ERR_REFUSED : ERR_REMOTE;
+}
+
+static enum s3_next next_step(const struct s3_refusal *r, enum err_cause cause)
+{
+	/* Many responses name a region, but only these status codes mean that
+	 * the request went to the wrong one. */
+	if (r->region[0] != '\0' &&
+	    (r->status == 301 || r->status == 307 || r->status == 400))
+		return S3_OTHER_REGION;
+	if (strcmp(r->code, "RequestTimeTooSkewed") == 0)
+		return S3_OTHER_CLOCK;
+	return cause == ERR_CAUSE_UNAVAILABLE ? S3_AGAIN : S3_GIVE_UP;
 }
 
 /* A response to HEAD has no body, so its 403 can also mean bad credentials. */
@@ -93,29 +103,23 @@ static bool rejects_encryption(const struct s3_refusal *r)
 enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
                              const char *what, struct err *e)
 {
-	enum err_kind kind = ERR_REMOTE;
-	enum s3_next next = by_status(r->status, &kind);
+	enum err_kind kind = kind_of_status(r->status, what);
+	enum err_cause cause = kind == ERR_MISSING
+	                       ? ERR_CAUSE_ABSENT
+	                       : http_errors_cause(r->status);
 	const char *hint = NULL;
 
-	/* Only an object can be missing.  A 404 for a listing comes from a
-	 * proxy or a wrong endpoint, and says nothing about the objects. */
-	if (kind == ERR_MISSING && what[0] == '\0')
-		kind = ERR_REMOTE;
 	for (size_t i = 0; i < COUNT(known); i++)
 		if (strcmp(r->code, known[i].code) == 0) {
 			kind = known[i].kind;
-			next = known[i].next;
+			cause = known[i].cause;
 			hint = known[i].hint;
 		}
 	if (rejects_encryption(r)) {
 		kind = ERR_USAGE;
+		cause = ERR_CAUSE_OTHER;
 		hint = "check the destination's 'sse' and 'sse_kms_key_id'";
 	}
-	/* Many responses name a region, but only these status codes mean that
-	 * the request went to the wrong one. */
-	if (r->region[0] != '\0' && (r->status == 301 || r->status == 307 ||
-	                             r->status == 400))
-		next = S3_OTHER_REGION;
 	if (kind == ERR_MISSING)
 		(void)err_set(e, kind, "'%s' has no object '%.200s'",
 		              name, what);
@@ -128,5 +132,6 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 	if (hint != NULL)
 		(void)err_hint(e, "%s", hint);
 	hint_permission(r, e);
-	return next;
+	(void)err_because(e, cause, what[0] != '\0' ? what : name);
+	return next_step(r, cause);
 }

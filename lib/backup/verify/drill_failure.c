@@ -1,7 +1,6 @@
 /* drill_failure.c - the policy for snapshots that fail a drill. */
 #include "backup/verify/drill_failure.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +12,7 @@ bool drill_failure_is_blamed(const struct err *why, bool bad_data)
 
 bool drill_failure_is_wrong_key(const struct err *why)
 {
-	return why->kind == ERR_REFUSED && why->sys == EKEYREJECTED;
+	return why->kind == ERR_REFUSED && why->detail == ERR_DETAIL_WRONG_KEY;
 }
 
 void drill_failure_set(struct drill_failure *f, const char *name,

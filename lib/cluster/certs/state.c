@@ -260,9 +260,9 @@ static int read_parts(struct archive_in *a, struct buf *text, struct err *e)
 	if (text->len > 0)
 		return 0;
 	(void)err_set(e, ERR_MISSING, "the snapshot contains no cluster state");
-	return err_hint(e, "try another snapshot: the state is included if the "
-	                "daemon had access to the state file, and in most RKE "
-	                "zips");
+	return err_fallback(e, "try another snapshot: the state is included if "
+	                    "the daemon had access to the state file, and in "
+	                    "most RKE zips");
 }
 
 int state_recover(const struct snapshot_file *from, const char *identity,

@@ -73,9 +73,9 @@ int state_file_read(const char *file, struct state *out,
 		return report_missing_config(file, e);
 	(void)err_set(e, ERR_MISSING, "no state file (*.lifeboat or "
 	              "*.rkestate) found next to '%s'", file);
-	return err_hint(e, "for a new cluster, run 'lifeboat cert create'; to "
-	                "recover a lost state file from a snapshot, run "
-	                "'lifeboat cert recover'");
+	return err_fallback(e, "for a new cluster, run 'lifeboat cert create'; "
+	                    "to recover a lost state file from a snapshot, run "
+	                    "'lifeboat cert recover'");
 }
 
 int state_file_lock(const char *file, struct lock *out, struct err *e)
@@ -112,6 +112,8 @@ int state_file_check_new(const char *file, struct err *e)
 	(void)err_set(e, ERR_REFUSED,
 	              "'%s' shows that this cluster exists, but its state file "
 	              "is missing: a new CA would lock out all nodes", path);
-	return err_hint(e, "run 'lifeboat cert recover SNAPSHOT --cluster %s'; "
-	                "for a new cluster, remove that kubeconfig", file);
+	e->cause = ERR_CAUSE_ABSENT;
+	return err_fallback(e, "run 'lifeboat cert recover SNAPSHOT --cluster "
+	                    "%s'; for a new cluster, remove that kubeconfig",
+	                    file);
 }

@@ -61,7 +61,8 @@ static int status_error(const struct docker *d, const struct docker_call *c,
 	if (why == NULL)
 		why = response->data != NULL ? response->data
 					     : "empty response";
-	(void)err_set(e, kind, "%s: Docker error: %.300s", d->host, why);
+	(void)err_import(e, kind, why);
+	(void)err_wrap(e, "%s: Docker error", d->host);
 	json_free(j);
 	return -1;
 }

@@ -26,11 +26,10 @@ static int check_stream(const struct docker *d, const struct buf *text,
 				why = json_text(json_member(j, "error"));
 		}
 		if (why != NULL)
-			(void)err_set(e, kind, "%s: Docker error: %.300s",
-			              d->host, why);
+			(void)err_import(e, kind, why);
 		json_free(j);
 		if (why != NULL)
-			return -1;
+			return err_wrap(e, "%s: Docker error", d->host);
 		at += n + (at[n] == '\n');
 	}
 	return 0;

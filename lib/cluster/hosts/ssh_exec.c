@@ -158,6 +158,7 @@ static int sudo_errors(const char *output, int status, const char *user,
 		if (strstr(output, reasons[i].output) != NULL) {
 			(void)err_set(e, ERR_REFUSED, "%s cannot become root: "
 			              "%s", who, reasons[i].what);
+			e->cause = ERR_CAUSE_DENIED;
 			return err_hint(e, "%s", reasons[i].hint);
 		}
 	while (len > 0 && strchr("\r\n", output[len - 1]) != NULL)
@@ -173,8 +174,8 @@ static int sudo_errors(const char *output, int status, const char *user,
 	if (len == 0)
 		return err_set(e, ERR_REMOTE, "a command on the host exited "
 		               "early, with code %d", status);
-	return err_set(e, status == err_exit_code(ERR_REFUSED) ? ERR_REFUSED
-	               : ERR_REMOTE, "%.*s", (int)len, output);
+	return err_import(e, status == err_exit_code(ERR_REFUSED) ? ERR_REFUSED
+	                  : ERR_REMOTE, output);
 }
 
 /* Explain why the output ended early. */

@@ -170,6 +170,8 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
 		e->cause = ERR_CAUSE_DENIED;
 	else if (c->status == 400)
 		e->cause = ERR_CAUSE_OTHER;
+	if (strstr(text, "calling webhook") != NULL)
+		e->detail = ERR_DETAIL_WEBHOOK;
 	json_free(j);
 	return -1;
 }

@@ -59,7 +59,10 @@ static int evict(const struct session *session, const struct json *pod,
 	const char *namespace = json_text(json_find(pod, "metadata.namespace"));
 	struct buf path = BUF_INIT(BUF_MAX_LINE), body = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
-	struct tunnel_http_call c = { .method = "POST", .body = &body };
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
+	struct tunnel_http_call c = {
+		.method = "POST", .body = &body, .text = &response,
+	};
 	int rc;
 
 	buf_puts(&path, "/api/v1/namespaces/");
@@ -89,8 +92,8 @@ static int evict(const struct session *session, const struct json *pod,
 	 * retried later.  A terminating namespace rejects evictions, but is
 	 * about to delete the pod. */
 	if (rc < 0 && (c.status == 429 || e->kind == ERR_MISSING ||
-	               (c.status == 403 &&
-	                strstr(e->text, "being terminated") != NULL)))
+	               (c.status == 403 && response.len > 0 &&
+	                strstr(response.data, "being terminated") != NULL)))
 		rc = 0;
 	buf_close(&path);
 	buf_close(&body);

@@ -248,6 +248,7 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 	reason = json_text_at(status, "reason");
 	str_copy_upto(call->reason, sizeof(call->reason), reason,
 	              strlen(reason));
+	STR_COPY(call->explanation, message);
 	if (call->status == 404)
 		kind = ERR_MISSING;
 	else if (call->status == 429 || call->status >= 500)
@@ -261,8 +262,12 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 	else
 		(void)err_set(e, kind, "%.200s returned HTTP %d", c->server,
 		              call->status);
+	if (kind == ERR_REFUSED)
+		e->cause = http_errors_cause(call->status);
+	if (strstr(message, "does not support dry run") != NULL)
+		e->detail = ERR_DETAIL_NO_DRY_RUN;
 	json_free(status);
-	return -1;
+	return err_about(e, call->path);
 }
 
 static int send_once(struct kube_client *c, struct kube_client_call *call,

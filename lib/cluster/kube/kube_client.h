@@ -27,6 +27,7 @@ struct kube_client_call {
 	/* Results: */
 	int status;                     /* HTTP status, or 0 if no response */
 	char reason[64];                /* of a failure, such as "Invalid" */
+	char explanation[1024];         /* the API server's own words */
 };
 
 /* The arguments are those of kubeconfig_in_read(). No request is sent. Call

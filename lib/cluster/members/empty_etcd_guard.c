@@ -71,7 +71,9 @@ int empty_etcd_guard_check(struct session *session, struct err *e)
 	              "role has its data; continuing would lose all of it",
 	              (j.old_etcd != NULL ? j.old_etcd : j.in_cluster)
 	                      ->node->address);
-	return err_hint(e, "keep the etcd role on a current member until the "
-	                "new ones have joined; if all members are lost, run "
-	                "'lifeboat restore rebuild'");
+	e->cause = ERR_CAUSE_ABSENT;
+	(void)err_hint(e, "keep the etcd role on a current member until the "
+	               "new ones have joined");
+	return err_fallback(e, "if all members are lost, run 'lifeboat restore "
+	                    "rebuild'");
 }

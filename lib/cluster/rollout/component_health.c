@@ -88,7 +88,7 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 {
 	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_RPC);
 	const struct engine *engine;
-	const char *why;
+	const char *logged;
 
 	if (component_engine(h, name, &engine, e) < 0 ||
 	    engine->crash_log(h, name, &log, e) < 0)
@@ -97,14 +97,14 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 		/* This matches the output of `lifeboat-onhost kubeadm why`. */
 		if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
 			name = "kubelet";
-		find_error(log.data, &why);
+		find_error(log.data, &logged);
 		/* A leader exits when its API server was unavailable for a
 		 * while, and is then restarted. */
-		if (strstr(why, "eaderelection lost") == NULL)
+		if (strstr(logged, "eaderelection lost") == NULL)
 			return err_set(e, ERR_REMOTE,
 			               "%s: %s exits right after "
 			               "starting: %.300s", h->node->address,
-			               name, why);
+			               name, logged);
 	}
 	return 0;
 }

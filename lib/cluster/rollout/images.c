@@ -142,8 +142,7 @@ static int get(struct fleet_host *h, struct images *im, const char *image,
 	if ((a != NULL ? h->images->load(h, a->path, e)
 	     : h->images->pull(h, im->c, image, e)) == 0)
 		return 0;
-	if (h->images == &image_store_docker &&
-	    strstr(e->text, "no space left") != NULL) {
+	if (h->images == &image_store_docker && e->cause == ERR_CAUSE_FULL) {
 		(void)err_set(e, ERR_REFUSED, "%s: not enough disk space in "
 		              "Docker for '%.200s'", h->node->address, image);
 		return err_hint(e, "run 'docker system df' on the host to see "

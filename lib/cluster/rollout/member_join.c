@@ -48,14 +48,10 @@ static int find_other(struct join *j, struct err *e)
 	j->c = quorum_list(j->session, j->h, &j->all, &why);
 	if (j->c != NULL)
 		return 0;
-	(void)err_set(e, ERR_REFUSED,
-	              "the other etcd members have no quorum: %.200s",
-	              why.text);
-	if (j->unmanaged != NULL)
-		return err_hint(e, "run 'lifeboat restore cluster --ssh' with "
-		                "the same hosts to restore all members");
-	return err_hint(e, "run 'lifeboat restore cluster' to restore all "
-	                "members");
+	(void)err_from(e, ERR_REFUSED, &why, "cannot confirm that the other "
+	               "etcd members have quorum");
+	return err_hint(e, "repeat the command; if etcd is down, run 'lifeboat "
+	                "doctor'");
 }
 
 /* Check whether `m` is this host's previous member. */

@@ -108,9 +108,10 @@ static int check_host(const struct unmanaged_check *u, size_t i, struct err *e)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s has neither etcd nor a configured "
 	              "kubelet", address_of(u, i));
-	return err_hint(e, "if it was reinstalled, remove it from --ssh, and "
-	                "name its member with --lost; if all control plane "
-	                "nodes were, run 'lifeboat restore rebuild'");
+	(void)err_because(e, ERR_CAUSE_ABSENT, address_of(u, i));
+	return err_fallback(e, "if it was reinstalled, remove it from --ssh, "
+	                    "and name its member with --lost; if all control "
+	                    "plane nodes were, run 'lifeboat restore rebuild'");
 }
 
 /* ---- one cluster ---- */

@@ -184,7 +184,8 @@ int disk_space_check(const struct disk_space_rule *rule, const char *dir,
 	(void)err_set(e, ERR_REFUSED, "not enough space in '%s': %" PRIu64
 	              " bytes are free, up to %" PRIu64 " are needed", dir,
 	              s.free_bytes, bytes + s.reserve_bytes);
-	e->sys = ENOSPC;
+	(void)err_because(e, ERR_CAUSE_FULL, dir);
+	e->detail = ERR_DETAIL_RESERVE;
 	return err_hint(e, "%s must stay free %s; free some space, shorten the "
 	                "retention, use another disk, or set 'reserve'",
 	                units_format_bytes(s.reserve_bytes, reserve),
@@ -193,7 +194,7 @@ int disk_space_check(const struct disk_space_rule *rule, const char *dir,
 
 bool disk_space_was_short(const struct err *e)
 {
-	return e->kind == ERR_REFUSED && e->sys == ENOSPC;
+	return e->kind == ERR_REFUSED && e->detail == ERR_DETAIL_RESERVE;
 }
 
 /* The alert LifeboatFolderLow has the same threshold. */

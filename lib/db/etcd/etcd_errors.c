@@ -27,6 +27,11 @@ void etcd_errors_refine(enum etcd_errors fault, struct err *e)
 	if (fault == ETCD_ERRORS_NONE)
 		return;
 	(void)err_reclassify(e, faults[fault].kind);
+	if (fault == ETCD_FAULT_BAD_TOKEN || fault == ETCD_FAULT_NO_USER ||
+	    fault == ETCD_FAULT_BAD_LOGIN || fault == ETCD_FAULT_DENIED)
+		e->cause = ERR_CAUSE_DENIED;
+	else if (fault == ETCD_FAULT_NO_SPACE)
+		e->cause = ERR_CAUSE_FULL;
 	if (faults[fault].hint[0] != '\0')
 		(void)err_hint(e, "%s", faults[fault].hint);
 }

@@ -1,7 +1,6 @@
 /* age_header.c - writes and parses age headers. */
 #include "util/age/age_header.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -337,7 +336,8 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 	if (!found) {
 		(void)err_set(e, ERR_REFUSED, "the file is not encrypted to "
 		              "any of the given keys");
-		e->sys = EKEYREJECTED;
+		e->cause = ERR_CAUSE_DENIED;
+		e->detail = ERR_DETAIL_WRONG_KEY;
 		return err_hint(e, "use the key file of one of its recipients; "
 		                "'age-keygen -y FILE' shows the public key of "
 		                "a key file");

@@ -41,8 +41,8 @@ int age_header_fetch(struct buf *head,
                                  size_t *out_len, struct err *e), void *arg,
                      size_t *out_len, struct err *e) MUST_USE;
 /* Unwrap the file key. Fails with ERR_CORRUPT if the header is invalid or was
- * modified, and with ERR_REFUSED and EKEYREJECTED if no identity in `own`
- * matches. */
+ * modified, and with ERR_REFUSED and ERR_DETAIL_WRONG_KEY if no identity in
+ * `own` matches. */
 int age_header_read(const char *text, size_t len, const struct age_keys *own,
                     unsigned char out[AGE_HEADER_KEY], struct err *e) MUST_USE;
 

@@ -7,8 +7,6 @@
 #include <unistd.h>
 
 #define PAGE "runbook.md"
-/* Part of every TLS error message of net/http_errors.c. */
-#define TLS_FAILURE ": TLS: "
 
 const char *doc_hint_path(char out[PATH_MAX])
 {
@@ -35,7 +33,7 @@ int doc_hint_add(struct err *e)
 {
 	char path[PATH_MAX];
 
-	if (strstr(e->text, TLS_FAILURE) == NULL)
+	if (!err_is_tls(e->detail))
 		return err_hint(e, "if etcd is down, see %s",
 		                doc_hint_path(path));
 	/* A TLS failure shows that etcd is running, so do not refer to the

@@ -44,7 +44,7 @@ int file_open(const char *path, int *out_fd, struct err *e)
 	(void)err_sys(e, "cannot open '%s'", path);
 	if (e->sys == ENOENT)
 		(void)err_reclassify(e, ERR_MISSING);
-	return -1;
+	return err_about(e, path);
 }
 
 static int open_regular(const char *path, struct stat *st, struct err *e)

@@ -7,6 +7,7 @@
 
 #include "util/base/version.h"
 #include "util/files/file.h"
+#include "util/net/http_errors.h"
 
 enum { URL_MAX = 512, TOKEN_MAX = 4096 };
 
@@ -189,8 +190,14 @@ static void check_response(struct exchange *x)
 		return;
 	}
 	c->rc = check_status(x, &c->err);
-	if (c->rc < 0)
-		(void)err_wrap(&c->err, "%s", c->endpoint);
+	if (c->rc == 0)
+		return;
+	if (c->status == GRPC_STATUS_PERMISSION_DENIED ||
+	    c->status == GRPC_STATUS_UNAUTHENTICATED ||
+	    http_errors_cause(x->http.status) == ERR_CAUSE_DENIED)
+		c->err.cause = ERR_CAUSE_DENIED;
+	(void)err_about(&c->err, c->endpoint);
+	(void)err_wrap(&c->err, "%s", c->endpoint);
 }
 
 void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,

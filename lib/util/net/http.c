@@ -12,6 +12,7 @@
 #include <curl/curl.h>
 
 #include "util/base/clock.h"
+#include "util/base/crc32c.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
@@ -198,6 +199,32 @@ static enum http_errors_what classify(CURLcode code, bool unsent)
 	}
 }
 
+/* The checksums of the origins that have responded to any client.  They only
+ * select a hint, so a collision does no harm. */
+static _Atomic uint32_t responders[64];
+
+static uint32_t origin_checksum(const struct transfer *t)
+{
+	char where[HTTP_ERRORS_ORIGIN_MAX];
+
+	origin(t, where, sizeof(where));
+	return crc32c_update(0, where, strlen(where));
+}
+
+static void note_response(const struct transfer *t)
+{
+	const uint32_t sum = origin_checksum(t);
+
+	responders[sum % COUNT(responders)] = sum;
+}
+
+static bool has_responded(const struct transfer *t)
+{
+	const uint32_t sum = origin_checksum(t);
+
+	return responders[sum % COUNT(responders)] == sum;
+}
+
 /* Fail if the proxy is the cause. libcurl's message for an invalid proxy is not
  * shown, because it quotes the password. */
 static int check_proxy(const struct transfer *t, CURLcode code,
@@ -206,16 +233,21 @@ static int check_proxy(const struct transfer *t, CURLcode code,
 	long status = 0;
 
 	(void)curl_easy_getinfo(t->easy, CURLINFO_HTTP_CONNECTCODE, &status);
-	if (status >= 300)
-		return err_set(e, ERR_REMOTE, "%s: the proxy refused the "
-		               "connection with HTTP %ld", w->where, status);
+	if (status >= 300) {
+		(void)err_set(e, ERR_REMOTE, "%s: the proxy refused the "
+		              "connection with HTTP %ld", w->where, status);
+		return err_because(e, http_errors_cause((int)status), w->where);
+	}
 	if (code == CURLE_COULDNT_RESOLVE_PROXY)
 		return err_set(e, ERR_REMOTE, "%s: the address of the proxy is "
 		               "invalid or cannot be resolved", w->where);
 	if (code == CURLE_PEER_FAILED_VERIFICATION && status == 0 &&
-	    str_has_prefix(t->http->proxy.data, "https:"))
-		return err_set(e, ERR_REMOTE, "%s: TLS: cannot verify the "
-		               "proxy's certificate (%s)", w->where, w->detail);
+	    str_has_prefix(t->http->proxy.data, "https:")) {
+		(void)err_set(e, ERR_REMOTE, "%s: TLS: cannot verify the "
+		              "proxy's certificate (%s)", w->where, w->detail);
+		e->detail = ERR_DETAIL_TLS_SETTINGS;
+		return err_because(e, ERR_CAUSE_DENIED, w->where);
+	}
 	if (code == CURLE_PROXY)
 		return err_set(e, ERR_REMOTE, "%s: the proxy failed: %s",
 		               w->where, w->detail);
@@ -238,6 +270,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		             strncmp(c->url, "https:", 6) == 0,
 		.connecting = c->unsent,
 		.no_response = c->status == 0,
+		.has_responded = has_responded(t),
 		.limit_ms = c->unsent ? connect_ms(c) : c->total_ms,
 	};
 
@@ -500,6 +533,9 @@ static void finish(struct transfer *t, CURLcode code)
 	t->done = true;
 	(void)curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &ready);
 	c->unsent = ready == 0 && c->status == 0;
+	/* A TLS server may respond to plain HTTP with 400. */
+	if (c->status != 0 && c->status != 400)
+		note_response(t);
 	if (code == CURLE_OK)
 		c->rc = 0;
 	else if (c->err.kind == ERR_NONE)
@@ -527,6 +563,7 @@ static void expire(struct transfer *t)
 	t->http->stale = true;
 	t->call->rc = err_set(&t->call->err, ERR_REMOTE,
 	                      "%s: no data for %u ms", where, idle_ms);
+	(void)err_about(&t->call->err, where);
 	finish(t, CURLE_OPERATION_TIMEDOUT);
 }
 

@@ -5,20 +5,28 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NOT_YET_VALID = 9 };
+#include "util/base/str.h"
+
+enum { NOT_YET_VALID = 9, EXPIRED = 10 };
+
+#define ALERT_EXPIRED "alert certificate expired"
+
+static const char untrusted[] =
+	"the server's certificate is not signed by the trusted CA";
+static const char plain_server[] = "the server does not speak TLS";
 
 static const struct {
 	long verify;
 	const char *text;
 } verify_errors[] = {
 	/* The numbers are OpenSSL's X509_V_ERR_*. */
-	{7, "the server's certificate is not signed by the trusted CA"},
+	{7, untrusted},
 	{NOT_YET_VALID, "the server's certificate is not valid yet"},
-	{10, "the server's certificate has expired"},
-	{18, "the server's certificate is not signed by the trusted CA"},
-	{19, "the server's certificate is not signed by the trusted CA"},
-	{20, "the server's certificate is not signed by the trusted CA"},
-	{21, "the server's certificate is not signed by the trusted CA"},
+	{EXPIRED, "the server's certificate has expired"},
+	{18, untrusted},
+	{19, untrusted},
+	{20, untrusted},
+	{21, untrusted},
 	{23, "the server's certificate was revoked"},
 	{24, "the issuer of the server's certificate is not a CA"},
 	{26, "the server's certificate is not valid for server authentication"},
@@ -36,7 +44,7 @@ static const struct {
 	{"alert certificate required",
 	 "the server requires a client certificate",
 	 "the server did not receive the client certificate"},
-	{"alert certificate expired",
+	{ALERT_EXPIRED,
 	 "the server requires a client certificate",
 	 "the server rejected the client certificate: it has expired"},
 	{"alert bad certificate", "the server requires a client certificate",
@@ -45,8 +53,7 @@ static const struct {
 	 "the server rejected the client certificate: unknown CA"},
 	{"certificate unknown", "the server requires a client certificate",
 	 "the server rejected the client certificate"},
-	{"wrong version number", "the server does not speak TLS",
-	 "the server does not speak TLS"},
+	{"wrong version number", plain_server, plain_server},
 };
 
 static const char *tls_text(long verify, const char *detail, bool have_cert)
@@ -63,10 +70,13 @@ static const char *tls_text(long verify, const char *detail, bool have_cert)
 
 static int timed_out(const struct http_errors *w, struct err *e)
 {
-	return err_set(e, ERR_REMOTE,
-		       w->connecting ? "%s: no connection within %u ms"
-				     : "%s: no complete response within %u ms",
-		       w->where, w->limit_ms);
+	if (!w->connecting)
+		return err_set(e, ERR_REMOTE, "%s: no complete response within "
+		               "%u ms", w->where, w->limit_ms);
+	(void)err_set(e, ERR_REMOTE, "%s: no connection within %u ms", w->where,
+	              w->limit_ms);
+	e->detail = ERR_DETAIL_SILENT_HOST;
+	return -1;
 }
 
 /* Suggest switching between http and https. The wrong scheme is only one reason
@@ -90,6 +100,13 @@ static const char *shown_detail(const struct http_errors *w)
 	return w->hides_detail ? "details omitted" : w->detail;
 }
 
+/* A response has shown that the scheme and the certificates are right. */
+static int hint_outage(struct err *e)
+{
+	return err_hint(e, "the server responded before, but could not be "
+	                "reached now; try again");
+}
+
 static int tls_failed(const struct http_errors *w, struct err *e)
 {
 	if (w->is_tunnel)
@@ -98,6 +115,11 @@ static int tls_failed(const struct http_errors *w, struct err *e)
 		               shown_detail(w));
 	(void)err_set(e, ERR_REMOTE, "%s: TLS: the handshake failed (%s)",
 		      w->where, shown_detail(w));
+	if (w->has_responded)
+		return hint_outage(e);
+	/* That is how the user's own tunnel reports a closed port. */
+	if (strstr(w->detail, "Broken pipe") == NULL)
+		e->detail = ERR_DETAIL_TLS_HANDSHAKE;
 	if (strstr(w->detail, "SSL_ERROR_SYSCALL") != NULL ||
 	    strstr(w->detail, "reset by peer") != NULL)
 		return hint_scheme(w, e);
@@ -110,17 +132,16 @@ static int lost(const struct http_errors *w, struct err *e)
 		      w->no_response ? "the server sent no response"
 				 : "the response was incomplete",
 		      shown_detail(w));
-	if (!w->no_response)
+	if (!w->no_response || !str_has_prefix(w->where, "http"))
 		return -1;
+	if (w->has_responded)
+		return hint_outage(e);
 	if (strncmp(w->where, "https:", 6) != 0)
 		return hint_scheme(w, e);
 	/* TLS 1.3 verifies the client certificate after the handshake, and the
 	 * alert can be lost if the server closes the connection immediately. */
-	return err_hint(e, w->have_cert
-				   ?
-	                "the server may have rejected the client certificate"
-				   :
-	                "the server may require a client certificate");
+	return err_hint(e, "the server may %s client certificate",
+	                w->have_cert ? "have rejected the" : "require a");
 }
 
 static int hint_ca(const struct http_errors *w, struct err *e)
@@ -131,24 +152,35 @@ static int hint_ca(const struct http_errors *w, struct err *e)
 		                "ca-certificates package, or set "
 		                "SSL_CERT_FILE");
 	return err_hint(e, "no CA was given, so only the system's CAs are "
-	                "trusted; specify the CA that signed the members' "
-	                "certificates");
+	                "trusted; specify the CA that signed the server's "
+	                "certificate");
 }
 
-int http_errors_explain(const struct http_errors *w, struct err *e)
+static int tls_rejected(const struct http_errors *w, const char *reason,
+                        struct err *e)
+{
+	(void)err_set(e, ERR_REMOTE, "%s: TLS: %s", w->where, reason);
+	/* Waiting cures a small difference between the clocks. */
+	if (w->verify == NOT_YET_VALID) {
+		e->detail = ERR_DETAIL_TLS_NOT_YET_VALID;
+		return -1;
+	}
+	e->cause = ERR_CAUSE_DENIED;
+	e->detail = ERR_DETAIL_TLS_SETTINGS;
+	if (w->verify == EXPIRED ||
+	    (w->have_cert && strstr(w->detail, ALERT_EXPIRED) != NULL))
+		e->detail = ERR_DETAIL_TLS_EXPIRED;
+	if (reason == plain_server)
+		return hint_scheme(w, e);
+	return w->no_ca && reason == untrusted ? hint_ca(w, e) : -1;
+}
+
+static int explain(const struct http_errors *w, struct err *e)
 {
 	const char *tls = tls_text(w->verify, w->detail, w->have_cert);
 
-	if (tls != NULL) {
-		(void)err_set(e, ERR_REMOTE, "%s: TLS: %s", w->where, tls);
-		if (w->verify != NOT_YET_VALID)
-			e->cause = ERR_CAUSE_DENIED;
-		if (strstr(tls, "speak TLS") != NULL)
-			return hint_scheme(w, e);
-		if (w->no_ca && strstr(tls, "trusted CA") != NULL)
-			return hint_ca(w, e);
-		return -1;
-	}
+	if (tls != NULL)
+		return tls_rejected(w, tls, e);
 	switch (w->what) {
 	case HTTP_ERRORS_URL:
 		return err_set(e, ERR_USAGE, "invalid URL '%s'",
@@ -168,23 +200,48 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 		if (w->is_tunnel && w->sys == 0)
 			return err_set(e, ERR_REMOTE, "%s: cannot connect: "
 			               NOT_LISTENING, w->where);
-		return err_set(e, ERR_REMOTE, "%s: cannot connect: %s",
-		               w->where, w->sys != 0 ? strerror((int)w->sys)
-		               : shown_detail(w));
+		(void)err_set(e, ERR_REMOTE, "%s: cannot connect: %s", w->where,
+		              w->sys != 0 ? strerror((int)w->sys)
+		                          : shown_detail(w));
+		if (w->sys == EHOSTUNREACH)
+			e->detail = ERR_DETAIL_SILENT_HOST;
+		return -1;
 	case HTTP_ERRORS_TIMEOUT:
 		return timed_out(w, e);
 	case HTTP_ERRORS_TLS:
 		return tls_failed(w, e);
 	case HTTP_ERRORS_OUR_TLS:
-		return err_set(e, ERR_USAGE, "%s: TLS: cannot use the client "
-		               "certificate, key or CA (%s)",
-		               w->where, shown_detail(w));
+		(void)err_set(e, ERR_USAGE, "%s: TLS: cannot use the client "
+		              "certificate, key or CA (%s)", w->where,
+		              shown_detail(w));
+		e->detail = ERR_DETAIL_TLS_SETTINGS;
+		return -1;
 	case HTTP_ERRORS_MEMORY:
 		return err_nomem(e);
 	case HTTP_ERRORS_LOST:
 		break;
 	}
 	return lost(w, e);
+}
+
+int http_errors_explain(const struct http_errors *w, struct err *e)
+{
+	(void)explain(w, e);
+	return err_about(e, w->where);
+}
+
+enum err_cause http_errors_cause(int status)
+{
+	switch (status) {
+	case 401: case 403: case 407:
+		return ERR_CAUSE_DENIED;
+	case 408: case 429: case 500: case 502: case 503: case 504:
+		return ERR_CAUSE_UNAVAILABLE;
+	case 507:
+		return ERR_CAUSE_FULL;
+	default:
+		return ERR_CAUSE_OTHER;
+	}
 }
 
 void http_errors_origin(const char *url, const char *socket, char *out,

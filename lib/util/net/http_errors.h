@@ -36,11 +36,15 @@ struct http_errors {
 	bool is_tunnel;         /* https through a Unix socket */
 	bool connecting;        /* failed before the request was sent */
 	bool no_response;       /* no response was received */
+	bool has_responded;     /* to an earlier request of this process */
 	unsigned limit_ms;      /* the timeout that applied */
 };
 
 /* Fills `e`, returns -1. */
 int http_errors_explain(const struct http_errors *w, struct err *e);
+/* The cause that an HTTP error status implies.  404 gives ERR_CAUSE_OTHER: only
+ * the caller knows whether it proves that something is absent. */
+enum err_cause http_errors_cause(int status);
 /* Write the "scheme://host:port" of `url`, without credentials, truncated to
  * `size`. If `socket` is not NULL, write "unix:<socket>" instead, except for
  * https, where the socket is a tunnel to the URL's host. */

@@ -301,19 +301,22 @@ int sftp_wire_check(const struct sftp *s, struct sftp_response *a,
 	if (code == OK)
 		return 0;
 	(void)sftp_wire_get_text(a, &text, &len);
-	if (code == NO_FILE)
-		return err_set(e, ERR_MISSING, "%s: '%s' does not exist",
-		               s->w.host,
-		               path);
-	if (code == NOT_ALLOWED)
-		return err_set(e, ERR_REFUSED, "%s: permission denied for '%s'",
-		               s->w.host, path);
+	if (code == NO_FILE) {
+		(void)err_set(e, ERR_MISSING, "%s: '%s' does not exist",
+		              s->w.host, path);
+		return err_about(e, path);
+	}
+	if (code == NOT_ALLOWED) {
+		(void)err_set(e, ERR_REFUSED, "%s: permission denied for '%s'",
+		              s->w.host, path);
+		return err_because(e, ERR_CAUSE_DENIED, path);
+	}
 	(void)err_set(e, ERR_REMOTE, "%s: '%s': %.*s", s->w.host, path,
 	              (int)(len < 200 ? len : 200), text);
 	/* A gateway may have lost the connection to its own storage. */
-	if (code != NO_CONNECTION && code != CONNECTION_LOST)
-		e->cause = ERR_CAUSE_OTHER;
-	return -1;
+	if (code == NO_CONNECTION || code == CONNECTION_LOST)
+		return err_about(e, s->w.host);
+	return err_because(e, ERR_CAUSE_OTHER, path);
 }
 
 int sftp_wire_stray(const struct sftp *s, struct err *e)

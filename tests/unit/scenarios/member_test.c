@@ -106,7 +106,7 @@ static void keeps_a_member_that_the_quorum_needs(void **state)
 	world_crash(&world.hosts[2], "etcd");
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "quorum loss");
 	world_crash(&world.hosts[0], "etcd");
-	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "have no quorum");
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "cannot confirm");
 }
 
 static void begin_election(void)

@@ -562,7 +562,7 @@ static void an_export_replaces_no_file(void **state)
 		buf_close(&exported.warnings);
 		shell("grep -qx mine out.db");
 	}
-	assert_non_null(strstr(e.text, "'out.db' already exists"));
+	assert_non_null(strstr(ERR_TEXT(&e), "'out.db' already exists"));
 }
 
 /* ---- recovery targets ---- */

@@ -248,6 +248,18 @@ static void an_earlier_state_must_be_requested(void **state)
 		}
 }
 
+static void damage_is_no_loss_while_another_log_is_unread(void **state)
+{
+	for (enum fault f = MISSING; f <= SECTION; f++) {
+		assert_int_equal(reset(state), 0);
+		RECORD("a", 0, INTACT, f, INTACT);
+		RECORD("b", 0, INTACT, WRONG_KEY, MISSING);
+		assert_int_equal(RECOVER(0), 0);
+		assert_int_equal(e.cause, ERR_CAUSE_DENIED);
+		assert_null(strstr(messages, "--revision"));
+	}
+}
+
 static void a_damaged_log_may_grow_after_the_listing(void **state)
 {
 	(void)state;
@@ -349,6 +361,7 @@ int main(void)
 		TEST(nodes_fill_each_others_gaps),
 		TEST(logs_with_different_data_are_not_joined),
 		TEST(an_earlier_state_must_be_requested),
+		TEST(damage_is_no_loss_while_another_log_is_unread),
 		TEST(a_damaged_log_may_grow_after_the_listing),
 		TEST(a_time_follows_the_majority_of_clocks),
 		TEST(a_wrong_clock_does_not_win_by_surviving),

@@ -62,11 +62,30 @@ static void falls_back_to_the_status(void **state)
 	expect(501, "{}", S3_GIVE_UP, ERR_REMOTE, "'s3://b' returned HTTP 501");
 }
 
+static void only_a_missing_object_is_a_loss(void **state)
+{
+	struct err e = ERR_INIT;
+
+	(void)state;
+	for (int status = 300; status < 600; status++) {
+		const struct s3_refusal r = { .status = status };
+
+		(void)s3_errors_judge(&r, "s3://b", "", &e);
+		assert_false(err_is_loss(&e));
+		(void)s3_errors_judge(&r, "s3://b", "one", &e);
+		assert_true(err_is_about(&e, "one"));
+		assert_true(err_is_loss(&e) == (status == 404));
+		if (status == 401 || status == 403)
+			assert_int_equal(e.cause, ERR_CAUSE_DENIED);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(errors_have_hints),
 		cmocka_unit_test(falls_back_to_the_status),
+		cmocka_unit_test(only_a_missing_object_is_a_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,6 +11,7 @@
 #include "backup/rescue/rescue_run.h"
 #include "cluster/certs/cert.h"
 #include "restore/doctor/diagnosis.h"
+#include "util/net/http_errors.h"
 
 static struct diagnosis *d;
 static struct diagnosis_member *m1, *m2, *m3;
@@ -378,6 +379,21 @@ static void an_expired_ca_is_rotated(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void a_certificate_from_the_future_shows_a_wrong_clock(void **state)
+{
+	const struct http_errors not_yet_valid = {
+		.where = "https://m1", .detail = "", .verify = 9,
+	};
+	struct err e = ERR_INIT;
+
+	(void)state;
+	(void)http_errors_explain(&not_yet_valid, &e);
+	(void)err_brief(&e, m1->why, sizeof(m1->why));
+	m1->detail = e.detail;
+	diagnosis_members(d);
+	assert_non_null(diagnosis_find(d, CAUSE_CLOCK));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -403,6 +419,7 @@ int main(void)
 		TEST(rke2_gets_an_export_of_the_survivor),
 		TEST(k3s_gets_an_export_of_a_backup),
 		TEST(a_wrong_clock_renews_nothing),
+		TEST(a_certificate_from_the_future_shows_a_wrong_clock),
 		TEST(an_expired_ca_is_rotated),
 	};
 

@@ -348,7 +348,7 @@ static int list_backups(struct program *p)
 	if (host_listing_print(dir != NULL ? dir : "", &p->output, &e) < 0 ||
 	    json_parse_buf(&j, &p->output, &e) < 0 ||
 	    json_edit_set_text(j, "directory", LOCATION_DIR, &e) < 0)
-		return fail(p, e.kind, e.text);
+		return fail(p, e.kind, ERR_TEXT(&e));
 	buf_clear(&p->output);
 	json_print(j, &p->output, false);
 	json_free(j);

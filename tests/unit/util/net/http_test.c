@@ -90,8 +90,8 @@ static void failures_have_clear_messages(void **state)
 		 ERR_REMOTE,
 		 W ": TLS: the server's certificate is not signed by the "
 		 "trusted CA\nhint: no CA was given, so only the system's CAs "
-		 "are trusted; specify the CA that signed the members' "
-		 "certificates"},
+		 "are trusted; specify the CA that signed the server's "
+		 "certificate"},
 		{{.what = HTTP_ERRORS_TLS, .where = W, .detail = "x"},
 		 ERR_REMOTE,
 		 W ": TLS: the handshake failed (x)"},
@@ -277,10 +277,32 @@ static void invalid_url_is_a_usage_error(void **state)
 	http_free(h);
 }
 
+static void an_outage_does_not_blame_the_settings(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		const struct http_errors w = {
+			.what = i < 2 ? HTTP_ERRORS_LOST : HTTP_ERRORS_TLS,
+			.where = i % 2 == 0 ? W : "http://h:1",
+			.detail = "reset by peer", .no_response = true,
+			.has_responded = true,
+		};
+		struct err e = ERR_INIT;
+
+		(void)http_errors_explain(&w, &e);
+		assert_int_equal(e.cause, ERR_CAUSE_UNAVAILABLE);
+		assert_false(err_is_tls(e.detail));
+		assert_non_null(strstr(e.hints, "try again"));
+		assert_null(strstr(e.hints, "TLS"));
+		assert_null(strstr(e.hints, "certificate"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(failures_have_clear_messages),
+		cmocka_unit_test(an_outage_does_not_blame_the_settings),
 		cmocka_unit_test(origins_hold_no_secret),
 		cmocka_unit_test(headers_are_read),
 		cmocka_unit_test(identities_are_checked),
