@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/retention/prune_scope.h"
 #include "backup/source/location.h"
@@ -425,7 +426,7 @@ static int read_listing(struct listing *s, struct session *session,
 		if (backup_set_is_foreign(s->set,
 		                          s->all->entries[i].cluster_id))
 			s->timelines.items[i].cluster_id = 0;
-	return timelines_group(&s->timelines, clock_wall_ns() / CLOCK_MS, e);
+	return lineage_build(&s->timelines, clock_wall_ns() / CLOCK_MS, e);
 }
 
 static int list(const struct settings *s, struct session *session,

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "backup/catalog/lineage.h"
 #include "cluster/plan/node_inspect.h"
 
 static void fill(char *out, size_t size, const char *text)
@@ -37,25 +38,22 @@ int node_report_complete(struct catalog_node *n, const struct buf *tar,
 	return rc;
 }
 
-/* A restore may change etcd's cluster ID, but keeps the node's files. */
-static bool is_same_cluster(const struct catalog_entry *a,
-                            const struct catalog_entry *b)
-{
-	if (a->kube_uid_crc != 0 && b->kube_uid_crc != 0)
-		return a->kube_uid_crc == b->kube_uid_crc;
-	return a->cluster_id == b->cluster_id;
-}
-
 int node_report_newest(struct backup_set *set, const char *node,
                        struct snapshot_file *out, struct err *e)
 {
 	const struct catalog_entry *latest, *en = NULL;
+	const struct catalog *c = &set->snapshots;
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *own;
 
-	if (backup_set_find(set, NULL, &latest, e) < 0)
+	if (backup_set_find(set, NULL, &latest, e) < 0 ||
+	    catalog_timelines(c, &t, e) < 0)
 		return -1;
-	while ((en = catalog_newest(&set->snapshots, ~0U, en)) != NULL) {
+	own = t.items[latest - c->entries].timeline;
+	while ((en = catalog_newest(c, ~0U, en)) != NULL) {
 		if (!catalog_node_is(&en->files, node) ||
-		    !is_same_cluster(en, latest))
+		    !lineage_has_node_files(t.items[en - c->entries].timeline,
+		                            own))
 			continue;
 		backup_set_file(set, en->store, en->name, out);
 		if (catalog_is_usable(en))
@@ -64,7 +62,7 @@ int node_report_newest(struct backup_set *set, const char *node,
 		            "%s, which is %s", out->label,
 		            verdict_word(en->verdict));
 	}
-	if (catalog_check_latest(&set->snapshots, en, set->label, e) < 0)
+	if (catalog_check_latest(c, en, set->label, e) < 0)
 		return -1;
 	if (en == NULL) {
 		(void)err_set(e, ERR_MISSING, "no intact snapshot of the "

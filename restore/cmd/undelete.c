@@ -187,6 +187,9 @@ static int fail_empty(struct undelete *j, struct err *e)
 		e->kind = ERR_CORRUPT;
 	if (space == NULL || j->state.search.found)
 		return -1;
+	if (j->m.d.in.target.timeline != NULL)
+		return err_hint(e, "'lifeboat log --deletions' with the same "
+		                "--timeline shows the revisions of deletions");
 	return err_hint(e, "to search all backups for the deletion, run "
 	                "'lifeboat undelete' without a snapshot, --at or "
 	                "--revision");

@@ -133,8 +133,9 @@ static int fail_not_found(const struct deletion_search *s, struct err *e)
 		               end);
 	}
 	if (s->backups->set->points.timelines.count > 1)
-		(void)err_hint(e, "only the current timeline was searched; "
-		               "select another with --timeline");
+		(void)err_hint(e, "only the current timeline and its recorded "
+		               "ancestors were searched; select another with "
+		               "--timeline");
 	return -1;
 }
 
@@ -405,9 +406,10 @@ static int search_within(struct deleted_state *t, struct deleted_objects *m,
 	struct backups *b = &t->backups;
 
 	b->identity = m->d.in.identity;
+	b->timeline_name = m->d.in.target.timeline;
 	/* With several timelines, `m->d` need not be on the current one. */
 	if (b->set != NULL && backups_list(b, e) == 0 &&
-	    b->set->points.timelines.count == 1)
+	    (b->timeline_name != NULL || b->set->points.timelines.count == 1))
 		t->search.backups = b;
 	if (choose_namespace(t, m->pick.space, e) < 0)
 		return -1;

@@ -93,9 +93,7 @@ static int scan_file(struct deletion_log *l, struct changelog_reader_input file,
 int deletion_log_each_row(struct deletion_log *l, uint64_t after,
                           deletion_log_row_fn take, void *arg, struct err *e)
 {
-	struct file_scan s = {
-		.after = after, .last = l->newest, .take = take, .arg = arg,
-	};
+	struct file_scan s = { .after = after, .take = take, .arg = arg };
 	struct changelog_reader_input file;
 
 	for (size_t gap = l->n_gaps; s.after < l->newest; ) {
@@ -106,6 +104,9 @@ int deletion_log_each_row(struct deletion_log *l, uint64_t after,
 				s.after = l->gaps[gap].last;
 			continue;
 		}
+		s.last = backups_next_fork(l->backups, s.after + 1);
+		if (s.last > l->newest)
+			s.last = l->newest;
 		rc = backups_find_file(l->backups, s.after + 1, &file, e);
 		if (rc < 0 || (rc > 0 && scan_file(l, file, &s, e) < 0))
 			return -1;
@@ -243,16 +244,15 @@ static int list_deletions(struct deletion_log *l, struct err *e)
 static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 {
 	const struct catalog *all = l->backups->set->points.snapshots;
-	const struct changelog_index_chain *c =
-		gives_up ? NULL : backups_previous_chain(l->backups, l->after);
+	const struct backups_log_end end =
+		backups_previous_log(l->backups, gives_up ? 0 : l->after);
 	struct deletion_log_gap gap = {
 		.last = l->after, .until_ms = l->since_ms,
-		.after = c != NULL ? c->last : 0,
-		.from_ms = c != NULL ? c->until_ms : 0,
+		.after = end.last, .from_ms = end.until_ms,
 	};
 
-	l->exhausted = c == NULL;
-	for (size_t i = 0; c == NULL && i < all->count; i++) {
+	l->exhausted = end.last == 0;
+	for (size_t i = 0; l->exhausted && i < all->count; i++) {
 		const struct catalog_entry *en = &all->entries[i];
 
 		if (backups_is_current(l->backups, en) &&
@@ -261,14 +261,14 @@ static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 			gap.from_ms = en->taken * 1000;
 		}
 	}
-	if (c == NULL && gap.after == 0)
+	if (gap.after == 0)
 		return 0;
 	if (ARRAY_RESERVE(l->gaps, l->n_gaps, l->gaps_room, e) < 0)
 		return -1;
 	l->gaps[l->n_gaps++] = gap;
-	if (c != NULL) {
-		l->after = c->last;
-		l->since_ms = c->until_ms;
+	if (!l->exhausted) {
+		l->after = end.last;
+		l->since_ms = end.until_ms;
 	}
 	return 0;
 }
@@ -317,11 +317,9 @@ int deletion_log_reach(struct deletion_log *l, uint64_t revision, struct err *e)
 int deletion_log_open(struct deletion_log *l, uint64_t newest, struct err *e)
 {
 	const struct timelines_one *timeline = l->backups->timeline;
-	const struct changelog_index_chain *c =
-		backups_previous_chain(l->backups, UINT64_MAX);
 
-	if (newest == 0 && c != NULL)
-		newest = c->last;
+	if (newest == 0)
+		newest = backups_previous_log(l->backups, UINT64_MAX).last;
 	l->after = l->newest = newest;
 	l->since_ms = l->until_ms = timeline != NULL ? timeline->until_ms : 0;
 	l->steps = l->deletions = (struct spill_array)SPILL_ARRAY_INIT;

@@ -288,29 +288,27 @@ static int open_previous(struct deletion_search *s, struct database *d,
                          struct err *e)
 {
 	const uint64_t revision = s->gone.revision;
-	const struct changelog_index_chain *c =
-		backups_previous_chain(s->backups, revision);
-	const uint64_t last = c != NULL ? c->last : 0;
-	const int64_t until_ms = c != NULL ? c->until_ms : 0;
+	const struct backups_log_end end =
+		backups_previous_log(s->backups, revision);
 	const struct catalog_entry *en;
 
 	while ((en = previous_snapshot(s, revision)) != NULL &&
-	       (c == NULL || en->revision > c->last)) {
+	       (end.last == 0 || en->revision > end.last)) {
 		if (open_state(s, en->name, 0, d, e) < 0)
 			return -1;
 		s->state_ms = en->taken * 1000;
 		if (d->view.revision < revision)
 			return 1;
 	}
-	if (c == NULL)
+	if (end.last == 0)
 		return 0;
-	if (open_state(s, NULL, last, d, e) == 0) {
-		s->state_ms = until_ms;
+	if (open_state(s, NULL, end.last, d, e) == 0) {
+		s->state_ms = end.until_ms;
 		return 1;
 	}
 	/* If the attempt found damage, it has split the chain there. */
-	c = backups_previous_chain(s->backups, revision);
-	if (e->kind == ERR_STOPPED || (c != NULL && c->last == last))
+	if (e->kind == ERR_STOPPED ||
+	    backups_previous_log(s->backups, revision).last == end.last)
 		return -1;
 	return open_previous(s, d, e);
 }
@@ -410,14 +408,14 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 static int search_up_to(struct deletion_search *s, uint64_t revision,
                         struct err *e)
 {
-	const struct changelog_index_chain *c;
+	uint64_t last;
 
 	if (search_earlier(s, revision, e) < 0)
 		return -1;
-	c = backups_previous_chain(s->backups, revision);
-	if (s->key[0] != '\0' || c == NULL)
+	last = backups_previous_log(s->backups, revision).last;
+	if (s->key[0] != '\0' || last == 0)
 		return 0;
-	return search_earlier(s, c->last, e);
+	return search_earlier(s, last, e);
 }
 
 int deletion_search_within(struct deletion_search *s, struct database *d,

@@ -165,7 +165,7 @@ static void report(const struct search *s)
 		            "out (%zu); --revision %" PRIu64 " includes the "
 		            "last one", s->earlier, s->earlier_revision - 1);
 	if (s->h->is_logged &&
-	    backups_previous_chain(&s->h->backups, s->h->after) != NULL)
+	    backups_previous_log(&s->h->backups, s->h->after).last != 0)
 		notice_send(print_notice, "note: deletions up to revision %"
 		            PRIu64 ", where the change log resumes after a "
 		            "gap, are left out; --at or --revision selects "

@@ -143,11 +143,9 @@ static int open_earlier(struct keys_history *h, struct database *d,
                         struct err *e)
 {
 	const struct catalog *all = h->backups.set->points.snapshots;
-	const struct changelog_index_chain *c =
-		backups_previous_chain(&h->backups, h->last);
 	const char *name = NULL;
 
-	h->after = c != NULL ? c->last : 0;
+	h->after = backups_previous_log(&h->backups, h->last).last;
 	for (size_t i = 0; i < all->count; i++) {
 		const struct catalog_entry *en = &all->entries[i];
 

@@ -1,6 +1,7 @@
 /* backups.c - open the recoverable states of one location. */
 #include "restore/objects/backups.h"
 
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
@@ -17,12 +18,11 @@ static void print_unless_revision(const char *line)
 
 int backups_list(struct backups *b, struct err *e)
 {
-	const struct timeline_select_request current = { .name = NULL };
+	const struct timeline_select_request r = { .name = b->timeline_name };
 
 	if (backup_set_index(b->set, b->identity, e) < 0)
 		return -1;
-	return timeline_select(&b->set->points.timelines, &current,
-	                       &b->timeline, e);
+	return timeline_select(&b->set->points.timelines, &r, &b->timeline, e);
 }
 
 int backups_open_newest(struct backups *b, struct database *d, struct err *e)
@@ -31,6 +31,19 @@ int backups_open_newest(struct backups *b, struct database *d, struct err *e)
 		return -1;
 	b->set->announces = false;      /* the search reports its own steps */
 	return backups_list(b, e);
+}
+
+/* Return the timeline that etcd was on at `revision`; 0 is the newest. */
+static const struct timelines_one *timeline_at(const struct backups *b,
+                                               uint64_t revision)
+{
+	const struct timelines_one *one = b->timeline;
+
+	while (one != NULL && revision != 0 &&
+	       revision <= lineage_shared_until(one->parent, b->timeline) &&
+	       revision < one->oldest->last && one->parent->newest != NULL)
+		one = one->parent;
+	return one;
 }
 
 int backups_open(struct backups *b, const char *name, uint64_t revision,
@@ -50,7 +63,7 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	/* A restore makes etcd use revisions a second time. */
 	if (name == NULL && b->timeline != NULL &&
 	    b->set->points.timelines.count > 1)
-		d->in.target.timeline = b->timeline->newest->name;
+		d->in.target.timeline = timeline_at(b, revision)->newest->name;
 	if (database_open(d, &ref, &o, print_unless_revision, e) == 0) {
 		if (database_check(d, e) < 0)
 			return -1;
@@ -68,20 +81,45 @@ bool backups_is_current(const struct backups *b,
                         const struct catalog_entry *en)
 {
 	const size_t i = (size_t)(en - b->set->points.snapshots->entries);
+	const struct timelines_one *one =
+		b->set->points.timelines.items[i].timeline;
 
 	if (b->timeline == NULL)
 		return catalog_is_snapshot(en);
-	return catalog_is_usable(en) &&
-	       b->set->points.timelines.items[i].timeline == b->timeline;
+	return catalog_is_usable(en) && one != NULL &&
+	       en->revision <= lineage_shared_until(one, b->timeline);
 }
 
 /* ---- the change log ---- */
 
-static bool is_current(const struct backups *b,
-                       const struct changelog_index_chain *c)
+/* Return the last revision of the chain that is part of the history, or 0. */
+static uint64_t last_of(const struct backups *b,
+                        const struct changelog_index_chain *c)
 {
-	return b->timeline != NULL &&
-	       recovery_points_timeline(&b->set->points, c) == b->timeline;
+	uint64_t until = 0;
+
+	if (b->timeline != NULL)
+		until = lineage_shared_until(
+			recovery_points_timeline(&b->set->points, c),
+			b->timeline);
+	return c->last < until ? c->last : until;
+}
+
+/* Return the oldest revision that the chain recovers, or UINT64_MAX. */
+static uint64_t base_of(const struct backups *b,
+                        const struct changelog_index_chain *c)
+{
+	const struct recovery_points *m = &b->set->points;
+	uint64_t earliest = UINT64_MAX;
+
+	for (size_t i = 0; i < m->snapshots->count; i++) {
+		const struct catalog_entry *en = &m->snapshots->entries[i];
+
+		if (en->revision < earliest &&
+		    recovery_points_is_base(m, en, c))
+			earliest = en->revision;
+	}
+	return earliest <= last_of(b, c) ? earliest : UINT64_MAX;
 }
 
 int backups_find_file(struct backups *b, uint64_t revision,
@@ -98,8 +136,7 @@ int backups_find_file(struct backups *b, uint64_t revision,
 		size_t k = c->first;
 		int rc;
 
-		if (!is_current(b, c) || revision <= c->after ||
-		    revision > c->last)
+		if (revision <= c->after || revision > last_of(b, c))
 			continue;
 		rc = recovery_faults_check_log(m, c, range.after, revision,
 		                               true, e);
@@ -116,48 +153,48 @@ int backups_find_file(struct backups *b, uint64_t revision,
 			k++;
 		return changelog_index_input(l, k, out, e) < 0 ? -1 : 1;
 	}
-	return recovery_unusable_check_range(m, b->timeline, range, e);
+	return recovery_unusable_check_range(m, timeline_at(b, revision),
+	                                     range, e);
 }
 
-const struct changelog_index_chain *
-backups_previous_chain(const struct backups *b, uint64_t revision)
+uint64_t backups_next_fork(const struct backups *b, uint64_t revision)
 {
-	const struct recovery_points *m = &b->set->points;
-	const struct changelog_index_chain *best = NULL;
+	const struct timelines_one *one = b->timeline;
 
-	for (size_t i = 0; i < m->changes.count; i++) {
-		const struct changelog_index_chain *c = &m->changes.chains[i];
+	while (one != NULL &&
+	       revision <= lineage_shared_until(one->parent, b->timeline))
+		one = one->parent;
+	return lineage_shared_until(one, b->timeline);
+}
 
-		if (!is_current(b, c) || c->last >= revision ||
-		    (best != NULL && c->last <= best->last))
-			continue;
-		for (size_t k = 0; k < m->snapshots->count; k++)
-			if (recovery_points_is_base(
-				m, &m->snapshots->entries[k], c))
-				best = c;
+struct backups_log_end backups_previous_log(const struct backups *b,
+                                            uint64_t revision)
+{
+	const struct changelog_index *l = &b->set->points.changes;
+	struct backups_log_end best = { .last = 0 };
+
+	for (size_t i = 0; i < l->count; i++) {
+		const struct changelog_index_chain *c = &l->chains[i];
+		const uint64_t last = last_of(b, c);
+
+		if (last < revision && last > best.last &&
+		    base_of(b, c) != UINT64_MAX)
+			best = (struct backups_log_end){ last, c->until_ms };
 	}
 	return best;
 }
 
 uint64_t backups_earliest(const struct backups *b, uint64_t revision)
 {
-	const struct recovery_points *m = &b->set->points;
+	const struct changelog_index *l = &b->set->points.changes;
 	uint64_t earliest = UINT64_MAX;
 
-	for (size_t i = 0; i < m->changes.count; i++) {
-		const struct changelog_index_chain *c = &m->changes.chains[i];
+	for (size_t i = 0; i < l->count; i++) {
+		const struct changelog_index_chain *c = &l->chains[i];
 
-		if (!is_current(b, c) || revision < c->after ||
-		    revision > c->last)
-			continue;
-		for (size_t k = 0; k < m->snapshots->count; k++) {
-			const struct catalog_entry *en =
-				&m->snapshots->entries[k];
-
-			if (en->revision < earliest &&
-			    recovery_points_is_base(m, en, c))
-				earliest = en->revision;
-		}
+		if (revision >= c->after && revision <= last_of(b, c) &&
+		    base_of(b, c) < earliest)
+			earliest = base_of(b, c);
 	}
 	return earliest;
 }

@@ -1,5 +1,8 @@
 /* backups.h - open the recoverable states of a snapshot directory, a
- * destination or a cluster's hosts, one after another. */
+ * destination or a cluster's hosts, one after another.
+ *
+ * The states form one history: a timeline, and its recorded ancestors up to
+ * their forks (lineage.h).  A revision bump appears as a gap. */
 #ifndef RESTORE_BACKUPS_H
 #define RESTORE_BACKUPS_H
 
@@ -15,11 +18,12 @@ struct backups {
 	/* Optional: the database for backups_open_newest(), if it stays open
 	 * while the others are read.  They may then share its snapshot. */
 	struct database *newest;
+	const char *timeline_name;      /* NULL: the current timeline */
 
-	const struct timelines_one *timeline;   /* the current one, or NULL */
+	const struct timelines_one *timeline;   /* the selected one, or NULL */
 };
 
-/* Index the set, and select its current timeline. */
+/* Index the set, and select the timeline. */
 int backups_list(struct backups *b, struct err *e) MUST_USE;
 /* Open the newest recoverable state, then call backups_list(). */
 int backups_open_newest(struct backups *b, struct database *d, struct err *e)
@@ -28,19 +32,27 @@ int backups_open_newest(struct backups *b, struct database *d, struct err *e)
  * `revision` is 0 or selects an earlier state. */
 int backups_open(struct backups *b, const char *name, uint64_t revision,
                  struct database *d, struct err *e) MUST_USE;
-/* Is `en` a usable snapshot of the current timeline? */
+/* Is `en` a usable snapshot of the history? */
 bool backups_is_current(const struct backups *b,
                         const struct catalog_entry *en);
 
-/* Find an intact change log of the current timeline with the changes of
+/* Find an intact change log of the history with the changes of
  * `revision`.  Returns 1, or 0 if there is none.  Damage is reported on
  * standard error, and invalidates all pointers to chains. */
 int backups_find_file(struct backups *b, uint64_t revision,
                       struct changelog_reader_input *out, struct err *e)
 	MUST_USE;
-/* Return the recoverable chain that ends last before `revision`, or NULL. */
-const struct changelog_index_chain *
-backups_previous_chain(const struct backups *b, uint64_t revision);
+/* Return the first fork revision from `revision` on, or UINT64_MAX.  A file's
+ * changes after that are not part of the history. */
+uint64_t backups_next_fork(const struct backups *b, uint64_t revision);
+
+struct backups_log_end {
+	uint64_t last;                  /* a revision; 0: there is none */
+	int64_t until_ms;
+};
+/* Find the recoverable change log that ends last before `revision`. */
+struct backups_log_end backups_previous_log(const struct backups *b,
+                                            uint64_t revision);
 /* Return the oldest revision that can be recovered through the chains that
  * contain `revision`, or UINT64_MAX. */
 uint64_t backups_earliest(const struct backups *b, uint64_t revision);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "backup/archive/name.h"
-#include "backup/catalog/timeline_lineage.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/retention/prune_scope.h"
 #include "snapshotd/conf/destinations.h"
@@ -115,8 +114,8 @@ static bool is_current(const struct prune_scope *s, size_t i)
 {
 	const struct timelines_one *one = s->timelines.items[i].timeline;
 
-	if (s->history == 0 && one != NULL)
-		return !timeline_lineage_has_successor(&s->timelines, one);
+	if (s->cluster_id == 0 && one != NULL)
+		return !one->is_replaced;
 	return prune_scope_exemption(s, i) == NULL;
 }
 

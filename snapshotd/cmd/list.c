@@ -26,6 +26,23 @@ static const char *state_of(const struct catalog_entry *en)
 	       : catalog_word(en->kind);
 }
 
+static void print_parent_json(const struct timelines_one *one,
+                              struct jsonout *o)
+{
+	static const char *const words[] = {
+		[TIMELINES_GUESSED] = "guessed", [TIMELINES_PROVEN] = "proven",
+		[TIMELINES_RECORDED] = "recorded",
+	};
+	char id[TIMELINE_TEXT];
+
+	if (one == NULL || one->parent == NULL)
+		return;
+	jsonout_str(o, "parentTimeline", timeline_format(one->parent->id, id));
+	jsonout_str(o, "parentEvidence", words[one->parent_evidence]);
+	if (one->parent_evidence == TIMELINES_RECORDED)
+		jsonout_u64(o, "forkRevision", one->fork.revision);
+}
+
 /* Each node numbers its timelines itself. "nodeTimeline" is that ID, as stored
  * in the file; "timeline" is the ID of the group that the files of all nodes
  * were merged into (timelines.h). */
@@ -39,6 +56,7 @@ static void print_timeline_json(const struct timelines_item *it,
 	            one != NULL ? timeline_format(one->id, id) : NULL);
 	jsonout_str(o, "timelineOrigin",
 	            one != NULL ? timeline_origin_word(one->origin) : NULL);
+	print_parent_json(one, o);
 	jsonout_str(o, "nodeTimeline", timeline_is_set(it->id)
 	            ? timeline_format(it->id, id) : NULL);
 	jsonout_u64(o, "nodeTimelineDiffers", it->differs);

@@ -75,7 +75,7 @@ static int make_plan(const struct settings *s, struct repository *repo,
 	in.local = repo->local;
 	if (prune_plan_make(out, &in, e) < 0)
 		return -1;
-	if (out->scope.history != 0 || repo->list.count == 0)
+	if (out->scope.cluster_id != 0 || repo->list.count == 0)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "'%s' has snapshots of several clusters, "
 	              "and '%s' has none that identifies yours",

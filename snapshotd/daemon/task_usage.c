@@ -58,16 +58,14 @@ static void run(const struct task *t, union task_result *result)
 	const struct catalog_entry *en = NULL;
 	struct repository repo = REPOSITORY_INIT;
 	struct err *e = &result->usage.err, older = ERR_INIT;
-	uint64_t history;
 
 	if (repository_open(&repo, d->settings, e) < 0)
 		return;
-	history = catalog_history(&repo.list);
 	(void)err_set(e, ERR_MISSING, "no intact snapshot found");
 	while (!result->usage.ok && settings_stop == 0 &&
 	       (en = catalog_newest(&repo.list, CATALOG_INTACT,
 	                            en)) != NULL) {
-		if (en->history != history)
+		if (en->is_former)
 			continue;
 		result->usage.ok = read_snapshot(d, en->name,
 		                                 &result->usage.parts, e) == 0;

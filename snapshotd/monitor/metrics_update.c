@@ -50,7 +50,7 @@ static bool is_known(const struct metrics *m, const struct catalog *list,
 
 	return m->verified.wall != 0 && seen != NULL &&
 	       seen->verdict == VERDICT_VERIFIED &&
-	       seen->history == newest->history &&
+	       (seen == newest || !seen->is_former) &&
 	       seen->revision >= newest->revision;
 }
 
@@ -70,7 +70,7 @@ static void note_divergence(struct metrics *m, const struct catalog *list)
 		list, CATALOG_VERIFIED | 1U << VERDICT_DIVERGED, NULL);
 
 	m->members_diverged = 0;
-	if (en == NULL || en->history != catalog_history(list))
+	if (en == NULL || en->is_former)
 		return;
 	m->members_diverged = en->different;
 	STR_COPY(m->diverged_note, en->note);
@@ -114,7 +114,6 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list)
 {
 	const struct catalog_entry *newest =
 	        catalog_newest(list, CATALOG_VERIFIED, NULL);
-	uint64_t history = catalog_history(list);
 
 	m->archives_before = 0;
 	m->snapshot_count = 0;
@@ -127,8 +126,7 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list)
 		if (!en->ours && en->kind != CATALOG_DAMAGED &&
 		    en->kind != CATALOG_NO_INDEX)
 			continue;
-		m->archives_before += en->history != 0 &&
-		                      en->history != history;
+		m->archives_before += en->cluster_id != 0 && en->is_former;
 		if (m->snapshot_count == METRICS_SNAPSHOTS)
 			(void)memmove(m->snapshots, m->snapshots + 1,
 			              --m->snapshot_count *

@@ -3,7 +3,9 @@
 
 #include <inttypes.h>
 
+#include "backup/catalog/lineage.h"
 #include "backup/changelog/changelog_index.h"
+#include "util/base/clock.h"
 
 static uint64_t reached(const struct timeline_stamp *s)
 {
@@ -78,30 +80,9 @@ static bool is_new_timeline(const struct timeline_stamp *s,
 	       !rows_match(f, m, s->logged, s->logged_crc);
 }
 
-/* Compaction removes the rows that two snapshots had in common. A Kubernetes
- * cluster still has its UID. Another etcd whose restore was rolled back keeps
- * its cluster ID and most of its keys, and continues its Raft log. */
-static bool descends_from(const struct catalog_entry *en,
-                          const struct timeline_state *state,
-                          const struct manifest *m)
-{
-	const struct timeline_position then = { en->revision, en->raft_index };
-
-	if (en->kube_uid_crc != 0 || m->kube_uid_crc != 0)
-		return en->kube_uid_crc == m->kube_uid_crc;
-	return timeline_precedes(en->timeline, state->id) &&
-	       state->id.number - en->timeline.number > 1 &&
-	       en->cluster_id == m->cluster_id &&
-	       (int64_t)en->revision <= m->hash_compact_revision &&
-	       !timeline_contradicts(then, position(m)) &&
-	       !timeline_is_reset(m->revision, m->live_keys, en->revision,
-	                          state->earlier_keys);
-}
-
-/* Return true if the snapshot continues the data of an earlier one, which shows
- * that etcd was restored. Ignore those of an etcd that had restarted empty. */
+/* Return true if the snapshot has a row or the Kubernetes UID of an earlier
+ * one. Ignore those of an etcd that had restarted empty. */
 static bool has_earlier_data(const struct timeline_stamp *s,
-                             const struct timeline_state *state,
                              const struct take_facts *f,
                              const struct manifest *m)
 {
@@ -110,10 +91,38 @@ static bool has_earlier_data(const struct timeline_stamp *s,
 
 		if (en->origin != TIMELINE_RESET &&
 		    (rows_match(f, m, en->revision, en->revision_crc) ||
-		     descends_from(en, state, m)))
+		     (m->kube_uid_crc != 0 &&
+		      m->kube_uid_crc == en->kube_uid_crc)))
 			return true;
 	}
 	return false;
+}
+
+/* The rollback of a restore lowers the revision as much as a loss does, but it
+ * keeps the keys, and the tree puts the snapshot on an earlier timeline. */
+static bool is_rollback(const struct timeline_stamp *s,
+                        const struct timeline_state *state,
+                        const struct manifest *m)
+{
+	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
+	const struct timelines_item item = {
+		.name = "", .node = "", .usable = true, .id = state->id,
+		.cluster_id = m->cluster_id, .kube_uid_crc = m->kube_uid_crc,
+		.first = m->revision, .last = m->revision,
+		.raft_index = m->raft_index, .differs = state->differs,
+		.keys = m->live_keys, .from_ms = now_ms, .until_ms = now_ms,
+	};
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	struct err ignored = ERR_INIT;  /* in doubt, a loss is reported */
+	const struct timelines_one *one;
+
+	if (2 * m->live_keys < state->earlier_keys ||
+	    catalog_add_timelines(s->snapshots, &t, &ignored) < 0 ||
+	    timelines_add(&t, &item, &ignored) < 0 ||
+	    lineage_build(&t, now_ms, &ignored) < 0)
+		return false;
+	one = t.items[t.item_count - 1].timeline;
+	return one != NULL && timeline_precedes(one->id, state->id);
 }
 
 /* Return the set of earlier timelines whose rows the snapshot contradicts. */
@@ -142,7 +151,8 @@ static enum timeline_origin find_origin(const struct timeline_stamp *s,
 {
 	if (state->id.number == 1)
 		return TIMELINE_UNKNOWN;
-	if (timeline_is_seeded(position(m)) || has_earlier_data(s, state, f, m))
+	if (m->fork.start != 0 || timeline_is_seeded(position(m)) ||
+	    has_earlier_data(s, f, m) || is_rollback(s, state, m))
 		return TIMELINE_RESTORE;
 	if (timeline_is_reset(state->position.revision, m->live_keys,
 	                      state->earlier_revision, state->earlier_keys))
@@ -155,8 +165,8 @@ static void advance(const struct timeline_stamp *s,
                     const struct manifest *m)
 {
 	if (!state->has_snapshot) {
-		state->origin = find_origin(s, state, f, m);
 		state->differs = find_differing(s, state->id, f, m);
+		state->origin = find_origin(s, state, f, m);
 	}
 	if (s->accept_reset && state->origin != TIMELINE_RESTORE)
 		state->origin = TIMELINE_ACCEPTED;

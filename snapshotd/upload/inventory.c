@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/catalog/timeline_lineage.h"
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"
 #include "util/base/str.h"
@@ -17,19 +17,12 @@ static void describe(char out[INVENTORY_TEXT], const struct err *why)
 
 /* ---- the history ---- */
 
-/* Is `other` the timeline `one`, or an earlier one of its cluster?  A restore
- * may change the cluster ID, so that decides only among several clusters. */
-static bool is_related(const struct timelines *t,
-                       const struct timelines_one *one,
-                       const struct timelines_one *other)
+/* The history of `one` includes the timelines that it has replaced. */
+static bool is_shown(const struct timelines *t, const struct timelines_one *one,
+                     const struct timelines_one *other)
 {
-	char text[OTHER_CLUSTER_TEXT];
-
-	if (other == one || other == NULL)
-		return other == one;
-	return timeline_lineage_has_successor(t, other) &&
-	       (other->cluster_id == one->cluster_id ||
-	        !other_cluster_find(t, one, text));
+	return other == one ||
+	       lineage_replaced(t, other, one) != TIMELINES_UNRELATED;
 }
 
 /* With `one`, the files of other clusters are left out. */
@@ -47,14 +40,14 @@ static void note_marks(struct inventory_history *out,
 		const struct timelines_one *own = t->items[i].timeline;
 
 		if ((en->ours || en->kind == CATALOG_DAMAGED) &&
-		    (one == NULL || own == NULL || is_related(t, one, own)))
+		    (one == NULL || own == NULL || is_shown(t, one, own)))
 			out->snapshots[out->snapshot_count++] =
 				(struct inventory_mark){ en->taken,
 				                         en->verdict };
 	}
 	for (size_t i = t->count;
 	     i-- > 0 && out->timeline_count < INVENTORY_TIMELINES; ) {
-		if (one != NULL && !is_related(t, one, t->list[i]))
+		if (one != NULL && !is_shown(t, one, t->list[i]))
 			continue;
 		if (later_ms != 0)
 			out->timelines_ms[out->timeline_count++] = later_ms;
@@ -77,8 +70,8 @@ static void note_windows(struct recovery_points_spans *out,
 	const struct changelog_index *l = &m->changes;
 
 	for (size_t i = 0; i < l->count; i++)
-		if (is_related(&m->timelines, path->timeline,
-		               recovery_points_timeline(m, &l->chains[i])))
+		if (is_shown(&m->timelines, path->timeline,
+		             recovery_points_timeline(m, &l->chains[i])))
 			recovery_points_add_chain(m, &l->chains[i], NULL, out);
 	if (path->count > 1 && path->base->taken * 1000 < path->point.time_ms)
 		recovery_points_add(out, (struct recovery_points_span){

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "backup/catalog/timeline_lineage.h"
+#include "backup/catalog/lineage.h"
 #include "snapshotd/repository/repository.h"
 
 bool other_cluster_find(const struct timelines *t,
@@ -15,7 +15,7 @@ bool other_cluster_find(const struct timelines *t,
 		const struct timelines_one *other = t->list[i];
 
 		if (other->newest == NULL ||
-		    !timeline_lineage_is_foreign(t, one, other))
+		    !lineage_is_foreign(t, one, other))
 			continue;
 		(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of "
 		               "another cluster (ID %" PRIx64 ", node %.64s), "
@@ -56,12 +56,10 @@ static bool find_by_id(const struct timelines *t, uint64_t cluster_id,
 static int add_own_timelines(struct timelines *t, const struct catalog *local,
                              struct err *e)
 {
-	const uint64_t history = catalog_history(local);
-
 	if (catalog_add_timelines(local, t, e) < 0)
 		return -1;
 	for (size_t i = 0; i < local->count; i++)
-		if (local->entries[i].history != history)
+		if (local->entries[i].is_former)
 			t->items[i].cluster_id = 0;
 	return 0;
 }

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/name.h"
+#include "backup/catalog/lineage.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/reserve.h"
 #include "snapshotd/repository/changelog_retention.h"
@@ -203,13 +205,32 @@ static bool stays_local(const struct upload *w, const struct catalog_entry *en)
 	return false;
 }
 
+/* A destination never prunes the snapshots from before a restore, so it gets
+ * only those that matter most.  `t` has the timelines of w->local. */
+static bool belongs_there(const struct upload *w, const struct timelines *t,
+                          const struct catalog_entry *en)
+{
+	const struct timelines_one *one =
+		t->items[en - w->local.entries].timeline;
+
+	if (!en->is_former && !en->restored)
+		return true;
+	if (en->is_former &&
+	    lineage_replaced(t, one, lineage_current(t)) == TIMELINES_UNRELATED)
+		return false;
+	return en->pinned || name_is_given(en->name) ||
+	       en == catalog_newest_on(&w->local, t, one, CATALOG_USABLE);
+}
+
 /* Merge the local snapshots that the destination lacks into its listing. */
 static int list_expected(struct upload *w, struct err *e)
 {
-	const uint64_t history = catalog_history(&w->local);
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 	struct catalog *all = &w->expected;
 	size_t k = 0;
 
+	if (catalog_timelines(&w->local, &t, e) < 0)
+		return -1;
 	all->entries = calloc(w->local.count + w->remote.count + 1,
 	                      sizeof(*all->entries));
 	if (all->entries == NULL)
@@ -218,9 +239,9 @@ static int list_expected(struct upload *w, struct err *e)
 		const struct catalog_entry *en = &w->local.entries[i];
 
 		if (!en->ours || !catalog_is_snapshot(en) ||
-		    en->verdict == VERDICT_DAMAGED || en->history != history ||
+		    en->verdict == VERDICT_DAMAGED ||
 		    upload_find(&w->remote, en->name) != NULL ||
-		    stays_local(w, en))
+		    !belongs_there(w, &t, en) || stays_local(w, en))
 			continue;
 		while (k < w->remote.count &&
 		       w->remote.entries[k].taken <= en->taken)
@@ -401,7 +422,7 @@ int upload_synchronise(struct upload *w, struct err *e)
 	bool is_full;
 
 	/* Without a snapshot, this node cannot know which files are its own. */
-	if (catalog_history(&w->local) == 0)
+	if (catalog_cluster_id(&w->local) == 0)
 		return 0;
 	if (list_expected(w, e) < 0 || plan(w, &w->expected, e) < 0 ||
 	    changelog_retention_own_end(w->s, &w->plan,

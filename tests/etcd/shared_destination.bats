@@ -119,6 +119,42 @@ lose_cluster() {
 	[ "$(lifeboat get nas:latest /last -o raw --timeline "$timeline")" = newer ]
 }
 
+@test "the snapshots that matter from before a restore are uploaded and repaired" {
+	etcd_start kube "$(etcd_versions | tail -n 1)" "$D/kube" --unsafe-no-fsync
+	snap_to kube
+	mkdir m
+	echo 'node: m' >local.yml
+	for name in pinned named plain last; do
+		etcd_ctl_at kube put /state $name
+		given=()
+		[ $name != named ] || given=(named)
+		LIFEBOAT_CONFIG=local.yml "$snapshotd" save --dir m "${to[@]}" \
+			"${given[@]/#/--name=}"
+	done
+	generated=(m/2*.tar.zst)
+	mv nas away
+	lifeboat snapshot pin "${generated[0]}"
+	etcd_kill kube
+	rm -r "$(etcd_home kube)/data"
+	lifeboat restore data-dir m/named --data-dir "$(etcd_home kube)/data" \
+		--safe-revision now
+	etcd_relaunch kube
+	etcd_wait kube
+	LIFEBOAT_CONFIG=local.yml "$snapshotd" save --dir m "${to[@]}" --new-cluster
+	mv away nas
+
+	echo 'reconcile: {every: 1s}' >>snapshotd.yml
+	start_node m
+	for file in "${generated[0]}" m/named.tar.zst "${generated[2]}"; do
+		cmp "$file" "nas/${file#m/}"
+	done
+	[ ! -e "nas/${generated[1]#m/}" ]
+	[ "$(lifeboat get nas:latest /state -o raw)" = named ]
+	rm nas/named.tar.zst
+	until_true logged 'copy-repaired .*file=named'
+	cmp {m,nas}/named.tar.zst
+}
+
 pinned_copies() {
 	lifeboat snapshot list --destination nas --json |
 		jq -r '.[] | select(.pinned) | .file' | xargs

@@ -233,6 +233,9 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 	until_true logged verdict=verified
 	run -6 lifeboat undelete -n bank
 	[[ $output == *"not in the change log"*"only the current timeline"*--timeline* ]]
+	run -6 lifeboat undelete -n bank --timeline 1
+	[[ $output == *"retry with --revision 6"* ]]
+	expect bank -n bank --timeline 1 --revision 6
 	put namespaces/bank Namespace           # 8
 	del namespaces/bank                     # 9
 	delete_namespace                        # 10 to 13
@@ -278,4 +281,46 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 	[[ $output == *"no snapshot 'frist'"* ]]
 	lifeboat snapshot save secrets
 	lifeboat ls secrets | grep configmaps/b
+}
+
+# New nodes have only the destination, so the directory's record is lost.
+check_rebuild() { # RESTORE-OPTION...
+	local data
+
+	data=$(etcd_home live)/data
+	etcd_ctl_at live put plain kept         # 5
+	delete_namespace                        # 6 to 9
+	etcd_ctl_at live del plain              # 10
+	put namespaces/shop Namespace           # 11: the restore discards the rest
+	put configmaps/shop/discarded ConfigMap # 12
+	lifeboat snapshot save second
+	delete_namespace                        # 13 to 16
+	record 4 16
+	etcd_kill live
+	rm -r "$data" "$folder/.timeline"
+	lifeboat restore data-dir latest --revision 10 --data-dir "$data" "$@"
+	etcd_relaunch live
+	etcd_wait live
+	put namespaces/bank Namespace
+	lifeboat snapshot save third --new-cluster --node new
+	lifeboat snapshot list --json | jq -e '.[0].timeline as $parent | .[] |
+		select(.node == "new") | [.parentTimeline, .parentEvidence, .forkRevision] ==
+		[$parent, "recorded", 10]'
+
+	expect "shop a b" -n shop
+	[[ $stderr == *"at revision 5"* ]]
+	expect "shop b" cm/b
+	run -6 lifeboat undelete cm/discarded
+	[ "$(lifeboat undelete --list --json | jq '.bursts | length')" -eq 1 ]
+	lifeboat undelete key:plain --apply --yes
+	[ "$(etcd_ctl_at live get plain --print-value-only)" = kept ]
+}
+
+@test "a deletion from before a rebuild is found, but not one that it discarded" {
+	check_rebuild --safe-revision now
+}
+
+@test "the search also crosses a restore that reuses revisions" {
+	long "another restore"
+	check_rebuild
 }

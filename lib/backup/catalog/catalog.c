@@ -8,6 +8,7 @@
 #include "backup/archive/name.h"
 #include "backup/catalog/classify.h"
 #include "backup/catalog/dated_series.h"
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
 #include "util/base/clock.h"
@@ -120,6 +121,7 @@ static int read_listing(struct catalog *c, struct store *s,
 		}
 	}
 	store_list_clear(&l);
+	qsort(c->entries, c->count, sizeof(c->entries[0]), by_time);
 	return strvec_check(gone, e);
 }
 
@@ -136,11 +138,10 @@ int catalog_read_copies(struct catalog *out, struct store *s,
 		rc = read_listing(&c, s, known, &gone, e);
 	}
 	strvec_clear(&gone);
-	if (rc < 0) {
+	if (rc < 0 || catalog_mark_former(&c, e) < 0) {
 		catalog_clear(&c);
 		return -1;
 	}
-	qsort(c.entries, c.count, sizeof(c.entries[0]), by_time);
 	*out = c;
 	return 0;
 }
@@ -167,6 +168,7 @@ int catalog_read_one(struct catalog_entry *out, struct store *s,
 int catalog_merge(struct catalog *c, struct catalog *from, struct err *e)
 {
 	size_t own = c->count, n = own + from->count;
+	const bool is_mixed = own > 0 && from->count > 0;
 	struct catalog_entry *all = realloc(c->entries, (n + 1) * sizeof(*all));
 
 	if (all != NULL) {
@@ -180,7 +182,9 @@ int catalog_merge(struct catalog *c, struct catalog *from, struct err *e)
 				all[--n] = from->entries[--from->count];
 	}
 	catalog_clear(from);
-	return all != NULL ? 0 : err_nomem(e);
+	if (all == NULL)
+		return err_nomem(e);
+	return is_mixed ? catalog_mark_former(c, e) : 0;
 }
 
 void catalog_clear(struct catalog *c)
@@ -406,7 +410,7 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 			.from_ms = en->taken * 1000,
 			.until_ms = en->taken * 1000,
 			.origin = en->origin, .differs = en->timeline_differs,
-			.usable = catalog_is_usable(en),
+			.fork = en->fork, .usable = catalog_is_usable(en),
 			.restored = en->restored, .raft_index = en->raft_index,
 			.kube_uid_crc = en->kube_uid_crc,
 			.keys = en->keys, .hash = en->hash,
@@ -424,37 +428,46 @@ int catalog_timelines(const struct catalog *c, struct timelines *out,
 {
 	if (catalog_add_timelines(c, out, e) < 0)
 		return -1;
-	return timelines_group(out, clock_wall_ns() / CLOCK_MS, e);
+	return lineage_build(out, clock_wall_ns() / CLOCK_MS, e);
 }
 
-static struct recency find_recency(const struct catalog *c)
+int catalog_mark_former(struct catalog *c, struct err *e)
 {
-	struct recency n = { .now = clock_wall_ns() / CLOCK_NS };
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *current;
 
-	for (size_t i = 0; i < c->count; i++)
-		if (c->entries[i].ours)
-			recency_see(&n, c->entries[i].taken,
-			            c->entries[i].history,
-			            c->entries[i].timeline);
-	for (size_t i = 0; i < c->count; i++)
-		if (c->entries[i].ours && !c->entries[i].restored)
-			recency_mark_current(&n, c->entries[i].cluster_id);
-	return n;
+	if (catalog_timelines(c, &t, e) < 0)
+		return -1;
+	current = lineage_current(&t);
+	for (size_t i = 0; i < c->count; i++) {
+		const struct timelines_one *one = t.items[i].timeline;
+		/* etcd may have had only diverged snapshots since a restore. */
+		const bool may_be_next = one != NULL && current != NULL &&
+		                         one->newest == NULL &&
+		                         one->until_ms >= current->until_ms;
+
+		c->entries[i].is_former = current != NULL && one != current &&
+		                          !may_be_next;
+	}
+	return 0;
 }
 
-uint64_t catalog_history(const struct catalog *c)
+uint64_t catalog_cluster_id(const struct catalog *c)
 {
-	return find_recency(c).history;
+	const struct catalog_entry *en = catalog_newest(c, ~0U, NULL);
+
+	return en != NULL ? en->cluster_id : 0;
 }
 
 /* Return true if `a` ranks before `b`. Ties go to the later entry. */
-static bool is_first(const struct recency *n, const struct catalog_entry *a,
+static bool is_first(int64_t now, const struct catalog_entry *a,
                      const struct catalog_entry *b)
 {
-	if (recency_is_first(n, a->taken, a->history, b->taken, b->history))
-		return true;
-	return a > b &&
-	       !recency_is_first(n, b->taken, b->history, a->taken, a->history);
+	if (a->is_former != b->is_former)
+		return b->is_former;
+	if (a->taken == b->taken)
+		return a > b;
+	return recency_is_newer(a->taken, b->taken, now);
 }
 
 static unsigned verdict_bits(const struct catalog_entry *en)
@@ -491,15 +504,15 @@ const struct catalog_entry *catalog_newest(const struct catalog *c,
                                            unsigned verdicts,
                                            const struct catalog_entry *after)
 {
-	const struct recency n = find_recency(c);
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
 	const struct catalog_entry *found = NULL;
 
 	for (size_t i = 0; i < c->count; i++) {
 		const struct catalog_entry *en = &c->entries[i];
 
 		if (en->ours && (verdicts & verdict_bits(en)) != 0 &&
-		    (after == NULL || is_first(&n, after, en)) &&
-		    (found == NULL || is_first(&n, en, found)))
+		    (after == NULL || is_first(now, after, en)) &&
+		    (found == NULL || is_first(now, en, found)))
 			found = en;
 	}
 	return found;

@@ -60,9 +60,10 @@ struct catalog_entry {
 	uint64_t cluster_id;            /* 0 when unknown */
 	/* etcd was restored after this snapshot, and kept its cluster ID. */
 	bool restored;
-	uint64_t history;               /* recency_history(); 0 when unknown */
+	bool is_former;                 /* see catalog_mark_former() */
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
+	struct timeline_fork fork;
 	uint32_t timeline_differs;
 	uint64_t revision;              /* 0 when unknown */
 	uint32_t revision_crc, kube_uid_crc;    /* as in the manifest */
@@ -143,7 +144,7 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
  * outlive `t`. */
 int catalog_add_timelines(const struct catalog *c, struct timelines *t,
                           struct err *e) MUST_USE;
-/* Add the items and group them. Call timelines_clear() even on failure. */
+/* Add them and build the tree. Call timelines_clear() even on failure. */
 int catalog_timelines(const struct catalog *c, struct timelines *out,
                       struct err *e) MUST_USE;
 /* Return true if the snapshot is verified, or intact but not yet compared, and
@@ -162,11 +163,14 @@ enum { CATALOG_SKIPPED_MAX = 600 };
 bool catalog_skipped(const struct catalog *c,
                      const struct catalog_entry *chosen,
                      char out[CATALOG_SKIPPED_MAX]);
-/* Return the current history (recency.h), as shown by the newest snapshot, or 0
- * if it is unknown. */
-uint64_t catalog_history(const struct catalog *c);
+/* Set `is_former` in the entries that are not on lineage_current().  Reading
+ * and merging a catalog do that. */
+int catalog_mark_former(struct catalog *c, struct err *e) MUST_USE;
+/* Return the cluster ID of the newest snapshot, or 0 if it is unknown. */
+uint64_t catalog_cluster_id(const struct catalog *c);
 /* Return the newest Lifeboat snapshot (recency.h) with one of these verdicts,
- * or the next one after `after`. Returns NULL if there is none. */
+ * or the next one after `after`. Those of former timelines come last. Returns
+ * NULL if there is none. */
 #define CATALOG_VERIFIED (1U << VERDICT_VERIFIED)
 #define CATALOG_USABLE (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
 /* Not damaged, although it may differ from other members. */

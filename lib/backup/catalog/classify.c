@@ -11,7 +11,6 @@
 #include "backup/archive/name.h"
 #include "backup/catalog/consistency.h"
 #include "backup/catalog/consistency_pending.h"
-#include "backup/catalog/recency.h"
 #include "backup/catalog/sidecar.h"
 #include "backup/store/local_store.h"
 #include "util/base/clock.h"
@@ -85,6 +84,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	en->ours = true;
 	en->timeline = m->timeline;
 	en->origin = m->origin;
+	en->fork = m->fork;
 	en->timeline_differs = m->timeline_differs;
 	en->revision = m->revision;
 	en->revision_crc = m->revision_crc;
@@ -96,7 +96,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 		en->hash_compact_revision = m->hash_compact_revision;
 	}
 	en->image_bytes = m->image_size;
-	en->cluster_id = en->history = m->cluster_id;
+	en->cluster_id = m->cluster_id;
 	en->verdict = m->verdict;
 	en->early = manifest_is_deferred(m);
 	en->quorum = consistency_is_quorum(consistency_count(m, MANIFEST_EQUAL),
@@ -261,7 +261,6 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 	if (!sidecar_matches(&r, fd, en->size))
 		return;
 	en->restored = r.restored != 0;
-	en->history = recency_history(en->cluster_id, en->restored);
 	en->verdict = sidecar_judge(&r, en->verdict, &why);
 	if (why != &r.damage)
 		en->compared = en->verdict;

@@ -5,9 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
-#include "backup/catalog/timeline_lineage.h"
-#include "backup/catalog/timeline_order.h"
 #include "util/base/clock.h"
 
 enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
@@ -41,69 +40,13 @@ static void hint_timeline(const struct timelines_one *one, struct err *e)
 
 /* ---- the current timeline ---- */
 
-static bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
-{
-	return recency_is_newer(a_ms / 1000, b_ms / 1000, t->now_ms / 1000);
-}
-
-/* Can `one` be the current timeline? If it has change logs but no usable
- * snapshot, it may belong to another cluster that shares the store, so it
- * qualifies only if it has replaced an earlier timeline. */
-static bool is_candidate(const struct timelines *t,
-                         const struct timelines_one *one)
-{
-	if (one->abandoned)
-		return false;
-	if (one->newest != NULL)
-		return true;
-	for (size_t i = 0; i < t->item_count; i++)
-		if (timeline_precedes(t->items[i].id, one->id) &&
-		    t->items[i].timeline != NULL &&
-		    t->items[i].timeline->abandoned)
-			return true;
-	return false;
-}
-
-/* The timeline that etcd was last seen on, or NULL.  One that has a successor
- * seems newer only if a clock was wrong. */
-static const struct timelines_one *find_current(const struct timelines *t)
-{
-	const struct timelines_one *best[2] = { NULL, NULL };
-
-	for (size_t i = 0; i < t->count; i++) {
-		const struct timelines_one *one = t->list[i];
-		const bool ended = timeline_lineage_has_successor(t, one);
-
-		if (is_candidate(t, one) &&
-		    (best[ended] == NULL ||
-		     !is_newer(t, best[ended]->until_ms, one->until_ms)))
-			best[ended] = one;
-	}
-	return best[0] != NULL ? best[0] : best[1];
-}
-
-/* Without `any`, skip the timelines that may be those of another cluster. */
-static const struct timelines_one *
-last_with_data(const struct timelines *t, const struct timelines_one *current,
-               bool any)
-{
-	for (size_t i = t->count; i-- > 0; ) {
-		const struct timelines_one *one = t->list[i];
-
-		if (one != current && one->newest != NULL &&
-		    one->origin != TIMELINE_RESET &&
-		    (any || timelines_share_hosts(t, one, current) ||
-		     timeline_order_replaces(t, current, one)))
-			return one;
-	}
-	return NULL;
-}
-
 static void hint_earlier(const struct timelines *t,
                          const struct timelines_one *current, struct err *e)
 {
-	const struct timelines_one *before = last_with_data(t, current, false);
-	const struct timelines_one *last = last_with_data(t, current, true);
+	const struct timelines_one *before = lineage_last_with_data(t, current,
+	                                                            false);
+	const struct timelines_one *last = lineage_last_with_data(t, current,
+	                                                          true);
 	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
 	bool has_changes;
 
@@ -134,14 +77,15 @@ const struct timelines_one *
 timeline_select_before(const struct timelines *t,
                        const struct timelines_one *lost)
 {
-	const struct timelines_one *before = last_with_data(t, lost, false);
+	const struct timelines_one *before = lineage_last_with_data(t, lost,
+	                                                            false);
 
-	return before == last_with_data(t, lost, true) ? before : NULL;
+	return before == lineage_last_with_data(t, lost, true) ? before : NULL;
 }
 
 const struct timelines_one *timeline_select_lost(const struct timelines *t)
 {
-	const struct timelines_one *one = find_current(t);
+	const struct timelines_one *one = lineage_current(t);
 	size_t i = t->count;
 
 	/* Go back from the current timeline to the last one with a snapshot,
@@ -281,9 +225,9 @@ static int check_one_cluster(const struct timelines *t,
 	for (size_t i = t->count; i-- > 0 && shown < HINTS_MAX - 1; ) {
 		const struct timelines_one *other = t->list[i];
 
-		if (!timeline_lineage_is_foreign(t, one, other) ||
+		if (!lineage_is_foreign(t, one, other) ||
 		    (!is_newest && other->from_ms > one->from_ms &&
-		     timeline_order_is_after(t, other, one)))
+		     lineage_is_after(t, other, one)))
 			continue;
 		if (shown++ == 0) {
 			(void)err_set(e, ERR_REFUSED, "'latest' is ambiguous: "
@@ -412,7 +356,7 @@ int timeline_select(const struct timelines *t,
 	if (n == 0 && r->name != NULL)
 		return refuse_unknown(t, r->name, e);
 	if (n == 0)
-		found = find_current(t);
+		found = lineage_current(t);
 	if (n == 0 && found != NULL && is_newest &&
 	    check_current(t, found, e) < 0)
 		return -1;

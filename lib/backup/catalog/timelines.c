@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/catalog/timeline_order.h"
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 
@@ -23,6 +22,7 @@ void timelines_clear(struct timelines *t)
 	for (size_t i = 0; i < t->count; i++)
 		free(t->list[i]);
 	free(t->list);
+	free(t->replaced);
 	free(t->items);
 	*t = (struct timelines)TIMELINES_INIT;
 }
@@ -34,8 +34,8 @@ static struct timeline_position position(const struct timelines_item *it)
 	return (struct timeline_position){ it->last, it->raft_index };
 }
 
-static bool has_comparable_hash(const struct timelines_item *a,
-                                const struct timelines_item *b)
+bool timelines_can_compare(const struct timelines_item *a,
+                           const struct timelines_item *b)
 {
 	return a->hash != 0 && b->hash != 0 && a->last == b->last &&
 	       a->hash_compact_revision == b->hash_compact_revision;
@@ -100,7 +100,7 @@ static bool snapshots_conflict(const struct timelines *t,
 		return false;
 	return timeline_contradicts(position(a), position(b)) ||
 	       log_restarted(t, a, b) || log_restarted(t, b, a) ||
-	       (has_comparable_hash(a, b) && a->hash != b->hash);
+	       (timelines_can_compare(a, b) && a->hash != b->hash);
 }
 
 /* A node can leave a timeline and come back to it: a restore is rolled back, or
@@ -153,8 +153,8 @@ static bool goes_with(const struct timelines_item *it,
 	                        it->cluster_id == leader->cluster_id);
 }
 
-static bool has_id(const struct timelines *t, const struct timelines_one *one,
-                   struct timeline_id id)
+bool timelines_has_id(const struct timelines *t,
+                      const struct timelines_one *one, struct timeline_id id)
 {
 	for (size_t i = 0; i < t->item_count; i++)
 		if (t->items[i].timeline == one &&
@@ -163,7 +163,7 @@ static bool has_id(const struct timelines *t, const struct timelines_one *one,
 	return false;
 }
 
-static bool began_with_restore(const struct timelines_one *one)
+bool timelines_is_restore(const struct timelines_one *one)
 {
 	return one->origin == TIMELINE_RESTORE ||
 	       (one->oldest != NULL &&
@@ -188,15 +188,14 @@ static bool can_resume(const struct timelines *t,
 	};
 
 	if (leader->usable)
-		return !began_with_restore(one) || one->last >= leader->last;
-	return timeline_is_set(resumed) && has_id(t, one, resumed);
+		return !timelines_is_restore(one) || one->last >= leader->last;
+	return timeline_is_set(resumed) && timelines_has_id(t, one, resumed);
 }
 
-/* Do the files of `leader` and of `one` hold different Kubernetes clusters? One
- * match is enough, because the UID also changes if all keys are deleted. */
-static bool is_other_kubernetes(const struct timelines *t,
-                                const struct timelines_one *one,
-                                const struct timelines_item *leader)
+/* One match is enough, because the UID also changes if all keys are deleted. */
+bool timelines_is_other_kubernetes(const struct timelines *t,
+                                   const struct timelines_one *one,
+                                   const struct timelines_item *leader)
 {
 	const struct timelines_item *all = t->items;
 	bool differs = false;
@@ -215,13 +214,25 @@ static bool is_other_kubernetes(const struct timelines *t,
 	return differs;
 }
 
+/* A missing record proves nothing, because older releases omit it. */
+static bool is_other_restore(const struct timelines *t,
+                             const struct timelines_one *one,
+                             const struct timeline_fork *f)
+{
+	if (one->fork.start != 0)
+		return f->start != 0 && !timeline_fork_is_same(&one->fork, f);
+	return timeline_is_set(f->parent) &&
+	       timelines_has_id(t, one, f->parent);
+}
+
 static bool fits(const struct timelines *t, const struct timelines_one *one,
                  const struct timelines_item *leader)
 {
 	const bool may_resume = can_resume(t, one, leader);
 
 	if (one->cluster_id != leader->cluster_id ||
-	    is_other_kubernetes(t, one, leader))
+	    is_other_restore(t, one, &leader->fork) ||
+	    timelines_is_other_kubernetes(t, one, leader))
 		return false;
 	for (size_t i = 0; i < t->item_count; i++) {
 		if (!goes_with(&t->items[i], leader))
@@ -323,13 +334,18 @@ static void join(struct timelines_one *one, struct timelines_item *it)
 		one->origin = it->origin;
 	if (!it->usable)
 		return;
+	if (one->fork.start == 0)
+		one->fork = it->fork;
+	/* An etcd that started empty has no record. */
+	if (one->fork.start != 0)
+		one->origin = TIMELINE_RESTORE;
 	if (one->oldest == NULL || it->last < one->oldest->last)
 		one->oldest = it;
 	if (one->newest == NULL || it->last >= one->newest->last)
 		one->newest = it;
 }
 
-static int assign(struct timelines *t, const struct timelines_item *leader,
+static int assign(struct timelines *t, struct timelines_item *leader,
                   struct err *e)
 {
 	struct timelines_one *one = find_timeline(t, leader);
@@ -338,6 +354,7 @@ static int assign(struct timelines *t, const struct timelines_item *leader,
 		one = begin(t, leader);
 	if (one == NULL)
 		return err_nomem(e);
+	leader->leads = true;
 	for (size_t i = 0; i < t->item_count; i++)
 		if (goes_with(&t->items[i], leader))
 			join(one, &t->items[i]);
@@ -357,7 +374,7 @@ static int by_kind_and_time(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static int assign_all(struct timelines *t, struct err *e)
+int timelines_group(struct timelines *t, struct err *e)
 {
 	const size_t size = sizeof(struct timelines_item *);
 	AUTO_FREE struct timelines_item **order = calloc(t->item_count + 1,
@@ -372,106 +389,6 @@ static int assign_all(struct timelines *t, struct err *e)
 		if (order[i]->cluster_id != 0 && order[i]->timeline == NULL &&
 		    assign(t, order[i], e) < 0)
 			return -1;
-	return 0;
-}
-
-/* ---- origin ---- */
-
-static bool has_same_data(const struct timelines *t,
-                          const struct timelines_one *one,
-                          const struct timelines_item *snapshot)
-{
-	for (size_t i = 0; i < t->item_count; i++) {
-		const struct timelines_item *it = &t->items[i];
-
-		if (it->timeline == one && has_comparable_hash(it, snapshot) &&
-		    it->hash == snapshot->hash)
-			return snapshot->keys > 0;
-	}
-	return false;
-}
-
-static bool has_node(const struct timelines *t,
-                     const struct timelines_one *one, const char *node)
-{
-	for (size_t i = 0; node[0] != '\0' && i < t->item_count; i++)
-		if (t->items[i].timeline == one &&
-		    strcmp(t->items[i].node, node) == 0)
-			return true;
-	return false;
-}
-
-/* A restore changes the cluster ID, and so does running `kubeadm init` on
- * another node. The node names then link the two timelines. */
-bool timelines_share_hosts(const struct timelines *t,
-                           const struct timelines_one *earlier,
-                           const struct timelines_one *later)
-{
-	if (earlier->cluster_id == later->cluster_id)
-		return true;
-	if (earlier->newest == NULL || later->oldest == NULL ||
-	    earlier->newest->from_ms > later->oldest->from_ms)
-		return false;
-	if (!began_with_restore(earlier) &&
-	    !is_other_kubernetes(t, earlier, later->oldest))
-		return false;
-	for (size_t i = 0; i < t->item_count; i++)
-		if (t->items[i].timeline == later &&
-		    has_node(t, earlier, t->items[i].node))
-			return true;
-	return false;
-}
-
-static bool began_empty(const struct timelines *t,
-                        const struct timelines_one *one,
-                        const struct timelines_one *before)
-{
-	const struct timelines_item *first = one->oldest;
-
-	/* A new Kubernetes cluster may already be larger than the lost one. */
-	if (is_other_kubernetes(t, before, first))
-		return before->newest->from_ms <= first->from_ms;
-	return first->keys < before->newest->keys &&
-	       timeline_is_reset(first->last, first->keys, before->last,
-	                         before->newest->keys);
-}
-
-/* Infer from the snapshots whether a timeline began with a restore or a loss of
- * data. The daemon records this when it sees a timeline begin, but files from
- * older releases or from a new node lack that record. */
-static void infer_origin(const struct timelines *t, size_t at)
-{
-	struct timelines_one *one = t->list[at];
-	const struct timelines_item *first = one->oldest;
-	const struct timelines_one *before = NULL;
-
-	/* Find the preceding timeline. Check the times and IDs too, because a
-	 * resumed timeline is listed after one that began later. A second empty
-	 * restart does not undo the first, so skip those that began empty. */
-	for (size_t i = 0; i < at; i++)
-		if (timelines_share_hosts(t, t->list[i], one) &&
-		    t->list[i]->order_ms <= one->order_ms &&
-		    !timeline_precedes(one->id, t->list[i]->id) &&
-		    t->list[i]->origin != TIMELINE_RESET &&
-		    t->list[i]->newest != NULL)
-			before = t->list[i];
-	if (one->origin != TIMELINE_UNKNOWN || first == NULL || before == NULL)
-		return;
-	if (timeline_is_seeded(position(first)) ||
-	    has_same_data(t, before, first))
-		one->origin = TIMELINE_RESTORE;
-	else if (began_empty(t, one, before))
-		one->origin = TIMELINE_RESET;
-}
-
-int timelines_group(struct timelines *t, int64_t now_ms, struct err *e)
-{
-	t->now_ms = now_ms;
-	if (assign_all(t, e) < 0)
-		return -1;
-	timeline_order_sort(t);
-	for (size_t i = 0; i < t->count; i++)
-		infer_origin(t, i);
 	return 0;
 }
 

@@ -2,11 +2,11 @@
  *
  * Files with the same timeline ID (timeline.h) always belong together. Each
  * node has its own IDs, and old files have none; such files share a timeline
- * unless their revisions, Raft indexes or hashes contradict each other. That
+ * unless their fork records, revisions, Raft indexes or hashes conflict. That
  * grouping is a heuristic: a caller that combines a snapshot and a change log
  * with different IDs must compare their rows (replay.h).
  *
- * Call timelines_add() for every file, then timelines_group() once. Always call
+ * Call timelines_add() for every file, then lineage_build() once. Always call
  * timelines_clear(). */
 #ifndef CATALOG_TIMELINES_H
 #define CATALOG_TIMELINES_H
@@ -18,6 +18,14 @@
 #include "util/base/err.h"
 
 struct timelines_one;
+
+/* How certain a link between two timelines is; see lineage.h. */
+enum timelines_evidence {
+	TIMELINES_UNRELATED,
+	TIMELINES_GUESSED,
+	TIMELINES_PROVEN,
+	TIMELINES_RECORDED,
+};
 
 /* A snapshot, or a chain of change logs.  The texts are borrowed. */
 struct timelines_item {
@@ -36,6 +44,7 @@ struct timelines_item {
 	/* Snapshots only. */
 	const char *address;            /* of the node; NULL or "": unknown */
 	enum timeline_origin origin;
+	struct timeline_fork fork;
 	uint32_t differs;               /* see timeline_differs_bit() */
 	bool usable;                    /* neither damaged nor diverged */
 	bool restored;                  /* etcd was restored after it */
@@ -46,6 +55,7 @@ struct timelines_item {
 
 	/* Set by timelines_group(); NULL without a cluster ID. */
 	struct timelines_one *timeline;
+	bool leads;                     /* it is the first file with its ID */
 };
 
 struct timelines_one {
@@ -54,12 +64,19 @@ struct timelines_one {
 	uint64_t cluster_id;
 	uint64_t first, last;           /* revisions */
 	int64_t from_ms, until_ms;
-	int64_t order_ms;               /* `from_ms` without a slow clock */
 	/* The usable snapshots with the lowest and the highest revision, or
 	 * NULL. */
 	const struct timelines_item *oldest, *newest;
 	enum timeline_origin origin;
-	bool abandoned;                 /* a later timeline has replaced it */
+	struct timeline_fork fork;      /* the record in its snapshots */
+
+	/* Set by lineage_build(). */
+	size_t position;                /* in the list */
+	int64_t order_ms;               /* `from_ms` without a slow clock */
+	const struct timelines_one *parent;     /* or NULL */
+	enum timelines_evidence parent_evidence;
+	bool is_replaced;
+	bool abandoned;                 /* one of its own nodes recorded that */
 };
 
 struct timelines {
@@ -67,21 +84,29 @@ struct timelines {
 	size_t item_count, item_room;
 	struct timelines_one **list;    /* oldest first */
 	size_t count, room;
+	unsigned char *replaced;        /* the table of lineage_replaced() */
 	int64_t now_ms;
 };
 #define TIMELINES_INIT { .items = NULL }
 
 int timelines_add(struct timelines *t, const struct timelines_item *item,
                   struct err *e) MUST_USE;
-int timelines_group(struct timelines *t, int64_t now_ms,
-                    struct err *e) MUST_USE;
+/* The first step of lineage_build(). */
+int timelines_group(struct timelines *t, struct err *e) MUST_USE;
 void timelines_clear(struct timelines *t);
 
-/* Did `later` take the place of `earlier` on the same hosts, as far as their
- * cluster IDs and node names show? */
-bool timelines_share_hosts(const struct timelines *t,
-                           const struct timelines_one *earlier,
-                           const struct timelines_one *later);
+/* Do both snapshots have a hash of the same revisions? */
+bool timelines_can_compare(const struct timelines_item *a,
+                           const struct timelines_item *b);
+/* Does any file of `one` have that ID? */
+bool timelines_has_id(const struct timelines *t,
+                      const struct timelines_one *one, struct timeline_id id);
+/* Did etcd start from existing data? */
+bool timelines_is_restore(const struct timelines_one *one);
+/* Are the files with the ID of `leader` from another Kubernetes cluster? */
+bool timelines_is_other_kubernetes(const struct timelines *t,
+                                   const struct timelines_one *one,
+                                   const struct timelines_item *leader);
 /* How many timelines have that cluster ID? */
 size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id);
 

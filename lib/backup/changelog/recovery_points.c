@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "backup/catalog/lineage.h"
 #include "util/base/clock.h"
 
 static int group(struct recovery_points *m, struct err *e)
@@ -25,7 +26,7 @@ static int group(struct recovery_points *m, struct err *e)
 		if (timelines_add(&m->timelines, &item, e) < 0)
 			return -1;
 	}
-	if (timelines_group(&m->timelines, clock_wall_ns() / CLOCK_MS, e) < 0)
+	if (lineage_build(&m->timelines, clock_wall_ns() / CLOCK_MS, e) < 0)
 		return -1;
 	/* Store the timeline in each file, because the chains are rebuilt if
 	 * damage is found later. */

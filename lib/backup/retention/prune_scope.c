@@ -4,24 +4,33 @@
 #include <string.h>
 
 #include "backup/archive/name.h"
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/retention/retention.h"
 
-/* Return the store's history if it holds only one cluster, or else 0. */
-static uint64_t only_history(const struct catalog *list)
+/* Return the store's cluster ID if it has only one, or else 0. */
+static uint64_t only_cluster_id(const struct catalog *list)
 {
 	uint64_t only = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
-		uint64_t id = en->restored ? 0 : en->history;
+		uint64_t id = en->restored ? 0 : en->cluster_id;
 
 		if (only != 0 && id != 0 && id != only)
 			return 0;
 		only = id != 0 ? id : only;
 	}
 	return only;
+}
+
+/* Does `en` have this node's cluster ID, and no restore marker? */
+static bool has_own_id(const struct prune_scope *s,
+                       const struct catalog_entry *en)
+{
+	return s->cluster_id != 0 && en->cluster_id == s->cluster_id &&
+	       !en->restored;
 }
 
 /* Find the last snapshot with the timeline ID of the newest one in `source`. */
@@ -31,12 +40,12 @@ static const struct catalog_entry *find_anchor(const struct prune_scope *s,
 	const struct catalog_entry *own = catalog_newest(source, CATALOG_USABLE,
 	                                                 NULL);
 
-	if (own == NULL || s->history == 0 || own->history != s->history)
+	if (own == NULL || !has_own_id(s, own))
 		return NULL;
 	for (size_t i = s->list->count; i-- > 0; ) {
 		const struct catalog_entry *en = &s->list->entries[i];
 
-		if (en->history == s->history &&
+		if (has_own_id(s, en) &&
 		    timeline_is_same(en->timeline, own->timeline) &&
 		    (timeline_is_set(own->timeline) ||
 		     strcmp(en->name, own->name) == 0))
@@ -119,12 +128,12 @@ int prune_scope_find(struct prune_scope *out, const struct catalog *list,
 
 	*out = (struct prune_scope){
 		.list = list, .local = local, .end = list->count,
-		.history = catalog_history(source),
+		.cluster_id = catalog_cluster_id(source),
 	};
 	if (catalog_timelines(list, &out->timelines, e) < 0)
 		return -1;
-	if (out->history == 0) {
-		out->history = only_history(list);
+	if (out->cluster_id == 0) {
+		out->cluster_id = only_cluster_id(list);
 		source = list;
 	}
 	out->anchor = find_anchor(out, source);
@@ -138,7 +147,7 @@ int prune_scope_find(struct prune_scope *out, const struct catalog *list,
 	}
 	find_range(out);
 	for (size_t i = 0; i < list->count; i++)
-		out->shares_id |= list->entries[i].history == out->history &&
+		out->shares_id |= has_own_id(out, &list->entries[i]) &&
 		                  !is_own(out, i);
 	return 0;
 }
@@ -154,53 +163,31 @@ bool prune_scope_is_lost(const struct prune_scope *s)
 	return s->own != NULL && s->own->origin == TIMELINE_RESET;
 }
 
-/* Did this node move on from `one`, or was the same Kubernetes cluster restored
- * onto new nodes? A timeline that has continued is someone else's. */
-static bool is_ancestor(const struct prune_scope *s,
-                        const struct timelines_one *one)
-{
-	const struct catalog_entry *own = s->anchor;
-	const bool is_restored = timeline_is_seeded(
-		(struct timeline_position){ own->revision, own->raft_index });
-
-	if (recency_is_future(one->until_ms / 1000, s->own->from_ms / 1000))
-		return false;
-	for (size_t i = 0; i < s->timelines.item_count; i++) {
-		const struct timelines_item *it = &s->timelines.items[i];
-
-		if (it->timeline != one)
-			continue;
-		if (timeline_precedes(it->id, own->timeline) ||
-		    (is_restored && it->kube_uid_crc != 0 &&
-		     it->kube_uid_crc == own->kube_uid_crc))
-			return true;
-	}
-	return false;
-}
-
 enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i)
 {
 	const struct timelines_one *one = s->timelines.items[i].timeline;
 
 	if (is_own(s, i))
 		return PRUNE_SCOPE_OWN;
-	if (s->own == NULL || one == NULL || one == s->own ||
-	    prune_scope_is_lost(s))
+	if (!lineage_may_expire(&s->timelines, one, s->own))
 		return PRUNE_SCOPE_OTHER;
-	return s->local == NULL || is_ancestor(s, one) ? PRUNE_SCOPE_ANCESTOR
-	                                               : PRUNE_SCOPE_OTHER;
+	/* In a destination, other nodes may have stayed on that timeline. */
+	if (s->local != NULL &&
+	    recency_is_future(one->until_ms / 1000, s->own->from_ms / 1000))
+		return PRUNE_SCOPE_OTHER;
+	return PRUNE_SCOPE_ANCESTOR;
 }
 
 const char *prune_scope_exemption(const struct prune_scope *s, size_t i)
 {
 	const struct catalog_entry *en = &s->list->entries[i];
 
-	if (!en->ours || s->history == 0)
+	if (!en->ours || s->cluster_id == 0)
 		return NULL;
-	if (en->history == 0)
+	if (en->cluster_id == 0)
 		return s->timelines.count > 1 || s->shares_id
 		       ? "its cluster is unknown" : NULL;
-	if (en->history == s->history && (s->own == NULL || is_own(s, i)))
+	if (has_own_id(s, en) && (s->own == NULL || is_own(s, i)))
 		return NULL;
 	return en->restored ? PRUNE_SCOPE_BEFORE_RESTORE
 	                    : PRUNE_SCOPE_OTHER_CLUSTER;

@@ -15,7 +15,7 @@
 
 enum prune_scope_owner {
 	PRUNE_SCOPE_OWN,                /* the timeline that etcd is on */
-	PRUNE_SCOPE_ANCESTOR,           /* the operator has replaced it */
+	PRUNE_SCOPE_ANCESTOR,           /* see lineage_may_expire() */
 	PRUNE_SCOPE_OTHER,              /* another cluster, or a lost one */
 };
 
@@ -23,7 +23,7 @@ struct prune_scope {
 	const struct catalog *list;     /* of the store */
 	const struct catalog *local;    /* NULL in the snapshot directory */
 	struct timelines timelines;     /* one item for each entry of `list` */
-	uint64_t history;               /* recency.h; 0: unknown */
+	uint64_t cluster_id;            /* of this node; 0: unknown */
 	/* This node's newest snapshot in `list` and its timeline, or NULL. */
 	const struct catalog_entry *anchor;
 	const struct timelines_one *own;

@@ -111,10 +111,8 @@ static void filter_shared(const struct backup_set *s, struct catalog *copies)
 		const struct catalog_entry *own =
 			catalog_find(&s->snapshots, en.name);
 
-		if (own != NULL && own->restored && own->taken == en.taken) {
+		if (own != NULL && own->restored && own->taken == en.taken)
 			en.restored = true;
-			en.history = own->history;
-		}
 		if (!is_omitted(s, en.cluster_id))
 			copies->entries[kept++] = en;
 	}

@@ -90,7 +90,8 @@ size_t cluster_backups_count_current(const struct backup_set *s,
 				catalog_newest(&one, CATALOG_ELIGIBLE, NULL);
 
 			if (en != NULL && en->store == s->members[k].store &&
-			    en->history == as->history &&
+			    en->cluster_id == as->cluster_id &&
+			    en->is_former == as->is_former &&
 			    en->taken + SAME_SLOT_S >= as->taken) {
 				n++;
 				break;

@@ -13,10 +13,12 @@
 /* Both ends run the same release, so the fields travel under their C names. */
 #define ENTRY_TEXTS(X) \
 	X(name) X(node) X(note) X(files.name) X(files.address) \
-	X(files.missing) X(recipients.label) X(member) X(members)
+	X(files.missing) X(recipients.label) X(member) X(members) X(fork.cause)
 #define ENTRY_NUMBERS(X) \
 	X(kind) X(size) X(mtime) X(taken) X(taken_by) X(cluster_id) \
-	X(restored) X(history) X(timeline.series) X(timeline.number) X(origin) \
+	X(restored) X(is_former) X(timeline.series) X(timeline.number) \
+	X(fork.cluster_id) X(fork.parent.series) X(fork.parent.number) \
+	X(fork.revision) X(fork.start) X(fork.token_crc) X(origin) \
 	X(timeline_differs) X(revision) X(revision_crc) X(kube_uid_crc) \
 	X(raft_index) X(keys) X(hash) X(hash_compact_revision) X(image_bytes) \
 	X(ours) X(verdict) X(compared) X(sidecar_size) X(early) X(quorum) \

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/archive/snapshot_parts.h"
+#include "backup/catalog/lineage.h"
 #include "cluster/rebuild/node_adapt.h"
 
 /* The snapshots around the data's revision whose keys are tried. */
@@ -34,31 +35,29 @@ static int newest_first(const void *a, const void *b)
 }
 
 /* Soon after a restore, a node may have no snapshot on the new timeline. */
-static int list_related(struct node_backups *b,
-                        const struct catalog_entry *base, struct err *e)
+static int list_snapshots(struct node_backups *b,
+                          const struct catalog_entry *base, struct err *e)
 {
 	const struct catalog *c = &b->set->snapshots;
-	struct timelines t = TIMELINES_INIT;
-	const int rc = catalog_timelines(c, &t, e);
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *own;
 
-	for (size_t i = 0; rc == 0 && i < c->count; i++) {
-		const struct catalog_entry *en = &c->entries[i];
-		const bool same = t.items[i].timeline ==
-		                  t.items[base - c->entries].timeline;
-		const bool earlier = !same && base->kube_uid_crc != 0 &&
-		                     en->kube_uid_crc == base->kube_uid_crc &&
-		                     en->revision < base->revision;
+	if (catalog_timelines(c, &t, e) < 0)
+		return -1;
+	own = t.items[base - c->entries].timeline;
+	for (size_t i = 0; i < c->count; i++) {
+		const struct node_backups_snapshot s = {
+			.entry = &c->entries[i],
+			.is_earlier_timeline = t.items[i].timeline != own,
+		};
 
-		if (en->files.name[0] != '\0' && (same || earlier))
-			b->snapshots[b->snapshot_count++] =
-				(struct node_backups_snapshot){
-				.entry = en, .is_earlier_timeline = earlier,
-			};
+		if (s.entry->files.name[0] != '\0' &&
+		    lineage_has_node_files(t.items[i].timeline, own))
+			b->snapshots[b->snapshot_count++] = s;
 	}
 	qsort(b->snapshots, b->snapshot_count, sizeof(*b->snapshots),
 	      newest_first);
-	timelines_clear(&t);
-	return rc;
+	return 0;
 }
 
 static int list(struct node_backups *b, struct err *e)
@@ -74,7 +73,7 @@ static int list(struct node_backups *b, struct err *e)
 	                      sizeof(*b->snapshots));
 	if (b->snapshots == NULL)
 		return err_nomem(e);
-	if (base != NULL && list_related(b, base, e) < 0)
+	if (base != NULL && list_snapshots(b, base, e) < 0)
 		return -1;
 	if (b->snapshot_count == 0)
 		b->snapshot_count = 1;

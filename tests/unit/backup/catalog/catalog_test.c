@@ -256,6 +256,14 @@ static void is_next(const struct catalog *c, const struct catalog_entry **at,
 	assert_string_equal(*at == NULL ? "" : (*at)->name, name);
 }
 
+static void move_to_cluster(struct catalog *c, size_t i, uint64_t id)
+{
+	struct err e = ERR_INIT;
+
+	c->entries[i].cluster_id = id;
+	assert_int_equal(catalog_mark_former(c, &e), 0);
+}
+
 static void the_newest_is_of_the_running_cluster(void **state)
 {
 	const struct catalog_entry *at = NULL;
@@ -268,15 +276,15 @@ static void the_newest_is_of_the_running_cluster(void **state)
 	archive("d.tar.zst", "2022-01-01T00:00:00Z", 4, VERDICT_UNPROVEN);
 	archive("e.tar.zst", "2222-01-01T00:00:00Z", 5, VERDICT_VERIFIED);
 	read_all(&c);
-	c.entries[0].history = 8;               /* from before a restore */
-	assert_int_equal(catalog_history(&c), 9);
+	move_to_cluster(&c, 0, 8);               /* from before a restore */
+	assert_int_equal(catalog_cluster_id(&c), 9);
 	is_next(&c, &at, "c.tar.zst");
 	is_next(&c, &at, "b.tar.zst");
 	is_next(&c, &at, "e.tar.zst");
 	is_next(&c, &at, "a.tar.zst");
 	is_next(&c, &at, "");
-	c.entries[3].history = 8;               /* that history resumed */
-	assert_int_equal(catalog_history(&c), 8);
+	move_to_cluster(&c, 3, 8);               /* that history resumed */
+	assert_int_equal(catalog_cluster_id(&c), 8);
 	is_next(&c, &at, "a.tar.zst");
 	is_next(&c, &at, "c.tar.zst");
 	catalog_clear(&c);
@@ -307,7 +315,7 @@ static void a_restore_starts_a_new_history(void **state)
 	assert_true(entry(&c, "a")->restored);
 	assert_int_equal(entry(&c, "a")->cluster_id, 9);
 	assert_int_equal(entry(&c, "a")->verdict, VERDICT_VERIFIED);
-	assert_int_equal(catalog_history(&c), 9);
+	assert_int_equal(catalog_cluster_id(&c), 9);
 	is_next(&c, &at, "b.tar.zst");
 	is_next(&c, &at, "a.tar.zst");
 	catalog_clear(&c);
@@ -315,7 +323,7 @@ static void a_restore_starts_a_new_history(void **state)
 	archive("c.tar.zst", "2019-01-01T00:00:00Z", 4, VERDICT_VERIFIED);
 	restored_since("b.tar.zst");
 	read_all(&c);
-	assert_int_equal(catalog_history(&c), 9);
+	assert_int_equal(catalog_cluster_id(&c), 9);
 	at = NULL;
 	is_next(&c, &at, "c.tar.zst");
 	is_next(&c, &at, "b.tar.zst");
@@ -323,7 +331,7 @@ static void a_restore_starts_a_new_history(void **state)
 	/* Until the next snapshot, these are the only candidates. */
 	restored_since("c.tar.zst");
 	read_all(&c);
-	assert_int_equal(catalog_history(&c), entry(&c, "a")->history);
+	assert_false(entry(&c, "a")->is_former);
 	catalog_clear(&c);
 }
 

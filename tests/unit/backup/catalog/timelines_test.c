@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 
 #define NOW_MS INT64_C(1798122753000)
@@ -54,7 +55,7 @@ static void add(const struct file *files, size_t n)
 static void group(const struct file *files, size_t n)
 {
 	add(files, n);
-	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
 }
 #define GROUP(files) group(files, sizeof(files) / sizeof((files)[0]))
 
@@ -220,7 +221,7 @@ static void nodes_that_disagree_are_refused(void **state)
 
 	/* Node b was retired, and the reader's clock is a little slow. */
 	add(files, 3);
-	assert_int_equal(timelines_group(&all, NOW_MS - 4 * HOUR_MS - 5000, &e),
+	assert_int_equal(lineage_build(&all, NOW_MS - 4 * HOUR_MS - 5000, &e),
 	                 0);
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("a2"));
 }
@@ -304,7 +305,7 @@ static const struct timelines_one *place_log(uint32_t resumed)
 
 	add(files, COUNT(files));
 	all.items[all.item_count - 1].resumed = resumed;
-	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
 	return timeline_of("log4");
 }
 
@@ -343,7 +344,7 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 	for (size_t skip = 0; skip < 2; skip++) {
 		add(files + skip, 3 - skip);
 		all.items[1 - skip].cluster_id = 10;
-		assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+		assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
 		assert_null(select_by(NULL, 0));
 		assert_non_null(strstr(ERR_TEXT(&e), "--timeline 2-00000001"));
 	}
@@ -351,7 +352,7 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 	files[1].node = "x1";
 	add(files, 3);
 	all.items[1].cluster_id = 10;
-	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(ERR_TEXT(&e),
 	                       "2-00000001 may have restored it"));
@@ -366,7 +367,7 @@ static const struct timelines_one *select_of_two(const struct file *files,
 		all.items[i].cluster_id = i < 2 ? 9 : 10;
 		all.items[i].kube_uid_crc = i < 2 ? uid : uid2;
 	}
-	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
 	return select_by(NULL, 0);
 }
 

@@ -103,7 +103,7 @@ static void starts_at_the_closest_snapshot_of_the_timeline(void **state)
 static void ignores_a_snapshot_of_another_cluster(void **state)
 {
 	(void)state;
-	at_9->cluster_id = at_9->history = at_2->cluster_id + 1;
+	at_9->cluster_id = at_2->cluster_id + 1;
 	assert_ptr_equal(base_for(10, at_2->name), at_2);
 }
 

@@ -15,7 +15,7 @@
 /* Two hosts, 0 and 1, and a bucket.  `size` identifies an entry. */
 enum { BUCKET = 2 };
 #define ONE(at, time, id, text, word) { .store = &stores[at], .taken = (time), \
-	.revision = (time), .cluster_id = (id), .history = (id), .name = text, \
+	.revision = (time), .cluster_id = (id), .name = text, \
 	.verdict = VERDICT_##word, .ours = 1, .size = __LINE__ }
 #define USE(list) (files = (struct catalog){ \
 	list, COUNT(list) })

@@ -102,7 +102,7 @@ static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
 	struct catalog_entry en = {
 		.kind = CATALOG_ARCHIVE, .ours = true,
 		.verdict = VERDICT_VERIFIED,
-		.cluster_id = 7, .history = 7, .timeline = { 1, 1 },
+		.cluster_id = 7, .timeline = { 1, 1 },
 		.taken = NOW - ago, .mtime = NOW - ago, .revision = revision,
 	};
 

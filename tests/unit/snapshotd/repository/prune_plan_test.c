@@ -84,7 +84,7 @@ static void take(struct cluster *c, unsigned node)
 	struct catalog_entry en = {
 		.kind = CATALOG_ARCHIVE, .ours = true,
 		.verdict = VERDICT_VERIFIED,
-		.cluster_id = 7, .history = 7, .kube_uid_crc = c->uid,
+		.cluster_id = 7, .kube_uid_crc = c->uid,
 		.timeline = { c->series + node, 1 }, .origin = c->origin,
 		.taken = time + c->skew_s[node], .mtime = time,
 		.revision = c->revision, .raft_index = c->revision + 9,
