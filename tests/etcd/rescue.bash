@@ -11,3 +11,10 @@ oracle() { # VERSION SCRIPT ARGUMENT...
 		"$etcd_root/${BUILD:-build}/lifeboat" "$(etcd_bin "$1")" \
 		"$BATS_TEST_TMPDIR/$1" "${ports[@]}" 3>&-
 }
+
+# Rescue the recorded files whose names begin with KIND.  No server is started.
+frozen() { # KIND [TRIALS]
+	python3 -B "$BATS_TEST_DIRNAME/oracle/rescue_frozen.py" \
+		"$etcd_root/${BUILD:-build}/lifeboat" "${2:-0}" \
+		"$etcd_root/tests/data/rescue/$1"-*.tar.xz
+}

@@ -26,17 +26,29 @@ trials() { # MODE COUNT LONG-COUNT
 	trials replay 1 10
 }
 
+@test "recorded conflicts and unusual requests give their stored answers" {
+	frozen conflicts
+	frozen requests
+}
+
+@test "recorded histories with seeded damage give true verdicts and their stored answers" {
+	local count=10
+
+	[ -z "${LIFEBOAT_LONG-}" ] || count=250
+	frozen trials $count
+}
+
 @test "sources that contradict each other give the right data, or a doubt" {
+	long "its files are recorded in tests/data/rescue"
 	trials conflicts 1 1
 }
 
 @test "a request that crashed etcd, was rejected, or kept a value gives the right data" {
+	long "its files are recorded in tests/data/rescue"
 	etcd_installed >/dev/null
-	# Start with the oldest: only etcd 3.4 stores a lease ahead of its index.
 	for version in $(etcd_installed); do
 		echo "etcd $version"
 		oracle "$version" rescue_requests.py
-		[ -n "${LIFEBOAT_LONG-}" ] || break
 	done
 }
 
@@ -46,18 +58,17 @@ trials() { # MODE COUNT LONG-COUNT
 }
 
 @test "the verdicts about random histories with random damage are true" {
-	local versions version seeds=16,18 count=20 n
+	local versions version seeds count=50 n
 
+	long "its files are recorded in tests/data/rescue"
 	etcd_installed >/dev/null
 	mapfile -t versions < <(etcd_versions)
 	for version in "${versions[@]}"; do
-		if [ -n "${LIFEBOAT_LONG-}" ]; then
-			# All versions together get at least 1,000 trials.
-			seeds=$RANDOM count=50
-			for ((n = 1; n * count * ${#versions[@]} < 1000; n++)); do
-				seeds+=,$RANDOM
-			done
-		fi
+		# All versions together get at least 1,000 trials.
+		seeds=$RANDOM
+		for ((n = 1; n * count * ${#versions[@]} < 1000; n++)); do
+			seeds+=,$RANDOM
+		done
 		seeds=${RESCUE_SEED:-$seeds}
 		echo "etcd $version, RESCUE_SEED=$seeds"
 		oracle "$version" rescue_trials.py "$seeds" "$count"

@@ -7,21 +7,30 @@ setup() {
 	source "$BATS_TEST_DIRNAME/rescue.bash"
 }
 
-scenarios() { # MEMBERS [ADDITIONAL-VERSION]
+scenarios() { # MEMBERS
 	local version
 
 	etcd_installed >/dev/null
-	for version in $({ echo "${2-}"; etcd_versions; } | sort -uV); do
+	for version in $(etcd_versions); do
 		echo "etcd $version"
 		oracle "$version" rescue_scenarios.py "$1"
 	done
 }
 
 @test "one member: abandoned timelines, stale pages, unknown ends and doubtful keys" {
-	# Some of these faults need etcd 3.4.
-	scenarios 1 "$(etcd_installed | head -n 1)"
+	frozen scenarios-1
 }
 
 @test "three members: a missed restore, a deposed leader and a forced member" {
+	frozen scenarios-3
+}
+
+@test "the scenarios with one member pass on new files of every etcd release" {
+	long "its files are recorded in tests/data/rescue"
+	scenarios 1
+}
+
+@test "the scenarios with three members pass on new files of every etcd release" {
+	long "its files are recorded in tests/data/rescue"
 	scenarios 3
 }

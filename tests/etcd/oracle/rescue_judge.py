@@ -148,6 +148,7 @@ class Judge:
         self.lifeboat, self.directory = lifeboat, directory
         self.environment = {**os.environ, 'PATH': f'{lifeboat.parent}:{os.environ["PATH"]}'}
         self.counts = collections.Counter()
+        self.output = None      # the last file that a rescue wrote
         self.placed, self.commands = {}, []
 
     # ---- running
@@ -175,9 +176,9 @@ class Judge:
         result = run_tool('sh', '-c', line, cwd=self.directory, env=self.environment)
         if not output.exists():
             return result, None
-        state = read_state(output.read_bytes())
+        self.output = output.read_bytes()
         output.unlink()
-        return result, state
+        return result, read_state(self.output)
 
     def run_text(self, sources, *options):
         return self.run_line(shlex.join(['lifeboat', 'rescue', *self.place(sources), *options,

@@ -14,17 +14,23 @@ from rescue_single import SINGLE, record_single
 from rescue_three import THREE, record_three
 from servers import Failure
 
+HISTORIES = {'1': (record_single, SINGLE), '3': (record_three, THREE)}
+
+
+def run_scenario(scenario, judge, history):
+    judge.clear()
+    judge.counts.clear()
+    scenario(judge, history)
+    if judge.counts['undetectable damage'] or judge.counts['undetectable end']:
+        raise Failure('the result is wrong, although the sources show the damage')
+
 
 def run_scenarios(scenarios, judge, history, events):
     """Return the number of failures."""
     failures = 0
     for scenario in scenarios:
-        judge.clear()
-        judge.counts.clear()
         try:
-            scenario(judge, history)
-            if judge.counts['undetectable damage'] or judge.counts['undetectable end']:
-                raise Failure('the result is wrong, although the sources show the damage')
+            run_scenario(scenario, judge, history)
             print(f'passed: {scenario.__name__}', flush=True)
         except Failure as failure:
             failures += 1
@@ -34,7 +40,7 @@ def run_scenarios(scenarios, judge, history, events):
 
 def main(count, *arguments):
     lifeboat, etcd_bin, work = map(pathlib.Path, arguments[:3])
-    record, scenarios = {'1': (record_single, SINGLE), '3': (record_three, THREE)}[count]
+    record, scenarios = HISTORIES[count]
     with Recorder(lifeboat, etcd_bin, work / 'cluster', [int(port) for port in arguments[3:]],
                   int(count)) as recorder:
         history = record(recorder)

@@ -1,4 +1,5 @@
 """Read and edit etcd's WAL files, and the protobuf messages in them."""
+import functools
 import io
 import struct
 
@@ -29,13 +30,15 @@ def unpack(message):
     return fields
 
 
+def split_frames(file):
+    """Yield the records as they are stored, without reading the preallocated zeros."""
+    while length := int.from_bytes((head := file.read(8))[:7], 'little'):
+        yield head + file.read(length + -length % 8)
+
+
 def read_frames(path):
-    """Return the records as they are stored, without reading the preallocated zeros."""
-    frames = []
     with open(path, 'rb') as file:
-        while length := int.from_bytes((head := file.read(8))[:7], 'little'):
-            frames.append(head + file.read(length + -length % 8))
-    return frames
+        return list(split_frames(file))
 
 
 def record_of(frame):
@@ -89,6 +92,7 @@ def append_request(path, request):
     write_records(path, [*records, {TYPE: ENTRY_RECORD, CRC: crc ^ 0xffffffff, DATA: entry}])
 
 
+@functools.lru_cache(maxsize=1 << 14)
 def entry_index(frame):
     """Return the Raft index of an entry, or 0 for another record."""
     record = record_of(frame)
@@ -113,10 +117,9 @@ def crc_before(crc, data):
 def later_segment(frames, index):
     """Return the name and the frames of the segment that etcd would have begun after `index`."""
     first = max(n for n, frame in enumerate(frames) if entry_index(frame) == index) + 1
-    earlier = [record_of(frame) for frame in frames[:first]]
-    metadata = earlier[1]
-    state = next(record for record in reversed(earlier) if record[TYPE] == STATE_RECORD)
-    state[CRC] = earlier[-1][CRC]
+    metadata = record_of(frames[1])
+    state = next(r for r in map(record_of, reversed(frames[:first])) if r[TYPE] == STATE_RECORD)
+    state[CRC] = record_of(frames[first - 1])[CRC]
     metadata[CRC] = crc_before(state[CRC], state[DATA])
     seed = {TYPE: CRC_RECORD, CRC: crc_before(metadata[CRC], metadata[DATA])}
     return (f'{1:016x}-{index + 1:016x}.wal',
