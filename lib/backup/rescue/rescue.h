@@ -69,6 +69,7 @@ struct rescue_options {
 	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */
 	bool include_doubtful;          /* see rescue_report.doubtful_count */
+	bool clears_alarms;             /* so they need no warning */
 };
 
 /* Sources that do not contradict each other. */
@@ -168,6 +169,11 @@ const char *rescue_verdict_text(const struct rescue_report *r);
 static inline bool rescue_has_loss(const struct rescue_report *r)
 {
 	return r->verdict >= RESCUE_KEYS_MISSING;
+}
+static inline bool rescue_has_lost_end(const struct rescue_report *r)
+{
+	return revision_set_has(&r->lost,
+	                        revision_set_at(REVISION_SET_END - 1));
 }
 static inline bool rescue_has_quorum(const struct rescue_report *r)
 {

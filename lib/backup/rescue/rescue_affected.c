@@ -170,10 +170,9 @@ static int offer_doubtful(struct rescue *r, struct err *e)
 		r->data.store = all;
 		all = certain;
 		out->doubtful_omitted = 0;
-		out->verdict = RESCUE_UNCERTAIN;
-		out->lost_only_end = false;
-		buf_puts(&out->losses, "the doubtful keys come from "
-		         "unreachable pages, older backups or the WAL\n");
+		rescue_report_loss(r, RESCUE_DOUBT, 0, 0, "the doubtful keys "
+		                   "come from unreachable pages, older backups "
+		                   "or the WAL");
 	}
 	row_store_close(&all);
 	return rc;

@@ -100,7 +100,7 @@ static int vote(struct rescue *r, struct rescue_source *base,
 		}
 	}
 	if (b == RESCUE_USERS && most < 2 && base->state.buckets[b].n > 0)
-		r->auth_unconfirmed = true;
+		r->findings[RESCUE_UNCONFIRMED]++;
 	if (best == NULL || (!tied && is_same(best, base, b)))
 		return 0;
 	/* The wrong settings may be what let the replay go further. */

@@ -9,7 +9,8 @@ enum { FIRST_REVISION = 2 };
 static void doubt(struct rescue *r, const struct rescue_source *s,
                   uint64_t from, const char *why)
 {
-	buf_printf(&r->report.losses, "%s %s\n", s->name, why);
+	rescue_report_loss(r, RESCUE_DOUBT, from, REVISION_SET_END, "%s %s",
+	                   s->name, why);
 	if (r->doubt_from == 0 || from < r->doubt_from)
 		r->doubt_from = from;
 }

@@ -138,18 +138,3 @@ void rescue_end_count(struct rescue *r)
 	if (out->voters > 0 && behind + out->voters / 2 >= out->voters)
 		out->intact_logs -= behind;
 }
-
-void rescue_end_judge(struct rescue *r)
-{
-	struct rescue_report *out = &r->report;
-
-	if (r->log_count == 0)
-		out->unknown_end = "no WAL was read";
-	else if (!rescue_has_quorum(out))
-		out->unknown_end = "no quorum of intact WALs was read";
-	else if (r->data.beyond_log)
-		out->unknown_end = "a backup has later changes than the WALs";
-	else if (revision_set_has(&out->lost,
-	                          revision_set_at(REVISION_SET_END - 1)))
-		out->unknown_end = "the last changes are lost or unconfirmed";
-}

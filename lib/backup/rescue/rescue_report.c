@@ -1,48 +1,88 @@
-/* rescue_report.c - reaches the verdict of a rescue, and explains it. */
+/* rescue_report.c - collects the findings, and derives the verdict. */
+#include <stdarg.h>
+
 #include "backup/rescue/rescue_run.h"
+
+/* ---- findings and the verdict ---- */
+
+void rescue_report_loss(struct rescue *r, enum rescue_finding kind,
+                        uint64_t from, uint64_t to, const char *fmt, ...)
+{
+	struct err nomem = ERR_INIT;
+	char text[BUF_MAX_LINE];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	r->findings[kind]++;
+	buf_printf(&r->report.losses, "%s\n", text);
+	if (revision_set_add(&r->report.lost, revision_set_at(from),
+	                     revision_set_at(to), &nomem) < 0)
+		r->report.losses.failed = true;
+}
+
+/* Return whether nothing is known to be wrong up to the result's revision. */
+static bool is_exact(const struct rescue *r)
+{
+	return r->findings[RESCUE_LOST_KEYS] + r->findings[RESCUE_DOUBT] == 0;
+}
+
+/* Nothing else sets these fields; see the rules in rescue.h. */
+static void derive_verdict(const struct rescue *r, struct rescue_report *out)
+{
+	const uint64_t *found = r->findings;
+
+	if (found[RESCUE_DOUBT] > 0 || found[RESCUE_LOST_END] > 0)
+		out->verdict = RESCUE_UNCERTAIN;
+	else if (found[RESCUE_LOST_KEYS] > 0)
+		out->verdict = RESCUE_KEYS_MISSING;
+	else if (found[RESCUE_UNCONFIRMED] > 0)
+		out->verdict = RESCUE_COMPLETE;
+	else
+		out->verdict = RESCUE_CONFIRMED;
+	out->lost_only_end = found[RESCUE_LOST_END] > 0 && is_exact(r);
+
+	if (r->log_count == 0)
+		out->unknown_end = "no WAL was read";
+	else if (!rescue_has_quorum(out))
+		out->unknown_end = "no quorum of intact WALs was read";
+	else if (r->data.beyond_log)
+		out->unknown_end = "a backup has later changes than the WALs";
+	else if (rescue_has_lost_end(out))
+		out->unknown_end = "the last changes are lost or unconfirmed";
+}
 
 /* ---- losses ---- */
 
-static int lose_from(struct rescue *r, uint64_t revision, struct err *e)
-{
-	r->report.verdict = RESCUE_UNCERTAIN;
-	return revision_set_add(&r->report.lost, revision_set_at(revision),
-	                        revision_set_at(REVISION_SET_END), e);
-}
-
 static int report_ranges(struct rescue *r, struct err *e)
 {
-	const struct revision floor = revision_set_at(r->data.floor + 1);
-	struct rescue_report *out = &r->report;
+	const struct rescue_data *d = &r->data;
+	const struct revision floor = revision_set_at(d->floor + 1);
 
-	for (size_t i = 0; i < r->data.lost.count; i++)
-		if (revision_set_add(&out->lost, r->data.lost.ranges[i].from,
-		                     r->data.lost.ranges[i].to, e) < 0)
+	for (size_t i = 0; i < d->lost.count; i++)
+		if (revision_set_add(&r->report.lost, d->lost.ranges[i].from,
+		                     d->lost.ranges[i].to, e) < 0)
 			return -1;
-	if (revision_set_overlaps(&out->lost, revision_set_at(0), floor)) {
-		out->verdict = RESCUE_KEYS_MISSING;
-		buf_printf(&out->losses, "some rows up to the compaction at "
-		           "revision %" PRIu64 " have no intact copy\n",
-		           r->data.compacted);
-	}
-	if (revision_set_overlaps(&out->lost, floor,
-	                          revision_set_at(REVISION_SET_END))) {
-		out->verdict = RESCUE_UNCERTAIN;
-		buf_puts(&out->losses, "some changes have no intact copy, and "
-		         "the WAL cannot rebuild them\n");
-	}
-	if (r->doubt_from != 0 && lose_from(r, r->doubt_from, e) < 0)
-		return -1;
-	if (r->data.doubt == NULL)
-		return 0;
-	buf_printf(&out->losses, "%s\n", r->data.doubt);
-	return lose_from(r, r->data.doubt_from, e);
+	if (revision_set_overlaps(&d->lost, revision_set_at(0), floor))
+		rescue_report_loss(r, RESCUE_LOST_KEYS, 0, 0, "some rows up to "
+		                   "the compaction at revision %" PRIu64
+		                   " have no intact copy", d->compacted);
+	if (revision_set_overlaps(&d->lost, floor,
+	                          revision_set_at(REVISION_SET_END)))
+		rescue_report_loss(r, RESCUE_DOUBT, 0, 0, "some changes have "
+		                   "no intact copy, and the WAL cannot rebuild "
+		                   "them");
+	if (d->doubt != NULL)
+		rescue_report_loss(r, RESCUE_DOUBT, d->doubt_from,
+		                   REVISION_SET_END, "%s", d->doubt);
+	return 0;
 }
 
-static int report_end(struct rescue *r, struct err *e)
+static void report_end(struct rescue *r)
 {
 	const struct rescue_data *d = &r->data;
-	struct buf *losses = &r->report.losses;
+	const uint64_t from = d->state.revision + 1, next = d->state.index + 1;
 	uint64_t last = r->committed;
 	bool damaged = false;
 
@@ -51,59 +91,50 @@ static int report_end(struct rescue *r, struct err *e)
 	for (size_t i = 0; i < r->log_count; i++)
 		damaged = damaged || r->logs[i].log.damaged_end;
 	if (d->undecided != NULL)
-		buf_printf(losses, "the replay stopped at WAL entry %" PRIu64
-		           " of %" PRIu64 ", which is %s\n", d->state.index + 1,
-		           last, d->undecided);
+		rescue_report_loss(r, RESCUE_LOST_END, from, REVISION_SET_END,
+		                   "the replay stopped at WAL entry %" PRIu64
+		                   " of %" PRIu64 ", which is %s", next, last,
+		                   d->undecided);
 	else if (d->state.index < last)
-		buf_printf(losses,
-		           "the WAL entries %" PRIu64 " to %" PRIu64
-		           " could not be replayed%s\n",
-		           d->state.index + 1, last,
-		           raft_log_find(r->log, d->state.index + 1) == NULL
-		                   ? ", because the first of them is missing"
-		                   : "");
+		rescue_report_loss(r, RESCUE_LOST_END, from, REVISION_SET_END,
+		                   "the WAL entries %" PRIu64 " to %" PRIu64
+		                   " could not be replayed%s", next, last,
+		                   raft_log_find(r->log, next) != NULL ? ""
+		                   : ", because the first of them is missing");
 	else if (damaged && !rescue_has_quorum(&r->report))
-		buf_puts(losses, "the end of a WAL is damaged, and may have "
-		         "had later writes\n");
-	else
-		return 0;
-	return lose_from(r, d->state.revision + 1, e);
+		rescue_report_loss(r, RESCUE_LOST_END, from, REVISION_SET_END,
+		                   "the end of a WAL is damaged, and may have "
+		                   "had later writes");
 }
 
 /* Damage in the middle of the result shows as lost rows. */
-static int report_change_logs(struct rescue *r, struct err *e)
+static void report_change_logs(struct rescue *r)
 {
-	const uint64_t revision = r->data.state.revision;
+	const uint64_t from = r->data.state.revision + 1;
 
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
-		if (s->damaged_until <= revision ||
+		if (s->damaged_until < from ||
 		    (s->damaged_until == REVISION_SET_END &&
 		     rescue_has_quorum(&r->report)))
 			continue;
-		buf_printf(&r->report.losses, "%s is damaged after revision %"
-		           PRIu64 ", and may have had later writes\n", s->name,
-		           s->state.revision);
-		if (lose_from(r, revision + 1, e) < 0)
-			return -1;
+		rescue_report_loss(r, RESCUE_LOST_END, from, REVISION_SET_END,
+		                   "%s is damaged after revision %" PRIu64
+		                   ", and may have had later writes", s->name,
+		                   s->state.revision);
 	}
-	return 0;
 }
 
 static void report_buckets(struct rescue *r)
 {
-	if (r->auth_unconfirmed && r->report.verdict == RESCUE_CONFIRMED)
-		r->report.verdict = RESCUE_COMPLETE;
-	for (enum rescue_bucket b = 0; b <= RESCUE_USERS; b++) {
-		if ((r->data.state.damaged & 1u << b) == 0)
-			continue;
-		r->report.verdict = RESCUE_UNCERTAIN;
-		r->report.lost_only_end = false;
-		buf_printf(&r->report.losses, "entries of the bucket '%s' are "
-		           "lost or disputed; check etcd's users, roles and "
-		           "alarms\n", rescue_bucket_name(b));
-	}
+	for (enum rescue_bucket b = 0; b <= RESCUE_USERS; b++)
+		if ((r->data.state.damaged & 1u << b) != 0)
+			rescue_report_loss(r, RESCUE_DOUBT, 0, 0, "entries of "
+			                   "the bucket '%s' are lost or "
+			                   "disputed; check etcd's users, "
+			                   "roles and alarms",
+			                   rescue_bucket_name(b));
 }
 
 /* ---- rows that contradict each other ---- */
@@ -142,47 +173,37 @@ static bool escaped_compaction(const struct rescue_data *d, size_t i)
 }
 
 /* Nothing shows which other rows such a page lacks, or should not have. */
-static int report_stale(struct rescue *r, uint64_t count, const char *what,
-                        uint64_t last, struct err *e)
+static void report_stale(struct rescue *r, uint64_t count, const char *what,
+                         uint64_t last)
 {
-	if (count == 0)
-		return 0;
-	r->report.verdict = RESCUE_UNCERTAIN;
-	r->report.lost_only_end = false;
-	buf_printf(&r->report.losses, "a page is stale or damaged; %s: %" PRIu64
-	           "\n", what, count);
-	return revision_set_add(&r->report.lost, revision_set_at(2),
-	                        revision_set_at(last + 1), e);
+	if (count > 0)
+		rescue_report_loss(r, RESCUE_DOUBT, 2, last + 1, "a page is "
+		                   "stale or damaged; %s: %" PRIu64, what,
+		                   count);
 }
 
-static int inspect_rows(struct rescue *r, struct err *e)
+static void inspect_rows(struct rescue *r)
 {
 	const struct rescue_data *d = &r->data;
 	const struct row_store *s = &d->store;
 	struct rescue_report *out = &r->report;
-	const bool had_loss = rescue_has_loss(out);
 	uint64_t broken = 0, escaped = 0, last_broken = 0;
 
 	for (size_t i = 0; i < s->list.count; i++) {
-		if (!s->list.rows[i].confirmed &&
-		    out->verdict == RESCUE_CONFIRMED)
-			out->verdict = RESCUE_COMPLETE;
+		r->findings[RESCUE_UNCONFIRMED] += !s->list.rows[i].confirmed;
 		escaped += escaped_compaction(d, i);
-		out->lost_only_end = out->lost_only_end && continues(d, i);
-		if (had_loss || continues(d, i))
+		if (!is_exact(r) || continues(d, i))
 			continue;
 		broken++;
 		last_broken = s->list.rows[i].main;
 	}
-	if (report_stale(r, out->wrong_keys, "keys that the WAL contradicts, "
-	                 "and that were taken from it", out->revision, e) < 0 ||
-	    report_stale(r, escaped, "rows that a compaction has deleted",
-	                 d->compacted, e) < 0 ||
-	    report_stale(r, broken, "rows whose versions are not consecutive",
-	                 last_broken, e) < 0)
-		return -1;
+	report_stale(r, out->wrong_keys, "keys that the WAL contradicts, and "
+	             "that were taken from it", out->revision);
+	report_stale(r, escaped, "rows that a compaction has deleted",
+	             d->compacted);
+	report_stale(r, broken, "rows whose versions are not consecutive",
+	             last_broken);
 	out->wrong_keys += escaped + broken;
-	return 0;
 }
 
 /* ---- the report ---- */
@@ -236,7 +257,8 @@ static void add_warnings(struct rescue *r)
 		buf_printf(out,
 		           "part of the WAL was not replayed, so users and "
 		           "roles may be out of date\n");
-	if (r->data.state.buckets[RESCUE_ALARM].n > 0)
+	if (r->data.state.buckets[RESCUE_ALARM].n > 0 &&
+	    !r->options->clears_alarms)
 		buf_puts(out, "an etcd alarm is active in the data; restore it "
 		         "with --clear-alarms\n");
 }
@@ -248,7 +270,6 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	const uint64_t index = r->data.state.index;
 	const uint64_t applied = r->database_index;
 	const uint64_t committed = rescue_known_index(r);
-	bool has_rows;
 
 	out->revision = r->data.state.revision;
 	out->index = index;
@@ -257,16 +278,14 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	rescue_end_count(r);
 	if (report_ranges(r, e) < 0)
 		return -1;
-	has_rows = !rescue_has_loss(out);
-	if (report_end(r, e) < 0 || report_change_logs(r, e) < 0)
-		return -1;
-	out->lost_only_end = has_rows && rescue_has_loss(out);
+	report_end(r);
+	report_change_logs(r);
 	report_buckets(r);
-	if (inspect_rows(r, e) < 0 ||
-	    (out->lost.count > 0 && rescue_affected(r, e) < 0) ||
+	inspect_rows(r);
+	if ((out->lost.count > 0 && rescue_affected(r, e) < 0) ||
 	    rescue_ttls(r, &r->data, e) < 0)
 		return -1;
-	rescue_end_judge(r);
+	derive_verdict(r, out);
 	count_keys(r);
 	rescue_affected_zeros(r);
 	add_warnings(r);

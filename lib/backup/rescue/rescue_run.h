@@ -234,6 +234,16 @@ struct rescue_data {
 };
 #define RESCUE_DATA_INIT { .store = ROW_STORE_INIT }
 
+/* What a step has found out about the result. */
+enum rescue_finding {
+	RESCUE_UNCONFIRMED,             /* a value or user has only one source
+	                                 */
+	RESCUE_LOST_END,                /* later writes may have existed */
+	RESCUE_LOST_KEYS,               /* lost rows that supersede no other */
+	RESCUE_DOUBT,                   /* some of the data may be wrong */
+	RESCUE_FINDING_COUNT
+};
+
 struct rescue {
 	const struct rescue_options *options;   /* only during rescue_new() */
 	struct rescue_input *inputs;
@@ -263,8 +273,7 @@ struct rescue {
 	struct mem_bucket members;      /* of that database, if intact */
 	struct raft_roles roles;
 	uint64_t doubt_from;            /* set by rescue_doubt.c; 0: no doubt */
-	bool auth_unconfirmed;          /* users or roles have only one source
-	                                 */
+	uint64_t findings[RESCUE_FINDING_COUNT];        /* how many of each */
 	struct rescue_data data;
 	struct rescue_report report;
 };
@@ -482,12 +491,17 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
 void rescue_v2_warn(struct rescue *r);
 /* Set the report's `voters` and `intact_logs`. */
 void rescue_end_count(struct rescue *r);
-/* Set the report's `unknown_end`, once its losses are known. */
-void rescue_end_judge(struct rescue *r);
 /* After a loss, offer the doubtful keys, and name and count the lost ones. */
 int rescue_affected(struct rescue *r, struct err *e) MUST_USE;
 /* Warn about the values with zeros that nothing confirms, and name them. */
 void rescue_affected_zeros(struct rescue *r);
+/* Add a finding that is a loss, with its line for the report.  It affects the
+ * revisions from `from` up to `to`, which may be none.  If memory runs out,
+ * rescue_report() fails. */
+__attribute__((format(printf, 5, 6)))
+void rescue_report_loss(struct rescue *r, enum rescue_finding kind,
+                        uint64_t from, uint64_t to, const char *fmt, ...);
+/* Add the findings about r->data, and derive the verdict from all of them. */
 int rescue_report(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
 
