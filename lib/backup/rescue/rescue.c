@@ -360,7 +360,7 @@ int rescue_begin(struct rescue **out, const struct rescue_options *o,
 		return -1;
 	rescue_doubt_ends(r);
 	if (rescue_history_check(r, e) < 0 || rescue_wal_choose(r, e) < 0 ||
-	    rescue_align_index(r, e) < 0)
+	    rescue_align_index(r->wal, e) < 0)
 		return -1;
 	return rescue_combine(r, e);
 }
@@ -381,6 +381,12 @@ const struct rescue_report *rescue_result(const struct rescue *r)
 	return &r->report;
 }
 
+static void close_log(struct rescue_log *l)
+{
+	rescue_align_close(l);
+	raft_log_close(&l->log);
+}
+
 void rescue_free(struct rescue *r)
 {
 	if (r == NULL)
@@ -389,7 +395,7 @@ void rescue_free(struct rescue *r)
 	for (size_t i = 0; i < r->source_count; i++)
 		free_source(r->sources[i]);
 	for (size_t i = 0; i < r->log_count; i++)
-		raft_log_close(&r->logs[i].log);
+		close_log(&r->logs[i]);
 	for (size_t i = 0; i < r->input_count; i++)
 		free(r->inputs[i].name);
 	rescue_history_clear(r);
@@ -398,7 +404,7 @@ void rescue_free(struct rescue *r)
 	free(r->anchors.list);
 	free(r->sources);
 	free(r->logs);
-	rescue_align_close(r);
+	close_log(&r->joined);
 	mem_bucket_close(&r->members);
 	raft_roles_close(&r->roles);
 	spill_arena_close(&r->values);

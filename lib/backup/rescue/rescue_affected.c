@@ -41,7 +41,8 @@ void rescue_affected_zeros(struct rescue *r)
 		struct record record;
 
 		if (!row->has_zeros || row->confirmed ||
-		    rescue_align_writers(r, row, &unused) != RESCUE_NO_WRITER)
+		    rescue_align_writers(r->wal, row,
+		                         &unused) != RESCUE_NO_WRITER)
 			continue;
 		record = row_store_record(row);
 		zeroed_values_note(&doubt, &record);
@@ -74,7 +75,7 @@ static void name_key(struct namer *x, const unsigned char *key, size_t len,
 	if (x->count == RESCUE_NAMED_MAX ||
 	    len == 0 || (row != NULL && row->main >= revision) ||
 	    !fingerprint_set_add(&x->seen,
-	                         fingerprint_of(x->r->seed, key, len)))
+	                         fingerprint_of(x->r->wal->seed, key, len)))
 		return;
 	x->count++;
 	list_key(&x->r->report.named_keys, key, len);
@@ -100,7 +101,7 @@ static int name_step(void *arg, const struct protobuf_field *step,
 	                     sizeof(lease)) != NULL))
 		name_key(x, key.data, key.len, 0);
 	(void)fingerprint_set_add(
-		&x->seen, fingerprint_of(x->r->seed, key.data, key.len));
+		&x->seen, fingerprint_of(x->r->wal->seed, key.data, key.len));
 	return 0;
 }
 
@@ -108,8 +109,8 @@ static int each_write(const struct raft_log *log, request_write_fn visit,
                       void *arg, struct err *e)
 {
 	for (size_t i = log->count; i-- > 0;) {
-		const struct protobuf_field body = request_body(
-			log->entries[i].request, log->entries[i].len);
+		const struct protobuf_field body =
+			rescue_body(&log->entries[i]);
 
 		if (request_each_write(&body, visit, arg, e) < 0)
 			return -1;
@@ -122,7 +123,8 @@ static int name_keys(struct rescue *r, struct err *e)
 	const struct row_store_list *rejected = &r->data.rejected;
 	struct namer x = { .r = r, .seen = FINGERPRINT_SET_INIT };
 	int rc = fingerprint_set_open(&x.seen, RESCUE_NAMED_MAX +
-	                              r->puts.count + r->deletions, e);
+	                              r->wal->puts.count + r->wal->deletions,
+	                              e);
 
 	for (size_t i = 0; rc == 0 && i < rejected->count; i++) {
 		const struct record p = row_store_record(&rejected->rows[i]);

@@ -24,7 +24,7 @@ enum {
 /* ---- the index ---- */
 
 struct indexer {
-	struct rescue *r;
+	struct rescue_log *wal;
 	uint64_t index;
 };
 
@@ -50,21 +50,21 @@ static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
 	const struct indexer *x = arg;
 	const struct protobuf_field key = field_of(put, PUT_KEY);
 	const struct protobuf_field value = field_of(put, PUT_VALUE);
+	struct rescue_log *wal = x->wal;
+	uint64_t id;
 
 	(void)depth;
-	x->r->deletions += put->number != OP_PUT;
+	wal->deletions += put->number != OP_PUT;
 	if (put->number != OP_PUT)
 		return 0;
 	/* A put that keeps the value repeats an earlier row.  It is indexed by
 	 * its key alone, which disqualifies that key as an anchor. */
 	if (field_of(put, PUT_KEEP_VALUE).varint != 0)
-		return add_mention(
-			&x->r->puts,
-			fingerprint_of(x->r->seed, key.data, key.len), x->index,
-			e);
-	return add_mention(&x->r->puts, put_id(x->r->seed, key.data, key.len,
-	                                       value.data, value.len),
-	                   x->index, e);
+		id = fingerprint_of(wal->seed, key.data, key.len);
+	else
+		id = put_id(wal->seed, key.data, key.len, value.data,
+		            value.len);
+	return add_mention(&wal->puts, id, x->index, e);
 }
 
 static int by_id(const void *a, const void *b)
@@ -82,38 +82,40 @@ static void sort_mentions(struct rescue_mentions *m)
 		qsort(m->list, m->count, sizeof(*m->list), by_id);
 }
 
-int rescue_align_index(struct rescue *r, struct err *e)
+int rescue_align_index(struct rescue_log *wal, struct err *e)
 {
-	if (fingerprint_seed(&r->seed, e) < 0)
+	if (wal->is_indexed)
+		return 0;
+	if (fingerprint_seed(&wal->seed, e) < 0)
 		return -1;
-	for (size_t i = 0; i < r->log->count; i++) {
-		const struct raft_log_entry *entry = &r->log->entries[i];
-		const struct protobuf_field body =
-			request_body(entry->request, entry->len);
-		struct indexer x = { r, entry->index };
+	for (size_t i = 0; i < wal->log.count; i++) {
+		const struct raft_log_entry *entry = &wal->log.entries[i];
+		const struct protobuf_field body = rescue_body(entry);
+		struct indexer x = { wal, entry->index };
 		const uint64_t lease = request_lease(&body);
 
 		if (request_each_write(&body, add_put, &x, e) < 0 ||
 		    (lease != 0 &&
-		     add_mention(&r->leases, lease, entry->index, e) < 0))
+		     add_mention(&wal->leases, lease, entry->index, e) < 0))
 			return -1;
 		if (body.number == REQUEST_ALARM &&
-		    add_mention(&r->alarms,
+		    add_mention(&wal->alarms,
 		                field_of(&body, ALARM_ACTION).varint,
 		                entry->index, e) < 0)
 			return -1;
 	}
-	sort_mentions(&r->puts);
-	sort_mentions(&r->leases);
-	sort_mentions(&r->alarms);
+	sort_mentions(&wal->puts);
+	sort_mentions(&wal->leases);
+	sort_mentions(&wal->alarms);
+	wal->is_indexed = true;
 	return 0;
 }
 
-void rescue_align_close(struct rescue *r)
+void rescue_align_close(struct rescue_log *wal)
 {
-	free(r->puts.list);
-	free(r->leases.list);
-	free(r->alarms.list);
+	free(wal->puts.list);
+	free(wal->leases.list);
+	free(wal->alarms.list);
 }
 
 /* ---- anchors ---- */
@@ -147,36 +149,37 @@ static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
 	return 1;
 }
 
-bool rescue_align_keeps(const struct rescue *r, const struct record *p,
+bool rescue_align_keeps(const struct rescue_log *wal, const struct record *p,
                         uint64_t first, uint64_t last)
 {
-	const uint64_t id = fingerprint_of(r->seed, p->key, p->key_len);
-	const size_t at = position_of(&r->puts, id, first);
+	const uint64_t id = fingerprint_of(wal->seed, p->key, p->key_len);
+	const size_t at = position_of(&wal->puts, id, first);
 
-	return at < r->puts.count && r->puts.list[at].id == id &&
-	       r->puts.list[at].index <= last;
+	return at < wal->puts.count && wal->puts.list[at].id == id &&
+	       wal->puts.list[at].index <= last;
 }
 
-enum rescue_writers rescue_align_writers(const struct rescue *r,
+enum rescue_writers rescue_align_writers(const struct rescue_log *wal,
                                          const struct row_store_row *row,
                                          uint64_t *out_index)
 {
 	const struct record p = row_store_record(row);
-	const unsigned count = find_mention(&r->puts, put_id(
-		r->seed, p.key, p.key_len, p.value, p.value_len), out_index);
+	const unsigned count = find_mention(&wal->puts, put_id(
+		wal->seed, p.key, p.key_len, p.value, p.value_len), out_index);
 
 	if (count == 0)
 		return RESCUE_NO_WRITER;
-	return count > 1 || p.value_len == 0 ||
-	       rescue_align_keeps(r, &p, 0, UINT64_MAX) ? RESCUE_ANY_WRITER
-	                                                : RESCUE_ONE_WRITER;
+	if (count > 1 || p.value_len == 0 ||
+	    rescue_align_keeps(wal, &p, 0, UINT64_MAX))
+		return RESCUE_ANY_WRITER;
+	return RESCUE_ONE_WRITER;
 }
 
-bool rescue_align_entry(const struct rescue *r,
+bool rescue_align_entry(const struct rescue_log *wal,
                         const struct row_store_row *row, uint64_t *out_index)
 {
 	return !row->tombstone &&
-	       rescue_align_writers(r, row, out_index) == RESCUE_ONE_WRITER;
+	       rescue_align_writers(wal, row, out_index) == RESCUE_ONE_WRITER;
 }
 
 static bool find_anchor(const struct rescue *r, const struct rescue_data *d,
@@ -193,7 +196,7 @@ static bool find_anchor(const struct rescue *r, const struct rescue_data *d,
 		/* The state before a compaction is incomplete. */
 		if (row->main < d->compacted)
 			break;
-		if (!rescue_align_entry(r, row, &index) || index > last)
+		if (!rescue_align_entry(r->wal, row, &index) || index > last)
 			continue;
 		*out_revision = row->main;
 		*out_index = index;
@@ -229,7 +232,7 @@ bool rescue_align_is_anchor(const struct rescue *r,
 	for (size_t at = row_store_position(&d->known,
 	                                    revision_set_at(revision));
 	     at < d->known.count && d->known.rows[at].main == revision; at++)
-		if (rescue_align_entry(r, &d->known.rows[at], &found))
+		if (rescue_align_entry(r->wal, &d->known.rows[at], &found))
 			return found == index;
 	return false;
 }
@@ -262,7 +265,7 @@ static bool leads_to_anchor(const struct rescue *r,
 		const struct row_store_row *row = &d->known.rows[at++];
 		uint64_t anchor = 0;
 
-		if (rescue_align_entry(r, row, &anchor))
+		if (rescue_align_entry(r->wal, row, &anchor))
 			return skip_writes(r->log, row->main - d->compacted,
 			                   &index) && index == anchor;
 	}
@@ -278,7 +281,7 @@ bool rescue_align_compaction(const struct rescue *r,
 	for (unsigned tried = 0; at > 0 && tried < ANCHOR_ROWS_MAX; tried++) {
 		const struct row_store_row *row = &d->known.rows[--at];
 
-		if (rescue_align_entry(r, row, out_index))
+		if (rescue_align_entry(r->wal, row, out_index))
 			return skip_writes(r->log, d->compacted - row->main,
 			                   out_index) &&
 			       leads_to_anchor(r, d, *out_index);
@@ -301,19 +304,17 @@ static uint64_t next_mention(const struct rescue_mentions *m, uint64_t id,
 bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
                                 uint64_t index)
 {
-	return next_mention(&r->leases, lease, index) != UINT64_MAX;
+	return next_mention(&r->wal->leases, lease, index) != UINT64_MAX;
 }
 
 uint64_t rescue_align_next_disarm(const struct rescue *r, uint64_t index)
 {
-	return next_mention(&r->alarms, ALARM_DEACTIVATE, index);
+	return next_mention(&r->wal->alarms, ALARM_DEACTIVATE, index);
 }
 
 static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
 {
-	const struct raft_log_entry *entry = raft_log_find(r->log, index);
-
-	return request_body(entry->request, entry->len);
+	return rescue_body(raft_log_find(r->log, index));
 }
 
 /* Return whether the entry `at` grants a lease during an alarm that has ended
@@ -324,7 +325,7 @@ static bool seems_rejected(const struct rescue *r, uint64_t at, uint64_t index)
 
 	return body_at(r, at).number == REQUEST_LEASE_GRANT &&
 	       disarm <= index &&
-	       disarm < next_mention(&r->alarms, ALARM_ACTIVATE, at);
+	       disarm < next_mention(&r->wal->alarms, ALARM_ACTIVATE, at);
 }
 
 /* Set the lease of the `count` requests in `list` to its state after `index`.
@@ -361,7 +362,7 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
                                  uint64_t index)
 {
-	const uint64_t next = next_mention(&r->leases, lease, index);
+	const uint64_t next = next_mention(&r->wal->leases, lease, index);
 
 	if (next == UINT64_MAX ||
 	    body_at(r, next).number != REQUEST_LEASE_GRANT)
@@ -373,7 +374,7 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
                         uint64_t index, struct mem_bucket *out, struct err *e)
 {
 	const struct mem_bucket *known = &base->buckets[RESCUE_LEASE];
-	const struct rescue_mention *list = r->leases.list;
+	const struct rescue_mention *list = r->wal->leases.list;
 	const uint64_t high = index > base->index ? index : base->index;
 	uint64_t low = index > base->index ? base->index : index;
 	size_t end;
@@ -388,10 +389,10 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 		                   e) < 0)
 			return -1;
 	}
-	for (size_t i = 0; i < r->leases.count; i = end) {
+	for (size_t i = 0; i < r->wal->leases.count; i = end) {
 		bool changed = false;
 
-		for (end = i; end < r->leases.count &&
+		for (end = i; end < r->wal->leases.count &&
 		     list[end].id == list[i].id; end++)
 			changed = changed || (list[end].index > low &&
 			                      list[end].index <= high);

@@ -4,21 +4,21 @@
 
 #include "backup/rescue/rescue_run.h"
 
-/* Fill r->puts, r->leases and r->alarms. */
-int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
-void rescue_align_close(struct rescue *r);
+/* Index a WAL, unless that has been done.  The other functions need it. */
+int rescue_align_index(struct rescue_log *wal, struct err *e) MUST_USE;
+void rescue_align_close(struct rescue_log *wal);
 /* Return whether one of these entries puts the key but keeps its value. */
-bool rescue_align_keeps(const struct rescue *r, const struct record *p,
+bool rescue_align_keeps(const struct rescue_log *wal, const struct record *p,
                         uint64_t first, uint64_t last);
 /* Count the entries that can have written `row`, which is not a tombstone.
  * *out_index is set for RESCUE_ONE_WRITER.  RESCUE_NO_WRITER means that no
  * entry has the value, although one may have kept it. */
 enum rescue_writers { RESCUE_NO_WRITER, RESCUE_ONE_WRITER, RESCUE_ANY_WRITER };
-enum rescue_writers rescue_align_writers(const struct rescue *r,
+enum rescue_writers rescue_align_writers(const struct rescue_log *wal,
                                          const struct row_store_row *row,
                                          uint64_t *out_index);
 /* Find the only entry that can have written `row`. */
-bool rescue_align_entry(const struct rescue *r,
+bool rescue_align_entry(const struct rescue_log *wal,
                         const struct row_store_row *row, uint64_t *out_index);
 /* Return whether a lease is granted or revoked after the entry `index`. */
 bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,

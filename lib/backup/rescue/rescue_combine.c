@@ -32,7 +32,7 @@ static int find_member(const struct rescue *r, struct rescue_source *s,
 			(struct timeline_position){ m->state.revision,
 			                            m->own_index });
 		if (!s->continues_member && in->log != NULL &&
-		    rescue_match_wrote_any(in->log, &s->rows,
+		    rescue_match_wrote_any(rescue_wal_of(r, in), &s->rows,
 		                           &s->continues_member, e) < 0)
 			return -1;
 	}
@@ -108,7 +108,7 @@ static bool has_hidden_row(const struct rescue *r,
 
 		if (rescue_is_member(w) && row->main > w->own_revision)
 			break;
-		if (rescue_align_entry(r, row, &index))
+		if (rescue_align_entry(r->wal, row, &index))
 			return index <= s->own_index;
 	}
 	return false;

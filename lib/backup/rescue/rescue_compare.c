@@ -257,22 +257,22 @@ static bool is_state_of(const struct rescue *r, const struct rescue_input *x,
 	        compare_directly(r, x, in) == NULL);
 }
 
-/* Set `*out` if `x` has a row that `log` wrote, and after it one of `later`.  A
+/* Set `*out` if `x` has a row that `wal` wrote, and after it one of `later`.  A
  * cluster that was restored from `later` has them in the opposite order. */
 static int links(const struct rescue *r, const struct rescue_input *x,
-                 const struct raft_log *log, const struct rescue_input *later,
+                 struct rescue_log *wal, const struct rescue_input *later,
                  bool *out, struct err *e)
 {
 	const struct row_store_list *rows = &x->source->rows;
 	size_t at = 0;
 
 	if (is_state_of(r, x, later))
-		return rescue_match_wrote_any(log, rows, out, e);
-	/* Each search indexes a WAL, and there may be many snapshots. */
+		return rescue_match_wrote_any(wal, rows, out, e);
+	/* Each search reads all rows, and there may be many snapshots. */
 	if (!rescue_is_member(x->source) ||
 	    compare_directly(r, x, later) != NULL)
 		return 0;
-	if (rescue_match_find_written(log, rows, &at, e) < 0)
+	if (rescue_match_find_written(wal, rows, &at, e) < 0)
 		return -1;
 	if (at == rows->count)
 		return 0;
@@ -285,7 +285,7 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 	    committed_in(x) < later->log->last_index ||
 	    committed_in(x) < committed_in(later))
 		return 0;
-	if (rescue_match_find_written(later->log, rows, &at, e) < 0)
+	if (rescue_match_find_written(later->wal, rows, &at, e) < 0)
 		return -1;
 	*out = at < rows->count;
 	return 0;
@@ -318,7 +318,7 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 
 		if (x->source != NULL &&
 		    committed_in(x) > head->log->last_index &&
-		    links(r, x, head->log, later, &has_row, e) < 0)
+		    links(r, x, head->wal, later, &has_row, e) < 0)
 			return -1;
 	}
 	*out = !has_row;

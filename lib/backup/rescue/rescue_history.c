@@ -419,7 +419,8 @@ int rescue_history_recheck(struct rescue *r, struct err *e)
 {
 	for (size_t i = 0; r->from_start && i < r->input_count; i++)
 		if (r->inputs[i].log != NULL &&
-		    raft_log_find(r->inputs[i].log, 1) != NULL)
+		    raft_log_find(&rescue_wal_of(r, &r->inputs[i])->log,
+		                  1) != NULL)
 			recheck_from_start(r, &r->inputs[i]);
 	for (size_t a = 0; a < r->input_count; a++)
 		for (size_t b = 0; b < a; b++)

@@ -103,8 +103,8 @@ static int check_version(const struct raft_log *log, const char *name,
                          struct err *e)
 {
 	for (size_t i = log->count; i-- > 0;) {
-		const struct protobuf_field body = request_body(
-			log->entries[i].request, log->entries[i].len);
+		const struct protobuf_field body =
+			rescue_body(&log->entries[i]);
 		struct protobuf_field version;
 
 		if (body.number != REQUEST_VERSION_SET)
@@ -405,9 +405,14 @@ static void sort_inputs(struct rescue *r)
 		qsort(r->logs, r->log_count, sizeof(*r->logs), by_log);
 	for (size_t i = r->source_count; i-- > 0;)
 		r->inputs[r->sources[i]->input].source = r->sources[i];
-	for (size_t i = 0; i < r->log_count; i++)
-		if (!r->logs[i].is_copy)
-			r->inputs[r->logs[i].input].log = &r->logs[i].log;
+	for (size_t i = 0; i < r->log_count; i++) {
+		struct rescue_log *l = &r->logs[i];
+
+		if (l->is_copy)
+			continue;
+		r->inputs[l->input].wal = l;
+		r->inputs[l->input].log = &l->log;
+	}
 	for (size_t i = 0; i < r->source_count; i++)
 		r->sources[i]->has_own_log =
 			r->inputs[r->sources[i]->input].log != NULL;

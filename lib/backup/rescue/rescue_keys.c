@@ -37,7 +37,7 @@ struct audit {
 
 static uint64_t id_of(const struct audit *a, const void *key, size_t len)
 {
-	return fingerprint_of(a->r->seed, key, len);
+	return fingerprint_of(a->r->wal->seed, key, len);
 }
 
 /* Return whether the lease exists from the current entry to the end. */
@@ -103,8 +103,7 @@ static int changes_key(struct audit *a, struct protobuf_field key,
                        bool *out, struct err *e)
 {
 	struct mem_bucket leases = MEM_BUCKET_INIT;
-	const struct protobuf_field body =
-		request_body(a->entry->request, a->entry->len);
+	const struct protobuf_field body = rescue_body(a->entry);
 	struct row_store_row absent;
 	size_t writes = 0;
 	int rc = request_each_write(&body, count_write, &writes, e);
@@ -274,8 +273,7 @@ static int check_write(void *arg, const struct protobuf_field *op,
 
 static int check_entry(struct audit *a, struct err *e)
 {
-	const struct protobuf_field body =
-		request_body(a->entry->request, a->entry->len);
+	const struct protobuf_field body = rescue_body(a->entry);
 	const uint64_t lease = field_of(&body, REVOKE_ID).varint;
 
 	/* Health checks list the alarms, which also goes through Raft. */
@@ -302,8 +300,7 @@ static uint64_t find_compaction(const struct rescue *r, size_t first,
 {
 	for (size_t i = end; i-- > first;) {
 		const struct raft_log_entry *entry = &r->log->entries[i];
-		const struct protobuf_field body =
-			request_body(entry->request, entry->len);
+		const struct protobuf_field body = rescue_body(entry);
 
 		if (body.number == REQUEST_COMPACT && r->data.compacted > 0 &&
 		    field_of(&body, COMPACT_REVISION).varint ==
@@ -357,9 +354,9 @@ int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
 	*out_wrong = 0;
 	if (raft_log_find(r->log, s->index) == NULL || r->data.beyond_log)
 		return 0;
-	if (fingerprint_set_open(&a.settled, r->puts.count + r->deletions +
-	                         store->list.count, e) < 0 ||
-	    row_store_open(&a.single, e) < 0 ||
+	if (fingerprint_set_open(&a.settled, r->wal->puts.count +
+	                         r->wal->deletions + store->list.count, e) <
+	    0 || row_store_open(&a.single, e) < 0 ||
 	    revision_set_add(&a.everything, revision_set_at(0),
 	                     revision_set_at(REVISION_SET_END), e) < 0 ||
 	    check_entries(&a, first, end, e) < 0)

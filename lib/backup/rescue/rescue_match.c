@@ -39,8 +39,7 @@ static int match_write(void *arg, const struct protobuf_field *op,
 bool rescue_match_writes(const struct raft_log_entry *entry,
                          const struct row_store_row *row)
 {
-	const struct protobuf_field body =
-		request_body(entry->request, entry->len);
+	const struct protobuf_field body = rescue_body(entry);
 	struct matcher m = { .row = row };
 	struct err unused = ERR_INIT;           /* the visitor cannot fail */
 
@@ -96,27 +95,26 @@ bool rescue_match_ends_elsewhere(const struct rescue_source *s,
 	       tried == FOREIGN_PUTS_MIN;
 }
 
-int rescue_match_find_written(const struct raft_log *log,
+int rescue_match_find_written(struct rescue_log *wal,
                               const struct row_store_list *rows, size_t *at,
                               struct err *e)
 {
-	struct rescue index = { .log = log };
-	const int rc = rescue_align_index(&index, e);
 	uint64_t unused;
 
-	while (rc == 0 && *at < rows->count &&
-	       !rescue_align_entry(&index, &rows->rows[*at], &unused))
+	if (rescue_align_index(wal, e) < 0)
+		return -1;
+	while (*at < rows->count &&
+	       !rescue_align_entry(wal, &rows->rows[*at], &unused))
 		++*at;
-	rescue_align_close(&index);
-	return rc;
+	return 0;
 }
 
-int rescue_match_wrote_any(const struct raft_log *log,
+int rescue_match_wrote_any(struct rescue_log *wal,
                            const struct row_store_list *rows, bool *out,
                            struct err *e)
 {
 	size_t at = 0;
-	const int rc = rescue_match_find_written(log, rows, &at, e);
+	const int rc = rescue_match_find_written(wal, rows, &at, e);
 
 	*out = rc == 0 && at < rows->count;
 	return rc;

@@ -14,12 +14,12 @@ bool rescue_match_ends_in(const struct rescue_source *s,
 /* Return whether `log` has none of the last few puts of `s` up to its index. */
 bool rescue_match_ends_elsewhere(const struct rescue_source *s,
                                  const struct raft_log *log);
-/* Find out whether `log` has the put of any of the `rows`. */
-int rescue_match_wrote_any(const struct raft_log *log,
+/* Find out whether `wal` has the put of any of the `rows`. */
+int rescue_match_wrote_any(struct rescue_log *wal,
                            const struct row_store_list *rows, bool *out,
                            struct err *e) MUST_USE;
-/* Advance `*at` to the next row that `log` wrote, or to the end of `rows`. */
-int rescue_match_find_written(const struct raft_log *log,
+/* Advance `*at` to the next row that `wal` wrote, or to the end of `rows`. */
+int rescue_match_find_written(struct rescue_log *wal,
                               const struct row_store_list *rows, size_t *at,
                               struct err *e) MUST_USE;
 /* Return the first entry that has a put or a deletion, or NULL. */

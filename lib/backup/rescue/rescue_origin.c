@@ -37,8 +37,7 @@ struct trial {
  * gave it may have read it from an etcd whose revision was raised. */
 static void note_bump(struct trial *t, const struct raft_log_entry *entry)
 {
-	const struct protobuf_field body =
-		request_body(entry->request, entry->len);
+	const struct protobuf_field body = rescue_body(entry);
 	const struct row_store_row *row;
 	struct protobuf_field key;
 	uint64_t expected;
@@ -178,8 +177,10 @@ static struct rescue_source *find_within(const struct rescue *r,
  * backup that has a row from its WAL.  A member without a state may need a
  * backup from after the end of that WAL. */
 static int find_later(const struct rescue *r, struct trial *t,
-                      struct rescue_source *own, struct err *e)
+                      const struct rescue_input *member, struct err *e)
 {
+	struct rescue_source *own = member->source;
+
 	t->member = may_continue(own, t->snapshot, t->log) ? own
 	                                                   : find_within(r, t);
 	if (t->member != NULL || is_comparable(own, t->snapshot))
@@ -193,7 +194,8 @@ static int find_later(const struct rescue *r, struct trial *t,
 		    (t->member != NULL &&
 		     x->state.revision >= t->member->state.revision))
 			continue;
-		if (rescue_match_wrote_any(t->log, &x->rows, &has_row, e) < 0)
+		if (rescue_match_wrote_any(member->wal, &x->rows, &has_row,
+		                           e) < 0)
 			return -1;
 		if (has_row)
 			t->member = x;
@@ -219,19 +221,62 @@ static bool is_newest(const struct rescue *r, const struct raft_log *log)
 	return true;
 }
 
-/* A row from the WAL suggests that `s` was taken after the WAL's end, although
- * a client may have repeated a write.  If `s` is the only backup, it was given
- * as the origin.  rescue_doubt_result() reports either choice. */
-static int seems_later(const struct rescue *r, const struct rescue_source *s,
-                       const struct raft_log *log, bool *out, struct err *e)
+static bool has_change_log(const struct rescue *r)
 {
-	*out = false;
-	if (s->own_index <= log->last_index)
-		return 0;
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i]->kind == RESCUE_CHANGES)
-			return rescue_match_wrote_any(log, &s->rows, out, e);
+			return true;
+	return false;
+}
+
+/* Find out whether `s` is taken as the origin although no row confirms it.
+ * rescue_doubt_result() reports either choice.
+ *
+ * A row from the WAL suggests that `s` is from after the restore, although a
+ * client may have repeated a write.  If `s` is the only backup, it was given as
+ * the origin. */
+static int may_assume(const struct rescue *r, const struct rescue_source *s,
+                      struct rescue_log *wal, bool *out, struct err *e)
+{
+	const bool may_be_later =
+		rescue_is_member(s) ||
+		(s->own_index > wal->log.last_index && has_change_log(r));
+	bool has_row = false;
+
+	*out = rescue_is_member(s) ||
+	       (is_only_state(r, s) && is_newest(r, &wal->log));
+	if (*out && may_be_later &&
+	    rescue_match_wrote_any(wal, &s->rows, &has_row, e) < 0)
+		return -1;
+	*out &= !has_row;
 	return 0;
+}
+
+/* A database from before the restore may have been put back into the member's
+ * directory.  Its index then has nothing to do with that WAL. */
+static bool may_be_put_back(const struct rescue_source *s,
+                            const struct raft_log *log)
+{
+	const struct timeline_position at = { s->state.revision, s->own_index };
+	const struct raft_log_entry *first = rescue_match_first_write(log);
+
+	return rescue_is_member(s) && !s->end_unsure && first != NULL &&
+	       s->own_index >= first->index &&
+	       (s->own_index > log->last_index || !timeline_is_seeded(at)) &&
+	       revision_set_covers(&s->covered, revision_set_at(2),
+	                           revision_set_at(s->state.revision + 1));
+}
+
+/* A source that ends with a row from the WAL is from after the restore. */
+static bool is_candidate(const struct rescue *r, const struct rescue_source *s,
+                         const struct rescue_input *member)
+{
+	const struct raft_log *log = member->log;
+
+	return log != NULL && log->restored_index > 0 && s->has_end &&
+	       (s->kind == RESCUE_SNAPSHOT ||
+	        (member == &r->inputs[s->input] && may_be_put_back(s, log))) &&
+	       !rescue_match_ends_in(s, log);
 }
 
 /* Make `s` the state of the restored cluster before its first request. */
@@ -253,26 +298,23 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 	                        revision_set_at(end + bump), e);
 }
 
-/* Set `is_origin` in their relation if `member` was restored from `s`.  A
- * snapshot that ends with a row from the WAL was taken after the restore. */
+/* Set `is_origin` in their relation if `member` was restored from `s`. */
 static int try_member(struct rescue *r, struct rescue_source *s,
                       const struct rescue_input *member, uint64_t *out_bump,
                       struct err *e)
 {
 	const struct raft_log *log = member->log;
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
-	bool is_later = false;
+	bool is_possible = true;
 
-	if (log == NULL || log->restored_index == 0 ||
-	    rescue_match_ends_in(s, log))
+	if (!is_candidate(r, s, member))
 		return 0;
-	if (find_later(r, &t, member->source, e) < 0)
+	if (s->kind == RESCUE_SNAPSHOT && find_later(r, &t, member, e) < 0)
 		return -1;
-	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
-		return 0;
-	if (t.member == NULL && seems_later(r, s, log, &is_later, e) < 0)
+	if (t.member == NULL &&
+	    may_assume(r, s, member->wal, &is_possible, e) < 0)
 		return -1;
-	if (is_later)
+	if (!is_possible)
 		return 0;
 	if (run_trial(&t, out_bump, e) < 0)
 		return -1;
@@ -308,50 +350,10 @@ static int try_members(struct rescue *r, struct rescue_source *s, struct err *e)
 	return first == NULL ? 0 : adopt(r, s, first, first_bump, e);
 }
 
-/* A database from before the restore may have been put back into the member's
- * directory.  Its index then has nothing to do with that WAL. */
-static int try_own_database(struct rescue *r, struct rescue_source *s,
-                            struct err *e)
-{
-	const struct rescue_input *in = &r->inputs[s->input];
-	const struct timeline_position at = { s->state.revision, s->own_index };
-	const struct raft_log_entry *first;
-	struct trial t = {
-		.snapshot = s, .log = in->log, .store = ROW_STORE_INIT,
-	};
-	uint64_t bump = 0;
-	bool has_row;
-
-	if (in->log == NULL || in->log->restored_index == 0 || s->end_unsure)
-		return 0;
-	first = rescue_match_first_write(in->log);
-	if (first == NULL || s->own_index < first->index ||
-	    (s->own_index <= in->log->last_index && timeline_is_seeded(at)) ||
-	    !revision_set_covers(&s->covered, revision_set_at(2),
-	                         revision_set_at(s->state.revision + 1)) ||
-	    rescue_match_ends_in(s, in->log))
-		return 0;
-	if (rescue_match_wrote_any(in->log, &s->rows, &has_row, e) < 0)
-		return -1;
-	if (has_row)
-		return 0;
-	r->assumed_origin = s;
-	if (run_trial(&t, &bump, e) < 0)
-		return -1;
-	return adopt(r, s, in, bump, e);
-}
-
 int rescue_origin(struct rescue *r, struct err *e)
 {
-	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
-
-		if (!s->has_state || !s->has_end)
-			continue;
-		if (rescue_is_member(s) && try_own_database(r, s, e) < 0)
+	for (size_t i = 0; i < r->source_count; i++)
+		if (try_members(r, r->sources[i], e) < 0)
 			return -1;
-		if (s->kind == RESCUE_SNAPSHOT && try_members(r, s, e) < 0)
-			return -1;
-	}
 	return 0;
 }

@@ -45,8 +45,7 @@ static const struct mem_bucket_item *find_early_lease(const struct rewind *x,
 static int apply(struct rewind *x, const struct raft_log_entry *entry,
                  struct err *e)
 {
-	const struct protobuf_field body =
-		request_body(entry->request, entry->len);
+	const struct protobuf_field body = rescue_body(entry);
 	const struct mem_bucket_item *lease =
 		find_early_lease(x, request_lease(&body), entry->index);
 	const char *undecided;
@@ -101,8 +100,7 @@ static int withdraw(struct rewind *x, size_t from, struct err *e)
 
 	for (size_t i = from; !x->rejects && i < log->count; i++) {
 		const struct raft_log_entry *entry = &log->entries[i];
-		const struct protobuf_field body =
-			request_body(entry->request, entry->len);
+		const struct protobuf_field body = rescue_body(entry);
 
 		x->index = entry->index;
 		x->rejects = x->index < x->alarm_until &&
@@ -122,8 +120,9 @@ static bool may_be_ahead(const struct rewind *x)
 {
 	const uint64_t index = x->base->index;
 
-	for (size_t i = 0; i < x->r->leases.count; i++)
-		if (find_early_lease(x, x->r->leases.list[i].id, index) != NULL)
+	for (size_t i = 0; i < x->r->wal->leases.count; i++)
+		if (find_early_lease(x, x->r->wal->leases.list[i].id,
+		                     index) != NULL)
 			return true;
 	return rescue_align_next_disarm(x->r, index) != UINT64_MAX;
 }

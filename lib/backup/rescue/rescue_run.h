@@ -7,6 +7,7 @@
 #include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "db/bolt/salvage.h"
+#include "db/mvcc/request.h"
 #include "db/mvcc/state_machine.h"
 #include "db/raft/raft_roles.h"
 #include "util/base/escape.h"
@@ -126,11 +127,28 @@ static inline bool rescue_has_own_replay(const struct rescue_source *s)
 	return s->derived && (s->has_own_log || s->kind == RESCUE_EMPTY);
 }
 
+/* A put, or a request for a lease or an alarm, in the WAL. */
+struct rescue_mention {
+	uint64_t id;                    /* fingerprint of the key and value, the
+	                                 * lease, or the alarm's action */
+	uint64_t index;
+};
+
+struct rescue_mentions {
+	struct rescue_mention *list;    /* sorted by ID, then by index */
+	size_t count, capacity;
+};
+
 struct rescue_log {
 	struct raft_log log;
 	size_t input;
 	bool is_copy;                   /* from the .broken files of a repair */
 	bool is_unmatched;              /* its data directory is unknown */
+	/* Set by rescue_align_index(). */
+	bool is_indexed;
+	uint64_t seed;                  /* of the fingerprints */
+	struct rescue_mentions puts, leases, alarms;
+	size_t deletions;
 };
 
 /* Files that are known to belong together: a data directory with its WAL, or a
@@ -146,7 +164,8 @@ struct rescue_input {
 	uint64_t chain;
 	/* These are set once all inputs are read, and may be NULL. */
 	struct rescue_source *source;
-	const struct raft_log *log;
+	struct rescue_log *wal;
+	const struct raft_log *log;     /* of `wal` */
 };
 
 static inline bool rescue_is_origin(const struct rescue_input *in)
@@ -158,9 +177,8 @@ struct rescue_relation {
 	bool overlaps;                  /* their WALs share a request */
 	bool is_forced;                 /* see RAFT_LOG_FORCED */
 	bool is_origin;                 /* one was restored from the other */
-	/* One WAL begins after the other's end.  This is stored because
-	 * raft_log_fill() later extends the chosen WAL. */
-	bool is_disjoint;
+	bool is_disjoint;               /* one WAL begins after the other's end
+	                                 */
 	const char *conflict;           /* "have ...", or NULL */
 };
 
@@ -194,18 +212,6 @@ struct rescue_write {
 
 struct rescue_writes {
 	struct rescue_write *list;
-	size_t count, capacity;
-};
-
-/* A put, or a request for a lease or an alarm, in the WAL. */
-struct rescue_mention {
-	uint64_t id;                    /* fingerprint of the key and value, the
-	                                 * lease, or the alarm's action */
-	uint64_t index;
-};
-
-struct rescue_mentions {
-	struct rescue_mention *list;    /* sorted by ID, then by index */
 	size_t count, capacity;
 };
 
@@ -256,15 +262,14 @@ struct rescue {
 	size_t source_count, source_capacity;
 	struct rescue_log *logs;
 	size_t log_count, log_capacity;
-	struct raft_log no_log;
-	const struct raft_log *log;     /* the chosen one, or `no_log` */
-	const struct rescue_input *log_input;   /* that has it, or NULL */
+	struct rescue_log *newest;      /* of them, or NULL */
+	struct rescue_log joined;       /* from several WALs, or empty */
+	struct rescue_log *wal;         /* to replay: in `logs`, or `joined` */
+	const struct raft_log *log;     /* of `wal` */
+	const struct rescue_input *log_input;   /* with the newest; or NULL */
 	uint64_t committed;             /* highest index known to be */
 	uint64_t log_committed;         /* likewise, among the log's entries */
 	bool from_start;                /* a log begins with an empty cluster */
-	uint64_t seed;
-	struct rescue_mentions puts, leases, alarms;
-	size_t deletions;               /* in the log */
 	struct rescue_anchors anchors;  /* set by rescue_values() */
 	/* A snapshot that nothing confirms as the origin of the members. */
 	const struct rescue_source *assumed_origin;
@@ -287,6 +292,12 @@ static inline int rescue_compare_ranks(const uint64_t *a, const uint64_t *b,
 		if (a[i] != b[i])
 			return a[i] > b[i] ? 1 : -1;
 	return 0;
+}
+
+static inline struct protobuf_field rescue_body(
+	const struct raft_log_entry *entry)
+{
+	return request_body(entry->request, entry->len);
 }
 
 /* Return the highest index that is known to be committed or applied. */
@@ -366,8 +377,14 @@ static inline struct rescue_input *rescue_input_current(struct rescue *r)
 /* Return the newest of the given WALs of the member that wrote `log`. */
 const struct raft_log *rescue_wal_newest(const struct rescue *r,
                                          const struct raft_log *log);
-/* Set r->log to the newest log, and fill its gaps from the others. */
+/* Set r->wal to the newest WAL, with its gaps filled from the others. */
 int rescue_wal_choose(struct rescue *r, struct err *e) MUST_USE;
+/* Return the WAL of `in` with those additions, or NULL. */
+static inline struct rescue_log *rescue_wal_of(const struct rescue *r,
+                                               const struct rescue_input *in)
+{
+	return in->wal != NULL && in->wal == r->newest ? r->wal : in->wal;
+}
 /* Add a database or snapshot. */
 int rescue_database(struct rescue *r, const char *path, struct err *e) MUST_USE;
 int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,

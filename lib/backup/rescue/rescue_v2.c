@@ -32,8 +32,7 @@ static bool has_keys(const struct rescue *r)
 	for (size_t i = raft_log_position(r->log, store->index + 1);
 	     i < r->log->count; i++) {
 		const struct raft_log_entry *entry = &r->log->entries[i];
-		const struct protobuf_field body =
-			request_body(entry->request, entry->len);
+		const struct protobuf_field body = rescue_body(entry);
 
 		/* The request may be wrapped in an InternalRaftRequest. */
 		if (body.number == REQUEST_V2 &&

@@ -107,7 +107,7 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 			return -1;
 		if (row->tombstone || row->len == 0)
 			continue;
-		writers = rescue_align_writers(c->r, row, &a.index);
+		writers = rescue_align_writers(c->r->wal, row, &a.index);
 		if (writers == RESCUE_NO_WRITER && !row->confirmed &&
 		    add_unmatched(c, i, e) < 0)
 			return -1;
@@ -169,8 +169,8 @@ static int find_original(const struct checker *c,
 	*out = (struct original){ .damaged = row_store_record(row) };
 	for (size_t i = raft_log_position(log, first);
 	     i < log->count && log->entries[i].index <= last; i++) {
-		const struct protobuf_field body = request_body(
-			log->entries[i].request, log->entries[i].len);
+		const struct protobuf_field body =
+			rescue_body(&log->entries[i]);
 
 		if (request_each_write(&body, match_put, out, e) < 0)
 			return -1;
@@ -237,7 +237,7 @@ static const struct rescue_anchor *anchor_before(
 	const uint64_t created = (uint64_t)p.create_revision;
 
 	if (n < all->count &&
-	    rescue_align_keeps(r, &p, all->list[n].index, last))
+	    rescue_align_keeps(r->wal, &p, all->list[n].index, last))
 		n = search_lower_bound(all->list, all->count,
 		                       sizeof(*all->list), &created, is_after);
 	return n < all->count && is_reliable(all, n) ? &all->list[n] : NULL;
@@ -303,7 +303,7 @@ static int correct_older_rows(struct checker *c, struct err *e)
 			return -1;
 		if (!row->tombstone && !row->confirmed &&
 		    has_zero_sector(row) &&
-		    rescue_align_writers(c->r, row, &unused) ==
+		    rescue_align_writers(c->r->wal, row, &unused) ==
 		            RESCUE_NO_WRITER &&
 		    repair_across_gap(c, row, e) < 0)
 			return -1;

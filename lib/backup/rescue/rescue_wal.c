@@ -1,4 +1,7 @@
 /* rescue_wal.c - chooses the WAL to replay. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "backup/rescue/rescue_run.h"
 
 const struct raft_log *rescue_wal_newest(const struct rescue *r,
@@ -50,11 +53,39 @@ static void drop_replaced(struct rescue *r, struct raft_log *log)
 				raft_log_position(log, r->log_committed + 1);
 }
 
+/* r->joined has its own list of entries, and borrows their requests. */
+static int join(struct rescue *r, struct err *e)
+{
+	const struct raft_log *own = &r->newest->log;
+	const size_t size = own->count * sizeof(*own->entries);
+	struct raft_log *log = &r->joined.log;
+	size_t filled;
+
+	*log = *own;
+	log->segments = NULL;
+	log->segment_count = log->segment_capacity = 0;
+	log->capacity = own->count;
+	log->entries = malloc(size + sizeof(*own->entries));
+	if (log->entries == NULL)
+		return err_nomem(e);
+	if (size > 0)
+		(void)memcpy(log->entries, own->entries, size);
+	for (size_t i = 0; i < r->log_count; i++)
+		if (&r->logs[i] != r->newest &&
+		    raft_log_fill(log, &r->logs[i].log, e) < 0)
+			return -1;
+	filled = log->count;
+	drop_replaced(r, log);
+	/* The unchanged WAL may have been indexed already. */
+	if (filled == own->count && log->count == own->count) {
+		raft_log_close(log);
+		r->wal = r->newest;
+	}
+	return 0;
+}
+
 int rescue_wal_choose(struct rescue *r, struct err *e)
 {
-	struct rescue_log *best = r->logs;
-
-	r->log = &r->no_log;
 	for (size_t i = 0; i < r->log_count; i++) {
 		const struct raft_log *log = &r->logs[i].log;
 
@@ -63,19 +94,14 @@ int rescue_wal_choose(struct rescue *r, struct err *e)
 		if (!log->may_be_restored && raft_log_find(log, 1) != NULL)
 			r->from_start = true;
 	}
-	for (size_t i = 1; i < r->log_count; i++)
-		if (is_better(r, &r->logs[i].log, &best->log))
-			best = &r->logs[i];
-	for (size_t i = 0; i < r->log_count; i++) {
-		const struct rescue_log *l = &r->logs[i];
-
-		r->log = &best->log;
-		if (l != best && raft_log_fill(&best->log, &l->log, e) < 0)
-			return -1;
-	}
-	if (r->log_count == 0)
-		return 0;
-	r->log_input = &r->inputs[best->input];
-	drop_replaced(r, &best->log);
+	for (size_t i = 0; i < r->log_count; i++)
+		if (i == 0 || is_better(r, &r->logs[i].log, &r->newest->log)) {
+			r->newest = &r->logs[i];
+			r->log_input = &r->inputs[r->newest->input];
+		}
+	r->wal = &r->joined;
+	if (r->newest != NULL && join(r, e) < 0)
+		return -1;
+	r->log = &r->wal->log;
 	return 0;
 }

@@ -55,7 +55,7 @@ static int collect_write(void *arg, const struct protobuf_field *op,
 	const struct collector *c = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct rescue_write w = {
-		.id = fingerprint_of(c->r->seed, key.data, key.len),
+		.id = fingerprint_of(c->r->wal->seed, key.data, key.len),
 		.entry = c->entry, .key = key, .op = *op,
 	};
 
@@ -81,7 +81,7 @@ static int collect(const struct rescue *r, struct rescue_writes *all,
 		struct protobuf_field body;
 
 		c.entry = &r->log->entries[i];
-		body = request_body(c.entry->request, c.entry->len);
+		body = rescue_body(c.entry);
 		rc = request_each_write(&body, collect_write, &c, e);
 	}
 	fingerprint_set_close(&c.wanted);
@@ -106,8 +106,7 @@ static int by_key(const void *x, const void *y)
 
 static bool find_guard(const struct rescue_write *w, uint64_t *out)
 {
-	const struct protobuf_field body =
-		request_body(w->entry->request, w->entry->len);
+	const struct protobuf_field body = rescue_body(w->entry);
 	struct protobuf_field key;
 
 	return request_guard(&body, &key, out) &&
