@@ -337,7 +337,6 @@ static int finish(struct rescue *r, struct err *e)
 	    rescue_keys(r, &r->data.store, false, &r->report.wrong_keys, e) < 0)
 		return -1;
 	rescue_doubt_result(r, base);
-	rescue_v2_warn(r);
 	return rescue_report(r, base, e);
 }
 
@@ -371,7 +370,7 @@ int rescue_new(struct rescue **out, const struct rescue_options *o,
 	if (rescue_begin(out, o, e) == 0)
 		return finish(*out, e);
 	if (*out != NULL && e->kind == ERR_REFUSED &&
-	    rescue_split(*out, e) < 0 && e->kind != ERR_REFUSED)
+	    rescue_history_split(*out, e) < 0 && e->kind != ERR_REFUSED)
 		rescue_history_clear(*out);
 	return -1;
 }

@@ -1,7 +1,11 @@
 /* rescue_report.c - collects the findings, and derives the verdict. */
 #include <stdarg.h>
+#include <string.h>
 
 #include "backup/rescue/rescue_run.h"
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/bytes.h"
 
 /* ---- findings and the verdict ---- */
 
@@ -206,6 +210,96 @@ static void inspect_rows(struct rescue *r)
 	out->wrong_keys += escaped + broken;
 }
 
+/* ---- the TTLs of the leases ---- */
+
+enum { GUESSED_TTL_S = 3600 };
+
+static int find_ttl(const struct rescue *r, struct rescue_data *d,
+                    const unsigned char key[8], struct err *e)
+{
+	struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
+	const struct mem_bucket_item *it = mem_bucket_find(leases, key, 8);
+
+	if (it != NULL && it->value_len > 0)
+		return 0;
+	for (size_t i = 0; i < r->source_count; i++) {
+		it = mem_bucket_find(
+			&r->sources[i]->state.buckets[RESCUE_LEASE], key, 8);
+		if (it != NULL)
+			return mem_bucket_put(leases, key, 8, it->value,
+			                      it->value_len, e);
+	}
+	d->guessed_leases++;
+	return state_machine_put_lease(leases, (int64_t)bytes_be64(key),
+	                               GUESSED_TTL_S, e);
+}
+
+/* Give every lease of a key in d->store an entry with a TTL in d->state. */
+static int set_ttls(const struct rescue *r, struct rescue_data *d,
+                    struct err *e)
+{
+	const struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
+	unsigned char key[8];
+
+	for (size_t i = 0; i < leases->n; i++) {
+		(void)memcpy(key, leases->items[i].key, sizeof(key));
+		if (find_ttl(r, d, key, e) < 0)
+			return -1;
+	}
+	for (size_t i = 0; i < d->store.list.count; i++) {
+		int64_t lease;
+
+		if (!row_store_is_live(&d->store, i))
+			continue;
+		lease = row_store_record(&d->store.list.rows[i]).lease;
+		bytes_put_be64(key, (uint64_t)lease);
+		if (lease != 0 && find_ttl(r, d, key, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- keys of etcd's v2 API, which no snapshot can hold ---- */
+
+/* The v2 store has the clients' keys here, and the members below "/0". */
+#define V2_KEYS "/1/"
+
+enum { V2_METHOD = 2, V2_PATH = 3 };    /* fields of etcdserverpb.Request */
+
+static bool starts_with(struct protobuf_field f, const char *text)
+{
+	return f.len >= strlen(text) && memcmp(f.data, text, strlen(text)) == 0;
+}
+
+static bool writes_v2_key(const void *request, size_t len)
+{
+	const struct protobuf_field method =
+		protobuf_find(request, len, V2_METHOD);
+
+	return (starts_with(method, "PUT") || starts_with(method, "POST")) &&
+	       starts_with(protobuf_find(request, len, V2_PATH), V2_KEYS);
+}
+
+static bool has_v2_keys(const struct rescue *r)
+{
+	static const char node[] = "\"Path\":\"" V2_KEYS;
+	const struct snapfile *store = &r->roles.snapshot;
+
+	for (size_t i = raft_log_position(r->log, store->index + 1);
+	     i < r->log->count; i++) {
+		const struct raft_log_entry *entry = &r->log->entries[i];
+		const struct protobuf_field body = rescue_body(entry);
+
+		/* The request may be wrapped in an InternalRaftRequest. */
+		if (body.number == REQUEST_V2 &&
+		    (writes_v2_key(entry->request, entry->len) ||
+		     writes_v2_key(body.data, body.len)))
+			return true;
+	}
+	return store->data_len > 0 &&
+	       memmem(store->data, store->data_len, node, strlen(node)) != NULL;
+}
+
 /* ---- the report ---- */
 
 static void count_keys(struct rescue *r)
@@ -228,6 +322,10 @@ static void add_warnings(struct rescue *r)
 {
 	struct buf *out = &r->report.warnings;
 
+	if (has_v2_keys(r))
+		buf_puts(out, "clients wrote keys with the v2 API, which are "
+		         "not rescued; keep the data directories if you need "
+		         "them\n");
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
@@ -275,7 +373,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	out->index = index;
 	out->replayed = index > applied ? index - applied : 0;
 	out->uncommitted = index > committed ? index - committed : 0;
-	rescue_end_count(r);
+	rescue_wal_count(r);
 	if (report_ranges(r, e) < 0)
 		return -1;
 	report_end(r);
@@ -283,7 +381,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	report_buckets(r);
 	inspect_rows(r);
 	if ((out->lost.count > 0 && rescue_affected(r, e) < 0) ||
-	    rescue_ttls(r, &r->data, e) < 0)
+	    set_ttls(r, &r->data, e) < 0)
 		return -1;
 	derive_verdict(r, out);
 	count_keys(r);

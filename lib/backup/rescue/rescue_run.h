@@ -202,19 +202,6 @@ struct rescue_anchors {
 	size_t count, capacity;
 };
 
-/* A put or a deletion in the WAL. */
-struct rescue_write {
-	uint64_t id;                    /* fingerprint of the key */
-	const struct raft_log_entry *entry;
-	struct protobuf_field key, op;
-	bool is_certain;                /* etcd has executed it */
-};
-
-struct rescue_writes {
-	struct rescue_write *list;
-	size_t count, capacity;
-};
-
 /* Rows, and the state that they lead to. */
 struct rescue_data {
 	struct row_store_list known;    /* the rows to build from */
@@ -385,6 +372,8 @@ static inline struct rescue_log *rescue_wal_of(const struct rescue *r,
 {
 	return in->wal != NULL && in->wal == r->newest ? r->wal : in->wal;
 }
+/* Set the report's `voters` and `intact_logs`. */
+void rescue_wal_count(struct rescue *r);
 /* Add a database or snapshot. */
 int rescue_database(struct rescue *r, const char *path, struct err *e) MUST_USE;
 int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
@@ -398,8 +387,6 @@ bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 int rescue_salvage_unreached(const struct rescue_source *from,
                              const struct revision_set *wanted,
                              struct rescue_source *to, struct err *e) MUST_USE;
-int rescue_changes(struct rescue *r, const char *path, int fd, struct err *e)
-	MUST_USE;
 /* Give a snapshot from which a member was restored that member's Raft index. */
 int rescue_origin(struct rescue *r, struct err *e) MUST_USE;
 /* Set `out` from the WALs of two inputs. */
@@ -439,7 +426,7 @@ int rescue_history_require_one(struct rescue *r, struct err *e) MUST_USE;
 void rescue_history_clear(struct rescue *r);
 /* Divide each listed history that would be refused on its own.  If there is
  * one, fail like rescue_history_check().  Success leaves `e` unchanged. */
-int rescue_split(struct rescue *r, struct err *e) MUST_USE;
+int rescue_history_split(struct rescue *r, struct err *e) MUST_USE;
 /* Apply the WAL to each source that it continues, and set r->data. */
 int rescue_combine(struct rescue *r, struct err *e) MUST_USE;
 /* Set r->data from the sources as they are. */
@@ -448,9 +435,6 @@ int rescue_combine_rows(struct rescue *r, struct err *e) MUST_USE;
  * after the last row. */
 int rescue_merge(struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
-/* Give every lease of a key in d->store an entry with a TTL in d->state. */
-int rescue_ttls(const struct rescue *r, struct rescue_data *d, struct err *e)
-	MUST_USE;
 /* Repair or reject the known rows whose values the WAL lacks, and set
  * r->anchors. */
 int rescue_values(struct rescue *r, const struct rescue_source *base,
@@ -476,21 +460,6 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
  * that may have been lost. */
 int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
                 uint64_t *out_wrong, struct err *e) MUST_USE;
-int rescue_writes_add(struct rescue_writes *all, const struct rescue_write *w,
-                      struct err *e) MUST_USE;
-/* Return whether one of the `ranges` after the entry `after` includes `key`. */
-bool rescue_writes_delete(const struct rescue_writes *ranges,
-                          struct protobuf_field key, uint64_t after);
-/* For each key in `all`, add the row to `store` that the entries at the
- * positions from `first` up to `end` have probably left. */
-int rescue_writes_apply(struct rescue *r, struct rescue_writes *all,
-                        const struct rescue_writes *ranges, size_t first,
-                        size_t end, struct row_store *store, struct err *e)
-	MUST_USE;
-/* Open `out`, and fill it with the result and all doubtful keys.  The caller
- * closes it, even on failure. */
-int rescue_doubtful(struct rescue *r, struct row_store *out, struct err *e)
-	MUST_USE;
 /* Give `base` the auth buckets of the majority.  Those without a majority are
  * added to the bit set `*disputed`. */
 int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
@@ -504,10 +473,6 @@ void rescue_doubt_ends(struct rescue *r);
 void rescue_doubt_compactions(struct rescue *r);
 /* After the replay, doubt a result that relies on an untrustworthy source. */
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
-/* Warn if the WAL or the newest Raft snapshot has keys of the v2 API. */
-void rescue_v2_warn(struct rescue *r);
-/* Set the report's `voters` and `intact_logs`. */
-void rescue_end_count(struct rescue *r);
 /* After a loss, offer the doubtful keys, and name and count the lost ones. */
 int rescue_affected(struct rescue *r, struct err *e) MUST_USE;
 /* Warn about the values with zeros that nothing confirms, and name them. */
