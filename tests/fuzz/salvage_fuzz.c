@@ -24,12 +24,15 @@ static void close_source(struct rescue_source *s)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	struct rescue_tally tallies[2] = { { .agreed = 0 } };
 	struct rescue_source file = {
 		.map = (void *)(uintptr_t)data, .map_size = size,
-		.weight = RESCUE_UNCHECKED,
+		.weight = RESCUE_UNCHECKED, .tally = &tallies[0],
 	};
-	struct rescue_source pages = { .weight = RESCUE_UNCHECKED };
-	struct rescue_source *const both[] = { &file, &pages };
+	struct rescue_source pages = {
+		.weight = RESCUE_UNCHECKED, .tally = &tallies[1],
+	};
+	const struct rescue_source *const both[] = { &file, &pages };
 	struct revision_set all = REVISION_SET_INIT;
 	struct rescue_data merged = RESCUE_DATA_INIT;
 	struct err e = ERR_INIT;

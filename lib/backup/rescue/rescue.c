@@ -11,56 +11,113 @@
 #include "util/base/array.h"
 #include "util/base/bytes.h"
 
-#define AUTH_BUCKETS (1u << RESCUE_USERS | 1u << RESCUE_ROLES)
-
 /* ---- sources and states ---- */
+
+static struct rescue_source *add_version(struct rescue *r)
+{
+	struct rescue_source **list =
+		array_grow(r->versions, r->version_count, &r->version_capacity,
+		           sizeof(struct rescue_source *));
+	struct rescue_source *s;
+
+	if (list == NULL)
+		return NULL;
+	r->versions = list;
+	s = calloc(1, sizeof(*s));
+	if (s != NULL)
+		list[r->version_count++] = s;
+	return s;
+}
 
 int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
                       const char *path, struct rescue_source **out,
                       struct err *e)
 {
-	struct rescue_source **list, *s;
+	struct rescue_source *s;
 	char name[ESCAPE_MAX];
 
 	if (r->source_count == RESCUE_SOURCES_MAX)
 		return err_set(e, ERR_LIMIT, "there are more than %d sources",
 		               RESCUE_SOURCES_MAX);
-	list = array_grow(r->sources, r->source_count, &r->source_capacity,
-	                  sizeof(struct rescue_source *));
-	if (list == NULL)
-		return err_nomem(e);
-	r->sources = list;
-	s = calloc(1, sizeof(*s));
+	s = *out = add_version(r);
 	if (s == NULL)
 		return err_nomem(e);
-	*out = list[r->source_count++] = s;
+	s->read = r->sources[r->source_count++] = s;
 	s->kind = kind;
 	s->input = r->input_count - 1;
 	s->weight = RESCUE_UNCHECKED;
 	s->name = strdup(rescue_input_name(r, path, name));
-	return s->name == NULL ? err_nomem(e) : 0;
+	s->tally = calloc(1, sizeof(*s->tally));
+	return s->name == NULL || s->tally == NULL ? err_nomem(e) : 0;
 }
 
-static void free_source(struct rescue_source *s)
+static void replace_source(struct rescue *r, size_t position,
+                           const struct rescue_source *next)
 {
-	if (s->map != NULL)
-		(void)munmap(s->map, s->map_size);
-	salvage_close(&s->file);
-	revision_set_close(&s->covered);
-	rescue_close_state(&s->state);
-	row_store_list_close(&s->rows);
-	free(s->name);
-	free(s);
+	for (size_t i = 0; i < r->input_count; i++)
+		if (r->inputs[i].source == r->sources[position])
+			r->inputs[i].source = next;
+	r->sources[position] = next;
+}
+
+struct rescue_source *rescue_revise(struct rescue *r,
+                                    const struct rescue_source *draft,
+                                    struct err *e)
+{
+	struct rescue_source *s = add_version(r);
+
+	if (s == NULL) {
+		(void)err_nomem(e);
+		return NULL;
+	}
+	/* After a failure, the copy must own nothing of the draft. */
+	*s = *draft;
+	s->rows = (struct row_store_list){ .rows = NULL };
+	s->covered = (struct revision_set)REVISION_SET_INIT;
+	if (rescue_copy_state(&s->state, &draft->state, e) < 0 ||
+	    rescue_copy_ranges(&s->covered, &draft->covered, e) < 0)
+		return NULL;
+	s->rows = draft->rows;
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->read == s->read)
+			replace_source(r, i, s);
+	return s;
+}
+
+void rescue_release_rows(struct rescue *r, const struct rescue_source *s)
+{
+	struct row_store_list rows = s->rows;
+
+	for (size_t i = 0; i < r->version_count; i++) {
+		struct row_store_list *own = &r->versions[i]->rows;
+
+		if (own->rows == rows.rows && own->spill == rows.spill)
+			*own = (struct row_store_list){ .rows = NULL };
+	}
+	row_store_list_close(&rows);
 }
 
 void rescue_drop_last_source(struct rescue *r)
 {
-	struct rescue_source *s = r->sources[--r->source_count];
+	rescue_release_rows(r, r->sources[r->source_count - 1]);
+	replace_source(r, --r->source_count, NULL);
+}
 
-	for (size_t i = 0; i < r->input_count; i++)
-		if (r->inputs[i].source == s)
-			r->inputs[i].source = NULL;
-	free_source(s);
+static void free_last_version(struct rescue *r)
+{
+	struct rescue_source *s = r->versions[--r->version_count];
+
+	rescue_release_rows(r, s);
+	revision_set_close(&s->covered);
+	rescue_close_state(&s->state);
+	if (s->read == s) {
+		if (s->map != NULL)
+			(void)munmap(s->map, s->map_size);
+		salvage_close(&s->file);
+		free(s->tally);
+		free(s->name);
+	}
+	free(s);
 }
 
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
@@ -118,6 +175,16 @@ int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
 		                   it->value_len, e) < 0)
 			return -1;
 	}
+	return 0;
+}
+
+int rescue_copy_ranges(struct revision_set *to, const struct revision_set *from,
+                       struct err *e)
+{
+	for (size_t i = 0; i < from->count; i++)
+		if (revision_set_add(to, from->ranges[i].from,
+		                     from->ranges[i].to, e) < 0)
+			return -1;
 	return 0;
 }
 
@@ -184,76 +251,7 @@ void rescue_close_data(struct rescue_data *d)
 	*d = (struct rescue_data)RESCUE_DATA_INIT;
 }
 
-/* ---- the base ---- */
-
-/* Rank the sources whose state the final replay could start from. */
-static bool is_better_base(const struct rescue *r,
-                           const struct rescue_source *a,
-                           const struct rescue_source *b)
-{
-	const struct rescue_source *const both[2] = { a, b };
-	uint64_t ranks[2][6];
-
-	for (int i = 0; i < 2; i++) {
-		const struct rescue_source *s = both[i];
-		const uint64_t index = s->state.index;
-		const uint64_t rank[6] = {
-			s->has_end && (index >= r->database_index ||
-			               (!s->derived && raft_log_is_whole(
-			                r->log, index + 1, r->database_index))),
-			index, UINT64_MAX - s->outvoted, !s->end_unsure,
-			s->state.damaged == 0 && !s->corrupt,
-			s->kind != RESCUE_EMPTY,
-		};
-
-		(void)memcpy(ranks[i], rank, sizeof(rank));
-	}
-	return rescue_compare_ranks(ranks[0], ranks[1], 6) > 0;
-}
-
-static struct rescue_source *choose_base(const struct rescue *r)
-{
-	struct rescue_source *best = NULL;
-
-	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
-
-		if (s->has_state && s->state.revision >= r->data.compacted &&
-		    (best == NULL || is_better_base(r, s, best)))
-			best = s;
-	}
-	return best;
-}
-
-static bool has_same_auth(const struct rescue_state *a,
-                          const struct rescue_state *b)
-{
-	static const char key[] = "authRevision";
-	const struct mem_bucket_item *x, *y;
-
-	x = mem_bucket_find(&a->buckets[RESCUE_AUTH], key, strlen(key));
-	y = mem_bucket_find(&b->buckets[RESCUE_AUTH], key, strlen(key));
-	return x != NULL && y != NULL &&
-	       page_key_cmp(x->value, x->value_len, y->value, y->value_len) ==
-	               0;
-}
-
-/* Replace the damaged buckets of `to` with those of an equivalent state. */
-static int borrow_buckets(struct rescue_state *to,
-                          const struct rescue_state *from, struct err *e)
-{
-	unsigned wanted = to->damaged & ~from->damaged;
-
-	if (to->index != from->index)
-		wanted &= has_same_auth(to, from) ? AUTH_BUCKETS : 0;
-	to->damaged &= ~wanted;
-	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
-		if ((wanted & 1u << b) != 0 &&
-		    rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <
-		            0)
-			return -1;
-	return 0;
-}
+/* ---- the steps ---- */
 
 /* Rows after the compaction are never deleted, so a free or orphaned page has
  * them as reliably as the tree.  Earlier ones there may belong to deleted keys,
@@ -264,8 +262,9 @@ static int add_unreached(struct rescue *r, const struct rescue_source *base,
 	const size_t count = r->source_count;
 	const uint64_t compacted = r->data.compacted;
 	const struct revision from = revision_set_at(compacted + 1);
-	const struct revision to = revision_set_at(
-		base->has_end ? base->state.revision + 1 : REVISION_SET_END);
+	const struct revision to = revision_set_at(rescue_has_end(base)
+	                                           ? base->state.revision + 1
+	                                           : REVISION_SET_END);
 	struct revision_set wanted = REVISION_SET_INIT;
 	int rc;
 
@@ -313,25 +312,17 @@ static int open_relations(struct rescue *r, struct err *e)
 
 static int finish(struct rescue *r, struct err *e)
 {
-	struct rescue_source *base = choose_base(r);
-	unsigned disputed = 0;
+	const struct rescue_source *base = rescue_base_choose(r);
 
 	if (base == NULL)
 		return fail_empty(r, e);
 	if (add_unreached(r, base, e) < 0 ||
-	    rescue_auth_vote(r, base, &disputed, e) < 0)
+	    rescue_base_repair(r, &base, e) < 0)
 		return -1;
-	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
-
-		if (s->has_state &&
-		    borrow_buckets(&base->state, &s->state, e) < 0)
-			return -1;
-		/* Rows that were not used may be offered as doubtful. */
-		if (s->compacted >= r->data.floor)
-			row_store_list_close(&s->rows);
-	}
-	base->state.damaged |= disputed;
+	/* Rows that were not used may be offered as doubtful. */
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->compacted >= r->data.floor)
+			rescue_release_rows(r, r->sources[i]);
 	if (rescue_values(r, base, e) < 0 ||
 	    rescue_replay(r, base, &r->data, e) < 0 ||
 	    rescue_keys(r, &r->data.store, false, &r->report.wrong_keys, e) < 0)
@@ -355,10 +346,8 @@ int rescue_begin(struct rescue **out, const struct rescue_options *o,
 	r->report.unconfirmed_keys.max = BUF_MAX_RPC;
 	r->report.doubtful_keys.max = BUF_MAX_RPC;
 	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
-	    rescue_origin(r, e) < 0)
-		return -1;
-	rescue_doubt_ends(r);
-	if (rescue_history_check(r, e) < 0 || rescue_wal_choose(r, e) < 0 ||
+	    rescue_origin(r, e) < 0 || rescue_end_check_roots(r, e) < 0 ||
+	    rescue_history_check(r, e) < 0 || rescue_wal_choose(r, e) < 0 ||
 	    rescue_align_index(r->wal, e) < 0)
 		return -1;
 	return rescue_combine(r, e);
@@ -391,8 +380,8 @@ void rescue_free(struct rescue *r)
 	if (r == NULL)
 		return;
 	rescue_close_data(&r->data);
-	for (size_t i = 0; i < r->source_count; i++)
-		free_source(r->sources[i]);
+	while (r->version_count > 0)
+		free_last_version(r);
 	for (size_t i = 0; i < r->log_count; i++)
 		close_log(&r->logs[i]);
 	for (size_t i = 0; i < r->input_count; i++)
@@ -401,7 +390,7 @@ void rescue_free(struct rescue *r)
 	free(r->inputs);
 	free(r->relations);
 	free(r->anchors.list);
-	free(r->sources);
+	free(r->versions);
 	free(r->logs);
 	close_log(&r->joined);
 	mem_bucket_close(&r->members);

@@ -1,12 +1,11 @@
 /* rescue_combine.c - brings the sources to one Raft index and merges them. */
-#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 
 static bool is_unrelated(const struct rescue_source *s)
 {
-	return s->differed > 0 && s->agreed == 0;
+	return s->tally->differed > 0 && s->tally->agreed == 0;
 }
 
 int rescue_combine_rows(struct rescue *r, struct err *e)
@@ -17,10 +16,11 @@ int rescue_combine_rows(struct rescue *r, struct err *e)
 
 /* Old rows in common show a later state of a member only if that member has not
  * been restored.  Otherwise, a row must be from its WAL. */
-static int find_member(const struct rescue *r, struct rescue_source *s,
+static int find_member(const struct rescue *r, const struct rescue_source *s,
                        struct err *e)
 {
-	for (size_t i = 0; !s->continues_member && i < r->input_count; i++) {
+	for (size_t i = 0; !s->tally->continues_member && i < r->input_count;
+	     i++) {
 		const struct rescue_input *in = &r->inputs[i];
 		const struct rescue_source *m = in->source;
 
@@ -28,105 +28,55 @@ static int find_member(const struct rescue *r, struct rescue_source *s,
 		    m->own_index >= s->own_index ||
 		    !rescue_rows_share_newest(m, s))
 			continue;
-		s->continues_member = !timeline_is_seeded(
+		s->tally->continues_member = !timeline_is_seeded(
 			(struct timeline_position){ m->state.revision,
 			                            m->own_index });
-		if (!s->continues_member && in->log != NULL &&
+		if (!s->tally->continues_member && in->log != NULL &&
 		    rescue_match_wrote_any(rescue_wal_of(r, in), &s->rows,
-		                           &s->continues_member, e) < 0)
+		                           &s->tally->continues_member, e) < 0)
 			return -1;
 	}
 	return 0;
 }
 
-/* Another history has entries with the same indexes, so a WAL that the database
- * did not come with must reproduce its last rows. */
-static bool has_foreign_log(const struct rescue *r,
-                            const struct rescue_source *s)
+/* A database of another cluster passes the earlier checks if it was put next to
+ * a WAL of this one.  Sources of the same input cannot be separated. */
+static void add_conflicts(struct rescue *r, const struct rescue_source *s)
 {
-	const struct rescue_input *in = &r->inputs[s->input];
-	const struct rescue_input *chosen = r->log_input;
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *other = r->sources[i];
+		struct rescue_relation *pair = rescue_relation(
+			r, &r->inputs[s->input], &r->inputs[other->input]);
 
-	return s->kind == RESCUE_DATABASE && s->has_state && chosen != NULL &&
-	       raft_log_find(r->log, s->own_index + 1) != NULL &&
-	       chosen != in && !rescue_relation(r, in, chosen)->overlaps &&
-	       s->state.revision > 1 && s->own_index != r->log->restored_index;
+		if (other == s || other->tally->differed == 0)
+			continue;
+		if (other->input != s->input)
+			pair->conflict = "have no row in common";
+		else
+			rescue_report_loss(r, RESCUE_DOUBT, 2, REVISION_SET_END,
+			                   "%s has no row in common with %s; "
+			                   "rescue them separately", s->name,
+			                   other->name);
+	}
 }
 
 /* Databases and plain snapshots have no cluster ID, but their rows show whether
- * they share a history.  Until then, the WAL may not continue a snapshot. */
+ * they share a history. */
 static int check_related(struct rescue *r, struct err *e)
 {
 	if (r->source_count > 1 && rescue_combine_rows(r, e) < 0)
 		return -1;
-	for (size_t i = r->source_count; i-- > 0;) {
-		struct rescue_source *s = r->sources[i];
-
-		if (is_unrelated(s) && s->differed > 1) {
-			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
-			              "common with the other sources, so it "
-			              "belongs to another cluster", s->name);
-			return err_hint(e,
-			                "give only the files of one cluster");
-		}
-		s->end_unsure |= has_foreign_log(r, s);
-		if (s->has_state && !s->related && find_member(r, s, e) < 0)
-			return -1;
-		if (s->kind == RESCUE_SNAPSHOT && !s->is_origin &&
-		    (s->identified
-		     ? raft_log_find(r->log, s->state.index + 1) != NULL
-		     : s->state.index < r->log->last_index))
-			s->end_unsure = s->agreed == 0 || s->differed > 0;
-		s->end_unsure |= rescue_may_be_export(s) &&
-		                 raft_log_find(r->log, s->state.index + 1) !=
-		                 NULL;
-	}
-	return 0;
-}
-
-/* A database that ends before its compaction is taken to be at that revision.
- * Its last changes were deletions, or else a stale page hides the later rows.
- */
-static bool has_inferred_end(const struct rescue_source *s)
-{
-	return rescue_is_member(s) && s->own_revision < s->compacted;
-}
-
-/* Return whether `w` has a row after the end of `s`, from an entry that `s` has
- * applied.  Rows that were replayed onto a member do not count: if it has lost
- * a key, it accepts requests that etcd rejected. */
-static bool has_hidden_row(const struct rescue *r,
-                           const struct rescue_source *w,
-                           const struct rescue_source *s)
-{
-	const struct revision from = revision_set_at(s->state.revision + 1);
-
-	for (size_t i = row_store_position(&w->rows, from); i < w->rows.count;
-	     i++) {
-		const struct row_store_row *row = &w->rows.rows[i];
-		uint64_t index = 0;
-
-		if (rescue_is_member(w) && row->main > w->own_revision)
-			break;
-		if (rescue_align_entry(r->wal, row, &index))
-			return index <= s->own_index;
-	}
-	return false;
-}
-
-/* Return whether `s`, which the WAL leads to `end`, lacks revisions. */
-static bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
-                         const struct rescue_state *end)
-{
 	for (size_t i = 0; i < r->source_count; i++) {
-		const struct rescue_source *w = r->sources[i];
+		const struct rescue_source *s = r->sources[i];
 
-		if (rescue_has_own_replay(w) && w->state.index == end->index &&
-		    w->state.revision > end->revision &&
-		    has_hidden_row(r, w, s))
-			return true;
+		if (is_unrelated(s) && s->tally->differed > 1)
+			add_conflicts(r, s);
+		if ((s->has_state && !s->tally->related &&
+		     find_member(r, s, e) < 0) ||
+		    rescue_end_check_wal(r, s, e) < 0)
+			return -1;
 	}
-	return false;
+	return rescue_history_require_one(r, e);
 }
 
 /* Return whether the replay took an old database through the WAL of a later
@@ -156,52 +106,53 @@ static bool went_astray(const struct rescue *r, const struct rescue_source *s)
  * member is left to rescue_history_recheck(). */
 static bool is_refuted(const struct rescue *r, const struct rescue_source *s)
 {
-	for (size_t i = 0; !s->has_own_log && i < r->source_count; i++)
+	for (size_t i = 0; !rescue_has_own_replay(s) && i < r->source_count;
+	     i++)
 		if (rescue_rows_refute(s, r->sources[i]))
 			return true;
 	return false;
 }
 
-/* Exchange the rows and the state of `s` with those of its replay, unless
- * another source shows that the replay is wrong. */
-static int keep_replay(const struct rescue *r, struct rescue_source *s,
+/* Make the replay `d` the next version of `s`, unless another source shows
+ * that it is wrong. */
+static int keep_replay(struct rescue *r, const struct rescue_source *s,
                        struct rescue_data *d, struct err *e)
 {
-	struct rescue_source next = *s;
+	struct rescue_source next = *s, *kept;
 
 	next.rows = d->known;
 	next.state = d->state;
-	next.derived = next.has_end = true;
+	next.derived = true;
 	next.aligned = d->aligned;
-	next.end_unsure = false;
+	next.end = RESCUE_END_EXACT;
 	if (d->state.index > r->log_committed)
 		next.uncommitted = d->state.index - r->log_committed;
 	if (s->kind == RESCUE_SNAPSHOT && d->aligned)
 		next.weight = RESCUE_CHECKED;
 	if (went_astray(r, &next) || (d->may_be_ahead && is_refuted(r, &next)))
 		return 0;
-	d->known = s->rows;
-	d->state = s->state;
-	*s = next;
-	return revision_set_add(&s->covered, revision_set_at(0),
-	                        revision_set_at(s->state.revision + 1), e);
+	kept = rescue_revise(r, &next, e);
+	if (kept == NULL)
+		return -1;
+	d->known = (struct row_store_list){ .rows = NULL };
+	rescue_release_rows(r, s);
+	return revision_set_add(&kept->covered, revision_set_at(0),
+	                        revision_set_at(kept->state.revision + 1), e);
 }
 
 /* Apply the WAL to one source alone, and keep the result if it is exact. */
-static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
+static int derive(struct rescue *r, const struct rescue_source *s,
+                  struct err *e)
 {
-	struct rescue_data d = RESCUE_DATA_INIT;
-	int rc = rescue_merge(&s, 1, &d, e);
+	AUTO(rescue_close_data) struct rescue_data d = RESCUE_DATA_INIT;
+	bool is_stale;
 
-	if (rc == 0)
-		rc = rescue_replay(r, s, &d, e);
-	if (rc == 0 && s->has_end && has_inferred_end(s) &&
-	    is_overtaken(r, s, &d.state))
-		rescue_doubt_stale(r, s);
-	else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL)
-		rc = keep_replay(r, s, &d, e);
-	rescue_close_data(&d);
-	return rc;
+	if (rescue_merge(&s, 1, &d, e) < 0 || rescue_replay(r, s, &d, e) < 0 ||
+	    rescue_end_check_replay(r, s, &d.state, &is_stale, e) < 0)
+		return -1;
+	if (is_stale || d.lost.count > 0 || d.doubt != NULL)
+		return 0;
+	return keep_replay(r, s, &d, e);
 }
 
 /* A WAL that has not been purged yet needs no database. */
@@ -216,7 +167,8 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
 		return -1;
 	s->weight = RESCUE_CHECKED;
-	s->verified = s->identified = s->has_state = s->has_end = true;
+	s->verified = s->identified = s->has_state = true;
+	s->end = RESCUE_END_EXACT;
 	s->state.revision = 1;
 	for (size_t i = 0; newest != NULL && i < COUNT(copied); i++)
 		if (rescue_copy_bucket(&s->state.buckets[copied[i]],
@@ -255,7 +207,7 @@ static bool has_logged_member(const struct rescue *r)
 		const struct rescue_source *s = r->sources[i];
 
 		if (rescue_is_member(s) && s->derived && s->own_revision > 1 &&
-		    s->agreed > 0 && s->outvoted == 0)
+		    s->tally->agreed > 0 && s->tally->outvoted == 0)
 			return true;
 	}
 	return false;
@@ -273,7 +225,8 @@ static bool has_unlogged_rows(const struct rescue *r,
 		const bool is_ahead = s->state.revision >
 		                      empty->state.revision;
 
-		if (!rescue_is_member(s) || !s->has_own_log || s->outvoted == 0)
+		if (!rescue_is_member(s) || !s->has_own_log ||
+		    s->tally->outvoted == 0)
 			continue;
 		if (is_ahead && r->log->has_discarded)
 			return true;
@@ -287,10 +240,11 @@ static bool has_unlogged_rows(const struct rescue *r,
 static int derive_some(struct rescue *r, bool inferred_end, struct err *e)
 {
 	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
+		const struct rescue_source *s = r->sources[i];
 
 		if (s->has_state && s->state.damaged == 0 &&
-		    has_inferred_end(s) == inferred_end && derive(r, s, e) < 0)
+		    rescue_end_is_inferred(s) == inferred_end &&
+		    derive(r, s, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -301,10 +255,8 @@ static int derive_all(struct rescue *r, struct err *e)
 {
 	rescue_close_data(&r->data);
 	if (derive_some(r, false, e) < 0 || derive_some(r, true, e) < 0 ||
-	    rescue_history_recheck(r, e) < 0)
-		return -1;
-	rescue_doubt_compactions(r);
-	if (rescue_combine_rows(r, e) < 0)
+	    rescue_history_recheck(r, e) < 0 ||
+	    rescue_doubt_compactions(r, e) < 0 || rescue_combine_rows(r, e) < 0)
 		return -1;
 	if (!r->from_start ||
 	    !has_unlogged_rows(r, r->sources[r->source_count - 1]))

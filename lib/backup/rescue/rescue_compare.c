@@ -22,13 +22,6 @@ static bool have_other_cluster_ids(const struct rescue_input *a,
 
 /* ---- databases and snapshots ---- */
 
-static bool has_position(const struct rescue_source *s)
-{
-	return s != NULL && s->has_state && s->has_end && !s->end_unsure &&
-	       !s->corrupt && s->compacted <= s->own_revision &&
-	       !rescue_rows_follow_gap(s, s->own_revision);
-}
-
 static struct timeline_position position_of(const struct rescue_source *s)
 {
 	return (struct timeline_position){ s->state.revision, s->state.index };
@@ -56,7 +49,7 @@ static bool forgot_removal(const struct rescue_source *earlier,
 static const char *compare_states(const struct rescue_source *a,
                                   const struct rescue_source *b)
 {
-	if (!has_position(a) || !has_position(b))
+	if (!rescue_end_is_evidence(a) || !rescue_end_is_evidence(b))
 		return NULL;
 	if (timeline_contradicts(position_of(a), position_of(b)))
 		return OTHER_POSITIONS;
@@ -75,8 +68,7 @@ static bool outruns_replay(const struct rescue_source *stored,
 		end = { s->state.revision, s->state.index - s->uncommitted },
 		own = { stored->own_revision, stored->own_index };
 
-	return rescue_has_own_replay(s) && has_position(stored) &&
-	       !rescue_may_be_export(stored) &&
+	return rescue_has_own_replay(s) && rescue_end_is_logged(stored) &&
 	       (s->aligned || s->kind == RESCUE_EMPTY) &&
 	       own.revision > end.revision && timeline_contradicts(end, own);
 }
@@ -98,9 +90,9 @@ static bool lacks_puts(const struct rescue_input *in,
 {
 	const struct raft_log *log = in->log;
 
-	return log != NULL && !has_position(in->source) && has_position(s) &&
-	       !log->may_be_restored && !log->has_discarded && !s->is_origin &&
-	       !rescue_may_be_export(s) && s->own_index > 0 &&
+	return log != NULL && !rescue_end_is_evidence(in->source) &&
+	       rescue_end_is_logged(s) && !s->is_origin && s->own_index > 0 &&
+	       !log->may_be_restored && !log->has_discarded &&
 	       s->own_index <= log->commit_index &&
 	       raft_log_is_whole(log, 1, s->own_index) &&
 	       rescue_match_ends_elsewhere(s, log);
@@ -108,22 +100,19 @@ static bool lacks_puts(const struct rescue_input *in,
 
 static uint64_t committed_in(const struct rescue_input *in)
 {
-	const uint64_t applied = has_position(in->source)
+	const uint64_t applied = rescue_end_is_evidence(in->source)
 	                         ? in->source->own_index : 0;
 
 	return in->log != NULL && in->log->known_index > applied
 	       ? in->log->known_index : applied;
 }
 
-/* No parent checks the root page of the rows.  A stale one leaves too few
- * revisions for the index.  If the member has a WAL, the WALs are compared. */
-bool rescue_compare_hides_end(const struct rescue_input *in,
-                              const struct rescue_input *other)
+bool rescue_compare_outruns(const struct rescue_input *other,
+                            const struct rescue_source *s)
 {
-	const struct rescue_source *s = in->source, *later = other->source;
+	const struct rescue_source *later = other->source;
 
-	return in->log == NULL && has_position(s) && rescue_is_member(s) &&
-	       s->has_stale_page && has_position(later) &&
+	return rescue_end_is_evidence(s) && rescue_end_is_evidence(later) &&
 	       s->state.revision < later->state.revision &&
 	       s->own_index <= committed_in(other) &&
 	       timeline_contradicts(position_of(s), position_of(later)) &&

@@ -149,7 +149,7 @@ static void describe(struct rescue *r, const struct rescue_source *s)
 {
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const struct revision_set *covered = &s->covered;
-	size_t lost = covered->count + !s->has_end;
+	size_t lost = covered->count + !rescue_has_end(s);
 
 	if (!s->has_state) {
 		rescue_describe(r, s->name, "unusable: %s", why_unusable(s));
@@ -164,7 +164,7 @@ static void describe(struct rescue *r, const struct rescue_source *s)
 		buf_printf(&text, ", %zu KiB pages", s->file.page_size / 1024);
 	if (s->corrupt)
 		buf_puts(&text, ", integrity check failed");
-	if (s->end_unsure)
+	if (!rescue_has_index(s))
 		buf_puts(&text, ", meta or root page damaged");
 	if (lost > 0)
 		buf_printf(&r->report.incomplete, "%s\n", s->name);

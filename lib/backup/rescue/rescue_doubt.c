@@ -15,27 +15,6 @@ static void doubt(struct rescue *r, const struct rescue_source *s,
 		r->doubt_from = from;
 }
 
-/* ---- stale pages ---- */
-
-/* Its tree may lack any row, and have rows that the compaction deleted. */
-void rescue_doubt_stale(struct rescue *r, struct rescue_source *s)
-{
-	buf_printf(&r->report.warnings, "%s has a stale page, which hides its "
-	           "newest rows\n", s->name);
-	buf_printf(&r->report.outvoted, "%s\n", s->name);
-	s->has_end = false;
-	s->finished = s->covered.count = 0;
-}
-
-void rescue_doubt_ends(struct rescue *r)
-{
-	for (size_t a = 0; a < r->input_count; a++)
-		for (size_t b = 0; b < r->input_count; b++)
-			if (rescue_compare_hides_end(&r->inputs[a],
-			                             &r->inputs[b]))
-				rescue_doubt_stale(r, r->inputs[a].source);
-}
-
 /* ---- compactions ---- */
 
 /* Find a source that had not reached the compaction revision of `s` at the same
@@ -48,7 +27,7 @@ static const struct rescue_source *find_witness(const struct rescue *r,
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
 
-		if (w->has_state && w->has_end && !w->end_unsure &&
+		if (w->end == RESCUE_END_EXACT &&
 		    !w->corrupt && w->kind != RESCUE_EMPTY &&
 		    w->state.index >= s->own_index &&
 		    w->state.revision < s->compacted &&
@@ -58,33 +37,39 @@ static const struct rescue_source *find_witness(const struct rescue *r,
 	return found;
 }
 
-static void discard(struct rescue *r, struct rescue_source *s)
+static int discard(struct rescue *r, const struct rescue_source *s,
+                   struct err *e)
 {
+	struct rescue_source next = *s;
+
 	buf_printf(&r->report.warnings, "%s was not used, because its "
 	           "compaction revision %" PRIu64 " is damaged\n", s->name,
 	           s->compacted);
-	s->has_state = s->has_end = false;
-	s->compacted = s->finished = 0;
-	s->rows.count = s->covered.count = 0;
+	next.has_state = false;
+	next.end = RESCUE_END_UNKNOWN;
+	next.compacted = next.finished = 0;
+	next.rows.count = next.covered.count = 0;
+	return rescue_revise(r, &next, e) != NULL ? 0 : -1;
 }
 
-void rescue_doubt_compactions(struct rescue *r)
+int rescue_doubt_compactions(struct rescue *r, struct err *e)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
+		const struct rescue_source *s = r->sources[i];
 		const struct rescue_source *w =
 			s->has_state ? find_witness(r, s) : NULL;
 
 		if (w == NULL)
 			continue;
 		/* With later rows, it may be the witness that is wrong. */
-		if (rescue_is_member(w) && s->own_revision <= w->state.revision)
-			discard(r, s);
-		else
+		if (!rescue_is_member(w) || s->own_revision > w->state.revision)
 			doubt(r, s, w->state.revision + 1, "is compacted at a "
 			      "revision that another source had not reached; "
 			      "rescue them separately");
+		else if (discard(r, s, e) < 0)
+			return -1;
 	}
+	return 0;
 }
 
 /* ---- the result ---- */
@@ -103,8 +88,8 @@ static bool has_other_member(const struct rescue *r,
 static bool may_be_foreign(const struct rescue *r,
                            const struct rescue_source *base)
 {
-	if ((base->identified && r->log_count > 0) || base->related ||
-	    base->is_origin || base->continues_member || r->data.aligned)
+	if ((base->identified && r->log_count > 0) || base->tally->related ||
+	    base->is_origin || base->tally->continues_member || r->data.aligned)
 		return false;
 	return has_other_member(r, base) ||
 	       (r->log_count > 0 && base->own_index > r->log->last_index);
@@ -129,7 +114,7 @@ static bool precedes_restore(const struct rescue *r,
 			return true;
 		replayed = replayed || s->derived;
 	}
-	return !replayed && !base->continues_member &&
+	return !replayed && !base->tally->continues_member &&
 	       r->log->may_be_restored &&
 	       r->log->last_index < base->own_index;
 }
@@ -155,7 +140,8 @@ static bool may_have_other_entries(const struct rescue *r,
 	       raft_log_position(r->log, r->log_committed + 1) <
 	               r->log->count &&
 	       !is_in_own_log(r, s) &&
-	       (s->differed > 0 || s->outvoted > 0 || has_other_member(r, s));
+	       (s->tally->differed > 0 || s->tally->outvoted > 0 ||
+	        has_other_member(r, s));
 }
 
 /* Return the first revision that comes from a corrupt snapshot alone, and that
@@ -192,7 +178,7 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
-		if (s->has_deleted_row)
+		if (s->tally->has_deleted_row)
 			doubt(r, s, FIRST_REVISION, "has keys that a source "
 			      "with a later compaction lacks; rescue without "
 			      "it, and compare the results");

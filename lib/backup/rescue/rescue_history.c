@@ -59,33 +59,26 @@ static int spread_conflicts(const struct rescue *r, struct err *e)
 
 /* ---- grouping ---- */
 
-enum { RANKS = 8 };
-
 /* Members come first, and then the newest backups.  The remaining ranks only
  * keep the names from deciding a tie. */
-static void rank_input(const struct rescue_input *in, uint64_t out[RANKS])
+static struct rescue_rank rank_input(const struct rescue_input *in)
 {
 	const struct rescue_source *s = in->source;
-	const uint64_t ranks[RANKS] = {
+
+	return (struct rescue_rank){ {
 		in->log != NULL, in->timeline.number, revision_of(in),
 		in->log != NULL ? in->log->last_index : 0,
 		in->log != NULL ? in->log->member_id : 0, in->cluster_id,
 		s != NULL ? s->own_index : 0, s != NULL ? s->rows.count : 0,
-	};
-
-	(void)memcpy(out, ranks, sizeof(ranks));
+	} };
 }
 
 static int by_priority(const void *x, const void *y)
 {
 	const struct rescue_input *a = *(const struct rescue_input *const *)x;
 	const struct rescue_input *b = *(const struct rescue_input *const *)y;
-	uint64_t first[RANKS], second[RANKS];
-	int order;
+	const int order = rescue_order(rank_input(b), rank_input(a));
 
-	rank_input(a, first);
-	rank_input(b, second);
-	order = rescue_compare_ranks(second, first, RANKS);
 	return order != 0 ? order : strcmp(a->name, b->name);
 }
 
@@ -153,8 +146,11 @@ static void describe_input(const struct rescue_input *in,
 
 	for (size_t i = 0; i < in->argument_count; i++)
 		h->has_argument[in->argument + i] = true;
-	if (revision_of(in) > h->revision)
-		h->revision = revision_of(in);
+	/* The WAL of another history may have been replayed onto it. */
+	if (s != NULL && s->kind != RESCUE_EMPTY)
+		s = s->read;
+	if (s != NULL && s->state.revision > h->revision)
+		h->revision = s->state.revision;
 	if (in->log != NULL && in->log->last_index > h->index)
 		h->index = in->log->last_index;
 	if (in->modified_ms > h->modified_ms)
@@ -406,7 +402,7 @@ static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
  * missing, or too damaged for a replay.  They would outvote another history. */
 static void recheck_from_start(const struct rescue *r, struct rescue_input *in)
 {
-	struct rescue_source *empty = r->sources[r->source_count - 1];
+	const struct rescue_source *empty = r->sources[r->source_count - 1];
 
 	if (in->source == NULL || !in->source->has_state)
 		in->source = empty;

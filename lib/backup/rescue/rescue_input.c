@@ -335,17 +335,17 @@ static int read_member(struct rescue *r, const char *member,
 		rescue_describe(r, rescue_input_name(r, wal, name),
 		                "missing or empty");
 	else if (r->source_count > sources)
-		r->sources[sources]->origin = r->logs[logs].log.member_id;
+		r->versions[sources]->origin = r->logs[logs].log.member_id;
 	received = r->source_count;
 	if (read_received(r, snap, e) < 0)
 		return -1;
 	for (size_t i = sources; i < r->source_count; i++) {
 		/* A separate WAL may have been given by mistake. */
-		r->sources[i]->identified = wal_dir == NULL &&
-		                            r->log_count > logs &&
-		                            r->logs[logs].log.cluster_id != 0;
+		r->versions[i]->identified = wal_dir == NULL &&
+		                             r->log_count > logs &&
+		                             r->logs[logs].log.cluster_id != 0;
 		if (i >= received)
-			r->sources[i]->origin = RESCUE_COPY;
+			r->versions[i]->origin = RESCUE_COPY;
 	}
 	return 0;
 }
@@ -470,52 +470,41 @@ static bool is_in_pairs(const struct rescue_options *o)
 
 /* ---- the order ---- */
 
-enum { RANKS = 7 };
+static struct rescue_rank rank_source(const struct rescue_source *const *item)
+{
+	const struct rescue_source *s = *item;
+
+	return (struct rescue_rank){ {
+		s->kind, ~s->own_index, s->origin, ~s->rows.count,
+		s->state.revision, s->state.damaged, s->covered.count,
+	} };
+}
 
 static int by_source(const void *x, const void *y)
 {
-	const struct rescue_source *const both[2] = {
-		*(struct rescue_source *const *)x,
-		*(struct rescue_source *const *)y,
-	};
-	uint64_t ranks[2][RANKS];
+	return rescue_order(rank_source(x), rank_source(y));
+}
 
-	for (int i = 0; i < 2; i++) {
-		const struct rescue_source *s = both[i];
-		const uint64_t rank[RANKS] = {
-			s->kind, ~s->own_index, s->origin, ~s->rows.count,
-			s->state.revision, s->state.damaged, s->covered.count,
-		};
+static struct rescue_rank rank_log(const struct rescue_log *l)
+{
+	const struct raft_log *log = &l->log;
 
-		(void)memcpy(ranks[i], rank, sizeof(rank));
-	}
-	return rescue_compare_ranks(ranks[0], ranks[1], RANKS);
+	return (struct rescue_rank){ {
+		l->is_copy, ~log->last_index, ~log->commit_index,
+		log->member_id, ~log->count, log->faults, log->last_term,
+	} };
 }
 
 static int by_log(const void *x, const void *y)
 {
-	const struct rescue_log *const both[2] = { x, y };
-	uint64_t ranks[2][RANKS];
-
-	for (int i = 0; i < 2; i++) {
-		const struct raft_log *log = &both[i]->log;
-		const uint64_t rank[RANKS] = {
-			both[i]->is_copy, ~log->last_index, ~log->commit_index,
-			log->member_id, ~log->count, log->faults,
-			log->last_term,
-		};
-
-		(void)memcpy(ranks[i], rank, sizeof(rank));
-	}
-	return rescue_compare_ranks(ranks[0], ranks[1], RANKS);
+	return rescue_order(rank_log(x), rank_log(y));
 }
 
 /* Ties are decided by position, which must not depend on the arguments. */
 static void sort_inputs(struct rescue *r)
 {
-	if (r->sources != NULL)
-		qsort(r->sources, r->source_count,
-		      sizeof(struct rescue_source *), by_source);
+	qsort(r->sources, r->source_count, sizeof(struct rescue_source *),
+	      by_source);
 	if (r->logs != NULL)
 		qsort(r->logs, r->log_count, sizeof(*r->logs), by_log);
 	for (size_t i = r->source_count; i-- > 0;)
@@ -529,8 +518,8 @@ static void sort_inputs(struct rescue *r)
 		r->inputs[l->input].log = &l->log;
 	}
 	for (size_t i = 0; i < r->source_count; i++)
-		r->sources[i]->has_own_log =
-			r->inputs[r->sources[i]->input].log != NULL;
+		r->versions[i]->has_own_log =
+			r->inputs[r->versions[i]->input].log != NULL;
 }
 
 int rescue_input(struct rescue *r, struct err *e)

@@ -20,7 +20,7 @@
 #include "util/files/disk.h"
 
 struct cursor {
-	struct rescue_source *source;
+	const struct rescue_source *source;
 	size_t at;
 	const struct row_store_row *row;        /* at the current revision */
 	bool is_zeroed;                 /* that row has lost a disk block */
@@ -163,8 +163,9 @@ static bool denies(const struct merge *m, const struct cursor *c,
 	if (c->row != NULL || (!c->below_floor && at.main <= m->floor))
 		return false;
 	if (!revision_set_has(&s->covered, at))
-		return s->has_end && !s->end_unsure && holder->has_state &&
-		       !holder->end_unsure && at.main > s->state.revision &&
+		return s->end == RESCUE_END_EXACT && holder->has_state &&
+		       rescue_has_index(holder) &&
+		       at.main > s->state.revision &&
 		       s->state.index >= holder->state.index;
 	/* Releases differ in keeping a tombstone at the compaction revision. */
 	return at.main > s->compacted ||
@@ -173,15 +174,14 @@ static bool denies(const struct merge *m, const struct cursor *c,
 }
 
 /* Return whether the source of `c` shows that a compaction has deleted the row
- * at `at`.  A database that ends before its compaction may have a stale root.
- */
+ * at `at`. */
 static bool was_deleted(const struct cursor *c, struct revision at)
 {
 	const struct rescue_source *s = c->source;
 
 	return c->row == NULL && !at.tombstone && s->has_state &&
-	       at.main <= s->compacted && s->own_revision >= s->compacted &&
-	       !s->has_stale_page && revision_set_has(&s->covered, at);
+	       at.main <= s->compacted && !rescue_end_may_be_stale(s) &&
+	       revision_set_has(&s->covered, at);
 }
 
 /* The WAL vouches only for the rows that it added to an unverified snapshot. */
@@ -224,8 +224,10 @@ static void find_zeroed(const struct merge *m)
 		if (c->row == NULL || !c->row->has_zeros)
 			continue;
 		for (size_t k = 0; k < m->count; k++)
-			if (lacks_block(c->row, m->cursors[k].row))
-				c->is_zeroed = c->source->has_lost_block = true;
+			if (lacks_block(c->row, m->cursors[k].row)) {
+				c->is_zeroed = true;
+				c->source->tally->has_lost_block = true;
+			}
 	}
 }
 
@@ -282,7 +284,7 @@ static bool may_share_damage(const struct cursor *a, const struct cursor *b)
 static unsigned support(const struct merge *m, const struct cursor *c,
                         bool *out_confirmed)
 {
-	struct rescue_source *own = c->source;
+	const struct rescue_source *own = c->source;
 
 	cast(c, weight_of(c));
 	*out_confirmed = own->verified;
@@ -295,13 +297,14 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 		if (other == c || other->row == NULL)
 			continue;
 		if (!row_store_equal(c->row, other->row)) {
-			own->differed += both_used && !c->is_zeroed &&
-			                 !other->is_zeroed;
+			own->tally->differed += both_used && !c->is_zeroed &&
+			                        !other->is_zeroed;
 			continue;
 		}
 		if (both_used) {
-			own->agreed++;
-			own->related |= s->identified || rescue_is_member(s);
+			own->tally->agreed++;
+			own->tally->related |=
+				s->identified || rescue_is_member(s);
 		}
 		if (c->is_zeroed && may_share_damage(c, other))
 			continue;
@@ -381,10 +384,11 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 		const struct cursor *c = &m->cursors[i];
 
 		if (c->row != NULL)
-			c->source->outvoted += !c->is_zeroed &&
+			c->source->tally->outvoted += !c->is_zeroed &&
 				(margin < 0 || !row_store_equal(c->row, &row));
 		else if (margin > 0)
-			c->source->outvoted += denies(m, c, best->source, at);
+			c->source->tally->outvoted +=
+				denies(m, c, best->source, at);
 	}
 	row.suspect = 0;
 	if (margin > 0 && is_tainted(m, &row) &&
@@ -497,7 +501,7 @@ static void check_survivor(const struct merge *m,
 	if (tally(m) < votes)
 		return;
 	for (size_t i = 0; i < m->count; i++)
-		m->cursors[i].source->has_deleted_row |=
+		m->cursors[i].source->tally->has_deleted_row |=
 			m->cursors[i].row != NULL;
 }
 
@@ -526,7 +530,7 @@ static int check_survivors(const struct merge *m, struct err *e)
 	return rc;
 }
 
-int rescue_merge(struct rescue_source *const *sources, size_t count,
+int rescue_merge(const struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e)
 {
 	struct merge m = { .count = count, .data = d };
@@ -542,10 +546,9 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
 			first++;
 		m.cursors[i].source = sources[i];
 		m.cursors[i].voter = &m.cursors[first];
-		sources[i]->related = sources[i]->has_deleted_row = false;
-		sources[i]->agreed = sources[i]->differed = 0;
-		sources[i]->outvoted = 0;
-		sources[i]->has_lost_block = false;
+		*sources[i]->tally = (struct rescue_tally){
+			.continues_member = sources[i]->tally->continues_member,
+		};
 	}
 	rc = find_lost(&m, e);
 	if (rc == 0)

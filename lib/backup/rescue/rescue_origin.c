@@ -25,7 +25,7 @@ struct trial {
 	/* The bumps that the requests suggest, beginning with 0. */
 	uint64_t bumps[BUMPS_MAX];
 	size_t bump_count;
-	struct rescue_source *member;   /* to compare with, or NULL */
+	const struct rescue_source *member; /* to compare with, or NULL */
 	/* The results of the last replay. */
 	uint64_t writes;
 	size_t matches, mismatches;
@@ -140,7 +140,7 @@ static bool is_comparable(const struct rescue_source *x,
                           const struct rescue_source *s)
 {
 	return x != NULL && x->has_state &&
-	       (!rescue_is_member(x) || x->has_end ||
+	       (!rescue_is_member(x) || rescue_has_end(x) ||
 	        x->own_revision > s->state.revision);
 }
 
@@ -156,13 +156,13 @@ static bool may_continue(const struct rescue_source *member,
 }
 
 /* Find the first backup that ends with a row from the member's WAL. */
-static struct rescue_source *find_within(const struct rescue *r,
-                                         const struct trial *t)
+static const struct rescue_source *find_within(const struct rescue *r,
+                                               const struct trial *t)
 {
-	struct rescue_source *found = NULL;
+	const struct rescue_source *found = NULL;
 
 	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *x = r->sources[i];
+		const struct rescue_source *x = r->sources[i];
 
 		if (may_continue(x, t->snapshot, t->log) &&
 		    (found == NULL ||
@@ -179,14 +179,14 @@ static struct rescue_source *find_within(const struct rescue *r,
 static int find_later(const struct rescue *r, struct trial *t,
                       const struct rescue_input *member, struct err *e)
 {
-	struct rescue_source *own = member->source;
+	const struct rescue_source *own = member->source;
 
 	t->member = may_continue(own, t->snapshot, t->log) ? own
 	                                                   : find_within(r, t);
 	if (t->member != NULL || is_comparable(own, t->snapshot))
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
-		struct rescue_source *x = r->sources[i];
+		const struct rescue_source *x = r->sources[i];
 		bool has_row;
 
 		if (!x->has_state || x->own_index <= t->log->last_index ||
@@ -260,7 +260,7 @@ static bool may_be_put_back(const struct rescue_source *s,
 	const struct timeline_position at = { s->state.revision, s->own_index };
 	const struct raft_log_entry *first = rescue_match_first_write(log);
 
-	return rescue_is_member(s) && !s->end_unsure && first != NULL &&
+	return rescue_is_member(s) && rescue_has_index(s) && first != NULL &&
 	       s->own_index >= first->index &&
 	       (s->own_index > log->last_index || !timeline_is_seeded(at)) &&
 	       revision_set_covers(&s->covered, revision_set_at(2),
@@ -273,20 +273,23 @@ static bool is_candidate(const struct rescue *r, const struct rescue_source *s,
 {
 	const struct raft_log *log = member->log;
 
-	return log != NULL && log->restored_index > 0 && s->has_end &&
+	return log != NULL && log->restored_index > 0 && rescue_has_end(s) &&
 	       (s->kind == RESCUE_SNAPSHOT ||
 	        (member == &r->inputs[s->input] && may_be_put_back(s, log))) &&
 	       !rescue_match_ends_in(s, log);
 }
 
-/* Make `s` the state of the restored cluster before its first request. */
-static int adopt(struct rescue *r, struct rescue_source *s,
+/* Revise `origin` into the restored cluster before its first request. */
+static int adopt(struct rescue *r, const struct rescue_source *origin,
                  const struct rescue_input *member, uint64_t bump,
                  struct err *e)
 {
-	const uint64_t end = s->state.revision + 1;
+	const uint64_t end = origin->state.revision + 1;
+	struct rescue_source *s = rescue_revise(r, origin, e);
 
-	s->is_origin = s->has_own_log = true;
+	if (s == NULL)
+		return -1;
+	s->is_origin = true;
 	s->state.index = s->own_index = member->log->restored_index;
 	s->state.term = RAFT_LOG_INITIAL_TERM;
 	s->state.revision += bump;
@@ -299,7 +302,7 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 }
 
 /* Set `is_origin` in their relation if `member` was restored from `s`. */
-static int try_member(struct rescue *r, struct rescue_source *s,
+static int try_member(struct rescue *r, const struct rescue_source *s,
                       const struct rescue_input *member, uint64_t *out_bump,
                       struct err *e)
 {
@@ -323,13 +326,14 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	else if (t.matches == 0 || t.mismatches > 0)
 		return 0;
 	else if (t.member != member->source)
-		t.member->continues_member = true;
+		t.member->tally->continues_member = true;
 	rescue_relation(r, &r->inputs[s->input], member)->is_origin = true;
 	return 0;
 }
 
 /* Several restores may have used the same snapshot. */
-static int try_members(struct rescue *r, struct rescue_source *s, struct err *e)
+static int try_members(struct rescue *r, const struct rescue_source *s,
+                       struct err *e)
 {
 	const struct rescue_input *first = NULL;
 	uint64_t first_bump = 0;

@@ -358,7 +358,7 @@ static int align_base(struct replay *x, struct err *e)
 	struct pass p = { .index = 0 };
 	int rc;
 
-	if (!base->has_end)
+	if (!rescue_has_end(base))
 		d->state.revision = last_known(d);
 	if (!rescue_align_anchor(x->r, d, d->state.revision + 1, d->state.index,
 	                         &p.from_revision, &p.index))
@@ -366,12 +366,13 @@ static int align_base(struct replay *x, struct err *e)
 	rc = run_pass(x, &p, d->state.index, UINT64_MAX, e);
 	if (rc < 0 || p.index != d->state.index)
 		goto out;
-	if (p.matches && base->has_end && p.m.revision == d->state.revision) {
+	if (p.matches && rescue_has_end(base) &&
+	    p.m.revision == d->state.revision) {
 		d->aligned = true;
 		check_guesses(x, &p);
 		rc = adopt_all(x, &p, e);
-	} else if (p.guessed && p.lost.count == 0 && base->has_end &&
-	           !base->end_unsure) {
+	} else if (p.guessed && p.lost.count == 0 &&
+	           base->end == RESCUE_END_EXACT) {
 		/* The pass misjudged a lease, and the database is right. */
 	} else if (p.matches && p.reproduced >= EVIDENCE_MIN) {
 		d->aligned = true;
@@ -466,12 +467,12 @@ static int replay_tail(struct replay *x, struct err *e)
 	};
 	int rc;
 
-	if (!d->aligned && !x->base->has_end) {
+	if (!d->aligned && !rescue_has_end(x->base)) {
 		doubt(d, d->state.revision + 1, "the last pages of the "
 		      "database are lost, and no WAL reaches back to them");
 		return 0;
 	}
-	if (!d->aligned && x->base->end_unsure)
+	if (!d->aligned && !rescue_has_index(x->base))
 		doubt(d, d->state.revision + 1, "no WAL confirms the last "
 		      "revision of the newest database");
 	if (x->base_unsure)

@@ -64,10 +64,8 @@ static int report_ranges(struct rescue *r, struct err *e)
 	const struct rescue_data *d = &r->data;
 	const struct revision floor = revision_set_at(d->floor + 1);
 
-	for (size_t i = 0; i < d->lost.count; i++)
-		if (revision_set_add(&r->report.lost, d->lost.ranges[i].from,
-		                     d->lost.ranges[i].to, e) < 0)
-			return -1;
+	if (rescue_copy_ranges(&r->report.lost, &d->lost, e) < 0)
+		return -1;
 	if (revision_set_overlaps(&d->lost, revision_set_at(0), floor))
 		rescue_report_loss(r, RESCUE_LOST_KEYS, 0, 0, "some rows up to "
 		                   "the compaction at revision %" PRIu64
@@ -329,15 +327,15 @@ static void add_warnings(struct rescue *r)
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
-		r->report.has_dispute |= s->differed > 0;
-		if ((s->outvoted > 0 || s->has_lost_block) &&
+		r->report.has_dispute |= s->tally->differed > 0;
+		if ((s->tally->outvoted > 0 || s->tally->has_lost_block) &&
 		    s->kind != RESCUE_UNREACHED)
 			buf_printf(&r->report.outvoted, "%s\n", s->name);
-		if (s->outvoted > 0 && s->kind != RESCUE_UNREACHED)
+		if (s->tally->outvoted > 0 && s->kind != RESCUE_UNREACHED)
 			buf_printf(out, "%s differs from the other sources, "
 			           "which outvoted it in %" PRIu64 " row%s\n",
-			           s->name, s->outvoted,
-			           s->outvoted == 1 ? "" : "s");
+			           s->name, s->tally->outvoted,
+			           s->tally->outvoted == 1 ? "" : "s");
 		if (s->kind == RESCUE_SNAPSHOT && rescue_has_loss(&r->report) &&
 		    s->state.revision < r->data.floor)
 			buf_printf(out, "%s was not used, because no WAL or "

@@ -50,7 +50,33 @@ enum rescue_source_kind {
 	RESCUE_UNREACHED,               /* likewise, from unreachable pages */
 };
 
+/* How the last revision of a source relates to the revision that etcd had at
+ * the source's Raft index; see rescue_end.c. */
+enum rescue_end {
+	RESCUE_END_UNKNOWN,             /* it may be earlier or later */
+	RESCUE_END_AT_LEAST,            /* later rows may be lost */
+	RESCUE_END_PRESUMED,            /* the same, if a WAL confirms it */
+	RESCUE_END_EXACT,
+};
+
+/* What the comparisons of a source with the others have shown. */
+struct rescue_tally {
+	bool continues_member;          /* it is a later state of one */
+	/* Set by rescue_merge(): the rows that it shares with other sources,
+	 * those that differ from another's, and those that lost the vote. */
+	uint64_t agreed, differed, outvoted;
+	bool has_lost_block;            /* another source has its data */
+	bool related;                   /* it shares a row with a member, or
+	                                 * with an identified source */
+	bool has_deleted_row;           /* a later compaction did not leave it
+	                                 */
+};
+
+/* A source is constant once it has been read.  A step that draws a conclusion
+ * about it creates a new version with rescue_revise(). */
 struct rescue_source {
+	const struct rescue_source *read;       /* the first version */
+	struct rescue_tally *tally;     /* shared by all versions */
 	enum rescue_source_kind kind;
 	char *name;                     /* escaped, for messages */
 	size_t input;                   /* its position in rescue.inputs */
@@ -62,7 +88,6 @@ struct rescue_source {
 	bool identified;                /* its cluster ID is known */
 	bool corrupt;                   /* a snapshot that failed its check */
 	bool has_own_log;               /* it came with the WAL */
-	bool continues_member;          /* it is a later state of one */
 	bool is_origin;                 /* the members were restored from it */
 	/* Of a change log: the revision before its first, and the checksum of
 	 * that revision's rows or 0. */
@@ -83,21 +108,12 @@ struct rescue_source {
 	struct rescue_state state;
 	uint64_t own_index;             /* state.index before any replay */
 	uint64_t own_revision;          /* of its last row before any replay */
-	bool has_end;                   /* state.revision is known */
-	bool end_unsure;                /* it may not belong to state.index */
+	enum rescue_end end;
 	bool has_stale_page;            /* its readable pages do not agree */
 	bool derived;                   /* the WAL has been applied to it */
 	bool aligned;                   /* which reproduced its last rows */
 	uint64_t uncommitted;           /* applied entries; at most one
 	                                 * revision each */
-	/* Set by rescue_merge(): the rows that it shares with other sources,
-	 * those that differ from another's, and those that lost the vote. */
-	uint64_t agreed, differed, outvoted;
-	bool has_lost_block;            /* another source has its data */
-	bool related;                   /* it shares a row with a member, or
-	                                 * with an identified source */
-	bool has_deleted_row;           /* a later compaction did not leave it
-	                                 */
 };
 
 /* Return whether `s` is a member's own database. */
@@ -113,18 +129,23 @@ static inline bool rescue_is_mere_copy(const struct rescue_source *s)
 	return s->origin == RESCUE_COPY && !s->verified;
 }
 
-/* An export is compacted at its last revision, but has the Raft index of the
- * snapshot that its change log was applied to. */
-static inline bool rescue_may_be_export(const struct rescue_source *s)
+/* Return whether the rows of `s` end normally. */
+static inline bool rescue_has_end(const struct rescue_source *s)
 {
-	return s->kind == RESCUE_SNAPSHOT && !s->verified && !s->is_origin &&
-	       s->compacted > 0 && s->compacted >= s->own_revision;
+	return s->end == RESCUE_END_EXACT || s->end == RESCUE_END_PRESUMED;
+}
+
+/* Return whether the rows of `s` are known to belong to its Raft index. */
+static inline bool rescue_has_index(const struct rescue_source *s)
+{
+	return s->end == RESCUE_END_EXACT || s->end == RESCUE_END_AT_LEAST;
 }
 
 /* Return whether the WAL that was applied to `s` is known to continue it. */
 static inline bool rescue_has_own_replay(const struct rescue_source *s)
 {
-	return s->derived && (s->has_own_log || s->kind == RESCUE_EMPTY);
+	return s->derived &&
+	       (s->has_own_log || s->is_origin || s->kind == RESCUE_EMPTY);
 }
 
 /* A put, or a request for a lease or an alarm, in the WAL. */
@@ -163,7 +184,7 @@ struct rescue_input {
 	uint32_t resumed;
 	uint64_t chain;
 	/* These are set once all inputs are read, and may be NULL. */
-	struct rescue_source *source;
+	const struct rescue_source *source;
 	struct rescue_log *wal;
 	const struct raft_log *log;     /* of `wal` */
 };
@@ -245,8 +266,10 @@ struct rescue {
 	const char *archive;            /* that is being read, as `packed` */
 	const struct packed_dirs *packed;
 	struct rescue_relation *relations;      /* of all pairs of inputs */
-	struct rescue_source **sources;
-	size_t source_count, source_capacity;
+	/* The current version of each source.  `versions` owns all of them. */
+	const struct rescue_source *sources[RESCUE_SOURCES_MAX];
+	struct rescue_source **versions;
+	size_t source_count, version_count, version_capacity;
 	struct rescue_log *logs;
 	size_t log_count, log_capacity;
 	struct rescue_log *newest;      /* of them, or NULL */
@@ -270,14 +293,17 @@ struct rescue {
 	struct rescue_report report;
 };
 
-/* Compare two lists of numbers, the most significant first, as strcmp() does.
- */
-static inline int rescue_compare_ranks(const uint64_t *a, const uint64_t *b,
-                                       size_t count)
+/* The numbers to sort by, the most significant first. */
+struct rescue_rank {
+	uint64_t by[8];
+};
+
+/* Compare like strcmp(). */
+static inline int rescue_order(struct rescue_rank a, struct rescue_rank b)
 {
-	for (size_t i = 0; i < count; i++)
-		if (a[i] != b[i])
-			return a[i] > b[i] ? 1 : -1;
+	for (size_t i = 0; i < COUNT(a.by); i++)
+		if (a.by[i] != b.by[i])
+			return a.by[i] > b.by[i] ? 1 : -1;
 	return 0;
 }
 
@@ -303,6 +329,15 @@ int rescue_begin(struct rescue **out, const struct rescue_options *o,
 int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
                       const char *path, struct rescue_source **out,
                       struct err *e) MUST_USE;
+/* Make a copy of `draft` the current version of its source, and return it for
+ * the caller to complete.  It shares the list of rows, which `r` then owns.
+ * Returns NULL on failure. */
+struct rescue_source *rescue_revise(struct rescue *r,
+                                    const struct rescue_source *draft,
+                                    struct err *e) MUST_USE;
+/* Free a list of rows that no later step needs, in all versions that have it.
+ */
+void rescue_release_rows(struct rescue *r, const struct rescue_source *s);
 void rescue_drop_last_source(struct rescue *r);
 /* Add a line about the source `name` to the report. */
 __attribute__((format(printf, 3, 4)))
@@ -323,6 +358,8 @@ static inline bool rescue_stores_term(const struct rescue_state *s)
 }
 /* Add the entries of `from` to `to`. */
 int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
+                       struct err *e) MUST_USE;
+int rescue_copy_ranges(struct revision_set *to, const struct revision_set *from,
                        struct err *e) MUST_USE;
 int rescue_copy_state(struct rescue_state *to, const struct rescue_state *from,
                       struct err *e) MUST_USE;
@@ -389,6 +426,28 @@ int rescue_salvage_unreached(const struct rescue_source *from,
                              struct rescue_source *to, struct err *e) MUST_USE;
 /* Give a snapshot from which a member was restored that member's Raft index. */
 int rescue_origin(struct rescue *r, struct err *e) MUST_USE;
+/* Return whether the end of `s`, which may be NULL, can show another history.
+ * The second function also requires that it is not an export. */
+bool rescue_end_is_evidence(const struct rescue_source *s);
+bool rescue_end_is_logged(const struct rescue_source *s);
+/* Return whether the tree of `s` may be older than its compaction. */
+bool rescue_end_may_be_stale(const struct rescue_source *s);
+/* Return whether `s` is a member's database that ends before its compaction. */
+bool rescue_end_is_inferred(const struct rescue_source *s);
+/* Revise the ends that a stale root would make look like another history. */
+int rescue_end_check_roots(struct rescue *r, struct err *e) MUST_USE;
+/* After a merge, revise the end of `s` if r->wal may not continue it. */
+int rescue_end_check_wal(struct rescue *r, const struct rescue_source *s,
+                         struct err *e) MUST_USE;
+/* Revise the end of `s` if its replay, which led to `end`, shows a stale root.
+ */
+int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
+                            const struct rescue_state *end, bool *out_stale,
+                            struct err *e) MUST_USE;
+/* Return whether `other` continues the last row of `s`, and has too many later
+ * revisions for the index of `s`. */
+bool rescue_compare_outruns(const struct rescue_input *other,
+                            const struct rescue_source *s);
 /* Set `out` from the WALs of two inputs. */
 void rescue_compare_logs(const struct rescue_input *a,
                          const struct rescue_input *b,
@@ -402,10 +461,6 @@ int rescue_compare(const struct rescue *r, const struct rescue_input *a,
  * their replays have reached, or NULL. */
 const char *rescue_compare_replayed(const struct rescue_source *a,
                                     const struct rescue_source *b);
-/* Return whether `other` shows that the database of `in` has lost its newest
- * rows, although its tree appears to end normally. */
-bool rescue_compare_hides_end(const struct rescue_input *in,
-                              const struct rescue_input *other);
 /* Return what is known about two inputs.  It is the same in either order. */
 static inline struct rescue_relation *rescue_relation(
 	const struct rescue *r, const struct rescue_input *a,
@@ -433,7 +488,7 @@ int rescue_combine(struct rescue *r, struct err *e) MUST_USE;
 int rescue_combine_rows(struct rescue *r, struct err *e) MUST_USE;
 /* Set the known rows of `d` and its lost revisions, which include all those
  * after the last row. */
-int rescue_merge(struct rescue_source *const *sources, size_t count,
+int rescue_merge(const struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
 /* Repair or reject the known rows whose values the WAL lacks, and set
  * r->anchors. */
@@ -460,17 +515,15 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
  * that may have been lost. */
 int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
                 uint64_t *out_wrong, struct err *e) MUST_USE;
-/* Give `base` the auth buckets of the majority.  Those without a majority are
- * added to the bit set `*disputed`. */
-int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
-                     unsigned *disputed, struct err *e) MUST_USE;
-/* Record that a stale page hides the newest rows of `s`. */
-void rescue_doubt_stale(struct rescue *r, struct rescue_source *s);
-/* Do so where a database would otherwise look like another history. */
-void rescue_doubt_ends(struct rescue *r);
+/* Return the source from which the final replay starts, or NULL. */
+const struct rescue_source *rescue_base_choose(const struct rescue *r);
+/* Replace `*base` with a version that has the auth buckets of the majority, and
+ * another source's copies of its damaged buckets. */
+int rescue_base_repair(struct rescue *r, const struct rescue_source **base,
+                       struct err *e) MUST_USE;
 /* Before the merge, discard or doubt the sources whose compaction revision is
  * impossible. */
-void rescue_doubt_compactions(struct rescue *r);
+int rescue_doubt_compactions(struct rescue *r, struct err *e) MUST_USE;
 /* After the replay, doubt a result that relies on an untrustworthy source. */
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
 /* After a loss, offer the doubtful keys, and name and count the lost ones. */

@@ -161,7 +161,7 @@ static int on_lost_rows(void *arg, struct salvage_key from,
 }
 
 static int read_rows(struct rescue_source *s, const struct page_item *bucket,
-                     struct err *e)
+                     bool is_newest, struct err *e)
 {
 	struct row_reader x = { .source = s };
 	const struct salvage_visitor v = { on_row, on_lost_rows, &x };
@@ -172,7 +172,10 @@ static int read_rows(struct rescue_source *s, const struct page_item *bucket,
 	if (x.next.main > last)
 		last = x.next.main;
 	s->own_revision = x.next.main;
-	s->has_end = !x.in_gap;
+	if (x.in_gap)
+		s->end = is_newest ? RESCUE_END_AT_LEAST : RESCUE_END_UNKNOWN;
+	else
+		s->end = is_newest ? RESCUE_END_EXACT : RESCUE_END_PRESUMED;
 	s->has_stale_page |= s->file.has_misfit;
 	s->state.revision = last;
 	return end_range(&x, revision_set_at(last + 1), e);
@@ -324,32 +327,35 @@ static int search_root(struct salvage *file, struct root *best, struct err *e)
 	return 0;
 }
 
-static int find_root(struct rescue_source *s, struct root *root, struct err *e)
+/* Set `*out_newest` if the root is certainly that of the last transaction. */
+static int find_root(struct salvage *file, struct root *root, bool *out_newest,
+                     struct err *e)
 {
 	const struct salvage_visitor v = { on_bucket, on_lost_buckets, root };
-	struct salvage *file = &s->file;
 
 	for (unsigned i = 0; i < file->meta_count; i++) {
 		*root = (struct root){ .damaged = false };
 		if (salvage_walk(file, file->metas[i].root, &v, e) < 0 ||
 		    check_root(file, root, e) < 0)
 			return -1;
-		s->end_unsure = i > 0 || file->meta_count < 2;
+		*out_newest = i == 0 && file->meta_count >= 2;
 		/* If a meta page is lost, it may have been the newer one. */
 		if (!root->damaged)
 			return file->meta_count < 2 ? search_root(file, root, e)
 			                            : 0;
 	}
-	s->end_unsure = root->damaged = true;
+	*out_newest = false;
+	root->damaged = true;
 	return search_root(file, root, e);
 }
 
 int rescue_salvage(struct rescue_source *s, struct err *e)
 {
 	struct root root = { .damaged = false };
+	bool is_newest = false;
 
 	if (salvage_open(&s->file, s->map, s->map_size, e) < 0 ||
-	    find_root(s, &root, e) < 0)
+	    find_root(&s->file, &root, &is_newest, e) < 0)
 		return -1;
 	if (root.damaged)
 		return 0;
@@ -364,7 +370,7 @@ int rescue_salvage(struct rescue_source *s, struct err *e)
 			return -1;
 	s->state.term =
 		rescue_meta_number(&s->state.buckets[RESCUE_META], "term");
-	return read_rows(s, &root.rows, e);
+	return read_rows(s, &root.rows, is_newest, e);
 }
 
 /* ---- unreachable pages ---- */

@@ -3,15 +3,15 @@ import types
 
 from bolt_file import LEAF, PAGE, tree_pages
 from model import difference
-from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
-                           remove_database, remove_wal, with_database, with_zeroed)
+from rescue_damage import (FLIPPED_BIT, SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at,
+                           empty_database, remove_database, remove_wal, with_database, with_zeroed)
 from rescue_history import CHANGES, SNAPSHOT
 from rescue_runner import EXACT
 from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
                             require_data, require_end, require_histories, require_repair_or_loss,
                             rescue_doubtful, rng, with_stale_root, with_stale_rows, without_rows)
 from servers import Failure, encode
-from wal_file import entry_index
+from wal_file import entry_index, pack, unpack
 
 # Values before and after a client has cleared a part.  No part is a multiple of a sector.
 CLEARED = {
@@ -266,6 +266,16 @@ def keys_missing_has_no_deleted_key(judge, h):
             'the deleted key to be absent', result)
 
 
+def wrong_version_is_reported_together_with_a_lost_end(judge, h):
+    member = remove_wal(rng, h.abandoned_member)
+    _, row = find_row(member.data, pack({4: 3, 5: b'c'}))
+    db = member.data.replace(row, pack({**unpack(row), 4: 2}))
+    later = f'{2:016x}-{member.applied_index + 9:016x}.snap', b''
+    result = judge.check([with_database(member, db, FLIPPED_BIT).but(raft_snapshots=[later])])
+    for cause in 'could not be replayed', 'not consecutive':
+        require(cause in str(result.report['losses']), f'the cause "{cause}"', result)
+
+
 def with_zeroed_sector(member, fill):
     db, (key, value) = bytearray(member.data), find_row(member.data, fill * 1600)
     at = db.index(fill * 1600, db.index(key + value, leaf_with(member, value) * PAGE))
@@ -423,4 +433,5 @@ SINGLE = [
     restored_member_is_rebuilt_from_its_snapshot, restored_member_is_rebuilt_after_a_bump,
     database_without_rows_counts_as_missing, rows_of_a_restored_member_confirm_its_snapshot,
     restored_member_with_another_snapshot_does_not_succeed,
+    wrong_version_is_reported_together_with_a_lost_end,
 ]

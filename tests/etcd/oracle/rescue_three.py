@@ -250,6 +250,18 @@ def members_that_a_restore_added_again_are_not_removed(judge, h):
     require('former member' not in str(result.report['sources']), 'no former member', result)
 
 
+def database_without_a_common_row_is_another_history(judge, h):
+    # The WAL must create a key.  Guarded updates alone look like rejected requests.
+    member = purged_up_to(h.before_compaction, h.first_snapshot.revision)
+    db = member.data.replace(b'/app/', b'/ppa/').replace(b'/old/', b'/dlo/')
+    foreign = with_database(member, db, 'database of another cluster').but(name='foreign')
+    # The record has no other cluster, so judge.check() would expect one history.
+    judge.check_histories([member, foreign], judge.run([member, foreign]))
+    result = judge.run([member.but(raft_snapshots=[(f'{1:016x}.snap.db', db)])])
+    require(result.code == 3 and 'no row in common' in str(result.report['losses']),
+            'a loss, because one directory has both', result)
+
+
 THREE = [
     member_that_missed_a_restore_is_another_history,
     member_that_missed_a_restore_with_a_bump_is_another_history,
@@ -265,5 +277,5 @@ THREE = [
     database_shows_another_history_after_the_end_of_its_wal,
     wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
     wals_without_a_write_do_not_look_like_a_restore, names_do_not_decide_between_histories,
-    origin_is_listed_only_with_its_own_members,
+    origin_is_listed_only_with_its_own_members, database_without_a_common_row_is_another_history,
 ]

@@ -1,11 +1,50 @@
-/* rescue_auth.c - compares the users, roles and auth settings of the sources.
- */
+/* rescue_base.c - chooses the state that the final replay starts from, and
+ * repairs its buckets. */
+#include <string.h>
+
 #include "backup/rescue/rescue_run.h"
+
+#define AUTH_BUCKETS (1u << RESCUE_USERS | 1u << RESCUE_ROLES)
 
 enum {
 	USER_PASSWORD = 2,              /* field number */
 	SALTED_BYTES_MIN = 16,          /* that differ between two hashes */
 };
+
+/* ---- choosing ---- */
+
+static struct rescue_rank rank_base(const struct rescue *r,
+                                    const struct rescue_source *s)
+{
+	const uint64_t index = s->state.index;
+	const bool reaches_newest =
+		index >= r->database_index ||
+		(!s->derived &&
+		 raft_log_is_whole(r->log, index + 1, r->database_index));
+
+	return (struct rescue_rank){ {
+		rescue_has_end(s) && reaches_newest, index, ~s->tally->outvoted,
+		rescue_has_index(s), s->state.damaged == 0 && !s->corrupt,
+		s->kind != RESCUE_EMPTY,
+	} };
+}
+
+const struct rescue_source *rescue_base_choose(const struct rescue *r)
+{
+	const struct rescue_source *best = NULL;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (s->has_state && s->state.revision >= r->data.compacted &&
+		    (best == NULL ||
+		     rescue_order(rank_base(r, s), rank_base(r, best)) > 0))
+			best = s;
+	}
+	return best;
+}
+
+/* ---- the vote on users, roles and auth settings ---- */
 
 /* Each etcd 3.4 member hashes a password with its own salt.  Such hashes differ
  * in most bytes, whereas damage changes few. */
@@ -117,14 +156,55 @@ static int vote(struct rescue *r, struct rescue_source *base,
 	                          &best->state.buckets[b], e);
 }
 
-int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
-                     unsigned *disputed, struct err *e)
+/* ---- damaged buckets ---- */
+
+static bool has_same_auth(const struct rescue_state *a,
+                          const struct rescue_state *b)
 {
-	/* The state of the WAL alone precedes any change to these buckets. */
-	if (base->kind == RESCUE_EMPTY)
-		return 0;
-	for (enum rescue_bucket b = RESCUE_AUTH; b <= RESCUE_USERS; b++)
-		if (vote(r, base, b, disputed, e) < 0)
+	static const char key[] = "authRevision";
+	const struct mem_bucket_item *x, *y;
+
+	x = mem_bucket_find(&a->buckets[RESCUE_AUTH], key, strlen(key));
+	y = mem_bucket_find(&b->buckets[RESCUE_AUTH], key, strlen(key));
+	return x != NULL && y != NULL &&
+	       page_key_cmp(x->value, x->value_len, y->value, y->value_len) ==
+	               0;
+}
+
+/* Replace the damaged buckets of `to` with those of an equivalent state. */
+static int borrow_buckets(struct rescue_state *to,
+                          const struct rescue_state *from, struct err *e)
+{
+	unsigned wanted = to->damaged & ~from->damaged;
+
+	if (to->index != from->index)
+		wanted &= has_same_auth(to, from) ? AUTH_BUCKETS : 0;
+	to->damaged &= ~wanted;
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		if ((wanted & 1u << b) != 0 &&
+		    rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <
+		            0)
 			return -1;
+	return 0;
+}
+
+int rescue_base_repair(struct rescue *r, const struct rescue_source **base,
+                       struct err *e)
+{
+	struct rescue_source *s = rescue_revise(r, *base, e);
+	unsigned disputed = 0;
+
+	if (s == NULL)
+		return -1;
+	*base = s;
+	/* The state of the WAL alone precedes any change to these buckets. */
+	for (enum rescue_bucket b = RESCUE_AUTH; b <= RESCUE_USERS; b++)
+		if (s->kind != RESCUE_EMPTY && vote(r, s, b, &disputed, e) < 0)
+			return -1;
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->has_state &&
+		    borrow_buckets(&s->state, &r->sources[i]->state, e) < 0)
+			return -1;
+	s->state.damaged |= disputed;
 	return 0;
 }
