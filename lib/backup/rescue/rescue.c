@@ -265,32 +265,30 @@ static int add_unreached(struct rescue *r, const struct rescue_source *base,
 	const struct revision to = revision_set_at(rescue_has_end(base)
 	                                           ? base->state.revision + 1
 	                                           : REVISION_SET_END);
-	struct revision_set wanted = REVISION_SET_INIT;
-	int rc;
+	AUTO(revision_set_close) struct revision_set wanted = REVISION_SET_INIT;
 
 	if (!revision_set_overlaps(&r->data.lost, from, to))
 		return 0;
-	rc = revision_set_add(&wanted, from, to, e);
-	if (rc == 0)
-		rc = revision_set_remove_except(&wanted, from, to,
-		                                &r->data.lost, e);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
+	if (revision_set_add(&wanted, from, to, e) < 0 ||
+	    revision_set_remove_except(&wanted, from, to, &r->data.lost, e) < 0)
+		return -1;
+	for (size_t i = 0; i < count; i++) {
 		const struct rescue_source *s = r->sources[i];
 		struct rescue_source *pages;
 
 		if (s->kind != RESCUE_DATABASE)
 			continue;
-		rc = rescue_add_source(r, RESCUE_UNREACHED, s->name, &pages, e);
-		if (rc < 0)
-			break;
+		if (rescue_add_source(r, RESCUE_UNREACHED, s->name, &pages,
+		                      e) < 0)
+			return -1;
 		pages->origin = s->origin;
 		pages->parent = s;
 		pages->corrupt = s->corrupt;
 		pages->compacted = pages->finished = compacted;
-		rc = rescue_salvage_unreached(s, &wanted, pages, e);
+		if (rescue_salvage_unreached(s, &wanted, pages, e) < 0)
+			return -1;
 	}
-	revision_set_close(&wanted);
-	return rc < 0 ? -1 : rescue_combine_rows(r, e);
+	return rescue_combine_rows(r, e);
 }
 
 static int fail_empty(const struct rescue *r, struct err *e)

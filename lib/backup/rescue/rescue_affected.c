@@ -11,7 +11,6 @@
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
-#include "util/base/bytes.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 
@@ -92,32 +91,13 @@ static int name_step(void *arg, const struct protobuf_field *step,
 {
 	struct namer *x = arg;
 	const struct protobuf_field key = field_of(step, PUT_KEY);
-	unsigned char lease[8];
 
 	(void)depth;
 	(void)e;
-	bytes_put_be64(lease, step->number == OP_PUT
-	               ? field_of(step, PUT_LEASE).varint : 0);
-	if (step->number == OP_PUT &&
-	    (bytes_are_zero(lease, sizeof(lease)) ||
-	     mem_bucket_find(&x->r->data.state.buckets[RESCUE_LEASE], lease,
-	                     sizeof(lease)) != NULL))
+	if (step->number == OP_PUT && !rescue_keys_has_expired(x->r, step))
 		name_key(x, key.data, key.len, 0);
 	(void)fingerprint_set_add(
 		&x->seen, fingerprint_of(x->r->wal->seed, key.data, key.len));
-	return 0;
-}
-
-static int each_write(const struct raft_log *log, request_write_fn visit,
-                      void *arg, struct err *e)
-{
-	for (size_t i = log->count; i-- > 0;) {
-		const struct protobuf_field body =
-			rescue_body(&log->entries[i]);
-
-		if (request_each_write(&body, visit, arg, e) < 0)
-			return -1;
-	}
 	return 0;
 }
 
@@ -134,8 +114,8 @@ static int name_keys(struct rescue *r, struct err *e)
 
 		name_key(&x, p.key, p.key_len, rejected->rows[i].main);
 	}
-	if (rc == 0)
-		rc = each_write(r->log, name_step, &x, e);
+	for (size_t i = r->log->count; rc == 0 && i-- > 0;)
+		rc = rescue_each_write(&r->log->entries[i], name_step, &x, e);
 	fingerprint_set_close(&x.seen);
 	return rc;
 }
@@ -351,11 +331,11 @@ static void list_doubtful(const struct row_store *all,
 static int offer_doubtful(struct rescue *r, struct err *e)
 {
 	struct rescue_report *out = &r->report;
-	struct row_store all = ROW_STORE_INIT;
-	const int rc = collect_doubtful(r, &all, e);
+	AUTO(row_store_close) struct row_store all = ROW_STORE_INIT;
 
-	if (rc == 0)
-		list_doubtful(&all, &r->data.store, out);
+	if (collect_doubtful(r, &all, e) < 0)
+		return -1;
+	list_doubtful(&all, &r->data.store, out);
 	if (r->options->include_doubtful && out->doubtful_omitted > 0) {
 		const struct row_store certain = r->data.store;
 
@@ -366,8 +346,7 @@ static int offer_doubtful(struct rescue *r, struct err *e)
 		                   "come from unreachable pages, older backups "
 		                   "or the WAL");
 	}
-	row_store_close(&all);
-	return rc;
+	return 0;
 }
 
 /* ---- the estimate ---- */

@@ -205,31 +205,23 @@ static int add_history(const struct grouping *g, size_t first, struct err *e)
 static int list_histories(struct rescue *r, struct err *e)
 {
 	const size_t count = r->input_count;
-	struct grouping g = {
-		.r = r, .order = calloc(count, sizeof(struct rescue_input *)),
-		.placed = calloc(count, sizeof(*g.placed)),
-		.chosen = calloc(count, sizeof(*g.chosen)),
-	};
-	int rc = -1;
+	AUTO_FREE const struct rescue_input **order =
+		calloc(count, sizeof(struct rescue_input *));
+	AUTO_FREE bool *placed = calloc(count, sizeof(*placed));
+	AUTO_FREE bool *chosen = calloc(count, sizeof(*chosen));
+	const struct grouping g = { r, order, placed, chosen };
 
 	r->report.histories = calloc(count, sizeof(*r->report.histories));
-	if (g.order == NULL || g.placed == NULL || g.chosen == NULL ||
-	    r->report.histories == NULL) {
-		(void)err_nomem(e);
-		goto out;
-	}
+	if (order == NULL || placed == NULL || chosen == NULL ||
+	    r->report.histories == NULL)
+		return err_nomem(e);
 	for (size_t i = 0; i < count; i++)
-		g.order[i] = &r->inputs[i];
-	qsort(g.order, count, sizeof(struct rescue_input *), by_priority);
-	rc = 0;
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (!g.placed[i])
-			rc = add_history(&g, i, e);
-out:
-	free(g.order);
-	free(g.placed);
-	free(g.chosen);
-	return rc;
+		order[i] = &r->inputs[i];
+	qsort(order, count, sizeof(struct rescue_input *), by_priority);
+	for (size_t i = 0; i < count; i++)
+		if (!placed[i] && add_history(&g, i, e) < 0)
+			return -1;
+	return 0;
 }
 
 void rescue_history_clear(struct rescue *r)
@@ -532,19 +524,17 @@ static int try_part(const struct rescue *r, const struct part *p,
 static int try_histories(const struct rescue *r, bool *out_changed,
                          struct err *e)
 {
-	int rc = 0;
-
 	*out_changed = false;
-	for (size_t i = 0; rc == 0 && i < r->report.history_count; i++) {
+	for (size_t i = 0; i < r->report.history_count; i++) {
 		const struct rescue_history *h = &r->report.histories[i];
-		struct part p = { .input_count = 0 };
+		AUTO(close_part) struct part p = { .input_count = 0 };
 
-		rc = open_part(&p, r, h, e);
-		if (rc == 0 && h->is_separable && may_have_conflict(r, &p))
-			rc = try_part(r, &p, out_changed, e);
-		close_part(&p);
+		if (open_part(&p, r, h, e) < 0 ||
+		    (h->is_separable && may_have_conflict(r, &p) &&
+		     try_part(r, &p, out_changed, e) < 0))
+			return -1;
 	}
-	return rc;
+	return 0;
 }
 
 int rescue_history_split(struct rescue *r, struct err *e)

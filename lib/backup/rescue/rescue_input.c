@@ -248,24 +248,20 @@ static int read_change_log(struct rescue *r, const char *path, int fd,
                            struct err *e)
 {
 	const char *identity = r->options->identity;
-	struct age_keys own = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	struct changelog_reader *c = NULL;
 	struct rescue_source *s;
-	int rc = -1;
+	int rc;
 
 	if (rescue_add_source(r, RESCUE_CHANGES, path, &s, e) < 0 ||
 	    (identity != NULL && age_key_read(&own, identity, e) < 0))
-		goto out;
+		return -1;
 	if (find_damage(s, fd, e) < 0 ||
 	    changelog_reader_new(&c, fd, identity != NULL ? &own : NULL,
-	                         e) < 0) {
-		(void)err_wrap(e, "'%s'", s->name);
-		goto out;
-	}
+	                         e) < 0)
+		return err_wrap(e, "'%s'", s->name);
 	rc = read_changes(r, s, c, e);
 	changelog_reader_free(c);
-out:
-	age_key_clear(&own);
 	return rc;
 }
 

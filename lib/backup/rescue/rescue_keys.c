@@ -14,7 +14,6 @@
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
-#include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 
 /* ---- guessing the last state of a key from its requests alone ---- */
@@ -100,11 +99,8 @@ static int collect(const struct rescue *r, struct key_writes *all,
 	for (size_t i = 0; rc == 0 && i < all->count; i++)
 		(void)fingerprint_set_add(&c.wanted, all->list[i].id);
 	for (size_t i = first; rc == 0 && i < end; i++) {
-		struct protobuf_field body;
-
 		c.entry = &r->log->entries[i];
-		body = rescue_body(c.entry);
-		rc = request_each_write(&body, collect_write, &c, e);
+		rc = rescue_each_write(c.entry, collect_write, &c, e);
 	}
 	fingerprint_set_close(&c.wanted);
 	return rc;
@@ -162,18 +158,20 @@ static const struct key_write *choose(const struct key_write *list,
 	return last;
 }
 
+bool rescue_keys_has_expired(const struct rescue *r,
+                             const struct protobuf_field *put)
+{
+	const struct mem_bucket *leases = &r->data.state.buckets[RESCUE_LEASE];
+	const uint64_t id = field_of(put, PUT_LEASE).varint;
+
+	return id != 0 && state_machine_find_lease(leases, id) == NULL;
+}
+
 static bool is_deleted(const struct rescue *r, const struct key_write *w,
                        const struct key_writes *ranges)
 {
-	unsigned char lease[8];
-
-	if (w->op.number != OP_PUT)
-		return true;
-	bytes_put_be64(lease, field_of(&w->op, PUT_LEASE).varint);
-	return is_in_ranges(ranges, w->key, w->entry->index) ||
-	       (!bytes_are_zero(lease, sizeof(lease)) &&
-	        mem_bucket_find(&r->data.state.buckets[RESCUE_LEASE], lease,
-	                        sizeof(lease)) == NULL);
+	return w->op.number != OP_PUT || rescue_keys_has_expired(r, &w->op) ||
+	       is_in_ranges(ranges, w->key, w->entry->index);
 }
 
 /* The revision of the request is unknown, so its row joins the last one. */
@@ -330,7 +328,7 @@ static int changes_key(struct audit *a, struct protobuf_field key,
                        const struct row_store_row *row, uint64_t lease,
                        bool *out, struct err *e)
 {
-	struct mem_bucket leases = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket leases = MEM_BUCKET_INIT;
 	const struct protobuf_field body = rescue_body(a->entry);
 	struct row_store_row absent;
 	size_t writes = 0;
@@ -352,11 +350,9 @@ static int changes_key(struct audit *a, struct protobuf_field key,
 	row_store_truncate(&a->single, 0);
 	if (row_store_add(&a->single, row, e) < 0 ||
 	    (lease != 0 && has_lease(a, lease) &&
-	     state_machine_put_lease(&leases, (int64_t)lease, 1, e) < 0) ||
-	    apply_alone(a, &leases, out, e) < 0)
-		rc = -1;
-	mem_bucket_close(&leases);
-	return rc;
+	     state_machine_put_lease(&leases, (int64_t)lease, 1, e) < 0))
+		return -1;
+	return apply_alone(a, &leases, out, e);
 }
 
 /* ---- the requests for a key ---- */

@@ -39,11 +39,10 @@ static int match_write(void *arg, const struct protobuf_field *op,
 bool rescue_match_writes(const struct raft_log_entry *entry,
                          const struct row_store_row *row)
 {
-	const struct protobuf_field body = rescue_body(entry);
 	struct matcher m = { .row = row };
 	struct err unused = ERR_INIT;           /* the visitor cannot fail */
 
-	return request_each_write(&body, match_write, &m, &unused) == 0 &&
+	return rescue_each_write(entry, match_write, &m, &unused) == 0 &&
 	       m.found;
 }
 

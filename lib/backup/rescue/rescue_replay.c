@@ -289,17 +289,15 @@ static int adopt_all(struct replay *x, const struct pass *p, struct err *e)
 static int refill_from(struct replay *x, struct pass *p,
                        struct revision_set_range lost, struct err *e)
 {
-	int rc = run_pass(x, p, UINT64_MAX, lost.to.main + EVIDENCE_MIN, e);
+	uint64_t unsure;
 
-	if (rc == 0 && p->matches &&
-	    revision_set_order(p->checked_to, lost.to) > 0) {
-		const uint64_t unsure = first_unsure(x, p);
-
-		rc = adopt(x, p, unsure != 0 && unsure <= p->checked_to.main
-		           ? revision_set_at(unsure) : p->checked_to, e);
-	}
-	close_pass(p);
-	return rc;
+	if (run_pass(x, p, UINT64_MAX, lost.to.main + EVIDENCE_MIN, e) < 0)
+		return -1;
+	if (!p->matches || revision_set_order(p->checked_to, lost.to) <= 0)
+		return 0;
+	unsure = first_unsure(x, p);
+	return adopt(x, p, unsure != 0 && unsure <= p->checked_to.main
+	             ? revision_set_at(unsure) : p->checked_to, e);
 }
 
 static int refill(struct replay *x, struct revision_set_range lost,
@@ -307,8 +305,8 @@ static int refill(struct replay *x, struct revision_set_range lost,
 {
 	const uint64_t first = x->d->compacted + 1;
 	const uint64_t before = lost.from.main > first ? lost.from.main : first;
-	struct pass p = { .from_revision = x->d->compacted };
-	struct pass nearest = { .index = 0 };
+	AUTO(close_pass) struct pass p = { .from_revision = x->d->compacted };
+	AUTO(close_pass) struct pass nearest = { .index = 0 };
 
 	if (lost.to.main < first)
 		return 0;
@@ -355,35 +353,31 @@ static int align_base(struct replay *x, struct err *e)
 {
 	const struct rescue_source *base = x->base;
 	struct rescue_data *d = x->d;
-	struct pass p = { .index = 0 };
-	int rc;
+	AUTO(close_pass) struct pass p = { .index = 0 };
 
 	if (!rescue_has_end(base))
 		d->state.revision = last_known(d);
 	if (!rescue_align_anchor(x->r, d, d->state.revision + 1, d->state.index,
 	                         &p.from_revision, &p.index))
 		return 0;
-	rc = run_pass(x, &p, d->state.index, UINT64_MAX, e);
-	if (rc < 0 || p.index != d->state.index)
-		goto out;
+	if (run_pass(x, &p, d->state.index, UINT64_MAX, e) < 0)
+		return -1;
+	if (p.index != d->state.index)
+		return 0;
 	if (p.matches && rescue_has_end(base) &&
 	    p.m.revision == d->state.revision) {
-		d->aligned = true;
 		check_guesses(x, &p);
-		rc = adopt_all(x, &p, e);
 	} else if (p.guessed && p.lost.count == 0 &&
 	           base->end == RESCUE_END_EXACT) {
 		/* The pass misjudged a lease, and the database is right. */
-	} else if (p.matches && p.reproduced >= EVIDENCE_MIN) {
-		d->aligned = true;
-		rc = adopt_all(x, &p, e);
-	} else {
+		return 0;
+	} else if (!p.matches || p.reproduced < EVIDENCE_MIN) {
 		doubt(d, p.from_revision + 1, "the last rows of the database "
 		      "do not match its WAL");
+		return 0;
 	}
-out:
-	close_pass(&p);
-	return rc;
+	d->aligned = true;
+	return adopt_all(x, &p, e);
 }
 
 static void swap_buckets(struct mem_bucket *a, struct mem_bucket *b)
@@ -425,7 +419,7 @@ static int check_grant(struct replay *x, uint64_t lease, uint64_t grant,
                        struct err *e)
 {
 	struct rescue_data *d = x->d;
-	struct pass p = {
+	AUTO(close_pass) struct pass p = {
 		.from_revision = d->state.revision, .index = d->state.index,
 	};
 	const int rc = run_pass(x, &p, grant, UINT64_MAX, e);
@@ -437,14 +431,13 @@ static int check_grant(struct replay *x, uint64_t lease, uint64_t grant,
 	if (last > p.from_revision && last == p.m.revision)
 		doubt(d, p.from_revision + 1, "a replayed put has a lease that "
 		      "may not have existed yet");
-	close_pass(&p);
 	return rc;
 }
 
 static int check_first_write(struct replay *x, struct err *e)
 {
 	struct rescue_data *d = x->d;
-	struct pass p = {
+	AUTO(close_pass) struct pass p = {
 		.from_revision = d->state.revision, .index = d->state.index,
 	};
 	uint64_t lease = 0, grant = 0;
@@ -455,17 +448,15 @@ static int check_first_write(struct replay *x, struct err *e)
 		lease = lease_at(x, i);
 		grant = rescue_rewind_open_grant(x->r, x->base, lease);
 	}
-	close_pass(&p);
 	return grant > p.index ? check_grant(x, lease, grant, e) : rc;
 }
 
 static int replay_tail(struct replay *x, struct err *e)
 {
 	struct rescue_data *d = x->d;
-	struct pass p = {
+	AUTO(close_pass) struct pass p = {
 		.from_revision = d->state.revision, .index = d->state.index,
 	};
-	int rc;
 
 	if (!d->aligned && !rescue_has_end(x->base)) {
 		doubt(d, d->state.revision + 1, "the last pages of the "
@@ -482,22 +473,20 @@ static int replay_tail(struct replay *x, struct err *e)
 	if (d->may_be_ahead && last_known(d) <= d->state.revision &&
 	    check_first_write(x, e) < 0)
 		return -1;
-	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
-	if (rc == 0 && p.matches)
-		rc = finish_with(x, &p, e);
-	else if (rc == 0)
-		doubt(d, p.from_revision + 1, "the WAL contradicts the rows of "
-		      "another source");
-	close_pass(&p);
-	return rc;
+	if (run_pass(x, &p, UINT64_MAX, UINT64_MAX, e) < 0)
+		return -1;
+	if (p.matches)
+		return finish_with(x, &p, e);
+	doubt(d, p.from_revision + 1, "the WAL contradicts the rows of another "
+	      "source");
+	return 0;
 }
 
 static int bridge(struct replay *x, struct err *e)
 {
 	struct rescue_data *d = x->d;
 	const uint64_t last = last_known(d);
-	struct pass p = { .index = 0 };
-	int rc;
+	AUTO(close_pass) struct pass p = { .index = 0 };
 
 	if (last <= d->state.revision)
 		return 0;
@@ -506,12 +495,12 @@ static int bridge(struct replay *x, struct err *e)
 	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX,
 	                         &p.from_revision, &p.index))
 		return 0;
-	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
-	if (rc == 0 && p.matches && p.reproduced >= EVIDENCE_MIN &&
+	if (run_pass(x, &p, UINT64_MAX, UINT64_MAX, e) < 0)
+		return -1;
+	if (p.matches && p.reproduced >= EVIDENCE_MIN &&
 	    p.m.revision >= last && p.index > d->state.index)
-		rc = finish_with(x, &p, e);
-	close_pass(&p);
-	return rc;
+		return finish_with(x, &p, e);
+	return 0;
 }
 
 int rescue_replay(struct rescue *r, const struct rescue_source *base,

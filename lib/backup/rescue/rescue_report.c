@@ -212,46 +212,38 @@ static void inspect_rows(struct rescue *r)
 
 enum { GUESSED_TTL_S = 3600 };
 
-static int find_ttl(const struct rescue *r, struct rescue_data *d,
-                    const unsigned char key[8], struct err *e)
+static int find_ttl(struct rescue *r, uint64_t id, struct err *e)
 {
-	struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
-	const struct mem_bucket_item *it = mem_bucket_find(leases, key, 8);
+	struct mem_bucket *leases = &r->data.state.buckets[RESCUE_LEASE];
+	const struct mem_bucket_item *it = state_machine_find_lease(leases, id);
 
-	if (it != NULL && it->value_len > 0)
+	if (id == 0 || (it != NULL && it->value_len > 0))
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
-		it = mem_bucket_find(
-			&r->sources[i]->state.buckets[RESCUE_LEASE], key, 8);
+		it = state_machine_find_lease(
+			&r->sources[i]->state.buckets[RESCUE_LEASE], id);
 		if (it != NULL)
-			return mem_bucket_put(leases, key, 8, it->value,
-			                      it->value_len, e);
+			return mem_bucket_put(leases, it->key, it->key_len,
+			                      it->value, it->value_len, e);
 	}
-	d->guessed_leases++;
-	return state_machine_put_lease(leases, (int64_t)bytes_be64(key),
-	                               GUESSED_TTL_S, e);
+	r->data.guessed_leases++;
+	return state_machine_put_lease(leases, (int64_t)id, GUESSED_TTL_S, e);
 }
 
-/* Give every lease of a key in d->store an entry with a TTL in d->state. */
-static int set_ttls(const struct rescue *r, struct rescue_data *d,
-                    struct err *e)
+/* Give every lease of the result and of its keys an entry with a TTL. */
+static int set_ttls(struct rescue *r, struct err *e)
 {
-	const struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
-	unsigned char key[8];
+	const struct mem_bucket *leases = &r->data.state.buckets[RESCUE_LEASE];
+	const struct row_store *s = &r->data.store;
 
-	for (size_t i = 0; i < leases->n; i++) {
-		(void)memcpy(key, leases->items[i].key, sizeof(key));
-		if (find_ttl(r, d, key, e) < 0)
+	for (size_t i = 0; i < leases->n; i++)
+		if (find_ttl(r, bytes_be64(leases->items[i].key), e) < 0)
 			return -1;
-	}
-	for (size_t i = 0; i < d->store.list.count; i++) {
-		int64_t lease;
+	for (size_t i = 0; i < s->list.count; i++) {
+		const struct row_store_row *row = &s->list.rows[i];
 
-		if (!row_store_is_live(&d->store, i))
-			continue;
-		lease = row_store_record(&d->store.list.rows[i]).lease;
-		bytes_put_be64(key, (uint64_t)lease);
-		if (lease != 0 && find_ttl(r, d, key, e) < 0)
+		if (row_store_is_live(s, i) &&
+		    find_ttl(r, (uint64_t)row_store_record(row).lease, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -379,7 +371,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	report_buckets(r);
 	inspect_rows(r);
 	if ((out->lost.count > 0 && rescue_affected(r, e) < 0) ||
-	    set_ttls(r, &r->data, e) < 0)
+	    set_ttls(r, e) < 0)
 		return -1;
 	derive_verdict(r, out);
 	count_keys(r);

@@ -313,6 +313,15 @@ static inline struct protobuf_field rescue_body(
 	return request_body(entry->request, entry->len);
 }
 
+static inline int rescue_each_write(const struct raft_log_entry *entry,
+                                    request_write_fn visit, void *arg,
+                                    struct err *e)
+{
+	const struct protobuf_field body = rescue_body(entry);
+
+	return request_each_write(&body, visit, arg, e);
+}
+
 /* Return the highest index that is known to be committed or applied. */
 static inline uint64_t rescue_known_index(const struct rescue *r)
 {
@@ -515,6 +524,9 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
  * that may have been lost. */
 int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
                 uint64_t *out_wrong, struct err *e) MUST_USE;
+/* Return whether `put` has a lease that the result lacks. */
+bool rescue_keys_has_expired(const struct rescue *r,
+                             const struct protobuf_field *put);
 /* Return the source from which the final replay starts, or NULL. */
 const struct rescue_source *rescue_base_choose(const struct rescue *r);
 /* Replace `*base` with a version that has the auth buckets of the majority, and

@@ -168,13 +168,9 @@ static int find_original(const struct checker *c,
 
 	*out = (struct original){ .damaged = row_store_record(row) };
 	for (size_t i = raft_log_position(log, first);
-	     i < log->count && log->entries[i].index <= last; i++) {
-		const struct protobuf_field body =
-			rescue_body(&log->entries[i]);
-
-		if (request_each_write(&body, match_put, out, e) < 0)
+	     i < log->count && log->entries[i].index <= last; i++)
+		if (rescue_each_write(&log->entries[i], match_put, out, e) < 0)
 			return -1;
-	}
 	return 0;
 }
 

@@ -127,30 +127,26 @@ static int update_meta(const struct writer *w, struct mem_bucket *meta,
 static int write_database(struct writer *w, int fd, struct err *e)
 {
 	const struct mem_bucket *buckets = w->r->data.state.buckets;
-	struct mem_bucket meta = MEM_BUCKET_INIT;
-	struct outfile out = OUTFILE_INIT;
-	struct bulk_load d = BULK_LOAD_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
+	AUTO(bulk_load_close) struct bulk_load d = BULK_LOAD_INIT;
 	struct meta written;
-	int rc = -1;
 
 	if (outfile_open(&out, fd, 0, w->path, e) < 0)
-		goto out;
+		return -1;
 	out.lazy = fd != w->file.fd;
 	if (bulk_load_open(&d, &out, PAGE_BYTES, FILL_PERCENT, 2, e) < 0 ||
 	    write_rows(w, &d, e) < 0 || update_meta(w, &meta, e) < 0)
-		goto out;
+		return -1;
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
 		if (write_bucket(&d, b, b == RESCUE_META ? &meta : &buckets[b],
 		                 e) < 0)
-			goto out;
-	if (bulk_load_finish(&d, 0, 0, &written, e) == 0)
-		rc = outfile_flush(&out, e);
+			return -1;
+	if (bulk_load_finish(&d, 0, 0, &written, e) < 0 ||
+	    outfile_flush(&out, e) < 0)
+		return -1;
 	w->size = out.size;
-out:
-	bulk_load_close(&d);
-	outfile_close(&out);
-	mem_bucket_close(&meta);
-	return rc;
+	return 0;
 }
 
 /* ---- checking it ---- */
@@ -235,24 +231,21 @@ static void fill_manifest(struct writer *w)
 
 static int finish_archive(struct writer *w, struct err *e)
 {
-	struct buf report = BUF_INIT(BUF_MAX_TEXT),
-		   text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf report = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout j = JSONOUT_INIT(&report, 0);
-	int rc = -1;
 
 	jsonout_object(&j, NULL);
 	rescue_format_json(&w->r->report, &j);
 	jsonout_end(&j);
 	fill_manifest(w);
 	w->manifest.rescue_json = report.data;
-	if (buf_check(&report, e) == 0 &&
-	    manifest_print(&w->manifest, &text, e) == 0 &&
-	    snapshot_writer_finish(w->archive, text.data, text.len, e) == 0 &&
-	    atomic_file_sync(&w->file, e) == 0)
-		rc = snapshot_writer_readback(w->archive, e);
-	buf_close(&report);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&report, e) < 0 ||
+	    manifest_print(&w->manifest, &text, e) < 0 ||
+	    snapshot_writer_finish(w->archive, text.data, text.len, e) < 0 ||
+	    atomic_file_sync(&w->file, e) < 0)
+		return -1;
+	return snapshot_writer_readback(w->archive, e);
 }
 
 static int write_archive(struct writer *w, struct err *e)
