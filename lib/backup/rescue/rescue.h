@@ -1,36 +1,49 @@
 /* rescue.h - builds the newest recoverable state of an etcd cluster from
  * damaged data directories, snapshots and change logs.
  *
- *	rescue_input.c     find the files
- *	rescue_database.c  open a database or a snapshot
- *	rescue_salvage.c   read its intact rows and buckets
- *	rescue_changes.c   read the rows of a change log
- *	rescue_origin.c    find the snapshot that a member was restored from
- *	rescue_rows.c      compare the rows of two sources
- *	rescue_compare.c   find contradictions between two inputs
- *	rescue_history.c   group the inputs by history, and require only one
- *	rescue_split.c     check that each history can be rescued on its own
- *	rescue_wal.c       choose the WAL
- *	rescue_combine.c   bring the sources to one Raft index
- *	rescue_merge.c     combine the rows, vote, and find the lost revisions
- *	rescue_align.c     find the WAL entry that wrote a row
- *	rescue_values.c    check the values of the rows against the WAL
- *	rescue_replay.c    rebuild lost and newer revisions from the WAL
- *	rescue_keys.c      check the last row of each key against the WAL
- *	rescue_writes.c    guess the state of a key from its requests
- *	rescue_doubtful.c  collect keys from pages that the tree does not reach
- *	rescue_auth.c      compare the users and roles of the sources
- *	rescue_doubt.c     find sources that cannot be trusted
- *	rescue_v2.c        warn about keys of the v2 API
- *	rescue_end.c       count the intact WALs, and judge the end
- *	rescue_report.c    reach a verdict
- *	rescue_affected.c  name and count the keys that a loss affects
- *	rescue_format.c    format the report
- *	rescue_write.c     write the snapshot
+ * 1. One history.  If two sources contradict each other beyond what damage
+ *    explains, the rescue refuses, and lists the histories.  No majority
+ *    decides.  They do if their cluster IDs differ, or if one has writes that a
+ *    restore or --force-new-cluster left out of the other.  Old copies, lagging
+ *    members and the snapshot that a member was restored from do not.
+ * 2. A start.  It needs a database with a root page (meta pages may be lost), a
+ *    snapshot, or a *whole* WAL: one that begins with an empty cluster, and not
+ *    after a purge or a restore.  Otherwise nothing can be recovered.
+ * 3. Replay.  The newest WAL, with its gaps filled from the others, is applied
+ *    to each start that it reaches back to, including uncommitted entries.  It
+ *    stops at a gap, an unknown request, or a change to users or roles.  Change
+ *    logs continue a start too.  The result is the newest state so reached.
+ * 4. Votes.  The sources vote on each row.  A member counts 2, and a change log
+ *    or whole WAL 3.  Unverified snapshots count 2, but never add to a member.
+ *    A tie loses the row.  A damaged value is repaired if the WAL has its put.
+ *    Damage that no source contradicts can go unnoticed.
+ * 5. Lost rows.  One from after the last compaction is taken from any source,
+ *    or rebuilt from the WAL.  An earlier one needs another source with that
+ *    compaction, or an older start that rule 3 continues up to it.  A put in
+ *    the WAL, an unreachable page or an older backup only makes its key
+ *    *doubtful*, and such keys are left out unless the user includes them.
+ * 6. The verdict is the first of these for which there is a finding:
+ *    uncertain     A row after the compaction stays lost, or the replay depends
+ *                  on one.  The WAL shows a stale, deleted or missing key in an
+ *                  intact tree.  Doubtful keys are included.  Users or roles
+ *                  are lost or tied.  Data comes from a corrupt snapshot alone.
+ *                  The newest database lost its last rows or a meta page, and
+ *                  no WAL confirms its end.  A restored member's WAL continues
+ *                  a snapshot, and no later database or snapshot confirms that.
+ *    uncertain, but only the end is lost (if there is no other loss)
+ *                  Entries are known to follow the result, but were not
+ *                  replayed.  A WAL or change log has a damaged end, and there
+ *                  is no quorum of intact WALs.  A missing WAL is no finding.
+ *    keys missing  A row up to the last compaction stays lost.
+ *    complete      A row is unconfirmed, or only one member has the users.
+ *    confirmed     Each row is in a whole WAL, a verified snapshot, a change
+ *                  log, or the databases of two members that have their WALs.
+ * 7. The end is known only if a quorum of voters has WALs with an intact end,
+ *    the result reaches that end, and no backup is newer.  Doubts about a whole
+ *    source or the last rows leave it unknown.  An unknown end is not a loss.
  *
  * The sources are only read.  They are mapped, so an I/O error raises SIGBUS.
- * The indexes take about 100 bytes per row, and 25 more per row and source.
- * Beyond a million rows, they are kept in temporary files. */
+ */
 #ifndef RESCUE_RESCUE_H
 #define RESCUE_RESCUE_H
 
@@ -135,7 +148,10 @@ struct rescue;
  * etcd is running, with ERR_REFUSED if the sources have several histories or
  * belong to a newer etcd, and with ERR_CORRUPT if nothing is recoverable.  Call
  * rescue_free() afterwards, even on failure.  The sources of several histories
- * may be read more than once. */
+ * may be read more than once.
+ *
+ * The indexes take about 100 bytes per row, and 25 more per row and source.
+ * Beyond a million rows, they are kept in temporary files. */
 int rescue_new(struct rescue **out, const struct rescue_options *o,
                struct err *e) MUST_USE;
 /* The report is valid until rescue_free().  After a failure, only its `sources`

@@ -1,4 +1,15 @@
-/* rescue_run.h - the state that the steps of a rescue share. */
+/* rescue_run.h - the state that the steps of a rescue share.
+ *
+ * The files that apply each rule of rescue.h, without their prefix:
+ *
+ *	reading      input, database, salvage, end
+ *	1 history    origin, rows, match, compare, history
+ *	2 start      combine, base
+ *	3 replay     wal, align, rewind, replay
+ *	4 votes      merge, values, keys
+ *	5 lost rows  merge, replay, affected
+ *	6, 7 verdict doubt, report
+ *	output       format, write */
 #ifndef RESCUE_RESCUE_RUN_H
 #define RESCUE_RESCUE_RUN_H
 
