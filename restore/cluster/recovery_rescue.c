@@ -3,15 +3,14 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "restore/cluster/recovery_rescue_run.h"
-#include "util/files/file.h"
-#include "util/files/tempfile.h"
+#include "backup/archive/timeline.h"
+#include "backup/rescue/rescue.h"
+#include "restore/cluster/member_copy.h"
+#include "util/files/socket_dir.h"
 
 #define KEEP_HINT \
 	"pass --accept-loss to restore the backups, or --history HOST to " \
@@ -19,9 +18,192 @@
 
 enum { SHOWN_RANGES = 8, SHOWN_KEYS = 20 };
 
+struct member_files {
+	struct member_copy copy;
+	bool unread;                    /* the copy is incomplete */
+	bool unusable;                  /* the rescue of its history failed */
+};
+
+/* The hosts whose files do not contradict each other. */
+struct history {
+	bool *has_host;                 /* indexed by host number */
+	size_t host_count;
+	uint64_t cluster_id;            /* 0: no WAL names one */
+	uint64_t revision;              /* 0: unknown */
+	bool began_empty;
+	char description[200];
+};
+
+/* The rescue of one history. */
+struct attempt {
+	struct history *history;
+	bool with_backups;
+	struct rescue *rescue;
+};
+
+struct recovery_rescue {
+	struct recovery *r;
+	struct socket_dir links;        /* has the directories of the copies */
+	struct progress bar;
+	struct member_copy backups;
+	struct strvec backup_paths;
+	/* These are 0 if unknown. */
+	uint64_t backup_revision;       /* the highest in the backups */
+	uint64_t newest_cluster_id;     /* of the newest snapshot */
+	uint64_t backup_cluster_id;     /* of `backups` */
+	struct history *histories;
+	size_t history_count;
+	struct history *chosen;         /* by the user; or NULL */
+	bool backups_differ;            /* they have another history */
+	struct attempt best;            /* empty if all have failed */
+	size_t count;
+	struct member_files of[];       /* indexed by host number */
+};
+
+static const char *address_of(const struct recovery_rescue *x, size_t host)
+{
+	return x->r->session.c.nodes[host].address;
+}
+
 static const struct rescue_report *result_of(const struct recovery_rescue *x)
 {
-	return x->best != NULL ? rescue_result(x->best->rescue) : NULL;
+	return x->best.rescue != NULL ? rescue_result(x->best.rescue) : NULL;
+}
+
+/* ---- histories ---- */
+
+/* The files of a host without an etcd may be left over from any cluster, unless
+ * the backups have the same cluster ID. */
+static bool is_candidate(const struct recovery_rescue *x, size_t host)
+{
+	const struct member_copy *c = &x->of[host].copy;
+
+	return c->has_data &&
+	       (x->r->of[host].etcd.has_container ||
+	        (c->cluster_id != 0 && c->cluster_id == x->newest_cluster_id));
+}
+
+static bool takes_part(const struct recovery_rescue *x, size_t host)
+{
+	const struct member_copy *c = &x->of[host].copy;
+
+	for (size_t i = 0; c->has_data && i < x->count; i++)
+		if (is_candidate(x, i) &&
+		    (i == host || (c->cluster_id != 0 &&
+		                   c->cluster_id == x->of[i].copy.cluster_id)))
+			return true;
+	return false;
+}
+
+/* Add the hosts that take part and, unless `only` is NULL, are in `only`. */
+static int add_history(struct recovery_rescue *x,
+                       const struct rescue_history *only, struct err *e)
+{
+	struct history *h = &x->histories[x->history_count++];
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+
+	h->has_host = calloc(x->count, sizeof(*h->has_host));
+	if (h->has_host == NULL)
+		return err_nomem(e);
+	for (size_t i = 0, argument = 0; i < x->count; i++) {
+		if (!takes_part(x, i) ||
+		    (only != NULL && !only->has_argument[argument++]))
+			continue;
+		h->has_host[i] = true;
+		buf_printf(&text, "%s%s", h->host_count++ > 0 ? ", " : "",
+		           address_of(x, i));
+		if (x->of[i].copy.cluster_id != 0)
+			h->cluster_id = x->of[i].copy.cluster_id;
+	}
+	if (only != NULL) {
+		h->revision = only->revision;
+		h->began_empty = only->began_empty;
+		buf_puts(&text, ": ");
+		rescue_history_describe(only, &text);
+	}
+	STR_COPY(h->description, text.len > 0 ? text.data : "");
+	buf_close(&text);
+	return 0;
+}
+
+/* Begin with one history of all usable hosts, or with none. */
+static int open_histories(struct recovery_rescue *x, struct err *e)
+{
+	x->histories = calloc(x->count + 1, sizeof(*x->histories));
+	if (x->histories == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < x->count; i++)
+		if (takes_part(x, i))
+			return add_history(x, NULL, e);
+	return 0;
+}
+
+/* Replace that history with those that its rescue has found. */
+static int split_history(struct recovery_rescue *x,
+                         const struct rescue_report *found, struct err *e)
+{
+	free(x->histories[--x->history_count].has_host);
+	x->histories[0] = (struct history){ .has_host = NULL };
+	for (size_t i = 0; i < found->history_count; i++)
+		if (add_history(x, &found->histories[i], e) < 0)
+			return -1;
+	return 0;
+}
+
+/* Set x->chosen from --history. */
+static int choose_history(struct recovery_rescue *x, struct err *e)
+{
+	size_t found = 0;
+
+	for (size_t n = 0; n < x->history_count; n++)
+		for (size_t i = 0; i < x->count; i++)
+			if (x->histories[n].has_host[i] &&
+			    strcmp(address_of(x, i), x->r->history) == 0 &&
+			    found++ == 0)
+				x->chosen = &x->histories[n];
+	if (found == 1)
+		return 0;
+	return err_set(e, ERR_USAGE, "--history: '%.200s' %s", x->r->history,
+	               found == 0 ? "is not a host with usable files of etcd"
+	                          : "has files from before the histories "
+	                            "separated; name another host");
+}
+
+/* A higher revision may be that of a member that missed a restore.  It decides
+ * only together with a majority, or against a member that started empty. */
+static bool is_evident(const struct recovery_rescue *x)
+{
+	const struct history *best = x->best.history;
+	size_t hosts = 0;
+
+	for (size_t i = 0; i < x->count; i++)
+		hosts += x->r->of[i].etcd.has_container || takes_part(x, i);
+	for (size_t n = 0; best != NULL && n < x->history_count; n++) {
+		const struct history *h = &x->histories[n];
+
+		if (h != best &&
+		    !(h->began_empty &&
+		      timeline_is_reset(h->revision, 0, best->revision, 0)) &&
+		    !(2 * best->host_count > hosts &&
+		      h->revision < best->revision))
+			return false;
+	}
+	return true;
+}
+
+/* Fail with ERR_REFUSED if the user has to choose a history. */
+static int require_choice(const struct recovery_rescue *x, struct err *e)
+{
+	if (x->chosen != NULL || is_evident(x))
+		return 0;
+	for (size_t n = 0; n < x->history_count; n++)
+		reporter_warn(&x->r->session.events, "history", "%s",
+		              x->histories[n].description);
+	(void)err_set(e, ERR_REFUSED, "the members' files have %zu different "
+	              "histories, as after a restore or --force-new-cluster",
+	              x->history_count);
+	return err_hint(e, "add --history HOST, with a host that your clients "
+	                "used last; it may not have the highest revision");
 }
 
 /* ---- reporting ---- */
@@ -51,8 +233,7 @@ static void report_lines(const struct recovery_rescue *x, const char *subject,
 		shorten(x, at, line);
 		if (subject == NULL)
 			reporter_change(events, NULL, "read", line);
-		/* A cluster restore always clears the alarms. */
-		else if (strstr(line, "--clear-alarms") == NULL)
+		else
 			reporter_warn(events, subject, "%s", line);
 	}
 }
@@ -115,15 +296,6 @@ static void report_quorum(const struct recovery_rescue *x,
 
 /* ---- rescuing ---- */
 
-static void free_attempt(struct attempt *a)
-{
-	if (a == NULL)
-		return;
-	rescue_free(a->rescue);
-	strvec_clear(&a->paths);
-	free(a);
-}
-
 /* The rescue needs space for the WAL's values and for the new database. */
 static int check_space(const struct recovery_rescue *x, struct err *e)
 {
@@ -138,32 +310,33 @@ static int check_space(const struct recovery_rescue *x, struct err *e)
 static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
                        struct err *e)
 {
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
+	struct rescue_options o = {
+		.identity = x->r->identity, .clears_alarms = true,
+		.include_doubtful = x->r->include_doubtful,
+	};
+
 	for (size_t i = 0; i < x->count; i++)
 		if (a->history->has_host[i])
-			strvec_add(&a->paths, "%s", x->of[i].copy.path);
+			strvec_add(&paths, "%s", x->of[i].copy.path);
 	for (size_t i = 0; i < x->backup_paths.count; i++)
-		strvec_add(&a->paths, "%s", x->backup_paths.list[i]);
-	if (strvec_check(&a->paths, e) < 0 || check_space(x, e) < 0) {
+		strvec_add(&paths, "%s", x->backup_paths.list[i]);
+	if (strvec_check(&paths, e) < 0 || check_space(x, e) < 0) {
 		err_join_hints(e);
 		return -1;
 	}
 	a->with_backups = x->backup_paths.count > 0;
-	a->options = (struct rescue_options){
-		.paths = a->paths.list, .path_count = a->paths.count,
-		.identity = x->r->identity,
-		.include_doubtful = x->r->include_doubtful,
-	};
-	return rescue_new(&a->rescue, &a->options, e);
+	o.paths = paths.list;
+	o.path_count = paths.count;
+	return rescue_new(&a->rescue, &o, e);
 }
 
 /* Of two attempts for one history, the later one has more sources. */
 static bool is_better(const struct attempt *a, const struct attempt *best)
 {
-	const struct rescue_report *x = rescue_result(a->rescue), *y;
+	const struct rescue_report *x = rescue_result(a->rescue);
+	const struct rescue_report *y = rescue_result(best->rescue);
 
-	if (best == NULL)
-		return true;
-	y = rescue_result(best->rescue);
 	if (a->history != best->history)
 		return x->revision > y->revision;
 	return x->verdict <= y->verdict &&
@@ -178,18 +351,17 @@ static void mark_unusable(struct recovery_rescue *x, const struct history *h,
 			x->of[i].unusable = unusable;
 }
 
-/* This takes over `a`. */
+/* This leaves the worse of the two in `a`. */
 static void keep_better(struct recovery_rescue *x, struct attempt *a)
 {
-	struct attempt *worse = a;
+	const struct attempt previous = x->best;
 
 	mark_unusable(x, a->history, false);
 	a->history->revision = rescue_result(a->rescue)->revision;
-	if (is_better(a, x->best)) {
-		worse = x->best;
-		x->best = a;
+	if (previous.rescue == NULL || is_better(a, &previous)) {
+		x->best = *a;
+		*a = previous;
 	}
-	free_attempt(worse);
 }
 
 static size_t count_histories(const struct attempt *a, const struct err *e)
@@ -221,21 +393,16 @@ static int report_failure(struct recovery_rescue *x, const struct attempt *a,
 static int rescue_history(struct recovery_rescue *x, struct history *h,
                           bool may_split, struct err *e)
 {
-	struct attempt *a = calloc(1, sizeof(*a));
-	int rc;
+	struct attempt a = { .history = h };
+	int rc = run_attempt(x, &a, e);
 
-	if (a == NULL)
-		return err_nomem(e);
-	a->history = h;
-	if (run_attempt(x, a, e) == 0) {
-		keep_better(x, a);
-		return 0;
-	}
-	if (may_split && count_histories(a, e) > 1)
-		rc = recovery_histories_split(x, rescue_result(a->rescue), e);
+	if (rc == 0)
+		keep_better(x, &a);
+	else if (may_split && count_histories(&a, e) > 1)
+		rc = split_history(x, rescue_result(a.rescue), e);
 	else
-		rc = report_failure(x, a, e);
-	free_attempt(a);
+		rc = report_failure(x, &a, e);
+	rescue_free(a.rescue);
 	return rc;
 }
 
@@ -250,16 +417,16 @@ static int rescue_each(struct recovery_rescue *x, struct err *e)
 		    rescue_history(x, h, false, e) < 0)
 			return -1;
 	}
-	return recovery_histories_check(x, e);
+	return require_choice(x, e);
 }
 
 static int rescue_members(struct recovery_rescue *x, struct err *e)
 {
-	if (recovery_histories_open(x, e) < 0 ||
+	if (open_histories(x, e) < 0 ||
 	    (x->history_count == 1 &&
 	     rescue_history(x, x->histories, true, e) < 0))
 		return -1;
-	if (x->r->history != NULL && recovery_histories_choose(x, e) < 0)
+	if (x->r->history != NULL && choose_history(x, e) < 0)
 		return -1;
 	return x->history_count > 1 ? rescue_each(x, e) : 0;
 }
@@ -368,7 +535,7 @@ static bool has_unusable(const struct recovery_rescue *x)
 /* Check whether the result has every write that its members acknowledged. */
 static bool is_whole_history(const struct recovery_rescue *x)
 {
-	return x->best != NULL && result_of(x)->unknown_end == NULL &&
+	return x->best.rescue != NULL && result_of(x)->unknown_end == NULL &&
 	       !rescue_has_loss(result_of(x));
 }
 
@@ -405,7 +572,7 @@ bool recovery_rescue_has_gaps(const struct recovery_rescue *x)
 
 uint64_t recovery_rescue_revision(const struct recovery_rescue *x)
 {
-	return x->best != NULL ? result_of(x)->revision : 0;
+	return x->best.rescue != NULL ? result_of(x)->revision : 0;
 }
 
 /* At the same revision, a backup is better than data with gaps, or than data
@@ -413,7 +580,7 @@ uint64_t recovery_rescue_revision(const struct recovery_rescue *x)
 uint64_t recovery_rescue_beats(const struct recovery_rescue *x)
 {
 	return result_of(x)->revision -
-	       (x->best->with_backups || rescue_has_loss(result_of(x)));
+	       (x->best.with_backups || rescue_has_loss(result_of(x)));
 }
 
 /* Report the hosts that add nothing.  Returns true if one has other data. */
@@ -432,8 +599,8 @@ static bool report_unused(const struct recovery_rescue *x)
 			                "database and WAL", "not found");
 			continue;
 		}
-		if (x->best != NULL ? x->best->history->has_host[i]
-		                    : recovery_histories_is_candidate(x, i))
+		if (x->best.rescue != NULL ? x->best.history->has_host[i]
+		    : is_candidate(x, i))
 			continue;
 		reporter_warn(events, address_of(x, i), "the files in '%.200s' "
 		              "are not used: they may belong to another etcd "
@@ -461,12 +628,6 @@ void recovery_rescue_report(const struct recovery_rescue *x)
 	/* A quorum vouches only for the history that its WALs belong to. */
 	report_quorum(x, result, covers_all_hosts(x) && !has_other_data &&
 	              x->backup_revision <= result->revision);
-}
-
-static bool has_lost_end(const struct rescue_report *result)
-{
-	return revision_set_has(&result->lost,
-	                        revision_set_at(REVISION_SET_END - 1));
 }
 
 int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
@@ -511,7 +672,7 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 		              "(verdict: %s)",
 		              rescue_verdict_word(result->verdict));
 	else if (has_unusable(x) ||
-	         (result != NULL ? has_lost_end(result) : has_files(x)))
+	         (result != NULL ? rescue_has_lost_end(result) : has_files(x)))
 		(void)err_set(e, ERR_CORRUPT, "etcd's files may have newer "
 		              "writes that were not recovered");
 	else
@@ -527,31 +688,22 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 
 int recovery_rescue_open(struct recovery_rescue *x, int *out_fd, struct err *e)
 {
-	char path[PATH_MAX];
-	uint32_t hash;
-	int rc;
-
-	(void)snprintf(path, sizeof(path), "%s/lifeboat-rescued.%s.db",
-	               tempfile_dir(), x->r->session.fleet.hosts[0].run_id);
-	if (check_space(x, e) < 0 ||
-	    rescue_write(x->best->rescue, path, &hash, e) < 0)
+	if (check_space(x, e) < 0)
 		return -1;
 	x->r->own_cluster_id = result_of(x)->cluster_id;
-	rc = file_open(path, out_fd, e);
-	/* rescue_write() has just created it, and never replaces a file. */
-	if (unlink(path) < 0)
-		return err_sys(e, "cannot remove '%s'", path);
-	return rc;
+	return rescue_write_temporary(x->best.rescue, out_fd, e);
 }
 
 void recovery_rescue_free(struct recovery_rescue *x)
 {
 	if (x == NULL)
 		return;
-	free_attempt(x->best);
+	rescue_free(x->best.rescue);
 	for (size_t i = 0; i < x->count; i++)
 		member_copy_close(&x->of[i].copy);
-	recovery_histories_close(x);
+	for (size_t i = 0; i < x->history_count; i++)
+		free(x->histories[i].has_host);
+	free(x->histories);
 	member_copy_close(&x->backups);
 	strvec_clear(&x->backup_paths);
 	socket_dir_close(&x->links);
