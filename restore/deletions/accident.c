@@ -242,9 +242,11 @@ static int check_snapshot(struct accident *a, struct deleted_objects *m,
 		(void)err_set(e, ERR_REFUSED, "%.120s was deleted again where "
 		              "the change log has a gap; snapshot %.100s has a "
 		              "newer version", title, shown);
-		return err_hint(e, "to use that snapshot, give its name as the "
-		                "first argument; for the older version, add "
-		                "--revision %" PRIu64, m->d.view.revision);
+		(void)err_because(e, ERR_CAUSE_ABSENT, title);
+		return err_fallback(e, "to use that snapshot, give its name as "
+		                    "the first argument; for the older "
+		                    "version, add --revision %" PRIu64,
+		                    m->d.view.revision);
 	}
 	return 0;
 }
@@ -277,9 +279,10 @@ int accident_check_live(const struct accident *a, struct deleted_objects *m,
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%.150s was recreated, and deleted again "
 	              "after the newest backup; nothing was changed", title);
-	return err_hint(e, "for its newer version, give 'latest' as the first "
-	                "argument; for the older one, use --revision %" PRIu64,
-	                m->d.view.revision);
+	(void)err_because(e, ERR_CAUSE_ABSENT, title);
+	return err_fallback(e, "for its newer version, give 'latest' as the "
+	                    "first argument; for the older one, use --revision "
+	                    "%" PRIu64, m->d.view.revision);
 }
 
 void accident_close(struct accident *a)

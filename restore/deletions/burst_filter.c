@@ -110,8 +110,9 @@ int burst_filter_check(const struct burst_filter *f, const struct keyspace *v,
 			continue;
 		(void)err_set(e, ERR_REFUSED, "the objects of the CRD were not "
 		              "all deleted in one burst");
-		return err_hint(e, "to restore them anyway, use --revision %"
-		                PRIu64, v->revision);
+		e->cause = ERR_CAUSE_ABSENT;
+		return err_fallback(e, "to restore them anyway, use --revision "
+		                    "%" PRIu64, v->revision);
 	}
 	return 0;
 }
