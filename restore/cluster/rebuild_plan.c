@@ -36,8 +36,9 @@ static int choose_keys(struct planning *p, struct err *e)
 		return -1;
 	if (result == KEY_CHECK_FAILED && !r->accept_missing_keys) {
 		(void)err_set(e, ERR_REFUSED, "%s", text);
-		return err_hint(e, "choose an earlier --revision, or pass "
-		                "--accept-missing-keys");
+		e->cause = node_backups_why_no_keys(&p->backups);
+		return err_fallback(e, "choose an earlier --revision, or pass "
+		                    "--accept-missing-keys");
 	}
 	if (result == KEY_CHECK_FAILED || result == KEY_CHECK_UNKNOWN)
 		reporter_warn(&p->session->events, "Secrets", "%s", text);

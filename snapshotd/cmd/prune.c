@@ -98,6 +98,21 @@ static int check_directory(const struct settings *s, struct err *e)
 	       : err_hint(e, "select it with --destination instead of --dir");
 }
 
+/* An unreadable snapshot is kept, although it may have expired. */
+static int check_complete(const struct catalog *list, struct err *e)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct catalog_entry *en = &list->entries[i];
+
+		if (!catalog_is_unknown(en))
+			continue;
+		(void)err_set(e, ERR_SYS, "pruning is incomplete: '%s' could "
+		              "not be read: %s", en->name, en->note);
+		return err_hint(e, "resolve the error, and repeat the command");
+	}
+	return 0;
+}
+
 static int prune(const struct settings *s, struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
@@ -119,6 +134,8 @@ static int prune(const struct settings *s, struct err *e)
 		rc = print_json(&plan, e);
 	else if (rc == 0)
 		print_table(&plan, s->dry_run);
+	if (rc == 0)
+		rc = check_complete(&repo.list, e);
 	prune_plan_clear(&plan);
 	repository_close(&repo);
 	return rc;

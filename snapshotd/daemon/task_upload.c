@@ -323,6 +323,16 @@ static bool needs_snapshot(const struct settings *s)
 	return withheld;
 }
 
+static void log_failure(const char *name, const struct upload_result *r)
+{
+	log_say(LOG_ERROR_LINE, "copy-failed", LOG_TEXT("place", name),
+	        LOG_TEXT("cause", err_word(r->err.kind)),
+	        LOG_TEXT("error", ERR_TEXT(&r->err)),
+	        LOG_TEXT("destination", name),
+	        LOG_BOOL("withheld",
+	                 r->withheld && r->err.kind == ERR_REFUSED));
+}
+
 static void note_failure(struct task *t, const struct upload_result *r)
 {
 	struct daemon *d = t->daemon;
@@ -332,7 +342,7 @@ static void note_failure(struct task *t, const struct upload_result *r)
 	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
 	/* A retry reports only a new error. */
 	if (task_note_error(t, &r->err) || d->uploads[t->index].was_woken)
-		task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
+		log_failure(d->metrics.dests[t->index].name, r);
 	if (woken)
 		t->due_ms = 0;
 	/* One snapshot with the current settings is enough, even if a wrong

@@ -161,7 +161,8 @@ static int check_log(const struct install_verify *v, char *log, struct err *e)
 			               "the first snapshot failed");
 		/* An older, unencrypted snapshot is withheld on purpose. */
 		if (taken && strstr(line, "copy-failed") != NULL &&
-		    strstr(line, "is not encrypted") == NULL)
+		    strstr(line, " withheld=true") == NULL &&
+		    strstr(line, "\"withheld\":true") == NULL)
 			return err_set(e, ERR_REMOTE, "the first copy failed");
 	}
 	return 0;

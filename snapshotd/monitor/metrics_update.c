@@ -163,8 +163,7 @@ static void note_latest(struct metrics *m, const struct timelines *t)
 
 	m->latest_error[0] = '\0';
 	if (timeline_select(t, &latest, &one, &e) < 0)
-		str_copy_upto(m->latest_error, sizeof(m->latest_error), e.text,
-		              strcspn(e.text, ";\n"));
+		(void)err_brief(&e, m->latest_error, sizeof(m->latest_error));
 }
 
 int metrics_update_windows(struct metrics *m, struct store *store,

@@ -139,9 +139,8 @@ static void check_latest(struct inventory *out, const struct timelines *t,
 		(void)strcpy(out->not_latest, out->other_cluster);
 	else
 		(void)snprintf(out->not_latest, sizeof(out->not_latest),
-		               "%.*s; if another cluster wrote there, "
-		               OTHER_CLUSTER_ADVICE,
-		               (int)strcspn(why.text, ";\n"), why.text);
+		               "%s; if another cluster wrote there, "
+		               OTHER_CLUSTER_ADVICE, ERR_BRIEF(&why));
 }
 
 static void plan(struct inventory *out, struct recovery_points *m,

@@ -108,6 +108,7 @@ static int check_allowed(const struct upload *w, const struct catalog_entry *en,
 
 	if (withheld <= 0)
 		return withheld;
+	w->out->withheld = true;
 	return err_set(e, ERR_REFUSED, "'%s' is not copied, because it holds "
 	               "the cluster's keys and is not encrypted; take a new "
 	               "snapshot", en->name);

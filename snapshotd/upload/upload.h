@@ -8,6 +8,7 @@
 struct upload_result {
 	bool ok;
 	struct err err;                 /* the error, unless `ok` */
+	bool withheld;                  /* see node_backup_is_withheld() */
 	uint64_t copied, removed;
 	uint64_t bytes;                 /* copied */
 	/* The time and revision of the newest verified copy; 0 if none. */

@@ -120,6 +120,8 @@ unprivileged() { # COMMAND...
 	run -1 unprivileged "$snapshotd" verify --dir "$folder"
 	[[ $output == *"verify 'newer.tar.zst'"*"Permission denied"* ]]
 	[[ $output == *"1 of 2 snapshots could not be checked"* && $output != *"failed verif"* ]]
+	run -1 unprivileged "$snapshotd" prune --dir "$folder" --dry-run
+	[[ $output == *"newer.tar.zst  could not be read"*"repeat the command" ]]
 	echo "dir: $folder" >"$D/c.yml"
 	for denied in "$folder" "$D/c.yml"; do
 		chmod 0 "$denied"

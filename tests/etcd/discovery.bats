@@ -378,7 +378,7 @@ node_files() { # SNAPSHOT
 	  recipients: $(age-keygen -y "$host/age.key")}" | tr -d '\t' >"$config"
 	to=(--host-root "$host" --config "$config")
 	snap_run daemon
-	until_true logged "holds the cluster's keys and is not encrypted"
+	until_true logged "holds the cluster's keys and is not encrypted.* withheld=true"
 	# It takes an encrypted one without being asked.
 	until_true compgen -G "$far/*.age"
 	kill "$daemon"

@@ -251,8 +251,7 @@ int catalog_check_latest(const struct catalog *c,
 		(void)err_set(e, ERR_SYS, "cannot determine the latest "
 		              "snapshot in '%s': '%s' is unreadable: %s", where,
 		              en->name, en->note);
-		return err_hint(e, "resolve the error and retry, or select a "
-		                "snapshot by name");
+		return err_hint(e, "resolve the error, and repeat the command");
 	}
 	return 0;
 }
@@ -413,6 +412,7 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 			.fork = en->fork, .usable = catalog_is_usable(en),
 			.restored = en->restored, .raft_index = en->raft_index,
 			.kube_uid_crc = en->kube_uid_crc,
+			.unread = catalog_is_unknown(en),
 			.keys = en->keys, .hash = en->hash,
 			.hash_compact_revision = en->hash_compact_revision,
 		};

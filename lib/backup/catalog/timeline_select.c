@@ -40,8 +40,11 @@ static void hint_timeline(const struct timelines_one *one, struct err *e)
 
 /* ---- the current timeline ---- */
 
+/* `add` is err_fallback(), or err_hint() if the loss is certain. */
 static void hint_earlier(const struct timelines *t,
-                         const struct timelines_one *current, struct err *e)
+                         const struct timelines_one *current,
+                         int (*add)(struct err *e, const char *fmt, ...),
+                         struct err *e)
 {
 	const struct timelines_one *before = lineage_last_with_data(t, current,
 	                                                            false);
@@ -53,24 +56,24 @@ static void hint_earlier(const struct timelines *t,
 	if (before == NULL)
 		return;
 	if (last != before) {
-		(void)err_hint(e, "this cluster had the timeline %s, but the "
-		               "later timeline %s may have restored it; "
-		               "compare them with 'lifeboat snapshot list', "
-		               "and select one with --timeline",
-		               timeline_format(before->id, id),
-		               timeline_format(last->id, other));
+		(void)add(e, "this cluster had the timeline %s, but the "
+		          "later timeline %s may have restored it; "
+		          "compare them with 'lifeboat snapshot list', "
+		          "and select one with --timeline",
+		          timeline_format(before->id, id),
+		          timeline_format(last->id, other));
 		return;
 	}
 	clock_format_local_seconds(before->until_ms * CLOCK_MS, until);
 	/* The caller may not have added the change logs. */
 	has_changes = before->last > before->newest->last;
-	(void)err_hint(e, "the last %s before that is revision %" PRIu64
-	               " of %s (%s'%.100s', %" PRIu64 " keys); restore it%s "
-	               "with --timeline %s", has_changes ? "state" : "snapshot",
-	               before->last, until, has_changes ? "snapshot " : "",
-	               before->newest->name, before->newest->keys,
-	               has_changes ? "" : " and any later changes",
-	               timeline_format(before->id, id));
+	(void)add(e, "the last %s before that is revision %" PRIu64
+	          " of %s (%s'%.100s', %" PRIu64 " keys); restore it%s "
+	          "with --timeline %s", has_changes ? "state" : "snapshot",
+	          before->last, until, has_changes ? "snapshot " : "",
+	          before->newest->name, before->newest->keys,
+	          has_changes ? "" : " and any later changes",
+	          timeline_format(before->id, id));
 }
 
 const struct timelines_one *
@@ -110,7 +113,8 @@ int timeline_select_check_loss(const struct timelines *t, struct err *e)
 	(void)err_set(e, ERR_REFUSED, "etcd lost its data: it had restarted "
 	              "empty by %s (timeline %s)", from,
 	              timeline_format(one->id, id));
-	hint_earlier(t, one, e);
+	e->cause = ERR_CAUSE_ABSENT;
+	hint_earlier(t, one, err_hint, e);
 	return err_hint(e, "if the reset was intended, save a snapshot with "
 	                "--accept-reset");
 }
@@ -162,6 +166,16 @@ find_bare_successor(const struct timelines *t,
 	return NULL;
 }
 
+static enum err_cause why_no_snapshot(const struct timelines *t,
+                                      const struct timelines_one *one)
+{
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].unread && (t->items[i].timeline == NULL ||
+		                           t->items[i].timeline == one))
+			return ERR_CAUSE_OTHER;
+	return ERR_CAUSE_ABSENT;
+}
+
 static int check_current(const struct timelines *t,
                          const struct timelines_one *one, struct err *e)
 {
@@ -175,22 +189,27 @@ static int check_current(const struct timelines *t,
 		(void)err_set(e, ERR_REFUSED, "etcd was restored or lost its "
 		              "data, and its new timeline %s has no usable "
 		              "snapshot yet", timeline_format(one->id, id));
-		hint_earlier(t, one, e);
+		e->cause = why_no_snapshot(t, one);
+		hint_earlier(t, one, err_fallback, e);
 		return -1;
 	}
 	if (later != NULL) {
 		(void)err_set(e, ERR_REFUSED, "the newest backups have no "
-		              "usable snapshot; they are from a restored etcd "
-		              "or from another cluster");
+		              "usable snapshot");
+		e->cause = why_no_snapshot(t, later);
+		(void)err_hint(e, "they are from a restored etcd or from "
+		               "another cluster");
 		hint_timeline(later, e);
-		return err_hint(e, "for the state before them, use --timeline "
-		                "%s", timeline_format(one->id, id));
+		return err_fallback(e, "for the state before them, use "
+		                    "--timeline %s",
+		                    timeline_format(one->id, id));
 	}
 	if (dissent == NULL)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the nodes disagree about the current "
-	              "timeline: %s has continued an earlier one; select one "
-	              "with --timeline", dissent->node);
+	              "timeline: %s has continued an earlier one",
+	              dissent->node);
+	(void)err_hint(e, "select one with --timeline");
 	hint_timeline(dissent->timeline, e);
 	hint_timeline(one, e);
 	return -1;
@@ -231,8 +250,9 @@ static int check_one_cluster(const struct timelines *t,
 			continue;
 		if (shown++ == 0) {
 			(void)err_set(e, ERR_REFUSED, "'latest' is ambiguous: "
-			              "the backups are from several clusters; "
-			              "name a snapshot, or select a timeline");
+			              "the backups are from several clusters");
+			(void)err_hint(e,
+			               "name a snapshot, or select a timeline");
 			hint_cluster(one, e);
 		}
 		hint_cluster(other, e);

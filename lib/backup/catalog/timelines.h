@@ -47,6 +47,7 @@ struct timelines_item {
 	struct timeline_fork fork;
 	uint32_t differs;               /* see timeline_differs_bit() */
 	bool usable;                    /* neither damaged nor diverged */
+	bool unread;                    /* it may be usable after all */
 	bool restored;                  /* etcd was restored after it */
 	uint64_t raft_index, keys;
 	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */

@@ -375,6 +375,14 @@ static void drop_other_nodes(struct node_backups *b)
 	b->count = kept;
 }
 
+enum err_cause node_backups_why_no_keys(const struct node_backups *b)
+{
+	for (size_t i = 0; i < b->snapshot_count; i++)
+		if (b->snapshots[i].problem.cause == ERR_CAUSE_DENIED)
+			return ERR_CAUSE_DENIED;
+	return ERR_CAUSE_ABSENT;
+}
+
 int node_backups_choose_keys(struct node_backups *b, int fd,
                              const struct db_check_summary *sum,
                              enum key_check_result *out,

@@ -40,6 +40,8 @@ int node_backups_choose_keys(struct node_backups *b, int fd,
                              const struct db_check_summary *sum,
                              enum key_check_result *out,
                              char text[KEY_CHECK_TEXT], struct err *e) MUST_USE;
+/* If no keys fit: are they absent, or was access to a snapshot denied? */
+enum err_cause node_backups_why_no_keys(const struct node_backups *b);
 void node_backups_clear(struct node_backups *b);
 
 #endif
