@@ -76,9 +76,7 @@ static bool is_match(const struct cli_cmd *c, const char *word)
  * matching commands if it is NULL. */
 static void list_matches(const char *group, const char *word, struct buf *out)
 {
-	const struct cli_cmd *c = commands_program.cmds;
-
-	for (; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, &commands_program)
 		if (is_match(c, word) &&
 		    (group == NULL || cli_subcommand(c, group) != NULL))
 			buf_printf(out, "%s'lifeboat %s'",
@@ -87,11 +85,10 @@ static void list_matches(const char *group, const char *word, struct buf *out)
 
 static bool is_group(const char *word)
 {
-	const struct cli_cmd *c = commands_program.cmds;
-
-	while (c->name != NULL && cli_subcommand(c, word) == NULL)
-		c++;
-	return c->name != NULL;
+	CLI_EACH_COMMAND(c, &commands_program)
+		if (cli_subcommand(c, word) != NULL)
+			return true;
+	return false;
 }
 
 static bool advise_command(const struct cli *cli, const char *text,

@@ -7,10 +7,14 @@
 #define LIFEBOAT_LEGACY_H
 
 #include "lifeboat/advice.h"
+#include "lifeboat/commands.h"
 
 extern const struct cli_program legacy_snapshotd, legacy_restore,
                                 legacy_provision, legacy_rke;
+/* Only the frozen commands run these. */
+extern const struct cli_cmd restore_cmd_member, snapshotd_cmd_verify_files;
 
+#define LEGACY(...) (&(const struct cli_cmd){ .name = __VA_ARGS__ })
 #define LEGACY_PROGRAM(program, what) \
 	.name = program, .purpose = what, .text = program " is a link to " \
 	"lifeboat(8) that keeps the command line of earlier builds. " \

@@ -3,9 +3,7 @@
 
 #include <string.h>
 
-#include "provision/cmd/commands.h"
-#include "provision/conf/settings.h"
-#include "provision/options.h"
+#include "cluster/session/cluster_flags.h"
 
 #define ON_FILE .args = "[FILE]", .max_args = 1, .operand = "cluster"
 #define HOSTS "json " LEGACY_HOSTS
@@ -23,97 +21,109 @@ static const struct cli_opt opts[] = {
 /* The first argument of 'cert' and 'snapshot' selects the command. */
 static const struct action {
 	const char *group, *name;
-	int (*run)(void *config, int argc, char **argv);
+	const struct cli_cmd *target;
 	const char *refused;            /* the options of other actions */
 } actions[] = {
-	{ "cert", "list", provision_cmd_cert_list, CREATE ROTATE "snapshot" },
-	{ "cert", "create", provision_cmd_cert_create, ROTATE "snapshot" },
-	{ "cert", "recover", provision_cmd_cert_recover, CREATE ROTATE },
-	{ "cert", "rotate", provision_cmd_cert_rotate, CREATE "snapshot" },
-	{ "snapshot", "save", provision_cmd_save, "output" },
-	{ "snapshot", "list", provision_cmd_list, "name accept-reset output" },
-	{ "snapshot", "fetch", provision_cmd_fetch, "name accept-reset" },
+	{ "cert", "list", &provision_cmd_cert_list, CREATE ROTATE "snapshot" },
+	{ "cert", "create", &provision_cmd_cert_create, ROTATE "snapshot" },
+	{ "cert", "recover", &provision_cmd_cert_recover, CREATE ROTATE },
+	{ "cert", "rotate", &provision_cmd_cert_rotate, CREATE "snapshot" },
+	{ "snapshot", "save", &provision_cmd_save, "output" },
+	{ "snapshot", "list", &provision_cmd_list, "name accept-reset output" },
+	{ "snapshot", "fetch", &provision_cmd_fetch, "name accept-reset" },
 	{ .name = NULL },
 };
 
-static int run_action(void *config, int argc, char **argv)
+/* Return the number of arguments between the action and FILE. */
+static int count_names(const struct cli *cli)
 {
-	struct settings s = *(const struct settings *)config;
-	const char *group = s.cli->cmd->name, *wrong;
-	const int names = strcmp(argv[0], "fetch") == 0;   /* before FILE */
-	const struct action *a = actions;
-	struct err e = ERR_INIT;
-
-	while (a->name != NULL &&
-	       (strcmp(a->group, group) != 0 || strcmp(a->name, argv[0]) != 0))
-		a++;
-	wrong = cli_first_typed(s.cli, a->refused);
-	if (a->name == NULL)
-		(void)err_set(&e, ERR_USAGE, "unknown command '%s %s'", group,
-		              argv[0]);
-	else if (wrong != NULL)
-		(void)err_set(&e, ERR_USAGE, "'%s %s' does not accept --%s",
-		              group, a->name, wrong);
-	else if (argc <= names)
-		(void)err_set(&e, ERR_USAGE, "no snapshot given: specify "
-		              "'latest' or a name");
-	else if (argc > names + 2)
-		(void)err_set(&e, ERR_USAGE, "unexpected argument '%s'",
-		              argv[names + 2]);
-	if (e.kind != ERR_NONE)
-		return cli_fail_usage(&e);
-	if (argc > names + 1)
-		s.cluster_yml = argv[names + 1];
-	if (names > 0)
-		s.backups.cluster = s.cluster_yml;
-	s.backups.accept_new_hosts = s.accept_new_hosts;
-	return a->run(&s, names, argv + 1);
+	return cli->target == &provision_cmd_fetch;
 }
 
-static const struct cli_cmd commands[] = {
-	{ .name = "init", LEGACY_FOR("cluster init"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_init, "" } },
-	{ .name = "check", LEGACY_FOR("cluster check"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_check,
-		HOSTS "hosts" } },
-	{ .name = "plan", LEGACY_FOR("cluster plan"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_plan,
-		HOSTS "node-size running" } },
-	{ .name = "up", LEGACY_FOR("cluster up"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_up,
-		HOSTS "key-type" } },
-	{ .name = "cleanup", LEGACY_FOR("cluster finish-migration"), ON_FILE,
-	  .implies = "force",
-	  .handler = { &provision_schema, provision_cmd_finish_migration,
-		HOSTS "dry-run" } },
-	{ .name = "adopt", LEGACY_FOR("cluster adopt"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_adopt,
-		LEGACY_HOSTS "kubeconfig ssh-user" } },
-	{ .name = "status", LEGACY_FOR("cluster status"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_status, HOSTS } },
-	{ .name = "defrag", LEGACY_FOR("defrag"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_defrag,
-		HOSTS "dry-run skip-snapshot" } },
-	{ .name = "remove", LEGACY_FOR("cluster remove"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_remove,
-		HOSTS "force purge" } },
-	{ .name = "cert", LEGACY_FOR("cert"),
+static int choose_action(struct cli *cli, struct err *e)
+{
+	const char *group = cli->cmd->name, *name = cli->args[0], *wrong;
+	const struct action *a = actions;
+
+	while (a->name != NULL &&
+	       (strcmp(a->group, group) != 0 || strcmp(a->name, name) != 0))
+		a++;
+	if (a->name == NULL)
+		return err_set(e, ERR_USAGE, "unknown command '%s %s'", group,
+		               name);
+	cli->target = a->target;
+	wrong = cli_first_typed(cli, a->refused);
+	if (wrong != NULL)
+		return err_set(e, ERR_USAGE, "'%s %s' does not accept --%s",
+		               group, name, wrong);
+	if (cli->n_args <= count_names(cli))
+		return err_set(e, ERR_USAGE, "no snapshot given: specify "
+		               "'latest' or a name");
+	if (cli->n_args > count_names(cli) + 2)
+		return err_set(e, ERR_USAGE, "unexpected argument '%s'",
+		               cli->args[count_names(cli) + 2]);
+	return 0;
+}
+
+/* The target gets FILE as --cluster, and only NAME as an argument. */
+static int run_action(struct cli *cli)
+{
+	const char *file = cli->args[count_names(cli) + 1];
+	struct err e = ERR_INIT;
+
+	if (cli_set(cli, "cluster", file != NULL ? file : CLUSTER_FLAGS_FILE,
+	            &e) < 0)
+		return cli_fail(&e);
+	cli->n_args = count_names(cli);
+	cli->args[0] = cli->args[1];
+	cli->args[cli->n_args] = NULL;
+	return cli->target->run(cli);
+}
+
+static const struct cli_cmd *const commands[] = {
+	LEGACY("init", LEGACY_FOR("cluster init"), ON_FILE,
+	  .targets = { &provision_cmd_init }, .frozen = ""),
+	LEGACY("check", LEGACY_FOR("cluster check"), ON_FILE,
+	  .targets = { &provision_cmd_check }, .frozen = HOSTS "hosts"),
+	LEGACY("plan", LEGACY_FOR("cluster plan"), ON_FILE,
+	  .targets = { &provision_cmd_plan },
+	  .frozen = HOSTS "node-size running"),
+	LEGACY("up", LEGACY_FOR("cluster up"), ON_FILE,
+	  .targets = { &provision_cmd_up }, .frozen = HOSTS "key-type"),
+	LEGACY("cleanup", LEGACY_FOR("cluster finish-migration"), ON_FILE,
+	  .implies = "force", .targets = { &provision_cmd_finish_migration },
+	  .frozen = HOSTS "dry-run"),
+	LEGACY("adopt", LEGACY_FOR("cluster adopt"), ON_FILE,
+	  .targets = { &provision_cmd_adopt },
+	  .frozen = LEGACY_HOSTS "kubeconfig ssh-user"),
+	LEGACY("status", LEGACY_FOR("cluster status"), ON_FILE,
+	  .targets = { &provision_cmd_status }, .frozen = HOSTS),
+	LEGACY("defrag", LEGACY_FOR("defrag"), ON_FILE,
+	  .targets = { &provision_cmd_defrag },
+	  .frozen = HOSTS "dry-run skip-snapshot"),
+	LEGACY("remove", LEGACY_FOR("cluster remove"), ON_FILE,
+	  .targets = { &provision_cmd_remove }, .frozen = HOSTS "force purge"),
+	LEGACY("cert", LEGACY_FOR("cert"),
 	  .args = "list|create|recover|rotate [FILE]", .min_args = 1,
-	  .max_args = 2,
-	  .handler = { &provision_schema, run_action,
-		CREATE ROTATE "json key-type snapshot identity" } },
-	{ .name = "kubeconfig", LEGACY_FOR("cluster kubeconfig"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_kubeconfig,
-		"user group days" } },
-	{ .name = "snapshot", LEGACY_FOR("snapshot"),
+	  .max_args = 2, .choose = choose_action, .run = run_action,
+	  .targets = { &provision_cmd_cert_list, &provision_cmd_cert_create,
+	               &provision_cmd_cert_recover,
+	               &provision_cmd_cert_rotate },
+	  .frozen = CREATE ROTATE "json key-type snapshot identity"),
+	LEGACY("kubeconfig", LEGACY_FOR("cluster kubeconfig"), ON_FILE,
+	  .targets = { &provision_cmd_kubeconfig },
+	  .frozen = "user group days"),
+	LEGACY("snapshot", LEGACY_FOR("snapshot"),
 	  .args = "save|list|fetch [NAME] [FILE]", .min_args = 1, .max_args = 3,
-	  .handler = { &provision_schema, run_action,
-		HOSTS "name accept-reset output " LEGACY_S3 } },
-	{ .name = "lb", LEGACY_FOR("cluster lb"), ON_FILE,
-	  .handler = { &provision_schema, provision_cmd_lb,
-		"port weight max-fails fail-timeout connect-timeout "
-		"timeout" } },
-	{ .name = NULL },
+	  .choose = choose_action, .run = run_action,
+	  .targets = { &provision_cmd_save, &provision_cmd_list,
+	               &provision_cmd_fetch },
+	  .frozen = HOSTS "name accept-reset output " LEGACY_S3),
+	LEGACY("lb", LEGACY_FOR("cluster lb"), ON_FILE,
+	  .targets = { &provision_cmd_lb },
+	  .frozen = "port weight max-fails fail-timeout connect-timeout "
+	  "timeout"),
+	NULL,
 };
 
 const struct cli_program legacy_provision = {

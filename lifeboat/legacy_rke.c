@@ -5,13 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "provision/cmd/commands.h"
-#include "provision/conf/settings.h"
-#include "provision/options.h"
-#include "restore/cmd/commands.h"
-#include "restore/options.h"
 #include "util/base/str.h"
-#include "util/cli/cli_value.h"
 
 /* RKE's options that Lifeboat lacks. Ignoring a NO_EFFECT option does not
  * change the outcome, so it only produces a warning. An UNSUPPORTED option is
@@ -31,10 +25,11 @@
 
 static const struct cli_opt opts[] = {
 	{ .name = "config", .same_as = "cluster", .type = CLI_PATH,
-	  .arg = "FILE", .help = "path to cluster.yml (default $RKE_CONFIG, "
-	  "then cluster.yml)" },
-	{ .name = "name", .id = "snapshot", .same_as = "snapshot",
-	  .type = CLI_TEXT, .arg = "NAME", .help = "name of the snapshot" },
+	  .arg = "FILE", .env = "RKE_CONFIG",
+	  .help = "path to cluster.yml (default $RKE_CONFIG, then "
+	  "cluster.yml)" },
+	{ .name = "name", .same_as = "name", .type = CLI_TEXT, .arg = "NAME",
+	  .help = "name of the snapshot" },
 	{ .name = "force", .same_as = "force", .type = CLI_FLAG,
 	  .help = "do not ask for confirmation" },
 	NO_EFFECT("debug", 'd', ""),
@@ -58,10 +53,6 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-static const struct cli_env env[] = {
-	{ "RKE_CONFIG", "cluster" }, { NULL, NULL },
-};
-
 static int check_options(const struct cli *cli, struct err *e)
 {
 	if (cli->print_config)
@@ -79,13 +70,12 @@ static int check_options(const struct cli *cli, struct err *e)
 }
 
 /* Like RKE, read the answer from standard input even if it is a pipe. */
-static int remove_cluster(void *config, int argc, char **argv)
+static int remove_cluster(struct cli *cli)
 {
-	struct settings *s = config;
 	struct err e = ERR_INIT;
 	char answer[16] = "";
 
-	if (!s->force) {
+	if (cli_first_typed(cli, "force") == NULL) {
 		(void)printf("Remove the Kubernetes cluster from its hosts? "
 		             "[y/n]: ");
 		(void)fflush(stdout);
@@ -98,27 +88,25 @@ static int remove_cluster(void *config, int argc, char **argv)
 			return cli_fail(&e);
 		}
 	}
-	s->force = true;
-	return provision_cmd_remove(s, argc, argv);
+	return cli->target->run(cli);
 }
 
 /* RKE accepts --service several times. */
-static int rotate(void *config, int argc, char **argv)
+static int rotate(struct cli *cli)
 {
-	const struct cli *cli = ((const struct settings *)config)->cli;
 	struct err e = ERR_INIT;
 	int code = 0;
 
 	if (cli_typed(cli, "service") == NULL)
-		return provision_cmd_cert_rotate(config, argc, argv);
+		return cli->target->run(cli);
 	for (int i = 0; code == 0 && i < cli->n_words; i++) {
 		const struct cli_word *w = &cli->words[i];
 
 		if (strcmp(w->name, "service") != 0)
 			continue;
-		if (cli_value_set(w->opt, config, w->value, &e) < 0)
+		if (cli_set(cli, "service", w->value, &e) < 0)
 			return cli_fail(&e);
-		code = provision_cmd_cert_rotate(config, argc, argv);
+		code = cli->target->run(cli);
 	}
 	return code;
 }
@@ -133,29 +121,38 @@ static int check_name(const struct cli *cli, struct err *e)
 	               "snapshot to restore");
 }
 
-static const struct cli_cmd commands[] = {
-	{ .name = "up", LEGACY_FOR("cluster up"),
-	  .handler = { &provision_schema, provision_cmd_up,
-		HOSTS "key-type local dind dind-storage-driver dind-dns-server "
-		"update-only disable-port-check init cert-dir custom-certs" } },
-	{ .name = "remove", .help = "run 'lifeboat cluster remove --force'",
+static int restore(struct cli *cli)
+{
+	struct err e = ERR_INIT;
+
+	if (cli_set(cli, "snapshot", cli_typed(cli, "name"), &e) < 0)
+		return cli_fail(&e);
+	return cli->target->run(cli);
+}
+
+static const struct cli_cmd *const commands[] = {
+	LEGACY("up", LEGACY_FOR("cluster up"), .targets = { &provision_cmd_up },
+	  .frozen = HOSTS "key-type local dind dind-storage-driver "
+	  "dind-dns-server update-only disable-port-check init cert-dir "
+	  "custom-certs"),
+	LEGACY("remove", .help = "run 'lifeboat cluster remove --force'",
 	  .text = "The command asks for confirmation unless --force is given.",
-	  .handler = { &provision_schema, remove_cluster,
-		HOSTS "force purge local dind" } },
-	{ .name = "cert rotate", LEGACY_FOR("cert rotate"),
-	  .handler = { &provision_schema, rotate,
-		HOSTS "key-type service rotate-ca drop-old-ca "
-		"drop-old-tokens" } },
-	{ .name = "etcd snapshot-save", LEGACY_FOR("snapshot save"),
-	  .handler = { &provision_schema, provision_cmd_save,
-		HOSTS "name accept-reset " LEGACY_S3 } },
-	{ .name = "etcd snapshot-restore", LEGACY_FOR("restore cluster"),
-	  .check = check_name,
-	  .handler = { &restore_schema, restore_cmd_cluster,
-		COMMON "snapshot cert-dir custom-certs use-local-state ssh "
-		"lost dry-run abort other-cluster accept-loss/cluster "
-		LEGACY_RESTORE } },
-	{ .name = NULL },
+	  .implies = "force", .run = remove_cluster,
+	  .targets = { &provision_cmd_remove },
+	  .frozen = HOSTS "force purge local dind"),
+	LEGACY("cert rotate", LEGACY_FOR("cert rotate"), .run = rotate,
+	  .targets = { &provision_cmd_cert_rotate },
+	  .frozen = HOSTS "key-type service rotate-ca drop-old-ca "
+	  "drop-old-tokens"),
+	LEGACY("etcd snapshot-save", LEGACY_FOR("snapshot save"),
+	  .targets = { &provision_cmd_save },
+	  .frozen = HOSTS "name accept-reset " LEGACY_S3),
+	LEGACY("etcd snapshot-restore", LEGACY_FOR("restore cluster"),
+	  .check = check_name, .run = restore,
+	  .targets = { &restore_cmd_cluster },
+	  .frozen = COMMON "name cert-dir custom-certs use-local-state ssh "
+	  "lost dry-run abort other-cluster accept-loss " LEGACY_RESTORE),
+	NULL,
 };
 
 const struct cli_program legacy_rke = {
@@ -165,6 +162,6 @@ const struct cli_program legacy_rke = {
 	.text = "This is Lifeboat, called through a link named rke. It accepts "
 	"the RKE commands below, so that existing scripts keep working. Run "
 	"'lifeboat --help' for all other commands.",
-	.cmds = commands, .opts = opts, .env = env, .is_legacy = true,
+	.cmds = commands, .opts = opts, .is_legacy = true,
 	.check = check_options, .advise = advice_give,
 };

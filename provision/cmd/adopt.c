@@ -1,6 +1,4 @@
 /* adopt.c - `cluster adopt`: start managing a cluster that kubeadm built. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,13 +9,13 @@
 #include "cluster/config/service_settings.h"
 #include "cluster/config/yaml_json.h"
 #include "cluster/engine/component.h"
+#include "cluster/session/cluster_flags.h"
 #include "cluster/session/custom_files.h"
 #include "cluster/session/file_sync.h"
 #include "cluster/session/session.h"
 #include "provision/cmd/adopt_api.h"
 #include "provision/cmd/adopt_file.h"
 #include "provision/cmd/adopt_pod.h"
-#include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -25,9 +23,29 @@
 #include "util/files/file.h"
 #include "util/formats/yamlout.h"
 
+struct adopt_flags {
+	struct cluster_flags cluster;
+	char *kubeconfig, *ssh_user;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "kubeconfig", CLI_PATH_FIELD(adopt_flags, kubeconfig),
+	  .arg = "FILE",
+	  .help = "an administrator's kubeconfig with a client certificate and "
+	  "key, such as /etc/kubernetes/admin.conf from a control plane node" },
+	{ .name = "ssh-user", CLI_FIELD(adopt_flags, ssh_user), .dflt = "root",
+	  .arg = "NAME",
+	  .help = "SSH user on the hosts; needs Docker or sudo" },
+	{ CLI_GROUP(cluster_flags, adopt_flags, cluster) },
+	{ CLI_JSON(adopt_flags) },
+	{ .name = NULL },
+};
+
 /* ---- the cluster.yml ---- */
 
-static int write_file(const struct settings *s, const char *file, struct err *e)
+static int write_file(const struct adopt_flags *s, const char *file,
+                      struct err *e)
 {
 	struct adopt_api found = ADOPT_API_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
@@ -343,11 +361,11 @@ static int adopt_kubelet_keep_flags(struct session *session, struct err *e)
 	return rc;
 }
 
-static int import_keys(const struct settings *s, const char *file,
+static int import_keys(const struct adopt_flags *s, const char *file,
                        struct err *e)
 {
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
 	struct session session = SESSION_INIT;
@@ -380,7 +398,7 @@ static int import_keys(const struct settings *s, const char *file,
 
 /* ---- the command ---- */
 
-static int adopt(const struct settings *s, const char *file, struct err *e)
+static int adopt(const struct adopt_flags *s, const char *file, struct err *e)
 {
 	struct state state = STATE_INIT;
 	char path[STATE_FILE_PATH];
@@ -406,20 +424,18 @@ static int adopt(const struct settings *s, const char *file, struct err *e)
 	                  file);
 }
 
-int provision_cmd_adopt(void *config, int argc, char **argv)
+static int cmd_adopt(struct cli *cli)
 {
-	const struct settings *s = config;
-	const char *file = s->cluster_yml;
+	const struct adopt_flags *s = cli->options;
+	const char *file = s->cluster.file;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
 	int rc = state_file_lock(file, &lock, &e) < 0 ? -1
-	                                              : adopt(config, file, &e);
+	        : adopt(cli->options, file, &e);
 
-	(void)argc;
-	(void)argv;
 	lock_drop(&lock);
 	if (rc < 0)
-		return provision_fail(&e);
+		return cli_fail(&e);
 	if (s->json) {
 		reporter_end(&(struct reporter){ .json = true }, NULL, "done");
 		return 0;
@@ -430,3 +446,15 @@ int provision_cmd_adopt(void *config, int argc, char **argv)
 	             file, file);
 	return 0;
 }
+
+const struct cli_cmd provision_cmd_adopt = {
+	.name = "cluster adopt",
+	.help = "create a cluster.yml for a kubeadm cluster",
+	.example = "lifeboat cluster adopt --kubeconfig admin.conf",
+	.text = "The nodes and the configuration are read from the API server "
+	"with --kubeconfig. The CA keys are copied from a control plane node "
+	"over SSH into cluster.lifeboat. The hosts need Docker or passwordless "
+	"sudo. Nothing in the cluster changes until you run 'lifeboat cluster "
+	"up'.",
+	.opts = opts, .size = sizeof(struct adopt_flags), .run = cmd_adopt,
+};

@@ -1,17 +1,16 @@
 /* cert.c - `cert list`, `cert create`, `cert recover` and `cert rotate`. */
-#include "provision/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/backups/backup_flags.h"
 #include "cluster/certs/external_ca.h"
 #include "cluster/certs/pki.h"
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
+#include "cluster/session/cluster_flags.h"
 #include "provision/cmd/passphrase.h"
 #include "provision/cmd/up.h"
-#include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/formats/jsonout.h"
@@ -19,6 +18,17 @@
 enum { DAY_S = 86400, SOON_DAYS = 30 };
 
 /* ---- cert list ---- */
+
+struct cert_list_flags {
+	struct cluster_flags cluster;
+	bool json;
+};
+
+static const struct cli_opt list_opts[] = {
+	{ CLI_PART(cluster_flags, cert_list_flags, cluster, file) },
+	{ CLI_JSON(cert_list_flags) },
+	{ .name = NULL },
+};
 
 /* Describe a certificate by the first prefix that matches its name. */
 static const char *purpose(const char *name)
@@ -163,7 +173,8 @@ static int print_list_json(const struct state *s, const char *path,
 	return -1;
 }
 
-static int list(const struct settings *s, const char *file, struct err *e)
+static int list(const struct cert_list_flags *s, const char *file,
+                struct err *e)
 {
 	struct state state = STATE_INIT;
 	char path[STATE_FILE_PATH];
@@ -179,10 +190,58 @@ static int list(const struct settings *s, const char *file, struct err *e)
 	return expired ? err_exit_code(ERR_CORRUPT) : 0;
 }
 
+static int cmd_cert_list(struct cli *cli)
+{
+	const struct cert_list_flags *s = cli->options;
+	struct err e = ERR_INIT;
+	const int rc = list(s, s->cluster.file, &e);
+
+	return rc < 0 ? cli_fail(&e) : rc;
+}
+
+const struct cli_cmd provision_cmd_cert_list = {
+	.name = "cert list",
+	.help = "list certificates and their expiry dates",
+	.example = "lifeboat cert list",
+	.text = "The certificates and keys are stored in the cluster state "
+	"next to cluster.yml: cluster.lifeboat, or else RKE's "
+	"cluster.rkestate. No host is contacted. The exit code is 3 if a "
+	"certificate has expired.",
+	.opts = list_opts, .size = sizeof(struct cert_list_flags),
+	.run = cmd_cert_list,
+};
+
 /* ---- cert create ---- */
 
+struct cert_create_flags {
+	struct cluster_flags cluster;
+	struct up_flags up;
+	char *ca_cert, *ca_key, *ca_passphrase_file;
+	bool dry_run, json;
+};
+
+static const struct cli_opt create_opts[] = {
+	{ CLI_PART(cluster_flags, cert_create_flags, cluster, file) },
+	{ .name = "dry-run", CLI_FIELD(cert_create_flags, dry_run),
+	  .help = "show what would be done, without changing anything" },
+	{ CLI_PART(up_flags, cert_create_flags, up, key_type) },
+	{ .name = "ca-cert", CLI_PATH_FIELD(cert_create_flags, ca_cert),
+	  .arg = "FILE",
+	  .help = "use this CA for a new cluster; the file contains its "
+	  "certificate and the chain up to the root" },
+	{ .name = "ca-key", CLI_PATH_FIELD(cert_create_flags, ca_key),
+	  .arg = "FILE",
+	  .help = "private key of that CA; it is stored in the cluster state" },
+	{ .name = "ca-passphrase-file",
+	  CLI_PATH_FIELD(cert_create_flags, ca_passphrase_file), .arg = "FILE",
+	  .help = "file with the passphrase of an encrypted CA key, readable "
+	  "only by its owner; by default the passphrase is prompted for" },
+	{ CLI_JSON(cert_create_flags) },
+	{ .name = NULL },
+};
+
 struct creation {
-	const struct settings *settings;
+	const struct cert_create_flags *flags;
 	const char *file;
 	struct config config;
 	struct cert_pair ca;            /* supplied by the user, or empty */
@@ -192,7 +251,7 @@ struct creation {
 
 static int read_ca(struct creation *j, struct err *e)
 {
-	const struct settings *s = j->settings;
+	const struct cert_create_flags *s = j->flags;
 	const struct external_ca_passphrase phrase = {passphrase_get,
 	                                              s->ca_passphrase_file};
 
@@ -217,7 +276,7 @@ static int update(struct creation *j, bool make, struct err *e)
 		rc = pki_adopt(&s, &j->ca, &j->changes, e);
 	if (rc == 0)
 		rc = pki_update(&s, &j->config,
-		                (enum cert_key)j->settings->key_type, j->now,
+		                (enum cert_key)j->flags->up.key_type, j->now,
 		                make, &j->changes, e);
 	if (rc == 0 && make && j->changes.count > 0) {
 		rc = state_file_path(j->file, path, e);
@@ -238,7 +297,7 @@ static void print_created(const struct creation *j, const char *path)
 	for (size_t i = 0; i < c->count; i++)
 		(void)printf("%-34s %s\n", c->list[i].name, c->list[i].why);
 	if (c->count > 0)
-		(void)printf("%s %s\n", j->settings->dry_run ? "not written:"
+		(void)printf("%s %s\n", j->flags->dry_run ? "not written:"
 		             : "written:", path);
 }
 
@@ -251,7 +310,7 @@ static int print_created_json(const struct creation *j, const char *path,
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "state", path);
-	jsonout_bool(&o, "written", c->count > 0 && !j->settings->dry_run);
+	jsonout_bool(&o, "written", c->count > 0 && !j->flags->dry_run);
 	pki_changes_put(c, "made", &o);
 	jsonout_end(&o);
 	return cli_print(&text, e);
@@ -267,13 +326,14 @@ static void warn_of_root(const struct creation *j)
 		              "including through other intermediate CAs; any "
 		              "such certificate with O=system:masters grants "
 		              "cluster-admin\n",
-		              j->settings->ca_cert);
+		              j->flags->ca_cert);
 }
 
-static int create(const struct settings *s, const char *file, struct err *e)
+static int create(const struct cert_create_flags *s, const char *file,
+                  struct err *e)
 {
 	struct creation j = {
-		.settings = s, .file = file, .config = CONFIG_INIT,
+		.flags = s, .file = file, .config = CONFIG_INIT,
 		.ca = CERT_PAIR_INIT, .now = clock_wall_ns() / CLOCK_NS,
 		.changes = PKI_CHANGES_INIT,
 	};
@@ -281,6 +341,12 @@ static int create(const struct settings *s, const char *file, struct err *e)
 	char path[STATE_FILE_PATH];
 	int rc = state_file_path(file, path, e);
 
+	if ((s->ca_cert == NULL) != (s->ca_key == NULL))
+		return err_set(e, ERR_USAGE,
+		               "--ca-cert and --ca-key must be used together");
+	if (s->ca_passphrase_file != NULL && s->ca_key == NULL)
+		return err_set(e, ERR_USAGE,
+		               "--ca-passphrase-file requires --ca-key");
 	/* Compare without the lock first: a run that has nothing to do then
 	 * writes no file at all. */
 	if (rc == 0)
@@ -308,7 +374,45 @@ static int create(const struct settings *s, const char *file, struct err *e)
 	return rc;
 }
 
+static int cmd_cert_create(struct cli *cli)
+{
+	const struct cert_create_flags *s = cli->options;
+	struct err e = ERR_INIT;
+	const int rc = create(s, s->cluster.file, &e);
+
+	return rc < 0 ? cli_fail(&e) : rc;
+}
+
+const struct cli_cmd provision_cmd_cert_create = {
+	.name = "cert create",
+	.help = "create the missing certificates",
+	.example = "lifeboat cert create --dry-run",
+	.text = "The command creates the certificates that 'lifeboat cluster "
+	"plan' reports as missing, and writes cluster.lifeboat. RKE's "
+	"cluster.rkestate is not modified, and no host is contacted.",
+	.opts = create_opts, .size = sizeof(struct cert_create_flags),
+	.run = cmd_cert_create,
+};
+
 /* ---- cert recover: extract a lost state from a snapshot ---- */
+
+struct cert_recover_flags {
+	struct cluster_flags cluster;
+	struct backup_flags backups;
+	char *snapshot;
+	bool json;
+};
+
+static const struct cli_opt recover_opts[] = {
+	{ CLI_PART(cluster_flags, cert_recover_flags, cluster, file) },
+	{ .name = "snapshot", CLI_PATH_FIELD(cert_recover_flags, snapshot),
+	  .arg = "FILE", .unlisted = true,
+	  .help = "snapshot from which 'cert recover' reads the cluster state: "
+	  "a file, or an ssh:// or s3:// URL" },
+	{ CLI_GROUP(backup_flags, cert_recover_flags, backups) },
+	{ CLI_JSON(cert_recover_flags) },
+	{ .name = NULL },
+};
 
 /* Never replace an existing state, which may be newer than the snapshot's. A
  * damaged RKE state does not block the recovery, because cluster.lifeboat takes
@@ -329,7 +433,8 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 	                "file away first");
 }
 
-static int recover(const struct settings *s, const char *file, struct err *e)
+static int recover(const struct cert_recover_flags *s, const char *file,
+                   struct err *e)
 {
 	struct locator l = backup_flags_locator(&s->backups, false, cli_notice);
 	struct state state = STATE_INIT;
@@ -347,7 +452,7 @@ static int recover(const struct settings *s, const char *file, struct err *e)
 	if (rc == 0)
 		rc = locator_find_file(&l, s->snapshot, &from, e);
 	if (rc == 0)
-		rc = state_recover(&from, s->identity, &state, e);
+		rc = state_recover(&from, s->backups.identity, &state, e);
 	locator_close(&l);
 	if (rc == 0)
 		rc = state_write(&state, path, false, e);
@@ -359,7 +464,60 @@ static int recover(const struct settings *s, const char *file, struct err *e)
 	return rc;
 }
 
+static int cmd_cert_recover(struct cli *cli)
+{
+	const struct cert_recover_flags *s = cli->options;
+	struct err e = ERR_INIT;
+	const int rc = recover(s, s->cluster.file, &e);
+
+	return rc < 0 ? cli_fail(&e) : rc;
+}
+
+const struct cli_cmd provision_cmd_cert_recover = {
+	.name = "cert recover", .args = "SNAPSHOT", .min_args = 1,
+	.max_args = 1, .operand = "snapshot",
+	.help = "recover a lost cluster state from a snapshot",
+	.example = "lifeboat cert recover s3://backups/prod/latest",
+	.text = "The command writes cluster.lifeboat with the certificates and "
+	"keys from a Lifeboat archive or an RKE zip file. No host is "
+	"contacted; use 'lifeboat snapshot fetch' or scp to get a snapshot "
+	"from one.",
+	.opts = recover_opts, .size = sizeof(struct cert_recover_flags),
+	.run = cmd_cert_recover,
+};
+
 /* ---- cert rotate ---- */
+
+/* The first value selects all certificates, and the last two a key instead. */
+static const char *const services[] = {
+	"all", "etcd", "kube-apiserver", "kube-controller-manager",
+	"kube-scheduler", "kubelet", "kube-proxy", "tokens", "secrets", NULL,
+};
+
+struct cert_rotate_flags {
+	struct up_flags up;
+	int service;
+	bool rotate_ca, drop_old_ca, drop_old_tokens;
+};
+
+static const struct cli_opt rotate_opts[] = {
+	{ .name = "service", CLI_FIELD(cert_rotate_flags, service),
+	  .dflt = "all", .arg = "NAME", .choices = services,
+	  .help = "rotate only the certificates of this service, the service "
+	  "account signing key (tokens), or the encryption key for Secrets "
+	  "(secrets)" },
+	{ .name = "rotate-ca", CLI_FIELD(cert_rotate_flags, rotate_ca),
+	  .help = "also rotate the CA; the old CA stays trusted until "
+	  "--drop-old-ca" },
+	{ .name = "drop-old-ca", CLI_FIELD(cert_rotate_flags, drop_old_ca),
+	  .help = "stop trusting the previous CA, and rotate nothing" },
+	{ .name = "drop-old-tokens",
+	  CLI_FIELD(cert_rotate_flags, drop_old_tokens),
+	  .help = "stop accepting tokens signed with the previous key, and "
+	  "rotate nothing" },
+	{ CLI_GROUP(up_flags, cert_rotate_flags, up) },
+	{ .name = NULL },
+};
 
 /* Pods only read the CA certificate when they start. */
 static void print_next(void)
@@ -370,11 +528,10 @@ static void print_next(void)
 }
 
 /* All API servers must accept the new key before it signs any token. */
-static int rotate_tokens(const struct settings *s, const char *file,
-                         struct err *e)
+static int rotate_tokens(const struct up_flags *s, struct err *e)
 {
-	if (up_run(s, file, UP_LEARN_TOKENS, e) < 0 ||
-	    up_run(s, file, UP_SIGN_TOKENS, e) < 0)
+	if (up_run(s, UP_LEARN_TOKENS, e) < 0 ||
+	    up_run(s, UP_SIGN_TOKENS, e) < 0)
 		return -1;
 	if (!s->json)
 		(void)printf("tokens signed with the old key are still "
@@ -384,81 +541,52 @@ static int rotate_tokens(const struct settings *s, const char *file,
 	return 0;
 }
 
-static int rotate(const struct settings *s, const char *file, struct err *e)
+static int rotate(const struct cert_rotate_flags *s, struct err *e)
 {
 	int rc;
 
-	if (s->drop_old_tokens)
-		return up_run(s, file, UP_DROP_OLD_TOKENS, e);
-	if (strcmp(settings_services[s->service], SETTINGS_TOKENS) == 0)
-		return rotate_tokens(s, file, e);
-	if (strcmp(settings_services[s->service], SETTINGS_SECRETS) == 0)
-		return up_run(s, file, UP_LEARN_SECRETS, e) < 0 ? -1
-		       : up_run(s, file, UP_WRITE_SECRETS, e);
-	if (s->drop_old_ca)
-		/* All hosts must trust the new CA first. */
-		return up_run(s, file, UP_PREPARE, e) < 0 ? -1
-		       : up_run(s, file, UP_DROP_OLD_CA, e);
-	rc = up_run(s, file, s->rotate_ca ? UP_NEW_CA : UP_ROTATE, e);
-	if (rc == 0 && s->rotate_ca && !s->json)
-		print_next();
-	return rc;
-}
-
-/* ---- the commands ---- */
-
-static int check_options(const struct settings *s, struct err *e)
-{
 	if (s->rotate_ca + s->drop_old_ca + s->drop_old_tokens +
 	    (s->service != 0) > 1)
 		return err_set(e, ERR_USAGE,
 		               "--rotate-ca, --drop-old-ca, --drop-old-tokens "
 		               "and --service cannot be combined");
-	if ((s->ca_cert == NULL) != (s->ca_key == NULL))
-		return err_set(e, ERR_USAGE,
-		               "--ca-cert and --ca-key must be used together");
-	if (s->ca_passphrase_file != NULL && s->ca_key == NULL)
-		return err_set(e, ERR_USAGE,
-		               "--ca-passphrase-file requires --ca-key");
-	return 0;
+	if (s->drop_old_tokens)
+		return up_run(&s->up, UP_DROP_OLD_TOKENS, e);
+	if (strcmp(services[s->service], "tokens") == 0)
+		return rotate_tokens(&s->up, e);
+	if (strcmp(services[s->service], "secrets") == 0)
+		return up_run(&s->up, UP_LEARN_SECRETS, e) < 0 ? -1
+		       : up_run(&s->up, UP_WRITE_SECRETS, e);
+	if (s->drop_old_ca)
+		/* All hosts must trust the new CA first. */
+		return up_run(&s->up, UP_PREPARE, e) < 0 ? -1
+		       : up_run(&s->up, UP_DROP_OLD_CA, e);
+	rc = up_run(&s->up, s->rotate_ca ? UP_NEW_CA : UP_ROTATE, e);
+	if (rc == 0 && s->rotate_ca && !s->up.json)
+		print_next();
+	return rc;
 }
 
-static int run(const struct settings *s,
-               int (*action)(const struct settings *s, const char *file,
-                             struct err *e))
+static int cmd_cert_rotate(struct cli *cli)
 {
+	struct cert_rotate_flags *s = cli->options;
 	struct err e = ERR_INIT;
-	int rc = check_options(s, &e);
 
-	if (rc == 0)
-		rc = action(s, s->cluster_yml, &e);
-	return rc < 0 ? provision_fail(&e) : rc;
+	s->up.service = s->service != 0 ? services[s->service] : NULL;
+	return rotate(s, &e) < 0 ? cli_fail(&e) : 0;
 }
 
-int provision_cmd_cert_list(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, list);
-}
-
-int provision_cmd_cert_create(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, create);
-}
-
-int provision_cmd_cert_recover(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, recover);
-}
-
-int provision_cmd_cert_rotate(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, rotate);
-}
+const struct cli_cmd provision_cmd_cert_rotate = {
+	.name = "cert rotate",
+	.help = "rotate certificates, the CA or keys",
+	.example = "lifeboat cert rotate\n"
+	"lifeboat cert rotate --service etcd",
+	.text = "The command issues new certificates from the same CA and "
+	"deploys them as 'lifeboat cluster up' does. The etcd members and API "
+	"servers restart one at a time, so the API stays available.\n\n"
+	"With --rotate-ca, a new CA is created as well. The old CA cross-signs "
+	"it, so clients that trust only the old CA keep working until you run "
+	"--drop-old-ca. Restart all pods that use the API before that.",
+	.opts = rotate_opts, .size = sizeof(struct cert_rotate_flags),
+	.run = cmd_cert_rotate,
+};

@@ -1,7 +1,5 @@
 /* check.c - `cluster check`: validate a cluster.yml and, optionally, its
  * hosts. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,10 +10,24 @@
 #include "cluster/plan/custom_files_plan.h"
 #include "cluster/plan/k8s_release.h"
 #include "cluster/preflight/preflight.h"
+#include "cluster/session/cluster_flags.h"
 #include "cluster/session/custom_files.h"
-#include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/formats/jsonout.h"
+
+struct cluster_check_flags {
+	struct cluster_flags cluster;
+	bool hosts, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "hosts", CLI_FIELD(cluster_check_flags, hosts),
+	  .help = "also connect to the hosts and check their disks, clocks, "
+	  "ports and other prerequisites" },
+	{ CLI_GROUP(cluster_flags, cluster_check_flags, cluster) },
+	{ CLI_JSON(cluster_check_flags) },
+	{ .name = NULL },
+};
 
 enum { SOON_S = 90 * 86400 };
 
@@ -242,10 +254,11 @@ static int check_custom_files(struct session *session, struct diag *n,
 }
 
 /* Check the hosts for the version and engine that `up` would use. */
-static int check_hosts(const struct settings *s, const char *file,
+static int check_hosts(const struct cluster_check_flags *s, const char *file,
                        struct diag *n, struct err *e)
 {
-	const struct fleet_options o = { .accept_new = s->accept_new_hosts };
+	const struct fleet_options o =
+		{ .accept_new = s->cluster.accept_new_hosts };
 	struct session session = SESSION_INIT;
 	char path[STATE_FILE_PATH];
 	int rc;
@@ -266,17 +279,15 @@ static int check_hosts(const struct settings *s, const char *file,
 	return rc;
 }
 
-int provision_cmd_check(void *config, int argc, char **argv)
+static int cmd_check(struct cli *cli)
 {
-	const struct settings *s = config;
-	const char *file = s->cluster_yml;
+	const struct cluster_check_flags *s = cli->options;
+	const char *file = s->cluster.file;
 	struct config c = CONFIG_INIT;
 	struct diag n = DIAG_INIT;
 	struct err e = ERR_INIT;
 	int rc = config_read(&c, file, &n, &e);
 
-	(void)argc;
-	(void)argv;
 	if (rc == 0)
 		validate_check(&c, &n);
 	if (rc == 0 && validate_security_has_secret(&c))
@@ -296,8 +307,20 @@ int provision_cmd_check(void *config, int argc, char **argv)
 	if (rc == 0 && n.errors > 0)
 		rc = err_exit_code(ERR_USAGE);
 	else if (rc < 0)
-		rc = provision_fail(&e);
+		rc = cli_fail(&e);
 	diag_clear(&n);
 	config_clear(&c);
 	return rc;
 }
+
+const struct cli_cmd provision_cmd_check = {
+	.name = "cluster check",
+	.help = "check a cluster.yml for errors",
+	.example = "lifeboat cluster check --hosts",
+	.text = "All errors and warnings are printed with their line and "
+	"column: keys that RKE silently ignores, invalid values, duplicate "
+	"nodes, overlapping address ranges and disabled snapshots. The hosts "
+	"are contacted only with --hosts.",
+	.opts = opts, .size = sizeof(struct cluster_check_flags),
+	.run = cmd_check,
+};

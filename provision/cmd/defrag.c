@@ -1,14 +1,29 @@
 /* defrag.c - `lifeboat defrag` for the etcd hosts of a cluster.yml. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/members/defrag.h"
 #include "cluster/members/member.h"
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
 #include "util/base/interrupt.h"
+
+struct cluster_defrag_flags {
+	struct cluster_flags cluster;
+	bool dry_run, skip_snapshot, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLUSTER_FLAGS_INSTEAD(cluster_defrag_flags) },
+	{ CLI_GROUP(cluster_flags, cluster_defrag_flags, cluster) },
+	{ .name = "dry-run", CLI_FIELD(cluster_defrag_flags, dry_run),
+	  .help = "show what would be done, without changing anything" },
+	{ .name = "skip-snapshot",
+	  CLI_FIELD(cluster_defrag_flags, skip_snapshot),
+	  .help = "do not take a snapshot first" },
+	{ CLI_JSON(cluster_defrag_flags) },
+	{ .name = NULL },
+};
 
 /* One snapshot is enough, but no host may have found diverged members. */
 static int save(void *arg, struct err *e)
@@ -78,11 +93,11 @@ static int add_members(struct defrag *d, const struct session *session,
 	return 0;
 }
 
-int provision_cmd_defrag(void *config, int argc, char **argv)
+static int cmd_defrag(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct cluster_defrag_flags *s = cli->options;
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 		.changes = !s->dry_run,
 	};
@@ -95,10 +110,8 @@ int provision_cmd_defrag(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)argc;
-	(void)argv;
 	session.events.json = s->json;
-	rc = session_open(&session, s->cluster_yml, &o, &e);
+	rc = session_open(&session, s->cluster.file, &o, &e);
 	if (rc == 0)
 		rc = add_members(&d, &session, &e);
 	if (rc == 0)
@@ -110,5 +123,11 @@ int provision_cmd_defrag(void *config, int argc, char **argv)
 		(void)printf("%s\n", d.summary);
 	defrag_close(&d);
 	session_close(&session);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+/* `lifeboat defrag` with a cluster.yml. */
+const struct cli_cmd provision_cmd_defrag = {
+	.opts = opts, .size = sizeof(struct cluster_defrag_flags),
+	.run = cmd_defrag,
+};

@@ -1,19 +1,40 @@
 /* fetch.c - `snapshot fetch`: save a verified copy of a snapshot. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/verify/verify.h"
-#include "provision/conf/settings.h"
+#include "cluster/backups/backup_flags.h"
+#include "cluster/plan/s3_flags.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
 #include "util/cli/cli_json.h"
+#include "util/cli/cli_timeouts.h"
 #include "util/files/atomic_file.h"
 #include "util/files/tempfile.h"
+
+struct fetch_flags {
+	struct backup_flags backups;
+	struct s3_flags store;
+	char *output;
+	uint64_t timeout_factor;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "output", CLI_PATH_FIELD(fetch_flags, output), .letter = 'o',
+	  .arg = "FILE", .unlisted = true,
+	  .help = "file or directory that 'snapshot fetch' writes to; the "
+	  "default is the current directory" },
+	{ CLI_GROUP(backup_flags, fetch_flags, backups) },
+	{ CLI_WITHOUT(fetch_flags, backups.identity) },
+	{ CLI_TIMEOUTS_ROW(fetch_flags) },
+	{ CLI_JSON(fetch_flags) },
+	{ CLI_GROUP(s3_flags, fetch_flags, store) },
+	{ .name = NULL },
+};
 
 static int verify_copy(const struct atomic_file *file, const char *name,
                        struct err *e)
@@ -106,11 +127,14 @@ static int fetch(const struct backup_ref *ref, const char *output, bool json,
 }
 
 /* Elsewhere they would be ignored, and another snapshot would be saved. */
-static int check_s3_options(const struct settings *s, const struct locator *l,
+static int check_s3_options(const struct cli *cli, const struct locator *l,
                             const char *arg, struct err *e)
 {
-	const char *option = cli_first_typed(s->cli, S3_FLAGS_IDS);
+	const char *option = NULL;
 
+	for (const struct cli_opt *o = s3_flags_group.opts;
+	     option == NULL && o->name != NULL; o++)
+		option = cli_first_typed(cli, o->name);
 	if (option == NULL ||
 	    (l->add_hosts != NULL && strchr(arg, '/') == NULL &&
 	     !locator_is_elsewhere(l, arg)))
@@ -121,10 +145,10 @@ static int check_s3_options(const struct settings *s, const struct locator *l,
 	                "s3://BUCKET/PREFIX/latest without the S3 options");
 }
 
-int provision_cmd_fetch(void *config, int argc, char **argv)
+static int cmd_fetch(struct cli *cli)
 {
-	static char here[] = BACKUP_FLAGS_CLUSTER;
-	const struct settings *s = config;
+	static char here[] = CLUSTER_FLAGS_FILE;
+	const struct fetch_flags *s = cli->options;
 	struct backup_flags flags = s->backups;
 	struct backup_ref ref;
 	struct err e = ERR_INIT;
@@ -138,11 +162,25 @@ int provision_cmd_fetch(void *config, int argc, char **argv)
 	flags.store = &s->store;
 	l = backup_flags_locator(&flags, false, cli_notice);
 	(void)interrupt_by_signal();
-	rc = check_s3_options(s, &l, argv[0], &e);
+	rc = check_s3_options(cli, &l, cli->args[0], &e);
 	if (rc == 0)
-		rc = locator_find(&l, argv[0], &ref, &e);
+		rc = locator_find(&l, cli->args[0], &ref, &e);
 	if (rc == 0)
-		rc = fetch(&ref, argc > 1 ? argv[1] : s->output, s->json, &e);
+		rc = fetch(&ref, cli->n_args > 1 ? cli->args[1] : s->output,
+		           s->json, &e);
 	locator_close(&l);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_fetch = {
+	.name = "snapshot fetch", .args = "SNAPSHOT [FILE|DIR]", .min_args = 1,
+	.max_args = 2,
+	.help = "download a snapshot",
+	.example = "lifeboat snapshot fetch latest\n"
+	"lifeboat snapshot fetch s3://backups/prod/latest /var/tmp",
+	.text = "A bare name is looked up on the etcd hosts and in the S3 "
+	"bucket of cluster.yml, unless --dir or --destination is given. The "
+	"snapshot is verified and then saved as FILE, in DIR, or in the "
+	"current directory. An existing file is never overwritten.",
+	.opts = opts, .size = sizeof(struct fetch_flags), .run = cmd_fetch,
+};

@@ -1,15 +1,28 @@
 /* finish_migration.c - `cluster finish-migration`: remove RKE's containers and
  * keys after a migration, and move Lifeboat's services out of Docker. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/migrate/docker_exit.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/rke_cleanup.h"
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
 #include "util/base/interrupt.h"
+
+struct finish_flags {
+	struct cluster_flags cluster;
+	bool dry_run, force, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "dry-run", CLI_FIELD(finish_flags, dry_run),
+	  .help = "show what would be done, without changing anything" },
+	{ .name = "force", CLI_FIELD(finish_flags, force),
+	  .help = "confirm that a rollback will no longer be possible" },
+	{ CLI_GROUP(cluster_flags, finish_flags, cluster) },
+	{ CLI_JSON(finish_flags) },
+	{ .name = NULL },
+};
 
 static int find_proxy(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -91,7 +104,7 @@ static void report(const struct session *session, bool dry, size_t removed,
 		print_result(dry, removed, docker);
 }
 
-static int check_confirmed(const struct settings *s, struct err *e)
+static int check_confirmed(const struct finish_flags *s, struct err *e)
 {
 	if (s->force || s->dry_run)
 		return 0;
@@ -101,15 +114,15 @@ static int check_confirmed(const struct settings *s, struct err *e)
 	                "removes it");
 }
 
-int provision_cmd_finish_migration(void *config, int argc, char **argv)
+static int cmd_finish_migration(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct finish_flags *s = cli->options;
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 		.changes = !s->dry_run,
 	};
-	const char *file = s->cluster_yml;
+	const char *file = s->cluster.file;
 	struct session session = SESSION_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
@@ -117,8 +130,6 @@ int provision_cmd_finish_migration(void *config, int argc, char **argv)
 	size_t count = 0;
 	int rc = check_confirmed(s, &e);
 
-	(void)argc;
-	(void)argv;
 	session.events.json = s->json;
 	session.may_migrate = true;
 	if (rc == 0)
@@ -137,5 +148,22 @@ int provision_cmd_finish_migration(void *config, int argc, char **argv)
 		report(&session, s->dry_run, count, &docker);
 	session_close(&session);
 	lock_drop(&lock);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_finish_migration = {
+	.name = "cluster finish-migration", .similar = "cleanup",
+	.help = "finish a migration to kubeadm by removing RKE",
+	.example = "lifeboat cluster finish-migration --dry-run\n"
+	"lifeboat cluster finish-migration --force",
+	.text = "The command removes RKE's stopped containers, its keys on the "
+	"hosts, and the RBAC permissions of its jobs and of its shared kubelet "
+	"certificate. This cannot be undone: the migration can no longer be "
+	"rolled back.\n\n"
+	"On hosts with containerd and passwordless sudo, it also moves "
+	"Lifeboat's services out of Docker, so that Docker can be uninstalled. "
+	"It names each host that still needs Docker, and the reason. It can be "
+	"run again at any time.",
+	.opts = opts, .size = sizeof(struct finish_flags),
+	.run = cmd_finish_migration,
+};

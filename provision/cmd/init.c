@@ -1,16 +1,23 @@
 /* init.c - `cluster init`: write a new cluster.yml. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cluster/config/validate.h"
 #include "cluster/plan/k8s_release.h"
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
 #include "util/base/buf.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
+
+struct init_flags {
+	struct cluster_flags cluster;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_PART(cluster_flags, init_flags, cluster, file) },
+	{ .name = NULL },
+};
 
 enum { LINE = 4096 };
 
@@ -85,21 +92,19 @@ static int write_new(const char *file, const struct buf *text, struct err *e)
 	return rc;
 }
 
-int provision_cmd_init(void *config, int argc, char **argv)
+static int cmd_init(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct init_flags *s = cli->options;
 	struct answers a = {
 		.control = "192.168.0.11 192.168.0.12 192.168.0.13",
 		.workers = "192.168.0.14", .user = "root",
 		.balancer = "",
 	};
-	const char *file = s->cluster_yml;
+	const char *file = s->cluster.file;
 	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)argc;
-	(void)argv;
 	k8s_release_newest("", a.version);
 	if (isatty(0)) {
 		prompt("control plane nodes (with etcd)", a.control);
@@ -115,5 +120,16 @@ int provision_cmd_init(void *config, int argc, char **argv)
 	if (rc == 0)
 		(void)printf("%s\n", file);
 	buf_close(&text);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_init = {
+	.name = "cluster init",
+	.help = "create a cluster.yml",
+	.example = "lifeboat cluster init",
+	.text = "On a terminal, the command prompts for the control plane "
+	"nodes, workers, SSH user, Kubernetes version and load balancer. "
+	"Otherwise it writes an example. An existing file is never "
+	"overwritten.",
+	.opts = opts, .size = sizeof(struct init_flags), .run = cmd_init,
+};

@@ -1,7 +1,5 @@
 /* kubeconfig.c - `cluster kubeconfig`: print a kubeconfig for an administrator
  * or user. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -9,17 +7,36 @@
 #include "cluster/certs/kubeconfig.h"
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
+
+struct kubeconfig_flags {
+	struct cluster_flags cluster;
+	char *user, *group;
+	uint64_t days;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_PART(cluster_flags, kubeconfig_flags, cluster, file) },
+	{ .name = "user", CLI_FIELD(kubeconfig_flags, user), .arg = "NAME",
+	  .help = "create a kubeconfig for this user, as named in RBAC "
+	  "bindings, instead of the administrator's" },
+	{ .name = "group", CLI_LIST_FIELD(kubeconfig_flags, group),
+	  .arg = "NAME,...", .help = "groups of that user" },
+	{ .name = "days", CLI_FIELD(kubeconfig_flags, days), .dflt = "30",
+	  .arg = "N", .min = 1, .max = 3650,
+	  .help = "validity of the user's certificate, in days" },
+	{ .name = NULL },
+};
 
 enum { DAY_S = 86400, CLOCK_SKEW_S = 3600 };
 
 /* Members of this group bypass RBAC. */
 #define MASTERS "system:masters"
 
-static int make(const struct settings *s, const struct config *c,
+static int make(const struct kubeconfig_flags *s, const struct config *c,
                 const struct state *state, struct buf *out, struct err *e)
 {
 	int64_t now = clock_wall_ns() / CLOCK_NS;
@@ -49,10 +66,10 @@ static void warn_of_readers(void)
 		              "this file: run 'chmod 600' on it\n");
 }
 
-int provision_cmd_kubeconfig(void *config, int argc, char **argv)
+static int cmd_kubeconfig(struct cli *cli)
 {
-	const struct settings *s = config;
-	const char *file = s->cluster_yml;
+	const struct kubeconfig_flags *s = cli->options;
+	const char *file = s->cluster.file;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct config c = CONFIG_INIT;
 	struct state state = STATE_INIT;
@@ -60,8 +77,6 @@ int provision_cmd_kubeconfig(void *config, int argc, char **argv)
 	char path[STATE_FILE_PATH];
 	int rc = 0;
 
-	(void)argc;
-	(void)argv;
 	if (s->user == NULL && s->group != NULL)
 		rc = err_set(&e, ERR_USAGE, "--group requires --user");
 	if (rc == 0)
@@ -78,5 +93,19 @@ int provision_cmd_kubeconfig(void *config, int argc, char **argv)
 	file_wipe(&text);
 	state_clear(&state);
 	config_clear(&c);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_kubeconfig = {
+	.name = "cluster kubeconfig",
+	.help = "print a kubeconfig for the administrator or a user",
+	.example = "lifeboat cluster kubeconfig --user anna --days 7 >anna.yml",
+	.text = "The administrator's kubeconfig gives full control of the "
+	"cluster. 'lifeboat cluster up' also writes it to "
+	"kube_config_cluster.yml.\n\n"
+	"With --user, the kubeconfig has only the permissions that RBAC grants "
+	"to that user or its groups, which is none at first. Kubernetes cannot "
+	"revoke it before it expires.",
+	.opts = opts, .size = sizeof(struct kubeconfig_flags),
+	.run = cmd_kubeconfig,
+};

@@ -1,6 +1,4 @@
 /* plan.c - `cluster plan`: show what `up` would deploy or change. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 
 #include "cluster/certs/pki.h"
@@ -14,12 +12,33 @@
 #include "cluster/plan/node_files.h"
 #include "cluster/plan/redact.h"
 #include "cluster/plan/upgrade_path.h"
+#include "cluster/session/cluster_flags.h"
 #include "provision/cmd/plan_inspect_files.h"
 #include "provision/cmd/plan_migration.h"
-#include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/formats/json_strvec.h"
+
+struct plan_flags {
+	struct cluster_flags cluster;
+	char *node_size, *running;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "node-size", CLI_FIELD(plan_flags, node_size),
+	  .arg = "CPU,MEMORY,DISK",
+	  .help = "show what a node of this size, such as \"32,64Gi,100Gi\", "
+	  "can allocate to pods after the kubelet's reservations" },
+	{ .name = "running", CLI_LIST_FIELD(plan_flags, running),
+	  .arg = "FILE,...",
+	  .help = "show what would change on existing hosts; each FILE has the "
+	  "output of 'docker inspect $(docker ps -aq)' on one host, or is a "
+	  "directory of such .json files" },
+	{ CLI_GROUP(cluster_flags, plan_flags, cluster) },
+	{ CLI_JSON(plan_flags) },
+	{ .name = NULL },
+};
 
 #define GIB 1073741824.0
 
@@ -29,7 +48,7 @@ struct drift_sum {
 };
 
 struct plan {
-	const struct settings *s;
+	const struct plan_flags *s;
 	struct config c;
 	struct k8s_release k;
 	struct state state;             /* empty when there is none */
@@ -487,19 +506,17 @@ static bool changes_engine(const struct plan *p)
 	       p->k.engine != p->state.engine;
 }
 
-int provision_cmd_plan(void *config, int argc, char **argv)
+static int cmd_plan(struct cli *cli)
 {
 	struct plan p = {
-		.s = config, .c = CONFIG_INIT, .k = K8S_RELEASE_INIT,
+		.s = cli->options, .c = CONFIG_INIT, .k = K8S_RELEASE_INIT,
 		.state = STATE_INIT, .certs = PKI_CHANGES_INIT,
 		.none_left = ERR_INIT, .steps = STRVEC_INIT,
 	};
 	struct err e = ERR_INIT;
-	const char *file = p.s->cluster_yml;
+	const char *file = p.s->cluster.file;
 	int rc = validate_read(file, &p.c, &e);
 
-	(void)argc;
-	(void)argv;
 	if (rc == 0)
 		rc = k8s_release_open(&p.k, &p.c, &e);
 	if (rc == 0 && p.s->running != NULL)
@@ -515,7 +532,7 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = find_left(&p, &e);
 	if (rc == 0 && changes_engine(&p))
-		rc = plan_migration_print(p.s, file, &e);
+		rc = plan_migration_print(&p.s->cluster, p.s->json, &e);
 	else if (rc == 0)
 		rc = p.s->json ? print_json(&p, &e) : print_text(&p, &e);
 	plan_inspect_files_clear(p.hosts, &p.c);
@@ -524,5 +541,22 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 	strvec_clear(&p.steps);
 	k8s_release_close(&p.k);
 	config_clear(&p.c);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_plan = {
+	.name = "cluster plan",
+	.help = "show what each node would run",
+	.example = "lifeboat cluster plan --json",
+	.text = "The containers of each node are computed from cluster.yml, as "
+	"RKE would. --json prints all arguments, variables and mounts, except "
+	"for values that may be secret. No host is contacted unless 'engine: "
+	"kubeadm' was added or removed. In that case the output shows the "
+	"migration steps for each host, and anything that blocks them (exit "
+	"code 4).\n\n"
+	"With --running, the output shows how the existing containers differ, "
+	"and why; the order of flags is ignored. A replaced container keeps "
+	"its data, which is stored on the host. If a file does not identify "
+	"its node, give it as ADDRESS=FILE.",
+	.opts = opts, .size = sizeof(struct plan_flags), .run = cmd_plan,
+};

@@ -153,11 +153,11 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 	return cli_print(&text, e);
 }
 
-int plan_migration_print(const struct settings *s, const char *file,
+int plan_migration_print(const struct cluster_flags *cluster, bool json,
                          struct err *e)
 {
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = cluster->accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
 	struct session session = SESSION_INIT;
@@ -166,7 +166,7 @@ int plan_migration_print(const struct settings *s, const char *file,
 	int rc;
 
 	session.may_migrate = true;
-	rc = session_open(&session, file, &o, e) < 0 ||
+	rc = session_open(&session, cluster->file, &o, e) < 0 ||
 	                     k8s_release_check(&session.k, e) < 0
 	             ? -1
 	             : migrate_find(&h, &session, e);
@@ -177,7 +177,7 @@ int plan_migration_print(const struct settings *s, const char *file,
 	if (rc == 0 && migrate_is_new(&h))
 		rc = precheck_find(&session, &notes, e);
 	if (rc == 0)
-		rc = s->json ? print_json(&h, &notes, e)
+		rc = json ? print_json(&h, &notes, e)
 		     : print_text(&h, &notes, e);
 	if (rc == 0 && notes.errors > 0)
 		rc = err_set(e, ERR_REFUSED,

@@ -3,11 +3,11 @@
 #ifndef PROVISION_PLAN_MIGRATION_H
 #define PROVISION_PLAN_MIGRATION_H
 
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
 
 /* Print what `up` would do on each host. Fails with ERR_REFUSED, after printing
  * them, if there are blocking problems. */
-int plan_migration_print(const struct settings *s, const char *file,
+int plan_migration_print(const struct cluster_flags *cluster, bool json,
                          struct err *e) MUST_USE;
 
 #endif

@@ -1,6 +1,4 @@
 /* remove.c - `cluster remove`: uninstall a cluster from its hosts. */
-#include "provision/cmd/commands.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,13 +7,29 @@
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/uninstall.h"
+#include "cluster/session/cluster_flags.h"
 #include "cluster/session/ownership.h"
-#include "provision/conf/settings.h"
 #include "util/base/interrupt.h"
 #include "util/formats/jsonout.h"
 
+struct remove_flags {
+	struct cluster_flags cluster;
+	bool force, purge, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "force", CLI_FIELD(remove_flags, force),
+	  .help = "remove the cluster; without this option, only list what "
+	  "would be removed" },
+	{ .name = "purge", CLI_FIELD(remove_flags, purge),
+	  .help = "also remove snapshots and images" },
+	{ CLI_GROUP(cluster_flags, remove_flags, cluster) },
+	{ CLI_JSON(remove_flags) },
+	{ .name = NULL },
+};
+
 struct removal {
-	const struct settings *s;
+	const struct remove_flags *s;
 	struct lock lock;
 	struct session session;
 	struct uninstall clear;
@@ -173,23 +187,21 @@ static int clear(struct removal *j, struct err *e)
 
 /* ---- the command ---- */
 
-int provision_cmd_remove(void *config, int argc, char **argv)
+static int cmd_remove(struct cli *cli)
 {
 	struct removal j = {
-		.s = config, .lock = LOCK_INIT, .session = SESSION_INIT,
+		.s = cli->options, .lock = LOCK_INIT, .session = SESSION_INIT,
 	};
 	const struct fleet_options o = {
-		.accept_new = j.s->accept_new_hosts,
+		.accept_new = j.s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 		.changes = j.s->force,
 		.removes = true,
 	};
-	const char *file = j.s->cluster_yml;
+	const char *file = j.s->cluster.file;
 	struct err e = ERR_INIT;
 	int rc = state_file_lock(file, &j.lock, &e);
 
-	(void)argc;
-	(void)argv;
 	j.session.events.json = j.s->json;
 	if (rc == 0)
 		rc = session_open(&j.session, file, &o, &e);
@@ -197,5 +209,20 @@ int provision_cmd_remove(void *config, int argc, char **argv)
 		rc = j.s->force ? clear(&j, &e) : list(&j, &e);
 	session_close(&j.session);
 	lock_drop(&j.lock);
-	return rc == 0 ? 0 : provision_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_remove = {
+	.name = "cluster remove",
+	.help = "remove a cluster from its hosts",
+	.example = "lifeboat cluster remove\n"
+	"lifeboat cluster remove --force",
+	.text = "Without --force, the command only lists what would be "
+	"removed. With --force, it takes a final snapshot and then removes the "
+	"containers, pods, etcd data, firewall rules, and the cluster's files "
+	"in /etc and /var/lib. Nothing is removed if any host belongs to "
+	"another cluster.\n\n"
+	"The snapshots in /opt/rke/etcd-snapshots and the local cluster state "
+	"are kept, so that 'lifeboat restore rebuild' can recover the cluster.",
+	.opts = opts, .size = sizeof(struct remove_flags), .run = cmd_remove,
+};

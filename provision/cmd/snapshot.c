@@ -1,6 +1,4 @@
 /* snapshot.c - save and list snapshots on the hosts of a cluster. */
-#include "provision/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +11,8 @@
 #include "backup/source/location.h"
 #include "cluster/backups/cluster_backups.h"
 #include "cluster/backups/snapshots_take.h"
-#include "provision/conf/settings.h"
+#include "cluster/plan/s3_flags.h"
+#include "cluster/session/cluster_flags.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -21,7 +20,42 @@
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 
+static int connect_hosts(struct session *session,
+                         const struct cluster_flags *cluster,
+                         const struct s3_flags *store, struct err *e)
+{
+	const struct fleet_options o = {
+		.roles = CONFIG_ETCD,
+		.accept_new = cluster->accept_new_hosts,
+		.stop = interrupt_by_signal(),
+	};
+
+	session->store = store;
+	return session_open(session, cluster->file, &o, e);
+}
+
 /* ---- snapshot save: on all etcd hosts in parallel ---- */
+
+struct cluster_save_flags {
+	struct cluster_flags cluster;
+	struct s3_flags store;
+	char *name;
+	bool accept_reset, json;
+};
+
+static const struct cli_opt save_opts[] = {
+	{ CLUSTER_FLAGS_INSTEAD(cluster_save_flags) },
+	{ CLI_GROUP(cluster_flags, cluster_save_flags, cluster) },
+	{ .name = "name", CLI_FIELD(cluster_save_flags, name), .arg = "NAME",
+	  .help = "name of the snapshot; by default it is built from the time, "
+	  "node and revision" },
+	{ .name = "accept-reset", CLI_FIELD(cluster_save_flags, accept_reset),
+	  .help = "confirm that etcd was emptied on purpose, so that 'latest' "
+	  "refers to the new data" },
+	{ CLI_JSON(cluster_save_flags) },
+	{ CLI_GROUP(s3_flags, cluster_save_flags, store) },
+	{ .name = NULL },
+};
 
 /* What one host did.  It may have taken a snapshot and still have failed. */
 struct saved {
@@ -152,7 +186,7 @@ static int summarize(const struct saving *j, bool json, struct err *e)
 	               "%zu could not copy it", failed, asked);
 }
 
-static int save(const struct settings *s, struct session *session,
+static int save(const struct cluster_save_flags *s, struct session *session,
                 struct err *e)
 {
 	size_t count = session->fleet.count;
@@ -193,7 +227,39 @@ out:
 	return rc;
 }
 
+static int cmd_save(struct cli *cli)
+{
+	const struct cluster_save_flags *s = cli->options;
+	AUTO(session_close) struct session session = SESSION_INIT;
+	struct err e = ERR_INIT;
+
+	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
+	    save(s, &session, &e) < 0)
+		return cli_fail(&e);
+	return 0;
+}
+
+/* `lifeboat snapshot save` with a cluster.yml. */
+const struct cli_cmd provision_cmd_save = {
+	.opts = save_opts, .size = sizeof(struct cluster_save_flags),
+	.run = cmd_save,
+};
+
 /* ---- snapshot list ---- */
+
+struct cluster_list_flags {
+	struct cluster_flags cluster;
+	struct s3_flags store;
+	bool json;
+};
+
+static const struct cli_opt list_opts[] = {
+	{ CLUSTER_FLAGS_INSTEAD(cluster_list_flags) },
+	{ CLI_GROUP(cluster_flags, cluster_list_flags, cluster) },
+	{ CLI_JSON(cluster_list_flags) },
+	{ CLI_GROUP(s3_flags, cluster_list_flags, store) },
+	{ .name = NULL },
+};
 
 struct listing {
 	struct backup_set *set;
@@ -429,7 +495,7 @@ static int read_listing(struct listing *s, struct session *session,
 	return lineage_build(&s->timelines, clock_wall_ns() / CLOCK_MS, e);
 }
 
-static int list(const struct settings *s, struct session *session,
+static int list(const struct cluster_list_flags *s, struct session *session,
                 struct err *e)
 {
 	struct listing l = { .timelines = TIMELINES_INIT };
@@ -447,39 +513,20 @@ static int list(const struct settings *s, struct session *session,
 	return rc;
 }
 
-/* ---- the commands ---- */
-
-static int run(const struct settings *s,
-               int (*action)(const struct settings *s, struct session *session,
-                             struct err *e))
+static int cmd_list(struct cli *cli)
 {
-	const struct fleet_options o = {
-		.roles = CONFIG_ETCD,
-		.accept_new = s->accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
-	struct session session = SESSION_INIT;
+	const struct cluster_list_flags *s = cli->options;
+	AUTO(session_close) struct session session = SESSION_INIT;
 	struct err e = ERR_INIT;
-	int rc;
 
-	session.store = &s->store;
-	rc = session_open(&session, s->cluster_yml, &o, &e);
-	if (rc == 0)
-		rc = action(s, &session, &e);
-	session_close(&session);
-	return rc == 0 ? 0 : provision_fail(&e);
+	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
+	    list(s, &session, &e) < 0)
+		return cli_fail(&e);
+	return 0;
 }
 
-int provision_cmd_save(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, save);
-}
-
-int provision_cmd_list(void *config, int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return run(config, list);
-}
+/* `lifeboat snapshot list` with a cluster.yml. */
+const struct cli_cmd provision_cmd_list = {
+	.opts = list_opts, .size = sizeof(struct cluster_list_flags),
+	.run = cmd_list,
+};

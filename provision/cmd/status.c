@@ -1,19 +1,35 @@
 /* status.c - `cluster status`: print the health of a cluster. */
-#include "provision/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "cluster/certs/state_nodes.h"
 #include "cluster/config/nginx_conf.h"
+#include "cluster/session/cluster_flags.h"
 #include "provision/cmd/status_collect.h"
-#include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/doc_hint.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
 #include "util/formats/json_strvec.h"
+
+struct cluster_status_flags {
+	struct cluster_flags cluster;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(cluster_flags, cluster_status_flags, cluster) },
+	{ CLI_JSON(cluster_status_flags) },
+	{ .name = NULL },
+};
+
+static const struct cli_opt variant_opts[] = {
+	{ CLUSTER_FLAGS_INSTEAD(cluster_status_flags) },
+	{ CLI_GROUP(cluster_flags, cluster_status_flags, cluster) },
+	{ CLI_JSON(cluster_status_flags) },
+	{ .name = NULL },
+};
 
 /* ---- as text: hosts ---- */
 
@@ -382,11 +398,11 @@ static int exit_code(const struct status_collect *l,
 	return err_exit_code(problems->count > 0 ? ERR_REMOTE : ERR_NONE);
 }
 
-int provision_cmd_status(void *config, int argc, char **argv)
+static int cmd_status(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct cluster_status_flags *s = cli->options;
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
 	struct status_collect l = STATUS_COLLECT_INIT;
@@ -394,9 +410,7 @@ int provision_cmd_status(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)argc;
-	(void)argv;
-	rc = session_open(&l.session, s->cluster_yml, &o, &e);
+	rc = session_open(&l.session, s->cluster.file, &o, &e);
 	if (rc == 0)
 		rc = status_collect(&l, &e);
 	if (rc == 0) {
@@ -407,5 +421,25 @@ int provision_cmd_status(void *config, int argc, char **argv)
 		rc = exit_code(&l, &problems);
 	strvec_clear(&problems);
 	status_collect_clear(&l);
-	return rc < 0 ? provision_fail(&e) : rc;
+	return rc < 0 ? cli_fail(&e) : rc;
 }
+
+const struct cli_cmd provision_cmd_status = {
+	.name = "cluster status",
+	.help = "show the health of a cluster",
+	.example = "lifeboat cluster status",
+	.text = "The command queries all hosts, nodes and etcd members, and "
+	"changes nothing. It reports unreachable hosts, containers that differ "
+	"from cluster.yml, members with different data, nodes and members that "
+	"are not in cluster.yml, stale snapshots, and certificates that expire "
+	"soon. The exit code is 0 if there is no problem, 3 if data differs, "
+	"and 1 otherwise.",
+	.opts = opts, .size = sizeof(struct cluster_status_flags),
+	.run = cmd_status,
+};
+
+/* `lifeboat status` with a cluster.yml. */
+const struct cli_cmd provision_cmd_status_variant = {
+	.opts = variant_opts, .size = sizeof(struct cluster_status_flags),
+	.run = cmd_status,
+};

@@ -24,16 +24,30 @@
 #include "cluster/rollout/node_remove.h"
 #include "cluster/rollout/rke_state.h"
 #include "cluster/rollout/route_network.h"
+#include "cluster/session/cluster_flags.h"
 #include "cluster/session/custom_files.h"
 #include "cluster/session/ownership.h"
 #include "cluster/session/secrets_key_guard.h"
-#include "provision/cmd/commands.h"
 #include "provision/cmd/up_rotate.h"
 #include "provision/cmd/up_upgrade.h"
 #include "util/base/interrupt.h"
 
+/* In the order of enum cert_key. */
+static const char *const key_types[] = { "rsa-2048", "ecdsa-p256", NULL };
+
+static const struct cli_opt opts[] = {
+	{ .name = "key-type", CLI_FIELD(up_flags, key_type), .dflt = "rsa-2048",
+	  .arg = "TYPE", .choices = key_types,
+	  .help = "type of new private keys" },
+	{ CLI_GROUP(cluster_flags, up_flags, cluster) },
+	{ CLI_JSON(up_flags) },
+	{ .name = NULL },
+};
+
+const struct cli_group up_flags_group = { .opts = opts };
+
 struct up {
-	const struct settings *s;
+	const struct up_flags *s;
 	enum up_certs certs;
 	char path[STATE_FILE_PATH];     /* of the state, or "" */
 	struct lock lock;
@@ -432,15 +446,15 @@ int up_report(const struct rollout *r, struct err *e)
 
 /* ---- the command ---- */
 
-int up_run(const struct settings *s, const char *file, enum up_certs certs,
-           struct err *e)
+int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 {
+	const char *file = s->cluster.file;
 	struct up u = {
 		.s = s, .certs = certs, .lock = LOCK_INIT,
 		.session = SESSION_INIT, .migration = MIGRATE_INIT,
 	};
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 		.changes = true,
 	};
@@ -489,12 +503,25 @@ int up_run(const struct settings *s, const char *file, enum up_certs certs,
 	return rc;
 }
 
-int provision_cmd_up(void *config, int argc, char **argv)
+static int cmd_up(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct up_flags *s = cli->options;
 	struct err e = ERR_INIT;
 
-	(void)argc;
-	(void)argv;
-	return up_run(s, s->cluster_yml, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
+	return up_run(s, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd provision_cmd_up = {
+	.name = "cluster up",
+	.help = "create or update a cluster to match cluster.yml",
+	.example = "lifeboat cluster up --cluster prod/cluster.yml",
+	.text = "The command connects to all hosts over SSH and applies the "
+	"differences one step at a time, checking every etcd member after each "
+	"step. It is safe to run at any time, and it resumes an interrupted "
+	"run. Keys are saved to cluster.lifeboat, next to cluster.yml, before "
+	"any host receives them.\n\n"
+	"With 'engine: kubeadm' in cluster.yml, it migrates a running cluster "
+	"to kubeadm while the API and all pods keep running. Removing that "
+	"line rolls the migration back.",
+	.opts = opts, .size = sizeof(struct up_flags), .run = cmd_up,
+};

@@ -3,7 +3,15 @@
 #define PROVISION_UP_H
 
 #include "cluster/rollout/rollout_steps.h"
-#include "provision/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
+
+struct up_flags {
+	struct cluster_flags cluster;
+	int key_type;                   /* enum cert_key */
+	bool json;
+	const char *service;            /* for UP_ROTATE; NULL selects all */
+};
+extern const struct cli_group up_flags_group;
 
 enum up_certs {
 	UP_KEEP,
@@ -23,7 +31,7 @@ enum up_certs {
 };
 
 /* Apply the change `certs` to the state, then run `up`. */
-int up_run(const struct settings *s, const char *file, enum up_certs certs,
+int up_run(const struct up_flags *s, enum up_certs certs,
            struct err *e) MUST_USE;
 /* Print the result of `up`. Fails if a host was unreachable, because that host
  * lacks the changes. */

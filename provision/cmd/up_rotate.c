@@ -9,7 +9,7 @@
 
 struct rotation {
 	struct session *session;
-	const struct settings *s;
+	const struct up_flags *s;
 	enum up_certs certs;
 	char *path;
 };
@@ -127,8 +127,7 @@ static int change_certs(const struct rotation *j, struct err *e)
 		                "the cluster");
 	}
 	if (j->certs == UP_ROTATE) {
-		pki_retire(&j->session->state, j->s->service == 0 ? NULL
-		           : settings_services[j->s->service]);
+		pki_retire(&j->session->state, j->s->service);
 		return 0;
 	}
 	if (j->certs == UP_LEARN_SECRETS || j->certs == UP_WRITE_SECRETS)
@@ -140,7 +139,7 @@ static int change_certs(const struct rotation *j, struct err *e)
 	return change_tokens(j, e);
 }
 
-int up_rotate_change(struct session *session, const struct settings *s,
+int up_rotate_change(struct session *session, const struct up_flags *s,
                      enum up_certs certs, char *path, struct err *e)
 {
 	struct rotation j = { .session = session, .s = s, .certs = certs };

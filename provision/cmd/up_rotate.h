@@ -8,7 +8,7 @@
 #include "provision/cmd/up.h"
 
 /* Apply `certs`, and create a dedicated etcd CA if one is required. */
-int up_rotate_change(struct session *session, const struct settings *s,
+int up_rotate_change(struct session *session, const struct up_flags *s,
                      enum up_certs certs, char *path, struct err *e) MUST_USE;
 /* Once all hosts have the etcd CA, make etcd trust only that CA. Returns false
  * if there is nothing to do yet. */

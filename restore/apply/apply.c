@@ -13,7 +13,7 @@
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_json.h"
 
-int apply_connect(struct live_cluster *c, const struct settings *s,
+int apply_connect(struct live_cluster *c, const struct undo_flags *s,
                   struct err *e)
 {
 	if (!s->apply && s->dry_run)
@@ -25,10 +25,6 @@ int apply_connect(struct live_cluster *c, const struct settings *s,
 		               "and --other-cluster require --apply");
 	if (!s->apply)
 		return 0;
-	if (s->for_version != NULL || s->all_kinds)
-		return err_set(e, ERR_USAGE, "--for-version and --all-kinds "
-		               "cannot be used with --apply, which asks the "
-		               "cluster");
 	if (live_cluster_open(c, s->kubeconfig, s->context, e) == 0)
 		return 0;
 	if (e->kind != ERR_USAGE)
@@ -186,7 +182,7 @@ static int apply_report_json(const struct apply_plan *p,
 }
 
 static int run_plan(struct apply_plan *p, struct live_cluster *c,
-                    const struct settings *s, struct err *e)
+                    const struct undo_flags *s, bool json, struct err *e)
 {
 	const bool writes = p->count > 0 && !s->dry_run;
 
@@ -204,18 +200,19 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
 		(void)interrupt_by_signal();
 		apply_create_all(p, c);
 	}
-	if (s->json && apply_report_json(p, c, writes, e) < 0)
+	if (json && apply_report_json(p, c, writes, e) < 0)
 		return -1;
 	return writes ? apply_report_summary(p, e) : 0;
 }
 
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
-              const struct deleted_state *found, const struct settings *s,
-              struct err *e)
+              const struct deleted_state *found, struct err *e)
 {
+	const struct undo_flags *s = &m->query->undo;
+	const bool json = m->query->s.json;
 	struct apply_plan plan = {
 		.lists_omitted = s->show_omitted,
-		.out = s->json ? stderr : stdout,
+		.out = json ? stderr : stdout,
 	};
 	int rc;
 
@@ -229,7 +226,7 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	if (rc == 0)
 		rc = database_done(&m->d, e);
 	if (rc == 0)
-		rc = run_plan(&plan, c, s, e);
+		rc = run_plan(&plan, c, s, json, e);
 	apply_plan_clear(&plan);
 	return rc;
 }

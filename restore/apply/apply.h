@@ -4,13 +4,13 @@
 #define RESTORE_APPLY_H
 
 #include "restore/apply/live_cluster.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/undo_flags.h"
 #include "restore/deletions/deleted_state.h"
 
 /* Check the options and, with --apply, connect to the cluster. Call it before
  * the snapshot is read, so that a wrong kubeconfig fails at once. `c` must be
  * zeroed; call live_cluster_close() even on failure. */
-int apply_connect(struct live_cluster *c, const struct settings *s,
+int apply_connect(struct live_cluster *c, const struct undo_flags *s,
                   struct err *e) MUST_USE;
 /* Ask whether to apply the plan that was printed.  Blocks, and fails with
  * ERR_REFUSED unless the user agrees. */
@@ -20,7 +20,6 @@ int apply_confirm(struct err *e) MUST_USE;
  * every missing object was restored. `found` is zeroed unless the snapshot is
  * the result of a search. */
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
-              const struct deleted_state *found, const struct settings *s,
-              struct err *e) MUST_USE;
+              const struct deleted_state *found, struct err *e) MUST_USE;
 
 #endif

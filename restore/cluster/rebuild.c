@@ -30,8 +30,8 @@ static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
                       struct err *e)
 {
 	struct buf all = BUF_INIT(BUF_MAX_TEXT);
-	const struct settings *s = b->s;
-	const char *at = s->ssh, *item;
+	const struct recovery_flags *s = b->s;
+	const char *at = s->ssh.hosts, *item;
 	size_t len;
 	int rc;
 
@@ -40,11 +40,12 @@ static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
 	if (b->count == 0 || b->count > NODE_PLAN_MAX)
 		return err_set(e, ERR_USAGE, "--ssh must name 1 to %d control "
 		               "plane hosts", NODE_PLAN_MAX);
-	buf_printf(&all, "%s,%s", s->ssh, s->workers != NULL ? s->workers : "");
+	buf_printf(&all, "%s,%s", s->ssh.hosts,
+	           s->workers != NULL ? s->workers : "");
 	rc = buf_check(&all, e);
 	if (rc == 0)
 		rc = unmanaged_lock(&b->r->unmanaged, &b->r->session, all.data,
-		                    s->lost, o, e);
+		                    s->ssh.lost, o, e);
 	buf_close(&all);
 	return rc;
 }
@@ -111,9 +112,9 @@ static int open_hosts(struct rebuild *b, const struct fleet_options *o,
                       struct err *e)
 {
 	(void)snprintf(b->request, sizeof(b->request), "%s|%s|%llu|%s",
-	               or_empty(b->s->snapshot), or_empty(b->s->at),
-	               (unsigned long long)b->s->revision,
-	               or_empty(b->s->timeline));
+	               or_empty(b->s->snapshot), or_empty(b->s->target.at),
+	               (unsigned long long)b->s->target.revision,
+	               or_empty(b->s->target.timeline));
 	b->hosts.session = &b->r->session;
 	if (lock_hosts(b, o, e) < 0 || node_host_inspect(&b->hosts, e) < 0 ||
 	    node_host_check_others(&b->hosts, NODE_HOST_REBUILD, e) < 0)
@@ -192,7 +193,7 @@ static int run(struct rebuild *b, const struct fleet_options *o, struct err *e)
 	return rebuild_finish(b, e);
 }
 
-int rebuild_run(struct recovery *r, const struct settings *s,
+int rebuild_run(struct recovery *r, const struct recovery_flags *s,
                 const struct fleet_options *o, struct err *e)
 {
 	struct rebuild b = { .r = r, .s = s };

@@ -12,17 +12,16 @@
 
 #include "cluster/rebuild/node_host.h"
 #include "restore/cluster/recovery.h"
-#include "restore/conf/settings.h"
 
 /* Connect to the hosts, and rebuild the cluster or resume that. */
-int rebuild_run(struct recovery *r, const struct settings *s,
+int rebuild_run(struct recovery *r, const struct recovery_flags *s,
                 const struct fleet_options *o, struct err *e) MUST_USE;
 
 /* ---- the steps ---- */
 
 struct rebuild {
 	struct recovery *r;
-	const struct settings *s;
+	const struct recovery_flags *s;
 	struct node_host_set hosts;     /* those of --ssh, then of --workers */
 	size_t count;                   /* in --ssh */
 	char request[BUF_MAX_LINE];     /* the options that select the data */

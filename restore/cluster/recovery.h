@@ -23,6 +23,7 @@
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
 #include "cluster/rollout/rollout_steps.h"
+#include "cluster/session/cluster_flags.h"
 #include "cluster/unmanaged/unmanaged.h"
 
 /* The progress of a restore on one host. */
@@ -171,12 +172,22 @@ void recovery_clear(struct recovery *r);
 
 /* ---- recovery_task.c ---- */
 
-struct settings;
+/* The options of a restore or a rebuild that its steps need. */
+struct recovery_flags {
+	struct cluster_flags cluster;
+	struct cluster_flags_ssh ssh;
+	char *snapshot;
+	struct pitr target;             /* as typed */
+	bool dry_run, abort;
+	/* For a rebuild with --ssh. */
+	char *workers, *addresses;      /* comma-separated */
+	char *endpoint;                 /* of the control plane */
+};
 
 /* After recovery_inspect(): restore, resume or roll back, or only test that. */
-int recovery_task_run(struct recovery *r, const struct settings *s,
+int recovery_task_run(struct recovery *r, const struct recovery_flags *s,
                       struct err *e) MUST_USE;
-int recovery_task_dry_run(struct recovery *r, const struct settings *s,
+int recovery_task_dry_run(struct recovery *r, const struct recovery_flags *s,
                           struct err *e) MUST_USE;
 /* Check that the interrupted restore r->id has the requested data, and set
  * r->revision. */
@@ -278,7 +289,7 @@ int recovery_snapshot(struct recovery *r, struct err *e) MUST_USE;
 
 /* Report the command that restores the last backup of the replaced data, with
  * the options of `s` that it needs, or warn that there is none. */
-void recovery_undo_report(struct recovery *r, const struct settings *s);
+void recovery_undo_report(struct recovery *r, const struct recovery_flags *s);
 
 /* ---- clusters without a cluster.yml ---- */
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "restore/cluster/rebuild_guard.h"
-#include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
 
 /* Appended to the ID under which a dry run stages data. */
@@ -235,7 +234,8 @@ static int run_last_steps(struct recovery *r, struct err *e)
 }
 
 /* The commit comes last, because the same command then starts a new restore. */
-static int finish(struct recovery *r, const struct settings *s, struct err *e)
+static int finish(struct recovery *r, const struct recovery_flags *s,
+                  struct err *e)
 {
 	const int rc = run_last_steps(r, e);
 	struct err why = ERR_INIT;
@@ -257,7 +257,7 @@ static int finish(struct recovery *r, const struct settings *s, struct err *e)
 	                : "run 'lifeboat cluster up' and take a snapshot");
 }
 
-int recovery_task_run(struct recovery *r, const struct settings *s,
+int recovery_task_run(struct recovery *r, const struct recovery_flags *s,
                       struct err *e)
 {
 	if (s->abort)
@@ -309,7 +309,7 @@ static int check_nothing_pending(const struct recovery *r, struct err *e)
 
 /* This is a separate path, so that no option leads to a step that stops a
  * service or moves data. */
-int recovery_task_dry_run(struct recovery *r, const struct settings *s,
+int recovery_task_dry_run(struct recovery *r, const struct recovery_flags *s,
                           struct err *e)
 {
 	if (s->abort)

@@ -6,10 +6,9 @@
 #include "backup/catalog/timeline_select.h"
 #include "cluster/backups/cluster_backups.h"
 #include "restore/cluster/recovery.h"
-#include "restore/conf/settings.h"
 #include "util/age/age_identity.h"
-#include "util/base/shell_quote.h"
 #include "util/base/str.h"
+#include "util/cli/cli_hint.h"
 #include "util/files/dir_swap.h"
 
 /* ---- the timeline of the old data ---- */
@@ -69,14 +68,6 @@ static const struct timelines_one *find_timeline(const struct recovery *r,
 
 /* ---- the command ---- */
 
-static void add_option(struct buf *out, const char *name, const char *value)
-{
-	if (value == NULL)
-		return;
-	buf_printf(out, " --%s ", name);
-	shell_quote(out, value);
-}
-
 /* Return true if no key is missing.  A pipe cannot be read a second time. */
 static bool add_identities(struct buf *out, const char *identity)
 {
@@ -87,11 +78,12 @@ static bool add_identities(struct buf *out, const char *identity)
 		if (age_identity_is_stream(path))
 			is_complete = false;
 		else
-			add_option(out, "identity", path);
+			cli_hint_option(out, "identity", path);
 	return is_complete;
 }
 
-static int report_command(const struct recovery *r, const struct settings *s,
+static int report_command(const struct recovery *r,
+                          const struct recovery_flags *s,
                           const struct catalog *all, const struct timelines *t,
                           const struct timelines_one *old, struct err *e)
 {
@@ -112,21 +104,21 @@ static int report_command(const struct recovery *r, const struct settings *s,
 	if (timeline_select(t, &request, &old, e) < 0)
 		return -1;
 	buf_puts(&command, "lifeboat restore cluster");
-	if (s->ssh == NULL && strcmp(s->cluster_yml, "cluster.yml") != 0)
-		add_option(&command, "cluster", s->cluster_yml);
-	add_option(&command, "ssh", s->ssh);
-	add_option(&command, "lost", s->lost);
-	has_keys = add_identities(&command, s->identity);
-	if (s->timeout_factor > 1)
+	if (s->ssh.hosts == NULL && strcmp(s->cluster.file, "cluster.yml") != 0)
+		cli_hint_option(&command, "cluster", s->cluster.file);
+	cli_hint_option(&command, "ssh", s->ssh.hosts);
+	cli_hint_option(&command, "lost", s->ssh.lost);
+	has_keys = add_identities(&command, r->identity);
+	if (s->cluster.timeout_factor > 1)
 		buf_printf(&command, " --timeout-factor %" PRIu64,
-		           s->timeout_factor);
-	add_option(&command, "timeline", timeline);
+		           s->cluster.timeout_factor);
+	cli_hint_option(&command, "timeline", timeline);
 	if (buf_check(&command, e) < 0)
 		return -1;
 	reporter_step(events, "to return to the last backup before "
 	              "this restore, and discard all later writes");
 	reporter_change(events, NULL, "undo:", command.data);
-	if (s->lost != NULL && !r->lost_are_replaced)
+	if (s->ssh.lost != NULL && !r->lost_are_replaced)
 		reporter_warn(events, "undo", "once the lost members "
 		              "are replaced, add the new hosts to "
 		              "--ssh, and keep in --lost only the old "
@@ -137,7 +129,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 	return 0;
 }
 
-void recovery_undo_report(struct recovery *r, const struct settings *s)
+void recovery_undo_report(struct recovery *r, const struct recovery_flags *s)
 {
 	struct fleet *f = &r->session.fleet;
 	struct backup_set *all = NULL;

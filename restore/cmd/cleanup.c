@@ -1,14 +1,26 @@
 /* cleanup.c - `restore cleanup`: delete the old etcd data that restores have
  * kept. */
-#include "restore/cmd/commands.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/certs/state_file.h"
+#include "cluster/session/cluster_flags.h"
 #include "restore/cluster/recovery.h"
-#include "restore/conf/settings.h"
+
+struct cleanup_flags {
+	struct cluster_flags cluster;
+	struct cluster_flags_ssh ssh;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(cluster_flags, cleanup_flags, cluster) },
+	{ CLI_WITHOUT(cleanup_flags, cluster.accept_new_hosts) },
+	{ CLI_GROUP(cluster_flags_ssh, cleanup_flags, ssh) },
+	{ CLI_JSON(cleanup_flags) },
+	{ .name = NULL },
+};
 
 struct cleanup {
 	struct recovery *r;
@@ -59,29 +71,37 @@ static int clean_all(struct recovery *r, struct err *e)
 	return failed == 0 ? 0 : fleet_failure(f, ~0U, e);
 }
 
-int restore_cmd_cleanup(void *config, int argc, char **argv)
+static int cmd_cleanup(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct cleanup_flags *s = cli->options;
 	const struct fleet_options o = { .changes = true };
 	struct recovery r = RECOVERY_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
-	int rc = settings_check_ssh(s, &e);
+	int rc = cluster_flags_check_ssh(cli, &e);
 
-	(void)argc;
-	(void)argv;
 	r.session.events.json = s->json;
-	if (rc == 0 && s->ssh != NULL)
-		rc = unmanaged_open(&r.unmanaged, &r.session, s->ssh, s->lost,
-		                    &o, &e);
+	if (rc == 0 && s->ssh.hosts != NULL)
+		rc = unmanaged_open(&r.unmanaged, &r.session, s->ssh.hosts,
+		                    s->ssh.lost, &o, &e);
 	else if (rc == 0)
-		rc = state_file_lock(s->cluster_yml, &lock, &e) < 0 ? -1
-		     : session_open(&r.session, s->cluster_yml, &o, &e);
+		rc = state_file_lock(s->cluster.file, &lock, &e) < 0 ? -1
+		     : session_open(&r.session, s->cluster.file, &o, &e);
 	if (rc == 0)
 		rc = recovery_inspect(&r, &e);
 	if (rc == 0)
 		rc = clean_all(&r, &e);
 	recovery_clear(&r);
 	lock_drop(&lock);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd restore_cmd_cleanup = {
+	.name = "restore cleanup",
+	.help = "delete the old data that restores have kept",
+	.example = "lifeboat restore cleanup",
+	.text = "A cluster restore keeps the data that it replaced on every "
+	"host. This command deletes that data for all restores that have "
+	"succeeded.",
+	.opts = opts, .size = sizeof(struct cleanup_flags), .run = cmd_cleanup,
+};

@@ -1,14 +1,99 @@
 /* cluster.c - `restore cluster` and `restore rebuild`: restore etcd on all
  * hosts. */
-#include "restore/cmd/commands.h"
-
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cluster/backups/backup_flags.h"
 #include "cluster/certs/state_file.h"
 #include "restore/cluster/rebuild.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/print_notice.h"
 #include "util/base/interrupt.h"
+
+struct restore_flags {
+	struct recovery_flags steps;
+	struct backup_flags backups;
+	struct s3_flags store;
+	char *history;
+	bool accept_missing_keys, json, other_cluster, include_doubtful;
+	bool explicit_target, abandon_old_cluster;
+};
+
+/* --cluster and --ssh name the hosts to restore, so they precede the source. */
+static const struct cli_opt common_opts[] = {
+	{ .name = "snapshot", CLI_FIELD(restore_flags, steps.snapshot),
+	  .arg = "FILE|NAME|latest", .unlisted = true,
+	  .help = "a file, an ssh:// or s3:// URL, or the name of a snapshot "
+	  "on the hosts or in the S3 bucket of cluster.yml; 'latest' is the "
+	  "newest verified snapshot plus, if etcd has lost quorum, the change "
+	  "log and the members' WALs" },
+	{ .name = "dry-run", CLI_FIELD(restore_flags, steps.dry_run),
+	  .help = "verify and stage the data on every host, then remove it "
+	  "again; nothing is stopped" },
+	{ CLI_GROUP(cluster_flags, restore_flags, steps.cluster) },
+	{ CLI_GROUP(cluster_flags_ssh, restore_flags, steps.ssh) },
+	{ CLI_GROUP(pitr, restore_flags, steps.target) },
+	{ .name = "accept-missing-keys",
+	  CLI_FIELD(restore_flags, accept_missing_keys),
+	  .help = "continue even if the API server cannot decrypt some "
+	  "objects" },
+	{ CLI_GROUP(backup_flags, restore_flags, backups) },
+	{ CLI_JSON(restore_flags) },
+	{ CLI_GROUP(s3_flags, restore_flags, store) },
+	{ .name = NULL },
+};
+
+static const struct cli_group common = { .opts = common_opts };
+
+static const struct cli_opt cluster_opts[] = {
+	{ .name = "abort", CLI_FIELD(restore_flags, steps.abort),
+	  .help = "roll back an interrupted restore to the old data" },
+	{ .name = "other-cluster", CLI_FIELD(restore_flags, other_cluster),
+	  .help = "accept a snapshot of a different cluster, such as one that "
+	  "has another CA" },
+	{ .name = "accept-loss", CLI_FIELD(restore_flags, backups.accept_loss),
+	  .help = "let 'latest' restore the newest data that is left, even if "
+	  "damaged or unreadable files of the members had more" },
+	{ .name = "include-doubtful",
+	  CLI_FIELD(restore_flags, include_doubtful),
+	  .help = "after a loss, add the keys that only unreachable pages, "
+	  "older backups or the WAL have; they may be stale or deleted" },
+	{ .name = "history", CLI_FIELD(restore_flags, history), .arg = "HOST",
+	  .help = "if the members' files have different histories, let "
+	  "'latest' keep that of this host" },
+	{ .name = "explicit-target", CLI_FIELD(restore_flags, explicit_target),
+	  .hidden = true, .unlisted = true,
+	  .help = "refuse 'latest' while etcd has quorum" },
+	{ .name = "common", .group = &common },
+	{ .name = NULL },
+};
+
+static const struct cli_opt rebuild_opts[] = {
+	{ .name = "ssh", CLI_LIST_FIELD(restore_flags, steps.ssh.hosts),
+	  .arg = "HOST,...", .excludes = "cluster",
+	  .help = "rebuild a kubeadm control plane on these empty hosts, each "
+	  "as [USER@]HOST[:PORT]" },
+	{ .name = "lost", CLI_LIST_FIELD(restore_flags, steps.ssh.lost),
+	  .arg = "NODE,...",
+	  .help = "with --ssh, do not wait for these permanently lost nodes" },
+	{ .name = "workers", CLI_LIST_FIELD(restore_flags, steps.workers),
+	  .arg = "HOST,...",
+	  .help = "with --ssh, restart the kubelet on these surviving workers, "
+	  "and give them any new endpoint" },
+	{ .name = "control-plane-endpoint",
+	  CLI_FIELD(restore_flags, steps.endpoint), .arg = "HOST[:PORT]",
+	  .help = "with --ssh, change the address at which workers and clients "
+	  "reach the API" },
+	{ .name = "advertise-addresses",
+	  CLI_LIST_FIELD(restore_flags, steps.addresses), .arg = "IP,...",
+	  .help = "with --ssh, the node address of each empty host that has "
+	  "several" },
+	{ .name = "abandon-old-cluster",
+	  CLI_FIELD(restore_flags, abandon_old_cluster),
+	  .help = "replace the old cluster even if it still runs; never use "
+	  "this for a trial" },
+	{ .name = "common", .group = &common },
+	{ .name = NULL },
+};
 
 static bool rebuilds(const struct recovery *r)
 {
@@ -17,7 +102,8 @@ static bool rebuilds(const struct recovery *r)
 
 /* ---- the result ---- */
 
-static void print_result(const struct recovery *r, const struct settings *s)
+static void print_result(const struct recovery *r,
+                         const struct recovery_flags *s)
 {
 	char revision[24];
 
@@ -61,12 +147,13 @@ static void print_result(const struct recovery *r, const struct settings *s)
 /* ---- connecting to the cluster ---- */
 
 /* For a rebuild, the snapshot may hold the only copy of the cluster state. */
-static int read_keys(struct recovery *r, const struct settings *s,
+static int read_keys(struct recovery *r, const struct recovery_flags *s,
                      char path[STATE_FILE_PATH], struct err *e)
 {
 	struct err why = ERR_INIT;
 
-	if (state_file_read(s->cluster_yml, &r->session.state, path, &why) == 0)
+	if (state_file_read(s->cluster.file, &r->session.state, path,
+	                    &why) == 0)
 		return 0;
 	path[0] = '\0';
 	*e = why;
@@ -96,14 +183,15 @@ static int check_rebuild(struct recovery *r, struct err *e)
 }
 
 /* A rollback must be possible even if the preflight would fail. */
-static int open_unmanaged(struct recovery *r, const struct settings *s,
+static int open_unmanaged(struct recovery *r, const struct recovery_flags *s,
                           const struct fleet_options *o, struct err *e)
 {
 	struct unmanaged *u = &r->unmanaged;
 
 	/* A rebuild has no old data to roll back to.  A member replacement must
 	 * not block a restore, because it cannot finish without quorum. */
-	if (unmanaged_open(u, &r->session, s->ssh, s->lost, o, e) < 0 ||
+	if (unmanaged_open(u, &r->session, s->ssh.hosts, s->ssh.lost, o,
+	                   e) < 0 ||
 	    node_host_check_others(&(struct node_host_set){
 			&r->session, u->check.surveys,
 	    }, NODE_HOST_REPLACE, e) < 0 ||
@@ -112,25 +200,25 @@ static int open_unmanaged(struct recovery *r, const struct settings *s,
 	return recovery_inspect(r, e);
 }
 
-static int open_cluster(struct recovery *r, const struct settings *s,
+static int open_cluster(struct recovery *r, const struct recovery_flags *s,
                         const struct fleet_options *o, struct lock *lock,
                         struct err *e)
 {
 	char path[STATE_FILE_PATH] = "";
 
-	if (s->ssh != NULL)
+	if (s->ssh.hosts != NULL)
 		return open_unmanaged(r, s, o, e);
-	if (state_file_lock(s->cluster_yml, lock, e) < 0)
+	if (state_file_lock(s->cluster.file, lock, e) < 0)
 		return -1;
-	if (rebuilds(r) && access(s->cluster_yml, F_OK) < 0) {
+	if (rebuilds(r) && access(s->cluster.file, F_OK) < 0) {
 		(void)err_set(e, ERR_MISSING, "'%s' not found",
-		              s->cluster_yml);
+		              s->cluster.file);
 		return err_hint(e, "for a kubeadm cluster, name the new hosts "
 		                "with --ssh; otherwise extract the file with "
 		                "'lifeboat snapshot extract SNAPSHOT DIR', "
 		                "then update the host addresses in it");
 	}
-	if (session_read(&r->session, s->cluster_yml, e) < 0 ||
+	if (session_read(&r->session, s->cluster.file, e) < 0 ||
 	    read_keys(r, s, path, e) < 0 ||
 	    session_connect(&r->session, o, e) < 0 ||
 	    session_keep_running_etcd(&r->session, NULL, e) < 0 ||
@@ -146,16 +234,16 @@ static int open_cluster(struct recovery *r, const struct settings *s,
 	return session_log_in(&r->session, path, e);
 }
 
-static int run_on_hosts(struct recovery *r, const struct settings *s,
+static int run_on_hosts(struct recovery *r, const struct recovery_flags *s,
                         struct lock *lock, struct err *e)
 {
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.changes = true,
 	};
 
-	if (rebuilds(r) && s->ssh != NULL)
+	if (rebuilds(r) && s->ssh.hosts != NULL)
 		return rebuild_run(r, s, &o, e);
 	if (open_cluster(r, s, &o, lock, e) < 0)
 		return -1;
@@ -163,58 +251,108 @@ static int run_on_hosts(struct recovery *r, const struct settings *s,
 	                  : recovery_task_run(r, s, e);
 }
 
-static int run(const struct settings *s, enum recovery_command command)
+static int run(const struct cli *cli, enum recovery_command command)
 {
+	const struct restore_flags *f = cli->options;
+	const struct recovery_flags *s = &f->steps;
 	struct recovery r = RECOVERY_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
 	int rc = 0;
 
-	r.session.events.json = s->json;
-	r.session.store = &s->store;
+	r.session.events.json = f->json;
+	r.session.store = &f->store;
 	r.session.dry_run = s->dry_run;
 	r.rollout.session = &r.session;
-	r.identity = s->identity;
-	r.locator = settings_locator(s);
-	r.target = settings_pitr(s);
-	r.other_cluster = s->other_cluster;
-	r.accept_loss = s->accept_loss;
-	r.include_doubtful = s->include_doubtful;
-	r.history = s->history;
-	r.accept_missing_keys = s->accept_missing_keys;
-	r.abandon_old_cluster = s->abandon_old_cluster;
-	r.explicit_target = s->explicit_target;
+	r.identity = f->backups.identity;
+	r.locator = backup_flags_locator(&f->backups, false, print_notice);
+	r.target = s->target;
+	r.other_cluster = f->other_cluster;
+	r.accept_loss = f->backups.accept_loss;
+	r.include_doubtful = f->include_doubtful;
+	r.history = f->history;
+	r.accept_missing_keys = f->accept_missing_keys;
+	r.abandon_old_cluster = f->abandon_old_cluster;
+	r.explicit_target = f->explicit_target;
 	r.command = command;
 	/* The default of --ssh is safe: it is refused while etcd has quorum. */
 	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&
-	    s->timeline == NULL &&
-	    (s->ssh == NULL || (!s->explicit_target && !rebuilds(&r))))
+	    s->target.timeline == NULL &&
+	    (s->ssh.hosts == NULL || (!f->explicit_target && !rebuilds(&r))))
 		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
 		             "needs a target: a snapshot, 'latest', --at TIME "
 		             "or --revision N");
 	if (rc == 0)
 		rc = pitr_fix_time(&r.target, r.at, &e);
 	if (rc == 0)
-		rc = settings_check_ssh(s, &e);
+		rc = cluster_flags_check_ssh(cli, &e);
 	if (rc == 0)
 		rc = run_on_hosts(&r, s, &lock, &e);
 	if (rc == 0)
 		print_result(&r, s);
 	recovery_clear(&r);
 	lock_drop(&lock);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
 
-int restore_cmd_cluster(void *config, int argc, char **argv)
+static int cmd_cluster(struct cli *cli)
 {
-	(void)argc;
-	(void)argv;
-	return run(config, RECOVERY_CLUSTER);
+	return run(cli, RECOVERY_CLUSTER);
 }
 
-int restore_cmd_rebuild(void *config, int argc, char **argv)
+const struct cli_cmd restore_cmd_cluster = {
+	.name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
+	.operand = "snapshot", .implies = "explicit-target",
+	.help = "restore all etcd members from a snapshot",
+	.example = "lifeboat restore cluster latest --dry-run\n"
+	"lifeboat restore cluster --at 14:30\n"
+	"lifeboat restore cluster --ssh cp1,cp2,cp3",
+	.text = "The command works on the hosts of a cluster.yml, including "
+	"clusters built by RKE. With --ssh, it works on a kubeadm or kubespray "
+	"cluster that has no cluster.yml, and SNAPSHOT defaults to 'latest'. "
+	"It verifies the snapshot and stages the new data on every host before "
+	"it stops the API servers and etcd. After the switch, every member "
+	"must be healthy and have the restored data; otherwise the old data is "
+	"put back.\n\n"
+	"A bare name is looked up on the etcd hosts and in the S3 bucket of "
+	"cluster.yml. 'latest' is the newest recoverable state. While etcd has "
+	"quorum, 'latest' is refused: name a snapshot, or give --at or "
+	"--revision.\n\n"
+	"To resume an interrupted restore, run the same command again. To roll "
+	"it back, use --abort. The old data is kept in the lifeboat-restore "
+	"subdirectory of etcd's data directory until you run 'lifeboat restore "
+	"cleanup'.",
+	.opts = cluster_opts, .size = sizeof(struct restore_flags),
+	.run = cmd_cluster,
+};
+
+static int cmd_rebuild(struct cli *cli)
 {
-	(void)argc;
-	(void)argv;
-	return run(config, RECOVERY_REBUILD);
+	return run(cli, RECOVERY_REBUILD);
 }
+
+const struct cli_cmd restore_cmd_rebuild = {
+	.name = "restore rebuild", .args = "[SNAPSHOT]", .max_args = 1,
+	.operand = "snapshot",
+	.help = "rebuild a cluster on new hosts",
+	.example = "lifeboat restore rebuild s3://backups/prod --identity "
+	"backup.key \\\n"
+	"    --ssh cp1,cp2,cp3\n"
+	"lifeboat restore rebuild s3://backups/prod/latest",
+	.text = "Use this when all control plane nodes are lost. The CA does "
+	"not change, so existing kubeconfigs and tokens keep working. To "
+	"resume an interrupted rebuild, run the same command again. A rebuild "
+	"is refused while the old cluster's API responds or its change log "
+	"grows.\n\n"
+	"With --ssh, it rebuilds a kubeadm cluster on empty hosts that have a "
+	"container runtime, kubeadm and the kubelet. Their names, addresses "
+	"and number may differ from before. Each host gets a former node's "
+	"files, an etcd member and the backup daemon. The surviving workers "
+	"keep their Pods.\n\n"
+	"Otherwise it needs a cluster.yml with the addresses of the new hosts; "
+	"'lifeboat snapshot extract' gets the old one from the snapshot. The "
+	"keys also come from the snapshot, unless the cluster state is next to "
+	"cluster.yml.",
+	.opts = rebuild_opts, .size = sizeof(struct restore_flags),
+	.run = cmd_rebuild,
+};

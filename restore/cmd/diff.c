@@ -1,12 +1,11 @@
 /* diff.c - `diff`: compare two snapshots or points in time. */
-#include "restore/cmd/commands.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
+#include "restore/conf/query_flags.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/query_args.h"
 #include "util/base/colour.h"
@@ -15,12 +14,36 @@
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
+struct diff_flags {
+	struct query_flags query;
+	char *until;
+	uint64_t to_revision;
+	bool patch, name_only;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "until", CLI_FIELD(diff_flags, until), .arg = "TIME",
+	  .help = "show changes up to this time" },
+	{ .name = "to-revision", CLI_FIELD(diff_flags, to_revision), .arg = "N",
+	  .min = 1, .max = INT64_MAX,
+	  .help = "show changes up to and including this revision" },
+	{ .name = "patch", CLI_FIELD(diff_flags, patch), .letter = 'p',
+	  .help = "show the fields of every created, changed and deleted "
+	  "object" },
+	{ .name = "name-only", CLI_FIELD(diff_flags, name_only),
+	  .help = "list the objects without their fields" },
+	{ CLI_GROUP(query_flags, diff_flags, query) },
+	{ CLI_WITHOUT(diff_flags, query.labels) },
+	{ .name = NULL },
+};
+
 enum change { ADDED, REMOVED, CHANGED, CHANGES };
 
 static const char *const words[CHANGES] = { "added", "removed", "changed" };
 
 struct diff {
-	const struct settings *s;
+	const struct diff_flags *f;
+	const struct query_flags *s;
 	struct selector pick;
 	struct database d[2];
 	char at[2][TIME_PARSE_TEXT];    /* the absolute times of A and B */
@@ -36,8 +59,8 @@ static int show_fields(struct diff *j, const struct record *before,
                        const struct record *after, struct jsonout *json,
                        struct err *e)
 {
-	if (j->s->name_only ||
-	    (!j->s->patch && (before == NULL || after == NULL)))
+	if (j->f->name_only ||
+	    (!j->f->patch && (before == NULL || after == NULL)))
 		return 0;
 	return object_diff_show(&j->fields, before, after, json, e);
 }
@@ -158,27 +181,28 @@ static int compare(struct diff *j, struct err *e)
 }
 
 /* --timeline applies to B only if a point in time is given for it. */
-static struct pitr second_target(const struct settings *s)
+static struct pitr second_target(const struct diff_flags *f)
 {
-	struct pitr target = { .at = s->until, .revision = s->to_revision };
+	struct pitr target = { .at = f->until, .revision = f->to_revision };
 
 	if (pitr_is_asked(&target))
-		target.timeline = s->timeline;
+		target.timeline = f->query.target.timeline;
 	return target;
 }
 
-static int check_options(const struct query_args *q, struct err *e)
+static int check_options(const struct diff_flags *f, const struct query_args *q,
+                         struct err *e)
 {
-	const struct settings *s = &q->s;
+	const struct query_flags *s = &q->s;
 
-	if (q->given == 0 && !settings_has_pitr(s) && s->until == NULL &&
-	    s->to_revision == 0)
+	if (q->given == 0 && !query_flags_has_pitr(s) && f->until == NULL &&
+	    f->to_revision == 0)
 		return err_set(e, ERR_USAGE, "'diff' needs a snapshot, --at "
 		               "TIME or --revision N");
-	if (s->patch && s->name_only)
+	if (f->patch && f->name_only)
 		return err_set(e, ERR_USAGE,
 		               "--patch and --name-only cannot be combined");
-	if (s->until != NULL && s->to_revision != 0)
+	if (f->until != NULL && f->to_revision != 0)
 		return err_set(e, ERR_USAGE,
 		               "--until and --to-revision cannot be combined");
 	return 0;
@@ -190,8 +214,8 @@ static int set_targets(struct diff *j, struct err *e)
 	struct pitr *a = &j->d[0].in.target, *b = &j->d[1].in.target;
 	bool is_same;
 
-	*a = settings_pitr(j->s);
-	*b = second_target(j->s);
+	*a = j->s->target;
+	*b = second_target(j->f);
 	is_same = a->at != NULL && b->at != NULL && strcmp(a->at, b->at) == 0;
 	if (pitr_fix_time(a, j->at[0], e) < 0)
 		return -1;
@@ -211,7 +235,7 @@ static int open_both(struct diff *j, struct query_args *q, struct err *e)
 
 	/* Check the files one at a time to limit memory use. */
 	for (int i = 0; i < 2; i++) {
-		j->d[i].in.identity = j->s->identity;
+		j->d[i].in.identity = j->s->backups.identity;
 		if (database_open(&j->d[i], &q->refs[i], &o, print_notice,
 		                  e) < 0 ||
 		    database_check(&j->d[i], e) < 0 ||
@@ -236,21 +260,22 @@ static int open_both(struct diff *j, struct query_args *q, struct err *e)
 	return 0;
 }
 
-int restore_cmd_diff(void *config, int argc, char **argv)
+static int cmd_diff(struct cli *cli)
 {
 	struct query_args q;
 	struct diff j = {
-		.s = &q.s, .d = { DATABASE_INIT, DATABASE_INIT },
+		.f = cli->options, .s = &q.s,
+		.d = { DATABASE_INIT, DATABASE_INIT },
 		.plain = { BUF_INIT(BUF_MAX_RPC), BUF_INIT(BUF_MAX_RPC) },
 	};
 	struct err e = ERR_INIT;
 	int rc;
 
-	query_args_split(&q, config, 2, argc, argv);
+	query_args_split(&q, &j.f->query, 2, cli->n_args, cli->args);
 	rc = query_args_select(&q, &j.pick, &e);
 	j.pick.accepts_keys = true;
 	if (rc == 0)
-		rc = check_options(&q, &e);
+		rc = check_options(j.f, &q, &e);
 	if (rc == 0)
 		rc = query_args_locate(&q, &e);
 	j.fields.keys = &j.keys;
@@ -279,3 +304,15 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 		             j.count[CHANGED]);
 	return query_args_finish(&q, rc, &e);
 }
+
+const struct cli_cmd restore_cmd_diff = {
+	.name = "diff", .args = "[A [B]] [KIND[/NAME]|/KEY]", .max_args = 4,
+	.reads_backups = true,
+	.help = "compare two snapshots or points in time",
+	.example = "lifeboat diff before-upgrade latest -n shop",
+	.text = "Objects that are only in B are marked with +, those only in A "
+	"with -, and changed ones with ~, followed by the fields that differ. "
+	"--at and --revision select a point in time for A; --until and "
+	"--to-revision select one for B.",
+	.opts = opts, .size = sizeof(struct diff_flags), .run = cmd_diff,
+};

@@ -2,23 +2,56 @@
  *
  * The data is selected, checked and sent by the code of `restore cluster`, so
  * the drill fails where that restore would. */
-#include "restore/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "backup/verify/drill_attempt.h"
 #include "backup/verify/drill_failure.h"
+#include "cluster/backups/backup_flags.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
+#include "cluster/plan/s3_flags.h"
 #include "cluster/rollout/component_health.h"
+#include "cluster/session/cluster_flags.h"
 #include "restore/cluster/recovery.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/print_notice.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/base/wait.h"
 #include "util/cli/cli_json.h"
+
+struct cluster_drill_flags {
+	struct cluster_flags cluster;
+	struct backup_flags backups;
+	struct s3_flags store;
+	char *host, *snapshot;
+	bool json, quiet;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "cluster", CLI_PATH_FIELD(cluster_drill_flags, cluster.file),
+	  .arg = "FILE",
+	  .help = "run the drill on an etcd host of this cluster.yml" },
+	{ .name = "host", CLI_FIELD(cluster_drill_flags, host),
+	  .arg = "ADDRESS|NAME",
+	  .help = "etcd host to use, as named in cluster.yml" },
+	{ .name = "snapshot", CLI_FIELD(cluster_drill_flags, snapshot),
+	  .arg = "FILE|NAME|latest", .unlisted = true,
+	  .help = "a file, an ssh:// or s3:// URL, or the name of a snapshot "
+	  "on the hosts or in the S3 bucket of cluster.yml; 'latest' is the "
+	  "newest verified snapshot plus, if etcd has lost quorum, the change "
+	  "log and the members' WALs" },
+	{ CLI_GROUP(cluster_flags, cluster_drill_flags, cluster) },
+	{ CLI_WITHOUT(cluster_drill_flags, cluster.accept_new_hosts) },
+	{ CLI_GROUP(backup_flags, cluster_drill_flags, backups) },
+	{ CLI_WITHOUT(cluster_drill_flags, backups.ssh) },
+	{ CLI_WITHOUT(cluster_drill_flags, backups.accept_new_hosts) },
+	{ CLI_JSON(cluster_drill_flags) },
+	{ CLI_QUIET(cluster_drill_flags) },
+	{ CLI_GROUP(s3_flags, cluster_drill_flags, store) },
+	{ .name = NULL },
+};
 
 /* The drill container has no network, and its data is in a volume that is
  * removed with it. A killed drill leaves it behind as an orphan. */
@@ -289,9 +322,9 @@ static int print_result(const struct drill *j, bool json, struct err *e)
 	return cli_json_print(&o, e);
 }
 
-int restore_cmd_drill(void *config, int argc, char **argv)
+static int cmd_drill(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct cluster_drill_flags *s = cli->options;
 	const struct fleet_options o = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
 	};
@@ -299,17 +332,15 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)argc;
-	(void)argv;
 	j.r.session.events.json = s->json;
 	j.r.session.events.quiet = s->quiet;
 	if (s->quiet)
 		progress_disable();
-	j.r.identity = s->identity;
-	j.r.locator = settings_locator(s);
+	j.r.identity = s->backups.identity;
+	j.r.locator = backup_flags_locator(&s->backups, s->quiet, print_notice);
 	j.r.command = RECOVERY_DRILL;
 	j.r.session.store = &s->store;
-	rc = session_open(&j.r.session, s->cluster_yml, &o, &e);
+	rc = session_open(&j.r.session, s->cluster.file, &o, &e);
 	if (rc == 0)
 		rc = choose_host(&j, s->host, &e);
 	if (rc == 0)
@@ -332,5 +363,11 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 		             "etcd cannot start from the newest snapshot; the "
 		             "newest usable one is '%s'", j.r.from.label);
 	recovery_clear(&j.r);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+/* `lifeboat snapshot drill` with a cluster.yml. */
+const struct cli_cmd restore_cmd_drill = {
+	.opts = opts, .size = sizeof(struct cluster_drill_flags),
+	.run = cmd_drill,
+};

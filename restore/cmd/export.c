@@ -1,7 +1,5 @@
 /* export.c - `snapshot export`: write a point in time as a plain etcd
  * snapshot. */
-#include "restore/cmd/commands.h"
-
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -11,7 +9,8 @@
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/export_steps.h"
 #include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
+#include "restore/conf/rewrite_flags.h"
 #include "restore/objects/local_keys.h"
 #include "restore/objects/secret_keys.h"
 #include "util/base/escape.h"
@@ -19,8 +18,19 @@
 #include "util/base/progress.h"
 #include "util/files/file.h"
 
+struct export_flags {
+	struct rewrite_flags rewrite;
+	char *token_file;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(rewrite_flags, export_flags, rewrite) },
+	{ QUERY_FLAGS_TOKEN_FILE(export_flags) },
+	{ .name = NULL },
+};
+
 struct export {
-	const struct settings *s;
+	const struct export_flags *s;
 	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
 	struct locator locator;
 	char host_token[PATH_MAX];
@@ -69,7 +79,8 @@ static int check_keys(void *arg, const struct keyspace *v, struct err *e)
 
 	if (check_token(x, v, e) < 0)
 		return -1;
-	return local_keys_check(x->s, &x->token, v, &x->r.warnings, e);
+	return local_keys_check(&x->s->rewrite, &x->token, v, &x->r.warnings,
+	                        e);
 }
 
 static void format_text(const struct snapshot_export_report *r,
@@ -122,7 +133,7 @@ static int print(const struct export *x, const char *output, struct err *e)
 	/* The steps must work from any directory. */
 	if (realpath(output, path) == NULL)
 		return err_sys(e, "cannot find '%s'", output);
-	if (x->s->json)
+	if (x->s->rewrite.json)
 		format_json(&x->r, &steps, &b);
 	else
 		format_text(&x->r, &steps, &b);
@@ -131,19 +142,20 @@ static int print(const struct export *x, const char *output, struct err *e)
 
 static int run(struct export *x, char **argv, struct err *e)
 {
-	const struct settings *s = x->s;
+	const struct export_flags *s = x->s;
 	struct snapshot_export_options o = {
-		.output = argv[1], .identity = s->identity,
-		.target = settings_pitr(s), .notice = print_notice,
-		.bump_revision = s->bump_revision, .compact = s->compact,
-		.safe_revision = s->safe_revision,
-		.clear_alarms = s->clear_alarms,
-		.skip_hash_check = s->skip_hash_check,
+		.output = argv[1], .identity = s->rewrite.backups.identity,
+		.target = s->rewrite.target, .notice = print_notice,
+		.bump_revision = s->rewrite.bump_revision,
+		.compact = s->rewrite.compact,
+		.safe_revision = s->rewrite.safe_revision,
+		.clear_alarms = s->rewrite.clear_alarms,
+		.skip_hash_check = s->rewrite.skip_hash_check,
 		.check = check_keys, .arg = x,
 	};
 
-	if (s->mark_compacted && s->bump_revision == 0 &&
-	    s->safe_revision == NULL)
+	if (s->rewrite.mark_compacted && s->rewrite.bump_revision == 0 &&
+	    s->rewrite.safe_revision == NULL)
 		return err_set(e, ERR_USAGE,
 		               "--mark-compacted requires --bump-revision");
 	if (s->token_file != NULL &&
@@ -153,24 +165,43 @@ static int run(struct export *x, char **argv, struct err *e)
 	    snapshot_export_write(&o, &x->r, e) < 0)
 		return -1;
 	data_dir_report_warnings(&x->r.warnings);
-	return s->quiet && !s->json ? 0 : print(x, o.output, e);
+	return s->rewrite.quiet && !s->rewrite.json ? 0 : print(x, o.output, e);
 }
 
-int restore_cmd_export(void *config, int argc, char **argv)
+static int cmd_export(struct cli *cli)
 {
-	struct export x = { .s = config, .r = SNAPSHOT_EXPORT_REPORT_INIT };
+	struct export x = {
+		.s = cli->options, .r = SNAPSHOT_EXPORT_REPORT_INIT,
+	};
 	struct err e = ERR_INIT;
 	int code;
 
-	(void)argc;
 	(void)interrupt_by_signal();
-	if (x.s->quiet)
+	if (x.s->rewrite.quiet)
 		progress_disable();
-	x.locator = settings_locator(x.s);
-	code = run(&x, argv, &e) == 0 ? 0 : restore_fail(&e);
+	x.locator = backup_flags_locator(&x.s->rewrite.backups,
+	                                 x.s->rewrite.quiet, print_notice);
+	code = run(&x, cli->args, &e) == 0 ? 0 : cli_fail(&e);
 	locator_close(&x.locator);
 	k3s_bootstrap_clear_token(&x.token);
 	buf_close(&x.r.warnings);
 	interrupt_end();
 	return code;
 }
+
+const struct cli_cmd restore_cmd_export = {
+	.name = "snapshot export", .args = "SNAPSHOT FILE", .min_args = 2,
+	.max_args = 2, .reads_backups = true,
+	.help = "write a point in time as a plain etcd snapshot",
+	.example = "lifeboat snapshot export latest etcd.db --at 14:30 \\\n"
+	"    --safe-revision now",
+	.text = "FILE is a database with its SHA-256 checksum, as from "
+	"'etcdctl snapshot save'. It is verified before it gets its name, and "
+	"an existing file is never overwritten. The command then prints how to "
+	"restore it with etcdutl, k3s, RKE2 or Talos, but does not stop or "
+	"change them.\n\n"
+	"These distributions do not bump the revision when they restore, so "
+	"use '--safe-revision now'. Here, --bump-revision implies "
+	"--mark-compacted.",
+	.opts = opts, .size = sizeof(struct export_flags), .run = cmd_export,
+};

@@ -1,6 +1,4 @@
 /* extract.c - `snapshot extract`: extract the files of a snapshot archive. */
-#include "restore/cmd/commands.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,9 +8,9 @@
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_parts.h"
+#include "cluster/backups/backup_flags.h"
 #include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
@@ -21,6 +19,22 @@
 #include "util/cli/cli_json.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
+
+struct extract_flags {
+	struct backup_flags backups;
+	char *files_node;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "files-of", CLI_FIELD(extract_flags, files_node),
+	  .similar = "node", .arg = "NODE",
+	  .help = "require the node files of the node with this name or "
+	  "address; 'latest' then means that node's newest snapshot" },
+	{ CLI_GROUP(backup_flags, extract_flags, backups) },
+	{ CLI_JSON(extract_flags) },
+	{ .name = NULL },
+};
 
 /* Known entries get their standard names. Other entries get their base name,
  * because a path could escape the target directory. */
@@ -146,15 +160,15 @@ static void report_node(int fd, const char *dir)
 	file_wipe(&tar);
 }
 
-static int check_node(const struct settings *s, const struct snapshot_file *f,
-                      int fd, struct err *e)
+static int check_node(const struct extract_flags *s,
+                      const struct snapshot_file *f, int fd, struct err *e)
 {
 	struct snapshot_parts p;
 	struct catalog_node n;
 	char shown[ESCAPE_MAX];
 	int rc;
 
-	if (snapshot_parts_read(f, s->identity, &p, e) < 0)
+	if (snapshot_parts_read(f, s->backups.identity, &p, e) < 0)
 		return -1;
 	rc = read_owner(fd, &p.parts[TAR_ENTRY_NODE_FILES], &n, e);
 	snapshot_parts_clear(&p);
@@ -210,14 +224,16 @@ static int open_best(const struct backup_ref *ref, const char *identity,
 }
 
 /* Another copy of the same revision would have another node's files. */
-static int open_for_node(const struct settings *s, const struct backup_ref *ref,
+static int open_for_node(const struct extract_flags *s,
+                         const struct backup_ref *ref,
                          struct snapshot_file *file, int *out_fd, struct err *e)
 {
 	int rc = ref->kind == BACKUP_NEWEST
 	         ? node_report_newest(ref->set, s->files_node, file, e)
 	         : backup_ref_file(ref, file, e);
 
-	if (rc < 0 || snapshot_file_open(file, s->identity, out_fd, e) < 0)
+	if (rc < 0 ||
+	    snapshot_file_open(file, s->backups.identity, out_fd, e) < 0)
 		return -1;
 	rc = check_node(s, file, *out_fd, e);
 	if (rc < 0)
@@ -225,7 +241,7 @@ static int open_for_node(const struct settings *s, const struct backup_ref *ref,
 	return rc;
 }
 
-static int unpack(const struct settings *s, const struct backup_ref *ref,
+static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
                   const char *dir, struct err *e)
 {
 	struct archive_in *a = NULL;
@@ -236,7 +252,7 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 	int fd = -1;
 	int rc = s->files_node != NULL
 	         ? open_for_node(s, ref, &file, &fd, e)
-	         : open_best(ref, s->identity, &file, &fd, e);
+	         : open_best(ref, s->backups.identity, &file, &fd, e);
 
 	if (rc < 0)
 		return -1;
@@ -264,19 +280,31 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 	       : err_wrap(e, "'%s'", file.label);
 }
 
-int restore_cmd_extract(void *config, int argc, char **argv)
+static int cmd_extract(struct cli *cli)
 {
-	struct locator l = settings_locator(config);
+	const struct extract_flags *s = cli->options;
+	struct locator l = backup_flags_locator(&s->backups, false,
+	                                        print_notice);
 	struct backup_ref ref;
 	struct err e = ERR_INIT;
 	int rc = 0;
 
-	(void)argc;
 	(void)interrupt_by_signal();
-	if (locator_find(&l, argv[0], &ref, &e) < 0 ||
-	    unpack(config, &ref, argv[1], &e) < 0)
-		rc = restore_fail(&e);
+	if (locator_find(&l, cli->args[0], &ref, &e) < 0 ||
+	    unpack(s, &ref, cli->args[1], &e) < 0)
+		rc = cli_fail(&e);
 	locator_close(&l);
 	interrupt_end();
 	return rc;
 }
+
+const struct cli_cmd restore_cmd_extract = {
+	.name = "snapshot extract", .args = "SNAPSHOT DIR", .min_args = 2,
+	.max_args = 2, .similar = "unpack", .reads_backups = true,
+	.help = "extract the files in a snapshot",
+	.example = "lifeboat snapshot extract latest parts",
+	.text = "The files are the database and, if the archive has them, "
+	"cluster.yml, the cluster state, the node files and the manifest. DIR "
+	"is created if necessary. Existing files are never overwritten.",
+	.opts = opts, .size = sizeof(struct extract_flags), .run = cmd_extract,
+};

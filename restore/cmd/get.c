@@ -1,19 +1,44 @@
 /* get.c - `get`: print objects from a snapshot. */
-#include "restore/cmd/commands.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
+#include "restore/cmd/commands.h"
+#include "restore/conf/query_flags.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
 #include "util/files/file.h"
 
+enum { OUTPUT_YAML, OUTPUT_RAW, OUTPUT_JSON, OUTPUT_NAME, OUTPUT_WIDE };
+static const char *const outputs[] = {
+	"yaml", "raw", "json", "name", "wide", NULL,
+};
+
+struct get_flags {
+	struct query_flags query;
+	char *for_version;
+	int output;
+	bool no_headers;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "output", CLI_FIELD(get_flags, output), .letter = 'o',
+	  .dflt = "yaml", .arg = "FORMAT", .choices = outputs,
+	  .help = "output format; raw is the value as stored in etcd, and wide "
+	  "the table of 'lifeboat ls'" },
+	{ .name = "no-headers", CLI_FIELD(get_flags, no_headers),
+	  .help = "omit the first line of the table" },
+	{ QUERY_FLAGS_FOR_VERSION(get_flags) },
+	{ CLI_GROUP(query_flags, get_flags, query) },
+	{ .name = NULL },
+};
+
 struct query {
-	const struct settings *s;
+	const struct get_flags *f;
+	const struct query_flags *s;
 	struct selector pick;
 	struct database d;
 	struct object_export out;
@@ -78,7 +103,7 @@ static int print_object(struct query *j, const struct record *r, struct err *e)
 	struct document one = DOCUMENT_INIT;
 	int rc = object_export_read(&j->out, r, &one, e);
 
-	if (rc == 0 && j->s->output == SETTINGS_JSON) {
+	if (rc == 0 && j->f->output == OUTPUT_JSON) {
 		rc = print_json(one.json, e);
 		object_export_report_unknown(&j->out, &one, NULL);
 	} else if (rc == 0) {
@@ -100,7 +125,7 @@ static int print_one(struct query *j, const struct record *r, struct err *e)
 {
 	int rc = 0;
 
-	if (j->s->output != SETTINGS_RAW)
+	if (j->f->output != OUTPUT_RAW)
 		rc = print_object(j, r, e);
 	else if (!j->s->show_secrets && is_secret(r))
 		rc = err_set(e, ERR_REFUSED,
@@ -110,7 +135,7 @@ static int print_one(struct query *j, const struct record *r, struct err *e)
 	j->printed++;
 	if (rc == 0 || e->kind == ERR_SYS)
 		return rc;
-	if (j->s->output != SETTINGS_RAW && selector_is_plain_key(r))
+	if (j->f->output != OUTPUT_RAW && selector_is_plain_key(r))
 		(void)err_hint(e, "--output raw prints the stored value");
 	object_export_fail(&j->out, r, e);
 	*e = (struct err)ERR_INIT;
@@ -149,12 +174,14 @@ static int check_object(const struct query_args *q, struct err *e)
 	               "/KEY");
 }
 
-static int get(const struct settings *given, int argc, char **argv)
+static int get(const struct query_flags *given, int argc, char **argv,
+               void *arg)
 {
+	const struct get_flags *f = arg;
 	struct query_args q;
-	const struct settings *s = &q.s;
+	const struct query_flags *s = &q.s;
 	struct query j = {
-		.s = s, .d = DATABASE_INIT, .out = OBJECT_EXPORT_INIT,
+		.f = f, .s = s, .d = DATABASE_INIT, .out = OBJECT_EXPORT_INIT,
 	};
 	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
@@ -167,19 +194,19 @@ static int get(const struct settings *given, int argc, char **argv)
 		rc = check_object(&q, &e);
 	if (rc == 0)
 		rc = query_args_locate(&q, &e);
-	o.revision = s->revision;
+	o.revision = s->target.revision;
 	/* For YAML, other keys are needed to detect the Kubernetes version. */
 	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_VERSION);
-	if (s->output != SETTINGS_YAML || s->for_version != NULL) {
+	if (f->output != OUTPUT_YAML || f->for_version != NULL) {
 		o.prefix = j.pick.prefix;
 		o.filter = selector_filter_for(&j.pick,
 		                               SELECTOR_FILTER_MATCHES);
 	}
-	j.d.in.identity = s->identity;
-	j.d.in.target = settings_pitr(s);
+	j.d.in.identity = s->backups.identity;
+	j.d.in.target = s->target;
 	if (rc == 0)
 		rc = object_export_open(&j.out, &(struct object_export_options){
-			.secrets = s->show_secrets, .version = s->for_version,
+			.secrets = s->show_secrets, .version = f->for_version,
 			.encryption_config = s->encryption_config,
 			.token_file = s->token_file,
 		}, &e);
@@ -209,14 +236,25 @@ static int get(const struct settings *given, int argc, char **argv)
 	return query_args_finish(&q, rc, &e);
 }
 
-int restore_cmd_get(void *config, int argc, char **argv)
+static int cmd_get(struct cli *cli)
 {
-	struct settings s = *(const struct settings *)config;
+	struct get_flags *f = cli->options;
 
-	if (s.json)
-		s.output = SETTINGS_JSON;
-	if (s.output != SETTINGS_NAME && s.output != SETTINGS_WIDE)
-		return query_each_run(&s, argc, argv, get);
-	s.ls_output = s.output - SETTINGS_JSON;
-	return restore_cmd_ls(&s, argc, argv);
+	if (f->query.json)
+		f->output = OUTPUT_JSON;
+	if (f->output == OUTPUT_NAME || f->output == OUTPUT_WIDE)
+		return ls_print(&f->query, f->output == OUTPUT_NAME,
+		                f->no_headers);
+	return query_each_run(&f->query, cli->n_args, cli->args, get, f);
 }
+
+const struct cli_cmd restore_cmd_get = {
+	.name = "get", .args = "[SNAPSHOT] KIND/NAME...|/KEY", .min_args = 1,
+	.max_args = -1, .reads_backups = true,
+	.help = "print objects from a snapshot",
+	.example = "lifeboat get configmap/settings -n shop --at 14:30",
+	.text = "Objects are printed as YAML without uid and managedFields, so "
+	"that 'kubectl apply' accepts them even if the object has been "
+	"recreated. '-o json' prints all fields.",
+	.opts = opts, .size = sizeof(struct get_flags), .run = cmd_get,
+};

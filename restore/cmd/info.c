@@ -1,6 +1,4 @@
 /* info.c - `snapshot info`: summarize the contents of a snapshot. */
-#include "restore/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,16 +6,18 @@
 
 #include "backup/catalog/catalog.h"
 #include "backup/datadir/database_open.h"
+#include "backup/datadir/pitr.h"
 #include "backup/query/etcd_prefix.h"
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"
 #include "backup/query/tally.h"
 #include "backup/source/locator.h"
+#include "cluster/backups/backup_flags.h"
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
 #include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
 #include "util/base/clock.h"
 #include "util/base/doc_hint.h"
 #include "util/base/escape.h"
@@ -25,10 +25,26 @@
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 
+struct info_flags {
+	struct backup_flags backups;
+	struct pitr target;
+	char *etcd_prefix, *for_version;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(backup_flags, info_flags, backups) },
+	{ CLI_GROUP(pitr, info_flags, target) },
+	{ QUERY_FLAGS_ETCD_PREFIX(info_flags) },
+	{ QUERY_FLAGS_FOR_VERSION(info_flags) },
+	{ CLI_JSON(info_flags) },
+	{ .name = NULL },
+};
+
 enum { BIGGEST = 5 };
 
 struct info {
-	const struct settings *s;
+	const struct info_flags *s;
 	struct database d;
 	struct tally kinds, spaces;
 	unsigned minor;                 /* of --for-version, or 0 */
@@ -422,28 +438,29 @@ static int print_json(const struct info *j, struct err *e)
 	return cli_print(&text, e);
 }
 
-int restore_cmd_info(void *config, int argc, char **argv)
+static int cmd_info(struct cli *cli)
 {
 	struct info j = {
-		.s = config, .d = DATABASE_INIT, .kinds = TALLY_INIT,
+		.s = cli->options, .d = DATABASE_INIT, .kinds = TALLY_INIT,
 		.spaces = TALLY_INIT, .unknown = TALLY_INIT,
 	};
 	const struct keyspace_options o = {
 		.unsorted = true, .filter = { keep_needed, &j },
 	};
-	struct locator l = settings_locator(j.s);
+	struct locator l = backup_flags_locator(&j.s->backups, false,
+	                                        print_notice);
 	struct err e = ERR_INIT;
 	struct backup_ref ref;
 	char path[PATH_MAX];
 	int rc;
 
-	j.d.in.identity = j.s->identity;
-	j.d.in.target = settings_pitr(j.s);
+	j.d.in.identity = j.s->backups.identity;
+	j.d.in.target = j.s->target;
 	j.d.in.reports_losses = true;
 	j.d.needs_summary = true;
 	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
 	if (rc == 0)
-		rc = locator_find(&l, argc > 0 ? argv[0] : NULL, &ref, &e);
+		rc = locator_find(&l, cli->args[0], &ref, &e);
 	if (rc == 0)
 		rc = database_open(&j.d, &ref, &o, print_notice, &e);
 	if (rc == 0)
@@ -467,5 +484,16 @@ int restore_cmd_info(void *config, int argc, char **argv)
 	tally_clear(&j.unknown);
 	database_close(&j.d);
 	locator_close(&l);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd restore_cmd_info = {
+	.name = "snapshot info", .args = "[SNAPSHOT]", .max_args = 1,
+	.similar = "status", .reads_backups = true,
+	.help = "show the size and contents of a snapshot",
+	.example = "lifeboat snapshot info latest",
+	.text = "The output has the hash, revision, key count and size, as in "
+	"'etcdutl snapshot status', and the space used by each kind and "
+	"namespace. The whole file is verified.",
+	.opts = opts, .size = sizeof(struct info_flags), .run = cmd_info,
+};

@@ -1,16 +1,60 @@
 /* log.c - `log`: list the entries of the change log. */
-#include "restore/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "backup/query/selector_filter.h"
+#include "restore/cmd/commands.h"
+#include "restore/conf/query_flags.h"
 #include "restore/history/log_top.h"
 #include "restore/history/previous.h"
 #include "restore/objects/query_args.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
+
+struct log_flags {
+	struct query_flags query;
+	char *since, *until;
+	uint64_t from_revision, to_revision, last;
+	bool deletions, expand, patch, follow, top;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "since", CLI_FIELD(log_flags, since), .arg = "TIME",
+	  .help = "show changes from this time on: 14:32, \"2026-12-24 "
+	  "14:32:10\", RFC 3339, or an age such as 10m" },
+	{ .name = "until", CLI_FIELD(log_flags, until), .arg = "TIME",
+	  .help = "show changes up to this time" },
+	{ .name = "from-revision", CLI_FIELD(log_flags, from_revision),
+	  .arg = "N", .min = 1, .max = INT64_MAX,
+	  .help = "show changes from this revision on" },
+	{ .name = "to-revision", CLI_FIELD(log_flags, to_revision), .arg = "N",
+	  .min = 1, .max = INT64_MAX,
+	  .help = "show changes up to and including this revision" },
+	{ .name = "last", CLI_FIELD(log_flags, last),
+	  .similar = "tail max-count", .arg = "N", .min = 1, .max = INT64_MAX,
+	  .help = "show only the last N matching changes" },
+	{ .name = "deletions", CLI_FIELD(log_flags, deletions),
+	  .similar = "deleted",
+	  .help = "show only deletions, and the updates that start one" },
+	{ .name = "expand", CLI_FIELD(log_flags, expand),
+	  .help = "list every object of a mass deletion, as 'lifeboat-restore "
+	  "log' always does" },
+	{ .name = "patch", CLI_FIELD(log_flags, patch), .letter = 'p',
+	  .help = "show the fields of every created, changed and deleted "
+	  "object" },
+	{ .name = "follow", CLI_FIELD(log_flags, follow), .letter = 'f',
+	  .help = "keep running, and show new changes as they are recorded" },
+	{ .name = "top", CLI_FIELD(log_flags, top),
+	  .help = "show the kinds, objects and field managers with the most "
+	  "writes, including leases and events" },
+	{ CLI_GROUP(query_flags, log_flags, query) },
+	{ CLI_WITHOUT(log_flags, query.labels) },
+	{ CLI_WITHOUT(log_flags, query.target.at) },
+	{ CLI_WITHOUT(log_flags, query.target.revision) },
+	{ CLI_WITHOUT(log_flags, query.backups.accept_loss) },
+	{ .name = NULL },
+};
 
 enum {
 	FOLLOW_LOCAL_MS = 500, FOLLOW_REMOTE_MS = 10000,
@@ -20,7 +64,8 @@ enum {
 };
 
 struct query {
-	const struct settings *s;
+	const struct log_flags *f;
+	const struct query_flags *s;
 	struct selector pick;
 	struct etcd_prefix *prefix;
 	struct age_keys own;            /* decrypt the change log */
@@ -42,7 +87,7 @@ struct query {
 static bool is_hidden(const struct query *j, const struct resource_key *n)
 {
 	return j->pick.prefix == NULL && j->pick.word[0] == '\0' &&
-	       !j->s->top && change_summary_is_routine(n);
+	       !j->f->top && change_summary_is_routine(n);
 }
 
 /* Describe the version `r`.  Its marks are stored in `managers`. */
@@ -91,7 +136,7 @@ static int show_entry(struct query *j, const struct log_walk_row *row,
 	struct record old;
 	int found = 0;
 
-	if (j->s->patch && before == NULL && r->version != 1)
+	if (j->f->patch && before == NULL && r->version != 1)
 		found = previous_from_snapshot(&j->previous, row, r, &old, e);
 	if (found < 0)
 		return -1;
@@ -104,7 +149,7 @@ static int show_entry(struct query *j, const struct log_walk_row *row,
 	en->timeline = j->walk.at.timeline->id;
 	en->manager = find_manager(j, row, r, before);
 	en->before = before != NULL ? &before->record : NULL;
-	if (j->s->top)
+	if (j->f->top)
 		return log_top_add(&j->top, en, e);
 	return log_print_entry(&j->out, en, e);
 }
@@ -140,13 +185,13 @@ static int handle_row(void *arg, const struct log_walk_row *row, struct err *e)
 		return 0;
 	if (is_hidden(j, &c->names)) {
 		j->hidden += row->in_range &&
-		             (!j->s->deletions || it->revision.tombstone);
+		             (!j->f->deletions || it->revision.tombstone);
 		return 0;
 	}
 	before = previous_find(&j->previous, &c->record);
 	now = read_version(j, c->record, &j->managers);
 	c->ending = now.ending;
-	if (row->in_range && (!j->s->deletions || is_deletion(&en, before)) &&
+	if (row->in_range && (!j->f->deletions || is_deletion(&en, before)) &&
 	    ++j->found > j->skipped && show_entry(j, row, &en, before, e) < 0)
 		return -1;
 	if (!it->revision.tombstone)
@@ -174,7 +219,7 @@ static int skip_to_last(struct query *j, struct err *e)
 	j->skipped = UINT64_MAX;
 	if (log_walk_run(&j->walk, &silent, e) < 0)
 		return -1;
-	j->skipped = j->found > j->s->last ? j->found - j->s->last : 0;
+	j->skipped = j->found > j->f->last ? j->found - j->f->last : 0;
 	j->found = j->hidden = 0;
 	return 0;
 }
@@ -194,7 +239,7 @@ static int summarize(struct query *j, struct err *e)
 		notice_send(print_notice, "%" PRIu64 " changes to leases and "
 		            "events are hidden; specify the kind to list them",
 		            j->hidden);
-	if (j->s->follow)
+	if (j->f->follow)
 		return selector_check_kinds(&j->pick, j->found == 0,
 		                            print_notice, e);
 	if (log_walk_check_end(&j->walk, j->found == 0, e) < 0 ||
@@ -206,7 +251,7 @@ static int summarize(struct query *j, struct err *e)
 		notice_send(print_notice, "the change log has no matching "
 		            "entries from %s to %s", from, until);
 	}
-	return j->s->top ? log_top_print(&j->top, j->s->json, e) : 0;
+	return j->f->top ? log_top_print(&j->top, j->s->json, e) : 0;
 }
 
 /* Returns only on failure or interruption. */
@@ -241,26 +286,26 @@ static int run(struct query *j, struct err *e)
 	if (log_walk_open(&j->walk, &visitor, e) < 0 ||
 	    (j->s->token_file != NULL &&
 	     previous_load_keys(&j->previous, &j->keys, e) < 0) ||
-	    (j->s->last != 0 && skip_to_last(j, e) < 0))
+	    (j->f->last != 0 && skip_to_last(j, e) < 0))
 		return -1;
-	j->previous.keeps_values = j->s->patch;
+	j->previous.keeps_values = j->f->patch;
 	if (log_walk_run(&j->walk, &visitor, e) < 0 || summarize(j, e) < 0)
 		return -1;
-	return j->s->follow ? follow(j, e) : 0;
+	return j->f->follow ? follow(j, e) : 0;
 }
 
 /* ---- the command ---- */
 
-static int check_options(const struct settings *s, struct err *e)
+static int check_options(const struct log_flags *f, struct err *e)
 {
-	if (s->to_revision != 0 && s->from_revision > s->to_revision)
+	if (f->to_revision != 0 && f->from_revision > f->to_revision)
 		return err_set(e, ERR_USAGE, "--from-revision must not be "
 		               "greater than --to-revision");
-	if (s->top && (s->patch || s->follow))
+	if (f->top && (f->patch || f->follow))
 		return err_set(e, ERR_USAGE, "--top cannot be combined with "
 		               "--patch or --follow");
-	if (s->follow &&
-	    (s->until != NULL || s->to_revision != 0 || s->timeline != NULL))
+	if (f->follow && (f->until != NULL || f->to_revision != 0 ||
+	                  f->query.target.timeline != NULL))
 		return err_set(e, ERR_USAGE, "--follow cannot be combined with "
 		               "--until, --to-revision or --timeline");
 	return 0;
@@ -273,8 +318,8 @@ static int find_log(struct query *j, const struct query_args *q, struct err *e)
 	struct snapshot_file file;
 
 	j->walk.set = j->keys.backups.set = ref->set;
-	j->walk.follows = j->s->follow;
-	j->keys.backups.identity = j->s->identity;
+	j->walk.follows = j->f->follow;
+	j->keys.backups.identity = j->s->backups.identity;
 	if (ref->set == NULL)
 		return err_set(e, ERR_MISSING, "cannot open '%s' or its "
 		               "directory", ref->text);
@@ -288,17 +333,19 @@ static int find_log(struct query *j, const struct query_args *q, struct err *e)
 
 static int prepare(struct query *j, struct query_args *q, struct err *e)
 {
-	const struct settings *s = &q->s;
+	const struct query_flags *s = &q->s;
+	const struct log_flags *f = j->f;
 
-	if (check_options(s, e) < 0 ||
+	if (check_options(f, e) < 0 ||
 	    query_args_select(q, &j->pick, e) < 0 ||
-	    time_parse_range(s->since, s->until, clock_wall_ns() / CLOCK_MS,
+	    time_parse_range(f->since, f->until, clock_wall_ns() / CLOCK_MS,
 	                     &j->walk.range, e) < 0 ||
 	    query_args_locate(q, e) < 0 ||
 	    secret_keys_open(&j->keys, s->encryption_config, s->token_file,
 	                     e) < 0)
 		return -1;
-	if (s->identity != NULL && age_key_read(&j->own, s->identity, e) < 0)
+	if (s->backups.identity != NULL &&
+	    age_key_read(&j->own, s->backups.identity, e) < 0)
 		return -1;
 	j->pick.accepts_keys = true;
 	j->prefix = query_args_prefix(q, &j->pick);
@@ -308,27 +355,29 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 	return find_log(j, q, e);
 }
 
-int restore_cmd_log(void *config, int argc, char **argv)
+static int show(const struct log_flags *f, int argc, char **argv)
 {
-	const struct settings *s = config;
+	const struct query_flags *s = &f->query;
 	struct query_args q;
 	struct query j = {
-		.s = s, .own = AGE_KEYS_INIT, .plain = BUF_INIT(BUF_MAX_RPC),
+		.f = f, .s = s, .own = AGE_KEYS_INIT,
+		.plain = BUF_INIT(BUF_MAX_RPC),
 		.walk = {
 			.keys = &j.own,
-			.timeline = s->timeline, .from = s->from_revision,
-			.to = s->to_revision, .points = RECOVERY_POINTS_INIT,
+			.timeline = s->target.timeline,
+			.from = f->from_revision,
+			.to = f->to_revision, .points = RECOVERY_POINTS_INIT,
 		},
 		.previous = {
-			.walk = &j.walk, .identity = s->identity,
+			.walk = &j.walk, .identity = s->backups.identity,
 			.snapshot = DATABASE_INIT,
 		},
 		.diff = { .keys = &j.keys, .show_secrets = s->show_secrets },
 		.out = {
 			.json = s->json,
 			/* Old scripts expect one line for each object. */
-			.expand = s->expand || s->backups.legacy,
-			.diff = s->patch ? &j.diff : NULL,
+			.expand = f->expand || s->backups.legacy,
+			.diff = f->patch ? &j.diff : NULL,
 			.text = BUF_INIT(BUF_MAX_STATE),
 			.others = BUF_INIT(BUF_MAX_STATE),
 		},
@@ -351,3 +400,30 @@ int restore_cmd_log(void *config, int argc, char **argv)
 	file_wipe(&j.plain);
 	return query_args_finish(&q, rc, &e);
 }
+
+int log_show(const struct query_flags *s, bool patch, int argc, char **argv)
+{
+	const struct log_flags f = { .query = *s, .patch = patch };
+
+	return show(&f, argc, argv);
+}
+
+static int cmd_log(struct cli *cli)
+{
+	return show(cli->options, cli->n_args, cli->args);
+}
+
+const struct cli_cmd restore_cmd_log = {
+	.name = "log", .args = "[SNAPSHOT|DIR] [KIND[/NAME]|/KEY]",
+	.max_args = 3, .reads_backups = true,
+	.help = "show what changed in etcd, and when",
+	.example = "lifeboat log latest namespaces --since 14:00",
+	.text = "The first argument selects the change log: a snapshot "
+	"directory, a destination, or a snapshot stored there, such as "
+	"'latest'. Each line shows the time, revision, operation, namespace "
+	"and object, and the field manager if the object records it. Pass an "
+	"earlier time to --at, or an earlier revision to --revision, to "
+	"recover the data from before a change. Leases and events are shown "
+	"only if KIND selects them.",
+	.opts = opts, .size = sizeof(struct log_flags), .run = cmd_log,
+};

@@ -1,6 +1,4 @@
 /* ls.c - `ls`: list the objects in a snapshot. */
-#include "restore/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -11,6 +9,8 @@
 #include "db/mvcc/keyspace.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "db/objects/object.h"
+#include "restore/cmd/commands.h"
+#include "restore/conf/query_flags.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
@@ -22,6 +22,26 @@
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 #include "util/formats/protobuf.h"
+
+enum { OUTPUT_JSON, OUTPUT_NAME, OUTPUT_WIDE };
+static const char *const outputs[] = { "json", "name", "wide", NULL };
+
+struct ls_flags {
+	struct query_flags query;
+	int output;
+	bool no_headers;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "output", CLI_FIELD(ls_flags, output), .letter = 'o',
+	  .dflt = "wide", .arg = "FORMAT", .choices = outputs,
+	  .help = "output format" },
+	{ .name = "no-headers", CLI_FIELD(ls_flags, no_headers),
+	  .help = "omit the first line of the table" },
+	{ CLI_GROUP(query_flags, ls_flags, query) },
+	{ CLI_WITHOUT(ls_flags, query.show_secrets) },
+	{ .name = NULL },
+};
 
 /* The rows of the `ls` table, sorted by key.
  *
@@ -113,7 +133,8 @@ static void ls_table_close(struct ls_table *t)
 struct listing {
 	struct selector pick;
 	struct database d;
-	const struct settings *s;
+	const struct ls_flags *f;
+	const struct query_flags *s;
 	struct object_export reader;    /* for the keys and the labels */
 	struct buf plain;               /* the last decrypted value */
 	struct ls_table table;
@@ -122,11 +143,6 @@ struct listing {
 	struct buf line;                /* JSON output */
 	size_t found;
 };
-
-static enum settings_output format_of(const struct settings *s)
-{
-	return (enum settings_output)(SETTINGS_JSON + s->ls_output);
-}
 
 /* Decode the value of `r`, and return whether it is encrypted at rest. */
 static bool read_object(struct listing *j, struct record r, struct object *out)
@@ -183,7 +199,7 @@ static void print_row(const struct listing *j, size_t i)
 		resource_key_clear(&n);
 	selector_title(&r, &n, title, sizeof(title));
 	(void)escape_name(title, shown);
-	if (format_of(j->s) == SETTINGS_NAME) {
+	if (j->f->output == OUTPUT_NAME) {
 		(void)puts(shown);
 		return;
 	}
@@ -203,7 +219,7 @@ static void print_table(struct listing *j)
 	if (j->table.count == 0)
 		return;
 	ls_table_sort(&j->table);
-	if (!j->s->no_headers && format_of(j->s) == SETTINGS_WIDE)
+	if (!j->f->no_headers && j->f->output == OUTPUT_WIDE)
 		(void)printf("%-*s  %-*s  %9s  %10s  %12s\n", j->space,
 		             "NAMESPACE", j->name, "NAME", "AGE", "SIZE",
 		             "REVISION");
@@ -291,14 +307,15 @@ static int open_reader(struct listing *j, struct err *e)
 	                        o.token_file, e);
 }
 
-static int list(const struct settings *given, int argc, char **argv)
+static int list(const struct query_flags *given, int argc, char **argv,
+                void *arg)
 {
 	struct query_args q;
-	const struct settings *s = &q.s;
+	const struct query_flags *s = &q.s;
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
-		.plain = BUF_INIT(BUF_MAX_RPC), .s = s,
+		.plain = BUF_INIT(BUF_MAX_RPC), .f = arg, .s = s,
 		.reader = OBJECT_EXPORT_INIT,
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
@@ -311,12 +328,12 @@ static int list(const struct settings *given, int argc, char **argv)
 	j.pick.accepts_keys = true;
 	if (rc == 0)
 		rc = query_args_locate(&q, &e);
-	o.revision = s->revision;
+	o.revision = s->target.revision;
 	o.unsorted = !s->json;
 	o.prefix = j.pick.prefix;
 	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_MATCHES);
-	j.d.in.identity = s->identity;
-	j.d.in.target = settings_pitr(s);
+	j.d.in.identity = s->backups.identity;
+	j.d.in.target = s->target;
 	if (rc == 0)
 		rc = open_reader(&j, &e);
 	if (rc == 0)
@@ -349,10 +366,32 @@ static int list(const struct settings *given, int argc, char **argv)
 	return query_args_finish(&q, rc, &e);
 }
 
-int restore_cmd_ls(void *config, int argc, char **argv)
+int ls_print(const struct query_flags *s, bool names_only, bool no_headers)
 {
-	struct settings s = *(const struct settings *)config;
+	struct ls_flags f = {
+		.output = names_only ? OUTPUT_NAME : OUTPUT_WIDE,
+		.no_headers = no_headers,
+	};
 
-	s.json |= format_of(&s) == SETTINGS_JSON;
-	return query_each_run(&s, argc, argv, list);
+	return query_each_run(s, s->cli->n_args, s->cli->args, list, &f);
 }
+
+static int cmd_ls(struct cli *cli)
+{
+	struct ls_flags *f = cli->options;
+
+	f->query.json |= f->output == OUTPUT_JSON;
+	return query_each_run(&f->query, cli->n_args, cli->args, list, f);
+}
+
+const struct cli_cmd restore_cmd_ls = {
+	.name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
+	.max_args = -1, .reads_backups = true,
+	.help = "list the objects in a snapshot",
+	.example = "lifeboat ls deploy,svc -n shop",
+	.text = "KIND is written as for kubectl: deploy, pods,svc, all, "
+	"boats.example.org, or the short name of a custom resource. /KEY is a "
+	"prefix of etcd keys, and so is key:KEY, which needs no leading slash. "
+	"With --json, each line is one JSON object.",
+	.opts = opts, .size = sizeof(struct ls_flags), .run = cmd_ls,
+};

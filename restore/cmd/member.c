@@ -1,6 +1,4 @@
 /* member.c - `member list` and `member replace`. */
-#include "restore/cmd/commands.h"
-
 #include <stdio.h>
 #include <unistd.h>
 
@@ -8,10 +6,48 @@
 #include "cluster/engine/component.h"
 #include "cluster/rollout/member_join.h"
 #include "cluster/rollout/rollout_steps.h"
+#include "cluster/session/cluster_flags.h"
+#include "db/etcd/etcd_flags.h"
 #include "restore/member/local_etcd.h"
 #include "restore/member/member_nodes.h"
 #include "restore/member/member_replace.h"
 #include "util/base/interrupt.h"
+
+struct member_flags {
+	struct member_replace_flags direct;
+	struct cluster_flags cluster;
+	struct cluster_flags_ssh ssh;
+	char *addresses, *host;
+};
+
+static const struct cli_opt replace_opts[] = {
+	{ CLI_GROUP(cluster_flags, member_flags, cluster) },
+	{ CLI_GROUP(cluster_flags_ssh, member_flags, ssh) },
+	{ .name = "advertise-addresses",
+	  CLI_LIST_FIELD(member_flags, addresses), .arg = "IP,...",
+	  .help = "with --ssh, the node address of each empty host that has "
+	  "several" },
+	{ .name = "host", CLI_FIELD(member_flags, host), .arg = "ADDRESS|NAME",
+	  .unlisted = true,
+	  .help = "etcd host to use, as named in cluster.yml" },
+	{ .name = "start", CLI_FIELD(member_flags, direct.start),
+	  .arg = "COMMAND",
+	  .help = "start the new member with this shell command instead of "
+	  "printing instructions; $FLAGS contains the additional etcd options, "
+	  "which etcd ignores if it is started with --config-file" },
+	{ CLI_GROUP(etcd_flags, member_flags, direct.etcd) },
+	{ .name = "json", CLI_FIELD(member_flags, direct.json),
+	  .help = "print the result as JSON" },
+	{ .name = NULL },
+};
+
+static const struct cli_opt list_opts[] = {
+	{ CLI_GROUP(cluster_flags, member_flags, cluster), .unlisted = true },
+	{ CLI_GROUP(etcd_flags, member_flags, direct.etcd) },
+	{ .name = "json", CLI_FIELD(member_flags, direct.json),
+	  .help = "print the result as JSON" },
+	{ .name = NULL },
+};
 
 /* Install the images and files for etcd on a host that was reinstalled. */
 static int prepare(struct session *session, struct fleet_host *h, struct err *e)
@@ -62,18 +98,18 @@ static int rejoin(struct unmanaged *u, const char *name, struct err *e)
 	return 0;
 }
 
-static int replace_unmanaged(const struct settings *s, const char *name,
+static int replace_unmanaged(const struct member_flags *s, const char *name,
                              struct session *session,
                              const struct fleet_options *o, struct err *e)
 {
 	struct unmanaged u = UNMANAGED_INIT;
-	int rc = unmanaged_lock(&u, session, s->ssh, s->lost, o, e);
+	int rc = unmanaged_lock(&u, session, s->ssh.hosts, s->ssh.lost, o, e);
 
 	if (rc == 0)
 		rc = member_nodes_add(&u, name, s->addresses, e);
 	if (rc == 0)
 		rc = rejoin(&u, name, e);
-	else if (rc > 0 && s->json)
+	else if (rc > 0 && s->direct.json)
 		reporter_end(&session->events, NULL, "done");
 	else if (rc > 0)
 		(void)printf("the cluster has %u control plane nodes; add any "
@@ -83,13 +119,13 @@ static int replace_unmanaged(const struct settings *s, const char *name,
 	return rc < 0 ? -1 : 0;
 }
 
-static int replace_managed(const struct settings *s, const char *name,
+static int replace_managed(const struct member_flags *s, const char *name,
                            struct session *session,
                            const struct fleet_options *o, struct err *e)
 {
 	struct fleet_host *h = NULL;
 
-	if (session_open(session, s->cluster_yml, o, e) < 0 ||
+	if (session_open(session, s->cluster.file, o, e) < 0 ||
 	    session_etcd_host(session, name, &h, e) < 0 ||
 	    choose_etcd(session, h, e) < 0 || prepare(session, h, e) < 0 ||
 	    member_join_host(session, h, e) < 0)
@@ -99,12 +135,12 @@ static int replace_managed(const struct settings *s, const char *name,
 }
 
 /* Replace a member on a host of --ssh or of the cluster.yml. */
-static int replace_on_host(const struct settings *s, const char *name,
+static int replace_on_host(const struct member_flags *s, const char *name,
                            struct err *e)
 {
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
-		.accept_new = s->accept_new_hosts,
+		.accept_new = s->cluster.accept_new_hosts,
 		.changes = true,
 	};
 	struct session session = SESSION_INIT;
@@ -114,38 +150,39 @@ static int replace_on_host(const struct settings *s, const char *name,
 	if (name == NULL)
 		return err_set(e, ERR_USAGE, "no member given: specify the "
 		               "address or name of its host");
-	session.events.json = s->json;
-	if (s->ssh != NULL)
+	session.events.json = s->direct.json;
+	if (s->ssh.hosts != NULL)
 		rc = replace_unmanaged(s, name, &session, &o, e);
-	else if (state_file_lock(s->cluster_yml, &lock, e) == 0)
+	else if (state_file_lock(s->cluster.file, &lock, e) == 0)
 		rc = replace_managed(s, name, &session, &o, e);
 	session_close(&session);
 	lock_drop(&lock);
 	return rc;
 }
 
-/* Return 1 to use the cluster.yml, or 0 to use `s->etcd`, which may then borrow
- * from `local`.  The order of precedence is an option, the cluster.yml in the
- * current directory, $ETCDCTL_ENDPOINTS, and the etcd of this host. */
-static int choose_members(struct settings *s, struct distro_etcd *local,
-                          bool changes_members, struct err *e)
+/* Return 1 to use the cluster.yml, or 0 to use `s->direct`, which may then
+ * borrow from `local`.  The order of precedence is an option, the cluster.yml
+ * in the current directory, $ETCDCTL_ENDPOINTS, and the etcd of this host. */
+static int choose_members(const struct cli *cli, struct member_flags *s,
+                          struct distro_etcd *local, bool changes_members,
+                          struct err *e)
 {
-	const char *direct = cli_first_typed(s->cli, changes_members
+	const char *direct = cli_first_typed(cli, changes_members
 		? "start cacert cert key"
 		: "cacert cert key user password-file");
 	int found;
 
-	if (cli_typed(s->cli, "endpoints") != NULL)
+	if (cli_typed(cli, "endpoints") != NULL)
 		return 0;
-	if (cli_typed(s->cli, "cluster") || access(s->cluster_yml, F_OK) == 0) {
+	if (cli_typed(cli, "cluster") || access(s->cluster.file, F_OK) == 0) {
 		if (direct == NULL)
-			return settings_check_cluster(s, e) < 0 ? -1 : 1;
+			return cluster_flags_check_file(cli, e) < 0 ? -1 : 1;
 		return err_set(e, ERR_USAGE, "--%s needs --endpoints; without "
 		               "it, the cluster.yml is used", direct);
 	}
-	if (s->etcd.endpoints != NULL)
+	if (s->direct.etcd.endpoints != NULL)
 		return 0;
-	found = local_etcd_connect(&s->etcd, local, changes_members, e);
+	found = local_etcd_connect(&s->direct.etcd, local, changes_members, e);
 	if (found != 0)
 		return found < 0 ? -1 : 0;
 	(void)err_set(e, ERR_USAGE, "cluster.yml not found in the current "
@@ -155,68 +192,108 @@ static int choose_members(struct settings *s, struct distro_etcd *local,
 }
 
 /* With a cluster.yml, `cluster status` runs instead. */
-int restore_cmd_member_list(void *config, int argc, char **argv)
+static int cmd_member_list(struct cli *cli)
 {
-	struct settings s = *(const struct settings *)config;
+	struct member_flags s = *(const struct member_flags *)cli->options;
 	struct distro_etcd local;
 	struct err e = ERR_INIT;
-	int rc = choose_members(&s, &local, false, &e);
+	int rc = choose_members(cli, &s, &local, false, &e);
 
-	(void)argc;
-	(void)argv;
 	if (rc == 0)
-		rc = member_replace_list(&s, &e);
-	return rc < 0 ? restore_fail(&e) : rc;
+		rc = member_replace_list(&s.direct, &e);
+	return rc < 0 ? cli_fail(&e) : rc;
 }
 
-int restore_cmd_member_replace(void *config, int argc, char **argv)
+const struct cli_cmd restore_cmd_member_list = {
+	.name = "member list",
+	.help = "list the etcd members and compare their data",
+	.example = "P=/etc/kubernetes/pki/etcd\n"
+	"lifeboat member list --endpoints https://10.0.0.11:2379 \\\n"
+	"    --cacert $P/ca.crt --cert $P/server.crt --key $P/server.key",
+	.text = "The command finds the etcd of this host, or uses --endpoints, "
+	"and compares the cluster ID, leader and data of all members. A split "
+	"brain or differing data gives exit code 3. With a cluster.yml, it is "
+	"the same as 'lifeboat cluster status', which includes the members.",
+	.opts = list_opts, .size = sizeof(struct member_flags),
+	.run = cmd_member_list,
+};
+
+static int cmd_member_replace(struct cli *cli)
 {
-	struct settings s = *(const struct settings *)config;
+	struct member_flags s = *(const struct member_flags *)cli->options;
 	struct distro_etcd local;
 	struct err e = ERR_INIT;
-	int rc = settings_check_ssh(&s, &e);
+	int rc = cluster_flags_check_ssh(cli, &e);
 
-	(void)argc;
 	if (rc == 0)
-		rc = s.ssh != NULL ? 1 : choose_members(&s, &local, true, &e);
+		rc = s.ssh.hosts != NULL ? 1
+		     : choose_members(cli, &s, &local, true, &e);
 	if (rc == 1)
-		rc = replace_on_host(&s, argv[0], &e);
+		rc = replace_on_host(&s, cli->args[0], &e);
 	else if (rc == 0)
-		rc = member_replace(&s, argv[0], &e);
-	return rc < 0 ? restore_fail(&e) : rc;
+		rc = member_replace(&s.direct, cli->args[0], &e);
+	return rc < 0 ? cli_fail(&e) : rc;
 }
+
+const struct cli_cmd restore_cmd_member_replace = {
+	.name = "member replace", .args = "MEMBER", .min_args = 1,
+	.max_args = 1,
+	.help = "replace a failed or damaged etcd member",
+	.example = "lifeboat member replace 10.0.0.13\n"
+	"lifeboat member replace cp3 --ssh cp1,cp2,cp3",
+	.text = "The old member is removed. The new one joins as a learner and "
+	"is promoted once it is in sync, while the cluster keeps running. The "
+	"command refuses if too few members would remain. To resume an "
+	"interrupted replacement, run it again.\n\n"
+	"With a cluster.yml or --ssh, MEMBER is the address or name of a host; "
+	"its data is moved aside and etcd is restarted there. For any other "
+	"etcd, run the command on a healthy member or give --endpoints, with a "
+	"member name, ID or peer URL as MEMBER. The command then prints how to "
+	"start the new member, and waits for it.\n\n"
+	"If --ssh includes empty hosts, they become kubeadm control plane "
+	"nodes, with a copy of a surviving node's files and its backup daemon. "
+	"MEMBER then lists one lost node or new host for each, separated by "
+	"commas.",
+	.opts = replace_opts, .size = sizeof(struct member_flags),
+	.run = cmd_member_replace,
+};
 
 /* ---- lifeboat-restore member, which does both ---- */
 
-static int refuse(const struct settings *s, bool has_file, struct err *e)
+static int refuse(const struct member_flags *s, bool has_file, struct err *e)
 {
 	if (has_file)
 		return err_set(e, ERR_USAGE, "use --host to select a member of "
 		               "the cluster in '%s', or --endpoints for any "
-		               "other etcd cluster", s->cluster_yml);
-	(void)err_set(e, ERR_MISSING, "'%s' not found", s->cluster_yml);
+		               "other etcd cluster", s->cluster.file);
+	(void)err_set(e, ERR_MISSING, "'%s' not found", s->cluster.file);
 	return err_hint(e, "for a cluster without a cluster.yml, such as a "
 	                "kubeadm cluster, pass --endpoints of the remaining "
 	                "members with --cacert, --cert and --key");
 }
 
-int restore_cmd_member(void *config, int argc, char **argv)
+static int cmd_member(struct cli *cli)
 {
-	const struct settings *s = config;
-	bool has_file = access(s->cluster_yml, F_OK) == 0;
-	const char *which = argc > 0 ? argv[0] : s->host;
+	const struct member_flags *s = cli->options;
+	bool has_file = access(s->cluster.file, F_OK) == 0;
+	const char *which = cli->n_args > 0 ? cli->args[0] : s->host;
 	struct err e = ERR_INIT;
 	int rc;
 
-	if (settings_check_ssh(s, &e) < 0)
+	if (cluster_flags_check_ssh(cli, &e) < 0)
 		rc = -1;
-	else if (s->ssh != NULL || (argc == 0 && has_file))
+	else if (s->ssh.hosts != NULL || (cli->n_args == 0 && has_file))
 		rc = replace_on_host(s, which, &e);
-	else if (s->etcd.endpoints == NULL)
+	else if (s->direct.etcd.endpoints == NULL)
 		rc = refuse(s, has_file, &e);
 	else if (which == NULL)
-		rc = member_replace_list(s, &e);
+		rc = member_replace_list(&s->direct, &e);
 	else
-		rc = member_replace(s, which, &e);
-	return rc < 0 ? restore_fail(&e) : rc;
+		rc = member_replace(&s->direct, which, &e);
+	return rc < 0 ? cli_fail(&e) : rc;
 }
+
+const struct cli_cmd restore_cmd_member = {
+	.opts = replace_opts, .size = sizeof(struct member_flags),
+	.run = cmd_member,
+};

@@ -1,6 +1,4 @@
 /* rescue.c - `rescue`: recover the data of an etcd that does not start. */
-#include "restore/cmd/commands.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -10,14 +8,41 @@
 #include <unistd.h>
 
 #include "backup/rescue/rescue.h"
+#include "cluster/backups/backup_flags.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/data_dir_steps.h"
 #include "restore/cmd/rescue_summary.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/print_notice.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/shell_quote.h"
+#include "util/cli/cli_hint.h"
 #include "util/formats/jsonout.h"
+
+struct rescue_flags {
+	const struct cli *cli;
+	struct backup_flags backups;
+	char *output_file;
+	bool dry_run, include_doubtful, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "output", CLI_PATH_FIELD(rescue_flags, output_file),
+	  .alias = "output-file", .letter = 'o', .arg = "FILE",
+	  .help = "snapshot to create: NAME.tar.zst for an archive, or NAME.db "
+	  "for a plain etcd snapshot" },
+	{ .name = "dry-run", CLI_FIELD(rescue_flags, dry_run),
+	  .help = "show what can be recovered, but write no snapshot" },
+	{ .name = "accept-loss", CLI_FIELD(rescue_flags, backups.accept_loss),
+	  .help = "write the snapshot even if data is lost; the exit code is "
+	  "still 3" },
+	{ .name = "include-doubtful", CLI_FIELD(rescue_flags, include_doubtful),
+	  .help = "after a loss, add the keys that only unreachable pages, "
+	  "older backups or the WAL have; they may be stale or deleted" },
+	{ CLI_GROUP(backup_flags, rescue_flags, backups) },
+	{ CLI_JSON(rescue_flags) },
+	{ .name = NULL },
+};
 
 #define LOCATIONS "dir destination ssh"
 
@@ -87,7 +112,7 @@ static void format_json(const struct outcome *o, struct buf *b)
 	jsonout_end(&j);
 }
 
-static int print(const struct settings *s, const struct outcome *o,
+static int print(const struct rescue_flags *s, const struct outcome *o,
                  struct err *e)
 {
 	struct buf b = BUF_INIT(BUF_MAX_RPC);
@@ -103,7 +128,7 @@ static int print(const struct settings *s, const struct outcome *o,
 	return fflush(stdout) == 0 ? 0 : err_sys(e, "cannot print the report");
 }
 
-static int fail_with_loss(const struct settings *s, const struct outcome *o,
+static int fail_with_loss(const struct rescue_flags *s, const struct outcome *o,
                           struct err *e)
 {
 	const struct rescue_report *r = o->report;
@@ -113,11 +138,12 @@ static int fail_with_loss(const struct settings *s, const struct outcome *o,
 	              r->unknown_end != NULL ? "; the end is unknown" : "",
 	              o->file != NULL ? "; the rest was written"
 	                              : "; no file was written");
-	if (!s->accept_loss)
+	if (!s->backups.accept_loss)
 		(void)err_fallback(e, "add the data directories of other "
 		                   "members, snapshots or change logs, or pass "
 		                   "--accept-loss");
-	if (!s->accept_loss && cli_first_typed(s->cli, LOCATIONS) != NULL)
+	if (!s->backups.accept_loss &&
+	    cli_first_typed(s->cli, LOCATIONS) != NULL)
 		(void)err_hint(e, "a named snapshot comes without its change "
 		               "log; 'lifeboat snapshot export' writes both "
 		               "to a file that you can add");
@@ -132,7 +158,7 @@ static int fail_with_loss(const struct settings *s, const struct outcome *o,
 /* Let the user choose among the histories of a rescue. */
 
 struct listing {
-	const struct settings *s;
+	const struct rescue_flags *s;
 	char *const *arguments;
 	size_t count;
 };
@@ -153,7 +179,8 @@ static void format_command(const struct listing *l,
 		buf_puts(b, l->arguments[i][0] == '-' ? " ./" : " ");
 		shell_quote(b, l->arguments[i]);
 	}
-	cli_repeat_options(l->s->cli, "json", b);
+	cli_hint_repeat(l->s->cli, CLI_SOURCE | CLI_KEYS,
+	                "output dry-run accept-loss include-doubtful", b);
 }
 
 static void history_text(const struct listing *l,
@@ -207,7 +234,7 @@ static void history_json(const struct listing *l,
 /* Print each history with the command that rescues it, and add a hint to the
  * refusal in `e`.  `arguments` are the sources as the user has named them, in
  * the order of rescue_history.has_argument.  Returns -1. */
-static int rescue_histories_fail(const struct settings *s,
+static int rescue_histories_fail(const struct rescue_flags *s,
                                  const struct rescue_report *r,
                                  char *const *arguments, size_t count,
                                  struct err *e)
@@ -234,7 +261,7 @@ static int rescue_histories_fail(const struct settings *s,
 	                "used last; it may not have the highest revision");
 }
 
-static int explain_failure(const struct settings *s,
+static int explain_failure(const struct rescue_flags *s,
                            const struct rescue_options *o,
                            const struct rescue *r, struct err *e)
 {
@@ -247,8 +274,9 @@ static int explain_failure(const struct settings *s,
 	return rescue_summary_fail(r, e);
 }
 
-static int run(const struct settings *s, const struct rescue_options *options,
-               struct rescue **r, struct err *e)
+static int run(const struct rescue_flags *s,
+               const struct rescue_options *options, struct rescue **r,
+               struct err *e)
 {
 	struct outcome o = { .file = NULL };
 	const char *unused;
@@ -266,7 +294,8 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	if (rescue_new(r, options, e) < 0)
 		return explain_failure(s, options, *r, e);
 	o.report = rescue_result(*r);
-	if (!s->dry_run && (s->accept_loss || !rescue_has_loss(o.report))) {
+	if (!s->dry_run &&
+	    (s->backups.accept_loss || !rescue_has_loss(o.report))) {
 		if (rescue_write(*r, s->output_file, &o.hash_kv, e) < 0)
 			return -1;
 		o.file = s->output_file;
@@ -301,26 +330,51 @@ static int find_snapshots(struct locator *l, int argc, char **argv,
 	return 0;
 }
 
-int restore_cmd_rescue(void *config, int argc, char **argv)
+static int cmd_rescue(struct cli *cli)
 {
-	const struct settings *s = config;
-	struct snapshot_file *stored = calloc((size_t)argc, sizeof(*stored));
+	struct rescue_flags *s = cli->options;
+	struct snapshot_file *stored = calloc((size_t)cli->n_args,
+	                                      sizeof(*stored));
 	struct rescue_options options = {
-		.paths = argv, .stored = stored, .identity = s->identity,
+		.paths = cli->args, .stored = stored,
+		.identity = s->backups.identity,
 		.include_doubtful = s->include_doubtful,
 	};
-	struct locator l = settings_locator(s);
+	struct locator l = backup_flags_locator(&s->backups, false,
+	                                        print_notice);
 	struct rescue *r = NULL;
 	struct err e = ERR_INIT;
 	int code = 0;
 
+	s->cli = cli;
 	(void)interrupt_by_signal();
-	if (find_snapshots(&l, argc, argv, stored, &options, &e) < 0 ||
+	if (find_snapshots(&l, cli->n_args, cli->args, stored, &options,
+	                   &e) < 0 ||
 	    run(s, &options, &r, &e) < 0)
-		code = restore_fail(&e);
+		code = cli_fail(&e);
 	rescue_free(r);
 	locator_close(&l);
 	free(stored);
 	interrupt_end();
 	return code;
 }
+
+const struct cli_cmd restore_cmd_rescue = {
+	.name = "rescue", .args = "SOURCE...", .min_args = 1, .max_args = -1,
+	.help = "recover the data of an etcd that does not start",
+	.example = "lifeboat rescue /var/lib/etcd --dry-run\n"
+	"lifeboat rescue m1 m2 m3 --output rescued.tar.zst",
+	.text = "Each SOURCE is the data directory or WAL directory of a "
+	"stopped member, or a snapshot or change log file. Give a separate WAL "
+	"directory directly after its data directory. The command salvages the "
+	"intact pages of the databases, fills gaps from the other sources, "
+	"replays the WAL, and writes the result as a snapshot. The sources are "
+	"never modified.\n\n"
+	"The verdict is 'confirmed', 'complete', 'keys missing' or "
+	"'uncertain'. With the last two, the exit code is 3, and the snapshot "
+	"is written only with --accept-loss. The last line says whether etcd "
+	"may have acknowledged later writes.\n\n"
+	"If the sources have different histories, as after a restore, the "
+	"command prints a rescue command for each, and exits with 4.",
+	.opts = opts, .size = sizeof(struct rescue_flags), .run = cmd_rescue,
+};

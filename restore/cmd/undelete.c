@@ -1,6 +1,4 @@
 /* undelete.c - `undelete`: recreate deleted objects, or print them. */
-#include "restore/cmd/commands.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,6 +13,8 @@
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
+#include "restore/conf/query_flags.h"
+#include "restore/conf/undo_flags.h"
 #include "restore/deletions/burst_list.h"
 #include "restore/deletions/deleted_state.h"
 #include "restore/deletions/dependents.h"
@@ -27,9 +27,52 @@
 #include "restore/recreate/undelete_hints.h"
 #include "util/base/escape.h"
 
+struct undelete_flags {
+	struct query_flags query;
+	struct undo_flags undo;
+	char *for_version;
+	bool list, all_kinds;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "apply", CLI_FIELD(undelete_flags, undo.apply),
+	  .help = "create the objects that are missing from the live cluster "
+	  "instead of printing a manifest; shows the plan and asks for "
+	  "confirmation" },
+	{ .name = "list", CLI_FIELD(undelete_flags, list),
+	  .excludes = "apply at revision timeline from-revision to-revision "
+	  "selector salvage dry-run",
+	  .help = "show the recent bursts of deletions, each with the command "
+	  "that undoes it" },
+	{ .name = "from-revision",
+	  CLI_FIELD(undelete_flags, undo.from_revision), .arg = "N", .min = 1,
+	  .max = INT64_MAX, .excludes = "at revision timeline",
+	  .help = "undo the deletions from this revision on" },
+	{ .name = "to-revision", CLI_FIELD(undelete_flags, undo.to_revision),
+	  .arg = "N", .min = 1, .max = INT64_MAX,
+	  .help = "with --from-revision, undo the deletions up to and "
+	  "including this revision" },
+	{ .name = "show-omitted", CLI_FIELD(undelete_flags, undo.show_omitted),
+	  .help = "name each missing object that is not restored, and give the "
+	  "reason" },
+	{ .name = "salvage", CLI_FIELD(undelete_flags, undo.salvage),
+	  .help = "read A, a damaged database or data directory, as 'lifeboat "
+	  "rescue' does; if objects may be missing or outdated, the exit code "
+	  "is 3 and --apply is refused" },
+	{ .name = "all-kinds", CLI_FIELD(undelete_flags, all_kinds),
+	  .help = "confirm that B is a complete kubectl listing of all kinds, "
+	  "so that a kind it lacks has no objects" },
+	{ QUERY_FLAGS_FOR_VERSION(undelete_flags) },
+	{ CLI_GROUP(query_flags, undelete_flags, query) },
+	{ CLI_WITHOUT(undelete_flags, query.show_secrets) },
+	{ CLI_GROUP(undo_flags, undelete_flags, undo) },
+	{ .name = NULL },
+};
+
 struct undelete {
 	struct query_args q;
-	const struct settings *s;
+	const struct undelete_flags *f;
+	const struct query_flags *s;
 	bool searches;                  /* for the deletion */
 	struct deleted_state state;     /* if no snapshot is given */
 	struct deleted_objects m;
@@ -221,7 +264,7 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	                                      SELECTOR_FILTER_RELATED);
 	if (live_objects_open(&j->m.now, b, e) < 0)
 		return -1;
-	if (j->s->apply)
+	if (j->f->undo.apply)
 		return err_set(e, ERR_REFUSED, "--apply compares with the live "
 		               "cluster; omit the second snapshot or list");
 	return etcd_prefix_restrict(&j->q.prefix, &j->m.now.d.view, e);
@@ -258,10 +301,10 @@ static int choose_states(struct undelete *j, struct err *e)
 	    resource_key_matches(p->word, "namespaces") &&
 	    selector_parse(p, 0, NULL, p->name, e) < 0)
 		return -1;
-	j->searches = !settings_has_pitr(j->s);
+	j->searches = !query_flags_has_pitr(j->s);
 	/* --apply compares with the live cluster instead. */
-	j->m.compared = !j->searches && !j->s->apply;
-	if (j->s->list || j->s->from_revision != 0)
+	j->m.compared = !j->searches && !j->f->undo.apply;
+	if (j->f->list || j->f->undo.from_revision != 0)
 		return 0;
 	if (j->searches && (p->prefix != NULL ||
 	                    ((p->name == NULL || p->name[0] == '\0') &&
@@ -280,10 +323,10 @@ static int read_args(struct undelete *j, struct err *e)
 	if (query_args_select(q, &j->m.pick, e) < 0 ||
 	    (q->given == 0 && choose_states(j, e) < 0))
 		return -1;
-	if (j->s->salvage) {
-		if (q->given == 0 || j->s->at != NULL ||
+	if (j->f->undo.salvage) {
+		if (q->given == 0 || j->s->target.at != NULL ||
 		    backup_ref_name(basename(q->backups[0])) == NULL ||
-		    j->s->timeline != NULL)
+		    j->s->target.timeline != NULL)
 			return err_set(e, ERR_USAGE, "--salvage needs the path "
 			               "of a database or data directory, and "
 			               "cannot be combined with --at or "
@@ -298,24 +341,29 @@ static int read_args(struct undelete *j, struct err *e)
 	return 0;
 }
 
-static int check_bursts(const struct undelete *j, struct err *e)
+static int check_options(const struct undelete *j, struct err *e)
 {
-	const struct settings *s = j->s;
+	const struct undelete_flags *f = j->f;
 
-	if (s->json && !s->list && !s->apply)
+	if (j->s->json && !f->list && !f->undo.apply)
 		return err_set(e, ERR_USAGE, "--json requires --list or "
 		               "--apply");
-	if (s->to_revision != 0 &&
-	    (s->from_revision == 0 || s->from_revision > s->to_revision))
+	if (f->undo.to_revision != 0 &&
+	    (f->undo.from_revision == 0 ||
+	     f->undo.from_revision > f->undo.to_revision))
 		return err_set(e, ERR_USAGE, "--to-revision requires a "
 		               "--from-revision that is not higher");
-	if ((s->list || s->from_revision != 0) && !j->searches)
+	if ((f->list || f->undo.from_revision != 0) && !j->searches)
 		return err_set(e, ERR_USAGE, "--list and --from-revision read "
 		               "the deletions of Kubernetes objects from the "
 		               "change log; give no snapshot or etcd key");
-	if (s->list && j->q.argc > 0)
+	if (f->list && j->q.argc > 0)
 		return err_set(e, ERR_USAGE, "--list cannot select objects; to "
 		               "select a namespace, use -n");
+	if (f->undo.apply && (f->for_version != NULL || f->all_kinds))
+		return err_set(e, ERR_USAGE, "--for-version and --all-kinds "
+		               "cannot be used with --apply, which asks the "
+		               "cluster");
 	return 0;
 }
 
@@ -325,7 +373,7 @@ static void hint_namespace(const struct query_args *q, struct err *e)
 	const char *arg = q->backups[0];
 
 	if (e->kind == ERR_MISSING && q->given == 1 && q->argc == 0 &&
-	    q->s.space == NULL && !settings_has_pitr(&q->s) &&
+	    q->s.space == NULL && !query_flags_has_pitr(&q->s) &&
 	    backup_ref_name(arg) != NULL && strpbrk(arg, "/:._") == NULL)
 		(void)err_hint(e, "if '%s' is a namespace, run 'lifeboat "
 		               "undelete -n %s'", arg, arg);
@@ -373,7 +421,7 @@ static int report_salvage(struct undelete *j, const struct rescue_report *r,
 	if (rc == 0)
 		(void)fputs(b.data, stderr);
 	buf_close(&b);
-	if (rc < 0 || !j->uncertain || !j->s->apply)
+	if (rc < 0 || !j->uncertain || !j->f->undo.apply)
 		return rc;
 	(void)err_set(e, ERR_REFUSED, "--apply is refused, because the "
 	              "salvaged data may be incomplete; nothing was changed");
@@ -385,7 +433,8 @@ static int open_salvaged(struct undelete *j, char *path,
                          const struct keyspace_options *o, struct err *e)
 {
 	const struct rescue_options from = {
-		.paths = &path, .path_count = 1, .identity = j->s->identity,
+		.paths = &path, .path_count = 1,
+		.identity = j->s->backups.identity,
 	};
 	struct rescue *r = NULL;
 	char copy[32];
@@ -420,7 +469,7 @@ static int open_a(struct undelete *j, const struct keyspace_options *o,
 	const struct backup_ref *a = &j->q.refs[0];
 	struct stat st;
 
-	if (j->s->salvage)
+	if (j->f->undo.salvage)
 		return open_salvaged(j, j->q.backups[0], o, e);
 	if (database_open(&j->m.d, a, o, print_notice, e) == 0 &&
 	    database_check(&j->m.d, e) == 0)
@@ -446,19 +495,19 @@ static int open_inputs(struct undelete *j, struct err *e)
 {
 	struct deleted_objects *m = &j->m;
 	const struct keyspace_options o = {
-		.revision = j->s->revision,
+		.revision = j->s->target.revision,
 		.filter = selector_filter_for(&m->pick,
 		                              SELECTOR_FILTER_RELATED),
 	};
 
-	if (j->s->apply && !j->s->other_cluster)
+	if (j->f->undo.apply && !j->f->undo.other_cluster)
 		live_cluster_select_prefix(&j->cluster, &j->q.prefix);
 	m->now.filter = o.filter;
 	key_search_add(&j->out.keys.backups, &m->d);
 	if (j->searches) {
 		j->state.backups = (struct backups){
 			.set = j->q.refs[0].set, .prefix = &j->q.prefix,
-			.identity = j->s->identity, .filter = o.filter,
+			.identity = j->s->backups.identity, .filter = o.filter,
 		};
 		j->state.query = &j->q;
 		return deleted_state_open(&j->state, m, e);
@@ -500,57 +549,59 @@ static int print_objects(struct undelete *j, struct err *e)
 static int apply_objects(struct undelete *j, struct err *e)
 {
 	check_namespaces(j);
-	return apply_run(&j->cluster, &j->m, &j->state, j->s, e);
+	return apply_run(&j->cluster, &j->m, &j->state, e);
 }
 
 static int run(struct undelete *j, struct err *e)
 {
-	const struct settings *s = j->s;
+	const struct undelete_flags *f = j->f;
+	const struct query_flags *s = j->s;
 	struct deleted_objects *m = &j->m;
 
 	m->reader = m->now.reader = &j->out;
-	m->d.in.identity = m->now.d.in.identity = s->identity;
-	m->d.in.target = settings_pitr(s);
-	m->now.all_kinds = s->all_kinds;
+	m->d.in.identity = m->now.d.in.identity = s->backups.identity;
+	m->d.in.target = s->target;
+	m->now.all_kinds = f->all_kinds;
 	m->labels = s->labels;
 	m->query = &j->q;
-	j->manifest.lists_omitted = s->show_omitted;
+	j->manifest.lists_omitted = f->undo.show_omitted;
 	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
 		return -1;
-	if (read_args(j, e) < 0 || check_bursts(j, e) < 0 ||
+	if (read_args(j, e) < 0 || check_options(j, e) < 0 ||
 	    object_export_open(&j->out, &(struct object_export_options){
-		    .secrets = true, .omits_managed_fields = !s->apply,
-		    .version = s->for_version, .token_file = s->token_file,
+		    .secrets = true, .omits_managed_fields = !f->undo.apply,
+		    .version = f->for_version, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0)
 		return -1;
 	j->out.prefix = &j->q.prefix;
-	if (s->list)
+	if (f->list)
 		return burst_list_print(&j->q, &j->out, e);
-	if (apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
-	    load_keys(j, e) < 0)
+	if (apply_connect(&j->cluster, &j->q.undo, e) < 0 ||
+	    open_inputs(j, e) < 0 || load_keys(j, e) < 0)
 		return -1;
 	if (j->out.minor == 0)
 		j->out.minor = m->now.minor;
 	object_export_for(&j->out, m->compared && !m->now.is_list
 	                  ? &m->now.d.view : &m->d.view);
-	if (((m->compared || s->apply) && dependents_widen(m, e) < 0) ||
+	if (((m->compared || f->undo.apply) && dependents_widen(m, e) < 0) ||
 	    deleted_objects_choose(m, e) < 0)
 		return -1;
 	/* Print no manifest for an empty selection: it may be piped into
 	 * kubectl. */
 	if (m->picked == 0)
 		return fail_empty(j, e);
-	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
+	if ((f->undo.apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
 	    deleted_state_report_others(&j->state, m, e) < 0)
 		return -1;
 	return j->uncertain ? fail_uncertain(e) : 0;
 }
 
-static int undelete_one(const struct settings *s, int argc, char **argv)
+static int undelete_one(const struct query_flags *s, int argc, char **argv,
+                        void *arg)
 {
 	struct undelete j = {
-		.s = &j.q.s,
+		.f = arg, .s = &j.q.s,
 		.m = DELETED_OBJECTS_INIT,
 		.out = OBJECT_EXPORT_INIT,
 		.manifest = { .m = &j.m, .todo = &j.todo },
@@ -560,6 +611,7 @@ static int undelete_one(const struct settings *s, int argc, char **argv)
 
 	undelete_hints_init(&j.todo);
 	query_args_split(&j.q, s, 1, argc, argv);
+	j.q.undo = j.f->undo;
 	rc = run(&j, &e);
 	live_cluster_close(&j.cluster);
 	recreate_clear(&j.manifest);
@@ -578,11 +630,40 @@ static int undelete_one(const struct settings *s, int argc, char **argv)
 	return rc;
 }
 
-int restore_cmd_undelete(void *config, int argc, char **argv)
+static int cmd_undelete(struct cli *cli)
 {
+	struct undelete_flags *f = cli->options;
 	int code;
 
-	if (keys_handle(KEYS_UNDELETE, config, argc, argv, &code))
+	if (keys_handle(KEYS_UNDELETE, &f->query, &f->undo, cli->n_args,
+	                cli->args, &code))
 		return code;
-	return query_each_run(config, argc, argv, undelete_one);
+	return query_each_run(&f->query, cli->n_args, cli->args, undelete_one,
+	                      f);
 }
+
+const struct cli_cmd restore_cmd_undelete = {
+	.name = "undelete", .args = "[A [B]] [KIND[/NAME]...|/KEY]",
+	.max_args = -1, .reads_backups = true,
+	.help = "recreate deleted objects or etcd keys",
+	.example = "lifeboat undelete --list\n"
+	"lifeboat undelete -n shop --apply",
+	.text = "With --apply, Lifeboat shows a plan, asks for confirmation "
+	"and creates the objects. Otherwise, it prints a manifest.\n\n"
+	"Without a snapshot, Lifeboat finds the last deletion of the object, "
+	"or the last burst of deletions in the namespace, and takes each "
+	"object as it was just before its deletion. --at and --revision select "
+	"one state instead. Objects that still exist are left out. With "
+	"--apply, Lifeboat looks for them in the cluster, and otherwise in the "
+	"newest backup.\n\n"
+	"With snapshots, the manifest contains the objects that are in A but "
+	"not in B. B is a later snapshot, or a file with the output of "
+	"'kubectl get -A -o json' for all kinds. Without B, it contains all "
+	"selected objects of A, including those that still exist.\n\n"
+	"Objects that controllers recreate, such as the Pods of a Deployment, "
+	"are omitted. Any remaining manual steps are printed to standard "
+	"error.\n\n"
+	UNDO_FLAGS_KEYS_TEXT,
+	.opts = opts, .size = sizeof(struct undelete_flags),
+	.run = cmd_undelete,
+};

@@ -4,25 +4,12 @@
 #include <inttypes.h>
 
 #include "util/base/shell_quote.h"
-#include "util/base/str.h"
-
-static void repeat_option(const struct cli_word *w, struct buf *out)
-{
-	static const char *const repeated[] = {
-		"config", "dir", "destination", "versions-at", "cluster", "ssh",
-		"accept-new-hosts", "identity", "encryption-config",
-		"token-file", "accept-loss", "kubeconfig", "context",
-		"other-cluster", "timeout-factor", "etcd-prefix", NULL,
-	};
-
-	if (str_is_one_of(w->opt->name, repeated))
-		cli_repeat_word(w, out);
-}
+#include "util/cli/cli_hint.h"
 
 void burst_command_options(const struct cli *cli, struct buf *out)
 {
-	for (int i = 0; i < cli->n_words; i++)
-		repeat_option(&cli->words[i], out);
+	cli_hint_repeat(cli, CLI_SOURCE | CLI_KEYS | CLI_KUBE,
+	                "accept-loss other-cluster timeout-factor", out);
 }
 
 static void begin(const struct query_args *q, const char *verb, struct buf *out)
@@ -44,10 +31,7 @@ void burst_command_object(const struct query_args *q, const char *verb,
 	buf_puts(out, " -n ");
 	shell_quote(out, n->space);
 	buf_printf(out, " --revision %" PRIu64, revision);
-	if (q->s.timeline != NULL) {
-		buf_puts(out, " --timeline ");
-		shell_quote(out, q->s.timeline);
-	}
+	cli_hint_option(out, "timeline", q->s.target.timeline);
 	burst_command_options(q->s.cli, out);
 }
 

@@ -32,7 +32,7 @@ static enum keyspace_keep keep(const void *arg, const struct record *r)
 
 /* Set `out->first` to 0 if the log does not settle what is restored. */
 static int find_burst(struct deletion_log *l, const struct burst_scope *scope,
-                      const struct settings *s, struct burst *out,
+                      const struct undo_flags *s, struct burst *out,
                       struct err *e)
 {
 	if (s->from_revision != 0) {
@@ -71,7 +71,7 @@ static int add_spaces(struct burst_filter *f, const struct deletion_log *l,
 int burst_filter_install(struct burst_filter *f, struct backups *b,
                          struct object_export *reader,
                          const struct burst_scope *scope,
-                         const struct settings *s, struct err *e)
+                         const struct undo_flags *s, struct err *e)
 {
 	struct deletion_log l = { .backups = b, .reader = reader };
 	struct burst burst = { .first = 0 };

@@ -6,7 +6,7 @@
 #define RESTORE_BURST_FILTER_H
 
 #include "backup/query/tally.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/undo_flags.h"
 #include "restore/deletions/burst.h"
 
 struct burst_filter {
@@ -20,7 +20,7 @@ struct burst_filter {
 int burst_filter_install(struct burst_filter *f, struct backups *b,
                          struct object_export *reader,
                          const struct burst_scope *scope,
-                         const struct settings *s, struct err *e) MUST_USE;
+                         const struct undo_flags *s, struct err *e) MUST_USE;
 /* Fail with ERR_REFUSED if `v` has an object of the CRD in a namespace that was
  * left out, because the objects that it owned would be missing. */
 int burst_filter_check(const struct burst_filter *f, const struct keyspace *v,

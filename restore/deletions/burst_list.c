@@ -248,11 +248,11 @@ int burst_list_print(const struct query_args *q, struct object_export *reader,
                      struct err *e)
 {
 	struct backups backups = {
-		.set = q->refs[0].set, .identity = q->s.identity,
+		.set = q->refs[0].set, .identity = q->s.backups.identity,
 		.prefix = reader->prefix,
 	};
 	struct listing l = {
-		.q = q, .scope.space = settings_namespace(&q->s),
+		.q = q, .scope.space = query_flags_namespace(&q->s),
 		.log = { .backups = &backups, .reader = reader },
 		.out = BUF_INIT(OUTPUT_MAX),
 	};

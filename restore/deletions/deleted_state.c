@@ -72,7 +72,7 @@ static void report(const struct deleted_state *t, uint64_t revision)
 		(void)fprintf(stderr, "note: it has been recreated since; "
 		              "objects that exist again are left as they "
 		              "are\n");
-	if (s->exists && !t->query->s.apply)
+	if (s->exists && !t->query->undo.apply)
 		(void)fprintf(stderr, "hint: if it was deleted again after the "
 		              "newest backup, " LATEST_HINT "\n");
 }
@@ -319,7 +319,7 @@ static int open_last(struct deleted_state *t, struct deleted_objects *m,
 static int open_range(struct deleted_state *t, struct deleted_objects *m,
                       struct err *e)
 {
-	const struct settings *s = &t->query->s;
+	const struct undo_flags *s = &t->query->undo;
 	struct accident *a = &t->accident;
 	const uint64_t last = s->to_revision != 0 ? s->to_revision : UINT64_MAX;
 	int rc;
@@ -363,7 +363,7 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 		m->pick.space, dependents_definition(&m->pick),
 	};
 	if (burst_filter_install(&t->filter, &t->backups, m->reader, &a->scope,
-	                         &t->query->s, e) < 0 ||
+	                         &t->query->undo, e) < 0 ||
 	    backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
 	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
 	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
@@ -375,8 +375,8 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 	};
 	m->compared = true;
 	if (deletion_log_open(&a->log, m->now.d.view.revision, e) < 0 ||
-	    (t->query->s.from_revision != 0 ? open_range(t, m, e)
-	                                    : open_last(t, m, e)) < 0 ||
+	    (t->query->undo.from_revision != 0 ? open_range(t, m, e)
+	                                       : open_last(t, m, e)) < 0 ||
 	    burst_filter_check(&t->filter, &m->d.view, e) < 0)
 		return -1;
 	return secret_keys_learn(keys, &m->pick, &m->d.view, e);

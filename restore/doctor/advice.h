@@ -13,6 +13,7 @@
 #define RESTORE_ADVICE_H
 
 #include "restore/doctor/diagnosis.h"
+#include "util/cli/cli_hint.h"
 
 #define ADVICE_TLS_HINT "; with TLS, add --cacert, --cert and --key"
 
@@ -42,8 +43,6 @@ struct buf *advice_step_add(struct diagnosis *d, const char *action,
 /* These append to a command.  They append nothing for a NULL value. */
 void advice_step_text(struct buf *command, const char *text);
 void advice_step_word(struct buf *command, const char *word);
-void advice_step_option(struct buf *command, const char *name,
-                        const char *value);
 void advice_step_directories(struct buf *command,
                              const struct diagnosis_member *m);
 /* Append the options that select the same cluster.  Members that are wrong or

@@ -251,9 +251,9 @@ static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 		"this dry run shows what will be recovered", condition);
 
 	buf_puts(command, "lifeboat restore cluster");
-	advice_step_option(command, "ssh", known ? up.data : UNKNOWN_HOSTS);
+	cli_hint_option(command, "ssh", known ? up.data : UNKNOWN_HOSTS);
 	if (known && down.len > 0)
-		advice_step_option(command, "lost", down.data);
+		cli_hint_option(command, "lost", down.data);
 	buf_puts(command, " --dry-run");
 	command->failed |= up.failed || down.failed;
 	buf_close(&up);

@@ -87,15 +87,6 @@ void advice_step_word(struct buf *command, const char *word)
 	shell_quote(command, word);
 }
 
-void advice_step_option(struct buf *command, const char *name,
-                        const char *value)
-{
-	if (value == NULL)
-		return;
-	buf_printf(command, " --%s", name);
-	advice_step_word(command, value);
-}
-
 void advice_step_directories(struct buf *command,
                              const struct diagnosis_member *m)
 {
@@ -120,12 +111,12 @@ static void put_connection(struct buf *command, const struct diagnosis *d)
 			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",
 			           m->url);
 	}
-	advice_step_option(command, "endpoints",
-	                   urls.len > 0 ? urls.data : d->etcd.endpoints);
-	advice_step_option(command, "cacert", d->etcd.cacert);
-	advice_step_option(command, "cert", d->etcd.cert);
-	advice_step_option(command, "key", d->etcd.key);
-	advice_step_option(command, "user", d->etcd.user);
+	cli_hint_option(command, "endpoints",
+	                urls.len > 0 ? urls.data : d->etcd.endpoints);
+	cli_hint_option(command, "cacert", d->etcd.cacert);
+	cli_hint_option(command, "cert", d->etcd.cert);
+	cli_hint_option(command, "key", d->etcd.key);
+	cli_hint_option(command, "user", d->etcd.user);
 	command->failed |= urls.failed;
 	buf_close(&urls);
 }
@@ -134,10 +125,10 @@ void advice_step_target(struct buf *command, const struct diagnosis *d)
 {
 	if (d->cluster_yml == NULL) {
 		put_connection(command, d);
-		advice_step_option(command, "password-file",
-		                   d->etcd.password_file);
+		cli_hint_option(command, "password-file",
+		                d->etcd.password_file);
 	} else if (strcmp(d->cluster_yml, "cluster.yml") != 0) {
-		advice_step_option(command, "cluster", d->cluster_yml);
+		cli_hint_option(command, "cluster", d->cluster_yml);
 	}
 }
 

@@ -32,7 +32,8 @@
 #include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "cluster/members/divergence.h"
-#include "restore/conf/settings.h"
+#include "cluster/session/cluster_flags.h"
+#include "db/etcd/etcd_flags.h"
 
 /* The commands that create control plane nodes on empty hosts. */
 #define DIAGNOSIS_REBUILD \
@@ -288,18 +289,26 @@ enum diagnosis_severity diagnosis_severity(enum diagnosis_cause cause);
 
 /* ---- the steps ---- */
 
+/* What to examine. */
+struct diagnosis_flags {
+	struct cluster_flags cluster;
+	struct etcd_flags etcd;
+	char *wal_dir;
+	bool skip_rescue;
+};
+
 /* Examine the `count` data directories and s->etcd.endpoints.  If neither is
  * given, it examines this host's etcd.  `found` may receive the settings of
  * that etcd, and must outlive `d`. */
 struct distro_etcd;
-int diagnosis_local(struct diagnosis *d, const struct settings *s,
+int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
                     char *const *dirs, size_t count, struct distro_etcd *found,
                     struct err *e) MUST_USE;
-int diagnosis_hosts(struct diagnosis *d, const struct settings *s,
+int diagnosis_hosts(struct diagnosis *d, const struct diagnosis_flags *s,
                     struct err *e) MUST_USE;
 /* Add the members and settings that diagnosis_local() examines.  Return 1 if
  * they are those of this host's etcd, `found`, and otherwise 0 or -1. */
-int diagnosis_select(struct diagnosis *d, const struct settings *s,
+int diagnosis_select(struct diagnosis *d, const struct diagnosis_flags *s,
                      char *const *dirs, size_t count, struct distro_etcd *found,
                      struct err *e) MUST_USE;
 

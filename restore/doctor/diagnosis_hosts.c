@@ -317,19 +317,20 @@ static int examine(struct diagnosis *d, struct hosts *all, struct err *e)
 	return interrupt_check(e);
 }
 
-int diagnosis_hosts(struct diagnosis *d, const struct settings *s,
+int diagnosis_hosts(struct diagnosis *d, const struct diagnosis_flags *s,
                     struct err *e)
 {
 	const struct fleet_options o = {
-		.accept_new = s->accept_new_hosts, .stop = interrupt_flag(),
+		.accept_new = s->cluster.accept_new_hosts,
+		.stop = interrupt_flag(),
 	};
 	struct hosts all = {
 		.session = SESSION_INIT, .members = ETCD_CLUSTER_INIT,
 	};
 	int rc;
 
-	d->cluster_yml = s->cluster_yml;
-	rc = session_open(&all.session, s->cluster_yml, &o, e);
+	d->cluster_yml = s->cluster.file;
+	rc = session_open(&all.session, s->cluster.file, &o, e);
 	if (rc == 0)
 		rc = examine(d, &all, e);
 	for (size_t i = 0; all.reports != NULL && i < all.session.fleet.count;

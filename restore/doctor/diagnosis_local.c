@@ -224,7 +224,7 @@ static int use_survey(void *arg, const struct member_list *l, struct err *e)
 
 static int survey(struct diagnosis *d, char *endpoints, struct err *e)
 {
-	struct settings s = { .etcd = d->etcd };
+	struct member_replace_flags s = { .etcd = d->etcd };
 
 	s.etcd.endpoints = endpoints;
 	return member_replace_survey(&s, use_survey, d, e);
@@ -463,7 +463,7 @@ static int check_start(struct diagnosis *d, struct diagnosis_member *m,
 	return diagnosis_owner(d, m, found, e);
 }
 
-int diagnosis_local(struct diagnosis *d, const struct settings *s,
+int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
                     char *const *dirs, size_t count, struct distro_etcd *found,
                     struct err *e)
 {

@@ -115,7 +115,7 @@ static int add_wal_directory(struct diagnosis *d, const char *dir,
 	return 0;
 }
 
-static int add_directory(struct diagnosis *d, const struct settings *s,
+static int add_directory(struct diagnosis *d, const struct diagnosis_flags *s,
                          const char *dir, struct err *e)
 {
 	struct diagnosis_member *m;
@@ -170,7 +170,7 @@ static void find_wal_directory(struct diagnosis_member *m,
 	m->wal_dir = unless_empty(found->wal_dir);
 }
 
-int diagnosis_select(struct diagnosis *d, const struct settings *s,
+int diagnosis_select(struct diagnosis *d, const struct diagnosis_flags *s,
                      char *const *dirs, size_t count, struct distro_etcd *found,
                      struct err *e)
 {

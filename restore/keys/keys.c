@@ -16,7 +16,8 @@ enum { NOT_KEYS = 1 };
 struct keys {
 	enum keys_command command;
 	struct keys_args args;
-	const struct settings *s;
+	const struct query_flags *s;
+	const struct undo_flags *undo;
 	/* The state to return to, and the end of the period or else B. */
 	struct database before, after;
 	struct keys_history history;    /* if no state is given */
@@ -35,7 +36,7 @@ static int fail_empty(const struct keys *j, const char *where, struct err *e)
 	if (a->q.given > 0 && (a->may_be_kind || a->may_be_backup))
 		return NOT_KEYS;
 	(void)err_set(e, ERR_MISSING, "%s no etcd key %s '%.200s'", where,
-	              j->s->exact ? "named" : "that starts with",
+	              j->undo->exact ? "named" : "that starts with",
 	              escape_name(a->prefix, shown));
 	if (a->is_certain || a->q.given == a->backups)
 		return -1;
@@ -96,7 +97,7 @@ static int open_state(struct keys *j, struct database *d,
 	const struct keyspace_options o =
 		keys_args_view(&j->args, target.revision);
 
-	d->in.identity = j->s->identity;
+	d->in.identity = j->s->backups.identity;
 	d->in.target = target;
 	if (database_open(d, ref, &o, print_notice, e) < 0)
 		return -1;
@@ -120,11 +121,11 @@ static int compare(struct keys *j, struct err *e)
 	const struct query_args *q = &j->args.q;
 
 	if (q->given < 2) {
-		if (keys_etcd_open(&j->etcd, j->s, e) < 0)
+		if (keys_etcd_open(&j->etcd, j->s, &j->undo->etcd, e) < 0)
 			return -1;
 		return keys_plan_live(&j->plan, &j->etcd, e);
 	}
-	if (j->s->apply)
+	if (j->undo->apply)
 		return err_set(e, ERR_REFUSED, "--apply compares with the live "
 		               "etcd; omit the second snapshot");
 	if (open_state(j, &j->after, &q->refs[1], (struct pitr){ 0 }, e) < 0)
@@ -134,11 +135,11 @@ static int compare(struct keys *j, struct err *e)
 
 static int restore_state(struct keys *j, struct err *e)
 {
-	const struct settings *s = j->s;
-	struct pitr start = settings_pitr(s);
+	const struct query_flags *s = j->s;
+	struct pitr start = s->target;
 	struct pitr end = {
-		.at = s->until, .revision = s->to_revision,
-		.timeline = s->timeline,
+		.at = j->undo->until, .revision = j->undo->to_revision,
+		.timeline = s->target.timeline,
 	};
 	char times[2][TIME_PARSE_TEXT];
 	size_t count;
@@ -151,7 +152,7 @@ static int restore_state(struct keys *j, struct err *e)
 	rc = check_plain(j, &j->before.view, &count, e);
 	if (rc != 0)
 		return rc;
-	if (count == 0 && !s->prune)
+	if (count == 0 && !j->undo->prune)
 		return fail_empty(j, "the selected state has", e);
 	announce(j);
 	j->plan.before = &j->before.view;
@@ -214,12 +215,11 @@ static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
 
 static int search(struct keys *j, struct err *e)
 {
-	const struct settings *s = j->s;
 	size_t count;
 	int rc;
 
-	if (j->command == KEYS_REVERT &&
-	    (s->apply || s->until != NULL || s->to_revision != 0))
+	if (j->command == KEYS_REVERT && (j->undo->apply || j->undo->until !=
+	                                  NULL || j->undo->to_revision != 0))
 		return err_set(e, ERR_USAGE, "'revert' needs --at TIME, "
 		               "--revision N or a snapshot to return to");
 	if (keys_history_open(&j->history, &j->args, e) < 0)
@@ -237,7 +237,7 @@ static bool has_state(const struct keys *j)
 {
 	const struct query_args *q = &j->args.q;
 
-	if (settings_has_pitr(j->s) || q->given > 1)
+	if (query_flags_has_pitr(j->s) || q->given > 1)
 		return true;
 	if (j->command == KEYS_UNDELETE)
 		return q->refs[0].kind != BACKUP_NEWEST;
@@ -250,9 +250,9 @@ static int run(struct keys *j, struct err *e)
 
 	if (keys_args_check(j->s, true, e) < 0)
 		return -1;
-	if (j->s->yes && !j->s->apply)
+	if (j->undo->yes && !j->undo->apply)
 		return err_set(e, ERR_USAGE, "--yes requires --apply");
-	if (j->command == KEYS_UNDELETE && j->s->to_revision != 0)
+	if (j->command == KEYS_UNDELETE && j->undo->to_revision != 0)
 		return err_set(e, ERR_USAGE, "--to-revision does not apply to "
 		               "deleted keys; use 'lifeboat revert'");
 	if (query_args_locate(&a->q, e) < 0)
@@ -263,22 +263,24 @@ static int run(struct keys *j, struct err *e)
 	return has_state(j) ? restore_state(j, e) : search(j, e);
 }
 
-bool keys_handle(enum keys_command command, const struct settings *s, int argc,
-                 char **argv, int *out_code)
+bool keys_handle(enum keys_command command, const struct query_flags *s,
+                 const struct undo_flags *undo, int argc, char **argv,
+                 int *out_code)
 {
 	const bool undeletes = command == KEYS_UNDELETE;
 	struct keys j = {
-		.command = command, .s = &j.args.q.s, .deleted = KEYSPACE_INIT,
+		.command = command, .s = &j.args.q.s, .undo = undo,
+		.deleted = KEYSPACE_INIT,
 		.before = DATABASE_INIT, .after = DATABASE_INIT,
 		.plan = { .args = &j.args, .only_creates = undeletes },
 	};
 	struct err e = ERR_INIT;
 	int rc;
 
-	if (!keys_args_split(&j.args, s, undeletes ? 2 : 1, argc, argv)) {
+	if (!keys_args_split(&j.args, s, undo, undeletes ? 2 : 1, argc, argv)) {
 		if (keys_args_check(s, false, &e) == 0)
 			return false;
-		*out_code = restore_fail(&e);
+		*out_code = cli_fail(&e);
 		return true;
 	}
 	rc = run(&j, &e);
@@ -289,6 +291,6 @@ bool keys_handle(enum keys_command command, const struct settings *s, int argc,
 	database_close(&j.before);
 	database_close(&j.after);
 	locator_close(&j.args.q.locator);
-	*out_code = rc < 0 ? restore_fail(&e) : 0;
+	*out_code = rc < 0 ? cli_fail(&e) : 0;
 	return rc != NOT_KEYS;
 }

@@ -35,7 +35,7 @@ static bool open_newest(const struct keys_args *a, struct database *d)
 		return false;
 	ref = backup_ref_in(ref.set, NULL);
 	ref.set->announces = false;
-	d->in.identity = a->q.s.identity;
+	d->in.identity = a->q.s.backups.identity;
 	return database_open(d, &ref, &o, ignore_notice, &ignored) == 0 &&
 	       database_done(d, &ignored) == 0;
 }
@@ -118,7 +118,7 @@ static int keys_save_unrecorded(const struct keys_plan *p,
 }
 
 struct application {
-	const struct settings *s;
+	const struct undo_flags *s;
 	const struct keys_etcd *etcd;
 	struct keys_plan *plan;
 	struct keys_write write;
@@ -127,7 +127,7 @@ struct application {
 	struct buf undo;
 };
 
-static bool writes(const struct settings *s)
+static bool writes(const struct undo_flags *s)
 {
 	return s->apply && !s->dry_run;
 }
@@ -293,11 +293,12 @@ static int write_keys(struct application *j, struct err *e)
 
 static int run(struct application *j, uint64_t cluster_id, struct err *e)
 {
-	const struct settings *s = j->s;
+	const struct undo_flags *s = j->s;
 
 	if (j->etcd->client != NULL && check_etcd(j, cluster_id, e) < 0)
 		return -1;
-	if ((!s->json || (writes(s) && !s->yes)) && show_plan(j, e) < 0)
+	if ((!j->plan->args->q.s.json || (writes(s) && !s->yes)) &&
+	    show_plan(j, e) < 0)
 		return -1;
 	keys_print_neighbours(j->plan);
 	if (check_conflicts(j, e) < 0)
@@ -318,12 +319,13 @@ static int run(struct application *j, uint64_t cluster_id, struct err *e)
 int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
                    uint64_t cluster_id, struct err *e)
 {
-	const struct settings *s = &p->args->q.s;
+	const struct undo_flags *s = &p->args->q.undo;
+	const bool json = p->args->q.s.json;
 	struct application j = {
 		.s = s, .etcd = etcd, .plan = p,
 		.write = { .plan = p, .client = etcd->client,
 		           .plan_revision = (int64_t)etcd->revision },
-		.out = s->json ? stderr : stdout,
+		.out = json ? stderr : stdout,
 		.undo = BUF_INIT(BUF_MAX_TEXT),
 	};
 	struct err why = ERR_INIT;
@@ -334,7 +336,7 @@ int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
 		.undo = j.undo.len > 0 ? j.undo.data : NULL,
 	};
 
-	if (s->json && keys_print_json(&j.write, &result, &why) < 0 &&
+	if (json && keys_print_json(&j.write, &result, &why) < 0 &&
 	    rc == 0) {
 		*e = why;
 		rc = -1;

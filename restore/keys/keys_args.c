@@ -11,6 +11,7 @@
 #include "util/base/escape.h"
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
+#include "util/cli/cli_hint.h"
 
 #define OBJECT_OPTIONS "namespace all-namespaces selector list salvage " \
 	"from-revision for-version all-kinds show-omitted kubeconfig " \
@@ -32,10 +33,11 @@ static bool parent_exists(const char *path)
 
 /* "DIR/NAME" is a snapshot even if no file has exactly that name.  After
  * another backup, a directory is a key if that backup has one. */
-static bool is_backup(const struct settings *s, const char *arg,
+static bool is_backup(const struct query_flags *s, const char *arg,
                       bool is_first)
 {
-	const struct locator l = settings_locator(s);
+	const struct locator l = backup_flags_locator(&s->backups, false,
+	                                              print_notice);
 	const char *name = basename(arg);
 	struct stat st;
 
@@ -58,8 +60,9 @@ static bool is_custom_object(const char *arg)
 	       strcmp(word, "all") != 0 && !resource_key_is_builtin(word);
 }
 
-bool keys_args_split(struct keys_args *a, const struct settings *s,
-                     int backups, int argc, char **argv)
+bool keys_args_split(struct keys_args *a, const struct query_flags *s,
+                     const struct undo_flags *undo, int backups, int argc,
+                     char **argv)
 {
 	const char *arg, *prefix;
 	bool is_marked;
@@ -73,7 +76,7 @@ bool keys_args_split(struct keys_args *a, const struct settings *s,
 	a->is_certain = is_marked || cli_first_typed(s->cli, KEY_OPTIONS);
 	a->may_be_kind = prefix == NULL && !a->is_certain;
 	a->backups = backups;
-	a->may_be_backup = !a->is_certain && argc <= backups && !s->apply &&
+	a->may_be_backup = !a->is_certain && argc <= backups && !undo->apply &&
 	                   (parent_exists(arg) || access(arg, F_OK) == 0);
 	if (a->prefix[0] == '\0' ||
 	    (!is_marked && argc <= backups && is_backup(s, arg, argc == 1)))
@@ -84,6 +87,7 @@ bool keys_args_split(struct keys_args *a, const struct settings *s,
 	     (a->may_be_kind && !is_custom_object(arg))))
 		return false;
 	query_args_split(&a->q, s, backups, argc - 1, argv);
+	a->q.undo = *undo;
 	a->q.count = a->q.given > 1 ? a->q.given : 1;
 	if (a->q.argc == 0)
 		return true;
@@ -91,7 +95,8 @@ bool keys_args_split(struct keys_args *a, const struct settings *s,
 	return false;
 }
 
-int keys_args_check(const struct settings *s, bool selects_keys, struct err *e)
+int keys_args_check(const struct query_flags *s, bool selects_keys,
+                    struct err *e)
 {
 	const char *foreign = cli_first_typed(s->cli, OBJECT_OPTIONS);
 	const char *own = cli_first_typed(s->cli, KEY_OPTIONS);
@@ -116,7 +121,7 @@ bool keys_args_selects(const struct keys_args *a, const struct record *r)
 {
 	const size_t len = strlen(a->prefix);
 
-	return (a->q.s.exact ? r->key_len == len : r->key_len >= len) &&
+	return (a->q.undo.exact ? r->key_len == len : r->key_len >= len) &&
 	       memcmp(r->key, a->prefix, len) == 0;
 }
 
@@ -199,7 +204,6 @@ void keys_args_command(const struct keys_args *a, const char *verb,
 	put_location(&a->q, out);
 	buf_puts(out, " " SELECTOR_KEY_MARK);
 	shell_quote(out, a->prefix);
-	cli_repeat_options(a->q.s.cli, "at revision timeline until to-revision "
-	                   "apply dry-run yes json prune skip-conflicts "
-	                   "show-secrets other-cluster", out);
+	cli_hint_repeat(a->q.s.cli, CLI_SOURCE | CLI_KEYS | CLI_ETCD,
+	                "exact accept-loss timeout-factor", out);
 }

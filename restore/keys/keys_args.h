@@ -18,11 +18,12 @@ struct keys_args {
 
 /* Return whether the last argument may select plain keys, after at most
  * `backups` others.  If so, close `a->q.locator` afterwards. */
-bool keys_args_split(struct keys_args *a, const struct settings *s,
-                     int backups, int argc, char **argv);
+bool keys_args_split(struct keys_args *a, const struct query_flags *s,
+                     const struct undo_flags *undo, int backups, int argc,
+                     char **argv);
 /* Fail with ERR_USAGE if an option does not apply to what is selected. */
-int keys_args_check(const struct settings *s, bool selects_keys, struct err *e)
-	MUST_USE;
+int keys_args_check(const struct query_flags *s, bool selects_keys,
+                    struct err *e) MUST_USE;
 
 bool keys_args_selects(const struct keys_args *a, const struct record *r);
 /* Return the options for opening a backup.  They borrow `a`. */

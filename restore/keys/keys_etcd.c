@@ -79,12 +79,14 @@ static int discover(const struct yaml *config, struct etcd_flags *f,
 	                "--cert and --key");
 }
 
-int keys_etcd_open(struct keys_etcd *t, const struct settings *s, struct err *e)
+int keys_etcd_open(struct keys_etcd *t, const struct query_flags *s,
+                   const struct etcd_flags *given, struct err *e)
 {
-	const struct locator l = settings_locator(s);
+	const struct locator l = backup_flags_locator(&s->backups, false,
+	                                              print_notice);
 	struct buf password = BUF_INIT(BUF_MAX_LINE), texts[SETTINGS] = { 0 };
 	struct etcd_client_options options;
-	struct etcd_flags f = s->etcd;
+	struct etcd_flags f = *given;
 	struct distro_etcd local;
 	struct yaml *config = NULL;
 

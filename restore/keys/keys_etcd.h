@@ -3,8 +3,9 @@
 #ifndef RESTORE_KEYS_ETCD_H
 #define RESTORE_KEYS_ETCD_H
 
+#include "db/etcd/etcd_flags.h"
 #include "db/etcd/etcd_kv.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
 
 struct keys_etcd {
 	struct etcd_client *client;
@@ -14,8 +15,8 @@ struct keys_etcd {
 /* Create the client.  Each connection setting comes from the command line,
  * snapshotd.yml or the environment, in that order.  Without any, the etcd of
  * this host is discovered.  Call keys_etcd_close() even on failure. */
-int keys_etcd_open(struct keys_etcd *t, const struct settings *s, struct err *e)
-	MUST_USE;
+int keys_etcd_open(struct keys_etcd *t, const struct query_flags *s,
+                   const struct etcd_flags *given, struct err *e) MUST_USE;
 
 /* Read the keys that start with `prefix`, or with `exact` only that key, at one
  * revision and in order.  The pages are sized for values of `value_bytes`. */

@@ -251,7 +251,8 @@ int keys_history_open(struct keys_history *h, const struct keys_args *a,
 	*h = (struct keys_history){
 		.args = a, .state = &h->states[0],
 		.backups = {
-			.set = a->q.refs[0].set, .identity = a->q.s.identity,
+			.set = a->q.refs[0].set,
+			.identity = a->q.s.backups.identity,
 			.filter = keys_args_view(a, 0).filter,
 		},
 		.states = { DATABASE_INIT, DATABASE_INIT },

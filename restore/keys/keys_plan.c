@@ -61,7 +61,7 @@ static enum keys_plan_action decide(const struct keys_plan *p,
 		                                     : KEYS_PLAN_ACTIONS;
 	if (b->lease != 0 || live->lease != 0)
 		return KEYS_PLAN_LEASED;
-	if (!exists(b) && !p->args->q.s.prune)
+	if (!exists(b) && !p->args->q.undo.prune)
 		return KEYS_PLAN_NEWER;
 	if (!keys_plan_is_same(live, &x))
 		return KEYS_PLAN_CONFLICT;
@@ -162,7 +162,7 @@ static int take_pair(void *p, const struct etcd_kv_pair *pair, struct err *e)
 int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
 {
 	struct keys_etcd_request r = {
-		.prefix = p->args->prefix, .exact = p->args->q.s.exact,
+		.prefix = p->args->prefix, .exact = p->args->q.undo.exact,
 		.take = take_pair, .arg = p,
 	};
 

@@ -170,7 +170,7 @@ static int find_changes(struct keys_write *w, const struct batch *b,
 		w->plan->counts[s->action]++;
 		conflicts++;
 	}
-	if (conflicts == 0 || w->plan->args->q.s.skip_conflicts)
+	if (conflicts == 0 || w->plan->args->q.undo.skip_conflicts)
 		return 0;
 	return err_set(e, ERR_REFUSED, "another client has changed %zu of the "
 	               "keys since the plan was made", conflicts);

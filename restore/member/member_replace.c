@@ -23,7 +23,7 @@
 enum { PAUSE_MS = 100 };
 
 struct members {
-	const struct settings *s;
+	const struct member_replace_flags *s;
 	struct reporter events;
 	struct etcd_client_options options;
 	struct buf password;
@@ -498,8 +498,8 @@ static void end(struct members *j)
 	.password = BUF_INIT(BUF_MAX_LINE), .all = ETCD_CLUSTER_INIT, \
 	.urls = BUF_INIT(BUF_MAX_TEXT) }
 
-int member_replace_survey(const struct settings *s, member_replace_use use,
-                          void *arg, struct err *e)
+int member_replace_survey(const struct member_replace_flags *s,
+                          member_replace_use use, void *arg, struct err *e)
 {
 	struct members j = MEMBERS_INIT(s);
 	int rc = begin(&j, e) < 0 ? -1 : list_members(&j, use, arg, e);
@@ -513,14 +513,15 @@ static int print_list(void *json, const struct member_list *l, struct err *e)
 	return member_list_print(l, *(const bool *)json, e);
 }
 
-int member_replace_list(const struct settings *s, struct err *e)
+int member_replace_list(const struct member_replace_flags *s, struct err *e)
 {
 	bool json = s->json;
 
 	return member_replace_survey(s, print_list, &json, e);
 }
 
-int member_replace(const struct settings *s, const char *which, struct err *e)
+int member_replace(const struct member_replace_flags *s, const char *which,
+                   struct err *e)
 {
 	struct members j = MEMBERS_INIT(s);
 	int rc = begin(&j, e) < 0 ? -1 : replace(&j, which, e);

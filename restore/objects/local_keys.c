@@ -55,7 +55,7 @@ static void load_host(struct key_set *k)
 		key_set_unknown(k, why.text);
 }
 
-static int report(const struct settings *s, const struct key_check *c,
+static int report(const struct rewrite_flags *s, const struct key_check *c,
                   struct buf *warnings, struct err *e)
 {
 	char text[KEY_CHECK_TEXT];
@@ -75,7 +75,7 @@ static int report(const struct settings *s, const struct key_check *c,
 	                "--accept-missing-keys");
 }
 
-int local_keys_check(const struct settings *s,
+int local_keys_check(const struct rewrite_flags *s,
                      const struct k3s_bootstrap_token *token,
                      const struct keyspace *v, struct buf *warnings,
                      struct err *e)

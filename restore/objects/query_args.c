@@ -78,15 +78,16 @@ static bool is_selector(struct locator *l, const char *arg, bool guess)
 	return true;
 }
 
-void query_args_split(struct query_args *q, const struct settings *s, int count,
-                      int argc, char **argv)
+void query_args_split(struct query_args *q, const struct query_flags *s,
+                      int count, int argc, char **argv)
 {
 	const bool guess = argc == 1 &&
 	                   (s->space != NULL || s->all_namespaces);
 
 	*q = (struct query_args){
-		.s = *s, .locator = settings_locator(s), .backups = argv,
-		.count = count,
+		.s = *s, .backups = argv, .count = count,
+		.locator = backup_flags_locator(&s->backups, false,
+		                                print_notice),
 	};
 	etcd_prefix_init(&q->prefix, s->etcd_prefix, print_notice);
 	while (q->given < count && q->given < argc &&
@@ -100,9 +101,9 @@ void query_args_split(struct query_args *q, const struct settings *s, int count,
 int query_args_select(const struct query_args *q, struct selector *out,
                       struct err *e)
 {
-	const struct settings *s = &q->s;
+	const struct query_flags *s = &q->s;
 
-	if (selector_parse(out, q->argc, q->argv, settings_namespace(s),
+	if (selector_parse(out, q->argc, q->argv, query_flags_namespace(s),
 	                   e) < 0 ||
 	    (s->labels != NULL && label_selector_check(s->labels, e) < 0))
 		return -1;
@@ -126,22 +127,23 @@ static void use_cluster(struct query_args *q, const char *file)
 {
 	struct state state = STATE_INIT;
 	struct err ignored = ERR_INIT;
-	struct settings *s = &q->s;
+	struct query_flags *s = &q->s;
+	struct undo_flags *u = &q->undo;
 
 	if (s->encryption_config == NULL &&
 	    state_file_read(file, &state, q->state, &ignored) == 0 &&
 	    state_encryption(&state) != NULL)
 		s->encryption_config = q->state;
 	state_clear(&state);
-	if ((!s->apply && !q->needs_cluster) || s->kubeconfig != NULL ||
-	    s->context != NULL || s->other_cluster ||
+	if ((!u->apply && !q->needs_cluster) || u->kubeconfig != NULL ||
+	    u->context != NULL || u->other_cluster ||
 	    env_get("KUBECONFIG") != NULL ||
 	    state_file_admin_path(file, q->kubeconfig, &ignored) < 0 ||
 	    access(q->kubeconfig, F_OK) < 0)
 		return;
-	s->kubeconfig = q->kubeconfig;
+	u->kubeconfig = q->kubeconfig;
 	notice_send(print_notice, "lifeboat: using the kubeconfig %s",
-	            s->kubeconfig);
+	            u->kubeconfig);
 }
 
 int query_args_locate(struct query_args *q, struct err *e)
@@ -203,5 +205,5 @@ int query_args_finish(struct query_args *q, int rc, struct err *e)
 		(void)err_hint(e, "if '%s' is an etcd key, give %s before it, "
 		               "such as 'latest'", key,
 		               q->count == 1 ? "a snapshot" : "two snapshots");
-	return restore_fail(e);
+	return cli_fail(e);
 }

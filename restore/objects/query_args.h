@@ -6,12 +6,14 @@
 #include "backup/query/etcd_prefix.h"
 #include "backup/query/selector.h"
 #include "cluster/certs/state_file.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
+#include "restore/conf/undo_flags.h"
 
 struct query_args {
 	/* The options.  With a cluster.yml, its state is the default of
 	 * --encryption-config, and its kubeconfig that of --kubeconfig. */
-	struct settings s;
+	struct query_flags s;
+	struct undo_flags undo;         /* zero unless the command sets it */
 	struct locator locator;
 	struct etcd_prefix prefix;
 	struct backup_ref refs[2];      /* an omitted one is the newest state */
@@ -25,8 +27,8 @@ struct query_args {
 
 /* Decide which of the first `count` arguments are backups.  Call
  * query_args_finish() afterwards. */
-void query_args_split(struct query_args *q, const struct settings *s, int count,
-                      int argc, char **argv);
+void query_args_split(struct query_args *q, const struct query_flags *s,
+                      int count, int argc, char **argv);
 /* Parse the selection. */
 int query_args_select(const struct query_args *q, struct selector *out,
                       struct err *e) MUST_USE;

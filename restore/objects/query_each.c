@@ -61,8 +61,8 @@ static void announce(const char *space, const char *object)
 }
 
 /* The arguments from `first` on each name an object. */
-static int run_objects(const struct settings *s, int argc, char **argv,
-                       int first, query_each_fn run)
+static int run_objects(const struct query_flags *s, int argc, char **argv,
+                       int first, query_each_fn run, void *arg)
 {
 	char *own[BACKUPS_MAX + 1];
 	int code = 0;
@@ -73,17 +73,17 @@ static int run_objects(const struct settings *s, int argc, char **argv,
 
 		own[first] = argv[i];
 		announce(s->space, argv[i]);
-		result = run(s, first + 1, own);
+		result = run(s, first + 1, own, arg);
 		code = code != 0 ? code : result;
 	}
 	return code;
 }
 
-static int run_each(const struct settings *s, int argc, char **argv,
-                    query_each_fn run)
+static int run_each(const struct query_flags *s, int argc, char **argv,
+                    query_each_fn run, void *arg)
 {
 	struct strvec spaces = STRVEC_INIT;
-	struct settings own = *s;
+	struct query_flags own = *s;
 	struct err e = ERR_INIT;
 	int first = argc, code = 0;
 
@@ -99,11 +99,11 @@ static int run_each(const struct settings *s, int argc, char **argv,
 		if (spaces.count > 0)
 			own.space = spaces.list[i];
 		if (argc - first > 1 && first <= BACKUPS_MAX) {
-			result = run_objects(&own, argc, argv, first, run);
+			result = run_objects(&own, argc, argv, first, run, arg);
 		} else {
 			if (spaces.count > 1)
 				announce(own.space, NULL);
-			result = run(&own, argc, argv);
+			result = run(&own, argc, argv, arg);
 		}
 		code = code != 0 ? code : result;
 	}
@@ -122,8 +122,8 @@ static int find_kind(int argc, char **argv)
 	return -1;
 }
 
-int query_each_run(const struct settings *s, int argc, char **argv,
-                   query_each_fn run)
+int query_each_run(const struct query_flags *s, int argc, char **argv,
+                   query_each_fn run, void *arg)
 {
 	const int kind = s->backups.legacy ? -1 : find_kind(argc, argv);
 	struct strvec own = STRVEC_INIT;
@@ -131,13 +131,13 @@ int query_each_run(const struct settings *s, int argc, char **argv,
 	int code;
 
 	if (kind < 0)
-		return run_each(s, argc, argv, run);
+		return run_each(s, argc, argv, run, arg);
 	for (int i = 0; i < argc; i++)
 		if (i != kind)
 			strvec_add(&own, "%s%s%s", i > kind ? argv[kind] : "",
 			           i > kind ? "/" : "", argv[i]);
 	code = strvec_check(&own, &e) < 0 ? cli_fail(&e)
-	       : run_each(s, (int)own.count, own.list, run);
+	       : run_each(s, (int)own.count, own.list, run, arg);
 	strvec_clear(&own);
 	return code;
 }

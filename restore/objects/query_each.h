@@ -4,12 +4,13 @@
 #ifndef RESTORE_QUERY_EACH_H
 #define RESTORE_QUERY_EACH_H
 
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
 
 /* `run` returns an exit code.  A failure does not stop the other runs, but a
  * signal does.  Returns the first code that is not 0. */
-typedef int (*query_each_fn)(const struct settings *s, int argc, char **argv);
-int query_each_run(const struct settings *s, int argc, char **argv,
-                   query_each_fn run);
+typedef int (*query_each_fn)(const struct query_flags *s, int argc, char **argv,
+                             void *arg);
+int query_each_run(const struct query_flags *s, int argc, char **argv,
+                   query_each_fn run, void *arg);
 
 #endif

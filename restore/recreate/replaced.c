@@ -86,10 +86,10 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	              ? "belongs to another claim" : describe_volume(&volume));
 	if (!is_taken && volume.deletes_disk)
 		undelete_hints_retention(t, name);
-	if (is_taken || m->query->s.salvage)
+	if (is_taken || m->query->undo.salvage)
 		return 0;               /* the command would not work */
 	/* Only the live cluster shows what a deletion would affect. */
-	if (m->query->s.apply)
+	if (m->query->undo.apply)
 		undelete_hints_replace(t, &old->names, now.bound_to, command);
 	else
 		(void)fprintf(stderr, "hint: for the steps that return it to "
@@ -127,7 +127,7 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 		(void)fprintf(stderr, "warning: %s was recreated with other "
 		              "contents\n",
 		              object_export_title(&old->at, title));
-		if (!m->query->s.salvage)
+		if (!m->query->undo.salvage)
 			(void)fprintf(stderr, "hint: to review a return to the "
 			              "old contents, run:\n  %s\n", command);
 	}

@@ -8,6 +8,7 @@
 #include "util/base/escape.h"
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
+#include "util/cli/cli_hint.h"
 
 /* The largest stored object that client-side `kubectl apply` can take. It keeps
  * a JSON copy of the object in an annotation, which is limited to 256 KiB. JSON
@@ -178,19 +179,6 @@ int undelete_hints_wait(struct undelete_hints *t, const struct resource_key *n,
 	return tally_add(&t->spaces, space, 0, e);
 }
 
-/* kubectl must reach the same cluster as Lifeboat. */
-static void format_cluster(const struct settings *s, struct buf *out)
-{
-	if (s->kubeconfig != NULL) {
-		buf_puts(out, " --kubeconfig ");
-		shell_quote(out, s->kubeconfig);
-	}
-	if (s->context != NULL) {
-		buf_puts(out, " --context ");
-		shell_quote(out, s->context);
-	}
-}
-
 static void print(const char *title, const struct buf *list,
                   const char *cluster)
 {
@@ -276,7 +264,8 @@ int undelete_hints_print(const struct undelete_hints *t,
 		if (buf_check(&t->lists[i], e) < 0)
 			return err_wrap(e, "the list of remaining steps is "
 			                "incomplete");
-	format_cluster(&m->query->s, &cluster);
+	cli_hint_option(&cluster, "kubeconfig", m->query->undo.kubeconfig);
+	cli_hint_option(&cluster, "context", m->query->undo.context);
 	rc = buf_check(&cluster, e);
 	if (rc == 0) {
 		const char *options = cluster.len > 0 ? cluster.data : "";

@@ -15,12 +15,14 @@
 /* ---- one selection ---- */
 
 /* This comes first, so that a wrong kubeconfig fails at once. */
-static int connect_once(struct revert_plan *p, const struct settings *s,
+static int connect_once(struct revert_plan *p, const struct query_args *q,
                         struct err *e)
 {
+	const struct undo_flags *s = &q->undo;
+
 	if (p->s.cli != NULL)
 		return 0;
-	if (s->json && s->apply && !s->yes && !s->dry_run)
+	if (q->s.json && s->apply && !s->yes && !s->dry_run)
 		return err_set(e, ERR_USAGE, "--json with --apply requires "
 		               "--yes; to review the plan, omit --apply");
 	if (live_cluster_open(&p->cluster, s->kubeconfig, s->context, e) < 0) {
@@ -29,10 +31,11 @@ static int connect_once(struct revert_plan *p, const struct settings *s,
 		return -1;
 	}
 	p->cluster.manager = OWN_MANAGER_REVERT;
-	p->s = *s;
+	p->s = q->s;
+	p->flags = *s;
 	/* The default from a cluster.yml lasts only as long as `s`. */
 	if (s->kubeconfig != NULL &&
-	    (p->s.kubeconfig = strdup(s->kubeconfig)) == NULL)
+	    (p->flags.kubeconfig = strdup(s->kubeconfig)) == NULL)
 		return err_nomem(e);
 	return 0;
 }
@@ -44,13 +47,13 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 	const size_t pending = revert_plan_count(p, REVERT_PENDING);
 
 	live_cluster_attach(&p->cluster, &src->m);
-	if ((!p->s.other_cluster &&
+	if ((!p->flags.other_cluster &&
 	     live_cluster_check_identity(&p->cluster, e) < 0) ||
 	    revert_select_run(p, src, e) < 0 ||
 	    database_done(&src->m.d, e) < 0 ||
 	    (src->is_end_open && database_done(&src->end, e) < 0))
 		return -1;
-	if (!p->s.apply || p->s.dry_run || p->s.other_cluster ||
+	if (!p->flags.apply || p->flags.dry_run || p->flags.other_cluster ||
 	    revert_plan_count(p, REVERT_PENDING) == pending ||
 	    !revert_source_has_log(src))
 		return 0;
@@ -61,7 +64,7 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
 {
 	struct revert_source src = REVERT_SOURCE_INIT;
-	int rc = connect_once(p, &q->s, e);
+	int rc = connect_once(p, q, e);
 
 	src.q = q;
 	if (rc == 0)
@@ -123,7 +126,7 @@ static int check_blockers(const struct revert_plan *p, struct err *e)
 {
 	const size_t count = count_blockers(p);
 
-	if (count == 0 || (p->s.skip_conflicts &&
+	if (count == 0 || (p->flags.skip_conflicts &&
 	                   (count < p->count || !p->steps[0].is_named)))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%zu of the objects cannot be reverted, "
@@ -138,7 +141,7 @@ static int check_blockers(const struct revert_plan *p, struct err *e)
 /* The objects may change while the user reads the plan. */
 static int confirm(struct revert_plan *p, struct err *e)
 {
-	if (p->s.yes)
+	if (p->flags.yes)
 		return 0;
 	if (apply_confirm(e) < 0 || revert_write_refresh(p, e) < 0)
 		return -1;
@@ -173,7 +176,7 @@ static int summarize(const struct revert_plan *p, struct err *e)
 	const size_t failed = count_writes(p) +
 	                      revert_plan_count(p, REVERT_FAILED);
 	const size_t left = failed +
-	                    (p->s.skip_conflicts ? 0 : count_blockers(p));
+	                    (p->flags.skip_conflicts ? 0 : count_blockers(p));
 	const size_t changed = done + failed + count_blockers(p) +
 	                       revert_plan_count(p, REVERT_SKIPPED) +
 	                       count_withheld(p, REVERT_UNCHANGED);
@@ -207,7 +210,7 @@ static void print_conclusion(const struct revert_plan *p)
 
 	if (writes > 0)
 		(void)printf("%zu object%s to revert; %s\n", writes,
-		             writes == 1 ? "" : "s", p->s.apply
+		             writes == 1 ? "" : "s", p->flags.apply
 		             ? "nothing was changed, because of --dry-run"
 		             : "add --apply to carry out this plan");
 	else if (p->count > revert_plan_count(p, REVERT_UNCHANGED) ||
@@ -222,7 +225,7 @@ static int carry_out(struct revert_plan *p, bool *out_applied, struct err *e)
 {
 	if (check_named(p, e) < 0 || check_blockers(p, e) < 0)
 		return -1;
-	if (!p->s.apply || p->s.dry_run || count_writes(p) == 0) {
+	if (!p->flags.apply || p->flags.dry_run || count_writes(p) == 0) {
 		if (!p->s.json)
 			print_conclusion(p);
 		return 0;

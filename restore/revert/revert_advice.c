@@ -40,8 +40,8 @@ int revert_advice_run(struct revert_plan *p, const char *reason,
                       struct err *e)
 {
 	const bool is_helm = strcmp(words[0], "helm") == 0;
-	const char *file = p->s.kubeconfig != NULL
-	                   ? p->s.kubeconfig : p->cluster.client.node_file;
+	const char *file = p->flags.kubeconfig != NULL
+	                   ? p->flags.kubeconfig : p->cluster.client.node_file;
 	struct buf line = BUF_INIT(BUF_MAX_TEXT);
 
 	buf_printf(&line, "%s\n%s", reason, words[0]);
@@ -50,7 +50,7 @@ int revert_advice_run(struct revert_plan *p, const char *reason,
 	add_word(&line, " -n", space);
 	add_word(&line, " --kubeconfig", file);
 	add_word(&line, is_helm ? " --kube-context" : " --context",
-	         p->s.context);
+	         p->flags.context);
 	return add_line(&p->advice, &line, e);
 }
 
@@ -70,10 +70,10 @@ int revert_advice_undelete(struct revert_plan *p,
 	add_word(&line, "", object);
 	add_word(&line, " -n", s->space);
 	if (q->given > 0 && !q->refs[0].is_location &&
-	    settings_has_pitr(&q->s)) {
+	    query_flags_has_pitr(&q->s)) {
 		buf_printf(&line, " --revision %" PRIu64,
 		           src->m.d.view.revision);
-		add_word(&line, " --timeline", q->s.timeline);
+		add_word(&line, " --timeline", q->s.target.timeline);
 	}
 	burst_command_options(q->s.cli, &line);
 	buf_puts(&line, " --apply");

@@ -122,7 +122,7 @@ void revert_plan_clear(struct revert_plan *p)
 	while (p->count > 0)
 		revert_plan_drop(p);
 	free(p->steps);
-	free(p->s.kubeconfig);
+	free(p->flags.kubeconfig);
 	live_cluster_close(&p->cluster);
 	tally_clear(&p->ignored);
 	strvec_clear(&p->advice);

@@ -6,7 +6,8 @@
 #define RESTORE_REVERT_PLAN_H
 
 #include "restore/apply/live_cluster.h"
-#include "restore/conf/settings.h"
+#include "restore/conf/query_flags.h"
+#include "restore/conf/undo_flags.h"
 
 enum revert_state {
 	REVERT_UNCHANGED,
@@ -42,7 +43,8 @@ struct revert_step {
 };
 
 struct revert_plan {
-	struct settings s;              /* with the kubeconfig in use */
+	struct query_flags s;
+	struct undo_flags flags;        /* with the kubeconfig in use */
 	struct live_cluster cluster;
 	struct revert_step *steps;
 	size_t count, capacity;

@@ -127,7 +127,7 @@ int revert_report_plan(const struct revert_plan *p, struct err *e)
 	}
 	print_ignored(&p->ignored);
 	/* With writes to come, the advice follows their result. */
-	if (!p->s.apply || p->s.dry_run || writes == 0)
+	if (!p->flags.apply || p->flags.dry_run || writes == 0)
 		print_advice(&p->advice);
 	return fflush(stdout) == 0 ? 0 : err_sys(e, "cannot print the plan");
 }

@@ -63,7 +63,7 @@ static bool is_same_version(struct selection *x, const struct record *r,
 	bool same;
 
 	if ((uint64_t)r->mod_revision != revert_plan_revision(live) ||
-	    x->p->s.other_cluster)
+	    x->p->flags.other_cluster)
 		return false;
 	same = revert_source_read(x->src, r, &old, &unused) < 0 ||
 	       sum_write_times(old) == sum_write_times(live);

@@ -49,7 +49,7 @@ static int open_state(struct revert_source *src, struct database *d,
 		.revision = target.revision, .filter = { keep_row, src },
 	};
 
-	d->in.identity = src->q->s.identity;
+	d->in.identity = src->q->s.backups.identity;
 	d->in.target = target;
 	if (database_open(d, ref, &o, print_notice, e) < 0 ||
 	    database_check(d, e) < 0)
@@ -124,7 +124,7 @@ static uint64_t find_revision(struct revert_source *src,
 /* Return the revision that was reached, or 0 if the change log does not do. */
 static uint64_t follow_log(struct revert_source *src, const struct pitr *end)
 {
-	const struct pitr start = settings_pitr(&src->q->s);
+	const struct pitr start = src->q->s.target;
 	const uint64_t revision = src->m.d.view.revision;
 	struct deletion_log log = { .backups = &src->backups };
 	struct err unused = ERR_INIT;   /* open_state() reports it */
@@ -142,10 +142,10 @@ static uint64_t follow_log(struct revert_source *src, const struct pitr *end)
 
 static int open_end(struct revert_source *src, struct err *e)
 {
-	const struct settings *s = &src->q->s;
+	const struct query_flags *s = &src->q->s;
 	const struct pitr target = {
-		.at = s->until, .revision = s->to_revision,
-		.timeline = s->timeline,
+		.at = src->q->undo.until, .revision = src->q->undo.to_revision,
+		.timeline = s->target.timeline,
 	};
 	struct backup_set *set = src->q->refs[0].set;
 	uint64_t revision = follow_log(src, &target);
@@ -193,13 +193,14 @@ bool revert_source_find_end(const struct revert_source *src,
 
 int revert_source_open(struct revert_source *src, struct err *e)
 {
-	const struct settings *s = &src->q->s;
+	const struct query_flags *s = &src->q->s;
 	struct deleted_objects *m = &src->m;
 
 	m->reader = m->now.reader = &src->reader;
 	src->backups.set = src->q->refs[0].set;
-	src->backups.identity = s->identity;
-	src->has_end = s->until != NULL || s->to_revision != 0;
+	src->backups.identity = s->backups.identity;
+	src->has_end = src->q->undo.until != NULL ||
+	        src->q->undo.to_revision != 0;
 	src->matches = selector_filter_for(&m->pick, SELECTOR_FILTER_MATCHES);
 	if ((s->labels != NULL && label_selector_check(s->labels, e) < 0) ||
 	    query_args_select(src->q, &m->pick, e) < 0 ||
@@ -207,7 +208,7 @@ int revert_source_open(struct revert_source *src, struct err *e)
 		    .secrets = true, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0 ||
-	    open_state(src, &m->d, &src->q->refs[0], settings_pitr(s), e) < 0 ||
+	    open_state(src, &m->d, &src->q->refs[0], s->target, e) < 0 ||
 	    (src->has_end && open_end(src, e) < 0) ||
 	    secret_keys_load(&src->reader.keys, &m->d,
 	                     src->is_end_open ? &src->end : NULL, e) < 0)
@@ -285,7 +286,7 @@ void revert_source_find_live(struct revert_source *src, struct revert_plan *p,
 	struct err unused = ERR_INIT;   /* the other versions are saved */
 	uint64_t lowest = UINT64_MAX;
 
-	if (src->q->s.other_cluster || !revert_source_has_log(src))
+	if (src->q->undo.other_cluster || !revert_source_has_log(src))
 		return;
 	for (size_t i = first; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];

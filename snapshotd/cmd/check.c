@@ -1,6 +1,4 @@
 /* check.c - validate the configuration, and `lifeboat daemon check`. */
-#include "snapshotd/cmd/check.h"
-
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
@@ -16,6 +14,7 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/reserve.h"
+#include "snapshotd/conf/settings.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/repository/repository.h"
@@ -28,6 +27,17 @@
 #include "util/formats/jsonout.h"
 #include "util/net/httpd.h"
 #include "util/net/pem.h"
+
+struct daemon_check_flags {
+	struct settings settings;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(settings, daemon_check_flags, settings) },
+	{ CLI_JSON(daemon_check_flags) },
+	{ .name = NULL },
+};
 
 static bool is_given(const char *text)
 {
@@ -135,15 +145,6 @@ static int check_ping_url(const struct settings *s, struct err *e)
 		return err_set(e, ERR_USAGE, "set only one of 'ping_url' and "
 		               "'ping_url_file'");
 	return s->ping_url == NULL ? 0 : check_ping(s, e);
-}
-
-static int check_json(const struct settings *s, struct err *e)
-{
-	if (!s->json || s->check || s->cli->handler->run != snapshotd_cmd_run)
-		return 0;
-	(void)err_set(e, ERR_USAGE,
-	              "the daemon has no result to print as JSON");
-	return err_hint(e, "for JSON logs, use --log-format json");
 }
 
 /* ---- checks of files and directories ---- */
@@ -258,12 +259,13 @@ static int check_drill(const struct settings *s, struct err *e)
 
 /* ---- running the checks ---- */
 
+/* Each level includes those before it.  PAIRS applies only without earlier
+ * errors, since the other key may be misspelt. */
+enum level { PAIRS, TAKES, RUNS, CHECKS };
+
 static const struct {
 	const char *option;             /* the error is reported for it */
-	/* TAKES applies to `run` and `save`. So does PAIRS, but only without
-	 * earlier errors, since the other key may be misspelt. RUNS applies to
-	 * `run`, and CHECKS to --check. */
-	enum { TAKES, PAIRS, RUNS, CHECKS } when;
+	enum level when;
 	int (*check)(const struct settings *s, struct err *e);
 } checks[] = {
 	{ "endpoints", TAKES, check_endpoints },
@@ -282,7 +284,6 @@ static const struct {
 	{ "ping-url", TAKES, check_ping_url },
 	{ "to", TAKES, destinations_check },
 	{ "to", CHECKS, destinations_check_keys },
-	{ "json", RUNS, check_json },
 	{ "dir", CHECKS, check_dir },
 	{ "cacert", CHECKS, check_cacert },
 	{ "cert", CHECKS, check_cert },
@@ -293,45 +294,35 @@ static const struct {
 	{ "cluster-state", CHECKS, check_cluster_state },
 };
 
-static bool is_connection_from_env(const struct cli *cli)
+static void run_checks(struct cli *cli, const struct settings *s,
+                       enum level level)
 {
-	const struct cli_opt *opts = cli->handler->schema->opts;
+	const bool has_errors = cli->errors > 0;
 
-	for (size_t i = 0; opts[i].name != NULL; i++)
-		if (cli_has_word("endpoints cacert cert key", opts[i].name) &&
-		    cli->origins[i].from != CLI_FROM_DEFAULT &&
-		    cli->origins[i].from != CLI_FROM_ENV)
-			return false;
-	return true;
-}
-
-void check_settings(struct cli *cli, void *config)
-{
-	struct settings *s = config;
-	bool runs = s->check || cli->handler->run == snapshotd_cmd_run ||
-	            cli->handler->run == snapshotd_cmd_install;
-	bool takes = runs || cli->handler->run == snapshotd_cmd_save;
-	bool no_errors = cli->errors == 0;
-
-	s->config_read = cli->file;
-	s->cli = cli;
-	s->backups.legacy = cli->program->is_legacy;
-	s->has_jitter = cli_is_given(cli, "jitter");
-	s->has_endpoints = cli_is_given(cli, "endpoints");
-	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
-	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
-	s->connection_from_env = is_connection_from_env(cli);
 	for (size_t i = 0; i < COUNT(checks); i++) {
 		struct err e = ERR_INIT;
 
-		if ((checks[i].when == TAKES && !takes) ||
-		    (checks[i].when == RUNS && !runs) ||
-		    (checks[i].when == CHECKS && !s->check) ||
-		    (checks[i].when == PAIRS && (!takes || !no_errors)))
+		if (checks[i].when > level ||
+		    (checks[i].when == PAIRS && has_errors))
 			continue;
 		if (checks[i].check(s, &e) < 0)
 			cli_refuse(cli, checks[i].option, &e);
 	}
+}
+
+void check_save_settings(struct cli *cli, const void *settings)
+{
+	run_checks(cli, settings, TAKES);
+}
+
+void check_daemon_settings(struct cli *cli, const void *settings)
+{
+	run_checks(cli, settings, RUNS);
+}
+
+static void check_all_settings(struct cli *cli, const void *settings)
+{
+	run_checks(cli, settings, CHECKS);
 }
 
 /* ---- warnings ---- */
@@ -422,9 +413,10 @@ static void print_json(const char *schedule, const char *next,
 	buf_close(&text);
 }
 
-static int report(const struct settings *s, struct strvec *warnings,
+static int report(const struct daemon_check_flags *f, struct strvec *warnings,
                   struct err *e)
 {
+	const struct settings *s = &f->settings;
 	const int64_t now = clock_wall_ns() / CLOCK_NS;
 	const struct schedule_state state = {
 		.now = { now, 0 }, .good = { now, 0 },
@@ -450,30 +442,43 @@ static int report(const struct settings *s, struct strvec *warnings,
 	schedule_print(&schedule, &when);
 	clock_format_utc(next.at * CLOCK_NS, at);
 	buf_puts(&when, "");
-	if (s->json)
+	if (f->json)
 		print_json(when.data, at, &dests, warnings);
 	else
 		print_text(when.data, at, &dests);
 	(void)fflush(stdout);
-	for (size_t i = 0; !s->json && i < warnings->count; i++)
+	for (size_t i = 0; !f->json && i < warnings->count; i++)
 		warnx("warning: %s", warnings->list[i]);
 	buf_close(&when);
 	return 0;
 }
 
-int snapshotd_cmd_check(void *config, int argc, char **argv)
+static int cmd_check(struct cli *cli)
 {
-	struct settings *s = config;
+	struct daemon_check_flags *f = cli->options;
 	struct strvec warnings = STRVEC_INIT;
 	struct err e = ERR_INIT;
-	int rc = discovery_apply(s, &e);
+	int rc = discovery_apply(&f->settings, &e);
 
-	(void)argc;
-	(void)argv;
 	if (rc == 0) {
-		discovery_print(s, s->json ? stderr : stdout);
-		rc = report(s, &warnings, &e);
+		discovery_print(&f->settings, f->json ? stderr : stdout);
+		rc = report(f, &warnings, &e);
 	}
 	strvec_clear(&warnings);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_check = {
+	.name = "daemon check",
+	.help = "check the daemon's configuration",
+	.example = "lifeboat daemon check\n"
+	"lifeboat daemon check --print-config",
+	.text = "The command checks snapshotd.yml, the files and the directory "
+	"that it names, the connection to etcd, and write access to each "
+	"destination. It takes no snapshot. The exit code is 2 if the "
+	"configuration is invalid. With --print-config, it prints the "
+	"effective configuration instead.",
+	.opts = opts, .size = sizeof(struct daemon_check_flags),
+	.file = &settings_file, .validate = check_all_settings,
+	.run = cmd_check,
+};

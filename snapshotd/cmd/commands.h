@@ -1,27 +1,20 @@
-/* commands.h - the backup commands and the daemon.
- *
- * `config` is the struct settings, and `argv` holds the positional arguments.
- * Each function returns the exit code. */
+/* commands.h - what the backup commands use of each other. */
 #ifndef SNAPSHOTD_COMMANDS_H
 #define SNAPSHOTD_COMMANDS_H
 
-int snapshotd_cmd_run(void *config, int argc, char **argv);
-int snapshotd_cmd_check(void *config, int argc, char **argv);
-int snapshotd_cmd_install(void *config, int argc, char **argv);
-int snapshotd_cmd_uninstall(void *config, int argc, char **argv);
+#include "snapshotd/conf/settings.h"
+#include "snapshotd/repository/consistency_wait.h"
 
-int snapshotd_cmd_save(void *config, int argc, char **argv);
-int snapshotd_cmd_compare(void *config, int argc, char **argv);
-int snapshotd_cmd_defrag(void *config, int argc, char **argv);
-int snapshotd_cmd_drill(void *config, int argc, char **argv);
+/* `validate` functions, which report all invalid settings before any work
+ * starts.  Only `lifeboat daemon check` also checks the files and directories,
+ * which may appear or disappear while the daemon runs. */
+void check_save_settings(struct cli *cli, const void *settings);
+void check_daemon_settings(struct cli *cli, const void *settings);
 
-int snapshotd_cmd_status(void *config, int argc, char **argv);
-int snapshotd_cmd_list(void *config, int argc, char **argv);
-int snapshotd_cmd_verify(void *config, int argc, char **argv);
-int snapshotd_cmd_verify_files(void *config, int argc, char **argv);
-int snapshotd_cmd_prune(void *config, int argc, char **argv);
-int snapshotd_cmd_delete(void *config, int argc, char **argv);
-int snapshotd_cmd_pin(void *config, int argc, char **argv);
-int snapshotd_cmd_unpin(void *config, int argc, char **argv);
+/* Print the result for one snapshot; a callback for consistency_wait.h. */
+void compare_print(const char *name, const struct sidecar_finding *f);
+/* Run `snapshot list` or `status` for this host, and return the exit code. */
+int list_print(const struct settings *s);
+int status_show(const struct settings *s);
 
 #endif

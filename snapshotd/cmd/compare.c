@@ -1,7 +1,5 @@
 /* compare.c - `lifeboat snapshot compare`: compare snapshots with the live etcd
  * members, if that check was deferred when they were taken. */
-#include "snapshotd/cmd/compare.h"
-
 #include <stdio.h>
 
 #include "snapshotd/cmd/commands.h"
@@ -9,6 +7,24 @@
 #include "snapshotd/repository/selection.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_json.h"
+
+struct compare_flags {
+	struct settings settings;
+	int64_t wait_compare_ms;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "wait-compare", CLI_FIELD(compare_flags, wait_compare_ms),
+	  .alias = "wait-proof", .arg = "TIME", .max = INT64_C(86400) * 1000,
+	  .help = "wait this long for etcd's next compactions if the members "
+	  "cannot be compared without blocking clients" },
+	{ SETTINGS_OPTION(compare_flags, config) },
+	{ SETTINGS_OPTION(compare_flags, dir) },
+	{ SETTINGS_CONNECTION(compare_flags) },
+	{ CLI_JSON(compare_flags) },
+	{ .name = NULL },
+};
 
 enum { DEFAULT_WAIT_MS = 20 * 60000 };
 
@@ -49,9 +65,10 @@ static int check_result(const struct consistency_wait_result *r, bool json,
 	return 0;
 }
 
-static int compare(const struct settings *s, const char *name, struct err *e)
+static int compare(const struct compare_flags *f, const struct settings *s,
+                   const char *name, struct err *e)
 {
-	int64_t wait_ms = s->wait_compare_ms > 0 ? s->wait_compare_ms
+	int64_t wait_ms = f->wait_compare_ms > 0 ? f->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
 	struct consistency_wait_result r;
 
@@ -59,24 +76,39 @@ static int compare(const struct settings *s, const char *name, struct err *e)
 		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
 		               "snapshot in a local snapshot directory");
 	consistency_wait_pending(s, name, wait_ms,
-	                         s->json ? print_json : compare_print, &r);
+	                         f->json ? print_json : compare_print, &r);
 	*e = r.err;
-	return r.ok ? check_result(&r, s->json, e) : -1;
+	return r.ok ? check_result(&r, f->json, e) : -1;
 }
 
-int snapshotd_cmd_compare(void *config, int argc, char **argv)
+static int cmd_compare(struct cli *cli)
 {
+	struct compare_flags *f = cli->options;
 	struct err e = ERR_INIT;
 	struct selection sel;
 	int rc;
 
-	if (discovery_apply(config, &e) < 0)
+	if (discovery_apply(&f->settings, &e) < 0)
 		return cli_fail(&e);
-	discovery_report(config);
-	selection_init(&sel, config);
-	rc = selection_find(&sel, argc > 0 ? argv[0] : NULL, &e);
+	discovery_report(&f->settings);
+	selection_init(&sel, &f->settings, NULL);
+	rc = selection_find(&sel, cli->args[0], &e);
 	if (rc == 0)
-		rc = compare(&sel.s, sel.ref.name, &e);
+		rc = compare(f, &sel.s, sel.ref.name, &e);
 	selection_close(&sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_compare = {
+	.name = "snapshot compare", .args = "[SNAPSHOT]", .max_args = 1,
+	.similar = "prove",
+	.help = "compare unproven snapshots with the etcd members",
+	.example = "lifeboat snapshot compare --wait-compare 15m",
+	.text = "The command waits for etcd's next compactions, during which "
+	"each member hashes its keys anyway, and compares those hashes with "
+	"the pending snapshots. This does not block etcd clients. The daemon "
+	"does the same automatically. If a member has different data, the exit "
+	"code is 3.",
+	.opts = opts, .size = sizeof(struct compare_flags),
+	.file = &settings_file, .run = cmd_compare,
+};

@@ -1,6 +1,4 @@
 /* defrag.c - `lifeboat defrag` for the local etcd or the given endpoints. */
-#include "snapshotd/cmd/commands.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +12,24 @@
 #include "snapshotd/repository/repository.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
+
+struct defrag_flags {
+	struct settings settings;
+	bool dry_run, skip_snapshot, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "dry-run", CLI_FIELD(defrag_flags, dry_run),
+	  .help = "show what would be changed, without changing anything" },
+	{ .name = "skip-snapshot", CLI_FIELD(defrag_flags, skip_snapshot),
+	  .help = "do not take a snapshot first" },
+	{ SETTINGS_OPTION(defrag_flags, config) },
+	{ SETTINGS_OPTION(defrag_flags, dir) },
+	{ SETTINGS_OPTION(defrag_flags, reserve_bytes) },
+	{ SETTINGS_CONNECTION(defrag_flags) },
+	{ CLI_JSON(defrag_flags) },
+	{ .name = NULL },
+};
 
 struct local_defrag {
 	struct settings *s;
@@ -85,15 +101,13 @@ static int free_space(void *arg, const struct defrag_member *m,
 
 static int run(struct local_defrag *l, const char *password, struct err *e)
 {
+	static char nowhere[] = "";
 	struct settings *s = l->s;
 	char node[256];
 
 	/* An unreachable destination must not delay the repair.  The daemon
 	 * uploads the snapshot later. */
-	free(s->to);
-	s->to = strdup("");
-	if (s->to == NULL)
-		return err_nomem(e);
+	s->to = nowhere;
 	if (discovery_apply(s, e) < 0)
 		return -1;
 	discovery_report(s);
@@ -103,14 +117,15 @@ static int run(struct local_defrag *l, const char *password, struct err *e)
 	return defrag_run(&l->defrag, e);
 }
 
-int snapshotd_cmd_defrag(void *config, int argc, char **argv)
+static int cmd_defrag(struct cli *cli)
 {
-	struct settings *s = config;
+	struct defrag_flags *f = cli->options;
+	struct settings *s = &f->settings;
 	struct local_defrag l = {
-		.s = s, .events = { .json = s->json },
+		.s = s, .events = { .json = f->json },
 		.defrag = {
-			.events = &l.events, .dry_run = s->dry_run,
-			.snapshot = s->skip_snapshot ? NULL : save, .arg = &l,
+			.events = &l.events, .dry_run = f->dry_run,
+			.snapshot = f->skip_snapshot ? NULL : save, .arg = &l,
 			.free_space = free_space, .host_root = s->host_root,
 		},
 	};
@@ -118,15 +133,30 @@ int snapshotd_cmd_defrag(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc = etcd_flags_password(&s->etcd, &password, &e);
 
-	(void)argc;
-	(void)argv;
 	if (rc == 0)
 		rc = run(&l, password.data, &e);
-	if (rc == 0 && s->json)
-		reporter_end(&l.events, s->dry_run ? "dry run" : NULL, "done");
+	if (rc == 0 && f->json)
+		reporter_end(&l.events, f->dry_run ? "dry run" : NULL, "done");
 	else if (rc == 0)
 		(void)printf("%s\n", l.defrag.summary);
 	defrag_close(&l.defrag);
 	file_wipe(&password);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_defrag = {
+	.name = "defrag",
+	.help = "free space in etcd's database",
+	.example = "lifeboat defrag --dry-run\n"
+	"lifeboat defrag",
+	.text = "The command takes a snapshot, compacts etcd's history, "
+	"defragments one member at a time with the leader last, and disarms "
+	"the NOSPACE alarm. A member blocks its clients while it is "
+	"defragmented, so all members must be healthy before each one. "
+	"--dry-run also shows what fills the database.\n\n"
+	"The command works on the cluster.yml of --cluster or of the current "
+	"directory. Without one, or with an option such as --endpoints, it "
+	"finds etcd as 'lifeboat snapshot save' does.",
+	.opts = opts, .size = sizeof(struct defrag_flags),
+	.file = &settings_file, .run = cmd_defrag,
+};

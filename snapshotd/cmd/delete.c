@@ -1,6 +1,4 @@
 /* delete.c - `lifeboat snapshot delete`: delete snapshots by name. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +12,24 @@
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 
+struct delete_flags {
+	struct settings settings;
+	bool dry_run, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "dry-run", CLI_FIELD(delete_flags, dry_run),
+	  .help = "show what would be deleted and why, without deleting "
+	  "anything" },
+	{ SETTINGS_OPTION(delete_flags, config) },
+	{ SETTINGS_OPTION(delete_flags, dir) },
+	{ SETTINGS_DESTINATION(delete_flags) },
+	{ CLI_JSON(delete_flags) },
+	{ .name = NULL },
+};
+
 struct deletion {
+	const struct delete_flags *f;
 	struct selection sel;
 	const struct settings *s;
 	const char *where;
@@ -248,7 +263,7 @@ static void format_text(const struct deletion *d, struct buf *out)
 	for (size_t i = 0; i < d->repo.list.count; i++)
 		if (d->chosen[i])
 			buf_printf(out, "%s %s\n",
-			           d->s->dry_run ? "would delete" : "deleted",
+			           d->f->dry_run ? "would delete" : "deleted",
 			           escape_name(d->repo.list.entries[i].name,
 			                       shown));
 	if (d->lost.count == 0) {
@@ -256,7 +271,7 @@ static void format_text(const struct deletion *d, struct buf *out)
 		return;
 	}
 	buf_printf(out, "recovery window %s: ",
-	           d->s->dry_run ? "that would be lost" : "lost");
+	           d->f->dry_run ? "that would be lost" : "lost");
 	recovery_points_print(&d->lost, out);
 }
 
@@ -265,7 +280,7 @@ static void format_json(const struct deletion *d, struct buf *out)
 	struct jsonout o = JSONOUT_INIT(out, 1);
 
 	jsonout_object(&o, NULL);
-	jsonout_bool(&o, "deleted", !d->s->dry_run);
+	jsonout_bool(&o, "deleted", !d->f->dry_run);
 	jsonout_list(&o, "files");
 	for (size_t i = 0; i < d->repo.list.count; i++)
 		if (d->chosen[i])
@@ -280,38 +295,51 @@ static int run(struct deletion *d, int argc, char **argv, struct err *e)
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	if (plan(d, argc, argv, e) < 0 ||
-	    (!d->s->dry_run && remove_all(d, e) < 0))
+	    (!d->f->dry_run && remove_all(d, e) < 0))
 		return -1;
-	if (d->s->json)
+	if (d->f->json)
 		format_json(d, &text);
 	else
 		format_text(d, &text);
 	return cli_print(&text, e);
 }
 
-int snapshotd_cmd_delete(void *config, int argc, char **argv)
+static int cmd_delete(struct cli *cli)
 {
 	struct deletion d = {
-		.s = &d.sel.s, .repo = REPOSITORY_INIT,
+		.f = cli->options, .s = &d.sel.s, .repo = REPOSITORY_INIT,
 		.scope = PRUNE_SCOPE_INIT,
 	};
 	const struct settings *s = d.s;
 	struct err e = ERR_INIT;
 	int rc;
 
-	selection_init(&d.sel, config);
-	rc = selection_find_snapshot(&d.sel, argv[0], &e);
+	selection_init(&d.sel, &d.f->settings, NULL);
+	rc = selection_find_snapshot(&d.sel, cli->args[0], &e);
 	d.where = repository_name(s);
 	if (rc == 0 && s->dest != NULL)
 		rc = check_destination(s, &e);
-	else if (rc == 0 && !s->dry_run)
+	else if (rc == 0 && !d.f->dry_run)
 		rc = repository_lock(&d.repo.lock, s->dir, REPOSITORY_PRUNE,
 		                     &e);
 	if (rc == 0)
-		rc = run(&d, argc, argv, &e);
+		rc = run(&d, cli->n_args, cli->args, &e);
 	free(d.chosen);
 	prune_scope_clear(&d.scope);
 	repository_close(&d.repo);
 	selection_close(&d.sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_delete = {
+	.name = "snapshot delete", .args = "SNAPSHOT...", .min_args = 1,
+	.max_args = -1,
+	.help = "delete snapshots by name",
+	.example = "lifeboat snapshot delete before-upgrade --dry-run",
+	.text = "Give whole names; 'latest' and prefixes are refused. The "
+	"output shows which recovery window is lost. Nothing is deleted if one "
+	"of the snapshots is pinned or was not written by Lifeboat, or if no "
+	"verified snapshot would remain. Copies in other locations are kept.",
+	.opts = opts, .size = sizeof(struct delete_flags),
+	.file = &settings_file, .run = cmd_delete,
+};

@@ -1,9 +1,9 @@
 /* drill.c - `lifeboat snapshot drill`: run a restore drill and report it. */
-#include "snapshotd/cmd/commands.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "backup/datadir/pitr.h"
+#include "cluster/backups/backup_flags.h"
 #include "snapshotd/drill/drill.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -11,6 +11,26 @@
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
+
+struct drill_flags {
+	struct settings settings;
+	struct drill_source source;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ SETTINGS_OPTION(drill_flags, drill_etcd) },
+	{ SETTINGS_OPTION(drill_flags, reserve_bytes) },
+	{ SETTINGS_OPTION(drill_flags, config) },
+	{ SETTINGS_OPTION(drill_flags, dir) },
+	{ SETTINGS_DESTINATION(drill_flags) },
+	{ CLI_GROUP(backup_flags, drill_flags, source.backups) },
+	{ CLI_WITHOUT(drill_flags, source.backups.cluster) },
+	{ CLI_GROUP(pitr, drill_flags, source.target) },
+	{ CLI_JSON(drill_flags) },
+	{ SETTINGS_QUIET(drill_flags) },
+	{ .name = NULL },
+};
 
 /* A node's clock may be this far ahead without making the age unknown. */
 enum { CLOCK_SKEW_MS = 60000 };
@@ -136,12 +156,13 @@ static void print(const struct drill_result *r)
 	print_findings(r);
 }
 
-int snapshotd_cmd_drill(void *config, int argc, char **argv)
+static int cmd_drill(struct cli *cli)
 {
-	const struct settings *s = config;
+	const struct drill_flags *f = cli->options;
+	const struct settings *s = &f->settings;
 	struct drill_findings findings = { .receipt_error = ERR_INIT };
 	struct drill_result r = { .err = ERR_INIT, .findings = &findings };
-	const char *name = argc > 0 ? argv[0] : NULL;
+	const char *name = cli->args[0];
 	struct progress bar;
 	struct err why = ERR_INIT, e = ERR_INIT;
 	bool passed;
@@ -149,12 +170,12 @@ int snapshotd_cmd_drill(void *config, int argc, char **argv)
 	if (s->quiet)
 		progress_disable();
 	progress_start_brief(&bar, 2, "drill", 0, false);
-	drill_try(s, name, &bar, &r);
+	drill_try(s, &f->source, name, &bar, &r);
 	progress_end(&bar);
 	passed = drill_record_outcome(&r, &why) == 0;
-	if (r.ok && !s->json && !s->quiet)
+	if (r.ok && !f->json && !s->quiet)
 		print(&r);
-	else if (r.ok && s->json && print_json(&r, passed, &e) < 0)
+	else if (r.ok && f->json && print_json(&r, passed, &e) < 0)
 		return cli_fail(&e);
 	(void)fflush(stdout);           /* the result precedes the warning */
 	if (findings.receipt_error.kind != ERR_NONE) {
@@ -165,3 +186,25 @@ int snapshotd_cmd_drill(void *config, int argc, char **argv)
 	}
 	return passed ? 0 : cli_fail(&why);
 }
+
+const struct cli_cmd snapshotd_cmd_drill = {
+	.name = "snapshot drill", .args = "[SNAPSHOT]", .max_args = 1,
+	.operand = "snapshot",
+	.help = "test a recovery from a backup in a temporary etcd",
+	.example = "lifeboat snapshot drill --etcd /usr/local/bin/etcd\n"
+	"lifeboat snapshot drill s3://backups/prod --identity backup.key\n"
+	"lifeboat snapshot drill latest --at 14:32\n"
+	"lifeboat snapshot drill --cluster cluster.yml",
+	.text = "The drill restores the backup into an isolated etcd, compares "
+	"its hash, decrypts the Secrets, checks that the node files suffice "
+	"for a rebuild, and cleans up. It needs an etcd binary, and space for "
+	"three times the database. A drill of a destination works in $TMPDIR, "
+	"and leaves a receipt in the destination for the daemons to report.\n\n"
+	"Without a snapshot's name or a point in time, the newest snapshot and "
+	"the change log after it are tested. If that snapshot fails, older "
+	"ones are tried and the exit code is 3.\n\n"
+	"With --cluster, the drill runs on an etcd host, uses the cluster's "
+	"own etcd version, and checks only the data.",
+	.opts = opts, .size = sizeof(struct drill_flags),
+	.file = &settings_file, .run = cmd_drill,
+};

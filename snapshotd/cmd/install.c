@@ -1,6 +1,4 @@
 /* install.c - `lifeboat daemon install` and `lifeboat daemon uninstall`. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,19 +13,74 @@
 #include "cluster/unmanaged/daemon_request.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/status_daemon.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_host.h"
 #include "snapshotd/install/install_summary.h"
+#include "util/cli/cli_timeouts.h"
+
+static const struct cli_opt opts[] = {
+	{ .name = "ssh", CLI_LIST_FIELD(install_flags, ssh), .arg = "HOST,...",
+	  .help = "install on these etcd hosts instead of this machine, each "
+	  "as [USER@]HOST[:PORT]" },
+	{ .name = "destination", CLI_FIELD(install_flags, destination.at),
+	  .arg = "DEST",
+	  .help = "add or update this destination: s3://bucket/prefix, "
+	  "ssh://host/path, a directory, or a name from snapshotd.yml" },
+	{ .name = "s3-endpoint", CLI_FIELD(install_flags, destination.endpoint),
+	  .arg = "HOST",
+	  .help = "host and port of an S3 service other than Amazon's" },
+	{ .name = "s3-endpoint-ca",
+	  CLI_PATH_FIELD(install_flags, destination.ca), .arg = "FILE",
+	  .help = "CA certificate for verifying the S3 service" },
+	{ .name = "region", CLI_FIELD(install_flags, destination.region),
+	  .arg = "NAME", .help = "region of the S3 bucket" },
+	{ .name = "credentials-file",
+	  CLI_PATH_FIELD(install_flags, destination.keys),
+	  .similar = "access-key secret-key", .arg = "FILE",
+	  .excludes = "machine-role",
+	  .help = "give the daemon the S3 credentials in this file, which has "
+	  "the format of ~/.aws/credentials" },
+	{ .name = "machine-role",
+	  CLI_FIELD(install_flags, destination.machine_role),
+	  .help = "let the daemon use the IAM role of its cloud instance" },
+	{ .name = "generate-key", CLI_PATH_FIELD(install_flags, key_file),
+	  .arg = "FILE",
+	  .help = "encrypt to the age key in this file, and create the file if "
+	  "it does not exist" },
+	{ .name = "identity", CLI_PATH_FIELD(install_flags, identity),
+	  .letter = 'i', .repeats = true, .arg = "FILE",
+	  .help = "encrypt to the public key of this existing age identity; "
+	  "may be repeated" },
+	{ .name = "dry-run", CLI_FIELD(install_flags, dry_run),
+	  .help = "show what would be changed, without changing anything" },
+	{ .name = "accept-new-hosts",
+	  CLI_FIELD(install_flags, accept_new_hosts), .topic = CLI_SOURCE,
+	  .help = CLUSTER_FLAGS_NEW_HOSTS_HELP },
+	{ .name = "request", CLI_FIELD(install_flags, is_request),
+	  .hidden = true, .help = "read a daemon_request from standard input" },
+	{ SETTINGS_OPTION(install_flags, recipients) },
+	{ SETTINGS_OPTION(install_flags, config) },
+	{ SETTINGS_OPTION(install_flags, dir) },
+	{ SETTINGS_OPTION(install_flags, etcd) },
+	{ SETTINGS_OPTION(install_flags, node_files) },
+	{ SETTINGS_OPTION(install_flags, reserve_bytes) },
+	{ SETTINGS_OPTION(install_flags, interval_ms) },
+	{ SETTINGS_OPTION(install_flags, listen) },
+	{ CLI_TIMEOUTS_ROW(install_flags) },
+	{ CLI_JSON(install_flags) },
+	{ .name = NULL },
+};
 
 /* Return 1 if another daemon leaves nothing to install. */
-static int install_here(struct settings *s, struct install_input *in,
+static int install_here(struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
-	struct install_host host = { .s = s, .request = &in->request };
+	struct install_host host = { .f = f, .request = &in->request };
 	int rc = install_host_prepare(&host, e);
 
-	if (rc == 0 && (install_input_save_key(in, s, e) < 0 ||
+	if (rc == 0 && (install_input_save_key(in, f, e) < 0 ||
 	                install_host_apply(&host, e) < 0))
 		rc = -1;
 	install_host_close(&host);
@@ -36,7 +89,7 @@ static int install_here(struct settings *s, struct install_input *in,
 
 /* Run on a host of --ssh.  The operator's command takes standard error for the
  * reason of a failure, so warnings and the log go to standard output. */
-static int run_request(struct settings *s, struct install_input *in,
+static int run_request(struct install_flags *f, struct install_input *in,
                        struct err *e)
 {
 	const int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
@@ -45,7 +98,7 @@ static int run_request(struct settings *s, struct install_input *in,
 	if (errors < 0 || dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
 		rc = err_sys(e, "cannot redirect standard error");
 	else
-		rc = install_here(s, in, e);
+		rc = install_here(f, in, e);
 	if (errors < 0)
 		return cli_fail(e);
 	if (rc < 0)
@@ -58,7 +111,7 @@ static int check_health(const struct settings *s, struct err *e)
 {
 	struct buf report = BUF_INIT(BUF_MAX_TEXT);
 	bool healthy = false;
-	const int rc = status_daemon_fetch(s, &report, &healthy, e);
+	const int rc = status_daemon_fetch(s, true, &report, &healthy, e);
 
 	buf_close(&report);
 	if (rc < 0)
@@ -72,41 +125,42 @@ static int check_health(const struct settings *s, struct err *e)
 }
 
 /* Return the exit code, which does not depend on the output format. */
-static int report_state(struct settings *s, char **argv, struct err *e)
+static int report_state(struct install_flags *f, struct err *e)
 {
+	struct settings *s = &f->settings;
 	const bool listens = strcmp(s->listen, "off") != 0;
 
-	if (s->json)
+	if (f->json)
 		return listens && check_health(s, e) < 0 ? cli_fail(e) : 0;
 	(void)printf("\n");
 	if (listens)
-		return snapshotd_cmd_status(s, 0, argv);
-	return snapshotd_cmd_list(s, 0, argv);
+		return status_show(s);
+	return list_print(s);
 }
 
-static void report_end(const struct settings *s)
+static void report_end(bool json, bool dry_run)
 {
-	const struct reporter events = { .json = s->json };
+	const struct reporter events = { .json = json };
 
-	reporter_end(&events, s->dry_run ? "dry run" : NULL, "done");
+	reporter_end(&events, dry_run ? "dry run" : NULL, "done");
 }
 
-static int run_locally(struct settings *s, struct install_input *in,
-                       char **argv, struct err *e)
+static int run_locally(struct install_flags *f, struct install_input *in,
+                       struct err *e)
 {
-	const int rc = install_here(s, in, e);
+	const int rc = install_here(f, in, e);
 	int code;
 
 	if (rc < 0)
 		return cli_fail(e);
-	if (rc == 0 && s->dry_run)
+	if (rc == 0 && f->dry_run)
 		return 0;
-	code = report_state(s, argv, e);
-	if (rc == 0 && install_summary_print(in, s, e) < 0)
+	code = report_state(f, e);
+	if (rc == 0 && install_summary_print(in, f, e) < 0)
 		return cli_fail(e);
-	if (s->install.key_file != NULL)
+	if (f->key_file != NULL)
 		warnx("warning: the age key '%s' would be lost with this host; "
-		      "move it to another machine", s->install.key_file);
+		      "move it to another machine", f->key_file);
 	return code;
 }
 
@@ -146,26 +200,26 @@ static int check_all(struct fleet *f, struct host_checks *c, struct err *e)
 /* Connect, lock the cluster and check all hosts.  A dry run takes no lock, and
  * reports the planned changes.  Call session_close() even on failure. */
 static int install_ssh_prepare(struct session *session,
-                               const struct settings *s,
+                               const struct install_flags *f,
                                const struct daemon_request *r, struct err *e)
 {
 	/* Without `changes`, the agent runs from a private directory, and
 	 * leaves the programs of a managed host alone. */
 	const struct fleet_options options = {
-		.accept_new = s->backups.accept_new_hosts,
+		.accept_new = f->accept_new_hosts,
 		.stop = &settings_stop,
 	};
 	struct host_checks checks = {
-		.request = r, .events = s->dry_run ? &session->events : NULL,
+		.request = r, .events = f->dry_run ? &session->events : NULL,
 	};
 	int rc;
 
-	session->events.json = s->json;
-	if (unmanaged_connect(session, s->install.ssh, &options, e) < 0 ||
+	session->events.json = f->json;
+	if (unmanaged_connect(session, f->ssh, &options, e) < 0 ||
 	    fleet_failure(&session->fleet, ~0U, e) < 0)
 		return -1;
 	reporter_step(&session->events, "checking the hosts");
-	if (!s->dry_run && cluster_lock_take(session, e) < 0)
+	if (!f->dry_run && cluster_lock_take(session, e) < 0)
 		return -1;
 	checks.cluster_ids = calloc(session->fleet.count, sizeof(uint64_t));
 	if (checks.cluster_ids == NULL)
@@ -192,54 +246,101 @@ static int install_ssh_apply(struct session *session,
 	return 0;
 }
 
-static int run_with_ssh(const struct settings *s, struct install_input *in,
+static int run_with_ssh(const struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
 	struct session session = SESSION_INIT;
-	int rc = install_ssh_prepare(&session, s, &in->request, e);
+	int rc = install_ssh_prepare(&session, f, &in->request, e);
 
 	if (rc == 0)
-		rc = install_input_save_key(in, s, e);
-	if (rc == 0 && !s->dry_run)
+		rc = install_input_save_key(in, f, e);
+	if (rc == 0 && !f->dry_run)
 		rc = install_ssh_apply(&session, &in->request, e);
 	session_close(&session);
-	if (rc == 0 && !s->dry_run)
-		rc = install_summary_print(in, s, e);
+	if (rc == 0 && !f->dry_run)
+		rc = install_summary_print(in, f, e);
 	return rc < 0 ? cli_fail(e) : 0;
 }
 
-int snapshotd_cmd_install(void *config, int argc, char **argv)
+static int cmd_install(struct cli *cli)
 {
 	struct install_input in = INSTALL_INPUT_INIT;
-	struct settings *s = config;
+	struct install_flags *f = cli->options;
 	struct err e = ERR_INIT;
 	int code;
 
-	(void)argc;
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
 	(void)umask(022);
-	if (install_input_read(&in, s, &e) < 0)
+	if (install_input_read(&in, f, &e) < 0)
 		code = cli_fail(&e);
-	else if (s->install.is_request)
-		code = run_request(s, &in, &e);
-	else if (s->install.ssh != NULL)
-		code = run_with_ssh(s, &in, &e);
+	else if (f->is_request)
+		code = run_request(f, &in, &e);
+	else if (f->ssh != NULL)
+		code = run_with_ssh(f, &in, &e);
 	else
-		code = run_locally(s, &in, argv, &e);
+		code = run_locally(f, &in, &e);
 	install_input_clear(&in);
 	if (code == 0)
-		report_end(s);
+		report_end(f->json, f->dry_run);
 	return code;
 }
 
-int snapshotd_cmd_uninstall(void *config, int argc, char **argv)
+const struct cli_cmd snapshotd_cmd_install = {
+	.name = "daemon install",
+	.help = "install and start the daemon as a systemd service",
+	.example = "lifeboat daemon install\n"
+	"lifeboat daemon install --ssh cp1,cp2 --destination s3://b/prod -i "
+	"age.key",
+	.text = "The command finds the etcd of this host, writes "
+	"/etc/lifeboat/snapshotd.yml and the systemd unit, starts the service, "
+	"and waits for a snapshot. With --destination or --ssh, it also waits "
+	"for a copy in every destination. If a step fails, the host is rolled "
+	"back. Without a package, the executable is copied to /usr/local/bin. "
+	"With --ssh, all hosts are checked first, and then changed one at a "
+	"time.\n\n"
+	"S3 settings that no option gives come from this machine's "
+	"snapshotd.yml, the AWS_ variables or ~/.aws. The hosts receive the "
+	"credentials, but never a private age key.\n\n"
+	"Run the command again to upgrade the daemon or to change the given "
+	"settings. Other settings and comments are kept, and the former file "
+	"is saved as snapshotd.yml.previous.",
+	.opts = opts, .size = sizeof(struct install_flags),
+	.file = &settings_file, .validate = check_daemon_settings,
+	.run = cmd_install,
+};
+
+/* ---- daemon uninstall ---- */
+
+struct uninstall_flags {
+	struct settings settings;
+	bool dry_run, json;
+};
+
+static const struct cli_opt uninstall_opts[] = {
+	{ .name = "dry-run", CLI_FIELD(uninstall_flags, dry_run),
+	  .help = "show what would be changed, without changing anything" },
+	{ CLI_JSON(uninstall_flags) },
+	{ .name = NULL },
+};
+
+static int cmd_uninstall(struct cli *cli)
 {
+	const struct uninstall_flags *f = cli->options;
 	struct err e = ERR_INIT;
 
-	(void)argc;
-	(void)argv;
-	if (install_host_remove(config, &e) < 0)
+	if (install_host_remove(&f->settings, f->json, f->dry_run, &e) < 0)
 		return cli_fail(&e);
-	report_end(config);
+	report_end(f->json, f->dry_run);
 	return 0;
 }
+
+const struct cli_cmd snapshotd_cmd_uninstall = {
+	.name = "daemon uninstall",
+	.help = "stop the backup daemon and remove its service",
+	.example = "lifeboat daemon uninstall",
+	.text = "The command stops and disables the service, and removes the "
+	"unit and the executable if 'lifeboat daemon install' wrote them. "
+	"Snapshots and the configuration are kept.",
+	.opts = uninstall_opts, .size = sizeof(struct uninstall_flags),
+	.file = &settings_file, .run = cmd_uninstall,
+};

@@ -1,6 +1,4 @@
 /* list.c - `lifeboat snapshot list`: print snapshots as a table or as JSON. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +6,8 @@
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
+#include "cluster/backups/backup_flags.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/repository/prune_plan.h"
 #include "snapshotd/repository/repository.h"
@@ -19,6 +19,25 @@
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
+
+struct list_flags {
+	struct settings settings;
+	struct backup_flags backups;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ SETTINGS_OPTION(list_flags, config) },
+	{ SETTINGS_OPTION(list_flags, dir) },
+	{ SETTINGS_DESTINATION(list_flags) },
+	{ CLI_GROUP(backup_flags, list_flags, backups) },
+	{ CLI_WITHOUT(list_flags, backups.cluster) },
+	{ CLI_WITHOUT(list_flags, backups.identity) },
+	{ SETTINGS_OPTION(list_flags, delete_named) },
+	{ CLI_JSON(list_flags) },
+	{ SETTINGS_QUIET(list_flags) },
+	{ .name = NULL },
+};
 
 static const char *state_of(const struct catalog_entry *en)
 {
@@ -339,7 +358,8 @@ static void print_names(const struct catalog *list)
 			(void)printf("%s\n", list->entries[i].name);
 }
 
-static int list(const struct settings *s, struct backup_set *set, struct err *e)
+static int list(const struct settings *s, struct backup_set *set, bool json,
+                struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
 	struct prune_scope scope = PRUNE_SCOPE_INIT;
@@ -350,7 +370,7 @@ static int list(const struct settings *s, struct backup_set *set, struct err *e)
 	(void)!repository_read_local(&repo, s, &ignored);
 	if (rc == 0)
 		rc = prune_scope_find(&scope, &set->snapshots, repo.local, e);
-	if (rc == 0 && s->json)
+	if (rc == 0 && json)
 		rc = print_json(s, &scope, e);
 	else if (rc == 0 && s->quiet)
 		print_names(&set->snapshots);
@@ -379,19 +399,53 @@ static void set_location(struct settings *s, char *where)
 	}
 }
 
-int snapshotd_cmd_list(void *config, int argc, char **argv)
+static int run(const struct list_flags *f, char *where)
 {
-	struct settings s = *(const struct settings *)config;
+	struct settings s = f->settings;
 	struct err e = ERR_INIT;
 	struct selection sel;
 	int rc;
 
-	if (argc > 0)
-		set_location(&s, argv[0]);
-	selection_init(&sel, &s);
+	if (where != NULL)
+		set_location(&s, where);
+	selection_init(&sel, &s, &f->backups);
 	rc = selection_find(&sel, NULL, &e);
 	if (rc == 0)
-		rc = list(&sel.s, sel.ref.set, &e);
+		rc = list(&sel.s, sel.ref.set, f->json, &e);
 	selection_close(&sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+int list_print(const struct settings *s)
+{
+	return run(&(struct list_flags){ .settings = *s }, NULL);
+}
+
+static int check_location(const struct cli *cli, struct err *e)
+{
+	const char *other = cli_first_typed(cli, "dir destination cluster ssh");
+
+	if (cli->n_args == 0 || other == NULL)
+		return 0;
+	return err_set(e, ERR_USAGE, "'%.300s' cannot be combined with --%s",
+	               cli->args[0], other);
+}
+
+static int cmd_list(struct cli *cli)
+{
+	return run(cli->options, cli->args[0]);
+}
+
+const struct cli_cmd snapshotd_cmd_list = {
+	.name = "snapshot list", .alias = "snapshot ls",
+	.args = "[DIR|DESTINATION]", .max_args = 1, .check = check_location,
+	.reads_backups = true,
+	.help = "list snapshots",
+	.example = "lifeboat snapshot list\n"
+	"lifeboat snapshot list s3://backups/prod",
+	.text = "Only the metadata of each file is read, not its database. "
+	"With --cluster, the list shows the snapshots on all etcd hosts and in "
+	"the cluster's S3 bucket, and which of them have the same data.",
+	.opts = opts, .size = sizeof(struct list_flags), .file = &settings_file,
+	.run = cmd_list,
+};

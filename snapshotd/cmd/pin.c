@@ -1,7 +1,5 @@
 /* pin.c - `lifeboat snapshot pin` and `unpin`: exempt snapshots from
  * pruning. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <stdio.h>
 
@@ -13,6 +11,19 @@
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_json.h"
+
+struct pin_flags {
+	struct settings settings;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ SETTINGS_OPTION(pin_flags, config) },
+	{ SETTINGS_OPTION(pin_flags, dir) },
+	{ SETTINGS_DESTINATION(pin_flags) },
+	{ CLI_JSON(pin_flags) },
+	{ .name = NULL },
+};
 
 /* A failure is only a warning, because the local snapshot is safe either way.
  * The daemon pins a missing copy when it uploads it. */
@@ -55,14 +66,13 @@ static bool may_unpin_copies(const char *dir, const char *name)
 	return false;
 }
 
-static int report(const struct settings *s, const char *name, bool pinned,
-                  struct err *e)
+static int report(const char *name, bool pinned, bool json, struct err *e)
 {
 	char shown[ESCAPE_MAX];
 	struct jsonout o;
 	struct buf line;
 
-	if (!s->json) {
+	if (!json) {
 		(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
 		             escape_name(name, shown));
 		return 0;
@@ -73,7 +83,8 @@ static int report(const struct settings *s, const char *name, bool pinned,
 	return cli_json_print(&o, e);
 }
 
-static int set_pin(const struct selection *sel, bool pinned, struct err *e)
+static int set_pin(const struct selection *sel, bool pinned, bool json,
+                   struct err *e)
 {
 	const struct settings *s = &sel->s;
 	struct backup_set *set = sel->ref.set;
@@ -101,7 +112,7 @@ static int set_pin(const struct selection *sel, bool pinned, struct err *e)
 	if (rc == 0 && s->dest != NULL)
 		rc = pin_copy_detach(en->store, en->name, e);
 	if (rc == 0)
-		rc = report(s, en->name, pinned, e);
+		rc = report(en->name, pinned, json, e);
 	if (rc < 0)
 		goto out;
 	/* An unreachable destination must not block the daemon. */
@@ -116,28 +127,48 @@ out:
 	return rc;
 }
 
-static int set_pins(const struct settings *s, int argc, char **argv,
-                    bool pinned)
+static int set_pins(const struct cli *cli, bool pinned)
 {
+	const struct pin_flags *f = cli->options;
 	struct err e = ERR_INIT;
 	struct selection sel;
 	int code = 0;
 
-	selection_init(&sel, s);
-	for (int i = 0; code == 0 && i < argc; i++)
-		if (selection_find_snapshot(&sel, argv[i], &e) < 0 ||
-		    set_pin(&sel, pinned, &e) < 0)
+	selection_init(&sel, &f->settings, NULL);
+	for (int i = 0; code == 0 && i < cli->n_args; i++)
+		if (selection_find_snapshot(&sel, cli->args[i], &e) < 0 ||
+		    set_pin(&sel, pinned, f->json, &e) < 0)
 			code = cli_fail(&e);
 	selection_close(&sel);
 	return code;
 }
 
-int snapshotd_cmd_pin(void *config, int argc, char **argv)
+static int cmd_pin(struct cli *cli)
 {
-	return set_pins(config, argc, argv, true);
+	return set_pins(cli, true);
 }
 
-int snapshotd_cmd_unpin(void *config, int argc, char **argv)
+const struct cli_cmd snapshotd_cmd_pin = {
+	.name = "snapshot pin", .args = "SNAPSHOT...", .min_args = 1,
+	.max_args = -1,
+	.help = "protect snapshots from deletion",
+	.example = "lifeboat snapshot pin before-upgrade",
+	.text = "The retention rules never delete a pinned snapshot.",
+	.opts = opts, .size = sizeof(struct pin_flags), .file = &settings_file,
+	.run = cmd_pin,
+};
+
+static int cmd_unpin(struct cli *cli)
 {
-	return set_pins(config, argc, argv, false);
+	return set_pins(cli, false);
 }
+
+const struct cli_cmd snapshotd_cmd_unpin = {
+	.name = "snapshot unpin", .args = "SNAPSHOT...", .min_args = 1,
+	.max_args = -1, .reads_backups = true,
+	.help = "remove the protection from pinned snapshots",
+	.example = "lifeboat snapshot unpin before-upgrade",
+	.text = "The retention rules apply to them again.",
+	.opts = opts, .size = sizeof(struct pin_flags), .file = &settings_file,
+	.run = cmd_unpin,
+};

@@ -1,6 +1,4 @@
 /* prune.c - `lifeboat snapshot prune`: apply the retention policy once. */
-#include "snapshotd/cmd/commands.h"
-
 #include <stdio.h>
 
 #include "snapshotd/conf/destinations.h"
@@ -10,6 +8,25 @@
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
+
+struct prune_flags {
+	struct settings settings;
+	bool dry_run, json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "dry-run", CLI_FIELD(prune_flags, dry_run),
+	  .help = "show what would be deleted and why, without deleting "
+	  "anything" },
+	{ SETTINGS_OPTION(prune_flags, config) },
+	{ SETTINGS_OPTION(prune_flags, dir) },
+	{ SETTINGS_DESTINATION(prune_flags) },
+	{ SETTINGS_OPTION(prune_flags, format) },
+	{ SETTINGS_OPTION(prune_flags, keep) },
+	{ SETTINGS_OPTION(prune_flags, delete_named) },
+	{ CLI_JSON(prune_flags) },
+	{ .name = NULL },
+};
 
 static void print_table(const struct prune_plan *plan, bool dry_run)
 {
@@ -52,9 +69,10 @@ static int print_json(const struct prune_plan *plan, struct err *e)
 	return cli_print(&text, e);
 }
 
-static int make_plan(const struct settings *s, struct repository *repo,
+static int make_plan(const struct prune_flags *f, struct repository *repo,
                      struct prune_plan *out, struct err *e)
 {
+	const struct settings *s = &f->settings;
 	struct prune_plan_input in = {
 		.settings = s, .rules = &s->keep, .list = &repo->list,
 		/* The operator may need the space during an outage. */
@@ -66,7 +84,7 @@ static int make_plan(const struct settings *s, struct repository *repo,
 		return prune_plan_make(out, &in, e);
 	if (destinations_find(s, s->dest, &p, e) < 0)
 		return -1;
-	if (p.append_only && !s->dry_run)
+	if (p.append_only && !f->dry_run)
 		return err_set(e, ERR_REFUSED, "cannot prune destination '%s': "
 		               "it is append_only", destination_name(&p));
 	if (repository_read_local(repo, s, e) < 0)
@@ -113,8 +131,9 @@ static int check_complete(const struct catalog *list, struct err *e)
 	return 0;
 }
 
-static int prune(const struct settings *s, struct err *e)
+static int prune(const struct prune_flags *f, struct err *e)
 {
+	const struct settings *s = &f->settings;
 	struct repository repo = REPOSITORY_INIT;
 	struct prune_plan plan = PRUNE_PLAN_INIT;
 	uint64_t removed = 0;
@@ -122,18 +141,18 @@ static int prune(const struct settings *s, struct err *e)
 
 	if (s->dest == NULL && check_directory(s, e) < 0)
 		return -1;
-	if (!s->dry_run && s->dest == NULL &&
+	if (!f->dry_run && s->dest == NULL &&
 	    repository_lock(&repo.lock, s->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
 	if (repository_open(&repo, s, e) == 0 &&
-	    make_plan(s, &repo, &plan, e) == 0 &&
-	    (s->dry_run ||
+	    make_plan(f, &repo, &plan, e) == 0 &&
+	    (f->dry_run ||
 	     prune_plan_apply(&plan, repo.store, &removed, e) == 0))
 		rc = 0;
-	if (rc == 0 && s->json)
+	if (rc == 0 && f->json)
 		rc = print_json(&plan, e);
 	else if (rc == 0)
-		print_table(&plan, s->dry_run);
+		print_table(&plan, f->dry_run);
 	if (rc == 0)
 		rc = check_complete(&repo.list, e);
 	prune_plan_clear(&plan);
@@ -141,11 +160,20 @@ static int prune(const struct settings *s, struct err *e)
 	return rc;
 }
 
-int snapshotd_cmd_prune(void *config, int argc, char **argv)
+static int cmd_prune(struct cli *cli)
 {
 	struct err e = ERR_INIT;
 
-	(void)argc;
-	(void)argv;
-	return prune(config, &e) == 0 ? 0 : cli_fail(&e);
+	return prune(cli->options, &e) == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_prune = {
+	.name = "snapshot prune",
+	.help = "delete snapshots according to the retention rules",
+	.example = "lifeboat snapshot prune --dry-run --keep 10 --keep-daily 7",
+	.text = "The output shows why each file is kept or deleted. Named "
+	"snapshots and snapshots of other clusters are kept. A destination can "
+	"have its own rules in snapshotd.yml.",
+	.opts = opts, .size = sizeof(struct prune_flags),
+	.file = &settings_file, .run = cmd_prune,
+};

@@ -1,6 +1,4 @@
 /* run.c - `lifeboat daemon run`: startup, signals and the event loop. */
-#include "snapshotd/cmd/commands.h"
-
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -10,13 +8,25 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/conf/settings.h"
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/base/version.h"
 #include "util/cli/cli.h"
+
+/* A reload replaces the settings, so the daemon has no other options. */
+struct run_flags {
+	struct settings settings;
+};
+
+static const struct cli_opt opts[] = {
+	{ CLI_GROUP(settings, run_flags, settings) },
+	{ .name = NULL },
+};
 
 /* The entries of the poll() array. */
 enum { SIGNALS, HTTPD, CAPTURE_BEGUN, TASKS, FDS = TASKS + TASK_SLOTS };
@@ -233,10 +243,10 @@ static int start(struct daemon *d, struct err *e)
 	return directory_read(d, e);
 }
 
-int snapshotd_cmd_run(void *config, int argc, char **argv)
+static int cmd_run(struct cli *cli)
 {
 	struct daemon d = {
-		.settings = config, .metrics.grace_s = METRICS_GRACE_S,
+		.settings = cli->options, .metrics.grace_s = METRICS_GRACE_S,
 		.lock = LOCK_INIT, .notify = NOTIFY_INIT,
 		.signals = -1, .capture.event = -1,
 		.snapshot.state = { .good = SCHEDULE_NEVER,
@@ -245,8 +255,6 @@ int snapshotd_cmd_run(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	if (d.settings->check)
-		return snapshotd_cmd_check(config, argc, argv);
 	rc = start(&d, &e);
 	if (rc == 0) {
 		log_start(&d);
@@ -268,3 +276,17 @@ int snapshotd_cmd_run(void *config, int argc, char **argv)
 		(void)close(d.signals);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_run = {
+	.name = "daemon run",
+	.help = "run the backup daemon",
+	.example = "lifeboat daemon run --config /etc/lifeboat/snapshotd.yml",
+	.text = "The daemon takes snapshots on a schedule, records the change "
+	"log, copies both to the destinations, applies the retention rules "
+	"after each verified snapshot, and serves metrics. It runs in the "
+	"foreground.\n\n"
+	"SIGTERM stops it cleanly, even during a snapshot. SIGHUP reloads the "
+	"configuration. SIGUSR1 takes a snapshot immediately.",
+	.opts = opts, .size = sizeof(struct run_flags), .file = &settings_file,
+	.validate = check_daemon_settings, .run = cmd_run,
+};

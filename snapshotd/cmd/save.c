@@ -1,6 +1,4 @@
 /* save.c - `lifeboat snapshot save`: take one snapshot and copy it. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +8,7 @@
 #include "backup/archive/manifest_print.h"
 #include "backup/catalog/consistency.h"
 #include "db/etcd/etcd_cluster.h"
-#include "snapshotd/cmd/compare.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/settings.h"
@@ -22,10 +20,54 @@
 #include "util/base/escape.h"
 #include "util/base/priority.h"
 #include "util/base/progress.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
 #include "util/process/child.h"
+
+struct save_flags {
+	struct settings settings;
+	char *name;
+	int64_t wait_compare_ms;
+	bool allow_lower_revision, new_cluster, accept_reset, without_leader;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "name", CLI_FIELD(save_flags, name), .arg = "NAME",
+	  .help = "name of the snapshot; by default it is built from the time, "
+	  "node and revision" },
+	{ .name = "to", CLI_LIST_FIELD(save_flags, settings.to),
+	  .arg = "DEST,...",
+	  .help = "copy the snapshot to these destinations instead of all "
+	  "configured ones: names from snapshotd.yml, directories, "
+	  "ssh://host/path or s3://bucket/prefix; '' copies it nowhere" },
+	{ .name = "wait-compare", CLI_FIELD(save_flags, wait_compare_ms),
+	  .alias = "wait-proof", .arg = "TIME", .max = INT64_C(86400) * 1000,
+	  .help = "wait this long for etcd's next compactions if the members "
+	  "cannot be compared without blocking clients" },
+	{ .name = "allow-lower-revision",
+	  CLI_FIELD(save_flags, allow_lower_revision),
+	  .help = "accept a revision lower than that of the newest snapshot" },
+	{ .name = "new-cluster", CLI_FIELD(save_flags, new_cluster),
+	  .help = "accept a cluster ID that differs from that of the newest "
+	  "snapshot" },
+	{ .name = "accept-reset", CLI_FIELD(save_flags, accept_reset),
+	  .help = "confirm that etcd was emptied on purpose; the health check "
+	  "recovers, and 'latest' refers to the new data" },
+	{ .name = "without-leader", CLI_FIELD(save_flags, without_leader),
+	  .help = "accept a member that has no leader, to save its data after "
+	  "quorum loss" },
+	{ SETTINGS_OPTION(save_flags, config) },
+	{ SETTINGS_OPTION(save_flags, dir) },
+	{ SETTINGS_CONNECTION(save_flags) },
+	{ SETTINGS_SNAPSHOTS(save_flags) },
+	{ SETTINGS_OPTION(save_flags, ping_url_file) },
+	{ CLI_JSON(save_flags) },
+	{ SETTINGS_QUIET(save_flags) },
+	{ .name = NULL },
+};
 
 /* ---- copying to the destinations ---- */
 
@@ -185,9 +227,10 @@ static void report(const struct settings *s, const struct take_result *r)
 		              units_format_ms((int64_t)m->duration_ms, took));
 }
 
-static int save(struct settings *s, const char *password, struct take_result *r,
-                struct err *e)
+static int save(struct save_flags *f, const char *password,
+                struct take_result *r, struct err *e)
 {
+	struct settings *s = &f->settings;
 	struct progress bar;
 	struct take_options o;
 	char node[256];
@@ -198,6 +241,11 @@ static int save(struct settings *s, const char *password, struct take_result *r,
 	discovery_report(s);
 	discovery_report_node_files(s);
 	settings_take(s, settings_node(s, node), password, &o);
+	o.name = f->name;
+	o.without_leader = f->without_leader;
+	o.accept_reset = f->accept_reset;
+	o.allow_lower_revision = f->allow_lower_revision || f->accept_reset;
+	o.new_cluster = f->new_cluster || f->accept_reset;
 	progress_start(&bar, 2, "save", 0, false);
 	o.progress = progress_report;
 	o.arg = &bar;
@@ -212,23 +260,24 @@ static int save(struct settings *s, const char *password, struct take_result *r,
 /* Wait for a deferred consistency check, if requested. The snapshot is kept in
  * any case. With --json this runs first, so that the output has the final
  * verdict. */
-static int wait_for_check(const struct settings *s, struct take_result *r,
+static int wait_for_check(const struct save_flags *f, struct take_result *r,
                           bool *differs, struct err *e)
 {
+	const struct settings *s = &f->settings;
 	enum verdict first = r->manifest.verdict;
 	struct consistency_wait_result check;
 
 	if (!r->pending)
 		return 0;
-	if (s->wait_compare_ms == 0) {
+	if (f->wait_compare_ms == 0) {
 		if (!s->quiet)
 			warnx("the consistency check is deferred until etcd's "
 			      "next compactions; the daemon or 'lifeboat "
 			      "snapshot compare' completes it");
 		return 0;
 	}
-	consistency_wait_pending(s, r->file, s->wait_compare_ms,
-	                         s->json ? NULL : compare_print, &check);
+	consistency_wait_pending(s, r->file, f->wait_compare_ms,
+	                         f->json ? NULL : compare_print, &check);
 	if (!check.ok) {
 		*e = check.err;
 		return -1;
@@ -239,7 +288,7 @@ static int wait_for_check(const struct settings *s, struct take_result *r,
 		r->manifest.verdict = VERDICT_VERIFIED;
 	*differs |= check.different > 0;
 	/* If the verdict has changed, update it in the destinations too. */
-	return s->json || r->manifest.verdict == first ? 0
+	return f->json || r->manifest.verdict == first ? 0
 	       : copy_to_destinations(s, r, e);
 }
 
@@ -269,38 +318,87 @@ static void send_ping(const struct settings *s, const struct err *failure)
 		warnx("no ping was sent, because the daemon sends them");
 }
 
-int snapshotd_cmd_save(void *config, int argc, char **argv)
+/* ---- the command ---- */
+
+static bool is_file_name(const char *text)
 {
-	struct settings *s = config;
+	static const char *const suffixes[] = {
+		".db", ".snap", ".snapshot", ".bak", ".zip", ".tar", ".gz",
+		".tgz", ".zst",
+	};
+
+	for (size_t i = 0; i < COUNT(suffixes); i++)
+		if (str_has_suffix(text, suffixes[i]))
+			return true;
+	return strchr(text, '/') != NULL;
+}
+
+/* Explain how to get what 'etcdctl snapshot save FILE' does. */
+static int refuse_file(const char *path, struct err *e)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path;
+	const char *dir = slash != NULL ? path : ".";
+	int dir_len = slash != NULL && slash > path ? (int)(slash - path) : 1;
+	int name_len = (int)strcspn(name, ".");
+
+	(void)err_set(e, ERR_USAGE, "'snapshot save' takes a snapshot name, "
+	              "not a file name");
+	(void)err_hint(e, "'lifeboat snapshot save %.*s --dir %.*s' saves an "
+	               "archive in that directory", name_len, name, dir_len,
+	               dir);
+	return err_hint(e, "'lifeboat snapshot extract' gets the plain etcd "
+	                "database from an archive");
+}
+
+static int check_name(const struct cli *cli, struct err *e)
+{
+	const char *arg = cli->args[0], *name = cli_typed(cli, "name");
+
+	if (arg != NULL && name != NULL)
+		return err_set(e, ERR_USAGE, "give the name either as an "
+		               "argument or with --name");
+	if (arg != NULL && is_file_name(arg))
+		return refuse_file(arg, e);
+	if (arg != NULL)
+		name = arg;
+	if (name != NULL && backup_ref_name(name) == NULL)
+		return err_set(e, ERR_USAGE, "the name '%s' is reserved for "
+		               "the newest state; choose another name", name);
+	return 0;
+}
+
+static int cmd_save(struct cli *cli)
+{
+	struct save_flags *f = cli->options;
+	struct settings *s = &f->settings;
 	struct take_result r = TAKE_RESULT_INIT;
 	struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 	bool differs = false;
 	int rc = -1;
 
-	(void)argc;
-	(void)argv;
 	if (s->low_priority)
 		priority_lowest();
 	if (s->quiet)
 		progress_disable();
 	if (etcd_flags_password(&s->etcd, &password, &e) == 0)
-		rc = save(s, password.data, &r, &e);
+		rc = save(f, password.data, &r, &e);
 	if (rc == 0) {
 		differs =
 			consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0;
 		report_warnings(&r.manifest);
 		warn_about_copies(s);
-		if (s->json)
-			rc = wait_for_check(s, &r, &differs, &e) < 0
+		if (f->json)
+			rc = wait_for_check(f, &r, &differs, &e) < 0
 			     ? -1 : report_json(&r, &e);
 		else
 			report(s, &r);
 	}
 	if (rc == 0)
 		rc = copy_to_destinations(s, &r, &e);
-	if (rc == 0 && !s->json)
-		rc = wait_for_check(s, &r, &differs, &e);
+	if (rc == 0 && !f->json)
+		rc = wait_for_check(f, &r, &differs, &e);
 	if (rc == 0 && differs)
 		rc = fail_diverged(r.manifest.verdict, &e);
 	file_wipe(&password);
@@ -308,3 +406,20 @@ int snapshotd_cmd_save(void *config, int argc, char **argv)
 	send_ping(s, rc == 0 ? NULL : &e);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
+
+const struct cli_cmd snapshotd_cmd_save = {
+	.name = "snapshot save", .args = "[NAME]", .max_args = 1,
+	.operand = "name", .check = check_name,
+	.help = "take a snapshot now",
+	.example = "lifeboat snapshot save first",
+	.text = "The database is read from the most up-to-date healthy voting "
+	"member, checked for corruption, compared with every voting member, "
+	"and copied to the destinations. For a large database the comparison "
+	"is deferred; see 'lifeboat snapshot compare'. A snapshot with a NAME "
+	"is exempt from the retention rules. With --cluster, a snapshot is "
+	"taken on every etcd host.\n\n"
+	"If a member has different data, the exit code is 3. The snapshot is "
+	"kept, and is marked as diverged unless a quorum confirms it.",
+	.opts = opts, .size = sizeof(struct save_flags), .file = &settings_file,
+	.validate = check_save_settings, .run = cmd_save,
+};

@@ -1,13 +1,13 @@
 /* status.c - `lifeboat status`: show the daemon's status, or the directory's if
  * the daemon is unreachable. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/backups/backup_flags.h"
 #include "snapshotd/capture/changelog_upload.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/status_daemon.h"
 #include "snapshotd/cmd/status_ssh.h"
 #include "snapshotd/cmd/status_table.h"
@@ -21,11 +21,32 @@
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 
-static int print_from_daemon(const struct settings *s, bool *healthy,
+struct status_flags {
+	struct settings settings;
+	struct backup_flags backups;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "ssh", CLI_LIST_FIELD(status_flags, backups.ssh),
+	  .arg = "HOST,...", .excludes = "dir listen destination",
+	  .help = "ask the daemons on these etcd hosts, each as "
+	  "[USER@]HOST[:PORT]" },
+	{ SETTINGS_OPTION(status_flags, config) },
+	{ SETTINGS_OPTION(status_flags, dir) },
+	{ SETTINGS_DESTINATION(status_flags) },
+	{ SETTINGS_OPTION(status_flags, listen) },
+	{ CLI_PART(backup_flags, status_flags, backups, accept_new_hosts) },
+	{ CLI_JSON(status_flags) },
+	{ .name = NULL },
+};
+
+static int print_from_daemon(const struct status_flags *f, bool *healthy,
                              struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	const int rc = status_daemon_fetch(s, &text, healthy, e);
+	const int rc = status_daemon_fetch(&f->settings, f->json, &text,
+	                                   healthy, e);
 
 	if (rc == 0)
 		(void)printf("%s", text.data == NULL ? "" : text.data);
@@ -64,9 +85,10 @@ static int report_unreachable(const struct metrics *m, struct err *e)
 
 /* Print the part of the status that the snapshot directory shows.  This always
  * fails, because the daemon is unreachable for the reason `why`. */
-static int print_from_directory(const struct settings *s, const struct err *why,
-                                struct err *e)
+static int print_from_directory(const struct status_flags *f,
+                                const struct err *why, struct err *e)
 {
+	const struct settings *s = &f->settings;
 	struct metrics m = { .is_running = has_daemon(s->dir) };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err warning = ERR_INIT;
@@ -78,7 +100,7 @@ static int print_from_directory(const struct settings *s, const struct err *why,
 	if (warning.kind != ERR_NONE)
 		warnx("warning: %s", ERR_TEXT(&warning));
 	(void)err_brief(why, m.unreachable, sizeof(m.unreachable));
-	if (s->json)
+	if (f->json)
 		(void)status_json_print(&m, &text);
 	else if (rc == 0)
 		status_print(&m, &text);
@@ -188,7 +210,7 @@ static void print_report(const struct metrics_destination *d,
 }
 
 /* Read and report the backups in s->dest.  Returns the exit code. */
-static int status_destination_run(const struct settings *s)
+static int status_destination_run(const struct status_flags *f)
 {
 	struct metrics_destination d = { .checked = 0 };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -196,9 +218,9 @@ static int status_destination_run(const struct settings *s)
 	struct err e = ERR_INIT;
 	struct health h;
 
-	if (read_destination(s, &d, &h, &e) < 0)
+	if (read_destination(&f->settings, &d, &h, &e) < 0)
 		return cli_fail(&e);
-	if (s->json) {
+	if (f->json) {
 		jsonout_object(&o, NULL);
 		status_json_destination(&d, &h, d.checked, &o);
 		jsonout_end(&o);
@@ -208,23 +230,48 @@ static int status_destination_run(const struct settings *s)
 	return status_table_finish(&text, h.ok);
 }
 
-int snapshotd_cmd_status(void *config, int argc, char **argv)
+static int run(const struct status_flags *f)
 {
-	const struct settings *s = config;
 	struct err why = ERR_INIT, e = ERR_INIT;
 	bool healthy = false;
 
-	(void)argc;
-	(void)argv;
-	if (s->backups.ssh != NULL)
-		return status_ssh_run(s);
-	if (s->dest != NULL)
-		return status_destination_run(s);
-	if (print_from_daemon(s, &healthy, &why) == 0)
+	if (f->backups.ssh != NULL)
+		return status_ssh_run(&f->backups, f->json);
+	if (f->settings.dest != NULL)
+		return status_destination_run(f);
+	if (print_from_daemon(f, &healthy, &why) == 0)
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
-	if (!s->json)
+	if (!f->json)
 		(void)printf("%-10s unreachable: %s\n", "daemon",
 		             ERR_TEXT(&why));
-	(void)print_from_directory(s, &why, &e);
+	(void)print_from_directory(f, &why, &e);
 	return cli_fail(&e);
 }
+
+int status_show(const struct settings *s)
+{
+	return run(&(struct status_flags){ .settings = *s });
+}
+
+static int cmd_status(struct cli *cli)
+{
+	return run(cli->options);
+}
+
+const struct cli_cmd snapshotd_cmd_status = {
+	.name = "status",
+	.help = "show the status of the backups or of a cluster",
+	.example = "lifeboat status\n"
+	"lifeboat status --ssh cp1,cp2,cp3\n"
+	"lifeboat status --destination s3://backups/prod",
+	.text = "The local daemon reports its last and next snapshot, the "
+	"snapshot directory, what each destination can restore, and the last "
+	"drill. The exit code is 1 if the health check fails.\n\n"
+	"--ssh asks the daemon on each host, and --destination reads the "
+	"backups there without any daemon. Both show one row per member.\n\n"
+	"With --cluster, or if the current directory has a cluster.yml, the "
+	"command is the same as 'lifeboat cluster status'. To query the local "
+	"daemon from such a directory, give --config or --listen.",
+	.opts = opts, .size = sizeof(struct status_flags),
+	.file = &settings_file, .run = cmd_status,
+};

@@ -7,7 +7,7 @@
 #include "util/net/http.h"
 #include "util/net/httpd.h"
 
-int status_daemon_fetch(const struct settings *s, struct buf *out,
+int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,
                         bool *out_healthy, struct err *e)
 {
 	const struct http_options o = { .name = NULL };
@@ -25,7 +25,7 @@ int status_daemon_fetch(const struct settings *s, struct buf *out,
 		return err_set(e, ERR_REMOTE, "'listen' is off in the "
 		               "configuration");
 	(void)snprintf(url, sizeof(url), "http://%s%s%s", host, s->listen,
-	               s->json ? "/healthz.json" : "/status");
+	               json ? "/healthz.json" : "/status");
 	h = http_new(&o, e);
 	if (h != NULL && http_run(h, &c, &settings_stop, e) == 0) {
 		rc = c.status == 200 || c.status == 503 ? 0

@@ -353,10 +353,10 @@ static int collect(struct report *r, struct fleet *f, struct err *e)
 	return strvec_check(&r->warnings, e);
 }
 
-int status_ssh_run(const struct settings *s)
+int status_ssh_run(const struct backup_flags *hosts, bool json)
 {
 	const struct fleet_options options = {
-		.accept_new = s->backups.accept_new_hosts,
+		.accept_new = hosts->accept_new_hosts,
 		.stop = &settings_stop,
 	};
 	struct report r = { .warnings = STRVEC_INIT };
@@ -365,12 +365,12 @@ int status_ssh_run(const struct settings *s)
 	struct err e = ERR_INIT;
 	int code;
 
-	if (unmanaged_connect(&session, s->backups.ssh, &options, &e) < 0 ||
+	if (unmanaged_connect(&session, hosts->ssh, &options, &e) < 0 ||
 	    collect(&r, &session.fleet, &e) < 0) {
 		code = cli_fail(&e);
 		goto out;
 	}
-	if (s->json)
+	if (json)
 		print_json(&r, &text);
 	else
 		print_text(&r, &text);

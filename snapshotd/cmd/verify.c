@@ -1,7 +1,5 @@
 /* verify.c - `lifeboat snapshot verify`: check snapshots and their change
  * logs. */
-#include "snapshotd/cmd/commands.h"
-
 #include <err.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +12,7 @@
 #include "backup/keys/key_verify.h"
 #include "backup/verify/verify.h"
 #include "backup/verify/verify_record.h"
+#include "cluster/backups/backup_flags.h"
 #include "snapshotd/repository/selection.h"
 #include "util/base/buf.h"
 #include "util/base/colour.h"
@@ -25,6 +24,22 @@
 #include "util/cli/cli.h"
 #include "util/files/tempfile.h"
 #include "util/formats/jsonout.h"
+
+struct verify_flags {
+	struct settings settings;
+	struct backup_flags backups;
+	bool json;
+};
+
+static const struct cli_opt opts[] = {
+	{ SETTINGS_OPTION(verify_flags, config) },
+	{ SETTINGS_OPTION(verify_flags, dir) },
+	{ SETTINGS_DESTINATION(verify_flags) },
+	{ CLI_GROUP(backup_flags, verify_flags, backups) },
+	{ CLI_JSON(verify_flags) },
+	{ SETTINGS_QUIET(verify_flags) },
+	{ .name = NULL },
+};
 
 enum { NAMED_MAX = 10 };
 
@@ -155,7 +170,7 @@ struct names {
 };
 
 struct batch {
-	const struct settings *s;
+	const struct verify_flags *s;
 	int (*check)(struct batch *b, const char *arg, struct err *e);
 	const volatile sig_atomic_t *stop;
 	struct selection sel;
@@ -231,7 +246,7 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	struct backup_set *set = b->sel.ref.set;
 	struct changelog_verify p;
 
-	if (backup_set_index(set, b->s->identity, e) < 0)
+	if (backup_set_index(set, b->s->backups.identity, e) < 0)
 		return -1;
 	if (changelog_verify_run(&set->points, en,
 	                         r->has_database ? rows : NULL, &p, e) < 0)
@@ -300,7 +315,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	int fd = -1, rc = -1;
 
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
-	    snapshot_file_decrypt(&fd, b->s->identity, &e) == 0)
+	    snapshot_file_decrypt(&fd, b->s->backups.identity, &e) == 0)
 		rc = verify_with_progress(fd, &o, &r, &e);
 	record(b, t, &r, rc < 0 ? &e : NULL);
 	/* Use the catalog's verdict, which includes any consistency check that
@@ -318,7 +333,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 		print_json(&b->out, name, &r);
 	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
 	           r.keys.result == MANIFEST_FAILED || r.has_warning ||
-	           !b->s->quiet) {
+	           !b->s->settings.quiet) {
 		print_report(&text, name, &r);
 		(void)printf("%s", text.data == NULL ? "" : text.data);
 		buf_close(&text);
@@ -409,7 +424,7 @@ static int run(struct batch *b, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc = 0;
 
-	if (b->s->quiet)
+	if (b->s->settings.quiet)
 		progress_disable();
 	b->failed.lines = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	b->unchecked.lines = (struct buf)BUF_INIT(BUF_MAX_TEXT);
@@ -435,34 +450,56 @@ static int run(struct batch *b, int argc, char **argv)
 	return err_exit_code(b->worst);
 }
 
-int snapshotd_cmd_verify(void *config, int argc, char **argv)
+static int cmd_verify(struct cli *cli)
 {
 	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
 	struct batch b = {
-		.s = config, .check = check_argument, .stop = &settings_stop,
+		.s = cli->options, .check = check_argument,
+		.stop = &settings_stop,
 	};
 	struct err e = ERR_INIT;
 
 	/* A bad key file is one error, and not one for each snapshot. */
-	if (b.s->identity != NULL && age_key_read(&keys, b.s->identity, &e) < 0)
+	if (b.s->backups.identity != NULL &&
+	    age_key_read(&keys, b.s->backups.identity, &e) < 0)
 		return cli_fail(&e);
-	selection_init(&b.sel, b.s);
+	selection_init(&b.sel, &b.s->settings, &b.s->backups);
 	b.sel.locator.stored_only = false;
-	return run(&b, argc, argv);
+	return run(&b, cli->n_args, cli->args);
 }
+
+const struct cli_cmd snapshotd_cmd_verify = {
+	.name = "snapshot verify", .args = "[SNAPSHOT...]", .max_args = -1,
+	.reads_backups = true,
+	.help = "check snapshots for corruption",
+	.example = "lifeboat snapshot verify latest",
+	.text = "The checksum and every page, bucket and record of the "
+	"database are checked and compared with the manifest. Lifeboat "
+	"archives, RKE zip files and raw databases are supported. Without "
+	"arguments, all snapshots in the directory are checked. Damage is "
+	"noted in a verification record next to the file.",
+	.opts = opts, .size = sizeof(struct verify_flags),
+	.file = &settings_file, .run = cmd_verify,
+};
 
 /* For `lifeboat-restore verify`, each argument selects one snapshot file, and
  * the change log is not checked. */
-int snapshotd_cmd_verify_files(void *config, int argc, char **argv)
+static int cmd_verify_files(struct cli *cli)
 {
-	const struct backup_flags flags = { .legacy = true };
 	struct batch b = {
-		.s = config, .check = check_file, .stop = interrupt_by_signal(),
+		.s = cli->options, .check = check_file,
+		.stop = interrupt_by_signal(),
 	};
 	int code;
 
-	b.sel.locator = backup_flags_locator(&flags, b.s->quiet, cli_notice);
-	code = run(&b, argc, argv);
+	b.sel.locator = backup_flags_locator(&b.s->backups, b.s->settings.quiet,
+	                                     cli_notice);
+	code = run(&b, cli->n_args, cli->args);
 	interrupt_end();
 	return code;
 }
+
+const struct cli_cmd snapshotd_cmd_verify_files = {
+	.opts = opts, .size = sizeof(struct verify_flags),
+	.run = cmd_verify_files,
+};

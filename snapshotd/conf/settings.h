@@ -1,4 +1,4 @@
-/* settings.h - the option values of the backup commands and the daemon. */
+/* settings.h - the settings of snapshotd.yml, which options can override. */
 #ifndef SNAPSHOTD_SETTINGS_H
 #define SNAPSHOTD_SETTINGS_H
 
@@ -35,20 +35,10 @@ enum settings_node_files {
 	SETTINGS_NODE_FILES_INVALID,
 };
 
-/* The options that only `lifeboat daemon install` has. */
-struct settings_install {
-	char *ssh, *key_file;
-	struct destination destination; /* `at` may also be a name */
-	uint64_t timeout_factor;
-	bool is_request;                /* this is a host of --ssh */
-};
-
 struct settings {
 	struct cli *cli;
 	char *config;                   /* path of snapshotd.yml */
-	struct backup_flags backups;
 	const char *config_read;        /* the file that was read, or NULL */
-	struct settings_install install;
 	/* etcd */
 	struct etcd_flags etcd;
 	char *host_root, *peer_cacert, *peer_cert, *peer_key;
@@ -56,14 +46,11 @@ struct settings {
 	int64_t connect_timeout_ms, call_timeout_ms, slow_timeout_ms,
 	        idle_timeout_ms;
 	/* snapshots */
-	char *dir, *node, *name, *cluster_config, *cluster_state, *recipients;
+	char *dir, *node, *cluster_config, *cluster_state, *recipients;
 	char *node_files;
 	int format, compression;
 	uint64_t reserve_bytes;         /* use settings_space_rule() */
-	bool allow_lower_revision, new_cluster, without_leader, low_priority;
-	bool accept_reset;
-	int64_t wait_compare_ms;
-	bool full_compare;
+	bool low_priority, full_compare;
 	char *full_compare_at;          /* cron, or "off" */
 	/* schedule */
 	int64_t interval_ms;
@@ -77,24 +64,43 @@ struct settings {
 	int64_t changes_ms;             /* PITR window; 0 disables the log */
 	/* destinations */
 	struct cli_rows dests;          /* of struct destination */
-	char *dest, *to;
 	int64_t reconcile_ms, read_back_ms;
 	/* drills */
 	int64_t drill_every_ms;         /* 0 disables drills */
 	char *drill_etcd;               /* etcd binary */
-	char *at, *timeline;
-	uint64_t revision;
-	char *identity;                 /* age identity file, or NULL */
-	/* monitoring and output */
+	/* monitoring */
 	char *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
-	bool json, dry_run, check, quiet;
-	bool skip_snapshot;             /* for defrag */
 	bool has_jitter;                /* it was set explicitly */
 	bool has_endpoints;             /* endpoints were set explicitly */
 	bool has_connection;            /* endpoints or a TLS file were set */
 	bool connection_from_env;       /* only by ETCDCTL_ variables */
+	/* These have no key, and no row in the group. */
+	char *dest;                     /* a destination in place of `dir` */
+	char *to;                       /* a list in place of `dests` */
+	bool quiet;
 };
+
+/* A command that reads `settings_file` has a first member named `settings`.
+ * It accepts all keys as options with CLI_GROUP(), or some with these rows. */
+extern const struct cli_file settings_file;
+extern const struct cli_group settings_group, settings_connection,
+                              settings_snapshots;
+#define SETTINGS_OPTION(owner, field) CLI_PART(settings, owner, settings, field)
+#define SETTINGS_CONNECTION(owner) \
+	.name = "connection", .group = &settings_connection, \
+	CLI_OFFSET(struct settings, owner, settings)
+#define SETTINGS_SNAPSHOTS(owner) \
+	.name = "snapshots", .group = &settings_snapshots, \
+	CLI_OFFSET(struct settings, owner, settings)
+#define SETTINGS_DESTINATION(owner) \
+	.name = "destination", .alias = "place", .arg = "DEST", \
+	CLI_FIELD(owner, settings.dest), .topic = CLI_SOURCE, \
+	.help = "use this destination instead of the snapshot directory: a " \
+	"name from snapshotd.yml, or a URL"
+#define SETTINGS_QUIET(owner) \
+	.name = "quiet", .letter = 'q', CLI_FIELD(owner, settings.quiet), \
+	.help = "print only warnings and errors; in a listing, print only names"
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */
 extern volatile sig_atomic_t settings_stop;

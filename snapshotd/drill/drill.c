@@ -102,7 +102,7 @@ static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
 	target.out_time_ms = &w->out->data_ms;
 	if (w->bar != NULL)
 		progress_hide(w->bar, true);    /* the replay has its own */
-	rc = pitr_open(&target, w->ref, w->s->identity,
+	rc = pitr_open(&target, w->ref, w->source->backups.identity,
 	               w->is_manual ? print_warning : print_nothing, &used,
 	               out_fd, e);
 	if (w->bar != NULL)
@@ -124,7 +124,8 @@ static int open_base(const struct drill_run *w, int *out_fd, struct err *e)
 	struct snapshot_file file;
 
 	backup_set_file(w->set, w->base.store, w->base.name, &file);
-	return snapshot_file_open(&file, w->s->identity, out_fd, e);
+	return snapshot_file_open(&file, w->source->backups.identity, out_fd,
+	                          e);
 }
 
 /* Copy the data into the work directory, so that the subprocess needs no access
@@ -411,10 +412,7 @@ static int try_target(struct drill_run *w, const struct pitr *target,
 
 static int try_all(struct drill_run *w, struct err *e)
 {
-	const struct pitr target = {
-		.at = w->s->at, .revision = w->s->revision,
-		.timeline = w->s->timeline,
-	};
+	const struct pitr target = w->source->target;
 	struct recovery_points_request request;
 	bool is_newest;
 
@@ -424,7 +422,7 @@ static int try_all(struct drill_run *w, struct err *e)
 	w->set->announces = false;      /* the result names the snapshot */
 	is_newest = w->ref->kind == BACKUP_NEWEST && target.timeline == NULL &&
 	            recovery_points_wants_newest(&request);
-	w->out->is_latest = is_newest && w->s->backups.versions_at == NULL;
+	w->out->is_latest = is_newest && w->source->backups.versions_at == NULL;
 	if (!is_newest && (pitr_is_asked(&target) || target.timeline != NULL))
 		return try_target(w, &target, e);
 	return try_stored(w, e);
@@ -456,7 +454,7 @@ static void classify_location(struct drill_run *w, const struct settings *s,
 		w->is_destination = destinations_of_dir(s, dir) != NULL ||
 		                    (!is_own && w->ref->kind == BACKUP_NEWEST);
 	w->is_in_place = is_directory && !w->is_destination &&
-	                 (is_own || s->identity == NULL) &&
+	                 (is_own || w->source->backups.identity == NULL) &&
 	                 access(dir, W_OK) == 0;
 }
 
@@ -471,13 +469,13 @@ static int find_files(struct drill_run *w, struct err *e)
 	/* The free space is checked on this file system. */
 	if (setenv("TMPDIR", w->directory, 1) < 0)
 		return err_nomem(e);
-	if (w->s->identity == NULL)
+	if (w->source->backups.identity == NULL)
 		return 0;
-	rc = age_key_read(&keys, w->s->identity, e);
+	rc = age_key_read(&keys, w->source->backups.identity, e);
 	age_key_clear(&keys);
 	if (rc < 0)
 		return -1;
-	return age_identity_share(w->s->identity, &w->identity, e);
+	return age_identity_share(w->source->backups.identity, &w->identity, e);
 }
 
 /* An idle change log shows that the newest data was current until its end. */
@@ -490,7 +488,7 @@ static int64_t find_data_time(const struct drill_run *w)
 
 	if (ms == 0 && w->base.taken_by != CATALOG_BY_MTIME &&
 	    (w->base.ours ? w->base.revision == r->revision
-	                  : w->s->revision == 0))
+	                  : w->source->target.revision == 0))
 		ms = w->base.taken * 1000;
 	backup_set_file(w->set, w->base.store, w->base.name, &file);
 	for (size_t i = 0; r->is_latest && i < m->changes.count; i++) {
@@ -539,20 +537,21 @@ static void set_signals(void)
 	(void)sigaction(SIGINT, &stop, NULL);
 }
 
-void drill_try(const struct settings *s, const char *name, struct progress *bar,
-               struct drill_result *out)
+void drill_try(const struct settings *s, const struct drill_source *source,
+               const char *name, struct progress *bar, struct drill_result *out)
 {
 	const int64_t begun = clock_monotonic_ms();
 	struct selection sel;
 	struct drill_run w = {
-		.s = &sel.s, .ref = &sel.ref, .out = out, .bar = bar,
+		.s = &sel.s, .source = source, .ref = &sel.ref,
+		.out = out, .bar = bar,
 		.is_manual = out->findings != NULL, .identity = MEMFILE_INIT,
 	};
 
 	(void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
 	set_signals();
 	out->began_ms = clock_wall_ns() / CLOCK_MS;
-	selection_init(&sel, s);
+	selection_init(&sel, s, &source->backups);
 	if (selection_find(&sel, name, &out->err) == 0) {
 		w.set = sel.ref.set;
 		classify_location(&w, s, &sel);

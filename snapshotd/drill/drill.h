@@ -7,6 +7,7 @@
 #ifndef SNAPSHOTD_DRILL_H
 #define SNAPSHOTD_DRILL_H
 
+#include "backup/datadir/pitr.h"
 #include "backup/verify/drill_failure.h"
 #include "snapshotd/conf/settings.h"
 #include "util/base/progress.h"
@@ -54,7 +55,13 @@ struct drill_result {
 	struct drill_findings *findings;        /* set by the caller, or NULL */
 };
 
-/* Restore the backup `name`, which may be NULL, at the point in time in `s`.
+/* All zero for the newest state in the snapshot directory. */
+struct drill_source {
+	struct backup_flags backups;
+	struct pitr target;
+};
+
+/* Restore the backup `name`, which may be NULL, from `source`.
  * Start the configured etcd on it, with private Unix sockets, and compare all
  * keys.
  *
@@ -66,7 +73,8 @@ struct drill_result {
  * nothing is printed. `bar` counts the bytes written, and may be NULL. This
  * function changes the priority, the signal handlers and the environment of the
  * process. */
-void drill_try(const struct settings *s, const char *name, struct progress *bar,
+void drill_try(const struct settings *s, const struct drill_source *source,
+               const char *name, struct progress *bar,
                struct drill_result *out);
 /* Fail unless every part of the drill that ran has passed.  `r` must have
  * findings. */

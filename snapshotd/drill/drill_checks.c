@@ -80,7 +80,8 @@ static int check_recipients(const struct checks *c, struct err *e)
 		    !en->recipients.encrypted || !is_newest_of_member(w, en))
 			continue;
 		backup_set_file(w->set, en->store, en->name, &file);
-		if (snapshot_file_open(&file, w->s->identity, &fd, e) == 0) {
+		if (snapshot_file_open(&file, w->source->backups.identity, &fd,
+		                       e) == 0) {
 			(void)close(fd);
 			continue;
 		}
@@ -162,7 +163,8 @@ static int try_later_keys(const struct checks *c, const struct keyspace *view,
 	int rc;
 
 	backup_set_file(c->w->set, en->store, en->name, &file);
-	if (snapshot_parts_read(&file, c->w->s->identity, &p, e) < 0)
+	if (snapshot_parts_read(&file, c->w->source->backups.identity, &p,
+	                        e) < 0)
 		return is_inconclusive(e) ? -1 : 0;
 	rc = try_keys(c, view, &p, en->name, e);
 	snapshot_parts_clear(&p);
@@ -294,7 +296,7 @@ static int check_node_backups(const struct checks *c, struct err *e)
 {
 	struct node_backups b = {
 		.events = &warnings, .set = c->w->set, .base = &c->base,
-		.identity = c->w->s->identity,
+		.identity = c->w->source->backups.identity,
 	};
 	int rc = -1;
 
@@ -332,7 +334,8 @@ int drill_checks_run(struct drill_run *w, int work, struct err *e)
 	backup_set_file(w->set, w->base.store, w->base.name, &c.base);
 	set(&c, DRILL_HASH, DRILL_PASSED, "etcd computes the expected hash, %"
 	    PRIu64, w->attempt.actual.hash);
-	rc = snapshot_parts_read(&c.base, w->s->identity, &c.parts, e);
+	rc = snapshot_parts_read(&c.base, w->source->backups.identity, &c.parts,
+	                         e);
 	if (rc == 0)
 		rc = run_recipients(&c, e);
 	if (rc == 0)

@@ -59,7 +59,7 @@ static bool is_damaged(const struct drill_run *w, struct store *store,
 
 	if (store_open(store, name, &fd, &e) < 0)
 		return false;
-	if (snapshot_file_decrypt(&fd, w->s->identity, &e) == 0)
+	if (snapshot_file_decrypt(&fd, w->source->backups.identity, &e) == 0)
 		rc = verify_file(fd, &o, &r, &e);
 	damaged = verify_record_damage(&r, rc < 0 ? &e : NULL) != NULL;
 	verify_clear(&r);

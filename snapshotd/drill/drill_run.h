@@ -12,6 +12,7 @@
 
 struct drill_run {
 	const struct settings *s;
+	const struct drill_source *source;
 	const struct backup_ref *ref;
 	struct backup_set *set;
 	struct drill_result *out;

@@ -129,7 +129,7 @@ static int refuse_variable(const struct cli_opt *o, const char *variable,
 static int edit_options(struct install_config *c, struct err *e)
 {
 	const struct cli *cli = c->s->cli;
-	const struct cli_opt *opts = cli->handler->schema->opts;
+	const struct cli_opt *opts = cli->opts;
 	struct buf value = BUF_INIT(BUF_MAX_CONFIG);
 	int rc = 0;
 
@@ -362,7 +362,7 @@ int install_config_plan(struct install_config *c, struct err *e)
 	    set_key(c, root_of(c), "node_files", "on", e) < 0)
 		return -1;
 	if (install_plan_has_contents(SETTINGS_FILE, &c->file.text))
-		install_report(c->s->json,
+		install_report(c->plan->json,
 		               "keeping the configuration " SETTINGS_FILE);
 	return replace_file(c->plan, SETTINGS_FILE, 0644, &c->file.text, e);
 }

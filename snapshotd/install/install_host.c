@@ -26,9 +26,9 @@ static int check_root(const struct settings *s, struct err *e)
 
 static int check_service(struct install_host *in, struct err *e)
 {
-	const char *config = in->s->config_read;
+	const char *config = in->f->settings.config_read;
 
-	if (systemctl_check(e) < 0 || check_root(in->s, e) < 0 ||
+	if (systemctl_check(e) < 0 || check_root(&in->f->settings, e) < 0 ||
 	    systemctl_state(&in->before, e) < 0)
 		return -1;
 	if (in->before.masked) {
@@ -57,40 +57,42 @@ static bool has_daemon(const char *dir)
 /* Return 1 if the daemon of `lifeboat cluster up` already backs up the node. */
 static int check_other_daemon(const struct install_host *in, struct err *e)
 {
-	if (in->before.pid != 0 || !has_daemon(in->s->dir))
+	if (in->before.pid != 0 || !has_daemon(in->f->settings.dir))
 		return 0;
 	if (access(DESIRED_SNAPSHOTD, F_OK) == 0) {
-		if (in->s->install.is_request ||
+		if (in->f->is_request ||
 		    in->request->destination.count > 0 ||
-		    in->s->install.key_file != NULL || in->s->identity != NULL)
+		    in->f->key_file != NULL || in->f->identity != NULL)
 			return err_set(e, ERR_REFUSED, "'lifeboat cluster up' "
 			               "manages the daemon of this node; "
 			               "configure it in cluster.yml");
-		install_report(in->s->json, "nothing to install: the container "
+		install_report(in->f->json, "nothing to install: the container "
 		               "etcd-rolling-snapshots of 'lifeboat cluster "
 		               "up' already backs up this node to %s; "
-		               "configure it in cluster.yml", in->s->dir);
+		               "configure it in cluster.yml",
+		               in->f->settings.dir);
 		return 1;
 	}
 	(void)err_set(e, ERR_BUSY, "another Lifeboat daemon already uses "
-	              "'%.300s'", in->s->dir);
+	              "'%.300s'", in->f->settings.dir);
 	return err_hint(e, "stop that daemon first; 'lifeboat status' shows "
 	                "its state");
 }
 
-static int check_etcd(struct settings *s, struct err *e)
+static int check_etcd(struct install_flags *f, struct err *e)
 {
+	struct settings *s = &f->settings;
 	struct etcd_maintenance_status status;
 
 	/* The service does not inherit the variable. */
 	(void)unsetenv(DISTRO_ROOT_ENV);
 	if (discovery_apply(s, e) < 0)
 		return -1;
-	if (s->install.is_request && s->discovery.found)
+	if (f->is_request && s->discovery.found)
 		(void)printf("found etcd (%s) at %s\n",
 		             s->discovery.etcd.distribution, s->etcd.endpoints);
 	else
-		discovery_print(s, s->json ? stderr : stdout);
+		discovery_print(s, f->json ? stderr : stdout);
 	if (discovery_probe(s, &status, e) < 0) {
 		if (!s->discovery.pending)
 			return -1;
@@ -98,14 +100,14 @@ static int check_etcd(struct settings *s, struct err *e)
 		return err_hint(e, "run the command on an etcd host, or give "
 		                "--endpoints, --cacert, --cert and --key");
 	}
-	if (s->install.is_request && s->dry_run)
+	if (f->is_request && f->dry_run)
 		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64 "\n",
 		             status.cluster_id);
 	if (!s->discovery.found)
-		install_report(s->json, "using the etcd at %s",
+		install_report(f->json, "using the etcd at %s",
 		               s->etcd.endpoints);
 	else if (strcmp(s->discovery.etcd.distribution, "RKE") == 0)
-		install_report(s->json, "RKE's own snapshots continue if they "
+		install_report(f->json, "RKE's own snapshots continue if they "
 		               "are enabled; Lifeboat lists those in %s, but "
 		               "never deletes them", s->dir);
 	return 0;
@@ -115,7 +117,7 @@ static int check_etcd(struct settings *s, struct err *e)
  * not mounted, so it is an error, except on a rebuilt host. */
 static int plan_directory(struct install_host *in, struct err *e)
 {
-	const char *dir = in->s->dir;
+	const char *dir = in->f->settings.dir;
 
 	if (install_plan_exists(dir))
 		return 0;
@@ -131,12 +133,13 @@ static int plan_directory(struct install_host *in, struct err *e)
 static int plan_files(struct install_host *in, struct err *e)
 {
 	struct install_config config = {
-		.plan = &in->plan, .s = in->s, .request = in->request,
+		.plan = &in->plan, .s = &in->f->settings,
+		.request = in->request,
 		.file = YAML_EDIT_INIT(SETTINGS_FILE),
 	};
 	int rc = -1;
 
-	if (install_config_edit(&config, e) == 0 && check_etcd(in->s, e) == 0 &&
+	if (install_config_edit(&config, e) == 0 && check_etcd(in->f, e) == 0 &&
 	    install_config_plan(&config, e) == 0 && plan_directory(in, e) == 0)
 		rc = install_service_plan(&in->plan, in->request->recovery, e);
 	yaml_edit_close(&config.file);
@@ -152,24 +155,25 @@ int install_host_prepare(struct install_host *in, struct err *e)
 		rc = check_other_daemon(in, e);
 	if (rc != 0)
 		return rc;
-	in->plan.json = in->s->json;
-	in->verify.s = in->s;
+	in->plan.json = in->f->json;
+	in->verify.s = &in->f->settings;
+	in->verify.json = in->f->json;
 	/* An unreachable destination must not keep a plain installation from
 	 * starting local backups. */
-	in->verify.needs_copies = in->s->install.is_request ||
+	in->verify.needs_copies = in->f->is_request ||
 	                          r->destination.count > 0;
 	if (plan_files(in, e) < 0 || install_verify_begin(&in->verify, e) < 0 ||
 	    (in->verify.needs_copies && !r->recovery &&
-	     install_verify_access(in->s, &in->plan, e) < 0))
+	     install_verify_access(&in->f->settings, &in->plan, e) < 0))
 		return -1;
 	in->restarts = in->plan.count > 0 || !in->before.active ||
-	               !has_daemon(in->s->dir) ||
+	               !has_daemon(in->f->settings.dir) ||
 	               install_service_is_outdated(in->before.pid);
 	if (in->plan.count > 0 && r->destination.count > 0 &&
 	    in->verify.has_plaintext)
 		warnx("warning: '%s' has unencrypted backups, which are copied "
 		      "as they are, except for snapshots with node files",
-		      in->s->dir);
+		      in->f->settings.dir);
 	return 0;
 }
 
@@ -207,7 +211,7 @@ static int start(struct install_host *in, struct err *e)
 	    systemctl_run(in->restarts ? "restart" : "reload", e) < 0 ||
 	    systemctl_state(&now, e) < 0)
 		return -1;
-	install_report(in->s->json, "%s " SYSTEMCTL_SERVICE,
+	install_report(in->f->json, "%s " SYSTEMCTL_SERVICE,
 	               in->restarts ? "started" : "reloaded");
 	/* A daemon that starts without any snapshot takes one by itself. */
 	if (!needs_snapshot(in) ||
@@ -222,8 +226,8 @@ static int wait_for_backup(struct install_host *in, struct err *e)
 {
 	if (!needs_snapshot(in))
 		return 0;
-	if (!in->s->install.is_request)
-		install_report(in->s->json, "waiting for the first snapshot");
+	if (!in->f->is_request)
+		install_report(in->f->json, "waiting for the first snapshot");
 	return install_verify_wait(&in->verify, e);
 }
 
@@ -285,10 +289,10 @@ int install_host_apply(struct install_host *in, struct err *e)
 {
 	struct err why = ERR_INIT;
 
-	if (in->s->dry_run) {
+	if (in->f->dry_run) {
 		if (install_plan_apply(&in->plan, true, e) < 0)
 			return -1;
-		install_report(in->s->json,
+		install_report(in->f->json,
 		               "would enable and %s " SYSTEMCTL_SERVICE,
 		               in->restarts ? "start" : "reload");
 		return 0;
@@ -310,8 +314,8 @@ void install_host_close(struct install_host *in)
 
 /* ---- removal ---- */
 
-static int uninstall(const struct settings *s, struct install_plan *plan,
-                     struct err *e)
+static int uninstall(const struct settings *s, bool dry_run,
+                     struct install_plan *plan, struct err *e)
 {
 	struct systemctl_state state;
 	bool runs;
@@ -322,29 +326,30 @@ static int uninstall(const struct settings *s, struct install_plan *plan,
 		return -1;
 	runs = state.enabled || state.pid != 0;
 	if (!runs && plan->count == 0) {
-		install_report(s->json, "the service is not installed");
+		install_report(plan->json, "the service is not installed");
 		return 0;
 	}
-	if (runs && !s->dry_run && (systemctl_run("stop", e) < 0 ||
-	                            systemctl_run("disable", e) < 0))
+	if (runs && !dry_run && (systemctl_run("stop", e) < 0 ||
+	                         systemctl_run("disable", e) < 0))
 		return -1;
 	if (runs)
-		install_report(s->json, "%s " SYSTEMCTL_SERVICE, s->dry_run
+		install_report(plan->json, "%s " SYSTEMCTL_SERVICE, dry_run
 		               ? "would stop and disable"
 		               : "stopped and disabled");
-	if (install_plan_apply(plan, s->dry_run, e) < 0 ||
-	    (!s->dry_run && (systemctl_reload_units(e) < 0 ||
-	                     install_service_prune(e) < 0)))
+	if (install_plan_apply(plan, dry_run, e) < 0 ||
+	    (!dry_run && (systemctl_reload_units(e) < 0 ||
+	                  install_service_prune(e) < 0)))
 		return -1;
-	install_report(s->json, "the snapshots in %s and " SETTINGS_FILE
+	install_report(plan->json, "the snapshots in %s and " SETTINGS_FILE
 	               " are kept", s->dir);
 	return 0;
 }
 
-int install_host_remove(const struct settings *s, struct err *e)
+int install_host_remove(const struct settings *s, bool json, bool dry_run,
+                        struct err *e)
 {
-	struct install_plan plan = { .json = s->json };
-	const int rc = uninstall(s, &plan, e);
+	struct install_plan plan = { .json = json };
+	const int rc = uninstall(s, dry_run, &plan, e);
 
 	install_plan_clear(&plan);
 	return rc;

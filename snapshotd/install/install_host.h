@@ -4,12 +4,13 @@
 #define SNAPSHOTD_INSTALL_HOST_H
 
 #include "snapshotd/install/install_config.h"
+#include "snapshotd/install/install_input.h"
 #include "snapshotd/install/install_verify.h"
 #include "snapshotd/install/systemctl.h"
 
 struct install_host {
 	/* The caller sets these two, and zeroes the rest. */
-	struct settings *s;
+	struct install_flags *f;
 	const struct daemon_request *request;
 	struct install_plan plan;
 	struct install_verify verify;
@@ -26,6 +27,7 @@ int install_host_prepare(struct install_host *in, struct err *e) MUST_USE;
 int install_host_apply(struct install_host *in, struct err *e) MUST_USE;
 void install_host_close(struct install_host *in);
 
-int install_host_remove(const struct settings *s, struct err *e) MUST_USE;
+int install_host_remove(const struct settings *s, bool json, bool dry_run,
+                        struct err *e) MUST_USE;
 
 #endif

@@ -40,12 +40,14 @@ static struct destination override(struct destination p,
 	return p;
 }
 
-static int read_destination(struct install_input *in, const struct settings *s,
-                            struct err *e)
+static int read_destination(struct install_input *in,
+                            const struct install_flags *f, struct err *e)
 {
-	const struct location_options options = { .config = s->config_read };
-	const struct destination *given = &s->install.destination;
-	const char *option = cli_first_typed(s->cli, BUCKET_OPTIONS);
+	const struct location_options options = {
+		.config = f->settings.config_read,
+	};
+	const struct destination *given = &f->destination;
+	const char *option = cli_first_typed(f->settings.cli, BUCKET_OPTIONS);
 	struct destination found = { .at = NULL }, all;
 	int rc = 0;
 
@@ -79,20 +81,21 @@ static int read_or_generate(struct install_input *in, const char *path,
 	return daemon_request_add_recipients(&in->request, recipient, e);
 }
 
-static int read_recipients(struct install_input *in, const struct settings *s,
-                           struct err *e)
+static int read_recipients(struct install_input *in,
+                           const struct install_flags *f, struct err *e)
 {
+	const struct settings *s = &f->settings;
 	struct daemon_request *r = &in->request;
 
 	if (cli_typed(s->cli, "recipients") != NULL &&
 	    s->recipients[0] != '\0' &&
 	    daemon_request_add_recipients(r, s->recipients, e) < 0)
 		return -1;
-	if (daemon_request_add_identity(r, s->identity, e) < 0)
+	if (daemon_request_add_identity(r, f->identity, e) < 0)
 		return -1;
-	if (s->install.key_file == NULL)
+	if (f->key_file == NULL)
 		return 0;
-	return read_or_generate(in, s->install.key_file, e);
+	return read_or_generate(in, f->key_file, e);
 }
 
 /* Only the command line describes the hosts: this machine's configuration and
@@ -116,29 +119,30 @@ static int pass_options(struct daemon_request *r, const struct cli *cli,
 	return strvec_check(&r->options, e);
 }
 
-int install_input_read(struct install_input *in, const struct settings *s,
+int install_input_read(struct install_input *in, const struct install_flags *f,
                        struct err *e)
 {
-	if (read_recipients(in, s, e) < 0)
+	if (read_recipients(in, f, e) < 0)
 		return -1;
-	if (s->install.is_request)
+	if (f->is_request)
 		return read_request(&in->request, e);
-	if (s->install.ssh != NULL && pass_options(&in->request, s->cli, e) < 0)
+	if (f->ssh != NULL &&
+	    pass_options(&in->request, f->settings.cli, e) < 0)
 		return -1;
-	return read_destination(in, s, e);
+	return read_destination(in, f, e);
 }
 
-int install_input_save_key(struct install_input *in, const struct settings *s,
-                           struct err *e)
+int install_input_save_key(struct install_input *in,
+                           const struct install_flags *f, struct err *e)
 {
-	const char *path = s->install.key_file;
+	const char *path = f->key_file;
 
 	if (in->key.len == 0)
 		return 0;
-	if (!s->dry_run && atomic_file_save(path, &in->key, 0600, false, e) < 0)
+	if (!f->dry_run && atomic_file_save(path, &in->key, 0600, false, e) < 0)
 		return err_wrap(e, "cannot create the age key");
-	install_report(s->json, "%s the age key %s",
-	               s->dry_run ? "would create" : "created", path);
+	install_report(f->json, "%s the age key %s",
+	               f->dry_run ? "would create" : "created", path);
 	file_wipe(&in->key);
 	return 0;
 }

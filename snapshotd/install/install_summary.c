@@ -88,19 +88,19 @@ static void add_access(struct summary *m, const struct daemon_request *r,
 }
 
 static void add_keys(struct summary *m, const struct daemon_request *r,
-                     const struct settings *s)
+                     const struct install_flags *f)
 {
 	const size_t before = m->arguments.len;
-	const char *identity = s->identity;
+	const char *identity = f->identity;
 	char path[PATH_MAX];
 
-	add_file(m, "--identity ", "the age key", s->install.key_file);
+	add_file(m, "--identity ", "the age key", f->key_file);
 	while (age_identity_next(&identity, path))
 		if (!age_identity_is_stream(path))
 			add_file(m, "--identity ", "the age key", path);
 	if (m->arguments.len > before ||
-	    (r->recipients.len == 0 &&
-	     settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT))
+	    (r->recipients.len == 0 && settings_node_files(&f->settings) ==
+	     SETTINGS_NODE_FILES_PLAINTEXT))
 		return;
 	strvec_add(&m->list, "KEY_FILE, the age key for %s",
 	           r->recipients.len > 0 ? r->recipients.data
@@ -117,19 +117,20 @@ static void compose(const struct summary *m, const char *command,
 }
 
 static void add_commands(struct summary *m, const struct install_input *in,
-                         const struct settings *s, const char *url)
+                         const struct install_flags *f, const char *url)
 {
-	const char *hosts = s->install.ssh;
+	const char *hosts = f->ssh;
 	const bool uses_config = in->is_configured && hosts != NULL;
 
 	add_access(m, &in->request, url, uses_config);
 	add_word(m, "", url);
 	if (uses_config)
-		add_file(m, "--config ", "the configuration", s->config_read);
-	add_keys(m, &in->request, s);
+		add_file(m, "--config ", "the configuration",
+		         f->settings.config_read);
+	add_keys(m, &in->request, f);
 	compose(m, "snapshot drill --destination", &m->drill);
 	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
-	if (settings_node_files(s) != SETTINGS_NODE_FILES_OFF)
+	if (settings_node_files(&f->settings) != SETTINGS_NODE_FILES_OFF)
 		compose(m, "restore rebuild", &m->rebuild);
 	if (hosts == NULL)
 		strvec_add(&m->list, "HOSTS, the control plane nodes, "
@@ -137,13 +138,14 @@ static void add_commands(struct summary *m, const struct install_input *in,
 }
 
 static int collect(struct summary *m, const struct install_input *in,
-                   const struct settings *s, const char *url, struct err *e)
+                   const struct install_flags *f, const char *url,
+                   struct err *e)
 {
 	if (url != NULL)
-		add_commands(m, in, s, url);
+		add_commands(m, in, f, url);
 	else
-		add_keys(m, &in->request, s);
-	if (settings_node_files(s) == SETTINGS_NODE_FILES_OFF)
+		add_keys(m, &in->request, f);
+	if (settings_node_files(&f->settings) == SETTINGS_NODE_FILES_OFF)
 		strvec_add(&m->list, "your own copy of /etc/kubernetes, "
 		           "because node files are not saved");
 	if (buf_check(&m->variables, e) < 0 ||
@@ -188,7 +190,7 @@ static int print_json(const struct summary *m, struct err *e)
 }
 
 int install_summary_print(const struct install_input *in,
-                          const struct settings *s, struct err *e)
+                          const struct install_flags *f, struct err *e)
 {
 	const char *url = strvec_get(&in->request.destination, "url");
 	struct summary m = {
@@ -202,9 +204,9 @@ int install_summary_print(const struct install_input *in,
 
 	if (url == NULL && in->request.recipients.len == 0)
 		return 0;
-	rc = collect(&m, in, s, url, e);
+	rc = collect(&m, in, f, url, e);
 	if (rc == 0)
-		rc = s->json ? print_json(&m, e) : print_text(&m, e);
+		rc = f->json ? print_json(&m, e) : print_text(&m, e);
 	strvec_clear(&m.list);
 	buf_close(&m.variables);
 	buf_close(&m.arguments);

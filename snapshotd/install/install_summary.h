@@ -7,6 +7,7 @@
 /* Print what to keep off the cluster, and the commands for a rebuild and a
  * drill. */
 int install_summary_print(const struct install_input *in,
-                          const struct settings *s, struct err *e) MUST_USE;
+                          const struct install_flags *f,
+                          struct err *e) MUST_USE;
 
 #endif

@@ -258,7 +258,7 @@ static int wait_for_copy(struct install_verify *v, const struct destination *p,
 	if (rc < 0)
 		return err_wrap(e, "no new snapshot is in '%s'",
 		                destination_name(p));
-	install_report(v->s->json, "copied %s to %s", v->name,
+	install_report(v->json, "copied %s to %s", v->name,
 	               destination_name(p));
 	return 0;
 }

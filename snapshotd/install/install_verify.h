@@ -8,6 +8,7 @@
 
 struct install_verify {
 	const struct settings *s;
+	bool json;
 	bool needs_copies;              /* a local snapshot is not enough */
 	struct strvec known;            /* the snapshots that existed before */
 	bool has_own;                   /* one of them is this node's */

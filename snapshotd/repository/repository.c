@@ -262,7 +262,7 @@ int repository_save(const struct settings *s, const struct take_options *how,
 	struct history history = {
 		.s = s, .repo = &repo,
 		.stamp = { .dir = s->dir, .snapshots = &repo.list,
-		           .accept_reset = s->accept_reset },
+		           .accept_reset = how->accept_reset },
 	};
 	struct memtar node_files = MEMTAR_INIT;
 	struct take_options o = *how;

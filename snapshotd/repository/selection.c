@@ -7,11 +7,15 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/repository.h"
 
-void selection_init(struct selection *sel, const struct settings *s)
+void selection_init(struct selection *sel, const struct settings *s,
+                    const struct backup_flags *source)
 {
-	*sel = (struct selection){ .flags = s->backups, .s = *s };
+	*sel = (struct selection){ .s = *s };
+	if (source != NULL)
+		sel->flags = *source;
+	sel->flags.legacy = s->cli != NULL && s->cli->program->is_legacy;
 	sel->flags.destination = s->dest;
-	if (s->backups.cluster == NULL && s->backups.ssh == NULL)
+	if (sel->flags.cluster == NULL && sel->flags.ssh == NULL)
 		sel->flags.dir = s->dir;
 	sel->locator = backup_flags_locator(&sel->flags, s->quiet, cli_notice);
 	sel->locator.options.config = s->config_read;
@@ -23,7 +27,7 @@ static int fail_missing(const struct cli *cli, const char *dir, struct err *e)
 {
 	(void)repository_missing(dir, e);
 	if (strcmp(dir, LOCATION_DIR) == 0 && cli != NULL &&
-	    cli_find_option(cli->program, cli->handler, "ssh") != NULL)
+	    cli_own_option(cli, "ssh") != NULL)
 		(void)err_hint(e, LOCATOR_ELSEWHERE);
 	return -1;
 }

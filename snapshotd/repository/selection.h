@@ -14,8 +14,10 @@ struct selection {
 };
 
 /* Every reference is to a stored snapshot, unless the caller changes the
- * locator.  Call selection_close() afterwards. */
-void selection_init(struct selection *sel, const struct settings *s);
+ * locator.  `source` has the options that the settings lack, and may be NULL.
+ * Call selection_close() afterwards. */
+void selection_init(struct selection *sel, const struct settings *s,
+                    const struct backup_flags *source);
 /* Parse `arg`, which may be NULL, like locator_find(). */
 int selection_find(struct selection *sel, const char *arg,
                    struct err *e) MUST_USE;

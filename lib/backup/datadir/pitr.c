@@ -7,6 +7,26 @@
 #include "backup/datadir/pitr_run.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
+#include "util/cli/cli.h"
+
+static const struct cli_opt opts[] = {
+	{ .name = "at", CLI_FIELD(pitr, at), .similar = "time target-time",
+	  .arg = "TIME",
+	  .help = "use the change log to recover the data as of this time: "
+	  "14:32, \"2026-12-24 14:32:10\", RFC 3339, or an age such as 10m; "
+	  "'latest' applies the whole log; with two snapshots, it applies to "
+	  "the first" },
+	{ .name = "revision", CLI_FIELD(pitr, revision), .similar = "rev",
+	  .dflt = "0", .arg = "N", .max = INT64_MAX,
+	  .help = "recover the data as of this etcd revision; 0 is the "
+	  "newest" },
+	{ .name = "timeline", CLI_FIELD(pitr, timeline), .arg = "ID",
+	  .help = "use this timeline, such as the one before a restore; "
+	  "'lifeboat snapshot list' and 'lifeboat log' show the IDs" },
+	{ .name = NULL },
+};
+
+const struct cli_group pitr_group = { .opts = opts };
 
 /* ---- the target ---- */
 

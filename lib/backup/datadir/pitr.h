@@ -35,6 +35,8 @@ struct pitr {
 	 * one, and adds no digest. */
 	const int *into;
 };
+/* --at, --revision and --timeline. */
+extern const struct cli_group pitr_group;
 
 /* Is a time or a revision set? */
 bool pitr_is_asked(const struct pitr *m);

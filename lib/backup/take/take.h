@@ -52,6 +52,7 @@ struct take_options {
 	bool new_cluster;               /* accept another cluster ID */
 	bool follow_cluster;            /* accept both, with a warning, if a
 	                                 * quorum confirms a restore */
+	bool accept_reset;              /* etcd was emptied on purpose */
 	bool without_leader;            /* for use after quorum loss */
 	bool full_compare;              /* download members that are too large
 	                                 * for HashKV */

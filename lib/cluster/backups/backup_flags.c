@@ -11,6 +11,49 @@
 #include "util/base/clock.h"
 #include "util/process/interrupt_scope.h"
 
+static const struct cli_opt opts[] = {
+	{ .name = "config", CLI_PATH_FIELD(backup_flags, config), .letter = 'c',
+	  .arg = "FILE", .topic = CLI_SOURCE,
+	  .help = "snapshotd.yml that defines the snapshot directory and the "
+	  "destinations (default $" LOCATION_CONFIG_ENV ", then "
+	  LOCATION_CONFIG ")" },
+	{ .name = "dir", CLI_PATH_FIELD(backup_flags, dir), .letter = 'd',
+	  .arg = "DIR", .similar = "directory path", .topic = CLI_SOURCE,
+	  .help = "read the backups in this directory" },
+	{ .name = "destination", CLI_FIELD(backup_flags, destination),
+	  .alias = "place", .arg = "DEST", .topic = CLI_SOURCE,
+	  .help = "read the backups in this destination: a name from "
+	  "snapshotd.yml, or a URL" },
+	{ .name = "versions-at", CLI_FIELD(backup_flags, versions_at),
+	  .arg = "TIME", .topic = CLI_SOURCE,
+	  .help = "read a versioned S3 bucket as it was at this time, before "
+	  "its objects were deleted or overwritten" },
+	{ .name = "cluster", CLI_PATH_FIELD(backup_flags, cluster),
+	  .arg = "FILE", .excludes = "dir destination ssh", .topic = CLI_SOURCE,
+	  .help = "read the backups on the etcd hosts and in the S3 bucket of "
+	  "this cluster.yml" },
+	{ .name = "ssh", CLI_LIST_FIELD(backup_flags, ssh), .arg = "HOST,...",
+	  .excludes = "dir destination", .topic = CLI_SOURCE,
+	  .help = "read the backups on these etcd hosts, each as "
+	  "[USER@]HOST[:PORT]" },
+	{ .name = "accept-new-hosts", CLI_FIELD(backup_flags, accept_new_hosts),
+	  .topic = CLI_SOURCE, .help = CLUSTER_FLAGS_NEW_HOSTS_HELP },
+	{ .name = "identity", CLI_PATH_FIELD(backup_flags, identity),
+	  .letter = 'i', .repeats = true, .arg = "FILE", .topic = CLI_KEYS,
+	  .help = "decrypt snapshots with the age identity (private key) in "
+	  "this file or pipe, or - for standard input; may be repeated" },
+	{ .name = NULL },
+};
+
+static void finish(struct cli *cli, void *values)
+{
+	struct backup_flags *f = values;
+
+	f->legacy = cli->program->is_legacy;
+}
+
+const struct cli_group backup_flags_group = { opts, finish };
+
 struct connection {
 	struct session session;         /* must be first, for the hooks */
 	struct proc cleaner;
@@ -83,7 +126,7 @@ static bool has_cluster_state(void)
 	struct state state = STATE_INIT;
 	struct err ignored = ERR_INIT;  /* --cluster reports it */
 	char path[STATE_FILE_PATH];
-	const int rc = state_file_read(BACKUP_FLAGS_CLUSTER, &state, path,
+	const int rc = state_file_read(CLUSTER_FLAGS_FILE, &state, path,
 	                               &ignored);
 
 	state_clear(&state);
@@ -98,6 +141,7 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 		.options = { .config = f->config, .stop = interrupt_flag() },
 		.dir = f->dir, .destination = f->destination, .arg = f,
 		.legacy = f->legacy, .quiet = quiet, .notice = notice,
+		.accepts_loss = f->accept_loss,
 	};
 
 	if (f->versions_at != NULL &&
@@ -108,7 +152,7 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 	                f->destination == NULL && f->versions_at == NULL;
 	if (has_hosts ||
 	    (l.is_implicit && !f->legacy && f->config == NULL &&
-	     access(BACKUP_FLAGS_CLUSTER, F_OK) == 0 &&
+	     access(CLUSTER_FLAGS_FILE, F_OK) == 0 &&
 	     !location_has_dir(&l.options) && has_cluster_state()))
 		l.add_hosts = add_hosts;
 	return l;
@@ -119,6 +163,6 @@ const char *backup_flags_cluster(const struct locator *l)
 	const struct backup_flags *f = l->arg;
 
 	if (l->is_implicit && l->hosts != NULL)
-		return BACKUP_FLAGS_CLUSTER;
+		return CLUSTER_FLAGS_FILE;
 	return f->cluster;
 }

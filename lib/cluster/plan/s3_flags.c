@@ -6,6 +6,43 @@
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
+static const char otherwise[] =
+	"without a cluster.yml, give an s3:// URL, and set AWS_ENDPOINT_URL, "
+	"AWS_CA_BUNDLE, AWS_REGION and AWS_SHARED_CREDENTIALS_FILE as needed";
+
+static const struct cli_opt opts[] = {
+	{ .name = "s3", CLI_FIELD(s3_flags, on), .otherwise = otherwise,
+	  .topic = CLI_BUCKET,
+	  .help = "fail unless an S3 bucket is configured, by options or by "
+	  "s3backupconfig in cluster.yml" },
+	{ .name = "s3-endpoint", CLI_FIELD(s3_flags, endpoint), .arg = "HOST",
+	  .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "host and port of the S3 service; like the other S3 options, "
+	  "it overrides s3backupconfig" },
+	{ .name = "s3-endpoint-ca", CLI_PATH_FIELD(s3_flags, custom_ca),
+	  .arg = "FILE", .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "CA certificate for verifying the S3 service" },
+	{ .name = "bucket-name", CLI_FIELD(s3_flags, bucket_name),
+	  .arg = "NAME", .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "name of the S3 bucket" },
+	{ .name = "region", CLI_FIELD(s3_flags, region), .arg = "NAME",
+	  .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "region of the S3 bucket" },
+	{ .name = "folder", CLI_FIELD(s3_flags, folder), .arg = "PREFIX",
+	  .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "key prefix in the S3 bucket" },
+	{ .name = "access-key", CLI_FIELD(s3_flags, access_key), .arg = "KEY",
+	  .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "access key for S3" },
+	{ .name = "secret-key", CLI_SECRET_FIELD(s3_flags, secret_key),
+	  .arg = "KEY", .otherwise = otherwise, .topic = CLI_BUCKET,
+	  .help = "secret key for S3; s3backupconfig is safer than the command "
+	  "line" },
+	{ .name = NULL },
+};
+
+const struct cli_group s3_flags_group = { .opts = opts };
+
 int s3_flags_apply(const struct s3_flags *f, struct config *c,
                    struct err *e)
 {

@@ -7,13 +7,29 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 
-const struct cli_env etcd_flags_env[] = {
-	{ "ETCDCTL_ENDPOINTS", "endpoints" },
-	{ "ETCDCTL_CACERT", "cacert" },
-	{ "ETCDCTL_CERT", "cert" },
-	{ "ETCDCTL_KEY", "key" },
-	{ NULL, NULL },
+static const struct cli_opt opts[] = {
+	{ .name = "endpoints", CLI_LIST_FIELD(etcd_flags, endpoints),
+	  .letter = 'e', .arg = "URL,...", .env = "ETCDCTL_ENDPOINTS",
+	  .topic = CLI_ETCD, .help = "client URLs of running etcd members" },
+	{ .name = "cacert", CLI_PATH_FIELD(etcd_flags, cacert), .arg = "FILE",
+	  .yaml = "cacert", .env = "ETCDCTL_CACERT", .topic = CLI_ETCD,
+	  .help = "CA certificate for verifying the etcd members" },
+	{ .name = "cert", CLI_PATH_FIELD(etcd_flags, cert), .arg = "FILE",
+	  .yaml = "cert", .env = "ETCDCTL_CERT", .topic = CLI_ETCD,
+	  .help = "client certificate for etcd" },
+	{ .name = "key", CLI_PATH_FIELD(etcd_flags, key), .arg = "FILE",
+	  .yaml = "key", .env = "ETCDCTL_KEY", .topic = CLI_ETCD,
+	  .help = "private key of the client certificate" },
+	{ .name = "user", CLI_FIELD(etcd_flags, user), .arg = "NAME",
+	  .yaml = "user", .topic = CLI_ETCD,
+	  .help = "etcd user to authenticate as; needs the root role" },
+	{ .name = "password-file", CLI_PATH_FIELD(etcd_flags, password_file),
+	  .arg = "FILE", .yaml = "password_file", .topic = CLI_ETCD,
+	  .help = "file with the user's password, readable only by its owner" },
+	{ .name = NULL },
 };
+
+const struct cli_group etcd_flags_group = { .opts = opts };
 
 /* ETCDCTL_USER may contain the password, so it never enters the settings. */
 static const char *user_of(const struct etcd_flags *f)

@@ -12,34 +12,9 @@ struct etcd_flags {
 	char *cacert, *cert, *key;      /* PEM files, or NULL */
 	char *user, *password_file;     /* or NULL */
 };
+extern const struct cli_group etcd_flags_group;
 
-/* Rows for a schema.  `at` is the offset of the struct.  Each
- * schema supplies its own default and help text for --endpoints.  KEY(name)
- * expands to the option's YAML key, or to NULL. */
-#define ETCD_FLAGS_ROW(flag, kind, at, field, value, text, yaml_key) \
-	.name = flag, .type = kind, .offset = (at) + \
-	offsetof(struct etcd_flags, field), .arg = value, .help = text, \
-	.yaml = yaml_key
-#define ETCD_FLAGS(at, dflt_endpoints, text, KEY) \
-	{ ETCD_FLAGS_ROW("endpoints", CLI_LIST, at, endpoints, "URL,...", \
-		text, KEY("endpoints")), \
-	  .letter = 'e', .dflt = dflt_endpoints }, \
-	{ ETCD_FLAGS_ROW("cacert", CLI_PATH, at, cacert, "FILE", \
-		"CA certificate for verifying the etcd members", \
-		KEY("cacert")) }, \
-	{ ETCD_FLAGS_ROW("cert", CLI_PATH, at, cert, "FILE", \
-		"client certificate for etcd", KEY("cert")) }, \
-	{ ETCD_FLAGS_ROW("key", CLI_PATH, at, key, "FILE", \
-		"private key of the client certificate", KEY("key")) }, \
-	{ ETCD_FLAGS_ROW("user", CLI_TEXT, at, user, "NAME", \
-		"etcd user to authenticate as; needs the root role", \
-		KEY("user")) }, \
-	{ ETCD_FLAGS_ROW("password-file", CLI_PATH, at, password_file, \
-		"FILE", "file with the user's password, readable only by " \
-		"its owner", KEY("password_file")) }
-
-/* The variables for struct cli_schema, and their man page section. */
-extern const struct cli_env etcd_flags_env[];
+/* For the man page. */
 #define ETCD_FLAGS_ENV_TEXT \
 	"ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, " \
 	"ETCDCTL_USER and ETCDCTL_PASSWORD are used as in etcdctl, unless " \

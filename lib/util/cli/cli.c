@@ -14,7 +14,6 @@
 #include "util/base/env.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
-#include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
@@ -30,6 +29,121 @@
 /* Messages name its program.  It is NULL outside cli_main(). */
 static const struct cli *running;
 
+/* ---- lists of options ---- */
+
+static const struct cli_opt *find_name(const struct cli_opt *o,
+                                       const char *name)
+{
+	for (; o != NULL && o->name != NULL; o++)
+		if (strcmp(o->name, name) == 0)
+			return o;
+	return NULL;
+}
+
+static bool is_in_part(const struct cli_opt *row, const struct cli_opt *o)
+{
+	return row->part_size == 0 ||
+	       (o->offset >= row->part_offset &&
+	        o->offset < row->part_offset + row->part_size);
+}
+
+/* Keep those of a group's options that `row` embeds; return their number. */
+static size_t embed(const struct cli_opt *row, struct cli_opt *list)
+{
+	size_t count = 0;
+
+	for (struct cli_opt *o = list; o->name != NULL; o++) {
+		if (!is_in_part(row, o))
+			continue;
+		o->offset += row->offset;
+		o->unlisted |= row->unlisted;
+		list[count++] = *o;
+	}
+	return count;
+}
+
+static size_t expand(const struct cli_opt *row, struct cli_opt *out,
+                     size_t room)
+{
+	size_t count = 0;
+
+	for (; row != NULL && row->name != NULL; row++) {
+		if (row->group != NULL) {
+			(void)expand(row->group->opts, out + count,
+			             room - count);
+			count += embed(row, out + count);
+		} else if (row->part_size > 0) {
+			for (size_t i = 0; i < count; i++)
+				out[i].unlisted |= is_in_part(row, &out[i]);
+		} else {
+			assert(count + 1 < room);
+			out[count] = *row;
+			out[count++].row = row;
+		}
+	}
+	out[count].name = NULL;
+	return count;
+}
+
+void cli_list_table(const struct cli_opt *table,
+                    struct cli_opt out[CLI_OPTIONS_MAX])
+{
+	(void)expand(table, out, CLI_OPTIONS_MAX);
+}
+
+void cli_list_all(const struct cli_cmd *c, struct cli_opt out[CLI_OPTIONS_MAX])
+{
+	const size_t count = expand(c->opts, out, CLI_OPTIONS_MAX);
+
+	if (c->file == NULL) {
+		for (size_t i = 0; i < count; i++)
+			out[i].yaml = NULL;
+		return;
+	}
+	(void)expand(c->file->group->opts, out + count,
+	             CLI_OPTIONS_MAX - count);
+	for (struct cli_opt *o = out + count; o->name != NULL; o++)
+		o->unlisted = true;
+}
+
+/* Append the options in `list` that `c` accepts, and that `out` lacks. */
+static void add_accepted(const struct cli_cmd *c, const struct cli_opt *list,
+                         struct cli_opt *out)
+{
+	struct cli_opt *end = out;
+
+	while (end->name != NULL)
+		end++;
+	for (const struct cli_opt *o = list; o->name != NULL; o++) {
+		const bool accepts = c->frozen != NULL
+			? cli_has_word(c->frozen, o->name) : !o->unlisted;
+
+		if (accepts && find_name(out, o->name) == NULL) {
+			*end++ = *o;
+			end->name = NULL;
+		}
+	}
+}
+
+void cli_list_accepted(const struct cli_program *p, const struct cli_cmd *c,
+                       struct cli_opt out[CLI_OPTIONS_MAX])
+{
+	struct cli_opt all[CLI_OPTIONS_MAX];
+
+	out[0].name = NULL;
+	if (c == NULL)
+		return;
+	if (c->frozen != NULL)
+		cli_list_table(p->opts, all);
+	else
+		cli_list_all(c, all);
+	add_accepted(c, all, out);
+	for (size_t i = 0; i < CLI_TARGETS_MAX && c->targets[i] != NULL; i++) {
+		cli_list_all(c->targets[i], all);
+		add_accepted(c, all, out);
+	}
+}
+
 /* ---- lookups ---- */
 
 static bool is_named(const char *name, const char *alias, const char *word)
@@ -38,65 +152,46 @@ static bool is_named(const char *name, const char *alias, const char *word)
 	       (alias != NULL && strcmp(alias, word) == 0);
 }
 
-static const struct cli_opt *find_id(const struct cli_opt *o, const char *id,
-                                     size_t len)
-{
-	for (; o != NULL && o->name != NULL; o++) {
-		const char *own = cli_option_id(o);
-
-		if (strncmp(own, id, len) == 0 && own[len] == '\0')
-			return o;
-	}
-	return NULL;
-}
-
-const struct cli_opt *cli_next_option(const struct cli_program *p,
-                                      const struct cli_handler *h, size_t *at)
-{
-	const char *id = h->options != NULL ? h->options + *at : "";
-	const size_t len = strcspn(id, " ");
-	const struct cli_opt *o = find_id(p->opts, id, len);
-
-	if (id[0] == '\0')
-		return NULL;
-	*at += len + strspn(id + len, " ");
-	if (o == NULL)
-		o = find_id(h->schema->opts, id, len);
-	assert(o != NULL);
-	return o;
-}
-
 const struct cli_opt *cli_find_option(const struct cli_program *p,
-                                      const struct cli_handler *h,
+                                      const struct cli_cmd *c,
                                       const char *name)
 {
 	const bool is_letter = name[0] == '-' && strlen(name) == 2;
-	const struct cli_opt *o;
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 
-	for (size_t at = 0; (o = cli_next_option(p, h, &at)) != NULL; )
+	cli_list_accepted(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
 		if (is_letter ? o->letter == name[1]
 		              : is_named(o->name, o->alias, name))
-			return o;
+			return o->row;
 	return NULL;
+}
+
+const struct cli_opt *cli_own_option(const struct cli *cli, const char *name)
+{
+	const bool is_frozen = cli->cmd != NULL && cli->cmd->frozen != NULL;
+
+	return cli_find_option(cli->program, is_frozen ? cli->cmd : cli->target,
+	                       name);
 }
 
 const struct cli_cmd *cli_find_command(const struct cli_program *p,
                                        const char *name)
 {
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if (is_named(c->name, c->alias, name))
 			return c;
 	return NULL;
 }
 
-const struct cli_group *cli_find_group(const struct cli_program *p,
-                                       const struct cli_opt *o)
+struct cli_variant cli_find_variant(const struct cli_program *p,
+                                    const struct cli_cmd *c)
 {
-	for (const struct cli_group *g = p->groups;
-	     g != NULL && g->title != NULL; g++)
-		if (cli_has_word(g->options, cli_option_id(o)))
-			return g;
-	return NULL;
+	for (const struct cli_variant *v = p->variants;
+	     v != NULL && v->cmd != NULL; v++)
+		if (v->cmd == c)
+			return *v;
+	return (struct cli_variant){ .cmd = NULL };
 }
 
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group)
@@ -113,14 +208,12 @@ bool cli_has_word(const char *list, const char *word)
 	return list != NULL && str_list_has(list, " ", word);
 }
 
-/* Return the index of an option in the handler's schema, or -1. */
-static ptrdiff_t find_field(const struct cli *cli, const char *id)
+/* Return the index of an option in cli->opts, or -1. */
+static ptrdiff_t find_field(const struct cli *cli, const char *name)
 {
-	const struct cli_opt *opts =
-		cli->handler != NULL ? cli->handler->schema->opts : NULL;
-	const struct cli_opt *o = find_id(opts, id, strlen(id));
+	const struct cli_opt *o = find_name(cli->opts, name);
 
-	return o != NULL ? o - opts : -1;
+	return o != NULL ? o - cli->opts : -1;
 }
 
 bool cli_is_given(const struct cli *cli, const char *name)
@@ -128,24 +221,6 @@ bool cli_is_given(const struct cli *cli, const char *name)
 	const ptrdiff_t i = find_field(cli, name);
 
 	return i >= 0 && cli->origins[i].from != CLI_FROM_DEFAULT;
-}
-
-void cli_repeat_word(const struct cli_word *w, struct buf *out)
-{
-	buf_printf(out, " --%s", w->opt->name);
-	if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
-		return;
-	buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
-	shell_quote(out, w->value);
-}
-
-void cli_repeat_options(const struct cli *cli, const char *except,
-                        struct buf *out)
-{
-	for (int i = 0; i < cli->n_words; i++)
-		if (cli->words[i].opt->type != CLI_SECRET &&
-		    !cli_has_word(except, cli->words[i].opt->name))
-			cli_repeat_word(&cli->words[i], out);
 }
 
 const char *cli_typed(const struct cli *cli, const char *name)
@@ -180,11 +255,17 @@ int cli_parse(struct cli *cli, const struct cli_program *p, int argc,
 	*cli = (struct cli){ .program = p, .more = BUF_INIT(BUF_MAX_TEXT) };
 	cli->words = calloc((size_t)argc + 1, sizeof(*cli->words));
 	cli->args = calloc((size_t)argc + 1, sizeof(*cli->args));
-	if (cli->words == NULL || cli->args == NULL)
+	cli->opts = calloc(CLI_OPTIONS_MAX, sizeof(*cli->opts));
+	if (cli->words == NULL || cli->args == NULL || cli->opts == NULL)
 		return err_nomem(e);
 	if (cli_line_parse(cli, argc, argv, e) < 0)
 		return -1;
-	return cli->output == CLI_RUN ? cli_line_check(cli, e) : 0;
+	if (cli->output != CLI_RUN)
+		return 0;
+	if (cli_line_check(cli, e) < 0)
+		return -1;
+	cli_list_all(cli->target, cli->opts);
+	return 0;
 }
 
 void cli_clear(struct cli *cli)
@@ -197,25 +278,38 @@ void cli_clear(struct cli *cli)
 	}
 	free(cli->words);
 	free(cli->args);
+	free(cli->opts);
 	buf_close(&cli->more);
 	cli->words = NULL;
 	cli->args = NULL;
+	cli->opts = NULL;
 }
 
-/* ---- the settings ---- */
+/* ---- the values ---- */
 
-static int store(struct cli *cli, void *config, const char *id,
+static const char *field_name(const struct cli_opt *o)
+{
+	return o->same_as != NULL ? o->same_as : o->name;
+}
+
+static int store(struct cli *cli, void *config, const char *name,
                  const char *value, struct err *e)
 {
-	const struct cli_opt *opts = cli->handler->schema->opts;
-	const ptrdiff_t i = find_field(cli, id);
+	const ptrdiff_t i = find_field(cli, name);
 
-	assert(i >= 0);
-	if ((opts[i].type == CLI_LIST || opts[i].repeats) &&
+	if (i < 0)
+		return 0;
+	if ((cli->opts[i].type == CLI_LIST || cli->opts[i].repeats) &&
 	    cli->origins[i].from == CLI_FROM_LINE)
-		return cli_value_add(&opts[i], config, value, e);
+		return cli_value_add(&cli->opts[i], config, value, e);
 	cli->origins[i].from = CLI_FROM_LINE;
-	return cli_value_set(&opts[i], config, value, e);
+	return cli_value_set(&cli->opts[i], config, value, e);
+}
+
+int cli_set(struct cli *cli, const char *name, const char *value, struct err *e)
+{
+	assert(find_field(cli, name) >= 0);
+	return store(cli, cli->options, name, value, e);
 }
 
 static int read_line(struct cli *cli, void *config, struct err *e)
@@ -224,56 +318,65 @@ static int read_line(struct cli *cli, void *config, struct err *e)
 
 	for (int i = 0; i < cli->n_words; i++) {
 		const struct cli_word *w = &cli->words[i];
-		const char *id = cli_option_id(w->opt);
 
-		if (find_id(cli->program->opts, id, strlen(id)) != NULL)
-			id = w->opt->same_as;
-		if (id != NULL && store(cli, config, id, w->value, e) < 0)
+		if (store(cli, config, field_name(w->opt), w->value, e) < 0)
 			return err_wrap(e, "--%s", w->name);
 	}
 	if (c->implies != NULL && store(cli, config, c->implies, "true", e) < 0)
 		return -1;
-	if (c->operand != NULL && cli->n_args > 0 &&
-	    find_field(cli, c->operand) >= 0)
+	if (c->operand != NULL && cli->n_args > 0)
 		return store(cli, config, c->operand, cli->args[0], e);
 	return 0;
 }
 
-static void read_env(struct cli *cli, void *config, const struct cli_env *v)
+/* A variable applies unless it is empty, or the option is already set. */
+static void read_env(struct cli *cli, void *config, const struct cli_opt *o)
 {
-	for (; v != NULL && v->name != NULL; v++) {
-		const ptrdiff_t i = find_field(cli, v->option);
-		const char *text = env_get(v->name);
+	for (; o != NULL && o->name != NULL; o++) {
+		const char *text = o->env != NULL ? env_get(o->env) : NULL;
+		const ptrdiff_t i = find_field(cli, field_name(o));
 		struct err e = ERR_INIT;
 
-		if (i < 0 || text == NULL || cli_is_given(cli, v->option))
+		if (i < 0 || text == NULL || cli_is_given(cli, field_name(o)))
 			continue;
 		cli->origins[i].from = CLI_FROM_ENV;
-		cli->origins[i].variable = v->name;
-		if (cli_value_set(&cli->handler->schema->opts[i], config, text,
-		                  &e) < 0)
-			cli_refuse(cli, v->option, &e);
+		cli->origins[i].variable = o->env;
+		if (cli_value_set(&cli->opts[i], config, text, &e) < 0)
+			cli_refuse(cli, field_name(o), &e);
 	}
+}
+
+static void finish(struct cli *cli, const struct cli_group *g, char *values)
+{
+	for (const struct cli_opt *o = g->opts; o != NULL && o->name != NULL;
+	     o++)
+		if (o->group != NULL)
+			finish(cli, o->group, values + o->offset);
+	if (g->finish != NULL)
+		g->finish(cli, values);
 }
 
 int cli_load(struct cli *cli, void *config, struct err *e)
 {
-	const struct cli_schema *s = cli->handler->schema;
+	const struct cli_cmd *c = cli->target;
 
-	(void)memset(config, 0, s->size);
+	(void)memset(config, 0, c->size);
 	(void)memset(cli->origins, 0, sizeof(cli->origins));
 	buf_clear(&cli->more);
 	cli->errors = 0;
 	cli->file = NULL;
-	if (cli_value_defaults(s->opts, config, e) < 0 ||
+	if (cli_value_defaults(cli->opts, config, e) < 0 ||
 	    read_line(cli, config, e) < 0 ||
-	    (s->find_file != NULL && s->find_file(cli, e) < 0) ||
+	    (c->file != NULL && c->file->find(cli, e) < 0) ||
 	    (cli->file != NULL && cli_yaml_read(cli, cli->file, config, e) < 0))
 		return -1;
-	read_env(cli, config, cli->program->env);
-	read_env(cli, config, s->env);
-	if (s->finish != NULL)
-		s->finish(cli, config);
+	read_env(cli, config, cli->program->opts);
+	read_env(cli, config, cli->opts);
+	finish(cli, &(struct cli_group){ .opts = c->opts }, config);
+	if (c->file != NULL)
+		finish(cli, c->file->group, config);
+	if (c->validate != NULL)
+		c->validate(cli, config);
 	if (cli->errors == 0)
 		return 0;
 	*e = cli->first;
@@ -282,9 +385,10 @@ int cli_load(struct cli *cli, void *config, struct err *e)
 
 void cli_unload(const struct cli *cli, void *config)
 {
-	const struct cli_table *t = cli->handler->schema->tables;
+	const struct cli_file *file = cli->target->file;
+	const struct cli_table *t = file != NULL ? file->tables : NULL;
 
-	cli_value_clear_all(cli->handler->schema->opts, config);
+	cli_value_clear_all(cli->opts, config);
 	for (; t != NULL && t->key != NULL; t++) {
 		struct cli_rows *rows = cli_value_rows(t, config);
 
@@ -381,8 +485,9 @@ static void generate(const struct cli *cli, const void *config, struct buf *b)
 
 	switch (cli->output) {
 	case CLI_RUN:
-		cli_yaml_print(cli->handler->schema, config, p->is_legacy
-		               ? CLI_YAML_FORMER : CLI_YAML_CURRENT, b);
+		if (cli->target->file != NULL)
+			cli_yaml_print(cli->target->file, config, p->is_legacy
+			               ? CLI_YAML_FORMER : CLI_YAML_CURRENT, b);
 		break;
 	case CLI_HELP:
 		if (cli->cmd != NULL)
@@ -459,8 +564,10 @@ static void raise_file_limit(void)
 
 static int run(struct cli *cli)
 {
-	const struct cli_handler *h = cli->handler;
-	void *config = malloc(h->schema->size);
+	const struct cli_cmd *c = cli->target;
+	const bool is_wrapped = cli->cmd->frozen != NULL &&
+	                        cli->cmd->run != NULL;
+	void *config = malloc(c->size > 0 ? c->size : 1);
 	struct err e = ERR_INIT;
 	int code;
 
@@ -468,8 +575,8 @@ static int run(struct cli *cli)
 		(void)err_nomem(&e);
 		return cli_fail(&e);
 	}
-	if (h->schema->set_signals != NULL)
-		h->schema->set_signals();
+	if (c->file != NULL && c->file->set_signals != NULL)
+		c->file->set_signals();
 	if (cli_load(cli, config, &e) < 0) {
 		code = cli_fail(&e);
 		if (cli->more.len > 0)
@@ -478,7 +585,8 @@ static int run(struct cli *cli)
 		code = print_output(cli, config);
 	} else {
 		cli_timeouts_apply(cli);
-		code = h->run(config, cli->n_args, cli->args);
+		cli->options = config;
+		code = is_wrapped ? cli->cmd->run(cli) : c->run(cli);
 	}
 	cli_unload(cli, config);
 	free(config);

@@ -9,14 +9,17 @@
 
 enum { WORD_MAX = 64 };
 
-/* Copy the first word of a command's name.  Return false if the previous
- * command has the same one; the commands of a group are adjacent. */
+/* Copy the first word of a command's name.  Return false if an earlier
+ * command has the same one. */
 static bool first_word(const struct cli_program *p, const struct cli_cmd *c,
                        char out[WORD_MAX])
 {
 	(void)snprintf(out, WORD_MAX, "%.*s", (int)strcspn(c->name, " "),
 	               c->name);
-	return c == p->cmds || cli_subcommand(c - 1, out) == NULL;
+	for (size_t i = 0; p->cmds[i] != c; i++)
+		if (cli_subcommand(p->cmds[i], out) != NULL)
+			return false;
+	return true;
 }
 
 /* Is `c` the first command of a group?  The group's name is copied to `out`. */
@@ -67,9 +70,9 @@ static void append_first_words(const struct cli_program *p, struct buf *b)
 {
 	char word[WORD_MAX];
 
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if (first_word(p, c, word))
-			buf_printf(b, "%s%s", c > p->cmds ? " " : "", word);
+			buf_printf(b, "%s%s", c != p->cmds[0] ? " " : "", word);
 }
 
 /* Append the words that the command's first argument can be, separated by
@@ -130,7 +133,7 @@ static void values(const struct cli_program *p, struct buf *b)
 
 	buf_puts(b, "\tcase $cmd:$prev in\n");
 	cli_help_options(p, NULL, all);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		cli_help_options(p, c, opts);
 		for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 			const struct cli_opt *usual = cli_help_first(all,
@@ -176,12 +179,13 @@ static void bash_words(const struct cli_program *p, struct buf *b)
 	buf_puts(b, "\tcase $cmd in\n\t'') words='");
 	append_first_words(p, b);
 	buf_puts(b, " --help --version' ;;\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		if (starts_group(p, c, word)) {
 			buf_printf(b, "\t%s) cmd='' words='", word);
-			for (const struct cli_cmd *sub = c; sub->name != NULL &&
-			     cli_subcommand(sub, word) != NULL; sub++)
-				buf_printf(b, "%s ", cli_subcommand(sub, word));
+			CLI_EACH_COMMAND(sub, p)
+				if (cli_subcommand(sub, word) != NULL)
+					buf_printf(b, "%s ",
+					           cli_subcommand(sub, word));
 			buf_puts(b, "--help' ;;\n");
 		}
 		bash_command(p, c, b);
@@ -202,7 +206,7 @@ void cli_completion_bash(const struct cli_program *p, struct buf *b)
 	         "\tCOMPREPLY=()\n\tfor w in "
 	         "\"${COMP_WORDS[@]:1:COMP_CWORD-1}\"; do\n"
 	         "\t\tw=${cmd:+$cmd }$w\n\t\tcase $w in\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		if (starts_group(p, c, group))
 			buf_printf(b, "\t\t%s) cmd=$w ;;\n", group);
 		buf_printf(b, "\t\t'%s') cmd=$w && break ;;\n", c->name);
@@ -291,12 +295,13 @@ static void zsh_describe(const char *word, const char *help, struct buf *b)
 	buf_puts(b, "'\n");
 }
 
-/* `c` is the first command of `group`. */
-static void zsh_group(const struct cli_cmd *c, const char *group, struct buf *b)
+static void zsh_group(const struct cli_program *p, const char *group,
+                      struct buf *b)
 {
 	buf_printf(b, "%s\\ *)\n\tcommands=(\n", group);
-	for (; c->name != NULL && cli_subcommand(c, group) != NULL; c++)
-		zsh_describe(cli_subcommand(c, group), c->help, b);
+	CLI_EACH_COMMAND(c, p)
+		if (cli_subcommand(c, group) != NULL)
+			zsh_describe(cli_subcommand(c, group), c->help, b);
 	buf_puts(b, "\t)\n\t(( CURRENT == 3 )) && _describe command commands "
 	         ";;\n");
 }
@@ -337,7 +342,7 @@ void cli_completion_zsh(const struct cli_program *p, struct buf *b)
 
 	buf_printf(b, "#compdef %s\n_%s() {\nlocal -a commands\ncommands=(\n",
 	           p->name, p->name);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		if (starts_group(p, c, word))
 			buf_printf(b, "\t'%s:%s commands'\n", word, word);
 		else if (strcmp(word, c->name) == 0)
@@ -346,11 +351,11 @@ void cli_completion_zsh(const struct cli_program *p, struct buf *b)
 	buf_puts(b, ")\nif (( CURRENT == 2 )); then\n"
 	         "\t_describe command commands\n\treturn\nfi\n"
 	         "case \"${words[2,CURRENT-1]} \" in\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		zsh_command(p, c, b);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if (starts_group(p, c, word))
-			zsh_group(c, word, b);
+			zsh_group(p, word, b);
 	/* The script is either autoloaded as that function, or sourced. */
 	buf_printf(b, "esac\n}\nif [[ $funcstack[1] == _%s ]]; then\n"
 	           "\t_%s \"$@\"\nelse\n\tcompdef _%s %s\nfi\n", p->name,
@@ -443,6 +448,6 @@ void cli_completion_fish(const struct cli_program *p, struct buf *b)
 	           "\tset -l words (commandline -opc)\n\tset -e words[1]\n"
 	           "\tstring match -qr -- \"^$argv[1]\\$\" \"$words\"\nend\n",
 	           p->name);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		fish_command(p, c, b);
 }

@@ -89,6 +89,11 @@ static void add_option(struct cli_opt *list, struct cli_opt o, bool on_cluster)
 	list[count + 1].name = NULL;
 }
 
+static const struct cli_file *file_of(const struct cli_cmd *c)
+{
+	return c->frozen != NULL ? c->targets[0]->file : c->file;
+}
+
 void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
                       struct cli_opt out[CLI_OPTIONS_MAX])
 {
@@ -96,30 +101,29 @@ void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
 		.name = "print-config", .type = CLI_FLAG,
 		.help = "print the effective configuration and exit",
 	};
+	struct cli_opt own[CLI_OPTIONS_MAX], more[CLI_OPTIONS_MAX];
 
 	out[0].name = NULL;
-	for (const struct cli_cmd *i = p->cmds; i->name != NULL; i++) {
-		const struct cli_opt *o;
-		size_t at = 0;
-
+	CLI_EACH_COMMAND(i, p) {
 		if (c != NULL && i != c)
 			continue;
-		while ((o = cli_next_option(p, &i->handler, &at)) != NULL)
+		cli_list_accepted(p, i, own);
+		cli_list_accepted(p, cli_find_variant(p, i).on_cluster, more);
+		for (const struct cli_opt *o = own; o->name != NULL; o++)
 			add_option(out, *o, false);
-		at = 0;
-		while ((o = cli_next_option(p, &i->on_cluster, &at)) != NULL)
-			if (cli_find_option(p, &i->handler, o->name) == NULL)
+		for (const struct cli_opt *o = more; o->name != NULL; o++)
+			if (cli_help_first(own, o->name)->name == NULL)
 				add_option(out, *o, true);
-		if (i->handler.schema->find_file != NULL)
+		if (file_of(i) != NULL)
 			add_option(out, print_config, false);
 	}
 }
 
-const struct cli_schema *cli_help_file(const struct cli_program *p)
+const struct cli_file *cli_help_file(const struct cli_program *p)
 {
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		if (c->handler.schema->find_file != NULL)
-			return c->handler.schema;
+	CLI_EACH_COMMAND(c, p)
+		if (file_of(c) != NULL)
+			return file_of(c);
 	return NULL;
 }
 
@@ -186,12 +190,12 @@ static void print_commands(const struct cli_program *p, const char *group,
 {
 	size_t width = 10;
 
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if ((group == NULL || cli_subcommand(c, group) != NULL) &&
 		    strlen(c->name) > width)
 			width = strlen(c->name);
 	buf_puts(b, "commands:\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if (group == NULL || cli_subcommand(c, group) != NULL)
 			buf_printf(b, "  %-*s %s\n", (int)width, c->name,
 			           c->help);
@@ -213,11 +217,11 @@ void cli_help_program(const struct cli_program *p, struct buf *b)
 void cli_help_group(const struct cli_program *p, const char *group,
                     struct buf *b)
 {
-	const struct cli_cmd *first = p->cmds;
-
-	while (first->name != NULL && cli_subcommand(first, group) == NULL)
-		first++;
-	print_example(first->example, b);
+	CLI_EACH_COMMAND(c, p)
+		if (cli_subcommand(c, group) != NULL) {
+			print_example(c->example, b);
+			break;
+		}
 	buf_printf(b, "usage: %s %s COMMAND [OPTION...]\n\n", p->name, group);
 	print_commands(p, group, b);
 }
@@ -228,17 +232,16 @@ void cli_help_about(const struct cli_cmd *c, struct buf *b)
 	           c->help + 1, c->text);
 }
 
-/* Print those of `opts` that are in the group, or for NULL in none. */
-static void print_group(const struct cli_program *p, const struct cli_opt *opts,
-                        const struct cli_group *g, struct buf *b)
+static void print_topic(const struct cli_opt *opts, enum cli_topic topic,
+                        const char *title, struct buf *b)
 {
 	size_t count = 0;
 
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
-		if (cli_find_group(p, o) != g)
+		if (o->topic != topic)
 			continue;
-		if (count++ == 0 && g != NULL)
-			buf_printf(b, "\n%s:\n", g->title);
+		if (count++ == 0 && title != NULL)
+			buf_printf(b, "\n%s:\n", title);
 		print_option(o, b);
 	}
 }
@@ -257,9 +260,12 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 	buf_close(&about);
 	buf_puts(b, "\noptions:\n");
 	cli_help_options(p, c, opts);
-	print_group(p, opts, NULL, b);
+	print_topic(opts, CLI_OWN, NULL, b);
 	buf_printf(b, "%-*sprint this help\n", INDENT, "  -h, --help");
-	for (const struct cli_group *g = p->groups;
-	     g != NULL && g->title != NULL; g++)
-		print_group(p, opts, g, b);
+	print_topic(opts, CLI_SOURCE, "source options", b);
+	print_topic(opts, CLI_KEYS, "key options", b);
+	print_topic(opts, CLI_ETCD, "etcd connection options", b);
+	print_topic(opts, CLI_KUBE, "Kubernetes connection options", b);
+	print_topic(opts, CLI_BUCKET, "options for the bucket of a cluster.yml",
+	            b);
 }

@@ -27,8 +27,8 @@ bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o);
 /* Return the first option in it with this name, or its end. */
 const struct cli_opt *cli_help_first(const struct cli_opt *list,
                                      const char *name);
-/* Return the schema of the program's configuration file, or NULL. */
-const struct cli_schema *cli_help_file(const struct cli_program *p);
+/* Return the program's configuration file, or NULL. */
+const struct cli_file *cli_help_file(const struct cli_program *p);
 /* The two strings that follow a command's name in a usage line. */
 #define CLI_HELP_ARGS(c) (c)->args ? " " : "", (c)->args ? (c)->args : ""
 /* Append the meaning of an exit code; return false if it is not used. */

@@ -21,6 +21,39 @@ struct quoted {
 	const char *start, *end;        /* without the quotes */
 };
 
+void cli_hint_option(struct buf *out, const char *name, const char *value)
+{
+	if (value == NULL)
+		return;
+	buf_printf(out, " --%s ", name);
+	shell_quote(out, value);
+}
+
+static void repeat(const struct cli_word *w, unsigned topics, const char *names,
+                   struct buf *out)
+{
+	const struct cli_opt *o = w->opt;
+
+	if (o->type == CLI_SECRET ||
+	    ((o->topic & topics) == 0 && !cli_has_word(names, o->name)))
+		return;
+	if (o->type != CLI_FLAG)
+		cli_hint_option(out, o->name, w->value);
+	else if (strcmp(w->value, "true") == 0)
+		buf_printf(out, " --%s", o->name);
+	else
+		buf_printf(out, " --%s=%s", o->name, w->value);
+}
+
+void cli_hint_repeat(const struct cli *cli, unsigned topics, const char *names,
+                     struct buf *out)
+{
+	for (int i = 0; i < cli->n_words; i++)
+		repeat(&cli->words[i], topics, names, out);
+}
+
+/* ---- commands that are quoted in an error ---- */
+
 void cli_hint_set_location(const char *option, const char *value)
 {
 	if (location.option != NULL)
@@ -40,9 +73,10 @@ static bool read_command(const struct cli_program *p, const char *text,
 	out->end = strchr(text, '\'');
 	if (name == NULL || *name++ != ' ' || out->end == NULL)
 		return false;
-	for (out->cmd = p->cmds; out->cmd->name != NULL; out->cmd++) {
-		const char *rest = str_skip_prefix(name, out->cmd->name);
+	CLI_EACH_COMMAND(c, p) {
+		const char *rest = str_skip_prefix(name, c->name);
 
+		out->cmd = c;
 		if (rest != NULL && (rest == out->end || *rest == ' '))
 			return out->cmd->reads_backups;
 	}
@@ -55,8 +89,7 @@ static bool lacks(const struct cli *cli, const struct quoted *q,
 	char word[64];
 
 	(void)snprintf(word, sizeof(word), " --%s", option);
-	return cli_find_option(cli->program, &q->cmd->handler,
-	                       option) != NULL &&
+	return cli_find_option(cli->program, q->cmd, option) != NULL &&
 	       memmem(q->start, (size_t)(q->end - q->start), word,
 	              strlen(word)) == NULL;
 }
@@ -64,20 +97,15 @@ static bool lacks(const struct cli *cli, const struct quoted *q,
 static void add_options(const struct cli *cli, const struct quoted *q,
                         struct buf *out)
 {
-	if (location.option != NULL && lacks(cli, q, location.option)) {
-		buf_printf(out, " --%s ", location.option);
-		shell_quote(out, location.value);
-	}
+	if (location.option != NULL && lacks(cli, q, location.option))
+		cli_hint_option(out, location.option, location.value);
 	for (int i = 0; i < cli->n_words; i++) {
 		const struct cli_word *w = &cli->words[i];
-		const struct cli_group *g =
-			cli_find_group(cli->program, w->opt);
 
-		if (g != NULL && g->is_repeated &&
-		    lacks(cli, q, w->opt->name) &&
+		if (lacks(cli, q, w->opt->name) &&
 		    (location.option == NULL ||
 		     !cli_has_word(LOCATIONS, w->opt->name)))
-			cli_repeat_word(w, out);
+			repeat(w, CLI_SOURCE | CLI_KEYS, NULL, out);
 	}
 }
 

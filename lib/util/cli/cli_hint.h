@@ -1,9 +1,15 @@
-/* cli_hint.h - makes the commands in a hint read the same backups as the
- * command that has failed. */
+/* cli_hint.h - repeats the user's options in the commands that we suggest. */
 #ifndef CLI_CLI_HINT_H
 #define CLI_CLI_HINT_H
 
 #include "util/cli/cli.h"
+
+/* Append " --NAME VALUE" for a shell, unless `value` is NULL. */
+void cli_hint_option(struct buf *out, const char *name, const char *value);
+/* Append the typed options that have one of the `topics`, or one of the
+ * space-separated `names`, which may be NULL.  A secret is never repeated. */
+void cli_hint_repeat(const struct cli *cli, unsigned topics, const char *names,
+                     struct buf *out);
 
 /* Record the location that an argument has named, as the option that selects
  * it.  `option` must be a constant.  Only the first call has an effect. */

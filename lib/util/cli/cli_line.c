@@ -28,9 +28,11 @@ static bool is_option(const char *word)
 static const struct cli_opt *find_in(const struct cli_program *p,
                                      const struct cli_cmd *c, const char *name)
 {
-	const struct cli_opt *o = cli_find_option(p, &c->handler, name);
+	const struct cli_opt *o = cli_find_option(p, c, name);
 
-	return o != NULL ? o : cli_find_option(p, &c->on_cluster, name);
+	if (o != NULL)
+		return o;
+	return cli_find_option(p, cli_find_variant(p, c).on_cluster, name);
 }
 
 static const struct cli_opt *find_named(const struct cli *cli, const char *name)
@@ -40,8 +42,8 @@ static const struct cli_opt *find_named(const struct cli *cli, const char *name)
 
 	if (cli->cmd != NULL)
 		o = find_in(p, cli->cmd, name);
-	for (const struct cli_cmd *c = p->cmds; !o && c->name != NULL; c++)
-		o = find_in(p, c, name);
+	for (size_t i = 0; o == NULL && p->cmds[i] != NULL; i++)
+		o = find_in(p, p->cmds[i], name);
 	return o;
 }
 
@@ -212,7 +214,7 @@ static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 
 static bool is_group(const struct cli_program *p, const char *word)
 {
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		if (cli_subcommand(c, word) != NULL)
 			return true;
 	return false;
@@ -229,8 +231,9 @@ static int unknown_command(const struct cli *cli, const char *name,
 	(void)err_set(e, ERR_USAGE, "unknown command '%s'", name);
 	if (advise(cli, CLI_UNKNOWN_COMMAND, name, e))
 		return -1;
-	for (const struct cli_cmd *c = cli->program->cmds;
-	     c->name != NULL && n < WORDS_MAX; c++) {
+	CLI_EACH_COMMAND(c, cli->program) {
+		if (n == WORDS_MAX)
+			break;
 		(void)snprintf(firsts[n], NAME_MAX_LEN, "%.*s",
 		               (int)strcspn(c->name, " "), c->name);
 		words[n] = cli->group != NULL ? cli_subcommand(c, cli->group)
@@ -341,7 +344,7 @@ static int missing_command(const struct cli *cli, struct err *e)
 
 	if (cli->group == NULL)
 		return err_set(e, ERR_USAGE, "a command is missing");
-	for (const struct cli_cmd *c = cli->program->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, cli->program)
 		if (cli_subcommand(c, cli->group) != NULL)
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
 			           cli_subcommand(c, cli->group));
@@ -363,32 +366,35 @@ static int foreign_option(const struct cli *cli, const char *name,
 	return -1;
 }
 
-static const struct cli_handler *choose_handler(const struct cli *cli)
+static const struct cli_cmd *choose_target(const struct cli *cli)
 {
 	const struct cli_cmd *c = cli->cmd;
+	const struct cli_variant v = cli_find_variant(cli->program, c);
 
-	if (c->on_cluster.run != NULL && cli_typed(cli, "cluster") != NULL)
-		return &c->on_cluster;
-	if (c->default_cluster == NULL || cli->print_config ||
-	    access(c->default_cluster, F_OK) < 0)
-		return &c->handler;
+	if (c->frozen != NULL)
+		return c->targets[0];
+	if (v.on_cluster != NULL && cli_typed(cli, "cluster") != NULL)
+		return v.on_cluster;
+	if (v.default_cluster == NULL || cli->print_config ||
+	    access(v.default_cluster, F_OK) < 0)
+		return c;
 	for (int i = 0; i < cli->n_words; i++)
-		if (cli_find_option(cli->program, &c->on_cluster,
+		if (cli_find_option(cli->program, v.on_cluster,
 		                    cli->words[i].name) == NULL)
-			return &c->handler;
-	return &c->on_cluster;
+			return c;
+	return v.on_cluster;
 }
 
-/* Point the word at the option of the chosen handler. */
+/* Point the word at the option of the chosen target. */
 static int bind_word(const struct cli *cli, struct cli_word *w, struct err *e)
 {
 	const struct cli_program *p = cli->program;
-	const struct cli_opt *o = cli_find_option(p, cli->handler, w->name);
+	const struct cli_opt *o = cli_own_option(cli, w->name);
 	const char *other = "cluster";
 
 	if (is_foreign(cli, w->opt))
 		return foreign_option(cli, w->name, e);
-	if (o == NULL && cli->handler == &cli->cmd->handler) {
+	if (o == NULL && cli->target == cli->cmd) {
 		(void)err_set(e, ERR_USAGE, "--%s needs --cluster", w->name);
 		return w->opt->otherwise == NULL ? -1
 		       : err_hint(e, "%s", w->opt->otherwise);
@@ -421,11 +427,12 @@ int cli_line_check(struct cli *cli, struct err *e)
 {
 	if (cli->cmd == NULL)
 		return missing_command(cli, e);
-	cli->handler = choose_handler(cli);
+	cli->target = choose_target(cli);
 	for (int i = 0; i < cli->n_words; i++)
 		if (bind_word(cli, &cli->words[i], e) < 0)
 			return -1;
 	if (check_arguments(cli, e) < 0 ||
+	    (cli->cmd->choose != NULL && cli->cmd->choose(cli, e) < 0) ||
 	    (cli->program->check != NULL && cli->program->check(cli, e) < 0))
 		return -1;
 	return cli->cmd->check != NULL ? cli->cmd->check(cli, e) : 0;

@@ -87,8 +87,8 @@ static void example(const char *text, struct buf *b)
 static void synopsis(const struct cli_program *p, struct buf *b)
 {
 	section(b, "SYNOPSIS");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
-		buf_puts(b, c == p->cmds ? "" : ".br\n");
+	CLI_EACH_COMMAND(c, p) {
+		buf_puts(b, c == p->cmds[0] ? "" : ".br\n");
 		markup(b, "\\fB%s %s\\fR [\\fIOPTION\\fR...]%s%s\n", p->name,
 		       c->name, CLI_HELP_ARGS(c));
 	}
@@ -99,7 +99,7 @@ static void commands(const struct cli_program *p, struct buf *b)
 	struct buf about = BUF_INIT(BUF_MAX_LINE);
 
 	section(b, "COMMANDS");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		markup(b, ".SS %s%s%s\n", c->name, CLI_HELP_ARGS(c));
 		buf_clear(&about);
 		cli_help_about(c, &about);
@@ -115,7 +115,7 @@ static void accepted_by(const struct cli_program *p, const struct cli_opt *o,
 	struct cli_opt opts[CLI_OPTIONS_MAX];
 	const char *before = " For ";
 
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		cli_help_options(p, c, opts);
 		if (!cli_help_lists(opts, o))
 			continue;
@@ -195,7 +195,7 @@ static void tables(const struct cli_table *t, struct buf *b)
 
 static void file(const struct cli_program *p, struct buf *b)
 {
-	const struct cli_schema *s = cli_help_file(p);
+	const struct cli_file *s = cli_help_file(p);
 
 	if (s == NULL)
 		return;

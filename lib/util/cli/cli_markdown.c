@@ -64,7 +64,7 @@ static void option_cells(const struct cli_opt *o, struct buf *b)
 static void command_index(const struct cli_program *p, struct buf *b)
 {
 	buf_puts(b, "| Command | Purpose |\n|-|-|\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		buf_printf(b, "| [`%s`](#%s-", c->name, p->name);
 		for (const char *at = c->name; *at != '\0'; at++)
 			buf_append(b, *at == ' ' ? "-" : at, 1);
@@ -153,7 +153,7 @@ static void sections(const struct cli_section *s, struct buf *b)
 void cli_markdown_commands(const struct cli_program *p, struct buf *b)
 {
 	command_index(p, b);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+	CLI_EACH_COMMAND(c, p)
 		command(p, c, b);
 	exit_codes(b);
 	sections(p->sections, b);
@@ -212,13 +212,15 @@ static void key_aliases(const struct cli_opt *o, const char *table,
 
 void cli_markdown_config(const struct cli_program *p, struct buf *b)
 {
-	const struct cli_schema *s = cli_help_file(p);
+	const struct cli_file *s = cli_help_file(p);
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 	const struct cli_table *t;
 
 	if (s == NULL)
 		return;
 	buf_puts(b, "## Keys\n\n");
-	keys(s->opts, true, b);
+	cli_list_table(s->group->opts, opts);
+	keys(opts, true, b);
 	for (t = s->tables; t != NULL && t->key != NULL; t++) {
 		buf_printf(b, "\n## %s\n\n`%s` is a list of maps: ", t->key,
 		           t->key);
@@ -229,7 +231,7 @@ void cli_markdown_config(const struct cli_program *p, struct buf *b)
 	buf_puts(b, "\n## Former key names\n\nThese names are still accepted. "
 	         "Setting both names of a key is an error.\n\n"
 	         "| Former name | Current name |\n|-|-|\n");
-	key_aliases(s->opts, NULL, b);
+	key_aliases(opts, NULL, b);
 	for (t = s->tables; t != NULL && t->key != NULL; t++) {
 		if (t->alias != NULL)
 			buf_printf(b, "| `%s` | `%s` |\n", t->alias, t->key);

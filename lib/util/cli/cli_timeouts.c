@@ -26,7 +26,5 @@ void cli_timeouts_apply(const struct cli *cli)
 bool cli_timeouts_helps(const struct cli *cli, const struct err *e)
 {
 	return e->kind == ERR_REMOTE && wait_timed_out() &&
-	       cli->handler != NULL &&
-	       cli_find_option(cli->program, cli->handler,
-	                       CLI_TIMEOUTS) != NULL;
+	       cli_own_option(cli, CLI_TIMEOUTS) != NULL;
 }

@@ -5,14 +5,14 @@
 #include "util/base/wait.h"
 #include "util/cli/cli.h"
 
-/* The option's row in a schema; `at` is the offset of a uint64_t.
- * cli_main() applies it, and cli_fail() recommends it after a timeout. */
+/* The option's row.  cli_main() applies it, and cli_fail() recommends it after
+ * a timeout. */
 #define CLI_TIMEOUTS "timeout-factor"
-#define CLI_TIMEOUTS_ROW(at) \
-	{ .name = CLI_TIMEOUTS, .alias = "patience", .type = CLI_COUNT, \
-	  .offset = (at), .arg = "N", .help = "multiply all timeouts by N, " \
-	  "for slow machines; overrides the value in cluster.yml", \
-	  .min = 1, .max = WAIT_FACTOR_MAX }
+#define CLI_TIMEOUTS_ROW(owner) \
+	.name = CLI_TIMEOUTS, .alias = "patience", .arg = "N", \
+	CLI_FIELD(owner, timeout_factor), .min = 1, .max = WAIT_FACTOR_MAX, \
+	.help = "multiply all timeouts by N, for slow machines; overrides " \
+	"the value in cluster.yml"
 
 /* Scale all timeouts by the option's value, and report long waits on standard
  * error unless --quiet or --json is given. */

@@ -9,7 +9,7 @@
 #include "util/cli/cli_value.h"
 #include "util/formats/yaml.h"
 
-enum { KEY_MAX = 256, KEYS_MAX = 128, ERRORS_MAX = 20 };
+enum { KEY_MAX = 256, KEYS_MAX = CLI_OPTIONS_MAX, ERRORS_MAX = 20 };
 
 struct reader {
 	struct cli *cli;
@@ -294,10 +294,10 @@ int cli_yaml_read(struct cli *cli, const char *path, void *config,
                   struct err *e)
 {
 	static const struct cli_table none = { .key = NULL };
-	const struct cli_schema *s = cli->handler->schema;
+	const struct cli_file *s = cli->target->file;
 	struct yaml *conf = NULL;
 	struct reader r = {
-		.cli = cli, .opts = s->opts, .config = config,
+		.cli = cli, .opts = cli->opts, .config = config,
 		.origins = cli->origins,
 		.tables = s->tables == NULL ? &none : s->tables,
 	};
@@ -448,12 +448,14 @@ static void print_map(const struct cli_opt *o, const void *config,
 	buf_close(&value);
 }
 
-void cli_yaml_print(const struct cli_schema *s, const void *config,
+void cli_yaml_print(const struct cli_file *s, const void *config,
                     enum cli_yaml_keys keys, struct buf *b)
 {
 	const struct cli_table *t = s->tables;
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 
-	print_map(s->opts, config, keys, 0, b);
+	cli_list_table(s->group->opts, opts);
+	print_map(opts, config, keys, 0, b);
 	for (; t != NULL && t->key != NULL; t++) {
 		const struct cli_rows *rows = (const struct cli_rows *)
 			(const void *)((const char *)config + t->offset);

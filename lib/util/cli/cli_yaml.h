@@ -27,7 +27,7 @@ int cli_yaml_find_row(const struct cli_table *t, const char *path,
 
 /* Print every option that has a key, as a file that reads back the same. */
 enum cli_yaml_keys { CLI_YAML_CURRENT, CLI_YAML_FORMER };
-void cli_yaml_print(const struct cli_schema *s, const void *config,
+void cli_yaml_print(const struct cli_file *s, const void *config,
                     enum cli_yaml_keys keys, struct buf *b);
 
 #endif

@@ -9,6 +9,7 @@
 #include "lifeboat/commands.h"
 #include "lifeboat/legacy.h"
 #include "util/cli/cli_help.h"
+#include "util/cli/cli_hint.h"
 
 static const struct cli_program *const programs[] = {
 	&commands_program, &legacy_snapshotd, &legacy_restore,
@@ -21,7 +22,7 @@ static const struct cli_opt *option(const char *command, const char *name)
 	const struct cli_cmd *c = cli_find_command(p, command);
 
 	assert_non_null(c);
-	return cli_find_option(p, &c->handler, name);
+	return cli_find_option(p, c, name);
 }
 
 /* --output is a format for `get`, as in kubectl, and a file for `rescue`.  Both
@@ -64,68 +65,99 @@ static void names_and_letters_have_one_meaning(void **state)
 	assert_null(option("restore cluster", "explicit-target"));
 }
 
-static size_t count_id(const struct cli_schema *s, const char *id)
-{
-	size_t n = 0;
-
-	for (const struct cli_opt *o = s->opts; o->name != NULL; o++)
-		n += strcmp(o->id != NULL ? o->id : o->name, id) == 0;
-	return n;
-}
-
-/* cli_next_option() aborts on a misspelled ID. */
-static void assert_handler(const struct cli_program *p,
-                           const struct cli_handler *h)
-{
-	const struct cli_opt *o;
-
-	for (size_t at = 0; (o = cli_next_option(p, h, &at)) != NULL; ) {
-		assert_ptr_equal(cli_find_option(p, h, o->name), o);
-		if (o->same_as != NULL)
-			assert_int_equal(count_id(h->schema, o->same_as), 1);
-	}
-	for (o = h->schema->opts; o->name != NULL; o++)
-		if (count_id(h->schema, o->id != NULL ? o->id : o->name) != 1)
-			fail_msg("--%s needs an ID", o->name);
-	assert_true(o - h->schema->opts < CLI_OPTIONS_MAX);
-}
-
-static void assert_command(const struct cli_program *p, const struct cli_cmd *c)
-{
-	const struct cli_handler *last =
-		c->on_cluster.run != NULL ? &c->on_cluster : &c->handler;
-
-	assert_handler(p, &c->handler);
-	assert_handler(p, last);
-	if (c->operand != NULL)
-		assert_int_equal(count_id(last->schema, c->operand), 1);
-	if (c->implies != NULL)
-		assert_int_equal(count_id(last->schema, c->implies), 1);
-}
-
-static void every_id_names_one_option(void **state)
-{
-	(void)state;
-	for (size_t i = 0; programs[i] != NULL; i++)
-		for (const struct cli_cmd *c = programs[i]->cmds;
-		     c->name != NULL; c++)
-			assert_command(programs[i], c);
-}
-
-static void lifeboat_offers_every_option(void **state)
+/* Does `c`, or a command that runs in its place, have a field for this? */
+static bool has_field(const struct cli_program *p, const struct cli_cmd *c,
+                      const char *name)
 {
 	struct cli_opt all[CLI_OPTIONS_MAX];
 
+	if (c == NULL)
+		return false;
+	cli_list_all(c, all);
+	return cli_help_first(all, name)->name != NULL ||
+	       has_field(p, c->targets[0], name) ||
+	       has_field(p, cli_find_variant(p, c).on_cluster, name);
+}
+
+static void assert_names(const struct cli_program *p, const struct cli_cmd *c)
+{
+	char names[1024], *rest = names, *name;
+
+	assert_true(c->operand == NULL || has_field(p, c, c->operand));
+	assert_true(c->implies == NULL || has_field(p, c, c->implies));
+	STR_COPY(names, c->frozen != NULL ? c->frozen : "");
+	while ((name = strtok_r(rest, " ", &rest)) != NULL) {
+		const struct cli_opt *o = cli_find_option(p, c, name);
+
+		/* RKE's restore passes --name on by itself. */
+		if (o == NULL || (o->same_as != NULL && c->run == NULL &&
+		                  !has_field(p, c, o->same_as)))
+			fail_msg("%s %s has lost --%s", p->name, c->name, name);
+	}
+}
+
+static void every_name_in_a_command_is_an_option(void **state)
+{
 	(void)state;
-	cli_help_options(&commands_program, NULL, all);
-	for (const struct cli_cmd *c = commands_program.cmds; c->name; c++)
-		/* "snapshot" is an argument there, and "check" a command. */
-		for (const struct cli_opt *o = c->handler.schema->opts;
-		     o->name != NULL; o++)
-			if (!o->hidden &&
-			    !cli_has_word("snapshot check", o->name) &&
-			    cli_help_first(all, o->name)->name == NULL)
-				fail_msg("--%s is missing", o->name);
+	for (size_t i = 0; programs[i] != NULL; i++)
+		CLI_EACH_COMMAND(c, programs[i])
+			assert_names(programs[i], c);
+}
+
+/* A row has two offsets if the settings are not the first member. */
+static void assert_layout(const struct cli_cmd *c)
+{
+	struct cli_opt all[CLI_OPTIONS_MAX];
+
+	cli_list_all(c, all);
+	for (const struct cli_opt *a = all; a->name != NULL; a++) {
+		assert_true(a->offset < c->size);
+		for (const struct cli_opt *b = all; b < a; b++)
+			if (a->row == b->row)
+				assert_int_equal(a->offset, b->offset);
+	}
+}
+
+static void options_fit_their_struct(void **state)
+{
+	(void)state;
+	CLI_EACH_COMMAND(c, &commands_program)
+		assert_layout(c);
+	for (const struct cli_variant *v = commands_program.variants;
+	     v->cmd != NULL; v++)
+		assert_layout(v->on_cluster);
+}
+
+static void commands_replace_and_omit_shared_options(void **state)
+{
+	(void)state;
+	assert_int_equal(option("ls", "ssh")->topic, CLI_SOURCE);
+	assert_int_equal(option("restore cluster", "ssh")->topic, CLI_OWN);
+	assert_ptr_equal(option("log", "timeline"), option("ls", "timeline"));
+	assert_null(option("log", "revision"));
+	assert_non_null(option("snapshot prune", "keep-daily"));
+	assert_null(option("snapshot prune", "interval"));
+	assert_null(option("daemon run", "ping-url"));
+}
+
+static void hints_repeat_only_the_requested_options(void **state)
+{
+	char line[] = "lifeboat,restore,cluster,-d,a b,--secret-key=s,--s3,"
+	              "--abort,--json=false,-i,k1,-i,k2,--at,10m";
+	AUTO(buf_close) struct buf out = BUF_INIT(BUF_MAX_LINE);
+	char *argv[16], *rest = line;
+	struct err e = ERR_INIT;
+	struct cli cli;
+	int argc = 0;
+
+	(void)state;
+	while (rest != NULL)
+		argv[argc++] = strsep(&rest, ",");
+	assert_int_equal(cli_parse(&cli, &commands_program, argc, argv, &e), 0);
+	cli_hint_repeat(&cli, CLI_SOURCE | CLI_KEYS | CLI_BUCKET, "json", &out);
+	assert_string_equal(out.data, " --dir 'a b' --s3 --json=false "
+	                    "--identity k1 --identity k2");
+	cli_clear(&cli);
 }
 
 static void snapshots_are_located_by_the_same_options(void **state)
@@ -167,7 +199,7 @@ static void assert_pages(const struct cli_program *p)
 
 	cli_help_program(p, &page);
 	assert_page(p, &page);
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+	CLI_EACH_COMMAND(c, p) {
 		assert_true(p->is_legacy || strstr(c->example, c->name));
 		cli_help_command(p, c, &page);
 		assert_page(p, &page);
@@ -186,8 +218,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_and_letters_have_one_meaning),
-		cmocka_unit_test(every_id_names_one_option),
-		cmocka_unit_test(lifeboat_offers_every_option),
+		cmocka_unit_test(every_name_in_a_command_is_an_option),
+		cmocka_unit_test(options_fit_their_struct),
+		cmocka_unit_test(commands_replace_and_omit_shared_options),
+		cmocka_unit_test(hints_repeat_only_the_requested_options),
 		cmocka_unit_test(snapshots_are_located_by_the_same_options),
 		cmocka_unit_test(help_pages_start_with_an_example),
 	};

@@ -15,7 +15,7 @@
 
 enum { WORDS = 16 };                    /* maximum on a command line */
 
-struct settings {
+struct sample {
 	char *config, *dir, *user, *secret;
 	bool dry_run, deep;
 	uint64_t count, size;
@@ -30,7 +30,7 @@ struct spot {
 };
 
 static const char *const forms[] = { "archive", "zip", NULL };
-#define AT(field) offsetof(struct settings, field)
+#define AT(field) offsetof(struct sample, field)
 
 static const struct cli_opt opts[] = {
 	{ .name = "config", .letter = 'c', .type = CLI_PATH, .arg = "FILE",
@@ -91,30 +91,43 @@ static inline int find_file(struct cli *cli, struct err *e)
 	return 0;
 }
 
-static const struct cli_schema schema = {
-	.opts = opts, .size = sizeof(struct settings), .tables = tables,
-	.find_file = find_file,
+static const struct cli_group sample_group = { .opts = opts };
+static const struct cli_file sample_file = {
+	.group = &sample_group, .tables = tables, .find = find_file,
 };
 
-static inline int run(void *config, int argc, char **argv)
-{
-	const struct settings *s = config;
+struct list_flags {
+	struct sample sample;
+};
 
-	(void)argv;
-	return s->dry_run ? 40 + argc : 0;
-}
-
-static const struct cli_cmd cmds[] = {
-	{ .name = "save", .args = "NAME...", .help = "save things",
-	  .text = "Save all that is named.", .min_args = 1, .max_args = 2,
-	  .example = "test-prog save a",
-	  .handler = { &schema, run, "config dir user secret wait count size "
-	               "form dry-run deep" } },
-	{ .name = "list", .help = "list things",
-	  .text = "It may be that\n.dots and 'quotes' begin lines - or not.",
-	  .handler = { &schema, run, "config dir deep" } },
+static const struct cli_opt list_opts[] = {
+	{ CLI_PART(sample, list_flags, sample, config) },
+	{ CLI_PART(sample, list_flags, sample, dir) },
+	{ CLI_PART(sample, list_flags, sample, deep) },
 	{ .name = NULL },
 };
+
+static inline int run(struct cli *cli)
+{
+	const struct sample *s = cli->options;
+
+	return s->dry_run ? 40 + cli->n_args : 0;
+}
+
+static const struct cli_cmd save_cmd = {
+	.name = "save", .args = "NAME...", .help = "save things",
+	.text = "Save all that is named.", .min_args = 1, .max_args = 2,
+	.example = "test-prog save a",
+	.opts = opts, .size = sizeof(struct sample), .file = &sample_file,
+	.run = run,
+};
+static const struct cli_cmd list_cmd = {
+	.name = "list", .help = "list things",
+	.text = "It may be that\n.dots and 'quotes' begin lines - or not.",
+	.opts = list_opts, .size = sizeof(struct list_flags),
+	.file = &sample_file, .run = run,
+};
+static const struct cli_cmd *const cmds[] = { &save_cmd, &list_cmd, NULL };
 
 static const struct cli_section sections[] = {
 	{ "FILES", "One paragraph.\n\nAnother - with a dash.\n"

@@ -12,7 +12,6 @@
 
 #include "lifeboat/legacy.h"
 #include "snapshotd/conf/settings.h"
-#include "snapshotd/options.h"
 #include "tests/unit/support/tempname.h"
 #include "util/base/wait.h"
 #include "util/cli/cli_yaml.h"
@@ -20,7 +19,7 @@
 /* The result of parsing a configuration file for `run`. */
 struct read {
 	struct cli cli;
-	struct settings s;
+	struct settings *s;             /* the start of the options */
 	struct err e;
 	int rc;
 	char path[64];
@@ -48,9 +47,12 @@ static void read_with(struct read *r, const char *text, char *more)
 	(void)close(fd);
 	put(r->path, text);
 	r->e = (struct err)ERR_INIT;
-	assert_int_equal(cli_parse(&r->cli, &legacy_snapshotd,
-	                           more == NULL ? 4 : 5, argv, &r->e), 0);
-	r->rc = cli_load(&r->cli, &r->s, &r->e);
+	r->rc = cli_parse(&r->cli, &legacy_snapshotd, more == NULL ? 4 : 5,
+	                  argv, &r->e);
+	r->s = calloc(1, r->cli.target->size);
+	assert_non_null(r->s);
+	if (r->rc == 0)
+		r->rc = cli_load(&r->cli, r->s, &r->e);
 	(void)unlink(r->path);
 }
 
@@ -61,8 +63,9 @@ static void read_text(struct read *r, const char *text)
 
 static void done(struct read *r)
 {
-	cli_unload(&r->cli, &r->s);
+	cli_unload(&r->cli, r->s);
 	cli_clear(&r->cli);
+	free(r->s);
 }
 
 static void endpoints_are_a_string_or_a_list(void **state)
@@ -82,7 +85,7 @@ static void endpoints_are_a_string_or_a_list(void **state)
 
 		read_text(&r, cases[i][0]);
 		assert_int_equal(r.rc, 0);
-		assert_string_equal(r.s.etcd.endpoints, cases[i][1]);
+		assert_string_equal(r.s->etcd.endpoints, cases[i][1]);
 		done(&r);
 	}
 }
@@ -100,11 +103,11 @@ static void a_long_list_is_printed_whole(void **state)
 		           i);
 	read_text(&r, text.data);
 	assert_int_equal(r.rc, 0);
-	cli_yaml_print(&snapshotd_schema, &r.s, CLI_YAML_CURRENT, &out);
+	cli_yaml_print(&settings_file, r.s, CLI_YAML_CURRENT, &out);
 	read_text(&again, out.data);
 	assert_int_equal(again.rc, 0);
-	assert_true(strlen(r.s.etcd.endpoints) > 8192);
-	assert_string_equal(again.s.etcd.endpoints, r.s.etcd.endpoints);
+	assert_true(strlen(r.s->etcd.endpoints) > 8192);
+	assert_string_equal(again.s->etcd.endpoints, r.s->etcd.endpoints);
 	buf_close(&text);
 	buf_close(&out);
 	done(&r);
@@ -244,10 +247,10 @@ static void the_environment_comes_last(void **state)
 	assert_int_equal(setenv("ETCDCTL_ENDPOINTS", "\"a:1, b:2\"", 1), 0);
 	read_text(&r, "dir: /tmp\n");
 	assert_int_equal(r.rc, 0);
-	assert_string_equal(r.s.etcd.endpoints, "\"a:1, b:2\"");
+	assert_string_equal(r.s->etcd.endpoints, "\"a:1, b:2\"");
 	done(&r);
 	read_text(&r, "endpoints: c:3\n");
-	assert_string_equal(r.s.etcd.endpoints, "c:3");
+	assert_string_equal(r.s->etcd.endpoints, "c:3");
 	done(&r);
 	assert_int_equal(setenv("ETCDCTL_ENDPOINTS", "htp://a", 1), 0);
 	assert_wrong("dir: /tmp\n", NULL, "ETCDCTL_ENDPOINTS: endpoint "
@@ -255,7 +258,7 @@ static void the_environment_comes_last(void **state)
 	             "https://a, or http if the members do not use TLS\n");
 	assert_int_equal(setenv("ETCDCTL_ENDPOINTS", "", 1), 0);
 	read_text(&r, "dir: /tmp\n");
-	assert_string_equal(r.s.etcd.endpoints, "127.0.0.1:2379");
+	assert_string_equal(r.s->etcd.endpoints, "127.0.0.1:2379");
 	done(&r);
 	assert_int_equal(unsetenv("ETCDCTL_ENDPOINTS"), 0);
 }
@@ -266,10 +269,10 @@ static void etcd_timeouts_match_other_programs(void **state)
 
 	(void)state;
 	read_text(&r, "dir: /tmp\n");
-	assert_int_equal(r.s.connect_timeout_ms, wait_ms(WAIT_ETCD_TCP));
-	assert_int_equal(r.s.call_timeout_ms, wait_ms(WAIT_ETCD_CALL));
-	assert_int_equal(r.s.slow_timeout_ms, wait_ms(WAIT_ETCD_SLOW));
-	assert_int_equal(r.s.idle_timeout_ms, wait_ms(WAIT_ETCD_IDLE));
+	assert_int_equal(r.s->connect_timeout_ms, wait_ms(WAIT_ETCD_TCP));
+	assert_int_equal(r.s->call_timeout_ms, wait_ms(WAIT_ETCD_CALL));
+	assert_int_equal(r.s->slow_timeout_ms, wait_ms(WAIT_ETCD_SLOW));
+	assert_int_equal(r.s->idle_timeout_ms, wait_ms(WAIT_ETCD_IDLE));
 	done(&r);
 }
 

@@ -17,7 +17,7 @@ static void yaml(const char *text)
 
 struct line {
 	struct cli cli;
-	struct settings s;
+	struct sample s;
 	struct err e;
 	char text[400];
 	char *argv[WORDS];
@@ -32,14 +32,14 @@ static void parse(struct line *l, const char *words)
 	argc = split(l->text, l->argv);
 	l->e = (struct err)ERR_INIT;
 	l->rc = cli_parse(&l->cli, &program, argc, l->argv, &l->e);
-	l->s = (struct settings){ .dir = NULL };
+	l->s = (struct sample){ .dir = NULL };
 	if (l->rc == 0 && l->cli.output == CLI_RUN)
 		l->rc = cli_load(&l->cli, &l->s, &l->e);
 }
 
 static void done(struct line *l)
 {
-	if (l->cli.handler != NULL)
+	if (l->cli.target != NULL)
 		cli_unload(&l->cli, &l->s);
 	cli_clear(&l->cli);
 }
@@ -116,7 +116,7 @@ static void lists_of_maps_have_options_too(void **state)
 	assert_string_equal(s[1].at, "two");
 	assert_int_equal(s[1].count, 5);
 	/* The printed configuration can be read back. */
-	cli_yaml_print(&schema, &l.s, CLI_YAML_CURRENT, &back);
+	cli_yaml_print(&sample_file, &l.s, CLI_YAML_CURRENT, &back);
 	done(&l);
 	yaml(back.data);
 	buf_close(&back);
@@ -373,7 +373,7 @@ static void the_printed_configuration_reads_back(void **state)
 	assert_int_equal(l.rc, 0);
 	free(l.s.user);
 	l.s.user = strdup(strange);
-	cli_yaml_print(&schema, &l.s, CLI_YAML_CURRENT, &first);
+	cli_yaml_print(&sample_file, &l.s, CLI_YAML_CURRENT, &first);
 	assert_string_equal(first.data,
 		"dir: \"/a\"\n"
 		"etcd:\n"
@@ -390,7 +390,7 @@ static void the_printed_configuration_reads_back(void **state)
 	parse(&again, words);
 	assert_int_equal(again.rc, 0);
 	assert_string_equal(again.s.user, strange);
-	cli_yaml_print(&schema, &again.s, CLI_YAML_CURRENT, &second);
+	cli_yaml_print(&sample_file, &again.s, CLI_YAML_CURRENT, &second);
 	assert_string_equal(second.data, first.data);
 	buf_close(&first);
 	buf_close(&second);
@@ -410,11 +410,11 @@ static void former_names_are_accepted(void **state)
 	assert_int_equal(l.rc, 0);
 	assert_string_equal(l.s.user, "a");
 	assert_int_equal(l.s.count, 7);
-	cli_yaml_print(&schema, &l.s, CLI_YAML_FORMER, &text);
+	cli_yaml_print(&sample_file, &l.s, CLI_YAML_FORMER, &text);
 	assert_non_null(strstr(text.data, "\nauth:\n  login: \"a\"\n"));
 	assert_non_null(strstr(text.data, "\nsites:\n  -\n    where: \"w\""));
 	buf_clear(&text);
-	cli_yaml_print(&schema, &l.s, CLI_YAML_CURRENT, &text);
+	cli_yaml_print(&sample_file, &l.s, CLI_YAML_CURRENT, &text);
 	assert_non_null(strstr(text.data, "\netcd:\n  user: \"a\"\n"));
 	assert_non_null(strstr(text.data, "\nspots:\n  -\n    at: \"w\""));
 	buf_close(&text);

@@ -112,7 +112,7 @@ static void help_fits_the_terminal(void **state)
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)state;
-	cli_help_command(&program, &cmds[0], &b);
+	cli_help_command(&program, cmds[0], &b);
 	assert_memory_equal(b.data, "example:\n  test-prog save a\n\n"
 	                            "usage: test-prog save [OPTION...] "
 	                            "NAME...\n\nSave things. Save all that "
@@ -127,7 +127,7 @@ static void help_fits_the_terminal(void **state)
 	for (char *p = b.data; *p != '\0'; p += strcspn(p, "\n"), p += *p != 0)
 		assert_true(strcspn(p, "\n") <= 80);
 	buf_clear(&b);
-	cli_help_command(&program, &cmds[1], &b);
+	cli_help_command(&program, cmds[1], &b);
 	assert_null(strstr(b.data, "--count"));
 	buf_clear(&b);
 	cli_help_program(&program, &b);
@@ -197,34 +197,32 @@ static void main_runs_and_explains(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-static int give_up(void *config, int argc, char **argv)
+static int give_up(struct cli *cli)
 {
 	struct wait w = wait_begin(WAIT_TCP);
 	struct err e = ERR_INIT;
 
-	(void)config;
-	(void)argc;
 	w.until_ms = 0;
-	if (strcmp(argv[0], "refused") != 0)
+	if (strcmp(cli->args[0], "refused") != 0)
 		(void)!wait_more(&w);
-	(void)err_set(&e, argv[0][0] == 'r' ? ERR_REMOTE : ERR_CORRUPT, "%u",
-	              wait_ms(WAIT_TCP));
+	(void)err_set(&e, cli->args[0][0] == 'r' ? ERR_REMOTE : ERR_CORRUPT,
+	              "%u", wait_ms(WAIT_TCP));
 	return cli_fail(&e);
 }
 
 static void timeout_factor_is_applied_and_suggested(void **state)
 {
+	struct timed {
+		uint64_t timeout_factor;
+	};
 	static const struct cli_opt with[] = {
-		CLI_TIMEOUTS_ROW(AT(count)), { .name = NULL },
+		{ CLI_TIMEOUTS_ROW(timed) }, { .name = NULL },
 	};
-	static const struct cli_schema timed = {
-		.opts = with, .size = sizeof(struct settings),
+	static const struct cli_cmd timed = {
+		.name = "save", .max_args = 1, .opts = with,
+		.size = sizeof(struct timed), .run = give_up,
 	};
-	static const struct cli_cmd save[] = {
-		{ .name = "save", .max_args = 1,
-		  .handler = { &timed, give_up, CLI_TIMEOUTS } },
-		{ .name = NULL },
-	};
+	static const struct cli_cmd *const save[] = { &timed, NULL };
 	const struct cli_program usual = program;
 	char out[1024], err[1024];
 

@@ -1,0 +1,60 @@
+/* cluster_flags.c - the options that name the cluster to work on. */
+#include "cluster/session/cluster_flags.h"
+
+#include <unistd.h>
+
+#include "util/cli/cli_timeouts.h"
+
+static const struct cli_opt opts[] = {
+	{ .name = "cluster", CLI_PATH_FIELD(cluster_flags, file), .arg = "FILE",
+	  .dflt = CLUSTER_FLAGS_FILE, .excludes = "endpoints",
+	  .help = "path to cluster.yml; the cluster state is stored next to "
+	  "it" },
+	{ .name = "accept-new-hosts",
+	  CLI_FIELD(cluster_flags, accept_new_hosts),
+	  .help = CLUSTER_FLAGS_NEW_HOSTS_HELP },
+	{ CLI_TIMEOUTS_ROW(cluster_flags) },
+	{ .name = NULL },
+};
+
+const struct cli_group cluster_flags_group = { .opts = opts };
+
+static const struct cli_opt ssh_opts[] = {
+	{ .name = "ssh", CLI_LIST_FIELD(cluster_flags_ssh, hosts),
+	  .arg = "HOST,...",
+	  .excludes = "cluster endpoints start cacert cert key",
+	  .help = "work without a cluster.yml on these hosts of a kubeadm or "
+	  "kubespray cluster, each as [USER@]HOST[:PORT]; name all etcd and "
+	  "control plane nodes" },
+	{ .name = "lost", CLI_LIST_FIELD(cluster_flags_ssh, lost),
+	  .arg = "MEMBER,...",
+	  .help = "with --ssh, continue without these permanently lost "
+	  "members, given by name or address" },
+	{ .name = NULL },
+};
+
+const struct cli_group cluster_flags_ssh_group = { .opts = ssh_opts };
+
+int cluster_flags_check_ssh(const struct cli *cli, struct err *e)
+{
+	if (cli_typed(cli, "ssh") != NULL)
+		return 0;
+	if (cli_typed(cli, "lost") != NULL)
+		return err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
+		               "cluster.yml, remove lost hosts from that file");
+	if (cli_first_typed(cli, "advertise-addresses control-plane-endpoint "
+	                    "workers") != NULL)
+		return err_set(e, ERR_USAGE, "--advertise-addresses, "
+		               "--control-plane-endpoint and --workers need "
+		               "--ssh");
+	return 0;
+}
+
+int cluster_flags_check_file(const struct cli *cli, struct err *e)
+{
+	const char *file = cli_typed(cli, "cluster");
+
+	if (file == NULL || access(file, F_OK) == 0)
+		return 0;
+	return err_set(e, ERR_MISSING, "cluster.yml '%.300s' not found", file);
+}
