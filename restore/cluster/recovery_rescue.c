@@ -630,6 +630,13 @@ void recovery_rescue_report(const struct recovery_rescue *x)
 	              x->backup_revision <= result->revision);
 }
 
+/* Both sides were read, and each lacks writes of the other. */
+static int offer_histories(struct err *e)
+{
+	e->cause = ERR_CAUSE_ABSENT;
+	return err_fallback(e, KEEP_HINT);
+}
+
 int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
                                struct err *e)
 {
@@ -644,14 +651,14 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 		              PRIu64 ": etcd has lost data, or was restored "
 		              "after the backups", x->backup_revision,
 		              result->revision);
-		return err_hint(e, KEEP_HINT);
+		return offer_histories(e);
 	}
 	if (!is_chosen && result != NULL && x->backups_differ) {
 		(void)err_set(e, ERR_REFUSED, "the backups reach revision %"
 		              PRIu64 ", but have another history than the "
 		              "members' files, which end at %" PRIu64,
 		              x->backup_revision, result->revision);
-		return err_hint(e, KEEP_HINT);
+		return offer_histories(e);
 	}
 	for (size_t i = 0; !covers_all_hosts(x) && i < x->count; i++) {
 		if (!x->of[i].unread)
@@ -659,9 +666,7 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 		(void)err_set(e, ERR_REMOTE, "%s: cannot copy etcd's files, "
 		              "which may have the newest writes",
 		              address_of(x, i));
-		return err_hint(e, "fix the cause and run the command again, "
-		                "or pass --accept-loss to continue without "
-		                "them");
+		return err_hint(e, "fix the cause, and repeat the command");
 	}
 	if (is_chosen && result->lost_only_end)
 		(void)err_set(e, ERR_CORRUPT, "the newest data is incomplete: "
@@ -678,12 +683,12 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 	else
 		return 0;
 	if (!is_chosen || result->lost_only_end)
-		return err_hint(e, "unless you have intact copies of the "
-		                "damaged files, pass --accept-loss to restore "
-		                "the newest data that is left");
-	return err_hint(e, "pass --accept-loss to restore the newest data that "
-	                "is left, or restore an older state: name a snapshot, "
-	                "or give --at latest");
+		return err_fallback(e, "unless you have intact copies of the "
+		                    "damaged files, pass --accept-loss to "
+		                    "restore the newest data that is left");
+	return err_fallback(e, "pass --accept-loss to restore the newest data "
+	                    "that is left, or restore an older state: name a "
+	                    "snapshot, or give --at latest");
 }
 
 int recovery_rescue_open(struct recovery_rescue *x, int *out_fd, struct err *e)
