@@ -52,6 +52,20 @@ finds() {
 	[ -z "$output" ]
 }
 
+@test "a search in the text of an error is reported" {
+	for search in 'strstr(e->text, label)' 'strchr(h->err.text, 59)' 'strcspn(odd.text, ";")' \
+		$'str_has_prefix(\nERR_TEXT(e), host)' 'strstr(m->why, "TLS")' 'strcmp(want, e->text)'; do
+		add restore/plan.h 'struct err odd;' "return $search;" 'strstr(node->text, "x");'
+		finds 'restore/plan.h:2: searches the text of an error: use its cause or subject'
+	done
+}
+
+@test "a hint that gives up data must be a fallback" {
+	add restore/plan.h 'err_fallback(e, "pass --accept-loss");' \
+		'err_hint(e, "pass --accept-"' '"loss");'
+	finds 'restore/plan.h:2: this hint gives up data: use err_fallback()'
+}
+
 @test "an include of a higher layer is reported" {
 	add lib/util/base/err.c '' '#include "backup/archive/save.h"'
 	finds 'lib/util/base/err.c:2: util/base includes the higher backup/archive: "backup/archive/save.h"'
