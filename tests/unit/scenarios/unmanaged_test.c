@@ -426,13 +426,13 @@ static void a_replacement_survives_faults(void **state)
 	});
 }
 
-static void a_replacement_without_quorum_suggests_a_restore(void **state)
+static void a_replacement_without_quorum_suggests_doctor(void **state)
 {
 	(void)state;
 	world_crash(&world.hosts[1], "etcd");
 	world_crash(&world.hosts[2], "etcd");
-	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "'lifeboat restore "
-	                          "cluster --ssh' with the same hosts");
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED,
+	                          "run 'lifeboat doctor'");
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, reset)
@@ -471,7 +471,7 @@ int main(void)
 		TEST(a_restore_survives_faults),
 		TEST(a_rollback_survives_faults),
 		TEST(a_replacement_survives_faults),
-		TEST(a_replacement_without_quorum_suggests_a_restore),
+		TEST(a_replacement_without_quorum_suggests_doctor),
 	};
 
 	return cmocka_run_group_tests(tests, setup, scenario_teardown);
