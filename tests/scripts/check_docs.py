@@ -57,6 +57,7 @@ JSON_SECTIONS = {
 # Files that write the stored formats, which formats.md describes.
 JSON_STORED = (
     "lib/backup/archive/manifest_print.c",
+    "lib/backup/archive/timeline.c",
     "lib/backup/catalog/sidecar.c",
     "lib/backup/verify/drill_receipts.c",
     "snapshotd/repository/timeline_state.c",
