@@ -436,32 +436,24 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 static int recover(const struct cert_recover_flags *s, const char *file,
                    struct err *e)
 {
-	struct locator l = backup_flags_locator(&s->backups, false, cli_notice);
-	struct state state = STATE_INIT;
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	AUTO(state_clear) struct state state = STATE_INIT;
+	AUTO(locator_close) struct locator l =
+		backup_flags_locator(&s->backups, false, cli_notice);
 	struct snapshot_file from;
 	char path[STATE_FILE_PATH];
-	int rc;
 
 	if (s->snapshot == NULL)
 		return err_set(e, ERR_USAGE, "'cert recover' needs --snapshot");
 	if (state_file_path(file, path, e) < 0 ||
-	    state_file_lock(file, &lock, e) < 0)
+	    state_file_lock(file, &lock, e) < 0 ||
+	    check_lost(file, path, e) < 0 ||
+	    locator_find_file(&l, s->snapshot, &from, e) < 0 ||
+	    state_recover(&from, s->backups.identity, &state, e) < 0 ||
+	    state_write(&state, path, false, e) < 0)
 		return -1;
-	rc = check_lost(file, path, e);
-	if (rc == 0)
-		rc = locator_find_file(&l, s->snapshot, &from, e);
-	if (rc == 0)
-		rc = state_recover(&from, s->backups.identity, &state, e);
-	locator_close(&l);
-	if (rc == 0)
-		rc = state_write(&state, path, false, e);
-	if (rc == 0)
-		(void)printf("written: %s, with %zu certificates\n", path,
-		             state.count);
-	state_clear(&state);
-	lock_drop(&lock);
-	return rc;
+	(void)printf("written: %s, with %zu certificates\n", path, state.count);
+	return 0;
 }
 
 static int cmd_cert_recover(struct cli *cli)

@@ -257,8 +257,9 @@ static int check_custom_files(struct session *session, struct diag *n,
 static int check_hosts(const struct cluster_check_flags *s, const char *file,
                        struct diag *n, struct err *e)
 {
-	const struct fleet_options o =
-		{ .accept_new = s->cluster.accept_new_hosts };
+	const struct fleet_options o = {
+		.accept_new = s->cluster.accept_new_hosts,
+	};
 	struct session session = SESSION_INIT;
 	char path[STATE_FILE_PATH];
 	int rc;

@@ -101,9 +101,8 @@ static int cmd_init(struct cli *cli)
 		.balancer = "",
 	};
 	const char *file = s->cluster.file;
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err e = ERR_INIT;
-	int rc;
 
 	k8s_release_newest("", a.version);
 	if (isatty(0)) {
@@ -114,13 +113,10 @@ static int cmd_init(struct cli *cli)
 		prompt("load balancer for the API servers, if any", a.balancer);
 	}
 	append_file(&text, &a);
-	rc = buf_check(&text, &e);
-	if (rc == 0)
-		rc = write_new(file, &text, &e);
-	if (rc == 0)
-		(void)printf("%s\n", file);
-	buf_close(&text);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (buf_check(&text, &e) < 0 || write_new(file, &text, &e) < 0)
+		return cli_fail(&e);
+	(void)printf("%s\n", file);
+	return 0;
 }
 
 const struct cli_cmd provision_cmd_init = {

@@ -48,26 +48,23 @@ static int cmd_lb(struct cli *cli)
 {
 	const struct lb_flags *s = cli->options;
 	struct nginx_conf b = NGINX_CONF_INIT;
-	struct config c = CONFIG_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(config_clear) struct config c = CONFIG_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	int rc = validate_read(s->cluster.file, &c, &e);
 
-	if (rc == 0)
-		rc = nginx_conf_read(&c, &b, &e);
+	if (validate_read(s->cluster.file, &c, &e) < 0 ||
+	    nginx_conf_read(&c, &b, &e) < 0)
+		return cli_fail(&e);
 	override(&b.listen, s->listen);
 	override(&b.weight, s->weight);
 	override(&b.max_fails, s->max_fails);
 	override(&b.fail_timeout_s, (uint64_t)s->fail_timeout_ms / 1000);
 	override(&b.connect_timeout_s, (uint64_t)s->connect_timeout_ms / 1000);
 	override(&b.timeout_s, (uint64_t)s->timeout_ms / 1000);
-	if (rc == 0)
-		rc = nginx_conf_print(&b, &c, &text, &e);
-	if (rc == 0)
-		(void)fwrite(text.data, 1, text.len, stdout);
-	buf_close(&text);
-	config_clear(&c);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (nginx_conf_print(&b, &c, &text, &e) < 0)
+		return cli_fail(&e);
+	(void)fwrite(text.data, 1, text.len, stdout);
+	return 0;
 }
 
 const struct cli_cmd provision_cmd_lb = {
