@@ -14,7 +14,6 @@
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "snapshotd/cmd/commands.h"
-#include "snapshotd/cmd/status_daemon.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_host.h"
 #include "snapshotd/install/install_summary.h"
