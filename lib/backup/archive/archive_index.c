@@ -51,22 +51,17 @@ static int read_at(int fd, void *data, size_t len, uint64_t at, struct err *e)
 static int check_frame(int fd, const struct archive_index *t, struct err *e)
 {
 	unsigned char md[DIGEST_LEN];
-	void *frame = malloc((size_t)t->length);
-	int rc = -1;
+	AUTO_FREE void *frame = malloc((size_t)t->length);
 
 	if (frame == NULL)
 		return err_nomem(e);
 	if (read_at(fd, frame, (size_t)t->length, t->offset, e) < 0 ||
 	    digest_of(frame, (size_t)t->length, md, e) < 0)
-		goto out;
+		return -1;
 	if (memcmp(md, t->sha256, DIGEST_LEN) != 0)
-		(void)err_set(e, ERR_CORRUPT,
-		              "the archive's manifest is damaged");
-	else
-		rc = 0;
-out:
-	free(frame);
-	return rc;
+		return err_set(e, ERR_CORRUPT,
+		               "the archive's manifest is damaged");
+	return 0;
 }
 
 /* No other program ends an archive with a skippable frame of this exact length,

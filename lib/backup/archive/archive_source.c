@@ -143,14 +143,12 @@ bool archive_source_is_remote(const struct snapshot_file *f)
 static int start_decrypting(struct archive_source *s, const char *identity,
                             struct err *e)
 {
-	struct age_keys own = AGE_KEYS_INIT;
-	int rc = age_key_read(&own, identity, e);
+	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 
 	s->encrypted = true;
-	if (rc == 0)
-		rc = age_file_read_from(&s->age, &own, read_ciphertext, s, e);
-	age_key_clear(&own);
-	return rc;
+	if (age_key_read(&own, identity, e) < 0)
+		return -1;
+	return age_file_read_from(&s->age, &own, read_ciphertext, s, e);
 }
 
 /* Returns 1 if the file is open, and 0 if streaming has no benefit. */

@@ -76,26 +76,22 @@ int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
 	char hex[DIGEST_HEX + 1], space[RESERVED];
 	const struct age_note note = { NOTE, hex, space, RESERVED };
 	const struct buf *to = &x->file.recipients;
-	struct buf head = BUF_INIT(AGE_HEADER_MAX);
-	int rc;
+	AUTO(buf_close) struct buf head = BUF_INIT(AGE_HEADER_MAX);
 
 	if (len > RESERVED)
 		return err_set(e, ERR_LIMIT, "the manifest has %zu bytes, but "
 		               "the limit for an encrypted archive is %d",
 		               len, RESERVED);
 	pad(space, manifest, len);
-	rc = age_file_finish(&x->file, e);
+	if (age_file_finish(&x->file, e) < 0)
+		return -1;
 	digest_update(&x->digest, to->data, to->len);
 	digest_update(&x->digest, space, RESERVED);
 	buf_append(&head, to->data, to->len);
-	if (rc == 0)
-		rc = digest_final_hex(&x->digest, hex, e);
-	if (rc == 0)
-		rc = age_header_end(&note, x->file.key, &head, e);
-	if (rc == 0)
-		rc = write_head(x, &head, e);
-	buf_close(&head);
-	return rc;
+	if (digest_final_hex(&x->digest, hex, e) < 0 ||
+	    age_header_end(&note, x->file.key, &head, e) < 0)
+		return -1;
+	return write_head(x, &head, e);
 }
 
 void encrypted_close(struct encrypted *x)
@@ -165,18 +161,15 @@ static void header_close(struct header *s)
 
 int encrypted_manifest(int fd, struct buf *out, struct err *e)
 {
-	struct header s = HEADER_INIT;
-	int rc = read_header(&s, fd, e);
-	size_t len = s.manifest.len;
+	AUTO(header_close) struct header s = HEADER_INIT;
+	size_t len;
 
+	if (read_header(&s, fd, e) < 0)
+		return -1;
+	len = s.manifest.len;
 	while (len > 0 && s.manifest.data[len - 1] == ' ')
 		len--;
-	if (rc == 0) {
-		buf_append(out, s.manifest.data, len);
-		rc = buf_check(out, e);
-	}
-	header_close(&s);
-	return rc;
+	return buf_collect(out, s.manifest.data, len, e);
 }
 
 static int compute_digest(int fd, const struct header *s,

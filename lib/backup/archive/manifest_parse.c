@@ -351,13 +351,12 @@ static int parse(struct manifest *m, const struct json *j, struct err *e)
 int manifest_parse(struct manifest *m, const char *data, size_t len,
                         struct err *e)
 {
-	struct json *j = NULL;
-	int rc = json_parse(&j, data, len, BUF_MAX_TEXT, e);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0)
-		rc = parse(m, j, e);
-	json_free(j);
-	return rc < 0 ? err_wrap(e, "manifest") : 0;
+	if (json_parse(&j, data, len, BUF_MAX_TEXT, e) < 0 ||
+	    parse(m, j, e) < 0)
+		return err_wrap(e, "manifest");
+	return 0;
 }
 
 int manifest_parse_fast(struct manifest *m, int fd, struct err *e)

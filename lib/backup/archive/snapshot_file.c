@@ -15,19 +15,16 @@
 
 int snapshot_file_decrypt(int *fd, const char *identity, struct err *e)
 {
-	struct age_keys own = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	struct err ignored = ERR_INIT;
 	enum file_type form;
-	int plain = -1, rc;
+	int plain = -1;
 
 	if (identity == NULL || file_type_recognise(*fd, &form, &ignored) < 0 ||
 	    form != FILE_TYPE_ENCRYPTED)
 		return 0;
-	rc = age_key_read(&own, identity, e);
-	if (rc == 0)
-		rc = encrypted_open(*fd, &own, tempfile_dir(), &plain, e);
-	age_key_clear(&own);
-	if (rc < 0)
+	if (age_key_read(&own, identity, e) < 0 ||
+	    encrypted_open(*fd, &own, tempfile_dir(), &plain, e) < 0)
 		return -1;
 	(void)close(*fd);
 	*fd = plain;

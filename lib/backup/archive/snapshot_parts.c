@@ -102,11 +102,10 @@ static int read_plain_tail(int fd, uint64_t from, size_t bytes, struct buf *out,
 static int read_tail(int fd, const char *identity, size_t bytes,
                      struct buf *out, struct err *e)
 {
-	struct age_keys own = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	enum file_type form;
 	struct stat st;
 	uint64_t from;
-	int rc;
 
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot stat the file");
@@ -117,11 +116,9 @@ static int read_tail(int fd, const char *identity, size_t bytes,
 		return read_plain_tail(fd, from, bytes, out, e);
 	if (identity == NULL)
 		return encrypted_require_identity(e);
-	rc = age_key_read(&own, identity, e);
-	if (rc == 0)
-		rc = encrypted_read_from(fd, &own, from, out, e);
-	age_key_clear(&own);
-	return rc;
+	if (age_key_read(&own, identity, e) < 0)
+		return -1;
+	return encrypted_read_from(fd, &own, from, out, e);
 }
 
 /* Return true if the entries of `m` were found in `tail`. */

@@ -110,32 +110,25 @@ int snapshot_writer_finish(struct snapshot_writer *s, const char *manifest,
 /* Compute the CRC of the file and check that it has `want` bytes. */
 static int sum_file(int fd, uint64_t want, uint32_t *crc, struct err *e)
 {
-	char *data = malloc(READ_SIZE);
+	AUTO_FREE char *data = malloc(READ_SIZE);
 	uint64_t at = 0;
-	int rc = -1;
 
 	if (data == NULL)
 		return err_nomem(e);
 	for (;;) {
 		ssize_t n = file_read_at(fd, data, READ_SIZE, at);
 
-		if (n < 0) {
-			(void)err_sys(e, "cannot read the file back");
-			goto out;
-		}
+		if (n < 0)
+			return err_sys(e, "cannot read the file back");
 		if (n == 0)
 			break;
 		*crc = crc32c_update(*crc, data, (size_t)n);
 		at += (uint64_t)n;
 	}
 	if (at == want)
-		rc = 0;
-	else
-		(void)err_set(e, ERR_CORRUPT, "the file has %" PRIu64 " bytes, "
-		              "but %" PRIu64 " were written", at, want);
-out:
-	free(data);
-	return rc;
+		return 0;
+	return err_set(e, ERR_CORRUPT, "the file has %" PRIu64 " bytes, "
+	               "but %" PRIu64 " were written", at, want);
 }
 
 int snapshot_writer_readback(struct snapshot_writer *s, struct err *e)

@@ -234,15 +234,13 @@ static bool is_continued_by(const struct changelog_index_file *a,
 static int measure_tail(const struct changelog_index_file *f,
                         struct changelog_reader_extent *out, struct err *e)
 {
-	struct store_reader r = STORE_READER_INIT;
+	AUTO(store_reader_close) struct store_reader r = STORE_READER_INIT;
 	const struct store_item i = item_of(f);
-	int rc = store_read_tail(f->store, &i, &r, e);
 
-	if (rc == 0)
-		rc = changelog_reader_measure_tail(&f->head, r.block.data,
-		                                   r.block.len, r.size, out);
-	store_reader_close(&r);
-	return rc;
+	if (store_read_tail(f->store, &i, &r, e) < 0)
+		return -1;
+	return changelog_reader_measure_tail(&f->head, r.block.data,
+	                                     r.block.len, r.size, out);
 }
 
 static int measure(struct changelog_index *l, size_t i,
@@ -591,19 +589,16 @@ static int measure_local_tail(const struct changelog_index_file *f,
                               struct changelog_reader_extent *out,
                               struct err *e)
 {
-	struct buf tail = BUF_INIT(STORE_READ_MAX);
-	int rc;
+	AUTO(buf_close) struct buf tail = BUF_INIT(STORE_READ_MAX);
 
 	if (f->store->path == NULL || f->in_pieces ||
 	    f->size <= STORE_TAIL_BYTES)
 		return 0;
-	rc = f->store->ops->range(f->store, f->name, f->size - STORE_TAIL_BYTES,
-	                          f->size, &tail, e);
-	if (rc == 0)
-		rc = changelog_reader_measure_tail(&f->head, tail.data,
-		                                   tail.len, f->size, out);
-	buf_close(&tail);
-	return rc;
+	if (f->store->ops->range(f->store, f->name, f->size - STORE_TAIL_BYTES,
+	                         f->size, &tail, e) < 0)
+		return -1;
+	return changelog_reader_measure_tail(&f->head, tail.data, tail.len,
+	                                     f->size, out);
 }
 
 int changelog_index_check_link(struct changelog_index *l, size_t i,

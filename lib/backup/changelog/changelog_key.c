@@ -53,11 +53,10 @@ static int read_text(void *arg, void *to, size_t capacity, size_t *out_len,
 int changelog_key_open(struct age_crypt *c, const struct buf *text,
                        const struct age_keys *own, struct err *e)
 {
-	struct age_file f = AGE_FILE_INIT;
+	AUTO(age_file_close) struct age_file f = AGE_FILE_INIT;
 	struct text t = { .from = text };
 	const unsigned char *key;
 	size_t len;
-	int rc;
 
 	if (own == NULL || own->count == 0) {
 		(void)err_set(e, ERR_REFUSED, "the change log is encrypted");
@@ -65,16 +64,13 @@ int changelog_key_open(struct age_crypt *c, const struct buf *text,
 		return err_hint(e, "pass --identity FILE with the age secret "
 		                "key of one of its recipients");
 	}
-	rc = age_file_read_from(&f, own, read_text, &t, e);
-	if (rc == 0)
-		rc = age_file_next(&f, &key, &len, e);
-	if (rc == 0 && len != AGE_CRYPT_KEY)
-		rc = err_set(e, ERR_CORRUPT,
-		             "the change log's encryption key is damaged");
-	if (rc == 0)
-		rc = age_crypt_open(c, key, false, e);
-	age_file_close(&f);
-	return rc;
+	if (age_file_read_from(&f, own, read_text, &t, e) < 0 ||
+	    age_file_next(&f, &key, &len, e) < 0)
+		return -1;
+	if (len != AGE_CRYPT_KEY)
+		return err_set(e, ERR_CORRUPT,
+		               "the change log's encryption key is damaged");
+	return age_crypt_open(c, key, false, e);
 }
 
 void changelog_key_nonce(uint64_t at, uint32_t records_len,

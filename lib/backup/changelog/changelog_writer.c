@@ -124,7 +124,7 @@ int changelog_writer_new(struct changelog_writer **out,
                          uint64_t after, int64_t now_ms, struct err *e)
 {
 	struct changelog_writer *c;
-	struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
+	AUTO(buf_close) struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
 
 	c = malloc(sizeof(*c));
 	if (c == NULL)
@@ -155,11 +155,9 @@ int changelog_writer_new(struct changelog_writer **out,
 		(void)unlinkat(o->dir, c->name, 0);
 		goto fail;
 	}
-	buf_close(&key);
 	*out = c;
 	return 0;
 fail:
-	buf_close(&key);
 	changelog_writer_free(c);
 	return -1;
 }

@@ -639,20 +639,16 @@ static int add_base_leases(struct replay_state *j, const struct mem_bucket *b,
 /* Read the snapshot's revision, compact revision and leases. */
 static int read_meta(struct replay_state *j, struct err *e)
 {
-	struct mem_bucket leases = MEM_BUCKET_INIT;
-	int rc;
+	AUTO(mem_bucket_close) struct mem_bucket leases = MEM_BUCKET_INIT;
 
 	if (buckets_copy(j->o->base, "meta", &j->meta, e) < 0 ||
 	    buckets_revision(j->o->base, &j->meta, &j->from, e) < 0)
 		return -1;
 	j->compacted = buckets_compacted(&j->meta);
-	if (check_not_compacted(j, e) < 0)
+	if (check_not_compacted(j, e) < 0 ||
+	    buckets_copy(j->o->base, "lease", &leases, e) < 0)
 		return -1;
-	rc = buckets_copy(j->o->base, "lease", &leases, e);
-	if (rc == 0)
-		rc = add_base_leases(j, &leases, e);
-	mem_bucket_close(&leases);
-	return rc;
+	return add_base_leases(j, &leases, e);
 }
 
 static int measure(struct replay_state *j, struct err *e)

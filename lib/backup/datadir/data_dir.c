@@ -79,16 +79,16 @@ static int data_dir_token_derive(struct tree *t,
                                  const struct revision_bump *bump,
                                  char out[DATA_DIR_TOKEN_TEXT], struct err *e)
 {
-	struct mem_bucket meta = MEM_BUCKET_INIT, members = MEM_BUCKET_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket members = MEM_BUCKET_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	unsigned char sum[DIGEST_LEN];
 	uint64_t revision;
-	int rc = -1;
 
 	if (buckets_copy(t, "meta", &meta, e) < 0 ||
 	    buckets_copy(t, "members", &members, e) < 0 ||
 	    buckets_revision(t, &meta, &revision, e) < 0)
-		goto out;
+		return -1;
 	buf_printf(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64, revision,
 	           bump->fixed, bump->time_s);
 	for (size_t i = 0; i < members.n; i++) {
@@ -98,14 +98,9 @@ static int data_dir_token_derive(struct tree *t,
 	}
 	if (buf_check(&text, e) < 0 ||
 	    digest_of(text.data, text.len, sum, e) < 0)
-		goto out;
+		return -1;
 	format_token(sum, out);
-	rc = 0;
-out:
-	buf_close(&text);
-	mem_bucket_close(&members);
-	mem_bucket_close(&meta);
-	return rc;
+	return 0;
 }
 
 /* Create a token for a single member, which has no peers to agree with. */
@@ -275,23 +270,18 @@ static int data_dir_digest(struct db_check *im, int fd,
                            const struct membership_reset *refit,
                            unsigned char out[DIGEST_LEN], struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	struct tree t = TREE_INIT;
-	int rc = -1;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
+	AUTO(tree_close) struct tree t = TREE_INIT;
 
 	if (digest_init(&d, e) < 0 || tree_open(&t, fd, e) < 0)
-		goto out;
+		return -1;
 	add_number(&d, refit->revision);
 	if (add_keys(&d, im, e) < 0 || add_bucket(&d, &t, "auth", e) < 0 ||
 	    add_bucket(&d, &t, "authUsers", e) < 0 ||
 	    add_bucket(&d, &t, "authRoles", e) < 0 ||
 	    add_bucket(&d, &t, "alarm", e) < 0)
-		goto out;
-	rc = digest_final(&d, out, e);
-out:
-	tree_close(&t);
-	digest_clear(&d);
-	return rc;
+		return -1;
+	return digest_final(&d, out, e);
 }
 
 /* With several members, derive the cluster ID from the data too, so that

@@ -59,20 +59,19 @@ bool database_extract_is_plain(const struct database_extract *in)
  * invalid one. */
 static int read_manifest(struct database_extract *in, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct manifest m = MANIFEST_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err ignored = ERR_INIT;
-	const int rc = archive_in_slurp(in->archive, &text, e);
 
-	if (rc == 0 && text.len > 0 &&
+	if (archive_in_slurp(in->archive, &text, e) < 0)
+		return -1;
+	if (text.len > 0 &&
 	    manifest_parse(&m, text.data, text.len, &ignored) == 0) {
 		in->is_lossy_rescue = m.rescue_lost_data;
 		in->cluster_id = m.cluster_id;
 		in->timeline = m.timeline;
 	}
-	manifest_clear(&m);
-	buf_close(&text);
-	return rc;
+	return 0;
 }
 
 static int next_entry(struct database_extract *in, const struct tar_entry **p,

@@ -120,16 +120,14 @@ static int patch(struct database_rewrite *w,
 static int copy_to(struct database_rewrite *w, int fd, bool temporary,
                    struct err *e)
 {
-	struct outfile out = OUTFILE_INIT;
-	int rc = outfile_open(&out, fd, 0, w->name, e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
 
+	if (outfile_open(&out, fd, 0, w->name, e) < 0)
+		return -1;
 	out.lazy = temporary;
-	if (rc == 0)
-		rc = database_extract_copy(w->in, &out, e);
-	if (rc == 0)
-		rc = outfile_flush(&out, e);
-	outfile_close(&out);
-	return rc;
+	if (database_extract_copy(w->in, &out, e) < 0)
+		return -1;
+	return outfile_flush(&out, e);
 }
 
 /* Do the compaction that a revision bump schedules.  etcd takes several times
@@ -263,25 +261,21 @@ void database_rewrite_close(struct database_rewrite *w)
 int database_rewrite_add_digest(struct outfile *out, struct err *e)
 {
 	unsigned char block[64 << 10], sum[DIGEST_LEN];
-	struct digest d = DIGEST_INIT;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	uint64_t at = 0;
-	ssize_t n = 0;
-	int rc = outfile_flush(out, e);
 
-	if (rc == 0)
-		rc = digest_init(&d, e);
-	while (rc == 0 && at < out->size) {
-		n = file_read_at(out->fd, block, sizeof(block), at);
+	if (outfile_flush(out, e) < 0 || digest_init(&d, e) < 0)
+		return -1;
+	while (at < out->size) {
+		ssize_t n = file_read_at(out->fd, block, sizeof(block), at);
+
 		if (n <= 0)
-			rc = err_sys(e, "cannot read the database");
-		else
-			digest_update(&d, block, (size_t)n);
+			return err_sys(e, "cannot read the database");
+		digest_update(&d, block, (size_t)n);
 		at += (uint64_t)n;
 	}
-	if (rc == 0)
-		rc = digest_final(&d, sum, e);
-	digest_clear(&d);
-	if (rc == 0)
-		rc = outfile_append(out, sum, sizeof(sum), e);
-	return rc == 0 ? outfile_flush(out, e) : -1;
+	if (digest_final(&d, sum, e) < 0 ||
+	    outfile_append(out, sum, sizeof(sum), e) < 0)
+		return -1;
+	return outfile_flush(out, e);
 }

@@ -68,21 +68,16 @@ static int write_database(struct exporter *x, struct err *e)
 
 static int inspect_keys(struct exporter *x, struct err *e)
 {
-	struct tree t = TREE_INIT;
-	struct keyspace v = KEYSPACE_INIT;
-	int rc = -1;
+	AUTO(tree_close) struct tree t = TREE_INIT;
+	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
 
 	if (tree_open(&t, x->file.fd, e) < 0 ||
 	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) < 0)
-		goto out;
+		return -1;
 	x->r->origin = cluster_origin_of(&v);
 	if (x->o->check != NULL && x->o->check(x->o->arg, &v, e) < 0)
-		goto out;
-	rc = 0;
-out:
-	keyspace_close(&v);
-	tree_close(&t);
-	return rc;
+		return -1;
+	return 0;
 }
 
 static int add_digest(struct exporter *x, struct err *e)

@@ -466,27 +466,22 @@ static int allow_for_clocks(struct retention_entry *v, size_t n,
                             const struct retention_rules *r, int64_t now,
                             struct err *e)
 {
-	struct retention_entry *other = calloc(n + 1, sizeof(*other));
-	struct ranked *order = calloc(n + 1, sizeof(*order));
-	int rc;
+	AUTO_FREE struct retention_entry *other = calloc(n + 1, sizeof(*other));
+	AUTO_FREE struct ranked *order = calloc(n + 1, sizeof(*order));
 
-	if (other == NULL || order == NULL) {
-		rc = err_nomem(e);
-		goto out;
-	}
+	if (other == NULL || order == NULL)
+		return err_nomem(e);
 	keep_misdated(order, rank(v, n, now, order), now);
 	for (size_t i = 0; i < n; i++)
 		other[i] = v[i];
 	redate(order, rank(other, n, now, order), now);
-	rc = plan_by_date(other, n, r, now, e);
-	for (size_t i = 0; rc == 0 && i < n; i++)
+	if (plan_by_date(other, n, r, now, e) < 0)
+		return -1;
+	for (size_t i = 0; i < n; i++)
 		if (other[i].keep && !v[i].keep)
 			keep_in_doubt(&v[i], "not expired by the times of the "
 			              "uploads");
-out:
-	free(order);
-	free(other);
-	return rc;
+	return 0;
 }
 
 /* ---- snapshots whose comparison was deferred ---- */
@@ -496,8 +491,7 @@ static int expire_deferred(struct retention_entry *v, size_t n,
                            struct err *e)
 {
 	bool has_verified = false, has_deferred = false;
-	struct retention_entry *other;
-	int rc;
+	AUTO_FREE struct retention_entry *other = NULL;
 
 	for (size_t i = 0; i < n; i++) {
 		has_verified |= counts(&v[i], now);
@@ -513,14 +507,13 @@ static int expire_deferred(struct retention_entry *v, size_t n,
 		if (v[i].is_deferred)
 			other[i].verdict = VERDICT_VERIFIED;
 	}
-	rc = plan_by_date(other, n, r, now, e);
-	if (rc == 0)
-		rc = allow_for_clocks(other, n, r, now, e);
-	for (size_t i = 0; rc == 0 && i < n; i++)
+	if (plan_by_date(other, n, r, now, e) < 0 ||
+	    allow_for_clocks(other, n, r, now, e) < 0)
+		return -1;
+	for (size_t i = 0; i < n; i++)
 		if (v[i].is_deferred && v[i].keep && !other[i].keep)
 			decide(&v[i], false, other[i].reason);
-	free(other);
-	return rc;
+	return 0;
 }
 
 int retention_plan(struct retention_entry *v, size_t n,

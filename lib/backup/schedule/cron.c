@@ -440,10 +440,9 @@ int cron_next(const struct cron *c, int64_t after, int64_t *out, struct err *e)
 int cron_longest_gap(const struct cron *c, int64_t from, int64_t until,
                      int64_t *out, struct err *e)
 {
-	struct time_zone z = TIME_ZONE_INIT;
+	AUTO(time_zone_leave) struct time_zone z = TIME_ZONE_INIT;
 	struct err ignored = ERR_INIT;
 	int64_t slot, next, longest = 0;
-	int rc = -1;
 
 	if (time_zone_enter(&z, c->zone, e) < 0)
 		return -1;
@@ -451,14 +450,11 @@ int cron_longest_gap(const struct cron *c, int64_t from, int64_t until,
 		slot = from;
 	do {
 		if (next_in(c, &z, slot, &next, e) < 0)
-			goto out;
+			return -1;
 		if (next - slot > longest)
 			longest = next - slot;
 		slot = next;
 	} while (slot < until);
 	*out = longest;
-	rc = 0;
-out:
-	time_zone_leave(&z);
-	return rc;
+	return 0;
 }

@@ -99,26 +99,23 @@ static int exchange(struct http *http, const char *url, const struct buf *form,
 	static const char *const headers[] = {
 		"Content-Type: application/x-www-form-urlencoded", NULL,
 	};
-	struct buf response = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 	struct http_call c = {
 		.method = "POST", .url = url, .headers = headers,
 		.version = HTTP_1, .body = form->data, .body_len = form->len,
 		.on_data = buf_collect, .arg = &response, .total_ms = 30000,
 	};
-	int rc = http_run(http, &c, stop, e);
 
-	if (rc == 0)
-		rc = read_result(&response, out, e);
-	if (rc == 0 && (c.status != 200 || out->secret[0] == '\0')) {
-		(void)err_set(e, ERR_USAGE, "%s returned no credentials for "
-		              "the web identity token: %d %s %s",
-		              url, c.status, out->code,
-		              out->message);
-		rc = err_hint(e, "check AWS_WEB_IDENTITY_TOKEN_FILE and "
-		              "AWS_ROLE_ARN");
-	}
-	file_wipe(&response);
-	return rc;
+	if (http_run(http, &c, stop, e) < 0 ||
+	    read_result(&response, out, e) < 0)
+		return -1;
+	if (c.status == 200 && out->secret[0] != '\0')
+		return 0;
+	(void)err_set(e, ERR_USAGE, "%s returned no credentials for "
+	              "the web identity token: %d %s %s",
+	              url, c.status, out->code, out->message);
+	return err_hint(e,
+	                "check AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN");
 }
 
 int aws_role_for_token(struct buf *out, const struct aws_role_sts *at,
@@ -184,20 +181,15 @@ static int request(const struct imds *m, const char *method,
 static int read_keys(struct buf *response, struct buf *out, struct err *e)
 {
 	const char *access, *secret, *token;
-	struct json *j = NULL;
-	int rc = json_parse_buf(&j, response, e);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0 && (json_get_str(j, "AccessKeyId", &access, e) < 0 ||
-	                json_get_str(j, "SecretAccessKey", &secret, e) < 0 ||
-	                json_get_str(j, "Token", &token, e) < 0))
-		rc = -1;
 	/* Callers would take ERR_CORRUPT for damage to the requested file. */
-	if (rc < 0)
-		(void)err_reclassify(e, ERR_REMOTE);
-	else
-		rc = write_keys(out, access, secret, token, e);
-	json_free(j);
-	return rc;
+	if (json_parse_buf(&j, response, e) < 0 ||
+	    json_get_str(j, "AccessKeyId", &access, e) < 0 ||
+	    json_get_str(j, "SecretAccessKey", &secret, e) < 0 ||
+	    json_get_str(j, "Token", &token, e) < 0)
+		return err_reclassify(e, ERR_REMOTE);
+	return write_keys(out, access, secret, token, e);
 }
 
 static int fetch_keys(struct imds *m, struct buf *response, struct buf *out,

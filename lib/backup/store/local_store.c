@@ -272,22 +272,19 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 {
 	const struct local_store *f = (const struct local_store *)s;
 	unsigned char md[DIGEST_LEN] = { 0 }, copied[DIGEST_LEN];
-	struct atomic_file copy = ATOMIC_FILE_INIT;
-	int rc = atomic_file_open_in(&copy, f->fd, f->path, name, 0600, e);
+	AUTO(atomic_file_close) struct atomic_file copy = ATOMIC_FILE_INIT;
 
-	if (rc == 0)
-		rc = digest_fd(fd, name, &copy, md, e);
-	if (rc == 0)
-		rc = atomic_file_sync(&copy, e);
-	if (rc == 0)
-		rc = digest_fd(copy.fd, name, NULL, copied, e);
-	if (rc == 0 && memcmp(md, copied, sizeof(md)) != 0)
-		rc = err_set(e, ERR_CORRUPT, "the data read back from '%s' "
-		             "differs from what was written", f->path);
-	if (rc == 0 && atomic_file_publish_as(&copy, name, e) < 0)
-		rc = e->kind == ERR_REFUSED ? compare(s, name, md, e) : -1;
-	atomic_file_close(&copy);
-	return rc;
+	if (atomic_file_open_in(&copy, f->fd, f->path, name, 0600, e) < 0 ||
+	    digest_fd(fd, name, &copy, md, e) < 0 ||
+	    atomic_file_sync(&copy, e) < 0 ||
+	    digest_fd(copy.fd, name, NULL, copied, e) < 0)
+		return -1;
+	if (memcmp(md, copied, sizeof(md)) != 0)
+		return err_set(e, ERR_CORRUPT, "the data read back from '%s' "
+		               "differs from what was written", f->path);
+	if (atomic_file_publish_as(&copy, name, e) < 0)
+		return e->kind == ERR_REFUSED ? compare(s, name, md, e) : -1;
+	return 0;
 }
 
 static int append(struct store *s, const char *name,
@@ -402,15 +399,13 @@ static int note(struct store *s, const char *name, const struct buf *text,
 static int check_access(struct store *s, bool deletes, struct err *warning,
                         struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = tempfile_open(&t, s->path, e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
 	(void)deletes;
 	(void)warning;
-	if (rc == 0)
-		rc = tempfile_write(&t, 0, "", 1, e);
-	tempfile_close(&t);
-	return rc;
+	if (tempfile_open(&t, s->path, e) < 0)
+		return -1;
+	return tempfile_write(&t, 0, "", 1, e);
 }
 
 static void release(struct store *s)

@@ -210,22 +210,19 @@ static int request(struct s3 *s, const struct listing *j,
 
 static int read_pages(struct s3 *s, struct listing *j, struct err *e)
 {
-	struct buf response = BUF_INIT(BUF_MAX_RPC);
-	struct strvec from = STRVEC_INIT;
-	int rc;
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_RPC);
+	AUTO(strvec_clear) struct strvec from = STRVEC_INIT;
 
 	strvec_add(&from, "%s", j->versions ? "versions=" : "list-type=2");
 	do {
-		rc = strvec_check(&from, e);
-		if (rc == 0)
-			rc = request(s, j, &from, &response, e);
-		if (rc == 0 && (read_page(j, &response, e) < 0 ||
-		                (j->more && next_query(j, &from, e) < 0)))
-			rc = err_wrap(e, "'%s'", s3_name(s));
-	} while (rc == 0 && j->more);
-	strvec_clear(&from);
-	buf_close(&response);
-	return rc;
+		if (strvec_check(&from, e) < 0 ||
+		    request(s, j, &from, &response, e) < 0)
+			return -1;
+		if (read_page(j, &response, e) < 0 ||
+		    (j->more && next_query(j, &from, e) < 0))
+			return err_wrap(e, "'%s'", s3_name(s));
+	} while (j->more);
+	return 0;
 }
 
 int s3_list(struct s3 *s, const char *prefix, s3_list_visit on_item, void *arg,

@@ -21,26 +21,22 @@ static int write_marker(struct atomic_file *marker, const char *dir,
                         const struct s3_multipart_log *b, struct err *e)
 {
 	char hex[DIGEST_HEX + 1] = "", name[DIGEST_HEX + 32];
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	/* The key is last because it may contain newlines. */
 	buf_printf(&text, "%s\n%s\n%s", b->store, b->upload, b->key);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = digest_of_hex(text.data, text.len, hex, e);
+	if (buf_check(&text, e) < 0 ||
+	    digest_of_hex(text.data, text.len, hex, e) < 0)
+		return -1;
 	(void)snprintf(name, sizeof(name), PREFIX "%.32s" SUFFIX, hex);
-	if (rc == 0)
-		rc = atomic_file_open(marker, dir, name, 0600, e);
+	if (atomic_file_open(marker, dir, name, 0600, e) < 0)
+		return -1;
 	/* Lock before the rename, so that no other run finds it unlocked. */
-	if (rc == 0 && flock(marker->fd, LOCK_EX | LOCK_NB) < 0)
-		rc = err_sys(e, "cannot lock '%s'", name);
-	if (rc == 0)
-		rc = atomic_file_write(marker, text.data, text.len, e);
-	if (rc == 0)
-		rc = atomic_file_publish(marker, e);
-	buf_close(&text);
-	return rc;
+	if (flock(marker->fd, LOCK_EX | LOCK_NB) < 0)
+		return err_sys(e, "cannot lock '%s'", name);
+	if (atomic_file_write(marker, text.data, text.len, e) < 0)
+		return -1;
+	return atomic_file_publish(marker, e);
 }
 
 void s3_multipart_log_open(struct atomic_file *marker, const char *dir,

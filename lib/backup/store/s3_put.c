@@ -46,19 +46,18 @@ static int read_chunk(const struct transfer *j, uint64_t at, size_t *out_len,
 
 static int digest_file(struct transfer *j, struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	int rc = digest_init(&d, e);
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 
-	for (uint64_t at = 0; rc == 0 && at < j->size; at += S3_BODY_MAX) {
+	if (digest_init(&d, e) < 0)
+		return -1;
+	for (uint64_t at = 0; at < j->size; at += S3_BODY_MAX) {
 		size_t len = 0;
 
-		rc = read_chunk(j, at, &len, e);
+		if (read_chunk(j, at, &len, e) < 0)
+			return -1;
 		digest_update(&d, j->buffer, len);
 	}
-	if (rc == 0)
-		rc = digest_final_hex(&d, j->sha256, e);
-	digest_clear(&d);
-	return rc;
+	return digest_final_hex(&d, j->sha256, e);
 }
 
 /* ---- requests ---- */
@@ -77,14 +76,14 @@ static int request(struct transfer *j, const char *method,
                    const char *query, const void *body, size_t len,
                    struct buf *out, struct err *e)
 {
-	struct strvec q = STRVEC_INIT, h = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec h = STRVEC_INIT;
 	struct s3_call c = {
 		.method = method, .key = j->key, .query = &q, .headers = &h,
 		.body = body, .body_len = len, .out = out,
 		.idle_ms = wait_ms(WAIT_BUCKET_JOIN),
 		.on_header = on_header, .arg = j,
 	};
-	int rc;
 
 	if (query != NULL)
 		strvec_add(&q, "%s", query);
@@ -92,12 +91,9 @@ static int request(struct transfer *j, const char *method,
 		strvec_add(&q, "uploadId=%s", j->upload);
 	else
 		strvec_add(&h, "x-amz-meta-sha256:%s", j->sha256);
-	rc = q.failed ? err_nomem(e) : strvec_check(&h, e);
-	if (rc == 0)
-		rc = s3_call(j->s, &c, e);
-	strvec_clear(&q);
-	strvec_clear(&h);
-	return rc;
+	if (strvec_check(&q, e) < 0 || strvec_check(&h, e) < 0)
+		return -1;
+	return s3_call(j->s, &c, e);
 }
 
 static int upload_small(struct transfer *j, struct err *e)
@@ -151,22 +147,17 @@ static int upload_part(struct transfer *j, unsigned number, struct err *e)
 
 static int finish(struct transfer *j, struct err *e)
 {
-	struct buf list = BUF_INIT(BUF_MAX_RPC), response = BUF_INIT(
-		BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 
 	buf_puts(&list, "<CompleteMultipartUpload>");
 	for (size_t i = 0; i < j->tags.count; i++)
 		buf_printf(&list, "<Part><PartNumber>%zu</PartNumber><ETag>%s"
 		           "</ETag></Part>", i + 1, j->tags.list[i]);
 	buf_puts(&list, "</CompleteMultipartUpload>");
-	rc = j->tags.failed ? err_nomem(e) : buf_check(&list, e);
-	if (rc == 0)
-		rc = request(j, "POST", NULL, list.data, list.len, &response,
-		             e);
-	buf_close(&list);
-	buf_close(&response);
-	return rc;
+	if (strvec_check(&j->tags, e) < 0 || buf_check(&list, e) < 0)
+		return -1;
+	return request(j, "POST", NULL, list.data, list.len, &response, e);
 }
 
 /* Abort the upload. Returns true if it no longer exists. */

@@ -75,27 +75,25 @@ static void append_headers(const struct strvec *headers, struct buf *out,
 static int sign(const struct s3_keys *keys, const char *scope,
                 const char *text, char out[DIGEST_HEX + 1], struct err *e)
 {
-	struct buf secret = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf secret = BUF_INIT(BUF_MAX_LINE);
 	unsigned char md[DIGEST_LEN];
-	int rc;
 
 	buf_printf(&secret, "AWS4%s", keys->secret);
-	rc = buf_check(&secret, e);
-	if (rc == 0)
-		rc = digest_hmac(secret.data, secret.len, scope,
-		                 strcspn(scope, "/"), md, e);
+	if (buf_check(&secret, e) < 0 ||
+	    digest_hmac(secret.data, secret.len, scope, strcspn(scope, "/"),
+	                md, e) < 0)
+		return -1;
 	/* Continue the key derivation with the region, service and
 	 * terminator. */
-	for (scope += strcspn(scope, "/"); rc == 0 && *scope != '\0';
+	for (scope += strcspn(scope, "/"); *scope != '\0';
 	     scope += 1 + strcspn(scope + 1, "/"))
-		rc = digest_hmac(md, sizeof(md), scope + 1,
-		                 strcspn(scope + 1, "/"), md, e);
-	if (rc == 0)
-		rc = digest_hmac(md, sizeof(md), text, strlen(text), md, e);
-	if (rc == 0)
-		digest_hex(md, sizeof(md), out);
-	file_wipe(&secret);
-	return rc;
+		if (digest_hmac(md, sizeof(md), scope + 1,
+		                strcspn(scope + 1, "/"), md, e) < 0)
+			return -1;
+	if (digest_hmac(md, sizeof(md), text, strlen(text), md, e) < 0)
+		return -1;
+	digest_hex(md, sizeof(md), out);
+	return 0;
 }
 
 /* ---- signing ---- */
@@ -117,10 +115,9 @@ int s3_sign(const struct s3_request *r, const struct s3_keys *keys,
             const char *region, int64_t now, struct buf *out_target,
             struct strvec *out_headers, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT), names = BUF_INIT(
-		BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_LINE);
 	char when[CLOCK_TEXT], scope[120], hex[DIGEST_HEX + 1];
-	int rc;
 
 	clock_format_compact(now * CLOCK_NS, when);
 	(void)snprintf(scope, sizeof(scope), "%.8s/%.80s/s3/aws4_request", when,
@@ -140,24 +137,17 @@ int s3_sign(const struct s3_request *r, const struct s3_keys *keys,
 	buf_puts(&text, "\n");
 	append_headers(out_headers, &text, &names);
 	buf_puts(&text, r->sha256);
-	rc = buf_check(out_target, e) < 0 || buf_check(&text, e) < 0 ||
-	     buf_check(&names, e) < 0 ? -1
-	     : digest_of_hex(text.data, text.len, hex, e);
-	if (rc == 0) {
-		buf_clear(&text);
-		buf_printf(&text, KIND "\n%s\n%s\n%s", when, scope, hex);
-		rc = buf_check(&text, e);
-	}
-	if (rc == 0)
-		rc = sign(keys, scope, text.data, hex, e);
-	if (rc == 0) {
-		strvec_add(out_headers,
-		           "authorization:" KIND " Credential=%s/%s"
-		           ",SignedHeaders=%s,Signature=%s",
-		           keys->access, scope, names.data, hex);
-		rc = strvec_check(out_headers, e);
-	}
-	buf_close(&text);
-	buf_close(&names);
-	return rc;
+	if (buf_check(out_target, e) < 0 || buf_check(&text, e) < 0 ||
+	    buf_check(&names, e) < 0 ||
+	    digest_of_hex(text.data, text.len, hex, e) < 0)
+		return -1;
+	buf_clear(&text);
+	buf_printf(&text, KIND "\n%s\n%s\n%s", when, scope, hex);
+	if (buf_check(&text, e) < 0 || sign(keys, scope, text.data, hex, e) < 0)
+		return -1;
+	strvec_add(out_headers,
+	           "authorization:" KIND " Credential=%s/%s"
+	           ",SignedHeaders=%s,Signature=%s",
+	           keys->access, scope, names.data, hex);
+	return strvec_check(out_headers, e);
 }

@@ -460,8 +460,7 @@ static int remove_some(struct store *s, const struct segments *f, size_t from,
 /* Delete the first segment last, so that a later run can find any leftovers. */
 int segments_remove(struct store *s, const char *name, struct err *e)
 {
-	struct segments *f;
-	int rc;
+	AUTO_FREE struct segments *f = NULL;
 
 	if (!segments_are_possible(s, name))
 		return 0;
@@ -469,9 +468,8 @@ int segments_remove(struct store *s, const char *name, struct err *e)
 	f = list(s, name, e);
 	if (f == NULL)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = remove_some(s, f, 1, f->count, e);
-	if (rc == 0)
-		rc = remove_some(s, f, 0, 1, e);
-	free(f);
-	return rc < 0 ? -1 : 1;
+	if (remove_some(s, f, 1, f->count, e) < 0 ||
+	    remove_some(s, f, 0, 1, e) < 0)
+		return -1;
+	return 1;
 }

@@ -387,24 +387,20 @@ static int pin(struct store *s, const char *name, bool on, struct err *e)
 static int replace(const struct store *s, const char *name,
                    const struct buf *text, const char *path, struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	struct err ignored = ERR_INIT;
 	char part[PATH_SIZE];
-	int rc = set_part(s, name, part, e);
 
-	if (rc < 0)
+	if (set_part(s, name, part, e) < 0)
 		return -1;
-	rc = tempfile_open(&t, NULL, e);
-	if (rc == 0)
-		rc = tempfile_write(&t, 0, text->data, text->len, e);
-	if (rc == 0)
-		rc = sftp_io_write(of(s)->sftp, part, t.fd, e);
-	if (rc == 0)
-		rc = sftp_replace(of(s)->sftp, part, path, e);
-	if (rc < 0)
+	if (tempfile_open(&t, NULL, e) < 0 ||
+	    tempfile_write(&t, 0, text->data, text->len, e) < 0 ||
+	    sftp_io_write(of(s)->sftp, part, t.fd, e) < 0 ||
+	    sftp_replace(of(s)->sftp, part, path, e) < 0) {
 		(void)!sftp_remove(of(s)->sftp, part, &ignored);
-	tempfile_close(&t);
-	return rc;
+		return -1;
+	}
+	return 0;
 }
 
 static int note(struct store *s, const char *name, const struct buf *text,
@@ -445,19 +441,18 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 static int write_and_compare(const struct store *s, const char *part,
                              struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	bool same = false;
-	int rc = -1;
 
-	if (tempfile_open(&t, NULL, e) == 0 &&
-	    tempfile_write(&t, 0, "", 1, e) == 0 &&
-	    sftp_io_write(of(s)->sftp, part, t.fd, e) == 0)
-		rc = compare(s, part, part, t.fd, &same, e);
-	if (rc == 0 && !same)
-		rc = err_set(e, ERR_CORRUPT, "'%s' differs from what was "
-		             "written", part);
-	tempfile_close(&t);
-	return rc;
+	if (tempfile_open(&t, NULL, e) < 0 ||
+	    tempfile_write(&t, 0, "", 1, e) < 0 ||
+	    sftp_io_write(of(s)->sftp, part, t.fd, e) < 0 ||
+	    compare(s, part, part, t.fd, &same, e) < 0)
+		return -1;
+	if (!same)
+		return err_set(e, ERR_CORRUPT, "'%s' differs from what was "
+		               "written", part);
+	return 0;
 }
 
 static int check_access(struct store *s, bool deletes, struct err *warning,

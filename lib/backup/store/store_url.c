@@ -100,20 +100,18 @@ static int open_bucket(struct store **out, const struct store_url *a,
 {
 	const char *at = a->at + strlen(S3);
 	size_t n = strcspn(at, "/");
-	struct aws_keys found = AWS_KEYS_INIT;
+	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
 	char bucket[200];
 	struct s3_store_options o = {
 		.directory = at + n, .notes = a->notes,
 		.versions_at_ms = a->versions_at_ms,
 	};
-	int rc = store_url_resolve(a, stop, &found, &o.s3, e);
 
+	if (store_url_resolve(a, stop, &found, &o.s3, e) < 0)
+		return -1;
 	(void)snprintf(bucket, sizeof(bucket), "%.*s", (int)n, at);
 	o.s3.bucket = bucket;
-	if (rc == 0)
-		rc = s3_store_open(out, &o, e);
-	aws_keys_clear(&found);
-	return rc;
+	return s3_store_open(out, &o, e);
 }
 
 /* Split [USER@]HOST[:PORT] in place. */

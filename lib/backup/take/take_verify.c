@@ -209,25 +209,20 @@ bool take_verify_is_outvoted(const struct take_run *t)
 int take_verify(struct take_run *t, struct err *e)
 {
 	const struct db_check_summary *s = &t->image.sum;
-	struct take_hashkv *p = calloc(1, sizeof(*p));
+	AUTO_FREE struct take_hashkv *p = calloc(1, sizeof(*p));
 	enum verdict verdict = VERDICT_UNPROVEN;
-	int rc = -1;
 
 	if (p == NULL)
 		return err_nomem(e);
 	t->m->hash_revision = s->revision;
 	t->m->hash_compact_revision = db_check_effective_compaction(s);
 	if (db_check_hash_kv(&t->image, s->revision,
-	                     t->m->hash_compact_revision, &t->m->hash,
-	                     e) == 0 &&
-	    find_members(t, e) == 0 && take_hashkv(t, p, e) == 0 &&
+	                     t->m->hash_compact_revision, &t->m->hash, e) < 0 ||
+	    find_members(t, e) < 0 || take_hashkv(t, p, e) < 0 ||
 	    consistency_compare(&t->image, s->revision, p->answer,
-	                        p->reach.count, &verdict, e) == 0)
-		rc = 0;
-	if (rc == 0)
-		add_results(t, p, verdict);
-	if (rc == 0)
-		describe(t);
-	free(p);
-	return rc;
+	                        p->reach.count, &verdict, e) < 0)
+		return -1;
+	add_results(t, p, verdict);
+	describe(t);
+	return 0;
 }

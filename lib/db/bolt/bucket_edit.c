@@ -84,8 +84,8 @@ static int edge_branch(struct editor *ed, const struct page *p,
                        struct err *e)
 {
 	size_t n = p->count - 1u, total = n + below->n, left = total;
-	struct bulk_load_element *items = malloc(total * sizeof(*items));
-	int rc;
+	AUTO_FREE struct bulk_load_element *items =
+		malloc(total * sizeof(*items));
 
 	if (items == NULL)
 		return err_nomem(e);
@@ -102,14 +102,14 @@ static int edge_branch(struct editor *ed, const struct page *p,
 		left = total / 2;
 	out->n = left == total ? 1 : 2;
 	out->up[0] = items[0];
-	rc = bulk_load_page(&ed->d, false, items, left, &out->up[0].child, e);
-	if (rc == 0 && out->n == 2) {
-		out->up[1] = items[left];
-		rc = bulk_load_page(&ed->d, false, items + left, total - left,
-		                    &out->up[1].child, e);
-	}
-	free(items);
-	return rc;
+	if (bulk_load_page(&ed->d, false, items, left, &out->up[0].child,
+	                   e) < 0)
+		return -1;
+	if (out->n == 1)
+		return 0;
+	out->up[1] = items[left];
+	return bulk_load_page(&ed->d, false, items + left, total - left,
+	                      &out->up[1].child, e);
 }
 
 static int check_key_order(const struct bucket_edit *p, const struct page *leaf,

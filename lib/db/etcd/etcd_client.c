@@ -302,7 +302,7 @@ static unsigned total_ms(const struct etcd_client *c,
 static void call(struct etcd_client *c, struct attempt *a, size_t n,
                  const struct etcd_client_rpc *rpc)
 {
-	struct buf request = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf request = BUF_INIT(BUF_MAX_RPC);
 	bool due[ETCD_CLIENT_ENDPOINTS_MAX];
 	char method[METHOD_MAX];
 	struct err e = ERR_INIT;
@@ -317,7 +317,7 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
 			a[i].rc = -1;
 			a[i].err = e;
 		}
-		goto out;
+		return;
 	}
 	model.request = request.data;
 	model.request_len = request.len;
@@ -332,8 +332,6 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
 		for (size_t i = 0; i < n; i++)
 			due[i] = due[i] && login_is_stale(&a[i]);
 	}
-out:
-	buf_close(&request);
 }
 
 /* Return whether it is safe to retry on another endpoint. */

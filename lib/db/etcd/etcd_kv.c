@@ -98,22 +98,19 @@ static int walk(struct etcd_client *c, struct walk *w, struct err *e)
 {
 	struct etcd_client_rpc rpc = { .method = "KV/Range",
 		.request = &w->m.base, .idempotent = true };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 
 	do {
-		rc = etcd_client_call(c, ETCD_CLIENT_ANY, &rpc, &reply, e);
-		if (rc < 0 && etcd_client_too_long(c) && w->m.limit > 1) {
+		if (etcd_client_call(c, ETCD_CLIENT_ANY, &rpc, &reply, e) < 0) {
+			if (!etcd_client_too_long(c) || w->m.limit <= 1)
+				return -1;
 			w->m.limit = w->m.limit / 8 + 1;
 			w->more = true;
-			rc = 0;
-			continue;
+		} else if (parse_page(w, &reply, e) < 0) {
+			return -1;
 		}
-		if (rc == 0)
-			rc = parse_page(w, &reply, e);
-	} while (rc == 0 && w->more);
-	buf_close(&reply);
-	return rc;
+	} while (w->more);
+	return 0;
 }
 
 int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
@@ -162,16 +159,13 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
 		.request = &m.base, .idempotent = true };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 
 	m.key = binary((struct etcd_kv_bytes){ "", 1 });
 	m.count_only = 1;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
-	if (rc == 0)
-		rc = revision_of(&reply, out, rpc.method, e);
-	buf_close(&reply);
-	return rc;
+	if (etcd_client_call(c, endpoint, &rpc, &reply, e) < 0)
+		return -1;
+	return revision_of(&reply, out, rpc.method, e);
 }
 
 /* ---- transactions ---- */

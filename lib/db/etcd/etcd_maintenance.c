@@ -80,13 +80,11 @@ int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Status",
 		.request = &m.base, .idempotent = true };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 
-	if (rc == 0)
-		rc = decode_status(&reply, out, e);
-	buf_close(&reply);
-	return rc;
+	if (etcd_client_call(c, endpoint, &rpc, &reply, e) < 0)
+		return -1;
+	return decode_status(&reply, out, e);
 }
 
 void etcd_maintenance_status_all(

@@ -22,20 +22,19 @@ static int add_member(const struct page_item *item, struct buf *out,
 
 int stored_members_read(int fd, struct buf *out, struct err *e)
 {
-	struct tree t = TREE_INIT;
+	AUTO(tree_close) struct tree t = TREE_INIT;
 	struct tree_bucket members;
 	struct tree_cursor cursor;
 	struct page_item item;
 	bool found = false;
-	int rc = tree_open(&t, fd, e);
+	int rc;
 
-	if (rc == 0)
-		rc = tree_bucket(&t, "members", &members, e);
-	if (rc == 0)
-		rc = tree_first(&cursor, &t, &members, e);
-	while (rc == 0 && (rc = tree_next(&cursor, &item, &found, e)) == 0 &&
-	       found)
-		rc = add_member(&item, out, e);
-	tree_close(&t);
+	if (tree_open(&t, fd, e) < 0 ||
+	    tree_bucket(&t, "members", &members, e) < 0 ||
+	    tree_first(&cursor, &t, &members, e) < 0)
+		return -1;
+	while ((rc = tree_next(&cursor, &item, &found, e)) == 0 && found)
+		if (add_member(&item, out, e) < 0)
+			return -1;
 	return rc;
 }

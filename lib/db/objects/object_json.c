@@ -564,9 +564,8 @@ int object_json(const struct object *o, struct object_print *p, struct buf *out,
 static int parse_text(const struct object_print *p, struct json_peek all,
                       struct json **out, struct err *e)
 {
-	struct buf rest = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf rest = BUF_INIT(BUF_MAX_RPC);
 	struct json_peek fields;
-	int rc;
 
 	if (!p->omits_managed_fields ||
 	    !json_peek_member(all, "metadata", &fields) ||
@@ -581,11 +580,9 @@ static int parse_text(const struct object_print *p, struct json_peek all,
 	buf_append(&rest, all.at, (size_t)(fields.at - all.at));
 	buf_puts(&rest, "[]");
 	buf_append(&rest, fields.end, (size_t)(all.end - fields.end));
-	rc = buf_check(&rest, e);
-	if (rc == 0)
-		rc = json_parse_stored(out, rest.data, rest.len, rest.max, e);
-	file_wipe(&rest);
-	return rc;
+	if (buf_check(&rest, e) < 0)
+		return -1;
+	return json_parse_stored(out, rest.data, rest.len, rest.max, e);
 }
 
 int object_json_parse(const struct object *o, struct object_print *p,

@@ -195,39 +195,38 @@ static int verify_wal(const struct initial_cluster *m,
                       const struct initial_cluster_one *self, int fd,
                       struct err *e)
 {
-	struct buf want = BUF_INIT(BOOTSTRAP_MAX);
-	struct wal_in w = WAL_IN_INIT;
+	AUTO(buf_close) struct buf want = BUF_INIT(BOOTSTRAP_MAX);
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
 	bool found = true;
-	int rc = bootstrap_wal(m, self, &want, e);
 	char head[4096];
 
+	if (bootstrap_wal(m, self, &want, e) < 0)
+		return -1;
 	wal_in_open(&w, fd, 0);
-	while (rc == 0 && found)
-		rc = wal_in_next(&w, &r, &found, e);
-	if (rc == 0 && w.at != want.len)
-		rc = err_set(e, ERR_CORRUPT, "the WAL reads back as %" PRIu64
-		             " bytes, but %zu were written", w.at, want.len);
-	for (size_t at = 0; rc == 0 && at < want.len; at += sizeof(head)) {
+	while (found)
+		if (wal_in_next(&w, &r, &found, e) < 0)
+			return -1;
+	if (w.at != want.len)
+		return err_set(e, ERR_CORRUPT, "the WAL reads back as %" PRIu64
+		               " bytes, but %zu were written", w.at, want.len);
+	for (size_t at = 0; at < want.len; at += sizeof(head)) {
 		size_t n = want.len - at < sizeof(head) ? want.len - at
 		                                        : sizeof(head);
 
 		if (file_read_at(fd, head, n, at) != (ssize_t)n ||
 		    memcmp(head, want.data + at, n) != 0)
-			rc = err_set(e, ERR_CORRUPT,
-			             "the WAL differs from what was written");
+			return err_set(e, ERR_CORRUPT,
+			               "the WAL differs from what was written");
 	}
-	wal_in_close(&w);
-	buf_close(&want);
-	return rc;
+	return 0;
 }
 
 static int verify_snap(const struct initial_cluster *m, int fd, struct err *e)
 {
-	struct buf b = BUF_INIT(BOOTSTRAP_MAX);
+	AUTO(buf_close) struct buf b = BUF_INIT(BOOTSTRAP_MAX);
 	struct snapfile s;
 	ssize_t n;
-	int rc;
 
 	for (;;) {
 		char *p = buf_reserve(&b, 4096);
@@ -237,18 +236,19 @@ static int verify_snap(const struct initial_cluster *m, int fd, struct err *e)
 			break;
 		b.len += (size_t)n;
 	}
-	rc = n < 0 ? err_set(e, ERR_SYS, "cannot read the raft snapshot")
-	           : snapfile_read(&s, b.data, b.len, e);
-	if (rc == 0 && (s.index != bootstrap_index(m) ||
-	    s.term != BOOTSTRAP_TERM || s.n_voters != m->n))
-		rc = err_set(e, ERR_CORRUPT,
-		             "the raft snapshot differs from what was written");
-	for (size_t i = 0; rc == 0 && i < m->n; i++)
+	if (n < 0)
+		return err_set(e, ERR_SYS, "cannot read the raft snapshot");
+	if (snapfile_read(&s, b.data, b.len, e) < 0)
+		return -1;
+	if (s.index != bootstrap_index(m) || s.term != BOOTSTRAP_TERM ||
+	    s.n_voters != m->n)
+		return err_set(e, ERR_CORRUPT, "the raft snapshot differs from "
+		               "what was written");
+	for (size_t i = 0; i < m->n; i++)
 		if (s.voters[i] != m->list[i].id)
-			rc = err_set(e, ERR_CORRUPT, "the raft snapshot lists "
-			             "the wrong voters");
-	buf_close(&b);
-	return rc;
+			return err_set(e, ERR_CORRUPT, "the raft snapshot "
+			               "lists the wrong voters");
+	return 0;
 }
 
 int bootstrap_verify(const struct initial_cluster *m,

@@ -128,14 +128,12 @@ int encryption_config_parse(struct encryption_config *x, const char *path,
 int encryption_config_read(struct encryption_config *x, const char *path,
                            struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc = state_keys_read(path, &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
 	x->count = 0;
-	if (rc == 0)
-		rc = encryption_config_parse(x, path, &text, e);
-	file_wipe(&text);
-	return rc;
+	if (state_keys_read(path, &text, e) < 0)
+		return -1;
+	return encryption_config_parse(x, path, &text, e);
 }
 
 void encryption_config_clear(struct encryption_config *x)

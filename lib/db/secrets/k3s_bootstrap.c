@@ -81,16 +81,12 @@ int k3s_bootstrap_parse_token(struct k3s_bootstrap_token *out, const char *path,
 int k3s_bootstrap_read_token(struct k3s_bootstrap_token *out, const char *path,
                              struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = file_read_secret(path, &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = k3s_bootstrap_parse_token(out, path, text.len > 0
-		                               ? text.data : "", text.len, e);
-	else
-		(void)err_wrap(e, "server token");
-	file_wipe(&text);
-	return rc;
+	if (file_read_secret(path, &text, e) < 0)
+		return err_wrap(e, "server token");
+	return k3s_bootstrap_parse_token(out, path, text.len > 0
+	                                 ? text.data : "", text.len, e);
 }
 
 void k3s_bootstrap_clear_token(struct k3s_bootstrap_token *t)

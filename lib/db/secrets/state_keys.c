@@ -72,15 +72,15 @@ int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
 
 int state_keys_read(const char *path, struct buf *out, struct err *e)
 {
-	struct buf file = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf file = BUF_INIT(BUF_MAX_STATE);
 	struct err no_state = ERR_INIT;
 	bool is_custom;
-	int rc = file_read(path, &file, e);
 
-	if (rc == 0 && file.len > 0 &&
+	if (file_read(path, &file, e) < 0)
+		return -1;
+	if (file.len > 0 &&
 	    (state_keys_find(&file, out, &is_custom, &no_state) < 0 ||
 	     out->len == 0))
-		rc = buf_collect(out, file.data, file.len, e);
-	file_wipe(&file);
-	return rc;
+		return buf_collect(out, file.data, file.len, e);
+	return 0;
 }

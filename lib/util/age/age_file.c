@@ -50,28 +50,22 @@ int age_file_write_to(struct age_file *f, const struct age_keys *to,
                                    struct err *e), void *arg, struct err *e)
 {
 	unsigned char salt[SALT];
-	struct buf head = BUF_INIT(AGE_HEADER_MAX);
-	int rc;
+	AUTO(buf_close) struct buf head = BUF_INIT(AGE_HEADER_MAX);
 
 	*f = (struct age_file)AGE_FILE_INIT;
 	f->write = write;
 	f->arg = arg;
-	rc = alloc_buffers(f, e) < 0 ||
-	     digest_random(f->key, sizeof(f->key), e) < 0 ||
-	     digest_random(salt, sizeof(salt), e) < 0 ? -1
-	     : age_header_begin(to, f->key, &f->recipients, e);
-	if (rc == 0) {
-		buf_append(&head, f->recipients.data, f->recipients.len);
-		rc = age_header_end(note, f->key, &head, e);
-	}
-	if (rc == 0)
-		rc = open_payload(f, f->key, salt, true, e);
-	if (rc == 0)
-		rc = buf_collect(&head, salt, sizeof(salt), e);
-	if (rc == 0)
-		rc = write(arg, head.data, head.len, e);
-	buf_close(&head);
-	return rc;
+	if (alloc_buffers(f, e) < 0 ||
+	    digest_random(f->key, sizeof(f->key), e) < 0 ||
+	    digest_random(salt, sizeof(salt), e) < 0 ||
+	    age_header_begin(to, f->key, &f->recipients, e) < 0)
+		return -1;
+	buf_append(&head, f->recipients.data, f->recipients.len);
+	if (age_header_end(note, f->key, &head, e) < 0 ||
+	    open_payload(f, f->key, salt, true, e) < 0 ||
+	    buf_collect(&head, salt, sizeof(salt), e) < 0)
+		return -1;
+	return write(arg, head.data, head.len, e);
 }
 
 static int write_chunk(struct age_file *f, bool last, struct err *e)

@@ -100,7 +100,7 @@ int proc_start(struct proc *p, const char *const *argv, struct err *e)
 
 int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 {
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 	struct loader l;
 	int rc = loader_find(&l, e);
 
@@ -110,12 +110,10 @@ int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 	if (rc < 0)
 		return -1;
 	loader_command(&l, argv, &all);
-	rc = strvec_check(&all, e);
-	if (rc == 0)
-		rc = start(p, EXECUTABLE_SELF, (const char *const *)all.list,
-		           -1, getpid(), e);
-	strvec_clear(&all);
-	return rc;
+	if (strvec_check(&all, e) < 0)
+		return -1;
+	return start(p, EXECUTABLE_SELF, (const char *const *)all.list, -1,
+	             getpid(), e);
 }
 
 static int start_connected(struct proc *p, const char *const *argv,

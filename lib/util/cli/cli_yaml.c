@@ -141,20 +141,16 @@ static int set_value(const struct reader *r, const struct yaml_node *n,
                      const struct cli_opt *o, const char *key, void *config,
                      struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err cause = ERR_INIT;
-	int rc = text_of(r, n, o, key, &text, e);
 
-	if (rc == 0) {
-		rc = cli_value_set(o, config, text.data, &cause);
-		if (rc < 0) {
-			(void)yaml_error(r->conf, n, e, "%s: %s", key,
-			                 cause.text);
-			STR_COPY(e->hints, cause.hints);
-		}
-	}
-	buf_close(&text);
-	return rc;
+	if (text_of(r, n, o, key, &text, e) < 0)
+		return -1;
+	if (cli_value_set(o, config, text.data, &cause) == 0)
+		return 0;
+	(void)yaml_error(r->conf, n, e, "%s: %s", key, cause.text);
+	STR_COPY(e->hints, cause.hints);
+	return -1;
 }
 
 static int read_value(struct reader *r, const struct yaml_node *n,

@@ -64,22 +64,21 @@ static int set_phase(struct dir_swap *s, enum dir_swap_phase to, struct err *e)
 /* Fails with ERR_MISSING if the swap has not started. */
 static int read_phase(struct dir_swap *s, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char path[3500];
-	int rc;
 
 	(void)snprintf(path, sizeof(path), "%s/phase", s->own);
-	rc = file_read(path, &text, e);
 	s->phase = DIR_SWAP_PHASES;
-	for (enum dir_swap_phase i = 0; rc == 0 && i < DIR_SWAP_PHASES; i++)
+	if (file_read(path, &text, e) < 0)
+		return -1;
+	for (enum dir_swap_phase i = 0; i < DIR_SWAP_PHASES; i++)
 		if (strcmp(text.data == NULL ? "" : text.data,
 		           phase_names[i]) == 0)
 			s->phase = i;
-	buf_close(&text);
-	if (rc == 0 && s->phase == DIR_SWAP_PHASES)
-		rc = err_set(e, ERR_CORRUPT,
-		             "'%s' does not contain a valid phase", path);
-	return rc;
+	if (s->phase == DIR_SWAP_PHASES)
+		return err_set(e, ERR_CORRUPT,
+		               "'%s' does not contain a valid phase", path);
+	return 0;
 }
 
 /* ---- directories ---- */

@@ -125,16 +125,13 @@ int yaml_parse(struct yaml **out, const char *name, const char *text,
 int yaml_read_loose(struct yaml **out, const char *path,
                     const struct yaml_notes *notes, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	int rc;
-
-	rc = file_read(path, &text, e);
-	if (rc == 0)
-		rc = yaml_parse_loose(out, path, text.len > 0 ? text.data : "",
-		                      text.len, notes, e);
 	/* A configuration may hold secrets. */
-	file_wipe(&text);
-	return rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+
+	if (file_read(path, &text, e) < 0)
+		return -1;
+	return yaml_parse_loose(out, path, text.len > 0 ? text.data : "",
+	                        text.len, notes, e);
 }
 
 int yaml_read(struct yaml **out, const char *path, struct err *e)
