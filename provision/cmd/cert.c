@@ -265,27 +265,24 @@ static int read_ca(struct creation *j, struct err *e)
  * write the state. */
 static int update(struct creation *j, bool make, struct err *e)
 {
-	struct state s = STATE_INIT;
+	AUTO(state_clear) struct state s = STATE_INIT;
 	char path[STATE_FILE_PATH];
-	int rc = state_file_read(j->file, &s, path, e);
 
 	pki_changes_clear(&j->changes);
-	if (rc < 0 && e->kind == ERR_MISSING)
-		rc = state_file_check_new(j->file, e);
-	if (rc == 0 && j->ca.cert.len > 0)
-		rc = pki_adopt(&s, &j->ca, &j->changes, e);
-	if (rc == 0)
-		rc = pki_update(&s, &j->config,
-		                (enum cert_key)j->flags->up.key_type, j->now,
-		                make, &j->changes, e);
-	if (rc == 0 && make && j->changes.count > 0) {
-		rc = state_file_path(j->file, path, e);
-		if (rc == 0)
-			/* This is the locked file's own state, updated. */
-			rc = state_write(&s, path, true, e);
-	}
-	state_clear(&s);
-	return rc;
+	if (state_file_read(j->file, &s, path, e) < 0 &&
+	    (e->kind != ERR_MISSING || state_file_check_new(j->file, e) < 0))
+		return -1;
+	if (j->ca.cert.len > 0 && pki_adopt(&s, &j->ca, &j->changes, e) < 0)
+		return -1;
+	if (pki_update(&s, &j->config, (enum cert_key)j->flags->up.key_type,
+	               j->now, make, &j->changes, e) < 0)
+		return -1;
+	if (!make || j->changes.count == 0)
+		return 0;
+	if (state_file_path(j->file, path, e) < 0)
+		return -1;
+	/* This is the locked file's own state, updated. */
+	return state_write(&s, path, true, e);
 }
 
 static void print_created(const struct creation *j, const char *path)

@@ -260,58 +260,49 @@ static int check_hosts(const struct cluster_check_flags *s, const char *file,
 	const struct fleet_options o = {
 		.accept_new = s->cluster.accept_new_hosts,
 	};
-	struct session session = SESSION_INIT;
+	AUTO(session_close) struct session session = SESSION_INIT;
 	char path[STATE_FILE_PATH];
-	int rc;
 
 	session.may_migrate = session.defer_warning = true;
-	rc = state_file_read(file, &session.state, path, e);
-	if (rc == 0 || e->kind == ERR_MISSING)
-		rc = session_read(&session, file, e);
-	if (rc == 0)
-		rc = session_connect(&session, &o, e);
-	if (rc == 0)
-		rc = preflight_run(&session, true, n, e);
-	if (rc == 0 && session.state.count > 0)
-		rc = check_custom_files(&session, n, e);
-	if (rc == 0)
-		warn_of_version(&session.c, &session.k, true, n);
-	session_close(&session);
-	return rc;
+	if (state_file_read(file, &session.state, path, e) < 0 &&
+	    e->kind != ERR_MISSING)
+		return -1;
+	if (session_read(&session, file, e) < 0 ||
+	    session_connect(&session, &o, e) < 0 ||
+	    preflight_run(&session, true, n, e) < 0)
+		return -1;
+	if (session.state.count > 0 && check_custom_files(&session, n, e) < 0)
+		return -1;
+	warn_of_version(&session.c, &session.k, true, n);
+	return 0;
 }
 
 static int cmd_check(struct cli *cli)
 {
 	const struct cluster_check_flags *s = cli->options;
 	const char *file = s->cluster.file;
-	struct config c = CONFIG_INIT;
-	struct diag n = DIAG_INIT;
+	AUTO(config_clear) struct config c = CONFIG_INIT;
+	AUTO(diag_clear) struct diag n = DIAG_INIT;
 	struct err e = ERR_INIT;
-	int rc = config_read(&c, file, &n, &e);
+	int rc;
 
-	if (rc == 0)
-		validate_check(&c, &n);
-	if (rc == 0 && validate_security_has_secret(&c))
+	if (config_read(&c, file, &n, &e) < 0)
+		return cli_fail(&e);
+	validate_check(&c, &n);
+	if (validate_security_has_secret(&c))
 		check_readers(file, &n);
-	if (rc == 0)
-		rc = check_keys(file, &c, &n, &e);
+	if (check_keys(file, &c, &n, &e) < 0)
+		return cli_fail(&e);
 	/* A file with errors may name the wrong hosts, so none is contacted. */
-	if (rc == 0)
-		rc = s->hosts && n.errors == 0 ? check_hosts(s, file, &n, &e)
-		     : check_version(&c, &n, &e);
-	if (rc == 0)
-		rc = diag_finish(&n, &e);
-	if (rc == 0 && s->json)
-		rc = print_json(file, &c, &n, &e);
-	else if (rc == 0)
+	rc = s->hosts && n.errors == 0 ? check_hosts(s, file, &n, &e)
+	     : check_version(&c, &n, &e);
+	if (rc < 0 || diag_finish(&n, &e) < 0)
+		return cli_fail(&e);
+	if (!s->json)
 		print_text(file, &c, &n);
-	if (rc == 0 && n.errors > 0)
-		rc = err_exit_code(ERR_USAGE);
-	else if (rc < 0)
-		rc = cli_fail(&e);
-	diag_clear(&n);
-	config_clear(&c);
-	return rc;
+	else if (print_json(file, &c, &n, &e) < 0)
+		return cli_fail(&e);
+	return n.errors > 0 ? err_exit_code(ERR_USAGE) : 0;
 }
 
 const struct cli_cmd provision_cmd_check = {

@@ -70,30 +70,28 @@ static int cmd_kubeconfig(struct cli *cli)
 {
 	const struct kubeconfig_flags *s = cli->options;
 	const char *file = s->cluster.file;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct config c = CONFIG_INIT;
-	struct state state = STATE_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(config_clear) struct config c = CONFIG_INIT;
+	AUTO(state_clear) struct state state = STATE_INIT;
 	struct err e = ERR_INIT;
 	char path[STATE_FILE_PATH];
-	int rc = 0;
+	int rc;
 
-	if (s->user == NULL && s->group != NULL)
-		rc = err_set(&e, ERR_USAGE, "--group requires --user");
-	if (rc == 0)
-		rc = validate_read(file, &c, &e);
-	if (rc == 0)
-		rc = state_file_read(file, &state, path, &e);
-	if (rc == 0)
-		rc = s->user == NULL ? kubeconfig_admin(&c, &state, &text, &e)
-		     : make(s, &c, &state, &text, &e);
+	if (s->user == NULL && s->group != NULL) {
+		(void)err_set(&e, ERR_USAGE, "--group requires --user");
+		return cli_fail(&e);
+	}
+	if (validate_read(file, &c, &e) < 0 ||
+	    state_file_read(file, &state, path, &e) < 0)
+		return cli_fail(&e);
+	rc = s->user == NULL ? kubeconfig_admin(&c, &state, &text, &e)
+	     : make(s, &c, &state, &text, &e);
 	if (rc == 0 && fwrite(text.data, 1, text.len, stdout) != text.len)
 		rc = err_sys(&e, "cannot write");
-	if (rc == 0)
-		warn_of_readers();
-	file_wipe(&text);
-	state_clear(&state);
-	config_clear(&c);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (rc < 0)
+		return cli_fail(&e);
+	warn_of_readers();
+	return 0;
 }
 
 const struct cli_cmd provision_cmd_kubeconfig = {

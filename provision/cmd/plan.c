@@ -272,24 +272,20 @@ static int plan_node(struct plan *p, size_t i, struct jsonout *o,
                      struct err *e)
 {
 	bool known = p->hosts != NULL && p->hosts[i].file != NULL;
-	struct drift drift = DRIFT_INIT;
-	struct desired d;
-	int rc;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	AUTO(drift_clear) struct drift drift = DRIFT_INIT;
 
 	if (known)
 		host_facts_by_containers(&p->c.nodes[i].host,
 		                         &p->hosts[i].running);
-	rc = desired_node(&p->c, &p->k, i, &d, e);
-
-	if (rc == 0 && known)
-		rc = drift_compare(&d, &p->hosts[i].running, &drift, e);
-	if (rc == 0 && known)
+	if (desired_node(&p->c, &p->k, i, &d, e) < 0)
+		return -1;
+	if (known) {
+		if (drift_compare(&d, &p->hosts[i].running, &drift, e) < 0)
+			return -1;
 		add_drift(&p->sum, &drift);
-	if (rc == 0)
-		rc = report_node(p, i, &d, known ? &drift : NULL, o, e);
-	drift_clear(&drift);
-	desired_clear(&d);
-	return rc;
+	}
+	return report_node(p, i, &d, known ? &drift : NULL, o, e);
 }
 
 static int each_node(struct plan *p, struct jsonout *o, struct err *e)

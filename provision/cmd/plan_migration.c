@@ -160,31 +160,26 @@ int plan_migration_print(const struct cluster_flags *cluster, bool json,
 		.accept_new = cluster->accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
-	struct session session = SESSION_INIT;
-	struct migrate h = MIGRATE_INIT;
-	struct diag notes = DIAG_INIT;
+	AUTO(session_close) struct session session = SESSION_INIT;
+	AUTO(migrate_clear) struct migrate h = MIGRATE_INIT;
+	AUTO(diag_clear) struct diag notes = DIAG_INIT;
 	int rc;
 
 	session.may_migrate = true;
-	rc = session_open(&session, cluster->file, &o, e) < 0 ||
-	                     k8s_release_check(&session.k, e) < 0
-	             ? -1
-	             : migrate_find(&h, &session, e);
+	if (session_open(&session, cluster->file, &o, e) < 0 ||
+	    k8s_release_check(&session.k, e) < 0 ||
+	    migrate_find(&h, &session, e) < 0)
+		return -1;
 	/* Plan a migration even if no host with RKE's containers is
 	 * reachable. */
 	if (session.k.engine == ENGINE_KUBEADM)
 		h.way = MIGRATE_TO_KUBEADM;
-	if (rc == 0 && migrate_is_new(&h))
-		rc = precheck_find(&session, &notes, e);
-	if (rc == 0)
-		rc = json ? print_json(&h, &notes, e)
-		     : print_text(&h, &notes, e);
-	if (rc == 0 && notes.errors > 0)
-		rc = err_set(e, ERR_REFUSED,
-		             "'up' would refuse because of the %s above",
-		             notes.errors == 1 ? "error" : "errors");
-	diag_clear(&notes);
-	migrate_clear(&h);
-	session_close(&session);
-	return rc;
+	if (migrate_is_new(&h) && precheck_find(&session, &notes, e) < 0)
+		return -1;
+	rc = json ? print_json(&h, &notes, e) : print_text(&h, &notes, e);
+	if (rc < 0 || notes.errors == 0)
+		return rc;
+	return err_set(e, ERR_REFUSED,
+	               "'up' would refuse because of the %s above",
+	               notes.errors == 1 ? "error" : "errors");
 }

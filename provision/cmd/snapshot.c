@@ -419,13 +419,13 @@ static int fail_incomplete(const struct backup_set *set,
 static int find_exemptions(struct listing *s, const struct backup_set_member *m,
                            struct err *e)
 {
-	struct prune_scope scope = PRUNE_SCOPE_INIT;
-	struct catalog own = CATALOG_INIT;
-	int rc = m->read_catalog(&own, m->store, e);
+	AUTO(catalog_clear) struct catalog own = CATALOG_INIT;
+	AUTO(prune_scope_clear) struct prune_scope scope = PRUNE_SCOPE_INIT;
 
-	if (rc == 0)
-		rc = prune_scope_find(&scope, &own, NULL, e);
-	for (size_t i = 0; rc == 0 && i < s->all->count; i++) {
+	if (m->read_catalog(&own, m->store, e) < 0 ||
+	    prune_scope_find(&scope, &own, NULL, e) < 0)
+		return -1;
+	for (size_t i = 0; i < s->all->count; i++) {
 		const struct catalog_entry *en = &s->all->entries[i];
 
 		if (en->store == m->store)
@@ -433,9 +433,7 @@ static int find_exemptions(struct listing *s, const struct backup_set_member *m,
 				catalog_find(&own, en->name) - own.entries),
 				false);
 	}
-	prune_scope_clear(&scope);
-	catalog_clear(&own);
-	return rc;
+	return 0;
 }
 
 /* Of the bucket, only snapshots are shown.  Equal files are shown in the order

@@ -405,23 +405,18 @@ static int cmd_status(struct cli *cli)
 		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
-	struct status_collect l = STATUS_COLLECT_INIT;
-	struct strvec problems = STRVEC_INIT;
+	AUTO(status_collect_clear) struct status_collect l =
+		STATUS_COLLECT_INIT;
+	AUTO(strvec_clear) struct strvec problems = STRVEC_INIT;
 	struct err e = ERR_INIT;
-	int rc;
 
-	rc = session_open(&l.session, s->cluster.file, &o, &e);
-	if (rc == 0)
-		rc = status_collect(&l, &e);
-	if (rc == 0) {
-		status_problems(&l, &problems);
-		rc = report(&l, &problems, s->json, &e);
-	}
-	if (rc == 0)
-		rc = exit_code(&l, &problems);
-	strvec_clear(&problems);
-	status_collect_clear(&l);
-	return rc < 0 ? cli_fail(&e) : rc;
+	if (session_open(&l.session, s->cluster.file, &o, &e) < 0 ||
+	    status_collect(&l, &e) < 0)
+		return cli_fail(&e);
+	status_problems(&l, &problems);
+	if (report(&l, &problems, s->json, &e) < 0)
+		return cli_fail(&e);
+	return exit_code(&l, &problems);
 }
 
 const struct cli_cmd provision_cmd_status = {

@@ -215,38 +215,32 @@ static int prepare_keys(struct up *u, struct err *e)
 {
 	struct session *session = &u->session;
 	struct version runs;
-	int rc = check_hosts(u, e);
 
-	if (rc == 0 && session->state.count == 0)
-		rc = check_new(u, e);
-	else if (rc == 0 && !session->owns && ownership_check(session, e) < 0)
-		rc = -1;
-	else if (rc == 0)
-		rc = preflight(u, true, e);
-	if (rc == 0)
-		rc = check_version(u, e);
-	if (rc == 0)
-		rc = up_upgrade_check(session, &runs, e);
-	if (rc == 0)
-		rc = up_upgrade_check_etcd(session, &u->etcd_via, e);
-	if (rc == 0)
-		rc = custom_files_collect(session, &u->new_files, e);
-	if (rc == 0)
-		rc = begin_migration(u, e);
-	if (rc == 0)
-		rc = secrets_key_guard_check(session, e);
+	if (check_hosts(u, e) < 0)
+		return -1;
+	if (session->state.count == 0) {
+		if (check_new(u, e) < 0)
+			return -1;
+	} else if ((!session->owns && ownership_check(session, e) < 0) ||
+	           preflight(u, true, e) < 0) {
+		return -1;
+	}
+	if (check_version(u, e) < 0 ||
+	    up_upgrade_check(session, &runs, e) < 0 ||
+	    up_upgrade_check_etcd(session, &u->etcd_via, e) < 0 ||
+	    custom_files_collect(session, &u->new_files, e) < 0 ||
+	    begin_migration(u, e) < 0 ||
+	    secrets_key_guard_check(session, e) < 0)
+		return -1;
 	if (u->new_files)
 		u->path[0] = '\0';      /* session_settle() must write it */
-	if (rc == 0)
-		rc = up_rotate_change(session, u->s, u->certs, u->path, e);
-	if (rc == 0)
-		rc = session_settle(session, (enum cert_key)u->s->key_type,
-		                    u->path, e);
-	if (rc == 0)
-		rc = session_log_in(session, u->path, e);
-	if (rc == 0)
-		up_upgrade_warn(session, &runs);
-	return rc;
+	if (up_rotate_change(session, u->s, u->certs, u->path, e) < 0 ||
+	    session_settle(session, (enum cert_key)u->s->key_type, u->path,
+	                   e) < 0 ||
+	    session_log_in(session, u->path, e) < 0)
+		return -1;
+	up_upgrade_warn(session, &runs);
+	return 0;
 }
 
 /* ---- the cluster ---- */

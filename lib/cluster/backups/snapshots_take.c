@@ -58,16 +58,14 @@ static int take(struct fleet_host *h, void *arg, struct err *e)
 	const char *args[9] = { "save", config, "--json", "--new-cluster",
 	                        "--allow-lower-revision" };
 	size_t n = 5;
-	struct memtar files = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
 	const struct agent o = {
 		.program = "lifeboat-snapshotd", .args = args,
 		.directory = LOCATION_DIR, .files = &files,
 	};
-	int rc;
 
 	if (h->number < j->first)
 		return 0;
-	rc = agent_bundle_send(h, &j->session->own, e);
 	(void)snprintf(name, sizeof(name), "--name=%.280s",
 	               j->name == NULL ? "" : j->name);
 	if (j->name != NULL)
@@ -76,13 +74,11 @@ static int take(struct fleet_host *h, void *arg, struct err *e)
 		args[n++] = "--accept-reset";
 	if (j->local_only)
 		args[n++] = "--to=";
-	if (rc == 0)
-		rc = pack(j->session, h->number, &files, e);
-	if (rc == 0)
-		rc = agent_run(h, &o, j->output == NULL ? NULL
-		               : &j->output[h->number], e);
-	memtar_clear(&files);
-	return rc;
+	if (agent_bundle_send(h, &j->session->own, e) < 0 ||
+	    pack(j->session, h->number, &files, e) < 0)
+		return -1;
+	return agent_run(h, &o,
+	                 j->output == NULL ? NULL : &j->output[h->number], e);
 }
 
 static void take_all(struct request j)

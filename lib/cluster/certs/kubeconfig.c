@@ -114,20 +114,16 @@ int kubeconfig_issue(const struct config *c, const struct state *s,
 		.key = p->key, .from = p->from, .until = p->until,
 	};
 	const struct cert_pair *ca = state_get(s, PKI_CA);
-	struct cert_pair pair = CERT_PAIR_INIT;
-	int rc;
+	AUTO(cert_pair_clear) struct cert_pair pair = CERT_PAIR_INIT;
 
 	if (ca == NULL || ca->key.len == 0)
 		return err_set(e, ERR_MISSING,
 		               "the state file has no private key for '" PKI_CA
 		               "', which signs user certificates");
-	rc = cert_issue(&w, ca, &pair, e);
-	if (rc == 0)
-		ca_rotate_add_cross_cert(s, PKI_CA, p->from, &pair.cert);
-	if (rc == 0)
-		rc = print(c, s, p->user, &pair, out, e);
-	cert_pair_clear(&pair);
-	return rc;
+	if (cert_issue(&w, ca, &pair, e) < 0)
+		return -1;
+	ca_rotate_add_cross_cert(s, PKI_CA, p->from, &pair.cert);
+	return print(c, s, p->user, &pair, out, e);
 }
 
 /* This file is generated from the state, and is not the user's own

@@ -51,19 +51,15 @@ static bool was_exported(const struct yaml_node *root)
 static int print_written(const struct yaml_node *root, struct buf *out,
                          struct err *e)
 {
-	struct buf all = BUF_INIT(BUF_MAX_RPC);
-	struct json *j = NULL;
-	int rc;
+	/* The object may be a Secret. */
+	AUTO(file_wipe) struct buf all = BUF_INIT(BUF_MAX_RPC);
+	AUTO_JSON struct json *j = NULL;
 
 	yaml_json_print(root, &all);
-	rc = buf_check(&all, e);
-	if (rc == 0)
-		rc = json_parse_buf(&j, &all, e);
-	if (rc == 0)
-		yamlout_json(out, j, object_is_server_field);
-	json_free(j);
-	file_wipe(&all);                /* it may be a Secret */
-	return rc < 0 ? -1 : buf_check(out, e);
+	if (buf_check(&all, e) < 0 || json_parse_buf(&j, &all, e) < 0)
+		return -1;
+	yamlout_json(out, j, object_is_server_field);
+	return buf_check(out, e);
 }
 
 /* Use the document as it is, unless the object is an item of a List or was

@@ -132,19 +132,19 @@ int file_contents_digest(const struct file_contents *c,
                          struct err *e)
 {
 	const struct desired one = { .list = { *want }, .count = 1 };
-	struct node_files files = NODE_FILES_INIT;
-	struct digest all = DIGEST_INIT;
-	int rc = node_files_list(config, k, node, &one, &files, e);
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	AUTO(digest_clear) struct digest all = DIGEST_INIT;
 
+	if (node_files_list(config, k, node, &one, &files, e) < 0)
+		return -1;
 	/* No component reads this address, so it must not restart one. */
 	for (size_t i = 0; i < files.count; i++)
 		files.list[i].join_server[0] = '\0';
-	if (rc == 0)
-		rc = file_contents_fill(c, &files, e) < 0 ? -1
-		     : digest_init(&all, e);
-	if (rc == 0 && want->kind != DESIRED_CONTAINER)
+	if (file_contents_fill(c, &files, e) < 0 || digest_init(&all, e) < 0)
+		return -1;
+	if (want->kind != DESIRED_CONTAINER)
 		digest_plan(&all, config, k, want);
-	for (size_t i = 0; rc == 0 && i < files.count; i++) {
+	for (size_t i = 0; i < files.count; i++) {
 		const struct node_files_entry *f = &files.list[i];
 		const struct buf *b = file_contents_of(c, f);
 
@@ -156,11 +156,7 @@ int file_contents_digest(const struct file_contents *c,
 		digest_update(&all, f->path, strlen(f->path) + 1);
 		digest_update(&all, b->data, digested_length(want, f, b));
 	}
-	if (rc == 0)
-		rc = digest_final_hex(&all, out, e);
-	digest_clear(&all);
-	node_files_clear(&files);
-	return rc;
+	return digest_final_hex(&all, out, e);
 }
 
 void file_contents_clear(struct file_contents *c)

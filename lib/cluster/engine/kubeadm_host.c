@@ -143,24 +143,19 @@ static int pack(struct engine_cluster cluster, const struct fleet_host *h,
 int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
                        const struct desired_container *want, struct err *e)
 {
-	struct desired d = { .count = 0 };
-	struct memtar files = MEMTAR_INIT;
-	struct strvec args = STRVEC_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .files = &files, .host_pid = true };
-	int rc = desired_node(cluster.c, cluster.k, h->number, &d, e);
 
 	strvec_add(&args, "kubeadm");
 	strvec_add(&args, "stage");
-	if (rc == 0)
-		rc = pack(cluster, h, d, want, &files, &args, e);
+	if (desired_node(cluster.c, cluster.k, h->number, &d, e) < 0 ||
+	    pack(cluster, h, d, want, &files, &args, e) < 0 ||
+	    strvec_check(&args, e) < 0)
+		return -1;
 	o.args = (const char *const *)args.list;
-	if (rc == 0)
-		rc = strvec_check(&args, e) < 0 ? -1
-		     : agent_run(h, &o, NULL, e);
-	strvec_clear(&args);
-	memtar_clear(&files);
-	desired_clear(&d);
-	return rc;
+	return agent_run(h, &o, NULL, e);
 }
 
 int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,

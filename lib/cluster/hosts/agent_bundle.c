@@ -51,29 +51,23 @@ static void add_libraries(struct agent_bundle *o, char *output)
 /* Add the shared libraries that ldd reports for the programs. */
 static int add_dependencies(struct agent_bundle *o, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec argv = STRVEC_INIT;
-	struct proc p = PROC_INIT;
-	int rc;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec argv = STRVEC_INIT;
+	AUTO(proc_stop) struct proc p = PROC_INIT;
 
 	strvec_add(&argv, "ldd");
 	for (size_t i = 0; i < o->paths.count; i++)
 		strvec_add(&argv, "%s", o->paths.list[i]);
-	rc = strvec_check(&argv, e);
-	if (rc == 0)
-		rc = proc_start(&p, (const char *const *)argv.list, e);
-	if (rc == 0)
-		rc = proc_wait(&p, "ldd", WAIT_PROGRAM, e);
-	if (rc == 0 && p.status != 0)
-		rc = err_set(e, ERR_SYS, "ldd cannot list the libraries that "
-		             "Lifeboat needs");
+	if (strvec_check(&argv, e) < 0 ||
+	    proc_start(&p, (const char *const *)argv.list, e) < 0 ||
+	    proc_wait(&p, "ldd", WAIT_PROGRAM, e) < 0)
+		return -1;
+	if (p.status != 0)
+		return err_set(e, ERR_SYS, "ldd cannot list the libraries that "
+		               "Lifeboat needs");
 	proc_output(&p, &output);
-	proc_stop(&p);
-	if (rc == 0)
-		add_libraries(o, output.data);
-	buf_close(&output);
-	strvec_clear(&argv);
-	return rc;
+	add_libraries(o, output.data);
+	return 0;
 }
 
 static int add_programs(struct agent_bundle *o, const char *const *programs,
@@ -180,22 +174,19 @@ static int digest_file(struct digest *d, const char *path, struct err *e)
 
 static int digest_files(struct agent_bundle *o, struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	int rc;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 
-	if (strvec_check(&o->paths, e) < 0 || strvec_check(&o->names, e) < 0)
+	if (strvec_check(&o->paths, e) < 0 || strvec_check(&o->names, e) < 0 ||
+	    digest_init(&d, e) < 0)
 		return -1;
-	rc = digest_init(&d, e);
-	for (size_t i = 0; rc == 0 && i < o->paths.count; i++) {
+	for (size_t i = 0; i < o->paths.count; i++) {
 		const char *name = o->names.list[i];
 
 		digest_update(&d, name, strlen(name) + 1);
-		rc = digest_file(&d, o->paths.list[i], e);
+		if (digest_file(&d, o->paths.list[i], e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = digest_final_hex(&d, o->digest, e);
-	digest_clear(&d);
-	return rc;
+	return digest_final_hex(&d, o->digest, e);
 }
 
 /* ---- the bundles ---- */

@@ -157,25 +157,21 @@ int ssh_forward(const struct ssh *s, const char *dir, size_t i,
 		"ssh", "-F/dev/null", "-S", control, "-Oforward", forward, "--",
 		s->address, NULL,
 	};
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	struct proc p = PROC_INIT;
-	int rc;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(proc_stop) struct proc p = PROC_INIT;
 
 	ssh_control_socket(dir, control);
 	ssh_socket(dir, i, path);
 	(void)snprintf(forward, sizeof(forward), "-L%s:%s", path, target);
-	rc = proc_start(&p, argv, e);
-	if (rc == 0)
-		rc = proc_wait(&p, "ssh", WAIT_SSH, e);
-	if (rc == 0 && p.status != 0) {
-		proc_output(&p, &output);
-		rc = err_set(e, ERR_REMOTE, "%s: ssh cannot forward to %s: "
-		             "%.200s", s->address, target,
-		             output.len > 0 ? output.data : "no output");
-	}
-	buf_close(&output);
-	proc_stop(&p);
-	return rc;
+	if (proc_start(&p, argv, e) < 0 ||
+	    proc_wait(&p, "ssh", WAIT_SSH, e) < 0)
+		return -1;
+	if (p.status == 0)
+		return 0;
+	proc_output(&p, &output);
+	return err_set(e, ERR_REMOTE, "%s: ssh cannot forward to %s: %.200s",
+	               s->address, target,
+	               output.len > 0 ? output.data : "no output");
 }
 
 bool ssh_refused(const struct ssh *s, struct err *e)

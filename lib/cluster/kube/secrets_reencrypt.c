@@ -25,21 +25,19 @@ static int add_path(void *out, const struct json *secret, struct err *e)
  * the patch is empty. */
 int secrets_reencrypt_rewrite(const struct session *session, struct err *e)
 {
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 	char what[40];
-	/* Collect all names first, because the list expires. */
-	int rc = kube_api_each(session, "/api/v1/secrets", SECRETS_PAGE,
-	                       add_path, &all, e);
 
+	/* Collect all names first, because the list expires. */
+	if (kube_api_each(session, "/api/v1/secrets", SECRETS_PAGE, add_path,
+	                  &all, e) < 0)
+		return -1;
 	(void)snprintf(what, sizeof(what), "%zu Secrets", all.count);
-	if (rc == 0)
-		reporter_change(&session->events, NULL, what,
-		                "re-encrypting");
-	for (size_t i = 0; rc == 0 && i < all.count; i++)
+	reporter_change(&session->events, NULL, what, "re-encrypting");
+	for (size_t i = 0; i < all.count; i++)
 		/* An empty patch cannot overwrite a concurrent change. */
 		if (kube_api_send(session, "PATCH", all.list[i], "{}", e) < 0 &&
 		    e->kind != ERR_MISSING)
-			rc = err_wrap(e, "%s", all.list[i]);
-	strvec_clear(&all);
-	return rc;
+			return err_wrap(e, "%s", all.list[i]);
+	return 0;
 }

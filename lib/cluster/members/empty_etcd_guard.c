@@ -18,19 +18,17 @@ static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
 	struct etcd_paths planned;
 	const char *const args[] = { "look", AGENT_ROOT, planned.data, NULL };
 	const struct agent o = { .args = args };
-	struct json *host = NULL;
+	AUTO_JSON struct json *host = NULL;
 	bool data = false;
-	int rc = etcd_paths_planned(&planned, &j->session->c, &j->session->k,
-	                            h->number, e);
 
-	if (rc == 0)
-		rc = agent_ask(h, &o, &host, e);
-	if (rc == 0)
-		rc = json_opt_bool(host, "etcdData", &data, e);
+	if (etcd_paths_planned(&planned, &j->session->c, &j->session->k,
+	                       h->number, e) < 0 ||
+	    agent_ask(h, &o, &host, e) < 0 ||
+	    json_opt_bool(host, "etcdData", &data, e) < 0)
+		return -1;
 	if (data)
 		__atomic_store_n(&j->has_data, true, __ATOMIC_RELAXED);
-	json_free(host);
-	return rc;
+	return 0;
 }
 
 static int inspect_host(struct fleet_host *h, void *arg, struct err *e)

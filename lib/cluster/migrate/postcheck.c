@@ -354,26 +354,22 @@ static int note_ready(struct fleet_host *h, void *arg, struct err *e)
 static int request_token(struct postcheck *p, const struct fleet_host *h,
                          struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
-	struct json *response = NULL;
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
+	AUTO_JSON struct json *response = NULL;
 	const char *token;
-	int rc;
 
 	buf_puts(&body, "{\"spec\":{\"expirationSeconds\":86400}}");
-	rc = request(p, h, (struct tunnel_http_call){
+	if (request(p, h, (struct tunnel_http_call){
 		.method = "POST", .body = &body, .out = &response,
-		.path = KUBE_API_SYSTEM "serviceaccounts/default/token" }, e);
+		.path = KUBE_API_SYSTEM "serviceaccounts/default/token",
+	}, e) < 0)
+		return -1;
 	token = json_text(json_find(response, "status.token"));
-	if (rc == 0 && (token == NULL || token[0] == '\0')) {
-		rc = err_set(e, ERR_REMOTE, "%s: the API server returned no "
-		             "token", h->node->address);
-	} else if (rc == 0) {
-		buf_puts(&p->token, token);
-		rc = buf_check(&p->token, e);
-	}
-	json_free(response);
-	buf_close(&body);
-	return rc;
+	if (token == NULL || token[0] == '\0')
+		return err_set(e, ERR_REMOTE, "%s: the API server returned no "
+		               "token", h->node->address);
+	buf_puts(&p->token, token);
+	return buf_check(&p->token, e);
 }
 
 int postcheck_open(struct postcheck *p, struct session *session, bool rollback,

@@ -411,24 +411,22 @@ int kubeadm_config_print(const struct kubeadm_config *t, struct buf *out,
 	                            struct jsonout *o, struct err *e) = {
 		put_init, put_cluster, put_kubelet, put_proxy,
 	};
-	int rc = 0;
 
 	buf_puts(out, "# Made from the cluster.yml, which is the place to "
 	         "change it.\n");
-	for (size_t i = 0; rc == 0 && i < COUNT(parts); i++) {
-		struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	for (size_t i = 0; i < COUNT(parts); i++) {
+		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 		struct jsonout o = JSONOUT_INIT(&text, 0);
-		struct json *j = NULL;
+		AUTO_JSON struct json *j = NULL;
 
-		rc = parts[i](t, &o, e) < 0 ? -1 : buf_check(&text, e);
-		if (rc == 0 && text.len > 0)
-			rc = json_parse_buf(&j, &text, e);
-		if (j != NULL) {
-			buf_puts(out, i > 0 ? "---\n" : "");
-			yamlout_json(out, j, NULL);
-		}
-		json_free(j);
-		buf_close(&text);
+		if (parts[i](t, &o, e) < 0 || buf_check(&text, e) < 0)
+			return -1;
+		if (text.len == 0)
+			continue;
+		if (json_parse_buf(&j, &text, e) < 0)
+			return -1;
+		buf_puts(out, i > 0 ? "---\n" : "");
+		yamlout_json(out, j, NULL);
 	}
-	return rc == 0 ? buf_check(out, e) : -1;
+	return buf_check(out, e);
 }

@@ -133,31 +133,26 @@ static size_t add_etcd_ports(const struct port_check *j,
 static int reach(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct port_check *j = arg;
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .args = NULL };
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	size_t exposure, closed = 0;
 	char *next, *line;
-	int rc;
 
 	strvec_add(&args, "reach");
 	add_pairs(j, h, &args);
 	exposure = add_etcd_ports(j, h, &args);
-	rc = strvec_check(&args, e);
-	if (rc == 0) {
-		o.args = (const char *const *)args.list;
-		rc = agent_run(h, &o, &output, e);
-	}
-	next = rc == 0 ? output.data : NULL;
+	o.args = (const char *const *)args.list;
+	if (strvec_check(&args, e) < 0 || agent_run(h, &o, &output, e) < 0)
+		return -1;
+	next = output.data;
 	(void)pthread_mutex_lock(&j->lock);
 	while ((line = strsep(&next, "\n")) != NULL)
 		report_unreached(j, h, line, &closed);
-	if (rc == 0 && closed < exposure && j->exposed++ == 0)
+	if (closed < exposure && j->exposed++ == 0)
 		j->example = h->node->address;
 	(void)pthread_mutex_unlock(&j->lock);
-	strvec_clear(&args);
-	buf_close(&output);
-	return rc;
+	return 0;
 }
 
 /* All hosts listen on the ports that they will need while they try to connect

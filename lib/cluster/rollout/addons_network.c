@@ -165,29 +165,29 @@ static int change(struct apply_set *a, const struct network_manifest *m,
 static int apply(struct rollout *r, struct apply_set *a,
                  struct network_manifest *m, struct err *e)
 {
-	struct buf text = BUF_INIT(TEXT_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(TEXT_MAX);
 	char sha256[DIGEST_HEX + 1];
-	int rc = 0;
 
 	pin(m, a->last_note);
 	if (m->sha256[0] != '\0') {
-		rc = digest_all(a, m, m->sha256, e);
-		if (rc < 0 || strcmp(a->digest, a->last_digest) == 0)
-			return rc;
+		if (digest_all(a, m, m->sha256, e) < 0)
+			return -1;
+		if (strcmp(a->digest, a->last_digest) == 0)
+			return 0;
 	}
-	rc = fetch_manifest(r->session, m, &text, sha256, e);
-	if (rc < 0 && is_tolerable(m, e)) {
+	if (fetch_manifest(r->session, m, &text, sha256, e) < 0) {
+		if (!is_tolerable(m, e))
+			return -1;
 		reporter_warn(&r->session->events, "network", "%s",
 		              ERR_TEXT(e));
 		r->no_manifest = a->last.count == 0;
-		rc = 0;
-	} else if (rc == 0) {
-		rc = digest_all(a, m, sha256, e);
-		if (rc == 0 && strcmp(a->digest, a->last_digest) != 0)
-			rc = change(a, m, &text, sha256, e);
+		return 0;
 	}
-	file_wipe(&text);
-	return rc;
+	if (digest_all(a, m, sha256, e) < 0)
+		return -1;
+	if (strcmp(a->digest, a->last_digest) == 0)
+		return 0;
+	return change(a, m, &text, sha256, e);
 }
 
 int addons_network_rollout(struct rollout *r, const struct kube_manifests *own,

@@ -370,22 +370,20 @@ int deploy_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct deploy *p = arg;
 	char digest[65];
-	struct desired d = { .count = 0 };
-	int rc = deploy_leave(h, p, e);
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 
-	if (rc == 0)
-		rc = desired_node(&p->session->c, &p->session->k, h->number, &d,
-		                  e);
-	for (size_t i = 0; rc == 0 && i < d.count; i++) {
+	if (deploy_leave(h, p, e) < 0 ||
+	    desired_node(&p->session->c, &p->session->k, h->number, &d, e) < 0)
+		return -1;
+	for (size_t i = 0; i < d.count; i++) {
 		if (!is_selected(p, d.list[i].name) ||
 		    d.list[i].kind == DESIRED_DAEMON_SET)
 			continue;
-		rc = file_contents_digest(&p->session->contents, &p->session->c,
-		                          &p->session->k, h->number, &d.list[i],
-		                          digest, e);
-		if (rc == 0)
-			rc = deploy_one(h, p, &d.list[i], digest, e);
+		if (file_contents_digest(&p->session->contents, &p->session->c,
+		                         &p->session->k, h->number, &d.list[i],
+		                         digest, e) < 0 ||
+		    deploy_one(h, p, &d.list[i], digest, e) < 0)
+			return -1;
 	}
-	desired_clear(&d);
-	return rc;
+	return 0;
 }

@@ -35,30 +35,26 @@ static int pull(void *arg, const void **out_data, size_t *out_len,
 /* Read the image names from [{"RepoTags":["name:tag"]}]. */
 static int read_names(struct tarball_in *t, struct strvec *names, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct json *tags;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	const void *data;
 	size_t len;
 	int rc;
 
 	while ((rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
 		buf_append(&text, data, len);
-	if (rc == 0)
-		rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = json_parse(&j, text.data,
-		                text.len, BUF_MAX_TEXT, e);
-	for (size_t i = 0; rc == 0 && i < json_count(j); i++) {
+	if (rc < 0 || buf_check(&text, e) < 0 ||
+	    json_parse(&j, text.data, text.len, BUF_MAX_TEXT, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(j); i++) {
 		tags = json_member(json_item(j, i), "RepoTags");
 		for (size_t k = 0; k < json_count(tags); k++)
 			if (json_text(json_item(tags, k)) != NULL)
 				strvec_add(names, "%s",
 				           json_text(json_item(tags, k)));
 	}
-	json_free(j);
-	buf_close(&text);
-	return rc;
+	return 0;
 }
 
 static int read_archive(struct images_archive *a, struct err *e)

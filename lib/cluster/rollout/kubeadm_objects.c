@@ -75,7 +75,7 @@ static int digest_proxy(struct objects *j, const struct kubeadm_config *t,
 static int plan(struct objects *j, struct err *e)
 {
 	const struct session *session = j->r->session;
-	struct desired d = { .count = 0 };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	const struct kubeadm_config t = {
 		.c = &session->c,
 		.k = &session->k,
@@ -83,18 +83,17 @@ static int plan(struct objects *j, struct err *e)
 		.d = &d,
 		.shared = true,
 	};
-	int rc = desired_shared(&session->c, &session->k, j->host->number, &d,
-	                        e);
 	const char *kept;
 
-	if (rc == 0)
-		rc = kubeadm_config_print(&t, &j->config, e) < 0 ? -1
-		     : digest_proxy(j, &t, e);
-	kept = rc == 0 ? strstr(j->config.data, "\n---\n") : NULL;
-	if (kept != NULL)
-		rc = digest_of_hex(kept, strlen(kept), j->digest, e);
-	desired_clear(&d);
-	return rc;
+	if (desired_shared(&session->c, &session->k, j->host->number, &d,
+	                   e) < 0 ||
+	    kubeadm_config_print(&t, &j->config, e) < 0 ||
+	    digest_proxy(j, &t, e) < 0)
+		return -1;
+	kept = strstr(j->config.data, "\n---\n");
+	if (kept == NULL)
+		return 0;
+	return digest_of_hex(kept, strlen(kept), j->digest, e);
 }
 
 /* ---- applying ---- */

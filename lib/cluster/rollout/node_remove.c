@@ -385,9 +385,8 @@ static int check_pods(const struct removal *j, struct err *e)
 
 int node_remove_rollout(struct rollout *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	struct removal j = { .r = r };
-	int rc = nodes_read(&all, r->session, e);
 
 	drain_pods_read(&j.rules, &r->session->c);
 	/* The disk leaves with its host, so local data does not block the drain
@@ -395,14 +394,9 @@ int node_remove_rollout(struct rollout *r, struct err *e)
 	if (config_find(&r->session->c, DRAIN_PODS_KEY ".delete_local_data") ==
 	    NULL)
 		j.rules.local_data = true;
-	if (rc == 0)
-		rc = for_each_removed(&j, &all, check_pods, e);
-	if (rc == 0)
-		rc = remove_members(&j, e);
-	if (rc == 0)
-		rc = stop_members(r, e);
-	if (rc == 0)
-		rc = for_each_removed(&j, &all, remove_node, e);
-	nodes_clear(&all);
-	return rc;
+	if (nodes_read(&all, r->session, e) < 0 ||
+	    for_each_removed(&j, &all, check_pods, e) < 0 ||
+	    remove_members(&j, e) < 0 || stop_members(r, e) < 0)
+		return -1;
+	return for_each_removed(&j, &all, remove_node, e);
 }

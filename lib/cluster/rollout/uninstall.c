@@ -311,20 +311,16 @@ static int check_balancer(struct fleet_host *h, const struct uninstall *c,
 int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct uninstall *c = arg;
-	struct strvec directories = STRVEC_INIT;
-	int rc = agent_bundle_send(h, &c->session->own, e);
+	AUTO(strvec_clear) struct strvec directories = STRVEC_INIT;
 
-	if (rc == 0)
-		rc = check_balancer(h, c, e);
+	if (agent_bundle_send(h, &c->session->own, e) < 0 ||
+	    check_balancer(h, c, e) < 0)
+		return -1;
 	strvec_add(&directories, "%s" DESIRED_BALANCER_FILES,
 	           config_prefix(&c->session->c));
-	if (rc == 0)
-		report(h, c);
-	if (rc == 0 && (h->services->remove(h, DESIRED_BALANCER, e) < 0 ||
-	                agent_clean(h, &directories, e) < 0))
-		rc = -1;
-	strvec_clear(&directories);
-	if (rc < 0)
+	report(h, c);
+	if (h->services->remove(h, DESIRED_BALANCER, e) < 0 ||
+	    agent_clean(h, &directories, e) < 0)
 		return -1;
 	/* Without Docker, the host need not have a container runtime. */
 	return h->transport == &transport_docker ? remove_images(h, c, e)

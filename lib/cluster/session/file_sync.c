@@ -344,21 +344,14 @@ static int find_unused(const struct session *session,
 int file_sync_find_rkes(struct fleet_host *h, const struct session *session,
                         struct strvec *out, struct err *e)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	struct node_files files = NODE_FILES_INIT;
-	int rc = fetch(h, "/etc/kubernetes/ssl", &tar, e);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
 
-	if (rc == 0) {
-		rc = plan(session, h, &files, e);
-		if (rc == 0)
-			rc = find_unused(session, &files,
-			                 node_files_stale_rke, &tar, out, e);
-	} else if (e->kind == ERR_MISSING) {
-		rc = 0;
-	}
-	node_files_clear(&files);
-	file_wipe(&tar);
-	return rc;
+	if (fetch(h, "/etc/kubernetes/ssl", &tar, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (plan(session, h, &files, e) < 0)
+		return -1;
+	return find_unused(session, &files, node_files_stale_rke, &tar, out, e);
 }
 
 #define CA_KEY DESIRED_SSL PKI_CA "-key.pem"
@@ -399,31 +392,26 @@ int file_sync_has_ca_key(struct fleet_host *h, const struct session *session,
 int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct session *session = arg;
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	struct node_files files = NODE_FILES_INIT;
-	struct strvec args = STRVEC_INIT;
-	int rc = fetch(h, "/etc/kubernetes/lifeboat", &tar, e);
-	bool ours = rc == 0, key = false;
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	bool ours = fetch(h, "/etc/kubernetes/lifeboat", &tar, e) == 0;
+	bool key = false;
 
-	if (rc < 0 && e->kind != ERR_MISSING) {
-		file_wipe(&tar);
+	if (!ours && e->kind != ERR_MISSING)
 		return -1;
-	}
-	rc = plan(session, h, &files, e);
-	if (rc == 0 && ours)
-		rc = find_unused(session, &files, node_files_stale, &tar, &args,
-		                 e);
-	if (rc == 0)
-		rc = find_ca_key(h, session, &files, &key, e);
+	if (plan(session, h, &files, e) < 0)
+		return -1;
+	if (ours &&
+	    find_unused(session, &files, node_files_stale, &tar, &args, e) < 0)
+		return -1;
+	if (find_ca_key(h, session, &files, &key, e) < 0)
+		return -1;
 	if (key)
 		strvec_add(&args, "%s" CA_KEY, config_prefix(&session->c));
-	if (rc == 0 && args.count > 0) {
-		reporter_change(&session->events, h->node->address, "files",
-		                "removing unused files");
-		rc = agent_clean(h, &args, e);
-	}
-	strvec_clear(&args);
-	node_files_clear(&files);
-	file_wipe(&tar);
-	return rc;
+	if (args.count == 0)
+		return 0;
+	reporter_change(&session->events, h->node->address, "files",
+	                "removing unused files");
+	return agent_clean(h, &args, e);
 }

@@ -26,28 +26,25 @@ static int compare(const struct node_files_entry *f, const struct buf *wanted,
 int host_certs_read(struct fleet_host *h, const struct session *session,
                     struct host_certs *out, struct err *e)
 {
-	struct node_files files = NODE_FILES_INIT;
-	struct desired d = { .count = 0 };
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	const struct json *look, *found;
-	int rc;
 
 	*out = (struct host_certs){ .replaced = 0 };
 	if (kubeadm_host_look(h, &look, e) < 0)
 		return -1;
 	found = json_member(look, "certificates");
-	rc = desired_node(&session->c, &session->k, h->number, &d, e);
-	if (rc == 0)
-		rc = node_files_list(&session->c, &session->k, h->number, &d,
-		                     &files, e);
-	for (size_t i = 0; rc == 0 && i < files.count; i++) {
+	if (desired_node(&session->c, &session->k, h->number, &d, e) < 0 ||
+	    node_files_list(&session->c, &session->k, h->number, &d, &files,
+	                    e) < 0)
+		return -1;
+	for (size_t i = 0; i < files.count; i++) {
 		const struct node_files_entry *f = &files.list[i];
 
-		if (f->kind == NODE_FILES_CERT)
-			rc = compare(f, file_contents_of(&session->contents, f),
-			             json_text(json_member(found, f->path)),
-			             out, e);
+		if (f->kind == NODE_FILES_CERT &&
+		    compare(f, file_contents_of(&session->contents, f),
+		            json_text(json_member(found, f->path)), out, e) < 0)
+			return -1;
 	}
-	node_files_clear(&files);
-	desired_clear(&d);
-	return rc;
+	return 0;
 }

@@ -143,26 +143,24 @@ int ownership_check(struct session *session, struct err *e)
 int ownership_verify(const struct session *session, struct fleet_host *h,
                      bool *out_ours, struct err *e)
 {
-	struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	int rc = check_kubeadm(session, h, e);
 
-	if (rc == 0 && read_ca(h, true, &host_ca, &why) < 0 &&
-	    why.kind == ERR_MISSING) {
+	if (check_kubeadm(session, h, e) < 0)
+		return -1;
+	if (read_ca(h, true, &host_ca, &why) < 0 && why.kind == ERR_MISSING) {
 		why = (struct err)ERR_INIT;
 		(void)!file_sync_read_host(h, config_prefix(&session->c),
-		                           OWNERSHIP_CA, &host_ca,
-		                           &why);
+		                           OWNERSHIP_CA, &host_ca, &why);
 	}
-	if (rc == 0 && why.kind == ERR_NONE) {
-		rc = check_ca(session, h, &host_ca, e);
-		*out_ours = true;
-	} else if (rc == 0 && why.kind == ERR_MISSING) {
+	if (why.kind == ERR_MISSING) {
 		*out_ours = false;
-	} else if (rc == 0) {
-		*e = why;
-		rc = -1;
+		return 0;
 	}
-	buf_close(&host_ca);
-	return rc;
+	if (why.kind != ERR_NONE) {
+		*e = why;
+		return -1;
+	}
+	*out_ours = true;
+	return check_ca(session, h, &host_ca, e);
 }

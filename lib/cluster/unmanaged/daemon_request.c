@@ -38,22 +38,22 @@ static int add_connection(struct daemon_request *r, const struct destination *p,
 		/* Only the host can get the credentials of its role. */
 		.keys.access = has_role ? "" : NULL,
 	};
-	struct aws_keys found = AWS_KEYS_INIT;
+	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
 	struct s3_options o;
-	int rc = store_url_resolve(&url, NULL, &found, &o, e);
 
-	if (rc == 0 && !has_role)
-		rc = daemon_request_print_keys(&o.keys, &r->credentials, e);
-	if (rc == 0 && o.ca_file != NULL)
-		rc = pem_read_certs(o.ca_file, "CA", &r->ca, e);
-	if (rc == 0 && o.ca_file != NULL)
+	if (store_url_resolve(&url, NULL, &found, &o, e) < 0 ||
+	    (!has_role &&
+	     daemon_request_print_keys(&o.keys, &r->credentials, e) < 0))
+		return -1;
+	if (o.ca_file != NULL && pem_read_certs(o.ca_file, "CA", &r->ca, e) < 0)
+		return -1;
+	if (o.ca_file != NULL)
 		strvec_set(&r->destination, "ca", "%s", o.ca_file);
-	if (rc == 0 && o.endpoint != NULL)
+	if (o.endpoint != NULL)
 		strvec_set(&r->destination, "endpoint", "%s", o.endpoint);
-	if (rc == 0 && o.region != NULL)
+	if (o.region != NULL)
 		strvec_set(&r->destination, "region", "%s", o.region);
-	aws_keys_clear(&found);
-	return rc;
+	return 0;
 }
 
 /* Add the keys that are neither zero nor the default. */

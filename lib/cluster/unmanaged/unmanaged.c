@@ -249,10 +249,10 @@ static struct fleet_host *probing_host(const struct unmanaged *u)
 int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
                             struct url_list_item *out, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec args = STRVEC_INIT;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	struct agent o = { .args = NULL };
 	char line[sizeof(out->url)];
-	int rc;
 
 	strvec_add(&args, "reach");
 	for (const char *at = urls; next_remote(&at, out);) {
@@ -260,19 +260,18 @@ int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
 		strvec_add(&args, "%s", out->port);
 	}
 	buf_puts(&output, "\n");
-	rc = strvec_check(&args, e) < 0 ? -1 : buf_check(&output, e);
-	if (rc == 0 && args.count > 1)
-		rc = agent_run(probing_host(u), &(struct agent){
-			.args = (const char *const *)args.list,
-		}, &output, e);
-	while (rc == 0 && next_remote(&urls, out)) {
+	if (strvec_check(&args, e) < 0 || buf_check(&output, e) < 0)
+		return -1;
+	o.args = (const char *const *)args.list;
+	if (args.count > 1 && agent_run(probing_host(u), &o, &output, e) < 0)
+		return -1;
+	while (next_remote(&urls, out)) {
 		(void)snprintf(line, sizeof(line), "\n%s %s ", out->host,
 		               out->port);
-		rc = strstr(output.data, line) == NULL;
+		if (strstr(output.data, line) == NULL)
+			return 1;
 	}
-	strvec_clear(&args);
-	buf_close(&output);
-	return rc;
+	return 0;
 }
 
 int unmanaged_probe_lost(struct unmanaged *u, struct err *e)
