@@ -313,6 +313,7 @@ static int open_last(struct deleted_state *t, struct deleted_objects *m,
 	else
 		report_objects(t, m->d.view.revision);
 	report_earlier(s);
+	backups_warn_of_fork(&t->backups, m->d.view.revision);
 	return 0;
 }
 

@@ -318,8 +318,13 @@ int deletion_log_open(struct deletion_log *l, uint64_t newest, struct err *e)
 {
 	const struct timelines_one *timeline = l->backups->timeline;
 
-	if (newest == 0)
+	if (newest == 0) {
 		newest = backups_previous_log(l->backups, UINT64_MAX).last;
+		/* If only an ancestor has a log, the rest is a gap. */
+		if (newest != 0 && newest < timeline->last &&
+		    backups_next_fork(l->backups, newest) != UINT64_MAX)
+			newest = timeline->last;
+	}
 	l->after = l->newest = newest;
 	l->since_ms = l->until_ms = timeline != NULL ? timeline->until_ms : 0;
 	l->steps = l->deletions = (struct spill_array)SPILL_ARRAY_INIT;

@@ -148,6 +148,7 @@ static void report(const struct search *s)
 	else if (b->first != 0)
 		notice_send(print_notice, "the last deletions began at %s, in "
 		            "revision %" PRIu64, time, b->first);
+	backups_warn_of_fork(&s->h->backups, b->first);
 	if (s->is_ongoing)
 		notice_send(print_notice, "warning: keys were deleted after "
 		            "the newest backup, which ends at revision %" PRIu64

@@ -1,6 +1,8 @@
 /* backups.c - open the recoverable states of one location. */
 #include "restore/objects/backups.h"
 
+#include <inttypes.h>
+
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
@@ -122,6 +124,18 @@ static uint64_t base_of(const struct backups *b,
 	return earliest <= last_of(b, c) ? earliest : UINT64_MAX;
 }
 
+static size_t file_with(const struct changelog_index *l,
+                        const struct changelog_index_chain *c,
+                        uint64_t revision)
+{
+	size_t k = c->first;
+
+	while (k + 1 < c->first + c->count &&
+	       l->files[k + 1].head.after < revision)
+		k++;
+	return k;
+}
+
 int backups_find_file(struct backups *b, uint64_t revision,
                       struct changelog_reader_input *out, struct err *e)
 {
@@ -133,7 +147,7 @@ int backups_find_file(struct backups *b, uint64_t revision,
 
 	for (size_t i = 0; i < l->count; ) {
 		const struct changelog_index_chain *c = &l->chains[i++];
-		size_t k = c->first;
+		size_t k;
 		int rc;
 
 		if (revision <= c->after || revision > last_of(b, c))
@@ -148,9 +162,7 @@ int backups_find_file(struct backups *b, uint64_t revision,
 			i = 0;
 			continue;
 		}
-		while (k + 1 < c->first + c->count &&
-		       l->files[k + 1].head.after < revision)
-			k++;
+		k = file_with(l, c, revision);
 		return changelog_index_input(l, k, out, e) < 0 ? -1 : 1;
 	}
 	return recovery_unusable_check_range(m, timeline_at(b, revision),
@@ -167,6 +179,27 @@ uint64_t backups_next_fork(const struct backups *b, uint64_t revision)
 	return lineage_shared_until(one, b->timeline);
 }
 
+void backups_warn_of_fork(const struct backups *b, uint64_t revision)
+{
+	const struct timelines_one *one = timeline_at(b, revision);
+	const uint64_t fork = lineage_shared_until(one, b->timeline);
+	char id[TIMELINE_TEXT];
+
+	if (one != NULL && one->last > fork)
+		notice_send(print_notice, "warning: a restore discarded the "
+		            "changes after revision %" PRIu64 ", which may "
+		            "include newer versions; --timeline %s selects "
+		            "them", fork, timeline_format(one->id, id));
+}
+
+/* A fork can lie within a file.  Its time is then at least the file's start. */
+static int64_t end_ms(const struct changelog_index *l,
+                      const struct changelog_index_chain *c, uint64_t last)
+{
+	return last == c->last ? c->until_ms
+	                       : l->files[file_with(l, c, last)].head.time_ms;
+}
+
 struct backups_log_end backups_previous_log(const struct backups *b,
                                             uint64_t revision)
 {
@@ -179,7 +212,9 @@ struct backups_log_end backups_previous_log(const struct backups *b,
 
 		if (last < revision && last > best.last &&
 		    base_of(b, c) != UINT64_MAX)
-			best = (struct backups_log_end){ last, c->until_ms };
+			best = (struct backups_log_end){
+				last, end_ms(l, c, last),
+			};
 	}
 	return best;
 }

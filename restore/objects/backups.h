@@ -45,6 +45,8 @@ int backups_find_file(struct backups *b, uint64_t revision,
 /* Return the first fork revision from `revision` on, or UINT64_MAX.  A file's
  * changes after that are not part of the history. */
 uint64_t backups_next_fork(const struct backups *b, uint64_t revision);
+/* Warn if `revision` is on an ancestor that continued after the fork. */
+void backups_warn_of_fork(const struct backups *b, uint64_t revision);
 
 struct backups_log_end {
 	uint64_t last;                  /* a revision; 0: there is none */

@@ -206,9 +206,22 @@ static bool stays_local(const struct upload *w, const struct catalog_entry *en)
 	return false;
 }
 
+/* A host that moves to another cluster may keep its snapshot directory. */
+static bool is_own_cluster(const struct upload *w,
+                           const struct timelines_one *one,
+                           const struct timelines_one *current)
+{
+	for (size_t i = 0; i < w->remote.count; i++)
+		if (w->remote.entries[i].cluster_id == one->cluster_id)
+			return true;
+	return one->cluster_id == current->cluster_id ||
+	       lineage_has_node_files(one, current);
+}
+
 /* A destination never prunes the snapshots from before a restore, so it gets
  * only those that matter most.  `t` has the timelines of w->local. */
 static bool belongs_there(const struct upload *w, const struct timelines *t,
+                          const struct timelines_one *current,
                           const struct catalog_entry *en)
 {
 	const struct timelines_one *one =
@@ -217,7 +230,8 @@ static bool belongs_there(const struct upload *w, const struct timelines *t,
 	if (!en->is_former && !en->restored)
 		return true;
 	if (en->is_former &&
-	    lineage_replaced(t, one, lineage_current(t)) == TIMELINES_UNRELATED)
+	    (lineage_replaced(t, one, current) == TIMELINES_UNRELATED ||
+	     !is_own_cluster(w, one, current)))
 		return false;
 	return en->pinned || name_is_given(en->name) ||
 	       en == catalog_newest_on(&w->local, t, one, CATALOG_USABLE);
@@ -227,11 +241,13 @@ static bool belongs_there(const struct upload *w, const struct timelines *t,
 static int list_expected(struct upload *w, struct err *e)
 {
 	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *current;
 	struct catalog *all = &w->expected;
 	size_t k = 0;
 
 	if (catalog_timelines(&w->local, &t, e) < 0)
 		return -1;
+	current = lineage_current(&t);
 	all->entries = calloc(w->local.count + w->remote.count + 1,
 	                      sizeof(*all->entries));
 	if (all->entries == NULL)
@@ -242,7 +258,7 @@ static int list_expected(struct upload *w, struct err *e)
 		if (!en->ours || !catalog_is_snapshot(en) ||
 		    en->verdict == VERDICT_DAMAGED ||
 		    upload_find(&w->remote, en->name) != NULL ||
-		    !belongs_there(w, &t, en) || stays_local(w, en))
+		    !belongs_there(w, &t, current, en) || stays_local(w, en))
 			continue;
 		while (k < w->remote.count &&
 		       w->remote.entries[k].taken <= en->taken)

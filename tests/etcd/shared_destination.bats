@@ -119,6 +119,21 @@ lose_cluster() {
 	[ "$(lifeboat get nas:latest /last -o raw --timeline "$timeline")" = newer ]
 }
 
+@test "a host that joins another cluster does not upload its former snapshots" {
+	mkdir m
+	echo 'node: m' >local.yml
+	for name in former kube; do
+		etcd_start $name "$(etcd_versions | tail -n 1)" "$D/$name" --unsafe-no-fsync
+		snap_to $name
+		etcd_ctl_at $name put /state $name
+		LIFEBOAT_CONFIG=local.yml "$snapshotd" save --dir m "${to[@]}" \
+			--name $name --new-cluster
+	done
+	start_node m
+	cmp {m,nas}/kube.tar.zst
+	[ ! -e nas/former.tar.zst ]
+}
+
 @test "the snapshots that matter from before a restore are uploaded and repaired" {
 	etcd_start kube "$(etcd_versions | tail -n 1)" "$D/kube" --unsafe-no-fsync
 	snap_to kube

@@ -308,9 +308,10 @@ check_rebuild() { # RESTORE-OPTION...
 		[$parent, "recorded", 10]'
 
 	expect "shop a b" -n shop
-	[[ $stderr == *"at revision 5"* ]]
+	[[ $stderr == *"at revision 5"*"discarded the changes after revision 10"* ]]
 	expect "shop b" cm/b
 	run -6 lifeboat undelete cm/discarded
+	lifeboat undelete --list --json | jq -e '.gaps | length == 1'
 	[ "$(lifeboat undelete --list --json | jq '.bursts | length')" -eq 1 ]
 	lifeboat undelete key:plain --apply --yes
 	[ "$(etcd_ctl_at live get plain --print-value-only)" = kept ]

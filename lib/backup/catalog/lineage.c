@@ -69,7 +69,8 @@ static int64_t start_ms(const struct timelines *t,
 {
 	const struct timelines_item *first = find_edge(t, one, false, NULL);
 
-	for (size_t i = 0; i < t->item_count; i++) {
+	/* The search is slow, and a single timeline needs no order. */
+	for (size_t i = 0; t->count > 1 && i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
 
 		if (it->timeline == one && strcmp(it->node, first->node) == 0 &&
@@ -333,7 +334,9 @@ static void set_parent(struct timelines_one *one,
 }
 
 /* A record has the ID that one node gave to the parent, or none after a rescue.
- * Without that node's files, the cluster ID must leave only one candidate. */
+ * Without that node's files, the cluster ID must leave only one candidate.  The
+ * real parent may have no files here, so a node must also have come from that
+ * candidate, or a rescue must continue it. */
 static const struct timelines_one *
 find_recorded(const struct timelines *t, const struct timelines_one *one)
 {
@@ -356,7 +359,11 @@ find_recorded(const struct timelines *t, const struct timelines_one *one)
 			candidates++;
 		}
 	}
-	return candidates == 1 ? found : NULL;
+	if (candidates != 1)
+		return NULL;
+	if (!timeline_is_set(f->parent) && found->last <= f->revision)
+		return found;
+	return moved_to(t, one, found) ? found : NULL;
 }
 
 /* Another tool's restore copies the record with the data.  The record describes

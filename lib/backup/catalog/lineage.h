@@ -15,11 +15,11 @@
  *   proven    B is a restore, with A's UID or with the hash of a snapshot of A
  *   guessed   B has A's UID; or B has A's cluster ID and half its keys; or B is
  *             a restore, and has A's cluster ID or one of A's node names, or no
- *             other cluster wrote here while A ran
+ *             other cluster wrote to the store while A ran
  *   none      otherwise
  *
  * Parent.  Lifeboat's restores record the parent and the fork revision.  For
- * other tools and older releases, the parent is the last of the closest kin,
+ * other tools and older releases, the parent is the last of the surest kin,
  * and the fork revision is unknown.  A loss has no parent.
  *
  * Replacement.  B has replaced A if
@@ -33,8 +33,9 @@
  * `latest` is the one timeline that nothing has replaced.  It is refused if
  *   there are several, if it is an unaccepted loss, if it has no usable
  *   snapshot yet, or if a node still writes to a timeline that the others left.
- * Upload copies a node's current timeline.  Of those that it has replaced, even
- *   by a guess, it copies the pinned, the named and the last snapshots.
+ * Upload copies a node's current timeline.  Of each one that it has replaced,
+ *   it copies the last, pinned and named snapshots.  If they may be another
+ *   cluster's, the destination must already have snapshots of that cluster.
  * Retention deletes snapshots only on the node's current timeline.  Old change
  *   logs also expire on the timelines that it has replaced, but never across a
  *   guess, and not while the current one is an unaccepted loss.

@@ -170,6 +170,15 @@ bool timelines_is_restore(const struct timelines_one *one)
 	        timeline_is_seeded(position(one->oldest)));
 }
 
+/* These restores use a new token each time, so their record is unique. */
+static bool is_same_cluster_restore(const struct timeline_fork *a,
+                                    const struct timeline_fork *b)
+{
+	return timeline_fork_is_same(a, b) &&
+	       (strcmp(a->cause, "cluster") == 0 ||
+	        strcmp(a->cause, "rebuild") == 0);
+}
+
 /* May the files of `leader`, which have a newer timeline ID, rejoin the earlier
  * timeline `one`? Only a Raft index can show that etcd returned to it. A usable
  * snapshot records that index. A change log instead records the daemon's
@@ -177,8 +186,8 @@ bool timelines_is_restore(const struct timelines_one *one)
  * snapshots.
  *
  * If `one` began with a restore, the index is not enough: a second restore to
- * an earlier revision reaches the same revisions with a higher index. The files
- * of another node must then show that `one` continued. */
+ * an earlier revision reaches the same revisions with a higher index. The fork
+ * record or another node's files must then show that `one` continued. */
 static bool can_resume(const struct timelines *t,
                        const struct timelines_one *one,
                        const struct timelines_item *leader)
@@ -188,7 +197,9 @@ static bool can_resume(const struct timelines *t,
 	};
 
 	if (leader->usable)
-		return !timelines_is_restore(one) || one->last >= leader->last;
+		return !timelines_is_restore(one) ||
+		       one->last >= leader->last ||
+		       is_same_cluster_restore(&one->fork, &leader->fork);
 	return timeline_is_set(resumed) && timelines_has_id(t, one, resumed);
 }
 

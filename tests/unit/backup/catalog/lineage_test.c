@@ -124,7 +124,7 @@ static struct timeline_id id_of(const struct run *all, const struct run *r)
 
 static struct timeline_fork fork_of(const struct run *all, const struct run *r)
 {
-	struct timeline_fork f = { .revision = r->fork };
+	struct timeline_fork f = { .cause = "cluster", .revision = r->fork };
 
 	if (r->copies_record)
 		return fork_of(all, r - 1);
@@ -218,10 +218,57 @@ static void the_rules_predict_each_scenario(void **state)
 	}
 }
 
+static void an_absent_parent_is_not_recorded(void **state)
+{
+	struct run all[] = {
+		{ "a", 1, 2, .cluster = 1 }, { "b", 3, 4, 1, .start = 500 },
+		{ "c", 5, 6, 3, .start = 9000, 'B', 900 },
+	};
+
+	(void)state;
+	for (int is_rescue = 0; is_rescue < 2; is_rescue++) {
+		AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+		struct err e = ERR_INIT;
+
+		all[2].is_rescue = is_rescue;
+		add_run(&t, all, &all[0]);
+		add_run(&t, all, &all[2]);
+		assert_int_equal(lineage_build(&t, 10 * DAY_MS, &e), 0);
+		assert_int_equal(t.list[1]->parent_evidence, TIMELINES_GUESSED);
+	}
+}
+
+static void a_rollback_resumes_a_restored_timeline(void **state)
+{
+	const struct run all[] = {
+		{ "a", 1, 2, .cluster = 1 },
+		{ "a", 3, 4, 2, .start = 9000, 'A', 900 },
+		{ "a", 5, 6, 3, .start = 20000, 'B', 9500 },
+	};
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+	struct timelines_item back;
+	struct err e = ERR_INIT;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(all); i++)
+		add_run(&t, all, &all[i]);
+	back = t.items[3];
+	back.id.number += 2;
+	back.first = back.last += WRITES;
+	back.raft_index += WRITES;
+	back.from_ms = back.until_ms = 7 * DAY_MS;
+	assert_int_equal(timelines_add(&t, &back, &e), 0);
+	assert_int_equal(lineage_build(&t, 10 * DAY_MS, &e), 0);
+	assert_ptr_equal(t.items[6].timeline, t.items[3].timeline);
+	assert_ptr_equal(lineage_current(&t), t.items[3].timeline);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rules_predict_each_scenario),
+		cmocka_unit_test(an_absent_parent_is_not_recorded),
+		cmocka_unit_test(a_rollback_resumes_a_restored_timeline),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
