@@ -210,11 +210,10 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 {
 	const struct undo_flags *s = &m->query->undo;
 	const bool json = m->query->s.json;
-	struct apply_plan plan = {
+	AUTO(apply_plan_clear) struct apply_plan plan = {
 		.lists_omitted = s->show_omitted,
 		.out = json ? stderr : stdout,
 	};
-	int rc;
 
 	live_cluster_attach(c, m);
 	if (!s->other_cluster && live_cluster_check_identity(c, e) < 0)
@@ -222,11 +221,7 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	if (deleted_state_check_live(found, m, e) < 0 ||
 	    terminating_wait(c, e) < 0)
 		return -1;
-	rc = apply_plan_make(&plan, c, e);
-	if (rc == 0)
-		rc = database_done(&m->d, e);
-	if (rc == 0)
-		rc = run_plan(&plan, c, s, json, e);
-	apply_plan_clear(&plan);
-	return rc;
+	if (apply_plan_make(&plan, c, e) < 0 || database_done(&m->d, e) < 0)
+		return -1;
+	return run_plan(&plan, c, s, json, e);
 }

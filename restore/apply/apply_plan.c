@@ -57,11 +57,9 @@ static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
                           struct err *e)
 {
 	const struct keyspace *view = &c->m->d.view;
-	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && c->unfinished.count > 0 &&
-	     i < view->count; i++) {
-		struct document old = DOCUMENT_INIT;
+	for (size_t i = 0; c->unfinished.count > 0 && i < view->count; i++) {
+		AUTO(object_export_free) struct document old = DOCUMENT_INIT;
 		char path[LIVE_CLUSTER_PATH];
 		struct resource_key n;
 		struct record r;
@@ -73,12 +71,11 @@ static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
 		live_cluster_path_of(c, &r, &n, path);
 		if (tally_find(&c->unfinished, path) == NULL)
 			continue;
-		rc = object_export_read(c->m->reader, &r, &old, e);
-		if (rc == 0)
-			rc = add_step(p, &old, 0, NULL, e);
-		object_export_free(&old);
+		if (object_export_read(c->m->reader, &r, &old, e) < 0 ||
+		    add_step(p, &old, 0, NULL, e) < 0)
+			return -1;
 	}
-	return rc;
+	return 0;
 }
 
 static int add_steps(struct apply_plan *p, struct live_cluster *c,

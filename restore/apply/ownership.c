@@ -104,9 +104,8 @@ static int put_owners(const struct ownership *o, struct live_cluster *c,
 		put_value(out, json_item(live, i));
 	for (size_t i = 0; i < json_count(o->owners); i++) {
 		const struct json *old = json_item(o->owners, i);
-		struct json *owner = NULL;
+		AUTO_JSON struct json *owner = NULL;
 		char uid[OBJECT_UID];
-		int rc;
 
 		if (find_owner(c, old, uid, e) < 0)
 			return -1;
@@ -120,14 +119,10 @@ static int put_owners(const struct ownership *o, struct live_cluster *c,
 			           json_text_at(old, "name"));
 			continue;
 		}
-		rc = json_edit_copy(old, &owner, e);
-		if (rc == 0)
-			rc = json_edit_set_text(owner, "uid", uid, e);
-		if (rc == 0)
-			put_value(out, owner);
-		json_free(owner);
-		if (rc < 0)
+		if (json_edit_copy(old, &owner, e) < 0 ||
+		    json_edit_set_text(owner, "uid", uid, e) < 0)
 			return -1;
+		put_value(out, owner);
 		++*out_added;
 	}
 	return 0;
@@ -228,12 +223,13 @@ int ownership_set_managers(struct live_cluster *c, struct ownership_patch *p,
 int ownership_restore(const struct ownership *o, struct live_cluster *c,
                       struct ownership_patch *p, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC), body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout out = JSONOUT_INIT(&body, 0);
-	struct json *managers = NULL, *patched = NULL;
+	AUTO_JSON struct json *managers = NULL;
+	AUTO_JSON struct json *patched = NULL;
 	const struct json *live = p->live;
 	size_t added = 0;
-	int rc = -1;
 
 	if (o->managers != NULL)
 		json_print(o->managers, &text, false);
@@ -243,22 +239,15 @@ int ownership_restore(const struct ownership *o, struct live_cluster *c,
 	    (o->managers != NULL &&
 	     (buf_check(&text, e) < 0 ||
 	      json_parse_buf(&managers, &text, e) < 0)))
-		goto out;
+		return -1;
 	if (patched != NULL)
 		live = patched;
-	rc = 0;
 	if (managers == NULL &&
 	    !own_manager_remains(live, OWN_MANAGER_UNDELETE))
-		goto out;
+		return 0;
 	buf_clear(&body);
 	out = (struct jsonout)JSONOUT_INIT(&body, 0);
 	begin_patch(&out, p, live, "managedFields");
 	put_managers(managers, json_find(live, "metadata.managedFields"), &out);
-	rc = send_patch(c, p, &out, NULL, e);
-out:
-	json_free(managers);
-	json_free(patched);
-	buf_close(&text);
-	buf_close(&body);
-	return rc;
+	return send_patch(c, p, &out, NULL, e);
 }

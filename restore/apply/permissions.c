@@ -30,25 +30,21 @@ static void format_review(const struct permission *p, struct buf *out)
 static int ask(struct live_cluster *c, const struct permission *p,
                bool *out_allowed, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	struct json *result = NULL;
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *result = NULL;
 	struct kube_client_call call = {
 		.method = "POST", .out = &result,
 		.path = "/apis/authorization.k8s.io/v1/"
 		"selfsubjectaccessreviews",
 	};
-	int rc;
 
 	format_review(p, &body);
 	call.body = body.data;
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = kube_client_send(&c->client, &call, e);
-	if (rc == 0)
-		rc = json_get_bool(result, "status.allowed", out_allowed, e);
-	json_free(result);
-	buf_close(&body);
-	return rc == 0 ? 0 : err_wrap(e, "cannot check the RBAC permissions");
+	if (buf_check(&body, e) < 0 ||
+	    kube_client_send(&c->client, &call, e) < 0 ||
+	    json_get_bool(result, "status.allowed", out_allowed, e) < 0)
+		return err_wrap(e, "cannot check the RBAC permissions");
+	return 0;
 }
 
 void permissions_deny(struct permissions *r, const char *permission)

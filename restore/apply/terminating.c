@@ -91,12 +91,11 @@ static int follow_owner(const struct cascade *x, const struct json *ref,
                         unsigned depth, struct err *e)
 {
 	struct deleted_objects *m = x->c->m;
-	struct document owner = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document owner = DOCUMENT_INIT;
 	char path[LIVE_CLUSTER_PATH];
 	struct resource_key n;
 	struct record r;
 	size_t at;
-	int rc;
 
 	if (deleted_objects_find_uid(m, json_text_at(ref, "uid"), &at, e) < 0)
 		return -1;
@@ -105,14 +104,13 @@ static int follow_owner(const struct cascade *x, const struct json *ref,
 	keyspace_get(&m->d.view, at, &r);
 	(void)resource_key_parse(&n, r.key, r.key_len);
 	live_cluster_path_of(x->c, &r, &n, path);
-	rc = tally_find(x->blockers, path) != NULL;
-	if (rc != 0 || depth == 0)
-		return rc;
-	rc = object_export_read(m->reader, &r, &owner, e);
-	if (rc == 0)
-		rc = find_owner(x, owner.json, depth - 1, e);
-	object_export_free(&owner);
-	return rc;
+	if (tally_find(x->blockers, path) != NULL)
+		return 1;
+	if (depth == 0)
+		return 0;
+	if (object_export_read(m->reader, &r, &owner, e) < 0)
+		return -1;
+	return find_owner(x, owner.json, depth - 1, e);
 }
 
 /* Like follow_owner(), for all owners of the object. */
@@ -201,27 +199,25 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
                          struct err *e)
 {
 	struct deleted_objects *m = c->m;
-	struct undelete_hints hints;
-	int rc = deleted_objects_choose(m, e);
+	AUTO(undelete_hints_close) struct undelete_hints hints = { 0 };
 
 	undelete_hints_init(&hints);
-	if (rc == 0)
-		dependents_add(m);
-	for (size_t i = 0; rc == 0 && i < m->d.view.count; i++)
-		if (m->ranks[i] < DELETED_OBJECTS_RANKS)
-			rc = add_blocker(c, i, paths, &hints, e);
-	if (rc == 0 && paths->count > 0)
+	if (deleted_objects_choose(m, e) < 0)
+		return -1;
+	dependents_add(m);
+	for (size_t i = 0; i < m->d.view.count; i++)
+		if (m->ranks[i] < DELETED_OBJECTS_RANKS &&
+		    add_blocker(c, i, paths, &hints, e) < 0)
+			return -1;
+	if (paths->count > 0)
 		find_dependents(&(struct cascade){ c, paths, &hints });
-	if (rc == 0)
-		rc = live_cluster_check(c, e);
+	if (live_cluster_check(c, e) < 0)
+		return -1;
 	/* These warnings cannot wait; the others follow with the plan. */
 	for (size_t i = 0; i < UNDELETE_HINTS_LISTS; i++)
 		if (i != UNDELETE_HINTS_RETENTION && i != UNDELETE_HINTS_DETACH)
 			buf_clear(&hints.lists[i]);
-	if (rc == 0 && paths->count > 0)
-		rc = undelete_hints_print(&hints, m, e);
-	undelete_hints_close(&hints);
-	return rc;
+	return paths->count > 0 ? undelete_hints_print(&hints, m, e) : 0;
 }
 
 /* A Namespace reports what blocks its deletion, such as an APIService that does

@@ -249,30 +249,28 @@ static int check_all_up(const struct session *session, struct err *e)
 /* Components cannot restart with an expired certificate. */
 static int check_certs(struct session *session, struct err *e)
 {
-	struct pki_changes stale = PKI_CHANGES_INIT;
+	AUTO(pki_changes_clear) struct pki_changes stale = PKI_CHANGES_INIT;
 	int64_t now = clock_wall_ns() / CLOCK_NS;
-	int rc = pki_update(&session->state, &session->c, CERT_RSA_2048, now,
-	                    false, &stale, e);
 
-	for (size_t i = 0; rc == 0 && i < stale.count; i++) {
+	if (pki_update(&session->state, &session->c, CERT_RSA_2048, now, false,
+	               &stale, e) < 0)
+		return -1;
+	for (size_t i = 0; i < stale.count; i++) {
 		const char *name = stale.list[i].name;
 		const struct cert_pair *p = state_get(&session->state, name);
 		struct cert_info is;
 
 		if (p == NULL)
 			continue;
-		if (cert_read(p->cert.data, p->cert.len, &is, e) < 0) {
-			rc = err_wrap(e, "certificate '%s'", name);
-			break;
-		}
+		if (cert_read(p->cert.data, p->cert.len, &is, e) < 0)
+			return err_wrap(e, "certificate '%s'", name);
 		if (is.until > now)
 			continue;
 		(void)err_set(e, ERR_REFUSED, "the certificate '%s' has "
 		              "expired", name);
-		rc = err_hint(e, "run 'lifeboat cluster up' to renew it");
+		return err_hint(e, "run 'lifeboat cluster up' to renew it");
 	}
-	pki_changes_clear(&stale);
-	return rc;
+	return 0;
 }
 
 int recovery_inspect(struct recovery *r, struct err *e)

@@ -52,17 +52,17 @@ static int compare_hosts(const struct recovery *r, const struct fleet_host *h,
 	const char *has = observed_flag(is, flag);
 	const char *wants;
 	const struct desired_container *want;
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&r->session.c, &r->session.k, h->number, &d, e);
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 
-	want = rc == 0 ? desired_find(&d, is->name) : NULL;
+	if (desired_node(&r->session.c, &r->session.k, h->number, &d, e) < 0)
+		return -1;
+	want = desired_find(&d, is->name);
 	wants = desired_flag(want, flag);
 	if (want != NULL && (has == NULL || wants == NULL))
 		*out = has != wants;
 	else if (want != NULL)
 		*out = !is_within(has, wants) || !is_within(wants, has);
-	desired_clear(&d);
-	return rc;
+	return 0;
 }
 
 /* Recreate a container from cluster.yml if its `flag` lists different hosts,

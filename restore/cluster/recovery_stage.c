@@ -28,18 +28,18 @@ static int check_free_space(const struct recovery *r, struct fleet_host *h,
 {
 	uint64_t left = 0, needed = disk_space_for_repair(r->image_bytes);
 	char is[UNITS_TEXT], wanted[UNITS_TEXT];
-	int rc = member_free_space(h, &r->of[h->number].etcd, &left, e);
 
-	if (rc == 0 && left < needed) {
-		units_format_bytes(left, is);
-		units_format_bytes(needed, wanted);
-		rc = err_set(e, ERR_REFUSED,
-		             "%s: not enough disk space: %s free in '%s', but "
-		             "%s needed, because the old data is kept",
-		             h->node->address, is,
-		             r->of[h->number].etcd.is.data, wanted);
-	}
-	return rc;
+	if (member_free_space(h, &r->of[h->number].etcd, &left, e) < 0)
+		return -1;
+	if (left >= needed)
+		return 0;
+	units_format_bytes(left, is);
+	units_format_bytes(needed, wanted);
+	return err_set(e, ERR_REFUSED,
+	               "%s: not enough disk space: %s free in '%s', but "
+	               "%s needed, because the old data is kept",
+	               h->node->address, is, r->of[h->number].etcd.is.data,
+	               wanted);
 }
 
 /* ---- building ---- */
@@ -114,8 +114,12 @@ static int build(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct staging *j = arg;
 	struct recovery_host *own = &j->r->of[h->number];
-	struct json *result = NULL;
-	struct strvec args = STRVEC_INIT;
+	AUTO_JSON struct json *result = NULL;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	struct agent o = {
+		.program = "lifeboat-restore", .file = j->r->path,
+		.bar = &j->bar,
+	};
 	int rc = check_free_space(j->r, h, e);
 
 	if (is_skipped(j->r, own))
@@ -127,28 +131,17 @@ static int build(struct fleet_host *h, void *arg, struct err *e)
 	 * for the cleanup. */
 	if (rc == 0 || e->kind == ERR_STOPPED)
 		own->phase = RECOVERY_STAGED;
-	if (rc == 0)
-		rc = strvec_check(&args, e);
-	if (rc == 0) {
-		const struct agent o = {
-			.program = "lifeboat-restore", .file = j->r->path,
-			.args = (const char *const *)args.list, .bar = &j->bar,
-		};
-
-		reporter_change(&j->r->session.events, h->node->address, "data",
-		                recovery_rebuilds_unmanaged(j->r) ? "staging"
-		                : "staging next to the old data");
-		rc = agent_ask(h, &o, &result, e);
-	}
-	if (rc == 0)
-		rc = json_get_u64(result, "revision", &own->revision, e);
-	if (rc == 0)
-		rc = json_get_u64(result, "hash_kv", &own->hash, e);
-	if (rc == 0)
-		rc = json_get_u64(result, "keys", &own->keys, e);
-	json_free(result);
-	strvec_clear(&args);
-	return rc;
+	if (rc < 0 || strvec_check(&args, e) < 0)
+		return -1;
+	o.args = (const char *const *)args.list;
+	reporter_change(&j->r->session.events, h->node->address, "data",
+	                recovery_rebuilds_unmanaged(j->r) ? "staging"
+	                : "staging next to the old data");
+	if (agent_ask(h, &o, &result, e) < 0 ||
+	    json_get_u64(result, "revision", &own->revision, e) < 0 ||
+	    json_get_u64(result, "hash_kv", &own->hash, e) < 0)
+		return -1;
+	return json_get_u64(result, "keys", &own->keys, e);
 }
 
 static int compare(const struct recovery *r, struct err *e)

@@ -19,27 +19,22 @@
 static int read_members(const struct recovery *r, int fd, struct buf *out,
                         struct err *e)
 {
-	struct database d = DATABASE_INIT;
-	int rc;
+	const struct backup_ref ref = BACKUP_REF_FILE(r->path, "the snapshot");
+	AUTO(database_close) struct database d = DATABASE_INIT;
 
 	if (stored_members_read(fd, out, e) == 0)
 		return 0;
 	buf_clear(out);
-	rc = database_open_tree(&d, &BACKUP_REF_FILE(r->path, "the snapshot"),
-	                        print_notice, e);
-	if (rc == 0)
-		rc = stored_members_read(d.copy.fd >= 0 ? d.copy.fd : fd, out,
-		                         e);
-	database_close(&d);
-	return rc;
+	if (database_open_tree(&d, &ref, print_notice, e) < 0)
+		return -1;
+	return stored_members_read(d.copy.fd >= 0 ? d.copy.fd : fd, out, e);
 }
 
 int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
                              const struct manifest *m, struct err *e)
 {
-	struct buf members = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf members = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	int rc;
 
 	for (size_t i = 0; i < m->member_count; i++) {
 		const struct manifest_member *one = &m->members[i];
@@ -50,18 +45,18 @@ int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
 	}
 	if (members.len == 0 && read_members(r, fd, &members, &why) < 0)
 		buf_clear(&members);
-	rc = buf_check(&members, e);
-	if (rc == 0 && members.len == 0)
+	if (buf_check(&members, e) < 0)
+		return -1;
+	if (members.len == 0)
 		reporter_warn(&r->session.events, name, "the snapshot's "
 		              "members are unknown, so it cannot be checked "
 		              "that it belongs to this cluster: %.200s",
 		              why.kind != ERR_NONE ? ERR_TEXT(&why)
 		                                   : "it lists none");
-	else if (rc == 0)
-		rc = unmanaged_check_snapshot(&r->unmanaged.check, name,
-		                              m->cluster_id, members.data, e);
-	buf_close(&members);
-	return rc < 0 ? -1 : unmanaged_probe_lost(&r->unmanaged, e);
+	else if (unmanaged_check_snapshot(&r->unmanaged.check, name,
+	                                  m->cluster_id, members.data, e) < 0)
+		return -1;
+	return unmanaged_probe_lost(&r->unmanaged, e);
 }
 
 /* ---- starting what is stopped ---- */

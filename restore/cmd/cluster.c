@@ -282,13 +282,11 @@ static int run(const struct cli *cli, enum recovery_command command)
 		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
 		             "needs a target: a snapshot, 'latest', --at TIME "
 		             "or --revision N");
-	if (rc == 0)
-		rc = pitr_fix_time(&r.target, r.at, &e);
-	if (rc == 0)
-		rc = cluster_flags_check_ssh(cli, &e);
-	if (rc == 0)
-		rc = run_on_hosts(&r, s, &lock, &e);
-	if (rc == 0)
+	else if (pitr_fix_time(&r.target, r.at, &e) < 0 ||
+	         cluster_flags_check_ssh(cli, &e) < 0 ||
+	         run_on_hosts(&r, s, &lock, &e) < 0)
+		rc = -1;
+	else
 		print_result(&r, s);
 	recovery_clear(&r);
 	lock_drop(&lock);

@@ -87,10 +87,9 @@ static int print(struct diff *j, enum change c, const struct record *before,
                  const struct record *after, struct err *e)
 {
 	const struct record *r = c == REMOVED ? before : after;
-	struct buf line = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf line = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&line, 0);
 	struct resource_key n;
-	int rc;
 
 	if (!selector_has(&j->pick, r, &n))
 		return 0;
@@ -103,14 +102,13 @@ static int print(struct diff *j, enum change c, const struct record *before,
 	jsonout_str(&o, "change", words[c]);
 	selector_json(&o, r, &n);
 	jsonout_i64(&o, "modRevision", r->mod_revision);
-	rc = show_fields(j, before, after, &o, e);
+	if (show_fields(j, before, after, &o, e) < 0)
+		return -1;
 	jsonout_end(&o);
-	if (rc == 0)
-		rc = buf_check(&line, e);
-	if (rc == 0)
-		(void)printf("%s\n", line.data);
-	file_wipe(&line);
-	return rc;
+	if (buf_check(&line, e) < 0)
+		return -1;
+	(void)printf("%s\n", line.data);
+	return 0;
 }
 
 static bool is_equal(const struct record *x, const struct record *y)
@@ -260,6 +258,22 @@ static int open_both(struct diff *j, struct query_args *q, struct err *e)
 	return 0;
 }
 
+static int run(struct diff *j, struct query_args *q, struct err *e)
+{
+	if (query_args_select(q, &j->pick, e) < 0)
+		return -1;
+	j->pick.accepts_keys = true;
+	j->fields.keys = &j->keys;
+	j->fields.show_secrets = j->s->show_secrets;
+	if (check_options(j->f, q, e) < 0 || query_args_locate(q, e) < 0 ||
+	    set_targets(j, e) < 0 ||
+	    secret_keys_open(&j->keys, j->s->encryption_config,
+	                     j->s->token_file, e) < 0 ||
+	    open_both(j, q, e) < 0)
+		return -1;
+	return compare(j, e);
+}
+
 static int cmd_diff(struct cli *cli)
 {
 	struct query_args q;
@@ -272,23 +286,7 @@ static int cmd_diff(struct cli *cli)
 	int rc;
 
 	query_args_split(&q, &j.f->query, 2, cli->n_args, cli->args);
-	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = true;
-	if (rc == 0)
-		rc = check_options(j.f, &q, &e);
-	if (rc == 0)
-		rc = query_args_locate(&q, &e);
-	j.fields.keys = &j.keys;
-	j.fields.show_secrets = j.s->show_secrets;
-	if (rc == 0)
-		rc = set_targets(&j, &e);
-	if (rc == 0)
-		rc = secret_keys_open(&j.keys, j.s->encryption_config,
-		                      j.s->token_file, &e);
-	if (rc == 0)
-		rc = open_both(&j, &q, &e);
-	if (rc == 0)
-		rc = compare(&j, &e);
+	rc = run(&j, &q, &e);
 	warn_undecrypted(&j);
 	object_diff_close(&j.fields);
 	secret_keys_clear(&j.keys);

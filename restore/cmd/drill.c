@@ -330,7 +330,7 @@ static int cmd_drill(struct cli *cli)
 	};
 	struct drill j = { .r = RECOVERY_INIT };
 	struct err e = ERR_INIT;
-	int rc;
+	int rc = -1;
 
 	j.r.session.events.json = s->json;
 	j.r.session.events.quiet = s->quiet;
@@ -340,16 +340,10 @@ static int cmd_drill(struct cli *cli)
 	j.r.locator = backup_flags_locator(&s->backups, s->quiet, print_notice);
 	j.r.command = RECOVERY_DRILL;
 	j.r.session.store = &s->store;
-	rc = session_open(&j.r.session, s->cluster.file, &o, &e);
-	if (rc == 0)
-		rc = choose_host(&j, s->host, &e);
-	if (rc == 0)
-		rc = prepare_host(&j, &e);
-	if (rc == 0)
-		rc = member_find(&j.r.session, j.h, &j.etcd, &e);
-	if (rc == 0)
-		rc = recovery_source_find(&j.r, s->snapshot, &e);
-	if (rc == 0)
+	if (session_open(&j.r.session, s->cluster.file, &o, &e) == 0 &&
+	    choose_host(&j, s->host, &e) == 0 && prepare_host(&j, &e) == 0 &&
+	    member_find(&j.r.session, j.h, &j.etcd, &e) == 0 &&
+	    recovery_source_find(&j.r, s->snapshot, &e) == 0)
 		rc = drill_newest(&j, &e);
 	/* The snapshot may have been marked as damaged before. */
 	if (rc == 0 && j.r.ref.kind == BACKUP_NAME)

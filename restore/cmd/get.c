@@ -100,16 +100,15 @@ static bool is_server_field(const char *owner, const char *key)
 
 static int print_object(struct query *j, const struct record *r, struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
-	int rc = object_export_read(&j->out, r, &one, e);
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
+	int rc;
 
-	if (rc == 0 && j->f->output == OUTPUT_JSON) {
-		rc = print_json(one.json, e);
-		object_export_report_unknown(&j->out, &one, NULL);
-	} else if (rc == 0) {
-		rc = object_export_print(&j->out, &one, is_server_field, e);
-	}
-	object_export_free(&one);
+	if (object_export_read(&j->out, r, &one, e) < 0)
+		return -1;
+	if (j->f->output != OUTPUT_JSON)
+		return object_export_print(&j->out, &one, is_server_field, e);
+	rc = print_json(one.json, e);
+	object_export_report_unknown(&j->out, &one, NULL);
 	return rc;
 }
 
@@ -174,62 +173,59 @@ static int check_object(const struct query_args *q, struct err *e)
 	               "/KEY");
 }
 
+static int run(struct query *j, struct query_args *q, struct err *e)
+{
+	const struct query_flags *s = j->s;
+	struct keyspace_options o = { .prefix = NULL };
+
+	if (query_args_select(q, &j->pick, e) < 0)
+		return -1;
+	j->pick.accepts_keys = true;
+	if (check_object(q, e) < 0 || query_args_locate(q, e) < 0)
+		return -1;
+	o.revision = s->target.revision;
+	/* For YAML, other keys are needed to detect the Kubernetes version. */
+	o.filter = selector_filter_for(&j->pick, SELECTOR_FILTER_VERSION);
+	if (j->f->output != OUTPUT_YAML || j->f->for_version != NULL) {
+		o.prefix = j->pick.prefix;
+		o.filter = selector_filter_for(&j->pick,
+		                               SELECTOR_FILTER_MATCHES);
+	}
+	j->d.in.identity = s->backups.identity;
+	j->d.in.target = s->target;
+	if (object_export_open(&j->out, &(struct object_export_options){
+		.secrets = s->show_secrets, .version = j->f->for_version,
+		.encryption_config = s->encryption_config,
+		.token_file = s->token_file,
+	}, e) < 0)
+		return -1;
+	if (database_open(&j->d, q->refs, &o, print_notice, e) < 0 ||
+	    database_check(&j->d, e) < 0 ||
+	    etcd_prefix_restrict(query_args_prefix(q, &j->pick), &j->d.view,
+	                         e) < 0 ||
+	    secret_keys_load(&j->out.keys, &j->d, NULL, e) < 0 ||
+	    secret_keys_learn(&j->out.keys, &j->pick, &j->d.view, e) < 0)
+		return -1;
+	object_export_for(&j->out, &j->d.view);
+	if (print_all(j, e) < 0 || database_done(&j->d, e) < 0 ||
+	    object_export_check(&j->out, e) < 0)
+		return -1;
+	return j->printed > 0 ? 0 : query_args_none(q, &j->pick, &j->d.view, e);
+}
+
 static int get(const struct query_flags *given, int argc, char **argv,
                void *arg)
 {
-	const struct get_flags *f = arg;
 	struct query_args q;
-	const struct query_flags *s = &q.s;
 	struct query j = {
-		.f = f, .s = s, .d = DATABASE_INIT, .out = OBJECT_EXPORT_INIT,
+		.f = arg, .s = &q.s, .d = DATABASE_INIT,
+		.out = OBJECT_EXPORT_INIT,
 	};
-	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
 	int rc;
 
 	query_args_split(&q, given, 1, argc, argv);
-	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = true;
-	if (rc == 0)
-		rc = check_object(&q, &e);
-	if (rc == 0)
-		rc = query_args_locate(&q, &e);
-	o.revision = s->target.revision;
-	/* For YAML, other keys are needed to detect the Kubernetes version. */
-	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_VERSION);
-	if (f->output != OUTPUT_YAML || f->for_version != NULL) {
-		o.prefix = j.pick.prefix;
-		o.filter = selector_filter_for(&j.pick,
-		                               SELECTOR_FILTER_MATCHES);
-	}
-	j.d.in.identity = s->backups.identity;
-	j.d.in.target = s->target;
-	if (rc == 0)
-		rc = object_export_open(&j.out, &(struct object_export_options){
-			.secrets = s->show_secrets, .version = f->for_version,
-			.encryption_config = s->encryption_config,
-			.token_file = s->token_file,
-		}, &e);
-	if (rc == 0)
-		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
-	if (rc == 0)
-		rc = database_check(&j.d, &e);
-	if (rc == 0)
-		rc = etcd_prefix_restrict(query_args_prefix(&q, &j.pick),
-		                          &j.d.view, &e);
-	if (rc == 0)
-		rc = secret_keys_load(&j.out.keys, &j.d, NULL, &e);
-	if (rc == 0)
-		rc = secret_keys_learn(&j.out.keys, &j.pick, &j.d.view, &e);
-	object_export_for(&j.out, &j.d.view);
-	if (rc == 0)
-		rc = print_all(&j, &e);
-	if (rc == 0)
-		rc = database_done(&j.d, &e);
-	if (rc == 0)
-		rc = object_export_check(&j.out, &e);
-	if (rc == 0 && j.printed == 0)
-		rc = query_args_none(&q, &j.pick, &j.d.view, &e);
+	rc = run(&j, &q, &e);
 	object_export_warn(&j.out);
 	database_close(&j.d);
 	object_export_close(&j.out);

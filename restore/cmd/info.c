@@ -452,26 +452,21 @@ static int cmd_info(struct cli *cli)
 	struct err e = ERR_INIT;
 	struct backup_ref ref;
 	char path[PATH_MAX];
-	int rc;
+	int rc = 0;
 
 	j.d.in.identity = j.s->backups.identity;
 	j.d.in.target = j.s->target;
 	j.d.in.reports_losses = true;
 	j.d.needs_summary = true;
-	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
-	if (rc == 0)
-		rc = locator_find(&l, cli->args[0], &ref, &e);
-	if (rc == 0)
-		rc = database_open(&j.d, &ref, &o, print_notice, &e);
-	if (rc == 0)
-		rc = count(&j, &e);
-	if (rc == 0)
-		rc = database_check(&j.d, &e);
-	if (rc == 0)
-		rc = read_entry(&j, &e);
-	if (rc == 0 && j.s->json)
+	if (kube_minor_wanted(j.s->for_version, &j.minor, &e) < 0 ||
+	    locator_find(&l, cli->args[0], &ref, &e) < 0 ||
+	    database_open(&j.d, &ref, &o, print_notice, &e) < 0 ||
+	    count(&j, &e) < 0 || database_check(&j.d, &e) < 0 ||
+	    read_entry(&j, &e) < 0)
+		rc = -1;
+	else if (j.s->json)
 		rc = print_json(&j, &e);
-	else if (rc == 0)
+	else
 		print_text(&j);
 	if (rc == 0 && !j.s->json && j.d.in.form == FILE_TYPE_DB_BARE)
 		(void)printf("\nto recover etcd from a member's database file, "

@@ -307,57 +307,56 @@ static int open_reader(struct listing *j, struct err *e)
 	                        o.token_file, e);
 }
 
+static int run(struct listing *j, struct query_args *q, struct err *e)
+{
+	const struct query_flags *s = j->s;
+	struct keyspace_options o = { .unsorted = !s->json };
+	int rc;
+
+	if (query_args_select(q, &j->pick, e) < 0)
+		return -1;
+	j->pick.accepts_keys = true;
+	if (query_args_locate(q, e) < 0)
+		return -1;
+	o.revision = s->target.revision;
+	o.prefix = j->pick.prefix;
+	o.filter = selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);
+	j->d.in.identity = s->backups.identity;
+	j->d.in.target = s->target;
+	if (open_reader(j, e) < 0 ||
+	    database_open(&j->d, q->refs, &o, print_notice, e) < 0 ||
+	    etcd_prefix_restrict(query_args_prefix(q, &j->pick), &j->d.view,
+	                         e) < 0 ||
+	    secret_keys_load(&j->reader.keys, &j->d, NULL, e) < 0 ||
+	    (!s->json && ls_table_open(&j->table, database_size(&j->d), e) < 0))
+		return -1;
+	rc = secret_keys_learn(&j->reader.keys, &j->pick, &j->d.view, e);
+	selector_warn_encrypted(&j->pick, print_notice);
+	if (rc < 0 || each(j, s->json ? print_json : note, e) < 0)
+		return -1;
+	print_table(j);
+	if (database_done(&j->d, e) < 0 ||
+	    object_export_check(&j->reader, e) < 0)
+		return -1;
+	return j->found == 0 ? fail_empty(j, q, e) : 0;
+}
+
 static int list(const struct query_flags *given, int argc, char **argv,
                 void *arg)
 {
 	struct query_args q;
-	const struct query_flags *s = &q.s;
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
-		.plain = BUF_INIT(BUF_MAX_RPC), .f = arg, .s = s,
+		.plain = BUF_INIT(BUF_MAX_RPC), .f = arg, .s = &q.s,
 		.reader = OBJECT_EXPORT_INIT,
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
-	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
 	int rc;
 
 	query_args_split(&q, given, 1, argc, argv);
-	rc = query_args_select(&q, &j.pick, &e);
-	j.pick.accepts_keys = true;
-	if (rc == 0)
-		rc = query_args_locate(&q, &e);
-	o.revision = s->target.revision;
-	o.unsorted = !s->json;
-	o.prefix = j.pick.prefix;
-	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_MATCHES);
-	j.d.in.identity = s->backups.identity;
-	j.d.in.target = s->target;
-	if (rc == 0)
-		rc = open_reader(&j, &e);
-	if (rc == 0)
-		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
-	if (rc == 0)
-		rc = etcd_prefix_restrict(query_args_prefix(&q, &j.pick),
-		                          &j.d.view, &e);
-	if (rc == 0)
-		rc = secret_keys_load(&j.reader.keys, &j.d, NULL, &e);
-	if (rc == 0 && !s->json)
-		rc = ls_table_open(&j.table, database_size(&j.d), &e);
-	if (rc == 0)
-		rc = secret_keys_learn(&j.reader.keys, &j.pick, &j.d.view, &e);
-	selector_warn_encrypted(&j.pick, print_notice);
-	if (rc == 0)
-		rc = each(&j, s->json ? print_json : note, &e);
-	if (rc == 0)
-		print_table(&j);
-	if (rc == 0)
-		rc = database_done(&j.d, &e);
-	if (rc == 0)
-		rc = object_export_check(&j.reader, &e);
-	if (rc == 0 && j.found == 0)
-		rc = fail_empty(&j, &q, &e);
+	rc = run(&j, &q, &e);
 	buf_close(&j.line);
 	file_wipe(&j.plain);
 	object_export_close(&j.reader);

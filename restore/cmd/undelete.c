@@ -408,8 +408,7 @@ static int retry_as_b(struct undelete *j, struct err *e)
 static int report_salvage(struct undelete *j, const struct rescue_report *r,
                           struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_RPC);
 
 	j->uncertain = rescue_has_loss(r) || r->unknown_end != NULL;
 	data_dir_report_warnings(&r->warnings);
@@ -417,12 +416,11 @@ static int report_salvage(struct undelete *j, const struct rescue_report *r,
 	if (j->uncertain)
 		buf_puts(&b, "warning: objects may be missing or outdated, and "
 		         "deleted objects may be included\n");
-	rc = buf_check(&b, e);
-	if (rc == 0)
-		(void)fputs(b.data, stderr);
-	buf_close(&b);
-	if (rc < 0 || !j->uncertain || !j->f->undo.apply)
-		return rc;
+	if (buf_check(&b, e) < 0)
+		return -1;
+	(void)fputs(b.data, stderr);
+	if (!j->uncertain || !j->f->undo.apply)
+		return 0;
 	(void)err_set(e, ERR_REFUSED, "--apply is refused, because the "
 	              "salvaged data may be incomplete; nothing was changed");
 	return err_hint(e, "omit --apply, review the manifest, and pass it to "

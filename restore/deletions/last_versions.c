@@ -121,22 +121,18 @@ static int add_existing(struct merge *g, struct err *e)
 
 static bool is_caused_by_burst(struct merge *g, const struct record *r)
 {
-	struct document before = DOCUMENT_INIT, now = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document before = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document now = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* as in has_begun() */
 	struct record chosen;
-	bool caused = false;
 
 	if (object_export_read(g->m->reader, r, &now, &unused) < 0)
-		goto out;
+		return false;
 	if (!find_chosen(g, r, &chosen))
-		caused = teardown_is_hook(now.json);
-	else if (object_export_read(g->m->reader, &chosen, &before,
-	                            &unused) == 0)
-		caused = teardown_is_side_effect(&before, &now);
-out:
-	object_export_free(&before);
-	object_export_free(&now);
-	return caused;
+		return teardown_is_hook(now.json);
+	if (object_export_read(g->m->reader, &chosen, &before, &unused) < 0)
+		return false;
+	return teardown_is_side_effect(&before, &now);
 }
 
 static bool is_version(struct merge *g, const struct deletion_log_row *row)

@@ -57,23 +57,22 @@ static bool is_from_here(const struct manifest *m, const char *member)
 static int add_newest(const struct catalog *c, const char *member,
                       struct strvec *out, struct err *e)
 {
-	int rc = 0;
-
-	for (size_t n = c->count; rc == 0 && out->count == 0 && n-- > 0;) {
+	for (size_t n = c->count; out->count == 0 && n-- > 0;) {
 		const struct catalog_entry *en = &c->entries[n];
-		struct manifest m = MANIFEST_INIT;
+		AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 
 		if (en->kind != CATALOG_ARCHIVE || !en->ours)
 			continue;
-		rc = snapshot_parts_stored_manifest(en->store, en->name, &m, e);
-		for (size_t i = 0; rc == 0 && i < m.member_count; i++)
+		if (snapshot_parts_stored_manifest(en->store, en->name, &m,
+		                                   e) < 0)
+			return -1;
+		for (size_t i = 0; i < m.member_count; i++)
 			if (m.members[i].id != m.member_id &&
 			    m.members[i].endpoint != NULL &&
 			    is_from_here(&m, member))
 				strvec_add(out, "%s", m.members[i].endpoint);
-		manifest_clear(&m);
 	}
-	return rc < 0 ? -1 : strvec_check(out, e);
+	return strvec_check(out, e);
 }
 
 void diagnosis_backups_endpoints(const char *member, struct strvec *out)
@@ -111,19 +110,18 @@ static int check_loss(struct diagnosis *d, const struct diagnosis_member *m,
 {
 	const struct timelines_one *lost =
 		timeline_select_lost(&all->timelines);
-	struct manifest empty = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest empty = MANIFEST_INIT;
 	const struct catalog_entry *en;
-	int rc;
 
 	if (lost == NULL || lost->cluster_id != m->is.cluster_id)
 		return 0;
 	en = &all->snapshots->entries[lost->newest - all->timelines.items];
-	rc = snapshot_parts_stored_manifest(en->store, en->name, &empty, e);
-	if (rc == 0 && empty.member_id == m->is.member_id &&
+	if (snapshot_parts_stored_manifest(en->store, en->name, &empty, e) < 0)
+		return -1;
+	if (empty.member_id == m->is.member_id &&
 	    empty.member_count >= d->voters)
 		report_loss(d, &all->timelines, lost);
-	manifest_clear(&empty);
-	return rc;
+	return 0;
 }
 
 void diagnosis_backups_check_loss(struct diagnosis *d,

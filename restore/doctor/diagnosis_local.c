@@ -282,9 +282,8 @@ out:
 static int survey_peers(struct diagnosis *d, struct err *e)
 {
 	struct diagnosis_member *peers[ETCD_CLIENT_ENDPOINTS_MAX];
-	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf urls = BUF_INIT(BUF_MAX_TEXT);
 	size_t count = 0;
-	int rc = -1;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		struct diagnosis_member *m = &d->members[i];
@@ -298,14 +297,12 @@ static int survey_peers(struct diagnosis *d, struct err *e)
 			continue;
 		buf_printf(&urls, "%s%s", count > 0 ? "," : "", m->url);
 		if (buf_check(&urls, e) < 0)
-			goto out;
+			return -1;
 		peers[count++] = m;
 	}
-	if (count > 0 && query_each(d, urls.data, peers, e) > 0)
-		rc = survey(d, urls.data, e);
-out:
-	buf_close(&urls);
-	return rc;
+	if (count == 0 || query_each(d, urls.data, peers, e) <= 0)
+		return -1;
+	return survey(d, urls.data, e);
 }
 
 /* The files of this host's member may have lost the member list, or the client

@@ -123,10 +123,9 @@ static int check_paths(struct diagnosis *d, const struct diagnosis_member *m,
 {
 	struct diagnosis_paths p = { .db = "" };
 	const char *const fixed[] = { m->dir, p.member, p.snap, p.db, p.wal };
-	struct raft_file *segments;
+	AUTO_FREE struct raft_file *segments = NULL;
 	char path[PATH_MAX];
 	size_t count;
-	int rc = 0;
 
 	if (diagnosis_files_paths(m, &p, e) < 0)
 		return -1;
@@ -135,13 +134,13 @@ static int check_paths(struct diagnosis *d, const struct diagnosis_member *m,
 			return 0;
 	if (raft_files_list(p.wal, ".wal", &segments, &count, e) < 0)
 		return -1;
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = raft_files_path(p.wal, &segments[i], ".wal", path, e);
-		if (rc == 0 && check_path(d, m, user, path))
+	for (size_t i = 0; i < count; i++) {
+		if (raft_files_path(p.wal, &segments[i], ".wal", path, e) < 0)
+			return -1;
+		if (check_path(d, m, user, path))
 			break;
 	}
-	free(segments);
-	return rc;
+	return 0;
 }
 
 int diagnosis_owner(struct diagnosis *d, struct diagnosis_member *m,

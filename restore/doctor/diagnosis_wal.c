@@ -43,24 +43,18 @@ static uint64_t number_in(const struct wal_record *r, uint32_t field)
 static int is_usable(const struct wal_reader *x, const struct raft_file *file,
                      struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct snapfile parsed;
 	char path[PATH_MAX];
-	int rc;
 
 	if (x->member->minor_version >= MINOR_WITHOUT_SNAP_FILES)
 		return 1;
-	rc = raft_files_path(x->paths->snap, file, ".snap", path, e);
-	if (rc == 0)
-		rc = file_read(path, &text, e);
-	if (rc == 0 && text.len > 0)
-		rc = snapfile_read(&parsed, text.data, text.len, e);
-	if (rc == 0)
-		rc = text.len > 0;
-	else if (e->kind == ERR_MISSING || e->kind == ERR_CORRUPT)
-		rc = 0;
-	buf_close(&text);
-	return rc;
+	if (raft_files_path(x->paths->snap, file, ".snap", path, e) == 0 &&
+	    file_read(path, &text, e) == 0 &&
+	    (text.len == 0 ||
+	     snapfile_read(&parsed, text.data, text.len, e) == 0))
+		return text.len > 0;
+	return e->kind == ERR_MISSING || e->kind == ERR_CORRUPT ? 0 : -1;
 }
 
 static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
@@ -217,25 +211,23 @@ int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
 	struct wal_reader x = {
 		.d = d, .member = m, .paths = paths, .result = out,
 	};
-	struct raft_file *list;
-	int rc = 0;
+	AUTO_FREE struct raft_file *list = NULL;
 
 	if (raft_files_list(paths->wal, ".wal", &list, &out->segments, e) < 0)
 		return -1;
-	for (size_t i = 0; rc == 0 && i < out->segments && !out->damaged; i++) {
+	for (size_t i = 0; i < out->segments && !out->damaged; i++) {
 		out->damaged = i > 0 &&
 		               list[i].sequence != list[i - 1].sequence + 1;
 		if (out->damaged)
 			diagnosis_add(d, m, CAUSE_WAL_SEGMENT, "the WAL "
 			              "segment after %s is missing", x.segment);
-		else
-			rc = read_segment(&x, &list[i], i + 1 == out->segments,
-			                  e);
+		else if (read_segment(&x, &list[i], i + 1 == out->segments,
+		                      e) < 0)
+			return -1;
 	}
-	if (rc == 0 && out->segments > 0)
+	if (out->segments > 0)
 		check_start(&x, list[0].index);
-	free(list);
-	return rc;
+	return 0;
 }
 
 /* Each segment starts with a checksum and the IDs.  etcd may purge any segment

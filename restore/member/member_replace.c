@@ -287,32 +287,30 @@ static int run(const struct members *j, const struct strvec *flags,
                struct err *e)
 {
 	const char *const argv[] = { "/bin/sh", "-c", j->s->start, NULL };
-	struct buf output = BUF_INIT(300), all = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(300);
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_TEXT);
 	const int64_t since_ms = clock_monotonic_ms();
-	struct proc p = PROC_INIT;
-	int rc;
+	AUTO(proc_stop) struct proc p = PROC_INIT;
 
 	for (size_t i = 0; i < flags->count; i++)
 		buf_printf(&all, "%s%s", i > 0 ? " " : "", flags->list[i]);
-	rc = buf_check(&all, e);
-	if (rc == 0 && setenv("FLAGS", all.data, 1) < 0)
-		rc = err_sys(e, "cannot set FLAGS");
-	if (rc == 0)
-		rc = proc_start(&p, argv, e);
-	while (rc == 0 && !proc_exited(&p)) {
+	if (buf_check(&all, e) < 0)
+		return -1;
+	if (setenv("FLAGS", all.data, 1) < 0)
+		return err_sys(e, "cannot set FLAGS");
+	if (proc_start(&p, argv, e) < 0)
+		return -1;
+	while (!proc_exited(&p)) {
 		wait_report("the --start command", since_ms);
 		clock_pause(PAUSE_MS);
-		rc = interrupt_check(e);
+		if (interrupt_check(e) < 0)
+			return -1;
 	}
-	if (rc == 0 && p.status != 0) {
-		proc_output(&p, &output);
-		rc = err_set(e, ERR_SYS, "the --start command failed: %s",
-		             output.data == NULL ? "no output" : output.data);
-	}
-	proc_stop(&p);
-	buf_close(&output);
-	buf_close(&all);
-	return rc;
+	if (p.status == 0)
+		return 0;
+	proc_output(&p, &output);
+	return err_set(e, ERR_SYS, "the --start command failed: %s",
+	               output.data == NULL ? "no output" : output.data);
 }
 
 static int start(struct members *j, struct err *e)

@@ -168,19 +168,16 @@ static int keep_text(struct live_objects *p, struct json_peek text,
 static int parse_one(struct live_objects *p, struct json_peek text,
                      struct err *e)
 {
-	struct json *j = NULL;
-	int rc = json_parse_stored(&j, text.at, (size_t)(text.end - text.at),
-	                           BUF_MAX_STATE, e);
+	AUTO_JSON struct json *j = NULL;
+	struct item i;
 
-	if (rc == 0) {
-		const struct item i = item_from_json(j);
-
-		rc = add(p, &i, e);
-		if (rc == 0 && i.name != NULL)
-			rc = keep_text(p, text, e);
-	}
-	json_free(j);
-	return rc;
+	if (json_parse_stored(&j, text.at, (size_t)(text.end - text.at),
+	                      BUF_MAX_STATE, e) < 0)
+		return -1;
+	i = item_from_json(j);
+	if (add(p, &i, e) < 0)
+		return -1;
+	return i.name != NULL ? keep_text(p, text, e) : 0;
 }
 
 static int fail_truncated(struct err *e)
@@ -555,18 +552,15 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 static int read_stored(struct live_objects *p, size_t at, struct json **out,
                        struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct record now;
-	int rc;
 
 	keyspace_get(&p->d.view, at, &now);
-	rc = object_export_read(p->reader, &now, &one, e);
-	if (rc == 0) {
-		*out = one.json;
-		one.json = NULL;
-	}
-	object_export_free(&one);
-	return rc == 0 ? 0 : err_wrap(e, "'%s'", p->d.in.path);
+	if (object_export_read(p->reader, &now, &one, e) < 0)
+		return err_wrap(e, "'%s'", p->d.in.path);
+	*out = one.json;
+	one.json = NULL;
+	return 0;
 }
 
 /* Read an existing object from the cluster or the snapshot. */

@@ -46,43 +46,35 @@ static int open_view(struct keyspace *v, struct database *d, struct err *e)
 static int add_keys(struct encryption_config *all, const struct buf *text,
                     struct err *e)
 {
-	struct encryption_config more;
-	int rc = encryption_config_parse(&more, K3S_BOOTSTRAP_ENCRYPTION, text,
-	                                 e);
+	AUTO(encryption_config_clear) struct encryption_config more = { 0 };
 
 	/* With encryption disabled, only the identity provider is listed. */
-	if (rc < 0 && e->kind == ERR_MISSING)
-		rc = 0;
-	if (rc == 0 && more.count + all->count > ENCRYPTION_CONFIG_KEYS)
-		rc = err_set(e, ERR_LIMIT,
-		             "there are too many encryption keys");
-	if (rc == 0) {
-		(void)memcpy(more.keys + more.count, all->keys,
-		             all->count * sizeof(all->keys[0]));
-		more.count += all->count;
-		*all = more;
-	}
-	encryption_config_clear(&more);
-	return rc;
+	if (encryption_config_parse(&more, K3S_BOOTSTRAP_ENCRYPTION, text,
+	                            e) < 0 && e->kind != ERR_MISSING)
+		return -1;
+	if (more.count + all->count > ENCRYPTION_CONFIG_KEYS)
+		return err_set(e, ERR_LIMIT,
+		               "there are too many encryption keys");
+	(void)memcpy(more.keys + more.count, all->keys,
+	             all->count * sizeof(all->keys[0]));
+	more.count += all->count;
+	*all = more;
+	return 0;
 }
 
 static int load_one(struct secret_keys *k, struct database *d, struct err *e)
 {
-	struct buf plain = BUF_INIT(BUF_MAX_RPC), text = BUF_INIT(BUF_MAX_RPC);
-	struct keyspace v = KEYSPACE_INIT;
-	int rc = open_view(&v, d, e);
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
 
-	if (rc == 0)
-		rc = k3s_bootstrap_open(&v, &k->token, &plain, e);
-	if (rc == 0)
-		rc = k3s_bootstrap_file(&plain, K3S_BOOTSTRAP_ENCRYPTION, &text,
-		                        e);
-	if (rc == 0 && text.len > 0)
-		rc = add_keys(&k->config, &text, e);
-	keyspace_close(&v);
-	file_wipe(&plain);
-	file_wipe(&text);
-	return rc == 0 ? 0 : err_wrap(e, "'%.120s'", d->in.path);
+	if (open_view(&v, d, e) < 0 ||
+	    k3s_bootstrap_open(&v, &k->token, &plain, e) < 0 ||
+	    k3s_bootstrap_file(&plain, K3S_BOOTSTRAP_ENCRYPTION, &text,
+	                       e) < 0 ||
+	    (text.len > 0 && add_keys(&k->config, &text, e) < 0))
+		return err_wrap(e, "'%.120s'", d->in.path);
+	return 0;
 }
 
 /* Succeed if the token decrypts the bootstrap data of at least one snapshot,

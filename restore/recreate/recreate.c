@@ -280,7 +280,7 @@ static int adapt(struct recreate *j, const struct document *one,
 {
 	const bool had_owner =
 		json_find(object, "metadata.ownerReferences[0]") != NULL;
-	struct buf notes = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
 	rollouts_note(object, j->sink != NULL, &notes);
@@ -288,18 +288,16 @@ static int adapt(struct recreate *j, const struct document *one,
 		rc = adapt_custom(j, one, object, &notes, e);
 	else
 		rc = adapt_built_in(j, one, skipped, object, &notes, e);
-	if (rc == 0)
-		rc = adapt_token_references(j->m, one, object, &notes, e);
-	if (rc == 0 && had_owner && j->sink == NULL)
-		rc = tally_add(&j->ownerless, one->names.resource, 0, e);
-	if (rc == 0)
-		rc = buf_check(&notes, e);
-	if (rc == 0) {
-		recreate_print_notes(&one->at, &notes);
-		object_export_report_unknown(j->m->reader, one, skipped);
-	}
-	buf_close(&notes);
-	return rc;
+	if (rc < 0 || adapt_token_references(j->m, one, object, &notes, e) < 0)
+		return -1;
+	if (had_owner && j->sink == NULL &&
+	    tally_add(&j->ownerless, one->names.resource, 0, e) < 0)
+		return -1;
+	if (buf_check(&notes, e) < 0)
+		return -1;
+	recreate_print_notes(&one->at, &notes);
+	object_export_report_unknown(j->m->reader, one, skipped);
+	return 0;
 }
 
 /* ---- printing ---- */

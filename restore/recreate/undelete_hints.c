@@ -257,8 +257,8 @@ static void print_steps(const struct undelete_hints *t,
 int undelete_hints_print(const struct undelete_hints *t,
                          const struct deleted_objects *m, struct err *e)
 {
-	struct buf cluster = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf cluster = BUF_INIT(BUF_MAX_TEXT);
+	const char *options;
 
 	for (size_t i = 0; i < UNDELETE_HINTS_LISTS; i++)
 		if (buf_check(&t->lists[i], e) < 0)
@@ -266,15 +266,12 @@ int undelete_hints_print(const struct undelete_hints *t,
 			                "incomplete");
 	cli_hint_option(&cluster, "kubeconfig", m->query->undo.kubeconfig);
 	cli_hint_option(&cluster, "context", m->query->undo.context);
-	rc = buf_check(&cluster, e);
-	if (rc == 0) {
-		const char *options = cluster.len > 0 ? cluster.data : "";
-
-		print_volume_warnings(t, options);
-		print_steps(t, m, options);
-	}
-	buf_close(&cluster);
-	return rc;
+	if (buf_check(&cluster, e) < 0)
+		return -1;
+	options = cluster.len > 0 ? cluster.data : "";
+	print_volume_warnings(t, options);
+	print_steps(t, m, options);
+	return 0;
 }
 
 void undelete_hints_close(struct undelete_hints *t)

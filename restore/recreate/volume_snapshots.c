@@ -263,24 +263,22 @@ static int adapt_snapshot(struct deleted_objects *m, struct document *snapshot,
                           enum volume_snapshots_action *out, struct buf *notes,
                           struct err *e)
 {
-	struct document content = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document content = DOCUMENT_INIT;
 	bool retained = false;
-	int rc = read_content(m, snapshot, &content, e);
 
-	if (rc < 0 || content.json == NULL)
-		goto out;
-	rc = is_retained(m, &content, &retained, e);
-	if (rc == 0 && retained) {
+	if (read_content(m, snapshot, &content, e) < 0)
+		return -1;
+	if (content.json == NULL)
+		return 0;
+	if (is_retained(m, &content, &retained, e) < 0)
+		return -1;
+	if (retained) {
 		*out = VOLUME_SNAPSHOTS_IMPORT;
-		rc = import_from(m, snapshot, &content, notes, e);
-	} else if (rc == 0) {
-		buf_printf(notes, "its data, %s, is not recovered, because its "
-		           "deletion policy was Delete\n",
-		           handle_of(content.json));
+		return import_from(m, snapshot, &content, notes, e);
 	}
-out:
-	object_export_free(&content);
-	return rc;
+	buf_printf(notes, "its data, %s, is not recovered, because its "
+	           "deletion policy was Delete\n", handle_of(content.json));
+	return 0;
 }
 
 int volume_snapshots_adapt(struct deleted_objects *m, struct document *one,

@@ -157,25 +157,21 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
                        struct err *e)
 {
 	const size_t at = deleted_objects_find_volume(m, claim);
-	struct document volume = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document volume = DOCUMENT_INIT;
 	struct binding b;
 	struct record r;
-	int rc;
 
 	*out_new_disk = false;
 	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &r);
-	rc = object_export_read(m->reader, &r, &volume, e);
-	if (rc == 0)
-		rc = read_binding(m, &volume, &b, e);
-	if (rc == 0) {
-		*out_new_disk = b.disk_deleted;
-		if (m->ranks[at] == DELETED_OBJECTS_NOT)
-			plan_rebind(m, claim, &volume, &b, t);
-		else if (!m->compared)
-			undelete_hints_volume(t, volume.names.name);
-	}
-	object_export_free(&volume);
-	return rc == 0 ? 0 : err_wrap(e, "cannot check its volume");
+	if (object_export_read(m->reader, &r, &volume, e) < 0 ||
+	    read_binding(m, &volume, &b, e) < 0)
+		return err_wrap(e, "cannot check its volume");
+	*out_new_disk = b.disk_deleted;
+	if (m->ranks[at] == DELETED_OBJECTS_NOT)
+		plan_rebind(m, claim, &volume, &b, t);
+	else if (!m->compared)
+		undelete_hints_volume(t, volume.names.name);
+	return 0;
 }

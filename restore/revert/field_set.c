@@ -197,14 +197,14 @@ static int add_entry(struct json *list, const struct json *entry, struct err *e)
 static int add_share(struct json *list, const struct json *entry,
                      const struct json *reverted, struct err *e)
 {
-	struct json *share = NULL;
-	int rc = json_edit_copy(entry, &share, e);
+	AUTO_JSON struct json *share = NULL;
 
+	if (json_edit_copy(entry, &share, e) < 0)
+		return -1;
 	intersect(json_edit_find(share, "fieldsV1"), reverted);
-	if (rc == 0 && json_count(json_find(share, "fieldsV1")) > 0)
-		rc = add_entry(list, share, e);
-	json_free(share);
-	return rc;
+	if (json_count(json_find(share, "fieldsV1")) == 0)
+		return 0;
+	return add_entry(list, share, e);
 }
 
 int field_set_hand_back(const struct json *live, const struct json *old,
@@ -259,17 +259,14 @@ static int add_kept(struct json *set, const struct json *entry,
                     const struct json *before, struct err *e)
 {
 	const struct json *old = fields_in(before, entry);
-	struct json *kept = NULL;
-	int rc;
+	AUTO_JSON struct json *kept = NULL;
 
 	if (old == NULL)
 		return 0;
-	rc = json_edit_copy(old, &kept, e);
+	if (json_edit_copy(old, &kept, e) < 0)
+		return -1;
 	intersect(kept, json_find(entry, "fieldsV1"));
-	if (rc == 0)
-		rc = unite(set, kept, e);
-	json_free(kept);
-	return rc;
+	return unite(set, kept, e);
 }
 
 static bool has_old_data(const struct field_set_versions *v, const char *field)

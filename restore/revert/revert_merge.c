@@ -43,20 +43,16 @@ static int copy_metadata(const struct json *object, struct json *to,
                          struct err *e)
 {
 	const struct json *from = json_find(object, "metadata");
-	struct json *metadata = NULL;
-	int rc = json_edit_new_object(&metadata, e);
+	AUTO_JSON struct json *metadata = NULL;
 
-	if (rc == 0)
-		rc = json_edit_set(metadata, "labels",
-		                   json_find(from, "labels"), e);
-	if (rc == 0)
-		rc = json_edit_set(metadata, "annotations",
-		                   json_find(from, "annotations"), e);
+	if (json_edit_new_object(&metadata, e) < 0 ||
+	    json_edit_set(metadata, "labels",
+	                  json_find(from, "labels"), e) < 0 ||
+	    json_edit_set(metadata, "annotations",
+	                  json_find(from, "annotations"), e) < 0)
+		return -1;
 	remove_controller_annotations(metadata);
-	if (rc == 0)
-		rc = json_edit_set(to, "metadata", metadata, e);
-	json_free(metadata);
-	return rc;
+	return json_edit_set(to, "metadata", metadata, e);
 }
 
 /* The API server does not add or remove fields in custom resources, which may
@@ -91,15 +87,14 @@ int revert_merge_content(const struct json *object, struct json **out,
 int revert_merge_is_same(const struct json *a, const struct json *b, bool *out,
                          struct err *e)
 {
-	struct json *x = NULL, *y = NULL;
-	int rc = revert_merge_content(a, &x, e);
+	AUTO_JSON struct json *x = NULL;
+	AUTO_JSON struct json *y = NULL;
 
-	if (rc == 0)
-		rc = revert_merge_content(b, &y, e);
+	if (revert_merge_content(a, &x, e) < 0 ||
+	    revert_merge_content(b, &y, e) < 0)
+		return -1;
 	*out = json_edit_is_equal(x, y);
-	json_free(x);
-	json_free(y);
-	return rc;
+	return 0;
 }
 
 bool revert_merge_is_recreated(const struct revert_step *s)
@@ -355,35 +350,32 @@ static int kept_fields_exclude(struct revert_step *s, struct json *before,
 
 int revert_merge_step(struct revert_step *s, struct err *e)
 {
-	struct change c = { .before = NULL };
+	AUTO(clear_change) struct change c = { .before = NULL };
 	bool is_same = false;
-	int rc = read_change(&c, s->before, s->after, s->live, e);
 
 	json_free(s->merged);
 	s->merged = NULL;
 	strvec_clear(&s->conflicts);
 	strvec_clear(&s->notes);
-	if (rc == 0)
-		rc = kept_fields_exclude(s, c.before, c.after, e);
-	if (rc == 0)
-		rc = undo_change(&c, s->live, &s->merged, &s->conflicts, e);
-	if (rc == 0)
-		rc = revert_merge_is_same(s->merged, s->live, &is_same, e);
-	if (rc == 0)
-		set_state(s, is_same);
-	clear_change(&c);
-	return rc;
+	if (read_change(&c, s->before, s->after, s->live, e) < 0 ||
+	    kept_fields_exclude(s, c.before, c.after, e) < 0 ||
+	    undo_change(&c, s->live, &s->merged, &s->conflicts, e) < 0 ||
+	    revert_merge_is_same(s->merged, s->live, &is_same, e) < 0)
+		return -1;
+	set_state(s, is_same);
+	return 0;
 }
 
 /* Repeating the write would change nothing. */
 int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
                             bool *out, struct err *e)
 {
-	struct strvec conflicts = STRVEC_INIT;
-	struct change c = { .before = NULL };
-	struct json *again = NULL;
-	int rc = read_change(&c, s->merged, s->live, now, e);
+	AUTO(strvec_clear) struct strvec conflicts = STRVEC_INIT;
+	AUTO(clear_change) struct change c = { .before = NULL };
+	AUTO_JSON struct json *again = NULL;
 
+	if (read_change(&c, s->merged, s->live, now, e) < 0)
+		return -1;
 	/* The autoscaler takes over as soon as the workload runs again. */
 	if (s->keeps_replicas != NULL &&
 	    json_lookup_number(s->merged, "spec.replicas", 0) > 0 &&
@@ -391,14 +383,10 @@ int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
 		json_edit_remove(json_edit_find(c.before, "spec"), "replicas");
 		json_edit_remove(json_edit_find(c.after, "spec"), "replicas");
 	}
-	if (rc == 0)
-		rc = undo_change(&c, now, &again, &conflicts, e);
-	if (rc == 0)
-		rc = revert_merge_is_same(again, now, out, e);
+	if (undo_change(&c, now, &again, &conflicts, e) < 0 ||
+	    revert_merge_is_same(again, now, out, e) < 0)
+		return -1;
 	if (conflicts.count > 0)
 		*out = false;
-	json_free(again);
-	strvec_clear(&conflicts);
-	clear_change(&c);
-	return rc;
+	return 0;
 }

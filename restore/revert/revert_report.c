@@ -232,17 +232,17 @@ static void put_commands(const struct revert_plan *p, struct jsonout *o)
 int revert_report_json(const struct revert_plan *p, bool applied,
                        struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc = 0;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "server", p->cluster.client.server);
 	jsonout_bool(&o, "applied", applied);
 	jsonout_list(&o, "objects");
-	for (size_t i = 0; rc == 0 && i < p->count; i++)
-		if (is_shown(&p->steps[i]))
-			rc = put_step(p, &p->steps[i], &o, e);
+	for (size_t i = 0; i < p->count; i++)
+		if (is_shown(&p->steps[i]) &&
+		    put_step(p, &p->steps[i], &o, e) < 0)
+			return -1;
 	jsonout_end(&o);
 	jsonout_object(&o, "ignored");
 	for (size_t i = 0; i < p->ignored.count; i++)
@@ -251,10 +251,8 @@ int revert_report_json(const struct revert_plan *p, bool applied,
 	jsonout_end(&o);
 	put_commands(p, &o);
 	jsonout_end(&o);
-	if (rc == 0)
-		rc = buf_check(&text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text.data);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	(void)printf("%s\n", text.data);
+	return 0;
 }

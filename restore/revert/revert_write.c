@@ -226,11 +226,12 @@ int revert_write_refresh(struct revert_plan *p, struct err *e)
 /* Without a resourceVersion, `kubectl replace` accepts the file later. */
 static int save_step(struct revert_step *s, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	char name[ATOMIC_FILE_NAME_MAX + 1];
-	struct json *copy = NULL;
-	int rc = json_edit_copy(s->live, &copy, e);
+	AUTO_JSON struct json *copy = NULL;
 
+	if (json_edit_copy(s->live, &copy, e) < 0)
+		return -1;
 	(void)snprintf(name, sizeof(name),
 	               "lifeboat-revert-%.40s-%.63s%s%.80s-r%" PRIu64
 	               "-%.8s.json", s->resource, s->space,
@@ -238,19 +239,14 @@ static int save_step(struct revert_step *s, struct err *e)
 	               revert_plan_revision(s->live),
 	               json_text_at(s->live, "metadata.uid"));
 	json_edit_remove(json_edit_find(copy, "metadata"), "resourceVersion");
-	if (rc == 0) {
-		json_print(copy, &text, true);
-		buf_puts(&text, "\n");
-		rc = buf_check(&text, e);
-	}
+	json_print(copy, &text, true);
+	buf_puts(&text, "\n");
 	/* An earlier run may have saved the same version under this name. */
-	if (rc == 0)
-		rc = atomic_file_save(name, &text, 0600, true, e);
-	if (rc == 0 && (s->saved_as = strdup(name)) == NULL)
-		rc = err_nomem(e);
-	json_free(copy);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0 ||
+	    atomic_file_save(name, &text, 0600, true, e) < 0)
+		return -1;
+	s->saved_as = strdup(name);
+	return s->saved_as != NULL ? 0 : err_nomem(e);
 }
 
 int revert_write_save(struct revert_plan *p, struct err *e)
@@ -296,16 +292,15 @@ static int patch_managers(struct revert_plan *p, const struct revert_step *s,
 {
 	const struct json *now = json_find(patch->live,
 	                                   "metadata.managedFields");
-	struct json *managers = NULL;
-	int rc = compute_managers(p, s, patch->live, &managers, e);
+	AUTO_JSON struct json *managers = NULL;
 
 	patch->status = 0;
-	if (rc == 0 && json_count(managers) + json_count(now) > 0 &&
-	    !json_edit_is_equal(managers, now))
-		rc = ownership_set_managers(&p->cluster, patch, managers, NULL,
-		                            e);
-	json_free(managers);
-	return rc;
+	if (compute_managers(p, s, patch->live, &managers, e) < 0)
+		return -1;
+	if (json_count(managers) + json_count(now) == 0 ||
+	    json_edit_is_equal(managers, now))
+		return 0;
+	return ownership_set_managers(&p->cluster, patch, managers, NULL, e);
 }
 
 /* A controller often updates the status between the two writes.  If the patch

@@ -245,16 +245,14 @@ static int merge_items(struct merge *m, const struct json *key,
 static int merge_list(struct merge *m, const struct three_way *c,
                       struct json *live)
 {
-	struct json *key;
-	int rc = field_set_list_key(c->fields, &key, m->e);
+	AUTO_JSON struct json *key = NULL;
 
-	if (rc == 0 && json_count(key) > 0 && is_keyed(key, c->before) &&
+	if (field_set_list_key(c->fields, &key, m->e) < 0)
+		return -1;
+	if (json_count(key) > 0 && is_keyed(key, c->before) &&
 	    is_keyed(key, c->after) && is_keyed(key, live))
-		rc = merge_items(m, key, c, live);
-	else if (rc == 0)
-		rc = add_conflict(m);
-	json_free(key);
-	return rc;
+		return merge_items(m, key, c, live);
+	return add_conflict(m);
 }
 
 /* ---- the last-applied annotation ---- */

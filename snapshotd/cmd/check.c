@@ -186,18 +186,17 @@ static int check_cert(const struct settings *s, struct err *e)
 
 static int check_key(const struct settings *s, struct err *e)
 {
-	struct buf cert = BUF_INIT(BUF_MAX_CONFIG);
-	struct buf key = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf cert = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf key = BUF_INIT(BUF_MAX_CONFIG);
 	struct err ignored = ERR_INIT;     /* check_cert() reports it */
-	int rc = is_given(s->etcd.key) ? pem_read_key(s->etcd.key, &key, e) : 0;
 
-	if (rc == 0 && key.len > 0 && is_given(s->etcd.cert) &&
+	if (is_given(s->etcd.key) && pem_read_key(s->etcd.key, &key, e) < 0)
+		return -1;
+	if (key.len > 0 && is_given(s->etcd.cert) &&
 	    pem_read_certs(s->etcd.cert, "certificate", &cert, &ignored) == 0 &&
 	    !pem_match(&cert, &key))
-		rc = pem_refuse_pair(s->etcd.cert, s->etcd.key, e);
-	buf_close(&cert);
-	file_wipe(&key);
-	return rc;
+		return pem_refuse_pair(s->etcd.cert, s->etcd.key, e);
+	return 0;
 }
 
 static int check_password(const struct settings *s, struct err *e)
@@ -234,17 +233,16 @@ static int check_cluster_state(const struct settings *s, struct err *e)
 
 static int check_recipients(const struct settings *s, struct err *e)
 {
-	struct age_keys all = AGE_KEYS_INIT;
-	int rc = 0;
+	AUTO(age_key_clear) struct age_keys all = AGE_KEYS_INIT;
 
 	if (!is_given(s->recipients))
 		return 0;
-	rc = age_key_add_all(&all, s->recipients, e);
-	age_key_clear(&all);
-	if (rc == 0 && s->format != 0)
-		rc = err_set(e, ERR_USAGE, "the RKE zip format does not "
-		             "support encryption; omit --format");
-	return rc;
+	if (age_key_add_all(&all, s->recipients, e) < 0)
+		return -1;
+	if (s->format != 0)
+		return err_set(e, ERR_USAGE, "the RKE zip format does not "
+		               "support encryption; omit --format");
+	return 0;
 }
 
 static int check_drill(const struct settings *s, struct err *e)
@@ -549,16 +547,13 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 static int cmd_check(struct cli *cli)
 {
 	struct daemon_check_flags *f = cli->options;
-	struct strvec warnings = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	struct err e = ERR_INIT;
-	int rc = discovery_apply(&f->settings, &e);
 
-	if (rc == 0) {
-		discovery_print(&f->settings, f->json ? stderr : stdout);
-		rc = report(f, &warnings, &e);
-	}
-	strvec_clear(&warnings);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (discovery_apply(&f->settings, &e) < 0)
+		return cli_fail(&e);
+	discovery_print(&f->settings, f->json ? stderr : stdout);
+	return report(f, &warnings, &e) == 0 ? 0 : cli_fail(&e);
 }
 
 const struct cli_cmd snapshotd_cmd_check = {

@@ -58,24 +58,21 @@ static void hint_alternatives(const struct defrag *d, struct err *e)
 static int save(void *arg, struct err *e)
 {
 	struct local_defrag *l = arg;
-	struct take_result r = TAKE_RESULT_INIT;
+	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
 	char text[BUF_MAX_LINE];
-	int rc = repository_save(l->s, &l->take, &r, e);
 
-	if (rc < 0 && e->kind != ERR_CORRUPT && e->kind != ERR_STOPPED)
-		hint_alternatives(&l->defrag, e);
-	if (rc == 0) {
-		(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)",
-		               l->s->dir, r.file,
-		               verdict_word(r.manifest.verdict));
-		reporter_change(&l->events, NULL, "snapshot", text);
+	if (repository_save(l->s, &l->take, &r, e) < 0) {
+		if (e->kind != ERR_CORRUPT && e->kind != ERR_STOPPED)
+			hint_alternatives(&l->defrag, e);
+		return -1;
 	}
-	if (rc == 0 && consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0) {
-		(void)err_set(e, ERR_CORRUPT, "members hold different data");
-		rc = err_hint(e, "replace the diverged member first");
-	}
-	take_clear(&r);
-	return rc;
+	(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)", l->s->dir,
+	               r.file, verdict_word(r.manifest.verdict));
+	reporter_change(&l->events, NULL, "snapshot", text);
+	if (consistency_count(&r.manifest, MANIFEST_DIFFERENT) == 0)
+		return 0;
+	(void)err_set(e, ERR_CORRUPT, "members hold different data");
+	return err_hint(e, "replace the diverged member first");
 }
 
 /* Only the disk of this host's own member can be measured, whether it was

@@ -89,9 +89,9 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 	const struct settings *s = &sel->s;
 	struct backup_set *set = sel->ref.set;
 	const struct catalog_entry *en;
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	struct snapshot_file file;
-	int rc = -1;
+	int rc;
 
 	if (s->dest == NULL &&
 	    repository_lock(&lock, s->dir, REPOSITORY_PRUNE, e) < 0)
@@ -101,30 +101,25 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 	if (backup_set_list(set, e) < 0 ||
 	    catalog_choose(&set->snapshots, sel->ref.name, set->label, &en,
 	                   e) < 0 || backup_ref_file(&sel->ref, &file, e) < 0)
-		goto out;
+		return -1;
 	en = backup_set_entry(set, &file);
 	if (pinned && !catalog_is_snapshot(en))
-		(void)err_set(e, ERR_REFUSED, "cannot pin '%s': it is not a "
-		              "snapshot, and is never pruned", en->name);
-	else
-		rc = pinned ? store_pin(en->store, en->name, e)
-		            : store_unpin(en->store, en->name, e);
-	if (rc == 0 && s->dest != NULL)
-		rc = pin_copy_detach(en->store, en->name, e);
-	if (rc == 0)
-		rc = report(en->name, pinned, json, e);
-	if (rc < 0)
-		goto out;
+		return err_set(e, ERR_REFUSED, "cannot pin '%s': it is not a "
+		               "snapshot, and is never pruned", en->name);
+	rc = pinned ? store_pin(en->store, en->name, e)
+	            : store_unpin(en->store, en->name, e);
+	if (rc < 0 ||
+	    (s->dest != NULL && pin_copy_detach(en->store, en->name, e) < 0) ||
+	    report(en->name, pinned, json, e) < 0)
+		return -1;
 	/* An unreachable destination must not block the daemon. */
 	lock_drop(&lock);
 	if (s->dest != NULL || s->dests.count == 0 ||
 	    (!pinned && !may_unpin_copies(sel->flags.dir, en->name)))
-		goto out;
+		return 0;
 	for (size_t i = 0; i < s->dests.count; i++)
 		set_pin_of_copy(destinations_at(s, i), en->name, pinned);
-out:
-	lock_drop(&lock);
-	return rc;
+	return 0;
 }
 
 static int set_pins(const struct cli *cli, bool pinned)

@@ -134,30 +134,25 @@ static int check_complete(const struct catalog *list, struct err *e)
 static int prune(const struct prune_flags *f, struct err *e)
 {
 	const struct settings *s = &f->settings;
-	struct repository repo = REPOSITORY_INIT;
-	struct prune_plan plan = PRUNE_PLAN_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	AUTO(prune_plan_clear) struct prune_plan plan = PRUNE_PLAN_INIT;
 	uint64_t removed = 0;
-	int rc = -1;
 
 	if (s->dest == NULL && check_directory(s, e) < 0)
 		return -1;
 	if (!f->dry_run && s->dest == NULL &&
 	    repository_lock(&repo.lock, s->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
-	if (repository_open(&repo, s, e) == 0 &&
-	    make_plan(f, &repo, &plan, e) == 0 &&
-	    (f->dry_run ||
-	     prune_plan_apply(&plan, repo.store, &removed, e) == 0))
-		rc = 0;
-	if (rc == 0 && f->json)
-		rc = print_json(&plan, e);
-	else if (rc == 0)
+	if (repository_open(&repo, s, e) < 0 ||
+	    make_plan(f, &repo, &plan, e) < 0)
+		return -1;
+	if (!f->dry_run && prune_plan_apply(&plan, repo.store, &removed, e) < 0)
+		return -1;
+	if (!f->json)
 		print_table(&plan, f->dry_run);
-	if (rc == 0)
-		rc = check_complete(&repo.list, e);
-	prune_plan_clear(&plan);
-	repository_close(&repo);
-	return rc;
+	else if (print_json(&plan, e) < 0)
+		return -1;
+	return check_complete(&repo.list, e);
 }
 
 static int cmd_prune(struct cli *cli)

@@ -75,14 +75,12 @@ int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,
 static int print_from_daemon(const struct status_flags *f, bool *healthy,
                              struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	const int rc = status_daemon_fetch(&f->settings, f->json, &text,
-	                                   healthy, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		(void)printf("%s", text.data == NULL ? "" : text.data);
-	buf_close(&text);
-	return rc;
+	if (status_daemon_fetch(&f->settings, f->json, &text, healthy, e) < 0)
+		return -1;
+	(void)printf("%s", text.data == NULL ? "" : text.data);
+	return 0;
 }
 
 static bool has_daemon(const char *dir)

@@ -111,8 +111,7 @@ int destinations_check(const struct settings *s, struct err *e)
 {
 	struct destination all[DESTINATIONS_MAX];
 	size_t count;
-	char *words;
-	int rc;
+	AUTO_FREE char *words = NULL;
 
 	if (s->dests.count > DESTINATIONS_MAX)
 		return err_set(e, ERR_USAGE,
@@ -135,30 +134,28 @@ int destinations_check(const struct settings *s, struct err *e)
 				               "duplicate name '%.200s'",
 				               destination_name(p));
 	}
-	rc = destinations_choose(s, all, &count, &words, e);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = store_url_check(all[i].at, e);
-	free(words);
-	return rc;
+	if (destinations_choose(s, all, &count, &words, e) < 0)
+		return -1;
+	for (size_t i = 0; i < count; i++)
+		if (store_url_check(all[i].at, e) < 0)
+			return -1;
+	return 0;
 }
 
 int destinations_check_keys(const struct settings *s, struct err *e)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < s->dests.count; i++) {
+	for (size_t i = 0; i < s->dests.count; i++) {
 		const struct aws_keys_from from = {
 			.file = destinations_at(s, i)->keys,
 		};
-		struct aws_keys found = AWS_KEYS_INIT;
+		AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
 
 		/* Without a file, finding credentials may need a network
 		 * request. */
 		if (from.file != NULL && aws_keys_find(&found, &from, e) < 0)
-			rc = err_wrap(e, "destinations[%zu]", i);
-		aws_keys_clear(&found);
+			return err_wrap(e, "destinations[%zu]", i);
 	}
-	return rc;
+	return 0;
 }
 
 void destinations_warn(const struct settings *s, const struct destination *all,

@@ -133,33 +133,31 @@ int64_t directory_watch(struct daemon *d)
 
 static int prune(struct daemon *d, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
-	struct prune_plan plan = PRUNE_PLAN_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	AUTO(prune_plan_clear) struct prune_plan plan = PRUNE_PLAN_INIT;
 	const struct prune_plan_input in = {
 		.settings = d->settings, .rules = &d->settings->keep,
 		.list = &repo.list,
 	};
 	uint64_t removed = 0;
-	int rc = -1;
+	int rc;
 
 	if (lock_take(&repo.lock, d->settings->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
-	if (repository_open(&repo, d->settings, e) == 0 &&
-	    prune_plan_make(&plan, &in, e) == 0)
-		rc = prune_plan_apply(&plan, repo.store, &d->metrics.pruned, e);
-	for (size_t i = 0; rc == 0 && i < plan.count; i++)
+	if (repository_open(&repo, d->settings, e) < 0 ||
+	    prune_plan_make(&plan, &in, e) < 0 ||
+	    prune_plan_apply(&plan, repo.store, &d->metrics.pruned, e) < 0)
+		return -1;
+	for (size_t i = 0; i < plan.count; i++)
 		if (!plan.entries[i].keep)
 			log_say(LOG_INFO_LINE, "pruned",
 			        LOG_TEXT("name", plan.entries[i].name),
 			        LOG_TEXT("reason", plan.entries[i].reason));
-	if (rc == 0)
-		rc = changelog_retention_remove(d->settings, repo.store, &plan,
-		                                &removed, e);
+	rc = changelog_retention_remove(d->settings, repo.store, &plan,
+	                                &removed, e);
 	if (removed > 0)
 		log_say(LOG_INFO_LINE, "changes-pruned",
 		        LOG_U64("files", removed));
-	prune_plan_clear(&plan);
-	repository_close(&repo);
 	return rc;
 }
 

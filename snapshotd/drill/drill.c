@@ -187,32 +187,26 @@ static int try_one(struct drill_run *w, const struct pitr *target,
                    struct err *e)
 {
 	const bool copies = target != NULL || !w->is_in_place;
-	struct atomic_dir work = ATOMIC_DIR_INIT;
+	AUTO(atomic_dir_close) struct atomic_dir work = ATOMIC_DIR_INIT;
 	char path[PATH_MAX], file[PATH_MAX];
-	int rc;
 
 	w->attempt.bad_data = false;
 	w->out->data_ms = 0;
 	if (w->bar != NULL)
 		progress_expect(w->bar, w->base.image_bytes);
 	(void)snprintf(path, sizeof(path), "%.3800s/" DIRECTORY, w->directory);
-	rc = atomic_dir_open(&work, path, e);
+	if (atomic_dir_open(&work, path, e) < 0)
+		return -1;
 	(void)snprintf(path, sizeof(path), "%.3800s/%s", w->directory,
 	               work.part);
-	if (rc == 0)
-		rc = check_space(w, 1, e);
-	if (rc == 0 && copies)
-		rc = fetch(w, target, path, e);
+	if (check_space(w, 1, e) < 0 ||
+	    (copies && fetch(w, target, path, e) < 0))
+		return -1;
 	(void)snprintf(file, sizeof(file), "%.3800s/%s",
 	               copies ? "." : w->directory, w->base.name);
-	if (rc == 0)
-		rc = locate_etcd(w, e);
-	if (rc == 0)
-		rc = run_inside(w, &work, file, e);
-	if (rc == 0 && w->is_manual)
-		rc = drill_checks_run(w, work.dir, e);
-	atomic_dir_close(&work);
-	return rc;
+	if (locate_etcd(w, e) < 0 || run_inside(w, &work, file, e) < 0)
+		return -1;
+	return w->is_manual ? drill_checks_run(w, work.dir, e) : 0;
 }
 
 /* ---- the newest state ---- */

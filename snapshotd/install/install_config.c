@@ -130,24 +130,22 @@ static int edit_options(struct install_config *c, struct err *e)
 {
 	const struct cli *cli = c->s->cli;
 	const struct cli_opt *opts = cli->opts;
-	struct buf value = BUF_INIT(BUF_MAX_CONFIG);
-	int rc = 0;
+	AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_CONFIG);
 
-	for (const struct cli_opt *o = opts; rc == 0 && o->name != NULL; o++) {
+	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		const struct cli_origin *origin = &cli->origins[o - opts];
 
 		if (o->yaml == NULL || (origin->from != CLI_FROM_LINE &&
 		                        origin->from != CLI_FROM_ENV))
 			continue;
 		if (origin->from == CLI_FROM_ENV && c->had_settings)
-			rc = refuse_variable(o, origin->variable, e);
-		else if (print_value(o, c->s, &value, e) < 0 ||
-		         set_option(c, root_of(c), o, value.data, e) < 0)
-			rc = -1;
+			return refuse_variable(o, origin->variable, e);
+		if (print_value(o, c->s, &value, e) < 0 ||
+		    set_option(c, root_of(c), o, value.data, e) < 0)
+			return -1;
 	}
-	buf_close(&value);
-	if (rc < 0 || cli_typed(cli, "interval") == NULL)
-		return rc;
+	if (cli_typed(cli, "interval") == NULL)
+		return 0;
 	/* These keys would override the interval. */
 	if (set_key(c, root_of(c), "cron", NULL, e) < 0)
 		return -1;

@@ -146,20 +146,17 @@ static int remove_file(const char *path, struct err *e)
 static int write_file(const struct install_step *step, const struct buf *text,
                       struct err *e)
 {
-	struct atomic_file f = ATOMIC_FILE_INIT;
-	int rc;
+	AUTO(atomic_file_close) struct atomic_file f = ATOMIC_FILE_INIT;
 
 	if (!step->existed)
 		return atomic_file_save(step->path, text, step->mode, false, e);
-	rc = atomic_file_open_path(&f, step->path, step->mode, e);
-	if (rc == 0 && fchown(f.fd, step->uid, step->gid) < 0)
-		rc = err_sys(e, "cannot set the owner of '%s'", step->path);
-	if (rc == 0)
-		rc = atomic_file_write(&f, text->data, text->len, e);
-	if (rc == 0)
-		rc = atomic_file_publish(&f, e);
-	atomic_file_close(&f);
-	return rc;
+	if (atomic_file_open_path(&f, step->path, step->mode, e) < 0)
+		return -1;
+	if (fchown(f.fd, step->uid, step->gid) < 0)
+		return err_sys(e, "cannot set the owner of '%s'", step->path);
+	if (atomic_file_write(&f, text->data, text->len, e) < 0)
+		return -1;
+	return atomic_file_publish(&f, e);
 }
 
 static int make_directory(const struct install_step *step, struct err *e)

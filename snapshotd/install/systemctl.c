@@ -64,24 +64,23 @@ int systemctl_state(struct systemctl_state *out, struct err *e)
 		"systemctl", "show", SYSTEMCTL_SERVICE,
 		"--property=UnitFileState,ActiveState,MainPID", NULL,
 	};
-	struct buf said = BUF_INIT(BUF_MAX_LINE);
-	int rc = run(argv, &said, e);
-	const char *pid = rc == 0 && said.len > 0
-	                  ? strstr(said.data, "MainPID=") : NULL;
+	AUTO(buf_close) struct buf said = BUF_INIT(BUF_MAX_LINE);
+	const char *pid;
 
-	if (pid != NULL)
-		*out = (struct systemctl_state){
-			.enabled = strstr(said.data, "=enabled\n") != NULL,
-			.masked = strstr(said.data, "=masked") != NULL,
-			.active = strstr(said.data, "=active\n") != NULL ||
-			          strstr(said.data, "=reloading\n") != NULL,
-			.pid = (pid_t)strtol(strchr(pid, '=') + 1, NULL, 10),
-		};
-	else if (rc == 0)
-		rc = err_set(e, ERR_REMOTE, "'systemctl show' did not report "
-		             "the state of " SYSTEMCTL_SERVICE);
-	buf_close(&said);
-	return rc;
+	if (run(argv, &said, e) < 0)
+		return -1;
+	pid = said.len > 0 ? strstr(said.data, "MainPID=") : NULL;
+	if (pid == NULL)
+		return err_set(e, ERR_REMOTE, "'systemctl show' did not report "
+		               "the state of " SYSTEMCTL_SERVICE);
+	*out = (struct systemctl_state){
+		.enabled = strstr(said.data, "=enabled\n") != NULL,
+		.masked = strstr(said.data, "=masked") != NULL,
+		.active = strstr(said.data, "=active\n") != NULL ||
+		          strstr(said.data, "=reloading\n") != NULL,
+		.pid = (pid_t)strtol(strchr(pid, '=') + 1, NULL, 10),
+	};
+	return 0;
 }
 
 int systemctl_log(int64_t since_ns, struct buf *out, struct err *e)

@@ -81,10 +81,9 @@ static int build_url(const char *url, const char *node, bool ok,
 
 int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const char *url = s->ping_url;
 	char node[256];
-	int rc = 0;
 
 	if (url == NULL) {
 		/* Catch a URL given as the file name, because the error for a
@@ -92,14 +91,12 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 		if (strstr(s->ping_url_file, "://") != NULL)
 			return err_set(e, ERR_USAGE, "'ping_url_file' must "
 			               "name a file; set 'ping_url' to a URL");
-		rc = file_read_secret(s->ping_url_file, &text, e);
+		if (file_read_secret(s->ping_url_file, &text, e) < 0)
+			return -1;
 		url = text.data == NULL ? "" : text.data;
 		url += str_has_prefix(url, BOM) ? strlen(BOM) : 0;
 	}
-	if (rc == 0)
-		rc = build_url(url, settings_node(s, node), ok, out, e);
-	file_wipe(&text);
-	return rc;
+	return build_url(url, settings_node(s, node), ok, out, e);
 }
 
 /* ---- the request ---- */

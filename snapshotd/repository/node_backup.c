@@ -204,23 +204,18 @@ const struct catalog_entry *node_backup_newest(const struct catalog *list,
 /* The content decides, because a renamed archive is copied like any other. */
 static int has_plaintext_keys(int fd, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct manifest m = MANIFEST_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	enum file_type form;
-	int rc;
 
 	if (file_type_recognise(fd, &form, e) < 0)
 		return -1;
 	if (form != FILE_TYPE_TAR_ZSTD)
 		return 0;
-	rc = archive_in_manifest_fast(fd, &text, e);
-	if (rc == 0)
-		rc = manifest_parse(&m, text.data, text.len, e);
-	if (rc == 0)
-		rc = manifest_find_part(&m, TAR_ENTRY_NAME_NODE_FILES) != NULL;
-	manifest_clear(&m);
-	buf_close(&text);
-	return rc;
+	if (archive_in_manifest_fast(fd, &text, e) < 0 ||
+	    manifest_parse(&m, text.data, text.len, e) < 0)
+		return -1;
+	return manifest_find_part(&m, TAR_ENTRY_NAME_NODE_FILES) != NULL;
 }
 
 int node_backup_is_withheld(const struct settings *s, struct store *store,

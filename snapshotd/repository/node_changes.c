@@ -58,16 +58,15 @@ static int read_node_files(struct reader *r, const struct settings *s,
 static int read_part(struct reader *r, enum tar_entry_role role,
                      const char *path, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc = path == NULL ? 0 : file_read(path, &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
-	if (rc == 0 && text.len > 0 &&
-	    (role != TAR_ENTRY_CONFIG || contains(&text, "custom_config"))) {
-		digest_update(&r->keys, text.data, text.len);
-		rc = digest_of_hex(text.data, text.len, r->out->parts[role], e);
-	}
-	file_wipe(&text);
-	return rc;
+	if (path != NULL && file_read(path, &text, e) < 0)
+		return -1;
+	if (text.len == 0 ||
+	    (role == TAR_ENTRY_CONFIG && !contains(&text, "custom_config")))
+		return 0;
+	digest_update(&r->keys, text.data, text.len);
+	return digest_of_hex(text.data, text.len, r->out->parts[role], e);
 }
 
 int node_changes_read(const struct settings *s, struct node_changes *out,

@@ -55,26 +55,24 @@ static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 int timeline_state_read(const char *dir, struct timeline_state *out,
                         struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct timeline_state s = { .cluster_id = 0 };
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	struct err why = ERR_INIT;
 	char path[PATH_MAX];
-	int rc = file_read(path_in(dir, path), &text, &why);
 
-	if (rc == 0)
-		rc = json_parse_buf(&j, &text, &why);
-	if (rc == 0)
-		rc = parse(j, &s, &why);
-	json_free(j);
-	buf_close(&text);
-	if (rc < 0 && why.kind == ERR_SYS) {
+	if (file_read(path_in(dir, path), &text, &why) == 0 &&
+	    json_parse_buf(&j, &text, &why) == 0 && parse(j, &s, &why) == 0) {
+		*out = s;
+		return 0;
+	}
+	if (why.kind == ERR_SYS) {
 		*e = why;
 		return -1;
 	}
 	/* Without the record a new series begins.  That is safe, because
 	 * readers compare the rows of files from different series. */
-	*out = rc == 0 ? s : (struct timeline_state){ .cluster_id = 0 };
+	*out = (struct timeline_state){ .cluster_id = 0 };
 	return 0;
 }
 
@@ -163,19 +161,15 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 int timeline_state_replace(const char *dir, struct timeline_id seen,
                            struct timeline_state *s, struct err *e)
 {
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	struct timeline_state current;
-	int rc = lock_wait(&lock, dir, LOCK_NAME, WAIT_SIDECAR_LOCK,
-	                   &settings_stop, e);
 
-	if (rc == 0)
-		rc = timeline_state_read(dir, &current, e);
-	if (rc == 0 && timeline_is_same(current.id, seen)) {
-		rc = store(dir, s, e);
-	} else if (rc == 0) {
-		*s = current;
-		rc = 1;
-	}
-	lock_drop(&lock);
-	return rc;
+	if (lock_wait(&lock, dir, LOCK_NAME, WAIT_SIDECAR_LOCK, &settings_stop,
+	              e) < 0 ||
+	    timeline_state_read(dir, &current, e) < 0)
+		return -1;
+	if (timeline_is_same(current.id, seen))
+		return store(dir, s, e);
+	*s = current;
+	return 1;
 }

@@ -68,27 +68,21 @@ int other_cluster_read(const struct settings *s, struct store *store,
                        uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
                        struct err *e)
 {
-	struct repository local = REPOSITORY_INIT;
-	struct catalog remote = CATALOG_INIT;
-	struct timelines t = TIMELINES_INIT;
+	AUTO(repository_close) struct repository local = REPOSITORY_INIT;
+	AUTO(catalog_clear) struct catalog remote = CATALOG_INIT;
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 	const struct timelines_one *one = NULL;
 	const struct catalog_entry *own;
-	int rc = -1;
 
 	/* The local snapshots come first, so their items have their indexes. */
 	if (repository_open(&local, s, e) < 0 ||
 	    catalog_read_copies(&remote, store, &local.list, e) < 0 ||
 	    add_own_timelines(&t, &local.list, e) < 0 ||
 	    catalog_timelines(&remote, &t, e) < 0)
-		goto out;
+		return -1;
 	own = catalog_newest(&local.list, CATALOG_USABLE, NULL);
 	if (own != NULL && (cluster_id == 0 || own->cluster_id == cluster_id))
 		one = t.items[own - local.list.entries].timeline;
-	rc = one != NULL ? other_cluster_find(&t, one, out)
-	                 : find_by_id(&t, cluster_id, out);
-out:
-	timelines_clear(&t);
-	catalog_clear(&remote);
-	repository_close(&local);
-	return rc;
+	return one != NULL ? other_cluster_find(&t, one, out)
+	                   : find_by_id(&t, cluster_id, out);
 }

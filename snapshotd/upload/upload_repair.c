@@ -36,16 +36,13 @@ static int check_original(const struct upload *w,
 	const struct verify_options o = {
 		.spill_dir = w->s->dir, .stop = &settings_stop,
 	};
-	struct verify_report r = VERIFY_REPORT_INIT;
-	int rc = verify_file(fd, &o, &r, e);
+	AUTO(verify_clear) struct verify_report r = VERIFY_REPORT_INIT;
 
-	if (rc == 0 && !r.ok)
-		rc = verify_record_entry(w->from, own, &r, NULL, &settings_stop,
-		                         e);
-	else if (rc == 0)
-		rc = 1;
-	verify_clear(&r);
-	return rc;
+	if (verify_file(fd, &o, &r, e) < 0)
+		return -1;
+	if (r.ok)
+		return 1;
+	return verify_record_entry(w->from, own, &r, NULL, &settings_stop, e);
 }
 
 /* Return 1 if the copy is damaged, and the original can replace it. */
