@@ -666,7 +666,9 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
 		(void)err_set(e, ERR_REMOTE, "%s: cannot copy etcd's files, "
 		              "which may have the newest writes",
 		              address_of(x, i));
-		return err_hint(e, "fix the cause, and repeat the command");
+		return err_hint(e, "fix the cause, and repeat the command; if "
+		                "the disk has failed, see "
+		                "reference/restores.md in the manual");
 	}
 	if (is_chosen && result->lost_only_end)
 		(void)err_set(e, ERR_CORRUPT, "the newest data is incomplete: "

@@ -87,7 +87,7 @@ static int check_quorum(struct addition *a, struct err *e)
 	(void)err_from(e, ERR_REFUSED, e,
 	               "cannot confirm that etcd has quorum");
 	return err_hint(e, "repeat the command; if etcd is down, run 'lifeboat "
-	                "doctor'");
+	                "doctor' on an etcd host");
 }
 
 static int check_lost(const struct addition *a,

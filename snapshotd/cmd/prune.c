@@ -116,13 +116,14 @@ static int check_directory(const struct settings *s, struct err *e)
 	       : err_hint(e, "select it with --destination instead of --dir");
 }
 
-/* An unreadable snapshot is kept, although it may have expired. */
+/* An unreadable snapshot is kept, although it may have expired.  That is no
+ * failure if it is meant to stay unreadable, as in an archive storage class. */
 static int check_complete(const struct catalog *list, struct err *e)
 {
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
 
-		if (!catalog_is_unknown(en))
+		if (!catalog_is_unknown(en) || en->cause == ERR_CAUSE_OTHER)
 			continue;
 		(void)err_set(e, ERR_SYS, "pruning is incomplete: '%s' could "
 		              "not be read: %s", en->name, en->note);

@@ -238,34 +238,6 @@ static int check_reach(struct backup_set *set, const struct catalog_entry *en,
 	return rc;
 }
 
-/* Verify the change log from this snapshot up to the next one. */
-static int check_changes(struct batch *b, const struct catalog_entry *en,
-                         const struct row_index *rows, struct verify_report *r,
-                         struct err *e)
-{
-	struct backup_set *set = b->sel.ref.set;
-	struct changelog_verify p;
-
-	if (backup_set_index(set, b->s->backups.identity, e) < 0)
-		return -1;
-	if (changelog_verify_run(&set->points, en,
-	                         r->has_database ? rows : NULL, &p, e) < 0)
-		return err_wrap(e, "the change log after the snapshot");
-	r->changes.result = p.result;
-	STR_COPY(r->changes.note, p.note);
-	if (p.result == MANIFEST_FAILED) {
-		note_error(b, ERR_CORRUPT);
-	} else if (check_reach(set, en, e) < 0) {
-		if (e->cause == ERR_CAUSE_UNAVAILABLE)
-			return -1;
-		r->changes.result = MANIFEST_FAILED;
-		(void)err_wrap(e, "the newest state cannot be recovered");
-		(void)err_brief(e, r->changes.note, sizeof(r->changes.note));
-		note_error(b, e->kind);
-	}
-	return 0;
-}
-
 static void fail(struct batch *b, const char *name, struct err *e)
 {
 	if (e->kind != ERR_STOPPED && name != NULL)
@@ -287,6 +259,38 @@ static void fail_snapshot(struct batch *b, const char *name, struct err *e)
 {
 	fail(b, name, e);
 	add_name(err_is_loss(e) ? &b->failed : &b->unchecked, name);
+}
+
+/* Verify the change log from this snapshot up to the next one. */
+static int check_changes(struct batch *b, const struct catalog_entry *en,
+                         const struct row_index *rows, struct verify_report *r,
+                         struct err *e)
+{
+	struct backup_set *set = b->sel.ref.set;
+	struct changelog_verify p;
+
+	if (backup_set_index(set, b->s->backups.identity, e) < 0)
+		return -1;
+	if (changelog_verify_run(&set->points, en,
+	                         r->has_database ? rows : NULL, &p, e) < 0)
+		return err_wrap(e, "the change log after the snapshot");
+	r->changes.result = p.result;
+	STR_COPY(r->changes.note, p.note);
+	if (p.result == MANIFEST_FAILED) {
+		note_error(b, ERR_CORRUPT);
+	} else if (check_reach(set, en, e) < 0) {
+		if (e->cause == ERR_CAUSE_UNAVAILABLE) {
+			r->changes.result = MANIFEST_SKIPPED;
+			fail_snapshot(b, en->name, e);
+		} else {
+			r->changes.result = MANIFEST_FAILED;
+			(void)err_wrap(e, "the newest state cannot be "
+			               "recovered");
+		}
+		(void)err_brief(e, r->changes.note, sizeof(r->changes.note));
+		note_error(b, e->kind);
+	}
+	return 0;
 }
 
 /* The report of a snapshot may have scrolled off the screen. */

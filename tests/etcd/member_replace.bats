@@ -279,5 +279,5 @@ refused() { # EXIT TEXT ARG...
 	etcd_kill m2
 	etcd_kill m3
 	run -4 --separate-stderr env -C "$D" "$restore" member m3 "${to[@]}"
-	[[ $stderr == *"only "[01]" of the 3 members respond and follow a leader"* ]]
+	[[ $stderr == *"only "[01]" of the 3 members could be reached and follow a leader"* ]]
 }

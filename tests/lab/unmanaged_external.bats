@@ -65,7 +65,7 @@ refused() { # HOSTS MESSAGE
 	damage w2
 	await on w3 'lifeboat doctor | grep -F "lifeboat restore cluster --ssh 192"'
 	expect 4 member replace etcd1 --ssh "$ssh_hosts"
-	[[ $output == *"lifeboat restore cluster --ssh"* ]]
+	[[ $output == *"cannot confirm"*"'lifeboat doctor' on an etcd host"* ]]
 
 	expect 0 restore cluster --ssh "$ssh_hosts,m3"
 	[[ $output != *"systemctl restart kubelet"* ]]

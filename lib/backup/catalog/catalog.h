@@ -87,6 +87,7 @@ struct catalog_entry {
 	unsigned different;             /* members that held different data */
 	bool pinned;
 	bool excluded;                  /* this command has failed to read it */
+	enum err_cause cause;           /* of CATALOG_UNREADABLE */
 	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */
 };
 

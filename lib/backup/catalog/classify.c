@@ -252,6 +252,7 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 		if (e.kind != ERR_MISSING && e.kind != ERR_CORRUPT) {
 			note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED,
 			     ERR_TEXT(&e));
+			en->cause = e.cause;
 			en->ours = false; /* retention must leave it alone */
 		} else if (e.kind == ERR_CORRUPT && en->note[0] == '\0') {
 			note(en, en->kind, en->verdict, ERR_TEXT(&e));
@@ -293,6 +294,7 @@ static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 	}
 	if (open_ends(s, i, &fd, &e) < 0) {
 		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, ERR_TEXT(&e));
+		en->cause = e.cause;
 		return e.kind != ERR_MISSING;
 	}
 	inspect_content(en, fd, s->remote);

@@ -41,7 +41,13 @@ void recovery_faults_doubt_loss(const struct recovery_points *m,
 		if (!err_is_loss(&f->list[i]) &&
 		    !err_is_same(&f->list[i], &m->changes.unreadable))
 			e->cause = f->list[i].cause;
-	if (f->transfers > 0 || unlisted > 0)
+	if (unlisted > 0) {
+		e->cause = ERR_CAUSE_OTHER;
+		(void)err_hint(e, "a location that could not be listed may "
+		               "have the data; leave it out if it is "
+		               "permanently lost");
+	}
+	if (f->transfers > 0)
 		e->cause = ERR_CAUSE_UNAVAILABLE;
 	/* The other copy may have the same name, and needs its warning. */
 	if (!err_is_loss(e))

@@ -442,6 +442,9 @@ static int check_losses(struct database_extract *in, struct err *e)
 	if (in->reports_losses || in->file.accepts_loss ||
 	    check_errors_check(&in->member.losses, e) == 0)
 		return 0;
+	if (in->member.wal_cause == ERR_CAUSE_DENIED ||
+	    in->member.wal_cause == ERR_CAUSE_UNAVAILABLE)
+		e->cause = in->member.wal_cause;
 	return err_fallback(e, "'lifeboat rescue %s' may recover that data; to "
 	                    "use this file as it is, pass --accept-loss",
 	                    in->member.is_packed_dir ? "ARCHIVE" : "DATA-DIR");

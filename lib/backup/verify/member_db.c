@@ -238,6 +238,7 @@ static int note_failure(struct member_db *db, const struct err *e)
 {
 	if (e->kind == ERR_STOPPED)
 		return -1;
+	db->wal_cause = e->cause;
 	check_errors_add(&db->losses, "the database cannot be compared with "
 	                 "its WAL, and may lack writes: %s",
 	                 ERR_BRIEF(e));

@@ -14,6 +14,7 @@
 struct member_db {
 	/* Data that is missing or wrong, or may be. */
 	struct check_errors losses;
+	enum err_cause wal_cause;       /* if the WAL could not be read */
 	/* Damage that loses no known data, a suspicion, or "". */
 	char warning[768];
 	/* A phrase for messages that says whether the database was compared

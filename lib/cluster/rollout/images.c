@@ -77,6 +77,8 @@ static int read_archive(struct images_archive *a, struct err *e)
 	(void)close(fd);
 	if (rc == 0 && known)
 		return strvec_check(&a->names, e);
+	if (rc < 0 && e->kind == ERR_SYS)
+		return err_wrap(e, "cannot read image archive '%s'", a->path);
 	(void)err_set(e, ERR_CORRUPT, "'%s' is not an image archive", a->path);
 	return err_hint(e, "create one with 'docker save -o FILE IMAGE...'");
 }

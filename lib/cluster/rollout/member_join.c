@@ -51,7 +51,7 @@ static int find_other(struct join *j, struct err *e)
 	(void)err_from(e, ERR_REFUSED, &why, "cannot confirm that the other "
 	               "etcd members have quorum");
 	return err_hint(e, "repeat the command; if etcd is down, run 'lifeboat "
-	                "doctor'");
+	                "doctor' on an etcd host");
 }
 
 /* Check whether `m` is this host's previous member. */

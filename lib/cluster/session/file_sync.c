@@ -410,7 +410,7 @@ int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 	if (key)
 		strvec_add(&args, "%s" CA_KEY, config_prefix(&session->c));
 	if (args.count == 0)
-		return 0;
+		return strvec_check(&args, e);
 	reporter_change(&session->events, h->node->address, "files",
 	                "removing unused files");
 	return agent_clean(h, &args, e);

@@ -309,10 +309,11 @@ struct err_record err_record_of(const struct err *e)
 
 /* ---- other processes ---- */
 
-/* The exit code implies the usual cause, so only another one is written. */
+/* The exit code implies the usual cause, so only another one is written.  The
+ * code of ERR_FORM would imply damage. */
 int err_export(const struct err *e, int fd)
 {
-	if (e->cause == cause_of_kind(e->kind))
+	if (e->cause == cause_of_kind(e->kind) && e->kind != ERR_FORM)
 		(void)dprintf(fd, "%s\n", ERR_TEXT(e));
 	else
 		(void)dprintf(fd, "%s" CAUSE "%s\n", ERR_TEXT(e),
