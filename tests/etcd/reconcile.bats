@@ -412,7 +412,7 @@ with_share() { # COMMAND
 @test "a restore is promised only while a snapshot in the bucket can be read" {
 	snap_store
 	touch denied
-	DENIED_FILE=$D/denied start_peer denying
+	DENIED_FILE=$D/denied DENIED_CODE=InvalidObjectState start_peer denying
 	start_with 'name: s3, url: s3://bucket/a'
 	echo 'GET .*\.age$' >denied
 	until_true status_is '.destinations[0].stale'
@@ -426,6 +426,8 @@ with_share() { # COMMAND
 	kill -USR1 "$daemon"
 	until_true status_is '.destinations[0].healthy'
 	recovers_a_new_write
+	run -0 "$lifeboat" snapshot prune --destination s3 --dry-run
+	[[ $output == *"${snapshot##*/}  could not be read"* ]]
 }
 
 @test "a copy in a bucket with Object Lock is repaired by a new version" {

@@ -25,7 +25,7 @@ that must be signed and is not.
   failing  fails requests whose path matches the pattern in FAILING, with a
            status that is not retried
   denying  prints each request, and denies access if it matches the pattern in
-           the file DENIED_FILE
+           the file DENIED_FILE, with the error code DENIED_CODE if that is set
   pausing  like denying, but holds a request for as long as it matches
   portal   responds to every request with 200 and a web page, as a proxy may
   nowhere  responds to every request with 404 and no body
@@ -167,7 +167,7 @@ class Peer(http.server.BaseHTTPRequestHandler):
         if self.has_unsigned_header():
             return self.refuse(403, "AccessDenied")
         if SCENARIO == "denying" and self.is_denied():
-            return self.refuse(403, "AccessDenied")
+            return self.refuse(403, os.environ.get("DENIED_CODE", "AccessDenied"))
         while SCENARIO == "pausing" and self.is_denied():
             first("pause")
             time.sleep(0.05)
