@@ -165,9 +165,8 @@ static void unknown_versions_get_newest_flags(void **state)
 	                       "/hyperkube:v1.99.0-rancher1"));
 	assert_int_equal(k8s_release_check(&k, &e), -1);
 	assert_int_equal(e.kind, ERR_USAGE);
-	assert_ptr_equal(strstr(ERR_TEXT(&e),
-	                        "Kubernetes v1.99.0-rancher1-1 is not "
-	                        "a known version"), ERR_TEXT(&e));
+	assert_ptr_equal(strstr(e.text, "Kubernetes v1.99.0-rancher1-1 is not "
+	                        "a known version"), e.text);
 	k8s_release_close(&k);
 
 	k = open_with("kubernetes_version: v1.40.1\n" IMAGES);
