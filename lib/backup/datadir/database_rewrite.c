@@ -103,9 +103,8 @@ static int patch(struct database_rewrite *w,
                  const struct membership_reset_options *o, int fd,
                  struct err *e)
 {
-	const bool unchanged = w->in->is_stored && o->keep_members &&
-	                       !o->clear_alarms && !w->compact &&
-	                       !revision_bump_is_set(&w->bump);
+	const bool unchanged = o->keep_members && !o->clear_alarms &&
+	                       !revision_bump_is_set(&w->bump) && !w->compact;
 	AUTO(tree_close) struct tree t = TREE_INIT;
 
 	if (tree_open(&t, fd, e) < 0)
