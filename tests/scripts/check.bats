@@ -109,6 +109,15 @@ why() { # <log
 	[ "$output" = told ]
 }
 
+@test "half of the jobs run while another process needs the machine" {
+	# shellcheck disable=SC2016  # for the program
+	program slot <<<'echo "slot $LIFEBOAT_SLOT"'
+	run_tests 0 --jobs 2 --beside $$ ./slot ./slot
+	[[ $output != *"slot 1"* ]]
+	run_tests 0 --jobs 2 --beside "$(sh -c 'echo $$')" ./slot ./slot
+	[[ $output == *"slot 1"* ]]
+}
+
 @test "why-failed extracts the reason for each failure from the log" {
 	why <<-'END'
 	[ RUN      ] reads_it
