@@ -111,9 +111,11 @@ static int patch(struct database_rewrite *w,
 		return -1;
 	w->size_bytes = t.meta.pages * t.meta.page_size;
 	if ((w->prepare != NULL && w->prepare(w->arg, &t, e) < 0) ||
-	    plan(w, &t, o, e) < 0 || record_fork(w, e) < 0)
+	    plan(w, &t, o, e) < 0)
 		return -1;
-	return unchanged ? 0 : apply(w, &t, e);
+	if (unchanged)
+		return 0;
+	return record_fork(w, e) < 0 ? -1 : apply(w, &t, e);
 }
 
 static int copy_to(struct database_rewrite *w, int fd, bool temporary,
