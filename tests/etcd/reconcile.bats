@@ -409,10 +409,11 @@ with_share() { # COMMAND
 	[ "$(count snapshot-needed)" -eq 0 ]
 }
 
-@test "a restore is promised only while a snapshot in the bucket can be read" {
+# Refuse to read all snapshots, and then only the oldest one, $snapshot.
+promise_follows_readable_snapshots() { # ERROR_CODE
 	snap_store
 	touch denied
-	DENIED_FILE=$D/denied DENIED_CODE=InvalidObjectState start_peer denying
+	DENIED_FILE=$D/denied DENIED_CODE=$1 start_peer denying
 	start_with 'name: s3, url: s3://bucket/a'
 	echo 'GET .*\.age$' >denied
 	until_true status_is '.destinations[0].stale'
@@ -420,12 +421,22 @@ with_share() { # COMMAND
 	run -0 curl -fs "$(metrics_url)/status"
 	[[ $output == *"might be impossible"* && $output != *"s3: restores"* ]]
 	run -1 "$lifeboat" status --destination s3
-	# Archived old snapshots do no harm next to a readable one.
+	# Unreadable old snapshots do no harm next to a readable one.
 	snapshot=$(only "$folder" '*.age')
 	echo "GET .*/${snapshot##*/}" >denied
 	kill -USR1 "$daemon"
 	until_true status_is '.destinations[0].healthy'
 	recovers_a_new_write
+}
+
+@test "a restore is promised only while a snapshot in the bucket can be read" {
+	promise_follows_readable_snapshots AccessDenied
+	run -1 "$lifeboat" snapshot prune --destination s3 --dry-run
+	[[ $output == *"${snapshot##*/}"* ]]
+}
+
+@test "archived snapshots promise no restore, but do not prevent pruning" {
+	promise_follows_readable_snapshots InvalidObjectState
 	run -0 "$lifeboat" snapshot prune --destination s3 --dry-run
 	[[ $output == *"${snapshot##*/}  could not be read"* ]]
 }
