@@ -398,7 +398,14 @@ static bool has_started(const struct cri_containers *all, int64_t since_ns)
 	       (newest->runs || (newest->ended && newest->made_ns > since_ns));
 }
 
-int static_pod_wait(const char *name, struct err *e)
+/* By this age, static_pod_why() reports a container that exited at once. */
+static bool has_restarted(const struct cri_containers *all, int64_t since_ns)
+{
+	return has_started(all, since_ns) &&
+	       all->list[0].made_ns + SETTLE_MS * CLOCK_MS < clock_wall_ns();
+}
+
+static int await_start(const char *name, bool restart, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_COMPONENT);
 	struct cri_containers all = { .count = 0 };
@@ -406,8 +413,10 @@ int static_pod_wait(const char *name, struct err *e)
 	struct cri c = CRI_INIT;
 	int rc = open_runtime(&c, e);
 
+	if (rc == 0 && restart)
+		rc = stop_all(&c, name, SETTLE_MS / 1000, false, e);
 	while (rc == 0 && (rc = cri_static(&c, name, &all, e)) == 0 &&
-	       !has_started(&all, since_ns))
+	       !(restart ? has_restarted : has_started)(&all, since_ns))
 		if (!wait_more(&w)) {
 			(void)err_set(e, ERR_REMOTE, "the kubelet has not "
 			              "started the static pod %s", name);
@@ -416,6 +425,19 @@ int static_pod_wait(const char *name, struct err *e)
 		}
 	cri_close(&c);
 	return rc;
+}
+
+int static_pod_wait(const char *name, struct err *e)
+{
+	return await_start(name, false, e);
+}
+
+int static_pod_restart(const char *name, struct err *e)
+{
+	if (!kubelet_runs())
+		return err_set(e, ERR_REFUSED, "cannot restart %s, because the "
+		               "kubelet is not running", name);
+	return await_start(name, true, e);
 }
 
 /* static_pod_write() can generate the manifest again. */

@@ -25,6 +25,10 @@ int static_pod_halt(const char *name, unsigned grace_s,
                     int (*start_kubelet)(struct err *e),
                     struct err *e) MUST_USE;
 
+/* Stop the pod's container, and wait until its successor is a few seconds old.
+ * The manifest stays in place, so an interrupted call needs no cleanup. */
+int static_pod_restart(const char *name, struct err *e) MUST_USE;
+
 /* The following are for the pods of Lifeboat's own services. */
 
 /* Check whether the pod has a manifest, active or stopped, that equals `text`

@@ -1,18 +1,22 @@
 /* cmd_node.c - the "node" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
+
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "agent/node/node_setup.h"
+#include "agent/node/static_pod.h"
 #include "agent/system/systemd.h"
 #include "backup/source/location.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_collect.h"
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/word_map.h"
+#include "util/base/wait.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
@@ -147,6 +151,21 @@ static int endpoint(const struct input *in, struct err *e)
 	return rc < 0 ? -1 : SYSTEMCTL(e, "restart", "kubelet");
 }
 
+/* A kubelet with unusable files exits at once. */
+static int restart(const struct input *in, struct err *e)
+{
+	if (strcmp(in->args[0], "kubelet") != 0)
+		return static_pod_restart(in->args[0], e);
+	if (SYSTEMCTL(e, "restart", "kubelet") < 0)
+		return -1;
+	for (struct wait w = wait_begin_ms(2000); wait_more(&w);)
+		;
+	if (systemd_is_active("kubelet"))
+		return 0;
+	(void)err_set(e, ERR_REMOTE, "the kubelet exits right after starting");
+	return err_hint(e, "run 'journalctl -u kubelet' on the host");
+}
+
 /* ---- dispatch ---- */
 
 static int read_staged(struct input *in, struct err *e)
@@ -173,7 +192,7 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 		{ "facts", 0, facts }, { "check", 2, check },
 		{ "install", 0, install }, { "commit", 0, commit },
 		{ "finish", 0, finish }, { "collect", 0, collect },
-		{ "endpoint", 2, endpoint },
+		{ "endpoint", 2, endpoint }, { "restart", 1, restart },
 	};
 	struct input in = {
 		.args = argv + 1, .record = BUF_INIT(BUF_MAX_TEXT),

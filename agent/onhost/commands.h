@@ -98,6 +98,7 @@ int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
  *	install             write the staged record and files
  *	commit, finish      advance the record, and remove it
  *	collect             print a NUL, and then this node's files
+ *	restart NAME        restart the kubelet or a static pod
  *	endpoint FROM TO    replace the kubelet's server */
 int cmd_node_run(int argc, char **argv, struct err *e) MUST_USE;
 

@@ -1,11 +1,13 @@
 /* component_health.c - check the health of a component on a host. */
 #include "cluster/rollout/component_health.h"
 
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
+#include "cluster/hosts/agent.h"
 #include "cluster/members/member.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
@@ -147,4 +149,35 @@ int component_health_wait(struct fleet_host *h,
 		       : err_wrap(e, "health check timed out");
 	}
 	return 0;
+}
+
+int component_health_wait_for(struct fleet_host *h,
+                              const struct tunnel_http_identity *id,
+                              const char *name, struct err *e)
+{
+	static const struct desired_container servers[] = {
+		{ .name = "etcd", .health = "https://127.0.0.1:2379/health" },
+		{ .name = "kube-apiserver",
+		  .health = "https://127.0.0.1:6443/readyz" },
+	};
+
+	for (size_t i = 0; i < COUNT(servers); i++)
+		if (strcmp(name, servers[i].name) == 0)
+			return component_health_wait(h, id, &servers[i], e);
+	return component_health_check_state(h, name, e);
+}
+
+int component_health_restart(struct fleet_host *h,
+                             const struct tunnel_http_identity *id,
+                             const char *name, struct err *e)
+{
+	const char *const args[] = { "node", "restart", name, NULL };
+	const struct agent o = { .args = args, .host_pid = true };
+
+	fleet_forget_look(h);
+	if (agent_run(h, &o, NULL, e) < 0)
+		return -1;
+	if (id == NULL || strcmp(name, "kubelet") == 0)
+		return 0;
+	return component_health_wait_for(h, id, name, e);
 }

@@ -214,6 +214,19 @@ int unmanaged_discover(struct unmanaged *u, const bool *absent, struct err *e)
 	return log_in(u, e);
 }
 
+int unmanaged_refresh(struct unmanaged *u, struct err *e)
+{
+	for (size_t i = 0; i < u->session->c.count; i++) {
+		json_free(u->check.surveys[i]);
+		u->check.surveys[i] = NULL;
+		u->session->c.nodes[i].host.peer_urls = NULL;
+	}
+	tunnel_http_identity_close(&u->session->id);
+	state_clear(&u->session->state);
+	u->logged_in = false;
+	return unmanaged_discover(u, NULL, e);
+}
+
 int unmanaged_open(struct unmanaged *u, struct session *session,
                    const char *hosts, const char *lost,
                    const struct fleet_options *o, struct err *e)

@@ -41,6 +41,9 @@ int unmanaged_lock(struct unmanaged *u, struct session *session,
                    const struct fleet_options *o, struct err *e) MUST_USE;
 int unmanaged_discover(struct unmanaged *u, const bool *absent,
                        struct err *e) MUST_USE;
+/* Survey all hosts again, and log in with the certificates that they have now.
+ * Pointers into the earlier surveys become invalid. */
+int unmanaged_refresh(struct unmanaged *u, struct err *e) MUST_USE;
 /* Also check that the components can start again, that no API server is
  * missing, and that the lost members are down. */
 int unmanaged_preflight(struct unmanaged *u, struct err *e) MUST_USE;
