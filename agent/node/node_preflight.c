@@ -5,37 +5,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "agent/node/node_setup.h"
 #include "agent/system/containerd.h"
 #include "agent/system/systemd.h"
 #include "cluster/cri/cri.h"
+#include "cluster/kube/node_certs.h"
+#include "cluster/plan/node_collect.h"
 #include "cluster/rebuild/node_needs.h"
+#include "cluster/rebuild/node_start.h"
 #include "db/etcd/disk_space.h"
+#include "util/base/clock.h"
 #include "util/base/units.h"
 
 /* ---- programs ---- */
 
-/* Return the minor version that the program prints, or 0. */
-static unsigned long minor_of(const char *program, const char *option)
-{
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	struct err missing = ERR_INIT;
-	unsigned long minor = 0;
-	const char *at;
-
-	if (HOST_NS_CALL(&output, &missing, program, option) == 0 &&
-	    output.len > 0 && (at = strstr(output.data, "v1.")) != NULL)
-		minor = strtoul(at + 3, NULL, 10);
-	buf_close(&output);
-	return minor;
-}
-
 static int check_versions(const struct node_needs *n, struct err *e)
 {
-	const unsigned long kubelet = minor_of("kubelet", "--version");
+	const unsigned long kubelet = node_start_minor("kubelet", "--version");
 
 	if (n->minor == 0)
 		(void)printf("the kubelet's version was not checked, because "
@@ -47,24 +35,12 @@ static int check_versions(const struct node_needs *n, struct err *e)
 		(void)err_set(e, ERR_REFUSED, "the kubelet has version 1.%lu, "
 		              "but the control plane has 1.%lu", kubelet,
 		              n->minor);
-	else if (minor_of("kubeadm", "version") == 0)
+	else if (node_start_minor("kubeadm", "version") == 0)
 		(void)err_set(e, ERR_REFUSED, "kubeadm is not installed");
 	else
 		return 0;
 	return err_hint(e, "install the kubelet and kubeadm packages that "
 	                "match %.200s", n->api_image);
-}
-
-static int check_swap(const struct node_needs *n, struct err *e)
-{
-	struct sysinfo host;
-
-	if (n->accepts_swap || sysinfo(&host) < 0 || host.totalswap == 0)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "the host uses swap, which the kubelet's "
-	              "configuration forbids");
-	return err_hint(e, "run 'swapoff -a', and remove the swap space from "
-	                "/etc/fstab");
 }
 
 static int check_path(const char *path, struct err *e)
@@ -257,26 +233,65 @@ static void note(int rc, struct err *why, struct err *e)
 	(void)printf("%s\n", why->text);
 }
 
+static int check_start(const struct node_tar *files, const struct launch *etcd,
+                       const char *source, struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	note(node_start_etcd(etcd, source, &why), &why, e);
+	for (const node_start_check *c = node_start_checks; *c != NULL; c++)
+		note((*c)("/", files, &why), &why, e);
+	return e->kind == ERR_NONE ? 0 : -1;
+}
+
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        bool pulls, struct err *e)
 {
-	struct node_needs needs = { .minor = 0 };
+	AUTO(node_needs_clear) struct node_needs needs = { .minor = 0 };
+	AUTO(launch_clear) struct launch etcd = LAUNCH_INIT;
 	struct node_profile is;
 	struct err why = ERR_INIT;
 
 	if (node_profile_read(&is, files, e) < 0 ||
-	    node_needs_read(&needs, files, e) < 0) {
-		node_needs_clear(&needs);
+	    node_needs_read(&needs, files, e) < 0 ||
+	    node_inspect_pod(files, "etcd", &etcd, e) < 0)
 		return -1;
-	}
 	*e = why;
-	note(check_unused(&is, database_bytes, &why), &why, e);
-	note(check_versions(&needs, &why), &why, e);
-	note(check_swap(&needs, &why), &why, e);
-	for (size_t i = 0; i < needs.paths.count; i++)
-		note(check_path(needs.paths.list[i], &why), &why, e);
-	note(check_runtime(&needs, pulls, &why), &why, e);
+	if (database_bytes > 0) {
+		note(check_unused(&is, database_bytes, &why), &why, e);
+		note(check_versions(&needs, &why), &why, e);
+		for (size_t i = 0; i < needs.paths.count; i++)
+			note(check_path(needs.paths.list[i], &why), &why, e);
+		note(check_runtime(&needs, pulls, &why), &why, e);
+	}
 	warn_of_network(&is);
-	node_needs_clear(&needs);
-	return e->kind == ERR_NONE ? 0 : -1;
+	return check_start(files, &etcd, "etcd.yaml", e);
+}
+
+/* With a bootstrap token, the kubelet requests a new certificate. */
+static int check_kubelet_certificate(struct err *e)
+{
+	AUTO(node_certs_clear) struct node_certs all = { .count = 0 };
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
+
+	if (!host_ns_has(KUBEADM_DIR "bootstrap-kubelet.conf"))
+		node_certs_read(&all, "");
+	for (struct node_cert *c = all.list; c < all.list + all.count; c++)
+		if (c->kind == NODE_CERT_KUBELET &&
+		    (c->error[0] != '\0' || c->is.until <= now))
+			return err_set(e, ERR_REFUSED, "the kubelet cannot "
+			               "start: %s", NODE_CERTS_TEXT(c, now));
+	return 0;
+}
+
+int node_preflight_own(const struct launch *etcd, const char *source,
+                       struct err *e)
+{
+	AUTO(node_collect_clear) struct node_collect own = NODE_COLLECT_INIT;
+
+	if (check_kubelet_certificate(e) < 0 ||
+	    node_collect_run("", &own, e) < 0)
+		return -1;
+	*e = (struct err)ERR_INIT;
+	return check_start(&own.files, etcd, source, e);
 }

@@ -25,9 +25,13 @@ int node_facts_put_ca(struct jsonout *o, const char *key,
 /* Add only the facts about an unfinished setup. */
 int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
 /* Fail with the first problem, and print the others and any warnings, one per
- * line.  Without `pulls`, a missing image is a warning. */
+ * line.  Without `pulls`, a missing image is a warning.  `database_bytes` is 0
+ * for a host that already is this node. */
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        bool pulls, struct err *e) MUST_USE;
+/* Likewise for the files that the host has, and the etcd in `source`. */
+int node_preflight_own(const struct launch *etcd, const char *source,
+                       struct err *e) MUST_USE;
 /* Stop the kubelet, and write the record and the files, with kubeadm's static
  * pods stopped.  Prints a warning for each file that it moves aside. */
 int node_install_run(const struct node_tar *files, const struct buf *record,

@@ -16,7 +16,7 @@
 #include "cluster/kube/kubeconfig_in.h"
 #include "db/distro/launch_read.h"
 #include "db/mvcc/stored_members.h"
-#include "db/raft/raft_log.h"
+#include "db/raft/raft_roles.h"
 #include "util/base/base64.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -154,6 +154,7 @@ static bool forces_new_cluster(const struct launch *l)
 static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 {
 	struct buf members = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(raft_roles_close) struct raft_roles roles = { .file.len = 0 };
 	struct raft_log log = RAFT_LOG_INIT;
 	struct err why = ERR_INIT;
 	char path[PATH_MAX];
@@ -172,6 +173,9 @@ static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 	unmanaged_etcd_wal(etcd, path);
 	(void)!raft_log_read(&log, path, ".wal", &why);
 	jsonout_hex(o, "clusterId", log.cluster_id);
+	(void)snprintf(path, sizeof(path), "%.3000s/member/snap", etcd->data);
+	if (raft_roles_read(&roles, path, &why) == 0)
+		jsonout_u64(o, "voters", raft_roles_count(&roles, &log));
 	raft_log_close(&log);
 }
 

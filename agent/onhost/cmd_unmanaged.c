@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "agent/node/kubelet.h"
+#include "agent/node/node_setup.h"
 #include "agent/node/static_pod.h"
 #include "agent/node/unmanaged_pod.h"
 #include "agent/node/unmanaged_survey.h"
@@ -155,6 +156,13 @@ static int why(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 
 /* ---- stopping and starting ---- */
 
+static int startable(const struct unmanaged_etcd *etcd, char **args,
+                     struct err *e)
+{
+	(void)args;
+	return node_preflight_own(&etcd->launch, etcd->found.source, e);
+}
+
 static int stop(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 {
 	const unsigned grace_s = (unsigned)strtoul(args[1], NULL, 10);
@@ -231,6 +239,7 @@ int cmd_unmanaged_run(int argc, char **argv, struct err *e)
 		{ "stop", 2, stop }, { "start", 1, start },
 		{ "pause", 0, pause_kubelet }, { "join", 1, join },
 		{ "joinable", 0, join }, { "snapshot", 0, snapshot },
+		{ "startable", 0, startable },
 	};
 	struct unmanaged_etcd etcd;
 	int rc;

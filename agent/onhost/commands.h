@@ -149,6 +149,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
  *	                    as for cmd_kubeadm_run()
  *	join MEMBERS        start the stopped etcd as a new member, with this
  *	                    --initial-cluster until the next `stop` or `start`
+ *	startable           fail if a component could not start
  *	joinable            fail if `join` is impossible
  *	snapshot            take one with the settings of the host's daemon */
 int cmd_unmanaged_run(int argc, char **argv, struct err *e) MUST_USE;

@@ -146,9 +146,11 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	if (recovery_rebuilds_unmanaged(r))
 		return err_hint(e, RECOVERY_REBUILD_HINT);
 	if (r->session.c.unmanaged && unmanaged_was_stopped(&r->unmanaged))
-		return err_hint(e, "the old data is unchanged, but an "
-		                "interrupted command has stopped services: "
-		                "restore again, or start them with --abort");
+		return err_hint(e, "the old data is unchanged, and the "
+		                "components that were already stopped stay "
+		                "so; unless you stopped them yourself, "
+		                "'lifeboat restore cluster --abort' starts "
+		                "them");
 	if (may_be_stopped && !r->session.c.unmanaged)
 		return err_hint(e, "the old data is unchanged, but an "
 		                "interrupted restore may have stopped "

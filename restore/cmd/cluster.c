@@ -194,8 +194,11 @@ static int open_unmanaged(struct recovery *r, const struct recovery_flags *s,
 	                   e) < 0 ||
 	    node_host_check_others(&(struct node_host_set){
 			&r->session, u->check.surveys,
-	    }, NODE_HOST_REPLACE, e) < 0 ||
-	    (!s->abort && unmanaged_preflight(u, e) < 0))
+	    }, NODE_HOST_REPLACE, e) < 0)
+		return -1;
+	if (!s->abort &&
+	    (fleet_all(&r->session.fleet, ~0U, unmanaged_can_start, NULL,
+	               e) < 0 || unmanaged_preflight(u, e) < 0))
 		return -1;
 	return recovery_inspect(r, e);
 }

@@ -16,8 +16,7 @@
 #define NOTE(level, ...) diag_add(notes, level, 0, 0, p->address, __VA_ARGS__)
 
 enum { MIN_FREE_BYTES = 1 << 30 };
-/* Kubernetes minor versions. */
-enum { CGROUP2_REQUIRED = 35, CONTAINERD2_REQUIRED = 36 };
+enum { CONTAINERD2_REQUIRED = 36 };     /* a Kubernetes minor version */
 
 struct host_facts {
 	const char *address;            /* of the host */
@@ -98,7 +97,7 @@ static void check_platform(const struct host_facts *p, unsigned minor,
 	const char *text = json_text(json_member(p->programs, "containerd"));
 	struct version v;
 
-	if (minor >= CGROUP2_REQUIRED && has(p, "cgroup1") &&
+	if (minor >= PREFLIGHT_KUBEADM_CGROUP2 && has(p, "cgroup1") &&
 	    !p->allows_cgroup1)
 		NOTE(DIAG_ERROR, "the host uses cgroup v1, on which kubelet "
 		     "1.%u does not start; boot it with "

@@ -43,8 +43,6 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 	(void)snprintf(n->runtime, sizeof(n->runtime), "%s%s",
 	               runtime[0] == '/' ? "unix://" : "",
 	               runtime[0] != '\0' ? runtime : KUBEADM_CONTAINERD);
-	n->accepts_swap = strcmp(setting(&l, "fail-swap-on", config,
-	                                 "failSwapOn"), "false") == 0;
 	n->uses_systemd_cgroups =
 		strcmp(setting(&l, "cgroup-driver", config, "cgroupDriver"),
 		       "systemd") == 0;

@@ -9,7 +9,7 @@ struct node_needs {
 	char api_image[300];
 	unsigned long minor;            /* of Kubernetes; 0: unknown */
 	char runtime[200];              /* the CRI endpoint */
-	bool accepts_swap, uses_systemd_cgroups;
+	bool uses_systemd_cgroups;
 	struct strvec images;           /* of all static pods */
 	struct strvec paths;            /* that must exist */
 };

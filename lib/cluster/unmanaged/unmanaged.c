@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/certs/pki.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/transport_sudo.h"
 #include "cluster/members/member.h"
@@ -366,6 +367,17 @@ int unmanaged_preflight(struct unmanaged *u, struct err *e)
 }
 
 /* ---- hosts ---- */
+
+int unmanaged_can_start(struct fleet_host *h, void *arg, struct err *e)
+{
+	(void)arg;
+	if (kubeadm_host_call(h, "startable", NULL, NULL, NULL, e) == 0)
+		return 0;
+	if (e->kind == ERR_REFUSED)
+		(void)err_hint(e, "'lifeboat doctor --ssh' shows all problems "
+		               "and their repair; the data may be intact");
+	return -1;
+}
 
 int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
                         struct fleet_host **out, struct err *e)

@@ -258,6 +258,16 @@ static int omit(struct unmanaged_check *u, const struct url_list_item *m,
 	return buf_check(&u->omitted, e);
 }
 
+/* Do the hosts have as many members as the Raft files of host `i` count? */
+static bool has_all_voters(const struct unmanaged_check *u, size_t i)
+{
+	int64_t hosts = 0;
+
+	for (size_t k = 0; k < u->c->count; k++)
+		hosts += cluster_id_of(u, k) == cluster_id_of(u, i);
+	return hosts == json_lookup_number(u->surveys[i], "etcd.voters", 0);
+}
+
 /* etcd reads --initial-cluster only while it has no data, so that list may
  * name members that were removed long ago. */
 static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
@@ -268,6 +278,8 @@ static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
 	struct url_list_item m;
 	char source[300];
 
+	if (!by_data && has_all_voters(u, i))
+		return 0;
 	(void)snprintf(source, sizeof(source), "the %s on %s",
 	               by_data ? "data" : "configuration", address_of(u, i));
 	count_members(u, at);

@@ -7,9 +7,9 @@
  *	hostname, kubelet, clusterCa
  *	stopped         a run has stopped a component, and not started it again
  *	etcd            source, name, peerUrls, clientUrls, initialCluster and
- *	                forceNewCluster from its configuration; clusterId and
- *	                members or membersError from its data; and ca, cert and
- *	                key for a client
+ *	                forceNewCluster from its configuration; clusterId,
+ *	                voters (0: unknown), and members or membersError from
+ *	                its data; and ca, cert and key for a client
  *	api             bindAddress, port, address, etcdServers
  *	admin           ca, cert, key
  *	certificates    a map from paths to the certificates in use

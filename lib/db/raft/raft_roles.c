@@ -104,6 +104,19 @@ bool raft_roles_is_removed(const struct raft_roles *r,
 	       raft_roles_find(r, log, id, index) == RAFT_ROLE_LEARNER;
 }
 
+size_t raft_roles_count(const struct raft_roles *r, const struct raft_log *log)
+{
+	const uint64_t next = r->snapshot.index + 1;
+
+	if (log->damaged_end || log->last_index < next ||
+	    !raft_log_is_whole(log, next, log->last_index))
+		return 0;
+	for (size_t i = raft_log_position(log, next); i < log->count; i++)
+		if (log->entries[i].changes_members)
+			return 0;
+	return r->snapshot.n_voters;
+}
+
 void raft_roles_close(struct raft_roles *r)
 {
 	buf_close(&r->file);

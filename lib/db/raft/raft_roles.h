@@ -34,6 +34,9 @@ uint64_t raft_roles_removal(const struct raft_log *log, uint64_t id);
 bool raft_roles_is_removed(const struct raft_roles *r,
                            const struct raft_log *log, uint64_t id,
                            uint64_t index);
+/* Count the current voters without the database.  Returns 0 unless the log
+ * shows that the members have not changed since the Raft snapshot. */
+size_t raft_roles_count(const struct raft_roles *r, const struct raft_log *log);
 void raft_roles_close(struct raft_roles *r);
 
 #endif

@@ -276,7 +276,7 @@ static void abort_starts_components_whose_restore_is_gone(void **state)
 	(void)state;
 	kill_restore_after("\"stop\",\"etcd\"");
 	scenario_expect("restore cluster ./missing.db" SSH, EXIT_MISSING,
-	                "start them with --abort");
+	                "--abort' starts them");
 	scenario_expect(ABORT, 0, "components were started");
 	scenario_assert(is_rolled_back);
 }

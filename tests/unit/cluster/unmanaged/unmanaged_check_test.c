@@ -22,7 +22,7 @@
 struct host {
 	int number;
 	const char *members, *initial, *servers, *ca, *certificate;
-	uint64_t cluster_id;
+	uint64_t cluster_id, voters;
 	bool forces, bare;
 };
 
@@ -40,6 +40,7 @@ static void put_etcd(struct jsonout *o, const struct host *h)
 	jsonout_str(o, "initialCluster", h->initial);
 	jsonout_str(o, "members", h->members);
 	jsonout_hex(o, "clusterId", h->cluster_id);
+	jsonout_u64(o, "voters", h->voters);
 	jsonout_bool(o, "forceNewCluster", h->forces);
 	jsonout_str(o, "ca", h->ca != NULL ? h->ca : "shared");
 	jsonout_str(o, "key", "key");
@@ -281,6 +282,18 @@ static void refuses_what_could_not_start_again(void **state)
 	cert_pair_clear(&pair);
 }
 
+static void raft_files_supersede_the_initial_cluster(void **state)
+{
+	struct host h = { .number = 2, .initial = ALL, .servers = LOCAL };
+
+	(void)state;
+	fails(CHECK("", h), ERR_REFUSED, "add m1 to --lost");
+	h.voters = 3;
+	fails(CHECK("", h), ERR_REFUSED, "add m1 to --lost");
+	h.voters = 1;
+	assert_int_equal(CHECK("", h), 0);
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, clear)
 
 int main(void)
@@ -291,6 +304,7 @@ int main(void)
 		TEST(a_member_without_a_name_is_lost_by_its_host_name),
 		TEST(a_wiped_member_hides_no_host),
 		TEST(data_supersedes_the_initial_cluster),
+		TEST(raft_files_supersede_the_initial_cluster),
 		TEST(refuses_two_clusters_even_with_one_ca),
 		TEST(a_replaced_member_is_named_by_its_address),
 		TEST(equal_names_do_not_identify_a_snapshot),

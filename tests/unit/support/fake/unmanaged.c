@@ -141,7 +141,7 @@ int unmanaged_serve(struct program *p)
 		return print_survey(p);
 	if (is(verb, "look") || is(verb, "why") || is(verb, "pause"))
 		return kubeadm_serve(p);
-	if (is(verb, "joinable"))
+	if (is(verb, "joinable") || is(verb, "startable"))
 		return 0;
 	world_require_lock(verb);
 	if (is(verb, "snapshot")) {
