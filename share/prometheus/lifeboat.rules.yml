@@ -305,3 +305,13 @@ groups:
         annotations:
           summary: "Only {{ $value | humanize1024 }}B are free for snapshots on {{ $labels.instance }}"
           description: "Free up disk space or shorten the retention. Snapshots are refused when they would not fit."
+
+      - alert: LifeboatCertificateExpiring
+        # A certificate of the node has expired, or expires within 30 days.
+        expr: lifeboat_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate on {{ $labels.instance }} has expired, or expires within 30 days"
+          description: "Run `lifeboat status` on the host to see which one. `lifeboat cert rotate` renews the control plane's certificates."

@@ -23,6 +23,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_USAGE] = &task_usage,
 	[TASK_PING] = &task_ping,
 	[TASK_NODE_FILES] = &task_node_files,
+	[TASK_CERTS] = &task_certs,
 };
 
 _Static_assert(sizeof(union task_result) <= CHILD_RESULT_MAX,

@@ -24,7 +24,7 @@
 enum task_id {
 	TASK_CAPTURE, TASK_SNAPSHOT, TASK_SHIP, TASK_UPLOAD, TASK_VERIFY_LOG,
 	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_USAGE, TASK_PING,
-	TASK_NODE_FILES, TASK_TYPES,
+	TASK_NODE_FILES, TASK_CERTS, TASK_TYPES,
 };
 
 struct task_snapshot_result {
@@ -75,6 +75,11 @@ union task_result {
 		struct node_changes now;
 		bool saved;             /* the newest snapshot has them */
 	} files;
+	struct {
+		bool ok;
+		struct err err;
+		struct metrics_certificate first;
+	} certs;
 };
 
 struct task {
@@ -111,7 +116,7 @@ struct task_type {
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
 	task_upload, task_verify_log, task_drill, task_consistency, task_quota,
-	task_usage, task_ping, task_node_files;
+	task_usage, task_ping, task_node_files, task_certs;
 
 /* ---- for the event loop ---- */
 

@@ -446,6 +446,8 @@ void metrics_print(const struct metrics *m, struct buf *b)
 	print_destinations(m, b);
 	print_offsite(m, b);
 	print_drill(m, b);
+	if (m->certificate.until > 0)
+		put(b, CERTIFICATE_EXPIRY, (uint64_t)m->certificate.until);
 	if (m->ping.on)
 		put(b, PING_FAILURES, m->ping.failures);
 }

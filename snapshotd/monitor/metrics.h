@@ -66,6 +66,12 @@ struct metrics_destination {
 	struct metrics_shipped changes;
 };
 
+/* The node's certificate that expires first. */
+struct metrics_certificate {
+	int64_t until;                  /* 0: none is known */
+	char warning[420];              /* "" until it is due for renewal */
+};
+
 /* The last restore drill (drill.h). */
 struct metrics_drill {
 	int64_t at, took_ms;    /* 0: none yet */
@@ -158,6 +164,7 @@ struct metrics {
 	size_t destination_count;
 	struct database_status database;
 	struct metrics_drill drill;
+	struct metrics_certificate certificate;
 	struct metrics_ping ping;
 	struct metrics_changelog changes;
 	struct metrics_snapshot snapshots[METRICS_SNAPSHOTS]; /* oldest first */

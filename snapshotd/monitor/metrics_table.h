@@ -19,6 +19,10 @@ METRIC(HEALTHY, gauge, "lifeboat_healthy", "", "",
 METRIC(PING_FAILURES, gauge, "lifeboat_ping_failures_consecutive", "", "",
        "Undelivered pings since the last delivered one; absent without a ping "
        "URL.")
+METRIC(CERTIFICATE_EXPIRY, gauge,
+       "lifeboat_certificate_expiry_timestamp_seconds", "", "",
+       "Time at which the first of this node's certificates expires; absent "
+       "if none is known.")
 
 /* ---- Snapshots ---- */
 
