@@ -122,8 +122,9 @@ void ssh_exec_end_input(struct ssh_exec *x)
 
 /* Explains why a command on a host failed to start, and suggests remedies. */
 
-#define NOPASSWD "give the user a sudoers rule with 'NOPASSWD: ALL', or log " \
-	"in as root"
+#define NOPASSWD "log in as root, or on each host run 'sudo visudo -f " \
+	"/etc/sudoers.d/lifeboat' and add 'USER ALL=(root) NOPASSWD: ALL' " \
+	"for the SSH user; you can remove that file afterwards"
 
 enum { SHOWN_MAX = 380 };
 
