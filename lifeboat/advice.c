@@ -39,8 +39,6 @@ static const struct {
 	  "give the host as an argument: 'lifeboat member replace HOST'" },
 	{ "--check", "daemon",
 	  "run 'lifeboat daemon check'" },
-	{ "--ssh", "doctor",
-	  "log in to an etcd host, and run 'lifeboat doctor' there as root" },
 	{ "--ssh", "save",
 	  "log in to an etcd host, and run 'lifeboat snapshot save' there as "
 	  "root" },

@@ -163,19 +163,25 @@ void kubelet_describe(struct jsonout *o)
 	strvec_clear(&flags);
 }
 
-int kubelet_why(struct err *e)
+void kubelet_log(struct buf *out)
 {
 	static const char *const argv[] = {
 		"journalctl", "--unit=kubelet", "--lines=200", "--output=cat",
 		"--identifier=kubelet", "--identifier=sh", NULL,
 	};
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
+
+	(void)!host_ns_call(argv, out, &ignored);
+}
+
+int kubelet_why(struct err *e)
+{
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)e;
 	if (kubelet_runs())
 		return 0;
-	(void)!host_ns_call(argv, &output, &ignored);
+	kubelet_log(&output);
 	(void)printf(KUBEADM_NO_KUBELET "%s",
 	             output.data == NULL ? "" : output.data);
 	buf_close(&output);

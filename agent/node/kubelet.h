@@ -28,5 +28,7 @@ int kubelet_keep(struct err *e) MUST_USE;
 int kubelet_remove(struct err *e) MUST_USE;
 int kubelet_undo(struct err *e) MUST_USE;
 int kubelet_why(struct err *e) MUST_USE;
+/* Append the end of its journal, if that can be read. */
+void kubelet_log(struct buf *out);
 
 #endif

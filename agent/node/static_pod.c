@@ -20,7 +20,7 @@
 /* A container counts as crashing once it has been down for ENDED_MS. The
  * kubelet restarts a container immediately the first time, but waits ten
  * seconds the second time. */
-enum { SETTLE_MS = 5000, ENDED_MS = 3000, TAIL_BYTES = 64 << 10 };
+enum { SETTLE_MS = 5000, ENDED_MS = 3000, QUIET_S = 10, TAIL_BYTES = 64 << 10 };
 
 struct paths {
 	char live[128], stopped[128], new[128], old[128];
@@ -354,21 +354,28 @@ int static_pod_runs(const char *name, bool *out, struct err *e)
 	return rc;
 }
 
-int static_pod_log(const char *name, struct buf *out, struct err *e)
+int static_pod_inspect(const char *name, struct static_pod_state *is,
+                       struct buf *out, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
 	struct cri c = CRI_INIT;
 	struct cri_end end;
+	struct stat st;
 	int rc = open_runtime(&c, e);
 
 	if (rc == 0)
 		rc = cri_static(&c, name, &all, e);
+	*is = (struct static_pod_state){
+		.runs = all.list[0].runs, .ended = all.list[0].ended,
+	};
 	if (rc == 0 && all.count > 0)
 		rc = cri_end(&c, all.list[0].id, &end, e);
 	if (rc == 0 && all.count > 0) {
 		if (end.why[0] != '\0')
 			buf_printf(out, "%s\n", end.why);
 		read_log(end.log, out);
+		is->is_logging = stat(end.log, &st) == 0 &&
+			st.st_mtime + QUIET_S > clock_wall_ns() / CLOCK_NS;
 	}
 	cri_close(&c);
 	return rc;

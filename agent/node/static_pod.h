@@ -29,6 +29,14 @@ int static_pod_halt(const char *name, unsigned grace_s,
  * The manifest stays in place, so an interrupted call needs no cleanup. */
 int static_pod_restart(const char *name, struct err *e) MUST_USE;
 
+struct static_pod_state {
+	bool runs, ended;               /* neither: it has not started */
+	bool is_logging;                /* within the last few seconds */
+};
+/* Get the state of the newest container, and append the end of its log. */
+int static_pod_inspect(const char *name, struct static_pod_state *is,
+                       struct buf *out, struct err *e) MUST_USE;
+
 /* The following are for the pods of Lifeboat's own services. */
 
 /* Check whether the pod has a manifest, active or stopped, that equals `text`
@@ -36,8 +44,6 @@ int static_pod_restart(const char *name, struct err *e) MUST_USE;
 bool static_pod_has_manifest(const char *name, const struct buf *text);
 /* Check whether its manifest is active and its container is running. */
 int static_pod_runs(const char *name, bool *out, struct err *e) MUST_USE;
-/* Append the end of the log of its newest container. */
-int static_pod_log(const char *name, struct buf *out, struct err *e) MUST_USE;
 /* Replace its manifest.  A new pod is stopped. */
 int static_pod_write(const char *name, const struct buf *text,
                      struct err *e) MUST_USE;

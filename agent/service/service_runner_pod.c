@@ -39,8 +39,10 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 static int read_log(const struct service_spec *s, bool with_stderr,
                     struct buf *out, struct err *e)
 {
+	struct static_pod_state is;
+
 	(void)with_stderr;
-	return static_pod_log(pod_of(s->c.name).name, out, e);
+	return static_pod_inspect(pod_of(s->c.name).name, &is, out, e);
 }
 
 static int enable(const struct service_spec *s, bool enabled, struct err *e)

@@ -215,7 +215,9 @@ int recovery_latest(struct recovery *r, struct err *e)
 	struct offer b = { .newest = NULL };
 	int rc = -1;
 
-	if (find_offer(r->ref.set, &b, e) < 0)
+	/* --history also decides between the timelines of the backups. */
+	if (find_offer(r->ref.set, &b, e) < 0 &&
+	    (r->history == NULL || e->kind != ERR_REFUSED))
 		return -1;
 	if (r->command == RECOVERY_REBUILD)
 		return fetch_served(r, &b, e);

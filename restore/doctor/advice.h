@@ -2,6 +2,8 @@
  *
  *	advice_step.c     build steps and their commands
  *	advice_host.c     repair a host: clock, certificates, address and disk
+ *	advice_node.c     repair a node's files and components
+ *	advice_ssh.c      build the commands that use SSH
  *	advice_member.c   start, replace or remove one member
  *	advice_quorum.c   choose the steps while etcd has quorum
  *	advice_outage.c   choose the steps without quorum
@@ -16,6 +18,7 @@
 #include "util/cli/cli_hint.h"
 
 #define ADVICE_TLS_HINT "; with TLS, add --cacert, --cert and --key"
+#define ADVICE_UNKNOWN_HOSTS "HOST1,HOST2,HOST3"
 
 /* ---- advice_step.c ---- */
 
@@ -60,13 +63,54 @@ const char *advice_step_etcdctl_host(const struct diagnosis *d);
 
 void advice_host_clock(struct diagnosis *d);
 void advice_host_ca(struct diagnosis *d);
-void advice_host_certificates(struct diagnosis *d);
+void advice_host_certificates(struct diagnosis *d,
+                              const struct diagnosis_finding *f);
 void advice_host_address(struct diagnosis *d);
 void advice_host_space(struct diagnosis *d, const struct diagnosis_member *m);
 /* Advise deleting the file that a defragmentation has left in the directory of
  * `m`, and return whether a step was added. */
 bool advice_host_leftover(struct diagnosis *d,
                           const struct diagnosis_member *m);
+
+/* ---- advice_node.c ---- */
+
+void advice_node_files(struct diagnosis *d, const char *condition);
+/* Find a change of node files that explains a failure, and undo it. */
+const struct diagnosis_finding *advice_node_change(const struct diagnosis *d);
+void advice_node_undo(struct diagnosis *d, const struct diagnosis_finding *f);
+/* Start the stopped services, or repair any component.  Both return whether a
+ * step was added. */
+bool advice_node_start(struct diagnosis *d, const char *condition);
+bool advice_node(struct diagnosis *d);
+
+/* ---- advice_ssh.c ---- */
+
+/* What a command needs besides the usable hosts. */
+enum {
+	ADVICE_KEY = CLI_KEYS,
+	ADVICE_BACKUPS = CLI_KEYS | CLI_SOURCE,
+	ADVICE_EMPTY = 1 << 8,          /* the empty hosts in --ssh */
+	ADVICE_LOST = 1 << 9,           /* all others in --lost */
+};
+/* These two add a command to the last step.  `argument` may be NULL, and a NULL
+ * node is this host. */
+void advice_ssh_lifeboat(struct diagnosis *d, const char *words,
+                         const char *argument, unsigned needs);
+void advice_ssh_on(struct diagnosis *d, const struct diagnosis_node *n,
+                   const char *line);
+/* Append the command that runs `line` as root on the node. */
+void advice_ssh_line(struct buf *command, const struct diagnosis_node *n,
+                     const char *line);
+/* The rest is only for `doctor --ssh`. */
+void advice_ssh_replace(struct diagnosis *d, const struct diagnosis_member *m,
+                        const char *condition);
+void advice_ssh_restore(struct diagnosis *d, const char *condition,
+                        const char *words, const char *argument);
+void advice_ssh_rebuild(struct diagnosis *d);
+/* Set up the empty hosts, or stop a single member that leads a cluster with
+ * older data.  Both return whether they apply. */
+bool advice_ssh_join(struct diagnosis *d, const char *condition);
+bool advice_ssh_stray(struct diagnosis *d);
 
 /* ---- advice_member.c ---- */
 

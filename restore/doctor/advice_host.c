@@ -29,12 +29,29 @@ void advice_host_ca(struct diagnosis *d)
 		                      "renew their CA");
 }
 
-void advice_host_certificates(struct diagnosis *d)
+static bool is_kubeadm(const struct diagnosis *d)
+{
+	return d->distribution != NULL && !strcmp(d->distribution, "kubeadm");
+}
+
+void advice_host_certificates(struct diagnosis *d,
+                              const struct diagnosis_finding *f)
 {
 	const char *renew = advice_step_platform(d)->renew;
 	const char *action = "renew-certificates";
+	const bool is_external = f->cause != CAUSE_REJECTED && f->subject[0];
 
-	if (d->cluster_yml != NULL)
+	if (!is_external && (d->has_node || is_kubeadm(d))) {
+		(void)advice_step_add(d, action, "renew the certificates, and "
+		                      "restart the components that use them");
+		advice_ssh_lifeboat(d, "cert rotate", NULL, 0);
+		return;
+	}
+	if (is_external)
+		(void)advice_step_add(d, action, "have %s renewed by its "
+		                      "issuer, and restart the static pods",
+		                      f->subject);
+	else if (d->cluster_yml != NULL)
 		advice_step_lifeboat(
 			advice_step_add(d, action, "renew the certificates"),
 			d, "cert rotate");
@@ -52,23 +69,22 @@ void advice_host_certificates(struct diagnosis *d)
 
 void advice_host_address(struct diagnosis *d)
 {
-	buf_puts(advice_step_add(d, "check-address", "if this host's address "
-	                         "has changed, restore the old one; if the "
-	                         "configuration is another node's, do not "
-	                         "start etcd with it"), "ip -brief address");
-	if (strcmp(d->distribution, "kubeadm") != 0)
+	advice_step_text(advice_step_add(d, "check-address", "if the host's "
+	                                 "address has changed by accident, "
+	                                 "restore the old one; if the "
+	                                 "configuration is another node's, do "
+	                                 "not start etcd with it"),
+	                 d->nodes == NULL ? "ip -brief address" : NULL);
+	if (!is_kubeadm(d))
 		return;
-	if (diagnosis_has_quorum(d))
-		buf_puts(advice_step_add(d, "replace-member", "to use a new "
-		                         "address, replace the failed member "
-		                         "with an empty host"),
-		         DIAGNOSIS_REPLACE "EMPTY_HOST");
-	else if (diagnosis_responding(d) == 0)
-		buf_puts(advice_step_add(d, "rebuild-cluster", "if all control "
-		                         "plane nodes are lost, rebuild them "
-		                         "on empty hosts; keep this data "
-		                         "directory, which may be newer than "
-		                         "the backups"), DIAGNOSIS_REBUILD);
+	(void)advice_step_add(d, "restore-addresses", "to keep the new "
+	                      "addresses, move the cluster to them");
+	/* The member list has only the old addresses. */
+	if (d->nodes == NULL)
+		buf_puts(&d->steps[d->step_count - 1].command, "lifeboat "
+		         "restore addresses --ssh " ADVICE_UNKNOWN_HOSTS);
+	else
+		advice_ssh_lifeboat(d, "restore addresses", NULL, ADVICE_KEY);
 }
 
 /* Next to a damaged database, the file may be the best copy of the data. */

@@ -55,8 +55,11 @@ void advice_member_start(struct diagnosis *d,
 	char release[64] = "";
 	unsigned minor = 0;
 	struct buf *command;
-	const char *where;
+	const char *where, *start = advice_step_platform(d)->start;
 
+	advise_repairs(d, members, count);
+	if (advice_node_start(d, condition))
+		return;
 	for (size_t i = 0; i < count; i++) {
 		buf_printf(&names, "%s%s", i > 0 ? ", " : "",
 		           diagnosis_label(members[i]));
@@ -67,7 +70,6 @@ void advice_member_start(struct diagnosis *d,
 	if (minor > 0)
 		(void)snprintf(release, sizeof(release), ", with no release "
 		               "older than 3.%u", minor);
-	advise_repairs(d, members, count);
 	if (d->cluster_yml != NULL &&
 	    (diagnosis_worst(d, NULL) == DIAGNOSIS_DAMAGE ||
 	     diagnosis_find(d, CAUSE_REMOVED) != NULL)) {
@@ -77,7 +79,7 @@ void advice_member_start(struct diagnosis *d,
 			"kubelet' under kubeadm; do not run 'lifeboat cluster "
 			"up', which also starts damaged members", condition,
 			where);
-	} else if (d->has_hidden_manifest) {
+	} else if (d->has_hidden_manifest || diagnosis_find(d, CAUSE_HIDDEN)) {
 		command = advice_step_add(
 			d, "start-etcd", "%sstart etcd on %s by renaming "
 			DISTRO_MANIFESTS DISTRO_STOPPED "etcd.yaml to "
@@ -90,9 +92,8 @@ void advice_member_start(struct diagnosis *d,
 			"its log shows why", condition, where, release);
 		if (d->cluster_yml != NULL)
 			advice_step_lifeboat(command, d, "cluster up");
-		else
-			advice_step_text(command,
-			                 advice_step_platform(d)->start);
+		for (size_t i = 0; start != NULL && i < count; i++)
+			advice_ssh_on(d, members[i]->node, start);
 	}
 	command->failed |= names.failed;
 	buf_close(&names);
@@ -163,6 +164,10 @@ void advice_member_rejoin(struct diagnosis *d, const struct diagnosis_member *m,
 
 	if (advise_distribution(d, m, condition))
 		return;
+	if (d->nodes != NULL) {
+		advice_ssh_replace(d, m, condition);
+		return;
+	}
 	command = advice_step_add(
 		d, "replace-member", "%sadd %s as a new voting member, which "
 		"receives the data from the other members%s", condition,
@@ -188,7 +193,7 @@ void advice_member_replace(struct diagnosis *d,
 
 	if (advise_distribution(d, m, condition))
 		return;
-	if (m->removed) {
+	if (m->removed || d->nodes != NULL) {
 		advice_member_rejoin(d, m, condition);
 		return;
 	}

@@ -117,6 +117,10 @@ static void advise_others(struct diagnosis *d)
 		advise_query(d, "check whether the other members have quorum");
 	else if (added != NULL && diagnosis_find(d, CAUSE_AHEAD) == NULL)
 		advice_member_first_start(d, added->member);
+	else if (d->nodes != NULL)
+		(void)advice_step_add(d, "check-members", "bring the other "
+		                      "members back, if there are any, and "
+		                      "name their hosts in --ssh");
 	else if (diagnosis_responding(d) == 0 && !diagnosis_asked_all(d))
 		(void)advice_step_add(d, "check-members", "run 'lifeboat "
 		                      "doctor' on the hosts of the other "

@@ -193,7 +193,8 @@ void advice_quorum(struct diagnosis *d)
 		advice_quorum_network(d);
 	} else if (diagnosis_find(d, CAUSE_CORRUPT) != NULL) {
 		advise_alarm(d);
-	} else {
+	} else if (diagnosis_find(d, CAUSE_NOSPACE) != NULL ||
+	           (!advice_node(d) && !advice_ssh_join(d, ""))) {
 		if (left != NULL)
 			(void)advice_host_leftover(d, left);
 		advise_quota(d);

@@ -3,14 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/unmanaged/url_list.h"
-#include "db/etcd/etcd_endpoints.h"
 #include "db/raft/raft_files.h"
 #include "restore/doctor/advice.h"
 #include "util/base/clock.h"
 
 #define RESCUED "rescued.tar.zst"
-#define UNKNOWN_HOSTS "HOST1,HOST2,HOST3"
 
 /* ---- distributions that restore with their own tool ---- */
 
@@ -215,49 +212,18 @@ static bool prefers_survivor(const struct diagnosis *d)
 	       (newest > 0 && newest == r->revision && rescue_has_loss(r));
 }
 
-/* A host that is up refuses the connection at once. */
-static bool is_host_down(const struct diagnosis_member *m)
-{
-	return m->asked && !m->responds && m->dir == NULL &&
-	       m->detail == ERR_DETAIL_SILENT_HOST;
-}
-
-/* Sort the members' addresses.  Return false unless all are known. */
-static bool list_hosts(const struct diagnosis *d, struct buf *up,
-                       struct buf *down)
-{
-	for (size_t i = 0; i < d->member_count; i++) {
-		struct buf *list = is_host_down(&d->members[i]) ? down : up;
-		const char *url = d->members[i].peer_url;
-		struct url_list_item peer;
-
-		if (!url_list_next(&url, &peer) ||
-		    etcd_endpoints_is_loopback(peer.url))
-			return false;
-		buf_printf(list, "%s%s", list->len > 0 ? "," : "", peer.host);
-	}
-	return d->voters > 0 && up->len > 0;
-}
-
 static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 {
-	struct buf up = BUF_INIT(BUF_MAX_TEXT), down = BUF_INIT(BUF_MAX_TEXT);
-	const bool known = list_hosts(d, &up, &down);
 	struct buf *command = advice_step_add(
 		d, "restore-cluster", "%srestore the cluster from a machine "
 		"with SSH access; name all etcd and control plane nodes in "
 		"--ssh, but reinstalled and permanently lost ones in --lost "
-		"instead; add --identity FILE if the backups are encrypted; "
-		"this dry run shows what will be recovered", condition);
+		"instead; this dry run shows what will be recovered",
+		condition);
 
-	buf_puts(command, "lifeboat restore cluster");
-	cli_hint_option(command, "ssh", known ? up.data : UNKNOWN_HOSTS);
-	if (known && down.len > 0)
-		cli_hint_option(command, "lost", down.data);
+	advice_ssh_lifeboat(d, "restore cluster", NULL,
+	                    ADVICE_KEY | ADVICE_LOST);
 	buf_puts(command, " --dry-run");
-	command->failed |= up.failed || down.failed;
-	buf_close(&up);
-	buf_close(&down);
 }
 
 static void advise_managed_restore(struct diagnosis *d, const char *condition,
@@ -324,6 +290,10 @@ static void advise_backup(struct diagnosis *d, const char *condition)
 
 void advice_restore(struct diagnosis *d, const char *condition)
 {
+	if (d->nodes != NULL) {
+		advice_ssh_restore(d, condition, "restore cluster", NULL);
+		return;
+	}
 	if (advice_step_supports_ssh(d)) {
 		advise_ssh_restore(d, condition);
 		condition = "to restore it without SSH instead, ";
@@ -346,6 +316,7 @@ void advice_restore(struct diagnosis *d, const char *condition)
  * quorum. */
 void advice_restore_timeline(struct diagnosis *d)
 {
+	const char *id = diagnosis_find(d, CAUSE_DATA_LOST)->subject;
 	const char *condition = "";
 
 	if (d->voters == 1) {
@@ -355,15 +326,18 @@ void advice_restore_timeline(struct diagnosis *d)
 		                      "they may still have the data");
 		condition = "if no member has the data, ";
 	}
-	if (advice_step_supports_ssh(d) && d->lost_timeline[0] != '\0')
+	if (advice_step_supports_ssh(d) && id[0] != '\0' && d->nodes != NULL)
+		advice_ssh_restore(d, condition, "restore cluster --timeline",
+		                   id);
+	else if (advice_step_supports_ssh(d) && id[0] != '\0')
 		buf_printf(advice_step_add(d, "restore-cluster", "%srestore "
 		                           "that timeline from a machine with "
 		                           "SSH access; name all etcd and "
 		                           "control plane nodes; add "
 		                           "--identity FILE if the backups are "
 		                           "encrypted", condition),
-		           "lifeboat restore cluster --ssh " UNKNOWN_HOSTS
-		           " --timeline %s --dry-run", d->lost_timeline);
+		           "lifeboat restore cluster --ssh "
+		           ADVICE_UNKNOWN_HOSTS " --timeline %s --dry-run", id);
 	else
 		buf_puts(advice_step_add(d, "restore-backup", "%srestore the "
 		                         "last timeline that had the data on "
@@ -393,6 +367,8 @@ void advice_restore_choose(struct diagnosis *d)
 	struct buf *command;
 	bool ahead = false;
 
+	if (advice_ssh_stray(d))
+		return;
 	if (d->rescue_refused) {
 		command = advice_step_add(
 			d, "choose-cluster", "do not start or replace a member "

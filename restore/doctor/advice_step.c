@@ -14,7 +14,7 @@ static const struct advice_platform platforms[] = {
 	          "/etc/kubernetes/manifests/etcd.yaml /root/stopped/",
 	  .hide = "; to stop it, rename " DISTRO_MANIFESTS "etcd.yaml to "
 	          DISTRO_STOPPED "etcd.yaml in that directory",
-	  .renew = "kubeadm certs renew all", .supports_ssh = true },
+	  .supports_ssh = true },
 	{ .name = "RKE", .start = "docker start etcd",
 	  .stop = "docker stop etcd" },
 	{ .name = "kubespray", .start = "systemctl start etcd",

@@ -49,6 +49,9 @@ void diagnosis_free(struct diagnosis *d)
 	if (d == NULL)
 		return;
 	rescue_free(d->rescue);
+	for (size_t i = 0; i < d->node_count; i++)
+		json_free(d->nodes[i].report);
+	free(d->nodes);
 	free(d->removals);
 	buf_close(&d->recoverable);
 	for (size_t i = 0; i < DIAGNOSIS_STEPS_MAX; i++) {
@@ -72,13 +75,44 @@ void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
 	else if (diagnosis_severity(cause) <= diagnosis_worst(d, NULL))
 		return;
 	f = &d->findings[d->finding_count - 1];
-	f->cause = cause;
-	f->member = m;
+	*f = (struct diagnosis_finding){ .cause = cause, .member = m };
 	va_start(ap, fmt);
 	(void)vsnprintf(f->text, sizeof(f->text), fmt, ap);
 	va_end(ap);
 	/* The hints of a quoted error would compete with the advice. */
 	f->text[strcspn(f->text, "\n")] = '\0';
+}
+
+void diagnosis_about(struct diagnosis *d, const char *subject)
+{
+	STR_COPY(d->findings[d->finding_count - 1].subject, subject);
+}
+
+void diagnosis_import(struct diagnosis *d, const struct diagnosis_member *m,
+                      const struct json *finding)
+{
+	enum diagnosis_cause cause = 0;
+
+	while (cause < CAUSE_COUNT &&
+	       !json_is_text(finding, "code", diagnosis_code(cause)))
+		cause++;
+	/* The member list in one host's files may be out of date. */
+	if (cause == CAUSE_REMOVED || cause == CAUSE_UNSTARTED ||
+	    cause == CAUSE_AHEAD || cause == CAUSE_IN_USE)
+		return;
+	diagnosis_add(d, m, cause < CAUSE_COUNT ? cause : CAUSE_UNCHECKED, "%s",
+	              json_text_at(finding, "message"));
+	diagnosis_about(d, json_text_at(finding, "subject"));
+}
+
+const struct diagnosis_finding *
+diagnosis_find_on(const struct diagnosis *d, const struct diagnosis_node *n,
+                  enum diagnosis_cause cause)
+{
+	for (size_t i = 0; i < d->finding_count; i++)
+		if (d->findings[i].node == n && d->findings[i].cause == cause)
+			return &d->findings[i];
+	return NULL;
 }
 
 const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,

@@ -1,8 +1,10 @@
-/* diagnosis.h - why an etcd does not work, and what to do next.
+/* diagnosis.h - why etcd or Kubernetes does not work, and what to do next.
  *
  *	diagnosis_select.c    choose the directories and endpoints to examine
  *	diagnosis_local.c     examine them, and query the members
  *	diagnosis_hosts.c     examine the hosts of a cluster.yml instead
+ *	diagnosis_ssh.c       merge the reports of the hosts of --ssh instead
+ *	diagnosis_node.c      check this node's files and Kubernetes components
  *	diagnosis_files.c     check one data directory and its database
  *	diagnosis_wal.c       check its WAL and Raft snapshots
  *	diagnosis_log.c       read what its WAL says about the cluster
@@ -105,9 +107,24 @@ enum diagnosis_severity {
 	X(LEFTOVER, "defrag-leftover", NOTE, \
 	  "it takes up disk space, and etcd does not use it") \
 	X(CERTIFICATE, "certificate-expired", PROBLEM, \
-	  "TLS connections to etcd or between its members fail") \
+	  "TLS connections that use it fail") \
 	X(CA_EXPIRED, "ca-expired", PROBLEM, \
-	  "TLS connections to etcd or between its members fail") \
+	  "TLS connections that use it fail") \
+	X(EXPIRING, "certificate-expiring", NOTE, "") \
+	X(REJECTED, "certificate-rejected", PROBLEM, "") \
+	X(HOST, "host-unreachable", PROBLEM, "") \
+	X(NO_HOST, "host-not-named", NOTE, "") \
+	X(EMPTY, "host-empty", PROBLEM, "") \
+	X(FILES, "node-files-missing", PROBLEM, "") \
+	X(CHANGED, "node-files-changed", NOTE, "") \
+	X(UPGRADED, "node-upgraded", NOTE, "") /* subject: the backup */ \
+	X(SERVICE, "service-stopped", PROBLEM, "") /* subject: the unit */ \
+	X(COMPONENT, "component-down", PROBLEM, "") \
+	X(HIDDEN, "manifest-hidden", PROBLEM, "") \
+	X(CANNOT_START, "node-cannot-start", PROBLEM, "") \
+	X(API, "api-not-ready", PROBLEM, "") \
+	X(NO_READYZ, "api-not-checked", NOTE, "") \
+	X(ENDPOINT, "endpoint-down", PROBLEM, "") \
 	X(CLOCK, "certificate-not-yet-valid", PROBLEM, \
 	  "TLS connections fail on hosts whose clock is behind") \
 	X(NO_ESTIMATE, "rescue-not-computed", NOTE, "") \
@@ -168,7 +185,19 @@ struct diagnosis_write {
 	size_t key_len;
 };
 
+/* A host of --ssh. */
+struct diagnosis_node {
+	char login[400];                /* as the user has typed it */
+	char address[256];
+	bool has_port, is_root;
+	struct json *report;            /* or NULL */
+	char why[DIAGNOSIS_TEXT / 2];   /* why there is none */
+	bool is_unreachable;            /* SSH got no response */
+	struct diagnosis_member *member;        /* or NULL */
+};
+
 struct diagnosis_member {
+	const struct diagnosis_node *node;      /* or NULL */
 	char name[ETCD_CLIENT_URL_MAX]; /* for `member replace`; "": unknown */
 	char url[ETCD_CLIENT_URL_MAX];  /* for clients; "": unknown */
 	char peer_url[ETCD_CLIENT_URL_MAX];     /* "": unknown */
@@ -214,17 +243,27 @@ struct diagnosis_removal {
 struct diagnosis_finding {
 	enum diagnosis_cause cause;
 	const struct diagnosis_member *member;  /* NULL: the whole cluster */
+	const struct diagnosis_node *node;      /* that reported it, or NULL */
 	char text[DIAGNOSIS_TEXT];
+	char subject[ERR_SUBJECT_MAX];  /* for the advice; usually "" */
 };
 
 struct diagnosis_step {
 	const char *action;             /* its code in JSON */
+	bool runs_here;                 /* even with --ssh */
 	struct buf text;
 	struct buf command;             /* for a shell; empty if there is none
 	                                 */
 };
 
 struct diagnosis {
+	const struct cli *cli;          /* for its options; may be NULL */
+	bool is_host_report;            /* for diagnosis_ssh() */
+	struct diagnosis_node *nodes;   /* NULL without --ssh */
+	size_t node_count;
+	const struct diagnosis_node *witness;   /* of the member list */
+	bool has_node;                  /* Kubernetes was checked */
+	int64_t api_servers, api_servers_ready;
 	/* How etcd was found. */
 	const char *cluster_yml;        /* or NULL */
 	const char *distribution;       /* of a discovered etcd, or NULL */
@@ -236,8 +275,6 @@ struct diagnosis {
 	struct diagnosis_removal *removals;
 	size_t removal_count, removal_capacity;
 	bool split_undecided;           /* it is unclear which side to keep */
-	/* The timeline that had the data before etcd restarted empty, or "". */
-	char lost_timeline[TIMELINE_TEXT];
 	struct diagnosis_finding findings[DIAGNOSIS_FINDINGS_MAX];
 	size_t finding_count;
 	/* What a rescue of the local directories would recover. */
@@ -259,7 +296,16 @@ struct diagnosis_member *diagnosis_add_member(struct diagnosis *d,
 __attribute__((format(printf, 4, 5)))
 void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
                    enum diagnosis_cause cause, const char *fmt, ...);
-/* Return the first finding with that cause, or NULL. */
+/* Set the subject of the last finding. */
+void diagnosis_about(struct diagnosis *d, const char *subject);
+/* Add a finding from the JSON output of another process. */
+void diagnosis_import(struct diagnosis *d, const struct diagnosis_member *m,
+                      const struct json *finding);
+/* Return the first finding with that cause, or NULL.  A NULL node is this
+ * host. */
+const struct diagnosis_finding *
+diagnosis_find_on(const struct diagnosis *d, const struct diagnosis_node *n,
+                  enum diagnosis_cause cause);
 const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,
                                                enum diagnosis_cause cause);
 bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
@@ -293,7 +339,7 @@ enum diagnosis_severity diagnosis_severity(enum diagnosis_cause cause);
 struct diagnosis_flags {
 	struct cluster_flags cluster;
 	struct etcd_flags etcd;
-	char *wal_dir;
+	char *wal_dir, *ssh;
 	bool skip_rescue;
 };
 
@@ -306,6 +352,18 @@ int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
                     struct err *e) MUST_USE;
 int diagnosis_hosts(struct diagnosis *d, const struct diagnosis_flags *s,
                     struct err *e) MUST_USE;
+/* Take the position and the recoverable data of `m` from its host's report. */
+void diagnosis_hosts_import(struct diagnosis *d, struct diagnosis_member *m,
+                            const struct json *report);
+int diagnosis_ssh(struct diagnosis *d, const struct diagnosis_flags *s,
+                  struct err *e) MUST_USE;
+/* Complete a host's report, and merge the reports in d->nodes. */
+void diagnosis_ssh_put(const struct diagnosis *d, struct jsonout *j);
+int diagnosis_ssh_merge(struct diagnosis *d, struct err *e) MUST_USE;
+/* Set d->has_node if this host, whose etcd is from `distribution`, was
+ * checked. */
+int diagnosis_node(struct diagnosis *d, const char *distribution,
+                   struct err *e) MUST_USE;
 /* Add the members and settings that diagnosis_local() examines.  Return 1 if
  * they are those of this host's etcd, `found`, and otherwise 0 or -1. */
 int diagnosis_select(struct diagnosis *d, const struct diagnosis_flags *s,
@@ -383,6 +441,9 @@ void diagnosis_backups_check_loss(struct diagnosis *d,
  * bundle is valid as long as one of its certificates is. */
 bool diagnosis_certs_check(struct diagnosis *d, const char *name,
                            const struct buf *pem, bool is_bundle);
+/* Check the certificates and kubeconfigs of this node.  A finding has a subject
+ * if `cert rotate --ssh` cannot renew its certificate. */
+void diagnosis_certs_node(struct diagnosis *d);
 /* Check the certificate files in d->etcd and, unless it is NULL, in `found`. */
 void diagnosis_certs_files(struct diagnosis *d,
                            const struct distro_etcd *found);

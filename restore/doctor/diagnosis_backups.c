@@ -92,14 +92,16 @@ static void report_loss(struct diagnosis *d, const struct timelines *t,
 {
 	const struct timelines_one *before = timeline_select_before(t, lost);
 	struct err loss = ERR_INIT;
+	char id[TIMELINE_TEXT] = "";
 
-	if (timeline_select_check_loss(t, &loss) < 0)
-		diagnosis_add(d, NULL, CAUSE_DATA_LOST, "%s", ERR_TEXT(&loss));
 	if (before != NULL)
 		buf_printf(&d->recoverable, "from this host's backups: "
 		           "timeline %s, up to revision %" PRIu64 "\n",
-		           timeline_format(before->id, d->lost_timeline),
-		           before->last);
+		           timeline_format(before->id, id), before->last);
+	if (timeline_select_check_loss(t, &loss) == 0)
+		return;
+	diagnosis_add(d, NULL, CAUSE_DATA_LOST, "%s", ERR_TEXT(&loss));
+	diagnosis_about(d, id);
 }
 
 /* A restore changes the cluster ID, a replacement the member ID, and a snapshot

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/certs/cert.h"
+#include "cluster/kube/node_certs.h"
 #include "db/distro/distro.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/clock.h"
@@ -65,9 +66,33 @@ static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 	return found;
 }
 
+void diagnosis_certs_node(struct diagnosis *d)
+{
+	AUTO(node_certs_clear) struct node_certs all = { .count = 0 };
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
+	const struct node_cert *c;
+
+	node_certs_read(&all, "");
+	/* The kubelet's certificate is not in the backups. */
+	for (c = all.list; c < all.list + all.count; c++)
+		if (c->error[0] != '\0')
+			diagnosis_add(d, NULL, c->kind == NODE_CERT_KUBELET
+			              ? CAUSE_UNCHECKED : CAUSE_FILES, "%s",
+			              NODE_CERTS_TEXT(c, now));
+	c = node_certs_first(&all, now);
+	if (c == NULL || !node_certs_is_due(c, now))
+		return;
+	if (!diagnosis_certs_check(d, c->path, &c->pem, false))
+		diagnosis_add(d, NULL, CAUSE_EXPIRING, "%s",
+		              NODE_CERTS_TEXT(c, now));
+	if (c->kind == NODE_CERT_CA || c->kind == NODE_CERT_EXTERNAL)
+		diagnosis_about(d, c->path);
+}
+
 void diagnosis_certs_files(struct diagnosis *d, const struct distro_etcd *found)
 {
-	if (check_file(d, d->etcd.cacert, true))
+	if (check_file(d, d->etcd.cacert, true) ||
+	    diagnosis_find(d, CAUSE_CERTIFICATE) != NULL)
 		return;
 	if (found != NULL && (check_file(d, found->peer_cacert, true) ||
 	                      check_file(d, found->server_cert, false) ||

@@ -9,6 +9,7 @@
 #include "restore/doctor/diagnosis.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
+#include "util/formats/json_lookup.h"
 
 struct host_report {
 	uint64_t quota;
@@ -153,12 +154,16 @@ static int import_removals(struct diagnosis *d,
 	return 0;
 }
 
-static void import_position(struct diagnosis *d, struct diagnosis_member *m,
-                            const struct json *dir)
+void diagnosis_hosts_import(struct diagnosis *d, struct diagnosis_member *m,
+                            const struct json *report)
 {
+	const struct json *dir = json_find(report, "directories[0]");
+	const char *recoverable = json_text_at(report, "recoverable[0]");
 	const char *version = json_text_at(dir, "etcdVersion");
 	struct err why = ERR_INIT;
 
+	if (recoverable[0] != '\0')
+		buf_printf(&d->recoverable, "%s: %s\n", m->name, recoverable);
 	m->minor_version = diagnosis_log_minor(version, strlen(version));
 	if (dir != NULL &&
 	    (json_opt_hex(dir, "clusterId", &m->cluster_id, &why) < 0 ||
@@ -171,29 +176,10 @@ static void import_position(struct diagnosis *d, struct diagnosis_member *m,
 		              "with the cluster: %s", ERR_TEXT(&why));
 }
 
-static void import_finding(struct diagnosis *d, struct diagnosis_member *m,
-                           const struct json *finding)
-{
-	enum diagnosis_cause cause = 0;
-
-	while (cause < CAUSE_COUNT &&
-	       !json_is_text(finding, "code", diagnosis_code(cause)))
-		cause++;
-	if (cause == CAUSE_IN_USE)
-		m->in_use = true;
-	/* The member list in one host's files may be out of date. */
-	else if (cause != CAUSE_REMOVED && cause != CAUSE_UNSTARTED &&
-	         cause != CAUSE_AHEAD)
-		diagnosis_add(d, m, cause < CAUSE_COUNT ? cause
-		                                        : CAUSE_UNCHECKED,
-		              "%s", json_text_at(finding, "message"));
-}
-
 static void import_files(struct diagnosis *d, struct diagnosis_member *m,
                          const struct host_report *r)
 {
 	const struct json *findings;
-	const char *recoverable;
 
 	if (r->files == NULL && r->why.cause == ERR_CAUSE_FULL)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "%s", ERR_TEXT(&r->why));
@@ -206,12 +192,11 @@ static void import_files(struct diagnosis *d, struct diagnosis_member *m,
 		return;
 	findings = json_find(r->files, "findings");
 	for (size_t i = 0; i < json_count(findings); i++)
-		import_finding(d, m, json_item(findings, i));
+		diagnosis_import(d, m, json_item(findings, i));
+	m->in_use = json_lookup_item(findings, "code",
+	                             diagnosis_code(CAUSE_IN_USE)) != NULL;
 	m->examined = !m->in_use;
-	import_position(d, m, json_find(r->files, "directories[0]"));
-	recoverable = json_text_at(r->files, "recoverable[0]");
-	if (m->examined && recoverable[0] != '\0')
-		buf_printf(&d->recoverable, "%s: %s\n", m->name, recoverable);
+	diagnosis_hosts_import(d, m, r->files);
 }
 
 static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,

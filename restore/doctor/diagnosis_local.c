@@ -380,7 +380,8 @@ static int query_members(struct diagnosis *d, struct err *e)
 
 	if (survey(d, d->etcd.endpoints, &own) == 0)
 		return interrupt_check(e);
-	if (own.kind != ERR_REMOTE && !err_is_tls(own.detail)) {
+	if (own.kind != ERR_REMOTE && !err_is_tls(own.detail) &&
+	    diagnosis_find(d, CAUSE_FILES) == NULL) {
 		*e = own;
 		return -1;
 	}
@@ -449,7 +450,7 @@ static int examine_directories(struct diagnosis *d, struct err *e)
 static int check_start(struct diagnosis *d, struct diagnosis_member *m,
                        const struct distro_etcd *found, struct err *e)
 {
-	if (m->dir == NULL || m->in_use)
+	if (m->dir == NULL || (m->in_use && !d->has_node))
 		return 0;
 	if (found != NULL && diagnosis_listen(d, m, e) < 0)
 		return -1;
@@ -482,7 +483,8 @@ int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
 	if (local != NULL && d->member_count > 0 && d->members[0].dir != NULL &&
 	    diagnosis_is_serving(&d->members[0]))
 		diagnosis_backups_check_loss(d, &d->members[0]);
-	if (s->skip_rescue || diagnosis_has_quorum(d) || d->split_undecided)
+	if (s->skip_rescue || diagnosis_has_quorum(d) || d->split_undecided ||
+	    diagnosis_find(d, CAUSE_FILES) != NULL)
 		return 0;
 	return diagnosis_estimate(d, e);
 }

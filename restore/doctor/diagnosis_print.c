@@ -17,6 +17,29 @@ static const char *const severities[] = {
 	[DIAGNOSIS_DAMAGE] = "damage",
 };
 
+/* Return how many more members may fail, or -1 if that is unknown. */
+static int64_t quorum_margin(const struct diagnosis *d)
+{
+	int64_t margin = -(int64_t)(d->voters / 2 + 1);
+
+	for (size_t i = 0; i < d->member_count; i++)
+		margin += diagnosis_is_serving(&d->members[i]) &&
+		          !d->members[i].learner;
+	return margin < 0 || d->split_undecided ? -1 : margin;
+}
+
+/* Return NULL for an etcd that is not known to serve Kubernetes. */
+static const char *not_checked(const struct diagnosis *d)
+{
+	if (d->has_node)
+		return "the components of other nodes, the pod network, "
+		       "workloads and backups";
+	if (d->cluster_yml != NULL ||
+	    (d->distribution != NULL && strcmp(d->distribution, "package")))
+		return "the Kubernetes API and components";
+	return NULL;
+}
+
 static void summarise(const struct diagnosis *d, char out[DIAGNOSIS_TEXT])
 {
 	const enum diagnosis_severity worst = diagnosis_worst(d, NULL);
@@ -31,8 +54,11 @@ static void summarise(const struct diagnosis *d, char out[DIAGNOSIS_TEXT])
 		                                : "etcd has quorum";
 	if (diagnosis_responding(d) > 0)
 		(void)snprintf(out, DIAGNOSIS_TEXT, "%s; %zu of %zu members "
-		               "respond", state, diagnosis_responding(d),
-		               d->voters);
+		               "respond%s", state, diagnosis_responding(d),
+		               d->voters, quorum_margin(d) == 0 && d->voters > 1
+		               ? "; one more failure loses quorum" : "");
+	else if (d->member_count == 0)
+		(void)snprintf(out, DIAGNOSIS_TEXT, "no member was found");
 	else if (diagnosis_asked_all(d))
 		(void)snprintf(out, DIAGNOSIS_TEXT, "no member responds");
 	else if (diagnosis_is_live(d))
@@ -60,6 +86,8 @@ static void format_finding(const struct diagnosis_finding *f, struct buf *b)
 	if (f->member != NULL)
 		buf_printf(b, "%s: ",
 		           escape_name(diagnosis_label(f->member), shown));
+	else if (f->node != NULL)
+		buf_printf(b, "%s: ", f->node->address);
 	buf_printf(b, "%s\n", escape_name(f->text, shown));
 	if (effect[0] != '\0')
 		buf_printf(b, LABEL "%s\n", "", effect);
@@ -126,11 +154,17 @@ static void format_text(const struct diagnosis *d, const char *summary,
 	char path[PATH_MAX];
 
 	buf_printf(b, LABEL "%s\n", "state", summary);
+	if (d->api_servers > 0)
+		buf_printf(b, LABEL "%" PRId64 " of %" PRId64 " checked API "
+		           "servers are ready\n", "", d->api_servers_ready,
+		           d->api_servers);
 	for (int severity = DIAGNOSIS_DAMAGE; severity >= 0; severity--)
 		for (size_t i = 0; i < d->finding_count; i++)
 			if ((int)diagnosis_severity(d->findings[i].cause) ==
 			    severity)
 				format_finding(&d->findings[i], b);
+	if (not_checked(d) != NULL)
+		buf_printf(b, LABEL "%s\n", "not checked", not_checked(d));
 	format_files(d, b);
 	each_line(&d->recoverable, format_recoverable, b);
 	for (size_t i = 0; i < d->step_count; i++) {
@@ -168,6 +202,9 @@ static void list_findings(const struct diagnosis *d, struct jsonout *j)
 		            severities[diagnosis_severity(f->cause)]);
 		jsonout_str(j, "member", m != NULL ? diagnosis_label(m) : NULL);
 		jsonout_str(j, "directory", m != NULL ? m->dir : NULL);
+		jsonout_str(j, "host", f->node ? f->node->address : NULL);
+		if (d->is_host_report)
+			jsonout_str(j, "subject", f->subject);
 		jsonout_str(j, "message", f->text);
 		jsonout_str(j, "effect", effect[0] != '\0' ? effect : NULL);
 		jsonout_end(j);
@@ -237,6 +274,15 @@ static void format_json(const struct diagnosis *d, const char *summary,
 		jsonout_bool(&j, "quorum", diagnosis_has_quorum(d));
 	else
 		jsonout_str(&j, "quorum", NULL);
+	if (quorum_margin(d) >= 0)
+		jsonout_i64(&j, "quorumMargin", quorum_margin(d));
+	jsonout_object(&j, "apiServers");
+	jsonout_i64(&j, "ready", d->api_servers_ready);
+	jsonout_i64(&j, "total", d->api_servers);
+	jsonout_end(&j);
+	jsonout_str(&j, "notChecked", not_checked(d));
+	if (d->is_host_report)
+		diagnosis_ssh_put(d, &j);
 	list_findings(d, &j);
 	list_directories(d, &j);
 	jsonout_list(&j, "recoverable");

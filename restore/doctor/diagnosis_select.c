@@ -62,20 +62,50 @@ static int explain_no_etcd(struct err *e)
 	                "--endpoints, or a cluster.yml with --cluster");
 }
 
+/* Without etcd's configuration, only kubeadm's default directory is known. */
+static int add_leftover_data(struct diagnosis *d, struct distro_etcd *found,
+                             struct err *e)
+{
+	const bool has_data = access("/var/lib/etcd/member", F_OK) == 0;
+
+	if (!d->has_node && has_data)
+		diagnosis_add(d, NULL, CAUSE_FILES, "the host has etcd's data, "
+		              "but no configuration");
+	else if (!d->has_node)
+		diagnosis_add(d, NULL, CAUSE_EMPTY, "the host has neither etcd "
+		              "nor a configured kubelet");
+	if (!has_data || diagnosis_find(d, CAUSE_FILES) == NULL)
+		return 0;
+	*found = (struct distro_etcd){
+		.distribution = "kubeadm", .data_dir = "/var/lib/etcd",
+	};
+	return add_local_member(d, found, e);
+}
+
+/* Return 1 if `found` has usable settings. */
 static int discover(struct diagnosis *d, struct distro_etcd *found,
                     struct err *e)
 {
 	const int rc = distro_find(NULL, found, e);
+	struct err why = ERR_INIT;
+	bool is_broken;
 
+	if (diagnosis_node(d, rc == 1 ? found->distribution : "kubeadm",
+	                   &why) < 0)
+		return err_from(e, why.kind, &why, "cannot check this node");
+	is_broken = diagnosis_find(d, CAUSE_FILES) != NULL ||
+	            (rc < 0 && diagnosis_find(d, CAUSE_COMPONENT) != NULL);
+	if ((rc <= 0 && is_broken) || (rc == 0 && d->is_host_report))
+		return add_leftover_data(d, found, e);
 	if (rc == 0)
 		return explain_no_etcd(e);
 	if (rc < 0 || distro_check_access(found, e) < 0)
-		return -1;
+		return is_broken ? add_local_member(d, found, e) : -1;
 	d->etcd.endpoints = found->endpoint;
 	d->etcd.cacert = unless_empty(found->cacert);
 	d->etcd.cert = unless_empty(found->cert);
 	d->etcd.key = unless_empty(found->key);
-	return add_local_member(d, found, e);
+	return add_local_member(d, found, e) < 0 ? -1 : 1;
 }
 
 /* A shell profile often exports the variable, so it does not mean that only the
@@ -91,6 +121,8 @@ static int discover_named(struct diagnosis *d, struct distro_etcd *found,
 	if (variable == NULL || strcmp(variable, d->etcd.endpoints) != 0)
 		return 0;
 	rc = local_member_find(NULL, variable, found, &named, &why);
+	if (named && diagnosis_node(d, found->distribution, e) < 0)
+		return -1;
 	if (named)
 		return add_local_member(d, found, e) < 0 ? -1 : 1;
 	if (rc != 0)
@@ -174,7 +206,8 @@ int diagnosis_select(struct diagnosis *d, const struct diagnosis_flags *s,
                      char *const *dirs, size_t count, struct distro_etcd *found,
                      struct err *e)
 {
-	int discovers = count == 0 && s->etcd.endpoints == NULL;
+	int discovers = d->is_host_report ||
+	                (count == 0 && s->etcd.endpoints == NULL);
 
 	d->etcd = s->etcd;
 	if (s->wal_dir != NULL && count != 1) {
@@ -183,16 +216,16 @@ int diagnosis_select(struct diagnosis *d, const struct diagnosis_flags *s,
 		return err_hint(e, "for several members, give each WAL "
 		                "directory directly after its data directory");
 	}
-	if (discovers && discover(d, found, e) < 0)
-		return -1;
-	if (!discovers && count == 0)
+	if (discovers)
+		discovers = discover(d, found, e);
+	else if (count == 0)
 		discovers = discover_named(d, found, e);
 	if (discovers < 0)
 		return -1;
 	for (size_t i = 0; i < count; i++)
 		if (add_directory(d, s, dirs[i], e) < 0)
 			return -1;
-	for (size_t i = 0; !discovers && i < d->member_count; i++)
+	for (size_t i = 0; count > 0 && i < d->member_count; i++)
 		find_wal_directory(&d->members[i], found);
 	return discovers;
 }

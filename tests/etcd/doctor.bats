@@ -104,12 +104,13 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	etcd_start one "$version" "$etcd_dir/c" --tls --unsafe-no-fsync
 	discover one
 	run -0 eval "$(step 1 docs/runbook.md 'Start with lifeboat doctor')"
-	[ "$output" = "state        etcd is healthy; 1 of 1 members respond" ]
+	[ "$output" = "state        etcd is healthy; 1 of 1 members respond
+not checked  the Kubernetes API and components" ]
 
 	discover one "--peer-cert-file=$etcd_dir/c/pki/expired-server.crt"
 	doctor 1 certificate-expired renew-certificates
 	[[ $output == *"expired-server.crt expired at 2020-02-01"* ]]
-	[ "$next" = "kubeadm certs renew all" ]
+	[[ $next == "lifeboat cert rotate --ssh "* ]]
 
 	etcd_stop one
 	discover one
@@ -187,7 +188,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	etcd_stop one
 	for kind in peer metrics; do
 		discover one "--listen-$kind-urls=http://127.0.0.1:1,http://203.0.113.77:1"
-		doctor 1 "one:address-missing" "check-address rebuild-cluster"
+		doctor 1 "one:address-missing" "check-address restore-addresses"
 		[[ $output == *"203.0.113.77"*"etcd.yaml' sets in listen-$kind-urls"* ]]
 	done
 	discover one --listen-peer-urls=http://0.0.0.0:1,http://localhost:2,http://127.0.0.9:3
@@ -256,7 +257,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	doctor 1 m3:member-down "start-etcd replace-member"
 	if [ "$(</proc/sys/net/ipv4/ip_nonlocal_bind)" = 0 ]; then
 		discover m3 --listen-peer-urls=http://203.0.113.77:1
-		doctor 1 "m3:address-missing" "check-address replace-member"
+		doctor 1 "m3:address-missing" "check-address restore-addresses"
 		discover m3
 	fi
 	break_wal m3

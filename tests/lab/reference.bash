@@ -122,6 +122,32 @@ has_all_writes() { # [REVISION]
 # A return to an earlier state discards writes on purpose.
 forget_writes() { : >ledger; }
 
+# ---- following advice
+
+doctor() { lifeboat doctor --ssh "$ssh_hosts" "${bucket[@]}" "${identity[@]}" "$@"; }
+
+# Succeed if the first commands of the advice have these actions.
+doctor_advises() { # ACTION...
+	doctor --json >doctor.json || true      # the exit code reports the disaster
+	jq -r '.summary, (.findings[] | "  \(.host // .member): \(.message)"),
+		(.next[] | "  \(.text): \(.command)")' doctor.json >&2
+	prints "$*" jq -r "[.next[] | select(.command).action][:$#] | join(\" \")" doctor.json
+}
+
+# Run those commands literally.  A disaster may take a moment to show.
+follow_doctor() { # ACTION...
+	local deadline=$((SECONDS + 60))
+
+	until doctor_advises "$@"; do
+		[ $SECONDS -lt $deadline ] || return 1
+		sleep 5
+	done
+	"$lab" run env PATH="$root/build:$PATH" sh -xc \
+		"$(jq -r "[.next[].command | values][:$#] | join(\" && \")" doctor.json)" </dev/null
+}
+
+doctor_is_content() { await doctor; }
+
 # ---- losing hosts
 
 # Power the hosts off together, and bring them back empty.

@@ -133,7 +133,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "is reserved" lifeboat snapshot save --name latest --cluster cluster.yml
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
 	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
-	expect 2 "log in to an etcd host" lifeboat doctor --ssh "$h1"
+	expect 2 "with data directories" lifeboat doctor . --ssh "$h1"
 	expect 2 "log in to an etcd host" lifeboat snapshot save --ssh "$h1"
 	[ ! -s "$MOCK_DIR/log" ]
 }

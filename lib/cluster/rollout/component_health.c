@@ -70,19 +70,18 @@ static bool is_error_line(const char *line, size_t len)
 	return len > 5 && line[0] == 'F' && strspn(line + 1, "0123456789") == 4;
 }
 
-/* Find the last error in the log tail, or else the last line. */
-static void find_error(char *log, const char **out)
+const char *component_health_find_error(char *log)
 {
-	char *line;
+	const char *error = "no output", *line;
 
-	*out = "no output";
 	for (bool found = false; (line = strsep(&log, "\n")) != NULL;) {
 		bool is = is_error_line(line, strlen(line));
 
 		if (line[0] != '\0' && (is || !found))
-			*out = line;
+			error = line;
 		found = found || is;
 	}
+	return error;
 }
 
 int component_health_check_state(struct fleet_host *h, const char *name,
@@ -99,7 +98,7 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 		/* This matches the output of `lifeboat-onhost kubeadm why`. */
 		if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
 			name = "kubelet";
-		find_error(log.data, &logged);
+		logged = component_health_find_error(log.data);
 		/* A leader exits when its API server was unavailable for a
 		 * while, and is then restarted. */
 		if (strstr(logged, "eaderelection lost") == NULL)

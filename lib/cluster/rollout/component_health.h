@@ -32,5 +32,8 @@ int component_health_restart(struct fleet_host *h,
 int component_health_wait_for(struct fleet_host *h,
                               const struct tunnel_http_identity *id,
                               const char *name, struct err *e) MUST_USE;
+/* Return the last error in the tail of a log, or else its last line.  `log` is
+ * modified, and may be NULL. */
+const char *component_health_find_error(char *log);
 
 #endif

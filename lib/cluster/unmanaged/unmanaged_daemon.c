@@ -126,13 +126,17 @@ int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
 int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
                             struct err *e)
 {
+	return unmanaged_daemon_ask(h, "status", "--json", out, e);
+}
+
+int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
+                         const char *option, struct json **out, struct err *e)
+{
 	const struct sudo_link *l = sudo_link_of(h);
 	struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err invalid = ERR_INIT;
 	char program[PATH_MAX];
-	const char *const args[] = {
-		"host", program, "status", "--json", NULL,
-	};
+	const char *const args[] = { "host", program, command, option, NULL };
 	const struct agent o = { .args = args, .host_pid = true };
 	int rc;
 
@@ -140,7 +144,7 @@ int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
 		return -1;
 	(void)snprintf(program, sizeof(program), PROGRAM, l->home, l->digest);
 	rc = agent_run(h, &o, &output, e);
-	/* Without a healthy daemon, the command reports and then fails. */
+	/* The command reports a problem, and then fails. */
 	if (json_parse_buf(out, &output, &invalid) == 0) {
 		rc = 0;
 	} else if (rc == 0) {

@@ -25,5 +25,9 @@ int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
  * a healthy daemon.  Free *out with json_free(). */
 int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
                             struct err *e) MUST_USE;
+/* The same for another command that prints JSON. */
+int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
+                         const char *option, struct json **out,
+                         struct err *e) MUST_USE;
 
 #endif

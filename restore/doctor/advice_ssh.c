@@ -1,0 +1,257 @@
+/* advice_ssh.c - the steps whose commands reach the hosts through SSH. */
+#include <string.h>
+
+#include "cluster/unmanaged/url_list.h"
+#include "db/distro/distro.h"
+#include "db/etcd/etcd_endpoints.h"
+#include "restore/doctor/advice.h"
+
+/* ---- lists of hosts ---- */
+
+enum { USABLE = 1, EMPTY = 2, SILENT = 4 };
+
+/* A host that refuses the login, or whose member responds, is not lost. */
+static unsigned state_of(const struct diagnosis *d,
+                         const struct diagnosis_node *n)
+{
+	if (n->member != NULL && n->member->responds)
+		return USABLE;
+	if (diagnosis_find_on(d, n, CAUSE_EMPTY) != NULL)
+		return EMPTY;
+	return n->is_unreachable ? SILENT : USABLE;
+}
+
+static bool has_host(const struct diagnosis *d, unsigned states)
+{
+	for (size_t i = 0; i < d->node_count; i++)
+		if ((state_of(d, &d->nodes[i]) & states) != 0)
+			return true;
+	return false;
+}
+
+static void add(struct buf *list, const char *item)
+{
+	buf_printf(list, "%s%s", list->len > 0 ? "," : "", item);
+}
+
+/* Return false if the member's address is unknown. */
+static bool add_peer(struct buf *list, const struct diagnosis_member *m)
+{
+	const char *url = m->peer_url;
+	struct url_list_item peer;
+
+	if (!url_list_next(&url, &peer) || etcd_endpoints_is_loopback(peer.url))
+		return false;
+	add(list, peer.host);
+	return true;
+}
+
+/* Append --ssh with the hosts in one of the `states`, and optionally --lost
+ * with the others.  A host that is up refuses a connection at once. */
+static void put_hosts(struct buf *command, const struct diagnosis *d,
+                      unsigned states, bool with_lost)
+{
+	AUTO(buf_close) struct buf up = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf lost = BUF_INIT(BUF_MAX_TEXT);
+	bool known = d->voters > 0 && d->member_count >= d->voters;
+
+	for (size_t i = 0; i < d->node_count; i++) {
+		const struct diagnosis_node *n = &d->nodes[i];
+
+		if ((state_of(d, n) & states) != 0)
+			add(&up, n->login);
+		else if (n->member == NULL || !add_peer(&lost, n->member))
+			add(&lost, n->address);
+	}
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+		const bool is_down = !m->responds && m->dir == NULL &&
+			(d->nodes || m->detail == ERR_DETAIL_SILENT_HOST);
+
+		if (m->node == NULL)
+			known &= add_peer(is_down ? &lost : &up, m);
+	}
+	/* kubeadm names a member after its host. */
+	if (up.len == 0 && d->voters == 1 && d->has_node) {
+		add(&up, d->members[0].name);
+		known = true;
+	}
+	known = (known || d->nodes != NULL) && up.len > 0;
+	cli_hint_option(command, "ssh", known ? up.data : ADVICE_UNKNOWN_HOSTS);
+	if (known && with_lost)
+		cli_hint_option(command, "lost", lost.data);
+	command->failed |= up.failed || lost.failed;
+}
+
+/* ---- commands ---- */
+
+static struct buf *last_command(struct diagnosis *d)
+{
+	d->steps[d->step_count - 1].runs_here = true;
+	return &d->steps[d->step_count - 1].command;
+}
+
+void advice_ssh_lifeboat(struct diagnosis *d, const char *words,
+                         const char *argument, unsigned needs)
+{
+	struct buf *command = last_command(d);
+
+	buf_printf(command, "lifeboat %s", words);
+	advice_step_word(command, argument);
+	put_hosts(command, d, needs & ADVICE_EMPTY ? USABLE | EMPTY : USABLE,
+	          needs & ADVICE_LOST);
+	if (d->cli == NULL)
+		return;
+	cli_hint_repeat(d->cli, needs & ADVICE_BACKUPS, "accept-new-hosts",
+	                command);
+	if ((needs & ADVICE_KEY) && cli_typed(d->cli, "identity") == NULL)
+		buf_puts(&d->steps[d->step_count - 1].text, "; add --identity "
+		         "FILE if the backups are encrypted");
+}
+
+void advice_ssh_on(struct diagnosis *d, const struct diagnosis_node *n,
+                   const char *line)
+{
+	advice_ssh_line(last_command(d), n, line);
+}
+
+void advice_ssh_line(struct buf *command, const struct diagnosis_node *n,
+                     const char *line)
+{
+	AUTO(buf_close) struct buf remote = BUF_INIT(BUF_MAX_TEXT);
+	char host[sizeof(n->login) + 8];
+
+	buf_puts(command, command->len > 0 ? " && " : "");
+	if (n == NULL) {
+		buf_puts(command, line);
+		return;
+	}
+	(void)snprintf(host, sizeof(host), "%s%s", n->has_port ? "ssh://" : "",
+	               n->login);
+	buf_puts(command, n->is_root ? "ssh" : "ssh -t");
+	advice_step_word(command, host);
+	buf_printf(&remote, "%s%s", n->is_root ? "" : "sudo ", line);
+	advice_step_word(command, remote.data);
+	command->failed |= remote.failed;
+}
+
+/* ---- steps ---- */
+
+/* The command must not discard a member only because it does not respond. */
+static const char *if_lost(const struct diagnosis *d, const char *condition)
+{
+	bool omits = has_host(d, SILENT);
+
+	for (size_t i = 0; i < d->member_count; i++)
+		omits |= d->members[i].node == NULL && !d->members[i].responds;
+	return omits ? "if the members in --lost are lost for good, "
+	             : condition;
+}
+
+bool advice_ssh_join(struct diagnosis *d, const char *condition)
+{
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_TEXT);
+
+	for (size_t i = 0; i < d->node_count; i++)
+		if (state_of(d, &d->nodes[i]) == EMPTY)
+			add(&names, d->nodes[i].address);
+	if (names.len == 0 || !advice_step_supports_ssh(d))
+		return false;
+	advice_step_add(d, "replace-member", "%sset up the control plane on "
+	                "%s, with the files and data of the other nodes",
+	                if_lost(d, condition), names.data)->failed |=
+		names.failed;
+	advice_ssh_lifeboat(d, "member replace", names.data,
+	                    ADVICE_EMPTY | ADVICE_LOST);
+	return true;
+}
+
+/* The other commands cannot repair this etcd through SSH. */
+static bool advise_login(struct diagnosis *d)
+{
+	if (advice_step_supports_ssh(d))
+		return false;
+	(void)advice_step_add(d, "check-again", "run 'lifeboat doctor' on the "
+	                      "host of a failed member, which prints the steps "
+	                      "for that etcd");
+	return true;
+}
+
+void advice_ssh_replace(struct diagnosis *d, const struct diagnosis_member *m,
+                        const char *condition)
+{
+	if (advice_ssh_join(d, condition))
+		return;
+	if (m->node == NULL || m->node->report == NULL) {
+		(void)advice_step_add(d, "check-members", "bring the host of "
+		                      "%s back; if it is lost for good, add an "
+		                      "empty host to --ssh, and run 'lifeboat "
+		                      "doctor' again", m->name);
+	} else if (!advise_login(d)) {
+		(void)advice_step_add(d, "replace-member", "%sreplace %s, "
+		                      "which then receives the data from the "
+		                      "other members", condition, m->name);
+		advice_ssh_lifeboat(d, "member replace", m->name, 0);
+	}
+}
+
+/* With a destination, the restore would ignore the members' newer data. */
+void advice_ssh_restore(struct diagnosis *d, const char *condition,
+                        const char *words, const char *argument)
+{
+	if (advise_login(d))
+		return;
+	(void)advice_step_add(d, "restore-cluster", "%srestore the cluster; "
+	                      "the old data is kept, and --dry-run shows what "
+	                      "will be recovered", if_lost(d, condition));
+	advice_ssh_lifeboat(d, words, argument, ADVICE_KEY | ADVICE_LOST);
+	(void)advice_ssh_join(d, "after that restore, ");
+}
+
+void advice_ssh_rebuild(struct diagnosis *d)
+{
+	const bool has_url = d->cli != NULL && cli_typed(d->cli, "destination");
+
+	if (has_host(d, USABLE) || !has_host(d, EMPTY))
+		return;
+	(void)advice_step_add(d, "rebuild-cluster", "if no other control plane "
+	                      "node has survived, rebuild the cluster from the "
+	                      "backups%s", has_url ? "" : " at URL");
+	advice_ssh_lifeboat(d, "restore rebuild", has_url ? NULL : "URL",
+	                    ADVICE_EMPTY | ADVICE_BACKUPS);
+}
+
+static uint64_t revision_of(const struct diagnosis_member *m)
+{
+	return m->responds ? (uint64_t)m->is.revision : m->revision;
+}
+
+bool advice_ssh_stray(struct diagnosis *d)
+{
+	const struct diagnosis_member *newest = d->members, *stray = NULL;
+	size_t leaders = 0;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (revision_of(m) > revision_of(newest))
+			newest = m;
+		if (m->responds && m->is.leader_id != 0) {
+			stray = m;
+			leaders++;
+		}
+	}
+	if (leaders != 1 || revision_of(stray) == revision_of(newest) ||
+	    stray->node == NULL || newest->node == NULL ||
+	    advice_step_platform(d)->hide == NULL)
+		return false;
+	(void)advice_step_add(d, "stop-etcd", "%s has the newest data; unless "
+	                      "you need the separate cluster on %s, stop it",
+	                      newest->name, stray->name);
+	/* etcd keeps its database locked until it has exited. */
+	advice_ssh_on(d, stray->node, "sh -c \"cd " DISTRO_MANIFESTS " && mv "
+	              "etcd.yaml " DISTRO_STOPPED "etcd.yaml && flock -w 120 "
+	              "/var/lib/etcd/member/snap/db true\"");
+	advice_ssh_restore(d, "", "restore cluster --history", newest->name);
+	return true;
+}

@@ -1,0 +1,184 @@
+/* diagnosis_node.c - checks the files and the Kubernetes components of this
+ * host, if it is a kubeadm or kubespray node. */
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster/config/kubeadm.h"
+#include "cluster/kube/kubeconfig_in.h"
+#include "cluster/plan/node_collect.h"
+#include "cluster/plan/node_inspect.h"
+#include "cluster/rebuild/node_start.h"
+#include "db/distro/distro.h"
+#include "db/distro/launch_read.h"
+#include "restore/doctor/diagnosis.h"
+#include "util/base/interrupt.h"
+#include "util/base/proc.h"
+#include "util/base/str.h"
+#include "util/net/http.h"
+
+/* ---- files ---- */
+
+/* Return whether the host has a configured kubelet.  The package alone installs
+ * the unit, but neither of its files. */
+static bool find_kubelet(struct strvec *missing)
+{
+	static const char *const flags[] = { "kubeconfig", "config" };
+	AUTO(launch_clear) struct launch unit = LAUNCH_INIT;
+	struct err ignored = ERR_INIT;  /* the node is reported as unchecked */
+	char path[PATH_MAX];
+	bool found = false;
+
+	if (launch_read_unit(&unit, "/", "kubelet", path, &ignored) != 1)
+		return false;
+	for (size_t i = 0; i < COUNT(flags); i++) {
+		const char *file = launch_flag(&unit, flags[i]);
+
+		if (file != NULL && access(file, F_OK) == 0)
+			found = true;
+		else if (file != NULL)
+			strvec_add(missing, "%s", file);
+	}
+	return found;
+}
+
+/* The collection skips a file that is too large, although the node has it. */
+static void check_files(struct diagnosis *d, const struct node_collect *c,
+                        struct strvec *missing)
+{
+	char more[40] = "";
+
+	for (size_t i = 0; i < c->missing.count; i++) {
+		const char *path = c->missing.list[i];
+
+		if (!strvec_has(missing, path) &&
+		    (node_inspect_has(&c->files, path) || access(path, F_OK)))
+			strvec_add(missing, "%s", path);
+	}
+	if (missing->count > 1)
+		(void)snprintf(more, sizeof(more), " and %zu more",
+		               missing->count - 1);
+	if (missing->count > 0)
+		diagnosis_add(d, NULL, CAUSE_FILES, "node files are missing, "
+		              "empty or invalid: %s%s", missing->list[0], more);
+}
+
+/* ---- components ---- */
+
+static int check_components(struct diagnosis *d, struct err *e)
+{
+	static const char *const argv[] = { "lifeboat-onhost", "health", NULL };
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(proc_stop) struct proc agent = PROC_INIT;
+	AUTO_JSON struct json *findings = NULL;
+
+	if (proc_start_self(&agent, argv, e) < 0 ||
+	    proc_wait(&agent, "the query of the runtime", WAIT_PROBE, e) < 0)
+		return -1;
+	proc_output(&agent, &output);
+	if (json_parse_buf(&findings, &output, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(findings); i++)
+		diagnosis_import(d, NULL, json_item(findings, i));
+	return 0;
+}
+
+/* Return the HTTP status, or 0.  Like the kubelet's probe, the request has no
+ * credentials, so it also works with expired certificates. */
+static int get_readyz(const char *server, struct buf *body, struct err *e)
+{
+	const struct http_options options = { .any_server = true };
+	struct http *client = http_new(&options, e);
+	char url[BUF_MAX_LINE];
+	struct http_call call = {
+		.url = url, .on_data = buf_collect, .arg = body,
+		.total_ms = wait_ms(WAIT_WEB),
+	};
+
+	(void)snprintf(url, sizeof(url), "%s/readyz", server);
+	if (client == NULL || http_run(client, &call, interrupt_flag(), e) < 0)
+		call.status = 0;
+	http_free(client);
+	return call.status;
+}
+
+static void check_endpoint(struct diagnosis *d)
+{
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	struct err why = ERR_INIT;
+	struct kubeconfig_in k;
+
+	/* A node may have no admin.conf. */
+	if (kubeconfig_in_read(&k, KUBEADM_DIR "admin.conf", NULL, &why) == 0 &&
+	    k.proxy.len == 0 && get_readyz(k.server, &body, &why) == 0)
+		diagnosis_add(d, NULL, CAUSE_ENDPOINT, "the API server is "
+		              "ready, but the endpoint in admin.conf does not "
+		              "respond: %s", ERR_TEXT(&why));
+	kubeconfig_in_close(&k);
+}
+
+static void check_api(struct diagnosis *d, const struct launch *api)
+{
+	static const char *const any[] = { "", "0.0.0.0", "::", NULL };
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	const char *bound = launch_setting(api, "bind-address");
+	const char *port = launch_flag(api, "secure-port");
+	char host[CONFIG_URL_HOST], text[DIAGNOSIS_TEXT];
+	struct err why = ERR_INIT;
+	int status;
+
+	config_url_host(str_is_one_of(bound, any) ? "127.0.0.1" : bound, host);
+	(void)snprintf(text, sizeof(text), "https://%s:%.8s", host,
+	               port != NULL ? port : "6443");
+	status = get_readyz(text, &body, &why);
+	tunnel_http_failed_checks(body.len > 0 ? body.data : "", text,
+	                          sizeof(text));
+	if (status == 401 || status == 403) {
+		diagnosis_add(d, NULL, CAUSE_NO_READYZ, "the API server "
+		              "responds, but refuses anonymous requests for "
+		              "/readyz");
+		return;
+	}
+	d->api_servers++;
+	d->api_servers_ready += status == 200;
+	if (status == 200)
+		check_endpoint(d);
+	else
+		diagnosis_add(d, NULL, CAUSE_API, "the API server is not "
+		              "ready: %s", status == 0 ? ERR_TEXT(&why) : text);
+}
+
+/* ---- all checks ---- */
+
+int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
+{
+	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
+	AUTO(strvec_clear) struct strvec missing = STRVEC_INIT;
+	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
+	const char *root = distro_root(NULL);
+	struct err why = ERR_INIT;
+
+	d->has_node = root != NULL && strcmp(root, "/") == 0 &&
+		geteuid() == 0 &&
+		str_list_has("kubeadm,kubespray,package", ",", distribution) &&
+		find_kubelet(&missing);
+	if (!d->has_node)
+		return 0;
+	if (node_collect_run("", &c, e) < 0)
+		return -1;
+	check_files(d, &c, &missing);
+	diagnosis_certs_node(d);
+	if (check_components(d, &why) < 0)
+		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check the "
+		              "kubelet and its pods: %s", ERR_TEXT(&why));
+	/* An invalid manifest is already a finding. */
+	if (node_inspect_pod(&c.files, "kube-apiserver", &api, &why) == 1)
+		check_api(d, &api);
+	/* These checks only explain a failure. */
+	for (size_t i = 0; node_start_checks[i] != NULL; i++)
+		if (diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE &&
+		    missing.count == 0 &&
+		    node_start_checks[i]("/", &c.files, &why) < 0)
+			diagnosis_add(d, NULL, CAUSE_CANNOT_START, "%s",
+			              ERR_TEXT(&why));
+	return strvec_check(&missing, e);
+}

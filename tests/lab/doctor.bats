@@ -1,0 +1,101 @@
+#!/usr/bin/env bats
+# The advice of `doctor --ssh`, followed literally in the reference deployment.
+# Each test continues with the cluster that the previous one has left.
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
+
+load reference
+
+mapfile -t masters < <(seq -f m%g "${LAB_MASTERS:-3}")
+ssh_hosts=$(seq -s , -f m%g "${#masters[@]}")
+last=${masters[-1]}
+
+setup_file() {
+	bats_require_minimum_version 1.5.0
+	setup
+	long "another cluster"
+	"$lab" reference --masters "${#masters[@]}" --workers 1 --for $$ >&2
+}
+teardown_file() { [ -z "${LIFEBOAT_LONG-}" ] || "$BATS_TEST_DIRNAME/lab" down; }
+
+needs_three_nodes() { [ "${#masters[@]}" -eq 3 ] || skip "it needs three nodes"; }
+
+has_recovered() { # [REVISION]
+	doctor_is_content
+	has_all_writes "$@"
+	works_with "${masters[@]}"
+}
+
+@test "a healthy cluster has no findings, with a worker or without SSH" {
+	doctor_is_content
+	expect 0 doctor --ssh "$ssh_hosts,w1" --json
+	jq -e --argjson n "${#masters[@]}" '.findings + .next == [] and
+		.apiServers == {ready: $n, total: $n}' <<<"$output"
+	run -0 on m1 lifeboat doctor
+	[[ $output == *"1 of 1 checked API servers"*"not checked"* ]]
+}
+
+@test "a stopped kubelet and a stopped runtime are started" {
+	on "$last" 'systemctl stop kubelet; pkill -KILL -x etcd'
+	follow_doctor start-service
+	grep 'kubelet is stopped' doctor.json
+	doctor_is_content
+	on m1 systemctl stop containerd
+	follow_doctor start-service
+	grep 'containerd does not respond' doctor.json
+	has_recovered
+}
+
+@test "a static pod is reported with its last error" {
+	on m1 "sed -i 's/--leader-elect=/--leader-elct=/' $manifests/kube-scheduler.yaml"
+	await on m1 'lifeboat doctor | grep "kube-scheduler exits: .*unknown flag"'
+	on m1 "sed -i 's/--leader-elct=/--leader-elect=/' $manifests/kube-scheduler.yaml"
+	doctor_is_content
+}
+
+@test "a host that SSH does not reach is not taken for a failed member" {
+	needs_three_nodes
+	expect 1 doctor --ssh m1,m2,m3:1
+	[[ $output == *"3 of 3 members"*"m3: the host was not checked"* ]]
+	[[ $output != *--lost* && $output != *replace* ]]
+}
+
+@test "damaged databases cost the quorum, and the cluster is restored" {
+	damage "$last"
+	[ "$last" = m1 ] || damage m1
+	follow_doctor restore-cluster
+	has_recovered
+}
+
+@test "a node is set up again after kubeadm reset" {
+	needs_three_nodes
+	on m3 kubeadm reset --force
+	follow_doctor replace-member
+	grep 'one more failure loses quorum' doctor.json
+	has_recovered
+}
+
+@test "the first node restarts empty while another is damaged" {
+	needs_three_nodes
+	damage m3
+	on m1 'pkill -STOP -x etcd; rm -r /var/lib/etcd/member; pkill -KILL -x etcd'
+	await on m1 'lifeboat doctor | grep "has restarted empty"'
+	follow_doctor stop-etcd restore-cluster
+	has_recovered
+}
+
+@test "two nodes are lost, and come back empty" {
+	needs_three_nodes
+	"$lab" kill m1
+	"$lab" kill m3
+	await doctor_advises restore-cluster
+	grep 'if the members in --lost are lost for good' doctor.json
+	reinstall m1 m3
+	follow_doctor restore-cluster replace-member
+	has_recovered
+}
+
+@test "all nodes are empty, and the cluster is rebuilt" {
+	reinstall "${masters[@]}"
+	follow_doctor rebuild-cluster >rebuild.log
+	has_recovered "$(grep -oP 'rebuilt from revision \K\d+' rebuild.log)"
+}
