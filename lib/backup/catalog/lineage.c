@@ -43,38 +43,44 @@ static int64_t edge_ms(const struct timelines *t,
 	return last ? it->until_ms : it->from_ms;
 }
 
-/* Do two nodes date a lower revision of its timeline after the file's end? */
-static bool is_backdated(const struct timelines *t,
-                         const struct timelines_item *it)
+/* Keep the files with the latest dates of two different nodes in `top`. */
+static void keep_latest(const struct timelines_item *top[2],
+                        const struct timelines_item *it)
 {
-	const char *witness = NULL;
+	const bool is_other = top[0] == NULL ||
+	                      strcmp(top[0]->node, it->node) != 0;
 
-	for (size_t i = 0; i < t->item_count; i++) {
-		const struct timelines_item *w = &t->items[i];
-
-		if (w->timeline != it->timeline || w->first >= it->last ||
-		    !recency_is_future(w->from_ms / 1000, it->until_ms / 1000))
-			continue;
-		if (witness != NULL && strcmp(witness, w->node) != 0)
-			return true;
-		witness = w->node;
+	if (top[0] == NULL || it->from_ms > top[0]->from_ms) {
+		if (is_other)
+			top[1] = top[0];
+		top[0] = it;
+	} else if (is_other &&
+	           (top[1] == NULL || it->from_ms > top[1]->from_ms)) {
+		top[1] = it;
 	}
-	return false;
 }
 
 /* Return the time of the timeline's first file, or that of the second node if
- * the first node's clock was slow. */
+ * the first node's clock was slow: two nodes date a lower revision after the
+ * end of one of its files. */
 static int64_t start_ms(const struct timelines *t,
                         const struct timelines_one *one)
 {
 	const struct timelines_item *first = find_edge(t, one, false, NULL);
+	struct timelines_item **lower = t->sorted[TIMELINES_BY_FIRST];
+	const struct timelines_item *top[2] = { NULL, NULL };
 
-	/* The search is slow, and a single timeline needs no order. */
-	for (size_t i = 0; t->count > 1 && i < t->item_count; i++) {
-		const struct timelines_item *it = &t->items[i];
+	for (size_t i = 0, k = 0; t->count > 1 && i < t->item_count; i++) {
+		const struct timelines_item *it =
+			t->sorted[TIMELINES_BY_LAST][i];
 
-		if (it->timeline == one && strcmp(it->node, first->node) == 0 &&
-		    is_backdated(t, it))
+		if (it->timeline != one || strcmp(it->node, first->node) != 0)
+			continue;
+		for (; k < t->item_count && lower[k]->first < it->last; k++)
+			if (lower[k]->timeline == one)
+				keep_latest(top, lower[k]);
+		if (top[1] != NULL && recency_is_future(top[1]->from_ms / 1000,
+		                                        it->until_ms / 1000))
 			return edge_ms(t, one, false);
 	}
 	return first->from_ms;
@@ -187,8 +193,10 @@ static bool share_node(const struct timelines *t,
 {
 	for (size_t i = 0; i < t->item_count; i++) {
 		const struct timelines_item *it = &t->items[i];
+		const struct timelines_item *next = it->next[TIMELINES_BY_TIME];
 
-		if (it->timeline != a || it->node[0] == '\0')
+		if (it->timeline != a || it->node[0] == '\0' ||
+		    (next != NULL && strcmp(it->node, next->node) == 0))
 			continue;
 		for (size_t k = 0; k < t->item_count; k++)
 			if (t->items[k].timeline == b &&

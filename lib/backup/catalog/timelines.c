@@ -21,6 +21,8 @@ void timelines_clear(struct timelines *t)
 {
 	for (size_t i = 0; i < t->count; i++)
 		free(t->list[i]);
+	for (size_t o = 0; o < TIMELINES_ORDERS; o++)
+		free(t->sorted[o]);
 	free(t->list);
 	free(t->replaced);
 	free(t->items);
@@ -141,6 +143,67 @@ static bool conflict(const struct timelines *t, const struct timelines_item *a,
 	       strcmp(a->node, b->node) == 0 && strcmp(a->name, b->name) != 0;
 }
 
+/* Snapshots come first, because they hold more evidence than change logs. */
+static int compare(const void *a, const void *b, void *order)
+{
+	const struct timelines_item *x = *(struct timelines_item *const *)a;
+	const struct timelines_item *y = *(struct timelines_item *const *)b;
+	const enum timelines_order o = *(enum timelines_order *)order;
+
+	if (o == TIMELINES_BY_FIRST && x->first != y->first)
+		return x->first < y->first ? -1 : 1;
+	if (o == TIMELINES_BY_LAST && x->last != y->last)
+		return x->last < y->last ? -1 : 1;
+	if (x->is_log != y->is_log)
+		return x->is_log - y->is_log;
+	if (x->from_ms != y->from_ms)
+		return x->from_ms < y->from_ms ? -1 : 1;
+	return (x > y) - (x < y);
+}
+
+/* Merge the files of two leaders in one order, and compare each with the last
+ * ones of each kind from the other leader.  Revisions and Raft indexes only
+ * grow under one ID, so distant files conflict only if nearer ones do too. */
+static bool neighbours_conflict(const struct timelines *t,
+                                struct timelines_item *at[2],
+                                enum timelines_order o, bool may_resume)
+{
+	enum { KINDS = 3, NEAR = 8, SLOTS = KINDS * NEAR };
+	const struct timelines_item *seen[2][SLOTS] = { { NULL } };
+	size_t count[2][KINDS] = { { 0 } };
+
+	while (at[0] != NULL || at[1] != NULL) {
+		const bool side = at[0] == NULL ||
+			(at[1] != NULL && compare(&at[0], &at[1], &o) > 0);
+		const struct timelines_item *it = at[side];
+		const size_t kind = it->is_log ? 2 : it->usable;
+
+		for (size_t i = 0; i < SLOTS; i++)
+			if (seen[!side][i] != NULL &&
+			    conflict(t, it, seen[!side][i], may_resume))
+				return true;
+		seen[side][kind * NEAR + count[side][kind]++ % NEAR] = it;
+		at[side] = it->next[o];
+	}
+	return false;
+}
+
+static bool groups_conflict(const struct timelines *t,
+                            const struct timelines_item *a,
+                            const struct timelines_item *b, bool may_resume)
+{
+	if (a->next[TIMELINES_BY_TIME] == NULL &&
+	    b->next[TIMELINES_BY_TIME] == NULL)
+		return conflict(t, a, b, may_resume);
+	for (enum timelines_order o = 0; o < TIMELINES_ORDERS; o++) {
+		struct timelines_item *at[] = { a->head[o], b->head[o] };
+
+		if (neighbours_conflict(t, at, o, may_resume))
+			return true;
+	}
+	return false;
+}
+
 /* ---- grouping ---- */
 
 /* Files with the same timeline ID are assigned to a timeline as a group.
@@ -209,11 +272,14 @@ bool timelines_is_other_kubernetes(const struct timelines *t,
                                    const struct timelines_item *leader)
 {
 	const struct timelines_item *all = t->items;
+	uint32_t checked = 0;
 	bool differs = false;
 
 	for (size_t i = 0; i < t->item_count; i++) {
-		if (all[i].kube_uid_crc == 0 || !goes_with(&all[i], leader))
+		if (all[i].kube_uid_crc == 0 || !goes_with(&all[i], leader) ||
+		    all[i].kube_uid_crc == checked)
 			continue;
+		checked = all[i].kube_uid_crc;
 		for (size_t k = 0; k < t->item_count; k++) {
 			if (all[k].kube_uid_crc == 0 || all[k].timeline != one)
 				continue;
@@ -245,14 +311,10 @@ static bool fits(const struct timelines *t, const struct timelines_one *one,
 	    is_other_restore(t, one, &leader->fork) ||
 	    timelines_is_other_kubernetes(t, one, leader))
 		return false;
-	for (size_t i = 0; i < t->item_count; i++) {
-		if (!goes_with(&t->items[i], leader))
-			continue;
-		for (size_t k = 0; k < t->item_count; k++)
-			if (t->items[k].timeline == one &&
-			    conflict(t, &t->items[i], &t->items[k], may_resume))
-				return false;
-	}
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == one && t->items[i].leads &&
+		    groups_conflict(t, leader, &t->items[i], may_resume))
+			return false;
 	return true;
 }
 
@@ -356,11 +418,30 @@ static void join(struct timelines_one *one, struct timelines_item *it)
 		one->newest = it;
 }
 
+static struct timelines_item *link_group(const struct timelines *t,
+                                         struct timelines_item *leader,
+                                         enum timelines_order o)
+{
+	struct timelines_item *head = NULL;
+
+	if (!timeline_is_set(leader->id))
+		return leader;
+	for (size_t i = t->item_count; i-- > 0; )
+		if (goes_with(t->sorted[o][i], leader)) {
+			t->sorted[o][i]->next[o] = head;
+			head = t->sorted[o][i];
+		}
+	return head;
+}
+
 static int assign(struct timelines *t, struct timelines_item *leader,
                   struct err *e)
 {
-	struct timelines_one *one = find_timeline(t, leader);
+	struct timelines_one *one;
 
+	for (enum timelines_order o = 0; o < TIMELINES_ORDERS; o++)
+		leader->head[o] = link_group(t, leader, o);
+	one = find_timeline(t, leader);
 	if (one == NULL)
 		one = begin(t, leader);
 	if (one == NULL)
@@ -372,34 +453,25 @@ static int assign(struct timelines *t, struct timelines_item *leader,
 	return 0;
 }
 
-/* Snapshots come first, because they hold more evidence than change logs. */
-static int by_kind_and_time(const void *a, const void *b)
-{
-	const struct timelines_item *x = *(struct timelines_item *const *)a;
-	const struct timelines_item *y = *(struct timelines_item *const *)b;
-
-	if (x->is_log != y->is_log)
-		return x->is_log - y->is_log;
-	if (x->from_ms != y->from_ms)
-		return x->from_ms < y->from_ms ? -1 : 1;
-	return (x > y) - (x < y);
-}
-
 int timelines_group(struct timelines *t, struct err *e)
 {
 	const size_t size = sizeof(struct timelines_item *);
-	AUTO_FREE struct timelines_item **order = calloc(t->item_count + 1,
-	                                                 size);
 
-	if (order == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; i < t->item_count; i++)
-		order[i] = &t->items[i];
-	qsort(order, t->item_count, size, by_kind_and_time);
-	for (size_t i = 0; i < t->item_count; i++)
-		if (order[i]->cluster_id != 0 && order[i]->timeline == NULL &&
-		    assign(t, order[i], e) < 0)
+	for (enum timelines_order o = 0; o < TIMELINES_ORDERS; o++) {
+		t->sorted[o] = calloc(t->item_count + 1, size);
+		if (t->sorted[o] == NULL)
+			return err_nomem(e);
+		for (size_t i = 0; i < t->item_count; i++)
+			t->sorted[o][i] = &t->items[i];
+		qsort_r(t->sorted[o], t->item_count, size, compare, &o);
+	}
+	for (size_t i = 0; i < t->item_count; i++) {
+		struct timelines_item *it = t->sorted[TIMELINES_BY_TIME][i];
+
+		if (it->cluster_id != 0 && it->timeline == NULL &&
+		    assign(t, it, e) < 0)
 			return -1;
+	}
 	return 0;
 }
 

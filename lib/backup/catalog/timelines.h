@@ -27,6 +27,13 @@ enum timelines_evidence {
 	TIMELINES_RECORDED,
 };
 
+enum timelines_order {
+	TIMELINES_BY_TIME,              /* the snapshots, then the logs */
+	TIMELINES_BY_FIRST,             /* revision */
+	TIMELINES_BY_LAST,
+	TIMELINES_ORDERS,
+};
+
 /* A snapshot, or a chain of change logs.  The texts are borrowed. */
 struct timelines_item {
 	const char *name, *node;
@@ -57,6 +64,8 @@ struct timelines_item {
 	/* Set by timelines_group(); NULL without a cluster ID. */
 	struct timelines_one *timeline;
 	bool leads;                     /* it is the first file with its ID */
+	/* The files with its ID, in each order; only a leader has `head`. */
+	struct timelines_item *head[TIMELINES_ORDERS], *next[TIMELINES_ORDERS];
 };
 
 struct timelines_one {
@@ -83,6 +92,7 @@ struct timelines_one {
 struct timelines {
 	struct timelines_item *items;   /* in the order of timelines_add() */
 	size_t item_count, item_room;
+	struct timelines_item **sorted[TIMELINES_ORDERS];
 	struct timelines_one **list;    /* oldest first */
 	size_t count, room;
 	unsigned char *replaced;        /* the table of lineage_replaced() */

@@ -403,11 +403,33 @@ static void only_a_restored_successor_is_the_same_cluster(void **state)
 	assert_null(select_of_two(files, 0, 0));
 }
 
+/* Comparing all pairs would take minutes. */
+static void one_conflict_is_found_among_many_files(void **state)
+{
+	static const char *const nodes[] = { "a", "b", "c" };
+	static struct file files[99999];
+
+	(void)state;
+	for (unsigned i = 0; i < COUNT(files); i++)
+		files[i] = (struct file){
+			.name = "s", .node = nodes[i % 3],
+			.id = { 1 + i % 3, 1 }, .revision = 1 + i / 3,
+			.index = 1000 + i / 3, .hours_ago = 40000 - (int)i / 3,
+		};
+	add(files, COUNT(files));
+	all.items[60000].hash = 1;
+	all.items[60002].hash = 2;
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
+	assert_int_equal(all.count, 2);
+	assert_ptr_equal(all.items[0].timeline, all.items[1].timeline);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(loss_of_a_restored_cluster_is_found),
 		cmocka_unit_test(only_a_restored_successor_is_the_same_cluster),
+		cmocka_unit_test(one_conflict_is_found_among_many_files),
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
