@@ -47,7 +47,8 @@ void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH])
 		               SEGMENTS_DIR "/%s/%0*" PRIu64, name, DIGITS, at);
 }
 
-uint64_t segments_offset(const char *entry)
+/* Return the offset of an entry of .pieces/NAME, or 0 for a stray file. */
+static uint64_t offset_of(const char *entry)
 {
 	if (strspn(entry, "0123456789") != DIGITS || entry[DIGITS] != '\0')
 		return 0;
@@ -108,55 +109,12 @@ static void add(struct segments *f, uint64_t at, const struct store_item *i)
 }
 
 /* The caller frees the result, which is NULL on failure. */
-static struct segments *arrange(const char *name,
-                                const struct store_item *first,
-                                struct store_list *later, struct err *e)
-{
-	struct segments *f =
-		calloc(1, sizeof(*f) + (later->count + 1) * sizeof(f->list[0]));
-
-	if (f == NULL) {
-		(void)err_nomem(e);
-		return NULL;
-	}
-	STR_COPY(f->name, name);
-	if (later->count > 1)
-		qsort(later->items, later->count, sizeof(*first),
-		      by_name_whole_first);
-	add(f, 0, first);
-	for (size_t i = 0; i < later->count; i++) {
-		const uint64_t at = segments_offset(later->items[i].name);
-
-		if (at > 0)
-			add(f, at, &later->items[i]);
-	}
-	return f;
-}
-
-static int check_gaps(const struct segments *f, struct err *e)
-{
-	if (f->largest_gap <= GAP_MAX)
-		return 0;
-	return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments after "
-	               "byte %" PRIu64 " are missing", f->name,
-	               f->unbroken.size);
-}
-
-int segments_check(const char *name, uint64_t first_size,
-                   struct store_list *later, struct err *e)
-{
-	const struct store_item first = { .size = first_size };
-	AUTO_FREE struct segments *f = arrange(name, &first, later, e);
-
-	return f != NULL ? check_gaps(f, e) : -1;
-}
-
-/* The result is that of arrange(). */
 static struct segments *list(struct store *s, const char *name, struct err *e)
 {
 	AUTO(store_list_clear) struct store_list later = STORE_LIST_INIT;
 	char path[SEGMENTS_PATH];
 	struct store_item first;
+	struct segments *f;
 
 	segments_path(name, 0, path);
 	if (s->ops->stat(s, path, &first, e) < 0)
@@ -166,7 +124,23 @@ static struct segments *list(struct store *s, const char *name, struct err *e)
 	if (s->ops->list_segments(s, path, &later, e) < 0 &&
 	    e->kind != ERR_MISSING)
 		return NULL;
-	return arrange(name, &first, &later, e);
+	f = calloc(1, sizeof(*f) + (later.count + 1) * sizeof(f->list[0]));
+	if (f == NULL) {
+		(void)err_nomem(e);
+		return NULL;
+	}
+	STR_COPY(f->name, name);
+	if (later.count > 1)
+		qsort(later.items, later.count, sizeof(first),
+		      by_name_whole_first);
+	add(f, 0, &first);
+	for (size_t i = 0; i < later.count; i++) {
+		const uint64_t at = offset_of(later.items[i].name);
+
+		if (at > 0)
+			add(f, at, &later.items[i]);
+	}
+	return f;
 }
 
 static struct segments *find_known(const struct store *s, const char *name)
@@ -301,8 +275,12 @@ int segments_read(struct store *s, const char *name, struct store_reader *r,
 {
 	const struct segments *f = find(s, name, e);
 
-	if (f == NULL || check_gaps(f, e) < 0)
+	if (f == NULL)
 		return -1;
+	if (f->largest_gap > GAP_MAX)
+		return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments "
+		               "after byte %" PRIu64 " are missing", name,
+		               f->unbroken.size);
 	if (r->at == 0)
 		r->size = f->size;
 	return read_block(s, f, r, e);
@@ -359,9 +337,9 @@ static int find_last(struct store *s, const char *name, struct segment *out,
 	if (segments_are_possible(s, name))
 		rc = s->ops->list_segments(s, path, &all, e);
 	for (size_t i = 0; i < all.count; i++)
-		if (segments_offset(all.items[i].name) > out->at)
+		if (offset_of(all.items[i].name) > out->at)
 			*out = (struct segment){
-				segments_offset(all.items[i].name),
+				offset_of(all.items[i].name),
 				all.items[i].size,
 			};
 	store_list_clear(&all);

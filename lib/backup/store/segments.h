@@ -26,12 +26,6 @@ enum { SEGMENTS_PATH = STORE_NAME_MAX + 32 };
 bool segments_are_possible(const struct store *s, const char *name);
 /* Build the path of the segment at offset `at`, relative to the store. */
 void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH]);
-/* Return the offset of an entry of .pieces/NAME, or 0 for a stray file. */
-uint64_t segments_offset(const char *entry);
-/* For a caller that has downloaded all entries at once: fail with ERR_CORRUPT
- * if segments_open() would.  This sorts `later`. */
-int segments_check(const char *name, uint64_t first_size,
-                   struct store_list *later, struct err *e) MUST_USE;
 /* Rename each first segment in the list to the name of its file, or drop it if
  * the complete file is listed too. */
 void segments_name(const struct store *s, struct store_list *l);

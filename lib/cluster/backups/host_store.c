@@ -169,21 +169,14 @@ int host_store_query(struct fleet_host *h, void *set, struct err *e)
 
 /* ---- reading ---- */
 
-/* Copy a file of a host's snapshot directory to TMPDIR. */
-
-struct host_file {
-	struct fleet_host *h;
-	const char *directory, *name;
-	uint64_t size;                  /* for the progress bar */
-};
-
+/* Files that were downloaded into `to`, one after another.  If they are the
+ * segments of a change log, segments_open() reads them through `s`. */
 struct transfer {
-	const struct host_file *file;
+	struct store s;                 /* must be first, for casts */
+	const struct host_store *from;
 	struct tempfile *to;
-	uint64_t at, received;
-	uint64_t first_size;
-	struct store_list later;        /* the other segments */
-	bool skips;                     /* this entry is not a segment */
+	uint64_t received, first_size;
+	struct store_list later;        /* the files after the first */
 	struct progress bar;
 };
 
@@ -191,33 +184,23 @@ static int write_chunk(void *arg, const void *data, size_t len, struct err *e)
 {
 	struct transfer *t = arg;
 
-	if (t->skips)
-		return 0;
 	progress_add(&t->bar, len);
 	t->received += len;
-	t->at += len;
 	if (t->later.count == 0)
 		t->first_size += len;
-	return tempfile_write(t->to, t->at - len, data, len, e);
+	return tempfile_write(t->to, t->received - len, data, len, e);
 }
 
-static int begin_segment(void *arg, const struct tar_entry *entry,
-                         struct err *e)
+static int begin_file(void *arg, const struct tar_entry *entry, struct err *e)
 {
 	struct transfer *t = arg;
+	struct store_item *item = store_list_add(&t->later, e);
 	const char *slash = strchr(entry->name, '/');
-	struct store_item *item;
 
-	t->at = slash != NULL ? segments_offset(slash + 1) : 0;
-	t->skips = t->at == 0;
-	if (t->skips)
-		return 0;
-	item = store_list_add(&t->later, e);
 	if (item == NULL)
 		return -1;
 	*item = (struct store_item){ .size = entry->size };
-	str_copy_upto(item->name, sizeof(item->name), slash + 1,
-	              strlen(slash + 1));
+	STR_COPY(item->name, slash != NULL ? slash + 1 : "");
 	return 0;
 }
 
@@ -226,68 +209,107 @@ static int receive(struct transfer *t, const char *name, bool is_directory,
 {
 	char path[PATH_MAX];
 	const struct download d = {
-		.path = path, .begin = is_directory ? begin_segment : NULL,
+		.path = path, .begin = is_directory ? begin_file : NULL,
 		.write = write_chunk, .arg = t,
 	};
 
-	(void)snprintf(path, sizeof(path), "%s/%s", t->file->directory, name);
-	return download_run(t->file->h, &d, e);
+	(void)snprintf(path, sizeof(path), "%s/%s", t->from->directory, name);
+	return download_run(t->from->h, &d, e);
 }
 
-/* Download the first segment, and then all others as one archive, because
- * segments_open() would need one agent call for each. If there are no segments,
- * fail without changing `e`, which already reports the missing file. */
-static int receive_segments(struct transfer *t, struct err *e)
+/* Only the hidden first segment exists; that of an orphan is empty. */
+static int stat_received(struct store *s, const char *name,
+                         struct store_item *out, struct err *e)
 {
+	const struct transfer *t = (struct transfer *)s;
+
+	if (name[0] != '.')
+		return err_set(e, ERR_MISSING, "'%s' not found", name);
+	*out = (struct store_item){ .size = t->first_size };
+	return 0;
+}
+
+static int list_received(struct store *s, const char *directory,
+                         struct store_list *out, struct err *e)
+{
+	const struct store_list *all = &((struct transfer *)s)->later;
+
+	(void)directory;
+	for (size_t i = 0; i < all->count; i++) {
+		if (store_list_add(out, e) == NULL)
+			return -1;
+		out->items[i] = all->items[i];
+	}
+	return 0;
+}
+
+static int read_received(struct store *s, const char *path, uint64_t from,
+                         uint64_t to, struct buf *out, struct err *e)
+{
+	const struct transfer *t = (struct transfer *)s;
+	const char *slash = strrchr(path, '/');
+	uint64_t at = slash != NULL ? t->first_size : 0;
+
+	for (size_t i = 0; slash != NULL && i < t->later.count &&
+	     strcmp(t->later.items[i].name, slash + 1) != 0; i++)
+		at += t->later.items[i].size;
+	if (buf_reserve(out, to - from) == NULL)
+		return err_nomem(e);
+	out->len = to - from;
+	return tempfile_read(t->to, at + from, out->data, out->len, e);
+}
+
+/* Download the first segment, and then all others in one agent call.  If there
+ * are none, fail without changing `e`, which reports the missing file. */
+static int receive_segments(struct transfer *t, const char *name, struct err *e)
+{
+	static const struct store_ops ops = {
+		.stat = stat_received, .list_segments = list_received,
+		.range = read_received,
+	};
 	char first[SEGMENTS_PATH], later[SEGMENTS_PATH];
+	struct tempfile joined = TEMPFILE_INIT;
 	struct err why = ERR_INIT;
 
-	segments_path(t->file->name, 0, first);
-	(void)snprintf(later, sizeof(later), SEGMENTS_DIR "/%s", t->file->name);
+	segments_path(name, 0, first);
+	(void)snprintf(later, sizeof(later), SEGMENTS_DIR "/%s", name);
 	if ((receive(t, first, false, &why) < 0 && why.kind != ERR_MISSING) ||
 	    (receive(t, later, true, &why) < 0 && why.kind != ERR_MISSING)) {
 		*e = why;
 		return -1;
 	}
-	if (t->received == 0)
+	t->s.ops = &ops;
+	if (t->received == 0 || segments_open(&t->s, name, &joined.fd, e) < 0)
 		return -1;
-	return segments_check(t->file->name, t->first_size, &t->later, e);
+	tempfile_close(t->to);
+	*t->to = joined;
+	return 0;
 }
 
-/* Download the file in one agent call, or fail with ERR_MISSING.  A change log
- * that is stored as segments (segments.h) takes two more calls, and has zeros
- * in place of missing segments.  Close `to` even on failure. */
-static int host_file_fetch(const struct host_file *f, struct tempfile *to,
-                           struct err *e)
-{
-	struct transfer t = { .file = f, .to = to };
-	struct interrupt_scope signals;
-	int rc;
-
-	if (tempfile_open(to, tempfile_dir(), e) < 0)
-		return -1;
-	interrupt_scope_begin(&signals, f->h->stop);
-	progress_start_brief(&t.bar, 2, "fetch", f->size, false);
-	rc = receive(&t, f->name, false, e);
-	if (rc < 0 && e->kind == ERR_MISSING && t.received == 0 &&
-	    str_has_suffix(f->name, NAME_CHANGES))
-		rc = receive_segments(&t, e);
-	progress_end(&t.bar);
-	store_list_clear(&t.later);
-	return interrupt_scope_end(&signals, rc, e);
-}
-
+/* Download a file, or fail with ERR_MISSING.  Close `to` even on failure. */
 static int fetch(struct host_store *own, const char *name, struct tempfile *to,
                  struct err *e)
 {
+	struct transfer t = { .from = own, .to = to };
 	struct store_item item = { .size = 0 };
+	struct interrupt_scope signals;
+	int rc;
 
 	if (json_lookup_item(orphans_of(&own->s), "name", name) == NULL &&
 	    stat_file(&own->s, name, &item, e) < 0)
 		return -1;
-	return host_file_fetch(&(struct host_file){
-		own->h, own->directory, name, item.size,
-	}, to, e);
+	if (tempfile_open(to, tempfile_dir(), e) < 0)
+		return -1;
+	interrupt_scope_begin(&signals, own->h->stop);
+	progress_start_brief(&t.bar, 2, "fetch", item.size, false);
+	rc = receive(&t, name, false, e);
+	if (rc < 0 && e->kind == ERR_MISSING && t.received == 0 &&
+	    str_has_suffix(name, NAME_CHANGES))
+		rc = receive_segments(&t, name, e);
+	progress_end(&t.bar);
+	segments_forget(&t.s);
+	store_list_clear(&t.later);
+	return interrupt_scope_end(&signals, rc, e);
 }
 
 /* Open the bytes of an auxiliary file that are in the listing, or else all. */
