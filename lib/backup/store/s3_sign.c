@@ -77,23 +77,24 @@ static int sign(const struct s3_keys *keys, const char *scope,
 {
 	AUTO(file_wipe) struct buf secret = BUF_INIT(BUF_MAX_LINE);
 	unsigned char md[DIGEST_LEN];
+	int rc;
 
 	buf_printf(&secret, "AWS4%s", keys->secret);
-	if (buf_check(&secret, e) < 0 ||
-	    digest_hmac(secret.data, secret.len, scope, strcspn(scope, "/"),
-	                md, e) < 0)
+	if (buf_check(&secret, e) < 0)
 		return -1;
-	/* Continue the key derivation with the region, service and
-	 * terminator. */
-	for (scope += strcspn(scope, "/"); *scope != '\0';
-	     scope += 1 + strcspn(scope + 1, "/"))
-		if (digest_hmac(md, sizeof(md), scope + 1,
-		                strcspn(scope + 1, "/"), md, e) < 0)
-			return -1;
-	if (digest_hmac(md, sizeof(md), text, strlen(text), md, e) < 0)
-		return -1;
-	digest_hex(md, sizeof(md), out);
-	return 0;
+	/* The key is derived from each component of the scope in turn. */
+	rc = digest_hmac(secret.data, secret.len, scope, strcspn(scope, "/"),
+	                 md, e);
+	for (const char *at = strchr(scope, '/'); rc == 0 && at != NULL;
+	     at = strchr(at + 1, '/'))
+		rc = digest_hmac(md, sizeof(md), at + 1, strcspn(at + 1, "/"),
+		                 md, e);
+	if (rc == 0)
+		rc = digest_hmac(md, sizeof(md), text, strlen(text), md, e);
+	if (rc == 0)
+		digest_hex(md, sizeof(md), out);
+	explicit_bzero(md, sizeof(md));
+	return rc;
 }
 
 /* ---- signing ---- */
