@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "db/raft/snapfile.h"
@@ -213,9 +214,11 @@ static int verify_wal(const struct initial_cluster *m,
 	for (size_t at = 0; at < want.len; at += sizeof(head)) {
 		size_t n = want.len - at < sizeof(head) ? want.len - at
 		                                        : sizeof(head);
+		const ssize_t got = file_read_at(fd, head, n, at);
 
-		if (file_read_at(fd, head, n, at) != (ssize_t)n ||
-		    memcmp(head, want.data + at, n) != 0)
+		if (got < 0)
+			return err_sys(e, "cannot read the WAL");
+		if ((size_t)got != n || memcmp(head, want.data + at, n) != 0)
 			return err_set(e, ERR_CORRUPT,
 			               "the WAL differs from what was written");
 	}
@@ -224,21 +227,16 @@ static int verify_wal(const struct initial_cluster *m,
 
 static int verify_snap(const struct initial_cluster *m, int fd, struct err *e)
 {
-	AUTO(buf_close) struct buf b = BUF_INIT(BOOTSTRAP_MAX);
+	AUTO_FREE char *data = malloc(BOOTSTRAP_MAX);
 	struct snapfile s;
 	ssize_t n;
 
-	for (;;) {
-		char *p = buf_reserve(&b, 4096);
-
-		n = p == NULL ? -1 : file_read_at(fd, p, 4096, b.len);
-		if (n <= 0)
-			break;
-		b.len += (size_t)n;
-	}
+	if (data == NULL)
+		return err_nomem(e);
+	n = file_read_at(fd, data, BOOTSTRAP_MAX, 0);
 	if (n < 0)
-		return err_set(e, ERR_SYS, "cannot read the raft snapshot");
-	if (snapfile_read(&s, b.data, b.len, e) < 0)
+		return err_sys(e, "cannot read the raft snapshot");
+	if (snapfile_read(&s, data, (size_t)n, e) < 0)
 		return -1;
 	if (s.index != bootstrap_index(m) || s.term != BOOTSTRAP_TERM ||
 	    s.n_voters != m->n)
