@@ -359,6 +359,12 @@ static int replace(struct members *j, const char *which, struct err *e)
 	    member_select_find(&j->lost, &j->all, which, e) < 0)
 		return -1;
 	m = etcd_cluster_find(&j->all, j->lost.id);
+	if (m != NULL && !m->learner && j->voters == 1) {
+		(void)err_set(e, ERR_REFUSED, "cannot replace '%s': it is the "
+		              "only voting member", j->lost.name);
+		return err_hint(e, "keep its data, which has no other copy in "
+		                "etcd; if it fails, run 'lifeboat doctor'");
+	}
 	/* A learner was added by an earlier run, and does not count for
 	 * quorum. */
 	if ((m == NULL || !m->learner ? check(j, e) : check_quorum(j, e)) < 0)

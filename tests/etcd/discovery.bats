@@ -136,7 +136,7 @@ rancher_files() { # SERVER-DIR
 	run -0 "$lifeboat" member list
 	[[ $output == *"found etcd at $url (kubeadm, from "*leader* ]]
 	run -4 "$lifeboat" member replace one
-	[[ $output == *"found etcd at $url"*"cannot confirm that etcd has quorum"* ]]
+	[[ $output == *"found etcd at $url"*"only voting member"* && $output != *repeat* ]]
 	run -2 "$lifeboat" member list --cacert "$pki/ca.crt"
 	ETCDCTL_KEY=$pki/client.key run -2 "$lifeboat" member list
 
