@@ -104,6 +104,51 @@ static void every_name_in_a_command_is_an_option(void **state)
 			assert_names(programs[i], c);
 }
 
+/* A shared option may exclude one that only some of its commands have. */
+static bool share_a_command(const struct cli_opt *o, const char *name)
+{
+	CLI_EACH_COMMAND(c, &commands_program) {
+		const struct cli_opt *own = option(c->name, o->name);
+		const struct cli_opt *other = option(c->name, name);
+
+		if (own != NULL && own->excludes == o->excludes &&
+		    other != NULL && strcmp(other->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static size_t count_exclusions(const struct cli_cmd *c)
+{
+	struct cli_opt all[CLI_OPTIONS_MAX];
+	size_t count = 0;
+
+	cli_list_all(c, all);
+	for (const struct cli_opt *o = all; o->name != NULL; o++) {
+		char names[1024], *rest = names, *name;
+
+		STR_COPY(names, o->excludes != NULL ? o->excludes : "");
+		for (; (name = strtok_r(rest, " ", &rest)) != NULL; count++)
+			if (!share_a_command(o, name))
+				fail_msg("--%s excludes the unknown --%s",
+				         o->name, name);
+	}
+	return count;
+}
+
+static void every_excluded_name_is_an_option(void **state)
+{
+	size_t count = 0;
+
+	(void)state;
+	CLI_EACH_COMMAND(c, &commands_program)
+		count += count_exclusions(c);
+	for (const struct cli_variant *v = commands_program.variants;
+	     v->cmd != NULL; v++)
+		count += count_exclusions(v->on_cluster);
+	assert_true(count > 0);
+}
+
 /* A row has two offsets if the settings are not the first member. */
 static void assert_layout(const struct cli_cmd *c)
 {
@@ -219,6 +264,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_and_letters_have_one_meaning),
 		cmocka_unit_test(every_name_in_a_command_is_an_option),
+		cmocka_unit_test(every_excluded_name_is_an_option),
 		cmocka_unit_test(options_fit_their_struct),
 		cmocka_unit_test(commands_replace_and_omit_shared_options),
 		cmocka_unit_test(hints_repeat_only_the_requested_options),
