@@ -94,6 +94,19 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 	cmp new/cluster.lifeboat 6c1e28a/cluster.lifeboat
 }
 
+@test "a fork record links a restored timeline to its parent" {
+	lifeboat=${restore%-restore} dir=0652d266/forked
+	links='map([.timeline, .parentTimeline, .parentEvidence, .forkRevision])'
+	run -0 --separate-stderr "$lifeboat" snapshot list --dir $dir --json
+	[ "$(jq "$links" <<<"$output")" = "$(jq "$links" 0652d266/list.json)" ]
+	"$lifeboat" snapshot verify --dir $dir
+	[ "$(keys_of $dir/latest)" = "$(echo /registry/configmaps/shop/{c1,c3,c4,d1,d2})" ]
+	[[ $(keys_of $dir/latest --timeline 1) == */c5 ]]
+	# Only the parent has this deletion.
+	run -0 --separate-stderr "$lifeboat" undelete --dir $dir -n shop configmaps/c2
+	[[ $output == *"name: c2"* && $'\n'$stderr != *$'\nrevision '* ]]
+}
+
 # ---- the files of three daemons
 
 each_deployment() { # FUNCTION: call it among the files of each $release
