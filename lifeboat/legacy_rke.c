@@ -8,16 +8,14 @@
 #include "util/base/str.h"
 
 /* RKE's options that Lifeboat lacks. Ignoring a NO_EFFECT option does not
- * change the outcome, so it only produces a warning. An UNSUPPORTED option is
- * refused. */
+ * change the outcome, so it only produces a warning. An UNSUPPORTED option
+ * excludes itself, and is refused. */
 #define NO_EFFECT(option, short_name, reason) \
 	{ .name = option, .letter = short_name, .type = CLI_FLAG, \
-	  .help = NO_EFFECT_TEXT reason }
+	  .help = "has no effect" reason }
 #define UNSUPPORTED(option, kind, value, reason) \
-	{ .name = option, .type = kind, .arg = value, \
-	  .help = UNSUPPORTED_TEXT reason }
-#define NO_EFFECT_TEXT "has no effect"
-#define UNSUPPORTED_TEXT "is not supported"
+	{ .name = option, .type = kind, .arg = value, .excludes = option, \
+	  .help = "is not supported" reason }
 #define USE_OWN_CA "; 'lifeboat cert create --ca-cert' uses your own CA"
 
 #define COMMON "config debug quiet trace ssh-agent-auth ignore-docker-version "
@@ -60,7 +58,7 @@ static int check_options(const struct cli *cli, struct err *e)
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		if (o->same_as != NULL || cli_first_typed(cli, o->name) == NULL)
 			continue;
-		if (str_has_prefix(o->help, UNSUPPORTED_TEXT))
+		if (o->excludes != NULL)
 			return err_set(e, ERR_USAGE, "--%s %s", o->name,
 			               o->help);
 		(void)fprintf(stderr, "rke: warning: --%s %s\n", o->name,

@@ -10,6 +10,7 @@
 #include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "restore/cluster/member_copy.h"
+#include "util/base/str.h"
 #include "util/files/socket_dir.h"
 
 #define KEEP_HINT \
@@ -208,19 +209,6 @@ static int require_choice(const struct recovery_rescue *x, struct err *e)
 
 /* ---- reporting ---- */
 
-/* Copy a line, with the sources named by host instead of by local path. */
-static void shorten(const struct recovery_rescue *x, const char *line,
-                    char out[BUF_MAX_LINE])
-{
-	const size_t len = strlen(x->links.path);
-	char *at;
-
-	(void)snprintf(out, BUF_MAX_LINE, "%.*s", (int)strcspn(line, "\n"),
-	               line);
-	while ((at = strstr(out, x->links.path)) != NULL && at[len] == '/')
-		(void)memmove(at, at + len + 1, strlen(at + len));
-}
-
 /* Report up to `max` lines, as warnings if there is a `subject`. */
 static void report_lines(const struct recovery_rescue *x, const char *subject,
                          const struct buf *lines, size_t max)
@@ -230,7 +218,7 @@ static void report_lines(const struct recovery_rescue *x, const char *subject,
 	char line[BUF_MAX_LINE];
 
 	for (; max-- > 0 && (end = strchr(at, '\n')) != NULL; at = end + 1) {
-		shorten(x, at, line);
+		str_copy_upto(line, sizeof(line), at, (size_t)(end - at));
 		if (subject == NULL)
 			reporter_change(events, NULL, "read", line);
 		else
@@ -314,6 +302,7 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
 	struct rescue_options o = {
 		.identity = x->r->identity, .clears_alarms = true,
 		.include_doubtful = x->r->include_doubtful,
+		.relative_to = x->links.path,
 	};
 
 	for (size_t i = 0; i < x->count; i++)
@@ -371,9 +360,9 @@ static size_t count_histories(const struct attempt *a, const struct err *e)
 }
 
 static int report_failure(struct recovery_rescue *x, const struct attempt *a,
-                          const struct err *e)
+                          struct err *e)
 {
-	char text[BUF_MAX_LINE];
+	char links[sizeof(x->links.path) + 1];
 
 	if (a->rescue != NULL && e->kind == ERR_CORRUPT)
 		report_lines(x, NULL, &rescue_result(a->rescue)->sources,
@@ -384,9 +373,10 @@ static int report_failure(struct recovery_rescue *x, const struct attempt *a,
 		mark_unusable(x, a->history, true);
 	else if (count_histories(a, e) > 1)
 		x->backups_differ = true;
+	(void)snprintf(links, sizeof(links), "%s/", x->links.path);
+	err_rename(e, links, "");
 	/* This drops the hints, which are for `lifeboat rescue`. */
-	shorten(x, e->text, text);
-	reporter_warn(&x->r->session.events, "etcd files", "%s", text);
+	reporter_warn(&x->r->session.events, "etcd files", "%s", ERR_BRIEF(e));
 	return 0;
 }
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "backup/datadir/database_open.h"
-#include "util/base/str.h"
+#include "restore/conf/print_notice.h"
 
 enum { VALUES_MAX = 512 << 20 };
 
@@ -100,15 +100,6 @@ void previous_clear(struct previous *p)
 
 /* ---- versions in a snapshot ---- */
 
-/* The revision that the snapshot is read at is of no interest here. */
-static void print_warning(const char *line)
-{
-	if (!str_has_prefix(line, "warning: "))
-		return;
-	(void)fflush(stdout);
-	(void)fprintf(stderr, "%s\n", line);
-}
-
 /* Choose the newest snapshot before the row, which needs the least replay. */
 static const struct catalog_entry *choose_snapshot(
 	const struct previous *p, const struct log_walk_row *row)
@@ -136,7 +127,9 @@ static int open_state(struct previous *p, const char *name, uint64_t revision,
 
 	p->snapshot.in.identity = p->identity;
 	p->snapshot.in.target.revision = revision;
-	if (database_open(&p->snapshot, &ref, &p->keys, print_warning, e) < 0)
+	p->snapshot.in.target.hides_revision = true;
+	(void)fflush(stdout);           /* warnings follow the earlier rows */
+	if (database_open(&p->snapshot, &ref, &p->keys, print_notice, e) < 0)
 		return -1;
 	return database_check(&p->snapshot, e);
 }
@@ -181,7 +174,7 @@ static int open_snapshot(struct previous *p, const struct log_walk_row *row,
 		return -1;
 	}
 	if (p->has_failed)
-		notice_send(print_warning, "warning: cannot read previous "
+		notice_send(print_notice, "warning: cannot read previous "
 		            "versions from a snapshot: %s", ERR_TEXT(&why));
 	return 0;
 }

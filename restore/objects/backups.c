@@ -9,14 +9,6 @@
 #include "backup/changelog/recovery_unusable.h"
 #include "backup/datadir/database_open.h"
 #include "restore/conf/print_notice.h"
-#include "util/base/str.h"
-
-/* The caller reports the revision that it finally selects. */
-static void print_unless_revision(const char *line)
-{
-	if (!str_has_prefix(line, "revision "))
-		print_notice(line);
-}
 
 int backups_list(struct backups *b, struct err *e)
 {
@@ -60,13 +52,14 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	database_close(d);
 	d->in.identity = b->identity;
 	d->in.target.revision = revision;
+	d->in.target.hides_revision = true;
 	d->lends = d == b->newest;
 	d->lender = d->lends ? NULL : b->newest;
 	/* A restore makes etcd use revisions a second time. */
 	if (name == NULL && b->timeline != NULL &&
 	    b->set->points.timelines.count > 1)
 		d->in.target.timeline = timeline_at(b, revision)->newest->name;
-	if (database_open(d, &ref, &o, print_unless_revision, e) == 0) {
+	if (database_open(d, &ref, &o, print_notice, e) == 0) {
 		if (database_check(d, e) < 0)
 			return -1;
 		return etcd_prefix_restrict(b->prefix, &d->view, e);

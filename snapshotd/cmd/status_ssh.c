@@ -185,15 +185,16 @@ static void warn_about_recipients(struct report *r)
 static bool is_outdated(const struct report *r, const struct json *d,
                         const char *warning)
 {
-	const char *name = strstr(warning, OFFSITE_NODE_WARNING);
+	const struct json *about =
+		json_lookup_item(json_find(d, "nodes"), "warning", warning);
 
-	for (size_t n = 0; name != NULL && n < r->count; n++) {
+	for (size_t n = 0; about != NULL && n < r->count; n++) {
 		const struct json *other = json_lookup_item(
 			json_find(r->rows[n].status, "destinations"), "name",
 			json_text_at(d, "name"));
 		const struct json *node = json_lookup_item(
 			json_find(other, "nodes"), "node",
-			name + strlen(OFFSITE_NODE_WARNING));
+			json_text_at(about, "node"));
 
 		if (json_lookup_flag(node, "active") &&
 		    json_lookup_number(other, "checked", 0) >=

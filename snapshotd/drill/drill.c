@@ -74,12 +74,6 @@ static int check_space(const struct drill_run *w, unsigned copies,
 	                        disk_space_for_repair(copies * bytes), e);
 }
 
-static void print_warning(const char *line)
-{
-	if (str_has_prefix(line, "warning: "))
-		cli_notice(line);
-}
-
 static void print_nothing(const char *line)
 {
 	(void)line;
@@ -99,11 +93,12 @@ static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
 	struct snapshot_file used;
 	int rc;
 
+	target.hides_revision = true;
 	target.out_time_ms = &w->out->data_ms;
 	if (w->bar != NULL)
 		progress_hide(w->bar, true);    /* the replay has its own */
 	rc = pitr_open(&target, w->ref, w->source->backups.identity,
-	               w->is_manual ? print_warning : print_nothing, &used,
+	               w->is_manual ? cli_notice : print_nothing, &used,
 	               out_fd, e);
 	if (w->bar != NULL)
 		progress_hide(w->bar, false);

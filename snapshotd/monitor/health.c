@@ -33,6 +33,7 @@ static void fail(struct health *h, const char *fmt, ...)
 	va_list ap;
 
 	h->ok = false;
+	h->about = NULL;
 	va_start(ap, fmt);
 	(void)vsnprintf(h->why, sizeof(h->why), fmt, ap);
 	va_end(ap);
@@ -231,8 +232,10 @@ static void check_destinations(const struct metrics *m, struct health *h)
 
 	for (size_t i = 0; h->ok && i < m->destination_count; i++) {
 		health_evaluate_destination(m, &m->dests[i], &one);
-		if (!one.ok)
-			fail(h, "%s", one.why);
+		if (one.ok)
+			continue;
+		fail(h, "%s", one.why);
+		h->about = &m->dests[i];
 	}
 }
 

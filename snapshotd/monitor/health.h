@@ -18,6 +18,7 @@ struct health {
 	bool ok;
 	int64_t age_s;          /* of the last verified snapshot; -1: none */
 	char why[400];
+	const struct metrics_destination *about;        /* of `why`, or NULL */
 };
 
 /* Evaluate the health, with an explanation in either case. */

@@ -167,17 +167,24 @@ static void warn_about_uploads(const struct metrics_destination *d, int64_t now,
 		           d->unrepaired);
 }
 
+const char *offsite_node_warning(const struct inventory_node *n,
+                                 char out[OFFSITE_TEXT])
+{
+	(void)snprintf(out, OFFSITE_TEXT, "it has no %sbackups from %s",
+	               n->snapshot_at != 0 || n->until_ms != 0 ? "recent " : "",
+	               n->name);
+	return out;
+}
+
 static void warn_about_nodes(const struct inventory *v, struct strvec *out)
 {
 	const struct inventory_node *pair[2];
+	char text[OFFSITE_TEXT];
 
 	for (const struct inventory_node *n = v->nodes;
 	     n < v->nodes + v->node_count; n++)
 		if (!n->is_active)
-			strvec_add(out,
-			           "it has no %s" OFFSITE_NODE_WARNING "%s",
-			           n->snapshot_at != 0 || n->until_ms != 0
-			           ? "recent " : "", n->name);
+			strvec_add(out, "%s", offsite_node_warning(n, text));
 	if (inventory_nodes_disagree(v, pair))
 		strvec_add(out, "the nodes have different recipients: %s has "
 		           "%s, and %s has %s", pair[0]->name,

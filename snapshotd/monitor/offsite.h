@@ -22,7 +22,8 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 /* Add what needs attention in a destination, whether or not it is healthy. */
 void offsite_warnings(const struct metrics_destination *d, int64_t now,
                       struct strvec *out);
-/* The warning about an inactive node ends with this text and its name. */
-#define OFFSITE_NODE_WARNING "backups from "
+/* Format the one of those warnings that is about an inactive node. */
+const char *offsite_node_warning(const struct inventory_node *n,
+                                 char out[OFFSITE_TEXT]);
 
 #endif

@@ -248,7 +248,7 @@ static void print_copies(const struct metrics *m, const struct health *overall,
 	health_evaluate_destination(m, d, &h);
 	line(&l, STATUS_NEUTRAL, "copies", "%s: %s", d->name,
 	     offsite_describe(d, m->now.wall, h.ok, text));
-	if (!h.ok && strstr(overall->why, h.why) == NULL)
+	if (!h.ok && overall->about != d)
 		status_print_line(b, "problem", h.why);
 	offsite_warnings(d, m->now.wall, &warnings);
 	for (size_t i = 0; i < warnings.count; i++)

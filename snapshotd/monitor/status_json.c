@@ -8,9 +8,13 @@
 
 static void print_node(const struct inventory_node *n, struct jsonout *o)
 {
+	char text[OFFSITE_TEXT];
+
 	jsonout_object(o, NULL);
 	jsonout_str(o, "node", n->name);
 	jsonout_bool(o, "active", n->is_active);
+	if (!n->is_active)
+		jsonout_str(o, "warning", offsite_node_warning(n, text));
 	if (n->snapshot_at != 0) {
 		jsonout_i64(o, "snapshot_time", n->snapshot_at);
 		jsonout_str(o, "verdict", verdict_word(n->verdict));

@@ -19,6 +19,7 @@ struct pitr {
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	bool looks_back;                /* the caller can read older revisions
 	                                 * from the snapshot itself */
+	bool hides_revision;            /* no notice names the result */
 	/* If set, a replay adds no digest, and this receives a compressed copy
 	 * of its result (pitr_archive.h), which the caller closes. */
 	int *out_archive;

@@ -105,8 +105,10 @@ static void warn_uncertain(const struct pitr_run *j)
 
 void pitr_report_result(struct pitr_run *j)
 {
-	skip_routine(j);
-	report_choice(j);
+	if (!j->m->hides_revision) {
+		skip_routine(j);
+		report_choice(j);
+	}
 	warn_uncertain(j);
 }
 

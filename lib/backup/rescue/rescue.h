@@ -78,6 +78,7 @@ struct rescue_options {
 	 * it, if that has no WAL.  The order is otherwise arbitrary. */
 	char *const *paths;
 	size_t path_count;
+	const char *relative_to;        /* for names in the report, or NULL */
 	const struct snapshot_file *stored;     /* more snapshots */
 	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */

@@ -447,7 +447,7 @@ static int open_part(struct part *p, const struct rescue *r,
 		return err_nomem(e);
 	*o = (struct rescue_options){
 		.paths = p->paths, .stored = p->stored,
-		.identity = all->identity,
+		.identity = all->identity, .relative_to = all->relative_to,
 	};
 	for (size_t i = 0; i < all->path_count; i++)
 		if (h->has_argument[i])

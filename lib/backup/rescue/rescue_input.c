@@ -48,6 +48,7 @@ static bool exists(const char *path)
 const char *rescue_input_name(const struct rescue *r, const char *path,
                               char out[ESCAPE_MAX])
 {
+	const char *top = r->options->relative_to;
 	char packed[PATH_MAX];
 
 	for (size_t i = 0; r->packed != NULL && i < r->packed->count; i++) {
@@ -60,6 +61,9 @@ const char *rescue_input_name(const struct rescue *r, const char *path,
 		               dir->name, rest);
 		return escape_name(packed, out);
 	}
+	if (top != NULL && str_has_prefix(path, top) &&
+	    path[strlen(top)] == '/')
+		path += strlen(top) + 1;
 	return escape_name(path, out);
 }
 
