@@ -82,14 +82,11 @@ static void append_file(struct buf *b, const struct answers *a)
 /* Write and validate the file. An existing file is never overwritten. */
 static int write_new(const char *file, const struct buf *text, struct err *e)
 {
-	struct config c = CONFIG_INIT;
-	int rc;
+	AUTO(config_clear) struct config c = CONFIG_INIT;
 
 	if (atomic_file_save(file, text, 0600, false, e) < 0)
 		return err_wrap(e, "write '%s'", file);
-	rc = validate_read(file, &c, e);
-	config_clear(&c);
-	return rc;
+	return validate_read(file, &c, e);
 }
 
 static int cmd_init(struct cli *cli)

@@ -208,15 +208,12 @@ int ownership_set_managers(struct live_cluster *c, struct ownership_patch *p,
                            const struct json *managers, struct json **out,
                            struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout patch = JSONOUT_INIT(&body, 0);
-	int rc;
 
 	begin_patch(&patch, p, p->live, "managedFields");
 	put_managers(NULL, managers, &patch);
-	rc = send_patch(c, p, &patch, out, e);
-	buf_close(&body);
-	return rc;
+	return send_patch(c, p, &patch, out, e);
 }
 
 /* The patch of the owners makes Lifeboat their manager, so it comes first. */

@@ -101,7 +101,7 @@ static int add_history(struct recovery_rescue *x,
                        const struct rescue_history *only, struct err *e)
 {
 	struct history *h = &x->histories[x->history_count++];
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	h->has_host = calloc(x->count, sizeof(*h->has_host));
 	if (h->has_host == NULL)
@@ -123,7 +123,6 @@ static int add_history(struct recovery_rescue *x,
 		rescue_history_describe(only, &text);
 	}
 	STR_COPY(h->description, text.len > 0 ? text.data : "");
-	buf_close(&text);
 	return 0;
 }
 
@@ -229,28 +228,26 @@ static void report_lines(const struct recovery_rescue *x, const char *subject,
 static void report_doubtful(const struct recovery_rescue *x,
                             const struct rescue_report *result)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	if (result->doubtful_count > 0)
 		rescue_format_doubtful(result, &text);
 	if (text.len > 0)
 		reporter_warn(&x->r->session.events, "doubtful", "%s",
 		              text.data);
-	buf_close(&text);
 	report_lines(x, "doubtful", &result->doubtful_keys, SHOWN_KEYS);
 }
 
 static void report_loss(const struct recovery_rescue *x,
                         const struct rescue_report *result)
 {
-	struct buf ranges = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf ranges = BUF_INIT(BUF_MAX_LINE);
 
 	report_lines(x, "data loss", &result->losses, SIZE_MAX);
 	rescue_format_ranges(result, SHOWN_RANGES, &ranges);
 	if (ranges.len > 0)
 		reporter_warn(&x->r->session.events, "data loss",
 		              "revisions %s", ranges.data);
-	buf_close(&ranges);
 	report_doubtful(x, result);
 	report_lines(x, "probably lost", &result->named_keys, SHOWN_KEYS);
 }

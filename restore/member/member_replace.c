@@ -90,7 +90,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 static int ask_endpoints(struct members *j, struct etcd_discovery *r,
                          struct err *e)
 {
-	struct etcd_maintenance_status_result *of =
+	AUTO_FREE struct etcd_maintenance_status_result *of =
 		calloc(etcd_client_count(j->c), sizeof(*of));
 	size_t n = of == NULL ? 0 : etcd_client_count(j->c);
 	int rc = of == NULL ? err_nomem(e) : -1;
@@ -111,7 +111,6 @@ static int ask_endpoints(struct members *j, struct etcd_discovery *r,
 		if (of[k].rc == 0)
 			split_brain_add(j->split, etcd_client_url(j->c, k),
 			                &of[k].status);
-	free(of);
 	return rc;
 }
 
@@ -317,7 +316,7 @@ static int start(struct members *j, struct err *e)
 {
 	const struct etcd_cluster_member *m = etcd_cluster_find(&j->all,
 	                                                        j->lost.id);
-	struct strvec flags = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
 	int rc;
 
 	if (m != NULL && m->name[0] != '\0')
@@ -328,7 +327,6 @@ static int start(struct members *j, struct err *e)
 		rc = j->s->start != NULL ? run(j, &flags, e)
 		     : member_start_hint_print(&j->lost, &flags, j->s->json, e);
 	(void)fflush(stdout);
-	strvec_clear(&flags);
 	return rc;
 }
 
@@ -429,7 +427,8 @@ static struct etcd_client *connect_to(void *arg, size_t i, struct err *e)
 
 static int compare_data(struct members *j, struct err *e)
 {
-	struct divergence_one *of = calloc(j->all.count + 1, sizeof(*of));
+	AUTO_FREE struct divergence_one *of =
+		calloc(j->all.count + 1, sizeof(*of));
 
 	if (of == NULL)
 		return err_nomem(e);
@@ -441,7 +440,6 @@ static int compare_data(struct members *j, struct err *e)
 	divergence_compare_data(of, j->all.count, connect_to, j);
 	for (size_t i = 0; i < j->all.count; i++)
 		j->seen[i].data = of[i].data;
-	free(of);
 	return interrupt_check(e);
 }
 

@@ -56,23 +56,19 @@ static int open_database(struct download *d,
                          struct err *e)
 {
 	struct backfill *b = d->backfill;
-	struct mem_bucket meta = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
 	unsigned char sum[DIGEST_LEN];
-	int rc;
 
 	if (digest_final(&d->digest, sum, e) < 0)
 		return -1;
 	if (memcmp(sum, expected, DIGEST_LEN) != 0)
 		return err_set(e, ERR_CORRUPT, "the snapshot does not match "
 		               "its SHA-256");
-	if (tree_open(&b->tree, b->file.fd, e) < 0)
+	if (tree_open(&b->tree, b->file.fd, e) < 0 ||
+	    buckets_copy(&b->tree, "meta", &meta, e) < 0)
 		return -1;
-	rc = buckets_copy(&b->tree, "meta", &meta, e);
-	if (rc == 0)
-		rc = buckets_revision(&b->tree, &meta, &b->revision, e);
 	b->compacted = buckets_compacted(&meta);
-	mem_bucket_close(&meta);
-	return rc;
+	return buckets_revision(&b->tree, &meta, &b->revision, e);
 }
 
 int backfill_fetch(struct backfill *b, struct etcd_client *c, size_t endpoint,

@@ -128,7 +128,7 @@ static int open_base(const struct drill_run *w, int *out_fd, struct err *e)
 static int fetch(struct drill_run *w, const struct pitr *target,
                  const char *work, struct err *e)
 {
-	struct atomic_file copy = ATOMIC_FILE_INIT;
+	AUTO(atomic_file_close) struct atomic_file copy = ATOMIC_FILE_INIT;
 	int fd, rc;
 
 	if ((target != NULL ? open_target(w, *target, &fd, e)
@@ -139,7 +139,6 @@ static int fetch(struct drill_run *w, const struct pitr *target,
 		rc = snapshot_file_copy(fd, &copy, e);
 	if (rc == 0)
 		rc = atomic_file_publish_as(&copy, w->base.name, e);
-	atomic_file_close(&copy);
 	(void)close(fd);
 	return rc;
 }
@@ -450,8 +449,7 @@ static void classify_location(struct drill_run *w, const struct settings *s,
 static int find_files(struct drill_run *w, struct err *e)
 {
 	const char *dir = w->is_in_place ? w->s->dir : tempfile_dir();
-	struct age_keys keys = AGE_KEYS_INIT;
-	int rc;
+	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
 
 	if (realpath(dir, w->directory) == NULL)
 		return err_sys(e, "cannot find '%s'", dir);
@@ -460,9 +458,7 @@ static int find_files(struct drill_run *w, struct err *e)
 		return err_nomem(e);
 	if (w->source->backups.identity == NULL)
 		return 0;
-	rc = age_key_read(&keys, w->source->backups.identity, e);
-	age_key_clear(&keys);
-	if (rc < 0)
+	if (age_key_read(&keys, w->source->backups.identity, e) < 0)
 		return -1;
 	return age_identity_share(w->source->backups.identity, &w->identity, e);
 }

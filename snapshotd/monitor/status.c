@@ -241,7 +241,7 @@ static void print_copies(const struct metrics *m, const struct health *overall,
                          const struct metrics_destination *d, struct buf *b)
 {
 	const struct lines l = { .b = b, .print = print_text };
-	struct strvec warnings = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	char text[OFFSITE_TEXT];
 	struct health h;
 
@@ -255,7 +255,6 @@ static void print_copies(const struct metrics *m, const struct health *overall,
 		line(&l, STATUS_WARNING, "warning", "%s: %s", d->name,
 		     warnings.list[i]);
 	b->failed |= warnings.failed;
-	strvec_clear(&warnings);
 }
 
 void status_print(const struct metrics *m, struct buf *b)

@@ -56,7 +56,7 @@ void status_json_destination(const struct metrics_destination *d,
                              const struct health *h, int64_t now,
                              struct jsonout *o)
 {
-	struct strvec warnings = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 
 	jsonout_str(o, "name", d->name);
 	if (status_of_destination(d, h) == STATUS_WARNING)
@@ -69,7 +69,6 @@ void status_json_destination(const struct metrics_destination *d,
 	offsite_warnings(d, now, &warnings);
 	json_strvec_put(o, "warnings", &warnings);
 	o->b->failed |= warnings.failed;
-	strvec_clear(&warnings);
 }
 
 static void print_offsite(const struct metrics *m, struct jsonout *o)

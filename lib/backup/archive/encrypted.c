@@ -175,9 +175,9 @@ int encrypted_manifest(int fd, struct buf *out, struct err *e)
 static int compute_digest(int fd, const struct header *s,
                           char hex[DIGEST_HEX + 1], struct err *e)
 {
-	struct digest d = DIGEST_INIT;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	struct source f = { .fd = fd, .at = s->len };
-	char *chunk = malloc(CHUNK);
+	AUTO_FREE char *chunk = malloc(CHUNK);
 	size_t n = 1;
 	int rc = chunk == NULL ? err_nomem(e) : digest_init(&d, e);
 
@@ -188,8 +188,6 @@ static int compute_digest(int fd, const struct header *s,
 	digest_update(&d, s->manifest.data, s->manifest.len);
 	if (rc == 0)
 		rc = digest_final_hex(&d, hex, e);
-	digest_clear(&d);
-	free(chunk);
 	return rc;
 }
 
@@ -233,8 +231,8 @@ int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
                         struct buf *out, struct err *e)
 {
 	enum { SALT = 16, SEALED = AGE_FILE_CHUNK + AGE_CRYPT_TAG };
-	struct age_file a = AGE_FILE_INIT;
-	struct header s = HEADER_INIT;
+	AUTO(age_file_close) struct age_file a = AGE_FILE_INIT;
+	AUTO(header_close) struct header s = HEADER_INIT;
 	const unsigned char *data;
 	size_t len;
 	int rc = read_header(&s, fd, e);
@@ -249,8 +247,6 @@ int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
 	while (rc == 0 && (rc = age_file_next(&a, &data, &len, e)) == 0 &&
 	       len > 0)
 		rc = buf_collect(out, data, len, e);
-	age_file_close(&a);
-	header_close(&s);
 	return rc;
 }
 

@@ -164,8 +164,8 @@ static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 static int inspect_members(struct catalog_entry *en, struct archive_in *a,
                            struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct tar_entry *p = NULL;
 	int rc;
 
@@ -180,8 +180,6 @@ static int inspect_members(struct catalog_entry *en, struct archive_in *a,
 		         manifest_parse(&m, text.data, text.len, e) == 0)
 			from_manifest(en, CATALOG_RKE_ZIP, &m);
 	}
-	manifest_clear(&m);
-	buf_close(&text);
 	return rc;
 }
 

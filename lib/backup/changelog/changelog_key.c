@@ -11,23 +11,17 @@ int changelog_key_make(struct age_crypt *c, const char *recipients,
                        struct buf *out, struct err *e)
 {
 	unsigned char key[AGE_CRYPT_KEY];
-	struct age_file f = AGE_FILE_INIT;
-	struct age_keys to = AGE_KEYS_INIT;
-	int rc = digest_random(key, sizeof(key), e);
+	AUTO(age_file_close) struct age_file f = AGE_FILE_INIT;
+	AUTO(age_key_clear) struct age_keys to = AGE_KEYS_INIT;
+	int rc = -1;
 
-	if (rc == 0)
-		rc = age_key_add_all(&to, recipients, e);
-	if (rc == 0)
-		rc = age_file_write_to(&f, &to, NULL, buf_collect, out, e);
-	if (rc == 0)
-		rc = age_file_put(&f, key, sizeof(key), e);
-	if (rc == 0)
-		rc = age_file_finish(&f, e);
-	if (rc == 0)
+	if (digest_random(key, sizeof(key), e) == 0 &&
+	    age_key_add_all(&to, recipients, e) == 0 &&
+	    age_file_write_to(&f, &to, NULL, buf_collect, out, e) == 0 &&
+	    age_file_put(&f, key, sizeof(key), e) == 0 &&
+	    age_file_finish(&f, e) == 0)
 		rc = age_crypt_open(c, key, true, e);
 	explicit_bzero(key, sizeof(key));
-	age_file_close(&f);
-	age_key_clear(&to);
 	return rc;
 }
 

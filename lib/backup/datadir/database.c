@@ -24,17 +24,14 @@ int database_find_scratch(struct database *d, struct err *e)
 
 static int send_warnings(const struct database *d, struct err *e)
 {
-	struct buf lines = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf lines = BUF_INIT(BUF_MAX_TEXT);
 	const char *at, *end;
-	int rc;
 
 	database_extract_warnings(&d->in, &lines);
-	rc = buf_check(&lines, e);
 	at = lines.len > 0 ? lines.data : "";
 	for (; (end = strchr(at, '\n')) != NULL; at = end + 1)
 		notice_send(d->in.notice, "warning: %.*s", (int)(end - at), at);
-	buf_close(&lines);
-	return rc;
+	return buf_check(&lines, e);
 }
 
 /* Check that the database is intact and has a supported storage version. */

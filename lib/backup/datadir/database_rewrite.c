@@ -179,17 +179,13 @@ static int write_compact_from_archive(struct database_rewrite *w,
                                       const struct membership_reset_options *o,
                                       struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = tempfile_open(&t, w->in->spill_dir, e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
-	if (rc == 0)
-		rc = copy_to(w, t.fd, true, e);
-	if (rc == 0)
-		rc = database_extract_judge(w->in, e);
-	if (rc == 0)
-		rc = patch(w, o, t.fd, e);
-	tempfile_close(&t);
-	return rc;
+	if (tempfile_open(&t, w->in->spill_dir, e) < 0 ||
+	    copy_to(w, t.fd, true, e) < 0 ||
+	    database_extract_judge(w->in, e) < 0)
+		return -1;
+	return patch(w, o, t.fd, e);
 }
 
 /* The check and the rewrite read the input concurrently. */

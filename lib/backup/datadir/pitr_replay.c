@@ -69,22 +69,17 @@ static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
 {
 	const bool is_temporary = j->m->into == NULL;
 	const bool adds_digest = is_temporary && j->m->out_archive == NULL;
-	struct outfile out = OUTFILE_INIT;
-	int rc = outfile_open(&out, fd, 0, "database", e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
 
+	if (outfile_open(&out, fd, 0, "database", e) < 0)
+		return -1;
 	out.lazy = is_temporary;
-	if (rc == 0)
-		rc = replay_write(o, &out, e);
-	if (rc == 0)
-		rc = database_done(j->d, e);
-	if (rc == 0) {
-		/* Otherwise the kernel would soon write the copy to disk. */
-		database_drop_copy(j->d);
-		rc = adds_digest ? database_rewrite_add_digest(&out, e)
-		                 : outfile_flush(&out, e);
-	}
-	outfile_close(&out);
-	return rc;
+	if (replay_write(o, &out, e) < 0 || database_done(j->d, e) < 0)
+		return -1;
+	/* Otherwise the kernel would soon write the copy to disk. */
+	database_drop_copy(j->d);
+	return adds_digest ? database_rewrite_add_digest(&out, e)
+	                   : outfile_flush(&out, e);
 }
 
 /* A replay reads the change log before it writes, so the caller's file is still

@@ -12,7 +12,7 @@
 void pitr_report_source(struct pitr_run *j)
 {
 	const struct recovery_path *p = &j->path;
-	struct buf logs = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf logs = BUF_INIT(BUF_MAX_LINE);
 	char skipped[CATALOG_SKIPPED_MAX];
 
 	recovery_faults_report(&j->set->points, j->notice, NULL);
@@ -32,7 +32,6 @@ void pitr_report_source(struct pitr_run *j)
 	if (j->set->announces || j->set->points.faults.count > 0)
 		notice_send(j->notice, "using %s%s", j->base.label,
 		            logs.len > 0 ? logs.data : "");
-	buf_close(&logs);
 }
 
 /* The change after the target is shown so that the operator can confirm the

@@ -82,17 +82,15 @@ static int inspect_keys(struct exporter *x, struct err *e)
 
 static int add_digest(struct exporter *x, struct err *e)
 {
-	struct outfile out = OUTFILE_INIT;
-	int rc = outfile_open(&out, x->file.fd, x->db.size_bytes, x->o->output,
-	                      e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
 
-	if (rc == 0)
-		rc = database_rewrite_add_digest(&out, e);
-	if (rc == 0)
-		rc = outfile_sync(&out, e);
+	if (outfile_open(&out, x->file.fd, x->db.size_bytes, x->o->output,
+	                 e) < 0 ||
+	    database_rewrite_add_digest(&out, e) < 0 ||
+	    outfile_sync(&out, e) < 0)
+		return -1;
 	x->r->size_bytes = out.size;
-	outfile_close(&out);
-	return rc;
+	return 0;
 }
 
 /* Return the reason why the file that was read back is wrong, or NULL. */

@@ -67,7 +67,7 @@ static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
 static int open_snapshot(struct rescue *r, struct rescue_source *s,
                          const struct snapshot_file *f, struct err *e)
 {
-	struct database d = DATABASE_INIT;
+	AUTO(database_close) struct database d = DATABASE_INIT;
 	int rc;
 
 	s->origin = RESCUE_COPY;
@@ -93,7 +93,6 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	}
 	if (rc == 0)
 		rc = map_file(s, d.copy.fd >= 0 ? d.copy.fd : d.in.fd, e);
-	database_close(&d);
 	return rc;
 }
 

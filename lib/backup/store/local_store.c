@@ -229,25 +229,24 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 static int digest_fd(int fd, const char *name, struct atomic_file *copy,
                      unsigned char out[DIGEST_LEN], struct err *e)
 {
-	struct digest d = DIGEST_INIT;
-	char *chunk = malloc(CHUNK);
-	ssize_t n = 1;
-	int rc = chunk == NULL ? err_nomem(e) : digest_init(&d, e);
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
+	AUTO_FREE char *chunk = malloc(CHUNK);
+	ssize_t n;
 
-	for (off_t at = 0; rc == 0 && n > 0; at += n) {
-		n = file_read_at(fd, chunk, CHUNK, (uint64_t)at);
-		if (n < 0)
-			rc = err_sys(e, "cannot read '%s'", name);
-		if (n > 0)
-			digest_update(&d, chunk, (size_t)n);
-		if (n > 0 && copy != NULL)
-			rc = atomic_file_write(copy, chunk, (size_t)n, e);
+	if (chunk == NULL)
+		return err_nomem(e);
+	if (digest_init(&d, e) < 0)
+		return -1;
+	for (uint64_t at = 0; (n = file_read_at(fd, chunk, CHUNK, at)) > 0;
+	     at += (uint64_t)n) {
+		digest_update(&d, chunk, (size_t)n);
+		if (copy != NULL &&
+		    atomic_file_write(copy, chunk, (size_t)n, e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = digest_final(&d, out, e);
-	digest_clear(&d);
-	free(chunk);
-	return rc;
+	if (n < 0)
+		return err_sys(e, "cannot read '%s'", name);
+	return digest_final(&d, out, e);
 }
 
 /* Succeed if the existing file has the digest `md`. */

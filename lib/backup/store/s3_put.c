@@ -125,24 +125,21 @@ static int begin(struct transfer *j, struct err *e)
 
 static int upload_part(struct transfer *j, unsigned number, struct err *e)
 {
-	struct strvec q = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
 	struct s3_call c = {
 		.method = "PUT", .key = j->key, .query = &q,
 		.body = j->buffer, .on_header = on_header, .arg = j,
 	};
-	int rc = read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX,
-	                    &c.body_len, e);
 
 	j->tag[0] = '\0';
 	strvec_add(&q, "partNumber=%u", number);
 	strvec_add(&q, "uploadId=%s", j->upload);
-	if (rc == 0)
-		rc = strvec_check(&q, e);
-	if (rc == 0)
-		rc = s3_call(j->s, &c, e);
+	if (read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX, &c.body_len,
+	               e) < 0 ||
+	    strvec_check(&q, e) < 0 || s3_call(j->s, &c, e) < 0)
+		return -1;
 	strvec_add(&j->tags, "%s", j->tag);
-	strvec_clear(&q);
-	return rc;
+	return 0;
 }
 
 static int finish(struct transfer *j, struct err *e)

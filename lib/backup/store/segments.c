@@ -304,7 +304,7 @@ int segments_read_tail(struct store *s, const char *name,
 
 int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
 {
-	struct store_reader r = STORE_READER_INIT;
+	AUTO(store_reader_close) struct store_reader r = STORE_READER_INIT;
 	struct tempfile t = TEMPFILE_INIT;
 	int rc = segments_read(s, name, &r, e);
 
@@ -318,7 +318,6 @@ int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
 			break;
 		rc = segments_read(s, name, &r, e);
 	}
-	store_reader_close(&r);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
@@ -328,7 +327,7 @@ int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
 static int find_last(struct store *s, const char *name, struct segment *out,
                      struct err *e)
 {
-	struct store_list all = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
 	char path[SEGMENTS_PATH];
 	int rc = 0;
 
@@ -342,7 +341,6 @@ static int find_last(struct store *s, const char *name, struct segment *out,
 				offset_of(all.items[i].name),
 				all.items[i].size,
 			};
-	store_list_clear(&all);
 	if (rc == 0 && out->at == 0)
 		return err_set(e, ERR_MISSING, "'%s' has no segments", name);
 	return rc;
@@ -400,7 +398,7 @@ int segments_find_orphans(struct store *s, const struct store_list *files,
 int segments_open_last(struct store *s, const char *name, int *out_fd,
                        struct err *e)
 {
-	struct buf data = BUF_INIT(STORE_READ_MAX);
+	AUTO(buf_close) struct buf data = BUF_INIT(STORE_READ_MAX);
 	struct tempfile t = TEMPFILE_INIT;
 	char path[SEGMENTS_PATH];
 	struct segment last;
@@ -414,7 +412,6 @@ int segments_open_last(struct store *s, const char *name, int *out_fd,
 		rc = tempfile_open(&t, NULL, e);
 	if (rc == 0)
 		rc = tempfile_write(&t, 0, data.data, data.len, e);
-	buf_close(&data);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 

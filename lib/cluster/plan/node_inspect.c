@@ -236,8 +236,7 @@ static int require_for_pod(const struct node_tar *t, const char *name,
 static int require_for_service(const struct node_tar *t, struct strvec *out,
                                struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
-	int rc;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 
 	read_env(t, ETCD_ENV, &l);
 	for (size_t i = 0; i < l.env.count; i++) {
@@ -246,9 +245,7 @@ static int require_for_service(const struct node_tar *t, struct strvec *out,
 		if (end != NULL && str_has_prefix(l.env.list[i], "ETCD_"))
 			require(t, end + strlen("_FILE="), out);
 	}
-	rc = l.env.failed ? err_nomem(e) : 0;
-	launch_clear(&l);
-	return rc;
+	return l.env.failed ? err_nomem(e) : 0;
 }
 
 static void require_for_roles(const struct node_tar *t, struct strvec *out)

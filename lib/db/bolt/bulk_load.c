@@ -322,17 +322,14 @@ static int put_inline(struct bulk_load *d, struct err *e)
 	const struct bulk_load_level *l = &d->levels[0];
 	size_t n = d->height == 0 ? 0 : l->n;
 	size_t size = n == 0 ? PAGE_HEADER : (size_t)l->size;
-	unsigned char *v = calloc(1, PAGE_BUCKET_HEADER + size);
-	int rc;
+	AUTO_FREE unsigned char *v = calloc(1, PAGE_BUCKET_HEADER + size);
 
 	if (v == NULL)
 		return err_nomem(e);
 	bytes_put_le64(v + 8, d->sequence);
 	format_leaf(v + PAGE_BUCKET_HEADER, 0, 0, l->items, n);
-	rc = mem_bucket_put(&d->top, d->bucket, d->bucket_len, v,
-	                    PAGE_BUCKET_HEADER + size, e);
-	free(v);
-	return rc;
+	return mem_bucket_put(&d->top, d->bucket, d->bucket_len, v,
+	                      PAGE_BUCKET_HEADER + size, e);
 }
 
 int bulk_load_bucket_end(struct bulk_load *d, struct err *e)
@@ -365,9 +362,8 @@ int bulk_load_adopt(struct bulk_load *d, const void *name, size_t len,
 
 static int write_metas(struct bulk_load *d, const struct meta *m, struct err *e)
 {
-	unsigned char *b = calloc(2, d->page_size);
+	AUTO_FREE unsigned char *b = calloc(2, d->page_size);
 	struct meta older = *m;
-	int rc;
 
 	if (b == NULL)
 		return err_nomem(e);
@@ -375,9 +371,7 @@ static int write_metas(struct bulk_load *d, const struct meta *m, struct err *e)
 	older.txid--;
 	meta_format(m->txid % 2 == 0 ? m : &older, 0, b);
 	meta_format(m->txid % 2 == 0 ? &older : m, 1, b + d->page_size);
-	rc = outfile_put_at(d->out, 0, b, 2 * d->page_size, e);
-	free(b);
-	return rc;
+	return outfile_put_at(d->out, 0, b, 2 * d->page_size, e);
 }
 
 int bulk_load_finish(struct bulk_load *d, uint64_t txid, uint64_t sequence,

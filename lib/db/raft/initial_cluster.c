@@ -150,32 +150,26 @@ static int member_id(struct initial_cluster_one *one, const char *token,
 
 static int cluster_id(struct initial_cluster *m, struct err *e)
 {
-	struct buf b = BUF_INIT(INITIAL_CLUSTER_MAX * 8);
+	AUTO(buf_close) struct buf b = BUF_INIT(INITIAL_CLUSTER_MAX * 8);
 	unsigned char id[8];
-	int rc;
 
 	for (size_t i = 0; i < m->n; i++) {
 		bytes_put_be64(id, m->list[i].id);
 		buf_append(&b, id, sizeof(id));
 	}
-	rc = sha1_id(&b, &m->cluster_id, e);
-	buf_close(&b);
-	return rc;
+	return sha1_id(&b, &m->cluster_id, e);
 }
 
 int initial_cluster_bind_to_data(struct initial_cluster *m, const void *digest,
                                  size_t len, struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_LINE);
 	unsigned char id[8];
-	int rc;
 
 	bytes_put_be64(id, m->cluster_id);
 	buf_append(&b, id, sizeof(id));
 	buf_append(&b, digest, len);
-	rc = sha1_id(&b, &m->cluster_id, e);
-	buf_close(&b);
-	return rc;
+	return sha1_id(&b, &m->cluster_id, e);
 }
 
 static int derive_ids(struct initial_cluster *m, const char *token,

@@ -359,13 +359,10 @@ static int visit_intact(struct wal_in *w, wal_record_fn visit, void *arg,
 
 int wal_each_intact(int fd, wal_record_fn visit, void *arg, struct err *e)
 {
-	struct wal_in w;
-	int rc;
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 
 	wal_in_open(&w, fd, 0);
-	rc = visit_intact(&w, visit, arg, e);
-	wal_in_close(&w);
-	return rc;
+	return visit_intact(&w, visit, arg, e);
 }
 
 void wal_in_close(struct wal_in *w)
