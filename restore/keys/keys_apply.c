@@ -18,11 +18,6 @@
 
 enum { KEYS_SAVE_NAME = 96 };
 
-static void ignore_notice(const char *line)
-{
-	(void)line;
-}
-
 /* If the newest backup is unreadable, all values are saved.  The directory of a
  * single file is no location that the user has chosen. */
 static bool open_newest(const struct keys_args *a, struct database *d)
@@ -36,7 +31,7 @@ static bool open_newest(const struct keys_args *a, struct database *d)
 	ref = backup_ref_in(ref.set, NULL);
 	ref.set->announces = false;
 	d->in.identity = a->q.s.backups.identity;
-	return database_open(d, &ref, &o, ignore_notice, &ignored) == 0 &&
+	return database_open(d, &ref, &o, database_no_notice, &ignored) == 0 &&
 	       database_done(d, &ignored) == 0;
 }
 

@@ -11,6 +11,7 @@
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
+#include "backup/datadir/database.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/drill/drill_run.h"
 #include "snapshotd/repository/selection.h"
@@ -74,11 +75,6 @@ static int check_space(const struct drill_run *w, unsigned copies,
 	                        disk_space_for_repair(copies * bytes), e);
 }
 
-static void print_nothing(const char *line)
-{
-	(void)line;
-}
-
 static void set_base(struct drill_run *w, const struct catalog_entry *en)
 {
 	w->base = *en;
@@ -98,7 +94,7 @@ static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
 	if (w->bar != NULL)
 		progress_hide(w->bar, true);    /* the replay has its own */
 	rc = pitr_open(&target, w->ref, w->source->backups.identity,
-	               w->is_manual ? cli_notice : print_nothing, &used,
+	               w->is_manual ? cli_notice : database_no_notice, &used,
 	               out_fd, e);
 	if (w->bar != NULL)
 		progress_hide(w->bar, false);

@@ -304,3 +304,8 @@ void database_close(struct database *d)
 		(void)close(d->scratch);
 	*d = (struct database)DATABASE_INIT;
 }
+
+void database_no_notice(const char *line)
+{
+	(void)line;
+}

@@ -81,5 +81,7 @@ int database_done(struct database *d, struct err *e) MUST_USE;
 /* After database_done(): free the extracted database.  Only `d->in` remains. */
 void database_drop_copy(struct database *d);
 void database_close(struct database *d);
+/* A notice_fn for callers that show no notices. */
+void database_no_notice(const char *line);
 
 #endif

@@ -71,11 +71,6 @@ int database_open(struct database *d, const struct backup_ref *ref,
 }
 
 /* The verification has already reported the database's warnings and losses. */
-static void drop_notice(const char *line)
-{
-	(void)line;
-}
-
 int database_open_verified(struct database *d, int fd,
                            const struct keyspace_options *o, struct err *e)
 {
@@ -93,7 +88,7 @@ int database_open_verified(struct database *d, int fd,
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	d->in.reports_losses = true;
 	if (database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
-	                  drop_notice, e) < 0)
+	                  database_no_notice, e) < 0)
 		return -1;
 	return database_check(d, e);
 }

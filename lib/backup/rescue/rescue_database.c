@@ -33,12 +33,6 @@ static int map_file(struct rescue_source *s, int fd, struct err *e)
 
 /* ---- snapshots ---- */
 
-/* The report describes each source, so the reader's remarks add nothing. */
-static void ignore_notice(const char *text)
-{
-	(void)text;
-}
-
 static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
                          struct err *e)
 {
@@ -73,7 +67,8 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	s->origin = RESCUE_COPY;
 	d.in.identity = r->options->identity;
 	d.in.reports_losses = true;
-	rc = database_load_file(&d, f, ignore_notice, e);
+	/* The report describes each source, so notices add nothing. */
+	rc = database_load_file(&d, f, database_no_notice, e);
 	if (rc == 0)
 		rc = database_check(&d, e);
 	if (rc == 0 && d.in.member.is_packed_dir)
