@@ -121,6 +121,8 @@ enum diagnosis_severity {
 	X(SERVICE, "service-stopped", PROBLEM, "") /* subject: the unit */ \
 	X(COMPONENT, "component-down", PROBLEM, "") \
 	X(HIDDEN, "manifest-hidden", PROBLEM, "") \
+	X(CANNOT_RESTART, "node-cannot-restart", NOTE, \
+	  "the node may fail after a restart, so a restore is refused") \
 	X(CANNOT_START, "node-cannot-start", PROBLEM, "") \
 	X(API, "api-not-ready", PROBLEM, "") \
 	X(NO_READYZ, "api-not-checked", NOTE, "") \
@@ -448,8 +450,9 @@ void diagnosis_certs_node(struct diagnosis *d);
 void diagnosis_certs_files(struct diagnosis *d,
                            const struct distro_etcd *found);
 
-/* Check the listen URLs of this host's etcd, which is the member `m`. */
-int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,
+/* Check the listen URLs of this host's etcd, which is the member `m`.  A single
+ * member also gets its peer URL, if its database lacks that. */
+int diagnosis_listen(struct diagnosis *d, struct diagnosis_member *m,
                      struct err *e) MUST_USE;
 /* Compare the files of `m` with the image and the log of its static pod. */
 void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,

@@ -23,7 +23,8 @@ static void advise_urgent(struct diagnosis *d)
 		advice_host_ca(d);
 	else if (diagnosis_find(d, CAUSE_FILES) != NULL && full == NULL)
 		advice_node_files(d, "");
-	else if (diagnosis_find(d, CAUSE_CERTIFICATE) != NULL)
+	else if (diagnosis_find(d, CAUSE_CERTIFICATE) != NULL &&
+	         diagnosis_find(d, CAUSE_ADDRESS) == NULL)
 		advice_host_certificates(d,
 		                         diagnosis_find(d, CAUSE_CERTIFICATE));
 	else if (d->split_undecided || d->rescue_refused)

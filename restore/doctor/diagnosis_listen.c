@@ -3,7 +3,7 @@
 #include "db/distro/distro.h"
 #include "restore/doctor/diagnosis.h"
 
-int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,
+int diagnosis_listen(struct diagnosis *d, struct diagnosis_member *m,
                      struct err *e)
 {
 	struct err why = ERR_INIT;
@@ -15,6 +15,9 @@ int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,
 		return found;
 	if (node_start_etcd(&l, etcd.source, &why) < 0)
 		diagnosis_add(d, m, CAUSE_ADDRESS, "%s", why.text);
+	if (d->voters == 1 && m->peer_url[0] == '\0')
+		STR_COPY(m->peer_url,
+		         launch_setting(&l, "initial-advertise-peer-urls"));
 	launch_clear(&l);
 	return 0;
 }

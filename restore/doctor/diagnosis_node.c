@@ -173,12 +173,14 @@ int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 	/* An invalid manifest is already a finding. */
 	if (node_inspect_pod(&c.files, "kube-apiserver", &api, &why) == 1)
 		check_api(d, &api);
-	/* These checks only explain a failure. */
-	for (size_t i = 0; node_start_checks[i] != NULL; i++)
-		if (diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE &&
-		    missing.count == 0 &&
+	for (size_t i = 0; node_start_checks[i] != NULL; i++) {
+		const bool fails = diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE;
+
+		if (missing.count == 0 &&
 		    node_start_checks[i]("/", &c.files, &why) < 0)
-			diagnosis_add(d, NULL, CAUSE_CANNOT_START, "%s",
+			diagnosis_add(d, NULL, fails ? CAUSE_CANNOT_START
+			              : CAUSE_CANNOT_RESTART, "%s",
 			              ERR_TEXT(&why));
+	}
 	return strvec_check(&missing, e);
 }

@@ -412,6 +412,12 @@ int diagnosis_peers(struct diagnosis *d, struct diagnosis_member *m,
 	if (removed && !is_listed(&x, m->id) && name_removed_owner(&x, e) < 0)
 		goto out;
 	check_voters(&x, removed);
+	/* A single member needs no list, which a damaged database may lack. */
+	if (d->voters == 0 && d->member_count == 1) {
+		if (read_raft_files(&x, e) < 0)
+			goto out;
+		d->voters = raft_roles_count(&x.roles, &x.log) == 1;
+	}
 	rc = 0;
 out:
 	raft_log_close(&x.log);

@@ -72,6 +72,23 @@ static void test_nothing_is_removed_without_evidence(void **state)
 	assert_false(is_removed(&none, 1, NULL, PEER, 12));
 }
 
+static void test_voters_are_counted_only_without_later_changes(void **state)
+{
+	struct raft_roles r = { .snapshot = { .index = 8, .n_voters = 1 } };
+	struct raft_log_entry entries[] = { { .index = 9 }, { .index = 10 } };
+	const struct raft_log log = {
+		.entries = entries, .count = 2, .last_index = 10,
+	};
+
+	(void)state;
+	assert_int_equal(raft_roles_count(&r, &log), 1);
+	r.snapshot.index = 7;
+	assert_int_equal(raft_roles_count(&r, &log), 0);
+	r.snapshot.index = 8;
+	entries[1].changes_members = true;
+	assert_int_equal(raft_roles_count(&r, &log), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -79,6 +96,8 @@ int main(void)
 			test_a_removal_in_the_wal_counts_from_its_index),
 		cmocka_unit_test(test_a_snapshot_shows_a_purged_removal),
 		cmocka_unit_test(test_nothing_is_removed_without_evidence),
+		cmocka_unit_test(
+			test_voters_are_counted_only_without_later_changes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
