@@ -9,6 +9,7 @@
 #include "agent/node/node_setup.h"
 #include "agent/node/unmanaged_pod.h"
 #include "agent/system/host_ns.h"
+#include "cluster/plan/node_collect.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 
@@ -137,4 +138,15 @@ int node_facts_put(struct jsonout *o, struct err *e)
 		return -1;
 	jsonout_end(o);
 	return 0;
+}
+
+int node_facts_hint_files(struct err *e)
+{
+	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
+	struct err why = ERR_INIT;      /* `e` is the error to report */
+
+	if (node_collect_run("", &c, &why) < 0 || c.missing.count == 0)
+		return -1;
+	return err_hint(e, "'%.200s' is missing or invalid: "
+	                NODE_INSPECT_RESTORE_HINT, c.missing.list[0]);
 }

@@ -16,6 +16,7 @@ struct installation {
 	const struct node_tar *files;
 	char manifests[NODE_TAR_PATH];  /* that directory, without links */
 	bool repeats;                   /* an interrupted setup */
+	bool is_live;                   /* running pods are not stopped */
 };
 
 /* kubeadm's static pods get the names under which they are stopped. */
@@ -25,7 +26,8 @@ static void target_of(const struct installation *in,
 	for (const char *const *pod = node_inspect_pods; *pod; pod++) {
 		(void)snprintf(out, PATH_MAX, "%s/%s.yaml", in->manifests,
 		               *pod);
-		if (strcmp(out, f->path) != 0)
+		if (strcmp(out, f->path) != 0 ||
+		    (in->is_live && !unmanaged_pod_is_stopped(*pod)))
 			continue;
 		(void)snprintf(out, PATH_MAX, "%s/" DISTRO_STOPPED "%s.yaml",
 		               in->manifests, *pod);
@@ -165,6 +167,22 @@ int node_install_run(const struct node_tar *files, const struct buf *record,
 	    SYSTEMCTL(e, "enable", "--no-reload", "kubelet") < 0)
 		return -1;
 	/* This also covers the new directories and links. */
+	sync();
+	return 0;
+}
+
+int node_install_write(const struct node_tar *files, struct err *e)
+{
+	struct installation in = { .files = files, .is_live = true };
+	char real[PATH_MAX];
+
+	if (realpath(DISTRO_MANIFESTS, real) != NULL)
+		str_copy_upto(in.manifests, NODE_TAR_PATH, real, strlen(real));
+	(void)umask(022);
+	if (create_all(&in, NODE_TAR_DIRECTORY, e) < 0 ||
+	    create_all(&in, NODE_TAR_LINK, e) < 0 ||
+	    create_all(&in, NODE_TAR_FILE, e) < 0)
+		return -1;
 	sync();
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include "agent/node/node_setup.h"
 #include "agent/system/containerd.h"
 #include "agent/system/systemd.h"
+#include "backup/query/kube_minor.h"
 #include "cluster/cri/cri.h"
 #include "cluster/kube/node_certs.h"
 #include "cluster/plan/node_collect.h"
@@ -137,8 +138,11 @@ static int check_empty(const char *dir, struct err *e)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "etcd's directory '%.100s' is not empty",
 	              dir);
-	return err_hint(e, "move its contents elsewhere and keep them: they "
-	                "may be newer than any backup; see 'lifeboat rescue'");
+	(void)err_hint(e, "if only the node's files were deleted, "
+	               NODE_INSPECT_RESTORE_HINT ", which keeps this data");
+	return err_hint(e, "otherwise, move its contents elsewhere and keep "
+	                "them: they may be newer than any backup; see "
+	                "'lifeboat rescue'");
 }
 
 static int check_space(const char *dir, uint64_t database_bytes, struct err *e)
@@ -294,4 +298,28 @@ int node_preflight_own(const struct launch *etcd, const char *source,
 		return -1;
 	*e = (struct err)ERR_INIT;
 	return check_start(&own.files, etcd, source, e);
+}
+
+int node_preflight_images(const struct node_tar *files, bool pulls,
+                          struct err *e)
+{
+	AUTO(node_needs_clear) struct node_needs needs = { .minor = 0 };
+
+	if (node_needs_read(&needs, files, e) < 0 ||
+	    node_preflight_run(files, 0, pulls, e) < 0)
+		return -1;
+	return check_runtime(&needs, pulls, e);
+}
+
+void node_preflight_packages(const char *version)
+{
+	const unsigned minor = kube_minor_read(version);
+
+	if (minor != 0 && node_start_minor("kubelet", "--version") > minor)
+		(void)printf("downgrade the package kubelet to %s and restart "
+		             "it: it must not be newer than the API server\n",
+		             version);
+	if (minor != 0 && node_start_minor("kubeadm", "version") > minor)
+		(void)printf("downgrade the package kubeadm to %s, unless you "
+		             "repeat the upgrade next\n", version);
 }

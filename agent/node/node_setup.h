@@ -3,7 +3,8 @@
  *
  *	node_facts.c      describe the host
  *	node_preflight.c  check that the node can start on it
- *	node_install.c    write the node's files */
+ *	node_install.c    write the node's files
+ *	node_swap.c       replace the files of an existing node */
 #ifndef AGENT_NODE_SETUP_H
 #define AGENT_NODE_SETUP_H
 
@@ -36,5 +37,33 @@ int node_preflight_own(const struct launch *etcd, const char *source,
  * pods stopped.  Prints a warning for each file that it moves aside. */
 int node_install_run(const struct node_tar *files, const struct buf *record,
                      struct err *e) MUST_USE;
+
+/* ---- an existing node ---- */
+
+/* If the node lacks essential files, add a hint to `e`.  Returns -1. */
+int node_facts_hint_files(struct err *e);
+/* Check that these files can start, and that their images exist. */
+int node_preflight_images(const struct node_tar *files, bool pulls,
+                          struct err *e) MUST_USE;
+/* Print a warning for each package that is too new for this API server. */
+void node_preflight_packages(const char *version);
+/* Only write the files.  A stopped static pod stays stopped. */
+int node_install_write(const struct node_tar *files, struct err *e) MUST_USE;
+/* Describe a replacement under the rules of node_merge.h: its "lines" and
+ * "warnings", and whether the node is "incomplete" or has "stopped" pods. */
+int node_swap_plan(const struct node_tar *files, bool with_data,
+                   struct jsonout *o, struct err *e) MUST_USE;
+/* Replace the files, and restart their readers and those of an interrupted
+ * call. */
+int node_swap_replace(const struct node_tar *files, const char *id,
+                      struct err *e) MUST_USE;
+/* Prepare a replacement for the restore `id`. */
+int node_swap_stage(const struct node_tar *files, const char *id,
+                    struct err *e) MUST_USE;
+/* If there is one, print where the old files are, stop the kubelet, and apply
+ * or reverse it. */
+int node_swap_run(const char *id, bool forth, struct err *e) MUST_USE;
+int node_swap_read(const char *path, struct node_tar *out,
+                   struct err *e) MUST_USE;
 
 #endif

@@ -143,7 +143,7 @@ static bool is_true(const char *value)
 	return value != NULL && str_is_one_of(value, words);
 }
 
-static bool forces_new_cluster(const struct launch *l)
+bool unmanaged_survey_forces_new_cluster(const struct launch *l)
 {
 	return strvec_has(&l->args, "--force-new-cluster") ||
 	       strvec_has(&l->args, "-force-new-cluster") ||
@@ -194,7 +194,8 @@ static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	jsonout_str(o, "clientUrls",
 	            launch_setting(l, "advertise-client-urls"));
 	jsonout_str(o, "initialCluster", launch_setting(l, "initial-cluster"));
-	jsonout_bool(o, "forceNewCluster", forces_new_cluster(l));
+	jsonout_bool(o, "forceNewCluster",
+	             unmanaged_survey_forces_new_cluster(l));
 	put_data(o, etcd);
 	if (put_file(o, "ca", found->cacert, false, e) < 0 ||
 	    put_file(o, "cert", found->cert, false, e) < 0 ||
@@ -241,7 +242,7 @@ bool unmanaged_survey_has_kubelet(void)
 	return host_ns_has(KUBEADM_DIR "kubelet.conf");
 }
 
-static bool has_stopped_component(void)
+bool unmanaged_survey_has_stopped(void)
 {
 	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
 		if (unmanaged_pod_is_stopped(node_inspect_pods[i]))
@@ -313,7 +314,7 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	jsonout_object(o, NULL);
 	jsonout_str(o, "hostname", name);
 	jsonout_bool(o, "kubelet", unmanaged_survey_has_kubelet());
-	jsonout_bool(o, "stopped", has_stopped_component());
+	jsonout_bool(o, "stopped", unmanaged_survey_has_stopped());
 	if (rc == 0 && etcd->exists)
 		rc = put_etcd(o, etcd, e);
 	if (rc == 0 && api.args.count > 0) {

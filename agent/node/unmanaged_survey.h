@@ -12,6 +12,9 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
                          struct err *e) MUST_USE;
 /* Check whether the host has a kubelet that has joined a cluster. */
 bool unmanaged_survey_has_kubelet(void);
+/* Check whether a run has stopped a component, and not started it again. */
+bool unmanaged_survey_has_stopped(void);
+bool unmanaged_survey_forces_new_cluster(const struct launch *l);
 /* Read the paths of the executable and the configuration file from
  * lifeboat-snapshotd.service.  Returns 1 on success, 0 if the unit is not
  * installed, and -1 on error. */

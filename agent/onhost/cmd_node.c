@@ -10,11 +10,14 @@
 
 #include "agent/node/node_setup.h"
 #include "agent/node/static_pod.h"
+#include "agent/node/unmanaged_survey.h"
 #include "agent/system/systemd.h"
 #include "backup/source/location.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_collect.h"
+#include "cluster/rebuild/node_components.h"
 #include "cluster/rebuild/node_host.h"
+#include "cluster/rebuild/node_working.h"
 #include "cluster/rebuild/word_map.h"
 #include "util/base/wait.h"
 #include "util/files/atomic_file.h"
@@ -47,7 +50,7 @@ static int facts(const struct input *in, struct err *e)
 	if (rc == 0)
 		rc = print(&text, e);
 	buf_close(&text);
-	return rc;
+	return rc < 0 ? node_facts_hint_files(e) : 0;
 }
 
 static int check(const struct input *in, struct err *e)
@@ -166,20 +169,85 @@ static int restart(const struct input *in, struct err *e)
 	return err_hint(e, "run 'journalctl -u kubelet' on the host");
 }
 
+/* ---- replacing its files ---- */
+
+static int worked(const struct input *in, struct err *e)
+{
+	char dir[PATH_MAX] = "";
+	AUTO(node_working_clear) struct node_working w = { .dir = dir };
+
+	(void)in;
+	if (unmanaged_survey_snapshot_dir(dir, e) < 0 ||
+	    node_working_open(&w, e) < 0)
+		return -1;
+	(void)fputs(w.snapshot, stdout);
+	return 0;
+}
+
+static int probe(const struct input *in, struct err *e)
+{
+	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
+	const char *failing;
+
+	(void)in;
+	if (node_collect_run("", &c, e) < 0)
+		return -1;
+	failing = node_components_probe(&c.files, false);
+	(void)fputs(failing != NULL ? failing : "", stdout);
+	return 0;
+}
+
+static int compare(const struct input *in, struct err *e)
+{
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+
+	if (node_swap_plan(&in->files, in->args[0][0] != '-', &o, e) < 0)
+		return -1;
+	return print(&text, e);
+}
+
+static int images(const struct input *in, struct err *e)
+{
+	return node_preflight_images(&in->files, in->args[0][0] != '-', e);
+}
+
+static int packages(const struct input *in, struct err *e)
+{
+	(void)e;
+	node_preflight_packages(in->args[0]);
+	return 0;
+}
+
+static int replace(const struct input *in, struct err *e)
+{
+	return node_swap_replace(&in->files, in->args[0], e);
+}
+
+static int stage(const struct input *in, struct err *e)
+{
+	return node_swap_stage(&in->files, in->args[0], e);
+}
+
+static int forth(const struct input *in, struct err *e)
+{
+	return node_swap_run(in->args[0], true, e);
+}
+
+static int back(const struct input *in, struct err *e)
+{
+	return node_swap_run(in->args[0], false, e);
+}
+
 /* ---- dispatch ---- */
 
 static int read_staged(struct input *in, struct err *e)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	int rc = -1;
-
 	if (!host_ns_has("/" NODE_HOST_FILES))
 		return 0;
-	if (file_read("/" NODE_HOST_FILES, &tar, e) == 0 &&
-	    file_read("/" NODE_HOST_RECORD, &in->record, e) == 0)
-		rc = node_tar_parse(&in->files, tar.data, tar.len, e);
-	file_wipe(&tar);
-	return rc;
+	if (file_read("/" NODE_HOST_RECORD, &in->record, e) < 0)
+		return -1;
+	return node_swap_read("/" NODE_HOST_FILES, &in->files, e);
 }
 
 int cmd_node_run(int argc, char **argv, struct err *e)
@@ -192,6 +260,11 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 		{ "facts", 0, facts }, { "check", 2, check },
 		{ "install", 0, install }, { "commit", 0, commit },
 		{ "finish", 0, finish }, { "collect", 0, collect },
+		{ "worked", 0, worked }, { "probe", 0, probe },
+		{ "compare", 1, compare }, { "images", 1, images },
+		{ "packages", 1, packages }, { "replace", 1, replace },
+		{ "stage", 1, stage }, { "forth", 1, forth },
+		{ "back", 1, back },
 		{ "endpoint", 2, endpoint }, { "restart", 1, restart },
 	};
 	struct input in = {
@@ -199,6 +272,9 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 	};
 	int rc = -1;
 
+	/* The host's configuration is for its own OpenSSL, not the bundle's. */
+	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
+		return err_nomem(e);
 	for (size_t i = 0; i < COUNT(verbs); i++) {
 		if (argc != verbs[i].args + 1 ||
 		    strcmp(argv[0], verbs[i].name) != 0)

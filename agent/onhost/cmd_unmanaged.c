@@ -254,6 +254,8 @@ int cmd_unmanaged_run(int argc, char **argv, struct err *e)
 		if (rc == 0)
 			rc = verbs[i].run(&etcd, argv + 1, e);
 		unmanaged_etcd_clear(&etcd);
+		if (rc < 0 && verbs[i].run == survey)
+			return node_facts_hint_files(e);
 		return rc;
 	}
 	return err_set(e, ERR_USAGE,

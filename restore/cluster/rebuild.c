@@ -61,6 +61,8 @@ static int check_empty(const struct json *facts, const char *host,
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s is not empty: it has %.100s", host,
 	              found[0] != '\0' ? found : KUBEADM_DIR "kubelet.conf");
+	(void)err_hint(e, "to repair deleted or badly edited files of a "
+	               "control plane node, " NODE_INSPECT_RESTORE_HINT);
 	if (found[0] == '\0')
 		return err_hint(e, "--ssh takes only the new control plane "
 		                "hosts; name a worker with --workers");

@@ -52,15 +52,14 @@ static int choose_keys(struct planning *p, struct err *e)
 static int read_backups(struct planning *p, struct err *e)
 {
 	struct recovery *r = p->b->r;
+	struct node_history_target target;
 
 	reporter_step(&p->session->events, "snapshot");
 	if (recovery_source(r, p->b->s->snapshot, e) < 0)
 		return -1;
-	p->backups = (struct node_backups){
-		.events = &p->session->events, .set = r->ref.set,
-		.base = &r->from, .identity = r->identity,
-	};
-	if (node_backups_read(&p->backups, e) < 0)
+	if (recovery_files_open(r, &p->backups, &target, e) < 0 ||
+	    node_backups_read(&p->backups, e) < 0 ||
+	    node_history_rewind(&p->backups, &target, e) < 0)
 		return -1;
 	return choose_keys(p, e);
 }

@@ -8,6 +8,7 @@
  *	recovery_survivor.c  query the members that still respond
  *	recovery_changes.c   warn of the changes that the restore discards
  *	recovery_stage.c     build the new data next to the old one
+ *	recovery_files.c     stage and swap the node files with the data
  *	recovery_switch.c    stop etcd, swap the data, start and verify; or undo
  *	recovery_restart.c   restart the control plane and the nodes
  *	recovery_snapshot.c  take the first snapshots of the restored cluster
@@ -20,8 +21,10 @@
 #include "backup/datadir/pitr.h"
 #include "backup/source/locator.h"
 #include "backup/verify/verify.h"
+#include "cluster/config/version.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
+#include "cluster/rebuild/node_history.h"
 #include "cluster/rollout/rollout_steps.h"
 #include "cluster/session/cluster_flags.h"
 #include "cluster/unmanaged/unmanaged.h"
@@ -76,6 +79,7 @@ struct recovery_host {
 	size_t trace_count, trace_capacity;
 	enum recovery_phase phase;      /* of the restore r->id */
 	bool in_place;                  /* an earlier run completed its swap */
+	bool has_files;                 /* its node files are swapped too */
 	bool half_replaced;             /* a member replacement was interrupted
 	                                 * while it moved the old data aside */
 	uint64_t revision, hash, keys;  /* of the staged data; 0 if another run
@@ -110,6 +114,8 @@ struct recovery {
 	                                 * damaged or unreadable */
 	bool accept_missing_keys;       /* or if Secrets cannot be decrypted */
 	bool abandon_old_cluster;       /* see rebuild_guard.h */
+	bool with_files;                /* also restore the node files */
+	struct version files_version;   /* of the API server in them */
 	struct backup_ref ref;          /* the command's argument */
 	struct snapshot_file from;      /* the snapshot that was opened last */
 	int file;                       /* the verified plaintext, or -1 */
@@ -254,6 +260,23 @@ struct db_check_summary;
 int recovery_keys_check(const struct recovery *r, int fd,
                         const struct db_check_summary *sum,
                         struct err *e) MUST_USE;
+
+/* ---- recovery_files.c ---- */
+
+/* After recovery_source(): list the node files, and get the time of the data.
+ * Call node_backups_clear() even on failure. */
+int recovery_files_open(const struct recovery *r, struct node_backups *out,
+                        struct node_history_target *target,
+                        struct err *e) MUST_USE;
+/* Stage them for --with-files, or else warn if the versions differ. */
+int recovery_files_stage(struct recovery *r, struct err *e) MUST_USE;
+/* Swap a stopped host's files in or, for a rollback, out.  The host must be at
+ * RECOVERY_MOVED, so that the next run repeats an interrupted swap. */
+int recovery_files_swap(struct fleet_host *h, void *arg,
+                        struct err *e) MUST_USE;
+bool recovery_files_are_swapped(const struct recovery *r);
+/* If they are, name the packages to downgrade. */
+void recovery_files_advise(struct recovery *r);
 
 /* ---- the hosts ---- */
 

@@ -183,7 +183,7 @@ static int roll_back(struct fleet_host *h, void *arg, struct err *e)
 	if (phase == RECOVERY_NONE)
 		return start_unstaged(r, h, e);
 	if (phase != RECOVERY_STAGED &&
-	    (stop_etcd(h, r, e) < 0 ||
+	    (stop_etcd(h, r, e) < 0 || recovery_files_swap(h, r, e) < 0 ||
 	     swap(r, h, "back", RECOVERY_STAGED, e) < 0))
 		return -1;
 	return start_etcd(h, r, e);
@@ -218,7 +218,9 @@ int recovery_switch(struct recovery *r, struct err *e)
 	struct fleet *f = &r->session.fleet;
 
 	if (stop_all(r, e) < 0 ||
-	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 || start_all(r, e) < 0)
+	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 ||
+	    fleet_all(f, CONFIG_ETCD, recovery_files_swap, r, e) < 0 ||
+	    start_all(r, e) < 0)
 		return -1;
 	return fleet_all(f, CONFIG_ETCD, check_content, r, e);
 }

@@ -119,7 +119,8 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 	if (r->session.dry_run)
 		(void)snprintf(r->id + strlen(r->id),
 		               sizeof(r->id) - strlen(r->id), DRY_RUN_SUFFIX);
-	if (recovery_stage_new_hosts(r, e) < 0)
+	if (recovery_files_stage(r, e) < 0 ||
+	    recovery_stage_new_hosts(r, e) < 0)
 		return -1;
 	reporter_step(&r->session.events, "new data");
 	if (recovery_stage(r, e) < 0)
@@ -244,6 +245,7 @@ static int finish(struct recovery *r, const struct recovery_flags *s,
 
 	if (rc < 0 && e->kind == ERR_STOPPED)
 		return hint_at_resume(r, e);
+	recovery_files_advise(r);
 	if (r->command != RECOVERY_REBUILD)
 		recovery_undo_report(r, s);
 	/* A host may have committed although its response was lost. */

@@ -108,6 +108,8 @@ static int report_command(const struct recovery *r,
 		cli_hint_option(&command, "cluster", s->cluster.file);
 	cli_hint_option(&command, "ssh", s->ssh.hosts);
 	cli_hint_option(&command, "lost", s->ssh.lost);
+	if (recovery_files_are_swapped(r))
+		buf_puts(&command, " --with-files");
 	has_keys = add_identities(&command, r->identity);
 	if (s->cluster.timeout_factor > 1)
 		buf_printf(&command, " --timeout-factor %" PRIu64,

@@ -14,6 +14,7 @@ struct restore_flags {
 	struct backup_flags backups;
 	struct s3_flags store;
 	char *history;
+	bool with_files;
 	bool accept_missing_keys, json, other_cluster, include_doubtful;
 	bool explicit_target, abandon_old_cluster;
 };
@@ -47,6 +48,9 @@ static const struct cli_group common = { .opts = common_opts };
 static const struct cli_opt cluster_opts[] = {
 	{ .name = "abort", CLI_FIELD(restore_flags, steps.abort),
 	  .help = "roll back an interrupted restore to the old data" },
+	{ .name = "with-files", CLI_FIELD(restore_flags, with_files),
+	  .help = "with --ssh, also restore the manifests and kubelet settings "
+	  "of that time, which rolls back an upgrade" },
 	{ .name = "other-cluster", CLI_FIELD(restore_flags, other_cluster),
 	  .help = "accept a snapshot of a different cluster, such as one that "
 	  "has another CA" },
@@ -274,6 +278,7 @@ static int run(const struct cli *cli, enum recovery_command command)
 	r.accept_loss = f->backups.accept_loss;
 	r.include_doubtful = f->include_doubtful;
 	r.history = f->history;
+	r.with_files = f->with_files;
 	r.accept_missing_keys = f->accept_missing_keys;
 	r.abandon_old_cluster = f->abandon_old_cluster;
 	r.explicit_target = f->explicit_target;

@@ -79,7 +79,7 @@ struct daemon {
 		char handled_keys[DIGEST_HEX + 1];
 		int64_t unsaved_ms;     /* since when they differ, or 0 */
 		int64_t requested_ms, retry_ms;
-		bool had_api_server, warned;
+		bool had_api_server, warned, confirmed;
 	} files;
 	struct {
 		struct schedule schedule;

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "snapshotd/repository/node_backup.h"
 #include "util/base/clock.h"
 
 enum {
@@ -37,15 +38,20 @@ static void run(const struct task *t, union task_result *out)
 {
 	const struct daemon *d = t->daemon;
 	struct node_changes *now = &out->files.now;
-	int saved = 1;
+	int saved = 1, confirmed = d->files.confirmed;
 
 	if (node_changes_read(d->settings, now, &out->files.err) < 0)
 		return;
 	if (strcmp(now->all, d->files.saved) != 0 ||
-	    strcmp(d->dir.newest, d->files.newest) != 0)
+	    strcmp(d->dir.newest, d->files.newest) != 0) {
 		saved = node_changes_are_saved(d->settings, now,
 		                               &out->files.err);
-	out->files.ok = saved >= 0;
+		confirmed = 0;
+	}
+	if (saved == 1 && !confirmed && now->has_api_server)
+		confirmed = node_backup_confirm(d->settings, &out->files.err);
+	now->are_confirmed = confirmed == 1;
+	out->files.ok = saved >= 0 && confirmed >= 0;
 	out->files.saved = saved == 1;
 }
 
@@ -59,6 +65,7 @@ static void note_saved(struct daemon *d, const struct node_changes *now)
 	(void)strcpy(d->files.handled_keys, now->keys);
 	d->files.unsaved_ms = d->files.requested_ms = 0;
 	d->files.warned = false;
+	d->files.confirmed = now->are_confirmed;
 }
 
 static bool needs_snapshot(struct daemon *d, const struct node_changes *now,

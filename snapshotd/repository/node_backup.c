@@ -9,7 +9,9 @@
 #include "backup/archive/manifest_parse.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_inspect.h"
+#include "cluster/rebuild/node_working.h"
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/repository/repository.h"
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
 
@@ -199,6 +201,27 @@ const struct catalog_entry *node_backup_newest(const struct catalog *list,
 	while (en != NULL &&
 	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
 	return en;
+}
+
+int node_backup_confirm(const struct settings *s, struct err *e)
+{
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	AUTO(node_working_clear) struct node_working w = {
+		.root = root_of(s), .dir = s->dir,
+	};
+	const struct catalog_entry *en;
+	char hostname[256];
+
+	if (node_working_compare(&w, e) < 0)
+		return -1;
+	if (!node_working_is_confirmed(&w))
+		return 0;
+	if (repository_open(&repo, s, e) < 0)
+		return -1;
+	en = node_backup_newest(&repo.list, settings_node(s, hostname));
+	if (en == NULL)
+		return 0;
+	return node_working_save(&w, en->name, e) < 0 ? -1 : 1;
 }
 
 /* The content decides, because a renamed archive is copied like any other. */

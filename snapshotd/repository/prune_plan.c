@@ -7,6 +7,7 @@
 #include "backup/archive/name.h"
 #include "backup/catalog/recency.h"
 #include "backup/retention/retention.h"
+#include "cluster/rebuild/node_working.h"
 #include "util/base/clock.h"
 
 const char *prune_plan_exemption(const struct settings *s,
@@ -185,6 +186,28 @@ static int confirm_time(struct prune_plan *plan,
 	return 0;
 }
 
+/* A bad edit may show only at a restart, long after the retention period. */
+static void keep_working_files(struct prune_plan *plan, const char *dir)
+{
+	AUTO(node_working_clear) struct node_working w = { .dir = dir };
+	struct err why = ERR_INIT;      /* the node files task reports it */
+
+	if (dir == NULL || node_working_open(&w, &why) < 0)
+		return;
+	for (size_t i = 0; i < plan->count; i++) {
+		struct retention_entry *r = &plan->entries[i];
+
+		if (r->keep || strcmp(r->name, w.snapshot) != 0)
+			continue;
+		r->keep = true;
+		STR_COPY(r->reason, "has the node files that last worked");
+		plan->sum.kept++;
+		plan->sum.deleted--;
+		plan->sum.kept_bytes += r->size;
+		plan->sum.deleted_bytes -= r->size;
+	}
+}
+
 int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
                     struct err *e)
 {
@@ -198,10 +221,14 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 		if (in->list->entries[i].kind != CATALOG_HELPER &&
 		    in->list->entries[i].kind != CATALOG_LEFTOVER)
 			add_entry(out, in, i);
-	if (confirm_time(out, in, e) < 0)
+	if (confirm_time(out, in, e) < 0 ||
+	    retention_plan(out->entries, out->count, in->rules, out->now,
+	                   &out->sum, e) < 0)
 		return -1;
-	return retention_plan(out->entries, out->count, in->rules, out->now,
-	                      &out->sum, e);
+	/* In a destination, the other nodes would delete it again. */
+	if (in->local == NULL)
+		keep_working_files(out, in->settings->dir);
+	return 0;
 }
 
 /* Has the node of `en` stored a later verified snapshot of its timeline? */

@@ -36,6 +36,8 @@ docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
 docs/rescue.md|Rescue a member that was restored|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore a managed cluster|tests/lab/restore.bats
 docs/restore-cluster.md|Restore kubeadm or kubespray|tests/lab/unmanaged.bats
+docs/restore-cluster.md|Restore node files|tests/lab/node_files.bats
+docs/restore-cluster.md|Roll back a kubeadm upgrade|tests/lab/node_files.bats
 docs/restore-cluster.md|If hosts are permanently lost|tests/lab/unmanaged.bats
 docs/revert.md|Revert an object|tests/kube/revert.bats
 docs/revert.md|Revert a period|tests/kube/revert.bats

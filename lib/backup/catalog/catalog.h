@@ -43,6 +43,8 @@ enum { CATALOG_NOTE_MAX = 240, CATALOG_MEMBERS_MAX = 320 };
 #define CATALOG_LATEST "latest"
 /* The suffix of a hidden file which records that a destination is a mount. */
 #define CATALOG_MOUNTED ".mounted"
+/* The suffix of a hidden file which records the node files that last worked. */
+#define CATALOG_WORKING ".working"
 
 struct catalog_entry {
 	char name[STORE_NAME_MAX + 1];  /* file name */

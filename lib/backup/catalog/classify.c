@@ -314,6 +314,7 @@ static bool is_helper(const char *name)
 	       (name[0] == '.' && (str_has_suffix(name, ".lock") ||
 	                           str_has_suffix(name, ".lifeboat-part") ||
 	                           str_has_suffix(name, CATALOG_MOUNTED) ||
+	                           str_has_suffix(name, CATALOG_WORKING) ||
 	                           strcmp(name, TIMELINE_STATE_FILE) == 0 ||
 	                           strcmp(name, ".drill.json") == 0));
 }

@@ -8,6 +8,7 @@
 
 #define NODE_INSPECT_KUBELET_DIR "/var/lib/kubelet"
 #define NODE_INSPECT_KUBELET_CONFIG NODE_INSPECT_KUBELET_DIR "/config.yaml"
+#define NODE_INSPECT_RESTORE_HINT "run 'lifeboat restore files --ssh HOSTS'"
 
 /* A value that the files do not contain is "". */
 struct node_inspect_owner {

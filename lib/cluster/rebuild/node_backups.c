@@ -1,4 +1,4 @@
-/* node_backups.c - find each node's newest files, and the keys for the data. */
+/* node_backups.c - find each node's files, and the keys for the data. */
 #include "cluster/rebuild/node_backups.h"
 
 #include <stdio.h>
@@ -11,13 +11,6 @@
 
 /* The snapshots around the data's revision whose keys are tried. */
 enum { KEY_NEIGHBOURS = 8 };
-
-struct node_backups_snapshot {
-	const struct catalog_entry *entry;      /* NULL for a file on its own */
-	bool is_earlier_timeline;
-	struct node_plan_source *source;        /* NULL until it is read */
-	struct err problem;
-};
 
 /* ---- the candidates ---- */
 
@@ -60,10 +53,12 @@ static int list_snapshots(struct node_backups *b,
 	return 0;
 }
 
-static int list(struct node_backups *b, struct err *e)
+int node_backups_list(struct node_backups *b, struct err *e)
 {
 	const struct catalog_entry *base = NULL;
 
+	if (b->snapshots != NULL)
+		return 0;
 	if (b->set != NULL) {
 		if (!b->set->is_listed && backup_set_list(b->set, e) < 0)
 			return -1;
@@ -140,10 +135,9 @@ static int read_source(const struct node_backups *b,
 	return rc < 0 ? err_wrap(e, "'%.100s'", out->label) : 0;
 }
 
-/* Return 1 if the files are usable.  A failure of the store must not make the
- * rebuild use older ones. */
-static int load(const struct node_backups *b, struct node_backups_snapshot *s,
-                struct err *e)
+/* A failure of the store must not make the caller use older files. */
+int node_backups_load(const struct node_backups *b,
+                      struct node_backups_snapshot *s, struct err *e)
 {
 	const struct snapshot_file f = file_of(b, s);
 	struct err why = ERR_INIT;
@@ -267,12 +261,13 @@ static int report_problems(const struct node_backups *b, struct err *e)
 int node_backups_read(struct node_backups *b, struct err *e)
 {
 	b->members = (struct buf)BUF_INIT(BUF_MAX_TEXT);
-	if (list(b, e) < 0)
+	if (node_backups_list(b, e) < 0)
 		return -1;
 	for (size_t i = 0; i < b->snapshot_count && b->count < NODE_PLAN_MAX;
 	     i++) {
 		struct node_backups_snapshot *s = &b->snapshots[i];
-		const int usable = follows(b, s, true) ? 0 : load(b, s, e);
+		const int usable = follows(b, s, true) ? 0
+		        : node_backups_load(b, s, e);
 
 		if (usable < 0 || (usable == 1 && add_node(b, s, e) < 0))
 			return -1;
@@ -334,6 +329,14 @@ static int search_keys(struct node_backups *b, struct key_trial *t,
 {
 	size_t at = 0;
 
+	/* Keys from after encryption was turned on need later manifests. */
+	b->keys = b->nodes[0];
+	if (b->is_rewound && b->keys->is.encryption[0] == '\0') {
+		if (try_keys(t, b->keys, e) < 0)
+			return -1;
+		if (t->result != KEY_CHECK_FAILED)
+			return 0;
+	}
 	while (at < b->snapshot_count && b->snapshots[at].entry != NULL &&
 	       b->snapshots[at].entry->revision > t->sum->revision)
 		at++;
@@ -341,7 +344,8 @@ static int search_keys(struct node_backups *b, struct key_trial *t,
 		struct node_backups_snapshot *s = &b->snapshots[i];
 		const bool is_near = i + KEY_NEIGHBOURS >= at &&
 		                     i < at + KEY_NEIGHBOURS;
-		const int usable = is_near || s->source ? load(b, s, e) : 0;
+		const int usable = is_near ||
+		        s->source ? node_backups_load(b, s, e) : 0;
 
 		if (usable < 0 || (usable && try_keys(t, s->source, e) < 0))
 			return -1;
@@ -350,7 +354,6 @@ static int search_keys(struct node_backups *b, struct key_trial *t,
 			return 0;
 		}
 	}
-	b->keys = b->nodes[0];
 	return try_keys(t, b->keys, e);
 }
 

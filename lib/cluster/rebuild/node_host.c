@@ -122,23 +122,30 @@ int node_host_check_cas(const struct node_host_set *s,
 
 /* ---- setting up a host ---- */
 
+static int pack(const struct node_plan *p, const char *record,
+                struct memtar *out, struct err *e)
+{
+	AUTO(memtar_clear) struct memtar tar = MEMTAR_INIT;
+	const struct tar_entry entry = { .mode = 0600 };
+
+	if (node_tar_write(&p->files, &tar, e) < 0 ||
+	    memtar_add(out, NODE_HOST_FILES, &entry, tar.tar.data, tar.tar.len,
+	               e) < 0 ||
+	    memtar_add(out, NODE_HOST_RECORD, &entry, record, strlen(record),
+	               e) < 0)
+		return -1;
+	return memtar_finish(out, e);
+}
+
 static int send_plan(const struct session *s, struct fleet_host *h,
                      const char *const *args, const struct node_plan *p,
                      const char *record, struct err *e)
 {
-	struct memtar tar = MEMTAR_INIT, stage = MEMTAR_INIT;
-	const struct tar_entry entry = { .mode = 0600 };
-	int rc = -1;
+	AUTO(memtar_clear) struct memtar stage = MEMTAR_INIT;
 
-	if (node_tar_write(&p->files, &tar, e) == 0 &&
-	    memtar_add(&stage, NODE_HOST_FILES, &entry, tar.tar.data,
-	               tar.tar.len, e) == 0 &&
-	    memtar_add(&stage, NODE_HOST_RECORD, &entry, record, strlen(record),
-	               e) == 0 && memtar_finish(&stage, e) == 0)
-		rc = call(s, h, args, &stage, e);
-	memtar_clear(&tar);
-	memtar_clear(&stage);
-	return rc;
+	if (p != NULL && pack(p, record, &stage, e) < 0)
+		return -1;
+	return call(s, h, args, p != NULL ? &stage : NULL, e);
 }
 
 /* Certificates are issued by this machine's clock. */
@@ -244,4 +251,45 @@ int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
 	reporter_change(&s->events, h->node->address, "kubelet.conf",
 	                "setting the endpoint");
 	return call(s, h, ARGS("endpoint", from, to), NULL, e);
+}
+
+int node_host_ask(struct fleet_host *h, const char *verb, const char *word,
+                  struct buf *out, struct err *e)
+{
+	const struct agent o = { .args = ARGS(verb, word), .host_pid = true };
+
+	return agent_run(h, &o, out, e);
+}
+
+int node_host_send(const struct session *s, struct fleet_host *h,
+                   const char *verb, const char *word,
+                   const struct node_plan *p, struct err *e)
+{
+	return send_plan(s, h, ARGS(verb, word), p, "", e);
+}
+
+int node_host_compare(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p, bool with_data,
+                      struct json **out, struct err *e)
+{
+	AUTO(memtar_clear) struct memtar stage = MEMTAR_INIT;
+	const struct agent o = {
+		.args = ARGS("compare", with_data ? "with-data" : "-"),
+		.files = &stage, .host_pid = true,
+	};
+	const char *host = h->node->address;
+	const struct json *list;
+
+	reporter_change(&s->events, host, "files from", p->from->label);
+	if (pack(p, "", &stage, e) < 0 || agent_ask(h, &o, out, e) < 0)
+		return -1;
+	list = json_find(*out, "warnings");
+	for (size_t i = 0; i < json_count(list); i++)
+		reporter_warn(&s->events, host, "%s",
+		              json_text_at(json_item(list, i), ""));
+	list = json_find(*out, "lines");
+	for (size_t i = 0; i < json_count(list); i++)
+		reporter_change(&s->events, host, "plan:",
+		                json_text_at(json_item(list, i), ""));
+	return node_host_send(s, h, "images", s->dry_run ? "-" : "pull", p, e);
 }

@@ -22,6 +22,8 @@
 
 #define NODE_HOST_FILES "stage/files.tar"
 #define NODE_HOST_RECORD "stage/record.json"
+/* Each run that replaces files keeps the old ones in ID/old.tar here. */
+#define NODE_HOST_KEPT "/var/lib/lifeboat/node-files"
 
 #define NODE_HOST_REBUILD "restore rebuild"
 #define NODE_HOST_REPLACE "member replace"
@@ -76,5 +78,20 @@ int node_host_collect(const struct session *s, struct fleet_host *h,
 int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
                            const char *from, const char *to,
                            struct err *e) MUST_USE;
+
+/* Run a subcommand from agent/onhost/commands.h.  The first returns its output,
+ * and `word` may be NULL.  The second reports the output as warnings, and sends
+ * p->files unless `p` is NULL. */
+int node_host_ask(struct fleet_host *h, const char *verb, const char *word,
+                  struct buf *out, struct err *e) MUST_USE;
+int node_host_send(const struct session *s, struct fleet_host *h,
+                   const char *verb, const char *word,
+                   const struct node_plan *p, struct err *e) MUST_USE;
+/* Check that p->files can replace those of an existing node, and report the
+ * differences.  Except in a dry run, missing images are pulled.  `*out` is the
+ * object of node_swap_plan(); free it even on failure. */
+int node_host_compare(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p, bool with_data,
+                      struct json **out, struct err *e) MUST_USE;
 
 #endif

@@ -42,6 +42,8 @@ int cluster_flags_check_ssh(const struct cli *cli, struct err *e)
 	if (cli_typed(cli, "lost") != NULL)
 		return err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
 		               "cluster.yml, remove lost hosts from that file");
+	if (cli_typed(cli, "with-files") != NULL)
+		return err_set(e, ERR_USAGE, "--with-files needs --ssh");
 	if (cli_first_typed(cli, "advertise-addresses control-plane-endpoint "
 	                    "workers") != NULL)
 		return err_set(e, ERR_USAGE, "--advertise-addresses, "

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/certs/cert.h"
+#include "cluster/plan/node_inspect.h"
 #include "cluster/unmanaged/url_list.h"
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_endpoints.h"
@@ -109,6 +110,8 @@ static int check_host(const struct unmanaged_check *u, size_t i, struct err *e)
 	(void)err_set(e, ERR_REFUSED, "%s has neither etcd nor a configured "
 	              "kubelet", address_of(u, i));
 	(void)err_because(e, ERR_CAUSE_ABSENT, address_of(u, i));
+	(void)err_hint(e, "if only its files were deleted, "
+	               NODE_INSPECT_RESTORE_HINT);
 	return err_fallback(e, "if it was reinstalled, remove it from --ssh, "
 	                    "and name its member with --lost; if all control "
 	                    "plane nodes were, run 'lifeboat restore rebuild'");
@@ -247,6 +250,12 @@ static int omit(struct unmanaged_check *u, const struct url_list_item *m,
 		(void)err_set(e, ERR_REFUSED, "%.120s lists the etcd member "
 		              "'%.64s' (%.80s), but no host of --ssh runs it",
 		              source, label, m->url);
+		for (size_t i = 0; i < u->c->count; i++)
+			if (strcmp(text_of(u, i, "hostname"), label) == 0 ||
+			    strcmp(address_of(u, i), m->host) == 0)
+				(void)err_hint(e, "if etcd.yaml was deleted on "
+				               "%s, " NODE_INSPECT_RESTORE_HINT,
+				               address_of(u, i));
 		return err_hint(e, "add its host to --ssh; if it is "
 		                "permanently lost or was removed, add %s to "
 		                "--lost", label);
@@ -318,7 +327,8 @@ static int check_local_etcd(const struct unmanaged_check *u, size_t i,
 	              address_of(u, i));
 	return err_hint(e, "if you moved etcd.yaml away, move it to "
 	                DISTRO_MANIFESTS DISTRO_STOPPED "etcd.yaml, which "
-	                "keeps etcd stopped");
+	                "keeps etcd stopped; if it was deleted, "
+	                NODE_INSPECT_RESTORE_HINT);
 }
 
 static int check_etcd_servers(const struct unmanaged_check *u, size_t i,
@@ -360,7 +370,8 @@ static int check_roles(const struct unmanaged_check *u, struct err *e)
 		              DISTRO_MANIFESTS "kube-apiserver.yaml");
 		return err_hint(e, "with an external etcd, also add all "
 		                "control plane nodes to --ssh, because their "
-		                "API servers must be restarted");
+		                "API servers must be restarted; if that file "
+		                "was deleted, " NODE_INSPECT_RESTORE_HINT);
 	}
 	for (size_t i = 0; i < u->c->count; i++)
 		if (has(u, i, "api") && check_etcd_servers(u, i, e) < 0)
@@ -368,7 +379,8 @@ static int check_roles(const struct unmanaged_check *u, struct err *e)
 	if (find_first(u, "admin.key") == u->c->count)
 		return err_set(e, ERR_REFUSED, "no control plane node has a "
 		               "client certificate in "
-		               "/etc/kubernetes/admin.conf");
+		               "/etc/kubernetes/admin.conf; if it was deleted, "
+		               NODE_INSPECT_RESTORE_HINT);
 	return 0;
 }
 

@@ -21,6 +21,11 @@ static const char *keeps_old_data(void)
 	for (int i = 0; i < 3; i++)
 		if (!checks_has_data(&world.hosts[i], &before.hosts[i].data))
 			return "the old data is lost";
+	for (struct host *h = world.hosts; h < world.hosts + 3; h++)
+		if (h->stages_files && world_kubeadm(h, "etcd")->live.runs &&
+		    h->has_restored_files ==
+		    (h->data.hash == SCENARIO_LIVE_HASH))
+			return "etcd runs with the files of other data";
 	return NULL;
 }
 
@@ -135,6 +140,8 @@ static void kill_restore_after(const char *call)
 static void a_restore_survives_faults(void **state)
 {
 	(void)state;
+	for (int i = 0; i < 3; i++)
+		world.hosts[i].stages_files = true;
 	scenario_explore(&(struct exploration){
 		.command = RESTORE, .succeeded = is_restored,
 		.replaces_data = checks_restore_replaces_data,

@@ -370,6 +370,20 @@ static int run_snapshotd(struct program *p)
 	return 0;
 }
 
+static int swap_files(struct program *p, bool forth)
+{
+	struct host *h = p->host;
+
+	if (!h->stages_files)
+		return 0;
+	if (h->has_restored_files != forth &&
+	    world_kubeadm(h, "etcd")->live.runs)
+		world_violate("the files of a running etcd are swapped");
+	h->has_restored_files = forth;
+	buf_puts(&p->output, "old.tar");
+	return 0;
+}
+
 int agent_serve(struct program *p)
 {
 	const char *command = p->args[0];
@@ -396,6 +410,11 @@ int agent_serve(struct program *p)
 		buf_puts(&p->output, "{\"kubelet\": true}");
 		return 0;
 	}
+	if (is(command, "node") &&
+	    (is(p->args[1], "forth") || is(p->args[1], "back")))
+		return swap_files(p, is(p->args[1], "forth"));
+	if (is(command, "node") && is(p->args[1], "packages"))
+		return 0;
 	if (is(command, "install"))
 		return install(p);
 	if (is(command, "clean"))

@@ -118,6 +118,7 @@ struct host {
 	uint64_t db_size;
 	bool db_is_full;                /* has no free pages */
 	struct swap swaps[SWAPS];
+	bool stages_files, has_restored_files;  /* as with --with-files */
 	const char *encryption;         /* of an unmanaged API server */
 	const char *snapshot_dir;       /* a local directory, or NULL */
 	unsigned snapshots_taken, snapshots_verified;

@@ -1,0 +1,35 @@
+/* node_working.h - the record of the node files that last worked.
+ *
+ * A bad edit is backed up like any other, and may do no harm until a component
+ * restarts.  The daemon therefore records files only after their readers have
+ * started with them, and while all components pass their probes.  The record is
+ * in the snapshot directory, and has only checksums, so it needs no age key. */
+#ifndef REBUILD_NODE_WORKING_H
+#define REBUILD_NODE_WORKING_H
+
+#include "cluster/plan/node_collect.h"
+#include "util/formats/json.h"
+
+struct node_working {
+	/* Set these first, and leave the rest zero. */
+	const char *root, *dir;         /* the host's "/", and the snapshots */
+
+	struct json *record;            /* NULL if there is none */
+	const char *snapshot;           /* that has those files, or "" */
+	struct node_collect now;
+	struct strvec changed;          /* the paths that differ now */
+	bool is_upgraded;               /* to a later minor version since */
+};
+
+/* Set `record` and `snapshot`.  Call node_working_clear() even on failure. */
+int node_working_open(struct node_working *w, struct err *e) MUST_USE;
+/* Do that, and compare the record with the host's files. */
+int node_working_compare(struct node_working *w, struct err *e) MUST_USE;
+/* After that: are the current files known to work?  This may run the probes. */
+bool node_working_is_confirmed(const struct node_working *w);
+/* Record the current files, which `snapshot` has. */
+int node_working_save(const struct node_working *w, const char *snapshot,
+                      struct err *e) MUST_USE;
+void node_working_clear(struct node_working *w);
+
+#endif
