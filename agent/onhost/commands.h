@@ -61,6 +61,17 @@ int cmd_install_run(int argc, char **argv, struct err *e) MUST_USE;
  *	empty RUNTIME           remove all pods */
 int cmd_kubeadm_run(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Renew a kubeadm node's certificates.  argv is one of the following.
+ *
+ *	list             print them with node_certs_put()
+ *	renew [DIR/]     have kubeadm renew a copy, and print that; with DIR,
+ *	                 keep the old files there, and install the new ones
+ *	sign PEM         print a renewed client certificate
+ *	kubelet PEM      install it as the kubelet's
+ *	await-etcd       wait until the kubelet has started etcd
+ *	restart-clients  restart the daemon, and the pods that use admin.conf */
+int cmd_certs_run(int argc, char **argv, struct err *e) MUST_USE;
+
 /* Manage the services of a host without Docker; see service_manager.h.
  * argv: the CRI endpoint, then one of the following.
  *

@@ -22,7 +22,7 @@ int main(int argc, char **argv)
 		{ "uninstall", cmd_remove_uninstall },
 		{ "unmanaged", cmd_unmanaged_run },
 		{ "custom", cmd_custom_files_run },
-		{ "backups", cmd_backups_run },
+		{ "backups", cmd_backups_run }, { "certs", cmd_certs_run },
 		{ "hold", cmd_lock_run }, { "host", host_ns_run },
 		{ "image", cmd_image_run }, { "service", cmd_service_run },
 		{ "install", cmd_install_run }, { "kubeadm", cmd_kubeadm_run },

@@ -1,5 +1,4 @@
-/* cert.c - `cert list`, `cert create`, `cert recover` and `cert rotate`. */
-#include <inttypes.h>
+/* cert.c - `cert create`, `cert recover` and `cert rotate`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,207 +8,11 @@
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
 #include "cluster/session/cluster_flags.h"
+#include "provision/cmd/cert_renewal.h"
 #include "provision/cmd/passphrase.h"
 #include "provision/cmd/up.h"
 #include "util/base/clock.h"
-#include "util/base/escape.h"
 #include "util/formats/jsonout.h"
-
-enum { DAY_S = 86400, SOON_DAYS = 30 };
-
-/* ---- cert list ---- */
-
-struct cert_list_flags {
-	struct cluster_flags cluster;
-	bool json;
-};
-
-static const struct cli_opt list_opts[] = {
-	{ CLI_PART(cluster_flags, cert_list_flags, cluster, file) },
-	{ CLI_JSON(cert_list_flags) },
-	{ .name = NULL },
-};
-
-/* Describe a certificate by the first prefix that matches its name. */
-static const char *purpose(const char *name)
-{
-	static const struct {
-		const char *name, *text;
-	} all[] = {
-		{ "kube-ca-proof", "for clients of the old kube-ca" },
-		{ "kube-ca", "cluster CA" },
-		{ "kube-apiserver-requestheader-ca-proof",
-		  "for clients of the old CA" },
-		{ "kube-apiserver-requestheader-ca",
-		  "front proxy CA" },
-		{ "kube-apiserver-proxy-client", "API server to extensions" },
-		{ "kube-apiserver-etcd-client", "API server to etcd" },
-		{ "kube-apiserver", "API server" },
-		{ "kube-controller-manager", "controller manager" },
-		{ "kube-scheduler", "scheduler" },
-		{ "kube-proxy", "kube-proxy of all nodes" },
-		{ "kube-admin", "kubectl, as administrator" },
-		{ "kube-service-account-token", "service account tokens" },
-		{ "kube-etcd-client", "API server to external etcd" },
-		{ "kube-etcd-ca", "etcd CA" },
-		{ "kube-etcd-", "etcd member" },
-		{ "kube-kubelet-", "kubelet, as server" },
-		{ "kube-node-", "kubelet of one node" },
-		{ "kube-node", "kubelets of all nodes" },
-	};
-
-	for (size_t i = 0; i < COUNT(all); i++)
-		if (strncmp(name, all[i].name, strlen(all[i].name)) == 0)
-			return all[i].text;
-	return "";
-}
-
-struct line {
-	const char *name;
-	struct cert_info cert;
-	int64_t days;                   /* whole days until it expires */
-	const char *state;              /* "ok", "ends soon", "ended" */
-};
-
-static int read_line(const struct state_entry *n, int64_t now,
-                     struct line *out, struct err *e)
-{
-	int64_t left;
-
-	out->name = n->name;
-	if (cert_read(n->pair.cert.data, n->pair.cert.len, &out->cert, e) < 0)
-		return err_wrap(e, "'%s'", n->name);
-	left = out->cert.until - now;
-	out->days = left / DAY_S;
-	if (left <= 0)
-		out->state = "ended";
-	else if (out->days < SOON_DAYS)
-		out->state = "ends soon";
-	else
-		out->state = "ok";
-	return 0;
-}
-
-/* The table uses the standard terms; the JSON values must stay as they are. */
-static const char *state_text(const struct line *l)
-{
-	if (strcmp(l->state, "ok") == 0)
-		return "";
-	return strcmp(l->state, "ended") == 0 ? "expired" : "expiring";
-}
-
-static void print_line(const struct line *l, int width)
-{
-	char day[CLOCK_TEXT], name[ESCAPE_MAX], signer[ESCAPE_MAX];
-
-	clock_format_utc(l->cert.until * CLOCK_NS, day);
-	(void)printf("%-*s  %-31s  %-11s  %.10s  %6" PRId64 "  %-9s  %s\n",
-	             width, escape_name(l->name, name), purpose(l->name),
-	             l->cert.kind, day, l->days, state_text(l),
-	             escape_name(l->cert.signer, signer));
-}
-
-static void append_line(struct jsonout *o, const struct line *l)
-{
-	char day[CLOCK_TEXT];
-
-	clock_format_utc(l->cert.until * CLOCK_NS, day);
-	jsonout_object(o, NULL);
-	jsonout_str(o, "name", l->name);
-	jsonout_str(o, "purpose", purpose(l->name));
-	jsonout_str(o, "subject", l->cert.name);
-	jsonout_str(o, "signer", l->cert.signer);
-	jsonout_str(o, "key", l->cert.kind);
-	jsonout_str(o, "until", day);
-	jsonout_i64(o, "daysLeft", l->days);
-	jsonout_str(o, "state", l->state);
-	jsonout_end(o);
-}
-
-/* Print all certificates, or append them to `o` when that is not NULL. */
-static int print_list(const struct state *s, struct jsonout *o, bool *expired,
-                      struct err *e)
-{
-	int64_t now = clock_wall_ns() / CLOCK_NS;
-	struct line l;
-	int width = 4;
-
-	for (size_t i = 0; i < s->count; i++)
-		if ((int)strlen(s->list[i]->name) > width)
-			width = (int)strlen(s->list[i]->name);
-	if (o == NULL)
-		(void)printf("%-*s  %-31s  %-11s  %-10s  %6s  %-9s  %s\n",
-		             width, "NAME", "PURPOSE",
-		             "KEY", "EXPIRES", "DAYS", "",
-		             "SIGNED BY");
-	for (size_t i = 0; i < s->count; i++) {
-		if (read_line(s->list[i], now, &l, e) < 0)
-			return -1;
-		*expired = *expired || l.cert.until <= now;
-		if (o != NULL)
-			append_line(o, &l);
-		else
-			print_line(&l, width);
-	}
-	return 0;
-}
-
-static int print_list_json(const struct state *s, const char *path,
-                           bool *expired, struct err *e)
-{
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc;
-
-	jsonout_object(&o, NULL);
-	jsonout_str(&o, "state", path);
-	jsonout_list(&o, "certificates");
-	rc = print_list(s, &o, expired, e);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	if (rc == 0)
-		return cli_print(&text, e);
-	buf_close(&text);
-	return -1;
-}
-
-static int list(const struct cert_list_flags *s, const char *file,
-                struct err *e)
-{
-	struct state state = STATE_INIT;
-	char path[STATE_FILE_PATH];
-	bool expired = false;
-	int rc = state_file_read(file, &state, path, e);
-
-	if (rc == 0)
-		rc = s->json ? print_list_json(&state, path, &expired, e)
-		             : print_list(&state, NULL, &expired, e);
-	state_clear(&state);
-	if (rc < 0)
-		return -1;
-	return expired ? err_exit_code(ERR_CORRUPT) : 0;
-}
-
-static int cmd_cert_list(struct cli *cli)
-{
-	const struct cert_list_flags *s = cli->options;
-	struct err e = ERR_INIT;
-	const int rc = list(s, s->cluster.file, &e);
-
-	return rc < 0 ? cli_fail(&e) : rc;
-}
-
-const struct cli_cmd provision_cmd_cert_list = {
-	.name = "cert list",
-	.help = "list certificates and their expiry dates",
-	.example = "lifeboat cert list",
-	.text = "The certificates and keys are stored in the cluster state "
-	"next to cluster.yml: cluster.lifeboat, or else RKE's "
-	"cluster.rkestate. No host is contacted. The exit code is 3 if a "
-	"certificate has expired.",
-	.opts = list_opts, .size = sizeof(struct cert_list_flags),
-	.run = cmd_cert_list,
-};
 
 /* ---- cert create ---- */
 
@@ -485,6 +288,7 @@ static const char *const services[] = {
 
 struct cert_rotate_flags {
 	struct up_flags up;
+	struct cert_renewal_flags ssh;
 	int service;
 	bool rotate_ca, drop_old_ca, drop_old_tokens;
 };
@@ -504,6 +308,17 @@ static const struct cli_opt rotate_opts[] = {
 	  CLI_FIELD(cert_rotate_flags, drop_old_tokens),
 	  .help = "stop accepting tokens signed with the previous key, and "
 	  "rotate nothing" },
+	{ .name = "ssh", CLI_LIST_FIELD(cert_rotate_flags, ssh.hosts),
+	  .arg = "HOST,...", .excludes = "cluster service rotate-ca "
+	  "drop-old-ca drop-old-tokens key-type",
+	  .help = "work without a cluster.yml on these kubeadm control plane "
+	  "nodes and workers, each as [USER@]HOST[:PORT]" },
+	{ .name = "kubeconfig",
+	  CLI_PATH_FIELD(cert_rotate_flags, ssh.kubeconfig), .arg = "FILE",
+	  .help = "with --ssh, also renew this local kubeconfig; by default "
+	  "kubectl's, if it is a copy of this cluster's admin.conf" },
+	{ .name = "dry-run", CLI_FIELD(cert_rotate_flags, ssh.dry_run),
+	  .help = "with --ssh, run the checks without changing anything" },
 	{ CLI_GROUP(up_flags, cert_rotate_flags, up) },
 	{ .name = NULL },
 };
@@ -534,6 +349,11 @@ static int rotate(const struct cert_rotate_flags *s, struct err *e)
 {
 	int rc;
 
+	if (s->ssh.hosts != NULL)
+		return cert_renewal_run(&s->ssh, &s->up, e);
+	if (s->ssh.dry_run || s->ssh.kubeconfig != NULL)
+		return err_set(e, ERR_USAGE,
+		               "--dry-run and --kubeconfig need --ssh");
 	if (s->rotate_ca + s->drop_old_ca + s->drop_old_tokens +
 	    (s->service != 0) > 1)
 		return err_set(e, ERR_USAGE,
@@ -569,13 +389,17 @@ const struct cli_cmd provision_cmd_cert_rotate = {
 	.name = "cert rotate",
 	.help = "rotate certificates, the CA or keys",
 	.example = "lifeboat cert rotate\n"
-	"lifeboat cert rotate --service etcd",
+	"lifeboat cert rotate --service etcd\n"
+	"lifeboat cert rotate --ssh m1,m2,m3,w1",
 	.text = "The command issues new certificates from the same CA and "
 	"deploys them as 'lifeboat cluster up' does. The etcd members and API "
 	"servers restart one at a time, so the API stays available.\n\n"
 	"With --rotate-ca, a new CA is created as well. The old CA cross-signs "
 	"it, so clients that trust only the old CA keep working until you run "
-	"--drop-old-ca. Restart all pods that use the API before that.",
+	"--drop-old-ca. Restart all pods that use the API before that.\n\n"
+	"With --ssh, kubeadm renews the certificates on each host, even if "
+	"they have expired. The kubelets and the control plane restart one "
+	"host at a time; etcd keeps running.",
 	.opts = rotate_opts, .size = sizeof(struct cert_rotate_flags),
 	.run = cmd_cert_rotate,
 };

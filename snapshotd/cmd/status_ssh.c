@@ -236,7 +236,11 @@ static void add_warnings(struct report *r)
 	for (size_t n = 0; n < r->count; n++) {
 		const struct host_row *w = &r->rows[n];
 		const struct json *all = json_find(w->status, "destinations");
+		const char *due = json_text_at(w->status,
+		                               "certificate_warning");
 
+		if (due[0] != '\0')
+			strvec_add(&r->warnings, "%s: %s", w->host, due);
 		warn_about_changes(r, w);
 		for (size_t i = 0; i < json_count(all); i++)
 			warn_about_destination(r, json_item(all, i));

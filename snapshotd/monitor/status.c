@@ -196,6 +196,9 @@ void status_node_lines(const struct metrics *m, status_line_fn print,
 	print_windows(m, &l);
 	print_drill(m, &l);
 	print_ping(&m->ping, &l);
+	if (m->certificate.warning[0] != '\0')
+		line(&l, STATUS_WARNING, "warning", "%s",
+		     m->certificate.warning);
 	if (m->unreachable[0] == '\0')
 		line(&l, STATUS_NEUTRAL, "recipients", "%s",
 		     m->recipients.encrypted

@@ -202,6 +202,8 @@ unsigned status_json_print(const struct metrics *m, struct buf *b)
 	jsonout_u64(&o, "failures_in_row", m->consecutive_failures);
 	if (m->space_warning[0] != '\0')
 		jsonout_str(&o, "space_warning", m->space_warning);
+	if (m->certificate.warning[0] != '\0')
+		jsonout_str(&o, "certificate_warning", m->certificate.warning);
 	if (m->database.known)
 		print_database(&m->database, &o);
 	if (m->changes.on)

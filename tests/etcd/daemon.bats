@@ -84,7 +84,7 @@ priorities() { # PID
 	snap_peer peer stall "$etcd_dir/one.db"
 	snap_run daemon --creation 12h --listen off --gentle
 	until_true has_part
-	[ "$(priorities "$(pgrep -P "$daemon")")" = "19 1 idle" ]
+	[ "$(priorities "$(pgrep -o -P "$daemon")")" = "19 1 idle" ]
 	[[ $(priorities "$daemon") == "$(nice) 1 none"* ]]
 	stop_cleanly
 	etcd_kill peer
@@ -97,7 +97,7 @@ priorities() { # PID
 	snap_peer peer stall "$etcd_dir/one.db"
 	snap_run daemon --creation 12h --listen off
 	until_true has_part
-	child=$(pgrep -P "$daemon")
+	child=$(pgrep -o -P "$daemon")
 	[ -n "$child" ]
 	kill -KILL "$daemon"
 	wait "$daemon" || true

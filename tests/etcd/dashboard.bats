@@ -76,3 +76,32 @@ promtool_test() {
 		skip "there is no promtool; see scripts/promtool"
 	"$promtool" test rules "$etcd_root/tests/data/destination_alerts.yml"
 }
+
+@test "a certificate that expires within 30 days is reported everywhere" {
+	load ../aged/past
+	create_old_ca 3621 "$D/host/etc/kubernetes/pki/ca" old
+	create_old_ca 3000 "$D/host/etc/kubernetes/pki/etcd/ca" newer
+	snap_run daemon --host-root "$D/host" --listen 127.0.0.1:0
+	until_true logged verdict=verified
+	name=lifeboat_certificate_expiry_timestamp_seconds
+	until_true exports $name
+	left=$(($(sed -n "s/^$name //p" "$D/metrics") - $(date +%s)))
+	[ $(((left + 3600) / 86400)) -eq 29 ]
+	for path in / /status; do
+		curl -fsS "$(metrics_url)$path" | grep -q 'pki/ca.crt expires at'
+	done
+	promtool=$("$etcd_root/scripts/promtool" --list) ||
+		skip "the alert was not checked; see scripts/promtool"
+	alert='count(ALERTS{alertname="LifeboatCertificateExpiring",alertstate="firing"})'
+	cat >"$D/test.yml" <<-END
+	rule_files: [$etcd_root/share/prometheus/lifeboat.rules.yml]
+	tests:
+	- interval: 1m
+	  input_series:
+	  - {series: '$name{instance="due"}', values: ${left}x20}
+	  - {series: '$name{instance="valid"}', values: $((31 * 86400))x20}
+	  promql_expr_test:
+	  - {expr: '$alert', eval_time: 20m, exp_samples: [{labels: "{}", value: 1}]}
+	END
+	"$promtool" test rules "$D/test.yml"
+}

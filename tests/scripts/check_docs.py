@@ -19,7 +19,7 @@ JSON_SECTIONS = {
     "lib/backup/rescue/*.c": "rescue",
     "lib/cluster/config/diag.c": "cluster check",
     "lib/cluster/hosts/reporter.c": "Progress events",
-    "provision/cmd/cert.c": "cert list and cert create",
+    "provision/cmd/cert*.c": "cert list and cert create",
     "provision/cmd/check.c": "cluster check",
     "provision/cmd/plan*.c": "cluster plan",
     "provision/cmd/remove.c": "cluster remove",

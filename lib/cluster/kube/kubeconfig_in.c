@@ -273,6 +273,7 @@ static int read_user(struct kubeconfig_in *k, const struct entry *user,
 	    read_pem(user, "client-certificate", &k->cert, e) < 0 ||
 	    read_pem(user, "client-key", &k->key, e) < 0)
 		return -1;
+	STR_COPY(k->user_file, user->file);
 	resolve(user, text_of(user, "tokenFile"), path);
 	if (path[0] == '\0')
 		buf_puts(&k->token, text_of(user, "token"));

@@ -27,6 +27,7 @@ struct kubeconfig_in {
 	struct buf token;
 	/* Not set if the user also has a token or a certificate. */
 	struct exec_plugin plugin;
+	char user_file[PATH_MAX];       /* the file that defines the user */
 	char node_file[PATH_MAX];       /* the admin.conf chosen, or "" */
 };
 

@@ -186,6 +186,54 @@ const char *node_certs_describe(const struct node_cert *c, int64_t now,
 	return out;
 }
 
+/* ---- renewal ---- */
+
+/* Only control plane nodes have this file, unlike copies of admin.conf. */
+static bool is_scheduler(const struct node_cert *c, enum node_cert_kind kind)
+{
+	return c->kind == kind && str_has_suffix(c->path, "/scheduler.conf");
+}
+
+bool node_certs_has_ca_key(const struct node_certs *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (is_scheduler(&all->list[i], NODE_CERT_KUBEADM))
+			return true;
+	return false;
+}
+
+/* Return why `c` blocks a renewal and what to do, or NULL. */
+static const char *obstacle(const struct node_cert *c, int64_t now)
+{
+	if (c->error[0] != '\0')
+		return "restore the file, or remove this host from --ssh";
+	if (c->kind == NODE_CERT_CA && c->is.until <= now)
+		return "kubeadm cannot renew a CA; follow \"Manual Rotation of "
+		       "CA Certificates\" in the Kubernetes documentation";
+	if (is_scheduler(c, NODE_CERT_EXTERNAL) ||
+	    (c->kind == NODE_CERT_EXTERNAL && c->is.until <= now &&
+	     !str_has_suffix(c->path, "admin.conf")))
+		return "the host lacks the key of its CA; have your external "
+		       "CA sign the requests of 'kubeadm certs generate-csr', "
+		       "or restore the key if it was deleted";
+	return NULL;
+}
+
+int node_certs_check_renewable(const struct node_certs *all, int64_t now,
+                               struct err *e)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		const char *hint = obstacle(&all->list[i], now);
+
+		if (hint == NULL)
+			continue;
+		(void)err_set(e, ERR_REFUSED, "%s; it cannot be renewed",
+		              NODE_CERTS_TEXT(&all->list[i], now));
+		return err_hint(e, "%s", hint);
+	}
+	return 0;
+}
+
 /* ---- JSON ---- */
 
 void node_certs_put(const struct node_certs *all, struct jsonout *o,

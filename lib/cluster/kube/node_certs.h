@@ -54,6 +54,12 @@ const struct node_cert *node_certs_first(const struct node_certs *all,
 const char *node_certs_describe(const struct node_cert *c, int64_t now,
                                 char out[ERR_MESSAGE_MAX]);
 
+/* Can the node sign with the cluster's CA? */
+bool node_certs_has_ca_key(const struct node_certs *all);
+/* Fail with ERR_REFUSED if a renewal cannot make the node work. */
+int node_certs_check_renewable(const struct node_certs *all, int64_t now,
+                               struct err *e) MUST_USE;
+
 /* Pass the list from the agent to its caller. */
 void node_certs_put(const struct node_certs *all, struct jsonout *o,
                     const char *key);
