@@ -30,6 +30,7 @@
 	X(restore_cmd_revert) \
 	X(restore_cmd_cluster) \
 	X(restore_cmd_rebuild) \
+	X(restore_cmd_addresses) \
 	X(restore_cmd_files) \
 	X(restore_cmd_data_dir) \
 	X(restore_cmd_cleanup) \

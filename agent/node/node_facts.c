@@ -10,6 +10,7 @@
 #include "agent/node/unmanaged_pod.h"
 #include "agent/system/host_ns.h"
 #include "cluster/plan/node_collect.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 
@@ -44,6 +45,19 @@ static void put_address(struct jsonout *o, const struct ifaddrs *one)
 	jsonout_end(o);
 }
 
+static bool is_for_containers(const char *interface)
+{
+	static const char *const prefixes[] = {
+		"cilium_", "cni", "docker", "flannel", "kube-", "nodelocaldns",
+		"tunl0", "vxlan.calico", "weave", "wireguard.cali",
+	};
+
+	for (size_t i = 0; i < COUNT(prefixes); i++)
+		if (str_has_prefix(interface, prefixes[i]))
+			return true;
+	return false;
+}
+
 static int put_addresses(struct jsonout *o, struct err *e)
 {
 	struct ifaddrs *all;
@@ -53,7 +67,8 @@ static int put_addresses(struct jsonout *o, struct err *e)
 	jsonout_list(o, "addresses");
 	for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next)
 		if (a->ifa_addr != NULL && a->ifa_netmask != NULL &&
-		    (a->ifa_flags & IFF_RUNNING) != 0)
+		    (a->ifa_flags & IFF_RUNNING) != 0 &&
+		    !is_for_containers(a->ifa_name))
 			put_address(o, a);
 	jsonout_end(o);
 	freeifaddrs(all);

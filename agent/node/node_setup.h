@@ -65,5 +65,9 @@ int node_swap_stage(const struct node_tar *files, const char *id,
 int node_swap_run(const char *id, bool forth, struct err *e) MUST_USE;
 int node_swap_read(const char *path, struct node_tar *out,
                    struct err *e) MUST_USE;
+/* The two steps of an address change; see node_host_move(). */
+int node_swap_plan_move(const struct node_tar *files, const char *id,
+                        const struct buf *record, struct err *e) MUST_USE;
+int node_swap_move(const char *id, bool has_moved, struct err *e) MUST_USE;
 
 #endif

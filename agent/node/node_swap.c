@@ -12,11 +12,13 @@
 #include "agent/node/unmanaged_pod.h"
 #include "agent/node/unmanaged_survey.h"
 #include "agent/system/host_ns.h"
+#include "agent/system/systemd.h"
 #include "cluster/plan/node_collect.h"
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/node_merge.h"
 #include "db/raft/raft_files.h"
 #include "util/base/clock.h"
+#include "util/files/atomic_file.h"
 #include "util/files/file.h"
 #include "util/formats/json_strvec.h"
 
@@ -250,6 +252,45 @@ int node_swap_run(const char *id, bool forth, struct err *e)
 	if (write_files(&s.old, &s.new, e) < 0)
 		return -1;
 	return save(done, NULL, e);
+}
+
+/* The files derive from the live ones, so nothing has to be merged. */
+int node_swap_plan_move(const struct node_tar *files, const char *id,
+                        const struct buf *record, struct err *e)
+{
+	AUTO(clear_swap) struct swap s = { .restarts = 0 };
+
+	if (node_collect_run("", &s.live, e) < 0)
+		return -1;
+	for (size_t i = 0; i < files->count; i++)
+		if (node_collect_file("", files->list[i].path, &s.live,
+		                      e) < 0 ||
+		    compare(&s, &files->list[i], e) < 0)
+			return -1;
+	if (save(PATH_OF(id, "old.tar"), &s.old, e) < 0 ||
+	    save(PATH_OF(id, "new.tar"), &s.new, e) < 0 ||
+	    host_ns_move(NODE_SETUP_COMMITTED, NULL, e) < 0)
+		return -1;
+	sync();                         /* the directories of the archives */
+	return atomic_file_save(NODE_SETUP_BEGUN, record, 0600, true, e);
+}
+
+int node_swap_move(const char *id, bool has_moved, struct err *e)
+{
+	const bool stops = has_moved && !host_ns_has(PATH_OF(id, "done"));
+
+	if (host_ns_move(NODE_SETUP_BEGUN, NODE_SETUP_COMMITTED, e) < 0 ||
+	    (stops && kubelet_pause(e) < 0))
+		return -1;
+	for (size_t i = 0; stops && node_inspect_pods[i] != NULL; i++)
+		if (unmanaged_pod_stop(node_inspect_pods[i], 0, e) < 0)
+			return -1;
+	if (node_swap_run(id, true, e) < 0)
+		return -1;
+	/* The daemon may use an old address.  The pattern lets it be absent. */
+	if (SYSTEMCTL(e, "try-restart", "lifeboat-snapshotd.service*") < 0)
+		return -1;
+	return has_moved ? 0 : unmanaged_pod_start_kubelet(e);
 }
 
 int node_swap_replace(const struct node_tar *files, const char *id,

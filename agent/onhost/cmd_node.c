@@ -239,6 +239,16 @@ static int back(const struct input *in, struct err *e)
 	return node_swap_run(in->args[0], false, e);
 }
 
+static int plan_move(const struct input *in, struct err *e)
+{
+	return node_swap_plan_move(&in->files, in->args[0], &in->record, e);
+}
+
+static int move(const struct input *in, struct err *e)
+{
+	return node_swap_move(in->args[0], strcmp(in->args[1], "stop") == 0, e);
+}
+
 /* ---- dispatch ---- */
 
 static int read_staged(struct input *in, struct err *e)
@@ -265,6 +275,7 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 		{ "packages", 1, packages }, { "replace", 1, replace },
 		{ "stage", 1, stage }, { "forth", 1, forth },
 		{ "back", 1, back },
+		{ "plan-move", 1, plan_move }, { "move", 2, move },
 		{ "endpoint", 2, endpoint }, { "restart", 1, restart },
 	};
 	struct input in = {

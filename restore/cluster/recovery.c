@@ -273,11 +273,19 @@ static int check_certs(struct session *session, struct err *e)
 	return 0;
 }
 
+static void clear_hosts(struct recovery *r)
+{
+	for (size_t i = 0; r->of != NULL && i < r->session.fleet.count; i++)
+		free(r->of[i].traces);
+	free(r->of);
+}
+
 int recovery_inspect(struct recovery *r, struct err *e)
 {
 	const bool managed = !r->session.c.unmanaged;
 	struct fleet *f = &r->session.fleet;
 
+	clear_hosts(r);
 	r->of = calloc(f->count + 1, sizeof(*r->of));
 	if (r->of == NULL)
 		return err_nomem(e);
@@ -294,9 +302,7 @@ int recovery_inspect(struct recovery *r, struct err *e)
 void recovery_clear(struct recovery *r)
 {
 	locator_close(&r->locator);
-	for (size_t i = 0; r->of != NULL && i < r->session.fleet.count; i++)
-		free(r->of[i].traces);
-	free(r->of);
+	clear_hosts(r);
 	nodes_clear(&r->before);
 	recovery_source_close(r);
 	unmanaged_close(&r->unmanaged);

@@ -61,6 +61,7 @@ enum recovery_command {
 	RECOVERY_CLUSTER,               /* on the hosts of an existing
 	                                 * cluster */
 	RECOVERY_REBUILD,               /* on empty hosts */
+	RECOVERY_ADDRESSES,             /* see addresses.h */
 	RECOVERY_DRILL,                 /* on one host; the others may be
 	                                 * down */
 };

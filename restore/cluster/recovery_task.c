@@ -15,7 +15,7 @@
 /* The end of a hint, which offers --abort only if it would be accepted. */
 static const char *or_abort(const struct recovery *r)
 {
-	return r->committed || r->command == RECOVERY_REBUILD ? ""
+	return r->committed || r->command != RECOVERY_CLUSTER ? ""
 	       : ", or roll it back with --abort";
 }
 
@@ -146,6 +146,8 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	recovery_stage_drop(r);
 	if (recovery_rebuilds_unmanaged(r))
 		return err_hint(e, RECOVERY_REBUILD_HINT);
+	if (r->command == RECOVERY_ADDRESSES)
+		return err_hint(e, "the old data is unchanged");
 	if (r->session.c.unmanaged && unmanaged_was_stopped(&r->unmanaged))
 		return err_hint(e, "the old data is unchanged, and the "
 		                "components that were already stopped stay "
@@ -246,7 +248,7 @@ static int finish(struct recovery *r, const struct recovery_flags *s,
 	if (rc < 0 && e->kind == ERR_STOPPED)
 		return hint_at_resume(r, e);
 	recovery_files_advise(r);
-	if (r->command != RECOVERY_REBUILD)
+	if (r->command == RECOVERY_CLUSTER)
 		recovery_undo_report(r, s);
 	/* A host may have committed although its response was lost. */
 	if (recovery_switch_keep(r, rc == 0 ? e : &why) < 0)
@@ -279,7 +281,9 @@ int recovery_task_run(struct recovery *r, const struct recovery_flags *s,
 	/* Clients may have written to the data of an earlier run, so only the
 	 * operator may roll that back. */
 	if (recovery_switch(r, e) < 0)
-		return r->task != RECOVERY_NEW || recovery_rebuilds_unmanaged(r)
+		return r->task != RECOVERY_NEW ||
+		       r->command == RECOVERY_ADDRESSES ||
+		       recovery_rebuilds_unmanaged(r)
 		       ? hint_at_resume(r, e) : roll_back_failed(r, e);
 	reporter_step(&r->session.events, "control plane and nodes");
 	if (recovery_restart(r, e) < 0 ||

@@ -175,7 +175,7 @@ static void map_provider_id(const struct node_adapt *a,
                             const struct node_plan *p, const char *id,
                             struct word_map *m)
 {
-	if (id == NULL || id[0] == '\0')
+	if (id == NULL || id[0] == '\0' || p->in_place)
 		return;
 	if (strcmp(p->name, p->from->is.name) == 0) {
 		reporter_warn(a->events, p->host, "the node keeps the provider "
@@ -241,6 +241,28 @@ static int substitute(const struct node_adapt *a, struct node_plan *p,
 			              left);
 	}
 	word_map_clear(&own);
+	return rc < 0 ? -1 : 0;
+}
+
+int node_adapt_peers(const struct node_adapt *a, struct node_plan *p,
+                     struct err *e)
+{
+	AUTO(word_map_clear) struct word_map m = { STRVEC_INIT };
+	int rc = node_tar_copy(&p->files, &p->from->files, e);
+
+	map_own_node(p, &m);
+	word_map_add_all(&m, &a->moved);
+	for (size_t i = 0; rc >= 0 && i < p->files.count; i++) {
+		struct node_tar_file *f = &p->files.list[i];
+
+		if (f->type != NODE_TAR_FILE ||
+		    f == node_tar_find(&p->files, ETCD_MANIFEST))
+			continue;
+		rc = word_map_apply(&m, &f->data, e);
+		if (rc == 1)
+			reporter_change(a->events, p->host, f->path,
+			                "gets the new addresses");
+	}
 	return rc < 0 ? -1 : 0;
 }
 

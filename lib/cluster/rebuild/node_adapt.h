@@ -29,6 +29,10 @@ struct node_adapt {
 /* Set p->files from p->from.  Call node_tar_clear() even on failure. */
 int node_adapt_run(const struct node_adapt *a, struct node_plan *p,
                    struct err *e) MUST_USE;
+/* Likewise for a running node that keeps its address.  It gets only a->moved,
+ * and etcd's manifest does not change, so that etcd is not restarted. */
+int node_adapt_peers(const struct node_adapt *a, struct node_plan *p,
+                     struct err *e) MUST_USE;
 /* Set etcd's --initial-cluster.  This must follow if a->members was NULL. */
 int node_adapt_members(struct node_plan *p, const char *members,
                        struct err *e) MUST_USE;

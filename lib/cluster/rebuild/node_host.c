@@ -195,18 +195,36 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	jsonout_str(&o, "endpoint", r->endpoint);
 	jsonout_str(&o, "name", p->name);
 	jsonout_str(&o, "address", p->address);
+	if (p->in_place)
+		jsonout_str(&o, "oldAddress", p->from->is.address);
 	jsonout_str(&o, "source", p->from->is.name);
 	jsonout_str(&o, "dataDir", p->from->is.data_dir);
 	jsonout_bool(&o, "daemon",
 	             node_tar_find(&p->files, LOCATION_CONFIG) != NULL);
 	jsonout_end(&o);
-	reporter_change(&s->events, h->node->address, "node files", "writing");
+	reporter_change(&s->events, h->node->address, "node files",
+	                p->in_place ? "staging" : "writing");
 	fleet_forget_look(h);
 	rc = buf_check(&text, e);
 	if (rc == 0)
-		rc = send_plan(s, h, ARGS("install"), p, text.data, e);
+		rc = send_plan(s, h, p->in_place ? ARGS("plan-move", r->id)
+		               : ARGS("install"), p, text.data, e);
 	buf_close(&text);
 	return rc;
+}
+
+int node_host_move(const struct session *s, struct fleet_host *h,
+                   const char *id, bool has_moved, struct err *e)
+{
+	const struct agent o = {
+		.args = ARGS("move", id, has_moved ? "stop" : "-"),
+		.host_pid = true,
+	};
+
+	reporter_change(&s->events, h->node->address, "node files",
+	                "replacing; the old ones are kept in " NODE_HOST_KEPT);
+	fleet_forget_look(h);
+	return agent_run(h, &o, NULL, e);
 }
 
 int node_host_commit(struct fleet_host *h, void *arg, struct err *e)

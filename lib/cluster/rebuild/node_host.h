@@ -26,10 +26,11 @@
 #define NODE_HOST_KEPT "/var/lib/lifeboat/node-files"
 
 #define NODE_HOST_REBUILD "restore rebuild"
+#define NODE_HOST_ADDRESSES "restore addresses"
 #define NODE_HOST_REPLACE "member replace"
 
 struct node_host_record {
-	const char *command;            /* one of the two above */
+	const char *command;            /* one of those above */
 	const char *id;                 /* of the restore, or NULL */
 	const char *request;            /* the target as typed, or NULL */
 	int64_t began;                  /* Unix time */
@@ -66,6 +67,11 @@ int node_host_check(const struct session *s, struct fleet_host *h,
 int node_host_install(const struct session *s, struct fleet_host *h,
                       const struct node_plan *p,
                       const struct node_host_record *r, struct err *e) MUST_USE;
+/* For NODE_HOST_ADDRESSES, that step only stages the files, and records
+ * oldAddress.  This one commits the record and swaps the files in, once.  If
+ * the node `has_moved`, its components are stopped first. */
+int node_host_move(const struct session *s, struct fleet_host *h,
+                   const char *id, bool has_moved, struct err *e) MUST_USE;
 /* Mark a host's record as committed, or remove a committed one.  These are
  * steps for fleet_each(), with the session as `arg`. */
 int node_host_commit(struct fleet_host *h, void *arg, struct err *e) MUST_USE;

@@ -162,7 +162,9 @@ static int check_requested(const struct node_plan *plans, size_t count,
 			is_used |= strcmp(plans[i].address, address) == 0;
 		if (!is_used)
 			return err_set(e, ERR_USAGE, "--advertise-addresses: "
-			               "no empty host can use '%s'", address);
+			               "no %shost can use '%s'",
+			               plans->in_place ? "" : "empty ",
+			               address);
 	}
 	return 0;
 }
@@ -173,13 +175,15 @@ static int check_requested(const struct node_plan *plans, size_t count,
 static int choose_name(struct node_plan *p, struct err *e)
 {
 	const struct node_profile *old = &p->from->is;
-	const bool keeps = old->overrides_hostname && !p->is_copy &&
-	                   strcmp(old->address, p->address) == 0;
+	const bool keeps = p->in_place ||
+	                   (old->overrides_hostname && !p->is_copy &&
+	                    strcmp(old->address, p->address) == 0);
 
 	STR_COPY(p->name,
 	         keeps ? old->name : json_text_at(p->facts, "hostname"));
-	if (config_is_host(p->name) && strchr(p->name, '_') == NULL &&
-	    !str_has_prefix(p->name, "localhost"))
+	if (p->in_place ||
+	    (config_is_host(p->name) && strchr(p->name, '_') == NULL &&
+	     !str_has_prefix(p->name, "localhost")))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the host name '%.100s' cannot be the "
 	              "name of a node", p->name);

@@ -22,6 +22,7 @@ struct node_plan {
 	const char *host;               /* as given to --ssh */
 	const struct json *facts;       /* see node_host.h */
 
+	bool in_place;                  /* `from` is the host's own node */
 	const struct node_plan_source *from;
 	/* The host does not take the place of `from`, which may still exist. */
 	bool is_copy;

@@ -1,6 +1,7 @@
 /* unmanaged.c - discover a cluster from its hosts. */
 #include "cluster/unmanaged/unmanaged.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,11 +96,16 @@ static int describe_node(struct unmanaged *u, size_t i, struct err *e)
 
 /* ---- reaching etcd and the API servers ---- */
 
-static int forward(struct fleet_host *h, enum fleet_tunnel tunnel,
-                   const char *address, const char *port, struct err *e)
+static int forward(const struct unmanaged *u, struct fleet_host *h,
+                   enum fleet_tunnel tunnel, const char *address,
+                   const char *port, struct err *e)
 {
 	char host[CONFIG_URL_HOST], target[CONFIG_URL_HOST + 16];
+	char key[BUF_MAX_LINE];
 
+	(void)snprintf(key, sizeof(key), "%s %s", h->node->address, address);
+	if (strvec_get(&u->moved, key) != NULL)
+		address = strvec_get(&u->moved, key);
 	config_url_host(address, host);
 	(void)snprintf(target, sizeof(target), "%s:%.8s", host, port);
 	return ssh_forward(&h->ssh, h->dir, tunnel, target, e);
@@ -119,11 +125,11 @@ static int open_tunnels(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	u->has_tunnels[h->number] = true;
 	if (url_list_next(&clients, &etcd) &&
-	    forward(h, FLEET_ETCD, etcd.host, etcd.port, e) < 0)
+	    forward(u, h, FLEET_ETCD, etcd.host, etcd.port, e) < 0)
 		return -1;
 	if ((h->node->roles & CONFIG_CONTROL) == 0)
 		return 0;
-	return forward(h, FLEET_API,
+	return forward(u, h, FLEET_API,
 	               str_is_one_of(bound, any) ? "127.0.0.1" : bound,
 	               port[0] != '\0' ? port : "6443", e);
 }
@@ -259,14 +265,16 @@ static struct fleet_host *probing_host(const struct unmanaged *u)
 	return &f->hosts[0];
 }
 
-/* The agent prints a line for each host and port that it cannot reach. */
-int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
-                            struct url_list_item *out, struct err *e)
+/* Find a port that accepts connections or, with `blocked`, one that does not
+ * even refuse them.  The agent prints the reason for each failure. */
+static int find_port(struct fleet_host *h, const char *urls, bool blocked,
+                     struct url_list_item *out, struct err *e)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .args = NULL };
 	char line[sizeof(out->url)];
+	const char *failure;
 
 	strvec_add(&args, "reach");
 	for (const char *at = urls; next_remote(&at, out);) {
@@ -277,15 +285,39 @@ int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
 	if (strvec_check(&args, e) < 0 || buf_check(&output, e) < 0)
 		return -1;
 	o.args = (const char *const *)args.list;
-	if (args.count > 1 && agent_run(probing_host(u), &o, &output, e) < 0)
+	if (args.count > 1 && agent_run(h, &o, &output, e) < 0)
 		return -1;
 	while (next_remote(&urls, out)) {
 		(void)snprintf(line, sizeof(line), "\n%s %s ", out->host,
 		               out->port);
-		if (strstr(output.data, line) == NULL)
+		failure = strstr(output.data, line);
+		if (failure == NULL && !blocked)
+			return 1;
+		if (failure != NULL && blocked &&
+		    !str_has_prefix(failure + strlen(line),
+		                    strerror(ECONNREFUSED)))
 			return 1;
 	}
 	return 0;
+}
+
+int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
+                            struct url_list_item *out, struct err *e)
+{
+	return find_port(probing_host(u), urls, false, out, e);
+}
+
+int unmanaged_can_reach(struct fleet_host *h, const char *urls, struct err *e)
+{
+	struct url_list_item m;
+	const int found = find_port(h, urls, true, &m, e);
+
+	if (found <= 0)
+		return found;
+	(void)err_set(e, ERR_REFUSED, "%s cannot reach %.100s",
+	              h->node->address, m.url);
+	return err_hint(e, "check the routes, and open etcd's ports to the new "
+	                "addresses in each node's firewall");
 }
 
 int unmanaged_probe_lost(struct unmanaged *u, struct err *e)
@@ -435,5 +467,6 @@ void unmanaged_close(struct unmanaged *u)
 	free(u->has_tunnels);
 	buf_close(&u->check.omitted);
 	strvec_clear(&u->addresses);
+	strvec_clear(&u->moved);
 	*u = (struct unmanaged)UNMANAGED_INIT;
 }

@@ -16,6 +16,9 @@ struct unmanaged {
 	struct session *session;        /* NULL until it is opened */
 	struct unmanaged_check check;
 	struct strvec addresses;        /* that the nodes point to */
+	/* "HOST OLD=NEW" for each address that a host's files are about to
+	 * replace.  The tunnels lead to the new one. */
+	struct strvec moved;
 	size_t probed;                  /* bytes of check.omitted */
 	bool *has_tunnels;              /* by host number */
 	bool locked, logged_in;
@@ -57,6 +60,9 @@ int unmanaged_probe_lost(struct unmanaged *u, struct err *e) MUST_USE;
  * as in url_list.h; otherwise 0, or -1 on failure. */
 int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
                             struct url_list_item *out, struct err *e) MUST_USE;
+/* Fail if a firewall or a missing route keeps the host from one of `urls`. */
+int unmanaged_can_reach(struct fleet_host *h, const char *urls,
+                        struct err *e) MUST_USE;
 /* Find an etcd host by its address, host name or member name. */
 int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
                         struct fleet_host **out, struct err *e) MUST_USE;

@@ -46,11 +46,13 @@ static bool is_at(const struct unmanaged_check *u, size_t host,
 	                    m->port);
 }
 
+/* During `restore addresses`, the data still has the old addresses. */
 static bool is_at_any(const struct unmanaged_check *u,
                       const struct url_list_item *m)
 {
 	for (size_t i = 0; i < u->c->count; i++)
-		if (is_at(u, i, m))
+		if (is_at(u, i, m) ||
+		    json_is_text(u->surveys[i], "record.oldAddress", m->host))
 			return true;
 	return false;
 }

@@ -265,6 +265,19 @@ static void lists_what_the_host_must_provide(void **state)
 	node_needs_clear(&n);
 }
 
+static void a_peer_follows_a_move_without_restarting_etcd(void **state)
+{
+	(void)state;
+	STR_COPY(p.name, "m1");
+	STR_COPY(p.address, "10.0.0.1");
+	put(ETCD, ETCD_WITH("\n   - ", "\n   - ", ",m2=https://10.0.0.2:2380"));
+	word_map_add(&a.moved, "", "10.0.0.2", "10.0.0.8");
+	assert_int_equal(node_adapt_peers(&a, &p, &e), 0);
+	ASSERT_HAS("/etc/peers", "10.0.0.1 10.0.0.8");
+	assert_string_equal(RESULT(ETCD)->data, SAVED(ETCD)->data);
+	assert_int_equal(p.files.count, m1.files.count);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -277,6 +290,7 @@ int main(void)
 		TEST(renews_expired_certificates_but_no_ca),
 		TEST(sets_the_endpoint_and_the_shared_keys),
 		TEST(refuses_an_external_ca_or_etcd),
+		TEST(a_peer_follows_a_move_without_restarting_etcd),
 		TEST(lists_what_the_host_must_provide),
 	};
 
