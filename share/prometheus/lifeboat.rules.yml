@@ -123,7 +123,7 @@ groups:
           severity: critical
         annotations:
           summary: "etcd on {{ $labels.instance }} has lost its data and restarted empty"
-          description: "`lifeboat snapshot list` shows the last state with the data. Restore it, or confirm an intended reset with `lifeboat snapshot save --accept-reset`."
+          description: "Other members or the backups may have the data. Follow `lifeboat doctor`, or confirm an intended reset with `lifeboat snapshot save --accept-reset`."
 
       - alert: LifeboatDatabaseNearlyFull
         # etcd's database has reached 80% of its quota.

@@ -61,7 +61,8 @@ bool offsite_summary(const struct metrics *m, bool is_healthy,
 			best = d;
 	if (metrics_data_loss(m) != NULL) {
 		(void)snprintf(out, OFFSITE_TEXT, "etcd has lost its data; "
-		               "only the backups from before that have it");
+		               "earlier backups have it, and other members "
+		               "may too");
 		return false;
 	}
 	if (best == NULL)

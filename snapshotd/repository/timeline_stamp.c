@@ -244,8 +244,8 @@ int timeline_stamp_apply(struct timeline_stamp *s, const struct take_facts *f,
 	m->timeline_differs = state.differs;
 	if (state.origin == TIMELINE_RESET)
 		manifest_warn(m, "etcd lost its data: it restarted empty after "
-		              "revision %" PRIu64 "; restore it, or confirm "
-		              "the reset with 'lifeboat snapshot save "
+		              "revision %" PRIu64 "; run 'lifeboat doctor', or "
+		              "confirm the reset with 'lifeboat snapshot save "
 		              "--accept-reset'",
 		              state.earlier_revision);
 	return 0;

@@ -111,9 +111,11 @@ int timeline_select_check_loss(const struct timelines *t, struct err *e)
 		return 0;
 	clock_format_local_seconds(one->from_ms * CLOCK_MS, from);
 	(void)err_set(e, ERR_REFUSED, "etcd lost its data: it had restarted "
-	              "empty by %s (timeline %s)", from,
-	              timeline_format(one->id, id));
+	              "empty on %s by %s (timeline %s)", one->oldest->node,
+	              from, timeline_format(one->id, id));
 	e->cause = ERR_CAUSE_ABSENT;
+	(void)err_hint(e, "run 'lifeboat doctor' before a restore: other "
+	               "members may have all data");
 	hint_earlier(t, one, err_hint, e);
 	return err_hint(e, "if the reset was intended, save a snapshot with "
 	                "--accept-reset");

@@ -189,6 +189,8 @@ static void data_loss_is_found_in_files_without_an_origin(void **state)
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(ERR_TEXT(&e), "etcd lost its data"));
+	assert_non_null(strstr(ERR_TEXT(&e), "empty on b "));
+	assert_non_null(strstr(ERR_TEXT(&e), "doctor' before a restore"));
 	assert_non_null(strstr(ERR_TEXT(&e), "'good'"));
 }
 
