@@ -230,7 +230,9 @@ static int print_left_out(const struct accident *a, struct deleted_objects *m,
 	if (buf_check(&command, e) < 0)
 		return -1;
 	if (count > 0)
-		(void)fprintf(stderr, "to restore them too, run:\n  %s\n",
+		(void)fprintf(stderr, "they may have been deleted on purpose; "
+		              "review the plan of this command before you "
+		              "confirm it:\n  %s\n",
 		              escape_lines(command.data, shown));
 	return 0;
 }

@@ -128,14 +128,15 @@ static int fail_not_found(const struct deletion_search *s, struct err *e)
 			               "KIND/NAME or --at TIME");
 	} else {
 		(void)err_set(e, ERR_MISSING, "%s is not in the change log or "
-		              "in any snapshot", title);
+		              "in any snapshot of this timeline", title);
 		(void)err_hint(e, "check the spelling; the backups end at %s",
 		               end);
 	}
 	if (s->backups->set->points.timelines.count > 1)
 		(void)err_hint(e, "only the current timeline and its recorded "
 		               "ancestors were searched; select another with "
-		               "--timeline");
+		               "--timeline and an ID from 'lifeboat snapshot "
+		               "list'");
 	return -1;
 }
 

@@ -251,6 +251,8 @@ static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
 		.after = end.last, .from_ms = end.until_ms,
 	};
 
+	if (end.stopped_ms <= gap.until_ms)
+		gap.from_ms = end.stopped_ms;
 	l->exhausted = end.last == 0;
 	for (size_t i = 0; l->exhausted && i < all->count; i++) {
 		const struct catalog_entry *en = &all->entries[i];

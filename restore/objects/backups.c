@@ -206,7 +206,7 @@ struct backups_log_end backups_previous_log(const struct backups *b,
 		if (last < revision && last > best.last &&
 		    base_of(b, c) != UINT64_MAX)
 			best = (struct backups_log_end){
-				last, end_ms(l, c, last),
+				last, end_ms(l, c, last), c->until_ms,
 			};
 	}
 	return best;

@@ -51,6 +51,7 @@ void backups_warn_of_fork(const struct backups *b, uint64_t revision);
 struct backups_log_end {
 	uint64_t last;                  /* a revision; 0: there is none */
 	int64_t until_ms;
+	int64_t stopped_ms;             /* later, if changes were discarded */
 };
 /* Find the recoverable change log that ends last before `revision`. */
 struct backups_log_end backups_previous_log(const struct backups *b,

@@ -95,8 +95,8 @@ static int make_plan(const struct prune_flags *f, struct repository *repo,
 		return -1;
 	if (out->scope.cluster_id != 0 || repo->list.count == 0)
 		return 0;
-	(void)err_set(e, ERR_REFUSED, "'%s' has snapshots of several clusters, "
-	              "and '%s' has none that identifies yours",
+	(void)err_set(e, ERR_REFUSED, "'%s' has snapshots of several clusters "
+	              "or restores, and '%s' has none that identifies yours",
 	              destination_name(&p), s->dir);
 	return err_hint(e, "run this command on an etcd host of the cluster");
 }

@@ -3,11 +3,29 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/lineage.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
 #include "backup/changelog/replay.h"
 #include "backup/datadir/pitr_run.h"
 #include "backup/query/change_summary.h"
+
+/* A restore's record proves how far its parent went. */
+static void warn_of_missing_end(const struct pitr_run *j)
+{
+	const struct timelines *t = &j->set->points.timelines;
+	const struct timelines_one *own = j->path.timeline;
+	uint64_t end = 0;
+
+	for (size_t i = 0; own != NULL && i < t->count; i++)
+		if (t->list[i] != own &&
+		    lineage_shared_until(own, t->list[i]) > end)
+			end = lineage_shared_until(own, t->list[i]);
+	if (end > j->path.point.revision)
+		notice_send(j->notice, "warning: this timeline reached "
+		            "revision %" PRIu64 ", but its backups here end at "
+		            "%" PRIu64, end, j->path.point.revision);
+}
 
 void pitr_report_source(struct pitr_run *j)
 {
@@ -19,6 +37,8 @@ void pitr_report_source(struct pitr_run *j)
 	if (p->timeline != NULL && p->timeline->origin == TIMELINE_RESET)
 		j->notice("warning: this timeline began when etcd restarted "
 		          "empty, and lacks all earlier data");
+	if (recovery_points_wants_newest(&j->request))
+		warn_of_missing_end(j);
 	if (!j->latest)
 		return;
 	if (recovery_points_wants_newest(&j->request) &&
