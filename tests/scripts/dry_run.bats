@@ -63,8 +63,9 @@ interrupted() { # PHASE [ID]
 		done
 	done
 	# Those programs are frozen, so a new command appears only in lifeboat.
-	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 14 ]
+	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 15 ]
 	# tests/lab/node_files.bats tests restore files, and addresses.bats restore addresses.
+	# tests/lab/certificates.bats tests cert rotate.
 	# tests/kube/next_deployment.bats and revert.bats test undelete and revert.
 	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
 	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.

@@ -451,9 +451,8 @@ static int check_certificate(const char *path, const char *pem, int64_t now,
 	clock_format_utc(is.until * CLOCK_NS, when);
 	(void)err_set(e, ERR_REFUSED, "the certificate in '%.200s' expired at "
 	              "%s", path, when);
-	return err_hint(e, "renew it, for example with 'kubeadm certs renew "
-	                "all', and restart the static pods; the cluster may "
-	                "then need no restore");
+	return err_hint(e, "renew it with 'lifeboat cert rotate --ssh HOSTS'; "
+	                "the cluster may then need no restore");
 }
 
 int unmanaged_check_startable(const struct unmanaged_check *u, int64_t now,
