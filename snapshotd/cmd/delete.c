@@ -1,9 +1,10 @@
-/* delete.c - `lifeboat snapshot delete`: delete snapshots by name. */
+/* delete.c - `lifeboat snapshot delete`: delete snapshots or a timeline. */
 #include <err.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "backup/archive/name.h"
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/retention/prune_scope.h"
 #include "snapshotd/conf/destinations.h"
@@ -14,6 +15,7 @@
 
 struct delete_flags {
 	struct settings settings;
+	char *timeline;
 	bool dry_run, json;
 };
 
@@ -21,6 +23,9 @@ static const struct cli_opt opts[] = {
 	{ .name = "dry-run", CLI_FIELD(delete_flags, dry_run),
 	  .help = "show what would be deleted and why, without deleting "
 	  "anything" },
+	{ .name = "timeline", CLI_FIELD(delete_flags, timeline), .arg = "ID",
+	  .help = "delete all snapshots and change logs of this stray "
+	  "timeline" },
 	{ SETTINGS_OPTION(delete_flags, config) },
 	{ SETTINGS_OPTION(delete_flags, dir) },
 	{ SETTINGS_DESTINATION(delete_flags) },
@@ -36,6 +41,7 @@ struct deletion {
 	struct repository repo;
 	struct prune_scope scope;
 	bool *chosen;                   /* for each entry of `repo` */
+	struct strvec files;            /* in the order of their deletion */
 	struct recovery_points_spans lost;
 };
 
@@ -84,6 +90,24 @@ static int check_pin(const struct deletion *d, const struct catalog_entry *en,
 	return err_hint(e, "run 'lifeboat snapshot unpin' first");
 }
 
+static int choose_entry(struct deletion *d, const struct catalog_entry *en,
+                        struct err *e)
+{
+	if (en->kind == CATALOG_UNREADABLE)
+		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
+		               en->note);
+	if (!en->ours) {
+		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is not "
+		              "recognised as a Lifeboat snapshot", en->name);
+		return err_hint(e, "if you do not need the file, remove it "
+		                "yourself");
+	}
+	if (check_pin(d, en, e) < 0)
+		return -1;
+	d->chosen[en - d->repo.list.entries] = true;
+	return 0;
+}
+
 /* "latest" and a prefix may select another file by the time the command is
  * repeated without --dry-run, so only a whole name is accepted. */
 static int choose(struct deletion *d, const char *arg, struct err *e)
@@ -108,19 +132,7 @@ static int choose(struct deletion *d, const char *arg, struct err *e)
 	}
 	if (check_unique(&d->repo.list, name, en, e) < 0)
 		return -1;
-	if (en->kind == CATALOG_UNREADABLE)
-		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
-		               en->note);
-	if (!en->ours) {
-		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is not "
-		              "recognised as a Lifeboat snapshot", en->name);
-		return err_hint(e, "if you do not need the file, remove it "
-		                "yourself");
-	}
-	if (check_pin(d, en, e) < 0)
-		return -1;
-	d->chosen[en - d->repo.list.entries] = true;
-	return 0;
+	return choose_entry(d, en, e);
 }
 
 /* On a workstation, no local snapshot selects one of several cluster IDs. The
@@ -156,7 +168,8 @@ static bool takes_last(const struct deletion *d, bool own_only)
 /* Snapshots of other clusters do not count as remaining backups. */
 static int check_remaining(const struct deletion *d, struct err *e)
 {
-	if (!takes_last(d, true) && !takes_last(d, false))
+	if ((d->f->timeline != NULL || !takes_last(d, true)) &&
+	    !takes_last(d, false))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "no verified snapshot would remain in "
 	              "'%s' for this cluster", d->where);
@@ -209,19 +222,38 @@ static void recovery_loss_find(const struct recovery_points *m,
 	}
 }
 
-static int find_loss(struct deletion *d, struct err *e)
+/* The change logs go first, because only the snapshots show a later run that
+ * the timeline is a copy.  An unreadable file could show that it is not. */
+static int choose_timeline(struct deletion *d, const struct recovery_points *m,
+                           struct err *e)
 {
-	AUTO(recovery_points_clear) struct recovery_points points =
-		RECOVERY_POINTS_INIT;
+	const struct timelines_one *one = NULL;
 
-	if (recovery_points_read(&points, d->repo.store, &d->repo.list, e) < 0)
+	if (m->changes.unreadable.kind != ERR_NONE) {
+		*e = m->changes.unreadable;
 		return -1;
-	recovery_loss_find(&points, d->chosen, &d->lost);
+	}
+	if (timeline_select_stray(&m->timelines, d->f->timeline, &one, e) < 0)
+		return -1;
+	for (size_t i = 0; i < d->repo.list.count; i++) {
+		const struct catalog_entry *en = &d->repo.list.entries[i];
+
+		if ((m->timelines.items[i].timeline == one ||
+		     en->kind == CATALOG_UNREADABLE) &&
+		    choose_entry(d, en, e) < 0)
+			return -1;
+	}
+	for (size_t i = 0; i < m->changes.n_files; i++)
+		if (m->changes.files[i].timeline == one)
+			strvec_add(&d->files, "%s", m->changes.files[i].name);
 	return 0;
 }
 
 static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 {
+	AUTO(recovery_points_clear) struct recovery_points m =
+		RECOVERY_POINTS_INIT;
+
 	if (repository_open(&d->repo, d->s, e) < 0 ||
 	    repository_read_local(&d->repo, d->s, e) < 0 ||
 	    prune_scope_find(&d->scope, &d->repo.list, d->repo.local, e) < 0)
@@ -229,30 +261,28 @@ static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 	d->chosen = calloc(d->repo.list.count + 1, sizeof(*d->chosen));
 	if (d->chosen == NULL)
 		return err_nomem(e);
-	for (int i = 0; i < argc; i++)
+	for (int i = 0; d->f->timeline == NULL && i < argc; i++)
 		if (choose(d, argv[i], e) < 0)
 			return -1;
-	if (check_remaining(d, e) < 0)
+	if (recovery_points_read(&m, d->repo.store, &d->repo.list, e) < 0 ||
+	    (d->f->timeline != NULL && choose_timeline(d, &m, e) < 0) ||
+	    check_remaining(d, e) < 0)
 		return -1;
-	return find_loss(d, e);
+	recovery_loss_find(&m, d->chosen, &d->lost);
+	for (size_t i = 0; i < d->repo.list.count; i++)
+		if (d->chosen[i])
+			strvec_add(&d->files, "%s",
+			           d->repo.list.entries[i].name);
+	return strvec_check(&d->files, e);
 }
 
-/* Stop at the first failure, and say how many snapshots are already gone. */
+/* The operator named these files, and plan() has checked the rest. */
 static int remove_all(const struct deletion *d, struct err *e)
 {
-	size_t done = 0;
-
-	for (size_t i = 0; i < d->repo.list.count; i++) {
-		const char *name = d->repo.list.entries[i].name;
-
-		if (!d->chosen[i])
-			continue;
-		/* The operator named it, and plan() has checked the rest. */
-		if (store_remove(d->repo.store, name, e) < 0)
-			return err_wrap(e, "deleted %zu older snapshots, but "
-			                "not '%s'", done, name);
-		done++;
-	}
+	for (size_t i = 0; i < d->files.count; i++)
+		if (store_remove(d->repo.store, d->files.list[i], e) < 0)
+			return err_wrap(e, "deleted %zu files, but not '%s'", i,
+			                d->files.list[i]);
 	return 0;
 }
 
@@ -260,12 +290,14 @@ static void format_text(const struct deletion *d, struct buf *out)
 {
 	char shown[ESCAPE_MAX];
 
-	for (size_t i = 0; i < d->repo.list.count; i++)
-		if (d->chosen[i])
-			buf_printf(out, "%s %s\n",
-			           d->f->dry_run ? "would delete" : "deleted",
-			           escape_name(d->repo.list.entries[i].name,
-			                       shown));
+	for (size_t i = 0; i < d->files.count; i++)
+		buf_printf(out, "%s %s\n",
+		           d->f->dry_run ? "would delete" : "deleted",
+		           escape_name(d->files.list[i], shown));
+	if (d->f->timeline != NULL) {
+		buf_puts(out, "the other timelines do not change\n");
+		return;
+	}
 	if (d->lost.count == 0) {
 		buf_puts(out, "the recovery windows do not change\n");
 		return;
@@ -282,9 +314,8 @@ static void format_json(const struct deletion *d, struct buf *out)
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "deleted", !d->f->dry_run);
 	jsonout_list(&o, "files");
-	for (size_t i = 0; i < d->repo.list.count; i++)
-		if (d->chosen[i])
-			jsonout_str(&o, NULL, d->repo.list.entries[i].name);
+	for (size_t i = 0; i < d->files.count; i++)
+		jsonout_str(&o, NULL, d->files.list[i]);
 	jsonout_end(&o);
 	recovery_points_print_json(&d->lost, "lostWindows", &o);
 	jsonout_end(&o);
@@ -304,6 +335,23 @@ static int run(struct deletion *d, int argc, char **argv, struct err *e)
 	return cli_print(&text, e);
 }
 
+static int find_store(struct deletion *d, const struct cli *cli, struct err *e)
+{
+	const char *first = cli->n_args > 0 ? cli->args[0] : NULL;
+
+	d->sel.accepts_location = d->f->timeline != NULL;
+	if (d->f->timeline == NULL && first == NULL)
+		return err_set(e, ERR_USAGE, "'snapshot delete' needs "
+		               "SNAPSHOT... or --timeline ID");
+	if (selection_find_snapshot(&d->sel, first, e) < 0)
+		return -1;
+	if (d->f->timeline != NULL && first != NULL &&
+	    (cli->n_args > 1 || !d->sel.ref.is_location))
+		return err_set(e, ERR_USAGE, "--timeline takes one directory "
+		               "or destination, and no snapshot names");
+	return 0;
+}
+
 static int cmd_delete(struct cli *cli)
 {
 	struct deletion d = {
@@ -315,7 +363,7 @@ static int cmd_delete(struct cli *cli)
 	int rc;
 
 	selection_init(&d.sel, &d.f->settings, NULL);
-	rc = selection_find_snapshot(&d.sel, cli->args[0], &e);
+	rc = find_store(&d, cli, &e);
 	d.where = repository_name(s);
 	if (rc == 0 && s->dest != NULL)
 		rc = check_destination(s, &e);
@@ -325,6 +373,7 @@ static int cmd_delete(struct cli *cli)
 	if (rc == 0)
 		rc = run(&d, cli->n_args, cli->args, &e);
 	free(d.chosen);
+	strvec_clear(&d.files);
 	prune_scope_clear(&d.scope);
 	repository_close(&d.repo);
 	selection_close(&d.sel);
@@ -332,14 +381,19 @@ static int cmd_delete(struct cli *cli)
 }
 
 const struct cli_cmd snapshotd_cmd_delete = {
-	.name = "snapshot delete", .args = "SNAPSHOT...", .min_args = 1,
-	.max_args = -1,
-	.help = "delete snapshots by name",
-	.example = "lifeboat snapshot delete before-upgrade --dry-run",
+	.name = "snapshot delete", .args = "[SNAPSHOT...]", .max_args = -1,
+	.help = "delete snapshots by name, or a stray timeline",
+	.example = "lifeboat snapshot delete before-upgrade --dry-run\n"
+	"lifeboat snapshot delete s3://backups/prod --timeline 1-6bdcae9e",
 	.text = "Give whole names; 'latest' and prefixes are refused. The "
 	"output shows which recovery window is lost. Nothing is deleted if one "
 	"of the snapshots is pinned or was not written by Lifeboat, or if no "
-	"verified snapshot would remain. Copies in other locations are kept.",
+	"verified snapshot would remain. Copies in other locations are "
+	"kept.\n\n"
+	"A stray timeline comes from a restored copy that wrote to the backups "
+	"of its running original. --timeline deletes it once the original's "
+	"backups have continued for five minutes after its end, and refuses "
+	"any other timeline.",
 	.opts = opts, .size = sizeof(struct delete_flags),
 	.file = &settings_file, .run = cmd_delete,
 };

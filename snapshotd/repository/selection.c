@@ -67,7 +67,7 @@ int selection_find_snapshot(struct selection *sel, const char *arg,
 
 	if (selection_find(sel, arg, e) < 0)
 		return -1;
-	if (sel->ref.is_location)
+	if (sel->ref.is_location && !sel->accepts_location)
 		return err_set(e, ERR_USAGE, "'%.300s' is a location; add the "
 		               "name of a snapshot", arg);
 	p = sel->s.dest == NULL ? destinations_of_dir(&sel->s, sel->s.dir)

@@ -7,6 +7,7 @@
 struct selection {
 	struct backup_flags flags;
 	struct locator locator;
+	bool accepts_location;          /* in selection_find_snapshot() */
 	/* Set by selection_find(): the reference, and the settings with `dir`
 	 * or `dest` changed to its location. */
 	struct backup_ref ref;

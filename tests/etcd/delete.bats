@@ -90,3 +90,48 @@ setup() {
 	[ "$(jq -r '.files[], .deleted, (.lostWindows[] | .from[:19], .until[:19])' \
 		<<<"$output" | xargs)" = "a.tar.zst true $from $until" ]
 }
+
+@test "a stray timeline is deleted with its hidden objects, but never its original" {
+	later() { NO_FAKE_STAT=1 FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f +10m lifeboat "$@"; }
+	id_of() { lifeboat snapshot list --dir "$1" --json | jq -r '.[0].timeline'; }
+	lifeboat snapshot save first "${to[@]}"
+	etcd_start copy "$(etcd_versions | tail -n 1)" "$D" --unsafe-no-fsync
+	etcd_kill copy
+	rm -r copy/data
+	lifeboat restore data-dir first --data-dir "$D/copy/data" --name copy \
+		--initial-cluster copy=http://127.0.0.1:2380 --safe-revision now \
+		--initial-advertise-peer-urls http://127.0.0.1:2380
+	etcd_restart copy
+	mkdir spare
+	lifeboat snapshot save stray --dir spare --node spare --endpoints "$(etcd_url copy)"
+	revision=$(etcd_ctl_at copy put a b -w fields | sed -n 's/"Revision" : //p')
+	"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url copy)" spare \
+		"$revision" "$revision" spare
+	etcd_kill copy
+	changes=$(basename spare/*.changes)
+	mkdir -p "nas/.pieces/$changes"
+	head -c -8 "spare/$changes" >"nas/.$changes.first"
+	tail -c 8 "spare/$changes" >"nas/.pieces/$changes/$(stat -c %012s "nas/.$changes.first")"
+	delete=(snapshot delete nas: --timeline "$(id_of spare)")
+
+	run -4 lifeboat "${delete[@]}"
+	etcd_ctl_at one put production continues
+	later snapshot save second "${to[@]}"
+	run -4 later ls nas:latest
+	[[ $output == *ambiguous*"stopped copy"* ]]
+	run -4 later snapshot delete nas: --timeline "$(id_of "$folder")"
+	[[ $output == *"restored from it"* ]]
+	run -4 later snapshot delete locked: "${delete[@]:3}"
+	run -2 later snapshot delete nas:stray "${delete[@]:3}"
+	run -2 later snapshot delete
+	run -6 later snapshot delete nas: --timeline 9-00000000
+	lifeboat snapshot pin nas:stray
+	run -4 later "${delete[@]}"
+	[[ $output == *pinned* ]]
+	lifeboat snapshot unpin nas:stray
+	run -0 later snapshot delete --destination nas "${delete[@]:3}" --dry-run
+	[[ $output == *"would delete $changes"*"would delete stray"* ]]
+	later "${delete[@]}"
+	[ -z "$(find nas -type f '(' -path '*stray*' -o -path '*.changes*' ')')" ]
+	[ "$(later get nas:latest production -o raw)" = continues ]
+}

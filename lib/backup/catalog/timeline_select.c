@@ -10,6 +10,7 @@
 #include "util/base/clock.h"
 
 enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
+enum { STRAY_ENDED_MS = 300000 };       /* longer than a delayed upload */
 
 const char *timeline_select_describe(const struct timelines_one *one,
                                      char out[TIMELINE_SELECT_TEXT])
@@ -236,11 +237,53 @@ static void hint_cluster(const struct timelines_one *one, struct err *e)
 	               address, it->keys);
 }
 
+/* Is `other` the same cluster, with usable backups well after the end of `one`?
+ * Only a snapshot shows which cluster a timeline belongs to. */
+static bool outlives(const struct timelines *t,
+                     const struct timelines_one *other,
+                     const struct timelines_one *one)
+{
+	if (other->newest == NULL || other->origin == TIMELINE_RESET ||
+	    other->until_ms < one->until_ms + STRAY_ENDED_MS ||
+	    t->now_ms < one->until_ms + STRAY_ENDED_MS)
+		return false;
+	return one->newest == NULL || other == one->parent ||
+	       lineage_replaced(t, one->parent, other) >= TIMELINES_PROVEN;
+}
+
+/* Return NULL for a stray timeline. */
+static const char *why_not_stray(const struct timelines *t,
+                                 const struct timelines_one *one)
+{
+	bool is_outlived = false;
+
+	for (size_t i = 0; i < t->count; i++) {
+		if (t->list[i]->parent == one)
+			return "another timeline was restored from it";
+		is_outlived |= outlives(t, t->list[i], one);
+	}
+	if (one->abandoned)
+		return "it is an earlier history of its nodes";
+	if (one->newest != NULL && one->parent_evidence < TIMELINES_PROVEN)
+		return "it is not known to be a copy of another timeline here";
+	if (one->parent != NULL &&
+	    lineage_replaced(t, one->parent, one) != TIMELINES_UNRELATED)
+		return "it has replaced its original";
+	if (one->parent != NULL && !one->is_replaced &&
+	    one->parent->from_ms > one->until_ms)
+		return "its clock and that of its original disagree";
+	if (!is_outlived)
+		return "it may still be in use; the original's backups must "
+		       "continue for five minutes after the copy has stopped";
+	return NULL;
+}
+
 /* A request for an earlier point cannot mean a cluster that began later. */
 static int check_one_cluster(const struct timelines *t,
                              const struct timelines_one *one, bool is_newest,
                              struct err *e)
 {
+	bool has_stray = false;
 	size_t shown = 0;
 
 	for (size_t i = t->count; i-- > 0 && shown < HINTS_MAX - 1; ) {
@@ -258,7 +301,12 @@ static int check_one_cluster(const struct timelines *t,
 			hint_cluster(one, e);
 		}
 		hint_cluster(other, e);
+		has_stray |= why_not_stray(t, other) == NULL ||
+		             why_not_stray(t, one) == NULL;
 	}
+	if (has_stray)
+		(void)err_hint(e, "one is a stopped copy; to remove it, see "
+		               "'lifeboat snapshot delete --help'");
 	return shown > 0 ? -1 : 0;
 }
 
@@ -387,4 +435,25 @@ int timeline_select(const struct timelines *t,
 		return -1;
 	*out = found;
 	return 0;
+}
+
+int timeline_select_stray(const struct timelines *t, const char *id,
+                          const struct timelines_one **out, struct err *e)
+{
+	const struct timeline_select_request r = { .name = id };
+	const struct timelines_one *one = NULL;
+	const char *reason;
+
+	if (timeline_select(t, &r, &one, e) < 0 || one == NULL)
+		return -1;
+	reason = is_id(one->id, id) ? why_not_stray(t, one)
+	                            : "give its whole ID";
+	if (reason == NULL) {
+		*out = one;
+		return 0;
+	}
+	(void)err_set(e, ERR_REFUSED, "cannot delete timeline %.60s: %s", id,
+	              reason);
+	hint_timeline(one, e);
+	return -1;
 }

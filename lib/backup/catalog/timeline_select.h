@@ -25,6 +25,11 @@ struct timeline_select_request {
 int timeline_select(const struct timelines *t,
                     const struct timeline_select_request *r,
                     const struct timelines_one **out, struct err *e) MUST_USE;
+/* Select a timeline by its whole ID, for deletion.  ERR_REFUSED unless it is a
+ * stray: a copy that ran next to its original, which has outlived it. */
+int timeline_select_stray(const struct timelines *t, const char *id,
+                          const struct timelines_one **out,
+                          struct err *e) MUST_USE;
 /* The timeline that began with a loss of data, unless etcd has been restored
  * since or the operator has accepted the loss; else NULL. */
 const struct timelines_one *timeline_select_lost(const struct timelines *t);

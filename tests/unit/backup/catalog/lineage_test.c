@@ -218,6 +218,29 @@ static void the_rules_predict_each_scenario(void **state)
 	}
 }
 
+static void only_an_outlived_copy_is_a_stray(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < COUNT(scenarios); i++) {
+		AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
+		const struct run *all = scenarios[i].runs;
+		const bool has_stray = strstr(scenarios[i].name, "rehearsal");
+		const struct timelines_one *one;
+		struct err e = ERR_INIT;
+		char id[TIMELINE_TEXT];
+
+		for (size_t k = 0; k < RUNS_MAX && all[k].node != NULL; k++)
+			add_run(&t, all, &all[k]);
+		assert_int_equal(lineage_build(&t, 10 * DAY_MS, &e), 0);
+		for (size_t k = 0; k < t.count; k++) {
+			(void)timeline_format(t.list[k]->id, id);
+			if ((timeline_select_stray(&t, id, &one, &e) == 0) !=
+			    (has_stray && k == 1))
+				fail_msg("%s: %s", scenarios[i].name, id);
+		}
+	}
+}
+
 static void an_absent_parent_is_not_recorded(void **state)
 {
 	struct run all[] = {
@@ -267,6 +290,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_rules_predict_each_scenario),
+		cmocka_unit_test(only_an_outlived_copy_is_a_stray),
 		cmocka_unit_test(an_absent_parent_is_not_recorded),
 		cmocka_unit_test(a_rollback_resumes_a_restored_timeline),
 	};
