@@ -125,6 +125,7 @@ $(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
 # The compiler does not report embedded files (embed.h) as dependencies.
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
+$(BUILD)/agent/node/node_rehearsal.o: share/hosts/rehearsal.sh
 $(BUILD)/agent/service/service_dir.o: share/hosts/discard_service.sh
 $(BUILD)/snapshotd/install/install_config.o: share/debian/snapshotd.yml
 $(BUILD)/snapshotd/install/install_service.o: \

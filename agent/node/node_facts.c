@@ -84,6 +84,8 @@ int node_facts_put_record(struct jsonout *o, struct err *e)
 	char member[PATH_MAX];
 	int rc;
 
+	if (host_ns_has(NODE_SETUP_REHEARSAL))
+		jsonout_bool(o, "rehearsal", true);
 	if (!host_ns_has(path))
 		return 0;
 	rc = file_read(path, &text, e);

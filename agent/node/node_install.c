@@ -45,6 +45,14 @@ static bool has_link(const char *path, const struct buf *target)
 	       memcmp(text, target->data, target->len) == 0;
 }
 
+bool node_install_has(const struct node_tar_file *f)
+{
+	if (f->type == NODE_TAR_DIRECTORY)
+		return host_ns_has(f->path);
+	return f->type == NODE_TAR_LINK ? has_link(f->path, &f->data)
+	                                : host_ns_has_text(f->path, &f->data);
+}
+
 /* The first run has cleared kubeadm's directories before it wrote the record,
  * so a later run finds only Lifeboat's files there. */
 static int move_aside(const struct installation *in,
@@ -57,8 +65,7 @@ static int move_aside(const struct installation *in,
 	if (f->type == NODE_TAR_DIRECTORY ||
 	    (lstat(f->path, &st) < 0 && errno == ENOENT))
 		return 0;
-	if (f->type == NODE_TAR_LINK ? has_link(f->path, &f->data)
-	                             : host_ns_has_text(f->path, &f->data))
+	if (node_install_has(f))
 		return 0;
 	if (in->repeats && f->type == NODE_TAR_FILE &&
 	    (str_has_prefix(f->path, KUBEADM_DIR) ||

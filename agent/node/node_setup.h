@@ -4,7 +4,8 @@
  *	node_facts.c      describe the host
  *	node_preflight.c  check that the node can start on it
  *	node_install.c    write the node's files
- *	node_swap.c       replace the files of an existing node */
+ *	node_swap.c       replace the files of an existing node
+ *	node_rehearsal.c  isolate a spare host, and clean it afterwards */
 #ifndef AGENT_NODE_SETUP_H
 #define AGENT_NODE_SETUP_H
 
@@ -17,6 +18,9 @@
 #define NODE_SETUP_BEGUN_NAME ".lifeboat-setup-begun"
 #define NODE_SETUP_BEGUN DISTRO_MANIFESTS NODE_SETUP_BEGUN_NAME
 #define NODE_SETUP_COMMITTED DISTRO_MANIFESTS ".lifeboat-setup-committed"
+/* This exists from the first change of a rehearsal until the last is undone. */
+#define NODE_SETUP_REHEARSAL \
+	"/etc/systemd/system/kubelet.service.d/zz-lifeboat-rehearsal.conf"
 
 int node_facts_put(struct jsonout *o, struct err *e) MUST_USE;
 /* Add the cluster's CA certificate, if the host has one.  A read error fails,
@@ -37,6 +41,14 @@ int node_preflight_own(const struct launch *etcd, const char *source,
  * pods stopped.  Prints a warning for each file that it moves aside. */
 int node_install_run(const struct node_tar *files, const struct buf *record,
                      struct err *e) MUST_USE;
+/* Does the host already have this file, link or directory? */
+bool node_install_has(const struct node_tar_file *f);
+/* Check that the host is unused.  Except in a dry run, note what installing the
+ * files will change, and set up the firewall. */
+int node_rehearsal_isolate(const struct node_tar *files, bool dry_run,
+                           struct err *e) MUST_USE;
+/* Undo that, and remove the copy.  Does nothing on any other host. */
+int node_rehearsal_discard(struct buf *warnings, struct err *e) MUST_USE;
 
 /* ---- an existing node ---- */
 

@@ -119,19 +119,8 @@ static int missing_images(int argc, char **argv, struct err *e)
 
 static int remove_pods(int argc, char **argv, struct err *e)
 {
-	struct strvec all = STRVEC_INIT;
-	struct cri c = CRI_INIT;
-	int rc = cri_open(&c, argv[0], e) < 0 ? -1
-	         : cri_pods(&c, NULL, &all, e);
-
 	(void)argc;
-	/* Go in reverse order, so that the pod network is removed last. */
-	for (size_t i = all.count; i-- > 0;)
-		if (cri_stop_pod(&c, all.list[i], true, e) < 0)
-			rc = -1;
-	strvec_clear(&all);
-	cri_close(&c);
-	return rc;
+	return cri_remove_pods(argv[0], e);
 }
 
 /* ---- one component ---- */

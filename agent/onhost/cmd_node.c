@@ -77,6 +77,22 @@ static int finish(const struct input *in, struct err *e)
 	return host_ns_move(NODE_SETUP_COMMITTED, NULL, e);
 }
 
+static int isolate(const struct input *in, struct err *e)
+{
+	return node_rehearsal_isolate(&in->files,
+	                              strcmp(in->args[0], "apply") != 0, e);
+}
+
+static int discard(const struct input *in, struct err *e)
+{
+	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
+
+	(void)in;
+	if (node_rehearsal_discard(&warnings, e) < 0)
+		return -1;
+	return warnings.len > 0 ? print(&warnings, e) : 0;
+}
+
 /* ---- a running node ---- */
 
 static int collect_named(const struct yaml_node *n, struct node_collect *out,
@@ -268,6 +284,7 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 		int (*run)(const struct input *in, struct err *e);
 	} verbs[] = {
 		{ "facts", 0, facts }, { "check", 2, check },
+		{ "isolate", 1, isolate }, { "discard", 0, discard },
 		{ "install", 0, install }, { "commit", 0, commit },
 		{ "finish", 0, finish }, { "collect", 0, collect },
 		{ "worked", 0, worked }, { "probe", 0, probe },

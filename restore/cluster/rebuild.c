@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/rebuild/endpoint.h"
+#include "cluster/rebuild/node_objects.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
@@ -37,6 +38,8 @@ static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
 
 	while (str_list_next(&at, ",", &item, &len))
 		b->count++;
+	if (b->r->rehearses && b->count != 1)
+		return err_set(e, ERR_USAGE, "--rehearse takes one spare host");
 	if (b->count == 0 || b->count > NODE_PLAN_MAX)
 		return err_set(e, ERR_USAGE, "--ssh must name 1 to %d control "
 		               "plane hosts", NODE_PLAN_MAX);
@@ -117,7 +120,6 @@ static int open_hosts(struct rebuild *b, const struct fleet_options *o,
 	               or_empty(b->s->snapshot), or_empty(b->s->target.at),
 	               (unsigned long long)b->s->target.revision,
 	               or_empty(b->s->target.timeline));
-	b->hosts.session = &b->r->session;
 	if (lock_hosts(b, o, e) < 0 || node_host_inspect(&b->hosts, e) < 0 ||
 	    node_host_check_others(&b->hosts, NODE_HOST_REBUILD, e) < 0)
 		return -1;
@@ -195,11 +197,29 @@ static int run(struct rebuild *b, const struct fleet_options *o, struct err *e)
 	return rebuild_finish(b, e);
 }
 
+static int rehearse(struct rebuild *b, const struct fleet_options *o,
+                    struct err *e)
+{
+	struct session *s = &b->r->session;
+
+	if (lock_hosts(b, o, e) < 0 || node_host_inspect(&b->hosts, e) < 0)
+		return -1;
+	if (b->s->discard)
+		return rebuild_rehearsal_discard(b, e);
+	if (rebuild_rehearsal_open(b, e) < 0 || rebuild_plan(b, e) < 0)
+		return rebuild_rehearsal_fail(b, e);
+	if (!b->s->dry_run &&
+	    (discover(b, e) < 0 || recovery_task_run(b->r, b->s, e) < 0 ||
+	     node_objects_check_api(s, &s->fleet.hosts[0], e) < 0))
+		return rebuild_rehearsal_fail(b, e);
+	return rebuild_rehearsal_pass(b, e);
+}
+
 int rebuild_run(struct recovery *r, const struct recovery_flags *s,
                 const struct fleet_options *o, struct err *e)
 {
-	struct rebuild b = { .r = r, .s = s };
-	const int rc = run(&b, o, e);
+	struct rebuild b = { .r = r, .s = s, .hosts.session = &r->session };
+	const int rc = r->rehearses ? rehearse(&b, o, e) : run(&b, o, e);
 
 	node_host_clear(&b.hosts);
 	return rc;

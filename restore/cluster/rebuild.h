@@ -6,6 +6,9 @@
  *	rebuild.c         inspect the hosts, and run the remaining steps
  *	rebuild_plan.c    choose, check and install each host's files
  *	rebuild_finish.c  update the cluster, check it and install the daemons
+ *
+ * A rehearsal runs the same steps on one isolated host, with those of
+ * rebuild_rehearsal.c in place of the guards and of rebuild_finish.c.
  */
 #ifndef RESTORE_REBUILD_H
 #define RESTORE_REBUILD_H
@@ -29,6 +32,8 @@ struct rebuild {
 	 * starts from the beginning. */
 	bool resumes;
 	bool committed;                 /* only rebuild_finish() remains */
+	int64_t began_ms;               /* of a rehearsal */
+	bool is_isolated;               /* it has begun to change the host */
 };
 
 /* Fetch the data and the node files, and run all checks.  Then install the
@@ -40,5 +45,13 @@ const struct json *rebuild_record(const struct rebuild *b);
 bool rebuild_is_from_destination(const struct rebuild *b);
 /* Run the steps that follow the commit of the data. */
 int rebuild_finish(struct rebuild *b, struct err *e) MUST_USE;
+
+/* Check that the inspected host is a spare, and remove an unfinished copy. */
+int rebuild_rehearsal_open(struct rebuild *b, struct err *e) MUST_USE;
+/* Each of these ends the command: it removes the copy unless that is to be
+ * kept, and prints the result or adds to the failure `e`. */
+int rebuild_rehearsal_pass(struct rebuild *b, struct err *e) MUST_USE;
+int rebuild_rehearsal_fail(struct rebuild *b, struct err *e) MUST_USE;
+int rebuild_rehearsal_discard(struct rebuild *b, struct err *e) MUST_USE;
 
 #endif

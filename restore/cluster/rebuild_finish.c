@@ -98,8 +98,9 @@ static int sort_node(const struct rebuild *b, const struct json *node,
 	const char *name = json_text_at(node, "metadata.name");
 	const struct session *s = &b->r->session;
 	const bool is_ours = is_rebuilt(b, name);
-	const int lost = is_ours ? 0
-	                 : node_objects_is_lost(s, node, b->r->revision, e);
+	const char *members = json_text_at(rebuild_record(b), "members");
+	const int lost = is_ours ? 0 : node_objects_is_lost(s, node, members,
+	                                                    b->r->revision, e);
 
 	if (lost != 0)
 		return lost < 0 ? -1 : node_objects_remove(s, name, e);
@@ -254,7 +255,8 @@ static int run(struct rebuild *b, struct err *e)
 			              ERR_TEXT(&why));
 		return -1;
 	}
-	if (install_daemons(b, e) < 0 || node_objects_warn_unready(s, e) < 0)
+	if (install_daemons(b, e) < 0 ||
+	    node_objects_warn_unready(s, b->r->revision, e) < 0)
 		return -1;
 	return fleet_all(&s->fleet, CONFIG_ETCD, node_host_finish, s, e);
 }

@@ -23,8 +23,8 @@ static int refuse(struct err *e)
 {
 	(void)err_wrap(e, "the old cluster is still running");
 	(void)err_hint(e, "a rebuilt copy could join it, and would write to "
-	               "its backups; to test a recovery, use 'lifeboat "
-	               "snapshot drill'");
+	               "its backups; to test a recovery, use --rehearse "
+	               "with --ssh SPARE, or 'lifeboat snapshot drill'");
 	(void)err_hint(e, "if it is broken, run 'lifeboat doctor' on a "
 	               "surviving node, which may have newer data than the "
 	               "backups");

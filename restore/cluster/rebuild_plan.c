@@ -7,6 +7,7 @@
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_adapt.h"
 #include "cluster/rebuild/node_backups.h"
+#include "db/etcd/etcd_endpoints.h"
 #include "restore/cluster/rebuild.h"
 #include "restore/cluster/rebuild_guard.h"
 #include "util/base/clock.h"
@@ -269,6 +270,43 @@ static int install(struct fleet_host *h, void *arg, struct err *e)
 	                         &p->record, e);
 }
 
+/* Production would send its clients or its peers to such an address. */
+static int check_spare_address(const struct planning *p, struct err *e)
+{
+	struct url_list_item m = p->backups.nodes[0]->is.endpoint;
+	const char *at = p->backups.members.data;
+
+	do {
+		if (!etcd_endpoints_is_loopback(m.url) &&
+		    is_new_host(p, m.host))
+			return err_set(e, ERR_REFUSED, "%s cannot be a spare: "
+			               "the cluster uses its address in %.200s",
+			               p->plans[0].host, m.url);
+	} while (url_list_next(&at, &m));
+	return 0;
+}
+
+/* Even the probes for the old cluster would contact production. */
+static int rehearse(struct planning *p, struct err *e)
+{
+	struct fleet_host *h = &p->session->fleet.hosts[0];
+	struct node_plan *n = &p->plans[0];
+
+	if (match_hosts(p, e) < 0 || check_spare_address(p, e) < 0 ||
+	    node_adapt_run(&p->adapt, n, e) < 0 ||
+	    node_adapt_rehearsal(&p->adapt, n, e) < 0 ||
+	    check_hosts(p, e) < 0 ||
+	    node_host_isolate(p->session, h, n, false, e) < 0)
+		return -1;
+	if (p->session->dry_run)
+		return 0;
+	p->record.command = NODE_HOST_REHEARSE;
+	p->b->is_isolated = true;
+	if (node_host_isolate(p->session, h, n, true, e) < 0)
+		return -1;
+	return install(h, p, e);
+}
+
 static int run(struct planning *p, struct err *e)
 {
 	struct fleet *f = &p->session->fleet;
@@ -277,6 +315,8 @@ static int run(struct planning *p, struct err *e)
 		return -1;
 	recovery_source_keep_upload(p->b->r);
 	reporter_step(&p->session->events, "hosts");
+	if (p->b->r->rehearses)
+		return rehearse(p, e);
 	if (match_hosts(p, e) < 0 || check_old_servers(p, e) < 0 ||
 	    choose_endpoint(p, e) < 0 || adapt_files(p, e) < 0 ||
 	    check_hosts(p, e) < 0 ||
@@ -285,6 +325,7 @@ static int run(struct planning *p, struct err *e)
 		return -1;
 	advise_on_endpoint(p);
 	p->record.request = p->b->request;
+	p->record.members = p->backups.members.data;
 	p->record.id = p->b->r->id;
 	if (!p->session->dry_run && fleet_all(f, ~0U, install, p, e) < 0)
 		return err_hint(e, RECOVERY_REBUILD_HINT);

@@ -117,6 +117,8 @@ struct recovery {
 	bool abandon_old_cluster;       /* see rebuild_guard.h */
 	bool with_files;                /* also restore the node files */
 	struct version files_version;   /* of the API server in them */
+	bool rehearses;                 /* see rebuild.h; it never resumes */
+	int64_t data_ms;                /* for `target.out_time_ms` */
 	struct backup_ref ref;          /* the command's argument */
 	struct snapshot_file from;      /* the snapshot that was opened last */
 	int file;                       /* the verified plaintext, or -1 */
@@ -189,6 +191,7 @@ struct recovery_flags {
 	/* For a rebuild with --ssh. */
 	char *workers, *addresses;      /* comma-separated */
 	char *endpoint;                 /* of the control plane */
+	bool keep, discard;             /* the copy of a rehearsal */
 };
 
 /* After recovery_inspect(): restore, resume or roll back, or only test that. */

@@ -145,7 +145,7 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	fleet_clear_errors(&r->session.fleet);
 	recovery_stage_drop(r);
 	if (recovery_rebuilds_unmanaged(r))
-		return err_hint(e, RECOVERY_REBUILD_HINT);
+		return r->rehearses ? -1 : err_hint(e, RECOVERY_REBUILD_HINT);
 	if (r->command == RECOVERY_ADDRESSES)
 		return err_hint(e, "the old data is unchanged");
 	if (r->session.c.unmanaged && unmanaged_was_stopped(&r->unmanaged))
@@ -224,6 +224,8 @@ static int unify_hosts(struct recovery *r, struct err *e)
 
 static int hint_at_resume(const struct recovery *r, struct err *e)
 {
+	if (r->rehearses)
+		return -1;
 	return err_hint(e, "the restore is unfinished, and all data is kept: "
 	                "run the command again to resume it%s", or_abort(r));
 }

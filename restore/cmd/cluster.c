@@ -16,7 +16,7 @@ struct restore_flags {
 	char *history;
 	bool with_files;
 	bool accept_missing_keys, json, other_cluster, include_doubtful;
-	bool explicit_target, abandon_old_cluster;
+	bool explicit_target, abandon_old_cluster, rehearse;
 };
 
 /* --cluster and --ssh name the hosts to restore, so they precede the source. */
@@ -95,6 +95,16 @@ static const struct cli_opt rebuild_opts[] = {
 	  CLI_FIELD(restore_flags, abandon_old_cluster),
 	  .help = "replace the old cluster even if it still runs; never use "
 	  "this for a trial" },
+	{ .name = "rehearse", CLI_FIELD(restore_flags, rehearse),
+	  .excludes = "workers lost control-plane-endpoint "
+	  "abandon-old-cluster accept-missing-keys",
+	  .help = "test the rebuild on one spare host while the cluster runs; "
+	  "the copy is isolated, and removed afterwards" },
+	{ .name = "keep-copy", CLI_FIELD(restore_flags, steps.keep),
+	  .help = "with --rehearse, leave the isolated copy running" },
+	{ .name = "discard", CLI_FIELD(restore_flags, steps.discard),
+	  .excludes = "keep-copy",
+	  .help = "with --rehearse, only remove an earlier copy" },
 	{ .name = "common", .group = &common },
 	{ .name = NULL },
 };
@@ -282,10 +292,11 @@ static int run(const struct cli *cli, enum recovery_command command)
 	r.accept_missing_keys = f->accept_missing_keys;
 	r.abandon_old_cluster = f->abandon_old_cluster;
 	r.explicit_target = f->explicit_target;
+	r.rehearses = f->rehearse;
 	r.command = command;
 	/* The default of --ssh is safe: it is refused while etcd has quorum. */
-	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&
-	    s->target.timeline == NULL &&
+	if (s->snapshot == NULL && !s->abort && !s->discard &&
+	    !pitr_is_asked(&r.target) && s->target.timeline == NULL &&
 	    (s->ssh.hosts == NULL || (!f->explicit_target && !rebuilds(&r))))
 		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
 		             "needs a target: a snapshot, 'latest', --at TIME "
@@ -294,7 +305,7 @@ static int run(const struct cli *cli, enum recovery_command command)
 	         cluster_flags_check_ssh(cli, &e) < 0 ||
 	         run_on_hosts(&r, s, &lock, &e) < 0)
 		rc = -1;
-	else
+	else if (!r.rehearses)
 		print_result(&r, s);
 	recovery_clear(&r);
 	lock_drop(&lock);
@@ -334,7 +345,17 @@ const struct cli_cmd restore_cmd_cluster = {
 
 static int cmd_rebuild(struct cli *cli)
 {
-	return run(cli, RECOVERY_REBUILD);
+	const struct restore_flags *f = cli->options;
+	struct err e = ERR_INIT;
+
+	if (f->rehearse && f->steps.ssh.hosts == NULL)
+		(void)err_set(&e, ERR_USAGE, "--rehearse needs --ssh SPARE");
+	else if (!f->rehearse && (f->steps.keep || f->steps.discard))
+		(void)err_set(&e, ERR_USAGE, "--keep-copy and --discard need "
+		              "--rehearse");
+	else
+		return run(cli, RECOVERY_REBUILD);
+	return cli_fail(&e);
 }
 
 const struct cli_cmd restore_cmd_rebuild = {
@@ -349,7 +370,7 @@ const struct cli_cmd restore_cmd_rebuild = {
 	"not change, so existing kubeconfigs and tokens keep working. To "
 	"resume an interrupted rebuild, run the same command again. A rebuild "
 	"is refused while the old cluster's API responds or its change log "
-	"grows.\n\n"
+	"grows. To test a rebuild, use --rehearse.\n\n"
 	"With --ssh, it rebuilds a kubeadm cluster on empty hosts that have a "
 	"container runtime, kubeadm and the kubelet. Their names, addresses "
 	"and number may differ from before. Each host gets a former node's "

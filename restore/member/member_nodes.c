@@ -414,7 +414,7 @@ static int remove_lost_nodes(const struct addition *a, struct err *e)
 
 		if (!is_vacant(a, i))
 			continue;
-		lost = node_objects_is_lost(a->s, node_at(a, i),
+		lost = node_objects_is_lost(a->s, node_at(a, i), "",
 		                            (uint64_t)a->status.revision, e);
 		if (lost < 0 ||
 		    (lost == 1 && node_objects_remove(a->s, n->name, e) < 0))
@@ -452,7 +452,8 @@ static int apply(struct addition *a, struct err *e)
 		if (check_node(a, a->hosts[i], &a->plans[i], e) < 0)
 			return -1;
 	if (remove_lost_nodes(a, e) < 0 ||
-	    node_objects_warn_unready(a->s, e) < 0)
+	    node_objects_warn_unready(a->s, (uint64_t)a->status.revision,
+	                              e) < 0)
 		return -1;
 	for (size_t i = 0; i < a->count; i++)
 		if (node_host_finish(a->hosts[i], a->s, e) < 0)

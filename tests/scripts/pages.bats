@@ -25,6 +25,7 @@ docs/migrate.md|Finish the migration|tests/lab/migration.bats
 docs/nodes.md|Apply a change|tests/lab/up.bats
 docs/rebuild.md|Rebuild a kubeadm control plane|tests/lab/reference.bats
 docs/rebuild.md|A new control plane endpoint|tests/lab/rebuild.bats
+docs/rebuild.md|Rehearse a rebuild|tests/lab/rehearsal.bats
 docs/rebuild.md|Rebuild from a cluster.yml|tests/lab/restore.bats
 docs/create-cluster.md|Remove a cluster|tests/lab/up.bats
 docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats

@@ -361,3 +361,18 @@ int cri_stop_pod(struct cri *c, const char *id, bool remove, struct err *e)
 		rc = invoke(c, &q, NULL, e);
 	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
+
+int cri_remove_pods(const char *address, struct err *e)
+{
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
+	int rc = 0;
+
+	if (cri_open(&c, address, e) < 0 || cri_pods(&c, NULL, &all, e) < 0)
+		return -1;
+	/* Go in reverse order, so that the pod network is removed last. */
+	for (size_t i = all.count; i-- > 0;)
+		if (cri_stop_pod(&c, all.list[i], true, e) < 0)
+			rc = -1;
+	return rc;
+}

@@ -73,5 +73,7 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out,
 /* Stop the sandbox and its containers. With `remove`, also delete them. */
 int cri_stop_pod(struct cri *c, const char *id, bool remove,
                  struct err *e) MUST_USE;
+/* Stop and delete all sandboxes of the runtime at `address`. */
+int cri_remove_pods(const char *address, struct err *e) MUST_USE;
 
 #endif

@@ -5,6 +5,7 @@
  * again would lose the operator's edits.  Nothing here contacts a host.
  *
  *	node_adapt.c              manifests and other text files
+ *	node_adapt_rehearsal.c    the further changes for a rehearsal
  *	node_adapt_certs.c        certificates
  *	node_adapt_kubeconfigs.c  kubeconfigs, and the kubelet's credentials */
 #ifndef REBUILD_NODE_ADAPT_H
@@ -36,6 +37,11 @@ int node_adapt_peers(const struct node_adapt *a, struct node_plan *p,
 /* Set etcd's --initial-cluster.  This must follow if a->members was NULL. */
 int node_adapt_members(struct node_plan *p, const char *members,
                        struct err *e) MUST_USE;
+/* After node_adapt_run(): drop the daemon's files and all foreign static pods,
+ * keep the kubelet from any API server, and point the other clients to the node
+ * itself.  Fails with ERR_REFUSED if the API server needs another host. */
+int node_adapt_rehearsal(const struct node_adapt *a, struct node_plan *p,
+                         struct err *e) MUST_USE;
 
 /* ---- the steps ---- */
 

@@ -89,13 +89,18 @@ int node_host_check_others(const struct node_host_set *s, const char *command,
 {
 	for (size_t i = 0; i < s->session->c.count; i++) {
 		const char *other = json_text_at(s->facts[i], "record.command");
+		const char *host = s->session->c.nodes[i].address;
 
+		if (json_lookup_flag(s->facts[i], "rehearsal")) {
+			(void)err_set(e, ERR_BUSY, "%s has a rehearsal copy",
+			              host);
+			return err_hint(e, NODE_HOST_DISCARD_HINT, host);
+		}
 		if (other[0] == '\0' || strcmp(other, command) == 0 ||
 		    json_lookup_flag(s->facts[i], "committed"))
 			continue;
 		(void)err_set(e, ERR_BUSY, "%s: 'lifeboat %.40s' has not "
-		              "finished setting up this host",
-		              s->session->c.nodes[i].address, other);
+		              "finished setting up this host", host, other);
 		return err_hint(e, "run that command again");
 	}
 	return 0;
@@ -178,6 +183,25 @@ int node_host_check(const struct session *s, struct fleet_host *h,
 	                 p, "", e);
 }
 
+int node_host_isolate(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p, bool applies, struct err *e)
+{
+	if (applies)
+		reporter_change(&s->events, h->node->address, "firewall",
+		                "blocking all new outgoing connections");
+	return send_plan(s, h, ARGS("isolate", applies ? "apply" : "-"), p, "",
+	                 e);
+}
+
+int node_host_discard(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct session *s = arg;
+
+	reporter_change(&s->events, h->node->address, "rehearsal copy",
+	                "removing");
+	return call(s, h, ARGS("discard"), NULL, e);
+}
+
 int node_host_install(const struct session *s, struct fleet_host *h,
                       const struct node_plan *p,
                       const struct node_host_record *r, struct err *e)
@@ -190,6 +214,7 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	jsonout_str(&o, "command", r->command);
 	jsonout_str(&o, "id", r->id);
 	jsonout_str(&o, "request", r->request);
+	jsonout_str(&o, "members", r->members);
 	jsonout_i64(&o, "began", r->began);
 	jsonout_str(&o, "oldEndpoint", r->old_endpoint);
 	jsonout_str(&o, "endpoint", r->endpoint);

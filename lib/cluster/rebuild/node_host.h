@@ -12,6 +12,7 @@
  *	                and daemon
  *	hasData         that setup has put etcd's data in place
  *	committed       only its steps in the running cluster remain
+ *	rehearsal       it has a rehearsal copy, which is kept if `committed`
  *
  * The record is written before the node's files, and removed last. */
 #ifndef REBUILD_NODE_HOST_H
@@ -25,6 +26,10 @@
 /* Each run that replaces files keeps the old ones in ID/old.tar here. */
 #define NODE_HOST_KEPT "/var/lib/lifeboat/node-files"
 
+#define NODE_HOST_DISCARD_HINT "to remove the copy, run 'lifeboat restore " \
+	"rebuild --rehearse --discard --ssh %s'"
+
+#define NODE_HOST_REHEARSE "restore rebuild --rehearse"
 #define NODE_HOST_REBUILD "restore rebuild"
 #define NODE_HOST_ADDRESSES "restore addresses"
 #define NODE_HOST_REPLACE "member replace"
@@ -33,6 +38,7 @@ struct node_host_record {
 	const char *command;            /* one of those above */
 	const char *id;                 /* of the restore, or NULL */
 	const char *request;            /* the target as typed, or NULL */
+	const char *members;            /* the former ones, or NULL */
 	int64_t began;                  /* Unix time */
 	const char *old_endpoint, *endpoint;    /* URLs, or NULL */
 };
@@ -51,7 +57,7 @@ bool node_host_is_empty(const struct json *facts);
 const struct json *node_host_record(const struct json *facts,
                                     const char *command);
 /* Fail with ERR_BUSY if a command other than `command` has not yet committed
- * its setup of a host. */
+ * its setup of a host, or if a host has a rehearsal copy. */
 int node_host_check_others(const struct node_host_set *s, const char *command,
                            struct err *e) MUST_USE;
 /* Fail with ERR_REFUSED if a host has another CA than these files. */
@@ -63,6 +69,12 @@ int node_host_check_cas(const struct node_host_set *s,
 int node_host_check(const struct session *s, struct fleet_host *h,
                     const struct node_plan *p, uint64_t database_bytes,
                     struct err *e) MUST_USE;
+/* Check that the host is an unused spare.  With `applies`, also isolate it for
+ * a rehearsal, until node_host_discard(), a step for fleet_each(). */
+int node_host_isolate(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p, bool applies,
+                      struct err *e) MUST_USE;
+int node_host_discard(struct fleet_host *h, void *arg, struct err *e) MUST_USE;
 /* Write the record and the files.  etcd and the control plane stay stopped. */
 int node_host_install(const struct session *s, struct fleet_host *h,
                       const struct node_plan *p,

@@ -8,6 +8,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/rollout/component_health.h"
+#include "cluster/unmanaged/url_list.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json_lookup.h"
@@ -17,7 +18,7 @@
 #define NOT_BALANCED "node.kubernetes.io/exclude-from-external-load-balancers"
 #define CRI_SOCKET "kubeadm.alpha.kubernetes.io/cri-socket"
 
-enum { PATH_BYTES = 400 };
+enum { PATH_BYTES = 400, EVENTS_SHOWN = 10, EVENTS_PAGE = 500 };
 
 static int get(const struct session *s, const char *prefix, const char *name,
                struct json **out, struct err *e)
@@ -172,15 +173,20 @@ static bool is_renewed(const struct json *lease, uint64_t revision)
 }
 
 int node_objects_is_lost(const struct session *s, const struct json *node,
-                         uint64_t revision, struct err *e)
+                         const char *members, uint64_t revision, struct err *e)
 {
 	const char *name = json_text_at(node, "metadata.name");
 	struct json *etcd = NULL, *lease = NULL;
+	struct url_list_item m;
+	bool is_listed = false;
 	int rc = 0;
 
+	while (url_list_next(&members, &m))
+		is_listed |= strcmp(m.name, name) == 0;
 	if (node_objects_is_control_plane(node))
 		rc = get(s, KUBE_API_SYSTEM "pods/etcd-", name, &etcd, e);
-	if (rc == 0 && json_is_text(etcd, "spec.nodeName", name)) {
+	if (rc == 0 &&
+	    (is_listed || json_is_text(etcd, "spec.nodeName", name))) {
 		rc = get(s, LEASES "/", name, &lease, e);
 		if (rc == 0)
 			rc = !is_renewed(lease, revision);
@@ -272,24 +278,70 @@ int node_objects_check_api(const struct session *s, struct fleet_host *h,
 	return rc;
 }
 
-int node_objects_warn_unready(const struct session *s, struct err *e)
-{
-	struct nodes all = NODES_INIT;
-	const int rc = nodes_read(&all, s, e);
-	bool found = false;
+struct unready {
+	const struct session *s;
+	uint64_t revision;
+	struct strvec nodes;
+	size_t events;
+};
 
-	for (size_t i = 0; rc == 0 && i < all.count; i++) {
+/* The events of a DaemonSet do not name the node that lacks its Pod. */
+static int warn_of_event(void *arg, const struct json *event, struct err *e)
+{
+	const char *kind = json_text_at(event, "involvedObject.kind");
+	const char *reason = json_text_at(event, "reason");
+	struct unready *u = arg;
+
+	(void)e;
+	if (!is_renewed(event, u->revision) ||
+	    (!str_has_prefix(reason, "Failed") &&
+	     strcmp(reason, "BackOff") != 0))
+		return 0;
+	if ((strcmp(kind, "DaemonSet") == 0 ||
+	     strvec_has(&u->nodes, json_text_at(event, "source.host"))) &&
+	    u->events++ < EVENTS_SHOWN)
+		reporter_warn(&u->s->events, "event", "%s %s/%s: %s: %.600s",
+		              kind, json_text_at(event, "metadata.namespace"),
+		              json_text_at(event, "involvedObject.name"),
+		              reason, json_text_at(event, "message"));
+	return 0;
+}
+
+static void explain_unready(struct unready *u)
+{
+	struct err why = ERR_INIT;
+
+	if (kube_api_each(u->s, "/api/v1/events", EVENTS_PAGE, warn_of_event, u,
+	                  &why) < 0)
+		reporter_warn(&u->s->events, "events", "cannot read them: %s",
+		              ERR_BRIEF(&why));
+	reporter_warn(&u->s->events, "nodes", "a new node becomes Ready when "
+	              "its network plugin has started; %s'kubectl get events "
+	              "-A --field-selector type=Warning' shows later failures; "
+	              "if no DaemonSet installs the plugin, install its files "
+	              "in /etc/cni and /opt/cni",
+	              u->events > 0 ? "fix the failures above first; " : "");
+}
+
+int node_objects_warn_unready(const struct session *s, uint64_t revision,
+                              struct err *e)
+{
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
+	struct unready u = { .s = s, .revision = revision };
+	int rc;
+
+	if (nodes_read(&all, s, e) < 0)
+		return -1;
+	for (size_t i = 0; i < all.count; i++) {
 		if (all.list[i].ready || all.list[i].of == NULL)
 			continue;
 		reporter_warn(&s->events, all.list[i].name, "the node is not "
 		              "Ready yet: %s", all.list[i].why);
-		found = true;
+		strvec_add(&u.nodes, "%s", all.list[i].name);
 	}
-	if (found)
-		reporter_warn(&s->events, "nodes", "a new node becomes Ready "
-		              "when its network plugin has started; if no "
-		              "DaemonSet installs the plugin, install its "
-		              "files in /etc/cni and /opt/cni");
-	nodes_clear(&all);
+	if (u.nodes.count > 0)
+		explain_unready(&u);
+	rc = strvec_check(&u.nodes, e);
+	strvec_clear(&u.nodes);
 	return rc;
 }

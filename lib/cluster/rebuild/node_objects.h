@@ -14,9 +14,11 @@ int node_objects_mark(const struct session *s, const char *name,
 void node_objects_patch(const struct json *node, const struct json *source,
                         struct buf *out);
 /* Return 1 if the Node ran an etcd member, and its kubelet has not renewed its
- * lease since `revision`; otherwise 0, or -1 on failure. */
+ * lease since `revision`; otherwise 0, or -1 on failure.  A member has a mirror
+ * Pod, unless a webhook rejected that, or is in `members` (url_list.h). */
 int node_objects_is_lost(const struct session *s, const struct json *node,
-                         uint64_t revision, struct err *e) MUST_USE;
+                         const char *members, uint64_t revision,
+                         struct err *e) MUST_USE;
 /* Delete a control plane Node, and the mirror Pods through which kubeadm would
  * still find it. */
 int node_objects_remove(const struct session *s, const char *name,
@@ -28,7 +30,9 @@ int node_objects_await_leases(const struct session *s,
 /* Wait until the host's API server is ready, and read a Secret through it. */
 int node_objects_check_api(const struct session *s, struct fleet_host *h,
                            struct err *e) MUST_USE;
-/* A new node becomes Ready only when the pod network has started on it. */
-int node_objects_warn_unready(const struct session *s, struct err *e) MUST_USE;
+/* A new node becomes Ready only when the pod network has started on it.  Also
+ * report the events since `revision` that show why it has not. */
+int node_objects_warn_unready(const struct session *s, uint64_t revision,
+                              struct err *e) MUST_USE;
 
 #endif

@@ -278,6 +278,49 @@ static void a_peer_follows_a_move_without_restarting_etcd(void **state)
 	assert_int_equal(p.files.count, m1.files.count);
 }
 
+static void add_api_flag(const char *flag)
+{
+	buf_printf(&node_profile_file(&p.files, API)->data, "   - %s\n", flag);
+}
+
+static void a_rehearsal_refers_only_to_itself(void **state)
+{
+	(void)state;
+	put(DISTRO_MANIFESTS "kube-vip.yaml", "spec: {}");
+	put("/etc/keys", "{}");
+	put("/etc/lifeboat/snapshotd.yml", "dir: /backups");
+	ADAPT();
+	add_api_flag("--etcd-servers=https://10.0.0.2:2379,https://m3:2379");
+	assert_int_equal(node_adapt_rehearsal(&a, &p, &e), 0);
+	ASSERT_HAS(API, "--etcd-servers=https://10.0.0.9:2379\n");
+	ASSERT_HAS(ADMIN, "server: https://10.0.0.9:6443\n");
+	ASSERT_HAS(KUBEADM_DIR "kubelet.conf", "server: https://127.0.0.1:1\n");
+	assert_int_equal(RESULT(DISTRO_MANIFESTS "kube-vip.yaml")->len, 0);
+	assert_false(node_inspect_has(&p.files, "/etc/lifeboat"));
+}
+
+static void a_rehearsal_refuses_what_needs_other_hosts(void **state)
+{
+	static const struct { const char *flag, *keys; int result; } cases[] = {
+		{ "--cloud-provider=external", "{}", 0 },
+		{ "--audit-webhook-mode=batch", "{}", 0 },
+		{ "--cloud-provider=aws", "{}", -1 },
+		{ "--audit-webhook-mode=blocking-strict", "{}", -1 },
+		{ "--etcd-servers-overrides=/events#https://e:1", "{}", -1 },
+		{ "--v=1", "resources: [{providers: [{}, {kms: {}}]}]", -1 },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		put("/etc/keys", cases[i].keys);
+		ADAPT();
+		add_api_flag(cases[i].flag);
+		assert_int_equal(node_adapt_rehearsal(&a, &p, &e),
+		                 cases[i].result);
+		assert_true(cases[i].result == 0 || e.kind == ERR_REFUSED);
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -292,6 +335,8 @@ int main(void)
 		TEST(refuses_an_external_ca_or_etcd),
 		TEST(a_peer_follows_a_move_without_restarting_etcd),
 		TEST(lists_what_the_host_must_provide),
+		TEST(a_rehearsal_refers_only_to_itself),
+		TEST(a_rehearsal_refuses_what_needs_other_hosts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
