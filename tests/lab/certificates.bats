@@ -41,7 +41,7 @@ age_file() { # DAYS FILE
 		text=$(cat "$2" "${2%.crt}.key" | sign "$1" $ca)
 		echo "$text" >"$2"
 	else
-		text=$(sign "$1" $ca <"$2" && sed -n '/BEGIN.*KEY/,/END/p' "$2")
+		text=$(sign "$1" $ca <"$2" && sed -n '/BEGIN.*KEY/,/^-----END/p' "$2")
 		echo "$text" >"$2"
 	fi
 }
