@@ -110,6 +110,10 @@ int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
  *	commit, finish      advance the record, and remove it
  *	collect             print a NUL, and then this node's files
  *	restart NAME        restart the kubelet or a static pod
+ *	worked              print the snapshot whose files last worked
+ *	probe               print the first component that is not healthy
+ *	compare with-data|-, replace ID, stage ID, forth ID, back ID,
+ *	images pull|-, packages VERSION         see agent/node/node_setup.h
  *	endpoint FROM TO    replace the kubelet's server */
 int cmd_node_run(int argc, char **argv, struct err *e) MUST_USE;
 

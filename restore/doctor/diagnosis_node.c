@@ -3,11 +3,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kubeconfig_in.h"
 #include "cluster/plan/node_collect.h"
 #include "cluster/plan/node_inspect.h"
 #include "cluster/rebuild/node_start.h"
+#include "cluster/rebuild/node_working.h"
 #include "db/distro/distro.h"
 #include "db/distro/launch_read.h"
 #include "restore/doctor/diagnosis.h"
@@ -60,6 +62,29 @@ static void check_files(struct diagnosis *d, const struct node_collect *c,
 	if (missing->count > 0)
 		diagnosis_add(d, NULL, CAUSE_FILES, "node files are missing, "
 		              "empty or invalid: %s%s", missing->list[0], more);
+}
+
+static int check_changes(struct diagnosis *d, struct err *e)
+{
+	char dir[PATH_MAX] = "";
+	AUTO(node_working_clear) struct node_working w = {
+		.root = "", .dir = dir,
+	};
+	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_LINE);
+
+	if (location_dir(&(struct location_options){ NULL }, dir, e) < 0 ||
+	    node_working_compare(&w, e) < 0)
+		return -1;
+	for (size_t i = 0; i < w.changed.count && i < 5; i++)
+		buf_printf(&list, "%s%.100s", i > 0 ? ", " : "",
+		           i < 4 ? w.changed.list[i] : "...");
+	if (list.len == 0)
+		return 0;
+	diagnosis_add(d, NULL, w.is_upgraded ? CAUSE_UPGRADED : CAUSE_CHANGED,
+	              "%s since the control plane last worked: %s",
+	              w.is_upgraded ? "upgraded" : "changed", list.data);
+	diagnosis_about(d, w.snapshot);
+	return 0;
 }
 
 /* ---- components ---- */
@@ -182,5 +207,9 @@ int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 			              : CAUSE_CANNOT_RESTART, "%s",
 			              ERR_TEXT(&why));
 	}
+	if (diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE &&
+	    check_changes(d, &why) < 0)
+		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check which "
+		              "node files have changed: %s", ERR_TEXT(&why));
 	return strvec_check(&missing, e);
 }
