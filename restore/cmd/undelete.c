@@ -40,13 +40,13 @@ static const struct cli_opt opts[] = {
 	  "instead of printing a manifest; shows the plan and asks for "
 	  "confirmation" },
 	{ .name = "list", CLI_FIELD(undelete_flags, list),
-	  .excludes = "apply at revision from-revision to-revision "
+	  .excludes = "apply at revision timeline from-revision to-revision "
 	  "selector salvage dry-run",
 	  .help = "show the recent bursts of deletions, each with the command "
 	  "that undoes it" },
 	{ .name = "from-revision",
 	  CLI_FIELD(undelete_flags, undo.from_revision), .arg = "N", .min = 1,
-	  .max = INT64_MAX, .excludes = "at revision",
+	  .max = INT64_MAX, .excludes = "at revision timeline",
 	  .help = "undo the deletions from this revision on" },
 	{ .name = "to-revision", CLI_FIELD(undelete_flags, undo.to_revision),
 	  .arg = "N", .min = 1, .max = INT64_MAX,

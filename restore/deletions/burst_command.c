@@ -45,7 +45,6 @@ void burst_command_format(const struct query_args *q, const struct burst *b,
 	}
 	buf_printf(out, " --from-revision %" PRIu64 " --to-revision %" PRIu64,
 	           b->first, b->last);
-	cli_hint_option(out, "timeline", q->s.target.timeline);
 	burst_command_options(q->s.cli, out);
 	buf_puts(out, " --apply");
 }

@@ -249,7 +249,7 @@ int burst_list_print(const struct query_args *q, struct object_export *reader,
 {
 	struct backups backups = {
 		.set = q->refs[0].set, .identity = q->s.backups.identity,
-		.prefix = reader->prefix, .timeline_name = q->s.target.timeline,
+		.prefix = reader->prefix,
 	};
 	struct listing l = {
 		.q = q, .scope.space = query_flags_namespace(&q->s),

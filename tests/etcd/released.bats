@@ -107,12 +107,8 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 	[[ $output == *"name: c2"* && $'\n'$stderr != *$'\nrevision '* ]]
 }
 
-@test "reports about a parent timeline follow from the fork record" {
+@test "a fork record reveals that the end of its parent is missing" {
 	lifeboat=${restore%-restore} dir=0652d266/forked
-	run -0 "$lifeboat" undelete --list --dir $dir --timeline 1
-	[[ $output == *--from-revision*"--timeline 1 "* ]]
-	run -0 eval "$lifeboat $(grep -oP '^  lifeboat \K.*(?= --apply)' <<<"$output")"
-	[[ $output == *"name: c2"* ]]
 	run -0 "$lifeboat" ls $dir/latest --timeline 1
 	[[ $output != *warning* ]]
 	rm $dir/*03.changes
