@@ -256,6 +256,8 @@ static int find_new_hosts(struct addition *a, struct err *e)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "--ssh names only empty hosts");
 	e->cause = ERR_CAUSE_ABSENT;
+	(void)err_hint(e, "if only their files were deleted, "
+	               NODE_INSPECT_RESTORE_HINT);
 	return err_fallback(e, "add the surviving control plane nodes; if "
 	                    "there are none, run 'lifeboat restore rebuild'");
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The reference deployment loses its node files, gets bad edits, and rolls back an
 # upgrade.  Each test continues with the cluster that the previous one has left.
-# shellcheck disable=SC2154,SC2016,SC2030,SC2031
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031,SC2086
 
 load reference
 

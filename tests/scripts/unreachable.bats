@@ -30,3 +30,12 @@ setup() {
 	run -1 "$provision" snapshot save
 	[[ $output == *"1 of 1 hosts took no snapshot" ]]
 }
+
+@test "node files are restored only with --ssh, and on reachable hosts" {
+	command -v ssh >/dev/null || skip "ssh is not installed"
+	run -2 "${provision%-*}" restore files
+	run -2 "${provision%-*}" restore cluster before --with-files
+	[[ $output == *"--with-files needs --ssh"* ]]
+	run -1 "${provision%-*}" restore files --ssh 127.0.0.1:1
+	[[ $output == *"Connection refused"* && $output != *--lost* ]]
+}
