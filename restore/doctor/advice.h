@@ -107,8 +107,8 @@ void advice_ssh_replace(struct diagnosis *d, const struct diagnosis_member *m,
 void advice_ssh_restore(struct diagnosis *d, const char *condition,
                         const char *words, const char *argument);
 void advice_ssh_rebuild(struct diagnosis *d);
-/* Set up the empty hosts, or stop a single member that leads a cluster with
- * older data.  Both return whether they apply. */
+/* Set up the empty hosts, or discard a single member's separate cluster that is
+ * behind.  Both return whether they apply. */
 bool advice_ssh_join(struct diagnosis *d, const char *condition);
 bool advice_ssh_stray(struct diagnosis *d);
 

@@ -226,32 +226,45 @@ static uint64_t revision_of(const struct diagnosis_member *m)
 	return m->responds ? (uint64_t)m->is.revision : m->revision;
 }
 
+/* etcd keeps its database locked until it has exited. */
+static void advise_stop(struct diagnosis *d, const struct diagnosis_node *n)
+{
+	AUTO(buf_close) struct buf wait = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_puts(&wait, "flock -w 120");
+	advice_step_word(&wait, json_text_at(n->report, "members[0].dir"));
+	buf_puts(&wait, "/member/snap/db true");
+	advice_step_add(d, "stop-etcd", "stop the separate cluster on %s, "
+	                "which is behind", n->address)->failed |= wait.failed;
+	advice_ssh_on(d, n, "mv " DISTRO_MANIFESTS "etcd.yaml " DISTRO_MANIFESTS
+	              DISTRO_STOPPED "etcd.yaml");
+	advice_ssh_on(d, n, wait.failed ? "" : wait.data);
+}
+
 bool advice_ssh_stray(struct diagnosis *d)
 {
 	const struct diagnosis_member *newest = d->members, *stray = NULL;
-	size_t leaders = 0;
+	size_t strays = 0;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
 
 		if (revision_of(m) > revision_of(newest))
 			newest = m;
-		if (m->responds && m->is.leader_id != 0) {
+		if (m->data == DIVERGENCE_FOREIGN || diagnosis_is_serving(m)) {
 			stray = m;
-			leaders++;
+			strays++;
 		}
 	}
-	if (leaders != 1 || revision_of(stray) == revision_of(newest) ||
-	    stray->node == NULL || newest->node == NULL ||
+	if (strays != 1 || revision_of(stray) == 0 ||
+	    revision_of(stray) == revision_of(newest) || stray->node == NULL ||
+	    stray->node->report == NULL || newest->node == NULL ||
 	    advice_step_platform(d)->hide == NULL)
 		return false;
-	(void)advice_step_add(d, "stop-etcd", "%s has the newest data; unless "
-	                      "you need the separate cluster on %s, stop it",
-	                      newest->name, stray->name);
-	/* etcd keeps its database locked until it has exited. */
-	advice_ssh_on(d, stray->node, "sh -c \"cd " DISTRO_MANIFESTS " && mv "
-	              "etcd.yaml " DISTRO_STOPPED "etcd.yaml && flock -w 120 "
-	              "/var/lib/etcd/member/snap/db true\"");
-	advice_ssh_restore(d, "", "restore cluster --history", newest->name);
+	if (stray->responds)
+		advise_stop(d, stray->node);
+	advice_ssh_restore(d, "unless you need the writes of the separate "
+	                   "cluster, ", "restore cluster --history",
+	                   newest->name);
 	return true;
 }

@@ -39,7 +39,7 @@ static void put_member(const struct diagnosis_member *m, struct jsonout *j)
 	jsonout_str(j, "url", m->url);
 	jsonout_str(j, "peerUrl", m->peer_url);
 	jsonout_str(j, "why", m->why);
-	jsonout_bool(j, "local", m->dir != NULL);
+	jsonout_str(j, "dir", m->dir);
 	LIST_FIELDS(PUT)
 	STATUS_FIELDS(PUT)
 	jsonout_object(j, "own");
@@ -112,7 +112,7 @@ static int import_node(struct diagnosis *d, struct diagnosis_node *n,
 	if (n->report == NULL)
 		diagnosis_add(d, NULL, CAUSE_HOST, "the host was not checked: "
 		              "%s", n->why);
-	if (json_lookup_flag(n->report, "members[0].local") &&
+	if (json_find(n->report, "members[0].dir") != NULL &&
 	    import_own(d, n, e) < 0)
 		return -1;
 	for (size_t i = 0; i < json_count(findings); i++) {
@@ -203,17 +203,34 @@ static char *borrow(const struct diagnosis_node *n, const char *key)
 	return (char *)(uintptr_t)json_text(json_member(n->report, key));
 }
 
+/* A cluster that kubeadm's first node starts empty has the original ID. */
+static bool has_foreign_files(const struct diagnosis *d,
+                              const struct diagnosis_member *m)
+{
+	const struct diagnosis_member *w = d->witness->member;
+	uint64_t id;
+
+	if (!m->examined || !m->listed || m->cluster_id == 0 || w == NULL)
+		return false;
+	id = w->responds ? w->is.cluster_id : w->cluster_id;
+	return (id != 0 && id != m->cluster_id) ||
+	       (d->voters > 1 && number(m->node->report, "voters") == 1);
+}
+
 /* The witness sees only its own side of a split brain. */
 static void complete_list(struct diagnosis *d, bool is_live)
 {
+	d->split_undecided = json_lookup_flag(d->witness->report, "split");
 	for (size_t i = 0; i < d->member_count; i++) {
 		struct diagnosis_member *m = &d->members[i];
 
-		if (is_live && !m->listed && diagnosis_is_serving(m))
+		if ((is_live && !m->listed && diagnosis_is_serving(m)) ||
+		    has_foreign_files(d, m))
 			m->data = DIVERGENCE_FOREIGN;
+		d->split_undecided |= m->data == DIVERGENCE_FOREIGN &&
+		                      !diagnosis_has_quorum(d);
 		m->removed &= !m->listed;
 	}
-	d->split_undecided = json_lookup_flag(d->witness->report, "split");
 	if (d->split_undecided)
 		diagnosis_add(d, NULL, CAUSE_SPLIT, "split brain: the members "
 		              "form separate clusters");

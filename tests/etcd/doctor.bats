@@ -632,3 +632,115 @@ mount_failing() { # DIR FILE BLOCKS
 	run -0 eval "$next"
 	[[ $output == *"keys         12"*"verdict      confirmed"* ]]
 }
+
+# ---- the reports of several hosts
+
+report() { # NAME...
+	for m; do
+		discover "$m"
+		lifeboat doctor --host-report >"$m.json" || [ -s "$m.json" ]
+	done
+}
+
+add_finding() { # NAME CODE [SUBJECT]
+	jq --arg code "$2" --arg subject "${3-}" '.findings += [{$code, $subject}]' \
+		"$1.json" >new
+	mv new "$1.json"
+}
+
+empty_host() { echo '{"findings": [{"code": "host-empty"}]}' >"$1.json"; } # NAME
+
+# Expect these commands from `doctor --ssh m1,m2,m3`.
+merged() { # EXIT PATTERN
+	run "$etcd_root/${BUILD:-build}/tests/etcd/merge_reports" m1 m2 m3
+	jq -c '.summary, .findings[], .next[]' <<<"$output"
+	[ "$status" -eq "$1" ]
+	# shellcheck disable=SC2053
+	[[ $(jq -r '[.next[].command | values] | join("; ")' <<<"$output") == $2 ]]
+}
+
+@test "the reports of three hosts lead to commands for the whole cluster" {
+	all='--ssh m1,m2,m3'
+	start_three --tls
+	report m1 m2
+	merged 1 ''
+	[[ $output == *'3 of 3 members respond"'*host-unreachable* ]]
+	report m3
+	merged 0 ''
+	jq -e '.findings == [] and .quorumMargin == 1' <<<"$output"
+
+	# Each finding is more urgent than those before it.
+	while read -r code subject exit command; do
+		add_finding m2 "$code" "${subject#-}"
+		merged "$exit" "$command"
+	done <<-END
+	node-files-changed   -    0
+	certificate-expiring -    0 lifeboat cert rotate $all
+	component-down       -    1 lifeboat restore files $all
+	node-upgraded        old  1 lifeboat restore cluster --with-files old $all
+	service-stopped      crio 1 ssh -t m2 'sudo systemctl restart crio'
+	address-missing      -    1 lifeboat restore addresses $all
+	certificate-expired  -    1 lifeboat cert rotate $all
+	node-files-missing   -    1 lifeboat restore files $all
+	END
+
+	etcd_stop m3
+	etcd_wait m1 m2
+	break_wal m3
+	report m1 m2 m3
+	add_finding m3 service-stopped kubelet
+	merged 3 "lifeboat member replace m3 $all"
+	[[ $output == *"one more failure loses quorum"* ]]
+	rm m3.json
+	merged 1 ''
+	empty_host m3
+	merged 3 "lifeboat member replace m3 $all"
+
+	etcd_kill m1
+	report m2
+	rm m1.json
+	merged 3 "lifeboat restore cluster --ssh m2 --lost m1,m3; \
+lifeboat member replace m3 --ssh m2,m3 --lost m1"
+	[[ $output == *'"if the members in --lost are lost for good, restore'* ]]
+	break_wal m1
+	report m1 m3
+	merged 3 "lifeboat restore cluster $all"
+
+	for m in m1 m2 m3; do empty_host $m; done
+	merged 1 "lifeboat restore rebuild URL $all"
+	rm m?.json
+	merged 1 ''
+}
+
+@test "the reports of three hosts show a removed node, and one that restarted empty" {
+	long
+	start_three --tls
+	etcd_kill m1
+	rm -r "$(data m1)"
+	printf '%s\0' "--initial-cluster=$(grep -aoP 'm1=https://[\d.:]+' "$(etcd_home m1)/args")" \
+		>>"$(etcd_home m1)/args"
+	etcd_relaunch m1
+	etcd_wait m1 m2 m3
+	report m1 m2 m3
+	merged 3 "lifeboat member replace m1 --ssh m1,m2,m3"
+
+	keep="ssh -t m1 *stopped-etcd.yaml*; lifeboat restore cluster --history m[23] --ssh m1,m2,m3"
+	for stopped in m3 m2; do
+		etcd_stop $stopped
+		report m1 m2 m3
+		merged 3 "$keep"
+	done
+	etcd_kill m1
+	report m1 m2 m3
+	merged 3 "lifeboat restore cluster --history m[23] --ssh m1,m2,m3"
+
+	etcd_relaunch m2
+	etcd_relaunch m3
+	etcd_wait m2 m3
+	until_true etcd_ctl_at m2 member remove \
+		"$(etcd_ctl_at m2 member list | grep -oP '^\w+(?=, started, m1,)')"
+	report m2 m3
+	empty_host m1
+	merged 1 "lifeboat member replace m1 --ssh m1,m2,m3"
+	[[ $output == *"2 of 2 members respond; one more failure"* ]]
+}

@@ -66,6 +66,18 @@ has_recovered() { # [REVISION]
 	has_recovered
 }
 
+@test "--history keeps a member's files although the backups end with an empty etcd" {
+	[ "$last" = m1 ] || skip "a later test covers three nodes"
+	on m1 'pkill -STOP -x etcd; mv /var/lib/etcd/member /var/lib; pkill -KILL -x etcd'
+	cp ledger acknowledged
+	await doctor_advises restore-cluster accept-reset
+	on m1 "mv $manifests/etcd.yaml $manifests/.lifeboat-stopped-etcd.yaml; cd /var/lib/etcd &&
+		flock member/snap/db true && rm -r member && mv ../member ."
+	cp acknowledged ledger
+	expect 0 restore cluster --history m1 --ssh m1 "${identity[@]}"
+	has_recovered
+}
+
 @test "a node is set up again after kubeadm reset" {
 	needs_three_nodes
 	on m3 kubeadm reset --force
