@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
 #include "restore/cluster/recovery_rescue.h"
 #include "restore/conf/print_notice.h"
@@ -28,7 +29,7 @@ static int find_offer(struct backup_set *s, struct offer *b, struct err *e)
 		return 0;
 	/* If only the change logs leave the timeline in doubt, the members may
 	 * still have newer data than the backups. */
-	if (pitr_plan(s, NULL, &b->plan, e) < 0) {
+	if (pitr_plan(s, b->timeline, &b->plan, e) < 0) {
 		struct err why = ERR_INIT;
 
 		if (e->kind != ERR_REFUSED)
@@ -58,6 +59,22 @@ static int find_offer(struct backup_set *s, struct offer *b, struct err *e)
 	}
 	recovery_faults_report(&s->points, print_notice, NULL);
 	return 0;
+}
+
+/* With --history, the user has rejected a member that restarted empty.  `e` is
+ * the error of find_offer(). */
+static int find_offer_before_loss(const struct recovery *r, struct offer *b,
+                                  struct err *e)
+{
+	const struct timelines *all = &r->ref.set->points.timelines;
+	const struct timelines_one *t = timeline_select_lost(all);
+
+	if (t != NULL)
+		t = timeline_select_before(all, t);
+	if (e->kind != ERR_REFUSED || t == NULL || t->newest == NULL)
+		return -1;
+	b->timeline = t->newest->name;
+	return find_offer(r->ref.set, b, e);
 }
 
 static void warn(const struct recovery *r, const struct err *why)
@@ -215,9 +232,8 @@ int recovery_latest(struct recovery *r, struct err *e)
 	struct offer b = { .newest = NULL };
 	int rc = -1;
 
-	/* --history also decides between the timelines of the backups. */
 	if (find_offer(r->ref.set, &b, e) < 0 &&
-	    (r->history == NULL || e->kind != ERR_REFUSED))
+	    (r->history == NULL || find_offer_before_loss(r, &b, e) < 0))
 		return -1;
 	if (r->command == RECOVERY_REBUILD)
 		return fetch_served(r, &b, e);

@@ -71,11 +71,6 @@ static void put_hosts(struct buf *command, const struct diagnosis *d,
 		if (m->node == NULL)
 			known &= add_peer(is_down ? &lost : &up, m);
 	}
-	/* kubeadm names a member after its host. */
-	if (up.len == 0 && d->voters == 1 && d->has_node) {
-		add(&up, d->members[0].name);
-		known = true;
-	}
 	known = (known || d->nodes != NULL) && up.len > 0;
 	cli_hint_option(command, "ssh", known ? up.data : ADVICE_UNKNOWN_HOSTS);
 	if (known && with_lost)
@@ -244,7 +239,7 @@ static void advise_stop(struct diagnosis *d, const struct diagnosis_node *n)
 bool advice_ssh_stray(struct diagnosis *d)
 {
 	const struct diagnosis_member *newest = d->members, *stray = NULL;
-	size_t strays = 0;
+	size_t strays = 0, logs = 0;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -254,9 +249,13 @@ bool advice_ssh_stray(struct diagnosis *d)
 		if (m->data == DIVERGENCE_FOREIGN || diagnosis_is_serving(m)) {
 			stray = m;
 			strays++;
+		} else {
+			logs += m->in_use || m->last_index > 0;
 		}
 	}
-	if (strays != 1 || revision_of(stray) == 0 ||
+	/* Without the WALs of a quorum, the backups may be newer. */
+	if (strays != 1 || logs <= d->member_count / 2 ||
+	    revision_of(stray) == 0 ||
 	    revision_of(stray) == revision_of(newest) || stray->node == NULL ||
 	    stray->node->report == NULL || newest->node == NULL ||
 	    advice_step_platform(d)->hide == NULL)

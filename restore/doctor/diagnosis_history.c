@@ -8,6 +8,26 @@
 #include "util/base/str.h"
 #include "util/files/dir_swap.h"
 
+void diagnosis_history_clusters(struct diagnosis *d)
+{
+	const struct diagnosis_member *first = NULL;
+
+	for (size_t i = 0; i < d->member_count && !d->split_undecided; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (m->cluster_id == 0)
+			continue;
+		if (first == NULL)
+			first = m;
+		d->split_undecided = m->cluster_id != first->cluster_id;
+		if (d->split_undecided)
+			diagnosis_add(d, NULL, CAUSE_SPLIT, "%.200s belongs to "
+			              "cluster %" PRIx64 ", but %.200s to "
+			              "cluster %" PRIx64, first->dir,
+			              first->cluster_id, m->dir, m->cluster_id);
+	}
+}
+
 /* ---- copies ---- */
 
 void diagnosis_history_copy(struct diagnosis *d, struct diagnosis_member *m,

@@ -7,6 +7,7 @@
 #include "db/etcd/etcd_peer.h"
 #include "restore/doctor/diagnosis.h"
 #include "restore/member/member_replace.h"
+#include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -179,10 +180,20 @@ static void probe(struct diagnosis *d, const struct etcd_discovery *reach)
 	}
 }
 
+/* A member that times out may only be busy, so it gets a second attempt. */
+static bool needs_retry(const struct diagnosis *d)
+{
+	return d->first_query_ms != 0 && clock_monotonic_ms() >=
+	       d->first_query_ms + wait_ms(WAIT_ETCD_TCP);
+}
+
 static int use_survey(void *arg, const struct member_list *l, struct err *e)
 {
 	struct diagnosis *d = arg;
 
+	for (size_t i = 0; needs_retry(d) && i < l->all->count; i++)
+		if (!l->seen[i].answers && !l->all->members[i].learner)
+			return err_set(e, ERR_REMOTE, "a member has timed out");
 	forget_list(d);
 	mark_copies(d, l);
 	for (size_t i = 0; i < l->all->count; i++) {
@@ -385,33 +396,20 @@ static int query_members(struct diagnosis *d, struct err *e)
 		*e = own;
 		return -1;
 	}
-	if (survey_peers(d, &peers) < 0 && survey_recorded(d) < 0 &&
-	    note_silence(d, &own, &peers, e) < 0)
+	if (!needs_retry(d) &&
+	    (survey_peers(d, &peers) == 0 || survey_recorded(d) == 0))
+		return interrupt_check(e);
+	if (needs_retry(d)) {
+		d->first_query_ms = 0;
+		wait_set_default_factor(2);
+		return query_members(d, e);
+	}
+	if (note_silence(d, &own, &peers, e) < 0)
 		return -1;
 	return interrupt_check(e);
 }
 
 /* ---- all steps ---- */
-
-static void check_one_cluster(struct diagnosis *d)
-{
-	const struct diagnosis_member *first = NULL;
-
-	for (size_t i = 0; i < d->member_count && !d->split_undecided; i++) {
-		const struct diagnosis_member *m = &d->members[i];
-
-		if (m->cluster_id == 0)
-			continue;
-		if (first == NULL)
-			first = m;
-		d->split_undecided = m->cluster_id != first->cluster_id;
-		if (d->split_undecided)
-			diagnosis_add(d, NULL, CAUSE_SPLIT, "%.200s belongs to "
-			              "cluster %" PRIx64 ", but %.200s to "
-			              "cluster %" PRIx64, first->dir,
-			              first->cluster_id, m->dir, m->cluster_id);
-	}
-}
 
 /* The newest intact member list is used. */
 static int read_member_lists(struct diagnosis *d, struct err *e)
@@ -440,7 +438,7 @@ static int examine_directories(struct diagnosis *d, struct err *e)
 	for (size_t i = 0; i < d->member_count; i++)
 		if (diagnosis_files(d, &d->members[i], e) < 0)
 			return -1;
-	check_one_cluster(d);
+	diagnosis_history_clusters(d);
 	diagnosis_history_duplicates(d);
 	return read_member_lists(d, e);
 }
@@ -477,6 +475,7 @@ int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
 		diagnosis_peers_identify(d);
 	} else {
 		diagnosis_certs_files(d, local);
+		d->first_query_ms = clock_monotonic_ms();
 		if (query_members(d, e) < 0)
 			return -1;
 	}

@@ -103,7 +103,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 @test "without arguments, the local etcd and its certificates are checked" {
 	etcd_start one "$version" "$etcd_dir/c" --tls --unsafe-no-fsync
 	discover one
-	run -0 eval "$(step 1 docs/runbook.md 'Start with lifeboat doctor')"
+	run -0 eval "$(step 2 docs/runbook.md 'Start with lifeboat doctor')"
 	[ "$output" = "state        etcd is healthy; 1 of 1 members respond
 not checked  the Kubernetes API and components" ]
 
@@ -141,6 +141,19 @@ not checked  the Kubernetes API and components" ]
 	doctor 1 "m2:member-down m3:member-down quorum-lost" "check-members save-snapshot" \
 		--endpoints "$(etcd_url m1)"
 	[ "$(jq .quorum <<<"$output")" = false ]
+}
+
+@test "a member that times out once is not reported as down" {
+	long
+	start_three --tls
+	discover m1
+	for m in m1 m3; do
+		etcd_pause $m
+		{ sleep 6; etcd_resume $m; } 3>&- &
+		run lifeboat doctor
+		wait $!
+		[[ $output == *"3 of 3 members respond"* ]]
+	done
 }
 
 @test "a full database is cured by the printed command" {
@@ -679,8 +692,8 @@ merged() { # EXIT PATTERN
 	component-down       -    1 lifeboat restore files $all
 	node-upgraded        old  1 lifeboat restore cluster --with-files old $all
 	service-stopped      crio 1 ssh -t m2 'sudo systemctl restart crio'
-	address-missing      -    1 lifeboat restore addresses $all
 	certificate-expired  -    1 lifeboat cert rotate $all
+	address-missing      -    1 lifeboat restore addresses $all
 	node-files-missing   -    1 lifeboat restore files $all
 	END
 

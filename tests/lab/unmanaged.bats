@@ -165,7 +165,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	damage m2
 	expect 0 member replace m2 --ssh "$ssh_hosts"
 	serve "$old" m1 m2 m3
-	on m2 'lifeboat doctor && test ! -e /var/lib/etcd/member/wal'
+	await on m2 'lifeboat doctor && test ! -e /var/lib/etcd/member/wal'
 	unchanged
 }
 

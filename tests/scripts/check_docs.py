@@ -89,6 +89,7 @@ JSON_INTERNAL = (
     "provision/cmd/adopt*.c",
     "restore/apply/*",
     "snapshotd/daemon/task_drill.c",
+    "restore/doctor/diagnosis_ssh.c",
 )
 
 
