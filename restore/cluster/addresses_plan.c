@@ -1,6 +1,7 @@
 /* addresses_plan.c - find each node's new address, and prepare its files. */
 #include <string.h>
 
+#include "cluster/engine/component.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_adapt.h"
@@ -101,9 +102,6 @@ static int choose_endpoint(struct planning *p, const char *wanted,
 	                   old->port[0] != '\0' ? old->port : "443", e) < 0)
 		return -1;
 	p->adapt.endpoint = &p->endpoint;
-	/* The files of kube-vip or keepalived have the virtual IP. */
-	if (config_is_address(old->host) && config_is_address(p->endpoint.host))
-		word_map_add(&p->adapt.moved, "", old->host, p->endpoint.host);
 	return 0;
 }
 
@@ -173,6 +171,24 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	return unmanaged_can_start(h, NULL, e);
 }
 
+/* A single member keeps its quorum without its address, so its files may change
+ * too fast to be copied. */
+static int check_data(const struct planning *p, const struct recovery_flags *s,
+                      struct err *e)
+{
+	bool runs = false;
+
+	if (p->moved < p->count && quorum_has_leader(p->session))
+		return 0;
+	if (p->count == 1 && component_runs(p->hosts[0], "etcd", &runs, e) < 0)
+		return -1;
+	if (!runs)
+		return recovery_task_dry_run(p->r, s, e);
+	reporter_warn(&p->session->events, p->plans[0].host, "etcd still runs, "
+	              "so its data and the space for a copy were not checked");
+	return 0;
+}
+
 /* ---- all steps ---- */
 
 static int stage(const struct planning *p, struct err *e)
@@ -216,11 +232,7 @@ static int run(struct planning *p, const struct recovery_flags *s,
 		reporter_warn(&p->session->events, "endpoint", "update any "
 		              "load balancer or DNS record for %.200s that has "
 		              "an old address", p->endpoint.url);
-	if (!s->dry_run)
-		return stage(p, e);
-	if (p->moved < p->count && quorum_has_leader(p->session))
-		return 0;
-	return recovery_task_dry_run(p->r, s, e);
+	return s->dry_run ? check_data(p, s, e) : stage(p, e);
 }
 
 int addresses_plan(struct recovery *r, const struct recovery_flags *s,

@@ -27,6 +27,9 @@ static int check_ca(const struct node_adapt *a, const struct node_plan *p,
 		(void)err_set(e, ERR_REFUSED, KUBEADM_PKI "%s.key is missing, "
 		              "as with an external CA, so no certificates can "
 		              "be issued", name);
+		if (p->in_place)
+			return err_hint(e, "put that key there for this run, "
+			                "or give the host its old address");
 		return err_hint(e, "see rebuild.md in the manual");
 	}
 	if (cert_read(ca.cert.data, ca.cert.len, &is, e) < 0)
