@@ -75,19 +75,20 @@ expire_kubelet() { # HOST
 etcd_processes() { for host in $masters; do on $host pgrep -x etcd; done; }
 warns() { lifeboat status --ssh "${masters// /,}" | grep 'm1: the certificate.*cert rotate'; }
 
+# kubeadm applies the certificateValidityPeriod of the aged cluster, 165 days.
 all_are_renewed() {
 	local host port
 
 	lifeboat cert list --ssh "$ssh_hosts" --json >list.json
 	jq -e '[.hosts[].certificates[] | select(.purpose != "kubelet").daysLeft] |
-		length > 13 and min > 360' list.json
+		length > 13 and min > 160' list.json
 	awk '/client-certificate-data/ { print $2 }' admin.conf | base64 -d |
-		openssl x509 -noout -checkend $((360 * 86400))
+		openssl x509 -noout -checkend $((160 * 86400))
 	for host in $masters; do
 		on $host iptables -w -I INPUT -s 192.168.0.10 -j ACCEPT
 		for port in 2379 2380 6443; do
 			"$lab" run openssl s_client "$(address_of $host):$port" </dev/null \
-				2>/dev/null | openssl x509 -noout -checkend $((360 * 86400))
+				2>/dev/null | openssl x509 -noout -checkend $((160 * 86400))
 		done
 		on $host iptables -w -D INPUT -s 192.168.0.10 -j ACCEPT
 	done
