@@ -106,6 +106,8 @@ int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
  *
  *	facts               print the facts as JSON
  *	check BYTES pull|-  check the staged files, for a database of that size
+ *	isolate apply|-     prepare a spare for a rehearsal, or only check it
+ *	discard             remove the rehearsal
  *	install             write the staged record and files
  *	commit, finish      advance the record, and remove it
  *	collect             print a NUL, and then this node's files
