@@ -105,3 +105,14 @@ works() { # NAMESPACE
 	api -n kube-system get configmap kube-proxy -o yaml | grep -F 192.168.0.121:6443
 	works endpoint
 }
+
+@test "a single member with a destroyed database ignores its old --initial-cluster" {
+	long
+	[ "$last" = m1 ] || skip "this needs LAB_MASTERS=1"
+	at m1 "systemctl stop kubelet; pkill -KILL -x etcd
+		sed -i 's|--initial-cluster=|&m2=https://192.168.0.12:2380,|' $manifests/etcd.yaml
+		shred -n 0 -z /var/lib/etcd/member/snap/db"
+	run -3 at m1 lifeboat doctor
+	[[ $output == *"restore cluster --ssh 192.168.0.121 "* ]]
+	expect 0 restore cluster --ssh m1 "${identity[@]}" --dry-run
+}
