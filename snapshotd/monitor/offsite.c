@@ -171,9 +171,9 @@ static void warn_about_uploads(const struct metrics_destination *d, int64_t now,
 const char *offsite_node_warning(const struct inventory_node *n,
                                  char out[OFFSITE_TEXT])
 {
-	(void)snprintf(out, OFFSITE_TEXT, "it has no %sbackups from %s",
+	(void)snprintf(out, OFFSITE_TEXT, "it has no %sbackups from %.*s",
 	               n->snapshot_at != 0 || n->until_ms != 0 ? "recent " : "",
-	               n->name);
+	               (int)sizeof(n->name), n->name);
 	return out;
 }
 
