@@ -49,8 +49,8 @@ void advice_host_certificates(struct diagnosis *d,
 	}
 	if (is_external)
 		(void)advice_step_add(d, action, "have %s renewed by its "
-		                      "issuer, and restart the static pods",
-		                      f->subject);
+		                      "issuer, and restart the components that "
+		                      "use it", f->subject);
 	else if (d->cluster_yml != NULL)
 		advice_step_lifeboat(
 			advice_step_add(d, action, "renew the certificates"),

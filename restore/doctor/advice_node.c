@@ -6,16 +6,30 @@
 
 void advice_node_files(struct diagnosis *d, const char *condition)
 {
-	(void)advice_step_add(d, "restore-files", "%sput the node files back "
-	                      "from the backups; etcd's data is not changed",
-	                      condition);
+	(void)advice_step_add(d, "restore-files", "%srestore the files of the "
+	                      "control plane nodes (workers have no backups); "
+	                      "etcd's data is not changed", condition);
 	advice_ssh_lifeboat(d, "restore files", NULL, ADVICE_BACKUPS);
 }
 
-static bool fails(const struct diagnosis *d, const struct diagnosis_node *n)
+static const struct diagnosis_member *member_on(const struct diagnosis *d,
+                                                const struct diagnosis_node *n)
 {
-	return diagnosis_find_on(d, n, CAUSE_COMPONENT) != NULL ||
-	       diagnosis_find_on(d, n, CAUSE_API) != NULL;
+	return n != NULL ? n->member : d->members;
+}
+
+/* A change may be months old.  It does not explain why a working member lacks
+ * quorum, and a rollback is not worth its lost writes while the API works. */
+static bool explains(const struct diagnosis *d,
+                     const struct diagnosis_finding *f)
+{
+	const struct diagnosis_member *m = member_on(d, f->node);
+
+	if (!diagnosis_has_quorum(d) && (m == NULL || m->responds))
+		return false;
+	return diagnosis_find_on(d, f->node, CAUSE_API) != NULL ||
+	       (f->cause == CAUSE_CHANGED &&
+	        diagnosis_find_on(d, f->node, CAUSE_COMPONENT) != NULL);
 }
 
 const struct diagnosis_finding *advice_node_change(const struct diagnosis *d)
@@ -23,15 +37,16 @@ const struct diagnosis_finding *advice_node_change(const struct diagnosis *d)
 	const struct diagnosis_finding *found = NULL;
 
 	if (diagnosis_worst(d, NULL) == DIAGNOSIS_DAMAGE ||
+	    diagnosis_find(d, CAUSE_NOSPACE) != NULL ||
 	    diagnosis_find(d, CAUSE_SERVICE) != NULL ||
 	    diagnosis_find(d, CAUSE_HIDDEN) != NULL)
 		return NULL;
 	for (size_t i = 0; i < d->finding_count; i++) {
 		const struct diagnosis_finding *f = &d->findings[i];
 
-		if (f->cause == CAUSE_UPGRADED && fails(d, f->node))
+		if (f->cause == CAUSE_UPGRADED && explains(d, f))
 			return f;
-		if (f->cause == CAUSE_CHANGED && fails(d, f->node))
+		if (f->cause == CAUSE_CHANGED && explains(d, f))
 			found = f;
 	}
 	return found;
@@ -46,14 +61,15 @@ void advice_node_undo(struct diagnosis *d, const struct diagnosis_finding *f)
 	(void)advice_step_add(d, "roll-back", "if the upgrade cannot be "
 	                      "completed, roll it back; this discards all "
 	                      "writes since that backup");
+	/* The snapshot is on that host, but may not have been uploaded. */
 	advice_ssh_lifeboat(d, "restore cluster --with-files", f->subject,
-	                    ADVICE_BACKUPS);
+	                    ADVICE_KEY);
 }
 
 /* The kubelet would also start an etcd that must stay stopped. */
 static bool may_start(const struct diagnosis *d, const struct diagnosis_node *n)
 {
-	const struct diagnosis_member *m = n != NULL ? n->member : d->members;
+	const struct diagnosis_member *m = member_on(d, n);
 
 	return m == NULL ||
 	       (!m->removed && diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE);

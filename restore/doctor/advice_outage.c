@@ -167,15 +167,18 @@ static void advise_silent_quorum(struct diagnosis *d)
 }
 
 /* The cluster may be healthy if TLS fails, and directories that could not be
- * compared may not belong together. */
+ * compared may not belong together.  A finding with a subject is about another
+ * component than etcd. */
 static bool is_unchecked(const struct diagnosis *d, const struct census *c)
 {
-	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_UNCHECKED);
+	for (size_t i = 0; i < d->finding_count; i++) {
+		const struct diagnosis_finding *f = &d->findings[i];
 
-	if (f == NULL)
-		return false;
-	return f->member != NULL ? err_is_tls(f->member->detail)
-	       : c->damaged == 0;
+		if (f->cause == CAUSE_UNCHECKED && f->subject[0] == '\0')
+			return f->member != NULL ? err_is_tls(f->member->detail)
+			                         : c->damaged == 0;
+	}
+	return false;
 }
 
 void advice_outage(struct diagnosis *d)

@@ -8,7 +8,27 @@
 
 /* ---- lists of hosts ---- */
 
-enum { USABLE = 1, EMPTY = 2, SILENT = 4 };
+enum { USABLE = 1, EMPTY = 2, SILENT = 4, SURPLUS = 8 };
+
+/* `kubeadm reset` and a restore with --lost remove members from the list. */
+static bool has_vacancy(const struct diagnosis *d)
+{
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (!m->responds && (m->node == NULL || !m->node->report))
+			return true;
+	}
+	return d->voters == 1 || d->voters % 2 == 0;
+}
+
+/* For a member whose host is not in --ssh.  A host that is up refuses a
+ * connection at once. */
+static bool is_silent(const struct diagnosis_member *m)
+{
+	return m->node == NULL && m->dir == NULL && !m->responds &&
+	       m->detail == ERR_DETAIL_SILENT_HOST;
+}
 
 /* A host that refuses the login, or whose member responds, is not lost. */
 static unsigned state_of(const struct diagnosis *d,
@@ -17,7 +37,7 @@ static unsigned state_of(const struct diagnosis *d,
 	if (n->member != NULL && n->member->responds)
 		return USABLE;
 	if (diagnosis_find_on(d, n, CAUSE_EMPTY) != NULL)
-		return EMPTY;
+		return n->member != NULL || has_vacancy(d) ? EMPTY : SURPLUS;
 	return n->is_unreachable ? SILENT : USABLE;
 }
 
@@ -47,7 +67,7 @@ static bool add_peer(struct buf *list, const struct diagnosis_member *m)
 }
 
 /* Append --ssh with the hosts in one of the `states`, and optionally --lost
- * with the others.  A host that is up refuses a connection at once. */
+ * with the others. */
 static void put_hosts(struct buf *command, const struct diagnosis *d,
                       unsigned states, bool with_lost)
 {
@@ -58,6 +78,8 @@ static void put_hosts(struct buf *command, const struct diagnosis *d,
 	for (size_t i = 0; i < d->node_count; i++) {
 		const struct diagnosis_node *n = &d->nodes[i];
 
+		if (state_of(d, n) == SURPLUS)
+			continue;
 		if ((state_of(d, n) & states) != 0)
 			add(&up, n->login);
 		else if (n->member == NULL || !add_peer(&lost, n->member))
@@ -65,11 +87,9 @@ static void put_hosts(struct buf *command, const struct diagnosis *d,
 	}
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
-		const bool is_down = !m->responds && m->dir == NULL &&
-			(d->nodes || m->detail == ERR_DETAIL_SILENT_HOST);
 
 		if (m->node == NULL)
-			known &= add_peer(is_down ? &lost : &up, m);
+			known &= add_peer(is_silent(m) ? &lost : &up, m);
 	}
 	known = (known || d->nodes != NULL) && up.len > 0;
 	cli_hint_option(command, "ssh", known ? up.data : ADVICE_UNKNOWN_HOSTS);
@@ -138,7 +158,7 @@ static const char *if_lost(const struct diagnosis *d, const char *condition)
 	bool omits = has_host(d, SILENT);
 
 	for (size_t i = 0; i < d->member_count; i++)
-		omits |= d->members[i].node == NULL && !d->members[i].responds;
+		omits |= is_silent(&d->members[i]);
 	return omits ? "if the members in --lost are lost for good, "
 	             : condition;
 }
@@ -153,7 +173,8 @@ bool advice_ssh_join(struct diagnosis *d, const char *condition)
 	if (names.len == 0 || !advice_step_supports_ssh(d))
 		return false;
 	advice_step_add(d, "replace-member", "%sset up the control plane on "
-	                "%s, with the files and data of the other nodes",
+	                "%s, with the files and data of the other nodes; "
+	                "leave out any host that is meant to be a worker",
 	                if_lost(d, condition), names.data)->failed |=
 		names.failed;
 	advice_ssh_lifeboat(d, "member replace", names.data,

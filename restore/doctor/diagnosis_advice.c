@@ -10,6 +10,22 @@ static bool has_lost_data(const struct diagnosis *d)
 	                     f->node->member->data != DIVERGENCE_FOREIGN);
 }
 
+/* A fault of a host without etcd must not delay the repair of etcd. */
+static const struct diagnosis_finding *find_urgent(const struct diagnosis *d,
+                                                   enum diagnosis_cause cause)
+{
+	for (size_t i = 0; i < d->finding_count; i++) {
+		const struct diagnosis_finding *f = &d->findings[i];
+
+		if (f->cause == cause && (f->node == NULL || f->node->member))
+			return f;
+	}
+	if (diagnosis_worst(d, NULL) == DIAGNOSIS_DAMAGE ||
+	    (d->voters > 0 && !diagnosis_has_quorum(d)))
+		return NULL;
+	return diagnosis_find(d, cause);
+}
+
 static void advise_urgent(struct diagnosis *d)
 {
 	const struct diagnosis_finding *full = diagnosis_find(d,
@@ -21,12 +37,11 @@ static void advise_urgent(struct diagnosis *d)
 		advice_host_clock(d);
 	else if (diagnosis_find(d, CAUSE_CA_EXPIRED) != NULL)
 		advice_host_ca(d);
-	else if (diagnosis_find(d, CAUSE_FILES) != NULL && full == NULL)
+	else if (find_urgent(d, CAUSE_FILES) != NULL && full == NULL)
 		advice_node_files(d, "");
-	else if (diagnosis_find(d, CAUSE_CERTIFICATE) != NULL &&
+	else if (find_urgent(d, CAUSE_CERTIFICATE) != NULL &&
 	         diagnosis_find(d, CAUSE_ADDRESS) == NULL)
-		advice_host_certificates(d,
-		                         diagnosis_find(d, CAUSE_CERTIFICATE));
+		advice_host_certificates(d, find_urgent(d, CAUSE_CERTIFICATE));
 	else if (d->split_undecided || d->rescue_refused)
 		advice_restore_choose(d);
 	else if (diagnosis_find(d, CAUSE_ADDRESS) != NULL)
@@ -74,4 +89,7 @@ void diagnosis_advice(struct diagnosis *d)
 		(void)advice_step_add(d, "check-again", "fix what prevented "
 		                      "the check, and run 'lifeboat doctor' "
 		                      "again");
+	if (d->step_count == 0 && diagnosis_find(d, CAUSE_EMPTY) != NULL)
+		(void)advice_step_add(d, "check-again", "join the empty host "
+		                      "to the cluster, or omit it from --ssh");
 }

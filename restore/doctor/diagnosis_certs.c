@@ -7,6 +7,7 @@
 #include "db/distro/distro.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 bool diagnosis_certs_check(struct diagnosis *d, const char *name,
@@ -61,6 +62,10 @@ static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 		found = diagnosis_certs_check(d, path, &pem, is_bundle);
 	else
 		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "%s", ERR_TEXT(&why));
+	/* kubeadm does not renew the certificates of an etcd service. */
+	if (found && (d->has_node || d->is_host_report) &&
+	    str_list_has("kubespray,package", ",", d->distribution))
+		diagnosis_about(d, path);
 	/* The file may also contain the private key. */
 	file_wipe(&pem);
 	return found;
@@ -75,10 +80,12 @@ void diagnosis_certs_node(struct diagnosis *d)
 	node_certs_read(&all, "");
 	/* The kubelet's certificate is not in the backups. */
 	for (c = all.list; c < all.list + all.count; c++)
-		if (c->error[0] != '\0')
+		if (c->error[0] != '\0') {
 			diagnosis_add(d, NULL, c->kind == NODE_CERT_KUBELET
 			              ? CAUSE_UNCHECKED : CAUSE_FILES, "%s",
 			              NODE_CERTS_TEXT(c, now));
+			diagnosis_about(d, c->path);
+		}
 	c = node_certs_first(&all, now);
 	if (c == NULL || !node_certs_is_due(c, now))
 		return;

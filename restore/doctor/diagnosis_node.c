@@ -174,6 +174,14 @@ static void check_api(struct diagnosis *d, const struct launch *api)
 
 /* ---- all checks ---- */
 
+static void add_unchecked(struct diagnosis *d, const char *what,
+                          const struct err *why)
+{
+	diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check %s: %s", what,
+	              ERR_TEXT(why));
+	diagnosis_about(d, what);
+}
+
 int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 {
 	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
@@ -193,8 +201,7 @@ int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 	check_files(d, &c, &missing);
 	diagnosis_certs_node(d);
 	if (check_components(d, &why) < 0)
-		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check the "
-		              "kubelet and its pods: %s", ERR_TEXT(&why));
+		add_unchecked(d, "the kubelet and its pods", &why);
 	/* An invalid manifest is already a finding. */
 	if (node_inspect_pod(&c.files, "kube-apiserver", &api, &why) == 1)
 		check_api(d, &api);
@@ -209,7 +216,6 @@ int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 	}
 	if (diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE &&
 	    check_changes(d, &why) < 0)
-		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot check which "
-		              "node files have changed: %s", ERR_TEXT(&why));
+		add_unchecked(d, "the changes to node files", &why);
 	return strvec_check(&missing, e);
 }

@@ -20,7 +20,7 @@
  * so the format is private. */
 #define OWN_FIELDS(X) \
 	X(id) X(examined) X(in_use) X(applied) X(pending) X(ahead) X(removed) \
-	X(asked) X(detail)
+	X(asked)
 #define LIST_FIELDS(X) X(id) X(listed) X(learner) X(unstarted) X(data)
 #define STATUS_FIELDS(X) \
 	X(responds) X(quota) X(is.cluster_id) X(is.leader_id) X(is.revision) \
@@ -40,6 +40,7 @@ static void put_member(const struct diagnosis_member *m, struct jsonout *j)
 	jsonout_str(j, "peerUrl", m->peer_url);
 	jsonout_str(j, "why", m->why);
 	jsonout_str(j, "dir", m->dir);
+	PUT(detail)
 	LIST_FIELDS(PUT)
 	STATUS_FIELDS(PUT)
 	jsonout_object(j, "own");
@@ -80,8 +81,10 @@ static void import_response(struct diagnosis_member *m, const struct json *j)
 	if (number(j, "is.raft_index") >= m->is.raft_index) {
 		STATUS_FIELDS(GET)
 	}
-	if (m->why[0] == '\0')
+	if (m->why[0] == '\0') {
 		STR_COPY(m->why, json_text_at(j, "why"));
+		GET(detail)
+	}
 	if (json_text_at(j, "peerUrl")[0] != '\0')
 		STR_COPY(m->peer_url, json_text_at(j, "peerUrl"));
 }
@@ -140,7 +143,7 @@ static uint64_t rank(const struct diagnosis_node *n)
 	uint64_t best = n->member != NULL;
 
 	if (n->member != NULL && json_count(all) > 1)
-		best += n->member->index;
+		best += 1 + n->member->index;
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *j = json_item(all, i);
 		const uint64_t live = number(j, "is.revision") + INT64_MAX;
@@ -155,15 +158,18 @@ static uint64_t rank(const struct diagnosis_node *n)
 static bool is_host_of(const struct diagnosis_node *n, const struct json *j)
 {
 	const char *url = json_text_at(j, "peerUrl");
+	const char *name = json_text_at(j, "name");
 	struct url_list_item peer;
 
 	if (n->member != NULL && n->member->listed)
 		return false;
-	if (n->member != NULL)
+	if (n->member != NULL && n->member->id != 0)
 		return n->member->id == number(j, "id") ||
 		       (url[0] != '\0' && !strcmp(n->member->peer_url, url));
-	return json_is_text(j, "name", n->address) ||
-	       json_is_text(n->report, "hostname", json_text_at(j, "name")) ||
+	return strcmp(name, n->address) == 0 ||
+	       json_is_text(n->report, "hostname", name) ||
+	       (n->member != NULL &&
+	        json_is_text(n->report, "members[0].name", name)) ||
 	       (url_list_next(&url, &peer) &&
 	        resolve_matches(n->address, peer.host));
 }

@@ -663,9 +663,10 @@ add_finding() { # NAME CODE [SUBJECT]
 
 empty_host() { echo '{"findings": [{"code": "host-empty"}]}' >"$1.json"; } # NAME
 
-# Expect these commands from `doctor --ssh m1,m2,m3`.
-merged() { # EXIT PATTERN
-	run "$etcd_root/${BUILD:-build}/tests/etcd/merge_reports" m1 m2 m3
+# Expect these commands from `doctor --ssh m1,m2,m3`, or with these hosts.
+merged() { # EXIT PATTERN [HOST...]
+	[ $# -gt 2 ] || set -- "$@" m1 m2 m3
+	run "$etcd_root/${BUILD:-build}/tests/etcd/merge_reports" "${@:3}"
 	jq -c '.summary, .findings[], .next[]' <<<"$output"
 	[ "$status" -eq "$1" ]
 	# shellcheck disable=SC2053
@@ -682,7 +683,10 @@ merged() { # EXIT PATTERN
 	merged 0 ''
 	jq -e '.findings == [] and .quorumMargin == 1' <<<"$output"
 
-	# Each finding is more urgent than those before it.
+	empty_host w1
+	merged 1 '' m1 m2 m3 w1
+
+	# Each finding is at least as urgent as those before it.
 	while read -r code subject exit command; do
 		add_finding m2 "$code" "${subject#-}"
 		merged "$exit" "$command"
@@ -690,7 +694,8 @@ merged() { # EXIT PATTERN
 	node-files-changed   -    0
 	certificate-expiring -    0 lifeboat cert rotate $all
 	component-down       -    1 lifeboat restore files $all
-	node-upgraded        old  1 lifeboat restore cluster --with-files old $all
+	node-upgraded        old  1 lifeboat restore files $all
+	api-not-ready        -    1 lifeboat restore cluster --with-files old $all
 	service-stopped      crio 1 ssh -t m2 'sudo systemctl restart crio'
 	certificate-expired  -    1 lifeboat cert rotate $all
 	address-missing      -    1 lifeboat restore addresses $all
@@ -704,6 +709,7 @@ merged() { # EXIT PATTERN
 	add_finding m3 service-stopped kubelet
 	merged 3 "lifeboat member replace m3 $all"
 	[[ $output == *"one more failure loses quorum"* ]]
+	merged 3 "lifeboat member replace m3 $all" m1 m2 m3 w1
 	rm m3.json
 	merged 1 ''
 	empty_host m3
@@ -715,9 +721,27 @@ merged() { # EXIT PATTERN
 	merged 3 "lifeboat restore cluster --ssh m2 --lost m1,m3; \
 lifeboat member replace m3 --ssh m2,m3 --lost m1"
 	[[ $output == *'"if the members in --lost are lost for good, restore'* ]]
+
+	# Neither an old upgrade nor a broken worker explains the loss of quorum.
+	rm m3.json
+	add_finding m2 node-upgraded old
+	add_finding m2 api-not-ready
+	echo '{}' >w1.json
+	for code in node-files-missing certificate-expired not-checked; do
+		add_finding w1 $code kubelet
+	done
+	merged 1 "lifeboat restore cluster --ssh m2,w1 --lost m1,m3" m1 m2 m3 w1
+	# The hosts that were not named refuse connections, so they are not lost.
+	jq '.members[] |= (.peerUrl = "https://192.0.2.\(.name[1:]):2380")' m2.json >127.0.0.2.json
+	merged 1 "lifeboat restore cluster --ssh 127.0.0.2,192.0.2.?,192.0.2.?" 127.0.0.2
+
 	break_wal m1
 	report m1 m3
 	merged 3 "lifeboat restore cluster $all"
+	rm -r "$(data m1)/member" "$(data m3)/member"
+	report m1 m3
+	merged 3 "lifeboat restore cluster $all"
+	[[ $output != *host-not-named* ]]
 
 	for m in m1 m2 m3; do empty_host $m; done
 	merged 1 "lifeboat restore rebuild URL $all"

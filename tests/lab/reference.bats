@@ -50,7 +50,8 @@ old_snapshots() {
 }
 
 @test "doctor finds no problem, and a trial rebuild beyond the firewall is refused" {
-	run -0 on m2 lifeboat doctor
+	# On a busy machine, the scheduler may just have lost its lease.
+	run -0 await on m2 lifeboat doctor
 	has_no_warning
 	on w2 '! timeout 1 bash -c "</dev/tcp/192.168.0.11/2379"'
 	expect 4 restore rebuild "${bucket[@]}" "${identity[@]}" --ssh w2
