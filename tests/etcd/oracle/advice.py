@@ -30,8 +30,8 @@ CONDITIONS = {
     'if it keeps failing, ': lambda site, step: not is_alive(member_in(site, step)),
     'if it cannot be started, ': lambda site, _: site.lost,
     'if you still need it, ': lambda *_: True,
-    "if this host's address has changed, ": lambda *_: True,
-    'if all control plane nodes are lost, ': lambda *_: False,
+    "if the host's address has changed by accident, ": lambda *_: True,
+    'to keep the new addresses, ': lambda *_: False,
     'without that snapshot, ': lambda *_: False,
     'once etcd has quorum, ': lambda *_: True,
 }
