@@ -10,6 +10,7 @@
 #include "cluster/kube/nodes.h"
 #include "cluster/plan/node_inspect.h"
 #include "cluster/rebuild/client_cert.h"
+#include "cluster/rebuild/node_host.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "util/base/clock.h"
@@ -18,7 +19,7 @@
 
 #define NODE_USER "system:node:"
 
-enum { CLOCK_SKEW_S = 300 };            /* kubeadm backdates by this much */
+enum { CLOCK_SKEW_MINUTES = 5 };        /* kubeadm backdates by this much */
 
 struct renewal {
 	const struct cert_renewal_flags *s;
@@ -72,21 +73,6 @@ static const struct node_cert *find(const struct renewal *r,
 
 /* ---- checking ---- */
 
-/* A wrong clock would turn valid certificates into invalid ones. */
-static int check_clock(struct fleet_host *h, struct err *e)
-{
-	struct transport_facts is;
-
-	if (h->transport->facts(h, &is, e) < 0)
-		return -1;
-	if (is.now_ns == 0 ||
-	    llabs(is.now_ns - clock_wall_ns()) / CLOCK_NS < CLOCK_SKEW_S)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "%s: the clock differs from this "
-	              "machine's by more than 5 minutes", h->node->address);
-	return err_hint(e, "set both clocks; the certificates may be valid");
-}
-
 /* kubeadm succeeds even if it skips a certificate, so check its results. */
 static int check_host(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -94,7 +80,8 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	const struct renewal *r = arg;
 	const struct node_certs *all = &r->certs[h->number];
 
-	if (check_clock(h, e) < 0 || cert_renewal_list(h, r->certs, e) < 0)
+	if (node_host_check_clock(h, CLOCK_SKEW_MINUTES, e) < 0 ||
+	    cert_renewal_list(h, r->certs, e) < 0)
 		return -1;
 	if (node_certs_check_renewable(all, r->now, e) < 0)
 		return err_wrap(e, "%s", h->node->address);
@@ -188,6 +175,7 @@ static int renew_all(const struct renewal *r, bool apply, struct err *e)
 
 /* ---- restarting ---- */
 
+/* Restarting the kubelet first ends the crash loop back-off of its pods. */
 static int restart(const struct renewal *r, struct fleet_host *h,
                    const char *name, struct err *e)
 {
@@ -199,7 +187,11 @@ static int restart(const struct renewal *r, struct fleet_host *h,
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name,
 	                "restarting");
-	return component_health_restart(h, &r->session.id, name, e);
+	fleet_forget_look(h);
+	if (node_host_ask(h, "restart", name, NULL, e) < 0)
+		return -1;
+	return strcmp(name, "kubelet") == 0 ? 0
+	       : component_health_wait_for(h, &r->session.id, name, e);
 }
 
 static bool is_worker(const struct fleet_host *h)

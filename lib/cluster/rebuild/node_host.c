@@ -16,7 +16,7 @@
 
 #define ARGS(...) ((const char *const[]){ "node", __VA_ARGS__, NULL })
 
-enum { CLOCK_SKEW_MAX_S = 3600 };
+enum { CLOCK_SKEW_MINUTES = 60 };
 
 static void warn_of_lines(const struct session *s, const struct fleet_host *h,
                           const struct buf *output)
@@ -153,8 +153,7 @@ static int send_plan(const struct session *s, struct fleet_host *h,
 	return call(s, h, args, p != NULL ? &stage : NULL, e);
 }
 
-/* Certificates are issued by this machine's clock. */
-static int check_clock(struct fleet_host *h, struct err *e)
+int node_host_check_clock(struct fleet_host *h, int minutes, struct err *e)
 {
 	struct transport_facts is;
 	char when[CLOCK_TEXT];
@@ -162,12 +161,12 @@ static int check_clock(struct fleet_host *h, struct err *e)
 	if (h->transport->facts(h, &is, e) < 0)
 		return -1;
 	if (is.now_ns == 0 ||
-	    llabs(is.now_ns - clock_wall_ns()) < CLOCK_SKEW_MAX_S * CLOCK_NS)
+	    llabs(is.now_ns - clock_wall_ns()) < CLOCK_NS * 60 * minutes)
 		return 0;
 	clock_format_utc(is.now_ns, when);
 	return err_set(e, ERR_REFUSED, "%s: the host's clock shows %s, which "
-	               "differs from this machine's by more than an hour",
-	               h->node->address, when);
+	               "differs from this machine's by more than %d minutes",
+	               h->node->address, when, minutes);
 }
 
 int node_host_check(const struct session *s, struct fleet_host *h,
@@ -176,7 +175,7 @@ int node_host_check(const struct session *s, struct fleet_host *h,
 {
 	char bytes[24];
 
-	if (check_clock(h, e) < 0)
+	if (node_host_check_clock(h, CLOCK_SKEW_MINUTES, e) < 0)
 		return -1;
 	(void)snprintf(bytes, sizeof(bytes), "%" PRIu64, database_bytes);
 	return send_plan(s, h, ARGS("check", bytes, s->dry_run ? "-" : "pull"),

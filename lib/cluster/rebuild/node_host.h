@@ -64,6 +64,9 @@ int node_host_check_others(const struct node_host_set *s, const char *command,
 int node_host_check_cas(const struct node_host_set *s,
                         const struct node_tar *files, struct err *e) MUST_USE;
 
+/* Fail if the host's clock is too far from ours for new certificates. */
+int node_host_check_clock(struct fleet_host *h, int minutes,
+                          struct err *e) MUST_USE;
 /* Check that the planned node can start.  Except in a dry run, missing images
  * are pulled; nothing else changes. */
 int node_host_check(const struct session *s, struct fleet_host *h,

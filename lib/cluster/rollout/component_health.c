@@ -1,13 +1,11 @@
 /* component_health.c - check the health of a component on a host. */
 #include "cluster/rollout/component_health.h"
 
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
-#include "cluster/hosts/agent.h"
 #include "cluster/members/member.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
@@ -164,19 +162,4 @@ int component_health_wait_for(struct fleet_host *h,
 		if (strcmp(name, servers[i].name) == 0)
 			return component_health_wait(h, id, &servers[i], e);
 	return component_health_check_state(h, name, e);
-}
-
-int component_health_restart(struct fleet_host *h,
-                             const struct tunnel_http_identity *id,
-                             const char *name, struct err *e)
-{
-	const char *const args[] = { "node", "restart", name, NULL };
-	const struct agent o = { .args = args, .host_pid = true };
-
-	fleet_forget_look(h);
-	if (agent_run(h, &o, NULL, e) < 0)
-		return -1;
-	if (id == NULL || strcmp(name, "kubelet") == 0)
-		return 0;
-	return component_health_wait_for(h, id, name, e);
 }

@@ -20,13 +20,6 @@ int component_health_check_state(struct fleet_host *h, const char *name,
  * If that member keeps exiting, add a hint to replace it. */
 void component_health_hint_etcd(struct fleet_host *h, struct err *e);
 
-/* On a host of --ssh, restart "kubelet" or a static pod, without moving its
- * manifest.  Restarting the kubelet first ends its crash loop back-off.  Unless
- * `id` is NULL, component_health_wait_for() follows.  The caller protects
- * etcd's quorum. */
-int component_health_restart(struct fleet_host *h,
-                             const struct tunnel_http_identity *id,
-                             const char *name, struct err *e) MUST_USE;
 /* Wait until etcd has a leader or the API server is ready, or check that
  * another static pod has not exited. */
 int component_health_wait_for(struct fleet_host *h,
