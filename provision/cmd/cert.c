@@ -315,8 +315,7 @@ static const struct cli_opt rotate_opts[] = {
 	  "nodes and workers, each as [USER@]HOST[:PORT]" },
 	{ .name = "kubeconfig",
 	  CLI_PATH_FIELD(cert_rotate_flags, ssh.kubeconfig), .arg = "FILE",
-	  .help = "with --ssh, also renew this local kubeconfig; by default "
-	  "kubectl's, if it is a copy of this cluster's admin.conf" },
+	  .help = "with --ssh, also renew this local kubeconfig" },
 	{ .name = "dry-run", CLI_FIELD(cert_rotate_flags, ssh.dry_run),
 	  .help = "with --ssh, run the checks without changing anything" },
 	{ CLI_GROUP(up_flags, cert_rotate_flags, up) },

@@ -131,8 +131,8 @@ static int renew_host(const struct renewal *r, struct fleet_host *h, bool apply,
 	return apply ? call(h, "kubelet", pem.data, NULL, e) : 0;
 }
 
-/* The default kubeconfig may be absent or unrelated.  It is renewed only if it
- * is a copy of this cluster's admin.conf. */
+/* Only the file of --kubeconfig changes.  kubectl's default may be absent or
+ * unrelated. */
 static int renew_kubeconfig(const struct renewal *r, bool apply, struct err *e)
 {
 	AUTO(kubeconfig_in_close) struct kubeconfig_in k = { .insecure = 0 };
@@ -147,8 +147,13 @@ static int renew_kubeconfig(const struct renewal *r, bool apply, struct err *e)
 		return file != NULL ? -1 : 0;
 	node_certs_add(&own, k.cert.path);
 	is_ours = cert_is_signed_by(&c->pem, &ca->pem);
-	if (file == NULL && (!is_ours || k.node_file[0] != '\0' ||
-	                     strcmp(c->is.name, "kubernetes-admin") != 0))
+	if (file == NULL && apply && is_ours && node_certs_is_due(c, r->now))
+		reporter_warn(&r->session.events, k.user_file, "its "
+		              "certificate also needs renewal; copy "
+		              KUBEADM_DIR "admin.conf from %s, or repeat this "
+		              "command with --kubeconfig",
+		              r->signer->node->address);
+	if (file == NULL)
 		return 0;
 	if (!is_ours)
 		return err_set(e, ERR_REFUSED, "the current context of '%s' "

@@ -157,7 +157,7 @@ refused() { # MESSAGE ARG...
 	await kubectl_at m1 get --raw /readyz
 	# This is the state after a kill between a certificate and its key.
 	on m1 "cd $kube/pki; cp apiserver.key etcd/healthcheck-client.key"
-	expect 0 "${rotate[@]}"
+	expect 0 "${rotate[@]}" --kubeconfig admin.conf
 	has_no_warning
 	[ "$(etcd_processes)" = "$members" ]
 	on m1 "cmp $kube/admin.conf /proc/\$(pgrep -f '^sleep.7777')/root/admin.conf"
@@ -172,7 +172,10 @@ refused() { # MESSAGE ARG...
 	for host in $masters w1; do "$lab" kill $host; done
 	for host in $masters w1; do "$lab" start $host; done
 	expect 3 cert list --ssh "$ssh_hosts"
+	cp admin.conf expired.conf
 	follow_doctor renew-certificates
+	cmp admin.conf expired.conf
+	on m1 cat $kube/admin.conf >admin.conf
 	rejections >rejected
 	all_are_renewed
 	has_all_writes
