@@ -196,6 +196,22 @@ static int check_rebuild(struct recovery *r, struct err *e)
 	                "snapshot to it");
 }
 
+/* A broken worker must not keep the control plane down. */
+static int can_start(struct fleet_host *h, void *events, struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	if (unmanaged_can_start(h, NULL, &why) == 0)
+		return 0;
+	if (h->node->roles != CONFIG_WORKER || why.kind != ERR_REFUSED) {
+		*e = why;
+		return -1;
+	}
+	reporter_warn(events, "a worker may stay NotReady", "%s",
+	              ERR_TEXT(&why));
+	return 0;
+}
+
 /* A rollback must be possible even if the preflight would fail. */
 static int open_unmanaged(struct recovery *r, const struct recovery_flags *s,
                           const struct fleet_options *o, struct err *e)
@@ -211,7 +227,7 @@ static int open_unmanaged(struct recovery *r, const struct recovery_flags *s,
 	    }, NODE_HOST_REPLACE, e) < 0)
 		return -1;
 	if (!s->abort &&
-	    (fleet_all(&r->session.fleet, ~0U, unmanaged_can_start, NULL,
+	    (fleet_all(&r->session.fleet, ~0U, can_start, &r->session.events,
 	               e) < 0 || unmanaged_preflight(u, e) < 0))
 		return -1;
 	return recovery_inspect(r, e);

@@ -5,15 +5,16 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <string.h>
-#include <sys/sysinfo.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "cluster/preflight/preflight_kubeadm.h"
 #include "cluster/rebuild/word_map.h"
+#include "db/distro/distro.h"
 #include "db/distro/launch_read.h"
 #include "util/base/proc.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 #include "util/files/rooted.h"
 
 /* ---- addresses ---- */
@@ -89,14 +90,25 @@ static bool is_on(const struct launch *l, const char *flag,
 	return value != NULL && strcasecmp(value, "true") == 0;
 }
 
+/* The kubelet reads this file, in which a container may hide its host's swap.
+ * The first line has the titles. */
+static bool has_swap(const char *root)
+{
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct err unknown = ERR_INIT;
+	char path[PATH_MAX];
+
+	rooted_path(root, "/proc/swaps", path);
+	return file_read(path, &text, &unknown) == 0 && text.len > 0 &&
+	       strcspn(text.data, "\n") + 1 < text.len;
+}
+
 static int check_platform(const char *root, const struct launch *l,
                           const struct yaml *config, struct err *e)
 {
 	char program[PATH_MAX];
-	struct sysinfo host;
 
-	if (is_on(l, "fail-swap-on", config, "failSwapOn") &&
-	    sysinfo(&host) == 0 && host.totalswap > 0) {
+	if (is_on(l, "fail-swap-on", config, "failSwapOn") && has_swap(root)) {
 		(void)err_set(e, ERR_REFUSED, "the host uses swap, which the "
 		              "kubelet's configuration forbids");
 		return err_hint(e, "run 'swapoff -a', and remove the swap "
@@ -113,8 +125,8 @@ static int check_platform(const char *root, const struct launch *l,
 	return err_hint(e, "boot it with systemd.unified_cgroup_hierarchy=1");
 }
 
-static int check_kubelet(const char *root, const struct node_tar *files,
-                         struct err *e)
+int node_start_kubelet(const char *root, const struct node_tar *files,
+                       struct err *e)
 {
 	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	struct yaml *config = NULL;
@@ -202,6 +214,23 @@ static int check_kms(const char *root, const struct node_tar *files,
 	return err_hint(e, "install and start the plugin on this host");
 }
 
+/* A sidecar may be the plugin, and stops together with the API server. */
+static bool has_sidecar(const struct node_tar *files)
+{
+	struct err unusable = ERR_INIT;
+	const struct yaml_node *first;
+	struct yaml *pod = NULL;
+	bool has;
+
+	if (node_profile_yaml(&pod, files, DISTRO_MANIFESTS
+	                      "kube-apiserver.yaml", &unusable) < 0)
+		return false;
+	first = yaml_first(yaml_get(yaml_root(pod), "spec"), "containers");
+	has = first != NULL && first->next != NULL;
+	yaml_free(pod);
+	return has;
+}
+
 static int check_api_server(const char *root, const struct node_tar *files,
                             struct err *e)
 {
@@ -218,6 +247,7 @@ static int check_api_server(const char *root, const struct node_tar *files,
 	                   "kube-apiserver.yaml", "bind-address", e);
 	named = launch_flag(&api, "encryption-provider-config");
 	if (rc == 0 && named != NULL && launch_host_path(&api, named, path) &&
+	    !has_sidecar(files) &&
 	    node_profile_yaml(&keys, files, path, &unusable) == 0)
 		rc = check_kms(root, files, &api, yaml_root(keys), e);
 	yaml_free(keys);
@@ -279,5 +309,5 @@ static int check_virtual_ip(const char *root, const struct node_tar *files,
 }
 
 const node_start_check node_start_checks[] = {
-	check_kubelet, check_api_server, check_virtual_ip, NULL,
+	node_start_kubelet, check_api_server, check_virtual_ip, NULL,
 };

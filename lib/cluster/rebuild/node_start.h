@@ -14,6 +14,9 @@ typedef int (*node_start_check)(const char *root, const struct node_tar *files,
 /* The kubelet with swap and cgroups, the API server's address and KMS plugins,
  * and the interface of a virtual IP; NULL-terminated. */
 extern const node_start_check node_start_checks[];
+/* The first of those. */
+int node_start_kubelet(const char *root, const struct node_tar *files,
+                       struct err *e) MUST_USE;
 
 /* Check the listen addresses of the etcd that the file `source` defines. */
 int node_start_etcd(const struct launch *etcd, const char *source,

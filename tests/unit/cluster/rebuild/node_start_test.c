@@ -67,7 +67,7 @@ static int tear_down(void **state)
 {
 	(void)state;
 	node_tar_clear(&files);
-	shell("rm -rf etc sys kms kubelet");
+	shell("rm -rf etc sys proc kms kubelet");
 	return rmdir(root);
 }
 
@@ -93,6 +93,12 @@ static void the_kubelet_needs_its_unit_file_and_cgroups(void **state)
 	put(CONFIG, "a: b");
 	shell("sed -i s/35/34/ kubelet");
 	finds(NULL);
+	shell("mkdir proc; printf 'Filename\\n/swap\\n' >proc/swaps");
+	finds(NULL);
+	shell("sed -i s/=false/=true/ " UNIT);
+	finds("uses swap");
+	shell("sed -i 2d proc/swaps");
+	finds(NULL);
 }
 
 static void a_kms_plugin_listens_or_is_a_static_pod(void **state)
@@ -115,6 +121,10 @@ static void a_kms_plugin_listens_or_is_a_static_pod(void **state)
 	(void)close(fd);
 	finds("KMS plugin");
 	put(DISTRO_MANIFESTS "plugin.yaml", MOUNTS("/kms"));
+	finds(NULL);
+	put(DISTRO_MANIFESTS "plugin.yaml", "");
+	put(DISTRO_MANIFESTS "kube-apiserver.yaml", "spec: {containers: "
+	    "[command: [--encryption-provider-config=/keys], name: plugin]}");
 	finds(NULL);
 }
 
