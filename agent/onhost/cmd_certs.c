@@ -10,7 +10,9 @@
 #include "cluster/config/config.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/node_certs.h"
+#include "cluster/plan/node_collect.h"
 #include "cluster/rebuild/client_cert.h"
+#include "cluster/rebuild/node_start.h"
 #include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
@@ -147,6 +149,16 @@ static int kubelet(const struct buf *pem, struct buf *out, struct err *e)
 	return client_cert_replace(KUBEADM_DIR "kubelet.conf", pem, e);
 }
 
+static int startable(const struct buf *word, struct buf *out, struct err *e)
+{
+	AUTO(node_collect_clear) struct node_collect own = NODE_COLLECT_INIT;
+
+	(void)word, (void)out;
+	if (node_collect_run("", &own, e) < 0)
+		return -1;
+	return node_start_kubelet("/", &own.files, e);
+}
+
 static int await_etcd(const struct buf *word, struct buf *out, struct err *e)
 {
 	(void)word, (void)out;
@@ -203,6 +215,7 @@ int cmd_certs_run(int argc, char **argv, struct err *e)
 		{ "list", list }, { "renew", renew }, { "sign", sign },
 		{ "kubelet", kubelet }, { "await-etcd", await_etcd },
 		{ "restart-clients", restart_clients },
+		{ "startable", startable },
 	};
 	AUTO(buf_close) struct buf word = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(buf_close) struct buf out = BUF_INIT(BUF_MAX_TEXT);

@@ -68,6 +68,7 @@ int cmd_kubeadm_run(int argc, char **argv, struct err *e) MUST_USE;
  *	                 keep the old files there, and install the new ones
  *	sign PEM         print a renewed client certificate
  *	kubelet PEM      install it as the kubelet's
+ *	startable        fail if the kubelet could not start even with that
  *	await-etcd       wait until the kubelet has started etcd
  *	restart-clients  restart the daemon, and the pods that use admin.conf */
 int cmd_certs_run(int argc, char **argv, struct err *e) MUST_USE;

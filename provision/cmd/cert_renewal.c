@@ -81,7 +81,8 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	const struct node_certs *all = &r->certs[h->number];
 
 	if (node_host_check_clock(h, CLOCK_SKEW_MINUTES, e) < 0 ||
-	    cert_renewal_list(h, r->certs, e) < 0)
+	    cert_renewal_list(h, r->certs, e) < 0 ||
+	    call(h, "startable", NULL, NULL, e) < 0)
 		return -1;
 	if (node_certs_check_renewable(all, r->now, e) < 0)
 		return err_wrap(e, "%s", h->node->address);
