@@ -13,9 +13,6 @@ int cmd_backups_run(int argc, char **argv, struct err *e)
 	struct buf text = BUF_INIT(HOST_LISTING_MAX);
 	char found[PATH_MAX];
 
-	/* The host's configuration is for its own OpenSSL, not the bundle's. */
-	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
-		return err_nomem(e);
 	if (argc == 0 && (host_ns_enter(e) < 0 ||
 	                  unmanaged_survey_snapshot_dir(found, e) < 0))
 		return -1;

@@ -459,9 +459,6 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	(void)umask(022);
 	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return err_sys(e, "cannot ignore SIGPIPE");
-	/* The host's configuration is for its own OpenSSL, not the bundle's. */
-	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
-		return err_nomem(e);
 	rc = serve_calls(argv[0], &cipher, e);
 	agent_cipher_close(&cipher);
 	return rc;

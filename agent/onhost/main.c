@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <openssl/crypto.h>
+
 #include "agent/node/node_health.h"
 #include "agent/onhost/commands.h"
 #include "agent/system/host_ns.h"
@@ -33,6 +35,8 @@ int main(int argc, char **argv)
 	};
 	struct err e = ERR_INIT;
 
+	/* The host's configuration is for its own OpenSSL, not the bundle's. */
+	(void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
 	for (size_t i = 0; argc > 1 && i < COUNT(cmds); i++)
 		if (strcmp(argv[1], cmds[i].name) == 0) {
 			if (cmds[i].run(argc - 2, argv + 2, &e) == 0)
