@@ -13,11 +13,20 @@
 static int keep(struct node_tar *earlier, const struct node_tar *later,
                 const char *path, struct err *e)
 {
-	const struct buf *text = node_profile_text(later, path);
+	const struct node_tar_file *f = node_tar_find(later, path);
+	const bool is_new = node_tar_find(earlier, path) == NULL;
+	struct node_tar_file *kept;
 
-	if (text->len == 0)
+	if (f == NULL || f->data.len == 0)
 		return 0;
-	return node_tar_put(earlier, path, 0600, text->data, text->len, e);
+	if (node_tar_put(earlier, path, f->mode, f->data.data, f->data.len,
+	                 e) < 0)
+		return -1;
+	if (is_new && (kept = node_profile_file(earlier, path)) != NULL) {
+		kept->uid = f->uid;
+		kept->gid = f->gid;
+	}
+	return 0;
 }
 
 /* ---- keys for Secrets ---- */
@@ -89,12 +98,13 @@ bool node_merge_has_keys(const struct node_tar *files)
 	return k.forms.count > 0;
 }
 
-/* Any API server may write with a key at any time, so none is ever removed. */
+/* Any API server may write with a key at any time, so none is ever removed.
+ * A later KMS plugin also needs the later manifests, which run and mount it. */
 static int merge_keys(struct node_tar *earlier, const struct node_tar *later,
                       bool with_data, struct strvec *warnings, struct err *e)
 {
 	AUTO(clear_keys) struct keys old = { .path = "" }, new = { .path = "" };
-	bool lacks = false;
+	bool lacks = false, lacks_kms = false;
 
 	read_keys(earlier, &old);
 	STR_COPY(new.path, old.path);
@@ -102,8 +112,16 @@ static int merge_keys(struct node_tar *earlier, const struct node_tar *later,
 	if (strvec_check(&old.forms, e) < 0 || strvec_check(&new.forms, e) < 0)
 		return -1;
 	for (size_t i = 0; i < new.forms.count; i++)
-		lacks |= !strvec_has(&old.forms, new.forms.list[i]);
-	if (lacks && strcmp(old.path, new.path) == 0) {
+		if (!strvec_has(&old.forms, new.forms.list[i])) {
+			lacks = true;
+			lacks_kms |= str_has_prefix(new.forms.list[i], "kms ");
+		}
+	if (!lacks && !with_data && new.forms.count > 0 &&
+	    !strvec_has(&new.forms, old.forms.list[0]))
+		strvec_add(warnings, "with the earlier %s, new Secrets use a "
+		           "key that was removed since; restore every control "
+		           "plane node that lacks it", old.path);
+	if (lacks && !lacks_kms && strcmp(old.path, new.path) == 0) {
 		strvec_add(warnings, "%s keeps its later contents, because the "
 		           "data may need their keys; 'lifeboat snapshot "
 		           "extract' gets the earlier file", new.path);
@@ -111,10 +129,10 @@ static int merge_keys(struct node_tar *earlier, const struct node_tar *later,
 	}
 	if (!lacks || with_data)
 		return 0;
-	(void)err_set(e, ERR_REFUSED, "the earlier API server does not use "
-	              "%.200s, whose keys the data may need", new.path);
+	(void)err_set(e, ERR_REFUSED, "the earlier API server cannot use all "
+	              "keys of %.200s, which the data may need", new.path);
 	return err_hint(e, "restore the files of 'latest', or correct "
-	                "kube-apiserver.yaml by hand");
+	                "that file and kube-apiserver.yaml by hand");
 }
 
 /* ---- certificates ---- */

@@ -68,7 +68,6 @@ static void no_usable_key_is_removed(void **state)
 		{ "resources: [a, {resources: [[]], providers: [b]}]", false },
 		{ KEYS("secrets", KEY("new", "C") BOTH), true },
 		{ KEYS("secrets", KEY("one", "C")), true },
-		{ KEYS("secrets", "{kms: {name: k}}," BOTH), true },
 		{ KEYS("secrets", "{identity: {}}," BOTH), true },
 		{ KEYS("secrets, configmaps", BOTH), true },
 	};
@@ -85,6 +84,34 @@ static void no_usable_key_is_removed(void **state)
 	put(&earlier, API, POD("v1.33.4", "--v=1"));
 	assert_int_equal(merge(false), -1);
 	assert_int_equal(merge(true), 0);
+}
+
+static void keys_that_need_other_files_are_reported(void **state)
+{
+	(void)state;
+	put(&earlier, API, ENCRYPTS);
+	put(&earlier, "/keys", KEYS("secrets", BOTH));
+	put(&later, "/keys", KEYS("secrets", "{kms: {name: k}}," BOTH));
+	assert_int_equal(merge(false), -1);
+	assert_int_equal(merge(true), 0);
+	assert_false(stays("/keys"));
+	put(&later, "/keys", KEYS("secrets", KEY("one", "A")));
+	assert_int_equal(merge(false), 0);
+	assert_int_equal(notes.count, 0);
+	put(&later, "/keys", KEYS("secrets", KEY("two", "B")));
+	assert_int_equal(merge(false), 0);
+	assert_int_equal(notes.count, 1);
+}
+
+static void a_later_file_keeps_its_permissions(void **state)
+{
+	(void)state;
+	put(&later, "/oidc.crt", "-----BEGIN");
+	later.list->mode = 0644;
+	later.list->uid = 7;
+	assert_int_equal(merge(true), 0);
+	assert_int_equal(earlier.list->mode, 0644);
+	assert_int_equal(earlier.list->uid, 7);
 }
 
 static void put_pair(struct node_tar *t, const char *path, int64_t until)
@@ -191,6 +218,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(no_usable_key_is_removed),
+		TEST(keys_that_need_other_files_are_reported),
+		TEST(a_later_file_keeps_its_permissions),
 		TEST(a_valid_certificate_stays_with_its_key),
 		TEST(another_version_or_ca_is_refused),
 		TEST(the_daemon_keeps_its_credentials),
