@@ -218,7 +218,7 @@ static int start_runtime(struct err *e)
 /* kubeadm writes this flag up to 1.34, and kubelet 1.35 exits on it. That
  * kubelet gets the old flags if its host reboots during an upgrade, or if the
  * upgrade is reverted. The rest of the file is kept. */
-static int drop_removed_flag(struct err *e)
+int kubelet_drop_removed_flag(struct err *e)
 {
 	static const char *const argv[] = { "kubelet", "--version", NULL };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -246,7 +246,7 @@ int kubelet_start(struct err *e)
 		return SYSTEMCTL(e, "start", "kubelet");
 	/* Most kubelets accept the flag, so a failure must not keep this one
 	 * stopped. */
-	if (drop_removed_flag(&why) < 0)
+	if (kubelet_drop_removed_flag(&why) < 0)
 		(void)fprintf(stderr, "warning: " FLAGS " is unchanged: %s\n",
 		              ERR_TEXT(&why));
 	return SYSTEMCTL(e, "restart", "kubelet");

@@ -20,6 +20,9 @@ int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e) MUST_USE;
 /* Describe the kubelet for observed_add(), if it is configured. */
 void kubelet_describe(struct jsonout *o);
 
+/* Remove the flag of kubeadm that the installed kubelet rejects, if any. */
+int kubelet_drop_removed_flag(struct err *e) MUST_USE;
+
 int kubelet_place(struct err *e) MUST_USE;
 int kubelet_stop(struct err *e) MUST_USE;
 int kubelet_pause(struct err *e) MUST_USE;

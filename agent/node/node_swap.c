@@ -249,7 +249,8 @@ int node_swap_run(const char *id, bool forth, struct err *e)
 		return -1;
 	if (!forth)
 		return write_files(&s.new, &s.old, e);
-	if (write_files(&s.old, &s.new, e) < 0)
+	if (write_files(&s.old, &s.new, e) < 0 ||
+	    kubelet_drop_removed_flag(e) < 0)
 		return -1;
 	return save(done, NULL, e);
 }

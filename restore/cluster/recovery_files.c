@@ -92,12 +92,17 @@ static int stage_host(struct recovery *r, struct fleet_host *h,
 	struct node_plan n = {
 		.host = json_text_at(survey, "api.address"), .facts = survey,
 	};
+	const struct version other = r->files_version;
 	AUTO_JSON struct json *changes = NULL;
 
 	if (node_history_find(b, target, &n, e) < 0)
 		return -1;
 	n.files = n.from->files;        /* borrowed */
 	r->files_version = node_components_version(&n.files, "kube-apiserver");
+	if (other.minor != 0 && strcmp(other.text, r->files_version.text) != 0)
+		reporter_warn(b->events, h->node->address, "its files of that "
+		              "time are for %s, but another node's are for %s",
+		              r->files_version.text, other.text);
 	/* The etcd that wrote the data will read it. */
 	r->of[h->number].etcd.version[0] = '\0';
 	if (node_host_compare(&r->session, h, &n, true, &changes, e) < 0)
