@@ -350,10 +350,14 @@ static void refuses_components_that_could_not_start_again(void **state)
 	(void)state;
 	world.hosts[1].troubles = FORCES_NEW_CLUSTER;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "force-new-cluster");
+	world.hosts[1].troubles = USES_SWAP;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "uses swap");
 	world.hosts[1].troubles = 0;
 	world_now_ms += INT64_C(20) * 365 * 86400 * 1000;
 	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "ca.crt' expired");
 	world_now_ms = now_ms;
+	world.hosts[3].troubles = USES_SWAP;
+	scenario_expect(RESTORE, 0, "a worker may stay NotReady");
 }
 
 static void refuses_to_leave_an_api_server_running(void **state)

@@ -141,6 +141,10 @@ int unmanaged_serve(struct program *p)
 		return print_survey(p);
 	if (is(verb, "look") || is(verb, "why") || is(verb, "pause"))
 		return kubeadm_serve(p);
+	if (is(verb, "startable") && (p->host->troubles & USES_SWAP)) {
+		buf_puts(&p->output, "the host uses swap");
+		return err_exit_code(ERR_REFUSED);
+	}
 	if (is(verb, "joinable") || is(verb, "startable"))
 		return 0;
 	world_require_lock(verb);

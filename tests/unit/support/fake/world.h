@@ -99,6 +99,7 @@ enum trouble {
 	ETCD_AWAITS_QUORUM = 1 << 18,   /* before it reports its status */
 	FORCES_NEW_CLUSTER = 1 << 19,   /* a flag of its etcd */
 	API_USES_REMOTE_ETCD = 1 << 20, /* and has a lease there */
+	USES_SWAP = 1 << 21,
 };
 
 struct host {
