@@ -178,6 +178,8 @@ int node_swap_plan(const struct node_tar *files, bool with_data,
 	jsonout_object(o, NULL);
 	json_strvec_put(o, "lines", &s.lines);
 	json_strvec_put(o, "warnings", &s.warnings);
+	jsonout_bool(o, "restartsEtcd", (s.restarts & NODE_COMPONENTS_ETCD) ||
+	             host_ns_has(PATH_OF(RESTARTS, "etcd")));
 	jsonout_bool(o, "incomplete", s.live.missing.count > 0);
 	jsonout_bool(o, "stopped", unmanaged_survey_has_stopped());
 	jsonout_end(o);

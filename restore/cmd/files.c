@@ -158,6 +158,54 @@ static int plan_host(struct repair *p, struct fleet_host *h, struct err *e)
 	return 0;
 }
 
+/* The hosts of --ssh are repaired before a working one restarts. */
+static int will_run(const struct repair *p, const struct url_list_item *m,
+                    struct err *e)
+{
+	struct url_list_item listener;
+
+	for (size_t i = 0; i < p->r.session.fleet.count; i++) {
+		const struct repair_host *own = &p->hosts[i];
+
+		if ((node_plan_is_host(&own->plan, m->name) ||
+		     node_plan_is_host(&own->plan, m->host)) &&
+		    own->changes != NULL)
+			return !json_lookup_flag(own->changes, "stopped");
+	}
+	return unmanaged_find_listener(&p->r.unmanaged, m->url, &listener, e);
+}
+
+/* A broken node is always repaired, because nothing else could repair it. */
+static int check_quorum(struct repair *p, struct err *e)
+{
+	struct url_list_item m, down = { .name = "" };
+	const char *host = NULL;
+	int all = 0, up = 0, rc;
+
+	for (size_t i = 0; i < p->r.session.fleet.count; i++)
+		if (!p->hosts[i].is_broken &&
+		    json_lookup_flag(p->hosts[i].changes, "restartsEtcd"))
+			host = p->hosts[i].plan.host;
+	if (host == NULL)
+		return 0;
+	if (node_backups_read(&p->backups, e) < 0)
+		return -1;
+	for (const char *at = p->backups.members.data; url_list_next(&at, &m);
+	     all++, up += rc) {
+		if ((rc = will_run(p, &m, e)) < 0)
+			return -1;
+		if (rc == 0)
+			down = m;
+	}
+	if (up == all || 2 * (up - 1) > all)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "restarting etcd on %s could cause "
+	              "quorum loss: the member '%.64s' is stopped or "
+	              "unreachable", host, down.name);
+	return err_hint(e, "add its host to --ssh, or repair that member "
+	                "first; if it was removed, take a new snapshot");
+}
+
 /* ---- changing the hosts ---- */
 
 static int replace(struct repair *p, struct fleet_host *h, struct err *e)
@@ -247,9 +295,7 @@ static int run(struct repair *p, struct err *e)
 		if (fleet_failure(&s->fleet, ~0U, e) == 0)
 			return -1;
 		return fleet_hint_lost(&s->fleet, ~0U, "to repair only the "
-		                       "other hosts, remove it from --ssh; "
-		                       "restarting their etcd may briefly cost "
-		                       "quorum", e);
+		                       "other hosts, remove it from --ssh", e);
 	}
 	if (node_host_inspect(&p->facts, e) < 0 ||
 	    node_host_check_others(&p->facts, "", e) < 0 ||
@@ -262,6 +308,8 @@ static int run(struct repair *p, struct err *e)
 	for (size_t i = 0; i < s->fleet.count; i++)
 		if (plan_host(p, &s->fleet.hosts[i], e) < 0)
 			return -1;
+	if (check_quorum(p, e) < 0)
+		return -1;
 	return s->dry_run ? 0 : change_hosts(p, e);
 }
 

@@ -188,6 +188,15 @@ interrupted() { # PHASE [ID]
 	dry_run_with_flags snapshotd prune "${options[@]}"
 	dry_run snapshotd prune "${options[@]}" --delete-named
 	[[ $output == *"would remove 1 of 2"* ]]
+
+	# The snapshot with the last working node files is exempt.
+	for name in one.tar.zst zip-3.4.23.zip; do
+		echo "{\"snapshot\": \"$name\"}" >"$MOCK_DIR/snapshots/.$(uname -n).working"
+		dry_run snapshotd prune "${options[@]}" --delete-named
+		[ "$status" -eq 0 ]
+		plans+=("$output")
+	done
+	[ "$(printf '%s\n' "${plans[@]}" | grep -c 'would remove 1 of 2')" -eq 1 ]
 }
 
 @test "snapshotd delete: no file is deleted or created" {
