@@ -176,10 +176,13 @@ void recovery_files_advise(struct recovery *r)
 	if (!recovery_files_are_swapped(r))
 		return;
 	for (size_t i = 0; i < f->count; i++) {
-		const struct json *api = json_lookup_item(
-			json_find(f->hosts[i].look, "components"), "name",
-			"kube-apiserver");
+		struct err why = ERR_INIT;      /* another host may respond */
+		const struct json *look, *api;
 
+		if (kubeadm_host_look_cached(&f->hosts[i], &look, &why) < 0)
+			continue;
+		api = json_lookup_item(json_find(look, "components"), "name",
+		                       "kube-apiserver");
 		if (version_of_image(json_text_at(api, "image"),
 		                     &r->files_version))
 			break;
