@@ -1,4 +1,5 @@
 /* addresses_plan.c - find each node's new address, and prepare its files. */
+
 #include <string.h>
 
 #include "cluster/engine/component.h"
@@ -6,6 +7,7 @@
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_adapt.h"
 #include "cluster/rebuild/old_cluster.h"
+#include "cluster/unmanaged/unmanaged_restart.h"
 #include "restore/cluster/addresses.h"
 #include "util/base/clock.h"
 
@@ -146,7 +148,7 @@ static int check_cluster(struct planning *p, struct err *e)
 	struct unmanaged *u = &p->r->unmanaged;
 
 	if (unmanaged_discover(u, NULL, e) < 0 ||
-	    unmanaged_check_startable(&u->check, now, e) < 0 ||
+	    unmanaged_restart_check(&u->check, now, e) < 0 ||
 	    unmanaged_probe_lost(u, e) < 0 || recovery_inspect(p->r, e) < 0)
 		return -1;
 	if (recovery_decide(p->r, false) == RECOVERY_NEW)

@@ -13,6 +13,7 @@
 #include "cluster/members/member.h"
 #include "cluster/session/cluster_lock.h"
 #include "cluster/unmanaged/unmanaged_hosts.h"
+#include "cluster/unmanaged/unmanaged_restart.h"
 #include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_kv.h"
@@ -384,17 +385,17 @@ static int check_api_servers(const struct unmanaged *u, struct err *e)
 		              "list them (%.200s); afterwards, restart any "
 		              "that is not on a host of --ssh", ERR_TEXT(&why));
 	for (size_t i = 0; i < all.count; i++)
-		if (unmanaged_check_api_server(&u->check, all.list[i], e) < 0)
+		if (unmanaged_restart_covers_api(&u->check, all.list[i], e) < 0)
 			return -1;
 	return 0;
 }
 
 int unmanaged_preflight(struct unmanaged *u, struct err *e)
 {
-	if (unmanaged_check_startable(&u->check, clock_wall_ns() / CLOCK_NS,
-	                              e) < 0 || unmanaged_probe_lost(u, e) < 0)
+	if (unmanaged_restart_check(&u->check, clock_wall_ns() / CLOCK_NS,
+	                            e) < 0 || unmanaged_probe_lost(u, e) < 0)
 		return -1;
-	return unmanaged_check_has_remote_clients(&u->check)
+	return unmanaged_restart_has_remote_clients(&u->check)
 	       ? check_api_servers(u, e) : 0;
 }
 

@@ -10,7 +10,6 @@
 #include "cluster/unmanaged/url_list.h"
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_endpoints.h"
-#include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 #include "util/net/resolve.h"
@@ -405,79 +404,6 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e)
 			return -1;
 	/* Its warnings assume that no member was left out by mistake. */
 	return check_roles(u, e);
-}
-
-bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u)
-{
-	for (size_t i = 0; i < u->c->count; i++) {
-		const char *at = text_of(u, i, "api.etcdServers");
-		struct url_list_item m;
-
-		while (url_list_next(&at, &m))
-			if (!etcd_endpoints_is_loopback(m.url))
-				return true;
-	}
-	return false;
-}
-
-int unmanaged_check_api_server(const struct unmanaged_check *u,
-                               const char *address, struct err *e)
-{
-	if (str_list_has(u->lost, ",", address) ||
-	    (u->omitted.len > 0 &&
-	     url_list_has(u->omitted.data, address, NULL)))
-		return 0;
-	for (size_t i = 0; i < u->c->count; i++)
-		if (strcmp(text_of(u, i, "api.address"), address) == 0)
-			return 0;
-	(void)err_set(e, ERR_REFUSED, "the API server at %.100s uses this "
-	              "etcd, but no host of --ssh runs it", address);
-	return err_hint(e, "add its host to --ssh; if it is permanently lost, "
-	                "add its address to --lost");
-}
-
-/* ---- starting again ---- */
-
-static int check_certificate(const char *path, const char *pem, int64_t now,
-                             struct err *e)
-{
-	char when[CLOCK_TEXT];
-	struct cert_info is;
-
-	if (cert_read(pem, strlen(pem), &is, e) < 0)
-		return err_wrap(e, "'%.200s'", path);
-	if (is.until > now)
-		return 0;
-	clock_format_utc(is.until * CLOCK_NS, when);
-	(void)err_set(e, ERR_REFUSED, "the certificate in '%.200s' expired at "
-	              "%s", path, when);
-	return err_hint(e, "renew it with 'lifeboat cert rotate --ssh HOSTS'; "
-	                "the cluster may then need no restore");
-}
-
-int unmanaged_check_startable(const struct unmanaged_check *u, int64_t now,
-                              struct err *e)
-{
-	for (size_t i = 0; i < u->c->count; i++) {
-		const struct json *all = json_find(u->surveys[i],
-		                                   "certificates"), *pem;
-		const char *path;
-		void *it = NULL;
-
-		if (json_lookup_flag(u->surveys[i], "etcd.forceNewCluster")) {
-			(void)err_set(e, ERR_REFUSED, "%s: %.200s sets "
-			              "force-new-cluster, so this member would "
-			              "start a cluster of its own",
-			              address_of(u, i),
-			              text_of(u, i, "etcd.source"));
-			return err_hint(e, "remove that setting");
-		}
-		while ((path = json_each(all, &it, &pem)) != NULL)
-			if (check_certificate(path, json_text_at(pem, ""), now,
-			                      e) < 0)
-				return err_wrap(e, "%s", address_of(u, i));
-	}
-	return 0;
 }
 
 /* ---- the snapshot ---- */

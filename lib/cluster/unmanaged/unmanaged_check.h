@@ -40,19 +40,11 @@ struct unmanaged_check {
 
 /* Check that the hosts belong to one cluster, and that no member is missing. */
 int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e) MUST_USE;
-/* Check that etcd and the control plane can start at the Unix time `now`. */
-int unmanaged_check_startable(const struct unmanaged_check *u, int64_t now,
-                              struct err *e) MUST_USE;
 /* Check that the snapshot `name` is from this cluster, and that none of its
  * `members` is missing.  Their URLs may be client URLs.  `cluster_id` is 0 if
  * it is unknown. */
 int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
                              uint64_t cluster_id, const char *members,
                              struct err *e) MUST_USE;
-/* Check whether API servers on other hosts could use this etcd. */
-bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u);
-/* Check that the API server with this advertised address is not missing. */
-int unmanaged_check_api_server(const struct unmanaged_check *u,
-                               const char *address, struct err *e) MUST_USE;
 
 #endif

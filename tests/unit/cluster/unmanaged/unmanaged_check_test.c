@@ -11,6 +11,7 @@
 #include "cluster/certs/cert.h"
 #include "cluster/unmanaged/unmanaged_check.h"
 #include "cluster/unmanaged/unmanaged_hosts.h"
+#include "cluster/unmanaged/unmanaged_restart.h"
 #include "util/formats/jsonout.h"
 
 #define M(n) "m" #n "=https://10.0.0." #n ":2380"
@@ -243,10 +244,10 @@ static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
 	fails(CHECK("", { .number = 1, .members = M(1) "," M(2) },
 	            { .servers = LOCAL }), ERR_REFUSED, "has no etcd.yaml");
 	assert_int_equal(CHECK("10.0.1.3", etcd, api), 0);
-	assert_true(unmanaged_check_has_remote_clients(&u));
-	assert_int_equal(unmanaged_check_api_server(&u, "10.0.1.1", &e), 0);
-	assert_int_equal(unmanaged_check_api_server(&u, "10.0.1.3", &e), 0);
-	fails(unmanaged_check_api_server(&u, "10.0.1.2", &e), ERR_REFUSED,
+	assert_true(unmanaged_restart_has_remote_clients(&u));
+	assert_int_equal(unmanaged_restart_covers_api(&u, "10.0.1.1", &e), 0);
+	assert_int_equal(unmanaged_restart_covers_api(&u, "10.0.1.3", &e), 0);
+	fails(unmanaged_restart_covers_api(&u, "10.0.1.2", &e), ERR_REFUSED,
 	      "API server at 10.0.1.2");
 }
 
@@ -272,12 +273,12 @@ static void refuses_what_could_not_start_again(void **state)
 	assert_int_equal(cert_issue(&spec, NULL, &pair, &e), 0);
 	h.certificate = pair.cert.data;
 	assert_int_equal(CHECK("", h), 0);
-	assert_int_equal(unmanaged_check_startable(&u, 1999, &e), 0);
-	fails(unmanaged_check_startable(&u, 2000, &e), ERR_REFUSED,
+	assert_int_equal(unmanaged_restart_check(&u, 1999, &e), 0);
+	fails(unmanaged_restart_check(&u, 2000, &e), ERR_REFUSED,
 	      "'/pki/peer.crt' expired");
 	h.forces = true;
 	assert_int_equal(CHECK("", h), 0);
-	fails(unmanaged_check_startable(&u, 1999, &e), ERR_REFUSED,
+	fails(unmanaged_restart_check(&u, 1999, &e), ERR_REFUSED,
 	      "force-new-cluster");
 	cert_pair_clear(&pair);
 }

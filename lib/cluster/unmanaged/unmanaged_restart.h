@@ -1,0 +1,17 @@
+/* unmanaged_restart.h - decide whether the whole control plane can be restarted
+ * from the hosts of --ssh.  Nothing here contacts a host. */
+#ifndef UNMANAGED_UNMANAGED_RESTART_H
+#define UNMANAGED_UNMANAGED_RESTART_H
+
+#include "cluster/unmanaged/unmanaged_check.h"
+
+/* Check that etcd and the control plane can start at the Unix time `now`. */
+int unmanaged_restart_check(const struct unmanaged_check *u, int64_t now,
+                            struct err *e) MUST_USE;
+/* Check whether API servers on other hosts could use this etcd. */
+bool unmanaged_restart_has_remote_clients(const struct unmanaged_check *u);
+/* Check that the API server with this advertised address is not missing. */
+int unmanaged_restart_covers_api(const struct unmanaged_check *u,
+                                 const char *address, struct err *e) MUST_USE;
+
+#endif
