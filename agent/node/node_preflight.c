@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/node/node_setup.h"
@@ -163,6 +164,20 @@ static int check_space(const char *dir, uint64_t database_bytes, struct err *e)
 	units_format_bytes(needed, wanted);
 	return err_set(e, ERR_REFUSED, "not enough disk space: %s free for "
 	               "'%.200s', but %s needed", is, dir, wanted);
+}
+
+int node_preflight_copy(const struct node_tar *files, struct err *e)
+{
+	struct node_profile is;
+	char path[PATH_MAX];
+	struct stat db;
+
+	if (node_profile_read(&is, files, e) < 0)
+		return -1;
+	(void)snprintf(path, sizeof(path), "%.4000s/member/snap/db",
+	               is.data_dir);
+	return check_space(is.data_dir,
+	                   stat(path, &db) == 0 ? (uint64_t)db.st_size : 0, e);
 }
 
 static int check_port(const char *address, const char *port, struct err *e)

@@ -34,6 +34,8 @@ int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
  * for a host that already is this node. */
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        bool pulls, struct err *e) MUST_USE;
+/* Check that a second database fits next to the node's own. */
+int node_preflight_copy(const struct node_tar *files, struct err *e) MUST_USE;
 /* Likewise for the files that the host has, and the etcd in `source`. */
 int node_preflight_own(const struct launch *etcd, const char *source,
                        struct err *e) MUST_USE;

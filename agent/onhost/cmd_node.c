@@ -55,7 +55,11 @@ static int facts(const struct input *in, struct err *e)
 
 static int check(const struct input *in, struct err *e)
 {
-	return node_preflight_run(&in->files, strtoull(in->args[0], NULL, 10),
+	const uint64_t bytes = strtoull(in->args[0], NULL, 10);
+
+	if (bytes == 0 && node_preflight_copy(&in->files, e) < 0)
+		return -1;
+	return node_preflight_run(&in->files, bytes,
 	                          strcmp(in->args[1], "pull") == 0, e);
 }
 

@@ -1,8 +1,9 @@
 /* addresses_plan.c - find each node's new address, and prepare its files. */
-
 #include <string.h>
 
 #include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
+#include "cluster/members/divergence.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_adapt.h"
@@ -173,6 +174,43 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	return unmanaged_can_start(h, NULL, e);
 }
 
+/* The moved members are removed before they join. */
+static int check_rejoin(const struct planning *p, struct err *e)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (has_moved(&p->plans[i]) &&
+		    (divergence_check_split(p->session, p->hosts[i], e) < 0 ||
+		     kubeadm_host_call(p->hosts[i], "joinable", NULL, NULL,
+		                       NULL, e) < 0))
+			return -1;
+	return 0;
+}
+
+/* The result is discarded: it has the old peer URLs, and the members may accept
+ * more writes until they are stopped. */
+static int check_restore(struct recovery *r, const struct recovery_flags *s,
+                         struct err *e)
+{
+	int rc;
+
+	reporter_step(&r->session.events, "trial restore");
+	if (!s->dry_run) {
+		recovery_stage_drop(r);         /* left by an interrupted run */
+		r->id[0] = '\0';
+	}
+	r->session.dry_run = true;
+	rc = recovery_task_dry_run(r, s, e);
+	r->session.dry_run = s->dry_run;
+	recovery_source_close(r);
+	locator_close(&r->locator);
+	r->id[0] = '\0';
+	r->own_data = r->compared_files = false;
+	if (rc == 0 || e->kind == ERR_STOPPED)
+		return rc;
+	return err_hint(e, "if this needs a snapshot or an option of 'lifeboat "
+	                "restore cluster', first add --skip-data-check here");
+}
+
 /* A single member keeps its quorum without its address, so its files may change
  * too fast to be copied. */
 static int check_data(const struct planning *p, const struct recovery_flags *s,
@@ -181,13 +219,13 @@ static int check_data(const struct planning *p, const struct recovery_flags *s,
 	bool runs = false;
 
 	if (p->moved < p->count && quorum_has_leader(p->session))
-		return 0;
+		return check_rejoin(p, e);
 	if (p->count == 1 && component_runs(p->hosts[0], "etcd", &runs, e) < 0)
 		return -1;
 	if (!runs)
-		return recovery_task_dry_run(p->r, s, e);
+		return s->skip_data_check ? 0 : check_restore(p->r, s, e);
 	reporter_warn(&p->session->events, p->plans[0].host, "etcd still runs, "
-	              "so its data and the space for a copy were not checked");
+	              "so its data is checked only after it is stopped");
 	return 0;
 }
 
@@ -224,7 +262,8 @@ static int run(struct planning *p, const struct recovery_flags *s,
 		                  : node_adapt_peers(&p->adapt, n, e)) < 0)
 			return -1;
 	if (check_cluster(p, e) < 0 ||
-	    fleet_all(&p->session->fleet, ~0U, check_host, p, e) < 0)
+	    fleet_all(&p->session->fleet, ~0U, check_host, p, e) < 0 ||
+	    check_data(p, s, e) < 0)
 		return -1;
 	if (p->adapt.endpoint != NULL)
 		reporter_warn(&p->session->events, "endpoint", "it changes to "
@@ -234,7 +273,7 @@ static int run(struct planning *p, const struct recovery_flags *s,
 		reporter_warn(&p->session->events, "endpoint", "update any "
 		              "load balancer or DNS record for %.200s that has "
 		              "an old address", p->endpoint.url);
-	return s->dry_run ? check_data(p, s, e) : stage(p, e);
+	return s->dry_run ? 0 : stage(p, e);
 }
 
 int addresses_plan(struct recovery *r, const struct recovery_flags *s,

@@ -192,6 +192,7 @@ struct recovery_flags {
 	char *workers, *addresses;      /* comma-separated */
 	char *endpoint;                 /* of the control plane */
 	bool keep, discard;             /* the copy of a rehearsal */
+	bool skip_data_check;           /* before an address change */
 };
 
 /* After recovery_inspect(): restore, resume or roll back, or only test that. */

@@ -49,6 +49,18 @@ refuses() { # CODE TEXT ARG...
 	[[ $output == *"$2"* ]]
 }
 
+failed_staging_changes_nothing() { # ARG...
+	local area=/var/lib/etcd/lifeboat-restore
+
+	node_files m1 >before
+	at m2 "mkdir -p $area; mount -t tmpfs -o size=64k none $area"
+	run lifeboat "$@"
+	echo "$output" >&2
+	at m2 umount $area
+	[[ $status -ne 0 && $output == *space*--skip-data-check* ]]
+	node_files m1 | diff before -
+}
+
 works() { # NAMESPACE
 	deploy "$1"
 	runs "$1"
@@ -87,6 +99,7 @@ works() { # NAMESPACE
 	long
 	for host in "${masters[@]}"; do move "$host" "11${host#m}"; done
 	command=("${repair[@]}" --control-plane-endpoint 192.168.0.111)
+	[ "$last" = m1 ] || failed_staging_changes_nothing "${command[@]}"
 	kill_after 'node files.*replacing' 0.5 "${command[@]}"
 	kill_after 'data.*staging' 0 "${command[@]}"
 	kill_after 'kube-apiserver.*starting' 0 "${command[@]}"
