@@ -108,6 +108,16 @@ works() { # NAMESPACE
 	works all
 }
 
+@test "two of three nodes move, and one run checks and restores the data" {
+	long
+	[ "$last" = m3 ] || skip "this needs three nodes"
+	move m2 122
+	move m3 123
+	expect 0 "${repair[@]}"
+	[[ $output == *"trial restore"*"node files replacing"* ]]
+	works two
+}
+
 @test "the endpoint follows its node, and no worker is forgotten" {
 	long
 	move m1 121
