@@ -570,6 +570,7 @@ static void exports_every_metric_of_the_table(void **state)
 	int families = 0;
 
 	(void)state;
+	m.certificate.until = 1800000000;
 #define METRIC(id, type, name, labels, legacy, help) \
 	has(page(&m), "# TYPE " name " " #type); \
 	families += sizeof(legacy) > 1 ? 2 : 1;
