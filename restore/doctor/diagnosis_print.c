@@ -35,7 +35,8 @@ static const char *not_checked(const struct diagnosis *d)
 		return "the components of other nodes, the pod network, "
 		       "workloads and backups";
 	if (d->cluster_yml != NULL ||
-	    (d->distribution != NULL && strcmp(d->distribution, "package")))
+	    (d->distribution != NULL &&
+	     strcmp(d->distribution, "package") != 0))
 		return "the Kubernetes API and components";
 	return NULL;
 }

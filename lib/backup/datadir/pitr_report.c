@@ -10,7 +10,7 @@
 #include "backup/datadir/pitr_run.h"
 #include "backup/query/change_summary.h"
 
-/* A restore's record proves how far its parent went. */
+/* A restore's record shows how far its parent went. */
 static void warn_of_missing_end(const struct pitr_run *j)
 {
 	const struct timelines *t = &j->set->points.timelines;
