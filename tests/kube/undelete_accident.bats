@@ -109,7 +109,7 @@ namespace_deleted_last() {
 	[ "$(password shop)" = rotated ]
 	k auth can-i list pods -A --as system:serviceaccount:shop:web
 	until_prints 'disk Bound' claims
-	[[ $output == *$'included:\n  configmaps/neighbour in namespace default\n  priorityclasses/urgent\nto restore'* ]]
+	[[ $output == *$'included:\n  configmaps/neighbour in namespace default\n  priorityclasses/urgent\nthey may have'* ]]
 	follow <<<"$output"
 	k get priorityclass/urgent configmap/neighbour
 	# The APIService has no server, and would block garbage collection.
