@@ -50,13 +50,14 @@ works() {
 
 upgrade() {
 	api -n kube-system get configmap kubeadm-config -o yaml |
-		sed 's/imageTag: v3.5.16$/imageTag: v3.5.16-1/' >objects.yml
+		sed 's/imageTag: v3.5.16$/imageTag: v3.5.17/' >objects.yml
 	api replace -f objects.yml
-	on m1 ctr -n k8s.io images tag --force docker.io/lifeboat-lab/etcd:v3.5.16{,-1}
+	on m1 ctr -n k8s.io images tag --force docker.io/lifeboat-lab/etcd:v3.5.{16,17}
 	"$lab" install 1.34.3 m1
 	on m1 kubeadm upgrade apply v1.34.3 --yes --ignore-preflight-errors=all
 	on m1 systemctl restart kubelet
 	await prints v1.34.3 version
+	on m1 grep -F etcd:v3.5.17 $manifests/etcd.yaml
 }
 
 @test "a bad edit is undone, although it has been backed up" {

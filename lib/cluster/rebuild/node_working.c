@@ -112,6 +112,10 @@ static bool is_in_use(const struct node_working *w, const char *path)
 	char local[PATH_MAX], *slash;
 	struct stat st;
 
+	/* Only kubeadm reads this file.  A rollback deletes it, from a
+	 * directory that changes too often to show when that happened. */
+	if (str_has_suffix(path, "/instance-config.yaml"))
+		return true;
 	if (readers == 0 && (node_tar_find(&w->now.files, path) == NULL ||
 	                     str_has_suffix(path, "admin.conf")))
 		readers = NODE_COMPONENTS_API;
