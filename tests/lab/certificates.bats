@@ -15,7 +15,7 @@ kubelet_pem=/var/lib/kubelet/pki/kubelet-client-current.pem
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	setup
-	long "expired certificates"
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	"$lab" reference --masters "${LAB_MASTERS:-3}" --workers 1 --for $$ >&2
 	on m1 tar -c -C $kube pki | tar -x
 	export KUBECONFIG=$PWD/admin.conf
@@ -109,6 +109,7 @@ refused() { # MESSAGE ARG...
 }
 
 @test "a dry run and each refusal change nothing" {
+	long "another cluster"
 	configuration >before
 	expect 0 "${rotate[@]}" --dry-run
 	unchanged
@@ -137,6 +138,7 @@ refused() { # MESSAGE ARG...
 }
 
 @test "status warns, and a renewal survives kills without restarting etcd" {
+	long "another cluster"
 	on m1 "cat >$manifests/vip.yaml" <<-END
 	apiVersion: v1
 	kind: Pod
@@ -167,6 +169,7 @@ refused() { # MESSAGE ARG...
 }
 
 @test "doctor's advice repairs a cluster in which everything expired during a shutdown" {
+	long "another cluster"
 	age_control_plane -1
 	for host in $masters w1; do expire_kubelet $host; done
 	for host in $masters w1; do "$lab" kill $host; done

@@ -12,7 +12,7 @@ last=${masters[-1]}
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	setup
-	long "another cluster"
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	"$lab" reference --masters "${#masters[@]}" --workers 1 --for $$ >&2
 }
 teardown_file() { [ -z "${LIFEBOAT_LONG-}" ] || "$BATS_TEST_DIRNAME/lab" down; }
@@ -26,6 +26,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "a healthy cluster has no findings, with a worker or without SSH" {
+	long "another cluster"
 	doctor_is_content
 	expect 0 doctor --ssh "$ssh_hosts,w1" --json
 	jq -e --argjson n "${#masters[@]}" '.findings + .next == [] and
@@ -39,6 +40,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "a stopped kubelet and a stopped runtime are started" {
+	long "another cluster"
 	on "$last" 'systemctl stop kubelet; pkill -KILL -x etcd'
 	follow_doctor start-service
 	grep 'kubelet is stopped' doctor.json
@@ -50,6 +52,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "a static pod is reported with its last error" {
+	long "another cluster"
 	on m1 "sed -i 's/--leader-elect=/--leader-elct=/' $manifests/kube-scheduler.yaml"
 	await on m1 'lifeboat doctor | grep "kube-scheduler exits: .*unknown flag"'
 	on m1 "sed -i 's/--leader-elct=/--leader-elect=/' $manifests/kube-scheduler.yaml"
@@ -57,6 +60,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "a host that SSH does not reach is not taken for a failed member" {
+	long "another cluster"
 	needs_three_nodes
 	expect 1 doctor --ssh m1,m2,m3:1
 	[[ $output == *"3 of 3 members"*"m3: the host was not checked"* ]]
@@ -64,6 +68,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "damaged databases cost the quorum, and the cluster is restored" {
+	long "another cluster"
 	damage "$last"
 	[ "$last" = m1 ] || damage m1
 	follow_doctor restore-cluster
@@ -71,6 +76,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "--history keeps a member's files although the backups end with an empty etcd" {
+	long "another cluster"
 	[ "$last" = m1 ] || skip "a later test covers three nodes"
 	on m1 'pkill -STOP -x etcd; mv /var/lib/etcd/member /var/lib; pkill -KILL -x etcd'
 	cp ledger acknowledged
@@ -83,6 +89,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "a node is set up again after kubeadm reset" {
+	long "another cluster"
 	needs_three_nodes
 	on m3 kubeadm reset --force
 	follow_doctor replace-member
@@ -91,6 +98,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "the first node restarts empty while another is damaged" {
+	long "another cluster"
 	needs_three_nodes
 	damage m3
 	on m1 'pkill -STOP -x etcd; rm -r /var/lib/etcd/member; pkill -KILL -x etcd'
@@ -100,6 +108,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "two nodes are lost, and come back empty" {
+	long "another cluster"
 	needs_three_nodes
 	"$lab" kill m1
 	"$lab" kill m3
@@ -111,6 +120,7 @@ has_recovered() { # [REVISION]
 }
 
 @test "all nodes are empty, and the cluster is rebuilt" {
+	long "another cluster"
 	reinstall "${masters[@]}"
 	follow_doctor rebuild-cluster >rebuild.log
 	has_recovered "$(grep -oP 'rebuilt from revision \K\d+' rebuild.log)"
