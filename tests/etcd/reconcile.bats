@@ -235,7 +235,11 @@ fail_read_back() {
 	start_with "name: nas, url: $D/nas"
 	snapshot=$(only nas '*.age')
 	sha256sum "$snapshot" >before
-	flip_at 900 "$folder/${snapshot#nas/}"
+	# The damage happens in the second in which the file was written.
+	original=$folder/${snapshot#nas/}
+	written=$(stat -c %Y "$original")
+	flip_at 900 "$original"
+	touch -d "@$written.999999999" "$original"
 	until_true logged 'snapshot-needed'
 	until_true counts 'verdict=verified' 2
 	recovers_a_new_write
