@@ -72,7 +72,7 @@ old_snapshots() {
 	has_all_writes
 }
 
-@test "a restore after quorum loss is interrupted twice, and no write is lost" {
+@test "a restore after quorum loss loses no write, with --long despite two interruptions" {
 	on m1 'echo "Defaults log_input, log_output, !compress_io" >/etc/sudoers.d/log'
 	configuration >before
 	create a-before-the-outage
@@ -85,13 +85,17 @@ old_snapshots() {
 	[[ $output == *"$(printf password-of-shop | base64)"* ]]
 	on m1 '! ls -d /var/lib/lifeboat-reader.*'
 
-	kill_after 'kube-scheduler starting' 0 "${restore_cluster[@]}"
-	create b-after-a-kill
-	interrupt_after '^etcd$' "${restore_cluster[@]}"
-	grep 'the restore is unfinished' killed.log
-	create c-after-a-failed-resume
+	written=a-before-the-outage
+	if [ -n "${LIFEBOAT_LONG-}" ]; then
+		kill_after 'kube-scheduler starting' 0 "${restore_cluster[@]}"
+		create b-after-a-kill
+		interrupt_after '^etcd$' "${restore_cluster[@]}"
+		grep 'the restore is unfinished' killed.log
+		create c-after-a-failed-resume
+		written+=' b-after-a-kill c-after-a-failed-resume'
+	fi
 	expect 0 "${restore_cluster[@]}"
-	serve 'a-before-the-outage b-after-a-kill c-after-a-failed-resume' m1 m2 m3
+	serve "$written" m1 m2 m3
 	has_all_writes
 	unchanged
 }

@@ -2,6 +2,8 @@
 # How scripts/check reports tests that fail, hang or leave processes behind.
 # shellcheck disable=SC2030,SC2031  # helpers read the $output of their own test
 
+load ../common
+
 setup() {
 	bats_require_minimum_version 1.5.0
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
@@ -303,6 +305,7 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 }
 
 @test "--resume repeats only what has not passed with the same source tree" {
+	long "many runs of scripts/check"
 	runs() { paste -sd ' ' runs; rm runs; }
 	bare_tree
 	echo 'all:' >tree/Makefile
@@ -334,6 +337,7 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 }
 
 @test "--resume uses the results of other machines, and still reports their skips" {
+	long "many runs of scripts/check"
 	bare_tree
 	echo 'all:' >tree/Makefile
 	mkdir tree/tests/scripts
