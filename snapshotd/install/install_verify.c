@@ -17,7 +17,11 @@
 #include "util/base/wait.h"
 #include "util/files/memfile.h"
 
-enum { SERVICE_POLL_MS = 1000 };
+enum {
+	SERVICE_POLL_MS = 1000,
+	/* Three retries of a snapshot, or one of a copy, begin in this time. */
+	RETRIES_MS = 150000,
+};
 
 /* Its credentials are in the environment of the service, not in this one. */
 static bool is_opaque(const struct destination *p)
@@ -147,23 +151,45 @@ static int find_new(struct install_verify *v, struct err *e)
 
 /* ---- waiting ---- */
 
-static int check_log(const struct install_verify *v, char *log, struct err *e)
+/* The log is in either format. */
+static bool has_field(const char *line, const char *name, const char *value)
+{
+	char text[64], json[64];
+	const char *quote = strcmp(value, "true") == 0 ? "" : "\"";
+
+	(void)snprintf(text, sizeof(text), " %s=%s", name, value);
+	(void)snprintf(json, sizeof(json), "\"%s\":%s%s", name, quote, value);
+	return strstr(line, text) != NULL || strstr(line, json) != NULL;
+}
+
+/* The daemon retries if a server is unavailable, so give it time for that. */
+static bool awaits_retry(struct install_verify *v, const char *line)
+{
+	if (!has_field(line, "cause", err_word(ERR_REMOTE)) &&
+	    !has_field(line, "cause", err_word(ERR_BUSY)))
+		return false;
+	if (v->failed_ms == 0) {
+		v->failed_ms = clock_monotonic_ms();
+		warnx("waiting for the service to retry after: %s", line);
+	}
+	return clock_monotonic_ms() - v->failed_ms < RETRIES_MS;
+}
+
+static int check_log(struct install_verify *v, char *log, struct err *e)
 {
 	const bool taken = v->name[0] != '\0';
-	const char *line;
+	const char *event = taken ? "copy-failed" : "snapshot-failed", *line;
 
 	while ((line = strsep(&log, "\n")) != NULL) {
 		if (strstr(line, "reload-failed") != NULL)
 			return err_set(e, ERR_REMOTE, "the service could not "
 			               "reload its configuration");
-		if (!taken && strstr(line, "snapshot-failed") != NULL)
-			return err_set(e, ERR_REMOTE,
-			               "the first snapshot failed");
 		/* An older, unencrypted snapshot is withheld on purpose. */
-		if (taken && strstr(line, "copy-failed") != NULL &&
-		    strstr(line, " withheld=true") == NULL &&
-		    strstr(line, "\"withheld\":true") == NULL)
-			return err_set(e, ERR_REMOTE, "the first copy failed");
+		if (strstr(line, event) != NULL &&
+		    !has_field(line, "withheld", "true") &&
+		    !awaits_retry(v, line))
+			return err_set(e, ERR_REMOTE, "the first %s failed",
+			               taken ? "copy" : "snapshot");
 	}
 	return 0;
 }
@@ -209,6 +235,7 @@ static int wait_for_snapshot(struct install_verify *v, struct err *e)
 			return -1;
 		if (v->name[0] != '\0') {
 			v->since_ns = absent_ns;
+			v->failed_ms = 0;
 			return 0;
 		}
 		absent_ns = now_ns;
@@ -222,12 +249,17 @@ static int poll_copy(struct install_verify *v, struct store *store,
                      struct err *e)
 {
 	struct wait w = wait_begin(WAIT_SAVE_LOCK);
+	struct wait outage = wait_begin_ms(RETRIES_MS);
 	struct err failure = ERR_INIT;
 	struct store_item item;
 	bool failed = false;
 
 	while (store_stat(store, v->name, &item, e) < 0) {
-		if (e->kind != ERR_MISSING || find_new(v, e) < 0)
+		if (e->kind == ERR_MISSING)
+			outage = wait_begin_ms(RETRIES_MS);
+		else if (!wait_retry(&outage, e))
+			return -1;
+		if (find_new(v, e) < 0)
 			return -1;
 		if (failed) {
 			*e = failure;

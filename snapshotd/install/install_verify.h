@@ -16,6 +16,7 @@ struct install_verify {
 	int64_t started_ns;             /* set this before the service starts */
 	int64_t since_ns;               /* earlier failures are irrelevant */
 	int64_t checked_ms;             /* the service's state and log */
+	int64_t failed_ms;              /* first seen to fail, or 0 */
 	char name[STORE_NAME_MAX + 1];  /* the new snapshot, or "" */
 };
 
@@ -26,7 +27,8 @@ int install_verify_access(const struct settings *s,
 /* List the existing snapshots.  Clear `known` afterwards. */
 int install_verify_begin(struct install_verify *v, struct err *e) MUST_USE;
 /* Wait for a new snapshot of this node and any needed copies, or until the
- * service reports a failure.  A signal or a timeout gives ERR_STOPPED. */
+ * service reports a failure that its retries do not cure.  A signal or a
+ * timeout gives ERR_STOPPED. */
 int install_verify_wait(struct install_verify *v, struct err *e) MUST_USE;
 
 #endif

@@ -181,6 +181,25 @@ settings() {
 	on_node settings
 }
 
+slow_etcd() {
+	local etcd=$!
+
+	{
+		timeout 60 sh -c "until [ -e $unit ]; do sleep 0.01; done"
+		kill -STOP $etcd
+		timeout 60 sh -c "until journalctl -u ${unit##*/} | grep -q snapshot-failed
+			do sleep 1; done"
+		kill -CONT $etcd
+	} </dev/null &
+	expect 0 'to retry after*snapshot-failed' ./lifeboat daemon install
+	./lifeboat snapshot verify
+}
+
+@test "an etcd that misses the first snapshot does not undo the installation" {
+	long "the daemon's first retry"
+	on_node slow_etcd
+}
+
 refusals() {
 	local before m=/etc/kubernetes/manifests
 

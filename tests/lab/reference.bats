@@ -223,8 +223,9 @@ old_snapshots() {
 		grep -o 'order-[0-9]*' | sort >off-site
 
 	mv snapshotd.yml hidden.yml
-	run -0 eval "$(printed_rebuild_command)"
+	run eval "$(printed_rebuild_command)"
 	mv hidden.yml snapshotd.yml
+	[ "$status" -eq 0 ]
 	recovered=$(grep -oP 'rebuilt from revision \K\d+' <<<"$output")
 	[ "$recovered" -ge "$old" ]
 	has_all_writes "$recovered"
