@@ -3,6 +3,7 @@
 
 #include <err.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -137,8 +138,20 @@ static bool is_orphan(const struct catalog *list,
 	return file == NULL || strcmp(file->name, snapshot) != 0;
 }
 
-/* The caller holds the save lock, so no snapshot is being written, and a
- * temporary file is not yet a backup. */
+/* The save lock covers only the temporary files of a snapshot and of its rows.
+ * Another process may still be writing any other recent one. */
+static bool is_abandoned(const struct catalog_entry *en)
+{
+	const char *name = en->name;
+
+	if (en->kind != CATALOG_LEFTOVER)
+		return false;
+	return fnmatch(".lifeboat-+([0-9]).part", name, FNM_EXTMATCH) == 0 ||
+	       fnmatch("..*.rows.part", name, 0) == 0 ||
+	       clock_wall_ns() / CLOCK_NS - en->mtime >= ORPHAN_S;
+}
+
+/* The caller holds the save lock.  A temporary file is not yet a backup. */
 static int clear_leftovers(struct store *store, const struct catalog *list,
                            struct err *e)
 {
@@ -147,10 +160,11 @@ static int clear_leftovers(struct store *store, const struct catalog *list,
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
 
-		if ((en->kind == CATALOG_LEFTOVER &&
-		     store_remove(store, en->name, e) < 0) ||
-		    (is_orphan(list, en, snapshot) &&
-		     store_set_sidecar(store, snapshot, NULL, e) < 0))
+		if (is_abandoned(en) && store_remove(store, en->name, e) < 0 &&
+		    e->kind != ERR_MISSING)
+			return -1;
+		if (is_orphan(list, en, snapshot) &&
+		    store_set_sidecar(store, snapshot, NULL, e) < 0)
 			return -1;
 	}
 	return 0;

@@ -63,6 +63,14 @@ listed() { # NAME [OPTION...]
 		$'.a.tar.zst.remark\n.to-come.tar.zst.remark' ]
 }
 
+@test "a save keeps the temporary files that another process may be writing" {
+	cd "$folder"
+	touch .lifeboat-1.part ..a.tar.zst.rows.part .lifeboat-1.db.part
+	touch -d '2 days ago' ..drill.json.part
+	save --name b
+	[ "$(find . -name '*.part')" = ./.lifeboat-1.db.part ]
+}
+
 @test "damage is reported even if it cannot be recorded" {
 	save --name a
 	flip a
