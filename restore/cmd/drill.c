@@ -231,23 +231,12 @@ static int drill_one(struct drill *j, struct err *e)
 
 /* ---- choosing the data ---- */
 
-/* Returns false unless "latest" now selects another snapshot. */
-static bool exclude_snapshot(const struct recovery *r)
-{
-	const struct catalog_entry *en = backup_set_entry(r->ref.set, &r->from);
-	struct catalog *all = &r->ref.set->snapshots;
-
-	if (en == NULL || !catalog_is_usable(en))
-		return false;
-	all->entries[en - all->entries].excluded = true;
-	return true;
-}
-
 /* Test the named snapshot. For "latest", try one after another until etcd
  * starts. Those that fail verification are marked when they are opened. */
 static int drill_newest(struct drill *j, struct err *e)
 {
 	struct recovery *r = &j->r;
+	const struct catalog_entry *en;
 	struct err why = ERR_INIT;
 
 	for (;;) {
@@ -261,11 +250,16 @@ static int drill_newest(struct drill *j, struct err *e)
 			*e = why;
 		if (r->ref.kind != BACKUP_NEWEST ||
 		    !drill_failure_is_blamed(&why, j->attempt.bad_data) ||
-		    ++j->failed == TRIES || !exclude_snapshot(r))
+		    ++j->failed == TRIES)
+			return -1;
+		en = backup_set_entry(r->ref.set, &r->from);
+		if (en == NULL || !catalog_is_usable(en))
 			return -1;
 		reporter_warn(&r->session.events, r->from.name,
 		              "etcd cannot start from this snapshot: %s",
 		              ERR_BRIEF(&why));
+		if (drill_failure_next(&r->ref.set->snapshots, en) == NULL)
+			return -1;
 	}
 }
 

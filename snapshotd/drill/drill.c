@@ -328,7 +328,6 @@ static int try_changes(struct drill_run *w)
 /* Drill w->base, and for a whole location older snapshots until one works. */
 static int try_snapshots(struct drill_run *w, struct err *e)
 {
-	const struct catalog *list = &w->set->snapshots;
 	struct drill_result *out = w->out;
 	struct err why = ERR_INIT;
 
@@ -346,8 +345,8 @@ static int try_snapshots(struct drill_run *w, struct err *e)
 			return -1;
 		drill_failure_set(&out->bad[out->bad_count++], out->name, &why);
 		backup_set_file(w->set, w->base.store, w->base.name, &file);
-		en = catalog_newest(list, CATALOG_CONFIRMED,
-		                    backup_set_entry(w->set, &file));
+		en = drill_failure_next(&w->set->snapshots,
+		                        backup_set_entry(w->set, &file));
 		if (!w->ref->is_location || out->bad_count == DRILL_TRIES ||
 		    en == NULL)
 			return -1;

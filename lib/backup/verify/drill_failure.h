@@ -7,6 +7,7 @@
 #ifndef VERIFY_DRILL_FAILURE_H
 #define VERIFY_DRILL_FAILURE_H
 
+#include "backup/catalog/catalog.h"
 #include "backup/catalog/sidecar.h"
 
 /* A snapshot that etcd did not start from. */
@@ -23,5 +24,9 @@ bool drill_failure_is_blamed(const struct err *why, bool bad_data);
 bool drill_failure_is_wrong_key(const struct err *why);
 void drill_failure_set(struct drill_failure *f, const char *name,
                        const struct err *why);
+/* Exclude the entry `failed` of `all`.  Returns the snapshot that "latest"
+ * selects without it, or NULL. */
+const struct catalog_entry *
+drill_failure_next(struct catalog *all, const struct catalog_entry *failed);
 
 #endif

@@ -29,11 +29,34 @@ static void the_reason_omits_the_hint(void **state)
 	assert_string_equal(f.why, "exit");
 }
 
+/* The snapshots of a large etcd may all be waiting for their comparison. */
+static void the_fallback_is_what_latest_selects(void **state)
+{
+	struct catalog_entry en[4];
+	struct catalog all = { en, COUNT(en) };
+
+	(void)state;
+	for (unsigned i = 0; i < COUNT(en); i++)
+		en[i] = (struct catalog_entry){
+			.name = { (char)('a' + i) }, .kind = CATALOG_ARCHIVE,
+			.ours = true, .cluster_id = 1, .timeline = { 1, 1 },
+			.taken = 1700000000 + i, .revision = 10 + i,
+			.verdict = VERDICT_VERIFIED,
+		};
+	en[2].verdict = VERDICT_UNPROVEN;
+	en[2].early = true;
+	en[1].verdict = VERDICT_DAMAGED;
+	assert_ptr_equal(drill_failure_next(&all, &en[3]), &en[2]);
+	assert_ptr_equal(drill_failure_next(&all, &en[2]), &en[0]);
+	assert_null(drill_failure_next(&all, &en[0]));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_damage_and_bad_data_are_blamed),
 		cmocka_unit_test(the_reason_omits_the_hint),
+		cmocka_unit_test(the_fallback_is_what_latest_selects),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
