@@ -1,10 +1,7 @@
 /* directory.c - read and prune the snapshot directory for the daemon. */
 #include "snapshotd/daemon/directory.h"
 
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "backup/archive/name.h"
 #include "backup/store/local_store.h"
@@ -17,18 +14,6 @@
 #include "util/base/str.h"
 
 enum { WATCH_MS = 2000 };
-
-/* A listing has whole seconds, which can hide a change to a new file. */
-static uint64_t mtime_fraction(const char *dir, const char *name)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	if (snprintf(path, sizeof(path), "%s/%s", dir, name) >= PATH_MAX ||
-	    stat(path, &st) < 0)
-		return 0;
-	return (uint64_t)st.st_mtim.tv_nsec;
-}
 
 /* Summarise what other programs may change.  Change logs grow, and hidden files
  * come and go, without any effect on the status.  Returns 0 on failure. */
@@ -46,7 +31,7 @@ static uint32_t read_checksum(const char *dir)
 		const struct store_item *it = &all.items[i];
 		const uint64_t facts[] = {
 			it->size, (uint64_t)it->mtime, it->sidecar_size,
-			mtime_fraction(dir, it->name),
+			it->mtime_ns,
 		};
 
 		if (it->name[0] == '.')

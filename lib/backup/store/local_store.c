@@ -88,6 +88,7 @@ static int stat_item(int fd, const char *name, struct store_item *out,
 	out->type = local_store_type(st.st_mode);
 	out->size = (uint64_t)st.st_size;
 	out->mtime = st.st_mtime;
+	out->mtime_ns = (uint32_t)st.st_mtim.tv_nsec;
 	out->pinned = is_pinned(fd, name);
 	return 0;
 }

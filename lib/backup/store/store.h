@@ -33,6 +33,7 @@ struct store_item {
 	enum store_type type;
 	uint64_t size;
 	int64_t mtime;          /* seconds since 1970 */
+	uint32_t mtime_ns;      /* the fraction; 0 in a remote store */
 	bool pinned;
 	uint64_t sidecar_size;  /* 0 if there is no sidecar */
 	/* The file is stored as segments (segments.h). A listing then reports
