@@ -436,28 +436,14 @@ void archive_in_close(struct archive_in *a)
 	free(a);
 }
 
-/* Skip to the manifest and append its content to `b`. */
-static int slurp_manifest(struct archive_in *a, struct buf *b, struct err *e)
-{
-	const struct tar_entry *p;
-
-	do
-		if (archive_in_next(a, &p, e) < 0)
-			return -1;
-	while (p != NULL && p->role != TAR_ENTRY_MANIFEST);
-	if (p == NULL)
-		return err_set(e, ERR_MISSING, "the archive has no manifest");
-	return archive_in_slurp(a, b, e);
-}
-
 int archive_in_manifest_fast(int fd, struct buf *b, struct err *e)
 {
-	struct archive_in *a;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
+	const struct tar_entry *p;
 	struct archive_index t;
 	struct stat st;
 	struct err other = ERR_INIT;
 	enum file_type form;
-	int rc = -1;
 
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot look at the file");
@@ -473,9 +459,14 @@ int archive_in_manifest_fast(int fd, struct buf *b, struct err *e)
 		return -1;
 	a->form = FILE_TYPE_TAR_ZSTD;
 	a->has_own_layout = true;
-	if (zstd_stream_in_new(&a->f, fd, t.offset, t.length, e) == 0 &&
-	    tarball_in_stream(&a->t, read_tar_block, a, e) == 0)
-		rc = slurp_manifest(a, b, e);
-	archive_in_close(a);
-	return rc;
+	if (zstd_stream_in_new(&a->f, fd, t.offset, t.length, e) < 0 ||
+	    tarball_in_stream(&a->t, read_tar_block, a, e) < 0)
+		return -1;
+	do
+		if (archive_in_next(a, &p, e) < 0)
+			return -1;
+	while (p != NULL && p->role != TAR_ENTRY_MANIFEST);
+	if (p == NULL)
+		return err_set(e, ERR_MISSING, "the archive has no manifest");
+	return archive_in_slurp(a, b, e);
 }

@@ -59,6 +59,11 @@ unsigned archive_in_threads(const struct archive_in *a);
 int archive_in_slurp(struct archive_in *a, struct buf *b,
                      struct err *e) MUST_USE;
 void archive_in_close(struct archive_in *a);
+#define AUTO_ARCHIVE AUTO(archive_in_close_at)
+static inline void archive_in_close_at(struct archive_in **a)
+{
+	archive_in_close(*a);
+}
 
 /* Append the manifest to `b`, using the index at the end of `fd` so that no
  * other entry is read. Fails with ERR_MISSING if there is no index. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/base/bytes.h"
 #include "util/files/file.h"
 
 static const unsigned char head[24] = {
@@ -13,27 +14,12 @@ static const unsigned char head[24] = {
 
 enum { AT_VERSION = 16, AT_OFFSET = 24, AT_LENGTH = 32, AT_DIGEST = 40 };
 
-static void put64(unsigned char *p, uint64_t v)
-{
-	for (int i = 0; i < 8; i++, v >>= 8)
-		p[i] = (unsigned char)v;
-}
-
-static uint64_t get64(const unsigned char *p)
-{
-	uint64_t v = 0;
-
-	for (int i = 7; i >= 0; i--)
-		v = v << 8 | p[i];
-	return v;
-}
-
 void archive_index_encode(const struct archive_index *t,
                           unsigned char out[ARCHIVE_INDEX_LEN])
 {
 	(void)memcpy(out, head, sizeof(head));
-	put64(out + AT_OFFSET, t->offset);
-	put64(out + AT_LENGTH, t->length);
+	bytes_put_le64(out + AT_OFFSET, t->offset);
+	bytes_put_le64(out + AT_LENGTH, t->length);
 	(void)memcpy(out + AT_DIGEST, t->sha256, DIGEST_LEN);
 }
 
@@ -79,9 +65,9 @@ uint64_t archive_index_reach(int fd, uint64_t size)
 	if (size <= ARCHIVE_INDEX_LEN ||
 	    read_at(fd, b, sizeof(b), size - ARCHIVE_INDEX_LEN, &ignored) < 0 ||
 	    memcmp(b, head, sizeof(head)) != 0 ||
-	    get64(b + AT_LENGTH) > ARCHIVE_INDEX_FRAME_MAX)
+	    bytes_le64(b + AT_LENGTH) > ARCHIVE_INDEX_FRAME_MAX)
 		return 0;
-	return get64(b + AT_LENGTH) + ARCHIVE_INDEX_LEN;
+	return bytes_le64(b + AT_LENGTH) + ARCHIVE_INDEX_LEN;
 }
 
 int archive_index_read(int fd, uint64_t size, struct archive_index *t,
@@ -102,8 +88,8 @@ int archive_index_read(int fd, uint64_t size, struct archive_index *t,
 	if (memcmp(b, head, sizeof(head)) != 0)
 		return err_set(e, ERR_MISSING,
 		               "the archive's index has an unknown layout");
-	r.offset = get64(b + AT_OFFSET);
-	r.length = get64(b + AT_LENGTH);
+	r.offset = bytes_le64(b + AT_OFFSET);
+	r.length = bytes_le64(b + AT_LENGTH);
 	(void)memcpy(r.sha256, b + AT_DIGEST, DIGEST_LEN);
 	if (r.length == 0 || r.length > ARCHIVE_INDEX_FRAME_MAX ||
 	    r.length > size - ARCHIVE_INDEX_LEN ||

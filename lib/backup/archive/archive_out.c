@@ -36,14 +36,11 @@ static int begin(struct snapshot_writer *s, const struct tar_entry *p,
                  struct err *e)
 {
 	struct archive_out *a = (struct archive_out *)s;
-	struct buf b = BUF_INIT(BUF_MAX_LINE);
-	int rc = -1;
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_LINE);
 
-	if (tarball_header(&b, tar_entry_name(p->role), p, e) == 0 &&
-	    zstd_stream_out_write(a->f, b.data, b.len, e) == 0)
-		rc = 0;
-	buf_close(&b);
-	return rc;
+	if (tarball_header(&b, tar_entry_name(p->role), p, e) < 0)
+		return -1;
+	return zstd_stream_out_write(a->f, b.data, b.len, e);
 }
 
 static int add(struct snapshot_writer *s, const void *data, size_t len,
@@ -121,7 +118,7 @@ int archive_out_new(struct snapshot_writer **out, struct atomic_file *st,
 
 	if (a == NULL)
 		return err_nomem(e);
-	snapshot_writer_init(&a->s, &ops, st);
+	a->s = (struct snapshot_writer){ .ops = &ops, .stage = st };
 	if (zstd_stream_out_new(&a->f, level, workers, write_out, a, e) < 0) {
 		snapshot_writer_free(&a->s);
 		return -1;

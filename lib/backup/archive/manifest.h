@@ -95,7 +95,7 @@ struct manifest {
 	uint64_t revision;
 	/* The result of row_index_revision_crc(); 0: unknown. */
 	uint32_t revision_crc;
-	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */
+	uint32_t kube_uid_crc;          /* of kube-system's UID; 0: unknown */
 	int64_t compact_revision;       /* -1: never compacted */
 	uint64_t raft_index, raft_term;
 	uint64_t total_keys, live_keys;

@@ -19,46 +19,8 @@ static const char *const verdicts[] = { VERDICTS(X) };
 #undef X
 enum { VERDICTS_PUBLISHED = VERDICT_DIVERGED + 1 };
 
-/* The scalar fields and their JSON paths. */
-#define AT(field) offsetof(struct manifest, field)
-struct field {
-	const char *path;
-	size_t at;
-	bool required;
-};
-static const struct field texts[] = {
-	{ "name", AT(name), true },
-	{ "lifeboat", AT(lifeboat), false },
-	{ "host", AT(host), false },
-	{ "node", AT(node), false },
-	{ "started", AT(started), false },
-	{ "finished", AT(finished), false },
-	{ "etcd.memberName", AT(member_name), false },
-	{ "etcd.serverVersion", AT(server_version), false },
-	{ "etcd.clusterVersion", AT(cluster_version), false },
-	{ "etcd.storageVersion", AT(storage_version), false },
-	{ "nodeFiles.node", AT(files_node), false },
-	{ "nodeFiles.address", AT(files_address), false },
-	{ "nodeFiles.missing", AT(files_missing), false },
-	{ "rescue.verdict", AT(rescue_verdict), false },
-};
-static const struct field numbers[] = {
-	{ "durationMs", AT(duration_ms), false },
-	{ "database.revision", AT(revision), true },
-	{ "database.raftIndex", AT(raft_index), false },
-	{ "database.raftTerm", AT(raft_term), false },
-	{ "database.totalKeys", AT(total_keys), false },
-	{ "database.liveKeys", AT(live_keys), false },
-	{ "database.imageSize", AT(image_size), true },
-	{ "hashKv.revision", AT(hash_revision), false },
-};
-static const struct field signeds[] = {
-	{ "database.compactRevision", AT(compact_revision), false },
-	{ "hashKv.compactRevision", AT(hash_compact_revision), false },
-};
-static const struct field ids[] = {
-	{ "etcd.clusterId", AT(cluster_id), true },
-	{ "etcd.memberId", AT(member_id), false },
+static const char *const required[] = {
+	"name", "database.revision", "database.imageSize", "etcd.clusterId",
 };
 
 /* Parse an optional string of bounded length. */
@@ -104,48 +66,60 @@ static int u32(const struct json *j, const char *path, uint32_t *out,
 	return 0;
 }
 
-static int check_required(const struct json *j, const struct field *f, size_t n,
-                          struct err *e)
+static int parse_texts(struct manifest *m, const struct json *j, struct err *e)
 {
-	for (size_t i = 0; i < n; i++)
-		if (f[i].required && json_find(j, f[i].path) == NULL)
-			return err_set(e, ERR_CORRUPT, "'%s' is missing",
-			               f[i].path);
+	const struct {
+		const char *path;
+		char **field;
+	} all[] = {
+		{ "name", &m->name },
+		{ "lifeboat", &m->lifeboat },
+		{ "host", &m->host },
+		{ "node", &m->node },
+		{ "started", &m->started },
+		{ "finished", &m->finished },
+		{ "etcd.memberName", &m->member_name },
+		{ "etcd.serverVersion", &m->server_version },
+		{ "etcd.clusterVersion", &m->cluster_version },
+		{ "etcd.storageVersion", &m->storage_version },
+		{ "nodeFiles.node", &m->files_node },
+		{ "nodeFiles.address", &m->files_address },
+		{ "nodeFiles.missing", &m->files_missing },
+		{ "rescue.verdict", &m->rescue_verdict },
+	};
+
+	for (size_t i = 0; i < COUNT(all); i++) {
+		const char *s = NULL;
+
+		if (text(j, all[i].path, &s, e) < 0)
+			return -1;
+		manifest_set(m, all[i].field, s);
+	}
 	return 0;
 }
 
-static int parse_fields(struct manifest *m, const struct json *j,
-                        struct err *e)
+static int parse_fields(struct manifest *m, const struct json *j, struct err *e)
 {
-	char *base = (char *)m;
-
-	if (check_required(j, texts, COUNT(texts), e) < 0 ||
-	    check_required(j, numbers, COUNT(numbers), e) < 0 ||
-	    check_required(j, ids, COUNT(ids), e) < 0)
+	for (size_t i = 0; i < COUNT(required); i++)
+		if (json_find(j, required[i]) == NULL)
+			return err_set(e, ERR_CORRUPT, "'%s' is missing",
+			               required[i]);
+	if (parse_texts(m, j, e) < 0 ||
+	    json_opt_u64(j, "durationMs", &m->duration_ms, e) < 0 ||
+	    json_opt_u64(j, "database.revision", &m->revision, e) < 0 ||
+	    json_opt_u64(j, "database.raftIndex", &m->raft_index, e) < 0 ||
+	    json_opt_u64(j, "database.raftTerm", &m->raft_term, e) < 0 ||
+	    json_opt_u64(j, "database.totalKeys", &m->total_keys, e) < 0 ||
+	    json_opt_u64(j, "database.liveKeys", &m->live_keys, e) < 0 ||
+	    json_opt_u64(j, "database.imageSize", &m->image_size, e) < 0 ||
+	    json_opt_u64(j, "hashKv.revision", &m->hash_revision, e) < 0 ||
+	    json_opt_i64(j, "database.compactRevision", &m->compact_revision,
+	                 e) < 0 ||
+	    json_opt_i64(j, "hashKv.compactRevision", &m->hash_compact_revision,
+	                 e) < 0 ||
+	    json_opt_hex(j, "etcd.clusterId", &m->cluster_id, e) < 0)
 		return -1;
-	for (size_t i = 0; i < COUNT(texts); i++) {
-		const char *s = NULL;
-
-		if (text(j, texts[i].path, &s, e) < 0)
-			return -1;
-		manifest_set(m, (char **)(void *)(base + texts[i].at), s);
-	}
-	for (size_t i = 0; i < COUNT(numbers); i++)
-		if (json_opt_u64(j, numbers[i].path,
-		                 (uint64_t *)(void *)(base + numbers[i].at),
-		                 e) < 0)
-			return -1;
-	for (size_t i = 0; i < COUNT(signeds); i++)
-		if (json_opt_i64(j, signeds[i].path,
-		                 (int64_t *)(void *)(base + signeds[i].at),
-		                 e) < 0)
-			return -1;
-	for (size_t i = 0; i < COUNT(ids); i++)
-		if (json_opt_hex(j, ids[i].path,
-		                 (uint64_t *)(void *)(base + ids[i].at),
-		                 e) < 0)
-			return -1;
-	return 0;
+	return json_opt_hex(j, "etcd.memberId", &m->member_id, e);
 }
 
 /* Parse one list item. The caller adds its path to any error. */

@@ -17,23 +17,31 @@ static bool is_node(char c)
 	return isalnum((unsigned char)c) || c == '.' || c == '_' || c == '-';
 }
 
+void name_node(const char *node, char out[NAME_NODE_MAX + 1])
+{
+	size_t n = 0;
+
+	if (node[0] == '\0')
+		node = "unknown";
+	for (; *node != '\0' && n < NAME_NODE_MAX; node++)
+		out[n++] = is_node(*node) ? *node : '-';
+	out[n] = '\0';
+}
+
 void name_make(char out[NAME_MAX_LEN + 1], int64_t when, const char *node,
                uint64_t revision)
 {
 	char clean[NAME_NODE_MAX + 1];
 	time_t t = (time_t)when;
 	struct tm tm = { 0 };
-	size_t n = 0;
 
-	for (; *node != '\0' && n < NAME_NODE_MAX; node++)
-		clean[n++] = is_node(*node) ? *node : '-';
-	clean[n] = '\0';
+	name_node(node, clean);
 	(void)gmtime_r(&t, &tm);
 	(void)snprintf(out, NAME_MAX_LEN + 1,
 	               "%04d%02d%02dT%02d%02d%02dZ-%s-r%0*" PRIu64,
 	               tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday,
 	               tm.tm_hour, tm.tm_min, tm.tm_sec,
-	               n > 0 ? clean : "unknown", REVISION_DIGITS, revision);
+	               clean, REVISION_DIGITS, revision);
 }
 
 /* Read exactly `n` digits. */
@@ -276,13 +284,4 @@ int name_check(const char *text, char out[NAME_MAX_LEN + 1], struct err *e)
 	(void)memcpy(out, text, n);
 	out[n] = '\0';
 	return 0;
-}
-
-void name_node(const char *node, char out[NAME_NODE_MAX + 1])
-{
-	char stem[NAME_MAX_LEN + 1];
-	struct name n;
-
-	name_make(stem, 0, node, 0);
-	(void)strcpy(out, name_parse(stem, &n) ? n.node : "");
 }

@@ -305,12 +305,10 @@ static int unpack(struct unpacker *u, int fd, struct err *e)
 /* This saves a pass over Lifeboat's own archives. */
 static bool has_manifest(int fd)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err ignored = ERR_INIT;  /* the entries are then read */
-	const bool found = manifest_parse_fast(&m, fd, &ignored) == 0;
 
-	manifest_clear(&m);
-	return found;
+	return manifest_parse_fast(&m, fd, &ignored) == 0;
 }
 
 int packed_dirs_open(struct packed_dirs *p, int fd, const char *identity,

@@ -89,7 +89,7 @@ int rkezip_out_new(struct snapshot_writer **out, struct atomic_file *st,
 	if (r == NULL)
 		return err_nomem(e);
 	STR_COPY(r->name, name);
-	snapshot_writer_init(&r->s, &ops, st);
+	r->s = (struct snapshot_writer){ .ops = &ops, .stage = st };
 	if (tarball_zip_new(&r->z, snapshot_writer_put, &r->s, e) < 0) {
 		snapshot_writer_free(&r->s);
 		return -1;

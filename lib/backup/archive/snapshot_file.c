@@ -1,7 +1,6 @@
 /* snapshot_file.c - open a local or remote snapshot and decrypt it. */
 #include "backup/archive/snapshot_file.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -64,21 +63,16 @@ int snapshot_file_open(const struct snapshot_file *f, const char *identity,
 int snapshot_file_copy(int fd, struct atomic_file *to, struct err *e)
 {
 	char block[1 << 16];
-	off_t offset = 0;
+	ssize_t n;
 
-	for (;;) {
-		ssize_t n = pread(fd, block, sizeof(block), offset);
-
-		if (interrupt_check(e) < 0)
-			return -1;
-		if (n == 0)
-			return atomic_file_sync(to, e);
-		if (n < 0 && errno == EINTR)
-			continue;
+	for (uint64_t at = 0; interrupt_check(e) == 0; at += (uint64_t)n) {
+		n = file_read_at(fd, block, sizeof(block), at);
 		if (n < 0)
 			return err_sys(e, "cannot read the snapshot");
+		if (n == 0)
+			return atomic_file_sync(to, e);
 		if (atomic_file_write(to, block, (size_t)n, e) < 0)
-			return -1;
-		offset += n;
+			break;
 	}
+	return -1;
 }

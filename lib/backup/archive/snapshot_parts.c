@@ -12,6 +12,7 @@
 #include "backup/archive/archive_source.h"
 #include "backup/archive/encrypted.h"
 #include "backup/archive/manifest_parse.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum {
@@ -126,27 +127,24 @@ static bool search_tail(const struct buf *tail, const struct manifest *m,
                         struct snapshot_parts *out)
 {
 	static const char magic[] = "\x28\xb5\x2f\xfd";
-	bool found = false;
 	int frames = 0;
 
-	for (size_t len = 4; !found && len <= tail->len && frames < FRAMES_MAX;
-	     len++) {
+	for (size_t len = 4; len <= tail->len && frames < FRAMES_MAX; len++) {
 		struct memtar_block rest = {
 			tail->data + tail->len - len, len,
 		};
 		struct err why = ERR_INIT;      /* read_whole() will report */
-		struct archive_in *a = NULL;
+		AUTO_ARCHIVE struct archive_in *a = NULL;
 
 		if (memcmp(rest.data, magic, 4) != 0)
 			continue;
 		frames++;
 		if (archive_in_open_zstd(&a, memtar_pull, &rest, &why) == 0 &&
-		    a != NULL)
-			found = read_entries(a, out, &why) == 0 &&
-			        check_entries(out, m, &why) == 0;
-		archive_in_close(a);
+		    a != NULL && read_entries(a, out, &why) == 0 &&
+		    check_entries(out, m, &why) == 0)
+			return true;
 	}
-	return found;
+	return false;
 }
 
 /* Return 1 if the entries were read, or 0 if the whole file is needed. */
@@ -154,9 +152,10 @@ static int read_listed(const struct snapshot_file *f, const char *identity,
                        const struct manifest *m, struct snapshot_parts *out,
                        struct err *e)
 {
-	struct buf tail = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf tail = BUF_INIT(BUF_MAX_STATE);
 	size_t bytes = 0;
-	int fd, rc;
+	AUTO_FD int fd = -1;
+	int rc;
 
 	for (size_t i = 0; i < m->part_count; i++) {
 		if (tar_entry_role(m->parts[i].name) == TAR_ENTRY_DATABASE)
@@ -174,11 +173,9 @@ static int read_listed(const struct snapshot_file *f, const char *identity,
 	/* A growing buffer would leave copies that are not wiped. */
 	rc = buf_reserve(&tail, bytes) == NULL ? err_nomem(e)
 	     : read_tail(fd, identity, bytes, &tail, e);
-	rc = rc < 0 ? err_wrap(e, "'%s'", f->label)
-	            : search_tail(&tail, m, out);
-	file_wipe(&tail);
-	(void)close(fd);
-	return rc;
+	if (rc < 0)
+		return err_wrap(e, "'%s'", f->label);
+	return search_tail(&tail, m, out);
 }
 
 /* ---- any file ---- */
@@ -216,8 +213,7 @@ static int read_whole(const struct snapshot_file *f, const char *identity,
 		rc = read_checked(a, out, e);
 	archive_in_close(a);
 	archive_source_close(source);
-	if (fd >= 0)
-		(void)close(fd);
+	fd_close(&fd);
 	return rc < 0 ? err_wrap(e, "'%s'", f->label) : 0;
 }
 

@@ -12,14 +12,6 @@
 
 enum { READ_SIZE = 256 << 10 };
 
-void snapshot_writer_init(struct snapshot_writer *s,
-                          const struct snapshot_writer_ops *ops,
-                          struct atomic_file *st)
-{
-	s->ops = ops;
-	s->stage = st;
-}
-
 int snapshot_writer_encrypt(struct snapshot_writer *s,
                             const struct age_keys *to, struct err *e)
 {

@@ -78,10 +78,7 @@ void snapshot_writer_free(struct snapshot_writer *s);
 int snapshot_writer_encrypt(struct snapshot_writer *s,
                             const struct age_keys *to, struct err *e) MUST_USE;
 
-/* For format implementations: initialise the base struct; write raw output. */
-void snapshot_writer_init(struct snapshot_writer *s,
-                          const struct snapshot_writer_ops *ops,
-                          struct atomic_file *st);
+/* For format implementations: write raw output. */
 int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
 	MUST_USE;
 

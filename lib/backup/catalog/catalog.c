@@ -97,15 +97,13 @@ static int read_listing(struct catalog *c, struct store *s,
                         const struct catalog *known, struct strvec *gone,
                         struct err *e)
 {
-	struct store_list l = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list l = STORE_LIST_INIT;
 
 	if (store_list(s, &l, e) < 0)
 		return -1;
 	c->entries = calloc(l.count > 0 ? l.count : 1, sizeof(c->entries[0]));
-	if (c->entries == NULL) {
-		store_list_clear(&l);
+	if (c->entries == NULL)
 		return err_nomem(e);
-	}
 	for (size_t i = 0; known == NULL && i < l.count; i++)
 		classify_expect(s, &l.items[i]);
 	for (size_t i = 0; i < l.count; i++) {
@@ -120,7 +118,6 @@ static int read_listing(struct catalog *c, struct store *s,
 			strvec_add(gone, "%s", en.name);
 		}
 	}
-	store_list_clear(&l);
 	qsort(c->entries, c->count, sizeof(c->entries[0]), by_time);
 	return strvec_check(gone, e);
 }
@@ -335,8 +332,8 @@ const struct catalog_entry *catalog_newest_k3s(const struct catalog *c)
 }
 
 /* Where Lifeboat has written backups, a stray file never stands in for them. */
-const struct catalog_entry *catalog_newest_foreign(const struct catalog *c,
-                                                   struct err *why)
+static const struct catalog_entry *newest_foreign(const struct catalog *c,
+                                                  struct err *why)
 {
 	const struct catalog_entry *k3s = catalog_newest_k3s(c);
 
@@ -374,7 +371,7 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
 
 	if (name == NULL && catalog_newest(c, CATALOG_ELIGIBLE, NULL) != NULL)
 		return choose_current(c, where, out, e);
-	*out = name == NULL ? catalog_newest_foreign(c, &why) : NULL;
+	*out = name == NULL ? newest_foreign(c, &why) : NULL;
 	if (why.kind == ERR_NONE)
 		return *out != NULL ? 0
 		       : catalog_choose(c, name, where, out, e);

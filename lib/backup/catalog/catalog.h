@@ -134,12 +134,9 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 /* In a store of k3s or RKE2, which has no Lifeboat snapshots, return the newest
  * of their snapshots by name, even if it is damaged.  Otherwise return NULL. */
 const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
-/* The same, or else the result of dated_series_newest(). */
-const struct catalog_entry *catalog_newest_foreign(const struct catalog *c,
-                                                   struct err *why);
 /* Like catalog_choose(), for commands that write nothing to the store: NULL
- * may also give the result of catalog_newest_foreign(), and fails as
- * timeline_select() does. */
+ * may also give the result of catalog_newest_k3s() or dated_series_newest(),
+ * and fails as timeline_select() does. */
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e) MUST_USE;

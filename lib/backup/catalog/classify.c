@@ -117,14 +117,13 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
  * database. */
 static void inspect_packed(struct catalog_entry *en, int fd)
 {
-	struct archive_in *a = NULL;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
 	struct err e = ERR_INIT;
 	int rc = archive_in_open(&a, fd, &e);
 
 	if (rc == 0 && archive_in_form(a) == FILE_TYPE_DB_PACKED) {
 		note(en, CATALOG_DATABASE, VERDICT_NOT_CHECKED, "compressed");
-		archive_in_close(a);
 		return;
 	}
 	if (rc == 0)
@@ -137,12 +136,11 @@ static void inspect_packed(struct catalog_entry *en, int fd)
 	else
 		mark_foreign(en, "archive from another program; check it with "
 		             "'lifeboat snapshot verify NAME'");
-	archive_in_close(a);
 }
 
 static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err e = ERR_INIT;
 
 	if (manifest_parse_fast(&m, fd, &e) == 0) {
@@ -157,7 +155,6 @@ static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 		en->ours = e.kind == ERR_CORRUPT;
 		classify_error(en, &e);
 	}
-	manifest_clear(&m);
 }
 
 /* In a zip that Lifeboat wrote, the manifest is the last entry. */
@@ -185,14 +182,13 @@ static int inspect_members(struct catalog_entry *en, struct archive_in *a,
 
 static void inspect_zip(struct catalog_entry *en, int fd)
 {
-	struct archive_in *a = NULL;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	struct err e = ERR_INIT;
 
 	mark_foreign(en, "a zip without a snapshot");
 	if (archive_in_open(&a, fd, &e) < 0 ||
 	    inspect_members(en, a, &e) < 0)
 		classify_error(en, &e);
-	archive_in_close(a);
 }
 
 static void inspect_content(struct catalog_entry *en, int fd, bool remote)

@@ -4,9 +4,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/base/clock.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
@@ -227,16 +227,13 @@ static int load_record(struct store *s, const char *name, struct sidecar *out,
 	struct sidecar now = { .size = 0 }, old;
 	struct err why = ERR_INIT;
 	struct store_item i;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (store_stat(s, name, &i, e) < 0 ||
-	    store_open_ends(s, &i, SIDECAR_END, &fd, e) < 0)
+	    store_open_ends(s, &i, SIDECAR_END, &fd, e) < 0 ||
+	    hash_tail(fd, i.size, now.end, e) < 0)
 		return -1;
 	now.size = i.size;
-	rc = hash_tail(fd, i.size, now.end, e);
-	(void)close(fd);
-	if (rc < 0)
-		return -1;
 	if (sidecar_read(&old, s, name, &why) == 0) {
 		if (old.size == now.size &&
 		    memcmp(old.end, now.end, sizeof(now.end)) == 0)

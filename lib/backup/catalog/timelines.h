@@ -57,7 +57,7 @@ struct timelines_item {
 	bool unread;                    /* it may be usable after all */
 	bool restored;                  /* etcd was restored after it */
 	uint64_t raft_index, keys;
-	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */
+	uint32_t kube_uid_crc;          /* of kube-system's UID; 0: unknown */
 	uint32_t hash;                  /* 0: unknown */
 	int64_t hash_compact_revision;
 

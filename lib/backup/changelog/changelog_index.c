@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/store/segments.h"
 #include "backup/store/store_window.h"
 #include "util/base/array.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
@@ -26,7 +26,7 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 	 * (segments.h), and the first may contain nothing else. */
 	struct store_item begin = *i;
 	ssize_t n;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (begin.size > sizeof(head))
 		begin.size = sizeof(head);
@@ -34,13 +34,10 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 		return -1;
 	n = file_read_at(fd, head, sizeof(head), 0);
 	if (n < 0)
-		rc = err_sys(e, "cannot read its header");
-	else if (n < CHANGELOG_FORMAT_HEAD)
-		rc = err_set(e, ERR_CORRUPT, "its header is truncated");
-	else
-		rc = changelog_format_get_head(out, head, e);
-	(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot read its header");
+	if (n < CHANGELOG_FORMAT_HEAD)
+		return err_set(e, ERR_CORRUPT, "its header is truncated");
+	return changelog_format_get_head(out, head, e);
 }
 
 static int add_skipped(struct changelog_index *l, struct store *s,
@@ -430,8 +427,7 @@ int changelog_index_check_end(const struct changelog_index *l,
 void changelog_index_clear(struct changelog_index *l)
 {
 	for (size_t i = 0; i < l->n_files; i++)
-		if (l->files[i].fd >= 0)
-			(void)close(l->files[i].fd);
+		fd_close(&l->files[i].fd);
 	store_window_free(l->window);
 	free(l->skipped);
 	free(l->files);

@@ -401,23 +401,20 @@ int changelog_reader_late(struct changelog_reader_input in, int64_t time_ms,
 static int read_key(struct changelog_reader *c, const struct age_keys *own,
                     struct err *e)
 {
-	struct buf text = BUF_INIT(CHANGELOG_KEY_MAX);
+	AUTO(buf_close) struct buf text = BUF_INIT(CHANGELOG_KEY_MAX);
 	size_t len = c->head.key_len;
 	void *to = buf_reserve(&text, len);
 	ssize_t n = 0;
-	int rc = -1;
 
 	if (to != NULL)
 		n = read_at(c->cursor.in, to, len, CHANGELOG_FORMAT_HEAD, e);
-	if (to == NULL || (n >= 0 && (size_t)n < len)) {
-		(void)err_set(e, ERR_CORRUPT,
-		              "the change log's encryption key is truncated");
-	} else if (n >= 0) {
-		text.len = len;
-		rc = changelog_key_open(&c->key, &text, own, e);
-	}
-	buf_close(&text);
-	return rc;
+	if (n < 0)
+		return -1;
+	if (to == NULL || (size_t)n < len)
+		return err_set(e, ERR_CORRUPT,
+		               "the change log's encryption key is truncated");
+	text.len = len;
+	return changelog_key_open(&c->key, &text, own, e);
 }
 
 int changelog_reader_new(struct changelog_reader **out, int fd,

@@ -597,20 +597,17 @@ static int add_index(struct mem_bucket *meta, struct err *e)
 static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
 {
 	const struct tree *t = j->o->base;
-	struct mem_bucket leases = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket leases = MEM_BUCKET_INIT;
 	struct tree_bucket top;
 	struct meta m;
-	int rc = -1;
 
 	tree_top(t, &top);
-	if (put_rows(j, d, e) == 0 && put_leases(j, &leases, e) == 0 &&
-	    put_bucket(d, "lease", &leases, e) == 0 &&
-	    compact(j, &j->meta, e) == 0 && add_index(&j->meta, e) == 0 &&
-	    put_bucket(d, "meta", &j->meta, e) == 0 &&
-	    copy_others(j, d, e) == 0)
-		rc = bulk_load_finish(d, t->meta.txid, top.sequence, &m, e);
-	mem_bucket_close(&leases);
-	return rc;
+	if (put_rows(j, d, e) < 0 || put_leases(j, &leases, e) < 0 ||
+	    put_bucket(d, "lease", &leases, e) < 0 ||
+	    compact(j, &j->meta, e) < 0 || add_index(&j->meta, e) < 0 ||
+	    put_bucket(d, "meta", &j->meta, e) < 0 || copy_others(j, d, e) < 0)
+		return -1;
+	return bulk_load_finish(d, t->meta.txid, top.sequence, &m, e);
 }
 
 static int check_not_compacted(const struct replay_state *j, struct err *e)

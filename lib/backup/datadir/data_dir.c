@@ -103,22 +103,18 @@ static int data_dir_token_derive(struct tree *t,
 	return 0;
 }
 
-/* Create a token for a single member, which has no peers to agree with. */
-static int data_dir_token_random(char out[DATA_DIR_TOKEN_TEXT], struct err *e)
+/* A random token suits a single member, which has no peers to agree with. It
+ * is replaced later if derives_token() is true. */
+static int choose_token(struct builder *j, struct err *e)
 {
 	unsigned char bytes[8];
 
-	if (digest_random(bytes, sizeof(bytes), e) < 0)
-		return -1;
-	format_token(bytes, out);
-	return 0;
-}
-
-/* A random token is replaced later if derives_token() is true. */
-static int choose_token(struct builder *j, struct err *e)
-{
-	if (j->o->token == NULL)
-		return data_dir_token_random(j->r->token, e);
+	if (j->o->token == NULL) {
+		if (digest_random(bytes, sizeof(bytes), e) < 0)
+			return -1;
+		format_token(bytes, j->r->token);
+		return 0;
+	}
 	if (strlen(j->o->token) > DATA_DIR_TOKEN_MAX)
 		return err_set(e, ERR_USAGE, "the cluster token is longer than "
 		               "%d bytes", DATA_DIR_TOKEN_MAX);
@@ -408,19 +404,16 @@ static void warn_of_token(struct builder *j)
 static int run_check(struct builder *j, struct err *e)
 {
 	const struct data_dir_options *o = j->o;
-	struct keyspace v = KEYSPACE_INIT;
-	struct tree t = TREE_INIT;
-	int rc = -1;
+	AUTO(tree_close) struct tree t = TREE_INIT;
+	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
 
 	if (o->check == NULL ||
 	    (!o->check_always && !j->in.image.sum.has_encrypted))
 		return 0;
-	if (tree_open(&t, j->to.db, e) == 0 &&
-	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) == 0)
-		rc = o->check(o->arg, &v, &j->r->warnings, e);
-	keyspace_close(&v);
-	tree_close(&t);
-	return rc;
+	if (tree_open(&t, j->to.db, e) < 0 ||
+	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) < 0)
+		return -1;
+	return o->check(o->arg, &v, &j->r->warnings, e);
 }
 
 static int build(struct builder *j, struct err *e)

@@ -15,6 +15,7 @@
 #include "db/raft/bootstrap.h"
 #include "db/raft/snapfile.h"
 #include "db/raft/wal.h"
+#include "util/files/fd.h"
 #include "util/files/fs_compat.h"
 #include "util/files/outfile.h"
 
@@ -92,7 +93,7 @@ static int drop_wal(const char *note, const char *wal_dir, struct err *e)
 	char name[WAL_NAME_LEN + 1];
 	uintmax_t dev, ino;
 	struct stat st;
-	int dir, rc = 0;
+	AUTO_FD int dir = -1;
 
 	if (sscanf(note, "%ju %ju", &dev, &ino) != 2)
 		return 0;
@@ -103,9 +104,8 @@ static int drop_wal(const char *note, const char *wal_dir, struct err *e)
 	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    (st.st_size == 0 || (st.st_dev == dev && st.st_ino == ino)) &&
 	    unlinkat(dir, name, 0) < 0)
-		rc = err_sys(e, "cannot remove '%s/%s'", wal_dir, name);
-	(void)close(dir);
-	return rc;
+		return err_sys(e, "cannot remove '%s/%s'", wal_dir, name);
+	return 0;
 }
 
 static int drop_noted_wal(int dir, const char *data_dir, const char *wal_dir,
@@ -124,8 +124,7 @@ static int drop_noted_wal(int dir, const char *data_dir, const char *wal_dir,
 	              O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (note >= 0 && pread(note, text, sizeof(text) - 1, 0) > 0)
 		rc = drop_wal(text, wal_dir, e);
-	if (note >= 0)
-		(void)close(note);
+	fd_close(&note);
 	(void)flock(dir, LOCK_UN);
 	return rc;
 }
@@ -136,18 +135,13 @@ static int drop_noted_wal(int dir, const char *data_dir, const char *wal_dir,
  * clients and holds only a copy of a snapshot. */
 static int reclaim(const char *data_dir, const char *wal_dir, struct err *e)
 {
-	int dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = 0;
+	AUTO_FD int dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (dir < 0)
+	if (dir < 0 || faccessat(dir, "member/snap/" DB_LATER, F_OK, 0) < 0)
 		return 0;
-	if (faccessat(dir, "member/snap/" DB_LATER, F_OK, 0) == 0) {
-		rc = drop_noted_wal(dir, data_dir, wal_dir, e);
-		if (rc == 0)
-			rc = atomic_dir_reclaim(data_dir, e);
-	}
-	(void)close(dir);
-	return rc;
+	if (drop_noted_wal(dir, data_dir, wal_dir, e) < 0)
+		return -1;
+	return atomic_dir_reclaim(data_dir, e);
 }
 
 int data_dir_layout_open(struct data_dir_layout *l, const char *data_dir,
@@ -226,22 +220,16 @@ static int write_snap(struct data_dir_layout *l,
 
 static int write_note(struct data_dir_layout *l, struct err *e)
 {
-	struct buf b = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_LINE);
 	struct stat st;
-	int fd = -1, rc;
+	AUTO_FD int fd = -1;
 
 	if (fstat(l->wal_fd, &st) < 0)
 		return err_sys(e, "cannot stat the WAL");
 	buf_printf(&b, "%ju %ju\n", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
-	rc = buf_check(&b, e);
-	if (rc == 0)
-		rc = make_file(l, l->snap, WAL_NOTE, &fd, e);
-	if (rc == 0)
-		rc = write_file(fd, WAL_NOTE, &b, e);
-	if (fd >= 0)
-		(void)close(fd);
-	buf_close(&b);
-	return rc;
+	if (buf_check(&b, e) < 0 || make_file(l, l->snap, WAL_NOTE, &fd, e) < 0)
+		return -1;
+	return write_file(fd, WAL_NOTE, &b, e);
 }
 
 int data_dir_layout_write_raft(struct data_dir_layout *l,
@@ -269,19 +257,12 @@ static int publish_apart(struct data_dir_layout *l, struct err *e)
 	return fs_compat_sync_dir(l->snap, DB, e);
 }
 
-static void close_fd(int *fd)
-{
-	if (*fd >= 0)
-		(void)close(*fd);
-	*fd = -1;
-}
-
 /* CIFS cannot rename a directory while a file in it is open. */
 static void close_files(struct data_dir_layout *l)
 {
-	close_fd(&l->db);
-	close_fd(&l->wal_fd);
-	close_fd(&l->snap_fd);
+	fd_close(&l->db);
+	fd_close(&l->wal_fd);
+	fd_close(&l->snap_fd);
 }
 
 /* Directories that already existed also get the requested owner. */
@@ -310,9 +291,9 @@ void data_dir_layout_close(struct data_dir_layout *l)
 	if (l->apart)
 		l->wal_dir = -1;        /* l->wal owns this descriptor */
 	close_files(l);
-	close_fd(&l->snap);
-	close_fd(&l->wal_dir);
-	close_fd(&l->member);
+	fd_close(&l->snap);
+	fd_close(&l->wal_dir);
+	fd_close(&l->member);
 	atomic_dir_close(&l->data);
 	atomic_dir_close(&l->wal);
 }

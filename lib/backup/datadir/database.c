@@ -50,18 +50,16 @@ static int check(struct database *d, struct err *e)
 
 static int unpack(struct database *d, struct err *e)
 {
-	struct outfile out = OUTFILE_INIT;
-	int rc = tempfile_open(&d->copy, d->in.spill_dir, e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
 
-	if (rc == 0)
-		rc = outfile_open(&out, d->copy.fd, 0, "database", e);
+	if (tempfile_open(&d->copy, d->in.spill_dir, e) < 0 ||
+	    outfile_open(&out, d->copy.fd, 0, "database", e) < 0)
+		return -1;
 	out.lazy = true;
-	if (rc == 0)
-		rc = database_extract_copy(&d->in, &out, e);
-	if (rc == 0)
-		rc = outfile_flush(&out, e);
-	outfile_close(&out);
-	return rc == 0 ? check(d, e) : -1;
+	if (database_extract_copy(&d->in, &out, e) < 0 ||
+	    outfile_flush(&out, e) < 0)
+		return -1;
+	return check(d, e);
 }
 
 int database_explain(struct database *d, const struct err *why,

@@ -258,22 +258,11 @@ static int feed(struct database_extract *in, const unsigned char *data,
 	return 0;
 }
 
-/* The archive entries after the database must be intact too. */
-int database_extract_skip(struct database_extract *in, struct err *e)
-{
-	const struct tar_entry *p;
-
-	do
-		if (next_entry(in, &p, e) < 0)
-			return database_extract_blame(in, e);
-	while (p != NULL);
-	return 0;
-}
-
 /* Copy, check and hash the database in a single pass. */
 static int read_all(struct database_extract *in, struct outfile *out,
                     struct err *e)
 {
+	const struct tar_entry *p;
 	const void *data;
 	size_t len = 0;
 	int rc;
@@ -287,8 +276,11 @@ static int read_all(struct database_extract *in, struct outfile *out,
 	archive_in_hash_wait(in->archive);
 	if (rc < 0 || (out != NULL && outfile_flush(out, e) < 0))
 		return -1;
-	if (database_extract_skip(in, e) < 0)
-		return -1;
+	/* The archive entries after the database must be intact too. */
+	do
+		if (next_entry(in, &p, e) < 0)
+			return database_extract_blame(in, e);
+	while (p != NULL);
 	if (db_check_finish(&in->image, e) < 0)
 		return database_extract_blame(in, e);
 	return 0;

@@ -87,8 +87,6 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 int database_extract_select(struct database_extract *in,
                             struct keyspace_subset *subset, struct err *e)
 	MUST_USE;
-/* Read only `in->parts`, and skip the database. */
-int database_extract_skip(struct database_extract *in, struct err *e) MUST_USE;
 /* Start checking a plain database in place. database_extract_judge() waits for
  * the result. */
 int database_extract_inspect(struct database_extract *in, struct err *e)

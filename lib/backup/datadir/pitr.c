@@ -297,7 +297,8 @@ int pitr_plan(struct backup_set *s, const char *timeline,
               struct pitr_plan *out, struct err *e)
 {
 	const struct recovery_points_request w = { .timeline = timeline };
-	struct recovery_path path = RECOVERY_PATH_INIT;
+	AUTO(recovery_path_clear) struct recovery_path path =
+		RECOVERY_PATH_INIT;
 	const struct catalog_entry *foreign;
 	int rc;
 
@@ -306,15 +307,15 @@ int pitr_plan(struct backup_set *s, const char *timeline,
 	s->points.changes.own = NULL;
 	rc = recovery_path_find(&s->points, &w, &path, e);
 	s->points.changes.own = &s->keys;
-	if (rc == 0 && !path.found)
-		rc = err_set(e, ERR_MISSING, "no usable snapshot in '%s'",
-		             s->label);
-	if (rc == 0)
-		*out = (struct pitr_plan){
-			.base = path.base, .revision = path.point.revision,
-			.chain = path.count > 0 ? path.parts[0].chain : NULL,
-			.incomplete = path.incomplete,
-		};
-	recovery_path_clear(&path);
-	return rc;
+	if (rc < 0)
+		return -1;
+	if (!path.found)
+		return err_set(e, ERR_MISSING, "no usable snapshot in '%s'",
+		               s->label);
+	*out = (struct pitr_plan){
+		.base = path.base, .revision = path.point.revision,
+		.chain = path.count > 0 ? path.parts[0].chain : NULL,
+		.incomplete = path.incomplete,
+	};
+	return 0;
 }

@@ -143,26 +143,23 @@ static int set_missed(const struct recovery_points_request *w,
 		               w->revision);
 	else if (w->at_ms != 0)
 		time_parse_format(w->at_ms, asked);
-	return err_set(e, ERR_MISSING, "%s: %s is outside the recovery window",
-	               where, asked);
+	return err_set(e, ERR_MISSING, "'%.290s': %s is outside the recovery "
+	               "window", where, asked);
 }
 
 static int fail_outside(const struct pitr_run *j, struct err *e)
 {
 	const char *path = j->ref->text;
 	const struct changelog_index *l = &j->set->points.changes;
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT], where[300];
+	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
 
-	if (j->request.revision != 0 && l->count == 0) {
+	if (j->request.revision != 0 && l->count == 0)
 		(void)err_set(e, ERR_REFUSED,
 		              "'%s': revision %" PRIu64 " is newer than the "
 		              "snapshot, which is at revision %" PRIu64, path,
 		              j->request.revision, j->from);
-		return err_hint(e, "no change log is stored with the snapshot; "
-		                "'lifeboat daemon run' records one");
-	}
-	(void)snprintf(where, sizeof(where), "'%.290s'", path);
-	(void)set_missed(&j->request, where, e);
+	else
+		(void)set_missed(&j->request, path, e);
 	if (l->count == 0)
 		return err_hint(e, "no change log is stored with the snapshot; "
 		                "'lifeboat daemon run' records one");

@@ -14,6 +14,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 #include "util/files/tempfile.h"
@@ -162,23 +163,19 @@ static int list_segments(struct store *s, const char *directory,
 {
 	const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 	const char *inner = strchr(directory, '/') + 1;
-	int parent = openat(local_store_fd(s), SEGMENTS_DIR, flags);
-	int dir = -1, rc = 0;
+	AUTO_FD int parent = openat(local_store_fd(s), SEGMENTS_DIR, flags);
+	AUTO_FD int dir = -1;
 	char name[STORE_NAME_MAX + 1];
 
 	if (parent >= 0) {
 		str_copy_upto(name, sizeof(name), inner, strcspn(inner, "/"));
 		dir = openat(parent, name[0] != '\0' ? name : ".", flags);
 	}
-	if (dir >= 0) {
-		rc = list_directory(dir, out, e);
-		(void)close(dir);
-	} else if (errno != ENOENT) {
-		rc = err_sys(e, "cannot open directory '%s'", directory);
-	}
-	if (parent >= 0)
-		(void)close(parent);
-	return rc;
+	if (dir >= 0)
+		return list_directory(dir, out, e);
+	if (errno == ENOENT)
+		return 0;
+	return err_sys(e, "cannot open directory '%s'", directory);
 }
 
 static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
@@ -255,17 +252,15 @@ static int compare(struct store *s, const char *name,
                    const unsigned char md[DIGEST_LEN], struct err *e)
 {
 	unsigned char own[DIGEST_LEN];
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
-	if (open_file(s, name, &fd, e) < 0)
+	if (open_file(s, name, &fd, e) < 0 ||
+	    digest_fd(fd, name, NULL, own, e) < 0)
 		return -1;
-	rc = digest_fd(fd, name, NULL, own, e);
-	(void)close(fd);
-	if (rc == 0 && memcmp(own, md, sizeof(own)) != 0)
-		rc = err_set(e, ERR_REFUSED,
-		             "'%s' already contains a different '%s'",
-		             ((const struct local_store *)s)->path, name);
-	return rc;
+	if (memcmp(own, md, sizeof(own)) == 0)
+		return 0;
+	return err_set(e, ERR_REFUSED, "'%s' already contains a different '%s'",
+	               s->path, name);
 }
 
 static int put(struct store *s, const char *name, int fd, struct err *e)
@@ -330,7 +325,7 @@ static int remove_file(struct store *s, const char *name, struct err *e)
 static int create_pin(int fd, const char *pin, const char *name, struct err *e)
 {
 	struct store_item i;
-	int rc = 0, p;
+	AUTO_FD int p = -1;
 
 	if (stat_item(fd, name, &i, e) < 0)
 		return -1;
@@ -340,9 +335,8 @@ static int create_pin(int fd, const char *pin, const char *name, struct err *e)
 	if (p < 0)
 		return err_sys(e, "cannot pin '%s'", name);
 	if (fsync(p) < 0)
-		rc = err_sys(e, "cannot sync the pin of '%s'", name);
-	(void)close(p);
-	return rc;
+		return err_sys(e, "cannot sync the pin of '%s'", name);
+	return 0;
 }
 
 static int set_pin(struct store *s, const char *name, bool on, struct err *e)
@@ -381,18 +375,16 @@ static int note(struct store *s, const char *name, const struct buf *text,
 {
 	enum { SIDECAR_MODE = 0644 };        /* the directory mode restricts
 	                                 * access */
-	struct atomic_file new = ATOMIC_FILE_INIT;
-	int rc = -1;
+	AUTO(atomic_file_close) struct atomic_file new = ATOMIC_FILE_INIT;
 
 	if (text == NULL)
 		return remove_sidecar(s, name, e);
 	if (atomic_file_open_in(&new, local_store_fd(s), s->path, name,
-	                        SIDECAR_MODE, e) == 0 &&
-	    fs_compat_set_mode(new.fd, SIDECAR_MODE, name, e) == 0 &&
-	    atomic_file_write(&new, text->data, text->len, e) == 0)
-		rc = atomic_file_publish(&new, e);
-	atomic_file_close(&new);
-	return rc;
+	                        SIDECAR_MODE, e) < 0 ||
+	    fs_compat_set_mode(new.fd, SIDECAR_MODE, name, e) < 0 ||
+	    atomic_file_write(&new, text->data, text->len, e) < 0)
+		return -1;
+	return atomic_file_publish(&new, e);
 }
 
 /* Creating and deleting a file need the same permission on the directory. */
@@ -412,8 +404,7 @@ static void release(struct store *s)
 {
 	struct local_store *f = (struct local_store *)s;
 
-	if (f->fd >= 0)
-		(void)close(f->fd);
+	fd_close(&f->fd);
 	free(f->path);
 	free(f);
 }

@@ -41,10 +41,12 @@ int remote_common_open_ends(struct store *s, const struct store_item *i,
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
-void remote_common_mark_pinned(const struct store_list *l)
+int remote_common_list(struct store *s, struct store_list *l, struct err *e)
 {
 	char pin[STORE_NAME_MAX + 8];
 
+	if (s->ops->list_segments(s, "", l, e) < 0)
+		return -1;
 	for (size_t p = 0; p < l->count; p++)
 		for (size_t i = 0; local_store_is_pin(l->items[p].name) &&
 		     i < l->count; i++) {
@@ -53,6 +55,7 @@ void remote_common_mark_pinned(const struct store_list *l)
 			if (strcmp(pin, l->items[p].name) == 0)
 				l->items[i].pinned = true;
 		}
+	return 0;
 }
 
 int remote_common_check_remove(struct store *s, const char *name, struct err *e)

@@ -8,8 +8,10 @@
 /* Implement store_open_ends() with a sparse temporary file. */
 int remote_common_open_ends(struct store *s, const struct store_item *i,
                             size_t end, int *out_fd, struct err *e) MUST_USE;
-/* Set `pinned` on each item that has a ".<name>.pin" file in the list. */
-void remote_common_mark_pinned(const struct store_list *l);
+/* List the top directory with `list_segments`, and set `pinned` on each item
+ * that has a ".<name>.pin" file. */
+int remote_common_list(struct store *s, struct store_list *l,
+                       struct err *e) MUST_USE;
 /* Fail with ERR_REFUSED if the file may not be removed, or pinned. */
 int remote_common_check_remove(struct store *s, const char *name,
                                struct err *e) MUST_USE;

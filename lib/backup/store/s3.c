@@ -403,8 +403,7 @@ static const char *permission_for(const struct s3 *s, const struct s3_call *c)
 
 int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 {
-	struct buf own = BUF_INIT(BUF_MAX_TEXT);
-	int rc = -1;
+	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
 
 	for (unsigned i = 0; i < TRIES; i++) {
 		struct attempt t = {
@@ -417,10 +416,8 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 		*e = (struct err)ERR_INIT;
 		buf_clear(t.text);
 		if (try_once(s, &t, e) == 0) {
-			if (succeeded(&t)) {
-				rc = 0;
-				break;
-			}
+			if (succeeded(&t))
+				return 0;
 			next = s3_errors_judge(&t.refusal, s->name,
 			                       c->key == NULL ? "" : c->key, e);
 			if (t.truncated)
@@ -435,6 +432,5 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 		if (next == S3_AGAIN)
 			back_off(i);
 	}
-	buf_close(&own);
-	return rc;
+	return -1;
 }

@@ -288,16 +288,14 @@ static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
 static int download(struct s3_get *g, struct s3_cache_object *o, uint64_t from,
                     uint64_t to, struct buf *out, struct err *e)
 {
-	struct request q;
-	int rc = open_request(&q, o, from, to, e);
+	AUTO(close_request) struct request q = { .o = NULL };
 
+	if (open_request(&q, o, from, to, e) < 0)
+		return -1;
 	q.call.out = out;
-	if (rc == 0)
-		rc = s3_call(g->s3, &q.call, e);
-	if (rc == 0)
-		rc = accept_response(g, &q, e);
-	close_request(&q);
-	return rc;
+	if (s3_call(g->s3, &q.call, e) < 0)
+		return -1;
+	return accept_response(g, &q, e);
 }
 
 static int read_range(struct s3_get *g, struct s3_cache_object *o,

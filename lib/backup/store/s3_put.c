@@ -24,7 +24,6 @@ struct transfer {
 	char upload[1024];              /* upload ID */
 	char tag[200];                  /* the last ETag, which is opaque */
 	bool encrypted;                 /* confirmed by the server */
-	struct strvec tags;             /* ETags of the parts */
 };
 
 /* ---- the file ---- */
@@ -136,23 +135,22 @@ static int upload_part(struct transfer *j, unsigned number, struct err *e)
 	strvec_add(&q, "uploadId=%s", j->upload);
 	if (read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX, &c.body_len,
 	               e) < 0 ||
-	    strvec_check(&q, e) < 0 || s3_call(j->s, &c, e) < 0)
+	    strvec_check(&q, e) < 0)
 		return -1;
-	strvec_add(&j->tags, "%s", j->tag);
-	return 0;
+	return s3_call(j->s, &c, e);
 }
 
-static int finish(struct transfer *j, struct err *e)
+static int finish(struct transfer *j, const struct strvec *tags, struct err *e)
 {
 	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_RPC);
 	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 
 	buf_puts(&list, "<CompleteMultipartUpload>");
-	for (size_t i = 0; i < j->tags.count; i++)
+	for (size_t i = 0; i < tags->count; i++)
 		buf_printf(&list, "<Part><PartNumber>%zu</PartNumber><ETag>%s"
-		           "</ETag></Part>", i + 1, j->tags.list[i]);
+		           "</ETag></Part>", i + 1, tags->list[i]);
 	buf_puts(&list, "</CompleteMultipartUpload>");
-	if (strvec_check(&j->tags, e) < 0 || buf_check(&list, e) < 0)
+	if (strvec_check(tags, e) < 0 || buf_check(&list, e) < 0)
 		return -1;
 	return request(j, "POST", NULL, list.data, list.len, &response, e);
 }
@@ -186,8 +184,8 @@ static int upload_parts(struct transfer *j, const char *notes, struct err *e)
 	uint64_t parts = (j->size + S3_BODY_MAX - 1) / S3_BODY_MAX;
 	struct atomic_file marker = ATOMIC_FILE_INIT;
 	struct err why = ERR_INIT;
-	bool finished;
-	int rc;
+	AUTO(strvec_clear) struct strvec tags = STRVEC_INIT;
+	int rc = 0;
 
 	if (parts > PARTS_MAX)
 		return err_set(e, ERR_LIMIT, "'%s' is too large for an object "
@@ -196,48 +194,42 @@ static int upload_parts(struct transfer *j, const char *notes, struct err *e)
 		return -1;
 	s3_multipart_log_open(&marker, notes, &(struct s3_multipart_log){
 		.store = s3_name(j->s), .key = j->key, .upload = j->upload });
-	rc = 0;
-	for (unsigned i = 1; rc == 0 && i <= parts; i++)
+	for (unsigned i = 1; rc == 0 && i <= parts; i++) {
 		rc = upload_part(j, i, e);
-	if (rc == 0 && finish(j, e) < 0 && e->kind != ERR_MISSING &&
+		strvec_add(&tags, "%s", j->tag);
+	}
+	if (rc == 0 && finish(j, &tags, e) < 0 && e->kind != ERR_MISSING &&
 	    check_existing(j, &why) <= 0)
 		rc = -1;
-	finished = rc == 0 || abort_upload(j, &why);
-	s3_multipart_log_close(&marker, finished);
+	s3_multipart_log_close(&marker, rc == 0 || abort_upload(j, &why));
 	return rc;
 }
 
 int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
                 struct err *e)
 {
-	struct transfer j = {
-		.s = s, .key = key, .fd = fd, .buffer = malloc(S3_BODY_MAX),
-		.tags = STRVEC_INIT,
-	};
+	AUTO_FREE char *buffer = malloc(S3_BODY_MAX);
+	struct transfer j = { .s = s, .key = key, .fd = fd, .buffer = buffer };
 	struct stat st;
-	int rc;
+	int exists;
 
-	if (j.buffer == NULL)
+	if (buffer == NULL)
 		return err_nomem(e);
-	rc = fstat(fd, &st) < 0 ? err_sys(e, "cannot read '%s'", key) : 0;
-	j.size = rc == 0 ? (uint64_t)st.st_size : 0;
-	if (rc == 0)
-		rc = digest_file(&j, e);
-	if (rc == 0)
-		rc = check_existing(&j, e);
-	if (rc == 0) {
-		rc = j.size <= S3_BODY_MAX ? upload_small(&j, e)
-		     : upload_parts(&j, notes, e);
-		if (rc == 0)
-			rc = check_existing(&j, e);
-		if (rc == 0)
-			rc = err_set(e, ERR_REMOTE, "'%s' accepted the upload "
-			             "of '%s', but the object does not exist",
-			             s3_name(s), key);
-	}
-	free(j.buffer);
-	strvec_clear(&j.tags);
-	return rc < 0 ? -1 : 0;
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot read '%s'", key);
+	j.size = (uint64_t)st.st_size;
+	if (digest_file(&j, e) < 0 || (exists = check_existing(&j, e)) < 0)
+		return -1;
+	if (exists)
+		return 0;
+	if ((j.size <= S3_BODY_MAX ? upload_small(&j, e)
+	                           : upload_parts(&j, notes, e)) < 0 ||
+	    (exists = check_existing(&j, e)) < 0)
+		return -1;
+	if (exists)
+		return 0;
+	return err_set(e, ERR_REMOTE, "'%s' accepted the upload of '%s', but "
+	               "the object does not exist", s3_name(s), key);
 }
 
 /* Upload an empty part to test server-side encryption. Starting the upload is
@@ -246,24 +238,20 @@ int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
 static int check_encryption(struct transfer *j, struct err *warning,
                             struct err *e)
 {
-	int rc = upload_part(j, 1, e);
-
-	strvec_clear(&j->tags);
-	if (rc == 0 && !j->encrypted)
+	if (upload_part(j, 1, e) < 0)
+		return -1;
+	if (!j->encrypted)
 		(void)err_set(warning, ERR_REMOTE, "'%s' did not confirm the "
 		              "server-side encryption, and may ignore 'sse'",
 		              s3_name(j->s));
-	return rc;
+	return 0;
 }
 
 int s3_put_check(struct s3 *s, const char *key, struct err *warning,
                  struct err *e)
 {
 	char empty[1] = "";
-	struct transfer j = {
-		.s = s, .key = key, .fd = -1, .buffer = empty,
-		.tags = STRVEC_INIT,
-	};
+	struct transfer j = { .s = s, .key = key, .fd = -1, .buffer = empty };
 	struct err why = ERR_INIT;
 	int rc;
 

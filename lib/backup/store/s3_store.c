@@ -56,14 +56,6 @@ static int list_prefix(struct store *s, const char *directory,
 	return s3_get_list(reader(s), prefix, out, e);
 }
 
-static int list(struct store *s, struct store_list *out, struct err *e)
-{
-	if (list_prefix(s, "", out, e) < 0)
-		return -1;
-	remote_common_mark_pinned(out);
-	return 0;
-}
-
 static int item(struct store *s, const char *name, struct store_item *out,
                 struct err *e)
 {
@@ -161,6 +153,22 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	return s3_put_file(b->get.s3, key, fd, b->notes, e);
 }
 
+/* Replace a small object with `text`, or delete it if `text` is NULL. */
+static int note(struct store *s, const char *path, const struct buf *text,
+                struct err *e)
+{
+	char key[KEY_MAX];
+	struct s3_call c = { .method = "DELETE", .key = key };
+
+	set_changed_key(s, path, key);
+	if (text != NULL) {
+		c.method = "PUT";
+		c.body = text->data;
+		c.body_len = text->len;
+	}
+	return s3_call(of(s)->get.s3, &c, e);
+}
+
 static int append(struct store *s, const char *name,
                   const struct store_bytes *b, struct err *e)
 {
@@ -174,8 +182,6 @@ static int append(struct store *s, const char *name,
 	set_changed_key(s, path, key);
 	return s3_call(of(s)->get.s3, &c, e);
 }
-
-/* Delete S3 objects, up to 1000 with one request. */
 
 enum { BATCH = 1000 };                  /* the limit of DeleteObjects */
 
@@ -200,114 +206,69 @@ static void count_deleted(void *arg, const char *path, const char *text)
 
 /* Return true if the server confirms every deletion. Some services lack this
  * request. The caller then deletes singly, which reports any real error. */
-static bool delete_batch(struct s3 *s, char *const *keys, size_t n)
+static bool delete_batch(struct store *s, char *const *paths, size_t n)
 {
-	struct buf body = BUF_INIT(S3_BODY_MAX), result = BUF_INIT(BUF_MAX_RPC);
-	struct strvec query = STRVEC_INIT;
+	AUTO(buf_close) struct buf body = BUF_INIT(S3_BODY_MAX);
+	AUTO(buf_close) struct buf result = BUF_INIT(BUF_MAX_RPC);
+	AUTO(strvec_clear) struct strvec query = STRVEC_INIT;
 	struct s3_call c = {
 		.method = "POST", .query = &query, .out = &result,
 	};
 	struct err why = ERR_INIT;
+	char key[KEY_MAX];
 	size_t deleted = 0;
 
 	strvec_add(&query, "delete=");
 	buf_puts(&body, "<Delete>");
-	for (size_t i = 0; i < n; i++)
-		put_key(&body, keys[i]);
+	for (size_t i = 0; i < n; i++) {
+		set_changed_key(s, paths[i], key);
+		put_key(&body, key);
+	}
 	buf_puts(&body, "</Delete>");
 	c.body = body.data;
 	c.body_len = body.len;
-	if (query.failed || body.failed || s3_call(s, &c, &why) < 0 ||
-	    xml_read(result.data, result.len, count_deleted, &deleted,
-	             &why) < 0)
-		deleted = 0;
-	strvec_clear(&query);
-	buf_close(&body);
-	buf_close(&result);
-	return deleted == n;
+	return !query.failed && !body.failed &&
+	       s3_call(of(s)->get.s3, &c, &why) == 0 &&
+	       xml_read(result.data, result.len, count_deleted, &deleted,
+	                &why) == 0 &&
+	       deleted == n;
 }
 
-static int delete_singly(struct s3 *s, char *const *keys, size_t n,
-                         struct err *e)
-{
-	for (size_t i = 0; i < n; i++) {
-		struct s3_call c = { .method = "DELETE", .key = keys[i] };
-
-		if (s3_call(s, &c, e) < 0 && e->kind != ERR_MISSING)
-			return -1;
-	}
-	return 0;
-}
-
-/* Delete the objects with these keys, in any order. It is not an error if one
- * does not exist. */
-static int s3_delete(struct s3 *s, const struct strvec *keys, struct err *e)
-{
-	for (size_t i = 0; i < keys->count; i += BATCH) {
-		size_t n = keys->count - i < BATCH ? keys->count - i : BATCH;
-
-		if (n > 1 && delete_batch(s, keys->list + i, n))
-			continue;
-		if (delete_singly(s, keys->list + i, n, e) < 0)
-			return -1;
-	}
-	return 0;
-}
-
+/* It is not an error if a segment does not exist. */
 static int remove_segments(struct store *s, const struct strvec *paths,
                            struct err *e)
 {
-	AUTO(strvec_clear) struct strvec keys = STRVEC_INIT;
-	char key[KEY_MAX];
+	for (size_t i = 0; i < paths->count; i += BATCH) {
+		size_t n = paths->count - i < BATCH ? paths->count - i : BATCH;
 
-	for (size_t i = 0; i < paths->count; i++) {
-		set_changed_key(s, paths->list[i], key);
-		strvec_add(&keys, "%s", key);
+		if (n > 1 && delete_batch(s, paths->list + i, n))
+			continue;
+		for (size_t k = i; k < i + n; k++)
+			if (note(s, paths->list[k], NULL, e) < 0 &&
+			    e->kind != ERR_MISSING)
+				return -1;
 	}
-	if (strvec_check(&keys, e) < 0)
-		return -1;
-	return s3_delete(of(s)->get.s3, &keys, e);
-}
-
-static int delete(const struct store *s, const char *key, struct err *e)
-{
-	struct s3_call c = { .method = "DELETE", .key = key };
-
-	return s3_call(of(s)->get.s3, &c, e);
+	return 0;
 }
 
 static int remove_file(struct store *s, const char *name, struct err *e)
 {
-	char key[KEY_MAX];
-
 	if (remote_common_check_remove(s, name, e) < 0)
 		return -1;
-	set_changed_key(s, name, key);
-	return delete(s, key, e);
+	return note(s, name, NULL, e);
 }
 
 static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
 	char key[KEY_MAX];
-	struct s3_call c = { .method = "PUT", .key = key, .body = "" };
+	struct s3_call c = {
+		.method = on ? "PUT" : "DELETE", .key = key,
+		.body = on ? "" : NULL,
+	};
 
 	if (remote_common_check_pin(s, name, e) < 0)
 		return -1;
 	set_pin(s, name, key);
-	return on ? s3_call(of(s)->get.s3, &c, e) : delete(s, key, e);
-}
-
-static int note(struct store *s, const char *name, const struct buf *text,
-                struct err *e)
-{
-	char key[KEY_MAX];
-	struct s3_call c = { .method = "PUT", .key = key };
-
-	set_changed_key(s, name, key);
-	if (text == NULL)
-		return delete(s, key, e);
-	c.body = text->data;
-	c.body_len = text->len;
 	return s3_call(of(s)->get.s3, &c, e);
 }
 
@@ -320,20 +281,19 @@ static int note(struct store *s, const char *name, const struct buf *text,
  * a missing object does not always need s3:GetObject. */
 static int check_read(struct store *s, struct err *e)
 {
-	struct store_list all = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
 	const char *name = CHECK_NAME;
 	struct s3_get_head h;
 	char key[KEY_MAX];
-	int rc = list(s, &all, e);
 
+	if (remote_common_list(s, &all, e) < 0)
+		return -1;
 	if (all.count > 0)
 		name = all.items[all.count - 1].name;
 	set_key(s, name, key);
-	store_list_clear(&all);
-	if (rc == 0 && s3_get_head(of(s)->get.s3, key, &h, e) < 0 &&
-	    e->kind != ERR_MISSING)
-		rc = -1;
-	return rc;
+	if (s3_get_head(of(s)->get.s3, key, &h, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	return 0;
 }
 
 static int check_access(struct store *s, bool deletes, struct err *warning,
@@ -345,7 +305,8 @@ static int check_access(struct store *s, bool deletes, struct err *warning,
 	if (check_read(s, e) < 0 ||
 	    s3_put_check(of(s)->get.s3, key, warning, e) < 0)
 		return -1;
-	if (deletes && delete(s, key, e) < 0 && e->kind != ERR_MISSING)
+	if (deletes && note(s, CHECK_NAME, NULL, e) < 0 &&
+	    e->kind != ERR_MISSING)
 		return -1;
 	return 0;
 }
@@ -363,9 +324,10 @@ static void release(struct store *s)
 }
 
 static const struct store_ops ops = {
-	.list = list, .stat = item, .open = open_file, .read = read_next,
-	.glance = remote_common_open_ends, .range = range, .expect = expect,
-	.list_segments = list_prefix, .remove_segments = remove_segments,
+	.list = remote_common_list, .stat = item, .open = open_file,
+	.read = read_next, .glance = remote_common_open_ends, .range = range,
+	.expect = expect, .list_segments = list_prefix,
+	.remove_segments = remove_segments,
 	.put = put, .append = append, .appends_segments = true,
 	.remove = remove_file, .pin = pin, .note = note,
 	.check_access = check_access, .close = release,

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/store/local_store.h"
 #include "backup/store/remote_common.h"
 #include "util/base/digest.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/net/sftp_io.h"
 
@@ -79,14 +79,6 @@ static int list_directory(struct store *s, const char *directory,
 		return -1;
 	path[strlen(path) - strlen("/.")] = '\0';
 	return sftp_list(of(s)->sftp, path, add, out, e);
-}
-
-static int list(struct store *s, struct store_list *out, struct err *e)
-{
-	if (list_directory(s, "", out, e) < 0)
-		return -1;
-	remote_common_mark_pinned(out);
-	return 0;
 }
 
 static int item(struct store *s, const char *name, struct store_item *out,
@@ -359,15 +351,13 @@ static int append(struct store *s, const char *name,
 static int make_pin(const struct store *s, const char *path, struct err *e)
 {
 	struct sftp_item i;
-	int fd, rc = sftp_stat(of(s)->sftp, path, &i, e);
+	AUTO_FD int fd = -1;
 
-	if (rc == 0 || e->kind != ERR_MISSING)
-		return rc;
-	if (file_open("/dev/null", &fd, e) < 0)
+	if (sftp_stat(of(s)->sftp, path, &i, e) == 0)
+		return 0;
+	if (e->kind != ERR_MISSING || file_open("/dev/null", &fd, e) < 0)
 		return -1;
-	rc = sftp_io_write(of(s)->sftp, path, fd, e);
-	(void)close(fd);
-	return rc;
+	return sftp_io_write(of(s)->sftp, path, fd, e);
 }
 
 static int pin(struct store *s, const char *name, bool on, struct err *e)
@@ -461,7 +451,7 @@ static int check_access(struct store *s, bool deletes, struct err *warning,
 	struct store_list all = STORE_LIST_INIT;
 	struct err why = ERR_INIT;
 	char part[PATH_SIZE];
-	int rc = list(s, &all, e);
+	int rc = remote_common_list(s, &all, e);
 
 	store_list_clear(&all);
 	if (rc < 0 || set_part(s, "lifeboat-check", part, e) < 0)
@@ -485,7 +475,7 @@ static void release(struct store *s)
 }
 
 static const struct store_ops ops = {
-	.list = list, .stat = item, .open = open_file,
+	.list = remote_common_list, .stat = item, .open = open_file,
 	.glance = remote_common_open_ends, .range = range,
 	.list_segments = list_directory, .remove_segments = remove_segments,
 	.put = put, .append = append, .remove = remove_file, .pin = pin,

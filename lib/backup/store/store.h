@@ -197,6 +197,11 @@ int store_check_access(struct store *s, bool deletes, struct err *warning,
                        struct err *e) MUST_USE;
 /* Free `s`, which may be NULL. */
 void store_close(struct store *s);
+#define AUTO_STORE AUTO(store_close_at)
+static inline void store_close_at(struct store **s)
+{
+	store_close(*s);
+}
 
 /* For backends: append a zeroed item. Returns NULL with `e` set if there are
  * too many or memory runs out. */

@@ -142,16 +142,13 @@ static int add_file(struct take_run *t, enum tar_entry_role role,
 
 static int finish_file(struct take_run *t, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = -1;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (manifest_print(t->m, &text, e) == 0 &&
-	    snapshot_writer_finish(t->sink, text.data, text.len, e) == 0 &&
-	    atomic_file_sync(&t->stage, e) == 0 &&
-	    snapshot_writer_readback(t->sink, e) == 0)
-		rc = 0;
-	buf_close(&text);
-	return rc;
+	if (manifest_print(t->m, &text, e) < 0 ||
+	    snapshot_writer_finish(t->sink, text.data, text.len, e) < 0 ||
+	    atomic_file_sync(&t->stage, e) < 0)
+		return -1;
+	return snapshot_writer_readback(t->sink, e);
 }
 
 static void set_times(struct take_run *t, int64_t begun_ms)

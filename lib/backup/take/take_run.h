@@ -2,7 +2,6 @@
 #ifndef TAKE_TAKE_RUN_H
 #define TAKE_TAKE_RUN_H
 
-#include "backup/archive/kube_identity.h"
 #include "backup/archive/snapshot_writer.h"
 #include "backup/catalog/consistency.h"
 #include "backup/take/take.h"
@@ -31,7 +30,7 @@ struct take_run {
 	struct snapshot_writer *sink;
 	struct age_keys to;                     /* recipients, if any */
 	struct db_check image;
-	struct kube_identity kubernetes;
+	int64_t uid_revision;           /* of the row behind m->kube_uid_crc */
 	struct digest digest;                   /* of the part `db` */
 	uint64_t received;
 	uint64_t needed_bytes;                  /* as in struct take_result */

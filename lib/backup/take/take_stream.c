@@ -3,6 +3,31 @@
 #include <string.h>
 
 #include "backup/take/take_run.h"
+#include "db/mvcc/record.h"
+#include "db/objects/object.h"
+#include "util/base/crc32c.h"
+
+/* Identify the Kubernetes cluster from rows that arrive in any order.
+ *
+ * The namespace kube-system cannot be deleted, and its UID is random. Unlike
+ * etcd's cluster ID, the UID survives a restore, and changes when the cluster
+ * is created again at the same addresses. It stays unknown without Kubernetes,
+ * with another key prefix than /registry, or if namespaces are encrypted. */
+static void note_kube_uid(void *arg, const struct record *r)
+{
+	static const char key[] = "/registry/namespaces/kube-system";
+	struct take_run *t = arg;
+	struct object_meta meta;
+	struct object o;
+
+	if (r->key_len != strlen(key) || memcmp(r->key, key, r->key_len) != 0 ||
+	    r->mod_revision <= t->uid_revision || r->value_len == 0)
+		return;
+	object_read(&o, r->value, r->value_len);
+	object_meta(&o, &meta);
+	t->uid_revision = r->mod_revision;
+	t->m->kube_uid_crc = crc32c_update(0, meta.uid, strlen(meta.uid));
+}
 
 static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 {
@@ -14,8 +39,8 @@ static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 
 	if (db_check_open(&t->image, image_bytes, true, t->o->dir, e) < 0)
 		return -1;
-	t->image.on_row = kube_identity_see;
-	t->image.on_row_arg = &t->kubernetes;
+	t->image.on_row = note_kube_uid;
+	t->image.on_row_arg = t;
 	return snapshot_writer_begin(t->sink, &part, e);
 }
 
@@ -103,9 +128,7 @@ int take_stream(struct take_run *t, struct err *e)
 	if (digest_init(&t->digest, e) < 0 ||
 	    etcd_maintenance_snapshot(t->client, t->endpoint, &sink, &got,
 	                              e) < 0 ||
-	    check_digest(t, &got, e) < 0 ||
-	    finish_part(t, &got, e) < 0 || check_image(t, e) < 0)
+	    check_digest(t, &got, e) < 0 || finish_part(t, &got, e) < 0)
 		return -1;
-	t->m->kube_uid_crc = t->kubernetes.uid_crc;
-	return 0;
+	return check_image(t, e);
 }

@@ -71,11 +71,10 @@ static int copy_members(struct etcd_cluster *out, const struct json *list,
  * 3.5 releases, that list has no client URLs. */
 static int find_members(struct take_run *t, struct err *e)
 {
-	struct etcd_cluster list = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster list = ETCD_CLUSTER_INIT;
 	struct buf *text = &t->image.members;
 	struct err why = ERR_INIT;
-	struct json *j = NULL;
-	int rc = 0;
+	AUTO_JSON struct json *j = NULL;
 
 	if (is_listed(t))
 		return 0;
@@ -94,11 +93,9 @@ static int find_members(struct take_run *t, struct err *e)
 		list = (struct etcd_cluster)ETCD_CLUSTER_INIT;
 	} else if (why.kind == ERR_SYS) {
 		*e = why;
-		rc = -1;
+		return -1;
 	}
-	etcd_cluster_clear(&list);
-	json_free(j);
-	return rc;
+	return 0;
 }
 
 /* ---- the manifest ---- */

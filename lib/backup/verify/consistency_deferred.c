@@ -314,9 +314,8 @@ int consistency_deferred_judge(const struct consistency_deferred *l,
                                struct sidecar_finding *out, struct err *e)
 {
 	const struct etcd_compaction *c = choose(l, p);
-	struct row_index r = ROW_INDEX_INIT;
+	AUTO(row_index_close) struct row_index r = ROW_INDEX_INIT;
 	uint32_t expected;
-	int rc;
 
 	*out_state = CONSISTENCY_DEFERRED_FOUND;
 	if (l->cluster_id != p->cluster_id) {
@@ -344,22 +343,21 @@ int consistency_deferred_judge(const struct consistency_deferred *l,
 		report_missing(l, c, out);
 		return 0;
 	}
-	rc = rows(arg, &r, e);
-	if (rc == 0)
-		rc = row_index_hash(&r, (uint64_t)c->revision, c->before,
-		                    &expected, e);
-	if (rc == 0 && r.n_newest == 0 &&
+	if (rows(arg, &r, e) < 0 ||
+	    row_index_hash(&r, (uint64_t)c->revision, c->before, &expected,
+	                   e) < 0)
+		return -1;
+	if (r.n_newest == 0 &&
 	    compaction(c->before) > compaction(p->compaction))
 		set_finding(out, VERDICT_UNPROVEN, "not compared: hashes of an "
 		            "empty keyspace depend on the compaction history");
-	else if (rc == 0)
+	else
 		compare(l, c, expected, out);
-	row_index_close(&r);
-	if (rc == 0 && out->verdict == VERDICT_VERIFIED &&
-	    out->different == 0 && count_holders(l, c) < l->count) {
+	if (out->verdict == VERDICT_VERIFIED && out->different == 0 &&
+	    count_holders(l, c) < l->count) {
 		*out_state = CONSISTENCY_DEFERRED_WAITS;
 		report_missing(l, c, out);
 		out->quorum = true;
 	}
-	return rc;
+	return 0;
 }

@@ -16,6 +16,7 @@
 #include "db/raft/raft_files.h"
 #include "db/raft/wal_tail.h"
 #include "util/base/array.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
 
@@ -220,15 +221,13 @@ static int compare_unpacked(struct member_db *db, const struct packed_dir *d,
                             const struct db_check *im, struct err *e)
 {
 	char path[PATH_MAX];
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	db->is_packed_dir = true;
 	(void)snprintf(path, sizeof(path), "%s" SNAP_DIR "/db", d->path);
 	if (file_open(path, &fd, e) < 0)
 		return -1;
-	rc = compare_with_wal(db, fd, d->wal_dir, im, e);
-	(void)close(fd);
-	return rc;
+	return compare_with_wal(db, fd, d->wal_dir, im, e);
 }
 
 /* ---- the result ---- */

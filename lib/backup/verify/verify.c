@@ -233,20 +233,20 @@ static int check_small(struct run *v, const struct tar_entry *p, struct seen *s,
 /* An unknown file can have any size.  A newer manifest may list it. */
 static int check_other(struct run *v, struct seen *s, struct err *e)
 {
-	struct digest d = DIGEST_INIT;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	const void *data;
 	size_t len;
-	int rc = digest_init(&d, e);
 
-	while (rc == 0 && (rc = archive_in_read(v->in, &data, &len, e)) == 0 &&
-	       len > 0) {
+	if (digest_init(&d, e) < 0)
+		return -1;
+	do {
+		if (archive_in_read(v->in, &data, &len, e) < 0)
+			return -1;
+		if (len == 0)
+			return digest_final(&d, s->sha256, e);
 		digest_update(&d, data, len);
-		rc = stopped(v, e);
-	}
-	if (rc == 0)
-		rc = digest_final(&d, s->sha256, e);
-	digest_clear(&d);
-	return rc;
+	} while (stopped(v, e) == 0);
+	return -1;
 }
 
 static int check_part(struct run *v, const struct tar_entry *p, struct err *e)
@@ -370,16 +370,14 @@ static int compare(struct run *v, struct err *e)
  * missing index only means that the archive was repacked. */
 static int check_index(struct run *v, int fd, struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
-	int rc = 0;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 
 	if (v->r->form == FILE_TYPE_TAR_ZSTD &&
 	    v->r->checks[VERIFY_FILE].result == MANIFEST_OK &&
 	    manifest_parse_fast(&m, fd, e) < 0 && e->kind != ERR_MISSING &&
 	    e->kind != ERR_REFUSED)
-		rc = damage(v, VERIFY_FILE, e);
-	manifest_clear(&m);
-	return rc;
+		return damage(v, VERIFY_FILE, e);
+	return 0;
 }
 
 static void begin(struct run *v)

@@ -2,9 +2,11 @@
 #include "backup/verify/verify_record.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "backup/archive/name.h"
 #include "backup/catalog/sidecar.h"
+#include "util/base/str.h"
 
 const char *verify_record_damage(const struct verify_report *r,
                                  const struct err *failure)
@@ -27,8 +29,7 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
 	struct sidecar_finding f = {
 		.by = SIDECAR_BY_VERIFY, .verdict = VERDICT_DAMAGED,
 	};
-	struct lock lock = LOCK_INIT;
-	int rc;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 
 	/* k3s and RKE2 take every file in their directory for a snapshot. */
 	if (!en->ours && name_is_k3s(en->name))
@@ -39,15 +40,10 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
 	/* Remote stores have no locks. */
 	if (s->path != NULL && sidecar_lock(&lock, s->path, stop, e) < 0)
 		return -1;
-	if (damage != NULL) {
-		(void)snprintf(f.text, sizeof(f.text), "%.*s", SIDECAR_TEXT_MAX,
-		               damage);
-		rc = sidecar_add(s, en->name, &f, e);
-	} else {
-		rc = sidecar_clear_damage(s, en->name, e);
-	}
-	lock_drop(&lock);
-	return rc;
+	if (damage == NULL)
+		return sidecar_clear_damage(s, en->name, e);
+	str_copy_upto(f.text, sizeof(f.text), damage, strlen(damage));
+	return sidecar_add(s, en->name, &f, e);
 }
 
 int verify_record_write(const struct snapshot_file *v,
