@@ -65,17 +65,21 @@ static int check_result(const struct consistency_wait_result *r, bool json,
 	return 0;
 }
 
-static int compare(const struct compare_flags *f, const struct settings *s,
-                   const char *name, struct err *e)
+static int compare(const struct compare_flags *f, const struct selection *sel,
+                   struct err *e)
 {
 	int64_t wait_ms = f->wait_compare_ms > 0 ? f->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
+	const bool is_named = sel->ref.name != NULL;
 	struct consistency_wait_result r;
+	struct snapshot_file file;
 
-	if (s->dest != NULL)
+	if (sel->s.dest != NULL)
 		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
 		               "snapshot in a local snapshot directory");
-	consistency_wait_pending(s, name, wait_ms,
+	if (is_named && backup_ref_file(&sel->ref, &file, e) < 0)
+		return -1;
+	consistency_wait_pending(&sel->s, is_named ? file.name : NULL, wait_ms,
 	                         f->json ? print_json : compare_print, &r);
 	*e = r.err;
 	return r.ok ? check_result(&r, f->json, e) : -1;
@@ -94,7 +98,7 @@ static int cmd_compare(struct cli *cli)
 	selection_init(&sel, &f->settings, NULL);
 	rc = selection_find(&sel, cli->args[0], &e);
 	if (rc == 0)
-		rc = compare(f, &sel.s, sel.ref.name, &e);
+		rc = compare(f, &sel, &e);
 	selection_close(&sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

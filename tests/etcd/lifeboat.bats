@@ -42,6 +42,9 @@ put() { # NAME
 	[[ $output == *first*second* ]]
 	"$lifeboat" snapshot verify
 	"$lifeboat" snapshot compare
+	"$lifeboat" snapshot compare first
+	run -6 "$lifeboat" snapshot compare frist
+	[[ $output == *"no snapshot 'frist'"* ]]
 	"$lifeboat" snapshot prune --dry-run
 	"$lifeboat" snapshot drill first --etcd "$(etcd_bin "$version")/etcd"
 	run -0 "$lifeboat" diff first second
