@@ -13,12 +13,6 @@
 
 /* ---- loading the database ---- */
 
-struct download {
-	struct backfill *backfill;
-	struct digest digest;
-	uint64_t done;                  /* bytes */
-};
-
 static int check_stop(struct err *e)
 {
 	return settings_stop == 0 ? 0
@@ -27,8 +21,7 @@ static int check_stop(struct err *e)
 
 static int on_size(void *arg, uint64_t bytes, struct err *e)
 {
-	struct download *d = arg;
-	struct backfill *b = d->backfill;
+	struct backfill *b = arg;
 
 	b->space.db_bytes = bytes;
 	if (disk_space_check(&b->space, b->dir, bytes + b->snapshot_bytes,
@@ -36,30 +29,29 @@ static int on_size(void *arg, uint64_t bytes, struct err *e)
 		return err_wrap(e, "cannot store a temporary snapshot");
 	if (tempfile_open(&b->file, b->dir, e) < 0)
 		return -1;
-	return digest_init(&d->digest, e);
+	return digest_init(&b->digest, e);
 }
 
 static int on_data(void *arg, const void *data, size_t len, struct err *e)
 {
-	struct download *d = arg;
+	struct backfill *b = arg;
 
 	if (check_stop(e) < 0 ||
-	    tempfile_write(&d->backfill->file, d->done, data, len, e) < 0)
+	    tempfile_write(&b->file, b->loaded, data, len, e) < 0)
 		return -1;
-	digest_update(&d->digest, data, len);
-	d->done += len;
+	digest_update(&b->digest, data, len);
+	b->loaded += len;
 	return 0;
 }
 
-static int open_database(struct download *d,
+static int open_database(struct backfill *b,
                          const unsigned char expected[DIGEST_LEN],
                          struct err *e)
 {
-	struct backfill *b = d->backfill;
 	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
 	unsigned char sum[DIGEST_LEN];
 
-	if (digest_final(&d->digest, sum, e) < 0)
+	if (digest_final(&b->digest, sum, e) < 0)
 		return -1;
 	if (memcmp(sum, expected, DIGEST_LEN) != 0)
 		return err_set(e, ERR_CORRUPT, "the snapshot does not match "
@@ -74,25 +66,25 @@ static int open_database(struct download *d,
 int backfill_fetch(struct backfill *b, struct etcd_client *c, size_t endpoint,
                    struct err *e)
 {
-	struct download d = { .backfill = b, .digest = DIGEST_INIT };
-	const struct snapshot_stream_sink sink = { on_size, on_data, &d };
+	const struct snapshot_stream_sink sink = { on_size, on_data, b };
 	struct etcd_maintenance_snapshot snapshot;
-	int rc = etcd_maintenance_snapshot(c, endpoint, &sink, &snapshot, e);
 
-	if (rc == 0)
-		rc = open_database(&d, snapshot.digest, e);
-	digest_clear(&d.digest);
-	return rc;
+	if (etcd_maintenance_snapshot(c, endpoint, &sink, &snapshot, e) < 0)
+		return -1;
+	return open_database(b, snapshot.digest, e);
 }
 
-static int unpack(struct download *d, struct archive_in *a, struct err *e)
+int backfill_unpack(struct backfill *b, int fd, struct err *e)
 {
 	unsigned char digest[FILE_TYPE_DIGEST] = { 0 };
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	const struct tar_entry *p;
 	uint64_t size, done = 0;
 	const void *data;
 	size_t len;
 
+	if (archive_in_open(&a, fd, e) < 0)
+		return -1;
 	do
 		if (archive_in_next(a, &p, e) < 0)
 			return -1;
@@ -100,35 +92,22 @@ static int unpack(struct download *d, struct archive_in *a, struct err *e)
 	if (p == NULL || !file_type_has_digest(p->size))
 		return err_set(e, ERR_FORM, "no database with a SHA-256 found");
 	size = p->size - FILE_TYPE_DIGEST;
-	if (on_size(d, size, e) < 0)
+	if (on_size(b, size, e) < 0)
 		return -1;
 	do {
 		if (archive_in_read(a, &data, &len, e) < 0 ||
-		    on_data(d, data,
+		    on_data(b, data,
 		            file_type_split(done, size, data, len, digest),
 		            e) < 0)
 			return -1;
 		done += len;
 	} while (len > 0);
-	return open_database(d, digest, e);
-}
-
-int backfill_unpack(struct backfill *b, int fd, struct err *e)
-{
-	struct download d = { .backfill = b, .digest = DIGEST_INIT };
-	struct archive_in *a;
-	int rc;
-
-	if (archive_in_open(&a, fd, e) < 0)
-		return -1;
-	rc = unpack(&d, a, e);
-	archive_in_close(a);
-	digest_clear(&d.digest);
-	return rc;
+	return open_database(b, digest, e);
 }
 
 void backfill_close(struct backfill *b)
 {
+	digest_clear(&b->digest);
 	tree_close(&b->tree);
 	tempfile_close(&b->file);
 }

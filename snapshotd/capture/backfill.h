@@ -13,6 +13,7 @@
 #include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_client.h"
 #include "db/mvcc/keyspace.h"
+#include "util/base/digest.h"
 #include "util/files/tempfile.h"
 
 /* End with backfill_close(), after a failure as well. */
@@ -23,6 +24,8 @@ struct backfill {
 	struct disk_space_rule space;
 	uint64_t snapshot_bytes;
 	struct tempfile file;
+	struct digest digest;           /* of the `loaded` bytes in `file` */
+	uint64_t loaded;
 	struct tree tree;
 	uint64_t revision;              /* the newest */
 	uint64_t compacted;             /* 0: never */

@@ -207,14 +207,24 @@ static struct backfill new_backfill(const struct capture *f)
 	return b;
 }
 
-static int fetch_and_fill(struct capture *f, struct backfill *b, struct err *e)
+/* Read the missed revisions from a new snapshot. Start the watch first, so that
+ * the changes made during the download are not missed as well. */
+static int catch_up_by_snapshot(struct capture *f, struct err *e)
 {
-	uint64_t after = f->last.last, until = f->recorder.checkpoint.revision;
-	int64_t at_ms = clock_wall_ns() / CLOCK_MS;
+	AUTO(backfill_close) struct backfill b = new_backfill(f);
+	uint64_t after = f->last.last, until;
+	int64_t at_ms;
 	uint32_t crc;
 
-	if (backfill_fetch(b, f->client, f->endpoint, e) < 0 ||
-	    backfill_check(b, after, until, &crc, e) < 0) {
+	if (recorder_check_space(&f->recorder, e) < 0 ||
+	    capture_watch_from(f, 0, e) < 0)
+		return -1;
+	watch_thread_hold(f->watch);
+	f->task->state->attempts++;
+	until = f->recorder.checkpoint.revision;
+	at_ms = clock_wall_ns() / CLOCK_MS;
+	if (backfill_fetch(&b, f->client, f->endpoint, e) < 0 ||
+	    backfill_check(&b, after, until, &crc, e) < 0) {
 		if (e->kind == ERR_REMOTE || e->kind == ERR_STOPPED)
 			return -1;
 		f->chain_error = *e;
@@ -223,28 +233,11 @@ static int fetch_and_fill(struct capture *f, struct backfill *b, struct err *e)
 		               "cannot be read from a snapshot", until - after);
 		return end_chain(f, CHAIN_GAP);
 	}
-	f->chain = compare(f, crc, b->compacted < after);
+	f->chain = compare(f, crc, b.compacted < after);
 	if (f->chain != CHAIN_CONTINUES)
 		return 0;
-	return fill(f, b, until, at_ms, etcd_client_url(f->client, f->endpoint),
-	            e);
-}
-
-/* Read the missed revisions from a new snapshot. Start the watch first, so that
- * the changes made during the download are not missed as well. */
-static int catch_up_by_snapshot(struct capture *f, struct err *e)
-{
-	struct backfill b = new_backfill(f);
-	int rc;
-
-	if (recorder_check_space(&f->recorder, e) < 0 ||
-	    capture_watch_from(f, 0, e) < 0)
-		return -1;
-	watch_thread_hold(f->watch);
-	f->task->state->attempts++;
-	rc = fetch_and_fill(f, &b, e);
-	backfill_close(&b);
-	return rc;
+	return fill(f, &b, until, at_ms,
+	            etcd_client_url(f->client, f->endpoint), e);
 }
 
 /* Can the snapshot supply the revisions after the end of the change log? It
@@ -295,7 +288,7 @@ static int fill_from_file(struct capture *f, struct store *store,
  * the daemon has no private key. */
 static int fill_from_directory(struct capture *f, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	int rc;
 
 	if (f->recorder.o.recipients != NULL)
@@ -305,7 +298,6 @@ static int fill_from_directory(struct capture *f, struct err *e)
 		if (may_continue(f, &repo.list.entries[i]))
 			rc = fill_from_file(f, repo.store,
 			                    &repo.list.entries[i], e);
-	repository_close(&repo);
 	return rc;
 }
 

@@ -132,11 +132,9 @@ static int check_listen(const struct settings *s, struct err *e)
 
 static int check_ping(const struct settings *s, struct err *e)
 {
-	struct buf url = BUF_INIT(BUF_MAX_LINE);
-	int rc = ping_url(s, false, &url, e);
+	AUTO(file_wipe) struct buf url = BUF_INIT(BUF_MAX_LINE);
 
-	file_wipe(&url);
-	return rc;
+	return ping_url(s, false, &url, e);
 }
 
 static int check_ping_url(const struct settings *s, struct err *e)
@@ -167,11 +165,9 @@ static int check_dir(const struct settings *s, struct err *e)
 
 static int check_pem(const char *file, const char *what, struct err *e)
 {
-	struct buf pem = BUF_INIT(BUF_MAX_CONFIG);
-	int rc = is_given(file) ? pem_read_certs(file, what, &pem, e) : 0;
+	AUTO(buf_close) struct buf pem = BUF_INIT(BUF_MAX_CONFIG);
 
-	buf_close(&pem);
-	return rc;
+	return is_given(file) ? pem_read_certs(file, what, &pem, e) : 0;
 }
 
 static int check_cacert(const struct settings *s, struct err *e)
@@ -201,12 +197,10 @@ static int check_key(const struct settings *s, struct err *e)
 
 static int check_password(const struct settings *s, struct err *e)
 {
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
-	int rc = s->etcd.user == NULL ? 0
-	         : etcd_flags_password(&s->etcd, &password, e);
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 
-	file_wipe(&password);
-	return rc;
+	return s->etcd.user == NULL ? 0
+	       : etcd_flags_password(&s->etcd, &password, e);
 }
 
 static int check_ping_file(const struct settings *s, struct err *e)
@@ -375,22 +369,17 @@ static int probe_etcd(const struct settings *s, uint64_t *out_cluster_id,
 	return 0;
 }
 
-/* Test the access to each destination, and look for another cluster's backups
- * there. */
-
-struct check_destinations_result {
-	int unavailable;                /* they could not be checked */
-	int shared;                     /* with another cluster */
-};
+/* ---- destinations ---- */
 
 struct check {
 	const struct settings *s;
-	uint64_t cluster_id;
 	struct strvec *warnings;
-	struct check_destinations_result *out;
+	uint64_t cluster_id;            /* of the running etcd, or 0 */
+	int unavailable;                /* destinations that were not checked */
+	int shared;                     /* those that another cluster uses */
 };
 
-static void warn_about_sharing(const struct check *c,
+static void warn_about_sharing(struct check *c,
                                const struct destination *p, struct store *store)
 {
 	char text[OTHER_CLUSTER_TEXT];
@@ -405,17 +394,17 @@ static void warn_about_sharing(const struct check *c,
 		return;
 	strvec_add(c->warnings, "destination '%s': %s", destination_name(p),
 	           text);
-	c->out->shared++;
+	c->shared++;
 }
 
 /* A destination may be unreachable or unmounted for a while, and credentials
  * may be set only in the service's environment: those are warnings.  Denied
  * access is an error. */
-static int check_one(const struct check *c, const struct destination *p,
+static int check_one(struct check *c, const struct destination *p,
                      struct err *e)
 {
 	struct err warning = ERR_INIT;
-	struct store *store = NULL;
+	AUTO_STORE struct store *store = NULL;
 	int rc = destination_open(&store, p, NULL, &settings_stop, e);
 	bool denied = rc < 0 && (e->kind == ERR_REFUSED || e->sys == EACCES ||
 	                         e->sys == ENOTDIR);
@@ -426,7 +415,6 @@ static int check_one(const struct check *c, const struct destination *p,
 	}
 	if (rc == 0)
 		warn_about_sharing(c, p, store);
-	store_close(store);
 	if (rc < 0 && e->kind == ERR_STOPPED)
 		return -1;
 	if (denied) {
@@ -440,25 +428,19 @@ static int check_one(const struct check *c, const struct destination *p,
 	else if (warning.kind != ERR_NONE)
 		strvec_add(c->warnings, "destination '%s': %s",
 		           destination_name(p), ERR_TEXT(&warning));
-	c->out->unavailable += rc < 0;
+	c->unavailable += rc < 0;
 	return 0;
 }
 
-/* `cluster_id` is that of the running etcd, or 0.  Every failing destination is
- * reported; the last one is returned in `e`. */
-static int check_destinations_run(const struct settings *s, uint64_t cluster_id,
-                                  struct strvec *warnings,
-                                  struct check_destinations_result *out,
-                                  struct err *e)
+/* Every failing destination is reported; the last one is returned in `e`. */
+static int check_destinations(struct check *c, struct err *e)
 {
-	const struct check c = { s, cluster_id, warnings, out };
 	bool failed = false;
 
-	*out = (struct check_destinations_result){ .shared = 0 };
-	for (size_t i = 0; i < s->dests.count && settings_stop == 0; i++) {
+	for (size_t i = 0; i < c->s->dests.count && settings_stop == 0; i++) {
 		struct err why = ERR_INIT;
 
-		if (check_one(&c, destinations_at(s, i), &why) == 0)
+		if (check_one(c, destinations_at(c->s, i), &why) == 0)
 			continue;
 		if (failed)
 			(void)cli_fail(e);
@@ -468,25 +450,27 @@ static int check_destinations_run(const struct settings *s, uint64_t cluster_id,
 	return failed ? -1 : 0;
 }
 
-static void print_text(const char *schedule, const char *next,
-                       const struct check_destinations_result *r)
+static void print_text(const struct check *c, const char *schedule,
+                       const char *next)
 {
-	if (r->unavailable > 0)
+	if (c->unavailable > 0)
 		(void)printf("%d destination%s missing or unreachable, and "
 		             "copies will fail until that is fixed",
-		             r->unavailable,
-		             r->unavailable == 1 ? " is" : "s are");
-	else if (r->shared > 0)
+		             c->unavailable,
+		             c->unavailable == 1 ? " is" : "s are");
+	else if (c->shared > 0)
 		(void)printf("%d destination%s backups of another cluster",
-		             r->shared, r->shared == 1 ? " has" : "s have");
+		             c->shared, c->shared == 1 ? " has" : "s have");
 	else
 		(void)printf("the configuration is valid");
 	(void)printf("; snapshots run %s, the next at %s\n", schedule, next);
+	(void)fflush(stdout);
+	for (size_t i = 0; i < c->warnings->count; i++)
+		warnx("warning: %s", c->warnings->list[i]);
 }
 
-static void print_json(const char *schedule, const char *next,
-                       const struct check_destinations_result *r,
-                       const struct strvec *warnings)
+static int print_json(const struct check *c, const char *schedule,
+                      const char *next, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -495,13 +479,11 @@ static void print_json(const char *schedule, const char *next,
 	jsonout_bool(&o, "ok", true);
 	jsonout_str(&o, "schedule", schedule);
 	jsonout_str(&o, "next", next);
-	jsonout_i64(&o, "unavailableDestinations", r->unavailable);
-	jsonout_i64(&o, "sharedDestinations", r->shared);
-	json_strvec_put(&o, "warnings", warnings);
+	jsonout_i64(&o, "unavailableDestinations", c->unavailable);
+	jsonout_i64(&o, "sharedDestinations", c->shared);
+	json_strvec_put(&o, "warnings", c->warnings);
 	jsonout_end(&o);
-	if (text.data != NULL)
-		(void)puts(text.data);
-	buf_close(&text);
+	return cli_print(&text, e);
 }
 
 static int report(const struct daemon_check_flags *f, struct strvec *warnings,
@@ -513,12 +495,11 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 		.now = { now, 0 }, .good = { now, 0 },
 		.attempt = SCHEDULE_NEVER,
 	};
-	struct buf when = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf when = BUF_INIT(BUF_MAX_LINE);
 	struct schedule schedule;
 	struct schedule_plan next;
 	char at[CLOCK_TEXT];
-	struct check_destinations_result dests;
-	uint64_t cluster_id = 0;
+	struct check c = { .s = s, .warnings = warnings };
 
 	if (settings_schedule(s, &schedule, e) < 0 ||
 	    schedule_next(&schedule, &state, &next, e) < 0)
@@ -526,21 +507,15 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 	warn_about_dir(s, warnings);
 	warn_about_config(s, warnings);
 	destinations_warn(s, s->dests.list, s->dests.count, warnings);
-	if (probe_etcd(s, &cluster_id, warnings, e) < 0 ||
-	    check_destinations_run(s, cluster_id, warnings, &dests, e) < 0 ||
-	    strvec_check(warnings, e) < 0)
+	if (probe_etcd(s, &c.cluster_id, warnings, e) < 0 ||
+	    check_destinations(&c, e) < 0 || strvec_check(warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);
 	clock_format_utc(next.at * CLOCK_NS, at);
 	buf_puts(&when, "");
 	if (f->json)
-		print_json(when.data, at, &dests, warnings);
-	else
-		print_text(when.data, at, &dests);
-	(void)fflush(stdout);
-	for (size_t i = 0; !f->json && i < warnings->count; i++)
-		warnx("warning: %s", warnings->list[i]);
-	buf_close(&when);
+		return print_json(&c, when.data, at, e);
+	print_text(&c, when.data, at);
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "snapshotd/repository/selection.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
+#include "util/formats/json_strvec.h"
 
 struct delete_flags {
 	struct settings settings;
@@ -313,10 +314,7 @@ static void format_json(const struct deletion *d, struct buf *out)
 
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "deleted", !d->f->dry_run);
-	jsonout_list(&o, "files");
-	for (size_t i = 0; i < d->files.count; i++)
-		jsonout_str(&o, NULL, d->files.list[i]);
-	jsonout_end(&o);
+	json_strvec_put(&o, "files", &d->files);
 	recovery_points_print_json(&d->lost, "lostWindows", &o);
 	jsonout_end(&o);
 }

@@ -30,7 +30,7 @@ static const struct cli_opt opts[] = {
 static void set_pin_of_copy(const struct destination *p, const char *name,
                             bool pinned)
 {
-	struct store *store = NULL;
+	AUTO_STORE struct store *store = NULL;
 	struct err e = ERR_INIT;
 	int rc = destination_open(&store, p, NULL, &settings_stop, &e);
 
@@ -44,7 +44,6 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 		warnx("warning: cannot %s the copy in '%s'; repeat the command "
 		      "later: %s", pinned ? "pin" : "unpin",
 		      destination_name(p), ERR_TEXT(&e));
-	store_close(store);
 }
 
 /* The unpinned file may be in another directory than the snapshot directory
@@ -52,13 +51,12 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 static bool may_unpin_copies(const char *dir, const char *name)
 {
 	struct store_item own = { .pinned = false };
-	struct store *store = NULL;
+	AUTO_STORE struct store *store = NULL;
 	struct err e = ERR_INIT;
 	int rc = local_store_open(&store, dir, &e);
 
 	if (rc == 0)
 		rc = store_stat(store, name, &own, &e);
-	store_close(store);
 	if (rc == 0 ? !own.pinned : e.kind == ERR_MISSING)
 		return true;
 	warnx("warning: the copies in the destinations keep their pins: %s",

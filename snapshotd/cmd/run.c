@@ -17,6 +17,7 @@
 #include "util/base/clock.h"
 #include "util/base/version.h"
 #include "util/cli/cli.h"
+#include "util/files/fd.h"
 
 /* A reload replaces the settings, so the daemon has no other options. */
 struct run_flags {
@@ -192,7 +193,7 @@ static int open_shared(struct daemon *d, struct err *e)
 
 static void log_start(struct daemon *d)
 {
-	struct buf when = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf when = BUF_INIT(BUF_MAX_LINE);
 	struct err e = ERR_INIT;
 
 	schedule_print(&d->snapshot.schedule, &when);
@@ -202,7 +203,6 @@ static void log_start(struct daemon *d)
 	        LOG_TEXT("schedule", when.data == NULL ? "" : when.data),
 	        LOG_TEXT("listen", d->httpd == NULL ? "off"
 	                  : httpd_address(d->httpd)));
-	buf_close(&when);
 	if (notify_ready(&d->notify, "started", &e) < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "notify-failed", &e);
 }
@@ -253,9 +253,8 @@ static int cmd_run(struct cli *cli)
 		                    .attempt = SCHEDULE_NEVER },
 	};
 	struct err e = ERR_INIT;
-	int rc;
+	const int rc = start(&d, &e);
 
-	rc = start(&d, &e);
 	if (rc == 0) {
 		log_start(&d);
 		loop(&d);
@@ -267,13 +266,11 @@ static int cmd_run(struct cli *cli)
 	}
 	if (d.shared != NULL)
 		(void)munmap(d.shared, sizeof(*d.shared));
-	if (d.capture.event >= 0)
-		(void)close(d.capture.event);
+	fd_close(&d.capture.event);
 	httpd_close(d.httpd);
 	notify_close(&d.notify);
 	lock_drop(&d.lock);
-	if (d.signals >= 0)
-		(void)close(d.signals);
+	fd_close(&d.signals);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
 

@@ -72,26 +72,6 @@ int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,
 	return rc;
 }
 
-static int print_from_daemon(const struct status_flags *f, bool *healthy,
-                             struct err *e)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-
-	if (status_daemon_fetch(&f->settings, f->json, &text, healthy, e) < 0)
-		return -1;
-	(void)printf("%s", text.data == NULL ? "" : text.data);
-	return 0;
-}
-
-static bool has_daemon(const char *dir)
-{
-	char path[PATH_MAX];
-
-	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
-	               dir);
-	return lock_is_held(path);
-}
-
 static int report_missing(const struct settings *s, struct err *e)
 {
 	(void)err_set(e, ERR_MISSING, "the daemon is unreachable, and snapshot "
@@ -118,7 +98,7 @@ static int print_from_directory(const struct status_flags *f,
                                 const struct err *why, struct err *e)
 {
 	const struct settings *s = &f->settings;
-	struct metrics m = { .is_running = has_daemon(s->dir) };
+	struct metrics m = { .is_running = repository_has_daemon(s->dir) };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err warning = ERR_INIT;
 	char node[256];
@@ -223,7 +203,7 @@ static void print_nodes(const struct metrics_destination *d, struct buf *b)
 static void print_report(const struct metrics_destination *d,
                          const struct health *h, struct buf *b)
 {
-	struct strvec warnings = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	char text[OFFSITE_TEXT];
 
 	print_nodes(d, b);
@@ -235,7 +215,6 @@ static void print_report(const struct metrics_destination *d,
 	for (size_t i = 0; i < warnings.count; i++)
 		status_print_line(b, "warning", warnings.list[i]);
 	b->failed |= warnings.failed;
-	strvec_clear(&warnings);
 }
 
 /* Read and report the backups in s->dest.  Returns the exit code. */
@@ -262,14 +241,18 @@ static int status_destination_run(const struct status_flags *f)
 static int run(const struct status_flags *f)
 {
 	struct err why = ERR_INIT, e = ERR_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	bool healthy = false;
 
 	if (f->backups.ssh != NULL)
 		return status_ssh_run(&f->backups, f->json);
 	if (f->settings.dest != NULL)
 		return status_destination_run(f);
-	if (print_from_daemon(f, &healthy, &why) == 0)
+	if (status_daemon_fetch(&f->settings, f->json, &text, &healthy,
+	                        &why) == 0) {
+		(void)printf("%s", text.data == NULL ? "" : text.data);
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
+	}
 	if (!f->json)
 		(void)printf("%-10s unreachable: %s\n", "daemon",
 		             ERR_TEXT(&why));

@@ -22,6 +22,7 @@
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
+#include "util/files/fd.h"
 #include "util/files/tempfile.h"
 #include "util/formats/jsonout.h"
 
@@ -220,7 +221,8 @@ static int check_reach(struct backup_set *set, const struct catalog_entry *en,
 	const struct recovery_points_request w = {
 		.from = en->revision, .timeline = en->name,
 	};
-	struct recovery_path path = RECOVERY_PATH_INIT;
+	AUTO(recovery_path_clear) struct recovery_path path =
+		RECOVERY_PATH_INIT;
 	int rc;
 
 	if (timeline == NULL || timeline->abandoned || !catalog_is_usable(en) ||
@@ -234,7 +236,6 @@ static int check_reach(struct backup_set *set, const struct catalog_entry *en,
 		rc = recovery_unusable_check_newest(
 			m, timeline, path.found ? path.point.revision
 			                        : en->revision, true, e);
-	recovery_path_clear(&path);
 	return rc;
 }
 
@@ -308,15 +309,16 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 {
 	const struct catalog_entry *ours =
 		t->entry != NULL && t->entry->ours ? t->entry : NULL;
-	struct verify_report r = VERIFY_REPORT_INIT;
-	struct row_index rows = ROW_INDEX_INIT;
+	AUTO(verify_clear) struct verify_report r = VERIFY_REPORT_INIT;
+	AUTO(row_index_close) struct row_index rows = ROW_INDEX_INIT;
 	const struct verify_options o = {
 		.spill_dir = tempfile_dir(), .stop = b->stop,
 		.rows = ours != NULL ? &rows : NULL,
 	};
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	int fd = -1, rc = -1;
+	AUTO_FD int fd = -1;
+	int rc = -1;
 
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
 	    snapshot_file_decrypt(&fd, b->s->backups.identity, &e) == 0)
@@ -340,7 +342,6 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	           !b->s->settings.quiet) {
 		print_report(&text, name, &r);
 		(void)printf("%s", text.data == NULL ? "" : text.data);
-		buf_close(&text);
 	}
 	if (rc == 0)
 		note_error(b, kind_of_report(&r));
@@ -348,10 +349,6 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	                r.changes.result == MANIFEST_FAILED))
 		add_name(&b->failed, name);
 	b->checked++;
-	verify_clear(&r);
-	row_index_close(&rows);
-	if (fd >= 0)
-		(void)close(fd);
 }
 
 /* Returns the number of snapshots. */

@@ -416,14 +416,11 @@ void settings_take(const struct settings *s, const char *node,
 
 struct etcd_client *settings_connect(const struct settings *s, struct err *e)
 {
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
-	struct etcd_client *c = NULL;
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct take_options o;
 
-	if (etcd_flags_password(&s->etcd, &password, e) == 0) {
-		settings_take(s, "", password.data, &o);
-		c = etcd_client_new(&o.etcd, e);
-	}
-	file_wipe(&password);
-	return c;
+	if (etcd_flags_password(&s->etcd, &password, e) < 0)
+		return NULL;
+	settings_take(s, "", password.data, &o);
+	return etcd_client_new(&o.etcd, e);
 }

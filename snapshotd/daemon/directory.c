@@ -19,9 +19,9 @@ enum { WATCH_MS = 2000 };
  * come and go, without any effect on the status.  Returns 0 on failure. */
 static uint32_t read_checksum(const char *dir)
 {
-	struct store_list all = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
 	struct err ignored = ERR_INIT;  /* directory_read() reports it */
-	struct store *store = NULL;
+	AUTO_STORE struct store *store = NULL;
 	uint32_t crc = 0;
 
 	if (local_store_open(&store, dir, &ignored) == 0 &&
@@ -40,8 +40,6 @@ static uint32_t read_checksum(const char *dir)
 		if (!str_has_suffix(it->name, NAME_CHANGES))
 			crc = crc32c_update(crc, facts, sizeof(facts));
 	}
-	store_list_clear(&all);
-	store_close(store);
 	return crc;
 }
 
@@ -66,7 +64,7 @@ static void note_newest(struct daemon *d, const struct catalog *list)
 
 int directory_read(struct daemon *d, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	struct err why = ERR_INIT;
 	const struct catalog_entry *newest;
 	const bool was_lost = d->metrics.data_loss[0] != '\0';
@@ -96,7 +94,6 @@ int directory_read(struct daemon *d, struct err *e)
 	note_newest(d, &repo.list);
 	if (d->snapshot.state.good.wall == 0)
 		d->snapshot.state.good.wall = metrics_update_newest(&repo.list);
-	repository_close(&repo);
 	return 0;
 }
 

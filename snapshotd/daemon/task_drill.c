@@ -24,8 +24,8 @@ enum { RETRY_S = 3600 };                /* after a failure */
 static void read_record(struct daemon *d)
 {
 	struct metrics_drill *m = &d->metrics.drill;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *j = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *j = NULL;
 	struct err ignored = ERR_INIT;
 	const char *why = "";
 	char path[4096];
@@ -42,14 +42,12 @@ static void read_record(struct daemon *d)
 		STR_COPY(m->why, why);
 	else
 		m->at = 0;              /* missing or damaged */
-	json_free(j);
-	buf_close(&text);
 }
 
 static void write_record(const struct daemon *d)
 {
 	const struct metrics_drill *m = &d->metrics.drill;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct err e = ERR_INIT;
 	char path[4096];
@@ -65,7 +63,6 @@ static void write_record(const struct daemon *d)
 	if (atomic_file_save(path, &text, 0600, true, &e) < 0)
 		log_say(LOG_WARN_LINE, "drill-not-noted",
 		        LOG_TEXT("error", ERR_TEXT(&e)));
-	buf_close(&text);
 }
 
 static void configure(struct daemon *d)

@@ -91,7 +91,8 @@ static void finish(struct task *t, union task_result *r)
 	t->due_ms = clock_monotonic_ms() + EVERY_MS;
 	if (!r->quota.ok) {
 		*status = (struct database_status){ .parts = parts };
-		database_status_set_error(status->why, &r->quota.err);
+		(void)err_brief(&r->quota.err, status->why,
+		                sizeof(status->why));
 		return;
 	}
 	t->daemon->quotas = r->quota.known;

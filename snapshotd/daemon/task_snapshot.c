@@ -246,15 +246,6 @@ static void free_space_note(struct daemon *d,
 	d->space.prune_ms = 0;
 }
 
-/* Apply new settings, under which more snapshots may have expired. */
-static void free_space_configure(struct daemon *d)
-{
-	struct disk_space_rule *rule = &d->metrics.space_rule;
-
-	*rule = settings_space_rule(d->settings, rule->db_bytes);
-	d->space.check_ms = d->space.prune_ms = 0;
-}
-
 /* A snapshot that was refused for lack of space is taken once it fits. */
 static int64_t until_due_or_fits(struct task *t)
 {
@@ -281,10 +272,14 @@ static void started(struct task *t)
 
 static void configure(struct daemon *d)
 {
+	struct disk_space_rule *rule = &d->metrics.space_rule;
+
 	d->metrics.compare_gap_s =
 		maintenance_window_gap_s(&d->snapshot.window);
 	d->snapshot.configured_ms = clock_monotonic_ms();
-	free_space_configure(d);
+	*rule = settings_space_rule(d->settings, rule->db_bytes);
+	/* More snapshots may have expired under the new settings. */
+	d->space.check_ms = d->space.prune_ms = 0;
 }
 
 /* ---- the child ---- */
@@ -322,8 +317,8 @@ static void run(const struct task *t, union task_result *result)
 	const struct daemon *d = t->daemon;
 	const struct settings *s = d->settings;
 	struct task_snapshot_result *out = &result->snapshot;
-	struct take_result r = TAKE_RESULT_INIT;
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct take_options o;
 	char node[256];
 
@@ -339,8 +334,6 @@ static void run(const struct task *t, union task_result *result)
 	}
 	out->db_bytes = r.db_bytes;
 	out->needed_bytes = r.needed_bytes;
-	file_wipe(&password);
-	take_clear(&r);
 }
 
 /* ---- the result ---- */

@@ -104,19 +104,6 @@ static bool has_log(const struct daemon *d, size_t i)
 	return d->ship_names[i][0] != '\0';
 }
 
-/* Call these when a reconciliation of destination `i` begins and ends. */
-static void destination_state_begin(struct daemon *d, size_t i)
-{
-	const struct changelog_upload_state *ship = &d->shared->ship[i];
-	struct daemon_upload *u = &d->uploads[i];
-
-	u->chains = d->shared->capture.chains;
-	u->since = d->shared->capture.since;
-	u->shipped = ship->revision;
-	u->is_catching_up = u->shipped == 0;
-	u->logs_repaired = ship->repaired;
-}
-
 /* Does the destination have all that was uploaded of this node's current chain,
  * and a state that this chain continues? */
 static bool continues_log(const struct daemon *d, size_t i)
@@ -253,10 +240,16 @@ static bool destination_state_is_complete(const struct daemon *d, size_t i)
 static void started(struct task *t)
 {
 	struct daemon *d = t->daemon;
+	const struct changelog_upload_state *ship = &d->shared->ship[t->index];
+	struct daemon_upload *u = &d->uploads[t->index];
 
-	if (d->uploads[t->index].chains != d->shared->capture.chains)
+	if (u->chains != d->shared->capture.chains)
 		d->metrics.dests[t->index].is_current = false;
-	destination_state_begin(d, t->index);
+	u->chains = d->shared->capture.chains;
+	u->since = d->shared->capture.since;
+	u->shipped = ship->revision;
+	u->is_catching_up = u->shipped == 0;
+	u->logs_repaired = ship->repaired;
 	task_sleep(t);
 }
 
@@ -303,10 +296,9 @@ static void refresh(struct task *t)
 /* Would a new snapshot be copied, although the newest one is withheld? */
 static bool needs_snapshot(const struct settings *s)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	const struct catalog_entry *newest = NULL;
 	struct err ignored = ERR_INIT;  /* the upload fails in the same way */
-	bool withheld;
 
 	if ((discovery_wants_node_files(s) &&
 	     (s->recipients == NULL || s->recipients[0] == '\0')) ||
@@ -316,11 +308,9 @@ static bool needs_snapshot(const struct settings *s)
 		if (repo.list.entries[i].ours &&
 		    catalog_is_snapshot(&repo.list.entries[i]))
 			newest = &repo.list.entries[i];
-	withheld = newest != NULL &&
-	           node_backup_is_withheld(s, repo.store, newest->name,
-	                                   &ignored) == 1;
-	repository_close(&repo);
-	return withheld;
+	return newest != NULL &&
+	       node_backup_is_withheld(s, repo.store, newest->name,
+	                               &ignored) == 1;
 }
 
 static void log_failure(const char *name, const struct upload_result *r)

@@ -56,7 +56,7 @@ static void run(const struct task *t, union task_result *result)
 {
 	const struct daemon *d = t->daemon;
 	const struct catalog_entry *en = NULL;
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	struct err *e = &result->usage.err, older = ERR_INIT;
 
 	if (repository_open(&repo, d->settings, e) < 0)
@@ -71,7 +71,6 @@ static void run(const struct task *t, union task_result *result)
 		                                 &result->usage.parts, e) == 0;
 		e = &older;
 	}
-	repository_close(&repo);
 }
 
 static void finish(struct task *t, union task_result *r)
@@ -85,7 +84,7 @@ static void finish(struct task *t, union task_result *r)
 		*parts = r->usage.parts;
 	} else {
 		*parts = (struct database_status_parts){ .snapshot = "" };
-		database_status_set_error(parts->why, &r->usage.err);
+		(void)err_brief(&r->usage.err, parts->why, sizeof(parts->why));
 	}
 	if (database_status_warns(status))
 		log_say(LOG_WARN_LINE, "warning",

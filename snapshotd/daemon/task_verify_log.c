@@ -3,10 +3,10 @@
 #include "snapshotd/daemon/daemon.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 #include "backup/verify/verify.h"
 #include "snapshotd/repository/repository.h"
+#include "util/files/fd.h"
 
 enum { POLL_MS = 1000 };        /* until the change log reaches the snapshot */
 
@@ -42,27 +42,22 @@ static int replay(const struct settings *s, struct recovery_points *m,
                   const struct catalog_entry *base,
                   struct changelog_verify *out, struct err *e)
 {
-	struct verify_report r = VERIFY_REPORT_INIT;
-	struct row_index rows = ROW_INDEX_INIT;
+	AUTO(verify_clear) struct verify_report r = VERIFY_REPORT_INIT;
+	AUTO(row_index_close) struct row_index rows = ROW_INDEX_INIT;
 	const struct verify_options o = {
 		.spill_dir = s->dir, .stop = &settings_stop, .rows = &rows,
 	};
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (store_open(base->store, base->name, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = verify_file(fd, &o, &r, e);
-	if (rc == 0 && !r.ok)
-		rc = err_set(e, ERR_CORRUPT, "'%s' is %s", base->name,
-		             verdict_word(r.verdict));
-	if (rc == 0)
-		rc = changelog_verify_run(m, base,
-		                          r.has_database ? &rows : NULL,
-		                          out, e);
-	row_index_close(&rows);
-	verify_clear(&r);
-	(void)close(fd);
-	return rc;
+	if (verify_file(fd, &o, &r, e) < 0)
+		return -1;
+	if (!r.ok)
+		return err_set(e, ERR_CORRUPT, "'%s' is %s", base->name,
+		               verdict_word(r.verdict));
+	return changelog_verify_run(m, base, r.has_database ? &rows : NULL, out,
+	                            e);
 }
 
 static void run(const struct task *t, union task_result *out)

@@ -21,6 +21,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_dir.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/tempfile.h"
 
 /* The work directory, accessible only to its owner. */
@@ -81,7 +82,8 @@ static void set_base(struct drill_run *w, const struct catalog_entry *en)
 	(void)strcpy(w->out->name, en->name);
 }
 
-/* Open the database that a restore to `target` would use. */
+/* Open the database that a restore to `target` would use.  Close it even on
+ * failure. */
 static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
                        struct err *e)
 {
@@ -101,11 +103,9 @@ static int open_target(struct drill_run *w, struct pitr target, int *out_fd,
 	if (rc < 0)
 		return -1;
 	en = backup_set_entry(w->set, &used);
-	if (en == NULL) {
-		(void)close(*out_fd);
+	if (en == NULL)
 		return err_set(e, ERR_MISSING, "'%.300s' is not listed",
 		               used.label);
-	}
 	set_base(w, en);
 	return 0;
 }
@@ -125,18 +125,15 @@ static int fetch(struct drill_run *w, const struct pitr *target,
                  const char *work, struct err *e)
 {
 	AUTO(atomic_file_close) struct atomic_file copy = ATOMIC_FILE_INIT;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if ((target != NULL ? open_target(w, *target, &fd, e)
 	                    : open_base(w, &fd, e)) < 0)
 		return -1;
-	rc = atomic_file_open(&copy, work, w->base.name, 0600, e);
-	if (rc == 0)
-		rc = snapshot_file_copy(fd, &copy, e);
-	if (rc == 0)
-		rc = atomic_file_publish_as(&copy, w->base.name, e);
-	(void)close(fd);
-	return rc;
+	if (atomic_file_open(&copy, work, w->base.name, 0600, e) < 0 ||
+	    snapshot_file_copy(fd, &copy, e) < 0)
+		return -1;
+	return atomic_file_publish_as(&copy, w->base.name, e);
 }
 
 /* Links are not resolved, because the name may matter to the program. */
@@ -158,7 +155,7 @@ static int locate_etcd(struct drill_run *w, struct err *e)
 static int run_inside(struct drill_run *w, const struct atomic_dir *work,
                       const char *file, struct err *e)
 {
-	const int home = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD int home = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
 	int rc;
 
 	if (home < 0)
@@ -168,7 +165,6 @@ static int run_inside(struct drill_run *w, const struct atomic_dir *work,
 	     : drill_etcd_run(w, file, e);
 	if (fchdir(home) < 0 && rc == 0)
 		rc = err_sys(e, "cannot return to the working directory");
-	(void)close(home);
 	return rc;
 }
 

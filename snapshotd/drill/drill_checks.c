@@ -179,7 +179,7 @@ static int check_secrets(const struct checks *c, struct err *e)
 	const struct drill_check *result =
 		&w->out->findings->checks[DRILL_SECRETS];
 	const struct catalog *all = &w->set->snapshots;
-	struct database d = DATABASE_INIT;
+	AUTO(database_close) struct database d = DATABASE_INIT;
 	int rc = key_check_open(&d, c->db, e), tries = 0;
 
 	if (rc == 0)
@@ -195,7 +195,6 @@ static int check_secrets(const struct checks *c, struct err *e)
 		tries++;
 		rc = try_later_keys(c, &d.view, en, e);
 	}
-	database_close(&d);
 	return rc;
 }
 
@@ -294,18 +293,16 @@ static int explain_unusable(const struct checks *c,
 
 static int check_node_backups(const struct checks *c, struct err *e)
 {
-	struct node_backups b = {
+	AUTO(node_backups_clear) struct node_backups b = {
 		.events = &warnings, .set = c->w->set, .base = &c->base,
 		.identity = c->w->source->backups.identity,
 	};
-	int rc = -1;
 
 	if (node_backups_read(&b, e) == 0)
-		rc = check_rebuild(c, &b, e);
-	else if (explain_unusable(c, &b, e) == 0)
-		rc = check_secrets(c, e);
-	node_backups_clear(&b);
-	return rc;
+		return check_rebuild(c, &b, e);
+	if (explain_unusable(c, &b, e) < 0)
+		return -1;
+	return check_secrets(c, e);
 }
 
 static int check_cluster(const struct checks *c, struct err *e)

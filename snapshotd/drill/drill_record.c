@@ -7,6 +7,7 @@
 #include "snapshotd/drill/drill_run.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
+#include "util/files/fd.h"
 
 /* ---- the outcome ---- */
 
@@ -52,19 +53,16 @@ static bool is_damaged(const struct drill_run *w, struct store *store,
 	const struct verify_options o = {
 		.spill_dir = w->directory, .stop = &settings_stop,
 	};
-	struct verify_report r = VERIFY_REPORT_INIT;
+	AUTO(verify_clear) struct verify_report r = VERIFY_REPORT_INIT;
 	struct err e = ERR_INIT;
-	int fd, rc = -1;
-	bool damaged;
+	AUTO_FD int fd = -1;
 
 	if (store_open(store, name, &fd, &e) < 0)
 		return false;
-	if (snapshot_file_decrypt(&fd, w->source->backups.identity, &e) == 0)
-		rc = verify_file(fd, &o, &r, &e);
-	damaged = verify_record_damage(&r, rc < 0 ? &e : NULL) != NULL;
-	verify_clear(&r);
-	(void)close(fd);
-	return damaged;
+	if (snapshot_file_decrypt(&fd, w->source->backups.identity, &e) < 0 ||
+	    verify_file(fd, &o, &r, &e) < 0)
+		return verify_record_damage(&r, &e) != NULL;
+	return verify_record_damage(&r, NULL) != NULL;
 }
 
 /* Mark the failed snapshots whose files are damaged. */

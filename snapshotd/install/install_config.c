@@ -78,20 +78,18 @@ static int set_option(struct install_config *c, const struct yaml_node *map,
 static int replace_file(struct install_plan *p, const char *path, mode_t mode,
                         const struct buf *text, struct err *e)
 {
-	struct buf old = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_CONFIG);
 	char real[PATH_MAX], former[PATH_MAX + sizeof(FORMER)];
-	int rc = -1;
 
 	if (!install_plan_exists(path) || install_plan_has_contents(path, text))
 		return install_plan_file(p, path, mode, text, e);
 	if (realpath(path, real) == NULL)
 		return err_sys(e, "cannot resolve '%s'", path);
 	(void)snprintf(former, sizeof(former), "%s" FORMER, path);
-	if (file_read(real, &old, e) == 0 &&
-	    (old.len == 0 || install_plan_file(p, former, 0600, &old, e) == 0))
-		rc = install_plan_file(p, real, mode, text, e);
-	file_wipe(&old);
-	return rc;
+	if (file_read(real, &old, e) < 0 ||
+	    (old.len > 0 && install_plan_file(p, former, 0600, &old, e) < 0))
+		return -1;
+	return install_plan_file(p, real, mode, text, e);
 }
 
 /* ---- options ---- */
@@ -256,8 +254,8 @@ static int set_column(struct install_config *c, const struct cli_opt *o,
 static bool is_current(const char *path, bool is_ca, const struct buf *wanted)
 {
 	const struct aws_keys_from from = { .file = path };
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct aws_keys found = AWS_KEYS_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
 	struct err ignored = ERR_INIT;  /* an unusable file is superseded */
 	bool same = path != NULL;
 
@@ -267,10 +265,7 @@ static bool is_current(const char *path, bool is_ca, const struct buf *wanted)
 		same = aws_keys_find(&found, &from, &ignored) == 0 &&
 		       daemon_request_print_keys(&found.keys, &text,
 		                                 &ignored) == 0;
-	same = same && strcmp(text.data, wanted->data) == 0;
-	aws_keys_clear(&found);
-	file_wipe(&text);
-	return same;
+	return same && strcmp(text.data, wanted->data) == 0;
 }
 
 /* The user's own file may have other readers, so it is never replaced. */

@@ -43,21 +43,10 @@ static int check_service(struct install_host *in, struct err *e)
 	return 0;
 }
 
-/* Check whether a daemon holds the lock of `dir`. This avoids lock_take(),
- * which would write to the lock file even in a dry run. */
-static bool has_daemon(const char *dir)
-{
-	char path[PATH_MAX];
-
-	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
-	               dir);
-	return lock_is_held(path);
-}
-
 /* Return 1 if the daemon of `lifeboat cluster up` already backs up the node. */
 static int check_other_daemon(const struct install_host *in, struct err *e)
 {
-	if (in->before.pid != 0 || !has_daemon(in->f->settings.dir))
+	if (in->before.pid != 0 || !repository_has_daemon(in->f->settings.dir))
 		return 0;
 	if (access(DESIRED_SNAPSHOTD, F_OK) == 0) {
 		if (in->f->is_request ||
@@ -167,7 +156,7 @@ int install_host_prepare(struct install_host *in, struct err *e)
 	     install_verify_access(&in->f->settings, &in->plan, e) < 0))
 		return -1;
 	in->restarts = in->plan.count > 0 || !in->before.active ||
-	               !has_daemon(in->f->settings.dir) ||
+	               !repository_has_daemon(in->f->settings.dir) ||
 	               install_service_is_outdated(in->before.pid);
 	if (in->plan.count > 0 && r->destination.count > 0 &&
 	    in->verify.has_plaintext)
@@ -233,14 +222,13 @@ static int wait_for_backup(struct install_host *in, struct err *e)
 
 static void print_log(const struct install_host *in)
 {
-	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
 	if (systemctl_log(in->verify.started_ns, &log, &e) < 0)
 		warnx("warning: %s", ERR_TEXT(&e));
 	else if (log.len > 0)
 		(void)fprintf(stderr, "the service logged:\n%s", log.data);
-	buf_close(&log);
 }
 
 /* Put the files and the service back, and add the outcome to `e`. */
@@ -314,43 +302,34 @@ void install_host_close(struct install_host *in)
 
 /* ---- removal ---- */
 
-static int uninstall(const struct settings *s, bool dry_run,
-                     struct install_plan *plan, struct err *e)
+int install_host_remove(const struct settings *s, bool json, bool dry_run,
+                        struct err *e)
 {
+	AUTO(install_plan_clear) struct install_plan plan = { .json = json };
 	struct systemctl_state state;
 	bool runs;
 
 	if (systemctl_check(e) < 0 || check_root(s, e) < 0 ||
 	    systemctl_state(&state, e) < 0 ||
-	    (!state.masked && install_service_plan_removal(plan, e) < 0))
+	    (!state.masked && install_service_plan_removal(&plan, e) < 0))
 		return -1;
 	runs = state.enabled || state.pid != 0;
-	if (!runs && plan->count == 0) {
-		install_report(plan->json, "the service is not installed");
+	if (!runs && plan.count == 0) {
+		install_report(json, "the service is not installed");
 		return 0;
 	}
 	if (runs && !dry_run && (systemctl_run("stop", e) < 0 ||
 	                         systemctl_run("disable", e) < 0))
 		return -1;
 	if (runs)
-		install_report(plan->json, "%s " SYSTEMCTL_SERVICE, dry_run
+		install_report(json, "%s " SYSTEMCTL_SERVICE, dry_run
 		               ? "would stop and disable"
 		               : "stopped and disabled");
-	if (install_plan_apply(plan, dry_run, e) < 0 ||
+	if (install_plan_apply(&plan, dry_run, e) < 0 ||
 	    (!dry_run && (systemctl_reload_units(e) < 0 ||
 	                  install_service_prune(e) < 0)))
 		return -1;
-	install_report(plan->json, "the snapshots in %s and " SETTINGS_FILE
+	install_report(json, "the snapshots in %s and " SETTINGS_FILE
 	               " are kept", s->dir);
 	return 0;
-}
-
-int install_host_remove(const struct settings *s, bool json, bool dry_run,
-                        struct err *e)
-{
-	struct install_plan plan = { .json = json };
-	const int rc = uninstall(s, dry_run, &plan, e);
-
-	install_plan_clear(&plan);
-	return rc;
 }

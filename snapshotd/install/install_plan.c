@@ -12,6 +12,7 @@
 
 #include "snapshotd/install/install_report.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -98,14 +99,12 @@ int install_plan_directory(struct install_plan *p, const char *path,
 
 bool install_plan_has_contents(const char *path, const struct buf *contents)
 {
-	struct buf text = BUF_INIT(INSTALL_PLAN_FILE_MAX);
+	AUTO(buf_close) struct buf text = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	struct err ignored = ERR_INIT;  /* add() reports it */
-	bool same = file_read(path, &text, &ignored) == 0 &&
-	            text.len == contents->len &&
-	            memcmp(text.data, contents->data, text.len) == 0;
 
-	buf_close(&text);
-	return same;
+	return file_read(path, &text, &ignored) == 0 &&
+	       text.len == contents->len &&
+	       memcmp(text.data, contents->data, text.len) == 0;
 }
 
 int install_plan_file(struct install_plan *p, const char *path, mode_t mode,
@@ -162,15 +161,13 @@ static int write_file(const struct install_step *step, const struct buf *text,
 static int make_directory(const struct install_step *step, struct err *e)
 {
 	char parent[PATH_MAX];
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	parent_of(step->path, parent);
 	if ((mkdir(step->path, step->mode) < 0 && errno != EEXIST) ||
 	    (fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
 		return err_sys(e, "cannot create directory '%s'", step->path);
-	rc = fs_compat_sync_dir(fd, step->path, e);
-	(void)close(fd);
-	return rc;
+	return fs_compat_sync_dir(fd, step->path, e);
 }
 
 /* A plan replaces or removes only what an earlier installation wrote, and

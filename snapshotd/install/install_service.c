@@ -20,6 +20,7 @@
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/files/dir_walk.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 EMBED_FILE(unit_template, "share/systemd/lifeboat-snapshotd.service.in");
@@ -37,7 +38,7 @@ static const char *const copy_dirs[] = { "/usr/local/bin", "/opt/bin", NULL };
  * to the executable that it copied, or to "". */
 static int read_own_unit(char copy[PATH_MAX], struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char line[200];
 	int rc = 0;
 
@@ -53,7 +54,6 @@ static int read_own_unit(char copy[PATH_MAX], struct err *e)
 			(void)snprintf(copy, PATH_MAX, "%s/lifeboat",
 			               copy_dirs[i]);
 	}
-	buf_close(&text);
 	return rc;
 }
 
@@ -151,7 +151,7 @@ static void find_home(const char *command, char out[HOME_MAX])
 static int identify(const struct strvec *files, char out[ID_DIGITS + 1],
                     struct err *e)
 {
-	struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
+	AUTO(buf_close) struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	uint64_t id = 0;
 	int rc = strvec_check(files, e);
 
@@ -162,14 +162,13 @@ static int identify(const struct strvec *files, char out[ID_DIGITS + 1],
 			id += fingerprint_of(0, data.data, data.len);
 	}
 	digest_hex(&id, sizeof(id), out);
-	buf_close(&data);
 	return rc;
 }
 
 static int add_runtime_file(struct install_plan *p, const char *dir,
                             const char *from, struct err *e)
 {
-	struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
+	AUTO(buf_close) struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	const size_t count = p->count;
 	char path[PATH_MAX];
 	int rc = file_read(from, &data, e);
@@ -179,7 +178,6 @@ static int add_runtime_file(struct install_plan *p, const char *dir,
 		rc = install_plan_file(p, path, 0755, &data, e);
 	if (p->count > count)
 		p->steps[p->count - 1].quiet = true;
-	buf_close(&data);
 	return rc;
 }
 
@@ -189,7 +187,7 @@ static int install_runtime_plan(struct install_plan *p, const struct loader *l,
                                 struct err *e)
 {
 	char home[HOME_MAX], id[ID_DIGITS + 1], dir[2 * HOME_MAX];
-	struct strvec files = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec files = STRVEC_INIT;
 	int rc;
 
 	strvec_add(&files, "%s", l->program);
@@ -202,7 +200,6 @@ static int install_runtime_plan(struct install_plan *p, const struct loader *l,
 	buf_printf(script, MARK "exec %s/%s " LOADER_OPTION " %s %s/%s "
 	           "\"$@\"\n", dir, basename(l->path), dir, dir,
 	           basename(l->program));
-	strvec_clear(&files);
 	return rc;
 }
 
@@ -211,15 +208,12 @@ static int install_runtime_plan(struct install_plan *p, const struct loader *l,
 static bool read_head(const char *path, char out[HEAD])
 {
 	struct err why = ERR_INIT;
-	ssize_t len;
-	int fd;
+	AUTO_FD int fd = -1;
 
 	(void)memset(out, 0, HEAD);
 	if (file_open(path, &fd, &why) < 0)
 		return why.kind == ERR_MISSING;
-	len = file_read_at(fd, out, HEAD - 1, 0);
-	(void)close(fd);
-	return len >= 0;
+	return file_read_at(fd, out, HEAD - 1, 0) >= 0;
 }
 
 /* Is the file such a script? */
@@ -249,23 +243,14 @@ static bool install_runtime_is_unused(const char *command, const char *path)
 static int remove_unused(const struct dir_walk_entry *t, void *arg,
                          struct err *e)
 {
-	const char *const *command = arg;
+	const char *command = arg;
 
 	if (t->top)
 		(void)rmdir(t->path);   /* fails if a copy is still in use */
-	else if (install_runtime_is_unused(*command, t->path) &&
+	else if (install_runtime_is_unused(command, t->path) &&
 	         remove(t->path) < 0 && errno != ENOENT)
 		return err_sys(e, "cannot remove '%s'", t->path);
 	return 0;
-}
-
-/* Remove those copies.  The service must not be running one of them. */
-static int install_runtime_prune(const char *command, struct err *e)
-{
-	char home[HOME_MAX];
-
-	find_home(command, home);
-	return dir_walk(home, remove_unused, &command, e);
 }
 
 /* Replace only the executable that an earlier installation copied. */
@@ -334,10 +319,10 @@ static void check_package(const struct program *self, const char *unit)
 static int plan_service(struct install_plan *p, const struct program *self,
                         struct err *e)
 {
-	struct buf unit = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf unit = BUF_INIT(BUF_MAX_TEXT);
 	const char *packaged = find_packaged_unit();
 	char executable[PATH_MAX], copy[PATH_MAX];
-	int own = read_own_unit(copy, e), rc;
+	int own = read_own_unit(copy, e);
 
 	if (own < 0)
 		return -1;
@@ -355,9 +340,7 @@ static int plan_service(struct install_plan *p, const struct program *self,
 	if (plan_executable(p, self, executable, copy, e) < 0)
 		return -1;
 	print_unit(executable, copy, &unit);
-	rc = install_plan_file(p, UNIT, 0644, &unit, e);
-	buf_close(&unit);
-	return rc;
+	return install_plan_file(p, UNIT, 0644, &unit, e);
 }
 
 int install_service_plan(struct install_plan *p, bool any_version,
@@ -414,11 +397,12 @@ bool install_service_is_outdated(pid_t pid)
 
 int install_service_prune(struct err *e)
 {
-	char command[PATH_MAX];
+	char command[PATH_MAX], home[HOME_MAX];
 
 	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
 		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
-		if (install_runtime_prune(command, e) < 0)
+		find_home(command, home);
+		if (dir_walk(home, remove_unused, command, e) < 0)
 			return -1;
 	}
 	return 0;

@@ -9,6 +9,7 @@
 #include "util/base/env.h"
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_json.h"
+#include "util/formats/json_strvec.h"
 
 /* Each function below adds to the list, and to the words that locate the
  * backups.  A space precedes each word in the buffers. */
@@ -178,10 +179,7 @@ static int print_json(const struct summary *m, struct err *e)
 	struct jsonout o = cli_json_begin(&line);
 
 	jsonout_str(&o, "event", "recovery");
-	jsonout_list(&o, "keep");
-	for (size_t i = 0; i < m->list.count; i++)
-		jsonout_str(&o, NULL, m->list.list[i]);
-	jsonout_end(&o);
+	json_strvec_put(&o, "keep", &m->list);
 	if (m->rebuild.len > 0)
 		jsonout_str(&o, "rebuild", m->rebuild.data + 1);
 	if (m->drill.len > 0)

@@ -112,7 +112,7 @@ static bool is_own(const struct settings *s, const struct catalog_entry *en)
 
 int install_verify_begin(struct install_verify *v, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 
 	if (repository_open(&repo, v->s, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
@@ -126,14 +126,13 @@ int install_verify_begin(struct install_verify *v, struct err *e)
 		v->has_own = true;
 		v->has_plaintext |= !str_has_suffix(en->name, ENCRYPTED_SUFFIX);
 	}
-	repository_close(&repo);
 	return strvec_check(&v->known, e);
 }
 
 /* A snapshot that began before the start may have the former recipients. */
 static int find_new(struct install_verify *v, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 
 	if (repository_open(&repo, v->s, e) < 0)
 		return -1;
@@ -145,7 +144,6 @@ static int find_new(struct install_verify *v, struct err *e)
 		    !strvec_has(&v->known, en->name))
 			(void)memcpy(v->name, en->name, sizeof(v->name));
 	}
-	repository_close(&repo);
 	return 0;
 }
 
@@ -196,7 +194,7 @@ static int check_log(struct install_verify *v, char *log, struct err *e)
 
 static int check_service(struct install_verify *v, struct err *e)
 {
-	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	/* If the journal is unreadable, a failure shows as a timeout. */
 	struct err ignored = ERR_INIT;
 	struct systemctl_state now;
@@ -210,7 +208,6 @@ static int check_service(struct install_verify *v, struct err *e)
 		return err_set(e, ERR_REMOTE, "the service has stopped");
 	if (systemctl_log(v->since_ns, &log, &ignored) == 0)
 		rc = check_log(v, log.data, e);
-	buf_close(&log);
 	v->checked_ms = clock_monotonic_ms();
 	return rc;
 }
@@ -274,8 +271,7 @@ static int poll_copy(struct install_verify *v, struct store *store,
 static int wait_for_copy(struct install_verify *v, const struct destination *p,
                          struct err *e)
 {
-	struct store *store = NULL;
-	int rc;
+	AUTO_STORE struct store *store = NULL;
 
 	if (is_opaque(p)) {
 		warnx("warning: cannot confirm the copy in '%s', which has no "
@@ -283,11 +279,8 @@ static int wait_for_copy(struct install_verify *v, const struct destination *p,
 		      destination_name(p));
 		return 0;
 	}
-	rc = destination_open(&store, p, NULL, &settings_stop, e);
-	if (rc == 0)
-		rc = poll_copy(v, store, e);
-	store_close(store);
-	if (rc < 0)
+	if (destination_open(&store, p, NULL, &settings_stop, e) < 0 ||
+	    poll_copy(v, store, e) < 0)
 		return err_wrap(e, "no new snapshot is in '%s'",
 		                destination_name(p));
 	install_report(v->json, "copied %s to %s", v->name,

@@ -40,12 +40,9 @@ static int run(const char *const *argv, struct buf *out, struct err *e)
 
 static int systemctl(const char *verb, const char *unit, struct err *e)
 {
-	struct buf said = BUF_INIT(BUF_MAX_LINE);
-	int rc = run((const char *[]){ "systemctl", verb, unit, NULL }, &said,
-	             e);
+	AUTO(buf_close) struct buf said = BUF_INIT(BUF_MAX_LINE);
 
-	buf_close(&said);
-	return rc;
+	return run((const char *[]){ "systemctl", verb, unit, NULL }, &said, e);
 }
 
 int systemctl_run(const char *verb, struct err *e)
@@ -99,20 +96,17 @@ int systemctl_log(int64_t since_ns, struct buf *out, struct err *e)
 
 int systemctl_label(const char *const *paths, size_t count, struct err *e)
 {
-	struct buf said = BUF_INIT(BUF_MAX_LINE);
-	struct strvec argv = STRVEC_INIT;
-	int rc;
+	AUTO(buf_close) struct buf said = BUF_INIT(BUF_MAX_LINE);
+	AUTO(strvec_clear) struct strvec argv = STRVEC_INIT;
 
 	if (count == 0 || access("/sys/fs/selinux/enforce", F_OK) < 0)
 		return 0;
 	strvec_add(&argv, "restorecon");
 	for (size_t i = 0; i < count; i++)
 		strvec_add(&argv, "%s", paths[i]);
-	rc = strvec_check(&argv, e);
-	if (rc == 0)
-		rc = run((const char *const *)argv.list, &said, e);
-	strvec_clear(&argv);
-	buf_close(&said);
+	if (strvec_check(&argv, e) == 0 &&
+	    run((const char *const *)argv.list, &said, e) == 0)
+		return 0;
 	/* Without the tool, the start shows whether inherited labels work. */
-	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
+	return e->kind == ERR_MISSING ? 0 : -1;
 }

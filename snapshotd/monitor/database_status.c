@@ -18,12 +18,6 @@ bool database_status_has_parts(const struct database_status *s)
 	return database_status_warns(s) && s->parts.usage.count > 0;
 }
 
-void database_status_set_error(char why[DATABASE_STATUS_WHY],
-                               const struct err *e)
-{
-	(void)err_brief(e, why, DATABASE_STATUS_WHY);
-}
-
 static void format_warning(const struct database_status *s, const char *size,
                            char out[DATABASE_STATUS_TEXT])
 {

@@ -26,8 +26,6 @@ struct database_status {
 bool database_status_warns(const struct database_status *s);
 /* Are `s->parts` to be shown?  They are kept after a warning has ended. */
 bool database_status_has_parts(const struct database_status *s);
-void database_status_set_error(char why[DATABASE_STATUS_WHY],
-                               const struct err *e);
 /* Describe the status in one line, with the remedy, and return `out`. */
 const char *database_status_format(const struct database_status *s,
                                    char out[DATABASE_STATUS_TEXT]);

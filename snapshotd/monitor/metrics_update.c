@@ -12,10 +12,6 @@
 #include "snapshotd/repository/repository.h"
 #include "util/base/str.h"
 
-/* The verdicts that count as a snapshot for the schedule. */
-#define COMPLETE (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN | \
-	          1U << VERDICT_DIVERGED)
-
 struct schedule_time metrics_update_now(void)
 {
 	struct timespec wall, boot;
@@ -93,7 +89,8 @@ static void note_node_files(struct metrics *m, const struct catalog *list)
  * to be compared. */
 static void note_own_newest(struct metrics *m, const struct catalog *list)
 {
-	const struct catalog_entry *en = catalog_newest(list, COMPLETE, NULL);
+	const struct catalog_entry *en = catalog_newest(list, CATALOG_INTACT,
+	                                                NULL);
 
 	m->deferred_at = en != NULL && catalog_is_deferred(en) ? en->taken : 0;
 	(void)strcpy(m->member, en != NULL ? en->member : "");
@@ -210,7 +207,8 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 
 int64_t metrics_update_newest(const struct catalog *list)
 {
-	const struct catalog_entry *en = catalog_newest(list, COMPLETE, NULL);
+	const struct catalog_entry *en = catalog_newest(list, CATALOG_INTACT,
+	                                                NULL);
 	int64_t now = metrics_update_now().wall;
 
 	/* Tolerate a little clock skew, but no date far in the future. */

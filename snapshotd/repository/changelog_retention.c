@@ -219,13 +219,11 @@ static int find_ends(struct expiry *x, struct err *e)
 {
 	const struct timelines *t = &x->scope->timelines;
 	const bool prunes_ancestors = is_established(x);
-	struct retention_entry *bases;
+	AUTO_FREE struct retention_entry *bases = NULL;
 
 	x->ends = calloc(t->item_count + 1, sizeof(*x->ends));
-	if (x->ends == NULL)
-		return err_nomem(e);
 	bases = calloc(x->plan->count + 1, sizeof(*bases));
-	if (bases == NULL)
+	if (x->ends == NULL || bases == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < t->item_count; i++) {
 		enum prune_scope_owner owner = prune_scope_owner(x->scope, i);
@@ -239,7 +237,6 @@ static int find_ends(struct expiry *x, struct err *e)
 	for (size_t i = 0; i < t->item_count; i++)
 		if (x->ends[i] == INT64_MAX)
 			find_end(x, &t->items[i], bases);
-	free(bases);
 	return 0;
 }
 

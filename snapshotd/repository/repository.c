@@ -41,6 +41,15 @@ int repository_lock(struct lock *l, const char *dir, const char *name,
 	return lock_take(l, dir, name, e);
 }
 
+bool repository_has_daemon(const char *dir)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
+	               dir);
+	return lock_is_held(path);
+}
+
 static int open_dir(const struct settings *s, struct store **store,
                     struct err *e)
 {
@@ -75,17 +84,14 @@ int repository_open(struct repository *r, const struct settings *s,
 int repository_read_local(struct repository *r, const struct settings *s,
                           struct err *e)
 {
-	struct store *dir = NULL;
-	int rc;
+	AUTO_STORE struct store *dir = NULL;
 
 	if (s->dest == NULL)
 		return 0;
 	r->local = &r->originals;
 	if (local_store_open(&dir, s->dir, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = catalog_read(&r->originals, dir, e);
-	store_close(dir);
-	return rc;
+	return catalog_read(&r->originals, dir, e);
 }
 
 void repository_close(struct repository *r)
@@ -223,7 +229,7 @@ struct history {
 static void note_restored(void *arg, struct manifest *m)
 {
 	const struct history *b = arg;
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
 	int rc = sidecar_lock(&lock, b->s->dir, &settings_stop, &e);
 
@@ -237,7 +243,6 @@ static void note_restored(void *arg, struct manifest *m)
 		if (rc < 0 && e.kind == ERR_MISSING)
 			rc = 0;
 	}
-	lock_drop(&lock);
 	if (rc < 0)
 		manifest_warn(m, "retention will count snapshots from before "
 		              "the restore together with new ones: %s",
@@ -272,40 +277,36 @@ static int stamp(void *arg, const struct take_facts *f, struct manifest *m,
 int repository_save(const struct settings *s, const struct take_options *how,
                     struct take_result *out, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	struct history history = {
 		.s = s, .repo = &repo,
 		.stamp = { .dir = s->dir, .snapshots = &repo.list,
 		           .accept_reset = how->accept_reset },
 	};
-	struct memtar node_files = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar node_files = MEMTAR_INIT;
 	struct take_options o = *how;
-	int rc = -1;
 
 	/* Open the directory first, for a clear error if it is missing. List it
 	 * under the lock, because another run may just be finishing. */
-	if (open_dir(s, &repo.store, e) < 0)
+	if (open_dir(s, &repo.store, e) < 0 ||
+	    wait_for_lock(&repo.lock, s, o.progress != NULL, e) < 0 ||
+	    catalog_read(&repo.list, repo.store, e) < 0)
 		return -1;
-	if (wait_for_lock(&repo.lock, s, o.progress != NULL, e) == 0 &&
-	    catalog_read(&repo.list, repo.store, e) == 0) {
-		describe_previous(&repo.list, &o.previous);
-		history.cluster_id = o.previous.cluster_id;
-		o.restored = note_restored;
-		o.stamp = stamp;
-		o.history_arg = &history;
-		o.timeline_revision = timeline_stamp_prepare(&history.stamp,
-		                                             repo.store);
-		if (o.format == TAKE_RKE_ZIP)
-			warn_about_rke(&repo.list, &out->manifest);
-		consistency_pending_clear(s->dir, &repo.list);
-		o.node_files = &node_files.tar;
-		if (clear_leftovers(repo.store, &repo.list, e) == 0 &&
-		    node_backup_collect(s, &node_files, &out->manifest, e) == 0)
-			rc = take_snapshot(&o, out, e);
-	}
-	memtar_clear(&node_files);
-	repository_close(&repo);
-	return rc;
+	describe_previous(&repo.list, &o.previous);
+	history.cluster_id = o.previous.cluster_id;
+	o.restored = note_restored;
+	o.stamp = stamp;
+	o.history_arg = &history;
+	o.timeline_revision = timeline_stamp_prepare(&history.stamp,
+	                                             repo.store);
+	if (o.format == TAKE_RKE_ZIP)
+		warn_about_rke(&repo.list, &out->manifest);
+	consistency_pending_clear(s->dir, &repo.list);
+	o.node_files = &node_files.tar;
+	if (clear_leftovers(repo.store, &repo.list, e) < 0 ||
+	    node_backup_collect(s, &node_files, &out->manifest, e) < 0)
+		return -1;
+	return take_snapshot(&o, out, e);
 }
 
 int repository_record(const struct settings *s, struct store *store,

@@ -32,6 +32,8 @@ int repository_missing(const char *dir, struct err *e);
 /* Take one of the locks above, without waiting. */
 int repository_lock(struct lock *l, const char *dir, const char *name,
                     struct err *e) MUST_USE;
+/* Does a daemon hold its lock?  Unlike taking the lock, this writes nothing. */
+bool repository_has_daemon(const char *dir);
 /* Open and list the directory, or the destination given by --destination. */
 int repository_open(struct repository *r, const struct settings *s,
                     struct err *e) MUST_USE;

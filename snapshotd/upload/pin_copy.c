@@ -14,12 +14,10 @@ static const char *marker_of(const char *name, char out[MARKER_SIZE])
 
 static int find_marker(struct store *dest, const char *name, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	char marker[MARKER_SIZE];
-	int rc = store_get_sidecar(dest, marker_of(name, marker), &text, e);
 
-	buf_close(&text);
-	return rc;
+	return store_get_sidecar(dest, marker_of(name, marker), &text, e);
 }
 
 int pin_copy_add(struct store *dest, const char *name, struct err *e)
