@@ -98,7 +98,7 @@ static void report_lag(const struct task *t)
 		return;
 	log_say(LOG_WARN_LINE, "ship-incomplete",
 	        LOG_TEXT("destination", d->ship_names[t->index]),
-	        LOG_MS("ms", lag_ms),
+	        LOG_MS(NULL, lag_ms),
 	        LOG_TEXT("error", t->error[0] != '\0' ? t->error
 	                 : "the last upload did not finish"));
 }

@@ -229,7 +229,7 @@ has_no_pieces() { [ -z "$(find "$1" -type f -path "*${2##*/}?*")" ]; } # DESTINA
 	until_true is_recorded "$(put one 1)"
 	until_true has nas:latest one
 	stop_daemon
-	logged 'ship-incomplete destination=down .*error=.*/file/down'
+	logged 'ship-incomplete destination=down ms=.*error=.*/file/down'
 	run ! logged 'ship-incomplete destination=nas'
 }
 
