@@ -179,6 +179,19 @@ static bool is_stale(const struct yaml_node *own, const char *before,
 	return false;
 }
 
+/* Return the value that cluster.yml gives the taint, or its current one. */
+static const char *value_of(const struct config_node *n,
+                            const struct json *taint)
+{
+	for (const struct yaml_node *own = yaml_first(n->at, "taints");
+	     own != NULL; own = own->next)
+		if (json_is_text(taint, "key", text(own, "key")) &&
+		    json_is_text(taint, "effect", text(own, "effect")) &&
+		    text(own, "value")[0] != '\0')
+			return text(own, "value");
+	return json_text_at(taint, "value");
+}
+
 /* Write the complete list: the node's current taints, minus the stale ones,
  * plus the missing ones. */
 static bool write_taints(struct jsonout *o, const struct config_node *n,
@@ -193,11 +206,13 @@ static bool write_taints(struct jsonout *o, const struct config_node *n,
 		const struct json *t = json_item(current, i);
 		const char *key = json_text(json_member(t, "key"));
 		const char *effect = json_text(json_member(t, "effect"));
+		const char *value = value_of(n, t);
 
+		differs |= strcmp(value, json_text_at(t, "value")) != 0;
 		if (is_obsolete(n, key) || is_stale(own, before, key, effect))
 			differs = true;
 		else
-			write_taint(o, key, json_text_at(t, "value"), effect);
+			write_taint(o, key, value, effect);
 	}
 	for (int i = 0; of_roles && i < 2; i++)
 		if (needs_taint(n, role_taints[i].role) &&

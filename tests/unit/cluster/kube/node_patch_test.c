@@ -103,11 +103,24 @@ static void dropped_entries_are_removed(void **state)
 	             "\"lifeboat.taints\":null", TAINT("mine")));
 }
 
+static void a_taint_gets_its_new_value(void **state)
+{
+	static const char before[] = NODE(
+		"", ",\"lifeboat.taints\":\"gpu:NoSchedule\"",
+		"{\"key\":\"gpu\",\"value\":\"no\",\"effect\":\"NoSchedule\"}");
+
+	(void)state;
+	expect("  taints: [{key: gpu, value: yes, effect: NoSchedule}]\n",
+	       before, PATCH("", "", TAINT("gpu")));
+	expect("  taints: [{key: gpu, effect: NoSchedule}]\n", before, "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(missing_entries_are_added),
 		cmocka_unit_test(dropped_entries_are_removed),
+		cmocka_unit_test(a_taint_gets_its_new_value),
 	};
 
 	return cmocka_run_group_tests(tests, set_up, tear_down);
