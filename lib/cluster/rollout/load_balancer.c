@@ -32,22 +32,26 @@ struct balancer {
 
 /* ---- connecting ---- */
 
-static int connect_host(struct balancer *j, struct session *session,
-                        struct err *e)
+static struct balancer balancer_of(struct session *session)
 {
-	const struct yaml_node *own = config_find(&session->c, "load_balancer");
-	const char *host = config_text_in(own, "host", "");
-	struct config_node n;
-
-	*j = (struct balancer){
+	return (struct balancer){
 		.session = session,
 		.at = EXTRA_HOST_INIT,
 		.b = NGINX_CONF_INIT,
 		.images = IMAGES_INIT,
-		.install = {.session = session},
-		.deploy = {.session = session},
+		.install = { .session = session },
+		.deploy = { .session = session },
 		.conf = BUF_INIT(BUF_MAX_TEXT),
 	};
+}
+
+static int connect_host(struct balancer *j, struct err *e)
+{
+	const struct session *session = j->session;
+	const struct yaml_node *own = config_find(&session->c, "load_balancer");
+	const char *host = config_text_in(own, "host", "");
+	struct config_node n;
+
 	if (nginx_conf_read(&session->c, &j->b, e) < 0)
 		return -1;
 	n = (struct config_node){
@@ -117,12 +121,11 @@ static int try_in_container(struct fleet_host *h, const char *image,
 static int compare_on_host(const struct balancer *j, struct fleet_host *h,
                            struct file_sync_file *f, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = file_sync_read_host(h, "", f->path, &text, e);
 
 	f->there = rc == 0 && text.len == j->conf.len &&
 	           memcmp(text.data, j->conf.data, text.len) == 0;
-	buf_close(&text);
 	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
 }
 
@@ -189,17 +192,14 @@ static void describe(const struct balancer *j, const struct fleet_host *h,
  * connections. */
 static int run_nginx(struct balancer *j, struct fleet_host *h, struct err *e)
 {
-	struct desired_container d;
-	int rc;
+	AUTO(desired_clear) struct desired d = { .count = 1 };
 
-	describe(j, h, &d);
-	rc = deploy_one(h, &j->deploy, &d, "", e);
-	if (rc == 0 && j->deploy.changed == 0 && !j->files[1].there)
-		rc = h->services->reload(h, DESIRED_BALANCER, e);
-	strvec_clear(&d.entrypoint);
-	strvec_clear(&d.args);
-	strvec_clear(&d.binds);
-	return rc;
+	describe(j, h, &d.list[0]);
+	if (deploy_one(h, &j->deploy, &d.list[0], "", e) < 0)
+		return -1;
+	if (j->deploy.changed > 0 || j->files[1].there)
+		return 0;
+	return h->services->reload(h, DESIRED_BALANCER, e);
 }
 
 /* ---- health check ---- */
@@ -207,15 +207,12 @@ static int run_nginx(struct balancer *j, struct fleet_host *h, struct err *e)
 static int request(const struct balancer *j, const struct fleet_host *h,
                    struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct tunnel_http_call c = {
 		.way = FLEET_API, .path = "/healthz", .host = h->node->address,
-		.text = &text, .limit_ms = wait_ms(WAIT_HEALTH),
+		.limit_ms = wait_ms(WAIT_HEALTH),
 	};
-	int rc = tunnel_http_send(h, &j->session->id, &c, e);
 
-	buf_close(&text);
-	return rc;
+	return tunnel_http_send(h, &j->session->id, &c, e);
 }
 
 static int wait_for_api(const struct balancer *j, struct fleet_host *h,
@@ -261,24 +258,31 @@ static int set_up(struct fleet_host *h, void *arg, struct err *e)
 	return 0;
 }
 
+/* Run `step`, which calls set_up().  nginx skips `resting`, if it is set. */
+static int deploy(struct balancer *j, fleet_step step,
+                  const struct config_node *resting, struct err *e)
+{
+	const struct session *s = j->session;
+
+	if (connect_host(j, e) < 0 ||
+	    images_open(&j->images, &s->c, &s->k, s->file, e) < 0)
+		return -1;
+	j->images.events = &s->events;
+	j->b.resting = resting;
+	return fleet_all(&j->at.fleet, CONFIG_BALANCER, step, j, e);
+}
+
 int load_balancer_rollout(struct rollout *r, struct err *e)
 {
-	struct balancer j;
-	int rc;
+	AUTO(finish) struct balancer j = balancer_of(r->session);
 
 	if (!nginx_conf_wanted(&r->session->c))
 		return 0;
 	reporter_step(&r->session->events, "load balancer");
-	rc = connect_host(&j, r->session, e);
-	if (rc == 0)
-		rc = images_open(&j.images, &r->session->c, &r->session->k,
-		                 r->session->file, e);
-	j.images.events = &r->session->events;
-	if (rc == 0)
-		rc = fleet_all(&j.at.fleet, CONFIG_BALANCER, set_up, &j, e);
+	if (deploy(&j, set_up, NULL, e) < 0)
+		return -1;
 	r->changed += j.changed;
-	finish(&j);
-	return rc;
+	return 0;
 }
 
 static int set_up_again(struct fleet_host *h, void *arg, struct err *e)
@@ -294,21 +298,10 @@ void load_balancer_skip(struct session *session,
                         const struct config_node *resting)
 {
 	struct err e = ERR_INIT;
-	struct balancer j;
-	int rc;
+	AUTO(finish) struct balancer j = balancer_of(session);
 
-	if (!nginx_conf_wanted(&session->c))
-		return;
-	rc = connect_host(&j, session, &e);
-	j.b.resting = resting;
-	if (rc == 0)
-		rc = images_open(&j.images, &session->c, &session->k,
-		                 session->file, &e);
-	if (rc == 0)
-		rc = fleet_all(&j.at.fleet, CONFIG_BALANCER, set_up_again, &j,
-		               &e);
-	finish(&j);
-	if (rc < 0)
+	if (nginx_conf_wanted(&session->c) &&
+	    deploy(&j, set_up_again, resting, &e) < 0)
 		reporter_warn(&session->events, "load balancer", "%s",
 		              ERR_TEXT(&e));
 }
@@ -316,25 +309,20 @@ void load_balancer_skip(struct session *session,
 int load_balancer_host(struct session *session, fleet_step step, void *arg,
                        struct err *e)
 {
-	struct balancer j;
-	int rc;
+	AUTO(finish) struct balancer j = balancer_of(session);
 
 	if (!nginx_conf_wanted(&session->c))
 		return 0;
-	rc = connect_host(&j, session, e);
-	if (rc == 0)
-		rc = fleet_all(&j.at.fleet, CONFIG_BALANCER, step, arg, e);
-	finish(&j);
-	return rc;
+	if (connect_host(&j, e) < 0)
+		return -1;
+	return fleet_all(&j.at.fleet, CONFIG_BALANCER, step, arg, e);
 }
 
 int load_balancer_check(struct session *session, struct err *e)
 {
-	struct balancer j;
-	int rc = connect_host(&j, session, e);
+	AUTO(finish) struct balancer j = balancer_of(session);
 
-	if (rc == 0)
-		rc = request(&j, &j.at.fleet.hosts[0], e);
-	finish(&j);
-	return rc;
+	if (connect_host(&j, e) < 0)
+		return -1;
+	return request(&j, &j.at.fleet.hosts[0], e);
 }

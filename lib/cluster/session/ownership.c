@@ -95,18 +95,11 @@ static int read_ca(struct fleet_host *h, bool include_leftover,
 int ownership_look(const struct session *session, struct fleet_host *h,
                    struct err *e)
 {
-	struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
-	struct err why = ERR_INIT;
-	int rc = 0;
+	AUTO(buf_close) struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
 
-	if (read_ca(h, false, &host_ca, &why) == 0) {
-		rc = check_ca(session, h, &host_ca, e);
-	} else if (why.kind != ERR_MISSING) {
-		*e = why;
-		rc = -1;
-	}
-	buf_close(&host_ca);
-	return rc;
+	if (read_ca(h, false, &host_ca, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	return check_ca(session, h, &host_ca, e);
 }
 
 static int check(struct fleet_host *h, void *arg, struct err *e)
@@ -144,23 +137,16 @@ int ownership_verify(const struct session *session, struct fleet_host *h,
                      bool *out_ours, struct err *e)
 {
 	AUTO(buf_close) struct buf host_ca = BUF_INIT(BUF_MAX_TEXT);
-	struct err why = ERR_INIT;
+	int rc;
 
 	if (check_kubeadm(session, h, e) < 0)
 		return -1;
-	if (read_ca(h, true, &host_ca, &why) < 0 && why.kind == ERR_MISSING) {
-		why = (struct err)ERR_INIT;
-		(void)!file_sync_read_host(h, config_prefix(&session->c),
-		                           OWNERSHIP_CA, &host_ca, &why);
-	}
-	if (why.kind == ERR_MISSING) {
-		*out_ours = false;
-		return 0;
-	}
-	if (why.kind != ERR_NONE) {
-		*e = why;
+	rc = read_ca(h, true, &host_ca, e);
+	if (rc < 0 && e->kind == ERR_MISSING)
+		rc = file_sync_read_host(h, config_prefix(&session->c),
+		                         OWNERSHIP_CA, &host_ca, e);
+	if (rc < 0 && e->kind != ERR_MISSING)
 		return -1;
-	}
-	*out_ours = true;
-	return check_ca(session, h, &host_ca, e);
+	*out_ours = rc == 0;
+	return *out_ours ? check_ca(session, h, &host_ca, e) : 0;
 }

@@ -481,6 +481,31 @@ static void an_outdated_state_does_not_replace_a_secrets_key(void **state)
 
 /* ---- hosts ---- */
 
+/* An upgrade needs the new image when the first API server is replaced. */
+static void pulls_the_image_of_the_load_balancer(void **state)
+{
+#define BALANCER "load_balancer: {host: 192.0.2.1, port: 8443}\n"
+	(void)state;
+	scenario_configure("ce ce ce w", BALANCER);
+	scenario_expect(UP, 0, "lifeboat-balancer creating");
+	scenario_configure("ce ce ce w", BALANCER
+	                   "system_images: {kubernetes_services_sidecar: "
+	                   "'absent:1'}\n"
+	                   "services: {kube-api: {extra_args: {v: 3}}}\n");
+	scenario_expect(UP, 0, "lifeboat-balancer replacing");
+#undef BALANCER
+}
+
+/* An interrupted removal leaves such a host, because the kubelet goes first. */
+static void remove_recognizes_a_host_without_a_kubelet(void **state)
+{
+	(void)state;
+	world.lock_quorum = 0;
+	*world_container(&world.hosts[0], "kubelet") = (struct process){ 0 };
+	scenario_expect("cluster remove --force", 0, "the cluster is removed");
+	assert_null(world_container(&world.hosts[0], "etcd"));
+}
+
 static void reports_an_unreachable_host(void **state)
 {
 	(void)state;
@@ -589,6 +614,8 @@ int main(void)
 		SCENARIO(a_renamed_node_keeps_its_host),
 		SCENARIO(a_removed_host_of_another_cluster_is_not_cleaned),
 		SCENARIO(an_outdated_state_does_not_replace_a_secrets_key),
+		SCENARIO(pulls_the_image_of_the_load_balancer),
+		SCENARIO(remove_recognizes_a_host_without_a_kubelet),
 		SCENARIO(reports_an_unreachable_host),
 		SCENARIO(reports_a_host_whose_programs_cannot_be_checked),
 		SCENARIO(removes_the_keys_of_a_lost_role),

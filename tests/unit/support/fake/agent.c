@@ -427,7 +427,7 @@ int agent_serve(struct program *p)
 	if (is(command, "custom"))
 		buf_puts(&p->output, "[]");
 	else if (!is(command, "reach") && !is(command, "host") &&
-	         !is(p->name, "sh"))
+	         !is(p->name, "sh") && !is(p->name, "nginx"))
 		world_violate("unknown program %s %s", p->name, command);
 	return 0;
 }

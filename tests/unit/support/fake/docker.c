@@ -314,7 +314,7 @@ static int change(struct request *r, struct process *p, const char *verb)
 		if (world_container(r->host, name) != NULL)
 			return 409;
 		p->name = world_text("%s", name);
-	} else {
+	} else if (!starts_with(verb, "kill?signal=HUP")) {
 		world_violate("unknown Docker request %s", r->path);
 	}
 	return 200;
@@ -351,12 +351,14 @@ static int serve_container(struct request *r, const char *name,
 
 /* ---- requests ---- */
 
-/* A host has all images except Lifeboat's own. */
+/* A host has all images except Lifeboat's own and those named "absent". */
 static int serve_image(struct request *r)
 {
 	bool own = strstr(r->path, "lifeboat") != NULL &&
 	           strstr(r->path, "lifeboat-probe") == NULL;
 
+	if (strstr(r->path, "absent") != NULL && strcmp(r->method, "GET") == 0)
+		return 404;
 	if (own && strcmp(r->method, "GET") != 0)
 		r->host->has_image = strcmp(r->method, "POST") == 0;
 	else if (own && !r->host->has_image)
