@@ -47,17 +47,13 @@ static const struct cli_opt opts[] = {
 static int write_file(const struct adopt_flags *s, const char *file,
                       struct err *e)
 {
-	struct adopt_api found = ADOPT_API_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	int rc = adopt_api_read(&found, s->kubeconfig, e);
+	AUTO(adopt_api_clear) struct adopt_api found = ADOPT_API_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 
-	if (rc == 0)
-		rc = adopt_file_print(&found, s->ssh_user, &text, e);
-	if (rc == 0)
-		rc = atomic_file_save(file, &text, 0600, false, e);
-	file_wipe(&text);
-	adopt_api_clear(&found);
-	return rc;
+	if (adopt_api_read(&found, s->kubeconfig, e) < 0 ||
+	    adopt_file_print(&found, s->ssh_user, &text, e) < 0)
+		return -1;
+	return atomic_file_save(file, &text, 0600, false, e);
 }
 
 /* ---- the keys ---- */
@@ -121,7 +117,7 @@ static int read_keys(struct session *session, struct fleet_host *h,
  * Lifeboat manages. Lifeboat would overwrite it and lose the keys in it. */
 static int check_secrets(struct fleet_host *h, struct err *e)
 {
-	struct observed api = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed api = OBSERVED_INIT;
 	int rc = component_read(h, "kube-apiserver", &api, e);
 	const char *file = rc < 0 ? NULL : strvec_get(
 		&api.list[0].args, "--encryption-provider-config");
@@ -130,7 +126,6 @@ static int check_secrets(struct fleet_host *h, struct err *e)
 	    == 0)
 		rc = err_set(e, ERR_REFUSED, "Lifeboat would overwrite %s: "
 		             "rename the file first", file);
-	observed_clear(&api);
 	return rc;
 }
 
@@ -194,18 +189,17 @@ static int add_flag(const struct session *session, const struct fleet_host *h,
 static int read_flags(const struct session *session, struct fleet_host *h,
                       struct strvec *out, struct err *e)
 {
-	struct observed kubelet = OBSERVED_INIT;
-	struct desired d = { .count = 0 };
-	int rc = component_read(h, "kubelet", &kubelet, e);
+	AUTO(observed_clear) struct observed kubelet = OBSERVED_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 
-	if (rc == 0)
-		rc = desired_node(&session->c, &session->k, h->number, &d, e);
-	for (size_t i = 1; rc == 0 && i < kubelet.list[0].args.count; i++)
-		rc = add_flag(session, h, desired_find(&d, "kubelet"),
-		              kubelet.list[0].args.list[i], out, e);
-	desired_clear(&d);
-	observed_clear(&kubelet);
-	return rc;
+	if (component_read(h, "kubelet", &kubelet, e) < 0 ||
+	    desired_node(&session->c, &session->k, h->number, &d, e) < 0)
+		return -1;
+	for (size_t i = 1; i < kubelet.list[0].args.count; i++)
+		if (add_flag(session, h, desired_find(&d, "kubelet"),
+		             kubelet.list[0].args.list[i], out, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* A node that is added later gets the shared flags. */
@@ -282,12 +276,11 @@ static void put_with_flags(struct edit *j, const struct yaml_node *map,
 static int print(const struct config *c, const struct strvec *by_node,
                  struct buf *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct edit j = {
 		.c = c, .by_node = by_node, .o = JSONOUT_INIT(&text, 0),
 	};
-	struct json *all = NULL;
-	int rc;
+	AUTO_JSON struct json *all = NULL;
 
 	jsonout_object(&j.o, NULL);
 	put_with_flags(&j, yaml_root(c->file), "nodes",
@@ -301,23 +294,18 @@ static int print(const struct config *c, const struct strvec *by_node,
 	}
 	jsonout_end(&j.o);
 	jsonout_end(&j.o);
-	rc = buf_check(&text, e) < 0 ? -1 : json_parse_buf(&all, &text, e);
-	if (rc == 0) {
-		yamlout_json(out, all, NULL);
-		rc = buf_check(out, e);
-	}
-	json_free(all);
-	file_wipe(&text);
-	return rc;
+	if (buf_check(&text, e) < 0 || json_parse_buf(&all, &text, e) < 0)
+		return -1;
+	yamlout_json(out, all, NULL);
+	return buf_check(out, e);
 }
 
 static int rewrite(const struct session *session, const struct strvec *by_node,
                    struct err *e)
 {
-	struct buf old = BUF_INIT(BUF_MAX_CONFIG);
-	struct buf new = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf new = BUF_INIT(BUF_MAX_CONFIG);
 	char backup[PATH_MAX];
-	int rc = 0;
 
 	(void)snprintf(backup, sizeof(backup), "%.4000s.orig", session->file);
 	/* The original is saved first, and replaces no earlier copy. */
@@ -328,13 +316,10 @@ static int rewrite(const struct session *session, const struct strvec *by_node,
 	    file_read(session->file, &old, e) < 0 ||
 	    atomic_file_save(backup, &old, 0600, false, e) < 0 ||
 	    atomic_file_save(session->file, &new, 0600, true, e) < 0)
-		rc = -1;
-	else
-		reporter_change(&session->events, NULL, session->file,
-		                "adding the kubelets' flags");
-	file_wipe(&old);
-	file_wipe(&new);
-	return rc;
+		return -1;
+	reporter_change(&session->events, NULL, session->file,
+	                "adding the kubelets' flags");
+	return 0;
 }
 
 /* Add the flags that `up` would otherwise drop or change to the session's
@@ -368,32 +353,28 @@ static int import_keys(const struct adopt_flags *s, const char *file,
 		.accept_new = s->cluster.accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
-	struct session session = SESSION_INIT;
+	AUTO(session_close) struct session session = SESSION_INIT;
 	struct fleet_host *etcd_host = NULL;
 	char path[STATE_FILE_PATH] = "";
 	bool changed = false;
-	int rc = session_read(&session, file, e);
 
 	session.events.json = s->json;
-	if (rc == 0)
-		rc = session_connect(&session, &o, e);
-	if (rc == 0 && fleet_failure(&session.fleet, ~0U, e) < 0)
-		rc = err_wrap(e, "each host needs sshd, and Docker or sudo");
-	for (size_t i = 0; rc == 0 && etcd_host == NULL &&
-	     i < session.fleet.count; i++)
+	if (session_read(&session, file, e) < 0 ||
+	    session_connect(&session, &o, e) < 0)
+		return -1;
+	if (fleet_failure(&session.fleet, ~0U, e) < 0)
+		return err_wrap(e, "each host needs sshd, and Docker or sudo");
+	for (size_t i = 0; etcd_host == NULL && i < session.fleet.count; i++)
 		if ((session.c.nodes[i].roles & CONFIG_ETCD) != 0)
 			etcd_host = &session.fleet.hosts[i];
-	if (rc == 0 && etcd_host == NULL)
-		rc = err_set(e, ERR_USAGE, "no node has the etcd role");
-	if (rc == 0 && (check_secrets(etcd_host, e) < 0 ||
-	                read_keys(&session, etcd_host, e) < 0 ||
-	                adopt_kubelet_keep_flags(&session, e) < 0 ||
-	                custom_files_collect(&session, &changed, e) < 0))
-		rc = -1;
-	if (rc == 0)
-		rc = session_settle(&session, CERT_RSA_2048, path, e);
-	session_close(&session);
-	return rc;
+	if (etcd_host == NULL)
+		return err_set(e, ERR_USAGE, "no node has the etcd role");
+	if (check_secrets(etcd_host, e) < 0 ||
+	    read_keys(&session, etcd_host, e) < 0 ||
+	    adopt_kubelet_keep_flags(&session, e) < 0 ||
+	    custom_files_collect(&session, &changed, e) < 0)
+		return -1;
+	return session_settle(&session, CERT_RSA_2048, path, e);
 }
 
 /* ---- the command ---- */
@@ -428,13 +409,10 @@ static int cmd_adopt(struct cli *cli)
 {
 	const struct adopt_flags *s = cli->options;
 	const char *file = s->cluster.file;
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
-	int rc = state_file_lock(file, &lock, &e) < 0 ? -1
-	        : adopt(cli->options, file, &e);
 
-	lock_drop(&lock);
-	if (rc < 0)
+	if (state_file_lock(file, &lock, &e) < 0 || adopt(s, file, &e) < 0)
 		return cli_fail(&e);
 	if (s->json) {
 		reporter_end(&(struct reporter){ .json = true }, NULL, "done");

@@ -31,8 +31,7 @@ static const struct yaml_node *find(const struct client *j, const char *kind,
 	char key[16];
 
 	(void)snprintf(key, sizeof(key), "%ss", kind);
-	n = yaml_get(yaml_root(j->yaml), key);
-	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
+	for (n = yaml_first(yaml_root(j->yaml), key); n != NULL; n = n->next)
 		if (strcmp(config_text_in(n, "name", ""), name) == 0)
 			return yaml_get(n, kind);
 	return NULL;
@@ -99,45 +98,40 @@ static int log_in(struct client *j, struct err *e)
 static int get(const struct client *j, const char *path, struct json **out,
                struct err *e)
 {
-	struct buf body = BUF_INIT(BODY_MAX);
+	AUTO(buf_close) struct buf body = BUF_INIT(BODY_MAX);
 	char url[1200];
 	struct http_call c = {
 		.url = url, .on_data = buf_collect, .arg = &body,
 		.idle_ms = wait_ms(WAIT_API_CHANGE),
 	};
-	int rc;
 
 	(void)snprintf(url, sizeof(url), "%.*s%s",
 	               8 + (int)strcspn(j->server + 8, "/"), j->server, path);
-	rc = http_run(j->http, &c, interrupt_by_signal(), e);
-	if (rc == 0 && c.status == 200)
-		rc = json_parse(out, body.len == 0 ? "" : body.data,
-		                body.len, body.max, e);
-	else if (rc == 0 && c.status != 404)
-		rc = err_set(e, ERR_REMOTE, "%.100s returned HTTP %d for %s: "
-		             "check that '%s' has administrator rights",
-		             j->server, c.status, path,
-		             j->file);
-	buf_close(&body);
-	return rc;
+	if (http_run(j->http, &c, interrupt_by_signal(), e) < 0)
+		return -1;
+	if (c.status == 200)
+		return json_parse(out, body.len == 0 ? "" : body.data, body.len,
+		                  body.max, e);
+	if (c.status == 404)
+		return 0;
+	return err_set(e, ERR_REMOTE, "%.100s returned HTTP %d for %s: check "
+	               "that '%s' has administrator rights", j->server,
+	               c.status, path, j->file);
 }
 
 static int get_yaml(const struct client *j, const char *name, const char *key,
                     struct yaml **out, struct err *e)
 {
-	struct json *map = NULL;
+	AUTO_JSON struct json *map = NULL;
 	const char *text;
 	char path[100];
-	int rc;
 
 	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "configmaps/%s",
 	               name);
-	rc = get(j, path, &map, e);
+	if (get(j, path, &map, e) < 0)
+		return -1;
 	text = json_text(json_member(json_member(map, "data"), key));
-	if (text != NULL)
-		rc = yaml_parse(out, name, text, strlen(text), e);
-	json_free(map);
-	return rc;
+	return text == NULL ? 0 : yaml_parse(out, name, text, strlen(text), e);
 }
 
 static int read_all(const struct client *j, struct adopt_api *out,

@@ -85,7 +85,7 @@ static const struct json *begin_service(const struct adopt_api *a,
 /* cluster_dns_server becomes a flag, which would hide the other servers. */
 static void put_more_dns(const struct yaml_node *dns, struct jsonout *o)
 {
-	struct buf all = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_LINE);
 
 	if (dns == NULL || dns->first == NULL || dns->first->next == NULL)
 		return;
@@ -97,7 +97,6 @@ static void put_more_dns(const struct yaml_node *dns, struct jsonout *o)
 	jsonout_object(o, "extra_args");
 	put_given(o, "cluster-dns", all.data);
 	jsonout_end(o);
-	buf_close(&all);
 }
 
 static void put_kubelet(const struct adopt_api *a, struct jsonout *o)
@@ -275,17 +274,13 @@ static int put_all(const struct adopt_api *a, const char *user,
 int adopt_file_print(const struct adopt_api *a, const char *user,
                      struct buf *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	struct json *j = NULL;
-	int rc = put_all(a, user, &o, e) < 0 || buf_check(&text, e) < 0 ? -1
-	         : json_parse_buf(&j, &text, e);
+	AUTO_JSON struct json *j = NULL;
 
-	if (rc == 0) {
-		yamlout_json(out, j, NULL);
-		rc = buf_check(out, e);
-	}
-	json_free(j);
-	buf_close(&text);
-	return rc;
+	if (put_all(a, user, &o, e) < 0 || buf_check(&text, e) < 0 ||
+	    json_parse_buf(&j, &text, e) < 0)
+		return -1;
+	yamlout_json(out, j, NULL);
+	return buf_check(out, e);
 }

@@ -157,7 +157,7 @@ static int check_encryption(const struct config *c, const struct state *s,
                             struct diag *n, struct err *e)
 {
 	struct custom_files_plan_request r = CUSTOM_FILES_PLAN_REQUEST_INIT;
-	struct k8s_release k = K8S_RELEASE_INIT;
+	AUTO(k8s_release_close) struct k8s_release k = K8S_RELEASE_INIT;
 	int rc;
 
 	if (n->errors > 0 || state_custom_files_encryption(&s->files) != NULL ||
@@ -174,7 +174,6 @@ static int check_encryption(const struct config *c, const struct state *s,
 		         "the cluster state, so Secrets cannot be recovered "
 		         "from a snapshot: run 'lifeboat cluster up'",
 		         r.encryption);
-	k8s_release_close(&k);
 	return rc;
 }
 
@@ -197,7 +196,7 @@ static int check_keys(const char *file, const struct config *c, struct diag *n,
                       struct err *e)
 {
 	int64_t soon = clock_wall_ns() / CLOCK_NS + SOON_S;
-	struct state s = STATE_INIT;
+	AUTO(state_clear) struct state s = STATE_INIT;
 	char path[4096], day[CLOCK_TEXT];
 	int rc;
 
@@ -221,25 +220,23 @@ static int check_keys(const char *file, const struct config *c, struct diag *n,
 		         info.until > soon - SOON_S ? "expires" : "expired",
 		         day);
 	}
-	rc = check_encryption(c, &s, n, e);
-	state_clear(&s);
-	return rc;
+	return check_encryption(c, &s, n, e);
 }
 
 static int check_custom_files(struct session *session, struct diag *n,
                               struct err *e)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
-		struct strvec outdated = STRVEC_INIT, problems = STRVEC_INIT;
+	for (size_t i = 0; i < session->fleet.count; i++) {
+		AUTO(strvec_clear) struct strvec outdated = STRVEC_INIT;
+		AUTO(strvec_clear) struct strvec problems = STRVEC_INIT;
 		struct fleet_host *h = &session->fleet.hosts[i];
 
 		/* The preflight checks have already reported unreachable and
 		 * failed hosts. */
 		if (!h->up || h->err.kind != ERR_NONE)
 			continue;
-		rc = custom_files_check(h, session, &outdated, &problems, e);
+		if (custom_files_check(h, session, &outdated, &problems, e) < 0)
+			return -1;
 		for (size_t k = 0; k < outdated.count; k++)
 			diag_add(n, DIAG_WARNING, 0, 0, h->node->address,
 			         "%s: run 'lifeboat cluster up'",
@@ -247,10 +244,8 @@ static int check_custom_files(struct session *session, struct diag *n,
 		for (size_t k = 0; k < problems.count; k++)
 			diag_add(n, DIAG_WARNING, 0, 0, h->node->address, "%s",
 			         problems.list[k]);
-		strvec_clear(&outdated);
-		strvec_clear(&problems);
 	}
-	return rc;
+	return 0;
 }
 
 /* Check the hosts for the version and engine that `up` would use. */

@@ -101,29 +101,24 @@ static int cmd_defrag(struct cli *cli)
 		.stop = interrupt_by_signal(),
 		.changes = !s->dry_run,
 	};
-	struct session session = SESSION_INIT;
-	struct defrag d = {
+	AUTO(session_close) struct session session = SESSION_INIT;
+	AUTO(defrag_close) struct defrag d = {
 		.events = &session.events, .dry_run = s->dry_run,
 		.snapshot = s->skip_snapshot ? NULL : save, .arg = &session,
 		.free_space = free_space, .host_root = "off",
 	};
 	struct err e = ERR_INIT;
-	int rc;
 
 	session.events.json = s->json;
-	rc = session_open(&session, s->cluster.file, &o, &e);
-	if (rc == 0)
-		rc = add_members(&d, &session, &e);
-	if (rc == 0)
-		rc = defrag_run(&d, &e);
-	if (rc == 0 && s->json)
+	if (session_open(&session, s->cluster.file, &o, &e) < 0 ||
+	    add_members(&d, &session, &e) < 0 || defrag_run(&d, &e) < 0)
+		return cli_fail(&e);
+	if (s->json)
 		reporter_end(&session.events, s->dry_run ? "dry run" : NULL,
 		             "done");
-	else if (rc == 0)
+	else
 		(void)printf("%s\n", d.summary);
-	defrag_close(&d);
-	session_close(&session);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return 0;
 }
 
 /* `lifeboat defrag` with a cluster.yml. */

@@ -39,7 +39,7 @@ static const struct cli_opt opts[] = {
 static int verify_copy(const struct atomic_file *file, const char *name,
                        struct err *e)
 {
-	struct verify_report report = VERIFY_REPORT_INIT;
+	AUTO(verify_clear) struct verify_report report = VERIFY_REPORT_INIT;
 	const struct verify_options options = {
 		.spill_dir = tempfile_dir(), .stop = interrupt_flag(),
 	};
@@ -48,7 +48,6 @@ static int verify_copy(const struct atomic_file *file, const char *name,
 	if (rc == 0 && !report.ok)
 		rc = err_set(e, ERR_CORRUPT, "snapshot '%s' is %s, and was not "
 		             "saved", name, verdict_word(report.verdict));
-	verify_clear(&report);
 	return rc;
 }
 
@@ -90,26 +89,23 @@ static int save(const struct snapshot_file *from, const char *output,
                 bool json, struct err *e)
 {
 	char path[PATH_MAX];
-	struct atomic_file to = ATOMIC_FILE_INIT;
-	int fd, rc = -1;
+	AUTO(atomic_file_close) struct atomic_file to = ATOMIC_FILE_INIT;
+	int fd, rc;
 
 	if (snapshot_file_open(from, NULL, &fd, e) < 0)
 		return 1;
 	output_path(output, from->name, path);
-	if (atomic_file_open_path(&to, path, 0600, e) < 0 ||
-	    snapshot_file_copy(fd, &to, e) < 0)
-		goto out;
-	if (verify_copy(&to, from->label, e) < 0) {
-		rc = 1;
-		goto out;
-	}
-	if (atomic_file_publish_as(&to, to.name, e) < 0)
-		goto out;
-	rc = report(from, path, to.size, json, e);
-out:
-	atomic_file_close(&to);
+	rc = atomic_file_open_path(&to, path, 0600, e);
+	if (rc == 0)
+		rc = snapshot_file_copy(fd, &to, e);
 	(void)close(fd);
-	return rc;
+	if (rc < 0)
+		return -1;
+	if (verify_copy(&to, from->label, e) < 0)
+		return 1;
+	if (atomic_file_publish_as(&to, to.name, e) < 0)
+		return -1;
+	return report(from, path, to.size, json, e);
 }
 
 static int fetch(const struct backup_ref *ref, const char *output, bool json,

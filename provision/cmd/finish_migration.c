@@ -93,17 +93,6 @@ static void print_result(bool dry, size_t removed,
 		             "containerd\n");
 }
 
-static void report(const struct session *session, bool dry, size_t removed,
-                   const struct docker_exit *docker)
-{
-	if (session->events.json)
-		reporter_end(&session->events, dry ? "dry run" : NULL,
-		             removed + docker->moved == 0 ? "unchanged"
-		             : "done");
-	else
-		print_result(dry, removed, docker);
-}
-
 static int check_confirmed(const struct finish_flags *s, struct err *e)
 {
 	if (s->force || s->dry_run)
@@ -123,32 +112,28 @@ static int cmd_finish_migration(struct cli *cli)
 		.changes = !s->dry_run,
 	};
 	const char *file = s->cluster.file;
-	struct session session = SESSION_INIT;
-	struct lock lock = LOCK_INIT;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	AUTO(session_close) struct session session = SESSION_INIT;
 	struct err e = ERR_INIT;
 	struct docker_exit docker = { .moved = 0 };
 	size_t count = 0;
-	int rc = check_confirmed(s, &e);
 
 	session.events.json = s->json;
 	session.may_migrate = true;
-	if (rc == 0)
-		rc = state_file_lock(file, &lock, &e);
-	if (rc == 0)
-		rc = session_open(&session, file, &o, &e) < 0
-		             ? -1
-		             : check(&session, &e);
-	if (rc == 0 && !s->dry_run)
-		rc = disable_rollback(&session, &e);
-	if (rc == 0)
-		rc = rke_cleanup_remove(&session, s->dry_run, &count, &e);
-	if (rc == 0)
-		rc = docker_exit_run(&session, s->dry_run, &docker, &e);
-	if (rc == 0)
-		report(&session, s->dry_run, count, &docker);
-	session_close(&session);
-	lock_drop(&lock);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (check_confirmed(s, &e) < 0 ||
+	    state_file_lock(file, &lock, &e) < 0 ||
+	    session_open(&session, file, &o, &e) < 0 || check(&session, &e) < 0)
+		return cli_fail(&e);
+	if ((!s->dry_run && disable_rollback(&session, &e) < 0) ||
+	    rke_cleanup_remove(&session, s->dry_run, &count, &e) < 0 ||
+	    docker_exit_run(&session, s->dry_run, &docker, &e) < 0)
+		return cli_fail(&e);
+	if (s->json)
+		reporter_end(&session.events, s->dry_run ? "dry run" : NULL,
+		             count + docker.moved == 0 ? "unchanged" : "done");
+	else
+		print_result(s->dry_run, count, &docker);
+	return 0;
 }
 
 const struct cli_cmd provision_cmd_finish_migration = {

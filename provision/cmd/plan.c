@@ -159,14 +159,13 @@ static void append_file(struct jsonout *o, const struct config *c,
 static int append_files(struct jsonout *o, const struct plan *p, size_t node,
                         const struct desired *d, struct err *e)
 {
-	struct node_files files = NODE_FILES_INIT;
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
 	int rc = node_files_list(&p->c, &p->k, node, d, &files, e);
 
 	jsonout_list(o, "files");
 	for (size_t i = 0; rc == 0 && i < files.count; i++)
 		append_file(o, &p->c, &files.list[i]);
 	jsonout_end(o);
-	node_files_clear(&files);
 	return rc;
 }
 
@@ -365,9 +364,11 @@ static void print_steps(const struct plan *p)
 /* Find the certificates that `up` would issue. */
 static int find_certs(struct plan *p, struct err *e)
 {
-	return p->no_state[0] != '\0' ? 0
-	       : pki_update(&p->state, &p->c, CERT_RSA_2048,
-	                    clock_wall_ns() / CLOCK_NS, false, &p->certs, e);
+	if (p->no_state[0] != '\0')
+		return 0;
+	pki_configure(&p->state, &p->c);
+	return pki_update(&p->state, &p->c, CERT_RSA_2048,
+	                  clock_wall_ns() / CLOCK_NS, false, &p->certs, e);
 }
 
 static void print_certs(const struct plan *p)
@@ -457,16 +458,16 @@ static void report_limits(const struct plan *p, struct jsonout *o)
 
 static int print_json(struct plan *p, struct err *e)
 {
-	struct buf text = BUF_INIT((size_t)256 << 20);
+	AUTO(buf_close) struct buf text = BUF_INIT((size_t)256 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", p->k.version.text);
 	jsonout_str(&o, "engine", engine_id_name(p->k.engine));
 	json_strvec_put(&o, "upgrades", &p->steps);
 	jsonout_list(&o, "nodes");
-	rc = each_node(p, &o, e);
+	if (each_node(p, &o, e) < 0)
+		return -1;
 	jsonout_end(&o);
 	if (p->hosts != NULL)
 		append_sum(&o, &p->sum);
@@ -475,10 +476,7 @@ static int print_json(struct plan *p, struct err *e)
 		append_left(&o, p);
 	report_limits(p, &o);
 	jsonout_end(&o);
-	if (rc == 0)
-		return cli_print(&text, e);
-	buf_close(&text);
-	return rc;
+	return cli_print(&text, e);
 }
 
 static int print_text(struct plan *p, struct err *e)
@@ -502,6 +500,24 @@ static bool changes_engine(const struct plan *p)
 	       p->k.engine != p->state.engine;
 }
 
+static int run(struct plan *p, struct err *e)
+{
+	const char *file = p->s->cluster.file;
+
+	if (validate_read(file, &p->c, e) < 0 ||
+	    k8s_release_open(&p->k, &p->c, e) < 0 ||
+	    (p->s->running != NULL &&
+	     plan_inspect_files_read(p->s->running, &p->c, &p->hosts, e) < 0) ||
+	    read_state(p, file, e) < 0)
+		return -1;
+	find_version(p, file);
+	if (find_certs(p, e) < 0 || find_left(p, e) < 0)
+		return -1;
+	if (changes_engine(p))
+		return plan_migration_print(&p->s->cluster, p->s->json, e);
+	return p->s->json ? print_json(p, e) : print_text(p, e);
+}
+
 static int cmd_plan(struct cli *cli)
 {
 	struct plan p = {
@@ -510,27 +526,8 @@ static int cmd_plan(struct cli *cli)
 		.none_left = ERR_INIT, .steps = STRVEC_INIT,
 	};
 	struct err e = ERR_INIT;
-	const char *file = p.s->cluster.file;
-	int rc = validate_read(file, &p.c, &e);
+	int rc = run(&p, &e);
 
-	if (rc == 0)
-		rc = k8s_release_open(&p.k, &p.c, &e);
-	if (rc == 0 && p.s->running != NULL)
-		rc = plan_inspect_files_read(p.s->running, &p.c, &p.hosts, &e);
-	if (rc == 0)
-		rc = read_state(&p, file, &e);
-	if (rc == 0) {
-		find_version(&p, file);
-		if (p.no_state[0] == '\0')
-			pki_configure(&p.state, &p.c);
-		rc = find_certs(&p, &e);
-	}
-	if (rc == 0)
-		rc = find_left(&p, &e);
-	if (rc == 0 && changes_engine(&p))
-		rc = plan_migration_print(&p.s->cluster, p.s->json, &e);
-	else if (rc == 0)
-		rc = p.s->json ? print_json(&p, &e) : print_text(&p, &e);
 	plan_inspect_files_clear(p.hosts, &p.c);
 	state_clear(&p.state);
 	pki_changes_clear(&p.certs);

@@ -1,6 +1,5 @@
 /* plan_inspect_files.c - read the saved `docker inspect` output that `cluster
- * plan
- * --running` names, and match each file to a node. */
+ * plan --running` names, and match each file to a node. */
 #include "provision/cmd/plan_inspect_files.h"
 
 #include <dirent.h>
@@ -101,44 +100,31 @@ static int refuse_unknown(const char *file, const struct observed *r,
 	                file);
 }
 
-/* Record that the containers `r`, read from `file`, run on `node`. */
-static int assign(struct plan_host *hosts, const struct config *c, int node,
-                  const char *file, struct observed *r, struct err *e)
-{
-	if (node == NO_NODE)
-		node = guess_node(c, r);
-	if (node == NO_NODE)
-		return refuse_unknown(file, r, e);
-	if (hosts[node].file != NULL)
-		return err_set(e, ERR_USAGE,
-		               "'%s' and '%s' both describe the node %s",
-		               hosts[node].file, file,
-		               c->nodes[node].address);
-	hosts[node].file = strdup(file);
-	if (hosts[node].file == NULL)
-		return err_nomem(e);
-	hosts[node].running = *r;
-	*r = (struct observed)OBSERVED_INIT;
-	return 0;
-}
-
+/* Read the containers of `node`, or of the node that they identify. */
 static int read_host(struct plan_host *hosts, const struct config *c, int node,
                      const char *file, struct err *e)
 {
-	struct buf text = BUF_INIT(OBSERVED_TEXT_MAX);
-	struct observed r = OBSERVED_INIT;
-	int rc = file_read(file, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(OBSERVED_TEXT_MAX);
+	AUTO(observed_clear) struct observed r = OBSERVED_INIT;
 
-	if (rc == 0) {
-		rc = observed_read(&r, text.data, text.len, e);
-		if (rc < 0)
-			(void)err_wrap(e, "'%s'", file);
-	}
-	if (rc == 0)
-		rc = assign(hosts, c, node, file, &r, e);
-	observed_clear(&r);
-	buf_close(&text);
-	return rc;
+	if (file_read(file, &text, e) < 0)
+		return -1;
+	if (observed_read(&r, text.data, text.len, e) < 0)
+		return err_wrap(e, "'%s'", file);
+	if (node == NO_NODE)
+		node = guess_node(c, &r);
+	if (node == NO_NODE)
+		return refuse_unknown(file, &r, e);
+	if (hosts[node].file != NULL)
+		return err_set(e, ERR_USAGE,
+		               "'%s' and '%s' both describe the node %s",
+		               hosts[node].file, file, c->nodes[node].address);
+	hosts[node].file = strdup(file);
+	if (hosts[node].file == NULL)
+		return err_nomem(e);
+	hosts[node].running = r;
+	r = (struct observed)OBSERVED_INIT;
+	return 0;
 }
 
 static int is_json(const struct dirent *d)

@@ -10,6 +10,7 @@
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/precheck.h"
 #include "util/base/interrupt.h"
+#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
 /* ---- the steps ---- */
@@ -38,7 +39,7 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
 	const char *runtime =
 		kubeadm_is_docker(runtime_switch_of(cluster, host->node))
 		? "Docker" : "containerd";
-	struct desired d = { .count = 0 };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	int rc = desired_node(&session->c, &session->k, host->number, &d, e);
 
 	for (size_t i = 0; rc == 0 && i < d.count; i++)
@@ -51,7 +52,6 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
 		           runtime);
 	else if (host->up)
 		strvec_add(out, "its pods keep running in %s", runtime);
-	desired_clear(&d);
 	return rc < 0 ? -1 : strvec_check(out, e);
 }
 
@@ -74,57 +74,29 @@ static void list_for_all(const struct migrate *h, struct strvec *out)
 
 /* ---- output ---- */
 
-/* Print lines under a heading, or with `o` write them as "steps". */
-static void put_steps(const char *heading, struct strvec *steps,
-                      struct jsonout *o)
+static void print_steps(const char *heading, const struct strvec *steps)
 {
-	if (o != NULL)
-		jsonout_list(o, "steps");
-	else
-		(void)printf("%s\n", heading);
+	(void)printf("%s\n", heading);
 	for (size_t i = 0; i < steps->count; i++)
-		if (o != NULL)
-			jsonout_str(o, NULL, steps->list[i]);
-		else
-			(void)printf("  %s\n", steps->list[i]);
-	if (o != NULL)
-		jsonout_end(o);
-	strvec_clear(steps);
-}
-
-static int put_hosts(const struct migrate *h, struct jsonout *o, struct err *e)
-{
-	const struct fleet *f = &h->session->fleet;
-	struct strvec steps = STRVEC_INIT;
-	int rc = 0;
-
-	list_for_all(h, &steps);
-	put_steps(h->way == MIGRATE_TO_KUBEADM
-	                  ? "migration from RKE to kubeadm"
-	                  : "rollback from kubeadm to RKE",
-	          &steps, o);
-	if (o != NULL)
-		jsonout_list(o, "hosts");
-	for (size_t i = 0; rc == 0 && i < f->count; i++) {
-		if (o != NULL) {
-			jsonout_object(o, NULL);
-			jsonout_str(o, "address", f->hosts[i].node->address);
-		}
-		rc = list_steps(h, &f->hosts[i], &steps, e);
-		put_steps(f->hosts[i].node->address, &steps, o);
-		if (o != NULL)
-			jsonout_end(o);
-	}
-	if (o != NULL)
-		jsonout_end(o);
-	return rc;
+		(void)printf("  %s\n", steps->list[i]);
 }
 
 static int print_text(const struct migrate *h, const struct diag *notes,
                       struct err *e)
 {
-	if (put_hosts(h, NULL, e) < 0)
-		return -1;
+	const struct fleet *f = &h->session->fleet;
+	AUTO(strvec_clear) struct strvec steps = STRVEC_INIT;
+
+	list_for_all(h, &steps);
+	print_steps(h->way == MIGRATE_TO_KUBEADM
+	            ? "migration from RKE to kubeadm"
+	            : "rollback from kubeadm to RKE", &steps);
+	for (size_t i = 0; i < f->count; i++) {
+		strvec_clear(&steps);
+		if (list_steps(h, &f->hosts[i], &steps, e) < 0)
+			return -1;
+		print_steps(f->hosts[i].node->address, &steps);
+	}
 	for (size_t i = 0; i < notes->count; i++)
 		(void)printf("%s: %s: %s\n", diag_word(notes->items[i].level),
 		             notes->items[i].path, notes->items[i].text);
@@ -136,17 +108,28 @@ static int print_text(const struct migrate *h, const struct diag *notes,
 static int print_json(const struct migrate *h, const struct diag *notes,
                       struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
+	const struct fleet *f = &h->session->fleet;
+	AUTO(strvec_clear) struct strvec steps = STRVEC_INIT;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", h->session->k.version.text);
 	jsonout_str(&o, "engine", engine_id_name(h->session->k.engine));
 	jsonout_object(&o, "handover");
-	if (put_hosts(h, &o, e) < 0) {
-		buf_close(&text);
-		return -1;
+	list_for_all(h, &steps);
+	json_strvec_put(&o, "steps", &steps);
+	jsonout_list(&o, "hosts");
+	for (size_t i = 0; i < f->count; i++) {
+		strvec_clear(&steps);
+		if (list_steps(h, &f->hosts[i], &steps, e) < 0)
+			return -1;
+		jsonout_object(&o, NULL);
+		jsonout_str(&o, "address", f->hosts[i].node->address);
+		json_strvec_put(&o, "steps", &steps);
+		jsonout_end(&o);
 	}
+	jsonout_end(&o);
 	diag_put(notes, "notes", &o);
 	jsonout_end(&o);
 	jsonout_end(&o);

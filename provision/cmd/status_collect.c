@@ -3,10 +3,12 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "backup/source/location.h"
 #include "cluster/certs/pki.h"
 #include "cluster/config/nginx_conf.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/kube/system_pods.h"
 #include "cluster/members/member.h"
@@ -20,43 +22,70 @@
 
 /* ---- hosts ---- */
 
-static int compare(const struct session *session, struct fleet_host *h,
-                   const struct desired_container *want,
-                   struct status_container *out, struct err *e)
+/* Compare the certificates of the components `d` with the cluster state. A
+ * missing file is ignored, and one that is not a certificate fails with
+ * ERR_CORRUPT. Nothing is compared under the RKE engine. */
+static int read_host_certs(struct fleet_host *h, const struct session *s,
+                           const struct desired *d, struct host_certs *out,
+                           struct err *e)
 {
-	char digest[65];
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	const struct json *look, *found;
 
-	out->name = want->name;
-	return file_contents_digest(&session->contents, &session->c,
-	                            &session->k, h->number, want, digest, e) < 0
-	               ? -1
-	               : deploy_compare(session, h, want, digest, &out->verdict,
-	                                e);
+	if (kubeadm_host_look(h, &look, e) < 0 ||
+	    node_files_list(&s->c, &s->k, h->number, d, &files, e) < 0)
+		return -1;
+	found = json_member(look, "certificates");
+	for (size_t i = 0; i < files.count; i++) {
+		const struct node_files_entry *f = &files.list[i];
+		const struct buf *wanted = file_contents_of(&s->contents, f);
+		const char *pem = json_text(json_member(found, f->path));
+		struct cert_info is;
+
+		if (f->kind != NODE_FILES_CERT || wanted == NULL ||
+		    wanted->len == 0 || pem == NULL ||
+		    strcmp(wanted->data, pem) == 0)
+			continue;
+		if (cert_read(pem, strlen(pem), &is, e) < 0)
+			return err_wrap(e, "%s", f->path);
+		if (out->replaced++ == 0 || is.until < out->first_end) {
+			out->first_end = is.until;
+			STR_COPY(out->first_path, f->path);
+		}
+	}
+	return 0;
 }
 
 static int collect_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct status_collect *l = arg;
 	struct status_host *own = &l->hosts[h->number];
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&l->session.c, &l->session.k, h->number, &d, e);
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	const struct session *s = &l->session;
+	char digest[65];
 
-	for (size_t i = 0; rc == 0 && i < d.count; i++) {
-		if (d.list[i].kind == DESIRED_DAEMON_SET)
+	if (desired_node(&s->c, &s->k, h->number, &d, e) < 0)
+		return -1;
+	for (size_t i = 0; i < d.count; i++) {
+		const struct desired_container *want = &d.list[i];
+		struct status_container *out = &own->containers[own->count];
+
+		if (want->kind == DESIRED_DAEMON_SET)
 			continue;
-		rc = compare(&l->session, h, &d.list[i],
-		             &own->containers[own->count], e);
-		own->count += rc == 0;
+		out->name = want->name;
+		if (file_contents_digest(&s->contents, &s->c, &s->k, h->number,
+		                         want, digest, e) < 0 ||
+		    deploy_compare(s, h, want, digest, &out->verdict, e) < 0)
+			return -1;
+		own->count++;
 	}
-	desired_clear(&d);
-	own->compared = rc == 0;
-	if (rc == 0)
-		rc = custom_files_check(h, &l->session, &own->stale_files, NULL,
-		                        e);
-	if (rc == 0)
-		rc = host_certs_read(h, &l->session, &own->certs, e);
-	return rc < 0 || (h->node->roles & CONFIG_CONTROL) == 0 ? rc
-	       : file_sync_has_ca_key(h, &l->session, &own->has_ca_key, e);
+	own->compared = true;
+	if (custom_files_check(h, s, &own->stale_files, NULL, e) < 0 ||
+	    read_host_certs(h, s, &d, &own->certs, e) < 0)
+		return -1;
+	if ((h->node->roles & CONFIG_CONTROL) == 0)
+		return 0;
+	return file_sync_has_ca_key(h, s, &own->has_ca_key, e);
 }
 
 /* A member without a readable quota only gets no early warning. */
@@ -122,13 +151,11 @@ static int ask_daemon(struct fleet_host *h, void *arg, struct err *e)
 		.directory = LOCATION_DIR,
 	};
 	struct status_collect *l = arg;
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	int rc = agent_run(h, &o, &output, e);
 
 	if (output.len > 0)
-		rc = json_parse(&l->hosts[h->number].daemon, output.data,
-		                output.len, output.max, e);
-	buf_close(&output);
+		rc = json_parse_buf(&l->hosts[h->number].daemon, &output, e);
 	return rc;
 }
 
@@ -177,13 +204,12 @@ static void add_host_certs(struct status_collect *l)
 
 static int collect_certs(struct status_collect *l, struct err *e)
 {
-	struct pki_changes stale = PKI_CHANGES_INIT;
+	AUTO(pki_changes_clear) struct pki_changes stale = PKI_CHANGES_INIT;
 	const struct state *s = &l->session.state;
 	int rc = pki_update(&l->session.state, &l->session.c, CERT_RSA_2048,
 	                    clock_wall_ns() / CLOCK_NS, false, &stale, e);
 
 	l->stale_certs = stale.count;
-	pki_changes_clear(&stale);
 	for (size_t i = 0; i < s->count && rc == 0; i++) {
 		const struct buf *pem = &s->list[i]->pair.cert;
 		struct cert_info is;

@@ -7,12 +7,19 @@
 #include "cluster/kube/nodes.h"
 #include "cluster/members/divergence.h"
 #include "cluster/plan/drift.h"
-#include "cluster/session/host_certs.h"
+#include "cluster/session/session.h"
 #include "db/etcd/etcd_cluster.h"
 
 struct status_container {
 	const char *name;
 	enum drift_verdict verdict;
+};
+
+/* The certificates on a host that are not those in the cluster state. */
+struct host_certs {
+	size_t replaced;                /* the number of such certificates */
+	char first_path[160];           /* the one that expires first */
+	int64_t first_end;              /* its expiry, in seconds since 1970 */
 };
 
 struct status_host {

@@ -232,7 +232,7 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 	int64_t now = clock_wall_ns() / CLOCK_NS, age_ms;
 	size_t asked = config_count(&l->session.c, CONFIG_ETCD);
 	size_t unknown = l->backups->unknown;
-	struct timelines t = TIMELINES_INIT;
+	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 	struct err loss = ERR_INIT;
 	char age[UNITS_TEXT];
 
@@ -241,7 +241,6 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 		err_join_hints(&loss);
 		strvec_add(out, "%s", loss.text);
 	}
-	timelines_clear(&t);
 	if (unknown > 0 && unknown == asked) {
 		strvec_add(out, "snapshots are unknown: no etcd host could be "
 		           "queried");
@@ -318,13 +317,6 @@ static void check_certs(const struct status_collect *l, struct strvec *out)
 			           l->hosts[i].certs.first_path);
 }
 
-static void check_system_pods(const struct status_collect *l,
-                              struct strvec *out)
-{
-	for (size_t i = 0; i < l->no_pods.count; i++)
-		strvec_add(out, "%s", l->no_pods.list[i]);
-}
-
 static void check_engine(const struct session *session, struct strvec *out)
 {
 	bool named = kubeadm_is_named(&session->c);
@@ -360,7 +352,8 @@ void status_problems(const struct status_collect *l, struct strvec *out)
 		check_changes(l, i, out);
 	}
 	check_engine(&l->session, out);
-	check_system_pods(l, out);
+	for (size_t i = 0; i < l->no_pods.count; i++)
+		strvec_add(out, "%s", l->no_pods.list[i]);
 	check_alarms(l, out);
 	check_unlisted(l, out);
 	check_snapshots(l, out);

@@ -66,15 +66,13 @@ static int check_hosts(const struct up *u, struct err *e)
 {
 	const struct fleet *f = &u->session.fleet;
 	unsigned etcd = fleet_count(f, CONFIG_ETCD);
-	struct err why;
 
 	if (fleet_count(f, ~0U) == f->count)
 		return 0;
-	(void)!fleet_failure(f, ~0U, &why);
 	if (u->session.state.count > 0 && fleet_count(f, CONFIG_CONTROL) > 0 &&
 	    etcd > config_count(&u->session.c, CONFIG_ETCD) / 2)
 		return 0;
-	*e = why;
+	(void)!fleet_failure(f, ~0U, e);
 	if (u->session.state.count == 0)
 		return err_hint(e, "all hosts must be reachable to create a "
 		                "cluster");
@@ -99,26 +97,24 @@ static int find_cluster(struct fleet_host *h, void *arg, struct err *e)
 	return 0;
 }
 
-/* Report and clear all findings. If one is an error, refuse with the message
- * `why`. */
+/* Report all findings. If one is an error, refuse with the message `why`. */
 static int report_findings(const struct up *u, struct diag *n, const char *why,
                            struct err *e)
 {
-	int rc = diag_finish(n, e);
-
-	for (size_t i = 0; rc == 0 && i < n->count; i++)
+	if (diag_finish(n, e) < 0)
+		return -1;
+	for (size_t i = 0; i < n->count; i++)
 		reporter_note(&u->session.events, &n->items[i]);
-	if (rc == 0 && n->errors > 0)
-		rc = err_set(e, ERR_REFUSED, "%s; nothing was changed", why);
-	diag_clear(n);
-	return rc;
+	if (n->errors > 0)
+		return err_set(e, ERR_REFUSED, "%s; nothing was changed", why);
+	return 0;
 }
 
 /* The hosts of an existing cluster get fewer checks. */
 static int preflight(struct up *u, bool exists, struct err *e)
 {
 	static const char failed[] = "these hosts failed the checks above";
-	struct diag n = DIAG_INIT;
+	AUTO(diag_clear) struct diag n = DIAG_INIT;
 
 	reporter_step(&u->session.events, "hosts");
 	/* This comes first, because preflight_running() reports the hosts on
@@ -128,10 +124,8 @@ static int preflight(struct up *u, bool exists, struct err *e)
 		preflight_kubeadm_check(&u->session.fleet, &u->session.k, false,
 		                        &n);
 	if ((exists ? preflight_running(&u->session, &n, e)
-	     : preflight_run(&u->session, false, &n, e)) < 0) {
-		diag_clear(&n);
+	     : preflight_run(&u->session, false, &n, e)) < 0)
 		return -1;
-	}
 	return report_findings(u, &n, failed, e);
 }
 
@@ -139,7 +133,7 @@ static int preflight(struct up *u, bool exists, struct err *e)
 static int begin_migration(struct up *u, struct err *e)
 {
 	struct migrate *h = &u->migration;
-	struct diag n = DIAG_INIT;
+	AUTO(diag_clear) struct diag n = DIAG_INIT;
 
 	if (migrate_find(h, &u->session, e) < 0)
 		return -1;
@@ -151,10 +145,8 @@ static int begin_migration(struct up *u, struct err *e)
 		return err_hint(e, "run 'lifeboat cluster up' to complete it");
 	}
 	if (session_log_in(&u->session, u->path, e) < 0 ||
-	    (migrate_is_new(h) && precheck_find(&u->session, &n, e) < 0)) {
-		diag_clear(&n);
+	    (migrate_is_new(h) && precheck_find(&u->session, &n, e) < 0))
 		return -1;
-	}
 	if (report_findings(u, &n, "the errors above block the migration to "
 	                    "kubeadm", e) < 0)
 		return -1;
@@ -186,16 +178,12 @@ static int check_new(struct up *u, struct err *e)
  * none. */
 static int read_keys(struct up *u, struct err *e)
 {
-	struct err why = ERR_INIT;
+	struct session *session = &u->session;
 
-	if (state_file_read(u->session.file, &u->session.state, u->path,
-	                    &why) == 0)
+	if (state_file_read(session->file, &session->state, u->path, e) == 0)
 		return 0;
 	u->path[0] = '\0';
-	if (why.kind == ERR_MISSING)
-		return 0;
-	*e = why;
-	return -1;
+	return e->kind == ERR_MISSING ? 0 : -1;
 }
 
 /* Certificate rotation can use the running version, even if it is
@@ -204,10 +192,10 @@ static int check_version(const struct up *u, struct err *e)
 {
 	const struct k8s_release *k = &u->session.k;
 
-	return u->certs != UP_KEEP && !k->assumed &&
-	                       k->source != K8S_RELEASE_GUESS
-	               ? 0
-	               : k8s_release_check(k, e);
+	if (u->certs != UP_KEEP && !k->assumed &&
+	    k->source != K8S_RELEASE_GUESS)
+		return 0;
+	return k8s_release_check(k, e);
 }
 
 /* Write the keys to the local disk before any host receives one. */
@@ -396,13 +384,6 @@ static int report_down(const struct fleet *f, size_t down, struct err *e)
 	                "reachable");
 }
 
-static int report_unschedulable(struct err *e)
-{
-	(void)err_set(e, ERR_REMOTE,
-	              "the cluster is running, but no node can start pods");
-	return err_hint(e, "run 'lifeboat cluster status' for details");
-}
-
 static int print_next_step(const struct rollout *r, struct err *e)
 {
 	char path[STATE_FILE_PATH];
@@ -423,8 +404,11 @@ int up_report(const struct rollout *r, struct err *e)
 
 	if (down > 0)
 		return report_down(&r->session->fleet, down, e);
-	if (r->no_place)
-		return report_unschedulable(e);
+	if (r->no_place) {
+		(void)err_set(e, ERR_REMOTE, "the cluster is running, but no "
+		              "node can start pods");
+		return err_hint(e, "run 'lifeboat cluster status' for details");
+	}
 	if (r->session->events.json)
 		reporter_end(&r->session->events,
 		             r->wants_network ? "no pod network" : NULL,
@@ -440,10 +424,17 @@ int up_report(const struct rollout *r, struct err *e)
 
 /* ---- the command ---- */
 
+static void close_up(struct up *u)
+{
+	migrate_clear(&u->migration);
+	session_close(&u->session);
+	lock_drop(&u->lock);
+}
+
 int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 {
 	const char *file = s->cluster.file;
-	struct up u = {
+	AUTO(close_up) struct up u = {
 		.s = s, .certs = certs, .lock = LOCK_INIT,
 		.session = SESSION_INIT, .migration = MIGRATE_INIT,
 	};
@@ -452,49 +443,41 @@ int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 		.stop = interrupt_by_signal(),
 		.changes = true,
 	};
-	int rc;
 
 	u.session.events.json = s->json;
 	u.session.may_migrate = certs == UP_KEEP;
 	u.session.removes_flags = certs == UP_KEEP;
-	rc = session_read(&u.session, file, e);
-	if (rc == 0 && u.session.c.warnings > 0)
+	if (session_read(&u.session, file, e) < 0)
+		return -1;
+	if (u.session.c.warnings > 0)
 		reporter_warn(&u.session.events, file,
 		              "the file has %zu warning%s; run 'lifeboat "
 		              "cluster check' for details",
 		              u.session.c.warnings,
 		              u.session.c.warnings == 1 ? "" : "s");
-	if (rc == 0)
-		rc = state_file_lock(file, &u.lock, e);
-	if (rc == 0)
-		rc = read_keys(&u, e);
+	if (state_file_lock(file, &u.lock, e) < 0 || read_keys(&u, e) < 0)
+		return -1;
 	/* A new cluster has no running version to fall back on. */
-	if (rc == 0 && u.session.state.count == 0)
-		rc = k8s_release_check(&u.session.k, e);
-	if (rc == 0)
-		rc = session_connect(&u.session, &o, e);
-	if (rc == 0)
-		rc = prepare_keys(&u, e);
-	if (rc == 0)
-		rc = roll_out(&u, e);
-	if (rc == 0)
-		rc = finish_secrets(&u, e);
-	if (rc == 0)
-		rc = restrict_etcd(&u, e);
-	if (rc == 0)
-		rc = back_up_files(&u, e);
-	else if (u.new_files)
-		reporter_warn(&u.session.events, "custom files",
-		              "no snapshot has their current version; run "
-		              "'lifeboat snapshot save --cluster %s' after "
-		              "the next successful 'up'", u.session.file);
-	if (rc == 0 && certs != UP_PREPARE &&
-	    certs != UP_LEARN_TOKENS && certs != UP_LEARN_SECRETS)
-		rc = up_report(&u.rollout, e);
-	migrate_clear(&u.migration);
-	session_close(&u.session);
-	lock_drop(&u.lock);
-	return rc;
+	if (u.session.state.count == 0 &&
+	    k8s_release_check(&u.session.k, e) < 0)
+		return -1;
+	if (session_connect(&u.session, &o, e) < 0 || prepare_keys(&u, e) < 0 ||
+	    roll_out(&u, e) < 0 || finish_secrets(&u, e) < 0 ||
+	    restrict_etcd(&u, e) < 0) {
+		if (u.new_files)
+			reporter_warn(&u.session.events, "custom files",
+			              "no snapshot has their current version; "
+			              "run 'lifeboat snapshot save --cluster "
+			              "%s' after the next successful 'up'",
+			              file);
+		return -1;
+	}
+	if (back_up_files(&u, e) < 0)
+		return -1;
+	if (certs == UP_PREPARE || certs == UP_LEARN_TOKENS ||
+	    certs == UP_LEARN_SECRETS)
+		return 0;
+	return up_report(&u.rollout, e);
 }
 
 static int cmd_up(struct cli *cli)

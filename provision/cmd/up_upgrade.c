@@ -9,36 +9,43 @@
 #include "cluster/plan/upgrade_path.h"
 #include "cluster/rollout/rolling_update.h"
 
-/* Use the oldest API server, so that an interrupted upgrade can still return to
- * its version. */
-static int find_running(struct session *session, struct version *out,
-                        struct err *e)
+/* Find the oldest and the newest version of a component on the hosts with
+ * `role`. Their `text` is "" if no image has a version. */
+static int find_running(struct session *session, unsigned role,
+                        const char *name, struct version *oldest,
+                        struct version *newest, struct err *e)
 {
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
+	*oldest = *newest = (struct version){ .text = "" };
+	for (size_t i = 0; i < session->fleet.count; i++) {
 		struct fleet_host *h = &session->fleet.hosts[i];
-		struct observed runs = OBSERVED_INIT;
+		AUTO(observed_clear) struct observed runs = OBSERVED_INIT;
+		bool first = oldest->text[0] == '\0';
 		struct version is;
 
-		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
+		if (!h->up || (h->node->roles & role) == 0)
 			continue;
-		if (component_read(h, "kube-apiserver", &runs, e) < 0)
-			rc = e->kind == ERR_MISSING ? 0 : -1;
-		else if (version_of_image(runs.list[0].image, &is) &&
-		         (out->text[0] == '\0' ||
-		          upgrade_path_lowers(out, &is)))
-			*out = is;
-		observed_clear(&runs);
+		if (component_read(h, name, &runs, e) < 0) {
+			if (e->kind != ERR_MISSING)
+				return -1;
+		} else if (version_of_image(runs.list[0].image, &is)) {
+			if (first || etcd_version_is_older(&is, oldest))
+				*oldest = is;
+			if (first || etcd_version_is_older(newest, &is))
+				*newest = is;
+		}
 	}
-	return rc;
+	return 0;
 }
 
 int up_upgrade_check(struct session *session, struct version *out,
                      struct err *e)
 {
-	*out = (struct version){ .text = "" };
-	if (find_running(session, out, e) < 0)
+	struct version newest;
+
+	/* Use the oldest API server, so that an interrupted upgrade can still
+	 * return to its version. */
+	if (find_running(session, CONFIG_CONTROL, "kube-apiserver", out,
+	                 &newest, e) < 0)
 		return err_wrap(e, "cannot determine the running version of "
 		                "Kubernetes");
 	if (session->state.engine == ENGINE_KUBEADM && out->text[0] != '\0' &&
@@ -62,34 +69,6 @@ int up_upgrade_check(struct session *session, struct version *out,
 }
 
 /* ---- etcd ---- */
-
-/* Find the oldest and the newest member. Their `text` stays "" if no image has
- * a version. */
-static int find_etcd(struct session *session, struct version *oldest,
-                     struct version *newest, struct err *e)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
-		struct fleet_host *h = &session->fleet.hosts[i];
-		struct observed runs = OBSERVED_INIT;
-		bool first = oldest->text[0] == '\0';
-		struct version is;
-
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
-		if (component_read(h, "etcd", &runs, e) < 0) {
-			rc = e->kind == ERR_MISSING ? 0 : -1;
-		} else if (version_of_image(runs.list[0].image, &is)) {
-			if (first || etcd_version_is_older(&is, oldest))
-				*oldest = is;
-			if (first || etcd_version_is_older(newest, &is))
-				*newest = is;
-		}
-		observed_clear(&runs);
-	}
-	return rc;
-}
 
 /* Raise kubeadm's default image to the patch release that a member runs. */
 static void keep_patch(struct session *session, const struct version *runs,
@@ -131,14 +110,14 @@ int up_upgrade_check_etcd(struct session *session, const char **out_via,
                           struct err *e)
 {
 	const struct k8s_release *k = &session->k;
-	struct version from = { .text = "" }, newest = from, to;
+	struct version from, newest, to;
 
 	*out_via = NULL;
 	if (k8s_release_check_etcd(k, &session->c, e) < 0)
 		return -1;
 	if (!version_of_image(k->images[K8S_RELEASE_ETCD], &to))
 		return 0;
-	if (find_etcd(session, &from, &newest, e) < 0)
+	if (find_running(session, CONFIG_ETCD, "etcd", &from, &newest, e) < 0)
 		return err_wrap(e, "cannot determine the running version of "
 		                "etcd");
 	if (from.text[0] == '\0')
@@ -179,48 +158,33 @@ int up_upgrade_etcd_via(struct rollout *r, const char *via, struct err *e)
 static void warn_of_lost(const struct session *session,
                          const struct version *from)
 {
-	static const struct {
-		const char *kind, *path;
-		unsigned until;         /* the last minor version that has it */
-	} all[] = {
-		{ "PodSecurityPolicy", "/apis/policy/v1beta1/"
-		  "podsecuritypolicies", 24 },
+	enum { LAST_MINOR = 24 };       /* that has PodSecurityPolicy */
+	AUTO_JSON struct json *reply = NULL;
+	struct tunnel_http_call c = {
+		.path = "/apis/policy/v1beta1/podsecuritypolicies",
+		.out = &reply,
 	};
+	struct err why = ERR_INIT;
+	const struct json *items;
 
-	for (size_t i = 0; i < COUNT(all); i++) {
-		struct json *reply = NULL;
-		struct tunnel_http_call c = {.path = all[i].path,
-		                             .out = &reply};
-		struct err why = ERR_INIT;
-		const struct json *items;
-
-		if (from->minor > all[i].until ||
-		    session->k.version.minor <= all[i].until)
-			continue;
-		if (kube_api_call(session, &c, &why) < 0)
-			reporter_warn(
-				&session->events, session->file,
-				"cannot list the %s "
-				"objects that this upgrade removes: %s",
-				all[i].kind, ERR_TEXT(&why));
-		items = json_member(reply, "items");
-		for (size_t k = 0; k < json_count(items); k++) {
-			const char *name = json_text(json_find(
-				json_item(items, k), "metadata.name"));
-
-			reporter_warn(&session->events, session->file,
-			              "%s %s will be lost: Kubernetes does not "
-			              "support this kind after 1.%u",
-			              all[i].kind, name == NULL ? "" : name,
-			              all[i].until);
-		}
-		json_free(reply);
-	}
+	if (from->minor > LAST_MINOR || session->k.version.minor <= LAST_MINOR)
+		return;
+	if (kube_api_call(session, &c, &why) < 0)
+		reporter_warn(&session->events, session->file,
+		              "cannot list the PodSecurityPolicy objects that "
+		              "this upgrade removes: %s", ERR_TEXT(&why));
+	items = json_member(reply, "items");
+	for (size_t i = 0; i < json_count(items); i++)
+		reporter_warn(&session->events, session->file,
+		              "PodSecurityPolicy %s will be lost: Kubernetes "
+		              "does not support this kind after 1.%d",
+		              json_text_at(json_item(items, i),
+		                           "metadata.name"), LAST_MINOR);
 }
 
 void up_upgrade_warn(const struct session *session, const struct version *from)
 {
-	struct strvec steps = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec steps = STRVEC_INIT;
 
 	if (from->text[0] != '\0')
 		upgrade_path_list(from, &session->k.version, &steps);
@@ -243,5 +207,4 @@ void up_upgrade_warn(const struct session *session, const struct version *from)
 					"have a second worker");
 	if (steps.count > 0)
 		warn_of_lost(session, from);
-	strvec_clear(&steps);
 }

@@ -19,32 +19,30 @@ struct request {
 static int pack(const struct session *session, size_t host, struct memtar *out,
                 struct err *e)
 {
-	struct desired d = { .list = { { .name = "snapshot" } }, .count = 1 };
-	struct node_files files = NODE_FILES_INIT;
-	int rc;
+	AUTO(desired_clear) struct desired d = {
+		.list = { { .name = "snapshot" } }, .count = 1,
+	};
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
 
 	strvec_add(&d.list[0].args, DESIRED_SNAPSHOTD);
-	rc = strvec_check(&d.list[0].args, e);
-	if (rc == 0)
-		rc = node_files_list(&session->c, &session->k, host, &d, &files,
-		                     e);
-	for (size_t i = 0; rc == 0 && i < files.count; i++) {
+	if (strvec_check(&d.list[0].args, e) < 0 ||
+	    node_files_list(&session->c, &session->k, host, &d, &files, e) < 0)
+		return -1;
+	for (size_t i = 0; i < files.count; i++) {
 		const struct node_files_entry *f = &files.list[i];
 		const struct buf *text =
 			file_contents_of(&session->contents, f);
 		const struct tar_entry p = { .mode = 0600 };
 
 		if (text == NULL)
-			rc = err_set(e, ERR_MISSING,
-			             "the cluster state has no '%s'",
-			             f->name);
-		else
-			rc = memtar_add(out, f->path + 1, &p, text->data,
-			                text->len, e);
+			return err_set(e, ERR_MISSING,
+			               "the cluster state has no '%s'",
+			               f->name);
+		if (memtar_add(out, f->path + 1, &p, text->data, text->len,
+		               e) < 0)
+			return -1;
 	}
-	node_files_clear(&files);
-	strvec_clear(&d.list[0].args);
-	return rc == 0 ? memtar_finish(out, e) : -1;
+	return memtar_finish(out, e);
 }
 
 static int take(struct fleet_host *h, void *arg, struct err *e)

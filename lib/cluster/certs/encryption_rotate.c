@@ -85,56 +85,45 @@ static int add_key(struct encryption_config *x, struct err *e)
 
 int encryption_rotate_first(struct state *s, struct err *e)
 {
-	struct encryption_config x = { .count = 0 };
-	int rc = add_key(&x, e) < 0 ? -1 : print(&x, s, e);
+	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
 
-	encryption_config_clear(&x);
-	return rc;
+	if (add_key(&x, e) < 0)
+		return -1;
+	return print(&x, s, e);
 }
 
 int encryption_rotate_begin(struct state *s, struct err *e)
 {
-	struct encryption_config x;
-	int rc = -1;
+	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
 
 	if (s->encryption_next[0] != '\0')
 		return 0;
-	if (parse(s, &x, e) == 0 && add_key(&x, e) == 0)
-		rc = print(&x, s, e);
-	if (rc == 0)
-		STR_COPY(s->encryption_next, x.keys[x.count - 1].name);
-	encryption_config_clear(&x);
-	return rc;
-}
-
-static size_t find(const struct encryption_config *x, const char *name)
-{
-	size_t i = 0;
-
-	while (i < x->count && strcmp(x->keys[i].name, name) != 0)
-		i++;
-	return i;
+	if (parse(s, &x, e) < 0 || add_key(&x, e) < 0 || print(&x, s, e) < 0)
+		return -1;
+	STR_COPY(s->encryption_next, x.keys[x.count - 1].name);
+	return 0;
 }
 
 int encryption_rotate_switch(struct state *s, struct err *e)
 {
-	struct encryption_config x;
-	int rc = parse(s, &x, e);
-	size_t i = rc == 0 ? find(&x, s->encryption_next) : 0;
+	AUTO(encryption_config_clear) struct encryption_config x = { 0 };
+	struct encryption_config_key next;
+	size_t i = 0;
 
-	if (rc == 0 && i == x.count)
-		rc = err_set(e, ERR_CORRUPT, "encryption key '%s' is missing "
-		             "from the state file", s->encryption_next);
-	if (rc == 0 && i > 0) {
-		struct encryption_config_key next = x.keys[i];
-
-		(void)memmove(x.keys + 1, x.keys, i * sizeof(next));
-		x.keys[0] = next;
-		explicit_bzero(&next, sizeof(next));
-		rc = print(&x, s, e);
-	}
-	encryption_config_clear(&x);
-	return rc;
+	if (parse(s, &x, e) < 0)
+		return -1;
+	while (i < x.count && strcmp(x.keys[i].name, s->encryption_next) != 0)
+		i++;
+	if (i == x.count)
+		return err_set(e, ERR_CORRUPT, "encryption key '%s' is missing "
+		               "from the state file", s->encryption_next);
+	if (i == 0)
+		return 0;
+	next = x.keys[i];
+	(void)memmove(x.keys + 1, x.keys, i * sizeof(next));
+	x.keys[0] = next;
+	explicit_bzero(&next, sizeof(next));
+	return print(&x, s, e);
 }
 
 void encryption_rotate_end(struct state *s)

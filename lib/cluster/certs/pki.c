@@ -343,13 +343,10 @@ static int ensure_api(const struct issuer *j, struct err *e)
 	const struct cert_spec w = {
 		.name = "kube-apiserver", .server = true, .client = true,
 	};
-	struct strvec hosts = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec hosts = STRVEC_INIT;
 
 	api_hosts(j->c, &hosts);
-	rc = ensure(j, "kube-apiserver", w, PKI_CA, &hosts, e);
-	strvec_clear(&hosts);
-	return rc;
+	return ensure(j, "kube-apiserver", w, PKI_CA, &hosts, e);
 }
 
 static int ensure_member(const struct issuer *j, const struct config_node *n,
@@ -358,17 +355,14 @@ static int ensure_member(const struct issuer *j, const struct config_node *n,
 	const struct cert_spec w = {
 		.name = "kube-etcd", .server = true, .client = true,
 	};
-	struct strvec hosts = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec hosts = STRVEC_INIT;
 	char name[STATE_NAME];
-	int rc;
 
 	add_node(&hosts, n);
 	add_host(&hosts, "127.0.0.1");
 	add_host(&hosts, "localhost");
 	pki_host_name("kube-etcd", n, name);
-	rc = ensure(j, name, w, etcd_signer(j), &hosts, e);
-	strvec_clear(&hosts);
-	return rc;
+	return ensure(j, name, w, etcd_signer(j), &hosts, e);
 }
 
 /* RKE uses one certificate for all kubelets. Keep it while it is valid, because
@@ -425,17 +419,14 @@ static int ensure_serving(const struct issuer *j, const struct config_node *n,
 		.name = ANY_NODE, .groups = "system:nodes", .server = true,
 		.client = true,
 	};
-	struct strvec hosts = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec hosts = STRVEC_INIT;
 	char name[STATE_NAME];
-	int rc;
 
 	if (!config_kubelet_certs(j->c, &j->hardening))
 		return 0;
 	add_node(&hosts, n);
 	pki_host_name("kube-kubelet", n, name);
-	rc = ensure(j, name, w, PKI_CA, &hosts, e);
-	strvec_clear(&hosts);
-	return rc;
+	return ensure(j, name, w, PKI_CA, &hosts, e);
 }
 
 static int ensure_encryption(const struct issuer *j, struct err *e)
@@ -518,7 +509,7 @@ static int ensure_all(const struct issuer *j, struct err *e)
 int pki_update(struct state *s, const struct config *c, enum cert_key key,
                int64_t now, bool make, struct pki_changes *out, struct err *e)
 {
-	struct key_pool keys = KEY_POOL_INIT;
+	AUTO(key_pool_clear) struct key_pool keys = KEY_POOL_INIT;
 	struct issuer j = {
 		.s = s, .c = c, .key = key, .now = now, .out = out,
 		.etcd_ca = pki_has_etcd_ca(s, c),
@@ -535,9 +526,7 @@ int pki_update(struct state *s, const struct config *c, enum cert_key key,
 	key_pool_fill(&keys, key, out->count - before);
 	out->count = before;
 	j.keys = &keys;
-	rc = ensure_all(&j, e);
-	key_pool_clear(&keys);
-	return rc;
+	return ensure_all(&j, e);
 }
 
 /* ---- rotation ---- */

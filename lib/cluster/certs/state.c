@@ -131,30 +131,14 @@ static int parse_all(struct state *s, const struct json *map, const char *cert,
 	return 0;
 }
 
-static int parse_encryption(struct state *s, const struct json *j,
-                            struct err *e)
-{
-	const char *text = json_text(j);
-
-	buf_puts(&s->encryption, text == NULL ? "" : text);
-	return buf_check(&s->encryption, e);
-}
-
-static void parse_version(struct state *s, const struct json *j)
-{
-	const char *text = json_text(j);
-
-	if (s->kubernetes[0] == '\0' && text != NULL)
-		STR_COPY(s->kubernetes, text);
-}
-
 /* RKE stores both the desired state and the last applied state. */
 static int parse_rke(struct state *s, const struct json *root, struct err *e)
 {
 	static const char *const states[] = { "desiredState", "currentState" };
 
-	parse_version(s, json_find(root, "currentState.rkeConfig."
-	                           "kubernetesVersion"));
+	STR_COPY(s->kubernetes,
+	         json_text_at(root,
+	                      "currentState.rkeConfig.kubernetesVersion"));
 	for (int i = 0; i < 2; i++) {
 		const struct json *j = json_member(root, states[i]);
 		const struct json *certs = json_find(j, "certificatesBundle");
@@ -162,8 +146,10 @@ static int parse_rke(struct state *s, const struct json *root, struct err *e)
 		if (s->count == 0 && parse_all(s, certs, "certificatePEM",
 		                               "keyPEM", e) < 0)
 			return -1;
-		if (s->encryption.len == 0 && parse_encryption(
-		    s, json_find(j, "encryptionConfig"), e) < 0)
+		if (s->encryption.len == 0)
+			buf_puts(&s->encryption,
+			         json_text_at(j, "encryptionConfig"));
+		if (buf_check(&s->encryption, e) < 0)
 			return -1;
 		if (state_nodes_read(&s->nodes, json_find(
 		    j, "rkeConfig.nodes"), e) < 0)
@@ -201,21 +187,21 @@ static int parse_lifeboat(struct state *s, const struct json *root,
 	STR_COPY(s->rke, rke);
 	STR_COPY(s->etcd_tag, etcd);
 	STR_COPY(s->encryption_next, next);
-	parse_version(s, json_find(root, "kubernetes"));
-	return parse_encryption(s, json_find(root, "encryption"), e);
+	STR_COPY(s->kubernetes, json_text_at(root, "kubernetes"));
+	buf_puts(&s->encryption, json_text_at(root, "encryption"));
+	return buf_check(&s->encryption, e);
 }
 
 int state_parse(struct state *out, const struct buf *text, struct err *e)
 {
 	struct state s = STATE_INIT;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	int rc = json_parse(&j, text->data, text->len, BUF_MAX_STATE, e);
 
 	if (rc == 0)
 		rc = json_member(j, "desiredState") != NULL ||
 		     json_member(j, "currentState") != NULL
 		     ? parse_rke(&s, j, e) : parse_lifeboat(&s, j, e);
-	json_free(j);
 	if (rc == 0 && s.count == 0)
 		rc = err_set(e, ERR_CORRUPT, "it contains no certificates");
 	if (rc < 0)
@@ -227,14 +213,12 @@ int state_parse(struct state *out, const struct buf *text, struct err *e)
 
 int state_read(struct state *out, const char *path, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc = file_read(path, &text, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
-	if (rc == 0)
-		rc = state_parse(out, &text, e);
-	file_wipe(&text);
-	if (rc == 0 || e->kind == ERR_MISSING)
-		return rc;
+	if (file_read(path, &text, e) == 0 && state_parse(out, &text, e) == 0)
+		return 0;
+	if (e->kind == ERR_MISSING)
+		return -1;
 	(void)err_wrap(e, "state file '%s'", path);
 	if (e->kind == ERR_CORRUPT)
 		(void)err_hint(e, "restore it from a backup: new keys would "
@@ -269,7 +253,7 @@ int state_recover(const struct snapshot_file *from, const char *identity,
                   struct state *out, struct err *e)
 {
 	struct archive_in *a = NULL;
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	int fd, rc;
 
 	if (snapshot_file_open(from, identity, &fd, e) < 0)
@@ -280,7 +264,6 @@ int state_recover(const struct snapshot_file *from, const char *identity,
 	if (rc == 0)
 		rc = state_parse(out, &text, e);
 	archive_in_close(a);
-	file_wipe(&text);
 	(void)close(fd);
 	return rc == 0 ? 0 : err_wrap(e, "'%s'", from->label);
 }

@@ -57,7 +57,7 @@ struct call {
 static int invoke(struct cri *c, const struct call *q, ProtobufCMessage **out,
                   struct err *e)
 {
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	uint8_t request[REQUEST_MAX];
 	char method[80];
 	struct grpc_call call = {
@@ -74,21 +74,20 @@ static int invoke(struct cri *c, const struct call *q, ProtobufCMessage **out,
 	(void)snprintf(method, sizeof(method), "runtime.v1.%s", q->method);
 	rc = grpc_run(c->http, &call, NULL, e);
 	explicit_bzero(request, call.request_len);
-	if (rc == 0 && q->response != NULL) {
-		*out = protobuf_c_message_unpack(q->response, NULL, reply.len,
-		                                 (const uint8_t *)reply.data);
-		if (*out == NULL)
-			rc = err_set(e, ERR_FORM,
-			             "cannot parse the response to %s",
-			             q->method);
-	}
-	buf_close(&reply);
-	return rc;
+	if (rc < 0 || q->response == NULL)
+		return rc;
+	*out = protobuf_c_message_unpack(q->response, NULL, reply.len,
+	                                 (const uint8_t *)reply.data);
+	if (*out == NULL)
+		return err_set(e, ERR_FORM, "cannot parse the response to %s",
+		               q->method);
+	return 0;
 }
 
-static void free_reply(ProtobufCMessage *m)
+static void free_reply(ProtobufCMessage **m)
 {
-	protobuf_c_message_free_unpacked(m, NULL);
+	if (*m != NULL)
+		protobuf_c_message_free_unpacked(*m, NULL);
 }
 
 static Runtime__Id id_of(const char *id)
@@ -132,10 +131,9 @@ int cri_settings(struct cri *c, struct json **out, struct err *e)
 		"RuntimeService/Status", &m.base,
 		&runtime__status_response__descriptor, 0,
 	};
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__StatusResponse *r;
 	const char *text;
-	int rc;
 
 	m.verbose = 1;
 	if (invoke(c, &q, &response, e) < 0)
@@ -143,10 +141,9 @@ int cri_settings(struct cri *c, struct json **out, struct err *e)
 	r = (const Runtime__StatusResponse *)response;
 	text = value_of(r->info, r->n_info, "config");
 	*out = NULL;
-	rc = text == NULL ? 0
-	     : json_parse(out, text, strlen(text), BUF_MAX_TEXT, e);
-	free_reply(response);
-	return rc;
+	if (text == NULL)
+		return 0;
+	return json_parse(out, text, strlen(text), BUF_MAX_TEXT, e);
 }
 
 /* ---- images ---- */
@@ -160,7 +157,7 @@ int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
 		"ImageService/ImageStatus", &m.base,
 		&runtime__image_status_response__descriptor, 0,
 	};
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__Image *found;
 
 	m.image = &name;
@@ -168,7 +165,6 @@ int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
 		return -1;
 	found = ((const Runtime__ImageStatusResponse *)response)->image;
 	(void)snprintf(out, CRI_ID, "%s", found == NULL ? "" : found->id);
-	free_reply(response);
 	return 0;
 }
 
@@ -203,19 +199,17 @@ int cri_pull_image(struct cri *c, const char *image, const char *user,
 static int check_unused(struct cri *c, const char *image, const char *id,
                         struct err *e)
 {
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__ListContainersResponse *r;
-	int rc = 0;
 
 	if (list_containers(c, NULL, &response, e) < 0)
 		return -1;
 	r = (const Runtime__ListContainersResponse *)response;
-	for (size_t i = 0; rc == 0 && i < r->n_containers; i++)
+	for (size_t i = 0; i < r->n_containers; i++)
 		if (strcmp(r->containers[i]->image_ref, id) == 0)
-			rc = err_set(e, ERR_REFUSED, "a container uses the "
-			             "image '%s'", image);
-	free_reply(response);
-	return rc;
+			return err_set(e, ERR_REFUSED, "a container uses the "
+			               "image '%s'", image);
+	return 0;
 }
 
 int cri_remove_image(struct cri *c, const char *image, struct err *e)
@@ -269,7 +263,7 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	Runtime__Pair own = RUNTIME__PAIR__INIT, space = RUNTIME__PAIR__INIT;
 	Runtime__Pair *labels[] = { &own, &space };
 	Runtime__ContainerFilter filter = RUNTIME__CONTAINER_FILTER__INIT;
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__ListContainersResponse *r;
 
 	own.key = "io.kubernetes.container.name";
@@ -287,7 +281,6 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	out->count = 0;
 	for (size_t i = 0; i < r->n_containers; i++)
 		add(out, r->containers[i]);
-	free_reply(response);
 	return 0;
 }
 
@@ -309,7 +302,7 @@ int cri_end(struct cri *c, const char *id, struct cri_end *out, struct err *e)
 		"RuntimeService/ContainerStatus", &m.base,
 		&runtime__container_status_response__descriptor, 0,
 	};
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__ContainerStatus *item;
 
 	if (invoke(c, &q, &response, e) < 0)
@@ -321,7 +314,6 @@ int cri_end(struct cri *c, const char *id, struct cri_end *out, struct err *e)
 		STR_COPY(out->why, item->message);
 		STR_COPY(out->log, item->log_path);
 	}
-	free_reply(response);
 	return 0;
 }
 
@@ -336,7 +328,7 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out, struct err *e)
 		"RuntimeService/ListPodSandbox", &m.base,
 		&runtime__list_pod_sandbox_response__descriptor, 0,
 	};
-	ProtobufCMessage *response = NULL;
+	AUTO(free_reply) ProtobufCMessage *response = NULL;
 	const Runtime__ListPodSandboxResponse *r;
 
 	m.filter = &filter;
@@ -346,7 +338,6 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out, struct err *e)
 	for (size_t i = 0; i < r->n_items; i++)
 		if (id == NULL || r->items[i]->state == SANDBOX_READY)
 			strvec_add(out, "%s", r->items[i]->id);
-	free_reply(response);
 	return strvec_check(out, e);
 }
 

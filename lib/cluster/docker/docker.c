@@ -34,14 +34,12 @@ static unsigned minor_of(const struct json *j, const char *key)
 void docker_copy_text(const struct json *j, const char *key, char *out,
                       size_t size)
 {
-	const char *text = json_text(json_member(j, key));
-
-	(void)snprintf(out, size, "%s", text == NULL ? "" : text);
+	(void)snprintf(out, size, "%s", json_text_at(j, key));
 }
 
 static int negotiate_version(struct docker *d, struct err *e)
 {
-	struct json *v = NULL;
+	AUTO_JSON struct json *v = NULL;
 	unsigned newest, oldest, chosen;
 
 	if (get(d, "/version", &v, e) < 0)
@@ -51,7 +49,6 @@ static int negotiate_version(struct docker *d, struct err *e)
 	docker_copy_text(v, "Version", d->version, sizeof(d->version));
 	docker_copy_text(v, "Arch", d->arch, sizeof(d->arch));
 	d->oldest_api = oldest;
-	json_free(v);
 	chosen = newest < NEWEST ? newest : NEWEST;
 	chosen = chosen < oldest ? oldest : chosen;
 	if (newest < OLDEST || chosen > 999)
@@ -106,10 +103,9 @@ int docker_inspect(struct docker *d, const char *name, struct json **out,
 int docker_has(struct docker *d, const char *name, bool *out, struct err *e)
 {
 	struct err why = ERR_INIT;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 
 	*out = docker_inspect(d, name, &j, &why) == 0;
-	json_free(j);
 	if (*out || why.kind == ERR_MISSING)
 		return 0;
 	*e = why;
@@ -126,7 +122,7 @@ int docker_list(struct docker *d, struct json **out, struct err *e)
 static int create(struct docker *d, struct docker_call *c, const char *name,
                   const struct container_spec *spec, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	int rc;
 
 	c->method = "POST";
@@ -140,7 +136,6 @@ static int create(struct docker *d, struct docker_call *c, const char *name,
 		rc = docker_call_for(d, c, "/containers/create?name=", name, "",
 		                     e);
 	c->json = NULL;
-	buf_close(&body);
 	return rc;
 }
 
@@ -156,7 +151,7 @@ int docker_create_exclusive(struct docker *d, const char *name,
                             const struct container_spec *spec,
                             char out_id[DOCKER_ID], struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	struct docker_call c = { .out = &j };
 	const char *id;
 
@@ -167,7 +162,6 @@ int docker_create_exclusive(struct docker *d, const char *name,
 	}
 	id = json_text(json_member(j, "Id"));
 	(void)snprintf(out_id, DOCKER_ID, "%s", id != NULL ? id : name);
-	json_free(j);
 	return 0;
 }
 
@@ -224,7 +218,7 @@ void docker_tidy(struct docker *d, const char *name)
 int docker_wait(struct docker *d, const char *name, enum wait_limit limit,
                 int *out_status, struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	struct docker_call c = {
 		.method = "POST", .out = &j, .lasts = DOCKER_UNTIL_EXIT,
 		.extra_ms = wait_ms(limit),
@@ -238,12 +232,12 @@ int docker_wait(struct docker *d, const char *name, enum wait_limit limit,
 		return err_set(e, ERR_REMOTE, "%s: container '%s' did not exit "
 		               "within %u minutes", d->host, name,
 		               wait_ms(limit) / 60000);
-	if (rc == 0 && json_get_i64(j, "StatusCode", &status, e) < 0)
-		rc = docker_bad_response(d, e);
-	json_free(j);
-	if (rc == 0)
-		*out_status = (int)status;
-	return rc;
+	if (rc < 0)
+		return -1;
+	if (json_get_i64(j, "StatusCode", &status, e) < 0)
+		return docker_bad_response(d, e);
+	*out_status = (int)status;
+	return 0;
 }
 
 /* Docker prefixes each log frame with an 8-byte header that holds the stream
@@ -267,37 +261,32 @@ static void strip_frame_headers(const struct buf *raw, struct buf *out)
 int docker_logs(struct docker *d, const char *name, unsigned which,
                 unsigned lines, struct buf *out, struct err *e)
 {
-	struct buf raw = BUF_INIT(DOCKER_ANSWER_MAX);
+	AUTO(buf_close) struct buf raw = BUF_INIT(DOCKER_ANSWER_MAX);
 	struct docker_call c = { .text = &raw };
 	char what[64], tail[24] = "all";
-	int rc;
 
 	if (lines > 0)
 		(void)snprintf(tail, sizeof(tail), "%u", lines);
 	(void)snprintf(what, sizeof(what), "/logs?stdout=%d&stderr=%d&tail=%s",
 	               (which & DOCKER_STDOUT) != 0,
 	               (which & DOCKER_STDERR) != 0, tail);
-	rc = docker_call_for(d, &c, "/containers/", name, what, e);
-	if (rc == 0)
-		strip_frame_headers(&raw, out);
-	buf_close(&raw);
-	return rc;
+	if (docker_call_for(d, &c, "/containers/", name, what, e) < 0)
+		return -1;
+	strip_frame_headers(&raw, out);
+	return 0;
 }
 
 static int archive(struct docker *d, struct docker_call *c, const char *name,
                    const char *path, struct err *e)
 {
-	struct buf what = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf what = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&what, "/archive?path=");
 	docker_call_escape(&what, path);
-	rc = buf_check(&what, e);
+	if (buf_check(&what, e) < 0)
+		return -1;
 	c->lasts = DOCKER_WHILE_BYTES_COME;
-	if (rc == 0)
-		rc = docker_call_for(d, c, "/containers/", name, what.data, e);
-	buf_close(&what);
-	return rc;
+	return docker_call_for(d, c, "/containers/", name, what.data, e);
 }
 
 int docker_read(struct docker *d, const char *name, const char *path,

@@ -45,7 +45,7 @@ static int on_body(void *arg, void *to, size_t room, size_t *out_len,
 static int status_error(const struct docker *d, const struct docker_call *c,
                         const struct buf *response, struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	struct err ignored = ERR_INIT;
 	const char *why = NULL;
 	enum err_kind kind = ERR_REMOTE;
@@ -62,9 +62,7 @@ static int status_error(const struct docker *d, const struct docker_call *c,
 		why = response->data != NULL ? response->data
 					     : "empty response";
 	(void)err_import(e, kind, why);
-	(void)err_wrap(e, "%s: Docker error", d->host);
-	json_free(j);
-	return -1;
+	return err_wrap(e, "%s: Docker error", d->host);
 }
 
 static int finish(const struct docker *d, struct docker_call *c,
@@ -103,8 +101,8 @@ static unsigned total_ms(const struct docker_call *c)
 
 int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 {
-	struct buf url = BUF_INIT(BUF_MAX_LINE);
-	struct buf own = BUF_INIT(DOCKER_ANSWER_MAX);
+	AUTO(buf_close) struct buf url = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf own = BUF_INIT(DOCKER_ANSWER_MAX);
 	struct transfer b = {
 		.c = c, .response = c->text != NULL ? c->text : &own,
 	};
@@ -136,32 +134,24 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 		h.body_size = HTTP_SIZE_UNKNOWN;
 	}
 	b.h = &h;
-	rc = buf_check(&url, e);
+	if (buf_check(&url, e) < 0)
+		return -1;
 	h.url = url.data;
-	if (rc == 0)
-		rc = http_run(d->http, &h, ignores_stop(d, c) ? NULL : d->stop,
-		              e);
+	rc = http_run(d->http, &h, ignores_stop(d, c) ? NULL : d->stop, e);
 	c->status = h.status;
-	if (rc == 0)
-		rc = finish(d, c, b.response, e);
-	buf_close(&url);
-	buf_close(&own);
-	return rc;
+	return rc < 0 ? -1 : finish(d, c, b.response, e);
 }
 
 int docker_call_for(struct docker *d, struct docker_call *c, const char *before,
                     const char *name, const char *after, struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&path, before);
 	docker_call_escape(&path, name);
 	buf_puts(&path, after);
-	rc = buf_check(&path, e);
+	if (buf_check(&path, e) < 0)
+		return -1;
 	c->path = path.data;
-	if (rc == 0)
-		rc = docker_call(d, c, e);
-	buf_close(&path);
-	return rc;
+	return docker_call(d, c, e);
 }

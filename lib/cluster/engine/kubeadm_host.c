@@ -118,7 +118,7 @@ static int pack(struct engine_cluster cluster, const struct fleet_host *h,
 	const struct kubeadm_config t = {
 		.c = cluster.c, .k = cluster.k, .node = h->node, .d = &d,
 	};
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	for (size_t i = 0; i < d.count; i++) {
 		struct desired_container *one = &d.list[i];
@@ -132,12 +132,10 @@ static int pack(struct engine_cluster cluster, const struct fleet_host *h,
 		if (add_patches(cluster, h, one, p, e) < 0)
 			return -1;
 	}
-	if (kubeadm_config_print(&t, &text, e) < 0) {
-		file_wipe(&text);
+	if (kubeadm_config_print(&t, &text, e) < 0 ||
+	    add(p, KUBEADM_HOST_FILE, &text, e) < 0)
 		return -1;
-	}
-	return add(p, KUBEADM_HOST_FILE, &text, e) < 0 ? -1
-	       : memtar_finish(p, e);
+	return memtar_finish(p, e);
 }
 
 int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
@@ -163,17 +161,16 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 {
 	const char *const args[] = { "kubeadm", "phase", phase, part, NULL };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct memtar files = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
 	const struct agent o = {
 		.args = args, .files = &files, .host_pid = true,
 	};
-	int rc;
 
 	buf_append(&text, config->data, config->len);
-	rc = add(&files, KUBEADM_CLUSTER_FILE, &text, e) < 0 ||
-	     memtar_finish(&files, e) < 0 ? -1 : agent_run(h, &o, NULL, e);
-	memtar_clear(&files);
-	return rc;
+	if (add(&files, KUBEADM_CLUSTER_FILE, &text, e) < 0 ||
+	    memtar_finish(&files, e) < 0)
+		return -1;
+	return agent_run(h, &o, NULL, e);
 }
 
 /* ---- images ---- */
@@ -182,9 +179,8 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        const struct strvec *images, const char *extra,
                        struct buf *out, struct err *e)
 {
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .host_pid = true };
-	int rc;
 
 	strvec_add(&args, "kubeadm");
 	strvec_add(&args, "lacks");
@@ -194,7 +190,7 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
 	for (size_t i = 0; i < images->count; i++)
 		strvec_add(&args, "%s", images->list[i]);
 	o.args = (const char *const *)args.list;
-	rc = strvec_check(&args, e) < 0 ? -1 : agent_run(h, &o, out, e);
-	strvec_clear(&args);
-	return rc;
+	if (strvec_check(&args, e) < 0)
+		return -1;
+	return agent_run(h, &o, out, e);
 }

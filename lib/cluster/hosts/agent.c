@@ -21,18 +21,17 @@ int agent_run(struct fleet_host *h, const struct agent *o, struct buf *output,
 static int run_onhost(struct fleet_host *h, const char *const *first,
                       const char *const *words, struct err *e)
 {
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .host_pid = true };
-	int rc;
 
 	while (*first != NULL)
 		strvec_add(&args, "%s", *first++);
 	while (*words != NULL)
 		strvec_add(&args, "%s", *words++);
 	o.args = (const char *const *)args.list;
-	rc = strvec_check(&args, e) < 0 ? -1 : agent_run(h, &o, NULL, e);
-	strvec_clear(&args);
-	return rc;
+	if (strvec_check(&args, e) < 0)
+		return -1;
+	return agent_run(h, &o, NULL, e);
 }
 
 int agent_shell(struct fleet_host *h, const char *script,
@@ -63,8 +62,8 @@ int agent_ask(struct fleet_host *h, const struct agent *o,
 
 	if (agent_run(h, o, &output, e) < 0)
 		return -1;
-	if (json_parse_buf(out, &output, e) < 0 && agent_bad_response(h, e) < 0)
-		return -1;
+	if (json_parse_buf(out, &output, e) < 0)
+		return agent_bad_response(h, e);
 	return 0;
 }
 

@@ -2,7 +2,6 @@
  * parallel. */
 #include "cluster/hosts/fleet.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,8 +95,7 @@ struct step_queue {
 	unsigned roles;
 	fleet_step step;
 	void *arg;
-	pthread_mutex_t lock;
-	size_t next, failed;
+	size_t next, failed;            /* accessed atomically */
 };
 
 static bool is_ready(const struct fleet_host *h, unsigned roles)
@@ -106,35 +104,16 @@ static bool is_ready(const struct fleet_host *h, unsigned roles)
 	       (h->node->roles & roles) != 0;
 }
 
-static struct fleet_host *next_host(struct step_queue *c)
-{
-	struct fleet_host *h = NULL;
-
-	(void)pthread_mutex_lock(&c->lock);
-	while (h == NULL && c->next < c->f->count) {
-		h = &c->f->hosts[c->next++];
-		if (!is_ready(h, c->roles))
-			h = NULL;
-	}
-	(void)pthread_mutex_unlock(&c->lock);
-	return h;
-}
-
 static void *run_steps(void *arg)
 {
 	struct step_queue *c = arg;
-	struct fleet_host *h;
+	size_t i;
 
-	while ((h = next_host(c)) != NULL) {
-		struct err why = ERR_INIT;
-
-		if (c->step(h, c->arg, &why) == 0)
-			continue;
-		h->err = why;
-		(void)pthread_mutex_lock(&c->lock);
-		c->failed++;
-		(void)pthread_mutex_unlock(&c->lock);
-	}
+	while ((i = __atomic_fetch_add(&c->next, 1, __ATOMIC_RELAXED)) <
+	       c->f->count)
+		if (fleet_one(c->f, i, c->roles, c->step, c->arg) > 0)
+			(void)__atomic_add_fetch(&c->failed, 1,
+			                         __ATOMIC_RELAXED);
 	return NULL;
 }
 
@@ -142,11 +121,9 @@ size_t fleet_each(struct fleet *f, unsigned roles, fleet_step step, void *arg)
 {
 	struct step_queue c = {
 		.f = f, .roles = roles, .step = step, .arg = arg,
-		.lock = PTHREAD_MUTEX_INITIALIZER,
 	};
 
 	parallel_run(run_steps, &c, f->count);
-	(void)pthread_mutex_destroy(&c.lock);
 	return c.failed;
 }
 

@@ -18,53 +18,36 @@
 static int find(struct fleet_host *h, const char *image,
                 char out_id[IMAGE_STORE_ID], struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	int rc = docker_image_find(docker_of(h), image, &j, e);
 
 	docker_copy_text(j, "Id", out_id, IMAGE_STORE_ID);
-	json_free(j);
 	return rc;
 }
 
-/* Registry credentials from `private_registries`. */
-
-/* Append the X-Registry-Auth value for this image. Appends nothing if
- * cluster.yml has no credentials for its registry. */
-static int registry_auth_header(const struct config *c, const char *image,
-                                struct buf *out, struct err *e)
+/* Credentials from `private_registries` go into the X-Registry-Auth header. */
+static int pull(struct fleet_host *h, const struct config *c, const char *image,
+                struct err *e)
 {
-	struct buf json = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf json = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf auth = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout j = JSONOUT_INIT(&json, 0);
 	struct registries_login login;
-	int rc;
 
 	registries_find(c, image, &login);
 	if (login.user[0] == '\0')
-		return 0;
+		return docker_image_pull(docker_of(h), image, NULL, e);
 	jsonout_object(&j, NULL);
 	jsonout_str(&j, "username", login.user);
 	jsonout_str(&j, "password", login.password);
 	jsonout_str(&j, "serveraddress", login.registry);
 	jsonout_end(&j);
-	rc = buf_check(&json, e);
-	if (rc == 0) {
-		base64_encode(out, json.data, json.len, true);
-		rc = buf_check(out, e);
-	}
-	file_wipe(&json);
-	return rc;
-}
-
-static int pull(struct fleet_host *h, const struct config *c, const char *image,
-                struct err *e)
-{
-	struct buf auth = BUF_INIT(BUF_MAX_LINE);
-	int rc = registry_auth_header(c, image, &auth, e);
-
-	if (rc == 0)
-		rc = docker_image_pull(docker_of(h), image, auth.data, e);
-	file_wipe(&auth);
-	return rc;
+	if (buf_check(&json, e) < 0)
+		return -1;
+	base64_encode(&auth, json.data, json.len, true);
+	if (buf_check(&auth, e) < 0)
+		return -1;
+	return docker_image_pull(docker_of(h), image, auth.data, e);
 }
 
 static int read_file(void *arg, void *to, size_t room, size_t *out_len,

@@ -20,7 +20,7 @@ static int has(struct fleet_host *h, const char *name, bool *out,
 
 static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 
 	if (docker_list(docker_of(h), &all, e) < 0)
 		return -1;
@@ -40,7 +40,6 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 		    strcmp(name, DESIRED_BALANCER) == 0)
 			strvec_add(&out->managed, "%s", name);
 	}
-	json_free(all);
 	if (strvec_check(&out->all, e) < 0 || strvec_check(&out->pods, e) < 0)
 		return -1;
 	return strvec_check(&out->managed, e);
@@ -49,21 +48,19 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 static int read_settings(struct fleet_host *h, const char *name,
                          struct observed *out, struct err *e)
 {
-	struct buf text = BUF_INIT(OBSERVED_TEXT_MAX);
+	AUTO(buf_close) struct buf text = BUF_INIT(OBSERVED_TEXT_MAX);
 	struct docker_call c = { .text = &text };
-	int rc = docker_call_for(docker_of(h), &c, "/containers/", name,
-	                         "/json", e);
 
-	if (rc == 0)
-		rc = observed_read(out, text.data, text.len, e);
-	buf_close(&text);
-	return rc;
+	if (docker_call_for(docker_of(h), &c, "/containers/", name, "/json",
+	                    e) < 0)
+		return -1;
+	return observed_read(out, text.data, text.len, e);
 }
 
 static int read_state(struct fleet_host *h, const char *name,
                       struct service_state *out, struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	int rc = docker_inspect(docker_of(h), name, &j, e);
 
 	*out = (struct service_state){ .running = true };
@@ -73,7 +70,6 @@ static int read_state(struct fleet_host *h, const char *name,
 	     json_opt_bool(j, "State.OOMKilled", &out->out_of_memory, e) < 0 ||
 	     json_opt_u64(j, "RestartCount", &out->restarts, e) < 0))
 		rc = docker_bad_response(docker_of(h), e);
-	json_free(j);
 	return rc;
 }
 
@@ -92,14 +88,13 @@ static int logs(struct fleet_host *h, const char *name, bool with_stderr,
 static int cgroup(struct fleet_host *h, const char **out, struct err *e)
 {
 	struct docker_link *l = link_of(h);
-	struct json *info = NULL;
+	AUTO_JSON struct json *info = NULL;
 
 	if (l->cgroup == NULL) {
 		if (docker_info(&l->api, &info, e) < 0)
 			return -1;
 		l->cgroup = json_is_text(info, "CgroupDriver", "systemd")
 		            ? DESIRED_SLICE : "";
-		json_free(info);
 	}
 	*out = l->cgroup;
 	return 0;
@@ -150,17 +145,14 @@ static int post(struct fleet_host *h, const char *name, const char *action,
 static int enable(struct fleet_host *h, const char *name, bool enabled,
                   struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
 
 	buf_printf(&body, "{\"RestartPolicy\":{\"Name\":\"%s\"}}",
 	           enabled ? "always" : "no");
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = post(h, name, "/update",
-		          (struct docker_call){ .json = &body }, e);
-	buf_close(&body);
-	return rc;
+	if (buf_check(&body, e) < 0)
+		return -1;
+	return post(h, name, "/update", (struct docker_call){ .json = &body },
+	            e);
 }
 
 static int start(struct fleet_host *h, const char *name, struct err *e)

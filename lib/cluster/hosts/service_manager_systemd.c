@@ -45,7 +45,7 @@ static int change(struct fleet_host *h, const char *verb, const char *name,
 
 static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 
 	if (call(h, (struct request){ .verb = "list" }, &all, NULL, e) < 0)
 		return -1;
@@ -57,7 +57,6 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 			strvec_add(&out->managed, "%s",
 			           json_text_at(one, "name"));
 	}
-	json_free(all);
 	if (strvec_check(&out->all, e) < 0)
 		return -1;
 	return strvec_check(&out->managed, e);
@@ -66,11 +65,10 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	int rc = list(h, &names, e);
 
 	*out = strvec_has(&names.all, name);
-	service_names_clear(&names);
 	return rc;
 }
 
@@ -83,9 +81,8 @@ struct report {
 static int parse_report(const struct json *j, const char *name,
                         struct report *r, struct err *e)
 {
-	struct buf spec = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf spec = BUF_INIT(BUF_MAX_RPC);
 	const struct json *stored = NULL;
-	int rc;
 
 	if (json_get_bool(j, "running", &r->state.running, e) < 0 ||
 	    json_get_bool(j, "outOfMemory", &r->state.out_of_memory, e) < 0 ||
@@ -97,9 +94,7 @@ static int parse_report(const struct json *j, const char *name,
 		return -1;
 	r->status.running = r->state.running;
 	json_print(stored, &spec, false);
-	rc = service_spec_parse(&r->spec, name, &spec, e);
-	buf_close(&spec);
-	return rc;
+	return service_spec_parse(&r->spec, name, &spec, e);
 }
 
 /* Call service_spec_clear() on out->spec, even on failure. */
@@ -107,13 +102,12 @@ static int read_report(struct fleet_host *h, const char *name,
                        struct report *out, struct err *e)
 {
 	const struct request r = { .verb = "read", .name = name };
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	int rc = call(h, r, &j, NULL, e);
 
 	*out = (struct report){ .spec = SERVICE_SPEC_INIT };
 	if (rc == 0 && parse_report(j, name, out, e) < 0)
 		rc = agent_bad_response(h, e);
-	json_free(j);
 	return rc;
 }
 
@@ -194,25 +188,22 @@ static int send_spec(struct fleet_host *h, const struct service_spec *s,
                      struct err *e)
 {
 	const struct tar_entry entry = { .mode = 0600 };
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct memtar files = MEMTAR_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
 	const struct request r = {
 		.verb = "create", .name = s->c.name, .first = h->run_id,
 		.files = &files,
 	};
-	int rc = -1;
 
 	service_spec_print(s, &text);
 	if (service_spec_check(s, e) < 0)
-		(void)err_wrap(e, "%s", h->node->address);
-	else if (buf_check(&text, e) == 0 &&
-	         memtar_add(&files, "stage/" SERVICE_SPEC_FILE, &entry,
-	                    text.data, text.len, e) == 0 &&
-	         memtar_finish(&files, e) == 0)
-		rc = call(h, r, NULL, NULL, e);
-	memtar_clear(&files);
-	buf_close(&text);
-	return rc;
+		return err_wrap(e, "%s", h->node->address);
+	if (buf_check(&text, e) < 0 ||
+	    memtar_add(&files, "stage/" SERVICE_SPEC_FILE, &entry, text.data,
+	               text.len, e) < 0 ||
+	    memtar_finish(&files, e) < 0)
+		return -1;
+	return call(h, r, NULL, NULL, e);
 }
 
 static int create(struct fleet_host *h, const struct desired_container *want,
@@ -230,23 +221,20 @@ static int create_temporary(struct fleet_host *h, const char *name,
                             const char *image, const char *const *command,
                             const char *volume, struct err *e)
 {
-	struct service_spec s = {
+	AUTO(service_spec_clear) struct service_spec s = {
 		.kind = SERVICE_SPEC_TEMPORARY, .digest = "", .image_id = "",
 		.c = {
 			.name = name, .volume = volume, .low_priority = true,
 			.confined = true,
 		},
 	};
-	int rc;
 
 	STR_COPY(s.c.image, image != NULL ? image : "");
 	for (; *command != NULL; command++)
 		strvec_add(&s.c.entrypoint, "%s", *command);
-	rc = strvec_check(&s.c.entrypoint, e);
-	if (rc == 0)
-		rc = send_spec(h, &s, e);
-	service_spec_clear(&s);
-	return rc;
+	if (strvec_check(&s.c.entrypoint, e) < 0)
+		return -1;
+	return send_spec(h, &s, e);
 }
 
 static int enable(struct fleet_host *h, const char *name, bool enabled,

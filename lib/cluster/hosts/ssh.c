@@ -63,8 +63,8 @@ static void add_common(struct strvec *a, const struct ssh_options *o)
  * key and options. */
 static void add_jump(struct strvec *a, const struct ssh_options *o)
 {
-	struct strvec proxy = STRVEC_INIT;
-	struct buf command = BUF_INIT(BUF_MAX_LINE);
+	AUTO(strvec_clear) struct strvec proxy = STRVEC_INIT;
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 
 	strvec_add(&proxy, "ssh");
 	add_common(&proxy, o);
@@ -76,8 +76,6 @@ static void add_jump(struct strvec *a, const struct ssh_options *o)
 	strvec_add(a, "-oProxyCommand=%s",
 	           command.data == NULL ? "" : command.data + 1);
 	a->failed |= proxy.failed || command.failed;
-	buf_close(&command);
-	strvec_clear(&proxy);
 }
 
 static void add_forwards(struct strvec *a, const struct ssh_options *o)
@@ -94,9 +92,8 @@ static void add_forwards(struct strvec *a, const struct ssh_options *o)
 
 int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 {
-	struct strvec a = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec a = STRVEC_INIT;
 	char control[108];
-	int rc;
 
 	*s = (struct ssh)SSH_INIT;
 	STR_COPY(s->address, o->to.address);
@@ -119,16 +116,14 @@ int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 	add_forwards(&a, o);
 	strvec_add(&a, "--");
 	strvec_add(&a, "%s", o->to.address);
-	rc = strvec_check(&a, e);
-	if (rc == 0)
-		rc = proc_start(&s->proc, (const char *const *)a.list, e);
-	strvec_clear(&a);
-	return rc;
+	if (strvec_check(&a, e) < 0)
+		return -1;
+	return proc_start(&s->proc, (const char *const *)a.list, e);
 }
 
 int ssh_poll(struct ssh *s, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 
 	if (proc_exited(&s->proc)) {
 		proc_output(&s->proc, &output);
@@ -138,7 +133,6 @@ int ssh_poll(struct ssh *s, struct err *e)
 		                 ssh_errors_is_unreachable(output.data);
 		(void)ssh_errors(output.data == NULL ? "" : output.data,
 		                 s->user, s->address, e);
-		buf_close(&output);
 		return -1;
 	}
 	if (s->ready || access(s->last, F_OK) == 0) {
@@ -176,14 +170,11 @@ int ssh_forward(const struct ssh *s, const char *dir, size_t i,
 
 bool ssh_refused(const struct ssh *s, struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	bool found;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 
 	proc_output(&s->proc, &output);
-	found = output.data != NULL &&
-	        ssh_errors_forward(output.data, s->user, s->address, e);
-	buf_close(&output);
-	return found;
+	return output.data != NULL &&
+	       ssh_errors_forward(output.data, s->user, s->address, e);
 }
 
 void ssh_close(struct ssh *s)

@@ -27,7 +27,7 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
                    const char *const *words, enum wait_limit limit,
                    struct err *e)
 {
-	struct buf command = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 	char control[108];
 	int rc;
 
@@ -53,7 +53,6 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
 
 		rc = proc_start_filter(&x->proc, argv, &x->fd, e);
 	}
-	buf_close(&command);
 	return rc;
 }
 
@@ -182,7 +181,7 @@ static int sudo_errors(const char *output, int status, const char *user,
 /* Explain why the output ended early. */
 static int explain_exit(struct ssh_exec *x, struct err *e)
 {
-	struct buf errors = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf errors = BUF_INIT(BUF_MAX_LINE);
 	int status = SSH_FAILED;
 
 	ssh_exec_end_input(x);
@@ -193,7 +192,6 @@ static int explain_exit(struct ssh_exec *x, struct err *e)
 	proc_output(&x->proc, &errors);
 	(void)sudo_errors(errors.data != NULL ? errors.data : "", status,
 	                  x->h->node->user, e);
-	buf_close(&errors);
 	return err_wrap(e, "%s", x->h->node->address);
 }
 
@@ -222,29 +220,26 @@ int ssh_exec_read(struct ssh_exec *x, void *to, size_t len, struct err *e)
 int ssh_exec_expect(struct ssh_exec *x, const char *marker, char *out,
                     size_t size, struct err *e)
 {
-	struct buf seen = BUF_INIT(SKIPPED_MAX);
+	AUTO(buf_close) struct buf seen = BUF_INIT(SKIPPED_MAX);
 	const char *found = NULL;
 	size_t line = 0;
 	char c = '\0';
 
-	while (found == NULL && ssh_exec_read(x, &c, 1, e) == 0) {
+	while (found == NULL) {
+		if (ssh_exec_read(x, &c, 1, e) < 0)
+			return -1;
 		buf_append(&seen, c == '\n' ? "" : &c, 1);
-		if (buf_check(&seen, e) < 0) {
-			(void)err_set(e, ERR_REMOTE, "%s: the login shell "
-			              "prints too much", x->h->node->address);
-			break;
-		}
+		if (buf_check(&seen, e) < 0)
+			return err_set(e, ERR_REMOTE, "%s: the login shell "
+			               "prints too much", x->h->node->address);
 		if (c == '\n') {
 			found = strstr(seen.data + line, marker);
 			line = seen.len;
 		}
 	}
-	if (found != NULL) {
-		found += strlen(marker);
-		str_copy_upto(out, size, found, strlen(found));
-	}
-	buf_close(&seen);
-	return found != NULL ? 0 : -1;
+	found += strlen(marker);
+	str_copy_upto(out, size, found, strlen(found));
+	return 0;
 }
 
 static bool drain(int fd)

@@ -74,7 +74,7 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
                    bool activate, struct err *e)
 {
 	struct sudo_link *l = sudo_link_of(h);
-	struct strvec words = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;
 	struct ssh_exec x = SSH_EXEC_INIT;
 	int rc;
 
@@ -92,7 +92,6 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 		rc = converse(&x, b, e);
 	/* A script that is still running cannot publish a partial bundle. */
 	(void)ssh_exec_close(&x);
-	strvec_clear(&words);
 	if (rc == 0) {
 		(void)strcpy(l->digest, b->digest);
 		l->activated = activate;
@@ -121,8 +120,7 @@ int sudo_install_bundle(struct fleet_host *h, bool activate, struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
 	const char *foreign = agent_bundle_foreign(l->host.architecture);
-	struct agent_bundle other = AGENT_BUNDLE_INIT;
-	int rc;
+	AUTO(agent_bundle_clear) struct agent_bundle other = AGENT_BUNDLE_INIT;
 
 	if (l->digest[0] != '\0' && (l->activated || !activate))
 		return 0;
@@ -132,9 +130,6 @@ int sudo_install_bundle(struct fleet_host *h, bool activate, struct err *e)
 	if (foreign == NULL)
 		return install(h, h->bundle, activate, e);
 	if (agent_bundle_find_foreign(&other, h->bundle, foreign, e) < 0)
-		rc = err_wrap(e, "%s", h->node->address);
-	else
-		rc = install(h, &other, activate, e);
-	agent_bundle_clear(&other);
-	return rc;
+		return err_wrap(e, "%s", h->node->address);
+	return install(h, &other, activate, e);
 }

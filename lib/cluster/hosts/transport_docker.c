@@ -59,7 +59,7 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 {
 	struct docker *d = docker_of(h);
 	struct err ignored = ERR_INIT;
-	struct json *info = NULL;
+	AUTO_JSON struct json *info = NULL;
 	char now[64];
 
 	*out = (struct transport_facts){ .docker_oldest_api = d->oldest_api };
@@ -75,7 +75,6 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 	docker_copy_text(info, "SystemTime", now, sizeof(now));
 	if (clock_parse(now, &out->now_ns, &ignored) < 0)
 		out->now_ns = 0;
-	json_free(info);
 	return 0;
 }
 
@@ -84,17 +83,14 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 static bool has_image(struct fleet_host *h, const struct agent_bundle *o)
 {
 	struct err ignored = ERR_INIT;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	const char *label;
-	bool same;
 
 	if (docker_image_find(docker_of(h), o->name, &j, &ignored) < 0)
 		return false;
 	label = json_text(json_member(json_find(j, "Config.Labels"),
 	                              "lifeboat.digest"));
-	same = label != NULL && strcmp(label, o->digest) == 0;
-	json_free(j);
-	return same;
+	return label != NULL && strcmp(label, o->digest) == 0;
 }
 
 static int import_bundle(struct fleet_host *h, const struct agent_bundle *o,
@@ -121,17 +117,13 @@ static int install(struct fleet_host *h, const struct agent_bundle *local,
                    struct err *e)
 {
 	const char *foreign = agent_bundle_foreign(docker_of(h)->arch);
-	struct agent_bundle other = AGENT_BUNDLE_INIT;
-	int rc;
+	AUTO(agent_bundle_clear) struct agent_bundle other = AGENT_BUNDLE_INIT;
 
 	if (foreign == NULL)
 		return import_bundle(h, local, e);
 	if (agent_bundle_find_foreign(&other, local, foreign, e) < 0)
-		rc = err_wrap(e, "%s", h->node->address);
-	else
-		rc = import_bundle(h, &other, e);
-	agent_bundle_clear(&other);
-	return rc;
+		return err_wrap(e, "%s", h->node->address);
+	return import_bundle(h, &other, e);
 }
 
 /* ---- running programs ---- */
@@ -218,7 +210,7 @@ static int run_helper(struct fleet_host *h, const struct agent *o,
                       struct buf *output, struct err *e)
 {
 	struct docker_link *l = link_of(h);
-	struct buf why = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf why = BUF_INIT(BUF_MAX_TEXT);
 	enum wait_limit limit = agent_time_limit(o);
 	int status = 0;
 
@@ -237,7 +229,6 @@ static int run_helper(struct fleet_host *h, const struct agent *o,
 	if (docker_logs(&l->api, l->helper, DOCKER_STDERR, LAST_LINES, &why,
 	                e) == 0)
 		(void)agent_failed(h, status, why.len > 0 ? why.data : "", e);
-	buf_close(&why);
 	return -1;
 }
 
@@ -270,7 +261,7 @@ static int find_path(struct fleet_host *h, const char *in,
                      const char *const *paths, int n, int *out, struct err *e)
 {
 	struct docker_link *l = link_of(h);
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 	const struct stream_sink to = { .write = buf_collect, .arg = &tar };
 	int rc = in == NULL ? create_idle(h, e) : 0;
 
@@ -282,7 +273,6 @@ static int find_path(struct fleet_host *h, const char *in,
 		else if (e->kind != ERR_MISSING)
 			rc = -1;
 	}
-	file_wipe(&tar);
 	if (in == NULL)
 		docker_tidy(&l->api, l->helper);
 	return rc;

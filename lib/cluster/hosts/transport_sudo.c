@@ -47,8 +47,7 @@ int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
 	static const char *const sudo[] = {
 		"env", "LC_ALL=C", "sudo", "-n", "--", NULL,
 	};
-	struct strvec all = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 
 	close_idle(h);
 	for (size_t i = 0; !sudo_link_of(h)->host.is_root && sudo[i] != NULL;
@@ -56,12 +55,9 @@ int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
 		strvec_add(&all, "%s", sudo[i]);
 	for (; *words != NULL; words++)
 		strvec_add(&all, "%s", *words);
-	rc = strvec_check(&all, e);
-	if (rc == 0)
-		rc = ssh_exec_start(x, h, (const char *const *)all.list, limit,
-		                    e);
-	strvec_clear(&all);
-	return rc;
+	if (strvec_check(&all, e) < 0)
+		return -1;
+	return ssh_exec_start(x, h, (const char *const *)all.list, limit, e);
 }
 
 static int check_sudo(struct fleet_host *h, struct err *e)
@@ -250,7 +246,7 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 		"orphans", h->exclusive ? h->run_id : NULL, NULL,
 	};
 	const struct agent o = { .args = args };
-	struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 	/* This is the first operation under the cluster lock.  Earlier, the
 	 * current bundle still belonged to the previous holder. */
 	int rc = sudo_install_bundle(h, manages_host(h), e);
@@ -260,7 +256,6 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 	if (rc == 0 && warnings.len > 0 && events != NULL)
 		reporter_warn(events, h->node->address, "%.*s",
 		              (int)strcspn(warnings.data, "\n"), warnings.data);
-	buf_close(&warnings);
 	warn_without_docker_lock(h, events);
 	return rc < 0 ? -1 : sweep_services(h, events, e);
 }
@@ -314,42 +309,36 @@ static int add_path(struct strvec *args, struct fleet_host *h, const char *in,
 static int read_path(struct fleet_host *h, const char *in, const char *path,
                      const struct stream_sink *tar, struct err *e)
 {
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .args = NULL };
 	const struct sudo_call c = { .agent = &o, .output = tar };
-	int rc;
 
 	strvec_add(&args, "read");
-	rc = add_path(&args, h, in, path, e);
+	if (add_path(&args, h, in, path, e) < 0)
+		return -1;
 	o.args = (const char *const *)args.list;
-	if (rc == 0)
-		rc = transport_sudo_call(h, &c, NULL, e);
-	strvec_clear(&args);
-	return rc;
+	return transport_sudo_call(h, &c, NULL, e);
 }
 
 static int find_path(struct fleet_host *h, const char *in,
                      const char *const *paths, int n, int *out, struct err *e)
 {
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .args = NULL };
-	struct json *reply = NULL;
+	AUTO_JSON struct json *reply = NULL;
 	int64_t index = -1;
-	int rc;
 
 	strvec_add(&args, "find");
-	rc = strvec_check(&args, e);
-	for (int i = 0; rc == 0 && i < n; i++)
-		rc = add_path(&args, h, in, paths[i], e);
+	for (int i = 0; i < n; i++)
+		if (add_path(&args, h, in, paths[i], e) < 0)
+			return -1;
 	o.args = (const char *const *)args.list;
-	if (rc == 0)
-		rc = agent_ask(h, &o, &reply, e);
-	if (rc == 0 && json_get_i64(reply, "index", &index, e) < 0)
-		rc = agent_bad_response(h, e);
+	if (strvec_check(&args, e) < 0 || agent_ask(h, &o, &reply, e) < 0)
+		return -1;
+	if (json_get_i64(reply, "index", &index, e) < 0)
+		return agent_bad_response(h, e);
 	*out = index >= 0 && index < n ? (int)index : -1;
-	json_free(reply);
-	strvec_clear(&args);
-	return rc;
+	return 0;
 }
 
 /* ---- the cluster lock and the lease ---- */
@@ -414,7 +403,7 @@ static int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
 {
 	static const char *const args[] = { "holder", NULL };
 	struct fleet_host *docker = through_docker(h);
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const struct stream_sink sink = { .write = buf_collect, .arg = &text };
 	const struct agent o = { .args = args };
 	const struct sudo_call c = { .agent = &o, .output = &sink };
@@ -427,7 +416,6 @@ static int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
 	if (rc == 0 && out->exists &&
 	    sscanf(text.data, "held %64s %199[^\n]", out->id, out->holder) == 2)
 		out->is_this_run = strcmp(out->id, h->run_id) == 0;
-	buf_close(&text);
 	if (rc == 0 && !out->exists && docker != NULL)
 		return docker->transport->read_lock(docker, out, e);
 	return rc;

@@ -57,13 +57,13 @@ static int evict(const struct session *session, const struct json *pod,
 {
 	const char *name = json_text(json_find(pod, "metadata.name"));
 	const char *namespace = json_text(json_find(pod, "metadata.namespace"));
-	struct buf path = BUF_INIT(BUF_MAX_LINE), body = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 	struct tunnel_http_call c = {
 		.method = "POST", .body = &body, .text = &response,
 	};
-	int rc;
 
 	buf_puts(&path, "/api/v1/namespaces/");
 	url_escape(&path, namespace == NULL ? "" : namespace, "/");
@@ -84,20 +84,18 @@ static int evict(const struct session *session, const struct json *pod,
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
-	rc = buf_check(&path, e) < 0 ? -1 : buf_check(&body, e);
+	if (buf_check(&path, e) < 0 || buf_check(&body, e) < 0)
+		return -1;
 	c.path = path.data;
-	if (rc == 0)
-		rc = kube_api_call(session, &c, e);
 	/* 429 means that a PodDisruptionBudget blocks the eviction; it is
 	 * retried later.  A terminating namespace rejects evictions, but is
 	 * about to delete the pod. */
-	if (rc < 0 && (c.status == 429 || e->kind == ERR_MISSING ||
-	               (c.status == 403 && response.len > 0 &&
-	                strstr(response.data, "being terminated") != NULL)))
-		rc = 0;
-	buf_close(&path);
-	buf_close(&body);
-	return rc;
+	if (kube_api_call(session, &c, e) == 0 || c.status == 429 ||
+	    e->kind == ERR_MISSING ||
+	    (c.status == 403 && response.len > 0 &&
+	     strstr(response.data, "being terminated") != NULL))
+		return 0;
+	return -1;
 }
 
 /* Free *out with json_free(). */
@@ -117,7 +115,7 @@ static int evict_all(const struct session *session, const char *node,
                      const struct drain_pods_rules *r, size_t *out_left,
                      struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	int rc = read_pods(session, node, &all, e);
 	const struct json *items = json_member(all, "items");
 
@@ -131,7 +129,6 @@ static int evict_all(const struct session *session, const char *node,
 		if (json_find(pod, "metadata.deletionTimestamp") == NULL)
 			rc = evict(session, pod, r->grace_s, e);
 	}
-	json_free(all);
 	return rc;
 }
 
@@ -150,18 +147,16 @@ int drain_kept(const struct session *session, const char *node,
 int drain_check(const struct session *session, const char *node,
                 const struct drain_pods_rules *r, struct err *e)
 {
-	struct buf kept = BUF_INIT(BUF_MAX_TEXT);
-	int rc = drain_kept(session, node, r, &kept, e);
+	AUTO(buf_close) struct buf kept = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0 && kept.len > 0) {
-		rc = err_set(e, ERR_REFUSED, "cannot drain node '%.60s' "
-		             "because pods would be lost: %.250s",
-		             node, kept.data);
-		(void)err_hint(e, "to drain it anyway, set the keys in "
-		               "parentheses to true in " DRAIN_PODS_KEY);
-	}
-	buf_close(&kept);
-	return rc;
+	if (drain_kept(session, node, r, &kept, e) < 0)
+		return -1;
+	if (kept.len == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "cannot drain node '%.60s' because pods "
+	              "would be lost: %.250s", node, kept.data);
+	return err_hint(e, "to drain it anyway, set the keys in parentheses to "
+	                "true in " DRAIN_PODS_KEY);
 }
 
 /* Uncordon the node if this drain cordoned it, and report the remaining

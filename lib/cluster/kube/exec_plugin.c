@@ -184,8 +184,7 @@ static int read_status(const struct json *status,
 static int read_response(const struct exec_plugin *p, const struct buf *text,
                          struct exec_plugin_credentials *out, struct err *e)
 {
-	struct json *j = NULL;
-	int rc;
+	AUTO_JSON struct json *j = NULL;
 
 	if (text->len == 0)
 		return err_set(e, ERR_REFUSED, "printed no credentials");
@@ -194,13 +193,9 @@ static int read_response(const struct exec_plugin *p, const struct buf *text,
 	if (json_is_text(j, "apiVersion", p->api_version) &&
 	    (json_find(j, "kind") == NULL ||
 	     json_is_text(j, "kind", "ExecCredential")))
-		rc = read_status(json_member(j, "status"), out, e);
-	else
-		rc = err_set(e, ERR_REFUSED, "did not return an ExecCredential "
-		             "of %s, which the kubeconfig specifies",
-		             p->api_version);
-	json_free(j);
-	return rc;
+		return read_status(json_member(j, "status"), out, e);
+	return err_set(e, ERR_REFUSED, "did not return an ExecCredential of "
+	               "%s, which the kubeconfig specifies", p->api_version);
 }
 
 /* ---- running ---- */
@@ -228,15 +223,14 @@ static int explain(const struct exec_plugin *p, struct err *e)
 int exec_plugin_run(const struct exec_plugin *p,
                     struct exec_plugin_credentials *out, struct err *e)
 {
-	struct strvec env = STRVEC_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec env = STRVEC_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct foreground f = {
 		.argv = &p->argv, .env = &env,
 		.shares_input = p->interactive != EXEC_PLUGIN_NEVER &&
 		                isatty(STDIN_FILENO),
 		.timeout_ms = wait_ms(WAIT_PROGRAM),
 	};
-	int rc = 0;
 
 	*out = (struct exec_plugin_credentials){
 		.token = BUF_INIT(BUF_MAX_TEXT), .expires_ns = INT64_MAX,
@@ -247,13 +241,11 @@ int exec_plugin_run(const struct exec_plugin *p,
 		               "'interactiveMode: Always', but standard input "
 		               "is not a terminal");
 	if (build_environment(p, f.shares_input, &env, e) < 0)
-		rc = -1;
-	else if (foreground_run(&f, &text, e) < 0 ||
-	         read_response(p, &text, out, e) < 0)
-		rc = explain(p, e);
-	file_wipe(&text);
-	strvec_clear(&env);
-	return rc;
+		return -1;
+	if (foreground_run(&f, &text, e) < 0 ||
+	    read_response(p, &text, out, e) < 0)
+		return explain(p, e);
+	return 0;
 }
 
 void exec_plugin_forget(struct exec_plugin_credentials *c)

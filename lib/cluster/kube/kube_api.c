@@ -54,9 +54,18 @@ int kube_api_get(const struct session *session, const char *path,
 	struct tunnel_http_call c = { .path = path, .out = out };
 
 	*out = NULL;
-	return kube_api_call(session, &c, e) == 0 || e->kind == ERR_MISSING
-	               ? 0
-	               : -1;
+	if (kube_api_call(session, &c, e) < 0 && e->kind != ERR_MISSING)
+		return -1;
+	return 0;
+}
+
+int kube_api_has(const struct session *session, const char *path, bool *out,
+                 struct err *e)
+{
+	struct tunnel_http_call c = { .path = path };
+
+	*out = kube_api_call(session, &c, e) == 0;
+	return *out || e->kind == ERR_MISSING ? 0 : -1;
 }
 
 static int get_page(const void *session, const char *path, struct json **out,
@@ -132,15 +141,11 @@ int kube_api_put(const struct session *session, const char *path,
                  struct err *e)
 {
 	char one[600];
-	struct buf now = BUF_INIT(BUF_MAX_TEXT);
-	struct tunnel_http_call get = { .path = one, .text = &now };
-	int rc;
+	bool exists;
 
 	(void)snprintf(one, sizeof(one), "%s/%s", path, name);
-	rc = kube_api_call(session, &get, e);
-	buf_close(&now);
-	*out_changed = rc < 0 && e->kind == ERR_MISSING;
-	if (!*out_changed)
-		return rc;
-	return kube_api_send(session, "POST", path, text, e);
+	if (kube_api_has(session, one, &exists, e) < 0)
+		return -1;
+	*out_changed = !exists;
+	return exists ? 0 : kube_api_send(session, "POST", path, text, e);
 }

@@ -17,6 +17,9 @@ int kube_api_call(const struct session *session, struct tunnel_http_call *c,
  * not exist. */
 int kube_api_get(const struct session *session, const char *path,
                  struct json **out, struct err *e) MUST_USE;
+/* Check whether an object exists. */
+int kube_api_has(const struct session *session, const char *path, bool *out,
+                 struct err *e) MUST_USE;
 /* Visit the objects of a collection, in pages of `limit`. */
 int kube_api_each(const struct session *session, const char *collection,
                   unsigned limit, kube_pager_visit visit, void *arg,

@@ -108,10 +108,9 @@ static int find(const struct files *f, const char *kind, const char *name,
 
 	(void)snprintf(key, sizeof(key), "%ss", kind);
 	for (size_t i = 0; i < f->paths.count; i++) {
-		const struct yaml_node *n = yaml_get(yaml_root(f->yaml[i]),
-		                                     key);
+		const struct yaml_node *root = yaml_root(f->yaml[i]), *n;
 
-		for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next) {
+		for (n = yaml_first(root, key); n != NULL; n = n->next) {
 			if (strcmp(config_text_in(n, "name", ""), name) != 0)
 				continue;
 			*out = (struct entry){
@@ -293,8 +292,8 @@ static int put_ca(struct jsonout *o, const struct kubeconfig_in *k,
                   const struct entry *cluster, struct err *e)
 {
 	static const char key[] = "certificate-authority-data";
-	struct buf pem = BUF_INIT(BUF_MAX_TEXT), text = BUF_INIT(BUF_MAX_RPC);
-	int rc = 0;
+	AUTO(buf_close) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	if (k->ca.path[0] == '\0')
 		return 0;
@@ -302,15 +301,11 @@ static int put_ca(struct jsonout *o, const struct kubeconfig_in *k,
 		jsonout_str(o, key, text_of(cluster, key));
 		return 0;
 	}
-	rc = pem_read_certs(k->ca.path, "CA", &pem, e);
-	if (rc == 0) {
-		base64_encode(&text, pem.data, pem.len, false);
-		jsonout_str(o, key, text.data);
-		rc = buf_check(&text, e);
-	}
-	buf_close(&pem);
-	buf_close(&text);
-	return rc;
+	if (pem_read_certs(k->ca.path, "CA", &pem, e) < 0)
+		return -1;
+	base64_encode(&text, pem.data, pem.len, false);
+	jsonout_str(o, key, text.data);
+	return buf_check(&text, e);
 }
 
 static void put_plugin_config(struct jsonout *o, const struct entry *cluster)

@@ -16,26 +16,19 @@
 
 /* ---- reading ---- */
 
-static void copy_text(const struct json *j, const char *path, char *out,
-                      size_t size)
-{
-	(void)snprintf(out, size, "%s", json_text_at(j, path));
-}
-
 static void read_one(struct nodes_one *out, const struct json *j)
 {
 	const struct json *all = json_find(j, "status.conditions");
 	const struct json *address = json_lookup_item(
 		json_find(j, "status.addresses"), "type", "InternalIP");
 
-	copy_text(j, "metadata.name", out->name, sizeof(out->name));
-	copy_text(j, "spec.podCIDR", out->pods, sizeof(out->pods));
-	copy_text(j, "status.nodeInfo.kubeletVersion", out->version,
-	          sizeof(out->version));
-	copy_text(address, "address", out->address, sizeof(out->address));
+	STR_COPY(out->name, json_text_at(j, "metadata.name"));
+	STR_COPY(out->pods, json_text_at(j, "spec.podCIDR"));
+	STR_COPY(out->version,
+	         json_text_at(j, "status.nodeInfo.kubeletVersion"));
+	STR_COPY(out->address, json_text_at(address, "address"));
 	out->closed = json_lookup_flag(j, "spec.unschedulable");
-	(void)snprintf(out->why, sizeof(out->why), "the kubelet has not "
-	               "reported its status");
+	STR_COPY(out->why, "the kubelet has not reported its status");
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *c = json_item(all, i);
 		const char *type = json_text_at(c, "type");
@@ -48,9 +41,8 @@ static void read_one(struct nodes_one *out, const struct json *j)
 			continue;
 		out->ready = holds;
 		out->seen = !json_is_text(c, "status", "Unknown");
-		copy_text(c, "message", out->why, sizeof(out->why));
-		copy_text(c, "lastHeartbeatTime", out->heartbeat,
-		          sizeof(out->heartbeat));
+		STR_COPY(out->why, json_text_at(c, "message"));
+		STR_COPY(out->heartbeat, json_text_at(c, "lastHeartbeatTime"));
 	}
 }
 
@@ -240,20 +232,18 @@ static int find_pod_cidr(struct node_maker *j, struct err *e)
 {
 	const struct fleet *f = &j->session->fleet;
 	const struct desired_container *c = NULL;
-	struct desired d = { .count = 0 };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	size_t first = 0;
-	int rc;
 
 	while (first + 1 < f->count &&
 	       (f->hosts[first].node->roles & CONFIG_CONTROL) == 0)
 		first++;
-	rc = desired_node(&j->session->c, &j->session->k, first, &d, e);
-	if (rc == 0)
-		c = desired_find(&d, "kube-controller-manager");
+	if (desired_node(&j->session->c, &j->session->k, first, &d, e) < 0)
+		return -1;
+	c = desired_find(&d, "kube-controller-manager");
 	if (c != NULL && has_default_subnets(&c->entrypoint))
 		STR_COPY(j->pods, strvec_get(&c->entrypoint, "--cluster-cidr"));
-	desired_clear(&d);
-	return rc;
+	return 0;
 }
 
 static void write_pod_cidr(const struct node_maker *j, unsigned number,
@@ -314,7 +304,7 @@ int nodes_create(const struct session *session, size_t *out_changed,
                  bool *out_all, struct err *e)
 {
 	struct node_maker j = { .session = session };
-	struct nodes now = NODES_INIT;
+	AUTO(nodes_clear) struct nodes now = NODES_INIT;
 	int rc;
 
 	*out_all = !must_register(&session->c);
@@ -331,50 +321,36 @@ int nodes_create(const struct session *session, size_t *out_changed,
 			rc = create_node(&j, i, &changed, e);
 		*out_changed += changed;
 	}
-	nodes_clear(&now);
 	return rc;
 }
 
 /* ---- labels, annotations and taints ---- */
 
-static int patch_node(const struct session *session,
-                      const struct config_node *n, const char *name,
-                      const struct json *is, bool *out_changed, struct err *e)
-{
-	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
-	char path[300];
-	int rc = 0;
-
-	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%s", name);
-	*out_changed =
-		node_patch(&session->c, n, session->k.engine, is, &patch);
-	if (*out_changed)
-		rc = buf_check(&patch, e) < 0 ? -1
-		     : kube_api_send(session, "PATCH", path, patch.data, e);
-	buf_close(&patch);
-	return rc;
-}
-
 int nodes_mark(const struct session *session, size_t *out_changed,
                struct err *e)
 {
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct json *items;
-	bool changed;
-	int rc = nodes_read(&all, session, e);
+	char path[300];
 
+	if (nodes_read(&all, session, e) < 0)
+		return -1;
 	items = json_member(all.json, "items");
-	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
+	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct config_node *node = &session->c.nodes[i];
 		const struct nodes_one *n = nodes_of(&all, node);
+		AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 
-		if (n == NULL)
-			continue;
-		rc = patch_node(session, node, n->name,
+		if (n == NULL ||
+		    !node_patch(&session->c, node, session->k.engine,
 		                json_item(items, (size_t)(n - all.list)),
-		                &changed, e);
-		*out_changed += rc == 0 && changed;
+		                &patch))
+			continue;
+		(void)snprintf(path, sizeof(path), "/api/v1/nodes/%s", n->name);
+		if (buf_check(&patch, e) < 0 ||
+		    kube_api_send(session, "PATCH", path, patch.data, e) < 0)
+			return -1;
+		++*out_changed;
 	}
-	nodes_clear(&all);
-	return rc;
+	return 0;
 }

@@ -49,56 +49,44 @@ int member_move_leader(const struct fleet_host *h,
 
 /* ---- configuration ---- */
 
-/* Extract the version from an image name: "rancher/coreos-etcd:v3.4.3-rancher1"
- * gives 3.4. */
-static void parse_version(const char *image, char *out, size_t size)
-{
-	struct version v;
-
-	if (version_of_image(image, &v))
-		(void)snprintf(out, size, "%u.%u", v.major, v.minor);
-}
-
+/* The image "rancher/coreos-etcd:v3.4.3-rancher1" gives the version 3.4. */
 static void copy_container(struct member *out, const char *user,
                            const char *image)
 {
+	struct version v;
+
 	STR_COPY(out->user, user);
-	parse_version(image, out->version, sizeof(out->version));
+	if (version_of_image(image, &v))
+		(void)snprintf(out->version, sizeof(out->version), "%u.%u",
+		               v.major, v.minor);
 }
 
 static int by_container(struct fleet_host *h, struct member *out, struct err *e)
 {
-	struct observed all = OBSERVED_INIT;
-	int rc = component_read(h, "etcd", &all, e);
+	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
+	const struct observed_container *c;
 
-	if (rc == 0) {
-		const struct observed_container *c = &all.list[0];
-
-		out->has_container = true;
-		copy_container(out, c->user, c->image);
-		rc = etcd_paths_read(&out->is, &c->args, &c->env, &c->binds,
-		                     e);
-	}
-	observed_clear(&all);
-	return rc;
+	if (component_read(h, "etcd", &all, e) < 0)
+		return -1;
+	c = &all.list[0];
+	out->has_container = true;
+	copy_container(out, c->user, c->image);
+	return etcd_paths_read(&out->is, &c->args, &c->env, &c->binds, e);
 }
 
 static int by_plan(const struct session *session, size_t host,
                    struct member *out, struct err *e)
 {
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&session->c, &session->k, host, &d, e);
-	const struct desired_container *c = NULL;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	const struct desired_container *c;
 
-	if (rc == 0)
-		c = desired_find(&d, "etcd");
-	if (c != NULL) {
-		copy_container(out, c->user, c->image);
-		rc = etcd_paths_read(&out->is, &c->args, &c->env, &c->binds,
-		                     e);
-	}
-	desired_clear(&d);
-	return rc;
+	if (desired_node(&session->c, &session->k, host, &d, e) < 0)
+		return -1;
+	c = desired_find(&d, "etcd");
+	if (c == NULL)
+		return 0;
+	copy_container(out, c->user, c->image);
+	return etcd_paths_read(&out->is, &c->args, &c->env, &c->binds, e);
 }
 
 int member_find(const struct session *session, struct fleet_host *h,

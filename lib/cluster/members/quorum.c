@@ -25,13 +25,10 @@ struct query {
 static int request(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct query *q = arg;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct tunnel_http_call c = {
-		.way = q->way, .path = q->path, .text = &text};
+	struct tunnel_http_call c = { .way = q->way, .path = q->path };
 
 	if (h != q->except && tunnel_http_send(h, q->id, &c, e) == 0)
 		(void)__atomic_add_fetch(&q->successes, 1, __ATOMIC_RELAXED);
-	buf_close(&text);
 	return 0;                       /* an unhealthy host is not an error */
 }
 
@@ -94,14 +91,13 @@ static struct etcd_client *request_list(const struct session *session,
 static size_t half_of_voters(const struct session *session,
                              const struct fleet_host *except)
 {
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct err ignored = ERR_INIT;
 	size_t voters = 0;
 
 	etcd_client_free(request_list(session, except, false, &all, &ignored));
 	for (size_t i = 0; i < all.count; i++)
 		voters += !all.members[i].learner;
-	etcd_cluster_clear(&all);
 	return voters / 2;
 }
 
@@ -215,12 +211,11 @@ static int read_status(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct statuses *v = arg;
 	struct wait w = wait_begin(WAIT_LEADER);
-	int rc;
 
-	while ((rc = member_status(h, v->id, &v->of[h->number], e)) < 0 &&
-	       wait_retry(&w, e))
-		;
-	return rc;
+	while (member_status(h, v->id, &v->of[h->number], e) < 0)
+		if (!wait_retry(&w, e))
+			return -1;
+	return 0;
 }
 
 static int compare(const struct fleet *f, const struct statuses *v,
@@ -352,7 +347,7 @@ static bool has_member(const struct etcd_cluster *all,
 int quorum_newcomer(struct session *session, struct fleet_host **out,
                     struct err *e)
 {
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct etcd_client *c = quorum_list(session, NULL, &all, e);
 	int rc = c == NULL ? -1 : 0;
 
@@ -362,7 +357,6 @@ int quorum_newcomer(struct session *session, struct fleet_host **out,
 		    (session->c.nodes[i].roles & CONFIG_ETCD) != 0 &&
 		    !has_member(&all, &session->c.nodes[i]))
 			*out = &session->fleet.hosts[i];
-	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return rc;
 }

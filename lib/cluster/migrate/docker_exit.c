@@ -48,7 +48,7 @@ static int check_runtime(const struct fleet_host *h, struct err *e)
 
 static int check_programs(struct fleet_host *h, struct err *e)
 {
-	struct json *programs = NULL;
+	AUTO_JSON struct json *programs = NULL;
 	int rc = kubeadm_host_programs(h, &programs, e);
 	const struct json *lacks = json_member(programs, "lacks");
 
@@ -59,7 +59,6 @@ static int check_programs(struct fleet_host *h, struct err *e)
 			rc = err_set(e, ERR_REFUSED, "the program %.20s is "
 			             "missing", name);
 	}
-	json_free(programs);
 	return rc;
 }
 
@@ -86,7 +85,7 @@ static int try_switch(const struct move *m, struct fleet_host *h, struct err *e)
  * recreates DESIRED_PROGRAMS. */
 static void cancel_switch(const struct move *m, struct fleet_host *h)
 {
-	struct service_names own = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names own = { 0 };
 	struct err why = ERR_INIT;
 	int rc = h->services->list(h, &own, &why);
 
@@ -96,7 +95,6 @@ static void cancel_switch(const struct move *m, struct fleet_host *h)
 		if (rc == 0)
 			rc = transport_switch_cancel(h, &why);
 	}
-	service_names_clear(&own);
 	if (rc < 0 && why.kind != ERR_STOPPED)
 		reporter_warn(&m->session->events, h->node->address, "cannot "
 		              "return the host to Docker: %s", ERR_TEXT(&why));
@@ -107,18 +105,16 @@ static void cancel_switch(const struct move *m, struct fleet_host *h)
 /* Copy the proxy's image from Docker, because no registry may be reachable. */
 static int share_image(struct move *m, struct fleet_host *h, struct err *e)
 {
-	struct strvec image = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec image = STRVEC_INIT;
 	struct fleet_host *docker = NULL;
 	bool sent = false;
-	int rc = transport_switch_docker(h, &docker, e);
 
+	if (transport_switch_docker(h, &docker, e) < 0)
+		return -1;
 	strvec_add(&image, "%s", m->session->k.images[K8S_RELEASE_TOOLS]);
-	if (rc == 0)
-		rc = images_for_pods(docker, &m->images,
-		                     kubeadm_runtime(h->config, h->node),
-		                     &image, NULL, &sent, e);
-	strvec_clear(&image);
-	return rc;
+	return images_for_pods(docker, &m->images,
+	                       kubeadm_runtime(h->config, h->node), &image,
+	                       NULL, &sent, e);
 }
 
 static int find_pending(const struct move *m, struct fleet_host *h,
@@ -188,7 +184,7 @@ static bool remains(const struct move *m, const struct service_names *names,
 static int check_idle(const struct move *m, struct fleet_host *docker,
                       struct err *e)
 {
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	int rc = docker->services->list(docker, &names, e);
 
 	for (size_t i = 0; rc == 0 && i < names.all.count; i++) {
@@ -202,7 +198,6 @@ static int check_idle(const struct move *m, struct fleet_host *docker,
 			rc = err_set(e, ERR_REFUSED, "it runs the container "
 			             "'%.100s'", name);
 	}
-	service_names_clear(&names);
 	return rc;
 }
 

@@ -160,15 +160,12 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 /* RKE's containers run again, and the state has the keys in these files. */
 static int clean(struct fleet_host *h, void *arg, struct err *e)
 {
-	struct strvec paths = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
 	(void)arg;
 	strvec_add(&paths, KUBEADM_OWN);
 	node_files_kubeadm_list(&paths);
-	rc = agent_clean(h, &paths, e);
-	strvec_clear(&paths);
-	return rc;
+	return agent_clean(h, &paths, e);
 }
 
 int migrate_end(struct migrate *h, struct rollout *r, struct err *e)

@@ -52,8 +52,8 @@ static int request(const struct postcheck *p, const struct fleet_host *h,
 static int check_token(const struct postcheck *p, const struct fleet_host *h,
                        struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	struct json *response = NULL;
+	AUTO(file_wipe) struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *response = NULL;
 	bool accepted = false;
 	int rc;
 
@@ -68,8 +68,6 @@ static int check_token(const struct postcheck *p, const struct fleet_host *h,
 		rc = err_set(e, ERR_REMOTE, "%s: the API server rejects "
 		             "existing service account tokens",
 		             h->node->address);
-	json_free(response);
-	file_wipe(&body);
 	return rc;
 }
 
@@ -152,7 +150,7 @@ struct attempt {
 static int run_pod(const struct postcheck *p, const struct fleet_host *h,
                    struct attempt *a, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	struct wait w = wait_begin(a->limit);
 	char name[40], path[100], delete[130];
 	struct json *pod = NULL;
@@ -174,7 +172,6 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 		code = read_exit_code(pod, a->why);
 		json_free(pod);
 	}
-	buf_close(&body);
 	if (code < 0)
 		a->result = POSTCHECK_NOTHING;
 	else if (code == 0 && a->by_name)
@@ -190,14 +187,11 @@ static int send_image(const struct postcheck *p, struct fleet_host *h,
                       const char *runtime, struct err *e)
 {
 	struct images im = { .events = &p->session->events };
-	struct strvec own = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec own = STRVEC_INIT;
 	bool sent = false;
-	int rc;
 
 	strvec_add(&own, DESIRED_PROBE_IMAGE);
-	rc = images_for_pods(h, &im, runtime, &own, NULL, &sent, e);
-	strvec_clear(&own);
-	return rc;
+	return images_for_pods(h, &im, runtime, &own, NULL, &sent, e);
 }
 
 static const char *const fails[] = {
@@ -265,7 +259,6 @@ static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 int postcheck_baseline(struct postcheck *p, struct err *e)
 {
 	struct round r = { .p = p, .all = NODES_INIT };
-	struct json *dns = NULL;
 	int rc;
 
 	if (p->token.len == 0)
@@ -274,11 +267,9 @@ int postcheck_baseline(struct postcheck *p, struct err *e)
 	if (p->pods == NULL)
 		return err_nomem(e);
 	if (agent_bundle_find_probe(&p->image, e) < 0 ||
-	    kube_api_get(p->session, KUBE_API_SYSTEM "services/kube-dns", &dns,
-	                 e) < 0)
+	    kube_api_has(p->session, KUBE_API_SYSTEM "services/kube-dns",
+	                 &p->has_dns, e) < 0)
 		return -1;
-	p->has_dns = dns != NULL;
-	json_free(dns);
 	rc = nodes_read(&r.all, p->session, e) < 0 ? -1
 	     : fleet_all(&p->session->fleet, ~0U, probe_node, &r, e);
 	nodes_clear(&r.all);

@@ -32,8 +32,8 @@ static void report(struct cleanup *j, const char *host, const char *what)
 static int remove_containers(struct cleanup *j, struct fleet_host *h,
                              struct err *e)
 {
-	struct desired d = { .count = 0 };
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	int rc = desired_node(&j->session->c, &j->session->k, h->number, &d, e);
 
 	if (rc == 0)
@@ -50,8 +50,6 @@ static int remove_containers(struct cleanup *j, struct fleet_host *h,
 		report(j, h->node->address, name);
 		rc = j->dry ? 0 : h->services->remove(h, name, e);
 	}
-	service_names_clear(&names);
-	desired_clear(&d);
 	return rc;
 }
 
@@ -65,9 +63,7 @@ static int remove_files(struct cleanup *j, struct fleet_host *h, struct err *e)
 		return -1;
 	if (paths.count > 1)
 		report(j, h->node->address, "keys in /etc/kubernetes/ssl");
-	if (!j->dry && agent_clean(h, &paths, e) < 0)
-		return -1;
-	return 0;
+	return j->dry ? 0 : agent_clean(h, &paths, e);
 }
 
 static int clear_host(struct fleet_host *h, void *arg, struct err *e)
@@ -79,15 +75,14 @@ static int clear_host(struct fleet_host *h, void *arg, struct err *e)
 
 static int remove_object(struct cleanup *j, const char *path, struct err *e)
 {
-	struct json *object = NULL;
+	bool exists;
 	size_t count = 0;
 	char all[200];
 
-	if (kube_api_get(j->session, path, &object, e) < 0)
+	if (kube_api_has(j->session, path, &exists, e) < 0)
 		return -1;
-	if (object == NULL)
+	if (!exists)
 		return 0;
-	json_free(object);
 	report(j, NULL, strrchr(path, '/') + 1);
 	(void)snprintf(all, sizeof(all), "%s?propagationPolicy=Background",
 	               path);
@@ -100,7 +95,7 @@ static int remove_object(struct cleanup *j, const char *path, struct err *e)
 static int unbind_nodes(struct cleanup *j, struct err *e)
 {
 	static const char path[] = BINDINGS "system:node";
-	struct json *object = NULL;
+	AUTO_JSON struct json *object = NULL;
 	int rc = kube_api_get(j->session, path, &object, e);
 
 	if (json_is_text(object, "subjects[0].name", "system:nodes") &&
@@ -109,7 +104,6 @@ static int unbind_nodes(struct cleanup *j, struct err *e)
 		rc = j->dry ? 0 : kube_api_send(j->session, "PATCH", path,
 		                                "{\"subjects\":null}", e);
 	}
-	json_free(object);
 	return rc;
 }
 

@@ -108,15 +108,14 @@ int custom_files_plan_request(const struct config *c,
 {
 	const struct engine_traits *engine = engine_traits(k->engine);
 	struct builder b = { .out = out };
-	struct desired d = { .count = 0 };
-	struct node_files managed = NODE_FILES_INIT;
-	int rc = -1;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	AUTO(node_files_clear) struct node_files managed = NODE_FILES_INIT;
 
 	if ((c->nodes[node].roles & (CONFIG_CONTROL | CONFIG_ETCD)) == 0)
 		return 0;
 	if (desired_node(c, k, node, &d, e) < 0 ||
 	    node_files_list(c, k, node, &d, &managed, e) < 0)
-		goto out;
+		return -1;
 	if (engine->uses_kubeadm_pki)
 		node_files_kubeadm_list(&b.skip);
 	for (size_t i = 0; i < managed.count; i++)
@@ -129,13 +128,9 @@ int custom_files_plan_request(const struct config *c,
 	if (engine->has_static_pods || out->files > 0)
 		join(&b, engine->has_static_pods, &out->words);
 	out->words.failed |= b.skip.failed || b.words.failed;
-	rc = strvec_check(&out->words, e);
-out:
 	strvec_clear(&b.skip);
 	strvec_clear(&b.words);
-	node_files_clear(&managed);
-	desired_clear(&d);
-	return rc;
+	return strvec_check(&out->words, e);
 }
 
 /* ---- the host and the state ---- */
@@ -231,20 +226,16 @@ static int fetch(const struct custom_files_scan_item *item,
                  custom_files_plan_reader read, void *arg,
                  struct state_fileset *out, struct err *e)
 {
-	struct buf data = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
+	AUTO(file_wipe) struct buf data = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	char digest[DIGEST_HEX + 1];
-	int rc = -1;
 
 	if (read(arg, item->target, &data, e) < 0 ||
 	    digest_of_hex(data.data, data.len, digest, e) < 0)
-		(void)err_wrap(e, "cannot read %s", item->file.path);
-	else if (strcmp(digest, item->file.digest) != 0)
-		(void)err_set(e, ERR_BUSY, "%s changed while it was being "
-		              "read; run the command again", item->file.path);
-	else
-		rc = state_custom_files_add(out, &item->file, &data, e);
-	file_wipe(&data);
-	return rc;
+		return err_wrap(e, "cannot read %s", item->file.path);
+	if (strcmp(digest, item->file.digest) != 0)
+		return err_set(e, ERR_BUSY, "%s changed while it was being "
+		               "read; run the command again", item->file.path);
+	return state_custom_files_add(out, &item->file, &data, e);
 }
 
 int custom_files_plan_merge(const struct state_fileset *saved,

@@ -46,13 +46,15 @@ const struct cli_group s3_flags_group = { .opts = opts };
 int s3_flags_apply(const struct s3_flags *f, struct config *c,
                    struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT), ca = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf ca = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	char address[NODE_FILES_S3_ADDRESS];
 	struct s3_flags given = *f;
-	int rc = f->custom_ca == NULL ? 0 : file_read(f->custom_ca, &ca, e);
 
 	/* The option names a file, but the key holds the PEM text itself. */
+	if (f->custom_ca != NULL && file_read(f->custom_ca, &ca, e) < 0)
+		return -1;
 	given.custom_ca = ca.data;
 	jsonout_object(&o, NULL);
 #define X(name) \
@@ -61,13 +63,8 @@ int s3_flags_apply(const struct s3_flags *f, struct config *c,
 	OBJECT_STORE_TEXTS(X)
 #undef X
 	jsonout_end(&o);
-	if (rc == 0)
-		rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = yaml_parse(&c->store, "options", text.data, text.len, e);
-	file_wipe(&text);
-	buf_close(&ca);
-	if (rc < 0)
+	if (buf_check(&text, e) < 0 ||
+	    yaml_parse(&c->store, "options", text.data, text.len, e) < 0)
 		return -1;
 	node_files_s3_address(c, address);
 	if (f->on && address[0] == '\0')

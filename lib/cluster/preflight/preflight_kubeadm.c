@@ -12,6 +12,7 @@
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/host_facts.h"
 #include "util/base/units.h"
+#include "util/formats/json_lookup.h"
 
 #define NOTE(level, ...) diag_add(notes, level, 0, 0, p->address, __VA_ARGS__)
 
@@ -29,11 +30,7 @@ struct host_facts {
 
 static bool has(const struct host_facts *p, const char *what)
 {
-	struct err ignored = ERR_INIT;
-	bool there = false;
-
-	(void)!json_opt_bool(p->programs, what, &there, &ignored);
-	return there;
+	return json_lookup_flag(p->programs, what);
 }
 
 static void check_version(const struct host_facts *p, const char *name,
@@ -188,22 +185,24 @@ static bool allows_cgroup1(const struct config *c)
 	       service_settings_has_flag(c, "kubelet", "fail-cgroupv1");
 }
 
-static void evaluate(const struct fleet *f, struct fleet_host *h,
-                     struct host_facts p, const struct k8s_release *k,
+static void evaluate(struct fleet_host *h, const struct json *programs,
+                     bool check_space, const struct k8s_release *k,
                      struct diag *notes)
 {
 	struct config_node node = *h->node;
-	struct observed kubelet = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed kubelet = OBSERVED_INIT;
 	struct err ignored = ERR_INIT;
+	struct host_facts p = {
+		.address = node.address, .programs = programs,
+		.check_space = check_space,
+		.uses_docker = h->transport == &transport_docker,
+		.allows_cgroup1 = allows_cgroup1(h->config),
+	};
 
 	if (component_read(h, "kubelet", &kubelet, &ignored) == 0)
 		host_facts_by_containers(&node.host, &kubelet);
-	observed_clear(&kubelet);
-	p.address = node.address;
-	p.runtime = kubeadm_runtime(f->c, &node);
+	p.runtime = kubeadm_runtime(h->config, &node);
 	p.look = h->look;
-	p.uses_docker = h->transport == &transport_docker;
-	p.allows_cgroup1 = allows_cgroup1(f->c);
 	check_host(&p, k, notes);
 }
 
@@ -219,11 +218,8 @@ void preflight_kubeadm_check(struct fleet *f, const struct k8s_release *k,
 	(void)fleet_each(f, ~0U, read_programs, programs);
 	for (size_t i = 0; i < f->count; i++) {
 		if (programs[i] != NULL)
-			evaluate(
-				f, &f->hosts[i],
-				(struct host_facts){.programs = programs[i],
-						    .check_space = check_space},
-				k, notes);
+			evaluate(&f->hosts[i], programs[i], check_space, k,
+			         notes);
 		json_free(programs[i]);
 	}
 	free(programs);

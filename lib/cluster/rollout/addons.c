@@ -14,18 +14,16 @@
 static int is_managed(const struct apply_set *a, const struct rollout *r,
                       const struct default_addons *b, bool *out, struct err *e)
 {
-	struct buf response = BUF_INIT(BUF_MAX_RPC);
-	struct tunnel_http_call c = { .path = b->path, .text = &response };
-	int rc = 0;
+	bool exists;
 
 	*out = strvec_has(&a->last, b->id);
 	/* Two pod networks on the same hosts would break pod connectivity. */
-	if (!*out && (b->network == NULL || r->wants_network)) {
-		rc = kube_api_call(r->session, &c, e);
-		*out = rc < 0 && e->kind == ERR_MISSING;
-	}
-	buf_close(&response);
-	return *out ? 0 : rc;
+	if (*out || (b->network != NULL && !r->wants_network))
+		return 0;
+	if (kube_api_has(r->session, b->path, &exists, e) < 0)
+		return -1;
+	*out = !exists;
+	return 0;
 }
 
 static int add_builtins(struct apply_set *a, const struct rollout *r,
@@ -33,18 +31,15 @@ static int add_builtins(struct apply_set *a, const struct rollout *r,
 {
 	for (size_t i = 0; i < DEFAULT_ADDONS_COUNT; i++) {
 		const struct default_addons *b = &default_addons_all[i];
-		struct buf text = BUF_INIT(BUF_MAX_TEXT);
+		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 		bool managed = false;
 
 		if (default_addons_print(b, &r->session->c, &r->session->k,
 		                         &text, e) < 0 ||
-		    (text.len > 0 && is_managed(a, r, b, &managed, e) < 0)) {
-			buf_close(&text);
+		    (text.len > 0 && is_managed(a, r, b, &managed, e) < 0))
 			return -1;
-		}
 		if (managed && addons_load_add(&a->text, b->name, &text, e) < 0)
 			return -1;
-		buf_close(&text);
 	}
 	return 0;
 }
@@ -62,22 +57,19 @@ static int digest_all(struct apply_set *a, struct err *e)
 
 int addons_rollout(struct rollout *r, struct err *e)
 {
-	struct apply_set a = APPLY_SET_INIT(r->session, "lifeboat-addons");
-	int rc = apply_set_read(&a, e);
+	AUTO(apply_set_clear) struct apply_set a =
+		APPLY_SET_INIT(r->session, "lifeboat-addons");
+	int rc = 0;
 
-	if (rc == 0)
-		rc = addons_load_read(&a.text, r->session, e);
 	/* Apply the pod network first: other addons need it. */
-	if (rc == 0)
-		rc = addons_network_rollout(r, &a.text.objects, e);
-	if (rc == 0)
-		rc = add_builtins(&a, r, e);
-	if (rc == 0)
-		rc = digest_all(&a, e);
-	if (rc == 0 && strcmp(a.digest, a.last_digest) != 0 &&
+	if (apply_set_read(&a, e) < 0 ||
+	    addons_load_read(&a.text, r->session, e) < 0 ||
+	    addons_network_rollout(r, &a.text.objects, e) < 0 ||
+	    add_builtins(&a, r, e) < 0 || digest_all(&a, e) < 0)
+		return -1;
+	if (strcmp(a.digest, a.last_digest) != 0 &&
 	    (a.text.objects.count > 0 || a.last.count > 0))
 		rc = apply_set_change(&a, e);
 	r->changed += a.changed;
-	apply_set_clear(&a);
 	return rc;
 }

@@ -15,17 +15,8 @@ enum { TEXT_MAX = 32 << 20 };
 
 /* ---- fetching the manifest ---- */
 
-/* Format the source of a manifest for apply_set.note: "canal https://...
- * SHA256". */
-static void print_note(const struct network_manifest *m, const char *sha256,
-                       char out[APPLY_SET_NOTE])
-{
-	(void)snprintf(out, APPLY_SET_NOTE, "%s %s %s", m->network, m->from,
-	               sha256);
-}
-
 /* A URL is pinned to the digest that it had on first use. A local file belongs
- * to the user and may change. */
+ * to the user and may change. `note` is "canal https://... SHA256". */
 static void pin(struct network_manifest *m, const char *note)
 {
 	char network[32], from[400], sha256[DIGEST_HEX + 1];
@@ -79,22 +70,16 @@ static bool is_tolerable(const struct network_manifest *m, const struct err *e)
 
 int addons_network_check(const struct session *session, struct err *e)
 {
-	struct addons_load t = ADDONS_LOAD_INIT;
-	struct buf text = BUF_INIT(TEXT_MAX);
+	AUTO(addons_load_clear) struct addons_load t = ADDONS_LOAD_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(TEXT_MAX);
 	struct network_manifest m;
 	char sha256[DIGEST_HEX + 1];
-	int rc;
 
 	if (!network_manifest_find(&session->c, &session->k, &m))
 		return 0;
-	rc = fetch_manifest(session, &m, &text, sha256, e);
-	if (rc == 0)
-		rc = add(&t, session, &m, &text, e);
-	else if (is_tolerable(&m, e))
-		rc = 0;
-	file_wipe(&text);
-	addons_load_clear(&t);
-	return rc;
+	if (fetch_manifest(session, &m, &text, sha256, e) < 0)
+		return is_tolerable(&m, e) ? 0 : -1;
+	return add(&t, session, &m, &text, e);
 }
 
 /* ---- detecting another pod network ---- */
@@ -151,7 +136,8 @@ static int change(struct apply_set *a, const struct network_manifest *m,
 {
 	char what[120];
 
-	print_note(m, sha256, a->note);
+	(void)snprintf(a->note, sizeof(a->note), "%s %s %s", m->network,
+	               m->from, sha256);
 	if (m->sha256[0] == '\0' && strcmp(a->note, a->last_note) != 0) {
 		(void)snprintf(what, sizeof(what),
 		               "the %s manifest, SHA-256 %s",

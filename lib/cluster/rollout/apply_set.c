@@ -15,39 +15,29 @@
 
 #define NAMESPACE "kube-system"
 
+enum { UID_SIZE = 64 };
+
 /* ---- the record in the cluster ---- */
-
-static void copy(const struct json *kept, const char *path, char *out,
-                 size_t size)
-{
-	const char *text = json_text(json_find(kept, path));
-
-	(void)snprintf(out, size, "%s", text == NULL ? "" : text);
-}
 
 int apply_set_read(struct apply_set *a, struct err *e)
 {
-	struct json *kept = NULL;
+	AUTO_JSON struct json *kept = NULL;
 	char path[200];
-	struct tunnel_http_call c = { .path = path, .out = &kept };
 	const char *list;
-	int rc;
 
-	(void)snprintf(path, sizeof(path), "/api/v1/namespaces/" NAMESPACE
-	               "/configmaps/%s", a->name);
-	rc = kube_api_call(a->session, &c, e);
-	if (rc < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	copy(kept, "data.digest", a->last_digest, sizeof(a->last_digest));
-	copy(kept, "data.note", a->last_note, sizeof(a->last_note));
-	list = json_text(json_find(kept, "data.objects"));
-	while (list != NULL && *list != '\0') {
+	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "configmaps/%s",
+	               a->name);
+	if (kube_api_get(a->session, path, &kept, e) < 0)
+		return -1;
+	STR_COPY(a->last_digest, json_text_at(kept, "data.digest"));
+	STR_COPY(a->last_note, json_text_at(kept, "data.note"));
+	list = json_text_at(kept, "data.objects");
+	while (*list != '\0') {
 		size_t n = strcspn(list, "\n");
 
 		strvec_add(&a->last, "%.*s", (int)n, list);
 		list += n + (list[n] == '\n');
 	}
-	json_free(kept);
 	return strvec_check(&a->last, e);
 }
 
@@ -72,25 +62,21 @@ static void print_list(const struct apply_set *a, const char *digest,
 	jsonout_end(&o);
 }
 
-/* Apply or delete a Kubernetes object. */
-
-/* Get the UID of the object in the cluster, or "" if it does not exist. */
-enum { KUBE_APPLY_UID = 64 };
-
 /* ---- finding an object's API path ---- */
 
 static int find_kind(const struct session *session, const char *base,
                      const char *kind, char plural[80], bool *out_namespaced,
                      struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	struct tunnel_http_call c = { .path = base, .out = &j };
 	const struct json *all;
-	int rc = kube_api_call(session, &c, e);
 
+	if (kube_api_call(session, &c, e) < 0)
+		return -1;
 	plural[0] = '\0';
 	all = json_member(j, "resources");
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
+	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *r = json_item(all, i);
 		const char *name = json_text(json_member(r, "name"));
 
@@ -99,11 +85,9 @@ static int find_kind(const struct session *session, const char *base,
 		    strchr(name, '/') != NULL)
 			continue;
 		(void)snprintf(plural, 80, "%s", name);
-		rc = json_get_bool(r, "namespaced", out_namespaced, e);
+		if (json_get_bool(r, "namespaced", out_namespaced, e) < 0)
+			return -1;
 	}
-	json_free(j);
-	if (rc < 0)
-		return -1;
 	if (plural[0] == '\0')
 		return err_set(e, ERR_MISSING, "the cluster has no resource "
 		               "kind '%.79s' in '%s'", kind, base);
@@ -136,21 +120,6 @@ static int find_path(const struct session *session, const struct kube_object *o,
 
 /* ---- applying and deleting ---- */
 
-static int send(const struct session *session, const char *method,
-                const char *path, const char *type, const struct buf *body,
-                struct err *e)
-{
-	struct buf response = BUF_INIT(BUF_MAX_RPC);
-	struct tunnel_http_call c = {
-		.method = method, .path = path, .type = type, .body = body,
-		.text = &response,
-	};
-	int rc = kube_api_call(session, &c, e);
-
-	buf_close(&response);
-	return rc;
-}
-
 /* The server tracks which fields Lifeboat manages. Only the fields in the
  * manifest are overwritten. */
 static int server_side_apply(const struct session *session,
@@ -158,12 +127,16 @@ static int server_side_apply(const struct session *session,
                              struct err *e)
 {
 	const struct buf body = { .data = (char *)o->text, .len = o->len };
+	struct tunnel_http_call c = {
+		.method = "PATCH", .type = "application/apply-patch+yaml",
+		.body = &body,
+	};
 
 	buf_puts(path, "?fieldManager=lifeboat&force=true");
-	return buf_check(path, e) < 0
-	               ? -1
-	               : send(session, "PATCH", path->data,
-	                      "application/apply-patch+yaml", &body, e);
+	if (buf_check(path, e) < 0)
+		return -1;
+	c.path = path->data;
+	return kube_api_call(session, &c, e);
 }
 
 /* A fallback for server-side apply, which panics on an APIService until
@@ -172,18 +145,16 @@ static int merge_patch(const struct session *session,
                        const struct kube_object *o, struct buf *path,
                        struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_RPC);
-	int rc = kube_manifests_json(o, &body, e);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
 
-	if (rc == 0)
-		rc = send(session, "PATCH", path->data,
-		          "application/merge-patch+json", &body, e);
-	if (rc < 0 && e->kind == ERR_MISSING) {
-		*strrchr(path->data, '/') = '\0';
-		rc = kube_api_send(session, "POST", path->data, body.data, e);
-	}
-	buf_close(&body);
-	return rc;
+	if (kube_manifests_json(o, &body, e) < 0)
+		return -1;
+	if (kube_api_send(session, "PATCH", path->data, body.data, e) == 0)
+		return 0;
+	if (e->kind != ERR_MISSING)
+		return -1;
+	*strrchr(path->data, '/') = '\0';
+	return kube_api_send(session, "POST", path->data, body.data, e);
 }
 
 /* Create or update an object. Fields that other clients set are kept unless the
@@ -204,49 +175,46 @@ static int kube_apply(const struct session *session,
 }
 
 /* Delete an object. A missing object is not an error. */
-static int kube_apply_delete(const struct session *session,
-                             const struct kube_object *o, struct err *e)
+static int delete(const struct apply_set *a, const struct kube_object *o,
+                  struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	int rc = find_path(session, o, false, &path, e);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
+	size_t count = 0;
 
-	if (rc == 0)
-		rc = send(session, "DELETE", path.data, NULL, NULL, e);
-	buf_close(&path);
-	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
+	if (find_path(a->session, o, false, &path, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	return kube_api_delete(a->session, path.data, &count, e);
 }
 
-static int kube_apply_uid(const struct session *session,
-                          const struct kube_object *o, char out[KUBE_APPLY_UID],
-                          struct err *e)
+/* Get the UID of the object in the cluster, or "" if it does not exist. */
+static int read_uid(const struct session *session, const struct kube_object *o,
+                    char out[UID_SIZE], struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
-	struct json *object = NULL;
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
+	AUTO_JSON struct json *object = NULL;
 	const char *uid = "";
-	int rc = find_path(session, o, false, &path, e);
 
-	if (rc == 0)
-		rc = kube_api_get(session, path.data, &object, e);
-	else if (e->kind == ERR_MISSING)
-		rc = 0;
-	if (object != NULL)
-		rc = json_get_str(object, "metadata.uid", &uid, e);
-	(void)snprintf(out, KUBE_APPLY_UID, "%s", rc == 0 ? uid : "");
-	json_free(object);
-	buf_close(&path);
-	return rc;
+	out[0] = '\0';
+	if (find_path(session, o, false, &path, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (kube_api_get(session, path.data, &object, e) < 0)
+		return -1;
+	if (object != NULL && json_get_str(object, "metadata.uid", &uid, e) < 0)
+		return -1;
+	(void)snprintf(out, UID_SIZE, "%s", uid);
+	return 0;
 }
 
 /* With an empty digest, the next run applies everything again. */
 static int save_list(const struct apply_set *a, const char *digest,
                      struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_RPC), all = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_RPC);
 	struct kube_object kept = {
 		.api = "v1", .kind = "ConfigMap", .space = NAMESPACE,
 	};
 	char id[KUBE_MANIFESTS_ID];
-	int rc;
 
 	for (size_t i = 0; i < a->text.objects.count; i++) {
 		kube_manifests_id(&a->text.objects.list[i], id);
@@ -257,16 +225,12 @@ static int save_list(const struct apply_set *a, const char *digest,
 		if (!kube_manifests_has(&a->text.objects, a->last.list[i]))
 			buf_printf(&all, "%s\n", a->last.list[i]);
 	print_list(a, digest, all.data == NULL ? "" : all.data, &body);
-	rc = buf_check(&all, e) < 0 ? -1 : buf_check(&body, e);
-	if (rc == 0) {
-		STR_COPY(kept.name, a->name);
-		kept.text = body.data;
-		kept.len = body.len;
-		rc = kube_apply(a->session, &kept, false, e);
-	}
-	buf_close(&all);
-	buf_close(&body);
-	return rc;
+	if (buf_check(&all, e) < 0 || buf_check(&body, e) < 0)
+		return -1;
+	STR_COPY(kept.name, a->name);
+	kept.text = body.data;
+	kept.len = body.len;
+	return kube_apply(a->session, &kept, false, e);
 }
 
 /* ---- applying ---- */
@@ -283,12 +247,6 @@ static int apply(const struct apply_set *a, const struct kube_object *o,
                  struct err *e)
 {
 	return kube_apply(a->session, o, defines_kinds(&a->text.objects), e);
-}
-
-static int delete(const struct apply_set *a, const struct kube_object *o,
-                  struct err *e)
-{
-	return kube_apply_delete(a->session, o, e);
 }
 
 static void change_object(struct apply_set *a, const struct kube_object *o,
@@ -318,15 +276,15 @@ static int is_still_listed(const struct apply_set *a,
                            struct err *e)
 {
 	const struct kube_manifests *m = &a->text.objects;
-	char old_uid[KUBE_APPLY_UID], uid[KUBE_APPLY_UID];
+	char old_uid[UID_SIZE], uid[UID_SIZE];
 
 	*out = false;
 	for (size_t i = 0; !*out && i < m->count; i++) {
 		if (strcmp(m->list[i].kind, old->kind) != 0 ||
 		    strcmp(m->list[i].name, old->name) != 0)
 			continue;
-		if (kube_apply_uid(a->session, old, old_uid, e) < 0 ||
-		    kube_apply_uid(a->session, &m->list[i], uid, e) < 0)
+		if (read_uid(a->session, old, old_uid, e) < 0 ||
+		    read_uid(a->session, &m->list[i], uid, e) < 0)
 			return -1;
 		*out = old_uid[0] == '\0' || strcmp(old_uid, uid) == 0;
 	}

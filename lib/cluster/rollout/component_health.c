@@ -41,16 +41,13 @@ static int request(const struct fleet_host *h,
                    const struct tunnel_http_identity *id, enum fleet_tunnel way,
                    const char *url, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct tunnel_http_call c = {
 		.way = way, .path = way == FLEET_ETCD ? MEMBER_HEALTH
 		                    : strchr(strstr(url, "://") + 3, '/'),
-		.text = &text, .limit_ms = wait_ms(WAIT_HEALTH),
+		.limit_ms = wait_ms(WAIT_HEALTH),
 	};
-	int rc = tunnel_http_send(h, id, &c, e);
 
-	buf_close(&text);
-	return rc;
+	return tunnel_http_send(h, id, &c, e);
 }
 
 /* Check whether a log line is a fatal error, in any of the formats that
@@ -92,20 +89,18 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 	if (component_engine(h, name, &engine, e) < 0 ||
 	    engine->crash_log(h, name, &log, e) < 0)
 		return -1;
-	if (log.len > 0) {
-		/* This matches the output of `lifeboat-onhost kubeadm why`. */
-		if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
-			name = "kubelet";
-		logged = component_health_find_error(log.data);
-		/* A leader exits when its API server was unavailable for a
-		 * while, and is then restarted. */
-		if (strstr(logged, "eaderelection lost") == NULL)
-			return err_set(e, ERR_REMOTE,
-			               "%s: %s exits right after "
-			               "starting: %.300s", h->node->address,
-			               name, logged);
-	}
-	return 0;
+	if (log.len == 0)
+		return 0;
+	/* This matches the output of `lifeboat-onhost kubeadm why`. */
+	if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
+		name = "kubelet";
+	logged = component_health_find_error(log.data);
+	/* A leader exits when its API server was unavailable for a while, and
+	 * is then restarted. */
+	if (strstr(logged, "eaderelection lost") != NULL)
+		return 0;
+	return err_set(e, ERR_REMOTE, "%s: %s exits right after starting: "
+	               "%.300s", h->node->address, name, logged);
 }
 
 void component_health_hint_etcd(struct fleet_host *h, struct err *e)

@@ -11,6 +11,7 @@
 #include "cluster/rollout/added_flags.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/rollout/service_move.h"
+#include "util/base/str.h"
 
 /* When stopped, an API server or etcd finishes its requests quickly, but then
  * waits a long time for watches that never close. */
@@ -69,34 +70,31 @@ int deploy_compare(const struct session *session, struct fleet_host *h,
                    enum drift_verdict *out, struct err *e)
 {
 	const struct desired d = { .list = { *want }, .count = 1 };
-	struct observed running = OBSERVED_INIT;
-	struct drift drift = DRIFT_INIT;
+	AUTO(observed_clear) struct observed running = OBSERVED_INIT;
+	AUTO(drift_clear) struct drift drift = DRIFT_INIT;
 	const struct observed_container *r;
 	const char *files;
 	bool newest = true, limited = false;
-	int rc = component_read(h, want->name, &running, e);
 
-	if (rc < 0 && e->kind == ERR_MISSING)
-		rc = 0;
-	if (rc == 0)
-		rc = drift_compare(&d, &running, &drift, e);
+	if (component_read(h, want->name, &running, e) < 0 &&
+	    e->kind != ERR_MISSING)
+		return -1;
+	if (drift_compare(&d, &running, &drift, e) < 0)
+		return -1;
 	r = observed_find(&running, want->name);
-	if (rc == 0 && r != NULL) {
-		*out = drift.list[0].verdict;
-		files = strvec_get(&r->labels, DESIRED_DIGEST);
-		if (r->engine == ENGINE_RKE && want->kind == DESIRED_CONTAINER)
-			rc = is_newest(h, want, r, &newest, e) < 0 ? -1
-			     : is_limited(session, h, r, &limited, e);
-		if (!newest || limited ||
-		    (files == NULL ? r->engine == ENGINE_KUBEADM
-		     : strcmp(files, digest) != 0))
-			*out = DRIFT_DIFFERENT;
-	} else if (rc == 0) {
-		*out = DRIFT_MISSING;
-	}
-	drift_clear(&drift);
-	observed_clear(&running);
-	return rc;
+	*out = r == NULL ? DRIFT_MISSING : drift.list[0].verdict;
+	if (r == NULL)
+		return 0;
+	files = strvec_get(&r->labels, DESIRED_DIGEST);
+	if (r->engine == ENGINE_RKE && want->kind == DESIRED_CONTAINER &&
+	    (is_newest(h, want, r, &newest, e) < 0 ||
+	     is_limited(session, h, r, &limited, e) < 0))
+		return -1;
+	if (!newest || limited ||
+	    (files == NULL ? r->engine == ENGINE_KUBEADM
+	     : strcmp(files, digest) != 0))
+		*out = DRIFT_DIFFERENT;
+	return 0;
 }
 
 /* ---- changing a component ---- */
@@ -249,122 +247,90 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 
 /* ---- removing components ---- */
 
-struct removal {
-	struct fleet_host *h;
-	struct deploy *p;
-	struct node_files in_use;         /* files of the other containers */
-};
-
 /* Find the files of a container that the host no longer runs, by planning the
  * host as if it had all roles. */
-static int find_files(const struct removal *j, const struct config *c,
+static int find_files(const struct session *session, size_t host,
                       const char *name, struct node_files *out, struct err *e)
 {
-	const struct k8s_release *k = &j->p->session->k;
-	struct desired all = { .count = 0 }, one = { .count = 0 };
+	struct config c = session->c;
+	AUTO_FREE struct config_node *nodes = calloc(c.count, sizeof(*nodes));
+	AUTO(desired_clear) struct desired all = { .count = 0 };
+	struct desired one = { .count = 1 };
 	const struct desired_container *d;
-	int rc = desired_node(c, k, j->h->number, &all, e);
 
+	if (nodes == NULL)
+		return err_nomem(e);
+	c.nodes = memcpy(nodes, c.nodes, c.count * sizeof(*nodes));
+	nodes[host].roles = CONFIG_ETCD | CONFIG_CONTROL | CONFIG_WORKER;
+	if (desired_node(&c, &session->k, host, &all, e) < 0)
+		return -1;
 	d = desired_find(&all, name);
-	if (rc == 0 && d != NULL) {
-		one.list[one.count++] = *d;
-		rc = node_files_list(c, k, j->h->number, &one, out, e);
-	}
-	desired_clear(&all);
-	return rc;
-}
-
-/* These files are generated, and no remaining component reads them. */
-static int clean(const struct removal *j, const struct node_files *f,
-                 struct err *e)
-{
-	const char *prefix = config_prefix(&j->p->session->c);
-	struct strvec paths = STRVEC_INIT;
-	int rc;
-
-	for (size_t i = 0; i < f->count; i++)
-		if (!node_files_have(&j->in_use, f->list[i].path))
-			strvec_add(&paths, "%s%s", prefix, f->list[i].path);
-	rc = agent_clean(j->h, &paths, e);
-	strvec_clear(&paths);
-	return rc;
+	if (d == NULL)
+		return 0;
+	one.list[0] = *d;
+	return node_files_list(&c, &session->k, host, &one, out, e);
 }
 
 /* Remove a container's files, so that no key stays on a host that does not need
- * it. */
-static int remove_files(const struct removal *j, const char *name,
+ * it. They are generated, and the remaining components read only `in_use`. */
+static int remove_files(struct fleet_host *h, const struct session *session,
+                        const char *name, const struct node_files *in_use,
                         struct err *e)
 {
-	struct config c = j->p->session->c;
-	struct node_files f = NODE_FILES_INIT;
-	int rc;
+	const char *prefix = config_prefix(&session->c);
+	AUTO(node_files_clear) struct node_files f = NODE_FILES_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
-	c.nodes = calloc(c.count, sizeof(*c.nodes));
-	if (c.nodes == NULL)
-		return err_nomem(e);
-	(void)memcpy(c.nodes, j->p->session->c.nodes,
-	             c.count * sizeof(*c.nodes));
-	c.nodes[j->h->number].roles = CONFIG_ETCD | CONFIG_CONTROL |
-	                              CONFIG_WORKER;
-	rc = find_files(j, &c, name, &f, e);
-	if (rc == 0)
-		rc = clean(j, &f, e);
-	node_files_clear(&f);
-	free(c.nodes);
-	return rc;
+	if (find_files(session, h->number, name, &f, e) < 0)
+		return -1;
+	for (size_t i = 0; i < f.count; i++)
+		if (!node_files_have(in_use, f.list[i].path))
+			strvec_add(&paths, "%s%s", prefix, f.list[i].path);
+	return agent_clean(h, &paths, e);
 }
 
 /* Remove the container last: if this run is killed, the container shows the
  * next run that the removal is unfinished. */
-static int remove_container(const struct removal *j, const char *name,
+static int remove_container(struct fleet_host *h, struct deploy *p,
+                            const char *name, const struct node_files *in_use,
                             struct err *e)
 {
 	bool exists = false;
 
-	if (component_has(j->h, name, &exists, e) < 0)
+	if (component_has(h, name, &exists, e) < 0)
 		return -1;
 	/* Keep service-sidekick under kubeadm: RKE's containers need its volume
 	 * after a rollback. */
-	if (!exists || (j->p->session->k.engine == ENGINE_KUBEADM &&
+	if (!exists || (p->session->k.engine == ENGINE_KUBEADM &&
 	                strcmp(name, "service-sidekick") == 0))
 		return 0;
-	if (j->p->may_stop != NULL &&
-	    j->p->may_stop(j->h, name, j->p->arg, e) < 0)
+	if (p->may_stop != NULL && p->may_stop(h, name, p->arg, e) < 0)
 		return -1;
-	report(j->p, j->h, name, "removing");
-	if (component_stop(j->h, name, deploy_stop_s(name), e) < 0 ||
-	    remove_files(j, name, e) < 0)
+	report(p, h, name, "removing");
+	if (component_stop(h, name, deploy_stop_s(name), e) < 0 ||
+	    remove_files(h, p->session, name, in_use, e) < 0)
 		return -1;
-	return component_remove(j->h, name, e);
+	return component_remove(h, name, e);
 }
 
 int deploy_leave(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct deploy *p = arg;
-	struct removal j = { .h = h, .p = p, .in_use = NODE_FILES_INIT };
-	struct desired d = { .count = 0 };
-	int rc = desired_node(&p->session->c, &p->session->k, h->number, &d, e);
+	const struct session *s = p->session;
+	AUTO(node_files_clear) struct node_files in_use = NODE_FILES_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 
-	if (rc == 0)
-		rc = node_files_list(&p->session->c, &p->session->k, h->number,
-		                     &d, &j.in_use, e);
-	for (size_t i = 0; rc == 0 && p->names[i] != NULL; i++)
-		if (desired_find(&d, p->names[i]) == NULL)
-			rc = remove_container(&j, p->names[i], e);
-	node_files_clear(&j.in_use);
-	desired_clear(&d);
-	return rc;
+	if (desired_node(&s->c, &s->k, h->number, &d, e) < 0 ||
+	    node_files_list(&s->c, &s->k, h->number, &d, &in_use, e) < 0)
+		return -1;
+	for (size_t i = 0; p->names[i] != NULL; i++)
+		if (desired_find(&d, p->names[i]) == NULL &&
+		    remove_container(h, p, p->names[i], &in_use, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* ---- deploying to a host ---- */
-
-static bool is_selected(const struct deploy *p, const char *name)
-{
-	for (size_t i = 0; p->names[i] != NULL; i++)
-		if (strcmp(p->names[i], name) == 0)
-			return true;
-	return false;
-}
 
 int deploy_host(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -376,7 +342,7 @@ int deploy_host(struct fleet_host *h, void *arg, struct err *e)
 	    desired_node(&p->session->c, &p->session->k, h->number, &d, e) < 0)
 		return -1;
 	for (size_t i = 0; i < d.count; i++) {
-		if (!is_selected(p, d.list[i].name) ||
+		if (!str_is_one_of(d.list[i].name, p->names) ||
 		    d.list[i].kind == DESIRED_DAEMON_SET)
 			continue;
 		if (file_contents_digest(&p->session->contents, &p->session->c,

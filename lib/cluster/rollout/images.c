@@ -124,9 +124,8 @@ static const struct images_archive *find_archive(const struct images *im,
                                                  const char *image)
 {
 	for (size_t i = 0; i < im->count; i++)
-		for (size_t k = 0; k < im->list[i].names.count; k++)
-			if (strcmp(im->list[i].names.list[k], image) == 0)
-				return &im->list[i];
+		if (strvec_has(&im->list[i].names, image))
+			return &im->list[i];
 	return NULL;
 }
 
@@ -172,7 +171,7 @@ int images_for_pods(struct fleet_host *h, struct images *im,
                     const char *runtime, const struct strvec *all,
                     const char *pause, bool *out_sent, struct err *e)
 {
-	struct buf missing = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf missing = BUF_INIT(BUF_MAX_TEXT);
 	bool docker = kubeadm_is_docker(runtime);
 	int rc = strvec_check(all, e);
 
@@ -200,7 +199,6 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 		                "importing into containerd");
 		rc = h->images->share(h, runtime, image, e);
 	}
-	buf_close(&missing);
 	return rc;
 }
 
@@ -259,8 +257,8 @@ static int send_kubeadm_images(struct fleet_host *h, struct images *im,
 int images_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct images *im = arg;
-	struct desired d = { .count = 0 };
-	struct strvec pod_images = STRVEC_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	AUTO(strvec_clear) struct strvec pod_images = STRVEC_INIT;
 	bool sent = false;
 	int rc = desired_node(im->c, im->k, h->number, &d, e);
 
@@ -282,7 +280,5 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 		                e);
 	if (sent)
 		(void)__atomic_add_fetch(&im->sent, 1, __ATOMIC_RELAXED);
-	strvec_clear(&pod_images);
-	desired_clear(&d);
 	return rc;
 }

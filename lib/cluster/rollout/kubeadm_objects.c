@@ -54,20 +54,19 @@ static int digest_proxy(struct objects *j, const struct kubeadm_config *t,
                         struct err *e)
 {
 	const struct session *session = j->r->session;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char image[160];
-	int rc = kubeadm_config_proxy(t, &text, e);
 
-	if (rc == 0 && text.len > 0) {
-		k8s_release_kubeadm_image(&session->k, &session->c,
-		                          "kube-proxy", image);
-		buf_printf(&text, "%s %s %s", image, config_text(
-		           &session->c, "kubeadm.control_plane_endpoint"),
-		           state_get(&session->state, PKI_CA)->cert.data);
-		rc = digest_of_hex(text.data, text.len, j->proxy, e);
-	}
-	buf_close(&text);
-	return rc;
+	if (kubeadm_config_proxy(t, &text, e) < 0)
+		return -1;
+	if (text.len == 0)
+		return 0;
+	k8s_release_kubeadm_image(&session->k, &session->c, "kube-proxy",
+	                          image);
+	buf_printf(&text, "%s %s %s", image,
+	           config_text(&session->c, "kubeadm.control_plane_endpoint"),
+	           state_get(&session->state, PKI_CA)->cert.data);
+	return digest_of_hex(text.data, text.len, j->proxy, e);
 }
 
 /* Render kubeadm's configuration from the plan of one control plane node. The
@@ -108,14 +107,13 @@ static int run(struct objects *j, const char *phase, const char *part,
 static int put_proxy(struct objects *j, struct err *e)
 {
 	const struct session *session = j->r->session;
-	struct json *old = NULL;
+	bool exists;
 	char patch[200];
 
 	reporter_change(&session->events, NULL, "kube-proxy", "applying");
-	if (kube_api_get(session, PROXY, &old, e) < 0)
+	if (kube_api_has(session, PROXY, &exists, e) < 0)
 		return -1;
-	j->new_proxy = old == NULL;
-	json_free(old);
+	j->new_proxy = !exists;
 	(void)snprintf(patch, sizeof(patch), "{\"spec\":{\"template\":{"
 	               "\"metadata\":{\"annotations\":{\"" DESIRED_DIGEST
 	               "\":\"%s\"}}}}}", j->proxy);
@@ -293,24 +291,19 @@ static int render(const struct session *session, const char *old,
                   struct buf *out, struct err *e)
 {
 	const struct cert_pair *ca = state_get(&session->state, PKI_CA);
-	struct buf encoded = BUF_INIT(BUF_MAX_TEXT);
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf encoded = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char url[KUBEADM_URL];
-	int rc;
 
 	if (ca != NULL)
 		base64_encode(&encoded, ca->cert.data, ca->cert.len, false);
 	set_value(old, " server: ",
 	          kubeadm_endpoint_url(&session->c, url) ? url : NULL, &text);
-	rc = buf_check(&encoded, e) < 0 ? -1 : buf_check(&text, e);
-	if (rc == 0) {
-		set_value(text.data, " certificate-authority-data: ",
-		          encoded.data, out);
-		rc = buf_check(out, e);
-	}
-	buf_close(&encoded);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&encoded, e) < 0 || buf_check(&text, e) < 0)
+		return -1;
+	set_value(text.data, " certificate-authority-data: ", encoded.data,
+	          out);
+	return buf_check(out, e);
 }
 
 /* The controller manager signs the new contents for each bootstrap token. */
@@ -343,13 +336,11 @@ static int cluster_info_rollout(struct rollout *r, struct err *e)
 	if (kube_api_get(r->session, PATH, &map, e) < 0)
 		return -1;
 	old = json_text_at(map, "data.kubeconfig");
-	if (old[0] != '\0') {
-		if (render(r->session, old, &text, e) < 0)
-			return -1;
-		if (strcmp(old, text.data) != 0 && replace(r, text.data, e) < 0)
-			return -1;
-	}
-	return 0;
+	if (old[0] == '\0')
+		return 0;
+	if (render(r->session, old, &text, e) < 0)
+		return -1;
+	return strcmp(old, text.data) == 0 ? 0 : replace(r, text.data, e);
 }
 
 int kubeadm_objects_rollout(struct rollout *r, bool early, struct err *e)

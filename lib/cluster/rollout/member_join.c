@@ -195,22 +195,22 @@ static int start(const struct join *j, struct desired_container *want,
                  struct err *e)
 {
 	struct deploy p = { .session = j->session };
-	struct strvec members = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec members = STRVEC_INIT;
 	struct desired_container learner;
 	char digest[65];
-	int rc = file_contents_digest(&j->session->contents, &j->session->c,
-	                              &j->session->k, j->h->number, want,
-	                              digest, e);
 
+	if (file_contents_digest(&j->session->contents, &j->session->c,
+	                         &j->session->k, j->h->number, want, digest,
+	                         e) < 0)
+		return -1;
 	etcd_membership_initial(&j->all, j->id, j->own.is.name, &members);
 	strvec_set(&want->args, "--initial-cluster-state", "existing");
 	strvec_set_list(&want->args, "--initial-cluster", &members);
-	strvec_clear(&members);
-	if (rc == 0)
-		rc = strvec_check(&want->args, e);
+	if (strvec_check(&want->args, e) < 0)
+		return -1;
 	learner = *want;
 	learner.health[0] = '\0';
-	return rc == 0 ? deploy_one(j->h, &p, &learner, digest, e) : -1;
+	return deploy_one(j->h, &p, &learner, digest, e);
 }
 
 /* Switch to another member, because the current one may be gone. */
@@ -279,17 +279,15 @@ static int plan(struct join *j, struct err *e)
 
 static int start_unmanaged(const struct join *j, struct err *e)
 {
-	struct strvec members = STRVEC_INIT, flag = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec members = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec flag = STRVEC_INIT;
 
 	etcd_membership_initial(&j->all, j->id, j->own.is.name, &members);
 	strvec_set_list(&flag, "members", &members);
-	rc = strvec_check(&members, e) < 0 || strvec_check(&flag, e) < 0 ? -1
-	     : kubeadm_host_call(j->h, "join", strvec_get(&flag, "members"),
+	if (strvec_check(&members, e) < 0 || strvec_check(&flag, e) < 0)
+		return -1;
+	return kubeadm_host_call(j->h, "join", strvec_get(&flag, "members"),
 	                         NULL, NULL, e);
-	strvec_clear(&members);
-	strvec_clear(&flag);
-	return rc;
 }
 
 static int restart(const struct join *j, const struct desired_container *c,

@@ -130,11 +130,10 @@ static int check(struct session *session, const struct etcd_cluster *all,
 
 int node_remove_check(struct session *session, struct err *e)
 {
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct etcd_client *c = quorum_list(session, NULL, &all, e);
 	int rc = c == NULL ? -1 : check(session, &all, e);
 
-	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return rc;
 }
@@ -150,17 +149,15 @@ static int move_leader(const struct session *session,
 			return member_move_leader(&session->fleet.hosts[i],
 			                          &session->id, to, e);
 	for (size_t i = 0; i < session->state.nodes.count; i++) {
-		struct extra_host l = EXTRA_HOST_INIT;
+		AUTO(extra_host_close) struct extra_host l = EXTRA_HOST_INIT;
 		struct config_node n;
-		int rc;
 
 		copy_known(&session->state.nodes.list[i], &n);
 		if (!quorum_is_at(m, &n))
 			continue;
-		rc = extra_host_open(&l, session, &n, e) < 0 ? -1
-		     : member_move_leader(l.fleet.hosts, &session->id, to, e);
-		extra_host_close(&l);
-		return rc;
+		if (extra_host_open(&l, session, &n, e) < 0)
+			return -1;
+		return member_move_leader(l.fleet.hosts, &session->id, to, e);
 	}
 	return err_set(e, ERR_MISSING, "the member's host is unknown");
 }
@@ -200,14 +197,13 @@ static int remove_member(const struct removal *j, struct etcd_client *c,
 static int remove_members(const struct removal *j, struct err *e)
 {
 	struct session *session = j->r->session;
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct etcd_client *c = quorum_list(session, NULL, &all, e);
 	int rc = c == NULL ? -1 : check(session, &all, e);
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		if (!quorum_is_known(&session->c, &all.members[i]))
 			rc = remove_member(j, c, &all.members[i], e);
-	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return rc;
 }
@@ -312,19 +308,15 @@ static int uninstall_if_owned(const struct removal *j, struct fleet *f,
 /* Clean the host if it is reachable; do not wait for a dead one. */
 static int free_host(const struct removal *j, struct err *e)
 {
-	struct extra_host l = EXTRA_HOST_INIT;
+	AUTO(extra_host_close) struct extra_host l = EXTRA_HOST_INIT;
 	struct err why = ERR_INIT;
-	int rc = 0;
 
 	if (extra_host_open(&l, j->r->session, &j->node, &why) == 0)
-		rc = uninstall_if_owned(j, &l.fleet, e);
-	else
-		reporter_warn(events_of(j), j->node.address,
-		              "the host is unreachable and was not cleaned; "
-		              "reinstall it before you use it again: %s",
-		              ERR_TEXT(&why));
-	extra_host_close(&l);
-	return rc;
+		return uninstall_if_owned(j, &l.fleet, e);
+	reporter_warn(events_of(j), j->node.address,
+	              "the host is unreachable and was not cleaned; reinstall "
+	              "it before you use it again: %s", ERR_TEXT(&why));
+	return 0;
 }
 
 /* Delete the Node last: if this run is killed, the Node shows the next run that
@@ -367,20 +359,18 @@ static int check_pods(const struct removal *j, struct err *e)
 	const struct drain_pods_rules only_data = {
 		.force = true, .daemon_sets = true,
 	};
-	struct buf kept = BUF_INIT(BUF_MAX_TEXT);
-	int rc = 0;
+	AUTO(buf_close) struct buf kept = BUF_INIT(BUF_MAX_TEXT);
 
 	if (!j->seen->ready || is_used(&j->r->session->c, &j->node))
 		return 0;
 	if (drain_check(j->r->session, j->node.name, &j->rules, e) < 0 ||
 	    drain_kept(j->r->session, j->node.name, &only_data, &kept, e) < 0)
-		rc = -1;
-	else if (kept.len > 0)
+		return -1;
+	if (kept.len > 0)
 		reporter_warn(events_of(j), j->node.name, "removing the node "
 		              "deletes the local data of these pods: %.250s",
 		              kept.data);
-	buf_close(&kept);
-	return rc;
+	return 0;
 }
 
 int node_remove_rollout(struct rollout *r, struct err *e)

@@ -11,24 +11,11 @@ static const char *const paths[] = {
 };
 enum { PATHS = COUNT(paths) };
 
-static int request(const struct session *session, const char *method,
-                   const char *path, bool *out, struct err *e)
-{
-	struct json *response = NULL;
-	struct tunnel_http_call c = {
-		.method = method, .path = path, .out = &response};
-	int rc = kube_api_call(session, &c, e);
-
-	json_free(response);
-	*out = rc == 0;
-	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
-}
-
 int rke_state_find(const struct session *session, bool *out, struct err *e)
 {
 	*out = false;
 	for (int i = 0; i < PATHS && !*out; i++)
-		if (request(session, NULL, paths[i], out, e) < 0)
+		if (kube_api_has(session, paths[i], out, e) < 0)
 			return -1;
 	return 0;
 }
@@ -39,15 +26,14 @@ int rke_state_remove(struct rollout *r, struct err *e)
 	for (int i = 0; i < PATHS; i++) {
 		bool exists = false;
 
-		if (request(r->session, NULL, paths[i], &exists, e) < 0)
+		if (kube_api_has(r->session, paths[i], &exists, e) < 0)
 			return -1;
 		if (!exists)
 			continue;
 		reporter_change(&r->session->events, NULL, NAME,
 		                "removing, because it contains all keys");
-		if (request(r->session, "DELETE", paths[i], &exists, e) < 0)
+		if (kube_api_delete(r->session, paths[i], &r->changed, e) < 0)
 			return -1;
-		r->changed++;
 	}
 	return 0;
 }

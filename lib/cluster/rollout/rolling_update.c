@@ -115,9 +115,9 @@ static bool counts(const struct update *j, const struct fleet_host *h)
 static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 {
 	struct turn *t = &j->of[h->number];
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;
-	int rc;
+	struct version from;
 
 	/* With kubeadm, the control plane depends on the kubelets of its
 	 * nodes. */
@@ -132,22 +132,19 @@ static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 	if (has_failed(j, e))
 		return err_wrap(e, "%s was not updated because another node "
 		                "failed", h->node->address);
-	rc = read_node(j, h, &all, &n, e);
-	if (rc == 0 && n != NULL) {
-		struct version from;
-
-		if (!version_parse(n->version, &from))
-			from = j->session->k.version;
-		t->restarts =
-			upgrade_path_restart(&from, &j->session->k.version);
-		t->ready = n->ready;
-		(void)memcpy(t->heartbeat, n->heartbeat, sizeof(t->heartbeat));
-		t->drained = rolling_update_drains(j->session, h, &from);
-		rc = t->drained ? drain_node(j->session, n, &j->rules, e)
-		     : drain_cordon(j->session, n, e);
-	}
-	nodes_clear(&all);
-	return rc;
+	if (read_node(j, h, &all, &n, e) < 0)
+		return -1;
+	if (n == NULL)
+		return 0;
+	if (!version_parse(n->version, &from))
+		from = j->session->k.version;
+	t->restarts = upgrade_path_restart(&from, &j->session->k.version);
+	t->ready = n->ready;
+	(void)memcpy(t->heartbeat, n->heartbeat, sizeof(t->heartbeat));
+	t->drained = rolling_update_drains(j->session, h, &from);
+	if (t->drained)
+		return drain_node(j->session, n, &j->rules, e);
+	return drain_cordon(j->session, n, e);
 }
 
 /* The static pods, in the order in which they are stopped. */
@@ -236,33 +233,31 @@ static int end_turn(struct update *j, const struct fleet_host *h, struct err *e)
 	bool probe =
 		deploy_migrates(&j->deploy) && !t->drained && !t->restarts;
 	struct wait w = wait_begin(WAIT_NODE);
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;
-	int rc;
 
-	while ((rc = read_node(j, h, &all, &n, e)) == 0 && n != NULL &&
-	       (t->ready > n->ready ||
-	        (t->new_kubelet && strcmp(n->heartbeat, t->heartbeat) == 0))) {
+	while (read_node(j, h, &all, &n, e) == 0) {
+		if (n == NULL)
+			return 0;
+		if ((n->ready || !t->ready) &&
+		    (!t->new_kubelet ||
+		     strcmp(n->heartbeat, t->heartbeat) != 0))
+			return drain_uncordon(j->session, &all, n->name, e);
 		if (probe && !n->ready && check->has_pod(h, check->arg))
 			pass_turn(j, t);
 		probe = probe && n->ready;
-		if (!wait_more(&w)) {
-			rc = err_set(e, ERR_REMOTE, "node '%s' is not ready: "
-			             "%.200s", n->name, n->why);
-			break;
-		}
+		if (!wait_more(&w))
+			return err_set(e, ERR_REMOTE, "node '%s' is not ready: "
+			               "%.200s", n->name, n->why);
 	}
-	if (rc == 0 && n != NULL)
-		rc = drain_uncordon(j->session, &all, n->name, e);
-	nodes_clear(&all);
-	return rc;
+	return -1;
 }
 
 /* After a failure the old container runs again, so the node can accept pods as
  * before. */
 static void uncordon(const struct update *j, const struct fleet_host *h)
 {
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;
 	struct err why = ERR_INIT;
 
@@ -273,7 +268,6 @@ static void uncordon(const struct update *j, const struct fleet_host *h)
 		              "still be cordoned; run 'kubectl uncordon %s': "
 		              "%s",
 		              h->node->name, ERR_TEXT(&why));
-	nodes_clear(&all);
 }
 
 static int step(struct fleet_host *h, void *arg, struct err *e)

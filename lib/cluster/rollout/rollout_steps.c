@@ -46,11 +46,10 @@ int rollout_steps_images(struct rollout *r, struct err *e)
 int rollout_steps_files(struct rollout *r, struct err *e)
 {
 	struct file_sync in = { .session = r->session };
-	size_t failed =
-		fleet_each(&r->session->fleet, ~0U, file_sync_host, &in);
+	int rc = fleet_all(&r->session->fleet, ~0U, file_sync_host, &in, e);
 
 	r->changed += in.changed;
-	return finish(r, failed, e);
+	return rc;
 }
 
 /* ---- containers ---- */
@@ -301,19 +300,17 @@ int rollout_steps_control(struct rollout *r, struct err *e)
 	static const char *const names[] = { SERVER, CONTROLLERS, NULL };
 	struct deploy p = {
 		.session = r->session, .names = names, .check = r->check};
+	struct fleet *f = &r->session->fleet;
 	int rc;
 
 	if (quorum_api_is_healthy(r->session)) {
 		make_nodes_early(r);
 		p.may_stop = unbalance_api;
 		p.arg = r->session;
-		rc = finish(r, fleet_each(&r->session->fleet, CONFIG_CONTROL,
-		                          deploy_if_new, &p), e);
+		rc = finish(r, fleet_each(f, CONFIG_CONTROL, deploy_if_new, &p),
+		            e);
 		if (rc == 0)
-			rc = finish(
-				r,
-				replace_control_plane(&r->session->fleet, &p),
-				e);
+			rc = finish(r, replace_control_plane(f, &p), e);
 		r->changed += p.changed;
 		if (p.changed > 0)
 			load_balancer_skip(r->session, NULL);
@@ -410,37 +407,31 @@ static void check_addresses(const struct rollout *r, const struct nodes *all)
 
 int rollout_steps_ready(struct rollout *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
-	int rc = nodes_wait(&all, r->session, r->wants_network ? NODES_SEEN
-	                    : NODES_READY, NULL, WAIT_NODE, e);
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
+	enum nodes_state state = r->wants_network ? NODES_SEEN : NODES_READY;
 	size_t ready = 0;
 
-	if (rc == 0)
-		rc = drain_uncordon(r->session, &all, NULL, e);
-	while (rc == 0 && ready < all.count && all.list[ready].ready)
+	if (nodes_wait(&all, r->session, state, NULL, WAIT_NODE, e) < 0 ||
+	    drain_uncordon(r->session, &all, NULL, e) < 0)
+		return -1;
+	while (ready < all.count && all.list[ready].ready)
 		ready++;
 	r->wants_network = r->wants_network && ready < all.count;
-	if (rc == 0) {
-		check_schedulable(r, &all);
-		check_addresses(r, &all);
-	}
-	nodes_clear(&all);
-	return rc;
+	check_schedulable(r, &all);
+	check_addresses(r, &all);
+	return 0;
 }
 
 int rollout_steps_network_ready(struct rollout *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
-	int rc;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 
 	if (!r->wants_network || r->no_manifest ||
 	    !network_plugin_comes_later(&r->session->c))
 		return 0;
 	reporter_step(&r->session->events, "pod network");
-	rc = nodes_wait(&all, r->session, NODES_READY, NULL, WAIT_NODE, e);
 	r->wants_network = false;
-	nodes_clear(&all);
-	return rc;
+	return nodes_wait(&all, r->session, NODES_READY, NULL, WAIT_NODE, e);
 }
 
 int rollout_steps_snapshots(struct rollout *r, struct err *e)
@@ -451,7 +442,8 @@ int rollout_steps_snapshots(struct rollout *r, struct err *e)
 	struct deploy p = {
 		.session = r->session, .names = names, .check = r->check};
 
-	return deploy_all(r, CONFIG_ETCD, &p, e) < 0 ? -1
-	       : finish(r, fleet_each(&r->session->fleet, ~0U, file_sync_sweep,
-	                              r->session), e);
+	if (deploy_all(r, CONFIG_ETCD, &p, e) < 0)
+		return -1;
+	return fleet_all(&r->session->fleet, ~0U, file_sync_sweep, r->session,
+	                 e);
 }

@@ -57,7 +57,7 @@ static void write_path(const struct config *c, char out[200])
  * DaemonSet, or was set up manually, in which case nodes are ready. */
 static int has_other(const struct setup *setup, bool *out, struct err *e)
 {
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	char path[200];
 	struct tunnel_http_call c = { .path = path, .out = &j };
 
@@ -69,7 +69,6 @@ static int has_other(const struct setup *setup, bool *out, struct err *e)
 	                          NETWORK_PLUGIN_WITH_ADDONS);
 	for (size_t i = 0; !setup->r->bare && i < setup->nodes.count; i++)
 		*out = *out || setup->nodes.list[i].ready;
-	json_free(j);
 	return 0;
 }
 
@@ -127,9 +126,8 @@ static void describe(const struct setup *setup, struct desired_container *d)
 		strvec_add(&d->entrypoint, "/usr/bin/lifeboat-onhost");
 		strvec_add(&d->entrypoint, "host");
 	} else {
-		(void)snprintf(
-			d->image, sizeof(d->image), "%s",
-			setup->r->session->k.images[K8S_RELEASE_KUBERNETES]);
+		STR_COPY(d->image,
+		         setup->r->session->k.images[K8S_RELEASE_KUBERNETES]);
 		strvec_add(&d->binds, "%s/etc/kubernetes:/etc/kubernetes",
 		           config_prefix(&setup->r->session->c));
 		strvec_add(&d->binds, "/etc/cni:/etc/cni");
@@ -155,22 +153,19 @@ static int digest_setup(const struct strvec *args, char out[DIGEST_HEX + 1],
 /* Wait for the script's first result, and fail unless the latest is "ok". */
 static int read_result(struct fleet_host *h, struct err *e)
 {
-	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_TEXT);
 	struct wait w = wait_begin(WAIT_PROBE);
-	int rc;
 
-	do
-		rc = h->services->logs(h, NAME, false, 1, &line, e);
-	while (rc == 0 && line.len == 0 && wait_more(&w));
-	if (rc < 0)
-		rc = err_wrap(e, "status unknown");
-	else if (line.len == 0)
-		rc = err_set(e, ERR_REMOTE, "status unknown: no result yet");
-	else if (strcmp(line.data, "ok\n") != 0)
-		rc = err_set(e, ERR_REMOTE, "%.*s",
-		             (int)strcspn(line.data, "\n"), line.data);
-	buf_close(&line);
-	return rc;
+	do {
+		if (h->services->logs(h, NAME, false, 1, &line, e) < 0)
+			return err_wrap(e, "status unknown");
+	} while (line.len == 0 && wait_more(&w));
+	if (line.len == 0)
+		return err_set(e, ERR_REMOTE, "status unknown: no result yet");
+	if (strcmp(line.data, "ok\n") == 0)
+		return 0;
+	return err_set(e, ERR_REMOTE, "%.*s", (int)strcspn(line.data, "\n"),
+	               line.data);
 }
 
 /* A missing route affects only some pods, and the script keeps retrying.  It
@@ -197,33 +192,25 @@ static int warn_about_failures(const struct setup *setup, struct fleet_host *h,
 static int set_up(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct setup *setup = arg;
-	struct buf script = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf script = BUF_INIT(BUF_MAX_TEXT);
 	struct file_sync_file f = {
 		.inside = SCRIPT, .text = &script, .part = { .mode = 0644 },
 	};
-	struct desired_container d;
+	AUTO(desired_clear) struct desired one = { .count = 1 };
+	struct desired_container *d = &one.list[0];
 	char digest[DIGEST_HEX + 1];
-	int rc;
 
 	buf_puts(&script, network_script);
 	(void)snprintf(f.path, sizeof(f.path), "%.150s" SCRIPT,
 	               config_prefix(&setup->r->session->c));
-	describe(setup, &d);
-	add_arguments(setup, h, &d.args);
-	rc = buf_check(&script, e);
-	if (rc == 0)
-		rc = digest_setup(&d.args, digest, e);
-	if (rc == 0)
-		rc = file_sync_files(h, &setup->install, &f, 1, e);
-	if (rc == 0)
-		rc = deploy_one(h, &setup->deploy, &d, digest, e);
-	if (rc == 0)
-		rc = warn_about_failures(setup, h, e);
-	strvec_clear(&d.entrypoint);
-	strvec_clear(&d.args);
-	strvec_clear(&d.binds);
-	buf_close(&script);
-	return rc;
+	describe(setup, d);
+	add_arguments(setup, h, &d->args);
+	if (buf_check(&script, e) < 0 ||
+	    digest_setup(&d->args, digest, e) < 0 ||
+	    file_sync_files(h, &setup->install, &f, 1, e) < 0 ||
+	    deploy_one(h, &setup->deploy, d, digest, e) < 0)
+		return -1;
+	return warn_about_failures(setup, h, e);
 }
 
 static int need_plugins(const struct fleet *f, struct err *e)

@@ -23,7 +23,7 @@ EMBED_FILE(clean_network_script, "share/hosts/clean_network.sh");
 int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
                    struct err *e)
 {
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	const struct json *look = NULL;
 	int rc = kubeadm_host_look(h, &look, e) < 0 ? -1
 	         : h->services->list(h, &names, e);
@@ -31,7 +31,6 @@ int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
 	out->own += json_count(json_member(look, "components")) +
 	            names.managed.count;
 	out->pods += names.pods.count;
-	service_names_clear(&names);
 	return rc;
 }
 
@@ -39,7 +38,7 @@ int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
  * error but still removes the pods. */
 static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
 {
-	struct observed kubelet = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed kubelet = OBSERVED_INIT;
 	struct err ignored = ERR_INIT;
 	const char *runtime;
 	bool exists = false;
@@ -54,7 +53,6 @@ static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
 	if (runtime != NULL)
 		(void)!kubeadm_host_call(h, "empty", runtime, NULL, NULL,
 		                         &ignored);
-	observed_clear(&kubelet);
 	return rc < 0 ? -1 : component_remove(h, "kubelet", e);
 }
 
@@ -121,13 +119,6 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 		strvec_add(out, "%s/var/lib/etcd", prefix);
 	if (c->purge)
 		strvec_add(out, "/opt/rke");
-}
-
-/* This directory goes last, because its CA certificate identifies the owner of
- * all the others. */
-static void add_last(const struct uninstall *c, struct strvec *out)
-{
-	strvec_add(out, "%s/etc/kubernetes", config_prefix(&c->session->c));
 }
 
 /* Flags in cluster.yml may give etcd non-default directories. */
@@ -245,19 +236,19 @@ static void warn_if_data_remains(struct fleet_host *h,
 static int wipe_host(struct fleet_host *h, const struct uninstall *c,
                      struct err *e)
 {
-	struct strvec directories = STRVEC_INIT;
-	int rc;
+	AUTO(strvec_clear) struct strvec directories = STRVEC_INIT;
 
 	begin_dirs(c, &directories);
-	rc = add_data(h, c, &directories, e);
+	if (add_data(h, c, &directories, e) < 0)
+		return -1;
 	add_dirs(c, &directories);
-	add_last(c, &directories);
-	if (rc == 0 && (remove_containers(h, e) < 0 ||
-	                clean_network(h, c, e) < 0 ||
-	                agent_clean(h, &directories, e) < 0))
-		rc = -1;
-	strvec_clear(&directories);
-	return rc;
+	/* This directory goes last, because its CA certificate identifies the
+	 * owner of all the others. */
+	strvec_add(&directories, "%s/etc/kubernetes",
+	           config_prefix(&c->session->c));
+	if (remove_containers(h, e) < 0 || clean_network(h, c, e) < 0)
+		return -1;
+	return agent_clean(h, &directories, e);
 }
 
 int uninstall_host(struct fleet_host *h, void *arg, struct err *e)
@@ -281,26 +272,19 @@ int uninstall_host(struct fleet_host *h, void *arg, struct err *e)
 static int check_balancer(struct fleet_host *h, const struct uninstall *c,
                           struct err *e)
 {
-	struct buf conf = BUF_INIT(BUF_MAX_TEXT);
-	struct err why = ERR_INIT;
+	AUTO(buf_close) struct buf conf = BUF_INIT(BUF_MAX_TEXT);
 	const struct config *all = &c->session->c;
 	char server[CONFIG_URL_HOST + 16], host[CONFIG_URL_HOST];
-	bool ours = file_sync_read_host(h, config_prefix(all),
-	                                DESIRED_BALANCER_FILES "/nginx.conf",
-	                                &conf, &why) < 0 &&
-	            why.kind == ERR_MISSING;
 
+	if (file_sync_read_host(h, config_prefix(all),
+	                        DESIRED_BALANCER_FILES "/nginx.conf", &conf,
+	                        e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
 	for (size_t i = 0; conf.data != NULL && i < all->count; i++) {
 		config_url_host(all->nodes[i].internal, host);
 		(void)snprintf(server, sizeof(server), " %s:", host);
-		ours = ours || strstr(conf.data, server) != NULL;
-	}
-	buf_close(&conf);
-	if (ours)
-		return 0;
-	if (why.kind != ERR_NONE) {
-		*e = why;
-		return -1;
+		if (strstr(conf.data, server) != NULL)
+			return 0;
 	}
 	return err_set(e, ERR_REFUSED, "the load balancer on %s was not "
 	               "removed: it forwards to another cluster",

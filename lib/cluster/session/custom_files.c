@@ -32,7 +32,6 @@ static int open_node(struct host_files *n, struct fleet_host *h,
 {
 	const struct state_custom_files *all = &session->state.files;
 
-	*n = (struct host_files){ .request = CUSTOM_FILES_PLAN_REQUEST_INIT };
 	if (custom_files_plan_request(&session->c, &session->k, h->number,
 	                              &n->request, e) < 0)
 		return -1;
@@ -50,51 +49,47 @@ static int run(struct fleet_host *h, const char *verb,
                const struct strvec *words, const struct memtar *files,
                struct json **out, struct err *e)
 {
-	struct strvec args = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
 	struct agent o = { .files = files };
-	int rc = -1;
 
 	strvec_add(&args, "custom");
 	strvec_add(&args, "%s", verb);
 	for (size_t i = 0; i < words->count; i++)
 		strvec_add(&args, "%s", words->list[i]);
 	o.args = (const char *const *)args.list;
-	if (strvec_check(words, e) == 0 && strvec_check(&args, e) == 0)
-		rc = agent_ask(h, &o, out, e);
-	strvec_clear(&args);
-	return rc;
+	if (strvec_check(words, e) < 0 || strvec_check(&args, e) < 0)
+		return -1;
+	return agent_ask(h, &o, out, e);
 }
 
 static int scan(struct host_files *n, struct fleet_host *h,
                 const struct session *session, struct err *e)
 {
 	struct agent_bundle image = session->own;  /* borrowed */
-	struct json *list = NULL;
-	int rc = -1;
+	AUTO_JSON struct json *list = NULL;
 
 	custom_files_scan_clear(&n->found);
 	if (n->request.words.count == 0)
 		return 0;
 	/* Hosts of a kubeadm cluster got the image when they were connected. */
-	if ((engine_traits(h->engine)->is_native ||
-	     agent_bundle_send(h, &image, e) == 0) &&
-	    run(h, "scan", &n->request.words, NULL, &list, e) == 0)
-		rc = custom_files_scan_read(&n->found, list, e);
-	json_free(list);
-	return rc;
+	if (!engine_traits(h->engine)->is_native &&
+	    agent_bundle_send(h, &image, e) < 0)
+		return -1;
+	if (run(h, "scan", &n->request.words, NULL, &list, e) < 0)
+		return -1;
+	return custom_files_scan_read(&n->found, list, e);
 }
 
 static int warn_about_problems(const struct host_files *n,
                                const struct fleet_host *h,
                                const struct session *session, struct err *e)
 {
-	struct strvec lines = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec lines = STRVEC_INIT;
 	int rc = custom_files_plan_problems(&n->saved, &n->found, &lines, e);
 
 	for (size_t i = 0; i < lines.count; i++)
 		reporter_warn(&session->events, h->node->address, "%s",
 		              lines.list[i]);
-	strvec_clear(&lines);
 	return rc == 0 ? 0 : err_wrap(e, "%s", h->node->address);
 }
 
@@ -122,19 +117,18 @@ int custom_files_check(struct fleet_host *h, const struct session *session,
                        struct strvec *outdated, struct strvec *problems,
                        struct err *e)
 {
-	struct host_files n;
-	int rc = open_node(&n, h, session, e);
+	AUTO(close_node) struct host_files n = { .live = false };
 
-	if (rc == 0 && n.live)
-		rc = scan(&n, h, session, e);
-	if (rc == 0 && n.live) {
+	if (open_node(&n, h, session, e) < 0)
+		return -1;
+	if (n.live) {
+		if (scan(&n, h, session, e) < 0)
+			return -1;
 		compare(&n, h, session, outdated);
-		rc = strvec_check(outdated, e);
+		if (strvec_check(outdated, e) < 0)
+			return -1;
 	}
-	if (rc == 0 && problems != NULL)
-		rc = list_problems(&n, problems, e);
-	close_node(&n);
-	return rc;
+	return problems == NULL ? 0 : list_problems(&n, problems, e);
 }
 
 /* ---- collecting ---- */
@@ -151,43 +145,33 @@ static int read_file(void *arg, const char *target, struct buf *out,
 	return file_sync_read_host(arg, "", target, out, e);
 }
 
-static int collect_live(struct collection *c, struct fleet_host *h,
-                        struct host_files *n, struct err *e)
+static int collect_host(struct fleet_host *h, void *arg, struct err *e)
 {
+	struct collection *c = arg;
 	struct state_fileset *set = &c->sets[h->number];
-	struct strvec lines = STRVEC_INIT;
-	int rc;
+	AUTO(close_node) struct host_files n = { .live = false };
+	AUTO(strvec_clear) struct strvec lines = STRVEC_INIT;
 
-	if (scan(n, h, c->session, e) < 0 ||
-	    warn_about_problems(n, h, c->session, e) < 0)
+	if (open_node(&n, h, c->session, e) < 0)
 		return -1;
-	if (custom_files_plan_merge(&n->saved, &n->found, read_file, h, set,
+	if (!n.live)
+		return 0;
+	if (scan(&n, h, c->session, e) < 0 ||
+	    warn_about_problems(&n, h, c->session, e) < 0)
+		return -1;
+	if (custom_files_plan_merge(&n.saved, &n.found, read_file, h, set,
 	                            e) < 0)
 		return err_wrap(e, "%s", h->node->address);
 	STR_COPY(set->name, h->node->name);
 	STR_COPY(set->address, h->node->address);
 	set->control = (h->node->roles & CONFIG_CONTROL) != 0;
-	compare(n, h, c->session, &lines);
+	compare(&n, h, c->session, &lines);
 	for (size_t i = 0; i < lines.count; i++)
 		reporter_change(&c->session->events, h->node->address,
 		                "custom file", lines.list[i]);
 	(void)__atomic_add_fetch(&c->differences, lines.count,
 	                         __ATOMIC_RELAXED);
-	rc = strvec_check(&lines, e);
-	strvec_clear(&lines);
-	return rc;
-}
-
-static int collect_host(struct fleet_host *h, void *arg, struct err *e)
-{
-	struct collection *c = arg;
-	struct host_files n;
-	int rc = open_node(&n, h, c->session, e);
-
-	if (rc == 0 && n.live)
-		rc = collect_live(c, h, &n, e);
-	close_node(&n);
-	return rc;
+	return strvec_check(&lines, e);
 }
 
 static void warn_about_key_mismatch(const struct session *session)
@@ -258,27 +242,25 @@ static int send_files(const struct host_files *n, struct fleet_host *h,
                       const struct session *session, bool *out_changed,
                       struct err *e)
 {
-	struct strvec directories = STRVEC_INIT;
-	struct memtar p = MEMTAR_INIT;
-	struct json *created = NULL;
-	int rc = 0;
+	AUTO(strvec_clear) struct strvec directories = STRVEC_INIT;
+	AUTO(memtar_clear) struct memtar p = MEMTAR_INIT;
+	AUTO_JSON struct json *created = NULL;
 
-	for (size_t i = 0; rc == 0 && i < n->saved.count; i++)
-		if (!n->live || n->saved.list[i].kind != STATE_FILE_MANIFEST)
-			rc = pack(&n->saved.list[i], &p, &directories, e);
-	if (rc == 0)
-		rc = memtar_finish(&p, e);
-	if (rc == 0)
-		rc = run(h, "create", &directories, &p, &created, e);
+	for (size_t i = 0; i < n->saved.count; i++) {
+		if (n->live && n->saved.list[i].kind == STATE_FILE_MANIFEST)
+			continue;
+		if (pack(&n->saved.list[i], &p, &directories, e) < 0)
+			return -1;
+	}
+	if (memtar_finish(&p, e) < 0 ||
+	    run(h, "create", &directories, &p, &created, e) < 0)
+		return -1;
 	for (size_t i = 0; i < json_count(created); i++) {
 		reporter_change(&session->events, h->node->address,
 		                json_text(json_item(created, i)), "restored");
 		*out_changed = true;
 	}
-	json_free(created);
-	memtar_clear(&p);
-	strvec_clear(&directories);
-	return rc;
+	return 0;
 }
 
 static int restore_live(struct host_files *n, struct fleet_host *h,
@@ -361,12 +343,11 @@ static int restore_fresh(struct host_files *n, struct fleet_host *h,
 int custom_files_restore(struct fleet_host *h, const struct session *session,
                          bool *out_changed, struct err *e)
 {
-	struct host_files n;
-	int rc = open_node(&n, h, session, e);
+	AUTO(close_node) struct host_files n = { .live = false };
 
-	if (rc == 0)
-		rc = n.live ? restore_live(&n, h, session, out_changed, e)
-		     : restore_fresh(&n, h, session, out_changed, e);
-	close_node(&n);
-	return rc;
+	if (open_node(&n, h, session, e) < 0)
+		return -1;
+	if (n.live)
+		return restore_live(&n, h, session, out_changed, e);
+	return restore_fresh(&n, h, session, out_changed, e);
 }

@@ -27,16 +27,14 @@ static void set_owner(const char *owner, struct tar_entry *p)
 	p->gid = (gid_t)strtoul(colon + (*colon == ':'), NULL, 10);
 }
 
+/* `out` has an entry for each of `files`. */
 static int build_file_list(const struct file_sync *in,
-                           const struct node_files *files, struct list *out,
-                           struct err *e)
+                           const struct node_files *files,
+                           struct file_sync_file *out, struct err *e)
 {
-	out->all = calloc(files->count + 1, sizeof(*out->all));
-	if (out->all == NULL)
-		return err_nomem(e);
 	for (size_t i = 0; i < files->count; i++) {
 		const struct node_files_entry *f = &files->list[i];
-		struct file_sync_file *w = &out->all[out->count];
+		struct file_sync_file *w = &out[i];
 
 		w->text = file_contents_of(&in->session->contents, f);
 		if (w->text == NULL)
@@ -48,7 +46,6 @@ static int build_file_list(const struct file_sync *in,
 		               config_prefix(&in->session->c), f->path);
 		w->part.mode = f->secret ? 0600 : 0644;
 		set_owner(f->owner, &w->part);
-		out->count++;
 	}
 	return 0;
 }
@@ -103,13 +100,11 @@ static int pull(void *arg, const void **out_data, size_t *out_len,
 
 static int read_tar(const struct list *l, struct buf *tar, struct err *e)
 {
-	struct tarball_in *t;
+	struct tarball_in *t = NULL;
 	struct tar_entry p;
 	bool found = true;
 	int rc = tarball_in_stream(&t, pull, tar, e);
 
-	if (rc < 0)
-		return -1;
 	while (rc == 0 && (rc = tarball_in_next(t, &p, &found, e)) == 0 &&
 	       found) {
 		struct file_sync_file *w = find_by_tar_name(l, p.name);
@@ -185,15 +180,11 @@ int file_sync_read_host(struct fleet_host *h, const char *prefix,
 static int compare_path(struct fleet_host *h, const struct list *l,
                         const char *path, struct err *e)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	int rc = fetch(h, path, &tar, e);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 
-	if (rc == 0)
-		rc = read_tar(l, &tar, e);
-	else if (e->kind == ERR_MISSING)
-		rc = 0;
-	file_wipe(&tar);
-	return rc;
+	if (fetch(h, path, &tar, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	return read_tar(l, &tar, e);
 }
 
 int file_sync_compare(struct fleet_host *h, struct file_sync_file *list,
@@ -221,29 +212,26 @@ static int send(struct fleet_host *h, const struct list *l, bool plugins,
 	static const char *const with_plugins[] = {
 		"install", "/cni", "/stage", AGENT_ROOT, NULL,
 	};
-	struct memtar p = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar p = MEMTAR_INIT;
 	const struct agent o = {
 		.args = plugins ? with_plugins : args, .files = &p,
 	};
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	char name[400];
-	int rc = 0;
+	int rc;
 
-	for (size_t i = 0; rc == 0 && i < l->count; i++) {
+	for (size_t i = 0; i < l->count; i++) {
 		const struct file_sync_file *w = &l->all[i];
 
 		(void)snprintf(name, sizeof(name), "stage%s", w->path);
-		if (!w->there)
-			rc = memtar_add(&p, name, &w->part, w->text->data,
-			                w->text->len, e);
+		if (!w->there && memtar_add(&p, name, &w->part, w->text->data,
+		                            w->text->len, e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = memtar_finish(&p, e);
-	if (rc == 0)
-		rc = agent_run(h, &o, &output, e);
+	if (memtar_finish(&p, e) < 0)
+		return -1;
+	rc = agent_run(h, &o, &output, e);
 	*out_changed = output.len > 0;
-	buf_close(&output);
-	memtar_clear(&p);
 	return rc;
 }
 
@@ -294,22 +282,22 @@ static int plan(const struct session *session, const struct fleet_host *h,
 int file_sync_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct file_sync *in = arg;
-	struct node_files files = NODE_FILES_INIT;
-	struct list l = { .all = NULL };
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	AUTO_FREE struct file_sync_file *list = NULL;
 	bool restored = false;
-	int rc = plan(in->session, h, &files, e);
+	int rc;
 
-	if (rc == 0)
-		rc = file_contents_fill(&in->session->contents, &files, e);
-	if (rc == 0)
-		rc = build_file_list(in, &files, &l, e);
-	if (rc == 0)
-		rc = file_sync_files(h, in, l.all, l.count, e);
-	if (rc == 0)
-		rc = custom_files_restore(h, in->session, &restored, e);
+	if (plan(in->session, h, &files, e) < 0 ||
+	    file_contents_fill(&in->session->contents, &files, e) < 0)
+		return -1;
+	list = calloc(files.count + 1, sizeof(*list));
+	if (list == NULL)
+		return err_nomem(e);
+	if (build_file_list(in, &files, list, e) < 0 ||
+	    file_sync_files(h, in, list, files.count, e) < 0)
+		return -1;
+	rc = custom_files_restore(h, in->session, &restored, e);
 	(void)__atomic_add_fetch(&in->changed, restored, __ATOMIC_RELAXED);
-	free(l.all);
-	node_files_clear(&files);
 	return rc;
 }
 
@@ -323,7 +311,7 @@ static int find_unused(const struct session *session,
                                        const char *path),
                       struct buf *tar, struct strvec *out, struct err *e)
 {
-	struct tarball_in *t;
+	struct tarball_in *t = NULL;
 	char path[1100];
 	struct tar_entry p;
 	bool found = true;
@@ -379,12 +367,11 @@ static int find_ca_key(struct fleet_host *h, const struct session *session,
 int file_sync_has_ca_key(struct fleet_host *h, const struct session *session,
                          bool *out, struct err *e)
 {
-	struct node_files files = NODE_FILES_INIT;
-	int rc = plan(session, h, &files, e) < 0 ? -1
-	         : find_ca_key(h, session, &files, out, e);
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
 
-	node_files_clear(&files);
-	return rc;
+	if (plan(session, h, &files, e) < 0)
+		return -1;
+	return find_ca_key(h, session, &files, out, e);
 }
 
 /* This deletes only files that Lifeboat can write again from the state and

@@ -67,13 +67,12 @@ static void read_running(struct session *s, struct observed *out)
 
 static void find_version(struct session *s)
 {
-	struct observed runs = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed runs = OBSERVED_INIT;
 	char warning[K8S_RELEASE_UNTESTED];
 
 	if (k8s_release_is_unknown(&s->k))
 		read_running(s, &runs);
 	k8s_release_take_running(&s->k, &s->c, &runs, s->state.kubernetes);
-	observed_clear(&runs);
 	if (!s->defer_warning && k8s_release_warning(&s->k, warning))
 		reporter_warn(&s->events, s->file, "%s", warning);
 }
@@ -121,14 +120,11 @@ static int check_architectures(const struct session *s, struct err *e)
 	for (size_t i = 0; i < s->fleet.count; i++) {
 		const struct fleet_host *h = &s->fleet.hosts[i];
 		const char *foreign = agent_bundle_foreign(h->architecture);
-		struct agent_bundle other = AGENT_BUNDLE_INIT;
-		int rc = 0;
+		AUTO(agent_bundle_clear) struct agent_bundle other =
+			AGENT_BUNDLE_INIT;
 
-		if (foreign != NULL)
-			rc = agent_bundle_find_foreign(&other, &s->own, foreign,
-			                               e);
-		agent_bundle_clear(&other);
-		if (rc < 0)
+		if (foreign != NULL &&
+		    agent_bundle_find_foreign(&other, &s->own, foreign, e) < 0)
 			return err_wrap(e, "%s", h->node->address);
 	}
 	return 0;
@@ -250,7 +246,7 @@ int session_keep_running_etcd(struct session *s,
 
 	for (size_t i = 0; !fits && i < s->fleet.count; i++) {
 		struct fleet_host *h = &s->fleet.hosts[i];
-		struct observed runs = OBSERVED_INIT;
+		AUTO(observed_clear) struct observed runs = OBSERVED_INIT;
 		struct err why = ERR_INIT;
 
 		if (h == except || !h->up ||
@@ -267,7 +263,6 @@ int session_keep_running_etcd(struct session *s,
 			*e = why;
 			rc = -1;
 		}
-		observed_clear(&runs);
 	}
 	if (fits || found[0] == '\0')
 		return fits || rc == 0 ? 0 : err_wrap(
@@ -294,28 +289,24 @@ int session_log_in(struct session *s, const char *path, struct err *e)
 int session_settle(struct session *s, enum cert_key key,
                    char path[STATE_FILE_PATH], struct err *e)
 {
-	struct pki_changes made = PKI_CHANGES_INIT;
-	char *built = s->state.kubernetes;
+	AUTO(pki_changes_clear) struct pki_changes made = PKI_CHANGES_INIT;
 	const char *tag = k8s_release_etcd_record(&s->k, &s->c);
-	bool other = strcmp(built, s->k.version.text) != 0 ||
+	bool other = strcmp(s->state.kubernetes, s->k.version.text) != 0 ||
 	             strcmp(s->state.etcd_tag, tag) != 0 ||
 	             engine_in_use(s) != s->state.engine;
-	int rc;
 
 	s->state.engine = engine_in_use(s);
-	rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, true,
-	                &made, e);
-	(void)snprintf(built, sizeof(s->state.kubernetes), "%s",
-	               s->k.version.text);
+	if (pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, true,
+	               &made, e) < 0 ||
+	    state_nodes_update(&s->state.nodes, &s->c, &other, e) < 0)
+		return -1;
+	STR_COPY(s->state.kubernetes, s->k.version.text);
 	STR_COPY(s->state.etcd_tag, tag);
-	if (rc == 0)
-		rc = state_nodes_update(&s->state.nodes, &s->c, &other, e);
-	if (rc == 0 && (made.count > 0 || other || path[0] == '\0') &&
-	    (rc = state_file_path(s->file, path, e)) == 0)
-		rc = state_write(&s->state, path, true, e);
-	pki_changes_clear(&made);
-	return rc == 0 ? kubeconfig_admin_write(s->file, &s->c, &s->state, e)
-	       : -1;
+	if ((made.count > 0 || other || path[0] == '\0') &&
+	    (state_file_path(s->file, path, e) < 0 ||
+	     state_write(&s->state, path, true, e) < 0))
+		return -1;
+	return kubeconfig_admin_write(s->file, &s->c, &s->state, e);
 }
 
 /* The state was read from this file, whose lock excludes other writers. */
