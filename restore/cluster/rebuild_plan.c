@@ -56,10 +56,11 @@ static int read_backups(struct planning *p, struct err *e)
 	struct node_history_target target;
 
 	reporter_step(&p->session->events, "snapshot");
-	if (recovery_source(r, p->b->s->snapshot, e) < 0)
+	if (recovery_source(r, p->b->s->snapshot, e) < 0 ||
+	    recovery_files_open(r, &p->backups, &target, e) < 0 ||
+	    node_backups_read(&p->backups, e) < 0)
 		return -1;
-	if (recovery_files_open(r, &p->backups, &target, e) < 0 ||
-	    node_backups_read(&p->backups, e) < 0 ||
+	if (target.revision != 0 && !p->b->s->newest_files &&
 	    node_history_rewind(&p->backups, &target, e) < 0)
 		return -1;
 	return choose_keys(p, e);

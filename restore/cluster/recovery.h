@@ -191,6 +191,7 @@ struct recovery_flags {
 	/* For a rebuild with --ssh. */
 	char *workers, *addresses;      /* comma-separated */
 	char *endpoint;                 /* of the control plane */
+	bool newest_files;              /* even for earlier data */
 	bool keep, discard;             /* the copy of a rehearsal */
 	bool skip_data_check;           /* before an address change */
 };

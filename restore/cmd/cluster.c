@@ -91,6 +91,9 @@ static const struct cli_opt rebuild_opts[] = {
 	  CLI_LIST_FIELD(restore_flags, steps.addresses), .arg = "IP,...",
 	  .help = "with --ssh, the node address of each empty host that has "
 	  "several" },
+	{ .name = "newest-files", CLI_FIELD(restore_flags, steps.newest_files),
+	  .help = "with --ssh, use the newest node files even for the data of "
+	  "an earlier time" },
 	{ .name = "abandon-old-cluster",
 	  CLI_FIELD(restore_flags, abandon_old_cluster),
 	  .help = "replace the old cluster even if it still runs; never use "

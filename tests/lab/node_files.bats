@@ -160,7 +160,12 @@ upgrade() {
 @test "a rebuild to a named snapshot takes the manifests of that time" {
 	long "another cluster"
 	reinstall "${masters[@]}"
-	expect 0 restore rebuild before-upgrade --ssh "$ssh_hosts" "${bucket[@]}" "${identity[@]}"
+	rebuild=(restore rebuild --ssh "$ssh_hosts" "${bucket[@]}" "${identity[@]}")
+	# The snapshots of past months have no node files.
+	old=$(lifeboat snapshot list "${bucket[@]}" --json | jq -r 'min_by(.revision).name')
+	says 6 --newest-files "${rebuild[@]}" "$old"
+	says 4 'the control plane has 1.34' "${rebuild[@]}" "$old" --newest-files
+	expect 0 "${rebuild[@]}" before-upgrade
 	prints v1.33.4 version
 	works
 }

@@ -115,7 +115,7 @@ int node_history_rewind(struct node_backups *b,
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; t->revision != 0 && i < b->count; i++) {
+	for (size_t i = 0; i < b->count; i++) {
 		const struct node_plan_source *newest = b->nodes[i];
 		const struct node_plan p = { .host = newest->is.name };
 		struct node_plan_source *old = NULL;
@@ -134,12 +134,14 @@ int node_history_rewind(struct node_backups *b,
 		}
 		b->nodes[kept++] = old;
 	}
-	b->is_rewound = kept > 0;
-	if (b->is_rewound)
-		b->count = kept;
-	else if (t->revision != 0)
-		reporter_warn(b->events, "node files", "the backups have none "
-		              "from the time of the data, so the newest are "
-		              "used");
+	if (kept == 0) {
+		(void)err_set(e, ERR_MISSING, "the backups have no usable node "
+		              "files from the time of the data");
+		return err_hint(e, "choose a later time, or add --newest-files "
+		                "to run this data with the newest manifests "
+		                "and Kubernetes version");
+	}
+	b->is_rewound = true;
+	b->count = kept;
 	return 0;
 }

@@ -12,8 +12,8 @@ struct node_history_target {
 	int64_t until_ms;
 };
 
-/* After node_backups_read(): return the settings of b->nodes to that time.  The
- * certificates stay the newest, because the workers match those. */
+/* After node_backups_read(): return the settings of b->nodes to that time, or
+ * fail with ERR_MISSING.  The certificates stay the newest, for the workers. */
 int node_history_rewind(struct node_backups *b,
                         const struct node_history_target *t,
                         struct err *e) MUST_USE;

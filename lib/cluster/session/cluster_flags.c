@@ -37,18 +37,16 @@ const struct cli_group cluster_flags_ssh_group = { .opts = ssh_opts };
 
 int cluster_flags_check_ssh(const struct cli *cli, struct err *e)
 {
+	const char *other = cli_first_typed(cli, "advertise-addresses workers "
+		"control-plane-endpoint newest-files with-files");
+
 	if (cli_typed(cli, "ssh") != NULL)
 		return 0;
 	if (cli_typed(cli, "lost") != NULL)
 		return err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
 		               "cluster.yml, remove lost hosts from that file");
-	if (cli_typed(cli, "with-files") != NULL)
-		return err_set(e, ERR_USAGE, "--with-files needs --ssh");
-	if (cli_first_typed(cli, "advertise-addresses control-plane-endpoint "
-	                    "workers") != NULL)
-		return err_set(e, ERR_USAGE, "--advertise-addresses, "
-		               "--control-plane-endpoint and --workers need "
-		               "--ssh");
+	if (other != NULL)
+		return err_set(e, ERR_USAGE, "--%s needs --ssh", other);
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -16,6 +17,31 @@ static const struct catalog_entry entries[] = {
 	{ .revision = 10, .taken = 100, .files.name = "node" },
 };
 
+static struct node_plan_source sources[COUNT(entries)];
+static struct node_backups b;
+
+static int set_up(void **state)
+{
+	static struct node_backups_snapshot all[COUNT(entries)];
+	static struct snapshot_file base;
+	static struct backup_set_member member;
+	static struct backup_set set = { .members = &member, .count = 1 };
+
+	(void)state;
+	b = (struct node_backups){
+		.set = &set, .base = &base,
+		.snapshots = all, .snapshot_count = COUNT(all),
+		.nodes = { &sources[0], &sources[1] }, .count = 2,
+	};
+	for (size_t i = 0; i < COUNT(all); i++) {
+		all[i].entry = &entries[i];
+		all[i].source = &sources[i];
+		STR_COPY(sources[i].is.name, i == 0 ? "other" : "node");
+		STR_COPY(sources[i].is.address, "node");
+	}
+	return 0;
+}
+
 static void no_later_files_are_chosen(void **state)
 {
 	static const struct {
@@ -26,24 +52,10 @@ static void no_later_files_are_chosen(void **state)
 		{ { 20, 200000 }, 2 }, { { 20, 300000 }, 1 }, { { 20, 0 }, 3 },
 		{ { 21, 1 }, 1 }, { { 10, 0 }, 3 }, { { 9, 500000 }, -1 },
 	};
-	static struct node_backups_snapshot all[COUNT(entries)];
-	static struct node_plan_source sources[COUNT(entries)];
-	static struct snapshot_file base;
-	static struct backup_set_member member;
-	static struct backup_set set = { .members = &member, .count = 1 };
-	struct node_backups b = {
-		.set = &set, .base = &base,
-		.snapshots = all, .snapshot_count = COUNT(all),
-	};
 	struct node_plan p = { .host = "node" };
 	struct err e = ERR_INIT;
 
 	(void)state;
-	for (size_t i = 0; i < COUNT(all); i++) {
-		all[i].entry = &entries[i];
-		all[i].source = &sources[i];
-		STR_COPY(sources[i].is.address, "node");
-	}
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const int rc = node_history_find(&b, &cases[i].target, &p, &e);
 
@@ -55,10 +67,27 @@ static void no_later_files_are_chosen(void **state)
 	assert_int_equal(e.kind, ERR_REFUSED);
 }
 
+static void a_rebuild_needs_one_node_of_that_time(void **state)
+{
+	struct node_history_target target = { .revision = 9 };
+	struct err e = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(node_history_rewind(&b, &target, &e), -1);
+	assert_int_equal(e.kind, ERR_MISSING);
+	assert_non_null(strstr(e.hints, "--newest-files"));
+	target.revision = 15;
+	assert_int_equal(node_history_rewind(&b, &target, &e), 0);
+	assert_int_equal(b.count, 1);
+	assert_ptr_equal(b.nodes[0], &sources[3]);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(no_later_files_are_chosen),
+		cmocka_unit_test_setup(no_later_files_are_chosen, set_up),
+		cmocka_unit_test_setup(a_rebuild_needs_one_node_of_that_time,
+		                       set_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
