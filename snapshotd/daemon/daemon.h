@@ -79,7 +79,8 @@ struct daemon {
 		char handled_keys[DIGEST_HEX + 1];
 		int64_t unsaved_ms;     /* since when they differ, or 0 */
 		int64_t requested_ms, retry_ms;
-		bool had_api_server, warned, confirmed;
+		int64_t started_ns;     /* see node_backup_confirm() */
+		bool had_api_server, warned;
 	} files;
 	struct {
 		struct schedule schedule;

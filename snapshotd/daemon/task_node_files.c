@@ -38,20 +38,22 @@ static void run(const struct task *t, union task_result *out)
 {
 	const struct daemon *d = t->daemon;
 	struct node_changes *now = &out->files.now;
-	int saved = 1, confirmed = d->files.confirmed;
+	int saved = 1;
 
 	if (node_changes_read(d->settings, now, &out->files.err) < 0)
 		return;
+	now->started_ns = d->files.started_ns;
 	if (strcmp(now->all, d->files.saved) != 0 ||
 	    strcmp(d->dir.newest, d->files.newest) != 0) {
 		saved = node_changes_are_saved(d->settings, now,
 		                               &out->files.err);
-		confirmed = 0;
+		now->started_ns = -1;
 	}
-	if (saved == 1 && !confirmed && now->has_api_server)
-		confirmed = node_backup_confirm(d->settings, &out->files.err);
-	now->are_confirmed = confirmed == 1;
-	out->files.ok = saved >= 0 && confirmed >= 0;
+	if (saved == 1 && now->has_api_server &&
+	    node_backup_confirm(d->settings, &now->started_ns,
+	                        &out->files.err) < 0)
+		return;
+	out->files.ok = saved >= 0;
 	out->files.saved = saved == 1;
 }
 
@@ -65,7 +67,7 @@ static void note_saved(struct daemon *d, const struct node_changes *now)
 	(void)strcpy(d->files.handled_keys, now->keys);
 	d->files.unsaved_ms = d->files.requested_ms = 0;
 	d->files.warned = false;
-	d->files.confirmed = now->are_confirmed;
+	d->files.started_ns = now->started_ns;
 }
 
 static bool needs_snapshot(struct daemon *d, const struct node_changes *now,

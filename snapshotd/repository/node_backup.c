@@ -203,7 +203,8 @@ const struct catalog_entry *node_backup_newest(const struct catalog *list,
 	return en;
 }
 
-int node_backup_confirm(const struct settings *s, struct err *e)
+int node_backup_confirm(const struct settings *s, int64_t *started_ns,
+                        struct err *e)
 {
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	AUTO(node_working_clear) struct node_working w = {
@@ -212,6 +213,8 @@ int node_backup_confirm(const struct settings *s, struct err *e)
 	const struct catalog_entry *en;
 	char hostname[256];
 
+	if (*started_ns == node_working_last_start_ns(w.root))
+		return 0;
 	if (node_working_compare(&w, e) < 0)
 		return -1;
 	if (!node_working_is_confirmed(&w))
@@ -221,7 +224,8 @@ int node_backup_confirm(const struct settings *s, struct err *e)
 	en = node_backup_newest(&repo.list, settings_node(s, hostname));
 	if (en == NULL)
 		return 0;
-	return node_working_save(&w, en->name, e) < 0 ? -1 : 1;
+	*started_ns = w.started_ns;
+	return node_working_save(&w, en->name, e);
 }
 
 /* The content decides, because a renamed archive is copied like any other. */

@@ -20,9 +20,11 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
  * share the directory. */
 const struct catalog_entry *node_backup_newest(const struct catalog *list,
                                                const char *node);
-/* Call this while this node's newest snapshot has the current files.  Return 1
- * if they are now recorded as working (node_working.h), 0 if not yet, or -1. */
-int node_backup_confirm(const struct settings *s, struct err *e) MUST_USE;
+/* While this node's newest snapshot has the current files, record them if they
+ * work (node_working.h).  `*started_ns` avoids repeating that between starts of
+ * the components; set it to -1 for new files or a new snapshot. */
+int node_backup_confirm(const struct settings *s, int64_t *started_ns,
+                        struct err *e) MUST_USE;
 /* Return 1 if the snapshot `name` must not be copied to a destination, because
  * it has node files and is not encrypted; otherwise 0, or -1 on error. */
 int node_backup_is_withheld(const struct settings *s, struct store *store,

@@ -14,7 +14,7 @@ struct node_changes {
 	/* Checksums of all files, and of those that contain keys. */
 	char all[DIGEST_HEX + 1], keys[DIGEST_HEX + 1];
 	bool has_api_server;            /* its manifest is among the files */
-	bool are_confirmed;             /* for node_backup_confirm()'s result */
+	int64_t started_ns;             /* for node_backup_confirm() */
 };
 
 /* Do snapshots with these settings include any such file? */

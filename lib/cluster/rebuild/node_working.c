@@ -26,6 +26,42 @@ static const char *record_path(const char *dir, char out[PATH_MAX])
 	return out;
 }
 
+/* The kubelet creates a file in this directory for each container, and its
+ * socket when it starts itself (`pod` is NULL).  Returns 0 if unknown. */
+static int64_t started_ns(const char *root, const char *pod)
+{
+	char pattern[PATH_MAX];
+	int64_t newest = 0;
+	struct stat st;
+	glob_t all;
+
+	/* Only the UIDs of static pods have this length. */
+	(void)snprintf(pattern, sizeof(pattern),
+	               "%s" NODE_INSPECT_KUBELET_DIR "/%s/%s", root, pod != NULL
+	               ? "pods/????????????????????????????????" "/containers"
+	               : "device-plugins", pod != NULL ? pod : "kubelet.sock");
+	if (glob(pattern, 0, NULL, &all) != 0)
+		return 0;
+	for (size_t i = 0; i < all.gl_pathc; i++)
+		if (stat(all.gl_pathv[i], &st) == 0)
+			newest = MAX(newest, st.st_mtim.tv_sec * CLOCK_NS +
+			                     st.st_mtim.tv_nsec);
+	globfree(&all);
+	return newest;
+}
+
+int64_t node_working_last_start_ns(const char *root)
+{
+	int64_t newest = started_ns(root, NULL);
+
+	for (const char *const *pod = node_inspect_pods; *pod != NULL; pod++) {
+		const int64_t own = started_ns(root, *pod);
+
+		newest = MAX(newest, own);
+	}
+	return newest;
+}
+
 /* A damaged record counts as none, so that the daemon replaces it. */
 int node_working_open(struct node_working *w, struct err *e)
 {
@@ -47,6 +83,7 @@ int node_working_compare(struct node_working *w, struct err *e)
 	const char *path;
 	void *it = NULL;
 
+	w->started_ns = node_working_last_start_ns(w->root);
 	if (node_working_open(w, e) < 0 ||
 	    node_collect_run(w->root, &w->now, e) < 0)
 		return -1;
@@ -80,55 +117,27 @@ int node_working_compare(struct node_working *w, struct err *e)
 	return strvec_check(&w->changed, e);
 }
 
-/* The kubelet creates a file in this directory for each container, and its
- * socket when it starts itself (`pod` is NULL).  Returns 0 if unknown. */
-static int64_t started_ns(const char *root, const char *pod)
-{
-	char pattern[PATH_MAX];
-	int64_t newest = 0;
-	struct stat st;
-	glob_t all;
-
-	/* Only the UIDs of static pods have this length. */
-	(void)snprintf(pattern, sizeof(pattern),
-	               "%s" NODE_INSPECT_KUBELET_DIR "/%s/%s", root, pod != NULL
-	               ? "pods/????????????????????????????????" "/containers"
-	               : "device-plugins", pod != NULL ? pod : "kubelet.sock");
-	if (glob(pattern, 0, NULL, &all) != 0)
-		return 0;
-	for (size_t i = 0; i < all.gl_pathc; i++)
-		if (stat(all.gl_pathv[i], &st) == 0)
-			newest = MAX(newest, st.st_mtim.tv_sec * CLOCK_NS +
-			                     st.st_mtim.tv_nsec);
-	globfree(&all);
-	return newest;
-}
-
-/* A deletion, or a change of admin.conf, may break nothing that has a probe.
- * It counts as intended once the API server has restarted. */
-static bool is_in_use(const struct node_working *w, const char *path)
+/* A deletion has no time stamp, but it follows the starts in the record.  It
+ * may break nothing that has a probe, so the API server counts as a reader. */
+bool node_working_is_in_use(const struct node_working *w, const char *path)
 {
 	unsigned readers = node_components_readers(&w->now.files, path);
-	char local[PATH_MAX], *slash;
+	int64_t since_ns = json_lookup_number(w->record, "startedNs", 0);
+	char local[PATH_MAX];
 	struct stat st;
 
-	/* Only kubeadm reads this file.  A rollback deletes it, from a
-	 * directory that changes too often to show when that happened. */
-	if (str_has_suffix(path, "/instance-config.yaml"))
-		return true;
-	if (readers == 0 && (node_tar_find(&w->now.files, path) == NULL ||
-	                     str_has_suffix(path, "admin.conf")))
-		readers = NODE_COMPONENTS_API;
 	(void)snprintf(local, sizeof(local), "%s/%s", w->root, path);
-	for (; stat(local, &st) < 0; *slash = '\0')
-		if ((slash = strrchr(local, '/')) == NULL)
-			return false;
+	if (stat(local, &st) == 0)
+		since_ns = st.st_ctim.tv_sec * CLOCK_NS + st.st_ctim.tv_nsec;
+	else
+		readers |= NODE_COMPONENTS_API;
 	for (size_t i = 0; readers >> i != 0; i++)
 		if ((readers >> i & 1) != 0 &&
-		    started_ns(w->root, node_inspect_pods[i]) <=
-		    st.st_ctim.tv_sec * CLOCK_NS + st.st_ctim.tv_nsec)
+		    started_ns(w->root, node_inspect_pods[i]) <= since_ns)
 			return false;
-	return true;
+	/* No probe uses this file.  An upgrade renews it after restarting the
+	 * static pods, so the kubelet's restart must be enough. */
+	return !str_has_suffix(path, "admin.conf") || w->started_ns > since_ns;
 }
 
 bool node_working_is_confirmed(const struct node_working *w)
@@ -138,7 +147,7 @@ bool node_working_is_confirmed(const struct node_working *w)
 	if (w->now.missing.count > 0 || started_ns(w->root, "etcd") == 0)
 		return false;
 	for (size_t i = 0; i < w->changed.count; i++)
-		if (!is_in_use(w, w->changed.list[i]))
+		if (!node_working_is_in_use(w, w->changed.list[i]))
 			return false;
 	return node_components_probe(&w->now.files, true) == NULL;
 }
@@ -153,6 +162,7 @@ int node_working_save(const struct node_working *w, const char *snapshot,
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "snapshot", snapshot);
+	jsonout_i64(&o, "startedNs", w->started_ns);
 	for (size_t i = 0; i < NODE_COMPONENTS_STATEFUL; i++)
 		jsonout_u64(&o, node_inspect_pods[i], node_components_version(
 			files, node_inspect_pods[i]).minor);
