@@ -141,30 +141,24 @@ out:
 /* ---- saved files ---- */
 
 static int renew_embedded(const struct node_adapt *a, const struct node_plan *p,
-                          struct node_tar_file *f, const char *old,
+                          struct node_tar_file *f, const struct yaml *saved,
                           struct err *e)
 {
-	struct buf pem = BUF_INIT(BUF_MAX_TEXT), text = BUF_INIT(BUF_MAX_TEXT);
-	const size_t len = strcspn(old, "=");
-	unsigned char *room = buf_reserve(&pem, len + 1);
-	int rc = buf_check(&pem, e);
+	AUTO(buf_close) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	const char *old = node_profile_certificate(saved, &pem);
+	int rc;
 
-	if (rc == 0 && !base64_decode(old, len, room, len, &pem.len))
-		rc = err_set(e, ERR_CORRUPT, "'%s': client-certificate-data is "
-		             "not base64", f->path);
-	if (rc == 0 && pem.len > 0) {
-		room[pem.len] = '\0';
-		rc = node_adapt_certs_renew(a, p, f->path, &pem, e);
-	}
-	if (rc == 1) {
-		base64_encode(&text, pem.data, pem.len, false);
-		rc = buf_check(&text, e);
-		if (rc == 0)
-			rc = word_map_replace(&f->data, "", old, text.data, e);
-	}
-	buf_close(&pem);
-	buf_close(&text);
-	return rc < 0 ? -1 : 0;
+	if (old == NULL)
+		return err_set(e, ERR_CORRUPT, "'%s': client-certificate-data "
+		               "is invalid", f->path);
+	rc = pem.len > 0 ? node_adapt_certs_renew(a, p, f->path, &pem, e) : 0;
+	if (rc != 1)
+		return rc;
+	base64_encode(&text, pem.data, pem.len, false);
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return word_map_replace(&f->data, "", old, text.data, e);
 }
 
 /* The kubelet's certificate is never saved, because it rotates. */
@@ -189,9 +183,7 @@ static int adapt(const struct node_adapt *a, struct node_plan *p,
 	if (is_kubelet(k))
 		rc = create(a, p, k, server, e);
 	else if (word_map_replace(&f->data, "", old, server, e) >= 0)
-		rc = renew_embedded(a, p, f, config_text_in(
-			node_profile_current(saved, "user"),
-			"client-certificate-data", ""), e);
+		rc = renew_embedded(a, p, f, saved, e);
 	yaml_free(saved);
 	return rc;
 }

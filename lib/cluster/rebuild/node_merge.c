@@ -7,7 +7,6 @@
 #include "backup/source/location.h"
 #include "cluster/plan/redact.h"
 #include "cluster/rebuild/word_map.h"
-#include "util/base/base64.h"
 #include "util/base/str.h"
 
 static int keep(struct node_tar *earlier, const struct node_tar *later,
@@ -138,23 +137,19 @@ static int merge_keys(struct node_tar *earlier, const struct node_tar *later,
 /* ---- certificates ---- */
 
 /* Return when a certificate or a kubeconfig expires, or 0 for other files. */
-static int64_t expiry_of(const struct buf *text)
+static int64_t expiry_of(const struct node_tar *files, const char *path)
 {
-	static const char key[] = "client-certificate-data: ";
-	const char *at = strstr(text->data, key), *pem = text->data;
-	struct err not_a_certificate = ERR_INIT;
-	unsigned char decoded[16 << 10] = "";
-	size_t len = text->len;
+	AUTO(buf_close) struct buf embedded = BUF_INIT(BUF_MAX_TEXT);
+	const struct buf *pem = node_profile_text(files, path);
+	struct err other = ERR_INIT;
+	struct yaml *doc = NULL;
 	struct cert_info is;
 
-	if (at != NULL) {
-		at += strlen(key);
-		if (!base64_decode(at, strcspn(at, "=\r\n"), decoded,
-		                   sizeof(decoded) - 1, &len))
-			return 0;
-		pem = (const char *)decoded;
-	}
-	return cert_read(pem, len, &is, &not_a_certificate) == 0 ? is.until : 0;
+	if (node_profile_yaml(&doc, files, path, &other) == 0 &&
+	    node_profile_certificate(doc, &embedded) && embedded.len > 0)
+		pem = &embedded;
+	yaml_free(doc);
+	return cert_read(pem->data, pem->len, &is, &other) == 0 ? is.until : 0;
 }
 
 static int merge_certificate(struct node_tar *earlier,
@@ -162,13 +157,12 @@ static int merge_certificate(struct node_tar *earlier,
                              int64_t now, struct strvec *warnings,
                              struct err *e)
 {
-	const struct buf *old = node_profile_text(earlier, path);
 	const struct buf *new = node_profile_text(later, path);
-	const int64_t until = expiry_of(old), later_until = expiry_of(new);
+	const int64_t until = expiry_of(earlier, path);
 	char key[NODE_TAR_PATH + 8];
 
 	/* A kubeconfig may name a file with the certificate instead. */
-	if (until == 0 || until > now || (later_until <= until &&
+	if (until == 0 || until > now || (expiry_of(later, path) <= until &&
 	    strstr(new->data, "client-certificate: ") == NULL))
 		return 0;
 	strvec_add(warnings, "%s keeps its later certificate, because the "
@@ -188,7 +182,7 @@ static int check_compatible(const struct node_tar *earlier,
 	static const char path[] = KUBEADM_PKI "ca.crt";
 	const struct buf *ca = node_profile_text(later, path);
 
-	if (expiry_of(ca) != 0 &&
+	if (expiry_of(later, path) != 0 &&
 	    !cert_share_key(ca, node_profile_text(earlier, path))) {
 		(void)err_set(e, ERR_REFUSED, "the saved files have another CA "
 		              "than the node");
@@ -207,7 +201,7 @@ static int check_compatible(const struct node_tar *earlier,
 		return err_hint(e, "restore the files of 'latest', or roll "
 		                "back the upgrade and all writes since with "
 		                "'lifeboat restore cluster SNAPSHOT "
-		                "--with-files'");
+		                "--with-files --ssh HOSTS'");
 	}
 	return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "db/distro/distro.h"
 #include "util/base/str.h"
+#include "util/net/pem.h"
 
 const struct buf *node_profile_text(const struct node_tar *files,
                                     const char *path)
@@ -87,6 +88,17 @@ const struct yaml_node *node_profile_current(const struct yaml *kubeconfig,
 		root, "context", config_text_in(root, "current-context", ""));
 
 	return find_named(root, part, config_text_in(context, part, ""));
+}
+
+const char *node_profile_certificate(const struct yaml *kubeconfig,
+                                     struct buf *pem)
+{
+	const struct yaml_node *user = node_profile_current(kubeconfig, "user");
+	const char *text = config_text_in(user, "client-certificate-data", "");
+	AUTO(buf_close) struct buf encoded = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_puts(&encoded, text);
+	return *text == '\0' || pem_decode(&encoded, false, pem) ? text : NULL;
 }
 
 static int read_api(struct node_profile *p, const struct launch *api,

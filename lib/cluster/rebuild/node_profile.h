@@ -48,5 +48,9 @@ const char *node_profile_manifest_name(const struct node_tar *files,
 /* Return the "cluster" or "user" of a kubeconfig's current context, or NULL. */
 const struct yaml_node *node_profile_current(const struct yaml *kubeconfig,
                                              const char *part);
+/* Append that user's embedded certificate to `pem`.  Returns its text in the
+ * file, "" if there is none, or NULL if it cannot be decoded. */
+const char *node_profile_certificate(const struct yaml *kubeconfig,
+                                     struct buf *pem);
 
 #endif

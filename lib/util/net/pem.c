@@ -137,14 +137,14 @@ static bool from_base64(const struct buf *in, struct buf *out)
 	return ok && out->len > 0;
 }
 
-static bool to_pem(const struct buf *in, bool is_key, struct buf *out)
+bool pem_decode(const struct buf *in, bool is_key, struct buf *out)
 {
 	struct buf plain = BUF_INIT(BUF_MAX_CONFIG);
 	bool ok = true;
 
 	if (utf8_is_utf16(in->data, in->len))
 		ok = utf8_from_utf16(in->data, in->len, &plain) &&
-		     to_pem(&plain, is_key, out);
+		     pem_decode(&plain, is_key, out);
 	else if (is_pem(in))
 		tidy_pem(in, out);
 	else if (in->len > 0 && in->data[0] == 0x30)
@@ -152,7 +152,7 @@ static bool to_pem(const struct buf *in, bool is_key, struct buf *out)
 	else
 		ok = in->len > 0 && from_base64(in, &plain) &&
 		     (is_pem(&plain) || plain.data[0] == 0x30) &&
-		     to_pem(&plain, is_key, out);
+		     pem_decode(&plain, is_key, out);
 	file_wipe(&plain);
 	return ok && !out->failed;
 }
@@ -236,7 +236,7 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
 	X509 *x = NULL;
 	int rc = read_raw(file, what, &raw, e);
 
-	if (rc == 0 && !to_pem(&raw, false, out))
+	if (rc == 0 && !pem_decode(&raw, false, out))
 		rc = refuse_form(file, what, &raw, e);
 	if (rc == 0 && (x = first_cert(out)) == NULL)
 		rc = refuse_content(file, what, out->data, e);
@@ -274,7 +274,7 @@ int pem_read_key(const char *file, struct buf *out, struct err *e)
 	bool encrypted = false;
 	int rc = read_raw(file, "key", &raw, e);
 
-	if (rc == 0 && !to_pem(&raw, true, out))
+	if (rc == 0 && !pem_decode(&raw, true, out))
 		rc = refuse_form(file, "key", &raw, e);
 	if (rc == 0 && (k = parse_key(out, &encrypted)) == NULL) {
 		rc = refuse_content(file, "key", out->data, e);

@@ -10,6 +10,8 @@
 #include "util/base/buf.h"
 #include "util/base/err.h"
 
+/* Append `in` as PEM, without parsing that.  Fails for an unknown encoding. */
+bool pem_decode(const struct buf *in, bool is_key, struct buf *out);
 /* Append the certificates in `file` to `out`. `what` describes them in
  * messages, for example "CA". */
 int pem_read_certs(const char *file, const char *what, struct buf *out,

@@ -125,7 +125,10 @@ static void put_pair(struct node_tar *t, const char *path, int64_t until)
 	assert_int_equal(cert_issue(&spec, NULL, &p, &e), 0);
 	put(t, path, p.cert.data);
 	put(t, SERVER ".key", p.key.data);
-	buf_puts(&text, "\ncurrent-context: a\nclient-certificate-data: ");
+	buf_puts(&text, "contexts: [{name: a, context: {user: b}}]\n"
+	         "current-context: a\nusers:\n"
+	         "- {name: other, user: {client-certificate-data: AAAA}}\n"
+	         "- name: b\n  user:\n    client-certificate-data: ");
 	base64_encode(&text, p.cert.data, p.cert.len, false);
 	put(t, ADMIN, text.data);
 }
