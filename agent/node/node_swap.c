@@ -14,10 +14,12 @@
 #include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"
 #include "cluster/plan/node_collect.h"
+#include "cluster/rebuild/node_adapt.h"
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/node_merge.h"
 #include "db/raft/raft_files.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 #include "util/formats/json_strvec.h"
@@ -131,15 +133,38 @@ static int check_etcd(const struct swap *s, bool with_data, struct err *e)
 	                "hand; otherwise name a later snapshot");
 }
 
+/* No backup has the kubelet's certificate, because it rotates. */
+static int add_lost_certificate(struct node_tar *files, struct err *e)
+{
+	const struct node_adapt a = { .now = clock_wall_ns() / CLOCK_NS };
+	struct node_plan p = { .files = *files };
+	struct node_inspect_owner owner;
+	int rc;
+
+	if (host_ns_has(NODE_ADAPT_LINK) ||
+	    strstr(node_profile_text(files, KUBEADM_DIR "kubelet.conf")->data,
+	           NODE_ADAPT_LINK) == NULL)
+		return 0;
+	node_inspect_owner(files, &owner);
+	str_copy_upto(p.name, sizeof(p.name), owner.name, strlen(owner.name));
+	rc = node_adapt_kubeconfigs_kubelet(&a, &p, e);
+	*files = p.files;
+	return rc;
+}
+
 static int plan(struct swap *s, const struct node_tar *files, bool with_data,
                 struct err *e)
 {
 	const struct node_tar *live = &s->live.files;
-	int rc = node_collect_run("", &s->live, e);
+	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < files->count; i++)
-		rc = node_collect_file("", files->list[i].path, &s->live, e);
-	if (rc < 0 || node_tar_copy(&s->wanted, files, e) < 0 ||
+	if (node_collect_run("", &s->live, e) < 0 ||
+	    node_tar_copy(&s->wanted, files, e) < 0 ||
+	    add_lost_certificate(&s->wanted, e) < 0)
+		return -1;
+	for (size_t i = 0; rc == 0 && i < s->wanted.count; i++)
+		rc = node_collect_file("", s->wanted.list[i].path, &s->live, e);
+	if (rc < 0 ||
 	    node_merge_run(&s->wanted, live, with_data,
 	                   clock_wall_ns() / CLOCK_NS, &s->warnings, e) < 0 ||
 	    check_etcd(s, with_data, e) < 0)

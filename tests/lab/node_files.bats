@@ -118,6 +118,15 @@ upgrade() {
 	works
 }
 
+@test "a kubelet that has lost its files gets a new certificate" {
+	long "another cluster"
+	on m1 'cd /var/lib/kubelet; rm -r pki ./*.yaml ./*.env; systemctl restart kubelet'
+	follow_doctor restore-files
+	diff before <(checksums)
+	has_all_writes
+	works
+}
+
 @test "doctor leads to the rollback of an upgrade that does not start" {
 	long "another cluster"
 	misspell_flag m1

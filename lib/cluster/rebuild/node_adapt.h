@@ -16,6 +16,10 @@
 #include "cluster/rebuild/node_plan.h"
 #include "cluster/rebuild/word_map.h"
 
+/* The kubelet replaces this link when it rotates its certificate. */
+#define NODE_ADAPT_LINK \
+	NODE_PROFILE_KUBELET_DIR "pki/kubelet-client-current.pem"
+
 /* What applies to all hosts. */
 struct node_adapt {
 	const struct reporter *events;
@@ -60,6 +64,9 @@ int node_adapt_certs_issue(const struct node_adapt *a,
                            struct err *e) MUST_USE;
 int node_adapt_kubeconfigs(const struct node_adapt *a, struct node_plan *p,
                            struct err *e) MUST_USE;
+/* Only add NODE_ADAPT_LINK, and a new certificate for the node p->name. */
+int node_adapt_kubeconfigs_kubelet(const struct node_adapt *a,
+                                   struct node_plan *p, struct err *e) MUST_USE;
 /* Check whether that step handles the file. */
 bool node_adapt_kubeconfigs_has(const struct node_plan *p,
                                 const struct node_tar_file *f);

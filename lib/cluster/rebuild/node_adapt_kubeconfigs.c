@@ -7,8 +7,6 @@
 #include "util/base/base64.h"
 #include "util/files/file.h"
 
-/* The kubelet replaces this link when it rotates its certificate. */
-#define KUBELET_LINK NODE_PROFILE_KUBELET_DIR "pki/kubelet-client-current.pem"
 #define KUBELET_PAIR NODE_PROFILE_KUBELET_DIR "pki/kubelet-client-lifeboat.pem"
 #define NODE_USER "system:node:"
 
@@ -76,44 +74,46 @@ static void put_data(struct buf *out, const char *key, const struct buf *pem)
 	buf_puts(out, "\n");
 }
 
-static int add_kubelet_pair(struct node_plan *p, const struct cert_pair *pair,
-                            struct err *e)
+int node_adapt_kubeconfigs_kubelet(const struct node_adapt *a,
+                                   struct node_plan *p, struct err *e)
 {
+	AUTO(cert_pair_clear) struct cert_pair pair = CERT_PAIR_INIT;
+	AUTO(file_wipe) struct buf both = BUF_INIT(BUF_MAX_TEXT);
+	char user[NODE_PROFILE_NAME + 40];
 	char path[NODE_TAR_PATH], target[] = KUBELET_PAIR;
 	const struct node_tar_file link = {
 		.path = path, .type = NODE_TAR_LINK, .mode = 0777,
 		.data = { .data = target, .len = strlen(target) },
 	};
-	struct buf both = BUF_INIT(BUF_MAX_TEXT);
-	int rc = -1;
 
-	node_tar_remove(&p->files, KUBELET_LINK);
-	if (!node_tar_resolve(&p->files, KUBELET_LINK, path))
-		return err_set(e, ERR_CORRUPT, "cannot resolve " KUBELET_LINK);
-	buf_append(&both, pair->cert.data, pair->cert.len);
-	buf_append(&both, pair->key.data, pair->key.len);
-	if (buf_check(&both, e) == 0 &&
+	(void)snprintf(user, sizeof(user), NODE_USER "%s", p->name);
+	if (node_adapt_certs_issue(a, p, user, "system:nodes", &pair, e) < 0)
+		return err_wrap(e, "cannot issue the kubelet's certificate");
+	node_tar_remove(&p->files, NODE_ADAPT_LINK);
+	if (!node_tar_resolve(&p->files, NODE_ADAPT_LINK, path))
+		return err_set(e, ERR_CORRUPT, "cannot resolve %s",
+		               NODE_ADAPT_LINK);
+	buf_append(&both, pair.cert.data, pair.cert.len);
+	buf_append(&both, pair.key.data, pair.key.len);
+	if (buf_check(&both, e) < 0 ||
 	    node_tar_put(&p->files, KUBELET_PAIR, 0600, both.data, both.len,
-	                 e) == 0)
-		rc = node_tar_add(&p->files, &link, e);
-	file_wipe(&both);
-	return rc;
+	                 e) < 0)
+		return -1;
+	return node_tar_add(&p->files, &link, e);
 }
 
 static int create(const struct node_adapt *a, struct node_plan *p,
                   const struct kubeconfig *k, const char *server, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct cert_pair pair = CERT_PAIR_INIT;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(cert_pair_clear) struct cert_pair pair = CERT_PAIR_INIT;
 	char user[NODE_PROFILE_NAME + 40];
-	int rc = -1;
 
 	(void)snprintf(user, sizeof(user), "%s%s", k->user,
 	               is_kubelet(k) ? p->name : "");
-	if (node_adapt_certs_issue(a, p, user, is_kubelet(k) ? "system:nodes"
-	                           : NULL, &pair, e) < 0 ||
-	    (is_kubelet(k) && add_kubelet_pair(p, &pair, e) < 0))
-		goto out;
+	if ((is_kubelet(k) ? node_adapt_kubeconfigs_kubelet(a, p, e)
+	     : node_adapt_certs_issue(a, p, user, NULL, &pair, e)) < 0)
+		return -1;
 	buf_printf(&text, "apiVersion: v1\nkind: Config\nclusters:\n"
 	           "- name: kubernetes\n  cluster:\n    server: %s\n", server);
 	put_data(&text, "certificate-authority",
@@ -123,19 +123,15 @@ static int create(const struct node_adapt *a, struct node_plan *p,
 	           "current-context: %s@kubernetes\n"
 	           "users:\n- name: %s\n  user:\n", user, user, user, user);
 	if (is_kubelet(k)) {
-		buf_puts(&text, "    client-certificate: " KUBELET_LINK "\n"
-		         "    client-key: " KUBELET_LINK "\n");
+		buf_puts(&text, "    client-certificate: " NODE_ADAPT_LINK "\n"
+		         "    client-key: " NODE_ADAPT_LINK "\n");
 	} else {
 		put_data(&text, "client-certificate", &pair.cert);
 		put_data(&text, "client-key", &pair.key);
 	}
-	if (buf_check(&text, e) == 0)
-		rc = node_tar_put(&p->files, k->path, 0600, text.data, text.len,
-		                  e);
-out:
-	file_wipe(&text);
-	cert_pair_clear(&pair);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return node_tar_put(&p->files, k->path, 0600, text.data, text.len, e);
 }
 
 /* ---- saved files ---- */
