@@ -6,6 +6,7 @@
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/node_merge.h"
 #include "cluster/rollout/component_health.h"
+#include "cluster/unmanaged/unmanaged_restart.h"
 #include "restore/cluster/recovery.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/clock.h"
@@ -159,9 +160,9 @@ static int plan_host(struct repair *p, struct fleet_host *h, struct err *e)
 }
 
 /* The hosts of --ssh are repaired before a working one restarts. */
-static int will_run(const struct repair *p, const struct url_list_item *m,
-                    struct err *e)
+static int will_run(void *arg, const struct url_list_item *m, struct err *e)
 {
+	const struct repair *p = arg;
 	struct url_list_item listener;
 
 	for (size_t i = 0; i < p->r.session.fleet.count; i++) {
@@ -178,32 +179,18 @@ static int will_run(const struct repair *p, const struct url_list_item *m,
 /* A broken node is always repaired, because nothing else could repair it. */
 static int check_quorum(struct repair *p, struct err *e)
 {
-	struct url_list_item m, down = { .name = "" };
-	const char *host = NULL;
-	int all = 0, up = 0, rc;
+	for (size_t i = 0; i < p->r.session.fleet.count; i++) {
+		const struct repair_host *own = &p->hosts[i];
 
-	for (size_t i = 0; i < p->r.session.fleet.count; i++)
-		if (!p->hosts[i].is_broken &&
-		    json_lookup_flag(p->hosts[i].changes, "restartsEtcd"))
-			host = p->hosts[i].plan.host;
-	if (host == NULL)
-		return 0;
-	if (node_backups_read(&p->backups, e) < 0)
-		return -1;
-	for (const char *at = p->backups.members.data; url_list_next(&at, &m);
-	     all++, up += rc) {
-		if ((rc = will_run(p, &m, e)) < 0)
+		if (own->is_broken ||
+		    !json_lookup_flag(own->changes, "restartsEtcd"))
+			continue;
+		if (node_backups_read(&p->backups, e) < 0)
 			return -1;
-		if (rc == 0)
-			down = m;
+		return unmanaged_restart_check_quorum(own->plan.host,
+			p->backups.members.data, will_run, p, e);
 	}
-	if (up == all || 2 * (up - 1) > all)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "restarting etcd on %s could cause "
-	              "quorum loss: the member '%.64s' is stopped or "
-	              "unreachable", host, down.name);
-	return err_hint(e, "add its host to --ssh, or repair that member "
-	                "first; if it was removed, take a new snapshot");
+	return 0;
 }
 
 /* ---- changing the hosts ---- */

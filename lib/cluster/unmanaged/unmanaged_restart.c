@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cluster/certs/cert.h"
-#include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
@@ -78,4 +77,27 @@ int unmanaged_restart_check(const struct unmanaged_check *u, int64_t now,
 				return err_wrap(e, "%s", host);
 	}
 	return 0;
+}
+
+/* With one or two members, the interruption cannot be avoided. */
+int unmanaged_restart_check_quorum(const char *host, const char *members,
+                                   unmanaged_restart_probe runs, void *arg,
+                                   struct err *e)
+{
+	struct url_list_item m, down = { .name = "" };
+	int all = 0, up = 0;
+
+	for (int rc; url_list_next(&members, &m); all++, up += rc) {
+		if ((rc = runs(arg, &m, e)) < 0)
+			return -1;
+		if (rc == 0)
+			down = m;
+	}
+	if (up == all || 2 * (up - 1) > all)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "restarting etcd on %s could cause "
+	              "quorum loss: the member '%.64s' is stopped or "
+	              "unreachable", host, down.name);
+	return err_hint(e, "add its host to --ssh, or repair that member "
+	                "first; if it was removed, take a new snapshot");
 }

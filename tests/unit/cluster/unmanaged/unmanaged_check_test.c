@@ -295,6 +295,32 @@ static void raft_files_supersede_the_initial_cluster(void **state)
 	assert_int_equal(CHECK("", h), 0);
 }
 
+static int runs(void *arg, const struct url_list_item *m, struct err *why)
+{
+	(void)arg;
+	if (strcmp(m->url, "unknown") == 0)
+		return err_set(why, ERR_REMOTE, "no probe");
+	return strcmp(m->url, "up") == 0;
+}
+
+static int restart_one(const char *members)
+{
+	return unmanaged_restart_check_quorum("a", members, runs, NULL, &e);
+}
+
+static void a_member_that_quorum_needs_is_not_restarted(void **state)
+{
+	(void)state;
+	assert_int_equal(restart_one("up"), 0);
+	assert_int_equal(restart_one("up,up"), 0);
+	assert_int_equal(restart_one("up,up,up"), 0);
+	assert_int_equal(restart_one("up,b=down,up,up,up"), 0);
+	fails(restart_one("up,b=down,up"), ERR_REFUSED, "'b' is stopped");
+	fails(restart_one("up,up,c=down,up"), ERR_REFUSED, "'c' is stopped");
+	fails(restart_one("up,down,down,up,up"), ERR_REFUSED, "quorum loss");
+	fails(restart_one("up,unknown,up,up,up"), ERR_REMOTE, "no probe");
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, clear)
 
 int main(void)
@@ -312,6 +338,7 @@ int main(void)
 		TEST(an_external_etcd_needs_both_kinds_of_hosts),
 		TEST(a_missing_member_is_reported_before_the_api_servers),
 		TEST(refuses_what_could_not_start_again),
+		TEST(a_member_that_quorum_needs_is_not_restarted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
