@@ -5,6 +5,7 @@
  *	recovery_source.c    fetch and verify the snapshot
  *	recovery_latest.c    choose between the backups and the members
  *	recovery_rescue.c    rebuild the newest data from the members' files
+ *	recovery_loss.c      report and refuse what that data lacks
  *	recovery_survivor.c  query the members that still respond
  *	recovery_changes.c   warn of the changes that the restore discards
  *	recovery_stage.c     build the new data next to the old one

@@ -203,7 +203,7 @@ static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
 	if (rc < 0)
 		return -1;
 	report_source(r, recovery_rescue_revision(x), b);
-	if (recovery_rescue_check_loss(x, r->own_data, e) < 0)
+	if (recovery_loss_check(x, r->own_data, e) < 0)
 		return -1;
 	return r->own_data ? recovery_rescue_open(x, &r->file, e) : 0;
 }
@@ -242,13 +242,13 @@ int recovery_latest(struct recovery *r, struct err *e)
 	                        ? b.newest->cluster_id : 0, e) < 0 ||
 	    fill_gaps(r, x, &b, e) < 0)
 		goto out;
-	recovery_rescue_report(x);
+	recovery_loss_report(x);
 	if (recovery_rescue_revision(x) > 0)
 		rc = fetch_rescued(r, x, &b, e);
 	else if (r->history != NULL)
 		(void)err_set(e, ERR_CORRUPT, "--history: no data can be "
 		              "rescued from the files of '%.200s'", r->history);
-	else if (recovery_rescue_check_loss(x, false, e) == 0)
+	else if (recovery_loss_check(x, false, e) == 0)
 		rc = fetch_served(r, &b, e);
 out:
 	recovery_rescue_free(x);

@@ -11,7 +11,7 @@
 struct recovery_rescue;
 
 /* Copy and combine the files.  Those that are unreadable or useless cause a
- * warning, and count in recovery_rescue_check_loss().  `backup_revision` is the
+ * warning, and count in recovery_loss_check().  `backup_revision` is the
  * highest revision in the backups, and `cluster_id` is that of the newest
  * snapshot; both may be 0.  Call recovery_rescue_free() afterwards, even on
  * failure. */
@@ -26,15 +26,15 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
                                 struct err *e) MUST_USE;
 
 /* Report the condition of each file, and what is known about the result. */
-void recovery_rescue_report(const struct recovery_rescue *x);
+void recovery_loss_report(const struct recovery_rescue *x);
 /* The revision of the result, or 0 if there is none. */
 uint64_t recovery_rescue_revision(const struct recovery_rescue *x);
 /* The highest revision of a backup that the result is preferred to. */
 uint64_t recovery_rescue_beats(const struct recovery_rescue *x);
 /* Fail if the operator has not accepted a loss.  `is_chosen` says whether the
  * result is restored, or other data that is at least as new. */
-int recovery_rescue_check_loss(const struct recovery_rescue *x, bool is_chosen,
-                               struct err *e) MUST_USE;
+int recovery_loss_check(const struct recovery_rescue *x, bool is_chosen,
+                        struct err *e) MUST_USE;
 /* Write the result as a snapshot to an anonymous file. */
 int recovery_rescue_open(struct recovery_rescue *x, int *out_fd,
                          struct err *e) MUST_USE;
