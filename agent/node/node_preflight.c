@@ -92,27 +92,24 @@ static int check_cgroups(const struct node_needs *n,
 
 static int check_runtime(const struct node_needs *n, bool pulls, struct err *e)
 {
-	struct json *settings = NULL;
-	struct cri c = CRI_INIT;
+	AUTO_JSON struct json *settings = NULL;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	const char *pause;
-	int rc = 0;
+	int rc;
 
 	if (cri_open(&c, n->runtime, e) < 0 ||
 	    cri_settings(&c, &settings, e) < 0) {
 		e->kind = ERR_REFUSED;
 		(void)err_wrap(e, "the node's container runtime, %.100s, does "
 		               "not respond", n->runtime);
-		rc = err_hint(e, "install and start it, with CRI enabled");
+		return err_hint(e, "install and start it, with CRI enabled");
 	}
-	if (rc == 0)
-		rc = check_cgroups(n, settings, e);
+	rc = check_cgroups(n, settings, e);
 	pause = json_text_at(settings, "sandboxImage");
 	if (rc == 0 && pause[0] != '\0')
 		rc = check_image(&c, pause, pulls, e);
 	for (size_t i = 0; rc == 0 && i < n->images.count; i++)
 		rc = check_image(&c, n->images.list[i], pulls, e);
-	json_free(settings);
-	cri_close(&c);
 	return rc;
 }
 

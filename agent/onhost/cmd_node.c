@@ -1,8 +1,6 @@
 /* cmd_node.c - the "node" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
-
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,15 +40,13 @@ static int print(const struct buf *text, struct err *e)
 
 static int facts(const struct input *in, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc = node_facts_put(&o, e);
 
 	(void)in;
-	if (rc == 0)
-		rc = print(&text, e);
-	buf_close(&text);
-	return rc < 0 ? node_facts_hint_files(e) : 0;
+	if (node_facts_put(&o, e) < 0)
+		return node_facts_hint_files(e);
+	return print(&text, e);
 }
 
 static int check(const struct input *in, struct err *e)
@@ -132,27 +128,20 @@ static int collect_daemon(struct node_collect *out, struct err *e)
 
 static int collect(const struct input *in, struct err *e)
 {
-	struct node_collect c = NODE_COLLECT_INIT;
-	struct memtar tar = MEMTAR_INIT;
-	int rc = -1;
+	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
+	AUTO(memtar_clear) struct memtar tar = MEMTAR_INIT;
 
 	(void)in;
 	if (node_collect_run("", &c, e) < 0 || collect_daemon(&c, e) < 0 ||
 	    node_tar_write(&c.files, &tar, e) < 0)
-		goto out;
-	if (c.missing.count > 0) {
-		(void)err_set(e, ERR_REFUSED, "cannot copy '%.200s'",
-		              c.missing.list[0]);
-		goto out;
-	}
+		return -1;
+	if (c.missing.count > 0)
+		return err_set(e, ERR_REFUSED, "cannot copy '%.200s'",
+		               c.missing.list[0]);
 	for (size_t i = 0; i < c.problems.count; i++)
 		(void)printf("not copied: %s\n", c.problems.list[i]);
 	(void)putchar('\0');
-	rc = print(&tar.tar, e);
-out:
-	memtar_clear(&tar);
-	node_collect_clear(&c);
-	return rc;
+	return print(&tar.tar, e);
 }
 
 /* Only the server changes.  The kubelet restarts even if an interrupted run has
@@ -160,7 +149,7 @@ out:
 static int endpoint(const struct input *in, struct err *e)
 {
 	static const char path[] = KUBEADM_DIR "kubelet.conf";
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = file_read(path, &text, e);
 
 	if (rc == 0)
@@ -170,7 +159,6 @@ static int endpoint(const struct input *in, struct err *e)
 	if (rc == 0 && !word_map_occurs(&text, in->args[1]))
 		(void)printf("%s is unchanged, because its server is not %s\n",
 		             path, in->args[0]);
-	file_wipe(&text);
 	return rc < 0 ? -1 : SYSTEMCTL(e, "restart", "kubelet");
 }
 
@@ -304,9 +292,6 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 	};
 	int rc = -1;
 
-	/* The host's configuration is for its own OpenSSL, not the bundle's. */
-	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
-		return err_nomem(e);
 	for (size_t i = 0; i < COUNT(verbs); i++) {
 		if (argc != verbs[i].args + 1 ||
 		    strcmp(argv[0], verbs[i].name) != 0)

@@ -45,12 +45,11 @@ static int ask(struct fleet_host *h, const char *verb, struct node_certs *out,
 {
 	const char *const args[] = { "certs", verb, NULL };
 	const struct agent o = { .args = args, .host_pid = true };
-	struct json *list = NULL;
+	AUTO_JSON struct json *list = NULL;
 
 	if (agent_ask(h, &o, &list, e) < 0)
 		return -1;
 	node_certs_from_json(out, list);
-	json_free(list);
 	return 0;
 }
 
@@ -275,16 +274,11 @@ static int check(struct renewal *r, const struct fleet_options *o,
 	struct fleet *f = &r->session.fleet;
 
 	reporter_step(&r->session.events, "checking the hosts");
+	r->cluster.down_hint = "remove that host from --ssh, and repeat the "
+	                       "command when it is back";
 	if (unmanaged_lock(&r->cluster, &r->session, r->s->hosts, NULL, o,
-	                   e) < 0) {
-		/* Replace the hint about --lost. */
-		if (fleet_count(f, ~0U) == f->count ||
-		    fleet_failure(f, ~0U, e) == 0)
-			return -1;
-		return fleet_hint_lost(f, ~0U, "remove that host from --ssh, "
-		                       "and repeat the command when it is back",
-		                       e);
-	}
+	                   e) < 0)
+		return -1;
 	r->cluster.check.allows_missing = true;
 	r->certs = calloc(f->count, sizeof(*r->certs));
 	if (r->certs == NULL)

@@ -27,14 +27,18 @@ bool rebuild_is_from_destination(const struct rebuild *b)
 
 /* ---- opening ---- */
 
+static const char *or_empty(const char *text)
+{
+	return text != NULL ? text : "";
+}
+
 static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
                       struct err *e)
 {
-	struct buf all = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_TEXT);
 	const struct recovery_flags *s = b->s;
 	const char *at = s->ssh.hosts, *item;
 	size_t len;
-	int rc;
 
 	while (str_list_next(&at, ",", &item, &len))
 		b->count++;
@@ -43,14 +47,11 @@ static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
 	if (b->count == 0 || b->count > NODE_PLAN_MAX)
 		return err_set(e, ERR_USAGE, "--ssh must name 1 to %d control "
 		               "plane hosts", NODE_PLAN_MAX);
-	buf_printf(&all, "%s,%s", s->ssh.hosts,
-	           s->workers != NULL ? s->workers : "");
-	rc = buf_check(&all, e);
-	if (rc == 0)
-		rc = unmanaged_lock(&b->r->unmanaged, &b->r->session, all.data,
-		                    s->ssh.lost, o, e);
-	buf_close(&all);
-	return rc;
+	buf_printf(&all, "%s,%s", s->ssh.hosts, or_empty(s->workers));
+	if (buf_check(&all, e) < 0)
+		return -1;
+	return unmanaged_lock(&b->r->unmanaged, &b->r->session, all.data,
+	                      s->ssh.lost, o, e);
 }
 
 static int check_empty(const struct json *facts, const char *host,
@@ -106,11 +107,6 @@ static int check_same_endpoint(const struct rebuild *b, struct err *e)
 	              "endpoint %.200s", was.url);
 	return err_hint(e, "resume it without --control-plane-endpoint; "
 	                "another endpoint needs a new rebuild on empty hosts");
-}
-
-static const char *or_empty(const char *text)
-{
-	return text != NULL ? text : "";
 }
 
 static int open_hosts(struct rebuild *b, const struct fleet_options *o,

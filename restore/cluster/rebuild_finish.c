@@ -136,9 +136,9 @@ static int await_nodes(const struct rebuild *b, const struct strvec *names,
 static int update_nodes(const struct rebuild *b, struct err *e)
 {
 	const struct session *s = &b->r->session;
-	struct strvec expected = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec expected = STRVEC_INIT;
 	const struct json *items;
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	int rc;
 
 	for (size_t i = 0; i < b->count; i++)
@@ -157,11 +157,9 @@ static int update_nodes(const struct rebuild *b, struct err *e)
 		              "name, because they have seen a later state");
 		recovery_nodes_warn_of_pods(b->r);
 	}
-	if (rc == 0)
-		rc = await_nodes(b, &expected, e);
-	json_free(all);
-	strvec_clear(&expected);
-	return rc;
+	if (rc < 0)
+		return -1;
+	return await_nodes(b, &expected, e);
 }
 
 /* ---- the daemons ---- */
@@ -214,7 +212,7 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 static int install_daemons(struct rebuild *b, struct err *e)
 {
 	struct session *s = &b->r->session;
-	struct json *pods = NULL;
+	AUTO_JSON struct json *pods = NULL;
 
 	reporter_step(&s->events, "backups");
 	fleet_clear_errors(&s->fleet);
@@ -223,7 +221,6 @@ static int install_daemons(struct rebuild *b, struct err *e)
 	                 "lifeboat", &pods, e) < 0)
 		return -1;
 	if (pods != NULL) {
-		json_free(pods);
 		reporter_warn(&s->events, "backups", "they are left to the "
 		              "DaemonSet lifeboat/lifeboat: check that it "
 		              "makes a new off-site copy");

@@ -183,11 +183,11 @@ static int check_old_servers(const struct planning *p, struct err *e)
 {
 	const struct node_plan_source *old = p->backups.nodes[0];
 	const char *ca = node_profile_pair(&old->files, "ca").cert.data;
-	struct buf api = BUF_INIT(BUF_MAX_TEXT), etcd = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf api = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf etcd = BUF_INIT(BUF_MAX_TEXT);
 	const char *at = p->backups.members.data;
 	char host[CONFIG_URL_HOST];
 	struct url_list_item m;
-	int rc = 0;
 
 	buf_puts(&api, old->is.endpoint.url);
 	while (url_list_next(&at, &m)) {
@@ -199,12 +199,9 @@ static int check_old_servers(const struct planning *p, struct err *e)
 		           m.name, host, old->is.peer.port);
 	}
 	if (buf_check(&api, e) < 0 || buf_check(&etcd, e) < 0 ||
-	    rebuild_guard_api(p->b->r, api.data, ca, e) < 0 ||
-	    (etcd.len > 0 && rebuild_guard_members(p->b->r, etcd.data, e) < 0))
-		rc = -1;
-	buf_close(&api);
-	buf_close(&etcd);
-	return rc;
+	    rebuild_guard_api(p->b->r, api.data, ca, e) < 0)
+		return -1;
+	return etcd.len > 0 ? rebuild_guard_members(p->b->r, etcd.data, e) : 0;
 }
 
 /* Return the longest changes_every in a node's snapshotd.yml, or 0. */

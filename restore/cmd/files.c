@@ -277,14 +277,10 @@ static int run(struct repair *p, struct err *e)
 	if (p->f->at != NULL && time_parse(p->f->at, clock_wall_ns() / CLOCK_MS,
 	                                   &p->target.until_ms, e) < 0)
 		return -1;
-	if (unmanaged_lock(&p->r.unmanaged, s, p->f->hosts, NULL, &o, e) < 0) {
-		/* Replace the hint at --lost, which this command lacks. */
-		if (fleet_failure(&s->fleet, ~0U, e) == 0)
-			return -1;
-		return fleet_hint_lost(&s->fleet, ~0U, "to repair only the "
-		                       "other hosts, remove it from --ssh", e);
-	}
-	if (node_host_inspect(&p->facts, e) < 0 ||
+	p->r.unmanaged.down_hint = "to repair only the other hosts, remove it "
+	                           "from --ssh";
+	if (unmanaged_lock(&p->r.unmanaged, s, p->f->hosts, NULL, &o, e) < 0 ||
+	    node_host_inspect(&p->facts, e) < 0 ||
 	    node_host_check_others(&p->facts, "", e) < 0 ||
 	    open_backups(p, e) < 0)
 		return -1;

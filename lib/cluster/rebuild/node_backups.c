@@ -114,7 +114,7 @@ static int read_source(const struct node_backups *b,
                        const struct snapshot_file *f,
                        struct node_plan_source *out, struct err *e)
 {
-	struct strvec missing = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec missing = STRVEC_INIT;
 	int rc;
 
 	(void)snprintf(out->label, sizeof(out->label), "%.290s",
@@ -131,7 +131,6 @@ static int read_source(const struct node_backups *b,
 			             "'%.200s'", missing.list[i]);
 	if (rc == 0)
 		rc = check_pairs(&out->files, e);
-	strvec_clear(&missing);
 	return rc < 0 ? err_wrap(e, "'%.100s'", out->label) : 0;
 }
 
@@ -158,7 +157,7 @@ static int read_members(struct node_backups *b,
 {
 	const struct snapshot_file f = file_of(b, s);
 	const struct node_profile *own = &s->source->is;
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	int rc = snapshot_parts_manifest(&f, &m, e);
 
 	buf_printf(&b->members, "%s=%s", own->name, own->client.url);
@@ -169,7 +168,6 @@ static int read_members(struct node_backups *b,
 			buf_printf(&b->members, ",%s=%s", one->name,
 			           one->endpoint != NULL ? one->endpoint : "");
 	}
-	manifest_clear(&m);
 	return rc < 0 ? -1 : buf_check(&b->members, e);
 }
 

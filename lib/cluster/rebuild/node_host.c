@@ -36,11 +36,10 @@ static int call(const struct session *s, struct fleet_host *h,
 {
 	const struct agent o = { .args = args, .files = files,
 	                         .host_pid = true };
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	const int rc = agent_run(h, &o, &output, e);
 
 	warn_of_lines(s, h, &output);
-	buf_close(&output);
 	return rc;
 }
 
@@ -205,9 +204,8 @@ int node_host_install(const struct session *s, struct fleet_host *h,
                       const struct node_plan *p,
                       const struct node_host_record *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "command", r->command);
@@ -229,12 +227,10 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	reporter_change(&s->events, h->node->address, "node files",
 	                p->in_place ? "staging" : "writing");
 	fleet_forget_look(h);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		rc = send_plan(s, h, p->in_place ? ARGS("plan-move", r->id)
-		               : ARGS("install"), p, text.data, e);
-	buf_close(&text);
-	return rc;
+	if (buf_check(&text, e) < 0)
+		return -1;
+	return send_plan(s, h, p->in_place ? ARGS("plan-move", r->id)
+	                 : ARGS("install"), p, text.data, e);
 }
 
 int node_host_move(const struct session *s, struct fleet_host *h,
@@ -267,24 +263,22 @@ int node_host_finish(struct fleet_host *h, void *arg, struct err *e)
 int node_host_collect(const struct session *s, struct fleet_host *h,
                       struct node_plan_source *out, struct err *e)
 {
-	const struct agent o = { .args = ARGS("collect"), .host_pid = true };
-	struct buf output = BUF_INIT(BUF_MAX_RPC);
-	int rc = agent_run(h, &o, &output, e);
-	const size_t start = output.len > 0 ? strlen(output.data) + 1 : 1;
+	AUTO(file_wipe) struct buf output = BUF_INIT(BUF_MAX_RPC);
+	size_t start;
 
-	if (rc == 0 && start > output.len)
-		rc = err_set(e, ERR_REMOTE, "%s sent no node files",
-		             h->node->address);
-	if (rc == 0) {
-		warn_of_lines(s, h, &output);
-		if (node_tar_parse(&out->files, output.data + start,
-		                   output.len - start, e) < 0 ||
-		    node_profile_read(&out->is, &out->files, e) < 0)
-			rc = err_wrap(e, "%s", h->node->address);
-	}
-	(void)snprintf(out->label, sizeof(out->label), "the running node");
-	file_wipe(&output);
-	return rc;
+	if (node_host_ask(h, "collect", NULL, &output, e) < 0)
+		return -1;
+	start = output.len > 0 ? strlen(output.data) + 1 : 1;
+	if (start > output.len)
+		return err_set(e, ERR_REMOTE, "%s sent no node files",
+		               h->node->address);
+	warn_of_lines(s, h, &output);
+	STR_COPY(out->label, "the running node");
+	if (node_tar_parse(&out->files, output.data + start, output.len - start,
+	                   e) < 0 ||
+	    node_profile_read(&out->is, &out->files, e) < 0)
+		return err_wrap(e, "%s", h->node->address);
+	return 0;
 }
 
 int node_host_set_endpoint(const struct session *s, struct fleet_host *h,

@@ -121,37 +121,34 @@ void node_objects_patch(const struct json *node, const struct json *source,
 static int try_mark(const struct session *s, const char *name,
                     const struct json *source, struct err *e)
 {
-	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
-	struct json *node = NULL;
+	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *node = NULL;
 	char path[PATH_BYTES];
-	int rc;
 
 	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%.253s", name);
-	rc = kube_api_get(s, path, &node, e);
-	if (rc == 0 && node == NULL) {
+	if (kube_api_get(s, path, &node, e) < 0)
+		return -1;
+	if (node == NULL) {
 		(void)err_set(e, ERR_REFUSED, "the node %.100s has not "
 		              "registered", name);
-		rc = err_hint(e, "see 'journalctl -u kubelet' on its host");
+		return err_hint(e, "see 'journalctl -u kubelet' on its host");
 	}
-	if (rc == 0 && !node_objects_is_control_plane(node)) {
-		node_objects_patch(node, source, &patch);
-		rc = buf_check(&patch, e);
-		if (rc == 0)
-			rc = kube_api_send(s, "PATCH", path, patch.data, e);
-		if (rc == 0)
-			reporter_change(&s->events, name, "node",
-			                "labelled as a control plane node");
-	}
-	json_free(node);
-	buf_close(&patch);
-	return rc;
+	if (node_objects_is_control_plane(node))
+		return 0;
+	node_objects_patch(node, source, &patch);
+	if (buf_check(&patch, e) < 0 ||
+	    kube_api_send(s, "PATCH", path, patch.data, e) < 0)
+		return -1;
+	reporter_change(&s->events, name, "node",
+	                "labelled as a control plane node");
+	return 0;
 }
 
 int node_objects_mark(const struct session *s, const char *name,
                       const char *source, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_NODE_SEEN);
-	struct json *model = NULL;
+	AUTO_JSON struct json *model = NULL;
 	int rc;
 
 	if (get(s, "/api/v1/nodes/", source, &model, e) < 0)
@@ -159,7 +156,6 @@ int node_objects_mark(const struct session *s, const char *name,
 	while ((rc = try_mark(s, name, model, e)) < 0 &&
 	       e->kind == ERR_REFUSED && wait_more(&w))
 		;
-	json_free(model);
 	return rc;
 }
 
@@ -176,24 +172,20 @@ int node_objects_is_lost(const struct session *s, const struct json *node,
                          const char *members, uint64_t revision, struct err *e)
 {
 	const char *name = json_text_at(node, "metadata.name");
-	struct json *etcd = NULL, *lease = NULL;
+	AUTO_JSON struct json *etcd = NULL, *lease = NULL;
 	struct url_list_item m;
 	bool is_listed = false;
-	int rc = 0;
 
 	while (url_list_next(&members, &m))
 		is_listed |= strcmp(m.name, name) == 0;
-	if (node_objects_is_control_plane(node))
-		rc = get(s, KUBE_API_SYSTEM "pods/etcd-", name, &etcd, e);
-	if (rc == 0 &&
-	    (is_listed || json_is_text(etcd, "spec.nodeName", name))) {
-		rc = get(s, LEASES "/", name, &lease, e);
-		if (rc == 0)
-			rc = !is_renewed(lease, revision);
-	}
-	json_free(etcd);
-	json_free(lease);
-	return rc;
+	if (node_objects_is_control_plane(node) &&
+	    get(s, KUBE_API_SYSTEM "pods/etcd-", name, &etcd, e) < 0)
+		return -1;
+	if (!is_listed && !json_is_text(etcd, "spec.nodeName", name))
+		return 0;
+	if (get(s, LEASES "/", name, &lease, e) < 0)
+		return -1;
+	return !is_renewed(lease, revision);
 }
 
 /* These objects only describe a lost host, and the backups still have them. */
@@ -221,7 +213,7 @@ int node_objects_remove(const struct session *s, const char *name,
 static int list_silent(const struct session *s, const struct strvec *names,
                        uint64_t revision, struct strvec *out, struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 
 	strvec_clear(out);
 	if (kube_api_list(s, LEASES, &all, e) < 0)
@@ -230,7 +222,6 @@ static int list_silent(const struct session *s, const struct strvec *names,
 		if (!is_renewed(json_lookup_item(json_find(all, "items"),
 				"metadata.name", names->list[i]), revision))
 			strvec_add(out, "%s", names->list[i]);
-	json_free(all);
 	return strvec_check(out, e);
 }
 
@@ -239,7 +230,7 @@ int node_objects_await_leases(const struct session *s,
                               struct err *e)
 {
 	struct wait w = wait_begin(WAIT_NODE_SEEN);
-	struct strvec silent = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec silent = STRVEC_INIT;
 	int rc = list_silent(s, names, revision, &silent, e);
 
 	for (size_t i = 0; i < silent.count; i++)
@@ -254,7 +245,6 @@ int node_objects_await_leases(const struct session *s,
 		rc = err_set(e, ERR_REMOTE, "%zu of %zu nodes, including "
 		             "%.64s, have not renewed their leases",
 		             silent.count, names->count, silent.list[0]);
-	strvec_clear(&silent);
 	return rc;
 }
 
@@ -265,7 +255,7 @@ int node_objects_check_api(const struct session *s, struct fleet_host *h,
 		.name = "kube-apiserver",
 		.health = "https://127.0.0.1:6443/readyz",
 	};
-	struct buf secret = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf secret = BUF_INIT(BUF_MAX_RPC);
 	struct tunnel_http_call c = {
 		.way = FLEET_API, .path = "/api/v1/secrets?limit=1",
 		.text = &secret,
@@ -274,7 +264,6 @@ int node_objects_check_api(const struct session *s, struct fleet_host *h,
 
 	if (rc == 0 && tunnel_http_send(h, &s->id, &c, e) < 0)
 		rc = err_wrap(e, "cannot read a Secret");
-	file_wipe(&secret);
 	return rc;
 }
 

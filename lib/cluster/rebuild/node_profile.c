@@ -176,23 +176,19 @@ int node_profile_check_stacked(const struct node_tar *files, struct err *e)
 int node_profile_read(struct node_profile *out, const struct node_tar *files,
                       struct err *e)
 {
-	struct launch api = LAUNCH_INIT, etcd = LAUNCH_INIT;
-	struct launch kubelet = LAUNCH_INIT;
-	int rc = -1;
+	AUTO(launch_clear) struct launch api = LAUNCH_INIT, etcd = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch kubelet = LAUNCH_INIT;
 
 	node_inspect_kubelet_flags(&kubelet, files);
 	*out = (struct node_profile){
 		.overrides_hostname =
 			launch_flag(&kubelet, "hostname-override") != NULL,
 	};
-	if (launch_check(&kubelet, e) == 0 &&
-	    node_profile_check_stacked(files, e) == 0 &&
-	    node_inspect_pod(files, "kube-apiserver", &api, e) >= 0 &&
-	    node_inspect_pod(files, "etcd", &etcd, e) >= 0 &&
-	    read_api(out, &api, e) == 0 && read_etcd(out, &etcd, e) == 0)
-		rc = read_endpoint(out, files, e);
-	launch_clear(&kubelet);
-	launch_clear(&api);
-	launch_clear(&etcd);
-	return rc;
+	if (launch_check(&kubelet, e) < 0 ||
+	    node_profile_check_stacked(files, e) < 0 ||
+	    node_inspect_pod(files, "kube-apiserver", &api, e) < 0 ||
+	    node_inspect_pod(files, "etcd", &etcd, e) < 0 ||
+	    read_api(out, &api, e) < 0 || read_etcd(out, &etcd, e) < 0)
+		return -1;
+	return read_endpoint(out, files, e);
 }

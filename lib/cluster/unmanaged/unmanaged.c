@@ -28,14 +28,15 @@
 /* ---- surveying ---- */
 
 /* A member that is left out would keep the old data. */
-static int check_all_up(const struct fleet *f, struct err *e)
+static int check_all_up(const struct fleet *f, const char *hint, struct err *e)
 {
 	if (fleet_failure(f, ~0U, e) == 0)
 		return 0;
 	/* A name that does not resolve is more likely to be mistyped. */
 	if (e->kind != ERR_REMOTE)
 		return -1;
-	return fleet_hint_lost(f, ~0U, "every host of --ssh must be reachable; "
+	return fleet_hint_lost(f, ~0U, hint != NULL ? hint
+	                       : "every host of --ssh must be reachable; "
 	                       "move a permanently lost member from --ssh to "
 	                       "--lost", e);
 }
@@ -204,7 +205,7 @@ int unmanaged_lock(struct unmanaged *u, struct session *session,
 	u->has_tunnels = calloc(session->c.count + 1, sizeof(bool));
 	if (u->check.surveys == NULL || u->has_tunnels == NULL)
 		return err_nomem(e);
-	if (check_all_up(&session->fleet, e) < 0 ||
+	if (check_all_up(&session->fleet, u->down_hint, e) < 0 ||
 	    cluster_lock_take(session, e) < 0)
 		return -1;
 	u->locked = true;

@@ -21,6 +21,7 @@ struct unmanaged {
 	struct strvec moved;
 	size_t probed;                  /* bytes of check.omitted */
 	bool *has_tunnels;              /* by host number */
+	const char *down_hint;          /* if the command has no --lost */
 	bool locked, logged_in;
 };
 #define UNMANAGED_INIT { .session = NULL }
