@@ -79,49 +79,44 @@ int node_facts_put_record(struct jsonout *o, struct err *e)
 {
 	const bool committed = host_ns_has(NODE_SETUP_COMMITTED);
 	const char *path = committed ? NODE_SETUP_COMMITTED : NODE_SETUP_BEGUN;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *record = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *record = NULL;
 	char member[PATH_MAX];
-	int rc;
 
 	if (host_ns_has(NODE_SETUP_REHEARSAL))
 		jsonout_bool(o, "rehearsal", true);
 	if (!host_ns_has(path))
 		return 0;
-	rc = file_read(path, &text, e);
-	if (rc == 0 && json_parse_buf(&record, &text, e) < 0) {
+	if (file_read(path, &text, e) < 0)
+		return -1;
+	if (json_parse_buf(&record, &text, e) < 0) {
 		(void)err_wrap(e, "'%s'", path);
-		rc = err_hint(e, "it records an unfinished 'restore rebuild' "
-		              "or 'member replace'; if this node has served "
-		              "the cluster since, move the file away");
+		return err_hint(e, "it records an unfinished 'restore rebuild' "
+		                "or 'member replace'; if this node has served "
+		                "the cluster since, move the file away");
 	}
-	if (rc == 0) {
-		(void)snprintf(member, sizeof(member), "%s/member",
-		               json_text_at(record, "dataDir"));
-		jsonout_raw(o, "record", text.data);
-		jsonout_bool(o, "committed", committed);
-		jsonout_bool(o, "hasData", host_ns_has(member));
-	}
-	json_free(record);
-	buf_close(&text);
-	return rc;
+	(void)snprintf(member, sizeof(member), "%s/member",
+	               json_text_at(record, "dataDir"));
+	jsonout_raw(o, "record", text.data);
+	jsonout_bool(o, "committed", committed);
+	jsonout_bool(o, "hasData", host_ns_has(member));
+	return 0;
 }
 
 int node_facts_put_ca(struct jsonout *o, const char *key, struct err *e)
 {
 	static const char path[] = KUBEADM_PKI "ca.crt";
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = host_ns_has(path) ? file_read(path, &text, e) : 0;
 
 	if (rc == 0 && text.len > 0)
 		jsonout_str(o, key, text.data);
-	buf_close(&text);
 	return rc;
 }
 
 static int put_control_plane(struct jsonout *o, struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	struct distro_etcd etcd;
 	char path[PATH_MAX];
 	int found;
@@ -134,7 +129,6 @@ static int put_control_plane(struct jsonout *o, struct err *e)
 	found = distro_find_launch("/", &etcd, &l, e);
 	if (found == 1)
 		jsonout_str(o, "controlPlane", etcd.source);
-	launch_clear(&l);
 	return found < 0 ? -1 : 0;
 }
 

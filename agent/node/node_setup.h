@@ -64,7 +64,8 @@ void node_preflight_packages(const char *version);
 /* Only write the files.  A stopped static pod stays stopped. */
 int node_install_write(const struct node_tar *files, struct err *e) MUST_USE;
 /* Describe a replacement under the rules of node_merge.h: its "lines" and
- * "warnings", and whether the node is "incomplete" or has "stopped" pods. */
+ * "warnings", whether it "restartsEtcd", and whether the node is
+ * "incomplete" or has "stopped" pods. */
 int node_swap_plan(const struct node_tar *files, bool with_data,
                    struct jsonout *o, struct err *e) MUST_USE;
 /* Replace the files, and restart their readers and those of an interrupted

@@ -157,26 +157,23 @@ static int print_list(const struct state *s, struct jsonout *o, bool *expired,
 static int print_list_json(const struct state *s, const char *path,
                            bool *expired, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc;
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "state", path);
 	jsonout_list(&o, "certificates");
-	rc = print_list(s, &o, expired, e);
+	if (print_list(s, &o, expired, e) < 0)
+		return -1;
 	jsonout_end(&o);
 	jsonout_end(&o);
-	if (rc == 0)
-		return cli_print(&text, e);
-	buf_close(&text);
-	return -1;
+	return cli_print(&text, e);
 }
 
 static int list(const struct cert_list_flags *s, const char *file,
                 struct err *e)
 {
-	struct state state = STATE_INIT;
+	AUTO(state_clear) struct state state = STATE_INIT;
 	char path[STATE_FILE_PATH];
 	bool expired = false;
 	int rc = state_file_read(file, &state, path, e);
@@ -184,7 +181,6 @@ static int list(const struct cert_list_flags *s, const char *file,
 	if (rc == 0)
 		rc = s->json ? print_list_json(&state, path, &expired, e)
 		             : print_list(&state, NULL, &expired, e);
-	state_clear(&state);
 	if (rc < 0)
 		return -1;
 	return expired ? err_exit_code(ERR_CORRUPT) : 0;

@@ -187,7 +187,8 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct rebuild *b = arg;
 	const struct reporter *events = &b->r->session.events;
-	struct daemon_request request = DAEMON_REQUEST_INIT;
+	AUTO(daemon_request_clear) struct daemon_request request =
+		DAEMON_REQUEST_INIT;
 	const bool is_configured =
 		json_lookup_flag(record_of(b, h->number), "daemon") ||
 		json_lookup_flag(b->r->unmanaged.check.surveys[h->number],
@@ -205,7 +206,6 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 		              "install' with --destination");
 	if (rc == 0)
 		rc = unmanaged_daemon_install(h, &request, events, e);
-	daemon_request_clear(&request);
 	return rc;
 }
 

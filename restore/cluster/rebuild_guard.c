@@ -44,13 +44,11 @@ static int refuse_api(const char *url, const char *client, struct err *e)
 
 static int probe_from_host(struct fleet_host *h, void *arg, struct err *e)
 {
-	struct buf url = BUF_INIT(BUF_MAX_LINE);
-	int rc = agent_run(h, arg, &url, e);
+	AUTO(buf_close) struct buf url = BUF_INIT(BUF_MAX_LINE);
 
-	if (rc == 0 && url.len > 0)
-		rc = refuse_api(url.data, h->node->address, e);
-	buf_close(&url);
-	return rc;
+	if (agent_run(h, arg, &url, e) < 0)
+		return -1;
+	return url.len > 0 ? refuse_api(url.data, h->node->address, e) : 0;
 }
 
 int rebuild_guard_api(struct recovery *r, const char *urls, const char *ca,
@@ -153,9 +151,8 @@ int rebuild_guard_managed(struct recovery *r, struct err *e)
 	const struct cert_pair *ca = state_get(&r->session.state, PKI_CA);
 	const struct manifest *m = &r->report.manifest;
 	char endpoint[KUBEADM_URL], host[CONFIG_URL_HOST];
-	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf urls = BUF_INIT(BUF_MAX_TEXT);
 	struct url_list_item member;
-	int rc;
 
 	if (kubeadm_endpoint_url(&r->session.c, endpoint))
 		buf_printf(&urls, "%s,", endpoint);
@@ -168,11 +165,9 @@ int rebuild_guard_managed(struct recovery *r, struct err *e)
 		config_url_host(member.host, host);
 		buf_printf(&urls, "https://%s:6443,", host);
 	}
-	rc = buf_check(&urls, e);
-	if (rc == 0 && urls.len > 0 && ca != NULL)
-		rc = rebuild_guard_api(r, urls.data, ca->cert.data, e);
-	buf_close(&urls);
-	if (rc < 0)
+	if (buf_check(&urls, e) < 0 ||
+	    (urls.len > 0 && ca != NULL &&
+	     rebuild_guard_api(r, urls.data, ca->cert.data, e) < 0))
 		return -1;
 	return rebuild_guard_log(r, 0, e);
 }

@@ -82,9 +82,8 @@ static const struct config_map {
 static int save(const struct session *s, const struct config_map *m,
                 const char *text, struct err *e)
 {
-	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&patch, 0);
-	int rc;
 
 	reporter_change(&s->events, NULL, strrchr(m->path, '/') + 1,
 	                "setting the endpoint");
@@ -93,19 +92,17 @@ static int save(const struct session *s, const struct config_map *m,
 	jsonout_str(&o, m->key, text);
 	jsonout_end(&o);
 	jsonout_end(&o);
-	rc = buf_check(&patch, e);
-	if (rc == 0)
-		rc = kube_api_send(s, "PATCH", m->path, patch.data, e);
-	buf_close(&patch);
-	return rc;
+	if (buf_check(&patch, e) < 0)
+		return -1;
+	return kube_api_send(s, "PATCH", m->path, patch.data, e);
 }
 
 /* A cluster whose pod network replaces kube-proxy lacks that ConfigMap. */
 static int update(const struct session *s, const struct config_map *m,
                   const char *from, const char *to, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *object = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *object = NULL;
 	const char *old;
 	int rc = kube_api_get(s, m->path, &object, e);
 
@@ -120,8 +117,6 @@ static int update(const struct session *s, const struct config_map *m,
 			              "this ConfigMap is unchanged, because "
 			              "its server is not %s", from);
 	}
-	json_free(object);
-	buf_close(&text);
 	return rc;
 }
 

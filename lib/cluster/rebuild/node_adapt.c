@@ -194,9 +194,8 @@ static int exclude_identity(const struct node_adapt *a,
                             const struct node_plan *p,
                             struct word_map *m, struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	struct yaml *config = NULL;
-	int rc;
 
 	if (node_profile_yaml(&config, &p->files, NODE_INSPECT_KUBELET_CONFIG,
 	                      e) < 0)
@@ -206,10 +205,8 @@ static int exclude_identity(const struct node_adapt *a,
 	map_provider_id(a, p, launch_flag(&l, "provider-id"), m);
 	map_provider_id(a, p,
 	                config_text_in(yaml_root(config), "providerID", ""), m);
-	rc = launch_check(&l, e);
-	launch_clear(&l);
 	yaml_free(config);
-	return rc;
+	return launch_check(&l, e);
 }
 
 /* ---- all files ---- */
@@ -217,7 +214,7 @@ static int exclude_identity(const struct node_adapt *a,
 static int substitute(const struct node_adapt *a, struct node_plan *p,
                       struct err *e)
 {
-	struct word_map own = { STRVEC_INIT };
+	AUTO(word_map_clear) struct word_map own = { STRVEC_INIT };
 	int rc = exclude_identity(a, p, &own, e);
 
 	map_own_node(p, &own);
@@ -240,7 +237,6 @@ static int substitute(const struct node_adapt *a, struct node_plan *p,
 			              "afterwards: it contains %.100s", f->path,
 			              left);
 	}
-	word_map_clear(&own);
 	return rc < 0 ? -1 : 0;
 }
 
@@ -295,7 +291,7 @@ static void put_separator(const struct buf *manifest, struct buf *out)
 static int check_members(const struct node_plan *p, const char *members,
                          struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	int rc = node_inspect_pod(&p->files, "etcd", &l, e) < 0 ? -1 : 0;
 
 	if (rc == 0 &&
@@ -306,7 +302,6 @@ static int check_members(const struct node_plan *p, const char *members,
 		rc = err_set(e, ERR_REFUSED, "cannot edit etcd.yaml: it must "
 		             "have --name= and " MEMBERS_FLAG " as separate "
 		             "arguments");
-	launch_clear(&l);
 	return rc;
 }
 
@@ -315,20 +310,19 @@ static int check_members(const struct node_plan *p, const char *members,
 int node_adapt_members(struct node_plan *p, const char *members, struct err *e)
 {
 	struct node_tar_file *f = node_profile_file(&p->files, ETCD_MANIFEST);
-	struct buf value = BUF_INIT(BUF_MAX_TEXT);
-	struct word_map m = { STRVEC_INIT };
-	struct launch l = LAUNCH_INIT;
-	int rc = -1;
+	AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(word_map_clear) struct word_map m = { STRVEC_INIT };
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 
 	if (node_inspect_pod(&p->files, "etcd", &l, e) < 0)
-		goto out;
+		return -1;
 	buf_puts(&value, members);
 	if (launch_setting(&l, "initial-cluster-state")[0] == '\0') {
 		put_separator(&f->data, &value);
 		buf_puts(&value, STATE_FLAG "existing");
 	}
 	if (buf_check(&value, e) < 0)
-		goto out;
+		return -1;
 	word_map_add(&m, MEMBERS_FLAG, launch_setting(&l, "initial-cluster"),
 	             value.data);
 	word_map_add(&m, STATE_FLAG, "new", "existing");
@@ -336,13 +330,9 @@ int node_adapt_members(struct node_plan *p, const char *members, struct err *e)
 	word_map_add(&m, FORCE_FLAG, "=true", "=false");
 	if (strvec_has(&l.args, FORCE_FLAG))
 		word_map_add(&m, "", FORCE_FLAG, FORCE_FLAG "=false");
-	if (word_map_apply(&m, &f->data, e) >= 0)
-		rc = check_members(p, members, e);
-out:
-	launch_clear(&l);
-	word_map_clear(&m);
-	buf_close(&value);
-	return rc;
+	if (word_map_apply(&m, &f->data, e) < 0)
+		return -1;
+	return check_members(p, members, e);
 }
 
 /* ---- all steps ---- */

@@ -29,10 +29,9 @@ static const char *setting(const struct launch *l, const char *flag,
 static int read_kubelet(struct node_needs *n, const struct node_tar *files,
                         struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	struct yaml *config = NULL;
 	const char *runtime;
-	int rc;
 
 	if (node_profile_yaml(&config, files, NODE_INSPECT_KUBELET_CONFIG,
 	                      e) < 0)
@@ -47,10 +46,8 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 		strcmp(setting(&l, "cgroup-driver", config, "cgroupDriver"),
 		       "systemd") == 0;
 	add_path(n, files, setting(&l, "resolv-conf", config, "resolvConf"));
-	rc = launch_check(&l, e);
-	launch_clear(&l);
 	yaml_free(config);
-	return rc;
+	return launch_check(&l, e);
 }
 
 /* ---- static pods ---- */

@@ -19,10 +19,10 @@ int old_cluster_find_api(const char *urls, const char *ca,
 {
 	struct http_call calls[SERVERS_MAX], *list[SERVERS_MAX];
 	struct url_list_item servers[SERVERS_MAX];
-	struct memfile ca_file = MEMFILE_INIT;
-	struct http *h = NULL;
+	AUTO(memfile_close) struct memfile ca_file = MEMFILE_INIT;
+	struct http *h;
 	size_t n = 0;
-	int rc = -1;
+	int rc = 0;
 
 	for (; n < SERVERS_MAX && url_list_next(&urls, &servers[n]); n++) {
 		calls[n] = (struct http_call){
@@ -33,12 +33,11 @@ int old_cluster_find_api(const char *urls, const char *ca,
 	if (n == 0)
 		return 0;
 	if (memfile_open(&ca_file, ca, strlen(ca), e) < 0)
-		goto out;
+		return -1;
 	h = http_new(&(struct http_options){ .ca_file = ca_file.path }, e);
 	if (h == NULL)
-		goto out;
+		return -1;
 	http_run_all(h, list, n, stop);
-	rc = 0;
 	for (size_t i = 0; rc == 0 && i < n; i++) {
 		if (calls[i].status != 0) {
 			*out = servers[i];
@@ -48,9 +47,7 @@ int old_cluster_find_api(const char *urls, const char *ca,
 			rc = -1;
 		}
 	}
-out:
 	http_free(h);
-	memfile_close(&ca_file);
 	return rc;
 }
 
