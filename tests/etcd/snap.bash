@@ -230,7 +230,7 @@ start_minio() { # [VARIABLE=VALUE...]
 		>"$D/minio.log" 2>&1 </dev/null 3>&- &
 	snap_register minio $!
 	disown $!
-	until_true curl -fs -o "$D/ready" "$store/minio/health/ready"
+	until_true curl -fs -o "$D/ready" "$store/minio/health/cluster"
 	export AWS_ENDPOINT_URL=$store
 }
 

@@ -14,7 +14,7 @@ setup_file() {
 		start_etcd $host m1 m2
 	done
 	await on m1 etcdctl put first 1
-	await "$lab" run curl -fs --cacert ca.pem "$AWS_ENDPOINT_URL/minio/health/ready"
+	await "$lab" run curl -fs --cacert ca.pem "$AWS_ENDPOINT_URL/minio/health/cluster"
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
