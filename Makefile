@@ -10,6 +10,10 @@
 # make dist       build the static release files into build/dist/release/
 # V=1 shows commands; SAN=1 builds with ASan and UBSan; CC=clang works as well.
 
+# Searching the built-in rules would take most of the time of a small build.
+MAKEFLAGS += --no-builtin-rules
+.SUFFIXES:
+
 PREFIX  ?= /usr/local
 BUILD   ?= build
 CC      ?= gcc
