@@ -17,7 +17,7 @@ deployment_start() {
 	) >"$logs/d" 2>&1 </dev/null 9>&- &
 	disown
 	echo $! >"$live/d"
-	within 10 [ -e "$dir/home/.ready" ] ||
+	within 60 [ -e "$dir/home/.ready" ] ||
 		die 1 "the deployment host failed to start: $(tail -n 1 "$logs/d")"
 	cable d "$(cat "$live/d")"
 }

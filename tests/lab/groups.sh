@@ -39,6 +39,10 @@ group_join() { # NAME
 				cat "$g/../$f" >"$g/$f"
 			done
 		fi
+		# The kernel may give each session of another test the default
+		# weight of 1024, in spite of nice.  A starved control plane loses
+		# its leases, and then needs even more CPU time.
+		[ ! -e "$g/cpu.shares" ] || echo 3072 >"$g/cpu.shares"
 		echo "$BASHPID" >"$g/cgroup.procs"
 	done < <(hierarchies)
 }
@@ -74,10 +78,10 @@ group_quiet() { # [NAME]
 group_end() { # [NAME]
 	local g
 
-	within 20 group_quiet "$@" ||
+	within 60 group_quiet "$@" ||
 		die 1 "these processes do not exit: $(group_processes "$@" | xargs)"
 	group_list "$@" | while read -r g; do
-		within 5 group_remove "$g" || die 1 "cannot remove the cgroup $g"
+		within 60 group_remove "$g" || die 1 "cannot remove the cgroup $g"
 	done
 }
 

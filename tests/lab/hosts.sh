@@ -66,7 +66,7 @@ host_boot() { # NAME
 			$systemd
 	) >"$logs/$1" 2>&1 </dev/null 9>&- &
 	disown
-	within 10 first_child "$1" $! || host_fails "$1"
+	within 60 first_child "$1" $! || host_fails "$1"
 }
 
 # Record the PID of a host's init process, which is the child of unshare.
@@ -114,7 +114,7 @@ host_kill() { # NAME
 	unplug "$1"
 	forget "$1"
 	# The loop device must be released before the disk is mounted again.
-	within 10 disk_free "$1" || die 1 "the disk of $1 is still in use"
+	within 60 disk_free "$1" || die 1 "the disk of $1 is still in use"
 }
 
 disk_free() { [ -z "$(losetup -j "$disks/$1/disk")" ]; }

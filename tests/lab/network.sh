@@ -12,7 +12,7 @@ switch_start() {
 	) >/dev/null 2>&1 </dev/null 9>&- &
 	disown
 	echo $! >"$live/switch"
-	within 5 own_net $! || die 1 "cannot create a network namespace"
+	within 60 own_net $! || die 1 "cannot create a network namespace"
 	# Connections to addresses outside the lab fail immediately.
 	in_switch sh -ec "
 		ip link set lo up
