@@ -334,16 +334,12 @@ etcd_prepare() { # NAME VERSION HOME SCHEME CLIENT-PORT PEER-PORT CLUSTER ARG...
 
 # Parse the options of the start functions into the caller's $scheme and $more.
 etcd_options() { # VERSION OPTION...
-	local bin
-
-	bin=$(etcd_bin "$1") || { echo "no etcd $1 is installed" >&2; return 1; }
+	etcd_bin "$1" >/dev/null || { echo "no etcd $1 is installed" >&2; return 1; }
 	shift
 	while [ $# -gt 0 ]; do
 		case $1 in
 		--tls) scheme=https ;;
-		--unsafe-no-fsync)
-			[[ $("$bin/etcd" --help 2>&1) != *"$1"* ]] ||
-				more+=("$1") ;;
+		--unsafe-no-fsync) more+=("$1") ;;
 		--) shift; more+=("$@"); return 0 ;;
 		*) echo "unknown option '$1'" >&2; return 1 ;;
 		esac
@@ -352,7 +348,7 @@ etcd_options() { # VERSION OPTION...
 }
 
 # Start one server and wait until it is healthy. The options are --tls,
-# --unsafe-no-fsync (ignored if etcd lacks it), and -- followed by etcd flags.
+# --unsafe-no-fsync, and -- followed by etcd flags.
 etcd_start() { # NAME VERSION DIR [OPTION...]
 	etcd_start_all "$2" "$3" "$1" -- "${@:4}"
 }

@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
 # Days of disasters in the recommended deployment; see oracle/simulation.py.
 #
-# It runs 3 seeds, or 100 with LIFEBOAT_LONG.  SIMULATION_SEEDS selects others.
+# It runs three seeds that have every event and use a directory, or 100 with
+# LIFEBOAT_LONG, some with MinIO.  SIMULATION_SEEDS selects others.
 # shellcheck disable=SC2154,SC1091
 
 setup() {
@@ -29,7 +30,7 @@ work() { # PORT...
 }
 
 @test "retention keeps its promises, and the destination alone recovers the cluster" {
-	local count=3 i ports pids=()
+	local range=(2 4) i ports pids=()
 
 	snap_need_preload
 	libfaketime=$(faketime_library libfaketimeMT.so.1)
@@ -38,8 +39,8 @@ work() { # PORT...
 	# A seed uses the same etcd version with and without LIFEBOAT_LONG.
 	mapfile -t etcds < <(LIFEBOAT_LONG='' etcd_list | cut -d' ' -f 2-)
 	minio=$(deployment_minio)
-	[ -z "${LIFEBOAT_LONG-}" ] || count=100
-	seeds=${SIMULATION_SEEDS:-$(seq $count)}
+	[ -z "${LIFEBOAT_LONG-}" ] || range=(1 100)
+	seeds=${SIMULATION_SEEDS:-$(seq "${range[@]}")}
 	mapfile -t ports < <(etcd_ports $((9 * workers)))
 	for ((i = 0; i < workers; i++)); do
 		work "${ports[@]:9 * i:9}" 3>&- &

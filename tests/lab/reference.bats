@@ -93,8 +93,10 @@ old_snapshots() {
 		grep 'the restore is unfinished' killed.log
 		create c-after-a-failed-resume
 		written+=' b-after-a-kill c-after-a-failed-resume'
+		expect 0 "${restore_cluster[@]}"
+	else
+		follow_doctor restore-cluster
 	fi
-	expect 0 "${restore_cluster[@]}"
 	serve "$written" m1 m2 m3
 	has_all_writes
 	unchanged
@@ -212,7 +214,7 @@ old_snapshots() {
 		--serviceaccount default:writer
 	api create --raw /api/v1/namespaces/default/serviceaccounts/writer/token -f - \
 		<<<'{}' | jq -er .status.token >bearer
-	add_secrets_key key3 m1 m2 m3
+	[ -z "${LIFEBOAT_LONG-}" ] || add_secrets_key key3 m1 m2 m3
 	create f-after-the-rotation
 	await lifeboat get latest configmaps/f-after-the-rotation -n default \
 		"${bucket[@]}" "${identity[@]}"
