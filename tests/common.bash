@@ -25,3 +25,9 @@ long() { # [REASON]
 faketime_library() { # FILE
 	find /usr/lib{,/*}/faketime -name "$1" -print -quit 2>/dev/null || true
 }
+
+# The program fails if a killed process with its ID has left these files.
+faketime() (
+	rm -f /dev/shm/{faketime_shm,sem.faketime_sem}_"$BASHPID"
+	exec faketime "$@"
+)

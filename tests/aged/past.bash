@@ -3,7 +3,8 @@
 # clock that is set back.
 
 hours_ago() { # HOURS COMMAND...
-	NO_FAKE_STAT=1 FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f "-$1h" "${@:2}"
+	NO_FAKE_STAT=1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME=-$1h \
+		LD_PRELOAD=/usr/\$LIB/faketime/libfaketimeMT.so.1 "${@:2}"
 }
 
 # Write PATH.crt and PATH.key.

@@ -179,7 +179,7 @@ follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
 	save --node a
 	for node in a b c; do
 		[ $node = a ] && offset=-120 || offset=+0
-		follow live 3 4 $node env FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -f "$offset" 3>&- &
+		FAKETIME_DONT_FAKE_MONOTONIC=1 follow live 3 4 $node faketime -f "$offset" 3>&- &
 		pids+=($!)
 	done
 	put before
