@@ -100,7 +100,8 @@ static void report_lag(const struct task *t)
 	        LOG_TEXT("destination", d->ship_names[t->index]),
 	        LOG_MS(NULL, lag_ms),
 	        LOG_TEXT("error", t->error[0] != '\0' ? t->error
-	                 : "the last upload did not finish"));
+	                 : "the last upload did not finish"),
+	        LOG_MS("ms", lag_ms));
 }
 
 const struct task_type task_ship = {
