@@ -165,7 +165,8 @@ struct in {
 static int get(struct in *i, void *to, size_t len, struct err *e)
 {
 	if (fread(to, 1, len, i->f) != len)
-		return err_set(e, ERR_CORRUPT, "the file is truncated");
+		return ferror(i->f) ? err_sys(e, "cannot read the file")
+		       : err_set(e, ERR_CORRUPT, "the file is truncated");
 	digest_update(&i->digest, to, len);
 	return 0;
 }
