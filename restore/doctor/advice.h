@@ -74,7 +74,7 @@ bool advice_host_leftover(struct diagnosis *d,
 
 /* ---- advice_node.c ---- */
 
-void advice_node_files(struct diagnosis *d, const char *condition);
+void advice_node_files(struct diagnosis *d);
 /* Find a change of node files that explains a failure, and undo it. */
 const struct diagnosis_finding *advice_node_change(const struct diagnosis *d);
 void advice_node_undo(struct diagnosis *d, const struct diagnosis_finding *f);
@@ -91,6 +91,8 @@ enum {
 	ADVICE_BACKUPS = CLI_KEYS | CLI_SOURCE,
 	ADVICE_EMPTY = 1 << 8,          /* the empty hosts in --ssh */
 	ADVICE_LOST = 1 << 9,           /* all others in --lost */
+	ADVICE_NO_OTHERS = 1 << 10,     /* not even the usable hosts */
+	ADVICE_NAMES = 1 << 11,         /* in place of the members' addresses */
 };
 /* These two add a command to the last step.  `argument` may be NULL, and a NULL
  * node is this host. */

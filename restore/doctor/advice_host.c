@@ -78,13 +78,10 @@ void advice_host_address(struct diagnosis *d)
 	if (!is_kubeadm(d))
 		return;
 	(void)advice_step_add(d, "restore-addresses", "to keep the new "
-	                      "addresses, move the cluster to them");
-	/* The member list has only the old addresses. */
-	if (d->nodes == NULL)
-		buf_puts(&d->steps[d->step_count - 1].command, "lifeboat "
-		         "restore addresses --ssh " ADVICE_UNKNOWN_HOSTS);
-	else
-		advice_ssh_lifeboat(d, "restore addresses", NULL, ADVICE_KEY);
+	                      "addresses, move the cluster to them; --ssh must "
+	                      "reach each host at its new address");
+	advice_ssh_lifeboat(d, "restore addresses", NULL,
+	                    ADVICE_KEY | ADVICE_LOST | ADVICE_NAMES);
 }
 
 /* Next to a damaged database, the file may be the best copy of the data. */

@@ -1,10 +1,8 @@
 /* advice_node.c - the steps that repair a node's files and components. */
-#include <string.h>
-
 #include "db/distro/distro.h"
 #include "restore/doctor/advice.h"
 
-void advice_node_files(struct diagnosis *d, const char *condition)
+static void advise_files(struct diagnosis *d, const char *condition)
 {
 	(void)advice_step_add(d, "restore-files", "%srestore the files of the "
 	                      "control plane nodes (workers have no backups); "
@@ -16,6 +14,28 @@ static const struct diagnosis_member *member_on(const struct diagnosis *d,
                                                 const struct diagnosis_node *n)
 {
 	return n != NULL ? n->member : d->members;
+}
+
+/* `restore files` needs etcd's data, and the other commands need either all
+ * files or an empty host. */
+void advice_node_files(struct diagnosis *d)
+{
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (m->responds || !diagnosis_has(d, m, CAUSE_NO_DATA) ||
+		    diagnosis_find_on(d, m->node, CAUSE_FILES) == NULL)
+			continue;
+		if (d->step_count == 0)
+			(void)advice_step_add(d, "reset-node", "if etcd's data "
+			                      "is lost too, move the remaining "
+			                      "files aside, and run 'lifeboat "
+			                      "doctor' again");
+		advice_ssh_on(d, m->node, "mv -T --backup=numbered "
+		              "/etc/kubernetes /etc/kubernetes.old");
+	}
+	advise_files(d, d->step_count == 0 ? "" : "if the data is in another "
+	             "directory, or once its disk is mounted, ");
 }
 
 /* A change may be months old.  It does not explain why a working member lacks
@@ -55,7 +75,7 @@ const struct diagnosis_finding *advice_node_change(const struct diagnosis *d)
 void advice_node_undo(struct diagnosis *d, const struct diagnosis_finding *f)
 {
 	if (f->cause == CAUSE_CHANGED) {
-		advice_node_files(d, "");
+		advise_files(d, "");
 		return;
 	}
 	(void)advice_step_add(d, "roll-back", "if the upgrade cannot be "
@@ -63,7 +83,7 @@ void advice_node_undo(struct diagnosis *d, const struct diagnosis_finding *f)
 	                      "writes since that backup");
 	/* The snapshot is on that host, but may not have been uploaded. */
 	advice_ssh_lifeboat(d, "restore cluster --with-files", f->subject,
-	                    ADVICE_KEY);
+	                    ADVICE_KEY | ADVICE_LOST);
 }
 
 /* The kubelet would also start an etcd that must stay stopped. */
@@ -111,7 +131,7 @@ bool advice_node(struct diagnosis *d)
 		                      "above, and run 'lifeboat doctor' again; "
 		                      "the kubelet restarts a failed pod "
 		                      "within five minutes");
-		advice_node_files(d, "if an edit has caused it, ");
+		advise_files(d, "if an edit has caused it, ");
 	} else if (diagnosis_find(d, CAUSE_ENDPOINT) != NULL) {
 		(void)advice_step_add(d, "check-network", "check the load "
 		                      "balancer, virtual address or DNS name "

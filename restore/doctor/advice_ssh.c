@@ -1,52 +1,43 @@
 /* advice_ssh.c - the steps whose commands reach the hosts through SSH. */
-#include <string.h>
-
 #include "cluster/unmanaged/url_list.h"
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "restore/doctor/advice.h"
+#include "util/formats/json_lookup.h"
 
 /* ---- lists of hosts ---- */
 
-enum { USABLE = 1, EMPTY = 2, SILENT = 4, SURPLUS = 8 };
+enum state { USABLE, EMPTY, SILENT, SURPLUS };
 
-/* `kubeadm reset` and a restore with --lost remove members from the list. */
-static bool has_vacancy(const struct diagnosis *d)
+/* `kubeadm reset` and a restore with --lost remove members from the list, but
+ * not from the snapshots.  Any other empty host may be a worker. */
+static bool was_member(const struct diagnosis *d,
+                       const struct diagnosis_node *n)
 {
-	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
-
-		if (!m->responds && (m->node == NULL || !m->node->report))
+	for (size_t i = 0; i < d->node_count; i++)
+		if (json_lookup_item(json_find(d->nodes[i].report, "former"),
+		                     "", json_text_at(n->report, "hostname")))
 			return true;
-	}
-	return d->voters == 1 || d->voters % 2 == 0;
+	return n->member != NULL || d->member_count == 0;
 }
 
 /* For a member whose host is not in --ssh.  A host that is up refuses a
  * connection at once. */
 static bool is_silent(const struct diagnosis_member *m)
 {
-	return m->node == NULL && m->dir == NULL && !m->responds &&
+	return m->dir == NULL && !m->responds &&
 	       m->detail == ERR_DETAIL_SILENT_HOST;
 }
 
 /* A host that refuses the login, or whose member responds, is not lost. */
-static unsigned state_of(const struct diagnosis *d,
-                         const struct diagnosis_node *n)
+static enum state state_of(const struct diagnosis *d,
+                           const struct diagnosis_node *n)
 {
 	if (n->member != NULL && n->member->responds)
 		return USABLE;
 	if (diagnosis_find_on(d, n, CAUSE_EMPTY) != NULL)
-		return n->member != NULL || has_vacancy(d) ? EMPTY : SURPLUS;
+		return was_member(d, n) ? EMPTY : SURPLUS;
 	return n->is_unreachable ? SILENT : USABLE;
-}
-
-static bool has_host(const struct diagnosis *d, unsigned states)
-{
-	for (size_t i = 0; i < d->node_count; i++)
-		if ((state_of(d, &d->nodes[i]) & states) != 0)
-			return true;
-	return false;
 }
 
 static void add(struct buf *list, const char *item)
@@ -66,21 +57,25 @@ static bool add_peer(struct buf *list, const struct diagnosis_member *m)
 	return true;
 }
 
-/* Append --ssh with the hosts in one of the `states`, and optionally --lost
- * with the others. */
-static void put_hosts(struct buf *command, const struct diagnosis *d,
-                      unsigned states, bool with_lost)
+/* Append --ssh, and --lost if the command needs it.  Return whether a host is
+ * in --lost only because it does not respond. */
+static bool put_hosts(struct buf *command, const struct diagnosis *d,
+                      unsigned needs)
 {
 	AUTO(buf_close) struct buf up = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(buf_close) struct buf lost = BUF_INIT(BUF_MAX_TEXT);
 	bool known = d->voters > 0 && d->member_count >= d->voters;
+	bool omits = false;
 
 	for (size_t i = 0; i < d->node_count; i++) {
 		const struct diagnosis_node *n = &d->nodes[i];
+		const enum state state = state_of(d, n);
 
-		if (state_of(d, n) == SURPLUS)
+		omits |= state == SILENT;
+		if (state == SURPLUS)
 			continue;
-		if ((state_of(d, n) & states) != 0)
+		if ((state == USABLE && !(needs & ADVICE_NO_OTHERS)) ||
+		    (state == EMPTY && (needs & ADVICE_EMPTY)))
 			add(&up, n->login);
 		else if (n->member == NULL || !add_peer(&lost, n->member))
 			add(&lost, n->address);
@@ -88,14 +83,20 @@ static void put_hosts(struct buf *command, const struct diagnosis *d,
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
 
-		if (m->node == NULL)
+		if (m->node == NULL && (needs & ADVICE_NAMES)) {
+			add(&up, m->name);
+		} else if (m->node == NULL) {
 			known &= add_peer(is_silent(m) ? &lost : &up, m);
+			omits |= is_silent(m);
+		}
 	}
 	known = (known || d->nodes != NULL) && up.len > 0;
 	cli_hint_option(command, "ssh", known ? up.data : ADVICE_UNKNOWN_HOSTS);
-	if (known && with_lost)
-		cli_hint_option(command, "lost", lost.data);
 	command->failed |= up.failed || lost.failed;
+	if (!known || !(needs & ADVICE_LOST))
+		return false;
+	cli_hint_option(command, "lost", lost.data);
+	return omits;
 }
 
 /* ---- commands ---- */
@@ -110,18 +111,20 @@ void advice_ssh_lifeboat(struct diagnosis *d, const char *words,
                          const char *argument, unsigned needs)
 {
 	struct buf *command = last_command(d);
+	struct buf *text = &d->steps[d->step_count - 1].text;
 
 	buf_printf(command, "lifeboat %s", words);
 	advice_step_word(command, argument);
-	put_hosts(command, d, needs & ADVICE_EMPTY ? USABLE | EMPTY : USABLE,
-	          needs & ADVICE_LOST);
+	if (put_hosts(command, d, needs))
+		buf_puts(text, "; run this only if the members in --lost are "
+		         "lost for good");
 	if (d->cli == NULL)
 		return;
 	cli_hint_repeat(d->cli, needs & ADVICE_BACKUPS, "accept-new-hosts",
 	                command);
 	if ((needs & ADVICE_KEY) && cli_typed(d->cli, "identity") == NULL)
-		buf_puts(&d->steps[d->step_count - 1].text, "; add --identity "
-		         "FILE if the backups are encrypted");
+		buf_puts(text, "; add --identity FILE if the backups are "
+		         "encrypted");
 }
 
 void advice_ssh_on(struct diagnosis *d, const struct diagnosis_node *n,
@@ -152,17 +155,6 @@ void advice_ssh_line(struct buf *command, const struct diagnosis_node *n,
 
 /* ---- steps ---- */
 
-/* The command must not discard a member only because it does not respond. */
-static const char *if_lost(const struct diagnosis *d, const char *condition)
-{
-	bool omits = has_host(d, SILENT);
-
-	for (size_t i = 0; i < d->member_count; i++)
-		omits |= is_silent(&d->members[i]);
-	return omits ? "if the members in --lost are lost for good, "
-	             : condition;
-}
-
 bool advice_ssh_join(struct diagnosis *d, const char *condition)
 {
 	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_TEXT);
@@ -173,10 +165,8 @@ bool advice_ssh_join(struct diagnosis *d, const char *condition)
 	if (names.len == 0 || !advice_step_supports_ssh(d))
 		return false;
 	advice_step_add(d, "replace-member", "%sset up the control plane on "
-	                "%s, with the files and data of the other nodes; "
-	                "leave out any host that is meant to be a worker",
-	                if_lost(d, condition), names.data)->failed |=
-		names.failed;
+	                "%s, with the files and data of the other nodes",
+	                condition, names.data)->failed |= names.failed;
 	advice_ssh_lifeboat(d, "member replace", names.data,
 	                    ADVICE_EMPTY | ADVICE_LOST);
 	return true;
@@ -200,9 +190,8 @@ void advice_ssh_replace(struct diagnosis *d, const struct diagnosis_member *m,
 		return;
 	if (m->node == NULL || m->node->report == NULL) {
 		(void)advice_step_add(d, "check-members", "bring the host of "
-		                      "%s back; if it is lost for good, add an "
-		                      "empty host to --ssh, and run 'lifeboat "
-		                      "doctor' again", m->name);
+		                      "%s back; if it is lost for good, run '"
+		                      DIAGNOSIS_REPLACE "EMPTY_HOST'", m->name);
 	} else if (!advise_login(d)) {
 		(void)advice_step_add(d, "replace-member", "%sreplace %s, "
 		                      "which then receives the data from the "
@@ -219,7 +208,7 @@ void advice_ssh_restore(struct diagnosis *d, const char *condition,
 		return;
 	(void)advice_step_add(d, "restore-cluster", "%srestore the cluster; "
 	                      "the old data is kept, and --dry-run shows what "
-	                      "will be recovered", if_lost(d, condition));
+	                      "will be recovered", condition);
 	advice_ssh_lifeboat(d, words, argument, ADVICE_KEY | ADVICE_LOST);
 	(void)advice_ssh_join(d, "after that restore, ");
 }
@@ -228,13 +217,18 @@ void advice_ssh_rebuild(struct diagnosis *d)
 {
 	const bool has_url = d->cli != NULL && cli_typed(d->cli, "destination");
 
-	if (has_host(d, USABLE) || !has_host(d, EMPTY))
+	/* A worker may survive, but no host that could have etcd's data. */
+	for (size_t i = 0; i < d->node_count; i++)
+		if (d->nodes[i].report == NULL && !d->nodes[i].is_unreachable)
+			return;
+	if (diagnosis_find(d, CAUSE_EMPTY) == NULL || d->api_servers > 0)
 		return;
 	(void)advice_step_add(d, "rebuild-cluster", "if no other control plane "
 	                      "node has survived, rebuild the cluster from the "
-	                      "backups%s", has_url ? "" : " at URL");
+	                      "backups%s; omit any worker from --ssh",
+	                      has_url ? "" : " at URL");
 	advice_ssh_lifeboat(d, "restore rebuild", has_url ? NULL : "URL",
-	                    ADVICE_EMPTY | ADVICE_BACKUPS);
+	                    ADVICE_EMPTY | ADVICE_NO_OTHERS | ADVICE_BACKUPS);
 }
 
 static uint64_t revision_of(const struct diagnosis_member *m)

@@ -312,8 +312,10 @@ void diagnosis_peers_identify(struct diagnosis *d);
 
 /* These two only warn if the snapshot directory cannot be read. */
 /* Add the endpoints of the other members, as of the newest snapshot that this
- * host has taken of `member` and that has any. */
-void diagnosis_backups_endpoints(const char *member, struct strvec *out);
+ * host has taken of its member and that has any.  With `former`, add their
+ * names instead, as of the last time that there were more members than now. */
+void diagnosis_backups_members(const struct diagnosis *d, bool former,
+                               struct strvec *out);
 /* Add a finding if the daemon has seen the running member `m` restart empty. */
 void diagnosis_backups_check_loss(struct diagnosis *d,
                                   const struct diagnosis_member *m);

@@ -38,7 +38,7 @@ static void advise_urgent(struct diagnosis *d)
 	else if (diagnosis_find(d, CAUSE_CA_EXPIRED) != NULL)
 		advice_host_ca(d);
 	else if (find_urgent(d, CAUSE_FILES) != NULL && full == NULL)
-		advice_node_files(d, "");
+		advice_node_files(d);
 	else if (find_urgent(d, CAUSE_CERTIFICATE) != NULL &&
 	         diagnosis_find(d, CAUSE_ADDRESS) == NULL)
 		advice_host_certificates(d, find_urgent(d, CAUSE_CERTIFICATE));
@@ -90,6 +90,8 @@ void diagnosis_advice(struct diagnosis *d)
 		                      "the check, and run 'lifeboat doctor' "
 		                      "again");
 	if (d->step_count == 0 && diagnosis_find(d, CAUSE_EMPTY) != NULL)
-		(void)advice_step_add(d, "check-again", "join the empty host "
-		                      "to the cluster, or omit it from --ssh");
+		(void)advice_step_add(d, "check-again", "if the empty host is "
+		                      "a worker, use 'kubeadm join'; to make "
+		                      "it a control plane node, run 'lifeboat "
+		                      "member replace HOST --ssh ALL_HOSTS'");
 }

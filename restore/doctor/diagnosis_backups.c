@@ -54,8 +54,8 @@ static bool is_from_here(const struct manifest *m, const char *member)
 }
 
 /* A snapshot has no endpoint for a member that was down at the time. */
-static int add_newest(const struct catalog *c, const char *member,
-                      struct strvec *out, struct err *e)
+static int add_newest(const struct catalog *c, const struct diagnosis *d,
+                      bool former, struct strvec *out, struct err *e)
 {
 	for (size_t n = c->count; out->count == 0 && n-- > 0;) {
 		const struct catalog_entry *en = &c->entries[n];
@@ -66,22 +66,28 @@ static int add_newest(const struct catalog *c, const char *member,
 		if (snapshot_parts_stored_manifest(en->store, en->name, &m,
 		                                   e) < 0)
 			return -1;
-		for (size_t i = 0; i < m.member_count; i++)
-			if (m.members[i].id != m.member_id &&
-			    m.members[i].endpoint != NULL &&
-			    is_from_here(&m, member))
-				strvec_add(out, "%s", m.members[i].endpoint);
+		if (!is_from_here(&m, d->members[0].name) ||
+		    (former && m.member_count <= d->voters))
+			continue;
+		for (size_t i = 0; i < m.member_count; i++) {
+			const char *text = former ? m.members[i].name
+			                          : m.members[i].endpoint;
+
+			if (m.members[i].id != m.member_id && text != NULL)
+				strvec_add(out, "%s", text);
+		}
 	}
 	return strvec_check(out, e);
 }
 
-void diagnosis_backups_endpoints(const char *member, struct strvec *out)
+void diagnosis_backups_members(const struct diagnosis *d, bool former,
+                               struct strvec *out)
 {
 	struct backups b = BACKUPS_INIT;
 	int rc = open_backups(&b);
 
 	if (rc == 0)
-		rc = add_newest(&b.list, member, out, &b.why);
+		rc = add_newest(&b.list, d, former, out, &b.why);
 	close_backups(&b, rc);
 }
 

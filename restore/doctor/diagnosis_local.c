@@ -340,7 +340,7 @@ static int survey_recorded(struct diagnosis *d)
 
 	if (!lacks_addresses(d))
 		return -1;
-	diagnosis_backups_endpoints(d->members[0].name, &all);
+	diagnosis_backups_members(d, false, &all);
 	for (size_t i = 0; i < all.count; i++)
 		if (can_query(d, all.list[i]))
 			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",

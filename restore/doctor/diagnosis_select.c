@@ -72,8 +72,9 @@ static int add_leftover_data(struct diagnosis *d, struct distro_etcd *found,
 		diagnosis_add(d, NULL, CAUSE_FILES, "the host has etcd's data, "
 		              "but no configuration");
 	else if (!d->has_node)
-		diagnosis_add(d, NULL, CAUSE_EMPTY, "the host has neither etcd "
-		              "nor a configured kubelet");
+		diagnosis_add(d, NULL, CAUSE_EMPTY, "the host has no node "
+		              "files, and no data in /var/lib/etcd; if the data "
+		              "is elsewhere, use 'lifeboat restore files'");
 	if (!has_data || diagnosis_find(d, CAUSE_FILES) == NULL)
 		return 0;
 	*found = (struct distro_etcd){
@@ -88,9 +89,14 @@ static int discover(struct diagnosis *d, struct distro_etcd *found,
 {
 	const int rc = distro_find(NULL, found, e);
 	struct err why = ERR_INIT;
+	/* As for `member replace`, the kubelet's other files do not count. */
+	const bool is_empty = rc == 0 && access("/var/lib/etcd/member", F_OK) &&
+		access("/etc/kubernetes/kubelet.conf", F_OK) &&
+		access(DISTRO_MANIFESTS "kube-apiserver.yaml", F_OK);
 	bool is_broken;
 
-	if (diagnosis_node(d, rc == 1 ? found->distribution : "kubeadm",
+	if (!is_empty &&
+	    diagnosis_node(d, rc == 1 ? found->distribution : "kubeadm",
 	                   &why) < 0)
 		return err_from(e, why.kind, &why, "cannot check this node");
 	is_broken = diagnosis_find(d, CAUSE_FILES) != NULL ||

@@ -14,6 +14,7 @@
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
+#include "util/formats/json_strvec.h"
 #include "util/net/resolve.h"
 
 /* The numeric fields of a member in a report.  Both ends run the same release,
@@ -51,8 +52,12 @@ static void put_member(const struct diagnosis_member *m, struct jsonout *j)
 
 void diagnosis_ssh_put(const struct diagnosis *d, struct jsonout *j)
 {
+	AUTO(strvec_clear) struct strvec former = STRVEC_INIT;
 	char name[256] = "";
 
+	if (d->member_count > 0)
+		diagnosis_backups_members(d, true, &former);
+	json_strvec_put(j, "former", &former);
 	(void)gethostname(name, sizeof(name) - 1);
 	jsonout_str(j, "hostname", name);
 	jsonout_str(j, "distribution", d->distribution);
@@ -179,13 +184,15 @@ static int import_listed(struct diagnosis *d, const struct json *j,
 {
 	struct diagnosis_member *m = NULL;
 	struct diagnosis_node *n = NULL;
+	bool is_new;
 
 	for (size_t i = 0; m == NULL && i < d->node_count; i++)
 		if (is_host_of(&d->nodes[i], j)) {
 			n = &d->nodes[i];
 			m = n->member;
 		}
-	if (m == NULL && (m = diagnosis_add_member(d, e)) == NULL)
+	is_new = m == NULL;
+	if (is_new && (m = diagnosis_add_member(d, e)) == NULL)
 		return -1;
 	STR_COPY(m->name, n != NULL ? n->address : json_text_at(j, "name"));
 	STR_COPY(m->url, json_text_at(j, "url"));
@@ -198,9 +205,10 @@ static int import_listed(struct diagnosis *d, const struct json *j,
 	else
 		diagnosis_add(d, m, CAUSE_NO_HOST, "its host was not checked; "
 		              "add it to --ssh");
-	if (!m->responds && diagnosis_find_on(d, n, CAUSE_EMPTY) != NULL)
+	if (!m->responds && is_new && (diagnosis_find_on(d, n, CAUSE_EMPTY) ||
+	                               diagnosis_find_on(d, n, CAUSE_FILES)))
 		diagnosis_add(d, m, CAUSE_NO_DATA, "etcd still lists this "
-		              "member, but its host is empty");
+		              "member, but no data was found on its host");
 	return 0;
 }
 

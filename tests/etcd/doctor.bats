@@ -661,7 +661,17 @@ add_finding() { # NAME CODE [SUBJECT]
 	mv new "$1.json"
 }
 
-empty_host() { echo '{"findings": [{"code": "host-empty"}]}' >"$1.json"; } # NAME
+empty_host() { # NAME [CODE]
+	jq -n --arg hostname "$1" --arg code "${2-host-empty}" \
+		'{$hostname, findings: [{$code}]}' >"$1.json"
+}
+
+save_own_snapshot() { # NAME
+	echo "dir: $folder" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	snap_to "$1"
+	lifeboat snapshot save "${to[@]}"
+}
 
 # Expect these commands from `doctor --ssh m1,m2,m3`, or with these hosts.
 merged() { # EXIT PATTERN [HOST...]
@@ -675,7 +685,9 @@ merged() { # EXIT PATTERN [HOST...]
 
 @test "the reports of three hosts lead to commands for the whole cluster" {
 	all='--ssh m1,m2,m3'
+	move_aside="ssh -t m3 'sudo mv * /etc/kubernetes.old'; lifeboat restore files $all"
 	start_three --tls
+	save_own_snapshot m2
 	report m1 m2
 	merged 1 ''
 	[[ $output == *'3 of 3 members respond"'*host-unreachable* ]]
@@ -712,15 +724,37 @@ merged() { # EXIT PATTERN [HOST...]
 	merged 3 "lifeboat member replace m3 $all" m1 m2 m3 w1
 	rm m3.json
 	merged 1 ''
+	merged 1 '' m1 m2 m3 w1
+
+	# These commands need every member's host, or its name in --lost.
+	add_finding m2 api-not-ready
+	while read -r code command; do
+		add_finding m2 "$code" old
+		merged 1 "lifeboat restore $command --ssh m1,m2 --lost m3"
+		[[ $output == *'only if the members in --lost are lost for good'* ]]
+	done <<-END
+	node-upgraded   cluster --with-files old
+	address-missing addresses
+	END
+	report m2
+
+	empty_host m3 node-files-missing
+	merged 3 "$move_aside"
 	empty_host m3
-	merged 3 "lifeboat member replace m3 $all"
+	merged 3 "lifeboat member replace m3 $all" m1 m2 m3 w1
+
+	# After its removal, only a snapshot distinguishes m3 from a worker.
+	jq '.voters = "2" | del(.members[] | select(.name == "m3"))' m2.json >two.json
+	merged 1 '' two m3 w1
+	jq '.former = ["m1", "m3"]' two.json >three.json
+	merged 1 "lifeboat member replace m3 --ssh three,m3" three m3 w1
 
 	etcd_kill m1
 	report m2
 	rm m1.json
 	merged 3 "lifeboat restore cluster --ssh m2 --lost m1,m3; \
 lifeboat member replace m3 --ssh m2,m3 --lost m1"
-	[[ $output == *'"if the members in --lost are lost for good, restore'* ]]
+	[[ $output == *'will be recovered; run this only if the members in --lost are lost'* ]]
 
 	# Neither an old upgrade nor a broken worker explains the loss of quorum.
 	rm m3.json
@@ -742,9 +776,13 @@ lifeboat member replace m3 --ssh m2,m3 --lost m1"
 	report m1 m3
 	merged 3 "lifeboat restore cluster $all"
 	[[ $output != *host-not-named* ]]
+	add_finding m3 node-files-missing
+	merged 3 "$move_aside"
 
 	for m in m1 m2 m3; do empty_host $m; done
 	merged 1 "lifeboat restore rebuild URL $all"
+	echo '{}' >w1.json
+	merged 1 "lifeboat restore rebuild URL $all" m1 m2 m3 w1
 	rm m?.json
 	merged 1 ''
 }
@@ -752,6 +790,7 @@ lifeboat member replace m3 --ssh m2,m3 --lost m1"
 @test "the reports of three hosts show a removed node, and one that restarted empty" {
 	long
 	start_three --tls
+	save_own_snapshot m2
 	etcd_kill m1
 	rm -r "$(data m1)"
 	printf '%s\0' "--initial-cluster=$(grep -aoP 'm1=https://[\d.:]+' "$(etcd_home m1)/args")" \
@@ -778,6 +817,7 @@ lifeboat member replace m3 --ssh m2,m3 --lost m1"
 		"$(etcd_ctl_at m2 member list | grep -oP '^\w+(?=, started, m1,)')"
 	report m2 m3
 	empty_host m1
-	merged 1 "lifeboat member replace m1 --ssh m1,m2,m3"
+	empty_host w1
+	merged 1 "lifeboat member replace m1 --ssh m1,m2,m3" m1 m2 m3 w1
 	[[ $output == *"2 of 2 members respond; one more failure"* ]]
 }

@@ -97,13 +97,26 @@ has_recovered() { # [REVISION]
 	has_recovered
 }
 
+@test "a node is set up again after losing both its keys and its data" {
+	long "another cluster"
+	needs_three_nodes
+	on m3 'pkill -STOP -x etcd; rm -r /etc/kubernetes/pki /var/lib/etcd/*; pkill -KILL -x etcd'
+	follow_doctor reset-node
+	await on m3 '! pgrep -x kube-apiserver'
+	follow_doctor replace-member
+	has_recovered
+}
+
 @test "the first node restarts empty while another is damaged" {
 	long "another cluster"
 	needs_three_nodes
 	damage m3
 	on m1 'pkill -STOP -x etcd; rm -r /var/lib/etcd/member; pkill -KILL -x etcd'
+	# The advice gives up the writes that only the empty etcd accepts.
+	cp ledger acknowledged
 	await on m1 'lifeboat doctor | grep "has restarted empty"'
 	follow_doctor stop-etcd restore-cluster
+	cp acknowledged ledger
 	has_recovered
 }
 

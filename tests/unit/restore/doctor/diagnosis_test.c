@@ -186,6 +186,16 @@ static void an_incomplete_host_list_is_not_printed(void **state)
 	assert_non_null(strstr(d->steps[1].command.data, "--ssh HOST1,"));
 }
 
+static void moved_hosts_are_named_without_their_old_addresses(void **state)
+{
+	(void)state;
+	lose_quorum_on("kubeadm", true);
+	m2->detail = ERR_DETAIL_SILENT_HOST;
+	diagnosis_add(d, m1, CAUSE_ADDRESS, "moved");
+	assert_string_equal(advises("restore-addresses"),
+	                    "lifeboat restore addresses --ssh m1,m2,m3");
+}
+
 static void ssh_is_not_advised_without_tls(void **state)
 {
 	(void)state;
@@ -406,6 +416,7 @@ int main(void)
 		TEST(loss_is_accepted_with_all_directories),
 		TEST(kubeadm_is_restored_with_ssh),
 		TEST(an_incomplete_host_list_is_not_printed),
+		TEST(moved_hosts_are_named_without_their_old_addresses),
 		TEST(ssh_is_not_advised_without_tls),
 		TEST(a_damaged_member_is_not_started),
 		TEST(members_that_lack_committed_entries_are_not_started),
