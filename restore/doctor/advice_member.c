@@ -51,7 +51,7 @@ void advice_member_start(struct diagnosis *d,
                          const struct diagnosis_member *const *members,
                          size_t count, const char *condition)
 {
-	struct buf names = BUF_INIT(BUF_MAX_LINE / 2);
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_LINE / 2);
 	char release[64] = "";
 	unsigned minor = 0;
 	struct buf *command;
@@ -96,13 +96,12 @@ void advice_member_start(struct diagnosis *d,
 			advice_ssh_on(d, members[i]->node, start);
 	}
 	command->failed |= names.failed;
-	buf_close(&names);
 }
 
 void advice_member_first_start(struct diagnosis *d,
                                const struct diagnosis_member *m)
 {
-	struct buf all = BUF_INIT(BUF_MAX_LINE / 2);
+	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_LINE / 2);
 	struct buf *command;
 
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -119,7 +118,6 @@ void advice_member_first_start(struct diagnosis *d,
 		"--initial-cluster-state=existing --initial-cluster=%s",
 		m->peer_url, all.len > 0 ? all.data : "");
 	command->failed |= all.failed;
-	buf_close(&all);
 }
 
 /* ---- changing the membership ---- */

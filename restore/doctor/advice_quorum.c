@@ -1,6 +1,4 @@
 /* advice_quorum.c - chooses the next steps while etcd has quorum. */
-#include <string.h>
-
 #include "restore/doctor/advice.h"
 
 static const struct diagnosis_member *member_with(const struct diagnosis *d,

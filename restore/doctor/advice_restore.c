@@ -48,7 +48,7 @@ static bool any_runs_here(const struct diagnosis *d)
 static void advise_stop(struct diagnosis *d, const char *condition)
 {
 	const struct advice_platform *p = advice_step_platform(d);
-	struct buf names = BUF_INIT(BUF_MAX_LINE / 2);
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_LINE / 2);
 	struct buf *command;
 
 	for (size_t i = 0; i < d->member_count; i++)
@@ -61,7 +61,6 @@ static void advise_stop(struct diagnosis *d, const char *condition)
 		names.len > 0 ? names.data : "this host",
 		p->stop_note != NULL ? p->stop_note : "");
 	advice_step_text(command, p->stop);
-	buf_close(&names);
 }
 
 /* May the directories of other members have data that the rescue lacks? */
@@ -86,7 +85,7 @@ static bool needs_other_directories(const struct diagnosis *d)
 static void put_rescue(struct buf *command, const struct diagnosis *d,
                        bool only_ahead)
 {
-	struct strvec paths = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -98,7 +97,6 @@ static void put_rescue(struct buf *command, const struct diagnosis *d,
 	for (size_t i = 0; i < paths.count; i++)
 		advice_step_word(command, paths.list[i]);
 	command->failed |= paths.failed;
-	strvec_clear(&paths);
 }
 
 static void advise_rescue(struct diagnosis *d, const char *condition)

@@ -7,7 +7,7 @@
 
 /* ---- lists of hosts ---- */
 
-enum state { USABLE, EMPTY, SILENT, SURPLUS };
+enum host_state { USABLE, EMPTY, SILENT, SURPLUS };
 
 /* `kubeadm reset` and a restore with --lost remove members from the list, but
  * not from the snapshots.  Any other empty host may be a worker. */
@@ -30,8 +30,8 @@ static bool is_silent(const struct diagnosis_member *m)
 }
 
 /* A host that refuses the login, or whose member responds, is not lost. */
-static enum state state_of(const struct diagnosis *d,
-                           const struct diagnosis_node *n)
+static enum host_state state_of(const struct diagnosis *d,
+                                const struct diagnosis_node *n)
 {
 	if (n->member != NULL && n->member->responds)
 		return USABLE;
@@ -69,7 +69,7 @@ static bool put_hosts(struct buf *command, const struct diagnosis *d,
 
 	for (size_t i = 0; i < d->node_count; i++) {
 		const struct diagnosis_node *n = &d->nodes[i];
-		const enum state state = state_of(d, n);
+		const enum host_state state = state_of(d, n);
 
 		omits |= state == SILENT;
 		if (state == SURPLUS)

@@ -98,7 +98,7 @@ void advice_step_directories(struct buf *command,
 /* Append the options that etcdctl and Lifeboat have in common. */
 static void put_connection(struct buf *command, const struct diagnosis *d)
 {
-	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf urls = BUF_INIT(BUF_MAX_TEXT);
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -118,7 +118,6 @@ static void put_connection(struct buf *command, const struct diagnosis *d)
 	cli_hint_option(command, "key", d->etcd.key);
 	cli_hint_option(command, "user", d->etcd.user);
 	command->failed |= urls.failed;
-	buf_close(&urls);
 }
 
 void advice_step_target(struct buf *command, const struct diagnosis *d)

@@ -13,8 +13,7 @@
  *	diagnosis_backups.c   read what this host's backups know about etcd
  *	diagnosis_owner.c     check that etcd's user can write its files
  *	diagnosis_certs.c     check the validity period of certificates
- *	diagnosis_listen.c    check that this host has etcd's listen addresses
- *	diagnosis_pod.c       check the image and the log of etcd's static pod
+ *	diagnosis_pod.c       check etcd's listen addresses, image and log
  *	diagnosis_probe.c     ask a running member for more than its status
  *	diagnosis_estimate.c  compute what a rescue would recover
  *	diagnosis_history.c   compare the directories with each other and with
@@ -331,13 +330,9 @@ void diagnosis_certs_node(struct diagnosis *d);
 void diagnosis_certs_files(struct diagnosis *d,
                            const struct distro_etcd *found);
 
-/* Check the listen URLs of this host's etcd, which is the member `m`.  A single
- * member also gets its peer URL, if its database lacks that. */
-int diagnosis_listen(struct diagnosis *d, struct diagnosis_member *m,
-                     struct err *e) MUST_USE;
-/* Compare the files of `m` with the image and the log of its static pod. */
-void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,
-                   const struct distro_etcd *found);
+/* Find what keeps this host's etcd, which is the member `m`, from starting. */
+int diagnosis_pod(struct diagnosis *d, struct diagnosis_member *m,
+                  const struct distro_etcd *found, struct err *e) MUST_USE;
 /* Check the owner of the files of `m`.  Unless `found` shows which user etcd
  * runs as, that is taken to be the owner of the data directory. */
 int diagnosis_owner(struct diagnosis *d, struct diagnosis_member *m,

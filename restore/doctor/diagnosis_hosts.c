@@ -30,26 +30,19 @@ struct hosts {
 /* ---- on each host ---- */
 
 /* A member without a readable quota is reported with its size only. */
-static void read_quota(const struct hosts *all, const struct fleet_host *h)
+static void probe(const struct hosts *all, const struct fleet_host *h)
 {
-	struct err ignored = ERR_INIT;
-	struct etcd_client *c = member_client(h, &all->session.id, &ignored);
-
-	if (c != NULL)
-		(void)!etcd_quota_read(c, 0, &all->etcd[h->number].is,
-		                       &all->reports[h->number].quota,
-		                       &ignored);
-	etcd_client_free(c);
-}
-
-static void probe_index(const struct hosts *all, const struct fleet_host *h)
-{
+	const struct divergence_one *m = &all->etcd[h->number];
 	struct host_report *own = &all->reports[h->number];
-	struct err why = ERR_INIT;
+	struct err why = ERR_INIT, ignored = ERR_INIT;
 	struct etcd_client *c = member_client(h, &all->session.id, &why);
 
-	if (c == NULL || diagnosis_probe_index(c, &all->etcd[h->number].is,
-	                                       &own->applied, &why) < 0)
+	if (c != NULL)
+		(void)!etcd_quota_read(c, 0, &m->is, &own->quota, &ignored);
+	if ((etcd_maintenance_leads(&m->is) ||
+	     m->data == DIVERGENCE_DIFFERENT) &&
+	    (c == NULL ||
+	     diagnosis_probe_index(c, &m->is, &own->applied, &why) < 0))
 		own->probe = why;
 	etcd_client_free(c);
 }
@@ -79,7 +72,7 @@ static int check_files(struct hosts *all, struct fleet_host *h,
 	const char *args[] = { "doctor", "--json", data, NULL, NULL, NULL };
 	size_t count = 3;
 	const struct agent o = { .program = "lifeboat-restore", .args = args };
-	struct buf output = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_RPC);
 	struct member m;
 	int rc;
 
@@ -97,7 +90,6 @@ static int check_files(struct hosts *all, struct fleet_host *h,
 	if (output.len > 0 || rc == 0)
 		rc = json_parse_buf(out, &output, e) < 0
 		     ? agent_bad_response(h, e) : 0;
-	buf_close(&output);
 	return rc;
 }
 
@@ -109,11 +101,7 @@ static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 
 	(void)e;
 	if (all->etcd[h->number].answers)
-		read_quota(all, h);
-	if (all->etcd[h->number].answers &&
-	    (etcd_maintenance_leads(&all->etcd[h->number].is) ||
-	     all->etcd[h->number].data == DIVERGENCE_DIFFERENT))
-		probe_index(all, h);
+		probe(all, h);
 	(void)check_files(all, h, &own->files, &own->why);
 	return 0;
 }

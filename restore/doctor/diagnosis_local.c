@@ -258,21 +258,20 @@ static int query_each(const struct diagnosis *d, const char *urls,
                       struct diagnosis_member **members, struct err *e)
 {
 	struct etcd_maintenance_status_result of[ETCD_CLIENT_ENDPOINTS_MAX];
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct etcd_client_options options;
-	struct etcd_client *c = NULL;
-	int responses = -1;
+	struct etcd_client *c;
+	int responses = 0;
 
 	if (etcd_flags_password(&d->etcd, &password, e) < 0)
-		goto out;
+		return -1;
 	options = etcd_flags_options(&d->etcd, password.data);
 	options.endpoints = urls;
 	options.stop = interrupt_flag();
 	c = etcd_client_new(&options, e);
 	if (c == NULL)
-		goto out;
+		return -1;
 	etcd_maintenance_status_all(c, of);
-	responses = 0;
 	for (size_t i = 0; i < etcd_client_count(c); i++)
 		if (of[i].rc == 0) {
 			responses++;
@@ -281,9 +280,7 @@ static int query_each(const struct diagnosis *d, const char *urls,
 			                sizeof(members[i]->why));
 			members[i]->detail = of[i].err.detail;
 		}
-out:
 	etcd_client_free(c);
-	file_wipe(&password);
 	return responses;
 }
 
@@ -333,10 +330,9 @@ static bool lacks_addresses(const struct diagnosis *d)
  * of date, so addresses that do not respond are not reported. */
 static int survey_recorded(struct diagnosis *d)
 {
-	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec all = STRVEC_INIT;
+	AUTO(buf_close) struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 	struct err why = ERR_INIT;
-	int rc = -1;
 
 	if (!lacks_addresses(d))
 		return -1;
@@ -345,11 +341,7 @@ static int survey_recorded(struct diagnosis *d)
 		if (can_query(d, all.list[i]))
 			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",
 			           all.list[i]);
-	if (urls.len > 0)
-		rc = survey(d, urls.data, &why);
-	strvec_clear(&all);
-	buf_close(&urls);
-	return rc;
+	return urls.len > 0 ? survey(d, urls.data, &why) : -1;
 }
 
 static int note_silence(struct diagnosis *d, const struct err *own,
@@ -450,13 +442,9 @@ static int check_start(struct diagnosis *d, struct diagnosis_member *m,
 {
 	if (m->dir == NULL || (m->in_use && !d->has_node))
 		return 0;
-	if (found != NULL && diagnosis_listen(d, m, e) < 0)
+	if (found != NULL && diagnosis_pod(d, m, found, e) < 0)
 		return -1;
-	if (!m->examined || m->copy)
-		return 0;
-	if (found != NULL)
-		diagnosis_pod(d, m, found);
-	return diagnosis_owner(d, m, found, e);
+	return m->examined && !m->copy ? diagnosis_owner(d, m, found, e) : 0;
 }
 
 int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,

@@ -1,6 +1,4 @@
 /* diagnosis_members.c - derives findings from the responses of the members. */
-#include <string.h>
-
 #include "db/etcd/etcd_quota.h"
 #include "restore/doctor/diagnosis.h"
 
@@ -106,7 +104,7 @@ static void check_sides(struct diagnosis *d)
  * data is right. */
 static void check_data(struct diagnosis *d)
 {
-	struct buf right = BUF_INIT(DIAGNOSIS_TEXT / 2);
+	AUTO(buf_close) struct buf right = BUF_INIT(DIAGNOSIS_TEXT / 2);
 	size_t same = 0, different = 0;
 
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -127,7 +125,6 @@ static void check_data(struct diagnosis *d)
 				              "its data is wrong; the right "
 				              "data is on %s, which agree",
 				              right.data);
-	buf_close(&right);
 }
 
 /* etcd compares the quota with the size of the file plus that of the request.

@@ -1,14 +1,14 @@
-/* diagnosis_pod.c - compares a stopped member's files with the image and the
- * log of kubeadm's static pod.
+/* diagnosis_pod.c - checks etcd's listen addresses, and compares a stopped
+ * member's files with the image and the log of kubeadm's static pod.
  *
- * Both only explain why etcd exits.  If they cannot be read, the advice to
- * start etcd still names these causes. */
+ * If the last two cannot be read, the advice still names these causes. */
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/rebuild/node_start.h"
 #include "db/distro/distro.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/files/file.h"
@@ -98,12 +98,36 @@ static void check_log(struct diagnosis *d, const struct diagnosis_member *m)
 		              m->last_index);
 }
 
-void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,
-                   const struct distro_etcd *found)
+/* A single member also gets its peer URL, if its database lacks that. */
+static int check_listen(struct diagnosis *d, struct diagnosis_member *m,
+                        struct err *e)
 {
-	if (strcmp(found->distribution, "kubeadm") != 0 ||
-	    diagnosis_worst(d, m) == DIAGNOSIS_DAMAGE)
-		return;
-	check_image(d, m, found->source);
-	check_log(d, m);
+	struct err why = ERR_INIT;
+	struct distro_etcd etcd;
+	struct launch l;
+	const int found = distro_find_launch(NULL, &etcd, &l, e);
+
+	if (found != 1)
+		return found;
+	if (node_start_etcd(&l, etcd.source, &why) < 0)
+		diagnosis_add(d, m, CAUSE_ADDRESS, "%s", why.text);
+	if (d->voters == 1 && m->peer_url[0] == '\0')
+		STR_COPY(m->peer_url,
+		         launch_setting(&l, "initial-advertise-peer-urls"));
+	launch_clear(&l);
+	return 0;
+}
+
+int diagnosis_pod(struct diagnosis *d, struct diagnosis_member *m,
+                  const struct distro_etcd *found, struct err *e)
+{
+	if (check_listen(d, m, e) < 0)
+		return -1;
+	if (m->examined && !m->copy &&
+	    strcmp(found->distribution, "kubeadm") == 0 &&
+	    diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE) {
+		check_image(d, m, found->source);
+		check_log(d, m);
+	}
+	return 0;
 }

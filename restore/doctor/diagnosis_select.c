@@ -73,8 +73,8 @@ static int add_leftover_data(struct diagnosis *d, struct distro_etcd *found,
 		              "but no configuration");
 	else if (!d->has_node)
 		diagnosis_add(d, NULL, CAUSE_EMPTY, "the host has no node "
-		              "files, and no data in /var/lib/etcd; if the data "
-		              "is elsewhere, use 'lifeboat restore files'");
+		              "files, and no data in /var/lib/etcd; if it is "
+		              "elsewhere, run 'lifeboat restore files'");
 	if (!has_data || diagnosis_find(d, CAUSE_FILES) == NULL)
 		return 0;
 	*found = (struct distro_etcd){
