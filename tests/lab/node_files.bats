@@ -131,6 +131,7 @@ upgrade() {
 	long "another cluster"
 	misspell_flag m1
 	on m1 sed -i s/:v1.33.4/:v1.34.3/ $manifests/kube-apiserver.yaml
+	on m1 lifeboat snapshot save
 	says 4 --with-files "${files[@]}"
 	follow_doctor roll-back
 	diff before <(checksums)
@@ -171,8 +172,9 @@ upgrade() {
 	reinstall "${masters[@]}"
 	rebuild=(restore rebuild --ssh "$ssh_hosts" "${bucket[@]}" "${identity[@]}")
 	# The snapshots of past months have no node files.
-	old=$(lifeboat snapshot list "${bucket[@]}" --json | jq -r 'min_by(.revision).name')
+	old=$(lifeboat snapshot list "${bucket[@]}" --json | jq -r 'min_by(.revision).file')
 	says 6 --newest-files "${rebuild[@]}" "$old"
+	# That timeline ended with the upgrade that did not start.
 	says 4 'the control plane has 1.34' "${rebuild[@]}" "$old" --newest-files
 	expect 0 "${rebuild[@]}" before-upgrade
 	prints v1.33.4 version
