@@ -670,7 +670,8 @@ save_own_snapshot() { # NAME
 	echo "dir: $folder" >snapshotd.yml
 	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
 	snap_to "$1"
-	lifeboat snapshot save "${to[@]}"
+	age-keygen -o backup.key
+	lifeboat snapshot save "${to[@]}" --recipients "$(age-keygen -y backup.key)"
 }
 
 # Expect these commands from `doctor --ssh m1,m2,m3`, or with these hosts.
