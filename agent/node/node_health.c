@@ -98,7 +98,8 @@ static void check_pod(struct jsonout *o, const char *name)
 		report(o, "not-checked", name, "was not checked",
 		       ERR_BRIEF(&why));
 	else if (is.ended)
-		report(o, "component-down", name, "exits", logged);
+		report(o, "component-down", name, "has exited; the last error "
+		       "in its log, which may be unrelated", logged);
 	else if (!is.runs)
 		report_absent(o, name);
 	/* A component does not reload a certificate in its kubeconfig. */
@@ -110,7 +111,8 @@ static void check_pod(struct jsonout *o, const char *name)
 }
 
 /* The kubelet also ignores a file that it cannot parse. */
-static void check_manifest(struct jsonout *o, const char *path)
+static void check_manifest(struct jsonout *o, const char *path,
+                           struct strvec *seen)
 {
 	const struct yaml_notes quiet = { .report = NULL };
 	const struct yaml_node *spec, *meta, *c = NULL;
@@ -124,8 +126,16 @@ static void check_manifest(struct jsonout *o, const char *path)
 	if (!strcmp(config_text_in(meta, "namespace", ""), "kube-system") &&
 	    !strcmp(config_text_in(spec, "restartPolicy", "Always"), "Always"))
 		c = yaml_first(spec, "containers");
-	for (; c != NULL; c = c->next)
-		check_pod(o, config_text_in(c, "name", ""));
+	for (; c != NULL; c = c->next) {
+		const char *name = config_text_in(c, "name", "");
+
+		if (!strvec_has(seen, name))
+			check_pod(o, name);
+		else if (str_is_one_of(name, node_inspect_pods))
+			report(o, "node-cannot-restart", name, "has a second "
+			       "manifest, which the kubelet also reads", path);
+		strvec_add(seen, "%s", name);
+	}
 	yaml_free(pod);
 }
 
@@ -134,6 +144,7 @@ int node_health_run(int argc, char **argv, struct err *e)
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	AUTO(globfree) glob_t all = { .gl_pathc = 0 };
+	AUTO(strvec_clear) struct strvec seen = STRVEC_INIT;
 	bool has_runtime;
 
 	(void)argc;
@@ -144,7 +155,7 @@ int node_health_run(int argc, char **argv, struct err *e)
 	has_runtime = check_runtime(&o);
 	if (check_kubelet(&o) && has_runtime)
 		for (size_t i = 0; i < all.gl_pathc; i++)
-			check_manifest(&o, all.gl_pathv[i]);
+			check_manifest(&o, all.gl_pathv[i], &seen);
 	for (const char *const *pod = node_inspect_pods; *pod != NULL; pod++)
 		if (unmanaged_pod_is_stopped(*pod))
 			report(&o, "manifest-hidden", *pod, "is stopped",

@@ -54,7 +54,11 @@ has_recovered() { # [REVISION]
 @test "a static pod is reported with its last error" {
 	long "another cluster"
 	on m1 "sed -i 's/--leader-elect=/--leader-elct=/' $manifests/kube-scheduler.yaml"
-	await on m1 'lifeboat doctor | grep "kube-scheduler exits: .*unknown flag"'
+	await on m1 'lifeboat doctor | grep "kube-scheduler has exited.*unknown flag"'
+	on m1 cp "$manifests"/kube-scheduler.yaml{,~}
+	run -1 on m1 lifeboat doctor
+	[[ $output == *"second manifest"* && $output != *"scheduler has exited"*"scheduler has exited"* ]]
+	on m1 rm "$manifests/kube-scheduler.yaml~"
 	on m1 "sed -i 's/--leader-elct=/--leader-elect=/' $manifests/kube-scheduler.yaml"
 	doctor_is_content
 }
