@@ -256,12 +256,13 @@ int node_merge_run(struct node_tar *earlier, const struct node_tar *later,
  * are harmless.  "value:" is that of an environment variable. */
 static void add_line(void *out, bool added, const struct line_diff_line *line)
 {
-	AUTO(buf_close) struct buf shown = BUF_INIT(BUF_MAX_LINE);
 	char text[400], pair[2 * sizeof(text)], *rest = text;
 	const char *word, *name = "";
+	int shown = 0;
 
 	str_copy_upto(text, sizeof(text), line->text, line->len);
-	while ((word = strsep(&rest, " \t\r\n\"'")) != NULL) {
+	text[strcspn(text, "\r\n")] = '\0';
+	while ((word = strsep(&rest, " \t\"'")) != NULL) {
 		size_t len = 0;
 
 		(void)snprintf(pair, sizeof(pair), "-%.99s=%.400s", name, word);
@@ -273,16 +274,14 @@ static void add_line(void *out, bool added, const struct line_diff_line *line)
 		           str_has_prefix(word, "KUBELET_")) {
 			len = redact_shown(word);
 		}
-		buf_printf(&shown, " %.*s", (int)len, word);
-		if (word[len] != '\0') {
-			buf_puts(&shown, "[hidden]");
+		shown = (int)(word + len - text);
+		if (word[len] != '\0')
 			break;
-		}
 		if (word[0] != '\0')
 			name = word;
 	}
-	strvec_add(out, "  %c%s", added ? '+' : '-',
-	           shown.len > 0 ? shown.data : "");
+	strvec_add(out, "  %c %.*s%s", added ? '+' : '-', shown, line->text,
+	           word != NULL ? "[hidden]" : "");
 }
 
 int node_merge_diff(const struct node_tar_file *from,

@@ -192,6 +192,8 @@ static void differences_have_no_secrets(void **state)
 	assert_int_equal(notes.count, 12);
 	assert_non_null(strstr(notes.list[0], "- --v=1"));
 	assert_non_null(strstr(notes.list[1], "image: a:1"));
+	assert_string_equal(notes.list[10],
+	                    "  - KUBELET_ARGS=\"--a --token[hidden]");
 	for (size_t i = 0; i < notes.count; i++)
 		assert_null(strstr(notes.list[i], "SECRET"));
 }
