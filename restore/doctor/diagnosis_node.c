@@ -8,6 +8,7 @@
 #include "cluster/kube/kubeconfig_in.h"
 #include "cluster/plan/node_collect.h"
 #include "cluster/plan/node_inspect.h"
+#include "cluster/rebuild/node_components.h"
 #include "cluster/rebuild/node_start.h"
 #include "cluster/rebuild/node_working.h"
 #include "db/distro/distro.h"
@@ -107,6 +108,17 @@ static int check_components(struct diagnosis *d, struct err *e)
 	return 0;
 }
 
+/* The rollback of an upgrade does not change packages. */
+static void check_versions(struct diagnosis *d, const struct node_tar *files)
+{
+	const unsigned long kubelet = node_start_minor("kubelet", "--version");
+	struct version api = node_components_version(files, "kube-apiserver");
+
+	if (api.minor != 0 && kubelet > api.minor)
+		diagnosis_add(d, NULL, CAUSE_SKEW, "kubelet 1.%lu is newer "
+		              "than kube-apiserver %s", kubelet, api.text);
+}
+
 /* Return the HTTP status, or 0.  Like the kubelet's probe, the request has no
  * credentials, so it also works with expired certificates. */
 static int get_readyz(const char *server, struct buf *body, struct err *e)
@@ -199,6 +211,7 @@ int diagnosis_node(struct diagnosis *d, const char *distribution, struct err *e)
 	if (node_collect_run("", &c, e) < 0)
 		return -1;
 	check_files(d, &c, &missing);
+	check_versions(d, &c.files);
 	diagnosis_certs_node(d);
 	if (check_components(d, &why) < 0)
 		add_unchecked(d, "the kubelet and its pods", &why);

@@ -159,6 +159,7 @@ upgrade() {
 	says 0 'downgrade the package kubelet to v1.33.4' "${rollback[@]}"
 	diff before <(checksums)
 	prints v1.33.4 version
+	on m1 lifeboat doctor | grep 'kubelet 1.34 is newer than kube-apiserver v1.33.4'
 	"$lab" install 1.33.4 m1
 	on m1 systemctl restart kubelet
 	forget_writes
