@@ -120,8 +120,14 @@ static int renew_host(const struct renewal *r, struct fleet_host *h, bool apply,
 		if (apply && call(h, "renew", r->kept, NULL, e) < 0)
 			return -1;
 	}
-	if (c == NULL || !node_certs_is_due(c, r->now))
+	if (c == NULL)
 		return 0;
+	if (!node_certs_is_due(c, r->now)) {
+		if (!apply)
+			reporter_change(&r->session.events, host,
+			                "kubelet certificate", "is not due");
+		return 0;
+	}
 	if (!str_has_prefix(c->is.name, NODE_USER))
 		return err_set(e, ERR_REFUSED, "%s: the certificate of %s does "
 		               "not identify a node", host, c->path);
@@ -176,6 +182,22 @@ static int renew_all(const struct renewal *r, bool apply, struct err *e)
 		if (renew_host(r, &r->session.fleet.hosts[i], apply, e) < 0)
 			return -1;
 	return renew_kubeconfig(r, apply, e);
+}
+
+/* kubeadm's configuration decides how long the new certificates last. */
+static int report_expiry(struct fleet_host *h, void *arg, struct err *e)
+{
+	AUTO(node_certs_clear) struct node_certs all = { .count = 0 };
+	const struct renewal *r = arg;
+	const struct node_cert *first;
+
+	if (ask(h, "list", &all, e) < 0)
+		return -1;
+	first = node_certs_first(&all, r->now);
+	if (first != NULL)
+		reporter_change(&r->session.events, h->node->address,
+		                "next:", NODE_CERTS_TEXT(first, r->now));
+	return 0;
 }
 
 /* ---- restarting ---- */
@@ -301,7 +323,8 @@ static int check(struct renewal *r, const struct fleet_options *o,
 static int apply_all(struct renewal *r, struct err *e)
 {
 	reporter_step(&r->session.events, "renewing the certificates");
-	if (renew_all(r, true, e) < 0)
+	if (renew_all(r, true, e) < 0 ||
+	    fleet_all(&r->session.fleet, ~0U, report_expiry, r, e) < 0)
 		return err_hint(e, "run the same command again to finish");
 	if (unmanaged_was_stopped(&r->cluster)) {
 		(void)err_set(e, ERR_REFUSED, "the certificates are renewed, "

@@ -161,6 +161,7 @@ refused() { # MESSAGE ARG...
 	on m1 "cd $kube/pki; cp apiserver.key etcd/healthcheck-client.key"
 	expect 0 "${rotate[@]}" --kubeconfig admin.conf
 	has_no_warning
+	[[ $output == *"kubelet certificate is not due"*"next: the certificate of "*" expires at "* ]]
 	[ "$(etcd_processes)" = "$members" ]
 	on m1 "cmp $kube/admin.conf /proc/\$(pgrep -f '^sleep.7777')/root/admin.conf"
 	on m1 "rm $manifests/vip.yaml; ls $kube/tmp/lifeboat-certificates-*/pki/apiserver.key"
