@@ -42,7 +42,7 @@ static const char *const subjects[WAIT_COUNT] = {
 static unsigned by_option, by_file;
 static atomic_bool timed_out;             /* set by concurrent threads */
 static _Atomic notice_fn reporter;
-static _Atomic int64_t silent_since_ms, last_waited_ms;
+static _Atomic int64_t silent_since_ms;   /* the last progress shown */
 
 /* ---- reports ---- */
 
@@ -58,16 +58,10 @@ void wait_postpone_report(void)
 
 static bool is_report_due(int64_t since_ms, int64_t now_ms)
 {
-	int64_t silent_ms;
+	int64_t silent_ms = silent_since_ms;
 
-	if (now_ms - since_ms < BRIEF_MS)
-		return false;
-	/* A wait that directly follows another continues its silence. */
-	if (since_ms > last_waited_ms + BRIEF_MS && since_ms > silent_since_ms)
-		silent_since_ms = since_ms;
-	last_waited_ms = now_ms;
-	silent_ms = silent_since_ms;
-	return now_ms - silent_ms >= REPORT_MS &&
+	return now_ms - since_ms >= BRIEF_MS &&
+	       now_ms - silent_ms >= REPORT_MS &&
 	       atomic_compare_exchange_strong(&silent_since_ms, &silent_ms,
 	                                      now_ms);
 }

@@ -19,6 +19,7 @@ void cli_timeouts_apply(const struct cli *cli)
 	const bool is_silent = cli_first_typed(cli, "quiet json") != NULL;
 
 	wait_set_reporter(is_silent ? NULL : print_report);
+	wait_postpone_report();
 	/* The parser has checked the value. */
 	wait_set_factor(factor ? (unsigned)strtoul(factor, NULL, 10) : 0);
 }

@@ -113,7 +113,10 @@ static void a_long_wait_reports_its_subject_and_error(void **state)
 	wait_set_reporter(keep_report);
 	(void)err_set(&e, ERR_REMOTE, "no leader");
 	(void)err_hint(&e, "start a member");
-	w.since_ms -= 9000;
+	assert_true(wait_retry(&w, &e));
+	assert_string_equal(reported, "");
+	/* The silence before the wait counts too. */
+	w.since_ms -= 1000;
 	assert_true(wait_retry(&w, &e));
 	assert_non_null(strstr(reported, "waiting for etcd to have a leader"));
 	assert_string_equal(strchr(reported, ')'), "): no leader");
