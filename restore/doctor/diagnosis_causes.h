@@ -86,6 +86,7 @@ enum diagnosis_severity {
 	X(CANNOT_START, "node-cannot-start", PROBLEM, "") \
 	X(API, "api-not-ready", PROBLEM, "") \
 	X(NO_READYZ, "api-not-checked", NOTE, "") \
+	X(NO_VERSION, "version-not-checked", NOTE, "") \
 	X(SKEW, "kubelet-too-new", NOTE, "Kubernetes does not support this; " \
 	  "downgrade the package, or upgrade the control plane") \
 	X(ENDPOINT, "endpoint-down", PROBLEM, "") \

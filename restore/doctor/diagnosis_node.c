@@ -111,10 +111,16 @@ static int check_components(struct diagnosis *d, struct err *e)
 /* The rollback of an upgrade does not change packages. */
 static void check_versions(struct diagnosis *d, const struct node_tar *files)
 {
-	const unsigned long kubelet = node_start_minor("kubelet", "--version");
 	struct version api = node_components_version(files, "kube-apiserver");
+	unsigned long kubelet;
 
-	if (api.minor != 0 && kubelet > api.minor)
+	if (api.minor == 0)
+		return;
+	kubelet = node_start_minor("kubelet", "--version");
+	if (kubelet == 0)
+		diagnosis_add(d, NULL, CAUSE_NO_VERSION, "the kubelet's "
+		              "version is unknown: 'kubelet --version' failed");
+	else if (kubelet > api.minor)
 		diagnosis_add(d, NULL, CAUSE_SKEW, "kubelet 1.%lu is newer "
 		              "than kube-apiserver %s", kubelet, api.text);
 }
