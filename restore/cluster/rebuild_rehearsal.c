@@ -107,8 +107,8 @@ static void report_success(const struct rebuild *b, int64_t took_ms)
 	report_number(b, "dataAgeMs", age_ms);
 	(void)snprintf(text, sizeof(text), "the rehearsal passed in %s: the "
 	               "API served revision %" PRIu64 " and read Secrets; age "
-	               "of the data: %s", units_format_ms(took_ms, took),
-	               b->r->revision,
+	               "of the data when the rehearsal began: %s",
+	               units_format_ms(took_ms, took), b->r->revision,
 	               age_ms < 0 ? "unknown" : units_format_ms(age_ms, age));
 	print_result(b, text);
 }

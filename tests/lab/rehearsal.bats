@@ -11,7 +11,7 @@ load rehearsal
 	count_packets
 	expect 0 "${rehearse[@]}" --ssh w2
 	[[ $output == *'vip.json is left out'* ]]
-	[[ ${lines[-1]} == 'the rehearsal passed in '*'age of the data: '[0-9]* ]]
+	[[ ${lines[-1]} == 'the rehearsal passed in '*'age of the data'*': '[0-9]* ]]
 	prints 0 packets
 	spare_is_clean
 	find minio/data/backups/prod -maxdepth 1 | grep drill
