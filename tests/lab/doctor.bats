@@ -37,6 +37,10 @@ has_recovered() { # [REVISION]
 	eval "${first/cp1,cp2,cp3/$ssh_hosts}"
 	run -0 on m1 lifeboat doctor
 	[[ $output == *"1 of 1 checked API servers"*"not checked"* ]]
+	on m1 ln -s /bin/false /usr/local/bin/kubelet
+	run doctor
+	on m1 rm /usr/local/bin/kubelet
+	[[ $status -eq 0 && $output == *"m1: the kubelet's version is unknown"* ]]
 }
 
 @test "a stopped kubelet and a stopped runtime are started" {
