@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/store/aws_keys.h"
+#include "backup/auth/aws_keys.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "util/base/crc32c.h"

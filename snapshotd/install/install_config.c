@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/store/aws_keys.h"
+#include "backup/auth/aws_keys.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/install/install_report.h"
 #include "util/base/embed.h"

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/bucket_protocol.h"
 #include "backup/store/s3_endpoint_rewrite.h"
 #include "backup/store/s3_errors.h"
 #include "util/base/base64.h"
@@ -22,6 +23,7 @@ enum {
 };
 
 struct s3 {
+	const struct bucket_protocol *protocol;
 	struct http *http;
 	struct buf access, secret, token;
 	struct strvec sse;              /* headers for new objects */
@@ -112,6 +114,7 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
 		return err_nomem(e);
+	s->protocol = &s3_protocol;
 	s->stop = o->stop;
 	s->hurry = o->hurry;
 	STR_COPY(s->bucket, o->bucket);
@@ -145,6 +148,11 @@ void s3_close(struct s3 *s)
 const char *s3_name(const struct s3 *s)
 {
 	return s->name;
+}
+
+const struct bucket_protocol *s3_protocol_of(const struct s3 *s)
+{
+	return s->protocol;
 }
 
 bool s3_requests_sse(const struct s3 *s)
@@ -182,7 +190,7 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 	return buf_collect(((const struct attempt *)arg)->text, data, len, e);
 }
 
-static bool has_method(const struct s3_call *c, const char *method)
+bool s3_has_method(const struct s3_call *c, const char *method)
 {
 	return c->method != NULL && strcmp(c->method, method) == 0;
 }
@@ -192,8 +200,8 @@ static bool has_method(const struct s3_call *c, const char *method)
 static bool creates_object(const struct s3_call *c)
 {
 	if (c->query == NULL || c->query->count == 0)
-		return has_method(c, "PUT");
-	return has_method(c, "POST") &&
+		return s3_has_method(c, "PUT");
+	return s3_has_method(c, "POST") &&
 	       strcmp(c->query->list[0], "uploads=") == 0;
 }
 
@@ -212,7 +220,7 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 		strvec_add(out, "%s", c->headers->list[i]);
 	for (size_t i = 0; creates_object(c) && i < s->sse.count; i++)
 		strvec_add(out, "%s", s->sse.list[i]);
-	if ((c->body_len > 0 || has_method(c, "PUT")) &&
+	if ((c->body_len > 0 || s3_has_method(c, "PUT")) &&
 	    digest_md5_of(c->body == NULL ? "" : c->body, c->body_len, md5)) {
 		base64_encode(&text, md5, sizeof(md5), false);
 		if (buf_check(&text, e) < 0)
@@ -244,8 +252,8 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 	               c->key == NULL ? "" : c->key);
 	if (digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex, e) <
 	    0 || collect_headers(s, c, &to_sign, e) < 0 ||
-	    s3_sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
-	            s->ahead_s, &target, headers, e) < 0)
+	    s->protocol->sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
+	                      s->ahead_s, &target, headers, e) < 0)
 		return -1;
 	buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
 	return buf_check(url, e);
@@ -370,7 +378,7 @@ static bool succeeded(struct attempt *t)
 {
 	bool ok = t->refusal.status / 100 == 2;
 
-	if (ok && !has_method(t->c, "POST"))
+	if (ok && !s3_has_method(t->c, "POST"))
 		return true;
 	t->truncated =
 		!s3_errors_read(&t->refusal, t->text->data, t->text->len) && ok;
@@ -381,34 +389,16 @@ static bool succeeded(struct attempt *t)
 	return false;
 }
 
-/* The IAM permission that the request needs. */
-static const char *permission_for(const struct s3 *s, const struct s3_call *c)
-{
-	if (c->permission != NULL)
-		return c->permission;
-	if (c->key == NULL)
-		return "s3:ListBucket";
-	if (has_method(c, "PUT") || has_method(c, "POST"))
-		return s->sse.count == 0 ? "s3:PutObject"
-		       : "s3:PutObject, and for a KMS key also "
-		         "kms:GenerateDataKey and kms:Decrypt";
-	/* Without s3:ListBucket, a missing object is reported as 403. */
-	if (!has_method(c, "DELETE"))
-		return "s3:GetObject and s3:ListBucket";
-	if (c->query != NULL && c->query->count > 0)
-		return "s3:AbortMultipartUpload";
-	return "s3:DeleteObject, unless the destination has "
-	       "'append_only: true'";
-}
-
 int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 {
 	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
 
+	if (c->permission == NULL)
+		c->permission = s->protocol->permission(s, c);
 	for (unsigned i = 0; i < TRIES; i++) {
 		struct attempt t = {
 			.c = c, .text = c->out == NULL ? &own : c->out,
-			.refusal.permission = permission_for(s, c),
+			.refusal.permission = c->permission,
 			.refusal.sse = s3_requests_sse(s) && creates_object(c),
 		};
 		enum s3_next next = S3_AGAIN;

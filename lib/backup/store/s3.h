@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <stdint.h>
 
-#include "backup/store/s3_sign.h"
+#include "backup/auth/s3_sign.h"
 #include "backup/store/s3_sse.h"
 #include "util/net/http.h"
 
@@ -37,6 +37,7 @@ struct s3_options {
 	const volatile sig_atomic_t *stop;      /* or NULL */
 };
 
+struct bucket_protocol;
 struct s3;
 
 /* Create a client; all strings are copied. Fails with ERR_USAGE if the endpoint
@@ -46,6 +47,7 @@ int s3_open(struct s3 **out, const struct s3_options *o,
 void s3_close(struct s3 *s);
 /* "endpoint/bucket", for messages. */
 const char *s3_name(const struct s3 *s);
+const struct bucket_protocol *s3_protocol_of(const struct s3 *s);
 /* Return true if new objects are to be encrypted by the server. */
 bool s3_requests_sse(const struct s3 *s);
 
@@ -65,6 +67,7 @@ struct s3_call {
 	bool succeeded;                 /* set by s3_try_all() */
 };
 
+bool s3_has_method(const struct s3_call *c, const char *method);
 /* Send a request. Fails with ERR_MISSING if the key does not exist, ERR_USAGE
  * if the credentials, bucket or region are wrong, and ERR_REFUSED if the server
  * denies it. */

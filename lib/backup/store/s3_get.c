@@ -26,7 +26,7 @@ static void on_header(void *arg, const char *name, const char *value)
 		STR_COPY(h->etag, value);
 	else if (strcmp(name, "last-modified") == 0)
 		h->mtime = http_header_time(value);
-	else if (strcmp(name, "x-amz-meta-sha256") == 0 &&
+	else if (str_has_suffix(name, "-meta-sha256") &&
 	         digest_unhex(value, md, sizeof(md)))
 		digest_hex(md, sizeof(md), h->sha256);
 }

@@ -6,24 +6,19 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/store/bucket_protocol.h"
 #include "backup/store/s3_get.h"
 #include "backup/store/s3_multipart_log.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
-#include "util/net/xml.h"
 
 enum { PARTS_MAX = 10000 };
 
 struct transfer {
-	struct s3 *s;
-	const char *key;
+	struct bucket_upload up;
 	int fd;
 	uint64_t size;
-	char sha256[DIGEST_HEX + 1];
 	char *buffer;                   /* S3_BODY_MAX */
-	char upload[1024];              /* upload ID */
-	char tag[200];                  /* the last ETag, which is opaque */
-	bool encrypted;                 /* confirmed by the server */
 };
 
 /* ---- the file ---- */
@@ -36,11 +31,11 @@ static int read_chunk(const struct transfer *j, uint64_t at, size_t *out_len,
 	ssize_t n = file_read_at(j->fd, j->buffer, want, at);
 
 	if (n < 0)
-		return err_sys(e, "cannot read '%s'", j->key);
+		return err_sys(e, "cannot read '%s'", j->up.key);
 	*out_len = (size_t)n;
 	return *out_len == want ? 0
 	       : err_set(e, ERR_SYS, "'%s' was truncated while being read",
-	                 j->key);
+	                 j->up.key);
 }
 
 static int digest_file(struct transfer *j, struct err *e)
@@ -56,110 +51,44 @@ static int digest_file(struct transfer *j, struct err *e)
 			return -1;
 		digest_update(&d, j->buffer, len);
 	}
-	return digest_final_hex(&d, j->sha256, e);
+	return digest_final_hex(&d, j->up.sha256, e);
 }
 
 /* ---- requests ---- */
 
-static void on_header(void *arg, const char *name, const char *value)
+static const struct bucket_protocol *protocol(const struct transfer *j)
 {
-	struct transfer *j = arg;
-
-	if (strcmp(name, "etag") == 0)
-		STR_COPY(j->tag, value);
-	if (strcmp(name, S3_SSE_HEADER) == 0)
-		j->encrypted = true;
-}
-
-static int request(struct transfer *j, const char *method,
-                   const char *query, const void *body, size_t len,
-                   struct buf *out, struct err *e)
-{
-	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
-	AUTO(strvec_clear) struct strvec h = STRVEC_INIT;
-	struct s3_call c = {
-		.method = method, .key = j->key, .query = &q, .headers = &h,
-		.body = body, .body_len = len, .out = out,
-		.idle_ms = wait_ms(WAIT_BUCKET_JOIN),
-		.on_header = on_header, .arg = j,
-	};
-
-	if (query != NULL)
-		strvec_add(&q, "%s", query);
-	if (j->upload[0] != '\0')
-		strvec_add(&q, "uploadId=%s", j->upload);
-	else
-		strvec_add(&h, "x-amz-meta-sha256:%s", j->sha256);
-	if (strvec_check(&q, e) < 0 || strvec_check(&h, e) < 0)
-		return -1;
-	return s3_call(j->s, &c, e);
+	return s3_protocol_of(j->up.s);
 }
 
 static int upload_small(struct transfer *j, struct err *e)
 {
-	size_t len = 0;
-
-	return read_chunk(j, 0, &len, e) < 0 ? -1
-	       : request(j, "PUT", NULL, j->buffer, len, NULL, e);
-}
-
-/* ---- multipart upload ---- */
-
-static int begin(struct transfer *j, struct err *e)
-{
-	struct xml_field fields[] = {
-		{ "UploadId", j->upload, sizeof(j->upload) }, { .path = NULL },
+	AUTO(strvec_clear) struct strvec h = STRVEC_INIT;
+	struct s3_call c = {
+		.method = "PUT", .key = j->up.key, .headers = &h,
+		.body = j->buffer, .idle_ms = wait_ms(WAIT_BUCKET_JOIN),
 	};
-	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 
-	if (request(j, "POST", "uploads=", "", 0, &response, e) < 0 ||
-	    xml_read_fields(response.data, response.len, fields, e) < 0)
+	strvec_add(&h, "%s:%s", protocol(j)->sha256_header, j->up.sha256);
+	if (strvec_check(&h, e) < 0 || read_chunk(j, 0, &c.body_len, e) < 0)
 		return -1;
-	if (j->upload[0] == '\0')
-		return err_set(e, ERR_REMOTE,
-		               "'%s' returned no upload ID for '%s'",
-		               s3_name(j->s), j->key);
-	return 0;
+	return s3_call(j->up.s, &c, e);
 }
 
 static int upload_part(struct transfer *j, unsigned number, struct err *e)
 {
-	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
-	struct s3_call c = {
-		.method = "PUT", .key = j->key, .query = &q,
-		.body = j->buffer, .on_header = on_header, .arg = j,
-	};
+	size_t len = 0;
 
-	j->tag[0] = '\0';
-	strvec_add(&q, "partNumber=%u", number);
-	strvec_add(&q, "uploadId=%s", j->upload);
-	if (read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX, &c.body_len,
-	               e) < 0 ||
-	    strvec_check(&q, e) < 0)
+	if (read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX, &len, e) < 0)
 		return -1;
-	return s3_call(j->s, &c, e);
-}
-
-static int finish(struct transfer *j, const struct strvec *tags, struct err *e)
-{
-	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_RPC);
-	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
-
-	buf_puts(&list, "<CompleteMultipartUpload>");
-	for (size_t i = 0; i < tags->count; i++)
-		buf_printf(&list, "<Part><PartNumber>%zu</PartNumber><ETag>%s"
-		           "</ETag></Part>", i + 1, tags->list[i]);
-	buf_puts(&list, "</CompleteMultipartUpload>");
-	if (strvec_check(tags, e) < 0 || buf_check(&list, e) < 0)
-		return -1;
-	return request(j, "POST", NULL, list.data, list.len, &response, e);
+	return protocol(j)->put_part(&j->up, number, j->buffer, len, e);
 }
 
 /* Abort the upload. Returns true if it no longer exists. */
 static bool abort_upload(struct transfer *j, struct err *e)
 {
-	return request(j, "DELETE", NULL, NULL, 0, NULL, e) == 0 ||
-	       e->kind == ERR_MISSING;
+	return protocol(j)->abort == NULL ||
+	       protocol(j)->abort(&j->up, e) == 0 || e->kind == ERR_MISSING;
 }
 
 /* ---- uploading a file ---- */
@@ -169,12 +98,12 @@ static int check_existing(const struct transfer *j, struct err *e)
 {
 	struct s3_get_head h;
 
-	if (s3_get_head(j->s, j->key, &h, e) < 0)
+	if (s3_get_head(j->up.s, j->up.key, &h, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	if (h.size == j->size && strcmp(h.sha256, j->sha256) == 0)
+	if (h.size == j->size && strcmp(h.sha256, j->up.sha256) == 0)
 		return 1;
 	return err_set(e, ERR_REFUSED, "'%s' already contains a different '%s'",
-	               s3_name(j->s), j->key);
+	               s3_name(j->up.s), j->up.key);
 }
 
 /* The response to CompleteMultipartUpload can be lost. A retry then fails or
@@ -189,17 +118,18 @@ static int upload_parts(struct transfer *j, const char *notes, struct err *e)
 
 	if (parts > PARTS_MAX)
 		return err_set(e, ERR_LIMIT, "'%s' is too large for an object "
-		               "store", j->key);
-	if (begin(j, e) < 0)
+		               "store", j->up.key);
+	if (protocol(j)->begin(&j->up, e) < 0)
 		return -1;
 	s3_multipart_log_open(&marker, notes, &(struct s3_multipart_log){
-		.store = s3_name(j->s), .key = j->key, .upload = j->upload });
+		.store = s3_name(j->up.s), .key = j->up.key,
+		.upload = j->up.id });
 	for (unsigned i = 1; rc == 0 && i <= parts; i++) {
 		rc = upload_part(j, i, e);
-		strvec_add(&tags, "%s", j->tag);
+		strvec_add(&tags, "%s", j->up.tag);
 	}
-	if (rc == 0 && finish(j, &tags, e) < 0 && e->kind != ERR_MISSING &&
-	    check_existing(j, &why) <= 0)
+	if (rc == 0 && protocol(j)->finish(&j->up, &tags, e) < 0 &&
+	    e->kind != ERR_MISSING && check_existing(j, &why) <= 0)
 		rc = -1;
 	s3_multipart_log_close(&marker, rc == 0 || abort_upload(j, &why));
 	return rc;
@@ -209,7 +139,9 @@ int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
                 struct err *e)
 {
 	AUTO_FREE char *buffer = malloc(S3_BODY_MAX);
-	struct transfer j = { .s = s, .key = key, .fd = fd, .buffer = buffer };
+	struct transfer j = {
+		.up = { .s = s, .key = key }, .fd = fd, .buffer = buffer,
+	};
 	struct stat st;
 	int exists;
 
@@ -240,10 +172,10 @@ static int check_encryption(struct transfer *j, struct err *warning,
 {
 	if (upload_part(j, 1, e) < 0)
 		return -1;
-	if (!j->encrypted)
+	if (!j->up.encrypted)
 		(void)err_set(warning, ERR_REMOTE, "'%s' did not confirm the "
 		              "server-side encryption, and may ignore 'sse'",
-		              s3_name(j->s));
+		              s3_name(j->up.s));
 	return 0;
 }
 
@@ -251,11 +183,14 @@ int s3_put_check(struct s3 *s, const char *key, struct err *warning,
                  struct err *e)
 {
 	char empty[1] = "";
-	struct transfer j = { .s = s, .key = key, .fd = -1, .buffer = empty };
+	struct transfer j = {
+		.up = { .s = s, .key = key }, .fd = -1, .buffer = empty,
+	};
 	struct err why = ERR_INIT;
 	int rc;
 
-	if (digest_of_hex("", 0, j.sha256, e) < 0 || begin(&j, e) < 0)
+	if (digest_of_hex("", 0, j.up.sha256, e) < 0 ||
+	    protocol(&j)->begin(&j.up, e) < 0)
 		return -1;
 	rc = s3_requests_sse(s) ? check_encryption(&j, warning, e) : 0;
 	if (!abort_upload(&j, &why) && warning->kind == ERR_NONE) {
@@ -270,10 +205,10 @@ int s3_put_check(struct s3 *s, const char *key, struct err *warning,
 
 static bool abort_stale(void *arg, const struct s3_multipart_log *b)
 {
-	struct transfer j = { .s = arg, .key = b->key };
+	struct transfer j = { .up = { .s = arg, .key = b->key } };
 	struct err ignored = ERR_INIT;
 
-	STR_COPY(j.upload, b->upload);
+	STR_COPY(j.up.id, b->upload);
 	return abort_upload(&j, &ignored);
 }
 

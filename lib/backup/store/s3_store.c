@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/store/bucket_protocol.h"
 #include "backup/store/remote_common.h"
 #include "backup/store/s3.h"
 #include "backup/store/s3_get.h"
@@ -241,7 +242,8 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 	for (size_t i = 0; i < paths->count; i += BATCH) {
 		size_t n = paths->count - i < BATCH ? paths->count - i : BATCH;
 
-		if (n > 1 && delete_batch(s, paths->list + i, n))
+		if (n > 1 && s3_protocol_of(of(s)->get.s3)->deletes_batches &&
+		    delete_batch(s, paths->list + i, n))
 			continue;
 		for (size_t k = i; k < i + n; k++)
 			if (note(s, paths->list[k], NULL, e) < 0 &&

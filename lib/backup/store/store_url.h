@@ -5,7 +5,7 @@
 
 #include <signal.h>
 
-#include "backup/store/aws_keys.h"
+#include "backup/auth/aws_keys.h"
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
 

@@ -5,9 +5,9 @@
 #ifndef UNMANAGED_DAEMON_REQUEST_H
 #define UNMANAGED_DAEMON_REQUEST_H
 
+#include "backup/auth/s3_sign.h"
 #include "backup/source/destination.h"
 #include "backup/source/location.h"
-#include "backup/store/s3_sign.h"
 
 /* The host prints this before its etcd's cluster ID in a dry run. */
 #define DAEMON_REQUEST_CLUSTER "etcd has the cluster ID "

@@ -1,5 +1,5 @@
 /* aws_keys.c - find AWS credentials in the environment, a role or a file. */
-#include "backup/store/aws_keys.h"
+#include "backup/auth/aws_keys.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* aws_role.c - get temporary credentials from STS or the instance metadata
  * service. */
-#include "backup/store/aws_role.h"
+#include "backup/auth/aws_role.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* aws_keys.h - find credentials as the AWS tools do: in the environment,
  * through a web identity token, or in a profile in ~/.aws. */
-#ifndef STORE_AWS_KEYS_H
-#define STORE_AWS_KEYS_H
+#ifndef AUTH_AWS_KEYS_H
+#define AUTH_AWS_KEYS_H
 
-#include "backup/store/aws_role.h"
-#include "backup/store/s3_sign.h"
+#include "backup/auth/aws_role.h"
+#include "backup/auth/s3_sign.h"
 
 struct aws_keys {
 	struct buf file, config;        /* storage for the strings */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "backup/store/s3_sign.h"
+#include "backup/auth/s3_sign.h"
 
 #define NOTHING \
 	"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -1,5 +1,5 @@
 /* s3_sign.c - AWS Signature Version 4 for S3 requests. */
-#include "backup/store/s3_sign.h"
+#include "backup/auth/s3_sign.h"
 
 #include <stdio.h>
 #include <stdlib.h>

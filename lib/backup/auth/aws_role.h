@@ -2,8 +2,8 @@
  *
  * The credentials are appended to a buffer in the format of
  * ~/.aws/credentials. */
-#ifndef STORE_AWS_ROLE_H
-#define STORE_AWS_ROLE_H
+#ifndef AUTH_AWS_ROLE_H
+#define AUTH_AWS_ROLE_H
 
 #include <signal.h>
 

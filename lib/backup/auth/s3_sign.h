@@ -2,8 +2,8 @@
  *
  * libcurl has its own signer, but in every version that Debian ships it fails
  * for some requests. */
-#ifndef STORE_S3_SIGN_H
-#define STORE_S3_SIGN_H
+#ifndef AUTH_S3_SIGN_H
+#define AUTH_S3_SIGN_H
 
 #include <stdint.h>
 
