@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "backup/changelog/changelog_scan.h"
 #include "db/mvcc/record.h"
 
 enum { RUN = 32 };                      /* rows per run, roughly one page */
@@ -52,9 +52,10 @@ static int copy_base(struct row_index *to, const struct row_index *from,
 	return 0;
 }
 
-static int add_change(struct chain_check *j,
-                      const struct changelog_reader_item *it, struct err *e)
+static int add_change(void *arg, const struct changelog_reader_item *it,
+                      struct err *e)
 {
+	struct chain_check *j = arg;
 	const struct revision *at = &it->revision;
 	unsigned char key[REVISION_TOMBSTONE_BYTES];
 	struct record r;
@@ -73,36 +74,16 @@ static int add_change(struct chain_check *j,
 	return add_row(&j->rows, &row, e);
 }
 
-static int add_file(struct chain_check *j, struct changelog_reader_input file,
-                    struct err *e)
-{
-	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changelog_reader *c = NULL;
-	int rc = changelog_reader_open(&c, file, j->changes->own, e);
-
-	while (rc == 0 && (rc = changelog_reader_next(c, &it, e)) == 0 &&
-	       it.type != 0 && it.revision.main <= j->next->revision)
-		if (it.type == CHANGELOG_FORMAT_ROW &&
-		    it.revision.main > j->base->revision)
-			rc = add_change(j, &it, e);
-	changelog_reader_free(c);
-	return rc;
-}
-
 static int compare(struct chain_check *j, const struct row_index *base,
                    struct err *e)
 {
 	uint32_t hash = 0;
-	size_t n = 0;
-	struct changelog_reader_input *files = NULL;
 	int rc = copy_base(&j->rows, base, e);
 
 	if (rc == 0)
-		rc = changelog_index_open(j->changes, j->chain,
+		rc = changelog_scan_chain(j->changes, j->chain,
 		                          j->base->revision, j->next->revision,
-		                          &files, &n, e);
-	for (size_t i = 0; rc == 0 && i < n; i++)
-		rc = add_file(j, files[i], e);
+		                          add_change, j, e);
 	if (rc == 0 &&
 	    (end_run(&j->rows, e) < 0 || row_index_map(&j->rows, e) < 0 ||
 	     row_index_hash(&j->rows, j->next->revision,
@@ -114,7 +95,6 @@ static int compare(struct chain_check *j, const struct row_index *base,
 		             "expected %" PRIu32,
 		             j->chain->node, j->next->name, hash,
 		             j->next->hash);
-	free(files);
 	row_index_close(&j->rows);
 	return rc;
 }

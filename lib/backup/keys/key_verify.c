@@ -2,8 +2,8 @@
 #include "backup/keys/key_verify.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
+#include "backup/changelog/changelog_scan.h"
 #include "backup/keys/key_check.h"
 
 static int check_database(struct key_check *c, int fd, struct err *e)
@@ -17,25 +17,14 @@ static int check_database(struct key_check *c, int fd, struct err *e)
 
 /* ---- the change log ---- */
 
-static int check_file(struct key_check *c, struct changelog_reader_input file,
-                      const struct age_keys *own, uint64_t after, struct err *e)
+static int check_row(void *check, const struct changelog_reader_item *it,
+                     struct err *e)
 {
-	struct changelog_reader *reader = NULL;
-	struct changelog_reader_item it;
 	struct record r;
-	int rc = changelog_reader_open(&reader, file, own, e);
 
-	while (rc == 0 && (rc = changelog_reader_next(reader, &it, e)) == 0 &&
-	       it.type != 0) {
-		if (it.type != CHANGELOG_FORMAT_ROW ||
-		    it.revision.main <= after)
-			continue;
-		rc = record_parse(&r, it.value, it.len)
-		     ? key_check_record(c, &r, e)
-		     : err_set(e, ERR_CORRUPT, "invalid record");
-	}
-	changelog_reader_free(reader);
-	return rc;
+	if (!record_parse(&r, it->value, it->len))
+		return err_set(e, ERR_CORRUPT, "invalid record");
+	return key_check_record(check, &r, e);
 }
 
 /* Return the longest chain that has no snapshot after `en`, or NULL. */
@@ -64,17 +53,11 @@ static int check_changes(struct key_check *c, struct recovery_points *m,
                          const struct catalog_entry *en, struct err *e)
 {
 	const struct changelog_index_chain *tail = find_tail(m, en);
-	struct changelog_reader_input *files = NULL;
-	size_t count = 0;
-	int rc = 0;
 
-	if (tail != NULL)
-		rc = changelog_index_open(&m->changes, tail, en->revision,
-		                          tail->last, &files, &count, e);
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = check_file(c, files[i], m->changes.own, en->revision, e);
-	free(files);
-	return rc;
+	if (tail == NULL)
+		return 0;
+	return changelog_scan_chain(&m->changes, tail, en->revision, tail->last,
+	                            check_row, c, e);
 }
 
 /* ---- the result ---- */

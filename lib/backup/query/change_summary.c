@@ -2,9 +2,9 @@
 #include "backup/query/change_summary.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "backup/changelog/changelog_scan.h"
 #include "backup/query/selector.h"
 #include "db/objects/object.h"
 #include "util/base/escape.h"
@@ -67,11 +67,14 @@ static bool row_is_routine(const struct revision *r, const void *value,
 	return change_summary_is_routine(&c.names);
 }
 
-static int replace_next(struct changelog_index_point *p,
-                        const struct changelog_reader_item *it, struct err *e)
+static int replace_next(void *arg, const struct changelog_reader_item *it,
+                        struct err *e)
 {
 	struct buf record = BUF_INIT(CHANGELOG_FORMAT_VALUE_MAX);
+	struct changelog_index_point *p = arg;
 
+	if (row_is_routine(&it->revision, it->value, it->len))
+		return 0;
 	buf_append(&record, it->value, it->len);
 	if (buf_check(&record, e) < 0) {
 		buf_close(&record);
@@ -81,30 +84,7 @@ static int replace_next(struct changelog_index_point *p,
 	p->record = record;
 	p->next = it->revision;
 	p->next_ms = it->time_ms;
-	return 0;
-}
-
-/* Returns 1 if the file has the change, 0 if not, and -1 on failure. */
-static int search_file(struct changelog_reader_input file,
-                       const struct age_keys *keys, uint64_t last,
-                       struct changelog_index_point *p, struct err *e)
-{
-	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_open(&in, file, keys, e);
-
-	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
-	       it.type != 0) {
-		if (it.type != CHANGELOG_FORMAT_ROW ||
-		    it.revision.main <= p->revision)
-			continue;
-		if (it.revision.main > last)
-			break;
-		if (!row_is_routine(&it.revision, it.value, it.len))
-			rc = replace_next(p, &it, e) < 0 ? -1 : 1;
-	}
-	changelog_reader_free(in);
-	return rc;
+	return 1;
 }
 
 int change_summary_skip_routine(struct changelog_index *l,
@@ -112,8 +92,6 @@ int change_summary_skip_routine(struct changelog_index *l,
                                 struct changelog_index_point *p, struct err *e)
 {
 	uint64_t last = p->revision + LOOKAHEAD_REVISIONS;
-	struct changelog_reader_input *files = NULL;
-	size_t n = 0;
 	int rc;
 
 	if (p->next.main == 0 ||
@@ -121,9 +99,6 @@ int change_summary_skip_routine(struct changelog_index *l,
 		return 0;
 	if (last > c->last)
 		last = c->last;
-	rc = changelog_index_open(l, c, p->revision, last, &files, &n, e);
-	for (size_t i = 0; rc == 0 && i < n; i++)
-		rc = search_file(files[i], l->own, last, p, e);
-	free(files);
+	rc = changelog_scan_chain(l, c, p->revision, last, replace_next, p, e);
 	return rc < 0 ? -1 : 0;
 }
