@@ -2,7 +2,8 @@
 # Days of disasters in the recommended deployment; see oracle/simulation.py.
 #
 # It runs three seeds that have every event and use a directory, or 100 with
-# LIFEBOAT_LONG, some with MinIO.  SIMULATION_SEEDS selects others.
+# LIFEBOAT_LONG, some with MinIO behind a faulty link.  SIMULATION_SEEDS selects
+# others.
 # shellcheck disable=SC2154,SC1091
 
 setup() {

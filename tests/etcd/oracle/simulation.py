@@ -27,7 +27,7 @@ from promises import INTERVAL_H, Policy, readable_sizes
 from servers import Failure
 from simulated_site import Site
 from simulated_time import DAY, EPOCH, HOUR, Clock, TimeProxy
-from stores import CachedMinio, Directory, Prefix
+from stores import CachedMinio, Directory, Link, Prefix
 
 # No limit is a multiple of the interval, so that timing never decides.  As the
 # manual demands, the snapshots cover the window.
@@ -51,6 +51,7 @@ class Simulation:
         self.rng = self.generator('start')
         self.clock = Clock(options.libfaketime)
         self.now = EPOCH + HOUR         # the start of the current round
+        self.link = None                # in front of MinIO
         self.store = self.open_store(cleanup)
         self.operator = Operator(options.lifeboat, self.work / 'operator', self.store)
         self.site = Site(self, 'm', options.ports[:6], POLICIES[self.seed % len(POLICIES)])
@@ -72,7 +73,10 @@ class Simulation:
         minio.start()
         proxy = TimeProxy(minio, self.clock)
         cleanup.callback(proxy.close)
-        return Prefix(minio, 'prod', proxy.server_port)
+        self.link = Link(self.work, proxy.server_port)
+        cleanup.callback(self.link.kill)
+        self.link.start()
+        return Prefix(minio, 'prod', self.link.port)
 
     def generator(self, purpose):
         """Separate generators keep a difference in timing from changing all later choices."""
@@ -182,6 +186,10 @@ class Simulation:
             self.round()
             quiet += 1
         self.recover()
+        if self.link:
+            self.counts['network faults'] = self.link.faults
+            if not self.link.faults:
+                raise Failure('the link had no fault')
 
     def report(self):
         for node in self.site.nodes:

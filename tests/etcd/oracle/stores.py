@@ -7,9 +7,11 @@ import hashlib
 import hmac
 import http.client
 import os
+import sys
 import threading
 import time
 from contextlib import closing, suppress
+from pathlib import Path
 from urllib.parse import parse_qsl, quote, urlencode
 from xml.etree import ElementTree
 
@@ -116,6 +118,27 @@ class CachedMinio(Minio):
             if read not in known or known[read][0].status >= 300:
                 known[read] = super().request(method, target, body, headers)
             return known[read]
+
+
+class Link(Process):
+    """A link to a local port that cuts connections and loses responses."""
+
+    def __init__(self, directory, port):
+        (directory / 'link.plan').write_text('cut=61 lose=43')
+        super().__init__(directory / 'link.log', [
+            sys.executable, Path(__file__).parents[2] / 'aged/link.py', f'127.0.0.1:{port}',
+            directory / 'link.plan'])
+
+    def lines(self):
+        return self.log.read_text().split('\n')[:-1]
+
+    @property
+    def port(self):
+        return int(wait_for('the link', self.lines)[0])
+
+    @property
+    def faults(self):
+        return len(self.lines()) - 1
 
 
 class Prefix:
