@@ -27,6 +27,7 @@ struct s3_cache_object {
 	char sha256[DIGEST_HEX + 1];    /* from the metadata, or "" */
 	char served[S3_LIST_ETAG];      /* the content's tag in a GET, or "" */
 	struct s3_cache_end head, tail; /* they never overlap */
+	const char *archived;           /* the error code for that, or NULL */
 	bool unlisted;                  /* not yet seen in this listing */
 	TAILQ_ENTRY(s3_cache_object) all, filled, queue;
 };

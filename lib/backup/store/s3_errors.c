@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup/store/store.h"
 #include "util/net/http_errors.h"
 #include "util/net/xml.h"
 
@@ -42,9 +43,8 @@ static const struct {
 	  "the object store is full" },
 	{ "XMinioStorageFull", ERR_REFUSED, ERR_CAUSE_FULL,
 	  "the object store is full" },
-	{ "InvalidObjectState", ERR_REFUSED, ERR_CAUSE_OTHER,
-	  "the object is in an archive storage class and must be restored "
-	  "first" },
+	{ "XMinioAdminBucketQuotaExceeded", ERR_REFUSED, ERR_CAUSE_FULL,
+	  "the object store is full" },
 	{ "RequestTimeTooSkewed", ERR_REMOTE, ERR_CAUSE_OTHER,
 	  "check the clocks; a very slow connection can also cause this" },
 	{ "SlowDown", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
@@ -100,6 +100,21 @@ static bool rejects_encryption(const struct s3_refusal *r)
 	                   strstr(r->code, "Throttling") == NULL));
 }
 
+const char *s3_errors_archived(const char *code)
+{
+	if (strcmp(code, "InvalidObjectState") == 0)
+		return "InvalidObjectState";
+	return strcmp(code, "BlobArchived") == 0 ? "BlobArchived" : NULL;
+}
+
+int s3_errors_set_archived(const char *code, const char *key, struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "'%.200s' is archived (%s); retrieve it "
+	              "from its storage class first", key, code);
+	e->sys = STORE_ARCHIVED;
+	return err_about(e, key);
+}
+
 enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
                              const char *what, struct err *e)
 {
@@ -109,6 +124,10 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 	                       : http_errors_cause(r->status);
 	const char *hint = NULL;
 
+	if (s3_errors_archived(r->code) != NULL) {
+		(void)s3_errors_set_archived(r->code, what, e);
+		return S3_GIVE_UP;
+	}
 	for (size_t i = 0; i < COUNT(known); i++)
 		if (strcmp(r->code, known[i].code) == 0) {
 			kind = known[i].kind;

@@ -28,5 +28,8 @@ bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len);
  * key or "". */
 enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
                              const char *what, struct err *e);
+/* Return a static copy of `code` if it reports an archived object, or NULL. */
+const char *s3_errors_archived(const char *code);
+int s3_errors_set_archived(const char *code, const char *key, struct err *e);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/s3_errors.h"
 #include "backup/store/s3_versions.h"
 #include "util/base/str.h"
 #include "util/net/http_header.h"
@@ -123,7 +124,7 @@ int s3_get_list(struct s3_get *g, const char *prefix, struct store_list *out,
 		rc = s3_versions_list(g->s3, prefix, g->versions_at_ms,
 		                      add_item, &l, e);
 	else
-		rc = s3_list(g->s3, prefix, add_item, &l, e);
+		rc = s3_list(g->s3, prefix, out, add_item, &l, e);
 	s3_cache_end_listing(&g->cache);
 	return rc;
 }
@@ -259,6 +260,15 @@ static bool has_room(const struct batch *b, const struct s3_cache_object *o)
 	        b->bytes + o->head.expected + o->tail.expected <= BATCH_BYTES);
 }
 
+/* Repeating the requests for years of archived objects would take an hour. */
+static void note_archived(const struct request *q)
+{
+	struct s3_refusal r = { .status = 0 };
+
+	if (q->data.len > 0 && s3_errors_read(&r, q->data.data, q->data.len))
+		q->o->archived = s3_errors_archived(r.code);
+}
+
 /* Download the expected parts of `o` and of the next objects in the queue. */
 static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
 {
@@ -278,6 +288,8 @@ static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
 	for (size_t i = 0; i < b->count; i++) {
 		if (b->calls[i]->succeeded)
 			(void)accept_response(g, &b->requests[i], &b->ignored);
+		else
+			note_archived(&b->requests[i]);
 		close_request(&b->requests[i]);
 	}
 	free(b);
@@ -290,6 +302,8 @@ static int download(struct s3_get *g, struct s3_cache_object *o, uint64_t from,
 {
 	AUTO(close_request) struct request q = { .o = NULL };
 
+	if (o->archived != NULL)
+		return s3_errors_set_archived(o->archived, o->key, e);
 	if (open_request(&q, o, from, to, e) < 0)
 		return -1;
 	q.call.out = out;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/store/segments.h"
+#include "backup/store/store_recent.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/net/url.h"
@@ -16,6 +17,8 @@ struct listing {
 	bool versions;
 	s3_list_visit on_item;
 	void *arg;
+	const struct store_list *list;  /* NULL: skip nothing */
+	char skipped[STORE_NAME_MAX + 1];       /* up to this name */
 	/* The current page. */
 	bool more, encoded;
 	bool is_listing;                /* not some other XML document */
@@ -188,6 +191,27 @@ static int next_query(const struct listing *j, struct strvec *from,
 	return rc;
 }
 
+/* Build the query for a later page than the next, if that is enough.  A server
+ * that ignores it starts again, and is then read page by page. */
+static bool skip_pages(struct listing *j, struct strvec *from)
+{
+	const char *last = str_skip_prefix(j->last, j->prefix);
+	char after[sizeof(j->skipped)];
+	unsigned count;
+
+	if (last == NULL || strcmp(last, j->skipped) <= 0)
+		j->list = NULL;
+	count = j->list != NULL ? store_recent_skip(j->list, last, after) : 0;
+	if (count == 0 || strcmp(after, last) <= 0)
+		return false;
+	STR_COPY(j->skipped, after);
+	strvec_clear(from);
+	strvec_add(from, "list-type=2");
+	strvec_add(from, "max-keys=%u", count);
+	strvec_add(from, "start-after=%s%s", j->prefix, after);
+	return true;
+}
+
 static int request(struct s3 *s, const struct listing *j,
                    const struct strvec *from, struct buf *response,
                    struct err *e)
@@ -219,16 +243,19 @@ static int read_pages(struct s3 *s, struct listing *j, struct err *e)
 		    request(s, j, &from, &response, e) < 0)
 			return -1;
 		if (read_page(j, &response, e) < 0 ||
-		    (j->more && next_query(j, &from, e) < 0))
+		    (j->more && !skip_pages(j, &from) &&
+		     next_query(j, &from, e) < 0))
 			return err_wrap(e, "'%s'", s3_name(s));
 	} while (j->more);
 	return 0;
 }
 
-int s3_list(struct s3 *s, const char *prefix, s3_list_visit on_item, void *arg,
-            struct err *e)
+int s3_list(struct s3 *s, const char *prefix, const struct store_list *list,
+            s3_list_visit on_item, void *arg, struct err *e)
 {
-	struct listing j = { .prefix = prefix, .on_item = on_item, .arg = arg };
+	struct listing j = {
+		.prefix = prefix, .list = list, .on_item = on_item, .arg = arg,
+	};
 
 	return read_pages(s, &j, e);
 }

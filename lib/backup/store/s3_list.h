@@ -7,6 +7,7 @@
 #define STORE_S3_LIST_H
 
 #include "backup/store/s3.h"
+#include "backup/store/store.h"
 
 enum { S3_LIST_ETAG = 80 };
 
@@ -23,9 +24,10 @@ typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,
                              struct err *e);
 
 /* Call `on_item` for each key that starts with `prefix` and has no further '/'.
- * Stops if `on_item` returns -1. */
-int s3_list(struct s3 *s, const char *prefix, s3_list_visit on_item, void *arg,
-            struct err *e) MUST_USE;
+ * Stops if `on_item` returns -1.  It adds the items to `list`, which decides
+ * whether pages can be skipped (store_recent.h).  Keys may then repeat. */
+int s3_list(struct s3 *s, const char *prefix, const struct store_list *list,
+            s3_list_visit on_item, void *arg, struct err *e) MUST_USE;
 /* Likewise for every version and delete marker of these keys. */
 int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
                      void *arg, struct err *e) MUST_USE;

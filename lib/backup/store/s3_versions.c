@@ -7,8 +7,6 @@
 #include "util/base/array.h"
 #include "util/net/xml.h"
 
-enum { VERSIONS_MAX = 1000000 };
-
 struct version {
 	struct s3_list_item item;
 	size_t position;                /* in the listing */
@@ -61,9 +59,9 @@ static int add_version(void *arg, const struct s3_list_item *i, struct err *e)
 		               "or no time for '%.200s'", i->key);
 	if (i->mtime_ms > h->at_ms)
 		return 0;
-	if (h->count == VERSIONS_MAX)
+	if (h->count == STORE_ITEMS_MAX)
 		return err_set(e, ERR_LIMIT, "more than %d object versions",
-		               VERSIONS_MAX);
+		               STORE_ITEMS_MAX);
 	if (ARRAY_RESERVE(h->list, h->count, h->room, e) < 0)
 		return -1;
 	v = &h->list[h->count];

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/store_recent.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"
 
@@ -355,14 +356,11 @@ static int is_orphan(struct store *s, const struct store_list *files,
 	const char *oldest = NULL;
 	struct segment last;
 
-	for (size_t i = 0; i < files->count; i++) {
-		const char *other = files->items[i].name;
-
-		if (strcmp(other, name) == 0)
-			return 0;
-		if (oldest == NULL && str_has_suffix(other, LOG))
-			oldest = other;
-	}
+	if (store_list_find(files, name) != NULL || store_recent_omits(s, name))
+		return 0;
+	for (size_t i = 0; oldest == NULL && i < files->count; i++)
+		if (str_has_suffix(files->items[i].name, LOG))
+			oldest = files->items[i].name;
 	if (!segments_are_possible(s, name) ||
 	    (oldest != NULL && strcmp(name, oldest) < 0) ||
 	    store_stat(s, name, &item, e) == 0)
@@ -379,6 +377,7 @@ int segments_find_orphans(struct store *s, const struct store_list *files,
 	size_t count = 0;
 	int rc = 0;
 
+	out->since = s->is_partial ? s->since : 0;
 	if (s->ops->list_segments != NULL &&
 	    s->ops->list_segments(s, SEGMENTS_DIR "/", out, &why) < 0 &&
 	    why.kind != ERR_MISSING)

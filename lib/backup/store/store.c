@@ -7,12 +7,14 @@
 #include <unistd.h>
 
 #include "backup/store/segments.h"
+#include "backup/store/store_recent.h"
+#include "backup/store/store_sidecar.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
-#define SUFFIX ".remark"
+#define SUFFIX STORE_SIDECAR_SUFFIX
 
 static int check(const char *name, struct err *e)
 {
@@ -40,12 +42,14 @@ static int by_name(const void *a, const void *b)
 
 bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1])
 {
+	size_t stem = store_sidecar_stem(name);
+
 	if (name[0] != '.' || !str_has_suffix(name + 1, SUFFIX))
 		return false;
+	if (stem == 0)
+		stem = strlen(name) - strlen(SUFFIX);
 	if (of != NULL)
-		(void)snprintf(of, STORE_NAME_MAX + 1, "%.*s",
-		               (int)(strlen(name + 1) - strlen(SUFFIX)),
-		               name + 1);
+		str_copy_upto(of, STORE_NAME_MAX + 1, name + 1, stem - 1);
 	return true;
 }
 
@@ -58,15 +62,23 @@ struct store_item *store_list_find(const struct store_list *l, const char *name)
 	       : bsearch(&key, l->items, l->count, sizeof(key), by_name);
 }
 
-static void set_sidecar_sizes(const struct store_list *l)
+/* A sidecar sorts before its replacements, of which the first is current. */
+static void note_sidecars(struct store *s, const struct store_list *l)
 {
+	strvec_clear(&s->replacements);
 	for (size_t i = 0; i < l->count; i++) {
 		const struct store_item *r = &l->items[i];
+		const size_t stem = store_sidecar_stem(r->name);
 		char of[STORE_NAME_MAX + 1];
 		struct store_item *found;
 
 		if (r->type != STORE_FILE || !store_is_sidecar(r->name, of))
 			continue;
+		if (stem > 0) {
+			strvec_add(&s->replacements, "%s", r->name);
+			if (i > 0 && !strncmp(r[-1].name, r->name, stem + 1))
+				continue;
+		}
 		found = store_list_find(l, of);
 		if (found != NULL)
 			found->sidecar_size = r->size;
@@ -78,14 +90,19 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 	struct store_list l = STORE_LIST_INIT;
 
 	segments_forget(s);
-	if (s->ops->list(s, &l, e) < 0) {
-		store_list_clear(&l);
-		return -1;
-	}
+	do {
+		l.count = 0;
+		l.since = s->since;
+		if (s->ops->list(s, &l, e) < 0) {
+			store_list_clear(&l);
+			return -1;
+		}
+	} while (!store_recent_filter(s, &l));
 	segments_name(s, &l);
 	if (l.count > 1)
 		qsort(l.items, l.count, sizeof(l.items[0]), by_name);
-	set_sidecar_sizes(&l);
+	note_sidecars(s, &l);
+	s->is_listed = true;
 	*out = l;
 	return 0;
 }
@@ -277,6 +294,19 @@ void store_expect(struct store *s, const struct store_item *i, uint64_t head,
 		s->ops->expect(s, path, STORE_WHOLE, 0);
 }
 
+int64_t store_locked_size(struct store *s, const char *path,
+                          const struct err *why)
+{
+	struct err ignored = ERR_INIT;  /* the caller reports `why` */
+	struct store_item i;
+
+	if (!store_uses_segments(s) || why->kind == ERR_STOPPED ||
+	    why->cause == ERR_CAUSE_UNAVAILABLE ||
+	    s->ops->stat(s, path, &i, &ignored) < 0)
+		return -1;
+	return (int64_t)i.size;
+}
+
 int store_put(struct store *s, const char *name, int fd, struct err *e)
 {
 	if (check_writable(s, name, e) < 0)
@@ -300,11 +330,17 @@ static int begin(struct store *s, const char *name, const struct store_bytes *b,
 int store_append(struct store *s, const char *name, const struct store_bytes *b,
                  struct err *e)
 {
+	char path[SEGMENTS_PATH];
+
 	if (check_writable(s, name, e) < 0)
 		return -1;
 	segments_forget(s);
-	return b->at == 0 && !store_uses_segments(s)
-	       ? begin(s, name, b, e) : s->ops->append(s, name, b, e);
+	if (b->at == 0 && !store_uses_segments(s))
+		return begin(s, name, b, e);
+	if (s->ops->append(s, name, b, e) == 0)
+		return 0;
+	segments_path(name, b->at, path);
+	return store_locked_size(s, path, e) == (int64_t)b->len ? 0 : -1;
 }
 
 bool store_uses_segments(const struct store *s)
@@ -348,7 +384,7 @@ int store_remove(struct store *s, const char *name, struct err *e)
 		return -1;
 	if (!sidecar_name(name, sidecar))
 		return 0;
-	return s->ops->note(s, sidecar, NULL, e);
+	return store_sidecar_remove(s, sidecar, e);
 }
 
 int store_pin(struct store *s, const char *name, struct err *e)
@@ -385,6 +421,8 @@ int store_get_sidecar(struct store *s, const char *name, struct buf *out,
 	int fd;
 
 	if (check_sidecar(name, sidecar, e) < 0 ||
+	    store_sidecar_find(s, sidecar, !s->is_listed ||
+	                       store_recent_omits(s, name), e) < 0 ||
 	    s->ops->open(s, sidecar, &fd, e) < 0)
 		return -1;
 	while ((n = file_read_at(fd, chunk, sizeof(chunk), at)) > 0 &&
@@ -395,6 +433,8 @@ int store_get_sidecar(struct store *s, const char *name, struct buf *out,
 	if (n < 0)
 		(void)err_sys(e, "cannot read '%s'", sidecar);
 	(void)close(fd);
+	if (n == 0 && at == 0 && store_sidecar_stem(sidecar) > 0)
+		return err_set(e, ERR_MISSING, "'%s' has no record", name);
 	return n < 0 ? -1 : buf_check(out, e);
 }
 
@@ -406,7 +446,7 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
 	if (check_writable(s, name, e) < 0 ||
 	    check_sidecar(name, sidecar, e) < 0)
 		return -1;
-	return s->ops->note(s, sidecar, text, e);
+	return store_sidecar_write(s, sidecar, text, e);
 }
 
 int store_check_access(struct store *s, bool deletes, struct err *warning,
@@ -420,5 +460,6 @@ void store_close(struct store *s)
 	if (s == NULL)
 		return;
 	segments_forget(s);
+	strvec_clear(&s->replacements);
 	s->ops->close(s);
 }

@@ -7,6 +7,7 @@
 #ifndef STORE_STORE_H
 #define STORE_STORE_H
 
+#include <errno.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -15,7 +16,8 @@
 #include "util/base/strvec.h"
 
 enum {
-	STORE_NAME_MAX = 255, STORE_ITEMS_MAX = 100000,
+	STORE_NAME_MAX = 255,
+	STORE_ITEMS_MAX = 10000000,     /* only ends an endless listing */
 	STORE_BYTES_MAX = 1 << 20, STORE_READ_MAX = 8 << 20,
 	STORE_TAIL_BYTES = 64 << 10,
 };
@@ -44,6 +46,7 @@ struct store_item {
 struct store_list {
 	struct store_item *items;       /* sorted by name, bytewise */
 	size_t count, room;
+	int64_t since;                  /* for store_recent_skip() */
 };
 #define STORE_LIST_INIT { .items = NULL }
 
@@ -112,9 +115,15 @@ struct store {
 	const char *path;               /* of a local directory; else NULL */
 	bool read_only;                 /* it shows earlier object versions */
 	struct segments *segments;      /* found since the last listing */
+	struct strvec replacements;     /* likewise; see store_sidecar.h */
+	int64_t since;                  /* see store_recent.h; 0: list all */
+	bool is_listed, is_partial;     /* old files were omitted */
 };
 
-/* List all items. On success, call store_list_clear(). */
+/* The `sys` of the error for reading an object in an archive storage class. */
+#define STORE_ARCHIVED ENOMEDIUM
+
+/* List all items, or the recent ones. On success, call store_list_clear(). */
 int store_list(struct store *s, struct store_list *out,
                struct err *e) MUST_USE;
 void store_list_clear(struct store_list *l);
@@ -150,9 +159,8 @@ int store_read_tail(struct store *s, const struct store_item *i,
  * Announce files in the order of reading. This does not block.
  *
  * A bucket then downloads several files at once. From the first call on, it
- * also keeps up to 32 MiB of downloads in memory, which is why the daemon does
- * not call this. store_list() and store_stat() always ask the server, and later
- * reads are at least as new as their results. */
+ * also keeps up to 32 MiB of downloads in memory. store_list() and store_stat()
+ * always ask the server, and later reads are at least as new as that. */
 void store_expect(struct store *s, const struct store_item *i, uint64_t head,
                   uint64_t tail);
 /* Copy `fd` into the store. The name appears only after the content has been
@@ -203,6 +211,10 @@ static inline void store_close_at(struct store **s)
 	store_close(*s);
 }
 
+/* Writing `path` has failed with `why`.  If a bucket may have refused that
+ * because the object exists, as after a lost reply, return its size; or -1. */
+int64_t store_locked_size(struct store *s, const char *path,
+                          const struct err *why);
 /* For backends: append a zeroed item. Returns NULL with `e` set if there are
  * too many or memory runs out. */
 struct store_item *store_list_add(struct store_list *l, struct err *e);
