@@ -32,8 +32,14 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 {
 	AUTO_STORE struct store *store = NULL;
 	struct err e = ERR_INIT;
-	int rc = destination_open(&store, p, NULL, &settings_stop, &e);
+	int rc;
 
+	if (!pinned && p->append_only) {
+		warnx("'%s' is append_only, and keeps its pins",
+		      destination_name(p));
+		return;
+	}
+	rc = destination_open(&store, p, NULL, &settings_stop, &e);
 	if (rc == 0)
 		rc = pinned ? pin_copy_add(store, name, &e)
 		            : pin_copy_remove(store, name, &e);
@@ -62,6 +68,17 @@ static bool may_unpin_copies(const char *dir, const char *name)
 	warnx("warning: the copies in the destinations keep their pins: %s",
 	      rc < 0 ? ERR_TEXT(&e) : "the snapshot directory has a pin too");
 	return false;
+}
+
+/* In an append_only destination, a pin outlives the local one anyway. */
+static int detach(const struct settings *s, const struct catalog_entry *en,
+                  struct err *e)
+{
+	struct destination p;
+
+	if (destinations_find(s, s->dest, &p, e) == 0 && p.append_only)
+		return 0;
+	return pin_copy_detach(en->store, en->name, e);
 }
 
 static int report(const char *name, bool pinned, bool json, struct err *e)
@@ -106,8 +123,7 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 		               "snapshot, and is never pruned", en->name);
 	rc = pinned ? store_pin(en->store, en->name, e)
 	            : store_unpin(en->store, en->name, e);
-	if (rc < 0 ||
-	    (s->dest != NULL && pin_copy_detach(en->store, en->name, e) < 0) ||
+	if (rc < 0 || (s->dest != NULL && detach(s, en, e) < 0) ||
 	    report(en->name, pinned, json, e) < 0)
 		return -1;
 	/* An unreachable destination must not block the daemon. */
