@@ -17,6 +17,7 @@ setup_file() {
 setup() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
 	source "$BATS_TEST_DIRNAME/snap.bash"
+	source "$BATS_TEST_DIRNAME/stores.bash"
 	snap_setup
 	snap_to one
 	D=$BATS_TEST_TMPDIR
@@ -35,17 +36,6 @@ teardown() {
 teardown_file() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
 	etcd_teardown
-}
-
-# Put peer/store.py with SCENARIO in front of the store. Sets $peer to its URL.
-start_peer() { # SCENARIO
-	: >"$D/port"
-	python3 "$BATS_TEST_DIRNAME/peer/store.py" "$1" "$store" \
-		>"$D/port" 2>"$D/peer.log" </dev/null 3>&- &
-	snap_register peer $!
-	disown $!
-	until_true test -s "$D/port"
-	peer=http://127.0.0.1:$(<"$D/port")
 }
 
 # Check that the snapshot in the bucket matches the local one.

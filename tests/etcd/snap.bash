@@ -253,11 +253,16 @@ make_locked() {
 
 # Write $D/keys, with temporary credentials for these S3 actions only.
 limit_keys() { # ACTION...
+	assume_policy "$(jq -cn '{Version: "2012-10-17", Statement: [{Effect: "Allow",
+		Action: $ARGS.positional | map("s3:" + .),
+		Resource: ["arn:aws:s3:::*"]}]}' --args "$@")"
+}
+
+# Likewise, with the permissions of an IAM policy.
+assume_policy() { # JSON
 	local policy body
 
-	policy=$(jq -rn '{Version: "2012-10-17", Statement: [{Effect: "Allow",
-		Action: $ARGS.positional | map("s3:" + .),
-		Resource: ["arn:aws:s3:::*"]}]} | tojson | @uri' --args "$@")
+	policy=$(jq -r 'tojson | @uri' <<<"$1")
 	body=$(curl -fsS --retry 5 --user known:secretsecret \
 		--aws-sigv4 aws:amz:us-east-1:sts "$store/" \
 		-d "Action=AssumeRole&Version=2011-06-15&Policy=$policy")

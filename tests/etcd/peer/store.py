@@ -22,6 +22,11 @@ that must be signed and is not.
   moved    redirects to a separate host in the region eu-central-1
   locked   applies the rule of AWS for a bucket with Object Lock: every PUT,
            even an empty one, needs a matching Content-MD5
+  small    rejects bodies of more than 1 MiB, as nginx does by default
+  r2       imitates Cloudflare R2: 401 for a wrong key, no versioning, equal
+           parts, and a firewall that requires a User-Agent
+  gcs      imitates Google Cloud Storage: 404 for deleting a missing object, 411
+           without a Content-Length, no DeleteObjects, and generations
   failing  fails requests whose path matches the pattern in FAILING, with a
            status that is not retried
   denying  prints each request, and denies access if it matches the pattern in
@@ -54,6 +59,7 @@ MOVED = (b"<Error><Code>PermanentRedirect</Code><Message>elsewhere</Message>"
          b"</Error>")
 seen, lock = set(), threading.Lock()
 first_list = []
+objects, part_sizes = set(), {}
 
 
 def plain(match):
@@ -89,6 +95,7 @@ def first(what):
 
 class Peer(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
 
     def log_message(self, *_):
         pass
@@ -159,6 +166,33 @@ class Peer(http.server.BaseHTTPRequestHandler):
             name.startswith(("host", "content-type", "content-md5", "x-amz-"))
             and name not in signed[1].split(";") for name in map(str.lower, self.headers))
 
+    def r2_refusal(self, body):
+        upload = re.search("uploadId=([^&]*)", self.path)
+        if "User-Agent" not in self.headers:
+            return 403, "AccessDenied"
+        if re.search("[?&]version", self.path):
+            return 501, "NotImplemented"
+        if upload and self.command == "PUT":
+            sizes = part_sizes.setdefault(upload[1], [])
+            if sizes and (sizes[-1] != sizes[0] or len(body) > sizes[0]):
+                return 400, "InvalidPart"
+            sizes.append(len(body))
+        return None
+
+    def gcs_refusal(self):
+        key, _, query = self.path.partition("?")
+        if self.command in ("PUT", "POST"):
+            if "Content-Length" not in self.headers:
+                return 411, "MissingContentLength"
+            if query.startswith("delete"):
+                return 400, "InvalidArgument"
+            objects.add(key)
+        if self.command == "DELETE":
+            if key not in objects:
+                return 404, "NoSuchKey"
+            objects.discard(key)
+        return None
+
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         joins = self.command == "POST" and "uploadId=" in self.path
@@ -202,7 +236,17 @@ class Peer(http.server.BaseHTTPRequestHandler):
             return self.refuse(200, "InternalError")
         if SCENARIO == "halting" and joins and first("join"):
             return self.break_off()
+        if SCENARIO == "small" and len(body) > 1 << 20:
+            return self.answer(413, b"<html>Request Entity Too Large</html>")
+        if SCENARIO == "r2" and (refusal := self.r2_refusal(body)):
+            return self.refuse(*refusal)
+        if SCENARIO == "gcs" and (refusal := self.gcs_refusal()):
+            return self.refuse(*refusal)
         got, data = self.pass_on(body)
+        if SCENARIO == "r2" and got.status == 403:
+            return self.refuse(401, "Unauthorized")
+        if SCENARIO == "gcs" and "versions=" in self.path:
+            data = data.replace(b"VersionId>", b"Generation>")
         if SCENARIO == "mute" and joins:
             first("join")
             return self.break_off()
