@@ -27,6 +27,7 @@ struct capture_state {
 	_Atomic uint64_t db_bytes;
 	_Atomic unsigned connections;   /* how often it began to follow etcd */
 	_Atomic uint64_t revision;      /* the last revision on disk */
+	_Atomic uint64_t row_bytes;     /* recorded since the daemon started */
 	_Atomic uint64_t gaps;          /* chains that could not be resumed */
 	/* Everything that etcd had committed by this time (monotonic clock) is
 	 * on disk. It is 0 before the first write. */

@@ -15,7 +15,6 @@ enum {
 	LATE_MS = 2000,                 /* checkpoints are about 500 ms apart */
 	SECTION_BYTES = 4 << 20,        /* uncompressed */
 	FILE_MS = CHANGELOG_RETENTION_FILE_S * 1000,
-	FILE_BYTES = 64 << 20,
 };
 
 static int begin_file(struct recorder *r, uint64_t after, struct err *e)
@@ -155,7 +154,7 @@ int recorder_flush(struct recorder *r, bool force, struct err *e)
 		r->task->state->attempts = 0;
 		r->checkpoint.revision = 0;
 	}
-	if (due && (changelog_writer_size(r->out) >= FILE_BYTES ||
+	if (due && (changelog_writer_is_full(r->out) ||
 	            r->section_ms - r->file_ms >= FILE_MS))
 		return begin_file(r, r->last, e);
 	return 0;
@@ -178,6 +177,7 @@ int recorder_row(struct recorder *r, const struct revision *at,
 	if ((ends_section(r, at) && recorder_flush(r, false, e) < 0) ||
 	    changelog_writer_row(r->out, at, value, len, at_ms, e) < 0)
 		return -1;
+	r->task->state->row_bytes += len;
 	r->last = at->main;
 	r->last_ms = at_ms;
 	if (at->tombstone) {

@@ -117,6 +117,7 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 		catalog_node_print(&en->files, &o);
 		jsonout_u64(&o, "bytes", en->size);
 		jsonout_bool(&o, "early", en->early);
+		jsonout_bool(&o, "extra", en->is_extra);
 		jsonout_bool(&o, "quorum", en->quorum);
 		jsonout_u64(&o, "differentMembers", en->different);
 		jsonout_bool(&o, "pinned", en->pinned);

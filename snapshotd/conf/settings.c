@@ -170,11 +170,17 @@ static const struct cli_opt opts[] = {
 	  .help = "apply the retention rules to named snapshots too, which are "
 	  "otherwise kept" },
 	{ .name = "pitr-window", CLI_FIELD(settings, changes_ms),
-	  .alias = "changes", .similar = "pitr changelog", .dflt = "24h",
+	  .alias = "changes", .similar = "pitr changelog", .dflt = "72h",
 	  .arg = "TIME", .yaml = "pitr_window",
 	  .max = INT64_C(366) * 86400 * 1000, .yaml_alias = "changes.keep",
 	  .help = "record a change log that allows point-in-time recovery this "
-	  "far back; 0 disables it" },
+	  "far back; 0 disables it; the default shrinks to 24h when space is "
+	  "short" },
+	{ .name = "extra-snapshot-after", .yaml = "extra_snapshot_after",
+	  CLI_SIZE_FIELD(settings, extra_after_bytes), .dflt = "auto",
+	  .arg = "SIZE",
+	  .help = "take an extra snapshot after this many bytes of changes, to "
+	  "keep recovery fast; 0 disables that" },
 	{ .name = "reconcile-every", CLI_FIELD(settings, reconcile_ms),
 	  .dflt = "10m", .arg = "TIME", .yaml = "reconcile.every", .min = 1000,
 	  .max = 86400000,
@@ -238,6 +244,7 @@ static void finish(struct cli *cli, void *values)
 	s->cli = cli;
 	s->config_read = cli->file;
 	s->has_jitter = cli_is_given(cli, "jitter");
+	s->is_default_window = !cli_is_given(cli, "pitr-window");
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);

@@ -62,6 +62,8 @@ struct settings {
 	struct retention_rules keep;
 	bool delete_named;              /* prune named snapshots too */
 	int64_t changes_ms;             /* PITR window; 0 disables the log */
+	bool is_default_window;
+	uint64_t extra_after_bytes;     /* see extra_snapshot.h */
 	/* destinations */
 	struct cli_rows dests;          /* of struct destination */
 	int64_t reconcile_ms, read_back_ms;

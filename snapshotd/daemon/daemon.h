@@ -108,6 +108,12 @@ struct daemon {
 		unsigned connections;   /* of the change log, at its start */
 	} snapshot;
 	struct {
+		bool is_next;           /* only an extra snapshot is due */
+		bool was_last;
+		uint64_t row_bytes;     /* recorded before the last attempt */
+		int64_t duration_ms;    /* of that attempt */
+	} extra;
+	struct {
 		/* Of a snapshot that waits for disk space, or 0. */
 		uint64_t needed_bytes;
 		int64_t check_ms, prune_ms;     /* when each is allowed again */

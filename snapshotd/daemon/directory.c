@@ -135,6 +135,8 @@ static int prune(struct daemon *d, struct err *e)
 	const struct prune_plan_input in = {
 		.settings = d->settings, .rules = &d->settings->keep,
 		.list = &repo.list,
+		.lacks_space = d->metrics.space_warning[0] != '\0' ||
+		               d->space.needed_bytes > 0,
 	};
 	uint64_t removed = 0;
 	int rc;

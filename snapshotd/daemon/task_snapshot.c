@@ -1,10 +1,12 @@
 /* task_snapshot.c - take a snapshot when the schedule, a signal, a new change
- * log chain, new recipients or the loss of earlier snapshots requires one. */
+ * log chain, new recipients, the loss of earlier snapshots or the volume of
+ * changes requires one. */
 #include "snapshotd/daemon/daemon.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/schedule/extra_snapshot.h"
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
@@ -193,6 +195,7 @@ static int64_t until_due(struct task *t)
 enum {
 	CHECK_MS = 1000,                /* the shortest time between checks */
 	PRUNE_MS = 60000,
+	EXTRA_ROOM = 6,                 /* snapshots; three cause a warning */
 };
 
 static bool is_blocked(const struct daemon *d)
@@ -217,15 +220,16 @@ static int64_t free_space_watch(struct daemon *d)
 		return waits ? d->space.check_ms - now : TASK_NEVER;
 	d->space.check_ms = now + CHECK_MS;
 	metrics_update_refresh(&d->metrics);
+	/* Pruning usually follows a new snapshot, which may not fit without
+	 * it.  Lack of space never shortens the configured retention. */
+	if ((warning[0] != '\0' || waits) && now >= d->space.prune_ms) {
+		d->space.prune_ms = now + PRUNE_MS;
+		directory_prune(d);
+		metrics_update_refresh(&d->metrics);
+	}
 	if (warning[0] != '\0' && !d->space.warned)
 		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", warning));
 	d->space.warned = warning[0] != '\0';
-	/* Pruning usually follows a new snapshot, which may not fit without
-	 * it.  Lack of space never shortens the retention. */
-	if ((d->space.warned || waits) && now >= d->space.prune_ms) {
-		d->space.prune_ms = now + PRUNE_MS;
-		directory_prune(d);
-	}
 	if (!waits)
 		return TASK_NEVER;
 	return is_blocked(d) ? CHECK_MS : 0;
@@ -246,19 +250,52 @@ static void free_space_note(struct daemon *d,
 	d->space.prune_ms = 0;
 }
 
+/* A replay prefers a verified snapshot, so another unproven one would not help.
+ * A snapshot keeps etcd from reusing pages, which could exceed its quota. */
+static bool is_extra_due(const struct task *t)
+{
+	const struct daemon *d = t->daemon;
+	const struct metrics *m = &d->metrics;
+	const struct extra_snapshot_state s = {
+		.limit_bytes = d->settings->extra_after_bytes,
+		.log_bytes = d->shared->capture.row_bytes - d->extra.row_bytes,
+		.age_ms = clock_monotonic_ms() - t->started_ms,
+		.duration_ms = d->extra.duration_ms,
+		.was_extra = d->extra.was_last,
+		.db_bytes = d->shared->capture.db_bytes,
+	};
+
+	return extra_snapshot_is_due(&s) && d->snapshot.state.failures == 0 &&
+	       d->shared->capture.chains == d->snapshot.chains &&
+	       strcmp(d->dir.newest, m->verified_name) == 0 &&
+	       !database_status_warns(&m->database) &&
+	       m->free_bytes > m->reserve_bytes + m->reserve_bytes / 4 +
+	                       EXTRA_ROOM * m->verified_bytes;
+}
+
 /* A snapshot that was refused for lack of space is taken once it fits. */
 static int64_t until_due_or_fits(struct task *t)
 {
 	const int64_t fits_ms = free_space_watch(t->daemon);
 	const int64_t due_ms = until_due(t);
+	const int64_t ms = fits_ms < due_ms ? fits_ms : due_ms;
 
-	return fits_ms < due_ms ? fits_ms : due_ms;
+	t->daemon->extra.is_next = ms > t->daemon->extra.duration_ms &&
+	                           is_extra_due(t);
+	return t->daemon->extra.is_next ? 0 : ms;
 }
 
 static void started(struct task *t)
 {
 	struct daemon *d = t->daemon;
 
+	d->extra.row_bytes = d->shared->capture.row_bytes;
+	d->extra.was_last = d->extra.is_next;
+	if (d->extra.is_next) {
+		log_say(LOG_INFO_LINE, "snapshot-needed", LOG_TEXT("reason",
+		        "the change log has become slow to replay"));
+		return;
+	}
 	if (d->snapshot.state.failures == 0 && until_needed(d) <= 0) {
 		log_say(LOG_INFO_LINE, "snapshot-needed",
 		        LOG_TEXT("reason", why_needed(d)));
@@ -329,6 +366,9 @@ static void run(const struct task *t, union task_result *result)
 		/* No operator is present to confirm a new cluster. */
 		o.follow_cluster = true;
 		o.full_compare |= d->snapshot.full_compare;
+		o.is_extra = d->extra.is_next;
+		if (o.is_extra)
+			o.follow_cluster = o.full_compare = false;
 		if (repository_save(s, &o, &r, &out->err) == 0)
 			fill(out, &r);
 	}
@@ -389,6 +429,21 @@ static void update_metrics(struct metrics *m,
 	STR_COPY(m->verified_name, r->file);
 }
 
+/* A failure loses no backup, so it is neither retried nor unhealthy. */
+static void finish_extra(struct task *t, const struct task_snapshot_result *r)
+{
+	struct daemon *d = t->daemon;
+
+	if (!r->ok) {
+		task_log_error(t, LOG_WARN_LINE, "extra-failed", &r->err);
+		return;
+	}
+	log_result(r, d->extra.duration_ms);
+	update_metrics(&d->metrics, r, d->extra.duration_ms);
+	free_space_note(d, r);
+	directory_update(d, r->verdict == VERDICT_VERIFIED, false);
+}
+
 static void finish(struct task *t, union task_result *result)
 {
 	struct task_snapshot_result *r = &result->snapshot;
@@ -398,6 +453,11 @@ static void finish(struct task *t, union task_result *result)
 	unsigned chains = d->shared->capture.chains;
 
 	log_warnings(r->warnings);
+	d->extra.duration_ms = ms;
+	if (d->extra.was_last) {
+		finish_extra(t, r);
+		return;
+	}
 	log_result(r, ms);
 	update_metrics(&d->metrics, r, ms);
 	free_space_note(d, r);

@@ -211,6 +211,8 @@ int64_t metrics_update_newest(const struct catalog *list)
 	                                                NULL);
 	int64_t now = metrics_update_now().wall;
 
+	while (en != NULL && en->is_extra)
+		en = catalog_newest(list, CATALOG_INTACT, en);
 	/* Tolerate a little clock skew, but no date far in the future. */
 	if (en == NULL || recency_is_future(en->taken, now))
 		return 0;

@@ -12,7 +12,8 @@ enum { WRITTEN_S = 300 };
 
 static bool is_base(const struct retention_entry *en)
 {
-	return en->keep && !en->foreign && en->verdict == VERDICT_VERIFIED;
+	return en->keep && !en->foreign && !en->is_extra &&
+	       en->verdict == VERDICT_VERIFIED;
 }
 
 /* Return true if no snapshot after `before` has been pruned, or if unproven
@@ -322,8 +323,9 @@ static bool has_expired(const struct expiry *x, const struct catalog_entry *en)
 	if (!name_parse_changelog(en->name, &n) ||
 	    reach_of(x, en, &n) >= x->latest_end)
 		return false;
-	/* A file that still exists locally would be uploaded again. */
-	if (s->local != NULL && catalog_find(s->local, en->name) != NULL)
+	/* A file that still exists locally could be uploaded again. */
+	if (s->local != NULL && !x->plan->lacks_space &&
+	    catalog_find(s->local, en->name) != NULL)
 		return false;
 	if (store_stat(x->store, en->name, &it, &why) == 0 &&
 	    changelog_index_head(x->store, &it, &head, &why) == 0) {
@@ -362,13 +364,15 @@ static int remove_expired(const struct expiry *x, uint64_t *out_removed,
 }
 
 static int begin(struct expiry *x, const struct settings *s,
-                 const struct prune_plan *plan, struct err *e)
+                 const struct prune_plan *plan, bool lacks_space, struct err *e)
 {
 	*x = (struct expiry){
 		.plan = plan, .scope = &plan->scope,
 		.keep_s = s->changes_ms / 1000,
 		.own_end = INT64_MIN, .latest_end = INT64_MIN,
 	};
+	if (lacks_space && s->is_default_window)
+		x->keep_s = PRUNE_PLAN_WINDOW_S;
 	return plan->scope.own != NULL ? find_ends(x, e) : 0;
 }
 
@@ -377,7 +381,7 @@ int changelog_retention_own_end(const struct settings *s,
                                 struct err *e)
 {
 	struct expiry x;
-	const int rc = begin(&x, s, plan, e);
+	const int rc = begin(&x, s, plan, true, e);
 
 	if (rc == 0)
 		*out = x.own_end;
@@ -390,7 +394,7 @@ int changelog_retention_remove(const struct settings *s, struct store *store,
                                uint64_t *out_removed, struct err *e)
 {
 	struct expiry x;
-	int rc = begin(&x, s, plan, e);
+	int rc = begin(&x, s, plan, plan->lacks_space, e);
 
 	x.store = store;
 	if (rc == 0 && plan->scope.own != NULL)

@@ -199,7 +199,8 @@ const struct catalog_entry *node_backup_newest(const struct catalog *list,
 	do
 		en = catalog_newest(list, CATALOG_USABLE, en);
 	while (en != NULL &&
-	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
+	       (en->is_extra ||
+	        strncmp(en->node, node, sizeof(en->node) - 1) != 0));
 	return en;
 }
 

@@ -17,7 +17,7 @@ int node_backup_read(const struct settings *s, struct node_collect *out,
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e) MUST_USE;
 /* Return the newest intact snapshot that `node` took, or NULL.  Other nodes may
- * share the directory. */
+ * share the directory.  Extra snapshots do not count: few are copied. */
 const struct catalog_entry *node_backup_newest(const struct catalog *list,
                                                const char *node);
 /* While this node's newest snapshot has the current files, record them if they

@@ -10,6 +10,8 @@
 #include "cluster/rebuild/node_working.h"
 #include "util/base/clock.h"
 
+enum { EXTRAS = 4, HOUR_S = 3600 };
+
 const char *prune_plan_exemption(const struct settings *s,
                                  const struct prune_scope *scope, size_t i)
 {
@@ -24,16 +26,21 @@ static void add_entry(struct prune_plan *plan,
 		in->local != NULL ? catalog_find(in->local, en->name) : NULL;
 	const char *spared = prune_plan_exemption(in->settings, &plan->scope,
 	                                          i);
+	bool is_extra;
 
 	if (spared == NULL && plan->scope.own == NULL)
 		spared = "this node has no intact snapshot of its current "
 		         "timeline here";
+	/* A damaged or diverged one is evidence, like any other snapshot. */
+	is_extra = spared == NULL && en->is_extra && catalog_is_usable(en);
+	if (is_extra)
+		spared = "extra, to shorten the replay of the change log";
 	plan->entries[plan->count++] = (struct retention_entry){
 		.name = en->name, .time = en->taken, .stored = en->mtime,
 		.node = en->node, .revision = en->revision, .size = en->size,
 		.foreign = !en->ours, .verdict = en->verdict, .spared = spared,
 		.unreadable = !en->ours && en->kind == CATALOG_UNREADABLE,
-		.is_deferred = catalog_is_deferred(en),
+		.is_deferred = catalog_is_deferred(en), .is_extra = is_extra,
 		.pinned = en->pinned || (original != NULL && original->pinned),
 	};
 }
@@ -186,6 +193,70 @@ static int confirm_time(struct prune_plan *plan,
 	return 0;
 }
 
+/* Keep a snapshot that the rules delete, or delete one that they keep. */
+static void overrule(struct prune_plan *plan, struct retention_entry *r,
+                     const char *reason)
+{
+	r->keep = !r->keep;
+	STR_COPY(r->reason, reason);
+	plan->sum.kept = r->keep ? plan->sum.kept + 1 : plan->sum.kept - 1;
+	plan->sum.deleted = plan->count - plan->sum.kept;
+	plan->sum.kept_bytes += r->keep ? r->size : -r->size;
+	plan->sum.deleted_bytes -= r->keep ? r->size : -r->size;
+}
+
+/* Most accidents are recent, so keep the newest extra snapshots, and one for
+ * each hour of the last day.  None goes without a verified successor. */
+static void expire_extras(struct prune_plan *plan, int64_t window_s)
+{
+	uint64_t verified = 0;          /* the highest such revision */
+	int64_t hour = 0;
+	unsigned kept = 0;
+
+	if (window_s > PRUNE_PLAN_WINDOW_S)
+		window_s = PRUNE_PLAN_WINDOW_S;
+	for (size_t i = plan->count; i-- > 0; ) {
+		struct retention_entry *r = &plan->entries[i];
+
+		if (r->is_extra && !r->pinned && r->revision <= verified &&
+		    (plan->lacks_space || plan->now - r->time > window_s ||
+		     (kept >= EXTRAS && r->time / HOUR_S == hour)))
+			overrule(plan, r, "extra, and replaced by a newer one");
+		if (r->keep && r->is_extra) {
+			kept++;
+			hour = r->time / HOUR_S;
+		}
+		if (r->keep && (r->is_extra || r->spared == NULL) &&
+		    r->verdict == VERDICT_VERIFIED && r->revision > verified)
+			verified = r->revision;
+	}
+}
+
+/* The default window is as long as the default retention, so the snapshot that
+ * it is replayed from has just expired. */
+static void keep_window_base(struct prune_plan *plan, int64_t window_s)
+{
+	const struct catalog *list = plan->scope.list;
+	const int64_t since = plan->now - window_s;
+	struct retention_entry *base = NULL;
+	struct name n;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		struct retention_entry *r = &plan->entries[i];
+
+		if (r->spared == NULL && r->verdict == VERDICT_VERIFIED &&
+		    r->time <= since && since - r->time <= plan->pause_s)
+			base = r;
+	}
+	for (size_t i = 0; base != NULL && !base->keep && i < list->count; i++)
+		if (name_parse_changelog(list->entries[i].name, &n) &&
+		    n.revision <= base->revision + 1) {
+			overrule(plan, base, "starts the recovery window");
+			/* Another node may already have pruned its copy. */
+			base->is_doubtful = true;
+		}
+}
+
 /* A bad edit may show only at a restart, long after the retention period. */
 static void keep_working_files(struct prune_plan *plan, const char *dir)
 {
@@ -197,21 +268,19 @@ static void keep_working_files(struct prune_plan *plan, const char *dir)
 	for (size_t i = 0; i < plan->count; i++) {
 		struct retention_entry *r = &plan->entries[i];
 
-		if (r->keep || strcmp(r->name, w.snapshot) != 0)
-			continue;
-		r->keep = true;
-		STR_COPY(r->reason, "has the node files that last worked");
-		plan->sum.kept++;
-		plan->sum.deleted--;
-		plan->sum.kept_bytes += r->size;
-		plan->sum.deleted_bytes -= r->size;
+		if (!r->keep && strcmp(r->name, w.snapshot) == 0)
+			overrule(plan, r,
+			         "has the node files that last worked");
 	}
 }
 
 int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
                     struct err *e)
 {
+	const struct settings *s = in->settings;
+
 	*out = (struct prune_plan)PRUNE_PLAN_INIT;
+	out->lacks_space = in->lacks_space;
 	if (prune_scope_find(&out->scope, in->list, in->local, e) < 0)
 		return -1;
 	out->entries = calloc(in->list->count + 1, sizeof(*out->entries));
@@ -225,9 +294,13 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	    retention_plan(out->entries, out->count, in->rules, out->now,
 	                   &out->sum, e) < 0)
 		return -1;
+	expire_extras(out, s->changes_ms / 1000);
+	if (s->is_default_window && !in->lacks_space &&
+	    in->rules->age_ms >= s->changes_ms)
+		keep_window_base(out, s->changes_ms / 1000);
 	/* In a destination, the other nodes would delete it again. */
 	if (in->local == NULL)
-		keep_working_files(out, in->settings->dir);
+		keep_working_files(out, s->dir);
 	return 0;
 }
 

@@ -11,6 +11,8 @@
 #include "backup/retention/retention.h"
 #include "snapshotd/conf/settings.h"
 
+enum { PRUNE_PLAN_WINDOW_S = 24 * 3600 };
+
 struct prune_plan {
 	struct prune_scope scope;
 	struct retention_entry *entries;        /* oldest first */
@@ -18,6 +20,7 @@ struct prune_plan {
 	struct retention_sum sum;
 	int64_t now;                            /* the confirmed time */
 	int64_t pause_s;                        /* see retention_clock */
+	bool lacks_space;
 };
 #define PRUNE_PLAN_INIT { .scope = PRUNE_SCOPE_INIT }
 
@@ -27,6 +30,9 @@ struct prune_plan_input {
 	const struct catalog *list, *local;     /* as in prune_scope */
 	int64_t now;                            /* 0: read the clock */
 	bool trusts_clock;                      /* it needs no confirmation */
+	/* Also give up what nobody has asked for: extra snapshots, and the part
+	 * of the default recovery window beyond PRUNE_PLAN_WINDOW_S. */
+	bool lacks_space;
 };
 
 /* Return why entry `i` of the scope's list is exempt from retention, or

@@ -9,6 +9,7 @@
 
 #include "backup/archive/name.h"
 #include "backup/catalog/lineage.h"
+#include "backup/schedule/extra_snapshot.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/reserve.h"
 #include "snapshotd/repository/changelog_retention.h"
@@ -200,7 +201,8 @@ static bool stays_local(const struct upload *w, const struct catalog_entry *en)
 
 	for (const struct catalog_entry *newer = en + 1;
 	     newer < w->local.entries + w->local.count; newer++)
-		if (newer->ours && catalog_is_snapshot(newer))
+		if (newer->ours && !newer->is_extra &&
+		    catalog_is_snapshot(newer))
 			return node_backup_is_withheld(w->s, w->from, en->name,
 			                               &ignored) == 1;
 	return false;
@@ -228,7 +230,10 @@ static bool belongs_there(const struct upload *w, const struct timelines *t,
 		t->items[en - w->local.entries].timeline;
 
 	if (!en->is_former && !en->restored)
-		return true;
+		return !en->is_extra || en->pinned ||
+		       (!w->dest->append_only &&
+		        extra_snapshot_is_worth_copying(en, &w->local,
+		                                        &w->remote));
 	if (en->is_former &&
 	    (lineage_replaced(t, one, current) == TIMELINES_UNRELATED ||
 	     !is_own_cluster(w, one, current)))
@@ -336,7 +341,9 @@ static int copy_missing(struct upload *w, struct err *e)
 		if (upload_find(&w->remote, en->name) != NULL ||
 		    !prune_plan_wants_copy(&w->plan, &w->remote, en))
 			continue;
-		if (copy_or_repair(w, en, &one) == 0)
+		/* The destination is complete without an extra snapshot. */
+		if (copy_or_repair(w, en, &one) == 0 ||
+		    (en->is_extra && !en->pinned))
 			continue;
 		if (rc == 0)
 			*e = one;

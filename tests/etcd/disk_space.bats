@@ -155,3 +155,33 @@ reserve_is() { # TEXT [DIRECTORY]
 	[[ $output == *"up to $((100 << 20)) are needed"* ]]
 	no_parts "$host/snapshots"
 }
+
+@test "an extra snapshot displaces none, stays local, and gives way first" {
+	local extra
+
+	printf '%s\n' "reserve: 100MiB" "retention: {count: 1, age: 0, at_least: 1}" \
+		"extra_snapshot_after: 1KiB" "reconcile: {every: 1s}" \
+		"destinations: [{url: $D/other}]" >config.yml
+	extras() { "$lifeboat" snapshot list --dir "$1" --json | jq -c 'map(.extra | values)'; }
+	saved() { [ "$(extras "$folder")" = "$1" ]; }
+	snap_run daemon --config "$D/config.yml" --creation 1d --listen 127.0.0.1:0
+	until_true logged verdict=verified
+	etcd_put_noise one big 2000
+	until_true logged 'snapshot-needed.*slow to replay'
+	until_true saved '[false,true]'
+	extra=$("$lifeboat" snapshot list --dir "$folder" -q | tail -n 1)
+	etcd_put_noise one big 2000
+	etcd_ctl_at one put /extra value
+	until_true "$lifeboat" get latest /extra -o raw --dir "$D/other"
+	run -0 "$lifeboat" get latest /extra -o raw --dir "$folder"
+	[[ $output == *"$extra"*value ]]
+	until_true logged changes-proven
+	until_true curl -sf "$(metrics_url)/healthz"
+	[ "$(extras "$D/other")" = '[false]' ]
+
+	kill -USR1 "$daemon"
+	until_true saved '[true,false]'
+	resize 120m
+	until_true saved '[false]'
+	[ "$("$lifeboat" get latest /extra -o raw --dir "$folder")" = value ]
+}

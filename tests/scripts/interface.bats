@@ -96,11 +96,12 @@ has_interface_of() { # RELEASE OPTION-COUNT
 	run -6 "$bin/lifeboat-provision" cert list --dry-run=false --service all
 }
 
-# Only the default of `reserve` has changed: the earlier one could fill etcd's disk.
-# `reconcile` is new.
+# The earlier default of `reserve` could fill etcd's disk, and the default window was
+# shorter.  `extra_snapshot_after` and `reconcile` are new.
 released_settings() {
-	sed -e 's/^reserve: 67108864$/reserve: auto/' \
-		-e '30a reconcile:\n  every: 10m\n  read_back: 1d' "$released/print-config.yml"
+	sed -e 's/^reserve: 67108864$/reserve: auto/' -e '30s/1d/3d/' \
+		-e '30a extra_snapshot_after: auto\nreconcile:\n  every: 10m\n  read_back: 1d' \
+		"$released/print-config.yml"
 }
 
 @test "released configurations are read, and print the same keys" {
@@ -110,7 +111,7 @@ released_settings() {
 	"$bin/lifeboat-snapshotd" run --print-config --config printed |
 		diff printed -
 	"$bin/lifeboat-snapshotd" run --print-config --config empty.yml \
-		--reserve 64MiB >defaults
+		--reserve 64MiB --pitr-window 24h >defaults
 	"$bin/lifeboat-snapshotd" run --print-config \
 		--config "$released/every-key.yml" | diff defaults -
 	sed 's/^# \(- at\|  \)/\1/' "$released/every-key.yml" >places.yml

@@ -77,6 +77,7 @@ struct manifest {
 	char *started, *finished;       /* RFC 3339 */
 	uint64_t duration_ms;
 	enum manifest_trigger trigger;
+	bool is_extra;                  /* see extra_snapshot.h */
 	/* The age public keys of an encrypted archive, if they are known. */
 	char *recipients[MANIFEST_RECIPIENTS];
 	size_t recipient_count;

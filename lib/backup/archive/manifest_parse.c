@@ -288,6 +288,7 @@ static int parse_rest(struct manifest *m, const struct json *j, struct err *e)
 
 	if (word(j, "verdict", verdicts, VERDICTS_PUBLISHED, &verdict, e) < 0 ||
 	    word(j, "trigger", triggers, COUNT(triggers), &trigger, e) < 0 ||
+	    json_opt_bool(j, "extra", &m->is_extra, e) < 0 ||
 	    json_opt_bool(j, "rescue.lostData", &m->rescue_lost_data, e) < 0 ||
 	    u32(j, "hashKv.hash", &m->hash, e) < 0 ||
 	    json_get_str(j, "database.statusHash", &hex, e) < 0)

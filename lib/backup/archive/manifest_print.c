@@ -15,6 +15,8 @@ static void print_head(struct jsonout *o, const struct manifest *m)
 	jsonout_str(o, "name", m->name);
 	jsonout_str(o, "verdict", verdict_word(m->verdict));
 	jsonout_str(o, "trigger", triggers[m->trigger]);
+	if (m->is_extra)
+		jsonout_bool(o, "extra", true);
 	jsonout_str(o, "lifeboat", m->lifeboat);
 	jsonout_str(o, "host", m->host);
 	jsonout_str(o, "node", m->node);

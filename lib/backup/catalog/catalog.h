@@ -88,6 +88,7 @@ struct catalog_entry {
 	bool quorum;                    /* a quorum of members confirms it */
 	unsigned different;             /* members that held different data */
 	bool pinned;
+	bool is_extra;                  /* see extra_snapshot.h */
 	bool excluded;                  /* this command has failed to read it */
 	enum err_cause cause;           /* of CATALOG_UNREADABLE */
 	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */

@@ -99,6 +99,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	en->cluster_id = m->cluster_id;
 	en->verdict = m->verdict;
 	en->early = manifest_is_deferred(m);
+	en->is_extra = m->is_extra;
 	en->quorum = consistency_is_quorum(consistency_count(m, MANIFEST_EQUAL),
 	                                   m->member_count);
 	en->different = consistency_count(m, MANIFEST_DIFFERENT);

@@ -20,6 +20,7 @@
 
 enum {
 	LEVEL = 3,
+	FILE_BYTES = 64 << 20, UNPACKED_BYTES = 256 << 20,
 	/* Leave room for the authentication tag. */
 	SECTION_MAX = CHANGELOG_FORMAT_SECTION + CHANGELOG_FORMAT_PAYLOAD_MAX -
 	              AGE_CRYPT_TAG,
@@ -31,7 +32,7 @@ enum {
 struct changelog_writer {
 	int fd;
 	char name[NAME_SIZE];
-	uint64_t size;                  /* bytes up to the last section */
+	uint64_t size, unpacked;        /* bytes up to the last section */
 	struct zstd_stream_out *z;
 	/* The pending section: space for its header, and the payload compressed
 	 * so far. It is kept after a failed write, for a retry. */
@@ -340,6 +341,7 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 	if (append(c, at, b->len, e) < 0)
 		return -1;
 	c->late = false;
+	c->unpacked += s.records_len;
 	c->written = s.last;
 	c->written_crc = s.revision_crc;
 	c->section_ms = c->row_ms = s.time_ms;
@@ -354,6 +356,11 @@ const char *changelog_writer_name(const struct changelog_writer *c)
 uint64_t changelog_writer_size(const struct changelog_writer *c)
 {
 	return c->size;
+}
+
+bool changelog_writer_is_full(const struct changelog_writer *c)
+{
+	return c->size >= FILE_BYTES || c->unpacked >= UNPACKED_BYTES;
 }
 
 uint64_t changelog_writer_revision(const struct changelog_writer *c,

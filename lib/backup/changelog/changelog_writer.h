@@ -60,6 +60,8 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 /* Return the file name, and the file size up to the last section. */
 const char *changelog_writer_name(const struct changelog_writer *c);
 uint64_t changelog_writer_size(const struct changelog_writer *c);
+/* Should a new file begin?  A reader decompresses a file from its start. */
+bool changelog_writer_is_full(const struct changelog_writer *c);
 /* Return the last written revision and the CRC32C of its rows
  * (changelog_format_crc()). After a restart, they are compared with etcd's data
  * at that revision. */

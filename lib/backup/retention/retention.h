@@ -85,6 +85,7 @@ struct retention_entry {
 	enum verdict verdict;
 	bool is_deferred;       /* see catalog_is_deferred() */
 	bool pinned;
+	bool is_extra;          /* `spared`, but the caller lets it expire */
 	const char *spared;     /* why it is exempt, or NULL */
 	uint64_t size;
 	/* Set by retention_plan(). */

@@ -48,6 +48,7 @@ struct take_options {
 	int level;                      /* zstd compression level */
 	bool one_thread;                /* compress without a worker thread */
 	enum manifest_trigger trigger;
+	bool is_extra;                  /* see extra_snapshot.h */
 	bool allow_lower_revision;      /* accept a revision below `previous` */
 	bool new_cluster;               /* accept another cluster ID */
 	bool follow_cluster;            /* accept both, with a warning, if a

@@ -130,6 +130,7 @@ static void describe(struct take_run *t)
 	manifest_set(m, &m->node, t->o->node);
 	manifest_set(m, &m->lifeboat, LIFEBOAT_VERSION);
 	m->trigger = t->o->trigger;
+	m->is_extra = t->o->is_extra;
 	m->cluster_id = t->status.cluster_id;
 	m->member_id = t->balanced ? 0 : t->status.member_id;
 	manifest_set(m, &m->member_name, member_name(t));

@@ -22,7 +22,8 @@
 	X(timeline_differs) X(revision) X(revision_crc) X(kube_uid_crc) \
 	X(raft_index) X(keys) X(hash) X(hash_compact_revision) X(image_bytes) \
 	X(ours) X(verdict) X(compared) X(sidecar_size) X(early) X(quorum) \
-	X(different) X(pinned) X(recipients.encrypted) X(recipients.crc)
+	X(different) X(pinned) X(recipients.encrypted) X(recipients.crc) \
+	X(is_extra)
 #define EXTENT_NUMBERS(X) \
 	X(last) X(last_crc) X(end_ms) X(complete_ms) X(unpacked) X(size) \
 	X(rest) X(damaged)

@@ -131,9 +131,8 @@ static void check_duration(const struct validator *j, const char *key)
 		report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));
 }
 
-static void check_reserve(const struct validator *j)
+static void check_size(const struct validator *j, const char *key)
 {
-	static const char key[] = "services.etcd.reserve";
 	struct err e = ERR_INIT;
 	uint64_t bytes;
 
@@ -191,7 +190,8 @@ static void check_snapshots(const struct validator *j)
 	check_duration(j, "services.etcd.retention");
 	check_duration(j, "services.etcd.drill");
 	check_duration(j, name_in_file(j, "services.etcd.pitr_window"));
-	check_reserve(j);
+	check_size(j, "services.etcd.reserve");
+	check_size(j, "services.etcd.extra_snapshot_after");
 	check_recipients(j);
 
 	if (!config_bool(j->c, "services.etcd.snapshot"))

@@ -249,6 +249,8 @@ static void write_keys(const struct node_files_render *t, struct buf *out)
 void node_files_render_snapshotd(const struct node_files_render *t,
                                  struct buf *out)
 {
+	static const char extra[] = "services.etcd.extra_snapshot_after";
+
 	buf_printf(out, "# Made from the cluster.yml, which is the place to "
 	           "change it.\n"
 	           "endpoints: \"https://%s:2379\"\n", t->node->internal);
@@ -265,6 +267,9 @@ void node_files_render_snapshotd(const struct node_files_render *t,
 	if (config_find(t->c, "services.etcd.reserve") != NULL)
 		yamlout_line(out, "reserve",
 		             config_text(t->c, "services.etcd.reserve"));
+	if (config_find(t->c, extra) != NULL)
+		yamlout_line(out, "extra_snapshot_after",
+		             config_text(t->c, extra));
 	if (config_bool(t->c, "services.etcd.low_priority"))
 		buf_puts(out, "gentle: true\n");
 	/* The comment names the image, so that an etcd upgrade changes the file

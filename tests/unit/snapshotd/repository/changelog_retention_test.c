@@ -110,21 +110,27 @@ static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
 	return en;
 }
 
-/* Prune a snapshot directory whose window starts from revision 200, 30 hours
- * ago. Return true if a log with these times and this start is deleted. */
+static struct settings settings = {
+	.interval_hours = 12, .changes_ms = 24 * H * 1000,
+};
+static bool lacks_space;
+
+/* Prune a snapshot directory in which a window of a day starts from revision
+ * 200, 30 hours ago. Return true if a log with these times and this start is
+ * deleted. */
 static bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 {
 	struct catalog_entry all[] = {
 		{ .kind = CATALOG_HELPER, .mtime = NOW - written_ago },
-		snapshot(42 * H, 100), snapshot(30 * H, 200), snapshot(0, 300),
+		snapshot(80 * H, 50), snapshot(42 * H, 100),
+		snapshot(30 * H, 200), snapshot(0, 300),
 	};
-	const struct settings s = {
-		.interval_hours = 12, .changes_ms = 24 * H * 1000,
-	};
+	const struct settings s = settings;
 	const struct prune_plan_input in = {
 		.settings = &s, .trusts_clock = true,
-		.rules = &(struct retention_rules){ .count = 3 },
-		.list = &(struct catalog){ all, 4 }, .now = NOW,
+		.rules = &(struct retention_rules){ .age_ms = 72 * H * 1000 },
+		.list = &(struct catalog){ all, 5 }, .now = NOW,
+		.lacks_space = lacks_space,
 	};
 	unsigned char head[CHANGELOG_FORMAT_HEAD];
 	const struct store_bytes bytes = { .data = head, .len = sizeof(head) };
@@ -160,6 +166,21 @@ static void slow_clock_does_not_expire_logs(void **state)
 	assert_true(is_pruned(36 * H, 35 * H, 200));
 }
 
+static void only_the_default_window_gives_way(void **state)
+{
+	(void)state;
+	settings.changes_ms = 72 * H * 1000;
+	settings.is_default_window = true;
+	/* The expired snapshot that starts the window is kept. */
+	assert_false(is_pruned(80 * H, 79 * H, 49));
+	lacks_space = true;
+	assert_true(is_pruned(80 * H, 79 * H, 48));
+	assert_true(is_pruned(40 * H, 39 * H, 110));
+	assert_false(is_pruned(30 * H, 29 * H, 200));
+	settings.is_default_window = false;
+	assert_false(is_pruned(40 * H, 39 * H, 111));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -170,6 +191,9 @@ int main(void)
 		cmocka_unit_test(keeps_all_without_a_snapshot),
 		cmocka_unit_test_setup_teardown(slow_clock_does_not_expire_logs,
 		                                tempdir_make, tempdir_remove),
+		cmocka_unit_test_setup_teardown(
+			only_the_default_window_gives_way, tempdir_make,
+			tempdir_remove),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

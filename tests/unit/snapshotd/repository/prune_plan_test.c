@@ -33,12 +33,13 @@ static struct catalog_entry originals[FILES_MAX];
 static size_t original_count;
 static struct retention_rules rules;
 static int64_t now;
-static bool is_lost;
+static bool is_lost, is_extra, lacks_space;
 
 static int setup(void **state)
 {
 	(void)state;
 	bucket.count = original_count = 0;
+	is_extra = lacks_space = false;
 	now = START;
 	rules = (struct retention_rules){
 		.age_ms = 3 * DAY * 1000, .at_least = 3,
@@ -48,11 +49,13 @@ static int setup(void **state)
 
 static void prune(struct catalog_entry *own)
 {
-	const struct settings s = { .interval_hours = 12 };
+	const struct settings s = {
+		.interval_hours = 12, .changes_ms = 3 * DAY * 1000,
+	};
 	const struct catalog local = { .entries = own, .count = 1 };
 	const struct prune_plan_input in = {
 		.settings = &s, .rules = &rules, .list = &bucket,
-		.local = &local, .now = own->taken,
+		.local = &local, .now = own->taken, .lacks_space = lacks_space,
 	};
 	struct prune_plan plan;
 	struct err e = ERR_INIT;
@@ -88,7 +91,7 @@ static void take(struct cluster *c, unsigned node)
 		.timeline = { c->series + node, 1 }, .origin = c->origin,
 		.taken = time + c->skew_s[node], .mtime = time,
 		.revision = c->revision, .raft_index = c->revision + 9,
-		.keys = c->revision,
+		.keys = c->revision, .is_extra = is_extra,
 	};
 
 	(void)snprintf(en.node, sizeof(en.node), "m%u", node);
@@ -422,11 +425,49 @@ static void snapshots_of_one_second_are_pruned_together(void **state)
 	}
 }
 
+static size_t count_files(bool extra)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < bucket.count; i++)
+		n += files[i].is_extra == extra;
+	return n;
+}
+
+static void take_extras(struct cluster *c, unsigned count)
+{
+	for (is_extra = true; count > 0; count--) {
+		now += HOUR / 6;
+		take(c, 0);
+	}
+	is_extra = false;
+}
+
+static void extra_snapshots_expire_and_displace_none(void **state)
+{
+	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
+
+	(void)state;
+	rules = (struct retention_rules){ .count = 2, .hourly = 2 };
+	run_rounds(&c, 3);
+	take_extras(&c, 65);
+	assert_int_equal(count_files(false), 2 * NODES);
+	assert_int_equal(count_files(true), 4 + 10);
+	files[bucket.count - 2].pinned = lacks_space = true;
+	take_extras(&c, 1);
+	assert_int_equal(count_files(false), 2 * NODES);
+	assert_int_equal(count_files(true), 2);
+	lacks_space = false;
+	run_rounds(&c, 3);
+	assert_int_equal(count_files(true), 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 	const struct CMUnitTest tests[] = {
 		TEST(rules_count_rounds),
+		TEST(extra_snapshots_expire_and_displace_none),
 		TEST(lost_cluster_is_kept_after_it_is_outgrown),
 		TEST(node_that_missed_the_loss_deletes_nothing),
 		TEST(loss_is_reported_until_it_is_accepted),
