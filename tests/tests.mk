@@ -34,6 +34,10 @@ $(BUILD)/$(TAKE_TEST): private ALL_LDFLAGS += $(TAKE_WRAPS)
 $(BUILD)/tests/unit/cluster/hosts/transport_choice_test: \
 	private ALL_LDFLAGS += -Wl,--wrap=host_probe_run
 
+# retry_test.c replaces the clock.
+$(BUILD)/tests/unit/util/net/retry_test: \
+	private ALL_LDFLAGS += -Wl,--wrap=clock_monotonic_ms,--wrap=clock_pause
+
 # kubelet_test.c replaces the host of the on-host helper.
 KUBELET_TEST := $(BUILD)/tests/unit/agent/node/kubelet_test
 $(KUBELET_TEST): $(KUBELET_TEST).o $(BUILD)/agent/node/kubelet.o $(LIB)

@@ -44,6 +44,12 @@ static const struct cli_opt opts[] = {
 	{ .name = "machine-role",
 	  CLI_FIELD(install_flags, destination.machine_role),
 	  .help = "let the daemon use the IAM role of its cloud instance" },
+	{ .name = "proxy", CLI_FIELD(install_flags, destination.proxy),
+	  .arg = "URL", .help = "let the daemon reach the object store through "
+	  "this proxy, such as http://[USER@]HOST:PORT, or 'off'" },
+	{ .name = "proxy-password-file",
+	  CLI_PATH_FIELD(install_flags, destination.proxy_password_file),
+	  .arg = "FILE", .help = "file with the proxy user's password" },
 	{ .name = "generate-key", CLI_PATH_FIELD(install_flags, key_file),
 	  .arg = "FILE",
 	  .help = "encrypt to the age key in this file, and create the file if "

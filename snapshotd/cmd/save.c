@@ -23,6 +23,7 @@
 #include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/cli/cli.h"
+#include "util/cli/cli_hint.h"
 #include "util/files/file.h"
 #include "util/process/child.h"
 
@@ -31,7 +32,7 @@ struct save_flags {
 	char *name;
 	int64_t wait_compare_ms;
 	bool allow_lower_revision, new_cluster, accept_reset, without_leader;
-	bool json;
+	bool copy_only, json;
 };
 
 static const struct cli_opt opts[] = {
@@ -43,6 +44,10 @@ static const struct cli_opt opts[] = {
 	  .help = "copy the snapshot to these destinations instead of all "
 	  "configured ones: names from snapshotd.yml, directories, "
 	  "ssh://host/path or s3://bucket/prefix; '' copies it nowhere" },
+	{ .name = "copy-only", CLI_FIELD(save_flags, copy_only),
+	  .excludes = "json wait-compare accept-reset",
+	  .help = "take no snapshot, but copy the existing one with this name "
+	  "to the destinations that lack it" },
 	{ .name = "wait-compare", CLI_FIELD(save_flags, wait_compare_ms),
 	  .alias = "wait-proof", .arg = "TIME", .max = INT64_C(86400) * 1000,
 	  .help = "wait this long for etcd's next compactions if the members "
@@ -162,6 +167,54 @@ static void warn_about_copies(const struct settings *s)
 		warnx("warning: %s", escape_name(all.list[i], text));
 	strvec_clear(&all);
 	free(words);
+}
+
+/* Set the file name and the revision of a snapshot that can be copied. */
+static int find_existing(const struct settings *s, const char *name,
+                         struct take_result *r, struct err *e)
+{
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	const struct catalog_entry *en;
+
+	if (name == NULL || (s->to != NULL ? !s->to[0] : s->dests.count == 0))
+		return err_set(e, ERR_USAGE, "--copy-only requires a snapshot "
+		               "name and a destination");
+	if (repository_open(&repo, s, e) < 0)
+		return -1;
+	en = catalog_find(&repo.list, name);
+	if (en == NULL || !en->ours || en->verdict == VERDICT_DAMAGED)
+		return err_set(e, ERR_MISSING, "'%s' has no intact snapshot "
+		               "'%s'", s->dir, name);
+	str_copy_upto(r->file, sizeof(r->file), en->name, strlen(en->name));
+	r->manifest.revision = en->revision;
+	return 0;
+}
+
+static int copy_existing(const struct save_flags *f)
+{
+	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
+	struct err e = ERR_INIT;
+
+	if (find_existing(&f->settings, f->name, &r, &e) < 0)
+		return cli_fail(&e);
+	warn_about_copies(&f->settings);
+	return copy_to_destinations(&f->settings, &r, &e) ? cli_fail(&e) : 0;
+}
+
+static void hint_copy(const struct settings *s, const char *name, struct err *e)
+{
+	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
+	AUTO(buf_close) struct buf options = BUF_INIT(BUF_MAX_LINE);
+	struct err no_hint = ERR_INIT;
+
+	if (cli_own_option(s->cli, "copy-only") == NULL ||
+	    find_existing(s, name, &r, &no_hint) < 0)
+		return;
+	cli_hint_option(&options, "name", r.file);
+	cli_hint_repeat(s->cli, 0, "config dir to node-files", &options);
+	if (!options.failed)
+		(void)err_hint(e, "to copy the existing snapshot, run 'lifeboat"
+		               " snapshot save --copy-only%s'", options.data);
 }
 
 /* ---- the snapshot ---- */
@@ -382,8 +435,12 @@ static int cmd_save(struct cli *cli)
 		priority_lowest();
 	if (s->quiet)
 		progress_disable();
+	if (f->copy_only)
+		return copy_existing(f);
 	if (etcd_flags_password(&s->etcd, &password, &e) == 0)
 		rc = save(f, password.data, &r, &e);
+	if (rc < 0 && e.kind == ERR_REFUSED)
+		hint_copy(s, f->name, &e);
 	if (rc == 0) {
 		differs =
 			consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0;
@@ -395,8 +452,10 @@ static int cmd_save(struct cli *cli)
 		else
 			report(s, &r);
 	}
-	if (rc == 0)
-		rc = copy_to_destinations(s, &r, &e);
+	/* A name conflict would only happen again. */
+	if (rc == 0 && (rc = copy_to_destinations(s, &r, &e)) < 0 &&
+	    (e.kind != ERR_REFUSED || e.cause != ERR_CAUSE_OTHER))
+		hint_copy(s, r.file, &e);
 	if (rc == 0 && !f->json)
 		rc = wait_for_check(f, &r, &differs, &e);
 	if (rc == 0 && differs)

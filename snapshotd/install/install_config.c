@@ -269,6 +269,24 @@ static bool is_current(const char *path, bool is_ca, const struct buf *wanted)
 }
 
 /* The user's own file may have other readers, so it is never replaced. */
+static int add_file(struct install_config *c, const struct cli_opt *o,
+                    const char *suffix, const struct buf *text, struct err *e)
+{
+	const mode_t mode = text == &c->request->ca ? 0644 : 0600;
+	const char *name = destination_name(row_of(c));
+	char id[DIGEST_HEX + 1], path[80];
+
+	if (text->len == 0)
+		return set_column(c, o, NULL, e);
+	if (digest_of_hex(name, strlen(name), id, e) < 0)
+		return -1;
+	(void)snprintf(path, sizeof(path), "/etc/lifeboat/s3-%.8s%s", id,
+	               suffix);
+	if (replace_file(c->plan, path, mode, text, e) < 0)
+		return -1;
+	return set_column(c, o, path, e);
+}
+
 static int set_file(struct install_config *c, const struct cli_opt *o,
                     struct err *e)
 {
@@ -276,20 +294,10 @@ static int set_file(struct install_config *c, const struct cli_opt *o,
 	const struct buf *text = is_ca ? &c->request->ca
 	                               : &c->request->credentials;
 	const struct destination *p = row_of(c);
-	const char *name = destination_name(p);
-	char id[DIGEST_HEX + 1], path[80];
 
-	if (text->len == 0)
-		return set_column(c, o, NULL, e);
-	if (is_current(is_ca ? p->ca : p->keys, is_ca, text))
+	if (text->len > 0 && is_current(is_ca ? p->ca : p->keys, is_ca, text))
 		return 0;
-	if (digest_of_hex(name, strlen(name), id, e) < 0)
-		return -1;
-	(void)snprintf(path, sizeof(path), "/etc/lifeboat/s3-%.8s%s", id,
-	               is_ca ? "-ca.pem" : ".keys");
-	if (replace_file(c->plan, path, is_ca ? 0644 : 0600, text, e) < 0)
-		return -1;
-	return set_column(c, o, path, e);
+	return add_file(c, o, is_ca ? "-ca.pem" : ".keys", text, e);
 }
 
 /* The connection is replaced as a whole, so that the daemon writes to the
@@ -309,6 +317,10 @@ static int edit_destination(struct install_config *c, struct err *e)
 
 		if (cli_has_word("ca credentials_file", o->yaml))
 			rc = set_file(c, o, e);
+		else if (strcmp(o->yaml, "proxy_password_file") == 0 &&
+		         strvec_get(keys, "proxy") != NULL)
+			rc = add_file(c, o, "-proxy.password",
+			              &c->request->proxy_password, e);
 		else if (value != NULL ||
 		         cli_has_word("endpoint region", o->yaml))
 			rc = set_column(c, o, value, e);

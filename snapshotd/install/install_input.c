@@ -12,7 +12,7 @@
 #include "util/files/file.h"
 
 #define BUCKET_OPTIONS "s3-endpoint s3-endpoint-ca region credentials-file " \
-                       "machine-role"
+                       "machine-role proxy proxy-password-file"
 
 static int read_request(struct daemon_request *r, struct err *e)
 {
@@ -37,6 +37,10 @@ static struct destination override(struct destination p,
 		p.keys = given->keys;
 		p.machine_role = given->machine_role;
 	}
+	if (given->proxy != NULL)
+		p.proxy = given->proxy;
+	if (given->proxy != NULL || given->proxy_password_file != NULL)
+		p.proxy_password_file = given->proxy_password_file;
 	return p;
 }
 

@@ -86,6 +86,9 @@ static void add_access(struct summary *m, const struct daemon_request *r,
 	add_file(m, "AWS_CA_BUNDLE=", "the CA of the S3 service",
 	         strvec_get(keys, "ca"));
 	add_credentials(m, r, uses_config);
+	if (strvec_get(keys, "proxy") != NULL)
+		strvec_add(&m->list, "HTTPS_PROXY, on a machine that cannot "
+		           "reach the bucket directly");
 }
 
 static void add_keys(struct summary *m, const struct daemon_request *r,

@@ -56,12 +56,18 @@ static int check_access(const struct destination *p,
                         const struct install_plan *plan, struct err *e)
 {
 	struct memfile ca = MEMFILE_INIT, keys = MEMFILE_INIT;
+	struct memfile password = MEMFILE_INIT;
+	char off[] = PROXY_OFF;
 	struct destination planned = *p;
 	struct err warning = ERR_INIT;
 	struct store *store = NULL;
 	int rc = -1;
 
+	/* The service does not see the proxy variables of this command. */
+	if (p->proxy == NULL)
+		planned.proxy = off;
 	if (preview(plan, &planned.ca, &ca, e) == 0 &&
+	    preview(plan, &planned.proxy_password_file, &password, e) == 0 &&
 	    preview(plan, &planned.keys, &keys, e) == 0 &&
 	    destination_open(&store, &planned, NULL, &settings_stop, e) == 0)
 		rc = store_check_access(store, !p->append_only, &warning, e);
@@ -71,6 +77,11 @@ static int check_access(const struct destination *p,
 	store_close(store);
 	end_preview(&keys, p->keys, e);
 	end_preview(&ca, p->ca, e);
+	end_preview(&password, p->proxy_password_file, e);
+	if (rc < 0 && wait_can_cure(e) && p->proxy == NULL &&
+	    store_url_is_bucket(p->at))
+		return err_hint(e, "if the host needs a proxy, give it to "
+		                "'lifeboat daemon install' with --proxy");
 	return rc;
 }
 

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
-#include "util/net/http.h"
 
 #define NODE "{node}"
 #define BOM "\xef\xbb\xbf"
@@ -165,9 +165,22 @@ static int post_with_retries(struct http *http, const char *url,
 	return 0;
 }
 
+/* A host that needs a proxy for a bucket probably needs it for pings too. */
+static struct proxy find_proxy(const struct settings *s)
+{
+	struct proxy p = { .url = NULL };
+
+	for (size_t i = 0; i < s->dests.count; i++)
+		if (p.url == NULL || !proxy_is_url(p.url))
+			p = destination_proxy(destinations_at(s, i));
+	p.is_optional = true;
+	return p;
+}
+
 int ping_send(const struct settings *s, const struct health *h, struct err *e)
 {
 	const struct http_options o = { .name = "the ping service" };
+	const struct proxy proxy = find_proxy(s);
 	struct buf url = BUF_INIT(BUF_MAX_LINE);
 	struct http *http = NULL;
 	char body[sizeof(h->why) + 300], node[256];
@@ -177,7 +190,7 @@ int ping_send(const struct settings *s, const struct health *h, struct err *e)
 	               settings_node(s, node), h->ok ? "ok" : "failing",
 	               h->why);
 	if (ping_url(s, h->ok, &url, e) == 0)
-		http = http_new(&o, e);
+		http = proxy_new_client(&proxy, url.data, o, e);
 	if (http != NULL)
 		rc = post_with_retries(http, url.data, body, e);
 	http_free(http);

@@ -16,7 +16,7 @@ bool ping_is_enabled(const struct settings *s);
  * "{node}" is replaced.  Fails with ERR_USAGE if the URL is invalid. */
 int ping_url(const struct settings *s, bool ok, struct buf *out,
              struct err *e) MUST_USE;
-/* Send one ping.  Blocks for at most WAIT_WEB, including retries. */
+/* Send one ping.  Blocks for at most WAIT_WEB on each route, with retries. */
 int ping_send(const struct settings *s, const struct health *h,
               struct err *e) MUST_USE;
 /* Report the outcome of `snapshot save`: its `failure`, or if that is NULL, the

@@ -107,7 +107,9 @@ static int add_configuration(const struct settings *s, const char *root,
 			return -1;
 	for (size_t i = 0; i < s->dests.count; i++)
 		if (add_named(root, dests[i].ca, out, e) < 0 ||
-		    (encrypted && add_named(root, dests[i].keys, out, e) < 0))
+		    (encrypted && add_named(root, dests[i].keys, out, e) < 0) ||
+		    (encrypted &&
+		     add_named(root, dests[i].proxy_password_file, out, e) < 0))
 			return -1;
 	return 0;
 }

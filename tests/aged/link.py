@@ -14,8 +14,11 @@ A request is whatever a client sends between two responses.
   lose=N         deliver every Nth request, but reset the connection when the
                  server responds
   stall=N        keep the connection open and silent from every Nth request on
+  busy=N         respond to every Nth request with HTTP 503 and "Retry-After: 20"
   match=REGEX    count only the requests whose first packet matches
   times=N        stop after N faults
+  outage_mb=N    after every N MB, reset all connections that carry data for the
+  outage_ms=N    next N ms; PLAN_FILE.bytes then counts the bytes in both directions
 """
 import re
 import socket
@@ -26,13 +29,14 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-FAULTS = ('cut', 'lose', 'stall')
+FAULTS = ('cut', 'lose', 'stall', 'busy')
+BUSY = b'HTTP/1.1 503 -\r\nRetry-After: 20\r\nContent-Length: 0\r\nConnection: close\r\n\r\n'
 
 
 class Plan:
     def __init__(self, path):
         self.path, self.text, self.settings = Path(path), '', {}
-        self.requests = self.faults = 0
+        self.requests = self.faults = self.bytes = self.down_until = 0
         self.idle_at = {'up': 0, 'down': 0}
         self.lock = threading.Lock()
 
@@ -44,7 +48,7 @@ class Plan:
         with suppress(FileNotFoundError):
             text = self.path.read_text()
         if text != self.text:
-            self.text, self.requests, self.faults = text, 0, 0
+            self.text, self.requests, self.faults, self.bytes = text, 0, 0, 0
             self.settings = dict(word.split('=', 1) for word in text.split())
 
     def fault_for(self, request):
@@ -61,6 +65,20 @@ class Plan:
                     print(fault, self.requests, flush=True)
                     return fault
         return None
+
+    def is_down(self, size):
+        """Count the bytes, unless there is an outage."""
+        with self.lock:
+            if not (every := self.number('outage_mb') * 10**6):
+                return False
+            if time.monotonic() < self.down_until:
+                return True
+            self.bytes += size
+            Path(f'{self.path}.bytes').write_text(f'{self.bytes}\n')
+            if self.bytes % every < size:
+                self.down_until = time.monotonic() + self.number('outage_ms') / 1000
+                print('outage', self.bytes, flush=True)
+            return False
 
     def throttle(self, direction, size):
         if rate := self.number('rate_kb'):
@@ -82,14 +100,21 @@ class Connection:
                 self.has_response = False
                 time.sleep(self.plan.number('latency_ms') / 1000)
                 self.fault = self.plan.fault_for(data)
+            if self.plan.is_down(len(data)):
+                self.fault = 'cut'
             if self.fault == 'cut':
                 return
-            if self.fault != 'stall':
+            if self.fault == 'busy':
+                self.client.sendall(BUSY)
+            elif self.fault != 'stall':
                 self.plan.throttle('up', len(data))
                 self.server.sendall(data)
 
     def download(self):
         while (data := self.server.recv(65536)) and self.fault != 'lose':
+            if self.plan.is_down(len(data)):
+                self.fault = 'cut'
+                return
             if not self.fault:
                 self.plan.throttle('down', len(data))
                 self.has_response = True

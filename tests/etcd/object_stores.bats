@@ -50,7 +50,7 @@ matches_local() { # NAME
 @test "a copy succeeds although the store is busy or loses a response" {
 	long "it waits for many retries"
 	start_minio
-	for each in busy late lost halting mute cut locked; do
+	for each in busy late lost halting cut locked; do
 		start_peer $each
 		AWS_ENDPOINT_URL=$peer save --name $each --to s3://bucket
 		[ "$status" -eq 0 ]
@@ -60,6 +60,13 @@ matches_local() { # NAME
 		matches_local $each
 	done
 	snap_need_preload
+	start_peer mute
+	save --name mute
+	AWS_ENDPOINT_URL=$peer run -0 faketime -f '+0 x10' "${restore%-restore}" \
+		snapshot save mute --copy-only --dir "$folder" --to s3://bucket
+	grep "played for" "$D/peer.log"
+	etcd_kill peer
+	matches_local mute
 	start_peer silent
 	# Speed up the clock, so that the timeout expires sooner.
 	AWS_ENDPOINT_URL=$peer run -0 faketime -f '+0 x40' \

@@ -422,6 +422,23 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	false
 }
 
+@test "a page of keys may take longer than a call's timeout" {
+	long "a slow link"
+	start
+	put /app/b good
+	etcd_put_noise live /app/large 700000
+	back_up
+	ctl del /app/b
+	url=$(etcd_url live)
+	echo rate_kb=100 >plan
+	"$etcd_root/tests/aged/link.py" "${url#*//}" plan >link.log 3>&- &
+	snap_register link $!
+	disown $!
+	until_true test -s link.log
+	lifeboat undelete first /app/ --apply --yes --endpoints "http://127.0.0.1:$(<link.log)"
+	[ "$(ctl get /app/b --print-value-only)" = good ]
+}
+
 @test "a second run finishes after a kill" {
 	long
 	start

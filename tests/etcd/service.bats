@@ -11,10 +11,10 @@ setup() {
 }
 
 # Run FUNCTION on a kubeadm node that has only a downloaded ./lifeboat.
-on_node() { # FUNCTION
+on_node() { # FUNCTION [TAR ARGUMENT...]
 	tar -c -C "$etcd_root/${BUILD:-build}" lifeboat \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
-		-C "$etcd_root" tests/etcd/pages.sh docs share/systemd |
+		-C "$etcd_root" tests/etcd/pages.sh docs share/systemd "${@:2}" |
 		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
 			$(declare -f node_up expect state "$1"); node_up; $1"
 }
@@ -179,6 +179,39 @@ settings() {
 
 @test "a second run adds encryption and destinations, and keeps other settings" {
 	on_node settings
+}
+
+behind_proxy() {
+	local all=(./lifeboat daemon install --destination s3://bucket --generate-key key
+		--s3-endpoint http://127.0.0.1:9000)
+
+	mkdir -p store/bucket
+	./rclone serve s3 --addr 127.0.0.1:9000 --auth-key known,longsecret store </dev/null &>store.log &
+	printf '%s\n' 'Port 3128' 'Listen 127.0.0.1' 'BasicAuth me hunter2' >proxy.conf
+	tinyproxy -d -c proxy.conf </dev/null &>proxy.log &
+	hosts_retry grep -q 'Starting s3' store.log
+	hosts_retry grep -q Accepting proxy.log
+	(umask 077 && echo hunter2 >password)
+	export AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=longsecret
+	expect 1 'HTTP 407' "${all[@]}" --proxy http://127.0.0.1:3128
+	expect 0 copied "${all[@]}" --proxy http://me@127.0.0.1:3128 --proxy-password-file password
+	[[ $out$(cat $config $unit) != *hunter2* ]]
+	grep 'PUT .*\.age ' proxy.log
+	[ "$(stat -c %a /etc/lifeboat/*-proxy.password)" = 600 ]
+	# A rebuild takes the password from the snapshot.
+	age -d -i key "$(compgen -G 'store/bucket/*.age' | tail -n 1)" |
+		tar --zstd -xO node-files.tar | tar -t | grep proxy.password
+	rm password
+	expect 0 'keeping the configuration' "${all[@]}"
+	kill $!
+	expect 0 copied "${all[@]}" --proxy off
+}
+
+@test "the service gets the proxy and its password, and keeps them until told otherwise" {
+	long "three installations"
+	command -v tinyproxy || skip "tinyproxy is not installed"
+	bin=$("$etcd_root/scripts/object-store" --list) || skip "there is no rclone"
+	on_node behind_proxy -h -C "$bin" rclone
 }
 
 slow_etcd() {

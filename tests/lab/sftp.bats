@@ -147,8 +147,9 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 			sleep 0.0$i; pkill -KILL sftp-server" 3>&- &
 		save --name "killed-$i" --to "$destination"
 		wait $!
+		[ "$status" -eq 0 ]
 	done
-	remote 'ls -A' | grep 'killed.*part$'
+	[[ $(remote 'ls -A') != *.part* ]]
 	remote 'sha256sum -- *.tar.zst' >sums
 	(cd own && sha256sum -c ../sums)
 }

@@ -132,8 +132,8 @@ int aws_role_for_token(struct buf *out, const struct aws_role_sts *at,
 
 	if (file == NULL || role == NULL)
 		return 0;
-	http = http_new(&o, e);
 	set_sts_url(at, url);
+	http = proxy_new_client(&at->proxy, url, o, e);
 	rc = http == NULL ? -1 : set_form(&form, role, file, e);
 	if (rc == 0)
 		rc = exchange(http, url, &form, at->stop, &g, e);

@@ -8,11 +8,13 @@
 #include <signal.h>
 
 #include "util/base/buf.h"
+#include "util/net/proxy.h"
 
 /* How to reach the Security Token Service (STS). */
 struct aws_role_sts {
 	const char *endpoint;           /* of the object store, or NULL */
 	const char *region, *ca_file;   /* or NULL */
+	struct proxy proxy;
 	const volatile sig_atomic_t *stop;
 };
 

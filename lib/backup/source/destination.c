@@ -45,6 +45,14 @@ const struct cli_opt destination_options[] = {
 	  .yaml = "machine_role",
 	  .help = "get S3 credentials from the IAM role of this cloud "
 	  "instance" },
+	{ .name = "proxy", .similar = "https_proxy http_proxy",
+	  .type = CLI_TEXT, .offset = OF(proxy), .yaml = "proxy",
+	  .help = "reach the object store through this proxy, such as "
+	  "http://[USER@]HOST:PORT; 'off' ignores HTTPS_PROXY too" },
+	{ .name = "proxy-password-file", .type = CLI_PATH,
+	  .offset = OF(proxy_password_file), .yaml = "proxy_password_file",
+	  .help = "file with the proxy user's password, readable only by its "
+	  "owner" },
 	{ .name = "addressing", .type = CLI_CHOICE, .offset = OF(addressing),
 	  .dflt = "auto", .yaml = "addressing", .choices = addressings,
 	  .help = "whether S3 requests name the bucket in the path or in "
@@ -81,16 +89,27 @@ const char *destination_name(const struct destination *p)
 	return p->name != NULL ? p->name : p->at;
 }
 
+struct proxy destination_proxy(const struct destination *p)
+{
+	return (struct proxy){
+		.url = p->proxy, .password_file = p->proxy_password_file,
+	};
+}
+
 int destination_check(const struct destination *p, struct err *e)
 {
 	const struct s3_sse sse = { p->sse, p->sse_kms_key_id };
+	const struct proxy proxy = destination_proxy(p);
 
 	if (store_url_check(p->at, e) < 0 || s3_sse_check(&sse, e) < 0)
 		return -1;
 	if (p->sse != NULL && !store_url_is_bucket(p->at))
 		return err_set(e, ERR_USAGE, "'sse' applies only to S3; set "
 		               "'recipients' to encrypt other copies");
-	return 0;
+	if (p->proxy != NULL && !store_url_is_bucket(p->at))
+		return err_set(e, ERR_USAGE, "'proxy' applies only to object "
+		               "stores; for SFTP, use ssh's ProxyJump");
+	return proxy_check(&proxy, e);
 }
 
 int destination_open(struct store **out, const struct destination *p,
@@ -100,7 +119,7 @@ int destination_open(struct store **out, const struct destination *p,
 	const struct store_url a = {
 		.at = p->at, .endpoint = p->endpoint, .region = p->region,
 		.ca_file = p->ca, .keys_file = p->keys,
-		.machine_role = p->machine_role,
+		.machine_role = p->machine_role, .proxy = destination_proxy(p),
 		.versions_at_ms = p->versions_at_ms,
 		.style = (enum s3_style)p->addressing, .notes = notes,
 		.sse = { p->sse, p->sse_kms_key_id },

@@ -8,6 +8,7 @@
 #include "backup/retention/retention.h"
 #include "backup/store/store.h"
 #include "util/cli/cli.h"
+#include "util/net/proxy.h"
 
 #define DESTINATION_KEY "destinations"
 #define DESTINATION_KEY_ALIAS "places"
@@ -17,6 +18,7 @@ struct destination {
 	char *at;                       /* URL or directory */
 	char *endpoint, *region, *ca, *keys;
 	char *sse, *sse_kms_key_id;     /* see s3_sse.h */
+	char *proxy, *proxy_password_file;
 	int addressing;
 	struct retention_rules keep;    /* if empty, the directory's rules */
 	int64_t changes_ms;             /* upload interval; 0: automatic */
@@ -29,6 +31,7 @@ extern const struct cli_opt destination_options[];
 
 /* Return the name used in logs, in metrics and with --destination. */
 const char *destination_name(const struct destination *p);
+struct proxy destination_proxy(const struct destination *p);
 /* Check the settings without connecting.  Fails with ERR_USAGE. */
 int destination_check(const struct destination *p, struct err *e) MUST_USE;
 /* Open the destination. `notes` is the local directory in which S3 multipart

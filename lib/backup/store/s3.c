@@ -14,17 +14,21 @@
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
-#include "util/net/http.h"
+#include "util/net/http_errors.h"
 #include "util/net/http_header.h"
+#include "util/net/retry.h"
 
 enum {
-	TRIES = 5, PAUSE_MS = 200,      /* about 3 s of backoff in total */
+	CORRECTIONS_MAX = 4,            /* of the region or the clock */
+	/* A proxy may accept a body at once, and forward it this slowly. */
+	BYTES_PER_MS = 300,
 	SKEW_S = 300,                   /* clock skew that needs correcting */
 };
 
 struct s3 {
 	const struct bucket_protocol *protocol;
 	struct http *http;
+	struct retry retry;
 	struct buf access, secret, token;
 	struct strvec sse;              /* headers for new objects */
 	char bucket[64], region[64];
@@ -104,9 +108,19 @@ static int copy_keys(struct s3 *s, const struct s3_keys *k, struct err *e)
 	       ? -1 : buf_check(&s->token, e);
 }
 
-int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
+static int open_client(struct s3 *s, const struct s3_options *o, struct err *e)
 {
 	const struct http_options http = { .ca_file = o->ca_file };
+	char url[sizeof(s->scheme) + sizeof(s->host)];
+
+	(void)snprintf(url, sizeof(url), "%s%s", s->scheme, s->host);
+	s->retry = (struct retry){ .name = s->name, .stop = o->stop };
+	s->http = proxy_new_client(&o->proxy, url, http, e);
+	return s->http != NULL ? 0 : -1;
+}
+
+int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
+{
 	struct s3 *s;
 
 	if (check_bucket(o->bucket, e) < 0 || s3_sse_check(&o->sse, e) < 0)
@@ -122,10 +136,8 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	         o->region[0] == '\0' ? "us-east-1" : o->region);
 	s->sse = (struct strvec)STRVEC_INIT;
 	s3_sse_headers(&o->sse, &s->sse);
-	if (set_address(s, o, e) == 0 && copy_keys(s, &o->keys, e) == 0 &&
-	    strvec_check(&s->sse, e) == 0)
-		s->http = http_new(&http, e);
-	if (s->http == NULL) {
+	if (set_address(s, o, e) < 0 || copy_keys(s, &o->keys, e) < 0 ||
+	    strvec_check(&s->sse, e) < 0 || open_client(s, o, e) < 0) {
 		s3_close(s);
 		return -1;
 	}
@@ -167,6 +179,7 @@ struct attempt {
 	struct buf *text;               /* response body */
 	struct s3_refusal refusal;
 	int64_t date;                   /* server time; 0: unknown */
+	char retry_after[40];           /* seconds, a date or "" */
 	bool truncated;                 /* the response is truncated */
 	struct http_call http;
 	struct buf url;
@@ -179,6 +192,8 @@ static void on_header(void *arg, const char *name, const char *value)
 
 	if (strcmp(name, "date") == 0)
 		t->date = http_header_time(value);
+	if (strcmp(name, "retry-after") == 0)
+		STR_COPY(t->retry_after, value);
 	if (strcmp(name, "x-amz-bucket-region") == 0)
 		STR_COPY(t->refusal.region, value);
 	if (t->c->on_header != NULL)
@@ -263,6 +278,7 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 {
 	const struct s3_call *c = t->c;
+	const unsigned send_ms = (unsigned)(c->body_len / BYTES_PER_MS);
 
 	t->url = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	if (set_up(s, c, &t->url, &t->headers, e) < 0)
@@ -272,8 +288,7 @@ static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 		.headers = (const char *const *)t->headers.list,
 		.body = c->body, .body_len = c->body_len,
 		.on_header = on_header, .on_data = on_data, .arg = t,
-		.idle_ms = c->idle_ms == 0 ? wait_ms(WAIT_BUCKET)
-		                           : c->idle_ms,
+		.idle_ms = retry_silence_ms(&s->retry, c->work_ms + send_ms),
 		.connect_ms = s->hurry ? wait_ms(WAIT_BUCKET_EXTRA) : 0,
 	};
 	return 0;
@@ -291,10 +306,12 @@ static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 {
 	int rc = prepare(s, t, e);
 
-	if (rc == 0) {
+	if (rc == 0)
 		rc = http_run(s->http, &t->http, s->stop, e);
-		s->hurry = s->hurry && rc < 0;
-	}
+	/* An optional store that is busy from the start is not worth a wait. */
+	s->hurry &= rc < 0 ||
+	            http_errors_cause(t->http.status) == ERR_CAUSE_UNAVAILABLE;
+	s->retry.has_responded |= t->http.status != 0 && !s->hurry;
 	t->refusal.status = t->http.status;
 	release(t);
 	return rc;
@@ -359,17 +376,18 @@ static bool adapt(struct s3 *s, const struct attempt *t, enum s3_next next)
 		s->ahead_s = ahead_s;
 		return true;
 	}
-	return next == S3_AGAIN;
+	return false;
 }
 
-/* Sleep with exponential backoff and jitter. */
-static void back_off(unsigned tries)
+static int64_t retry_after_ms(const struct attempt *t)
 {
-	unsigned char random = 128;
-	struct err ignored = ERR_INIT;
+	const int64_t now = t->date != 0 ? t->date : clock_wall_ns() / CLOCK_NS;
+	char *end;
+	const uint32_t seconds = (uint32_t)strtoul(t->retry_after, &end, 10);
 
-	(void)!digest_random(&random, 1, &ignored);
-	clock_pause(((unsigned)PAUSE_MS << tries) * (128U + random) / 256);
+	if (*end == '\0')
+		return seconds * INT64_C(1000);
+	return (http_header_time(t->retry_after) - now) * 1000;
 }
 
 /* Return true if the request succeeded. For a long POST, servers send status
@@ -395,7 +413,7 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 
 	if (c->permission == NULL)
 		c->permission = s->protocol->permission(s, c);
-	for (unsigned i = 0; i < TRIES; i++) {
+	for (unsigned corrections = 0; corrections <= CORRECTIONS_MAX; ) {
 		struct attempt t = {
 			.c = c, .text = c->out == NULL ? &own : c->out,
 			.refusal.permission = c->permission,
@@ -406,21 +424,24 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 		*e = (struct err)ERR_INIT;
 		buf_clear(t.text);
 		if (try_once(s, &t, e) == 0) {
-			if (succeeded(&t))
+			if (succeeded(&t)) {
+				retry_note_progress(&s->retry);
 				return 0;
+			}
 			next = s3_errors_judge(&t.refusal, s->name,
 			                       c->key == NULL ? "" : c->key, e);
 			if (t.truncated)
 				(void)err_set(e, ERR_REMOTE,
 				        "truncated response from '%s'",
 				        s->name);
-		} else if (!wait_can_cure(e) || s->hurry) {
+		} else if (s->hurry) {
 			break;
 		}
-		if (!adapt(s, &t, next) || i + 1 == TRIES)
+		s->retry.after_ms = retry_after_ms(&t);
+		if (adapt(s, &t, next))
+			corrections++;
+		else if (!retry_again(&s->retry, -1, e))
 			break;
-		if (next == S3_AGAIN)
-			back_off(i);
 	}
 	return -1;
 }

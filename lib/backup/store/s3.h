@@ -10,7 +10,7 @@
 
 #include "backup/auth/s3_sign.h"
 #include "backup/store/s3_sse.h"
-#include "util/net/http.h"
+#include "util/net/proxy.h"
 
 enum s3_style {
 	S3_AUTO,                        /* chosen from the endpoint */
@@ -18,8 +18,9 @@ enum s3_style {
 	S3_HOST,                        /* https://bucket.endpoint/key */
 };
 
-/* Request bodies are held in memory so that they can be resent. */
-enum { S3_BODY_MAX = 16 << 20 };
+/* Request bodies are held in memory so that they can be resent.  This is also
+ * the most that an outage makes a transfer repeat. */
+enum { S3_BODY_MAX = 8 << 20 };
 enum { S3_PARALLEL = HTTP_PARALLEL };
 
 struct s3_options {
@@ -28,6 +29,7 @@ struct s3_options {
 	const char *region;             /* NULL: detect it */
 	const char *bucket;
 	const char *ca_file;            /* NULL: the system CAs */
+	struct proxy proxy;
 	enum s3_style style;
 	/* Fail fast, for optional interactive lookups: until the server has
 	 * responded once, make a single attempt with a short timeout. */
@@ -58,7 +60,7 @@ struct s3_call {
 	const struct strvec *headers;   /* "x-amz-meta-a:b"; or NULL */
 	const void *body;
 	size_t body_len;
-	unsigned idle_ms;               /* idle timeout; 0: one minute */
+	unsigned work_ms;               /* see retry_silence_ms() */
 	const char *permission;         /* for hints; NULL: the usual one */
 	/* The response. */
 	struct buf *out;                /* body; NULL: discard it */

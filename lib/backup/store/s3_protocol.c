@@ -2,10 +2,13 @@
 #include <string.h>
 
 #include "backup/store/bucket_protocol.h"
-#include "util/base/wait.h"
 #include "util/net/xml.h"
 
 #define SHA256_HEADER "x-amz-meta-sha256"
+
+/* A server may be silent while it joins the parts.  Each takes about 90 bytes
+ * of the request, and so gets about two seconds. */
+enum { JOIN_MS_PER_BYTE = 20 };
 
 /* The IAM permission that the request needs. */
 static const char *permission_for(const struct s3 *s, const struct s3_call *c)
@@ -44,7 +47,7 @@ static int request(struct bucket_upload *u, const char *method,
 	struct s3_call c = {
 		.method = method, .key = u->key, .query = &q, .headers = &h,
 		.body = body, .body_len = len, .out = out,
-		.idle_ms = wait_ms(WAIT_BUCKET_JOIN),
+		.work_ms = (unsigned)len * JOIN_MS_PER_BYTE,
 		.on_header = on_header, .arg = u,
 	};
 

@@ -61,18 +61,36 @@ static const struct bucket_protocol *protocol(const struct transfer *j)
 	return s3_protocol_of(j->up.s);
 }
 
+/* Return 1 if an identical object exists, 0 if none does, or -1. */
+static int check_existing(const struct transfer *j, struct err *e)
+{
+	struct s3_get_head h;
+
+	if (s3_get_head(j->up.s, j->up.key, &h, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (h.size == j->size && strcmp(h.sha256, j->up.sha256) == 0)
+		return 1;
+	return err_set(e, ERR_REFUSED, "'%s' already contains a different '%s'",
+	               s3_name(j->up.s), j->up.key);
+}
+
 static int upload_small(struct transfer *j, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec h = STRVEC_INIT;
 	struct s3_call c = {
 		.method = "PUT", .key = j->up.key, .headers = &h,
-		.body = j->buffer, .idle_ms = wait_ms(WAIT_BUCKET_JOIN),
+		.body = j->buffer,
 	};
+	struct err why = ERR_INIT;
 
 	strvec_add(&h, "%s:%s", protocol(j)->sha256_header, j->up.sha256);
 	if (strvec_check(&h, e) < 0 || read_chunk(j, 0, &c.body_len, e) < 0)
 		return -1;
-	return s3_call(j->up.s, &c, e);
+	/* After a lost response, a locked bucket refuses the repetition. */
+	if (s3_call(j->up.s, &c, e) < 0 &&
+	    (wait_can_cure(e) || check_existing(j, &why) <= 0))
+		return -1;
+	return 0;
 }
 
 static int upload_part(struct transfer *j, unsigned number, struct err *e)
@@ -92,19 +110,6 @@ static bool abort_upload(struct transfer *j, struct err *e)
 }
 
 /* ---- uploading a file ---- */
-
-/* Return 1 if an identical object exists, 0 if none does, or -1. */
-static int check_existing(const struct transfer *j, struct err *e)
-{
-	struct s3_get_head h;
-
-	if (s3_get_head(j->up.s, j->up.key, &h, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	if (h.size == j->size && strcmp(h.sha256, j->up.sha256) == 0)
-		return 1;
-	return err_set(e, ERR_REFUSED, "'%s' already contains a different '%s'",
-	               s3_name(j->up.s), j->up.key);
-}
 
 /* The response to CompleteMultipartUpload can be lost. A retry then fails or
  * finds no upload, although the object exists. */

@@ -100,7 +100,6 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	struct tempfile t;
 	int rc = tempfile_open(&t, tempfile_dir(), e);
 
-	r.block.max = S3_BODY_MAX;
 	while (rc == 0 && (rc = read_next(s, name, &r, e)) == 0) {
 		rc = tempfile_write(&t, r.at - r.block.len, r.block.data,
 		                    r.block.len, e);

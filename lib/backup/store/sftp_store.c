@@ -10,15 +10,11 @@
 #include "backup/store/local_store.h"
 #include "backup/store/remote_common.h"
 #include "util/base/digest.h"
-#include "util/base/interrupt.h"
-#include "util/base/wait.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/net/sftp_io.h"
 
-enum { DIR_MAX = 1024, PATH_SIZE = DIR_MAX + STORE_NAME_MAX + 64,
-       AT_ONCE = 64 << 20,
-       TRIES = 6, PAUSE_MS = 500 };     /* 31 s, to outlast an sshd restart */
+enum { DIR_MAX = 1024, PATH_SIZE = DIR_MAX + STORE_NAME_MAX + 64 };
 
 struct sftp_store {
 	struct store s;                 /* base struct; must be first */
@@ -70,7 +66,9 @@ static int list_directory(struct store *s, const char *directory,
                           struct store_list *out, struct err *e)
 {
 	char path[PATH_SIZE];
+	const size_t count = out->count;
 	struct sftp_item i;
+	int rc;
 
 	/* OpenSSH omits entries that it cannot stat, so a directory without
 	 * search permission would appear to be empty. */
@@ -78,7 +76,11 @@ static int list_directory(struct store *s, const char *directory,
 	if (sftp_stat(of(s)->sftp, path, &i, e) < 0)
 		return -1;
 	path[strlen(path) - strlen("/.")] = '\0';
-	return sftp_list(of(s)->sftp, path, add, out, e);
+	do {
+		out->count = count;
+		rc = sftp_list(of(s)->sftp, path, add, out, e);
+	} while (sftp_again(of(s)->sftp, rc, e));
+	return rc;
 }
 
 static int item(struct store *s, const char *name, struct store_item *out,
@@ -107,45 +109,6 @@ static int write_chunk(void *arg, uint64_t at, const void *data, size_t len,
 	return tempfile_write(arg, at, data, len, e);
 }
 
-static void back_off(unsigned tries, const struct err *why)
-{
-	struct wait w = wait_begin_ms((int64_t)PAUSE_MS << tries);
-
-	w.what = "the SFTP server";
-	while (*interrupt_flag() == 0 && wait_more_after(&w, why))
-		continue;
-}
-
-/* Download a byte range, reconnecting and resuming if the connection is
- * lost. */
-static int download(struct store *s, const char *name, uint64_t from,
-                    uint64_t to,
-                    int (*take)(void *arg, uint64_t at, const void *data,
-                                size_t len, struct err *e),
-                    void *arg, struct err *e)
-{
-	struct sftp *sftp = of(s)->sftp;
-	unsigned tries = 0;
-	char path[PATH_SIZE];
-
-	set_path(s, name, path);
-	while (from < to) {
-		uint64_t end = to - from < AT_ONCE ? to : from + AT_ONCE;
-
-		if (sftp_io_read(sftp, path, from, end, take, arg, e) == 0) {
-			from = end;
-			tries = 0;
-			continue;
-		}
-		do {
-			if (!wait_can_cure(e) || ++tries == TRIES)
-				return -1;
-			back_off(tries, e);
-		} while (sftp_reconnect(sftp, e) < 0);
-	}
-	return 0;
-}
-
 static int find_size(struct store *s, const char *name, uint64_t *out,
                      struct err *e)
 {
@@ -163,15 +126,18 @@ static int find_size(struct store *s, const char *name, uint64_t *out,
 static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
+	char path[PATH_SIZE];
 	struct tempfile t;
 	uint64_t size = 0;
 	int rc;
 
 	if (find_size(s, name, &size, e) < 0)
 		return -1;
+	set_path(s, name, path);
 	rc = tempfile_open(&t, tempfile_dir(), e);
 	if (rc == 0)
-		rc = download(s, name, 0, size, write_chunk, &t, e);
+		rc = sftp_io_read(of(s)->sftp, path, 0, size, write_chunk, &t,
+		                  e);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
@@ -190,16 +156,19 @@ static int copy_chunk(void *arg, uint64_t at, const void *data, size_t len,
 	return 0;
 }
 
-static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
+static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
                  struct buf *out, struct err *e)
 {
 	struct block b = { .at = from };
+	char path[PATH_SIZE];
 
+	set_path(s, name, path);
 	buf_clear(out);
 	b.data = buf_reserve(out, to - from);
 	if (b.data == NULL)
 		return err_nomem(e);
-	if (download(s, path, from, to, copy_chunk, &b, e) < 0)
+	if (from < to &&
+	    sftp_io_read(of(s)->sftp, path, from, to, copy_chunk, &b, e) < 0)
 		return -1;
 	out->len = to - from;
 	out->data[out->len] = '\0';
@@ -317,6 +286,7 @@ static int set_part(const struct store *s, const char *name,
 static int put(struct store *s, const char *name, int fd, struct err *e)
 {
 	int rc = find_same(s, name, fd, e);
+	const unsigned reconnects = of(s)->sftp->reconnects;
 	struct err why = ERR_INIT;
 	char part[PATH_SIZE];
 
@@ -325,6 +295,10 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	if (set_part(s, name, part, e) < 0)
 		return -1;
 	rc = write_part(s, part, name, fd, e);
+	/* Some servers cannot continue a file, and a crash can lose its end. */
+	if (rc < 0 && of(s)->sftp->reconnects != reconnects &&
+	    e->kind != ERR_STOPPED && sftp_remove(of(s)->sftp, part, &why) == 0)
+		rc = write_part(s, part, name, fd, e);
 	if (rc == 0)
 		sftp_sync(of(s)->sftp, of(s)->path);
 	else    /* Only the temporary file of this call is removed. */

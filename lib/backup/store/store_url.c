@@ -79,11 +79,12 @@ int store_url_resolve(const struct store_url *a,
 		                       "AWS_DEFAULT_REGION"),
 		.ca_file = find_ca_file(a), .style = a->style, .keys = a->keys,
 		.hurry = a->hurry, .sse = a->sse, .stop = stop,
+		.proxy = a->proxy,
 	};
 	const struct aws_keys_from from = {
 		.file = a->keys_file, .machine = a->machine_role,
 		.sts = { .endpoint = o.endpoint, .region = o.region,
-		         .ca_file = o.ca_file, .stop = stop },
+		         .ca_file = o.ca_file, .proxy = o.proxy, .stop = stop },
 	};
 
 	*out = o;

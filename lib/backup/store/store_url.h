@@ -14,6 +14,7 @@
 struct store_url {
 	const char *at;
 	const char *endpoint, *region, *ca_file;
+	struct proxy proxy;
 	struct s3_keys keys;
 	const char *keys_file;          /* in the format of
 	                                 * ~/.aws/credentials */

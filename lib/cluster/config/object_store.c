@@ -32,3 +32,11 @@ struct object_store object_store_of(const struct config *c)
 #undef X
 	};
 }
+
+struct proxy object_store_proxy(const struct object_store *s)
+{
+	return (struct proxy){
+		.url = s->proxy[0] ? s->proxy : NULL, .is_optional = true,
+		.password = s->proxy_password[0] ? s->proxy_password : NULL,
+	};
+}

@@ -6,12 +6,13 @@
 #define CONFIG_OBJECT_STORE_H
 
 #include "cluster/config/config.h"
+#include "util/net/proxy.h"
 
 #define OBJECT_STORE_KEY "services.etcd.backup_config.s3backupconfig"
 
 #define OBJECT_STORE_TEXTS(X) \
 	X(access_key) X(secret_key) X(bucket_name) X(region) X(endpoint) \
-	X(custom_ca) X(folder)
+	X(custom_ca) X(folder) X(proxy) X(proxy_password)
 #define OBJECT_STORE_SWITCHES(X) \
 	X(machine_role) X(snapshots_only)
 
@@ -26,5 +27,7 @@ struct object_store {
 
 /* Command-line options override the file. The strings live as long as `c`. */
 struct object_store object_store_of(const struct config *c);
+/* The hosts' proxy, for use on this machine. */
+struct proxy object_store_proxy(const struct object_store *s);
 
 #endif

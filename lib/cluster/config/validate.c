@@ -165,9 +165,13 @@ static void check_store(const struct validator *j)
 {
 	static const char key[] = OBJECT_STORE_KEY;
 	const struct object_store s = object_store_of(j->c);
+	const struct proxy proxy = object_store_proxy(&s);
+	struct err why = ERR_INIT;
 
 	if (config_find(j->c, key) == NULL)
 		return;
+	if (proxy_check(&proxy, &why) < 0)
+		report(j, DIAG_ERROR, key, "%s", why.text);
 	if (s.endpoint[0] == '\0')
 		report(j, DIAG_ERROR, key, "'endpoint' is missing");
 	if (strncmp(s.endpoint, "http://", 7) == 0)

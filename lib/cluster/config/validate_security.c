@@ -69,5 +69,6 @@ bool validate_security_has_secret(const struct config *c)
 		if (has(c->nodes[i].at, "ssh_key"))
 			return true;
 	return config_text(c, "bastion_host.ssh_key")[0] != '\0' ||
+	       object_store_of(c).proxy_password[0] != '\0' ||
 	       object_store_of(c).secret_key[0] != '\0';
 }

@@ -60,8 +60,7 @@ static int use_certificate(struct kube_client_session *s, const char *cert_file,
                            const char *key_file, struct err *e)
 {
 	const struct kubeconfig_in *k = &s->config;
-	char server[HTTP_ERRORS_ORIGIN_MAX], proxy[HTTP_ERRORS_ORIGIN_MAX] = "";
-	char name[3 * HTTP_ERRORS_ORIGIN_MAX];
+	char name[HTTP_ERRORS_ORIGIN_MAX];
 	const struct http_options o = {
 		.ca_file = path_of(&k->ca), .any_server = k->insecure,
 		.cert_file = cert_file, .key_file = key_file,
@@ -70,11 +69,7 @@ static int use_certificate(struct kube_client_session *s, const char *cert_file,
 	};
 	struct http *http;
 
-	http_errors_origin(k->server, NULL, server, sizeof(server));
-	if (o.proxy != NULL)
-		http_errors_origin(o.proxy, NULL, proxy, sizeof(proxy));
-	(void)snprintf(name, sizeof(name), "%s%s%s", server,
-	               o.proxy != NULL ? " through proxy " : "", proxy);
+	http_errors_origin(k->server, NULL, name, sizeof(name));
 	http = http_new(&o, e);
 	if (http == NULL)
 		return -1;

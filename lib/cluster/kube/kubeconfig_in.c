@@ -20,6 +20,7 @@
 #include "util/formats/yaml.h"
 #include "util/net/http_errors.h"
 #include "util/net/pem.h"
+#include "util/net/proxy.h"
 #include "util/net/url.h"
 
 #define ADMIN_HINT "pass --kubeconfig FILE with a client certificate or a " \
@@ -204,18 +205,8 @@ static int read_proxy(struct kubeconfig_in *k, const struct entry *cluster,
 	if (url[0] == '\0')
 		return 0;
 	buf_puts(&k->proxy, url);
-	/* A path is refused, because it may be the rest of a password with an
-	 * unescaped slash, which messages would then show as the host. */
-	if (!k->proxy.failed && url_is_one_word(url) &&
-	    (str_has_prefix(url, "http://") ||
-	     str_has_prefix(url, "https://") ||
-	     str_has_prefix(url, "socks5://"))) {
-		const char *host = strstr(url, "://") + 3;
-		const char *rest = host + strcspn(host, "/?#");
-
-		if (rest > host && (rest[0] == '\0' || strcmp(rest, "/") == 0))
-			return 0;
-	}
+	if (!k->proxy.failed && proxy_is_url(url))
+		return 0;
 	(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' has an invalid "
 	              "proxy-url", cluster->file);
 	return err_hint(e, "use SCHEME://[USER:PASSWORD@]HOST[:PORT] with the "

@@ -147,6 +147,7 @@ static const struct {
 	{OWN "cluster.yml", NODE_FILES_CLUSTER, true, NULL},
 	{NODE_FILES_S3_CA, NODE_FILES_TEXT, false, node_files_s3_ca},
 	{NODE_FILES_S3_KEYS, NODE_FILES_TEXT, true, node_files_s3_keys},
+	{NODE_FILES_S3_PROXY, NODE_FILES_TEXT, true, node_files_s3_proxy},
 	{DESIRED_GROUPS, NODE_FILES_TEXT, false, node_files_render_groups},
 	{DESIRED_SNAPSHOTD, NODE_FILES_TEXT, false,
 	  node_files_render_snapshotd},

@@ -56,6 +56,11 @@ void node_files_s3_config(const struct node_files_render *t, struct buf *out)
 		buf_puts(out, "    machine_role: true\n");
 	if (s.custom_ca[0] != '\0')
 		buf_puts(out, "    ca: " NODE_FILES_S3_CA "\n");
+	if (s.proxy[0] != '\0')
+		yamlout_line(out, "    proxy", s.proxy);
+	if (s.proxy_password[0] != '\0')
+		buf_puts(out,
+		         "    proxy_password_file: " NODE_FILES_S3_PROXY "\n");
 	if (s.snapshots_only)
 		buf_puts(out, "    snapshots_only: true\n");
 	/* Every etcd host uploads each snapshot, whereas RKE kept one copy. */
@@ -71,6 +76,11 @@ void node_files_s3_keys(const struct node_files_render *t, struct buf *out)
 
 	buf_printf(out, "[default]\naws_access_key_id = %s\n"
 	           "aws_secret_access_key = %s\n", s.access_key, s.secret_key);
+}
+
+void node_files_s3_proxy(const struct node_files_render *t, struct buf *out)
+{
+	buf_printf(out, "%s\n", object_store_of(t->c).proxy_password);
 }
 
 void node_files_s3_ca(const struct node_files_render *t, struct buf *out)
@@ -89,7 +99,7 @@ int node_files_s3_open(struct store **out, const struct config *c,
 	struct memfile f = MEMFILE_INIT;
 	struct store_url a = {
 		.at = at, .endpoint = endpoint, .region = s.region,
-		.hurry = true,
+		.hurry = true, .proxy = object_store_proxy(&s),
 	};
 	int rc = ca[0] == '\0' ? 0 : memfile_open(&f, ca, strlen(ca), e);
 

@@ -9,6 +9,7 @@
 
 #define NODE_FILES_S3_KEYS "/etc/kubernetes/lifeboat/store.keys"
 #define NODE_FILES_S3_CA "/etc/kubernetes/lifeboat/store-ca.pem"
+#define NODE_FILES_S3_PROXY "/etc/kubernetes/lifeboat/proxy.password"
 
 enum { NODE_FILES_S3_ADDRESS = 600 };
 
@@ -25,6 +26,7 @@ int node_files_s3_open(struct store **out, const struct config *c,
 void node_files_s3_config(const struct node_files_render *t, struct buf *out);
 /* Append the credentials file and the CA file that the list refers to. */
 void node_files_s3_keys(const struct node_files_render *t, struct buf *out);
+void node_files_s3_proxy(const struct node_files_render *t, struct buf *out);
 void node_files_s3_ca(const struct node_files_render *t, struct buf *out);
 
 #endif

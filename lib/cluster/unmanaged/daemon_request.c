@@ -47,6 +47,9 @@ static int add_connection(struct daemon_request *r, const struct destination *p,
 		return -1;
 	if (o.ca_file != NULL && pem_read_certs(o.ca_file, "CA", &r->ca, e) < 0)
 		return -1;
+	if (p->proxy_password_file != NULL &&
+	    file_read_secret(p->proxy_password_file, &r->proxy_password, e) < 0)
+		return -1;
 	if (o.ca_file != NULL)
 		strvec_set(&r->destination, "ca", "%s", o.ca_file);
 	if (o.endpoint != NULL)
@@ -153,11 +156,15 @@ void daemon_request_clear(struct daemon_request *r)
 	buf_close(&r->recipients);
 	buf_close(&r->ca);
 	file_wipe(&r->credentials);
+	file_wipe(&r->proxy_password);
 }
 
 /* ---- records of a type, a text and a zero byte, within one build ---- */
 
-enum { RECOVERY = 'r', NEW_KEY = 'n', KEY = 'k', CA = 'a', CREDENTIALS = 'c' };
+enum {
+	RECOVERY = 'r', NEW_KEY = 'n', KEY = 'k', CA = 'a', CREDENTIALS = 'c',
+	PROXY_PASSWORD = 'p',
+};
 
 static void print_record(struct buf *out, char type, const char *text)
 {
@@ -178,6 +185,8 @@ void daemon_request_print(const struct daemon_request *r, struct buf *out)
 		print_record(out, CA, r->ca.data);
 	if (r->credentials.len > 0)
 		print_record(out, CREDENTIALS, r->credentials.data);
+	if (r->proxy_password.len > 0)
+		print_record(out, PROXY_PASSWORD, r->proxy_password.data);
 }
 
 int daemon_request_parse(struct daemon_request *r, const struct buf *text,
@@ -196,10 +205,13 @@ int daemon_request_parse(struct daemon_request *r, const struct buf *text,
 			strvec_add(&r->destination, "%s", value);
 		else if (type == CA || type == CREDENTIALS)
 			buf_puts(type == CA ? &r->ca : &r->credentials, value);
+		else if (type == PROXY_PASSWORD)
+			buf_puts(&r->proxy_password, value);
 		else
 			return err_set(e, ERR_USAGE, "the request is invalid");
 	}
-	if (buf_check(&r->ca, e) < 0 || buf_check(&r->credentials, e) < 0)
+	if (buf_check(&r->ca, e) < 0 || buf_check(&r->credentials, e) < 0 ||
+	    buf_check(&r->proxy_password, e) < 0)
 		return -1;
 	return strvec_check(&r->destination, e);
 }

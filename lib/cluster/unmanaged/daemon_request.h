@@ -24,11 +24,12 @@ struct daemon_request {
 	/* The functions below set the other fields. */
 	struct buf recipients;          /* separated by commas */
 	struct strvec destination;      /* "KEY=VALUE", as in snapshotd.yml */
-	struct buf ca, credentials;     /* the contents of its files */
+	struct buf ca, credentials, proxy_password;     /* its files */
 };
 #define DAEMON_REQUEST_INIT \
 	{ .recipients = BUF_INIT(BUF_MAX_TEXT), .ca = BUF_INIT(BUF_MAX_TEXT), \
-	  .credentials = BUF_INIT(BUF_MAX_TEXT) }
+	  .credentials = BUF_INIT(BUF_MAX_TEXT), \
+	  .proxy_password = BUF_INIT(BUF_MAX_LINE) }
 
 /* Set the destination, with the endpoint, CA and credentials that
  * location_open() uses for `text`: a name, path or URL without a snapshot name.

@@ -292,7 +292,7 @@ static bool login_is_stale(struct attempt *a)
 static unsigned total_ms(const struct etcd_client *c,
                          const struct etcd_client_rpc *rpc)
 {
-	if (rpc->sink != NULL)
+	if (rpc->sink != NULL || rpc->bulk)
 		return 0;
 	if (rpc->total_ms != 0)
 		return rpc->total_ms;
@@ -311,6 +311,8 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
 		.idle_ms = rpc->sink != NULL && !rpc->endless ? c->idle_ms : 0,
 		.total_ms = total_ms(c, rpc) };
 
+	if (rpc->bulk)
+		model.idle_ms = c->call_ms;
 	(void)snprintf(method, sizeof(method), "etcdserverpb.%s", rpc->method);
 	if (pack(rpc->request, &request, &e) < 0) {
 		for (size_t i = 0; i < n; i++) {

@@ -72,7 +72,8 @@ struct etcd_client_rpc {
 	const struct ProtobufCMessage *request;
 	bool idempotent;                /* safe to retry */
 	bool slow;                      /* use slow_ms instead of call_ms */
-	unsigned total_ms;              /* overrides both if non-zero */
+	bool bulk;                      /* call_ms limits only silence */
+	unsigned total_ms;              /* overrides the others if non-zero */
 	/* Receives the bytes of a stream, whose only timeout is idle_ms. */
 	const struct grpc_frame_sink *sink;
 	size_t max;

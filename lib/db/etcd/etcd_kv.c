@@ -97,7 +97,7 @@ out:
 static int walk(struct etcd_client *c, struct walk *w, struct err *e)
 {
 	struct etcd_client_rpc rpc = { .method = "KV/Range",
-		.request = &w->m.base, .idempotent = true };
+		.request = &w->m.base, .idempotent = true, .bulk = true };
 	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 
 	do {

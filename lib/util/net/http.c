@@ -32,6 +32,7 @@ struct http {
 	const char *ca_bundle;  /* used if `id` has no CA; may be NULL */
 	char *ca_file;          /* for `shares_ca`; may be NULL */
 	struct buf proxy;       /* libcurl's form of the URL; may be empty */
+	bool prefers_direct, uses_proxy;
 	struct curl_slist *connect_to;
 	bool stale;             /* a call timed out: see reset_stale_pool() */
 };
@@ -49,6 +50,7 @@ struct transfer {
 	int64_t active_ms;      /* time of the last activity */
 	curl_off_t sent;        /* bytes sent by then */
 	bool done;
+	int proxy_status;       /* see is_proxy_error() */
 	int socket_errno;       /* errno from socket(), or 0 */
 	char detail[CURL_ERROR_SIZE];
 };
@@ -102,6 +104,8 @@ static int keep_route(struct http *h, const struct http_options *o,
 	char rule[HTTP_ERRORS_ORIGIN_MAX];
 
 	h->proxy = (struct buf)BUF_INIT(BUF_MAX_LINE);
+	h->prefers_direct = o->proxy != NULL && o->prefers_direct;
+	h->uses_proxy = o->proxy != NULL && !o->prefers_direct;
 	/* With "socks5", libcurl would resolve host names itself. */
 	if (o->proxy != NULL && str_has_prefix(o->proxy, "socks5:"))
 		buf_printf(&h->proxy, "socks5h%s", strchr(o->proxy, ':'));
@@ -172,6 +176,12 @@ static void origin(const struct transfer *t, char *out, size_t size)
 		(void)snprintf(out, size, "%s", id->name);
 	else
 		http_errors_origin(t->call->url, id->unix_socket, out, size);
+	if (!t->http->uses_proxy)
+		return;
+	(void)snprintf(out + strlen(out), size - strlen(out),
+	               " through proxy ");
+	http_errors_origin(t->http->proxy.data, NULL, out + strlen(out),
+	                   size - strlen(out));
 }
 
 static enum http_errors_what classify(CURLcode code, bool unsent)
@@ -200,7 +210,7 @@ static enum http_errors_what classify(CURLcode code, bool unsent)
 }
 
 /* The checksums of the origins that have responded to any client.  They only
- * select a hint, so a collision does no harm. */
+ * select a hint or save a search for the route, so a collision does no harm. */
 static _Atomic uint32_t responders[64];
 
 static uint32_t origin_checksum(const struct transfer *t)
@@ -225,6 +235,13 @@ static bool has_responded(const struct transfer *t)
 	return responders[sum % COUNT(responders)] == sum;
 }
 
+/* Without TLS, a proxy reports a wrong address with a response of its own. */
+static bool is_proxy_error(const struct transfer *t, int status)
+{
+	return t->http->uses_proxy && str_has_prefix(t->call->url, "http:") &&
+	       (status == 407 || (status >= 500 && !has_responded(t)));
+}
+
 /* Fail if the proxy is the cause. libcurl's message for an invalid proxy is not
  * shown, because it quotes the password. */
 static int check_proxy(const struct transfer *t, CURLcode code,
@@ -233,6 +250,8 @@ static int check_proxy(const struct transfer *t, CURLcode code,
 	long status = 0;
 
 	(void)curl_easy_getinfo(t->easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	if (status == 0)
+		status = t->proxy_status;
 	if (status >= 300) {
 		(void)err_set(e, ERR_REMOTE, "%s: the proxy refused the "
 		              "connection with HTTP %ld", w->where, status);
@@ -250,7 +269,7 @@ static int check_proxy(const struct transfer *t, CURLcode code,
 	}
 	if (code == CURLE_PROXY)
 		return err_set(e, ERR_REMOTE, "%s: the proxy failed: %s",
-		               w->where, w->detail);
+		               w->where, w->hides_detail ? "SOCKS" : w->detail);
 	return 0;
 }
 
@@ -283,7 +302,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		                        &w.verify);
 	if (w.what == HTTP_ERRORS_TIMEOUT)
 		t->http->stale = true;
-	if (t->http->proxy.len > 0 && check_proxy(t, code, &w, e) < 0)
+	if (t->http->uses_proxy && check_proxy(t, code, &w, e) < 0)
 		return -1;
 	return http_errors_explain(&w, e);
 }
@@ -346,6 +365,10 @@ static size_t on_curl_header(char *data, size_t one, size_t len, void *arg)
 	(void)one;
 	t->active_ms = clock_monotonic_ms();
 	http_header_parse(&h, data, len);
+	if (is_proxy_error(t, h.status)) {
+		t->proxy_status = h.status;
+		return CURL_WRITEFUNC_ERROR;
+	}
 	if (h.status != 0)
 		c->status = h.status;
 	else if (h.name[0] != '\0' && c->on_header != NULL)
@@ -513,7 +536,7 @@ static int set_up(struct transfer *t)
 	if (t->http->id.unix_socket != NULL)
 		SET(t, UNIX_SOCKET_PATH, t->http->id.unix_socket);
 	SET(t, CONNECT_TO, t->http->connect_to);
-	if (t->http->proxy.len > 0)
+	if (t->http->uses_proxy)
 		set_proxy(t);
 	set_version(t);
 	set_tls(t);
@@ -550,15 +573,15 @@ static void expire(struct transfer *t)
 	curl_off_t sent = 0;
 	char where[HTTP_ERRORS_ORIGIN_MAX];
 
-	if (t->done || idle_ms == 0 ||
-	    clock_monotonic_ms() - t->active_ms < idle_ms)
+	if (t->done || idle_ms == 0)
 		return;
 	(void)curl_easy_getinfo(t->easy, CURLINFO_SIZE_UPLOAD_T, &sent);
 	if (sent != t->sent) {
 		t->sent = sent;
 		t->active_ms = clock_monotonic_ms();
-		return;
 	}
+	if (clock_monotonic_ms() - t->active_ms < idle_ms)
+		return;
 	origin(t, where, sizeof(where));
 	t->http->stale = true;
 	t->call->rc = err_set(&t->call->err, ERR_REMOTE,
@@ -677,10 +700,50 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 	free(t);
 }
 
+/* Select the route on which the call's origin has responded, if any. */
+static bool recall_route(struct http *h, struct http_call *call)
+{
+	const struct transfer t = { .http = h, .call = call };
+
+	h->uses_proxy = true;
+	h->uses_proxy = has_responded(&t);
+	return has_responded(&t);
+}
+
+/* A firewall may drop direct connections, so the first attempt is brief.  If
+ * the proxy fails too, the result is that of a client without one. */
+static void try_routes(struct http *h, struct http_call *call,
+                       const volatile sig_atomic_t *stop)
+{
+	const unsigned patient_ms = call->connect_ms;
+	char *text = call->err.text;
+	struct err why;
+
+	call->connect_ms = wait_ms(WAIT_BUCKET_EXTRA);
+	http_run_all(h, &call, 1, stop);
+	call->connect_ms = patient_ms;
+	if (!call->unsent || call->err.kind != ERR_REMOTE)
+		return;
+	h->uses_proxy = true;
+	http_run_all(h, &call, 1, stop);
+	if (call->status != 0 || call->err.kind != ERR_REMOTE)
+		return;
+	why = call->err;
+	h->uses_proxy = false;
+	http_run_all(h, &call, 1, stop);
+	if (call->rc < 0)
+		(void)snprintf(text + strlen(text),
+		               ERR_MESSAGE_MAX - strlen(text), "; %.500s",
+		               why.text);
+}
+
 int http_run(struct http *h, struct http_call *call,
              const volatile sig_atomic_t *stop, struct err *e)
 {
-	http_run_all(h, &call, 1, stop);
+	if (h->prefers_direct && !recall_route(h, call))
+		try_routes(h, call, stop);
+	else
+		http_run_all(h, &call, 1, stop);
 	if (call->rc < 0)
 		*e = call->err;
 	return call->rc;

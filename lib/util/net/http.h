@@ -31,6 +31,9 @@ struct http_options {
 	 * resolves host names. An https proxy gets the same TLS settings as the
 	 * server. */
 	const char *proxy;
+	/* Use the proxy only if http_run() cannot connect directly.  The route
+	 * that gets a response is kept for that origin. */
+	bool prefers_direct;
 	/* Skip server verification. Use this only if the server is
 	 * authenticated in another way, such as by an SSH tunnel to the host's
 	 * loopback address. */

@@ -60,11 +60,25 @@ static int set_argv(struct strvec *a, const struct sftp_options *o,
 	return strvec_check(a, e);
 }
 
-int sftp_reconnect(struct sftp *s, struct err *e)
+static int start_session(struct sftp *s, struct err *e)
 {
 	sftp_wire_close(&s->w);
 	return sftp_wire_open(&s->w, (const char *const *)s->argv.list,
 	                      e) < 0 ? -1 : handshake(s, e);
+}
+
+/* A lost connection is about the host, and any other error about a file. */
+bool sftp_again(struct sftp *s, int rc, struct err *e)
+{
+	while (rc < 0 && err_is_about(e, s->w.host)) {
+		if (!retry_again(&s->retry, rc, e))
+			return false;
+		s->reconnects++;
+		if (start_session(s, e) == 0)
+			return true;
+	}
+	retry_note_progress(&s->retry);
+	return false;
 }
 
 int sftp_open(struct sftp **out, const struct sftp_options *o, struct err *e)
@@ -79,10 +93,15 @@ int sftp_open(struct sftp **out, const struct sftp_options *o, struct err *e)
 	s->w.fd = -1;
 	s->w.proc = (struct proc)PROC_INIT;
 	s->argv = (struct strvec)STRVEC_INIT;
-	if (set_argv(&s->argv, o, e) < 0 || sftp_reconnect(s, e) < 0) {
+	s->retry = (struct retry){ .name = s->w.host, .stop = o->stop };
+	/* For a silent host, ssh has already waited. */
+	if (set_argv(&s->argv, o, e) < 0 ||
+	    (start_session(s, e) < 0 &&
+	     (e->detail == ERR_DETAIL_SILENT_HOST || !sftp_again(s, -1, e)))) {
 		sftp_close(s);
 		return -1;
 	}
+	retry_note_progress(&s->retry);
 	*out = s;
 	return 0;
 }
@@ -102,9 +121,13 @@ int sftp_stat(struct sftp *s, const char *path, struct sftp_item *out,
               struct err *e)
 {
 	struct sftp_response a;
+	int rc;
 
-	if (sftp_wire_request(s, sftp_wire_begin_path(s, SFTP_LSTAT, path),
-	                      &a, e) < 0)
+	do
+		rc = sftp_wire_request(
+			s, sftp_wire_begin_path(s, SFTP_LSTAT, path), &a, e);
+	while (sftp_again(s, rc, e));
+	if (rc < 0)
 		return -1;
 	if (a.type == SFTP_ATTRS && sftp_wire_get_attrs(&a, out))
 		return 0;
@@ -160,15 +183,37 @@ int sftp_list(struct sftp *s, const char *directory,
 	return sftp_wire_close_handle(s, &h, directory, rc, e);
 }
 
+static int move(struct sftp *s, const char *from, const char *to, bool replaces,
+                struct err *e)
+{
+	const unsigned reconnects = s->reconnects;
+	struct sftp_item moved;
+	int rc;
+
+	do {
+		const uint32_t id = sftp_wire_begin(
+			&s->w, replaces ? SFTP_EXTENDED : SFTP_RENAME);
+
+		if (replaces)
+			sftp_wire_text(&s->w, posix_rename,
+			               strlen(posix_rename));
+		sftp_wire_text(&s->w, from, strlen(from));
+		sftp_wire_text(&s->w, to, strlen(to));
+		rc = sftp_wire_request_done(s, id, replaces ? to : from, e);
+	} while (sftp_again(s, rc, e));
+	/* The request may have succeeded before the connection was lost. */
+	if (rc < 0 && e->kind == ERR_MISSING && s->reconnects != reconnects)
+		return sftp_stat(s, to, &moved, e);
+	return rc;
+}
+
 int sftp_rename(struct sftp *s, const char *from, const char *to,
                 struct err *e)
 {
-	uint32_t id = sftp_wire_begin_path(s, SFTP_RENAME, from);
 	struct err ignored = ERR_INIT;
 	struct sftp_item existing;
 
-	sftp_wire_text(&s->w, to, strlen(to));
-	if (sftp_wire_request_done(s, id, from, e) == 0)
+	if (move(s, from, to, false, e) == 0)
 		return 0;
 	/* The status is a generic failure, so check whether the target
 	 * exists. */
@@ -181,26 +226,22 @@ int sftp_rename(struct sftp *s, const char *from, const char *to,
 int sftp_replace(struct sftp *s, const char *from, const char *to,
                  struct err *e)
 {
-	uint32_t id;
-
-	if (!s->has_posix_rename) {
-		if (sftp_remove(s, to, e) < 0)
-			return -1;
-		return sftp_rename(s, from, to, e);
-	}
-	id = sftp_wire_begin(&s->w, SFTP_EXTENDED);
-	sftp_wire_text(&s->w, posix_rename, strlen(posix_rename));
-	sftp_wire_text(&s->w, from, strlen(from));
-	sftp_wire_text(&s->w, to, strlen(to));
-	return sftp_wire_request_done(s, id, to, e);
+	if (s->has_posix_rename)
+		return move(s, from, to, true, e);
+	if (sftp_remove(s, to, e) < 0)
+		return -1;
+	return sftp_rename(s, from, to, e);
 }
 
 int sftp_remove(struct sftp *s, const char *path, struct err *e)
 {
-	uint32_t id = sftp_wire_begin_path(s, SFTP_REMOVE, path);
+	int rc;
 
-	return sftp_wire_request_done(s, id, path, e) == 0 ||
-	       e->kind == ERR_MISSING ? 0 : -1;
+	do
+		rc = sftp_wire_request_done(
+			s, sftp_wire_begin_path(s, SFTP_REMOVE, path), path, e);
+	while (sftp_again(s, rc, e));
+	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
 
 void sftp_sync(struct sftp *s, const char *directory)

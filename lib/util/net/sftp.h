@@ -25,8 +25,9 @@ struct sftp;
 
 int sftp_open(struct sftp **out, const struct sftp_options *o,
               struct err *e) MUST_USE;
-/* Reconnect after an ERR_REMOTE failure. */
-int sftp_reconnect(struct sftp *s, struct err *e) MUST_USE;
+/* Like retry_again(), but also reconnect.  All operations do this themselves,
+ * except for sftp_list() and sftp_sync(). */
+bool sftp_again(struct sftp *s, int rc, struct err *e);
 void sftp_close(struct sftp *s);
 
 /* Does not follow symbolic links. Fails with ERR_MISSING if `path` is

@@ -1,6 +1,8 @@
 /* sftp_io.c - pipelined SFTP reads and writes. */
 #include "util/net/sftp_io.h"
 
+#include <sys/param.h>
+
 #include "util/files/file.h"
 #include "util/net/sftp_wire.h"
 
@@ -17,6 +19,7 @@ struct pipeline {
 	struct sftp *s;
 	struct sftp_handle h;
 	const char *path;
+	uint64_t from, next;            /* of this attempt; its next request */
 	size_t n;                       /* requests in flight */
 	struct piece pieces[MAX_IN_FLIGHT];
 };
@@ -57,6 +60,21 @@ static void drain(struct pipeline *f)
 
 	while (f->n > 0 && sftp_wire_receive(&f->s->w, &a, &ignored) == 0)
 		f->n--;
+}
+
+/* Prepare another attempt, if the last one lost its connection. */
+static bool resume(struct pipeline *f, int rc, struct err *e)
+{
+	for (struct piece *p = f->pieces; p < f->pieces + MAX_IN_FLIGHT; p++) {
+		if (p->len > 0 && p->at < f->next)
+			f->next = p->at;
+		p->len = 0;
+	}
+	if (f->next > f->from)
+		retry_note_progress(&f->s->retry);
+	f->from = f->next;
+	f->n = 0;
+	return sftp_again(f->s, rc, e);
 }
 
 static int request_piece(struct pipeline *f, struct piece *p, uint64_t at,
@@ -107,25 +125,30 @@ int sftp_io_read(struct sftp *s, const char *path, uint64_t from,
                              size_t len, struct err *e),
                  void *arg, struct err *e)
 {
-	struct pipeline f = { .s = s, .path = path };
-	int rc = sftp_wire_open_path(s, path, SFTP_FOR_READ, &f.h, e);
+	struct pipeline f = {
+		.s = s, .path = path, .from = from, .next = from,
+	};
+	int rc;
 
-	if (rc < 0)
-		return -1;
-	while (rc == 0 && (from < to || f.n > 0)) {
-		uint32_t len = to - from < PIECE ? (uint32_t)(to - from)
-		               : PIECE;
-
-		if (from == to || f.n == MAX_IN_FLIGHT) {
-			rc = receive_piece(&f, take, arg, e);
+	do {
+		rc = sftp_wire_open_path(s, path, SFTP_FOR_READ, &f.h, e);
+		if (rc < 0)
 			continue;
+		while (rc == 0 && (f.next < to || f.n > 0)) {
+			const uint32_t len = (uint32_t)MIN(to - f.next, PIECE);
+
+			if (len == 0 || f.n == MAX_IN_FLIGHT) {
+				rc = receive_piece(&f, take, arg, e);
+				continue;
+			}
+			rc = request_piece(&f, find_free(&f), f.next, len, e);
+			f.next += len;
+			f.n++;
 		}
-		rc = request_piece(&f, find_free(&f), from, len, e);
-		from += len;
-		f.n++;
-	}
-	drain(&f);
-	return sftp_wire_close_handle(s, &f.h, path, rc, e);
+		drain(&f);
+		rc = sftp_wire_close_handle(s, &f.h, path, rc, e);
+	} while (resume(&f, rc, e));
+	return rc;
 }
 
 static int receive_written(struct pipeline *f, struct err *e)
@@ -135,26 +158,28 @@ static int receive_written(struct pipeline *f, struct err *e)
 
 	if (receive_any(f, &a, &p, e) < 0)
 		return -1;
-	p->len = 0;
 	f->n--;
-	if (sftp_wire_check(f->s, &a, f->path, e) == 0)
+	if (sftp_wire_check(f->s, &a, f->path, e) == 0) {
+		p->len = 0;
 		return 0;
+	}
 	return e->kind != ERR_REMOTE ? -1
 	       : err_hint(e, "the remote disk may be full; SFTP does not "
 	                  "report the cause");
 }
 
-static int send_piece(struct pipeline *f, uint64_t at, const char *data,
-                      size_t len, struct err *e)
+static int send_piece(struct pipeline *f, const char *data, size_t len,
+                      struct err *e)
 {
 	if (f->n == MAX_IN_FLIGHT && receive_written(f, e) < 0)
 		return -1;
 	*find_free(f) = (struct piece){
-		.id = sftp_wire_begin_at(f->s, SFTP_WRITE, &f->h), .at = at,
-		.len = (uint32_t)len,
+		.id = sftp_wire_begin_at(f->s, SFTP_WRITE, &f->h),
+		.at = f->next, .len = (uint32_t)len,
 	};
 	f->n++;
-	sftp_wire_u64(&f->s->w, at);
+	sftp_wire_u64(&f->s->w, f->next);
+	f->next += len;
 	sftp_wire_text(&f->s->w, data, len);
 	return sftp_wire_send(&f->s->w, e);
 }
@@ -173,32 +198,42 @@ static int end_writing(struct pipeline *f, int rc, struct err *e)
 int sftp_io_write(struct sftp *s, const char *path, int fd, struct err *e)
 {
 	struct pipeline f = { .s = s, .path = path };
-	int rc = sftp_wire_open_path(s, path,
-	                             SFTP_FOR_WRITE | SFTP_CREATE | SFTP_NEW,
-	                             &f.h, e);
+	uint32_t flags = SFTP_FOR_WRITE | SFTP_CREATE | SFTP_NEW;
 	char data[PIECE];
 	ssize_t n;
+	int rc;
 
-	if (rc < 0)
-		return -1;
-	for (uint64_t at = 0; rc == 0 &&
-	     (n = file_read_at(fd, data, sizeof(data), at)) != 0;
-	     at += (uint64_t)n)
-		rc = n < 0 ? err_sys(e, "cannot read the file to upload")
-		     : send_piece(&f, at, data, (size_t)n, e);
-	return end_writing(&f, rc, e);
+	do {
+		rc = sftp_wire_open_path(s, path, flags, &f.h, e);
+		flags = SFTP_FOR_WRITE | SFTP_CREATE;
+		if (rc < 0)
+			continue;
+		while (rc == 0 &&
+		       (n = file_read_at(fd, data, PIECE, f.next)) != 0)
+			rc = n > 0 ? send_piece(&f, data, (size_t)n, e)
+			     : err_sys(e, "cannot read the file to upload");
+		rc = end_writing(&f, rc, e);
+	} while (resume(&f, rc, e));
+	return rc;
 }
 
+/* The whole block is repeated: it is not read back, and a server that has
+ * crashed may have lost the writes that it had confirmed. */
 int sftp_io_append(struct sftp *s, const char *path, uint64_t at,
                    const void *data, size_t len, struct err *e)
 {
-	struct pipeline f = { .s = s, .path = path };
-	int rc = sftp_wire_open_path(s, path, SFTP_FOR_WRITE, &f.h, e);
+	int rc;
 
-	if (rc < 0)
-		return -1;
-	for (size_t done = 0; rc == 0 && done < len; done += PIECE)
-		rc = send_piece(&f, at + done, (const char *)data + done,
-		                len - done < PIECE ? len - done : PIECE, e);
-	return end_writing(&f, rc, e);
+	do {
+		struct pipeline f = { .s = s, .path = path, .next = at };
+
+		rc = sftp_wire_open_path(s, path, SFTP_FOR_WRITE, &f.h, e);
+		if (rc < 0)
+			continue;
+		for (size_t done = 0; rc == 0 && done < len; done += PIECE)
+			rc = send_piece(&f, (const char *)data + done,
+			                MIN(len - done, PIECE), e);
+		rc = end_writing(&f, rc, e);
+	} while (sftp_again(s, rc, e));
+	return rc;
 }

@@ -1,13 +1,14 @@
 /* sftp_io.h - reading and writing remote files over SFTP.
  *
- * Requests are pipelined to hide the round-trip time. */
+ * Requests are pipelined to hide the round-trip time.  After a lost connection,
+ * a transfer resumes at the first unanswered request. */
 #ifndef NET_SFTP_IO_H
 #define NET_SFTP_IO_H
 
 #include "util/net/sftp.h"
 
 /* Read the range between the offsets `from` and `to`, and pass it to `take` in
- * chunks, which may arrive in any order. */
+ * chunks, which may arrive in any order, and more than once. */
 int sftp_io_read(struct sftp *s, const char *path, uint64_t from,
                  uint64_t to,
                  int (*take)(void *arg, uint64_t at, const void *data,

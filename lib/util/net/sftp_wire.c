@@ -155,10 +155,14 @@ static int wait_for(struct sftp_wire *w, short what, struct err *e)
 	while (poll(&p, 1, POLL_MS) <= 0) {
 		if (w->stop != NULL && *w->stop != 0)
 			return err_set(e, ERR_STOPPED, "stopped by a signal");
-		if (wait_left(&answer) == 0)
-			return err_set(e, ERR_REMOTE,
-			               "%s: no response for %u s",
-			               w->host, wait_ms(WAIT_SFTP) / 1000);
+		if (wait_left(&answer) == 0) {
+			/* The pending requests must not each wait as long. */
+			(void)shutdown(w->fd, SHUT_RDWR);
+			proc_dismiss(&w->proc);
+			(void)err_set(e, ERR_REMOTE, "%s: no response for %u s",
+			              w->host, wait_ms(WAIT_SFTP) / 1000);
+			return err_about(e, w->host);
+		}
 		wait_report(w->host, answer.since_ms);
 	}
 	return 0;
@@ -396,7 +400,7 @@ int sftp_wire_open_path(struct sftp *s, const char *path, uint32_t flags,
 	uint32_t id = sftp_wire_begin_path(s, SFTP_OPEN, path);
 
 	sftp_wire_u32(&s->w, flags);
-	if ((flags & SFTP_NEW) != 0) {
+	if ((flags & SFTP_CREATE) != 0) {
 		sftp_wire_u32(&s->w, 4);        /* HAS_MODE: the mode follows */
 		sftp_wire_u32(&s->w, 0600);
 	} else {

@@ -10,6 +10,7 @@
 #include "util/base/buf.h"
 #include "util/base/proc.h"
 #include "util/base/strvec.h"
+#include "util/net/retry.h"
 
 /* ---- decoding untrusted packets ---- */
 
@@ -84,6 +85,8 @@ int sftp_wire_receive(struct sftp_wire *w, struct sftp_response *out,
 struct sftp {
 	struct strvec argv;             /* the ssh command */
 	struct sftp_wire w;
+	struct retry retry;
+	unsigned reconnects;
 	bool has_fsync, has_posix_rename;
 };
 

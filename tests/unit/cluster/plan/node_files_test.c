@@ -210,6 +210,8 @@ static void copies_go_to_rkes_bucket(void **state)
 	            "  - at: \"s3://b/\"\n"
 	            "    endpoint: \"https://s3.example.org:9000\"\n"
 	            "    retention: {count: 4}\n", false);
+	expect_text(S3 "        proxy: http://u@p\n        proxy_password: s\n",
+	            "proxy.password", "s\n", true);
 	expect_text(S3 "        machine_role: yes\n", "snapshotd.yml", HEAD
 	            "creation: 12h\nretention: {count: 4, age: 0}\nplaces:\n"
 	            "  - at: \"s3://b/\"\n"
