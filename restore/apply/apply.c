@@ -158,6 +158,8 @@ static void put_step(struct jsonout *o, const struct apply_step *s,
 	jsonout_str(o, "action", s->only_rebinds ? "rebind"
 	            : s->object != NULL ? "create" : "finish");
 	jsonout_str(o, "state", states[s->state]);
+	if (s->starts != NULL)
+		jsonout_str(o, "starts", s->starts);
 	if (applied && s->state != APPLY_CREATED)
 		jsonout_str(o, "reason", reason_of(s));
 	jsonout_end(o);
@@ -185,13 +187,15 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
                     const struct undo_flags *s, bool json, struct err *e)
 {
 	const bool writes = p->count > 0 && !s->dry_run;
+	const char *omitted = p->has_omitted ? ", apart from omitted objects"
+	        : "";
 
 	if (p->count > 0)
 		apply_plan_print(p, c);
 	else
 		(void)fprintf(p->out, "nothing to restore%s\n", p->replaced > 0
 		              ? ", but see the warnings about recreated objects"
-		              : "");
+		              : omitted);
 	if (fflush(p->out) != 0)
 		return err_sys(e, "cannot print the plan");
 	if (writes && !s->yes && apply_confirm(e) < 0)
@@ -212,13 +216,14 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	const bool json = m->query->s.json;
 	AUTO(apply_plan_clear) struct apply_plan plan = {
 		.lists_omitted = s->show_omitted,
+		.is_copy = s->to_namespace != NULL,
 		.out = json ? stderr : stdout,
 	};
 
 	live_cluster_attach(c, m);
 	if (!s->other_cluster && live_cluster_check_identity(c, e) < 0)
 		return -1;
-	if (deleted_state_check_live(found, m, e) < 0 ||
+	if ((!plan.is_copy && deleted_state_check_live(found, m, e) < 0) ||
 	    terminating_wait(c, e) < 0)
 		return -1;
 	if (apply_plan_make(&plan, c, e) < 0 || database_done(&m->d, e) < 0)

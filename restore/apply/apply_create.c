@@ -7,6 +7,7 @@
 #include "restore/apply/apply_finish.h"
 #include "restore/apply/apply_order.h"
 #include "restore/conf/print_notice.h"
+#include "restore/recreate/pod_spec.h"
 #include "restore/recreate/recreate.h"
 #include "util/base/interrupt.h"
 #include "util/base/notice.h"
@@ -260,6 +261,25 @@ static bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 	       strcmp(a->call.reason, "Conflict") == 0;
 }
 
+/* The API server names the webhook's URL, https://SERVICE.NAMESPACE.svc. */
+static void check_webhook(const struct attempt *a, struct err *why)
+{
+	struct apply_step *s = a->step;
+	const char *space = json_text_at(s->object, "metadata.namespace");
+	char host[300];
+
+	(void)snprintf(host, sizeof(host), ".%s.svc", space[0] != '\0' ? space
+	               : json_text_at(s->object, "metadata.name"));
+	s->needs_own_webhook = strstr(a->call.explanation, host) != NULL &&
+		strstr(a->call.explanation, "failed calling webhook") != NULL;
+	if (!s->needs_own_webhook)
+		return;
+	why->kind = ERR_REFUSED;
+	(void)err_hint(why, "the webhook's server runs in this namespace; if "
+	               "it cannot start, set the webhook's failurePolicy to "
+	               "Ignore until the namespace is restored");
+}
+
 /* Returns false if the API server did not respond. */
 static bool run_step(const struct apply_plan *p, struct live_cluster *c,
                      struct apply_finish *f, struct apply_step *s)
@@ -283,9 +303,11 @@ static bool run_step(const struct apply_plan *p, struct live_cluster *c,
 		s->state = APPLY_EXISTS;
 	} else if (!is_temporary(p, &a, &why)) {
 		s->state = APPLY_FAILED;
-	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
-		notice_send(print_notice, "retrying %s: %s", title,
-		            ERR_TEXT(&why));
+	} else {
+		check_webhook(&a, &why);
+		if (s->why.kind != why.kind && why.kind != ERR_STOPPED)
+			notice_send(print_notice, "retrying %s: %s", title,
+			            ERR_TEXT(&why));
 	}
 	s->why = err_record_of(&why);
 	if (s->state == APPLY_UNFINISHED)
@@ -358,6 +380,24 @@ static void run_pass(struct apply_plan *p, struct live_cluster *c, size_t from,
 	apply_finish_close(&f);
 }
 
+/* Does a webhook refuse its own Namespace, or every workload that could be its
+ * server?  Waiting cannot resolve that. */
+static bool is_deadlocked(const struct apply_plan *p)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < p->count; i++) {
+		const struct apply_step *s = &p->steps[i];
+		const bool is_workload = pod_spec_find(s->object) != NULL;
+
+		if (is_workload && !is_missing(s))
+			return false;
+		found |= s->needs_own_webhook && is_missing(s) &&
+		        (is_workload || strcmp(s->resource, "namespaces") == 0);
+	}
+	return found;
+}
+
 /* A step that is retried must not delay the later ones: they may include the
  * server of the admission webhook that it waits for. */
 static void run_range(struct apply_plan *p, struct live_cluster *c, size_t from,
@@ -372,6 +412,8 @@ static void run_range(struct apply_plan *p, struct live_cluster *c, size_t from,
 		pending = count_pending(p, from, to);
 		if (pending < before)
 			w = wait_begin(WAIT_ADMISSION);
+		else if (is_deadlocked(p))
+			return;
 	} while (pending > 0 && *interrupt_flag() == 0 && wait_more(&w));
 }
 

@@ -25,13 +25,20 @@ static bool is(const struct apply_step *s, const char *resource)
 	return strcmp(s->resource, resource) == 0;
 }
 
+static bool owns(const struct apply_step *owner, const struct apply_step *s)
+{
+	if (s->claim != NULL && apply_plan_is_reserved(owner, s->claim) &&
+	    json_is_text(owner->object, "kind", json_text_at(s->claim, "kind")))
+		return true;
+	return json_lookup_item(s->ownership.owners, "uid",
+	                        owner->old_uid) != NULL;
+}
+
 static bool owns_any(const struct apply_step *owner,
                      const struct apply_step *others, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		if (&others[i] != owner &&
-		    json_lookup_item(others[i].ownership.owners, "uid",
-		                     owner->old_uid) != NULL)
+		if (&others[i] != owner && owns(owner, &others[i]))
 			return true;
 	return false;
 }
@@ -45,7 +52,8 @@ void apply_order_owners_last(struct apply_plan *p)
 	while (first < p->count && !p->steps[first].is_custom)
 		first++;
 	for (end = first; end < p->count && p->steps[end].is_custom; end++)
-		any_owned |= p->steps[end].ownership.owners != NULL;
+		any_owned |= p->steps[end].ownership.owners != NULL ||
+		             p->steps[end].claim != NULL;
 	for (int level = 0; any_owned && level < OWNER_LEVELS_MAX; level++)
 		for (size_t i = first; i < end; i++) {
 			const struct apply_step s = p->steps[i];
@@ -120,12 +128,11 @@ bool apply_order_needs(const struct apply_step *step,
 	    json_is_text(step->object, "spec.source.volumeSnapshotContentName",
 	                 name_of(earlier)))
 		return true;
+	/* A controller would replace what it owns with an empty or new one. */
+	if (owns(step, earlier))
+		return true;
 	if (strcmp(space_of(step), space_of(earlier)) != 0)
 		return false;
-	/* A controller would replace what it owns with an empty or new one. */
-	if (json_lookup_item(earlier->ownership.owners, "uid",
-	                     step->old_uid) != NULL)
-		return true;
 	/* A token Secret without its ServiceAccount is deleted at once. */
 	if (is(step, "secrets") && is(earlier, "serviceaccounts"))
 		return json_is_text(json_member(

@@ -8,6 +8,7 @@
 #include "restore/apply/apply_order.h"
 #include "restore/apply/permissions.h"
 #include "restore/objects/rollouts.h"
+#include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/recreate.h"
 #include "util/base/array.h"
 
@@ -38,6 +39,10 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 		.held_revision = held != NULL ? strdup(held) : NULL,
 		.state = object != NULL ? APPLY_PENDING : APPLY_UNFINISHED,
 	};
+	if (s->is_custom && one->names.space[0] == '\0')
+		s->claim = json_find(object, "spec.claimRef");
+	if (p->is_copy)
+		s->starts = namespace_copy_starts(object, s->is_custom);
 	STR_COPY(s->old_uid, json_text_at(one->json, "metadata.uid"));
 	if (held != NULL && s->held_revision == NULL)
 		return err_nomem(e);
@@ -91,6 +96,7 @@ static int add_steps(struct apply_plan *p, struct live_cluster *c,
 	undelete_hints_init(&hints);
 	recreate_all(&objects);
 	recreate_report(&objects);
+	p->has_omitted = objects.has_omitted;
 	p->replaced = objects.replaced;
 	object_export_warn(c->m->reader);
 	/* These steps are only needed with kubectl. */
@@ -115,7 +121,7 @@ static int check_exported(const struct object_export *reader, struct err *e)
 	              "exported; nothing was changed", reader->failed);
 	secret_keys_hint(&reader->keys, e);
 	return err_hint(e, "resolve the warnings above; to restore only the "
-	                "other objects, select their kinds or omit --apply");
+	                "other objects, add --exclude or omit --apply");
 }
 
 /* ---- volumes ---- */
@@ -273,9 +279,11 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 			(void)fprintf(p->out, "  rebind persistentvolumes/%s\n",
 			              escape_name(volume, shown));
 		if (!s->only_rebinds)
-			(void)fprintf(p->out, "  %s %s\n",
+			(void)fprintf(p->out, "  %s %s%s%s\n",
 			              s->object != NULL ? "create" : "finish",
-			              object_export_title(&s->at, shown));
+			              object_export_title(&s->at, shown),
+			              s->starts != NULL ? ": starts " : "",
+			              s->starts != NULL ? s->starts : "");
 	}
 }
 

@@ -23,6 +23,9 @@ struct apply_step {
 	struct ownership ownership;
 	char *held_revision;            /* see rollouts.h; or NULL */
 	unsigned held_checks;           /* in a row that found it in place */
+	const struct json *claim;       /* in `object`; see dependents.c */
+	const char *starts;             /* see namespace_copy_starts() */
+	bool needs_own_webhook;         /* which its namespace does not serve */
 	bool is_custom;
 	bool last;                      /* it has the rank of webhooks */
 	bool only_rebinds;              /* `object` is a live, pending claim */
@@ -37,7 +40,9 @@ struct apply_plan {
 	struct apply_step *steps;
 	size_t count, capacity;
 	bool lists_omitted;             /* set by the caller; see recreate.h */
+	bool is_copy;                   /* set by the caller */
 	FILE *out;                      /* set by the caller; for the text */
+	bool has_omitted;               /* see recreate.h */
 	size_t replaced;                /* see replaced.h */
 };
 

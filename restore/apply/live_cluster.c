@@ -109,6 +109,37 @@ int live_cluster_patch(struct live_cluster *c, const char *path,
 	return rc;
 }
 
+static bool is_lost_owner(struct live_cluster *c, const char *uid)
+{
+	struct deleted_objects *m = c->m;
+	AUTO_JSON struct json *owner = NULL;
+	struct err unused = ERR_INIT;   /* the owner's own lookup reports it */
+	char path[LIVE_CLUSTER_PATH];
+	struct resource_key n;
+	struct record r;
+	size_t at;
+
+	if (deleted_objects_find_uid(m, uid, &at, &c->failure) < 0 ||
+	    at == m->d.view.count || !deleted_objects_get(m, at, &r, &n) ||
+	    (!custom_resource_is(&n) && selector_has(&m->pick, &r, &n)) ||
+	    !deleted_objects_is_selected(m, &r, &n))
+		return false;
+	live_cluster_path_of(c, &r, &n, path);
+	return live_cluster_get(c, path, &owner, &unused) == 0 && owner == NULL;
+}
+
+bool live_cluster_is_ending(struct live_cluster *c, const struct json *object)
+{
+	const struct json *all = json_find(object, "metadata.ownerReferences");
+
+	if (json_find(object, "metadata.deletionTimestamp") != NULL)
+		return true;
+	for (size_t i = 0; i < json_count(all); i++)
+		if (!is_lost_owner(c, json_text_at(json_item(all, i), "uid")))
+			return false;
+	return json_count(all) > 0;
+}
+
 static enum live_objects_state query(struct live_cluster *c, const char *path)
 {
 	enum live_objects_state state = LIVE_OBJECTS_UNKNOWN;
@@ -121,7 +152,7 @@ static enum live_objects_state query(struct live_cluster *c, const char *path)
 	};
 
 	if (kube_client_send(&c->client, &call, &why) == 0) {
-		state = json_find(meta, "metadata.deletionTimestamp") != NULL
+		state = live_cluster_is_ending(c, meta)
 		        ? LIVE_OBJECTS_TERMINATING : LIVE_OBJECTS_YES;
 		if (own_manager_remains(meta, OWN_MANAGER_UNDELETE))
 			(void)!tally_add(&c->unfinished, path, 0, &c->failure);
@@ -308,8 +339,7 @@ static int compare_namespace(struct live_cluster *c, const char *name,
 
 	*out = MATCH_UNKNOWN;
 	for (size_t i = 0; i < c->m->d.view.count; i++) {
-		keyspace_get(&c->m->d.view, i, &r);
-		if (!resource_key_parse(&n, r.key, r.key_len) ||
+		if (!deleted_objects_get(c->m, i, &r, &n) ||
 		    strcmp(n.resource, "namespaces") != 0 ||
 		    strcmp(n.name, name) != 0)
 			continue;
@@ -351,6 +381,8 @@ int live_cluster_check_identity(struct live_cluster *c, struct err *e)
 		              "of the cluster at %.100s: that needs namespace "
 		              "kube-system in the backup, and the RBAC "
 		              "permission to get it", c->client.server);
+	if (system != MATCH_DIFFERENT)
+		(void)err_hint(e, LIVE_CLUSTER_RBAC_HINT);
 	if (c->m->reader->prefix->known.count > 1)
 		(void)err_hint(e, "several clusters share this etcd; check the "
 		               "value of --etcd-prefix first");

@@ -10,6 +10,10 @@
 
 enum { LIVE_CLUSTER_PATH = 2048 };
 
+#define LIVE_CLUSTER_RBAC_HINT "if the administrators' bindings were " \
+	"deleted, use --kubeconfig /etc/kubernetes/super-admin.conf on the " \
+	"first kubeadm node"
+
 struct live_cluster {
 	struct kube_client client;
 	const char *manager;            /* the field manager of its patches */
@@ -45,6 +49,9 @@ int live_cluster_check_identity(struct live_cluster *c,
  * json_free(). */
 int live_cluster_get(struct live_cluster *c, const char *path,
                      struct json **out, struct err *e) MUST_USE;
+/* Is the live object Terminating, or about to be collected because its owner, a
+ * selected custom resource or a dependent, is gone?  Blocks. */
+bool live_cluster_is_ending(struct live_cluster *c, const struct json *object);
 /* Send a merge patch.  `out`, which may be NULL, receives the result. */
 int live_cluster_patch(struct live_cluster *c, const char *path,
                        const struct buf *body, struct json **out,

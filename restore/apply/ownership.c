@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/objects/query_args.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"
 
@@ -32,31 +33,45 @@ void ownership_clear(struct ownership *o)
 
 /* ---- owners ---- */
 
-/* Set `uid` to that of the live object with the owner's name, or to "". */
-static int find_owner(struct live_cluster *c, const struct json *owner,
-                      char uid[OBJECT_UID], struct err *e)
+/* CloudNativePG rebuilds the status of a restored Cluster from its claims, but
+ * only from those that have no owner.  It then adopts them. */
+static bool adopts(const struct json *owner, const struct json *object)
 {
+	return json_is_text(object, "kind", "PersistentVolumeClaim") &&
+	       json_is_text(owner, "apiVersion", "postgresql.cnpg.io/v1") &&
+	       json_find(owner, "status.latestGeneratedNode") == NULL;
+}
+
+/* Set `uid` to that of the live object with the owner's name.  If there is no
+ * suitable one, set it to "", and `*out_reason` to an explanation. */
+static int find_owner(struct live_cluster *c, const struct json *object,
+                      const struct json *owner, char uid[OBJECT_UID],
+                      const char **out_reason, struct err *e)
+{
+	const bool is_copy = c->m->query->undo.to_namespace != NULL;
+	AUTO_JSON struct json *live = NULL;
 	char path[LIVE_CLUSTER_PATH];
 	struct resource_key n;
-	struct json *live;
 	struct record r;
 	size_t at;
 
 	uid[0] = '\0';
+	*out_reason = is_copy ? "is not copied" : "does not exist";
 	if (deleted_objects_find_uid(c->m, json_text_at(owner, "uid"), &at,
 	                             e) < 0)
 		return -1;
-	if (at == c->m->d.view.count)
+	if (at == c->m->d.view.count ||
+	    !deleted_objects_get(c->m, at, &r, &n) ||
+	    (is_copy && !deleted_objects_is_selected(c->m, &r, &n)))
 		return 0;
-	keyspace_get(&c->m->d.view, at, &r);
-	(void)resource_key_parse(&n, r.key, r.key_len);
 	live_cluster_path_of(c, &r, &n, path);
 	if (live_cluster_get(c, path, &live, e) < 0)
 		return err_wrap(e, "cannot read its owner");
-	if (json_find(live, "metadata.deletionTimestamp") == NULL)
+	if (adopts(live, object))
+		*out_reason = "adopts it once its operator runs";
+	else if (json_find(live, "metadata.deletionTimestamp") == NULL)
 		(void)snprintf(uid, OBJECT_UID, "%s",
 		               json_text_at(live, "metadata.uid"));
-	json_free(live);
 	return 0;
 }
 
@@ -106,17 +121,17 @@ static int put_owners(const struct ownership *o, struct live_cluster *c,
 		const struct json *old = json_item(o->owners, i);
 		AUTO_JSON struct json *owner = NULL;
 		char uid[OBJECT_UID];
+		const char *reason;
 
-		if (find_owner(c, old, uid, e) < 0)
+		if (find_owner(c, p->live, old, uid, &reason, e) < 0)
 			return -1;
 		replace_uid(managers, json_text_at(old, "uid"), uid);
 		if (has_owner(live, old))
 			continue;
 		if (uid[0] == '\0') {
 			buf_printf(p->notes, "it no longer belongs to %s %s, "
-			           "which does not exist\n",
-			           json_text_at(old, "kind"),
-			           json_text_at(old, "name"));
+			           "which %s\n", json_text_at(old, "kind"),
+			           json_text_at(old, "name"), reason);
 			continue;
 		}
 		if (json_edit_copy(old, &owner, e) < 0 ||

@@ -80,6 +80,7 @@ int permissions_finish(struct permissions *r, int rc, struct err *e)
 		return rc;
 	(void)err_set(e, ERR_REFUSED, "the user of the kubeconfig lacks the "
 	              "RBAC permissions above; nothing was changed");
-	return err_hint(e, "use an administrator's kubeconfig, or select only "
-	                "the kinds that this user can restore");
+	(void)err_hint(e, "use an administrator's kubeconfig, or leave those "
+	               "kinds out with --exclude");
+	return err_hint(e, LIVE_CLUSTER_RBAC_HINT);
 }

@@ -54,8 +54,7 @@ static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
 	bool restored = false;
 	struct record r;
 
-	keyspace_get(&c->m->d.view, i, &r);
-	(void)resource_key_parse(&n, r.key, r.key_len);
+	(void)deleted_objects_get(c->m, i, &r, &n);
 	state = live_objects_look(&c->m->now, &r, &n);
 	if (state == LIVE_OBJECTS_NO)
 		return 0;
@@ -101,8 +100,7 @@ static int follow_owner(const struct cascade *x, const struct json *ref,
 		return -1;
 	if (at == m->d.view.count)
 		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	(void)resource_key_parse(&n, r.key, r.key_len);
+	(void)deleted_objects_get(m, at, &r, &n);
 	live_cluster_path_of(x->c, &r, &n, path);
 	if (tally_find(x->blockers, path) != NULL)
 		return 1;
@@ -202,9 +200,8 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
 	AUTO(undelete_hints_close) struct undelete_hints hints = { 0 };
 
 	undelete_hints_init(&hints);
-	if (deleted_objects_choose(m, e) < 0)
+	if (deleted_objects_choose(m, e) < 0 || dependents_add(m, e) < 0)
 		return -1;
-	dependents_add(m);
 	for (size_t i = 0; i < m->d.view.count; i++)
 		if (m->ranks[i] < DELETED_OBJECTS_RANKS &&
 		    add_blocker(c, i, paths, &hints, e) < 0)
@@ -229,6 +226,10 @@ static void describe_delay(const struct json *object, char out[ESCAPE_MAX])
 
 	(void)escape_name(json_is_text(object, "kind", "Namespace")
 	                  ? json_text_at(cause, "message") : "", out);
+	if (json_find(object, "metadata.deletionTimestamp") == NULL)
+		(void)escape_name("its owner is gone, so the garbage collector "
+		                  "deletes it; to keep it, remove its "
+		                  "ownerReferences", out);
 }
 
 /* Set `title` to "Namespace shop" if the object is Terminating, or else to "".
@@ -245,8 +246,7 @@ static int poll_object(struct live_cluster *c, const char *path,
 	(void)snprintf(text, sizeof(text), "%.60s %.300s",
 	               json_text_at(now, "kind"),
 	               json_text_at(now, "metadata.name"));
-	(void)escape_name(json_find(now, "metadata.deletionTimestamp") != NULL
-	                  ? text : "", title);
+	(void)escape_name(live_cluster_is_ending(c, now) ? text : "", title);
 	describe_delay(now, cause);
 	json_free(now);
 	return interrupt_check(e);

@@ -23,6 +23,7 @@
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
+#include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/recreate.h"
 #include "restore/recreate/undelete_hints.h"
 #include "util/base/escape.h"
@@ -41,7 +42,7 @@ static const struct cli_opt opts[] = {
 	  "confirmation" },
 	{ .name = "list", CLI_FIELD(undelete_flags, list),
 	  .excludes = "apply at revision timeline from-revision to-revision "
-	  "selector salvage dry-run",
+	  "selector salvage dry-run exclude",
 	  .help = "show the recent bursts of deletions, each with the command "
 	  "that undoes it" },
 	{ .name = "from-revision",
@@ -52,6 +53,10 @@ static const struct cli_opt opts[] = {
 	  .arg = "N", .min = 1, .max = INT64_MAX,
 	  .help = "with --from-revision, undo the deletions up to and "
 	  "including this revision" },
+	{ .name = "to-namespace", CLI_FIELD(undelete_flags, undo.to_namespace),
+	  .arg = "NAME", .excludes = "list",
+	  .help = "copy the objects of -n into this namespace, without the "
+	  "original's volumes, addresses and cluster-wide bindings" },
 	{ .name = "show-omitted", CLI_FIELD(undelete_flags, undo.show_omitted),
 	  .help = "name each missing object that is not restored, and give the "
 	  "reason" },
@@ -192,7 +197,7 @@ static int summarize(struct undelete *j, struct err *e)
 
 	if (j->out.count == 0 && j->out.failed == 0 && m->unknown.count == 0 &&
 	    m->unlisted.count == 0 && !m->now.undecrypted &&
-	    !j->manifest.omitted_volume && j->manifest.ended.count == 0 &&
+	    !j->manifest.has_omitted && j->manifest.ended.count == 0 &&
 	    !j->uncertain && j->manifest.replaced == 0 && m->foreign == 0)
 		(void)fprintf(stderr, "nothing is missing\n");
 	recreate_report(&j->manifest);
@@ -303,7 +308,8 @@ static int choose_states(struct undelete *j, struct err *e)
 		return -1;
 	j->searches = !query_flags_has_pitr(j->s);
 	/* --apply compares with the live cluster instead. */
-	j->m.compared = !j->searches && !j->f->undo.apply;
+	j->m.compared = !j->searches && !j->f->undo.apply &&
+	                j->f->undo.to_namespace == NULL;
 	if (j->f->list || j->f->undo.from_revision != 0)
 		return 0;
 	if (j->searches && (p->prefix != NULL ||
@@ -364,7 +370,7 @@ static int check_options(const struct undelete *j, struct err *e)
 		return err_set(e, ERR_USAGE, "--for-version and --all-kinds "
 		               "cannot be used with --apply, which asks the "
 		               "cluster");
-	return 0;
+	return namespace_copy_check(&j->m, e);
 }
 
 /* The only argument may be a namespace that lacks its -n. */
@@ -535,6 +541,8 @@ static int load_keys(struct undelete *j, struct err *e)
 
 static int print_objects(struct undelete *j, struct err *e)
 {
+	if (dependents_add(&j->m, e) < 0)
+		return -1;
 	recreate_all(&j->manifest);
 	if (database_done(&j->m.d, e) < 0)
 		return -1;
@@ -576,7 +584,8 @@ static int run(struct undelete *j, struct err *e)
 	if (f->list)
 		return burst_list_print(&j->q, &j->out, e);
 	if (apply_connect(&j->cluster, &j->q.undo, e) < 0 ||
-	    open_inputs(j, e) < 0 || load_keys(j, e) < 0)
+	    open_inputs(j, e) < 0 || load_keys(j, e) < 0 ||
+	    namespace_copy_rewrite(m, e) < 0 || dependents_exclude(m, e) < 0)
 		return -1;
 	if (j->out.minor == 0)
 		j->out.minor = m->now.minor;
@@ -590,7 +599,8 @@ static int run(struct undelete *j, struct err *e)
 	if (m->picked == 0)
 		return fail_empty(j, e);
 	if ((f->undo.apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
-	    deleted_state_report_others(&j->state, m, e) < 0)
+	    (f->undo.to_namespace == NULL &&
+	     deleted_state_report_others(&j->state, m, e) < 0))
 		return -1;
 	return j->uncertain ? fail_uncertain(e) : 0;
 }

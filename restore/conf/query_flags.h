@@ -14,6 +14,7 @@ struct query_flags {
 	char *labels;                   /* a label selector */
 	char *etcd_prefix, *encryption_config, *token_file;
 	bool all_namespaces, show_secrets, json;
+	bool has_several_spaces;        /* set by query_each_run() */
 };
 extern const struct cli_group query_flags_group;
 

@@ -1,6 +1,8 @@
 /* undo_flags.c - the options of `undelete` and `revert`. */
 #include "restore/conf/undo_flags.h"
 
+#include <string.h>
+
 #include "util/cli/cli_timeouts.h"
 
 static const struct cli_opt opts[] = {
@@ -10,6 +12,10 @@ static const struct cli_opt opts[] = {
 	  .help = "do not ask for confirmation" },
 	{ .name = "exact", CLI_FIELD(undo_flags, exact),
 	  .help = "select one etcd key, not all keys that start with it" },
+	{ .name = "exclude", CLI_FIELD(undo_flags, exclude), .repeats = true,
+	  .arg = "SELECTION",
+	  .help = "leave out KIND[/NAME] and what it owns, or the etcd keys "
+	  "with this prefix; may be repeated" },
 	{ .name = "other-cluster", CLI_FIELD(undo_flags, other_cluster),
 	  .help = "accept a snapshot of a different cluster, such as one that "
 	  "has another CA" },
@@ -27,3 +33,21 @@ static const struct cli_opt opts[] = {
 };
 
 const struct cli_group undo_flags_group = { .opts = opts };
+
+bool undo_flags_next_exclusion(const char **at, const char **item, size_t *len)
+{
+	if (*at == NULL)
+		return false;
+	*item = *at;
+	*len = strcspn(*at, "\n");
+	*at = (*at)[*len] != '\0' ? *at + *len + 1 : NULL;
+	return true;
+}
+
+int undo_flags_fail_exclusion(const char *item, size_t len, struct err *e)
+{
+	(void)err_set(e, ERR_MISSING, "--exclude '%.*s' matches nothing; "
+	              "nothing was changed", (int)len, item);
+	return err_hint(e, "correct or remove it; give one --exclude for each "
+	                "name");
+}

@@ -6,15 +6,22 @@
 
 struct undo_flags {
 	char *kubeconfig, *context;
+	char *exclude;                  /* one selection per line, or NULL */
 	struct etcd_flags etcd;         /* for plain keys, as is `exact` */
 	uint64_t timeout_factor;
 	bool exact, dry_run, yes, other_cluster;
 	/* Each command has its own rows for these. */
 	char *until;                    /* a time, not yet parsed */
+	char *to_namespace;
 	uint64_t from_revision, to_revision;    /* 0: not set */
 	bool apply, prune, salvage, show_omitted, skip_conflicts;
 };
 extern const struct cli_group undo_flags_group;
+
+/* Take the next line from `*at`, which starts as `exclude`. */
+bool undo_flags_next_exclusion(const char **at, const char **item, size_t *len);
+/* Set ERR_MISSING for an exclusion that matches nothing, and return -1. */
+int undo_flags_fail_exclusion(const char *item, size_t len, struct err *e);
 
 /* The last paragraph of their help. */
 #define UNDO_FLAGS_KEYS_TEXT "/KEY, or key:KEY, is a prefix of etcd keys " \

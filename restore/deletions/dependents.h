@@ -7,14 +7,15 @@
 
 /* Return the name of the CRD that `pick` selects by name, or NULL. */
 const char *dependents_definition(const struct selector *pick);
-/* Before deleted_objects_choose(), and if a CRD is selected by name, replace
- * the selection with the CRD, its objects, and whatever they own. */
+/* Before deleted_objects_choose(), mark what --exclude names, and what that
+ * owns.  An exclusion that matches nothing fails if it may be misspelt. */
+int dependents_exclude(struct deleted_objects *m, struct err *e) MUST_USE;
+/* Then, if a CRD is selected by name, select its objects too. */
 int dependents_widen(struct deleted_objects *m, struct err *e) MUST_USE;
-/* After deleted_objects_choose(), and if a whole namespace is compared with the
- * current state, add the admission webhooks and APIServices that it serves, and
- * the ClusterRoleBindings and ClusterRoles of its ServiceAccounts.  Those that
- * may still exist are counted in `m->unknown`.  Errors are passed to
- * object_export_fail(). */
-void dependents_add(struct deleted_objects *m);
+/* After deleted_objects_choose(), and if the current state is known, add what
+ * the deleted objects owned.  For a whole namespace, also add the admission
+ * webhooks and APIServices that it serves, and the ClusterRoleBindings and
+ * ClusterRoles of its ServiceAccounts. */
+int dependents_add(struct deleted_objects *m, struct err *e) MUST_USE;
 
 #endif

@@ -257,8 +257,8 @@ static int run(struct keys *j, struct err *e)
 		               "deleted keys; use 'lifeboat revert'");
 	if (query_args_locate(&a->q, e) < 0)
 		return a->is_certain || e->kind != ERR_MISSING ? -1 : NOT_KEYS;
-	if (a->may_be_kind && a->q.given > 0 &&
-	    is_of_kubernetes(a->q.refs[0].set))
+	a->has_kubernetes = is_of_kubernetes(a->q.refs[0].set);
+	if (a->may_be_kind && a->q.given > 0 && a->has_kubernetes)
 		return NOT_KEYS;
 	return has_state(j) ? restore_state(j, e) : search(j, e);
 }

@@ -324,7 +324,8 @@ int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
 		.undo = BUF_INIT(BUF_MAX_TEXT),
 	};
 	struct err why = ERR_INIT;
-	int rc = run(&j, cluster_id, e);
+	int rc = keys_plan_check_exclusions(p, e) < 0 ? -1
+	        : run(&j, cluster_id, e);
 	const struct keys_print_result result = {
 		.live_revision = etcd->revision, .error = rc < 0 ? e : NULL,
 		.saved = j.saved[0] != '\0' ? j.saved : NULL,

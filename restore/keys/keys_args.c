@@ -15,7 +15,7 @@
 
 #define OBJECT_OPTIONS "namespace all-namespaces selector list salvage " \
 	"from-revision for-version all-kinds show-omitted kubeconfig " \
-	"context etcd-prefix"
+	"context etcd-prefix to-namespace"
 #define KEY_OPTIONS "exact prune endpoints cacert cert key user password-file"
 
 /* ---- the command line ---- */
@@ -159,8 +159,7 @@ bool keys_args_is_kubernetes(const struct record *r)
 	struct resource_key n;
 	struct object o;
 
-	if (resource_key_has_default_prefix(r->key, r->key_len) ||
-	    is_bookkeeping(r))
+	if (is_bookkeeping(r))
 		return true;
 	object_read(&o, r->value, r->value_len);
 	if (o.form == OBJECT_JSON || o.form == OBJECT_CBOR)
@@ -206,4 +205,7 @@ void keys_args_command(const struct keys_args *a, const char *verb,
 	shell_quote(out, a->prefix);
 	cli_hint_repeat(a->q.s.cli, CLI_SOURCE | CLI_KEYS | CLI_ETCD,
 	                "exact accept-loss timeout-factor", out);
+	/* A suggested `revert` undoes only keys that were written. */
+	if (strcmp(verb, "undelete") == 0)
+		cli_hint_repeat(a->q.s.cli, 0, "exclude", out);
 }

@@ -13,6 +13,7 @@ struct keys_args {
 	bool is_certain;
 	bool may_be_kind;               /* as in "boats/blue" */
 	bool may_be_backup;             /* the second one, as "DIR/NAME" */
+	bool has_kubernetes;            /* according to the manifests */
 	int backups;                    /* how many the command accepts */
 };
 
@@ -29,7 +30,7 @@ bool keys_args_selects(const struct keys_args *a, const struct record *r);
 /* Return the options for opening a backup.  They borrow `a`. */
 struct keyspace_options keys_args_view(const struct keys_args *a,
                                        uint64_t revision);
-/* Does the record belong to Kubernetes, under any --etcd-prefix? */
+/* Is the record one that Kubernetes wrote, under any --etcd-prefix? */
 bool keys_args_is_kubernetes(const struct record *r);
 /* Set ERR_REFUSED for such a record, and return -1. */
 int keys_args_refuse(const struct record *r, struct err *e);

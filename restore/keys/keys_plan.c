@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "util/base/str.h"
+
 enum { STEPS_MAX = 1 << 26 };
 
 /* ---- records ---- */
@@ -90,16 +92,47 @@ static int copy_live(struct keys_plan *p, struct keys_plan_step *s,
 	                        e);
 }
 
+static bool is_excluded(struct keys_plan *p, const struct record *r)
+{
+	const char *at = p->args->q.undo.exclude, *item;
+	bool found = false;
+
+	/* The rest of the list identifies an item. */
+	for (size_t len; undo_flags_next_exclusion(&at, &item, &len); ) {
+		const size_t mark = str_has_prefix(item, SELECTOR_KEY_MARK)
+		                    ? strlen(SELECTOR_KEY_MARK) : 0;
+
+		if (len == mark || r->key_len < len - mark ||
+		    memcmp(r->key, item + mark, len - mark) != 0)
+			continue;
+		if (!strvec_has(&p->matched, item))
+			strvec_add(&p->matched, "%s", item);
+		found = true;
+	}
+	return found;
+}
+
+int keys_plan_check_exclusions(const struct keys_plan *p, struct err *e)
+{
+	const char *at = p->args->q.undo.exclude, *item;
+
+	if (strvec_check(&p->matched, e) < 0)
+		return -1;
+	for (size_t len; undo_flags_next_exclusion(&at, &item, &len); )
+		if (!strvec_has(&p->matched, item))
+			return undo_flags_fail_exclusion(item, len, e);
+	return 0;
+}
+
 static int add_key(struct keys_plan *p, struct record b, struct record live,
                    bool is_marked, struct err *e)
 {
 	struct keys_plan_step s = { .wanted = b, .live = live };
 
-	if (!keys_args_selects(p->args, &b))
+	if (!keys_args_selects(p->args, &b) || is_excluded(p, &b))
 		return 0;
 	if (keys_args_is_kubernetes(&b) || keys_args_is_kubernetes(&live))
 		return keys_args_refuse(&b, e);
-	p->selected++;
 	s.action = decide(p, &b, &live, is_marked);
 	if (s.action == KEYS_PLAN_ACTIONS)
 		return 0;
@@ -159,6 +192,42 @@ static int take_pair(void *p, const struct etcd_kv_pair *pair, struct err *e)
 	return advance(p, &live, e);
 }
 
+static int note_found(void *found, const struct etcd_kv_pair *pair,
+                      struct err *e)
+{
+	(void)pair;
+	(void)e;
+	*(bool *)found = true;
+	return 0;
+}
+
+/* Other programs use /registry too.  If Kubernetes does, any other value there
+ * can break its lists.  `etcd` is a copy, to keep the plan's revision. */
+static int check_registry(const struct keys_plan *p, struct keys_etcd etcd,
+                          struct err *e)
+{
+	bool found = p->args->has_kubernetes, is_asked = false;
+	const struct keys_etcd_request marker = {
+		.prefix = "/registry/namespaces/kube-system", .exact = true,
+		.take = note_found, .arg = &found,
+	};
+
+	for (size_t i = 0; i < p->count; i++) {
+		const struct record *r = &p->steps[i].wanted;
+
+		if (!resource_key_has_default_prefix(r->key, r->key_len))
+			continue;
+		if (!is_asked && keys_etcd_read(&etcd, &marker, e) < 0)
+			return err_wrap(e, "cannot check whether Kubernetes "
+			                "uses this etcd");
+		is_asked = true;
+		if (found ||
+		    memcmp(r->key, "/registry", strlen("/registry")) != 0)
+			return keys_args_refuse(r, e);
+	}
+	return 0;
+}
+
 int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
 {
 	struct keys_etcd_request r = {
@@ -169,9 +238,10 @@ int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
 	for (size_t i = 0; i < p->before->count; i++)
 		if (p->before->items[i].len > r.value_bytes)
 			r.value_bytes = p->before->items[i].len;
-	if (begin(p, e) < 0 || keys_etcd_read(etcd, &r, e) < 0)
+	if (begin(p, e) < 0 || keys_etcd_read(etcd, &r, e) < 0 ||
+	    advance(p, NULL, e) < 0)
 		return -1;
-	return advance(p, NULL, e);
+	return check_registry(p, *etcd, e);
 }
 
 int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
@@ -199,6 +269,7 @@ void keys_plan_close(struct keys_plan *p)
 {
 	if (p->is_open)
 		spill_array_close(&p->bulk);
+	strvec_clear(&p->matched);
 	spill_arena_close(&p->copies);
 	*p = (struct keys_plan){
 		.args = p->args, .before = p->before, .after = p->after,

@@ -10,6 +10,7 @@
 #include "db/mvcc/spill_arena.h"
 #include "restore/keys/keys_args.h"
 #include "restore/keys/keys_etcd.h"
+#include "util/base/strvec.h"
 
 enum keys_plan_action {
 	KEYS_PLAN_CREATE, KEYS_PLAN_UPDATE, KEYS_PLAN_DELETE,
@@ -38,7 +39,7 @@ struct keys_plan {
 
 	struct keys_plan_step *steps;   /* in key order */
 	size_t count, counts[KEYS_PLAN_ACTIONS];
-	size_t selected;                /* keys in B or L */
+	struct strvec matched;          /* the values of --exclude that did */
 	uint64_t put_bytes;             /* of the keys and values */
 	struct spill_array bulk;
 	struct spill_arena copies;      /* of the live records */
@@ -53,6 +54,9 @@ int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
 	MUST_USE;
 int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
                      struct err *e) MUST_USE;
+/* Fail with ERR_MISSING if an --exclude matched no key of B or L. */
+int keys_plan_check_exclusions(const struct keys_plan *p, struct err *e)
+	MUST_USE;
 void keys_plan_close(struct keys_plan *p);
 
 static inline bool keys_plan_is_write(const struct keys_plan_step *s)

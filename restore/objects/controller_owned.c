@@ -9,21 +9,18 @@
 #include "restore/objects/one_time.h"
 #include "restore/objects/rollouts.h"
 #include "util/base/str.h"
+#include "util/formats/json_lookup.h"
 
 static const char *label(const struct json *j, const char *key)
 {
-	const char *found = json_text(json_member(
-		json_find(j, "metadata.labels"), key));
-
-	return found == NULL ? "" : found;
+	return json_text_at(json_member(json_find(j, "metadata.labels"), key),
+	                    "");
 }
 
 static const char *annotation(const struct json *j, const char *key)
 {
-	const char *found = json_text(json_member(
-		json_find(j, "metadata.annotations"), key));
-
-	return found == NULL ? "" : found;
+	return json_text_at(json_member(json_find(j, "metadata.annotations"),
+	                                key), "");
 }
 
 /* ---- objects that Kubernetes creates ---- */
@@ -33,24 +30,15 @@ static bool has_selector(const struct deleted_objects *m,
                          const struct record *r, const struct resource_key *n)
 {
 	char rest[sizeof(n->space) + sizeof(n->name) + 32];
-	struct document service = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document service = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
-	struct record found;
-	bool selects = false;
-	size_t at;
 
 	(void)snprintf(rest, sizeof(rest), "services/specs/%s/%s", n->space,
 	               n->name);
-	at = deleted_objects_find(m, r, rest);
-	if (at == m->d.view.count)
-		return false;
-	keyspace_get(&m->d.view, at, &found);
 	/* If the Service is unreadable, restoring its Endpoints is safe. */
-	if (object_export_read(m->reader, &found, &service, &unused) == 0)
-		selects = json_count(json_find(service.json,
-		                               "spec.selector")) > 0;
-	object_export_free(&service);
-	return selects;
+	return deleted_objects_read(m, deleted_objects_find(m, r, rest),
+	                            &service, &unused) == 0 &&
+	       json_count(json_find(service.json, "spec.selector")) > 0;
 }
 
 enum { TOKEN_SUFFIX = sizeof("-token-x7k2p") - 1 };
@@ -142,16 +130,10 @@ static bool is_system_managed(const struct deleted_objects *m,
 const struct json *controller_owned_owner(const struct json *j)
 {
 	const struct json *all = json_find(j, "metadata.ownerReferences");
-	struct err ignored = ERR_INIT;
 
-	for (size_t i = 0; i < json_count(all); i++) {
-		bool controller = false;
-
-		(void)!json_opt_bool(json_item(all, i), "controller",
-		                     &controller, &ignored);
-		if (controller)
+	for (size_t i = 0; i < json_count(all); i++)
+		if (json_lookup_flag(json_item(all, i), "controller"))
 			return json_item(all, i);
-	}
 	return NULL;
 }
 
@@ -159,8 +141,8 @@ const struct json *controller_owned_owner(const struct json *j)
  * with a new password, or a claim with an empty disk.  Only its Pods and Jobs
  * have no state.  A claim that a StatefulSet owns must be restored as well,
  * whereas one that a Pod owns is recreated with the Pod. */
-static bool is_recreated(const struct resource_key *n,
-                         const struct json *owner)
+bool controller_owned_is_recreated(const struct resource_key *n,
+                                   const struct json *j)
 {
 	static const char *const own_groups[] = {
 		"v1", "apps/v1", "apps/v1beta1", "apps/v1beta2", "batch/v1",
@@ -170,7 +152,10 @@ static bool is_recreated(const struct resource_key *n,
 		"secrets", "configmaps", "persistentvolumes",
 		"persistentvolumeclaims", NULL,
 	};
+	const struct json *owner = controller_owned_owner(j);
 
+	if (owner == NULL)
+		return false;
 	if (json_is_text(owner, "kind", "Pod") ||
 	    strcmp(n->resource, "pods") == 0 ||
 	    strcmp(n->resource, "jobs") == 0)
@@ -189,11 +174,11 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 	bool held, returns = false;
 
 	*out = CONTROLLER_OWNED_NOT;
-	if (m->pick.name != NULL)       /* requested by name */
+	if (deleted_objects_is_named(m, r))
 		return 0;
 	if (rollouts_needs(m, r, n, j, &held, e) < 0)
 		return -1;
-	if (owner != NULL && is_recreated(n, owner) && !held &&
+	if (controller_owned_is_recreated(n, j) && !held &&
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;

@@ -7,15 +7,7 @@
 #include "db/objects/api_convert.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
-
-static bool is_true(const struct json *j, const char *path)
-{
-	struct err ignored = ERR_INIT;
-	bool value = false;
-
-	/* A value of another type counts as false. */
-	return json_opt_bool(j, path, &value, &ignored) == 0 && value;
-}
+#include "util/formats/json_lookup.h"
 
 /* ---- the definition ---- */
 
@@ -31,7 +23,7 @@ static bool keeps_unknown(const struct json *definition)
 	static const char field[] = "spec.preserveUnknownFields";
 
 	if (json_find(definition, field) != NULL)
-		return is_true(definition, field);
+		return json_lookup_flag(definition, field);
 	return json_is_text(definition, "apiVersion",
 	                    "apiextensions.k8s.io/v1beta1");
 }
@@ -107,11 +99,11 @@ static const struct json *served_version(const struct custom_resource *c,
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *v = json_item(all, i);
 
-		if (!is_true(v, "served"))
+		if (!json_lookup_flag(v, "served"))
 			continue;
 		if (json_is_text(v, "name", version_name(api_version)))
 			return v;
-		if (best == NULL || is_true(v, "storage"))
+		if (best == NULL || json_lookup_flag(v, "storage"))
 			best = v;
 	}
 	return best;
@@ -172,7 +164,7 @@ static void prune_member(struct json *object, const char *key,
 
 	if (str_is_one_of(key, implicit) &&
 	    (at->path[0] == '\0' ||
-	     is_true(at->schema, "x-kubernetes-embedded-resource")))
+	     json_lookup_flag(at->schema, "x-kubernetes-embedded-resource")))
 		return;
 	if (member.schema == NULL)
 		member.schema = json_member(at->schema, "additionalProperties");
@@ -194,8 +186,8 @@ static void prune(struct json *value, struct position at, struct buf *notes)
 
 	if (json_count(at.schema) == 0)
 		return;
-	at.keeps_unknown |= is_true(at.schema,
-	                            "x-kubernetes-preserve-unknown-fields");
+	at.keeps_unknown |= json_lookup_flag(
+		at.schema, "x-kubernetes-preserve-unknown-fields");
 	for (size_t i = 0; json_item(value, i) != NULL; i++) {
 		char path[400];
 

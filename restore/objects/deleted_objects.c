@@ -34,7 +34,7 @@ static const char *const last[] = {
 #define FIRST COUNT(first)
 _Static_assert(FIRST < DELETED_OBJECTS_CUSTOM, "each has its rank");
 
-static unsigned char rank_of(const char *resource)
+unsigned char deleted_objects_rank(const char *resource)
 {
 	unsigned char i = 0;
 
@@ -47,9 +47,51 @@ static unsigned char rank_of(const char *resource)
 	       ? DELETED_OBJECTS_CUSTOM : i;
 }
 
-unsigned deleted_objects_rank(const char *resource)
+/* ---- the view ---- */
+
+bool deleted_objects_get(const struct deleted_objects *m, size_t i,
+                         struct record *r, struct resource_key *n)
 {
-	return rank_of(resource);
+	keyspace_get(&m->d.view, i, r);
+	return resource_key_parse(n, r->key, r->key_len);
+}
+
+int deleted_objects_read(const struct deleted_objects *m, size_t i,
+                         struct document *out, struct err *e)
+{
+	struct record r;
+
+	if (i == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, i, &r);
+	return object_export_read(m->reader, &r, out, e);
+}
+
+size_t deleted_objects_index(const struct deleted_objects *m,
+                             const struct record *r)
+{
+	return keyspace_find(&m->d.view, r->key, r->key_len);
+}
+
+int deleted_objects_prepare_marks(struct deleted_objects *m, struct err *e)
+{
+	if (m->marks == NULL)
+		m->marks = calloc(m->d.view.count + 1, 1);
+	return m->marks != NULL ? 0 : err_nomem(e);
+}
+
+void deleted_objects_replace_view(struct deleted_objects *m,
+                                  const struct keyspace *v)
+{
+	const uint64_t revision = m->d.view.revision;
+
+	keyspace_close(&m->d.view);
+	m->d.view = *v;
+	m->d.view.revision = revision;
+	free(m->excluded);
+	free(m->uids);
+	m->excluded = NULL;
+	m->uids = NULL;
 }
 
 /* ---- selecting ---- */
@@ -104,6 +146,14 @@ bool deleted_objects_is_foreign(const struct deleted_objects *m,
 	return o.form == OBJECT_OTHER;
 }
 
+bool deleted_objects_is_named(const struct deleted_objects *m,
+                              const struct record *r)
+{
+	struct resource_key n;
+
+	return m->pick.name != NULL && selector_has(&m->pick, r, &n);
+}
+
 /* An unreadable object may match, and is reported when it is printed. */
 bool deleted_objects_is_selected(struct deleted_objects *m,
                                  const struct record *r,
@@ -112,10 +162,13 @@ bool deleted_objects_is_selected(struct deleted_objects *m,
 	struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	bool matches = selector_has(&m->pick, r, n);
+	const int mark = m->marks != NULL
+	        ? m->marks[deleted_objects_index(m, r)] : 0;
 
+	if (mark != DELETED_OBJECTS_MARK_NONE)
+		return mark == DELETED_OBJECTS_MARK_DEPENDENT;
 	if (matches && m->excluded != NULL)
-		matches = !m->excluded[keyspace_find(&m->d.view, r->key,
-		                                     r->key_len)];
+		matches = !m->excluded[deleted_objects_index(m, r)];
 	if (matches && m->labels != NULL &&
 	    object_export_read(m->reader, r, &one, &unused) == 0)
 		matches = label_selector_matches(
@@ -187,10 +240,9 @@ void deleted_objects_add(struct deleted_objects *m, size_t at)
 
 	if (at == m->d.view.count || m->ranks[at] != DELETED_OBJECTS_NOT)
 		return;
-	keyspace_get(&m->d.view, at, &needed);
-	if (resource_key_parse(&n, needed.key, needed.key_len) &&
+	if (deleted_objects_get(m, at, &needed, &n) &&
 	    live_objects_is_lost(live_objects_look(&m->now, &needed, &n)))
-		m->ranks[at] = rank_of(n.resource);
+		m->ranks[at] = deleted_objects_rank(n.resource);
 }
 
 /* Select the PersistentVolume of the PVC `r`. If the PVC still exists
@@ -216,9 +268,13 @@ static void add_needs(struct deleted_objects *m, size_t i)
 {
 	struct record r;
 	struct resource_key n;
+	char rest[sizeof(n.space) + 16];
 
-	keyspace_get(&m->d.view, i, &r);
-	(void)resource_key_parse(&n, r.key, r.key_len);
+	(void)deleted_objects_get(m, i, &r, &n);
+	if (m->pick.space == NULL && m->compared && n.space[0] != '\0') {
+		(void)snprintf(rest, sizeof(rest), "namespaces/%s", n.space);
+		deleted_objects_add(m, deleted_objects_find(m, &r, rest));
+	}
 	if (strcmp(n.resource, "persistentvolumeclaims") == 0)
 		add_volume(m, &r, false);
 	else if (strchr(n.resource, '.') != NULL)
@@ -226,30 +282,54 @@ static void add_needs(struct deleted_objects *m, size_t i)
 		                    deleted_objects_find_definition(m, &r, &n));
 }
 
+int deleted_objects_doubt(struct deleted_objects *m, size_t i, bool is_optional,
+                          struct err *e)
+{
+	const struct keyspace *newest = &m->now.d.view;
+	struct resource_key n;
+	struct record r;
+
+	(void)deleted_objects_get(m, i, &r, &n);
+	if (newest->count > 0 && !deleted_objects_is_named(m, &r))
+		is_optional = keyspace_find(newest, r.key,
+		                            r.key_len) < newest->count;
+	return tally_add(is_optional && !m->now.is_list ? &m->unchecked
+	                                                : &m->unknown,
+	                 n.resource, 0, e);
+}
+
 static int choose(struct deleted_objects *m, size_t i, struct err *e)
 {
 	struct record r;
 	struct resource_key n;
+	bool is_generated;
 
 	keyspace_get(&m->d.view, i, &r);
+	if (m->marks != NULL && m->marks[i] >= DELETED_OBJECTS_MARK_EXCLUDED) {
+		m->ranks[i] = DELETED_OBJECTS_EXCLUDED;
+		m->picked += m->labels == NULL &&
+		        selector_has(&m->pick, &r, &n);
+		return 0;
+	}
 	if (!is_wanted(m, &r, &n))
 		return 0;
+	is_generated = deleted_objects_is_generated(&n) &&
+	               !deleted_objects_is_named(m, &r);
 	switch (live_objects_look(&m->now, &r, &n)) {
 	case LIVE_OBJECTS_YES:
 		if (strcmp(n.resource, "persistentvolumeclaims") == 0)
 			add_volume(m, &r, true);
 		return 0;
 	case LIVE_OBJECTS_UNKNOWN:
-		return deleted_objects_is_generated(&n) ? 0
-		       : tally_add(&m->unknown, n.resource, 0, e);
+		return is_generated ? 0 : deleted_objects_doubt(m, i, false, e);
 	case LIVE_OBJECTS_SPACE_UNKNOWN:
-		return deleted_objects_is_generated(&n) ? 0
+		return is_generated ? 0
 		       : tally_add(&m->unlisted, n.space, 0, e);
 	case LIVE_OBJECTS_NO:
 	case LIVE_OBJECTS_TERMINATING:
 	case LIVE_OBJECTS_SPACE_TERMINATING:
-		m->ranks[i] = deleted_objects_is_generated(&n)
-		              ? DELETED_OBJECTS_MADE : rank_of(n.resource);
+		m->ranks[i] = is_generated ? DELETED_OBJECTS_MADE
+		        : deleted_objects_rank(n.resource);
 	}
 	return 0;
 }
@@ -265,7 +345,7 @@ static bool is_picked_namespace(struct deleted_objects *m, size_t i)
 
 	if (m->pick.space == NULL || m->pick.word[0] != '\0' ||
 	    m->labels != NULL || m->pick.prefix != NULL ||
-	    m->ranks[i] != rank_of("namespaces"))
+	    m->ranks[i] != deleted_objects_rank("namespaces"))
 		return false;
 	keyspace_get(&m->d.view, i, &r);
 	if (object_export_decrypt(m->reader, &r, &o, &unused) < 0)
@@ -279,6 +359,7 @@ static void forget_choice(struct deleted_objects *m)
 	free(m->ranks);
 	m->picked = m->foreign = 0;
 	tally_clear(&m->unknown);
+	tally_clear(&m->unchecked);
 	tally_clear(&m->unlisted);
 }
 
@@ -391,6 +472,8 @@ void deleted_objects_close(struct deleted_objects *m)
 	forget_choice(m);
 	free(m->uids);
 	free(m->excluded);
+	free(m->marks);
+	arena_clear(&m->rewritten);
 	strvec_clear(&m->new_keys);
 	live_objects_close(&m->now);
 	database_close(&m->d);

@@ -7,15 +7,25 @@
 
 #include "backup/query/selector.h"
 #include "restore/objects/live_objects.h"
+#include "util/base/arena.h"
 #include "util/base/strvec.h"
 
 enum {
 	DELETED_OBJECTS_RANKS = 24,     /* ranks give the creation order */
 	DELETED_OBJECTS_CUSTOM = 22,    /* the rank of custom resources */
 	DELETED_OBJECTS_LAST = 23,      /* the rank of webhooks */
+	DELETED_OBJECTS_EXCLUDED = 253, /* by its mark */
 	DELETED_OBJECTS_MADE = 254,     /* missing, but Kubernetes recreates
 	                                 * it */
 	DELETED_OBJECTS_NOT = 255,      /* exists, or was not selected */
+};
+
+/* A mark overrides the selection. */
+enum deleted_objects_mark {
+	DELETED_OBJECTS_MARK_NONE,
+	DELETED_OBJECTS_MARK_DEPENDENT, /* selected with its owner or CRD */
+	DELETED_OBJECTS_MARK_EXCLUDED,  /* by --exclude */
+	DELETED_OBJECTS_MARK_NOT_COPIED,        /* see namespace_copy.h */
 };
 
 struct deleted_objects_uid {
@@ -36,14 +46,17 @@ struct deleted_objects {
 	                                 * taken out of the selection; it has
 	                                 * one spare element */
 	unsigned char *ranks;           /* one for each key of the snapshot */
+	unsigned char *marks;           /* likewise, or NULL */
 	size_t picked;                  /* number of selected keys */
 	/* Objects that may still exist, by resource type, because the list of
 	 * live objects may not cover that type. */
 	struct tally unknown;
+	struct tally unchecked;         /* see deleted_objects_doubt() */
 	size_t foreign;                 /* selected keys that are no objects */
 	struct tally unlisted;          /* namespaces that `now` skips */
 	struct object_export *reader;   /* borrowed */
 	struct strvec new_keys;         /* of objects that get another name */
+	struct arena rewritten;         /* the records of a copy */
 	uint64_t seed;
 	struct deleted_objects_uid *uids;       /* sorted; built on demand */
 };
@@ -53,8 +66,31 @@ struct deleted_objects {
 /* Compute the ranks once `d` and `now` are open. It may be called again if
  * `now` has changed. Call deleted_objects_close() even on failure. */
 int deleted_objects_choose(struct deleted_objects *m, struct err *e) MUST_USE;
+/* Decode the i-th key.  Returns false unless it has the form of an object's. */
+bool deleted_objects_get(const struct deleted_objects *m, size_t i,
+                         struct record *r, struct resource_key *n);
+/* Decode the i-th object.  `out` is unchanged if `i` is the number of keys. */
+int deleted_objects_read(const struct deleted_objects *m, size_t i,
+                         struct document *out, struct err *e) MUST_USE;
+/* Return the index of the key of `r`, or else the number of keys. */
+size_t deleted_objects_index(const struct deleted_objects *m,
+                             const struct record *r);
+/* Allocate `m->marks` unless they exist. */
+int deleted_objects_prepare_marks(struct deleted_objects *m, struct err *e)
+	MUST_USE;
+/* Take over the sorted view `v`.  There must be no marks yet. */
+void deleted_objects_replace_view(struct deleted_objects *m,
+                                  const struct keyspace *v);
+/* Count an object whose current state is unknown.  If the user may not read it,
+ * it is only `unchecked` if the newest backup has it or, without such a backup,
+ * if it `is_optional`.  Otherwise, it is `unknown`. */
+int deleted_objects_doubt(struct deleted_objects *m, size_t i, bool is_optional,
+                          struct err *e) MUST_USE;
+/* Did the user request this object by its name? */
+bool deleted_objects_is_named(const struct deleted_objects *m,
+                              const struct record *r);
 /* Return the position of a resource in the creation order. */
-unsigned deleted_objects_rank(const char *resource);
+unsigned char deleted_objects_rank(const char *resource);
 /* Does the user's selection include `r`?  `n` receives its parsed key. */
 bool deleted_objects_is_selected(struct deleted_objects *m,
                                  const struct record *r,

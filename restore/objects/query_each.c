@@ -90,6 +90,7 @@ static int run_each(const struct query_flags *s, int argc, char **argv,
 	list_namespaces(s->cli, &spaces);
 	if (strvec_check(&spaces, &e) < 0)
 		return cli_fail(&e);
+	own.has_several_spaces = spaces.count > 1;
 	while (first > 0 && !s->backups.legacy && is_object(argv[first - 1]))
 		first--;
 	for (size_t i = 0; i == 0 ||

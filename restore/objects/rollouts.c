@@ -175,10 +175,9 @@ void rollouts_add(struct deleted_objects *m)
 		struct resource_key n;
 		struct record r;
 
-		if (m->ranks[i] < DELETED_OBJECTS_RANKS)
+		if (m->ranks[i] <= DELETED_OBJECTS_EXCLUDED)
 			continue;
-		keyspace_get(&m->d.view, i, &r);
-		if (resource_key_parse(&n, r.key, r.key_len) &&
+		if (deleted_objects_get(m, i, &r, &n) &&
 		    may_be_part(&n) &&
 		    (m->pick.space == NULL ||
 		     strcmp(m->pick.space, n.space) == 0) &&

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/str.h"
 #include "util/formats/json_edit.h"
+#include "util/formats/json_lookup.h"
 
 struct json *pod_spec_find(struct json *object)
 {
@@ -31,6 +33,28 @@ static struct json *container_at(struct json *spec, size_t i)
 		return json_edit_item(regular, i);
 	return json_edit_item(json_edit_find(spec, "initContainers"),
 	                      i - json_count(regular));
+}
+
+bool pod_spec_is_shared(struct json *spec)
+{
+	static const char own[] = "name configMap secret emptyDir projected "
+		"downwardAPI persistentVolumeClaim ephemeral image";
+	const struct json *all = json_find(spec, "volumes"), *one;
+	const char *key;
+
+	for (size_t i = 0; i < json_count(all); i++)
+		for (void *it = NULL;
+		     (key = json_each(json_item(all, i), &it, &one)) != NULL; )
+			if (!str_list_has(own, " ", key))
+				return true;
+	for (size_t i = 0; (one = container_at(spec, i)) != NULL; i++) {
+		all = json_find(one, "ports");
+		for (size_t k = 0; k < json_count(all); k++)
+			if (json_lookup_number(json_item(all, k), "hostPort",
+			                       0) != 0)
+				return true;
+	}
+	return json_lookup_flag(spec, "hostNetwork");
 }
 
 void pod_spec_drop_ephemeral(struct json *spec, struct buf *notes)

@@ -7,6 +7,8 @@
 
 /* Return the Pod specification inside a built-in object, or NULL. */
 struct json *pod_spec_find(struct json *object);
+/* Does it use a host port, or a volume that is not part of its namespace? */
+bool pod_spec_is_shared(struct json *spec);
 /* Ephemeral containers can only be added to a running Pod. */
 void pod_spec_drop_ephemeral(struct json *spec, struct buf *notes);
 /* Server-side apply rejects lists with duplicate keys. Duplicates are removed

@@ -4,118 +4,22 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/deletions/dependents.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/deleted_objects.h"
+#include "restore/objects/helm_record.h"
 #include "restore/objects/one_time.h"
+#include "restore/objects/query_args.h"
 #include "restore/objects/rollouts.h"
 #include "restore/recreate/export_pipeline.h"
+#include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/pod_spec.h"
 #include "restore/recreate/replaced.h"
+#include "restore/recreate/token_references.h"
 #include "restore/recreate/volume_snapshots.h"
 #include "restore/recreate/volumes.h"
 #include "util/base/str.h"
-#include "util/base/strvec.h"
 #include "util/formats/json_edit.h"
-
-/* ---- references to generated token Secrets ---- */
-
-/* Up to Kubernetes 1.23, a controller creates a Secret with a random name for
- * each ServiceAccount. It is not restored, so its name does not come back. */
-
-/* Is `name`, which has the form of one, a generated token Secret in the
- * namespace of `one` that neither exists nor is restored? */
-static bool is_lost_token(struct deleted_objects *m,
-                          const struct document *one, const char *name)
-{
-	struct document secret = DOCUMENT_INIT;
-	struct err unused = ERR_INIT;
-	struct record r;
-	char rest[700];
-	bool lost;
-	size_t at;
-
-	(void)snprintf(rest, sizeof(rest), "secrets/%s/%.300s",
-	               one->names.space, name);
-	at = deleted_objects_find(m, &one->at, rest);
-	if (at == m->d.view.count)
-		return false;
-	keyspace_get(&m->d.view, at, &r);
-	/* A Secret that cannot be decrypted is not restored either. */
-	lost = object_export_read(m->reader, &r, &secret, &unused) < 0 ||
-	       controller_owned_is_token(&secret.names, secret.json);
-	lost = lost && live_objects_is_lost(live_objects_look(&m->now, &r,
-	                                                      &secret.names));
-	object_export_free(&secret);
-	return lost;
-}
-
-static void find_references(struct deleted_objects *m,
-                            const struct document *one, const struct json *j,
-                            struct strvec *found)
-{
-	const char *text = json_text(j);
-	const struct json *value;
-	void *it = NULL;
-
-	if (text != NULL) {
-		if (controller_owned_is_token_name(text) &&
-		    !strvec_has(found, text) && is_lost_token(m, one, text))
-			strvec_add(found, "%s", text);
-		return;
-	}
-	for (size_t i = 0; (value = json_item(j, i)) != NULL; i++)
-		find_references(m, one, value, found);
-	while (json_each(j, &it, &value) != NULL)
-		find_references(m, one, value, found);
-}
-
-static void drop_from_account(struct json *account, const char *secret,
-                              struct buf *notes)
-{
-	struct json *all = json_edit_find(account, "secrets");
-
-	for (size_t i = json_count(all); i-- > 0;) {
-		if (!json_is_text(json_item(all, i), "name", secret))
-			continue;
-		buf_printf(notes, "the reference to the generated token Secret "
-		           "%s is omitted\n", secret);
-		json_edit_remove_item(all, i);
-	}
-	if (json_count(all) == 0)
-		json_edit_remove(account, "secrets");
-}
-
-/* In `object`, a copy of `one`, remove the references that Kubernetes added.
- * Append a line to `notes` for each, and for each reference that remains. */
-static int adapt_token_references(struct deleted_objects *m,
-                                  const struct document *one,
-                                  struct json *object, struct buf *notes,
-                                  struct err *e)
-{
-	const char *resource = one->names.resource;
-	AUTO(strvec_clear) struct strvec found = STRVEC_INIT;
-	AUTO(strvec_clear) struct strvec remaining = STRVEC_INIT;
-
-	if (strcmp(resource, "secrets") == 0)
-		return 0;
-	find_references(m, one, object, &found);
-	for (size_t i = 0; i < found.count; i++)
-		if (strcmp(resource, "serviceaccounts") == 0)
-			drop_from_account(object, found.list[i], notes);
-		else if (strcmp(resource, "pods") == 0)
-			pod_spec_drop_token(pod_spec_find(object),
-			                    found.list[i], notes);
-	if (found.count > 0)
-		find_references(m, one, object, &remaining);
-	for (size_t i = 0; i < remaining.count; i++)
-		buf_printf(notes, "it refers to the generated token Secret %s, "
-		           "which is not restored; change the reference to a "
-		           "new token\n", remaining.list[i]);
-	if (strvec_check(&found, e) < 0)
-		return -1;
-	return strvec_check(&remaining, e);
-}
+#include "util/formats/json_lookup.h"
 
 /* ---- fields to omit ---- */
 
@@ -130,90 +34,47 @@ static bool is_old(const char *owner, const char *key)
 	         strcmp(key, "pv.kubernetes.io/bound-by-controller") == 0));
 }
 
-/* The disk is gone, so the claim must get a new volume. */
-static bool is_old_claim(const char *owner, const char *key)
-{
-	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
-	                              strcmp(key, "volumeName") == 0);
-}
-
-/* See struct volumes_plan. */
-static bool is_old_volume(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       strcmp(key, "persistentVolumeReclaimPolicy") == 0;
-}
-
-static bool is_claim_uid(const char *owner, const char *key)
-{
-	return strcmp(owner, "claimRef") == 0 && strcmp(key, "uid") == 0;
-}
-
+/* A live claim binds again only if its volume still has its UID. */
 static bool is_old_but_claim_uid(const char *owner, const char *key)
 {
-	return is_old(owner, key) && !is_claim_uid(owner, key);
+	return is_old(owner, key) &&
+	       (strcmp(owner, "claimRef") != 0 || strcmp(key, "uid") != 0);
 }
 
-static bool is_old_volume_but_claim_uid(const char *owner, const char *key)
+static bool is_job_uid(const char *owner, const char *key)
 {
-	return is_old_volume(owner, key) && !is_claim_uid(owner, key);
-}
-
-/* The node may be gone; let the scheduler choose one. */
-static bool is_old_pod(const char *owner, const char *key)
-{
-	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
-	                              strcmp(key, "nodeName") == 0);
-}
-
-/* A controller fills in the new token. */
-static bool is_old_token(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       (owner[0] == '\0' && strcmp(key, "data") == 0) ||
-	       strcmp(key, "kubernetes.io/service-account.uid") == 0;
-}
-
-/* The API server generates a selector from the new UID and rejects the old
- * one. */
-static bool is_old_job(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       (strcmp(owner, "spec") == 0 && strcmp(key, "selector") == 0) ||
-	       (strcmp(owner, "labels") == 0 &&
-	        (strcmp(key, "controller-uid") == 0 ||
-	         strcmp(key, "batch.kubernetes.io/controller-uid") == 0));
+	return strcmp(owner, "labels") == 0 &&
+	       (strcmp(key, "controller-uid") == 0 ||
+	        strcmp(key, "batch.kubernetes.io/controller-uid") == 0);
 }
 
 typedef bool (*skip)(const char *owner, const char *key);
 
-static skip skip_of(const struct resource_key *n, const struct json *j,
-                    bool gone)
+/* Remove what the cluster assigned to the old object, and assigns again. */
+static void drop_assigned(const char *resource, struct json *j,
+                          struct buf *notes)
 {
-	const char *type = json_text(json_member(j, "type"));
-	struct err ignored = ERR_INIT;
-	bool manual = false;
+	struct json *spec = json_edit_member(j, "spec");
 
-	if (strcmp(n->resource, "pods") == 0)
-		return is_old_pod;
-	if (strcmp(n->resource, "persistentvolumeclaims") == 0 && gone)
-		return is_old_claim;
-	if (strcmp(n->resource, "secrets") == 0 && type != NULL &&
-	    strcmp(type, "kubernetes.io/service-account-token") == 0)
-		return is_old_token;
-	if (strcmp(n->resource, "jobs") == 0 &&
-	    json_opt_bool(j, "spec.manualSelector", &manual, &ignored) == 0 &&
-	    !manual)
-		return is_old_job;
-	return is_old;
-}
-
-static skip skip_of_volume(const struct volumes_plan *p)
-{
-	if (p->retain)
-		return p->keep_claim_uid ? is_old_volume_but_claim_uid
-		       : is_old_volume;
-	return p->keep_claim_uid ? is_old_but_claim_uid : is_old;
+	if (strcmp(resource, "pods") == 0) {
+		json_edit_remove(spec, "nodeName");
+	} else if (strcmp(resource, "nodes") == 0) {
+		json_edit_remove(spec, "podCIDR");
+		json_edit_remove(spec, "podCIDRs");
+		buf_puts(notes, "it may get another Pod CIDR; restart its "
+		         "kubelet and its network plugin afterwards\n");
+	} else if (strcmp(resource, "jobs") == 0 &&
+	           !json_lookup_flag(spec, "manualSelector")) {
+		json_edit_remove(spec, "selector");
+		json_edit_prune(j, "", is_job_uid);
+	} else if (json_is_text(j, "type",
+	                        "kubernetes.io/service-account-token")) {
+		json_edit_remove(j, "data");
+		json_edit_remove(json_edit_find(j, "metadata.annotations"),
+		                 "kubernetes.io/service-account.uid");
+		buf_puts(notes, "it gets a new token, and the old one is no "
+		         "longer valid\n");
+	}
 }
 
 /* ---- adapting ---- */
@@ -226,6 +87,18 @@ static int adapt_custom(struct recreate *j, const struct document *one,
 
 	json_edit_prune(json_edit_member(object, "metadata"), "metadata",
 	                object_is_server_field);
+	if (strcmp(one->names.resource, "applications.argoproj.io") == 0 &&
+	    json_member(object, "operation") != NULL) {
+		json_edit_remove(object, "operation");
+		json_edit_remove(json_edit_member(object, "status"),
+		                 "operationState");
+		buf_puts(notes, "its pending sync is omitted, because it could "
+		         "prune objects\n");
+	}
+	if (one->names.space[0] == '\0' && j->m->pick.space != NULL &&
+	    json_find(object, "spec.claimRef") != NULL)
+		buf_puts(notes, "-n omits what it owned in other namespaces; "
+		         "to include that, first restore it without -n\n");
 	if (custom_resource_load(&j->definition, j->m, one, e) < 0 ||
 	    custom_resource_adapt(&j->definition, object, notes, e) < 0)
 		return -1;
@@ -244,6 +117,40 @@ static void note_load_balancer(const struct json *service, struct buf *notes)
 		buf_printf(notes, "its load balancer had the address %s, and "
 		           "may get another\n", ip[0] != '\0' ? ip
 		           : json_text_at(first, "hostname"));
+}
+
+/* A class that the backup lacks too is only a name, as with static volumes. */
+static void note_classes(struct deleted_objects *m, const struct document *one,
+                         struct buf *notes)
+{
+	static const char *const all[][2] = {
+		{ "storageclasses", "storageClassName" },
+		{ "priorityclasses", "priorityClassName" },
+		{ "runtimeclasses", "runtimeClassName" },
+		{ "ingressclasses", "ingressClassName" },
+	};
+	const struct json *spec = pod_spec_find(one->json);
+
+	if (spec == NULL)
+		spec = json_member(one->json, "spec");
+	for (size_t i = 0; i < COUNT(all); i++) {
+		const char *name = json_text(json_member(spec, all[i][1]));
+		struct resource_key n;
+		struct record r;
+		char rest[300];
+		size_t at;
+
+		if (name == NULL)
+			continue;
+		(void)snprintf(rest, sizeof(rest), "%s/%s", all[i][0], name);
+		at = deleted_objects_find(m, &one->at, rest);
+		if (at < m->d.view.count &&
+		    m->ranks[at] >= DELETED_OBJECTS_RANKS &&
+		    deleted_objects_get(m, at, &r, &n) &&
+		    live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_NO)
+			buf_printf(notes, "it needs %s, which the cluster "
+			           "lacks; create or restore that too\n", rest);
+	}
 }
 
 static int adapt_built_in(struct recreate *j, const struct document *one,
@@ -266,9 +173,9 @@ static int adapt_built_in(struct recreate *j, const struct document *one,
 	/* A plain create request accepts duplicates. */
 	if (j->sink == NULL)
 		pod_spec_drop_duplicates(pod, notes);
-	if (skipped == is_old_token)
-		buf_puts(notes, "it gets a new token, and the old one is no "
-		         "longer valid\n");
+	drop_assigned(one->names.resource, object, notes);
+	if (j->m->compared)
+		note_classes(j->m, one, notes);
 	if (!is_service)
 		return 0;
 	return service_addresses_adapt(&j->addresses, &j->m->now, object, notes,
@@ -281,14 +188,20 @@ static int adapt(struct recreate *j, const struct document *one,
 	const bool had_owner =
 		json_find(object, "metadata.ownerReferences[0]") != NULL;
 	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_RPC);
+	const char *starts = NULL;
 	int rc;
 
+	if (j->sink == NULL && j->m->query->undo.to_namespace != NULL)
+		starts = namespace_copy_starts(object,
+		                               custom_resource_is(&one->names));
+	if (starts != NULL)
+		buf_printf(&notes, "it starts %s\n", starts);
 	rollouts_note(object, j->sink != NULL, &notes);
 	if (custom_resource_is(&one->names))
 		rc = adapt_custom(j, one, object, &notes, e);
 	else
 		rc = adapt_built_in(j, one, skipped, object, &notes, e);
-	if (rc < 0 || adapt_token_references(j->m, one, object, &notes, e) < 0)
+	if (rc < 0 || token_references_adapt(j->m, one, object, &notes, e) < 0)
 		return -1;
 	if (had_owner && j->sink == NULL &&
 	    tally_add(&j->ownerless, one->names.resource, 0, e) < 0)
@@ -325,28 +238,31 @@ static int prepare(struct recreate *j, struct document *one, unsigned rank,
                    struct err *e)
 {
 	const struct resource_key *n = &one->names;
-	struct volumes_plan plan;
+	struct json *spec = json_edit_member(one->json, "spec");
+	struct volumes_plan plan = { .omit = false };
 	bool new_disk = false;
-	skip skipped;
 
 	if (strcmp(n->resource, "persistentvolumeclaims") == 0 &&
 	    volumes_plan_claim(j->m, one, j->todo, &new_disk, e) < 0)
 		return -1;
-	skipped = skip_of(n, one->json, new_disk);
+	if (new_disk)
+		json_edit_remove(spec, "volumeName");
 	if (strcmp(n->resource, "persistentvolumes") == 0) {
 		if (volumes_plan_volume(j->m, one, j->todo, &plan, e) < 0)
 			return -1;
-		j->omitted_volume |= plan.omit;
+		j->has_omitted |= plan.omit;
 		if (plan.omit)
 			return 0;
-		skipped = skip_of_volume(&plan);
+		if (plan.retain)
+			json_edit_remove(spec, "persistentVolumeReclaimPolicy");
 	}
 	if (undelete_hints_wait(j->todo, n,
 	                        live_objects_look(&j->m->now, &one->at, n),
 	                        e) < 0)
 		return -1;
 	undelete_hints_add(j->todo, &one->at, n, one->json);
-	return emit(j, one, rank, skipped, e);
+	return emit(j, one, rank,
+	            plan.keep_claim_uid ? is_old_but_claim_uid : is_old, e);
 }
 
 static void list_omitted(const struct recreate *j, const struct record *r,
@@ -359,14 +275,33 @@ static void list_omitted(const struct recreate *j, const struct record *r,
 		              object_export_title(r, title), reason);
 }
 
-static void list_unranked(const struct recreate *j)
+static void note_omitted(struct recreate *j, const struct record *r,
+                         const char *reason)
 {
-	for (size_t i = 0; j->lists_omitted && i < j->m->d.view.count; i++) {
+	char title[ESCAPE_MAX];
+
+	j->has_omitted = true;
+	(void)fprintf(stderr, "note: %s is omitted, because %s\n",
+	              object_export_title(r, title), reason);
+}
+
+static void list_unranked(struct recreate *j)
+{
+	for (size_t i = 0; i < j->m->d.view.count; i++) {
 		struct resource_key n;
 		struct record r;
 
-		keyspace_get(&j->m->d.view, i, &r);
-		if (j->m->ranks[i] == DELETED_OBJECTS_MADE)
+		if (j->m->ranks[i] == DELETED_OBJECTS_NOT && !j->lists_omitted)
+			continue;
+		(void)deleted_objects_get(j->m, i, &r, &n);
+		j->has_omitted |= j->m->ranks[i] == DELETED_OBJECTS_EXCLUDED;
+		if (j->m->ranks[i] == DELETED_OBJECTS_EXCLUDED &&
+		    j->m->marks[i] == DELETED_OBJECTS_MARK_EXCLUDED)
+			list_omitted(j, &r, "it is excluded");
+		else if (j->m->ranks[i] == DELETED_OBJECTS_MADE &&
+		         j->m->compared && strcmp(n.resource, "nodes") == 0)
+			note_omitted(j, &r, "a Node is restored only by name");
+		else if (j->m->ranks[i] == DELETED_OBJECTS_MADE)
 			list_omitted(j, &r, "Kubernetes maintains it");
 		else if (j->m->ranks[i] == DELETED_OBJECTS_NOT &&
 		         deleted_objects_is_selected(j->m, &r, &n) &&
@@ -381,14 +316,17 @@ static int take_unless_owned(struct recreate *j, struct document *one,
 	enum controller_owned remade;
 	char title[ESCAPE_MAX];
 
+	if (!deleted_objects_is_named(j->m, &one->at) &&
+	    helm_record_is_obsolete(j->m, one)) {
+		note_omitted(j, &one->at, "its release has been reinstalled");
+		return 0;
+	}
 	if (controller_owned_look(j->m, &one->at, &one->names, one->json,
 	                          &remade, e) < 0)
 		return -1;
 	if (remade == CONTROLLER_OWNED_ENDED)
-		(void)fprintf(stderr, "note: %s is omitted, because it could "
-		              "run again\n",
-		              object_export_title(&one->at, title));
-	else if (j->m->pick.name != NULL &&
+		note_omitted(j, &one->at, "it could run again");
+	else if (deleted_objects_is_named(j->m, &one->at) &&
 	         one_time_has_run(&one->names, one->json))
 		(void)fprintf(stderr, "warning: %s has already run, and can "
 		              "run again when it is created\n",
@@ -411,7 +349,7 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 	const int rc = volume_snapshots_adapt(j->m, one, &action, &notes, e);
 
 	recreate_print_notes(&one->at, &notes);
-	j->omitted_volume |= notes.len > 0;
+	j->has_omitted |= notes.len > 0;
 	buf_close(&notes);
 	if (rc < 0 || action == VOLUME_SNAPSHOTS_OMIT)
 		return rc;
@@ -422,7 +360,6 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 
 void recreate_all(struct recreate *j)
 {
-	dependents_add(j->m);
 	rollouts_add(j->m);
 	volume_snapshots_add(j->m);
 	list_unranked(j);
@@ -470,6 +407,8 @@ void recreate_report(struct recreate *j)
 	recreate_print_totals("omitted, because controllers recreate them",
 	                      &j->remade);
 	recreate_print_totals("omitted, because they had finished", &j->ended);
+	recreate_print_totals("warning: assumed to exist, because this user "
+	                      "cannot read them", &j->m->unchecked);
 	if (j->m->foreign > 0)
 		(void)fprintf(stderr, "omitted, because they are not "
 		              "Kubernetes objects: %zu keys\n", j->m->foreign);
@@ -488,7 +427,7 @@ void recreate_clear(struct recreate *j)
 {
 	custom_resource_clear(&j->definition);
 	service_addresses_clear(&j->addresses);
-	j->omitted_volume = false;
+	j->has_omitted = false;
 	tally_clear(&j->ownerless);
 	tally_clear(&j->without_status);
 	tally_clear(&j->remade);

@@ -14,7 +14,7 @@ struct recreate {
 	struct deleted_objects *m;
 	struct undelete_hints *todo;
 	/* If set, it receives the objects instead of standard output, and takes
-	 * ownership of `object` even if it fails.  `one` is still as stored. */
+	 * ownership of `object` even if it fails.  `one` has its metadata. */
 	int (*sink)(void *arg, const struct document *one, unsigned rank,
 	            struct json *object, struct err *e);
 	void *arg;
@@ -25,7 +25,7 @@ struct recreate {
 	struct tally remade, ended;     /* omitted objects, by resource */
 	struct tally ownerless, without_status;
 	size_t replaced;                /* see replaced.h */
-	bool omitted_volume;            /* `todo` or a note has the reason */
+	bool has_omitted;               /* `todo` or a note has the reason */
 };
 
 /* Print the objects that deleted_objects_choose() selected. An object that

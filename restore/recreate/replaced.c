@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "restore/deletions/burst_command.h"
+#include "restore/objects/helm_record.h"
 #include "restore/recreate/volumes.h"
 #include "util/formats/json_edit.h"
 
@@ -97,19 +98,21 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	return 0;
 }
 
-/* ---- Secrets and ConfigMaps ---- */
+/* ---- Secrets, ConfigMaps and Nodes ---- */
 
 static bool is_same(const struct json *a, const struct json *b,
                     const char *field)
 {
-	a = json_member(a, field);
-	b = json_member(b, field);
+	a = json_find(a, field);
+	b = json_find(b, field);
 	return json_count(a) + json_count(b) == 0 || json_edit_is_equal(a, b);
 }
 
 static int check_data(struct deleted_objects *m, const struct document *old,
                       size_t *count, struct err *e)
 {
+	const bool is_node = strcmp(old->names.resource, "nodes") == 0;
+	const bool is_copy = m->query->undo.to_namespace != NULL;
 	char title[ESCAPE_MAX], command[ESCAPE_LINES_MAX];
 	struct json *now;
 
@@ -121,13 +124,16 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 	    live_objects_read(&m->now, &old->at, &now, e) < 0)
 		return -1;
 	if (has_other_uid(old, json_text_at(now, "metadata.uid")) &&
-	    (!is_same(old->json, now, "data") ||
-	     !is_same(old->json, now, "binaryData"))) {
+	    (!is_same(old->json, now, is_node ? "metadata.labels" : "data") ||
+	     !is_same(old->json, now,
+	              is_node ? "spec.taints" : "binaryData"))) {
 		++*count;
-		(void)fprintf(stderr, "warning: %s was recreated with other "
-		              "contents\n",
-		              object_export_title(&old->at, title));
-		if (!m->query->undo.salvage)
+		(void)fprintf(stderr, "warning: %s %s with other %s\n",
+		              object_export_title(&old->at, title),
+		              is_copy ? "already exists" : "was recreated",
+		              is_node ? "labels or taints" : "contents");
+		if (!m->query->undo.salvage && !is_copy &&
+		    !helm_record_is(&old->names))
 			(void)fprintf(stderr, "hint: to review a return to the "
 			              "old contents, run:\n  %s\n", command);
 	}
@@ -190,8 +196,10 @@ size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t)
 			continue;
 		is_claim = strcmp(n.resource, "persistentvolumeclaims") == 0;
 		if ((is_claim || strcmp(n.resource, "secrets") == 0 ||
-		     strcmp(n.resource, "configmaps") == 0) &&
-		    !deleted_objects_is_generated(&n) &&
+		     strcmp(n.resource, "configmaps") == 0 ||
+		     strcmp(n.resource, "nodes") == 0) &&
+		    (!deleted_objects_is_generated(&n) ||
+		     deleted_objects_is_named(m, &r)) &&
 		    !was_never_deleted(m, &r) &&
 		    live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_YES)
 			check_object(m, &r, is_claim, t, &count);

@@ -20,19 +20,6 @@ static const char *handle_of(const struct json *content)
 	       ? handle : json_text_at(content, "spec.source.snapshotHandle");
 }
 
-/* `out->json` remains NULL if the snapshot lacks the key "REGISTRY/REST". */
-static int read_at(struct deleted_objects *m, const struct record *near,
-                   const char *rest, struct document *out, struct err *e)
-{
-	const size_t at = deleted_objects_find(m, near, rest);
-	struct record r;
-
-	if (at == m->d.view.count)
-		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	return object_export_read(m->reader, &r, out, e);
-}
-
 static bool are_bound(const struct document *snapshot,
                       const struct document *content)
 {
@@ -51,19 +38,12 @@ static int read_content(struct deleted_objects *m,
 	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshotcontents/%s",
 	               json_text_at(snapshot->json,
 	                            "status.boundVolumeSnapshotContentName"));
-	if (read_at(m, &snapshot->at, rest, out, e) < 0)
+	if (deleted_objects_read(m, deleted_objects_find(m, &snapshot->at,
+	                                                 rest), out, e) < 0)
 		return err_wrap(e, "cannot read its VolumeSnapshotContent");
-	if (!are_bound(snapshot, out) || handle_of(out->json)[0] == '\0') {
+	if (!are_bound(snapshot, out) || handle_of(out->json)[0] == '\0')
 		object_export_free(out);
-		*out = (struct document)DOCUMENT_INIT;
-	}
 	return 0;
-}
-
-static size_t index_of(const struct deleted_objects *m,
-                       const struct document *one)
-{
-	return keyspace_find(&m->d.view, one->at.key, one->at.key_len);
 }
 
 static int is_snapshot_selected(struct deleted_objects *m,
@@ -79,9 +59,11 @@ static int is_snapshot_selected(struct deleted_objects *m,
 	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshots/%s/%s",
 	               json_text_at(ref, "namespace"),
 	               json_text_at(ref, "name"));
-	rc = read_at(m, &content->at, rest, &snapshot, e);
+	rc = deleted_objects_read(m, deleted_objects_find(m, &content->at,
+	                                                  rest), &snapshot, e);
 	*out = rc == 0 && are_bound(&snapshot, content) &&
-	       m->ranks[index_of(m, &snapshot)] < DELETED_OBJECTS_RANKS;
+	        m->ranks[deleted_objects_index(m, &snapshot.at)] <
+	        DELETED_OBJECTS_RANKS;
 	object_export_free(&snapshot);
 	return rc;
 }
@@ -155,8 +137,10 @@ static int add_content(struct deleted_objects *m, const struct record *r,
 	    read_content(m, &snapshot, &content, &unused) == 0 &&
 	    content.json != NULL)
 		rc = is_retained(m, &content, &retained, e);
-	if (retained) {
-		m->ranks[index_of(m, &content)] = DELETED_OBJECTS_CUSTOM;
+	if (retained && m->ranks[deleted_objects_index(m, &content.at)] !=
+	    DELETED_OBJECTS_EXCLUDED) {
+		m->ranks[deleted_objects_index(m, &content.at)] =
+			DELETED_OBJECTS_CUSTOM;
 		deleted_objects_add(m, deleted_objects_find_definition(
 			m, &content.at, &content.names));
 	}
@@ -174,8 +158,7 @@ void volume_snapshots_add(struct deleted_objects *m)
 
 		if (m->ranks[i] != DELETED_OBJECTS_CUSTOM)
 			continue;
-		keyspace_get(&m->d.view, i, &r);
-		if (resource_key_parse(&n, r.key, r.key_len) &&
+		if (deleted_objects_get(m, i, &r, &n) &&
 		    strcmp(n.resource, SNAPSHOTS) == 0 &&
 		    add_content(m, &r, &why) < 0)
 			object_export_fail(m->reader, &r, &why);
@@ -225,7 +208,7 @@ static int adapt_content(struct deleted_objects *m, struct document *content,
 	    is_snapshot_selected(m, content, &has_snapshot, e) < 0)
 		return -1;
 	*out = VOLUME_SNAPSHOTS_OMIT;
-	if (!retained && m->pick.name == NULL) {
+	if (!retained && !deleted_objects_is_named(m, &content->at)) {
 		buf_puts(notes, "it is omitted, because its policy was Delete; "
 		         "if the storage system still has the snapshot, select "
 		         "it as TYPE/NAME\n");

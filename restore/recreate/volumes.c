@@ -63,7 +63,9 @@ static int read_binding(struct deleted_objects *m,
                         const struct document *volume, struct binding *b,
                         struct err *e)
 {
+	struct record claim = volume->at;
 	char rest[700];
+	size_t at;
 
 	(void)snprintf(rest, sizeof(rest), "persistentvolumeclaims/%s/%s",
 	               json_text_at(volume->json, "spec.claimRef.namespace"),
@@ -73,9 +75,13 @@ static int read_binding(struct deleted_objects *m,
 		return -1;
 	b->in_use = strcmp(b->claim.bound_to, volume->names.name) == 0;
 	b->disk_deleted = false;
-	/* A volume that was requested by name is restored even if its disk
-	 * seems to have been deleted. */
-	if (!m->compared || m->pick.name != NULL ||
+	at = deleted_objects_find(m, &volume->at, rest);
+	if (at < m->d.view.count)
+		keyspace_get(&m->d.view, at, &claim);
+	/* A volume or claim that was requested by name is restored even if its
+	 * disk seems to have been deleted. */
+	if (!m->compared || deleted_objects_is_named(m, &volume->at) ||
+	    deleted_objects_is_named(m, &claim) ||
 	    !deletes_disk(volume->json) || b->volume.state != LIVE_OBJECTS_NO ||
 	    b->in_use || live_objects_is_unknown(b->claim.state))
 		return 0;
@@ -159,13 +165,11 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
 	const size_t at = deleted_objects_find_volume(m, claim);
 	AUTO(object_export_free) struct document volume = DOCUMENT_INIT;
 	struct binding b;
-	struct record r;
 
 	*out_new_disk = false;
 	if (at == m->d.view.count)
 		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	if (object_export_read(m->reader, &r, &volume, e) < 0 ||
+	if (deleted_objects_read(m, at, &volume, e) < 0 ||
 	    read_binding(m, &volume, &b, e) < 0)
 		return err_wrap(e, "cannot check its volume");
 	*out_new_disk = b.disk_deleted;

@@ -14,19 +14,13 @@ struct release {
 	const char *name, *space;
 	/* Helm revisions; 0 if there is none. */
 	uint64_t newest_then, deployed_then, newest_now;
+	struct record record;           /* of `newest_then` */
 };
-
-bool helm_release_is_record(const struct resource_key *n)
-{
-	return (strcmp(n->resource, "secrets") == 0 ||
-	        strcmp(n->resource, "configmaps") == 0) &&
-	       str_has_prefix(n->name, HELM_RELEASE_PREFIX);
-}
 
 /* Return the revision in the name of a record of the release, or else 0. */
 static uint64_t revision_in(const struct release *r, const char *record)
 {
-	const char *rest = str_skip_prefix(record, HELM_RELEASE_PREFIX);
+	const char *rest = str_skip_prefix(record, HELM_RECORD_PREFIX);
 
 	if (rest != NULL)
 		rest = str_skip_prefix(rest, r->name);
@@ -57,18 +51,43 @@ static void read_backup(struct release *r, struct revert_source *src)
 		uint64_t revision;
 
 		keyspace_get(&src->m.d.view, i, &record);
-		if (memmem(record.key, record.key_len, HELM_RELEASE_PREFIX,
-		           strlen(HELM_RELEASE_PREFIX)) == NULL ||
+		if (memmem(record.key, record.key_len, HELM_RECORD_PREFIX,
+		           strlen(HELM_RECORD_PREFIX)) == NULL ||
 		    !resource_key_parse(&n, record.key, record.key_len) ||
-		    !helm_release_is_record(&n) ||
+		    !helm_record_is(&n) ||
 		    strcmp(n.space, r->space) != 0)
 			continue;
 		revision = revision_in(r, n.name);
-		if (revision > r->newest_then)
+		if (revision > r->newest_then) {
 			r->newest_then = revision;
+			r->record = record;
+		}
 		if (revision > r->deployed_then && is_deployed(src, &record))
 			r->deployed_then = revision;
 	}
+}
+
+/* Return the newest revision at the end of the period. */
+static uint64_t read_end(const struct release *r,
+                         const struct revert_source *src)
+{
+	char key[HELM_RECORD_KEY];
+	struct record end;
+	uint64_t newest;
+
+	newest = revert_source_find_end(src, &r->record, &end) ? r->newest_then
+	        : 0;
+	for (uint64_t i = 1; i < HELM_RECORD_SEARCH; i++) {
+		const struct record next =
+			helm_record_at(&r->record, r->newest_then + i, key);
+
+		if (revert_source_find_end(src, &next, &end) &&
+		    end.mod_revision != 0)
+			newest = r->newest_then + i;
+		else if (newest != 0)
+			break;
+	}
+	return newest;
 }
 
 static int note_live_record(void *arg, const struct json *item, struct err *e)
@@ -130,6 +149,7 @@ int helm_release_check(struct revert_plan *p, struct revert_source *src,
 		.space = json_text(json_member(
 			all, "meta.helm.sh/release-namespace")),
 	};
+	uint64_t newest_at_end;
 	int is_known;
 
 	if (r.name == NULL || r.space == NULL)
@@ -138,9 +158,15 @@ int helm_release_check(struct revert_plan *p, struct revert_source *src,
 	if (is_known < 0)
 		return -1;
 	read_backup(&r, src);
-	if (is_known && r.newest_now == r.newest_then)
+	newest_at_end = r.newest_now;
+	if (src->has_end && r.newest_then != 0) {
+		newest_at_end = read_end(&r, src);
+		is_known = 1;
+	}
+	if (is_known && newest_at_end == r.newest_then)
 		return 0;
-	if (!is_known || r.newest_now == 0)
+	/* A rollback would also undo the revisions after the period. */
+	if (r.newest_now == 0 || r.newest_now != newest_at_end)
 		r.deployed_then = 0;
 	if (!s->is_named)
 		revert_plan_leave(s, REVERT_SKIPPED, "its Helm release %.100s "

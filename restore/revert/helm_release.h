@@ -5,13 +5,10 @@
 #ifndef RESTORE_HELM_RELEASE_H
 #define RESTORE_HELM_RELEASE_H
 
+#include "restore/objects/helm_record.h"
 #include "restore/revert/revert_source.h"
 
-/* The name of a record is this, the release's name, ".v" and its revision. */
-#define HELM_RELEASE_PREFIX "sh.helm.release.v1."
-
-bool helm_release_is_record(const struct resource_key *n);
-/* If the step's release has had a new revision since the start of the period,
+/* If the step's release has had a new revision during the period,
  * advise a rollback, and skip the step unless it is named.  Blocks. */
 int helm_release_check(struct revert_plan *p, struct revert_source *src,
                        struct revert_step *s, struct err *e) MUST_USE;

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "restore/apply/apply.h"
+#include "restore/deletions/dependents.h"
+#include "restore/objects/controller_owned.h"
 #include "restore/revert/revert_advice.h"
 #include "restore/revert/revert_report.h"
 #include "restore/revert/revert_select.h"
@@ -49,6 +51,7 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 	live_cluster_attach(&p->cluster, &src->m);
 	if ((!p->flags.other_cluster &&
 	     live_cluster_check_identity(&p->cluster, e) < 0) ||
+	    dependents_exclude(&src->m, e) < 0 ||
 	    revert_select_run(p, src, e) < 0 ||
 	    database_done(&src->m.d, e) < 0 ||
 	    (src->is_end_open && database_done(&src->end, e) < 0))
@@ -98,6 +101,25 @@ static size_t count_withheld(const struct revert_plan *p,
 
 	for (size_t i = 0; i < p->count; i++)
 		count += p->steps[i].state == state && p->steps[i].withheld > 0;
+	return count;
+}
+
+/* A skipped object does not count if its controller was reverted. */
+static size_t count_skipped(const struct revert_plan *p)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < p->count; i++) {
+		const char *owner = json_text_at(
+			controller_owned_owner(p->steps[i].live), "uid");
+		bool counts = p->steps[i].state == REVERT_SKIPPED;
+
+		for (size_t k = 0; counts && k < p->count; k++)
+			counts = p->steps[k].state != REVERT_DONE ||
+			        !json_is_text(p->steps[k].live, "metadata.uid",
+			                      owner);
+		count += counts;
+	}
 	return count;
 }
 
@@ -178,7 +200,7 @@ static int summarize(const struct revert_plan *p, struct err *e)
 	const size_t left = failed +
 	                    (p->flags.skip_conflicts ? 0 : count_blockers(p));
 	const size_t changed = done + failed + count_blockers(p) +
-	                       revert_plan_count(p, REVERT_SKIPPED) +
+	                       count_skipped(p) +
 	                       count_withheld(p, REVERT_UNCHANGED);
 	const size_t partly = count_withheld(p, REVERT_DONE);
 	enum err_kind kind = ERR_REFUSED;

@@ -263,12 +263,40 @@ static int advise_scaling(struct revert_plan *p, const struct revert_step *s,
 	}, e);
 }
 
+/* Controllers set and remove the taints of Kubernetes' own node conditions. */
+static int advise_taints(struct revert_plan *p, const struct revert_step *s,
+                         struct err *e)
+{
+	const struct json *all = json_find(s->before, "spec.taints"), *one;
+
+	for (size_t i = 0; (one = json_item(all, i)) != NULL; i++) {
+		const char *key = json_text_at(one, "key");
+		char taint[500];
+
+		if (str_has_prefix(key, "node.kubernetes.io/") ||
+		    str_has_prefix(key, "node.cloudprovider.") ||
+		    json_lookup_item(json_find(s->live, "spec.taints"), "key",
+		                     key) != NULL)
+			continue;
+		(void)snprintf(taint, sizeof(taint), "%s=%s:%s", key,
+		               json_text_at(one, "value"),
+		               json_text_at(one, "effect"));
+		if (revert_advice_run(p, "restore the lost taints; NoExecute "
+		                      "evicts Pods", "", (const char *[]){
+			"kubectl", "taint", "node", s->name, taint, NULL },
+		                      e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 int revert_advice_step(struct revert_plan *p, struct revert_step *s,
                        struct err *e)
 {
 	const char *reconciler = revert_advice_reconciler(s->live);
 
-	if (s->lowers_replicas && advise_scaling(p, s, e) < 0)
+	if ((s->lowers_replicas && advise_scaling(p, s, e) < 0) ||
+	    (revert_plan_is(s, "nodes") && advise_taints(p, s, e) < 0))
 		return -1;
 	if (s->state != REVERT_PENDING)
 		return 0;

@@ -115,7 +115,7 @@ static int plan_missing(struct candidate *c, struct err *e)
 	struct revert_step *s = c->s;
 
 	if (!s->is_named && (controller_owned_owner(s->before) != NULL ||
-	                     helm_release_is_record(&c->names)))
+	                     helm_record_is(&c->names)))
 		return tally_add(&c->p->ignored, s->resource, 0, e);
 	revert_plan_leave(s, REVERT_DELETED, "it was deleted since");
 	if (custom_resource_is(&c->names) && check_served(c, e) < 0)

@@ -100,7 +100,7 @@ static int add_created(struct selection *x, const struct resource_key *n,
 
 	x->matches++;
 	if (controller_owned_owner(live) != NULL ||
-	    skipped_objects_is_state(n) || helm_release_is_record(n))
+	    skipped_objects_is_state(n) || helm_record_is(n))
 		return tally_add(&x->p->ignored, n->resource, 0, e);
 	if (revert_plan_has(x->p, n))
 		return 0;
@@ -187,7 +187,7 @@ static int compare_kind(struct selection *x, struct err *e)
 	for (size_t i = x->from; i < x->to; i++) {
 		struct resource_key n;
 		struct record r;
-		int rc;
+		int rc = 0;
 
 		if (!is_selected(x, i, &r, &n))
 			continue;
@@ -202,8 +202,11 @@ static int compare_kind(struct selection *x, struct err *e)
 		if (needs_list && list_like(x, &r, &n, e) < 0)
 			return -1;
 		needs_list = false;
-		rc = x->is_handled[i] ? 0
-		     : revert_object_plan(x->p, x->src, &r, e);
+		if (x->src->m.marks != NULL &&
+		    x->src->m.marks[i] == DELETED_OBJECTS_MARK_EXCLUDED)
+			rc = 1;
+		else if (!x->is_handled[i])
+			rc = revert_object_plan(x->p, x->src, &r, e);
 		if (rc < 0)
 			return -1;
 		x->matches += (size_t)rc;

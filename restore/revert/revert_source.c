@@ -28,11 +28,11 @@ static enum keyspace_keep keep_row(const void *arg, const struct record *r)
 	if (etcd_prefix_is_marker(r))
 		return KEYSPACE_ROW;
 	if (keep == KEYSPACE_DROP &&
-	    memmem(r->key, r->key_len, "/" HELM_RELEASE_PREFIX,
-	           sizeof(HELM_RELEASE_PREFIX)) == NULL)
+	    memmem(r->key, r->key_len, "/" HELM_RECORD_PREFIX,
+	           sizeof(HELM_RECORD_PREFIX)) == NULL)
 		return keep;
 	(void)resource_key_parse(&n, r->key, r->key_len);
-	if (helm_release_is_record(&n) && keep != KEYSPACE_ROW)
+	if (helm_record_is(&n) && keep != KEYSPACE_ROW)
 		return space == NULL || strcmp(space, n.space) == 0
 		       ? KEYSPACE_ROW : KEYSPACE_KEY;
 	if (keep == KEYSPACE_ROW && skipped_objects_is_state(&n) &&
@@ -72,7 +72,8 @@ static int by_key(const void *a, const void *b)
 	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
 }
 
-/* Keep the last row of each selected object that existed at the start. */
+/* Keep the last row of each selected object that existed at the start, and of
+ * Helm's records. */
 static int keep_change(void *arg, const struct deletion_log_row *row,
                        struct err *e)
 {
@@ -80,8 +81,9 @@ static int keep_change(void *arg, const struct deletion_log_row *row,
 	struct revert_source *src = arg;
 	struct logged_row *copy, **slot;
 
-	if (keyspace_find(&src->m.d.view, r->key, r->key_len) ==
-	    src->m.d.view.count || keep_row(src, r) != KEYSPACE_ROW)
+	if (!helm_record_is(&row->names) &&
+	    (deleted_objects_index(&src->m, r) == src->m.d.view.count ||
+	     keep_row(src, r) != KEYSPACE_ROW))
 		return 0;
 	copy = malloc(sizeof(*copy) + row->item->len);
 	if (copy == NULL)
@@ -196,6 +198,7 @@ int revert_source_open(struct revert_source *src, struct err *e)
 	const struct query_flags *s = &src->q->s;
 	struct deleted_objects *m = &src->m;
 
+	m->query = src->q;
 	m->reader = m->now.reader = &src->reader;
 	src->backups.set = src->q->refs[0].set;
 	src->backups.identity = s->backups.identity;

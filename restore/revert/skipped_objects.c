@@ -59,7 +59,7 @@ const char *skipped_objects_reason(const struct revert_step *s,
 	if (json_find(s->live, "metadata.deletionTimestamp") != NULL)
 		return "it is being deleted; afterwards, use 'lifeboat "
 		       "undelete'";
-	if (helm_release_is_record(n))
+	if (helm_record_is(n))
 		return "it is Helm's release history; use 'helm rollback'";
 	if (!revert_plan_is(s, "secrets"))
 		return controller_owned_owner(s->live) == NULL ? NULL

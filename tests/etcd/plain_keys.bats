@@ -236,8 +236,25 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	[ -z "$(value /app/98)" ]
 }
 
+@test "/registry is a plain prefix without Kubernetes, and keys can be excluded" {
+	start
+	put /registry/orders/a one
+	put /registry/orders/lock/b two
+	lifeboat snapshot save first
+	del --prefix /
+	expect 6 undelete first key:/registry/ --exclude /registry/orders/lock/ --exclude /typo --apply --yes
+	[[ $stderr == *"'/typo' matches nothing"* && -z $(value /registry/orders/a) ]]
+	expect 0 undelete first key:/registry/ --exclude key:/registry/orders/lock/ --apply --yes
+	[ "$(value /registry/orders/a),$(value /registry/orders/lock/b)" = one, ]
+	put /registry/namespaces/kube-system '{"apiVersion":"v1","kind":"Namespace"}'
+	expect 4 undelete first key:/registry/orders/ --apply --yes
+	[[ $stderr == *'belongs to Kubernetes'* ]]
+}
+
 @test "the keys of Kubernetes, and another cluster, are never written" {
 	start
+	put /registry/namespaces/kube-system \
+		'{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system","uid":"1"}}'
 	put /registry/odd value
 	put /c/one/configmaps/shop/a '{"apiVersion":"v1","kind":"ConfigMap"}'
 	put /c/plain value

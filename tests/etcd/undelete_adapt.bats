@@ -245,3 +245,92 @@ has() { # TEXT
 	[ "$(sources)" = "$(echo snapshotHandle=snap-saved \
 		volumeSnapshotContentName=restored-c-{kept-1,saved-2})" ]
 }
+
+# Only `lifeboat` has the newer options.
+use_lifeboat() { restore=${restore%-restore}; }
+names() { cat stderr >&2; sed -n 's/^  name: //p' all.yml | xargs; }
+
+owned() { # UID OWNER-VERSION OWNER-UID
+	echo "\"uid\":\"$1\",\"ownerReferences\":[{\"apiVersion\":\"$2\",\"uid\":\"$3\",\"controller\":true}]"
+}
+
+@test "an owner is restored or excluded together with what it owned" {
+	use_lifeboat
+	put a.org/stores/shop/main a.org/v1 Store '"spec":{}' '"uid":"1"'
+	put statefulsets/shop/db apps/v1 StatefulSet '"spec":{}' "$(owned 2 a.org/v1 1)"
+	put secrets/shop/key v1 Secret '"type":"Opaque"' "$(owned 3 apps/v1 2)"
+	put pods/shop/db-0 v1 Pod '"spec":{}' "$(owned 4 apps/v1 2)"
+	put a.org/disks/cloud a.org/v1 Disk \
+		'"spec":{"claimRef":{"apiVersion":"a.org/v1","kind":"Store","namespace":"shop","name":"main"}}'
+	put argoproj.io/applications/shop/app argoproj.io/v1alpha1 Application '"operation":{"sync":{}}'
+	save a.db
+	del secrets
+	save alive.db
+	del ''
+	save b.db
+	undelete ./a.db ./alive.db store/main -n shop
+	[ "$(names)" = '' ]
+	undelete ./a.db ./b.db store/main -n shop
+	[ "$(names)" = 'key db cloud main' ]
+	undelete ./a.db ./b.db -n shop --exclude sts/db --exclude disks --exclude jobs
+	[ "$(names)" = 'main app' ]
+	grep 'warning: --exclude jobs matches nothing' stderr
+	run ! grep operation all.yml
+	for typo in sts/bd secrts ''; do
+		run -6 undelete ./a.db ./b.db -n shop --exclude "$typo"
+		[ ! -s all.yml ]
+	done
+}
+
+@test "Helm's history is completed, but never placed above a new installation" {
+	record() { # RELEASE REVISION UID DATA
+		put "secrets/shop/sh.helm.release.v1.$1.v$2" v1 Secret "\"data\":{\"release\":\"$4\"}" "\"uid\":\"$3\""
+	}
+	for release in new resumed; do
+		record $release 1 a b2xk
+		record $release 2 b b2xk
+	done
+	record pruned 12 c b2xk
+	save a.db
+	del secrets
+	record new 1 d bmV3
+	record pruned 1 e bmV3
+	record resumed 1 f b2xk
+	save b.db
+	undelete a.db b.db -n shop
+	[ "$(names)" = sh.helm.release.v1.resumed.v2 ]
+	[ "$(grep -c 'has been reinstalled' stderr)" = 2 ]
+}
+
+@test "a copy has nothing that belongs to the original" {
+	local copy=(./a.db -n shop --to-namespace copy)
+
+	use_lifeboat
+	put namespaces/shop v1 Namespace '"spec":{}' '"labels":{"kustomize.toolkit.fluxcd.io/name":"taken"}'
+	put persistentvolumes/taken v1 PersistentVolume '"spec":{}'
+	put persistentvolumeclaims/shop/data v1 PersistentVolumeClaim '"spec":{"volumeName":"taken"}'
+	put services/specs/shop/web v1 Service \
+		'"spec":{"clusterIP":"taken","externalIPs":["taken"],"ports":[{"nodePort":"taken"}]}'
+	put rolebindings/shop/app rbac.authorization.k8s.io/v1 RoleBinding '"subjects":[{"namespace":"shop"},
+		{"name":"system:serviceaccount:shop:a"},{"namespace":"shop2"}]'
+	put secrets/shop/sh.helm.release.v1.web.v1 v1 Secret '"data":{}'
+	put ingress/shop/www networking.k8s.io/v1 Ingress '"spec":{}'
+	put a.org/stores/shop/main a.org/v1 Store '"spec":{}'
+	put pods/shop/nfs v1 Pod '"spec":{"containers":[{}],"volumes":[{"nfs":{}}]}'
+	put pods/shop/tool v1 Pod '"spec":{"containers":[{"args":["db.shop.svc"]}]}'
+	save a.db
+	undelete "${copy[@]}"
+	[ "$(names)" = 'copy app data web tool' ]
+	run ! grep -E 'taken|shop(:|$)' all.yml
+	has 'namespace: shop2'
+	[ "$(grep -c 'not copied' stderr)" = 4 ]
+	grep 'pods/tool.*starts Pods' stderr
+	grep 'pods/tool.*names a Service in shop' stderr
+	undelete "${copy[@]}" ingress/www
+	[ "$(names)" = 'copy www' ]
+	run -4 undelete "${copy[@]}" secret/sh.helm.release.v1.web.v1
+	run -6 undelete "${copy[@]}" secret/none
+	run -2 undelete "${copy[@]}" -n other
+	run -2 undelete ./a.db -n shop --to-namespace shop
+	run -2 undelete ./a.db -n shop --to-namespace a/b
+}

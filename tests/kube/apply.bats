@@ -350,7 +350,7 @@ check_missing_key() {
 	sed 's/test-token/viewer-token/' "$KUBECONFIG" >viewer
 	KUBECONFIG=absent:viewer:$KUBECONFIG run -4 "${apply[@]}" --yes
 	[[ $output == *"get secrets"*"create configmaps in namespace shop"* ]]
-	[[ $output == *"missing permission: get validatingwebhookconfigurations"* ]]
+	[[ $output == *"cannot read them: 1 validatingwebhookconfigurations"*super-admin.conf* ]]
 	sed 's/certificate-authority: "[^"]*"/insecure-skip-tls-verify: true/' \
 		"$KUBECONFIG" >unverified
 	run -4 "${apply[@]}" --kubeconfig unverified </dev/null
