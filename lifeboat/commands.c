@@ -101,14 +101,11 @@ const struct cli_cmd commands_completion = {
  * file would run the command on the cluster in the current directory. */
 static int check_config(const char *path, struct err *e)
 {
-	struct yaml *file = NULL;
-	bool has_nodes;
+	AUTO_YAML struct yaml *file = NULL;
 
 	if (yaml_read(&file, path, e) < 0)
 		return -1;
-	has_nodes = yaml_get(yaml_root(file), "nodes") != NULL;
-	yaml_free(file);
-	if (!has_nodes)
+	if (yaml_get(yaml_root(file), "nodes") == NULL)
 		return 0;
 	(void)err_set(e, ERR_USAGE, "--config expects a snapshotd.yml, but "
 	              "'%.300s' is a cluster.yml", path);

@@ -23,8 +23,8 @@ static bool has_key(const struct page_item *it, const char *key)
 }
 
 /* diagnosis_files.c reports the damage. */
-static int ignore_loss(void *arg, struct salvage_key from,
-                       struct salvage_key to, struct err *e)
+static int ignore_loss(void *arg, struct page_key from, struct page_key to,
+                       struct err *e)
 {
 	(void)arg;
 	(void)from;

@@ -98,7 +98,7 @@ void diagnosis_peers_identify(struct diagnosis *d)
 
 /* ---- the database ---- */
 
-static int on_lost(void *arg, struct salvage_key from, struct salvage_key to,
+static int on_lost(void *arg, struct page_key from, struct page_key to,
                    struct err *e)
 {
 	(void)from;

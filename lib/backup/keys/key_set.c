@@ -38,12 +38,11 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len)
 {
 	const struct yaml_notes silent = { .report = NULL };
 	struct err why = ERR_INIT;
-	struct yaml *y = NULL;
+	AUTO_YAML struct yaml *y = NULL;
 
 	if (yaml_parse_loose(&y, k->source, text, len, &silent, &why) < 0 ||
 	    encryption_config_load(&k->config, yaml_root(y), &why) < 0)
 		key_set_unknown(k, INVALID);
-	yaml_free(y);
 }
 
 void key_set_from_cluster(struct key_set *k, const struct buf *text,
@@ -143,9 +142,9 @@ static void load_cluster(struct key_set *k, const struct buf *parts)
 {
 	const struct buf *text = &parts[TAR_ENTRY_CONFIG];
 	const struct yaml_notes silent = { .report = NULL };
-	struct buf own = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf own = BUF_INIT(BUF_MAX_STATE);
 	struct err why = ERR_INIT;      /* it may quote a key */
-	struct yaml *y = NULL;
+	AUTO_YAML struct yaml *y = NULL;
 	bool is_custom;
 
 	if (state_keys_find(&parts[TAR_ENTRY_STATE], &own, &is_custom,
@@ -157,8 +156,6 @@ static void load_cluster(struct key_set *k, const struct buf *parts)
 	else
 		key_set_from_cluster(k, &own, is_custom,
 		                     y ? yaml_root(y) : NULL);
-	yaml_free(y);
-	file_wipe(&own);
 }
 
 void key_set_from_snapshot(struct key_set *k, const struct buf *parts)

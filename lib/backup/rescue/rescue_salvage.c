@@ -142,8 +142,8 @@ static int on_row(void *arg, const struct page *p, const struct page_item *it,
 	return row_store_append(&x->source->rows, &row, e);
 }
 
-static int on_lost_rows(void *arg, struct salvage_key from,
-                        struct salvage_key to, struct err *e)
+static int on_lost_rows(void *arg, struct page_key from, struct page_key to,
+                        struct err *e)
 {
 	struct row_reader *x = arg;
 	struct row_store_row first = { .main = 0 };
@@ -219,8 +219,8 @@ static int on_entry(void *arg, const struct page *p, const struct page_item *it,
 	                      it->value_len, e);
 }
 
-static int on_lost_entries(void *arg, struct salvage_key from,
-                           struct salvage_key to, struct err *e)
+static int on_lost_entries(void *arg, struct page_key from, struct page_key to,
+                           struct err *e)
 {
 	(void)from;
 	(void)to;
@@ -270,8 +270,8 @@ static int on_bucket(void *arg, const struct page *p,
 	return 0;
 }
 
-static int on_lost_buckets(void *arg, struct salvage_key from,
-                           struct salvage_key to, struct err *e)
+static int on_lost_buckets(void *arg, struct page_key from, struct page_key to,
+                           struct err *e)
 {
 	(void)from;
 	(void)to;

@@ -84,22 +84,17 @@ static int unpack_file(struct transfer *f, struct err *e)
 
 static int unpack_directory(struct transfer *f, struct err *e)
 {
-	struct tarball_in *t = NULL;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry file;
-	const void *data;
-	size_t len;
 	bool found;
 	int rc = tarball_in_stream(&t, pull, f, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &file, &found, e)) == 0 &&
 	       found) {
 		rc = f->d->begin(f->d->arg, &file, e);
-		while (rc == 0 &&
-		       (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
-		       len > 0)
-			rc = f->d->write(f->d->arg, data, len, e);
+		if (rc == 0)
+			rc = tarball_in_copy(t, f->d->write, f->d->arg, e);
 	}
-	tarball_in_free(t);
 	return rc;
 }
 

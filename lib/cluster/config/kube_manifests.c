@@ -117,9 +117,8 @@ static int add_document(struct kube_manifests *m, const char *source,
 {
 	const struct yaml_notes no_warnings = { .report = NULL };
 	const struct yaml_node *root;
-	struct yaml *c = NULL;
+	AUTO_YAML struct yaml *c = NULL;
 	char name[300];
-	int rc = 0;
 
 	(void)snprintf(name, sizeof(name), "%.250s, document %u", source,
 	               number);
@@ -127,12 +126,11 @@ static int add_document(struct kube_manifests *m, const char *source,
 		return -1;
 	root = yaml_root(c);
 	/* Skip documents that are empty or contain only comments. */
-	if (root->first != NULL)
-		rc = strcmp(config_text_in(root, "kind", ""), "List") == 0
-		     ? add_items(m, name, root, e)
-		     : add_one(m, name, root, text, len, e);
-	yaml_free(c);
-	return rc;
+	if (root->first == NULL)
+		return 0;
+	if (strcmp(config_text_in(root, "kind", ""), "List") == 0)
+		return add_items(m, name, root, e);
+	return add_one(m, name, root, text, len, e);
 }
 
 /* ---- multiple documents ---- */
@@ -201,12 +199,11 @@ int kube_manifests_json(const struct kube_object *o, struct buf *out,
                         struct err *e)
 {
 	const struct yaml_notes no_warnings = { .report = NULL };
-	struct yaml *c = NULL;
+	AUTO_YAML struct yaml *c = NULL;
 
 	if (yaml_parse_loose(&c, o->name, o->text, o->len, &no_warnings, e) < 0)
 		return -1;
 	yaml_json_print(yaml_root(c), out);
-	yaml_free(c);
 	return buf_check(out, e);
 }
 

@@ -261,7 +261,7 @@ static int set_one(struct print *p, struct kube_manifests *all,
 {
 	const struct yaml_notes no_warnings = { .report = NULL };
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
-	struct yaml *y = NULL;
+	AUTO_YAML struct yaml *y = NULL;
 
 	if (yaml_parse_loose(&y, o->name, o->text, o->len, &no_warnings, e) < 0)
 		return -1;
@@ -270,7 +270,6 @@ static int set_one(struct print *p, struct kube_manifests *all,
 		print_map(p, yaml_root(y));
 	else
 		print_node(p, yaml_root(y), ELSEWHERE);
-	yaml_free(y);
 	if (buf_check(&text, e) < 0)
 		return -1;
 	o->text = arena_text(&all->texts, text.data, text.len);

@@ -89,14 +89,10 @@ static bool is_stray_copy(const struct node_tar *files, const char *path,
                           const char *file_name)
 {
 	struct err ignored = ERR_INIT;
-	struct yaml *manifest = NULL;
-	bool is;
+	AUTO_YAML struct yaml *manifest = NULL;
 
-	if (node_profile_yaml(&manifest, files, path, &ignored) < 0)
-		return false;
-	is = node_inspect_stray_pod(manifest, file_name) != NULL;
-	yaml_free(manifest);
-	return is;
+	return node_profile_yaml(&manifest, files, path, &ignored) == 0 &&
+	       node_inspect_stray_pod(manifest, file_name) != NULL;
 }
 
 static const char *why_disabled(const struct node_plan *p, const char *path,
@@ -195,7 +191,7 @@ static int exclude_identity(const struct node_adapt *a,
                             struct word_map *m, struct err *e)
 {
 	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
-	struct yaml *config = NULL;
+	AUTO_YAML struct yaml *config = NULL;
 
 	if (node_profile_yaml(&config, &p->files, NODE_INSPECT_KUBELET_CONFIG,
 	                      e) < 0)
@@ -205,7 +201,6 @@ static int exclude_identity(const struct node_adapt *a,
 	map_provider_id(a, p, launch_flag(&l, "provider-id"), m);
 	map_provider_id(a, p,
 	                config_text_in(yaml_root(config), "providerID", ""), m);
-	yaml_free(config);
 	return launch_check(&l, e);
 }
 

@@ -163,9 +163,8 @@ static int adapt(const struct node_adapt *a, struct node_plan *p,
 {
 	struct node_tar_file *f = node_profile_file(&p->files, k->path);
 	char server[BUF_MAX_LINE];
-	struct yaml *saved = NULL;
+	AUTO_YAML struct yaml *saved = NULL;
 	const char *old;
-	int rc = -1;
 
 	if (f == NULL) {
 		choose_server(a, p, k, "", server);
@@ -177,11 +176,10 @@ static int adapt(const struct node_adapt *a, struct node_plan *p,
 	                     "");
 	choose_server(a, p, k, old, server);
 	if (is_kubelet(k))
-		rc = create(a, p, k, server, e);
-	else if (word_map_replace(&f->data, "", old, server, e) >= 0)
-		rc = renew_embedded(a, p, f, saved, e);
-	yaml_free(saved);
-	return rc;
+		return create(a, p, k, server, e);
+	if (word_map_replace(&f->data, "", old, server, e) < 0)
+		return -1;
+	return renew_embedded(a, p, f, saved, e);
 }
 
 int node_adapt_kubeconfigs(const struct node_adapt *a, struct node_plan *p,

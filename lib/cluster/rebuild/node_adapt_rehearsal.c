@@ -33,7 +33,7 @@ static int check_self_contained(const struct node_plan *p,
 {
 	const char *path = p->from->is.encryption, *needed = NULL;
 	const char *cloud = flag(api, "cloud-provider");
-	struct yaml *keys = NULL;
+	AUTO_YAML struct yaml *keys = NULL;
 
 	if (path[0] != '\0' && node_profile_yaml(&keys, &p->files, path, e) < 0)
 		return -1;
@@ -45,7 +45,6 @@ static int check_self_contained(const struct node_plan *p,
 		needed = "a blocking audit webhook";
 	else if (cloud[0] != '\0' && strcmp(cloud, "external") != 0)
 		needed = "an in-tree cloud provider";
-	yaml_free(keys);
 	if (needed == NULL)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the API server needs %s, which an "
@@ -59,8 +58,7 @@ static int set_server(struct node_plan *p, struct node_tar_file *f,
                       struct err *e)
 {
 	char host[CONFIG_URL_HOST], server[BUF_MAX_LINE] = NO_SERVER;
-	struct yaml *config = NULL;
-	int rc;
+	AUTO_YAML struct yaml *config = NULL;
 
 	config_url_host(p->address, host);
 	if (f != node_tar_find(&p->files, KUBEADM_DIR "kubelet.conf"))
@@ -68,11 +66,10 @@ static int set_server(struct node_plan *p, struct node_tar_file *f,
 		               p->from->is.api_port);
 	if (node_profile_yaml(&config, &p->files, f->path, e) < 0)
 		return -1;
-	rc = word_map_replace(&f->data, "", config_text_in(
-		node_profile_current(config, "cluster"), "server", ""), server,
-		e);
-	yaml_free(config);
-	return rc;
+	return word_map_replace(&f->data, "",
+	                        config_text_in(node_profile_current(config,
+	                                                            "cluster"),
+	                                       "server", ""), server, e);
 }
 
 static void remove_other_pods(const struct node_adapt *a, struct node_plan *p)

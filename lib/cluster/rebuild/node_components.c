@@ -84,13 +84,12 @@ static const struct yaml_node *read_container(const struct node_tar *files,
 struct version node_components_version(const struct node_tar *files,
                                        const char *pod)
 {
-	struct yaml *doc = NULL;
+	AUTO_YAML struct yaml *doc = NULL;
 	const struct yaml_node *c = read_container(files, pod, &doc);
 	struct version v;
 
 	if (!version_of_image(config_text_in(c, "image", ""), &v))
 		v = (struct version){ .text = "unknown" };
-	yaml_free(doc);
 	return v;
 }
 
@@ -138,9 +137,8 @@ static bool pod_works(const struct yaml_node *c, bool strict)
 static bool kubelet_works(const struct node_tar *files)
 {
 	struct err why = ERR_INIT;      /* the kubelet logs it */
-	struct yaml *doc = NULL;
+	AUTO_YAML struct yaml *doc = NULL;
 	const char *port, *host;
-	bool works;
 
 	if (node_profile_yaml(&doc, files, NODE_INSPECT_KUBELET_CONFIG,
 	                      &why) < 0)
@@ -148,20 +146,15 @@ static bool kubelet_works(const struct node_tar *files)
 	port = config_text_in(yaml_root(doc), "healthzPort", "10248");
 	host = config_text_in(yaml_root(doc), "healthzBindAddress",
 	                      "127.0.0.1");
-	works = strcmp(port, "0") == 0 || responds("", host, port, "/healthz");
-	yaml_free(doc);
-	return works;
+	return strcmp(port, "0") == 0 || responds("", host, port, "/healthz");
 }
 
 const char *node_components_probe(const struct node_tar *files, bool strict)
 {
 	for (const char *const *pod = node_inspect_pods; *pod != NULL; pod++) {
-		struct yaml *doc = NULL;
-		const bool works = pod_works(read_container(files, *pod, &doc),
-		                             strict);
+		AUTO_YAML struct yaml *doc = NULL;
 
-		yaml_free(doc);
-		if (!works)
+		if (!pod_works(read_container(files, *pod, &doc), strict))
 			return *pod;
 	}
 	return kubelet_works(files) ? NULL : "kubelet";

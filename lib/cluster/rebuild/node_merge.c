@@ -70,7 +70,7 @@ static void read_keys(const struct node_tar *files, struct keys *k)
 	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
 	struct err why = ERR_INIT;      /* an invalid file is not in use */
 	const struct yaml_node *r, *n, *p;
-	struct yaml *doc = NULL;
+	AUTO_YAML struct yaml *doc = NULL;
 	const char *named = NULL;
 	char host[PATH_MAX];
 
@@ -86,7 +86,6 @@ static void read_keys(const struct node_tar *files, struct keys *k)
 			for (p = yaml_first(r, "providers");
 			     p != NULL && n->kind == YAML_SCALAR; p = p->next)
 				add_provider(n->text, p->first, &k->forms);
-	yaml_free(doc);
 }
 
 bool node_merge_has_keys(const struct node_tar *files)
@@ -142,13 +141,12 @@ static int64_t expiry_of(const struct node_tar *files, const char *path)
 	AUTO(buf_close) struct buf embedded = BUF_INIT(BUF_MAX_TEXT);
 	const struct buf *pem = node_profile_text(files, path);
 	struct err other = ERR_INIT;
-	struct yaml *doc = NULL;
+	AUTO_YAML struct yaml *doc = NULL;
 	struct cert_info is;
 
 	if (node_profile_yaml(&doc, files, path, &other) == 0 &&
 	    node_profile_certificate(doc, &embedded) && embedded.len > 0)
 		pem = &embedded;
-	yaml_free(doc);
 	return cert_read(pem->data, pem->len, &is, &other) == 0 ? is.until : 0;
 }
 

@@ -30,7 +30,7 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
                         struct err *e)
 {
 	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
-	struct yaml *config = NULL;
+	AUTO_YAML struct yaml *config = NULL;
 	const char *runtime;
 
 	if (node_profile_yaml(&config, files, NODE_INSPECT_KUBELET_CONFIG,
@@ -46,7 +46,6 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 		strcmp(setting(&l, "cgroup-driver", config, "cgroupDriver"),
 		       "systemd") == 0;
 	add_path(n, files, setting(&l, "resolv-conf", config, "resolvConf"));
-	yaml_free(config);
 	return launch_check(&l, e);
 }
 
@@ -73,7 +72,7 @@ static void read_pod(struct node_needs *n, const struct node_tar *files,
                      const char *path)
 {
 	struct err ignored = ERR_INIT;
-	struct yaml *manifest = NULL;
+	AUTO_YAML struct yaml *manifest = NULL;
 	const struct yaml_node *spec;
 
 	if (node_profile_yaml(&manifest, files, path, &ignored) < 0)
@@ -89,7 +88,6 @@ static void read_pod(struct node_needs *n, const struct node_tar *files,
 		                 config_text_in(host, "type", "none")))
 			add_path(n, files, config_text_in(host, "path", ""));
 	}
-	yaml_free(manifest);
 }
 
 int node_needs_read(struct node_needs *out, const struct node_tar *files,

@@ -145,17 +145,16 @@ static int read_etcd(struct node_profile *p, const struct launch *etcd,
 static int read_endpoint(struct node_profile *p, const struct node_tar *files,
                          struct err *e)
 {
-	struct yaml *admin = NULL;
+	AUTO_YAML struct yaml *admin = NULL;
 	const char *server;
-	bool found;
 
 	if (node_profile_yaml(&admin, files, KUBEADM_DIR "admin.conf", e) < 0)
 		return -1;
 	server = config_text_in(node_profile_current(admin, "cluster"),
 	                        "server", "");
-	found = url_list_next(&server, &p->endpoint);
-	yaml_free(admin);
-	return found ? 0 : err_set(e, ERR_REFUSED, "admin.conf has no server");
+	if (url_list_next(&server, &p->endpoint))
+		return 0;
+	return err_set(e, ERR_REFUSED, "admin.conf has no server");
 }
 
 int node_profile_check_stacked(const struct node_tar *files, struct err *e)

@@ -129,7 +129,7 @@ int node_start_kubelet(const char *root, const struct node_tar *files,
                        struct err *e)
 {
 	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
-	struct yaml *config = NULL;
+	AUTO_YAML struct yaml *config = NULL;
 	char unit[PATH_MAX];
 	const char *path;
 	int rc;
@@ -150,9 +150,7 @@ int node_start_kubelet(const char *root, const struct node_tar *files,
 		return 0;
 	if (node_profile_yaml(&config, files, path, e) < 0)
 		return err_from(e, ERR_REFUSED, e, "the kubelet cannot start");
-	rc = check_platform(root, &l, config, e);
-	yaml_free(config);
-	return rc;
+	return check_platform(root, &l, config, e);
 }
 
 /* ---- the API server ---- */
@@ -219,16 +217,13 @@ static bool has_sidecar(const struct node_tar *files)
 {
 	struct err unusable = ERR_INIT;
 	const struct yaml_node *first;
-	struct yaml *pod = NULL;
-	bool has;
+	AUTO_YAML struct yaml *pod = NULL;
 
 	if (node_profile_yaml(&pod, files, DISTRO_MANIFESTS
 	                      "kube-apiserver.yaml", &unusable) < 0)
 		return false;
 	first = yaml_first(yaml_get(yaml_root(pod), "spec"), "containers");
-	has = first != NULL && first->next != NULL;
-	yaml_free(pod);
-	return has;
+	return first != NULL && first->next != NULL;
 }
 
 static int check_api_server(const char *root, const struct node_tar *files,
@@ -236,7 +231,7 @@ static int check_api_server(const char *root, const struct node_tar *files,
 {
 	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
 	struct err unusable = ERR_INIT; /* other checks report such files */
-	struct yaml *keys = NULL;
+	AUTO_YAML struct yaml *keys = NULL;
 	char path[PATH_MAX];
 	const char *named;
 	int rc;
@@ -250,7 +245,6 @@ static int check_api_server(const char *root, const struct node_tar *files,
 	    !has_sidecar(files) &&
 	    node_profile_yaml(&keys, files, path, &unusable) == 0)
 		rc = check_kms(root, files, &api, yaml_root(keys), e);
-	yaml_free(keys);
 	return rc;
 }
 

@@ -100,7 +100,7 @@ static int pull(void *arg, const void **out_data, size_t *out_len,
 
 static int read_tar(const struct list *l, struct buf *tar, struct err *e)
 {
-	struct tarball_in *t = NULL;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry p;
 	bool found = true;
 	int rc = tarball_in_stream(&t, pull, tar, e);
@@ -112,7 +112,6 @@ static int read_tar(const struct list *l, struct buf *tar, struct err *e)
 		if (w != NULL)
 			rc = compare(t, &p, w, e);
 	}
-	tarball_in_free(t);
 	return rc;
 }
 
@@ -311,7 +310,7 @@ static int find_unused(const struct session *session,
                                        const char *path),
                       struct buf *tar, struct strvec *out, struct err *e)
 {
-	struct tarball_in *t = NULL;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	char path[1100];
 	struct tar_entry p;
 	bool found = true;
@@ -325,7 +324,6 @@ static int find_unused(const struct session *session,
 			strvec_add(out, "%s%s", config_prefix(&session->c),
 			           path);
 	}
-	tarball_in_free(t);
 	return rc == 0 ? strvec_check(out, e) : -1;
 }
 

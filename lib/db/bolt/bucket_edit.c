@@ -21,26 +21,13 @@ struct editor {
 	bool rewrite;
 };
 
-static struct bulk_load_element row_element(const struct bucket_edit *p)
-{
-	return (struct bulk_load_element){
-		.key = p->key, .key_len = (uint32_t)p->key_len,
-		.value = p->value, .value_len = (uint32_t)p->value_len,
-	};
-}
-
 static struct bulk_load_element first_of(const struct page *p, uint64_t child)
 {
-	struct bulk_load_element el = { .child = child };
+	const struct page_key key = page_key(p, 0);
 
-	if (p->flags == PAGE_LEAF) {
-		el.key = page_item(p, 0).key;
-		el.key_len = page_item(p, 0).key_len;
-	} else {
-		el.key = page_child(p, 0).key;
-		el.key_len = page_child(p, 0).key_len;
-	}
-	return el;
+	return (struct bulk_load_element){
+		.key = key.data, .key_len = (uint32_t)key.len, .child = child,
+	};
 }
 
 /* ---- appending a row ---- */
@@ -51,8 +38,8 @@ static int edge_leaf(struct editor *ed, const struct page *p, struct edge *out,
                      struct err *e)
 {
 	size_t n = p->count;
-	struct bulk_load_element *items = malloc((n + 1) * sizeof(*items));
-	int rc;
+	AUTO_FREE struct bulk_load_element *items =
+		malloc((n + 1) * sizeof(*items));
 
 	if (items == NULL)
 		return err_nomem(e);
@@ -61,20 +48,18 @@ static int edge_leaf(struct editor *ed, const struct page *p, struct edge *out,
 
 		items[i] = bulk_load_element_of(&it);
 	}
-	items[n] = row_element(ed->p);
+	items[n] = (struct bulk_load_element){
+		.key = ed->p->key, .key_len = (uint32_t)ed->p->key_len,
+		.value = ed->p->value, .value_len = (uint32_t)ed->p->value_len,
+	};
 	out->up[0] = items[0];
 	out->up[1] = items[n];
 	out->n = bulk_load_size(true, items, n + 1) <= ed->d.page_size ? 1 : 2;
-	if (out->n == 1) {
-		rc = bulk_load_page(&ed->d, true, items, n + 1,
-		                    &out->up[0].child, e);
-	} else {
-		out->up[0].child = p->id;
-		rc = bulk_load_page(&ed->d, true, items + n, 1,
-		                    &out->up[1].child, e);
-	}
-	free(items);
-	return rc;
+	if (out->n == 1)
+		return bulk_load_page(&ed->d, true, items, n + 1,
+		                      &out->up[0].child, e);
+	out->up[0].child = p->id;
+	return bulk_load_page(&ed->d, true, items + n, 1, &out->up[1].child, e);
 }
 
 /* Copy the branch with its last child replaced by `below`. A full branch is

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "db/bolt/check_errors.h"
+#include "util/base/array.h"
 #include "util/base/bytes.h"
 
 enum { COUNT_MAX = 0xFFFE };            /* maximum elements per page */
@@ -154,8 +155,7 @@ int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
 {
 	uint64_t size = bulk_load_size(true, items, n);
 	size_t pages = (size_t)((size + d->page_size - 1) / d->page_size);
-	unsigned char *p;
-	int rc;
+	AUTO_FREE unsigned char *p = NULL;
 
 	/* Entries that overlap in the old page need more space than it has. */
 	if (size > old->size)
@@ -165,10 +165,8 @@ int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
 	if (p == NULL)
 		return err_nomem(e);
 	format_leaf(p, old->id, pages - 1, items, n);
-	rc = outfile_put_at(d->out, old->id * d->page_size, p,
-	                    pages * d->page_size, e);
-	free(p);
-	return rc;
+	return outfile_put_at(d->out, old->id * d->page_size, p,
+	                      pages * d->page_size, e);
 }
 
 /* ---- building a tree bottom-up ---- */
@@ -226,16 +224,8 @@ static int level_add(struct bulk_load *d, unsigned at,
 	if (is_full(d, at, el) &&
 	    level_flush(d, at, at == 0 ? l->n : l->n - 1, e) < 0)
 		return -1;
-	if (l->n == l->cap) {
-		size_t cap = l->cap == 0 ? 64 : l->cap * 2;
-		struct bulk_load_element *p =
-			realloc(l->items, cap * sizeof(*p));
-
-		if (p == NULL)
-			return err_nomem(e);
-		l->items = p;
-		l->cap = cap;
-	}
+	if (ARRAY_RESERVE(l->items, l->n, l->cap, e) < 0)
+		return -1;
 	l->items[l->n++] = *el;
 	l->size += element_size(at == 0, el);
 	return 0;

@@ -6,29 +6,21 @@
 
 #include "db/bolt/page.h"
 #include "util/base/array.h"
+#include "util/base/search.h"
+
+static bool is_before(const void *item, const void *key)
+{
+	const struct mem_bucket_item *it = item;
+	const struct page_key *k = key;
+
+	return page_key_cmp(it->key, it->key_len, k->data, k->len) < 0;
+}
 
 /* Return the index of `key`, or the index at which to insert it. */
-static size_t search(const struct mem_bucket *s, const void *key, size_t len,
-                     bool *found)
+static size_t search(const struct mem_bucket *s, const void *key, size_t len)
 {
-	size_t low = 0, high = s->n;
-
-	*found = false;
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-		const struct mem_bucket_item *it = &s->items[mid];
-		int c = page_key_cmp(it->key, it->key_len, key, len);
-
-		if (c == 0) {
-			*found = true;
-			return mid;
-		}
-		if (c < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return search_lower_bound(s->items, s->n, sizeof(*s->items),
+	                          &(struct page_key){ key, len }, is_before);
 }
 
 static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
@@ -40,9 +32,7 @@ static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
 		return err_set(e, ERR_LIMIT,
 		               "a metadata bucket is larger than %d bytes",
 		               MEM_BUCKET_BYTES_MAX);
-	if (ARRAY_RESERVE(s->items, s->n, s->cap, e) < 0)
-		return -1;
-	return 0;
+	return ARRAY_RESERVE(s->items, s->n, s->cap, e);
 }
 
 int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
@@ -50,7 +40,6 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 {
 	struct mem_bucket_item it = { .key_len = (uint32_t)key_len,
 	                              .value_len = (uint32_t)value_len };
-	bool found;
 	size_t at;
 
 	if (reserve(s, key_len, value_len, e) < 0)
@@ -63,7 +52,7 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 	if (value_len > 0)
 		(void)memcpy(it.value, value, value_len);
 	mem_bucket_delete(s, key, key_len);
-	at = search(s, key, key_len, &found);
+	at = search(s, key, key_len);
 	(void)memmove(s->items + at + 1, s->items + at,
 	              (s->n - at) * sizeof(it));
 	s->items[at] = it;
@@ -74,10 +63,9 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 
 void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len)
 {
-	bool found;
-	size_t at = search(s, key, key_len, &found);
+	size_t at = search(s, key, key_len);
 
-	if (!found)
+	if (mem_bucket_find(s, key, key_len) == NULL)
 		return;
 	s->bytes -= s->items[at].key_len + s->items[at].value_len;
 	free(s->items[at].key);
@@ -89,10 +77,13 @@ void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len)
 const struct mem_bucket_item *mem_bucket_find(const struct mem_bucket *s,
                                               const void *key, size_t key_len)
 {
-	bool found;
-	size_t at = search(s, key, key_len, &found);
+	size_t at = search(s, key, key_len);
 
-	return found ? &s->items[at] : NULL;
+	if (at == s->n ||
+	    page_key_cmp(s->items[at].key, s->items[at].key_len, key,
+	                 key_len) != 0)
+		return NULL;
+	return &s->items[at];
 }
 
 void mem_bucket_close(struct mem_bucket *s)

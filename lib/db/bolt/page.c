@@ -31,6 +31,11 @@ int page_key_cmp(const void *a, size_t a_len, const void *b, size_t b_len)
 	return (a_len > b_len) - (a_len < b_len);
 }
 
+int page_key_order(struct page_key a, struct page_key b)
+{
+	return page_key_cmp(a.data, a.len, b.data, b.len);
+}
+
 void page_view(struct page *p, const void *data, size_t size)
 {
 	const unsigned char *d = data;
@@ -70,6 +75,15 @@ struct page_child page_child(const struct page *p, unsigned i)
 	c.key_len = bytes_le32(el + 4);
 	c.page = bytes_le64(el + 8);
 	return c;
+}
+
+struct page_key page_key(const struct page *p, unsigned i)
+{
+	const unsigned char *el = element(p, i);
+	/* A leaf's element starts with its flags. */
+	const unsigned char *pos = p->flags == PAGE_LEAF ? el + 4 : el;
+
+	return (struct page_key){ el + bytes_le32(pos), bytes_le32(pos + 4) };
 }
 
 /* Check that the `len` bytes at offset `pos` from element `i` are inside the
@@ -156,17 +170,11 @@ size_t page_used(const struct page *p)
 	size_t used = PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT;
 
 	for (unsigned i = 0; i < p->count; i++) {
-		const unsigned char *end;
+		const struct page_key key = page_key(p, i);
+		const unsigned char *end = key.data + key.len;
 
-		if (p->flags == PAGE_LEAF) {
-			struct page_item it = page_item(p, i);
-
-			end = it.value + it.value_len;
-		} else {
-			struct page_child c = page_child(p, i);
-
-			end = c.key + c.key_len;
-		}
+		if (p->flags == PAGE_LEAF)
+			end += page_item(p, i).value_len;
 		if ((size_t)(end - p->data) > used)
 			used = (size_t)(end - p->data);
 	}

@@ -66,6 +66,11 @@ struct page_child {                     /* an element of a branch */
 	uint64_t page;
 };
 
+struct page_key {
+	const unsigned char *data;
+	size_t len;
+};
+
 /* Decode the header at `data`. `size` is the page's extent. Never fails. */
 void page_view(struct page *p, const void *data, size_t size);
 /* Validate the bounds, flags, keys and key order of a leaf or branch. Child IDs
@@ -74,6 +79,8 @@ enum page_fault page_check(const struct page *p, uint64_t pages, unsigned *at);
 /* Return element `i` of a page that has passed page_check(). */
 struct page_item page_item(const struct page *p, unsigned i);
 struct page_child page_child(const struct page *p, unsigned i);
+/* Return the key of element `i` of a leaf or a branch. */
+struct page_key page_key(const struct page *p, unsigned i);
 /* Return the number of bytes in use, including the header. */
 size_t page_used(const struct page *p);
 /* Freelist pages: validate with page_list_check() before reading the number of
@@ -83,5 +90,6 @@ uint64_t page_list_count(const struct page *p);
 uint64_t page_list_id(const struct page *p, uint64_t i);
 /* Compare like memcmp. A key sorts before any longer key that it prefixes. */
 int page_key_cmp(const void *a, size_t a_len, const void *b, size_t b_len);
+int page_key_order(struct page_key a, struct page_key b);
 
 #endif

@@ -10,11 +10,6 @@ enum {
 	PAGE_SIZE_MAX = 256 << 10,      /* the largest that Linux uses */
 };
 
-struct walk {
-	struct salvage *file;
-	const struct salvage_visitor *visitor;
-};
-
 /* ---- opening ---- */
 
 static bool has_header(const struct salvage *s, size_t page_size, uint64_t id)
@@ -163,23 +158,6 @@ static unsigned trim_leaf(struct page *p)
 	return i;
 }
 
-static int compare(struct salvage_key a, struct salvage_key b)
-{
-	return page_key_cmp(a.data, a.len, b.data, b.len);
-}
-
-static struct salvage_key key_at(const struct page *p, unsigned i)
-{
-	if (p->flags == PAGE_LEAF) {
-		const struct page_item it = page_item(p, i);
-
-		return (struct salvage_key){ it.key, it.key_len };
-	}
-	const struct page_child child = page_child(p, i);
-
-	return (struct salvage_key){ child.key, child.key_len };
-}
-
 /* Visit the first `readable` entries.  A key that is out of order is damaged
  * itself or follows a damaged one, so the visitor must validate each entry. */
 static int visit_leaf(const struct salvage_visitor *v, const struct page *p,
@@ -197,13 +175,15 @@ static int visit_leaf(const struct salvage_visitor *v, const struct page *p,
 /* ---- trees ---- */
 
 /* A stale page, left by a lost write, has other keys than its parent says. */
-static bool fits(const struct page *p, unsigned count, struct salvage_key from,
-                 struct salvage_key to)
+static bool fits(const struct page *p, unsigned count, struct page_key from,
+                 struct page_key to)
 {
 	if (count == 0)
 		return from.data == NULL && p->count == 0;
-	return (from.data == NULL || compare(key_at(p, 0), from) == 0) &&
-	       (to.data == NULL || compare(key_at(p, count - 1), to) < 0);
+	return (from.data == NULL ||
+	        page_key_order(page_key(p, 0), from) == 0) &&
+	       (to.data == NULL ||
+	        page_key_order(page_key(p, count - 1), to) < 0);
 }
 
 /* The keys of a branch directly follow its elements, so a damaged count shows.
@@ -217,11 +197,10 @@ static bool is_intact_branch(const struct page *p)
 	               p->data + PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT;
 }
 
-static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
-                     struct salvage_key to, unsigned depth, struct err *e)
+static int walk_page(struct salvage *s, const struct salvage_visitor *v,
+                     uint64_t id, struct page_key from, struct page_key to,
+                     unsigned depth, struct err *e)
 {
-	const struct salvage_visitor *v = w->visitor;
-	struct salvage *s = w->file;
 	struct page p;
 	unsigned count;
 
@@ -238,9 +217,9 @@ static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
 	if (p.flags == PAGE_LEAF)
 		return visit_leaf(v, &p, count, e);
 	for (unsigned i = 0; i < count; i++)
-		if (walk_page(w, page_child(&p, i).page, key_at(&p, i),
-		              i + 1 < count ? key_at(&p, i + 1) : to, depth + 1,
-		              e) < 0)
+		if (walk_page(s, v, page_child(&p, i).page, page_key(&p, i),
+		              i + 1 < count ? page_key(&p, i + 1) : to,
+		              depth + 1, e) < 0)
 			return -1;
 	return 0;
 }
@@ -248,16 +227,15 @@ static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
 int salvage_walk(struct salvage *s, uint64_t root,
                  const struct salvage_visitor *v, struct err *e)
 {
-	const struct walk w = { .file = s, .visitor = v };
-	const struct salvage_key unbounded = { NULL, 0 };
+	const struct page_key unbounded = { NULL, 0 };
 
-	return walk_page(&w, root, unbounded, unbounded, 0, e);
+	return walk_page(s, v, root, unbounded, unbounded, 0, e);
 }
 
 int salvage_bucket(struct salvage *s, const struct page_item *bucket,
                    const struct salvage_visitor *v, struct err *e)
 {
-	const struct salvage_key unbounded = { NULL, 0 };
+	const struct page_key unbounded = { NULL, 0 };
 	struct page p;
 
 	if (bucket->value_len == PAGE_BUCKET_HEADER)

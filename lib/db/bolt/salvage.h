@@ -23,19 +23,14 @@ struct salvage {
 };
 #define SALVAGE_INIT { .data = NULL }
 
-/* A bound of a key range.  `data` is NULL if the range is unbounded. */
-struct salvage_key {
-	const unsigned char *data;
-	size_t len;
-};
-
 struct salvage_visitor {
 	/* Receives an entry of the leaf `p`, whose size is the number of bytes
 	 * in use.  `it` is NULL if the entry is unreadable. */
 	int (*item)(void *arg, const struct page *p, const struct page_item *it,
 	            struct err *e);
-	/* The entries from `from` up to, but excluding, `to` are lost. */
-	int (*lost)(void *arg, struct salvage_key from, struct salvage_key to,
+	/* The entries from `from` up to, but excluding, `to` are lost.  A key's
+	 * `data` is NULL if the range is unbounded on that side. */
+	int (*lost)(void *arg, struct page_key from, struct page_key to,
 	            struct err *e);
 	void *arg;
 };

@@ -116,8 +116,8 @@ static int keep_children(struct scan *s, struct scan_record *r,
                          const struct page *p, struct err *e)
 {
 	size_t size = 0;
-	unsigned char *packed, *out;
-	int rc;
+	AUTO_FREE unsigned char *packed = NULL;
+	unsigned char *out;
 
 	for (unsigned i = 0; i < p->count; i++)
 		size += SCAN_CHILD + page_child(p, i).key_len;
@@ -132,9 +132,7 @@ static int keep_children(struct scan *s, struct scan_record *r,
 		(void)memcpy(out + SCAN_CHILD, c.key, c.key_len);
 		out += SCAN_CHILD + c.key_len;
 	}
-	rc = keep(s, r, packed, size, e);
-	free(packed);
-	return rc;
+	return keep(s, r, packed, size, e);
 }
 
 /* ---- pages ---- */
@@ -210,19 +208,12 @@ static int check_size(const struct scan *s, struct err *e)
 {
 	uint64_t need = s->meta.pages * s->meta.page_size;
 
-	if (s->image_size < need)
-		return err_set(e, ERR_CORRUPT,
-		               "truncated: %" PRIu64 " bytes, but %" PRIu64 " "
-		               "pages of %" PRIu32 " bytes need %" PRIu64,
-		               s->image_size, s->meta.pages,
-		               s->meta.page_size, need);
-	if (s->exact && s->image_size > need)
-		return err_set(e, ERR_CORRUPT,
-		               "too long: %" PRIu64 " bytes, but %" PRIu64 " "
-		               "pages of %" PRIu32 " bytes need %" PRIu64,
-		               s->image_size, s->meta.pages,
-		               s->meta.page_size, need);
-	return 0;
+	if (s->image_size == need || (s->image_size > need && !s->exact))
+		return 0;
+	return err_set(e, ERR_CORRUPT, "%s: %" PRIu64 " bytes, but %" PRIu64
+	               " pages of %" PRIu32 " bytes need %" PRIu64,
+	               s->image_size < need ? "truncated" : "too long",
+	               s->image_size, s->meta.pages, s->meta.page_size, need);
 }
 
 static int start(struct scan *s, struct err *e)

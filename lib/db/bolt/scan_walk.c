@@ -8,11 +8,6 @@
 
 enum { DEPTH_MAX = 64 };                /* 10 levels already hold a petabyte */
 
-struct key {
-	const unsigned char *data;
-	size_t len;
-};
-
 struct walk {
 	struct scan *s;
 	const char *bucket;
@@ -75,21 +70,20 @@ static bool mark_run(const struct walk *w, uint64_t page, uint32_t overflow)
 }
 
 static void check_edges(const struct walk *w, uint64_t page,
-                        const struct key *first, const struct key *last,
-                        const struct key *low, const struct key *high)
+                        const struct page_key *first,
+                        const struct page_key *last, const struct page_key *low,
+                        const struct page_key *high)
 {
 	char text[CHECK_ERRORS_KEY];
 
-	if (low != NULL && page_key_cmp(first->data, first->len, low->data,
-	                                low->len) < 0)
+	if (low != NULL && page_key_order(*first, *low) < 0)
 		check_errors_add(
 			w->s->findings,
 			"page %" PRIu64 " of bucket '%s': key '%s' sorts "
 			"before its parent's key for the page",
 			page, w->bucket,
 			check_errors_key(first->data, first->len, text));
-	if (high != NULL && page_key_cmp(last->data, last->len, high->data,
-	                                 high->len) >= 0)
+	if (high != NULL && page_key_order(*last, *high) >= 0)
 		check_errors_add(w->s->findings, "page %" PRIu64
 		                 " of bucket '%s': key '%s' belongs to a later "
 		                 "page", page, w->bucket,
@@ -98,19 +92,16 @@ static void check_edges(const struct walk *w, uint64_t page,
 
 static int visit_leaf(const struct walk *w, uint64_t page,
                       const struct scan_record *r, const struct page *content,
-                      const struct key *low, const struct key *high,
+                      const struct page_key *low, const struct page_key *high,
                       struct err *e)
 {
 	const struct scan_owner *o = &w->s->owner;
 	unsigned char a[SCAN_EDGE], b[SCAN_EDGE];
-	struct key first = { .data = a }, last = { .data = b };
+	struct page_key first = { .data = a }, last = { .data = b };
 
 	if (r->leaf.count > 0 && content != NULL) {
-		struct page_item f = page_item(content, 0);
-		struct page_item l = page_item(content, content->count - 1u);
-
-		first = (struct key){ f.key, f.key_len };
-		last = (struct key){ l.key, l.key_len };
+		first = page_key(content, 0);
+		last = page_key(content, content->count - 1u);
 	} else if (r->leaf.count > 0) {
 		first.len = o->edge(o->arg, &r->leaf, false, a);
 		last.len = o->edge(o->arg, &r->leaf, true, b);
@@ -123,7 +114,7 @@ static int visit_leaf(const struct walk *w, uint64_t page,
 struct position {                    /* a page's position in its tree */
 	uint64_t page;
 	unsigned depth;
-	const struct key *low, *high;   /* key bounds; NULL if unbounded */
+	const struct page_key *low, *high;   /* key bounds; NULL if unbounded */
 };
 
 static int walk_page(const struct walk *w, const struct position *at,
@@ -136,21 +127,21 @@ static int walk_branch(const struct walk *w, const struct position *at,
 	struct page_child child, next = scan_unpack_child(&packed);
 
 	if (at->low != NULL) {
-		struct key first = { next.key, next.key_len };
+		struct page_key first = { next.key, next.key_len };
 
 		check_edges(w, at->page, &first, &first, at->low, at->high);
 	}
 	for (unsigned i = 0; i < r->leaf.count; i++) {
 		bool more = i + 1u < r->leaf.count;
-		struct key from, to;
+		struct page_key from, to;
 		struct position below = {.depth = at->depth + 1,
 		                            .low = &from};
 
 		child = next;
-		from = (struct key){ child.key, child.key_len };
+		from = (struct page_key){ child.key, child.key_len };
 		if (more) {
 			next = scan_unpack_child(&packed);
-			to = (struct key){ next.key, next.key_len };
+			to = (struct page_key){ next.key, next.key_len };
 		}
 		below.page = child.page;
 		below.high = more ? &to : at->high;
@@ -219,10 +210,13 @@ int scan_walk(struct scan *s, uint64_t root, const char *bucket,
 	return walk_page(&w, &(struct position){ .page = root }, e);
 }
 
-static int account_list(struct scan *s, unsigned char *free_map)
+static int account_list(struct scan *s, struct err *e)
 {
+	AUTO_FREE unsigned char *free_map = calloc(s->meta.pages / 8 + 1, 1);
 	uint64_t n = page_list_count(&s->freelist);
 
+	if (free_map == NULL)
+		return err_nomem(e);
 	for (uint64_t i = 0; i < n; i++) {
 		uint64_t id = page_list_id(&s->freelist, i);
 
@@ -253,7 +247,6 @@ static enum page_fault list_fault(const struct scan *s)
 int scan_walk_account(struct scan *s, uint64_t *free_pages, struct err *e)
 {
 	const struct walk w = { .s = s, .bucket = "(freelist)" };
-	unsigned char *free_map;
 	uint64_t used = 2;
 
 	if (s->meta.freelist != META_NO_FREELIST) {
@@ -266,13 +259,9 @@ int scan_walk_account(struct scan *s, uint64_t *free_pages, struct err *e)
 			check_errors_add(s->findings, "page %" PRIu64 " %s",
 			                 s->meta.freelist,
 			                 page_fault_text(PAGE_BAD_LIST));
-		else if (mark_run(&w, s->meta.freelist, s->freelist.overflow)) {
-			free_map = calloc(s->meta.pages / 8 + 1, 1);
-			if (free_map == NULL)
-				return err_nomem(e);
-			(void)account_list(s, free_map);
-			free(free_map);
-		}
+		else if (mark_run(&w, s->meta.freelist, s->freelist.overflow) &&
+		         account_list(s, e) < 0)
+			return -1;
 	}
 	for (uint64_t id = 2; id < s->meta.pages; id++)
 		used += reached(s, id);

@@ -222,17 +222,9 @@ static unsigned count_below(const struct page *p, const struct target *g,
 
 	while (low < high) {
 		unsigned mid = low + (high - low) / 2;
-		int c;
+		const struct page_key k = page_key(p, mid);
+		const int c = page_key_cmp(k.data, k.len, g->key, g->len);
 
-		if (p->flags == PAGE_LEAF) {
-			struct page_item it = page_item(p, mid);
-
-			c = page_key_cmp(it.key, it.key_len, g->key, g->len);
-		} else {
-			struct page_child ch = page_child(p, mid);
-
-			c = page_key_cmp(ch.key, ch.key_len, g->key, g->len);
-		}
 		if (c < 0 || (equal && c == 0))
 			low = mid + 1;
 		else
@@ -246,22 +238,18 @@ static int check_first_key(const struct tree_cursor *c, struct err *e)
 {
 	const struct tree_step *up = &c->path[c->depth - 2];
 	const struct page *p = &c->path[c->depth - 1].page;
-	struct page_child sep = page_child(&up->page, up->at);
-	const unsigned char *key;
-	size_t len;
+	struct page_key key;
 	char text[CHECK_ERRORS_KEY];
 
 	if (p->count == 0)
 		return 0;
-	key = p->flags == PAGE_LEAF ? page_item(p, 0).key
-	                            : page_child(p, 0).key;
-	len = p->flags == PAGE_LEAF ? page_item(p, 0).key_len
-	                            : page_child(p, 0).key_len;
-	if (page_key_cmp(key, len, sep.key, sep.key_len) >= 0)
+	key = page_key(p, 0);
+	if (page_key_order(key, page_key(&up->page, up->at)) >= 0)
 		return 0;
 	return err_set(e, ERR_CORRUPT, "page %" PRIu64 " of bucket '%s': key "
 	               "'%s' sorts before its parent's key for the page", p->id,
-	               c->bucket.name, check_errors_key(key, len, text));
+	               c->bucket.name,
+	               check_errors_key(key.data, key.len, text));
 }
 
 /* Descend from the last page of the path to a leaf. */

@@ -13,6 +13,7 @@
 #include "db/etcd/etcd_quota.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -122,7 +123,7 @@ static int read_etcd_pod(struct candidate *c, const char *name, struct err *e)
 static void read_api_server(struct candidate *c, const char *name,
                             const char *usual)
 {
-	struct launch api = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
 	char *out = c->etcd.encryption_config, manifest[PATH_MAX];
 	const char *named;
 	int rc;
@@ -136,7 +137,6 @@ static void read_api_server(struct candidate *c, const char *name,
 	set_path(c, &api, c->etcd.api_cert, launch_flag(&api, "etcd-certfile"));
 	if (named == NULL && is_missing(out))
 		out[0] = '\0';
-	launch_clear(&api);
 }
 
 static int read_openshift(struct candidate *c, struct err *e)
@@ -261,18 +261,17 @@ static int read_rke(struct candidate *c, struct err *e)
 static int read_k0s_data_dir(const struct candidate *c, char out[PATH_MAX],
                              struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	char unit[PATH_MAX];
 	const char *dir;
-	int rc = launch_read_unit(&l, c->root, "k0scontroller", unit, e);
 
-	if (rc >= 0)
-		rc = launch_check(&l, e);
+	if (launch_read_unit(&l, c->root, "k0scontroller", unit, e) < 0 ||
+	    launch_check(&l, e) < 0)
+		return -1;
 	dir = launch_flag(&l, "data-dir");
 	if (dir != NULL)
 		(void)snprintf(out, PATH_MAX, "%s", dir);
-	launch_clear(&l);
-	return rc;
+	return 0;
 }
 
 /* Return 0 unless the directory has the SQLite database of kine. */
@@ -561,11 +560,9 @@ int distro_find_launch(const char *root, struct distro_etcd *out,
 
 int distro_find(const char *root, struct distro_etcd *out, struct err *e)
 {
-	struct launch launch = LAUNCH_INIT;
-	int found = distro_find_launch(root, out, &launch, e);
+	AUTO(launch_clear) struct launch launch = LAUNCH_INIT;
 
-	launch_clear(&launch);
-	return found;
+	return distro_find_launch(root, out, &launch, e);
 }
 
 int distro_check_access(const struct distro_etcd *d, struct err *e)
@@ -573,17 +570,14 @@ int distro_check_access(const struct distro_etcd *d, struct err *e)
 	const char *const files[] = { d->cacert, d->cert, d->key };
 
 	for (size_t i = 0; i < COUNT(files); i++) {
-		int fd;
+		AUTO_FD int fd = -1;
 
-		if (files[i][0] == '\0')
-			continue;
-		if (file_open(files[i], &fd, e) < 0) {
+		if (files[i][0] != '\0' && file_open(files[i], &fd, e) < 0) {
 			(void)err_wrap(e, "found etcd (%s), but cannot use its "
 			               "certificates", d->distribution);
 			explain_denied(e);
 			return -1;
 		}
-		(void)close(fd);
 	}
 	return 0;
 }

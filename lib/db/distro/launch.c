@@ -46,7 +46,7 @@ static const char *read_word(const char *at, struct buf *word)
 
 static void split(const char *at, struct strvec *out)
 {
-	struct buf word = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(buf_close) struct buf word = BUF_INIT(LAUNCH_TEXT_MAX);
 
 	while (*(at += strspn(at, BLANKS)) != '\0') {
 		if (*at == '#') {
@@ -58,7 +58,6 @@ static void split(const char *at, struct strvec *out)
 		if (word.len > 0)
 			strvec_add(out, "%s", word.data);
 	}
-	buf_close(&word);
 }
 
 /* Append the value of the variable at `at`, which follows a '$', and return the
@@ -84,7 +83,7 @@ static const char *expand(const struct launch *l, const char *at,
 
 void launch_add_command(struct launch *l, const char *text)
 {
-	struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(buf_close) struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
 
 	while (*text != '\0' && !line.failed) {
 		size_t len = strcspn(text, "$");
@@ -96,7 +95,6 @@ void launch_add_command(struct launch *l, const char *text)
 	}
 	l->too_long |= line.failed;
 	split(text_of(&line), &l->args);
-	buf_close(&line);
 }
 
 /* ---- lines ---- */
@@ -198,7 +196,7 @@ static const char *read_env_value(const char *at, struct buf *out)
 /* "export" is for the init scripts that source the same files. */
 void launch_add_env_file(struct launch *l, const char *text)
 {
-	struct buf value = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(buf_close) struct buf value = BUF_INIT(LAUNCH_TEXT_MAX);
 	char name[NAME_MAX_LEN + 1];
 
 	if (str_has_prefix(text, "\xef\xbb\xbf"))
@@ -214,7 +212,6 @@ void launch_add_env_file(struct launch *l, const char *text)
 		}
 		text += strcspn(text, "\n");
 	}
-	buf_close(&value);
 }
 
 /* ---- units ---- */
@@ -244,7 +241,7 @@ static void add_to_list(struct strvec *list, const char *value)
 
 static void add_environment(struct launch *l, const char *value)
 {
-	struct strvec words = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;
 
 	if (value[0] == '\0')
 		strvec_clear(&l->env);
@@ -252,14 +249,13 @@ static void add_environment(struct launch *l, const char *value)
 	for (size_t i = 0; i < words.count; i++)
 		launch_add_variable(l, words.list[i]);
 	l->env.failed |= words.failed;
-	strvec_clear(&words);
 }
 
 void launch_add_unit(struct launch *l, const char *text, const char *name,
                      const char *host)
 {
-	struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
-	struct buf value = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(buf_close) struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(buf_close) struct buf value = BUF_INIT(LAUNCH_TEXT_MAX);
 	char key[NAME_MAX_LEN + 1];
 
 	while (next_line(&text, &line)) {
@@ -277,8 +273,6 @@ void launch_add_unit(struct launch *l, const char *text, const char *name,
 		else if (strcmp(key, "ExecStart") == 0)
 			add_to_list(&l->commands, text_of(&value));
 	}
-	buf_close(&line);
-	buf_close(&value);
 }
 
 /* ---- lookups ---- */

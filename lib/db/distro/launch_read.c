@@ -42,21 +42,6 @@ static int read_text(const char *root, const char *path, char local[PATH_MAX],
 	return found == 1 && file_read(local, text, e) < 0 ? -1 : found;
 }
 
-static int read_yaml(const char *root, const char *path, struct yaml **out,
-                     struct err *e)
-{
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	char local[PATH_MAX];
-	int found = read_text(root, path, local, &text, e);
-
-	if (found == 1 &&
-	    yaml_parse_loose(out, local, text.data, text.len,
-	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
-		found = -1;
-	file_wipe(&text);
-	return found;
-}
-
 static int is_yaml(const struct dirent *d)
 {
 	const char *dot = strrchr(d->d_name, '.');
@@ -95,24 +80,16 @@ static int list_files(const char *root, const char *directory,
 int launch_read_env_file(struct launch *l, const char *root, const char *path,
                          struct err *e)
 {
-	struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
 	char local[PATH_MAX];
 	int found = read_text(root, path, local, &text, e);
 
 	if (found == 1)
 		launch_add_env_file(l, text.data);
-	file_wipe(&text);
 	return found;
 }
 
 /* ---- YAML files ---- */
-
-static const char *text_in(const struct yaml_node *map, const char *key)
-{
-	const struct yaml_node *n = yaml_get(map, key);
-
-	return n == NULL || n->kind != YAML_SCALAR ? "" : n->text;
-}
 
 static void add_keys(struct launch *l, const struct yaml_node *n,
                      const char *prefix)
@@ -126,25 +103,28 @@ static void add_keys(struct launch *l, const struct yaml_node *n,
 int launch_read_yaml(struct launch *l, const char *root, const char *path,
                      struct err *e)
 {
-	struct yaml *file = NULL;
-	int found = read_yaml(root, path, &file, e);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO_YAML struct yaml *file = NULL;
+	const struct yaml_node *top;
+	char local[PATH_MAX];
+	int found = read_text(root, path, local, &text, e);
 
-	if (found == 1) {
-		const struct yaml_node *top = yaml_root(file);
-
-		add_keys(l, top->first, "");
-		add_keys(l, yaml_first(top, "client-transport-security"), "");
-		add_keys(l, yaml_first(top, "peer-transport-security"),
-		         "peer-");
-	}
-	yaml_free(file);
-	return found;
+	if (found != 1)
+		return found;
+	if (yaml_parse_loose(&file, local, text.data, text.len,
+	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
+		return -1;
+	top = yaml_root(file);
+	add_keys(l, top->first, "");
+	add_keys(l, yaml_first(top, "client-transport-security"), "");
+	add_keys(l, yaml_first(top, "peer-transport-security"), "peer-");
+	return 1;
 }
 
 int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
                          struct err *e)
 {
-	struct strvec files = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec files = STRVEC_INIT;
 	char directory[PATH_MAX];
 	int rc;
 
@@ -156,7 +136,6 @@ int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
 
 		rc = found == 0 ? rc : found;
 	}
-	strvec_clear(&files);
 	return rc;
 }
 
@@ -165,7 +144,7 @@ int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
 static const struct yaml_node *find_named(const struct yaml_node *n,
                                           const char *name)
 {
-	while (n != NULL && strcmp(text_in(n, "name"), name) != 0)
+	while (n != NULL && strcmp(yaml_text(n, "name"), name) != 0)
 		n = n->next;
 	return n;
 }
@@ -189,21 +168,22 @@ static void add_container(struct launch *l, const struct yaml_node *spec,
 	const struct yaml_node *n;
 
 	for (n = yaml_first(container, "env"); n != NULL; n = n->next)
-		strvec_set(&l->env, text_in(n, "name"), "%s",
-		           text_in(n, "value"));
+		strvec_set(&l->env, yaml_text(n, "name"), "%s",
+		           yaml_text(n, "value"));
 	add_words(l, yaml_first(container, "command"));
 	add_words(l, yaml_first(container, "args"));
 	for (n = yaml_first(container, "volumeMounts"); n != NULL;
 	     n = n->next) {
-		const struct yaml_node *volume = find_named(
-			yaml_first(spec, "volumes"), text_in(n, "name"));
-		const char *host = text_in(yaml_get(volume, "hostPath"),
-		                           "path");
-		const char *below = text_in(n, "subPath");
+		const struct yaml_node *volume =
+			find_named(yaml_first(spec, "volumes"),
+			           yaml_text(n, "name"));
+		const char *host = yaml_text(yaml_get(volume, "hostPath"),
+		                             "path");
+		const char *below = yaml_text(n, "subPath");
 
 		if (host[0] == '/')
 			strvec_add(&l->mounts, "%s=%s%s%s",
-			           text_in(n, "mountPath"), host,
+			           yaml_text(n, "mountPath"), host,
 			           below[0] == '\0' ? "" : "/", below);
 	}
 }
@@ -213,7 +193,7 @@ int launch_read_pod_text(struct launch *l, const char *path,
                          struct err *e)
 {
 	const struct yaml_node *spec, *first, *named;
-	struct yaml *file = NULL;
+	AUTO_YAML struct yaml *file = NULL;
 
 	if (yaml_parse_loose(&file, path, text->data, text->len,
 	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
@@ -222,20 +202,18 @@ int launch_read_pod_text(struct launch *l, const char *path,
 	first = yaml_first(spec, "containers");
 	named = find_named(first, container);
 	add_container(l, spec, named != NULL ? named : first);
-	yaml_free(file);
 	return 1;
 }
 
 int launch_read_pod(struct launch *l, const char *root, const char *path,
                     const char *container, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	char local[PATH_MAX];
 	int found = read_text(root, path, local, &text, e);
 
 	if (found == 1)
 		found = launch_read_pod_text(l, local, &text, container, e);
-	file_wipe(&text);
 	return found;
 }
 
@@ -302,25 +280,22 @@ static int inspect(const char *socket, const char *container, struct buf *text,
 int launch_read_docker(struct launch *l, const char *root,
                        const char *container, bool *out_running, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *j = NULL;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *j = NULL;
 	char socket[PATH_MAX];
 	int found;
 
 	rooted_path(root, DOCKER_SOCKET, socket);
 	buf_puts(&text, "");
 	found = inspect(socket, container, &text, e);
-	if (found == 1 &&
-	    json_parse(&j, text.data, text.len, BUF_MAX_TEXT, e) < 0)
-		found = err_wrap(e, "the response of Docker");
-	if (found == 1) {
-		add_inspected(l, j);
-		*out_running = json_is_text(j, "State.Status", "running") ||
-		               json_is_text(j, "State.Status", "restarting");
-	}
-	json_free(j);
-	file_wipe(&text);
-	return found;
+	if (found != 1)
+		return found;
+	if (json_parse_buf(&j, &text, e) < 0)
+		return err_wrap(e, "the response of Docker");
+	add_inspected(l, j);
+	*out_running = json_is_text(j, "State.Status", "running") ||
+	               json_is_text(j, "State.Status", "restarting");
+	return 1;
 }
 
 /* ---- systemd ---- */
@@ -335,14 +310,13 @@ enum { UNIT_DIRS = COUNT(unit_dirs) };
 static int add_unit_file(struct launch *l, const char *root, const char *path,
                          const char *name, struct err *e)
 {
-	struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
 	char local[PATH_MAX], host[256] = "";
 	int found = read_text(root, path, local, &text, e);
 
 	(void)gethostname(host, sizeof(host) - 1);
 	if (found == 1)
 		launch_add_unit(l, text.data, name, host);
-	file_wipe(&text);
 	return found;
 }
 
@@ -359,7 +333,7 @@ static bool is_masked(const char *root, const char *name)
 static int add_drop_ins(struct launch *l, const char *root, const char *name,
                         struct err *e)
 {
-	struct strvec files = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec files = STRVEC_INIT;
 	char directory[PATH_MAX];
 	int rc = 0;
 
@@ -370,7 +344,6 @@ static int add_drop_ins(struct launch *l, const char *root, const char *name,
 	}
 	for (size_t i = 0; rc >= 0 && i < files.count; i++)
 		rc = add_unit_file(l, root, files.list[i], name, e);
-	strvec_clear(&files);
 	return rc;
 }
 

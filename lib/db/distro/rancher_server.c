@@ -65,7 +65,7 @@ static void apply_data_dir(struct rancher_server *s, const struct launch *l)
 int rancher_server_read(struct rancher_server *s, const char *root,
                         struct err *e)
 {
-	struct launch files = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch files = LAUNCH_INIT;
 	char unit[PATH_MAX];
 	int found = launch_read_unit(&s->unit, root, s->service, unit, e);
 
@@ -80,6 +80,5 @@ int rancher_server_read(struct rancher_server *s, const char *root,
 	(void)apply(s->data_dir, variable(s, "DATA_DIR"));
 	apply_data_dir(s, &files);
 	apply_data_dir(s, &s->unit);
-	launch_clear(&files);
 	return found;
 }

@@ -149,6 +149,11 @@ bool etcd_client_too_long(const struct etcd_client *c)
 	return c->too_long;
 }
 
+void etcd_client_free_message_at(void *pointer)
+{
+	protobuf_c_message_free_unpacked(*(void **)pointer, NULL);
+}
+
 int etcd_client_undecodable(const char *method, struct err *e)
 {
 	return err_set(e, ERR_REMOTE, "cannot decode the %s response", method);
@@ -214,19 +219,15 @@ static void run(struct etcd_client *c, struct attempt *a, const bool *due,
 
 static int keep_token(struct attempt *a)
 {
-	Etcd__AuthenticateResponse *r;
+	AUTO_MESSAGE Etcd__AuthenticateResponse *r = NULL;
 
 	r = etcd__authenticate_response__unpack(NULL, a->reply->len,
 	                                        (uint8_t *)a->reply->data);
-	if (r == NULL || r->token[0] == '\0' || strlen(r->token) > TOKEN_MAX) {
-		if (r != NULL)
-			etcd__authenticate_response__free_unpacked(r, NULL);
+	if (r == NULL || r->token[0] == '\0' || strlen(r->token) > TOKEN_MAX)
 		return etcd_client_undecodable("Authenticate", &a->err);
-	}
 	wipe(&a->server->token);
 	a->server->token = strdup(r->token);
 	explicit_bzero(r->token, strlen(r->token));
-	etcd__authenticate_response__free_unpacked(r, NULL);
 	explicit_bzero(a->reply->data, a->reply->cap);
 	return a->server->token == NULL ? err_nomem(&a->err) : 0;
 }
@@ -237,7 +238,7 @@ static void login(struct etcd_client *c, struct attempt *a, bool *due,
                   size_t n)
 {
 	Etcd__AuthenticateRequest m = ETCD__AUTHENTICATE_REQUEST__INIT;
-	struct buf request = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf request = BUF_INIT(BUF_MAX_LINE);
 	bool want[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct err e = ERR_INIT;
 	int packed;
@@ -269,7 +270,6 @@ static void login(struct etcd_client *c, struct attempt *a, bool *due,
 			due[i] = false;
 		}
 	}
-	file_wipe(&request);
 }
 
 /* Return whether authenticating again could help, and if so, drop the token. */
@@ -353,7 +353,7 @@ int etcd_client_call(struct etcd_client *c, size_t endpoint,
 {
 	size_t tries = endpoint == ETCD_CLIENT_ANY ? c->count : 1;
 	size_t first = endpoint == ETCD_CLIENT_ANY ? c->used : endpoint;
-	struct buf spare = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf spare = BUF_INIT(BUF_MAX_RPC);
 	struct attempt a = { .rc = -1 };
 
 	for (size_t i = 0; i < tries; i++) {
@@ -367,7 +367,6 @@ int etcd_client_call(struct etcd_client *c, size_t endpoint,
 		if (a.rc == 0 || !try_next(&a, rpc))
 			break;
 	}
-	buf_close(&spare);
 	c->fault = a.fault;
 	c->unsent = a.rc < 0 && a.unsent;
 	c->too_long = a.call.too_long;
@@ -382,16 +381,15 @@ void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
                       struct err *e)
 {
 	const char *method = strchr(rpc->method, '/') + 1;
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	void *message = NULL;
 
-	if (etcd_client_call(c, endpoint, rpc, &reply, e) == 0) {
-		message = protobuf_c_message_unpack(type, NULL, reply.len,
-		                                    (uint8_t *)reply.data);
-		if (message == NULL)
-			(void)etcd_client_undecodable(method, e);
-	}
-	buf_close(&reply);
+	if (etcd_client_call(c, endpoint, rpc, &reply, e) < 0)
+		return NULL;
+	message = protobuf_c_message_unpack(type, NULL, reply.len,
+	                                    (uint8_t *)reply.data);
+	if (message == NULL)
+		(void)etcd_client_undecodable(method, e);
 	return message;
 }
 
@@ -419,7 +417,7 @@ void etcd_client_call_all(struct etcd_client *c,
                           const struct etcd_client_rpc *rpc,
                           struct etcd_client_result *answers)
 {
-	struct attempt *a = calloc(c->count, sizeof(*a));
+	AUTO_FREE struct attempt *a = calloc(c->count, sizeof(*a));
 
 	for (size_t i = 0; i < c->count; i++) {
 		answers[i] = (struct etcd_client_result){
@@ -438,5 +436,4 @@ void etcd_client_call_all(struct etcd_client *c,
 		answers[i].err = a[i].err;
 		answers[i].fault = a[i].fault;
 	}
-	free(a);
 }

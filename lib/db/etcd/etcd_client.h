@@ -50,6 +50,12 @@ struct etcd_client_options {
 struct etcd_client *etcd_client_new(const struct etcd_client_options *o,
                                     struct err *e) MUST_USE;
 void etcd_client_free(struct etcd_client *c);
+/* Free a client at the end of its scope; see AUTO(). */
+#define AUTO_ETCD_CLIENT AUTO(etcd_client_free_at)
+static inline void etcd_client_free_at(struct etcd_client **c)
+{
+	etcd_client_free(*c);
+}
 
 size_t etcd_client_count(const struct etcd_client *c);
 /* The URL of endpoint `i`, for messages. */
@@ -99,6 +105,9 @@ void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
                       const struct etcd_client_rpc *rpc,
                       const struct ProtobufCMessageDescriptor *type,
                       struct err *e) MUST_USE;
+/* Free a decoded message, or NULL, at the end of its scope; see AUTO(). */
+#define AUTO_MESSAGE AUTO(etcd_client_free_message_at)
+void etcd_client_free_message_at(void *pointer);
 /* Call all endpoints concurrently. `answers` has etcd_client_count()
  * entries. */
 void etcd_client_call_all(struct etcd_client *c,

@@ -97,16 +97,11 @@ int etcd_cluster_list(struct etcd_client *c, size_t endpoint,
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberList",
 		.request = &m.base, .idempotent = true };
 	struct etcd_cluster list = ETCD_CLUSTER_INIT;
-	Etcd__Members *r;
-	int rc;
+	AUTO_MESSAGE Etcd__Members *r = NULL;
 
 	m.linearizable = linearizable;
 	r = etcd_client_ask(c, endpoint, &rpc, &etcd__members__descriptor, e);
-	if (r == NULL)
-		return -1;
-	rc = copy_members(&list, r, e);
-	etcd__members__free_unpacked(r, NULL);
-	if (rc < 0) {
+	if (r == NULL || copy_members(&list, r, e) < 0) {
 		etcd_cluster_clear(&list);
 		return -1;
 	}
@@ -121,11 +116,10 @@ int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
 	Etcd__MemberAddRequest m = ETCD__MEMBER_ADD_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberAdd",
 		.request = &m.base };
-	Etcd__MemberAddResponse *r = NULL;
-	struct strvec urls = STRVEC_INIT;
+	AUTO_MESSAGE Etcd__MemberAddResponse *r = NULL;
+	AUTO(strvec_clear) struct strvec urls = STRVEC_INIT;
 	const char *url;
 	size_t len;
-	int rc = 0;
 
 	while (str_list_next(&peer_urls, ",", &url, &len))
 		strvec_add(&urls, "%.*s", (int)len, url);
@@ -135,15 +129,12 @@ int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
 	if (strvec_check(&urls, e) == 0)
 		r = etcd_client_ask(c, ETCD_CLIENT_ANY, &rpc,
 		                    &etcd__member_add_response__descriptor, e);
-	strvec_clear(&urls);
 	if (r == NULL)
 		return -1;
 	if (r->member == NULL)
-		rc = etcd_client_undecodable("MemberAdd", e);
-	else
-		*out_id = r->member->id;
-	etcd__member_add_response__free_unpacked(r, NULL);
-	return rc;
+		return etcd_client_undecodable("MemberAdd", e);
+	*out_id = r->member->id;
+	return 0;
 }
 
 static int change_member(struct etcd_client *c, const char *method, uint64_t id,

@@ -42,7 +42,7 @@ static int read_compact_key(struct etcd_client *c, size_t endpoint,
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
 		.request = &m.base, .idempotent = true };
-	Etcd__RangeResponse *r;
+	AUTO_MESSAGE Etcd__RangeResponse *r = NULL;
 	char number[NUMBER_MAX + 1] = "";
 
 	m.key = (ProtobufCBinaryData){
@@ -61,7 +61,6 @@ static int read_compact_key(struct etcd_client *c, size_t endpoint,
 		             r->kvs[0]->value.len);
 		*out = strtoll(number, NULL, 10);
 	}
-	etcd__range_response__free_unpacked(r, NULL);
 	return 0;
 }
 

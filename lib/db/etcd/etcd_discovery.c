@@ -22,9 +22,7 @@ struct round {
 
 struct walk {
 	struct etcd_discovery *r;
-	int (*visit)(void *arg, struct etcd_discovery_member *m,
-	             struct etcd_client *c, size_t k,
-	             const struct etcd_maintenance_status *is, struct err *e);
+	etcd_discovery_fn visit;
 	void *arg;
 };
 
@@ -55,12 +53,11 @@ struct etcd_client *etcd_discovery_connect(const struct etcd_discovery *r,
 static bool is_usable(const struct etcd_discovery *r, const char *url)
 {
 	struct err e = ERR_INIT;
-	struct etcd_client *c = etcd_discovery_connect(r, url, &e);
-	bool usable = c != NULL && etcd_client_count(c) == 1 &&
-	              strlen(url) < ETCD_CLIENT_URL_MAX;
+	AUTO_ETCD_CLIENT struct etcd_client *c = etcd_discovery_connect(r, url,
+	                                                                &e);
 
-	etcd_client_free(c);
-	return usable;
+	return c != NULL && etcd_client_count(c) == 1 &&
+	       strlen(url) < ETCD_CLIENT_URL_MAX;
 }
 
 static bool is_user_endpoint(const struct etcd_discovery *r, uint64_t id,
@@ -184,7 +181,10 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 
 static int probe(const struct walk *w, struct round *o, struct err *e)
 {
-	o->client = etcd_discovery_connect(w->r, o->urls, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		etcd_discovery_connect(w->r, o->urls, e);
+
+	o->client = c;
 	if (o->client == NULL)
 		return -1;
 	etcd_maintenance_status_all(o->client, o->result);
@@ -212,8 +212,7 @@ static void add(struct round *o, struct etcd_discovery_member *m,
 static int probe_missing(const struct walk *w, size_t n, bool other,
                          struct err *e)
 {
-	struct round *o = calloc(1, sizeof(*o));
-	int rc = 0;
+	AUTO_FREE struct round *o = calloc(1, sizeof(*o));
 
 	if (o == NULL)
 		return err_nomem(e);
@@ -225,11 +224,7 @@ static int probe_missing(const struct walk *w, size_t n, bool other,
 		if (url != NULL)
 			add(o, m, url);
 	}
-	if (o->n > 0)
-		rc = probe(w, o, e);
-	etcd_client_free(o->client);
-	free(o);
-	return rc;
+	return o->n > 0 ? probe(w, o, e) : 0;
 }
 
 /* ---- load balancers ---- */
@@ -240,12 +235,11 @@ static uint64_t responding_member(const struct etcd_discovery *r, size_t k)
 {
 	struct etcd_maintenance_status st = { .member_id = 0 };
 	struct err e = ERR_INIT;
-	struct etcd_client *c = etcd_discovery_connect(
-		r, etcd_client_url(r->client, k), &e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		etcd_discovery_connect(r, etcd_client_url(r->client, k), &e);
 
 	if (c != NULL && etcd_maintenance_status(c, 0, &st, &e) < 0)
 		st.member_id = 0;
-	etcd_client_free(c);
 	return st.member_id;
 }
 
@@ -265,7 +259,7 @@ static int probe_balancer(const struct walk *w, size_t k, struct err *e)
 
 	for (int idle = 0; rc == 0 && idle < 2 * CONNECTIONS; idle++) {
 		size_t before = missing(w->r);
-		struct round *o;
+		AUTO_FREE struct round *o = NULL;
 
 		if (before == 0)
 			break;
@@ -276,19 +270,13 @@ static int probe_balancer(const struct walk *w, size_t k, struct err *e)
 		rc = probe(w, o, e);
 		if (missing(w->r) < before)
 			idle = 0;
-		etcd_client_free(o->client);
-		free(o);
 	}
 	return rc;
 }
 
 /* ---- the search ---- */
 
-int etcd_discovery_all(struct etcd_discovery *r,
-                       int (*visit)(void *arg, struct etcd_discovery_member *m,
-                                    struct etcd_client *c, size_t k,
-                                    const struct etcd_maintenance_status *is,
-                                    struct err *e),
+int etcd_discovery_all(struct etcd_discovery *r, etcd_discovery_fn visit,
                        void *arg, struct err *e)
 {
 	const struct walk w = { .r = r, .visit = visit, .arg = arg };

@@ -52,16 +52,16 @@ struct etcd_client *etcd_discovery_connect(const struct etcd_discovery *r,
                                            const char *url, struct err *e);
 /* Return whether the user's endpoint `k` leads to more than one member. */
 bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k);
+typedef int (*etcd_discovery_fn)(void *arg, struct etcd_discovery_member *m,
+                                 struct etcd_client *c, size_t k,
+                                 const struct etcd_maintenance_status *is,
+                                 struct err *e);
 /* Call `visit` for each member whose `done` is false; the member is reachable
  * as endpoint `k` of the client `c`. The leader comes last, because all writes
  * depend on it. Unless `visit` sets `done`, the member's next address is tried
  * too. Fails only if `visit` fails, on a local system error, or when
  * stopped. */
-int etcd_discovery_all(struct etcd_discovery *r,
-                       int (*visit)(void *arg, struct etcd_discovery_member *m,
-                                    struct etcd_client *c, size_t k,
-                                    const struct etcd_maintenance_status *is,
-                                    struct err *e),
+int etcd_discovery_all(struct etcd_discovery *r, etcd_discovery_fn visit,
                        void *arg, struct err *e) MUST_USE;
 
 #endif

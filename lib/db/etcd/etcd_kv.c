@@ -27,8 +27,7 @@ struct walk {
 	struct buf next;                /* first key of the next page */
 	struct etcd_kv_range_info info;
 	bool more;
-	int (*on_pair)(void *arg, const struct etcd_kv_pair *pair,
-	               struct err *e);
+	etcd_kv_pair_fn on_pair;
 	void *arg;
 };
 
@@ -71,14 +70,12 @@ static int next_page(struct walk *w, const Etcd__RangeResponse *r,
 
 static int parse_page(struct walk *w, const struct buf *b, struct err *e)
 {
-	Etcd__RangeResponse *r = etcd__range_response__unpack(
-		NULL, b->len, (const uint8_t *)b->data);
-	int rc = -1;
+	AUTO_MESSAGE Etcd__RangeResponse *r =
+		etcd__range_response__unpack(NULL, b->len,
+		                             (const uint8_t *)b->data);
 
-	if (r == NULL || r->header == NULL || r->count < 0) {
-		(void)etcd_client_undecodable("Range", e);
-		goto out;
-	}
+	if (r == NULL || r->header == NULL || r->count < 0)
+		return etcd_client_undecodable("Range", e);
 	if (w->info.revision == 0) {
 		if (w->m.revision == 0)
 			w->m.revision = r->header->revision;
@@ -86,12 +83,9 @@ static int parse_page(struct walk *w, const struct buf *b, struct err *e)
 		w->info.count = (uint64_t)r->count;
 		w->info.cluster_id = r->header->cluster_id;
 	}
-	if (deliver_pairs(w, r, e) < 0 || next_page(w, r, e) < 0)
-		goto out;
-	rc = 0;
-out:
-	etcd__range_response__free_unpacked(r, NULL);
-	return rc;
+	if (deliver_pairs(w, r, e) < 0)
+		return -1;
+	return next_page(w, r, e);
 }
 
 static int walk(struct etcd_client *c, struct walk *w, struct err *e)
@@ -114,9 +108,8 @@ static int walk(struct etcd_client *c, struct walk *w, struct err *e)
 }
 
 int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
-                  int (*on_pair)(void *arg, const struct etcd_kv_pair *pair,
-                                 struct err *e),
-                  void *arg, struct etcd_kv_range_info *out, struct err *e)
+                  etcd_kv_pair_fn on_pair, void *arg,
+                  struct etcd_kv_range_info *out, struct err *e)
 {
 	struct walk w = { .m = ETCD__RANGE_REQUEST__INIT,
 		.next = BUF_INIT(BUF_MAX_RPC), .on_pair = on_pair, .arg = arg };
@@ -138,21 +131,6 @@ int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
 
 /* ---- revisions ---- */
 
-static int revision_of(const struct buf *b, int64_t *out, const char *method,
-                       struct err *e)
-{
-	Etcd__HeaderOnly *r = etcd__header_only__unpack(
-		NULL, b->len, (const uint8_t *)b->data);
-	int rc = 0;
-
-	if (r == NULL || r->header == NULL)
-		rc = etcd_client_undecodable(method, e);
-	else
-		*out = r->header->revision;
-	etcd__header_only__free_unpacked(r, NULL);
-	return rc;
-}
-
 int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
                      struct err *e)
 {
@@ -160,12 +138,17 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
 		.request = &m.base, .idempotent = true };
 	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	AUTO_MESSAGE Etcd__HeaderOnly *r = NULL;
 
 	m.key = binary((struct etcd_kv_bytes){ "", 1 });
 	m.count_only = 1;
 	if (etcd_client_call(c, endpoint, &rpc, &reply, e) < 0)
 		return -1;
-	return revision_of(&reply, out, rpc.method, e);
+	r = etcd__header_only__unpack(NULL, reply.len, (uint8_t *)reply.data);
+	if (r == NULL || r->header == NULL)
+		return etcd_client_undecodable(rpc.method, e);
+	*out = r->header->revision;
+	return 0;
 }
 
 /* ---- transactions ---- */
@@ -213,8 +196,7 @@ int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
 	struct txn t = { .m = ETCD__TXN_REQUEST__INIT };
 	struct etcd_client_rpc rpc = { .method = "KV/Txn",
 		.request = &t.m.base, .slow = true };
-	Etcd__TxnResponse *r;
-	int rc = 0;
+	AUTO_MESSAGE Etcd__TxnResponse *r = NULL;
 
 	if (count > ETCD_KV_TXN_MAX)
 		return err_set(e, ERR_LIMIT, "too many keys for a transaction");
@@ -228,9 +210,7 @@ int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
 	if (r == NULL)
 		return -1;
 	if (r->header == NULL || r->header->revision <= 0)
-		rc = etcd_client_undecodable(rpc.method, e);
-	else
-		*out_revision = r->succeeded ? r->header->revision : 0;
-	etcd__txn_response__free_unpacked(r, NULL);
-	return rc;
+		return etcd_client_undecodable(rpc.method, e);
+	*out_revision = r->succeeded ? r->header->revision : 0;
+	return 0;
 }

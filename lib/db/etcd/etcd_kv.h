@@ -29,6 +29,9 @@ struct etcd_kv_range {
 	unsigned page;                  /* pairs per response; 0: 1000 */
 };
 
+typedef int (*etcd_kv_pair_fn)(void *arg, const struct etcd_kv_pair *pair,
+                               struct err *e);
+
 struct etcd_kv_range_info {
 	int64_t revision;               /* the revision that was read */
 	uint64_t count;
@@ -40,10 +43,8 @@ struct etcd_kv_range_info {
  * `on_pair` returns. If `on_pair` is NULL, the pairs are only counted. `out`
  * may be NULL. */
 int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
-                  int (*on_pair)(void *arg, const struct etcd_kv_pair *pair,
-                                 struct err *e),
-                  void *arg, struct etcd_kv_range_info *out,
-                  struct err *e) MUST_USE;
+                  etcd_kv_pair_fn on_pair, void *arg,
+                  struct etcd_kv_range_info *out, struct err *e) MUST_USE;
 /* Get the cluster's newest revision with a linearizable read, which the member
  * serves only after it has caught up with a quorum. */
 int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,

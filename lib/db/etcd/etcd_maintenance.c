@@ -20,6 +20,12 @@ static uint64_t not_negative(int64_t n)
 
 /* ---- status ---- */
 
+static const Etcd__Empty empty = ETCD__EMPTY__INIT;
+static const struct etcd_client_rpc status_rpc = {
+	.method = "Maintenance/Status", .request = &empty.base,
+	.idempotent = true,
+};
+
 static void copy_version(char *out, const char *from)
 {
 	const size_t last = ETCD_MAINTENANCE_VERSION_MAX - 1;
@@ -33,13 +39,12 @@ static void copy_version(char *out, const char *from)
 static int decode_status(const struct buf *b,
                          struct etcd_maintenance_status *out, struct err *e)
 {
-	Etcd__StatusResponse *r = etcd__status_response__unpack(
-		NULL, b->len, (const uint8_t *)b->data);
+	AUTO_MESSAGE Etcd__StatusResponse *r =
+		etcd__status_response__unpack(NULL, b->len,
+		                              (const uint8_t *)b->data);
 
-	if (r == NULL || r->header == NULL) {
-		etcd__status_response__free_unpacked(r, NULL);
+	if (r == NULL || r->header == NULL)
 		return etcd_client_undecodable("Status", e);
-	}
 	*out = (struct etcd_maintenance_status){
 		.cluster_id = r->header->cluster_id,
 		.member_id = r->header->member_id,
@@ -60,7 +65,6 @@ static int decode_status(const struct buf *b,
 		out->no_space |= strstr(r->errors[i], "alarm:NOSPACE") != NULL;
 		out->corrupt |= strstr(r->errors[i], "alarm:CORRUPT") != NULL;
 	}
-	etcd__status_response__free_unpacked(r, NULL);
 	return 0;
 }
 
@@ -77,12 +81,9 @@ bool etcd_maintenance_leads(const struct etcd_maintenance_status *s)
 int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
                             struct etcd_maintenance_status *out, struct err *e)
 {
-	Etcd__Empty m = ETCD__EMPTY__INIT;
-	struct etcd_client_rpc rpc = { .method = "Maintenance/Status",
-		.request = &m.base, .idempotent = true };
 	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 
-	if (etcd_client_call(c, endpoint, &rpc, &reply, e) < 0)
+	if (etcd_client_call(c, endpoint, &status_rpc, &reply, e) < 0)
 		return -1;
 	return decode_status(&reply, out, e);
 }
@@ -90,12 +91,9 @@ int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
 void etcd_maintenance_status_all(
 	struct etcd_client *c, struct etcd_maintenance_status_result *results)
 {
-	Etcd__Empty m = ETCD__EMPTY__INIT;
-	struct etcd_client_rpc rpc = { .method = "Maintenance/Status",
-		.request = &m.base, .idempotent = true };
 	struct etcd_client_result answers[ETCD_CLIENT_ENDPOINTS_MAX];
 
-	etcd_client_call_all(c, &rpc, answers);
+	etcd_client_call_all(c, &status_rpc, answers);
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		struct etcd_maintenance_status_result *r = &results[i];
 
@@ -145,9 +143,10 @@ int etcd_maintenance_compact(struct etcd_client *c, size_t endpoint,
 int etcd_maintenance_defragment(struct etcd_client *c, size_t endpoint,
                                 struct err *e)
 {
-	Etcd__Empty m = ETCD__EMPTY__INIT;
-	const struct etcd_client_rpc rpc = { .method = "Maintenance/Defragment",
-		.request = &m.base, .total_ms = WHOLE_DATABASE_MS };
+	const struct etcd_client_rpc rpc = {
+		.method = "Maintenance/Defragment", .request = &empty.base,
+		.total_ms = WHOLE_DATABASE_MS,
+	};
 
 	return etcd_client_call(c, endpoint, &rpc, NULL, e);
 }
@@ -161,17 +160,15 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
 	Etcd__HashKvRequest m = ETCD__HASH_KV_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/HashKV",
 		.request = &m.base, .idempotent = true, .slow = true };
-	Etcd__HashKvResponse *r;
+	AUTO_MESSAGE Etcd__HashKvResponse *r = NULL;
 
 	m.revision = revision;
 	r = etcd_client_ask(c, endpoint, &rpc,
 	                    &etcd__hash_kv_response__descriptor, e);
 	if (r == NULL)
 		return -1;
-	if (r->header == NULL) {
-		etcd__hash_kv_response__free_unpacked(r, NULL);
+	if (r->header == NULL)
 		return etcd_client_undecodable("HashKV", e);
-	}
 	*out = (struct etcd_maintenance_hash){
 		.member_id = r->header->member_id,
 		.revision = r->header->revision,
@@ -179,7 +176,6 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
 		.hash_revision = r->hash_revision,
 		.hash = r->hash,
 	};
-	etcd__hash_kv_response__free_unpacked(r, NULL);
 	return 0;
 }
 
@@ -196,24 +192,21 @@ int etcd_maintenance_alarms(struct etcd_client *c, size_t endpoint,
 	Etcd__AlarmRequest m = ETCD__ALARM_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Maintenance/Alarm",
 		.request = &m.base, .idempotent = true };
-	Etcd__AlarmResponse *r;
+	AUTO_MESSAGE Etcd__AlarmResponse *r = NULL;
 
 	m.action = ALARM_GET;
 	r = etcd_client_ask(c, endpoint, &rpc,
 	                    &etcd__alarm_response__descriptor, e);
 	if (r == NULL)
 		return -1;
-	if (r->n_alarms > ETCD_MAINTENANCE_ALARMS_MAX) {
-		etcd__alarm_response__free_unpacked(r, NULL);
+	if (r->n_alarms > ETCD_MAINTENANCE_ALARMS_MAX)
 		return etcd_client_undecodable("Alarm", e);
-	}
 	out->count = r->n_alarms;
 	for (size_t i = 0; i < r->n_alarms; i++)
 		out->list[i] = (struct etcd_maintenance_alarm){
 			.member_id = r->alarms[i]->member_id,
 			.type = r->alarms[i]->alarm,
 		};
-	etcd__alarm_response__free_unpacked(r, NULL);
 	return 0;
 }
 
@@ -242,10 +235,11 @@ int etcd_maintenance_snapshot(struct etcd_client *c, size_t endpoint,
 	const struct grpc_frame_sink frames = { snapshot_stream_begin,
 		snapshot_stream_bytes, snapshot_stream_end, &s };
 	const char *url = etcd_client_url(c, endpoint);
-	Etcd__Empty m = ETCD__EMPTY__INIT;
-	struct etcd_client_rpc rpc = { .method = "Maintenance/Snapshot",
-		.request = &m.base, .idempotent = true, .sink = &frames,
-		.max = SNAPSHOT_STREAM_MESSAGE_MAX };
+	struct etcd_client_rpc rpc = {
+		.method = "Maintenance/Snapshot", .request = &empty.base,
+		.idempotent = true, .sink = &frames,
+		.max = SNAPSHOT_STREAM_MESSAGE_MAX,
+	};
 
 	snapshot_stream_init(&s, sink);
 	if (etcd_client_call(c, endpoint, &rpc, NULL, e) < 0)

@@ -66,13 +66,6 @@ struct etcd_maintenance_hash {
 	uint32_t hash;
 };
 
-struct etcd_maintenance_hash_result {
-	int rc;
-	struct err err;
-	enum etcd_errors fault;         /* COMPACTED, FUTURE, ... */
-	struct etcd_maintenance_hash hash;
-};
-
 /* Call HashKV at `revision`, where 0 means the member's newest. */
 int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
                           int64_t revision, struct etcd_maintenance_hash *out,

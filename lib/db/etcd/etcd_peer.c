@@ -67,27 +67,25 @@ static int decode(const struct buf *reply, struct etcd_maintenance_hash *out,
                   struct err *e)
 {
 	struct etcd_maintenance_hash h = { .hash = 0 };
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	uint64_t hash = 0;
-	int rc = -1;
 
-	if (json_parse(&j, reply->data, reply->len, BUF_MAX_LINE, e) == 0 &&
-	    json_get_i64(j, "header.revision", &h.revision, e) == 0 &&
-	    json_opt_i64(j, "compact_revision", &h.compact_revision, e) == 0 &&
-	    json_opt_u64(j, "hash", &hash, e) == 0) {
-		h.hash = (uint32_t)hash;
-		*out = h;
-		rc = 0;
-	}
-	json_free(j);
-	return rc;
+	if (json_parse(&j, reply->data, reply->len, BUF_MAX_LINE, e) < 0 ||
+	    json_get_i64(j, "header.revision", &h.revision, e) < 0 ||
+	    json_opt_i64(j, "compact_revision", &h.compact_revision, e) < 0 ||
+	    json_opt_u64(j, "hash", &hash, e) < 0)
+		return -1;
+	h.hash = (uint32_t)hash;
+	*out = h;
+	return 0;
 }
 
 int etcd_peer_hash(struct etcd_peer *p, int64_t revision,
                    struct etcd_maintenance_hash *out, struct err *e)
 {
-	struct buf reply = BUF_INIT(BUF_MAX_LINE);
-	int status, rc = -1;
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_LINE);
+	const char *text;
+	int status;
 
 	p->fault = ETCD_ERRORS_NONE;
 	p->timed_out = false;
@@ -98,19 +96,16 @@ int etcd_peer_hash(struct etcd_peer *p, int64_t revision,
 		               "compare it at %s", p->url);
 	buf_puts(&reply, "");
 	status = request(p, revision, &reply, e);
-	if (status == 200) {
-		rc = decode(&reply, out, e);
-		if (rc < 0)
-			(void)err_wrap(e, "the response of %s", p->url);
-	} else if (status >= 0) {
-		const char *text = reply.data == NULL ? "" : reply.data;
-
-		p->fault = etcd_errors_of(text);
-		(void)err_set(e, ERR_REMOTE, "%s returned HTTP status %d: %.*s",
-		              p->url, status, (int)strcspn(text, "\r\n"), text);
-	}
-	buf_close(&reply);
-	return rc;
+	if (status < 0)
+		return -1;
+	if (status == 200 && decode(&reply, out, e) < 0)
+		return err_wrap(e, "the response of %s", p->url);
+	if (status == 200)
+		return 0;
+	text = reply.data == NULL ? "" : reply.data;
+	p->fault = etcd_errors_of(text);
+	return err_set(e, ERR_REMOTE, "%s returned HTTP status %d: %.*s",
+	               p->url, status, (int)strcspn(text, "\r\n"), text);
 }
 
 int etcd_peer_compactions(struct etcd_peer *p, int64_t from,

@@ -42,7 +42,7 @@ int etcd_watch_lease(struct etcd_client *c, size_t endpoint, int64_t id,
 	Etcd__LeaseTimeToLiveRequest m = ETCD__LEASE_TIME_TO_LIVE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseTimeToLive",
 		.request = &m.base, .idempotent = true };
-	Etcd__LeaseTimeToLiveResponse *r;
+	AUTO_MESSAGE Etcd__LeaseTimeToLiveResponse *r = NULL;
 
 	m.id = id;
 	r = etcd_client_ask(c, endpoint, &rpc,
@@ -50,7 +50,6 @@ int etcd_watch_lease(struct etcd_client *c, size_t endpoint, int64_t id,
 	if (r == NULL)
 		return -1;
 	*out_ttl_s = r->ttl > 0 ? r->granted_ttl : 0;
-	etcd__lease_time_to_live_response__free_unpacked(r, NULL);
 	return 0;
 }
 

@@ -16,14 +16,6 @@
 #include "util/base/str.h"
 #include "util/formats/protobuf.h"
 
-static void copy_text(char *out, const struct page_item *it)
-{
-	(void)snprintf(out, DB_CHECK_TEXT_MAX + 1, "%.*s",
-	               it->value_len > DB_CHECK_TEXT_MAX ? DB_CHECK_TEXT_MAX
-	                                                 : (int)it->value_len,
-	               (const char *)it->value);
-}
-
 static bool named(const struct page_item *it, const char *name)
 {
 	return it->key_len == strlen(name) &&
@@ -63,7 +55,8 @@ static void read_meta(struct db_check *c, const struct page_item *it)
 	else if (named(it, "scheduledCompactRev"))
 		ok = read_revision(it, &s->scheduled_compact);
 	else if (named(it, "storageVersion"))
-		copy_text(s->storage_version, it);
+		str_copy_upto(s->storage_version, DB_CHECK_TEXT_MAX + 1,
+		              it->value, it->value_len);
 	else if (named(it, BUCKETS_FORK))
 		str_copy_upto(s->fork, sizeof(s->fork), it->value,
 		              it->value_len);
@@ -127,7 +120,8 @@ static void read_member(struct db_check *c, const struct page_item *it)
 static void read_cluster(struct db_check *c, const struct page_item *it)
 {
 	if (named(it, "clusterVersion"))
-		copy_text(c->sum.cluster_version, it);
+		str_copy_upto(c->sum.cluster_version, DB_CHECK_TEXT_MAX + 1,
+		              it->value, it->value_len);
 }
 
 /* The buckets whose entries are read from a retained copy of the page. */

@@ -77,23 +77,20 @@ int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,
 
 	for (unsigned i = 0; i < p->count; i++) {
 		const struct page_item it = page_item(p, i);
-		struct db_check_zeros_value *list, v = {
+		struct db_check_zeros_value v = {
 			it, bucket, page, (size_t)(it.value - p->data),
 		};
 
 		if (!db_check_zeros_in(p, used, &it))
 			continue;
-		list = array_grow(all->list, all->count, &all->capacity,
-		                  sizeof(*list));
-		if (list == NULL)
-			return err_nomem(e);
-		all->list = list;
-		if (spill_arena_copy(&all->copies, it.key,
+		if (ARRAY_RESERVE(all->list, all->count, all->capacity,
+		                  e) < 0 ||
+		    spill_arena_copy(&all->copies, it.key,
 		                     it.key_len + it.value_len, &v.item.key,
 		                     e) < 0)
 			return -1;
 		v.item.value = v.item.key + it.key_len;
-		list[all->count++] = v;
+		all->list[all->count++] = v;
 	}
 	return 0;
 }

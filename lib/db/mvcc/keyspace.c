@@ -146,14 +146,15 @@ int keyspace_each(struct tree *t, keyspace_row_fn take, void *arg,
 
 int keyspace_newest(struct keyspace *v, struct err *e)
 {
-	struct fingerprint_set seen = FINGERPRINT_SET_INIT;
+	AUTO(fingerprint_set_close) struct fingerprint_set seen =
+		FINGERPRINT_SET_INIT;
 	size_t kept = v->count;
-	int rc;
 
 	if (v->count == 0)
 		return 0;
-	rc = fingerprint_set_open(&seen, v->count, e);
-	for (size_t i = rc == 0 ? v->count : 0; i-- > 0;) {
+	if (fingerprint_set_open(&seen, v->count, e) < 0)
+		return -1;
+	for (size_t i = v->count; i-- > 0;) {
 		const struct keyspace_item *it = &v->items[i];
 
 		if (i >= AHEAD)
@@ -161,9 +162,6 @@ int keyspace_newest(struct keyspace *v, struct err *e)
 		if (fingerprint_set_add(&seen, it->part) && !it->tombstone)
 			v->items[--kept] = *it;
 	}
-	fingerprint_set_close(&seen);
-	if (rc < 0)
-		return -1;
 	v->count -= kept;
 	(void)memmove(v->items, v->items + kept,
 	              v->count * sizeof(*v->items));

@@ -33,12 +33,11 @@ static int replace(struct revision_set *s, size_t first, size_t end,
                    const struct revision_set_range *with, size_t n,
                    struct err *e)
 {
-	struct revision_set_range *list =
-		array_grow(s->ranges, s->count, &s->capacity, sizeof(*list));
+	struct revision_set_range *list;
 
-	if (list == NULL)
-		return err_nomem(e);
-	s->ranges = list;
+	if (ARRAY_RESERVE(s->ranges, s->count, s->capacity, e) < 0)
+		return -1;
+	list = s->ranges;
 	(void)memmove(list + first + n, list + end,
 	              (s->count - end) * sizeof(*list));
 	(void)memcpy(list + first, with, n * sizeof(*list));

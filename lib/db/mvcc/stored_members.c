@@ -7,7 +7,7 @@
 static int add_member(const struct page_item *item, struct buf *out,
                       struct err *e)
 {
-	struct json *member = NULL;
+	AUTO_JSON struct json *member = NULL;
 
 	/* The member's ID may exceed the range of a signed integer. */
 	if (json_parse_stored(&member, (const char *)item->value,
@@ -16,7 +16,6 @@ static int add_member(const struct page_item *item, struct buf *out,
 	buf_printf(out, "%s%s=%s", out->len > 0 ? "," : "",
 	           json_text_at(member, "name"),
 	           json_text_at(member, "peerURLs[0]"));
-	json_free(member);
 	return buf_check(out, e);
 }
 

@@ -9,6 +9,7 @@
 
 #include "util/base/str.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"
 
 /* ---- copying ---- */
@@ -77,14 +78,6 @@ static void put_columns(struct jsonout *o, const struct json *columns)
 
 #define PRESERVE "x-kubernetes-preserve-unknown-fields"
 
-static bool is_object(const struct json *j)
-{
-	const struct json *object;
-	struct err other_type = ERR_INIT;
-
-	return j != NULL && json_get_object(j, "", &object, &other_type) == 0;
-}
-
 static void put_preserving(struct jsonout *o, const char *key,
                            const struct json *schema, bool root);
 
@@ -126,7 +119,7 @@ static void put_preserving(struct jsonout *o, const char *key,
 	const char *name;
 	void *it = NULL;
 
-	if (!root && !is_object(schema)) {
+	if (!root && !json_edit_is_object(schema)) {
 		put(o, key, schema);
 		return;
 	}
@@ -280,7 +273,7 @@ static void put_rule(struct jsonout *o, const struct json *rule)
 
 	jsonout_object(o, NULL);
 	put_members(o, rule, renamed);
-	if (is_object(http)) {
+	if (json_edit_is_object(http)) {
 		jsonout_object(o, "http");
 		put_members(o, http, changed);
 		jsonout_list(o, "paths");

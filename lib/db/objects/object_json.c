@@ -174,9 +174,9 @@ static void put_duration(struct printer *j, const char *key, struct bytes in)
 static void put_raw(struct printer *j, const char *key, struct bytes in)
 {
 	struct bytes raw = text_of(in, 1);
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct err why = ERR_INIT;
-	struct json *parsed = NULL;
+	AUTO_JSON struct json *parsed = NULL;
 
 	if (raw.len == 0) {
 		jsonout_str(j->o, key, NULL);
@@ -192,8 +192,6 @@ static void put_raw(struct printer *j, const char *key, struct bytes in)
 	/* Fail the whole object rather than print it with a wrong field. */
 	if (text.failed || why.kind == ERR_SYS)
 		j->o->b->failed = true;
-	json_free(parsed);
-	buf_close(&text);
 }
 
 static void put_int(struct printer *j, const char *key, int64_t v)
@@ -369,7 +367,7 @@ static int put_entry(struct printer *j, const struct proto_schema_field *f,
 	                                : 2,
 			.data = in.data,
 		};
-	char *name = strndup((const char *)key.data, key.len);
+	AUTO_FREE char *name = strndup((const char *)key.data, key.len);
 	int rc = 0;
 
 	if (name == NULL)
@@ -381,7 +379,6 @@ static int put_entry(struct printer *j, const struct proto_schema_field *f,
 		put_hidden(j->o, name, value.len);
 	else
 		rc = put_value(j, name, f, &value);
-	free(name);
 	return rc;
 }
 
@@ -527,7 +524,7 @@ static int print_json(const struct object *o, const struct object_print *p,
                       struct buf *out, struct err *e)
 {
 	struct jsonout redacted = JSONOUT_INIT(out, 0);
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 
 	if (json_parse_stored(&j, (const char *)o->data, o->len, out->max, e) <
 	    0)
@@ -536,7 +533,6 @@ static int print_json(const struct object *o, const struct object_print *p,
 		put_redacted(&redacted, "", NULL, j);
 	else
 		buf_append(out, o->data, o->len);
-	json_free(j);
 	return buf_check(out, e);
 }
 

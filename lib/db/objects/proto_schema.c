@@ -90,7 +90,7 @@ static const struct proto_schema_message *find_message(
 
 int proto_schema_open(struct proto_schema *t, struct err *e)
 {
-	const char **types;
+	AUTO_FREE const char **types = NULL;
 
 	*t = (struct proto_schema)PROTO_SCHEMA_INIT;
 	if (allocate(t, e) < 0)
@@ -102,7 +102,6 @@ int proto_schema_open(struct proto_schema *t, struct err *e)
 	for (size_t i = 0; i < t->n_fields; i++)
 		if (t->fields[i].kind == PROTO_SCHEMA_MESSAGE)
 			t->fields[i].message = find_message(t, types[i]);
-	free(types);
 	return 0;
 }
 

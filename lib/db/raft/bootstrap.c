@@ -33,8 +33,9 @@ static void append_record(struct wal_out *w, unsigned type, struct buf *b)
 static void append_entries(struct wal_out *w, const struct initial_cluster *m,
                            struct buf *b)
 {
-	struct buf json = BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
-	struct buf change = BUF_INIT(2 * INITIAL_CLUSTER_JSON_MAX);
+	AUTO(buf_close) struct buf json = BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
+	AUTO(buf_close) struct buf change =
+		BUF_INIT(2 * INITIAL_CLUSTER_JSON_MAX);
 
 	for (size_t i = 0; i < m->n; i++) {
 		buf_clear(&json);
@@ -52,8 +53,6 @@ static void append_entries(struct wal_out *w, const struct initial_cluster *m,
 			b->failed = true;
 		append_record(w, WAL_ENTRY, b);
 	}
-	buf_close(&json);
-	buf_close(&change);
 }
 
 static void append_conf(const struct initial_cluster *m, struct buf *b)
@@ -68,7 +67,7 @@ static void append_conf(const struct initial_cluster *m, struct buf *b)
 static void append_all(struct wal_out *w, const struct initial_cluster *m,
                        const struct initial_cluster_one *self, struct buf *b)
 {
-	struct buf conf = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf conf = BUF_INIT(BUF_MAX_LINE);
 
 	protobuf_put_u64(b, 1, self->id);
 	protobuf_put_u64(b, 2, m->cluster_id);
@@ -88,20 +87,18 @@ static void append_all(struct wal_out *w, const struct initial_cluster *m,
 	if (conf.failed)
 		b->failed = true;
 	append_record(w, WAL_SNAPSHOT, b);
-	buf_close(&conf);
 }
 
 int bootstrap_wal(const struct initial_cluster *m,
                   const struct initial_cluster_one *self, struct buf *b,
                   struct err *e)
 {
-	struct buf record = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf record = BUF_INIT(BUF_MAX_TEXT);
 	struct wal_out w;
 
 	wal_begin(&w, b, 0);
 	append_all(&w, m, self, &record);
 	wal_end(&w);
-	buf_close(&record);
 	return buf_check(b, e);
 }
 
@@ -131,7 +128,8 @@ static void quoted(struct buf *b, const struct buf *text)
 static void store_member(const struct initial_cluster_one *m, size_t index,
                          struct buf *b)
 {
-	struct buf attributes = BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
+	AUTO(buf_close) struct buf attributes =
+		BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
 	char path[64];
 
 	(void)snprintf(path, sizeof(path), "/0/members/%" PRIx64, m->id);
@@ -146,7 +144,6 @@ static void store_member(const struct initial_cluster_one *m, size_t index,
 	buf_puts(b, ",\"Children\":null}}}");
 	if (attributes.failed)
 		b->failed = true;
-	buf_close(&attributes);
 }
 
 /* Write the minimal v2 store that servers up to 3.6 accept. */
@@ -172,7 +169,7 @@ static void store_json(const struct initial_cluster *m, struct buf *b)
 int bootstrap_snap(const struct initial_cluster *m, struct buf *b,
                    struct err *e)
 {
-	struct buf json = BUF_INIT(BOOTSTRAP_MAX / 2);
+	AUTO(buf_close) struct buf json = BUF_INIT(BOOTSTRAP_MAX / 2);
 	struct snapfile s = { .index = bootstrap_index(m),
 	                      .term = BOOTSTRAP_TERM, .n_voters = m->n };
 
@@ -185,7 +182,6 @@ int bootstrap_snap(const struct initial_cluster *m, struct buf *b,
 		b->failed = true;
 	else
 		snapfile_write(&s, b);
-	buf_close(&json);
 	return buf_check(b, e);
 }
 

@@ -11,6 +11,7 @@
 
 #include "util/base/array.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 
 #define HEX "0123456789abcdef"
 
@@ -54,15 +55,12 @@ static int collect(struct files *f, int dir, const char *suffix,
 	if (dir_iter_open(&l, dir, e) < 0)
 		return -1;
 	while ((name = dir_iter_next(&l)) != NULL) {
-		struct raft_file one, *list;
+		struct raft_file one;
 
 		if (!parse(name, suffix, &one))
 			continue;
-		list = array_grow(f->list, f->count, &f->capacity,
-		                  sizeof(*list));
-		if (list == NULL)
-			return dir_iter_close(&l, err_nomem(e), e);
-		f->list = list;
+		if (ARRAY_RESERVE(f->list, f->count, f->capacity, e) < 0)
+			return dir_iter_close(&l, -1, e);
 		f->list[f->count++] = one;
 	}
 	return dir_iter_close(&l, 0, e);
@@ -72,15 +70,11 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
                     size_t *out_count, struct err *e)
 {
 	struct files f = { .list = NULL };
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
+	AUTO_FD int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd < 0 && errno != ENOENT)
 		return err_sys(e, "cannot open '%s'", dir);
-	if (fd >= 0) {
-		rc = collect(&f, fd, suffix, e);
-		(void)close(fd);
-	}
-	if (rc < 0) {
+	if (fd >= 0 && collect(&f, fd, suffix, e) < 0) {
 		free(f.list);
 		return err_wrap(e, "'%s'", dir);
 	}
@@ -94,12 +88,11 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 bool raft_files_has_wal(const char *dir)
 {
 	struct err ignored = ERR_INIT;
-	struct raft_file *list = NULL;
+	AUTO_FREE struct raft_file *list = NULL;
 	size_t count = 0;
-	const int rc = raft_files_list(dir, ".wal", &list, &count, &ignored);
 
-	free(list);
-	return rc == 0 && count > 0;
+	return raft_files_list(dir, ".wal", &list, &count, &ignored) == 0 &&
+	       count > 0;
 }
 
 int raft_files_path(const char *dir, const struct raft_file *file,

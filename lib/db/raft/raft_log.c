@@ -84,10 +84,9 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 {
 	const struct protobuf_field data =
 		protobuf_find(r->data, r->len, WAL_ENTRY_DATA);
-	struct raft_log_entry *list, entry = {
+	struct raft_log_entry entry = {
 		.index = number_in(r, WAL_ENTRY_INDEX),
-		.term = number_in(r, WAL_ENTRY_TERM),
-		.request = r->data,
+		.term = number_in(r, WAL_ENTRY_TERM), .request = r->data,
 		.changes_members = number_in(r, WAL_ENTRY_TYPE) != 0,
 	};
 
@@ -111,11 +110,8 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 		log->count = raft_log_position(log, entry.index);
 		log->has_discarded = true;
 	}
-	list = array_grow(log->entries, log->count, &log->capacity,
-	                  sizeof(*list));
-	if (list == NULL)
-		return err_nomem(e);
-	log->entries = list;
+	if (ARRAY_RESERVE(log->entries, log->count, log->capacity, e) < 0)
+		return -1;
 	log->entries[log->count++] = entry;
 	log->last_index = entry.index;
 	log->last_term = entry.term;
@@ -193,7 +189,7 @@ static int on_record(void *arg, const struct wal_record *r, struct err *e)
 
 int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
 {
-	struct raft_log_segment *list, segment;
+	struct raft_log_segment segment;
 	struct stat st;
 
 	if (fstat(fd, &st) < 0)
@@ -203,16 +199,14 @@ int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
 		note_fault(log);
 		return 0;
 	}
-	list = array_grow(log->segments, log->segment_count,
-	                  &log->segment_capacity, sizeof(*list));
-	if (list == NULL)
-		return err_nomem(e);
-	log->segments = list;
+	if (ARRAY_RESERVE(log->segments, log->segment_count,
+	                  log->segment_capacity, e) < 0)
+		return -1;
 	segment.size = (size_t)st.st_size;
 	segment.map = mmap(NULL, segment.size, PROT_READ, MAP_SHARED, fd, 0);
 	if (segment.map == MAP_FAILED)
 		return err_sys(e, "cannot map the WAL segment");
-	list[log->segment_count++] = segment;
+	log->segments[log->segment_count++] = segment;
 	return wal_each_intact(fd, on_record, log, e);
 }
 

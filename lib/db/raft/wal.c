@@ -327,17 +327,18 @@ int wal_in_resume(struct wal_in *w, enum wal_rest *out, struct err *e)
 	return 0;
 }
 
-static int visit_intact(struct wal_in *w, wal_record_fn visit, void *arg,
-                        struct err *e)
+int wal_each_intact(int fd, wal_record_fn visit, void *arg, struct err *e)
 {
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 	enum wal_rest rest = WAL_REST_RECORDS;
 
+	wal_in_open(&w, fd, 0);
 	while (rest == WAL_REST_RECORDS) {
 		struct wal_record r;
 		bool found;
 
 		if (interrupt_check(e) < 0 ||
-		    (wal_in_next(w, &r, &found, e) < 0 &&
+		    (wal_in_next(&w, &r, &found, e) < 0 &&
 		     e->kind != ERR_CORRUPT))
 			return -1;
 		if (found) {
@@ -345,24 +346,17 @@ static int visit_intact(struct wal_in *w, wal_record_fn visit, void *arg,
 				return -1;
 			continue;
 		}
-		if (wal_in_resume(w, &rest, e) < 0)
+		if (wal_in_resume(&w, &rest, e) < 0)
 			return -1;
 		/* etcd syncs a segment's first records before it renames the
 		 * segment into place, so an empty one is damaged.  It also
 		 * preallocates the segment, so a torn write cuts no file. */
 		if ((rest == WAL_REST_RECORDS || rest == WAL_REST_DAMAGED ||
-		     w->at == 0 || w->is_cut) && visit(arg, NULL, e) < 0)
+		     w.at == 0 || w.is_cut) &&
+		    visit(arg, NULL, e) < 0)
 			return -1;
 	}
 	return 0;
-}
-
-int wal_each_intact(int fd, wal_record_fn visit, void *arg, struct err *e)
-{
-	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
-
-	wal_in_open(&w, fd, 0);
-	return visit_intact(&w, visit, arg, e);
 }
 
 void wal_in_close(struct wal_in *w)

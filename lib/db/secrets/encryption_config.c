@@ -13,26 +13,17 @@
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
 
-static const char *text_of(const struct yaml_node *n, const char *key)
-{
-	const struct yaml_node *v = yaml_get(n, key);
-
-	return v == NULL || v->kind != YAML_SCALAR ? "" : v->text;
-}
-
 static int take_key(struct encryption_config *x, const char *provider,
                     const struct yaml_node *n, struct err *e)
 {
 	struct encryption_config_key *k = &x->keys[x->count];
-	const char *secret = text_of(n, "secret");
+	const char *secret = yaml_text(n, "secret");
 
 	if (x->count == ENCRYPTION_CONFIG_KEYS)
 		return err_set(e, ERR_LIMIT, "the encryption configuration has "
 		               "too many keys");
-	str_copy_upto(k->provider, sizeof(k->provider), provider,
-	              strlen(provider));
-	str_copy_upto(k->name, sizeof(k->name), text_of(n, "name"),
-	              strlen(text_of(n, "name")));
+	STR_COPY(k->provider, provider);
+	STR_COPY(k->name, yaml_text(n, "name"));
 	/* A YAML block scalar ends with a newline. */
 	if (!base64_decode(secret, strcspn(secret, "=\r\n"), k->key,
 	                   sizeof(k->key), &k->len))
@@ -43,35 +34,21 @@ static int take_key(struct encryption_config *x, const char *provider,
 }
 
 static int take_providers(struct encryption_config *x,
-                          const struct yaml_node *list, struct err *e)
+                          const struct yaml_node *entry, struct err *e)
 {
-	const struct yaml_node *p, *keys, *k;
+	const struct yaml_node *p, *k;
 
-	for (p = list == NULL ? NULL : list->first; p != NULL; p = p->next) {
-		if (p->kind != YAML_MAP || p->first == NULL ||
-		    p->first->kind != YAML_MAP)
-			continue;
-		keys = yaml_get(p->first, "keys");
-		for (k = keys == NULL ? NULL : keys->first; k != NULL;
-		     k = k->next)
-			if (k->kind == YAML_MAP &&
+	for (p = yaml_first(entry, "providers"); p != NULL; p = p->next)
+		for (k = yaml_first(p->first, "keys"); k != NULL; k = k->next)
+			if (p->kind == YAML_MAP && k->kind == YAML_MAP &&
 			    take_key(x, p->first->key, k, e) < 0)
 				return -1;
-	}
 	return 0;
-}
-
-static const struct yaml_node *first_of(const struct yaml_node *map,
-                                        const char *key)
-{
-	const struct yaml_node *list = yaml_get(map, key);
-
-	return list == NULL ? NULL : list->first;
 }
 
 static bool covers_secrets(const struct yaml_node *entry)
 {
-	for (const struct yaml_node *n = first_of(entry, "resources");
+	for (const struct yaml_node *n = yaml_first(entry, "resources");
 	     n != NULL; n = n->next)
 		if (n->kind == YAML_SCALAR &&
 		    str_list_has("secrets *. *.*", " ", n->text))
@@ -81,7 +58,7 @@ static bool covers_secrets(const struct yaml_node *entry)
 
 static bool has_identity(const struct yaml_node *entry)
 {
-	for (const struct yaml_node *n = first_of(entry, "providers");
+	for (const struct yaml_node *n = yaml_first(entry, "providers");
 	     n != NULL; n = n->next)
 		if (yaml_get(n, "identity") != NULL)
 			return true;
@@ -94,11 +71,9 @@ int encryption_config_load(struct encryption_config *x,
 	bool covered = false, identity = false;
 
 	x->count = 0;
-	for (const struct yaml_node *r = first_of(root, "resources"); r != NULL;
-	     r = r->next) {
-		if (r->kind != YAML_MAP)
-			continue;
-		if (take_providers(x, yaml_get(r, "providers"), e) < 0)
+	for (const struct yaml_node *r = yaml_first(root, "resources");
+	     r != NULL; r = r->next) {
+		if (take_providers(x, r, e) < 0)
 			return -1;
 		covered |= covers_secrets(r);
 		identity |= covers_secrets(r) && has_identity(r);
@@ -111,18 +86,14 @@ int encryption_config_parse(struct encryption_config *x, const char *path,
                             const struct buf *text, struct err *e)
 {
 	const struct yaml_notes silent = { .report = NULL };
-	struct yaml *c = NULL;
-	int rc = yaml_parse_loose(&c, path, text->data, text->len, &silent, e);
+	AUTO_YAML struct yaml *c = NULL;
 
 	x->count = 0;
-	if (rc < 0)
+	if (yaml_parse_loose(&c, path, text->data, text->len, &silent, e) < 0 ||
+	    encryption_config_load(x, yaml_root(c), e) < 0)
 		return -1;
-	rc = encryption_config_load(x, yaml_root(c), e);
-	yaml_free(c);
-	return rc < 0 || x->count > 0 ? rc
-	       : err_set(e, ERR_MISSING,
-	                 "'%s' contains no encryption key for Secrets",
-	                 path);
+	return x->count > 0 ? 0 : err_set(e, ERR_MISSING, "'%s' contains no "
+	                                  "encryption key for Secrets", path);
 }
 
 int encryption_config_read(struct encryption_config *x, const char *path,

@@ -141,7 +141,7 @@ int k3s_bootstrap_decrypt(const char *password, const void *value, size_t len,
                           struct buf *plain, struct err *e)
 {
 	const char *colon = memchr(value, ':', len < SALT_MAX ? len : SALT_MAX);
-	struct buf sealed = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf sealed = BUF_INIT(BUF_MAX_RPC);
 	unsigned char key[AES_KEY];
 	size_t salt_len;
 	int rc;
@@ -157,16 +157,14 @@ int k3s_bootstrap_decrypt(const char *password, const void *value, size_t len,
 	if (rc == 0)
 		rc = unseal(key, &sealed, plain, e);
 	explicit_bzero(key, sizeof(key));
-	buf_close(&sealed);
 	return rc;
 }
 
 int k3s_bootstrap_file(const struct buf *plain, const char *name,
                        struct buf *out, struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	const struct json *file;
-	int rc = 0;
 
 	if (json_parse(&all, plain->data, plain->len, BUF_MAX_RPC, e) < 0)
 		return err_wrap(e, "the bootstrap data is invalid");
@@ -174,10 +172,9 @@ int k3s_bootstrap_file(const struct buf *plain, const char *name,
 	file = json_member(all, name);
 	if (file != NULL && json_text(file) == NULL)
 		file = json_member(file, "Content");
-	if (json_text_len(file) > 0)
-		rc = decode(json_text(file), json_text_len(file), out, e);
-	json_free(all);
-	return rc;
+	if (json_text_len(file) == 0)
+		return 0;
+	return decode(json_text(file), json_text_len(file), out, e);
 }
 
 /* ---- the keys in etcd ---- */

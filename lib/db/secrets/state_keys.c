@@ -30,12 +30,15 @@ static int find_custom(const struct json *nodes, const char **out,
 	return 0;
 }
 
-static int find_text(const struct json *j, struct buf *out, bool *is_custom,
-                     struct err *e)
+int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
+                    struct err *e)
 {
+	AUTO_JSON struct json *j = NULL;
 	const char *custom = NULL;
 	unsigned char *dest;
 
+	if (json_parse(&j, state->data, state->len, BUF_MAX_STATE, e) < 0)
+		return -1;
 	if (json_member(j, "certificates") == NULL &&
 	    json_member(j, "desiredState") == NULL &&
 	    json_member(j, "currentState") == NULL)
@@ -58,16 +61,6 @@ static int find_text(const struct json *j, struct buf *out, bool *is_custom,
 	if (out->len == 0)
 		buf_puts(out, json_text_at(j, "currentState.encryptionConfig"));
 	return buf_check(out, e);
-}
-
-int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
-                    struct err *e)
-{
-	AUTO_JSON struct json *j = NULL;
-
-	if (json_parse(&j, state->data, state->len, BUF_MAX_STATE, e) < 0)
-		return -1;
-	return find_text(j, out, is_custom, e);
 }
 
 int state_keys_read(const char *path, struct buf *out, struct err *e)

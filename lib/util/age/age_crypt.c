@@ -19,21 +19,18 @@ int age_crypt_derive(const void *key, size_t key_len, const void *salt,
                      unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
 	static const unsigned char zero_salt[AGE_CRYPT_KEY];
-	unsigned char prk[AGE_CRYPT_KEY], text[INFO_MAX + 1];
+	AUTO_KEY unsigned char prk[AGE_CRYPT_KEY] = { 0 };
+	unsigned char text[INFO_MAX + 1];
 	size_t n = strlen(info);
-	int rc;
 
 	if (n > INFO_MAX)
 		return fail("derive a key with such a long label", e);
 	(void)memcpy(text, info, n);
 	text[n] = 1;
-	rc = digest_hmac(salt_len > 0 ? salt : zero_salt,
-	                 salt_len > 0 ? salt_len : sizeof(zero_salt), key,
-	                 key_len, prk, e);
-	if (rc == 0)
-		rc = digest_hmac(prk, sizeof(prk), text, n + 1, out, e);
-	OPENSSL_cleanse(prk, sizeof(prk));
-	return rc;
+	if (digest_hmac(salt_len > 0 ? salt : zero_salt, salt_len > 0 ? salt_len
+	                : sizeof(zero_salt), key, key_len, prk, e) < 0)
+		return -1;
+	return digest_hmac(prk, sizeof(prk), text, n + 1, out, e);
 }
 
 /* ---- X25519 ---- */

@@ -3,6 +3,7 @@
 #define AGE_AGE_CRYPT_H
 
 #include <stddef.h>
+#include <string.h>
 
 #include "util/base/err.h"
 
@@ -11,6 +12,13 @@ enum {
 	AGE_CRYPT_TAG = 16,             /* size of the authentication tag */
 	AGE_CRYPT_NONCE = 12,
 };
+
+/* Wipe a key at the end of its scope; see AUTO(). */
+#define AUTO_KEY AUTO(age_crypt_wipe)
+static inline void age_crypt_wipe(unsigned char (*key)[AGE_CRYPT_KEY])
+{
+	explicit_bzero(*key, sizeof(*key));
+}
 
 /* Derive a key with HKDF-SHA-256. `info` is the context label. */
 int age_crypt_derive(const void *key, size_t key_len, const void *salt,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/age/age_armor.h"
+#include "util/base/bytes.h"
 #include "util/base/digest.h"
 
 enum { SEALED = AGE_FILE_CHUNK + AGE_CRYPT_TAG, SALT = 16 };
@@ -22,24 +23,19 @@ static void nonce_of(const struct age_file *f, bool last,
                      unsigned char out[AGE_CRYPT_NONCE])
 {
 	(void)memset(out, 0, AGE_CRYPT_NONCE);
-	for (int i = 0; i < 8; i++)
-		out[10 - i] = (unsigned char)(f->number >> 8 * i);
+	bytes_put_be64(out + 3, f->number);
 	out[11] = last;
 }
 
-static int open_payload(struct age_file *f,
-                        const unsigned char key[AGE_HEADER_KEY],
-                        const unsigned char salt[SALT], bool seals,
-                        struct err *e)
+static int open_payload(struct age_file *f, const unsigned char salt[SALT],
+                        bool seals, struct err *e)
 {
-	unsigned char own[AGE_CRYPT_KEY];
-	int rc = age_crypt_derive(key, AGE_HEADER_KEY, salt, SALT, "payload",
-	                          own, e);
+	AUTO_KEY unsigned char own[AGE_CRYPT_KEY] = { 0 };
 
-	if (rc == 0)
-		rc = age_crypt_open(&f->crypt, own, seals, e);
-	explicit_bzero(own, sizeof(own));
-	return rc;
+	if (age_crypt_derive(f->key, AGE_HEADER_KEY, salt, SALT, "payload", own,
+	                     e) < 0)
+		return -1;
+	return age_crypt_open(&f->crypt, own, seals, e);
 }
 
 /* ---- writing ---- */
@@ -62,7 +58,7 @@ int age_file_write_to(struct age_file *f, const struct age_keys *to,
 		return -1;
 	buf_append(&head, f->recipients.data, f->recipients.len);
 	if (age_header_end(note, f->key, &head, e) < 0 ||
-	    open_payload(f, f->key, salt, true, e) < 0 ||
+	    open_payload(f, salt, true, e) < 0 ||
 	    buf_collect(&head, salt, sizeof(salt), e) < 0)
 		return -1;
 	return write(arg, head.data, head.len, e);
@@ -129,38 +125,30 @@ int age_file_read_from(struct age_file *f, const struct age_keys *own,
                                    size_t *out_len, struct err *e), void *arg,
                        struct err *e)
 {
-	struct buf head = BUF_INIT(AGE_HEADER_MAX + 8192);
-	unsigned char key[AGE_HEADER_KEY];
+	AUTO(buf_close) struct buf head = BUF_INIT(AGE_HEADER_MAX + 8192);
 	size_t len = 0;
-	int rc;
 
 	*f = (struct age_file){ .input = malloc(sizeof(*f->input)) };
 	if (f->input == NULL)
 		return err_nomem(e);
 	*f->input = (struct age_armor){ .read = read, .arg = arg };
 	buf_puts(&head, "");
-	rc = alloc_buffers(f, e);
-	if (rc == 0)
-		rc = age_header_fetch(&head, age_armor_read, f->input, &len, e);
-	if (rc == 0)
-		rc = age_header_read(head.data, len, own, key, e);
-	if (rc == 0) {
-		f->have = head.len - len;
-		(void)memcpy(f->in, head.data + len, f->have);
-		rc = fill(f, SALT, e);
-	}
-	if (rc == 0 && f->have < SALT)
-		rc = err_set(e, ERR_CORRUPT, "the encrypted file is truncated "
-		             "after its header");
-	if (rc == 0)
-		rc = open_payload(f, key, f->in, false, e);
-	if (rc == 0) {
-		f->have -= SALT;
-		(void)memmove(f->in, f->in + SALT, f->have);
-	}
-	explicit_bzero(key, sizeof(key));
-	buf_close(&head);
-	return rc;
+	if (alloc_buffers(f, e) < 0 ||
+	    age_header_fetch(&head, age_armor_read, f->input, &len, e) < 0 ||
+	    age_header_read(head.data, len, own, f->key, e) < 0)
+		return -1;
+	f->have = head.len - len;
+	(void)memcpy(f->in, head.data + len, f->have);
+	if (fill(f, SALT, e) < 0)
+		return -1;
+	if (f->have < SALT)
+		return err_set(e, ERR_CORRUPT, "the encrypted file is "
+		               "truncated after its header");
+	if (open_payload(f, f->in, false, e) < 0)
+		return -1;
+	f->have -= SALT;
+	(void)memmove(f->in, f->in + SALT, f->have);
+	return 0;
 }
 
 int age_file_next(struct age_file *f, const unsigned char **out,

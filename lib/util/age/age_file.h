@@ -16,9 +16,8 @@
 enum { AGE_FILE_CHUNK = 64 << 10 };
 
 struct age_file {
-	/* For writers: the file key, and the header up to the last
-	 * recipient. */
-	unsigned char key[AGE_HEADER_KEY];
+	unsigned char key[AGE_HEADER_KEY];      /* the file key */
+	/* For writers: the header up to the last recipient. */
 	struct buf recipients;
 	struct age_crypt crypt;
 	uint64_t number;                /* chunk counter */

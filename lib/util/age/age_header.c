@@ -42,16 +42,15 @@ static int wrap_key(const unsigned char secret[AGE_CRYPT_KEY],
                     const unsigned char recipient[AGE_CRYPT_KEY],
                     unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
-	unsigned char common[AGE_CRYPT_KEY], salt[2 * AGE_CRYPT_KEY];
-	int rc = age_crypt_share(secret, peer, common, e);
+	AUTO_KEY unsigned char common[AGE_CRYPT_KEY] = { 0 };
+	unsigned char salt[2 * AGE_CRYPT_KEY];
 
 	(void)memcpy(salt, share, AGE_CRYPT_KEY);
 	(void)memcpy(salt + AGE_CRYPT_KEY, recipient, AGE_CRYPT_KEY);
-	if (rc == 0)
-		rc = age_crypt_derive(common, sizeof(common), salt,
-		                      sizeof(salt), X25519_LABEL, out, e);
-	explicit_bzero(common, sizeof(common));
-	return rc;
+	if (age_crypt_share(secret, peer, common, e) < 0)
+		return -1;
+	return age_crypt_derive(common, sizeof(common), salt, sizeof(salt),
+	                        X25519_LABEL, out, e);
 }
 
 static void append_bytes(struct buf *out, const void *data, size_t len)
@@ -66,23 +65,16 @@ static int write_stanza(const unsigned char recipient[AGE_CRYPT_KEY],
                         struct buf *out, struct err *e)
 {
 	static const unsigned char nonce[AGE_CRYPT_NONCE];
-	unsigned char secret[AGE_CRYPT_KEY], share[AGE_CRYPT_KEY];
-	unsigned char wrap[AGE_CRYPT_KEY], sealed[SEALED];
-	struct age_crypt c = AGE_CRYPT_INIT;
-	int rc = digest_random(secret, sizeof(secret), e);
+	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = { 0 };
+	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = { 0 };
+	AUTO(age_crypt_close) struct age_crypt c = AGE_CRYPT_INIT;
+	unsigned char share[AGE_CRYPT_KEY], sealed[SEALED];
 
-	if (rc == 0)
-		rc = age_crypt_public(secret, share, e);
-	if (rc == 0)
-		rc = wrap_key(secret, recipient, share, recipient, wrap, e);
-	if (rc == 0)
-		rc = age_crypt_open(&c, wrap, true, e);
-	if (rc == 0)
-		rc = age_crypt_seal(&c, nonce, key, AGE_HEADER_KEY, sealed, e);
-	age_crypt_close(&c);
-	explicit_bzero(secret, sizeof(secret));
-	explicit_bzero(wrap, sizeof(wrap));
-	if (rc < 0)
+	if (digest_random(secret, sizeof(secret), e) < 0 ||
+	    age_crypt_public(secret, share, e) < 0 ||
+	    wrap_key(secret, recipient, share, recipient, wrap, e) < 0 ||
+	    age_crypt_open(&c, wrap, true, e) < 0 ||
+	    age_crypt_seal(&c, nonce, key, AGE_HEADER_KEY, sealed, e) < 0)
 		return -1;
 	buf_puts(out, "-> X25519 ");
 	append_bytes(out, share, sizeof(share));
@@ -99,24 +91,19 @@ static int unwrap_stanza(const struct stanza *s, const unsigned char *own,
 {
 	static const unsigned char nonce[AGE_CRYPT_NONCE];
 	unsigned char share[AGE_CRYPT_KEY], recipient[AGE_CRYPT_KEY];
-	unsigned char wrap[AGE_CRYPT_KEY];
-	struct age_crypt c = AGE_CRYPT_INIT;
+	AUTO_KEY unsigned char wrap[AGE_CRYPT_KEY] = { 0 };
+	AUTO(age_crypt_close) struct age_crypt c = AGE_CRYPT_INIT;
 	size_t n = 0;
-	int rc;
 
 	if (!base64_decode(s->args + 7, s->len - 7, share, sizeof(share), &n) ||
 	    n != sizeof(share) || s->body_len != SEALED)
 		return fail("a recipient stanza has the wrong length", e);
-	rc = age_crypt_public(own, recipient, e);
-	if (rc == 0)
-		rc = wrap_key(own, share, share, recipient, wrap, e);
-	if (rc == 0)
-		rc = age_crypt_open(&c, wrap, false, e);
-	if (rc == 0)
-		*out_found = age_crypt_unseal(&c, nonce, s->body, SEALED, out);
-	age_crypt_close(&c);
-	explicit_bzero(wrap, sizeof(wrap));
-	return rc;
+	if (age_crypt_public(own, recipient, e) < 0 ||
+	    wrap_key(own, share, share, recipient, wrap, e) < 0 ||
+	    age_crypt_open(&c, wrap, false, e) < 0)
+		return -1;
+	*out_found = age_crypt_unseal(&c, nonce, s->body, SEALED, out);
+	return 0;
 }
 
 /* ---- the header ---- */
@@ -145,23 +132,28 @@ int age_header_begin(const struct age_keys *to,
 	return buf_check(out, e);
 }
 
+static int compute_mac(const unsigned char key[AGE_HEADER_KEY],
+                       const char *text, size_t len,
+                       unsigned char out[AGE_CRYPT_KEY], struct err *e)
+{
+	AUTO_KEY unsigned char by[AGE_CRYPT_KEY] = { 0 };
+
+	if (age_crypt_derive(key, AGE_HEADER_KEY, NULL, 0, "header", by, e) < 0)
+		return -1;
+	return digest_hmac(by, sizeof(by), text, len, out, e);
+}
+
 int age_header_end(const struct age_note *note,
                    const unsigned char key[AGE_HEADER_KEY], struct buf *out,
                    struct err *e)
 {
-	unsigned char by[AGE_CRYPT_KEY], mac[AGE_CRYPT_KEY];
-	int rc =
-		age_crypt_derive(key, AGE_HEADER_KEY, NULL, 0, "header", by, e);
+	unsigned char mac[AGE_CRYPT_KEY];
 
 	if (note != NULL)
 		print_note(note, out);
 	buf_puts(out, END);
-	if (rc == 0)
-		rc = buf_check(out, e);
-	if (rc == 0)
-		rc = digest_hmac(by, sizeof(by), out->data, out->len, mac, e);
-	explicit_bzero(by, sizeof(by));
-	if (rc < 0)
+	if (buf_check(out, e) < 0 ||
+	    compute_mac(key, out->data, out->len, mac, e) < 0)
 		return -1;
 	buf_puts(out, " ");
 	append_bytes(out, mac, sizeof(mac));
@@ -281,34 +273,15 @@ static int try_identities(const struct stanza *s, const struct age_keys *own,
 	return 0;
 }
 
-static int check_mac(const char *text, const char *end, const char *line,
-                     size_t len, const unsigned char key[AGE_HEADER_KEY],
-                     struct err *e)
+static bool read_mac(const char *line, size_t len,
+                     unsigned char mac[AGE_CRYPT_KEY])
 {
-	unsigned char by[AGE_CRYPT_KEY], want[AGE_CRYPT_KEY];
-	unsigned char mac[AGE_CRYPT_KEY];
-	size_t n = 0;
-	int rc;
-
-	(void)base64_decode(line, len, mac, sizeof(mac), &n);
-	rc = age_crypt_derive(key, AGE_HEADER_KEY, NULL, 0, "header", by, e);
-	if (rc == 0)
-		rc = digest_hmac(by, sizeof(by), text, (size_t)(end - text),
-		                 want, e);
-	explicit_bzero(by, sizeof(by));
-	if (rc == 0 && memcmp(mac, want, sizeof(mac)) != 0)
-		rc = fail("MAC mismatch", e);
-	return rc;
-}
-
-static bool is_mac(const char *line, size_t len)
-{
-	unsigned char mac[AGE_CRYPT_KEY];
 	size_t n = 0;
 
 	return len > sizeof(END) && memcmp(line, END " ", sizeof(END)) == 0 &&
 	       base64_decode(line + sizeof(END), len - sizeof(END), mac,
-	                     sizeof(mac), &n) && n == sizeof(mac);
+	                     AGE_CRYPT_KEY, &n) &&
+	       n == AGE_CRYPT_KEY;
 }
 
 int age_header_read(const char *text, size_t len, const struct age_keys *own,
@@ -316,6 +289,7 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 {
 	const char *at = text + sizeof(VERSION) - 1, *end = text + len;
 	const char *line = "";
+	unsigned char mac[AGE_CRYPT_KEY], want[AGE_CRYPT_KEY];
 	bool found = false;
 	size_t n = 0;
 
@@ -331,7 +305,7 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 		if (try_identities(&s, own, out, &found, e) < 0)
 			return -1;
 	}
-	if (at != end || !is_mac(line, n))
+	if (at != end || !read_mac(line, n, mac))
 		return fail("the MAC is missing", e);
 	if (!found) {
 		(void)err_set(e, ERR_REFUSED, "the file is not encrypted to "
@@ -342,8 +316,12 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 		                "'age-keygen -y FILE' shows the public key of "
 		                "a key file");
 	}
-	return check_mac(text, line + sizeof(END) - 1, line + sizeof(END),
-	                 n - sizeof(END), out, e);
+	if (compute_mac(out, text, (size_t)(line - text) + strlen(END), want,
+	                e) < 0)
+		return -1;
+	if (memcmp(mac, want, sizeof(mac)) != 0)
+		return fail("MAC mismatch", e);
+	return 0;
 }
 
 int age_header_note(const char *text, size_t len, const char *name,

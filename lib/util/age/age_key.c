@@ -146,15 +146,9 @@ int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
 
 static unsigned char *add(struct age_keys *k, struct err *e)
 {
-	unsigned char (*list)[AGE_CRYPT_KEY] = array_grow(
-		k->list, k->count, &k->room, sizeof(*list));
-
-	if (list == NULL) {
-		(void)err_nomem(e);
+	if (ARRAY_RESERVE(k->list, k->count, k->room, e) < 0)
 		return NULL;
-	}
-	k->list = list;
-	return list[k->count++];
+	return k->list[k->count++];
 }
 
 /* Explain why `text` is not a usable recipient. */
@@ -219,7 +213,7 @@ static int parse_line(struct age_keys *k, const char *path, unsigned number,
 
 static int read_file(struct age_keys *k, const char *path, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	size_t before = k->count;
 	unsigned number = 0;
 	int rc = age_identity_read(path, &text, e);
@@ -233,7 +227,6 @@ static int read_file(struct age_keys *k, const char *path, struct err *e)
 		rc = parse_line(k, path, ++number, line, len, e);
 		line += n + (line[n] == '\n');
 	}
-	file_wipe(&text);
 	return rc < 0 || k->count > before ? rc
 	       : err_set(e, ERR_USAGE, "'%s' contains no secret key", path);
 }
@@ -250,7 +243,7 @@ int age_key_read(struct age_keys *k, const char *identity, struct err *e)
 
 int age_key_read_public(struct age_keys *k, const char *identity, struct err *e)
 {
-	struct age_keys secret = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys secret = AGE_KEYS_INIT;
 	int rc = age_key_read(&secret, identity, e);
 
 	for (size_t i = 0; rc == 0 && i < secret.count; i++) {
@@ -258,7 +251,6 @@ int age_key_read_public(struct age_keys *k, const char *identity, struct err *e)
 
 		rc = to == NULL ? -1 : age_crypt_public(secret.list[i], to, e);
 	}
-	age_key_clear(&secret);
 	return rc;
 }
 

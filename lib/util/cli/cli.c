@@ -523,17 +523,15 @@ static void generate(const struct cli *cli, const void *config, struct buf *b)
 
 static int print_output(const struct cli *cli, const void *config)
 {
-	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	int code = 0;
 
 	generate(cli, config, &b);
 	if (buf_check(&b, &e) < 0)
-		code = cli_fail(&e);
-	else if (b.data != NULL)
+		return cli_fail(&e);
+	if (b.data != NULL)
 		(void)fwrite(b.data, 1, b.len, stdout);
-	buf_close(&b);
-	return code;
+	return 0;
 }
 
 /* ---- main ---- */
@@ -567,7 +565,7 @@ static int run(struct cli *cli)
 	const struct cli_cmd *c = cli->target;
 	const bool is_wrapped = cli->cmd->frozen != NULL &&
 	                        cli->cmd->run != NULL;
-	void *config = malloc(c->size > 0 ? c->size : 1);
+	AUTO_FREE void *config = malloc(c->size > 0 ? c->size : 1);
 	struct err e = ERR_INIT;
 	int code;
 
@@ -589,7 +587,6 @@ static int run(struct cli *cli)
 		code = is_wrapped ? cli->cmd->run(cli) : c->run(cli);
 	}
 	cli_unload(cli, config);
-	free(config);
 	return code;
 }
 

@@ -43,14 +43,6 @@ static void describe_rest(const struct cli_opt *o, struct buf *text)
 		buf_puts(text, "; only with --cluster");
 }
 
-static void describe(const struct cli_opt *o, struct buf *text)
-{
-	buf_append(text, o->help, 1);
-	describe_rest(o, text);
-	if (o->dflt != NULL)
-		buf_printf(text, " (default %s)", o->dflt);
-}
-
 void cli_help_option(const struct cli_opt *o, struct buf *b)
 {
 	/* The name of etcd is never capitalised. */
@@ -129,25 +121,24 @@ const struct cli_file *cli_help_file(const struct cli_program *p)
 
 static void print_option(const struct cli_opt *o, struct buf *b)
 {
-	struct buf left = BUF_INIT(BUF_MAX_LINE), text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
+	const size_t start = b->len;
 
 	if (o->letter != 0)
-		buf_printf(&left, "  -%c, --%s", o->letter, o->name);
+		buf_printf(b, "  -%c, --%s", o->letter, o->name);
 	else
-		buf_printf(&left, "      --%s", o->name);
+		buf_printf(b, "      --%s", o->name);
 	if (o->arg != NULL)
-		buf_printf(&left, "=%s", o->arg);
-	describe(o, &text);
-	if (left.data != NULL && text.data != NULL) {
-		buf_puts(b, left.data);
-		if (left.len + 2 > INDENT)
-			buf_printf(b, "\n%*s", INDENT, "");
-		else
-			buf_printf(b, "%*s", (int)(INDENT - left.len), "");
-		wrap(b, text.data, INDENT, INDENT);
-	}
-	buf_close(&left);
-	buf_close(&text);
+		buf_printf(b, "=%s", o->arg);
+	if (b->len - start + 2 > INDENT)
+		buf_printf(b, "\n%*s", INDENT, "");
+	else
+		buf_printf(b, "%*s", (int)(INDENT - (b->len - start)), "");
+	buf_append(&text, o->help, 1);
+	describe_rest(o, &text);
+	if (o->dflt != NULL)
+		buf_printf(&text, " (default %s)", o->dflt);
+	wrap(b, text.data == NULL ? "" : text.data, INDENT, INDENT);
 }
 
 bool cli_help_exit(int code, struct buf *b)

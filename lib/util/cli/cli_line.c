@@ -340,7 +340,7 @@ int cli_line_parse(struct cli *cli, int argc, char **argv, struct err *e)
 
 static int missing_command(const struct cli *cli, struct err *e)
 {
-	struct buf names = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_LINE);
 
 	if (cli->group == NULL)
 		return err_set(e, ERR_USAGE, "a command is missing");
@@ -348,10 +348,8 @@ static int missing_command(const struct cli *cli, struct err *e)
 		if (cli_subcommand(c, cli->group) != NULL)
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
 			           cli_subcommand(c, cli->group));
-	(void)err_set(e, ERR_USAGE, "'%s' needs a subcommand: %s", cli->group,
-	              names.data != NULL ? names.data : "");
-	buf_close(&names);
-	return -1;
+	return err_set(e, ERR_USAGE, "'%s' needs a subcommand: %s", cli->group,
+	               names.data != NULL ? names.data : "");
 }
 
 static int foreign_option(const struct cli *cli, const char *name,

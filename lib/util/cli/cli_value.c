@@ -47,11 +47,13 @@ static void format_exact(int64_t ms, char out[UNITS_TEXT])
 	}
 }
 
-static int range_error(const struct cli_opt *o, const char *text,
-                       struct err *e)
+static int check_range(const struct cli_opt *o, uint64_t value,
+                       const char *text, struct err *e)
 {
 	char low[UNITS_TEXT], high[UNITS_TEXT];
 
+	if (value >= o->min && (o->max == 0 || value <= o->max))
+		return 0;
 	if (o->type == CLI_SPAN) {
 		format_exact((int64_t)o->min, low);
 		format_exact((int64_t)o->max, high);
@@ -64,14 +66,6 @@ static int range_error(const struct cli_opt *o, const char *text,
 		               "%s", text, low);
 	return err_set(e, ERR_USAGE, "'%.64s' is out of range (%s to %s)",
 	               text, low, high);
-}
-
-static int check_range(const struct cli_opt *o, uint64_t value,
-                       const char *text, struct err *e)
-{
-	if (value < o->min || (o->max != 0 && value > o->max))
-		return range_error(o, text, e);
-	return 0;
 }
 
 static int set_text(char **to, const char *text, struct err *e)

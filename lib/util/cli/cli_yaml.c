@@ -20,10 +20,12 @@ struct reader {
 	void *config;
 };
 
-/* Record an error that already contains its position. */
-static void record(const struct reader *r, const struct err *e)
+/* Record an error that already contains its position.  Returns 0, because
+ * reading continues. */
+static int record(const struct reader *r, const struct err *e)
 {
 	cli_refuse(r->cli, "", e);
+	return 0;
 }
 
 static bool is_key(const char *known, const char *key)
@@ -93,8 +95,8 @@ static const char *guess_key(const struct reader *r, const char *key)
 	return suggest_word(key, keys, count);
 }
 
-static void unknown_key(const struct reader *r, const struct yaml_node *n,
-                        const char *key)
+static int unknown_key(const struct reader *r, const struct yaml_node *n,
+                       const char *key)
 {
 	const char *guess = guess_key(r, key);
 	struct err e = ERR_INIT;
@@ -104,7 +106,7 @@ static void unknown_key(const struct reader *r, const struct yaml_node *n,
 	else
 		(void)yaml_error(r->conf, n, &e, "unknown key '%s', did you "
 		                 "mean '%s'?", key, guess);
-	record(r, &e);
+	return record(r, &e);
 }
 
 static int refuse_both(const struct yaml *conf, const struct yaml_node *n,
@@ -165,8 +167,7 @@ static int read_value(struct reader *r, const struct yaml_node *n,
 		return 0;
 	if (origin->key != NULL && !is_key(origin->key, used)) {
 		(void)refuse_both(r->conf, n, o->yaml, o->yaml_alias, &invalid);
-		record(r, &invalid);
-		return 0;
+		return record(r, &invalid);
 	}
 	origin->key = used;
 	if (origin->from != CLI_FROM_DEFAULT) {
@@ -178,7 +179,7 @@ static int read_value(struct reader *r, const struct yaml_node *n,
 		origin->column = n->key_column;
 	}
 	if (set_value(r, n, o, key, config, &invalid) < 0)
-		record(r, &invalid);
+		return record(r, &invalid);
 	return 0;
 }
 
@@ -202,8 +203,7 @@ static int read_row(struct cli *cli, const struct yaml *conf,
 		(void)yaml_error(conf, n, &invalid, "'%s' must be a list of "
 		                 "maps, such as [{%s: ...}]", t->key,
 		                 t->opts[0].yaml);
-		record(&r, &invalid);
-		return 0;
+		return record(&r, &invalid);
 	}
 	return read_map(&r, n, "", e);
 }
@@ -222,10 +222,8 @@ static int read_table(struct reader *r, const struct yaml_node *n,
 	else if (n->kind != YAML_LIST)
 		(void)yaml_error(r->conf, n, &invalid, "'%s' must be a list",
 		                 n->key);
-	if (invalid.kind != ERR_NONE) {
-		record(r, &invalid);
-		return 0;
-	}
+	if (invalid.kind != ERR_NONE)
+		return record(r, &invalid);
 	for (const struct yaml_node *i = n->first; i != NULL; i = i->next)
 		count++;
 	rows->list = calloc(count + 1, t->size);
@@ -252,10 +250,8 @@ static int read_key(struct reader *r, const struct yaml_node *n,
 	if (o != NULL)
 		return read_value(r, n, o, key);
 	o = find_nested(r->opts, key);
-	if (o == NULL) {
-		unknown_key(r, n, key);
-		return 0;
-	}
+	if (o == NULL)
+		return unknown_key(r, n, key);
 	if (n->kind == YAML_MAP)
 		return read_map(r, n, key, e);
 	if (yaml_is_null(n) || (o->shorthand && n->kind == YAML_SCALAR))
@@ -264,8 +260,7 @@ static int read_key(struct reader *r, const struct yaml_node *n,
 	(void)yaml_error(r->conf, n, &invalid, "'%s' must be a map, such as "
 	                 "{%s: %s}", key, nested + strlen(key) + 1,
 	                 o->dflt != NULL ? o->dflt : "...");
-	record(r, &invalid);
-	return 0;
+	return record(r, &invalid);
 }
 
 static int read_map(struct reader *r, const struct yaml_node *map,
@@ -289,27 +284,20 @@ static int read_map(struct reader *r, const struct yaml_node *map,
 int cli_yaml_read(struct cli *cli, const char *path, void *config,
                   struct err *e)
 {
-	static const struct cli_table none = { .key = NULL };
-	const struct cli_file *s = cli->target->file;
-	struct yaml *conf = NULL;
+	AUTO_YAML struct yaml *conf = NULL;
 	struct reader r = {
 		.cli = cli, .opts = cli->opts, .config = config,
-		.origins = cli->origins,
-		.tables = s->tables == NULL ? &none : s->tables,
+		.origins = cli->origins, .tables = cli->target->file->tables,
 	};
 	const struct yaml_node *root;
-	int rc;
 
 	if (yaml_read(&conf, path, e) < 0)
 		return -1;
 	r.conf = conf;
 	root = yaml_root(conf);
 	if (root->kind != YAML_MAP)
-		rc = yaml_error(conf, root, e, "the top level must be a map");
-	else
-		rc = read_map(&r, root, "", e);
-	yaml_free(conf);
-	return rc;
+		return yaml_error(conf, root, e, "the top level must be a map");
+	return read_map(&r, root, "", e);
 }
 
 static bool is_row(const struct yaml_node *n, const struct cli_yaml_match *m)
@@ -347,7 +335,7 @@ int cli_yaml_find_row(const struct cli_table *t, const char *path,
 {
 	const struct cli_program p = { .name = "" };
 	struct cli cli = { .program = &p, .more = BUF_INIT(BUF_MAX_TEXT) };
-	struct yaml *conf = NULL;
+	AUTO_YAML struct yaml *conf = NULL;
 	const struct yaml_node *list, *n = NULL;
 	int rc;
 
@@ -365,7 +353,6 @@ int cli_yaml_find_row(const struct cli_table *t, const char *path,
 		rc = -1;
 	}
 	buf_close(&cli.more);
-	yaml_free(conf);
 	return rc;
 }
 
@@ -415,7 +402,7 @@ static const char *choose_key(const char *key, const char *alias,
 static void print_map(const struct cli_opt *o, const void *config,
                       enum cli_yaml_keys keys, int depth, struct buf *b)
 {
-	struct buf value = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_CONFIG);
 	const char *before = NULL;
 
 	for (; o->name != NULL; o++) {
@@ -441,7 +428,6 @@ static void print_map(const struct cli_opt *o, const void *config,
 			buf_printf(b, "%s\n", value.data);
 		before = key;
 	}
-	buf_close(&value);
 }
 
 void cli_yaml_print(const struct cli_file *s, const void *config,

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/fs_compat.h"
 
 enum { DEPTH = 8 };
@@ -34,7 +35,7 @@ static int remove_one(int dir, const char *name, unsigned depth, dev_t dev,
                       struct err *e)
 {
 	struct stat st;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
 		return 0;
@@ -44,14 +45,14 @@ static int remove_one(int dir, const char *name, unsigned depth, dev_t dev,
 	if (fd < 0)
 		return err_sys(e, "cannot open directory '%s'", name);
 	if (fstat(fd, &st) < 0 || st.st_dev != dev || depth == DEPTH)
-		rc = err_set(e, ERR_REFUSED, "refusing to remove '%s': it does "
-		             "not look like a leftover of a restore", name);
-	else
-		rc = remove_all(fd, depth + 1, dev, e);
-	(void)close(fd);
-	if (rc == 0 && unlinkat(dir, name, AT_REMOVEDIR) < 0)
+		return err_set(e, ERR_REFUSED, "refusing to remove '%s': it "
+		               "does not look like a leftover of a restore",
+		               name);
+	if (remove_all(fd, depth + 1, dev, e) < 0)
+		return -1;
+	if (unlinkat(dir, name, AT_REMOVEDIR) < 0)
 		return err_sys(e, "cannot remove directory '%s'", name);
-	return rc;
+	return 0;
 }
 
 static int remove_all(int dir, unsigned depth, dev_t dev, struct err *e)
@@ -194,8 +195,7 @@ static int lock_part(struct atomic_dir *s, struct err *e)
 	if (s->dir < 0)
 		return err_sys(e, "cannot open directory '%s'", s->part);
 	if (lock(s, s->dir, e) < 0) {
-		(void)close(s->dir);
-		s->dir = -1;
+		fd_close(&s->dir);
 		return -1;
 	}
 	/* Another run may have published or removed it before we locked it. */
@@ -203,8 +203,7 @@ static int lock_part(struct atomic_dir *s, struct err *e)
 	    fstatat(s->parent, s->part, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    opened.st_ino == named.st_ino && opened.st_dev == named.st_dev)
 		return 0;
-	(void)close(s->dir);
-	s->dir = -1;
+	fd_close(&s->dir);
 	return busy(s, e);
 }
 
@@ -329,20 +328,18 @@ static int reclaim(struct atomic_dir *s, struct err *e)
 
 int atomic_dir_reclaim(const char *path, struct err *e)
 {
-	struct atomic_dir s = ATOMIC_DIR_INIT;
+	AUTO(atomic_dir_close) struct atomic_dir s = ATOMIC_DIR_INIT;
 	bool exists;
-	int rc = -1;
 
 	s.reclaiming = true;
-	if (resolve(&s, path, &exists, e) == 0 &&
-	    open_parent(&s, exists, e) == 0)
-		rc = exists ? reclaim(&s, e)
-		     : err_set(e, ERR_MISSING, "'%s' does not exist", path);
 	/* Keep the staging directory for the next atomic_dir_open() to
 	 * remove. */
 	s.published = true;
-	atomic_dir_close(&s);
-	return rc;
+	if (resolve(&s, path, &exists, e) < 0 || open_parent(&s, exists, e) < 0)
+		return -1;
+	if (!exists)
+		return err_set(e, ERR_MISSING, "'%s' does not exist", path);
+	return reclaim(&s, e);
 }
 
 void atomic_dir_close(struct atomic_dir *s)
@@ -353,9 +350,7 @@ void atomic_dir_close(struct atomic_dir *s)
 	if (s->dir >= 0 && !s->published &&
 	    atomic_dir_empty(s->dir, &ignored) == 0)
 		(void)unlinkat(s->parent, s->part, AT_REMOVEDIR);
-	if (s->dir >= 0)
-		(void)close(s->dir);
-	if (s->parent >= 0)
-		(void)close(s->parent);
+	fd_close(&s->dir);
+	fd_close(&s->parent);
 	*s = (struct atomic_dir)ATOMIC_DIR_INIT;
 }

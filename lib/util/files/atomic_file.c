@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/fs_compat.h"
 
 /* Start write-back after this many bytes, so that the final fsync is short and
@@ -122,25 +123,21 @@ void atomic_file_close(struct atomic_file *s)
 {
 	if (s->fd >= 0 && s->part[0] != '\0')
 		(void)unlinkat(s->dirfd, s->part, 0);
-	if (s->fd >= 0)
-		(void)close(s->fd);
-	if (s->dirfd >= 0)
-		(void)close(s->dirfd);
+	fd_close(&s->fd);
+	fd_close(&s->dirfd);
 	*s = (struct atomic_file)ATOMIC_FILE_INIT;
 }
 
 int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
                      bool replace, struct err *e)
 {
-	struct atomic_file s = ATOMIC_FILE_INIT;
-	int rc = -1;
+	AUTO(atomic_file_close) struct atomic_file s = ATOMIC_FILE_INIT;
 
-	if (atomic_file_open_path(&s, path, mode, e) == 0 &&
-	    atomic_file_write(&s, text->data, text->len, e) == 0)
-		rc = replace ? atomic_file_publish(&s, e)
-		             : atomic_file_publish_as(&s, s.name, e);
-	atomic_file_close(&s);
-	return rc;
+	if (atomic_file_open_path(&s, path, mode, e) < 0 ||
+	    atomic_file_write(&s, text->data, text->len, e) < 0)
+		return -1;
+	return replace ? atomic_file_publish(&s, e)
+	       : atomic_file_publish_as(&s, s.name, e);
 }
 
 bool atomic_file_is_leftover(const char *name)

@@ -12,6 +12,7 @@
 #include "util/files/atomic_dir.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -99,16 +100,13 @@ static int open_dir(const char *at, const char *name, struct err *e)
 /* Create a directory that survives a power loss. */
 static int create_dir(const char *at, const char *name, struct err *e)
 {
-	int dir = open_dir(at, "", e), rc = 0;
+	AUTO_FD int dir = open_dir(at, "", e);
 
 	if (dir < 0)
 		return -1;
 	if (mkdirat(dir, name, 0700) < 0 && errno != EEXIST)
-		rc = err_sys(e, "cannot create '%s/%s'", at, name);
-	if (rc == 0)
-		rc = fs_compat_sync_dir(dir, name, e);
-	(void)close(dir);
-	return rc;
+		return err_sys(e, "cannot create '%s/%s'", at, name);
+	return fs_compat_sync_dir(dir, name, e);
 }
 
 static bool is_excluded(const char *name)
@@ -147,15 +145,10 @@ static int move_entries(int from, int to, struct err *e)
 static int move_all(const char *from, const char *from_name, const char *to,
                     const char *to_name, struct err *e)
 {
-	int a = open_dir(from, from_name, e);
-	int b = a < 0 ? -1 : open_dir(to, to_name, e);
-	int rc = b < 0 ? -1 : move_entries(a, b, e);
+	AUTO_FD int a = open_dir(from, from_name, e);
+	AUTO_FD int b = a < 0 ? -1 : open_dir(to, to_name, e);
 
-	if (b >= 0)
-		(void)close(b);
-	if (a >= 0)
-		(void)close(a);
-	return rc;
+	return b < 0 ? -1 : move_entries(a, b, e);
 }
 
 static int has_entry(const struct dir_swap *s, const char *name, bool *out,
@@ -177,16 +170,13 @@ static int has_entry(const struct dir_swap *s, const char *name, bool *out,
  * that write no mark leave both kinds in the phase "begun". */
 static int remove_unused_mark(const struct dir_swap *s, struct err *e)
 {
-	int dir = open_dir(s->own, "", e), rc;
+	AUTO_FD int dir = open_dir(s->own, "", e);
 
 	if (dir < 0)
 		return -1;
 	if (unlinkat(dir, UNUSED_MARK, AT_REMOVEDIR) < 0 && errno != ENOENT)
-		rc = err_sys(e, "cannot remove '%s/" UNUSED_MARK "'", s->own);
-	else
-		rc = fs_compat_sync_dir(dir, UNUSED_MARK, e);
-	(void)close(dir);
-	return rc;
+		return err_sys(e, "cannot remove '%s/" UNUSED_MARK "'", s->own);
+	return fs_compat_sync_dir(dir, UNUSED_MARK, e);
 }
 
 static int find_other(struct dir_swap *other, void *arg, struct err *e)
@@ -230,16 +220,12 @@ int dir_swap_begin(struct dir_swap *s, struct err *e)
 /* Without new data, etcd would start an empty cluster. */
 static int check_new(const struct dir_swap *s, struct err *e)
 {
-	int fd = open_dir(s->own, "new", e), rc;
+	AUTO_FD int fd = open_dir(s->own, "new", e);
 	struct dir_iter all;
 	const char *name;
 	bool found = false;
 
-	if (fd < 0)
-		return -1;
-	rc = dir_iter_open(&all, fd, e);
-	(void)close(fd);
-	if (rc < 0)
+	if (fd < 0 || dir_iter_open(&all, fd, e) < 0)
 		return -1;
 	while (!found && (name = dir_iter_next(&all)) != NULL)
 		found = name[0] != '.';
@@ -333,17 +319,14 @@ int dir_swap_rollback(struct dir_swap *s, struct err *e)
 /* Remove the swap's working directory and everything in it. */
 static int remove_own(struct dir_swap *s, struct err *e)
 {
-	int dir = open_dir(s->own, "", e), rc;
+	AUTO_FD int dir = open_dir(s->own, "", e);
 
-	if (dir < 0)
+	if (dir < 0 || atomic_dir_empty(dir, e) < 0)
 		return -1;
-	rc = atomic_dir_empty(dir, e);
-	(void)close(dir);
-	if (rc == 0 && rmdir(s->own) < 0)
-		rc = err_sys(e, "cannot remove '%s'", s->own);
-	if (rc == 0)
-		(void)rmdir(s->area);   /* fails if other swaps remain */
-	return rc;
+	if (rmdir(s->own) < 0)
+		return err_sys(e, "cannot remove '%s'", s->own);
+	(void)rmdir(s->area);   /* fails if other swaps remain */
+	return 0;
 }
 
 /* A single rename moves the contents, so a part of them is never left to be
@@ -352,7 +335,8 @@ static int keep_new(const struct dir_swap *s, struct err *e)
 {
 	char id[sizeof(s->id) + sizeof(DIR_SWAP_KEPT)];
 	struct dir_swap kept;
-	int from, to, rc = -1;
+	AUTO_FD int from = -1;
+	AUTO_FD int to = -1;
 
 	(void)snprintf(id, sizeof(id), "%s" DIR_SWAP_KEPT, s->id);
 	if (dir_swap_set(&kept, s->directory, id, e) < 0 ||
@@ -363,13 +347,10 @@ static int keep_new(const struct dir_swap *s, struct err *e)
 	if (from < 0)
 		return -1;
 	to = open_dir(kept.own, "", e);
-	if (to >= 0 && fs_compat_rename_new(from, "new", to, "old", e) == 0 &&
-	    fs_compat_sync_dir(to, "old", e) == 0)
-		rc = fs_compat_sync_dir(from, "new", e);
-	if (to >= 0)
-		(void)close(to);
-	(void)close(from);
-	return rc;
+	if (to < 0 || fs_compat_rename_new(from, "new", to, "old", e) < 0 ||
+	    fs_compat_sync_dir(to, "old", e) < 0)
+		return -1;
+	return fs_compat_sync_dir(from, "new", e);
 }
 
 int dir_swap_drop(struct dir_swap *s, struct err *e)

@@ -6,10 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int visit_entry(const FTSENT *f,
-                       int (*visit)(const struct dir_walk_entry *t, void *arg,
-                             struct err *e),
-                void *arg, struct err *e)
+static int visit_entry(const FTSENT *f, dir_walk_fn visit, void *arg,
+                       struct err *e)
 {
 	const struct dir_walk_entry t = {
 		.path = f->fts_path, .st = f->fts_statp,
@@ -27,12 +25,10 @@ static int visit_entry(const FTSENT *f,
 	                 strerror(f->fts_errno));
 }
 
-static int walk(const char *directory, int options,
-                int (*visit)(const struct dir_walk_entry *t, void *arg,
-                             struct err *e),
+static int walk(const char *directory, int options, dir_walk_fn visit,
                 void *arg, struct err *e)
 {
-	char *name = strdup(directory);
+	AUTO_FREE char *name = strdup(directory);
 	char *directories[] = { name, NULL };
 	FTS *tree = name == NULL ? NULL
 	            : fts_open(directories,
@@ -40,33 +36,24 @@ static int walk(const char *directory, int options,
 	FTSENT *f;
 	int rc = 0;
 
-	if (tree == NULL) {
-		(void)err_sys(e, "cannot read '%s'", directory);
-		free(name);
-		return -1;
-	}
+	if (tree == NULL)
+		return err_sys(e, "cannot read '%s'", directory);
 	while (rc == 0 && (f = fts_read(tree)) != NULL)
 		rc = visit_entry(f, visit, arg, e);
 	/* At the end of the tree, fts_read() sets errno to 0. */
 	if (rc == 0 && errno != 0)
 		rc = err_sys(e, "cannot read all of '%s'", directory);
 	(void)fts_close(tree);
-	free(name);
 	return rc;
 }
 
-int dir_walk(const char *directory,
-             int (*visit)(const struct dir_walk_entry *t, void *arg,
-                          struct err *e),
-             void *arg, struct err *e)
+int dir_walk(const char *directory, dir_walk_fn visit, void *arg, struct err *e)
 {
 	return walk(directory, FTS_XDEV, visit, arg, e);
 }
 
-int dir_walk_all(const char *directory,
-                 int (*visit)(const struct dir_walk_entry *t, void *arg,
-                              struct err *e),
-                 void *arg, struct err *e)
+int dir_walk_all(const char *directory, dir_walk_fn visit, void *arg,
+                 struct err *e)
 {
 	return walk(directory, FTS_COMFOLLOW, visit, arg, e);
 }

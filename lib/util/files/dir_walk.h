@@ -14,17 +14,16 @@ struct dir_walk_entry {
 	bool top;                       /* the root of the traversal */
 };
 
+typedef int (*dir_walk_fn)(const struct dir_walk_entry *t, void *arg,
+                           struct err *e);
+
 /* Call `visit` for each entry until it returns non-zero. A missing directory is
  * treated as empty. */
-int dir_walk(const char *directory,
-             int (*visit)(const struct dir_walk_entry *t, void *arg,
-                          struct err *e),
-             void *arg, struct err *e) MUST_USE;
+int dir_walk(const char *directory, dir_walk_fn visit, void *arg,
+             struct err *e) MUST_USE;
 /* The same, but enter other file systems, and follow `directory` itself if it
  * is a symbolic link. */
-int dir_walk_all(const char *directory,
-                 int (*visit)(const struct dir_walk_entry *t, void *arg,
-                              struct err *e),
-                 void *arg, struct err *e) MUST_USE;
+int dir_walk_all(const char *directory, dir_walk_fn visit, void *arg,
+                 struct err *e) MUST_USE;
 
 #endif

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/files/fd.h"
+
 enum { CHUNK = 64 << 10 };
 
 static int read_all(int fd, const char *path, struct buf *text, struct err *e)
@@ -47,57 +49,49 @@ int file_open(const char *path, int *out_fd, struct err *e)
 	return err_about(e, path);
 }
 
-static int open_regular(const char *path, struct stat *st, struct err *e)
+/* The caller closes `*out_fd`, even on failure. */
+static int open_regular(const char *path, int *out_fd, struct stat *st,
+                        struct err *e)
 {
-	int fd;
-
-	if (file_open(path, &fd, e) < 0)
+	if (file_open(path, out_fd, e) < 0)
 		return -1;
-	if (fstat(fd, st) < 0) {
-		(void)err_sys(e, "cannot read '%s'", path);
-		(void)close(fd);
-		return -1;
-	}
-	if (!S_ISREG(st->st_mode)) {
-		(void)close(fd);
+	if (fstat(*out_fd, st) < 0)
+		return err_sys(e, "cannot read '%s'", path);
+	if (!S_ISREG(st->st_mode))
 		return err_set(e, ERR_USAGE, "'%s' is not a regular file",
 		               path);
-	}
-	return fd;
+	return 0;
 }
 
 int file_read(const char *path, struct buf *text, struct err *e)
 {
 	struct stat st;
-	int fd = open_regular(path, &st, e), rc;
+	AUTO_FD int fd = -1;
 
-	if (fd < 0)
+	if (open_regular(path, &fd, &st, e) < 0)
 		return -1;
-	rc = read_all(fd, path, text, e);
-	(void)close(fd);
-	return rc;
+	return read_all(fd, path, text, e);
 }
 
 int file_read_secret(const char *path, struct buf *text, struct err *e)
 {
 	struct stat st;
-	int fd = open_regular(path, &st, e), rc;
+	AUTO_FD int fd = -1;
 
-	if (fd < 0)
+	if (open_regular(path, &fd, &st, e) < 0)
 		return -1;
 	if ((st.st_mode & 077) != 0) {
-		(void)close(fd);
 		(void)err_set(e, ERR_USAGE, "'%s' is accessible by users other "
 		              "than its owner", path);
 		return err_hint(e, "chmod 600 '%s'", path);
 	}
-	rc = read_all(fd, path, text, e);
-	(void)close(fd);
-	while (rc == 0 && text->len > 0 &&
+	if (read_all(fd, path, text, e) < 0)
+		return -1;
+	while (text->len > 0 &&
 	       (text->data[text->len - 1] == '\n' ||
 	        text->data[text->len - 1] == '\r'))
 		text->data[--text->len] = '\0';
-	return rc;
+	return 0;
 }
 
 ssize_t file_read_at(int fd, void *out, size_t len, uint64_t at)

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/base/clock.h"
+#include "util/files/fd.h"
 #include "util/files/fs_compat.h"
 
 enum { TEXT = 64 };                     /* "<pid> <time>\n" */
@@ -148,14 +149,10 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
 
 bool lock_is_held(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	bool held;
+	AUTO_FD int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
-	if (fd < 0)
-		return false;
-	held = flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
-	(void)close(fd);
-	return held;
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 &&
+	       errno == EWOULDBLOCK;
 }
 
 void lock_drop(struct lock *l)
@@ -171,9 +168,6 @@ void lock_drop(struct lock *l)
 
 void lock_forget(struct lock *l)
 {
-	if (l->directory >= 0)
-		(void)close(l->directory);
-	if (l->fd >= 0)
-		(void)close(l->fd);
-	*l = (struct lock)LOCK_INIT;
+	fd_close(&l->directory);
+	fd_close(&l->fd);
 }

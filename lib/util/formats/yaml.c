@@ -97,23 +97,17 @@ static int parse(struct yaml **out, const char *name, const char *text,
 int yaml_parse_loose(struct yaml **out, const char *name, const char *text,
                      size_t len, const struct yaml_notes *notes, struct err *e)
 {
-	struct buf utf8 = BUF_INIT(BUF_MAX_CONFIG);
-	int rc;
+	AUTO(file_wipe) struct buf utf8 = BUF_INIT(BUF_MAX_CONFIG);
 
 	if (len > BUF_MAX_CONFIG)
 		return err_set(e, ERR_USAGE, "'%.200s' is larger than %d bytes",
 		               name, BUF_MAX_CONFIG);
-	if (!utf8_is_utf16(text, len))
-		return parse(out, name, text, len, notes, e);
 	/* Pass invalid UTF-16 on unchanged, so that the error has a
 	 * position. */
-	if (utf8_from_utf16(text, len, &utf8))
-		rc = parse(out, name, utf8.len > 0 ? utf8.data : "", utf8.len,
-		           notes, e);
-	else
-		rc = parse(out, name, text, len, notes, e);
-	file_wipe(&utf8);
-	return rc;
+	if (!utf8_is_utf16(text, len) || !utf8_from_utf16(text, len, &utf8))
+		return parse(out, name, text, len, notes, e);
+	return parse(out, name, utf8.len > 0 ? utf8.data : "", utf8.len, notes,
+	             e);
 }
 
 int yaml_parse(struct yaml **out, const char *name, const char *text,
@@ -162,6 +156,13 @@ const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key)
 		if (strcmp(n->key, key) == 0)
 			return n;
 	return NULL;
+}
+
+const char *yaml_text(const struct yaml_node *map, const char *key)
+{
+	const struct yaml_node *n = yaml_get(map, key);
+
+	return n == NULL || n->kind != YAML_SCALAR ? "" : n->text;
 }
 
 const struct yaml_node *yaml_first(const struct yaml_node *map,

@@ -33,7 +33,7 @@ int yaml_parse(struct yaml **out, const char *name, const char *text,
                size_t len, struct err *e) MUST_USE;
 
 /* Receives warnings about constructs that may surprise the file's author.
- * `tell` may be NULL. */
+ * `report` may be NULL. */
 struct yaml_notes {
 	void (*report)(void *arg, unsigned line, unsigned column,
 	               const char *text);
@@ -50,10 +50,18 @@ int yaml_parse_loose(struct yaml **out, const char *name, const char *text,
                      struct err *e) MUST_USE;
 
 void yaml_free(struct yaml *c);
+/* Free a document at the end of its scope; see AUTO(). */
+#define AUTO_YAML AUTO(yaml_free_at)
+static inline void yaml_free_at(struct yaml **c)
+{
+	yaml_free(*c);
+}
 /* An empty file has an empty map as its root. */
 const struct yaml_node *yaml_root(const struct yaml *c);
 /* Return the child with that key, or NULL. */
 const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key);
+/* Return the text of the scalar with that key, or "" if there is none. */
+const char *yaml_text(const struct yaml_node *map, const char *key);
 /* Return the first item of the list or map with that key, or NULL. */
 const struct yaml_node *yaml_first(const struct yaml_node *map,
                                    const char *key);

@@ -66,26 +66,11 @@ int memtar_pull(void *arg, const void **out_data, size_t *out_len,
 	return 0;
 }
 
-static int read_file(struct tarball_in *t, struct buf *out, struct err *e)
-{
-	const void *data;
-	size_t len;
-
-	while (tarball_in_read(t, &data, &len, e) == 0) {
-		if (len == 0)
-			return 0;
-		buf_append(out, data, len);
-		if (buf_check(out, e) < 0)
-			break;
-	}
-	return -1;
-}
-
 int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
                 struct err *e)
 {
 	struct memtar_block rest = { tar, len };
-	struct tarball_in *t = NULL;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry entry;
 	const char *target;
 	bool found;
@@ -94,16 +79,14 @@ int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
 	while (rc == 0 &&
 	       (rc = tarball_in_next_any(t, &entry, &target, &found, e)) == 0 &&
 	       found) {
-		struct buf text = BUF_INIT(len);
+		AUTO(file_wipe) struct buf text = BUF_INIT(len);
 
 		if (target != NULL)
 			rc = buf_collect(&text, target, strlen(target), e);
 		else if (S_ISREG(entry.mode))
-			rc = read_file(t, &text, e);
+			rc = tarball_in_copy(t, buf_collect, &text, e);
 		if (rc == 0)
 			rc = take(arg, &entry, &text, e);
-		file_wipe(&text);
 	}
-	tarball_in_free(t);
 	return rc;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/pack/tarball.h"
 
 static int open_next(struct tar_from_files *t, struct err *e)
@@ -15,8 +16,7 @@ static int open_next(struct tar_from_files *t, struct err *e)
 	struct tar_entry p = { .mode = t->mode };
 	struct stat st;
 
-	if (t->fd >= 0)
-		(void)close(t->fd);
+	fd_close(&t->fd);
 	t->fd = open(*t->paths, O_RDONLY | O_CLOEXEC);
 	if (t->fd < 0 || fstat(t->fd, &st) < 0)
 		return err_sys(e, "cannot open '%s'", *t->paths);
@@ -80,8 +80,6 @@ int tar_from_files_read(void *arg, void *to, size_t cap, size_t *out_len,
 
 void tar_from_files_close(struct tar_from_files *t)
 {
-	if (t->fd >= 0)
-		(void)close(t->fd);
-	t->fd = -1;
+	fd_close(&t->fd);
 	buf_close(&t->head);
 }

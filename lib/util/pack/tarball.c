@@ -520,6 +520,19 @@ int tarball_in_read(struct tarball_in *t, const void **out_data,
 	return 0;
 }
 
+int tarball_in_copy(struct tarball_in *t, tarball_put put, void *to,
+                    struct err *e)
+{
+	const void *data = NULL;
+	size_t len = 0;
+	int rc = 0;
+
+	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
+	       len > 0)
+		rc = put(to, data, len, e);
+	return rc;
+}
+
 void tarball_in_free(struct tarball_in *t)
 {
 	if (t == NULL)
@@ -532,17 +545,11 @@ void tarball_in_free(struct tarball_in *t)
 int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
                      bool *found, struct err *e)
 {
-	struct tarball_in *t = NULL;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry entry;
-	const void *data = NULL;
-	size_t len = 0;
-	int rc = tarball_in_stream(&t, pull, from, e);
 
-	if (rc == 0)
-		rc = tarball_in_next(t, &entry, found, e);
-	while (rc == 0 && *found &&
-	       (rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
-		rc = put(to, data, len, e);
-	tarball_in_free(t);
-	return rc;
+	if (tarball_in_stream(&t, pull, from, e) < 0 ||
+	    tarball_in_next(t, &entry, found, e) < 0)
+		return -1;
+	return *found ? tarball_in_copy(t, put, to, e) : 0;
 }

@@ -77,7 +77,16 @@ void tarball_in_allow_holes(struct tarball_in *t, uint64_t max_bytes);
  * length of 0 at its end. */
 int tarball_in_read(struct tarball_in *t, const void **out_data,
                     size_t *out_len, struct err *e) MUST_USE;
+/* Pass the rest of the current member to `put`. */
+int tarball_in_copy(struct tarball_in *t, tarball_put put, void *to,
+                    struct err *e) MUST_USE;
 void tarball_in_free(struct tarball_in *t);
+/* Free a reader at the end of its scope; see AUTO(). */
+#define AUTO_TARBALL AUTO(tarball_in_free_at)
+static inline void tarball_in_free_at(struct tarball_in **t)
+{
+	tarball_in_free(*t);
+}
 
 /* Pass the content of the first regular file of a plain tar stream to `put`.
  * *found is false if there is none. */
