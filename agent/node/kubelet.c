@@ -53,8 +53,8 @@ bool kubelet_runs(void)
  * runtime endpoint in config.yaml instead. */
 static int read_flags(struct strvec *out, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct yaml *settings = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_YAML struct yaml *settings = NULL;
 	const char *at = NULL, *word;
 	size_t len;
 	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
@@ -73,8 +73,6 @@ static int read_flags(struct strvec *out, struct err *e)
 		strvec_add(out, RUNTIME "%s", word[0] != '\0' ? word
 		           : KUBEADM_CONTAINERD);
 	}
-	yaml_free(settings);
-	buf_close(&text);
 	return rc;
 }
 
@@ -82,7 +80,8 @@ static int read_flags(struct strvec *out, struct err *e)
  * kubespray does not read them.  `out` is "" if the unit names no runtime. */
 static int read_unit_runtime(char out[KUBELET_RUNTIME], struct err *e)
 {
-	struct launch unit = LAUNCH_INIT, settings = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch unit = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch settings = LAUNCH_INIT;
 	char path[PATH_MAX];
 	int rc = launch_read_unit(&unit, "/", "kubelet", path, e);
 	const char *named = launch_flag(&unit, "container-runtime-endpoint");
@@ -93,13 +92,9 @@ static int read_unit_runtime(char out[KUBELET_RUNTIME], struct err *e)
 		named = launch_flag(&settings, "containerRuntimeEndpoint");
 	}
 	(void)snprintf(out, KUBELET_RUNTIME, "%s", named != NULL ? named : "");
-	if (rc >= 0)
-		rc = launch_check(&unit, e);
-	if (rc >= 0)
-		rc = launch_check(&settings, e);
-	launch_clear(&settings);
-	launch_clear(&unit);
-	return rc;
+	if (rc < 0 || launch_check(&unit, e) < 0)
+		return -1;
+	return launch_check(&settings, e);
 }
 
 static const char *installed_runtime(void)
@@ -112,13 +107,12 @@ static const char *installed_runtime(void)
 
 static int read_kubeadm_runtime(char out[KUBELET_RUNTIME], struct err *e)
 {
-	struct strvec flags = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
 	int rc = read_flags(&flags, e);
 	const char *named = strvec_get(&flags, "--container-runtime-endpoint");
 
 	(void)snprintf(out, KUBELET_RUNTIME, "%s",
 	               named != NULL ? named : installed_runtime());
-	strvec_clear(&flags);
 	return rc;
 }
 
@@ -133,7 +127,7 @@ int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e)
 static void describe_digest(struct jsonout *o)
 {
 	static const char start[] = "# " DESIRED_DIGEST "=";
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 	size_t n = strlen(start);
 
@@ -143,12 +137,11 @@ static void describe_digest(struct jsonout *o)
 		jsonout_text(o, DESIRED_DIGEST, text.data + n,
 		             strcspn(text.data + n, "\n"));
 	jsonout_end(o);
-	buf_close(&text);
 }
 
 void kubelet_describe(struct jsonout *o)
 {
-	struct strvec flags = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
 
 	if (!kubelet_is_configured())
 		return;
@@ -160,7 +153,6 @@ void kubelet_describe(struct jsonout *o)
 	json_strvec_put(o, "args", &flags);
 	describe_digest(o);
 	jsonout_end(o);
-	strvec_clear(&flags);
 }
 
 void kubelet_log(struct buf *out)
@@ -176,7 +168,7 @@ void kubelet_log(struct buf *out)
 
 int kubelet_why(struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)e;
 	if (kubelet_runs())
@@ -184,7 +176,6 @@ int kubelet_why(struct err *e)
 	kubelet_log(&output);
 	(void)printf(KUBEADM_NO_KUBELET "%s",
 	             output.data == NULL ? "" : output.data);
-	buf_close(&output);
 	return 0;
 }
 
@@ -221,8 +212,8 @@ static int start_runtime(struct err *e)
 int kubelet_drop_removed_flag(struct err *e)
 {
 	static const char *const argv[] = { "kubelet", "--version", NULL };
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
 	bool had = rc == 0 && kubelet_flags_drop_pause_image(&text);
 
@@ -230,8 +221,6 @@ int kubelet_drop_removed_flag(struct err *e)
 		rc = host_ns_call(argv, &output, e);
 	if (had && rc == 0 && kubelet_flags_rejects_pause_image(output.data))
 		rc = atomic_file_save(FLAGS, &text, 0600, true, e);
-	buf_close(&output);
-	buf_close(&text);
 	return rc;
 }
 

@@ -117,7 +117,7 @@ static void check_manifest(struct jsonout *o, const char *path,
 	const struct yaml_notes quiet = { .report = NULL };
 	const struct yaml_node *spec, *meta, *c = NULL;
 	struct err ignored = ERR_INIT;
-	struct yaml *pod = NULL;
+	AUTO_YAML struct yaml *pod = NULL;
 
 	if (yaml_read_loose(&pod, path, &quiet, &ignored) < 0)
 		return;
@@ -136,7 +136,6 @@ static void check_manifest(struct jsonout *o, const char *path,
 			       "manifest, which the kubelet also reads", path);
 		strvec_add(seen, "%s", name);
 	}
-	yaml_free(pod);
 }
 
 int node_health_run(int argc, char **argv, struct err *e)

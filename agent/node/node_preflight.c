@@ -20,6 +20,7 @@
 #include "db/etcd/disk_space.h"
 #include "util/base/clock.h"
 #include "util/base/units.h"
+#include "util/files/fd.h"
 
 /* ---- programs ---- */
 
@@ -184,7 +185,8 @@ static int check_port(const char *address, const char *port, struct err *e)
 	};
 	struct addrinfo *a;
 	const int on = 1;
-	int fd, rc = 0;
+	AUTO_FD int fd = -1;
+	int rc = 0;
 
 	if (getaddrinfo(address, port, &hints, &a) != 0)
 		return err_set(e, ERR_REFUSED, "invalid port '%s'", port);
@@ -196,8 +198,6 @@ static int check_port(const char *address, const char *port, struct err *e)
 		             address);
 		e->kind = ERR_REFUSED;
 	}
-	if (fd >= 0)
-		(void)close(fd);
 	freeaddrinfo(a);
 	return rc;
 }

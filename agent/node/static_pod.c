@@ -61,36 +61,23 @@ static int find_running(struct cri *c, const char *name, bool *out,
 	return 0;
 }
 
-/* An error is not passed on: a host whose runtime is down must still be
- * inspected so that it can be repaired. */
-static bool is_known_to_run(const char *name)
-{
-	struct err why = ERR_INIT;
-	struct cri c = CRI_INIT;
-	bool running = false;
-
-	if (open_runtime(&c, &why) == 0)
-		(void)find_running(&c, name, &running, &why);
-	cri_close(&c);
-	return running;
-}
-
 int static_pod_describe(const char *name, struct jsonout *o, struct err *e)
 {
 	const struct paths p = paths_of(name);
 	bool live = host_ns_has(p.live);
-	struct yaml *manifest = NULL;
-	int rc;
+	AUTO_YAML struct yaml *manifest = NULL;
+	bool running = false;
 
 	if (!live && !host_ns_has(p.stopped))
 		return 0;
-	rc = yaml_read_loose(&manifest, live ? p.live : p.stopped,
-	                     &(struct yaml_notes){ .report = NULL }, e);
-	if (rc == 0)
-		observed_pod_put(o, name, yaml_root(manifest),
-		                 live && is_known_to_run(name));
-	yaml_free(manifest);
-	return rc;
+	if (yaml_read_loose(&manifest, live ? p.live : p.stopped,
+	                    &(struct yaml_notes){ .report = NULL }, e) < 0)
+		return -1;
+	/* An error is not passed on: a host whose runtime is down must still be
+	 * inspected so that it can be repaired. */
+	(void)!static_pod_runs(name, &running, &(struct err)ERR_INIT);
+	observed_pod_put(o, name, yaml_root(manifest), running);
+	return 0;
 }
 
 /* containerd prefixes each line with a timestamp, the stream and a tag. */
@@ -131,8 +118,8 @@ static bool is_newer_than_manifest(const struct cri_container *c,
 int static_pod_why(const char *name, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
-	struct cri c = CRI_INIT;
-	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(cri_close) struct cri c = CRI_INIT;
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct cri_end end;
 	int rc = open_runtime(&c, e) < 0 ? -1 : cri_static(&c, name, &all, e);
 
@@ -146,8 +133,6 @@ int static_pod_why(const char *name, struct err *e)
 	} else if (rc == 0) {
 		rc = kubelet_why(e);
 	}
-	buf_close(&log);
-	cri_close(&c);
 	return rc;
 }
 
@@ -186,15 +171,12 @@ static bool is_torn_down(struct cri *c, const char *name)
 {
 	struct cri_containers all = { .count = 0 };
 	struct err ignored = ERR_INIT;
-	struct strvec pods = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec pods = STRVEC_INIT;
 	int rc = cri_static(c, name, &all, &ignored);
-	bool over;
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		rc = cri_pods(c, all.list[i].pod, &pods, &ignored);
-	over = rc == 0 && pods.count == 0;
-	strvec_clear(&pods);
-	return over;
+	return rc == 0 && pods.count == 0;
 }
 
 /* Wait for the kubelet to stop the pod instead of signalling it ourselves: a
@@ -225,15 +207,13 @@ static int stop_by_kubelet(struct cri *c, const char *name, unsigned grace_s,
 int static_pod_halt(const char *name, unsigned grace_s,
                     int (*start_kubelet)(struct err *e), struct err *e)
 {
-	struct cri c = CRI_INIT;
-	int rc = open_runtime(&c, e);
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
-	if (rc == 0 && kubelet_runs())
-		rc = stop_by_kubelet(&c, name, grace_s, start_kubelet, e);
-	else if (rc == 0)
-		rc = stop_all(&c, name, grace_s, true, e);
-	cri_close(&c);
-	return rc;
+	if (open_runtime(&c, e) < 0)
+		return -1;
+	if (kubelet_runs())
+		return stop_by_kubelet(&c, name, grace_s, start_kubelet, e);
+	return stop_all(&c, name, grace_s, true, e);
 }
 
 /* A stopped manifest that this replaces is older than the live one. */
@@ -341,24 +321,21 @@ bool static_pod_has_manifest(const char *name, const struct buf *text)
 
 int static_pod_runs(const char *name, bool *out, struct err *e)
 {
-	struct cri c = CRI_INIT;
-	int rc;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
 	*out = false;
 	if (!host_ns_has(paths_of(name).live))
 		return 0;
-	rc = open_runtime(&c, e);
-	if (rc == 0)
-		rc = find_running(&c, name, out, e);
-	cri_close(&c);
-	return rc;
+	if (open_runtime(&c, e) < 0)
+		return -1;
+	return find_running(&c, name, out, e);
 }
 
 int static_pod_inspect(const char *name, struct static_pod_state *is,
                        struct buf *out, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
-	struct cri c = CRI_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	struct cri_end end;
 	struct stat st;
 	int rc = open_runtime(&c, e);
@@ -368,17 +345,16 @@ int static_pod_inspect(const char *name, struct static_pod_state *is,
 	*is = (struct static_pod_state){
 		.runs = all.list[0].runs, .ended = all.list[0].ended,
 	};
-	if (rc == 0 && all.count > 0)
-		rc = cri_end(&c, all.list[0].id, &end, e);
-	if (rc == 0 && all.count > 0) {
-		if (end.why[0] != '\0')
-			buf_printf(out, "%s\n", end.why);
-		read_log(end.log, out);
-		is->is_logging = stat(end.log, &st) == 0 &&
-			st.st_mtime + QUIET_S > clock_wall_ns() / CLOCK_NS;
-	}
-	cri_close(&c);
-	return rc;
+	if (rc < 0 || all.count == 0)
+		return rc;
+	if (cri_end(&c, all.list[0].id, &end, e) < 0)
+		return -1;
+	if (end.why[0] != '\0')
+		buf_printf(out, "%s\n", end.why);
+	read_log(end.log, out);
+	is->is_logging = stat(end.log, &st) == 0 &&
+	                 st.st_mtime + QUIET_S > clock_wall_ns() / CLOCK_NS;
+	return 0;
 }
 
 /* The manifest is generated from the service's definition. */
@@ -417,7 +393,7 @@ static int await_start(const char *name, bool restart, struct err *e)
 	struct wait w = wait_begin(WAIT_COMPONENT);
 	struct cri_containers all = { .count = 0 };
 	int64_t since_ns = clock_wall_ns();
-	struct cri c = CRI_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	int rc = open_runtime(&c, e);
 
 	if (rc == 0 && restart)
@@ -430,7 +406,6 @@ static int await_start(const char *name, bool restart, struct err *e)
 			rc = err_hint(e, "run 'journalctl -u kubelet' on the "
 			              "host");
 		}
-	cri_close(&c);
 	return rc;
 }
 

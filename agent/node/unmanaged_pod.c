@@ -51,13 +51,11 @@ bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX])
 /* An unreadable file counts as the user's, so it is never removed. */
 static bool is_temporary(const char *path)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err ignored = ERR_INIT;
-	bool is = file_read(path, &text, &ignored) == 0 && text.len > 0 &&
-	          str_has_prefix(text.data, TEMPORARY);
 
-	file_wipe(&text);
-	return is;
+	return file_read(path, &text, &ignored) == 0 && text.len > 0 &&
+	       str_has_prefix(text.data, TEMPORARY);
 }
 
 static int check_one_copy(const struct paths *p, struct err *e)
@@ -75,21 +73,18 @@ static int check_file(const char *path, struct err *e)
 {
 	const struct yaml_notes quiet = { .report = NULL };
 	struct err ignored = ERR_INIT;
-	struct yaml *manifest = NULL;
+	AUTO_YAML struct yaml *manifest = NULL;
 	const char *name;
-	int rc = 0;
 
 	if (yaml_read_loose(&manifest, path, &quiet, &ignored) < 0)
 		return 0;
 	name = node_inspect_stray_pod(manifest, strrchr(path, '/') + 1);
-	if (name != NULL) {
-		(void)err_set(e, ERR_REFUSED, "'%.200s' defines %s, so the "
-		              "kubelet would keep running it without %s.yaml",
-		              path, name, name);
-		rc = err_hint(e, "move that file out of the directory");
-	}
-	yaml_free(manifest);
-	return rc;
+	if (name == NULL)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%.200s' defines %s, so the kubelet "
+	              "would keep running it without %s.yaml", path, name,
+	              name);
+	return err_hint(e, "move that file out of the directory");
 }
 
 int unmanaged_pod_check_unique(struct err *e)
@@ -221,12 +216,11 @@ int unmanaged_pod_join(const char *members, struct err *e)
 {
 	const struct yaml_notes quiet = { .report = NULL };
 	const struct paths p = paths_of("etcd");
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct join j = { .members = members };
-	struct yaml *manifest = NULL;
+	AUTO_YAML struct yaml *manifest = NULL;
 	char path[PATH_MAX];
-	int rc = 0;
 
 	if (!unmanaged_pod_manifest("etcd", path) ||
 	    (members != NULL && (!host_ns_has(p.stopped) ||
@@ -236,18 +230,15 @@ int unmanaged_pod_join(const char *members, struct err *e)
 		return -1;
 	j.words = find_words(manifest);
 	if (j.words == NULL)
-		rc = err_set(e, ERR_REFUSED, "'%.200s' starts etcd through a "
-		             "script or with --config-file, so Lifeboat cannot "
-		             "add the flags for joining", path);
-	if (rc == 0 && members != NULL) {
-		buf_puts(&text, TEMPORARY);
-		put_node(&o, yaml_root(manifest), &j);
-		if (buf_check(&text, e) < 0 ||
-		    atomic_file_save(p.live, &text, 0600, true, e) < 0 ||
-		    unmanaged_pod_start_kubelet(e) < 0)
-			rc = -1;
-	}
-	file_wipe(&text);
-	yaml_free(manifest);
-	return rc;
+		return err_set(e, ERR_REFUSED, "'%.200s' starts etcd through a "
+		               "script or with --config-file, so Lifeboat "
+		               "cannot add the flags for joining", path);
+	if (members == NULL)
+		return 0;
+	buf_puts(&text, TEMPORARY);
+	put_node(&o, yaml_root(manifest), &j);
+	if (buf_check(&text, e) < 0 ||
+	    atomic_file_save(p.live, &text, 0600, true, e) < 0)
+		return -1;
+	return unmanaged_pod_start_kubelet(e);
 }

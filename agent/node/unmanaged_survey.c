@@ -19,6 +19,7 @@
 #include "db/raft/raft_roles.h"
 #include "util/base/base64.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 /* ---- certificates and keys ---- */
@@ -27,27 +28,25 @@
 static int put_file(struct jsonout *o, const char *key, const char *path,
                     bool base64, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT), pem = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
+	const struct buf *out = base64 ? &pem : &text;
 	unsigned char *room;
-	int rc = path[0] == '\0' ? 0 : file_read(path, &text, e);
 
-	if (rc == 0 && path[0] != '\0' && text.len == 0)
-		rc = err_set(e, ERR_REFUSED, "'%.200s' is empty", path);
-	if (rc == 0 && text.len > 0 && !base64)
-		jsonout_text(o, key, text.data, text.len);
-	if (rc == 0 && text.len > 0 && base64) {
-		room = buf_reserve(&pem, text.len);
-		if (room != NULL &&
-		    base64_decode(text.data, strcspn(text.data, "="), room,
-		                  text.len, &pem.len))
-			jsonout_text(o, key, pem.data, pem.len);
-		else
-			rc = err_set(e, ERR_CORRUPT, "cannot decode the base64 "
-			             "data for '%s'", key);
-	}
-	file_wipe(&text);
-	file_wipe(&pem);
-	return rc;
+	if (path[0] == '\0')
+		return 0;
+	if (file_read(path, &text, e) < 0)
+		return -1;
+	if (text.len == 0)
+		return err_set(e, ERR_REFUSED, "'%.200s' is empty", path);
+	if (base64 &&
+	    ((room = buf_reserve(&pem, text.len)) == NULL ||
+	     !base64_decode(text.data, strcspn(text.data, "="), room, text.len,
+	                    &pem.len)))
+		return err_set(e, ERR_CORRUPT,
+		               "cannot decode the base64 data for '%s'", key);
+	jsonout_text(o, key, out->data, out->len);
+	return 0;
 }
 
 static int put_pem(struct jsonout *o, const char *key,
@@ -106,7 +105,7 @@ static int put_certificates(struct jsonout *o, const struct distro_etcd *etcd,
 		KUBEADM_DIR "admin.conf", KUBEADM_DIR "controller-manager.conf",
 		KUBEADM_DIR "scheduler.conf", NULL,
 	};
-	struct strvec paths = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 	char path[PATH_MAX];
 	int rc;
 
@@ -128,7 +127,6 @@ static int put_certificates(struct jsonout *o, const struct distro_etcd *etcd,
 	     kubeconfigs[i] != NULL; i++)
 		rc = put_kubeconfig_cert(o, kubeconfigs[i], e);
 	jsonout_end(o);
-	strvec_clear(&paths);
 	return rc;
 }
 
@@ -153,12 +151,12 @@ bool unmanaged_survey_forces_new_cluster(const struct launch *l)
 /* Damaged data is what a restore repairs, so it is only reported. */
 static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 {
-	struct buf members = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf members = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(raft_roles_close) struct raft_roles roles = { .file.len = 0 };
-	struct raft_log log = RAFT_LOG_INIT;
+	AUTO(raft_log_close) struct raft_log log = RAFT_LOG_INIT;
 	struct err why = ERR_INIT;
 	char path[PATH_MAX];
-	int fd = -1;
+	AUTO_FD int fd = -1;
 
 	unmanaged_etcd_database(etcd, path);
 	if (file_open(path, &fd, &why) == 0 &&
@@ -166,9 +164,6 @@ static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 		jsonout_str(o, "members", members.data);
 	else if (why.kind != ERR_MISSING)
 		jsonout_str(o, "membersError", ERR_TEXT(&why));
-	if (fd >= 0)
-		(void)close(fd);
-	buf_close(&members);
 	/* Without the ID, the member lists identify the cluster. */
 	unmanaged_etcd_wal(etcd, path);
 	(void)!raft_log_read(&log, path, ".wal", &why);
@@ -176,7 +171,6 @@ static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 	(void)snprintf(path, sizeof(path), "%.3000s/member/snap", etcd->data);
 	if (raft_roles_read(&roles, path, &why) == 0)
 		jsonout_u64(o, "voters", raft_roles_count(&roles, &log));
-	raft_log_close(&log);
 }
 
 static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
@@ -184,7 +178,6 @@ static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
 {
 	const struct distro_etcd *found = &etcd->found;
 	const struct launch *l = &etcd->launch;
-	int rc = 0;
 
 	jsonout_object(o, "etcd");
 	jsonout_str(o, "source", found->source);
@@ -200,9 +193,9 @@ static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	if (put_file(o, "ca", found->cacert, false, e) < 0 ||
 	    put_file(o, "cert", found->cert, false, e) < 0 ||
 	    put_file(o, "key", found->key, false, e) < 0)
-		rc = -1;
+		return -1;
 	jsonout_end(o);
-	return rc;
+	return 0;
 }
 
 /* ---- Kubernetes ---- */
@@ -226,7 +219,7 @@ static void put_encryption(struct jsonout *o, const struct launch *api)
 		jsonout_str(o, "encryptionError", ERR_TEXT(&why));
 }
 
-static void put_api(struct jsonout *o, const struct launch *api)
+static int put_api(struct jsonout *o, const struct launch *api, struct err *e)
 {
 	jsonout_object(o, "api");
 	jsonout_str(o, "bindAddress", launch_flag(api, "bind-address"));
@@ -235,6 +228,7 @@ static void put_api(struct jsonout *o, const struct launch *api)
 	jsonout_str(o, "etcdServers", launch_flag(api, "etcd-servers"));
 	put_encryption(o, api);
 	jsonout_end(o);
+	return put_admin(o, e);
 }
 
 bool unmanaged_survey_has_kubelet(void)
@@ -255,7 +249,7 @@ bool unmanaged_survey_has_stopped(void)
 int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
                             struct err *e)
 {
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	int found = launch_read_unit(&l, "/", "lifeboat-snapshotd", program, e);
 	const char *named = launch_flag(&l, "config");
 
@@ -265,7 +259,6 @@ int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
 		(void)snprintf(program, PATH_MAX, "%s", l.args.list[0]);
 	(void)snprintf(config, PATH_MAX, "%s",
 	               named != NULL ? named : LOCATION_CONFIG);
-	launch_clear(&l);
 	return found;
 }
 
@@ -273,21 +266,17 @@ int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e)
 {
 	char program[PATH_MAX], config[PATH_MAX];
 	const char *dir = LOCATION_DIR;
-	struct yaml *settings = NULL;
-	int rc = 0;
+	AUTO_YAML struct yaml *settings = NULL;
 
 	if (unmanaged_survey_daemon(program, config, e) < 0 ||
 	    (host_ns_has(config) && yaml_read(&settings, config, e) < 0))
 		return -1;
 	if (settings != NULL)
 		dir = config_text_in(yaml_root(settings), "dir", dir);
-	if (realpath(dir, out) == NULL) {
-		out[0] = '\0';
-		if (errno != ENOENT)
-			rc = err_sys(e, "cannot resolve '%s'", dir);
-	}
-	yaml_free(settings);
-	return rc;
+	if (realpath(dir, out) != NULL)
+		return 0;
+	out[0] = '\0';
+	return errno == ENOENT ? 0 : err_sys(e, "cannot resolve '%s'", dir);
 }
 
 static int put_daemon(struct jsonout *o, struct err *e)
@@ -303,33 +292,26 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
                          struct err *e)
 {
 	static const char ca[] = KUBEADM_PKI "ca.crt";
-	struct launch api = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
 	char path[PATH_MAX], name[256] = "";
-	int rc = unmanaged_pod_check_unique(e);
 
-	if (rc == 0 && unmanaged_pod_manifest("kube-apiserver", path))
-		rc = launch_read_pod(&api, "/", path, "kube-apiserver", e) < 0
-		     ? -1 : launch_check(&api, e);
+	if (unmanaged_pod_check_unique(e) < 0)
+		return -1;
+	if (unmanaged_pod_manifest("kube-apiserver", path) &&
+	    (launch_read_pod(&api, "/", path, "kube-apiserver", e) < 0 ||
+	     launch_check(&api, e) < 0))
+		return -1;
 	(void)gethostname(name, sizeof(name) - 1);
 	jsonout_object(o, NULL);
 	jsonout_str(o, "hostname", name);
 	jsonout_bool(o, "kubelet", unmanaged_survey_has_kubelet());
 	jsonout_bool(o, "stopped", unmanaged_survey_has_stopped());
-	if (rc == 0 && etcd->exists)
-		rc = put_etcd(o, etcd, e);
-	if (rc == 0 && api.args.count > 0) {
-		put_api(o, &api);
-		rc = put_admin(o, e);
-	}
-	if (rc == 0 && host_ns_has(ca))
-		rc = put_file(o, "clusterCa", ca, false, e);
-	if (rc == 0)
-		rc = put_certificates(o, &etcd->found, &api, e);
-	if (rc == 0)
-		rc = put_daemon(o, e);
-	if (rc == 0)
-		rc = node_facts_put_record(o, e);
+	if ((etcd->exists && put_etcd(o, etcd, e) < 0) ||
+	    (api.args.count > 0 && put_api(o, &api, e) < 0) ||
+	    (host_ns_has(ca) && put_file(o, "clusterCa", ca, false, e) < 0) ||
+	    put_certificates(o, &etcd->found, &api, e) < 0 ||
+	    put_daemon(o, e) < 0 || node_facts_put_record(o, e) < 0)
+		return -1;
 	jsonout_end(o);
-	launch_clear(&api);
-	return rc;
+	return 0;
 }

@@ -8,6 +8,7 @@
 #include "agent/system/systemd.h"
 #include "db/distro/launch_read.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 #define UNIT "etcd.service"
@@ -33,13 +34,12 @@ static int write_drop_in(const struct buf *text, struct err *e)
 
 int unmanaged_unit_stop(struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&text, HEADER "[Unit]\nConditionPathExists=!" DROP_IN "\n");
-	rc = write_drop_in(&text, e);
-	buf_close(&text);
-	return rc < 0 ? -1 : SYSTEMCTL(e, "stop", UNIT);
+	if (write_drop_in(&text, e) < 0)
+		return -1;
+	return SYSTEMCTL(e, "stop", UNIT);
 }
 
 static int start(struct err *e)
@@ -69,18 +69,15 @@ static bool takes_flags(const struct launch *l)
 {
 	struct err ignored = ERR_INIT;  /* the caller refuses such a program */
 	char magic[4] = "";
-	bool is_elf;
-	int fd;
+	AUTO_FD int fd = -1;
 
 	if (l->commands.count != 1 || l->args.count == 0 ||
 	    strcmp(basename(l->args.list[0]), "etcd") != 0 ||
 	    launch_setting(l, "config-file")[0] != '\0' ||
 	    file_open(l->args.list[0], &fd, &ignored) < 0)
 		return false;
-	is_elf = file_read_at(fd, magic, 4, 0) == 4 &&
-	         memcmp(magic, "\177ELF", 4) == 0;
-	(void)close(fd);
-	return is_elf;
+	return file_read_at(fd, magic, 4, 0) == 4 &&
+	       memcmp(magic, "\177ELF", 4) == 0;
 }
 
 static void print_join(const char *command, const char *members,
@@ -101,30 +98,28 @@ static void print_join(const char *command, const char *members,
 
 int unmanaged_unit_join(const char *members, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct launch l = LAUNCH_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	char path[PATH_MAX];
-	int rc = launch_read_unit(&l, "/", "etcd", path, e) < 0 ? -1
-	         : launch_check(&l, e);
 
-	if (rc == 0 && !takes_flags(&l))
-		rc = err_set(e, ERR_REFUSED, UNIT " starts etcd through a "
-		             "script or with --config-file, so Lifeboat cannot "
-		             "add the flags for joining");
-	if (rc == 0 && members != NULL) {
-		print_join(l.commands.list[0], members, &text);
-		rc = write_drop_in(&text, e) < 0 ? -1 : start(e);
-	}
-	buf_close(&text);
-	launch_clear(&l);
-	return rc;
+	if (launch_read_unit(&l, "/", "etcd", path, e) < 0 ||
+	    launch_check(&l, e) < 0)
+		return -1;
+	if (!takes_flags(&l))
+		return err_set(e, ERR_REFUSED, UNIT " starts etcd through a "
+		               "script or with --config-file, so Lifeboat "
+		               "cannot add the flags for joining");
+	if (members == NULL)
+		return 0;
+	print_join(l.commands.list[0], members, &text);
+	return write_drop_in(&text, e) < 0 ? -1 : start(e);
 }
 
 /* ---- status ---- */
 
 int unmanaged_unit_why(struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = HOST_NS_CALL(&text, e, "systemctl", "show",
 	                      "--property=SubState", UNIT);
 
@@ -136,6 +131,5 @@ int unmanaged_unit_why(struct err *e)
 		                  "--lines=50", "--output=cat");
 		(void)printf("%s", text.data);
 	}
-	buf_close(&text);
 	return rc;
 }

@@ -173,8 +173,7 @@ static int restart_admin_pod(const char *path, struct err *e)
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	const struct yaml_notes quiet = { .report = NULL };
 	const struct yaml_node *root;
-	struct yaml *pod = NULL;
-	int rc = 0;
+	AUTO_YAML struct yaml *pod = NULL;
 
 	if (file_read(path, &text, e) < 0 || text.len == 0 ||
 	    strstr(text.data, "admin.conf") == NULL ||
@@ -182,11 +181,12 @@ static int restart_admin_pod(const char *path, struct err *e)
 		return 0;
 	root = yaml_root(pod);
 	if (strcmp(config_text_in(yaml_get(root, "metadata"), "namespace", ""),
-	           "kube-system") == 0)
-		rc = static_pod_restart(config_text_in(yaml_first(yaml_get(
-			root, "spec"), "containers"), "name", ""), e);
-	yaml_free(pod);
-	return rc;
+	           "kube-system") != 0)
+		return 0;
+	return static_pod_restart(config_text_in(yaml_first(yaml_get(root,
+	                                                             "spec"),
+	                                                    "containers"),
+	                                         "name", ""), e);
 }
 
 /* The daemon may be in a long back-off.  One that was stopped stays so. */
@@ -227,8 +227,7 @@ int cmd_certs_run(int argc, char **argv, struct err *e)
 		if (buf_check(&word, e) < 0 || host_ns_enter(e) < 0 ||
 		    verbs[i].run(&word, &out, e) < 0)
 			return -1;
-		(void)fputs(out.len > 0 ? out.data : "", stdout);
-		return buf_check(&out, e);
+		return cmd_print(&out, e);
 	}
 	return err_set(e, ERR_USAGE, "unknown certs subcommand");
 }

@@ -47,24 +47,21 @@ static int create_directory(char *word, struct err *e)
 
 static int create_file(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
-	struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
-	char path[PATH_MAX];
+	AUTO(file_wipe) struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
+	const char *path = t->path + strcspn(t->path, "/");
 	struct stat st;
-	int rc;
 
 	if (!S_ISREG(t->st->st_mode))
 		return 0;
-	STR_COPY(path, t->path + strcspn(t->path, "/"));
 	if (lstat(path, &st) == 0)
 		return 0;
 	if (errno != ENOENT)
 		return err_sys(e, "cannot access '%s'", path);
-	rc = file_read(t->path, &text, e);
-	if (rc == 0)
-		rc = host_ns_write(path, t->st, &text, false, e);
+	if (file_read(t->path, &text, e) < 0 ||
+	    host_ns_write(path, t->st, &text, false, e) < 0)
+		return -1;
 	jsonout_str(arg, NULL, path);
-	file_wipe(&text);
-	return rc;
+	return 0;
 }
 
 /* Manifests come last, because a running kubelet starts their pods at once. */
@@ -83,7 +80,7 @@ static int create(char **directories, struct jsonout *o, struct err *e)
 
 int cmd_custom_files_run(int argc, char **argv, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	int rc;
 
@@ -97,10 +94,5 @@ int cmd_custom_files_run(int argc, char **argv, struct err *e)
 		rc = create(argv + 1, &o, e);
 	else
 		rc = err_set(e, ERR_USAGE, "unknown command '%s'", argv[0]);
-	if (rc == 0)
-		rc = buf_check(&text, e);
-	if (rc == 0 && (puts(text.data) < 0 || fflush(stdout) != 0))
-		rc = err_sys(e, "cannot print the result");
-	buf_close(&text);
-	return rc;
+	return rc < 0 ? -1 : cmd_print(&text, e);
 }

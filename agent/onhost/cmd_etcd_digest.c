@@ -10,22 +10,19 @@
 
 int cmd_etcd_digest_run(int argc, char **argv, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct etcd_client_options client = { .endpoints = argv[0] };
 	struct etcd_digest digest;
-	struct etcd_client *c;
-	int rc;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 	if (argc != 2)
 		return err_set(e, ERR_USAGE,
 		               "ask requires a URL and a revision");
 	c = etcd_client_new(&client, e);
-	rc = c == NULL ? -1
-	     : etcd_digest_read(c, strtoull(argv[1], NULL, 10),
-	                        wait_ms(WAIT_ETCD_CALL), &digest, e);
-	etcd_client_free(c);
-	if (rc < 0)
+	if (c == NULL ||
+	    etcd_digest_read(c, strtoull(argv[1], NULL, 10),
+	                     wait_ms(WAIT_ETCD_CALL), &digest, e) < 0)
 		return -1;
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "version", digest.version);
@@ -33,9 +30,5 @@ int cmd_etcd_digest_run(int argc, char **argv, struct err *e)
 	jsonout_u64(&o, "keys", digest.keys);
 	jsonout_u64(&o, "hash", digest.hash);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text.data);
-	buf_close(&text);
-	return rc;
+	return cmd_print(&text, e);
 }

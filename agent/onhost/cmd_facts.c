@@ -21,7 +21,7 @@ enum { SYNCS = 20, SYNC_BYTES = 2300 };
 static void first_line(const char *root, const char *path, char *out,
                        size_t size)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 	char full[4096];
 
@@ -30,7 +30,6 @@ static void first_line(const char *root, const char *path, char *out,
 	if (file_read(full, &text, &ignored) == 0 && text.len > 0)
 		(void)snprintf(out, size, "%.*s",
 		               (int)strcspn(text.data, "\n"), text.data);
-	buf_close(&text);
 }
 
 static bool exists(const char *root, const char *path)
@@ -130,24 +129,20 @@ static void append_disk(struct jsonout *o, const char *root,
 
 /* ---- system.slice ---- */
 
-/* Read the number in a cgroup file, or the one after `key`. Return 0 if there
- * is none, as for "max". */
+/* Read the number after `key`, which may be "", in a cgroup file.  Return 0 if
+ * there is none, as for "max". */
 static uint64_t cgroup_value(const char *root, const char *file,
                              const char *key)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 	char path[4096];
 	const char *at = NULL;
-	uint64_t v = 0;
 
 	(void)snprintf(path, sizeof(path), "%s/sys/fs/cgroup/%s", root, file);
 	if (file_read(path, &text, &ignored) == 0 && text.data != NULL)
-		at = key == NULL ? text.data : strstr(text.data, key);
-	if (at != NULL)
-		v = strtoull(at + (key == NULL ? 0 : strlen(key)), NULL, 10);
-	buf_close(&text);
-	return v;
+		at = strstr(text.data, key);
+	return at == NULL ? 0 : strtoull(at + strlen(key), NULL, 10);
 }
 
 /* Report the memory usage of system.slice without reclaimable cache, and its
@@ -156,16 +151,17 @@ static void append_system(struct jsonout *o, const char *root)
 {
 #define SLICE "system.slice/memory."
 	bool v2 = exists("", "/sys/fs/cgroup/cgroup.controllers");
-	uint64_t used = v2 ? cgroup_value(root, SLICE "current", NULL)
+	uint64_t used = v2 ? cgroup_value(root, SLICE "current", "")
 	                : cgroup_value(root, "memory/" SLICE "usage_in_bytes",
-	                               NULL);
+	                               "");
 	uint64_t cache = v2 ? cgroup_value(root, SLICE "stat",
 	                                   "\ninactive_file ")
 	                 : cgroup_value(root, "memory/" SLICE "stat",
 	                                "\ntotal_inactive_file ");
-	uint64_t limit = v2 ? cgroup_value(root, SLICE "max", NULL)
+	uint64_t limit = v2 ? cgroup_value(root, SLICE "max", "")
 	                 : cgroup_value(root, "memory/" SLICE "limit_in_bytes",
-	                                NULL);
+	                                "");
+
 #undef SLICE
 
 	jsonout_u64(o, "systemBytes", used > cache ? used - cache : 0);
@@ -196,10 +192,9 @@ static void append_ports(struct jsonout *o, const char *table)
 
 int cmd_facts_run(int argc, char **argv, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	char line[512];
-	int rc;
 
 	if (argc < 2)
 		return err_set(e, ERR_USAGE, "look requires the host's root "
@@ -227,9 +222,5 @@ int cmd_facts_run(int argc, char **argv, struct err *e)
 	append_ports(&o, "/proc/net/tcp6");
 	jsonout_end(&o);
 	jsonout_end(&o);
-	rc = buf_check(&text, e);
-	if (rc == 0 && fwrite(text.data, 1, text.len, stdout) != text.len)
-		rc = err_sys(e, "cannot print the result");
-	buf_close(&text);
-	return rc;
+	return cmd_print(&text, e);
 }

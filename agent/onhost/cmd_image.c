@@ -10,6 +10,7 @@
 #include "agent/system/containerd.h"
 #include "agent/system/host_ns.h"
 #include "cluster/cri/cri.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 static int find(const char *runtime, const char *image, struct err *e)
@@ -25,20 +26,16 @@ static int find(const char *runtime, const char *image, struct err *e)
 
 static int pull(const char *runtime, const char *image, struct err *e)
 {
-	struct buf user = BUF_INIT(BUF_MAX_TEXT);
-	struct buf password = BUF_INIT(BUF_MAX_TEXT);
-	struct cri c = CRI_INIT;
-	int rc = -1;
+	AUTO(file_wipe) struct buf user = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
-	if (file_read("/stage/user", &user, e) == 0 &&
-	    file_read("/stage/password", &password, e) == 0 &&
-	    host_ns_enter(e) == 0 && cri_open(&c, runtime, e) == 0)
-		rc = cri_pull_image(&c, image, user.len > 0 ? user.data : "",
-		                    password.len > 0 ? password.data : "", e);
-	cri_close(&c);
-	file_wipe(&password);
-	file_wipe(&user);
-	return rc;
+	if (file_read("/stage/user", &user, e) < 0 ||
+	    file_read("/stage/password", &password, e) < 0 ||
+	    host_ns_enter(e) < 0 || cri_open(&c, runtime, e) < 0)
+		return -1;
+	return cri_pull_image(&c, image, user.len > 0 ? user.data : "",
+	                      password.len > 0 ? password.data : "", e);
 }
 
 /* The archive is not in the host's mount namespace, so ctr opens it through
@@ -46,29 +43,25 @@ static int pull(const char *runtime, const char *image, struct err *e)
 static int load(const char *runtime, struct err *e)
 {
 	char path[48];
-	int fd = -1, rc;
+	AUTO_FD int fd = -1;
 
 	if (file_open("/stage/file", &fd, e) < 0)
 		return -1;
 	(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%d", (long)getpid(),
 	               fd);
-	rc = host_ns_enter(e);
-	if (rc == 0)
-		rc = containerd_import(runtime, path, e);
-	(void)close(fd);
-	return rc;
+	if (host_ns_enter(e) < 0)
+		return -1;
+	return containerd_import(runtime, path, e);
 }
 
 /* Callers name only images that Lifeboat can load or pull again. */
 static int remove_image(const char *runtime, const char *image, struct err *e)
 {
-	struct cri c = CRI_INIT;
-	int rc = -1;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
-	if (host_ns_enter(e) == 0 && cri_open(&c, runtime, e) == 0)
-		rc = cri_remove_image(&c, image, e);
-	cri_close(&c);
-	return rc;
+	if (host_ns_enter(e) < 0 || cri_open(&c, runtime, e) < 0)
+		return -1;
+	return cri_remove_image(&c, image, e);
 }
 
 int cmd_image_run(int argc, char **argv, struct err *e)

@@ -20,18 +20,15 @@
 static bool is_current(const char *path, const struct stat *want,
                        const struct buf *text)
 {
-	struct buf old = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_STATE);
 	struct err ignored = ERR_INIT;
 	struct stat st;
-	bool same = lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-	            st.st_mode == want->st_mode && st.st_uid == want->st_uid &&
-	            st.st_gid == want->st_gid && st.st_size == want->st_size &&
-	            file_read(path, &old, &ignored) == 0 &&
-	            (text->len == 0 ||
-	             memcmp(old.data, text->data, text->len) == 0);
 
-	file_wipe(&old);
-	return same;
+	return lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	       st.st_mode == want->st_mode && st.st_uid == want->st_uid &&
+	       st.st_gid == want->st_gid && st.st_size == want->st_size &&
+	       file_read(path, &old, &ignored) == 0 &&
+	       (text->len == 0 || memcmp(old.data, text->data, text->len) == 0);
 }
 
 /* Older snapshots, and the data that a restore moves aside, may need a Secrets
@@ -39,24 +36,20 @@ static bool is_current(const char *path, const struct stat *want,
 static int keep_dropped_keys(const char *path, const struct buf *text,
                              struct err *e)
 {
-	struct buf old = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_STATE);
 	char digest[DIGEST_HEX + 1], copy[4096 + 32];
-	int rc;
 
 	if (!str_has_suffix(path, "/encryption.yaml") || !host_ns_has(path))
 		return 0;
-	rc = file_read(path, &old, e);
-	if (rc < 0 || !encryption_rotate_drops(&old, text))
-		goto out;
-	rc = digest_of_hex(old.data, old.len, digest, e);
-	if (rc < 0)
-		goto out;
+	if (file_read(path, &old, e) < 0)
+		return -1;
+	if (!encryption_rotate_drops(&old, text))
+		return 0;
+	if (digest_of_hex(old.data, old.len, digest, e) < 0)
+		return -1;
 	/* A copy of this name has the same content. */
 	(void)snprintf(copy, sizeof(copy), "%s.replaced-%.16s", path, digest);
-	rc = atomic_file_save(copy, &old, 0600, true, e);
-out:
-	file_wipe(&old);
-	return rc;
+	return atomic_file_save(copy, &old, 0600, true, e);
 }
 
 /* The replaced files are generated from cluster.yml and the state, and the
@@ -64,24 +57,20 @@ out:
 static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
 	const char *directory = arg;
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	const char *name = t->path + strlen(directory);
-	char path[4096];
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
+	const char *path = t->path + strlen(directory);
 
 	if (!S_ISREG(t->st->st_mode))
 		return 0;
-	rc = file_read(t->path, &text, e);
-	STR_COPY(path, name);
-	if (rc == 0 && !is_current(path, t->st, &text)) {
-		rc = keep_dropped_keys(path, &text, e);
-		if (rc == 0)
-			rc = host_ns_write(path, t->st, &text, true, e);
-		if (rc == 0)
-			(void)printf("%s\n", name);
-	}
-	file_wipe(&text);
-	return rc;
+	if (file_read(t->path, &text, e) < 0)
+		return -1;
+	if (is_current(path, t->st, &text))
+		return 0;
+	if (keep_dropped_keys(path, &text, e) < 0 ||
+	    host_ns_write(path, t->st, &text, true, e) < 0)
+		return -1;
+	(void)printf("%s\n", path);
+	return 0;
 }
 
 int cmd_install_run(int argc, char **argv, struct err *e)

@@ -103,7 +103,7 @@ static int phase(int argc, char **argv, struct err *e)
 
 static int missing_images(int argc, char **argv, struct err *e)
 {
-	struct cri c = CRI_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	int rc = cri_open(&c, argv[0], e);
 
 	for (int i = 1; rc == 0 && i < argc; i++) {
@@ -113,7 +113,6 @@ static int missing_images(int argc, char **argv, struct err *e)
 		if (!present)
 			(void)printf("%s\n", argv[i]);
 	}
-	cri_close(&c);
 	return rc;
 }
 
@@ -154,20 +153,6 @@ static int pause_one(int argc, char **argv, struct err *e)
 	return kubelet_pause(e);
 }
 
-/* ---- dispatch ---- */
-
-/* The state of kubeadm's components on a host, as JSON. */
-
-static int print(struct buf *text, struct err *e)
-{
-	int rc = buf_check(text, e);
-
-	if (rc == 0 && fwrite(text->data, 1, text->len, stdout) != text->len)
-		rc = err_sys(e, "cannot print the result");
-	buf_close(text);
-	return rc;
-}
-
 /* ---- running components ---- */
 
 /* containerd 2.1 replaced binDir with a list. Report the usual directory if the
@@ -198,9 +183,9 @@ static void put_settings(struct jsonout *o, const struct json *all)
 
 static void put_containerd(struct jsonout *o)
 {
-	struct json *settings = NULL;
+	AUTO_JSON struct json *settings = NULL;
 	struct err why = ERR_INIT;
-	struct cri c = CRI_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
 	jsonout_object(o, "containerd");
 	if (cri_open(&c, KUBEADM_CONTAINERD, &why) < 0 ||
@@ -209,20 +194,18 @@ static void put_containerd(struct jsonout *o)
 	else if (settings != NULL)
 		put_settings(o, settings);
 	jsonout_end(o);
-	json_free(settings);
-	cri_close(&c);
 }
 
 /* Report the certificates in kubeadm's directory, by path. A file that cannot
  * be read is reported as empty, so that only `status` fails on it. */
 static void put_certificates(struct jsonout *o)
 {
-	struct strvec paths = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
 	node_files_kubeadm_list(&paths);
 	jsonout_object(o, "certificates");
 	for (size_t i = 0; i < paths.count; i++) {
-		struct buf text = BUF_INIT(BUF_MAX_TEXT);
+		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 		struct err ignored = ERR_INIT;
 
 		if (!str_has_suffix(paths.list[i], ".crt") ||
@@ -231,11 +214,9 @@ static void put_certificates(struct jsonout *o)
 		jsonout_str(o, paths.list[i],
 		            file_read(paths.list[i], &text, &ignored) == 0 &&
 		            text.len > 0 ? text.data : "");
-		buf_close(&text);
 	}
 	jsonout_end(o);
 	o->b->failed |= paths.failed;
-	strvec_clear(&paths);
 }
 
 /* Print the "components" for observed_add(), the CA that they trust
@@ -243,7 +224,7 @@ static void put_certificates(struct jsonout *o)
  * use ("resolved"). */
 static int kubeadm_facts_run(int argc, char **argv, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
 	(void)argc;
@@ -251,23 +232,19 @@ static int kubeadm_facts_run(int argc, char **argv, struct err *e)
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "resolved",
 	             host_ns_has("/run/systemd/resolve/resolv.conf"));
-	if (node_facts_put_ca(&o, "authority", e) < 0) {
-		buf_close(&text);
+	if (node_facts_put_ca(&o, "authority", e) < 0)
 		return -1;
-	}
 	put_certificates(&o);
 	put_containerd(&o);
 	jsonout_list(&o, "components");
 	kubelet_describe(&o);
 	for (const char *const *pod = desired_components + 1; *pod != NULL;
 	     pod++)
-		if (static_pod_describe(*pod, &o, e) < 0) {
-			buf_close(&text);
+		if (static_pod_describe(*pod, &o, e) < 0)
 			return -1;
-		}
 	jsonout_end(&o);
 	jsonout_end(&o);
-	return print(&text, e);
+	return cmd_print(&text, e);
 }
 
 /* ---- installed programs ---- */
@@ -275,40 +252,36 @@ static int kubeadm_facts_run(int argc, char **argv, struct err *e)
 /* Both kubeadm and kubelet print the version as the last word. */
 static void put_version(struct jsonout *o, const char *const *argv)
 {
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 	struct err ignored = ERR_INIT;
 	const char *at;
 
 	if (host_ns_call(argv, &output, &ignored) == 0 && output.data != NULL &&
 	    (at = strstr(output.data, "v1.")) != NULL)
 		jsonout_text(o, argv[0], at, strcspn(at, " \n"));
-	buf_close(&output);
 }
 
 /* The output is "containerd PACKAGE VERSION COMMIT". */
 static void put_containerd_version(struct jsonout *o)
 {
 	static const char *const argv[] = { "containerd", "--version", NULL };
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 	struct err ignored = ERR_INIT;
 	char version[64];
 
 	if (host_ns_call(argv, &output, &ignored) == 0 && output.data != NULL &&
 	    sscanf(output.data, "containerd %*s %63[v0-9.]", version) == 1)
 		jsonout_str(o, "containerd", version);
-	buf_close(&output);
 }
 
 static bool has_unit(const char *name, const char *with)
 {
 	const char *const argv[] = { "systemctl", "cat", name, NULL };
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	bool has = host_ns_call(argv, &output, &ignored) == 0 &&
-	           output.data != NULL && strstr(output.data, with) != NULL;
 
-	buf_close(&output);
-	return has;
+	return host_ns_call(argv, &output, &ignored) == 0 &&
+	       output.data != NULL && strstr(output.data, with) != NULL;
 }
 
 /* Unreadable kubelet files must not block `up`, which rewrites them. */
@@ -346,7 +319,7 @@ static int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	static const char *const tools[] = {
 		"ctr", "docker", "flock", "ip", "iptables",
 	};
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	char path[PATH_MAX];
 
@@ -370,8 +343,10 @@ static int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	jsonout_end(&o);
 	put_free_space(&o);
 	jsonout_end(&o);
-	return print(&text, e);
+	return cmd_print(&text, e);
 }
+
+/* ---- dispatch ---- */
 
 int cmd_kubeadm_run(int argc, char **argv, struct err *e)
 {

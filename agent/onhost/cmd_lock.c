@@ -64,8 +64,7 @@ int cmd_lock_cluster(int argc, char **argv, struct err *e)
 
 int cmd_lock_holder(int argc, char **argv, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
-	int rc;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	(void)argc;
 	(void)argv;
@@ -73,11 +72,10 @@ int cmd_lock_holder(int argc, char **argv, struct err *e)
 		return -1;
 	if (!lock_is_held(HOST_PATHS_LOCK))
 		return 0;
-	rc = file_read(HOST_PATHS_LOCK, &text, e);
-	if (rc == 0)
-		(void)printf("held %s", text.len > 0 ? text.data : "");
-	buf_close(&text);
-	return rc;
+	if (file_read(HOST_PATHS_LOCK, &text, e) < 0)
+		return -1;
+	(void)printf("held %s", text.len > 0 ? text.data : "");
+	return 0;
 }
 
 int cmd_lock_lease(int argc, char **argv, struct err *e)

@@ -22,31 +22,23 @@
 #include "util/files/file.h"
 
 struct input {
+	const char *verb;
 	char **args;
+	int n_args;
 	struct node_tar files;
 	struct buf record;
 };
 
-static int print(const struct buf *text, struct err *e)
-{
-	if (buf_check(text, e) < 0)
-		return -1;
-	if (fwrite(text->data, 1, text->len, stdout) != text->len)
-		return err_sys(e, "cannot print the result");
-	return 0;
-}
-
 /* ---- an empty host ---- */
 
-static int facts(const struct input *in, struct err *e)
+static int facts(struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
-	(void)in;
 	if (node_facts_put(&o, e) < 0)
 		return node_facts_hint_files(e);
-	return print(&text, e);
+	return cmd_print(&text, e);
 }
 
 static int check(const struct input *in, struct err *e)
@@ -59,38 +51,13 @@ static int check(const struct input *in, struct err *e)
 	                          strcmp(in->args[1], "pull") == 0, e);
 }
 
-static int install(const struct input *in, struct err *e)
-{
-	return node_install_run(&in->files, &in->record, e);
-}
-
-static int commit(const struct input *in, struct err *e)
-{
-	(void)in;
-	return host_ns_move(NODE_SETUP_BEGUN, NODE_SETUP_COMMITTED, e);
-}
-
-/* The record only describes work that is now done. */
-static int finish(const struct input *in, struct err *e)
-{
-	(void)in;
-	return host_ns_move(NODE_SETUP_COMMITTED, NULL, e);
-}
-
-static int isolate(const struct input *in, struct err *e)
-{
-	return node_rehearsal_isolate(&in->files,
-	                              strcmp(in->args[0], "apply") != 0, e);
-}
-
-static int discard(const struct input *in, struct err *e)
+static int discard(struct err *e)
 {
 	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)in;
 	if (node_rehearsal_discard(&warnings, e) < 0)
 		return -1;
-	return warnings.len > 0 ? print(&warnings, e) : 0;
+	return cmd_print(&warnings, e);
 }
 
 /* ---- a running node ---- */
@@ -113,25 +80,21 @@ static int collect_named(const struct yaml_node *n, struct node_collect *out,
 /* Add the daemon's configuration, and the files that it names. */
 static int collect_daemon(struct node_collect *out, struct err *e)
 {
-	struct yaml *config = NULL;
-	int rc;
+	AUTO_YAML struct yaml *config = NULL;
 
 	if (!host_ns_has(LOCATION_CONFIG))
 		return 0;
 	if (node_collect_file("", LOCATION_CONFIG, out, e) < 0 ||
 	    yaml_read(&config, LOCATION_CONFIG, e) < 0)
 		return -1;
-	rc = collect_named(yaml_root(config), out, e);
-	yaml_free(config);
-	return rc;
+	return collect_named(yaml_root(config), out, e);
 }
 
-static int collect(const struct input *in, struct err *e)
+static int collect(struct err *e)
 {
 	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
 	AUTO(memtar_clear) struct memtar tar = MEMTAR_INIT;
 
-	(void)in;
 	if (node_collect_run("", &c, e) < 0 || collect_daemon(&c, e) < 0 ||
 	    node_tar_write(&c.files, &tar, e) < 0)
 		return -1;
@@ -141,7 +104,7 @@ static int collect(const struct input *in, struct err *e)
 	for (size_t i = 0; i < c.problems.count; i++)
 		(void)printf("not copied: %s\n", c.problems.list[i]);
 	(void)putchar('\0');
-	return print(&tar.tar, e);
+	return cmd_print(&tar.tar, e);
 }
 
 /* Only the server changes.  The kubelet restarts even if an interrupted run has
@@ -179,12 +142,11 @@ static int restart(const struct input *in, struct err *e)
 
 /* ---- replacing its files ---- */
 
-static int worked(const struct input *in, struct err *e)
+static int worked(struct err *e)
 {
 	char dir[PATH_MAX] = "";
 	AUTO(node_working_clear) struct node_working w = { .dir = dir };
 
-	(void)in;
 	if (unmanaged_survey_snapshot_dir(dir, e) < 0 ||
 	    node_working_open(&w, e) < 0)
 		return -1;
@@ -192,12 +154,11 @@ static int worked(const struct input *in, struct err *e)
 	return 0;
 }
 
-static int probe(const struct input *in, struct err *e)
+static int probe(struct err *e)
 {
 	AUTO(node_collect_clear) struct node_collect c = NODE_COLLECT_INIT;
 	const char *failing;
 
-	(void)in;
 	if (node_collect_run("", &c, e) < 0)
 		return -1;
 	failing = node_components_probe(&c.files, false);
@@ -212,49 +173,7 @@ static int compare(const struct input *in, struct err *e)
 
 	if (node_swap_plan(&in->files, in->args[0][0] != '-', &o, e) < 0)
 		return -1;
-	return print(&text, e);
-}
-
-static int images(const struct input *in, struct err *e)
-{
-	return node_preflight_images(&in->files, in->args[0][0] != '-', e);
-}
-
-static int packages(const struct input *in, struct err *e)
-{
-	(void)e;
-	node_preflight_packages(in->args[0]);
-	return 0;
-}
-
-static int replace(const struct input *in, struct err *e)
-{
-	return node_swap_replace(&in->files, in->args[0], e);
-}
-
-static int stage(const struct input *in, struct err *e)
-{
-	return node_swap_stage(&in->files, in->args[0], e);
-}
-
-static int forth(const struct input *in, struct err *e)
-{
-	return node_swap_run(in->args[0], true, e);
-}
-
-static int back(const struct input *in, struct err *e)
-{
-	return node_swap_run(in->args[0], false, e);
-}
-
-static int plan_move(const struct input *in, struct err *e)
-{
-	return node_swap_plan_move(&in->files, in->args[0], &in->record, e);
-}
-
-static int move(const struct input *in, struct err *e)
-{
-	return node_swap_move(in->args[0], strcmp(in->args[1], "stop") == 0, e);
+	return cmd_print(&text, e);
 }
 
 /* ---- dispatch ---- */
@@ -268,40 +187,77 @@ static int read_staged(struct input *in, struct err *e)
 	return node_swap_read("/" NODE_HOST_FILES, &in->files, e);
 }
 
+static bool is(const struct input *in, const char *verb, int n_args)
+{
+	return in->n_args == n_args && strcmp(in->verb, verb) == 0;
+}
+
+static int run(const struct input *in, struct err *e)
+{
+	const struct node_tar *files = &in->files;
+	const char *arg = in->n_args > 0 ? in->args[0] : "";
+
+	if (is(in, "facts", 0))
+		return facts(e);
+	if (is(in, "check", 2))
+		return check(in, e);
+	if (is(in, "isolate", 1))
+		return node_rehearsal_isolate(files, strcmp(arg, "apply") != 0,
+		                              e);
+	if (is(in, "discard", 0))
+		return discard(e);
+	if (is(in, "install", 0))
+		return node_install_run(files, &in->record, e);
+	if (is(in, "commit", 0))
+		return host_ns_move(NODE_SETUP_BEGUN, NODE_SETUP_COMMITTED, e);
+	/* The record only describes work that is now done. */
+	if (is(in, "finish", 0))
+		return host_ns_move(NODE_SETUP_COMMITTED, NULL, e);
+	if (is(in, "collect", 0))
+		return collect(e);
+	if (is(in, "worked", 0))
+		return worked(e);
+	if (is(in, "probe", 0))
+		return probe(e);
+	if (is(in, "compare", 1))
+		return compare(in, e);
+	if (is(in, "images", 1))
+		return node_preflight_images(files, arg[0] != '-', e);
+	if (is(in, "packages", 1)) {
+		node_preflight_packages(arg);
+		return 0;
+	}
+	if (is(in, "replace", 1))
+		return node_swap_replace(files, arg, e);
+	if (is(in, "stage", 1))
+		return node_swap_stage(files, arg, e);
+	if (is(in, "forth", 1))
+		return node_swap_run(arg, true, e);
+	if (is(in, "back", 1))
+		return node_swap_run(arg, false, e);
+	if (is(in, "plan-move", 1))
+		return node_swap_plan_move(files, arg, &in->record, e);
+	if (is(in, "move", 2))
+		return node_swap_move(arg, strcmp(in->args[1], "stop") == 0, e);
+	if (is(in, "endpoint", 2))
+		return endpoint(in, e);
+	if (is(in, "restart", 1))
+		return restart(in, e);
+	return err_set(e, ERR_USAGE,
+	               "unknown node subcommand or missing arguments");
+}
+
 int cmd_node_run(int argc, char **argv, struct err *e)
 {
-	static const struct {
-		const char *name;
-		int args;
-		int (*run)(const struct input *in, struct err *e);
-	} verbs[] = {
-		{ "facts", 0, facts }, { "check", 2, check },
-		{ "isolate", 1, isolate }, { "discard", 0, discard },
-		{ "install", 0, install }, { "commit", 0, commit },
-		{ "finish", 0, finish }, { "collect", 0, collect },
-		{ "worked", 0, worked }, { "probe", 0, probe },
-		{ "compare", 1, compare }, { "images", 1, images },
-		{ "packages", 1, packages }, { "replace", 1, replace },
-		{ "stage", 1, stage }, { "forth", 1, forth },
-		{ "back", 1, back },
-		{ "plan-move", 1, plan_move }, { "move", 2, move },
-		{ "endpoint", 2, endpoint }, { "restart", 1, restart },
-	};
 	struct input in = {
-		.args = argv + 1, .record = BUF_INIT(BUF_MAX_TEXT),
+		.verb = argv[0], .args = argv + 1, .n_args = argc - 1,
+		.record = BUF_INIT(BUF_MAX_TEXT),
 	};
 	int rc = -1;
 
-	for (size_t i = 0; i < COUNT(verbs); i++) {
-		if (argc != verbs[i].args + 1 ||
-		    strcmp(argv[0], verbs[i].name) != 0)
-			continue;
-		if (read_staged(&in, e) == 0 && host_ns_enter(e) == 0)
-			rc = verbs[i].run(&in, e);
-		node_tar_clear(&in.files);
-		buf_close(&in.record);
-		return rc;
-	}
-	return err_set(e, ERR_USAGE,
-	               "unknown node subcommand or missing arguments");
+	if (read_staged(&in, e) == 0 && host_ns_enter(e) == 0)
+		rc = run(&in, e);
+	node_tar_clear(&in.files);
+	buf_close(&in.record);
+	return rc;
 }

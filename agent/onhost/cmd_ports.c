@@ -12,6 +12,7 @@
 
 #include "cluster/rebuild/old_cluster.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 
 enum { PORTS_MAX = 64, PAIRS_MAX = 4096 };
 
@@ -31,11 +32,9 @@ static int open_port(const char *port)
 	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
 	            0);
 	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-	if (fd >= 0 && (bind(fd, a->ai_addr, a->ai_addrlen) < 0 ||
-	                listen(fd, 64) < 0)) {
-		(void)close(fd);
-		fd = -1;
-	}
+	if (fd >= 0 &&
+	    (bind(fd, a->ai_addr, a->ai_addrlen) < 0 || listen(fd, 64) < 0))
+		fd_close(&fd);
 	freeaddrinfo(a);
 	return fd;
 }
@@ -65,8 +64,7 @@ int cmd_ports_listen(int argc, char **argv, struct err *e)
 			           : accept4(fds[i].fd, NULL, NULL,
 			                     SOCK_CLOEXEC);
 
-			if (peer >= 0)
-				(void)close(peer);
+			fd_close(&peer);
 		}
 	}
 	for (nfds_t i = 0; i < n; i++)
@@ -93,8 +91,7 @@ static int start_connect(const char *host, const char *port)
 	    errno != EINPROGRESS) {
 		int sys = errno;
 
-		(void)close(fd);
-		fd = -1;
+		fd_close(&fd);
 		errno = sys;
 	}
 	freeaddrinfo(a);
@@ -152,8 +149,7 @@ int cmd_ports_reach(int argc, char **argv, struct err *e)
 			sys = result_of(&fds[i]);
 			if (sys != 0)
 				report(argv + 2 * i, sys);
-			(void)close(fds[i].fd);
-			fds[i].fd = -1;
+			fd_close(&fds[i].fd);
 		}
 	}
 	for (int i = 0; i < n; i++)

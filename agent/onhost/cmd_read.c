@@ -11,6 +11,7 @@
 #include "cluster/hosts/agent.h"
 #include "util/base/str.h"
 #include "util/files/dir_walk.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -73,28 +74,23 @@ static int print_content(int fd, const char *path, uint64_t size, struct err *e)
 
 static int print_file(const char *path, const char *name, struct err *e)
 {
-	struct buf header = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf header = BUF_INIT(BUF_MAX_TEXT);
 	struct tar_entry entry;
 	struct stat st;
-	int fd = -1, rc = -1;
+	AUTO_FD int fd = -1;
 
 	if (file_open(path, &fd, e) < 0)
 		return -1;
-	if (fstat(fd, &st) < 0) {
-		(void)err_sys(e, "cannot read '%s'", path);
-		goto out;
-	}
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot read '%s'", path);
 	entry = (struct tar_entry){
 		.size = (uint64_t)st.st_size, .mode = st.st_mode & 07777,
 		.mtime = st.st_mtime, .uid = st.st_uid, .gid = st.st_gid,
 	};
-	if (tarball_header(&header, name, &entry, e) == 0 &&
-	    print(header.data, header.len, e) == 0)
-		rc = print_content(fd, path, entry.size, e);
-out:
-	buf_close(&header);
-	(void)close(fd);
-	return rc;
+	if (tarball_header(&header, name, &entry, e) < 0 ||
+	    print(header.data, header.len, e) < 0)
+		return -1;
+	return print_content(fd, path, entry.size, e);
 }
 
 /* Files that are deleted from a directory meanwhile are left out. */

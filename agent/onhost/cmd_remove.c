@@ -126,7 +126,7 @@ static int remove_one(const struct dir_walk_entry *t, void *arg, struct err *e)
  * so that the link keeps working. */
 static int remove_dir(const char *name, struct keep keep, struct err *e)
 {
-	char *path = realpath(name, NULL);
+	AUTO_FREE char *path = realpath(name, NULL);
 	int rc;
 
 	if (path == NULL)
@@ -144,14 +144,13 @@ static int remove_dir(const char *name, struct keep keep, struct err *e)
 	if (rc == 0)
 		rc = dir_walk(path, remove_one, &keep, e);
 	strvec_clear(&keep.found);
-	free(path);
 	return rc;
 }
 
 int cmd_remove_run(int argc, char **argv, struct err *e)
 {
 	struct keep keep = { .file = NULL };
-	char *file = NULL;
+	AUTO_FREE char *file = NULL;
 	/* The kubelet's mounts for pods are not visible from our container. */
 	int rc = host_ns_enter(e), i = 0;
 
@@ -166,7 +165,6 @@ int cmd_remove_run(int argc, char **argv, struct err *e)
 			rc = add_spared(&keep, argv[i] + strlen(SPARE), e);
 		else
 			rc = remove_dir(argv[i], keep, e);
-	free(file);
 	return rc;
 }
 

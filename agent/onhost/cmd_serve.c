@@ -27,6 +27,7 @@
 #include "util/base/bytes.h"
 #include "util/base/str.h"
 #include "util/base/strvec.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/pack/memtar.h"
 
@@ -80,10 +81,8 @@ static bool forward(struct relay *r, int which)
 	struct pollfd *p = &r->watched[which];
 	ssize_t n = p->fd < 0 ? -1 : read(p->fd, piece, sizeof(piece));
 
-	if (n == 0) {
-		(void)close(p->fd);
-		p->fd = -1;
-	}
+	if (n == 0)
+		fd_close(&p->fd);
 	if (n > 0)
 		send_frame(r, which == PROGRAM_STDOUT ? AGENT_WIRE_STDOUT
 		           : AGENT_WIRE_STDERR, piece, (size_t)n);
@@ -231,8 +230,7 @@ static int serve_request_read(struct serve_request *r,
 
 static void serve_request_close(struct serve_request *r)
 {
-	if (r->file_fd >= 0)
-		(void)close(r->file_fd);
+	fd_close(&r->file_fd);
 	memtar_clear(&r->files);
 	strvec_clear(&r->argv);
 	call_record_close(&r->record);
@@ -450,8 +448,7 @@ static int serve_calls(const char *bundle, struct agent_cipher *cipher,
 
 int cmd_serve_run(int argc, char **argv, struct err *e)
 {
-	struct agent_cipher cipher = AGENT_CIPHER_INIT;
-	int rc;
+	AUTO(agent_cipher_close) struct agent_cipher cipher = AGENT_CIPHER_INIT;
 
 	if (argc != 1 || strstr(argv[0], "/bundles/") == NULL)
 		return err_set(e, ERR_USAGE, "serve requires the directory of "
@@ -459,7 +456,5 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	(void)umask(022);
 	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return err_sys(e, "cannot ignore SIGPIPE");
-	rc = serve_calls(argv[0], &cipher, e);
-	agent_cipher_close(&cipher);
-	return rc;
+	return serve_calls(argv[0], &cipher, e);
 }

@@ -32,27 +32,17 @@ static unsigned number(const char *text)
 	return (unsigned)strtoul(text, NULL, 10);
 }
 
-/* Print and close `text`. */
-static int print(struct buf *text, struct err *e)
-{
-	int rc = buf_check(text, e);
-
-	if (rc == 0 && text->len > 0)
-		(void)fputs(text->data, stdout);
-	buf_close(text);
-	return rc;
-}
-
 /* ---- queries ---- */
 
 static int list(const struct request *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	struct strvec names = STRVEC_INIT;
-	int rc = service_dir_list(&names, e);
+	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
 
 	(void)r;
+	if (service_dir_list(&names, e) < 0)
+		return -1;
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < names.count; i++) {
 		if (!service_dir_exists(names.list[i]))
@@ -64,15 +54,13 @@ static int list(const struct request *r, struct err *e)
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
-	strvec_clear(&names);
-	if (rc < 0)
-		buf_clear(&text);
-	return print(&text, e) < 0 ? -1 : rc;
+	return cmd_print(&text, e);
 }
 
 static int describe(const struct request *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC), spec = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf spec = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	struct service_spec_status status = { .enabled = false };
 	struct service_state state = { .running = false };
@@ -91,13 +79,12 @@ static int describe(const struct request *r, struct err *e)
 	jsonout_raw(&o, "spec", spec.failed ? "null" : spec.data);
 	jsonout_end(&o);
 	text.failed |= spec.failed;
-	buf_close(&spec);
-	return print(&text, e);
+	return cmd_print(&text, e);
 }
 
 static int logs(const struct request *r, struct err *e)
 {
-	struct buf log = BUF_INIT(BUF_MAX_RPC / 2);
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_RPC / 2);
 	unsigned lines = number(r->args[0]);
 	int rc = runner_of(r)->log(&r->spec, strcmp(r->args[1], "all") == 0,
 	                           &log, e);
@@ -107,7 +94,6 @@ static int logs(const struct request *r, struct err *e)
 		at--;
 	if (rc == 0 && log.len > 0)
 		(void)fputs(log.data + at, stdout);
-	buf_close(&log);
 	return rc;
 }
 
@@ -176,7 +162,7 @@ static int set_name(const struct request *r, struct err *e)
 
 static int sweep(const struct request *r, struct err *e)
 {
-	struct strvec names = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
 	int rc = service_dir_list(&names, e);
 
 	for (size_t i = 0; rc == 0 && i < names.count; i++) {
@@ -186,7 +172,6 @@ static int sweep(const struct request *r, struct err *e)
 			    service_dir_entry(name, SERVICE_DIR_LEASE).text))
 			rc = remove_named(r->runtime, name, e);
 	}
-	strvec_clear(&names);
 	return rc;
 }
 
@@ -251,13 +236,11 @@ static const struct verb {
 
 static int read_staged(struct request *r, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = file_read(STAGED, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = service_spec_parse(&r->spec, r->name, &text, e);
-	buf_close(&text);
-	return rc;
+	if (file_read(STAGED, &text, e) < 0)
+		return -1;
+	return service_spec_parse(&r->spec, r->name, &text, e);
 }
 
 static int run_verb(const struct verb *v, struct request *r, struct err *e)

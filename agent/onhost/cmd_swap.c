@@ -50,31 +50,25 @@ static int list_one(struct dir_swap *s, void *arg, struct err *e)
 
 static int list(int n, char **directories, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	int rc = 0;
 
 	jsonout_list(&o, NULL);
-	for (int i = 0; rc == 0 && i < n; i++) {
+	for (int i = 0; i < n; i++) {
 		struct dir_swap s;
 
-		rc = dir_swap_set(&s, directories[i], "-", e);
-		if (rc == 0)
-			rc = dir_swap_each(&s, list_one, &o, e);
+		if (dir_swap_set(&s, directories[i], "-", e) < 0 ||
+		    dir_swap_each(&s, list_one, &o, e) < 0)
+			return -1;
 	}
 	jsonout_end(&o);
-	if (rc == 0)
-		rc = buf_check(&text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text.data);
-	buf_close(&text);
-	return rc;
+	return cmd_print(&text, e);
 }
 
 /* A second directory is a separate WAL directory. */
 static int identify(const char *id, int n, char **directories, struct err *e)
 {
-	struct raft_log log = RAFT_LOG_INIT;
+	AUTO(raft_log_close) struct raft_log log = RAFT_LOG_INIT;
 	struct err ignored = ERR_INIT;
 	char wal[PATH_MAX];
 	struct dir_swap s;
@@ -86,7 +80,6 @@ static int identify(const char *id, int n, char **directories, struct err *e)
 	/* The old data is often damaged, which leaves the ID unknown. */
 	(void)!raft_log_read(&log, wal, ".wal", &ignored);
 	(void)printf("{\"clusterId\":\"%" PRIx64 "\"}\n", log.cluster_id);
-	raft_log_close(&log);
 	return 0;
 }
 

@@ -21,23 +21,15 @@ static bool is_etcd(const char *name)
 	return strcmp(name, "etcd") == 0;
 }
 
-static int print_json(struct buf *text, int rc, struct err *e)
-{
-	if (rc == 0)
-		rc = buf_check(text, e);
-	if (rc == 0)
-		(void)printf("%s\n", text->data);
-	file_wipe(text);
-	return rc;
-}
-
 static int survey(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
 	(void)args;
-	return print_json(&text, unmanaged_survey_put(&o, etcd, e), e);
+	if (unmanaged_survey_put(&o, etcd, e) < 0)
+		return -1;
+	return cmd_print(&text, e);
 }
 
 /* ---- describing components ---- */
@@ -82,15 +74,13 @@ static void put_owner(struct jsonout *o, const struct unmanaged_etcd *etcd)
 static int put_image(struct jsonout *o, const char *path, struct err *e)
 {
 	const struct yaml_notes quiet = { .report = NULL };
-	const struct yaml_node *all;
-	struct yaml *manifest = NULL;
+	const struct yaml_node *first;
+	AUTO_YAML struct yaml *manifest = NULL;
 
 	if (yaml_read_loose(&manifest, path, &quiet, e) < 0)
 		return -1;
-	all = yaml_get(yaml_get(yaml_root(manifest), "spec"), "containers");
-	jsonout_str(o, "image", config_text_in(all != NULL ? all->first : NULL,
-	                                       "image", ""));
-	yaml_free(manifest);
+	first = yaml_first(yaml_get(yaml_root(manifest), "spec"), "containers");
+	jsonout_str(o, "image", config_text_in(first, "image", ""));
 	return 0;
 }
 
@@ -122,22 +112,22 @@ static int put_component(struct jsonout *o, const struct unmanaged_etcd *etcd,
 
 static int look(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
-	int rc = 0;
 
 	(void)args;
 	jsonout_object(&o, NULL);
 	jsonout_list(&o, "components");
-	for (size_t i = 0; rc == 0 && node_inspect_pods[i] != NULL; i++)
-		rc = put_component(&o, etcd, node_inspect_pods[i], e);
+	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
+		if (put_component(&o, etcd, node_inspect_pods[i], e) < 0)
+			return -1;
 	if (unmanaged_survey_has_kubelet()) {
 		begin_component(&o, "kubelet", kubelet_runs(), false);
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
 	jsonout_end(&o);
-	return print_json(&text, rc, e);
+	return cmd_print(&text, e);
 }
 
 static int why(const struct unmanaged_etcd *etcd, char **args, struct err *e)

@@ -2,7 +2,18 @@
 #ifndef AGENT_COMMANDS_H
 #define AGENT_COMMANDS_H
 
-#include "util/base/err.h"
+#include "util/base/buf.h"
+
+/* Print a command's result as it is, or fail if it is incomplete. */
+static inline int cmd_print(const struct buf *text, struct err *e)
+{
+	if (buf_check(text, e) < 0)
+		return -1;
+	if (text->len > 0 &&
+	    fwrite(text->data, 1, text->len, stdout) != text->len)
+		return err_sys(e, "cannot print the result");
+	return 0;
+}
 
 /* Print the listing of cluster/backups/host_listing.h.
  * argv: the snapshot directory; by default that of the host's own daemon. */

@@ -14,6 +14,7 @@
 #include "cluster/hosts/host_paths.h"
 #include "util/base/str.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -46,25 +47,23 @@ static int bind_dir(const char *from, const char *inside, struct err *e)
 static int bind_children(const char *from, const char *inside,
                          const char *const *skipped, struct err *e)
 {
-	int dir = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	AUTO_FD int dir = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rc = 0;
 	char source[PATH_MAX], target[PATH_MAX];
 	struct dir_iter all;
 	const char *name;
 
 	if (dir < 0)
 		return err_sys(e, "cannot open '%s'", from);
-	rc = dir_iter_open(&all, dir, e);
-	if (rc == 0) {
-		while (rc == 0 && (name = dir_iter_next(&all)) != NULL)
-			if (!str_is_one_of(name, skipped) &&
-			    (join(source, from, name, e) < 0 ||
-			     join(target, inside, name, e) < 0 ||
-			     bind_dir(source, target, e) < 0))
-				rc = -1;
-		rc = dir_iter_close(&all, rc, e);
-	}
-	(void)close(dir);
-	return rc;
+	if (dir_iter_open(&all, dir, e) < 0)
+		return -1;
+	while (rc == 0 && (name = dir_iter_next(&all)) != NULL)
+		if (!str_is_one_of(name, skipped) &&
+		    (join(source, from, name, e) < 0 ||
+		     join(target, inside, name, e) < 0 ||
+		     bind_dir(source, target, e) < 0))
+			rc = -1;
+	return dir_iter_close(&all, rc, e);
 }
 
 static const char *const none[] = { NULL };
@@ -132,7 +131,7 @@ static int mount_requested(const struct sandbox *s, struct err *e)
 static int join_network(const char *name, struct err *e)
 {
 	char service[PATH_MAX], path[PATH_MAX];
-	int fd, rc = 0;
+	AUTO_FD int fd = -1;
 
 	if (name[0] == '\0')
 		return 0;
@@ -141,10 +140,8 @@ static int join_network(const char *name, struct err *e)
 		return -1;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 || setns(fd, CLONE_NEWNET) < 0)
-		rc = err_sys(e, "cannot join the network of '%s'", name);
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot join the network of '%s'", name);
+	return 0;
 }
 
 /* ---- files ---- */
@@ -159,7 +156,7 @@ static int copy_resolver(struct err *e)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && files[i] != NULL; i++) {
-		struct buf text = BUF_INIT(BUF_MAX_STATE);
+		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_STATE);
 		char path[PATH_MAX];
 
 		(void)snprintf(path, sizeof(path), ROOT "%s", files[i]);
@@ -167,21 +164,8 @@ static int copy_resolver(struct err *e)
 			rc = host_ns_write(path, &mode, &text, true, e);
 		else if (e->kind != ERR_MISSING)
 			rc = -1;
-		buf_close(&text);
 	}
 	return rc;
-}
-
-static int pull(void *arg, const void **out_data, size_t *out_len,
-                struct err *e)
-{
-	struct buf *unread = arg;
-
-	(void)e;
-	*out_data = unread->data;
-	*out_len = unread->len;
-	unread->len = 0;
-	return 0;
 }
 
 static int extract_one(struct tarball_in *t, const struct tar_entry *entry,
@@ -191,34 +175,26 @@ static int extract_one(struct tarball_in *t, const struct tar_entry *entry,
 		.st_mode = entry->mode, .st_uid = entry->uid,
 		.st_gid = entry->gid,
 	};
-	struct buf text = BUF_INIT(MEMTAR_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(MEMTAR_MAX);
 	char path[PATH_MAX];
-	const void *data;
-	size_t len;
-	int rc;
 
-	while ((rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
-		buf_append(&text, data, len);
-	if (rc == 0 && (buf_check(&text, e) < 0 ||
-	                join(path, "", entry->name, e) < 0 ||
-	                host_ns_write(path, &want, &text, true, e) < 0))
-		rc = -1;
-	file_wipe(&text);
-	return rc;
+	if (tarball_in_copy(t, buf_collect, &text, e) < 0 ||
+	    join(path, "", entry->name, e) < 0)
+		return -1;
+	return host_ns_write(path, &want, &text, true, e);
 }
 
 static int extract(const struct buf *files, struct err *e)
 {
-	struct buf unread = *files;
-	struct tarball_in *t = NULL;
+	struct memtar_block unread = { files->data, files->len };
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry entry;
 	bool found = false;
-	int rc = tarball_in_stream(&t, pull, &unread, e);
+	int rc = tarball_in_stream(&t, memtar_pull, &unread, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &entry, &found, e)) == 0 &&
 	       found)
 		rc = extract_one(t, &entry, e);
-	tarball_in_free(t);
 	return rc;
 }
 

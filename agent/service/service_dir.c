@@ -18,6 +18,7 @@
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"
 #include "util/files/dir_walk.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
 
@@ -53,42 +54,37 @@ bool service_dir_is_temporary(const char *name)
 
 int service_dir_list(struct strvec *out, struct err *e)
 {
-	int fd = open(SERVICE_SPEC_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	AUTO_FD int fd = open(SERVICE_SPEC_DIR,
+	                      O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct dir_iter all;
 	const char *name;
 
 	if (fd < 0)
 		return errno == ENOENT ? 0
 		       : err_sys(e, "cannot open '" SERVICE_SPEC_DIR "'");
-	rc = dir_iter_open(&all, fd, e);
-	if (rc == 0) {
-		while ((name = dir_iter_next(&all)) != NULL)
-			if (service_spec_check_name(name, e) == 0)
-				strvec_add(out, "%s", name);
-		rc = dir_iter_close(&all, strvec_check(out, e), e);
-	}
-	(void)close(fd);
-	return rc;
+	if (dir_iter_open(&all, fd, e) < 0)
+		return -1;
+	while ((name = dir_iter_next(&all)) != NULL)
+		if (service_spec_check_name(name, e) == 0)
+			strvec_add(out, "%s", name);
+	return dir_iter_close(&all, strvec_check(out, e), e);
 }
 
 int service_dir_read(const char *name, struct service_spec *out, struct err *e)
 {
 	const struct service_dir_path path =
 		service_dir_entry(name, SERVICE_SPEC_FILE);
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	*out = (struct service_spec)SERVICE_SPEC_INIT;
 	if (!service_dir_exists(name))
 		return err_set(e, ERR_MISSING, "no such service: %s", name);
-	rc = file_read(path.text, &text, e);
-	if (rc == 0 && service_spec_parse(out, name, &text, e) < 0) {
-		(void)err_wrap(e, "cannot read '%s'", path.text);
-		rc = err_hint(e, "delete that file and run 'lifeboat cluster "
-		              "up'");
-	}
-	buf_close(&text);
-	return rc;
+	if (file_read(path.text, &text, e) < 0)
+		return -1;
+	if (service_spec_parse(out, name, &text, e) == 0)
+		return 0;
+	(void)err_wrap(e, "cannot read '%s'", path.text);
+	return err_hint(e, "delete that file and run 'lifeboat cluster up'");
 }
 
 /* ---- images ---- */
@@ -103,9 +99,8 @@ static int find_bundle(char out[PATH_MAX], struct err *e)
 int service_dir_image_id(const char *runtime, const char *image,
                          char out[CRI_ID], struct err *e)
 {
-	struct cri c = CRI_INIT;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	char bundle[PATH_MAX];
-	int rc;
 
 	if (strcmp(image, DESIRED_OWN_IMAGE) == 0) {
 		if (find_bundle(bundle, e) < 0)
@@ -113,13 +108,11 @@ int service_dir_image_id(const char *runtime, const char *image,
 		(void)snprintf(out, CRI_ID, "%s", strrchr(bundle, '/') + 1);
 		return 0;
 	}
-	rc = cri_open(&c, runtime, e);
-	if (rc == 0)
-		rc = cri_image_id(&c, image, out, e);
-	if (rc == 0 && out[0] == '\0')
-		rc = err_set(e, ERR_MISSING, "no such image: %s", image);
-	cri_close(&c);
-	return rc;
+	if (cri_open(&c, runtime, e) < 0 || cri_image_id(&c, image, out, e) < 0)
+		return -1;
+	if (out[0] == '\0')
+		return err_set(e, ERR_MISSING, "no such image: %s", image);
+	return 0;
 }
 
 /* ---- creating ---- */
@@ -203,13 +196,11 @@ static int fill(const char *runtime, const struct service_spec *s,
 
 static int sync_path(const char *path, struct err *e)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || fsync(fd) < 0)
-		rc = err_sys(e, "cannot sync '%s'", path);
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot sync '%s'", path);
+	return 0;
 }
 
 static int sync_entry(const struct dir_walk_entry *t, void *arg, struct err *e)

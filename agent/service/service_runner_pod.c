@@ -24,7 +24,7 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
                   struct service_state *out_state, struct err *e)
 {
 	const struct pod p = pod_of(s->c.name);
-	struct buf want = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf want = BUF_INIT(BUF_MAX_TEXT);
 	int rc = service_pod_print(s, &want, e);
 
 	*out_state = (struct service_state){ .running = false };
@@ -32,7 +32,6 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 		rc = static_pod_runs(p.name, &out_state->running, e);
 	out->enabled = true;
 	out->edited = rc == 0 && !static_pod_has_manifest(p.name, &want);
-	buf_close(&want);
 	return rc;
 }
 
@@ -47,12 +46,11 @@ static int read_log(const struct service_spec *s, bool with_stderr,
 
 static int enable(const struct service_spec *s, bool enabled, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = enabled ? service_pod_print(s, &text, e) : 0;
 
 	if (enabled && rc == 0)
 		rc = static_pod_write(pod_of(s->c.name).name, &text, e);
-	buf_close(&text);
 	return rc;
 }
 

@@ -40,33 +40,28 @@ static struct unit unit_of(const char *name)
 static int read_state(const struct unit *u, struct service_unit_state *out,
                       struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = HOST_NS_CALL(&text, e, "systemctl", "show",
-	                      service_unit_properties, u->name);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0)
-		rc = service_unit_parse_state(text.data, out, e);
-	buf_close(&text);
-	return rc;
+	if (HOST_NS_CALL(&text, e, "systemctl", "show", service_unit_properties,
+	                 u->name) < 0)
+		return -1;
+	return service_unit_parse_state(text.data, out, e);
 }
 
 static int status(const struct service_spec *s, struct service_spec_status *out,
                   struct service_state *out_state, struct err *e)
 {
 	const struct unit u = unit_of(s->c.name);
-	struct buf want = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf want = BUF_INIT(BUF_MAX_TEXT);
 	struct service_unit_state state;
-	int rc = service_unit_print(s, &want, e);
 
-	if (rc == 0)
-		rc = read_state(&u, &state, e);
-	if (rc == 0) {
-		*out_state = state.is;
-		out->enabled = state.enabled;
-		out->edited = !host_ns_has_text(u.file, &want);
-	}
-	buf_close(&want);
-	return rc;
+	if (service_unit_print(s, &want, e) < 0 ||
+	    read_state(&u, &state, e) < 0)
+		return -1;
+	*out_state = state.is;
+	out->enabled = state.enabled;
+	out->edited = !host_ns_has_text(u.file, &want);
+	return 0;
 }
 
 /* Leave out the lines of an earlier service of the same name. */
@@ -110,23 +105,15 @@ static int read_log(const struct service_spec *s, bool with_stderr,
 static int install(const struct service_spec *s, const struct unit *u,
                    struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = service_unit_print(s, &text, e);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	if (rc == 0 && !host_ns_has_text(u->file, &text)) {
-		rc = atomic_file_save(u->file, &text, 0644, true, e);
-		if (rc == 0)
-			rc = SYSTEMCTL(e, "daemon-reload");
-	}
-	buf_close(&text);
-	return rc;
-}
-
-static int disable(const struct unit *u, struct err *e)
-{
-	if (!host_ns_has(u->file))
+	if (service_unit_print(s, &text, e) < 0)
+		return -1;
+	if (host_ns_has_text(u->file, &text))
 		return 0;
-	return SYSTEMCTL(e, "disable", u->name);
+	if (atomic_file_save(u->file, &text, 0644, true, e) < 0)
+		return -1;
+	return SYSTEMCTL(e, "daemon-reload");
 }
 
 static int enable(const struct service_spec *s, bool enabled, struct err *e)
@@ -134,7 +121,8 @@ static int enable(const struct service_spec *s, bool enabled, struct err *e)
 	const struct unit u = unit_of(s->c.name);
 
 	if (!enabled)
-		return disable(&u, e);
+		return host_ns_has(u.file) ? SYSTEMCTL(e, "disable", u.name)
+		       : 0;
 	if (install(s, &u, e) < 0)
 		return -1;
 	return SYSTEMCTL(e, "enable", u.name);
@@ -144,7 +132,7 @@ static int enable(const struct service_spec *s, bool enabled, struct err *e)
 static int explain_failure(const struct service_spec *s, const struct unit *u,
                            struct err *e)
 {
-	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 	const char *line;
 
@@ -154,7 +142,6 @@ static int explain_failure(const struct service_spec *s, const struct unit *u,
 		(void)err_set(e, ERR_REMOTE, "%.250s",
 		              line == NULL ? log.data : line + 1);
 	}
-	buf_close(&log);
 	(void)err_wrap(e, "cannot start %s", s->c.name);
 	return err_hint(e, "run 'journalctl -u %s' on the host", u->identifier);
 }

@@ -42,17 +42,14 @@ static int need_ctr(const char *runtime, struct err *e)
 static int find_snapshotter(const char *runtime, char out[SNAPSHOTTER_FLAG],
                             struct err *e)
 {
-	struct json *settings = NULL;
-	struct cri c = CRI_INIT;
-	int rc = cri_open(&c, runtime, e);
+	AUTO_JSON struct json *settings = NULL;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 
-	if (rc == 0)
-		rc = cri_settings(&c, &settings, e);
+	if (cri_open(&c, runtime, e) < 0 || cri_settings(&c, &settings, e) < 0)
+		return -1;
 	(void)snprintf(out, SNAPSHOTTER_FLAG, "--snapshotter=%.60s",
 	               json_text_at(settings, "containerd.snapshotter"));
-	json_free(settings);
-	cri_close(&c);
-	return rc;
+	return 0;
 }
 
 int containerd_import(const char *runtime, const char *archive, struct err *e)

@@ -15,6 +15,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_walk.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -23,15 +24,13 @@
 
 int host_ns_enter(struct err *e)
 {
-	int fd = open("/proc/1/ns/mnt", O_RDONLY | O_CLOEXEC), rc;
+	AUTO_FD int fd = open("/proc/1/ns/mnt", O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return err_sys(e, "cannot open the host's mount namespace");
-	rc = setns(fd, CLONE_NEWNS);
-	if (rc < 0)
-		(void)err_sys(e, "cannot enter the host's mount namespace");
-	(void)close(fd);
-	return rc == 0 && setenv("PATH", PATH, 1) < 0 ? err_nomem(e) : rc;
+	if (setns(fd, CLONE_NEWNS) < 0)
+		return err_sys(e, "cannot enter the host's mount namespace");
+	return setenv("PATH", PATH, 1) < 0 ? err_nomem(e) : 0;
 }
 
 int host_ns_chroot(const char *root, struct err *e)
@@ -79,8 +78,8 @@ static const char *last_line(char *output)
 
 int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
 {
-	struct buf own = BUF_INIT(BUF_MAX_TEXT);
-	struct proc p = PROC_INIT;
+	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(proc_stop) struct proc p = PROC_INIT;
 	int rc = proc_start(&p, argv, e);
 
 	if (rc == 0)
@@ -91,8 +90,6 @@ int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
 	if (rc == 0 && p.status != 0)
 		rc = err_set(e, ERR_REMOTE, "%s failed: %.350s", argv[0],
 		             last_line(own.data));
-	buf_close(&own);
-	proc_stop(&p);
 	return rc;
 }
 
@@ -122,15 +119,13 @@ bool host_ns_has(const char *path)
 
 bool host_ns_has_text(const char *path, const struct buf *text)
 {
-	struct buf found = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf found = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	bool same = file_read(path, &found, &ignored) == 0 &&
-	            found.len == text->len &&
-	            (found.len == 0 ||
-	             memcmp(found.data, text->data, found.len) == 0);
 
-	buf_close(&found);
-	return same;
+	return file_read(path, &found, &ignored) == 0 &&
+	       found.len == text->len &&
+	       (found.len == 0 ||
+	        memcmp(found.data, text->data, found.len) == 0);
 }
 
 int host_ns_make_dir(const char *path, struct err *e)
@@ -149,56 +144,45 @@ int host_ns_make_dir(const char *path, struct err *e)
 static int sync_dir_of(const char *path, struct err *e)
 {
 	char directory[PATH_MAX];
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	(void)snprintf(directory, sizeof(directory), "%.*s/",
 	               (int)(strrchr(path, '/') - path), path);
 	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return err_sys(e, "cannot open '%s'", directory);
-	rc = fs_compat_sync_dir(fd, path, e);
-	(void)close(fd);
-	return rc;
+	return fs_compat_sync_dir(fd, path, e);
 }
 
 int host_ns_copy(const char *from, const char *to, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	if (!host_ns_has(from))
 		return host_ns_move(to, NULL, e);
-	rc = file_read(from, &text, e);
-	if (rc == 0)
-		rc = atomic_file_save(to, &text, 0600, true, e);
-	buf_close(&text);
-	return rc;
+	if (file_read(from, &text, e) < 0)
+		return -1;
+	return atomic_file_save(to, &text, 0600, true, e);
 }
 
-int host_ns_write(char *path, const struct stat *want,
+int host_ns_write(const char *path, const struct stat *want,
                   const struct buf *text, bool replace, struct err *e)
 {
-	struct atomic_file s = ATOMIC_FILE_INIT;
-	char *slash = strrchr(path, '/');
-	int rc = -1;
+	AUTO(atomic_file_close) struct atomic_file s = ATOMIC_FILE_INIT;
+	const char *slash = strrchr(path, '/');
+	char parent[PATH_MAX];
 
-	*slash = '\0';
-	if (host_ns_make_dir(path, e) < 0 ||
-	    atomic_file_open(&s, slash == path ? "/" : path, slash + 1, 0600,
-	                     e) < 0)
-		goto out;
+	str_copy_upto(parent, sizeof(parent), path, (size_t)(slash - path));
+	if (host_ns_make_dir(parent, e) < 0 ||
+	    atomic_file_open_path(&s, path, 0600, e) < 0)
+		return -1;
 	if (fchown(s.fd, want->st_uid, want->st_gid) < 0 ||
-	    fchmod(s.fd, want->st_mode & 07777) < 0) {
-		(void)err_sys(e, "cannot set the owner of '%s'", slash + 1);
-		goto out;
-	}
-	if (atomic_file_write(&s, text->data, text->len, e) == 0)
-		rc = replace ? atomic_file_publish(&s, e)
-		     : atomic_file_publish_as(&s, s.name, e);
-out:
-	atomic_file_close(&s);
-	*slash = '/';
-	return rc;
+	    fchmod(s.fd, want->st_mode & 07777) < 0)
+		return err_sys(e, "cannot set the owner of '%s'", slash + 1);
+	if (atomic_file_write(&s, text->data, text->len, e) < 0)
+		return -1;
+	return replace ? atomic_file_publish(&s, e)
+	       : atomic_file_publish_as(&s, s.name, e);
 }
 
 int host_ns_move(const char *from, const char *to, struct err *e)

@@ -33,9 +33,8 @@ bool host_ns_has(const char *path);
 int host_ns_make_dir(const char *path, struct err *e) MUST_USE;
 /* Write a file atomically, with the mode and owner of `want`.  Unless `replace`
  * is set, an existing file is refused (ERR_REFUSED). */
-int host_ns_write(char *path, const struct stat *want,
-                  const struct buf *text, bool replace, struct err *e)
-	MUST_USE;
+int host_ns_write(const char *path, const struct stat *want,
+                  const struct buf *text, bool replace, struct err *e) MUST_USE;
 /* Durably rename a file, or remove it if `to` is NULL. A missing file is not an
  * error. */
 int host_ns_move(const char *from, const char *to, struct err *e) MUST_USE;

@@ -16,13 +16,11 @@
 /* An unreadable mode counts as enforcing. */
 static bool is_permissive(void)
 {
-	struct buf mode = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf mode = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	const bool is = file_read(ENFORCE, &mode, &ignored) == 0 &&
-	                mode.len > 0 && mode.data[0] == '0';
 
-	buf_close(&mode);
-	return is;
+	return file_read(ENFORCE, &mode, &ignored) == 0 && mode.len > 0 &&
+	       mode.data[0] == '0';
 }
 
 int selinux_label_root(const char *root, struct err *e)

@@ -88,30 +88,26 @@ static int decompress(void *arg, void *to, size_t capacity, size_t *out_len,
 
 /* ---- archive entries ---- */
 
+static int add_length(void *sum, const void *data, size_t len, struct err *e)
+{
+	(void)data;
+	*(uint64_t *)sum += len;
+	return interrupt_check(e);
+}
+
 /* Find the size of a compressed database. It is not stored, so the whole file
  * must be decompressed. */
 static int count_bytes(int fd, uint64_t *out, struct err *e)
 {
-	struct tarball_in *t;
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry p;
-	const void *data;
-	size_t len = 0;
-	uint64_t sum = 0;
 	bool found;
-	int rc;
 
-	if (tarball_in_packed(&t, fd, e) < 0)
+	if (tarball_in_packed(&t, fd, e) < 0 ||
+	    tarball_in_next(t, &p, &found, e) < 0)
 		return -1;
-	rc = tarball_in_next(t, &p, &found, e);
-	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
-	       len > 0) {
-		sum += len;
-		rc = interrupt_check(e);
-	}
-	tarball_in_free(t);
-	if (rc == 0)
-		*out = sum;
-	return rc;
+	*out = 0;
+	return tarball_in_copy(t, add_length, out, e);
 }
 
 /* Other programs also use the names backup/ and manifest.json. */

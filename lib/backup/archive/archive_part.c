@@ -31,13 +31,6 @@ static bool rke_role(const char *name, enum tar_entry_role *role)
 	return true;
 }
 
-static enum tar_entry_role role_of(const char *name)
-{
-	const char *slash = strrchr(name, '/');
-
-	return tar_entry_role(slash == NULL ? name : slash + 1);
-}
-
 static uint64_t max_of(enum tar_entry_role role)
 {
 	switch (role) {
@@ -54,9 +47,12 @@ static uint64_t max_of(enum tar_entry_role role)
 
 enum tar_entry_role archive_part_role(const char *name, bool zip)
 {
+	const char *slash = strrchr(name, '/');
 	enum tar_entry_role role;
 
-	return zip && rke_role(name, &role) ? role : role_of(name);
+	if (zip && rke_role(name, &role))
+		return role;
+	return tar_entry_role(slash == NULL ? name : slash + 1);
 }
 
 int archive_part_check_size(const struct tar_entry *p, struct err *e)

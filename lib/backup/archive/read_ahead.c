@@ -112,12 +112,6 @@ static void *run_producer(void *arg)
 	return NULL;
 }
 
-static int start(struct read_ahead *a, struct err *e)
-{
-	errno = parallel_start(&a->thread, run_producer, a);
-	return errno == 0 ? 0 : err_sys(e, "cannot start a thread");
-}
-
 static void release(struct read_ahead *a)
 {
 	for (size_t i = 0; i < READ_AHEAD_BLOCKS; i++)
@@ -143,7 +137,9 @@ int read_ahead_new(struct read_ahead **out, read_ahead_make make, void *arg,
 			release(a);
 			return err_nomem(e);
 		}
-	if (start(a, e) < 0) {
+	errno = parallel_start(&a->thread, run_producer, a);
+	if (errno != 0) {
+		(void)err_sys(e, "cannot start a thread");
 		release(a);
 		return -1;
 	}

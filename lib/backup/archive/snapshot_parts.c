@@ -245,9 +245,10 @@ static int read_zip_manifest(const struct snapshot_file *f,
                              struct manifest *out, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct archive_in *a = NULL;
+	AUTO_FD int fd = -1;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	const struct tar_entry *p;
-	int fd, rc;
+	int rc;
 
 	if (snapshot_file_open(f, NULL, &fd, e) < 0)
 		return -1;
@@ -255,8 +256,6 @@ static int read_zip_manifest(const struct snapshot_file *f,
 	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL)
 		if (p->role == TAR_ENTRY_MANIFEST)
 			rc = archive_in_slurp(a, &text, e);
-	archive_in_close(a);
-	(void)close(fd);
 	if (rc < 0)
 		return -1;
 	return manifest_parse(out, text.data, text.len, e);
@@ -293,9 +292,8 @@ int snapshot_parts_node_files(const struct snapshot_file *f,
                               const char *identity, struct node_tar *out,
                               struct err *e)
 {
-	struct snapshot_parts p;
+	AUTO(snapshot_parts_clear) struct snapshot_parts p = { 0 };
 	const struct buf *tar = &p.parts[TAR_ENTRY_NODE_FILES];
-	int rc = 0;
 
 	if (snapshot_parts_read(f, identity, &p, e) < 0) {
 		/* A missing key file does not mean that there are no files. */
@@ -304,10 +302,9 @@ int snapshot_parts_node_files(const struct snapshot_file *f,
 		return -1;
 	}
 	if (tar->len == 0)
-		rc = err_set(e, ERR_MISSING, "'%s' has no node files",
-		             f->label);
-	else if (node_tar_parse(out, tar->data, tar->len, e) < 0)
-		rc = err_wrap(e, "'%s'", f->label);
-	snapshot_parts_clear(&p);
-	return rc;
+		return err_set(e, ERR_MISSING, "'%s' has no node files",
+		               f->label);
+	if (node_tar_parse(out, tar->data, tar->len, e) < 0)
+		return err_wrap(e, "'%s'", f->label);
+	return 0;
 }
