@@ -164,7 +164,8 @@ static int update_nodes(const struct rebuild *b, struct err *e)
 
 /* ---- the daemons ---- */
 
-/* Earlier releases did not save snapshotd.yml. */
+/* Earlier releases did not save snapshotd.yml.  The request stays empty if the
+ * operator has only a session, because local backups are better than none. */
 static int request_source(const struct rebuild *b, struct daemon_request *out,
                           struct err *e)
 {
@@ -175,8 +176,10 @@ static int request_source(const struct rebuild *b, struct daemon_request *out,
 	str_copy_upto(location, sizeof(location), label,
 	              strlen(label) - str_has_suffix(label, ":"));
 	if (daemon_request_set_location(out, &r->locator.options, location,
-	                                e) < 0)
-		return -1;
+	                                e) < 0) {
+		daemon_request_clear(out);
+		return e->kind == ERR_REFUSED ? 0 : -1;
+	}
 	if (r->identity == NULL)
 		return err_set(e, ERR_REFUSED, "without --identity, new "
 		               "off-site copies would not be encrypted");
@@ -200,10 +203,11 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 	request.recovery = true;
 	if (!is_configured && rebuild_is_from_destination(b))
 		rc = request_source(b, &request, e);
-	else if (!is_configured)
+	if (!is_configured && rc == 0 && request.destination.count == 0)
 		reporter_warn(events, h->node->address, "its backups stay on "
 		              "the host until you run 'lifeboat daemon "
-		              "install' with --destination");
+		              "install' with --destination and permanent "
+		              "credentials");
 	if (rc == 0)
 		rc = unmanaged_daemon_install(h, &request, events, e);
 	return rc;

@@ -26,7 +26,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "destination", CLI_FIELD(install_flags, destination.at),
 	  .arg = "DEST",
 	  .help = "add or update this destination: s3://bucket/prefix, "
-	  "ssh://host/path, a directory, or a name from snapshotd.yml" },
+	  "azure://container/prefix, ssh://host/path, a directory, or a name "
+	  "from snapshotd.yml" },
 	{ .name = "s3-endpoint", CLI_FIELD(install_flags, destination.endpoint),
 	  .arg = "HOST",
 	  .help = "host and port of an S3 service other than Amazon's" },
@@ -35,15 +36,18 @@ static const struct cli_opt opts[] = {
 	  .help = "CA certificate for verifying the S3 service" },
 	{ .name = "region", CLI_FIELD(install_flags, destination.region),
 	  .arg = "NAME", .help = "region of the S3 bucket" },
+	{ .name = "account", CLI_FIELD(install_flags, destination.account),
+	  .arg = "NAME", .help = "name of the Azure storage account" },
 	{ .name = "credentials-file",
 	  CLI_PATH_FIELD(install_flags, destination.keys),
 	  .similar = "access-key secret-key", .arg = "FILE",
 	  .excludes = "machine-role",
-	  .help = "give the daemon the S3 credentials in this file, which has "
-	  "the format of ~/.aws/credentials" },
+	  .help = "give the daemon the credentials in this file, which has "
+	  "the format of a destination's credentials_file" },
 	{ .name = "machine-role",
 	  CLI_FIELD(install_flags, destination.machine_role),
-	  .help = "let the daemon use the IAM role of its cloud instance" },
+	  .help = "let the daemon use the IAM role or managed identity of its "
+	  "cloud instance" },
 	{ .name = "proxy", CLI_FIELD(install_flags, destination.proxy),
 	  .arg = "URL", .help = "let the daemon reach the object store through "
 	  "this proxy, such as http://[USER@]HOST:PORT, or 'off'" },

@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/auth/aws_keys.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "util/base/crc32c.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 
 const struct destination *destinations_at(const struct settings *s, size_t i)
@@ -48,15 +48,15 @@ int destinations_find(const struct settings *s, char *word,
 
 	for (size_t i = 0; i < s->dests.count; i++) {
 		const struct destination *p = destinations_at(s, i);
+		const bool is_named = strcmp(destination_name(p), word) == 0;
 
-		if (strcmp(destination_name(p), word) == 0) {
-			*out = *p;
+		if (!is_named && !is_at(p, word))
+			continue;
+		*out = *p;
+		out->config = s->cli != NULL ? s->cli->file : NULL;
+		if (is_named)
 			return 0;
-		}
-		if (destination_compare_urls(p->at, word) == 0) {
-			*out = *p;
-			same_url++;
-		}
+		same_url++;
 	}
 	if (same_url > 1)
 		return destination_refuse_shared_url(word, e);
@@ -145,17 +145,26 @@ int destinations_check(const struct settings *s, struct err *e)
 int destinations_check_keys(const struct settings *s, struct err *e)
 {
 	for (size_t i = 0; i < s->dests.count; i++) {
-		const struct aws_keys_from from = {
-			.file = destinations_at(s, i)->keys,
-		};
-		AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
+		const struct login_options o =
+			destination_login(destinations_at(s, i));
+		AUTO(login_close) struct login l = LOGIN_INIT;
 
 		/* Without a file, finding credentials may need a network
 		 * request. */
-		if (from.file != NULL && aws_keys_find(&found, &from, e) < 0)
+		if (o.file != NULL && login_get(&l, &o, e) < 0)
 			return err_wrap(e, "destinations[%zu]", i);
 	}
 	return 0;
+}
+
+static bool lacks_tls(const struct destination *p)
+{
+	const struct login_options o = destination_login(p);
+	AUTO(login_close) struct login l = LOGIN_INIT;
+	struct err ignored = ERR_INIT;  /* the upload reports it */
+
+	(void)!login_open(&l, &o, &ignored);
+	return l.o.endpoint != NULL && str_has_prefix(l.o.endpoint, "http://");
 }
 
 void destinations_warn(const struct settings *s, const struct destination *all,
@@ -166,7 +175,7 @@ void destinations_warn(const struct settings *s, const struct destination *all,
 	strvec_add(out, "remote copies contain the cluster's Secrets and keys, "
 	           "and are not encrypted; set 'recipients' to encrypt them");
 	for (size_t i = 0; i < n; i++)
-		if (store_url_lacks_tls(all[i].at, all[i].endpoint))
+		if (store_url_is_bucket(all[i].at) && lacks_tls(&all[i]))
 			strvec_add(out, "copies are sent to '%s' WITHOUT TLS, "
 			           "and can be read in transit",
 			           destination_name(&all[i]));

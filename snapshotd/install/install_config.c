@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/auth/aws_keys.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/install/install_report.h"
 #include "util/base/embed.h"
@@ -251,20 +250,21 @@ static int set_column(struct install_config *c, const struct cli_opt *o,
 }
 
 /* Does the file that the destination names have the same CA or credentials? */
-static bool is_current(const char *path, bool is_ca, const struct buf *wanted)
+static bool is_current(const struct destination *p, bool is_ca,
+                       const struct buf *wanted)
 {
-	const struct aws_keys_from from = { .file = path };
+	const char *path = is_ca ? p->ca : p->keys;
+	const struct login_options o = destination_login(p);
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
+	AUTO(login_close) struct login l = LOGIN_INIT;
 	struct err ignored = ERR_INIT;  /* an unusable file is superseded */
 	bool same = path != NULL;
 
 	if (same && is_ca)
 		same = pem_read_certs(path, "CA", &text, &ignored) == 0;
 	else if (same)
-		same = aws_keys_find(&found, &from, &ignored) == 0 &&
-		       daemon_request_print_keys(&found.keys, &text,
-		                                 &ignored) == 0;
+		same = login_get(&l, &o, &ignored) == 0 &&
+		       login_print(&l, &text, &ignored) == 0;
 	return same && strcmp(text.data, wanted->data) == 0;
 }
 
@@ -295,7 +295,7 @@ static int set_file(struct install_config *c, const struct cli_opt *o,
 	                               : &c->request->credentials;
 	const struct destination *p = row_of(c);
 
-	if (text->len > 0 && is_current(is_ca ? p->ca : p->keys, is_ca, text))
+	if (text->len > 0 && is_current(p, is_ca, text))
 		return 0;
 	return add_file(c, o, is_ca ? "-ca.pem" : ".keys", text, e);
 }
@@ -322,7 +322,7 @@ static int edit_destination(struct install_config *c, struct err *e)
 			rc = add_file(c, o, "-proxy.password",
 			              &c->request->proxy_password, e);
 		else if (value != NULL ||
-		         cli_has_word("endpoint region", o->yaml))
+		         cli_has_word("endpoint region account", o->yaml))
 			rc = set_column(c, o, value, e);
 	}
 	return rc < 0 ? -1 : destinations_check(c->s, e);

@@ -12,7 +12,7 @@
 #include "util/files/file.h"
 
 #define BUCKET_OPTIONS "s3-endpoint s3-endpoint-ca region credentials-file " \
-                       "machine-role proxy proxy-password-file"
+                       "account machine-role proxy proxy-password-file"
 
 static int read_request(struct daemon_request *r, struct err *e)
 {
@@ -31,9 +31,13 @@ static struct destination override(struct destination p,
 		p.endpoint = given->endpoint;
 	if (given->region != NULL)
 		p.region = given->region;
+	if (given->account != NULL)
+		p.account = given->account;
 	if (given->ca != NULL)
 		p.ca = given->ca;
 	if (given->keys != NULL || given->machine_role) {
+		p.uses_profile = p.keys == NULL && !p.machine_role;
+		p.config = NULL;
 		p.keys = given->keys;
 		p.machine_role = given->machine_role;
 	}
@@ -61,7 +65,8 @@ static int read_destination(struct install_input *in,
 	if (rc >= 0 && option != NULL &&
 	    (found.at == NULL || !store_url_is_bucket(found.at)))
 		rc = err_set(e, ERR_USAGE, "--%s requires --destination "
-		             "s3://BUCKET/PREFIX", option);
+		             "s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX",
+		             option);
 	all = override(found, given);
 	if (rc >= 0 && found.at != NULL)
 		rc = daemon_request_set_destination(&in->request, &all, e);

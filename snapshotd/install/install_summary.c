@@ -75,17 +75,29 @@ static void add_access(struct summary *m, const struct daemon_request *r,
                        const char *url, bool uses_config)
 {
 	const struct strvec *keys = &r->destination;
+	const bool azure = store_url_is_azure(url);
 
 	if (!store_url_is_bucket(url)) {
 		strvec_add(&m->list, "access to %s", url);
 		return;
 	}
-	/* The operator's file may leave these three to the environment. */
-	add_word(m, "AWS_ENDPOINT_URL_S3=", strvec_get(keys, "endpoint"));
+	/* The operator's file may leave these settings to the environment. */
+	add_word(m, azure ? "AZURE_STORAGE_SERVICE_ENDPOINT="
+	                  : "AWS_ENDPOINT_URL_S3=",
+	         strvec_get(keys, "endpoint"));
 	add_word(m, "AWS_REGION=", strvec_get(keys, "region"));
-	add_file(m, "AWS_CA_BUNDLE=", "the CA of the S3 service",
+	add_word(m, "AZURE_STORAGE_ACCOUNT=", strvec_get(keys, "account"));
+	add_file(m, azure ? "REQUESTS_CA_BUNDLE=" : "AWS_CA_BUNDLE=",
+	         azure ? "the CA of the endpoint" : "the CA of the S3 service",
 	         strvec_get(keys, "ca"));
-	add_credentials(m, r, uses_config);
+	if (!azure)
+		add_credentials(m, r, uses_config);
+	else if (uses_config)
+		add_file(m, NULL, "the Azure credentials",
+		         strvec_get(keys, "credentials_file"));
+	else
+		strvec_add(&m->list, "Azure credentials: 'az login', "
+		           "AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY");
 	if (strvec_get(keys, "proxy") != NULL)
 		strvec_add(&m->list, "HTTPS_PROXY, on a machine that cannot "
 		           "reach the bucket directly");

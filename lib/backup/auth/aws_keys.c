@@ -1,202 +1,223 @@
-/* aws_keys.c - find AWS credentials in the environment, a role or a file. */
+/* aws_keys.c - resolve settings and credentials as the AWS CLI does. */
 #include "backup/auth/aws_keys.h"
 
-#include <stdio.h>
+#include <errno.h>
+#include <limits.h>
 #include <string.h>
 #include <strings.h>
 
+#include "backup/auth/aws_role.h"
+#include "backup/auth/ini.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 
-enum { PATH_SIZE = 4096 };
+/* ---- the profile ---- */
 
-static bool from_environment(struct s3_keys *out)
+enum { CREDENTIALS, CONFIG, FILES };    /* the first takes precedence */
+
+struct profile {
+	const char *name;
+	char path[FILES][PATH_MAX];
+	struct strvec in[FILES], services;
+	struct err denied;              /* the AWS CLI skips such a file */
+};
+
+static void close_profile(struct profile *p)
 {
-	out->access = env_get("AWS_ACCESS_KEY_ID");
-	out->secret = env_get("AWS_SECRET_ACCESS_KEY");
-	out->token = env_get("AWS_SESSION_TOKEN");
+	ini_wipe(&p->in[CREDENTIALS]);
+	ini_wipe(&p->in[CONFIG]);
+	ini_wipe(&p->services);
+}
+
+static const char *either(const char *first, const char *second)
+{
+	return first != NULL ? first : second;
+}
+
+static const char *get(const struct profile *p, const char *name)
+{
+	return either(strvec_get(&p->in[CREDENTIALS], name),
+	              strvec_get(&p->in[CONFIG], name));
+}
+
+static int read_profile(struct profile *p, int file, struct err *e)
+{
+	const char *given = env_get(file == CONFIG ? "AWS_CONFIG_FILE"
+	                            : "AWS_SHARED_CREDENTIALS_FILE");
+	const char *name = either(given, file == CONFIG ? "~/.aws/config"
+	                                                : "~/.aws/credentials");
+	const bool in_home = str_has_prefix(name, "~/");
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct err why = ERR_INIT;
+
+	(void)snprintf(p->path[file], PATH_MAX, "%s%s",
+	               in_home ? either(env_get("HOME"), "") : "",
+	               name + in_home);
+	if (file_read(p->path[file], &text, &why) < 0) {
+		if (why.cause == ERR_CAUSE_DENIED)
+			p->denied = why;
+		else if (why.kind == ERR_SYS && why.sys != ENOTDIR)
+			return err_from(e, ERR_SYS, &why, "AWS profile");
+		return 0;
+	}
+	if (ini_read(&text, "profile", p->name, &p->in[file], e) < 0)
+		return -1;
+	if (file != CONFIG || get(p, "services") == NULL)
+		return 0;
+	return ini_read(&text, "services", get(p, "services"), &p->services, e);
+}
+
+static void resolve_settings(struct login *l, const struct profile *p)
+{
+	const char *off = either(env_get("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"),
+	                         get(p, "ignore_configured_endpoint_urls"));
+	struct login_options *o = &l->o;
+
+	if (off == NULL || strcasecmp(off, "true") != 0) {
+		login_default(l, &o->endpoint, env_get("AWS_ENDPOINT_URL_S3"));
+		login_default(l, &o->endpoint, env_get("AWS_ENDPOINT_URL"));
+		login_default(l, &o->endpoint,
+		              strvec_get(&p->services, "s3.endpoint_url"));
+		login_default(l, &o->endpoint, get(p, "endpoint_url"));
+	}
+	login_default(l, &o->region, env_get("AWS_REGION"));
+	login_default(l, &o->region, env_get("AWS_DEFAULT_REGION"));
+	login_default(l, &o->region, get(p, "region"));
+	login_default(l, &l->addressing, get(p, "s3.addressing_style"));
+	if (o->endpoint != NULL && str_has_prefix(o->endpoint, "http://"))
+		return;
+	login_default(l, &o->ca_file, env_get("AWS_CA_BUNDLE"));
+	login_default(l, &o->ca_file, get(p, "ca_bundle"));
+}
+
+/* ---- the sources of credentials ---- */
+
+static bool find_keys(const struct strvec *section, struct s3_keys *out)
+{
+	*out = (struct s3_keys){
+		.access = strvec_get(section, "aws_access_key_id"),
+		.secret = strvec_get(section, "aws_secret_access_key"),
+		.token = strvec_get(section, "aws_session_token"),
+	};
 	return out->access != NULL && out->secret != NULL;
 }
 
-/* Remove leading and trailing whitespace in place. */
-static char *trim(char *s)
+static int from_file(struct login *l, struct err *e)
 {
-	char *end = s + strlen(s);
+	AUTO(ini_wipe) struct strvec section = STRVEC_INIT;
+	struct s3_keys keys;
 
-	while (end > s && strchr(" \t\r", end[-1]) != NULL)
-		*--end = '\0';
-	return s + strspn(s, " \t");
-}
-
-/* Remove the quotes or the comment that the AWS tools would take literally. */
-static char *clean_value(char *value)
-{
-	char *end = value[0] == '"' || value[0] == '\''
-	            ? strchr(value + 1, value[0]) : NULL;
-
-	if (end != NULL && strchr("#;", end[1 + strspn(end + 1, " \t")])) {
-		*end = '\0';
-		return value + 1;
-	}
-	for (end = value; *(end += strcspn(end, " \t")) != '\0'; end++)
-		if (end[1] == '#' || end[1] == ';') {
-			*end = '\0';
-			break;
-		}
-	return trim(value);
-}
-
-static void parse_line(struct aws_keys *k, char *line, bool nested)
-{
-	struct s3_keys *out = &k->keys;
-	char *value = strchr(line, '=');
-
-	if (value == NULL)
-		return;
-	*value++ = '\0';
-	line = trim(line);
-	if (str_has_prefix(line, "export "))
-		line = trim(line + strlen("export"));
-	value = clean_value(trim(value));
-	if (strcasecmp(line, "aws_access_key_id") == 0)
-		out->access = value;
-	else if (strcasecmp(line, "aws_secret_access_key") == 0)
-		out->secret = value;
-	else if (strcasecmp(line, "aws_session_token") == 0 &&
-	         value[0] != '\0')
-		out->token = value;
-	if (nested || value[0] == '\0')
-		return;
-	if (strcasecmp(line, "endpoint_url") == 0)
-		k->endpoint = value;
-	else if (strcasecmp(line, "region") == 0)
-		k->region = value;
-	else if (strcasecmp(line, "ca_bundle") == 0)
-		k->ca_file = value;
-}
-
-/* Parse the section "[NAME]" or "[profile NAME]" of an INI file. Settings
- * before the first section belong to "default", and indented ones to one AWS
- * service. `text` may be NULL. */
-static bool from_file(struct aws_keys *k, char *text, const char *profile)
-{
-	char section[2][200], *rest = text, *line;
-	bool in = strcmp(profile, "default") == 0;
-
-	(void)snprintf(section[0], sizeof(section[0]), "[%s]", profile);
-	(void)snprintf(section[1], sizeof(section[1]), "[profile %s]", profile);
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		const bool nested = line[0] == ' ' || line[0] == '\t';
-
-		line = trim(line);
-		if (line[0] == '[')
-			in = str_has_prefix(line, section[0]) ||
-			     str_has_prefix(line, section[1]);
-		else if (in && line[0] != '#' && line[0] != ';')
-			parse_line(k, line, nested);
-	}
-	return k->keys.access != NULL && k->keys.secret != NULL;
-}
-
-/* Read the file in `variable`, or else ~/.aws/NAME, if it exists. */
-static int read_shared(const char *variable, const char *name,
-                       char path[PATH_SIZE], struct buf *out, struct err *e)
-{
-	const char *file = env_get(variable), *home = env_get("HOME");
-
-	if (file != NULL)
-		(void)snprintf(path, PATH_SIZE, "%s", file);
-	else
-		(void)snprintf(path, PATH_SIZE, "%s/.aws/%s",
-		               home == NULL ? "" : home, name);
-	/* This is the usual way to make the AWS tools ignore the file. */
-	if (strcmp(path, "/dev/null") == 0)
-		return 0;
-	return file_read(path, out, e) < 0 && e->kind != ERR_MISSING ? -1 : 0;
-}
-
-/* The credentials file takes precedence. Keys of the two are never mixed. */
-static bool from_profile(struct aws_keys *k, const char *profile)
-{
-	const bool in_config = from_file(k, k->config.data, profile);
-	const struct s3_keys of_config = k->keys;
-
-	k->keys = (struct s3_keys){ .access = NULL };
-	if (from_file(k, k->file.data, profile))
-		return true;
-	k->keys = of_config;
-	return in_config;
-}
-
-/* Get credentials from the instance role, the environment or a web identity
- * token. Returns 1 if found, 0 if none of them is configured, or -1. */
-static int find_without_file(struct aws_keys *k, const struct aws_keys_from *o,
-                             struct err *e)
-{
-	int rc;
-
-	if (o->machine)
-		rc = aws_role_of_machine(&k->file, o->sts.stop, e) < 0 ? -1
-		     : 1;
-	else if (from_environment(&k->keys))
-		return 1;
-	else
-		rc = aws_role_for_token(&k->file, &o->sts, e);
-	k->keys = (struct s3_keys){ .access = NULL };
-	if (rc == 1 && !from_file(k, k->file.data, "default"))
-		return err_set(e, ERR_REMOTE,
-		               "the role's credentials are empty");
-	return rc;
-}
-
-static int find_in_file(struct aws_keys *k, const char *file, struct err *e)
-{
-	if (file_read_secret(file, &k->file, e) < 0)
+	if (ini_read_secret(l->o.file, &section, e) < 0)
 		return -1;
-	if (from_file(k, k->file.data, "default")) {
-		/* The destination that names the file has its own settings. */
-		k->endpoint = k->region = k->ca_file = NULL;
+	if (find_keys(&section, &keys))
+		return login_set(l, &keys, 0, e);
+	return err_set(e, ERR_USAGE, "the file has no aws_access_key_id and "
+	               "aws_secret_access_key in the '[default]' section");
+}
+
+static int from_process(struct login *l, struct err *e)
+{
+	AUTO_JSON struct json *j = NULL;
+	int64_t version = 0;
+
+	if (login_run(l, &j, e) < 0 ||
+	    json_get_i64(j, "Version", &version, e) < 0)
+		return -1;
+	if (version != 1)
+		return err_set(e, ERR_USAGE, "'Version' must be 1");
+	return aws_role_read(l, j, "SessionToken", e);
+}
+
+static int from_cli(struct login *l, struct err *e)
+{
+	if (from_process(l, e) == 0)
+		return 0;
+	return err_hint(e, "SSO and role profiles need version 2.9 or later of "
+	                "the AWS CLI; if the SSO session has expired, run 'aws "
+	                "sso login'");
+}
+
+static int from_profile(struct login *l, const struct profile *p, struct err *e)
+{
+	const char *process = get(p, "credential_process");
+	struct s3_keys keys;
+	const bool has_keys = find_keys(&p->in[CREDENTIALS], &keys);
+	const bool needs_cli = get(p, "role_arn") != NULL ||
+	                       get(p, "sso_account_id") != NULL ||
+	                       (!has_keys && get(p, "login_session") != NULL);
+	const bool in_config = p->in[CONFIG].count > 0 &&
+	                       (needs_cli || !has_keys);
+
+	(void)snprintf(l->source, sizeof(l->source), "profile '%.80s' in "
+	               "'%.280s'", p->name,
+	               p->path[in_config ? CONFIG : CREDENTIALS]);
+	if (needs_cli)
+		process = "aws configure export-credentials --format process";
+	if (needs_cli || (!has_keys && process != NULL)) {
+		l->fetch = needs_cli ? from_cli : from_process;
+		if (ini_split(process, &l->command, e) < 0)
+			return err_wrap(e, "credential_process of %s",
+			                l->source);
+		if (needs_cli)
+			strvec_add(&l->command, "--profile=%s", p->name);
 		return 0;
 	}
-	return err_set(e, ERR_USAGE, "'%s' has no aws_access_key_id and "
-	               "aws_secret_access_key in the '[default]' section",
-	               file);
+	if (has_keys || find_keys(&p->in[CONFIG], &keys))
+		return login_set(l, &keys, 0, e);
+	if (p->denied.kind != ERR_NONE)
+		return err_from(e, p->denied.kind, &p->denied, "AWS profile");
+	(void)err_set(e, ERR_USAGE, "no S3 credentials found in "
+	              "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in %s",
+	              l->source);
+	return err_hint(e, "select a profile with AWS_PROFILE; to use the "
+	                "instance's IAM role, set 'machine_role: true'");
 }
 
-int aws_keys_find(struct aws_keys *k, const struct aws_keys_from *o,
-                  struct err *e)
+static int from_user(struct login *l, const struct profile *p, struct err *e)
 {
-	const char *profile = env_get("AWS_PROFILE");
-	char path[PATH_SIZE];
-	int rc;
+	const struct s3_keys keys = {
+		.access = env_get("AWS_ACCESS_KEY_ID"),
+		.secret = env_get("AWS_SECRET_ACCESS_KEY"),
+		.token = env_get("AWS_SESSION_TOKEN"),
+	};
 
-	if (o->file != NULL)
-		return find_in_file(k, o->file, e);
-	rc = find_without_file(k, o, e);
-	if (rc != 0)
-		return rc < 0 ? -1 : 0;
-	if (profile == NULL)
-		profile = env_get("AWS_DEFAULT_PROFILE");
-	if (profile == NULL)
-		profile = "default";
-	if (read_shared("AWS_CONFIG_FILE", "config", path, &k->config, e) < 0 ||
-	    read_shared("AWS_SHARED_CREDENTIALS_FILE", "credentials", path,
-	                &k->file, e) < 0)
-		return -1;
-	if (from_profile(k, profile))
-		return 0;
-	(void)err_set(e, ERR_USAGE,
-	              "no S3 credentials found in AWS_ACCESS_KEY_ID and "
-	              "AWS_SECRET_ACCESS_KEY, or in section '[%s]' of '%s'",
-	              profile, path);
-	return err_hint(e, "to use the instance's IAM role, set 'machine_role: "
-	                "true'");
+	if (keys.access != NULL && keys.secret != NULL) {
+		STR_COPY(l->source, "AWS_ACCESS_KEY_ID");
+		return login_set(l, &keys, 0, e);
+	}
+	if (env_get("AWS_WEB_IDENTITY_TOKEN_FILE") == NULL ||
+	    env_get("AWS_ROLE_ARN") == NULL ||
+	    (get(p, "role_arn") != NULL &&
+	     get(p, "web_identity_token_file") == NULL))
+		return from_profile(l, p, e);
+	STR_COPY(l->source, "AWS_WEB_IDENTITY_TOKEN_FILE");
+	l->fetch = aws_role_for_token;
+	return 0;
 }
 
-void aws_keys_clear(struct aws_keys *k)
+int aws_keys_choose(struct login *l, struct err *e)
 {
-	file_wipe(&k->file);
-	file_wipe(&k->config);
-	*k = (struct aws_keys)AWS_KEYS_INIT;
+	const struct login_options *o = &l->o;
+	const bool has_own = o->keys.access != NULL || o->file != NULL ||
+	                     o->machine;
+	AUTO(close_profile) struct profile p = {
+		.name = either(env_get("AWS_PROFILE"),
+		               either(env_get("AWS_DEFAULT_PROFILE"),
+		                      "default")),
+	};
+
+	/* A profile that root adds later must not redirect a daemon. */
+	for (int i = 0; i < FILES && (!has_own || o->uses_profile); i++)
+		if (read_profile(&p, i, e) < 0)
+			return -1;
+	resolve_settings(l, &p);
+	if (!has_own)
+		return from_user(l, &p, e);
+	if (o->keys.access != NULL) {
+		STR_COPY(l->source, "s3backupconfig or --access-key");
+		return login_set(l, &o->keys, 0, e);
+	}
+	l->fetch = o->file != NULL ? from_file : aws_role_of_machine;
+	return 0;
 }

@@ -6,32 +6,69 @@
 #include <string.h>
 #include <strings.h>
 
+#include "util/base/clock.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
-#include "util/formats/json.h"
-#include "util/net/http.h"
 #include "util/net/url.h"
 #include "util/net/xml.h"
 
-#define IMDS_URL "http://169.254.169.254"
 #define ROLES "/latest/meta-data/iam/security-credentials/"
 
 enum { URL_SIZE = 1200, TOKEN_SIZE = 4096 };
 
-static int write_keys(struct buf *out, const char *access, const char *secret,
-                      const char *token, struct err *e)
+static const struct {
+	const char *region, *domain;
+} partitions[] = {
+	{ "", ".amazonaws.com" },
+	{ "cn-", ".amazonaws.com.cn" }, { "eusc-", ".amazonaws.eu" },
+	{ "us-iso-", ".c2s.ic.gov" }, { "us-isob-", ".sc2s.sgov.gov" },
+	{ "eu-isoe-", ".cloud.adc-e.uk" }, { "us-isof-", ".csp.hci.ic.gov" },
+};
+
+const char *aws_role_domain(const char *region)
 {
-	buf_printf(out, "[default]\naws_access_key_id=%s\n"
-	           "aws_secret_access_key=%s\naws_session_token=%s\n", access,
-	           secret, token);
-	return buf_check(out, e);
+	size_t i = COUNT(partitions) - 1;
+
+	while (i > 0 && !str_has_prefix(region, partitions[i].region))
+		i--;
+	return partitions[i].domain;
+}
+
+bool aws_role_is_amazon(const char *endpoint)
+{
+	for (size_t i = 0; i < COUNT(partitions); i++)
+		if (str_has_suffix(endpoint, partitions[i].domain))
+			return true;
+	return false;
+}
+
+static int set_keys(struct login *l, const struct s3_keys *keys,
+                    const char *expiry, struct err *e)
+{
+	int64_t ns = 0;
+
+	if (expiry[0] != '\0' && clock_parse(expiry, &ns, e) < 0)
+		return err_wrap(e, "Expiration");
+	return login_set(l, keys, ns / CLOCK_NS, e);
+}
+
+int aws_role_read(struct login *l, const struct json *j, const char *token,
+                  struct err *e)
+{
+	const struct s3_keys keys = {
+		.access = json_text_at(j, "AccessKeyId"),
+		.secret = json_text_at(j, "SecretAccessKey"),
+		.token = json_text_at(j, token),
+	};
+
+	return set_keys(l, &keys, json_text_at(j, "Expiration"), e);
 }
 
 /* ---- web identity ---- */
 
 struct sts_result {
-	char access[200], secret[200], token[TOKEN_SIZE];
+	char access[200], secret[200], token[TOKEN_SIZE], expiry[64];
 	char code[100], message[500];   /* from an error response */
 };
 
@@ -43,6 +80,7 @@ static int read_result(const struct buf *response, struct sts_result *g,
 		{ GIVEN "AccessKeyId", g->access, sizeof(g->access) },
 		{ GIVEN "SecretAccessKey", g->secret, sizeof(g->secret) },
 		{ GIVEN "SessionToken", g->token, sizeof(g->token) },
+		{ GIVEN "Expiration", g->expiry, sizeof(g->expiry) },
 		{ "Error/Code", g->code, sizeof(g->code) },
 		{ "Error/Message", g->message, sizeof(g->message) },
 		{ .path = NULL },
@@ -53,18 +91,18 @@ static int read_result(const struct buf *response, struct sts_result *g,
 }
 
 /* Build the STS URL. Object stores other than AWS provide STS themselves. */
-static void set_sts_url(const struct aws_role_sts *at, char out[URL_SIZE])
+static void set_sts_url(const struct login_options *at, char out[URL_SIZE])
 {
 	const char *own = env_get("AWS_ENDPOINT_URL_STS");
+	const char *region = at->region == NULL ? "" : at->region;
 
 	if (own == NULL && at->endpoint != NULL &&
-	    !str_has_suffix(at->endpoint, ".amazonaws.com"))
+	    !aws_role_is_amazon(at->endpoint))
 		own = at->endpoint;
 	if (own == NULL)
-		(void)snprintf(out, URL_SIZE, "https://sts.%.60s%s"
-		               "amazonaws.com/",
-		               at->region == NULL ? "" : at->region,
-		               at->region == NULL ? "" : ".");
+		(void)snprintf(out, URL_SIZE, "https://sts%s%.60s%s/",
+		               region[0] == '\0' ? "" : ".", region,
+		               aws_role_domain(region));
 	else
 		(void)snprintf(out, URL_SIZE, "%s%s%s",
 		               strstr(own, "://") == NULL ? "https://" : "",
@@ -118,118 +156,77 @@ static int exchange(struct http *http, const char *url, const struct buf *form,
 	                "check AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN");
 }
 
-int aws_role_for_token(struct buf *out, const struct aws_role_sts *at,
-                       struct err *e)
+int aws_role_for_token(struct login *l, struct err *e)
 {
-	const char *file = env_get("AWS_WEB_IDENTITY_TOKEN_FILE");
-	const char *role = env_get("AWS_ROLE_ARN");
-	const struct http_options o = { .ca_file = at->ca_file };
-	struct buf form = BUF_INIT(BUF_MAX_TEXT);
+	const struct http_options o = { .ca_file = l->o.ca_file };
+	AUTO(file_wipe) struct buf form = BUF_INIT(BUF_MAX_TEXT);
 	struct sts_result g = { .access = "" };
-	struct http *http;
+	const struct s3_keys keys = {
+		.access = g.access, .secret = g.secret, .token = g.token,
+	};
 	char url[URL_SIZE];
 	int rc;
 
-	if (file == NULL || role == NULL)
-		return 0;
-	set_sts_url(at, url);
-	http = proxy_new_client(&at->proxy, url, o, e);
-	rc = http == NULL ? -1 : set_form(&form, role, file, e);
+	set_sts_url(&l->o, url);
+	if (l->sts == NULL)
+		l->sts = proxy_new_client(&l->o.proxy, url, o, e);
+	if (l->sts == NULL ||
+	    set_form(&form, getenv("AWS_ROLE_ARN"),
+	             getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), e) < 0)
+		return -1;
+	rc = exchange(l->sts, url, &form, l->o.stop, &g, e);
 	if (rc == 0)
-		rc = exchange(http, url, &form, at->stop, &g, e);
-	if (rc == 0)
-		rc = write_keys(out, g.access, g.secret, g.token, e);
-	http_free(http);
-	file_wipe(&form);
+		rc = set_keys(l, &keys, g.expiry, e);
 	explicit_bzero(&g, sizeof(g));
-	return rc < 0 ? -1 : 1;
+	return rc;
 }
 
 /* ---- instance metadata ---- */
 
-struct imds {
-	struct http *http;
-	const char *at;                 /* base URL of the service */
-	char header[300];               /* IMDSv2 token or token TTL */
-	const volatile sig_atomic_t *stop;
-};
-
-static int request(const struct imds *m, const char *method,
-                   const char *path, struct buf *out, struct err *e)
+static int request(const struct login *l, const char *method, const char *path,
+                   const char *header, struct buf *out, struct err *e)
 {
-	const char *const headers[] = { m->header, NULL };
+	const char *at = env_get("AWS_EC2_METADATA_SERVICE_ENDPOINT");
 	char url[URL_SIZE];
-	struct http_call c = {
-		.method = method, .url = url, .headers = headers,
-		.version = HTTP_1, .on_data = buf_collect, .arg = out,
-		.connect_ms = 2000, .total_ms = 5000,
-	};
+	int status;
 
-	(void)snprintf(url, sizeof(url), "%s%s", m->at, path);
-	if (http_run(m->http, &c, m->stop, e) < 0)
-		return err_wrap(e, "cannot get credentials from the instance "
-		                "metadata service");
-	if (c.status == 404)
-		return err_set(e, ERR_USAGE, "no S3 credentials: this instance "
-		               "has no IAM role");
-	if (c.status != 200 || out->len == 0)
-		return err_set(e, ERR_REMOTE, "%s returned HTTP %d",
-		               url, c.status);
+	(void)snprintf(url, sizeof(url), "%s%s",
+	               at == NULL ? LOGIN_METADATA : at, path);
+	status = login_ask_metadata(l, method, url, header, out, e);
+	if (status < 0)
+		return -1;
+	if (status == 404)
+		return err_set(e, ERR_USAGE, "this instance has no IAM role");
+	if (status != 200 || out->len == 0)
+		return err_set(e, ERR_REMOTE, "%s returned HTTP %d", url,
+		               status);
 	return 0;
 }
 
-static int read_keys(struct buf *response, struct buf *out, struct err *e)
+int aws_role_of_machine(struct login *l, struct err *e)
 {
-	const char *access, *secret, *token;
+	const char *off = env_get("AWS_EC2_METADATA_DISABLED");
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf header = BUF_INIT(BUF_MAX_LINE);
 	AUTO_JSON struct json *j = NULL;
-
-	/* Callers would take ERR_CORRUPT for damage to the requested file. */
-	if (json_parse_buf(&j, response, e) < 0 ||
-	    json_get_str(j, "AccessKeyId", &access, e) < 0 ||
-	    json_get_str(j, "SecretAccessKey", &secret, e) < 0 ||
-	    json_get_str(j, "Token", &token, e) < 0)
-		return err_reclassify(e, ERR_REMOTE);
-	return write_keys(out, access, secret, token, e);
-}
-
-static int fetch_keys(struct imds *m, struct buf *response, struct buf *out,
-                      struct err *e)
-{
 	char path[URL_SIZE / 2];
 
-	(void)snprintf(m->header, sizeof(m->header),
-	               "X-aws-ec2-metadata-token-ttl-seconds: 300");
-	if (request(m, "PUT", "/latest/api/token", response, e) < 0)
+	if (off != NULL && strcasecmp(off, "true") == 0)
+		return err_set(e, ERR_USAGE,
+		               "AWS_EC2_METADATA_DISABLED is set");
+	if (request(l, "PUT", "/latest/api/token",
+	            "X-aws-ec2-metadata-token-ttl-seconds: 300", &text, e) < 0)
 		return -1;
-	(void)snprintf(m->header, sizeof(m->header),
-	               "X-aws-ec2-metadata-token: %.200s", response->data);
-	buf_clear(response);
-	if (request(m, "GET", ROLES, response, e) < 0)
+	buf_printf(&header, "X-aws-ec2-metadata-token: %.200s", text.data);
+	if (buf_check(&header, e) < 0 ||
+	    request(l, "GET", ROLES, header.data, &text, e) < 0)
 		return -1;
 	(void)snprintf(path, sizeof(path), ROLES "%.*s",
-	               (int)strcspn(response->data, "\r\n"), response->data);
-	buf_clear(response);
-	return request(m, "GET", path, response, e) < 0 ? -1
-	       : read_keys(response, out, e);
-}
-
-int aws_role_of_machine(struct buf *out, const volatile sig_atomic_t *stop,
-                        struct err *e)
-{
-	const char *at = env_get("AWS_EC2_METADATA_SERVICE_ENDPOINT");
-	const char *off = env_get("AWS_EC2_METADATA_DISABLED");
-	const struct http_options o = { .name = NULL };
-	struct imds m = { .at = at == NULL ? IMDS_URL : at, .stop = stop };
-	struct buf response = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
-
-	if (off != NULL && strcasecmp(off, "true") == 0)
-		return err_set(e, ERR_USAGE, "cannot use the instance role: "
-		               "AWS_EC2_METADATA_DISABLED is set");
-	m.http = http_new(&o, e);
-	rc = m.http == NULL ? -1 : fetch_keys(&m, &response, out, e);
-	http_free(m.http);
-	file_wipe(&response);
-	explicit_bzero(m.header, sizeof(m.header));
-	return rc;
+	               (int)strcspn(text.data, "\r\n"), text.data);
+	if (request(l, "GET", path, header.data, &text, e) < 0)
+		return -1;
+	if (json_parse_buf(&j, &text, e) < 0 ||
+	    aws_role_read(l, j, "Token", e) < 0)
+		return err_reclassify(e, ERR_REMOTE);
+	return 0;
 }

@@ -34,7 +34,7 @@ static void sort(struct strvec *t)
 
 /* ---- the canonical request ---- */
 
-static void append_query(const struct strvec *query, struct buf *out)
+void s3_sign_query(const struct strvec *query, struct buf *out)
 {
 	struct strvec all = STRVEC_INIT;
 
@@ -131,7 +131,7 @@ int s3_sign(const struct s3_request *r, const struct s3_keys *keys,
 		size_t at = out_target->len + 1;
 
 		buf_puts(out_target, "?");
-		append_query(r->query, out_target);
+		s3_sign_query(r->query, out_target);
 		if (!out_target->failed)
 			buf_puts(&text, out_target->data + at);
 	}

@@ -10,9 +10,11 @@
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 
+/* For Azure, these are the account, its shared key and an access token. */
 struct s3_keys {
 	const char *access, *secret;
 	const char *token;              /* session token, or NULL */
+	const char *sas;                /* a query string for Azure, or NULL */
 };
 
 struct s3_request {
@@ -22,8 +24,11 @@ struct s3_request {
 	const struct strvec *query;     /* unescaped: "prefix=a/"; or NULL */
 	const struct strvec *headers;   /* "x-amz-meta-a:b", lower case names */
 	const char *sha256;             /* of the body, in hex */
+	size_t body_len;
 };
 
+/* Append the escaped and sorted parameters; `query` may be NULL. */
+void s3_sign_query(const struct strvec *query, struct buf *out);
 /* Append the URL's path and query to `out_target`, and all headers to send,
  * including those of `r`, to `out_headers`. */
 int s3_sign(const struct s3_request *r, const struct s3_keys *keys,

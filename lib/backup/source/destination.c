@@ -5,6 +5,7 @@
 
 #include "backup/retention/retention_options.h"
 #include "backup/store/store_url.h"
+#include "util/base/str.h"
 #include "util/cli/cli_value.h"
 #include "util/cli/cli_yaml.h"
 
@@ -20,30 +21,36 @@ const struct cli_opt destination_options[] = {
 	{ .name = "url", .similar = "path dir address uri bucket",
 	  .type = CLI_PATH, .offset = OF(at), .yaml = "url", .yaml_alias = "at",
 	  .help = "a directory such as an NFS mount, "
-	  "ssh://user@host:port/path or s3://bucket/prefix" },
+	  "ssh://user@host:port/path, s3://bucket/prefix or "
+	  "azure://container/prefix" },
 	[NAME] =
 	{ .name = "name", .type = CLI_TEXT, .offset = OF(name), .yaml = "name",
 	  .help = "name for logs, metrics and --destination; the default is "
 	  "the URL" },
 	{ .name = "endpoint", .type = CLI_TEXT, .offset = OF(endpoint),
 	  .yaml = "endpoint",
-	  .help = "host and port of an S3 service other than Amazon's; "
-	  "prefix it with http:// to connect without TLS" },
+	  .help = "host and port of an S3 service other than Amazon's, or of "
+	  "another Azure cloud; prefix it with http:// to connect without "
+	  "TLS" },
 	{ .name = "region", .type = CLI_TEXT, .offset = OF(region),
 	  .yaml = "region",
 	  .help = "region of the S3 bucket" },
+	{ .name = "account", .similar = "storage_account account_name",
+	  .type = CLI_TEXT, .offset = OF(account), .yaml = "account",
+	  .help = "name of the Azure storage account" },
 	{ .name = "ca", .similar = "cacert ca_file", .type = CLI_PATH,
 	  .offset = OF(ca), .yaml = "ca",
-	  .help = "CA certificate for verifying the S3 service, instead of "
+	  .help = "CA certificate for verifying the object store, instead of "
 	  "the system's CAs" },
 	{ .name = "credentials-file",
 	  .similar = "credentials access_key secret_key", .type = CLI_PATH,
 	  .offset = OF(keys), .yaml = "credentials_file", .yaml_alias = "keys",
 	  .help = "file with the S3 credentials, in the format of "
-	  "~/.aws/credentials and readable only by its owner" },
+	  "~/.aws/credentials, or with AZURE_STORAGE_SAS_TOKEN=... or "
+	  "AZURE_STORAGE_KEY=...; readable only by its owner" },
 	{ .name = "machine-role", .type = CLI_FLAG, .offset = OF(machine_role),
 	  .yaml = "machine_role",
-	  .help = "get S3 credentials from the IAM role of this cloud "
+	  .help = "use the IAM role or Azure managed identity of this cloud "
 	  "instance" },
 	{ .name = "proxy", .similar = "https_proxy http_proxy",
 	  .type = CLI_TEXT, .offset = OF(proxy), .yaml = "proxy",
@@ -72,7 +79,7 @@ const struct cli_opt destination_options[] = {
 	{ .name = "changes-every", .type = CLI_SPAN, .offset = OF(changes_ms),
 	  .dflt = "0", .yaml = "changes_every", .max = 3600000,
 	  .help = "upload interval for the change log; 0 means every 10s "
-	  "for S3, and immediately for other destinations" },
+	  "for S3 and Azure, and immediately for other destinations" },
 	{ .name = "snapshots-only", .type = CLI_FLAG,
 	  .offset = OF(snapshots_only), .yaml = "snapshots_only",
 	  .help = "do not upload the change log to this destination" },
@@ -96,6 +103,17 @@ struct proxy destination_proxy(const struct destination *p)
 	};
 }
 
+struct login_options destination_login(const struct destination *p)
+{
+	return (struct login_options){
+		.azure = store_url_is_azure(p->at), .endpoint = p->endpoint,
+		.region = p->region, .account = p->account, .ca_file = p->ca,
+		.proxy = destination_proxy(p), .file = p->keys,
+		.machine = p->machine_role, .uses_profile = p->uses_profile,
+		.config = p->config,
+	};
+}
+
 int destination_check(const struct destination *p, struct err *e)
 {
 	const struct s3_sse sse = { p->sse, p->sse_kms_key_id };
@@ -103,7 +121,9 @@ int destination_check(const struct destination *p, struct err *e)
 
 	if (store_url_check(p->at, e) < 0 || s3_sse_check(&sse, e) < 0)
 		return -1;
-	if (p->sse != NULL && !store_url_is_bucket(p->at))
+	if (p->endpoint != NULL && strchr(p->endpoint, '?') != NULL)
+		return err_set(e, ERR_USAGE, "'endpoint' must not contain '?'");
+	if (p->sse != NULL && !str_has_prefix(p->at, "s3://"))
 		return err_set(e, ERR_USAGE, "'sse' applies only to S3; set "
 		               "'recipients' to encrypt other copies");
 	if (p->proxy != NULL && !store_url_is_bucket(p->at))
@@ -117,9 +137,7 @@ int destination_open(struct store **out, const struct destination *p,
                      struct err *e)
 {
 	const struct store_url a = {
-		.at = p->at, .endpoint = p->endpoint, .region = p->region,
-		.ca_file = p->ca, .keys_file = p->keys,
-		.machine_role = p->machine_role, .proxy = destination_proxy(p),
+		.at = p->at, .login = destination_login(p),
 		.versions_at_ms = p->versions_at_ms,
 		.style = (enum s3_style)p->addressing, .notes = notes,
 		.sse = { p->sse, p->sse_kms_key_id },
@@ -160,6 +178,7 @@ static int find(struct destination *out, const char *path,
 	};
 
 	(void)memset(out, 0, sizeof(*out));
+	out->config = path;
 	return cli_yaml_find_row(&table, path, m, out, e);
 }
 

@@ -5,10 +5,10 @@
 
 #include <signal.h>
 
+#include "backup/auth/login.h"
 #include "backup/retention/retention.h"
 #include "backup/store/store.h"
 #include "util/cli/cli.h"
-#include "util/net/proxy.h"
 
 #define DESTINATION_KEY "destinations"
 #define DESTINATION_KEY_ALIAS "places"
@@ -16,7 +16,7 @@
 struct destination {
 	char *name;                     /* NULL: use the URL */
 	char *at;                       /* URL or directory */
-	char *endpoint, *region, *ca, *keys;
+	char *endpoint, *region, *account, *ca, *keys;
 	char *sse, *sse_kms_key_id;     /* see s3_sse.h */
 	char *proxy, *proxy_password_file;
 	int addressing;
@@ -24,6 +24,8 @@ struct destination {
 	int64_t changes_ms;             /* upload interval; 0: automatic */
 	bool append_only, snapshots_only, machine_role;
 	int64_t versions_at_ms;         /* not a key; see store_url.h */
+	const char *config;             /* not a key; see login.h */
+	bool uses_profile;              /* likewise */
 };
 
 /* The YAML keys of a destination. */
@@ -32,6 +34,8 @@ extern const struct cli_opt destination_options[];
 /* Return the name used in logs, in metrics and with --destination. */
 const char *destination_name(const struct destination *p);
 struct proxy destination_proxy(const struct destination *p);
+/* The result borrows from `p`. */
+struct login_options destination_login(const struct destination *p);
 /* Check the settings without connecting.  Fails with ERR_USAGE. */
 int destination_check(const struct destination *p, struct err *e) MUST_USE;
 /* Open the destination. `notes` is the local directory in which S3 multipart

@@ -21,6 +21,7 @@ struct bucket_upload {
 struct bucket_protocol {
 	const char *sha256_header;      /* the metadata with the checksum */
 	bool deletes_batches;           /* it may have S3's DeleteObjects */
+	bool lists_blobs;               /* with Azure's List Blobs */
 	/* Like s3_sign(). */
 	int (*sign)(const struct s3_request *r, const struct s3_keys *keys,
 	            const char *region, int64_t now, struct buf *out_target,
@@ -39,6 +40,6 @@ struct bucket_protocol {
 	int (*abort)(struct bucket_upload *u, struct err *e);
 };
 
-extern const struct bucket_protocol s3_protocol;
+extern const struct bucket_protocol s3_protocol, azure_protocol;
 
 #endif

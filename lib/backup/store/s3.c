@@ -1,10 +1,11 @@
-/* s3.c - sign, send and retry requests to an S3 bucket. */
+/* s3.c - sign, send and retry requests to a bucket. */
 #include "backup/store/s3.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/auth/aws_role.h"
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/s3_endpoint_rewrite.h"
 #include "backup/store/s3_errors.h"
@@ -13,13 +14,12 @@
 #include "util/base/digest.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
-#include "util/files/file.h"
 #include "util/net/http_errors.h"
 #include "util/net/http_header.h"
 #include "util/net/retry.h"
 
 enum {
-	CORRECTIONS_MAX = 4,            /* of the region or the clock */
+	CORRECTIONS_MAX = 4,            /* of region, clock or credentials */
 	/* A proxy may accept a body at once, and forward it this slowly. */
 	BYTES_PER_MS = 300,
 	SKEW_S = 300,                   /* clock skew that needs correcting */
@@ -29,10 +29,11 @@ struct s3 {
 	const struct bucket_protocol *protocol;
 	struct http *http;
 	struct retry retry;
-	struct buf access, secret, token;
+	struct login login;
 	struct strvec sse;              /* headers for new objects */
 	char bucket[64], region[64];
 	char scheme[9], host[300];      /* "https://", "b.s3.example.org" */
+	char root[32];                  /* "", or Azurite's "/ACCOUNT" */
 	char name[300];                 /* for messages */
 	bool in_path;                   /* path-style addressing */
 	bool hurry;                     /* as in the options */
@@ -48,7 +49,7 @@ struct s3 {
 static bool uses_virtual_host(const char *endpoint, const char *bucket)
 {
 	return strchr(bucket, '.') == NULL &&
-	       (str_has_suffix(endpoint, ".amazonaws.com") ||
+	       (aws_role_is_amazon(endpoint) ||
 	        str_has_suffix(endpoint, ".aliyuncs.com"));
 }
 
@@ -64,27 +65,43 @@ static int check_bucket(const char *name, struct err *e)
 	               name);
 }
 
-static int set_address(struct s3 *s, const struct s3_options *o, struct err *e)
+static bool names_bucket_in_path(const struct s3 *s, enum s3_style style,
+                                 const char *at)
 {
+	const char *asked = s->login.addressing;
+
+	if (s->login.o.azure || style != S3_AUTO)
+		return s->login.o.azure || style == S3_PATH;
+	if (asked == NULL || strcmp(asked, "auto") == 0)
+		return !uses_virtual_host(at, s->bucket);
+	return strcmp(asked, "virtual") != 0 || strchr(s->bucket, '.') ||
+	       at[0] == '[' || at[strspn(at, "0123456789.:/")] == '\0';
+}
+
+static int set_address(struct s3 *s, enum s3_style style, struct err *e)
+{
+	const struct login_options *o = &s->login.o;
 	char own[100];
-	const char *at = o->endpoint;
+	const char *at = o->endpoint != NULL ? o->endpoint : own;
 	size_t n;
 
-	(void)snprintf(own, sizeof(own), "s3.%s.amazonaws.com", s->region);
-	if (at == NULL || at[0] == '\0')
-		at = own;
+	STR_COPY(s->region, o->region != NULL ? o->region : "us-east-1");
+	(void)snprintf(own, sizeof(own), "s3.%s%.20s", s->region,
+	               aws_role_domain(s->region));
 	STR_COPY(s->scheme,
 	         strncmp(at, "http://", 7) == 0 ? "http://" : "https://");
 	at += strncmp(at, s->scheme, strlen(s->scheme)) == 0
 	      ? strlen(s->scheme) : 0;
 	n = strcspn(at, "/");
-	if (n == 0 || n > 200 || at[n + (at[n] == '/')] != '\0' ||
-	    strpbrk(at, " @?#\\") != NULL)
-		return err_set(e, ERR_USAGE, "invalid endpoint '%.200s': "
+	str_copy_upto(s->root, sizeof(s->root), at + n,
+	              strlen(at + n) - str_has_suffix(at, "/"));
+	if (n == 0 || n > 200 || strpbrk(at, " @?#\\") != NULL ||
+	    (s->root[0] != '\0' &&
+	     (!o->azure || strcmp(s->root + 1, o->account) != 0)))
+		return err_set(e, ERR_USAGE, "invalid endpoint '%.*s': "
 		               "expected HOST or HOST:PORT",
-		               o->endpoint);
-	s->in_path = o->style == S3_PATH ||
-	             (o->style == S3_AUTO && !uses_virtual_host(at, o->bucket));
+		               (int)strcspn(at, "?") + 1, at);
+	s->in_path = names_bucket_in_path(s, style, at);
 	(void)snprintf(s->host, sizeof(s->host), "%s%s%.*s",
 	               s->in_path ? "" : s->bucket, s->in_path ? "" : ".",
 	               (int)n, at);
@@ -93,23 +110,9 @@ static int set_address(struct s3 *s, const struct s3_options *o, struct err *e)
 	return 0;
 }
 
-static int copy_keys(struct s3 *s, const struct s3_keys *k, struct err *e)
+static int open_client(struct s3 *s, struct err *e)
 {
-	s->access = s->secret = s->token = (struct buf)BUF_INIT(BUF_MAX_LINE);
-	if (k->access == NULL || k->secret == NULL || k->access[0] == '\0' ||
-	    k->secret[0] == '\0')
-		return err_set(e, ERR_USAGE, "'%s' needs an access key and a "
-		               "secret key", s->name);
-	buf_puts(&s->access, k->access);
-	buf_puts(&s->secret, k->secret);
-	if (k->token != NULL)
-		buf_puts(&s->token, k->token);
-	return buf_check(&s->access, e) < 0 || buf_check(&s->secret, e) < 0
-	       ? -1 : buf_check(&s->token, e);
-}
-
-static int open_client(struct s3 *s, const struct s3_options *o, struct err *e)
-{
+	const struct login_options *o = &s->login.o;
 	const struct http_options http = { .ca_file = o->ca_file };
 	char url[sizeof(s->scheme) + sizeof(s->host)];
 
@@ -128,16 +131,15 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
 		return err_nomem(e);
-	s->protocol = &s3_protocol;
-	s->stop = o->stop;
+	s->protocol = o->login.azure ? &azure_protocol : &s3_protocol;
+	s->stop = o->login.stop;
 	s->hurry = o->hurry;
 	STR_COPY(s->bucket, o->bucket);
-	STR_COPY(s->region, o->region == NULL ||
-	         o->region[0] == '\0' ? "us-east-1" : o->region);
 	s->sse = (struct strvec)STRVEC_INIT;
 	s3_sse_headers(&o->sse, &s->sse);
-	if (set_address(s, o, e) < 0 || copy_keys(s, &o->keys, e) < 0 ||
-	    strvec_check(&s->sse, e) < 0 || open_client(s, o, e) < 0) {
+	if (login_get(&s->login, &o->login, e) < 0 ||
+	    set_address(s, o->style, e) < 0 ||
+	    strvec_check(&s->sse, e) < 0 || open_client(s, e) < 0) {
 		s3_close(s);
 		return -1;
 	}
@@ -151,9 +153,7 @@ void s3_close(struct s3 *s)
 		return;
 	http_free(s->http);
 	strvec_clear(&s->sse);
-	buf_close(&s->access);
-	file_wipe(&s->secret);
-	file_wipe(&s->token);
+	login_close(&s->login);
 	free(s);
 }
 
@@ -165,6 +165,11 @@ const char *s3_name(const struct s3 *s)
 const struct bucket_protocol *s3_protocol_of(const struct s3 *s)
 {
 	return s->protocol;
+}
+
+const struct login *s3_login(const struct s3 *s)
+{
+	return &s->login;
 }
 
 bool s3_requests_sse(const struct s3 *s)
@@ -196,6 +201,8 @@ static void on_header(void *arg, const char *name, const char *value)
 		STR_COPY(t->retry_after, value);
 	if (strcmp(name, "x-amz-bucket-region") == 0)
 		STR_COPY(t->refusal.region, value);
+	if (strcmp(name, "x-ms-error-code") == 0)
+		STR_COPY(t->refusal.code, value);
 	if (t->c->on_header != NULL)
 		t->c->on_header(t->c->arg, name, value);
 }
@@ -245,30 +252,31 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 	return strvec_check(out, e);
 }
 
+static int64_t server_time(const struct s3 *s)
+{
+	return clock_wall_ns() / CLOCK_NS + s->ahead_s;
+}
+
 static int set_up(const struct s3 *s, const struct s3_call *c,
                   struct buf *url, struct strvec *headers, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec to_sign = STRVEC_INIT;
-	const struct s3_keys keys = {
-		.access = s->access.data, .secret = s->secret.data,
-		.token = s->token.data,
-	};
 	char hex[DIGEST_HEX + 1], path[1200];
 	const struct s3_request r = {
 		.method = c->method == NULL ? "GET" : c->method,
 		.host = s->host, .path = path, .query = c->query,
-		.headers = &to_sign, .sha256 = hex,
+		.headers = &to_sign, .sha256 = hex, .body_len = c->body_len,
 	};
 	AUTO(buf_close) struct buf target = BUF_INIT(BUF_MAX_TEXT);
 
-	(void)snprintf(path, sizeof(path), "/%s%s%s",
+	(void)snprintf(path, sizeof(path), "%s/%s%s%s", s->root,
 	               s->in_path ? s->bucket : "",
 	               s->in_path && c->key != NULL ? "/" : "",
 	               c->key == NULL ? "" : c->key);
 	if (digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex, e) <
 	    0 || collect_headers(s, c, &to_sign, e) < 0 ||
-	    s->protocol->sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
-	                      s->ahead_s, &target, headers, e) < 0)
+	    s->protocol->sign(&r, &s->login.keys, s->region, server_time(s),
+	                      &target, headers, e) < 0)
 		return -1;
 	buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
 	return buf_check(url, e);
@@ -289,6 +297,7 @@ static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 		.body = c->body, .body_len = c->body_len,
 		.on_header = on_header, .on_data = on_data, .arg = t,
 		.idle_ms = retry_silence_ms(&s->retry, c->work_ms + send_ms),
+		.has_secret_url = s->login.keys.sas != NULL,
 		.connect_ms = s->hurry ? wait_ms(WAIT_BUCKET_EXTRA) : 0,
 	};
 	return 0;
@@ -304,8 +313,10 @@ static void release(struct attempt *t)
  * `t`. */
 static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 {
-	int rc = prepare(s, t, e);
+	int rc = login_refresh(&s->login, server_time(s), e);
 
+	if (rc == 0)
+		rc = prepare(s, t, e);
 	if (rc == 0)
 		rc = http_run(s->http, &t->http, s->stop, e);
 	/* An optional store that is busy from the start is not worth a wait. */
@@ -379,6 +390,20 @@ static bool adapt(struct s3 *s, const struct attempt *t, enum s3_next next)
 	return false;
 }
 
+/* By the server's clock, the credentials may have expired already. Returns true
+ * if there are newer ones. */
+static bool renew(struct s3 *s, const struct attempt *t, struct err *e)
+{
+	const int64_t expires = s->login.expires;
+
+	if (t->refusal.status < 400 || t->refusal.status > 403)
+		return false;
+	if (e->cause == ERR_CAUSE_DENIED || t->refusal.code[0] == '\0')
+		login_explain(&s->login, e);
+	return login_refresh(&s->login, t->date, e) == 0 &&
+	       s->login.expires > expires;
+}
+
 static int64_t retry_after_ms(const struct attempt *t)
 {
 	const int64_t now = t->date != 0 ? t->date : clock_wall_ns() / CLOCK_NS;
@@ -438,7 +463,7 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 			break;
 		}
 		s->retry.after_ms = retry_after_ms(&t);
-		if (adapt(s, &t, next))
+		if (adapt(s, &t, next) || renew(s, &t, e))
 			corrections++;
 		else if (!retry_again(&s->retry, -1, e))
 			break;

@@ -1,4 +1,4 @@
-/* s3.h - requests to one S3 bucket.
+/* s3.h - requests to one S3 bucket or Azure container.
  *
  * Transient failures are retried with a fresh signature. If the server reports
  * another region or clock skew, the request is corrected and retried. */
@@ -8,9 +8,8 @@
 #include <signal.h>
 #include <stdint.h>
 
-#include "backup/auth/s3_sign.h"
+#include "backup/auth/login.h"
 #include "backup/store/s3_sse.h"
-#include "util/net/proxy.h"
 
 enum s3_style {
 	S3_AUTO,                        /* chosen from the endpoint */
@@ -24,32 +23,27 @@ enum { S3_BODY_MAX = 8 << 20 };
 enum { S3_PARALLEL = HTTP_PARALLEL };
 
 struct s3_options {
-	/* "s3.example.org:9000", with "http://" to disable TLS; NULL: AWS. */
-	const char *endpoint;
-	const char *region;             /* NULL: detect it */
+	struct login_options login;
 	const char *bucket;
-	const char *ca_file;            /* NULL: the system CAs */
-	struct proxy proxy;
 	enum s3_style style;
 	/* Fail fast, for optional interactive lookups: until the server has
 	 * responded once, make a single attempt with a short timeout. */
 	bool hurry;
-	struct s3_keys keys;
 	struct s3_sse sse;              /* for every object that is created */
-	const volatile sig_atomic_t *stop;      /* or NULL */
 };
 
 struct bucket_protocol;
 struct s3;
 
-/* Create a client; all strings are copied. Fails with ERR_USAGE if the endpoint
- * or the bucket name is invalid. */
+/* Create a client, and get its credentials. All strings are copied. Fails with
+ * ERR_USAGE if the endpoint or the bucket name is invalid. */
 int s3_open(struct s3 **out, const struct s3_options *o,
             struct err *e) MUST_USE;
 void s3_close(struct s3 *s);
 /* "endpoint/bucket", for messages. */
 const char *s3_name(const struct s3 *s);
 const struct bucket_protocol *s3_protocol_of(const struct s3 *s);
+const struct login *s3_login(const struct s3 *s);
 /* Return true if new objects are to be encrypted by the server. */
 bool s3_requests_sse(const struct s3 *s);
 

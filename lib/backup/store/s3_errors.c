@@ -19,8 +19,11 @@ bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
 		{ .path = NULL },
 	};
 	struct err ignored = ERR_INIT;
+	const int rc = xml_read_fields(text, len, fields, &ignored);
 
-	return xml_read_fields(text, len, fields, &ignored) == 0;
+	/* Azure adds lines, and a gateway may quote a URL with its SAS. */
+	r->message[strcspn(r->message, "\n?")] = '\0';
+	return rc == 0;
 }
 
 static const struct {
@@ -56,6 +59,17 @@ static const struct {
 	  NULL },
 	{ "ExpiredToken", ERR_USAGE, ERR_CAUSE_DENIED,
 	  "the session token has expired" },
+	{ "InvalidToken", ERR_USAGE, ERR_CAUSE_DENIED, NULL },
+	/* Azure */
+	{ "ContainerNotFound", ERR_USAGE, ERR_CAUSE_OTHER,
+	  "check the name, or create the container" },
+	{ "AuthenticationFailed", ERR_USAGE, ERR_CAUSE_DENIED,
+	  "check the account, and the key or the SAS" },
+	{ "AuthorizationFailure", ERR_REFUSED, ERR_CAUSE_DENIED,
+	  "check the credentials, and the storage account's firewall" },
+	{ "BlobImmutableDueToPolicy", ERR_REFUSED, ERR_CAUSE_OTHER, NULL },
+	{ "BlobImmutableDueToLegalHold", ERR_REFUSED, ERR_CAUSE_OTHER, NULL },
+	{ "Md5Mismatch", ERR_REMOTE, ERR_CAUSE_UNAVAILABLE, NULL },
 };
 
 /* Only an object can be missing.  A 404 for a listing comes from a proxy or a
@@ -74,7 +88,8 @@ static enum s3_next next_step(const struct s3_refusal *r, enum err_cause cause)
 	if (r->region[0] != '\0' &&
 	    (r->status == 301 || r->status == 307 || r->status == 400))
 		return S3_OTHER_REGION;
-	if (strcmp(r->code, "RequestTimeTooSkewed") == 0)
+	if (strcmp(r->code, "RequestTimeTooSkewed") == 0 ||
+	    strcmp(r->code, "AuthenticationFailed") == 0)
 		return S3_OTHER_CLOCK;
 	return cause == ERR_CAUSE_UNAVAILABLE ? S3_AGAIN : S3_GIVE_UP;
 }
@@ -87,7 +102,8 @@ static void hint_permission(const struct s3_refusal *r, struct err *e)
 	if (r->code[0] == '\0')
 		(void)err_hint(e, "check that the credentials are valid and "
 		               "have %s", r->permission);
-	else if (strcmp(r->code, "AccessDenied") == 0)
+	else if (strcmp(r->code, "AccessDenied") == 0 ||
+	         strcmp(r->code, "AuthorizationPermissionMismatch") == 0)
 		(void)err_hint(e, "the credentials need %s", r->permission);
 }
 
@@ -146,8 +162,8 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 		(void)err_set(e, kind, "'%s' returned HTTP %d",
 		              name, r->status);
 	else
-		(void)err_set(e, kind, "'%s' returned %s: %s", name, r->code,
-		              r->message);
+		(void)err_set(e, kind, "'%s' returned %s%s%s", name, r->code,
+		              r->message[0] != '\0' ? ": " : "", r->message);
 	if (hint != NULL)
 		(void)err_hint(e, "%s", hint);
 	hint_permission(r, e);

@@ -5,16 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/bucket_protocol.h"
 #include "backup/store/segments.h"
 #include "backup/store/store_recent.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
+#include "util/net/http_header.h"
 #include "util/net/url.h"
 #include "util/net/xml.h"
 
 struct listing {
 	const char *prefix;
-	bool versions;
+	bool versions, blobs;
 	s3_list_visit on_item;
 	void *arg;
 	const struct store_list *list;  /* NULL: skip nothing */
@@ -38,9 +40,8 @@ static void on_head(void *arg, const char *path, const char *text)
 {
 	struct listing *j = arg;
 
-	j->is_listing |= strcmp(path, "IsTruncated") == 0 ||
-	                 strcmp(path, "Name") == 0 ||
-	                 strcmp(path, "Contents") == 0;
+	j->is_listing |= str_list_has(j->blobs ? "Blobs"
+	                              : "IsTruncated,Name,Contents", ",", path);
 	if (strcmp(path, "IsTruncated") == 0)
 		j->more = strcmp(text, "true") == 0;
 	else if (strcmp(path, "EncodingType") == 0)
@@ -134,6 +135,26 @@ static void on_name(void *arg, const char *path, const char *text)
 		on_field(j, field, text);
 }
 
+/* Azure has other elements, and quotes an ETag only in headers. */
+static void on_blob(void *arg, const char *path, const char *text)
+{
+	struct listing *j = arg;
+
+	j->more = j->marker[0] != '\0';
+	if (strcmp(path, "Blobs/BlobPrefix/Name") == 0)
+		on_prefix(j, text);
+	else if (strcmp(path, "Blobs/Blob") == 0)
+		add_item(j);
+	else if (strcmp(path, "Blobs/Blob/Name") == 0)
+		copy_name(j, text);
+	else if (strcmp(path, "Blobs/Blob/Properties/Content-Length") == 0)
+		j->one.size = strtoull(text, NULL, 10);
+	else if (strcmp(path, "Blobs/Blob/Properties/Last-Modified") == 0)
+		j->one.mtime_ms = http_header_time(text) * 1000;
+	else if (strcmp(path, "Blobs/Blob/Properties/Etag") == 0)
+		(void)snprintf(j->etag, sizeof(j->etag), "\"%.70s\"", text);
+}
+
 /* Parse the page twice, because EncodingType may follow the keys. */
 static int read_page(struct listing *j, const struct buf *response,
                      struct err *e)
@@ -141,7 +162,8 @@ static int read_page(struct listing *j, const struct buf *response,
 	j->more = j->encoded = j->is_listing = false;
 	j->token[0] = j->marker[0] = j->last[0] = '\0';
 	if (xml_read(response->data, response->len, on_head, j, e) < 0 ||
-	    xml_read(response->data, response->len, on_name, j, e) < 0)
+	    xml_read(response->data, response->len,
+	             j->blobs ? on_blob : on_name, j, e) < 0)
 		return -1;
 	if (!j->is_listing) {
 		(void)err_set(e, ERR_REMOTE, "the response is not a bucket "
@@ -199,7 +221,7 @@ static bool skip_pages(struct listing *j, struct strvec *from)
 	char after[sizeof(j->skipped)];
 	unsigned count;
 
-	if (last == NULL || strcmp(last, j->skipped) <= 0)
+	if (j->blobs || last == NULL || strcmp(last, j->skipped) <= 0)
 		j->list = NULL;
 	count = j->list != NULL ? store_recent_skip(j->list, last, after) : 0;
 	if (count == 0 || strcmp(after, last) <= 0)
@@ -225,8 +247,11 @@ static int request(struct s3 *s, const struct listing *j,
 	for (size_t i = 0; i < from->count; i++)
 		strvec_add(&q, "%s", from->list[i]);
 	strvec_add(&q, "delimiter=/");
-	strvec_add(&q, "encoding-type=url");
-	strvec_add(&q, "prefix=%s", j->prefix);
+	strvec_add(&q, "%s", j->blobs ? "comp=list" : "encoding-type=url");
+	if (j->blobs)
+		strvec_add(&q, "restype=container");
+	if (!j->blobs || j->prefix[0] != '\0')
+		strvec_add(&q, "prefix=%s", j->prefix);
 	if (strvec_check(&q, e) < 0)
 		return -1;
 	return s3_call(s, &c, e);
@@ -237,7 +262,10 @@ static int read_pages(struct s3 *s, struct listing *j, struct err *e)
 	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_RPC);
 	AUTO(strvec_clear) struct strvec from = STRVEC_INIT;
 
-	strvec_add(&from, "%s", j->versions ? "versions=" : "list-type=2");
+	j->blobs = s3_protocol_of(s)->lists_blobs;
+	if (!j->blobs)
+		strvec_add(&from, "%s",
+		           j->versions ? "versions=" : "list-type=2");
 	do {
 		if (strvec_check(&from, e) < 0 ||
 		    request(s, j, &from, &response, e) < 0)

@@ -14,9 +14,10 @@
 #include "backup/store/s3_put.h"
 #include "backup/store/s3_versions.h"
 #include "backup/store/segments.h"
+#include "util/base/clock.h"
 #include "util/net/xml.h"
 
-enum { PREFIX_MAX = 512, KEY_MAX = 1024 };
+enum { PREFIX_MAX = 512, KEY_MAX = 1024, EXPIRY_WARNING_S = 30 * 86400 };
 
 struct bucket {
 	struct store s;                 /* base struct; must be first */
@@ -297,11 +298,24 @@ static int check_read(struct store *s, struct err *e)
 	return 0;
 }
 
+static void check_expiry(const struct login *l, struct err *warning)
+{
+	char when[CLOCK_TEXT];
+
+	if (l->keys.sas == NULL || l->expires == 0 ||
+	    l->expires - clock_wall_ns() / CLOCK_NS > EXPIRY_WARNING_S)
+		return;
+	clock_format_utc(l->expires * CLOCK_NS, when);
+	(void)err_set(warning, ERR_USAGE, "the SAS expires at %s; replace it "
+	              "before then", when);
+}
+
 static int check_access(struct store *s, bool deletes, struct err *warning,
                         struct err *e)
 {
 	char key[KEY_MAX];
 
+	check_expiry(s3_login(of(s)->get.s3), warning);
 	set_key(s, CHECK_NAME, key);
 	if (check_read(s, e) < 0 ||
 	    s3_put_check(of(s)->get.s3, key, warning, e) < 0)

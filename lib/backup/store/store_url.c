@@ -8,10 +8,10 @@
 #include "backup/store/local_store.h"
 #include "backup/store/s3_store.h"
 #include "backup/store/sftp_store.h"
-#include "util/base/env.h"
 #include "util/base/str.h"
 
 #define S3 "s3://"
+#define AZURE "azure://"
 #define SSH "ssh://"
 
 static const char *skip_ssh(const char *text)
@@ -28,90 +28,30 @@ bool store_url_is_remote(const char *text)
 
 bool store_url_is_bucket(const char *text)
 {
-	return str_has_prefix(text, S3);
+	return str_has_prefix(text, S3) || store_url_is_azure(text);
 }
 
-static const char *value_or_env(const char *text, const char *first,
-                                const char *second)
+bool store_url_is_azure(const char *text)
 {
-	if (text == NULL || text[0] == '\0')
-		text = env_get(first);
-	return text == NULL ? env_get(second) : text;
-}
-
-static const char *find_endpoint(const char *given)
-{
-	return value_or_env(given, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-}
-
-bool store_url_lacks_tls(const char *text, const char *endpoint)
-{
-	endpoint = find_endpoint(endpoint);
-	return store_url_is_bucket(text) && endpoint != NULL &&
-	       str_has_prefix(endpoint, "http://");
-}
-
-static const char *find_ca_file(const struct store_url *a)
-{
-	if (a->ca_file != NULL || store_url_lacks_tls(a->at, a->endpoint))
-		return a->ca_file;
-	return env_get("AWS_CA_BUNDLE");
-}
-
-static void apply_profile(struct s3_options *o, const struct aws_keys *found)
-{
-	o->keys = found->keys;
-	if (o->endpoint == NULL)
-		o->endpoint = found->endpoint;
-	if (o->region == NULL)
-		o->region = found->region;
-	if (o->ca_file == NULL)
-		o->ca_file = found->ca_file;
-}
-
-int store_url_resolve(const struct store_url *a,
-                      const volatile sig_atomic_t *stop, struct aws_keys *found,
-                      struct s3_options *out, struct err *e)
-{
-	const struct s3_options o = {
-		.endpoint = find_endpoint(a->endpoint),
-		.region = value_or_env(a->region, "AWS_REGION",
-		                       "AWS_DEFAULT_REGION"),
-		.ca_file = find_ca_file(a), .style = a->style, .keys = a->keys,
-		.hurry = a->hurry, .sse = a->sse, .stop = stop,
-		.proxy = a->proxy,
-	};
-	const struct aws_keys_from from = {
-		.file = a->keys_file, .machine = a->machine_role,
-		.sts = { .endpoint = o.endpoint, .region = o.region,
-		         .ca_file = o.ca_file, .proxy = o.proxy, .stop = stop },
-	};
-
-	*out = o;
-	if (a->keys.access != NULL)
-		return 0;
-	if (aws_keys_find(found, &from, e) < 0)
-		return -1;
-	apply_profile(out, found);
-	return 0;
+	return str_has_prefix(text, AZURE);
 }
 
 static int open_bucket(struct store **out, const struct store_url *a,
                        const volatile sig_atomic_t *stop, struct err *e)
 {
-	const char *at = a->at + strlen(S3);
+	const char *at = strchr(a->at, '/') + 2;
 	size_t n = strcspn(at, "/");
-	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
 	char bucket[200];
 	struct s3_store_options o = {
+		.s3 = { .login = a->login, .bucket = bucket, .style = a->style,
+		        .hurry = a->hurry, .sse = a->sse },
 		.directory = at + n, .notes = a->notes,
 		.versions_at_ms = a->versions_at_ms,
 	};
 
-	if (store_url_resolve(a, stop, &found, &o.s3, e) < 0)
-		return -1;
-	(void)snprintf(bucket, sizeof(bucket), "%.*s", (int)n, at);
-	o.s3.bucket = bucket;
+	str_copy_upto(bucket, sizeof(bucket), at, n);
+	o.s3.login.azure = store_url_is_azure(a->at);
+	o.s3.login.stop = stop;
 	return s3_store_open(out, &o, e);
 }
 
@@ -181,19 +121,25 @@ static bool has_dots(const char *path)
 
 int store_url_check(const char *text, struct err *e)
 {
-	const char *bucket = str_skip_prefix(text, S3);
+	const bool azure = store_url_is_azure(text);
+	const char *bucket = str_skip_prefix(text, azure ? AZURE : S3);
 
+	if (strstr(text, "&sig=") != NULL || (azure && strchr(text, '?')))
+		return err_set(e, ERR_USAGE, "a URL must not contain a SAS; "
+		               "use " AZURE "CONTAINER/PREFIX, and set "
+		               "AZURE_STORAGE_SAS_TOKEN or 'credentials_file'");
 	if (bucket != NULL && (bucket[0] == '\0' || bucket[0] == '/'))
 		return err_set(e, ERR_USAGE, "'%.200s' has no bucket; expected "
-		               S3 "BUCKET/PREFIX", text);
+		               "%s/PREFIX", text,
+		               azure ? AZURE "CONTAINER" : S3 "BUCKET");
 	if (bucket != NULL && has_dots(bucket))
-		return err_set(e, ERR_USAGE, "'%.200s': an S3 prefix must not "
+		return err_set(e, ERR_USAGE, "'%.200s': a prefix must not "
 		               "contain '.' or '..' components", text);
 	if (bucket == NULL && skip_ssh(text) == NULL &&
 	    strstr(text, "://") != NULL)
 		return err_set(e, ERR_USAGE, "'%.200s' is neither a directory "
-		               "nor a URL that starts with " S3 " or " SSH,
-		               text);
+		               "nor a URL that starts with " S3 ", " AZURE
+		               " or " SSH, text);
 	return 0;
 }
 
@@ -204,11 +150,11 @@ int store_url_open(struct store **out, const struct store_url *a,
 
 	if (store_url_check(a->at, e) < 0)
 		return -1;
-	if (str_has_prefix(a->at, S3))
-		return open_bucket(out, a, stop, e);
-	if (a->versions_at_ms != 0)
+	if (a->versions_at_ms != 0 && !str_has_prefix(a->at, S3))
 		return err_set(e, ERR_USAGE, "--versions-at requires an S3 "
-		               "bucket, but '%.200s' is a directory", a->at);
+		               "bucket, but '%.200s' is not one", a->at);
+	if (store_url_is_bucket(a->at))
+		return open_bucket(out, a, stop, e);
 	if (host != NULL)
 		return open_ssh(out, host, stop, e);
 	if (local_store_open(out, a->at, e) == 0)

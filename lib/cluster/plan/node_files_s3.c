@@ -98,19 +98,20 @@ int node_files_s3_open(struct store **out, const struct config *c,
 	const char *ca = s.custom_ca;
 	struct memfile f = MEMFILE_INIT;
 	struct store_url a = {
-		.at = at, .endpoint = endpoint, .region = s.region,
-		.hurry = true, .proxy = object_store_proxy(&s),
+		.at = at, .hurry = true,
+		.login = { .endpoint = endpoint, .region = s.region,
+		           .proxy = object_store_proxy(&s) },
 	};
 	int rc = ca[0] == '\0' ? 0 : memfile_open(&f, ca, strlen(ca), e);
 
 	node_files_s3_address(c, at);
 	set_endpoint(&s, endpoint);
 	if (s.access_key[0] != '\0')
-		a.keys = (struct s3_keys){
+		a.login.keys = (struct s3_keys){
 			.access = s.access_key, .secret = s.secret_key,
 		};
 	if (ca[0] != '\0')
-		a.ca_file = f.path;
+		a.login.ca_file = f.path;
 	if (rc == 0)
 		rc = store_url_open(out, &a, stop, e);
 	memfile_close(&f);

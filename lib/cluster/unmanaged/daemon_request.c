@@ -12,39 +12,21 @@
 
 /* ---- the destination ---- */
 
-int daemon_request_print_keys(const struct s3_keys *k, struct buf *out,
-                              struct err *e)
-{
-	if (k->token != NULL) {
-		(void)err_set(e, ERR_REFUSED, "the S3 credentials have a "
-		              "session token, so the daemon's uploads would "
-		              "stop when it expires");
-		return err_hint(e, "give the daemon a permanent access key, or "
-		                "the IAM role of its instance");
-	}
-	buf_printf(out, "[default]\naws_access_key_id = %s\n"
-	           "aws_secret_access_key = %s\n", k->access, k->secret);
-	return buf_check(out, e);
-}
-
 /* The service sees neither the operator's variables nor ~/.aws. */
 static int add_connection(struct daemon_request *r, const struct destination *p,
                           struct err *e)
 {
-	const bool has_role = p->machine_role && p->keys == NULL;
-	const struct store_url url = {
-		.at = p->at, .endpoint = p->endpoint, .region = p->region,
-		.ca_file = p->ca, .keys_file = p->keys,
-		/* Only the host can get the credentials of its role. */
-		.keys.access = has_role ? "" : NULL,
-	};
-	AUTO(aws_keys_clear) struct aws_keys found = AWS_KEYS_INIT;
-	struct s3_options o;
+	struct login_options o = destination_login(p);
+	AUTO(login_close) struct login l = LOGIN_INIT;
 
-	if (store_url_resolve(&url, NULL, &found, &o, e) < 0 ||
-	    (!has_role &&
-	     daemon_request_print_keys(&o.keys, &r->credentials, e) < 0))
+	if (login_open(&l, &o, e) < 0)
 		return -1;
+	/* Only the host can get the credentials of its role. */
+	if ((!p->machine_role || p->keys != NULL) &&
+	    (login_refresh(&l, 0, e) < 0 ||
+	     login_print(&l, &r->credentials, e) < 0))
+		return -1;
+	o = l.o;
 	if (o.ca_file != NULL && pem_read_certs(o.ca_file, "CA", &r->ca, e) < 0)
 		return -1;
 	if (p->proxy_password_file != NULL &&
@@ -54,6 +36,8 @@ static int add_connection(struct daemon_request *r, const struct destination *p,
 		strvec_set(&r->destination, "ca", "%s", o.ca_file);
 	if (o.endpoint != NULL)
 		strvec_set(&r->destination, "endpoint", "%s", o.endpoint);
+	if (o.account != NULL)
+		strvec_set(&r->destination, "account", "%s", o.account);
 	if (o.region != NULL)
 		strvec_set(&r->destination, "region", "%s", o.region);
 	return 0;

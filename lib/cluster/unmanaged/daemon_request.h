@@ -5,7 +5,6 @@
 #ifndef UNMANAGED_DAEMON_REQUEST_H
 #define UNMANAGED_DAEMON_REQUEST_H
 
-#include "backup/auth/s3_sign.h"
 #include "backup/source/destination.h"
 #include "backup/source/location.h"
 
@@ -50,9 +49,6 @@ int daemon_request_add_identity(struct daemon_request *r, const char *identity,
                                 struct err *e) MUST_USE;
 void daemon_request_clear(struct daemon_request *r);
 
-/* Append permanent keys in the form of `credentials`. */
-int daemon_request_print_keys(const struct s3_keys *k, struct buf *out,
-                              struct err *e) MUST_USE;
 /* Convert all but the options and the recipients, which the host gets as
  * arguments.  Wipe the text with file_wipe(). */
 void daemon_request_print(const struct daemon_request *r, struct buf *out);

@@ -12,8 +12,8 @@
 /* `secret` is NULL if the file must be refused. */
 static void expect(const char *text, const char *secret)
 {
-	const struct aws_keys_from from = { .file = tempdir_path("keys") };
-	struct aws_keys k = AWS_KEYS_INIT;
+	const struct login_options from = { .file = tempdir_path("keys") };
+	struct login k = LOGIN_INIT;
 	struct err e = ERR_INIT;
 	FILE *file = fopen(from.file, "w");
 
@@ -21,12 +21,12 @@ static void expect(const char *text, const char *secret)
 	assert_true(fputs(text, file) >= 0);
 	assert_int_equal(fclose(file), 0);
 	assert_int_equal(chmod(from.file, 0600), 0);
-	assert_int_equal(aws_keys_find(&k, &from, &e), secret != NULL ? 0 : -1);
+	assert_int_equal(login_get(&k, &from, &e), secret != NULL ? 0 : -1);
 	if (secret != NULL) {
 		assert_string_equal(k.keys.access, "ID");
 		assert_string_equal(k.keys.secret, secret);
 	}
-	aws_keys_clear(&k);
+	login_close(&k);
 }
 
 static void a_file_is_read_as_people_type_it(void **state)

@@ -176,13 +176,13 @@ static void validates_destinations(void **state)
 
 	(void)state;
 	assert_wrong("places:\n- at: s3://b/../x\n", NULL, "destinations[0]: "
-	             "'s3://b/../x': an S3 prefix must not contain '.' or '..' "
+	             "'s3://b/../x': a prefix must not contain '.' or '..' "
 	             "components\n");
 	assert_wrong("places: [{at: 's3:///x'}]\n", NULL, "destinations[0]: "
 	             "'s3:///x' has no bucket; expected s3://BUCKET/PREFIX\n");
 	assert_wrong("places: [{at: ftp://a/b}]\n", NULL, "destinations[0]: "
 	             "'ftp://a/b' is neither a directory nor a URL that starts "
-	             "with s3:// or ssh://\n");
+	             "with s3://, azure:// or ssh://\n");
 	tempname(path, sizeof(path), "keys");
 	fd = mkstemp(path);
 	assert_true(fd >= 0);
