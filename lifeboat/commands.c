@@ -142,7 +142,8 @@ static const struct cli_section sections[] = {
 	{ "NAMING A SNAPSHOT",
 	  "A SNAPSHOT argument is a file, a location, a location with a name, "
 	  "or a bare name. A location is a directory, a URL "
-	  "(s3://bucket/prefix or ssh://user@host:port/path), or DESTINATION: "
+	  "(s3://bucket/prefix, azure://container/prefix or "
+	  "ssh://user@host:port/path), or DESTINATION: "
 	  "for a destination in snapshotd.yml. A name follows it as in "
 	  "DIR/NAME, URL/NAME or DESTINATION:NAME. The extension may be "
 	  "omitted, and a unique prefix is enough.\n\n"
@@ -163,7 +164,9 @@ static const struct cli_section sections[] = {
 	  "LIFEBOAT_CONFIG names the snapshotd.yml if --config does not. Its "
 	  "former name, LIFEBOAT_PLACES, is still accepted.\n\n"
 	  "S3 endpoints and credentials are found as by the AWS tools, for "
-	  "example in AWS_ENDPOINT_URL and ~/.aws/credentials. SSH connections "
+	  "example in AWS_ENDPOINT_URL and ~/.aws/credentials. Azure needs "
+	  "AZURE_STORAGE_ACCOUNT, and AZURE_STORAGE_SAS_TOKEN, "
+	  "AZURE_STORAGE_KEY or 'az login'. SSH connections "
 	  "use your own ssh client and its configuration.\n\n"
 	  ETCD_FLAGS_ENV_TEXT },
 	{ "SIGNALS",

@@ -11,11 +11,11 @@ setup() {
 }
 
 # Run FUNCTION on a kubeadm node that has only a downloaded ./lifeboat.
-on_node() { # FUNCTION [TAR ARGUMENT...]
+on_node() { # FUNCTION [VARIABLE=VALUE...] [TAR ARGUMENT...]
 	tar -c -C "$etcd_root/${BUILD:-build}" lifeboat \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
-		-C "$etcd_root" tests/etcd/pages.sh docs share/systemd "${@:2}" |
-		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
+		-C "$etcd_root" tests/etcd/{pages.sh,azurite.bash} scripts/azurite docs share/systemd "${@:2}" |
+		"$etcd_root/tests/scripts/booted" env "${@:2}" bash -euxo pipefail -c "
 			$(declare -f node_up expect state "$1"); node_up; $1"
 }
 
@@ -212,6 +212,31 @@ behind_proxy() {
 	command -v tinyproxy || skip "tinyproxy is not installed"
 	bin=$("$etcd_root/scripts/object-store" --list) || skip "there is no rclone"
 	on_node behind_proxy -h -C "$bin" rclone
+}
+
+azure() {
+	local before all=(./lifeboat daemon install --destination azure://bucket/prod --generate-key key)
+
+	source tests/etcd/azurite.bash
+	etcd_ports() { echo 10000; }
+	snap_register() { :; }
+	etcd_root=. BATS_TEST_TMPDIR=/tmp start_azurite
+	expect 0 'copied*AZURE_STORAGE_ACCOUNT=acct*restore rebuild azure://' "${all[@]}"
+	before=$(state)
+	expect 0 reloaded "${all[@]}"
+	[ "$(state)" = "$before" ]
+	unset "${!AZURE_@}"
+	install -m 600 <(echo "AZURE_STORAGE_SAS_TOKEN=$(azure_sas rwdl)") sas
+	expect 0 copied "${all[@]}" --credentials-file sas
+	[[ $out$(cat $config; journalctl) != *'&sig='* ]]
+	grep -q sig= /etc/lifeboat/*.keys
+	./lifeboat snapshot drill azure://bucket/prod --identity key
+}
+
+@test "the service gets the operator's Azure settings, and later a SAS" {
+	long Azurite
+	bin=$("$etcd_root/scripts/azurite" --list) || skip "there is no Azurite; see scripts/azurite"
+	on_node azure "LIFEBOAT_CACHE=${bin%/azurite-*}"
 }
 
 slow_etcd() {
