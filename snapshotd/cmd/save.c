@@ -213,8 +213,9 @@ static void hint_copy(const struct settings *s, const char *name, struct err *e)
 	cli_hint_option(&options, "name", r.file);
 	cli_hint_repeat(s->cli, 0, "config dir to node-files", &options);
 	if (!options.failed)
-		(void)err_hint(e, "to copy the existing snapshot, run 'lifeboat"
-		               " snapshot save --copy-only%s'", options.data);
+		(void)err_hint(e, "to copy the existing snapshot, run "
+		               "'lifeboat snapshot save --copy-only %s'",
+		               options.data + 1);
 }
 
 /* ---- the snapshot ---- */
