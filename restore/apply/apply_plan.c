@@ -18,22 +18,17 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
                     struct json *object, struct err *e)
 {
 	struct apply_plan *p = arg;
-	struct apply_step *steps = array_grow(p->steps, p->count, &p->capacity,
-	                                      sizeof(*steps));
 	const char *held = rollouts_held_revision(one->json);
-	char *resource = strdup(one->names.resource);
 	struct apply_step *s;
 
-	if (steps != NULL)
-		p->steps = steps;
-	if (steps == NULL || resource == NULL) {
-		free(resource);
+	if (ARRAY_RESERVE(p->steps, p->count, p->capacity, e) < 0) {
 		json_free(object);
-		return err_nomem(e);
+		return -1;
 	}
-	s = &steps[p->count++];
+	s = &p->steps[p->count++];
 	*s = (struct apply_step){
-		.at = one->at, .resource = resource, .object = object,
+		.at = one->at, .object = object,
+		.resource = strdup(one->names.resource),
 		.is_custom = rank == DELETED_OBJECTS_CUSTOM,
 		.last = rank == DELETED_OBJECTS_LAST,
 		.held_revision = held != NULL ? strdup(held) : NULL,
@@ -44,7 +39,7 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 	if (p->is_copy)
 		s->starts = namespace_copy_starts(object, s->is_custom);
 	STR_COPY(s->old_uid, json_text_at(one->json, "metadata.uid"));
-	if (held != NULL && s->held_revision == NULL)
+	if (s->resource == NULL || (held != NULL && s->held_revision == NULL))
 		return err_nomem(e);
 	return ownership_read(&s->ownership, one->json, e);
 }
@@ -187,7 +182,10 @@ static int add_pending_claim(struct apply_plan *p, struct live_cluster *c,
 		return -1;
 	step = &p->steps[p->count - 1];
 	step->only_rebinds = true;
-	if (plan_rebind(step, c, e) < 0)
+	/* The claim exists, so it must not block a namespace's admin. */
+	if (plan_rebind(step, c, e) < 0 &&
+	    (e->cause != ERR_CAUSE_DENIED ||
+	     tally_add(&c->m->unchecked, "persistentvolumes", 0, e) < 0))
 		return -1;
 	if (step->old_claim_uid[0] == '\0')
 		clear_step(&p->steps[--p->count]);

@@ -573,34 +573,26 @@ static int read_current(struct live_objects *p, const struct record *r,
 	                   out, e);
 }
 
-static int describe_stored(struct live_objects *p, const struct record *r,
-                           struct live_objects_details *out, struct err *e)
-{
-	struct json *j = NULL;
-	struct item i;
-
-	if (read_current(p, r, &j, e) < 0)
-		return -1;
-	i = item_from_json(j);
-	describe_item(&i, out);
-	json_free(j);
-	return 0;
-}
-
 int live_objects_describe(struct live_objects *p, const struct record *r,
                           struct live_objects_details *out, struct err *e)
 {
 	const struct live_objects_object *o;
+	AUTO_JSON struct json *now = NULL;
 	struct resource_key n;
+	struct item i;
 
 	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_NO };
 	if (!resource_key_parse(&n, r->key, r->key_len))
 		return 0;
 	if (p->source.look != NULL || !p->is_list) {
 		out->state = live_objects_look(p, r, &n);
-		return out->state == LIVE_OBJECTS_NO ||
-		       live_objects_is_unknown(out->state) ? 0
-		       : describe_stored(p, r, out, e);
+		if (out->state != LIVE_OBJECTS_NO &&
+		    !live_objects_is_unknown(out->state) &&
+		    read_current(p, r, &now, e) < 0)
+			return -1;
+		i = item_from_json(now);
+		describe_item(&i, out);
+		return 0;
 	}
 	out->state = state_in_list(p, r, &n, &o);
 	if (o == NULL || o->uid == NULL)

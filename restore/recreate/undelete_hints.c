@@ -34,28 +34,18 @@ static void add_object(struct buf *list, const char *command,
 		buf_printf(list, " -n %s", shell_name(n->space));
 }
 
-static bool is_third_party(const char *finalizer)
-{
-	return strstr(finalizer, "kubernetes.io/") == NULL &&
-	       strchr(finalizer, '/') != NULL;
-}
-
-static void add_finalizers(struct undelete_hints *t,
-                           const struct resource_key *n, const struct json *j)
+static bool has_third_party_finalizer(const struct json *j)
 {
 	const struct json *all = json_find(j, "metadata.finalizers");
-	struct buf *list = &t->lists[UNDELETE_HINTS_FINALIZERS];
-	bool found = false;
 
 	for (size_t i = 0; i < json_count(all); i++) {
-		const char *text = json_text(json_item(all, i));
+		const char *text = json_text_at(json_item(all, i), "");
 
-		found = found || (text != NULL && is_third_party(text));
+		if (strstr(text, "kubernetes.io/") == NULL &&
+		    strchr(text, '/') != NULL)
+			return true;
 	}
-	if (!found)
-		return;
-	add_object(list, "", n);
-	buf_puts(list, "\n");
+	return false;
 }
 
 void undelete_hints_init(struct undelete_hints *t)
@@ -68,14 +58,15 @@ void undelete_hints_init(struct undelete_hints *t)
 void undelete_hints_add(struct undelete_hints *t, const struct record *r,
                         const struct resource_key *n, const struct json *j)
 {
-	static const char definition[] = "customresourcedefinitions.";
-
-	if (strncmp(n->resource, definition, strlen(definition)) == 0)
+	if (str_has_prefix(n->resource, "customresourcedefinitions."))
 		t->definitions++;
 	else
 		t->custom += strchr(n->resource, '.') != NULL;
 	t->big += r->value_len > APPLY_MAX;
-	add_finalizers(t, n, j);
+	if (has_third_party_finalizer(j)) {
+		add_object(&t->lists[UNDELETE_HINTS_FINALIZERS], "", n);
+		buf_puts(&t->lists[UNDELETE_HINTS_FINALIZERS], "\n");
+	}
 }
 
 void undelete_hints_volume(struct undelete_hints *t, const char *volume)

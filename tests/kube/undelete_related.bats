@@ -106,6 +106,8 @@ namespace_admin() {
 	k -n team create deployment web --image web
 	k -n team create job purge --image purge
 	disk team '[]'
+	create team '{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: pending},
+	 spec: {volumeName: none, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}'
 	sed "s/test-token/$(k -n team create token dev)/" "$KUBECONFIG" >dev.conf
 	k -n team delete deployment/web job/purge
 	is_gone team pods
