@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/store/store_check.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/cmd/commands.h"
@@ -319,6 +320,14 @@ static void check_all_settings(struct cli *cli, const void *settings)
 
 /* ---- warnings ---- */
 
+struct check {
+	const struct settings *s;
+	struct strvec *warnings;
+	uint64_t cluster_id, db_bytes;  /* of the running etcd, or 0 */
+	int unavailable;                /* destinations that were not checked */
+	int shared;                     /* those that another cluster uses */
+};
+
 static void warn_about_dir(const struct settings *s, struct strvec *out)
 {
 	struct stat st;
@@ -342,42 +351,32 @@ static void warn_about_config(const struct settings *s, struct strvec *out)
 
 /* Request the status of each member. etcd may be down temporarily, so an
  * unreachable member is only a warning. */
-static int probe_etcd(const struct settings *s, uint64_t *out_cluster_id,
-                      struct strvec *out, struct err *e)
+static int probe_etcd(struct check *c, struct err *e)
 {
 	struct etcd_maintenance_status_result status[ETCD_CLIENT_ENDPOINTS_MAX];
-	struct etcd_client *c = settings_connect(s, e);
-	uint64_t db_bytes = 0;
+	struct etcd_client *client = settings_connect(c->s, e);
 
-	if (c == NULL)
+	if (client == NULL)
 		return -1;
-	if (!s->has_endpoints && !s->discovery.found)
-		strvec_add(out, "endpoints: not set, using %s",
-		           s->etcd.endpoints);
-	etcd_maintenance_status_all(c, status);
-	for (size_t i = 0; i < etcd_client_count(c); i++) {
+	if (!c->s->has_endpoints && !c->s->discovery.found)
+		strvec_add(c->warnings, "endpoints: not set, using %s",
+		           c->s->etcd.endpoints);
+	etcd_maintenance_status_all(client, status);
+	for (size_t i = 0; i < etcd_client_count(client); i++) {
 		if (status[i].rc < 0) {
-			strvec_add(out, "%s", ERR_TEXT(&status[i].err));
+			strvec_add(c->warnings, "%s", ERR_TEXT(&status[i].err));
 			continue;
 		}
-		*out_cluster_id = status[i].status.cluster_id;
-		if (status[i].status.db_size > db_bytes)
-			db_bytes = status[i].status.db_size;
+		c->cluster_id = status[i].status.cluster_id;
+		if (status[i].status.db_size > c->db_bytes)
+			c->db_bytes = status[i].status.db_size;
 	}
-	reserve_warn(s, db_bytes, out);
-	etcd_client_free(c);
+	reserve_warn(c->s, c->db_bytes, c->warnings);
+	etcd_client_free(client);
 	return 0;
 }
 
 /* ---- destinations ---- */
-
-struct check {
-	const struct settings *s;
-	struct strvec *warnings;
-	uint64_t cluster_id;            /* of the running etcd, or 0 */
-	int unavailable;                /* destinations that were not checked */
-	int shared;                     /* those that another cluster uses */
-};
 
 static void warn_about_sharing(struct check *c,
                                const struct destination *p, struct store *store)
@@ -398,25 +397,34 @@ static void warn_about_sharing(struct check *c,
 }
 
 /* A destination may be unreachable or unmounted for a while, and credentials
- * may be set only in the service's environment: those are warnings.  Denied
- * access is an error. */
+ * may be set only in the service's environment: those are warnings.  A failure
+ * that waiting does not cure is an error. */
 static int check_one(struct check *c, const struct destination *p,
                      struct err *e)
 {
-	struct err warning = ERR_INIT;
+	struct store_check test = {
+		.deletes = !p->append_only,
+		.appends = !p->snapshots_only && c->s->changes_ms > 0,
+		.bytes = STORE_CHECK_BYTES + c->db_bytes,
+	};
 	AUTO_STORE struct store *store = NULL;
 	int rc = destination_open(&store, p, NULL, &settings_stop, e);
 	bool denied = rc < 0 && (e->kind == ERR_REFUSED || e->sys == EACCES ||
 	                         e->sys == ENOTDIR);
 
 	if (rc == 0) {
-		rc = store_check_access(store, !p->append_only, &warning, e);
-		denied = rc < 0 && e->kind != ERR_REMOTE;
+		if (reserve_check_copy(c->s, store, STORE_CHECK_BYTES, e) < 0 ||
+		    store_check_run(store, &test, e) < 0)
+			rc = -1;
+		denied = rc < 0 && e->cause != ERR_CAUSE_UNAVAILABLE;
 	}
 	if (rc == 0)
 		warn_about_sharing(c, p, store);
 	if (rc < 0 && e->kind == ERR_STOPPED)
 		return -1;
+	if (denied && e->cause == ERR_CAUSE_FULL && !p->append_only)
+		(void)err_hint(e, "add space, or shorten the destination's "
+		               "'retention' and reload the daemon");
 	if (denied) {
 		e->kind = ERR_USAGE;
 		return err_wrap(e, "cannot copy to destination '%s'",
@@ -425,9 +433,9 @@ static int check_one(struct check *c, const struct destination *p,
 	if (rc < 0)
 		strvec_add(c->warnings, "destination '%s' was not checked: %s",
 		           destination_name(p), ERR_TEXT(e));
-	else if (warning.kind != ERR_NONE)
+	else if (test.warning.kind != ERR_NONE)
 		strvec_add(c->warnings, "destination '%s': %s",
-		           destination_name(p), ERR_TEXT(&warning));
+		           destination_name(p), ERR_TEXT(&test.warning));
 	c->unavailable += rc < 0;
 	return 0;
 }
@@ -507,7 +515,7 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 	warn_about_dir(s, warnings);
 	warn_about_config(s, warnings);
 	destinations_warn(s, s->dests.list, s->dests.count, warnings);
-	if (probe_etcd(s, &c.cluster_id, warnings, e) < 0 ||
+	if (probe_etcd(&c, e) < 0 ||
 	    check_destinations(&c, e) < 0 || strvec_check(warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);

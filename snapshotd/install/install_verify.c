@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "backup/archive/encrypted.h"
+#include "backup/store/store_check.h"
 #include "backup/store/store_url.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/install/install_report.h"
@@ -52,14 +53,33 @@ static void end_preview(struct memfile *file, const char *path, struct err *e)
 	memfile_close(file);
 }
 
-static int check_access(const struct destination *p,
+/* A destination that is full or limited must not prevent the installation,
+ * which may be the last step of a rebuild. */
+static int check_store(const struct settings *s, const struct destination *p,
+                       struct store *store, struct err *e)
+{
+	struct store_check test = { .deletes = !p->append_only, .bytes = 1 };
+	struct err why = ERR_INIT;
+
+	if (store_check_run(store, &test, e) < 0 && e->cause != ERR_CAUSE_FULL)
+		return -1;
+	test.appends = !p->snapshots_only && s->changes_ms > 0;
+	test.bytes = STORE_CHECK_BYTES;
+	if (store_check_run(store, &test, &why) == 0)
+		why = test.warning;
+	if (why.kind != ERR_NONE)
+		warnx("warning: destination '%s': %s", destination_name(p),
+		      ERR_TEXT(&why));
+	return 0;
+}
+
+static int check_access(const struct settings *s, const struct destination *p,
                         const struct install_plan *plan, struct err *e)
 {
 	struct memfile ca = MEMFILE_INIT, keys = MEMFILE_INIT;
 	struct memfile password = MEMFILE_INIT;
 	char off[] = PROXY_OFF;
 	struct destination planned = *p;
-	struct err warning = ERR_INIT;
 	struct store *store = NULL;
 	int rc = -1;
 
@@ -70,10 +90,7 @@ static int check_access(const struct destination *p,
 	    preview(plan, &planned.proxy_password_file, &password, e) == 0 &&
 	    preview(plan, &planned.keys, &keys, e) == 0 &&
 	    destination_open(&store, &planned, NULL, &settings_stop, e) == 0)
-		rc = store_check_access(store, !p->append_only, &warning, e);
-	if (warning.kind != ERR_NONE)
-		warnx("warning: destination '%s': %s", destination_name(p),
-		      ERR_TEXT(&warning));
+		rc = check_store(s, p, store, e);
 	store_close(store);
 	end_preview(&keys, p->keys, e);
 	end_preview(&ca, p->ca, e);
@@ -99,7 +116,7 @@ int install_verify_access(const struct settings *s,
 	for (size_t i = 0; i < s->dests.count; i++) {
 		const struct destination *p = destinations_at(s, i);
 
-		if (!is_opaque(p) && check_access(p, plan, e) < 0)
+		if (!is_opaque(p) && check_access(s, p, plan, e) < 0)
 			return err_wrap(e, "cannot copy to destination '%s'",
 			                destination_name(p));
 		if (is_on_root_disk(p->at))

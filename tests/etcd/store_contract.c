@@ -13,6 +13,7 @@
 
 #include "backup/source/destination.h"
 #include "backup/store/s3.h"
+#include "backup/store/store_check.h"
 #include "util/files/fd.h"
 #include "util/files/tempfile.h"
 
@@ -245,6 +246,14 @@ static void a_joined_log_replaces_its_segments(void **state)
 	}
 }
 
+static void the_check_leaves_no_file(void **state)
+{
+	struct store_check c = { .deletes = true, .appends = true, .bytes = 1 };
+
+	(void)state;
+	OK(store_check_run(s, &c, &e));
+}
+
 static int set_up(void **state)
 {
 	(void)state;
@@ -279,6 +288,7 @@ int main(int argc, char **argv)
 		TEST(a_sidecar_is_replaced_and_removed_with_its_file),
 		TEST(a_log_grows_and_a_block_can_be_resent),
 		TEST(a_joined_log_replaces_its_segments),
+		TEST(the_check_leaves_no_file),
 	};
 	int rc = 2;
 

@@ -17,7 +17,6 @@
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
-#include "util/files/tempfile.h"
 
 enum { PIN_SIZE = STORE_NAME_MAX + 8, CHUNK = 1 << 20 };
 
@@ -387,19 +386,6 @@ static int note(struct store *s, const char *name, const struct buf *text,
 	return atomic_file_publish(&new, e);
 }
 
-/* Creating and deleting a file need the same permission on the directory. */
-static int check_access(struct store *s, bool deletes, struct err *warning,
-                        struct err *e)
-{
-	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
-
-	(void)deletes;
-	(void)warning;
-	if (tempfile_open(&t, s->path, e) < 0)
-		return -1;
-	return tempfile_write(&t, 0, "", 1, e);
-}
-
 static void release(struct store *s)
 {
 	struct local_store *f = (struct local_store *)s;
@@ -413,7 +399,7 @@ static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .range = range,
 	.list_segments = list_segments, .remove_segments = remove_segments,
 	.put = put, .append = append, .remove = remove_file, .pin = set_pin,
-	.note = note, .check_access = check_access, .close = release,
+	.note = note, .close = release,
 };
 
 int local_store_open(struct store **out, const char *path, struct err *e)

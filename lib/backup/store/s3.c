@@ -278,6 +278,10 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 	    s->protocol->sign(&r, &s->login.keys, s->region, server_time(s),
 	                      &target, headers, e) < 0)
 		return -1;
+	/* It is not signed, because proxies may change it. */
+	strvec_add(headers, "User-Agent: lifeboat");
+	if (strvec_check(headers, e) < 0)
+		return -1;
 	buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
 	return buf_check(url, e);
 }

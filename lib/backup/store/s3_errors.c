@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup/store/s3.h"
 #include "backup/store/store.h"
 #include "util/net/http_errors.h"
 #include "util/net/xml.h"
@@ -78,6 +79,8 @@ static enum err_kind kind_of_status(int status, const char *key)
 {
 	if (status == 404 && key[0] != '\0')
 		return ERR_MISSING;
+	if (status == 401)
+		return ERR_USAGE;
 	return status == 403 ? ERR_REFUSED : ERR_REMOTE;
 }
 
@@ -95,8 +98,14 @@ static enum s3_next next_step(const struct s3_refusal *r, enum err_cause cause)
 }
 
 /* A response to HEAD has no body, so its 403 can also mean bad credentials. */
-static void hint_permission(const struct s3_refusal *r, struct err *e)
+static void hint_status(const struct s3_refusal *r, struct err *e)
 {
+	if (r->status == 401)
+		(void)err_hint(e, "check that the credentials are valid");
+	if (r->status == 413)
+		(void)err_hint(e, "the request is too large for the server or "
+		               "a proxy; allow bodies of %d MiB (in nginx, "
+		               "with client_max_body_size)", S3_BODY_MAX >> 20);
 	if (r->permission == NULL || r->status != 403)
 		return;
 	if (r->code[0] == '\0')
@@ -166,7 +175,7 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 		              r->message[0] != '\0' ? ": " : "", r->message);
 	if (hint != NULL)
 		(void)err_hint(e, "%s", hint);
-	hint_permission(r, e);
+	hint_status(r, e);
 	(void)err_because(e, cause, what[0] != '\0' ? what : name);
 	return next_step(r, cause);
 }

@@ -32,6 +32,40 @@ static void on_header(void *arg, const char *name, const char *value)
 		digest_hex(md, sizeof(md), h->sha256);
 }
 
+static int match_key(void *arg, const struct s3_list_item *i, struct err *e)
+{
+	const char **unlisted = arg;
+
+	(void)e;
+	if (*unlisted != NULL && strcmp(i->key, *unlisted) == 0)
+		*unlisted = NULL;
+	return 0;
+}
+
+/* Credentials that may list only a prefix are denied access to a missing
+ * object.  A listing distinguishes that from a real denial. */
+static int request_object(struct s3 *s, struct s3_call *c, struct err *e)
+{
+	const struct store_list complete = STORE_LIST_INIT;
+	const char *unlisted = c->key;
+	struct err why = ERR_INIT;
+
+	if (s3_call(s, c, e) == 0)
+		return 0;
+	/* A query selects an earlier version, which would not be listed. */
+	if (e->kind != ERR_REFUSED || e->cause != ERR_CAUSE_DENIED ||
+	    (c->query != NULL && c->query->count > 0))
+		return -1;
+	if (s3_list(s, c->key, &complete, match_key, &unlisted, &why) < 0) {
+		if (why.cause != ERR_CAUSE_DENIED)
+			*e = why;
+	} else if (unlisted != NULL) {
+		(void)err_set(e, ERR_MISSING, "'%s' has no object '%.200s'",
+		              s3_name(s), c->key);
+	}
+	return err_about(e, c->key);
+}
+
 int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
                 struct err *e)
 {
@@ -40,7 +74,7 @@ int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
 		.method = "HEAD", .key = key, .on_header = on_header, .arg = &h,
 	};
 
-	if (s3_call(s, &c, e) < 0)
+	if (request_object(s, &c, e) < 0)
 		return -1;
 	*out = h;
 	return 0;
@@ -307,7 +341,7 @@ static int download(struct s3_get *g, struct s3_cache_object *o, uint64_t from,
 	if (open_request(&q, o, from, to, e) < 0)
 		return -1;
 	q.call.out = out;
-	if (s3_call(g->s3, &q.call, e) < 0)
+	if (request_object(g->s3, &q.call, e) < 0)
 		return -1;
 	return accept_response(g, &q, e);
 }

@@ -169,40 +169,32 @@ int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
 	               "the object does not exist", s3_name(s), key);
 }
 
-/* Upload an empty part to test server-side encryption. Starting the upload is
- * not enough: MinIO confirms encryption only in the response to a part, and on
- * AWS a part needs an additional KMS permission. */
-static int check_encryption(struct transfer *j, struct err *warning,
-                            struct err *e)
+/* Starting the upload is not enough: quotas, size limits and some permissions
+ * apply only to a part, and MinIO confirms encryption only for a part. */
+int s3_put_check(struct s3 *s, const char *key, size_t bytes,
+                 struct err *warning, struct err *e)
 {
-	if (upload_part(j, 1, e) < 0)
-		return -1;
-	if (!j->up.encrypted)
-		(void)err_set(warning, ERR_REMOTE, "'%s' did not confirm the "
-		              "server-side encryption, and may ignore 'sse'",
-		              s3_name(j->up.s));
-	return 0;
-}
-
-int s3_put_check(struct s3 *s, const char *key, struct err *warning,
-                 struct err *e)
-{
-	char empty[1] = "";
-	struct transfer j = {
-		.up = { .s = s, .key = key }, .fd = -1, .buffer = empty,
-	};
+	AUTO_FREE char *zeros = calloc(1, bytes);
+	struct transfer j = { .up = { .s = s, .key = key } };
 	struct err why = ERR_INIT;
 	int rc;
 
+	if (zeros == NULL)
+		return err_nomem(e);
 	if (digest_of_hex("", 0, j.up.sha256, e) < 0 ||
 	    protocol(&j)->begin(&j.up, e) < 0)
 		return -1;
-	rc = s3_requests_sse(s) ? check_encryption(&j, warning, e) : 0;
-	if (!abort_upload(&j, &why) && warning->kind == ERR_NONE) {
-		*warning = why;
-		(void)err_wrap(warning, "cannot abort the empty test upload "
-		               "'%s'", key);
-	}
+	/* A part that cannot be discarded replaces that of the last test. */
+	if (protocol(&j)->abort == NULL)
+		(void)memset(j.up.id, '0', strlen(j.up.id));
+	rc = protocol(&j)->put_part(&j.up, 1, zeros, bytes, e);
+	if (!abort_upload(&j, &why))
+		(void)err_from(warning, why.kind, &why, "cannot abort the test "
+		               "upload '%s'", key);
+	if (rc == 0 && s3_requests_sse(s) && !j.up.encrypted)
+		(void)err_set(warning, ERR_REMOTE, "'%s' did not confirm the "
+		              "server-side encryption, and may ignore 'sse'",
+		              s3_name(s));
 	return rc;
 }
 

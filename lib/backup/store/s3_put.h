@@ -12,11 +12,11 @@
  * markers (s3_multipart_log.h), or NULL. */
 int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
                 struct err *e) MUST_USE;
-/* Test that `key` may be written, without creating an object: a multipart
- * upload is started and aborted.  A failed abort only fills `warning`, and so
+/* Test that `key` may be written, without creating an object: an upload with
+ * one part of `bytes` is aborted.  A failed abort only fills `warning`, and so
  * does a server that ignores the request for encryption. */
-int s3_put_check(struct s3 *s, const char *key, struct err *warning,
-                 struct err *e) MUST_USE;
+int s3_put_check(struct s3 *s, const char *key, size_t bytes,
+                 struct err *warning, struct err *e) MUST_USE;
 /* Abort the multipart uploads that killed runs left, since their parts are
  * billed but not listed. Uploads of other clients are never touched. */
 void s3_put_clean(struct s3 *s, const char *notes);

@@ -14,6 +14,7 @@
 #include "backup/store/s3_put.h"
 #include "backup/store/s3_versions.h"
 #include "backup/store/segments.h"
+#include "backup/store/store_check.h"
 #include "util/base/clock.h"
 #include "util/net/xml.h"
 
@@ -167,7 +168,10 @@ static int note(struct store *s, const char *path, const struct buf *text,
 		c.body = text->data;
 		c.body_len = text->len;
 	}
-	return s3_call(of(s)->get.s3, &c, e);
+	if (s3_call(of(s)->get.s3, &c, e) == 0)
+		return 0;
+	/* Unlike AWS, some services report the deletion of a missing object. */
+	return text == NULL && e->kind == ERR_MISSING ? 0 : -1;
 }
 
 static int append(struct store *s, const char *name,
@@ -246,8 +250,7 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 		    delete_batch(s, paths->list + i, n))
 			continue;
 		for (size_t k = i; k < i + n; k++)
-			if (note(s, paths->list[k], NULL, e) < 0 &&
-			    e->kind != ERR_MISSING)
+			if (note(s, paths->list[k], NULL, e) < 0)
 				return -1;
 	}
 	return 0;
@@ -262,39 +265,35 @@ static int remove_file(struct store *s, const char *name, struct err *e)
 
 static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
-	char key[KEY_MAX];
-	struct s3_call c = {
-		.method = on ? "PUT" : "DELETE", .key = key,
-		.body = on ? "" : NULL,
-	};
+	char path[STORE_NAME_MAX + sizeof("..pin")], nothing[] = "";
+	const struct buf empty = { .data = nothing };
 
 	if (remote_common_check_pin(s, name, e) < 0)
 		return -1;
-	set_pin(s, name, key);
-	return s3_call(of(s)->get.s3, &c, e);
+	(void)snprintf(path, sizeof(path), ".%s.pin", name);
+	return note(s, path, on ? &empty : NULL, e);
 }
 
 /* ---- checking access ---- */
 
-/* No object of this name is ever created. */
-#define CHECK_NAME ".lifeboat-check"
-
-/* Test read access on an existing object if there is one, because a request for
- * a missing object does not always need s3:GetObject. */
-static int check_read(struct store *s, struct err *e)
+/* Only an existing object shows whether reading is allowed: the response for a
+ * missing one may depend on the permission to list. */
+static int check_read(struct store *s, struct err *warning, struct err *e)
 {
 	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
-	const char *name = CHECK_NAME;
-	struct s3_get_head h;
 	char key[KEY_MAX];
+	struct s3_call c = { .method = "HEAD", .key = key };
 
 	if (remote_common_list(s, &all, e) < 0)
 		return -1;
-	if (all.count > 0)
-		name = all.items[all.count - 1].name;
-	set_key(s, name, key);
-	if (s3_get_head(of(s)->get.s3, key, &h, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
+	set_key(s, all.count > 0 ? all.items[all.count - 1].name
+	                         : STORE_CHECK_NAME, key);
+	if (s3_call(of(s)->get.s3, &c, e) == 0 || e->kind == ERR_MISSING)
+		return 0;
+	if (all.count > 0 || e->cause != ERR_CAUSE_DENIED)
+		return -1;
+	(void)err_from(warning, e->kind, e, "cannot confirm read access before "
+	               "the first upload");
 	return 0;
 }
 
@@ -310,20 +309,17 @@ static void check_expiry(const struct login *l, struct err *warning)
 	              "before then", when);
 }
 
-static int check_access(struct store *s, bool deletes, struct err *warning,
-                        struct err *e)
+/* No object is created, because a locked bucket would keep it. */
+static int check(struct store *s, struct store_check *c, struct err *e)
 {
 	char key[KEY_MAX];
 
-	check_expiry(s3_login(of(s)->get.s3), warning);
-	set_key(s, CHECK_NAME, key);
-	if (check_read(s, e) < 0 ||
-	    s3_put_check(of(s)->get.s3, key, warning, e) < 0)
+	check_expiry(s3_login(of(s)->get.s3), &c->warning);
+	set_key(s, STORE_CHECK_NAME, key);
+	if (check_read(s, &c->warning, e) < 0 ||
+	    s3_put_check(of(s)->get.s3, key, c->bytes, &c->warning, e) < 0)
 		return -1;
-	if (deletes && note(s, CHECK_NAME, NULL, e) < 0 &&
-	    e->kind != ERR_MISSING)
-		return -1;
-	return 0;
+	return c->deletes ? note(s, STORE_CHECK_NAME, NULL, e) : 0;
 }
 
 /* ---- opening ---- */
@@ -345,7 +341,7 @@ static const struct store_ops ops = {
 	.remove_segments = remove_segments,
 	.put = put, .append = append, .appends_segments = true,
 	.remove = remove_file, .pin = pin, .note = note,
-	.check_access = check_access, .close = release,
+	.check = check, .close = release,
 };
 
 /* Normalise a prefix such as "a/b" or "/a/b/" to "a/b/". */

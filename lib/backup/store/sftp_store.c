@@ -400,44 +400,6 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 	return 0;
 }
 
-/* ---- checking access ---- */
-
-static int write_and_compare(const struct store *s, const char *part,
-                             struct err *e)
-{
-	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
-	bool same = false;
-
-	if (tempfile_open(&t, NULL, e) < 0 ||
-	    tempfile_write(&t, 0, "", 1, e) < 0 ||
-	    sftp_io_write(of(s)->sftp, part, t.fd, e) < 0 ||
-	    compare(s, part, part, t.fd, &same, e) < 0)
-		return -1;
-	if (!same)
-		return err_set(e, ERR_CORRUPT, "'%s' differs from what was "
-		               "written", part);
-	return 0;
-}
-
-static int check_access(struct store *s, bool deletes, struct err *warning,
-                        struct err *e)
-{
-	struct store_list all = STORE_LIST_INIT;
-	struct err why = ERR_INIT;
-	char part[PATH_SIZE];
-	int rc = remote_common_list(s, &all, e);
-
-	store_list_clear(&all);
-	if (rc < 0 || set_part(s, "lifeboat-check", part, e) < 0)
-		return -1;
-	rc = write_and_compare(s, part, e);
-	if (sftp_remove(of(s)->sftp, part, &why) == 0 || rc < 0)
-		return rc;
-	(void)err_wrap(&why, "cannot delete the test file");
-	*(deletes ? e : warning) = why;
-	return deletes ? -1 : 0;
-}
-
 /* ---- opening ---- */
 
 static void release(struct store *s)
@@ -453,7 +415,7 @@ static const struct store_ops ops = {
 	.glance = remote_common_open_ends, .range = range,
 	.list_segments = list_directory, .remove_segments = remove_segments,
 	.put = put, .append = append, .remove = remove_file, .pin = pin,
-	.note = note, .check_access = check_access, .read = read_next,
+	.note = note, .read = read_next,
 	.close = release,
 };
 

@@ -449,12 +449,6 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
 	return store_sidecar_write(s, sidecar, text, e);
 }
 
-int store_check_access(struct store *s, bool deletes, struct err *warning,
-                       struct err *e)
-{
-	return s->ops->check_access(s, deletes, warning, e);
-}
-
 void store_close(struct store *s)
 {
 	if (s == NULL)

@@ -71,6 +71,7 @@ struct store_reader {
 
 struct segments;
 struct store;
+struct store_check;
 struct store_ops {
 	int (*list)(struct store *s, struct store_list *out, struct err *e);
 	int (*stat)(struct store *s, const char *name, struct store_item *out,
@@ -91,8 +92,8 @@ struct store_ops {
 	/* Replace a small file with `text`, or remove it if `text` is NULL. */
 	int (*note)(struct store *s, const char *name, const struct buf *text,
 	            struct err *e);
-	int (*check_access)(struct store *s, bool deletes, struct err *warning,
-	                    struct err *e);
+	/* If this is NULL, store_check_run() uses a temporary file. */
+	int (*check)(struct store *s, struct store_check *c, struct err *e);
 	void (*close)(struct store *s);
 
 	/* The rest is optional. A path is a name, or that of a segment. */
@@ -198,11 +199,6 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
 /* Return true if `name` is a sidecar, and copy the name of its file to `of`
  * unless that is NULL. */
 bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1]);
-/* Test that files can be listed, read and written, and with `deletes` also
- * deleted.  Existing files are not changed.  If the test cannot clean up after
- * itself, `warning` is filled and the test still passes. */
-int store_check_access(struct store *s, bool deletes, struct err *warning,
-                       struct err *e) MUST_USE;
 /* Free `s`, which may be NULL. */
 void store_close(struct store *s);
 #define AUTO_STORE AUTO(store_close_at)
