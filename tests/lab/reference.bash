@@ -148,6 +148,22 @@ follow_doctor() { # ACTION...
 
 doctor_is_content() { await doctor; }
 
+printed_drill_passes() {
+	local copy
+
+	# shellcheck source=tests/etcd/pages.sh
+	copy=$(. "$root/tests/etcd/pages.sh" &&
+		step 1 docs/verification.md 'Copy etcd from a node')
+	"$lab" run sh -c "${copy/cp1/m1}"
+	mv snapshotd.yml hidden.yml
+	run "$lab" run env PATH="$root/build:$PWD:$PATH" \
+		sh -c "$(grep 'lifeboat snapshot drill' install.log)"
+	mv hidden.yml snapshotd.yml
+	echo "$output"
+	[ "$status" -eq 0 ]
+	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
+}
+
 # ---- losing hosts
 
 # Power the hosts off together, and bring them back empty.

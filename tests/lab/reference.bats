@@ -36,17 +36,7 @@ old_snapshots() {
 }
 
 @test "a drill of the bucket decrypts the Secrets, and accepts the node files" {
-	# shellcheck source=tests/etcd/pages.sh
-	copy=$(. "$root/tests/etcd/pages.sh" &&
-		step 1 docs/verification.md 'Copy etcd from a node')
-	"$lab" run sh -c "${copy/cp1/m1}"
-	mv snapshotd.yml hidden.yml
-	run "$lab" run env PATH="$root/build:$PWD:$PATH" \
-		sh -c "$(grep 'lifeboat snapshot drill' install.log)"
-	mv hidden.yml snapshotd.yml
-	echo "$output"
-	[ "$status" -eq 0 ]
-	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
+	printed_drill_passes
 }
 
 @test "doctor finds no problem, and a trial rebuild beyond the firewall is refused" {
