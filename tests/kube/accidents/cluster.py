@@ -129,3 +129,5 @@ class Cluster:
         self.offset_s += seconds
         Path('clock.new').write_text(f'+{self.offset_s}\n')
         Path('clock.new').rename('clock')
+        # The daemon cannot tell whether its next changes came before or after the jump.
+        self.wait_until_recorded()
