@@ -1,6 +1,7 @@
 /* log.c - `log`: list the entries of the change log. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "backup/query/selector_filter.h"
 #include "restore/cmd/commands.h"
@@ -82,6 +83,39 @@ struct query {
 };
 
 /* ---- one row ---- */
+
+/* For a short key, this is several times as fast as memmem(). */
+static bool lacks(const struct record *r, const char *text)
+{
+	const size_t len = text != NULL ? strlen(text) : 0;
+	const unsigned char *at = r->key, *end = at + r->key_len;
+
+	for (; len > 0; at++) {
+		at = memchr(at, text[0], (size_t)(end - at));
+		if (at == NULL || (size_t)(end - at) < len)
+			return true;
+		if (memcmp(at, text, len) == 0)
+			break;
+	}
+	return false;
+}
+
+/* Reject most keys without parsing them.  With a kind, a namespace does not
+ * exclude the cluster-scoped objects. */
+static enum keyspace_keep may_match(const void *arg, const struct record *r)
+{
+	const struct selector *p = arg;
+	struct resource_key n;
+
+	if (etcd_prefix_is_marker(r) || selector_has_maybe_key(p, r))
+		return KEYSPACE_ROW;
+	if (lacks(r, p->prefix) || lacks(r, p->name) ||
+	    (p->prefix == NULL && p->word[0] == '\0' && lacks(r, p->space)))
+		return KEYSPACE_DROP;
+	if (selector_has(p, r, &n) || selector_has_cluster_scoped(p, &n))
+		return KEYSPACE_ROW;
+	return KEYSPACE_DROP;
+}
 
 /* Leases and events are hidden unless they are requested. */
 static bool is_hidden(const struct query *j, const struct resource_key *n)
@@ -349,6 +383,10 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 		return -1;
 	j->pick.accepts_keys = true;
 	j->prefix = query_args_prefix(q, &j->pick);
+	if (j->pick.prefix != NULL || j->pick.space != NULL ||
+	    j->pick.word[0] != '\0')
+		j->walk.filter = (struct keyspace_filter){ may_match,
+		                                           &j->pick };
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =
 		selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);

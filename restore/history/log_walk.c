@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/changelog_scan.h"
 #include "backup/changelog/recovery_clock.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
@@ -120,35 +121,35 @@ static int visit(struct log_walk *w, const struct changelog_reader_item *it,
 
 /* A file may have grown since it was indexed, so stop at revision `last`.
  * `*reached` is the last revision that was read, reported or not requested. */
-static int read_file(struct log_walk *w, struct changelog_reader_input file,
+static int read_file(struct log_walk *w, struct changelog_scan *in,
                      uint64_t last, uint64_t *reached, struct err *e)
 {
-	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_open(&in, file, w->keys, e);
-	int64_t previous_ms = rc == 0 ? changelog_reader_head(in)->time_ms : 0;
+	struct changelog_reader_item it;
+	int64_t previous_ms = in->head.time_ms;
+	bool has_visited = false;
 
-	if (rc == 0 && changelog_reader_head(in)->after > *reached) {
-		warn_revisions(w, *reached, changelog_reader_head(in)->after,
-		               has_damage);
-		*reached = changelog_reader_head(in)->after;
-	}
-	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
-	       it.type != 0 && !is_after_range(w, &it)) {
-		if (it.type != CHANGELOG_FORMAT_ROW)
+	warn_revisions(w, *reached, in->head.after, has_damage);
+	for (;;) {
+		if (changelog_scan_next(in, &it, e) < 0)
+			return -1;
+		if (it.type == CHANGELOG_FORMAT_GRANT)
 			continue;
-		if (it.revision.main > last)
+		/* The rows that the filter has skipped leave no gap. */
+		if (has_visited)
+			w->at.visited = in->reached - (it.type != 0);
+		if (it.type == 0 || is_after_range(w, &it) ||
+		    it.revision.main > last)
 			break;
-		if (it.revision.main > w->at.handled)
-			rc = visit(w, &it, previous_ms, e);
-		if (it.revision.main > *reached)
-			*reached = it.revision.main;
+		has_visited = it.revision.main > w->at.handled;
+		if (has_visited && visit(w, &it, previous_ms, e) < 0)
+			return -1;
 		previous_ms = it.time_ms;
 	}
 	if (it.type != 0)
 		*reached = UINT64_MAX;  /* the requested range has ended */
-	changelog_reader_free(in);
-	return rc;
+	else if (in->reached > *reached)
+		*reached = in->reached;
+	return 0;
 }
 
 /* The reader treats a damaged section as the end of its file, and --follow
@@ -160,6 +161,10 @@ static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
 	struct changelog_index *l = &w->points.changes;
 	const uint64_t last = w->to != 0 && w->to < c->last ? w->to : c->last;
 	struct changelog_reader_input *files = NULL;
+	AUTO(changelog_scan_close) struct changelog_scan scan = {
+		.own = w->keys, .filter = w->filter,
+		.filter_after = w->at.handled + 1, .filter_before = last + 1,
+	};
 	int rc = 0;
 	uint64_t reached;
 	size_t n = 0;
@@ -178,8 +183,11 @@ static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
 		                          e);
 	w->at.row.chain = c;
 	reached = p.revision > c->after ? p.revision : c->after;
-	for (size_t i = 0; rc == 0 && i < n; i++)
-		rc = read_file(w, files[i], last, &reached, e);
+	for (size_t i = 0; rc == 0 && i < n; i++) {
+		rc = changelog_scan_open(&scan, files + i, n - i, e);
+		if (rc == 0)
+			rc = read_file(w, &scan, last, &reached, e);
+	}
 	if (rc == 0)
 		warn_revisions(w, reached, last, has_damage);
 	free(files);

@@ -11,6 +11,7 @@
 #include "backup/changelog/recovery_points.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/source/backup_set.h"
+#include "db/mvcc/keyspace.h"
 
 struct log_walk_row {
 	const struct changelog_reader_item *item;
@@ -50,6 +51,7 @@ struct log_walk {
 	struct time_parse_range range;
 	uint64_t from, to;              /* revisions, inclusive; 0: no limit */
 	bool follows;                   /* log_walk_resume() will be called */
+	struct keyspace_filter filter;  /* see changelog_scan.h */
 
 	struct recovery_points points;
 	const struct timelines_one *only;       /* selected by `timeline` */

@@ -84,8 +84,9 @@ keys() { # FILE: print its YAML keys as dotted paths
 		--config "$dest/usr/share/lifeboat/snapshotd.yml.example" \
 		> "$BATS_TEST_TMPDIR/config"
 	keys "$BATS_TEST_TMPDIR/config" | sort > "$BATS_TEST_TMPDIR/a"
-	keys "$dest/usr/share/lifeboat/snapshotd.yml.example" | sort \
-		> "$BATS_TEST_TMPDIR/b"
+	# A window that is set no longer shrinks when space is short.
+	sed 's/^# pitr_window/pitr_window/' "$dest/usr/share/lifeboat/snapshotd.yml.example" |
+		keys - | sort > "$BATS_TEST_TMPDIR/b"
 	run comm -23 "$BATS_TEST_TMPDIR/a" "$BATS_TEST_TMPDIR/b"
 	[ -z "$output" ] || { echo "not in the example: $output"; return 1; }
 }

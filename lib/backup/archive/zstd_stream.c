@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#define ZSTD_STATIC_LINKING_ONLY        /* for ZSTD_d_forceIgnoreChecksum */
 #include <zstd.h>
 #include <zstd_errors.h>
 
@@ -260,6 +261,11 @@ int zstd_stream_in_read(struct zstd_stream_in *f, const void **out_data,
 int zstd_stream_in_feed(struct zstd_stream_in *f, const void *data, size_t len,
                         struct err *e)
 {
+	/* This frame never ends, so its checksum would be computed in vain.  A
+	 * library that rejects the parameter is merely slower. */
+	if (f->in.src == f->raw)
+		(void)ZSTD_DCtx_setParameter(f->z, ZSTD_d_forceIgnoreChecksum,
+		                             ZSTD_d_ignoreChecksum);
 	/* Consume the end of the previous flush, which produces no output. */
 	while (f->in.pos < f->in.size) {
 		ZSTD_outBuffer none = { .dst = f->out };

@@ -14,9 +14,19 @@
 #include "util/base/crc32c.h"
 #include "util/files/file.h"
 
+enum { CHUNK = 16 << 10 };
+
+/* Most sections of a local file are too small for a system call each. */
+struct block {
+	uint64_t at;
+	size_t len;
+	unsigned char data[CHUNK];
+};
+
 /* A position just after the file header or a complete section. */
 struct cursor {
 	struct changelog_reader_input in;
+	struct block *block;            /* optional */
 	uint64_t at;                    /* file offset */
 	uint64_t last;                  /* the last revision so far */
 	uint32_t last_crc;              /* CRC32C of its rows */
@@ -30,6 +40,7 @@ struct cursor {
 struct changelog_reader {
 	struct changelog_format_head head;
 	struct cursor cursor;
+	struct block block;
 	struct zstd_stream_in *z;
 	/* The current section. */
 	struct changelog_format_section section;
@@ -38,7 +49,8 @@ struct changelog_reader {
 	uint32_t left;                  /* unread bytes of records */
 	int64_t base_ms;                /* base for the records' time offsets */
 	struct revision row;            /* the last row read */
-	struct buf record;              /* key and value */
+	struct buf records;             /* the last ones decompressed */
+	size_t taken;                   /* bytes of them */
 };
 
 /* Returns fewer than `len` bytes only at the end of the file. */
@@ -51,6 +63,28 @@ static ssize_t read_at(struct changelog_reader_input in, void *to, size_t len,
 		return store_window_read(in.window, in.name, to, len, at, e);
 	n = file_read_at(in.fd, to, len, at);
 	return n < 0 ? err_sys(e, "cannot read the change log") : n;
+}
+
+static ssize_t read_buffered(const struct cursor *p, void *to, size_t len,
+                             uint64_t at, struct err *e)
+{
+	struct block *b = p->block;
+
+	if (b == NULL || p->in.window != NULL || len > sizeof(b->data))
+		return read_at(p->in, to, len, at, e);
+	if (at < b->at || at + len > b->at + b->len) {
+		const ssize_t n = read_at(p->in, b->data, sizeof(b->data), at,
+		                          e);
+
+		b->at = at;
+		b->len = n < 0 ? 0 : (size_t)n;
+		if (n < 0)
+			return -1;
+		if (len > b->len)
+			len = b->len;
+	}
+	(void)memcpy(to, b->data + (at - b->at), len);
+	return (ssize_t)len;
 }
 
 /* Get the size of the file that was read last. */
@@ -111,7 +145,7 @@ static int read_header(const struct cursor *p,
                        struct changelog_format_section *s, struct err *e)
 {
 	unsigned char header[CHANGELOG_FORMAT_SECTION];
-	ssize_t n = read_at(p->in, header, sizeof(header), p->at, e);
+	ssize_t n = read_buffered(p, header, sizeof(header), p->at, e);
 
 	if (n < 0)
 		return -1;
@@ -144,7 +178,7 @@ static int read_payload(const struct cursor *p,
 	to = buf_reserve(out, s->len);
 	if (to == NULL)
 		return buf_check(out, e);
-	n = read_at(p->in, to, s->len, p->at + CHANGELOG_FORMAT_SECTION, e);
+	n = read_buffered(p, to, s->len, p->at + CHANGELOG_FORMAT_SECTION, e);
 	if (n < 0)
 		return -1;
 	out->len = s->len;
@@ -340,14 +374,17 @@ int changelog_reader_check_input(struct changelog_reader_input in,
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_section s;
 	struct changelog_format_head head;
+	struct block block = { .len = 0 };
 	struct cursor p;
 	bool whole = false;
 	int rc = open_head(&head, &p, in, e);
 
+	p.block = &block;
 	while (rc == 0 && (rc = read_header(&p, &s, e)) == 1 &&
 	       (rc = read_payload(&p, &s, &payload, &whole, e)) == 0 && whole)
 		advance(&p, &s);
 	buf_close(&payload);
+	p.block = NULL;                 /* a write may have completed since */
 	return rc < 0 ? -1 : fill_extent(&head, &p, out, e);
 }
 
@@ -435,14 +472,15 @@ int changelog_reader_open(struct changelog_reader **out,
 		.payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX),
 		.plain = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX),
 		.key = AGE_CRYPT_INIT,
-		.record = BUF_INIT(REVISION_TOMBSTONE_BYTES +
-		                   CHANGELOG_FORMAT_VALUE_MAX),
+		.records = BUF_INIT(REVISION_TOMBSTONE_BYTES +
+		                    CHANGELOG_FORMAT_VALUE_MAX),
 	};
 	if (open_head(&c->head, &c->cursor, in, e) < 0)
 		goto fail;
 	if ((c->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0 &&
 	    read_key(c, own, e) < 0)
 		goto fail;
+	c->cursor.block = &c->block;
 	c->row.main = c->head.after;
 	if (zstd_stream_in_new(&c->z, -1, 0, 0, e) < 0)
 		goto fail;
@@ -510,17 +548,38 @@ static int next_section(struct changelog_reader *c, bool *more, struct err *e)
 	return 0;
 }
 
-/* Read the next `len` bytes of record data. */
-static int read_records(struct changelog_reader *c, void *to, size_t len,
-                        struct err *e)
+/* Decompress at least `len` bytes of the section, including the unread ones. */
+static int refill(struct changelog_reader *c, size_t len, struct err *e)
 {
+	struct buf *b = &c->records;
 	size_t n;
 
-	if (len > c->left || zstd_stream_in_fill(c->z, to, len, &n, e) < 0 ||
-	    n != len)
+	if (len > c->left)
 		return damaged(c, e);
-	c->left -= (uint32_t)len;
+	if (len < CHUNK)
+		len = c->left < CHUNK ? c->left : CHUNK;
+	b->len -= c->taken;
+	if (b->len > 0)
+		(void)memmove(b->data, b->data + c->taken, b->len);
+	c->taken = 0;
+	if (buf_reserve(b, len - b->len) == NULL)
+		return buf_check(b, e);
+	if (zstd_stream_in_fill(c->z, b->data + b->len, len - b->len, &n,
+	                        e) < 0 || b->len + n != len)
+		return damaged(c, e);
+	b->len = len;
 	return 0;
+}
+
+/* Return the next `len` bytes of record data, or NULL. */
+static const unsigned char *read_records(struct changelog_reader *c, size_t len,
+                                         struct err *e)
+{
+	if (c->taken + len > c->records.len && refill(c, len, e) < 0)
+		return NULL;
+	c->taken += len;
+	c->left -= (uint32_t)len;
+	return (const unsigned char *)c->records.data + c->taken - len;
 }
 
 /* Rows are numbered within their revision, and revisions increase by one. */
@@ -536,10 +595,9 @@ static bool follows(const struct changelog_reader *c, const struct revision *r)
  * of sequence. */
 static bool decode_record(struct changelog_reader *c,
                           const struct changelog_format_record *r,
+                          const unsigned char *key,
                           struct changelog_reader_item *out)
 {
-	const unsigned char *key = (const unsigned char *)c->record.data;
-
 	*out = (struct changelog_reader_item){
 		.type = r->type,
 		.time_ms = c->base_ms + r->since_ms,
@@ -563,11 +621,9 @@ static bool decode_record(struct changelog_reader *c,
 int changelog_reader_next(struct changelog_reader *c,
                           struct changelog_reader_item *out, struct err *e)
 {
-	unsigned char head[CHANGELOG_FORMAT_RECORD];
 	struct changelog_format_record r;
-	struct changelog_reader_item item;
+	const unsigned char *data;
 	bool more = true;
-	size_t len;
 
 	while (c->left == 0 && more)
 		if (next_section(c, &more, e) < 0)
@@ -576,19 +632,16 @@ int changelog_reader_next(struct changelog_reader *c,
 		*out = (struct changelog_reader_item){ .type = 0 };
 		return 0;
 	}
-	if (read_records(c, head, sizeof(head), e) < 0)
+	data = read_records(c, CHANGELOG_FORMAT_RECORD, e);
+	if (data == NULL)
 		return -1;
-	if (!changelog_format_get_record(&r, head))
+	if (!changelog_format_get_record(&r, data))
 		return damaged(c, e);
-	len = (size_t)r.key_len + r.value_len;
-	buf_clear(&c->record);
-	if (buf_reserve(&c->record, len) == NULL)
-		return buf_check(&c->record, e);
-	if (read_records(c, c->record.data, len, e) < 0)
+	data = read_records(c, (size_t)r.key_len + r.value_len, e);
+	if (data == NULL)
 		return -1;
-	if (!decode_record(c, &r, &item))
+	if (!decode_record(c, &r, data, out))
 		return damaged(c, e);
-	*out = item;
 	return 0;
 }
 
@@ -599,7 +652,7 @@ void changelog_reader_free(struct changelog_reader *c)
 	zstd_stream_in_free(c->z);
 	buf_close(&c->payload);
 	buf_close(&c->plain);
-	buf_close(&c->record);
+	buf_close(&c->records);
 	age_crypt_close(&c->key);
 	free(c);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/changelog/changelog_scan.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_leaf.h"
@@ -181,23 +182,21 @@ static int blame(const struct replay_state *j,
 	return -1;
 }
 
-static int read_file(struct replay_state *j, struct changelog_reader_input file,
+static int read_file(struct replay_state *j, struct changelog_scan *c, size_t i,
                      struct position *done, item_handler handle, struct err *e)
 {
-	struct changelog_reader *c = NULL;
+	const struct changelog_reader_input *file = &j->o->files[i];
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	const struct changelog_format_head *h;
 	struct position at;
 	int rc, read_rc = 0;
 
-	if (changelog_reader_open(&c, file, j->o->own, e) < 0)
-		return blame(j, file);
-	h = changelog_reader_head(c);
-	at = (struct position){ h->after, h->after_crc };
-	rc = begin_file(j, h, done, e);
+	if (changelog_scan_open(c, file, j->o->n_files - i, e) < 0)
+		return blame(j, *file);
+	at = (struct position){ c->head.after, c->head.after_crc };
+	rc = begin_file(j, &c->head, done, e);
 	/* A lease may follow the rows that use it, so read the whole
 	 * section. */
-	while (rc == 0 && (read_rc = changelog_reader_next(c, &it, e)) == 0 &&
+	while (rc == 0 && (read_rc = changelog_scan_next(c, &it, e)) == 0 &&
 	       it.type != 0 && it.section_first <= j->o->revision) {
 		const bool is_row = it.type == CHANGELOG_FORMAT_ROW;
 
@@ -208,10 +207,11 @@ static int read_file(struct replay_state *j, struct changelog_reader_input file,
 		if (rc == 0 && (!is_row || at.revision > done->revision))
 			rc = handle(j, &it, e);
 	}
+	if (c->reached < j->o->revision)
+		at.revision = c->reached;       /* it may have been filtered */
 	if (at.revision > done->revision)
 		*done = at;
-	changelog_reader_free(c);
-	return read_rc < 0 ? blame(j, file) : rc;
+	return read_rc < 0 ? blame(j, *file) : rc;
 }
 
 static int read_changes(struct replay_state *j, item_handler handle,
@@ -219,11 +219,18 @@ static int read_changes(struct replay_state *j, item_handler handle,
 {
 	const struct replay_options *o = j->o;
 	struct position done = { .revision = 0 };
+	AUTO(changelog_scan_close) struct changelog_scan scan = {
+		.own = o->own,
+		.filter_after = j->from, .filter_before = o->revision,
+	};
 
 	if (o->revision <= j->from)
 		return 0;
+	/* Where logs are joined, whole revisions are compared. */
+	if (j->checked != NULL && !j->checked->subset->summarizes && !o->joins)
+		scan.filter = j->checked->subset->filter;
 	for (size_t i = 0; i < o->n_files && done.revision < o->revision; i++)
-		if (read_file(j, o->files[i], &done, handle, e) < 0)
+		if (read_file(j, &scan, i, &done, handle, e) < 0)
 			return -1;
 	if (done.revision < o->revision)
 		return err_set(e, ERR_REFUSED,
@@ -655,7 +662,7 @@ static int measure(struct replay_state *j, struct err *e)
 		struct changelog_reader_extent x = { .unpacked = in.unpacked };
 		int rc = 0;
 
-		if (in.window == NULL)
+		if (in.unpacked == 0 && in.window == NULL)
 			rc = changelog_reader_measure(in.fd, &x, e);
 		else if (in.unpacked == 0)
 			rc = changelog_reader_check_input(in, &x, e);

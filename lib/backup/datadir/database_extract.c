@@ -317,8 +317,7 @@ int database_extract_select(struct database_extract *in,
 {
 	int rc;
 
-	if (!subset->summarizes)
-		use_status_hash(in);
+	use_status_hash(in);
 	rc = start_check(in, false, e);
 	if (rc == 0)
 		rc = keyspace_subset_open(subset, &in->image, e);

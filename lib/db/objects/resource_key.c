@@ -242,6 +242,9 @@ bool resource_key_matches(const char *word, const char *resource)
 {
 	size_t n = strcspn(word, "."), m = strcspn(resource, ".");
 
+	/* A short name also begins with the first letter of its resource. */
+	if (n > 0 && (word[0] | ' ') != (resource[0] | ' '))
+		return false;
 	for (size_t i = 0; i < COUNT(short_names); i++)
 		if (n == strlen(short_names[i][0]) &&
 		    strncasecmp(word, short_names[i][0], n) == 0 &&
