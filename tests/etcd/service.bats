@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # `lifeboat daemon install` on a booted copy of this machine, with a real systemd
 # and a real etcd.
-# shellcheck disable=SC2154,SC1091,SC2016,SC2317,SC2086
+# shellcheck disable=SC2154,SC1091,SC2016,SC2317,SC2086,SC2119
 
 setup() {
 	bats_require_minimum_version 1.5.0
