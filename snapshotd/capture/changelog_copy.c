@@ -2,15 +2,19 @@
  * difference. */
 #include "snapshotd/capture/changelog_copy.h"
 
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/changelog/changelog_index.h"
+#include "backup/store/store_recent.h"
+#include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/reserve.h"
 #include "snapshotd/upload/read_back.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 /* ---- how much the destination already has ---- */
@@ -74,9 +78,15 @@ static int read_progress(struct changelog_copy_target *t,
 	struct err damage = ERR_INIT;   /* the copy then stays as it is */
 	struct store_item item;
 
+	if (!t->to->is_listed || store_recent_omits(t->to, f->name)) {
+		if (store_stat(t->to, f->name, &item, e) == 0)
+			remote = &item;
+		else if (e->kind != ERR_MISSING)
+			return -1;
+	}
 	f->known = true;
 	f->sent = 0;
-	f->in_pieces = f->is_damaged = false;
+	f->in_pieces = f->is_damaged = f->is_unrepaired = false;
 	f->absences = remote == NULL && has_successor(t, f) ? f->absences + 1
 	                                                    : 0;
 	f->is_short = remote == NULL && f->confirmed > 0;
@@ -93,7 +103,8 @@ static int read_progress(struct changelog_copy_target *t,
 		f->is_damaged = e->kind == ERR_CORRUPT;
 		return f->is_damaged ? 0 : -1;
 	}
-	if (remote->in_pieces && store_stat(t->to, f->name, &item, e) < 0)
+	if (remote->in_pieces && remote != &item &&
+	    store_stat(t->to, f->name, &item, e) < 0)
 		return -1;
 	/* A whole object takes precedence over any segments after it. */
 	f->is_damaged = store_uses_segments(t->to) && !remote->in_pieces &&
@@ -117,14 +128,13 @@ static int read_back(struct changelog_copy_target *t, struct changelog_copy *f,
 	bool same;
 
 	if (f->is_damaged || f->sent == 0 || f->sent > size || remote == NULL ||
-	    remote->size > size || settings_stop != 0)
+	    remote->size > size)
 		return 0;
-	/* Another node may have pruned the copy, and the last changes must be
-	 * uploaded during a shutdown. */
+	/* Another node may have pruned the copy. */
 	if (read_back_compare(t->to, f->name, fd, &same, e) < 0)
-		return e->kind == ERR_MISSING || e->kind == ERR_STOPPED
+		return e->kind == ERR_MISSING || e->sys == STORE_ARCHIVED
 		       ? 0 : -1;
-	f->is_damaged = !same;
+	f->differs = !same;
 	return 0;
 }
 
@@ -168,8 +178,9 @@ static void join(struct changelog_copy_target *t,
 	const struct destination *p = t->task->dest;
 	struct err e = ERR_INIT;
 
-	if (check_original(fd, f->sent, &e) < 0 ||
-	    store_join(t->to, f->name, fd, !p->append_only, &e) < 0)
+	if ((check_original(fd, f->sent, &e) < 0 ||
+	     store_join(t->to, f->name, fd, !p->append_only, &e) < 0) &&
+	    e.kind != ERR_STOPPED)
 		log_say(LOG_WARN_LINE, "pieces-stay",
 		        LOG_TEXT("place", destination_name(p)),
 		        LOG_TEXT("file", f->name),
@@ -186,6 +197,10 @@ static int prepare_repair(struct changelog_copy_target *t,
 	struct changelog_upload_state *state = t->task->state;
 	struct err damage = ERR_INIT;   /* verifying the log reports it */
 
+	if (!grows && !t->is_background) {
+		f->is_due = true;
+		return 1;
+	}
 	/* Another node may have pruned the copy since `needed_from` was set,
 	 * and an upload would renew its retention.  The next comparison has a
 	 * later value. */
@@ -195,7 +210,7 @@ static int prepare_repair(struct changelog_copy_target *t,
 	if ((!grows && !t->may_repair) ||
 	    (f->is_damaged && (t->task->dest->append_only ||
 	                       check_original(fd, f->sent, &damage) < 0))) {
-		state->unrepaired++;
+		f->is_unrepaired = true;
 		return 1;
 	}
 	if (!grows && !t->has_repaired)
@@ -210,7 +225,7 @@ static int prepare_repair(struct changelog_copy_target *t,
 		f->in_pieces = false;
 		return 0;
 	}
-	state->unrepaired++;
+	f->is_unrepaired = true;
 	return e->kind == ERR_REMOTE ? -1 : 1;
 }
 
@@ -229,9 +244,34 @@ static void note_sent(const struct changelog_copy_target *t,
 	f->is_short = f->is_damaged = false;
 }
 
-int changelog_copy_update(struct changelog_copy_target *t,
-                          struct changelog_copy *f, int fd, bool grows,
-                          struct err *e)
+/* Return 1 if nothing is to be uploaded now. */
+static int compare(struct changelog_copy_target *t, struct changelog_copy *f,
+                   int fd, const struct stat *st, bool grows, struct err *e)
+{
+	const uint64_t size = (uint64_t)st->st_size;
+
+	if (!grows && !t->is_background && has_successor(t, f) &&
+	    (t->last_remote == NULL || strcmp(f->name, t->last_remote) != 0)) {
+		f->is_due = true;
+		return 1;
+	}
+	if (read_progress(t, f, fd, size, e) < 0 ||
+	    (t->reads_back && read_back(t, f, fd, size, e) < 0))
+		return -1;
+	/* The other thread acts on the result of a read-back. */
+	if (grows != t->is_background) {
+		f->is_damaged |= f->differs;
+		f->differs = false;
+	} else if (grows) {
+		return 1;
+	}
+	if (!f->is_short && !f->is_damaged && f->absences == 0)
+		return 0;
+	return prepare_repair(t, f, fd, st, grows, e);
+}
+
+static int update(struct changelog_copy_target *t, struct changelog_copy *f,
+                  int fd, bool grows, struct err *e)
 {
 	struct stat st;
 	uint64_t size;
@@ -242,13 +282,8 @@ int changelog_copy_update(struct changelog_copy_target *t,
 	if (!S_ISREG(st.st_mode) || size < CHANGELOG_FORMAT_HEAD)
 		return 0;
 	if (!f->known) {
-		int rc = read_progress(t, f, fd, size, e);
+		const int rc = compare(t, f, fd, &st, grows, e);
 
-		if (rc == 0 && t->read_backs > 0)
-			rc = read_back(t, f, fd, size, e);
-		if (rc == 0 &&
-		    (f->is_short || f->is_damaged || f->absences > 0))
-			rc = prepare_repair(t, f, fd, &st, grows, e);
 		f->done = rc == 1;
 		if (rc != 0)
 			return rc < 0 ? -1 : 0;
@@ -264,10 +299,54 @@ int changelog_copy_update(struct changelog_copy_target *t,
 		return -1;
 	}
 	note_sent(t, f);
-	if (grows || (f->in_pieces && settings_stop != 0))
-		return 0;
-	if (f->in_pieces)
+	f->done = !grows;
+	if (f->done && f->in_pieces && t->is_background)
 		join(t, f, fd);
-	f->done = true;
+	f->is_due |= f->done && f->in_pieces;
 	return 0;
+}
+
+int changelog_copy_update(struct changelog_copy_target *t,
+                          struct changelog_copy *f, bool grows, struct err *e)
+{
+	AUTO_FD int fd = openat(t->dir, f->name, O_RDONLY | O_NOFOLLOW |
+	                        O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == ENOENT || errno == ELOOP ? 0
+		       : err_sys(e, "cannot open '%s'", f->name);
+	if (update(t, f, fd, grows, e) < 0)
+		return err_wrap(e, "'%s'", f->name);
+	return 0;
+}
+
+/* Signals must not interrupt the uploader's requests: the last changes are
+ * uploaded during shutdown. */
+int changelog_copy_open(struct changelog_copy_target *t, bool lists,
+                        struct err *e)
+{
+	const struct settings *s = t->task->settings;
+
+	changelog_copy_close(t);
+	t->bytes = malloc(STORE_BYTES_MAX);
+	if (t->bytes == NULL)
+		return err_nomem(e);
+	t->dir = open(s->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (t->dir < 0)
+		return err_sys(e, "cannot open directory '%s'", s->dir);
+	if (destinations_open(&t->to, s, t->task->dest,
+	                      t->is_background ? &settings_stop : NULL, e) < 0)
+		return -1;
+	return lists ? store_list(t->to, &t->remote, e) : 0;
+}
+
+void changelog_copy_close(struct changelog_copy_target *t)
+{
+	store_list_clear(&t->remote);
+	store_close(t->to);
+	fd_close(&t->dir);
+	free(t->bytes);
+	t->to = NULL;
+	t->bytes = NULL;
+	t->last_remote = NULL;
 }

@@ -2,16 +2,12 @@
  * grow. */
 #include "snapshotd/capture/changelog_upload.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/name.h"
 #include "backup/store/store_url.h"
-#include "snapshotd/capture/changelog_copy.h"
+#include "snapshotd/capture/changelog_repair.h"
 #include "snapshotd/conf/destinations.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
@@ -29,7 +25,6 @@ struct shipper {
 	const struct changelog_upload_task *task;
 	struct changelog_copy_target target;
 	const char *node;
-	int dir;
 	struct changelog_copy *files;   /* sorted by name */
 	size_t count, capacity;
 	unsigned compares;              /* the last request that was served */
@@ -89,7 +84,7 @@ static int read_dir(struct shipper *s, struct err *e)
 	const char *name;
 	int rc = 0;
 
-	if (dir_iter_open(&all, s->dir, e) < 0)
+	if (dir_iter_open(&all, s->target.dir, e) < 0)
 		return -1;
 	while (rc == 0 && (name = dir_iter_next(&all)) != NULL)
 		rc = note_file(s, name, sorted, e);
@@ -130,22 +125,6 @@ const char *changelog_upload_last_written(const struct store_list *remote,
 	return last != NULL ? last->name : NULL;
 }
 
-/* Upload the new part of one file. It is not an error if the file was just
- * pruned. */
-static int ship(struct shipper *s, struct changelog_copy *f, bool grows,
-                struct err *e)
-{
-	int rc, fd = openat(s->dir, f->name, O_RDONLY | O_NOFOLLOW |
-	                    O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0)
-		return errno == ENOENT || errno == ELOOP ? 0
-		       : err_sys(e, "cannot open '%s'", f->name);
-	rc = changelog_copy_update(&s->target, f, fd, grows, e);
-	(void)close(fd);
-	return rc < 0 ? err_wrap(e, "'%s'", f->name) : 0;
-}
-
 static int ship_all(struct shipper *s, struct err *e)
 {
 	const struct capture_state *from = s->task->capture;
@@ -168,12 +147,13 @@ static int ship_all(struct shipper *s, struct err *e)
 		bool grows = growing == 0 ? i + 1 == s->count || f->sent > 0
 		             : capture_mark(f->name) == growing;
 
-		if (!f->done && ship(s, f, grows, e) < 0)
+		if (!f->done && !f->is_finished &&
+		    changelog_copy_update(&s->target, f, grows, e) < 0)
 			return -1;
+		f->is_finished |= f->done && !grows;
 		is_complete &= !grows || !f->is_damaged;
 		has_growing |= grows;
 	}
-	s->target.read_backs = 0;
 	s->was_idle = revision == state->revision;
 	s->sent_file = growing;
 	state->good_ms = clock_monotonic_ms();
@@ -224,40 +204,27 @@ static bool skips_idle(const struct shipper *s)
 	return true;
 }
 
-/* The destination is opened again, because a share may have been remounted.
- * Signals must not interrupt requests: the last changes are uploaded during
- * shutdown. */
+/* The destination is opened again, because a share may have been remounted. */
 static int compare(struct shipper *s, struct err *e)
 {
-	const struct changelog_upload_task *task = s->task;
-	struct changelog_copy_target *t = &s->target;
+	s->compares = s->task->state->compares;
+	s->was_idle = false;
+	for (size_t i = 0; i < s->count; i++) {
+		struct changelog_copy *f = &s->files[i];
 
-	s->compares = task->state->compares;
-	t->may_repair = throttle_wait_ms(&task->state->repairs,
-	                                 task->settings->reconcile_ms,
-	                                 clock_monotonic_ms()) == 0;
-	t->has_repaired = s->was_idle = false;
-	t->last_remote = NULL;
-	task->state->unrepaired = 0;
-	for (size_t i = 0; i < s->count; i++)
-		s->files[i].known = s->files[i].done = false;
-	store_list_clear(&t->remote);
-	store_close(t->to);
-	t->to = NULL;
-	if (destinations_open(&t->to, task->settings, task->dest, NULL, e) < 0)
-		return -1;
-	if (store_list(t->to, &t->remote, e) < 0)
-		return -1;
-	if (t->read_backs == 0)
-		t->read_backs = atomic_exchange(&task->state->read_backs, 0);
-	t->may_repair |= t->read_backs > 0;
-	return 0;
+		f->is_finished &=
+			capture_mark(f->name) != s->task->capture->file;
+		f->known = f->done = false;
+		f->is_due = true;
+	}
+	return changelog_copy_open(&s->target, false, e);
 }
 
 static int run_round(struct shipper *s, bool is_last, struct err *e)
 {
-	if (!is_last && s->compares != s->task->state->compares &&
-	    compare(s, e) < 0)
+	/* The first round needs the listing. */
+	if (!is_last && s->sent_ms != 0 &&
+	    s->compares != s->task->state->compares && compare(s, e) < 0)
 		return -1;
 	if ((!is_last && skips_idle(s)) || ship_all(s, e) == 0)
 		return 0;
@@ -267,21 +234,14 @@ static int run_round(struct shipper *s, bool is_last, struct err *e)
 	return ship_all(s, e);
 }
 
-static int open_all(struct shipper *s, struct err *e)
+static void poll_repairs(struct shipper *s)
 {
-	const char *dir = s->task->settings->dir;
+	uint64_t unrepaired = 0;
 
-	s->target.bytes = malloc(STORE_BYTES_MAX);
-	if (s->target.bytes == NULL)
-		return err_nomem(e);
-	s->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (s->dir < 0)
-		return err_sys(e, "cannot open directory '%s'", dir);
-	if (compare(s, e) < 0)
-		return -1;
-	s->target.last_remote =
-		changelog_upload_last_written(&s->target.remote, s->node);
-	return 0;
+	changelog_repair_poll(s->task, s->files, s->count);
+	for (size_t i = 0; i < s->count; i++)
+		unrepaired += s->files[i].is_unrepaired;
+	s->task->state->unrepaired = unrepaired;
 }
 
 void changelog_upload_run(const struct changelog_upload_task *task,
@@ -290,25 +250,25 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 	char node[256];
 	struct shipper s = {
 		.task = task, .node = settings_node(task->settings, node),
-		.dir = -1, .target.task = task,
+		.target = { .task = task, .dir = -1 },
+		.compares = task->state->compares,
 	};
-	int rc = open_all(&s, &out->err);
+	int rc = changelog_copy_open(&s.target, true, &out->err);
 
-	while (rc == 0 && !out->ok) {
+	s.target.last_remote =
+		changelog_upload_last_written(&s.target.remote, s.node);
+	while (rc == 0) {
 		int64_t begun = clock_monotonic_ms();
 		bool is_last = settings_stop != 0;
 
 		rc = run_round(&s, is_last, &out->err);
 		out->ok = rc == 0 && is_last;
-		if (rc == 0)
-			wait_for_more(&s, begun);
+		if (rc < 0 || is_last)
+			break;
+		poll_repairs(&s);
+		wait_for_more(&s, begun);
 	}
-	if (s.target.read_backs > 1)
-		task->state->read_backs = s.target.read_backs - 1;
-	store_list_clear(&s.target.remote);
-	store_close(s.target.to);
-	if (s.dir >= 0)
-		(void)close(s.dir);
+	changelog_repair_stop();
+	changelog_copy_close(&s.target);
 	free(s.files);
-	free(s.target.bytes);
 }

@@ -4,7 +4,7 @@
  * It reads the files from the snapshot directory, oldest first. A destination
  * that was unreachable therefore catches up later, and blocks nothing in the
  * meantime. On request, it compares the destination with the directory again,
- * and repairs the files that are missing or truncated. */
+ * and repairs the files that are missing or truncated (changelog_repair.h). */
 #ifndef SNAPSHOTD_CHANGELOG_UPLOAD_H
 #define SNAPSHOTD_CHANGELOG_UPLOAD_H
 
@@ -31,7 +31,7 @@ struct changelog_upload_state {
 	_Atomic unsigned compares;
 	_Atomic int64_t needed_from;
 	/* The next comparison downloads the copies.  This is the number of
-	 * attempts that remain, because a failure delays the uploads. */
+	 * attempts that remain. */
 	_Atomic unsigned read_backs;
 	/* This node's position among the `nodes` that share the destination. */
 	_Atomic unsigned turn, nodes;

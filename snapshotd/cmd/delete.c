@@ -94,10 +94,13 @@ static int check_pin(const struct deletion *d, const struct catalog_entry *en,
 static int choose_entry(struct deletion *d, const struct catalog_entry *en,
                         struct err *e)
 {
-	if (en->kind == CATALOG_UNREADABLE)
+	/* Only the name can show that an archived file is Lifeboat's. */
+	const bool is_archived = en->archived && strstr(en->name, ".tar.zst");
+
+	if (en->kind == CATALOG_UNREADABLE && !is_archived)
 		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
 		               en->note);
-	if (!en->ours) {
+	if (!en->ours && !is_archived) {
 		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is not "
 		              "recognised as a Lifeboat snapshot", en->name);
 		return err_hint(e, "if you do not need the file, remove it "

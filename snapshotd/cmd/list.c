@@ -41,6 +41,8 @@ static const struct cli_opt opts[] = {
 
 static const char *state_of(const struct catalog_entry *en)
 {
+	if (en->archived)
+		return "archived";
 	return catalog_has_verdict(en) ? verdict_word(en->verdict)
 	       : catalog_word(en->kind);
 }
@@ -120,6 +122,7 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 		jsonout_bool(&o, "extra", en->is_extra);
 		jsonout_bool(&o, "quorum", en->quorum);
 		jsonout_u64(&o, "differentMembers", en->different);
+		jsonout_bool(&o, "archived", en->archived);
 		jsonout_bool(&o, "pinned", en->pinned);
 		jsonout_str(&o, "retentionExemption", exempt);
 		jsonout_str(&o, "spared", prune_scope_spared(exempt));
@@ -199,6 +202,8 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 	clock_format_local(en->taken * CLOCK_NS, taken);
 	if (!en->ours && catalog_has_verdict(en) && en->note[0] == '\0')
 		note = catalog_word(en->kind);
+	if (en->archived)
+		note = "";
 	(void)printf("%s%*s  %s%-*s%s  %*s  %9s", name,
 	             t->name - (int)escape_width(name), "", colour_begin(c),
 	             t->state, state_of(en), colour_end(c), taken_width(),

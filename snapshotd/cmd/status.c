@@ -145,6 +145,7 @@ static int read_destination(const struct settings *s,
 
 	str_copy_upto(d->name, sizeof(d->name), s->dest, strlen(s->dest));
 	d->checked = now_ms / 1000;
+	repo.is_recent = true;
 	if (read_intervals(s, d->checked, &o, e) < 0 ||
 	    repository_open(&repo, s, e) < 0 ||
 	    inventory_read(&d->inventory, repo.store, &repo.list, &o, e) < 0)

@@ -354,7 +354,9 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 /* Returns the number of snapshots. */
 static size_t check_all(struct batch *b, const struct backup_set *set)
 {
-	size_t count = 0;
+	const struct catalog_entry *newest =
+		catalog_newest(&set->snapshots, CATALOG_USABLE, NULL);
+	size_t count = 0, archived = 0;
 
 	for (size_t i = 0; i < set->snapshots.count && *b->stop == 0; i++) {
 		const struct catalog_entry *en = &set->snapshots.entries[i];
@@ -363,10 +365,17 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 		if (!catalog_is_snapshot(en) && !catalog_is_unknown(en) &&
 		    en->kind != CATALOG_DAMAGED)
 			continue;
+		/* An archived snapshot fails only if none can replace it. */
+		if (en->archived && newest != NULL && en < newest) {
+			archived++;
+			continue;
+		}
 		backup_set_file(set, en->store, en->name, &t.file);
 		check_one(b, set->count > 1 ? t.file.label : en->name, &t);
 		count++;
 	}
+	if (archived > 0)
+		warnx("archived snapshots were not checked: %zu", archived);
 	if (set->unknown > 0)
 		note_error(b, ERR_REMOTE);
 	return count;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/store/local_store.h"
+#include "backup/store/store_recent.h"
 #include "backup/store/store_url.h"
 #include "util/base/crc32c.h"
 #include "util/base/str.h"
@@ -225,6 +226,8 @@ int destinations_open(struct store **out, const struct settings *s,
 {
 	if (destination_open(out, p, s->dir, stop, e) < 0)
 		return -1;
+	if (p->append_only)
+		store_recent_limit(*out, s->changes_ms / 1000);
 	if ((*out)->path == NULL || check_mount(s, *out, e) == 0)
 		return 0;
 	store_close(*out);

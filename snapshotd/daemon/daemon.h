@@ -25,6 +25,12 @@ struct daemon_shared {
 struct daemon_upload {
 	bool was_woken;                 /* by a snapshot or a reload */
 	bool prunes;                    /* until such a run has succeeded */
+	bool is_full;                   /* TASK_SHIP asks for a prune */
+	/* The last snapshot, whether a task has begun to upload it, and what
+	 * TASK_FRESH has uploaded for the next run to report. */
+	char fresh[STORE_NAME_MAX + 1];
+	bool is_fresh_begun;
+	uint64_t fresh_copied, fresh_bytes;
 	bool may_repair, reads_back;    /* in the next or the current run */
 	int64_t read_back_ms;           /* when that is due */
 	int64_t failed_drill_at;        /* the last one that was followed up */

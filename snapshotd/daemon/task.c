@@ -24,6 +24,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_PING] = &task_ping,
 	[TASK_NODE_FILES] = &task_node_files,
 	[TASK_CERTS] = &task_certs,
+	[TASK_FRESH] = &task_fresh,
 };
 
 _Static_assert(sizeof(union task_result) <= CHILD_RESULT_MAX,

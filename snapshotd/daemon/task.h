@@ -24,7 +24,7 @@
 enum task_id {
 	TASK_CAPTURE, TASK_SNAPSHOT, TASK_SHIP, TASK_UPLOAD, TASK_VERIFY_LOG,
 	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_USAGE, TASK_PING,
-	TASK_NODE_FILES, TASK_CERTS, TASK_TYPES,
+	TASK_NODE_FILES, TASK_CERTS, TASK_FRESH, TASK_TYPES,
 };
 
 struct task_snapshot_result {
@@ -116,7 +116,7 @@ struct task_type {
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
 	task_upload, task_verify_log, task_drill, task_consistency, task_quota,
-	task_usage, task_ping, task_node_files, task_certs;
+	task_usage, task_ping, task_node_files, task_certs, task_fresh;
 
 /* ---- for the event loop ---- */
 

@@ -66,7 +66,14 @@ static void run(const struct task *t, union task_result *out)
 
 static void finish(struct task *t, union task_result *r)
 {
-	task_note_progress(t, t->daemon->shared->ship[t->index].good_ms);
+	struct daemon *d = t->daemon;
+
+	task_note_progress(t, d->shared->ship[t->index].good_ms);
+	if (!r->any.ok && r->any.err.cause == ERR_CAUSE_FULL) {
+		d->uploads[t->index].is_full = true;
+		if (t->failures == 0)
+			d->tasks[TASK_UPLOAD][t->index].due_ms = 0;
+	}
 	if (!r->any.ok)
 		task_restart(t, RESTART_MAX_MS, "ship-failed", &r->any.err);
 }

@@ -473,6 +473,10 @@ static void finish(struct task *t, union task_result *result)
 		if (r->revision >= d->shared->capture.since)
 			d->snapshot.chains = chains;
 	}
+	for (size_t i = 0; r->ok && i < DESTINATIONS_MAX; i++) {
+		STR_COPY(d->uploads[i].fresh, r->file);
+		d->uploads[i].is_fresh_begun = false;
+	}
 	directory_update(d, r->ok && r->verdict == VERDICT_VERIFIED, r->ok);
 	if (r->ok) {
 		d->snapshot.lost_ms = 0;

@@ -61,6 +61,9 @@ static int64_t until_due(struct task *t)
 	struct daemon_upload *u = &d->uploads[t->index];
 	const int64_t now_ms = clock_monotonic_ms();
 
+	d->shared->reconcile[t->index].newest = 0;
+	if (d->tasks[TASK_FRESH][t->index].child.pid != 0)
+		return TASK_NEVER;
 	u->was_woken = t->due_ms == 0;
 	u->prunes |= u->was_woken;
 	u->may_repair = throttle_wait_ms(&u->repairs, d->settings->reconcile_ms,
@@ -84,11 +87,14 @@ static void run(const struct task *t, union task_result *out)
 		.dest = destinations_at(d->settings, t->index),
 		.memory = &d->shared->reconcile[t->index],
 		.prunes = u->prunes, .may_repair = u->may_repair,
-		.reads_back = u->reads_back,
+		.reads_back = u->reads_back, .is_full = u->is_full,
+		.fresh = u->fresh,
 		.inventory.upload_every_ms = upload_every_ms(t),
 		.inventory.snapshot_slack_s = d->metrics.max_age_s,
 	};
 
+	out->reconcile.upload.copied = u->fresh_copied;
+	out->reconcile.upload.bytes = u->fresh_bytes;
 	reconcile_run(&task, &out->reconcile);
 }
 
@@ -250,6 +256,9 @@ static void started(struct task *t)
 	u->shipped = ship->revision;
 	u->is_catching_up = u->shipped == 0;
 	u->logs_repaired = ship->repaired;
+	u->is_full = false;
+	u->is_fresh_begun = true;
+	u->fresh_copied = u->fresh_bytes = 0;
 	task_sleep(t);
 }
 
@@ -400,6 +409,8 @@ static void note_success(struct task *t, const struct reconcile_result *result)
 	if (r->copied > r->repaired)
 		u->rechecks = 0;
 	u->prunes = false;
+	if (u->is_fresh_begun)
+		u->fresh[0] = '\0';
 	plan_next(t, result);
 	d->snapshot.is_needed = false;
 	for (size_t i = 0; i < d->metrics.destination_count; i++)

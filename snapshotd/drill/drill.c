@@ -57,7 +57,8 @@ static bool search_blames_backup(const struct drill_run *w,
 	if (faults->count > 0)
 		return is_bad_file(&faults->list[0]);
 	for (size_t i = 0; i < all->count; i++)
-		if (catalog_is_unknown(&all->entries[i]))
+		if (catalog_is_unknown(&all->entries[i]) &&
+		    !all->entries[i].archived)
 			return false;
 	return w->out->is_latest && !disk_space_was_short(why);
 }
@@ -528,6 +529,7 @@ void drill_try(const struct settings *s, const struct drill_source *source,
 	set_signals();
 	out->began_ms = clock_wall_ns() / CLOCK_MS;
 	selection_init(&sel, s, &source->backups);
+	sel.locator.needs_one_state = true;
 	if (selection_find(&sel, name, &out->err) == 0) {
 		w.set = sel.ref.set;
 		classify_location(&w, s, &sel);

@@ -109,9 +109,10 @@ static void describe_reach(const struct inventory *v, bool is_healthy,
 	if (s->count > 1)
 		(void)snprintf(gaps, sizeof(gaps), ", with %zu gap%s",
 		               s->count - 1, s->count == 2 ? "" : "s");
-	(void)snprintf(out, size, "%s from %s until %s%s",
+	(void)snprintf(out, size, "%s from %s%s until %s%s",
 	               is_healthy ? "restores" : "failing; has files",
 	               offsite_time(s->list[0].from_ms / 1000, from),
+	               v->is_partial ? " (older files not checked)" : "",
 	               offsite_time(s->list[s->count - 1].until_ms / 1000,
 	                            until), gaps);
 }

@@ -42,6 +42,7 @@ static void print_contents(const struct metrics_destination *d,
 		jsonout_i64(o, "lag_ms", d->lag_ms);
 		jsonout_bool(o, "encrypted", v->recipients.encrypted);
 	}
+	jsonout_bool(o, "recent_only", v->is_partial);
 	recovery_points_print_json(&v->history.spans, "recoveryWindows", o);
 	jsonout_bool(o, "other_cluster", v->other_cluster[0] != '\0');
 	if (v->drills_error[0] == '\0')

@@ -40,6 +40,7 @@ static void add_entry(struct prune_plan *plan,
 		.node = en->node, .revision = en->revision, .size = en->size,
 		.foreign = !en->ours, .verdict = en->verdict, .spared = spared,
 		.unreadable = !en->ours && en->kind == CATALOG_UNREADABLE,
+		.archived = en->archived,
 		.is_deferred = catalog_is_deferred(en), .is_extra = is_extra,
 		.pinned = en->pinned || (original != NULL && original->pinned),
 	};

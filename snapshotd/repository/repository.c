@@ -11,6 +11,7 @@
 #include "backup/catalog/consistency_pending.h"
 #include "backup/source/location.h"
 #include "backup/store/local_store.h"
+#include "backup/store/store_recent.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/node_backup.h"
 #include "snapshotd/repository/timeline_stamp.h"
@@ -73,6 +74,8 @@ int repository_open(struct repository *r, const struct settings *s,
 	if ((s->dest != NULL ? open_destination(s, &r->store, e)
 	                     : open_dir(s, &r->store, e)) < 0)
 		return -1;
+	if (r->is_recent)
+		store_recent_limit(r->store, s->changes_ms / 1000);
 	if (catalog_read(&r->list, r->store, e) == 0)
 		return 0;
 	store_close(r->store);

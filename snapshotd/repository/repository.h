@@ -17,6 +17,7 @@
 
 /* The snapshot directory or a destination, with its listing. */
 struct repository {
+	bool is_recent;                 /* optional; see store_recent.h */
 	struct store *store;            /* NULL unless it is open */
 	struct catalog list;
 	/* Set by repository_read_local(): for a destination, `local` points to

@@ -8,6 +8,8 @@
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"
+#include "backup/store/store_recent.h"
+#include "snapshotd/repository/changelog_retention.h"
 #include "util/base/str.h"
 
 static void describe(char out[INVENTORY_TEXT], const struct err *why)
@@ -165,6 +167,11 @@ static void plan(struct inventory *out, struct recovery_points *m,
 		describe(out->problem, &why);
 	else if (path.found)
 		note_path(out, m, &path);
+	/* The logs that a restore needs must prove to be readable each time. */
+	if (out->is_recoverable && o->links != NULL)
+		changelog_links_keep_heads(o->links, &m->changes,
+		                           path.base->taken -
+		                           CHANGELOG_RETENTION_FILE_S);
 	note_marks(&out->history, m, path.timeline);
 	last = m->timelines.list[m->timelines.count - 1];
 	if (path.timeline != NULL) {
@@ -186,29 +193,37 @@ static int check_readable(const struct inventory *v,
 	if (v->is_recoverable && v->problem[0] == '\0' &&
 	    v->not_latest[0] == '\0')
 		return 0;
-	if (m->changes.unreadable.kind != ERR_NONE) {
+	if (m->changes.unreadable.kind != ERR_NONE &&
+	    m->changes.unreadable.sys != STORE_ARCHIVED) {
 		*e = m->changes.unreadable;
 		return -1;
 	}
 	for (size_t i = 0; i < m->snapshots->count; i++) {
 		const struct catalog_entry *en = &m->snapshots->entries[i];
 
-		if (catalog_is_unknown(en))
+		if (catalog_is_unknown(en) &&
+		    !(en->archived && v->is_recoverable))
 			return err_set(e, ERR_REMOTE, "'%.200s' is unreadable: "
 			               "%s", en->name, en->note);
 	}
 	return 0;
 }
 
-int inventory_read(struct inventory *out, struct store *store,
-                   const struct catalog *list,
-                   const struct inventory_options *o, struct err *e)
+static int read_once(struct inventory *out, struct store *store,
+                     const struct catalog *list,
+                     const struct inventory_options *o, struct err *e)
 {
 	struct recovery_points m = RECOVERY_POINTS_INIT;
 	struct err why = ERR_INIT;
-	int rc = recovery_points_read(&m, store, list, e);
+	int rc;
 
+	if (o->links != NULL) {
+		m.changes.known = o->links->heads;
+		m.changes.n_known = o->links->head_count;
+	}
+	rc = recovery_points_read(&m, store, list, e);
 	(void)memset(out, 0, sizeof(*out));
+	out->is_partial = store->is_partial;
 	if (rc == 0)
 		rc = changelog_links_check(&m.changes, o->links, e);
 	if (rc == 0) {
@@ -221,6 +236,23 @@ int inventory_read(struct inventory *out, struct store *store,
 		describe(out->drills_error, &why);
 	recovery_points_clear(&m);
 	return rc;
+}
+
+/* Older files may connect what seems to be another cluster. */
+int inventory_read(struct inventory *out, struct store *store,
+                   struct catalog *list, const struct inventory_options *o,
+                   struct err *e)
+{
+	while (read_once(out, store, list, o, e) == 0) {
+		struct catalog known = *list;
+
+		if (out->other_cluster[0] == '\0' || !store_recent_widen(store))
+			return 0;
+		if (catalog_read_copies(list, store, &known, e) < 0)
+			return -1;
+		catalog_clear(&known);
+	}
+	return -1;
 }
 
 void inventory_extend(struct inventory *v, const char *node, uint64_t revision,

@@ -46,6 +46,7 @@ struct inventory_node {
 
 struct inventory {
 	bool is_recoverable;
+	bool is_partial;                /* old files were not listed */
 	/* Why it is not, or why a later state is out of reach; or "". */
 	char problem[INVENTORY_TEXT];
 	/* Why "latest" does not select this node's timeline, or "". */
@@ -73,10 +74,11 @@ struct inventory_options {
 	int64_t snapshot_slack_s;
 };
 
-/* Fails only if the store cannot be read.  `list` is its catalog. */
+/* Fails only if the store cannot be read.  `list` is its catalog, and is
+ * replaced if older files are needed. */
 int inventory_read(struct inventory *out, struct store *store,
-                   const struct catalog *list,
-                   const struct inventory_options *o, struct err *e) MUST_USE;
+                   struct catalog *list, const struct inventory_options *o,
+                   struct err *e) MUST_USE;
 /* Record that `node` has since uploaded its newest chain up to this point. */
 void inventory_extend(struct inventory *v, const char *node, uint64_t revision,
                       int64_t until_ms);

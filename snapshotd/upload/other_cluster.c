@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "backup/catalog/lineage.h"
+#include "backup/store/store_recent.h"
 #include "snapshotd/repository/repository.h"
 
 bool other_cluster_find(const struct timelines *t,
@@ -64,9 +65,9 @@ static int add_own_timelines(struct timelines *t, const struct catalog *local,
 	return 0;
 }
 
-int other_cluster_read(const struct settings *s, struct store *store,
-                       uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
-                       struct err *e)
+static int read_once(const struct settings *s, struct store *store,
+                     uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
+                     struct err *e)
 {
 	AUTO(repository_close) struct repository local = REPOSITORY_INIT;
 	AUTO(catalog_clear) struct catalog remote = CATALOG_INIT;
@@ -85,4 +86,17 @@ int other_cluster_read(const struct settings *s, struct store *store,
 		one = t.items[own - local.list.entries].timeline;
 	return one != NULL ? other_cluster_find(&t, one, out)
 	                   : find_by_id(&t, cluster_id, out);
+}
+
+int other_cluster_read(const struct settings *s, struct store *store,
+                       uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
+                       struct err *e)
+{
+	int rc;
+
+	store_recent_limit(store, 0);
+	do
+		rc = read_once(s, store, cluster_id, out, e);
+	while (rc == 1 && store_recent_widen(store));
+	return rc;
 }

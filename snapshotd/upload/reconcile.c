@@ -6,11 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/store_recent.h"
 #include "snapshotd/upload/upload_run.h"
+#include "util/base/clock.h"
+#include "util/base/crc32c.h"
 
 void reconcile_forget(struct reconcile_memory *m)
 {
-	m->count = m->links.count = 0;
+	m->count = m->links.count = m->links.head_count = 0;
+}
+
+uint64_t reconcile_mark(const char *name)
+{
+	return UINT64_C(1) + crc32c_update(0, name, strlen(name));
 }
 
 /* ---- listing ---- */
@@ -140,6 +148,24 @@ static int read_inventory(struct inventory *out, struct upload *w,
 	return inventory_read(out, w->to, &w->remote, o, e);
 }
 
+/* Readers must not overlook the files from before a loss of data, those of
+ * another cluster, or those that a slow clock has named. */
+static int mark_old_files(struct upload *w, const struct inventory *v,
+                          struct err *e)
+{
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
+	int64_t stored = 0;
+
+	for (size_t i = 0; i < w->remote.count; i++)
+		if (w->remote.entries[i].mtime > stored)
+			stored = w->remote.entries[i].mtime;
+	if ((!v->is_partial && w->remote.count < STORE_RECENT_FILES / 3) ||
+	    (!w->out->data_lost && v->other_cluster[0] == '\0' &&
+	     stored < now + STORE_RECENT_DAY_S / 2))
+		return 0;
+	return store_recent_mark(w->to, stored, e);
+}
+
 static int take_inventory(const struct reconcile_task *t, struct upload *w,
                           struct reconcile_result *out, struct err *e)
 {
@@ -156,7 +182,7 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 	if (read_inventory(&t->memory->inventory, w, &o, e) < 0)
 		return -1;
 	out->is_read = true;
-	return 0;
+	return mark_old_files(w, &t->memory->inventory, e);
 }
 
 void reconcile_run(const struct reconcile_task *task,
@@ -167,13 +193,21 @@ void reconcile_run(const struct reconcile_task *task,
 		.s = task->settings, .dest = task->dest, .out = &out->upload,
 		.earlier = { task->memory->files, task->memory->count },
 		.prunes = task->prunes, .may_repair = task->may_repair,
+		.is_full = task->is_full,
 	};
+	const bool deletes = (w.prunes || w.is_full) && !w.dest->append_only;
 	struct err e = ERR_INIT, why = ERR_INIT;
 	int rc = upload_open(&w, &e);
+	const struct catalog_entry *newest =
+		catalog_newest(&w.local, CATALOG_INTACT, NULL);
 
+	task->memory->newest =
+		reconcile_mark(newest != NULL ? newest->name : "");
 	out->upload.logs_needed_from = INT64_MIN;
 	if (rc == 0)
-		rc = list(&w, task->prunes ? &none : &w.earlier, &e);
+		rc = upload_fresh(&w, task->fresh, &e);
+	if (rc == 0)
+		rc = list(&w, deletes ? &none : &w.earlier, &e);
 	if (rc == 0) {
 		rc = update(&w, task->reads_back, &e);
 		if (take_inventory(task, &w, out, &why) < 0 && rc == 0) {

@@ -80,7 +80,8 @@ static int write_copy(const struct upload *w, const struct catalog_entry *en,
 			return err_hint(e, "the destination keeps its snapshot "
 			                "of revision %" PRIu64 "; save under "
 			                "another name", remote.revision);
-	} while (e->kind == ERR_REFUSED && wait_more(&end));
+	} while (e->kind == ERR_REFUSED && e->cause != ERR_CAUSE_FULL &&
+	         wait_more(&end));
 	return -1;
 }
 
@@ -164,10 +165,7 @@ void upload_finish(struct upload *w, int rc, const struct err *e)
 void upload_one(const struct settings *s, const struct destination *p,
                 const char *name, struct upload_result *out)
 {
-	struct upload w = {
-		.s = s, .dest = p, .local = CATALOG_INIT,
-		.remote = CATALOG_INIT, .out = out,
-	};
+	struct upload w = { .s = s, .dest = p, .out = out };
 	struct err e = ERR_INIT;
 	const struct catalog_entry *en = NULL;
 	int rc = upload_open(&w, &e);
@@ -179,6 +177,19 @@ void upload_one(const struct settings *s, const struct destination *p,
 	if (rc == 0 && copy_one(&w, en, &e) < 0)
 		rc = -1;
 	upload_finish(&w, rc, &e);
+}
+
+int upload_fresh(struct upload *w, const char *name, struct err *e)
+{
+	const struct catalog_entry *en = upload_find(&w->local, name);
+	struct store_item copy;
+
+	if (en == NULL || !catalog_is_usable(en) ||
+	    upload_find(&w->earlier, name) != NULL ||
+	    store_stat(w->to, name, &copy, e) == 0 ||
+	    (e->kind == ERR_MISSING && copy_one(w, en, e) >= 0))
+		return 0;
+	return e->cause == ERR_CAUSE_UNAVAILABLE ? -1 : 0;
 }
 
 /* ---- synchronising a destination ---- */
@@ -279,7 +290,7 @@ static int plan(struct upload *w, const struct catalog *list, struct err *e)
 {
 	const struct prune_plan_input in = {
 		.settings = w->s, .rules = destinations_keep(w->s, w->dest),
-		.list = list, .local = &w->local,
+		.list = list, .local = &w->local, .lacks_space = w->is_full,
 	};
 
 	prune_plan_clear(&w->plan);
@@ -317,6 +328,13 @@ int upload_again(struct upload *w, const struct catalog_entry *en,
 static int copy_or_repair(struct upload *w, const struct catalog_entry *en,
                           struct err *e)
 {
+	struct store_item copy;
+
+	/* Look for a copy that the listing omits only after each snapshot. */
+	if (w->to->is_partial &&
+	    ((en->taken < w->to->since && !w->prunes) ||
+	     store_stat(w->to, en->name, &copy, e) == 0))
+		return 0;
 	if (upload_find(&w->earlier, en->name) == NULL)
 		return copy_one(w, en, e) < 0 ? -1 : 0;
 	if (prune_plan_was_pruned(&w->plan, &w->remote, en))
@@ -441,9 +459,16 @@ static int prune(struct upload *w, struct err *e)
 	return changelog_retention_remove(w->s, w->to, &w->plan, &logs, e);
 }
 
+static int copy_all(struct upload *w, struct err *e)
+{
+	if (copy_missing(w, e) < 0 || copy_pins(w, e) < 0)
+		return -1;
+	return copy_records(w, e);
+}
+
 int upload_synchronise(struct upload *w, struct err *e)
 {
-	bool is_full;
+	int rc;
 
 	/* Without a snapshot, this node cannot know which files are its own. */
 	if (catalog_cluster_id(&w->local) == 0)
@@ -453,19 +478,26 @@ int upload_synchronise(struct upload *w, struct err *e)
 	                                &w->out->logs_needed_from, e) < 0)
 		return -1;
 	note_contents(w);
-	is_full = copy_missing(w, e) < 0;
-	if (is_full && !disk_space_was_short(e))
+	rc = copy_all(w, e);
+	if (w->dest->append_only || (rc < 0 && e->cause != ERR_CAUSE_FULL))
+		return rc;
+	w->is_full |= rc < 0;
+	/* Pins and records are small, and may still fit. */
+	if (rc < 0 && (copy_pins(w, e) < 0 || copy_records(w, e) < 0) &&
+	    e->cause != ERR_CAUSE_FULL)
 		return -1;
-	if (copy_pins(w, e) < 0 || copy_records(w, e) < 0 ||
-	    ((w->prunes || is_full) && !w->dest->append_only &&
-	     prune(w, e) < 0))
+	if ((w->prunes || w->is_full) && prune(w, e) < 0)
 		return -1;
-	if (!is_full)
+	if (rc == 0)
 		return 0;
 	/* The expired copies may have freed enough space. */
 	catalog_clear(&w->remote);
 	if (catalog_read_copies(&w->remote, w->to, &w->local, e) < 0 ||
 	    plan(w, &w->expected, e) < 0)
 		return -1;
-	return copy_missing(w, e);
+	rc = copy_all(w, e);
+	if (rc < 0 && e->cause == ERR_CAUSE_FULL && !disk_space_was_short(e))
+		return err_hint(e, "no more copies can be pruned; add space, "
+		                "or shorten the destination's 'retention'");
+	return rc;
 }

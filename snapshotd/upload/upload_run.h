@@ -13,7 +13,7 @@ struct upload {
 	struct catalog expected;        /* `remote` and what it lacks */
 	/* The copies that the destination had at the last reconciliation. */
 	struct catalog earlier;
-	bool may_repair, prunes;
+	bool may_repair, prunes, is_full;
 	bool is_compared;               /* upload_repair_run() has succeeded */
 	/* The entry of `local` whose copy could not be read back, or NULL. */
 	const struct catalog_entry *unread;
@@ -37,6 +37,9 @@ bool upload_is_same(const struct catalog_entry *a,
  * nothing if the original was deleted after the listing. */
 int upload_again(struct upload *w, const struct catalog_entry *en,
                  const char *reason, struct err *e) MUST_USE;
+/* Upload a new snapshot without a listing.  Fails only if the destination is
+ * unavailable: upload_synchronise() handles all other errors. */
+int upload_fresh(struct upload *w, const char *name, struct err *e) MUST_USE;
 /* Once `remote` is listed, copy the missing snapshots that the destination's
  * retention policy would keep, newest first, and the local pins.  With
  * `prunes`, then delete the expired copies of this node's timeline. */

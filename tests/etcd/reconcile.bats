@@ -442,7 +442,7 @@ promise_follows_readable_snapshots() { # ERROR_CODE
 @test "archived snapshots promise no restore, but do not prevent pruning" {
 	promise_follows_readable_snapshots InvalidObjectState
 	run -0 "$lifeboat" snapshot prune --destination s3 --dry-run
-	[[ $output == *"${snapshot##*/}  could not be read"* ]]
+	[[ $output == *"${snapshot##*/}  archived; a lifecycle rule"* ]]
 }
 
 @test "a copy in a bucket with Object Lock is repaired by a new version" {

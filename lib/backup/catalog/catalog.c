@@ -65,6 +65,9 @@ static int by_time(const void *a, const void *b)
 static bool fill_known(struct catalog_entry *en, const struct store_item *i,
                        const struct catalog *known)
 {
+	if (known == NULL || i->name[0] == '.' ||
+	    str_has_suffix(i->name, NAME_CHANGES))
+		return false;
 	for (size_t k = 0; k < known->count; k++) {
 		const struct catalog_entry *own = &known->entries[k];
 		bool same = own->verdict == own->compared &&
@@ -104,13 +107,13 @@ static int read_listing(struct catalog *c, struct store *s,
 	c->entries = calloc(l.count > 0 ? l.count : 1, sizeof(c->entries[0]));
 	if (c->entries == NULL)
 		return err_nomem(e);
-	for (size_t i = 0; known == NULL && i < l.count; i++)
-		classify_expect(s, &l.items[i]);
+	for (size_t i = 0; i < l.count; i++)
+		if (!fill_known(&c->entries[i], &l.items[i], known))
+			classify_expect(s, &l.items[i]);
 	for (size_t i = 0; i < l.count; i++) {
-		struct catalog_entry en = { .size = 0 };
+		struct catalog_entry en = c->entries[i];
 
-		if ((known != NULL && fill_known(&en, &l.items[i], known)) ||
-		    classify(&en, &l.items[i], s) ||
+		if (en.name[0] != '\0' || classify(&en, &l.items[i], s) ||
 		    strvec_has(gone, en.name)) {
 			en.store = s;
 			c->entries[c->count++] = en;

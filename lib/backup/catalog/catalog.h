@@ -90,6 +90,7 @@ struct catalog_entry {
 	bool pinned;
 	bool is_extra;                  /* see extra_snapshot.h */
 	bool excluded;                  /* this command has failed to read it */
+	bool archived;                  /* unreadable in its storage class */
 	enum err_cause cause;           /* of CATALOG_UNREADABLE */
 	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */
 };

@@ -248,6 +248,7 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 			note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED,
 			     ERR_TEXT(&e));
 			en->cause = e.cause;
+			en->archived = e.sys == STORE_ARCHIVED;
 			en->ours = false; /* retention must leave it alone */
 		} else if (e.kind == ERR_CORRUPT && en->note[0] == '\0') {
 			note(en, en->kind, en->verdict, ERR_TEXT(&e));
@@ -290,6 +291,7 @@ static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 	if (open_ends(s, i, &fd, &e) < 0) {
 		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, ERR_TEXT(&e));
 		en->cause = e.cause;
+		en->archived = e.sys == STORE_ARCHIVED;
 		return e.kind != ERR_MISSING;
 	}
 	inspect_content(en, fd, s->remote);

@@ -266,6 +266,10 @@ int sidecar_add(struct store *s, const char *name,
 	if (begin_update(s, name, &r, e) < 0)
 		return -1;
 	at = f->verdict == VERDICT_DAMAGED ? &r.damage : &r.compared;
+	/* In a locked bucket, each write adds an object. */
+	if (f->at != 0 && at->at == f->at && at->verdict == f->verdict &&
+	    at->quorum == f->quorum && strcmp(at->text, f->text) == 0)
+		return 0;
 	*at = *f;
 	copy_text(at->text, sizeof(at->text), f->text);
 	if (at->at == 0)

@@ -10,6 +10,7 @@
 #include "backup/store/segments.h"
 #include "backup/store/store_window.h"
 #include "util/base/array.h"
+#include "util/base/crc32c.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
@@ -57,7 +58,7 @@ static int add_skipped(struct changelog_index *l, struct store *s,
 	(void)err_about(&one->why, name);
 	(void)err_wrap(&one->why, "change log '%s' is %s", name,
 	               invalid ? "unusable" : "unreadable");
-	if (note->kind == ERR_NONE)
+	if (note->kind == ERR_NONE || note->sys == STORE_ARCHIVED)
 		*note = one->why;
 	return 0;
 }
@@ -97,19 +98,56 @@ int changelog_index_exclude(struct changelog_index *l, size_t i,
 	return 0;
 }
 
+bool changelog_index_is_archived(const struct err *why, uint64_t revision)
+{
+	struct name n;
+
+	return why->sys == STORE_ARCHIVED &&
+	       name_parse_changelog(why->subject, &n) && n.revision <= revision;
+}
+
+static int compare(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+int changelog_index_by_key(const void *a, const void *b)
+{
+	return compare(*(const uint64_t *)a, *(const uint64_t *)b);
+}
+
+static uint64_t key_of(const struct store_item *i)
+{
+	const uint64_t facts[] = { i->size, (uint64_t)i->mtime, i->mtime_ns };
+
+	return (uint64_t)crc32c_update(0, i->name, strlen(i->name)) << 32 |
+	       crc32c_update(0, facts, sizeof(facts));
+}
+
+static const struct changelog_index_known *
+find_known(const struct changelog_index *l, uint64_t key)
+{
+	return l->n_known == 0 ? NULL
+	       : bsearch(&key, l->known, l->n_known, sizeof(*l->known),
+	                 changelog_index_by_key);
+}
+
 static int add_file(struct changelog_index *l, struct store *s,
                     const struct store_item *i, struct err *e)
 {
 	struct changelog_index_file *list, f = {
 		.store = s, .source = l->sources, .fd = -1, .size = i->size,
-		.in_pieces = i->in_pieces,
+		.in_pieces = i->in_pieces, .key = key_of(i),
 	};
+	const struct changelog_index_known *known = find_known(l, f.key);
 	struct err why = ERR_INIT;
 	struct name n;
 
 	if (i->type != STORE_FILE || !name_parse_changelog(i->name, &n))
 		return 0;
-	if (changelog_index_head(s, i, &f.head, &why) < 0)
+	if (known != NULL)
+		f.head = known->head;
+	else if (changelog_index_head(s, i, &f.head, &why) < 0)
 		return skip_file(l, s, i->name, &why, e);
 	list = array_grow(l->files, l->n_files, &l->files_room, sizeof(f));
 	if (list == NULL)
@@ -137,11 +175,6 @@ static void expect(const struct changelog_index_file *f, uint64_t head,
 
 	if (f->fd < 0 && !f->checked && !f->excluded)
 		store_expect(f->store, &i, head, tail);
-}
-
-static int compare(uint64_t a, uint64_t b)
-{
-	return (a > b) - (a < b);
 }
 
 static int by_chain(const void *a, const void *b)
@@ -362,7 +395,8 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
 	struct name n;
 
 	for (size_t i = 0; i < all.count; i++)
-		if (name_parse_changelog(all.items[i].name, &n))
+		if (name_parse_changelog(all.items[i].name, &n) &&
+		    find_known(l, key_of(&all.items[i])) == NULL)
 			store_expect(s, &all.items[i], CHANGELOG_FORMAT_HEAD,
 			             0);
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
@@ -393,7 +427,8 @@ int changelog_index_read(struct changelog_index *l, struct store *s,
 int changelog_index_check_skipped(const struct changelog_index *l,
                                   struct err *e)
 {
-	if (l->unreadable.kind != ERR_NONE)
+	if (l->unreadable.kind != ERR_NONE &&
+	    (l->unreadable.sys != STORE_ARCHIVED || !l->invalid.kind))
 		*e = l->unreadable;
 	else if (l->invalid.kind != ERR_NONE)
 		*e = l->invalid;
@@ -606,7 +641,8 @@ int changelog_index_check_link(struct changelog_index *l, size_t i,
 
 	if (found > 0 || (found == 0 && measure(l, i, &x, e) == 0))
 		f->broken = x.last != f[1].head.after;
-	else if (e->kind == ERR_CORRUPT || e->kind == ERR_MISSING)
+	else if (e->kind == ERR_CORRUPT || e->kind == ERR_MISSING ||
+	         e->sys == STORE_ARCHIVED)
 		f->broken = true;
 	else
 		return err_wrap(e, "'%s'", f->name);

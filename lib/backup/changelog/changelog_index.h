@@ -20,6 +20,7 @@ struct changelog_index_file {
 	char node[NAME_NODE_MAX + 1];
 	struct changelog_format_head head;
 	uint64_t size;                  /* as listed; see store_item */
+	uint64_t key;                   /* of its name, size and time */
 	bool in_pieces;
 	int fd;                         /* -1 until the file is opened */
 	bool streamed;                  /* it is read without `fd` */
@@ -56,7 +57,16 @@ struct changelog_index_chain {
 	bool damaged;                   /* cut short by damage */
 };
 
+/* The header of a file that was indexed before. */
+struct changelog_index_known {
+	uint64_t key;                   /* as in changelog_index_file */
+	struct changelog_format_head head;
+};
+
 struct changelog_index {
+	/* Optional, and sorted by key: these headers are not read again. */
+	const struct changelog_index_known *known;
+	size_t n_known;
 	struct changelog_index_file *files;
 	size_t n_files, files_room;
 	struct changelog_index_chain *chains;   /* the newest first */
@@ -92,6 +102,8 @@ struct changelog_index_point {
 #define CHANGELOG_INDEX_POINT_INIT { \
 	.record = BUF_INIT(CHANGELOG_FORMAT_VALUE_MAX) }
 
+/* Compare two `known` entries, for qsort(). */
+int changelog_index_by_key(const void *a, const void *b);
 /* Read the header of one change log in the store. */
 int changelog_index_head(struct store *s, const struct store_item *i,
                          struct changelog_format_head *out, struct err *e)
@@ -118,6 +130,9 @@ int changelog_index_relink(struct changelog_index *l, struct err *e) MUST_USE;
 /* Return -1 with the reason if a file was left out. */
 int changelog_index_check_skipped(const struct changelog_index *l,
                                   struct err *e) MUST_USE;
+/* Is `why` about an archived log that begins by `revision`?  In `unreadable`,
+ * that is the last such log, and no other kind of file is unreadable. */
+bool changelog_index_is_archived(const struct err *why, uint64_t revision);
 /* ERR_CORRUPT if the chain ends at damage. */
 int changelog_index_check_end(const struct changelog_index *l,
                               const struct changelog_index_chain *c,

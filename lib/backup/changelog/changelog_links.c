@@ -43,6 +43,23 @@ static void remember(struct changelog_links *known,
 	known->count = n;
 }
 
+void changelog_links_keep_heads(struct changelog_links *known,
+                                const struct changelog_index *l, int64_t until)
+{
+	struct name name;
+	size_t n = 0;
+
+	known->head_count = 0;
+	for (size_t i = 0; i < l->n_files && n < CHANGELOG_LINKS_MAX; i++)
+		if (name_parse_changelog(l->files[i].name, &name) &&
+		    name.time < until)
+			known->heads[n++] = (struct changelog_index_known){
+				l->files[i].key, l->files[i].head,
+			};
+	qsort(known->heads, n, sizeof(*known->heads), changelog_index_by_key);
+	known->head_count = n;
+}
+
 int changelog_links_check(struct changelog_index *l,
                           struct changelog_links *known, struct err *e)
 {

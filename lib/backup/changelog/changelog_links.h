@@ -8,10 +8,11 @@
 enum { CHANGELOG_LINKS_MAX = 32768 };
 
 /* The files that an earlier check of the same store found to reach the next
- * one, as sorted checksums.  Start with a count of 0. */
+ * one, as sorted checksums.  Start with counts of 0. */
 struct changelog_links {
-	size_t count;
+	size_t count, head_count;
 	uint32_t list[CHANGELOG_LINKS_MAX];
+	struct changelog_index_known heads[CHANGELOG_LINKS_MAX];
 };
 
 /* Split the chains wherever a file does not reach the next one, which
@@ -19,5 +20,8 @@ struct changelog_links {
 int changelog_links_check(struct changelog_index *l,
                           struct changelog_links *known,
                           struct err *e) MUST_USE;
+/* Remember the headers of the files that began before the Unix time `until`. */
+void changelog_links_keep_heads(struct changelog_links *known,
+                                const struct changelog_index *l, int64_t until);
 
 #endif

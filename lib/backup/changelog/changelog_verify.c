@@ -199,7 +199,9 @@ static int verify_chains(struct recovery_points *m,
 	}
 	/* If no chain reaches the next snapshot, the missing changes may be in
 	 * a file that could not be indexed, so report that file. */
-	return reaches_next ? 0 : changelog_index_check_skipped(&m->changes, e);
+	if (reaches_next || changelog_index_check_skipped(&m->changes, e) == 0)
+		return 0;
+	return changelog_index_is_archived(e, base->revision) ? 0 : -1;
 }
 
 int changelog_verify_run(struct recovery_points *m,

@@ -266,7 +266,8 @@ static void note_listed(struct recovery_points *m,
 			recovery_faults_note(m, &why);
 	if (l->invalid.kind != ERR_NONE)
 		recovery_faults_note(m, &l->invalid);
-	if (l->unreadable.kind != ERR_NONE)
+	if (l->unreadable.kind != ERR_NONE &&
+	    !changelog_index_is_archived(&l->unreadable, from))
 		recovery_faults_note(m, &l->unreadable);
 }
 

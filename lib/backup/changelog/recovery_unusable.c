@@ -236,7 +236,12 @@ static int check_skipped(const struct newest *n, bool lost, struct err *e)
 
 	for (size_t i = 0; i < l->n_skipped; i++) {
 		const struct changelog_index_skipped *s = &l->skipped[i];
+		struct name parsed;
 
+		/* There may be years of these, and is_on() is slow. */
+		if (s->why.sys == STORE_ARCHIVED &&
+		    find_range(l, s->name, &parsed).last <= n->revision)
+			continue;
 		if (err_is_loss(&s->why) == lost &&
 		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
 		    (s->last != UINT64_MAX ||

@@ -76,9 +76,41 @@ static int load(struct pitr_run *j, struct err *e)
 	return -1;
 }
 
+/* Are the change logs after `en` listed?  The first may be hours older. */
+static bool has_logs(const struct catalog_entry *en)
+{
+	return en != NULL &&
+	       (en->store == NULL || en->taken - 2 * 3600 >= en->store->since);
+}
+
+/* Older files add nothing to a snapshot that precedes the target.  They do not
+ * help with a wrong key either. */
+static bool has_base(const struct pitr_run *j)
+{
+	const struct recovery_points *m = &j->set->points;
+	const struct recovery_points_request *w = &j->request;
+
+	for (size_t i = 0; i < m->snapshots->count; i++) {
+		const struct catalog_entry *en = &m->snapshots->entries[i];
+
+		if (m->timelines.items[i].timeline == j->path.timeline &&
+		    catalog_is_usable(en) && has_logs(en) &&
+		    (w->at_ms == 0 || en->taken < w->at_ms / 1000) &&
+		    (w->revision == 0 || en->revision <= w->revision))
+			return true;
+	}
+	return m->faults.snapshot.kind == ERR_REFUSED;
+}
+
 static int find_path(struct pitr_run *j, struct err *e)
 {
-	if (recovery_path_find(&j->set->points, &j->request, &j->path, e) < 0)
+	const int rc =
+		recovery_path_find(&j->set->points, &j->request, &j->path, e);
+
+	if (j->latest && (rc < 0 || !has_base(j)) &&
+	    backup_set_deepen(j->set, rc < 0 ? e : NULL))
+		return RECOVERY_FAULTS_AGAIN;
+	if (rc < 0)
 		return backup_set_miss(j->set, e);
 	return j->path.found ? 0 : pitr_report_unreachable(j, e);
 }
@@ -112,10 +144,10 @@ static int finish(struct pitr_run *j, struct err *e)
 static int try_latest(struct pitr_run *j, struct err *e)
 {
 	const struct catalog_entry *base;
-	int rc;
+	int rc = find_path(j, e);
 
-	if (find_path(j, e) < 0)
-		return -1;
+	if (rc != 0)
+		return rc;
 	base = j->path.base;
 	j->timeline = base->timeline;
 	backup_set_file(j->set, base->store, base->name, &j->base);
@@ -208,8 +240,11 @@ static int read_index(struct pitr_run *j, struct err *e)
 {
 	struct changelog_index *l = &j->set->points.changes;
 
-	if (backup_set_index(j->set, j->identity, e) < 0)
-		return -1;
+	do {
+		if (backup_set_index(j->set, j->identity, e) < 0)
+			return -1;
+	} while (!j->latest && !has_logs(backup_set_entry(j->set, &j->base)) &&
+	         backup_set_deepen(j->set, NULL));
 	/* Building a database takes several passes over the change log. */
 	l->downloads = !j->streams;
 	if (j->m->out_highest != NULL)
@@ -218,7 +253,7 @@ static int read_index(struct pitr_run *j, struct err *e)
 	return 0;
 }
 
-/* Each repetition excludes a file, so the loop ends. */
+/* Each repetition excludes a file or lists older ones, so the loop ends. */
 static int search(struct pitr_run *j, struct err *e)
 {
 	const struct database settings = *j->d;
@@ -308,7 +343,8 @@ int pitr_plan(struct backup_set *s, const char *timeline,
 	rc = recovery_path_find(&s->points, &w, &path, e);
 	s->points.changes.own = &s->keys;
 	if (rc < 0)
-		return -1;
+		return backup_set_deepen(s, e) ? pitr_plan(s, timeline, out, e)
+		                               : -1;
 	if (!path.found)
 		return err_set(e, ERR_MISSING, "no usable snapshot in '%s'",
 		               s->label);

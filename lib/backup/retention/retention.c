@@ -336,7 +336,9 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 	                c->round + 1 == kept_rounds(l);
 	r->is_doubtful = false;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
-	if (r->foreign) {
+	if (r->archived) {
+		decide(r, true, "archived; a lifecycle rule must expire it");
+	} else if (r->foreign) {
 		decide(r, true, r->unreadable ? "could not be read"
 		       : "not created by Lifeboat");
 	} else if (r->pinned) {

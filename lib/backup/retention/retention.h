@@ -82,6 +82,7 @@ struct retention_entry {
 	uint64_t revision;      /* 0: unknown */
 	bool foreign;           /* Lifeboat did not write it, or */
 	bool unreadable;        /* that is unknown; `foreign` is also set */
+	bool archived;          /* unreadable in its storage class */
 	enum verdict verdict;
 	bool is_deferred;       /* see catalog_is_deferred() */
 	bool pinned;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/store_recent.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 
@@ -200,6 +201,20 @@ bool backup_set_widen(struct backup_set *s)
 	return false;
 }
 
+bool backup_set_deepen(struct backup_set *s, const struct err *why)
+{
+	if (why != NULL && why->kind != ERR_MISSING &&
+	    (why->kind != ERR_REFUSED || err_is_loss(why)))
+		return false;
+	if (s->count != 1 || s->members[0].store == NULL ||
+	    !store_recent_widen(s->members[0].store))
+		return false;
+	if (s->announces)
+		notice_send(s->notice, "searching older backups");
+	backup_set_forget(s);
+	return true;
+}
+
 static int index_member(const struct backup_set *s,
                         const struct backup_set_member *m,
                         struct changelog_index *l, struct err *e)
@@ -263,11 +278,16 @@ static int select_scope(struct backup_set *s, const char *name, struct err *e)
 int backup_set_find(struct backup_set *s, const char *name,
                     const struct catalog_entry **out, struct err *e)
 {
-	if (select_scope(s, name, e) < 0 || backup_set_list(s, e) < 0)
-		return -1;
-	if (catalog_choose_to_read(&s->snapshots, name, s->label, out, e) == 0)
-		return 0;
-	return backup_set_miss(s, e);
+	const struct catalog *c = &s->snapshots;
+	int rc;
+
+	do {
+		if (select_scope(s, name, e) < 0 || backup_set_list(s, e) < 0)
+			return -1;
+		rc = catalog_choose_to_read(c, name, s->label, out, e);
+	} while (name == NULL ? rc < 0 && backup_set_deepen(s, e)
+	         : !catalog_find(c, name) && backup_set_deepen(s, NULL));
+	return rc == 0 ? 0 : backup_set_miss(s, e);
 }
 
 int backup_set_miss(const struct backup_set *s, struct err *e)

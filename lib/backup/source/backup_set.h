@@ -85,6 +85,9 @@ int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
 /* Add the bucket to a listing of the hosts alone, and return whether that was
  * done.  It invalidates the entries and the index, but keeps the exclusions. */
 bool backup_set_widen(struct backup_set *s);
+/* If the listing has omitted old files, discard it so that the next one has
+ * more, and return true.  `why` is the error that they might cure, or NULL. */
+bool backup_set_deepen(struct backup_set *s, const struct err *why);
 /* Do the hosts have usable snapshots, but none of that cluster? */
 bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
 /* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */

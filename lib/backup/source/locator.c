@@ -10,6 +10,7 @@
 
 #include "backup/archive/name.h"
 #include "backup/store/local_store.h"
+#include "backup/store/store_recent.h"
 #include "backup/store/store_url.h"
 #include "db/distro/distro.h"
 #include "util/base/array.h"
@@ -82,6 +83,8 @@ static int open_set(struct locator *l, enum location_kind kind,
 	     ? local_store_open(&m->store, where, e)
 	     : location_open(&m->store, &l->options, where, e)) < 0)
 		return drop_set(l, out);
+	if (l->needs_one_state)
+		store_recent_limit(m->store, 0);
 	return 0;
 }
 

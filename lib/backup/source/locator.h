@@ -34,6 +34,9 @@ struct locator {
 	 * choices are not announced. */
 	bool legacy;
 	bool quiet;
+	/* The command needs one state, and searches no history.  It then lists
+	 * old files only if that state needs them (store_recent.h). */
+	bool needs_one_state;
 	bool accepts_loss;              /* passed on to every file */
 	notice_fn notice;
 	struct err invalid;             /* why an option cannot be used */

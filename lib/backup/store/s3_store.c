@@ -271,7 +271,9 @@ static int pin(struct store *s, const char *name, bool on, struct err *e)
 	if (remote_common_check_pin(s, name, e) < 0)
 		return -1;
 	(void)snprintf(path, sizeof(path), ".%s.pin", name);
-	return note(s, path, on ? &empty : NULL, e);
+	if (note(s, path, on ? &empty : NULL, e) == 0)
+		return 0;
+	return on && store_locked_size(s, path, e) >= 0 ? 0 : -1;
 }
 
 /* ---- checking access ---- */
@@ -284,6 +286,7 @@ static int check_read(struct store *s, struct err *warning, struct err *e)
 	char key[KEY_MAX];
 	struct s3_call c = { .method = "HEAD", .key = key };
 
+	all.since = clock_wall_ns() / CLOCK_NS;
 	if (remote_common_list(s, &all, e) < 0)
 		return -1;
 	set_key(s, all.count > 0 ? all.items[all.count - 1].name

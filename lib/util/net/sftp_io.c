@@ -163,9 +163,11 @@ static int receive_written(struct pipeline *f, struct err *e)
 		p->len = 0;
 		return 0;
 	}
-	return e->kind != ERR_REMOTE ? -1
-	       : err_hint(e, "the remote disk may be full; SFTP does not "
-	                  "report the cause");
+	if (e->kind != ERR_REMOTE || e->cause != ERR_CAUSE_OTHER)
+		return -1;
+	e->cause = ERR_CAUSE_FULL;
+	return err_hint(e, "the remote disk may be full; SFTP does not report "
+	                "the cause");
 }
 
 static int send_piece(struct pipeline *f, const char *data, size_t len,

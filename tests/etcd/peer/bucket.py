@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""A read-only S3 server with the latency of a distant one.
+"""An S3 server with the latency of a distant one.
 
 bucket.py DIRECTORY LOG serves each subdirectory as a bucket, on a free port of
 127.0.0.1, which it prints.  It checks which headers are signed, but not the signature.
 
-Each request adds a line to LOG: its depth, LIST, HEAD or GET, the key, the bytes
+Each request adds a line to LOG: its depth, LIST or the method, the key, the bytes
 sent, and how many of them were sent before.  The depth is the length of the longest
 sequence of requests, up to this one, in which each began after the response to the
 one before.  Removing LOG resets the depth and the repeated bytes.
@@ -13,8 +13,20 @@ If the program in the variable BEFORE_GET exists, it runs before each GET of an
 object, with the object's path as its argument.  Objects whose keys match the
 pattern in ARCHIVED are in an archive storage class.  Files named *.db have no
 checksum in their metadata, as if another program had uploaded them.
+
+It is read-only unless the file LOG.rules exists, which may change at any time.  It has
+no multipart uploads.  Each line of that file is a rule:
+
+  latency=S      replace the latency of 0.03 s
+  archived=REGEX like ARCHIVED
+  hold=REGEX     log each matching "METHOD TARGET" as HELD, and respond only once the
+                 rule is gone
+  locked=1       refuse to overwrite or delete an object
+  no_skipping=1  ignore start-after
+  quota=BYTES    refuse to store more
 """
 import asyncio
+import bisect
 import contextlib
 import functools
 import hashlib
@@ -29,6 +41,12 @@ from urllib.parse import parse_qsl, quote, unquote
 
 ROOT, LOG = Path(sys.argv[1]), Path(sys.argv[2])
 LATENCY_S, PAGE = 0.03, 1000
+RULES, NAMES = Path(f'{LOG}.rules'), {}
+
+
+def rule(name, default=''):
+    lines = RULES.read_text().splitlines() if RULES.exists() else []
+    return dict(line.split('=', 1) for line in lines).get(name, default)
 
 
 def etag(stat):
@@ -41,20 +59,53 @@ def sha256(path, _etag):
         return hashlib.file_digest(file, 'sha256').hexdigest()
 
 
+def names_in(directory):
+    """Return the sorted entries, each subdirectory with a slash."""
+    if not directory.is_dir():
+        return []
+    changed = directory.stat().st_mtime_ns
+    known = NAMES.get(directory)
+    if not known or known[0] != changed or len(known[1]) < PAGE:
+        NAMES[directory] = changed, sorted(f.name + '/' * f.is_dir() for f in os.scandir(directory))
+    return NAMES[directory][1]
+
+
 def listing(bucket, query):
-    prefix, after = query['prefix'], query.get('continuation-token', '')
-    found = os.scandir(bucket / prefix) if (bucket / prefix).is_dir() else []
-    files = sorted((f for f in found if f.is_file() and f.name > after), key=lambda f: f.name)
+    parent = query['prefix'][:query['prefix'].rfind('/') + 1]
+    start, names = query['prefix'][len(parent):], names_in(bucket / parent)
+    after = '' if rule('no_skipping') else query.get('start-after', '')[len(parent):]
+    first = max(bisect.bisect_left(names, start),
+                bisect.bisect_right(names, query.get('continuation-token', after)))
+    count = int(query.get('max-keys', PAGE))
+    page = [name for name in names[first:first + count + 1] if name.startswith(start)]
     xml = f'<EncodingType>url</EncodingType><Name>{bucket.name}</Name>'
-    if len(files) > PAGE:
+    if len(page) > count:
         xml += ('<IsTruncated>true</IsTruncated><NextContinuationToken>'
-                f'{files[PAGE - 1].name}</NextContinuationToken>')
-    for file in files[:PAGE]:
-        stat = file.stat()
-        xml += (f'<Contents><Key>{quote(prefix + file.name)}</Key><Size>{stat.st_size}</Size>'
+                f'{page[count - 1]}</NextContinuationToken>')
+    for key in (parent + name for name in page[:count]):
+        if key.endswith('/'):
+            xml += f'<CommonPrefixes><Prefix>{quote(key)}</Prefix></CommonPrefixes>'
+            continue
+        stat = os.stat(f'{bucket}/{key}')
+        xml += (f'<Contents><Key>{quote(key)}</Key><Size>{stat.st_size}</Size>'
                 f'<ETag>{etag(stat)}</ETag><LastModified>'
                 f'{time.strftime("%FT%TZ", time.gmtime(stat.st_mtime))}</LastModified></Contents>')
     return f'<ListBucketResult>{xml}</ListBucketResult>'.encode()
+
+
+def change(method, path, body):
+    """Write or delete an object, or return an error code."""
+    if rule('locked') and path.exists():
+        return 'ObjectLockedByBucketPolicy'
+    if method == 'DELETE':
+        return path.unlink(missing_ok=True)
+    if rule('quota') and int(rule('quota')) < len(body) + sum(
+            f.stat().st_size for f in ROOT.rglob('*') if f.is_file()):
+        return 'QuotaExceeded'
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(body)
+    NAMES.pop(path.parent, None)
+    return None
 
 
 def response_head(status, length, *headers):
@@ -81,7 +132,7 @@ class Server:
         if not path.is_file():
             self.record(depth, method, key)
             return writer.write(response_head(404, 0))
-        if method == 'GET' and re.search(os.environ.get('ARCHIVED', '^$'), key):
+        if method == 'GET' and re.search(rule('archived', os.environ.get('ARCHIVED', '^$')), key):
             self.record(depth, method, key)
             body = b'<Error><Code>InvalidObjectState</Code></Error>'
             return writer.write(response_head(403, len(body)) + body)
@@ -104,7 +155,7 @@ class Server:
                 await asyncio.get_running_loop().sendfile(writer.transport, file, start,
                                                           end - start)
 
-    async def respond(self, request, writer):
+    async def respond(self, request, reader, writer):
         first, *lines = request.strip().split('\r\n')
         method, target, _ = first.split()
         key, _, query = target[1:].partition('?')
@@ -112,11 +163,22 @@ class Server:
         if not LOG.exists():
             self.depth, self.sent = 0, {}
         depth = self.depth + 1
-        await asyncio.sleep(LATENCY_S)
+        body = await reader.readexactly(int(headers.get('content-length', 0)))
+        await asyncio.sleep(float(rule('latency', LATENCY_S)))
+        if re.search(rule('hold', '^$'), f'{method} {target}'):
+            self.record(depth, 'HELD', key)
+        while re.search(rule('hold', '^$'), f'{method} {target}'):
+            await asyncio.sleep(0.05)
+        writes = RULES.exists() and method in ('PUT', 'DELETE')
         unsigned = [name for name in headers if name.startswith(('content-type', 'x-amz-'))
                     and name not in headers['authorization']]
-        if unsigned or method not in ('GET', 'HEAD') or '..' in unquote(target):
+        if unsigned or not (writes or method in ('GET', 'HEAD')) or '..' in unquote(target):
             writer.write(response_head(403, 0, 'Connection: close'))
+        elif writes:
+            code = change(method, ROOT / unquote(key), body)
+            self.record(depth, 'REFUSED' if code else method, key)
+            body = f'<Error><Code>{code}</Code></Error>'.encode() if code else b''
+            writer.write(response_head(403 if code else 200, len(body)) + body)
         elif query:
             query = dict(parse_qsl(query, True))
             body = listing(ROOT / key, query)
@@ -128,7 +190,7 @@ class Server:
     async def serve(self, reader, writer):
         with contextlib.closing(writer), contextlib.suppress(EOFError, ConnectionError):
             while True:
-                await self.respond((await reader.readuntil(b'\r\n\r\n')).decode(), writer)
+                await self.respond((await reader.readuntil(b'\r\n\r\n')).decode(), reader, writer)
 
 
 async def main():
