@@ -17,6 +17,7 @@
 #include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/files/atomic_dir.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 #include "util/formats/protobuf.h"
@@ -38,10 +39,9 @@ int member_copy_check_space(uint64_t bytes, struct err *e)
 	if ((uint64_t)fs.f_bavail * fs.f_frsize >= bytes + RESERVE_BYTES)
 		return 0;
 	units_format_bytes((uint64_t)fs.f_bavail * fs.f_frsize, is);
-	units_format_bytes(bytes + RESERVE_BYTES, needed);
 	(void)err_set(e, ERR_REFUSED, "not enough disk space on this machine: "
 	              "%s free in '%.200s', but %s needed", is, tempfile_dir(),
-	              needed);
+	              units_format_bytes(bytes + RESERVE_BYTES, needed));
 	return err_hint(e, "set TMPDIR to a directory with more space");
 }
 
@@ -176,16 +176,13 @@ static int fetch_directory(struct transfer *t, struct err *e)
 static int discard(struct transfer *t, struct err *e)
 {
 	char path[PATH_MAX];
-	int dir, rc;
+	AUTO_FD int dir = -1;
 
 	(void)snprintf(path, sizeof(path), "%s/%s", t->copy->path, t->name);
-	if (file_open(path, &dir, e) < 0)
+	if (file_open(path, &dir, e) < 0 || atomic_dir_empty(dir, e) < 0)
 		return -1;
-	rc = atomic_dir_empty(dir, e);
-	(void)close(dir);
-	if (rc == 0)
-		close_files(t->copy, t->first);
-	return rc;
+	close_files(t->copy, t->first);
+	return 0;
 }
 
 /* ---- the database ---- */
@@ -241,7 +238,7 @@ static int fetch_database(struct transfer *t, struct err *e)
  * the rescue to report. */
 static uint64_t read_cluster_id(int fd)
 {
-	struct wal_in w = WAL_IN_INIT;
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 	struct err ignored = ERR_INIT;
 	struct wal_record r;
 	bool found = false;
@@ -253,7 +250,6 @@ static uint64_t read_cluster_id(int fd)
 		if (r.type == WAL_METADATA)
 			id = protobuf_find(r.data, r.len,
 			                   WAL_METADATA_CLUSTER).varint;
-	wal_in_close(&w);
 	return id;
 }
 

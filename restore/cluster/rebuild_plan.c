@@ -209,7 +209,7 @@ static int64_t upload_interval_ms(const struct node_tar *files)
 {
 	struct err why = ERR_INIT;      /* no daemon uses an invalid file */
 	const struct yaml_node *d;
-	struct yaml *config = NULL;
+	AUTO_YAML struct yaml *config = NULL;
 	int64_t longest_ms = 0, ms;
 
 	if (node_profile_yaml(&config, files, LOCATION_CONFIG, &why) < 0)
@@ -225,7 +225,6 @@ static int64_t upload_interval_ms(const struct node_tar *files)
 		    ms > longest_ms)
 			longest_ms = ms;
 	}
-	yaml_free(config);
 	return longest_ms;
 }
 

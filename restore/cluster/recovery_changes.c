@@ -114,7 +114,7 @@ static int compare_keys(struct etcd_client *client, int restored,
 		.serializable = true,
 	};
 	const struct keyspace_options keys = { .filter.keep = keep_key };
-	struct database d = DATABASE_INIT;
+	AUTO(database_close) struct database d = DATABASE_INIT;
 	int rc = database_open_verified(&d, restored, &keys, e);
 
 	c->restored = &d.view;
@@ -123,7 +123,6 @@ static int compare_keys(struct etcd_client *client, int restored,
 	if (rc == 0)
 		add_deleted(c, d.view.count);
 	c->restored = NULL;
-	database_close(&d);
 	return rc;
 }
 
@@ -185,16 +184,13 @@ void recovery_changes_report(const struct recovery *r)
 		const struct fleet_host *h = &r->session.fleet.hosts[i];
 		struct changes l = { .next = 0 };
 		struct err e = ERR_INIT;
-		struct etcd_client *c;
+		AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 		uint64_t now = 0;
-		int rc;
 
 		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
 			continue;
 		c = member_client(h, &r->session.id, &e);
-		rc = c == NULL ? -1 : list_changes(c, r, &now, &l, &e);
-		etcd_client_free(c);
-		if (rc == 0) {
+		if (c != NULL && list_changes(c, r, &now, &l, &e) == 0) {
 			report_changes(r, h, now, &l);
 			return;
 		}

@@ -99,7 +99,7 @@ static int mark_new_nodes(const struct recovery *r, const struct nodes *all,
 static void warn_of_other_nodes(const struct recovery *r,
                                 const struct nodes *all)
 {
-	struct buf names = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf names = BUF_INIT(BUF_MAX_LINE);
 	size_t count = 0;
 
 	for (size_t i = 0; i < all->count; i++) {
@@ -109,14 +109,12 @@ static void warn_of_other_nodes(const struct recovery *r,
 			buf_printf(&names, "%s%.50s", count > 1 ? ", " : "",
 			           node->name);
 	}
-	if (names.len > 0)
-		reporter_warn(&r->session.events, "nodes", "run 'systemctl "
-		              "restart kubelet' on the nodes that --ssh did "
-		              "not name: %s%s", names.data,
-		              count > 5 ? ", ..." : "");
-	if (names.len > 0)
-		recovery_nodes_warn_of_pods(r);
-	buf_close(&names);
+	if (names.len == 0)
+		return;
+	reporter_warn(&r->session.events, "nodes", "run 'systemctl restart "
+	              "kubelet' on the nodes that --ssh did not name: %s%s",
+	              names.data, count > 5 ? ", ..." : "");
+	recovery_nodes_warn_of_pods(r);
 }
 
 void recovery_nodes_advise_workers(const struct recovery *r)

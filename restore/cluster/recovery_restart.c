@@ -73,20 +73,20 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 {
 	const char *const names[] = { name, NULL };
 	struct deploy p = { .session = &r->session, .names = names };
-	struct observed all = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
 	struct err why = ERR_INIT;
-	int rc;
 
 	*out = false;
-	rc = component_read(h, name, &all, &why);
-	if (rc == 0)
-		rc = compare_hosts(r, h, &all.list[0], flag, out, e);
-	else if (why.kind == ERR_MISSING)
-		rc = 0;                 /* no such container */
-	else
+	if (component_read(h, name, &all, &why) < 0) {
+		if (why.kind == ERR_MISSING)
+			return 0;
+		/* no such container */
 		*e = why;
-	observed_clear(&all);
-	return rc == 0 && *out ? deploy_host(h, &p, e) : rc;
+		return -1;
+	}
+	if (compare_hosts(r, h, &all.list[0], flag, out, e) < 0)
+		return -1;
+	return *out ? deploy_host(h, &p, e) : 0;
 }
 
 /* ---- the control plane ---- */
@@ -297,7 +297,7 @@ int recovery_restart(struct recovery *r, struct err *e)
 /* If all hosts are new, nodes with other names no longer exist. */
 static int remove_lost_nodes(const struct recovery *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	int rc = nodes_read(&all, &r->session, e);
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++) {
@@ -308,7 +308,6 @@ static int remove_lost_nodes(const struct recovery *r, struct err *e)
 		reporter_change(&r->session.events, name, "node", "removing");
 		rc = nodes_remove(&r->session, name, e);
 	}
-	nodes_clear(&all);
 	return rc;
 }
 
@@ -354,28 +353,25 @@ static void warn_of_lost_nodes(const struct recovery *r,
 
 int recovery_restart_nodes(struct recovery *r, struct err *e)
 {
-	struct nodes all = NODES_INIT;
-	int rc = nodes_wait(&all, &r->session,
-	                    r->rollout.wants_network ? NODES_SEEN : NODES_READY,
-	                    &r->before, WAIT_NODE, e);
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
+	const struct fleet *f = &r->session.fleet;
 
-	if (rc == 0) {
-		warn_of_lost_nodes(r, &all);
-		complete(r, "nodes", rollout_steps_nodes_rest);
-		complete(r, "nodes", rollout_steps_ready);
-		complete(r, "addons", addons_rollout);
-	}
-	if (rc == 0 && r->rollout.wants_network)
+	if (nodes_wait(&all, &r->session, r->rollout.wants_network ? NODES_SEEN
+	               : NODES_READY, &r->before, WAIT_NODE, e) < 0)
+		return -1;
+	warn_of_lost_nodes(r, &all);
+	complete(r, "nodes", rollout_steps_nodes_rest);
+	complete(r, "nodes", rollout_steps_ready);
+	complete(r, "addons", addons_rollout);
+	if (r->rollout.wants_network)
 		reporter_warn(&r->session.events, "nodes",
 		              "they become Ready once you install a pod "
 		              "network, which Lifeboat does not manage for "
 		              "this network.plugin");
-	nodes_clear(&all);
-	for (size_t i = 0; rc == 0 && i < r->session.fleet.count; i++)
-		if (r->session.fleet.hosts[i].up &&
-		    r->session.fleet.hosts[i].err.kind != ERR_NONE) {
-			*e = r->session.fleet.hosts[i].err;
-			rc = -1;
+	for (size_t i = 0; i < f->count; i++)
+		if (f->hosts[i].up && f->hosts[i].err.kind != ERR_NONE) {
+			*e = f->hosts[i].err;
+			return -1;
 		}
-	return rc;
+	return 0;
 }

@@ -41,17 +41,14 @@ static bool has_change_log(const struct config *c)
  * the snapshot reports the error. */
 static bool runs_daemon(struct fleet_host *h)
 {
-	struct observed all = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
 	struct err ignored = ERR_INIT;
 	const char *config = NULL;
-	bool runs;
 
 	if (component_read(h, "etcd-rolling-snapshots", &all, &ignored) == 0)
 		config = observed_flag(&all.list[0], "--config");
-	runs = config != NULL && strcmp(config, DESIRED_SNAPSHOTD) == 0 &&
+	return config != NULL && strcmp(config, DESIRED_SNAPSHOTD) == 0 &&
 	       strcmp(all.list[0].state, "running") == 0;
-	observed_clear(&all);
-	return runs;
 }
 
 /* A daemon that writes a change log notices the restore, and takes a snapshot

@@ -14,6 +14,7 @@
 #include "restore/cluster/recovery.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/clock.h"
+#include "util/files/fd.h"
 #include "util/files/tempfile.h"
 
 /* ---- the argument ---- */
@@ -77,21 +78,16 @@ bool recovery_source_is_open(const struct recovery *r)
  * while the hosts stage its archive. */
 void recovery_source_keep_upload(struct recovery *r)
 {
-	if (r->file < 0 || r->archive < 0)
-		return;
-	(void)close(r->file);
-	r->file = -1;
+	if (r->archive >= 0)
+		fd_close(&r->file);
 }
 
 void recovery_source_close(struct recovery *r)
 {
 	verify_clear(&r->report);
 	r->report = (struct verify_report)VERIFY_REPORT_INIT;
-	if (r->file >= 0)
-		(void)close(r->file);
-	if (r->archive >= 0)
-		(void)close(r->archive);
-	r->file = r->archive = -1;
+	fd_close(&r->file);
+	fd_close(&r->archive);
 }
 
 static void report_choice(const struct recovery *r)
@@ -294,7 +290,7 @@ static int check_cluster(const struct recovery *r, const char *name,
                          struct err *e)
 {
 	const struct state *own = &r->session.state;
-	struct state saved = STATE_INIT;
+	AUTO(state_clear) struct state saved = STATE_INIT;
 	int rc = state_recover(&(struct snapshot_file){
 		.path = r->path, .label = "the snapshot",
 	}, NULL, &saved, e);
@@ -317,7 +313,6 @@ static int check_cluster(const struct recovery *r, const char *name,
 		              "its service account tokens were signed with a "
 		              "different key: after the restore, delete the "
 		              "token Secrets and the pods that use them");
-	state_clear(&saved);
 	return rc;
 }
 

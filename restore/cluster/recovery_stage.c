@@ -218,7 +218,7 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 	struct recovery_host *own = &r->of[h->number];
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	int rc;
 
 	if (own->phase != RECOVERY_STAGED)
@@ -237,7 +237,6 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 		              "recover objects from it, run 'lifeboat rescue' "
 		              "as restore-cluster.md in the manual describes",
 		              own->etcd.is.data, r->id);
-	buf_close(&output);
 	return rc;
 }
 

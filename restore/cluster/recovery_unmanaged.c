@@ -5,6 +5,7 @@
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/members/quorum.h"
+#include "cluster/plan/node_inspect.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/unmanaged/url_list.h"
 #include "db/mvcc/stored_members.h"
@@ -99,17 +100,13 @@ static int release_one(struct recovery *r, struct fleet_host *h,
 /* A host on which the old data is not back must stay stopped. */
 static int release(struct fleet_host *h, void *arg, struct err *e)
 {
-	static const char *const pods[] = {
-		"etcd", "kube-apiserver", "kube-controller-manager",
-		"kube-scheduler", NULL,
-	};
 	struct recovery *r = arg;
 	bool has_kubelet = false;
 
 	if (r->of[h->number].phase == RECOVERY_MOVED)
 		return 0;
-	for (size_t i = 0; pods[i] != NULL; i++)
-		if (release_one(r, h, pods[i], e) < 0)
+	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
+		if (release_one(r, h, node_inspect_pods[i], e) < 0)
 			return -1;
 	if (component_has(h, "kubelet", &has_kubelet, e) < 0)
 		return -1;
@@ -256,8 +253,8 @@ static int warn_of_lost_members(struct recovery *r, struct err *e)
 {
 	const struct buf *omitted = &r->unmanaged.check.omitted;
 	const char *at = omitted->data;
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	struct etcd_client *c;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 	struct url_list_item m;
 	size_t kept = 0, removed = 0;
 
@@ -290,8 +287,6 @@ static int warn_of_lost_members(struct recovery *r, struct err *e)
 		r->lost_are_replaced = kept == 0;
 	else if (removed > 0)
 		advise_replacement(r, all.count);
-	etcd_cluster_clear(&all);
-	etcd_client_free(c);
 	return 0;
 }
 

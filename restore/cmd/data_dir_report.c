@@ -10,13 +10,7 @@
 #include "util/base/escape.h"
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
-
-/* Print an option with its value quoted for the shell. */
-static void print_option(struct buf *b, const char *option, const char *path)
-{
-	buf_printf(b, " %s ", option);
-	shell_quote(b, path);
-}
+#include "util/cli/cli_hint.h"
 
 /* A single member on localhost is a new, standalone etcd. Any other member
  * already has options that it must keep. */
@@ -31,10 +25,9 @@ static void print_next(const struct data_dir_options *o,
 		           "show the same cluster ID,", r->members);
 	buf_puts(b, alone ? " etcd"
 	                  : " start etcd with its previous options and");
-	print_option(b, "--name", o->name);
-	print_option(b, "--data-dir", o->data_dir);
-	if (o->wal_dir != NULL)
-		print_option(b, "--wal-dir", o->wal_dir);
+	cli_hint_option(b, "name", o->name);
+	cli_hint_option(b, "data-dir", o->data_dir);
+	cli_hint_option(b, "wal-dir", o->wal_dir);
 	buf_puts(b, "\n");
 }
 

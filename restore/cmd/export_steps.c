@@ -218,8 +218,8 @@ static void write_stop(const struct server *v, struct buf *out)
 static void write_reset(const struct server *v, const char *file,
                         struct buf *out)
 {
-	struct buf flags = BUF_INIT(BUF_MAX_TEXT);
-	struct buf unknown = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf flags = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf unknown = BUF_INIT(BUF_MAX_TEXT);
 
 	/* Elsewhere, a guessed directory would override the configured one. */
 	if (v->is_local) {
@@ -249,8 +249,6 @@ static void write_reset(const struct server *v, const char *file,
 	           "has been reset.\n  systemctl start %s\n",
 	           v->is.service);
 	out->failed |= flags.failed || unknown.failed;
-	buf_close(&flags);
-	buf_close(&unknown);
 }
 
 /* The test protects the data of the restoring server, and keeps any other from
@@ -321,7 +319,7 @@ void export_steps_json(const struct export_steps *s, struct jsonout *out)
 {
 	jsonout_list(out, "restore");
 	for (const struct tool *t = tools; t->name != NULL; t++) {
-		struct buf text = BUF_INIT(BUF_MAX_TEXT);
+		AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 		if ((s->origin & t->origin) == 0)
 			continue;
@@ -331,7 +329,6 @@ void export_steps_json(const struct export_steps *s, struct jsonout *out)
 		jsonout_str(out, "steps", text.data);
 		jsonout_end(out);
 		out->b->failed |= text.failed;
-		buf_close(&text);
 	}
 	jsonout_end(out);
 }

@@ -128,20 +128,19 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 static int read_owner(int fd, const struct buf *tar, struct catalog_node *out,
                       struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err repacked = ERR_INIT; /* the files name their node too */
 
 	(void)memset(out, 0, sizeof(*out));
 	if (manifest_parse_fast(&m, fd, &repacked) == 0)
 		catalog_node_read(out, &m);
-	manifest_clear(&m);
 	return node_report_complete(out, tar, e);
 }
 
 /* A shared destination has the snapshots of all nodes. */
 static void report_node(int fd, const char *dir)
 {
-	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 	struct catalog_node n = { .name = "" };
 	char path[PATH_MAX], shown[ESCAPE_MAX];
 	struct err e = ERR_INIT;
@@ -157,7 +156,6 @@ static void report_node(int fd, const char *dir)
 	if (n.missing[0] != '\0')
 		notice_send(print_notice, "warning: the node files lack %s",
 		            escape_name(n.missing, shown));
-	file_wipe(&tar);
 }
 
 static int check_node(const struct extract_flags *s,
@@ -235,10 +233,10 @@ static int open_for_node(const struct extract_flags *s,
 	if (rc < 0 ||
 	    snapshot_file_open(file, s->backups.identity, out_fd, e) < 0)
 		return -1;
-	rc = check_node(s, file, *out_fd, e);
-	if (rc < 0)
-		(void)close(*out_fd);
-	return rc;
+	if (check_node(s, file, *out_fd, e) == 0)
+		return 0;
+	(void)close(*out_fd);
+	return -1;
 }
 
 static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
@@ -246,7 +244,7 @@ static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
 {
 	struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
-	struct strvec seen = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec seen = STRVEC_INIT;
 	bool created = false;
 	struct snapshot_file file;
 	int fd = -1;
@@ -256,8 +254,7 @@ static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
 
 	if (rc < 0)
 		return -1;
-	if (archive_in_open(&a, fd, e) < 0)
-		rc = -1;
+	rc = archive_in_open(&a, fd, e);
 	if (rc == 0) {
 		created = mkdir(dir, 0700) == 0;
 		if (!created && errno != EEXIST)
@@ -271,7 +268,6 @@ static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
 		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
 			report_node(fd, dir);
 	} while (rc == 0 && p != NULL);
-	strvec_clear(&seen);
 	archive_in_close(a);
 	(void)close(fd);
 	if (rc < 0 && created)

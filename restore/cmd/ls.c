@@ -105,11 +105,6 @@ static int ls_table_add(struct ls_table *t, const struct keyspace *v,
 	return 0;
 }
 
-static void ls_table_sort(struct ls_table *t)
-{
-	keyspace_sort(t->items, t->count);
-}
-
 /* Return row `i`. Only the key of `r` is set. */
 static const struct ls_table_note *ls_table_get(const struct ls_table *t,
                                                 size_t i, struct record *r)
@@ -127,7 +122,6 @@ static void ls_table_close(struct ls_table *t)
 {
 	spill_array_close(&t->notes);
 	buf_close(&t->record);
-	*t = (struct ls_table)LS_TABLE_INIT;
 }
 
 struct listing {
@@ -218,7 +212,7 @@ static void print_table(struct listing *j)
 {
 	if (j->table.count == 0)
 		return;
-	ls_table_sort(&j->table);
+	keyspace_sort(j->table.items, j->table.count);
 	if (!j->f->no_headers && j->f->output == OUTPUT_WIDE)
 		(void)printf("%-*s  %-*s  %9s  %10s  %12s\n", j->space,
 		             "NAMESPACE", j->name, "NAME", "AGE", "SIZE",

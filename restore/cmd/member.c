@@ -103,7 +103,7 @@ static int replace_unmanaged(const struct member_flags *s, const char *name,
                              struct session *session,
                              const struct fleet_options *o, struct err *e)
 {
-	struct unmanaged u = UNMANAGED_INIT;
+	AUTO(unmanaged_close) struct unmanaged u = UNMANAGED_INIT;
 	int rc = unmanaged_lock(&u, session, s->ssh.hosts, s->ssh.lost, o, e);
 
 	if (rc == 0)
@@ -116,7 +116,6 @@ static int replace_unmanaged(const struct member_flags *s, const char *name,
 		(void)printf("the cluster has %u control plane nodes; add any "
 		             "new addresses to the API's load balancer\n",
 		             fleet_count(&session->fleet, CONFIG_CONTROL));
-	unmanaged_close(&u);
 	return rc < 0 ? -1 : 0;
 }
 
@@ -144,21 +143,18 @@ static int replace_on_host(const struct member_flags *s, const char *name,
 		.accept_new = s->cluster.accept_new_hosts,
 		.changes = true,
 	};
-	struct session session = SESSION_INIT;
-	struct lock lock = LOCK_INIT;
-	int rc = -1;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	AUTO(session_close) struct session session = SESSION_INIT;
 
 	if (name == NULL)
 		return err_set(e, ERR_USAGE, "no member given: specify the "
 		               "address or name of its host");
 	session.events.json = s->direct.json;
 	if (s->ssh.hosts != NULL)
-		rc = replace_unmanaged(s, name, &session, &o, e);
-	else if (state_file_lock(s->cluster.file, &lock, e) == 0)
-		rc = replace_managed(s, name, &session, &o, e);
-	session_close(&session);
-	lock_drop(&lock);
-	return rc;
+		return replace_unmanaged(s, name, &session, &o, e);
+	if (state_file_lock(s->cluster.file, &lock, e) < 0)
+		return -1;
+	return replace_managed(s, name, &session, &o, e);
 }
 
 /* Return 1 to use the cluster.yml, or 0 to use `s->direct`, which may then

@@ -15,8 +15,8 @@ static void fill(char *out, size_t size, const char *text)
 int node_report_complete(struct catalog_node *n, const struct buf *tar,
                          struct err *e)
 {
-	struct strvec missing = STRVEC_INIT;
-	struct node_tar t = NODE_TAR_INIT;
+	AUTO(strvec_clear) struct strvec missing = STRVEC_INIT;
+	AUTO(node_tar_clear) struct node_tar t = NODE_TAR_INIT;
 	struct node_inspect_owner owner;
 	int rc;
 
@@ -33,8 +33,6 @@ int node_report_complete(struct catalog_node *n, const struct buf *tar,
 		(void)snprintf(n->missing, sizeof(n->missing), "%.140s%s",
 		               missing.list[0],
 		               missing.count > 1 ? " and others" : "");
-	strvec_clear(&missing);
-	node_tar_clear(&t);
 	return rc;
 }
 

@@ -213,7 +213,7 @@ static void history_json(const struct listing *l,
                          const struct rescue_history *h, struct jsonout *j,
                          struct buf *b)
 {
-	struct buf command = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_RPC);
 
 	jsonout_object(j, NULL);
 	jsonout_list(j, "sources");
@@ -228,7 +228,6 @@ static void history_json(const struct listing *l,
 	jsonout_str(j, "command", command.len > 0 ? command.data : NULL);
 	jsonout_end(j);
 	b->failed |= command.failed;
-	buf_close(&command);
 }
 
 /* Print each history with the command that rescues it, and add a hint to the

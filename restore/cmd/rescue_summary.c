@@ -65,7 +65,7 @@ static bool has_line(const struct buf *lines, const char *line, size_t len)
 static void format_lost(const struct rescue_report *r, struct buf *b)
 {
 	const struct buf *all = &r->named_keys;
-	struct buf rest = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf rest = BUF_INIT(BUF_MAX_RPC);
 
 	for (size_t at = 0, len; at < all->len; at += len) {
 		len = strcspn(all->data + at, "\n") + 1;
@@ -77,7 +77,6 @@ static void format_lost(const struct rescue_report *r, struct buf *b)
 		         "lost keys    probably these, and possibly others:\n");
 	format_lines(b, "", &rest, SHOWN_KEYS);
 	b->failed |= rest.failed;
-	buf_close(&rest);
 }
 
 void rescue_summary_format(const struct rescue_report *r, struct buf *b)

@@ -256,6 +256,8 @@ struct diagnosis_paths {
 };
 int diagnosis_files_paths(const struct diagnosis_member *m,
                           struct diagnosis_paths *out, struct err *e) MUST_USE;
+/* Check whether a running etcd has locked the database of `m`. */
+bool diagnosis_files_are_locked(const struct diagnosis_member *m);
 /* Check m->dir, and set the IDs and the state of the files in `m`. */
 int diagnosis_files(struct diagnosis *d, struct diagnosis_member *m,
                     struct err *e) MUST_USE;

@@ -135,14 +135,9 @@ static bool has_room(struct diagnosis *d)
  * that it reads. */
 static bool has_started(const struct diagnosis *d)
 {
-	struct diagnosis_paths paths = { .db = "" };
-	struct err ignored = ERR_INIT;
-
 	for (size_t i = 0; i < d->member_count; i++)
 		if (d->members[i].examined &&
-		    diagnosis_files_paths(&d->members[i], &paths,
-		                          &ignored) == 0 &&
-		    lock_is_held(paths.db))
+		    diagnosis_files_are_locked(&d->members[i]))
 			return true;
 	return false;
 }
@@ -160,7 +155,7 @@ static void report_unrecoverable(struct diagnosis *d, const char *why)
 
 int diagnosis_estimate(struct diagnosis *d, struct err *e)
 {
-	struct strvec paths = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 	struct rescue_options o = { .identity = NULL };
 	struct rescue *r = NULL;
 	bool is_split;
@@ -179,7 +174,6 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	if (r != NULL)
 		describe_histories(d, rescue_result(r), &paths);
 	is_split = r != NULL && rescue_result(r)->history_count > 1;
-	strvec_clear(&paths);
 	if (r != NULL && (rc == 0 || e->kind != ERR_STOPPED) && has_started(d))
 		rc = err_set(e, ERR_BUSY, "etcd has started during the check");
 	if (rc == 0 && r != NULL) {

@@ -70,6 +70,15 @@ int diagnosis_files_paths(const struct diagnosis_member *m,
 	return 0;
 }
 
+bool diagnosis_files_are_locked(const struct diagnosis_member *m)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+
+	return diagnosis_files_paths(m, &paths, &ignored) == 0 &&
+	       lock_is_held(paths.db);
+}
+
 /* ---- the disk ---- */
 
 /* etcd keeps a spare WAL segment allocated, and exits if it cannot. */
@@ -153,7 +162,7 @@ static int read_rest(struct database_file *f, struct err *e)
 
 static int read_metas(struct database_file *f, struct err *e)
 {
-	struct salvage head = SALVAGE_INIT;
+	AUTO(salvage_close) struct salvage head = SALVAGE_INIT;
 	int rc = read_chunk(f, 0, e);
 
 	if (rc == 0)
@@ -162,7 +171,6 @@ static int read_metas(struct database_file *f, struct err *e)
 	f->page_size = head.page_size;
 	if (f->metas > 0)
 		f->needed = head.metas[0].pages * head.metas[0].page_size;
-	salvage_close(&head);
 	return rc;
 }
 
@@ -211,7 +219,7 @@ static int check_values(struct diagnosis *d, const struct diagnosis_member *m,
                         const struct database_file *f,
                         const struct db_check *check, struct err *e)
 {
-	struct check_errors damage = CHECK_ERRORS_INIT;
+	AUTO(check_errors_close) struct check_errors damage = CHECK_ERRORS_INIT;
 	struct zeroed_values_doubt doubt = { .count = 0 };
 	struct err first = ERR_INIT;
 	const int rc = zeroed_values_check(&check->zeroed, f->wal_dir, &damage,
@@ -222,7 +230,6 @@ static int check_values(struct diagnosis *d, const struct diagnosis_member *m,
 		              "damaged: %s", ERR_TEXT(&first));
 	else if (doubt.count > 0)
 		diagnosis_add(d, m, CAUSE_DB_SPARSE, "%s", doubt.text);
-	check_errors_close(&damage);
 	return rc;
 }
 
@@ -254,7 +261,7 @@ static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
 static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
                        struct database_file *f, struct err *e)
 {
-	struct db_check check = DB_CHECK_INIT;
+	AUTO(db_check_close) struct db_check check = DB_CHECK_INIT;
 	int rc = read_metas(f, e);
 
 	if (rc == 0 && f->metas == 0) {
@@ -272,7 +279,6 @@ static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
 		report_pages(d, m, f, &check);
 	if (rc == 0 && f->has_index && !diagnosis_has(d, m, CAUSE_DB_TRUNCATED))
 		rc = check_values(d, m, f, &check, e);
-	db_check_close(&check);
 	return rc;
 }
 

@@ -35,7 +35,8 @@ static void probe(const struct hosts *all, const struct fleet_host *h)
 	const struct divergence_one *m = &all->etcd[h->number];
 	struct host_report *own = &all->reports[h->number];
 	struct err why = ERR_INIT, ignored = ERR_INIT;
-	struct etcd_client *c = member_client(h, &all->session.id, &why);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		member_client(h, &all->session.id, &why);
 
 	if (c != NULL)
 		(void)!etcd_quota_read(c, 0, &m->is, &own->quota, &ignored);
@@ -44,7 +45,6 @@ static void probe(const struct hosts *all, const struct fleet_host *h)
 	    (c == NULL ||
 	     diagnosis_probe_index(c, &m->is, &own->applied, &why) < 0))
 		own->probe = why;
-	etcd_client_free(c);
 }
 
 /* A fleet_step. */
@@ -53,14 +53,13 @@ static int confirm_leader(struct fleet_host *h, void *arg, struct err *e)
 	struct hosts *all = arg;
 	struct divergence_one *own = &all->etcd[h->number];
 	struct err ignored = ERR_INIT;
-	struct etcd_client *c;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 	(void)e;
 	if (!own->answers)
 		return 0;
 	c = member_client(h, &all->session.id, &ignored);
 	diagnosis_probe_leader(c, &own->is);
-	etcd_client_free(c);
 	return 0;
 }
 

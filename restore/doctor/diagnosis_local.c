@@ -75,15 +75,6 @@ static void check_unlisted(struct diagnosis *d, const struct member_list *l)
 	}
 }
 
-static bool is_locked(const struct diagnosis_member *m)
-{
-	struct diagnosis_paths paths = { .db = "" };
-	struct err ignored = ERR_INIT;
-
-	return diagnosis_files_paths(m, &paths, &ignored) == 0 &&
-	       lock_is_held(paths.db);
-}
-
 /* A directory is a copy if its member responds without using it.  One that has
  * lost its member ID is a copy if every member responds. */
 static void mark_copies(struct diagnosis *d, const struct member_list *l)
@@ -98,7 +89,7 @@ static void mark_copies(struct diagnosis *d, const struct member_list *l)
 		const struct etcd_cluster_member *is =
 			etcd_cluster_find(l->all, m->id);
 
-		if (m->in_use || m->copy || is_locked(m) ||
+		if (m->in_use || m->copy || diagnosis_files_are_locked(m) ||
 		    diagnosis_has(d, m, CAUSE_NO_DATA))
 			continue;
 		if (is != NULL ? l->seen[is - l->all->members].answers
@@ -260,7 +251,7 @@ static int query_each(const struct diagnosis *d, const char *urls,
 	struct etcd_maintenance_status_result of[ETCD_CLIENT_ENDPOINTS_MAX];
 	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct etcd_client_options options;
-	struct etcd_client *c;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 	int responses = 0;
 
 	if (etcd_flags_password(&d->etcd, &password, e) < 0)
@@ -280,7 +271,6 @@ static int query_each(const struct diagnosis *d, const char *urls,
 			                sizeof(members[i]->why));
 			members[i]->detail = of[i].err.detail;
 		}
-	etcd_client_free(c);
 	return responses;
 }
 

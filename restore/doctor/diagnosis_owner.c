@@ -27,7 +27,7 @@ struct etcd_user {
 static int read_unit_user(const char *path, char name[USER_NAME_MAX],
                           struct err *e)
 {
-	struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
 	const int rc = file_read(path, &text, e);
 	const char *at = text.len > 0 ? text.data : "", *line;
 	size_t len;
@@ -35,7 +35,6 @@ static int read_unit_user(const char *path, char name[USER_NAME_MAX],
 	while (rc == 0 && str_list_next(&at, "\n", &line, &len))
 		if (str_has_prefix(line, "User=") && len >= 5)
 			str_copy_upto(name, USER_NAME_MAX, line + 5, len - 5);
-	file_wipe(&text);
 	return rc;
 }
 

@@ -168,7 +168,7 @@ static struct json *parse_or_null(const void *text, size_t len)
 static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
 {
 	const struct snapfile *snapshot = &x->roles.snapshot;
-	struct json *store, *found;
+	AUTO_JSON struct json *store = NULL;
 	const char *text;
 	char path[128];
 
@@ -189,9 +189,7 @@ static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
 	               "Children.%" PRIx64 ".Children.attributes.Value", id);
 	store = parse_or_null(snapshot->data, snapshot->data_len);
 	text = json_text_at(store, path);
-	found = parse_or_null(text, strlen(text));
-	json_free(store);
-	return found;
+	return parse_or_null(text, strlen(text));
 }
 
 static void set_peer_url(struct diagnosis_member *m, const struct json *stored)
@@ -219,7 +217,7 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
 	const bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
 	const struct json *attributes = stored;
 	struct diagnosis_member *m = NULL;
-	struct json *published = NULL;
+	AUTO_JSON struct json *published = NULL;
 	const char *name;
 
 	if ((learner || !has_urls) && read_raft_files(x, e) < 0)
@@ -239,15 +237,15 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
 		name_owner(x, attributes);
 		set_peer_url(x->owner, stored);
 	}
-	if (x->adds_members)
-		m = diagnosis_peers_enter(x->d, id, name, learner, e);
-	if (m != NULL) {
-		m->unstarted = name[0] == '\0';
-		choose_url(m, json_find(attributes, "clientURLs"));
-		set_peer_url(m, stored);
-	}
-	json_free(published);
-	return x->adds_members && m == NULL ? -1 : 0;
+	if (!x->adds_members)
+		return 0;
+	m = diagnosis_peers_enter(x->d, id, name, learner, e);
+	if (m == NULL)
+		return -1;
+	m->unstarted = name[0] == '\0';
+	choose_url(m, json_find(attributes, "clientURLs"));
+	set_peer_url(m, stored);
+	return 0;
 }
 
 static uint64_t id_in_key(const struct page_item *it)
@@ -262,9 +260,8 @@ static int on_member(void *arg, const struct page *p,
                      const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	bool learner = false;
-	int rc;
 
 	(void)p;
 	/* Member IDs exceed the range that json_parse() accepts. */
@@ -273,12 +270,9 @@ static int on_member(void *arg, const struct page *p,
 	                                    e) < 0 ||
 	    json_opt_bool(j, "isLearner", &learner, e) < 0) {
 		x->damaged = true;
-		json_free(j);
 		return 0;
 	}
-	rc = enter_stored(x, id_in_key(it), j, learner, e);
-	json_free(j);
-	return rc;
+	return enter_stored(x, id_in_key(it), j, learner, e);
 }
 
 static int read_members(struct peer_reader *x, struct err *e)

@@ -11,6 +11,7 @@
 #include "cluster/rebuild/node_start.h"
 #include "db/distro/distro.h"
 #include "restore/doctor/diagnosis.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 #include "util/formats/yaml.h"
@@ -35,7 +36,7 @@ static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
 {
 	const struct yaml_node *containers, *image;
 	struct err ignored = ERR_INIT;
-	struct yaml *file = NULL;
+	AUTO_YAML struct yaml *file = NULL;
 	unsigned minor = 0;
 
 	if (yaml_read_loose(&file, manifest,
@@ -52,7 +53,6 @@ static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
 		diagnosis_add(d, m, CAUSE_DOWNGRADE, "its data was written by "
 		              "etcd 3.%u, but '%.250s' runs the image %.250s",
 		              m->minor_version, manifest, image->text);
-	yaml_free(file);
 }
 
 static bool ends_with_text(const char *path, const char *text)
@@ -61,15 +61,12 @@ static bool ends_with_text(const char *path, const char *text)
 	struct err ignored = ERR_INIT;
 	struct stat st;
 	ssize_t n = -1;
-	int fd;
+	AUTO_FD int fd = -1;
 
-	if (file_open(path, &fd, &ignored) < 0)
-		return false;
-	if (fstat(fd, &st) == 0)
+	if (file_open(path, &fd, &ignored) == 0 && fstat(fd, &st) == 0)
 		n = file_read_at(fd, tail, sizeof(tail),
 		                 st.st_size > LOG_TAIL_BYTES
 		                 ? (uint64_t)st.st_size - LOG_TAIL_BYTES : 0);
-	(void)close(fd);
 	return n > 0 && memmem(tail, (size_t)n, text, strlen(text)) != NULL;
 }
 

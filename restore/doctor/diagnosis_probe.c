@@ -22,11 +22,10 @@ int diagnosis_probe_index(struct etcd_client *c,
                           const struct etcd_maintenance_status *is,
                           uint64_t *out, struct err *e)
 {
-	struct db_check check = DB_CHECK_INIT;
+	AUTO(db_check_close) struct db_check check = DB_CHECK_INIT;
 	const struct snapshot_stream_sink sink = { on_size, on_data, &check };
 	struct etcd_maintenance_snapshot snapshot;
 	struct etcd_maintenance_status later;
-	int rc = 0;
 
 	if ((uint64_t)is->revision <= is->raft_index ||
 	    !etcd_maintenance_hash_is_quick(is))
@@ -34,11 +33,10 @@ int diagnosis_probe_index(struct etcd_client *c,
 	if (etcd_maintenance_snapshot(c, 0, &sink, &snapshot, e) < 0 ||
 	    db_check_finish(&check, e) < 0 ||
 	    etcd_maintenance_status(c, 0, &later, e) < 0)
-		rc = -1;
-	else if (check.sum.consistent_index > later.raft_index)
+		return -1;
+	if (check.sum.consistent_index > later.raft_index)
 		*out = check.sum.consistent_index;
-	db_check_close(&check);
-	return rc;
+	return 0;
 }
 
 void diagnosis_probe_failed(struct diagnosis *d,

@@ -12,6 +12,7 @@
 #include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 #include "util/files/disk.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
@@ -155,32 +156,27 @@ static int check_end(struct wal_reader *x, struct wal_in *w, bool is_last,
 static int read_segment(struct wal_reader *x, const struct raft_file *file,
                         bool is_last, struct err *e)
 {
-	struct wal_in w = WAL_IN_INIT;
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 	char path[PATH_MAX];
 	bool found = true;
-	int fd, rc = 0;
+	AUTO_FD int fd = -1;
 
 	if (raft_files_path(x->paths->wal, file, ".wal", path, e) < 0 ||
 	    file_open(path, &fd, e) < 0)
 		return -1;
 	wal_name(file->sequence, file->index, x->segment);
 	wal_in_open(&w, fd, x->crc);
-	while (rc == 0 && found) {
+	while (found) {
 		struct wal_record r;
 
 		if (wal_in_next(&w, &r, &found, e) < 0 &&
 		    e->kind != ERR_CORRUPT)
-			rc = -1;
-		else if (found)
-			rc = note_record(x, &r, e);
-		if (rc == 0)
-			rc = interrupt_check(e);
+			return -1;
+		if ((found && note_record(x, &r, e) < 0) ||
+		    interrupt_check(e) < 0)
+			return -1;
 	}
-	if (rc == 0)
-		rc = check_end(x, &w, is_last, e);
-	wal_in_close(&w);
-	(void)close(fd);
-	return rc;
+	return check_end(x, &w, is_last, e);
 }
 
 /* etcd loads the newest usable Raft snapshot that the WAL records as committed,
@@ -235,31 +231,28 @@ int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
 int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
                            struct err *e)
 {
-	struct wal_in w = WAL_IN_INIT;
+	AUTO(wal_in_close) struct wal_in w = WAL_IN_INIT;
 	struct wal_record r = { .type = 0 };
-	struct raft_file *list;
+	AUTO_FREE struct raft_file *list = NULL;
 	char path[PATH_MAX];
 	bool found = true;
 	size_t count;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (raft_files_list(wal_dir, ".wal", &list, &count, e) < 0)
 		return -1;
-	rc = count == 0 ? 0 : raft_files_path(wal_dir, &list[count - 1], ".wal",
-	                                      path, e);
-	free(list);
-	if (rc < 0 || count == 0)
-		return rc;
-	if (file_open(path, &fd, e) < 0)
+	if (count == 0)
+		return 0;
+	if (raft_files_path(wal_dir, &list[count - 1], ".wal", path, e) < 0 ||
+	    file_open(path, &fd, e) < 0)
 		return -1;
 	wal_in_open(&w, fd, 0);
-	for (int i = 0; rc == 0 && found && i < 2; i++)
-		rc = wal_in_next(&w, &r, &found, e);
-	if (rc == 0 && found && r.type == WAL_METADATA) {
+	for (int i = 0; found && i < 2; i++)
+		if (wal_in_next(&w, &r, &found, e) < 0)
+			return e->kind == ERR_CORRUPT ? 0 : -1;
+	if (found && r.type == WAL_METADATA) {
 		m->id = number_in(&r, WAL_METADATA_MEMBER);
 		m->cluster_id = number_in(&r, WAL_METADATA_CLUSTER);
 	}
-	wal_in_close(&w);
-	(void)close(fd);
-	return rc < 0 && e->kind != ERR_CORRUPT ? -1 : 0;
+	return 0;
 }

@@ -317,17 +317,14 @@ static bool is_voter(const struct addition *a, const struct fleet_host *h)
 static int set_members(const struct addition *a, struct node_plan *p,
                        struct err *e)
 {
-	struct strvec all = STRVEC_INIT, flag = STRVEC_INIT;
-	int rc = -1;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT, flag = STRVEC_INIT;
 
 	etcd_membership_initial(&a->members, 0, p->name, &all);
 	strvec_add(&all, "%s=%s", p->name, p->peer_url);
 	strvec_set_list(&flag, "members", &all);
-	if (strvec_check(&all, e) == 0 && strvec_check(&flag, e) == 0)
-		rc = node_adapt_members(p, strvec_get(&flag, "members"), e);
-	strvec_clear(&all);
-	strvec_clear(&flag);
-	return rc;
+	if (strvec_check(&all, e) < 0 || strvec_check(&flag, e) < 0)
+		return -1;
+	return node_adapt_members(p, strvec_get(&flag, "members"), e);
 }
 
 /* Is this the Node of a lost member, whose name no host has? */

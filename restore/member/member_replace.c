@@ -503,11 +503,9 @@ static void end(struct members *j)
 int member_replace_survey(const struct member_replace_flags *s,
                           member_replace_use use, void *arg, struct err *e)
 {
-	struct members j = MEMBERS_INIT(s);
-	int rc = begin(&j, e) < 0 ? -1 : list_members(&j, use, arg, e);
+	AUTO(end) struct members j = MEMBERS_INIT(s);
 
-	end(&j);
-	return rc;
+	return begin(&j, e) < 0 ? -1 : list_members(&j, use, arg, e);
 }
 
 static int print_list(void *json, const struct member_list *l, struct err *e)

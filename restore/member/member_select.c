@@ -11,6 +11,7 @@
 
 #include "db/raft/peer_url.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
@@ -90,7 +91,7 @@ static size_t search(struct member_select *out, const struct etcd_cluster *all,
 static int fail_with_members(const struct etcd_cluster *all, enum err_kind kind,
                              const char *word, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct member_select one;
 	const char *list;
 
@@ -110,7 +111,6 @@ static int fail_with_members(const struct etcd_cluster *all, enum err_kind kind,
 	else
 		(void)err_set(e, kind, "more than one member matches "
 		              "'%.100s'; members: %.250s", word, list);
-	buf_close(&text);
 	return kind != ERR_MISSING ? -1
 	       : err_hint(e, "if the member was already removed, specify it as "
 	                  "NAME=https://ADDRESS:2380");
@@ -154,7 +154,7 @@ static bool read_note(struct member_select *out, uint64_t cluster_id)
 	char path[PATH], text[BUF_MAX_LINE + 1], *urls, *name;
 	struct stat st;
 	ssize_t n = -1;
-	int fd;
+	AUTO_FD int fd = -1;
 
 	set_path(cluster_id, path);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -163,7 +163,6 @@ static bool read_note(struct member_select *out, uint64_t cluster_id)
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
 	    st.st_uid == geteuid())
 		n = file_read_at(fd, text, BUF_MAX_LINE, 0);
-	(void)close(fd);
 	text[n < 0 ? 0 : n] = '\0';
 	urls = strchr(text, '\n');
 	name = urls == NULL ? NULL : strchr(urls + 1, '\n');

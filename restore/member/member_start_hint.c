@@ -13,7 +13,8 @@
 void member_start_hint_flags(const struct member_select *l,
                              const struct etcd_cluster *all, struct strvec *out)
 {
-	struct strvec members = STRVEC_INIT, joined = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec members = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec joined = STRVEC_INIT;
 
 	etcd_membership_initial(all, l->id, l->name, &members);
 	strvec_set_list(&joined, "--initial-cluster", &members);
@@ -22,8 +23,6 @@ void member_start_hint_flags(const struct member_select *l,
 	strvec_add(out, "%s", joined.failed ? "" : joined.list[0]);
 	strvec_add(out, "--initial-cluster-state=existing");
 	out->failed |= joined.failed;
-	strvec_clear(&joined);
-	strvec_clear(&members);
 }
 
 /* Format "--initial-cluster=..." as an etcd environment variable. */

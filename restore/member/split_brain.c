@@ -306,7 +306,7 @@ void split_brain_json(const struct split_brain *s, struct jsonout *o)
 int split_brain_refuse(const struct split_brain *s, struct err *e)
 {
 	const struct split_brain_endpoint *a = &s->list[0], *b = a;
-	struct buf remedy = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf remedy = BUF_INIT(BUF_MAX_TEXT);
 
 	for (size_t i = 1; i < s->count && b == a; i++)
 		if (s->list[i].first != 0)
@@ -317,6 +317,5 @@ int split_brain_refuse(const struct split_brain *s, struct err *e)
 	              a->is.cluster_id, b->url, b->is.cluster_id);
 	if (remedy.data != NULL)
 		(void)err_hint(e, "%s", remedy.data);
-	buf_close(&remedy);
 	return -1;
 }

@@ -36,25 +36,21 @@ static int map_file(struct rescue_source *s, int fd, struct err *e)
 static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
                          struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err why = ERR_INIT;
-	int rc = 0;
 
 	/* Without a manifest, the snapshot counts as not verified. */
-	if (manifest_parse_fast(&m, fd, &why) == 0) {
-		s->identified = m.cluster_id != 0;
-		s->verified = !s->corrupt && m.verdict == VERDICT_VERIFIED;
-		rescue_input_current(r)->cluster_id = m.cluster_id;
-		rescue_input_current(r)->timeline = m.timeline;
-		if (m.rescue_lost_data) {
-			(void)err_set(e, ERR_REFUSED, "'%.200s' is the result "
-			              "of a rescue that lost data", s->name);
-			rc = err_hint(e, "give the sources of that rescue "
-			              "instead");
-		}
-	}
-	manifest_clear(&m);
-	return rc;
+	if (manifest_parse_fast(&m, fd, &why) < 0)
+		return 0;
+	s->identified = m.cluster_id != 0;
+	s->verified = !s->corrupt && m.verdict == VERDICT_VERIFIED;
+	rescue_input_current(r)->cluster_id = m.cluster_id;
+	rescue_input_current(r)->timeline = m.timeline;
+	if (!m.rescue_lost_data)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%.200s' is the result of a rescue that "
+	              "lost data", s->name);
+	return err_hint(e, "give the sources of that rescue instead");
 }
 
 /* The mapping keeps an extracted database alive. */
@@ -141,7 +137,7 @@ static const char *why_unusable(const struct rescue_source *s)
 
 static void describe(struct rescue *r, const struct rescue_source *s)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const struct revision_set *covered = &s->covered;
 	size_t lost = covered->count + !rescue_has_end(s);
 
@@ -170,7 +166,6 @@ static void describe(struct rescue *r, const struct rescue_source *s)
 			buf_printf(&text, ", bucket '%s' damaged",
 			           rescue_bucket_name(b));
 	rescue_describe(r, s->name, "%s", text.len > 0 ? text.data : "");
-	buf_close(&text);
 }
 
 static int salvage(struct rescue *r, struct rescue_source *s, struct err *e)

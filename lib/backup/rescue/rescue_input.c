@@ -21,6 +21,7 @@
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum { VERSION_FIELD = 1 };             /* of ClusterVersionSetRequest */
@@ -274,7 +275,7 @@ static int read_change_log(struct rescue *r, const char *path, int fd,
 /* A database that the leader sent, and that etcd has not yet renamed. */
 static int read_received(struct rescue *r, const char *snap, struct err *e)
 {
-	int fd = open(snap, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	AUTO_FD int fd = open(snap, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	char path[PATH_MAX];
 	const char *name;
 	struct dir_iter l;
@@ -282,31 +283,27 @@ static int read_received(struct rescue *r, const char *snap, struct err *e)
 	if (fd < 0)
 		return errno == ENOENT ? 0
 		                       : err_sys(e, "cannot open '%s'", snap);
-	rc = dir_iter_open(&l, fd, e);
-	if (rc == 0) {
-		while (rc == 0 && (name = dir_iter_next(&l)) != NULL)
-			if (str_has_suffix(name, ".snap.db") &&
-			    (join(path, snap, name, e) < 0 ||
-			     rescue_database(r, path, e) < 0))
-				rc = -1;
-		rc = dir_iter_close(&l, rc, e);
-	}
-	(void)close(fd);
-	return rc;
+	if (dir_iter_open(&l, fd, e) < 0)
+		return -1;
+	while ((name = dir_iter_next(&l)) != NULL)
+		if (str_has_suffix(name, ".snap.db") &&
+		    (join(path, snap, name, e) < 0 ||
+		     rescue_database(r, path, e) < 0))
+			return dir_iter_close(&l, -1, e);
+	return dir_iter_close(&l, 0, e);
 }
 
 /* A Raft snapshot shows that entries were committed, even if no WAL is left. */
 static int note_raft_snapshots(struct rescue *r, const char *snap,
                                struct err *e)
 {
-	struct raft_file *list;
+	AUTO_FREE struct raft_file *list = NULL;
 	size_t count;
 
 	if (raft_files_list(snap, ".snap", &list, &count, e) < 0)
 		return -1;
 	if (count > 0 && list[count - 1].index > r->committed)
 		r->committed = list[count - 1].index;
-	free(list);
 	return raft_roles_read(&r->roles, snap, e);
 }
 
@@ -409,23 +406,20 @@ static int read_file(struct rescue *r, const char *path, int fd, struct err *e)
 static int read_path(struct rescue *r, const char *path, struct err *e)
 {
 	struct stat st;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (file_open(path, &fd, e) < 0)
 		return -1;
 	if (fstat(fd, &st) < 0)
-		rc = err_sys(e, "cannot stat '%s'", path);
-	else if (S_ISDIR(st.st_mode))
-		rc = read_directory(r, path, NULL, e);
-	else if (!S_ISREG(st.st_mode))
-		rc = err_set(e, ERR_USAGE, "'%.200s' is not a regular file or "
-		             "a directory", path);
-	else if (!str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
-		rc = read_file(r, path, fd, e);
-	else if ((rc = add_input(r, path, e)) == 0)
-		rc = read_change_log(r, path, fd, e);
-	(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot stat '%s'", path);
+	if (S_ISDIR(st.st_mode))
+		return read_directory(r, path, NULL, e);
+	if (!S_ISREG(st.st_mode))
+		return err_set(e, ERR_USAGE, "'%.200s' is not a regular file "
+		               "or a directory", path);
+	if (!str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
+		return read_file(r, path, fd, e);
+	return add_input(r, path, e) < 0 ? -1 : read_change_log(r, path, fd, e);
 }
 
 /* ---- separate WAL directories ---- */

@@ -74,7 +74,7 @@ static void compare_rows(struct trial *t, size_t from)
 static int replay(struct trial *t, uint64_t bump, struct err *e)
 {
 	const struct rescue_state *s = &t->snapshot->state;
-	struct spill_arena values = SPILL_ARENA_INIT;
+	AUTO(spill_arena_close) struct spill_arena values = SPILL_ARENA_INIT;
 	struct mem_bucket leases = MEM_BUCKET_INIT, alarms = MEM_BUCKET_INIT;
 	struct state_machine m = {
 		.store = &t->store, .values = &values, .leases = &leases,
@@ -104,7 +104,6 @@ static int replay(struct trial *t, uint64_t bump, struct err *e)
 	state_machine_close(&m);
 	mem_bucket_close(&leases);
 	mem_bucket_close(&alarms);
-	spill_arena_close(&values);
 	return rc;
 }
 

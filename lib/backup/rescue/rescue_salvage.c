@@ -283,7 +283,7 @@ static int on_lost_buckets(void *arg, struct page_key from, struct page_key to,
 /* Read the `meta` bucket, and mark the root as damaged unless it is usable. */
 static int check_root(struct salvage *file, struct root *root, struct err *e)
 {
-	struct rescue_state state = { .index = 0 };
+	AUTO(rescue_close_state) struct rescue_state state = { .index = 0 };
 	const struct mem_bucket *meta = &state.buckets[RESCUE_META];
 	int rc;
 
@@ -299,7 +299,6 @@ static int check_root(struct salvage *file, struct root *root, struct err *e)
 	root->compacted = rescue_meta_number(meta, BUCKETS_COMPACTING);
 	if (root->compacted < root->finished)
 		root->compacted = root->finished;
-	rescue_close_state(&state);
 	return rc;
 }
 

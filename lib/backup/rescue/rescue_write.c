@@ -22,6 +22,7 @@
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/base/version.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
@@ -153,26 +154,24 @@ static int write_database(struct writer *w, int fd, struct err *e)
 
 static int read_back(struct writer *w, int fd, struct err *e)
 {
-	unsigned char *block = malloc(READ_BYTES);
-	int rc = block == NULL ? err_nomem(e) : 0;
+	AUTO_FREE unsigned char *block = malloc(READ_BYTES);
 
-	for (uint64_t at = 0; rc == 0 && at < w->size; at += READ_BYTES) {
+	if (block == NULL)
+		return err_nomem(e);
+	for (uint64_t at = 0; at < w->size; at += READ_BYTES) {
 		const size_t len = w->size - at < READ_BYTES ? w->size - at
 		                                             : READ_BYTES;
 
-		if (file_read_at(fd, block, len, at) != (ssize_t)len) {
-			rc = err_sys(e, "cannot read '%s' back", w->path);
-			break;
-		}
+		if (file_read_at(fd, block, len, at) != (ssize_t)len)
+			return err_sys(e, "cannot read '%s' back", w->path);
 		digest_thread_update(&w->hasher, block, len, false);
 		if (interrupt_check(e) < 0 ||
 		    db_check_feed(&w->check, block, len, e) < 0 ||
 		    (w->archive != NULL &&
 		     snapshot_writer_write(w->archive, block, len, e) < 0))
-			rc = -1;
+			return -1;
 	}
-	free(block);
-	return rc;
+	return 0;
 }
 
 static int check_database(struct writer *w, int fd, struct err *e)
@@ -332,7 +331,7 @@ static void writer_close(struct writer *w)
 int rescue_write(const struct rescue *r, const char *path,
                  uint32_t *out_hash_kv, struct err *e)
 {
-	struct writer w = writer_for(r, path);
+	AUTO(writer_close) struct writer w = writer_for(r, path);
 	int rc = atomic_file_open_path(&w.file, path, 0600, e);
 
 	(void)snprintf(w.dir, sizeof(w.dir), "/proc/self/fd/%d", w.file.dirfd);
@@ -345,14 +344,14 @@ int rescue_write(const struct rescue *r, const char *path,
 		(void)err_hint(e,
 		               "write the file to a disk with more free space");
 	*out_hash_kv = w.manifest.hash;
-	writer_close(&w);
 	return rc;
 }
 
 int rescue_write_temporary(const struct rescue *r, int *out_fd, struct err *e)
 {
-	struct writer w = writer_for(r, tempfile_dir());
-	int dir = open(w.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	AUTO(writer_close) struct writer w = writer_for(r, tempfile_dir());
+	AUTO_FD int dir = open(w.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rc;
 
 	if (dir < 0)
 		return err_sys(e, "cannot open '%s'", w.path);
@@ -360,8 +359,5 @@ int rescue_write_temporary(const struct rescue *r, int *out_fd, struct err *e)
 	rc = tempfile_open(&w.database, w.path, e);
 	if (rc == 0)
 		rc = write_plain(&w, w.database.fd, e);
-	rc = tempfile_keep(&w.database, rc, out_fd, e);
-	writer_close(&w);
-	(void)close(dir);
-	return rc;
+	return tempfile_keep(&w.database, rc, out_fd, e);
 }
