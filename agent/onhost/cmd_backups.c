@@ -1,8 +1,6 @@
 /* cmd_backups.c - the "backups" command: describe the snapshot directory. */
 #include "agent/onhost/commands.h"
 
-#include <stdlib.h>
-
 #include "agent/node/unmanaged_survey.h"
 #include "agent/system/host_ns.h"
 #include "cluster/backups/host_listing.h"

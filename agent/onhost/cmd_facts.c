@@ -2,7 +2,6 @@
 #include "agent/onhost/commands.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

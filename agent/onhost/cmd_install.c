@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/system/host_ns.h"
 #include "cluster/certs/encryption_rotate.h"

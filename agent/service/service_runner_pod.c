@@ -3,7 +3,6 @@
 
 #include "agent/node/kubelet.h"
 #include "agent/node/static_pod.h"
-#include "agent/system/host_ns.h"
 #include "cluster/hosts/service_pod.h"
 
 struct pod {

@@ -1,5 +1,4 @@
 /* rebuild_plan.c - choose, check and install the files of each new host. */
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/source/destination.h"

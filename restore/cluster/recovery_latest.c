@@ -2,7 +2,6 @@
  * members' own data. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"

@@ -10,7 +10,6 @@
 #include "cluster/unmanaged/url_list.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/str.h"
-#include "util/formats/json_lookup.h"
 
 /* A kubelet that keeps running reloads its Pods and its cached Secrets
  * independently, so it can start a restored Pod with a later Secret. */

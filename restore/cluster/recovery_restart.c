@@ -79,8 +79,7 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 	*out = false;
 	if (component_read(h, name, &all, &why) < 0) {
 		if (why.kind == ERR_MISSING)
-			return 0;
-		/* no such container */
+			return 0;       /* no such container */
 		*e = why;
 		return -1;
 	}
@@ -356,8 +355,9 @@ int recovery_restart_nodes(struct recovery *r, struct err *e)
 	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct fleet *f = &r->session.fleet;
 
-	if (nodes_wait(&all, &r->session, r->rollout.wants_network ? NODES_SEEN
-	               : NODES_READY, &r->before, WAIT_NODE, e) < 0)
+	if (nodes_wait(&all, &r->session,
+	               r->rollout.wants_network ? NODES_SEEN : NODES_READY,
+	               &r->before, WAIT_NODE, e) < 0)
 		return -1;
 	warn_of_lost_nodes(r, &all);
 	complete(r, "nodes", rollout_steps_nodes_rest);

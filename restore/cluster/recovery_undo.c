@@ -1,6 +1,5 @@
 /* recovery_undo.c - report the command that undoes a completed restore. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/catalog/timeline_select.h"

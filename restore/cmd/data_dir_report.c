@@ -3,12 +3,10 @@
 
 #include <err.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "restore/cmd/data_dir_steps.h"
 #include "util/base/escape.h"
-#include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 

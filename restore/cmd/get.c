@@ -1,6 +1,5 @@
 /* get.c - `get`: print objects from a snapshot. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/datadir/database_open.h"

@@ -1,6 +1,5 @@
 /* advice_member.c - the steps that start, replace or remove one member. */
 #include <stdio.h>
-#include <string.h>
 
 #include "db/distro/distro.h"
 #include "restore/doctor/advice.h"

@@ -1,7 +1,6 @@
 /* advice_restore.c - the steps that get the data out of a cluster, and restore
  * it. */
 #include <stdio.h>
-#include <string.h>
 
 #include "db/raft/raft_files.h"
 #include "restore/doctor/advice.h"

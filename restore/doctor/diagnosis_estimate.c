@@ -8,7 +8,6 @@
 #include "restore/doctor/diagnosis.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
-#include "util/files/lock.h"
 
 void diagnosis_estimate_sources(const struct diagnosis *d,
                                 const struct diagnosis_member *m,

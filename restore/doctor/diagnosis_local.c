@@ -11,7 +11,6 @@
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
-#include "util/files/lock.h"
 
 /* ---- running members ---- */
 

@@ -1,7 +1,5 @@
 /* diagnosis_wal.c - reads the WAL and the Raft snapshots as etcd does when it
  * starts, and reports the first damage. */
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "db/raft/raft_files.h"

@@ -1,11 +1,9 @@
 /* disk_space.c - finds out who shares a disk, and how much space they need. */
 #include "db/etcd/disk_space.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>

@@ -1,9 +1,6 @@
 /* etcd_kv.c - the RPCs of etcd's KV service. */
 #include "db/etcd/etcd_kv.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/etcd/rpc.pb-c.h"
 
 enum { PAGE = 1000 };

@@ -2,7 +2,6 @@
 #include "db/mvcc/keyspace.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "db/mvcc/buckets.h"

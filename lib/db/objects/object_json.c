@@ -1,7 +1,6 @@
 /* object_json.c - converts a protobuf-encoded Kubernetes object to JSON. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

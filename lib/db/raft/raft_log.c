@@ -2,7 +2,6 @@
 #include "db/raft/raft_log.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

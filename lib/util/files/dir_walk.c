@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fts.h>
-#include <stdlib.h>
 #include <string.h>
 
 static int visit_entry(const FTSENT *f, dir_walk_fn visit, void *arg,
