@@ -9,6 +9,7 @@
 #include "restore/apply/apply_create.h"
 #include "restore/apply/apply_plan.h"
 #include "restore/apply/terminating.h"
+#include "restore/deletions/accident_report.h"
 #include "util/base/interrupt.h"
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_json.h"
@@ -223,10 +224,11 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	live_cluster_attach(c, m);
 	if (!s->other_cluster && live_cluster_check_identity(c, e) < 0)
 		return -1;
-	if ((!plan.is_copy && deleted_state_check_live(found, m, e) < 0) ||
-	    terminating_wait(c, e) < 0)
+	if (!plan.is_copy && deleted_state_check_live(found, m, e) < 0)
 		return -1;
-	if (apply_plan_make(&plan, c, e) < 0 || database_done(&m->d, e) < 0)
-		return -1;
-	return run_plan(&plan, c, s, json, e);
+	if (terminating_wait(c, e) < 0 || apply_plan_make(&plan, c, e) < 0 ||
+	    accident_report_others(&found->accident, m, e) < 0 ||
+	    database_done(&m->d, e) < 0 || run_plan(&plan, c, s, json, e) < 0)
+		return accident_choice_hint(&found->accident.search.choice, e);
+	return 0;
 }

@@ -15,7 +15,7 @@
 #include "restore/cmd/rescue_summary.h"
 #include "restore/conf/query_flags.h"
 #include "restore/conf/undo_flags.h"
-#include "restore/deletions/burst_list.h"
+#include "restore/deletions/accident_report.h"
 #include "restore/deletions/deleted_state.h"
 #include "restore/deletions/dependents.h"
 #include "restore/keys/keys.h"
@@ -32,7 +32,7 @@ struct undelete_flags {
 	struct query_flags query;
 	struct undo_flags undo;
 	char *for_version;
-	bool list, all_kinds;
+	bool all_kinds;
 };
 
 static const struct cli_opt opts[] = {
@@ -40,11 +40,19 @@ static const struct cli_opt opts[] = {
 	  .help = "create the objects that are missing from the live cluster "
 	  "instead of printing a manifest; shows the plan and asks for "
 	  "confirmation" },
-	{ .name = "list", CLI_FIELD(undelete_flags, list),
+	{ .name = "list", CLI_FIELD(undelete_flags, undo.list),
 	  .excludes = "apply at revision timeline from-revision to-revision "
 	  "selector salvage dry-run exclude",
-	  .help = "show the recent bursts of deletions, each with the command "
-	  "that undoes it" },
+	  .help = "show the recent accidents, each with its ID, time, cause "
+	  "and number of missing objects" },
+	{ .name = "accident", CLI_FIELD(undelete_flags, undo.accident),
+	  .arg = "ID", .excludes = "list at revision timeline from-revision",
+	  .help = "undo this accident from --list; separate several IDs with "
+	  "commas" },
+	{ .name = "since", CLI_FIELD(undelete_flags, undo.since), .arg = "TIME",
+	  .excludes = "at revision timeline from-revision",
+	  .help = "consider only the accidents from this time on, such as "
+	  "14:30 or 2h; the default is the last 7 days of the backups" },
 	{ .name = "from-revision",
 	  CLI_FIELD(undelete_flags, undo.from_revision), .arg = "N", .min = 1,
 	  .max = INT64_MAX, .excludes = "at revision timeline",
@@ -310,13 +318,15 @@ static int choose_states(struct undelete *j, struct err *e)
 	/* --apply compares with the live cluster instead. */
 	j->m.compared = !j->searches && !j->f->undo.apply &&
 	                j->f->undo.to_namespace == NULL;
-	if (j->f->list || j->f->undo.from_revision != 0)
+	if (j->f->undo.list || j->f->undo.accident != NULL ||
+	    j->f->undo.from_revision != 0)
 		return 0;
 	if (j->searches && (p->prefix != NULL ||
 	                    ((p->name == NULL || p->name[0] == '\0') &&
 	                     p->space == NULL)))
 		return err_set(e, ERR_USAGE, "'undelete' needs -n NAMESPACE, "
-		               "KIND/NAME, --at TIME or a snapshot");
+		               "KIND/NAME, --accident ID, --at TIME or a "
+		               "snapshot");
 	return 0;
 }
 
@@ -351,7 +361,7 @@ static int check_options(const struct undelete *j, struct err *e)
 {
 	const struct undelete_flags *f = j->f;
 
-	if (j->s->json && !f->list && !f->undo.apply)
+	if (j->s->json && !f->undo.list && !f->undo.apply)
 		return err_set(e, ERR_USAGE, "--json requires --list or "
 		               "--apply");
 	if (f->undo.to_revision != 0 &&
@@ -359,11 +369,9 @@ static int check_options(const struct undelete *j, struct err *e)
 	     f->undo.from_revision > f->undo.to_revision))
 		return err_set(e, ERR_USAGE, "--to-revision requires a "
 		               "--from-revision that is not higher");
-	if ((f->list || f->undo.from_revision != 0) && !j->searches)
-		return err_set(e, ERR_USAGE, "--list and --from-revision read "
-		               "the deletions of Kubernetes objects from the "
-		               "change log; give no snapshot or etcd key");
-	if (f->list && j->q.argc > 0)
+	if (undo_flags_check_search(j->s->cli, j->searches, e) < 0)
+		return -1;
+	if (f->undo.list && j->q.argc > 0)
 		return err_set(e, ERR_USAGE, "--list cannot select objects; to "
 		               "select a namespace, use -n");
 	if (f->undo.apply && (f->for_version != NULL || f->all_kinds))
@@ -500,22 +508,15 @@ static int open_inputs(struct undelete *j, struct err *e)
 	struct deleted_objects *m = &j->m;
 	const struct keyspace_options o = {
 		.revision = j->s->target.revision,
-		.filter = selector_filter_for(&m->pick,
-		                              SELECTOR_FILTER_RELATED),
+		.filter = j->state.backups.filter,
 	};
 
 	if (j->f->undo.apply && !j->f->undo.other_cluster)
 		live_cluster_select_prefix(&j->cluster, &j->q.prefix);
 	m->now.filter = o.filter;
 	key_search_add(&j->out.keys.backups, &m->d);
-	if (j->searches) {
-		j->state.backups = (struct backups){
-			.set = j->q.refs[0].set, .prefix = &j->q.prefix,
-			.identity = j->s->backups.identity, .filter = o.filter,
-		};
-		j->state.query = &j->q;
+	if (j->searches)
 		return deleted_state_open(&j->state, m, e);
-	}
 	m->d.lends = m->compared;
 	m->now.d.lender = &m->d;
 	/* Check the files one at a time to limit memory use. */
@@ -541,7 +542,8 @@ static int load_keys(struct undelete *j, struct err *e)
 
 static int print_objects(struct undelete *j, struct err *e)
 {
-	if (dependents_add(&j->m, e) < 0)
+	if (dependents_add(&j->m, e) < 0 ||
+	    accident_report_others(&j->state.accident, &j->m, e) < 0)
 		return -1;
 	recreate_all(&j->manifest);
 	if (database_done(&j->m.d, e) < 0)
@@ -581,8 +583,15 @@ static int run(struct undelete *j, struct err *e)
 	    }, e) < 0)
 		return -1;
 	j->out.prefix = &j->q.prefix;
-	if (f->list)
-		return burst_list_print(&j->q, &j->out, e);
+	j->state.query = &j->q;
+	j->state.backups = (struct backups){
+		.set = j->q.refs[0].set, .prefix = &j->q.prefix,
+		.identity = s->backups.identity,
+		.filter = selector_filter_for(&m->pick,
+		                              SELECTOR_FILTER_RELATED),
+	};
+	if (f->undo.list)
+		return deleted_state_list(&j->state, m, e);
 	if (apply_connect(&j->cluster, &j->q.undo, e) < 0 ||
 	    open_inputs(j, e) < 0 || load_keys(j, e) < 0 ||
 	    namespace_copy_rewrite(m, e) < 0 || dependents_exclude(m, e) < 0)
@@ -598,9 +607,7 @@ static int run(struct undelete *j, struct err *e)
 	 * kubectl. */
 	if (m->picked == 0)
 		return fail_empty(j, e);
-	if ((f->undo.apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
-	    (f->undo.to_namespace == NULL &&
-	     deleted_state_report_others(&j->state, m, e) < 0))
+	if ((f->undo.apply ? apply_objects(j, e) : print_objects(j, e)) < 0)
 		return -1;
 	return j->uncertain ? fail_uncertain(e) : 0;
 }
@@ -659,8 +666,9 @@ const struct cli_cmd restore_cmd_undelete = {
 	.text = "With --apply, Lifeboat shows a plan, asks for confirmation "
 	"and creates the objects. Otherwise, it prints a manifest.\n\n"
 	"Without a snapshot, Lifeboat finds the last deletion of the object, "
-	"or the last burst of deletions in the namespace, and takes each "
-	"object as it was just before its deletion. --at and --revision select "
+	"or the accident in the namespace, and takes each object as it was "
+	"just before its deletion. If several accidents match, it asks which "
+	"one to undo, or exits with 4. --at and --revision select "
 	"one state instead. Objects that still exist are left out. With "
 	"--apply, Lifeboat looks for them in the cluster, and otherwise in the "
 	"newest backup.\n\n"

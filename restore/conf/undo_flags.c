@@ -51,3 +51,14 @@ int undo_flags_fail_exclusion(const char *item, size_t len, struct err *e)
 	return err_hint(e, "correct or remove it; give one --exclude for each "
 	                "name");
 }
+
+int undo_flags_check_search(const struct cli *cli, bool searches, struct err *e)
+{
+	const char *option = cli_first_typed(cli, "list accident since "
+	                                     "from-revision");
+
+	if (searches || option == NULL)
+		return 0;
+	return err_set(e, ERR_USAGE, "--%s searches all backups for deletions; "
+	               "give no snapshot", option);
+}

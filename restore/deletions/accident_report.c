@@ -1,30 +1,51 @@
-/* accident_report.c - print the warnings and notes about a burst. */
+/* accident_report.c - print the warnings and notes about an accident. */
 #include "restore/deletions/accident_report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/deletions/burst_command.h"
 #include "restore/deletions/teardown.h"
+#include "restore/deletions/undo_command.h"
 #include "util/base/shell_quote.h"
 
 enum { NAMED_MAX = 20 };                /* objects in one note */
 
 /* ---- doubts ---- */
 
-static void warn_gaps(const struct accident *a, bool may_exist)
+void accident_report_unsearched(const struct accident_search *a)
 {
-	const struct burst *b = &a->burst;
+	const struct undo_flags *f = &a->choice.q->undo;
+	const struct backups_log *l = &a->log.changes;
+	char time[TIME_PARSE_TEXT];
+
+	if (f->from_revision != 0 && f->from_revision <= l->after)
+		(void)fprintf(stderr, "warning: the change log begins after "
+		              "revision %" PRIu64 "; earlier deletions are "
+		              "left out\n", l->after);
+	if (f->from_revision > l->newest || f->to_revision > l->newest)
+		(void)fprintf(stderr, "warning: the backups end at revision %"
+		              PRIu64 "; later deletions are left out\n",
+		              l->newest);
+	time_parse_format(a->log.since_ms, time);
+	if (a->has_older && f->since == NULL)
+		(void)fprintf(stderr, "note: deletions before %s are not "
+		              "considered; --since includes them\n", time);
+}
+
+static void warn_gaps(const struct accident_search *a, bool may_exist)
+{
+	const uint64_t first = a->choice.q->undo.from_revision;
+	const struct accident *b = &a->choice.chosen;
 	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
 
-	for (size_t i = a->log.n_gaps; i-- > 0; ) {
-		const struct deletion_log_gap *g = &a->log.gaps[i];
+	for (size_t i = a->log.changes.n_gaps; i-- > 0; ) {
+		const struct backups_log_gap *g = &a->log.changes.gaps[i];
 
 		if ((g->after >= b->last && !may_exist) ||
-		    g->last < a->from_revision ||
-		    (a->from_revision == 0 &&
-		     g->until_ms < b->first_ms - BURST_PAUSE_MS))
+		    g->last < first ||
+		    (first == 0 &&
+		     g->until_ms < b->first_ms - ACCIDENTS_DOUBT_MS))
 			continue;
 		time_parse_format(g->from_ms, from);
 		time_parse_format(g->until_ms, until);
@@ -37,21 +58,24 @@ static void warn_gaps(const struct accident *a, bool may_exist)
 
 /* A controller may have replaced a Secret or a claim with an empty one.  Return
  * the first deletion of such an object, or NULL. */
-static const struct deletion *deleted_twice(const struct accident *a,
+static const struct deletion *deleted_twice(const struct accident_search *a,
                                             const struct record *r)
 {
 	const struct deletion *all;
 	const size_t count = deletion_log_find(&a->log, r, &all);
 
 	for (size_t i = 0; i < count; i++)
-		if (!all[i].routine && burst_has(&a->burst, &all[i]) &&
+		if (all[i].accident != NULL && !all[i].facts.is_routine &&
+		    !all[i].is_undone &&
+		    (all[i].is_chosen || a->choice.chosen.subject == NULL) &&
 		    all[i].first < (uint64_t)r->create_revision)
 			return &all[i];
 	return NULL;
 }
 
 /* `helm uninstall --keep-history` leaves the release in place. */
-static void warn_uninstalled(const struct accident *a, const struct record *r,
+static void warn_uninstalled(const struct accident_search *a,
+                             const struct record *r,
                              const struct resource_key *n)
 {
 	const char *name = n->name + strlen(TEARDOWN_RELEASE);
@@ -62,7 +86,7 @@ static void warn_uninstalled(const struct accident *a, const struct record *r,
 	const size_t count = deletion_log_find(&a->log, r, &all);
 
 	if (count == 0 || all[count - 1].removed || version == NULL ||
-	    version[1] != 'v' || !burst_has(&a->burst, &all[count - 1]))
+	    version[1] != 'v' || !all[count - 1].is_chosen)
 		return;
 	(void)snprintf(release, sizeof(release), "%.*s", (int)(version - name),
 	               name);
@@ -79,7 +103,8 @@ static void warn_uninstalled(const struct accident *a, const struct record *r,
 	buf_close(&command);
 }
 
-static void warn_versions(const struct accident *a, struct deleted_objects *m)
+static void warn_versions(const struct accident_search *a,
+                          struct deleted_objects *m)
 {
 	size_t twice = 0, newer = 0;
 
@@ -90,7 +115,7 @@ static void warn_versions(const struct accident *a, struct deleted_objects *m)
 		struct record r;
 
 		keyspace_get(&m->d.view, i, &r);
-		if (!burst_has_key(&a->burst, &a->log, &r) ||
+		if (deletion_log_chosen(&a->log, &r) == NULL ||
 		    !deleted_objects_is_selected(m, &r, &n))
 			continue;
 		if (teardown_is_release(&n))
@@ -115,14 +140,15 @@ static void warn_versions(const struct accident *a, struct deleted_objects *m)
 		              "their last version\n");
 }
 
-void accident_report_doubts(const struct accident *a, struct deleted_objects *m,
-                            bool may_exist)
+void accident_report_doubts(const struct accident_search *a,
+                            struct deleted_objects *m, bool may_exist)
 {
+	const struct deletion *start = a->choice.chosen.start;
+
 	warn_gaps(a, may_exist);
-	if (a->burst.late)
-		(void)fprintf(stderr, "warning: the deletions were recorded "
-		              "late, so their times are unknown, and unrelated "
-		              "deletions may be included\n");
+	if (start != NULL && start->late && start->next != NULL)
+		(void)fprintf(stderr, "warning: the times of the deletions are "
+		              "unknown, so unrelated ones may be included\n");
 	warn_versions(a, m);
 }
 
@@ -176,90 +202,76 @@ int accident_report_unlogged(struct deleted_objects *m, uint64_t created,
 
 /* ---- other deletions ---- */
 
-static bool is_left_out(const struct accident *a, struct deleted_objects *m,
-                        const struct deletion *d, struct record *r,
-                        struct resource_key *n)
+static bool is_left_out(struct deleted_objects *m, const struct deletion *d)
 {
-	const size_t at = keyspace_find(&m->d.view, d->key, strlen(d->key));
+	const size_t at = keyspace_find(&m->d.view, d->key, d->key_len);
+	struct resource_key n;
+	struct record r = deletion_facts_key(d, &n);
 
-	*r = (struct record){
-		.key = (const unsigned char *)d->key, .key_len = strlen(d->key),
-	};
-	deletion_log_names(d, n);
 	/* Kubernetes creates this account in every namespace. */
-	if (d->routine || d->recreated != 0 ||
-	    (strcmp(n->resource, "serviceaccounts") == 0 &&
-	     strcmp(n->name, "default") == 0))
+	if (d->recreated != 0 || d->facts.is_hook ||
+	    (strcmp(n.resource, "serviceaccounts") == 0 &&
+	     strcmp(n.name, "default") == 0))
 		return false;
-	/* The view has the whole burst, except for Helm's uninstall hooks. */
 	if (at == m->d.view.count)
-		return a->versions.log == NULL || !burst_has(&a->burst, d) ||
-		       !burst_is_in_scope(&a->scope, n);
-	keyspace_get(&m->d.view, at, r);
+		return true;
+	keyspace_get(&m->d.view, at, &r);
 	return m->ranks[at] == DELETED_OBJECTS_NOT &&
-	       live_objects_look(&m->now, r, n) != LIVE_OBJECTS_YES;
+	       live_objects_look(&m->now, &r, &n) != LIVE_OBJECTS_YES;
 }
 
-/* Print the note `heading` if objects of the scope are left out. */
-static int print_left_out(const struct accident *a, struct deleted_objects *m,
-                          const struct query_args *q, const struct burst *b,
-                          const struct burst_scope *scope, const char *heading,
+static int print_left_out(struct deleted_objects *m, const struct accident *one,
                           struct err *e)
 {
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_TEXT);
-	char shown[ESCAPE_LINES_MAX];
+	char shown[ESCAPE_LINES_MAX], id[ACCIDENTS_ID];
 	size_t count = 0;
 
-	for (size_t i = 0; i < a->log.count; i++) {
+	for (const struct deletion *d = one->start; d != NULL; d = d->next) {
 		struct resource_key n;
-		struct record r;
+		const struct record r = deletion_facts_key(d, &n);
 
-		if (!burst_has(b, &a->log.list[i]) ||
-		    !is_left_out(a, m, &a->log.list[i], &r, &n) ||
-		    !burst_is_in_scope(scope, &n))
+		if (!is_left_out(m, d))
 			continue;
 		if (count++ == 0)
-			(void)fprintf(stderr, "note: %s:\n", heading);
+			(void)fprintf(stderr, "note: these objects were "
+			              "deleted %s, but are not included:\n",
+			              one->start->is_chosen
+			              ? "in the same accident"
+			              : "at about the same time");
 		if (count <= NAMED_MAX)
 			(void)fprintf(stderr, "  %s\n",
 			              object_export_title(&r, shown));
 	}
 	if (count > NAMED_MAX)
 		(void)fprintf(stderr, "  and %zu more\n", count - NAMED_MAX);
-	burst_command_format(q, b, scope->space, &command);
+	undo_command_undelete(m->query, NULL, &command);
 	if (buf_check(&command, e) < 0)
 		return -1;
 	if (count > 0)
-		(void)fprintf(stderr, "they may have been deleted on purpose; "
-		              "review the plan of this command before you "
-		              "confirm it:\n  %s\n",
-		              escape_lines(command.data, shown));
+		(void)fprintf(stderr, "to restore them too, run this command "
+		              "and review its plan:\n  %s --accident %s "
+		              "--apply\n", escape_lines(command.data, shown),
+		              accidents_id(one, id));
 	return 0;
 }
 
-int accident_report_others(struct accident *a, struct deleted_objects *m,
-                           const struct query_args *q, uint64_t known,
-                           struct err *e)
+int accident_report_others(const struct accident_state *a,
+                           struct deleted_objects *m, struct err *e)
 {
-	const struct burst_scope everywhere = { .space = NULL };
-	char time[TIME_PARSE_TEXT], heading[160];
-	struct burst previous;
+	const struct accident_choice *c = &a->search.choice;
 
-	if (a->burst.first == 0)
+	if (c->ids == NULL || c->chosen.first == 0 ||
+	    c->q->undo.to_namespace != NULL)
 		return 0;
-	(void)fflush(stdout);
-	if (print_left_out(a, m, q, &a->surroundings, &everywhere,
-	                   "these objects were deleted at about the same time, "
-	                   "and are not included", e) < 0)
-		return -1;
-	burst_previous(&a->log, &a->scope, a->burst.first, &previous);
-	if (a->from_revision != 0 || m->pick.name != NULL ||
-	    previous.first == 0 || previous.first == known)
-		return 0;
-	if (burst_search(&a->log, &a->scope, a->burst.first, &previous, e) < 0)
-		return -1;
-	time_parse_format(previous.first_ms, time);
-	(void)snprintf(heading, sizeof(heading), "these objects were deleted "
-	               "earlier, from %s on, and are not included", time);
-	return print_left_out(a, m, q, &previous, &a->scope, heading, e);
+	for (size_t i = 0; i < c->all.count; i++) {
+		const struct accident *one = &c->all.list[i];
+
+		if ((one->start->is_chosen ||
+		     (c->chosen.cause == ACCIDENT_NAMESPACE &&
+		      accident_state_is_neighbour(a, one))) &&
+		    print_left_out(m, one, e) < 0)
+			return -1;
+	}
+	return 0;
 }

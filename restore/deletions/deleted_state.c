@@ -5,14 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/deletions/accident_list.h"
 #include "restore/deletions/accident_report.h"
 #include "restore/deletions/dependents.h"
 #include "restore/deletions/teardown.h"
+#include "restore/deletions/undo_command.h"
 #include "util/base/escape.h"
-
-#define LATEST_HINT "repeat the command when the change log has caught up, " \
-	"which takes seconds; without a running daemon, give 'latest' as the " \
-	"first argument"
+#include "util/base/str.h"
 
 enum { TITLE = 200 };
 
@@ -50,7 +49,7 @@ static void report(const struct deleted_state *t, uint64_t revision)
 
 	format_title(s, title);
 	if (s->gone.changed && revision + 1 < s->gone.revision &&
-	    t->accident.versions.log != NULL)
+	    t->accident.search.choice.chosen.first != 0)
 		(void)fprintf(stderr, "%s was deleted %s %s, after some of its "
 		              "objects; using the state just before the first "
 		              "deletion, at revision %" PRIu64 "\n", title,
@@ -74,22 +73,25 @@ static void report(const struct deleted_state *t, uint64_t revision)
 		              "are\n");
 	if (s->exists && !t->query->undo.apply)
 		(void)fprintf(stderr, "hint: if it was deleted again after the "
-		              "newest backup, " LATEST_HINT "\n");
+		              "newest backup, " ACCIDENT_STATE_HINT "\n");
 }
 
-/* Report a burst that did not delete a whole namespace or CRD. */
+/* Report an accident that did not delete a whole namespace or CRD. */
 static void report_objects(const struct deleted_state *t, uint64_t revision)
 {
-	const struct burst *b = &t->accident.burst;
-	const char *space = t->accident.scope.space;
+	const struct accident *b = &t->accident.search.choice.chosen;
+	const bool late = b->start != NULL && b->start->late;
+	const char *space = t->accident.search.space;
 	char time[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
 
 	(void)fprintf(stderr, "objects%s%s%s were deleted %s %s; using the "
-	              "state just before, at revision %" PRIu64 "\n",
+	              "%s, at revision %" PRIu64 "\n",
 	              space != NULL ? " in namespace '" : "",
 	              space != NULL ? escape_name(space, shown) : "",
-	              space != NULL ? "'" : "", b->late ? "before" : "at",
-	              format_time(b->first_ms, time), revision);
+	              space != NULL ? "'" : "", late ? "before" : "at",
+	              format_time(late ? b->last_ms : b->first_ms, time),
+	              late ? "last known state" : "state just before",
+	              revision);
 }
 
 static void report_earlier(const struct deletion_search *s)
@@ -121,11 +123,11 @@ static int fail_not_found(const struct deletion_search *s, struct err *e)
 		(void)err_set(e, ERR_MISSING, "no deletion of %s is recorded: "
 		              "it exists in the newest backup, of %s", title,
 		              end);
-		(void)err_hint(e, "if it was deleted after that, " LATEST_HINT);
+		(void)err_hint(e, "if it was deleted after that, "
+		               ACCIDENT_STATE_HINT);
 		if (strcmp(s->names.resource, "namespaces") == 0)
-			(void)err_hint(e, "for a Pod or a Job, or if the "
-			               "change log lacks the deletion, give "
-			               "KIND/NAME or --at TIME");
+			(void)err_hint(e, "for a Pod, a Job or another routine "
+			               "deletion, give KIND/NAME or --at TIME");
 	} else {
 		(void)err_set(e, ERR_MISSING, "%s is not in the change log or "
 		              "in any snapshot of this timeline", title);
@@ -151,17 +153,6 @@ static int choose_namespace(struct deleted_state *t, const char *name,
 	if (selector_parse(&t->subject, 1, argv, NULL, e) < 0)
 		return -1;
 	t->subject.name = name;
-	return 0;
-}
-
-/* Decide whose deletion to search for. */
-static int choose_subject(struct deleted_state *t, const struct selector *pick,
-                          struct err *e)
-{
-	if (pick->name == NULL)
-		return choose_namespace(t, pick->space, e);
-	t->subject = *pick;
-	t->search.subject = &t->subject;
 	return 0;
 }
 
@@ -196,91 +187,33 @@ static uint64_t subject_created(const struct deletion_search *s,
 	return (uint64_t)r.create_revision;
 }
 
-/* Open the objects of the burst.  Returns 0 if the change log does not have the
- * start of their container's deletion, or no state before it. */
-static int open_burst(struct deleted_state *t, struct deleted_objects *m,
-                      struct err *e)
+/* Open the chosen objects.  Returns 0 if the change log does not have the start
+ * of the subject's deletion, or no state before it. */
+static int open_chosen(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e)
 {
-	struct accident *a = &t->accident;
+	const struct accident_choice *c = &t->accident.search.choice;
+	const struct deletion *subject = c->chosen.subject;
 	struct deletion_search *s = &t->search;
-	const struct deletion *container = &a->burst.container;
 	int rc;
 
-	if (a->burst.first == 0 || (!s->exists && container->first == 0))
+	/* The history in a snapshot may have a later state. */
+	if (subject != NULL && subject->is_inferred && c->ids == c->text)
 		return 0;
-	rc = accident_open(a, m, e);
-	if (rc <= 0)
+	rc = accident_state_open(&t->accident, m, e);
+	s->found = rc > 0;
+	if (rc <= 0 || subject == NULL || subject->is_inferred)
 		return rc;
-	if (container->first != 0) {
-		STR_COPY(s->key, container->key);
-		deletion_log_names(container, &s->names);
-	}
-	if (accident_select(a, m, e) < 0)
-		return -1;
-	if (subject_created(s, m) == 0) {
-		accident_deselect(a, m);
-		return 0;
-	}
-	s->found = true;
+	str_copy_upto(s->key, sizeof(s->key), subject->key, subject->key_len);
+	(void)deletion_facts_key(subject, &s->names);
 	s->gone = (struct deletion_search_point){
-		.revision = container->first, .time_ms = container->first_ms,
-		.changed = container->first != 0, .timed = !container->late,
+		.revision = subject->first, .time_ms = subject->first_ms,
+		.changed = true, .timed = !subject->late,
 	};
-	return 1;
+	return subject_created(s, m) != 0;
 }
 
-/* Follow the container alone: it may have been deleted in a gap, or have been
- * Terminating for longer than the part of the change log that was read. */
-static int search_container(struct deleted_state *t, struct deleted_objects *m,
-                            struct err *e)
-{
-	struct deletion_search *s = &t->search;
-	struct accident *a = &t->accident;
-	int rc;
-
-	if (deletion_search_run(s, &m->now.d, &m->d, e) < 0)
-		return -1;
-	if (a->burst.first != 0 &&
-	    (s->gone.revision <= a->burst.last ||
-	     (!s->found && !s->gone.changed))) {
-		if ((s->found &&
-		     deletion_log_reach(&a->log, s->gone.revision, e) < 0) ||
-		    accident_find(a, &m->pick, e) < 0)
-			return -1;
-		rc = open_burst(t, m, e);
-		if (rc != 0)
-			return rc;
-		if (deletion_search_run(s, &m->now.d, &m->d, e) < 0)
-			return -1;
-	}
-	a->burst = (struct burst){ .first = 0 };
-	return s->found ? 0 : fail_not_found(s, e);
-}
-
-static int open_container(struct deleted_state *t, struct deleted_objects *m,
-                          struct err *e)
-{
-	struct deletion_search *s = &t->search;
-	struct accident *a = &t->accident;
-	int rc = 0;
-
-	if (deletion_search_start(s, &m->now.d, e) < 0 ||
-	    accident_find(a, &m->pick, e) < 0)
-		return -1;
-	if (a->log.n_gaps == 0 || a->log.gaps[0].last < a->burst.last)
-		rc = open_burst(t, m, e);
-	if (rc == 0)
-		rc = search_container(t, m, e);
-	if (rc < 0 || (s->exists && accident_check_snapshots(a, m, e) < 0))
-		return -1;
-	if (rc > 0)
-		accident_report_doubts(a, m, s->exists);
-	else if (a->scope.space != NULL)
-		return accident_report_unlogged(m, subject_created(s, m), e);
-	return 0;
-}
-
-/* The burst serves only to name the other objects in it. */
+/* Follow one object alone, through any gaps and to the oldest backup. */
 static int open_object(struct deleted_state *t, struct deleted_objects *m,
                        struct err *e)
 {
@@ -292,112 +225,181 @@ static int open_object(struct deleted_state *t, struct deleted_objects *m,
 		return fail_not_found(s, e);
 	if (m->pick.space == NULL && s->names.space[0] != '\0')
 		m->pick.space = s->names.space;
-	t->accident.scope.space = t->accident.log.space = m->pick.space;
-	return s->gone.timed
-	       ? accident_find_at(&t->accident, s->gone.revision, e) : 0;
-}
-
-static int open_last(struct deleted_state *t, struct deleted_objects *m,
-                     struct err *e)
-{
-	const struct accident *a = &t->accident;
-	struct deletion_search *s = &t->search;
-	const bool single = m->pick.name != NULL &&
-	                    a->scope.definition == NULL;
-
-	if (choose_subject(t, &m->pick, e) < 0 ||
-	    (single ? open_object(t, m, e) : open_container(t, m, e)) < 0 ||
-	    deletion_search_earlier(s, subject_created(s, m), e) < 0)
-		return -1;
-	if (s->gone.revision != 0)
-		report(t, m->d.view.revision);
-	else
-		report_objects(t, m->d.view.revision);
-	report_earlier(s);
-	backups_warn_of_fork(&t->backups, m->d.view.revision);
 	return 0;
 }
 
-static int open_range(struct deleted_state *t, struct deleted_objects *m,
-                      struct err *e)
+static int open_accident(struct deleted_state *t, struct deleted_objects *m,
+                         struct err *e)
 {
-	const struct undo_flags *s = &t->query->undo;
-	struct accident *a = &t->accident;
-	const uint64_t last = s->to_revision != 0 ? s->to_revision : UINT64_MAX;
+	struct accident_search *a = &t->accident.search;
+	struct accident_choice *c = &a->choice;
+	struct deletion_search *s = &t->search;
+	const bool is_range = t->query->undo.from_revision != 0;
+	const bool is_given = is_range || c->ids != NULL;
 	int rc;
 
-	if (accident_find_range(a, s->from_revision, last, e) < 0)
+	if ((!is_given && deletion_search_start(s, &m->now.d, e) < 0) ||
+	    accident_search_run(a, &t->backups, m, e) < 0)
 		return -1;
-	if (s->from_revision <= a->log.after)
-		(void)fprintf(stderr, "warning: the change log begins after "
-		              "revision %" PRIu64 "; earlier deletions are "
-		              "left out\n", a->log.after);
-	if (s->from_revision > a->log.newest || s->to_revision > a->log.newest)
-		(void)fprintf(stderr, "warning: the backups end at revision %"
-		              PRIu64 "; later deletions are left out\n",
-		              a->log.newest);
-	rc = a->burst.first != 0 ? accident_open(a, m, e) : 0;
-	if (rc == 0) {
+	accident_report_unsearched(a);
+	c->all.needs_subject |= !s->exists;
+	if (!is_range && accident_choice_make(c, e) < 0)
+		return -1;
+	rc = open_chosen(t, m, e);
+	if (rc > 0)
+		accident_report_doubts(a, m, s->exists || is_given);
+	if (rc != 0)
+		return rc;
+	if (is_given || (c->chosen.subject == NULL &&
+	                 (c->chosen.first != 0 || c->all.since_ms != 0))) {
 		(void)err_set(e, ERR_MISSING, "the recovery window has no "
-		              "matching deletion in the selected revisions");
+		              "matching deletion");
 		return err_hint(e, "'lifeboat undelete --list' shows the "
 		                "recent deletions");
 	}
-	if (rc < 0 || accident_select(a, m, e) < 0 ||
-	    accident_check_snapshots(a, m, e) < 0)
+	accident_state_discard(&t->accident, m);
+	if (open_object(t, m, e) < 0)
 		return -1;
-	t->search.found = true;
-	accident_report_doubts(a, m, true);
-	report_objects(t, m->d.view.revision);
+	if (a->space == NULL)
+		return 0;
+	return accident_report_unlogged(m, subject_created(s, m), e);
+}
+
+/* If the named object is a GitOps application whose deletion began an accident,
+ * select that accident instead and return 1. */
+static int select_application(struct deleted_state *t,
+                              struct deleted_objects *m, struct err *e)
+{
+	struct accident_search *a = &t->accident.search;
+	const struct deletion_search *s = &t->search;
+	struct deletion d = {
+		.key = s->key, .key_len = strlen(s->key),
+		.facts.created = subject_created(s, m), .is_inferred = true,
+	};
+	const struct accident *one;
+
+	deletion_facts_complete(&d, true);
+	if (d.cause != ACCIDENT_APPLICATION ||
+	    t->query->undo.to_namespace != NULL)
+		return 0;
+	a->choice.ids = accidents_id(&(struct accident){ .start = &d },
+	                             t->application);
+	if (accident_search_run(a, &t->backups, m, e) < 0)
+		return -1;
+	one = accident_choice_oldest(&a->choice);
+	if (one == NULL || (one->start->facts.created != d.facts.created &&
+	                    one->head->facts.created != d.facts.created)) {
+		(void)fprintf(stderr, "warning: the objects of the application "
+		              "are not included; --list shows whether they "
+		              "were deleted\n");
+		a->choice.ids = NULL;
+		return 0;
+	}
+	database_close(&m->d);
+	return selector_parse(&m->pick, 0, NULL, NULL, e) < 0 ? -1 : 1;
+}
+
+/* Search before any state is open. */
+static int search_first(struct deleted_state *t,
+                        const struct deleted_objects *m, struct err *e)
+{
+	const bool announces = t->backups.set->announces;
+
+	m->reader->keys.backups.set = t->backups.set;
+	m->reader->keys.backups.identity = t->backups.identity;
+	t->backups.newest = NULL;
+	t->backups.set->announces = false;
+	if (backups_list(&t->backups, e) < 0 ||
+	    accident_search_run(&t->accident.search, &t->backups, m, e) < 0)
+		return -1;
+	t->backups.set->announces = announces;
 	return 0;
+}
+
+static int open_states(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e)
+{
+	struct secret_keys *keys = &m->reader->keys;
+	struct accident_search *a = &t->accident.search;
+	const bool is_crd = dependents_definition(&m->pick) != NULL;
+	const bool is_single = m->pick.name != NULL && !is_crd &&
+	                       a->choice.ids == NULL &&
+	                       t->query->undo.from_revision == 0;
+	int rc;
+
+	if (!is_single && m->pick.space == NULL &&
+	    (search_first(t, m, e) < 0 ||
+	     namespace_filter_install(&t->filter, a, e) < 0))
+		return -1;
+	/* A namespace brings the webhooks and bindings that refer to it. */
+	if (a->choice.ids != NULL && t->filter.spaces.count == 1 &&
+	    m->pick.n_kinds == 0 && m->labels == NULL)
+		m->pick.space = t->filter.spaces.list[0].name;
+	t->backups.newest = &m->now.d;
+	if (backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
+	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
+	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
+		return -1;
+	warn_unreadable(t->backups.set->points.snapshots);
+	t->subject = m->pick;
+	t->search = (struct deletion_search){
+		.backups = &t->backups, .reader = m->reader,
+		.subject = &t->subject,
+	};
+	if (!is_single && !is_crd && choose_namespace(t, m->pick.space, e) < 0)
+		return -1;
+	if (!is_single)
+		return open_accident(t, m, e);
+	rc = open_object(t, m, e) < 0 ? -1 : select_application(t, m, e);
+	return rc > 0 ? open_states(t, m, e) : rc;
 }
 
 int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
                        struct err *e)
 {
-	struct secret_keys *keys = &m->reader->keys;
-	struct accident *a = &t->accident;
+	struct accident_choice *c = &t->accident.search.choice;
+	struct deletion_search *s = &t->search;
 
-	t->search.backups = &t->backups;
-	t->search.reader = m->reader;
-	t->backups.newest = &m->now.d;
-	a->scope = (struct burst_scope){
-		m->pick.space, dependents_definition(&m->pick),
-	};
-	if (burst_filter_install(&t->filter, &t->backups, m->reader, &a->scope,
-	                         &t->query->undo, e) < 0 ||
-	    backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
-	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
-	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
-		return -1;
-	warn_unreadable(t->backups.set->points.snapshots);
-	a->log = (struct deletion_log){
-		.backups = &t->backups, .reader = m->reader,
-		.space = m->pick.space,
-	};
 	m->compared = true;
-	if (deletion_log_open(&a->log, m->now.d.view.revision, e) < 0 ||
-	    (t->query->undo.from_revision != 0 ? open_range(t, m, e)
-	                                       : open_last(t, m, e)) < 0 ||
-	    burst_filter_check(&t->filter, &m->d.view, e) < 0)
+	if (accident_choice_open(c, t->query, e) < 0 ||
+	    open_states(t, m, e) < 0 ||
+	    deletion_search_earlier(s, subject_created(s, m), e) < 0 ||
+	    namespace_filter_check(&t->filter, &m->d.view, e) < 0)
 		return -1;
-	return secret_keys_learn(keys, &m->pick, &m->d.view, e);
+	if (s->gone.revision != 0)
+		report(t, m->d.view.revision);
+	else
+		report_objects(t, m->d.view.revision);
+	if (c->ids == c->text)
+		accident_choice_report(c);
+	report_earlier(s);
+	backups_warn_of_fork(&t->backups, m->d.view.revision);
+	return secret_keys_learn(&m->reader->keys, &m->pick, &m->d.view, e);
 }
 
-int deleted_state_report_others(struct deleted_state *t,
-                                struct deleted_objects *m, struct err *e)
+int deleted_state_list(struct deleted_state *t, const struct deleted_objects *m,
+                       struct err *e)
 {
-	const struct deletion_search_point *earlier = &t->search.earlier;
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_TEXT);
+	struct accident_search *a = &t->accident.search;
 
-	return accident_report_others(&t->accident, m, t->query,
-	                              earlier->changed ? earlier->revision : 0,
-	                              e);
+	if (accident_choice_open(&a->choice, t->query, e) < 0 ||
+	    search_first(t, m, e) < 0)
+		return -1;
+	if (a->log.after == a->log.changes.newest &&
+	    backups_previous_log(&t->backups, UINT64_MAX).last == 0)
+		return err_set(e, ERR_MISSING, "the backups have neither a "
+		               "change log nor two snapshots to compare");
+	accident_report_unsearched(a);
+	undo_command_undelete(t->query, m->pick.space, &command);
+	return accident_list_print(&a->choice, &a->log.changes, a->log.since_ms,
+	                           &command, e);
 }
 
 void deleted_state_close(struct deleted_state *t)
 {
-	accident_close(&t->accident);
-	burst_filter_close(&t->filter);
+	accident_state_close(&t->accident);
+	namespace_filter_close(&t->filter);
 }
 
 /* ---- a state that the user chose ---- */
@@ -459,7 +461,7 @@ int deleted_state_check_live(const struct deleted_state *t,
 	struct object o;
 
 	if (!s->exists)
-		return accident_check_live(&t->accident, m, e);
+		return accident_state_check_live(&t->accident, m, e);
 	keyspace_get(newest, keyspace_find(newest, s->key, strlen(s->key)), &r);
 	if (live_objects_describe(&m->now, &r, &now, e) < 0 ||
 	    object_export_decrypt(m->reader, &r, &o, e) < 0)
@@ -468,12 +470,12 @@ int deleted_state_check_live(const struct deleted_state *t,
 	/* A failed lookup is reported when the objects are chosen. */
 	if (live_objects_is_unknown(now.state) ||
 	    (now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0))
-		return accident_check_live(&t->accident, m, e);
+		return accident_state_check_live(&t->accident, m, e);
 	format_title(s, title);
 	(void)err_set(e, ERR_REFUSED, "%s is in the newest backup, but is "
 	              "missing, Terminating or replaced in the cluster; "
 	              "nothing was changed", title);
-	(void)err_hint(e, "to restore its newest state, " LATEST_HINT);
+	(void)err_hint(e, "to restore its newest state, " ACCIDENT_STATE_HINT);
 	return err_hint(e, "for the state before the earlier deletion, add "
 	                "--revision %" PRIu64, m->d.view.revision);
 }

@@ -3,9 +3,9 @@
 #ifndef RESTORE_DELETED_STATE_H
 #define RESTORE_DELETED_STATE_H
 
-#include "restore/deletions/accident.h"
-#include "restore/deletions/burst_filter.h"
+#include "restore/deletions/accident_state.h"
 #include "restore/deletions/deletion_search.h"
+#include "restore/deletions/namespace_filter.h"
 #include "restore/objects/query_args.h"
 
 struct deleted_state {
@@ -13,16 +13,20 @@ struct deleted_state {
 	const struct query_args *query; /* set it too; borrowed */
 	struct deletion_search search;
 	struct selector subject;        /* of the search */
-	struct accident accident;
-	struct burst_filter filter;
+	struct accident_state accident;
+	char application[ACCIDENTS_ID]; /* the accident of a named one */
+	struct namespace_filter filter;
 };
 
-/* Find the last deletion of the object that `m->pick` names, the last burst of
- * deletions in its namespace, or the deletions that --from-revision selects.
+/* Find the last deletion of the object that `m->pick` names, the accident in
+ * its namespace, or the deletions that --accident or --from-revision select.
  * Open the deleted objects as `m->d`, and the newest state as `m->now`.
  * ERR_MISSING if the backups have no such deletion.  Call deleted_state_close()
  * after closing `m`, even on failure. */
 int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e) MUST_USE;
+/* `undelete --list`: print the accidents instead. */
+int deleted_state_list(struct deleted_state *t, const struct deleted_objects *m,
                        struct err *e) MUST_USE;
 /* If the namespace `m->pick.space` was deleted before the open state `m->d`,
  * set ERR_MISSING with the revision and return true.  Otherwise, including when
@@ -34,11 +38,7 @@ bool deleted_state_explain(struct deleted_objects *m,
  * longer has that object.  Accepts a zeroed `t`. */
 int deleted_state_check_live(const struct deleted_state *t,
                              struct deleted_objects *m, struct err *e) MUST_USE;
-/* Once the objects are chosen, name the other deleted ones on standard error.
- * This and the next function accept a zeroed `t` too. */
-int deleted_state_report_others(struct deleted_state *t,
-                                struct deleted_objects *m, struct err *e)
-	MUST_USE;
+/* This accepts a zeroed `t` too. */
 void deleted_state_close(struct deleted_state *t);
 
 #endif

@@ -1,351 +1,290 @@
-/* deletion_log.c - collect the deletions of objects from the change log. */
+/* deletion_log.c - read the backups that show deletions and their facts. */
 #include "restore/deletions/deletion_log.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/query/change_summary.h"
 #include "restore/conf/print_notice.h"
-#include "restore/deletions/teardown.h"
-#include "restore/objects/deleted_objects.h"
-#include "util/base/array.h"
-#include "util/base/interrupt.h"
-#include "util/base/str.h"
+#include "restore/deletions/deletion_steps.h"
 
-/* Sorting takes 32 bytes of memory for each step. */
-enum { STEPS_MAX = 1 << 20, KEY_MAX = 1024 };
+enum { KEY_MAX = 1024 };
 
-enum step_type { CREATED, BEGUN, REMOVED };
-
-/* A row that starts or ends the life of an object. */
-struct step {
-	const char *key;
-	uint64_t revision;
-	int64_t time_ms;
-	enum step_type type;
-	bool routine, late;
-};
-
-/* ---- rows ---- */
-
-/* A read of the revisions from `after` + 1 to `last` in one file. */
-struct file_scan {
-	uint64_t after, last;
-	deletion_log_row_fn take;
-	void *arg;
-	struct changelog_format_head head;      /* a result */
-	uint64_t reached;                       /* a result */
-};
-
-static bool parse_key(struct deletion_log_row *row)
+bool deletion_log_parse(const struct record *r, struct resource_key *n)
 {
-	const struct record *r = &row->record;
+	const size_t len = strlen("/registry/leases/");
 
+	/* Most rows are rejected without being parsed. */
+	if (r->key_len > len &&
+	    (memcmp(r->key, "/registry/leases/", len) == 0 ||
+	     memcmp(r->key, "/registry/events/", len) == 0))
+		return false;
 	return r->key_len < KEY_MAX &&
-	       resource_key_parse(&row->names, r->key, r->key_len) &&
-	       !change_summary_is_routine(&row->names) &&
+	       resource_key_parse(n, r->key, r->key_len) &&
+	       !change_summary_is_routine(n) &&
 	       (resource_key_has_default_prefix(r->key, r->key_len) ||
 	        resource_key_has_known_layout(r->key, r->key_len));
 }
 
-static int scan_row(struct etcd_prefix *prefix, const struct file_scan *s,
-                    struct deletion_log_row *row, struct err *e)
+struct row_visit {
+	const struct keyspace_filter *filter;
+	struct etcd_prefix *prefix;
+	deletion_log_row_fn take;
+	void *arg;
+};
+
+static enum keyspace_keep keep_object(const void *arg, const struct record *r)
 {
-	if (!record_parse(&row->record, row->item->value, row->item->len))
-		return 0;
-	if (etcd_prefix_scan_row(prefix, &row->record, e) < 0)
-		return -1;
-	/* list_deletions() selects a prefix once all of them are known. */
-	if (!etcd_prefix_is_ambiguous(prefix) &&
-	    !etcd_prefix_has(prefix, &row->record))
-		return 0;
-	return parse_key(row) ? s->take(s->arg, row, e) : 0;
+	const struct keyspace_filter *f = arg;
+	struct resource_key n;
+
+	if (!deletion_log_parse(r, &n))
+		return KEYSPACE_DROP;
+	return f != NULL ? f->keep(f->arg, r) : KEYSPACE_ROW;
 }
 
-static int scan_file(struct deletion_log *l, struct changelog_reader_input file,
-                     struct file_scan *s, struct err *e)
-{
-	struct changelog_reader_item it;
-	struct deletion_log_row row = { .item = &it };
-	struct changelog_reader *in = NULL;
-	int rc = interrupt_check(e);
-
-	if (rc == 0)
-		rc = changelog_reader_open(&in, file, &l->backups->set->keys,
-		                           e);
-	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
-	       it.type != 0) {
-		if (it.type != CHANGELOG_FORMAT_ROW)
-			continue;
-		if (it.revision.main > s->last)
-			break;
-		s->reached = it.revision.main;
-		if (it.revision.main > s->after)
-			rc = scan_row(l->backups->prefix, s, &row, e);
-	}
-	if (rc == 0)
-		s->head = *changelog_reader_head(in);
-	changelog_reader_free(in);
-	return rc;
-}
-
-int deletion_log_each_row(struct deletion_log *l, uint64_t after,
-                          deletion_log_row_fn take, void *arg, struct err *e)
-{
-	struct file_scan s = { .after = after, .take = take, .arg = arg };
-	struct changelog_reader_input file;
-
-	for (size_t gap = l->n_gaps; s.after < l->newest; ) {
-		int rc;
-
-		if (gap > 0 && l->gaps[gap - 1].after <= s.after) {
-			if (l->gaps[--gap].last > s.after)
-				s.after = l->gaps[gap].last;
-			continue;
-		}
-		s.last = backups_next_fork(l->backups, s.after + 1);
-		if (s.last > l->newest)
-			s.last = l->newest;
-		rc = backups_find_file(l->backups, s.after + 1, &file, e);
-		if (rc < 0 || (rc > 0 && scan_file(l, file, &s, e) < 0))
-			return -1;
-		if (s.reached <= s.after)
-			return err_set(e, ERR_CORRUPT, "the change log lacks "
-			               "revision %" PRIu64, s.after + 1);
-		s.after = s.reached;
-	}
-	return 0;
-}
-
-/* ---- steps ---- */
-
-static int add_step(struct deletion_log *l, const struct deletion_log_row *row,
-                    enum step_type type, struct err *e)
-{
-	const struct record *r = &row->record;
-	const unsigned char *copy;
-	char key[KEY_MAX];
-
-	if (l->n_steps == STEPS_MAX)
-		return err_set(e, ERR_LIMIT, "the change log has too many "
-		               "deletions to search");
-	str_copy_upto(key, sizeof(key), r->key, r->key_len);
-	if (spill_arena_copy(&l->keys, key, r->key_len + 1, &copy, e) < 0 ||
-	    spill_array_grow(&l->steps, (l->n_steps + 1) * sizeof(struct step),
-	                     e) < 0)
-		return -1;
-	((struct step *)l->steps.at)[l->n_steps++] = (struct step){
-		.key = (const char *)copy, .type = type,
-		.revision = row->item->revision.main,
-		.time_ms = row->item->time_ms,
-		.late = row->item->earliest_ms != 0,
-		/* Only an uninstall changes a release before its removal. */
-		.routine = teardown_is_routine(&row->names) &&
-		           !(type == BEGUN && teardown_is_release(&row->names)),
-	};
-	return 0;
-}
-
-static int take_step(void *arg, const struct deletion_log_row *row,
+static int visit_row(void *arg, const struct changelog_reader_item *it,
                      struct err *e)
 {
-	const struct resource_key *n = &row->names;
-	struct err unused = ERR_INIT;
-	struct deletion_log *l = arg;
-	struct object o;
+	struct deletion_log_row row = { .item = it };
+	const struct row_visit *v = arg;
+	struct record *r = &row.record;
 
-	if (deleted_objects_is_generated(n) ||
-	    (l->space != NULL && strcmp(l->space, n->space) != 0 &&
-	     teardown_is_routine(n) && !teardown_is_release(n)))
+	if (!record_parse(r, it->value, it->len))
 		return 0;
-	if (row->item->revision.tombstone)
-		return add_step(l, row, REMOVED, e);
-	if (row->record.version == 1)
-		return add_step(l, row, CREATED, e);
-	/* Without the key, the deletion seems to begin with the removal.  The
-	 * object is then reported as unreadable when it is restored. */
-	if (object_export_decrypt(l->reader, &row->record, &o, &unused) == 0 &&
-	    teardown_has_begun(l->reader, &row->record, n, &o))
-		return add_step(l, row, BEGUN, e);
-	return 0;
-}
-
-static int by_key(const void *a, const void *b)
-{
-	const struct step *x = a, *y = b;
-	const int order = strcmp(x->key, y->key);
-
-	if (order != 0)
-		return order;
-	return (x->revision > y->revision) - (x->revision < y->revision);
-}
-
-/* Steps must be passed in the order of by_key(). */
-static int apply_step(struct deletion_log *l, const struct step *s,
-                      struct err *e)
-{
-	struct deletion *d = l->count > 0 ? &l->list[l->count - 1] : NULL;
-
-	if (d != NULL && (d->recreated != 0 || strcmp(d->key, s->key) != 0))
-		d = NULL;
-	if (s->type == CREATED) {
-		if (d != NULL)
-			d->recreated = s->revision;
-		return 0;
-	}
-	if (d != NULL && d->removed)    /* it was recreated in a gap */
-		d->recreated = s->revision;
-	if (d == NULL || d->removed) {
-		if (spill_array_grow(&l->deletions,
-		                     (l->count + 1) * sizeof(*d), e) < 0)
-			return -1;
-		d = &l->list[l->count++];
-		*d = (struct deletion){
-			.key = s->key, .routine = s->routine, .late = s->late,
-			.first = s->revision, .first_ms = s->time_ms,
-			.last = s->revision, .last_ms = s->time_ms,
-		};
-	}
-	if (s->type == REMOVED) {
-		d->last = s->revision;
-		d->last_ms = s->time_ms;
-		d->removed = true;
-	}
-	return 0;
-}
-
-static int list_deletions(struct deletion_log *l, struct err *e)
-{
-	struct step *steps = l->steps.at;
-
-	if (etcd_prefix_select(l->backups->prefix, e) < 0)
+	if (etcd_prefix_scan_row(v->prefix, r, e) < 0)
 		return -1;
-	if (l->n_steps > 0)
-		qsort(steps, l->n_steps, sizeof(*steps), by_key);
-	l->count = 0;
-	for (size_t i = 0; i < l->n_steps; i++) {
-		const struct record r = {
-			.key = (const unsigned char *)steps[i].key,
-			.key_len = strlen(steps[i].key),
-		};
-
-		if (etcd_prefix_has(l->backups->prefix, &r) &&
-		    apply_step(l, &steps[i], e) < 0)
-			return -1;
-	}
-	return 0;
+	if (keep_object(v->filter, r) != KEYSPACE_ROW ||
+	    !(etcd_prefix_is_ambiguous(v->prefix) ||
+	      etcd_prefix_has(v->prefix, r)))
+		return 0;
+	(void)deletion_log_parse(r, &row.names);
+	return v->take(v->arg, &row, e);
 }
 
-/* ---- reading backwards ---- */
-
-/* Continue before the revisions that the log lacks.  At the start of the log,
- * they are a gap only if an older snapshot shows that backups were running. */
-static int skip_gap(struct deletion_log *l, bool gives_up, struct err *e)
+int deletion_log_each_row(const struct backups_log *l, uint64_t after,
+                          const struct keyspace_filter *filter,
+                          deletion_log_row_fn take, void *arg, struct err *e)
 {
-	const struct catalog *all = l->backups->set->points.snapshots;
-	const struct backups_log_end end =
-		backups_previous_log(l->backups, gives_up ? 0 : l->after);
-	struct deletion_log_gap gap = {
-		.last = l->after, .until_ms = l->since_ms,
-		.after = end.last, .from_ms = end.until_ms,
-	};
+	const struct keyspace_filter objects = { keep_object, filter };
+	struct row_visit v = { filter, l->backups->prefix, take, arg };
 
-	if (end.stopped_ms <= gap.until_ms)
-		gap.from_ms = end.stopped_ms;
-	l->exhausted = end.last == 0;
-	for (size_t i = 0; l->exhausted && i < all->count; i++) {
-		const struct catalog_entry *en = &all->entries[i];
-
-		if (backups_is_current(l->backups, en) &&
-		    en->revision < gap.last && en->revision > gap.after) {
-			gap.after = en->revision;
-			gap.from_ms = en->taken * 1000;
-		}
-	}
-	if (gap.after == 0)
-		return 0;
-	if (ARRAY_RESERVE(l->gaps, l->n_gaps, l->gaps_room, e) < 0)
-		return -1;
-	l->gaps[l->n_gaps++] = gap;
-	if (!l->exhausted) {
-		l->after = end.last;
-		l->since_ms = end.until_ms;
-	}
-	return 0;
+	return backups_log_forward(l, after, objects, visit_row, &v, e);
 }
 
-static int read_previous(struct deletion_log *l, struct err *e)
+/* Turn the error into a warning, because the newer backups may suffice. */
+static int tolerate(struct deletion_log *l, struct err *e)
 {
-	struct file_scan s = { .last = l->after, .take = take_step, .arg = l };
-	const size_t n_steps = l->n_steps;
-	struct changelog_reader_input file;
-	const int found = backups_find_file(l->backups, l->after, &file, e);
-
-	if (found == 0)
-		return skip_gap(l, false, e);
-	if (found > 0 && scan_file(l, file, &s, e) == 0) {
-		l->after = s.head.after;
-		l->since_ms = s.head.time_ms;
-		return 0;
-	}
-	if (l->after == l->newest || e->kind == ERR_STOPPED)
+	if (e->kind == ERR_STOPPED || e->kind == ERR_USAGE)
 		return -1;
-	notice_send(print_notice, "warning: cannot search the change log "
-	            "before revision %" PRIu64 ": %s", l->after + 1,
-	            ERR_TEXT(e));
+	notice_send(print_notice, "warning: cannot search the backups before "
+	            "revision %" PRIu64 ": %s", l->after + 1, ERR_TEXT(e));
 	*e = (struct err)ERR_INIT;
-	l->n_steps = n_steps;
-	return skip_gap(l, true, e);
-}
-
-int deletion_log_extend(struct deletion_log *l, int64_t since_ms, struct err *e)
-{
-	do {
-		if (read_previous(l, e) < 0)
-			return -1;
-	} while (!l->exhausted && l->since_ms > since_ms);
-	return list_deletions(l, e);
-}
-
-int deletion_log_reach(struct deletion_log *l, uint64_t revision, struct err *e)
-{
-	while (!l->exhausted && l->after >= revision)
-		if (read_previous(l, e) < 0)
-			return -1;
-	return list_deletions(l, e);
-}
-
-int deletion_log_open(struct deletion_log *l, uint64_t newest, struct err *e)
-{
-	const struct timelines_one *timeline = l->backups->timeline;
-
-	if (newest == 0) {
-		newest = backups_previous_log(l->backups, UINT64_MAX).last;
-		/* If only an ancestor has a log, the rest is a gap. */
-		if (newest != 0 && newest < timeline->last &&
-		    backups_next_fork(l->backups, newest) != UINT64_MAX)
-			newest = timeline->last;
-	}
-	l->after = l->newest = newest;
-	l->since_ms = l->until_ms = timeline != NULL ? timeline->until_ms : 0;
-	l->steps = l->deletions = (struct spill_array)SPILL_ARRAY_INIT;
-	l->is_open = true;
-	if (spill_array_open(&l->steps, STEPS_MAX * sizeof(struct step),
-	                     e) < 0 ||
-	    spill_array_open(&l->deletions, STEPS_MAX * sizeof(*l->list),
-	                     e) < 0)
-		return -1;
-	l->list = l->deletions.at;
+	l->is_incomplete = true;
 	return 0;
+}
+
+/* ---- snapshots ---- */
+
+struct state_filter {
+	const struct deletion_log *log;
+	uint64_t revision;
+	const struct keyspace *later;   /* or NULL */
+};
+
+/* Only deleted objects need their values. */
+static enum keyspace_keep keep_deleted(const void *arg, const struct record *r)
+{
+	const struct state_filter *f = arg;
+	const struct deletion *all;
+
+	if (deletion_steps_keep(f->log, r) == KEYSPACE_DROP)
+		return KEYSPACE_DROP;
+	if (etcd_prefix_is_marker(r) ||
+	    deletion_log_find(f->log, r, &all) > 0 ||
+	    (f->later != NULL &&
+	     !deletion_steps_survives(f->later, r, f->revision)))
+		return KEYSPACE_ROW;
+	return KEYSPACE_KEY;
+}
+
+/* Make `s` the state `l->later`, and add the gap after it if `compares`. */
+static int read_state(struct deletion_log *l, struct backups_state s,
+                      bool compares, struct err *e)
+{
+	struct database *d = &l->states[l->later == &l->states[0]];
+	const struct state_filter f = {
+		l, s.revision, compares ? &l->later->view : NULL,
+	};
+	struct backups b = *l->backups;
+	char shown[ESCAPE_MAX];
+
+	b.filter = (struct keyspace_filter){ keep_deleted, &f };
+	b.newest = NULL;                /* it keeps its snapshot for later */
+	if (compares && s.name != NULL)
+		notice_send(print_notice, "searching snapshot %s",
+		            escape_name(s.name, shown));
+	if (backups_open_state(&b, s, d, e) < 0 ||
+	    (compares ? deletion_steps_add_gap(l, &d->view, s.time_ms, e)
+	              : deletion_steps_add_versions(l, &d->view, e)) < 0)
+		return -1;
+	database_close(l->later);
+	l->later = d;
+	return 0;
+}
+
+/* Return the oldest snapshot from `l->after` on. */
+static struct backups_state next_snapshot(const struct deletion_log *l)
+{
+	struct backups_state next = { .revision = UINT64_MAX };
+
+	for (;;) {
+		const struct backups_state s =
+			backups_snapshot_before(l->backups, next.revision);
+
+		if (s.name == NULL || s.revision < l->after)
+			return next;
+		next = s;
+	}
+}
+
+/* Is the object one that the command may restore? */
+static bool is_kept(const struct deletion_log *l, const struct deletion *d)
+{
+	const struct keyspace_filter *f = &l->backups->filter;
+	struct resource_key n;
+	const struct record r = deletion_facts_key(d, &n);
+
+	return f->keep(f->arg, &r) == KEYSPACE_ROW;
+}
+
+/* Other objects matter only if they may share an application with those. */
+static bool lacks_facts(const struct deletion_log *l, uint64_t after)
+{
+	const struct deletion *end = l->list + l->count;
+	struct accident shared = { .first = 0 };
+
+	for (const struct deletion *d = l->list; d < end; d++)
+		if ((d->facts.application != 0 ||
+		     d->cause == ACCIDENT_APPLICATION) &&
+		    !d->facts.is_routine && is_kept(l, d))
+			accidents_include(&shared, d);
+	for (const struct deletion *d = l->list; d < end; d++)
+		if (d->facts.created == 0 && d->first > after &&
+		    (is_kept(l, d) ||
+		     (d->last_ms >= shared.first_ms - ACCIDENTS_DOUBT_MS &&
+		      d->first_ms <= shared.last_ms + ACCIDENTS_DOUBT_MS)))
+			return true;
+	return false;
+}
+
+/* The newest state still has the selected rows of its own snapshot. */
+static int read_facts(struct deletion_log *l, struct err *e)
+{
+	const struct database *newest = l->backups->newest;
+	const struct backups_state s = next_snapshot(l);
+	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
+
+	if (newest != NULL && newest->loan.has_rows &&
+	    (keyspace_open_rows(&v, &newest->loan.rows,
+	                        &(struct keyspace_options){ 0 }, e) < 0 ||
+	     deletion_steps_add_versions(l, &v, e) < 0))
+		return -1;
+	if (l->skips_snapshots || s.name == NULL)
+		return 0;
+	if (s.time_ms > l->since_ms)
+		l->since_ms = s.time_ms;
+	if (lacks_facts(l, s.revision) && read_state(l, s, false, e) < 0)
+		return tolerate(l, e);
+	return 0;
+}
+
+static int compare_states(struct deletion_log *l, struct err *e)
+{
+	const struct backups_state later = next_snapshot(l);
+	const struct backups_state earlier =
+		backups_state_before(l->backups, l->after);
+
+	if (earlier.revision == 0 || later.name == NULL)
+		return 0;
+	if (!l->skips_snapshots &&
+	    ((l->later->view.revision != later.revision &&
+	      read_state(l, later, false, e) < 0) ||
+	     read_state(l, earlier, true, e) < 0) && tolerate(l, e) < 0)
+		return -1;
+	l->after = earlier.revision;
+	l->since_ms = earlier.time_ms;
+	return 1;
+}
+
+/* ---- the change log ---- */
+
+static bool is_logged(const struct deletion_log *l)
+{
+	return !l->changes.exhausted && l->after <= l->changes.after;
+}
+
+static int read_file(struct deletion_log *l, struct err *e)
+{
+	struct backups_log *c = &l->changes;
+	const size_t n_steps = l->n_steps;
+	const int rc = backups_log_previous(c, deletion_steps_add_row, l, e);
+
+	if (rc > 0) {
+		l->after = c->after;
+		l->since_ms = c->since_ms;
+		return 0;
+	}
+	if (rc < 0 && (c->after == c->newest || tolerate(l, e) < 0))
+		return -1;
+	l->n_steps = n_steps;
+	return backups_log_skip_gap(c, rc < 0, e);
+}
+
+int deletion_log_extend(struct deletion_log *l, int64_t since_ms,
+                        bool crosses_gaps, struct err *e)
+{
+	const uint64_t last = l->after;
+	struct backups_state base = { .revision = last };
+	int rc = 0;
+
+	do
+		base = backups_snapshot_before(l->backups, base.revision);
+	while (base.name != NULL && base.time_ms > since_ms);
+	while (rc == 0 && is_logged(l) && l->after > base.revision)
+		rc = read_file(l, e);
+	/* Its threads use the selection, which the caller may change. */
+	changelog_scan_close(&l->changes.scan);
+	if (rc < 0)
+		return -1;
+	if (l->after == last)
+		return crosses_gaps ? compare_states(l, e) : 0;
+	if (deletion_steps_list(l, e) < 0 || read_facts(l, e) < 0)
+		return -1;
+	return 1;
+}
+
+int deletion_log_open(struct deletion_log *l, struct err *e)
+{
+	struct backups *b = l->backups;
+
+	l->after = b->newest != NULL
+	           ? b->newest->view.revision
+	           : backups_state_before(b, UINT64_MAX).revision;
+	backups_log_open(&l->changes, b, l->after,
+	                 (struct keyspace_filter){ deletion_steps_keep, l });
+	l->since_ms = l->changes.since_ms;
+	l->states[0] = l->states[1] = (struct database)DATABASE_INIT;
+	l->later = &l->states[0];
+	return deletion_steps_open(l, e);
 }
 
 /* ---- lookups ---- */
 
 static int compare(const struct deletion *d, const struct record *r)
 {
-	return page_key_cmp((const unsigned char *)d->key, strlen(d->key),
-	                    r->key, r->key_len);
+	return page_key_cmp((const unsigned char *)d->key, d->key_len, r->key,
+	                    r->key_len);
 }
 
 size_t deletion_log_find(const struct deletion_log *l, const struct record *r,
@@ -367,18 +306,27 @@ size_t deletion_log_find(const struct deletion_log *l, const struct record *r,
 	return high - low;
 }
 
-void deletion_log_names(const struct deletion *d, struct resource_key *out)
+const struct deletion *deletion_log_chosen(const struct deletion_log *l,
+                                           const struct record *r)
 {
-	(void)resource_key_parse(out, d->key, strlen(d->key));
+	const struct deletion *all;
+
+	for (size_t i = deletion_log_find(l, r, &all); i-- > 0; )
+		if (all[i].is_chosen)
+			return &all[i];
+	return NULL;
 }
 
 void deletion_log_close(struct deletion_log *l)
 {
-	if (!l->is_open)
+	if (l->later == NULL)
 		return;
+	backups_log_close(&l->changes);
+	database_close(&l->states[0]);
+	database_close(&l->states[1]);
 	spill_array_close(&l->steps);
 	spill_array_close(&l->deletions);
-	spill_arena_close(&l->keys);
-	free(l->gaps);
+	spill_arena_close(&l->texts);
+	free(l->recent);
 	*l = (struct deletion_log){ .backups = NULL };
 }

@@ -6,9 +6,10 @@
 #include <string.h>
 
 #include "restore/conf/print_notice.h"
+#include "restore/deletions/accidents.h"
 #include "restore/deletions/teardown.h"
+#include "restore/objects/backups_log.h"
 #include "util/base/escape.h"
-#include "util/base/interrupt.h"
 #include "util/base/notice.h"
 #include "util/base/str.h"
 
@@ -16,16 +17,24 @@ enum state { GONE, TERMINATING, LIVE };
 
 /* ---- the object's rows ---- */
 
+static enum keyspace_keep keep_name(const void *name, const struct record *r)
+{
+	const size_t len = strlen(name);
+
+	return r->key_len >= len &&
+	       memcmp(r->key + r->key_len - len, name, len) == 0
+	       ? KEYSPACE_ROW : KEYSPACE_DROP;
+}
+
 /* Returns 1 if the key is that of the object. */
 static int match(struct deletion_search *s, const struct record *r,
                  struct err *e)
 {
-	const size_t len = strlen(s->subject->name);
 	char key[sizeof(s->key)], shown[2][ESCAPE_MAX];
 	struct resource_key n;
 
-	if (r->key_len < len || r->key_len >= sizeof(key) ||
-	    memcmp(r->key + r->key_len - len, s->subject->name, len) != 0 ||
+	if (r->key_len >= sizeof(key) ||
+	    keep_name(s->subject->name, r) == KEYSPACE_DROP ||
 	    !selector_has(s->subject, r, &n) ||
 	    !etcd_prefix_has(s->reader->prefix, r))
 		return 0;
@@ -86,9 +95,10 @@ struct row_scan {
 };
 
 /* Rows must be passed in the order of their revisions. */
-static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
+static int add_row(void *arg, const struct changelog_reader_item *it,
                    struct err *e)
 {
+	struct row_scan *c = arg;
 	struct err why = ERR_INIT;
 	enum state state = GONE;
 	struct record r;
@@ -129,67 +139,56 @@ static int check_readable(const struct row_scan *c, struct err *e)
 
 /* ---- the change log ---- */
 
-/* Add the rows of the file to `c`, and move `p` back to the file's start. */
-static int scan_file(struct row_scan *c, struct changelog_reader_input file,
-                     struct deletion_search_point *p, struct err *e)
+/* Scan the file before `l->after`.  Returns 0 at a gap. */
+static int scan_file(struct deletion_search *s, struct backups_log *l,
+                     struct row_scan *c, struct err *e)
 {
-	struct changelog_reader_item it;
-	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_open(&in, file, &c->s->backups->set->keys, e);
+	int rc;
 
-	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
-	       it.type != 0)
-		if (it.type == CHANGELOG_FORMAT_ROW)
-			rc = add_row(c, &it, e);
-	if (rc == 0)
-		rc = check_readable(c, e);
-	if (rc == 0)
-		*p = (struct deletion_search_point){
-			.revision = changelog_reader_head(in)->after,
-			.time_ms = changelog_reader_head(in)->time_ms,
-		};
-	changelog_reader_free(in);
-	return rc;
+	*c = (struct row_scan){ .s = s, .until = l->after };
+	rc = backups_log_previous(l, add_row, c, e);
+	return rc > 0 && check_readable(c, e) < 0 ? -1 : rc;
 }
 
 /* Move `p` back to the deletion and return 1, or to a gap and return 0. */
 static int search_log(struct deletion_search *s,
                       struct deletion_search_point *p, struct err *e)
 {
-	struct changelog_reader_input file;
+	AUTO(backups_log_close) struct backups_log l = { .backups = NULL };
+	const struct keyspace_filter filter = { keep_name, s->subject->name };
+	struct row_scan c;
 	int rc;
 
-	while ((rc = backups_find_file(s->backups, p->revision, &file,
-	                               e)) > 0) {
-		struct row_scan c = { .s = s, .until = p->revision };
-
-		if (interrupt_check(e) < 0 || scan_file(&c, file, p, e) < 0)
-			return -1;
-		if (c.first.changed) {
-			*p = c.first;
-			return 1;
-		}
-	}
+	backups_log_open(&l, s->backups, p->revision, filter);
+	while ((rc = scan_file(s, &l, &c, e)) > 0 && !c.first.changed)
+		*p = (struct deletion_search_point){
+			.revision = l.after, .time_ms = l.since_ms,
+		};
+	if (rc > 0)
+		*p = c.first;
 	return rc;
 }
 
 /* Find the last deletion up to `revision`.  Its rows can span several files, so
- * go back until the object is live, or to a gap. */
+ * go back until the object is live, or to a gap.  Unless `most_ms` is 0, give
+ * up that long before the first file. */
 static int search_earlier(struct deletion_search *s, uint64_t revision,
-                          struct err *e)
+                          int64_t most_ms, struct err *e)
 {
-	struct deletion_search_point p = { .revision = revision };
-	struct changelog_reader_input file;
+	AUTO(backups_log_close) struct backups_log l = { .backups = NULL };
+	const struct keyspace_filter filter = { keep_name, s->subject->name };
+	int64_t limit_ms = 0;
+	struct row_scan c;
 	int rc;
 
-	while ((rc = backups_find_file(s->backups, p.revision, &file, e)) > 0) {
-		struct row_scan c = { .s = s, .until = p.revision };
-
-		if (interrupt_check(e) < 0 || scan_file(&c, file, &p, e) < 0)
-			return -1;
+	backups_log_open(&l, s->backups, revision, filter);
+	while ((rc = scan_file(s, &l, &c, e)) > 0) {
+		if (limit_ms == 0 && most_ms != 0)
+			limit_ms = l.since_ms - most_ms;
 		if (c.first.changed)
 			s->earlier = c.first;
-		if (c.saw_live)
+		if (c.saw_live ||
+		    (!s->earlier.changed && l.since_ms < limit_ms))
 			return 0;
 	}
 	return rc;
@@ -365,7 +364,8 @@ int deletion_search_start(struct deletion_search *s, struct database *newest,
 int deletion_search_earlier(struct deletion_search *s, uint64_t created,
                             struct err *e)
 {
-	if (created == 0 || search_earlier(s, created - 1, e) == 0)
+	if (created == 0 ||
+	    search_earlier(s, created - 1, ACCIDENTS_DOUBT_MS, e) == 0)
 		return 0;
 	if (e->kind == ERR_STOPPED)
 		return -1;
@@ -410,12 +410,12 @@ static int search_up_to(struct deletion_search *s, uint64_t revision,
 {
 	uint64_t last;
 
-	if (search_earlier(s, revision, e) < 0)
+	if (search_earlier(s, revision, 0, e) < 0)
 		return -1;
 	last = backups_previous_log(s->backups, revision).last;
 	if (s->key[0] != '\0' || last == 0)
 		return 0;
-	return search_earlier(s, last, e);
+	return search_earlier(s, last, 0, e);
 }
 
 int deletion_search_within(struct deletion_search *s, struct database *d,

@@ -46,7 +46,7 @@ int deletion_search_start(struct deletion_search *s, struct database *newest,
  * Several matching objects are ERR_USAGE.  Warnings go to standard error. */
 int deletion_search_run(struct deletion_search *s, struct database *newest,
                         struct database *d, struct err *e) MUST_USE;
-/* Set `s->earlier` to the last deletion before the revision `created`.  An
+/* Set `s->earlier` to a deletion shortly before the revision `created`.  An
  * unreadable history causes only a warning. */
 int deletion_search_earlier(struct deletion_search *s, uint64_t created,
                             struct err *e) MUST_USE;

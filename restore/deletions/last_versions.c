@@ -107,7 +107,7 @@ static int add_existing(struct merge *g, struct err *e)
 		if (!g->is_intact[i])
 			continue;
 		keyspace_get(now, i, &r);
-		if (burst_has_key(&g->v->burst, g->v->log, &r) &&
+		if (deletion_log_chosen(g->v->log, &r) != NULL &&
 		    find_chosen(g, &r, &chosen) &&
 		    chosen.create_revision != r.create_revision)
 			continue;
@@ -119,7 +119,7 @@ static int add_existing(struct merge *g, struct err *e)
 
 /* ---- the change log ---- */
 
-static bool is_caused_by_burst(struct merge *g, const struct record *r)
+static bool is_side_effect(struct merge *g, const struct record *r)
 {
 	AUTO(object_export_free) struct document before = DOCUMENT_INIT;
 	AUTO(object_export_free) struct document now = DOCUMENT_INIT;
@@ -137,21 +137,18 @@ static bool is_caused_by_burst(struct merge *g, const struct record *r)
 
 static bool is_version(struct merge *g, const struct deletion_log_row *row)
 {
-	const struct keyspace_filter *filter = &g->v->log->backups->filter;
 	const uint64_t revision = row->item->revision.main;
 	const struct last_versions *v = g->v;
 	const struct record *r = &row->record;
+	const struct deletion *own = deletion_log_chosen(v->log, r);
 
-	if (row->item->revision.tombstone ||
-	    filter->keep(filter->arg, r) != KEYSPACE_ROW || still_exists(g, r))
+	if (row->item->revision.tombstone || still_exists(g, r) ||
+	    (own != NULL && revision > own->first) ||
+	    (uint64_t)r->create_revision > v->until ||
+	    has_begun(g, r, &row->names))
 		return false;
-	if ((uint64_t)r->create_revision > v->until &&
-	    !burst_has_key(&v->burst, v->log, r))
-		return false;
-	if (has_begun(g, r, &row->names))
-		return false;
-	return revision < v->burst.first || revision > v->until ||
-	       !is_caused_by_burst(g, r);
+	return revision < v->first || revision > v->until ||
+	       !is_side_effect(g, r);
 }
 
 static int take_row(void *arg, const struct deletion_log_row *row,
@@ -200,7 +197,8 @@ static int collect(struct merge *g, struct err *e)
 			return -1;
 	}
 	find_intact(g);
-	if (deletion_log_each_row(g->v->log, base->revision, take_row, g,
+	if (deletion_log_each_row(&g->v->log->changes, base->revision,
+	                          &g->v->log->backups->filter, take_row, g,
 	                          e) < 0 || add_existing(g, e) < 0)
 		return -1;
 	return keyspace_newest(&g->all, e);
@@ -222,7 +220,7 @@ int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
 		return -1;
 	}
 	keyspace_sort(g.all.items, g.all.count);
-	g.all.revision = v->burst.first - 1;
+	g.all.revision = v->first - 1;
 	g.all.compact_revision = m->d.view.compact_revision;
 	keyspace_close(&m->d.view);
 	m->d.view = g.all;

@@ -6,21 +6,20 @@
 #ifndef RESTORE_LAST_VERSIONS_H
 #define RESTORE_LAST_VERSIONS_H
 
-#include "restore/deletions/burst.h"
+#include "restore/deletions/deletion_log.h"
 #include "restore/objects/deleted_objects.h"
 
 struct last_versions {
 	/* Set these first.  The log is borrowed. */
 	struct deletion_log *log;
-	struct burst burst;
-	uint64_t until;                 /* the end of its surroundings */
+	uint64_t first, until;          /* the revisions of the accident */
 
 	struct spill_arena records;     /* the view points into them */
 };
 
-/* `m->d` is a state before the burst, and `m->now.d` the newest state.  Replace
- * the view of `m->d`.  An object that was deleted in the burst and exists again
- * keeps its deleted version.  `v` must outlive the view. */
+/* `m->d` is a state before the accident, and `m->now.d` the newest state.
+ * Replace the view of `m->d`.  A chosen object keeps its deleted version, even
+ * if it was recreated.  `v` must outlive the view. */
 int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
                         struct err *e) MUST_USE;
 void last_versions_close(struct last_versions *v);

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "backup/datadir/database_open.h"
+#include "restore/deletions/accident_list.h"
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
 #include "restore/keys/keys_versions.h"
@@ -21,6 +22,7 @@ struct keys {
 	/* The state to return to, and the end of the period or else B. */
 	struct database before, after;
 	struct keys_history history;    /* if no state is given */
+	struct keys_deleted found;
 	struct keyspace deleted;
 	struct keys_etcd etcd;
 	struct keys_plan plan;
@@ -175,27 +177,32 @@ static int list_versions(struct keys *j, struct err *e)
 	return keys_versions_print(&j->history, e);
 }
 
-/* Does etcd lack keys that the newest backup has? */
-static int has_unrecorded_deletions(struct keys *j, struct err *e)
+static int list_accidents(struct keys *j, struct err *e)
 {
-	int rc;
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_TEXT);
 
-	j->plan.before = &j->history.state->view;
-	rc = compare(j, e);
-	if (rc == 0)
-		rc = j->plan.counts[KEYS_PLAN_CREATE] > 0;
-	keys_plan_close(&j->plan);
-	keys_etcd_close(&j->etcd);
-	return rc;
+	announce(j);
+	keys_args_command(&j->args, "undelete", &command);
+	return accident_list_print(&j->found.choice, &j->history.log,
+	                           j->history.since_ms, &command, e);
 }
 
-/* `remaining` selected keys are in the newest backup. */
+/* `remaining` selected keys are in the newest backup, and etcd may have lost
+ * some of them since. */
 static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
 {
 	size_t count;
-	int rc = remaining > 0 ? has_unrecorded_deletions(j, e) : 0;
+	int rc;
 
-	if (rc < 0 || keys_deleted_find(&j->history, rc, &j->deleted, e) < 0)
+	j->plan.before = &j->history.newest.view;
+	if ((remaining > 0 && !j->undo->list && compare(j, e) < 0) ||
+	    keys_deleted_search(&j->found, &j->history, &j->plan, e) < 0)
+		return -1;
+	keys_plan_close(&j->plan);
+	keys_etcd_close(&j->etcd);
+	if (j->undo->list)
+		return list_accidents(j, e);
+	if (keys_deleted_choose(&j->found, &j->deleted, e) < 0)
 		return -1;
 	rc = check_plain(j, &j->deleted, &count, e);
 	if (rc != 0)
@@ -207,10 +214,10 @@ static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
 		               "of these keys, except for keys with a lease");
 	announce(j);
 	j->plan.before = &j->deleted;
-	j->plan.uses_marks = true;
-	if (compare(j, e) < 0)
-		return -1;
-	return keys_apply_run(&j->plan, &j->etcd, j->history.cluster_id, e);
+	if (compare(j, e) < 0 ||
+	    keys_apply_run(&j->plan, &j->etcd, j->history.cluster_id, e) < 0)
+		return accident_choice_hint(&j->found.choice, e);
+	return 0;
 }
 
 static int search(struct keys *j, struct err *e)
@@ -260,6 +267,9 @@ static int run(struct keys *j, struct err *e)
 	a->has_kubernetes = is_of_kubernetes(a->q.refs[0].set);
 	if (a->may_be_kind && a->q.given > 0 && a->has_kubernetes)
 		return NOT_KEYS;
+	if (j->command == KEYS_UNDELETE &&
+	    undo_flags_check_search(j->s->cli, !has_state(j), e) < 0)
+		return -1;
 	return has_state(j) ? restore_state(j, e) : search(j, e);
 }
 
@@ -287,6 +297,7 @@ bool keys_handle(enum keys_command command, const struct query_flags *s,
 	keys_plan_close(&j.plan);
 	keys_etcd_close(&j.etcd);
 	keyspace_close(&j.deleted);
+	keys_deleted_close(&j.found);
 	keys_history_close(&j.history);
 	database_close(&j.before);
 	database_close(&j.after);

@@ -245,18 +245,17 @@ static void summarize(const struct application *j, size_t planned_keys,
 		done += j->plan->steps[i].is_done;
 	if (j->plan->counts[KEYS_PLAN_CONFLICT] > planned_conflicts)
 		keys_print_action(j->plan, KEYS_PLAN_CONFLICT, j->out);
-	(void)fprintf(j->out, "%s %zu of %zu keys\n",
-	              j->plan->only_creates ? "restored" : "reverted", done,
-	              planned_keys);
-	if (j->undo.len == 0)
-		return;
-	(void)fprintf(j->out, "to undo this, once the change log or a new "
-	              "snapshot has revision %" PRIu64 ":\n  %s\n", w->last,
-	              j->undo.data);
-	if (is_interleaved(w))
+	if (j->undo.len > 0)
+		(void)fprintf(j->out, "to undo this, once the change log or a "
+		              "new snapshot has revision %" PRIu64 ":\n  %s\n",
+		              w->last, j->undo.data);
+	if (j->undo.len > 0 && is_interleaved(w))
 		(void)fprintf(j->out, "that also undoes what other clients "
 		              "wrote between these revisions; review the whole "
 		              "plan with --json before you add --apply\n");
+	(void)fprintf(j->out, "%s %zu of %zu keys\n",
+	              j->plan->only_creates ? "restored" : "reverted", done,
+	              planned_keys);
 }
 
 static int write_keys(struct application *j, struct err *e)

@@ -13,7 +13,7 @@
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 
-#define OBJECT_OPTIONS "namespace all-namespaces selector list salvage " \
+#define OBJECT_OPTIONS "namespace all-namespaces selector salvage " \
 	"from-revision for-version all-kinds show-omitted kubeconfig " \
 	"context etcd-prefix to-namespace"
 #define KEY_OPTIONS "exact prune endpoints cacert cert key user password-file"

@@ -2,227 +2,251 @@
 #include "restore/keys/keys_deleted.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
-#include "restore/deletions/burst.h"
-#include "restore/keys/keys_plan.h"
+#include "util/base/clock.h"
 
-struct search {
-	struct keys_history *h;
-	struct burst burst;
-	bool is_ongoing;
-	/* Deletions of keys that are still missing, before the burst. */
-	size_t earlier;
-	uint64_t earlier_revision;      /* the last of them */
-	size_t inferred;                /* deletions in the burst */
-	/* Keys that were recreated with another value and deleted again. */
-	size_t repeated;
-	uint64_t repeated_revision;     /* the first of those deletions */
-};
+enum { DELETIONS_MAX = 1 << 24 };
 
-/* Is the row the deletion of a known value? */
-static bool is_deletion(const struct keys_history *h, size_t i)
+/* ---- deletions ---- */
+
+/* `record` is the key's last version. */
+static int add(struct keys_deleted *s, struct deletion d, const void *record,
+               size_t len, struct err *e)
 {
-	const struct keys_history_row *row = &h->rows[i];
+	struct record r;
 
-	return i > 0 && row->record == NULL && row[-1].record != NULL &&
-	       page_key_cmp(row->key, row->key_len, row[-1].key,
-	                    row[-1].key_len) == 0;
+	if (s->count == DELETIONS_MAX)
+		return err_set(e, ERR_LIMIT, "too many keys were deleted; "
+		               "select a longer prefix, or give --at");
+	if (spill_arena_copy(&s->records, record, len, &d.record, e) < 0 ||
+	    spill_array_grow(&s->bulk, (s->count + 1) * sizeof(d), e) < 0)
+		return -1;
+	(void)record_parse(&r, d.record, len);  /* it was parsed before */
+	d.record_len = (uint32_t)len;
+	d.key = (const char *)r.key;
+	d.key_len = r.key_len;
+	d.last = d.first;
+	d.space = 1;                    /* all keys form one series */
+	d.facts.created = (uint64_t)r.create_revision;
+	d.facts.is_routine = r.lease != 0;
+	d.is_selected = true;
+	d.is_subject = s->choice.q->undo.exact;
+	if (d.recreated == 0 && d.first <= s->h->newest.view.revision)
+		d.recreated = (uint64_t)keys_plan_find(&s->h->newest.view,
+		                                       &r).create_revision;
+	s->list[s->count++] = d;
+	return 0;
 }
 
-static bool is_deliberate(const struct keys_history *h, size_t i)
+static int add_unrecorded(struct keys_deleted *s, const struct keys_plan *p,
+                          struct err *e)
 {
-	return is_deletion(h, i) && !h->rows[i - 1].has_lease;
-}
+	const struct keyspace *v = &s->h->newest.view;
+	const struct deletion d = {
+		.first = v->revision + 1, .gap = v->revision + 1,
+		.first_ms = s->h->since_ms,
+		.last_ms = clock_wall_ns() / CLOCK_MS,
+		.is_inferred = true,
+	};
 
-/* Without times, all deletions since the previous state form one burst.  The
- * oldest snapshot may have years of history, so only its last one counts. */
-static bool is_connected(const struct keys_history *h, const struct burst *b,
-                         const struct keys_history_row *row)
-{
-	if (!h->is_logged)
-		return h->after != 0;
-	return b->first_ms - row->time_ms <= BURST_PAUSE_MS &&
-	       b->last_ms - row->time_ms <= BURST_LENGTH_MS;
-}
+	for (size_t i = 0; i < p->count; i++) {
+		const struct record *r = &p->steps[i].wanted;
+		const size_t at = keyspace_find(v, r->key, r->key_len);
 
-static void find_burst(const struct keys_history *h, struct burst *b)
-{
-	struct burst next;
-
-	*b = (struct burst){ .first = 0 };
-	for (size_t i = 0; i < h->count; i++)
-		if (is_deliberate(h, i) && h->rows[i].revision > b->last) {
-			b->first = b->last = h->rows[i].revision;
-			b->first_ms = b->last_ms = h->rows[i].time_ms;
-		}
-	for (next = *b; b->first != 0; *b = next) {
-		for (size_t i = 0; i < h->count; i++) {
-			const struct keys_history_row *row = &h->rows[i];
-
-			if (!is_deliberate(h, i) ||
-			    row->revision >= next.first ||
-			    !is_connected(h, b, row))
-				continue;
-			next.first = row->revision;
-			next.first_ms = row->time_ms;
-		}
-		if (next.first == b->first)
-			return;
+		if (p->steps[i].action == KEYS_PLAN_CREATE &&
+		    add(s, d, v->items[at].record, v->items[at].len, e) < 0)
+			return -1;
 	}
+	return 0;
 }
 
-static bool have_same_value(const struct keys_history_row *a,
-                            const struct keys_history_row *b)
+/* Add the deletions of the key whose rows are `first` to `end`. */
+static int add_key(struct keys_deleted *s, size_t first, size_t end,
+                   struct err *e)
+{
+	const struct keys_history *h = s->h;
+	int64_t created_ms = h->rows[first].time_ms;
+
+	for (size_t i = first + 1; i < end; i++) {
+		const struct keys_history_row *row = &h->rows[i];
+		struct deletion d = {
+			.first = row->revision, .late = row->is_late,
+			.first_ms = row->time_ms, .last_ms = row->time_ms,
+			.recreated = i + 1 < end ? row[1].revision : 0,
+			.is_inferred = row->is_inferred,
+			.is_short_lived = created_ms != 0 && row->time_ms <
+			                  created_ms + ACCIDENTS_LIFETIME_MS,
+		};
+
+		/* The oldest snapshot may have years of history. */
+		if (!h->is_logged) {
+			d.gap = h->after != 0 ? h->after + 1 : row->revision;
+			d.first_ms = h->since_ms;
+			d.last_ms = h->until_ms;
+			d.late = true;
+		}
+		if (row[-1].record == NULL)
+			created_ms = row->time_ms;
+		else if (row->record == NULL &&
+		         add(s, d, row[-1].record, row[-1].len, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int compare_keys(const struct deletion *x, const struct deletion *y)
+{
+	return page_key_cmp((const unsigned char *)x->key, x->key_len,
+	                    (const unsigned char *)y->key, y->key_len);
+}
+
+static int by_key(const void *a, const void *b)
+{
+	const struct deletion *x = a, *y = b;
+	const int order = compare_keys(x, y);
+
+	return order != 0 ? order
+	                  : (x->first > y->first) - (x->first < y->first);
+}
+
+static int group(struct keys_deleted *s, struct err *e)
+{
+	qsort(s->list, s->count, sizeof(*s->list), by_key);
+	for (size_t i = 1; i < s->count; i++)
+		if (compare_keys(&s->list[i - 1], &s->list[i]) == 0)
+			s->list[i - 1].recreated = s->list[i].facts.created;
+	return accidents_group(&s->choice.all, s->list, s->count, e);
+}
+
+int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
+                        const struct keys_plan *unrecorded, struct err *e)
+{
+	struct accident_choice *c = &s->choice;
+	int64_t limit_ms;
+
+	s->h = h;
+	s->bulk = (struct spill_array)SPILL_ARRAY_INIT;
+	if (accident_choice_open(c, &h->args->q, e) < 0 ||
+	    spill_array_open(&s->bulk, DELETIONS_MAX * sizeof(*s->list), e) < 0)
+		return -1;
+	s->list = s->bulk.at;
+	limit_ms = accident_choice_limit_ms(c, h->since_ms);
+	h->stops_at_snapshot = c->q->undo.exact;
+	if (add_unrecorded(s, unrecorded, e) < 0 || group(s, e) < 0)
+		return -1;
+	while (h->after != 0 && accident_choice_oldest(c) == NULL &&
+	       (c->all.count == 0 || h->since_ms > limit_ms)) {
+		if (keys_history_previous(h, e) < 0)
+			return -1;
+		if (h->after == 0 && c->all.count > 0 && c->ids == NULL)
+			break;
+		for (size_t i = 0, end; i < h->count; i = end) {
+			end = keys_history_key_end(h, i);
+			if (add_key(s, i, end, e) < 0)
+				return -1;
+		}
+		if (group(s, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- the choice ---- */
+
+static bool have_same_value(const struct deletion *a, const struct deletion *b)
 {
 	struct record x, y;
 
-	return record_parse(&x, a->record, a->len) &&
-	       record_parse(&y, b->record, b->len) && keys_plan_is_same(&x, &y);
+	return record_parse(&x, a->record, a->record_len) &&
+	       record_parse(&y, b->record, b->record_len) &&
+	       keys_plan_is_same(&x, &y);
 }
 
-/* Note whether the key had another value before the deletion that precedes the
- * version `chosen`.  Its rows start at `first`. */
-static void note_repetition(struct search *s, size_t first, size_t chosen)
+/* An application may have replaced a deleted key with a default value. */
+static void warn_repeated(const struct keys_deleted *s)
 {
-	const struct keys_history_row *rows = s->h->rows;
-	size_t i = chosen;
+	struct accident earlier = { .first = 0 };
+	size_t count = 0;
 
-	while (i > first && !is_deliberate(s->h, i))
-		i--;
-	if (i == first || rows[chosen].has_lease ||
-	    rows[i].revision < s->burst.first ||
-	    have_same_value(&rows[i - 1], &rows[chosen]))
-		return;
-	if (s->repeated++ == 0 || rows[i].revision < s->repeated_revision)
-		s->repeated_revision = rows[i].revision;
+	for (const struct deletion *d = s->list + 1; d < s->list + s->count;
+	     d++)
+		if (d->is_chosen && !d->facts.is_routine && d->recreated == 0 &&
+		    d->is_short_lived && compare_keys(d - 1, d) == 0 &&
+		    !have_same_value(d - 1, d)) {
+			accidents_include(&earlier, d - 1);
+			count++;
+		}
+	if (count > 0)
+		notice_send(print_notice, "warning: keys that were recreated "
+		            "with another value and deleted again (%zu) get "
+		            "their last value; --revision %" PRIu64 " selects "
+		            "the state before their first deletion", count,
+		            earlier.first - 1);
 }
 
-/* Add the version to restore of the key whose rows are `first` to `end`. */
-static int add_key(struct search *s, size_t first, size_t end,
-                   struct keyspace *out, struct err *e)
+static void report(const struct keys_deleted *s, size_t inferred)
 {
-	const struct keys_history *h = s->h;
-	const struct keys_history_row *newest = &h->rows[end - 1];
-	const struct keys_history_row *chosen = s->is_ongoing ? newest : NULL;
-	bool in_burst = false;
-
-	for (size_t i = first; i < end; i++) {
-		const struct keys_history_row *row = &h->rows[i];
-
-		if (!is_deletion(h, i) || row->revision < s->burst.first ||
-		    row->revision > s->burst.last)
-			continue;
-		in_burst = true;
-		s->inferred += row->is_inferred && !row[-1].has_lease;
-		if (!s->is_ongoing || newest->record == NULL)
-			chosen = row - 1;
-	}
-	if (!in_burst && is_deliberate(h, end - 1)) {
-		s->earlier++;
-		if (newest->revision > s->earlier_revision)
-			s->earlier_revision = newest->revision;
-	}
-	if (chosen == NULL || chosen->record == NULL)
-		return 0;
-	if (in_burst && newest->record == NULL)
-		note_repetition(s, first, (size_t)(chosen - h->rows));
-	return keyspace_append(out, &(struct keyspace_item){
-		.record = chosen->record, .len = chosen->len,
-		.marked = in_burst,
-	}, e);
-}
-
-static void report(const struct search *s)
-{
-	const struct burst *b = &s->burst;
+	const struct accident *one = &s->choice.chosen;
+	const uint64_t newest = s->h->newest.view.revision;
 	char time[TIME_PARSE_TEXT] = "an unknown time";
 
-	if (b->first_ms != 0)
-		time_parse_format(b->first_ms, time);
-	if (s->inferred > 0)
-		notice_send(print_notice, "warning: %zu keys were deleted "
-		            "between revisions %" PRIu64 " and %" PRIu64 ", "
-		            "which no change log covers; their values may be "
-		            "outdated", s->inferred, s->h->after, s->h->last);
-	else if (b->first != 0)
-		notice_send(print_notice, "the last deletions began at %s, in "
-		            "revision %" PRIu64, time, b->first);
-	backups_warn_of_fork(&s->h->backups, b->first);
-	if (s->is_ongoing)
+	if (!one->start->late)
+		time_parse_format(one->first_ms, time);
+	if (one->last > newest)
 		notice_send(print_notice, "warning: keys were deleted after "
 		            "the newest backup, which ends at revision %" PRIu64
 		            "; any later changes to them are not recorded, so "
 		            "if the daemon runs, wait until it has stored them",
-		            s->h->newest);
-	if (s->repeated > 0)
-		notice_send(print_notice, "warning: keys that were recreated "
-		            "with another value and deleted again (%zu) get "
-		            "their last value; --revision %" PRIu64 " selects "
-		            "the state before their first deletion",
-		            s->repeated, s->repeated_revision - 1);
-	if (s->earlier > 0)
-		notice_send(print_notice, "note: earlier deletions are left "
-		            "out (%zu); --revision %" PRIu64 " includes the "
-		            "last one", s->earlier, s->earlier_revision - 1);
-	if (s->h->is_logged &&
-	    backups_previous_log(&s->h->backups, s->h->after).last != 0)
-		notice_send(print_notice, "note: deletions up to revision %"
-		            PRIu64 ", where the change log resumes after a "
-		            "gap, are left out; --at or --revision selects "
-		            "an earlier state", s->h->after);
+		            newest);
+	else if (inferred > 0)
+		notice_send(print_notice, "warning: %zu keys were deleted "
+		            "before revision %" PRIu64 ", where the change log "
+		            "has a gap; their values may be outdated", inferred,
+		            one->last + 1);
+	else
+		notice_send(print_notice, "accident %s began at %s, in "
+		            "revision %" PRIu64, s->choice.ids, time,
+		            one->first);
+	backups_warn_of_fork(&s->h->backups, one->first);
+	warn_repeated(s);
+	accident_choice_report(&s->choice);
 }
 
-/* Does the burst continue up to the deletions that are not recorded? */
-static bool reaches_end(const struct keys_history *h, const struct burst *b)
+int keys_deleted_choose(struct keys_deleted *s, struct keyspace *out,
+                        struct err *e)
 {
-	return h->is_logged && h->backups.timeline != NULL &&
-	       h->backups.timeline->until_ms - b->last_ms <= BURST_PAUSE_MS;
-}
+	const struct accident *one = &s->choice.chosen;
+	const struct deletion *previous = NULL;
+	size_t inferred = 0;
 
-/* Without a change log, the newest state is all that is known. */
-static int copy_newest(const struct search *s, struct keyspace *out,
-                       struct err *e)
-{
-	const struct keyspace *v = &s->h->state->view;
-
-	if (keyspace_create(out, v->count + 1, e) < 0)
+	if (accident_choice_make(&s->choice, e) < 0 ||
+	    keyspace_create(out, s->count + 1, e) < 0)
 		return -1;
-	for (size_t i = 0; i < v->count; i++)
-		if (keyspace_append(out, &v->items[i], e) < 0)
+	for (const struct deletion *d = s->list; d < s->list + s->count; d++) {
+		if (!d->is_chosen)
+			continue;
+		if (previous != NULL && compare_keys(previous, d) == 0)
+			out->count--;
+		if (keyspace_append(out, &(struct keyspace_item){
+			.record = d->record, .len = d->record_len,
+		}, e) < 0)
 			return -1;
-	out->revision = v->revision;
-	report(s);
+		inferred += d->is_inferred;
+		previous = d;
+	}
+	if (previous == NULL)
+		return 0;
+	out->revision = one->start->is_inferred ? one->start->gap - 1
+	                                        : one->first - 1;
+	report(s, inferred);
 	return 0;
 }
 
-int keys_deleted_find(struct keys_history *h, bool is_ongoing,
-                      struct keyspace *out, struct err *e)
+void keys_deleted_close(struct keys_deleted *s)
 {
-	struct search s = { .h = h, .is_ongoing = is_ongoing };
-	int rc;
-
-	if (is_ongoing && backups_earliest(&h->backups, h->newest) >= h->newest)
-		return copy_newest(&s, out, e);
-	while ((rc = keys_history_previous(h, e)) > 0) {
-		find_burst(h, &s.burst);
-		if (is_ongoing || s.burst.first != 0)
-			break;
-	}
-	if (rc <= 0)
-		return rc;
-	if (is_ongoing && !reaches_end(h, &s.burst))
-		s.burst = (struct burst){ .first = 0 };
-	if (keyspace_create(out, h->count + 1, e) < 0)
-		return -1;
-	for (size_t i = 0, end; i < h->count; i = end) {
-		end = keys_history_key_end(h, i);
-		if (add_key(&s, i, end, out, e) < 0)
-			return -1;
-	}
-	out->revision = s.inferred > 0 ? h->after : s.burst.first - 1;
-	if (s.burst.first == 0)
-		out->revision = h->newest;
-	report(&s);
-	return 0;
+	if (s->h == NULL)
+		return;
+	accident_choice_close(&s->choice);
+	spill_array_close(&s->bulk);
+	spill_arena_close(&s->records);
 }

@@ -1,21 +1,34 @@
-/* keys_deleted.h - find the last burst of deletions among the selected keys,
- * and the last value of each.
+/* keys_deleted.h - find the accidents of the selected keys, and the last value
+ * of each key in the chosen ones.
  *
- * Keys with a lease expire all the time, so they neither start nor extend a
- * burst. */
+ * Keys with a lease expire all the time, so their deletions are routine. */
 #ifndef RESTORE_KEYS_DELETED_H
 #define RESTORE_KEYS_DELETED_H
 
+#include "restore/deletions/accident_choice.h"
 #include "restore/keys/keys_history.h"
+#include "restore/keys/keys_plan.h"
 
-/* Search `h`, which is newly opened, and explain the result on standard error.
- * `out` is a sorted view that points into `h`; the keys of the burst are
- * marked.  It is empty if no deletion is recorded.
- *
- * `is_ongoing` means that keys were deleted after the newest backup.  `out`
- * then has all keys of that backup, and only a burst at its very end.  Call
- * keyspace_close() even on failure. */
-int keys_deleted_find(struct keys_history *h, bool is_ongoing,
-                      struct keyspace *out, struct err *e) MUST_USE;
+struct keys_deleted {
+	struct keys_history *h;
+	struct accident_choice choice;
+	struct deletion *list;          /* by key, and then by revision */
+	size_t count;
+	struct spill_array bulk;
+	struct spill_arena records;
+};
+
+/* Search `h`, which is newly opened.  The keys that `unrecorded` would create
+ * were deleted after the newest backup.  `s` starts zeroed; call
+ * keys_deleted_close() even on failure. */
+int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
+                        const struct keys_plan *unrecorded, struct err *e)
+	MUST_USE;
+/* Choose an accident, and explain it on standard error.  `out` is a sorted view
+ * that points into `s`, and is empty if there is none.  Call keyspace_close()
+ * even on failure. */
+int keys_deleted_choose(struct keys_deleted *s, struct keyspace *out,
+                        struct err *e) MUST_USE;
+void keys_deleted_close(struct keys_deleted *s);
 
 #endif

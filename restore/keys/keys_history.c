@@ -19,12 +19,14 @@ static int append(struct keys_history *h, const struct keys_history_row *row,
 	return 0;
 }
 
-static int add_row(struct keys_history *h,
-                   const struct changelog_reader_item *it, struct err *e)
+static int add_row(void *arg, const struct changelog_reader_item *it,
+                   struct err *e)
 {
+	struct keys_history *h = arg;
 	struct keys_history_row row = {
 		.len = (uint32_t)it->len, .time_ms = it->time_ms,
 		.revision = it->revision.main, .sub = it->revision.sub,
+		.is_late = it->earliest_ms != 0,
 	};
 	struct record r;
 
@@ -93,23 +95,12 @@ size_t keys_history_key_end(const struct keys_history *h, size_t i)
 
 /* ---- a period of the change log ---- */
 
-/* Add the rows up to `h->after`, and move that back to the file's start. */
-static int add_file(struct keys_history *h, struct changelog_reader_input file,
-                    uint64_t earliest, struct err *e)
+static int take_logged(void *arg, const struct changelog_reader_item *it,
+                       struct err *e)
 {
-	struct changelog_reader_item it;
-	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_open(&in, file, &h->backups.set->keys, e);
+	const struct keys_history *h = arg;
 
-	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
-	       it.type != 0)
-		if (it.type == CHANGELOG_FORMAT_ROW &&
-		    it.revision.main > earliest && it.revision.main <= h->after)
-			rc = add_row(h, &it, e);
-	if (rc == 0)
-		h->after = changelog_reader_head(in)->after;
-	changelog_reader_free(in);
-	return rc;
+	return it->revision.main > h->after ? add_row(arg, it, e) : 0;
 }
 
 /* Returns 0 if no log and snapshot lead to `h->last`.  Damage that is found on
@@ -117,19 +108,19 @@ static int add_file(struct keys_history *h, struct changelog_reader_input file,
 static int add_log(struct keys_history *h, struct err *e)
 {
 	const uint64_t earliest = backups_earliest(&h->backups, h->last);
-	struct changelog_reader_input file;
 	int rc = 1;
 
 	if (earliest >= h->last)
 		return 0;
-	for (h->after = h->last; rc > 0 && h->after > earliest; ) {
-		rc = backups_find_file(&h->backups, h->after, &file, e);
-		if (rc < 0 || (rc > 0 && add_file(h, file, earliest, e) < 0))
-			return -1;
-	}
-	h->after = earliest;
-	if (rc > 0)
-		return 1;
+	h->after = backups_snapshot_before(&h->backups, h->last).revision;
+	if (!h->stops_at_snapshot || h->after < earliest)
+		h->after = earliest;
+	h->stops_at_snapshot = false;
+	for (h->log.after = h->last; rc > 0 && h->log.after > h->after; )
+		rc = backups_log_previous(&h->log, take_logged, h, e);
+	h->since_ms = h->log.since_ms;
+	if (rc != 0)
+		return rc;
 	h->count = 0;
 	if (backups_earliest(&h->backups, h->last) == earliest)
 		return 0;
@@ -142,23 +133,17 @@ static int add_log(struct keys_history *h, struct err *e)
 static int open_earlier(struct keys_history *h, struct database *d,
                         struct err *e)
 {
-	const struct catalog *all = h->backups.set->points.snapshots;
-	const char *name = NULL;
+	const struct backups_state s = backups_state_before(&h->backups,
+	                                                    h->last);
 
-	h->after = backups_previous_log(&h->backups, h->last).last;
-	for (size_t i = 0; i < all->count; i++) {
-		const struct catalog_entry *en = &all->entries[i];
-
-		if (backups_is_current(&h->backups, en) &&
-		    en->revision < h->last && en->revision > h->after) {
-			h->after = en->revision;
-			name = en->name;
-		}
-	}
+	h->after = s.revision;
 	if (h->after == 0)
 		return 0;
-	return backups_open(&h->backups, name, name != NULL ? 0 : h->after, d,
-	                    e);
+	h->since_ms = s.time_ms;
+	if (!h->log.exhausted && h->log.after >= h->last &&
+	    backups_log_skip_gap(&h->log, false, e) < 0)
+		return -1;
+	return backups_open_state(&h->backups, s, d, e);
 }
 
 static int take_stored(void *arg, const struct keyspace_row *row, struct err *e)
@@ -213,6 +198,7 @@ int keys_history_previous(struct keys_history *h, struct err *e)
 		return 0;
 	clear_rows(h);
 	h->last = h->after;
+	h->until_ms = h->since_ms;
 	rc = add_log(h, e);
 	h->is_logged = rc > 0;
 	if (rc > 0)
@@ -230,7 +216,8 @@ int keys_history_previous(struct keys_history *h, struct err *e)
 	if (!h->is_logged &&
 	    h->state->view.compact_revision > (int64_t)h->after)
 		h->oldest = (uint64_t)h->state->view.compact_revision;
-	database_close(h->state);
+	if (h->state != &h->newest)
+		database_close(h->state);
 	h->state = earlier;
 	return 1;
 }
@@ -249,9 +236,9 @@ int keys_history_open(struct keys_history *h, const struct keys_args *a,
                       struct err *e)
 {
 	*h = (struct keys_history){
-		.args = a, .state = &h->states[0],
+		.args = a, .state = &h->newest, .newest = DATABASE_INIT,
 		.backups = {
-			.set = a->q.refs[0].set,
+			.set = a->q.refs[0].set, .newest = &h->newest,
 			.identity = a->q.s.backups.identity,
 			.filter = keys_args_view(a, 0).filter,
 		},
@@ -262,7 +249,9 @@ int keys_history_open(struct keys_history *h, const struct keys_args *a,
 	    backups_open_newest(&h->backups, h->state, e) < 0)
 		return -1;
 	h->rows = h->bulk.at;
-	h->newest = h->after = h->state->view.revision;
+	h->after = h->state->view.revision;
+	backups_log_open(&h->log, &h->backups, h->after, h->backups.filter);
+	h->since_ms = h->log.until_ms;
 	h->cluster_id = keys_history_cluster_id(h->state);
 	return 0;
 }
@@ -275,5 +264,7 @@ void keys_history_close(struct keys_history *h)
 	spill_array_close(&h->bulk);
 	database_close(&h->states[0]);
 	database_close(&h->states[1]);
+	database_close(&h->newest);
+	backups_log_close(&h->log);
 	h->args = NULL;
 }

@@ -9,14 +9,14 @@
 
 #include "db/mvcc/spill_arena.h"
 #include "restore/keys/keys_args.h"
-#include "restore/objects/backups.h"
+#include "restore/objects/backups_log.h"
 
 struct keys_history_row {
 	const unsigned char *record, *key;      /* no record: deleted */
 	uint32_t len, key_len;
 	uint64_t revision, sub;
 	int64_t time_ms;                /* 0: unknown */
-	bool has_lease;
+	bool has_lease, is_late;
 	/* A deletion that is only known to have happened in the period. */
 	bool is_inferred;
 };
@@ -24,13 +24,16 @@ struct keys_history_row {
 struct keys_history {
 	const struct keys_args *args;
 	struct backups backups;
-	uint64_t newest;                /* the newest recoverable revision */
+	struct backups_log log;
+	bool stops_at_snapshot;         /* the next period does */
+	struct database newest;         /* the newest recoverable state */
 	uint64_t cluster_id;            /* of that state; 0: unknown */
 	struct database states[2];
 	struct database *state;         /* in which the next period ends */
 
 	/* The current period, whose first rows are the state at `after`. */
 	uint64_t after, last;           /* `after` is 0 in the oldest one */
+	int64_t since_ms, until_ms;
 	bool is_logged;
 	uint64_t oldest;                /* its first recoverable change */
 	struct keys_history_row *rows;  /* by key, and then by revision */

@@ -50,7 +50,7 @@ struct record keys_plan_record(const struct etcd_kv_pair *pair)
 /* Returns KEYS_PLAN_ACTIONS if there is nothing to do or to report. */
 static enum keys_plan_action decide(const struct keys_plan *p,
                                     const struct record *b,
-                                    const struct record *live, bool is_marked)
+                                    const struct record *live)
 {
 	const struct record x = p->after != NULL ? keys_plan_find(p->after, b)
 	                                         : *live;
@@ -58,9 +58,8 @@ static enum keys_plan_action decide(const struct keys_plan *p,
 	if (keys_plan_is_same(b, live) || keys_plan_is_same(b, &x))
 		return KEYS_PLAN_ACTIONS;
 	if (p->only_creates && exists(live))
-		return exists(b) && b->lease == 0 &&
-		       (is_marked || !p->uses_marks) ? KEYS_PLAN_DIFFERS
-		                                     : KEYS_PLAN_ACTIONS;
+		return exists(b) && b->lease == 0 ? KEYS_PLAN_DIFFERS
+		                                  : KEYS_PLAN_ACTIONS;
 	if (b->lease != 0 || live->lease != 0)
 		return KEYS_PLAN_LEASED;
 	if (!exists(b) && !p->args->q.undo.prune)
@@ -125,7 +124,7 @@ int keys_plan_check_exclusions(const struct keys_plan *p, struct err *e)
 }
 
 static int add_key(struct keys_plan *p, struct record b, struct record live,
-                   bool is_marked, struct err *e)
+                   struct err *e)
 {
 	struct keys_plan_step s = { .wanted = b, .live = live };
 
@@ -133,7 +132,7 @@ static int add_key(struct keys_plan *p, struct record b, struct record live,
 		return 0;
 	if (keys_args_is_kubernetes(&b) || keys_args_is_kubernetes(&live))
 		return keys_args_refuse(&b, e);
-	s.action = decide(p, &b, &live, is_marked);
+	s.action = decide(p, &b, &live);
 	if (s.action == KEYS_PLAN_ACTIONS)
 		return 0;
 	if (p->count == STEPS_MAX)
@@ -156,7 +155,6 @@ static int advance(struct keys_plan *p, const struct record *live,
                    struct err *e)
 {
 	while (p->next < p->before->count) {
-		const bool is_marked = p->before->items[p->next].marked;
 		struct record b;
 		int order = -1;
 
@@ -168,11 +166,11 @@ static int advance(struct keys_plan *p, const struct record *live,
 			break;
 		p->next++;
 		if (live != NULL && order == 0)
-			return add_key(p, b, *live, is_marked, e);
-		if (add_key(p, b, absent(&b), is_marked, e) < 0)
+			return add_key(p, b, *live, e);
+		if (add_key(p, b, absent(&b), e) < 0)
 			return -1;
 	}
-	return live != NULL ? add_key(p, absent(live), *live, false, e) : 0;
+	return live != NULL ? add_key(p, absent(live), *live, e) : 0;
 }
 
 static int begin(struct keys_plan *p, struct err *e)
@@ -273,6 +271,6 @@ void keys_plan_close(struct keys_plan *p)
 	spill_arena_close(&p->copies);
 	*p = (struct keys_plan){
 		.args = p->args, .before = p->before, .after = p->after,
-		.only_creates = p->only_creates, .uses_marks = p->uses_marks,
+		.only_creates = p->only_creates,
 	};
 }

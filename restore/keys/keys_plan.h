@@ -34,8 +34,6 @@ struct keys_plan {
 	const struct keyspace *before;  /* B */
 	const struct keyspace *after;   /* X, or NULL if that is L */
 	bool only_creates;
-	/* Report only the marked items of B as KEYS_PLAN_DIFFERS. */
-	bool uses_marks;
 
 	struct keys_plan_step *steps;   /* in key order */
 	size_t count, counts[KEYS_PLAN_ACTIONS];

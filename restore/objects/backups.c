@@ -226,3 +226,40 @@ uint64_t backups_earliest(const struct backups *b, uint64_t revision)
 	}
 	return earliest;
 }
+
+/* ---- the states around a gap ---- */
+
+struct backups_state backups_snapshot_before(const struct backups *b,
+                                             uint64_t revision)
+{
+	const struct catalog *all = b->set->points.snapshots;
+	struct backups_state best = { .name = NULL };
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct catalog_entry *en = &all->entries[i];
+
+		if (en->revision < revision && en->revision > best.revision &&
+		    backups_is_current(b, en))
+			best = (struct backups_state){
+				en->name, en->revision, en->taken * 1000,
+			};
+	}
+	return best;
+}
+
+struct backups_state backups_state_before(const struct backups *b,
+                                          uint64_t revision)
+{
+	const struct backups_state s = backups_snapshot_before(b, revision);
+	const struct backups_log_end end = backups_previous_log(b, revision);
+
+	if (s.revision > end.last)
+		return s;
+	return (struct backups_state){ NULL, end.last, end.until_ms };
+}
+
+int backups_open_state(struct backups *b, struct backups_state s,
+                       struct database *d, struct err *e)
+{
+	return backups_open(b, s.name, s.name != NULL ? 0 : s.revision, d, e);
+}

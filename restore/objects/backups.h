@@ -60,4 +60,18 @@ struct backups_log_end backups_previous_log(const struct backups *b,
  * contain `revision`, or UINT64_MAX. */
 uint64_t backups_earliest(const struct backups *b, uint64_t revision);
 
+struct backups_state {
+	const char *name;               /* NULL: the end of a change log */
+	uint64_t revision;              /* 0: there is none */
+	int64_t time_ms;
+};
+/* Find the last snapshot before `revision`. */
+struct backups_state backups_snapshot_before(const struct backups *b,
+                                             uint64_t revision);
+/* Likewise, but prefer a change log that ends later. */
+struct backups_state backups_state_before(const struct backups *b,
+                                          uint64_t revision);
+int backups_open_state(struct backups *b, struct backups_state s,
+                       struct database *d, struct err *e) MUST_USE;
+
 #endif

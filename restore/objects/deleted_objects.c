@@ -314,7 +314,9 @@ static int choose(struct deleted_objects *m, size_t i, struct err *e)
 	if (!is_wanted(m, &r, &n))
 		return 0;
 	is_generated = deleted_objects_is_generated(&n) &&
-	               !deleted_objects_is_named(m, &r);
+	               !deleted_objects_is_named(m, &r) &&
+	               (m->marks == NULL ||
+	                m->marks[i] != DELETED_OBJECTS_MARK_DEPENDENT);
 	switch (live_objects_look(&m->now, &r, &n)) {
 	case LIVE_OBJECTS_YES:
 		if (strcmp(n.resource, "persistentvolumeclaims") == 0)

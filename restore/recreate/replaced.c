@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/deletions/burst_command.h"
+#include "restore/deletions/undo_command.h"
 #include "restore/objects/helm_record.h"
 #include "restore/recreate/volumes.h"
 #include "util/formats/json_edit.h"
@@ -25,7 +25,7 @@ static int format_command(const struct deleted_objects *m, const char *verb,
 
 	if ((uint64_t)old->at.mod_revision > revision)
 		revision = (uint64_t)old->at.mod_revision;
-	burst_command_object(m->query, verb, &old->names, revision, &command);
+	undo_command_object(m->query, verb, &old->names, revision, &command);
 	if (buf_check(&command, e) < 0)
 		return -1;
 	(void)escape_lines(command.data, out);

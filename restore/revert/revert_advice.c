@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cluster/certs/cert.h"
-#include "restore/deletions/burst_command.h"
+#include "restore/deletions/undo_command.h"
 #include "util/base/base64.h"
 #include "util/base/clock.h"
 #include "util/base/shell_quote.h"
@@ -75,7 +75,7 @@ int revert_advice_undelete(struct revert_plan *p,
 		           src->m.d.view.revision);
 		add_word(&line, " --timeline", q->s.target.timeline);
 	}
-	burst_command_options(q->s.cli, &line);
+	undo_command_options(q->s.cli, &line);
 	buf_puts(&line, " --apply");
 	return add_line(&p->advice, &line, e);
 }
@@ -133,7 +133,7 @@ static int add_undo(struct revert_plan *p, size_t first, bool *is_listed,
 		is_listed[i] = true;
 	}
 	add_word(&line, " -n", space);
-	burst_command_options(p->s.cli, &line);
+	undo_command_options(p->s.cli, &line);
 	return add_line(&p->undo, &line, e);
 }
 

@@ -128,7 +128,7 @@ static uint64_t follow_log(struct revert_source *src, const struct pitr *end)
 {
 	const struct pitr start = src->q->s.target;
 	const uint64_t revision = src->m.d.view.revision;
-	struct deletion_log log = { .backups = &src->backups };
+	struct backups_log log = { .backups = &src->backups };
 	struct err unused = ERR_INIT;   /* open_state() reports it */
 
 	if (src->q->refs[0].kind != BACKUP_NEWEST ||
@@ -136,7 +136,7 @@ static uint64_t follow_log(struct revert_source *src, const struct pitr *end)
 	    find_revision(src, &start) != revision)
 		return 0;
 	log.newest = find_revision(src, end);
-	if (deletion_log_each_row(&log, revision, keep_change, src,
+	if (deletion_log_each_row(&log, revision, NULL, keep_change, src,
 	                          &unused) < 0)
 		return 0;
 	return log.newest;
@@ -284,7 +284,7 @@ static int find_step(void *arg, const struct deletion_log_row *row,
 void revert_source_find_live(struct revert_source *src, struct revert_plan *p,
                              size_t first)
 {
-	struct deletion_log log = { .backups = &src->backups };
+	struct backups_log log = { .backups = &src->backups };
 	struct live_search search = { src, p, first };
 	struct err unused = ERR_INIT;   /* the other versions are saved */
 	uint64_t lowest = UINT64_MAX;
@@ -303,7 +303,7 @@ void revert_source_find_live(struct revert_source *src, struct revert_plan *p,
 		if (revision > log.newest)
 			log.newest = revision;
 	}
-	(void)!deletion_log_each_row(&log, lowest - 1, find_step, &search,
+	(void)!deletion_log_each_row(&log, lowest - 1, NULL, find_step, &search,
 	                             &unused);
 }
 

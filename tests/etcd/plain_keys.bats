@@ -311,7 +311,9 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 		lifeboat snapshot save fourth
 		put other 2
 		lifeboat snapshot save fifth
-		expect 0 undelete key:by-dev --apply --yes
+		expect 4 undelete key:by-dev --apply --yes
+		expect 0 undelete key:by-dev --apply --yes \
+			--accident "$(awk '/time unknown/ { print $1 }' <<<"$stderr")"
 		[[ $stderr == *'may be outdated'* ]]
 		[ "$(contents by-dev/)" = "$want" ]
 		expect 6 undelete key:absent
@@ -347,7 +349,7 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	recorded
 	expect 0 undelete /app/ --apply --yes
 	[[ $output == *'another value (1):'$'\n  /app/b'* ]]
-	[[ $stderr == *'left out (1); --revision 4 '* ]]
+	[[ $stderr == *'not undone:'*' 1  /app/retired'* ]]
 	[ "$(ctl get --prefix /app/ | xargs)" = '/app/a old /app/b default' ]
 }
 

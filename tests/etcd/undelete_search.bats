@@ -242,7 +242,7 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 	until_true is_logged 13
 	expect "shop a b new" -n shop
 	expect bank -n bank
-	[[ $stderr == *"at revision 8"$'\n'* && $stderr != *"also deleted"* ]]
+	[[ $stderr == *"at revision 8" && $stderr != *"also deleted"* ]]
 }
 
 @test "nothing is printed for a live, ambiguous or unreadable object" {

@@ -109,9 +109,11 @@ namespace_deleted_last() {
 	[ "$(password shop)" = rotated ]
 	k auth can-i list pods -A --as system:serviceaccount:shop:web
 	until_prints 'disk Bound' claims
-	[[ $output == *$'included:\n  configmaps/neighbour in namespace default\n  priorityclasses/urgent\nthey may have'* ]]
+	[[ $output == *$'included:\n  priorityclasses/urgent\nto restore'* ]]
 	follow <<<"$output"
-	k get priorityclass/urgent configmap/neighbour
+	k get priorityclass/urgent
+	run -1 k get configmap/neighbour
+	undelete configmap/neighbour -n default
 	# The APIService has no server, and would block garbage collection.
 	k delete apiservice/v1.shop.example.org
 }
@@ -152,7 +154,6 @@ definition_deleted() {
 	k -n default get widget/w
 	k -n shop get widget/w secret/child secret/grandchild
 	[[ $output == *"/done in namespace shop is omitted, because it could run again"* ]]
-	[[ $output == *"included:"*"  configmaps/neighbour in namespace default"* ]]
 	run -1 k -n default get configmap/neighbour
 }
 
@@ -166,14 +167,27 @@ release_uninstalled() {
 	done
 	k -n app label $release status=deployed
 	k -n app create configmap settings
+	k -n app annotate configmap settings meta.helm.sh/release-{name,namespace}=app
 	k -n app label $release status=uninstalling --overwrite
 	k -n app delete configmap/settings
 	k -n app delete secret/sh.helm.release.v1.app.v1 $release
 	recorded
 
-	KUBECONFIG=$etcd_dir/a/kubeconfig follow < <(lifeboat undelete --list -n app "${from[@]}")
+	KUBECONFIG=$etcd_dir/a/kubeconfig follow < <(lifeboat undelete --list --json -n app "${from[@]}" |
+		jq -r '.bursts[].command')
 	k -n app get configmap/settings secret/sh.helm.release.v1.app.v1
 	[ "$(field app $release .metadata.labels.status)" = deployed ]
+}
+
+# The backups have a deliberate deletion, but not the accident after it.
+accident_is_not_recorded() {
+	k -n app create configmap retired
+	k -n app delete configmap/retired
+	recorded
+	stop_daemon
+	k -n app delete configmap/settings
+	run -4 lifeboat undelete -n app "${from[@]}" --kubeconfig "$etcd_dir/a/kubeconfig" --apply --yes
+	[[ $output == *"configmaps/settings in namespace app was deleted after the newest backup"* ]]
 }
 
 @test "a teardown is undone, and with --long a deleted CRD and an uninstall too" {
@@ -190,6 +204,7 @@ release_uninstalled() {
 			contents_deleted_later
 			definition_deleted
 			release_uninstalled
+			accident_is_not_recorded
 		fi
 		stop_daemon
 		kube_stop a

@@ -34,7 +34,7 @@ JSON_SECTIONS = {
     "restore/doctor/*.c": "doctor",
     "restore/history/*.c": "ls, diff and log",
     "restore/keys/*.c": "undelete and revert of etcd keys",
-    "restore/deletions/burst_list.c": "undelete --list",
+    "restore/deletions/accident_list.c": "undelete --list",
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
     "restore/revert/*.c": "revert",

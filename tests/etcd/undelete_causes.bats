@@ -66,44 +66,124 @@ expect() { # NAMES ARG...
 	[ "$(sed -n 's/^  name: //p' <<<"$output" | xargs)" = "$1" ]
 }
 
-# Print the arguments of the last suggested command, without --apply.
-suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; }
+listed() { lifeboat undelete --list --json "${@:2}" | jq -r ".bursts[] | $1" | xargs; } # FIELD ARG...
 
-@test "pauses of minutes connect deletions, but routine deletions do not" {
-	local routine arguments
+refused() { # ARG...
+	recorded
+	run -4 --separate-stderr lifeboat undelete "$@" </dev/null
+	echo "$stderr"
+	[[ -z $output && $stderr == *--accident* ]]
+}
+
+@test "a teardown comes back whole, without earlier or routine deletions" {
+	local routine arguments ids
 
 	record 5
+	put pods/shop/bare
+	pause 4000
 	del configmaps/shop/a
 	for routine in pods replicasets jobs events leases; do
-		pause 100
+		pause 25
 		put $routine/shop/routine
 		del $routine/shop/routine
-		put configmaps/bank/busy        # `log` hides Events and Leases
+		put namespaces/ci-$routine
+		del namespaces/ci-$routine
 	done
 	pause 100
-	put pods/shop/bare
-	put configmaps/shop/c
-	del pods/shop/bare
-	del configmaps/shop/b
-	pause 150
-	del configmaps/shop/c
-	expect "b c bare" -n shop
-	[[ $stderr == *"objects in namespace 'shop' were deleted at "* ]]
-	pause 150
+	put pods/shop/ci '"uid":"ci"'
+	put secrets/shop/ci '"ownerReferences":[{"kind":"Pod","uid":"ci"}]'
+	put configmaps/shop/c '"labels":{"app":"c"}'
+	for key in {pods,secrets}/shop/ci pods/shop/bare configmaps/shop/{b,c}; do del "$key"; done
+	refused -n shop
+	read -ra ids < <(listed .id -n shop)
+	[[ $stderr == *"${ids[0]} "*" 2  configmaps/b, configmaps/c "*"${ids[1]} "*configmaps/a* ]]
+	expect "b c bare" --accident "${ids[0]}"
+	expect c -n shop -l app=c
+	script -qec 'lifeboat undelete -n shop >both' /dev/null <<<"${ids[0]},${ids[1]}"
+	[ "$(sed -n 's/^  name: //p' both | xargs)" = "a b c bare" ]
+
 	put namespaces/shop "$terminating"
 	del namespaces/shop
 	expect "shop b c bare" -n shop
-	[[ $stderr == *"deleted earlier"*$':\n  configmaps/a in namespace shop\n'* ]]
-	read -ra arguments < <(suggested <<<"$stderr")
-	expect "shop a" "${arguments[@]}"
-
-	run -0 lifeboat undelete --list --json
-	[ "$(jq -c '[.bursts[] | [.objects[].name]]' <<<"$output")" = '[["b","c","shop"],["a"]]' ]
+	[[ $stderr == *"not undone:"*"${ids[1]} "*"configmaps/a in namespace shop"* ]]
+	[ "$(listed 'select(.shortLived | not) | .id, .cause, .missing')" = "${ids[0]} namespace 3 ${ids[1]} objects 1" ]
+	[ "$(listed .id -n shop --since "@$(($(date +%s) + 4100))")" = "${ids[0]}" ]
 	run -0 env TZ=XYZ-2 bash -c "$(step 1 docs/undelete.md 'List recent deletions') --dir $folder"
-	[[ $output == *"+02:00  3 objects deleted"*"namespace shop: configmaps/b, configmaps/c"* ]]
-	read -ra arguments < <(suggested <<<"$output")
-	[[ ${arguments[*]} == *"--dir $folder" ]]
-	expect "shop a" "${arguments[@]}"
+	[[ $output == *"+02:00        3  namespace shop"*"short-lived namespaces: "*"and 2 more"*"--dir $folder"* ]]
+	read -ra arguments < <(listed 'select(.cause == "objects").command | rtrimstr(" --apply")')
+	expect "shop a" "${arguments[@]:2}"
+	run -6 lifeboat undelete --accident 6-0000
+	run -6 lifeboat undelete --accident "${ids[0]}" -n bank
+	run -2 lifeboat undelete --accident shop
+}
+
+@test "an application is one accident in all namespaces, and a Node is listed" {
+	local keys=(configmaps/{bank/x,shop/w} clusterroles/z) app=argoproj.io/applications/argo/web id
+
+	for key in "${keys[@]}"; do put "$key" '"annotations":{"argocd.argoproj.io/tracking-id":"web:/K:n/o"}'; done
+	put $app
+	put minions/w2
+	put secrets/bank/sh.helm.release.v1.db.v1 '"labels":{"status":"superseded"}'
+	put secrets/bank/sh.helm.release.v1.db.v2 '"labels":{"status":"deployed"}'
+	rm "$folder"/first*
+	lifeboat snapshot save second
+	record 12
+	put $app "$terminating"
+	for key in "${keys[@]}" $app minions/w2 secrets/bank/sh.helm.release.v1.db.v{1,2}; do del "$key"; done
+	expect "x w z web" applications/web -n argo
+	[ "$(listed '.cause, .missing')" = "objects 1 objects 1 application 4" ]
+	id=$(listed 'select(.name == "web").id')
+	[ "$(listed .id -n shop)" = "$id" ]
+	expect "w z" -n shop
+	[[ $stderr == *"same accident"*"configmaps/x in namespace bank"*"--accident $id"* ]]
+	expect w2 --accident "$(listed 'select(.objects[0].name == "w2").id')"
+	expect "$(echo sh.helm.release.v1.db.v{1,2})" --accident "$(listed .id -n bank | cut -d' ' -f1)"
+}
+
+@test "a deletion between two snapshots is not hidden by a later one" {
+	local id
+
+	del configmaps/shop/a                   # 5
+	put configmaps/bank/x
+	etcd_ctl_at live compact --physical 6
+	lifeboat snapshot save second
+	id=$(listed .id)
+	run -0 lifeboat undelete -n shop
+	[[ $output == *"has a gap"*"name: a"* ]]
+	record 7
+	del configmaps/shop/b
+	refused -n shop
+	[[ $stderr == *configmaps/b*"$id "*"configmaps/a in namespace shop (exact time unknown)"* ]]
+	expect a --accident "$id"
+}
+
+@test "neither a hook nor a repair hides a deleted namespace" {
+	long
+	record 5
+	put namespaces/shop "$terminating"
+	for key in configmaps/shop/{a,b} namespaces/shop; do del "$key"; done
+	put namespaces/shop
+	put configmaps/shop/a '"managedFields":[{"manager":"lifeboat-undelete"}]'
+	put serviceaccounts/shop/check '"annotations":{"helm.sh/hook":"post-install"}'
+	del serviceaccounts/shop/check
+	expect b -n shop
+	del configmaps/shop/a
+	refused -n shop
+	expect b --accident "$(listed 'select(.cause == "namespace").id')"
+}
+
+@test "plain keys have accidents too" {
+	for key in routes/{1,2} consumers/revoked; do etcd_ctl_at live put "/app/$key" x; done
+	record 5
+	etcd_ctl_at live del --prefix /app/routes/
+	pause 600
+	etcd_ctl_at live del /app/consumers/revoked
+	refused /app/ --apply --yes
+	[ "$(listed '.cause, .missing' /app/)" = "objects 1 range 2" ]
+	eval "$(listed 'select(.cause == "range").command' /app/) --yes"
+	refused /app/ --apply --yes
+	[ "$(etcd_ctl_at live get --prefix --keys-only /app/ | xargs)" = "/app/routes/1 /app/routes/2" ]
+	lifeboat undelete /app/consumers/revoked --exact --apply --yes
 }
 
 @test "an object comes back in its last version, and a doubtful choice is named" {
@@ -199,12 +279,12 @@ suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; 
 	lifeboat snapshot save third
 	del configmaps/shop/a
 	lifeboat snapshot save fourth
-	run -4 --separate-stderr lifeboat undelete -n shop
-	[[ -z $output && $stderr == *"snapshot third"*"has a newer version"*"--revision 4"* ]]
-	lifeboat undelete third -n shop | grep 'version: new'
+	run -0 --separate-stderr lifeboat undelete -n shop
+	[[ $output == *"version: new"* && $stderr == *"deleted, recreated"*"--revision 4"* ]]
 }
 
 @test "without a change log, objects deleted before their namespace are counted" {
+	run -6 lifeboat undelete --list
 	del configmaps/shop/a                   # 5
 	put namespaces/shop "$terminating"
 	del configmaps/shop/b
@@ -213,7 +293,7 @@ suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; 
 	run -0 lifeboat undelete -n shop
 	[[ $output == *"warning: objects that were deleted before"*"--revision 4,"* ]]
 	lifeboat undelete -n shop --revision 4 | grep 'name: a'
-	run -6 lifeboat undelete --list
+	[ "$(listed .cause)" = namespace ]
 	run -6 lifeboat undelete --from-revision 5
 	run -2 lifeboat undelete first --list
 	run -2 lifeboat undelete --list --apply
