@@ -115,6 +115,7 @@ has_one_window() {
 }
 
 @test "a directory and a bucket each restore everything after the host is lost" {
+	long "store_contract.bats has a shorter form"
 	snap_store
 	set_destinations "{at: $D/nas, name: nas}" \
 		"{at: 's3://bucket/a', name: s3, changes_every: 300ms}"

@@ -20,26 +20,6 @@ same_files() { # DIRECTORY
 
 snapshotd() { run --separate-stderr "$snapshotd" "$@"; echo "$output$stderr"; }
 
-@test "save copies to a directory and to a bucket, and both can be read" {
-	snap_store
-	mkdir "$D/nas"
-	save --to "$D/nas,s3://bucket/a/b/"
-	[ "$status" -eq 0 ]
-	[[ $stderr == *"copied to '$D/nas'"* ]]
-	[[ $stderr == *"copied to 's3://bucket/a/b/'"* ]]
-	same_files "$D/nas"
-	same_files "$D/store/bucket/a/b"
-	snapshotd verify --place s3://bucket/a/b
-	[ "$status" -eq 0 ]
-	snapshotd list --place s3://bucket/a/b --json
-	[ "$(jq -r '.[0].verdict' <<<"$output")" = verified ]
-	name=$(jq -r '.[0].file' <<<"$output")
-	snapshotd pin --place s3://bucket/a/b "$name"
-	[ "$status" -eq 0 ]
-	snapshotd list --place s3://bucket/a/b --json
-	[ "$(jq -r '.[0].pinned' <<<"$output")" = true ]
-}
-
 # Flip one bit. A second call restores it.
 flip_bit() { # FILE
 	python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(200)
@@ -236,18 +216,6 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 	cd "$D/new" || return 1
 	run -0 "$provision" cert recover --snapshot s3://bucket/keys.tar.zst
 	cmp cluster.lifeboat ../lost/cluster.lifeboat
-}
-
-@test "a large snapshot is uploaded in parts" {
-	# The shared server stays small for the other tests.
-	etcd_start large "$(etcd_versions | tail -n 1)" "$etcd_dir" --unsafe-no-fsync
-	snap_to large
-	for i in {1..20}; do etcd_put_noise large "noise-$i" 1000000; done
-	snap_store
-	save --to s3://bucket
-	[ "$status" -eq 0 ]
-	[ "$(stat -c %s "$folder"/*.tar.zst)" -gt 16777216 ]
-	same_files "$D/store/bucket"
 }
 
 @test "a listing of more than one page is read completely" {

@@ -23,11 +23,12 @@ start_server() { # NAME COMMAND...
 	disown $!
 }
 
-s3_put() { # PATH BODY
-	s3_curl -X PUT --data-binary "$2" -H 'Content-Type: text/plain' \
-		-H "Content-MD5: $(printf %s "$2" | openssl md5 -binary | base64)" \
-		-H "x-amz-content-sha256: $(printf %s "$2" | sha256sum | cut -c -64)" \
-		"$store/$1"
+# Like s3_curl, but with the checksums that strict servers require.
+s3_send() { # METHOD PATH BODY
+	s3_curl -X "$1" --data-binary "$3" -H 'Content-Type: text/plain' \
+		-H "Content-MD5: $(printf %s "$3" | openssl md5 -binary | base64)" \
+		-H "x-amz-content-sha256: $(printf %s "$3" | sha256sum | cut -c -64)" \
+		"$store/$2"
 }
 
 # Wait for an S3 server, and finish as start_minio does.
@@ -36,7 +37,7 @@ create_bucket() { # PORT
 	export AWS_ENDPOINT_URL=$store AWS_ACCESS_KEY_ID=known
 	export AWS_SECRET_ACCESS_KEY=secretsecret
 	curl -s -o /dev/null --retry 60 --retry-delay 1 --retry-connrefused "$store"
-	s3_put bucket ''
+	s3_send PUT bucket ''
 }
 
 # Adds to $sockets the files that the server leaves outside $D.

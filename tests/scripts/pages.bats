@@ -59,7 +59,7 @@ setup() {
 	source "$root/tests/etcd/pages.sh"
 	cd "$root" || return 1
 	pages=(README.md docs/*.md docs/reference/{checks,clusters,daemon,diagnosis}.md
-		docs/reference/{objects,restores,space,storage,timelines,upgrading}.md)
+		docs/reference/{objects,providers,restores,space,storage,timelines,upgrading}.md)
 }
 
 # Print the headings whose section may have a code block.
