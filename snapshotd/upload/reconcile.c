@@ -174,7 +174,9 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 	o.own = catalog_newest(&w->local, CATALOG_USABLE, NULL);
 	o.links = &t->memory->links;
 	out->had_snapshot = o.own != NULL;
-	if (list(w, &w->remote, e) < 0)
+	/* A routine check has only just listed the destination. */
+	if ((w->prunes || w->is_full || t->reads_back || w->out->copied > 0) &&
+	    list(w, &w->remote, e) < 0)
 		return -1;
 	/* A copy that could not be compared must be tried again. */
 	if (w->is_compared)

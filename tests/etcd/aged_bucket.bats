@@ -58,7 +58,7 @@ uploads_a_change() {
 	old=$revision
 	add_history 20 0
 	reaches "$revision" a/latest
-	(($(count GET requests) < 280 && $(count LIST requests) <= 13))
+	(($(count GET requests) < 280 && $(count LIST requests) <= 8))
 	set -- "$files"/*.tar.zst
 	reaches "$old" "a/$(basename "$1" .tar.zst)"
 	reaches "$old" a/latest --at 25d
@@ -78,6 +78,19 @@ uploads_a_change() {
 	reaches "$revision" a/latest
 	rules no_skipping=1
 	reaches "$revision" a/latest
+}
+
+@test "MinIO skips the pages with old names" {
+	long "it uploads thousands of files"
+	add_history 19 1
+	add_history 1 0
+	start_minio
+	RCLONE_CONFIG=none "$("$etcd_root/scripts/object-store" --list)/rclone" -q copy \
+		--s3-endpoint "$store" --s3-env-auth --s3-provider Minio --s3-no-head \
+		--skip-links "$files" :s3:bucket/a
+	AWS_ENDPOINT_URL=$store reaches "$revision" a/latest
+	AWS_ENDPOINT_URL=$store "$lifeboat" status --destination s3://bucket/a |
+		grep 'older files not checked'
 }
 
 @test "new snapshots and changes pass a listing and a join that hang" {
@@ -110,7 +123,7 @@ uploads_a_change() {
 	kill -USR1 "$daemon"
 	until_true counts 2 'copied .*snapshots=1'
 	[[ $(grep -m 1 'LIST\|GET\|PUT .*zst' requests) == *PUT* ]]
-	(($(count 'GET .*-m[23]-' requests) <= 4 && $(count LIST requests) <= 26))
+	(($(count 'GET .*-m[23]-' requests) <= 4 && $(count LIST requests) <= 21))
 	drill
 	run ! compgen -G "$files/.*-since-*"
 }

@@ -391,7 +391,7 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;
-	int rc = store_list(s, &all, e);
+	int rc = store_list_again(s, &all, e);
 	struct name n;
 
 	for (size_t i = 0; i < all.count; i++)

@@ -90,6 +90,7 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 	struct store_list l = STORE_LIST_INIT;
 
 	segments_forget(s);
+	store_list_clear(&s->kept);
 	do {
 		l.count = 0;
 		l.since = s->since;
@@ -103,7 +104,20 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 		qsort(l.items, l.count, sizeof(l.items[0]), by_name);
 	note_sidecars(s, &l);
 	s->is_listed = true;
-	*out = l;
+	*out = s->kept = l;
+	s->kept.items = s->is_partial ? calloc(l.room, sizeof(*l.items)) : NULL;
+	if (s->kept.items != NULL)
+		(void)memcpy(s->kept.items, l.items,
+		             l.count * sizeof(*l.items));
+	return 0;
+}
+
+int store_list_again(struct store *s, struct store_list *out, struct err *e)
+{
+	if (s->kept.items == NULL)
+		return store_list(s, out, e);
+	*out = s->kept;
+	s->kept.items = NULL;
 	return 0;
 }
 
@@ -455,5 +469,6 @@ void store_close(struct store *s)
 		return;
 	segments_forget(s);
 	strvec_clear(&s->replacements);
+	store_list_clear(&s->kept);
 	s->ops->close(s);
 }

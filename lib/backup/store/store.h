@@ -119,6 +119,7 @@ struct store {
 	struct strvec replacements;     /* likewise; see store_sidecar.h */
 	int64_t since;                  /* see store_recent.h; 0: list all */
 	bool is_listed, is_partial;     /* old files were omitted */
+	struct store_list kept;         /* for store_list_again() */
 };
 
 /* The `sys` of the error for reading an object in an archive storage class. */
@@ -127,6 +128,10 @@ struct store {
 /* List all items, or the recent ones. On success, call store_list_clear(). */
 int store_list(struct store *s, struct store_list *out,
                struct err *e) MUST_USE;
+/* The same, but a partial listing, which takes several requests, is reused
+ * once. */
+int store_list_again(struct store *s, struct store_list *out,
+                     struct err *e) MUST_USE;
 void store_list_clear(struct store_list *l);
 /* Return the listed item with this name, or NULL. */
 struct store_item *store_list_find(const struct store_list *l,
