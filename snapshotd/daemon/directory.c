@@ -128,15 +128,22 @@ int64_t directory_watch(struct daemon *d)
 	return WATCH_MS;
 }
 
+static bool lacks_space(struct daemon *d)
+{
+	struct metrics *m = &d->metrics;
+
+	metrics_update_refresh(m);
+	return m->space_warning[0] != '\0' ||
+	       m->free_bytes < m->reserve_bytes + d->space.needed_bytes;
+}
+
 static int prune(struct daemon *d, struct err *e)
 {
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	AUTO(prune_plan_clear) struct prune_plan plan = PRUNE_PLAN_INIT;
 	const struct prune_plan_input in = {
 		.settings = d->settings, .rules = &d->settings->keep,
-		.list = &repo.list,
-		.lacks_space = d->metrics.space_warning[0] != '\0' ||
-		               d->space.needed_bytes > 0,
+		.list = &repo.list, .lacks_space = lacks_space(d),
 	};
 	uint64_t removed = 0;
 	int rc;
@@ -164,7 +171,7 @@ void directory_prune(struct daemon *d)
 {
 	struct err e = ERR_INIT;
 
-	if (prune(d, &e) < 0)
+	if (prune(d, &e) < 0 || (lacks_space(d) && prune(d, &e) < 0))
 		task_log_error(NULL, LOG_WARN_LINE, "prune-failed", &e);
 	directory_reread(d);
 }

@@ -408,7 +408,7 @@ static void note_success(struct task *t, const struct reconcile_result *result)
 	/* A new snapshot gets as many rechecks as the previous one. */
 	if (r->copied > r->repaired)
 		u->rechecks = 0;
-	u->prunes = false;
+	u->prunes = !u->prunes && r->has_extra;
 	if (u->is_fresh_begun)
 		u->fresh[0] = '\0';
 	plan_next(t, result);

@@ -5,6 +5,7 @@
 
 #include "backup/catalog/recency.h"
 #include "backup/changelog/changelog_index.h"
+#include "util/base/log.h"
 
 /* Never delete a file that was modified this recently. The file being written
  * receives heartbeats, but its modification time may look a minute old. */
@@ -324,7 +325,7 @@ static bool has_expired(const struct expiry *x, const struct catalog_entry *en)
 	    reach_of(x, en, &n) >= x->latest_end)
 		return false;
 	/* A file that still exists locally could be uploaded again. */
-	if (s->local != NULL && !x->plan->lacks_space &&
+	if (s->local != NULL && !x->plan->shortens_window &&
 	    catalog_find(s->local, en->name) != NULL)
 		return false;
 	if (store_stat(x->store, en->name, &it, &why) == 0 &&
@@ -364,14 +365,14 @@ static int remove_expired(const struct expiry *x, uint64_t *out_removed,
 }
 
 static int begin(struct expiry *x, const struct settings *s,
-                 const struct prune_plan *plan, bool lacks_space, struct err *e)
+                 const struct prune_plan *plan, bool shortens, struct err *e)
 {
 	*x = (struct expiry){
 		.plan = plan, .scope = &plan->scope,
 		.keep_s = s->changes_ms / 1000,
 		.own_end = INT64_MIN, .latest_end = INT64_MIN,
 	};
-	if (lacks_space && s->is_default_window)
+	if (shortens)
 		x->keep_s = PRUNE_PLAN_WINDOW_S;
 	return plan->scope.own != NULL ? find_ends(x, e) : 0;
 }
@@ -380,13 +381,25 @@ int changelog_retention_own_end(const struct settings *s,
                                 const struct prune_plan *plan, int64_t *out,
                                 struct err *e)
 {
-	struct expiry x;
-	const int rc = begin(&x, s, plan, true, e);
+	const struct catalog *list = plan->scope.list;
+	struct expiry x, least = { .ends = NULL };
+	int rc = begin(&x, s, plan, false, e);
+	struct name n;
 
 	if (rc == 0)
-		*out = x.own_end;
+		rc = begin(&least, s, plan, s->is_default_window, e);
 	free(x.ends);
-	return rc;
+	free(least.ends);
+	if (rc < 0)
+		return -1;
+	/* A lack of space may have removed the files before the oldest one. */
+	*out = least.own_end;
+	for (size_t i = 0; i < list->count; i++)
+		if (name_parse_changelog(list->entries[i].name, &n) &&
+		    n.time >= x.own_end && n.time + WRITTEN_S < *out &&
+		    retention_is_same_node(n.node, plan->scope.anchor->node))
+			*out = n.time + WRITTEN_S;
+	return 0;
 }
 
 int changelog_retention_remove(const struct settings *s, struct store *store,
@@ -394,11 +407,14 @@ int changelog_retention_remove(const struct settings *s, struct store *store,
                                uint64_t *out_removed, struct err *e)
 {
 	struct expiry x;
-	int rc = begin(&x, s, plan, plan->lacks_space, e);
+	int rc = begin(&x, s, plan, plan->shortens_window, e);
 
 	x.store = store;
 	if (rc == 0 && plan->scope.own != NULL)
 		rc = remove_expired(&x, out_removed, e);
+	if (plan->shortens_window && *out_removed > 0)
+		log_say(LOG_WARN_LINE, "window-shortened", LOG_TEXT("location",
+		        store->path != NULL ? store->path : "a destination"));
 	free(x.ends);
 	return rc;
 }

@@ -19,8 +19,7 @@ int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s);
 
 /* Get that time for this node's timeline in the store that `plan` was made for.
- * No node deletes a file that reaches beyond it, even if space is short.
- * INT64_MIN: keep all. */
+ * No node has pruned a file that reaches beyond it.  INT64_MIN: keep all. */
 int changelog_retention_own_end(const struct settings *s,
                                 const struct prune_plan *plan, int64_t *out,
                                 struct err *e) MUST_USE;

@@ -32,7 +32,10 @@ static void add_entry(struct prune_plan *plan,
 		spared = "this node has no intact snapshot of its current "
 		         "timeline here";
 	/* A damaged or diverged one is evidence, like any other snapshot. */
-	is_extra = spared == NULL && en->is_extra && catalog_is_usable(en);
+	is_extra = en->is_extra && catalog_is_usable(en) &&
+	           !name_is_given(en->name) &&
+	           (spared == NULL ||
+	            prune_scope_owner(&plan->scope, i) == PRUNE_SCOPE_ANCESTOR);
 	if (is_extra)
 		spared = "extra, to shorten the replay of the change log";
 	plan->entries[plan->count++] = (struct retention_entry){
@@ -206,12 +209,27 @@ static void overrule(struct prune_plan *plan, struct retention_entry *r,
 	plan->sum.deleted_bytes -= r->keep ? r->size : -r->size;
 }
 
-/* Most accidents are recent, so keep the newest extra snapshots, and one for
- * each hour of the last day.  None goes without a verified successor. */
-static void expire_extras(struct prune_plan *plan, int64_t window_s)
+/* Has its timeline a later verified snapshot? */
+static bool has_successor(const struct prune_scope *s, const char *name)
 {
-	uint64_t verified = 0;          /* the highest such revision */
-	int64_t hour = 0;
+	const struct catalog_entry *all = s->list->entries;
+	const struct timelines_item *items = s->timelines.items;
+	const size_t own = (size_t)(catalog_find(s->list, name) - all);
+
+	for (size_t i = own + 1; i < s->list->count; i++)
+		if (items[i].timeline == items[own].timeline &&
+		    all[i].verdict == VERDICT_VERIFIED &&
+		    all[i].revision >= all[own].revision)
+			return true;
+	return false;
+}
+
+/* Most accidents are recent, so keep the newest extra snapshots, and one for
+ * each hour of the last day. */
+static void expire_extras(struct prune_plan *plan,
+                          const struct prune_plan_input *in)
+{
+	int64_t window_s = in->settings->changes_ms / 1000, hour = 0;
 	unsigned kept = 0;
 
 	if (window_s > PRUNE_PLAN_WINDOW_S)
@@ -219,17 +237,17 @@ static void expire_extras(struct prune_plan *plan, int64_t window_s)
 	for (size_t i = plan->count; i-- > 0; ) {
 		struct retention_entry *r = &plan->entries[i];
 
-		if (r->is_extra && !r->pinned && r->revision <= verified &&
-		    (plan->lacks_space || plan->now - r->time > window_s ||
-		     (kept >= EXTRAS && r->time / HOUR_S == hour)))
+		if (!r->is_extra || r->pinned)
+			continue;
+		if ((in->lacks_space || plan->now - r->time > window_s ||
+		     (kept >= EXTRAS && r->time / HOUR_S == hour)) &&
+		    has_successor(&plan->scope, r->name)) {
 			overrule(plan, r, "extra, and replaced by a newer one");
-		if (r->keep && r->is_extra) {
+			plan->shortens_window = false;
+		} else {
 			kept++;
 			hour = r->time / HOUR_S;
 		}
-		if (r->keep && (r->is_extra || r->spared == NULL) &&
-		    r->verdict == VERDICT_VERIFIED && r->revision > verified)
-			verified = r->revision;
 	}
 }
 
@@ -240,16 +258,21 @@ static void keep_window_base(struct prune_plan *plan, int64_t window_s)
 	const struct catalog *list = plan->scope.list;
 	const int64_t since = plan->now - window_s;
 	struct retention_entry *base = NULL;
+	bool is_near = false;           /* the rules almost reach `since` */
 	struct name n;
 
 	for (size_t i = 0; i < plan->count; i++) {
 		struct retention_entry *r = &plan->entries[i];
 
 		if (r->spared == NULL && r->verdict == VERDICT_VERIFIED &&
-		    r->time <= since && since - r->time <= plan->pause_s)
+		    !recency_is_future(r->time, since) &&
+		    since - r->time <= plan->pause_s)
 			base = r;
+		is_near |= r->is_recent && r->time - since <= plan->pause_s;
 	}
-	for (size_t i = 0; base != NULL && !base->keep && i < list->count; i++)
+	if (base == NULL || !is_near)
+		return;
+	for (size_t i = 0; !base->keep && i < list->count; i++)
 		if (name_parse_changelog(list->entries[i].name, &n) &&
 		    n.revision <= base->revision + 1) {
 			overrule(plan, base, "starts the recovery window");
@@ -281,7 +304,6 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	const struct settings *s = in->settings;
 
 	*out = (struct prune_plan)PRUNE_PLAN_INIT;
-	out->lacks_space = in->lacks_space;
 	if (prune_scope_find(&out->scope, in->list, in->local, e) < 0)
 		return -1;
 	out->entries = calloc(in->list->count + 1, sizeof(*out->entries));
@@ -295,9 +317,9 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	    retention_plan(out->entries, out->count, in->rules, out->now,
 	                   &out->sum, e) < 0)
 		return -1;
-	expire_extras(out, s->changes_ms / 1000);
-	if (s->is_default_window && !in->lacks_space &&
-	    in->rules->age_ms >= s->changes_ms)
+	out->shortens_window = in->lacks_space && s->is_default_window;
+	expire_extras(out, in);
+	if (s->is_default_window && !out->shortens_window)
 		keep_window_base(out, s->changes_ms / 1000);
 	/* In a destination, the other nodes would delete it again. */
 	if (in->local == NULL)

@@ -20,7 +20,7 @@ struct prune_plan {
 	struct retention_sum sum;
 	int64_t now;                            /* the confirmed time */
 	int64_t pause_s;                        /* see retention_clock */
-	bool lacks_space;
+	bool shortens_window;
 };
 #define PRUNE_PLAN_INIT { .scope = PRUNE_SCOPE_INIT }
 
@@ -30,8 +30,9 @@ struct prune_plan_input {
 	const struct catalog *list, *local;     /* as in prune_scope */
 	int64_t now;                            /* 0: read the clock */
 	bool trusts_clock;                      /* it needs no confirmation */
-	/* Also give up what nobody has asked for: extra snapshots, and the part
-	 * of the default recovery window beyond PRUNE_PLAN_WINDOW_S. */
+	/* Also give up what nobody has asked for: extra snapshots or, if there
+	 * are none, the default recovery window beyond PRUNE_PLAN_WINDOW_S.
+	 * Plan a second time if space is still short afterwards. */
 	bool lacks_space;
 };
 

@@ -359,10 +359,16 @@ static int copy_missing(struct upload *w, struct err *e)
 		if (upload_find(&w->remote, en->name) != NULL ||
 		    !prune_plan_wants_copy(&w->plan, &w->remote, en))
 			continue;
-		/* The destination is complete without an extra snapshot. */
-		if (copy_or_repair(w, en, &one) == 0 ||
-		    (en->is_extra && !en->pinned))
+		w->out->has_extra |= en->is_extra;
+		if (copy_or_repair(w, en, &one) == 0)
 			continue;
+		/* The destination is complete without an extra snapshot. */
+		if (en->is_extra && !en->pinned) {
+			log_say(LOG_WARN_LINE, "extra-failed",
+			        LOG_TEXT("cause", err_word(one.kind)),
+			        LOG_TEXT("error", ERR_TEXT(&one)));
+			continue;
+		}
 		if (rc == 0)
 			*e = one;
 		rc = -1;
@@ -466,6 +472,18 @@ static int copy_all(struct upload *w, struct err *e)
 	return copy_records(w, e);
 }
 
+/* The expired copies may free enough space. */
+static int prune_and_copy(struct upload *w, struct err *e)
+{
+	if (prune(w, e) < 0)
+		return -1;
+	catalog_clear(&w->remote);
+	if (catalog_read_copies(&w->remote, w->to, &w->local, e) < 0 ||
+	    plan(w, &w->expected, e) < 0)
+		return -1;
+	return copy_all(w, e);
+}
+
 int upload_synchronise(struct upload *w, struct err *e)
 {
 	int rc;
@@ -486,16 +504,11 @@ int upload_synchronise(struct upload *w, struct err *e)
 	if (rc < 0 && (copy_pins(w, e) < 0 || copy_records(w, e) < 0) &&
 	    e->cause != ERR_CAUSE_FULL)
 		return -1;
-	if ((w->prunes || w->is_full) && prune(w, e) < 0)
-		return -1;
 	if (rc == 0)
-		return 0;
-	/* The expired copies may have freed enough space. */
-	catalog_clear(&w->remote);
-	if (catalog_read_copies(&w->remote, w->to, &w->local, e) < 0 ||
-	    plan(w, &w->expected, e) < 0)
-		return -1;
-	rc = copy_all(w, e);
+		return w->prunes || w->is_full ? prune(w, e) : 0;
+	rc = prune_and_copy(w, e);
+	if (rc < 0 && e->cause == ERR_CAUSE_FULL && w->out->removed > 0)
+		rc = prune_and_copy(w, e);      /* see prune_plan_input */
 	if (rc < 0 && e->cause == ERR_CAUSE_FULL && !disk_space_was_short(e))
 		return err_hint(e, "no more copies can be pruned; add space, "
 		                "or shorten the destination's 'retention'");

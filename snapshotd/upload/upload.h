@@ -24,6 +24,7 @@ struct upload_result {
 	 * missing while repairs are postponed. */
 	uint64_t repaired, damaged, postponed;
 	bool tried_repair, read_back;
+	bool has_extra;                 /* so older extra ones may expire */
 	/* See changelog_retention_own_end(). */
 	int64_t logs_needed_from;
 };

@@ -185,3 +185,22 @@ reserve_is() { # TEXT [DIRECTORY]
 	until_true saved '[false]'
 	[ "$("$lifeboat" get latest /extra -o raw --dir "$folder")" = value ]
 }
+
+@test "an extra snapshot is copied if the change log is much larger" {
+	long
+	printf '%s\n' "reserve: 1MiB" "extra_snapshot_after: 1MiB" "reconcile: {every: 1s}" \
+		"destinations: [{url: $D/other}]" >config.yml
+	etcd_ctl_at one del --prefix ''
+	snap_run daemon --config "$D/config.yml" --creation 1d --listen 127.0.0.1:0
+	until_true logged ' copied .*snapshots=1'
+	etcd_put_noise one big 1000000
+	etcd_ctl_at one del big
+	etcd_ctl_at one put /copied value
+	until_true "$lifeboat" get latest /copied -o raw --dir "$D/other"
+	"$lifeboat" defrag --skip-snapshot
+	etcd_put_noise one big 60000
+	has_extra() { "$lifeboat" snapshot list --dir "$D/other" --json | jq -e 'any(.extra)'; }
+	until_true has_extra
+	until_true curl -sf "$(metrics_url)/healthz"
+	[ "$("$lifeboat" get latest /copied -o raw --dir "$D/other")" = value ]
+}

@@ -100,7 +100,7 @@ static void keeps_all_without_a_snapshot(void **state)
 static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
 {
 	struct catalog_entry en = {
-		.kind = CATALOG_ARCHIVE, .ours = true,
+		.kind = CATALOG_ARCHIVE, .ours = true, .node = "m",
 		.verdict = VERDICT_VERIFIED,
 		.cluster_id = 7, .timeline = { 1, 1 },
 		.taken = NOW - ago, .mtime = NOW - ago, .revision = revision,
@@ -114,6 +114,7 @@ static struct settings settings = {
 	.interval_hours = 12, .changes_ms = 24 * H * 1000,
 };
 static bool lacks_space;
+static int64_t needed_from;
 
 /* Prune a snapshot directory in which a window of a day starts from revision
  * 200, 30 hours ago. Return true if a log with these times and this start is
@@ -122,14 +123,15 @@ static bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 {
 	struct catalog_entry all[] = {
 		{ .kind = CATALOG_HELPER, .mtime = NOW - written_ago },
-		snapshot(80 * H, 50), snapshot(42 * H, 100),
+		snapshot(80 * H, 50), snapshot(68 * H, 60),
+		snapshot(42 * H, 100),
 		snapshot(30 * H, 200), snapshot(0, 300),
 	};
 	const struct settings s = settings;
 	const struct prune_plan_input in = {
 		.settings = &s, .trusts_clock = true,
 		.rules = &(struct retention_rules){ .age_ms = 72 * H * 1000 },
-		.list = &(struct catalog){ all, 5 }, .now = NOW,
+		.list = &(struct catalog){ all, 6 }, .now = NOW,
 		.lacks_space = lacks_space,
 	};
 	unsigned char head[CHANGELOG_FORMAT_HEAD];
@@ -148,6 +150,8 @@ static bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
 	assert_int_equal(local_store_open(&dir, tempdir, &e), 0);
 	assert_int_equal(store_append(dir, all->name, &bytes, &e), 0);
 	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+	assert_int_equal(changelog_retention_own_end(&s, &plan, &needed_from,
+	                                             &e), 0);
 	assert_int_equal(changelog_retention_remove(&s, dir, &plan, &n, &e), 0);
 	prune_plan_clear(&plan);
 	store_close(dir);
@@ -173,6 +177,10 @@ static void only_the_default_window_gives_way(void **state)
 	settings.is_default_window = true;
 	/* The expired snapshot that starts the window is kept. */
 	assert_false(is_pruned(80 * H, 79 * H, 49));
+	/* Only the copies after the oldest remaining one are repaired. */
+	assert_in_range(NOW - needed_from, 79 * H, 80 * H);
+	assert_false(is_pruned(20 * H, 19 * H, 250));
+	assert_int_equal(NOW - needed_from, 30 * H);
 	lacks_space = true;
 	assert_true(is_pruned(80 * H, 79 * H, 48));
 	assert_true(is_pruned(40 * H, 39 * H, 110));

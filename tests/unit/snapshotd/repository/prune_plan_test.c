@@ -19,7 +19,7 @@ enum { NODES = 3, FILES_MAX = 400 };
 
 struct cluster {
 	uint32_t series;                /* of the first node's directory */
-	uint32_t uid;
+	uint32_t uid, restores;
 	uint64_t revision;
 	enum timeline_origin origin;
 	int64_t skew_s[NODES];
@@ -33,7 +33,7 @@ static struct catalog_entry originals[FILES_MAX];
 static size_t original_count;
 static struct retention_rules rules;
 static int64_t now;
-static bool is_lost, is_extra, lacks_space;
+static bool is_lost, is_extra, lacks_space, shortens_window;
 
 static int setup(void **state)
 {
@@ -51,6 +51,7 @@ static void prune(struct catalog_entry *own)
 {
 	const struct settings s = {
 		.interval_hours = 12, .changes_ms = 3 * DAY * 1000,
+		.is_default_window = true,
 	};
 	const struct catalog local = { .entries = own, .count = 1 };
 	const struct prune_plan_input in = {
@@ -61,6 +62,7 @@ static void prune(struct catalog_entry *own)
 	struct err e = ERR_INIT;
 
 	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+	shortens_window = plan.shortens_window;
 	is_lost = prune_scope_is_lost(&plan.scope);
 	bucket.count = 0;
 	for (size_t i = 0; i < plan.count; i++)
@@ -88,7 +90,8 @@ static void take(struct cluster *c, unsigned node)
 		.kind = CATALOG_ARCHIVE, .ours = true,
 		.verdict = VERDICT_VERIFIED,
 		.cluster_id = 7, .kube_uid_crc = c->uid,
-		.timeline = { c->series + node, 1 }, .origin = c->origin,
+		.timeline = { c->series + node, 1 + c->restores },
+		.origin = c->origin,
 		.taken = time + c->skew_s[node], .mtime = time,
 		.revision = c->revision, .raft_index = c->revision + 9,
 		.keys = c->revision, .is_extra = is_extra,
@@ -457,9 +460,55 @@ static void extra_snapshots_expire_and_displace_none(void **state)
 	take_extras(&c, 1);
 	assert_int_equal(count_files(false), 2 * NODES);
 	assert_int_equal(count_files(true), 2);
+	assert_false(shortens_window);
+	prune(&files[bucket.count - 1]);
+	assert_true(shortens_window);
 	lacks_space = false;
 	run_rounds(&c, 3);
 	assert_int_equal(count_files(true), 1);
+}
+
+static void a_count_of_six_covers_the_default_window(void **state)
+{
+	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
+	const struct settings s = {
+		.interval_hours = 12, .changes_ms = 3 * DAY * 1000,
+		.is_default_window = true,
+	};
+	struct catalog_entry log = { .kind = CATALOG_HELPER };
+	struct prune_plan_input in = {
+		.settings = &s, .rules = &rules, .list = &bucket,
+	};
+	struct err e = ERR_INIT;
+	struct prune_plan plan;
+
+	(void)state;
+	rules = (struct retention_rules){ .count = 8 };
+	run_rounds(&c, 8);
+	name_make(log.name, START, "m0", 1);
+	(void)strcat(log.name, NAME_CHANGES);
+	insert(&bucket, &log);
+	in.now = now;
+	for (rules.count = 6; rules.count > 0; rules.count -= 3) {
+		assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+		assert_int_equal(plan.sum.kept,
+		                 rules.count * NODES + (rules.count == 6));
+		prune_plan_clear(&plan);
+	}
+}
+
+static void a_replaced_timeline_keeps_its_last_extra(void **state)
+{
+	struct cluster c = { .series = 1, .uid = 1, .revision = 100 };
+
+	(void)state;
+	run_rounds(&c, 2);
+	take_extras(&c, 5);
+	c.restores++;
+	c.revision = 110;
+	run_rounds(&c, 4);
+	assert_int_equal(count_files(true), 1);
+	assert_int_equal(count_files(false), 6 * NODES);
 }
 
 int main(void)
@@ -467,6 +516,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 	const struct CMUnitTest tests[] = {
 		TEST(rules_count_rounds),
+		TEST(a_count_of_six_covers_the_default_window),
+		TEST(a_replaced_timeline_keeps_its_last_extra),
 		TEST(extra_snapshots_expire_and_displace_none),
 		TEST(lost_cluster_is_kept_after_it_is_outgrown),
 		TEST(node_that_missed_the_loss_deletes_nothing),
