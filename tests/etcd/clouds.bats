@@ -86,7 +86,7 @@ session() { # TOKEN LIFETIME
 
 @test "a SAS is not shown, even if it is given in the wrong place" {
 	export AZURE_STORAGE_SAS_TOKEN='sv=1&sig=x'
-	for url in {azure://bucket,azure://bucket/prod}"?$AZURE_STORAGE_SAS_TOKEN"; do
+	for url in {azure://bucket,azure://bucket/prod,"$peer/bucket"}"?$AZURE_STORAGE_SAS_TOKEN"; do
 		expect 2 '' ls "$url"
 		expect 2 '' snapshot list "$url"
 		expect 2 '' snapshot drill --destination "$url"
@@ -112,6 +112,8 @@ session() { # TOKEN LIFETIME
 	age-keygen -o "$D/key"
 	configure "url: '$at', changes_every: 300ms, credentials_file: $D/sas"
 	sas() { (umask 077; echo "AZURE_STORAGE_SAS_TOKEN=$(azure_sas "$@")" >"$D/sas"); }
+	sas rl
+	check 2 "$D/sas*permission 'w'"
 	sas rwl
 	check 2 "permission 'd'"
 	sas rwdl yesterday

@@ -376,6 +376,9 @@ static int find(struct locator *l, const char *arg, struct backup_ref *out,
 	/* An unset shell variable must not select the newest state. */
 	if (arg[0] == '\0')
 		return err_set(e, ERR_MISSING, "the snapshot's name is empty");
+	/* Later messages would quote the SAS in an Azure URL. */
+	if (strstr(arg, "&sig=") != NULL && store_url_check(arg, e) < 0)
+		return -1;
 	if (store_url_is_remote(arg))
 		return find_url(l, arg, out, e);
 	found = has_destination(l, arg, e);
