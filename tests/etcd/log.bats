@@ -114,3 +114,16 @@ record() { # FIRST LAST NODE
 	run -0 "$restore" ls "$folder/base.db" --revision 4
 	[[ $output == *"; next: "*" update leases/scheduler"* ]]
 }
+
+@test "the rows of other namespaces are not a gap" {
+	local ending='{"apiVersion":"v1","kind":"Pod","metadata":{"deletionTimestamp":"2026-01-01T10:00:00Z"}}'
+
+	for _ in 1 2 3; do
+		put /registry/pods/shop/web "$ending"
+		put /registry/pods/bank/a
+		put /registry/pods/bank/b
+	done
+	record 2 10 a
+	run -0 "$restore" log "$folder" -n shop --deletions
+	[[ ${#lines[@]} -eq 1 && $output == *" 2 "*pods/web* ]]
+}
