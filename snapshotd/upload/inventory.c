@@ -9,7 +9,6 @@
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"
 #include "backup/store/store_recent.h"
-#include "snapshotd/repository/changelog_retention.h"
 #include "util/base/str.h"
 
 static void describe(char out[INVENTORY_TEXT], const struct err *why)
@@ -169,9 +168,7 @@ static void plan(struct inventory *out, struct recovery_points *m,
 		note_path(out, m, &path);
 	/* The logs that a restore needs must prove to be readable each time. */
 	if (out->is_recoverable && o->links != NULL)
-		changelog_links_keep_heads(o->links, &m->changes,
-		                           path.base->taken -
-		                           CHANGELOG_RETENTION_FILE_S);
+		changelog_links_keep_heads(o->links, &m->changes, path.base);
 	note_marks(&out->history, m, path.timeline);
 	last = m->timelines.list[m->timelines.count - 1];
 	if (path.timeline != NULL) {

@@ -84,13 +84,13 @@ uploads_a_change() {
 	long "it uploads thousands of files"
 	add_history 19 1
 	add_history 1 0
+	mv "$files" history
 	start_minio
 	RCLONE_CONFIG=none "$("$etcd_root/scripts/object-store" --list)/rclone" -q copy \
 		--s3-endpoint "$store" --s3-env-auth --s3-provider Minio --s3-no-head \
-		--skip-links "$files" :s3:bucket/a
-	AWS_ENDPOINT_URL=$store reaches "$revision" a/latest
-	AWS_ENDPOINT_URL=$store "$lifeboat" status --destination s3://bucket/a |
-		grep 'older files not checked'
+		--skip-links history :s3:bucket/a
+	reaches "$revision" a/latest
+	"$lifeboat" status --destination s3://bucket/a | grep 'older files not checked'
 }
 
 @test "new snapshots and changes pass a listing and a join that hang" {

@@ -44,18 +44,23 @@ static void remember(struct changelog_links *known,
 }
 
 void changelog_links_keep_heads(struct changelog_links *known,
-                                const struct changelog_index *l, int64_t until)
+                                const struct changelog_index *l,
+                                const struct catalog_entry *base)
 {
-	struct name name;
 	size_t n = 0;
 
 	known->head_count = 0;
-	for (size_t i = 0; i < l->n_files && n < CHANGELOG_LINKS_MAX; i++)
-		if (name_parse_changelog(l->files[i].name, &name) &&
-		    name.time < until)
+	for (size_t i = 1; i < l->n_files && n < CHANGELOG_LINKS_MAX; i++) {
+		const struct changelog_index_file *f = &l->files[i - 1];
+
+		/* An earlier timeline may have higher revisions. */
+		if (f[1].head.chain == f->head.chain &&
+		    (f[1].head.after <= base->revision ||
+		     f[1].head.time_ms / 1000 < base->taken))
 			known->heads[n++] = (struct changelog_index_known){
-				l->files[i].key, l->files[i].head,
+				f->key, f->head,
 			};
+	}
 	qsort(known->heads, n, sizeof(*known->heads), changelog_index_by_key);
 	known->head_count = n;
 }

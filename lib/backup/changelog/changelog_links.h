@@ -3,6 +3,7 @@
 #ifndef CHANGELOG_CHANGELOG_LINKS_H
 #define CHANGELOG_CHANGELOG_LINKS_H
 
+#include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_index.h"
 
 enum { CHANGELOG_LINKS_MAX = 32768 };
@@ -20,8 +21,9 @@ struct changelog_links {
 int changelog_links_check(struct changelog_index *l,
                           struct changelog_links *known,
                           struct err *e) MUST_USE;
-/* Remember the headers of the files that began before the Unix time `until`. */
+/* Remember the headers of the files that end before the snapshot `base`. */
 void changelog_links_keep_heads(struct changelog_links *known,
-                                const struct changelog_index *l, int64_t until);
+                                const struct changelog_index *l,
+                                const struct catalog_entry *base);
 
 #endif
