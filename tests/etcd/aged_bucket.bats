@@ -151,6 +151,7 @@ uploads_a_change() {
 }
 
 @test "archived files have their own state, and fail only what needs them" {
+	long "it runs a drill"
 	add_history 2 1
 	old=$revision
 	put between
