@@ -46,6 +46,7 @@ docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
 docs/runbook.md|All control plane nodes are lost|tests/lab/reference.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats
 docs/security.md|Respond to a leaked key|tests/lab/up.bats
+docs/verification.md|Copy etcd from a node|tests/lab/reference.bats
 docs/pitr.md|When etcd restarts empty|tests/etcd/timelines.bats
 docs/undelete.md|Recover from a damaged database|tests/etcd/undelete.bats
 docs/restore-cluster.md|Roll back an interrupted restore|tests/lab/restore_kills.bats
