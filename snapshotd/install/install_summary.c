@@ -52,9 +52,13 @@ static void add_credentials(struct summary *m, const struct daemon_request *r,
 	const char *file = strvec_get(&r->destination, "credentials_file");
 	const char *variable = "AWS_SHARED_CREDENTIALS_FILE=";
 
-	if (file != NULL) {
-		add_file(m, uses_config ? NULL : variable, "the S3 credentials",
-		         file);
+	if (file != NULL && uses_config) {
+		add_file(m, NULL, "the S3 credentials", file);
+	} else if (file != NULL) {
+		add_file(m, variable, "the S3 credentials", file);
+		/* An SSO or role profile would take precedence. */
+		add_word(m, "AWS_CONFIG_FILE=", "/dev/null");
+		add_word(m, "AWS_PROFILE=", "default");
 	} else if (r->credentials.len == 0 ||
 	           env_get("AWS_SECRET_ACCESS_KEY") != NULL) {
 		strvec_add(&m->list, "S3 credentials, to be set in "
@@ -75,6 +79,7 @@ static void add_access(struct summary *m, const struct daemon_request *r,
                        const char *url, bool uses_config)
 {
 	const struct strvec *keys = &r->destination;
+	const char *proxy = strvec_get(keys, "proxy");
 	const bool azure = store_url_is_azure(url);
 
 	if (!store_url_is_bucket(url)) {
@@ -98,9 +103,18 @@ static void add_access(struct summary *m, const struct daemon_request *r,
 	else
 		strvec_add(&m->list, "Azure credentials: 'az login', "
 		           "AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY");
-	if (strvec_get(keys, "proxy") != NULL)
+	if (proxy == NULL || strcmp(proxy, PROXY_OFF) == 0)
+		return;
+	if (uses_config) {
+		add_file(m, NULL, "the proxy password",
+		         strvec_get(keys, "proxy_password_file"));
+		strvec_add(&m->list, "access to the proxy; without it, remove "
+		           "'proxy' and 'proxy_password_file' from the "
+		           "configuration");
+	} else {
 		strvec_add(&m->list, "HTTPS_PROXY, on a machine that cannot "
 		           "reach the bucket directly");
+	}
 }
 
 static void add_keys(struct summary *m, const struct daemon_request *r,

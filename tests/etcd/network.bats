@@ -53,7 +53,8 @@ url_of() { echo "http://127.0.0.1:$(head -n 1 "$1.log")"; } # NAME
 start_proxy() { # [WRAPPER...]
 	command -v tinyproxy || skip "tinyproxy is not installed"
 	proxy=127.0.0.1:$(etcd_ports 1)
-	printf '%s\n' "Port ${proxy#*:}" 'Listen 127.0.0.1' 'BasicAuth me hunter2' >proxy.conf
+	printf '%s\n' "Port ${proxy#*:}" 'Listen 127.0.0.1' 'BasicAuth me hunter2' \
+		"${RULE-}" >proxy.conf
 	(umask 077 && echo hunter2 >password)
 	start proxy "$@" tinyproxy -d -c proxy.conf
 	until_true grep -q 'Accepting connections' proxy.log
@@ -105,6 +106,16 @@ fast() { faketime -f '+0 x10' "$lifeboat" "$@"; }
 	"$lifeboat" snapshot verify far:first
 	grep "PUT $store/bucket/first" proxy.log
 	run ! grep -F "${to[1]#*//}" proxy.log
+
+	# A 403 from the store is distinguished from one from the proxy.
+	AWS_SECRET_ACCESS_KEY=wrong run -2 "$lifeboat" snapshot list s3://bucket
+	[[ $output == *"the secret key does not match"* ]]
+	etcd_kill proxy
+	rm proxy.log
+	RULE='Deny 127.0.0.1' start_proxy
+	configure "proxy: 'http://$proxy'"
+	run -1 "$lifeboat" snapshot list s3://bucket
+	[[ $output == *"the proxy refused"*403* ]]
 }
 
 @test "the proxy variables serve S3, STS and pings, but only without a direct route" {

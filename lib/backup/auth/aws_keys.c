@@ -134,8 +134,9 @@ static int from_cli(struct login *l, struct err *e)
 	if (from_process(l, e) == 0)
 		return 0;
 	return err_hint(e, "SSO and role profiles need version 2.9 or later of "
-	                "the AWS CLI; if the SSO session has expired, run 'aws "
-	                "sso login'");
+	                "the AWS CLI, which uses HTTPS_PROXY instead of the "
+	                "'proxy' setting; if the SSO session has expired, run "
+	                "'aws sso login'");
 }
 
 static int from_profile(struct login *l, const struct profile *p, struct err *e)

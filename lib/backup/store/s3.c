@@ -14,7 +14,6 @@
 #include "util/base/digest.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
-#include "util/net/http_errors.h"
 #include "util/net/http_header.h"
 #include "util/net/retry.h"
 
@@ -36,7 +35,7 @@ struct s3 {
 	char root[32];                  /* "", or Azurite's "/ACCOUNT" */
 	char name[300];                 /* for messages */
 	bool in_path;                   /* path-style addressing */
-	bool hurry;                     /* as in the options */
+	bool hurry;                     /* the option, until a connection */
 	bool serial;                    /* parallel requests got no response */
 	int64_t ahead_s;                /* server clock minus local clock */
 	const volatile sig_atomic_t *stop;
@@ -323,10 +322,9 @@ static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 		rc = prepare(s, t, e);
 	if (rc == 0)
 		rc = http_run(s->http, &t->http, s->stop, e);
-	/* An optional store that is busy from the start is not worth a wait. */
-	s->hurry &= rc < 0 ||
-	            http_errors_cause(t->http.status) == ERR_CAUSE_UNAVAILABLE;
-	s->retry.has_responded |= t->http.status != 0 && !s->hurry;
+	/* A store that is only busy or slow may have the only copy. */
+	s->hurry &= t->http.unsent;
+	s->retry.has_responded |= t->http.status != 0;
 	t->refusal.status = t->http.status;
 	release(t);
 	return rc;
@@ -389,6 +387,9 @@ static bool adapt(struct s3 *s, const struct attempt *t, enum s3_next next)
 	    t->date != 0 && s->ahead_s == 0 &&
 	    (ahead_s > SKEW_S || ahead_s < -SKEW_S)) {
 		s->ahead_s = ahead_s;
+		/* The renewal was scheduled by the wrong clock. */
+		if (s->login.expires != 0)
+			s->login.fetch_at = 0;
 		return true;
 	}
 	return false;
@@ -454,6 +455,8 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 		buf_clear(t.text);
 		if (try_once(s, &t, e) == 0) {
 			if (succeeded(&t)) {
+				/* An outage explains a failed batch. */
+				s->serial &= s->retry.failures == 0;
 				retry_note_progress(&s->retry);
 				return 0;
 			}

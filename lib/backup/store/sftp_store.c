@@ -253,10 +253,10 @@ static int find_same(const struct store *s, const char *name, int fd,
 	                          of(s)->path, name);
 }
 
-static int write_part(const struct store *s, const char *part, const char *name,
-                      int fd, struct err *e)
+/* A server that crashes can lose the writes that it has confirmed. */
+static int write_checked(const struct store *s, const char *part,
+                         const char *name, int fd, struct err *e)
 {
-	char path[PATH_SIZE];
 	bool same = false;
 
 	if (sftp_io_write(of(s)->sftp, part, fd, e) < 0 ||
@@ -265,6 +265,16 @@ static int write_part(const struct store *s, const char *part, const char *name,
 	if (!same)
 		return err_set(e, ERR_CORRUPT, "the data read back from '%s' "
 		               "differs from what was written", of(s)->path);
+	return 0;
+}
+
+static int write_part(const struct store *s, const char *part, const char *name,
+                      int fd, struct err *e)
+{
+	char path[PATH_SIZE];
+
+	if (write_checked(s, part, name, fd, e) < 0)
+		return -1;
 	set_path(s, name, path);
 	return sftp_rename(of(s)->sftp, part, path, e);
 }
@@ -359,10 +369,12 @@ static int replace(const struct store *s, const char *name,
 		return -1;
 	if (tempfile_open(&t, NULL, e) < 0 ||
 	    tempfile_write(&t, 0, text->data, text->len, e) < 0 ||
-	    sftp_io_write(of(s)->sftp, part, t.fd, e) < 0 ||
+	    write_checked(s, part, name, t.fd, e) < 0 ||
 	    sftp_replace(of(s)->sftp, part, path, e) < 0) {
 		(void)!sftp_remove(of(s)->sftp, part, &ignored);
-		return -1;
+		/* The snapshot itself is not damaged. */
+		return e->kind == ERR_CORRUPT ? err_reclassify(e, ERR_REMOTE)
+		                              : -1;
 	}
 	return 0;
 }

@@ -235,11 +235,19 @@ static bool has_responded(const struct transfer *t)
 	return responders[sum % COUNT(responders)] == sum;
 }
 
-/* Without TLS, a proxy reports a wrong address with a response of its own. */
-static bool is_proxy_error(const struct transfer *t, int status)
+/* Without TLS, a proxy reports a wrong address with a response of its own.
+ * Its 403 is a web page, unlike that of a store. */
+static bool is_proxy_error(const struct transfer *t,
+                           const struct http_header *h)
 {
+	const int status = t->call->status;
+	const bool is_denial = status == 403 &&
+	                       strcmp(h->name, "content-type") == 0 &&
+	                       str_has_prefix(h->value, "text/html");
+
 	return t->http->uses_proxy && str_has_prefix(t->call->url, "http:") &&
-	       (status == 407 || (status >= 500 && !has_responded(t)));
+	       (status == 407 ||
+	        ((status >= 500 || is_denial) && !has_responded(t)));
 }
 
 /* Fail if the proxy is the cause. libcurl's message for an invalid proxy is not
@@ -365,14 +373,15 @@ static size_t on_curl_header(char *data, size_t one, size_t len, void *arg)
 	(void)one;
 	t->active_ms = clock_monotonic_ms();
 	http_header_parse(&h, data, len);
-	if (is_proxy_error(t, h.status)) {
-		t->proxy_status = h.status;
-		return CURL_WRITEFUNC_ERROR;
-	}
 	if (h.status != 0)
 		c->status = h.status;
 	else if (h.name[0] != '\0' && c->on_header != NULL)
 		c->on_header(c->arg, h.name, h.value);
+	if (is_proxy_error(t, &h)) {
+		t->proxy_status = c->status;
+		c->status = 0;
+		return CURL_WRITEFUNC_ERROR;
+	}
 	return len;
 }
 
@@ -556,8 +565,10 @@ static void finish(struct transfer *t, CURLcode code)
 	t->done = true;
 	(void)curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &ready);
 	c->unsent = ready == 0 && c->status == 0;
-	/* A TLS server may respond to plain HTTP with 400. */
-	if (c->status != 0 && c->status != 400)
+	/* A TLS server may respond to plain HTTP with 400, and a 403 may be the
+	 * proxy's own. */
+	if (c->status != 0 && c->status != 400 &&
+	    (c->status != 403 || !t->http->uses_proxy))
 		note_response(t);
 	if (code == CURLE_OK)
 		c->rc = 0;

@@ -140,6 +140,7 @@ struct http *proxy_new_client(const struct proxy *p, const char *url,
                               struct http_options o, struct err *e)
 {
 	AUTO(file_wipe) struct buf chosen = BUF_INIT(BUF_MAX_LINE);
+	struct err ignored = ERR_INIT;
 
 	o.prefers_direct = p->url == NULL || p->is_optional;
 	if (o.prefers_direct) {
@@ -148,8 +149,9 @@ struct http *proxy_new_client(const struct proxy *p, const char *url,
 		read_variable(url, &chosen);
 	}
 	if (chosen.len == 0 && p->url != NULL &&
-	    strcmp(p->url, PROXY_OFF) != 0 && read_setting(p, &chosen, e) < 0)
-		return NULL;
+	    strcmp(p->url, PROXY_OFF) != 0 &&
+	    read_setting(p, &chosen, p->is_optional ? &ignored : e) < 0)
+		return p->is_optional ? http_new(&o, e) : NULL;
 	/* An invalid variable is an error only once it is needed.  libcurl then
 	 * rejects this placeholder, which reveals no password. */
 	if (chosen.len > 0)

@@ -16,11 +16,15 @@ void retry_note_progress(struct retry *r)
 }
 
 /* A silent connection is replaced early.  The limit then grows, in case the
- * server is only slow. */
+ * server is only slow.  One that has never responded gets no third attempt. */
 unsigned retry_silence_ms(const struct retry *r, unsigned work_ms)
 {
-	return (wait_ms(WAIT_BUCKET) / SILENCE_STEPS + work_ms) *
-	       MIN(r->failures + 1, SILENCE_STEPS);
+	const unsigned step_ms = wait_ms(WAIT_BUCKET) / SILENCE_STEPS + work_ms;
+	unsigned steps = MIN(r->failures + 1, SILENCE_STEPS);
+
+	if (r->failures > 0 && !r->has_responded)
+		steps = SILENCE_STEPS;
+	return MIN(step_ms * steps, wait_ms(WAIT_BUCKET_JOIN));
 }
 
 /* The last attempt must begin after the minute, however long it takes. */

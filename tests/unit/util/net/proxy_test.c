@@ -65,10 +65,26 @@ static void refuses_a_password_in_the_url_without_quoting_it(void **state)
 	}
 }
 
+static void only_a_required_proxy_needs_its_password(void **state)
+{
+	struct proxy p = { .url = "http://u@p", .password_file = "/missing" };
+	const struct http_options o = { .name = NULL };
+	struct err e = ERR_INIT;
+	struct http *h;
+
+	(void)state;
+	assert_null(proxy_new_client(&p, "https://s3.test", o, &e));
+	p.is_optional = true;
+	h = proxy_new_client(&p, "https://s3.test", o, &e);
+	assert_non_null(h);
+	http_free(h);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(exempts_local_and_listed_hosts),
+		cmocka_unit_test(only_a_required_proxy_needs_its_password),
 		cmocka_unit_test(
 			refuses_a_password_in_the_url_without_quoting_it),
 	};

@@ -86,6 +86,9 @@ static void waits_once_for_each_outage_and_says_so(void **state)
 	assert_int_equal(retry_silence_ms(&r, 0), 60000);
 	assert_false(retry_again(&r, 0, &e));
 	assert_int_equal(retry_silence_ms(&r, 0), 20000);
+	assert_int_equal(retry_silence_ms(&r, 1800000), 600000);
+	assert_int_equal(retry_silence_ms(&(struct retry){ .failures = 1 }, 0),
+	                 60000);
 	wait_set_factor(3);
 	assert_true(exhaust(&r, 0, 0) > 180000);
 	wait_set_factor(0);
