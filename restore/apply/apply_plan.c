@@ -143,11 +143,14 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
                        struct err *e)
 {
 	const struct json *meta = json_find(claim->object, "metadata"), *ref;
+	const struct document one = { .at = claim->at, .json = claim->object };
 	char path[LIVE_CLUSTER_PATH];
 	struct json *volume;
 
 	if (strcmp(claim->resource, "persistentvolumeclaims") != 0 ||
-	    json_text_at(claim->object, "spec.volumeName")[0] == '\0')
+	    json_text_at(claim->object, "spec.volumeName")[0] == '\0' ||
+	    c->m->ranks[deleted_objects_find_volume(c->m, &one)] ==
+	            DELETED_OBJECTS_EXCLUDED)
 		return 0;
 	apply_plan_volume_path(claim, path);
 	if (live_cluster_get(c, path, &volume, e) < 0)

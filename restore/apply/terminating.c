@@ -176,7 +176,9 @@ static void find_dependents(const struct cascade *x)
 		struct record r;
 
 		keyspace_get(&m->d.view, i, &r);
-		if (m->ranks[i] != DELETED_OBJECTS_NOT ||
+		if ((m->ranks[i] != DELETED_OBJECTS_NOT &&
+		     (m->marks == NULL ||
+		      m->marks[i] != DELETED_OBJECTS_MARK_EXCLUDED)) ||
 		    !resource_key_parse(&n, r.key, r.key_len) ||
 		    deleted_objects_is_generated(&n) ||
 		    deleted_objects_is_foreign(m, &r, &n))

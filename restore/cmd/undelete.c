@@ -594,7 +594,12 @@ static int run(struct undelete *j, struct err *e)
 		return deleted_state_list(&j->state, m, e);
 	if (apply_connect(&j->cluster, &j->q.undo, e) < 0 ||
 	    open_inputs(j, e) < 0 || load_keys(j, e) < 0 ||
-	    namespace_copy_rewrite(m, e) < 0 || dependents_exclude(m, e) < 0)
+	    namespace_copy_rewrite(m, e) < 0)
+		return -1;
+	/* The view of an empty copy still has the originals. */
+	if (f->undo.to_namespace != NULL && m->picked == 0)
+		return fail_empty(j, e);
+	if (dependents_exclude(m, e) < 0)
 		return -1;
 	if (j->out.minor == 0)
 		j->out.minor = m->now.minor;

@@ -178,6 +178,34 @@ static int follow_links(struct family *f, struct err *e)
 	return rc;
 }
 
+/* Did namespaced roots lead to an object that may own others anywhere? */
+static bool reaches_cluster_scope(const struct family *f)
+{
+	struct resource_key n;
+	struct record r;
+
+	if (f->m->pick.space != NULL || tally_find(&f->spaces, "") != NULL)
+		return false;
+	for (size_t i = 0; i < f->m->d.view.count; i++)
+		if (f->relations[i] == OWNED &&
+		    deleted_objects_get(f->m, i, &r, &n) && n.space[0] == '\0')
+			return true;
+	return false;
+}
+
+static int find_owned(struct family *f, struct err *e)
+{
+	int rc;
+
+	f->count = 0;
+	for (size_t i = 0; i < f->m->d.view.count; i++)
+		if (read_owners(f, i, e) < 0)
+			return -1;
+	while ((rc = follow_links(f, e)) > 0)
+		;
+	return rc;
+}
+
 /* Returns 1 if an object was marked. */
 static int mark_owned(struct deleted_objects *m, bool excludes, struct err *e)
 {
@@ -185,7 +213,6 @@ static int mark_owned(struct deleted_objects *m, bool excludes, struct err *e)
 		.m = m, .excludes = excludes,
 		.relations = calloc(m->d.view.count + 1, 1),
 	};
-	int rc;
 
 	if (f.relations == NULL)
 		return err_nomem(e);
@@ -198,17 +225,20 @@ static int mark_owned(struct deleted_objects *m, bool excludes, struct err *e)
 		             : m->ranks[i] >= DELETED_OBJECTS_RANKS &&
 		               !deleted_objects_is_selected(m, &r, &n))
 			continue;
+		/* A CiliumNode would bring back the Node's old Pod CIDR. */
+		if (!excludes && strcmp(n.resource, "nodes") == 0)
+			continue;
 		f.relations[i] = ROOT;
 		if (tally_add(&f.spaces, n.space, custom_resource_is(&n),
 		              e) < 0)
 			return -1;
 	}
-	for (size_t i = 0; i < m->d.view.count; i++)
-		if (read_owners(&f, i, e) < 0)
-			return -1;
-	while ((rc = follow_links(&f, e)) > 0)
-		;
-	return rc < 0 ? -1 : f.grew;
+	if (find_owned(&f, e) < 0)
+		return -1;
+	if (reaches_cluster_scope(&f) &&
+	    (tally_add(&f.spaces, "", 1, e) < 0 || find_owned(&f, e) < 0))
+		return -1;
+	return f.grew;
 }
 
 /* ---- --exclude ---- */
@@ -231,6 +261,10 @@ static int exclude(struct deleted_objects *m, char *text, struct err *e)
 	if (selector_parse(&p, 1, &text, NULL, e) < 0 ||
 	    secret_keys_learn(&m->reader->keys, &p, &m->d.view, e) < 0)
 		return -1;
+	/* One matching kind would hide a misspelt one. */
+	if (strchr(p.word, ',') != NULL)
+		return err_set(e, ERR_USAGE, "--exclude '%.200s' has several "
+		               "kinds; give one --exclude for each", text);
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		struct resource_key n;
 		struct record r;

@@ -97,10 +97,10 @@ static bool is_plain_account(const struct resource_key *n,
 	       json_count(json_find(j, "metadata.annotations")) == 0;
 }
 
-static bool is_system_managed(const struct deleted_objects *m,
-                              const struct record *r,
-                              const struct resource_key *n,
-                              const struct json *j)
+bool controller_owned_is_system(const struct deleted_objects *m,
+                                const struct record *r,
+                                const struct resource_key *n,
+                                const struct json *j)
 {
 	static const char *const controllers[] = {
 		"endpointslice-controller.k8s.io",
@@ -185,7 +185,7 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 	/* The owner of a finished custom resource does not recreate it. */
 	if ((!returns || custom_resource_is(n)) && one_time_has_run(n, j))
 		*out = CONTROLLER_OWNED_ENDED;
-	else if (returns || is_system_managed(m, r, n, j))
+	else if (returns || controller_owned_is_system(m, r, n, j))
 		*out = CONTROLLER_OWNED_BY_CLUSTER;
 	return 0;
 }

@@ -20,6 +20,11 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 /* Does it have a controller that recreates it without any loss? */
 bool controller_owned_is_recreated(const struct resource_key *n,
                                    const struct json *j);
+/* Does Kubernetes maintain it, with or without an owner reference? */
+bool controller_owned_is_system(const struct deleted_objects *m,
+                                const struct record *r,
+                                const struct resource_key *n,
+                                const struct json *j);
 /* Return the owner reference of the object's controller, or NULL. */
 const struct json *controller_owned_owner(const struct json *j);
 /* Up to Kubernetes 1.23, a controller creates a token Secret such as

@@ -30,16 +30,55 @@ static bool controls_original(const struct resource_key *n)
 	return helm_record_is(n) || str_is_one_of(n->resource, kinds);
 }
 
-/* Return why the object is copied only by name, or NULL. */
-static const char *find_risk(struct document *one)
+struct owners {
+	bool has_custom;
+	bool has_named;                 /* by the user */
+};
+
+static int read_owners(struct deleted_objects *m, const struct json *object,
+                       struct owners *out, struct err *e)
 {
+	const struct json *all = json_find(object, "metadata.ownerReferences");
+
+	*out = (struct owners){ .has_custom = false };
+	for (size_t i = 0; i < json_count(all); i++) {
+		const struct json *ref = json_item(all, i);
+		struct record r;
+		size_t at;
+
+		if (strchr(json_text_at(ref, "apiVersion"), '.') != NULL)
+			out->has_custom = true;
+		if (deleted_objects_find_uid(m, json_text_at(ref, "uid"), &at,
+		                             e) < 0)
+			return -1;
+		if (at == m->d.view.count)
+			continue;
+		keyspace_get(&m->d.view, at, &r);
+		out->has_named |= deleted_objects_is_named(m, &r);
+	}
+	return 0;
+}
+
+/* Return why the object is copied only by name, or NULL. */
+static const char *find_risk(const struct deleted_objects *m,
+                             struct document *one, const struct owners *owners)
+{
+	struct json *pod = pod_spec_find(one->json);
+
+	if (str_list_has("endpoints endpointslices", " ",
+	                 one->names.resource) &&
+	    !controller_owned_is_system(m, &one->at, &one->names, one->json))
+		return "would route requests to the original's addresses";
 	if (strcmp(one->names.resource, "ingresses") == 0)
 		return "could take the requests for the original's hosts";
 	if (custom_resource_is(&one->names))
 		return "could make its operator act on the original's data, "
 		       "hosts or cloud resources";
-	if (pod_spec_is_shared(pod_spec_find(one->json)))
+	if (pod_spec_is_shared(pod))
 		return "would share a volume or host port with the original";
+	if (pod != NULL && owners->has_custom && !owners->has_named)
+		return "was configured by an operator, and could write to the "
+		       "original's data or backups";
 	return NULL;
 }
 
@@ -51,12 +90,15 @@ static int review(struct deleted_objects *m, size_t i, const char *from,
 	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_TEXT);
 	struct err unused = ERR_INIT;   /* it is reported when it is printed */
 	char title[ESCAPE_MAX], host[300];
+	struct owners owners;
 	const char *risk;
 	bool is_named;
 
 	(void)!deleted_objects_read(m, i, &one, &unused);
 	is_named = deleted_objects_is_named(m, &one.at);
-	risk = find_risk(&one);
+	if (read_owners(m, one.json, &owners, e) < 0)
+		return -1;
+	risk = find_risk(m, &one, &owners);
 	(void)snprintf(host, sizeof(host), ".%s.svc", from);
 	if (controls_original(&one.names) && is_named)
 		return err_set(e, ERR_REFUSED, "%.300s is never created as a "
@@ -74,7 +116,8 @@ static int review(struct deleted_objects *m, size_t i, const char *from,
 	                strlen(host)) != NULL)
 		buf_printf(&notes, "it still names a Service in %s\n", from);
 	if (!controller_owned_is_recreated(&one.names, one.json) &&
-	    deleted_objects_is_selected(m, &one.at, &one.names))
+	    (owners.has_named ||
+	     deleted_objects_is_selected(m, &one.at, &one.names)))
 		recreate_print_notes(&one.at, &notes);
 	if (controls_original(&one.names) || (risk != NULL && !is_named))
 		m->marks[i] = DELETED_OBJECTS_MARK_NOT_COPIED;

@@ -99,6 +99,10 @@ static int adapt_custom(struct recreate *j, const struct document *one,
 	    json_find(object, "spec.claimRef") != NULL)
 		buf_puts(notes, "-n omits what it owned in other namespaces; "
 		         "to include that, first restore it without -n\n");
+	if (!j->m->compared && j->m->query->undo.to_namespace == NULL &&
+	    deleted_objects_is_named(j->m, &one->at))
+		buf_puts(notes, "any objects that it owned are not included; "
+		         "use --apply, or give a second snapshot\n");
 	if (custom_resource_load(&j->definition, j->m, one, e) < 0 ||
 	    custom_resource_adapt(&j->definition, object, notes, e) < 0)
 		return -1;

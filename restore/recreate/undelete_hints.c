@@ -145,6 +145,13 @@ void undelete_hints_volume_in_use(struct undelete_hints *t, const char *volume)
 	           shell_name(volume));
 }
 
+void undelete_hints_volume_excluded(struct undelete_hints *t,
+                                    const char *volume)
+{
+	buf_printf(&t->lists[UNDELETE_HINTS_EXCLUDED], "  %s\n",
+	           shell_name(volume));
+}
+
 int undelete_hints_wait(struct undelete_hints *t, const struct resource_key *n,
                         enum live_objects_state state, struct err *e)
 {
@@ -211,6 +218,9 @@ static void print_volume_warnings(const struct undelete_hints *t,
 	print("warning: these volumes now belong to other claims, so the "
 	      "restored claims will stay Pending:",
 	      &t->lists[UNDELETE_HINTS_TAKEN], cluster);
+	print("warning: these volumes are excluded, so the restored claims "
+	      "stay Pending while the volumes are missing or Released:",
+	      &t->lists[UNDELETE_HINTS_EXCLUDED], cluster);
 	print("warning: these volumes are Terminating, but stay usable until "
 	      "their claims are deleted. To replace one, set its policy to "
 	      "Retain, delete the claim, and restore both with 'undelete "

@@ -13,6 +13,7 @@ enum undelete_hints_list {
 	UNDELETE_HINTS_REPLACE,
 	UNDELETE_HINTS_DELETED_DISKS,
 	UNDELETE_HINTS_TAKEN,
+	UNDELETE_HINTS_EXCLUDED,
 	UNDELETE_HINTS_IN_USE,
 	UNDELETE_HINTS_WAIT,
 	UNDELETE_HINTS_REBIND,
@@ -57,6 +58,9 @@ void undelete_hints_volume_taken(struct undelete_hints *t, const char *volume,
                                  const char *claim);
 /* The volume is Terminating, but its claim is alive. */
 void undelete_hints_volume_in_use(struct undelete_hints *t, const char *volume);
+/* --exclude matches the volume of a restored claim. */
+void undelete_hints_volume_excluded(struct undelete_hints *t,
+                                    const char *volume);
 /* A printed object has this current state: wait for it if it is terminating. */
 int undelete_hints_wait(struct undelete_hints *t, const struct resource_key *n,
                         enum live_objects_state state, struct err *e) MUST_USE;

@@ -158,6 +158,25 @@ static void plan_rebind(const struct deleted_objects *m,
 	undelete_hints_volume(t, volume->names.name);
 }
 
+/* The volume is neither restored nor rebound, but its warnings still apply. */
+static void plan_excluded(const struct deleted_objects *m,
+                          const struct document *claim,
+                          const struct document *volume,
+                          const struct binding *b, struct undelete_hints *t)
+{
+	const char *name = volume->names.name;
+
+	if (b->disk_deleted) {
+		undelete_hints_deleted_disk(t, name, claim->names.space,
+		                            claim->names.name);
+		return;
+	}
+	if (!volumes_is_taken(&b->volume, &claim->names) &&
+	    is_at_risk(m, volume, b))
+		undelete_hints_retention(t, name);
+	undelete_hints_volume_excluded(t, name);
+}
+
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
                        struct undelete_hints *t, bool *out_new_disk,
                        struct err *e)
@@ -175,6 +194,8 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
 	*out_new_disk = b.disk_deleted;
 	if (m->ranks[at] == DELETED_OBJECTS_NOT)
 		plan_rebind(m, claim, &volume, &b, t);
+	else if (m->ranks[at] == DELETED_OBJECTS_EXCLUDED)
+		plan_excluded(m, claim, &volume, &b, t);
 	else if (!m->compared)
 		undelete_hints_volume(t, volume.names.name);
 	return 0;

@@ -261,7 +261,10 @@ owned() { # UID OWNER-VERSION OWNER-UID
 	put secrets/shop/key v1 Secret '"type":"Opaque"' "$(owned 3 apps/v1 2)"
 	put pods/shop/db-0 v1 Pod '"spec":{}' "$(owned 4 apps/v1 2)"
 	put a.org/disks/cloud a.org/v1 Disk \
-		'"spec":{"claimRef":{"apiVersion":"a.org/v1","kind":"Store","namespace":"shop","name":"main"}}'
+		'"spec":{"claimRef":{"apiVersion":"a.org/v1","kind":"Store","namespace":"shop","name":"main"}}' '"uid":"5"'
+	put secrets/system/login v1 Secret '"type":"Opaque"' "$(owned 6 a.org/v1 5)"
+	put minions/w2 v1 Node '"spec":{}' '"uid":"7"'
+	put cilium.io/ciliumnodes/cidr cilium.io/v2 CiliumNode '"spec":{}' '"ownerReferences":[{"uid":"7"}]'
 	put argoproj.io/applications/shop/app argoproj.io/v1alpha1 Application '"operation":{"sync":{}}'
 	save a.db
 	del secrets
@@ -272,6 +275,13 @@ owned() { # UID OWNER-VERSION OWNER-UID
 	[ "$(names)" = '' ]
 	undelete ./a.db ./b.db store/main -n shop
 	[ "$(names)" = 'key db cloud main' ]
+	undelete ./a.db ./b.db store/main
+	[ "$(names)" = 'key login db cloud main' ]
+	undelete ./a.db store/main -n shop
+	grep 'that it owned are not included' stderr
+	undelete ./a.db ./b.db node/w2
+	[ "$(names)" = w2 ]
+	run -2 undelete ./a.db ./b.db -n shop --exclude sts,secrts
 	undelete ./a.db ./b.db -n shop --exclude sts/db --exclude disks --exclude jobs
 	[ "$(names)" = 'main app' ]
 	grep 'warning: --exclude jobs matches nothing' stderr
@@ -307,15 +317,20 @@ owned() { # UID OWNER-VERSION OWNER-UID
 
 	use_lifeboat
 	put namespaces/shop v1 Namespace '"spec":{}' '"labels":{"kustomize.toolkit.fluxcd.io/name":"taken"}'
-	put persistentvolumes/taken v1 PersistentVolume '"spec":{}'
+	put persistentvolumes/taken v1 PersistentVolume \
+		'"spec":{"persistentVolumeReclaimPolicy":"Delete","claimRef":{"namespace":"shop","name":"data"}}'
 	put persistentvolumeclaims/shop/data v1 PersistentVolumeClaim '"spec":{"volumeName":"taken"}'
 	put services/specs/shop/web v1 Service \
 		'"spec":{"clusterIP":"taken","externalIPs":["taken"],"ports":[{"nodePort":"taken"}]}'
 	put rolebindings/shop/app rbac.authorization.k8s.io/v1 RoleBinding '"subjects":[{"namespace":"shop"},
 		{"name":"system:serviceaccount:shop:a"},{"namespace":"shop2"}]'
 	put secrets/shop/sh.helm.release.v1.web.v1 v1 Secret '"data":{}'
-	put ingress/shop/www networking.k8s.io/v1 Ingress '"spec":{}'
-	put a.org/stores/shop/main a.org/v1 Store '"spec":{}'
+	put ingress/shop/www networking.k8s.io/v1 Ingress '"spec":{}' "$(owned 3 a.org/v1 1)"
+	put a.org/stores/shop/main a.org/v1 Store '"spec":{}' '"uid":"1"'
+	put statefulsets/shop/db apps/v1 StatefulSet '"spec":{"template":{"spec":{"containers":[{}]}}}' \
+		"$(owned 2 a.org/v1 1)"
+	put pods/shop/db-0 v1 Pod '"spec":{"containers":[{}]}' "$(owned 4 apps/v1 2)"
+	put services/endpoints/shop/web v1 Endpoints '"subsets":[{"addresses":[{"ip":"taken"}]}]'
 	put pods/shop/nfs v1 Pod '"spec":{"containers":[{}],"volumes":[{"nfs":{}}]}'
 	put pods/shop/tool v1 Pod '"spec":{"containers":[{"args":["db.shop.svc"]}]}'
 	save a.db
@@ -323,11 +338,18 @@ owned() { # UID OWNER-VERSION OWNER-UID
 	[ "$(names)" = 'copy app data web tool' ]
 	run ! grep -E 'taken|shop(:|$)' all.yml
 	has 'namespace: shop2'
-	[ "$(grep -c 'not copied' stderr)" = 4 ]
+	[ "$(grep -c 'not copied' stderr)" = 6 ]
 	grep 'pods/tool.*starts Pods' stderr
 	grep 'pods/tool.*names a Service in shop' stderr
 	undelete "${copy[@]}" ingress/www
 	[ "$(names)" = 'copy www' ]
+	undelete "${copy[@]}" store/main
+	[ "$(names)" = 'copy db main' ]
+	grep 'www.*not copied' stderr
+	undelete ./a.db -n shop --exclude pv
+	grep 'patch pv taken.*Retain' stderr
+	grep 'volumes are excluded' stderr
+	run ! grep claimRef stderr
 	run -4 undelete "${copy[@]}" secret/sh.helm.release.v1.web.v1
 	run -6 undelete "${copy[@]}" secret/none
 	run -2 undelete "${copy[@]}" -n other
