@@ -30,7 +30,7 @@ struct prune_plan_input {
 	const struct catalog *list, *local;     /* as in prune_scope */
 	int64_t now;                            /* 0: read the clock */
 	bool trusts_clock;                      /* it needs no confirmation */
-	/* Also give up what nobody has asked for: extra snapshots or, if there
+	/* Also delete what no rule requires: extra snapshots or, if there
 	 * are none, the default recovery window beyond PRUNE_PLAN_WINDOW_S.
 	 * Plan a second time if space is still short afterwards. */
 	bool lacks_space;

@@ -57,7 +57,8 @@ uploads_a_change() {
 	add_history 30 20
 	old=$revision
 	add_history 20 0
-	reaches "$revision" a/latest
+	reaches "$revision" a/latest 2>notes
+	grep 'backups dated before .* were not considered' notes
 	(($(count GET requests) < 280 && $(count LIST requests) <= 8))
 	set -- "$files"/*.tar.zst
 	reaches "$old" "a/$(basename "$1" .tar.zst)"

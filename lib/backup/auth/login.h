@@ -49,7 +49,7 @@ struct login {
 int login_open(struct login *l, const struct login_options *o,
                struct err *e) MUST_USE;
 /* Get credentials if that is due at the Unix time `now`. This may send requests
- * or run a program. It is no error if a renewal fails before the expiry. */
+ * or run a program. A failed renewal is an error only after the expiry. */
 int login_refresh(struct login *l, int64_t now, struct err *e) MUST_USE;
 /* Call both of these. */
 int login_get(struct login *l, const struct login_options *o,
