@@ -137,13 +137,13 @@ static bool lacks_space(struct daemon *d)
 	       m->free_bytes < m->reserve_bytes + d->space.needed_bytes;
 }
 
-static int prune(struct daemon *d, struct err *e)
+static int prune(struct daemon *d, bool is_short, struct err *e)
 {
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	AUTO(prune_plan_clear) struct prune_plan plan = PRUNE_PLAN_INIT;
 	const struct prune_plan_input in = {
 		.settings = d->settings, .rules = &d->settings->keep,
-		.list = &repo.list, .lacks_space = lacks_space(d),
+		.list = &repo.list, .lacks_space = is_short,
 	};
 	uint64_t removed = 0;
 	int rc;
@@ -170,8 +170,11 @@ static int prune(struct daemon *d, struct err *e)
 void directory_prune(struct daemon *d)
 {
 	struct err e = ERR_INIT;
+	int rc = prune(d, false, &e);
 
-	if (prune(d, &e) < 0 || (lacks_space(d) && prune(d, &e) < 0))
+	for (int i = 0; i < PRUNE_PLAN_PASSES && rc == 0 && lacks_space(d); i++)
+		rc = prune(d, true, &e);
+	if (rc < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "prune-failed", &e);
 	directory_reread(d);
 }

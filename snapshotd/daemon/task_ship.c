@@ -69,9 +69,11 @@ static void finish(struct task *t, union task_result *r)
 	struct daemon *d = t->daemon;
 
 	task_note_progress(t, d->shared->ship[t->index].good_ms);
-	if (!r->any.ok && r->any.err.cause == ERR_CAUSE_FULL) {
+	/* One failure is too little reason to delete history. */
+	if (!r->any.ok && r->any.err.cause == ERR_CAUSE_FULL &&
+	    t->failures > 0) {
 		d->uploads[t->index].is_full = true;
-		if (t->failures == 0)
+		if (t->failures == 1)
 			d->tasks[TASK_UPLOAD][t->index].due_ms = 0;
 	}
 	if (!r->any.ok)

@@ -82,13 +82,15 @@ static void run(const struct task *t, union task_result *out)
 {
 	const struct daemon *d = t->daemon;
 	const struct daemon_upload *u = &d->uploads[t->index];
+	const bool has_resumed = d->shared->ship[t->index].good_ms >
+	                         d->tasks[TASK_SHIP][t->index].started_ms;
 	const struct reconcile_task task = {
 		.settings = d->settings,
 		.dest = destinations_at(d->settings, t->index),
 		.memory = &d->shared->reconcile[t->index],
 		.prunes = u->prunes, .may_repair = u->may_repair,
-		.reads_back = u->reads_back, .is_full = u->is_full,
-		.fresh = u->fresh,
+		.reads_back = u->reads_back,
+		.is_full = u->is_full && !has_resumed, .fresh = u->fresh,
 		.inventory.upload_every_ms = upload_every_ms(t),
 		.inventory.snapshot_slack_s = d->metrics.max_age_s,
 	};

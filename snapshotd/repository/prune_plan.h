@@ -12,6 +12,8 @@
 #include "snapshotd/conf/settings.h"
 
 enum { PRUNE_PLAN_WINDOW_S = 24 * 3600 };
+/* After a normal prune, so many more with `lacks_space` can free space. */
+enum { PRUNE_PLAN_PASSES = 2 };
 
 struct prune_plan {
 	struct prune_scope scope;

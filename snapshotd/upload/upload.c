@@ -462,6 +462,10 @@ static int prune(struct upload *w, struct err *e)
 	    prune_plan_apply(&w->plan, w->to, &w->out->removed, e) < 0 ||
 	    remove_leftovers(w, e) < 0)
 		return -1;
+	/* Otherwise a repair would upload the deleted logs again. */
+	if (w->plan.shortens_window &&
+	    w->out->logs_needed_from < w->plan.now - PRUNE_PLAN_WINDOW_S)
+		w->out->logs_needed_from = w->plan.now - PRUNE_PLAN_WINDOW_S;
 	return changelog_retention_remove(w->s, w->to, &w->plan, &logs, e);
 }
 
@@ -499,16 +503,18 @@ int upload_synchronise(struct upload *w, struct err *e)
 	rc = copy_all(w, e);
 	if (w->dest->append_only || (rc < 0 && e->cause != ERR_CAUSE_FULL))
 		return rc;
-	w->is_full |= rc < 0;
 	/* Pins and records are small, and may still fit. */
 	if (rc < 0 && (copy_pins(w, e) < 0 || copy_records(w, e) < 0) &&
 	    e->cause != ERR_CAUSE_FULL)
 		return -1;
 	if (rc == 0)
 		return w->prunes || w->is_full ? prune(w, e) : 0;
-	rc = prune_and_copy(w, e);
-	if (rc < 0 && e->cause == ERR_CAUSE_FULL && w->out->removed > 0)
-		rc = prune_and_copy(w, e);      /* see prune_plan_input */
+	for (int i = 0;
+	     i <= PRUNE_PLAN_PASSES && rc < 0 && e->cause == ERR_CAUSE_FULL;
+	     i++) {
+		w->is_full = i > 0;
+		rc = prune_and_copy(w, e);
+	}
 	if (rc < 0 && e->cause == ERR_CAUSE_FULL && !disk_space_was_short(e))
 		return err_hint(e, "no more copies can be pruned; add space, "
 		                "or shorten the destination's 'retention'");
