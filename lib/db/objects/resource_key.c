@@ -242,11 +242,11 @@ bool resource_key_matches(const char *word, const char *resource)
 {
 	size_t n = strcspn(word, "."), m = strcspn(resource, ".");
 
-	/* A short name also begins with the first letter of its resource. */
-	if (n > 0 && (word[0] | ' ') != (resource[0] | ' '))
-		return false;
+	/* This runs for each key, so compare the first letters first. */
 	for (size_t i = 0; i < COUNT(short_names); i++)
-		if (n == strlen(short_names[i][0]) &&
+		if ((word[0] | ' ') == short_names[i][0][0] &&
+		    resource[0] == short_names[i][1][0] &&
+		    n == strlen(short_names[i][0]) &&
 		    strncasecmp(word, short_names[i][0], n) == 0 &&
 		    strlen(short_names[i][1]) == m &&
 		    strncmp(short_names[i][1], resource, m) == 0)

@@ -70,6 +70,7 @@ static void words_mean_resources(void **state)
 		{ "networkpolicy", "networkpolicies" }, { "po", "pods" },
 		{ "endpoints", "endpoints" }, { "ep", "endpoints" },
 		{ "storageclass", "storageclasses" }, { "cm", "configmaps" },
+		{ "quota", "resourcequotas" },
 		{ "setting", "settings.management.cattle.io" },
 		{ "settings.management.cattle.io",
 		  "settings.management.cattle.io" },
