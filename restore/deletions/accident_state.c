@@ -105,6 +105,25 @@ static int select_chosen(struct accident_state *a, struct deleted_objects *m,
 
 /* ---- the state ---- */
 
+/* A state from before a gap lacks the versions that were written in it. */
+static int check_gaps(const struct deletion_log *l, const struct accident *b,
+                      struct err *e)
+{
+	for (size_t g = 0; g < l->changes.n_gaps; g++) {
+		const struct backups_log_gap *gap = &l->changes.gaps[g];
+
+		for (size_t i = 0; gap->after >= b->first && i < l->count; i++)
+			if (l->list[i].is_chosen &&
+			    l->list[i].accident != NULL &&
+			    l->list[i].accident->first > gap->last)
+				return err_set(e, ERR_REFUSED, "the change log "
+				               "has a gap between these "
+				               "deletions; undo them one after "
+				               "the other, as --list shows");
+	}
+	return 0;
+}
+
 /* The state precedes the neighbours too, because the objects may need a CRD or
  * a ClusterRole that was deleted before them. */
 static int open_logged(struct accident_state *a, struct deleted_objects *m,
@@ -119,6 +138,8 @@ static int open_logged(struct accident_state *a, struct deleted_objects *m,
 			accidents_include(&wide, &l->list[i]);
 	if (earliest >= (b->subject != NULL ? b->subject->first : b->last))
 		return 0;
+	if (check_gaps(l, b, e) < 0)
+		return -1;
 	if (backups_open(l->backups, NULL, wide.first > earliest
 	                 ? wide.first - 1 : earliest, &m->d, e) < 0) {
 		if (e->kind != ERR_REFUSED && e->kind != ERR_MISSING)

@@ -372,6 +372,16 @@ static bool mark_preceding(struct accidents *a, struct accident *best)
 	return found;
 }
 
+/* Has something else, such as a reinstallation, recreated all its objects?  A
+ * plain key does not show who wrote it. */
+static bool is_replaced(const struct accident *one)
+{
+	for (const struct deletion *d = one->start; d != NULL; d = d->next)
+		if (d->is_undone || d->kind == 0)
+			return false;
+	return one->missing == 0;
+}
+
 struct accident *accidents_choose(struct accidents *a, bool *out_evident)
 {
 	struct accident *best = NULL, *missing = NULL;
@@ -388,7 +398,8 @@ struct accident *accidents_choose(struct accidents *a, bool *out_evident)
 		one->is_candidate = one == best || one->missing > 0 ||
 			(missing != NULL && one->restored > missing->first);
 		if (one != best && one->is_candidate)
-			evident &= rank_of(one) < rank_of(best);
+			evident &= rank_of(one) < rank_of(best) &&
+			           !is_replaced(best);
 		if (one->subject != NULL)
 			break;
 	}

@@ -266,6 +266,23 @@ refused() { # ARG...
 	[[ $stderr == *"at revision 4"* ]]
 }
 
+@test "accidents on both sides of a gap are not undone from one state" {
+	record 5
+	del configmaps/shop/a                   # 5
+	pause 600
+	etcd_kill recorder-5
+	put configmaps/shop/b '' '"data":{"version":"new"}'
+	lifeboat snapshot save second
+	record 7
+	del configmaps/shop/b                   # 7
+	recorded
+	read -r newer older < <(listed .id)
+	run -4 lifeboat undelete -n shop --accident "$older,$newer"
+	run -4 lifeboat undelete --from-revision 5 --to-revision 7
+	expect b -n shop --accident "$newer"
+	[[ $output == *"version: new"* ]]
+}
+
 @test "a newer version in a gap is not replaced by an older one" {
 	record 5
 	del configmaps/shop/a                   # 5
