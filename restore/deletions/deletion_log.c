@@ -245,13 +245,10 @@ int deletion_log_extend(struct deletion_log *l, int64_t since_ms,
                         bool crosses_gaps, struct err *e)
 {
 	const uint64_t last = l->after;
-	struct backups_state base = { .revision = last };
+	const uint64_t base = backups_log_base(l->backups, last, since_ms);
 	int rc = 0;
 
-	do
-		base = backups_snapshot_before(l->backups, base.revision);
-	while (base.name != NULL && base.time_ms > since_ms);
-	while (rc == 0 && is_logged(l) && l->after > base.revision)
+	while (rc == 0 && is_logged(l) && l->after > base)
 		rc = read_file(l, e);
 	/* Its threads use the selection, which the caller may change. */
 	changelog_scan_close(&l->changes.scan);

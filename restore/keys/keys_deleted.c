@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "util/base/clock.h"
+#include "util/base/str.h"
 
 enum { DELETIONS_MAX = 1 << 24 };
 
@@ -118,6 +119,25 @@ static int group(struct keys_deleted *s, struct err *e)
 	return accidents_group(&s->choice.all, s->list, s->count, e);
 }
 
+/* Return the revision of the snapshot at which the search is likely to end. */
+static uint64_t find_boundary(const struct keys_deleted *s, int64_t limit_ms)
+{
+	const struct backups *b = &s->h->backups;
+	const char *at = s->choice.ids, *id;
+	uint64_t first = s->h->after;
+	size_t len;
+
+	if (s->choice.q->undo.exact)
+		return backups_snapshot_before(b, first).revision;
+	while (at != NULL && str_list_next(&at, ",", &id, &len)) {
+		if (strtoull(id, NULL, 10) < first)
+			first = strtoull(id, NULL, 10);
+		limit_ms = backups_snapshot_before(b, first).time_ms;
+	}
+	/* The margin shows which keys were short-lived. */
+	return backups_log_base(b, first, limit_ms - ACCIDENTS_LIFETIME_MS);
+}
+
 int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
                         const struct keys_plan *unrecorded, struct err *e)
 {
@@ -131,11 +151,12 @@ int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
 		return -1;
 	s->list = s->bulk.at;
 	limit_ms = accident_choice_limit_ms(c, h->since_ms);
-	h->stops_at_snapshot = c->q->undo.exact;
+	h->boundary = find_boundary(s, limit_ms);
 	if (add_unrecorded(s, unrecorded, e) < 0 || group(s, e) < 0)
 		return -1;
 	while (h->after != 0 && accident_choice_oldest(c) == NULL &&
-	       (c->all.count == 0 || h->since_ms > limit_ms)) {
+	       (h->since_ms > limit_ms ||
+	        (c->all.count == 0 && c->all.since_ms == 0))) {
 		if (keys_history_previous(h, e) < 0)
 			return -1;
 		if (h->after == 0 && c->all.count > 0 && c->ids == NULL)

@@ -112,10 +112,9 @@ static int add_log(struct keys_history *h, struct err *e)
 
 	if (earliest >= h->last)
 		return 0;
-	h->after = backups_snapshot_before(&h->backups, h->last).revision;
-	if (!h->stops_at_snapshot || h->after < earliest)
-		h->after = earliest;
-	h->stops_at_snapshot = false;
+	h->after = earliest;
+	if (h->boundary > earliest && h->boundary < h->last)
+		h->after = h->boundary;
 	for (h->log.after = h->last; rc > 0 && h->log.after > h->after; )
 		rc = backups_log_previous(&h->log, take_logged, h, e);
 	h->since_ms = h->log.since_ms;

@@ -25,7 +25,8 @@ struct keys_history {
 	const struct keys_args *args;
 	struct backups backups;
 	struct backups_log log;
-	bool stops_at_snapshot;         /* the next period does */
+	uint64_t boundary;              /* no period of the change log spans
+	                                 * this revision; 0: none */
 	struct database newest;         /* the newest recoverable state */
 	uint64_t cluster_id;            /* of that state; 0: unknown */
 	struct database states[2];

@@ -133,6 +133,17 @@ int backups_log_forward(const struct backups_log *l, uint64_t after,
 	return 0;
 }
 
+uint64_t backups_log_base(const struct backups *b, uint64_t revision,
+                          int64_t time_ms)
+{
+	struct backups_state s = { .revision = revision };
+
+	do
+		s = backups_snapshot_before(b, s.revision);
+	while (s.name != NULL && s.time_ms > time_ms);
+	return s.revision;
+}
+
 void backups_log_close(struct backups_log *l)
 {
 	changelog_scan_close(&l->scan);

@@ -41,6 +41,10 @@ int backups_log_skip_gap(struct backups_log *l, bool gives_up, struct err *e)
 int backups_log_forward(const struct backups_log *l, uint64_t after,
                         struct keyspace_filter filter, changelog_scan_fn take,
                         void *arg, struct err *e) MUST_USE;
+/* Return the revision of the last snapshot before `revision` that was taken by
+ * `time_ms`, or 0. */
+uint64_t backups_log_base(const struct backups *b, uint64_t revision,
+                          int64_t time_ms);
 /* This also accepts a zeroed struct. */
 void backups_log_close(struct backups_log *l);
 
