@@ -84,6 +84,15 @@ static void print_rows(const struct accident_choice *c, const char *heading,
 		              count - most);
 }
 
+/* An ID that one of several namespaces lacks is an error there. */
+static int hint_alone(const struct accident_choice *c, struct err *e)
+{
+	if (!c->q->s.has_several_spaces)
+		return -1;
+	return err_hint(e, "with --accident, give only -n %.63s",
+	                c->q->s.space);
+}
+
 static int ask(struct accident_choice *c, struct err *e)
 {
 	print_rows(c, "these deletions match, and some may have been "
@@ -99,8 +108,9 @@ static int ask(struct accident_choice *c, struct err *e)
 	}
 	(void)err_set(e, ERR_REFUSED, "it is not evident which deletions are "
 	              "the accident; nothing was changed");
-	return err_hint(e, "add --accident with an ID from the list above, or "
-	                "with several, separated by commas");
+	(void)err_hint(e, "add --accident with an ID from the list above, or "
+	               "with several, separated by commas");
+	return hint_alone(c, e);
 }
 
 static void add_chosen(struct accident_choice *c, const struct accident *one)
@@ -164,10 +174,11 @@ void accident_choice_report(const struct accident_choice *c)
 
 int accident_choice_hint(const struct accident_choice *c, struct err *e)
 {
-	if (c->ids == c->text && c->chosen.first != 0 && c->q->undo.apply)
-		(void)err_hint(e, "to select the same deletions when you "
-		               "repeat the command, add --accident %s", c->ids);
-	return -1;
+	if (c->ids != c->text || c->chosen.first == 0 || !c->q->undo.apply)
+		return -1;
+	(void)err_hint(e, "to select the same deletions when you repeat the "
+	               "command, add --accident %s", c->ids);
+	return hint_alone(c, e);
 }
 
 void accident_choice_close(struct accident_choice *c)

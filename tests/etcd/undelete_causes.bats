@@ -36,15 +36,19 @@ put() { # KEY [METADATA [FIELDS]]
 del() { etcd_ctl_at live del "/registry/$1" >/dev/null; }
 revision() { etcd_ctl_at live get x -w fields | sed -n 's/^"Revision" : //p'; }
 
-record() { # FIRST
+# Set `late` to the prefix of a command that uses the advanced clock.
+find_clock() {
 	local lib
 
 	lib=$(faketime_library libfaketimeMT.so.1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
-	LD_PRELOAD=$lib FAKETIME_NO_CACHE=1 \
-		FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DONT_FAKE_MONOTONIC=1 \
-		FAKETIME_TIMESTAMP_FILE=$PWD/clock \
-		"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" \
+	late=(env "LD_PRELOAD=$lib" FAKETIME_NO_CACHE=1 FAKETIME_FORCE_MONOTONIC_FIX=0
+		FAKETIME_DONT_FAKE_MONOTONIC=1 "FAKETIME_TIMESTAMP_FILE=$PWD/clock")
+}
+
+record() { # FIRST
+	find_clock
+	"${late[@]}" "$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" \
 		"$folder" "$1" 1000000 a >/dev/null 3>&- &
 	snap_register "recorder-$1" $!
 	disown $!
@@ -184,6 +188,57 @@ refused() { # ARG...
 	refused /app/ --apply --yes
 	[ "$(etcd_ctl_at live get --prefix --keys-only /app/ | xargs)" = "/app/routes/1 /app/routes/2" ]
 	lifeboat undelete /app/consumers/revoked --exact --apply --yes
+}
+
+@test "the search for plain keys ends an hour before the requested accident" {
+	local old new
+
+	snap_need_preload
+	for key in old new; do etcd_ctl_at live put "/app/$key" x; done
+	record 5
+	etcd_ctl_at live del /app/old
+	for name in second third; do
+		pause 7200
+		"${late[@]}" lifeboat snapshot save "$name"
+		put "configmaps/shop/$name"
+	done
+	etcd_ctl_at live del /app/new
+	recorded
+	read -r new old < <(listed .id /app/)
+	run -0 lifeboat undelete /app/ --accident "$new"
+	[[ $output == *"accident $new"*/app/new* && $output != *"$old"* ]]
+	run -0 lifeboat undelete /app/ --accident "$new,$old"
+	[[ $output == *"create"*/app/new*/app/old* ]]
+	run -0 "${late[@]}" lifeboat undelete /app/ --since 10m
+	[[ $output == *"accident $new"* && $output != */app/old* ]]
+}
+
+@test "a time before the change log gets the name of the last snapshot before it" {
+	snap_need_preload
+	find_clock
+	for name in second third; do
+		put "configmaps/shop/$name"
+		echo "+$((clock += 7200))" >clock
+		"${late[@]}" lifeboat snapshot save "$name"
+	done
+	run -6 "${late[@]}" lifeboat undelete -n shop --at 1h
+	[[ $output == *"outside the recovery window"*"last snapshot before that time is second."* ]]
+	run -6 "${late[@]}" lifeboat undelete -n shop --at 5h
+	[[ $output != *"last snapshot"* ]]
+}
+
+@test "a retry is given the accident's ID, and only its own namespace" {
+	record 5
+	del configmaps/shop/a
+	pause 600
+	del configmaps/shop/b
+	refused -n shop,bank
+	[[ $stderr == *"with --accident, give only -n shop"* ]]
+	etcd_ctl_at live put /app/key x
+	etcd_ctl_at live del /app/key
+	recorded
+	run -4 lifeboat undelete /app/ --apply </dev/null
+	[[ $output == *"repeat the command, add --accident $(listed .id /app/)" ]]
 }
 
 @test "an object comes back in its last version, and a doubtful choice is named" {

@@ -160,6 +160,34 @@ static int set_missed(const struct recovery_points_request *w,
 	               "window", where, asked);
 }
 
+/* Snapshots are kept for longer than the change log. */
+static void name_snapshot(const struct pitr_run *j, struct err *e)
+{
+	const struct recovery_points *m = &j->set->points;
+	const struct timelines_one *own = j->path.timeline;
+	const struct catalog_entry *best = NULL;
+	char time[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
+
+	if (own == NULL || j->request.at_ms > own->until_ms ||
+	    j->set->unknown > 0)
+		return;
+	for (size_t i = 0; i < m->snapshots->count; i++) {
+		const struct catalog_entry *en = &m->snapshots->entries[i];
+
+		if (catalog_is_usable(en) &&
+		    en->taken * 1000 <= j->request.at_ms &&
+		    en->revision <= lineage_shared_until(
+			    m->timelines.items[i].timeline, own) &&
+		    (best == NULL || en->taken > best->taken))
+			best = en;
+	}
+	if (best == NULL)
+		return;
+	time_parse_format(best->taken * 1000, time);
+	(void)err_hint(e, "the last snapshot before that time is %s, of %s",
+	               escape_name(best->name, shown), time);
+}
+
 static int fail_outside(const struct pitr_run *j, struct err *e)
 {
 	const char *path = j->ref->text;
@@ -173,6 +201,7 @@ static int fail_outside(const struct pitr_run *j, struct err *e)
 		              j->request.revision, j->from);
 	else
 		(void)set_missed(&j->request, path, e);
+	name_snapshot(j, e);
 	if (l->count == 0)
 		return err_hint(e, "no change log is stored with the snapshot; "
 		                "'lifeboat daemon run' records one");
