@@ -19,7 +19,9 @@
 #include "util/files/fs_compat.h"
 
 enum {
-	LEVEL = 3,
+	/* Level 3 adds short matches far back in the window.  They save little,
+	 * and each costs every reader a cache miss. */
+	LEVEL = 2,
 	FILE_BYTES = 64 << 20, UNPACKED_BYTES = 256 << 20,
 	/* Leave room for the authentication tag. */
 	SECTION_MAX = CHANGELOG_FORMAT_SECTION + CHANGELOG_FORMAT_PAYLOAD_MAX -
