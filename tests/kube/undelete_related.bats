@@ -111,8 +111,12 @@ namespace_admin() {
 	sed "s/test-token/$(k -n team create token dev)/" "$KUBECONFIG" >dev.conf
 	k -n team delete deployment/web job/purge
 	is_gone team pods
-	undelete 0 -n team --exclude job/purge --kubeconfig dev.conf
-	says 'restored 1 of 1' 'created deployments/web'
+	recorded
+	run -4 lifeboat undelete -n team "${from[@]}" --apply </dev/null
+	says 'repeat the command, add --accident '
+	undelete 0 -n team --accident "${output##* }" --exclude job/purge --kubeconfig dev.conf
+	says 'created deployments/web'
+	[ "${lines[-1]}" = 'restored 1 of 1 missing objects' ]
 	k -n team delete podtemplate/unreadable priorityclass/high
 	undelete 4 podtemplate/unreadable -n team --kubeconfig dev.conf
 	undelete 0 podtemplate/unreadable -n team
