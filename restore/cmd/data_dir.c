@@ -240,7 +240,6 @@ static int cmd_data_dir(struct cli *cli)
 	(void)interrupt_by_signal();
 	if (s->rewrite.quiet)
 		progress_disable();
-	l.needs_one_state = true;
 	if (rc == 0)
 		rc = locator_find(&l, cli->args[0], &o.backup, &e);
 	if (rc == 0)

@@ -161,7 +161,6 @@ static int run(struct export *x, char **argv, struct err *e)
 	if (s->token_file != NULL &&
 	    k3s_bootstrap_read_token(&x->token, s->token_file, e) < 0)
 		return -1;
-	x->locator.needs_one_state = true;
 	if (locator_find(&x->locator, argv[0], &o.backup, e) < 0 ||
 	    snapshot_export_write(&o, &x->r, e) < 0)
 		return -1;

@@ -324,6 +324,7 @@ static int cmd_files(struct cli *cli)
 	p.r.session.events.json = f->json;
 	p.r.session.dry_run = f->dry_run;
 	p.r.locator = backup_flags_locator(&f->backups, false, print_notice);
+	p.r.locator.lists_all = true;
 	rc = run(&p, &e);
 	if (rc == 0)
 		print_result(&p);

@@ -458,7 +458,6 @@ static int cmd_info(struct cli *cli)
 	j.d.in.target = j.s->target;
 	j.d.in.reports_losses = true;
 	j.d.needs_summary = true;
-	l.needs_one_state = true;
 	if (kube_minor_wanted(j.s->for_version, &j.minor, &e) < 0 ||
 	    locator_find(&l, cli->args[0], &ref, &e) < 0 ||
 	    database_open(&j.d, &ref, &o, print_notice, &e) < 0 ||

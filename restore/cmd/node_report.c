@@ -60,6 +60,8 @@ int node_report_newest(struct backup_set *set, const char *node,
 		            "%s, which is %s", out->label,
 		            verdict_word(en->verdict));
 	}
+	if (en == NULL && backup_set_deepen(set, NULL))
+		return node_report_newest(set, node, out, e);
 	if (catalog_check_latest(c, en, set->label, e) < 0)
 		return -1;
 	if (en == NULL) {

@@ -131,7 +131,8 @@ int accident_search_run(struct accident_search *s, struct backups *b,
 			next_ms = goal_ms;
 	}
 	s->has_older = start_ms == 0 &&
-	               backups_state_before(b, l->after).revision != 0;
+	               (backups_state_before(b, l->after).revision != 0 ||
+	                backup_set_is_partial(b->set));
 	return rc < 0 ? -1 : 0;
 }
 

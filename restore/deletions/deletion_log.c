@@ -245,9 +245,12 @@ int deletion_log_extend(struct deletion_log *l, int64_t since_ms,
                         bool crosses_gaps, struct err *e)
 {
 	const uint64_t last = l->after;
-	const uint64_t base = backups_log_base(l->backups, last, since_ms);
+	uint64_t base;
 	int rc = 0;
 
+	if (backups_reach(l->backups, since_ms, last - 1, e) < 0)
+		return -1;
+	base = backups_log_base(l->backups, last, since_ms);
 	while (rc == 0 && is_logged(l) && l->after > base)
 		rc = read_file(l, e);
 	/* Its threads use the selection, which the caller may change. */

@@ -376,8 +376,8 @@ int deletion_search_earlier(struct deletion_search *s, uint64_t created,
 	return 0;
 }
 
-int deletion_search_run(struct deletion_search *s, struct database *newest,
-                        struct database *d, struct err *e)
+static int search_listed(struct deletion_search *s, struct database *newest,
+                         struct database *d, struct err *e)
 {
 	const struct timelines_one *timeline = s->backups->timeline;
 	struct record r = { .key = NULL };
@@ -402,6 +402,21 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 		s->found = state == LIVE;
 	}
 	return 0;
+}
+
+int deletion_search_run(struct deletion_search *s, struct database *newest,
+                        struct database *d, struct err *e)
+{
+	enum { OLDEST_MS = 1 };
+	int rc = 1;
+
+	while (rc > 0) {
+		if (search_listed(s, newest, d, e) < 0)
+			return -1;
+		rc = backups_extend(s->backups, s->found ? 0 : OLDEST_MS,
+		                    d->view.revision, e);
+	}
+	return rc;
 }
 
 /* Search the change log up to `revision`, and then the one before a gap. */

@@ -458,7 +458,47 @@ static int read_index(struct log_walk *w, struct err *e)
 	if (backup_set_read_points(w->set, &w->points, e) < 0)
 		return -1;
 	w->points.changes.own = w->keys;
-	return w->points.changes.count > 0 ? 0 : fail_no_log(w, e);
+	return 0;
+}
+
+/* A range without a start must at least be listed from before its end. */
+static bool is_listed(const struct log_walk *w)
+{
+	const struct catalog *all = w->points.snapshots;
+	const struct time_parse_range *r = &w->range;
+	const int64_t at_ms = r->since_ms != 0 ? r->since_ms : r->until_ms;
+	uint64_t revision = w->to;
+
+	if (w->from != 0)
+		revision = w->from > 1 ? w->from - 1 : 1;
+	for (size_t i = 0; w->points.changes.count > 0 && i < all->count; i++)
+		if (backup_set_is_base(&all->entries[i], at_ms, revision) &&
+		    (w->only == NULL ||
+		     w->only == w->points.timelines.items[i].timeline))
+			return true;
+	return false;
+}
+
+static int list_range(struct log_walk *w, struct err *e)
+{
+	const struct timeline_select_request r = { .name = w->timeline };
+	int rc = 0;
+
+	do {
+		log_walk_close(w);
+		if (read_index(w, e) < 0)
+			return -1;
+		if (r.name != NULL)
+			rc = timeline_select(&w->points.timelines, &r, &w->only,
+			                     e);
+	} while ((rc < 0 || !is_listed(w)) &&
+	         backup_set_deepen(w->set, rc < 0 ? e : NULL));
+	w->set->is_held = true;
+	if (w->points.changes.count == 0)
+		return fail_no_log(w, e);
+	if (w->range.since_ms == 0 && w->from == 0)
+		backup_set_note_partial(w->set, "--since includes them");
+	return rc < 0 ? backup_set_miss(w->set, e) : 0;
 }
 
 static int by_begin(const void *a, const void *b)
@@ -476,15 +516,8 @@ static void sort_chains(struct changelog_index *l)
 int log_walk_open(struct log_walk *w, const struct log_walk_visitor *v,
                   struct err *e)
 {
-	const struct timeline_select_request r = { .name = w->timeline };
-
 	w->visitor = v;
-	if (read_index(w, e) < 0)
-		return -1;
-	if (r.name != NULL &&
-	    timeline_select(&w->points.timelines, &r, &w->only, e) < 0)
-		return backup_set_miss(w->set, e);
-	if (report_damage(w, e) < 0)
+	if (list_range(w, e) < 0 || report_damage(w, e) < 0)
 		return -1;
 	for (size_t i = 0; i < w->points.timelines.count; i++) {
 		const struct timelines_one *one = w->points.timelines.list[i];
@@ -545,7 +578,11 @@ int log_walk_resume(struct log_walk *w, struct err *e)
 	log_walk_close(w);
 	w->at.timeline = NULL;
 	backup_set_forget(w->set);
-	if (read_index(w, e) < 0 || check_keys(w, e) < 0)
+	if (read_index(w, e) < 0)
+		return -1;
+	if (l->count == 0)
+		return fail_no_log(w, e);
+	if (check_keys(w, e) < 0)
 		return -1;
 	sort_chains(l);
 	for (size_t i = 0; i < l->count; i++)

@@ -138,6 +138,19 @@ static uint64_t find_boundary(const struct keys_deleted *s, int64_t limit_ms)
 	return backups_log_base(b, first, limit_ms - ACCIDENTS_LIFETIME_MS);
 }
 
+/* An accident may straddle the start of a partial listing. */
+static bool needs_older(struct keys_deleted *s, int64_t limit_ms)
+{
+	const struct accident *one = accident_choice_oldest(&s->choice);
+
+	if (one == NULL)
+		return s->h->since_ms > limit_ms ||
+		       (s->choice.all.count == 0 &&
+		        s->choice.all.since_ms == 0);
+	return backup_set_is_partial(s->h->backups.set) && s->h->is_logged &&
+	       one->first_ms - s->h->since_ms < ACCIDENTS_DOUBT_MS;
+}
+
 int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
                         const struct keys_plan *unrecorded, struct err *e)
 {
@@ -154,9 +167,7 @@ int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
 	h->boundary = find_boundary(s, limit_ms);
 	if (add_unrecorded(s, unrecorded, e) < 0 || group(s, e) < 0)
 		return -1;
-	while (h->after != 0 && accident_choice_oldest(c) == NULL &&
-	       (h->since_ms > limit_ms ||
-	        (c->all.count == 0 && c->all.since_ms == 0))) {
+	while (h->after != 0 && needs_older(s, limit_ms)) {
 		if (keys_history_previous(h, e) < 0)
 			return -1;
 		if (h->after == 0 && c->all.count > 0 && c->ids == NULL)

@@ -198,6 +198,9 @@ int keys_history_previous(struct keys_history *h, struct err *e)
 	clear_rows(h);
 	h->last = h->after;
 	h->until_ms = h->since_ms;
+	changelog_scan_close(&h->log.scan);
+	if (backups_reach(&h->backups, 0, h->last - 1, e) < 0)
+		return -1;
 	rc = add_log(h, e);
 	h->is_logged = rc > 0;
 	if (rc > 0)

@@ -10,13 +10,53 @@
 #include "backup/datadir/database_open.h"
 #include "restore/conf/print_notice.h"
 
+static bool has_base(const struct backups *b, int64_t at_ms, uint64_t revision)
+{
+	const struct catalog *all = &b->set->snapshots;
+
+	for (size_t i = 0; i < all->count; i++)
+		if (backups_is_current(b, &all->entries[i]) &&
+		    backup_set_is_base(&all->entries[i], at_ms, revision))
+			return true;
+	return false;
+}
+
 int backups_list(struct backups *b, struct err *e)
 {
 	const struct timeline_select_request r = { .name = b->timeline_name };
+	struct backup_set *s = b->set;
+	int rc;
 
-	if (backup_set_index(b->set, b->identity, e) < 0)
-		return -1;
-	return timeline_select(&b->set->points.timelines, &r, &b->timeline, e);
+	do {
+		if (backup_set_index(s, b->identity, e) < 0)
+			return -1;
+		rc = timeline_select(&s->points.timelines, &r, &b->timeline, e);
+	} while ((rc < 0 || !has_base(b, 0, 0)) &&
+	         backup_set_deepen(s, rc < 0 ? e : NULL));
+	s->is_held = true;
+	return rc;
+}
+
+int backups_extend(struct backups *b, int64_t at_ms, uint64_t revision,
+                   struct err *e)
+{
+	if (!backup_set_is_partial(b->set) || has_base(b, at_ms, revision))
+		return 0;
+	if (!b->set->announces)
+		print_notice("searching older backups");
+	b->set->is_held = false;
+	(void)backup_set_deepen(b->set, NULL);
+	return backups_list(b, e) < 0 ? -1 : 1;
+}
+
+int backups_reach(struct backups *b, int64_t at_ms, uint64_t revision,
+                  struct err *e)
+{
+	int rc = 1;
+
+	while (rc > 0)
+		rc = backups_extend(b, at_ms, revision, e);
+	return rc;
 }
 
 int backups_open_newest(struct backups *b, struct database *d, struct err *e)

@@ -23,8 +23,17 @@ struct backups {
 	const struct timelines_one *timeline;   /* the selected one, or NULL */
 };
 
-/* Index the set, and select the timeline. */
+/* Index the set, and select the timeline.  The listing then changes only in
+ * backups_extend(). */
 int backups_list(struct backups *b, struct err *e) MUST_USE;
+/* List some older files and return 1, unless the listing is complete or has a
+ * snapshot before `at_ms` and up to `revision`, of which 0 means any.  That
+ * invalidates all entries, chains and open change logs. */
+int backups_extend(struct backups *b, int64_t at_ms, uint64_t revision,
+                   struct err *e) MUST_USE;
+/* Repeat backups_extend() until it returns 0 or fails. */
+int backups_reach(struct backups *b, int64_t at_ms, uint64_t revision,
+                  struct err *e) MUST_USE;
 /* Open the newest recoverable state, then call backups_list(). */
 int backups_open_newest(struct backups *b, struct database *d, struct err *e)
 	MUST_USE;

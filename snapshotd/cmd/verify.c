@@ -504,6 +504,7 @@ static int cmd_verify_files(struct cli *cli)
 
 	b.sel.locator = backup_flags_locator(&b.s->backups, b.s->settings.quiet,
 	                                     cli_notice);
+	b.sel.locator.lists_all = true;
 	code = run(&b, cli->n_args, cli->args);
 	interrupt_end();
 	return code;

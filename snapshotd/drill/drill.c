@@ -529,7 +529,7 @@ void drill_try(const struct settings *s, const struct drill_source *source,
 	set_signals();
 	out->began_ms = clock_wall_ns() / CLOCK_MS;
 	selection_init(&sel, s, &source->backups);
-	sel.locator.needs_one_state = true;
+	sel.locator.lists_all = false;
 	if (selection_find(&sel, name, &out->err) == 0) {
 		w.set = sel.ref.set;
 		classify_location(&w, s, &sel);

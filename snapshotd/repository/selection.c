@@ -21,6 +21,7 @@ void selection_init(struct selection *sel, const struct settings *s,
 	sel->locator.options.config = s->config_read;
 	sel->locator.options.stop = &settings_stop;
 	sel->locator.stored_only = true;
+	sel->locator.lists_all = true;
 }
 
 static int fail_missing(const struct cli *cli, const char *dir, struct err *e)

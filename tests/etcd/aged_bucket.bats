@@ -65,6 +65,79 @@ uploads_a_change() {
 	reaches "$old" a/latest --at 25d
 }
 
+put_object() { # NAMESPACE/NAME
+	etcd_ctl_at one put "/registry/namespaces/${1%/*}" \
+		'{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "'"${1%/*}"'"}}'
+	etcd_ctl_at one put "/registry/configmaps/$1" '{"apiVersion": "v1", "kind": "ConfigMap",
+		"metadata": {"namespace": "'"${1%/*}"'", "name": "'"${1#*/}"'"}}'
+	etcd_ctl_at one put "/plain/$1" "${1#*/}-value"
+}
+delete_object() {
+	etcd_ctl_at one del "/registry/configmaps/$1"
+	etcd_ctl_at one del "/plain/$1"
+}
+
+# Run a query of the bucket, which must print TEXT, and read old files or not.
+finds() { # recent|older TEXT ARG...
+	: >requests
+	run "$lifeboat" "${@:3}" --destination s3://bucket/a
+	echo "$output"
+	[[ $status == 0 && $output == *"$2"* ]]
+	if [ "$1" = recent ]; then
+		[[ $output != *"searching older"* ]]
+		(($(count GET requests) < 300))
+	else
+		[[ $output == *"searching older"* ]]
+	fi
+}
+
+@test "a search lists old files only if it reaches them" {
+	put_object old/first
+	put_object new/second
+	add_history 10 9
+	delete_object old/first
+	add_history 9 2
+	add_history 2 1
+	delete_object new/second
+	add_history 1 0
+	finds recent 'name: second' undelete cm/second
+	finds recent 'were not considered' ls namespaces
+	finds older 'name: first' undelete cm/first
+}
+
+@test "undelete, log and the other queries reach the past of an old bucket" {
+	long "it reads the whole bucket many times"
+	put_object old/first
+	put_object mid/third
+	put_object new/second
+	add_history 30 20
+	old=$revision
+	"$lifeboat" snapshot save nodes --dir seed "${to[@]}"
+	cp seed/nodes.tar.zst "$files"
+	touch -d '20 days ago' "$files/nodes.tar.zst"
+	delete_object old/first
+	add_history 20 5
+	delete_object mid/third
+	add_history 5 2
+	add_history 2 1
+	delete_object new/second
+	etcd_ctl_at one del /registry/namespaces/new
+	add_history 1 0
+	finds recent 'name: new' undelete -n new
+	finds recent /plain/new/second undelete key:/plain/new/second --exact "${to[@]}"
+	finds older 'name: third' undelete -n mid
+	finds older 'name: first' undelete -n old --since 25d
+	finds older /plain/old/first undelete key:/plain/old/ "${to[@]}"
+	finds older mid undelete --list
+	finds older first ls nodes
+	finds older 'name: first' get cm/first -n old --revision "$old"
+	finds recent '--since includes them' log
+	finds older 'no matching entries' log --since 28d --until 27d
+	[[ $output != *'starts later'* ]]
+	run -6 "$lifeboat" undelete cm/never --destination s3://bucket/a
+	[[ $output == *"searching older"*"not in the change log or in any snapshot"* ]]
+}
+
 @test "old backups are found by revision, after a long pause, and without start-after" {
 	long "it reads the whole bucket several times"
 	add_history 40 30

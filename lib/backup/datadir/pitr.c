@@ -76,29 +76,17 @@ static int load(struct pitr_run *j, struct err *e)
 	return -1;
 }
 
-/* Are the change logs after `en` listed?  The first may be hours older. */
-static bool has_logs(const struct catalog_entry *en)
-{
-	return en != NULL &&
-	       (en->store == NULL || en->taken - 2 * 3600 >= en->store->since);
-}
-
 /* Older files add nothing to a snapshot that precedes the target.  They do not
  * help with a wrong key either. */
 static bool has_base(const struct pitr_run *j)
 {
 	const struct recovery_points *m = &j->set->points;
-	const struct recovery_points_request *w = &j->request;
 
-	for (size_t i = 0; i < m->snapshots->count; i++) {
-		const struct catalog_entry *en = &m->snapshots->entries[i];
-
+	for (size_t i = 0; i < m->snapshots->count; i++)
 		if (m->timelines.items[i].timeline == j->path.timeline &&
-		    catalog_is_usable(en) && has_logs(en) &&
-		    (w->at_ms == 0 || en->taken < w->at_ms / 1000) &&
-		    (w->revision == 0 || en->revision <= w->revision))
+		    backup_set_is_base(&m->snapshots->entries[i],
+		                       j->request.at_ms, j->request.revision))
 			return true;
-	}
 	return m->faults.snapshot.kind == ERR_REFUSED;
 }
 
@@ -243,7 +231,8 @@ static int read_index(struct pitr_run *j, struct err *e)
 	do {
 		if (backup_set_index(j->set, j->identity, e) < 0)
 			return -1;
-	} while (!j->latest && !has_logs(backup_set_entry(j->set, &j->base)) &&
+	} while (!j->latest &&
+	         !backup_set_has_logs(backup_set_entry(j->set, &j->base)) &&
 	         backup_set_deepen(j->set, NULL));
 	/* Building a database takes several passes over the change log. */
 	l->downloads = !j->streams;

@@ -27,18 +27,6 @@ static void warn_of_missing_end(const struct pitr_run *j)
 		            "%" PRIu64, end, j->path.point.revision);
 }
 
-static void note_partial_listing(const struct pitr_run *j)
-{
-	const struct store *s = j->path.base->store;
-	char since[TIME_PARSE_TEXT];
-
-	if (s == NULL || !s->is_partial)
-		return;
-	time_parse_format(s->since * 1000, since);
-	notice_send(j->notice, "note: backups dated before %s were not "
-	            "considered; 'lifeboat snapshot list' shows all", since);
-}
-
 void pitr_report_source(struct pitr_run *j)
 {
 	const struct recovery_path *p = &j->path;
@@ -53,7 +41,7 @@ void pitr_report_source(struct pitr_run *j)
 		warn_of_missing_end(j);
 	if (!j->latest)
 		return;
-	note_partial_listing(j);
+	backup_set_note_partial(j->set, BACKUP_SET_LIST_ALL);
 	if (recovery_points_wants_newest(&j->request) &&
 	    j->m->timeline == NULL &&
 	    catalog_skipped(&j->set->snapshots, p->base, skipped))

@@ -42,6 +42,8 @@ static void report(const struct backup_ref *ref, const struct catalog_entry *en,
 	const struct backup_set *s = ref->set;
 	char skipped[CATALOG_SKIPPED_MAX];
 
+	if (ref->kind == BACKUP_NEWEST)
+		backup_set_note_partial(ref->set, BACKUP_SET_LIST_ALL);
 	if (ref->kind == BACKUP_NEWEST &&
 	    catalog_skipped(&s->snapshots, en, skipped))
 		notice_send(s->notice, "warning: %s", skipped);

@@ -7,6 +7,7 @@
 
 #include "backup/store/store_recent.h"
 #include "util/base/array.h"
+#include "util/base/clock.h"
 #include "util/base/str.h"
 
 int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
@@ -201,12 +202,48 @@ bool backup_set_widen(struct backup_set *s)
 	return false;
 }
 
+/* ---- old files ---- */
+
+bool backup_set_is_partial(const struct backup_set *s)
+{
+	return s->count == 1 && s->members[0].store != NULL &&
+	       s->members[0].store->is_partial;
+}
+
+void backup_set_note_partial(struct backup_set *s, const char *advice)
+{
+	char since[CLOCK_TEXT];
+
+	if (!backup_set_is_partial(s) ||
+	    s->noted_since == s->members[0].store->since)
+		return;
+	s->noted_since = s->members[0].store->since;
+	clock_format_utc(s->noted_since * CLOCK_NS, since);
+	notice_send(s->notice, "note: backups dated before %s were not "
+	            "considered; %s", since, advice);
+}
+
+/* The first change log may be hours older than the snapshot. */
+bool backup_set_has_logs(const struct catalog_entry *en)
+{
+	return en != NULL &&
+	       (en->store == NULL || en->taken - 2 * 3600 >= en->store->since);
+}
+
+bool backup_set_is_base(const struct catalog_entry *en, int64_t at_ms,
+                        uint64_t revision)
+{
+	return catalog_is_usable(en) && backup_set_has_logs(en) &&
+	       (at_ms == 0 || en->taken < at_ms / 1000) &&
+	       (revision == 0 || en->revision <= revision);
+}
+
 bool backup_set_deepen(struct backup_set *s, const struct err *why)
 {
 	if (why != NULL && why->kind != ERR_MISSING &&
 	    (why->kind != ERR_REFUSED || err_is_loss(why)))
 		return false;
-	if (s->count != 1 || s->members[0].store == NULL ||
+	if (s->is_held || !backup_set_is_partial(s) ||
 	    !store_recent_widen(s->members[0].store))
 		return false;
 	if (s->announces)
@@ -214,6 +251,8 @@ bool backup_set_deepen(struct backup_set *s, const struct err *why)
 	backup_set_forget(s);
 	return true;
 }
+
+/* ---- the index ---- */
 
 static int index_member(const struct backup_set *s,
                         const struct backup_set_member *m,
@@ -275,6 +314,12 @@ static int select_scope(struct backup_set *s, const char *name, struct err *e)
 	return backup_set_read(s, BACKUP_SET_ALL, e);
 }
 
+static bool may_omit(const struct backup_set *s, const char *name)
+{
+	return backup_set_is_partial(s) && !catalog_find(&s->snapshots, name) &&
+	       store_recent_may_omit(s->members[0].store, name);
+}
+
 int backup_set_find(struct backup_set *s, const char *name,
                     const struct catalog_entry **out, struct err *e)
 {
@@ -286,7 +331,7 @@ int backup_set_find(struct backup_set *s, const char *name,
 			return -1;
 		rc = catalog_choose_to_read(c, name, s->label, out, e);
 	} while (name == NULL ? rc < 0 && backup_set_deepen(s, e)
-	         : !catalog_find(c, name) && backup_set_deepen(s, NULL));
+	         : may_omit(s, name) && backup_set_deepen(s, NULL));
 	return rc == 0 ? 0 : backup_set_miss(s, e);
 }
 

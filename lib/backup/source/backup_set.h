@@ -3,7 +3,11 @@
  * A directory or a destination is a set with one store.  A cluster has a store
  * for each host, and may have one for its bucket.  The files of all stores are
  * merged, as if the nodes had uploaded them to one destination, so the same
- * rules select data everywhere.  Stores are listed on first use, and once. */
+ * rules select data everywhere.  Stores are listed on first use, and once.
+ *
+ * The listing of a single, large store may omit its old files (store_recent.h).
+ * It suffices for a request if it has a snapshot that backup_set_is_base()
+ * accepts.  Until then, the caller repeats backup_set_deepen(). */
 #ifndef SOURCE_BACKUP_SET_H
 #define SOURCE_BACKUP_SET_H
 
@@ -28,6 +32,9 @@ struct backup_set_member {
 	char label[PATH_MAX];           /* "DIR", "URL" or "NAME:" */
 };
 
+/* The usual advice for backup_set_note_partial(). */
+#define BACKUP_SET_LIST_ALL "'lifeboat snapshot list' shows all"
+
 /* The part of a shared bucket that a listing includes. */
 enum backup_set_scope {
 	BACKUP_SET_OURS,                /* see backup_set_is_foreign() */
@@ -49,6 +56,8 @@ struct backup_set {
 	bool is_directory;              /* neither a destination nor hosts */
 	notice_fn notice;
 	bool accepts_loss;              /* passed on to its files */
+	/* A search holds entries, so only that search may deepen the set. */
+	bool is_held;
 	bool announces;                 /* name the files that are chosen */
 	struct backup_set_hooks hooks;  /* optional */
 	struct backup_set_member *members;
@@ -60,6 +69,7 @@ struct backup_set {
 	enum backup_set_scope scope;
 	size_t reported;                /* `unknown` at the last warning */
 	size_t unknown;                 /* stores that could not be listed */
+	int64_t noted_since;            /* by backup_set_note_partial() */
 	/* Set by backup_set_index(). */
 	struct recovery_points points;
 	struct age_keys keys;
@@ -88,6 +98,16 @@ bool backup_set_widen(struct backup_set *s);
 /* If the listing has omitted old files, discard it so that the next one has
  * more, and return true.  `why` is the error that they might cure, or NULL. */
 bool backup_set_deepen(struct backup_set *s, const struct err *why);
+/* Is `en` a usable snapshot before `at_ms` and up to `revision`, with all later
+ * change logs in the listing?  0 means any time or revision. */
+bool backup_set_is_base(const struct catalog_entry *en, int64_t at_ms,
+                        uint64_t revision);
+/* Are the change logs after `en` listed?  False for NULL. */
+bool backup_set_has_logs(const struct catalog_entry *en);
+/* Has the listing omitted old files? */
+bool backup_set_is_partial(const struct backup_set *s);
+/* If so, report where it begins, but only once.  `advice` ends the message. */
+void backup_set_note_partial(struct backup_set *s, const char *advice);
 /* Do the hosts have usable snapshots, but none of that cluster? */
 bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
 /* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */

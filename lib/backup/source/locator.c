@@ -83,7 +83,7 @@ static int open_set(struct locator *l, enum location_kind kind,
 	     ? local_store_open(&m->store, where, e)
 	     : location_open(&m->store, &l->options, where, e)) < 0)
 		return drop_set(l, out);
-	if (l->needs_one_state)
+	if (!l->lists_all)
 		store_recent_limit(m->store, 0);
 	return 0;
 }

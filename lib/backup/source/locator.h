@@ -34,9 +34,9 @@ struct locator {
 	 * choices are not announced. */
 	bool legacy;
 	bool quiet;
-	/* The command needs one state, and searches no history.  It then lists
-	 * old files only if that state needs them (store_recent.h). */
-	bool needs_one_state;
+	/* The command examines every file.  Otherwise, a directory or a
+	 * destination lists old files only on demand (backup_set.h). */
+	bool lists_all;
 	bool accepts_loss;              /* passed on to every file */
 	notice_fn notice;
 	struct err invalid;             /* why an option cannot be used */

@@ -469,6 +469,7 @@ void store_close(struct store *s)
 		return;
 	segments_forget(s);
 	strvec_clear(&s->replacements);
+	strvec_clear(&s->omitted);
 	store_list_clear(&s->kept);
 	s->ops->close(s);
 }

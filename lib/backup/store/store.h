@@ -119,6 +119,7 @@ struct store {
 	struct strvec replacements;     /* likewise; see store_sidecar.h */
 	int64_t since;                  /* see store_recent.h; 0: list all */
 	bool is_listed, is_partial;     /* old files were omitted */
+	struct strvec omitted;          /* those without a date in the name */
 	struct store_list kept;         /* for store_list_again() */
 };
 

@@ -1,12 +1,14 @@
 /* store_recent.c - decide which files a listing of a large store may omit. */
 #include "backup/store/store_recent.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
 #include "backup/store/store_sidecar.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 
 #define DATE "%Y%m%dT%H%M%SZ"
 #define MARKER "Z-since-"
@@ -60,6 +62,15 @@ bool store_recent_widen(struct store *s)
 bool store_recent_omits(const struct store *s, const char *name)
 {
 	return s->is_partial && is_before(name, s->since);
+}
+
+bool store_recent_may_omit(const struct store *s, const char *prefix)
+{
+	bool found = isdigit((unsigned char)prefix[0]) || s->omitted.failed;
+
+	for (size_t i = 0; !found && i < s->omitted.count; i++)
+		found = str_has_prefix(s->omitted.list[i], prefix);
+	return s->is_partial && found;
 }
 
 /* It is named like a verification record, which all releases leave alone. */
@@ -133,6 +144,7 @@ bool store_recent_filter(struct store *s, struct store_list *l)
 	bool suffices;
 
 	s->is_partial = false;
+	strvec_clear(&s->omitted);
 	if (l->since <= 0 || l->count < STORE_RECENT_FILES)
 		return true;
 	suffices = is_enough(l);
@@ -140,6 +152,8 @@ bool store_recent_filter(struct store *s, struct store_list *l)
 		if (!is_old(&l->items[i], l->since)) {
 			follow_marker(s, l->items[i].name);
 			l->items[kept++] = l->items[i];
+		} else if (date_of(l->items[i].name) < 0) {
+			strvec_add(&s->omitted, "%s", l->items[i].name);
 		}
 	s->is_partial = kept < l->count;
 	l->count = kept;

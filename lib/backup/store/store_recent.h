@@ -25,6 +25,8 @@ void store_recent_limit(struct store *s, int64_t span_s);
 bool store_recent_widen(struct store *s);
 /* Has the last listing omitted the files with the date in this name? */
 bool store_recent_omits(const struct store *s, const char *name);
+/* May it have omitted a file whose name begins with `prefix`? */
+bool store_recent_may_omit(const struct store *s, const char *prefix);
 /* Leave the marker for the day of `time`, unless it exists.  It asks for all
  * that the last listing had. */
 int store_recent_mark(struct store *s, int64_t time, struct err *e) MUST_USE;

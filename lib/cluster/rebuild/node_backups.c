@@ -8,6 +8,7 @@
 #include "backup/archive/snapshot_parts.h"
 #include "backup/catalog/lineage.h"
 #include "cluster/rebuild/node_adapt.h"
+#include "util/base/str.h"
 
 /* The snapshots around the data's revision whose keys are tried. */
 enum { KEY_NEIGHBOURS = 8 };
@@ -53,17 +54,46 @@ static int list_snapshots(struct node_backups *b,
 	return 0;
 }
 
+/* Does the listing have each member's files from no later than `base`? */
+static bool has_all_members(const struct catalog *c,
+                            const struct catalog_entry *base)
+{
+	AUTO(strvec_clear) struct strvec found = STRVEC_INIT;
+	size_t members = 1;
+
+	for (const char *at = base->members; *at != '\0'; at++)
+		members += *at == ',';
+	for (const struct catalog_entry *en = c->entries; en <= base; en++)
+		if (en->files.name[0] != '\0' && catalog_is_usable(en) &&
+		    str_list_has(base->members, ",", en->member) &&
+		    !strvec_has(&found, en->member))
+			strvec_add(&found, "%s", en->member);
+	return found.count == members;
+}
+
+/* `*out` is NULL if the set does not have the base. */
+static int find_base(struct node_backups *b, const struct catalog_entry **out,
+                     struct err *e)
+{
+	struct backup_set *s = b->set;
+
+	do {
+		if (!s->is_listed && backup_set_list(s, e) < 0)
+			return -1;
+		*out = backup_set_entry(s, b->base);
+	} while ((*out == NULL || !has_all_members(&s->snapshots, *out)) &&
+	         backup_set_deepen(s, NULL));
+	return 0;
+}
+
 int node_backups_list(struct node_backups *b, struct err *e)
 {
 	const struct catalog_entry *base = NULL;
 
 	if (b->snapshots != NULL)
 		return 0;
-	if (b->set != NULL) {
-		if (!b->set->is_listed && backup_set_list(b->set, e) < 0)
-			return -1;
-		base = backup_set_entry(b->set, b->base);
-	}
+	if (b->set != NULL && find_base(b, &base, e) < 0)
+		return -1;
 	b->snapshots = calloc(base != NULL ? b->set->snapshots.count + 1 : 1,
 	                      sizeof(*b->snapshots));
 	if (b->snapshots == NULL)

@@ -3,10 +3,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 
+#include "backup/store/store_recent.h"
 #include "cluster/rebuild/node_history.h"
 
 /* An edit stopped the API at revision 20, and was backed up at second 300. */
@@ -82,9 +85,59 @@ static void a_rebuild_needs_one_node_of_that_time(void **state)
 	assert_ptr_equal(b.nodes[0], &sources[3]);
 }
 
+/* Node "a" has a snapshot from today, and "b" only one from a week ago. */
+static int read_catalog(struct catalog *out, struct store *s, struct err *e)
+{
+	const int64_t now = time(NULL);
+
+	(void)e;
+	out->entries = calloc(2, sizeof(*out->entries));
+	assert_non_null(out->entries);
+	for (int i = 0; i < 2; i++) {
+		struct catalog_entry en = {
+			.kind = CATALOG_ARCHIVE, .verdict = VERDICT_VERIFIED,
+			.ours = true, .store = s, .members = "a,b",
+			.cluster_id = 1, .revision = 5, .name = { "ba"[i] },
+			.taken = now - (i == 0 ? 7 * STORE_RECENT_DAY_S : 0),
+			.member = { "ba"[i] }, .files.name = { "ba"[i] },
+		};
+
+		if (en.taken >= s->since)
+			out->entries[out->count++] = en;
+	}
+	s->is_partial = s->since != 0;
+	return 0;
+}
+
+static void old_files_are_listed_until_each_member_has_some(void **state)
+{
+	for (const char *name = "ab"; *name != '\0'; name++) {
+		struct store store = { .since = 0 };
+		struct backup_set_member member = {
+			.store = &store, .read_catalog = read_catalog,
+		};
+		struct backup_set set = { .members = &member, .count = 1 };
+		struct snapshot_file base = { .store = &store };
+		struct node_backups all = { .set = &set, .base = &base };
+		struct err e = ERR_INIT;
+
+		base.name[0] = *name;
+		store_recent_limit(&store, 0);
+		assert_int_equal(node_backups_list(&all, &e), 0);
+		assert_int_equal(all.snapshot_count, 2);
+		/* Only "b" has no files of the other node before it. */
+		assert_int_equal(store.is_partial, *name == 'a');
+		node_backups_clear(&all);
+		backup_set_forget(&set);
+	}
+	(void)state;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			old_files_are_listed_until_each_member_has_some),
 		cmocka_unit_test_setup(no_later_files_are_chosen, set_up),
 		cmocka_unit_test_setup(a_rebuild_needs_one_node_of_that_time,
 		                       set_up),
