@@ -95,6 +95,7 @@ session() { # TOKEN LIFETIME
 		check 2 SAS
 	done
 	AZURE_STORAGE_SERVICE_ENDPOINT="$peer?sig=x" expect 2 endpoint ls azure://bucket
+	AZURE_STORAGE_SERVICE_ENDPOINT="http://me:sig=x@${peer#*//}" expect 2 endpoint ls azure://bucket
 }
 
 @test "an Azure listing is read to its end, and is not confused with one of S3" {

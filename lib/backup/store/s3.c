@@ -77,6 +77,15 @@ static bool names_bucket_in_path(const struct s3 *s, enum s3_style style,
 	       at[0] == '[' || at[strspn(at, "0123456789.:/")] == '\0';
 }
 
+/* The message omits a password before the host, and a SAS after it. */
+static int fail_endpoint(const char *at, struct err *e)
+{
+	if (strchr(at, '@') != NULL)
+		at = strrchr(at, '@');
+	return err_set(e, ERR_USAGE, "invalid endpoint '%.*s': expected HOST "
+	               "or HOST:PORT", (int)strcspn(at, "?") + 1, at);
+}
+
 static int set_address(struct s3 *s, enum s3_style style, struct err *e)
 {
 	const struct login_options *o = &s->login.o;
@@ -97,9 +106,7 @@ static int set_address(struct s3 *s, enum s3_style style, struct err *e)
 	if (n == 0 || n > 200 || strpbrk(at, " @?#\\") != NULL ||
 	    (s->root[0] != '\0' &&
 	     (!o->azure || strcmp(s->root + 1, o->account) != 0)))
-		return err_set(e, ERR_USAGE, "invalid endpoint '%.*s': "
-		               "expected HOST or HOST:PORT",
-		               (int)strcspn(at, "?") + 1, at);
+		return fail_endpoint(at, e);
 	s->in_path = names_bucket_in_path(s, style, at);
 	(void)snprintf(s->host, sizeof(s->host), "%s%s%.*s",
 	               s->in_path ? "" : s->bucket, s->in_path ? "" : ".",
