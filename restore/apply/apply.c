@@ -12,6 +12,7 @@
 #include "restore/deletions/accident_report.h"
 #include "util/base/interrupt.h"
 #include "util/base/shell_quote.h"
+#include "util/cli/cli_hint.h"
 #include "util/cli/cli_json.h"
 
 int apply_connect(struct live_cluster *c, const struct undo_flags *s,
@@ -59,7 +60,8 @@ int apply_confirm(struct err *e)
 
 /* Kubernetes creates the default ServiceAccount together with the namespace, so
  * its settings can only be restored by modifying it. */
-static void print_account_patch(FILE *out, const struct apply_step *s)
+static void print_account_patch(FILE *out, const struct apply_step *s,
+                                const struct undo_flags *f)
 {
 	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 	struct buf line = BUF_INIT(BUF_MAX_RPC);
@@ -69,6 +71,8 @@ static void print_account_patch(FILE *out, const struct apply_step *s)
 	shell_quote(&line, json_text_at(s->object, "metadata.namespace"));
 	buf_puts(&line, " --type=merge -p ");
 	shell_quote(&line, patch.failed ? "" : patch.data);
+	cli_hint_option(&line, "kubeconfig", f->kubeconfig);
+	cli_hint_option(&line, "context", f->context);
 	if (!patch.failed && !line.failed)
 		(void)fprintf(out, "    to restore its settings, run this "
 		              "command and restart the Pods that use it:\n"
@@ -87,7 +91,8 @@ static const char *reason_of(const struct apply_step *s)
 	return s->why.kind == ERR_NONE ? "not attempted" : s->why.text;
 }
 
-static void print_failure(FILE *out, const struct apply_step *s)
+static void print_failure(FILE *out, const struct apply_step *s,
+                          const struct undo_flags *f)
 {
 	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
 
@@ -99,12 +104,13 @@ static void print_failure(FILE *out, const struct apply_step *s)
 	if (s->state == APPLY_EXISTS &&
 	    strcmp(s->resource, "serviceaccounts") == 0 &&
 	    json_is_text(s->object, "metadata.name", "default"))
-		print_account_patch(out, s);
+		print_account_patch(out, s, f);
 }
 
 /* Count the restored objects, and name the others.  Fails unless every step is
  * done. */
-static int apply_report_summary(const struct apply_plan *p, struct err *e)
+static int apply_report_summary(const struct apply_plan *p,
+                                const struct undo_flags *f, struct err *e)
 {
 	enum err_kind kind = ERR_REFUSED;
 	size_t done = 0, created = 0, missing = 0;
@@ -125,7 +131,7 @@ static int apply_report_summary(const struct apply_plan *p, struct err *e)
 	for (size_t i = 0; i < p->count; i++) {
 		if (p->steps[i].state == APPLY_CREATED)
 			continue;
-		print_failure(p->out, &p->steps[i]);
+		print_failure(p->out, &p->steps[i], f);
 		if (p->steps[i].why.kind == ERR_REMOTE)
 			kind = ERR_REMOTE;
 	}
@@ -207,7 +213,7 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
 	}
 	if (json && apply_report_json(p, c, writes, e) < 0)
 		return -1;
-	return writes ? apply_report_summary(p, e) : 0;
+	return writes ? apply_report_summary(p, s, e) : 0;
 }
 
 int apply_run(struct live_cluster *c, struct deleted_objects *m,

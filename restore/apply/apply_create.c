@@ -7,7 +7,7 @@
 #include "restore/apply/apply_finish.h"
 #include "restore/apply/apply_order.h"
 #include "restore/conf/print_notice.h"
-#include "restore/recreate/pod_spec.h"
+#include "restore/objects/pod_spec.h"
 #include "restore/recreate/recreate.h"
 #include "util/base/interrupt.h"
 #include "util/base/notice.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "restore/recreate/pod_spec.h"
+#include "restore/objects/pod_spec.h"
 #include "restore/recreate/volume_snapshots.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"

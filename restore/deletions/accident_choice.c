@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "restore/deletions/accident_list.h"
+#include "restore/deletions/deletion_facts.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
@@ -93,15 +94,32 @@ static int hint_alone(const struct accident_choice *c, struct err *e)
 	                c->q->s.space);
 }
 
+static void print_doubt(const struct deletion *d)
+{
+	char title[ESCAPE_MAX], time[TIME_PARSE_TEXT];
+	struct resource_key n;
+	struct record r;
+
+	if (d == NULL)
+		return;
+	r = deletion_facts_key(d, &n);
+	time_parse_format(d->first_ms, time);
+	(void)fprintf(stderr, "note: %s was deleted later, at %s. That looks "
+	              "routine; if it is the accident, select it as "
+	              "KIND/NAME\n", object_export_title(&r, title), time);
+}
+
 static int ask(struct accident_choice *c, struct err *e)
 {
 	print_rows(c, "these deletions match, and some may have been "
 	           "deliberate", ACCIDENT_LIST_MAX);
+	print_doubt(c->all.doubt);
+	c->all.doubt = NULL;
 	if (!c->q->undo.yes && isatty(STDIN_FILENO) && isatty(STDERR_FILENO)) {
 		(void)fprintf(stderr, "Undo which? Enter IDs, separated by "
 		              "commas: ");
 		if (fgets(c->text, sizeof(c->text), stdin) != NULL &&
-		    strchr(c->text, '-') != NULL) {
+		    strchr("\r\n", c->text[0]) == NULL) {
 			c->text[strcspn(c->text, "\r\n")] = '\0';
 			return 0;
 		}
@@ -109,7 +127,8 @@ static int ask(struct accident_choice *c, struct err *e)
 	(void)err_set(e, ERR_REFUSED, "it is not evident which deletions are "
 	              "the accident; nothing was changed");
 	(void)err_hint(e, "add --accident with an ID from the list above, or "
-	               "with several, separated by commas");
+	               "with several, separated by commas; for a "
+	               "part of one, use --from-revision");
 	return hint_alone(c, e);
 }
 
@@ -170,6 +189,7 @@ void accident_choice_report(const struct accident_choice *c)
 	if (c->ids != NULL)
 		print_rows(c, "note: these are separate deletions, which are "
 		           "not undone", OTHERS_MAX);
+	print_doubt(c->all.doubt);
 }
 
 int accident_choice_hint(const struct accident_choice *c, struct err *e)

@@ -134,6 +134,8 @@ static void print_text(const struct accident_choice *c,
 	size_t count;
 
 	for (size_t i = log->n_gaps; i-- > 0; ) {
+		if (log->gaps[i].until_ms < c->all.since_ms)
+			continue;
 		time_parse_format(log->gaps[i].from_ms, from);
 		time_parse_format(log->gaps[i].until_ms, until);
 		(void)fprintf(stderr, "warning: the change log has a gap "

@@ -8,6 +8,7 @@
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
 #include "util/base/shell_quote.h"
+#include "util/cli/cli_hint.h"
 
 enum { NAMED_MAX = 20 };                /* objects in one note */
 
@@ -78,10 +79,11 @@ static void warn_uninstalled(const struct accident_search *a,
                              const struct record *r,
                              const struct resource_key *n)
 {
+	const struct undo_flags *f = &a->choice.q->undo;
 	const char *name = n->name + strlen(TEARDOWN_RELEASE);
 	const char *version = strrchr(name, '.');
 	struct buf command = BUF_INIT(BUF_MAX_LINE);
-	char release[sizeof(n->name)], shown[ESCAPE_MAX];
+	char release[sizeof(n->name)], shown[ESCAPE_LINES_MAX];
 	const struct deletion *all;
 	const size_t count = deletion_log_find(&a->log, r, &all);
 
@@ -96,10 +98,12 @@ static void warn_uninstalled(const struct accident_search *a,
 	shell_quote(&command, version + 2);
 	buf_puts(&command, " -n ");
 	shell_quote(&command, n->space);
+	cli_hint_option(&command, "kubeconfig", f->kubeconfig);
+	cli_hint_option(&command, "kube-context", f->context);
 	(void)fprintf(stderr, "warning: Helm still lists a release as "
 	              "uninstalled; after the restore, run:\n  %s\n",
-	              escape_name(command.failed ? "helm rollback"
-	                                         : command.data, shown));
+	              escape_lines(command.failed ? "helm rollback"
+	                                          : command.data, shown));
 	buf_close(&command);
 }
 
@@ -235,10 +239,10 @@ static int print_left_out(struct deleted_objects *m, const struct accident *one,
 			continue;
 		if (count++ == 0)
 			(void)fprintf(stderr, "note: these objects were "
-			              "deleted %s, but are not included:\n",
+			              "deleted %s are not included:\n",
 			              one->start->is_chosen
-			              ? "in the same accident"
-			              : "at about the same time");
+			              ? "in the same accident, but"
+			              : "separately, perhaps on purpose, and");
 		if (count <= NAMED_MAX)
 			(void)fprintf(stderr, "  %s\n",
 			              object_export_title(&r, shown));
@@ -256,6 +260,19 @@ static int print_left_out(struct deleted_objects *m, const struct accident *one,
 	return 0;
 }
 
+static bool refers_to_namespace(const struct deleted_objects *m,
+                                const struct accident *one)
+{
+	for (const struct deletion *d = one->start; d != NULL; d = d->next) {
+		const size_t at = keyspace_find(&m->d.view, d->key, d->key_len);
+
+		if (at < m->d.view.count && m->marks != NULL &&
+		    m->marks[at] == DELETED_OBJECTS_MARK_SEPARATE)
+			return true;
+	}
+	return false;
+}
+
 int accident_report_others(const struct accident_state *a,
                            struct deleted_objects *m, struct err *e)
 {
@@ -269,7 +286,8 @@ int accident_report_others(const struct accident_state *a,
 
 		if ((one->start->is_chosen ||
 		     (c->chosen.cause == ACCIDENT_NAMESPACE &&
-		      accident_state_is_neighbour(a, one))) &&
+		      (accident_state_is_neighbour(a, one) ||
+		       refers_to_namespace(m, one)))) &&
 		    print_left_out(m, one, e) < 0)
 			return -1;
 	}

@@ -16,8 +16,9 @@ void accident_report_doubts(const struct accident_search *a,
  * before the state `m->d`. */
 int accident_report_unlogged(struct deleted_objects *m, uint64_t created,
                              struct err *e) MUST_USE;
-/* Once the objects are chosen, name the rest of the accident and the neighbours
- * of a deleted namespace, with the commands that restore them. */
+/* Once the objects are chosen, name the rest of the accident, with the command
+ * that restores it.  For a deleted namespace, do the same for its neighbours,
+ * and for the separate deletions of objects that refer to it. */
 int accident_report_others(const struct accident_state *a,
                            struct deleted_objects *m, struct err *e) MUST_USE;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "restore/deletions/teardown.h"
+#include "util/base/str.h"
 
 bool accident_state_is_neighbour(const struct accident_state *a,
                                  const struct accident *one)
@@ -38,10 +39,9 @@ static bool is_excluded(const struct accident_state *a, const struct record *r,
 		return own->is_undone && is_gone && s->choice.ids != NULL &&
 		       last->accident != NULL &&
 		       last->accident->cause <= ACCIDENT_OWNER;
-	/* What refers to a deleted namespace is often cleaned up later. */
+	/* A binding that was deleted later may have been revoked. */
 	if (!accident_search_covers(s, n))
-		return is_gone && chosen->subject == NULL &&
-		       s->definition == NULL &&
+		return is_gone && s->definition == NULL &&
 		       !accident_state_is_neighbour(a, last->accident);
 	if (is_gone)
 		return true;
@@ -72,6 +72,54 @@ static int exclude_orphan(struct deleted_objects *m, size_t i,
 	return 0;
 }
 
+/* A class that is missing for another reason, as in another cluster, is not
+ * part of the accident. */
+static bool is_deleted_class(const struct accident_state *a,
+                             const struct deletion *d)
+{
+	struct resource_key n;
+
+	if (d->recreated != 0 || !accident_state_is_neighbour(a, d->accident))
+		return false;
+	(void)deletion_facts_key(d, &n);
+	return str_has_suffix(n.resource, "classes");
+}
+
+static void select_class(const struct accident_state *a,
+                         struct deleted_objects *m, size_t at)
+{
+	for (size_t i = 0; i < m->d.view.count; i++) {
+		AUTO(object_export_free) struct document one = DOCUMENT_INIT;
+		struct err unused = ERR_INIT;   /* it is reported later */
+
+		(void)deleted_objects_get(m, i, &one.at, &one.names);
+		if (m->excluded[i] ||
+		    deletion_log_chosen(&a->search.log, &one.at) == NULL ||
+		    deleted_objects_read(m, i, &one, &unused) < 0)
+			continue;
+		for (size_t k = 0; k < DELETED_OBJECTS_CLASSES; k++)
+			if (deleted_objects_find_class(m, &one, k) == at)
+				m->marks[at] = DELETED_OBJECTS_MARK_DEPENDENT;
+	}
+}
+
+/* Select the classes that the objects need, if they were deleted together. */
+static void select_classes(const struct accident_state *a,
+                           struct deleted_objects *m)
+{
+	const struct deletion_log *l = &a->search.log;
+
+	for (const struct deletion *d = l->list; d < l->list + l->count; d++) {
+		size_t at;
+
+		if (!is_deleted_class(a, d))
+			continue;
+		at = keyspace_find(&m->d.view, d->key, d->key_len);
+		if (at < m->d.view.count)
+			select_class(a, m, at);
+	}
+}
+
 static int select_chosen(struct accident_state *a, struct deleted_objects *m,
                          struct err *e)
 {
@@ -100,6 +148,8 @@ static int select_chosen(struct accident_state *a, struct deleted_objects *m,
 		    strcmp(n.resource, "namespaces") != 0)
 			m->marks[i] = DELETED_OBJECTS_MARK_DEPENDENT;
 	}
+	if (is_whole)
+		select_classes(a, m);
 	return 0;
 }
 

@@ -111,7 +111,7 @@ static bool is_owned(const struct deletion *d)
 /* Set the role of a deletion that no other one has caused. */
 static void classify(struct node *n)
 {
-	const struct deletion *d = n->d;
+	struct deletion *d = n->d;
 	const bool is_managed = is_owned(d) || d->facts.is_hook;
 
 	n->is_routine |= is_managed && d->defines == 0 &&
@@ -123,6 +123,11 @@ static void classify(struct node *n)
 	else if (!is_managed && !d->is_inferred &&
 	         !(d->is_pod && d->is_short_lived))
 		n->role = COMPANION;
+	if (n->role == COMPANION)
+		d->is_doubtful = d->is_pod || d->is_job;
+	else
+		d->is_doubtful = n->is_routine && !d->facts.is_routine &&
+		                 !d->facts.is_hook;
 }
 
 static void link_causes(struct grouping *g)
@@ -330,6 +335,7 @@ int accidents_group(struct accidents *a, struct deletion *list, size_t count,
 	free(a->list);
 	a->list = NULL;
 	a->count = 0;
+	a->doubt = NULL;
 	a->deletions = list;
 	a->n_deletions = count;
 	if (slots == NULL || nodes == NULL)
@@ -337,6 +343,7 @@ int accidents_group(struct accidents *a, struct deletion *list, size_t count,
 	for (size_t i = 0; i < count; i++) {
 		nodes[i].d = &list[i];
 		list[i].next = NULL;
+		list[i].is_doubtful = false;
 	}
 	qsort(nodes, count, sizeof(*nodes), by_start);
 	link_causes(&g);
@@ -382,6 +389,25 @@ static bool is_replaced(const struct accident *one)
 	return one->missing == 0;
 }
 
+/* Set `a->doubt`, and return whether it may be the accident instead. */
+static bool find_doubt(struct accidents *a, const struct accident *best)
+{
+	uint64_t after = best->subject == NULL ? best->last : UINT64_MAX;
+
+	for (size_t i = 0; i < a->n_deletions; i++) {
+		const struct deletion *d = &a->deletions[i];
+
+		if (d->is_doubtful && d->accident == NULL && d->is_selected &&
+		    d->recreated == 0 && d->first > after) {
+			a->doubt = d;
+			after = d->first;
+		}
+	}
+	return a->doubt != NULL &&
+	       (rank_of(best) == 0 ||
+	        a->doubt->first_ms - best->last_ms > ACCIDENTS_LIFETIME_MS);
+}
+
 struct accident *accidents_choose(struct accidents *a, bool *out_evident)
 {
 	struct accident *best = NULL, *missing = NULL;
@@ -403,8 +429,12 @@ struct accident *accidents_choose(struct accidents *a, bool *out_evident)
 		if (one->subject != NULL)
 			break;
 	}
-	*out_evident = best != NULL && !mark_preceding(a, best) && evident &&
-	               !best->is_vague &&
+	*out_evident = false;
+	if (best == NULL)
+		return NULL;
+	evident &= !mark_preceding(a, best);
+	evident &= !find_doubt(a, best);
+	*out_evident = evident && !best->is_vague &&
 	               (!a->is_incomplete || best->subject != NULL);
 	return best;
 }

@@ -62,13 +62,15 @@ struct deletion {
 	bool is_inferred;               /* from two states, so its revision is
 	                                 * unknown too */
 	bool is_undone;                 /* Lifeboat has recreated it */
-	bool is_short_lived, is_pod;
+	bool is_short_lived, is_pod, is_job;
 	bool is_selected;               /* by the user */
 	bool is_subject;                /* the container that the user named */
 
 	/* Results. */
 	struct accident *accident;      /* or NULL */
 	struct deletion *next;          /* in the accident, unless routine */
+	bool is_doubtful;               /* it is routine, but a user may have
+	                                 * caused it */
 	bool is_chosen;
 };
 
@@ -95,6 +97,7 @@ struct accidents {
 	size_t n_deletions;
 	struct accident *list;          /* the newest first; free() it */
 	size_t count;
+	const struct deletion *doubt;   /* see accidents_choose() */
 };
 
 /* Replace `a->list`.  The deletions may be in any order. */
@@ -105,7 +108,11 @@ int accidents_group(struct accidents *a, struct deletion *list, size_t count,
  * Candidates have missing objects, or were restored after the newest such
  * accident, so that a second run chooses as the first one did.  They end with
  * the subject's last deletion.  The newest is evident if it outranks all
- * others, is not vague, and none precedes it by ACCIDENTS_DOUBT_MS or less. */
+ * others, is not vague, and none precedes it by ACCIDENTS_DOUBT_MS or less.
+ *
+ * Unless it deleted the subject, the last doubtful deletion after it whose
+ * object is still missing becomes `a->doubt`.  That competes like a single
+ * object, or like any cause if it is ACCIDENTS_LIFETIME_MS newer. */
 struct accident *accidents_choose(struct accidents *a, bool *out_evident);
 
 /* An ID names the accident's first deletion by its revision and key. */

@@ -243,6 +243,7 @@ void deletion_facts_complete(struct deletion *d, bool has_begun)
 	d->space = name_of("Namespace", n.space);
 	d->kind = name_of("Kind", n.resource);
 	d->is_pod = strcmp(n.resource, "pods") == 0;
+	d->is_job = strcmp(n.resource, "jobs") == 0;
 	d->defines = defined_application(&n);
 	if (d->defines != 0) {
 		d->cause = ACCIDENT_APPLICATION;

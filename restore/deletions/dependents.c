@@ -371,13 +371,18 @@ static int add_if_missing(struct deleted_objects *m, size_t i, struct err *e)
 	struct resource_key n;
 	struct record r;
 
-	if (i == m->d.view.count || m->ranks[i] != DELETED_OBJECTS_NOT ||
-	    is_excluded(m, i))
+	if (i == m->d.view.count || m->ranks[i] != DELETED_OBJECTS_NOT)
 		return 0;
 	keyspace_get(&m->d.view, i, &r);
 	/* deleted_objects_choose() has already counted a requested object. */
 	if (selector_has(&m->pick, &r, &n))
 		return 0;
+	if (is_excluded(m, i)) {
+		if (deleted_objects_prepare_marks(m, e) < 0)
+			return -1;
+		m->marks[i] = DELETED_OBJECTS_MARK_SEPARATE;
+		return 0;
+	}
 	if (live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_UNKNOWN)
 		return deleted_objects_doubt(m, i, true, e);
 	deleted_objects_add(m, i);
@@ -395,7 +400,8 @@ static int add_if_dependent(struct deleted_objects *m, size_t i,
 		return 0;
 	if (add_if_missing(m, i, e) < 0)
 		return -1;
-	if (!json_is_text(one->json, "roleRef.kind", "ClusterRole"))
+	if (is_excluded(m, i) ||
+	    !json_is_text(one->json, "roleRef.kind", "ClusterRole"))
 		return 0;
 	(void)snprintf(role, sizeof(role), "clusterroles/%.512s",
 	               json_text_at(one->json, "roleRef.name"));
@@ -426,8 +432,7 @@ int dependents_add(struct deleted_objects *m, struct err *e)
 		AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 		struct err unused = ERR_INIT;   /* it may be unrelated */
 
-		if (!is_excluded(m, i) &&
-		    deleted_objects_get(m, i, &one.at, &one.names) &&
+		if (deleted_objects_get(m, i, &one.at, &one.names) &&
 		    may_refer_to(&one.names, m->pick.space) &&
 		    deleted_objects_read(m, i, &one, &unused) == 0 &&
 		    add_if_dependent(m, i, &one, e) < 0)

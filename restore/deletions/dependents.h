@@ -15,7 +15,8 @@ int dependents_widen(struct deleted_objects *m, struct err *e) MUST_USE;
 /* After deleted_objects_choose(), and if the current state is known, add what
  * the deleted objects owned.  For a whole namespace, also add the admission
  * webhooks and APIServices that it serves, and the ClusterRoleBindings and
- * ClusterRoles of its ServiceAccounts. */
+ * ClusterRoles of its ServiceAccounts.  Those in `m->excluded` are only
+ * marked. */
 int dependents_add(struct deleted_objects *m, struct err *e) MUST_USE;
 
 #endif

@@ -8,6 +8,7 @@
 #include "db/mvcc/fingerprint.h"
 #include "db/objects/label_selector.h"
 #include "db/objects/object.h"
+#include "restore/objects/pod_spec.h"
 #include "util/base/str.h"
 
 /* ---- creation order ---- */
@@ -220,6 +221,25 @@ size_t deleted_objects_find_volume(const struct deleted_objects *m,
 		return m->d.view.count;
 	(void)snprintf(rest, sizeof(rest), "persistentvolumes/%s", name);
 	return deleted_objects_find(m, &claim->at, rest);
+}
+
+size_t deleted_objects_find_class(const struct deleted_objects *m,
+                                  const struct document *one, size_t which)
+{
+	static const char *const all[DELETED_OBJECTS_CLASSES][2] = {
+		{ "storageclasses", "storageClassName" },
+		{ "priorityclasses", "priorityClassName" },
+		{ "runtimeclasses", "runtimeClassName" },
+		{ "ingressclasses", "ingressClassName" },
+	};
+	const struct json *spec = pod_spec_find(one->json);
+	char rest[300];
+
+	if (spec == NULL)
+		spec = json_member(one->json, "spec");
+	(void)snprintf(rest, sizeof(rest), "%s/%s", all[which][0],
+	               json_text_at(spec, all[which][1]));
+	return deleted_objects_find(m, &one->at, rest);
 }
 
 size_t deleted_objects_find_definition(const struct deleted_objects *m,

@@ -11,6 +11,7 @@
 #include "util/base/strvec.h"
 
 enum {
+	DELETED_OBJECTS_CLASSES = 4,    /* see deleted_objects_find_class() */
 	DELETED_OBJECTS_RANKS = 24,     /* ranks give the creation order */
 	DELETED_OBJECTS_CUSTOM = 22,    /* the rank of custom resources */
 	DELETED_OBJECTS_LAST = 23,      /* the rank of webhooks */
@@ -24,6 +25,7 @@ enum {
 enum deleted_objects_mark {
 	DELETED_OBJECTS_MARK_NONE,
 	DELETED_OBJECTS_MARK_DEPENDENT, /* selected with its owner or CRD */
+	DELETED_OBJECTS_MARK_SEPARATE,  /* related, but deleted on its own */
 	DELETED_OBJECTS_MARK_EXCLUDED,  /* by --exclude */
 	DELETED_OBJECTS_MARK_NOT_COPIED,        /* see namespace_copy.h */
 };
@@ -118,6 +120,10 @@ size_t deleted_objects_find(const struct deleted_objects *m,
 /* Like deleted_objects_find(), for the volume of a claim. */
 size_t deleted_objects_find_volume(const struct deleted_objects *m,
                                    const struct document *claim);
+/* Like deleted_objects_find(), for an object's StorageClass, PriorityClass,
+ * RuntimeClass or IngressClass.  `which` counts these from 0. */
+size_t deleted_objects_find_class(const struct deleted_objects *m,
+                                  const struct document *one, size_t which);
 /* Like deleted_objects_find(), for the definition of a custom resource. */
 size_t deleted_objects_find_definition(const struct deleted_objects *m,
                                        const struct record *r,

@@ -8,11 +8,11 @@
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/helm_record.h"
 #include "restore/objects/one_time.h"
+#include "restore/objects/pod_spec.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/rollouts.h"
 #include "restore/recreate/export_pipeline.h"
 #include "restore/recreate/namespace_copy.h"
-#include "restore/recreate/pod_spec.h"
 #include "restore/recreate/replaced.h"
 #include "restore/recreate/token_references.h"
 #include "restore/recreate/volume_snapshots.h"
@@ -127,33 +127,18 @@ static void note_load_balancer(const struct json *service, struct buf *notes)
 static void note_classes(struct deleted_objects *m, const struct document *one,
                          struct buf *notes)
 {
-	static const char *const all[][2] = {
-		{ "storageclasses", "storageClassName" },
-		{ "priorityclasses", "priorityClassName" },
-		{ "runtimeclasses", "runtimeClassName" },
-		{ "ingressclasses", "ingressClassName" },
-	};
-	const struct json *spec = pod_spec_find(one->json);
-
-	if (spec == NULL)
-		spec = json_member(one->json, "spec");
-	for (size_t i = 0; i < COUNT(all); i++) {
-		const char *name = json_text(json_member(spec, all[i][1]));
+	for (size_t i = 0; i < DELETED_OBJECTS_CLASSES; i++) {
+		const size_t at = deleted_objects_find_class(m, one, i);
 		struct resource_key n;
 		struct record r;
-		char rest[300];
-		size_t at;
 
-		if (name == NULL)
-			continue;
-		(void)snprintf(rest, sizeof(rest), "%s/%s", all[i][0], name);
-		at = deleted_objects_find(m, &one->at, rest);
 		if (at < m->d.view.count &&
 		    m->ranks[at] >= DELETED_OBJECTS_RANKS &&
 		    deleted_objects_get(m, at, &r, &n) &&
 		    live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_NO)
-			buf_printf(notes, "it needs %s, which the cluster "
-			           "lacks; create or restore that too\n", rest);
+			buf_printf(notes, "it needs %s/%s, which the cluster "
+			           "lacks; create or restore that too\n",
+			           n.resource, n.name);
 	}
 }
 

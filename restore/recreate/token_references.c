@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore/objects/controller_owned.h"
-#include "restore/recreate/pod_spec.h"
+#include "restore/objects/pod_spec.h"
 #include "util/formats/json_edit.h"
 
 /* Up to Kubernetes 1.23, a controller creates a Secret with a random name for

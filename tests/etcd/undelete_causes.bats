@@ -67,7 +67,7 @@ expect() { # NAMES ARG...
 	recorded
 	run -0 --separate-stderr lifeboat undelete "${@:2}"
 	echo "$stderr"
-	[ "$(sed -n 's/^  name: //p' <<<"$output" | xargs)" = "$1" ]
+	diff <(sed -n 's/^  name: //p' <<<"$output" | xargs) - <<<"$1"
 }
 
 listed() { lifeboat undelete --list --json "${@:2}" | jq -r ".bursts[] | $1" | xargs; } # FIELD ARG...
@@ -174,6 +174,39 @@ refused() { # ARG...
 	del configmaps/shop/a
 	refused -n shop
 	expect b --accident "$(listed 'select(.cause == "namespace").id')"
+}
+
+@test "what was revoked after a namespace's deletion stays deleted, but a class returns" {
+	local binding='"subjects":[{"namespace":"shop"}],"roleRef":{"kind":"ClusterRole","name":"debug"}'
+
+	record 5
+	put clusterrolebindings/admin '' "$binding"
+	put clusterroles/debug
+	put rolebindings/shop/dev '' "$binding"
+	for name in needed other; do put "priorityclasses/$name"; done
+	put pods/shop/web '' '"spec":{"priorityClassName":"needed","containers":[]}'
+	put namespaces/shop "$terminating"
+	for key in priorityclasses/{needed,other} {rolebindings/shop/dev,pods/shop/web} \
+		configmaps/shop/{a,b} namespaces/shop; do del "$key"; done
+	pause 120
+	del clusterrolebindings/admin
+	del clusterroles/debug
+	expect "shop needed a b dev debug web" -n shop
+	[[ $output != *$'\nkind: ClusterRole'* ]]
+	[[ $stderr == *"perhaps on purpose"*clusterrolebindings/admin*clusterroles/debug* ]]
+}
+
+@test "an accident that looks routine does not bring back an earlier deletion" {
+	record 5
+	put jobs/shop/import
+	del configmaps/shop/a
+	pause 60
+	del jobs/shop/import
+	refused -n shop
+	[[ $stderr == *"jobs/import in namespace shop was deleted later"* ]]
+	expect import jobs/import -n shop
+	run -6 script -qec 'lifeboat undelete -n shop' /dev/null <<<7
+	[[ $output == *"no accident '7'"* ]]
 }
 
 @test "plain keys have accidents too" {

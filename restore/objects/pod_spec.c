@@ -1,5 +1,5 @@
 /* pod_spec.c - remove what a stored Pod may have, but a new one may not. */
-#include "restore/recreate/pod_spec.h"
+#include "restore/objects/pod_spec.h"
 
 #include <stdio.h>
 #include <string.h>
