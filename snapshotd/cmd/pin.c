@@ -70,13 +70,25 @@ static bool may_unpin_copies(const char *dir, const char *name)
 	return false;
 }
 
-/* In an append_only destination, a pin outlives the local one anyway. */
-static int detach(const struct settings *s, const struct catalog_entry *en,
-                  struct err *e)
+static int change_pin(const struct settings *s, const struct catalog_entry *en,
+                      bool pinned, struct err *e)
 {
+	struct err unlisted = ERR_INIT; /* a URL needs no configuration */
 	struct destination p;
+	const bool append_only = s->dest != NULL &&
+		destinations_find(s, s->dest, &p, &unlisted) == 0 &&
+		p.append_only;
 
-	if (destinations_find(s, s->dest, &p, e) == 0 && p.append_only)
+	if ((pinned ? store_pin(en->store, en->name, e)
+	            : store_unpin(en->store, en->name, e)) < 0) {
+		if (pinned || !append_only || e->cause != ERR_CAUSE_DENIED)
+			return -1;
+		e->hints[0] = '\0';
+		return err_hint(e, "the destination is append_only; to remove "
+		                "a pin, use credentials that may delete");
+	}
+	/* With append_only, a pin outlives the local one anyway. */
+	if (s->dest == NULL || append_only)
 		return 0;
 	return pin_copy_detach(en->store, en->name, e);
 }
@@ -106,7 +118,6 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 	const struct catalog_entry *en;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	struct snapshot_file file;
-	int rc;
 
 	if (s->dest == NULL &&
 	    repository_lock(&lock, s->dir, REPOSITORY_PRUNE, e) < 0)
@@ -121,9 +132,7 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 	if (pinned && !catalog_is_snapshot(en))
 		return err_set(e, ERR_REFUSED, "cannot pin '%s': it is not a "
 		               "snapshot, and is never pruned", en->name);
-	rc = pinned ? store_pin(en->store, en->name, e)
-	            : store_unpin(en->store, en->name, e);
-	if (rc < 0 || (s->dest != NULL && detach(s, en, e) < 0) ||
+	if (change_pin(s, en, pinned, e) < 0 ||
 	    report(en->name, pinned, json, e) < 0)
 		return -1;
 	/* An unreachable destination must not block the daemon. */

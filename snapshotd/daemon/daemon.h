@@ -34,6 +34,10 @@ struct daemon_upload {
 	bool may_repair, reads_back;    /* in the next or the current run */
 	int64_t read_back_ms;           /* when that is due */
 	int64_t failed_drill_at;        /* the last one that was followed up */
+	/* The wall time of the last run that found the destination unavailable,
+	 * or 0, and whether this outage has had its early retry. */
+	int64_t outage_ms;
+	bool has_retried;
 	struct throttle repairs;
 	unsigned rechecks;              /* since the destination was complete */
 	/* The change log when the last run began. */

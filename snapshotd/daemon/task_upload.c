@@ -75,6 +75,12 @@ static int64_t until_due(struct task *t)
 	    (u->logs_repaired != d->shared->ship[t->index].repaired ||
 	     u->chains != d->shared->capture.chains))
 		t->due_ms = lesser(t->due_ms, now_ms + RECHECK_MS);
+	/* An upload of later changes shows that the outage is over. */
+	if (u->outage_ms != 0 && !u->has_retried &&
+	    d->shared->ship[t->index].until_ms > u->outage_ms) {
+		u->has_retried = true;
+		t->due_ms = lesser(t->due_ms, now_ms + RECHECK_MS);
+	}
 	return task_until_due(t);
 }
 
@@ -259,6 +265,7 @@ static void started(struct task *t)
 	u->is_catching_up = u->shipped == 0;
 	u->logs_repaired = ship->repaired;
 	u->is_full = false;
+	u->outage_ms = 0;
 	u->is_fresh_begun = true;
 	u->fresh_copied = u->fresh_bytes = 0;
 	task_sleep(t);
@@ -341,6 +348,8 @@ static void note_failure(struct task *t, const struct upload_result *r)
 	const bool woken = t->due_ms == 0;
 
 	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
+	if (r->err.cause == ERR_CAUSE_UNAVAILABLE)
+		d->uploads[t->index].outage_ms = clock_wall_ns() / CLOCK_MS;
 	/* A retry reports only a new error. */
 	if (task_note_error(t, &r->err) || d->uploads[t->index].was_woken)
 		log_failure(d->metrics.dests[t->index].name, r);
@@ -407,6 +416,7 @@ static void note_success(struct task *t, const struct reconcile_result *result)
 		        LOG_TEXT("destination", name));
 	t->failures = 0;
 	t->error[0] = '\0';
+	u->has_retried = false;
 	/* A new snapshot gets as many rechecks as the previous one. */
 	if (r->copied > r->repaired)
 		u->rechecks = 0;

@@ -25,7 +25,7 @@ setup() {
 teardown() {
 	local n
 
-	for n in proxy link peer minio store; do
+	for n in daemon proxy link peer minio store; do
 		[ ! -e "$etcd_dir/servers/$n" ] || etcd_kill $n
 	done
 	tail -n 8 "$D"/*.log || true
@@ -110,6 +110,9 @@ fast() { faketime -f '+0 x10' "$lifeboat" "$@"; }
 	# A 403 from the store is distinguished from one from the proxy.
 	AWS_SECRET_ACCESS_KEY=wrong run -2 "$lifeboat" snapshot list s3://bucket
 	[[ $output == *"the secret key does not match"* ]]
+	echo wrong >password
+	run -1 "$lifeboat" snapshot list s3://bucket
+	[[ $output == *"the proxy refused"*"user and password"* && $output != *credentials* ]]
 	etcd_kill proxy
 	rm proxy.log
 	RULE='Deny 127.0.0.1' start_proxy
@@ -142,6 +145,8 @@ fast() { faketime -f '+0 x10' "$lifeboat" "$@"; }
 	for each in "$HTTPS_PROXY" 127.0.0.1:1 'not a URL'; do
 		HTTPS_PROXY=$each list outside
 	done
+	AWS_ENDPOINT_URL=${AWS_ENDPOINT_URL/https/http} run -1 list outside
+	[[ $output == *"begin the endpoint with https://" ]]
 	NO_PROXY=.test run -1 list inside
 	configure 'proxy: off'
 	run -1 list inside
@@ -187,6 +192,26 @@ fast() { faketime -f '+0 x10' "$lifeboat" "$@"; }
 	echo 'busy=1 times=1' >plan
 	run -0 fast snapshot verify far:first
 	[[ $output == *"still waiting for"*"HTTP 503"* ]]
+}
+
+@test "the daemon repeats a failed copy when the change log arrives again" {
+	long "it waits for an outage"
+	snap_store
+	start_link ''
+	configure 'changes_every: 200ms'
+	snap_run daemon --config c.yml --interval 365d --listen off
+	until_true logged 'copied.*snapshots=1'
+	echo cut=1 >plan
+	etcd_ctl_at one put /during outage
+	kill -USR1 "$daemon"
+	until_true logged copy-failed
+	echo >plan
+	has_both() {
+		etcd_ctl_at one put /after outage >/dev/null
+		[ "$(grep -c 'copied.*snapshots=1' "$log")" -eq 2 ]
+	}
+	until_true has_both
+	etcd_kill daemon
 }
 
 @test "SFTP survives the loss of any response" {

@@ -85,8 +85,8 @@ static int hint_setting(const struct login *l, struct err *e)
 	if (l->o.config == NULL || (l->o.file == NULL && !l->o.machine))
 		return -1;
 	return err_hint(e, "'%s' in '%s' selects these credentials; if that "
-	                "file is a copy from a host, remove the key to use "
-	                "your own login",
+	                "file is a copy from a host, remove that setting to "
+	                "use your own login",
 	                l->o.file != NULL ? "credentials_file" : "machine_role",
 	                l->o.config);
 }
@@ -137,8 +137,11 @@ void login_explain(const struct login *l, struct err *e)
 {
 	char when[CLOCK_TEXT] = "";
 
-	if (l->expires > 0 && l->expires <= clock_wall_ns() / CLOCK_NS)
+	if (l->expires > 0 && l->expires <= clock_wall_ns() / CLOCK_NS) {
 		clock_format_utc(l->expires * CLOCK_NS, when);
+		e->hints[0] = '\0';
+		(void)err_hint(e, "renew the credentials");
+	}
 	(void)err_wrap(e, "with credentials from %s%s%s", l->source,
 	               when[0] != '\0' ? ", which expired at " : "", when);
 	(void)hint_setting(l, e);

@@ -444,6 +444,14 @@ static bool succeeded(struct attempt *t)
 	return false;
 }
 
+/* Go's and nginx's responses to plain HTTP on a TLS port name the protocol. */
+static bool needs_tls(const struct s3 *s, const struct attempt *t)
+{
+	return t->refusal.status == 400 && t->refusal.code[0] == '\0' &&
+	       strcmp(s->scheme, "http://") == 0 && t->text->len > 0 &&
+	       memmem(t->text->data, t->text->len, "HTTPS", 5) != NULL;
+}
+
 int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 {
 	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
@@ -469,6 +477,9 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 			}
 			next = s3_errors_judge(&t.refusal, s->name,
 			                       c->key == NULL ? "" : c->key, e);
+			if (needs_tls(s, &t))
+				return err_hint(e, "the server uses TLS; begin "
+				                "the endpoint with https://");
 			if (t.truncated)
 				(void)err_set(e, ERR_REMOTE,
 				        "truncated response from '%s'",

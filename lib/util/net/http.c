@@ -236,12 +236,12 @@ static bool has_responded(const struct transfer *t)
 }
 
 /* Without TLS, a proxy reports a wrong address with a response of its own.
- * Its 403 is a web page, unlike that of a store. */
+ * Its 401 or 403 is a web page, unlike that of a store. */
 static bool is_proxy_error(const struct transfer *t,
                            const struct http_header *h)
 {
 	const int status = t->call->status;
-	const bool is_denial = status == 403 &&
+	const bool is_denial = (status == 401 || status == 403) &&
 	                       strcmp(h->name, "content-type") == 0 &&
 	                       str_has_prefix(h->value, "text/html");
 
@@ -263,6 +263,9 @@ static int check_proxy(const struct transfer *t, CURLcode code,
 	if (status >= 300) {
 		(void)err_set(e, ERR_REMOTE, "%s: the proxy refused the "
 		              "connection with HTTP %ld", w->where, status);
+		if (status == 401 || status == 407)
+			(void)err_hint(e, "check the proxy's user and "
+			               "password");
 		return err_because(e, http_errors_cause((int)status), w->where);
 	}
 	if (code == CURLE_COULDNT_RESOLVE_PROXY)
@@ -565,10 +568,11 @@ static void finish(struct transfer *t, CURLcode code)
 	t->done = true;
 	(void)curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &ready);
 	c->unsent = ready == 0 && c->status == 0;
-	/* A TLS server may respond to plain HTTP with 400, and a 403 may be the
-	 * proxy's own. */
+	/* A TLS server may respond to plain HTTP with 400, and a denial may be
+	 * the proxy's own. */
 	if (c->status != 0 && c->status != 400 &&
-	    (c->status != 403 || !t->http->uses_proxy))
+	    (http_errors_cause(c->status) != ERR_CAUSE_DENIED ||
+	     !t->http->uses_proxy))
 		note_response(t);
 	if (code == CURLE_OK)
 		c->rc = 0;

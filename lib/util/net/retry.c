@@ -67,5 +67,10 @@ bool retry_again(struct retry *r, int rc, struct err *e)
 	}
 	if (r->failures++ == 0)
 		r->since_ms = r->tried_ms = now_ms;
-	return !is_exhausted(r, now_ms + ms) && sleep_for(r, ms, e);
+	if (!is_exhausted(r, now_ms + ms))
+		return sleep_for(r, ms, e);
+	if (r->has_responded && !err_has_hint(e))
+		(void)err_hint(e, "the store responded before; try again when "
+		               "the outage is over");
+	return false;
 }
