@@ -148,6 +148,7 @@ fast() { faketime -f '+0 x10' "$lifeboat" "$@"; }
 	AWS_ENDPOINT_URL=${AWS_ENDPOINT_URL/https/http} run -1 list outside
 	[[ $output == *"begin the endpoint with https://" ]]
 	NO_PROXY=.test run -1 list inside
+	[[ $output == *"cannot resolve"*HTTPS_PROXY* ]]
 	configure 'proxy: off'
 	run -1 list inside
 	configure 'machine_role: true'

@@ -493,5 +493,9 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 		else if (!retry_again(&s->retry, -1, e))
 			break;
 	}
+	if (!s->retry.has_responded && e->cause == ERR_CAUSE_UNAVAILABLE &&
+	    !err_has_hint(e))
+		(void)err_hint(e, "check the endpoint, and HTTPS_PROXY or "
+		               "'proxy' if it needs a proxy");
 	return -1;
 }
