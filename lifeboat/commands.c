@@ -129,12 +129,14 @@ static const struct cli_cmd *const commands[] = { COMMANDS(X) NULL };
 
 static const struct cli_variant variants[] = {
 	{ &snapshotd_cmd_status, &provision_cmd_status_variant,
-	  CLUSTER_FLAGS_FILE },
-	{ &snapshotd_cmd_defrag, &provision_cmd_defrag, CLUSTER_FLAGS_FILE },
+	  cluster_flags_has_default },
+	{ &snapshotd_cmd_defrag, &provision_cmd_defrag,
+	  cluster_flags_has_default },
 	{ &snapshotd_cmd_save, &provision_cmd_save, NULL },
 	{ &snapshotd_cmd_list, &provision_cmd_list, NULL },
 	{ &snapshotd_cmd_drill, &restore_cmd_drill, NULL },
-	{ &restore_cmd_member_list, &provision_cmd_status, CLUSTER_FLAGS_FILE },
+	{ &restore_cmd_member_list, &provision_cmd_status,
+	  cluster_flags_has_default },
 	{ .cmd = NULL },
 };
 

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/verify/verify.h"
 #include "cluster/backups/backup_flags.h"
@@ -153,7 +152,7 @@ static int cmd_fetch(struct cli *cli)
 
 	/* A cluster is preferred to this machine's snapshot directory. */
 	if (flags.cluster == NULL && flags.ssh == NULL && flags.dir == NULL &&
-	    flags.destination == NULL && access(here, F_OK) == 0)
+	    flags.destination == NULL && cluster_flags_has_default())
 		flags.cluster = here;
 	flags.store = &s->store;
 	l = backup_flags_locator(&flags, false, cli_notice);

@@ -10,7 +10,7 @@
 
 struct doctor_flags {
 	struct diagnosis_flags what;
-	struct backup_flags backups;    /* only repeated in the advice */
+	struct backup_flags backups;    /* mostly repeated in the advice */
 	bool json, host_report;
 };
 
@@ -38,14 +38,16 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-/* The default cluster.yml is used only if it exists. */
 static bool uses_cluster(const struct diagnosis_flags *s, const struct cli *cli)
 {
 	if (cli->n_args > 0 || s->cluster.file[0] == '\0' ||
 	    (!cli->program->is_legacy && cli_typed(cli, "endpoints") != NULL))
 		return false;
-	return strcmp(s->cluster.file, "cluster.yml") != 0 ||
-	       access(s->cluster.file, F_OK) == 0;
+	if (strcmp(s->cluster.file, CLUSTER_FLAGS_FILE) != 0)
+		return true;
+	return cli_typed(cli, "cluster") != NULL
+	       ? access(s->cluster.file, F_OK) == 0
+	       : cluster_flags_has_default();
 }
 
 static int check_options(const struct diagnosis_flags *s, const struct cli *cli,
@@ -113,10 +115,11 @@ const struct cli_cmd restore_cmd_doctor = {
 	"and members. On kubeadm and kubespray, it also checks the node files, "
 	"the container runtime, the kubelet, the static pods and the API "
 	"server. It reports the cause, what can be recovered, and the next "
-	"command to run. It changes nothing. --identity, --destination and "
-	"--config are only passed on to that command.\n\n"
+	"command to run. It changes nothing. --identity and --destination "
+	"are only passed on to that command.\n\n"
 	"Without arguments, it examines the hosts of the cluster.yml in the "
-	"current directory, or else the etcd of this host. Each DIR is the "
+	"current directory, or else the etcd of this host, or else the "
+	"endpoints of snapshotd.yml. Each DIR is the "
 	"data directory of a stopped member, or a copy of one. If etcd uses "
 	"--wal-dir, give each WAL directory directly after its data "
 	"directory.\n\n"

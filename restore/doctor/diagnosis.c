@@ -49,6 +49,7 @@ void diagnosis_free(struct diagnosis *d)
 	if (d == NULL)
 		return;
 	rescue_free(d->rescue);
+	etcd_config_close(&d->config);
 	for (size_t i = 0; i < d->node_count; i++)
 		json_free(d->nodes[i].report);
 	free(d->nodes);

@@ -34,7 +34,7 @@
 #include "backup/rescue/rescue.h"
 #include "cluster/members/divergence.h"
 #include "cluster/session/cluster_flags.h"
-#include "db/etcd/etcd_flags.h"
+#include "restore/conf/etcd_config.h"
 #include "restore/doctor/diagnosis_causes.h"
 
 /* The commands that create control plane nodes on empty hosts. */
@@ -147,7 +147,8 @@ struct diagnosis {
 	const char *cluster_yml;        /* or NULL */
 	const char *distribution;       /* of a discovered etcd, or NULL */
 	bool has_hidden_manifest;       /* see DISTRO_STOPPED */
-	struct etcd_flags etcd;         /* borrowed */
+	struct etcd_flags etcd;         /* borrowed, also from `config` */
+	struct etcd_config config;
 	struct diagnosis_member members[DIAGNOSIS_MEMBERS_MAX];
 	size_t member_count;
 	int64_t first_query_ms;         /* 0: the query is being repeated */

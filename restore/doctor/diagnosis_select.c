@@ -83,6 +83,20 @@ static int add_leftover_data(struct diagnosis *d, struct distro_etcd *found,
 	return add_local_member(d, found, e);
 }
 
+/* An etcd that is not discovered may still be the one that the daemon saves. */
+static int use_configured(struct diagnosis *d, struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	if (etcd_config_apply(&d->config, cli_typed(d->cli, "config"), d->cli,
+	                      &d->etcd, &why) < 0)
+		warnx("warning: %s", ERR_TEXT(&why));
+	if (d->etcd.endpoints == NULL)
+		return explain_no_etcd(e);
+	warnx("using the endpoints of snapshotd.yml");
+	return 0;
+}
+
 /* Return 1 if `found` has usable settings. */
 static int discover(struct diagnosis *d, struct distro_etcd *found,
                     struct err *e)
@@ -104,7 +118,7 @@ static int discover(struct diagnosis *d, struct distro_etcd *found,
 	if ((rc <= 0 && is_broken) || (rc == 0 && d->is_host_report))
 		return add_leftover_data(d, found, e);
 	if (rc == 0)
-		return explain_no_etcd(e);
+		return use_configured(d, e);
 	if (rc < 0 || distro_check_access(found, e) < 0)
 		return is_broken ? add_local_member(d, found, e) : -1;
 	d->etcd.endpoints = found->endpoint;

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "db/etcd/etcd_quota.h"
+#include "restore/conf/etcd_config.h"
 #include "restore/member/local_etcd.h"
 #include "util/base/units.h"
 #include "util/files/file.h"
-#include "util/formats/yaml.h"
 
 enum {
 	/* etcd builds each page in memory. */
@@ -19,58 +19,12 @@ enum {
 
 /* ---- connecting ---- */
 
-enum { SETTINGS = 6 };
-
-/* Copy a scalar, or a list with commas between its items. */
-static void join(const struct yaml_node *n, struct buf *out)
-{
-	if (n->kind == YAML_SCALAR && !yaml_is_null(n))
-		buf_puts(out, n->text);
-	for (n = n->kind == YAML_LIST ? n->first : NULL; n != NULL; n = n->next)
-		if (n->kind == YAML_SCALAR)
-			buf_printf(out, "%s%s", out->len > 0 ? "," : "",
-			           n->text);
-}
-
-/* `f` then borrows from `texts`. */
-static int apply_config(const struct yaml_node *root, const struct cli *cli,
-                        struct etcd_flags *f, struct buf texts[SETTINGS],
-                        struct err *e)
-{
-	const struct {
-		const char *option, *key;
-		char **value;
-	} all[SETTINGS] = {
-		{ "endpoints", "endpoints", &f->endpoints },
-		{ "cacert", "cacert", &f->cacert },
-		{ "cert", "cert", &f->cert },
-		{ "key", "key", &f->key },
-		{ "user", "user", &f->user },
-		{ "password-file", "password_file", &f->password_file },
-	};
-
-	for (size_t i = 0; i < SETTINGS; i++) {
-		const struct yaml_node *n = yaml_get(root, all[i].key);
-
-		if (n == NULL || cli_typed(cli, all[i].option) != NULL)
-			continue;
-		texts[i] = (struct buf)BUF_INIT(BUF_MAX_TEXT);
-		join(n, &texts[i]);
-		if (buf_check(&texts[i], e) < 0)
-			return -1;
-		if (texts[i].len > 0)
-			*all[i].value = texts[i].data;
-	}
-	return 0;
-}
-
-/* With `host_root`, the daemon does not use the etcd of this host. */
-static int discover(const struct yaml *config, struct etcd_flags *f,
+static int discover(const struct etcd_config *config, struct etcd_flags *f,
                     struct distro_etcd *local, struct err *e)
 {
 	int found = 0;
 
-	if (config == NULL || yaml_get(yaml_root(config), "host_root") == NULL)
+	if (!config->has_host_root)
 		found = local_etcd_connect(f, local, false, e);
 	if (found != 0)
 		return found < 0 ? -1 : 0;
@@ -82,27 +36,18 @@ static int discover(const struct yaml *config, struct etcd_flags *f,
 int keys_etcd_open(struct keys_etcd *t, const struct query_flags *s,
                    const struct etcd_flags *given, struct err *e)
 {
-	const struct locator l = backup_flags_locator(&s->backups, false,
-	                                              print_notice);
-	struct buf password = BUF_INIT(BUF_MAX_LINE), texts[SETTINGS] = { 0 };
+	AUTO(etcd_config_close) struct etcd_config config = { 0 };
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct etcd_client_options options;
 	struct etcd_flags f = *given;
 	struct distro_etcd local;
-	struct yaml *config = NULL;
 
-	if (location_read_config(&l.options, &config, e) < 0 ||
-	    (config != NULL &&
-	     apply_config(yaml_root(config), s->cli, &f, texts, e) < 0) ||
-	    (f.endpoints == NULL && discover(config, &f, &local, e) < 0) ||
+	if (etcd_config_apply(&config, s->backups.config, s->cli, &f, e) < 0 ||
+	    (f.endpoints == NULL && discover(&config, &f, &local, e) < 0) ||
 	    etcd_flags_password(&f, &password, e) < 0)
-		goto out;
+		return -1;
 	options = etcd_flags_options(&f, password.data);
 	t->client = etcd_client_new(&options, e);
-out:
-	for (size_t i = 0; i < SETTINGS; i++)
-		buf_close(&texts[i]);
-	file_wipe(&password);
-	yaml_free(config);
 	return t->client != NULL ? 0 : -1;
 }
 

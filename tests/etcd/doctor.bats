@@ -246,6 +246,27 @@ not checked  the Kubernetes API and components" ]
 		--user reader --password-file password
 }
 
+@test "an undiscovered etcd is found in snapshotd.yml, also next to a playbook" {
+	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync
+	mkdir host
+	export LIFEBOAT_HOST_ROOT=$PWD/host
+	printf '%s\n' "endpoints: [$(etcd_url one)]" "dir: $folder" >snapshotd.yml
+	printf '%s\n' --- '- name: Install Kubernetes' \
+		'  ansible.builtin.import_playbook: playbooks/cluster.yml' >cluster.yml
+	run -6 lifeboat doctor
+	run -0 lifeboat doctor --config snapshotd.yml
+	[[ $output == *"endpoints of snapshotd.yml"* ]]
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	lifeboat doctor
+	lifeboat snapshot save first
+	run lifeboat status
+	[[ $output == *first* && $output != *cluster.* ]]
+	lifeboat defrag --dry-run
+	run ! lifeboat doctor --cluster cluster.yml
+	etcd_kill one
+	run -1 lifeboat doctor
+}
+
 @test "bad input is refused" {
 	mkdir empty
 	touch file

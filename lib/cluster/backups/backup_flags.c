@@ -152,7 +152,7 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 	                f->destination == NULL && f->versions_at == NULL;
 	if (has_hosts ||
 	    (l.is_implicit && !f->legacy && f->config == NULL &&
-	     access(CLUSTER_FLAGS_FILE, F_OK) == 0 &&
+	     cluster_flags_has_default() &&
 	     !location_has_dir(&l.options) && has_cluster_state()))
 		l.add_hosts = add_hosts;
 	return l;

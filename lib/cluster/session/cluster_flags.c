@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "util/cli/cli_timeouts.h"
+#include "util/formats/yaml.h"
 
 static const struct cli_opt opts[] = {
 	{ .name = "cluster", CLI_PATH_FIELD(cluster_flags, file), .arg = "FILE",
@@ -34,6 +35,17 @@ static const struct cli_opt ssh_opts[] = {
 };
 
 const struct cli_group cluster_flags_ssh_group = { .opts = ssh_opts };
+
+bool cluster_flags_has_default(void)
+{
+	AUTO_YAML struct yaml *file = NULL;
+	struct err unused = ERR_INIT;   /* the command reports it */
+
+	if (access(CLUSTER_FLAGS_FILE, F_OK) < 0)
+		return false;
+	return yaml_read(&file, CLUSTER_FLAGS_FILE, &unused) < 0 ||
+	       yaml_root(file)->kind != YAML_LIST;
+}
 
 int cluster_flags_check_ssh(const struct cli *cli, struct err *e)
 {

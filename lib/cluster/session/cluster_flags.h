@@ -28,6 +28,9 @@ struct cluster_flags_ssh {
 };
 extern const struct cli_group cluster_flags_ssh_group;
 
+/* Does the current directory have a cluster.yml?  An Ansible playbook of that
+ * name, such as kubespray's, does not count. */
+bool cluster_flags_has_default(void);
 /* Fail with ERR_USAGE if an option that needs --ssh is given without it. */
 int cluster_flags_check_ssh(const struct cli *cli, struct err *e) MUST_USE;
 /* Fail with ERR_MISSING if --cluster names a file that does not exist. */

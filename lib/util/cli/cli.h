@@ -192,11 +192,11 @@ struct cli_cmd {
 };
 
 /* With --cluster, `on_cluster` runs in place of `cmd`, which documents both.
- * It also runs if the file `default_cluster` is set and exists, and it accepts
- * all given options. */
+ * It also runs if `is_default` is set and returns true, and it accepts all
+ * given options. */
 struct cli_variant {
 	const struct cli_cmd *cmd, *on_cluster;
-	const char *default_cluster;
+	bool (*is_default)(void);
 };
 
 /* An extra section of the man page.  Blank lines separate paragraphs, and lines

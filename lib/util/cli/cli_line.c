@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/base/suggest.h"
 #include "util/cli/cli_help.h"
@@ -373,8 +372,7 @@ static const struct cli_cmd *choose_target(const struct cli *cli)
 		return c->targets[0];
 	if (v.on_cluster != NULL && cli_typed(cli, "cluster") != NULL)
 		return v.on_cluster;
-	if (v.default_cluster == NULL || cli->print_config ||
-	    access(v.default_cluster, F_OK) < 0)
+	if (v.is_default == NULL || cli->print_config || !v.is_default())
 		return c;
 	for (int i = 0; i < cli->n_words; i++)
 		if (cli_find_option(cli->program, v.on_cluster,
