@@ -60,6 +60,7 @@ static void the_newest_state_is_never_omitted(void **state)
 		                 cases[i].suffices);
 		assert_int_equal(s.since == SINCE, cases[i].suffices);
 		assert_true(l.count <= 4);
+		strvec_clear(&s.omitted);
 	}
 }
 
