@@ -5,6 +5,7 @@
 
 #include "backup/changelog/recovery_faults.h"
 #include "backup/datadir/pitr_run.h"
+#include "backup/datadir/time_scan.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
@@ -38,6 +39,9 @@ bool pitr_is_asked(const struct pitr *m)
 int pitr_request(const struct pitr *m, struct recovery_points_request *out,
                  struct err *e)
 {
+	char trimmed[TIME_SCAN_TEXT];
+	const char *at = m->at != NULL ? time_scan_trim(m->at, trimmed) : NULL;
+
 	*out = (struct recovery_points_request){
 		.revision = m->revision, .timeline = m->timeline,
 	};
@@ -45,11 +49,10 @@ int pitr_request(const struct pitr *m, struct recovery_points_request *out,
 		return err_set(e, ERR_USAGE,
 		               "--at and --revision cannot be combined");
 	/* The change log always ends slightly before now. */
-	if (m->at == NULL || strcmp(m->at, CATALOG_LATEST) == 0 ||
-	    strcmp(m->at, TIME_PARSE_NOW) == 0)
+	if (at == NULL || strcmp(at, CATALOG_LATEST) == 0 ||
+	    strcmp(at, TIME_PARSE_NOW) == 0)
 		return 0;
-	return time_parse(m->at, clock_wall_ns() / CLOCK_MS, &out->at_ms,
-	                  e);
+	return time_parse(at, clock_wall_ns() / CLOCK_MS, &out->at_ms, e);
 }
 
 int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)

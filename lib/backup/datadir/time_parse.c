@@ -6,8 +6,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "backup/datadir/time_scan.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
+
+#define GRAFANA_AGE TIME_PARSE_NOW "-"
 
 enum {
 	HOUR_S = 3600,
@@ -17,58 +21,6 @@ enum {
 	/* "00:01" typed at 23:59 is slightly ahead, not a day ago. */
 	PAST_MIDNIGHT_S = HOUR_S,
 };
-
-/* A time as it was typed. */
-struct typed {
-	const char *text;
-	struct tm tm;
-	int ms;
-	bool has_date;
-	const char *zone;               /* "Z", "+01:00", or "" for local */
-};
-
-/* Return the text after the optional fraction of a second. */
-static const char *read_fraction(const char *s, int *ms)
-{
-	int unit = 100;
-
-	if (s[0] != '.' || s[1] < '0' || s[1] > '9')
-		return s;
-	for (s++; *s >= '0' && *s <= '9'; s++, unit /= 10)
-		*ms += (*s - '0') * unit;
-	return s;
-}
-
-static bool read_fields(const char *text, struct typed *out)
-{
-	static const struct {
-		const char *format;
-		bool has_date, has_seconds;
-	} forms[] = {
-		{ "%Y-%m-%d %H:%M:%S", true, true }, { "%Y-%m-%dT%H:%M:%S",
-		                                       true, true },
-		{ "%Y-%m-%d %H:%M", true, false }, { "%Y-%m-%dT%H:%M", true,
-		                                     false },
-		{ "%Y-%m-%d", true, false }, { "%H:%M:%S", false, true },
-		{ "%H:%M", false, false },
-	};
-
-	for (size_t i = 0; i < COUNT(forms); i++) {
-		*out = (struct typed){
-			.text = text, .has_date = forms[i].has_date,
-		};
-		out->zone = strptime(text, forms[i].format, &out->tm);
-		if (out->zone == NULL)
-			continue;
-		/* A date alone takes no zone: the rest is a malformed time. */
-		if (strchr(forms[i].format, 'H') == NULL)
-			return out->zone[0] == '\0';
-		if (forms[i].has_seconds)
-			out->zone = read_fraction(out->zone, &out->ms);
-		return out->has_date || out->zone[0] == '\0';
-	}
-	return false;
-}
 
 static int invalid(const char *text, struct err *e)
 {
@@ -85,17 +37,44 @@ static long utc_offset_s(time_t t)
 	return tm.tm_gmtoff;
 }
 
-/* `wall_s` is a reading of the local clock, counted as if it were UTC.  Around
- * a DST change it matches no instant, or two; mktime() would guess. */
-static int from_local(const struct typed *t, time_t wall_s, int64_t *out_ms,
+/* A wall time is a reading of a clock, counted in seconds as if it were UTC.
+ * Return the wall time of `ms` in the zone of `t`. */
+static time_t wall_time(const struct time_scan *t, int64_t ms)
+{
+	const time_t s = (time_t)(ms / 1000);
+
+	return s + (t->has_offset ? t->offset_s : utc_offset_s(s));
+}
+
+/* Does the local clock show `wall_s` at `instant`, and the zone of `t`? */
+static bool is_shown_at(const struct time_scan *t, time_t wall_s,
+                        time_t instant)
+{
+	struct tm tm;
+
+	return localtime_r(&instant, &tm) != NULL &&
+	       instant + tm.tm_gmtoff == wall_s &&
+	       (t->zone[0] == '\0' || strcmp(t->zone, tm.tm_zone) == 0);
+}
+
+/* Around a DST change, a local time matches no instant, or two; mktime() would
+ * guess.  Abbreviations are not unique, so only the local one is known. */
+static int from_local(const struct time_scan *t, time_t wall_s, int64_t *out_ms,
                       struct err *e)
 {
 	const time_t first = wall_s - utc_offset_s(wall_s - DAY_S);
 	const time_t second = wall_s - utc_offset_s(wall_s + DAY_S);
-	const bool first_ok = first + utc_offset_s(first) == wall_s;
-	const bool second_ok = second + utc_offset_s(second) == wall_s;
+	const bool first_ok = is_shown_at(t, wall_s, first);
+	const bool second_ok = is_shown_at(t, wall_s, second);
 	char one[TIME_PARSE_TEXT], other[TIME_PARSE_TEXT];
 
+	if (!first_ok && !second_ok && t->zone[0] != '\0') {
+		(void)err_set(e, ERR_USAGE, "invalid time '%.64s': %s is not "
+		              "this host's time zone at that time", t->text,
+		              t->zone);
+		return err_hint(e, "replace %s with its UTC offset, as in "
+		                "\"2026-12-24 14:32 +01:00\"", t->zone);
+	}
 	if (!first_ok && !second_ok) {
 		(void)err_set(e, ERR_USAGE, "local time '%.64s' does not "
 		              "exist: a daylight saving time change skips it",
@@ -116,53 +95,118 @@ static int from_local(const struct typed *t, time_t wall_s, int64_t *out_ms,
 	return 0;
 }
 
-static int from_date(const struct typed *t, int64_t *out_ms, struct err *e)
+static int from_wall_time(const struct time_scan *t, time_t wall_s,
+                          int64_t *out_ms, struct err *e)
 {
-	struct tm tm = t->tm;
-	char utc[64];
-	time_t wall_s;
-	int64_t ns;
-
-	if (tm.tm_year < 70)
-		return err_set(e, ERR_USAGE, "invalid time '%.64s': the year "
-		               "must have four digits and not be before 1970",
-		               t->text);
-	tm.tm_sec = 0;                  /* 23:59:60 must not move the day */
-	wall_s = timegm(&tm) + t->tm.tm_sec;
-	if (tm.tm_mday != t->tm.tm_mday)
-		return err_set(e, ERR_USAGE, "invalid time '%.64s': that month "
-		               "has no day %d", t->text, t->tm.tm_mday);
-	if (t->zone[0] == '\0')
-		return from_local(t, wall_s, out_ms, e);
-	(void)snprintf(utc + strftime(utc, CLOCK_TEXT, "%FT%T", &t->tm),
-	               sizeof(utc) - CLOCK_TEXT, "%.16s", t->zone);
-	if (t->zone[0] == '.' || clock_parse(utc, &ns, e) < 0)
-		return invalid(t->text, e);
-	*out_ms = ns / CLOCK_MS + t->ms;
-	return 0;
-}
-
-/* Resolve a time of day such as "14:32" to the day that the user most likely
- * means. The result may be in the future. Yesterday is not chosen if that would
- * be before `since_ms`. */
-static int from_time_of_day(const struct typed *t, int64_t now_ms,
-                            int64_t since_ms, int64_t *out_ms, struct err *e)
-{
-	const time_t now = (time_t)(now_ms / 1000);
-	const time_t since = (time_t)(since_ms / 1000);
-	const time_t wall_now = now + utc_offset_s(now);
-	time_t wall_s = wall_now - wall_now % DAY_S + t->tm.tm_sec +
-	                ((time_t)t->tm.tm_hour * 60 + t->tm.tm_min) * 60;
-
-	if (wall_s - wall_now > AHEAD_MAX_S &&
-	    wall_s - DAY_S >= since + utc_offset_s(since))
-		wall_s -= DAY_S;
-	else if (wall_s + DAY_S - wall_now <= PAST_MIDNIGHT_S)
-		wall_s += DAY_S;
+	if (t->has_offset) {
+		*out_ms = (int64_t)(wall_s - t->offset_s) * 1000 + t->ms;
+		return 0;
+	}
+	if (t->is_klog && t->zone[0] == '\0' && utc_offset_s(wall_s) != 0) {
+		(void)err_set(e, ERR_USAGE, "time '%.64s' is ambiguous: "
+		              "containers usually log in UTC, and the kubelet "
+		              "in local time", t->text);
+		return err_hint(e, "append UTC or the UTC offset, as in "
+		                "\"%.64s UTC\"", t->text);
+	}
 	return from_local(t, wall_s, out_ms, e);
 }
 
-/* Read "10m", "1h30m ago" or "10 minutes ago" as a duration. */
+static time_t seconds_of_day(const struct tm *tm)
+{
+	return ((time_t)tm->tm_hour * 60 + tm->tm_min) * 60 + tm->tm_sec;
+}
+
+/* Find the wall time at which the date of `t` starts in `tm_year`.  Returns
+ * false if there is no such date. */
+static bool find_day(const struct time_scan *t, int tm_year, time_t *out_s)
+{
+	struct tm tm = {
+		.tm_year = tm_year, .tm_mon = t->tm.tm_mon,
+		.tm_mday = t->tm.tm_mday,
+	};
+
+	*out_s = timegm(&tm);
+	return tm.tm_mday == t->tm.tm_mday;
+}
+
+/* The same for the most recent year in which that date has begun. */
+static bool find_recent_day(const struct time_scan *t, time_t wall_now,
+                            time_t *out_s)
+{
+	struct tm now = { 0 };
+
+	(void)gmtime_r(&wall_now, &now);
+	for (int year = now.tm_year; year >= 70; year--)
+		if (find_day(t, year, out_s) && *out_s <= wall_now)
+			return true;
+	return false;
+}
+
+/* Choose the day that the user most likely means by a time of day such as
+ * "14:32". The result may be in the future. Yesterday is not chosen if that
+ * would be before `wall_since`. */
+static time_t likely_day(const struct time_scan *t, time_t wall_now,
+                         time_t wall_since)
+{
+	const time_t today = wall_now - wall_now % DAY_S;
+	const time_t wall_s = today + seconds_of_day(&t->tm);
+
+	if (t->date == TIME_SCAN_TODAY)
+		return today;
+	if (t->date == TIME_SCAN_YESTERDAY)
+		return today - DAY_S;
+	if (wall_s - wall_now > AHEAD_MAX_S && wall_s - DAY_S >= wall_since)
+		return today - DAY_S;
+	if (wall_s + DAY_S - wall_now <= PAST_MIDNIGHT_S)
+		return today + DAY_S;
+	return today;
+}
+
+static int from_fields(const struct time_scan *t, int64_t now_ms,
+                       int64_t since_ms, int64_t *out_ms, struct err *e)
+{
+	const time_t wall_now = wall_time(t, now_ms);
+	struct tm day = { 0 };
+	time_t day_s = 0;
+	bool exists = true;
+
+	if (t->date == TIME_SCAN_FULL_DATE && t->tm.tm_year < 70)
+		return err_set(e, ERR_USAGE, "invalid time '%.64s': the year "
+		               "must have four digits and not be before 1970",
+		               t->text);
+	if (t->date == TIME_SCAN_FULL_DATE)
+		exists = find_day(t, t->tm.tm_year, &day_s);
+	else if (t->date == TIME_SCAN_NO_YEAR)
+		exists = find_recent_day(t, wall_now, &day_s);
+	else
+		day_s = likely_day(t, wall_now, wall_time(t, since_ms));
+	if (!exists)
+		return err_set(e, ERR_USAGE, "invalid time '%.64s': that month "
+		               "has no day %d", t->text, t->tm.tm_mday);
+	(void)gmtime_r(&day_s, &day);
+	if (t->weekday >= 0 && t->weekday != day.tm_wday)
+		return err_set(e, ERR_USAGE, "invalid time '%.64s': the "
+		               "weekday does not match the date", t->text);
+	return from_wall_time(t, day_s + seconds_of_day(&t->tm), out_ms, e);
+}
+
+static int report_future(const struct time_scan *t, int64_t ms, int64_t now_ms,
+                         struct err *e)
+{
+	char now[TIME_PARSE_TEXT], earlier[CLOCK_TEXT];
+
+	time_parse_format(now_ms, now);
+	(void)err_set(e, ERR_USAGE, "'%.64s' is in the future: the time on "
+	              "this host is %s", t->text, now);
+	if (t->date != TIME_SCAN_NO_DATE)
+		return err_hint(e, "check the time zone");
+	clock_format_utc((wall_time(t, ms) - DAY_S) * CLOCK_NS, earlier);
+	return err_hint(e, "check the time zone; for the previous occurrence, "
+	                "give the date: \"%.10s %.64s\"", earlier, t->text);
+}
+
+/* Read "10m", "1h30m ago", "10 minutes ago" or "now-10m" as a duration. */
 static bool read_age(const char *text, int64_t *out_ms)
 {
 	static const char *const units[] = {
@@ -170,8 +214,11 @@ static bool read_age(const char *text, int64_t *out_ms)
 	};
 	struct err unused = ERR_INIT;
 	char duration[64], *unit;
-	size_t len = strlen(text);
+	size_t len;
 
+	if (str_has_prefix(text, GRAFANA_AGE))
+		text += strlen(GRAFANA_AGE);
+	len = strlen(text);
 	if (len > 4 && strcmp(text + len - 4, " ago") == 0)
 		len -= 4;
 	/* A number without a unit is not a duration, not even 0. */
@@ -193,27 +240,48 @@ static bool read_age(const char *text, int64_t *out_ms)
 	return units_parse_ms(duration, out_ms, &unused) == 0;
 }
 
-/* Require ten digits, which covers the years 2001 to 2286, so that a revision
- * or a date without dashes is less likely to be taken for a Unix time. */
+/* Require 10 digits for seconds and 13 for milliseconds, which covers the years
+ * 2001 to 2286, so that a revision or a date without dashes is less likely to
+ * be taken for a Unix time. */
 static bool read_unix_time(const char *text, int64_t *out_ms)
 {
-	int ms = 0;
+	int ms;
 
+	if (strspn(text, "0123456789") == 13 && text[13] == '\0') {
+		*out_ms = strtoll(text, NULL, 10);
+		return true;
+	}
 	text += text[0] == '@';
 	if (strspn(text, "0123456789") != 10 ||
-	    *read_fraction(text + 10, &ms) != '\0')
+	    *time_scan_fraction(text + 10, &ms) != '\0')
 		return false;
 	*out_ms = strtoll(text, NULL, 10) * 1000 + ms;
 	return true;
 }
 
-/* Parse any form.  `since_ms` is the start of the range that `text` ends, or
- * NULL if `text` must not be a time of day that is still ahead. */
-static int parse(const char *text, int64_t now_ms, const int64_t *since_ms,
+static int report_unknown_form(const char *text, struct err *e)
+{
+	const char *digits_end = text + strspn(text, "0123456789");
+
+	(void)invalid(text, e);
+	if (str_has_prefix(text, TIME_PARSE_NOW))
+		return err_hint(e, "after 'now-', the units are s, m "
+		                "(minutes), h, d and w; months (M), years and "
+		                "rounding (/d) are not supported");
+	if (digits_end > text && *digits_end == '/')
+		return err_hint(e, "the order of day and month is ambiguous; "
+		                "write the date as YYYY-MM-DD");
+	return -1;
+}
+
+/* Parse any form.  `since_ms` is the start of the range that `typed` ends, or
+ * NULL if `typed` must not be a time without a year that is still ahead. */
+static int parse(const char *typed, int64_t now_ms, const int64_t *since_ms,
                  int64_t *out_ms, struct err *e)
 {
-	char now[TIME_PARSE_TEXT], earlier[TIME_PARSE_TEXT];
-	struct typed t;
+	char trimmed[TIME_SCAN_TEXT];
+	const char *text = time_scan_trim(typed, trimmed);
+	struct time_scan t;
 	int64_t ns, ms = 0;
 
 	if (strcmp(text, TIME_PARSE_NOW) == 0 || read_age(text, &ms)) {
@@ -224,27 +292,18 @@ static int parse(const char *text, int64_t now_ms, const int64_t *since_ms,
 	}
 	if (read_unix_time(text, out_ms))
 		return 0;
-	if (!read_fields(text, &t)) {
+	if (!time_scan(text, &t)) {
 		/* The compact form of RFC 3339, as in snapshot names. */
 		if (clock_parse(text, &ns, e) < 0)
-			return invalid(text, e);
+			return report_unknown_form(text, e);
 		*out_ms = ns / CLOCK_MS;
 		return 0;
 	}
-	if (t.has_date)
-		return from_date(&t, out_ms, e);
-	if (from_time_of_day(&t, now_ms, since_ms != NULL ? *since_ms : 0, &ms,
-	                     e) < 0)
+	if (from_fields(&t, now_ms, since_ms != NULL ? *since_ms : 0, &ms,
+	                e) < 0)
 		return -1;
-	if (ms > now_ms && since_ms == NULL) {
-		time_parse_format(now_ms, now);
-		time_parse_format(ms - DAY_S * INT64_C(1000), earlier);
-		(void)err_set(e, ERR_USAGE, "'%.64s' is in the future: the "
-		              "time on this host is %s", text, now);
-		return err_hint(e, "check the time zone; for the previous "
-		                "occurrence, give the date: \"%.10s %.64s\"",
-		                earlier, text);
-	}
+	if (ms > now_ms && since_ms == NULL && t.date != TIME_SCAN_FULL_DATE)
+		return report_future(&t, ms, now_ms, e);
 	*out_ms = ms;
 	return 0;
 }

@@ -11,14 +11,13 @@ enum { TIME_PARSE_TEXT = 32 };
 #define TIME_PARSE_NOW "now"
 
 /* Parse a point in time into milliseconds since 1970; the result is positive.
- * Accepts local time ("2026-12-24 14:32:10.5"), the output of
- * time_parse_format(), RFC 3339, and a time of day ("14:32").  A time of day is
- * today's, or yesterday's if today's is more than 12 hours ahead.  Also accepts
- * "now", an age ("10m", "10 minutes ago"), a date, which means its start in
- * local time, and a Unix time ("1798122753", "@1798122753").
+ * docs/reference/timelines.md lists the forms.  A time without a zone is local.
+ * A time of day is today's, or yesterday's if today's is more than 12 hours
+ * ahead.  A date without a year is the most recent such date.
  *
- * ERR_USAGE for a time of day that is slightly ahead, an impossible date, a
- * local time that a DST change skips or repeats, and the year 1970. */
+ * ERR_USAGE for a time without a year that is still ahead, an impossible date,
+ * a wrong weekday, a zone abbreviation that is not the local one, a local time
+ * that a DST change skips or repeats, and the year 1970. */
 int time_parse(const char *text, int64_t now_ms, int64_t *out_ms,
                struct err *e) MUST_USE;
 

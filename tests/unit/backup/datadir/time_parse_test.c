@@ -64,6 +64,22 @@ static void valid_times_survive_a_round_trip(void **state)
 		  "2026-10-25 03:00:00.000+01:00" },
 		{ BERLIN, "2026-03-29T02:00:00Z", "23:00",
 		  "2026-03-28 23:00:00.000+01:00" },
+		{ "UTC", NOW, "now-1m", "2026-12-24 14:31:33.250Z" },
+		{ "UTC", NOW, "2026-1-2 3:4", "2026-01-02 03:04:00.000Z" },
+		{ "UTC", NOW, "2026-12-24t14:32:33z",
+		  "2026-12-24 14:32:33.000Z" },
+		{ "UTC", NOW, "Dec 25 10:00", "2025-12-25 10:00:00.000Z" },
+		{ "UTC", NOW, "Feb 29 10:00", "2024-02-29 10:00:00.000Z" },
+		{ "UTC", NOW, "Fri Jan  2 10:00:00 2026",
+		  "2026-01-02 10:00:00.000Z" },
+		{ "LINT-14", "2026-12-31T12:00:00Z", "Jan 01 01:00:00",
+		  "2027-01-01 01:00:00.000+14:00" },
+		{ BERLIN, NOW, "2026-10-25 02:29 CEST",
+		  "2026-10-25 02:29:00.000+02:00" },
+		{ BERLIN, NOW, "2026-10-25 02:29 CET",
+		  "2026-10-25 02:29:00.000+01:00" },
+		{ BERLIN, "2026-03-29T22:30:00Z", "yesterday 14:30",
+		  "2026-03-29 14:30:00.000+02:00" },
 	};
 	char text[TIME_PARSE_TEXT];
 	struct err e = ERR_INIT;
@@ -79,6 +95,67 @@ static void valid_times_survive_a_round_trip(void **state)
 		time_parse_format(ms, text);
 		assert_string_equal(text, cases[i][3]);
 		assert_int_equal(instant(text), ms);
+	}
+}
+
+/* Each of these is 2026-12-24T08:39:27Z, with the given milliseconds. */
+static void pasted_times_are_read(void **state)
+{
+	static const struct {
+		const char *zone, *text;
+		int ms;
+	} cases[] = {
+		/* kubectl describe, JSON, events, and logs */
+		{ "UTC", "Thu, 24 Dec 2026 09:39:27 +0100", 0 },
+		{ BERLIN, "2026-12-24T08:39:27.123456Z", 123 },
+		{ BERLIN, "5h53m6s", 250 },
+		{ "UTC", "I1224 08:39:27.123456", 123 },
+		{ BERLIN, "E1224 08:39:27.123456 UTC", 123 },
+		/* journalctl */
+		{ BERLIN, "Dec 24 09:39:27", 0 },
+		{ BERLIN, "Dec 24 09:39:27.123456", 123 },
+		{ "UTC", "2026-12-24T09:39:27+0100", 0 },
+		{ "UTC", "2026-12-24T05:09:27.123456-03:30", 123 },
+		{ BERLIN, "Thu 2026-12-24 09:39:27 CET", 0 },
+		{ BERLIN, "Thu 2026-12-24 12:39:27 +04", 0 },
+		{ BERLIN, "1798101567.123456", 123 },
+		/* helm list, history and status */
+		{ BERLIN, "2026-12-24 08:39:27.123456789 +0000 UTC", 123 },
+		{ BERLIN, "2026-12-24 00:39:27.5 -0800 PST", 500 },
+		{ BERLIN, "2026-12-24 14:24:27 +0545 +0545", 0 },
+		{ BERLIN, "2026-12-24 05:39:27 -0300 -03", 0 },
+		{ BERLIN, "Thu Dec 24 09:39:27 2026", 0 },
+		/* Grafana */
+		{ BERLIN, "1798101567123", 123 },
+		{ BERLIN, "now-21186s", 250 },
+		/* date */
+		{ BERLIN, "Thu Dec 24 09:39:27 CET 2026", 0 },
+		{ BERLIN, "Thu Dec 24 05:39:27 -03 2026", 0 },
+		{ BERLIN, "Thu 24 Dec 08:39:27 GMT 2026", 0 },
+		{ "JST-9", "Thu Dec 24 05:39:27 PM JST 2026", 0 },
+		{ "PST8", "Thu 24 Dec 2026 12:39:27 AM PST", 0 },
+		{ "UTC", "2026-12-24T09:39:27,123456789+01:00", 123 },
+		/* people */
+		{ BERLIN, "2026-12-24 08:39:27 UTC", 0 },
+		{ BERLIN, "08:39:27 utc", 0 },
+		{ "HST10", "08:39:27Z", 0 },
+		{ "LINT-14", "today 08:39:27 UTC", 0 },
+		{ "LINT-14", "Yesterday 22:39:27", 0 },
+		{ "UTC", "December 24, 2026, 12:39:27\u202fPM +04:00", 0 },
+		{ "UTC", " \t2026-12-24\u00a008:39:27Z\u00a0\r\n", 0 },
+		{ "UTC", "2026-12-24 08:39:27Z,", 0 },
+		{ "UTC", " 1798101567 ", 0 },
+	};
+	struct err e = ERR_INIT;
+	int64_t ms;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		set_zone(cases[i].zone);
+		if (time_parse(cases[i].text, instant(NOW), &ms, &e) < 0)
+			fail_msg("%s", e.text);
+		if (ms != INT64_C(1798101567000) + cases[i].ms)
+			fail_msg("'%s' was misread", cases[i].text);
 	}
 }
 
@@ -112,6 +189,39 @@ static void doubtful_times_are_refused(void **state)
 		{ BERLIN, NOW, "2026-10-25 02:29",
 		  "02:29:00.000+02:00\" or \"2026-10-25 02:29:00.000+01:00" },
 		{ BERLIN, "2026-10-25T01:10:00Z", "02:29", "ambiguous" },
+		{ BERLIN, NOW, "2026-12-24 09:39 CST", "replace CST with" },
+		{ BERLIN, NOW, "2026-12-24 09:39 CEST", "replace CEST with" },
+		{ "UTC", NOW, "09:39 CET", "replace CET with" },
+		{ "UTC", NOW, "2026-12-24 09:39 +0100 UTC", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 09:39 +0100 +02", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 09:39 UTC+01", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 09:39 +100", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 09:39 +2400", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 09:39 2025", "invalid time" },
+		{ "UTC", NOW, "2026-12-24 UTC", "invalid time" },
+		{ "UTC", NOW, "Wed, 24 Dec 2026 09:39:27 +0100", "weekday" },
+		{ "UTC", NOW, "Wed Dec 24 09:39:27", "weekday" },
+		{ "UTC", NOW, "Wed 09:39", "invalid time" },
+		{ "UTC", NOW, "Dec 09:39", "invalid time" },
+		{ "UTC", NOW, "Dec 2026", "invalid time" },
+		{ "UTC", NOW, "24 Dec 26 09:39", "invalid time" },
+		{ "UTC", NOW, "Feb 30 09:39", "no day 30" },
+		{ "UTC", NOW, "Dec 24 15:32:00", "in the future" },
+		{ "UTC", NOW, "today 23:00", "in the future" },
+		{ "LINT-14", NOW, "14:33 UTC", "\"2026-12-23 14:33 UTC\"" },
+		{ "UTC", NOW, "yesterday", "invalid time" },
+		{ "UTC", NOW, "13:00 AM", "invalid time" },
+		{ "UTC", NOW, "01:00-02:00", "invalid time" },
+		{ "UTC", NOW, "01/02/2026", "YYYY-MM-DD" },
+		{ "UTC", NOW, "01.02.2026 09:39", "invalid time" },
+		{ "UTC", NOW, "01-02-2026 09:39", "invalid time" },
+		{ "UTC", NOW, "now-1M", "months (M)" },
+		{ "UTC", NOW, "now-1d/d", "not supported" },
+		{ "UTC", NOW, "now+1m", "invalid time" },
+		{ "UTC", NOW, "179810156712", "invalid time" },
+		{ "UTC", NOW, "@1798101567123", "invalid time" },
+		{ BERLIN, NOW, "I1224 08:39:27.123456", "append UTC" },
+		{ "UTC", NOW, "I1224 08:39:27.123456 2025", "invalid time" },
 	};
 	struct err e = ERR_INIT;
 	int64_t ms;
@@ -165,6 +275,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(valid_times_survive_a_round_trip),
+		cmocka_unit_test(pasted_times_are_read),
 		cmocka_unit_test(doubtful_times_are_refused),
 		cmocka_unit_test(a_range_may_end_in_the_future),
 	};
