@@ -119,19 +119,20 @@ static int write_section(struct recorder *r, struct err *e)
 	struct capture_state *state = r->task->state;
 	int64_t time_ms = reaches_checkpoint(r) ? r->checkpoint.wall_ms
 	                                        : r->complete_ms;
+	const bool late = is_late(r);
 
 	if ((r->last > state->revision && recorder_check_space(r, e) < 0) ||
 	    check_file(r, e) < 0 ||
 	    timeline_follow_check(r->task->settings->dir, r->o.timeline,
 	                          e) < 0 ||
-	    (is_late(r) &&
-	     changelog_writer_late(r->out, r->complete_ms, e) < 0) ||
+	    (late && changelog_writer_late(r->out, r->complete_ms, e) < 0) ||
 	    changelog_writer_section(r->out, time_ms, e) < 0)
 		return -1;
 	r->section_ms = clock_monotonic_ms();
 	r->o.after_ms = time_ms > r->last_ms ? time_ms : r->last_ms;
 	state->revision = changelog_writer_revision(r->out, &r->o.after_crc);
-	state->until_ms = time_ms;
+	/* Readers exclude the instant at which late changes end. */
+	state->until_ms = late ? time_ms - 1 : time_ms;
 	return 0;
 }
 

@@ -56,10 +56,10 @@ static void refresh(struct task *t)
 	/* The recovery window has grown since the directory was read. */
 	if (m->on && spans->is_current && state->revision != 0) {
 		int64_t *until_ms = &spans->list[spans->count - 1].until_ms;
-		int64_t safe_ms = clock_wall_ns() / CLOCK_MS - m->at_risk_ms;
+		const int64_t written_ms = state->until_ms;
 
-		if (safe_ms > *until_ms)
-			*until_ms = safe_ms;
+		if (written_ms > *until_ms)
+			*until_ms = written_ms;
 	}
 }
 
