@@ -133,9 +133,14 @@ static void print_at_risk(const struct status_collect *l, size_t i)
 
 static void print_window(const struct status_collect *l)
 {
+	struct recovery_points_spans windows = l->windows;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	recovery_points_print(&l->windows, &text);
+	/* The daemons round down to seconds, so a window may start later. */
+	for (size_t i = 0; i < windows.count; i++)
+		if (windows.list[i].from_ms < windows.list[i].until_ms)
+			windows.list[i].from_ms += 1000;
+	recovery_points_print(&windows, &text);
 	if (text.len > 0)
 		(void)printf("recovery window   %s\n", text.data);
 	buf_close(&text);

@@ -98,7 +98,7 @@ static void report_choice(const struct recovery *r)
 
 	if (en == NULL)
 		return;
-	clock_format_utc(en->taken * CLOCK_NS, when);
+	clock_format_local(en->taken * CLOCK_NS, when);
 	(void)snprintf(what, sizeof(what), "%.20s, revision %" PRIu64
 	               ", taken %s", verdict_word(en->verdict), en->revision,
 	               when);

@@ -314,7 +314,7 @@ static void print_text(const struct info *j)
 	units_format_bytes(size, total);
 	units_format_bytes(s->free_pages * s->page_size, free_part);
 	units_format_bytes(j->bytes, live);
-	clock_format_utc(j->file.taken * CLOCK_NS, taken);
+	clock_format_local(j->file.taken * CLOCK_NS, taken);
 	(void)printf("%s: %s\n", escape_name(j->d.in.path, shown),
 	             j->d.in.is_stored ? file_type_text(j->d.in.form)
 	                               : "replayed to the revision below");

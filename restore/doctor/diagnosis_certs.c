@@ -34,8 +34,8 @@ bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 	}
 	if (is.until == 0)
 		return false;
-	clock_format_utc((now > is.until ? is.until : is.from) * CLOCK_NS,
-	                 time);
+	clock_format_local((now > is.until ? is.until : is.from) * CLOCK_NS,
+	                   time);
 	if (now <= is.until)
 		diagnosis_add(d, NULL, CAUSE_CLOCK, "the certificate %s is not "
 		              "valid before %s", name, time);

@@ -198,7 +198,7 @@ static int note_expiry(struct revert_step *s, const char *key,
 	if (base64_decode(encoded, len, (unsigned char *)pem, len, &pem_len) &&
 	    cert_read(pem, pem_len, &info, &unused) == 0 &&
 	    info.until < clock_wall_ns() / CLOCK_NS) {
-		clock_format_utc(info.until * CLOCK_NS, when);
+		clock_format_local(info.until * CLOCK_NS, when);
 		strvec_add(&s->notes, "the restored certificate in %s expired "
 		           "at %s", key, when);
 	}

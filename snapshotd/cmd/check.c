@@ -523,7 +523,7 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 	buf_puts(&when, "");
 	if (f->json)
 		return print_json(&c, when.data, at, e);
-	print_text(&c, when.data, at);
+	print_text(&c, when.data, clock_format_local(next.at * CLOCK_NS, at));
 	return 0;
 }
 

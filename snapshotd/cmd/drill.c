@@ -122,7 +122,7 @@ static void print_findings(const struct drill_result *r)
 		(void)printf("  %-11s %s: %s\n", check_names[i].label,
 		             verdicts[f->checks[i].verdict],
 		             escape_lines(f->checks[i].note, shown));
-	clock_format_local_seconds(r->data_ms * CLOCK_MS, time);
+	clock_format_local(r->data_ms * CLOCK_MS, time);
 	if (r->data_ms == 0)
 		(void)puts("  data        of unknown age");
 	else if (data_age_ms(r) < 0)

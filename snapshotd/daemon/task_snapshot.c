@@ -44,7 +44,8 @@ static void log_plan(struct daemon *d, const struct schedule_plan *p)
 	log_say(LOG_INFO_LINE, "next", LOG_TEXT("at", at),
 	        LOG_TEXT("reason", schedule_word(p->reason)),
 	        LOG_TEXT("why", p->why));
-	(void)snprintf(text, sizeof(text), "next snapshot at %s", at);
+	(void)snprintf(text, sizeof(text), "next snapshot at %s",
+	               clock_format_local(p->at * CLOCK_NS, at));
 	(void)notify_status(&d->notify, text, &(struct err)ERR_INIT);
 }
 

@@ -3,22 +3,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
+#include "util/base/clock.h"
 #include "util/base/units.h"
 
 enum { REPAIR_SHOWN_S = 24 * 3600 };
-
-const char *offsite_time(int64_t wall, char out[OFFSITE_TIME])
-{
-	time_t t = (time_t)wall;
-	struct tm tm;
-
-	if (localtime_r(&t, &tm) == NULL ||
-	    strftime(out, OFFSITE_TIME, "%Y-%m-%d %H:%M:%S %Z", &tm) == 0)
-		(void)snprintf(out, OFFSITE_TIME, "%" PRId64, wall);
-	return out;
-}
 
 static const char *age_of(int64_t wall, int64_t now, char out[UNITS_TEXT])
 {
@@ -97,13 +86,14 @@ static void describe_reach(const struct inventory *v, bool is_healthy,
                            char *out, size_t size)
 {
 	const struct recovery_points_spans *s = &v->history.spans;
-	char from[OFFSITE_TIME], until[OFFSITE_TIME], gaps[40] = "";
+	char from[CLOCK_TEXT], until[CLOCK_TEXT], gaps[40] = "";
 
 	if (s->count == 0 ||
 	    s->list[s->count - 1].until_ms / 1000 < v->snapshot_at) {
 		(void)snprintf(out, size, "%s the snapshot of %s",
 		               is_healthy ? "restores" : "failing; has",
-		               offsite_time(v->snapshot_at, until));
+		               clock_format_local(v->snapshot_at * CLOCK_NS,
+		                                  until));
 		return;
 	}
 	if (s->count > 1)
@@ -111,10 +101,10 @@ static void describe_reach(const struct inventory *v, bool is_healthy,
 		               s->count - 1, s->count == 2 ? "" : "s");
 	(void)snprintf(out, size, "%s from %s%s until %s%s",
 	               is_healthy ? "restores" : "failing; has files",
-	               offsite_time(s->list[0].from_ms / 1000, from),
+	               clock_format_ms(s->list[0].from_ms, from),
 	               v->is_partial ? " (older files not checked)" : "",
-	               offsite_time(s->list[s->count - 1].until_ms / 1000,
-	                            until), gaps);
+	               clock_format_ms(s->list[s->count - 1].until_ms, until),
+	               gaps);
 }
 
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,

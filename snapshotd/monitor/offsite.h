@@ -5,10 +5,8 @@
 
 #include "snapshotd/monitor/metrics.h"
 
-enum { OFFSITE_TEXT = 480, OFFSITE_TIME = 48 };
+enum { OFFSITE_TEXT = 480 };
 
-/* Format a Unix time with its zone, since the reader may be in another one. */
-const char *offsite_time(int64_t wall, char out[OFFSITE_TIME]);
 /* Say what the loss of all nodes would cost now.  Returns true if that promises
  * a restore, which it does only for a healthy daemon. */
 bool offsite_summary(const struct metrics *m, bool is_healthy,

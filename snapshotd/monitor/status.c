@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "snapshotd/monitor/offsite.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 
@@ -46,12 +47,13 @@ static const char *format_failures(uint64_t count, char out[64])
 
 static void print_snapshots(const struct metrics *m, const struct lines *l)
 {
-	char time[OFFSITE_TIME], bytes[UNITS_TEXT], wait[UNITS_TEXT];
+	char time[CLOCK_TEXT], bytes[UNITS_TEXT], wait[UNITS_TEXT];
 	char failures[64];
 
 	if (m->verified.wall > 0)
 		line(l, STATUS_NEUTRAL, "snapshot", "%s, taken %s, %s",
-		     m->verified_name, offsite_time(m->verified.wall, time),
+		     m->verified_name,
+		     clock_format_local(m->verified.wall * CLOCK_NS, time),
 		     units_format_bytes(m->verified_bytes, bytes));
 	if (m->consecutive_failures > 0)
 		line(l, STATUS_FAILING, "snapshot", "%s: %s",
@@ -62,7 +64,7 @@ static void print_snapshots(const struct metrics *m, const struct lines *l)
 	units_format_ms((m->next_at > m->now.wall
 	                 ? m->next_at - m->now.wall : 0) * 1000, wait);
 	line(l, STATUS_NEUTRAL, "next", "%s, in %s",
-	     offsite_time(m->next_at, time), wait);
+	     clock_format_local(m->next_at * CLOCK_NS, time), wait);
 }
 
 static void print_database(const struct database_status *s,
@@ -105,22 +107,23 @@ static void print_dir(const struct metrics *m, const struct lines *l)
 
 static void print_drill(const struct metrics *m, const struct lines *l)
 {
-	char time[OFFSITE_TIME], took[UNITS_TEXT];
+	char time[CLOCK_TEXT], took[UNITS_TEXT];
 
 	if (m->drill.at == 0)
 		return;
 	if (m->drill.ok)
 		line(l, STATUS_NEUTRAL, "drill", "%s: etcd started in %s",
-		     offsite_time(m->drill.at, time),
+		     clock_format_local(m->drill.at * CLOCK_NS, time),
 		     units_format_ms(m->drill.took_ms, took));
 	else
 		line(l, STATUS_FAILING, "drill", "%s: failed: %s",
-		     offsite_time(m->drill.at, time), m->drill.why);
+		     clock_format_local(m->drill.at * CLOCK_NS, time),
+		     m->drill.why);
 }
 
 static void print_ping(const struct metrics_ping *p, const struct lines *l)
 {
-	char time[OFFSITE_TIME], failures[64];
+	char time[CLOCK_TEXT], failures[64];
 
 	if (!p->on)
 		return;
@@ -129,7 +132,7 @@ static void print_ping(const struct metrics_ping *p, const struct lines *l)
 		     format_failures(p->failures, failures), p->why);
 	else if (p->at != 0)
 		line(l, STATUS_NEUTRAL, "ping", "delivered %s",
-		     offsite_time(p->at, time));
+		     clock_format_local(p->at * CLOCK_NS, time));
 	else
 		line(l, STATUS_NEUTRAL, "ping", "none yet");
 }
@@ -168,17 +171,16 @@ static void print_changes(const struct metrics *m, const struct lines *l)
 static void print_windows(const struct metrics *m, const struct lines *l)
 {
 	const struct recovery_points_spans *s = &m->history.spans;
-	char from[OFFSITE_TIME], until[OFFSITE_TIME];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (s->count > 0)
 		line(l, STATUS_NEUTRAL, "recovery", "window from %s until %s",
-		     offsite_time(s->list[0].from_ms / 1000, from),
-		     offsite_time(s->list[s->count - 1].until_ms / 1000,
-		                  until));
+		     clock_format_ms(s->list[0].from_ms, from),
+		     clock_format_ms(s->list[s->count - 1].until_ms, until));
 	for (size_t i = 1; i < s->count; i++)
 		line(l, STATUS_WARNING, "recovery", "gap from %s until %s",
-		     offsite_time(s->list[i - 1].until_ms / 1000, from),
-		     offsite_time(s->list[i].from_ms / 1000, until));
+		     clock_format_ms(s->list[i - 1].until_ms, from),
+		     clock_format_ms(s->list[i].from_ms, until));
 }
 
 void status_node_lines(const struct metrics *m, status_line_fn print,

@@ -7,7 +7,7 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/html.h"
-#include "snapshotd/monitor/offsite.h"
+#include "util/base/clock.h"
 #include "util/base/units.h"
 
 enum {
@@ -76,27 +76,28 @@ static double percent(const struct chart *c, int64_t at)
 static void put_mark(const struct chart *c, const char *class, const char *kind,
                      int64_t at)
 {
-	char time[OFFSITE_TIME];
+	char time[CLOCK_TEXT];
 
 	if (at >= c->from)
 		buf_printf(c->b, "<i class=\"%s %s\" style=\"left:%.2f%%\" "
 		           "title=\"%s %s, %s\"></i>\n", class, kind,
-		           percent(c, at), kind, class, offsite_time(at, time));
+		           percent(c, at), kind, class,
+		           clock_format_local(at * CLOCK_NS, time));
 }
 
 static void put_span(const struct chart *c, const char *class, int64_t from_ms,
                      int64_t until_ms)
 {
 	const int64_t from = from_ms / 1000, until = until_ms / 1000;
-	char first[OFFSITE_TIME], last[OFFSITE_TIME];
+	char first[CLOCK_TEXT], last[CLOCK_TEXT];
 
 	if (until >= c->from)
 		buf_printf(c->b, "<i class=\"%s\" style=\"left:%.2f%%;"
 		           "width:%.2f%%\" title=\"%s from %s until %s\">"
 		           "</i>\n", class, percent(c, from),
 		           percent(c, until) - percent(c, from), class,
-		           offsite_time(from, first),
-		           offsite_time(until, last));
+		           clock_format_ms(from_ms, first),
+		           clock_format_ms(until_ms, last));
 }
 
 static void put_label(const struct chart *c, const char *name, const char *note,

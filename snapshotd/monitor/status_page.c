@@ -8,6 +8,7 @@
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_chart.h"
+#include "util/base/clock.h"
 #include "util/base/units.h"
 #include "util/base/version.h"
 
@@ -181,7 +182,7 @@ static enum status_state state_of(enum verdict v)
 
 static void print_list(const struct metrics *m, struct buf *b)
 {
-	char time[OFFSITE_TIME], size[UNITS_TEXT];
+	char time[CLOCK_TEXT], size[UNITS_TEXT];
 
 	if (m->snapshot_count == 0)
 		return;
@@ -192,7 +193,8 @@ static void print_list(const struct metrics *m, struct buf *b)
 	for (size_t i = m->snapshot_count; i-- > 0; ) {
 		const struct metrics_snapshot *s = &m->snapshots[i];
 
-		buf_printf(b, "<tr><td>%s", offsite_time(s->taken, time));
+		buf_printf(b, "<tr><td>%s",
+		           clock_format_local(s->taken * CLOCK_NS, time));
 		put_element(b, "td", state_of(s->verdict),
 		            verdict_word(s->verdict));
 		buf_puts(b, "<td class=\"number\">");
@@ -212,7 +214,7 @@ static void print_list(const struct metrics *m, struct buf *b)
 
 void status_page_print(const struct metrics *m, struct buf *b)
 {
-	char time[OFFSITE_TIME];
+	char time[CLOCK_TEXT];
 	struct health h;
 
 	health_evaluate(m, &h);
@@ -239,5 +241,5 @@ void status_page_print(const struct metrics *m, struct buf *b)
 	buf_printf(b, "<footer>%s &middot; <a href=\"metrics\">metrics</a> "
 	           "&middot; <a href=\"healthz.json\">JSON</a> &middot; "
 	           "lifeboat " LIFEBOAT_VERSION "</footer>\n",
-	           offsite_time(m->now.wall, time));
+	           clock_format_local(m->now.wall * CLOCK_NS, time));
 }

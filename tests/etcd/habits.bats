@@ -68,7 +68,7 @@ names() { sed -n 's/^  name: //p' | xargs; }
 	[ "$(wc -l <extracted)" -ge 3 ]
 
 	taken=$(TZ=XXX-5:30 lifeboat snapshot list | grep -oE '20[0-9-]+ [0-9:]+\+05:30')
-	[ "$(date -u -d "$taken" +%H:%M)Z" = \
+	[ "$(date -u -d "$taken" +%T)Z" = \
 		"$(TZ=UTC lifeboat snapshot list | grep -oE '[0-9:]+Z ' | xargs)" ]
 	run lifeboat ls --at "$taken"
 	[ "$status" -ne 2 ]

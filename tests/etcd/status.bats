@@ -55,6 +55,47 @@ all_agree() { # true|false
 	curl -s "http://$at/" | grep "id=\"health\" class=\"$word\">$heading: "
 }
 
+@test "every printed time has one format, and --at accepts it in another zone" {
+	local format='[0-9]{4}(-[0-9]{2}){2} ([0-9]{2}:){2}[0-9]{2}(\.[0-9]{3})?\+05:45'
+	local command time
+
+	is_copied() { "$lifeboat" log "$D/nas" 2>&1 | grep -q ' delete '; }
+	export TZ=XXX-5:45
+	etcd_ctl_at one put /registry/configmaps/shop/a \
+		'{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}'
+	start_daemon n1 nas
+	etcd_ctl_at one del /registry/configmaps/shop/a
+	until_true is_copied
+	until_true reports "$at" '.recoveryWindows[0]'
+	# On an idle etcd, the daemon confirms more often than it writes.
+	sleep 1
+	"$lifeboat" status --listen "$at" >status.txt
+	kill "$daemon"
+	wait "$daemon"
+	"$lifeboat" status --destination "$D/nas" >destination.txt
+	"$lifeboat" snapshot list --dir "$folder" >list.txt
+	"$lifeboat" log "$folder" >log.txt 2>&1
+	"$lifeboat" undelete "$folder" --list >undelete.txt 2>&1
+
+	for command in status destination list log undelete; do
+		cat $command.txt
+		grep -qE "$format" $command.txt
+		run ! grep -E '[0-9]:[0-9]{2}' <(sed -E "s/$format//g" $command.txt)
+	done
+	# The time of a snapshot, such as the next one, may be outside the window.
+	while read -r time; do
+		TZ=YYY3:30 run "$lifeboat" ls "$folder" --at "$time"
+		[[ $status -eq 0 || $output == *"is outside the recovery window"* ]]
+	done < <(grep -hoE "$format" ./*.txt | sort -u)
+	# The bounds of a recovery window and the changes are inside it.
+	grep -hE '^recovery|restores from' {status,destination,list}.txt >inside
+	[ "$(wc -l <inside)" -ge 3 ]
+	grep -hE 'configmaps/a' log.txt undelete.txt >>inside
+	while read -r time; do
+		TZ=YYY3:30 run -0 "$lifeboat" ls "$folder" --at "$time"
+	done < <(grep -oE "$format" inside | sort -u)
+}
+
 @test "the exit code, JSON, /healthz, the metrics and the page agree" {
 	start_daemon n1 nas
 	all_agree true

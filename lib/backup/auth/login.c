@@ -138,7 +138,7 @@ void login_explain(const struct login *l, struct err *e)
 	char when[CLOCK_TEXT] = "";
 
 	if (l->expires > 0 && l->expires <= clock_wall_ns() / CLOCK_NS) {
-		clock_format_utc(l->expires * CLOCK_NS, when);
+		clock_format_local(l->expires * CLOCK_NS, when);
 		e->hints[0] = '\0';
 		(void)err_hint(e, "renew the credentials");
 	}

@@ -23,8 +23,8 @@ const char *timeline_select_describe(const struct timelines_one *one,
 	};
 	char id[TIMELINE_TEXT], from[CLOCK_TEXT], until[CLOCK_TEXT];
 
-	clock_format_local_seconds(one->from_ms * CLOCK_MS, from);
-	clock_format_local_seconds(one->until_ms * CLOCK_MS, until);
+	clock_format_local(one->from_ms * CLOCK_MS, from);
+	clock_format_local(one->until_ms * CLOCK_MS, until);
 	(void)snprintf(out, TIMELINE_SELECT_TEXT, "timeline %s: revisions "
 	               "%" PRIu64 " to %" PRIu64 ", %s to %s%s",
 	               timeline_format(one->id, id), one->first, one->last,
@@ -65,7 +65,7 @@ static void hint_earlier(const struct timelines *t,
 		          timeline_format(last->id, other));
 		return;
 	}
-	clock_format_local_seconds(before->until_ms * CLOCK_MS, until);
+	clock_format_local(before->until_ms * CLOCK_MS, until);
 	/* The caller may not have added the change logs. */
 	has_changes = before->last > before->newest->last;
 	(void)add(e, "the last %s before that is revision %" PRIu64
@@ -110,7 +110,7 @@ int timeline_select_check_loss(const struct timelines *t, struct err *e)
 
 	if (one == NULL)
 		return 0;
-	clock_format_local_seconds(one->from_ms * CLOCK_MS, from);
+	clock_format_local(one->from_ms * CLOCK_MS, from);
 	(void)err_set(e, ERR_REFUSED, "etcd lost its data: it had restarted "
 	              "empty on %s by %s (timeline %s)", one->oldest->node,
 	              from, timeline_format(one->id, id));

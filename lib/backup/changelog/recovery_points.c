@@ -162,8 +162,7 @@ static void print_time(struct buf *out, const char *before, int64_t ms)
 {
 	char text[CLOCK_TEXT];
 
-	clock_format_local_seconds(ms * CLOCK_MS, text);
-	buf_printf(out, "%s%s", before, text);
+	buf_printf(out, "%s%s", before, clock_format_ms(ms, text));
 }
 
 void recovery_points_print(const struct recovery_points_spans *s,

@@ -348,18 +348,5 @@ int time_parse_range(const char *since, const char *until, int64_t now_ms,
 
 void time_parse_format(int64_t ms, char out[TIME_PARSE_TEXT])
 {
-	const time_t t = (time_t)(ms / 1000);
-	struct tm tm = { 0 };
-	char date[24] = "", zone[8] = "Z";
-	unsigned minutes;
-
-	(void)localtime_r(&t, &tm);
-	(void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S", &tm);
-	minutes = (unsigned)labs(tm.tm_gmtoff) / 60;
-	if (minutes != 0)
-		(void)snprintf(zone, sizeof(zone), "%c%02u:%02u",
-		               tm.tm_gmtoff < 0 ? '-' : '+', minutes / 60 % 100,
-		               minutes % 60);
-	(void)snprintf(out, TIME_PARSE_TEXT, "%.20s.%03u%s", date,
-	               (unsigned)(ms % 1000) % 1000, zone);
+	(void)clock_format_ms(ms, out);
 }

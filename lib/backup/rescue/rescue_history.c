@@ -260,7 +260,7 @@ void rescue_history_describe(const struct rescue_history *h, struct buf *out)
 	else
 		buf_puts(out, "unknown revision");
 	if (h->modified_ms > 0) {
-		clock_format_utc(h->modified_ms * 1000000, when);
+		clock_format_local(h->modified_ms * 1000000, when);
 		buf_printf(out, ", last modified %s", when);
 	}
 	if (h->is_restored)

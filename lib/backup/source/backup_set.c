@@ -218,7 +218,7 @@ void backup_set_note_partial(struct backup_set *s, const char *advice)
 	    s->noted_since == s->members[0].store->since)
 		return;
 	s->noted_since = s->members[0].store->since;
-	clock_format_utc(s->noted_since * CLOCK_NS, since);
+	clock_format_local(s->noted_since * CLOCK_NS, since);
 	notice_send(s->notice, "note: backups dated before %s were not "
 	            "considered; %s", since, advice);
 }

@@ -307,7 +307,7 @@ static void check_expiry(const struct login *l, struct err *warning)
 	if (l->keys.sas == NULL || l->expires == 0 ||
 	    l->expires - clock_wall_ns() / CLOCK_NS > EXPIRY_WARNING_S)
 		return;
-	clock_format_utc(l->expires * CLOCK_NS, when);
+	clock_format_local(l->expires * CLOCK_NS, when);
 	(void)err_set(warning, ERR_USAGE, "the SAS expires at %s; replace it "
 	              "before then", when);
 }

@@ -173,8 +173,8 @@ const char *node_certs_describe(const struct node_cert *c, int64_t now,
 	char when[CLOCK_TEXT];
 
 	/* Nanoseconds cannot represent "never", the year 9999. */
-	clock_format_utc(c->is.until < INT64_MAX / CLOCK_NS
-	                 ? c->is.until * CLOCK_NS : INT64_MAX, when);
+	clock_format_local(c->is.until < INT64_MAX / CLOCK_NS
+	                   ? c->is.until * CLOCK_NS : INT64_MAX, when);
 	if (c->error[0] != '\0')
 		(void)snprintf(out, ERR_MESSAGE_MAX, "cannot check the "
 		               "certificate of %s: %s", c->path, c->error);

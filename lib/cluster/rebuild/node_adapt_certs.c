@@ -36,7 +36,7 @@ static int check_ca(const struct node_adapt *a, const struct node_plan *p,
 		return err_wrap(e, KUBEADM_PKI "%s.crt", name);
 	if (is.until > a->now)
 		return 0;
-	clock_format_utc(is.until * CLOCK_NS, when);
+	clock_format_local(is.until * CLOCK_NS, when);
 	return err_set(e, ERR_REFUSED, "the CA " KUBEADM_PKI "%s.crt expired "
 	               "at %s", name, when);
 }

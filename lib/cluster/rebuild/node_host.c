@@ -162,7 +162,7 @@ int node_host_check_clock(struct fleet_host *h, int minutes, struct err *e)
 	if (is.now_ns == 0 ||
 	    llabs(is.now_ns - clock_wall_ns()) < CLOCK_NS * 60 * minutes)
 		return 0;
-	clock_format_utc(is.now_ns, when);
+	clock_format_local(is.now_ns, when);
 	return err_set(e, ERR_REFUSED, "%s: the host's clock shows %s, which "
 	               "differs from this machine's by more than %d minutes",
 	               h->node->address, when, minutes);

@@ -48,7 +48,7 @@ static int check_certificate(const char *path, const char *pem, int64_t now,
 		return err_wrap(e, "'%.200s'", path);
 	if (is.until > now)
 		return 0;
-	clock_format_utc(is.until * CLOCK_NS, when);
+	clock_format_local(is.until * CLOCK_NS, when);
 	(void)err_set(e, ERR_REFUSED, "the certificate in '%.200s' expired at "
 	              "%s", path, when);
 	return err_hint(e, "renew it with 'lifeboat cert rotate --ssh HOSTS'; "

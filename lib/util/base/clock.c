@@ -53,36 +53,36 @@ void clock_format_compact(int64_t wall_ns, char out[CLOCK_TEXT])
 	format(wall_ns, true, out);
 }
 
-static void format_local(int64_t wall_ns, bool seconds, char out[CLOCK_TEXT])
+static const char *format_local(time_t s, const char *fraction,
+                                char out[CLOCK_TEXT])
 {
-	time_t s = (time_t)(wall_ns / CLOCK_NS);
-	struct tm tm;
+	struct tm tm = { 0 };
+	char date[24] = "", zone[8] = "Z";
 	unsigned minutes;
-	size_t n = 0;
 
 	if (localtime_r(&s, &tm) != NULL)
-		n = strftime(out, CLOCK_TEXT, seconds ? "%Y-%m-%d %H:%M:%S"
-		             : "%Y-%m-%d %H:%M", &tm);
-	out[n] = '\0';
-	if (n == 0)
-		return;
+		(void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M:%S", &tm);
 	minutes = (unsigned)(labs(tm.tm_gmtoff) / 60);
-	if (minutes == 0)
-		(void)snprintf(out + n, CLOCK_TEXT - n, "Z");
-	else
-		(void)snprintf(out + n, CLOCK_TEXT - n, "%c%02u:%02u",
+	if (minutes != 0)
+		(void)snprintf(zone, sizeof(zone), "%c%02u:%02u",
 		               tm.tm_gmtoff < 0 ? '-' : '+', minutes / 60 % 100,
 		               minutes % 60);
+	(void)snprintf(out, CLOCK_TEXT, "%.20s%.4s%.6s", date, fraction, zone);
+	return out;
 }
 
-void clock_format_local(int64_t wall_ns, char out[CLOCK_TEXT])
+const char *clock_format_local(int64_t wall_ns, char out[CLOCK_TEXT])
 {
-	format_local(wall_ns, false, out);
+	return format_local((time_t)(wall_ns / CLOCK_NS), "", out);
 }
 
-void clock_format_local_seconds(int64_t wall_ns, char out[CLOCK_TEXT])
+const char *clock_format_ms(int64_t wall_ms, char out[CLOCK_TEXT])
 {
-	format_local(wall_ns, true, out);
+	char fraction[8];
+
+	(void)snprintf(fraction, sizeof(fraction), ".%03u",
+	               (unsigned)(wall_ms % 1000) % 1000);
+	return format_local((time_t)(wall_ms / 1000), fraction, out);
 }
 
 /* Parse exactly `n` decimal digits. Returns false if there are fewer. */

@@ -37,7 +37,7 @@ static bool read_holder(int fd, long *pid, char since[CLOCK_TEXT])
 	*line = '\0';
 	if (clock_parse(end + 1, &ns, &ignored) < 0)
 		return false;
-	clock_format_utc(ns, since);
+	clock_format_local(ns, since);
 	return true;
 }
 

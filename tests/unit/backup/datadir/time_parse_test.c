@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "backup/datadir/time_parse.h"
+#include "util/base/clock.h"
 
 #define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
 #define NOW "2026-12-24T14:32:33.250Z"
@@ -271,6 +272,65 @@ static void a_range_may_end_in_the_future(void **state)
 		-1);
 }
 
+static void expect_time(const char *text, int64_t want_ms)
+{
+	if (instant(text) != want_ms)
+		fail_msg("'%s' is misread with TZ=%s", text, getenv("TZ"));
+}
+
+/* Print in one zone, and read in that zone and in another. */
+static void check_formatters(int64_t ms, const char *zone, const char *other)
+{
+	char exact[CLOCK_TEXT], seconds[3][CLOCK_TEXT];
+
+	set_zone(zone);
+	clock_format_ms(ms, exact);
+	clock_format_local(ms * CLOCK_MS, seconds[0]);
+	clock_format_utc(ms * CLOCK_MS, seconds[1]);
+	clock_format_compact(ms * CLOCK_MS, seconds[2]);
+	for (int pass = 0; pass < 2; pass++) {
+		expect_time(exact, ms);
+		for (size_t i = 0; i < COUNT(seconds); i++)
+			expect_time(seconds[i], ms - ms % 1000);
+		set_zone(other);
+	}
+}
+
+static void every_printed_time_is_read_back(void **state)
+{
+	/* Each zone has its DST changes of 2026, if any. */
+	static const char *const zones[][3] = {
+		{ "UTC", NOW, NOW },
+		{ "<+0545>-5:45", NOW, NOW },
+		{ "LINT-14", NOW, NOW },
+		{ BERLIN, "2026-03-29T01:00Z", "2026-10-25T01:00Z" },
+		{ "GMT0BST,M3.5.0/1,M10.5.0", "2026-03-29T01:00Z",
+		  "2026-10-25T01:00Z" },
+		{ "NST3:30NDT,M3.2.0,M11.1.0", "2026-03-08T05:30Z",
+		  "2026-11-01T04:30Z" },
+		{ "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", "2026-04-04T15:00Z",
+		  "2026-10-03T15:30Z" },
+		{ "<+1245>-12:45<+1345>,M9.5.0/2:45,M4.1.0/3:45",
+		  "2026-04-04T14:00Z", "2026-09-26T14:00Z" },
+	};
+	unsigned short seed[3] = { 1, 2, 3 };
+
+	(void)state;
+	for (size_t i = 0; i < 200 * COUNT(zones); i++) {
+		const char *const *zone = zones[i % COUNT(zones)];
+		const char *other = zones[(size_t)nrand48(seed) %
+		                          COUNT(zones)][0];
+		const int64_t change_ms = instant(zone[1 + nrand48(seed) % 2]);
+		/* Within two hours of a change, and within 34 years. */
+		const int64_t near_ms = nrand48(seed) % 14400000 - 7200000;
+		const int64_t far_ms = (nrand48(seed) - INT64_C(0x40000000)) *
+		                       999;
+
+		check_formatters(change_ms + near_ms, zone[0], other);
+		check_formatters(change_ms + far_ms, zone[0], other);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -278,6 +338,7 @@ int main(void)
 		cmocka_unit_test(pasted_times_are_read),
 		cmocka_unit_test(doubtful_times_are_refused),
 		cmocka_unit_test(a_range_may_end_in_the_future),
+		cmocka_unit_test(every_printed_time_is_read_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

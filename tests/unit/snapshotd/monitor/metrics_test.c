@@ -621,7 +621,7 @@ static void status_page_lists_snapshots_with_time_zone(void **state)
 		.taken = NOW, .verdict = VERDICT_DAMAGED, .revision = 7,
 		.name = "<b>.tar.zst",
 	};
-	assert_true(html_has(&m, "<tr><td>2026-11-20 07:00:00 CET"
+	assert_true(html_has(&m, "<tr><td>2026-11-20 07:00:00+01:00"
 	                     "<td class=\"failing\">damaged"
 	                     "<td class=\"number\">7<"));
 	assert_true(html_has(&m, "<td>&lt;b>.tar.zst\n"));
