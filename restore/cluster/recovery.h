@@ -29,6 +29,7 @@
 #include "cluster/rollout/rollout_steps.h"
 #include "cluster/session/cluster_flags.h"
 #include "cluster/unmanaged/unmanaged.h"
+#include "util/base/clock.h"
 
 /* The progress of a restore on one host. */
 enum recovery_phase {
@@ -101,7 +102,7 @@ struct recovery {
 	/* The snapshot. */
 	const char *identity;           /* age identity file, or NULL */
 	struct pitr target;             /* the recovery target */
-	char at[TIME_PARSE_TEXT];       /* stores `target.at` as an absolute
+	char at[CLOCK_TEXT];       /* stores `target.at` as an absolute
 	                                 * time */
 	bool explicit_target;           /* refuse a plain "latest" while etcd
 	                                 * has quorum */

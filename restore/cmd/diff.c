@@ -8,6 +8,7 @@
 #include "restore/conf/query_flags.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/query_args.h"
+#include "util/base/clock.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
 #include "util/base/notice.h"
@@ -46,7 +47,7 @@ struct diff {
 	const struct query_flags *s;
 	struct selector pick;
 	struct database d[2];
-	char at[2][TIME_PARSE_TEXT];    /* the absolute times of A and B */
+	char at[2][CLOCK_TEXT];    /* the absolute times of A and B */
 	size_t count[CHANGES];
 	struct secret_keys keys;
 	struct object_diff fields;

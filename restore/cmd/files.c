@@ -1,6 +1,7 @@
 /* files.c - `restore files`: put back the files of control plane nodes. */
 #include <string.h>
 
+#include "backup/datadir/time_parse.h"
 #include "cluster/backups/backup_flags.h"
 #include "cluster/rebuild/node_history.h"
 #include "cluster/rebuild/node_host.h"

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/datadir/time_parse.h"
 #include "backup/query/selector_filter.h"
 #include "restore/cmd/commands.h"
 #include "restore/conf/query_flags.h"
@@ -261,7 +262,7 @@ static int skip_to_last(struct query *j, struct err *e)
 /* An empty result must not read as "nothing changed" unless that is known. */
 static int summarize(struct query *j, struct err *e)
 {
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	log_print_flush(&j->out);
 	if (etcd_prefix_select(j->prefix, e) < 0)

@@ -7,6 +7,7 @@
 #include "restore/keys/keys.h"
 #include "restore/objects/query_each.h"
 #include "restore/revert/revert.h"
+#include "util/base/clock.h"
 
 struct revert_flags {
 	struct query_flags query;
@@ -119,7 +120,7 @@ static int revert_objects(const struct revert_flags *f, int argc, char **argv)
 {
 	struct selections all = { .undo = f->undo };
 	struct pitr end = { .at = f->undo.until };
-	char at[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char at[CLOCK_TEXT], until[CLOCK_TEXT];
 	struct query_flags s = f->query;
 	struct err e = ERR_INIT;
 	int code;

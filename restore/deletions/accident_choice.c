@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/datadir/time_parse.h"
 #include "restore/deletions/accident_list.h"
 #include "restore/deletions/deletion_facts.h"
 #include "util/base/clock.h"
@@ -96,14 +97,14 @@ static int hint_alone(const struct accident_choice *c, struct err *e)
 
 static void print_doubt(const struct deletion *d)
 {
-	char title[ESCAPE_MAX], time[TIME_PARSE_TEXT];
+	char title[ESCAPE_MAX], time[CLOCK_TEXT];
 	struct resource_key n;
 	struct record r;
 
 	if (d == NULL)
 		return;
 	r = deletion_facts_key(d, &n);
-	time_parse_format(d->first_ms, time);
+	clock_format_ms(d->first_ms, time);
 	(void)fprintf(stderr, "note: %s was deleted later, at %s. That looks "
 	              "routine; if it is the accident, select it as "
 	              "KIND/NAME\n", object_export_title(&r, title), time);

@@ -80,11 +80,11 @@ static void print_members(FILE *out, const struct accident *one)
 void accident_list_row(FILE *out, const struct accident *one, bool is_first)
 {
 	const bool is_timed = !one->start->late && one->start->gap == 0;
-	char id[ACCIDENTS_ID], time[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
+	char id[ACCIDENTS_ID], time[CLOCK_TEXT], shown[ESCAPE_MAX];
 	struct resource_key n;
 	const char *name = name_of(one, &n);
 
-	time_parse_format(is_timed ? one->first_ms : one->last_ms, time);
+	clock_format_ms(is_timed ? one->first_ms : one->last_ms, time);
 	if (is_first)
 		(void)fprintf(out, "%-16s %-*s  MISSING  CAUSE\n", "ID",
 		              (int)strlen(time), "TIME");
@@ -130,14 +130,14 @@ static void print_text(const struct accident_choice *c,
                        const char *command)
 {
 	const struct accident *end = accident_list_end(c);
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 	size_t count;
 
 	for (size_t i = log->n_gaps; i-- > 0; ) {
 		if (log->gaps[i].until_ms < c->all.since_ms)
 			continue;
-		time_parse_format(log->gaps[i].from_ms, from);
-		time_parse_format(log->gaps[i].until_ms, until);
+		clock_format_ms(log->gaps[i].from_ms, from);
+		clock_format_ms(log->gaps[i].until_ms, until);
 		(void)fprintf(stderr, "warning: the change log has a gap "
 		              "between %s and %s; only snapshots show its "
 		              "deletions\n", from, until);
@@ -150,8 +150,8 @@ static void print_text(const struct accident_choice *c,
 	else if (c->q->s.space == NULL)
 		(void)printf("'lifeboat log --deletions' shows every deleted "
 		             "etcd key\n");
-	time_parse_format(since_ms, from);
-	time_parse_format(log->until_ms, until);
+	clock_format_ms(since_ms, from);
+	clock_format_ms(log->until_ms, until);
 	(void)printf("%zu possible accident%s between %s and %s%s\n", count,
 	             count == 1 ? "" : "s", from, until,
 	             end != NULL ? "; --since shows older ones" : "");

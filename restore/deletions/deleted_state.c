@@ -10,6 +10,7 @@
 #include "restore/deletions/dependents.h"
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
 
@@ -34,18 +35,18 @@ static void format_title(const struct deletion_search *s, char out[TITLE])
 	(void)snprintf(out, TITLE, "%.199s", escape_name(text, shown));
 }
 
-static const char *format_time(int64_t ms, char out[TIME_PARSE_TEXT])
+static const char *format_time(int64_t ms, char out[CLOCK_TEXT])
 {
 	if (ms == 0)
 		return "an unknown time";
-	time_parse_format(ms, out);
+	clock_format_ms(ms, out);
 	return out;
 }
 
 static void report(const struct deleted_state *t, uint64_t revision)
 {
 	const struct deletion_search *s = &t->search;
-	char title[TITLE], from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char title[TITLE], from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	format_title(s, title);
 	if (s->gone.changed && revision + 1 < s->gone.revision &&
@@ -82,7 +83,7 @@ static void report_objects(const struct deleted_state *t, uint64_t revision)
 	const struct accident *b = &t->accident.search.choice.chosen;
 	const bool late = b->start != NULL && b->start->late;
 	const char *space = t->accident.search.space;
-	char time[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
+	char time[CLOCK_TEXT], shown[ESCAPE_MAX];
 
 	(void)fprintf(stderr, "objects%s%s%s were deleted %s %s; using the "
 	              "%s, at revision %" PRIu64 "\n",
@@ -96,7 +97,7 @@ static void report_objects(const struct deleted_state *t, uint64_t revision)
 
 static void report_earlier(const struct deletion_search *s)
 {
-	char title[TITLE], time[TIME_PARSE_TEXT];
+	char title[TITLE], time[CLOCK_TEXT];
 
 	if (!s->earlier.changed)
 		return;
@@ -110,7 +111,7 @@ static void report_earlier(const struct deletion_search *s)
 static int fail_not_found(const struct deletion_search *s, struct err *e)
 {
 	const struct timelines_one *timeline = s->backups->timeline;
-	char title[TITLE], time[TIME_PARSE_TEXT];
+	char title[TITLE], time[CLOCK_TEXT];
 	const char *end = format_time(timeline != NULL ? timeline->until_ms : 0,
 	                              time);
 

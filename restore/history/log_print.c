@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/datadir/time_parse.h"
 #include "backup/query/selector.h"
 #include "util/base/clock.h"
 #include "util/base/colour.h"
@@ -96,9 +95,9 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 static void begin_line(struct buf *out, const struct changelog_reader_item *it,
                        enum colour colour, const char *verb, const char *space)
 {
-	char when[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
+	char when[CLOCK_TEXT], shown[ESCAPE_MAX];
 
-	time_parse_format(it->time_ms, when);
+	clock_format_ms(it->time_ms, when);
 	buf_printf(out, "%s%s  %10" PRIu64 "  %s  %-15s  ",
 	           colour_begin(colour), when, it->revision.main, verb,
 	           escape_name(space, shown));
@@ -107,12 +106,12 @@ static void begin_line(struct buf *out, const struct changelog_reader_item *it,
 static void end_line(struct buf *out, const struct changelog_reader_item *it,
                      enum colour colour)
 {
-	char when[TIME_PARSE_TEXT], earliest[TIME_PARSE_TEXT];
+	char when[CLOCK_TEXT], earliest[CLOCK_TEXT];
 
 	buf_puts(out, colour_end(colour));
 	if (it->earliest_ms != 0) {
-		time_parse_format(it->earliest_ms, earliest);
-		time_parse_format(it->time_ms, when);
+		clock_format_ms(it->earliest_ms, earliest);
+		clock_format_ms(it->time_ms, when);
 		buf_printf(out, "  (between %s and %s)", earliest, when);
 	}
 	buf_puts(out, "\n");

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/datadir/time_parse.h"
 #include "backup/query/selector.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 #include "util/cli/cli_json.h"
@@ -173,14 +173,14 @@ static void print_table(const struct log_top *t, const void *tree,
 
 int log_top_print(const struct log_top *t, bool json, struct err *e)
 {
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT], size[UNITS_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT], size[UNITS_TEXT];
 
 	if (json)
 		return print_json(t, e);
 	if (t->writes == 0)
 		return 0;
-	time_parse_format(t->first_ms, from);
-	time_parse_format(t->last_ms, until);
+	clock_format_ms(t->first_ms, from);
+	clock_format_ms(t->last_ms, until);
 	units_format_bytes(t->bytes, size);
 	(void)printf("%" PRIu64 " write%s, %s, from %s to %s\n", t->writes,
 	             t->writes == 1 ? "" : "s", size, from, until);

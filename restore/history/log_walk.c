@@ -12,6 +12,7 @@
 #include "backup/changelog/recovery_clock.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
+#include "backup/datadir/time_parse.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 
@@ -71,18 +72,18 @@ static bool is_after_range(const struct log_walk *w,
 
 /* Format the part of a period that is within the requested range. */
 static void format_period(const struct log_walk *w, int64_t from_ms,
-                          int64_t until_ms, char from[TIME_PARSE_TEXT],
-                          char until[TIME_PARSE_TEXT])
+                          int64_t until_ms, char from[CLOCK_TEXT],
+                          char until[CLOCK_TEXT])
 {
 	const struct time_parse_range *r = &w->range;
 
-	time_parse_format(from_ms > r->since_ms ? from_ms : r->since_ms, from);
-	time_parse_format(until_ms < r->until_ms ? until_ms : r->until_ms,
-	                  until);
+	clock_format_ms(from_ms > r->since_ms ? from_ms : r->since_ms, from);
+	clock_format_ms(until_ms < r->until_ms ? until_ms : r->until_ms,
+	                until);
 }
 
-void log_walk_period(const struct log_walk *w, char from[TIME_PARSE_TEXT],
-                     char until[TIME_PARSE_TEXT])
+void log_walk_period(const struct log_walk *w, char from[CLOCK_TEXT],
+                     char until[CLOCK_TEXT])
 {
 	format_period(w, w->at.first_ms, w->at.handled_ms, from, until);
 }
@@ -200,7 +201,7 @@ static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
 static void warn_period(const struct log_walk *w, int64_t from_ms,
                         int64_t until_ms, const char *reason)
 {
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (from_ms > until_ms || until_ms <= w->range.since_ms ||
 	    from_ms >= w->range.until_ms)
@@ -262,12 +263,12 @@ int log_walk_check_end(struct log_walk *w, bool is_empty, struct err *e)
 
 int log_walk_check_covered(const struct log_walk *w, struct err *e)
 {
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (w->at.covered)
 		return 0;
-	time_parse_format(w->at.first_ms, from);
-	time_parse_format(w->at.handled_ms, until);
+	clock_format_ms(w->at.first_ms, from);
+	clock_format_ms(w->at.handled_ms, until);
 	(void)err_set(e, ERR_MISSING, "the change log does not cover the "
 	              "requested period");
 	return err_hint(e, "it starts at %s (after revision %" PRIu64 ") and "

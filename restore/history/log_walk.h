@@ -12,6 +12,7 @@
 #include "backup/datadir/time_parse.h"
 #include "backup/source/backup_set.h"
 #include "db/mvcc/keyspace.h"
+#include "util/base/clock.h"
 
 struct log_walk_row {
 	const struct changelog_reader_item *item;
@@ -73,8 +74,8 @@ int log_walk_check_end(struct log_walk *w, bool is_empty,
 /* After a run, fail with ERR_MISSING if no log covers any of the range. */
 int log_walk_check_covered(const struct log_walk *w, struct err *e) MUST_USE;
 /* Format the part of the requested period that the logs span. */
-void log_walk_period(const struct log_walk *w, char from[TIME_PARSE_TEXT],
-                     char until[TIME_PARSE_TEXT]);
+void log_walk_period(const struct log_walk *w, char from[CLOCK_TEXT],
+                     char until[CLOCK_TEXT]);
 /* After a run, visit the rows that have been recorded since. */
 int log_walk_resume(struct log_walk *w, struct err *e) MUST_USE;
 void log_walk_close(struct log_walk *w);

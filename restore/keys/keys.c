@@ -9,6 +9,7 @@
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
 #include "restore/keys/keys_versions.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 
 /* The result of a step that leaves the arguments to the other command. */
@@ -143,7 +144,7 @@ static int restore_state(struct keys *j, struct err *e)
 		.at = j->undo->until, .revision = j->undo->to_revision,
 		.timeline = s->target.timeline,
 	};
-	char times[2][TIME_PARSE_TEXT];
+	char times[2][CLOCK_TEXT];
 	size_t count;
 	int rc;
 

@@ -220,10 +220,10 @@ static void report(const struct keys_deleted *s, size_t inferred)
 {
 	const struct accident *one = &s->choice.chosen;
 	const uint64_t newest = s->h->newest.view.revision;
-	char time[TIME_PARSE_TEXT] = "an unknown time";
+	char time[CLOCK_TEXT] = "an unknown time";
 
 	if (!one->start->late)
-		time_parse_format(one->first_ms, time);
+		clock_format_ms(one->first_ms, time);
 	if (one->last > newest)
 		notice_send(print_notice, "warning: keys were deleted after "
 		            "the newest backup, which ends at revision %" PRIu64

@@ -5,6 +5,7 @@
 
 #include "restore/history/log_print.h"
 #include "restore/keys/keys_print.h"
+#include "util/base/clock.h"
 #include "util/base/units.h"
 #include "util/cli/cli_json.h"
 
@@ -67,11 +68,11 @@ static void print_key(const struct keys_history *h, size_t first, size_t end)
 	}
 	for (size_t i = first; i < end; i++) {
 		const struct keys_history_row *row = &h->rows[i];
-		char time[TIME_PARSE_TEXT] = "-", size[UNITS_TEXT] = "-";
+		char time[CLOCK_TEXT] = "-", size[UNITS_TEXT] = "-";
 
 		r = record_of(row);
 		if (row->time_ms != 0)
-			time_parse_format(row->time_ms, time);
+			clock_format_ms(row->time_ms, time);
 		if (row->record != NULL)
 			(void)units_format_bytes(r.value_len, size);
 		(void)printf("  revision %-10" PRIu64 "  %s  %9s  %s%s\n",

@@ -6,6 +6,7 @@
 
 #include "backup/datadir/time_parse.h"
 #include "util/base/buf.h"
+#include "util/base/clock.h"
 
 #define NOW_MS INT64_C(1798122753250)
 #define YEAR_9999_MS INT64_C(253370764800000)
@@ -15,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	char printed[TIME_PARSE_TEXT];
+	char printed[CLOCK_TEXT];
 	struct err e = ERR_INIT;
 	int64_t ms, again_ms;
 
@@ -27,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (buf_check(&text, &e) < 0 ||
 	    time_parse(text.data, NOW_MS, &ms, &e) < 0 || ms >= YEAR_9999_MS)
 		return 0;
-	time_parse_format(ms, printed);
+	clock_format_ms(ms, printed);
 	if (time_parse(printed, NOW_MS, &again_ms, &e) < 0 || again_ms != ms)
 		abort();
 	return 0;

@@ -5,6 +5,7 @@
 
 #include "backup/changelog/recovery_faults.h"
 #include "backup/datadir/pitr_run.h"
+#include "backup/datadir/time_parse.h"
 #include "backup/datadir/time_scan.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -55,14 +56,14 @@ int pitr_request(const struct pitr *m, struct recovery_points_request *out,
 	return time_parse(at, clock_wall_ns() / CLOCK_MS, &out->at_ms, e);
 }
 
-int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
+int pitr_fix_time(struct pitr *m, char text[CLOCK_TEXT], struct err *e)
 {
 	struct recovery_points_request request;
 
 	if (pitr_request(m, &request, e) < 0)
 		return -1;
 	if (request.at_ms != 0) {
-		time_parse_format(request.at_ms, text);
+		clock_format_ms(request.at_ms, text);
 		m->at = text;
 	}
 	return 0;

@@ -8,8 +8,8 @@
 
 #include <stdint.h>
 
-#include "backup/datadir/time_parse.h"
 #include "backup/source/backup_ref.h"
+#include "util/base/clock.h"
 
 /* A recovery target. If nothing is set, a named snapshot is used as it is, and
  * "latest" means the newest recoverable state. */
@@ -46,7 +46,7 @@ int pitr_request(const struct pitr *m, struct recovery_points_request *out,
                  struct err *e) MUST_USE;
 /* Replace m->at with an absolute time, stored in `text`, so that a relative
  * time such as "10m" does not move while the command runs. */
-int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
+int pitr_fix_time(struct pitr *m, char text[CLOCK_TEXT], struct err *e)
 	MUST_USE;
 
 /* Open the snapshot of `ref` like snapshot_file_open() or, if there is a

@@ -9,6 +9,7 @@
 #include "backup/changelog/replay.h"
 #include "backup/datadir/pitr_run.h"
 #include "backup/query/change_summary.h"
+#include "util/base/clock.h"
 
 /* A restore's record shows how far its parent went. */
 static void warn_of_missing_end(const struct pitr_run *j)
@@ -73,19 +74,19 @@ static void skip_routine(struct pitr_run *j)
 static void report_choice(const struct pitr_run *j)
 {
 	const struct changelog_index_point *p = &j->path.point;
-	char when[TIME_PARSE_TEXT] = "", next[TIME_PARSE_TEXT], what[2048];
+	char when[CLOCK_TEXT] = "", next[CLOCK_TEXT], what[2048];
 	char id[TIMELINE_TEXT] = "", following[sizeof(what) + 64] = "";
 	struct change_summary c;
 
 	if (p->time_ms != 0)
-		time_parse_format(p->time_ms, when);
+		clock_format_ms(p->time_ms, when);
 	if (j->set->points.timelines.count > 1 && j->path.timeline != NULL)
 		(void)timeline_format(j->path.timeline->id, id);
 	if (p->next.main != 0) {
 		change_summary_read(&c, &p->next, p->record.data,
 		                    p->record.len);
 		change_summary_text(&c, what, sizeof(what));
-		time_parse_format(p->next_ms, next);
+		clock_format_ms(p->next_ms, next);
 		(void)snprintf(following, sizeof(following), "; next: %s %s",
 		               next, what);
 	}
@@ -97,7 +98,7 @@ static void report_choice(const struct pitr_run *j)
 static void warn_uncertain(const struct pitr_run *j)
 {
 	const struct changelog_reader_late *late = &j->path.clock.late;
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (j->path.clock.outvoted != NULL)
 		notice_send(j->notice, "warning: the clock of %s disagreed "
@@ -105,8 +106,8 @@ static void warn_uncertain(const struct pitr_run *j)
 		            "%s", j->path.clock.outvoted,
 		            j->path.clock.chain->node);
 	if (late->last > j->path.point.revision) {
-		time_parse_format(late->earliest_ms, from);
-		time_parse_format(late->latest_ms, until);
+		clock_format_ms(late->earliest_ms, from);
+		clock_format_ms(late->latest_ms, until);
 		notice_send(j->notice, "warning: the result may lack changes "
 		            "from before the requested time: revisions %"
 		            PRIu64 " to %" PRIu64 " were recorded late, and "
@@ -137,13 +138,13 @@ void pitr_report_result(struct pitr_run *j)
 static int set_missed(const struct recovery_points_request *w,
                       const char *where, struct err *e)
 {
-	char asked[TIME_PARSE_TEXT] = "the latest state";
+	char asked[CLOCK_TEXT] = "the latest state";
 
 	if (w->revision != 0)
 		(void)snprintf(asked, sizeof(asked), "revision %" PRIu64,
 		               w->revision);
 	else if (w->at_ms != 0)
-		time_parse_format(w->at_ms, asked);
+		clock_format_ms(w->at_ms, asked);
 	return err_set(e, ERR_MISSING, "'%.290s': %s is outside the recovery "
 	               "window", where, asked);
 }
@@ -154,7 +155,7 @@ static void name_snapshot(const struct pitr_run *j, struct err *e)
 	const struct recovery_points *m = &j->set->points;
 	const struct timelines_one *own = j->path.timeline;
 	const struct catalog_entry *best = NULL;
-	char time[TIME_PARSE_TEXT], shown[ESCAPE_MAX];
+	char time[CLOCK_TEXT], shown[ESCAPE_MAX];
 
 	if (own == NULL || j->request.at_ms > own->until_ms ||
 	    j->set->unknown > 0)
@@ -171,7 +172,7 @@ static void name_snapshot(const struct pitr_run *j, struct err *e)
 	}
 	if (best == NULL)
 		return;
-	time_parse_format(best->taken * 1000, time);
+	clock_format_ms(best->taken * 1000, time);
 	(void)err_hint(e, "the last snapshot before that time is %s, of %s",
 	               escape_name(best->name, shown), time);
 }
@@ -180,7 +181,7 @@ static int fail_outside(const struct pitr_run *j, struct err *e)
 {
 	const char *path = j->ref->text;
 	const struct changelog_index *l = &j->set->points.changes;
-	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (j->request.revision != 0 && l->count == 0)
 		(void)err_set(e, ERR_REFUSED,
@@ -201,8 +202,8 @@ static int fail_outside(const struct pitr_run *j, struct err *e)
 		    recovery_points_timeline(&j->set->points, c))
 			continue;
 		shown++;
-		time_parse_format(c->from_ms, from);
-		time_parse_format(c->until_ms, until);
+		clock_format_ms(c->from_ms, from);
+		clock_format_ms(c->until_ms, until);
 		(void)err_hint(e, "the change log of %s covers %s (revision %"
 		               PRIu64 ") to %s (revision %" PRIu64 ")", c->node,
 		               from, c->after, until, c->last);

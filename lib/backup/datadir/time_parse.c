@@ -1,4 +1,4 @@
-/* time_parse.c - parse and format the times that operators type and read. */
+/* time_parse.c - parse the times that operators type and paste. */
 #include "backup/datadir/time_parse.h"
 
 #include <stdio.h>
@@ -66,7 +66,7 @@ static int from_local(const struct time_scan *t, time_t wall_s, int64_t *out_ms,
 	const time_t second = wall_s - utc_offset_s(wall_s + DAY_S);
 	const bool first_ok = is_shown_at(t, wall_s, first);
 	const bool second_ok = is_shown_at(t, wall_s, second);
-	char one[TIME_PARSE_TEXT], other[TIME_PARSE_TEXT];
+	char one[CLOCK_TEXT], other[CLOCK_TEXT];
 
 	if (!first_ok && !second_ok && t->zone[0] != '\0') {
 		(void)err_set(e, ERR_USAGE, "invalid time '%.64s': %s is not "
@@ -84,8 +84,8 @@ static int from_local(const struct time_scan *t, time_t wall_s, int64_t *out_ms,
 		                "14:32+01:00\"");
 	}
 	if (first_ok && second_ok && first != second) {
-		time_parse_format((int64_t)first * 1000 + t->ms, one);
-		time_parse_format((int64_t)second * 1000 + t->ms, other);
+		clock_format_ms((int64_t)first * 1000 + t->ms, one);
+		clock_format_ms((int64_t)second * 1000 + t->ms, other);
 		(void)err_set(e, ERR_USAGE, "local time '%.64s' is ambiguous: "
 		              "a daylight saving time change repeats it",
 		              t->text);
@@ -194,9 +194,9 @@ static int from_fields(const struct time_scan *t, int64_t now_ms,
 static int report_future(const struct time_scan *t, int64_t ms, int64_t now_ms,
                          struct err *e)
 {
-	char now[TIME_PARSE_TEXT], earlier[CLOCK_TEXT];
+	char now[CLOCK_TEXT], earlier[CLOCK_TEXT];
 
-	time_parse_format(now_ms, now);
+	clock_format_ms(now_ms, now);
 	(void)err_set(e, ERR_USAGE, "'%.64s' is in the future: the time on "
 	              "this host is %s", t->text, now);
 	if (t->date != TIME_SCAN_NO_DATE)
@@ -329,7 +329,7 @@ int time_parse_range(const char *since, const char *until, int64_t now_ms,
                      struct time_parse_range *out, struct err *e)
 {
 	struct time_parse_range r = { .until_ms = INT64_MAX };
-	char start[TIME_PARSE_TEXT], end[TIME_PARSE_TEXT];
+	char start[CLOCK_TEXT], end[CLOCK_TEXT];
 
 	if (since != NULL && parse(since, now_ms, NULL, &r.since_ms, e) < 0)
 		return err_wrap(e, "--since");
@@ -337,16 +337,11 @@ int time_parse_range(const char *since, const char *until, int64_t now_ms,
 	    parse(until, now_ms, &r.since_ms, &r.until_ms, e) < 0)
 		return err_wrap(e, "--until");
 	if (r.until_ms < r.since_ms) {
-		time_parse_format(r.since_ms, start);
-		time_parse_format(r.until_ms, end);
+		clock_format_ms(r.since_ms, start);
+		clock_format_ms(r.until_ms, end);
 		return err_set(e, ERR_USAGE, "--until (%s) is before --since "
 		               "(%s)", end, start);
 	}
 	*out = r;
 	return 0;
-}
-
-void time_parse_format(int64_t ms, char out[TIME_PARSE_TEXT])
-{
-	(void)clock_format_ms(ms, out);
 }

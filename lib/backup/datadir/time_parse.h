@@ -1,12 +1,10 @@
-/* time_parse.h - parse and format the times that operators type and read. */
+/* time_parse.h - parse the times that operators type and paste. */
 #ifndef DATADIR_TIME_PARSE_H
 #define DATADIR_TIME_PARSE_H
 
 #include <stdint.h>
 
 #include "util/base/err.h"
-
-enum { TIME_PARSE_TEXT = 32 };
 
 #define TIME_PARSE_NOW "now"
 
@@ -29,9 +27,5 @@ struct time_parse_range { int64_t since_ms, until_ms; };
 int time_parse_range(const char *since, const char *until, int64_t now_ms,
                      struct time_parse_range *out, struct err *e)
 	MUST_USE;
-
-/* Local time with its UTC offset: "2026-12-24 14:31:59.812+01:00", or
- * "2026-12-24 13:31:59.812Z". */
-void time_parse_format(int64_t ms, char out[TIME_PARSE_TEXT]);
 
 #endif

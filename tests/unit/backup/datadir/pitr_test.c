@@ -63,7 +63,7 @@ static void a_relative_time_can_be_fixed(void **state)
 {
 	struct recovery_points_request first, second;
 	struct pitr m = { .at = "10m" };
-	char text[TIME_PARSE_TEXT];
+	char text[CLOCK_TEXT];
 	struct err e = ERR_INIT;
 
 	(void)state;

@@ -82,7 +82,7 @@ static void valid_times_survive_a_round_trip(void **state)
 		{ BERLIN, "2026-03-29T22:30:00Z", "yesterday 14:30",
 		  "2026-03-29 14:30:00.000+02:00" },
 	};
-	char text[TIME_PARSE_TEXT];
+	char text[CLOCK_TEXT];
 	struct err e = ERR_INIT;
 	int64_t ms;
 
@@ -93,7 +93,7 @@ static void valid_times_survive_a_round_trip(void **state)
 		if (time_parse(cases[i][2], instant(cases[i][1]), &ms,
 		               &e) < 0)
 			fail_msg("%s", e.text);
-		time_parse_format(ms, text);
+		clock_format_ms(ms, text);
 		assert_string_equal(text, cases[i][3]);
 		assert_int_equal(instant(text), ms);
 	}
