@@ -29,7 +29,7 @@
 struct verify_flags {
 	struct settings settings;
 	struct backup_flags backups;
-	bool json;
+	bool json, verbose;
 };
 
 static const struct cli_opt opts[] = {
@@ -39,6 +39,7 @@ static const struct cli_opt opts[] = {
 	{ CLI_GROUP(backup_flags, verify_flags, backups) },
 	{ CLI_JSON(verify_flags) },
 	{ SETTINGS_QUIET(verify_flags) },
+	{ CLI_VERBOSE(verify_flags) },
 	{ .name = NULL },
 };
 
@@ -79,13 +80,27 @@ static void print_check(struct buf *out, const char *name,
 	           r->note[0] == '\0' ? "" : " ", escape_lines(r->note, shown));
 }
 
+static void print_origin(struct buf *out, const struct verify_report *r)
+{
+	char shown[ESCAPE_LINES_MAX], path[PATH_MAX];
+
+	if (r->manifest.rescue_verdict != NULL)
+		buf_printf(out, "  written by 'lifeboat rescue', with the "
+		           "verdict '%s'\n",
+		           escape_name(r->manifest.rescue_verdict, shown));
+	if (r->form == FILE_TYPE_DB_BARE)
+		buf_printf(out, "  this is a member's own database file; to "
+		           "recover from it, see %s\n",
+		           doc_hint_path(path));
+}
+
 /* Append the report for the file `name` as text. */
 static void print_report(struct buf *out, const char *name,
                          const struct verify_report *r)
 {
 	const struct db_check_summary *s = &r->sum;
 	enum colour colour = verdict_colour(r->verdict);
-	char shown[ESCAPE_LINES_MAX], path[PATH_MAX];
+	char shown[ESCAPE_LINES_MAX];
 
 	buf_printf(out, "%s: %s, %s%s%s: %s\n", escape_name(name, shown),
 	           file_type_text(r->form), colour_begin(colour),
@@ -106,14 +121,55 @@ static void print_report(struct buf *out, const char *name,
 		             "hash_kv %u\n", (unsigned long long)s->revision,
 		             (unsigned long long)s->rows.live_keys,
 		             s->status_hash, r->hash_kv);
-	if (r->manifest.rescue_verdict != NULL)
-		buf_printf(out, "  written by 'lifeboat rescue', with the "
-		           "verdict '%s'\n",
-		           escape_name(r->manifest.rescue_verdict, shown));
-	if (r->form == FILE_TYPE_DB_BARE)
-		buf_printf(out, "  this is a member's own database file; to "
-		           "recover from it, see %s\n",
-		           doc_hint_path(path));
+	print_origin(out, r);
+}
+
+/* Consecutive checks that were skipped for the same reason share a line. */
+static void print_skipped(struct buf *out, const struct verify_report *r)
+{
+	char shown[ESCAPE_LINES_MAX];
+
+	for (enum verify_check c = 0; c < VERIFY_N; c++) {
+		const char *why = r->checks[c].note;
+
+		if (r->checks[c].result != MANIFEST_SKIPPED)
+			continue;
+		buf_printf(out, "  not run: %s", verify_name(c));
+		while (c + 1 < VERIFY_N &&
+		       strcmp(r->checks[c + 1].note, why) == 0)
+			buf_printf(out, ", %s", verify_name(++c));
+		buf_printf(out, " (%s)\n", escape_lines(why, shown));
+	}
+	if (r->keys.result == MANIFEST_SKIPPED && r->keys.note[0] != '\0')
+		buf_printf(out, "  not run: keys (%s)\n",
+		           escape_lines(r->keys.note, shown));
+}
+
+/* Append one line for a file that has passed, and the limits of that result. */
+static void print_brief(struct buf *out, const char *name,
+                        const struct verify_report *r)
+{
+	const struct verify_result *pages = &r->checks[VERIFY_PAGES];
+	enum colour colour = verdict_colour(r->verdict);
+	char shown[ESCAPE_LINES_MAX];
+
+	buf_printf(out, "%s: %s%s%s", escape_name(name, shown),
+	           colour_begin(colour), verdict_word(r->verdict),
+	           colour_end(colour));
+	if (r->verdict != VERDICT_VERIFIED)
+		buf_printf(out, " (%s)", verdict_text(r->verdict));
+	if (r->has_database)
+		buf_printf(out, ", revision %llu, %llu live keys\n",
+		           (unsigned long long)r->sum.revision,
+		           (unsigned long long)r->sum.rows.live_keys);
+	else
+		buf_puts(out, "; only the file's checksum was checked now\n");
+	if (pages->result == MANIFEST_OK && pages->note[0] != '\0')
+		print_check(out, verify_name(VERIFY_PAGES), pages);
+	if (r->changes_lack_key)
+		print_check(out, "changes", &r->changes);
+	print_skipped(out, r);
+	print_origin(out, r);
 }
 
 static void print_check_json(struct jsonout *o, const char *key,
@@ -174,6 +230,7 @@ struct batch {
 	const struct verify_flags *s;
 	int (*check)(struct batch *b, const char *arg, struct err *e);
 	const volatile sig_atomic_t *stop;
+	bool is_verbose;
 	struct selection sel;
 	struct jsonout out;
 	enum err_kind worst;
@@ -276,6 +333,7 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	                         r->has_database ? rows : NULL, &p, e) < 0)
 		return err_wrap(e, "the change log after the snapshot");
 	r->changes.result = p.result;
+	r->changes_lack_key = p.lacks_key;
 	STR_COPY(r->changes.note, p.note);
 	if (p.result == MANIFEST_FAILED) {
 		note_error(b, ERR_CORRUPT);
@@ -305,6 +363,23 @@ static void print_names(const struct batch *b, const struct names *list,
 	      list->count > NAMED_MAX ? ", including" : "", list->lines.data);
 }
 
+static void print_text(const struct batch *b, const char *name,
+                       const struct verify_report *r)
+{
+	const bool has_problem = !r->ok || r->has_warning ||
+	                         r->changes.result == MANIFEST_FAILED ||
+	                         r->keys.result == MANIFEST_FAILED;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	if (b->s->settings.quiet && !has_problem)
+		return;
+	if (b->is_verbose || has_problem)
+		print_report(&text, name, r);
+	else
+		print_brief(&text, name, r);
+	(void)printf("%s", text.data == NULL ? "" : text.data);
+}
+
 static void check_one(struct batch *b, const char *name, const struct target *t)
 {
 	const struct catalog_entry *ours =
@@ -315,7 +390,6 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 		.spill_dir = tempfile_dir(), .stop = b->stop,
 		.rows = ours != NULL ? &rows : NULL,
 	};
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 	AUTO_FD int fd = -1;
 	int rc = -1;
@@ -333,16 +407,12 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	if (rc == 0 && r.ok)
 		rc = key_verify_run(fd, ours != NULL ? &b->sel.ref.set->points
 		                                     : NULL, ours, &r, &e);
-	if (rc < 0) {
+	if (rc < 0)
 		fail_snapshot(b, name, &e);
-	} else if (b->s->json) {
+	else if (b->s->json)
 		print_json(&b->out, name, &r);
-	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
-	           r.keys.result == MANIFEST_FAILED || r.has_warning ||
-	           !b->s->settings.quiet) {
-		print_report(&text, name, &r);
-		(void)printf("%s", text.data == NULL ? "" : text.data);
-	}
+	else
+		print_text(b, name, &r);
 	if (rc == 0)
 		note_error(b, kind_of_report(&r));
 	if (rc == 0 && (kind_of_report(&r) != ERR_NONE ||
@@ -473,6 +543,7 @@ static int cmd_verify(struct cli *cli)
 	if (b.s->backups.identity != NULL &&
 	    age_key_read(&keys, b.s->backups.identity, &e) < 0)
 		return cli_fail(&e);
+	b.is_verbose = b.s->verbose || cli->program->is_legacy;
 	selection_init(&b.sel, &b.s->settings, &b.s->backups);
 	b.sel.locator.stored_only = false;
 	return run(&b, cli->n_args, cli->args);
@@ -498,7 +569,7 @@ static int cmd_verify_files(struct cli *cli)
 {
 	struct batch b = {
 		.s = cli->options, .check = check_file,
-		.stop = interrupt_by_signal(),
+		.stop = interrupt_by_signal(), .is_verbose = true,
 	};
 	int code;
 

@@ -28,7 +28,7 @@ setup() {
 copies() { [ "$(compgen -G 'far/*.zst.age' | wc -l)" -eq "$1" ]; }
 
 verify_says() { # TEXT
-	run "$lifeboat" snapshot verify far/latest --identity age.key
+	run "$lifeboat" snapshot verify far/latest --identity age.key --verbose
 	[[ $output == *"$1"* ]]
 }
 

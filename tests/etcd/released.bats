@@ -138,7 +138,7 @@ opens_whole() { # LOCATION NODES
 	run -0 --separate-stderr "$lifeboat" snapshot list --destination "$1" --json
 	jq -e --argjson n "$2" 'map(select(.verdict == "verified")) |
 		group_by(.timeline) | map(length) == [$n, $n]' <<<"$output"
-	run -0 "$lifeboat" snapshot verify --destination "$1" --identity identity
+	run -0 "$lifeboat" snapshot verify --destination "$1" --identity identity --verbose
 	[ "$(grep -c ' 30 later revisions intact' <<<"$output")" -eq "$2" ]
 	[ "$(grep -c ' 35 later revisions intact' <<<"$output")" -eq "$2" ]
 	holds "$(echo c{1..20} d{1..35})" "$1/latest"

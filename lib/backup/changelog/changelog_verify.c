@@ -141,6 +141,7 @@ static void set_result(const struct chain_check *j, bool compared, uint64_t to,
 		return;
 	*out = (struct changelog_verify){
 		.result = MANIFEST_OK, .compared = compared, .revisions = n,
+		.lacks_key = !compared && j->next != NULL,
 	};
 	if (compared)
 		(void)snprintf(out->note, sizeof(out->note),

@@ -16,6 +16,7 @@ struct changelog_verify {
 	enum manifest_result result;
 	bool compared;                  /* false: only checksums were
 	                                 * verified */
+	bool lacks_key;                 /* a comparison was due, but needs it */
 	uint64_t revisions;
 	char note[ERR_MESSAGE_MAX];
 };

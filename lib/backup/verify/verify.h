@@ -49,6 +49,7 @@ struct verify_report {
 	/* The result for the change log that follows the snapshot. The caller
 	 * sets it, and it does not affect the verdict. */
 	struct verify_result changes;
+	bool changes_lack_key;          /* they were not replayed */
 	/* Likewise for the keys of Secrets (keys/key_verify.h). Its note is
 	 * empty if no value is encrypted. */
 	struct verify_result keys;

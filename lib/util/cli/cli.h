@@ -127,6 +127,10 @@ struct cli_group {
 #define CLI_QUIET(owner) \
 	.name = "quiet", .letter = 'q', CLI_FIELD(owner, quiet), \
 	.help = "print only warnings and errors"
+/* Frozen commands lack this option, and always print the details. */
+#define CLI_VERBOSE(owner) \
+	.name = "verbose", CLI_FIELD(owner, verbose), .excludes = "quiet", \
+	.help = "print all details of the result"
 
 /* A YAML key whose value is a list of maps.  Each map has the keys of `opts`
  * and fills one struct of `size` bytes. */
