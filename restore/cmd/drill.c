@@ -26,7 +26,7 @@ struct cluster_drill_flags {
 	struct backup_flags backups;
 	struct s3_flags store;
 	char *host, *snapshot;
-	bool json, quiet;
+	bool json, quiet, verbose;
 };
 
 static const struct cli_opt opts[] = {
@@ -49,6 +49,7 @@ static const struct cli_opt opts[] = {
 	{ CLI_WITHOUT(cluster_drill_flags, backups.accept_new_hosts) },
 	{ CLI_JSON(cluster_drill_flags) },
 	{ CLI_QUIET(cluster_drill_flags) },
+	{ CLI_VERBOSE(cluster_drill_flags) },
 	{ CLI_GROUP(s3_flags, cluster_drill_flags, store) },
 	{ .name = NULL },
 };
@@ -316,12 +317,26 @@ static int print_result(const struct drill *j, bool json, struct err *e)
 	return cli_json_print(&o, e);
 }
 
+static void print_outcome(const struct drill *j, bool passed)
+{
+	const struct drill_attempt *a = &j->attempt;
+
+	if (!passed)
+		(void)puts(DRILL_FAILED_LINE);
+	else
+		(void)printf(DRILL_PASSED_FORMAT ", restored in %.1f s\n",
+		             a->actual.version, a->actual.keys,
+		             a->expected.revision,
+		             (double)(a->build_ms + a->start_ms) / 1000);
+}
+
 static int cmd_drill(struct cli *cli)
 {
 	const struct cluster_drill_flags *s = cli->options;
 	const struct fleet_options o = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
 	};
+	const bool is_legacy = cli->program->is_legacy;
 	struct drill j = { .r = RECOVERY_INIT };
 	struct err e = ERR_INIT;
 	int rc = -1;
@@ -344,14 +359,17 @@ static int cmd_drill(struct cli *cli)
 		recovery_source_mark(&j.r, &j.r.from, NULL);
 	if (rc == 0 && j.failed == 0 && j.r.ref.kind == BACKUP_NEWEST)
 		rc = drill_changes(&j, &e);
-	if (rc == 0 && (s->json || !s->quiet))
+	if (rc == 0 && (s->json || s->verbose || (is_legacy && !s->quiet)))
 		rc = print_result(&j, s->json, &e);
 	if (rc == 0 && j.failed > 0)
 		rc = err_set(&e, ERR_CORRUPT,
 		             "etcd cannot start from the newest snapshot; the "
 		             "newest usable one is '%s'", j.r.from.label);
 	recovery_clear(&j.r);
-	return rc == 0 ? 0 : cli_fail(&e);
+	rc = rc == 0 ? 0 : cli_fail(&e);
+	if (!s->json && !s->quiet && !is_legacy)
+		print_outcome(&j, rc == 0);
+	return rc;
 }
 
 /* `lifeboat snapshot drill` with a cluster.yml. */

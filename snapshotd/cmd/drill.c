@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "backup/datadir/pitr.h"
+#include "backup/verify/drill_attempt.h"
 #include "cluster/backups/backup_flags.h"
 #include "snapshotd/drill/drill.h"
 #include "util/base/clock.h"
@@ -15,7 +16,7 @@
 struct drill_flags {
 	struct settings settings;
 	struct drill_source source;
-	bool json;
+	bool json, verbose;
 };
 
 static const struct cli_opt opts[] = {
@@ -29,6 +30,7 @@ static const struct cli_opt opts[] = {
 	{ CLI_GROUP(pitr, drill_flags, source.target) },
 	{ CLI_JSON(drill_flags) },
 	{ SETTINGS_QUIET(drill_flags) },
+	{ CLI_VERBOSE(drill_flags) },
 	{ .name = NULL },
 };
 
@@ -137,9 +139,9 @@ static void print_findings(const struct drill_result *r)
 		           "status' shows it within ten minutes");
 }
 
-static void print(const struct drill_result *r)
+static void print(const struct drill_result *r, bool is_verbose)
 {
-	char more[60] = "";
+	char more[60] = "", shown[ESCAPE_MAX];
 
 	if (r->replayed > 0)
 		(void)snprintf(more, sizeof(more), " and %" PRIu64 " revision%s"
@@ -148,12 +150,34 @@ static void print(const struct drill_result *r)
 	for (size_t i = 0; i < r->bad_count; i++)
 		(void)printf("etcd does not start from %s: %s\n",
 		             r->bad[i].name, r->bad[i].why);
-	(void)printf("etcd %s starts from %s%s: %" PRIu64 " keys at revision "
-	             "%" PRIu64 ", matching the snapshot; data built in "
-	             "%.1f s, etcd started in %.1f s\n", r->version, r->name,
-	             more, r->keys, r->revision, (double)r->build_ms / 1000,
-	             (double)r->start_ms / 1000);
+	if (is_verbose)
+		(void)printf("etcd %s starts from %s%s: %" PRIu64 " keys at "
+		             "revision %" PRIu64 ", matching the snapshot; "
+		             "data built in %.1f s, etcd started in %.1f s\n",
+		             r->version, r->name, more, r->keys, r->revision,
+		             (double)r->build_ms / 1000,
+		             (double)r->start_ms / 1000);
+	else
+		(void)printf("  snapshot    %s%s\n",
+		             escape_name(r->name, shown), more);
 	print_findings(r);
+}
+
+static void print_outcome(const struct drill_result *r, bool passed)
+{
+	unsigned skipped = 0;
+
+	if (!passed) {
+		(void)puts(DRILL_FAILED_LINE);
+		return;
+	}
+	for (size_t i = 0; i < DRILL_CHECKS; i++)
+		skipped += r->findings->checks[i].verdict == DRILL_SKIPPED;
+	(void)printf(DRILL_PASSED_FORMAT, r->version, r->keys, r->revision);
+	if (skipped > 0)
+		(void)printf("; %u check%s skipped", skipped,
+		             skipped == 1 ? "" : "s");
+	(void)putchar('\n');
 }
 
 static int cmd_drill(struct cli *cli)
@@ -166,6 +190,7 @@ static int cmd_drill(struct cli *cli)
 	struct progress bar;
 	struct err why = ERR_INIT, e = ERR_INIT;
 	bool passed;
+	int code;
 
 	if (s->quiet)
 		progress_disable();
@@ -174,7 +199,7 @@ static int cmd_drill(struct cli *cli)
 	progress_end(&bar);
 	passed = drill_record_outcome(&r, &why) == 0;
 	if (r.ok && !f->json && !s->quiet)
-		print(&r);
+		print(&r, f->verbose || cli->program->is_legacy);
 	else if (r.ok && f->json && print_json(&r, passed, &e) < 0)
 		return cli_fail(&e);
 	(void)fflush(stdout);           /* the result precedes the warning */
@@ -184,7 +209,10 @@ static int cmd_drill(struct cli *cli)
 		            "daemons will not report this drill: %s",
 		            findings.receipt_error.text);
 	}
-	return passed ? 0 : cli_fail(&why);
+	code = passed ? 0 : cli_fail(&why);
+	if (!f->json && !s->quiet && !cli->program->is_legacy)
+		print_outcome(&r, passed);
+	return code;
 }
 
 const struct cli_cmd snapshotd_cmd_drill = {

@@ -122,7 +122,7 @@ become_kubeadm_node() {
 	put /later
 	until_true is_off_site /later
 	drill 0 ./far --at "$time" -i backup.key
-	[[ $output == *"at revision $last,"*"Secrets     passed"*"files of one suffice"* ]]
+	[[ $output == *"Secrets     passed"*"files of one suffice"*"at revision $last;"* ]]
 	[[ $output == *"before the drill"*duration*"receipt     left"* ]]
 	drill 0 ./far --timeline "$first" -i backup.key --json
 	result ".revision == $last + 1"
@@ -308,7 +308,7 @@ become_kubeadm_node() {
 	set -- far/*.zst.age
 	drill 4 "$1" --at latest -i new.key
 	drill 0 "$1" --at latest -i new.key -i backup.key
-	[[ $output == *"at revision $((old + 2)),"* ]]
+	[[ $output == *"at revision $((old + 2));"* ]]
 	receipts 'map(select(.latest)) | last.ok'
 
 	# The former key still reads an older snapshot, which must not hide this.

@@ -372,7 +372,7 @@ shows_deletion() { lifeboat log latest secrets -n shop | grep delete; }
 	[[ $output == *": a zip archive"* ]]
 	run -0 lifeboat snapshot drill k3s/latest \
 		--etcd "$(etcd_bin "$(etcd_versions | tail -n 1)")/etcd"
-	[[ $output == *"starts from etcd-snapshot-a-1766000100.zip"* ]]
+	[[ $output == *"snapshot    etcd-snapshot-a-1766000100.zip"*"drill passed"* ]]
 
 	# A damaged newest snapshot is an error, not a reason to use an older one.
 	head -c 9000 one.db >k3s/etcd-snapshot-a-1766000300

@@ -32,7 +32,7 @@ no_alarm_while_running() { # SERVER [SETTING...]
 	no_alarm snapshot verify --identity key --config snapshotd.yml
 	no_alarm snapshot drill --destination "$PWD/offsite" --identity key --config snapshotd.yml \
 		--etcd "$(etcd_bin "$(etcd_noted "$1" 4)")/etcd"
-	[[ $output == *" after it: "* ]]
+	[[ $output == *" after it"*"drill passed"* ]]
 	until_true knows_of_drill
 	no_alarm status --config snapshotd.yml
 	etcd_stop daemon

@@ -191,7 +191,6 @@ backup_tasks() { # WORK BIN
 @test "the backup and inspection pages work on one etcd host" {
 	long "many commands"
 	run -0 hosts_run backup_tasks "$etcd_dir" "$bin"
-	[[ $output == *"health     ok: "*"matching the snapshot"* ]]
-	[[ $output == *"hash        passed"*"node files  failed"* ]]
+	[[ $output == *"health     ok: "*"hash        passed"*"node files  failed"*"drill failed"* ]]
 	[[ $output == *"; verified"*"prices"* ]]
 }

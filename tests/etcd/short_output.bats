@@ -46,3 +46,24 @@ take() { "$lifeboat" snapshot save -q --dir "$folder" "${to[@]}" "$@"; }
 	run -0 --separate-stderr "$lifeboat" snapshot verify a --dir "$folder" -i key
 	[ "${#lines[@]}" -eq 1 ]
 }
+
+@test "the last line of a drill says whether it passed" {
+	drill() { "$lifeboat" snapshot drill --dir "$folder" --etcd "$etcd" "$@"; }
+	take a
+	run -0 drill
+	[[ ${lines[0]} == "  snapshot    a.tar.zst" && $output == *"Secrets     skipped"* ]]
+	[[ ${lines[-1]} == "drill passed: etcd "*" keys at revision "*"; 3 checks skipped" ]]
+	[ "${#lines[-1]}" -le 80 ]
+
+	# An older snapshot that works must not make the result look good.
+	etcd_ctl_at one put newer 1
+	take b
+	printf xxxx | dd of="$folder/b.tar.zst" bs=1 seek=600 conv=notrunc status=none
+	run -3 drill --verbose
+	[[ $output == *"starts from a.tar.zst: "*"data built in"* ]]
+	[[ ${lines[-1]} == "drill failed"* && $output != *"drill passed"* ]]
+	run -6 drill absent
+	[[ ${lines[-1]} == "drill failed"* ]]
+	run -6 "$snapshotd" drill absent --dir "$folder" --etcd "$etcd"
+	[[ $output != *"drill failed"* ]]
+}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# When `lifeboat-restore drill` marks a snapshot as damaged.
+# The result of a cluster's drill, and when it marks a snapshot as damaged.
 # shellcheck disable=SC2154  # set by run and mock/hosts.bash
 
 load mock/hosts
@@ -20,6 +20,16 @@ drill_fails() { # ROUND ON MEMBERS
 	[ "$status" -eq 3 ]
 	[[ $output == *"exits right after starting"*"the newest usable one is"* ]]
 	run ! requested ' verify '
+}
+
+@test "the last line of a cluster's drill says whether it passed" {
+	operator alice "$h1"
+	run -0 "$bin/lifeboat" snapshot drill --cluster cluster.yml
+	[[ ${lines[-1]} == "drill passed: "* && $output != *"as expected"* ]]
+	run -0 "$bin/lifeboat" snapshot drill --cluster cluster.yml --verbose
+	[[ ${lines[-1]} == "drill passed: "* && ${lines[-2]} == *"as expected"* ]]
+	run -6 "$bin/lifeboat" snapshot drill absent --cluster cluster.yml
+	[[ ${lines[-1]} == "drill failed"* ]]
 }
 
 @test "Docker errors and a killed etcd do not mark the snapshot as damaged" {

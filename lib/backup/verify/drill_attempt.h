@@ -14,6 +14,12 @@
 #define DRILL_MEMBER_FLAGS "--name=drill", \
 	"--initial-advertise-peer-urls=http://127.0.0.1:2380", \
 	"--initial-cluster=drill=http://127.0.0.1:2380"
+/* The last line of a drill's output.  The format takes etcd's version, the
+ * number of keys and the revision. */
+#define DRILL_PASSED_FORMAT \
+	"drill passed: etcd %s has %" PRIu64 " keys at revision %" PRIu64
+#define DRILL_FAILED_LINE "drill failed: see the error above"
+
 /* For `restore data-dir`.  The drill may have no credentials that the snapshot
  * accepts.  Its etcd is unreachable for others, so it needs none. */
 #define DRILL_BUILD_FLAGS DRILL_MEMBER_FLAGS, "--disable-auth"
