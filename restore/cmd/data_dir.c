@@ -23,7 +23,7 @@ struct data_dir_flags {
 	char *initial_cluster_token, *initial_advertise_peer_urls;
 	char *server_version, *owner, *fork;
 	uint64_t quota_backend_bytes, status_hash;
-	bool disable_auth;
+	bool disable_auth, verbose;
 };
 
 static const struct cli_opt opts[] = {
@@ -74,6 +74,7 @@ static const struct cli_opt opts[] = {
 	  .hidden = true, .unlisted = true,
 	  .help = "disable etcd's authentication, for a drill" },
 	{ CLI_GROUP(rewrite_flags, data_dir_flags, rewrite) },
+	{ CLI_VERBOSE(data_dir_flags) },
 	{ .name = NULL },
 };
 
@@ -183,15 +184,18 @@ static int read_flags(const struct data_dir_flags *s,
 	return read_owner(s->owner, o, e);
 }
 
-static int print(const struct data_dir_options *o,
-                 const struct data_dir_report *r, bool json, struct err *e)
+static int print(const struct cli *cli, const struct data_dir_options *o,
+                 const struct data_dir_report *r, struct err *e)
 {
+	const struct data_dir_flags *s = cli->options;
 	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_TEXT);
 
-	if (json)
+	if (s->rewrite.json)
 		data_dir_report_json(o, r, &b);
-	else
+	else if (s->verbose || cli->program->is_legacy)
 		data_dir_report_text(o, r, &b);
+	else
+		data_dir_report_brief(o, r, &b);
 	if (buf_check(&b, e) < 0)
 		return -1;
 	if (fwrite(b.data, 1, b.len, stdout) != b.len || fflush(stdout) != 0)
@@ -247,7 +251,7 @@ static int cmd_data_dir(struct cli *cli)
 	locator_close(&l);
 	data_dir_report_warnings(&r.warnings);
 	if (rc == 0 && (s->rewrite.json || !s->rewrite.quiet))
-		rc = print(&o, &r, s->rewrite.json, &e);
+		rc = print(cli, &o, &r, &e);
 	data_dir_report_close(&r);
 	rc = rc == 0 ? 0 : cli_fail(&e);
 	if (rc != 0 && e.kind == ERR_REFUSED && has_member(s->data_dir))

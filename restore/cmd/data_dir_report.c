@@ -29,6 +29,26 @@ static void print_next(const struct data_dir_options *o,
 	buf_puts(b, "\n");
 }
 
+static void print_cluster(const struct data_dir_report *r, struct buf *b)
+{
+	buf_printf(b, "cluster      %" PRIx64 ", %" PRIu64 " member%s\n",
+	           r->cluster_id, r->members, r->members == 1 ? "" : "s");
+}
+
+void data_dir_report_brief(const struct data_dir_options *o,
+                           const struct data_dir_report *r, struct buf *b)
+{
+	buf_puts(b, "to undo      do not move old data back; see "
+	         "restore-etcd.md in the manual\n");
+	print_cluster(r, b);
+	buf_printf(b, "restored     %" PRIu64 " key%s at revision %" PRIu64,
+	           r->keys, r->keys == 1 ? "" : "s", r->old_revision);
+	if (r->revision != r->old_revision)
+		buf_printf(b, ", bumped to %" PRIu64 ",", r->revision);
+	buf_printf(b, " into %s\n", o->data_dir);
+	print_next(o, r, b);
+}
+
 void data_dir_report_text(const struct data_dir_options *o,
                           const struct data_dir_report *r, struct buf *b)
 {
@@ -36,8 +56,7 @@ void data_dir_report_text(const struct data_dir_options *o,
 	if (o->wal_dir != NULL)
 		buf_printf(b, "WAL          %s\n", o->wal_dir);
 	buf_printf(b, "member       %s %" PRIx64 "\n", o->name, r->member_id);
-	buf_printf(b, "cluster      %" PRIx64 ", %" PRIu64 " member%s\n",
-	           r->cluster_id, r->members, r->members == 1 ? "" : "s");
+	print_cluster(r, b);
 	buf_printf(b, "token        %s\n", r->token);
 	buf_printf(b, "revision     %" PRIu64, r->revision);
 	if (r->revision != r->old_revision)

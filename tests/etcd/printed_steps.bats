@@ -40,7 +40,8 @@ follow() { # NUMBER
 # Keep the steps for a plain etcd, without the summary in the last line.
 rescue_steps() { sed '1,/^For any other/d;$d'; }
 
-@test "the steps of rescue and of the undo never lower the revision" {
+# Restore an old snapshot with the steps of rescue, and undo that with UNDO.
+restore_and_undo() { # UNDO [OPTION]
 	export NAME=s PEER_URL=http://127.0.0.1:1 DATA_DIR=$etcd_dir/s/s/data
 	export ALL_MEMBERS=s=$PEER_URL OLD_DATA_DIR=old
 	put key first
@@ -49,7 +50,8 @@ rescue_steps() { sed '1,/^For any other/d;$d'; }
 	etcd_stop s
 	mv "$DATA_DIR" old
 
-	lifeboat rescue first.db --output "it's.db" | rescue_steps >steps
+	lifeboat rescue first.db --output "it's.db" | rescue_steps |
+		sed "s/restore data-dir/& ${2-}/" >steps
 	run ! bash steps
 	RESTORE_TIME=$(($(date +%s) - 5)) bash -e steps >report
 	etcd_relaunch s
@@ -59,13 +61,35 @@ rescue_steps() { sed '1,/^For any other/d;$d'; }
 	etcd_stop s
 
 	mv "$DATA_DIR" undone
-	sed '1,/^To undo/d' report | RESTORE_TIME=$(date +%s) bash -e
+	RESTORE_TIME=$(date +%s) "$1"
 	etcd_relaunch s
 	etcd_wait s
 	[ "$(etcd_ctl_at s get key --print-value-only)" = second ]
 	run ! etcd_ctl_at s watch key --rev $((seen + 1))
 	[[ $output == *compacted* ]]
 	[ "$(put key fourth)" -gt "$seen" ]
+}
+
+# shellcheck disable=SC2317  # restore_and_undo calls the function
+@test "the steps of rescue and of the undo never lower the revision" {
+	undo() { sed '1,/^To undo/d' report | bash -e; }
+	restore_and_undo undo --verbose
+}
+
+@test "the undo in the manual never lowers the revision" {
+	source "$BATS_TEST_DIRNAME/pages.sh"
+	undo() {
+		grep '^to undo .*restore-etcd.md' report
+		step 1 docs/restore-etcd.md 'Undo the restore' |
+			sed 's,/var/lib/etcd.old,old,; s,/root/,,' | bash -e
+		step 2 docs/restore-etcd.md '3. Create the data directories' |
+			sed -E "s,/var/lib/etcd\.old,newer,; s,/var/lib/etcd,$DATA_DIR,
+				s,NAME=m1,NAME=s,; s,m1=[^ ]*,$ALL_MEMBERS,
+				s,https://.ADDRESS:2380,$PEER_URL," >manual
+		mkdir "$DATA_DIR"
+		SOURCE=undo.db bash -e manual
+	}
+	restore_and_undo undo
 }
 
 flag_of() { # NAME FLAG

@@ -67,3 +67,15 @@ take() { "$lifeboat" snapshot save -q --dir "$folder" "${to[@]}" "$@"; }
 	run -6 "$snapshotd" drill absent --dir "$folder" --etcd "$etcd"
 	[[ $output != *"drill failed"* ]]
 }
+
+@test "restore data-dir ends with the result and the next step, after its warnings" {
+	take a
+	run -0 "$lifeboat" restore data-dir "$folder/a.tar.zst" --data-dir one
+	[[ ${#lines[@]} -eq 5 && ${lines[0]} == *"warning: the revision is not bumped"* ]]
+	[[ ${lines[-2]} == "restored "*" keys at revision "*" into one" ]]
+	[[ ${lines[-1]} == "next "*"etcd --name default --data-dir one" ]]
+	run -0 "$lifeboat" restore data-dir "$folder/a.tar.zst" --data-dir two --safe-revision now
+	[[ ${lines[-2]} == *", bumped to "* && ${lines[-3]} == "cluster "* ]]
+	run -0 "$lifeboat-restore" data-dir "$folder/a.tar.zst" --data-dir three
+	[[ $output == *hash-kv*"To undo this restore"* ]]
+}
