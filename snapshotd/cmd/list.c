@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/catalog/other_tools.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
 #include "cluster/backups/backup_flags.h"
@@ -323,16 +324,27 @@ static void print_rows(const struct settings *s,
 	}
 }
 
+static void print_others(const struct other_tools *others)
+{
+	char text[OTHER_TOOLS_TEXT], shown[ESCAPE_MAX];
+
+	(void)printf("%s\n", other_tools_describe(others, text));
+	(void)printf("next: %s\n",
+	             escape_name(other_tools_next(others, text), shown));
+}
+
 static void print_table(const struct settings *s,
                         const struct prune_scope *scope,
-                        const struct recovery_points *m)
+                        const struct recovery_points *m, bool has_others)
 {
 	const struct catalog *list = m->snapshots;
 	struct table t = { .cut = false };
 
 	measure(&t, list);
 	if (t.rows == 0) {
-		(void)printf("no snapshots in '%s'\n", repository_name(s));
+		if (!has_others)
+			(void)printf("no snapshots in '%s'\n",
+			             repository_name(s));
 		return;
 	}
 	t.cut = t.name + t.state + 16 + 9 + 3 * 2 > COLUMNS;
@@ -341,17 +353,33 @@ static void print_table(const struct settings *s,
 	             "STATE", taken_width(), "TAKEN", "SIZE",
 	             t.node > 0 ? "  NODE FILES" : "");
 	print_rows(s, scope, m, &t);
-	print_summary(&t, list);
+	if (t.usable > 0 || !has_others)
+		print_summary(&t, list);
 }
 
 static int print_report(const struct settings *s, struct backup_set *set,
-                        const struct prune_scope *scope, struct err *e)
+                        const struct prune_scope *scope, bool is_legacy,
+                        struct err *e)
 {
+	const struct backup_set_member *only = set->members;
+	struct store *store = set->count == 1 && only->address == NULL
+	                      ? only->store : NULL;
+	struct other_tools others = { .snapshots = 0 };
+	bool has_others;
+
 	if (backup_set_index(set, NULL, e) < 0)
 		return -1;
-	print_table(s, scope, &set->points);
+	if (!is_legacy &&
+	    other_tools_count(&others, &set->snapshots, store, e) < 0)
+		return -1;
+	/* The table's own summary counts the recognised snapshots. */
+	others.snapshots = 0;
+	has_others = others.files + others.directories > 0;
+	print_table(s, scope, &set->points, has_others);
 	for (size_t i = 0; i < set->points.timelines.count; i++)
 		print_window(&set->points, set->points.timelines.list[i]);
+	if (has_others)
+		print_others(&others);
 	print_warnings(&set->points);
 	return 0;
 }
@@ -365,7 +393,7 @@ static void print_names(const struct catalog *list)
 }
 
 static int list(const struct settings *s, struct backup_set *set, bool json,
-                struct err *e)
+                bool is_legacy, struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
 	struct prune_scope scope = PRUNE_SCOPE_INIT;
@@ -381,7 +409,7 @@ static int list(const struct settings *s, struct backup_set *set, bool json,
 	else if (rc == 0 && s->quiet)
 		print_names(&set->snapshots);
 	else if (rc == 0)
-		rc = print_report(s, set, &scope, e);
+		rc = print_report(s, set, &scope, is_legacy, e);
 	prune_scope_clear(&scope);
 	repository_close(&repo);
 	if (rc < 0 || set->unknown == 0)
@@ -405,7 +433,7 @@ static void set_location(struct settings *s, char *where)
 	}
 }
 
-static int run(const struct list_flags *f, char *where)
+static int run(const struct list_flags *f, char *where, bool is_legacy)
 {
 	struct settings s = f->settings;
 	struct err e = ERR_INIT;
@@ -417,14 +445,14 @@ static int run(const struct list_flags *f, char *where)
 	selection_init(&sel, &s, &f->backups);
 	rc = selection_find(&sel, NULL, &e);
 	if (rc == 0)
-		rc = list(&sel.s, sel.ref.set, f->json, &e);
+		rc = list(&sel.s, sel.ref.set, f->json, is_legacy, &e);
 	selection_close(&sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }
 
 int list_print(const struct settings *s)
 {
-	return run(&(struct list_flags){ .settings = *s }, NULL);
+	return run(&(struct list_flags){ .settings = *s }, NULL, false);
 }
 
 static int check_location(const struct cli *cli, struct err *e)
@@ -439,7 +467,7 @@ static int check_location(const struct cli *cli, struct err *e)
 
 static int cmd_list(struct cli *cli)
 {
-	return run(cli->options, cli->args[0]);
+	return run(cli->options, cli->args[0], cli->program->is_legacy);
 }
 
 const struct cli_cmd snapshotd_cmd_list = {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/other_tools.h"
 #include "cluster/backups/backup_flags.h"
 #include "snapshotd/capture/changelog_upload.h"
 #include "snapshotd/cmd/commands.h"
@@ -137,7 +138,7 @@ static int read_intervals(const struct settings *s, int64_t now,
 
 static int read_destination(const struct settings *s,
                             struct metrics_destination *d, struct health *h,
-                            struct err *e)
+                            struct other_tools *others, struct err *e)
 {
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
@@ -149,6 +150,10 @@ static int read_destination(const struct settings *s,
 	if (read_intervals(s, d->checked, &o, e) < 0 ||
 	    repository_open(&repo, s, e) < 0 ||
 	    inventory_read(&d->inventory, repo.store, &repo.list, &o, e) < 0)
+		return -1;
+	if (!d->inventory.is_recoverable &&
+	    catalog_newest(&repo.list, CATALOG_USABLE, NULL) == NULL &&
+	    other_tools_count(others, &repo.list, repo.store, e) < 0)
 		return -1;
 	if (now_ms > d->inventory.until_ms)
 		d->lag_ms = now_ms - d->inventory.until_ms;
@@ -218,6 +223,17 @@ static void print_report(const struct metrics_destination *d,
 	b->failed |= warnings.failed;
 }
 
+/* Other tools' snapshots can be restored, but nothing has verified them. */
+static void print_others(const struct other_tools *others, struct buf *b)
+{
+	char text[OTHER_TOOLS_TEXT];
+
+	if (others->example[0] == '\0')
+		return;
+	status_print_line(b, "found", other_tools_describe(others, text));
+	status_print_line(b, "next", other_tools_next(others, text));
+}
+
 /* Read and report the backups in s->dest.  Returns the exit code. */
 static int status_destination_run(const struct status_flags *f)
 {
@@ -225,16 +241,21 @@ static int status_destination_run(const struct status_flags *f)
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	struct err e = ERR_INIT;
+	struct other_tools others = { .snapshots = 0 };
 	struct health h;
 
-	if (read_destination(&f->settings, &d, &h, &e) < 0)
+	if (read_destination(&f->settings, &d, &h, &others, &e) < 0)
 		return cli_fail(&e);
 	if (f->json) {
 		jsonout_object(&o, NULL);
 		status_json_destination(&d, &h, d.checked, &o);
 		jsonout_end(&o);
 	} else {
+		if (others.example[0] != '\0')
+			(void)snprintf(h.why, sizeof(h.why), "destination '%s' "
+			               "has no verified snapshot", d.name);
 		print_report(&d, &h, &text);
+		print_others(&others, &text);
 	}
 	return status_table_finish(&text, h.ok);
 }

@@ -54,8 +54,16 @@ static void parse(const struct catalog_entry *en, struct dated_name *out)
 	}
 }
 
-/* A listing does not look for a database in these files. */
-static bool is_opaque(const struct catalog_entry *en)
+bool dated_series_has_date(const char *name)
+{
+	for (const char *at = name; *at != '\0'; at++)
+		if (starts_date(at) &&
+		    (at == name || !isdigit((unsigned char)at[-1])))
+			return true;
+	return false;
+}
+
+bool dated_series_is_opaque(const struct catalog_entry *en)
 {
 	const char *dot = strrchr(en->name, '.');
 
@@ -88,8 +96,8 @@ const struct catalog_entry *dated_series_newest(const struct catalog *c,
                                                 struct err *e)
 {
 	bool (*counts)(const struct catalog_entry *) =
-		find_last(c, catalog_is_snapshot) != NULL ? catalog_is_snapshot
-		                                          : is_opaque;
+		find_last(c, catalog_is_snapshot) != NULL
+		? catalog_is_snapshot : dated_series_is_opaque;
 	const struct catalog_entry *model = find_last(c, counts), *found = NULL;
 	struct dated_name last, next;
 

@@ -13,5 +13,9 @@
  * the snapshots are not one series, also set ERR_MISSING with the reason. */
 const struct catalog_entry *dated_series_newest(const struct catalog *c,
                                                 struct err *e);
+/* Does the name contain such a date? */
+bool dated_series_has_date(const char *name);
+/* Is this a type of file in which a listing does not look for a database? */
+bool dated_series_is_opaque(const struct catalog_entry *en);
 
 #endif

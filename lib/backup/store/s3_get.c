@@ -144,6 +144,10 @@ static int add_item(void *arg, const struct s3_list_item *i, struct err *e)
 	p->size = i->size;
 	p->mtime = i->mtime_ms / 1000;
 	STR_COPY(p->name, name);
+	if (i->is_prefix && l->out->has_prefixes) {
+		p->type = STORE_DIR;
+		return 0;
+	}
 	return add_entry(l->cache, i, e);
 }
 

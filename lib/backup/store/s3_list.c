@@ -16,7 +16,7 @@
 
 struct listing {
 	const char *prefix;
-	bool versions, blobs;
+	bool versions, blobs, has_prefixes;
 	s3_list_visit on_item;
 	void *arg;
 	const struct store_list *list;  /* NULL: skip nothing */
@@ -88,11 +88,12 @@ static void add_item(struct listing *j)
 	j->etag[0] = j->version[0] = '\0';
 }
 
-/* Subdirectories are listed only where each stands for a file's segments. */
+/* Subdirectories are listed on request, or where each stands for a file's
+ * segments. */
 static void on_prefix(struct listing *j, const char *text)
 {
 	copy_name(j, text);
-	if (!str_has_suffix(j->prefix, SEGMENTS_DIR "/") ||
+	if (!(j->has_prefixes || str_has_suffix(j->prefix, SEGMENTS_DIR "/")) ||
 	    !str_has_suffix(j->key, "/"))
 		return;
 	j->key[strlen(j->key) - 1] = '\0';
@@ -283,6 +284,7 @@ int s3_list(struct s3 *s, const char *prefix, const struct store_list *list,
 {
 	struct listing j = {
 		.prefix = prefix, .list = list, .on_item = on_item, .arg = arg,
+		.has_prefixes = list != NULL && list->has_prefixes,
 	};
 
 	return read_pages(s, &j, e);

@@ -17,7 +17,7 @@ struct s3_list_item {
 	uint64_t size;
 	int64_t mtime_ms;               /* since 1970; 0: unknown */
 	bool deleted;                   /* this version is a delete marker */
-	bool is_prefix;                 /* a directory of segments */
+	bool is_prefix;                 /* a subdirectory */
 };
 
 typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,

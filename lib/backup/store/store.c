@@ -112,6 +112,18 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 	return 0;
 }
 
+int store_list_dirs(struct store *s, struct strvec *out, struct err *e)
+{
+	AUTO(store_list_clear) struct store_list l = { .has_prefixes = true };
+
+	if (s->ops->list(s, &l, e) < 0)
+		return -1;
+	for (size_t i = 0; i < l.count; i++)
+		if (l.items[i].type == STORE_DIR)
+			strvec_add(out, "%s", l.items[i].name);
+	return strvec_check(out, e);
+}
+
 int store_list_again(struct store *s, struct store_list *out, struct err *e)
 {
 	if (s->kept.items == NULL)

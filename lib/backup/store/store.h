@@ -47,6 +47,7 @@ struct store_list {
 	struct store_item *items;       /* sorted by name, bytewise */
 	size_t count, room;
 	int64_t since;                  /* for store_recent_skip() */
+	bool has_prefixes;              /* a bucket lists them as directories */
 };
 #define STORE_LIST_INIT { .items = NULL }
 
@@ -133,6 +134,10 @@ int store_list(struct store *s, struct store_list *out,
  * once. */
 int store_list_again(struct store *s, struct store_list *out,
                      struct err *e) MUST_USE;
+/* Add the names of the subdirectories to `out`.  In a bucket, these are the
+ * prefixes, which store_list() omits. */
+int store_list_dirs(struct store *s, struct strvec *out,
+                    struct err *e) MUST_USE;
 void store_list_clear(struct store_list *l);
 /* Return the listed item with this name, or NULL. */
 struct store_item *store_list_find(const struct store_list *l,
