@@ -123,7 +123,7 @@ quick_start() { # WORK BIN RKE_ZIP
 		"$BATS_TEST_DIRNAME/../data/rke/snapshot-s2.zip"
 	[[ $output == *"first.tar.zst"*"verified"*"recovery window"* ]]
 	[[ $output == *"namespaces/shop  is being deleted"* ]]
-	[[ $output == *"old.zip: an RKE zip, unproven: intact"* ]]
+	[[ $output == *"old.zip: unproven (intact"*"revision 515, 302 live keys"* ]]
 }
 
 backup_tasks() { # WORK BIN
