@@ -46,7 +46,7 @@ run_in_debian() { # DIR SUITE MIRROR ROOT COMMANDS
 			bash -c "$(declare -f run_in_debian)"'; run_in_debian "$@"' - \
 			"$BATS_TEST_TMPDIR/$release" "${names[release]}" \
 			"$(mirror)" "$root" "$script"
-		[[ $output == *"s2.zip: an RKE zip, unproven: intact"* ]]
+		[[ $output == *"s2.zip: unproven (intact"*"revision 515, 302 live keys"* ]]
 		rm -rf "${BATS_TEST_TMPDIR:?}/$release"
 	done
 }
