@@ -39,9 +39,6 @@ static const struct {
 	  "give the host as an argument: 'lifeboat member replace HOST'" },
 	{ "--check", "daemon",
 	  "run 'lifeboat daemon check'" },
-	{ "--ssh", "save",
-	  "log in to an etcd host, and run 'lifeboat snapshot save' there as "
-	  "root" },
 	{ "--listen", "cluster",
 	  "use --port" },
 	{ "--output", "fetch export extract",

@@ -10,6 +10,7 @@
 #include "backup/retention/prune_scope.h"
 #include "backup/source/location.h"
 #include "cluster/backups/cluster_backups.h"
+#include "cluster/backups/snapshots_report.h"
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/plan/s3_flags.h"
 #include "cluster/session/cluster_flags.h"
@@ -17,7 +18,6 @@
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
-#include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 
 static int connect_hosts(struct session *session,
@@ -57,174 +57,20 @@ static const struct cli_opt save_opts[] = {
 	{ .name = NULL },
 };
 
-/* What one host did.  It may have taken a snapshot and still have failed. */
-struct saved {
-	struct json *manifest;          /* NULL: it reported no snapshot */
-	const char *name, *verdict;
-	uint64_t revision;
-};
-
-struct saving {
-	struct session *session;
-	struct buf *output;               /* indexed by host number */
-	struct saved *hosts;            /* likewise */
-};
-
-static bool is_asked(const struct fleet_host *h)
-{
-	return (h->node->roles & CONFIG_ETCD) != 0;
-}
-
-/* Print the error of each etcd host that has one. */
-static void print_host_errors(const struct session *session)
-{
-	(void)fflush(stdout);
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		const struct fleet_host *h = &session->fleet.hosts[i];
-
-		if (is_asked(h) && h->err.kind != ERR_NONE)
-			(void)fprintf(stderr, "%s\n", ERR_TEXT(&h->err));
-	}
-}
-
-/* Parse the snapshot manifest that a host printed. A parse error becomes the
- * host's error, unless the host has already failed. */
-static void read_saved(struct fleet_host *h, const struct buf *output,
-                       struct saved *out)
-{
-	struct err why = ERR_INIT;
-	struct json *m = NULL;
-
-	if (json_parse_buf(&m, output, &why) == 0 &&
-	    json_get_str(m, "name", &out->name, &why) == 0 &&
-	    json_get_str(m, "verdict", &out->verdict, &why) == 0 &&
-	    json_get_u64(m, "database.revision", &out->revision, &why) == 0) {
-		out->manifest = m;
-		return;
-	}
-	json_free(m);
-	if (h->err.kind == ERR_NONE)
-		(void)err_set(&h->err, ERR_REMOTE, "%s: unexpected output of "
-		              "'save': %.300s", h->node->address, why.text);
-}
-
-static bool has_different_member(const struct json *manifest)
-{
-	return json_lookup_item(json_member(manifest, "members"), "result",
-	                        "different") != NULL;
-}
-
-static int print_saved_json(const struct saving *j, struct err *e)
-{
-	struct buf text = BUF_INIT((size_t)64 << 20);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-
-	jsonout_list(&o, NULL);
-	for (size_t i = 0; i < j->session->fleet.count; i++) {
-		const struct fleet_host *h = &j->session->fleet.hosts[i];
-		bool ok = h->err.kind == ERR_NONE;
-
-		if (!is_asked(h))
-			continue;
-		jsonout_object(&o, NULL);
-		jsonout_str(&o, "host", h->node->address);
-		jsonout_str(&o, "error", ok ? NULL : ERR_TEXT(&h->err));
-		jsonout_raw(&o, "snapshot", j->hosts[i].manifest != NULL
-		            ? j->output[i].data : "null");
-		jsonout_end(&o);
-	}
-	jsonout_end(&o);
-	return cli_print(&text, e);
-}
-
-static void print_saved(const struct saving *j)
-{
-	for (size_t i = 0; i < j->session->fleet.count; i++) {
-		const struct fleet_host *h = &j->session->fleet.hosts[i];
-		const struct saved *one = &j->hosts[i];
-
-		if (one->manifest != NULL)
-			(void)printf("%-15s  %s  %s, revision %" PRIu64 "\n",
-			             h->node->address, one->name, one->verdict,
-			             one->revision);
-	}
-	print_host_errors(j->session);
-}
-
-/* Print the summary line and choose the exit code. Diverged etcd members take
- * precedence over other failures. */
-static int summarize(const struct saving *j, bool json, struct err *e)
-{
-	size_t asked = 0, taken = 0, verified = 0, failed = 0;
-	bool diverged = false;
-
-	for (size_t i = 0; i < j->session->fleet.count; i++) {
-		const struct fleet_host *h = &j->session->fleet.hosts[i];
-		const struct saved *one = &j->hosts[i];
-
-		asked += is_asked(h);
-		failed += is_asked(h) && h->err.kind != ERR_NONE;
-		if (one->manifest == NULL)
-			continue;
-		taken++;
-		verified += strcmp(one->verdict,
-		                   verdict_word(VERDICT_VERIFIED)) == 0;
-		diverged |= has_different_member(one->manifest);
-	}
-	if (diverged)
-		return err_set(e, ERR_CORRUPT,
-		               "etcd members hold different data: %zu of %zu "
-		               "hosts took a snapshot, %zu verified; 'lifeboat "
-		               "cluster status' names the member to replace",
-		               taken, asked, verified);
-	if (json || failed == 0)
-		return fleet_failure(&j->session->fleet, CONFIG_ETCD, e);
-	if (taken < asked)
-		return err_set(e, ERR_REMOTE, "%zu of %zu hosts took no "
-		               "snapshot", asked - taken, asked);
-	return err_set(e, ERR_REMOTE, "all hosts took a snapshot, but %zu of "
-	               "%zu could not copy it", failed, asked);
-}
-
 static int save(const struct cluster_save_flags *s, struct session *session,
                 struct err *e)
 {
-	size_t count = session->fleet.count;
-	struct saving j = {
-		.session = session,
-		.output = calloc(count + 1, sizeof(struct buf)),
-		.hosts = calloc(count + 1, sizeof(struct saved)),
+	AUTO(snapshots_report_close) struct snapshots_report r = {
+		.fleet = &session->fleet, .advisor = "cluster status",
 	};
-	int rc = 0;
 
-	if (j.output == NULL || j.hosts == NULL) {
-		rc = err_nomem(e);
-		goto out;
-	}
-	for (size_t i = 0; i < count; i++)
-		j.output[i].max = BUF_MAX_TEXT;
+	if (snapshots_report_open(&r, e) < 0)
+		return -1;
 	if (s->accept_reset)
-		snapshots_take_reset(session, s->name, j.output);
+		snapshots_take_reset(session, s->name, r.output);
 	else
-		snapshots_take(session, s->name, false, j.output);
-	for (size_t i = 0; i < count; i++)
-		if (is_asked(&session->fleet.hosts[i]))
-			read_saved(&session->fleet.hosts[i], &j.output[i],
-			           &j.hosts[i]);
-	if (s->json)
-		rc = print_saved_json(&j, e);
-	else
-		print_saved(&j);
-	if (rc == 0)
-		rc = summarize(&j, s->json, e);
-	for (size_t i = 0; i < count; i++) {
-		json_free(j.hosts[i].manifest);
-		buf_close(&j.output[i]);
-	}
-out:
-	free(j.hosts);
-	free(j.output);
-	return rc;
+		snapshots_take(session, s->name, false, r.output);
+	return snapshots_report_print(&r, s->json, e);
 }
 
 static int cmd_save(struct cli *cli)
@@ -405,7 +251,7 @@ static int fail_incomplete(const struct backup_set *set,
 
 	if (fleet_failure(&session->fleet, CONFIG_ETCD, e) == 0)
 		return 0;
-	print_host_errors(session);
+	snapshots_report_errors(&session->fleet);
 	for (size_t i = 0; i < asked; i++)
 		unknown += set->members[i].err.kind != ERR_NONE;
 	if (unknown == asked)

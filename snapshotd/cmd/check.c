@@ -313,6 +313,24 @@ void check_daemon_settings(struct cli *cli, const void *settings)
 	run_checks(cli, settings, RUNS);
 }
 
+int check_given_files(const struct settings *s, struct err *e)
+{
+	for (const struct cli_word *w = s->cli->words; w->opt != NULL; w++) {
+		const struct cli_opt *o = w->opt;
+
+		if (o->yaml == NULL || !cli_has_word(o->arg, "FILE"))
+			continue;
+		for (size_t i = 0; i < COUNT(checks); i++)
+			if (checks[i].when == CHECKS &&
+			    strcmp(checks[i].option, o->name) == 0 &&
+			    checks[i].check(s, e) < 0)
+				return -1;
+		if (check_file(w->value, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static void check_all_settings(struct cli *cli, const void *settings)
 {
 	run_checks(cli, settings, CHECKS);

@@ -10,6 +10,8 @@
  * which may appear or disappear while the daemon runs. */
 void check_save_settings(struct cli *cli, const void *settings);
 void check_daemon_settings(struct cli *cli, const void *settings);
+/* Check the files of the settings that are on the command line. */
+int check_given_files(const struct settings *s, struct err *e) MUST_USE;
 
 /* Print the result for one snapshot; a callback for consistency_wait.h. */
 void compare_print(const char *name, const struct sidecar_finding *f);

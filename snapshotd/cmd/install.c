@@ -1,12 +1,10 @@
 /* install.c - `lifeboat daemon install` and `lifeboat daemon uninstall`. */
 #include <err.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster/session/cluster_lock.h"
 #include "cluster/session/session.h"
@@ -14,6 +12,7 @@
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "snapshotd/cmd/commands.h"
+#include "snapshotd/cmd/on_hosts.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_host.h"
 #include "snapshotd/install/install_summary.h"
@@ -28,6 +27,11 @@ static const struct cli_opt opts[] = {
 	  .help = "add or update this destination: s3://bucket/prefix, "
 	  "azure://container/prefix, ssh://host/path, a directory, or a name "
 	  "from snapshotd.yml" },
+	{ .name = "destination-setting",
+	  CLI_FIELD(install_flags, destination_settings), .repeats = true,
+	  .arg = "KEY=VALUE",
+	  .help = "set a key of that destination, such as retention.age=30d, "
+	  "or without a value give it its default again; may be repeated" },
 	{ .name = "s3-endpoint", CLI_FIELD(install_flags, destination.endpoint),
 	  .arg = "HOST",
 	  .help = "host and port of an S3 service other than Amazon's" },
@@ -62,6 +66,10 @@ static const struct cli_opt opts[] = {
 	  .letter = 'i', .repeats = true, .arg = "FILE",
 	  .help = "encrypt to the public key of this existing age identity; "
 	  "may be repeated" },
+	{ .name = "copy-files", CLI_FIELD(install_flags, copy_files),
+	  .help = "with --ssh, copy the files of settings such as "
+	  "--ping-url-file from this machine to the hosts" },
+	{ .name = "unset", .group = &install_input_unset_group },
 	{ .name = "dry-run", CLI_FIELD(install_flags, dry_run),
 	  .help = "show what would be changed, without changing anything" },
 	{ .name = "accept-new-hosts",
@@ -69,14 +77,7 @@ static const struct cli_opt opts[] = {
 	  .help = CLUSTER_FLAGS_NEW_HOSTS_HELP },
 	{ .name = "request", CLI_FIELD(install_flags, is_request),
 	  .hidden = true, .help = "read a daemon_request from standard input" },
-	{ SETTINGS_OPTION(install_flags, recipients) },
-	{ SETTINGS_OPTION(install_flags, config) },
-	{ SETTINGS_OPTION(install_flags, dir) },
-	{ SETTINGS_OPTION(install_flags, etcd) },
-	{ SETTINGS_OPTION(install_flags, node_files) },
-	{ SETTINGS_OPTION(install_flags, reserve_bytes) },
-	{ SETTINGS_OPTION(install_flags, interval_ms) },
-	{ SETTINGS_OPTION(install_flags, listen) },
+	{ CLI_GROUP(settings, install_flags, settings) },
 	{ CLI_TIMEOUTS_ROW(install_flags) },
 	{ CLI_JSON(install_flags) },
 	{ .name = NULL },
@@ -87,8 +88,13 @@ static int install_here(struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
 	struct install_host host = { .f = f, .request = &in->request };
-	int rc = install_host_prepare(&host, e);
+	int rc;
 
+	if (in->request.files.count == 0 &&
+	    check_given_files(&f->settings, e) < 0)
+		return !f->is_request ? -1 : err_hint(e, "the path must exist "
+		       "on each host, unless --copy-files sends your own file");
+	rc = install_host_prepare(&host, e);
 	if (rc == 0 && (install_input_save_key(in, f, e) < 0 ||
 	                install_host_apply(&host, e) < 0))
 		rc = -1;
@@ -96,24 +102,14 @@ static int install_here(struct install_flags *f, struct install_input *in,
 	return rc;
 }
 
-/* Run on a host of --ssh.  The operator's command takes standard error for the
- * reason of a failure, so warnings and the log go to standard output. */
 static int run_request(struct install_flags *f, struct install_input *in,
                        struct err *e)
 {
-	const int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
-	int rc;
+	const int errors = on_hosts_merge_output(e);
 
-	if (errors < 0 || dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
-		rc = err_sys(e, "cannot redirect standard error");
-	else
-		rc = install_here(f, in, e);
 	if (errors < 0)
 		return cli_fail(e);
-	if (rc < 0)
-		(void)err_export(e, errors);
-	(void)close(errors);
-	return rc < 0 ? err_exit_code(e->kind) : 0;
+	return on_hosts_exit(errors, install_here(f, in, e), e);
 }
 
 static int check_health(const struct settings *s, struct err *e)
@@ -259,8 +255,10 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
 	struct session session = SESSION_INIT;
-	int rc = install_ssh_prepare(&session, f, &in->request, e);
+	int rc = f->copy_files ? check_given_files(&f->settings, e) : 0;
 
+	if (rc == 0)
+		rc = install_ssh_prepare(&session, f, &in->request, e);
 	if (rc == 0)
 		rc = install_input_save_key(in, f, e);
 	if (rc == 0 && !f->dry_run)
@@ -299,7 +297,8 @@ const struct cli_cmd snapshotd_cmd_install = {
 	.help = "install and start the daemon as a systemd service",
 	.example = "lifeboat daemon install\n"
 	"lifeboat daemon install --ssh cp1,cp2 --destination s3://b/prod -i "
-	"age.key",
+	"age.key\n"
+	"lifeboat daemon install --ssh cp1,cp2 --retention 7d --unset cron",
 	.text = "The command finds the etcd of this host, writes "
 	"/etc/lifeboat/snapshotd.yml and the systemd unit, starts the service, "
 	"and waits for a snapshot. With --destination or --ssh, it also waits "
@@ -312,7 +311,8 @@ const struct cli_cmd snapshotd_cmd_install = {
 	"credentials, but never a private age key.\n\n"
 	"Run the command again to upgrade the daemon or to change the given "
 	"settings. Other settings and comments are kept, and the former file "
-	"is saved as snapshotd.yml.previous.",
+	"is saved as snapshotd.yml.previous. With --ssh, the path in a setting "
+	"refers to the hosts, unless --copy-files is given.",
 	.opts = opts, .size = sizeof(struct install_flags),
 	.file = &settings_file, .validate = check_daemon_settings,
 	.run = cmd_install,
@@ -322,23 +322,66 @@ const struct cli_cmd snapshotd_cmd_install = {
 
 struct uninstall_flags {
 	struct settings settings;
+	struct on_hosts hosts;
 	bool dry_run, json;
 };
 
 static const struct cli_opt uninstall_opts[] = {
+	{ CLI_GROUP(on_hosts, uninstall_flags, hosts) },
 	{ .name = "dry-run", CLI_FIELD(uninstall_flags, dry_run),
 	  .help = "show what would be changed, without changing anything" },
 	{ CLI_JSON(uninstall_flags) },
 	{ .name = NULL },
 };
 
+static int uninstall_host(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct on_hosts_run *r = arg;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	const int rc = unmanaged_daemon_call(h, &r->words, &output, e);
+
+	unmanaged_daemon_report(h, output.data, &r->session.events);
+	return rc;
+}
+
+/* A host that is down does not keep the service on the others. */
+static int uninstall_all(const struct uninstall_flags *f, struct err *e)
+{
+	AUTO(on_hosts_close) struct on_hosts_run r = ON_HOSTS_RUN_INIT;
+	struct fleet *fleet = &r.session.fleet;
+	size_t failed = 0;
+
+	r.session.events.json = f->json;
+	if (on_hosts_open(&r, f->settings.cli, &f->hosts, e) < 0)
+		return -1;
+	for (size_t i = 0; i < fleet->count; i++) {
+		const struct fleet_host *h = &fleet->hosts[i];
+
+		(void)fleet_one(fleet, i, ~0U, uninstall_host, &r);
+		if (h->err.kind == ERR_NONE)
+			continue;
+		(void)cli_fail(&h->err);
+		failed++;
+	}
+	if (fleet_failure(fleet, ~0U, e) == 0)
+		return 0;
+	return err_set(e, e->kind, "the command failed on %zu of %zu hosts, "
+	               "which may still have the service", failed,
+	               fleet->count);
+}
+
 static int cmd_uninstall(struct cli *cli)
 {
 	const struct uninstall_flags *f = cli->options;
 	struct err e = ERR_INIT;
+	int rc;
 
-	if (install_host_remove(&f->settings, f->json, f->dry_run, &e) < 0)
-		return cli_fail(&e);
+	if (f->hosts.ssh != NULL)
+		rc = uninstall_all(f, &e);
+	else
+		rc = install_host_remove(&f->settings, f->json, f->dry_run, &e);
+	if (rc < 0)
+		return on_hosts_fail(&f->hosts, &e);
 	report_end(f->json, f->dry_run);
 	return 0;
 }
@@ -346,7 +389,8 @@ static int cmd_uninstall(struct cli *cli)
 const struct cli_cmd snapshotd_cmd_uninstall = {
 	.name = "daemon uninstall",
 	.help = "stop the backup daemon and remove its service",
-	.example = "lifeboat daemon uninstall",
+	.example = "lifeboat daemon uninstall\n"
+	"lifeboat daemon uninstall --ssh cp1,cp2,cp3",
 	.text = "The command stops and disables the service, and removes the "
 	"unit and the executable if 'lifeboat daemon install' wrote them. "
 	"Snapshots and the configuration are kept.",

@@ -7,8 +7,11 @@
 
 #include "backup/archive/manifest_print.h"
 #include "backup/catalog/consistency.h"
+#include "cluster/backups/snapshots_report.h"
+#include "cluster/unmanaged/unmanaged_daemon.h"
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/cmd/commands.h"
+#include "snapshotd/cmd/on_hosts.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/settings.h"
@@ -29,6 +32,7 @@
 
 struct save_flags {
 	struct settings settings;
+	struct on_hosts hosts;
 	char *name;
 	int64_t wait_compare_ms;
 	bool allow_lower_revision, new_cluster, accept_reset, without_leader;
@@ -45,7 +49,7 @@ static const struct cli_opt opts[] = {
 	  "configured ones: names from snapshotd.yml, directories, "
 	  "ssh://host/path or s3://bucket/prefix; '' copies it nowhere" },
 	{ .name = "copy-only", CLI_FIELD(save_flags, copy_only),
-	  .excludes = "json wait-compare accept-reset",
+	  .excludes = "json wait-compare accept-reset ssh",
 	  .help = "take no snapshot, but copy the existing one with this name "
 	  "to the destinations that lack it" },
 	{ .name = "wait-compare", CLI_FIELD(save_flags, wait_compare_ms),
@@ -64,6 +68,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "without-leader", CLI_FIELD(save_flags, without_leader),
 	  .help = "accept a member that has no leader, to save its data after "
 	  "quorum loss" },
+	{ CLI_GROUP(on_hosts, save_flags, hosts) },
 	{ SETTINGS_OPTION(save_flags, config) },
 	{ SETTINGS_OPTION(save_flags, dir) },
 	{ SETTINGS_CONNECTION(save_flags) },
@@ -372,6 +377,44 @@ static void send_ping(const struct settings *s, const struct err *failure)
 		warnx("no ping was sent, because the daemon sends them");
 }
 
+/* ---- --ssh ---- */
+
+struct remote_save {
+	const struct strvec *words;
+	struct buf *output;             /* by host number */
+};
+
+static int save_on_host(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct remote_save *s = arg;
+
+	return unmanaged_daemon_call(h, s->words, &s->output[h->number], e);
+}
+
+static int save_on_hosts(const struct save_flags *f, struct err *e)
+{
+	AUTO(on_hosts_close) struct on_hosts_run run = ON_HOSTS_RUN_INIT;
+	struct fleet *fleet = &run.session.fleet;
+	AUTO(snapshots_report_close) struct snapshots_report result = {
+		.fleet = fleet, .advisor = "doctor", .quiet = f->settings.quiet,
+	};
+	struct remote_save s = { .words = &run.words };
+
+	if (on_hosts_open(&run, f->settings.cli, &f->hosts, e) < 0 ||
+	    snapshots_report_open(&result, e) < 0)
+		return -1;
+	strvec_add(&run.words, "--json");
+	strvec_add(&run.words, "--quiet");
+	s.output = result.output;
+	/* Copies with the same name must not be uploaded at the same time.  The
+	 * result has the errors. */
+	for (size_t i = 0; f->name != NULL && i < fleet->count; i++)
+		(void)fleet_one(fleet, i, ~0U, save_on_host, &s);
+	if (f->name == NULL)
+		(void)fleet_each(fleet, ~0U, save_on_host, &s);
+	return snapshots_report_print(&result, f->json, e);
+}
+
 /* ---- the command ---- */
 
 static bool is_file_name(const char *text)
@@ -432,6 +475,8 @@ static int cmd_save(struct cli *cli)
 	bool differs = false;
 	int rc = -1;
 
+	if (f->hosts.ssh != NULL)
+		return save_on_hosts(f, &e) < 0 ? cli_fail(&e) : 0;
 	if (s->low_priority)
 		priority_lowest();
 	if (s->quiet)
@@ -464,20 +509,21 @@ static int cmd_save(struct cli *cli)
 	file_wipe(&password);
 	take_clear(&r);
 	send_ping(s, rc == 0 ? NULL : &e);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc == 0 ? 0 : on_hosts_fail(&f->hosts, &e);
 }
 
 const struct cli_cmd snapshotd_cmd_save = {
 	.name = "snapshot save", .args = "[NAME]", .max_args = 1,
 	.operand = "name", .check = check_name,
 	.help = "take a snapshot now",
-	.example = "lifeboat snapshot save first",
+	.example = "lifeboat snapshot save first\n"
+	"lifeboat snapshot save --ssh cp1,cp2,cp3",
 	.text = "The database is read from the most up-to-date healthy voting "
 	"member, checked for corruption, compared with every voting member, "
 	"and copied to the destinations. For a large database the comparison "
 	"is deferred; see 'lifeboat snapshot compare'. A snapshot with a NAME "
-	"is exempt from the retention rules. With --cluster, a snapshot is "
-	"taken on every etcd host.\n\n"
+	"is exempt from the retention rules. With --cluster or --ssh, a "
+	"snapshot is taken on every etcd host.\n\n"
 	"If a member has different data, the exit code is 3. The snapshot is "
 	"kept, and is marked as diverged unless a quorum confirms it.",
 	.opts = opts, .size = sizeof(struct save_flags), .file = &settings_file,

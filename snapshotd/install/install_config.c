@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/install/install_input.h"
 #include "snapshotd/install/install_report.h"
 #include "util/base/embed.h"
 #include "util/base/str.h"
@@ -55,22 +56,38 @@ static int set_key(struct install_config *c, const struct yaml_node *map,
 	return yaml_edit_set(&c->file, map, key, value, e);
 }
 
+/* A key such as "a.b" may be written as it is, or as "b" in the map "a".
+ * Return the map that it belongs in, and shorten `*key` accordingly. */
+static const struct yaml_node *owner_of(const struct yaml_node *map,
+                                        const char **key, char outer_key[64])
+{
+	const size_t len = strcspn(*key, ".");
+	const struct yaml_node *outer;
+
+	str_copy_upto(outer_key, 64, *key, len);
+	outer = yaml_get(map, outer_key);
+	if ((*key)[len] != '.' || is_set(yaml_get(map, *key)) ||
+	    !is_set(outer) || outer->kind != YAML_MAP)
+		return map;
+	*key += len + 1;
+	return outer;
+}
+
 /* Set an option under the spelling that the file already uses. */
 static int set_option(struct install_config *c, const struct yaml_node *map,
                       const struct cli_opt *o, const char *value, struct err *e)
 {
-	const size_t len = strcspn(o->yaml, ".");
-	const struct yaml_node *outer;
-	char key[64];
+	const char *key = o->yaml_alias != NULL ? o->yaml_alias : o->yaml;
+	char outer_key[64];
+	const struct yaml_node *owner = owner_of(map, &key, outer_key);
 
-	if (o->yaml_alias != NULL && is_set(yaml_get(map, o->yaml_alias)))
-		return set_key(c, map, o->yaml_alias, value, e);
-	str_copy_upto(key, sizeof(key), o->yaml, len);
-	outer = o->yaml[len] == '.' ? yaml_get(map, key) : NULL;
-	if (is_set(outer) && outer->kind == YAML_MAP)
-		return set_key(c, outer, o->yaml + len + 1, value, e);
-	return set_key(c, map, is_set(outer) && o->shorthand ? key : o->yaml,
-	               value, e);
+	if (is_set(yaml_get(owner, key)))
+		return set_key(c, owner, key, value, e);
+	key = o->yaml;
+	owner = owner_of(map, &key, outer_key);
+	if (o->shorthand && owner == map && is_set(yaml_get(map, outer_key)))
+		key = outer_key;
+	return set_key(c, owner, key, value, e);
 }
 
 /* Plan a file, after a copy of what it replaces.  A link stays a link. */
@@ -101,7 +118,7 @@ static int print_value(const struct cli_opt *o, const struct settings *s,
 
 	buf_clear(out);
 	(void)cli_value_print(o, s, out);
-	if (o->type == CLI_PATH && out->len > 0 && out->data[0] != '/') {
+	if (out->len > 0 && install_input_is_relative(o, out->data)) {
 		if (getcwd(cwd, sizeof(cwd)) == NULL)
 			return err_sys(e, "cannot find the current directory");
 		buf_clear(out);
@@ -132,6 +149,9 @@ static int edit_options(struct install_config *c, struct err *e)
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		const struct cli_origin *origin = &cli->origins[o - opts];
 
+		if (install_input_unsets(cli, cli->options, o) &&
+		    set_option(c, root_of(c), o, NULL, e) < 0)
+			return -1;
 		if (o->yaml == NULL || (origin->from != CLI_FROM_LINE &&
 		                        origin->from != CLI_FROM_ENV))
 			continue;
@@ -141,12 +161,14 @@ static int edit_options(struct install_config *c, struct err *e)
 		    set_option(c, root_of(c), o, value.data, e) < 0)
 			return -1;
 	}
-	if (cli_typed(cli, "interval") == NULL)
+	/* The file's other keys for the schedule would override an interval. */
+	if (cli_first_typed(cli, "interval interval-hours") == NULL)
 		return 0;
-	/* These keys would override the interval. */
-	if (set_key(c, root_of(c), "cron", NULL, e) < 0)
+	if (cli_typed(cli, "cron") == NULL &&
+	    set_key(c, root_of(c), "cron", NULL, e) < 0)
 		return -1;
-	return set_key(c, root_of(c), "interval_hours", NULL, e);
+	return cli_typed(cli, "interval-hours") != NULL ? 0
+	       : set_key(c, root_of(c), "interval_hours", NULL, e);
 }
 
 static int edit_recipients(struct install_config *c, struct err *e)
@@ -213,6 +235,8 @@ static int choose_row(struct install_config *c, const char *url, struct err *e)
 	const char *name = strvec_get(&c->request->destination, "name");
 	size_t same_url = 0;
 
+	if (name != NULL && name[0] == '\0')
+		name = NULL;
 	for (size_t i = 0; i < c->s->dests.count; i++) {
 		const struct destination *p = destinations_at(c->s, i);
 
@@ -242,9 +266,10 @@ static int set_column(struct install_config *c, const struct cli_opt *o,
 	if (n == NULL || n->kind != YAML_MAP)
 		return err_set(e, ERR_BUSY, SETTINGS_FILE " has changed since "
 		               "the command started");
-	if (value == NULL)
-		cli_value_clear(o, row_of(c));
-	else if (cli_value_set(o, row_of(c), value, e) < 0)
+	if (value != NULL && value[0] == '\0')
+		value = NULL;
+	if (value == NULL ? install_input_reset(o, row_of(c), e) < 0
+	                  : cli_value_set(o, row_of(c), value, e) < 0)
 		return -1;
 	return set_option(c, n, o, value, e);
 }
@@ -359,8 +384,28 @@ int install_config_edit(struct install_config *c, struct err *e)
 	return check_encryption(c, e);
 }
 
+/* Plan the files of --copy-files, which may all be secrets. */
+static int plan_copies(struct install_config *c, struct err *e)
+{
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	const struct strvec *files = &c->request->files;
+
+	for (const struct cli_word *w = c->s->cli->words; w->opt != NULL; w++) {
+		if (strvec_get(files, w->opt->name) == NULL)
+			continue;
+		file_wipe(&text);
+		buf_puts(&text, strvec_get(files, w->opt->name));
+		if (buf_check(&text, e) < 0 ||
+		    replace_file(c->plan, w->value, 0600, &text, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 int install_config_plan(struct install_config *c, struct err *e)
 {
+	if (plan_copies(c, e) < 0)
+		return -1;
 	/* In the file, the same connection no longer implies the node files. */
 	if (c->s->discovery.named_node &&
 	    !cli_is_given(c->s->cli, "node-files") &&

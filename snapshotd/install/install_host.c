@@ -14,6 +14,7 @@
 #include "snapshotd/install/install_service.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
+#include "util/files/memfile.h"
 
 /* ---- checks that precede any change ---- */
 
@@ -102,6 +103,28 @@ static int check_etcd(struct install_flags *f, struct err *e)
 	return 0;
 }
 
+/* The files of --copy-files are not written yet, so point the options from `w`
+ * on at their contents during the check. */
+static int check_etcd_with_copies(const struct install_host *in,
+                                  const struct cli_word *w, struct err *e)
+{
+	AUTO(memfile_close) struct memfile file = MEMFILE_INIT;
+	struct cli *cli = in->f->settings.cli;
+	const char *text;
+
+	if (w->opt == NULL)
+		return check_etcd(in->f, e);
+	text = strvec_get(&in->request->files, w->opt->name);
+	if (text == NULL)
+		return check_etcd_with_copies(in, w + 1, e);
+	if (memfile_open(&file, text, strlen(text), e) == 0 &&
+	    cli_set(cli, w->opt->name, file.path, e) == 0 &&
+	    check_etcd_with_copies(in, w + 1, e) == 0)
+		return cli_set(cli, w->opt->name, w->value, e);
+	err_rename(e, file.path, w->value);
+	return -1;
+}
+
 /* A missing directory other than the default may be on a network share that is
  * not mounted, so it is an error, except on a rebuilt host. */
 static int plan_directory(struct install_host *in, struct err *e)
@@ -128,7 +151,8 @@ static int plan_files(struct install_host *in, struct err *e)
 	};
 	int rc = -1;
 
-	if (install_config_edit(&config, e) == 0 && check_etcd(in->f, e) == 0 &&
+	if (install_config_edit(&config, e) == 0 &&
+	    check_etcd_with_copies(in, config.s->cli->words, e) == 0 &&
 	    install_config_plan(&config, e) == 0 && plan_directory(in, e) == 0)
 		rc = install_service_plan(&in->plan, in->request->recovery, e);
 	yaml_edit_close(&config.file);

@@ -8,11 +8,94 @@
 #include "backup/store/store_url.h"
 #include "snapshotd/install/install_report.h"
 #include "util/age/age_key.h"
+#include "util/base/str.h"
+#include "util/cli/cli_value.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
 #define BUCKET_OPTIONS "s3-endpoint s3-endpoint-ca region credentials-file " \
                        "account machine-role proxy proxy-password-file"
+
+/* ---- --unset ---- */
+
+/* Is the option's key `key`, or nested below it? */
+static bool has_key(const struct cli_opt *o, const char *key, size_t len)
+{
+	return o->yaml != NULL && strncmp(o->yaml, key, len) == 0 &&
+	       (o->yaml[len] == '\0' || o->yaml[len] == '.');
+}
+
+bool install_input_unsets(const struct cli *cli, const struct install_flags *f,
+                          const struct cli_opt *o)
+{
+	const char *at = f->unset != NULL ? f->unset : "", *key;
+	size_t len;
+
+	while (str_list_next(&at, ",", &key, &len))
+		if (has_key(o, key, len))
+			return cli_typed(cli, o->name) == NULL;
+	return false;
+}
+
+int install_input_reset(const struct cli_opt *o, void *values, struct err *e)
+{
+	cli_value_clear(o, values);
+	if (o->dflt != NULL)
+		return cli_value_set(o, values, o->dflt, e);
+	if (cli_value_is_text(o))
+		return 0;
+	return cli_value_set(o, values, o->type == CLI_FLAG ? "false" : "0", e);
+}
+
+static int unset_keys(struct cli *cli, struct install_flags *f, struct err *e)
+{
+	const char *at = f->unset, *key;
+	const struct cli_opt *o;
+	size_t len;
+
+	if (str_list_has(at, ",", "recipients"))
+		return err_set(e, ERR_USAGE, "to stop encrypting, edit "
+		               SETTINGS_FILE);
+	while (str_list_next(&at, ",", &key, &len)) {
+		for (o = cli->opts; o->name != NULL && !has_key(o, key, len);)
+			o++;
+		if (o->name == NULL)
+			return err_set(e, ERR_USAGE, "'%.*s' is not a setting "
+			               "of snapshotd.yml, such as pitr_window "
+			               "or retention.daily", (int)len, key);
+	}
+	for (o = cli->opts; o->name != NULL; o++) {
+		if (!install_input_unsets(cli, f, o))
+			continue;
+		cli->origins[o - cli->opts].from = CLI_FROM_DEFAULT;
+		if (install_input_reset(o, f, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static void finish_unset(struct cli *cli, void *values)
+{
+	struct install_flags *f = values;
+	struct err e = ERR_INIT;
+
+	if (f->unset == NULL || unset_keys(cli, f, &e) == 0)
+		return;
+	(void)err_wrap(&e, "--unset");
+	cli_refuse(cli, "unset", &e);
+}
+
+static const struct cli_opt unset_opts[] = {
+	{ .name = "unset", CLI_LIST_FIELD(install_flags, unset),
+	  .similar = "reset default", .arg = "KEY,...",
+	  .help = "give these keys of snapshotd.yml their defaults again, such "
+	  "as cron, retention.daily or all of retention" },
+	{ .name = NULL },
+};
+
+const struct cli_group install_input_unset_group = { unset_opts, finish_unset };
+
+/* ---- the request ---- */
 
 static int read_request(struct daemon_request *r, struct err *e)
 {
@@ -48,6 +131,51 @@ static struct destination override(struct destination p,
 	return p;
 }
 
+/* The keys of the connection have options, which also send their files. */
+static int refuse_connection_key(const struct cli *cli, const struct cli_opt *o,
+                                 struct err *e)
+{
+	const size_t offset = offsetof(struct install_flags, destination) +
+	                      o->offset;
+
+	for (const struct cli_opt *own = cli->opts; own->name != NULL; own++)
+		if (own->offset == offset)
+			return err_set(e, ERR_USAGE, "use --%s", own->name);
+	return 0;
+}
+
+static int add_setting(struct daemon_request *r, const struct cli *cli,
+                       char *value, struct err *e)
+{
+	const char *key = strsep(&value, "=");
+	const struct cli_opt *o = destination_options;
+
+	while (o->name != NULL && strcmp(o->yaml, key) != 0)
+		o++;
+	if (o->name == NULL || value == NULL)
+		return err_set(e, ERR_USAGE, "expected KEY=VALUE with a key of "
+		               "a destination, such as retention.age=30d");
+	if (refuse_connection_key(cli, o, e) < 0 ||
+	    (value[0] != '\0' && cli_value_set(o, NULL, value, e) < 0))
+		return -1;
+	strvec_set(&r->destination, key, "%s", value);
+	return strvec_check(&r->destination, e);
+}
+
+static int add_settings(struct daemon_request *r, const struct install_flags *f,
+                        struct err *e)
+{
+	char *all = f->destination_settings, *one;
+
+	if (all != NULL && r->destination.count == 0)
+		return err_set(e, ERR_USAGE, "--destination-setting requires "
+		               "--destination");
+	while ((one = strsep(&all, "\n")) != NULL)
+		if (add_setting(r, f->settings.cli, one, e) < 0)
+			return err_wrap(e, "--destination-setting %s", one);
+	return 0;
+}
+
 static int read_destination(struct install_input *in,
                             const struct install_flags *f, struct err *e)
 {
@@ -71,7 +199,7 @@ static int read_destination(struct install_input *in,
 	if (rc >= 0 && found.at != NULL)
 		rc = daemon_request_set_destination(&in->request, &all, e);
 	destination_clear(&found);
-	return rc;
+	return rc < 0 ? -1 : add_settings(&in->request, f, e);
 }
 
 static int read_or_generate(struct install_input *in, const char *path,
@@ -107,24 +235,49 @@ static int read_recipients(struct install_input *in,
 	return read_or_generate(in, f->key_file, e);
 }
 
+bool install_input_is_relative(const struct cli_opt *o, const char *value)
+{
+	return o->type == CLI_PATH && value[0] != '/' &&
+	       (strcmp(o->name, "host-root") != 0 || strcmp(value, "off") != 0);
+}
+
+static int pass_option(struct daemon_request *r, const struct install_flags *f,
+                       const struct cli_word *w, struct err *e)
+{
+	const struct cli_opt *o = w->opt;
+	const bool is_file = cli_has_word(o->arg, "FILE");
+
+	if (is_file && f->copy_files)
+		return daemon_request_add_file(r, o->name, w->value, e);
+	if (install_input_is_relative(o, w->value))
+		return err_set(e, ERR_USAGE, "with --ssh, --%s must be an "
+		               "absolute path on the hosts%s", o->name,
+		               is_file ? ", or needs --copy-files" : "");
+	strvec_add(&r->options, "--%s=%s", o->name, w->value);
+	return 0;
+}
+
 /* Only the command line describes the hosts: this machine's configuration and
  * its ETCDCTL_ variables do not. */
-static int pass_options(struct daemon_request *r, const struct cli *cli,
+static int pass_options(struct daemon_request *r, const struct install_flags *f,
                         struct err *e)
 {
+	const struct cli *cli = f->settings.cli;
+
+	if (cli_typed(cli, "node") != NULL && strchr(f->ssh, ',') != NULL)
+		return err_set(e, ERR_USAGE, "--node would give all hosts the "
+		               "same name; set it on one host at a time");
 	for (int i = 0; i < cli->n_words; i++) {
 		const struct cli_opt *o = cli->words[i].opt;
-		const char *value = cli->words[i].value;
 
 		if (o->yaml == NULL || (strcmp(o->name, "recipients") == 0 &&
 		                        r->recipients.len > 0))
 			continue;
-		if (o->type == CLI_PATH && value[0] != '/')
-			return err_set(e, ERR_USAGE, "with --ssh, --%s must be "
-			               "an absolute path on the hosts",
-			               o->name);
-		strvec_add(&r->options, "--%s=%s", o->name, value);
+		if (pass_option(r, f, &cli->words[i], e) < 0)
+			return -1;
 	}
+	if (f->unset != NULL)
+		strvec_add(&r->options, "--unset=%s", f->unset);
 	return strvec_check(&r->options, e);
 }
 
@@ -135,8 +288,9 @@ int install_input_read(struct install_input *in, const struct install_flags *f,
 		return -1;
 	if (f->is_request)
 		return read_request(&in->request, e);
-	if (f->ssh != NULL &&
-	    pass_options(&in->request, f->settings.cli, e) < 0)
+	if (f->ssh == NULL && f->copy_files)
+		return err_set(e, ERR_USAGE, "--copy-files requires --ssh");
+	if (f->ssh != NULL && pass_options(&in->request, f, e) < 0)
 		return -1;
 	return read_destination(in, f, e);
 }

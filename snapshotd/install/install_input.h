@@ -9,8 +9,10 @@ struct install_flags {
 	struct settings settings;
 	struct destination destination; /* `at` may also be a name */
 	char *ssh, *key_file, *identity;
+	char *unset;                    /* keys, separated by commas */
+	char *destination_settings;     /* "KEY=VALUE", one per line */
 	uint64_t timeout_factor;
-	bool accept_new_hosts, dry_run, json;
+	bool accept_new_hosts, copy_files, dry_run, json;
 	bool is_request;                /* this is a host of --ssh */
 };
 
@@ -22,6 +24,18 @@ struct install_input {
 };
 #define INSTALL_INPUT_INIT \
 	{ .request = DAEMON_REQUEST_INIT, .key = BUF_INIT(BUF_MAX_LINE) }
+
+/* The option --unset, which also resets the loaded settings, so that they are
+ * validated as the daemon will read them.  Its struct is install_flags. */
+extern const struct cli_group install_input_unset_group;
+/* Does --unset reset this option?  An option on the command line wins. */
+bool install_input_unsets(const struct cli *cli, const struct install_flags *f,
+                          const struct cli_opt *o);
+/* Give a field of `values` its default. */
+int install_input_reset(const struct cli_opt *o, void *values,
+                        struct err *e) MUST_USE;
+/* Is the value a path that depends on the working directory? */
+bool install_input_is_relative(const struct cli_opt *o, const char *value);
 
 /* Build the request from the options, or read it from standard input if this
  * is a host of --ssh.  Nothing is written. */

@@ -11,11 +11,11 @@ setup() {
 }
 
 # Run FUNCTION on a kubeadm node that has only a downloaded ./lifeboat.
-on_node() { # FUNCTION [VARIABLE=VALUE...] [TAR ARGUMENT...]
+on_node() { # FUNCTION [TAR ARGUMENT...]
 	tar -c -C "$etcd_root/${BUILD:-build}" lifeboat \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
 		-C "$etcd_root" tests/etcd/{pages.sh,azurite.bash} scripts/azurite docs share/systemd "${@:2}" |
-		"$etcd_root/tests/scripts/booted" env "${@:2}" bash -euxo pipefail -c "
+		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
 			$(declare -f node_up expect state "$1"); node_up; $1"
 }
 
@@ -181,6 +181,63 @@ settings() {
 	on_node settings
 }
 
+# The machine is its own host of --ssh.
+over_ssh() {
+	local before on=(--ssh 127.0.0.1) pki=/etc/kubernetes/pki/etcd
+	local install=(./lifeboat daemon install "${on[@]}" --config operator.yml)
+
+	mv ssh /usr/local/bin
+	printf '#!/bin/sh\ncd / && exec "$@"\n' | install /dev/stdin /usr/local/bin/enter
+	export MOCK_DIR=$PWD
+	echo '{}' >operator.yml
+	mkdir /srv/far /etc/lifeboat
+	printf '%s\n' 'changes: {keep: 1d}' 'retention: 9d' 'cron: "@daily"' \
+		'jitter: 1s' >$config
+	(umask 077 && echo http://127.0.0.1:1/secret >ping.url)
+	before=$(state)
+	expect 2 'needs --copy-files' "${install[@]}" --ping-url-file ping.url
+	expect 6 'unless --copy-files*no host was changed' "${install[@]}" --ping-url-file /none
+	expect 2 'not a text file' "${install[@]}" --copy-files --etcd /bin/true
+	expect 2 "'pitr-window' is not a setting" "${install[@]}" --unset pitr-window
+	expect 2 'to stop encrypting' "${install[@]}" --unset recipients
+	expect 2 'use --credentials-file' "${install[@]}" --destination /srv/far \
+		--destination-setting credentials_file=keys
+	expect 2 'the same name' "${install[@]}" --ssh 127.0.0.2 --node one
+	[ "$(state)" = "$before" ]
+
+	"${install[@]}" --pitr-window 7d --keep-daily 14 --unset cron,jitter --copy-files \
+		--ping-url-file ping.url --endpoints https://127.0.0.1:2379 \
+		--cacert $pki/ca.crt --cert $pki/server.crt --key $pki/server.key \
+		--destination /srv/far --generate-key key \
+		--destination-setting retention.age=30d --destination-setting append_only=true
+	cmp ping.url /etc/lifeboat/copied-ping-url-file
+	[ "$(stat -c %a /etc/lifeboat/copied-* | uniq)" = 600 ]
+	expect 0 'key: "/etc/lifeboat/copied-key"*jitter: 1m*age: 9d*daily: 14*pitr_window: 7d*copied-ping*append_only: true*age: 30d' \
+		./lifeboat daemon check --print-config
+	[[ $out != *cron* ]]
+
+	# The remaining settings are checked before any change.
+	expect 1 'requires a client certificate*no host was changed' "${install[@]}" --unset cert
+	"${install[@]}" --unset retention,endpoints,cacert,cert,key --destination /srv/far \
+		--destination-setting append_only=
+	expect 0 'age: 3d*daily: 0*append_only: false*age: 30d' ./lifeboat daemon check --print-config
+
+	expect 0 'etcd is defragmented' ./lifeboat defrag "${on[@]}"
+	[[ $out != *'cannot check the free space'* ]]
+	expect 0 'would stop' ./lifeboat daemon uninstall "${on[@]}" --dry-run
+	systemctl is-active lifeboat-snapshotd
+	echo 'Connection refused' >127.0.0.2.error
+	expect 1 '127.0.0.2*refused*stopped and disabled*failed on 1 of 2 hosts' \
+		./lifeboat daemon uninstall --ssh 127.0.0.2,127.0.0.1
+	[ ! -e $unit ]
+}
+
+@test "--ssh sets and resets any setting, copies files, and uninstalls" {
+	long "two installations"
+	on_node over_ssh -C "$etcd_root/tests/scripts/mock/shell" ssh \
+		-h -C "$etcd_root/${BUILD:-build}" lifeboat-{onhost,probe}
+}
+
 behind_proxy() {
 	local all=(./lifeboat daemon install --destination s3://bucket --generate-key key
 		--s3-endpoint http://127.0.0.1:9000)
@@ -236,7 +293,7 @@ azure() {
 @test "the service gets the operator's Azure settings, and later a SAS" {
 	long Azurite
 	bin=$("$etcd_root/scripts/azurite" --list) || skip "there is no Azurite; see scripts/azurite"
-	on_node azure "LIFEBOAT_CACHE=${bin%/azurite-*}"
+	LIFEBOAT_CACHE=${bin%/azurite-*} on_node azure
 }
 
 slow_etcd() {

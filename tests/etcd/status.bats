@@ -305,6 +305,42 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 		missed == ["m3"]' <<<"$output"
 }
 
+@test "snapshot save and defrag run on the hosts of --ssh" {
+	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$etcd_dir/three" 3 \
+		--unsafe-no-fsync
+	etcd_ctl_at m1 put a revision
+	on() { MOCK_DIR=$D/hosts/127.0.0.$1 shell/enter sh -ec "$2"; } # N COMMAND
+	for n in 1 2; do
+		start_host "$n" off
+		on "$n" "mkdir /backups; printf '%s\n' 'dir: /backups' \
+			'endpoints: $(etcd_urls "m$n")' >/etc/lifeboat/snapshotd.yml"
+	done
+	PATH=$D/bin:$PATH both=(--ssh '127.0.0.1,127.0.0.2')
+	run -0 "$lifeboat" snapshot save first "${both[@]}"
+	has_row '127.0.0.2 +first +verified, revision 2'
+	on 2 'ls /backups/first.tar.zst'
+	run -0 "$lifeboat" defrag "${both[@]}"
+	[[ $output == *snapshot*verified*follower*follower*leader*"etcd is defragmented"* ]]
+	"$lifeboat" defrag "${both[@]}" --dry-run --json | jq -es 'last.what == "dry run"'
+
+	# Another host has measured too little space for m3.
+	id=$(etcd_ctl_at m3 endpoint status | cut -d , -f 2)
+	snap_to m1
+	run -4 "$lifeboat" defrag "${to[@]}" --skip-snapshot --disks "0$id=1 "
+	[[ $output == *"not enough disk space to defragment m3"* ]]
+
+	etcd_ctl_at m1 put b revision
+	echo 'Connection refused' >hosts/127.0.0.2/127.0.0.2.error
+	run -1 "$lifeboat" defrag "${both[@]}"
+	[[ $output == *"etcd was not changed: 127.0.0.2"*refused* ]]
+	run -1 "$lifeboat" snapshot save "${both[@]}"
+	[[ $output == 127.0.0.1*verified*127.0.0.2*refused*"1 of 2 hosts took no snapshot" ]]
+	etcd_kill m3
+	run -4 "$lifeboat" defrag --ssh 127.0.0.1
+	[[ $output == *"all etcd members must be healthy"* ]]
+	etcd_ctl_at m1 get --rev 2 a
+}
+
 @test "--ssh succeeds only while every daemon is healthy" {
 	start_daemon one nas
 	start_host 1 "$at"

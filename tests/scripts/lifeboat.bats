@@ -134,7 +134,9 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
 	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
 	expect 2 "with data directories" lifeboat doctor . --ssh "$h1"
-	expect 2 "log in to an etcd host" lifeboat snapshot save --ssh "$h1"
+	echo "{}" >own.yml
+	expect 2 "each host reads its own" lifeboat snapshot save --ssh "$h1" -c own.yml
+	expect 2 "absolute path on the hosts" lifeboat defrag --ssh "$h1" --dir .
 	[ ! -s "$MOCK_DIR/log" ]
 }
 

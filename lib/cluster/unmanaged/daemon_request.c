@@ -133,8 +133,27 @@ int daemon_request_add_identity(struct daemon_request *r, const char *identity,
 	return add_public_keys(r, &keys, e);
 }
 
+int daemon_request_add_file(struct daemon_request *r, const char *option,
+                            const char *path, struct err *e)
+{
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	if (file_read(path, &text, e) < 0)
+		return err_wrap(e, "--%s", option);
+	if (text.len == 0 || strlen(text.data) != text.len)
+		return err_set(e, ERR_USAGE, "--%s: cannot copy '%s', which is "
+		               "empty or not a text file", option, path);
+	strvec_set(&r->files, option, "%s", text.data);
+	strvec_add(&r->options, "--%s=" DAEMON_REQUEST_COPY "%s", option,
+	           option);
+	return strvec_check(&r->files, e);
+}
+
 void daemon_request_clear(struct daemon_request *r)
 {
+	for (size_t i = 0; i < r->files.count; i++)
+		explicit_bzero(r->files.list[i], strlen(r->files.list[i]));
+	strvec_clear(&r->files);
 	strvec_clear(&r->options);
 	strvec_clear(&r->destination);
 	buf_close(&r->recipients);
@@ -147,7 +166,7 @@ void daemon_request_clear(struct daemon_request *r)
 
 enum {
 	RECOVERY = 'r', NEW_KEY = 'n', KEY = 'k', CA = 'a', CREDENTIALS = 'c',
-	PROXY_PASSWORD = 'p',
+	PROXY_PASSWORD = 'p', COPY = 'f',
 };
 
 static void print_record(struct buf *out, char type, const char *text)
@@ -165,6 +184,8 @@ void daemon_request_print(const struct daemon_request *r, struct buf *out)
 		print_record(out, NEW_KEY, "");
 	for (size_t i = 0; i < r->destination.count; i++)
 		print_record(out, KEY, r->destination.list[i]);
+	for (size_t i = 0; i < r->files.count; i++)
+		print_record(out, COPY, r->files.list[i]);
 	if (r->ca.len > 0)
 		print_record(out, CA, r->ca.data);
 	if (r->credentials.len > 0)
@@ -187,6 +208,8 @@ int daemon_request_parse(struct daemon_request *r, const struct buf *text,
 			r->new_key = true;
 		else if (type == KEY)
 			strvec_add(&r->destination, "%s", value);
+		else if (type == COPY)
+			strvec_add(&r->files, "%s", value);
 		else if (type == CA || type == CREDENTIALS)
 			buf_puts(type == CA ? &r->ca : &r->credentials, value);
 		else if (type == PROXY_PASSWORD)
@@ -195,7 +218,8 @@ int daemon_request_parse(struct daemon_request *r, const struct buf *text,
 			return err_set(e, ERR_USAGE, "the request is invalid");
 	}
 	if (buf_check(&r->ca, e) < 0 || buf_check(&r->credentials, e) < 0 ||
-	    buf_check(&r->proxy_password, e) < 0)
+	    buf_check(&r->proxy_password, e) < 0 ||
+	    strvec_check(&r->files, e) < 0)
 		return -1;
 	return strvec_check(&r->destination, e);
 }

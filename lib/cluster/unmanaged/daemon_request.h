@@ -10,6 +10,8 @@
 
 /* The host prints this before its etcd's cluster ID in a dry run. */
 #define DAEMON_REQUEST_CLUSTER "etcd has the cluster ID "
+/* With an option's name appended, the host's copy of that option's file. */
+#define DAEMON_REQUEST_COPY "/etc/lifeboat/copied-"
 
 struct daemon_request {
 	/* The host has just been rebuilt, and any backup is better than none.
@@ -24,6 +26,7 @@ struct daemon_request {
 	struct buf recipients;          /* separated by commas */
 	struct strvec destination;      /* "KEY=VALUE", as in snapshotd.yml */
 	struct buf ca, credentials, proxy_password;     /* its files */
+	struct strvec files;            /* "OPTION=TEXT" */
 };
 #define DAEMON_REQUEST_INIT \
 	{ .recipients = BUF_INIT(BUF_MAX_TEXT), .ca = BUF_INIT(BUF_MAX_TEXT), \
@@ -47,6 +50,9 @@ int daemon_request_add_recipients(struct daemon_request *r, const char *list,
                                   struct err *e) MUST_USE;
 int daemon_request_add_identity(struct daemon_request *r, const char *identity,
                                 struct err *e) MUST_USE;
+/* Send the text file `path`, and point the option at the host's copy. */
+int daemon_request_add_file(struct daemon_request *r, const char *option,
+                            const char *path, struct err *e) MUST_USE;
 void daemon_request_clear(struct daemon_request *r);
 
 /* Convert all but the options and the recipients, which the host gets as

@@ -33,27 +33,35 @@ static int pack(const struct daemon_request *r, struct memtar *out,
 	return rc;
 }
 
-static int add_arguments(struct strvec *out, const struct fleet_host *h,
-                         const struct daemon_request *r, bool dry_run,
-                         struct err *e)
+/* `files`, which may be NULL, has the command's standard input. */
+static int call(struct fleet_host *h, const struct strvec *words,
+                const struct memtar *files, struct buf *output, struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
+	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	/* A named program gets the time limit for a whole database. */
+	struct agent o = {
+		.program = "lifeboat-onhost", .files = files, .host_pid = true,
+	};
 
-	strvec_add(out, "host");
-	strvec_add(out, "--input=/" REQUEST);
-	strvec_add(out, PROGRAM, l->home, l->digest);
-	strvec_add(out, "daemon");
-	strvec_add(out, "install");
-	strvec_add(out, "--request");
-	if (dry_run)
-		strvec_add(out, "--dry-run");
-	if (r->recipients.len > 0)
-		strvec_add(out, "--recipients=%s", r->recipients.data);
-	for (size_t i = 0; i < r->options.count; i++)
-		strvec_add(out, "%s", r->options.list[i]);
-	if (strvec_check(&r->options, e) < 0)
+	if (strvec_check(words, e) < 0 || sudo_install_bundle(h, false, e) < 0)
 		return -1;
-	return strvec_check(out, e);
+	strvec_add(&args, "host");
+	if (files != NULL)
+		strvec_add(&args, "--input=/" REQUEST);
+	strvec_add(&args, PROGRAM, l->home, l->digest);
+	for (size_t i = 0; i < words->count; i++)
+		strvec_add(&args, "%s", words->list[i]);
+	if (strvec_check(&args, e) < 0)
+		return -1;
+	o.args = (const char *const *)args.list;
+	return agent_run(h, &o, output, e);
+}
+
+int unmanaged_daemon_call(struct fleet_host *h, const struct strvec *words,
+                          struct buf *output, struct err *e)
+{
+	return call(h, words, NULL, output, e);
 }
 
 /* A recovery creates all files of the host, so it does not list them. */
@@ -77,29 +85,35 @@ static void report(const struct fleet_host *h, char *output, bool is_recovery,
 	}
 }
 
+void unmanaged_daemon_report(const struct fleet_host *h, char *output,
+                             const struct reporter *events)
+{
+	report(h, output, false, events, NULL);
+}
+
 /* With `out_cluster_id`, this is a dry run. */
 static int run(struct fleet_host *h, const struct daemon_request *r,
                const struct reporter *events, uint64_t *out_cluster_id,
                struct err *e)
 {
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	struct memtar files = MEMTAR_INIT;
-	struct strvec args = STRVEC_INIT;
-	/* A named program gets the time limit for a whole database. */
-	struct agent o = {
-		.program = "lifeboat-onhost", .files = &files, .host_pid = true,
-	};
-	int rc = -1;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
+	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;
+	int rc;
 
-	if (sudo_install_bundle(h, false, e) == 0 && pack(r, &files, e) == 0 &&
-	    add_arguments(&args, h, r, out_cluster_id != NULL, e) == 0) {
-		o.args = (const char *const *)args.list;
-		rc = agent_run(h, &o, &output, e);
-	}
+	strvec_add(&words, "daemon");
+	strvec_add(&words, "install");
+	strvec_add(&words, "--request");
+	if (out_cluster_id != NULL)
+		strvec_add(&words, "--dry-run");
+	if (r->recipients.len > 0)
+		strvec_add(&words, "--recipients=%s", r->recipients.data);
+	for (size_t i = 0; i < r->options.count; i++)
+		strvec_add(&words, "%s", r->options.list[i]);
+	if (strvec_check(&r->options, e) < 0 || pack(r, &files, e) < 0)
+		return -1;
+	rc = call(h, &words, &files, &output, e);
 	report(h, output.data, r->recovery, events, out_cluster_id);
-	buf_close(&output);
-	memtar_clear(&files);
-	strvec_clear(&args);
 	return rc;
 }
 

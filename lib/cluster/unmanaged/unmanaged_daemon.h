@@ -29,5 +29,12 @@ int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
 int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
                          const char *option, struct json **out,
                          struct err *e) MUST_USE;
+/* Run `lifeboat WORDS...` on the host, with the time limit for a whole
+ * database, and append its standard output to `output`. */
+int unmanaged_daemon_call(struct fleet_host *h, const struct strvec *words,
+                          struct buf *output, struct err *e) MUST_USE;
+/* Report each line that `lifeboat daemon ...` has printed as a change. */
+void unmanaged_daemon_report(const struct fleet_host *h, char *output,
+                             const struct reporter *events);
 
 #endif
