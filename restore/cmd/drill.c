@@ -49,8 +49,7 @@ static const struct cli_opt opts[] = {
 	{ CLI_WITHOUT(cluster_drill_flags, backups.accept_new_hosts) },
 	{ CLI_JSON(cluster_drill_flags) },
 	{ CLI_QUIET(cluster_drill_flags) },
-	{ .name = "verbose", CLI_FIELD(cluster_drill_flags, verbose),
-	  .help = "print all details of the result" },
+	{ CLI_VERBOSE(cluster_drill_flags) },
 	{ CLI_GROUP(s3_flags, cluster_drill_flags, store) },
 	{ .name = NULL },
 };

@@ -129,7 +129,9 @@ static size_t count_exclusions(const struct cli_cmd *c)
 
 		STR_COPY(names, o->excludes != NULL ? o->excludes : "");
 		for (; (name = strtok_r(rest, " ", &rest)) != NULL; count++)
-			if (!share_a_command(o, name))
+			if (cli_find_option(&commands_program, c,
+			                    name) == NULL &&
+			    !share_a_command(o, name))
 				fail_msg("--%s excludes the unknown --%s",
 				         o->name, name);
 	}
