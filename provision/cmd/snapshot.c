@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "backup/catalog/lineage.h"
+#include "backup/catalog/other_tools.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/retention/prune_scope.h"
 #include "backup/source/location.h"
@@ -112,6 +113,7 @@ struct listing {
 	struct catalog *all;            /* its files, without auxiliary ones */
 	struct timelines timelines;
 	const char **exemptions;        /* for each entry; may be NULL */
+	struct other_tools others;      /* only the possible snapshots */
 };
 
 static const char *state_of(const struct catalog_entry *en)
@@ -230,7 +232,7 @@ static void print_list(const struct listing *s, const struct timelines *t)
 		width[1] = n > width[1] ? n : width[1];
 	}
 	if (s->all->count == 0) {
-		if (s->set->unknown == 0)
+		if (s->set->unknown == 0 && s->others.files == 0)
 			(void)printf("no snapshots in " LOCATION_DIR
 			             " on any host\n");
 		return;
@@ -315,6 +317,9 @@ static int read_listing(struct listing *s, struct session *session,
 	if (cluster_backups_list(&s->set, session, BACKUP_SET_ALL, e) < 0)
 		return -1;
 	s->all = &s->set->snapshots;
+	if (other_tools_count(&s->others, s->all, NULL, e) < 0)
+		return -1;
+	s->others.snapshots = 0;
 	select_rows(s);
 	s->exemptions = calloc(s->all->count + 1, sizeof(*s->exemptions));
 	if (s->exemptions == NULL)
@@ -340,15 +345,19 @@ static int read_listing(struct listing *s, struct session *session,
 }
 
 static int list(const struct cluster_list_flags *s, struct session *session,
-                struct err *e)
+                bool is_legacy, struct err *e)
 {
 	struct listing l = { .timelines = TIMELINES_INIT };
 	int rc = read_listing(&l, session, e);
 
+	if (is_legacy)
+		l.others.files = 0;
 	if (rc == 0 && s->json)
 		rc = print_list_json(&l, &l.timelines, e);
 	else if (rc == 0)
 		print_list(&l, &l.timelines);
+	if (rc == 0 && !s->json && l.others.files > 0)
+		other_tools_print(&l.others, stdout);
 	if (rc == 0)
 		rc = fail_incomplete(l.set, session, e);
 	free(l.exemptions);
@@ -364,7 +373,7 @@ static int cmd_list(struct cli *cli)
 	struct err e = ERR_INIT;
 
 	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
-	    list(s, &session, &e) < 0)
+	    list(s, &session, cli->program->is_legacy, &e) < 0)
 		return cli_fail(&e);
 	return 0;
 }

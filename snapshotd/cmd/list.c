@@ -324,15 +324,6 @@ static void print_rows(const struct settings *s,
 	}
 }
 
-static void print_others(const struct other_tools *others)
-{
-	char text[OTHER_TOOLS_TEXT], shown[ESCAPE_MAX];
-
-	(void)printf("%s\n", other_tools_describe(others, text));
-	(void)printf("next: %s\n",
-	             escape_name(other_tools_next(others, text), shown));
-}
-
 static void print_table(const struct settings *s,
                         const struct prune_scope *scope,
                         const struct recovery_points *m, bool has_others)
@@ -379,7 +370,7 @@ static int print_report(const struct settings *s, struct backup_set *set,
 	for (size_t i = 0; i < set->points.timelines.count; i++)
 		print_window(&set->points, set->points.timelines.list[i]);
 	if (has_others)
-		print_others(&others);
+		other_tools_print(&others, stdout);
 	print_warnings(&set->points);
 	return 0;
 }

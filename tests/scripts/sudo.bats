@@ -107,6 +107,13 @@ program_runs() { host 'pgrep -fx "sleep 599"' >/dev/null; }
 program_is_gone() { ! program_runs; }
 agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 
+@test "the listing of a cluster counts the snapshots of other tools" {
+	host 'mkdir -p /opt/rke/etcd-snapshots
+		echo encrypted >/opt/rke/etcd-snapshots/prod-2026-12-02.snap.age'
+	run -0 lifeboat snapshot list --cluster cluster.yml
+	[[ $output == *"1 possible snapshot of other tools"*"next: "*prod-2026* ]]
+}
+
 @test "the bundle is installed once, and only a run with the lock activates it" {
 	run -0 lifeboat snapshot list --cluster cluster.yml
 	inode=$(host 'stat -c %i /var/lib/lifeboat/bundles/*/usr/bin/lifeboat')

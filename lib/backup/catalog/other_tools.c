@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/catalog/dated_series.h"
+#include "util/base/escape.h"
 #include "util/base/str.h"
 
 static int count_directories(struct other_tools *t, struct store *s,
@@ -91,4 +92,13 @@ const char *other_tools_next(const struct other_tools *t,
 		               str_has_suffix(t->example, ".age")
 		               ? " with --identity" : "", t->example);
 	return out;
+}
+
+void other_tools_print(const struct other_tools *t, FILE *to)
+{
+	char text[OTHER_TOOLS_TEXT], shown[ESCAPE_MAX];
+
+	(void)fprintf(to, "%s\n", other_tools_describe(t, text));
+	(void)fprintf(to, "next: %s\n",
+	              escape_name(other_tools_next(t, text), shown));
 }

@@ -6,6 +6,8 @@
 #ifndef CATALOG_OTHER_TOOLS_H
 #define CATALOG_OTHER_TOOLS_H
 
+#include <stdio.h>
+
 #include "backup/catalog/catalog.h"
 
 struct other_tools {
@@ -27,5 +29,7 @@ const char *other_tools_describe(const struct other_tools *t,
 /* Describe how to check the snapshots.  The text is not escaped. */
 const char *other_tools_next(const struct other_tools *t,
                              char out[OTHER_TOOLS_TEXT]);
+/* Print both, as the last lines of a listing. */
+void other_tools_print(const struct other_tools *t, FILE *to);
 
 #endif
