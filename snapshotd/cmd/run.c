@@ -41,6 +41,7 @@ static int apply_settings(struct daemon *d, struct err *e)
 	log_init(2, (enum log_level)s->log_level, s->log_format == 1);
 	d->metrics.node = settings_node(s, d->hostname);
 	d->metrics.dir = s->dir;
+	d->metrics.cluster_name = s->cluster_name;
 	d->metrics.configured = metrics_update_now();
 	recipients_from_list(&d->metrics.recipients, s->recipients);
 	return schedule_allows_age(&d->snapshot.schedule,

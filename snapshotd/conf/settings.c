@@ -197,6 +197,10 @@ static const struct cli_opt opts[] = {
 	{ .name = "etcd", CLI_PATH_FIELD(settings, drill_etcd), .dflt = "etcd",
 	  .arg = "FILE", .yaml = "drill.etcd",
 	  .help = "etcd binary to use for drills" },
+	{ .name = "cluster-name", CLI_FIELD(settings, cluster_name),
+	  .arg = "NAME", .yaml = "cluster_name",
+	  .help = "name of the cluster on the status page and the dashboard; "
+	  "the default is etcd's cluster ID" },
 	{ .name = "listen", CLI_FIELD(settings, listen),
 	  .dflt = "127.0.0.1:9420", .arg = "ADDRESS", .yaml = "listen",
 	  .help = "address of the daemon's status page, /metrics and /healthz, "

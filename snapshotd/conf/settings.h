@@ -71,7 +71,7 @@ struct settings {
 	int64_t drill_every_ms;         /* 0 disables drills */
 	char *drill_etcd;               /* etcd binary */
 	/* monitoring */
-	char *listen, *ping_url, *ping_url_file;
+	char *cluster_name, *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
 	bool has_jitter;                /* it was set explicitly */
 	bool has_endpoints;             /* endpoints were set explicitly */

@@ -48,12 +48,15 @@ static int measure(const struct settings *s, struct etcd_client *c,
                    struct task_quotas *known, struct database_status *out,
                    struct err *e)
 {
+	bool has_leader = false;
+
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		struct etcd_maintenance_status is;
 		uint64_t quota;
 
 		if (etcd_maintenance_status(c, i, &is, e) < 0 || is.learner)
 			continue;
+		has_leader |= !is.no_leader;
 		quota = read_quota(s, c, i, &is, known);
 		if (out->known && !etcd_quota_is_fuller(is.db_size, quota,
 		                                        out->size, out->quota))
@@ -64,6 +67,7 @@ static int measure(const struct settings *s, struct etcd_client *c,
 			.quota = quota, .no_space = is.no_space,
 		};
 	}
+	out->no_quorum = !has_leader;
 	return out->known ? 0 : -1;
 }
 

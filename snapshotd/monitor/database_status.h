@@ -7,6 +7,10 @@
 
 enum { DATABASE_STATUS_TEXT = 1000, DATABASE_STATUS_WHY = 160 };
 
+/* A member cannot tell the loss of the others from its own isolation. */
+#define DATABASE_STATUS_NO_QUORUM \
+	"etcd has lost quorum, or this node is cut off from it"
+
 /* What fills the database, according to a local snapshot. */
 struct database_status_parts {
 	char snapshot[STORE_NAME_MAX + 1];      /* "": none has been read */
@@ -18,6 +22,7 @@ struct database_status {
 	bool known;                     /* the next four fields are valid */
 	bool no_space;                  /* the NOSPACE alarm is raised */
 	uint64_t size, in_use, quota;   /* bytes; in_use, quota 0: unknown */
+	bool no_quorum;                 /* members respond, without a leader */
 	char why[DATABASE_STATUS_WHY];  /* why the size is unknown */
 	struct database_status_parts parts;
 };

@@ -146,7 +146,11 @@ static void check_changes(const struct metrics *m, struct health *h)
 	const struct metrics_changelog *c = &m->changes;
 	char t[UNITS_TEXT];
 
-	if (h->ok && health_log_is_late(c))
+	if (health_log_is_late(c) && m->database.no_quorum)
+		fail(h, DATABASE_STATUS_NO_QUORUM ", and the change log ended "
+		     "%s ago; run 'lifeboat doctor'",
+		     duration(c->at_risk_ms / 1000, t));
+	else if (h->ok && health_log_is_late(c))
 		fail(h, "the change log is %s behind etcd%s%.*s",
 		     duration(c->at_risk_ms / 1000, t),
 		     c->why[0] != '\0' ? ": " : "",

@@ -189,11 +189,20 @@ static void put_seconds(struct buf *b, enum metric id, double value)
 
 /* ---- the values ---- */
 
+const char *metrics_cluster(const struct metrics *m)
+{
+	return m->cluster_name != NULL && m->cluster_name[0] != '\0'
+	       ? m->cluster_name : m->cluster_id;
+}
+
 static void print_process(const struct metrics *m, struct buf *b)
 {
 	const struct sample build = integer(LIFEBOAT_VERSION, 1);
+	const struct sample cluster = integer(metrics_cluster(m), 1);
 
 	put_all(b, BUILD_INFO, &build, 1);
+	if (cluster.label[0] != '\0')
+		put_all(b, CLUSTER_INFO, &cluster, 1);
 	buf_printf(b, "%s{node=", put_header(b, NODE_INFO));
 	quote(b, m->node);
 	buf_puts(b, ",dir=");

@@ -111,6 +111,8 @@ struct metrics_snapshot {
 
 struct metrics {
 	const char *node, *dir;
+	const char *cluster_name;       /* the setting, or NULL */
+	char cluster_id[17];            /* of the newest snapshot, or "" */
 	struct schedule_time now;
 	struct schedule_time started;
 	/* The last verified snapshot; `wall` is 0 if there is none. */
@@ -188,6 +190,8 @@ int64_t metrics_max_lag_ms(const struct metrics *m,
 /* Describe the loss of etcd's data that the snapshot directory or a destination
  * shows, or return NULL. */
 const char *metrics_data_loss(const struct metrics *m);
+/* Return the cluster's name, or else its ID, or "" if both are unknown. */
+const char *metrics_cluster(const struct metrics *m);
 /* Append all metrics in the Prometheus text format, version 0.0.4. */
 void metrics_print(const struct metrics *m, struct buf *b);
 

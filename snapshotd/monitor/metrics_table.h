@@ -12,6 +12,9 @@ METRIC(BUILD_INFO, gauge, "lifeboat_build_info", "version", "",
        "Always 1; the label is the version of Lifeboat.")
 METRIC(NODE_INFO, gauge, "lifeboat_node_info", "node dir", "",
        "Always 1; the labels are the node name and the snapshot directory.")
+METRIC(CLUSTER_INFO, gauge, "lifeboat_cluster_info", "name", "",
+       "Always 1; the label is cluster_name, or else etcd's cluster ID; absent "
+       "until one is known.")
 METRIC(START_TIME, gauge, "process_start_time_seconds", "", "",
        "Start time of the daemon, in Unix seconds.")
 METRIC(HEALTHY, gauge, "lifeboat_healthy", "", "",

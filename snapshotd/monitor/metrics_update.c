@@ -1,6 +1,7 @@
 /* metrics_update.c - update the metrics from the snapshot directory. */
 #include "snapshotd/monitor/metrics_update.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -92,6 +93,9 @@ static void note_own_newest(struct metrics *m, const struct catalog *list)
 	const struct catalog_entry *en = catalog_newest(list, CATALOG_INTACT,
 	                                                NULL);
 
+	if (catalog_cluster_id(list) != 0)
+		(void)snprintf(m->cluster_id, sizeof(m->cluster_id), "%" PRIx64,
+		               catalog_cluster_id(list));
 	m->deferred_at = en != NULL && catalog_is_deferred(en) ? en->taken : 0;
 	(void)strcpy(m->member, en != NULL ? en->member : "");
 	(void)strcpy(m->members, en != NULL ? en->members : "");

@@ -74,6 +74,9 @@ static void print_database(const struct database_status *s,
 	                                                   : STATUS_NEUTRAL;
 	char text[DATABASE_STATUS_TEXT];
 
+	if (s->no_quorum)
+		line(l, STATUS_FAILING, "etcd", DATABASE_STATUS_NO_QUORUM
+		     "; run 'lifeboat doctor'");
 	if (s->known || s->why[0] != '\0')
 		line(l, s->no_space ? STATUS_FAILING : state, "database", "%s",
 		     database_status_format(s, text));

@@ -117,6 +117,9 @@ static void print_summary(const struct metrics *m, const struct health *h,
 	           h->ok ? "Healthy" : "Failing");
 	html_put(b, h->why);
 	buf_puts(b, ".\n");
+	if (m->database.no_quorum && !health_log_is_late(&m->changes))
+		put_element(b, "p", STATUS_WARNING, DATABASE_STATUS_NO_QUORUM
+		            "; run 'lifeboat doctor'.");
 	warn_about_unknown(m, b);
 	if (!m->recipients.encrypted)
 		put_element(b, "p", STATUS_WARNING,
@@ -212,6 +215,14 @@ static void print_list(const struct metrics *m, struct buf *b)
 		           METRICS_SNAPSHOTS);
 }
 
+static void print_title(const struct metrics *m, struct buf *b)
+{
+	buf_puts(b, "etcd backups");
+	if (metrics_cluster(m)[0] != '\0')
+		buf_puts(b, " of cluster ");
+	html_put(b, metrics_cluster(m));
+}
+
 void status_page_print(const struct metrics *m, struct buf *b)
 {
 	char time[CLOCK_TEXT];
@@ -226,8 +237,12 @@ void status_page_print(const struct metrics *m, struct buf *b)
 	           "<link rel=\"icon\" href=\"data:,\">\n<title>%s",
 	           h.ok ? "" : "Failing: ");
 	html_put(b, m->node);
-	buf_printf(b, ": etcd backups</title>\n<style>\n%s%s</style>\n"
-	           "<h1>etcd backups on ", style, status_chart_style);
+	buf_puts(b, ": ");
+	print_title(m, b);
+	buf_printf(b, "</title>\n<style>\n%s%s</style>\n<h1>", style,
+	           status_chart_style);
+	print_title(m, b);
+	buf_puts(b, " on ");
 	html_put(b, m->node);
 	buf_puts(b, "</h1>\n");
 	print_summary(m, &h, b);

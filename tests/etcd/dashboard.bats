@@ -10,8 +10,9 @@ load status
 
 queries() {
 	jq -r '.panels[].targets[].expr, (.templating.list[].query |
-		capture("label_values\\((?<series>.*), ").series)' \
-		"$etcd_root/share/in-cluster/dashboard.json" | sed 's/\$instance/m1/g'
+		capture("^\\w+\\((?<series>.*?)(, name)?\\)$").series)' \
+		"$etcd_root/share/in-cluster/dashboard.json" |
+		sed 's/\$instance/m1/g; s/\$cluster/prod/g; s/\$__range/3d/g'
 }
 
 exports() { # NAME...
@@ -27,6 +28,7 @@ scrape() {
 	ping_to /check
 	cat >>"$D/c.yml" <<-END
 	destinations: [{url: $D/copies}]
+	cluster_name: prod
 	reconcile: {every: 1s}
 	drill: {every: 1d, etcd: $etcd}
 	END
@@ -68,6 +70,9 @@ promtool_test() {
 		skip "only the names were checked; see scripts/promtool"
 	promtool_test >"$D/test.yml"
 	"$promtool" test rules "$D/test.yml"
+	# Another cluster's selection has none of these instances.
+	sed 's/name=~\\"prod/name=~\\"other/' "$D/test.yml" >"$D/other.yml"
+	run -1 "$promtool" test rules "$D/other.yml"
 	"$promtool" check rules "$etcd_root/share/prometheus/lifeboat.rules.yml"
 }
 

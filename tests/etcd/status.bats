@@ -305,6 +305,28 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 		missed == ["m3"]' <<<"$output"
 }
 
+@test "the page names the cluster, and quorum loss" {
+	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$etcd_dir/three" 3 \
+		--unsafe-no-fsync
+	snap_to m1
+	start_daemon m1 nas
+	id=$(etcd_ctl_at m1 endpoint status -w fields | sed -n 's/^"ClusterID" : //p')
+	curl -s "http://$at/" >page
+	grep "<h1>etcd backups of cluster $(printf %x "$id") on m1<" page
+	run -1 grep quorum page
+	etcd_kill m2
+	etcd_kill m3
+	echo '{"cluster_name": "a<b"}' >m1.yml
+	# A reload makes the daemon ask etcd at once.
+	says_quorum() {
+		kill -HUP "$daemon"
+		sleep 0.2
+		curl -s "http://$at/" | tee page | grep -q 'lost quorum.*lifeboat doctor'
+	}
+	until_true says_quorum
+	grep '<title>m1: etcd backups of cluster a&lt;b<' page
+}
+
 @test "snapshot save and defrag run on the hosts of --ssh" {
 	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$etcd_dir/three" 3 \
 		--unsafe-no-fsync

@@ -98,6 +98,10 @@ static void every_failed_check_fails_health(void **state)
 	expect("no verified snapshot in destination");
 	m.changes.at_risk_ms = H * 1000;
 	expect("the change log is 1h");
+	m.database.no_quorum = true;
+	expect("lost quorum");
+	expect("'lifeboat doctor'");
+	m.database.no_quorum = false;
 	m.members_diverged = 1;
 	expect("have diverged");
 	(void)reset(state);

@@ -571,6 +571,7 @@ static void exports_every_metric_of_the_table(void **state)
 
 	(void)state;
 	m.certificate.until = 1800000000;
+	m.cluster_name = "prod";
 #define METRIC(id, type, name, labels, legacy, help) \
 	has(page(&m), "# TYPE " name " " #type); \
 	families += sizeof(legacy) > 1 ? 2 : 1;
