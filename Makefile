@@ -141,8 +141,20 @@ PROG_OBJ := $(foreach p,$(PARTS),$(call objects_in,$(p))) \
       $(wildcard lifeboat/*.c))
 AGENT_OBJ := $(patsubst %/main.o,%/entry.o,$(call objects_in,agent))
 
-$(BUILD)/lifeboat: $(PROG_OBJ) $(AGENT_OBJ) $(LIB)
-$(BUILD)/lifeboat-onhost: \
+# Only this object depends on the commit.  It precedes the library, and so replaces
+# the library's copy; see commit.c.
+COMMIT     := $(shell scripts/version --commit)
+COMMIT_OBJ := $(BUILD)/commit.o
+ifneq ($(COMMIT),$(file <$(BUILD)/commit.txt))
+.PHONY: $(COMMIT_OBJ)
+endif
+$(COMMIT_OBJ): private CPPFLAGS += -DLIFEBOAT_COMMIT='"$(COMMIT)"'
+$(COMMIT_OBJ): lib/util/base/commit.c | $(PB_C)
+	$(compile)
+	$(Q)echo $(COMMIT) >$(BUILD)/commit.txt
+
+$(BUILD)/lifeboat: $(COMMIT_OBJ) $(PROG_OBJ) $(AGENT_OBJ) $(LIB)
+$(BUILD)/lifeboat-onhost: $(COMMIT_OBJ) \
     $(filter-out $(BUILD)/agent/probe/%,$(call objects_in,agent)) $(LIB)
 $(BUILD)/lifeboat-probe: $(call objects_in,agent/probe) $(LIB)
 $(BUILD)/lifeboat $(HELPERS):

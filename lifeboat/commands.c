@@ -7,6 +7,7 @@
 #include "cluster/backups/backup_flags.h"
 #include "db/etcd/etcd_flags.h"
 #include "lifeboat/advice.h"
+#include "util/base/commit.h"
 #include "util/base/shell_quote.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
@@ -24,7 +25,8 @@ static int print(void (*generate)(const struct cli_program *, struct buf *))
 static int print_version(struct cli *cli)
 {
 	(void)cli;
-	(void)puts("lifeboat " LIFEBOAT_VERSION);
+	(void)printf("lifeboat " LIFEBOAT_VERSION " (commit %s)\n",
+	             commit_id());
 	return 0;
 }
 

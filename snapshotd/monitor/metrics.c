@@ -9,6 +9,7 @@
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_json.h"
 #include "snapshotd/monitor/status_page.h"
+#include "util/base/commit.h"
 #include "util/base/utf8.h"
 #include "util/base/version.h"
 
@@ -197,10 +198,10 @@ const char *metrics_cluster(const struct metrics *m)
 
 static void print_process(const struct metrics *m, struct buf *b)
 {
-	const struct sample build = integer(LIFEBOAT_VERSION, 1);
 	const struct sample cluster = integer(metrics_cluster(m), 1);
 
-	put_all(b, BUILD_INFO, &build, 1);
+	buf_printf(b, "%s{version=\"%s\",commit=\"%s\"} 1\n",
+	           put_header(b, BUILD_INFO), LIFEBOAT_VERSION, commit_id());
 	if (cluster.label[0] != '\0')
 		put_all(b, CLUSTER_INFO, &cluster, 1);
 	buf_printf(b, "%s{node=", put_header(b, NODE_INFO));

@@ -8,8 +8,8 @@
 
 /* ---- Process ---- */
 
-METRIC(BUILD_INFO, gauge, "lifeboat_build_info", "version", "",
-       "Always 1; the label is the version of Lifeboat.")
+METRIC(BUILD_INFO, gauge, "lifeboat_build_info", "version commit", "",
+       "Always 1; the labels are the version and the git commit of Lifeboat.")
 METRIC(NODE_INFO, gauge, "lifeboat_node_info", "node dir", "",
        "Always 1; the labels are the node name and the snapshot directory.")
 METRIC(CLUSTER_INFO, gauge, "lifeboat_cluster_info", "name", "",

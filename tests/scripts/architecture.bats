@@ -11,7 +11,7 @@ install_programs() {
 	cp -a "$bin"/lifeboat{,-onhost,-restore,-provision} "$BATS_TEST_TMPDIR/bin"
 	bin=$BATS_TEST_TMPDIR/bin
 	make_foreign "$h2"
-	other=$bin/lifeboat-$("$bin/lifeboat" version | grep -om 1 '[0-9][^ ]*')-linux-$foreign
+	other=$bin/lifeboat-$("$bin/lifeboat" version | cut -d' ' -f 2)-linux-$foreign
 }
 
 # Create $other from a local program, by changing the CPU in its ELF header.

@@ -384,6 +384,8 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	[ "$(affects tests/etcd/a.bats)" = 'a.bats d.bats' ]
 	[ "$(affects tests/lab/cluster.bash)" = 'c.bats d.bats' ]
 	[ "$(affects tests/unit/a_test.c)" = 'unit d.bats' ]
+	mkdir -p share/dist
+	[ -z "$(affects share/dist/commit)" ]
 }
 
 @test "a failed download is retried, and then named in the summary" {

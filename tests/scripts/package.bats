@@ -40,7 +40,7 @@ setup() { load ../common; }
 
 @test "the package has the program's version and depends on its libraries" {
 	run -0 "$x/usr/bin/lifeboat-snapshotd" --version
-	[[ $(dpkg-deb -f "$deb" Version) == "${output#* }+deb"* ]]
+	[[ $(dpkg-deb -f "$deb" Version) == "$(cut -d' ' -f 2 <<<"$output")+deb"* ]]
 	[[ $(dpkg-deb -f "$deb" Depends) == *"libc6 (>= "*libcurl4* ]]
 }
 

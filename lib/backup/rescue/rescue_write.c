@@ -18,10 +18,10 @@
 #include "db/mvcc/db_check.h"
 #include "util/base/bytes.h"
 #include "util/base/clock.h"
+#include "util/base/commit.h"
 #include "util/base/digest_thread.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
-#include "util/base/version.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
@@ -221,7 +221,7 @@ static void fill_manifest(struct writer *w)
 		name[strlen(name) - strlen(ARCHIVE_OUT_SUFFIX)] = '\0';
 	clock_format_utc(clock_wall_ns(), now);
 	manifest_set(m, &m->name, name);
-	manifest_set(m, &m->lifeboat, LIFEBOAT_VERSION);
+	manifest_set(m, &m->lifeboat, commit_version());
 	manifest_set(m, &m->started, now);
 	manifest_set(m, &m->finished, now);
 	m->cluster_id = w->r->report.cluster_id;

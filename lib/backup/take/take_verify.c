@@ -9,7 +9,7 @@
 #include "backup/take/take_run.h"
 #include "db/etcd/etcd_compaction.h"
 #include "db/raft/raft_log.h"
-#include "util/base/version.h"
+#include "util/base/commit.h"
 #include "util/formats/json.h"
 
 /* ---- the member list ---- */
@@ -128,7 +128,7 @@ static void describe(struct take_run *t)
 	(void)gethostname(host, sizeof(host) - 1);
 	manifest_set(m, &m->host, host);
 	manifest_set(m, &m->node, t->o->node);
-	manifest_set(m, &m->lifeboat, LIFEBOAT_VERSION);
+	manifest_set(m, &m->lifeboat, commit_version());
 	m->trigger = t->o->trigger;
 	m->is_extra = t->o->is_extra;
 	m->cluster_id = t->status.cluster_id;

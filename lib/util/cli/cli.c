@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "util/base/commit.h"
 #include "util/base/env.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -498,7 +499,8 @@ static void generate(const struct cli *cli, const void *config, struct buf *b)
 			cli_help_program(p, b);
 		break;
 	case CLI_VERSION:
-		buf_printf(b, "%s %s\n", p->name, LIFEBOAT_VERSION);
+		buf_printf(b, "%s %s (commit %s)\n", p->name, LIFEBOAT_VERSION,
+		           commit_id());
 		break;
 	case CLI_MAN:
 		cli_man_page(p, b);

@@ -198,7 +198,8 @@ static void prints_what_monitoring_reads(void **state)
 	has(t, "lifeboat_directory_reserve_bytes 600");
 	has(t, "lifeboat_folder_size_bytes 5000");
 	has(t, "process_start_time_seconds 1795122000");
-	has(t, "lifeboat_build_info{version=\"" LIFEBOAT_VERSION "\"} 1");
+	has(t, "lifeboat_build_info{version=\"" LIFEBOAT_VERSION "\","
+	       "commit=\"unknown\"} 1");
 	has(t, "# TYPE lifeboat_snapshots_total counter");
 	assert_int_equal(check_page(page(&m)), 30);
 }
