@@ -62,7 +62,35 @@ backs_up_and_restores() { # EXECUTABLE
 	grep -q 'GNU LESSER GENERAL PUBLIC LICENSE' THIRD-PARTY-NOTICES
 }
 
-@test "the tarball has the in-cluster manifests" {
+@test "the executable and the source archive name this commit" {
+	local commit
+
+	commit=$("$etcd_root/scripts/version" --commit)
+	[ "$("$release/$name" version)" = "lifeboat $version (commit $commit)" ]
+	[ -e "$etcd_root/.git" ] || skip "this is not a git checkout"
+	tar -xzf "$release/lifeboat-$version-source.tar.gz" -C "$top"
+	[ "$("$top/lifeboat-$version/scripts/version" --commit)" = "${commit%-dirty}" ]
+}
+
+@test "each SBOM has the checksum of its file, and lists its packages" {
+	local file sbom
+
+	packages() { jq -r '.components[] | "\(.name) \(.version)"' "$1" | sort; }
+	cd "$release"
+	for file in "$name"{,.oci.tar,.tools.oci.tar}; do
+		sbom=${file%.tar}.cdx.json
+		echo "$(jq -r '.metadata.component.hashes[0].content' "$sbom")  $file" |
+			sha256sum --check
+		[ -z "$(sort "$name.libraries.txt" | comm -23 - <(packages "$sbom"))" ]
+	done
+	packages "$name.oci.cdx.json" | grep '^tzdata '
+	[ "$(packages "$name.tools.oci.cdx.json" | grep -cE '^(etcd|openssh) ')" -eq 2 ]
+}
+
+@test "the tarball has the alert rules and the in-cluster manifests" {
+	cmp "$release/lifeboat.rules.yml" "$etcd_root/share/prometheus/lifeboat.rules.yml"
+	tar -xzOf "$release/$name.tar.gz" "$name/lifeboat.rules.yml" |
+		cmp - "$release/lifeboat.rules.yml"
 	tar -xzOf "$release/$name.tar.gz" "$name/in-cluster/lifeboat.yml" |
 		cmp - "$etcd_root/share/in-cluster/lifeboat.yml"
 	tar -tzf "$release/$name.tar.gz" "$name"/in-cluster/{monitoring.yml,dashboard.json}
@@ -147,6 +175,27 @@ backs_up_and_restores() { # EXECUTABLE
 	backs_up_and_restores /usr/bin/lifeboat
 	run -0 inside /usr/bin/lifeboat daemon check --dir /snapshots "${client[@]}" \
 		--cacert /pki/ca.crt --cron '0 3 * * *' --timezone Europe/Berlin
+}
+
+@test "the tools image runs a drill, and has ssh, a shell and the other executables" {
+	local file
+
+	cd "$BATS_TEST_TMPDIR"
+	mkdir layout
+	tar -xf "$release/$name.tools.oci.tar" -C layout
+	[ "$(jq -r '.[].RepoTags[]' layout/manifest.json)" = "lifeboat-tools:$version" ]
+	umoci unpack --image "layout:$version" bundle
+	mv "$top/pki" bundle/rootfs
+	top=$PWD/bundle/rootfs
+	mknod -m 666 "$top/dev/null" c 1 3
+	mknod -m 666 "$top/dev/urandom" c 1 9
+	backs_up_and_restores /usr/bin/lifeboat
+	PATH=/usr/bin run -0 inside lifeboat snapshot drill --dir /snapshots
+	[[ $output == *"drill passed: etcd 3.5."* ]]
+	PATH=/usr/bin run -0 inside sh -c 'ssh -G cp1 | grep -x "user root"'
+	for file in "$release/lifeboat-$version"-linux-{amd64,arm64}; do
+		[[ ! -e $file || $file == */"$name" ]] || cmp "$file" "$top/usr/bin/${file##*/}"
+	done
 }
 
 @test "both architectures verify each other's snapshots and restore the same data" {
