@@ -6,10 +6,11 @@
 
 # Sections whose commands no test extracts, and the test that covers the same task.
 covered_elsewhere='
-README.md|Run|scripts/demo
+README.md|Run the demo|scripts/demo
 README.md|Test|scripts/check
 README.md|Use|tests/lab/reference.bats
 README.md|Install|tests/scripts/bare.bats
+docs/install.md|Run on macOS or in CI|tests/dist/release.bats
 docs/create-cluster.md|Adopt an RKE cluster|tests/scripts/plan.bats
 docs/create-cluster.md|Adopt a kubeadm cluster|tests/lab/kubeadm.bats
 docs/upgrade.md|Renew certificates|tests/lab/up.bats

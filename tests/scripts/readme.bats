@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Check that the generated parts of the README are up to date.
+# Check that the generated parts of the README and the manual are up to date.
 
 setup() {
 	bats_require_minimum_version 1.5.0
@@ -7,14 +7,12 @@ setup() {
 }
 
 @test "the tested versions are current (to update: scripts/tested-with --write)" {
-	local page
+	local page=docs/reference/compatibility.md
 
 	run -0 scripts/tested-with
 	[ ${#lines[@]} -eq 3 ]
 	[[ ${lines[2]} =~ ^\|(\ [0-9][0-9., to]*\ \|){5}$ ]]
-	for page in README.md docs/reference/compatibility.md; do
-		[[ $(<"$page") == *$'\n<!-- scripts/tested-with -->\n\n'"$output"$'\n\n<!-- end -->\n'* ]]
-	done
+	[[ $(<"$page") == *$'\n<!-- scripts/tested-with -->\n\n'"$output"$'\n\n<!-- end -->\n'* ]]
 }
 
 @test "the picture matches its transcript and is self-contained" {
