@@ -165,6 +165,8 @@ static const struct cli_section sections[] = {
 	  "snapshot and report that. Given a location, 'snapshot verify' "
 	  "checks all of its snapshots." },
 	{ "ENVIRONMENT",
+	  "LIFEBOAT_PROFILE names the profile if --profile does not. With "
+	  "'off', no profile is read or written.\n\n"
 	  "LIFEBOAT_CONFIG names the snapshotd.yml if --config does not. Its "
 	  "former name, LIFEBOAT_PLACES, is still accepted.\n\n"
 	  "S3 endpoints and credentials are found as by the AWS tools, for "
@@ -181,7 +183,8 @@ static const struct cli_section sections[] = {
 	  "the old one. SIGUSR1 makes it take a snapshot immediately." },
 	{ "FILES",
 	  "/etc/lifeboat/snapshotd.yml is the default configuration "
-	  "file.\n\n"
+	  "file. Profiles are in $XDG_CONFIG_HOME/lifeboat, or else in "
+	  "~/.config/lifeboat.\n\n"
 	  "/opt/rke/etcd-snapshots is the default snapshot directory. "
 	  "Snapshots are named TIME-NODE-rREVISION.tar.zst. Hidden files "
 	  "next to them hold pins (.pin), verification records (.remark), "

@@ -41,6 +41,8 @@
 	X(snapshotd_cmd_uninstall) \
 	X(snapshotd_cmd_run) \
 	X(snapshotd_cmd_check) \
+	X(profiles_cmd_list) \
+	X(profiles_cmd_use) \
 	X(provision_cmd_init) \
 	X(provision_cmd_check) \
 	X(provision_cmd_plan) \

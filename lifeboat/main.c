@@ -3,6 +3,7 @@
 
 #include "lifeboat/commands.h"
 #include "lifeboat/legacy.h"
+#include "lifeboat/target.h"
 #include "util/base/executable.h"
 #include "util/base/str.h"
 
@@ -28,5 +29,6 @@ int main(int argc, char **argv)
 			return cli_main(links[i], argc, argv);
 	if (strcmp(name, "rke") == 0)
 		return cli_main(&legacy_rke, argc, argv);
+	cli_extension_set(&target_extension);
 	return cli_main(&commands_program, argc, argv);
 }

@@ -13,6 +13,9 @@ limit_tracing() {
 }
 limit_tracing
 
+# Never read or write the profiles of the user who runs the tests.
+export LIFEBOAT_PROFILE=off
+
 # Some tests preload a library, which a build with SAN=1 would refuse.
 export ASAN_OPTIONS=verify_asan_link_order=0:${ASAN_OPTIONS-}
 

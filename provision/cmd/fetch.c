@@ -28,7 +28,6 @@ static const struct cli_opt opts[] = {
 	  .help = "file or directory that 'snapshot fetch' writes to; the "
 	  "default is the current directory" },
 	{ CLI_GROUP(backup_flags, fetch_flags, backups) },
-	{ CLI_WITHOUT(fetch_flags, backups.identity) },
 	{ CLI_TIMEOUTS_ROW(fetch_flags) },
 	{ CLI_JSON(fetch_flags) },
 	{ CLI_GROUP(s3_flags, fetch_flags, store) },
@@ -125,11 +124,15 @@ static int fetch(const struct backup_ref *ref, const char *output, bool json,
 static int check_s3_options(const struct cli *cli, const struct locator *l,
                             const char *arg, struct err *e)
 {
-	const char *option = NULL;
+	const char *option = NULL, *for_any_bucket = NULL;
 
+	if (!cli->program->is_legacy &&
+	    (l->destination != NULL || locator_is_elsewhere(l, arg)))
+		for_any_bucket = "s3-endpoint s3-endpoint-ca region";
 	for (const struct cli_opt *o = s3_flags_group.opts;
 	     option == NULL && o->name != NULL; o++)
-		option = cli_first_typed(cli, o->name);
+		if (!cli_has_word(for_any_bucket, o->name))
+			option = cli_first_typed(cli, o->name);
 	if (option == NULL ||
 	    (l->add_hosts != NULL && strchr(arg, '/') == NULL &&
 	     !locator_is_elsewhere(l, arg)))

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cluster/unmanaged/profile.h"
 #include "restore/apply/apply_create.h"
 #include "restore/apply/apply_plan.h"
 #include "restore/apply/terminating.h"
@@ -39,7 +40,11 @@ int apply_confirm(struct err *e)
 {
 	char answer[16];
 
-	(void)fprintf(stderr, "Apply this plan? [y/N]: ");
+	if (profile_choice.used != NULL)
+		(void)fprintf(stderr, "Apply this plan from the backups of the "
+		              "cluster %s? [y/N]: ", profile_choice.used->name);
+	else
+		(void)fprintf(stderr, "Apply this plan? [y/N]: ");
 	if (fgets(answer, sizeof(answer), stdin) == NULL) {
 		(void)fprintf(stderr, "\n");
 		(void)err_set(e, ERR_REFUSED, "no confirmation was received; "

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/query/kube_minor.h"
+#include "cluster/unmanaged/profile.h"
 #include "util/base/str.h"
 #include "util/net/url.h"
 
@@ -386,6 +387,9 @@ int live_cluster_check_identity(struct live_cluster *c, struct err *e)
 	if (c->m->reader->prefix->known.count > 1)
 		(void)err_hint(e, "several clusters share this etcd; check the "
 		               "value of --etcd-prefix first");
+	if (profile_choice.used != NULL)
+		(void)err_hint(e, "check 'kubeconfig' and 'context' in %.300s",
+		               profile_choice.used->path);
 	return err_hint(e, "select another --kubeconfig or --context, or add "
 	                "--other-cluster to restore into this cluster anyway");
 }
@@ -395,10 +399,15 @@ int live_cluster_check_identity(struct live_cluster *c, struct err *e)
 int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
                       const char *context, struct err *e)
 {
+	const struct profile *p = profile_choice.used;
 	struct json *version = NULL;
 
 	c->manager = OWN_MANAGER_UNDELETE;
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
+		return -1;
+	if (p != NULL && p->api_server != NULL && kubeconfig != NULL &&
+	    kubeconfig == p->kubeconfig &&
+	    kube_client_set_server(&c->client, p->api_server, e) < 0)
 		return -1;
 	if (c->client.node_file != NULL)
 		(void)fprintf(stderr, "lifeboat: using the kubeconfig %s\n",

@@ -8,6 +8,7 @@
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_objects.h"
 #include "cluster/rollout/member_join.h"
+#include "cluster/unmanaged/profile_hosts.h"
 #include "db/etcd/etcd_membership.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -223,9 +224,11 @@ static const char *run(struct repair *x, const struct recovery_flags *s,
 		                          "address; nothing was changed";
 	if (s->dry_run)
 		return "ready to change the addresses; nothing was changed";
-	if (node_host_inspect(&x->hosts, e) == 0 && apply(x, s, e) == 0)
+	if (node_host_inspect(&x->hosts, e) == 0 && apply(x, s, e) == 0) {
+		profile_hosts_update(&x->r->unmanaged, s->ssh.hosts);
 		return "the cluster uses the new addresses; the old data and "
 		       "files are kept on the hosts";
+	}
 	(void)err_hint(e, "run 'lifeboat restore addresses' again to finish, "
 	               "which keeps all writes");
 	return NULL;

@@ -4,6 +4,7 @@
 
 #include "backup/catalog/timeline_select.h"
 #include "cluster/backups/cluster_backups.h"
+#include "cluster/unmanaged/profile.h"
 #include "restore/cluster/recovery.h"
 #include "util/age/age_identity.h"
 #include "util/base/str.h"
@@ -71,8 +72,13 @@ static const struct timelines_one *find_timeline(const struct recovery *r,
 static bool add_identities(struct buf *out, const char *identity)
 {
 	bool is_complete = identity != NULL;
+	const struct profile *p = profile_choice.used;
 	char path[PATH_MAX];
 
+	if (p != NULL)
+		cli_hint_option(out, "profile", p->name);
+	if (identity != NULL && strstr(identity, AGE_IDENTITY_COMMAND) != NULL)
+		return true;
 	while (age_identity_next(&identity, path))
 		if (age_identity_is_stream(path))
 			is_complete = false;

@@ -5,6 +5,7 @@
 
 #include "cluster/backups/backup_flags.h"
 #include "cluster/certs/state_file.h"
+#include "cluster/unmanaged/profile_hosts.h"
 #include "restore/cluster/rebuild.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/interrupt.h"
@@ -159,6 +160,14 @@ static void print_result(const struct recovery *r,
 		(void)printf("the cluster is restored to revision %s%s\n",
 		             revision, rebuilds(r) ? ""
 		             : "; the old data is kept on the hosts");
+}
+
+static void finish(const struct recovery *r, const struct recovery_flags *s)
+{
+	if (s->ssh.hosts != NULL && !s->dry_run && !s->abort &&
+	    (rebuilds(r) || s->ssh.lost != NULL))
+		profile_hosts_update(&r->unmanaged, s->ssh.hosts);
+	print_result(r, s);
 }
 
 /* ---- connecting to the cluster ---- */
@@ -325,7 +334,7 @@ static int run(const struct cli *cli, enum recovery_command command)
 	         run_on_hosts(&r, s, &lock, &e) < 0)
 		rc = -1;
 	else if (!r.rehearses)
-		print_result(&r, s);
+		finish(&r, s);
 	recovery_clear(&r);
 	lock_drop(&lock);
 	return rc == 0 ? 0 : cli_fail(&e);

@@ -7,6 +7,8 @@
 #include "cluster/rollout/member_join.h"
 #include "cluster/rollout/rollout_steps.h"
 #include "cluster/session/cluster_flags.h"
+#include "cluster/unmanaged/profile_hosts.h"
+#include "cluster/unmanaged/unmanaged_daemon.h"
 #include "db/etcd/etcd_flags.h"
 #include "restore/member/local_etcd.h"
 #include "restore/member/member_nodes.h"
@@ -42,6 +44,11 @@ static const struct cli_opt replace_opts[] = {
 };
 
 static const struct cli_opt list_opts[] = {
+	{ .name = "ssh", CLI_LIST_FIELD(member_flags, ssh.hosts),
+	  .arg = "HOST,...", .excludes = "endpoints cacert cert key user "
+	  "password-file", .help = "run the command on the first of these etcd "
+	  "hosts that can list the members" },
+	{ CLI_PART(cluster_flags, member_flags, cluster, accept_new_hosts) },
 	{ CLI_GROUP(cluster_flags, member_flags, cluster), .unlisted = true },
 	{ CLI_GROUP(etcd_flags, member_flags, direct.etcd) },
 	{ .name = "json", CLI_FIELD(member_flags, direct.json),
@@ -108,6 +115,8 @@ static int replace_unmanaged(const struct member_flags *s, const char *name,
 
 	if (rc == 0)
 		rc = member_nodes_add(&u, name, s->addresses, e);
+	if (rc > 0)
+		profile_hosts_update(&u, s->ssh.hosts);
 	if (rc == 0)
 		rc = rejoin(&u, name, e);
 	else if (rc > 0 && s->direct.json)
@@ -188,15 +197,49 @@ static int choose_members(const struct cli *cli, struct member_flags *s,
 	                "running members, with --cacert, --cert and --key");
 }
 
+/* Return the exit code of the first host that prints a list, or -1. */
+static int list_with_ssh(const struct member_flags *s, struct err *e)
+{
+	const struct fleet_options o = {
+		.stop = interrupt_by_signal(),
+		.accept_new = s->cluster.accept_new_hosts,
+	};
+	AUTO(session_close) struct session session = SESSION_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;
+
+	strvec_add(&words, "member");
+	strvec_add(&words, "list");
+	if (s->direct.json)
+		strvec_add(&words, "--json");
+	if (unmanaged_connect(&session, s->ssh.hosts, &o, e) < 0)
+		return -1;
+	for (size_t i = 0; i < session.fleet.count; i++) {
+		struct fleet_host *h = &session.fleet.hosts[i];
+
+		if (!h->up)
+			continue;
+		if (unmanaged_daemon_call(h, &words, &text, &h->err) == 0)
+			return cli_print(&text, e);
+		/* The list itself shows the problem. */
+		if (text.len > 0)
+			return cli_print(&text, e) < 0
+			       ? -1 : err_exit_code(h->err.kind);
+	}
+	return fleet_failure(&session.fleet, ~0U, e);
+}
+
 /* With a cluster.yml, `cluster status` runs instead. */
 static int cmd_member_list(struct cli *cli)
 {
 	struct member_flags s = *(const struct member_flags *)cli->options;
 	struct distro_etcd local;
 	struct err e = ERR_INIT;
-	int rc = choose_members(cli, &s, &local, false, &e);
+	int rc;
 
-	if (rc == 0)
+	if (s.ssh.hosts != NULL)
+		rc = list_with_ssh(&s, &e);
+	else if ((rc = choose_members(cli, &s, &local, false, &e)) == 0)
 		rc = member_replace_list(&s.direct, &e);
 	return rc < 0 ? cli_fail(&e) : rc;
 }

@@ -120,8 +120,8 @@ void advice_ssh_lifeboat(struct diagnosis *d, const char *words,
 		         "lost for good");
 	if (d->cli == NULL)
 		return;
-	cli_hint_repeat(d->cli, needs & ADVICE_BACKUPS, "accept-new-hosts",
-	                command);
+	cli_hint_repeat(d->cli, needs & ADVICE_BACKUPS,
+	                "accept-new-hosts profile", command);
 	if ((needs & ADVICE_KEY) && cli_typed(d->cli, "identity") == NULL)
 		buf_puts(text, "; add --identity FILE if the backups are "
 		         "encrypted");

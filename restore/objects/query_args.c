@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/unmanaged/profile.h"
 #include "db/objects/label_selector.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
@@ -146,6 +147,18 @@ static void use_cluster(struct query_args *q, const char *file)
 	            u->kubeconfig);
 }
 
+/* Unlike the current context, the profile's stays with its cluster. */
+static void use_profile(struct query_args *q, const struct profile *p)
+{
+	struct undo_flags *u = &q->undo;
+
+	if ((!u->apply && !q->needs_cluster) || u->kubeconfig != NULL ||
+	    u->context != NULL || u->other_cluster)
+		return;
+	u->kubeconfig = p->kubeconfig;
+	u->context = p->context;
+}
+
 int query_args_locate(struct query_args *q, struct err *e)
 {
 	const struct backup_ref *first = &q->refs[0];
@@ -160,6 +173,8 @@ int query_args_locate(struct query_args *q, struct err *e)
 			return -1;
 	if (backup_flags_cluster(&q->locator) != NULL)
 		use_cluster(q, backup_flags_cluster(&q->locator));
+	else if (profile_choice.used != NULL)
+		use_profile(q, profile_choice.used);
 	return 0;
 }
 

@@ -9,12 +9,14 @@
 #include "cluster/session/cluster_lock.h"
 #include "cluster/session/session.h"
 #include "cluster/unmanaged/daemon_request.h"
+#include "cluster/unmanaged/profile_hosts.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/on_hosts.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_host.h"
+#include "snapshotd/install/install_profile.h"
 #include "snapshotd/install/install_summary.h"
 #include "util/cli/cli_timeouts.h"
 
@@ -256,6 +258,7 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
 {
 	struct session session = SESSION_INIT;
 	int rc = f->copy_files ? check_given_files(&f->settings, e) : 0;
+	char ca_hash[CERT_PEM_HASH];
 
 	if (rc == 0)
 		rc = install_ssh_prepare(&session, f, &in->request, e);
@@ -263,6 +266,10 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
 		rc = install_input_save_key(in, f, e);
 	if (rc == 0 && !f->dry_run)
 		rc = install_ssh_apply(&session, &in->request, e);
+	if (rc == 0 && !f->dry_run) {
+		profile_hosts_read_ca(&session.fleet, ca_hash);
+		install_profile_save(in, f, ca_hash);
+	}
 	session_close(&session);
 	if (rc == 0 && !f->dry_run)
 		rc = install_summary_print(in, f, e);

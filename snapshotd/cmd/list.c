@@ -33,7 +33,6 @@ static const struct cli_opt opts[] = {
 	{ SETTINGS_DESTINATION(list_flags) },
 	{ CLI_GROUP(backup_flags, list_flags, backups) },
 	{ CLI_WITHOUT(list_flags, backups.cluster) },
-	{ CLI_WITHOUT(list_flags, backups.identity) },
 	{ SETTINGS_OPTION(list_flags, delete_named) },
 	{ CLI_JSON(list_flags) },
 	{ SETTINGS_QUIET(list_flags) },

@@ -39,6 +39,7 @@ static const struct cli_opt opts[] = {
 	{ SETTINGS_DESTINATION(status_flags) },
 	{ SETTINGS_OPTION(status_flags, listen) },
 	{ CLI_PART(backup_flags, status_flags, backups, accept_new_hosts) },
+	{ CLI_PART(backup_flags, status_flags, backups, identity) },
 	{ CLI_JSON(status_flags) },
 	{ .name = NULL },
 };

@@ -103,7 +103,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 @test "without arguments, the local etcd and its certificates are checked" {
 	etcd_start one "$version" "$etcd_dir/c" --tls --unsafe-no-fsync
 	discover one
-	run -0 eval "$(step 2 docs/runbook.md 'Start with lifeboat doctor')"
+	run -0 eval "$(step 1 docs/runbook.md 'Start with lifeboat doctor')"
 	[ "$output" = "state        etcd is healthy; 1 of 1 members respond
 not checked  the Kubernetes API and components" ]
 

@@ -3,6 +3,7 @@
 
 lab=$BATS_TEST_DIRNAME/lab
 root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
+export LIFEBOAT_PROFILE=off     # a test of profiles unsets this
 
 # shellcheck source=tests/lab/recipe.sh
 . "$BATS_TEST_DIRNAME/recipe.sh"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The deployment host: the machine's files and programs, in the lab's network.
-# It has a private /etc and home directory, so the user's ~/.ssh is neither used
-# nor changed.
+# It has a private /etc and home directory, so the user's ~/.ssh and ~/.config
+# are neither used nor changed.
 
 deployment_start() {
 	local dir=$disks/d
@@ -29,6 +29,7 @@ deployment_run() { # COMMAND...
 	pid=$(cat "$live/d")
 	group_join d
 	export HOME=$disks/d/home LIFEBOAT_CACHE=$cache_all
+	unset XDG_CONFIG_HOME           # profiles belong in that home too
 	PATH=$HOME/bin:$PATH
 	exec nsenter --mount="/proc/$pid/ns/mnt" --uts="/proc/$pid/ns/uts" \
 		--net="/proc/$pid/ns/net" --wdns="$PWD" -- "$@"

@@ -33,7 +33,7 @@ has_recovered() { # [REVISION]
 		.apiServers == {ready: $n, total: $n}' <<<"$output"
 	# shellcheck source=tests/etcd/pages.sh
 	first=$(. "$root/tests/etcd/pages.sh" &&
-		step 1 docs/runbook.md 'Start with lifeboat doctor')
+		step 2 docs/runbook.md 'Start with lifeboat doctor')
 	eval "${first/cp1,cp2,cp3/$ssh_hosts}"
 	run -0 on m1 lifeboat doctor
 	[[ $output == *"1 of 1 checked API servers"*"not checked"* ]]

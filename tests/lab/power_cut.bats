@@ -91,7 +91,7 @@ on_disk() { # HOST COMMAND
 	for host in m1 m2 m3; do "$lab" start $host; done
 
 	source "$root/tests/etcd/pages.sh"
-	run -3 eval "$(step 2 docs/runbook.md 'Start with lifeboat doctor')"
+	run -3 eval "$(step 1 docs/runbook.md 'Start with lifeboat doctor')"
 	echo "$output"
 	diagnosis=$output
 	run -0 eval "$(step 2 docs/runbook.md 'Quorum is lost')"

@@ -15,6 +15,7 @@ STRING = r'"(?:\\.|[^"\\\n])*"'
 
 # The section of json.md that describes the output of each source file.
 JSON_SECTIONS = {
+    "lifeboat/profiles.c": "profile list",
     "lib/backup/query/selector.c": "ls, diff and log",
     "lib/backup/rescue/*.c": "rescue",
     "lib/cluster/config/diag.c": "cluster check",

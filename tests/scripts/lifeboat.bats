@@ -131,8 +131,8 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "--region applies only to" lifeboat snapshot fetch ./one --region x
 	expect 2 "is reserved" lifeboat snapshot save latest --print-config
 	expect 2 "is reserved" lifeboat snapshot save --name latest --cluster cluster.yml
-	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
-	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
+	expect 2 "--folder needs --cluster" lifeboat snapshot list --folder x
+	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --bucket-name x
 	expect 2 "with data directories" lifeboat doctor . --ssh "$h1"
 	echo "{}" >own.yml
 	expect 2 "each host reads its own" lifeboat snapshot save --ssh "$h1" -c own.yml

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup/retention/retention_options.h"
+#include "backup/source/destination_override.h"
 #include "backup/store/store_url.h"
 #include "util/base/str.h"
 #include "util/cli/cli_value.h"
@@ -103,12 +104,27 @@ struct proxy destination_proxy(const struct destination *p)
 	};
 }
 
+static struct login_options overrides;
+
+void destination_override(const struct login_options *o)
+{
+	overrides = *o;
+}
+
+static const char *either(const char *option, const char *key)
+{
+	return option != NULL ? option : key;
+}
+
 struct login_options destination_login(const struct destination *p)
 {
 	return (struct login_options){
-		.azure = store_url_is_azure(p->at), .endpoint = p->endpoint,
-		.region = p->region, .account = p->account, .ca_file = p->ca,
-		.proxy = destination_proxy(p), .file = p->keys,
+		.azure = store_url_is_azure(p->at), .account = p->account,
+		.endpoint = either(overrides.endpoint, p->endpoint),
+		.region = either(overrides.region, p->region),
+		.ca_file = either(overrides.ca_file, p->ca),
+		.file = either(overrides.file, p->keys),
+		.proxy = destination_proxy(p),
 		.machine = p->machine_role, .uses_profile = p->uses_profile,
 		.config = p->config,
 	};

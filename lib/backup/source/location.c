@@ -140,25 +140,25 @@ static int find_enclosing(struct destination *out, const char *path,
 static int open_url(struct store **out, const struct location_options *o,
                     const char *url, struct err *e)
 {
-	const struct store_url plain = {
-		.at = url, .versions_at_ms = o->versions_at_ms,
+	char at[PATH_MAX];
+	const struct destination plain = {
+		.at = at, .versions_at_ms = o->versions_at_ms,
 	};
 	struct destination dest = { .name = NULL };
 	struct err why = ERR_INIT;
 	const char *path;
 	int found = 0, rc;
 
+	STR_COPY(at, url);
 	if (!store_url_is_bucket(url))
-		return store_url_open(out, &plain, o->stop, e);
+		return destination_open(out, &plain, NULL, o->stop, e);
 	if (config_path(o, &path, e) < 0)
 		return -1;
 	if (!is_absent(path))
 		found = find_enclosing(&dest, path, url, &why);
 	if (found == 1) {
 		struct destination inner = dest;
-		char at[PATH_MAX];
 
-		STR_COPY(at, url);
 		inner.at = at;
 		inner.versions_at_ms = o->versions_at_ms;
 		rc = destination_open(out, &inner, NULL, o->stop, e);
@@ -166,7 +166,7 @@ static int open_url(struct store **out, const struct location_options *o,
 		*e = why;
 		rc = -1;
 	} else {
-		rc = store_url_open(out, &plain, o->stop, e);
+		rc = destination_open(out, &plain, NULL, o->stop, e);
 		if (rc < 0 && found < 0)
 			(void)err_hint(e, "the configured destinations are "
 			               "unknown: %s", ERR_TEXT(&why));

@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 
+#include "backup/source/location.h"
 #include "cluster/backups/host_store.h"
 #include "cluster/plan/node_files_s3.h"
+#include "cluster/unmanaged/profile.h"
 #include "util/process/interrupt_scope.h"
 
 /* Snapshots that are this many seconds apart count as equally recent, because
@@ -32,9 +34,21 @@ static int open_bucket(struct store **out, void *arg, struct err *e)
 	                          e);
 }
 
+static int open_profile(struct store **out, void *arg, struct err *e)
+{
+	const struct profile *p = profile_choice.used;
+	const struct session *session = arg;
+	const struct location_options o = {
+		.config = p->path, .stop = session->fleet.options.stop,
+	};
+
+	return location_open(out, &o, profile_destination(p)->at, e);
+}
+
 int cluster_backups_add(struct backup_set *s, struct session *session,
                         struct err *e)
 {
+	const struct destination *d = profile_destination(profile_choice.used);
 	const struct fleet *f = &session->fleet;
 	char url[NODE_FILES_S3_ADDRESS];
 	struct backup_set_member *bucket;
@@ -48,12 +62,12 @@ int cluster_backups_add(struct backup_set *s, struct session *session,
 		    host_store_add(s, &f->hosts[i], e) < 0)
 			return -1;
 	node_files_s3_address(&session->c, url);
-	if (url[0] == '\0')
+	if (url[0] == '\0' && d == NULL)
 		return 0;
-	bucket = backup_set_add(s, url, e);
+	bucket = backup_set_add(s, url[0] != '\0' ? url : d->at, e);
 	if (bucket == NULL)
 		return -1;
-	bucket->open_shared = open_bucket;
+	bucket->open_shared = url[0] != '\0' ? open_bucket : open_profile;
 	return 0;
 }
 

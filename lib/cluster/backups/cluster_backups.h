@@ -5,8 +5,8 @@
 #include "backup/source/backup_set.h"
 #include "cluster/session/session.h"
 
-/* Add the etcd hosts and the bucket, if any, to the empty set `s`.  The session
- * must outlive it.  A host that cannot be listed has its error in the fleet. */
+/* Add the etcd hosts to `s`, and any bucket of cluster.yml or the profile.  The
+ * session must outlive it.  A host that fails has its error in the fleet. */
 int cluster_backups_add(struct backup_set *s, struct session *session,
                         struct err *e) MUST_USE;
 /* Create such a set and backup_set_read() it, for a caller that needs only the

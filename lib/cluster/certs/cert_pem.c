@@ -2,8 +2,10 @@
 #include "cluster/certs/cert_pem.h"
 
 #include <openssl/x509.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "util/base/digest.h"
 #include "util/net/pem.h"
 
 X509 *cert_pem_read(const char *text, size_t len)
@@ -27,6 +29,23 @@ EVP_PKEY *cert_pem_read_key(const char *text, size_t len)
 
 	OPENSSL_clear_free(der, n);
 	return k;
+}
+
+bool cert_pem_key_hash(const char *text, size_t len, char out[CERT_PEM_HASH])
+{
+	X509 *x = cert_pem_read(text, len);
+	unsigned char *der = NULL;
+	const int n = x == NULL ? 0 : i2d_PUBKEY(X509_get0_pubkey(x), &der);
+	struct err ignored = ERR_INIT;  /* the key is then unknown */
+	char hex[DIGEST_HEX + 1];
+	const bool ok = n > 0 &&
+	                digest_of_hex(der, (size_t)n, hex, &ignored) == 0;
+
+	if (ok)
+		(void)snprintf(out, CERT_PEM_HASH, "sha256:%s", hex);
+	OPENSSL_free(der);
+	X509_free(x);
+	return ok;
 }
 
 int cert_pem_print(const X509 *x, struct buf *out, struct err *e)

@@ -12,6 +12,10 @@ struct evp_pkey_st;                     /* OpenSSL's EVP_PKEY */
  * invalid. */
 struct x509_st *cert_pem_read(const char *text, size_t len);
 struct evp_pkey_st *cert_pem_read_key(const char *text, size_t len);
+/* Identify the key of the first certificate as "sha256:HEX", like kubeadm's
+ * --discovery-token-ca-cert-hash.  Return false if there is none. */
+enum { CERT_PEM_HASH = 72 };
+bool cert_pem_key_hash(const char *text, size_t len, char out[CERT_PEM_HASH]);
 /* Append the certificate or key to `out` as PEM. */
 int cert_pem_print(const struct x509_st *x, struct buf *out,
                    struct err *e) MUST_USE;

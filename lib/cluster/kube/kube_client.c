@@ -123,6 +123,14 @@ int kube_client_open(struct kube_client *c, const char *kubeconfig,
 	return open_session(s, e);
 }
 
+int kube_client_set_server(struct kube_client *c, const char *url,
+                           struct err *e)
+{
+	STR_COPY(c->server, url);
+	STR_COPY(c->session->config.server, url);
+	return open_session(c->session, e);
+}
+
 int kube_client_open_second(struct kube_client *out,
                             const struct kube_client *c, struct err *e)
 {

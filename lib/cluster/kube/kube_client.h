@@ -34,6 +34,9 @@ struct kube_client_call {
  * kube_client_close() even on failure. */
 int kube_client_open(struct kube_client *c, const char *kubeconfig,
                      const char *context, struct err *e) MUST_USE;
+/* Use this https URL in place of the kubeconfig's server. */
+int kube_client_set_server(struct kube_client *c, const char *url,
+                           struct err *e) MUST_USE;
 /* Open another connection like `c`, which must outlive it, for use in another
  * thread.  With an exec credential plugin, which may prompt, out->session stays
  * NULL.  Call kube_client_close() even on failure. */

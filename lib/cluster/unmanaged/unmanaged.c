@@ -12,6 +12,7 @@
 #include "cluster/hosts/transport_sudo.h"
 #include "cluster/members/member.h"
 #include "cluster/session/cluster_lock.h"
+#include "cluster/unmanaged/profile_hosts.h"
 #include "cluster/unmanaged/unmanaged_hosts.h"
 #include "cluster/unmanaged/unmanaged_restart.h"
 #include "cluster/unmanaged/url_list.h"
@@ -186,7 +187,9 @@ int unmanaged_connect(struct session *session, const char *hosts,
 	    (session->store != NULL &&
 	     s3_flags_apply(session->store, &session->c, e) < 0))
 		return -1;
-	return session_connect_unmanaged(session, o, e);
+	if (session_connect_unmanaged(session, o, e) < 0)
+		return -1;
+	return profile_hosts_check(session, e);
 }
 
 int unmanaged_lock(struct unmanaged *u, struct session *session,

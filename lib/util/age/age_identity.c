@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "util/base/str.h"
+#include "util/base/wait.h"
 #include "util/files/file.h"
+#include "util/process/foreground.h"
 
 enum { BLOCK = 4096 };
 
@@ -22,6 +24,7 @@ struct stream {
 };
 
 static struct stream *streams;
+static const char *key_command;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 __attribute__((destructor))
@@ -55,6 +58,16 @@ static bool is_stdin(const char *path)
 	return strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0;
 }
 
+void age_identity_set_command(const char *command)
+{
+	key_command = command;
+}
+
+static bool is_command(const char *path)
+{
+	return key_command != NULL && strcmp(path, AGE_IDENTITY_COMMAND) == 0;
+}
+
 static struct stream *find_stream(const char *path)
 {
 	struct stream *s = streams;
@@ -73,7 +86,7 @@ bool age_identity_is_stream(const char *path)
 	(void)pthread_mutex_lock(&lock);
 	known = find_stream(path) != NULL;
 	(void)pthread_mutex_unlock(&lock);
-	return known || is_stdin(path) ||
+	return known || is_stdin(path) || is_command(path) ||
 	       (stat(path, &st) == 0 && S_ISFIFO(st.st_mode));
 }
 
@@ -98,6 +111,29 @@ static int drain(int fd, struct stream *s, struct err *e)
 	return 0;
 }
 
+static void run_command(struct stream *s)
+{
+	AUTO(strvec_clear) struct strvec argv = STRVEC_INIT;
+	const struct foreground f = {
+		.argv = &argv, .env = &(struct strvec){ .list = environ },
+		.shares_input = isatty(STDIN_FILENO),
+		.timeout_ms = wait_ms(WAIT_PROGRAM),
+	};
+	struct err *e = &s->error;
+
+	strvec_add(&argv, "/bin/sh");
+	strvec_add(&argv, "-c");
+	strvec_add(&argv, "%s", key_command);
+	if (strvec_check(&argv, e) < 0 ||
+	    foreground_run(&f, &s->text, e) == 0 || e->kind == ERR_STOPPED)
+		return;
+	(void)err_reclassify(e, ERR_USAGE);
+	(void)err_wrap(e, "the profile's identity_command");
+	(void)err_hint(e, "%sgive the key with --identity FILE instead",
+	               f.shares_input ? "" : "it can prompt only on a "
+	               "terminal; run this command in one, or ");
+}
+
 /* Returns NULL without memory.  Any other error is stored in the result. */
 static struct stream *add_stream(const char *path)
 {
@@ -108,7 +144,9 @@ static struct stream *add_stream(const char *path)
 		return NULL;
 	(void)memcpy(s->path, path, strlen(path));
 	s->text = (struct buf)BUF_INIT(BUF_MAX_TEXT);
-	if (is_stdin(path)) {
+	if (is_command(path)) {
+		run_command(s);
+	} else if (is_stdin(path)) {
 		(void)drain(STDIN_FILENO, s, &s->error);
 	} else if (file_open(path, &fd, &s->error) == 0) {
 		(void)drain(fd, s, &s->error);

@@ -11,6 +11,11 @@
 #include "util/base/buf.h"
 #include "util/files/memfile.h"
 
+/* This path stands for the output of a shell command, which is borrowed.  The
+ * command runs once, when the key is first needed, and may prompt the user. */
+#define AGE_IDENTITY_COMMAND "<identity_command>"
+void age_identity_set_command(const char *command);
+
 /* Copy the first path of `*identity` and advance it.  Returns false if it is
  * NULL, as it is after the last path. */
 bool age_identity_next(const char **identity, char path[PATH_MAX]);

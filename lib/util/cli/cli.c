@@ -18,6 +18,7 @@
 #include "util/base/str.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
+#include "util/cli/cli_extension.h"
 #include "util/cli/cli_help.h"
 #include "util/cli/cli_hint.h"
 #include "util/cli/cli_line.h"
@@ -143,6 +144,7 @@ void cli_list_accepted(const struct cli_program *p, const struct cli_cmd *c,
 		cli_list_all(c->targets[i], all);
 		add_accepted(c, all, out);
 	}
+	cli_extension_list(out);
 }
 
 /* ---- lookups ---- */
@@ -263,7 +265,7 @@ int cli_parse(struct cli *cli, const struct cli_program *p, int argc,
 		return -1;
 	if (cli->output != CLI_RUN)
 		return 0;
-	if (cli_line_check(cli, e) < 0)
+	if (cli_extension_check(cli, e) < 0)
 		return -1;
 	cli_list_all(cli->target, cli->opts);
 	return 0;

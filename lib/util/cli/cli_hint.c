@@ -7,6 +7,7 @@
 
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
+#include "util/cli/cli_extension.h"
 
 /* Only one of these options can be given. */
 #define LOCATIONS "dir destination cluster ssh"
@@ -29,12 +30,12 @@ void cli_hint_option(struct buf *out, const char *name, const char *value)
 	shell_quote(out, value);
 }
 
-static void repeat(const struct cli_word *w, unsigned topics, const char *names,
-                   struct buf *out)
+static void repeat(const struct cli *cli, const struct cli_word *w,
+                   unsigned topics, const char *names, struct buf *out)
 {
 	const struct cli_opt *o = w->opt;
 
-	if (o->type == CLI_SECRET ||
+	if (o->type == CLI_SECRET || cli_extension_is_implied(cli, o->name) ||
 	    ((o->topic & topics) == 0 && !cli_has_word(names, o->name)))
 		return;
 	if (o->type != CLI_FLAG)
@@ -49,7 +50,7 @@ void cli_hint_repeat(const struct cli *cli, unsigned topics, const char *names,
                      struct buf *out)
 {
 	for (int i = 0; i < cli->n_words; i++)
-		repeat(&cli->words[i], topics, names, out);
+		repeat(cli, &cli->words[i], topics, names, out);
 }
 
 /* ---- commands that are quoted in an error ---- */
@@ -105,7 +106,7 @@ static void add_options(const struct cli *cli, const struct quoted *q,
 		if (lacks(cli, q, w->opt->name) &&
 		    (location.option == NULL ||
 		     !cli_has_word(LOCATIONS, w->opt->name)))
-			repeat(w, CLI_SOURCE | CLI_KEYS, NULL, out);
+			repeat(cli, w, CLI_SOURCE | CLI_KEYS, NULL, out);
 	}
 }
 

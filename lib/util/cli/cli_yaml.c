@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "util/base/suggest.h"
+#include "util/cli/cli_extension.h"
 #include "util/cli/cli_value.h"
 #include "util/formats/yaml.h"
 
@@ -250,6 +251,9 @@ static int read_key(struct reader *r, const struct yaml_node *n,
 	if (o != NULL)
 		return read_value(r, n, o, key);
 	o = find_nested(r->opts, key);
+	if (o == NULL && r->tables != NULL &&
+	    cli_extension_is_implied(r->cli, "config"))
+		return 0;
 	if (o == NULL)
 		return unknown_key(r, n, key);
 	if (n->kind == YAML_MAP)
