@@ -12,6 +12,7 @@
 #include "db/raft/raft_files.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 /* ---- directories ---- */
@@ -147,17 +148,16 @@ int unmanaged_etcd_wait_closed(const struct unmanaged_etcd *etcd, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_END);
 	char path[PATH_MAX];
-	int fd, rc = 0;
+	AUTO_FD int fd = -1;
 
 	unmanaged_etcd_database(etcd, path);
 	if (file_open(path, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	while (rc == 0 && flock(fd, LOCK_SH | LOCK_NB) < 0)
+	while (flock(fd, LOCK_SH | LOCK_NB) < 0)
 		if (errno != EWOULDBLOCK)
-			rc = err_sys(e, "cannot lock '%s'", path);
+			return err_sys(e, "cannot lock '%s'", path);
 		else if (!wait_more(&w))
-			rc = err_set(e, ERR_BUSY, "etcd was stopped, but a "
-			             "process still uses '%.200s'", path);
-	(void)close(fd);
-	return rc;
+			return err_set(e, ERR_BUSY, "etcd was stopped, but a "
+			               "process still uses '%.200s'", path);
+	return 0;
 }

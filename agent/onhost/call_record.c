@@ -16,6 +16,7 @@
 #include "cluster/hosts/host_paths.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 #include "util/files/lock.h"
 
 /* A record is named KIND.RUN_ID.PID. */
@@ -98,14 +99,13 @@ static int for_each(const char *pattern,
                                  struct err *e),
                     const char *arg, struct err *e)
 {
-	glob_t all = { .gl_pathc = 0 };
+	AUTO(globfree) glob_t all = { .gl_pathc = 0 };
 	int found = glob(pattern, 0, NULL, &all), rc = 0;
 
 	if (found != 0 && found != GLOB_NOMATCH)
 		rc = err_set(e, ERR_SYS, "cannot list '%s'", pattern);
 	for (size_t i = 0; found == 0 && rc == 0 && i < all.gl_pathc; i++)
 		rc = visit(all.gl_pathv[i], arg, e);
-	globfree(&all);
 	return rc;
 }
 
@@ -140,15 +140,14 @@ int call_record_kill_others(const char *run_id, struct err *e)
 
 static int remove_unlocked(const char *path, const char *arg, struct err *e)
 {
-	int fd = -1, rc = 0;
+	AUTO_FD int fd = -1;
 
 	(void)arg;
 	if (call_record_lock(path, false, &fd, e) < 0)
 		return e->kind == ERR_BUSY ? 0 : -1;
 	if (unlink(path) < 0 && errno != ENOENT)
-		rc = err_sys(e, "cannot remove '%s'", path);
-	(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot remove '%s'", path);
+	return 0;
 }
 
 static int remove_scratch(const char *path, const char *arg, struct err *e)

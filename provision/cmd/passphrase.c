@@ -7,6 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum { LENGTH = 1024 };
@@ -43,7 +44,7 @@ static int prompt(int tty, const char *key_file, struct buf *out,
 int passphrase_get(void *arg, const char *key_file, struct buf *out,
                    struct err *e)
 {
-	int tty, rc;
+	AUTO_FD int tty = -1;
 
 	if (arg != NULL)
 		return file_read_secret(arg, out, e);
@@ -56,7 +57,5 @@ int passphrase_get(void *arg, const char *key_file, struct buf *out,
 		return err_hint(e, "store it in a file with mode 600, and pass "
 		                "--ca-passphrase-file");
 	}
-	rc = prompt(tty, key_file, out, e);
-	(void)close(tty);
-	return rc;
+	return prompt(tty, key_file, out, e);
 }

@@ -18,6 +18,7 @@
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/base/units.h"
+#include "util/files/fd.h"
 
 #define OTHER_KEYS "other keys"
 
@@ -276,8 +277,8 @@ int db_usage_read_file(struct db_usage *out, const char *path,
                        const char *spill_dir, const volatile sig_atomic_t *stop,
                        struct err *e)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct archive_in *a = NULL;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	struct counter *n;
 	int rc = -1;
 
@@ -287,9 +288,7 @@ int db_usage_read_file(struct db_usage *out, const char *path,
 	if (n != NULL && archive_in_open(&a, fd, e) == 0 &&
 	    feed_archive(n, a, stop, e) == 0)
 		rc = counter_finish(n, out, e);
-	archive_in_close(a);
 	counter_free(n);
-	(void)close(fd);
 	return rc;
 }
 

@@ -282,8 +282,8 @@ static int apply_alone(struct audit *a, struct mem_bucket *leases, bool *out,
                        struct err *e)
 {
 	const struct rescue_state *s = &a->r->data.state;
-	struct mem_bucket alarms = MEM_BUCKET_INIT;
-	struct state_machine m = {
+	AUTO(mem_bucket_close) struct mem_bucket alarms = MEM_BUCKET_INIT;
+	AUTO(state_machine_close) struct state_machine m = {
 		.store = &a->single, .values = &a->values, .leases = leases,
 		.alarms = &alarms, .auth = &s->buckets[RESCUE_AUTH],
 		.users = &s->buckets[RESCUE_USERS], .revision = s->revision,
@@ -296,8 +296,6 @@ static int apply_alone(struct audit *a, struct mem_bucket *leases, bool *out,
 
 	*out = undecided == NULL && m.guessed_from == 0 &&
 	       a->single.links[0].next != 0;
-	state_machine_close(&m);
-	mem_bucket_close(&alarms);
 	return rc;
 }
 

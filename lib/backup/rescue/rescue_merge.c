@@ -512,22 +512,23 @@ static int check_survivors(const struct merge *m, struct err *e)
 	const struct row_store_list *known = &m->data->known;
 	const size_t end = row_store_position(
 		known, revision_set_at(m->data->compacted + 1));
-	struct fingerprint_set keys = FINGERPRINT_SET_INIT;
+	AUTO(fingerprint_set_close) struct fingerprint_set keys =
+		FINGERPRINT_SET_INIT;
 	uint64_t seed = 0;
-	int rc = fingerprint_seed(&seed, e);
 
-	if (rc == 0)
-		rc = fingerprint_set_open(&keys, end, e);
-	for (size_t i = end; rc == 0 && i-- > 0;) {
+	if (fingerprint_seed(&seed, e) < 0 ||
+	    fingerprint_set_open(&keys, end, e) < 0)
+		return -1;
+	for (size_t i = end; i-- > 0;) {
 		const struct record r = row_store_record(&known->rows[i]);
 
 		if (r.key_len > 0 && fingerprint_set_add(
 			&keys, fingerprint_of(seed, r.key, r.key_len)))
 			check_survivor(m, &known->rows[i]);
-		rc = interrupt_check(e);
+		if (interrupt_check(e) < 0)
+			return -1;
 	}
-	fingerprint_set_close(&keys);
-	return rc;
+	return 0;
 }
 
 int rescue_merge(const struct rescue_source *const *sources, size_t count,

@@ -134,7 +134,7 @@ static int add(struct ca *ca, const char *block, size_t len, struct err *e)
 
 static int read_certs(struct ca *ca, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	const char *at, *block;
 	size_t len;
 	int rc = pem_read_certs(ca->cert_file, "CA", &text, e);
@@ -142,7 +142,6 @@ static int read_certs(struct ca *ca, struct err *e)
 	at = text.data;
 	while (rc == 0 && cert_next(&at, &block, &len))
 		rc = add(ca, block, len, e);
-	buf_close(&text);
 	return rc;
 }
 

@@ -77,17 +77,14 @@ static int print(const struct config *c, const struct state *s,
                  const char *user, const struct cert_pair *pair,
                  struct buf *out, struct err *e)
 {
-	struct buf server = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf server = BUF_INIT(BUF_MAX_LINE);
 	int rc = find_server(c, &server, e);
 	const struct kubeconfig_target w = {
 		.cluster = config_text(c, "cluster_name"),
 		.server = server.data, .user = user, .pair = pair,
 	};
 
-	if (rc == 0)
-		rc = kubeconfig_print(s, &w, out, e);
-	buf_close(&server);
-	return rc;
+	return rc < 0 ? -1 : kubeconfig_print(s, &w, out, e);
 }
 
 int kubeconfig_admin(const struct config *c, const struct state *s,

@@ -11,6 +11,7 @@
 #include "cluster/certs/pki.h"
 #include "util/base/array.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
@@ -252,20 +253,16 @@ static int read_parts(struct archive_in *a, struct buf *text, struct err *e)
 int state_recover(const struct snapshot_file *from, const char *identity,
                   struct state *out, struct err *e)
 {
-	struct archive_in *a = NULL;
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int fd, rc;
+	AUTO_FD int fd = -1;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 
 	if (snapshot_file_open(from, identity, &fd, e) < 0)
 		return -1;              /* the error names the file */
-	rc = archive_in_open(&a, fd, e);
-	if (rc == 0)
-		rc = read_parts(a, &text, e);
-	if (rc == 0)
-		rc = state_parse(out, &text, e);
-	archive_in_close(a);
-	(void)close(fd);
-	return rc == 0 ? 0 : err_wrap(e, "'%s'", from->label);
+	if (archive_in_open(&a, fd, e) < 0 || read_parts(a, &text, e) < 0 ||
+	    state_parse(out, &text, e) < 0)
+		return err_wrap(e, "'%s'", from->label);
+	return 0;
 }
 
 /* ---- writing ---- */

@@ -139,18 +139,17 @@ static int decode(const char *text, const char *digest, struct buf *out,
 static int read_file(struct state_fileset *set, const struct json *j,
                      struct err *e)
 {
-	struct buf data = BUF_INIT(ENCODED_MAX);
+	AUTO(file_wipe) struct buf data = BUF_INIT(ENCODED_MAX);
 	struct state_file f;
 	const char *text;
-	int rc = -1;
 
-	if (state_custom_files_read_header(&f, j, e) == 0 &&
-	    json_get_u64(j, "generation", &f.generation, e) == 0 &&
-	    json_get_str(j, "base64", &text, e) == 0 &&
-	    decode(text, f.digest, &data, e) == 0)
-		rc = state_custom_files_add(set, &f, &data, e);
-	file_wipe(&data);
-	return rc == 0 ? 0 : err_wrap(e, "custom file '%s'", f.path);
+	if (state_custom_files_read_header(&f, j, e) < 0 ||
+	    json_get_u64(j, "generation", &f.generation, e) < 0 ||
+	    json_get_str(j, "base64", &text, e) < 0 ||
+	    decode(text, f.digest, &data, e) < 0 ||
+	    state_custom_files_add(set, &f, &data, e) < 0)
+		return err_wrap(e, "custom file '%s'", f.path);
+	return 0;
 }
 
 static int read_set(struct state_fileset *set, const struct json *j,

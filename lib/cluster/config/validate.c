@@ -469,7 +469,7 @@ void validate_check(const struct config *c, struct diag *notes)
 
 int validate_read(const char *file, struct config *out, struct err *e)
 {
-	struct diag n = DIAG_INIT;
+	AUTO(diag_clear) struct diag n = DIAG_INIT;
 	int rc = config_read(out, file, &n, e);
 
 	if (rc == 0) {
@@ -483,6 +483,5 @@ int validate_read(const char *file, struct config *out, struct err *e)
 		rc = err_hint(e, "run 'lifeboat cluster check --cluster %s' "
 		              "for details", file);
 	}
-	diag_clear(&n);
 	return rc;
 }

@@ -39,7 +39,7 @@ static int stream(struct docker *d, struct buf *path,
                   const struct stream_source *tar, const char *auth,
                   enum err_kind kind, struct err *e)
 {
-	struct buf text = BUF_INIT(DOCKER_ANSWER_MAX);
+	AUTO(buf_close) struct buf text = BUF_INIT(DOCKER_ANSWER_MAX);
 	struct docker_call c = {
 		.method = "POST", .path = path->data, .tar = tar,
 		.auth = auth, .text = &text,
@@ -51,7 +51,6 @@ static int stream(struct docker *d, struct buf *path,
 		rc = docker_call(d, &c, e);
 	if (rc == 0)
 		rc = check_stream(d, &text, kind, e);
-	buf_close(&text);
 	buf_close(path);
 	return rc;
 }

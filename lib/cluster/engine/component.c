@@ -61,11 +61,10 @@ int component_read(struct fleet_host *h, const char *name, struct observed *out,
 int component_runs(struct fleet_host *h, const char *name, bool *out,
                    struct err *e)
 {
-	struct observed r = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed r = OBSERVED_INIT;
 	int rc = component_read(h, name, &r, e);
 
 	*out = rc == 0 && strcmp(r.list[0].state, "running") == 0;
-	observed_clear(&r);
 	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
 

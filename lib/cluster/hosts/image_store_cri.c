@@ -27,12 +27,11 @@ static int call(struct fleet_host *h, const char *verb, const char *image,
 static int find(struct fleet_host *h, const char *image,
                 char out_id[IMAGE_STORE_ID], struct err *e)
 {
-	struct buf id = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf id = BUF_INIT(BUF_MAX_LINE);
 	int rc = call(h, "find", image, (struct agent){ 0 }, &id, e);
 
 	str_copy_upto(out_id, IMAGE_STORE_ID, id.len > 0 ? id.data : "",
 	              rc == 0 ? id.len : 0);
-	buf_close(&id);
 	return rc;
 }
 
@@ -47,18 +46,16 @@ static int add_secret(struct memtar *files, const char *name, const char *text,
 static int pull(struct fleet_host *h, const struct config *c, const char *image,
                 struct err *e)
 {
-	struct memtar files = MEMTAR_INIT;
+	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
 	struct registries_login login;
-	int rc = -1;
 
 	registries_find(c, image, &login);
-	if (add_secret(&files, "stage/user", login.user, e) == 0 &&
-	    add_secret(&files, "stage/password", login.password, e) == 0 &&
-	    memtar_finish(&files, e) == 0)
-		rc = call(h, "pull", image, (struct agent){ .files = &files },
-		          NULL, e);
-	memtar_clear(&files);
-	return rc;
+	if (add_secret(&files, "stage/user", login.user, e) < 0 ||
+	    add_secret(&files, "stage/password", login.password, e) < 0 ||
+	    memtar_finish(&files, e) < 0)
+		return -1;
+	return call(h, "pull", image, (struct agent){ .files = &files }, NULL,
+	            e);
 }
 
 static int load(struct fleet_host *h, const char *path, struct err *e)

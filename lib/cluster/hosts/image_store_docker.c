@@ -12,6 +12,7 @@
 #include "cluster/hosts/agent.h"
 #include "util/base/base64.h"
 #include "util/base/buf.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
@@ -66,14 +67,12 @@ static int read_file(void *arg, void *to, size_t room, size_t *out_len,
 
 static int load(struct fleet_host *h, const char *path, struct err *e)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const struct stream_source tar = { .read = read_file, .arg = &fd };
 
 	if (fd < 0)
 		return err_sys(e, "cannot open image archive '%s'", path);
-	rc = docker_image_load(docker_of(h), &tar, e);
-	(void)close(fd);
-	return rc;
+	return docker_image_load(docker_of(h), &tar, e);
 }
 
 static int share(struct fleet_host *h, const char *runtime, const char *image,

@@ -111,7 +111,7 @@ static bool may_change_host(const struct json *container)
 int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
                           struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	int rc = docker_list(docker_of(h), &all, e);
 
 	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
@@ -125,6 +125,5 @@ int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
 			reporter_warn(events, h->node->address, "%s",
 			              ERR_TEXT(e));
 	}
-	json_free(all);
 	return rc;
 }

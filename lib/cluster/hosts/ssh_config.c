@@ -27,17 +27,15 @@ static const char *keep(struct ssh_config *l, const char *text)
 static const char *keep_text(struct ssh_config *l, const char *text,
                              struct err *e)
 {
-	struct buf whole = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf whole = BUF_INIT(BUF_MAX_TEXT);
 	struct memfile *m = &l->keys[l->n_keys++];
-	int rc;
 
 	/* ssh requires a final newline, which YAML may have stripped. */
 	buf_printf(&whole, "%s\n", text);
-	rc = buf_check(&whole, e);
-	if (rc == 0)
-		rc = memfile_open(m, whole.data, whole.len, e);
-	file_wipe(&whole);
-	return rc < 0 ? NULL : m->path;
+	if (buf_check(&whole, e) < 0 ||
+	    memfile_open(m, whole.data, whole.len, e) < 0)
+		return NULL;
+	return m->path;
 }
 
 /* Store the path of a file, expanding "~/". A file that cluster.yml names must

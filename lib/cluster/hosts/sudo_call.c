@@ -10,6 +10,7 @@
 #include "cluster/hosts/agent_wire.h"
 #include "util/base/bytes.h"
 #include "util/base/progress.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 struct channel {
@@ -66,25 +67,23 @@ static int send_file(struct channel *x, const struct agent *o, struct err *e)
 	struct stat st;
 	uint64_t at = 0;
 	ssize_t n = 1;
-	int fd = -1, rc = file_open(o->file, &fd, e);
+	AUTO_FD int fd = -1;
 
-	if (rc < 0)
+	if (file_open(o->file, &fd, e) < 0)
 		return -1;
 	if (o->bar != NULL && fstat(fd, &st) == 0)
 		progress_expect(o->bar, (uint64_t)st.st_size);
-	while (rc == 0 && n > 0 && !x->exec->input_closed) {
+	while (n > 0 && !x->exec->input_closed) {
 		n = file_read_at(fd, x->piece, AGENT_WIRE_MAX, at);
-		if (n < 0) {
-			rc = err_sys(e, "cannot read '%s'", o->file);
-			break;
-		}
-		rc = send_frame(x, AGENT_WIRE_FILE, x->piece, (size_t)n, e);
+		if (n < 0)
+			return err_sys(e, "cannot read '%s'", o->file);
+		if (send_frame(x, AGENT_WIRE_FILE, x->piece, (size_t)n, e) < 0)
+			return -1;
 		at += (uint64_t)n;
 		if (o->bar != NULL)
 			progress_add(o->bar, (uint64_t)n);
 	}
-	(void)close(fd);
-	return rc;
+	return 0;
 }
 
 static int send_request(struct channel *x, const struct sudo_call *c,

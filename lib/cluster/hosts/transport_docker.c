@@ -192,18 +192,16 @@ static int send_file(struct docker_link *l, const struct agent *o,
 {
 	const char *const paths[] = { o->file, NULL };
 	static const char *const names[] = { "stage/file" };
-	struct tar_from_files t = TAR_FROM_FILES_INIT(paths, names, 0600);
+	AUTO(tar_from_files_close) struct tar_from_files t =
+		TAR_FROM_FILES_INIT(paths, names, 0600);
 	const struct stream_source tar = {
 		.read = tar_from_files_read, .arg = &t,
 	};
-	int rc;
 
 	if (o->file == NULL)
 		return 0;
 	t.bar = o->bar;
-	rc = docker_put(&l->api, l->helper, "/", &tar, e);
-	tar_from_files_close(&t);
-	return rc;
+	return docker_put(&l->api, l->helper, "/", &tar, e);
 }
 
 static int run_helper(struct fleet_host *h, const struct agent *o,

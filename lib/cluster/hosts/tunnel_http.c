@@ -179,7 +179,8 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
 static int run(const struct fleet_host *h, struct http *http,
                struct tunnel_http_call *c, const char *name, struct err *e)
 {
-	struct buf own = BUF_INIT(c->out != NULL ? RESPONSE_MAX : BUF_MAX_RPC);
+	AUTO(buf_close) struct buf own =
+		BUF_INIT(c->out != NULL ? RESPONSE_MAX : BUF_MAX_RPC);
 	struct buf *response = c->text != NULL ? c->text : &own;
 	char url[2048], type[128], host[CONFIG_URL_HOST];
 	const char *headers[] = { type, "Accept: application/json", NULL };
@@ -217,7 +218,6 @@ static int run(const struct fleet_host *h, struct http *http,
 		rc = json_parse(c->out,
 		                response->data,
 		                response->len, RESPONSE_MAX, e);
-	buf_close(&own);
 	return rc;
 }
 

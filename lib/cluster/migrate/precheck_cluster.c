@@ -60,7 +60,7 @@ static void check_set(const struct json *set, struct diag *notes)
 static int check_sets(const struct session *session, struct diag *notes,
                       struct err *e)
 {
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	int rc = kube_api_get(session, APPS "daemonsets", &all, e);
 	const struct json *items = json_member(all, "items");
 
@@ -69,7 +69,6 @@ static int check_sets(const struct session *session, struct diag *notes,
 		    !json_is_text(json_item(items, i), "metadata.name",
 		                  "kube-proxy"))
 			check_set(json_item(items, i), notes);
-	json_free(all);
 	return rc;
 }
 
@@ -150,7 +149,7 @@ static int check_cpu(const struct session *session, const struct nodes_one *n,
 static int check_nodes(const struct session *session, struct diag *notes,
                        struct err *e)
 {
-	struct nodes all = NODES_INIT;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	int rc = nodes_read(&all, session, e);
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++) {
@@ -165,7 +164,6 @@ static int check_nodes(const struct session *session, struct diag *notes,
 			rc = check_cpu(session, n, json_item(json_member(
 				all.json, "items"), i), notes, e);
 	}
-	nodes_clear(&all);
 	return rc;
 }
 

@@ -120,8 +120,7 @@ static int check_secrets(struct host_check *j, struct err *e)
 		observed_find(&j->is, "kube-apiserver"), ENCRYPTION);
 	const struct desired_container *api = desired_find(&j->want,
 	                                                   "kube-apiserver");
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	if (file == NULL || api == NULL)
 		return 0;
@@ -132,13 +131,13 @@ static int check_secrets(struct host_check *j, struct err *e)
 	    config_find(&j->session->c, AT "custom_config") != NULL)
 		return 0;
 #undef AT
-	rc = file_sync_read(j->h, file, &text, e);
-	if (rc == 0 && !has_keys(text.data, &j->session->state.encryption))
+	if (file_sync_read(j->h, file, &text, e) < 0)
+		return -1;
+	if (!has_keys(text.data, &j->session->state.encryption))
 		REFUSE("Secrets are encrypted with a key in %.100s that the "
 		       "cluster state lacks; run 'lifeboat cert recover' to "
 		       "recover the state from a snapshot", file);
-	file_wipe(&text);
-	return rc;
+	return 0;
 }
 
 /* A host without components is new and needs no checks. */

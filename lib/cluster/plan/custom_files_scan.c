@@ -591,11 +591,10 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 {
 	struct custom_files_scan_item item = { .file.kind = r->kind };
 	struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
-	struct yaml *yaml = NULL;
+	AUTO_YAML struct yaml *yaml = NULL;
 	const char *problem;
 	char path[PATH_MAX];
 	struct stat st;
-	int rc;
 
 	if (s->out->count > max_files(s) ||
 	    (!r->requested && is_excluded(s, r->path)) ||
@@ -621,13 +620,13 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	(void)snprintf(item.file.source, STATE_CUSTOM_FILES_PATH, "%s",
 	               r->source);
 	STR_COPY(item.problem, problem == NULL ? "" : problem);
-	rc = append(s->out, &item, e);
-	if (rc == 0 && problem == NULL && yaml != NULL)
-		rc = r->kind == STATE_FILE_MANIFEST
-		     ? follow_pod(s, r, yaml_root(yaml), e)
-		     : follow(s, r, yaml_root(yaml), e);
-	yaml_free(yaml);
-	return rc;
+	if (append(s->out, &item, e) < 0)
+		return -1;
+	if (problem != NULL || yaml == NULL)
+		return 0;
+	return r->kind == STATE_FILE_MANIFEST
+	       ? follow_pod(s, r, yaml_root(yaml), e)
+	       : follow(s, r, yaml_root(yaml), e);
 }
 
 /* ---- the request ---- */

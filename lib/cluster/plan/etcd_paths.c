@@ -93,7 +93,7 @@ int etcd_paths_read(struct etcd_paths *out, const struct strvec *args,
 int etcd_paths_planned(struct etcd_paths *out, const struct config *c,
                        const struct k8s_release *k, size_t node, struct err *e)
 {
-	struct desired d = { .count = 0 };
+	AUTO(desired_clear) struct desired d = { .count = 0 };
 	const struct desired_container *etcd;
 	int rc = desired_node(c, k, node, &d, e);
 
@@ -103,6 +103,5 @@ int etcd_paths_planned(struct etcd_paths *out, const struct config *c,
 	if (etcd != NULL)
 		rc = etcd_paths_read(out, &etcd->args, &etcd->env,
 		                     &etcd->binds, e);
-	desired_clear(&d);
 	return rc;
 }

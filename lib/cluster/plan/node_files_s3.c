@@ -96,7 +96,7 @@ int node_files_s3_open(struct store **out, const struct config *c,
 	const struct object_store s = object_store_of(c);
 	char at[NODE_FILES_S3_ADDRESS], endpoint[ENDPOINT_SIZE];
 	const char *ca = s.custom_ca;
-	struct memfile f = MEMFILE_INIT;
+	AUTO(memfile_close) struct memfile f = MEMFILE_INIT;
 	struct store_url a = {
 		.at = at, .hurry = true,
 		.login = { .endpoint = endpoint, .region = s.region,
@@ -112,8 +112,5 @@ int node_files_s3_open(struct store **out, const struct config *c,
 		};
 	if (ca[0] != '\0')
 		a.login.ca_file = f.path;
-	if (rc == 0)
-		rc = store_url_open(out, &a, stop, e);
-	memfile_close(&f);
-	return rc;
+	return rc < 0 ? -1 : store_url_open(out, &a, stop, e);
 }

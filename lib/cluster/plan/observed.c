@@ -155,17 +155,11 @@ static int read_container(struct observed_container *c, const struct json *j,
 
 static int grow(struct observed *r, struct err *e)
 {
-	struct observed_container *more;
-
 	if (r->count == OBSERVED_MAX)
 		return err_set(e, ERR_LIMIT,
 		               "cannot compare more than %d containers",
 		               OBSERVED_MAX);
-	more = array_grow(r->list, r->count, &r->room, sizeof(*more));
-	if (more == NULL)
-		return err_nomem(e);
-	r->list = more;
-	return 0;
+	return ARRAY_RESERVE(r->list, r->count, r->room, e);
 }
 
 int observed_add(struct observed *r, const struct json *j,

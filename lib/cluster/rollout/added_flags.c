@@ -93,7 +93,7 @@ int added_flags_merge(const struct session *session, struct fleet_host *h,
                       const struct desired_container *want,
                       struct desired_container *out, struct err *e)
 {
-	struct observed running = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed running = OBSERVED_INIT;
 	int rc = component_read(h, want->name, &running, e);
 
 	*out = *want;
@@ -101,7 +101,6 @@ int added_flags_merge(const struct session *session, struct fleet_host *h,
 	out->binds = copy(&want->binds);
 	if (rc == 0)
 		merge(session, h, want, &running.list[0], out);
-	observed_clear(&running);
 	return rc < 0 || strvec_check(&out->args, e) < 0 ? -1
 	       : strvec_check(&out->binds, e);
 }

@@ -131,11 +131,10 @@ static int check(struct session *session, const struct etcd_cluster *all,
 int node_remove_check(struct session *session, struct err *e)
 {
 	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	struct etcd_client *c = quorum_list(session, NULL, &all, e);
-	int rc = c == NULL ? -1 : check(session, &all, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		quorum_list(session, NULL, &all, e);
 
-	etcd_client_free(c);
-	return rc;
+	return c == NULL ? -1 : check(session, &all, e);
 }
 
 /* Transfer leadership from `m` to `to`. The host of `m` either keeps other
@@ -198,13 +197,13 @@ static int remove_members(const struct removal *j, struct err *e)
 {
 	struct session *session = j->r->session;
 	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	struct etcd_client *c = quorum_list(session, NULL, &all, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		quorum_list(session, NULL, &all, e);
 	int rc = c == NULL ? -1 : check(session, &all, e);
 
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		if (!quorum_is_known(&session->c, &all.members[i]))
 			rc = remove_member(j, c, &all.members[i], e);
-	etcd_client_free(c);
 	return rc;
 }
 

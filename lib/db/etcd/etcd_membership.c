@@ -34,7 +34,7 @@ static bool is_learner_at(const struct etcd_cluster_member *m,
 static int try_add(struct etcd_client *c, const char *peer_urls,
                    uint64_t *out_id, struct err *e)
 {
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	int rc = etcd_cluster_add(c, peer_urls, true, out_id, e);
 
 	if (rc == 0 || (etcd_client_fault(c) != ETCD_FAULT_PEER_EXISTS &&
@@ -48,7 +48,6 @@ static int try_add(struct etcd_client *c, const char *peer_urls,
 		*out_id = all.members[i].id;
 		rc = 0;
 	}
-	etcd_cluster_clear(&all);
 	return rc;
 }
 
