@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agent/system/containerd.h"
-#include "agent/system/selinux.h"
+#include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"
 #include "util/base/clock.h"
 #include "util/base/embed.h"
@@ -253,7 +253,7 @@ int service_dir_create(const char *runtime, const struct service_spec *s,
 		return -1;
 	if ((!temporary && make_dir(name, e) < 0) ||
 	    fill(runtime, &stored, e) < 0 ||
-	    selinux_label_root(service_dir_entry(name, SERVICE_SPEC_ROOT).text,
+	    host_ns_label_root(service_dir_entry(name, SERVICE_SPEC_ROOT).text,
 	                       e) < 0)
 		return -1;
 	if (!temporary && (dir_walk(service_dir_entry(name, "").text,

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "agent/service/service_dir.h"
-#include "agent/system/selinux.h"
+#include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"
 #include "cluster/hosts/service_unit.h"
 #include "util/base/wait.h"
@@ -185,7 +185,7 @@ static int start(const struct service_spec *s, struct err *e)
 
 	/* restorecon may have reset the labels.  If they stay wrong, the start
 	 * fails. */
-	(void)!selinux_label_root(
+	(void)!host_ns_label_root(
 		service_dir_entry(s->c.name, SERVICE_SPEC_ROOT).text, &ignored);
 	if (install(s, &u, e) < 0)
 		return -1;

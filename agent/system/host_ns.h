@@ -48,4 +48,9 @@ int host_ns_remove_tree(const char *path, struct err *e) MUST_USE;
  * --input=FILE before it, it reads that file of the container. */
 int host_ns_run(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Label a unit's RootDirectory so that systemd may run its programs.  Does
+ * nothing if SELinux is disabled.  A failure to label is ERR_REFUSED if SELinux
+ * is enforcing, and is otherwise ignored.  Requires host_ns_enter(). */
+int host_ns_label_root(const char *root, struct err *e) MUST_USE;
+
 #endif

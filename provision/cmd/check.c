@@ -6,7 +6,6 @@
 
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
-#include "cluster/config/validate_security.h"
 #include "cluster/plan/custom_files_plan.h"
 #include "cluster/plan/k8s_release.h"
 #include "cluster/preflight/preflight.h"

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "db/raft/peer_url.h"
+#include "db/raft/initial_cluster.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
@@ -203,8 +203,8 @@ int member_select_find(struct member_select *out,
 	if (url != NULL) {
 		(void)snprintf(typed.name, sizeof(typed.name), "%.*s",
 		               (int)(url - word), word);
-		if (peer_url_read(url + 1, strlen(url + 1), typed.urls,
-		                  sizeof(typed.urls), e) < 0)
+		if (initial_cluster_url(url + 1, strlen(url + 1), typed.urls,
+		                        sizeof(typed.urls), e) < 0)
 			return -1;
 		word = typed.urls;
 	} else if (has_note && matches(&noted, word)) {

@@ -10,7 +10,6 @@
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/fingerprint_set.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"

@@ -15,7 +15,6 @@
 #include "backup/rescue/rescue_run.h"
 #include "backup/verify/zeroed_values.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/fingerprint_set.h"
 #include "util/base/interrupt.h"
 #include "util/files/disk.h"
 

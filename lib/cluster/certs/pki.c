@@ -4,15 +4,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/certs/ca_rotate.h"
+#include "cluster/certs/cert.h"
 #include "cluster/certs/encryption_rotate.h"
-#include "cluster/certs/key_pool.h"
 #include "cluster/config/cidr.h"
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
+#include "util/base/parallel.h"
 #include "util/base/strvec.h"
 #include "util/files/file.h"
 
@@ -20,6 +22,64 @@ enum { YEARS = 10 };                    /* validity of new certificates */
 
 /* The common name of kubelet certificates that identify no particular node. */
 #define ANY_NODE "system:node"
+
+/* ---- private keys that are generated in advance on all CPUs ---- */
+
+/* An RSA key takes a quarter of a second, and a cluster needs two per host. */
+struct key_pool {
+	struct buf *list;               /* PEM; empty if generation failed */
+	size_t count, next;
+	enum cert_key kind;
+};
+#define KEY_POOL_INIT { .list = NULL }
+
+static void *make_keys(void *arg)
+{
+	struct key_pool *s = arg;
+	struct err ignored = ERR_INIT;
+	size_t i;
+
+	while ((i = __atomic_fetch_add(&s->next, 1, __ATOMIC_RELAXED)) <
+	       s->count) {
+		s->list[i] = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+		if (cert_generate_key(s->kind, &s->list[i], &ignored) < 0)
+			file_wipe(&s->list[i]);
+	}
+	return NULL;
+}
+
+/* Generate up to `count` keys. Free them with key_pool_clear(). */
+static void key_pool_fill(struct key_pool *s, enum cert_key kind, size_t count)
+{
+	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+
+	*s = (struct key_pool){
+		.list = calloc(count + 1, sizeof(*s->list)), .kind = kind,
+	};
+	s->count = s->list == NULL ? 0 : count;
+	parallel_run(make_keys, s, cpus > 0 && (size_t)cpus < count
+	             ? (size_t)cpus : count);
+	s->next = 0;
+}
+
+/* Return an unused key, or NULL if none is left. */
+static const struct buf *key_pool_take(struct key_pool *s)
+{
+	while (s->next < s->count)
+		if (s->list[s->next++].len > 0)
+			return &s->list[s->next - 1];
+	return NULL;
+}
+
+static void key_pool_clear(struct key_pool *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		file_wipe(&s->list[i]);
+	free(s->list);
+	*s = (struct key_pool)KEY_POOL_INIT;
+}
+
+/* ---- issuing a certificate ---- */
 
 struct issuer {
 	struct state *s;

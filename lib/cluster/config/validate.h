@@ -13,4 +13,7 @@ void validate_check(const struct config *c, struct diag *notes);
  * config_clear() on `out` even on failure. */
 int validate_read(const char *file, struct config *out, struct err *e) MUST_USE;
 
+/* Return true if the file itself contains a private key or a password. */
+bool validate_security_has_secret(const struct config *c);
+
 #endif

@@ -1,5 +1,5 @@
 /* validate_interpolated_values.c - the characters that each value may have. */
-#include "cluster/config/validate_interpolated_values.h"
+#include "cluster/config/validate_parts.h"
 
 #include <stdio.h>
 #include <string.h>

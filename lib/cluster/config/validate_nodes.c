@@ -1,5 +1,5 @@
 /* validate_nodes.c - check the addresses, names and roles of the nodes. */
-#include "cluster/config/validate_nodes.h"
+#include "cluster/config/validate_parts.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* validate_removed_features.c - the flags and features that Kubernetes has
  * removed. */
-#include "cluster/config/validate_removed_features.h"
+#include "cluster/config/validate_parts.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -85,4 +85,15 @@ int docker_read(struct docker *d, const char *name, const char *path,
 int docker_put(struct docker *d, const char *name, const char *directory,
                const struct stream_source *tar, struct err *e) MUST_USE;
 
+/* If a container was created with `OpenStdin` and `StdinOnce`, Docker closes
+ * its standard input when the attached connection closes for any reason. A
+ * program that waits for end of input therefore exits when this process
+ * does.
+ *
+ * Attach to the standard input of the container `name` before it is started.
+ * `socket` is the one that `d` was opened with. Closing *out_fd closes the
+ * container's input. Fails with ERR_MISSING if the container does not exist. */
+int docker_attach(const struct docker *d, const char *socket, const char *name,
+                  int *out_fd, struct err *e) MUST_USE;
+
 #endif

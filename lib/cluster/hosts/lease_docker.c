@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "cluster/docker/container_spec.h"
-#include "cluster/docker/docker_attach.h"
+#include "cluster/docker/docker.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/desired.h"
 

@@ -284,7 +284,7 @@ void kubeadm_patch_unit(const struct desired_container *d, const char *digest,
                         struct buf *out)
 {
 	/* The slice keeps the kubelet from limiting itself; see
-	 * rollout/cgroup.h. */
+	 * rollout/rolling_update.c. */
 	buf_printf(out, "# " DESIRED_DIGEST "=%s\n"
 	           "[Service]\nSlice=" DESIRED_SLICE "\n", digest);
 	for (size_t i = 0; i < d->entrypoint.count; i++) {

@@ -6,7 +6,6 @@
 
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/fingerprint_set.h"
 #include "db/mvcc/keyspace_sort.h"
 
 enum { AHEAD = 16 };                    /* fingerprints to prefetch */

@@ -63,4 +63,9 @@ void initial_cluster_json(const struct initial_cluster_one *m, struct buf *b);
 void initial_cluster_attributes_json(const struct initial_cluster_one *m,
                                      struct buf *b);
 
+/* Validate the `len` bytes at `text`, ignoring surrounding whitespace, and
+ * write the URL with a lower-case scheme to `out`. Fails with ERR_USAGE. */
+int initial_cluster_url(const char *text, size_t len, char *out, size_t size,
+                        struct err *e) MUST_USE;
+
 #endif

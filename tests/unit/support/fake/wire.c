@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/docker/docker_attach.h"
+#include "cluster/docker/docker.h"
 #include "cluster/hosts/agent_bundle.h"
 #include "servers.h"
 #include "util/net/http.h"
