@@ -1,7 +1,6 @@
 /* adopt_file.c - generate the cluster.yml for a kubeadm cluster. */
 #include "provision/cmd/adopt_file.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"

@@ -1,7 +1,6 @@
 /* kubeconfig.c - `cluster kubeconfig`: print a kubeconfig for an administrator
  * or user. */
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include "cluster/certs/kubeconfig.h"

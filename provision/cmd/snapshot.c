@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/other_tools.h"

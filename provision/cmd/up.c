@@ -8,7 +8,6 @@
 #include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/state_file.h"
 #include "cluster/config/kubeadm.h"
-#include "cluster/config/validate.h"
 #include "cluster/engine/component.h"
 #include "cluster/kube/kubelet_rbac.h"
 #include "cluster/kube/secrets_reencrypt.h"

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/archive_in.h"
 #include "db/etcd/etcd_maintenance.h"

@@ -7,7 +7,6 @@
 #include "backup/rescue/rescue_run.h"
 #include "backup/verify/zeroed_values.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
 #include "util/base/escape.h"

@@ -2,7 +2,6 @@
 #include "backup/rescue/rescue_match.h"
 
 #include "backup/rescue/rescue_align.h"
-#include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 
 /* Damage may explain fewer puts that a WAL lacks. */

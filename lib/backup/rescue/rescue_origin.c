@@ -9,7 +9,6 @@
 #include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
-#include "db/mvcc/request_fields.h"
 #include "util/base/interrupt.h"
 
 enum {

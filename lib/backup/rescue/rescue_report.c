@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "backup/rescue/rescue_run.h"
-#include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/bytes.h"
 

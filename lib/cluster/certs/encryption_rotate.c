@@ -1,7 +1,6 @@
 /* encryption_rotate.c - add and reorder the keys that encrypt Secrets. */
 #include "cluster/certs/encryption_rotate.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "db/secrets/encryption_config.h"

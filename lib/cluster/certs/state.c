@@ -1,10 +1,8 @@
 /* state.c - read and write Lifeboat and RKE state files. */
 #include "cluster/certs/state.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/snapshot_file.h"

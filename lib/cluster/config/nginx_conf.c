@@ -2,12 +2,10 @@
 #include "cluster/config/nginx_conf.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "util/base/units.h"
 
 #define KEY "load_balancer"
-
 
 /* ---- settings in cluster.yml ---- */
 

@@ -1,7 +1,6 @@
 /* docker.c - a client for the Docker Engine API on a Unix socket. */
 #include "cluster/docker/docker.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>

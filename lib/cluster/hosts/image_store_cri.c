@@ -7,7 +7,6 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/registries.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/service_spec.h"
 #include "cluster/hosts/transport_sudo.h"
 #include "util/base/str.h"
 

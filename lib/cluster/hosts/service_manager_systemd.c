@@ -3,7 +3,6 @@
 #include "cluster/hosts/service_manager_systemd.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/hosts/agent.h"

@@ -2,7 +2,6 @@
 #include "cluster/hosts/ssh.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "util/base/strvec.h"

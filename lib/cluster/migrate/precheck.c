@@ -1,8 +1,6 @@
 /* precheck.c - find the problems that block a migration to kubeadm. */
 #include "cluster/migrate/precheck.h"
 
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/members/quorum.h"
 #include "cluster/plan/kubeadm_config.h"

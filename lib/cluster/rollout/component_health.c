@@ -1,7 +1,6 @@
 /* component_health.c - check the health of a component on a host. */
 #include "cluster/rollout/component_health.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"

@@ -1,7 +1,6 @@
 /* rollout_steps.c - the steps that turn hosts into a running cluster. */
 #include "cluster/rollout/rollout_steps.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/network_plugin.h"

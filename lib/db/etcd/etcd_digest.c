@@ -2,7 +2,6 @@
 #include "db/etcd/etcd_digest.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"

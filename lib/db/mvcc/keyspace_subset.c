@@ -1,7 +1,6 @@
 /* keyspace_subset.c - collects the selected rows of a streamed database. */
 #include "db/mvcc/keyspace_subset.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "db/mvcc/fingerprint.h"
