@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "util/files/fd.h"
@@ -73,16 +74,32 @@ int file_read(const char *path, struct buf *text, struct err *e)
 	return read_all(fd, path, text, e);
 }
 
+/* With fsGroup, Kubernetes gives a Secret's files to root and the pod's group.
+ * Root itself gains nothing from the group root, which has other members. */
+static bool is_private(const struct stat *st)
+{
+	if ((st->st_mode & 077) == 0)
+		return true;
+	return (st->st_mode & 077) == S_IRGRP && st->st_uid == 0 &&
+	       (st->st_gid != 0 || geteuid() != 0) &&
+	       (st->st_gid == getegid() || group_member(st->st_gid));
+}
+
 int file_read_secret(const char *path, struct buf *text, struct err *e)
 {
+	struct statvfs fs;
 	struct stat st;
 	AUTO_FD int fd = -1;
 
 	if (open_regular(path, &fd, &st, e) < 0)
 		return -1;
-	if ((st.st_mode & 077) != 0) {
+	if (!is_private(&st)) {
 		(void)err_set(e, ERR_USAGE, "'%s' is accessible by users other "
 		              "than its owner", path);
+		if (fstatvfs(fd, &fs) == 0 && (fs.f_flag & ST_RDONLY) != 0)
+			return err_hint(e, "mount it with mode 0400; in "
+			                "Kubernetes, set the volume's "
+			                "defaultMode");
 		return err_hint(e, "chmod 600 '%s'", path);
 	}
 	if (read_all(fd, path, text, e) < 0)

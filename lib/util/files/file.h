@@ -13,8 +13,8 @@ int file_open(const char *path, int *out_fd, struct err *e) MUST_USE;
 /* Append the contents of a regular file, up to text->max bytes. Never blocks on
  * a pipe or device. Fails with ERR_MISSING if the file does not exist. */
 int file_read(const char *path, struct buf *text, struct err *e) MUST_USE;
-/* Like file_read(), but strip trailing newlines, and fail if the file is
- * accessible by group or others. */
+/* Like file_read(), but strip trailing newlines, and fail if group or others
+ * have access.  A file of root may be readable by a group of this process. */
 int file_read_secret(const char *path, struct buf *text,
                      struct err *e) MUST_USE;
 /* Read `len` bytes at offset `at`, or fewer at the end of the file. Returns -1
