@@ -12,6 +12,7 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/daemon/directory.h"
+#include "snapshotd/daemon/once.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
@@ -19,12 +20,15 @@
 #include "util/cli/cli.h"
 #include "util/files/fd.h"
 
-/* A reload replaces the settings, so the daemon has no other options. */
+/* A reload replaces the settings, so all options are stored in them. */
 struct run_flags {
 	struct settings settings;
 };
 
 static const struct cli_opt opts[] = {
+	{ .name = "once", CLI_FIELD(run_flags, settings.once),
+	  .help = "take, compare and copy one snapshot, prune and check the "
+	  "destinations, and exit" },
 	{ CLI_GROUP(settings, run_flags, settings) },
 	{ .name = NULL },
 };
@@ -235,7 +239,7 @@ static int start(struct daemon *d, struct err *e)
 	    open_signals(d, e) < 0 || open_shared(d, e) < 0)
 		return -1;
 	d->metrics.now = d->metrics.started = metrics_update_now();
-	if (strcmp(s->listen, "off") != 0 &&
+	if (!s->once && strcmp(s->listen, "off") != 0 &&
 	    httpd_open(&d->httpd, s->listen, metrics_routes, &d->metrics,
 	               e) < 0)
 		return -1;
@@ -255,14 +259,19 @@ static int cmd_run(struct cli *cli)
 	};
 	struct err e = ERR_INIT;
 	const int rc = start(&d, &e);
+	int exit_code = 0;
 
 	if (rc == 0) {
 		log_start(&d);
-		loop(&d);
+		if (d.settings->once)
+			exit_code = once_run(&d);
+		else
+			loop(&d);
 		(void)notify_stopping(&d.notify, &e);
 		task_stop(&d, TASK_SNAPSHOT);
 		stop_background_tasks(&d);
-		task_exit_all(&d);
+		if (!d.settings->once)
+			task_exit_all(&d);
 		log_say(LOG_INFO_LINE, "ended", LOG_I64("pid", getpid()));
 	}
 	if (d.shared != NULL)
@@ -272,7 +281,7 @@ static int cmd_run(struct cli *cli)
 	notify_close(&d.notify);
 	lock_drop(&d.lock);
 	fd_close(&d.signals);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc == 0 ? exit_code : cli_fail(&e);
 }
 
 const struct cli_cmd snapshotd_cmd_run = {
@@ -284,7 +293,11 @@ const struct cli_cmd snapshotd_cmd_run = {
 	"after each verified snapshot, and serves metrics. It runs in the "
 	"foreground.\n\n"
 	"SIGTERM stops it cleanly, even during a snapshot. SIGHUP reloads the "
-	"configuration. SIGUSR1 takes a snapshot immediately.",
+	"configuration. SIGUSR1 takes a snapshot immediately.\n\n"
+	"--once is for cron and CronJobs. It records no change log, and the "
+	"snapshot directory may be empty on every run. Set --node to a fixed "
+	"name, and --cron or --interval to the job's schedule. The exit code "
+	"is 1 if a step or the health check fails.",
 	.opts = opts, .size = sizeof(struct run_flags), .file = &settings_file,
 	.validate = check_daemon_settings, .run = cmd_run,
 };

@@ -18,6 +18,7 @@
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/repository/consistency_wait.h"
 #include "snapshotd/repository/repository.h"
+#include "snapshotd/repository/timeline_state.h"
 #include "snapshotd/upload/upload.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
@@ -286,6 +287,20 @@ static void report(const struct settings *s, const struct take_result *r)
 		              units_format_ms((int64_t)m->duration_ms, took));
 }
 
+/* A job that gets a new directory on every run would never complete a deferred
+ * comparison, so its copies would be neither verified nor pruned. */
+static bool is_stateless_job(const struct save_flags *f)
+{
+	const struct settings *s = &f->settings;
+	struct err ignored = ERR_INIT;  /* the snapshot reports it */
+	struct timeline_state state;
+
+	return (s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0) &&
+	       f->wait_compare_ms == 0 && !repository_has_daemon(s->dir) &&
+	       timeline_state_read(s->dir, &state, &ignored) == 0 &&
+	       !timeline_is_set(state.id);
+}
+
 static int save(struct save_flags *f, const char *password,
                 struct take_result *r, struct err *e)
 {
@@ -301,6 +316,7 @@ static int save(struct save_flags *f, const char *password,
 	discovery_report_node_files(s);
 	settings_take(s, settings_node(s, node), password, &o);
 	o.name = f->name;
+	o.full_compare |= is_stateless_job(f);
 	o.without_leader = f->without_leader;
 	o.accept_reset = f->accept_reset;
 	o.allow_lower_revision = f->allow_lower_revision || f->accept_reset;

@@ -80,7 +80,7 @@ struct settings {
 	/* These have no key, and no row in the group. */
 	char *dest;                     /* a destination in place of `dir` */
 	char *to;                       /* a list in place of `dests` */
-	bool quiet;
+	bool quiet, once;
 };
 
 /* A command that reads `settings_file` has a first member named `settings`.

@@ -101,6 +101,13 @@ static void start(struct task *t)
 		t->type->finish(t, &r);
 }
 
+void task_start(struct daemon *d, enum task_id id)
+{
+	for (size_t i = 0; i < count(d, id); i++)
+		if (d->tasks[id][i].child.pid == 0)
+			start(&d->tasks[id][i]);
+}
+
 int64_t task_start_all(struct daemon *d, int64_t ms)
 {
 	for (enum task_id id = 0; id < TASK_TYPES; id++)

@@ -128,6 +128,8 @@ void task_init_all(struct daemon *d);
 void task_configure_all(struct daemon *d);
 /* Start the due tasks.  Return the time until the next one, at most `ms`. */
 int64_t task_start_all(struct daemon *d, int64_t ms);
+/* Start the idle tasks of one type, whether or not they are due. */
+void task_start(struct daemon *d, enum task_id id);
 /* Fill in the poll() entries, and collect the tasks that poll() reported. */
 void task_poll_all(const struct daemon *d, struct pollfd out[TASK_SLOTS]);
 void task_finish_all(struct daemon *d, const struct pollfd fds[TASK_SLOTS]);
