@@ -216,18 +216,22 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 static int install_daemons(struct rebuild *b, struct err *e)
 {
 	struct session *s = &b->r->session;
-	AUTO_JSON struct json *pods = NULL;
+	AUTO_JSON struct json *list = NULL;
+	const struct json *pods;
 
 	reporter_step(&s->events, "backups");
 	fleet_clear_errors(&s->fleet);
 	if (!json_lookup_flag(rebuild_record(b), "daemon") &&
-	    kube_api_get(s, "/apis/apps/v1/namespaces/lifeboat/daemonsets/"
-	                 "lifeboat", &pods, e) < 0)
+	    kube_api_get(s, "/apis/apps/v1/daemonsets?labelSelector="
+	                 "app.kubernetes.io/name%3Dlifeboat", &list, e) < 0)
 		return -1;
+	pods = list != NULL ? json_find(list, "items[0]") : NULL;
 	if (pods != NULL) {
 		reporter_warn(&s->events, "backups", "they are left to the "
-		              "DaemonSet lifeboat/lifeboat: check that it "
-		              "makes a new off-site copy");
+		              "DaemonSet %s/%s: check that it makes a new "
+		              "off-site copy",
+		              json_text_at(pods, "metadata.namespace"),
+		              json_text_at(pods, "metadata.name"));
 		return 0;
 	}
 	if (fleet_all(&s->fleet, CONFIG_ETCD, install_daemon, b, e) == 0)

@@ -166,7 +166,8 @@ static int adapt_files(struct planning *p, struct err *e)
 		if (node_tar_find(&n->files, LOCATION_CONFIG) == NULL &&
 		    rebuild_is_from_destination(p->b))
 			reporter_warn(&p->session->events, n->host, "the node "
-			              "files have no snapshotd.yml, so its "
+			              "files have no snapshotd.yml; unless a "
+			              "DaemonSet takes the backups, its "
 			              "daemon gets the default schedule and "
 			              "retention, and this command's "
 			              "destination and credentials");
