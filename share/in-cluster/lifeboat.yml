@@ -1,5 +1,6 @@
 # Runs the Lifeboat daemon on the control plane nodes of a kubeadm cluster.
 # Set the image before you apply it.  See in-cluster.md in the manual.
+# scripts/manifests generates this file from the Helm chart.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -12,21 +13,26 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: lifeboat
-  namespace: lifeboat
+  namespace: "lifeboat"
+  labels:
+    app.kubernetes.io/name: lifeboat
+    app.kubernetes.io/instance: "lifeboat"
 data:
-  # Credentials and the ping URL belong in the Secret "lifeboat".
+  # Credentials, the signing key and the ping URL belong in a Secret.
   snapshotd.yml: |
-    listen: ":9420"
     interval: 12h
-    retention: {age: 72h}
+    listen: :9420
+    retention:
+      age: 72h
 ---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: lifeboat
-  namespace: lifeboat
+  namespace: "lifeboat"
   labels:
     app.kubernetes.io/name: lifeboat
+    app.kubernetes.io/instance: "lifeboat"
 spec:
   selector:
     matchLabels:
@@ -40,7 +46,12 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: lifeboat
+        app.kubernetes.io/instance: "lifeboat"
+      annotations:
+        checksum/config: f15205579fae5ca8185edad96988dc5b623f99a2cda5bd147ac510e238a532de
     spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       nodeSelector:
         node-role.kubernetes.io/control-plane: ""
       # Backups matter most on a node that is in trouble.
@@ -51,13 +62,13 @@ spec:
       # neither the pod network, the cluster's DNS nor the Kubernetes API.
       hostNetwork: true
       dnsPolicy: Default
-      automountServiceAccountToken: false
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 90
       containers:
         - name: lifeboat
           image: lifeboat-backup:0.1.0
-          command: [/usr/bin/lifeboat, daemon, run, --node=$(NODE_NAME)]
+          imagePullPolicy: IfNotPresent
+          command: ["/usr/bin/lifeboat","daemon","run","--node=$(NODE_NAME)"]
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - name: NODE_NAME
               valueFrom:
@@ -81,14 +92,18 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 6
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
-            limits: {cpu: "2", memory: 1Gi}
+            limits:
+              cpu: "2"
+              memory: 1Gi
+            requests:
+              cpu: 50m
+              memory: 64Mi
           securityContext:
             # Only root can read etcd's client key.
             runAsUser: 0
             runAsGroup: 0
             allowPrivilegeEscalation: false
-            # With kubespray, the key's directory belongs to the user etcd.
+            # The key's directory may belong to the user etcd.
             capabilities: {drop: [ALL], add: [DAC_OVERRIDE]}
             # SELinux denies the default type access to the node's files.
             seLinuxOptions: {type: spc_t}
@@ -96,10 +111,10 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: config, mountPath: /etc/lifeboat, readOnly: true}
-            - {name: etc, mountPath: /host/etc, readOnly: true}
-            - {name: kubernetes, mountPath: /host/etc/kubernetes, readOnly: true}
-            - {name: kubelet-config, mountPath: /host/var/lib/kubelet/config.yaml, readOnly: true}
-            - {name: kubelet-flags, mountPath: /host/var/lib/kubelet/kubeadm-flags.env, readOnly: true}
+            - {name: host-0, mountPath: /host/etc, readOnly: true}
+            - {name: host-1, mountPath: /host/etc/kubernetes, readOnly: true}
+            - {name: host-2, mountPath: /host/var/lib/kubelet/config.yaml, readOnly: true}
+            - {name: host-3, mountPath: /host/var/lib/kubelet/kubeadm-flags.env, readOnly: true}
             # The daemon keeps its resolv.conf equal to the one in /host-dns.
             - {name: etc, mountPath: /host-dns/etc, readOnly: true}
             - {name: resolved, mountPath: /host-dns/run/systemd/resolve, readOnly: true}
@@ -114,17 +129,17 @@ spec:
             defaultMode: 0400
             sources:
               - configMap: {name: lifeboat}
-              - secret: {name: lifeboat, optional: true}
-        # With the whole directory mounted, renewed certificates are visible.
-        - name: kubernetes
+              - secret: {"name":"lifeboat","optional":true}
+        - name: host-0
+          hostPath: {path: /etc, type: Directory}
+        - name: host-1
           hostPath: {path: /etc/kubernetes, type: Directory}
+        - name: host-2
+          hostPath: {path: /var/lib/kubelet/config.yaml, type: File}
+        - name: host-3
+          hostPath: {path: /var/lib/kubelet/kubeadm-flags.env, type: File}
         - name: etc
           hostPath: {path: /etc, type: Directory}
-        # A rebuild needs these.  Their directory has the volumes of all pods.
-        - name: kubelet-config
-          hostPath: {path: /var/lib/kubelet/config.yaml, type: File}
-        - name: kubelet-flags
-          hostPath: {path: /var/lib/kubelet/kubeadm-flags.env, type: File}
         - name: resolved
           hostPath: {path: /run/systemd/resolve, type: DirectoryOrCreate}
         - name: node-dns
@@ -132,8 +147,8 @@ spec:
         # The runtime's own copy is read-only, like the root file system.
         - name: pod-dns
           hostPath: {path: /run/lifeboat-resolv.conf, type: FileOrCreate}
-        # Not a PVC: the backups must be reachable while the cluster is down.
         - name: snapshots
+          # Not a PVC: the backups must be reachable while the cluster is down.
           hostPath: {path: /opt/rke/etcd-snapshots, type: DirectoryOrCreate}
         - name: tmp
           emptyDir: {}

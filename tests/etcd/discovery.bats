@@ -147,7 +147,7 @@ rancher_files() { # SERVER-DIR
 	[[ $output == *"are managed by k3s"* ]]
 }
 
-@test "kubespray: its service is not counted twice" {
+kubespray_files() {
 	put_pki /etc/ssl/etcd/ssl/{ca.pem,admin-m1.pem,admin-m1-key.pem}
 	put /etc/etcd.env <<-END
 	ETCD_DATA_DIR=/var/lib/etcd
@@ -160,6 +160,10 @@ rancher_files() { # SERVER-DIR
 	END
 	echo EnvironmentFile=/etc/etcd.env | put /etc/systemd/system/etcd.service
 	enable_etcd
+}
+
+@test "kubespray: its service is not counted twice" {
+	kubespray_files
 	finds kubespray 'member etcd1' 'certificate /etc/ssl/etcd/ssl/admin-m1.pem'
 }
 
@@ -230,7 +234,7 @@ while True:
 	is_in short
 }
 
-@test "OpenShift: the flags are in a script" {
+openshift_files() {
 	local r=/etc/kubernetes/static-pod-resources c=/etc/kubernetes/static-pod-certs
 
 	put_pki $r/etcd-certs/{ca.crt,peer.crt,peer.key}
@@ -252,8 +256,47 @@ while True:
 		containers: [{volumeMounts: [{name: "r", mountPath: $r}]}],
 		volumes: [{name: "r", hostPath: {path: "\($r)/kube-apiserver-pod-7"}}]}}' |
 		put /etc/kubernetes/manifests/kube-apiserver-pod.yaml
+}
+
+@test "OpenShift: the flags are in a script" {
+	local r=/etc/kubernetes/static-pod-resources
+
+	openshift_files
 	finds OpenShift 'member m1' "key $r/etcd-certs/peer.key" \
 		"encryption $r/kube-apiserver-pod-7/secrets/encryption-config/encryption-config"
+}
+
+# Run the chart's configuration with only the files that its DaemonSet mounts.
+preset_works() { # PRESET
+	local pod=$BATS_TEST_TMPDIR/$1 path
+
+	mkdir -p "$pod/snapshots" "$host/etc"
+	chart_render --set "preset=$1,config.node_files=off" --kube-version 1.33.0 >"$pod/all"
+	for path in $(chart_query DaemonSet '.. | .mountPath? // empty' <"$pod/all" |
+		sed -n 's|^/host/||p'); do
+		(cd "$host" && cp -a --parents "$path" "$pod")
+	done
+	chart_query ConfigMap '.data[]' <"$pod/all" |
+		sed "s| /host/| $pod/|; s|https://127.0.0.1:2379|$url|" >"$pod/snapshotd.yml"
+	"$lifeboat" daemon run --once --config "$pod/snapshotd.yml" --host-root "$pod" \
+		--dir "$pod/snapshots"
+	rm -r "${host:?}"/*
+}
+
+@test "each preset of the Helm chart mounts what its platform needs" {
+	source "$BATS_TEST_DIRNAME/../chart.bash"
+	chart_setup
+	kubelet_files() {
+		put /var/lib/kubelet/config.yaml </dev/null
+		put /var/lib/kubelet/kubeadm-flags.env </dev/null
+		mkdir -p "$host/etc/kubernetes"
+	}
+	kubeadm_files; kubelet_files; preset_works kubeadm
+	kubespray_files; kubelet_files; preset_works kubespray
+	rancher_files /var/lib/rancher/k3s/server; preset_works k3s
+	rancher_files /var/lib/rancher/rke2/server; preset_works rke2
+	put_pki /system/secrets/etcd/{ca.crt,admin.crt,admin.key}; preset_works talos
+	openshift_files; preset_works openshift
 }
 
 @test "a package: environment files, drop-ins and etcd's own file are read" {

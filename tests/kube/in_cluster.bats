@@ -61,7 +61,7 @@ define() { # KIND
 		grep -x "listen: \":$(get pods '.items[].spec.containers[].ports[].hostPort')\""
 
 	[ "$(get podmonitor/lifeboat '.spec.selector.matchLabels | tojson')" = \
-		"$(get daemonset/lifeboat '.spec.selector.matchLabels | tojson')" ]
+		"$(get daemonset/lifeboat '.spec.template.metadata.labels | tojson')" ]
 	[ "$(get podmonitor/lifeboat '.spec.podMetricsEndpoints[].port')" = \
 		"$(get pods '.items[].spec.containers[].ports[].name')" ]
 	job=$(get pods ".items[].metadata.labels[\"$(get podmonitor/lifeboat .spec.jobLabel)\"]")

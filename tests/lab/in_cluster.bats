@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The DaemonSet of docs/in-cluster.md runs in a kubeadm cluster from the OCI image,
+# The plain manifest of docs/in-cluster.md runs in a kubeadm cluster from the OCI image,
 # and its backup restores.  Set LAB_IMAGE to use an image that is already built.
 # shellcheck disable=SC2154
 
@@ -7,11 +7,7 @@ setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
-	if [ -z "${LAB_IMAGE-}" ]; then
-		"$root/scripts/dist" amd64 >&2
-		LAB_IMAGE=$(echo "$root"/build/dist/release/*-amd64.oci.tar)
-	fi
-	export LAB_IMAGE
+	find_image
 	"$lab" up --for $$ --systemd --masters 1 --workers 1 >&2
 	"$lab" install 1.34.3 m1
 	add_pod_network m1 0
@@ -23,6 +19,7 @@ teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 setup() {
 	load cluster
 	load kubeadm
+	load chart
 	load ../etcd/pages.sh
 	long "another cluster, and a release build"
 	cd "$BATS_FILE_TMPDIR" || return 1
@@ -35,7 +32,6 @@ teardown() {
 }
 
 on_m1() { "$lab" ssh root@m1 bash -euxo pipefail <<<"$1"; } # SCRIPT
-as_admin() { "$lab" run env KUBECONFIG=admin.conf bash -eux -c "$1"; } # SCRIPT
 in_pod() { kubectl -n lifeboat exec daemonset/lifeboat -- /usr/bin/lifeboat "$@"; }
 status_shows() { in_pod status | grep -e "$1"; }
 
@@ -45,7 +41,7 @@ eventually_tries=300
 @test "the DaemonSet finds etcd and takes a verified snapshot" {
 	"$lab" ssh root@m1 ctr -n k8s.io images import - <"$LAB_IMAGE"
 	cp "$root/share/in-cluster/lifeboat.yml" .
-	as_admin "$(step 1 docs/in-cluster.md 'Deploy the DaemonSet')"
+	as_admin "$(step 1 docs/in-cluster.md 'Install without Helm')"
 	eventually status_shows '^health  *ok: the last verified snapshot'
 	in_pod snapshot extract latest /opt/rke/etcd-snapshots/parts
 	on_m1 'cd /opt/rke/etcd-snapshots
@@ -107,13 +103,17 @@ eventually_tries=300
 	printf '%s\n' '[default]' aws_{access_key_id=known,secret_access_key=secret} >s3.keys
 	echo "http://192.168.0.10:$(<port)/etcd-{node}" >ping-url
 	age-keygen -o identity
-	as_admin "$(step 1 docs/in-cluster.md 'Copy the backups off the nodes')"
-	{
-		step 2 docs/in-cluster.md 'Copy the backups off the nodes'
-		echo '    endpoint: http://192.168.0.10:9000'
-	} | sed "s/age1.../$(age-keygen -y identity)/; s/^/    /" >settings
-	sed -i '/^    retention:/r settings' lifeboat.yml
-	as_admin "$(step 3 docs/in-cluster.md 'Copy the backups off the nodes')"
+	kubectl -n lifeboat create secret generic lifeboat --from-file s3.keys --from-file ping-url
+	sed 's/^/    /' >settings <<-END
+	recipients: $(age-keygen -y identity)
+	ping_url_file: /etc/lifeboat/ping-url
+	destinations:
+	- url: s3://backups/prod
+	  credentials_file: /etc/lifeboat/s3.keys
+	  endpoint: http://192.168.0.10:9000
+	END
+	sed -i '/^    interval:/r settings' lifeboat.yml
+	as_admin "$(step 1 docs/in-cluster.md 'Install without Helm')"
 	eventually grep '^/etcd-m1 m1: ok' pings
 	in_pod snapshot save --name encrypted
 	"$root/build/lifeboat" ls store/backups/prod/encrypted.tar.zst.age \

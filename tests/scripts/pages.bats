@@ -41,6 +41,7 @@ docs/restore-cluster.md|Restore kubeadm or kubespray|tests/lab/unmanaged.bats
 docs/restore-cluster.md|Restore node files|tests/lab/node_files.bats
 docs/restore-cluster.md|Roll back a kubeadm upgrade|tests/lab/node_files.bats
 docs/restore-cluster.md|If hosts are permanently lost|tests/lab/unmanaged.bats
+docs/restore-etcd.md|Restore a systemd service|tests/lab/systemd_etcd.bats
 docs/revert.md|Revert an object|tests/kube/revert.bats
 docs/revert.md|Revert a period|tests/kube/revert.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
@@ -185,6 +186,8 @@ is_accepted() { # ARGUMENT...
 	touch "$dir"/{kubernetes,etcd}.tar "$dir/canal.yaml"
 	while IFS= read -r -d '' example; do
 		echo "$example"
+		# tests/scripts/chart.bats checks the chart's values.
+		[[ $example != '# '@(values|restore).yaml$'\n'* ]] || continue
 		if [[ $example == $'# /etc/lifeboat/snapshotd.yml\n'* ]]; then
 			echo "${example/age1.../$key}" >"$dir/snapshotd.yml"
 			build/lifeboat daemon run --config "$dir/snapshotd.yml" \

@@ -1,0 +1,1 @@
+../../../prometheus/lifeboat.rules.yml
