@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "restore/recreate/recreate.h"
 #include "util/base/interrupt.h"

@@ -1,7 +1,6 @@
 /* recovery_stage.c - build the restored data next to the old data on each
  * host. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/datadir/revision_bump.h"

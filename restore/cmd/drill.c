@@ -4,7 +4,6 @@
  * the drill fails where that restore would. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "backup/verify/drill_attempt.h"
 #include "backup/verify/drill_failure.h"
@@ -18,7 +17,6 @@
 #include "restore/conf/print_notice.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
-#include "util/base/wait.h"
 #include "util/cli/cli_json.h"
 
 struct cluster_drill_flags {

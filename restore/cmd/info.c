@@ -1,7 +1,6 @@
 /* info.c - `snapshot info`: summarize the contents of a snapshot. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/catalog/catalog.h"

@@ -2,7 +2,6 @@
 #include "restore/deletions/deletion_search.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "restore/conf/print_notice.h"

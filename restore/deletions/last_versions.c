@@ -3,7 +3,6 @@
 
 #include <search.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"

@@ -3,7 +3,6 @@
 #include "restore/member/split_brain.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "util/base/doc_hint.h"

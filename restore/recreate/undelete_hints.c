@@ -6,7 +6,6 @@
 
 #include "restore/objects/query_args.h"
 #include "util/base/escape.h"
-#include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 

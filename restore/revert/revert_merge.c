@@ -1,7 +1,6 @@
 /* revert_merge.c - compute the reverted version of one object. */
 #include "restore/revert/revert_merge.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "restore/revert/field_set.h"

@@ -2,10 +2,8 @@
 #include "snapshotd/monitor/database_status.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "db/etcd/etcd_quota.h"
-#include "util/base/str.h"
 #include "util/base/units.h"
 
 bool database_status_warns(const struct database_status *s)

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/clock.h"

@@ -1,7 +1,6 @@
 /* drain_pods.c - decide which pods a drain evicts and which pods block it. */
 #include "cluster/kube/drain_pods.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/type_check.h"

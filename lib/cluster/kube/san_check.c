@@ -2,8 +2,6 @@
  * clients use. */
 #include "cluster/kube/san_check.h"
 
-#include <string.h>
-
 #include "util/base/wait.h"
 
 static int check_name(const struct session *session, const struct fleet_host *h,

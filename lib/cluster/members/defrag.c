@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "backup/query/db_usage.h"
 #include "cluster/members/defrag_learner.h"

@@ -2,7 +2,6 @@
 #include "cluster/members/member.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "cluster/config/version.h"
 #include "cluster/engine/component.h"

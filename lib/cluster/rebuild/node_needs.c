@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "db/distro/distro.h"
 #include "util/base/str.h"
 
 static void add_path(struct node_needs *n, const struct node_tar *files,

@@ -2,7 +2,6 @@
 #include "cluster/rebuild/node_working.h"
 
 #include <glob.h>
-#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>

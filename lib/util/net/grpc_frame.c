@@ -1,8 +1,6 @@
 /* grpc_frame.c - an incremental parser for gRPC message framing. */
 #include "util/net/grpc_frame.h"
 
-#include <string.h>
-
 void grpc_frame_init(struct grpc_frame *f, const struct grpc_frame_sink *sink,
                      size_t max)
 {

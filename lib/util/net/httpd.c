@@ -1,7 +1,6 @@
 /* httpd.c - an embedded HTTP server on top of libmicrohttpd. */
 #include "util/net/httpd.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <microhttpd.h>
 #include <netdb.h>

@@ -1,7 +1,6 @@
 /* sftp.c - SFTP session setup and operations on paths. */
 #include "util/net/sftp.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
