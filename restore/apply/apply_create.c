@@ -40,7 +40,7 @@ static int post(struct attempt *a, bool dry_run, struct err *e)
 {
 	const struct json *object = a->step->object;
 	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 64];
-	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
 	live_cluster_path(json_text_at(object, "apiVersion"), a->step->resource,
@@ -61,7 +61,6 @@ static int post(struct attempt *a, bool dry_run, struct err *e)
 	json_print(object, &body, false);
 	rc = send_call(a, &body, e);
 	a->call.path = a->call.body = NULL;
-	file_wipe(&body);
 	return rc;
 }
 
@@ -129,10 +128,10 @@ static bool is_released(const struct apply_step *s, const struct json *volume)
 /* Without a UID, claimRef reserves the volume for a new claim of that name. */
 static int release_volume(struct attempt *a, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	char path[LIVE_CLUSTER_PATH];
-	struct json *volume = NULL;
+	AUTO_JSON struct json *volume = NULL;
 	int rc;
 
 	jsonout_list(&o, NULL);
@@ -154,8 +153,6 @@ static int release_volume(struct attempt *a, struct err *e)
 	if (rc < 0 && read_target(a, path, &volume, e) == 0 &&
 	    is_released(a->step, volume))
 		rc = 0;
-	json_free(volume);
-	buf_close(&body);
 	return rc;
 }
 
@@ -197,7 +194,7 @@ static bool is_account_of_new_namespace(const struct apply_plan *p,
  * exists.  The Pods that follow need its image pull secrets. */
 static int adopt_account(struct attempt *a, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	char path[LIVE_CLUSTER_PATH];
 	int rc;
 
@@ -210,7 +207,6 @@ static int adopt_account(struct attempt *a, struct err *e)
 	/* A temporary failure is retried instead of being reported. */
 	if (rc < 0 && e->kind == ERR_REMOTE)
 		a->call.reason[0] = '\0';
-	buf_close(&body);
 	return rc;
 }
 

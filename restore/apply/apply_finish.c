@@ -89,14 +89,14 @@ static void record(struct apply_step *s, int rc, int status,
 static bool finish(struct apply_step *s, struct live_cluster *c,
                    const struct json *created)
 {
-	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_TEXT);
 	char path[LIVE_CLUSTER_PATH];
 	struct ownership_patch p = {
 		.path = path, .live = created, .is_new = created != NULL,
 		.notes = &notes,
 	};
 	struct err why = ERR_INIT;
-	struct json *live = NULL;
+	AUTO_JSON struct json *live = NULL;
 	int rc = 0;
 
 	path_of(s, c, path);
@@ -113,8 +113,6 @@ static bool finish(struct apply_step *s, struct live_cluster *c,
 	if (rc == 0)
 		recreate_print_notes(&s->at, &notes);
 	record(s, rc, p.status, &why);
-	json_free(live);
-	buf_close(&notes);
 	return rc == 0 || wait_can_cure(&why) || p.status == 409;
 }
 

@@ -145,7 +145,7 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
 	const struct json *meta = json_find(claim->object, "metadata"), *ref;
 	const struct document one = { .at = claim->at, .json = claim->object };
 	char path[LIVE_CLUSTER_PATH];
-	struct json *volume;
+	AUTO_JSON struct json *volume = NULL;
 
 	if (strcmp(claim->resource, "persistentvolumeclaims") != 0 ||
 	    json_text_at(claim->object, "spec.volumeName")[0] == '\0' ||
@@ -160,7 +160,6 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
 	if (apply_plan_is_reserved(claim, ref) &&
 	    !json_is_text(ref, "uid", json_text_at(meta, "uid")))
 		STR_COPY(claim->old_claim_uid, json_text_at(ref, "uid"));
-	json_free(volume);
 	return 0;
 }
 

@@ -99,12 +99,11 @@ static void replace_uid(struct buf *text, const char *old, const char *uid)
 
 static void put_value(struct jsonout *out, const struct json *value)
 {
-	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 
 	json_print(value, &text, false);
 	jsonout_raw(out, NULL, text.failed ? "null" : text.data);
 	out->b->failed |= text.failed;
-	buf_close(&text);
 }
 
 /* Write the live owners, and then the missing ones with their new UIDs. */

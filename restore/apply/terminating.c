@@ -126,7 +126,7 @@ static int find_owner(const struct cascade *x, const struct json *object,
 static int advise_detaching(const struct cascade *x, const struct document *one,
                             struct err *e)
 {
-	struct json *live = NULL;
+	AUTO_JSON struct json *live = NULL;
 	int rc = live_objects_read(&x->c->m->now, &one->at, &live, e);
 	const struct json *all = json_find(live, "metadata.ownerReferences");
 
@@ -138,7 +138,6 @@ static int advise_detaching(const struct cascade *x, const struct document *one,
 			undelete_hints_detach(x->hints, &one->names, i,
 			                      json_text_at(ref, "uid"));
 	}
-	json_free(live);
 	return rc < 0 ? -1 : 0;
 }
 
@@ -240,7 +239,7 @@ static int poll_object(struct live_cluster *c, const char *path,
                        char title[ESCAPE_MAX], char cause[ESCAPE_MAX],
                        struct err *e)
 {
-	struct json *now;
+	AUTO_JSON struct json *now = NULL;
 	char text[400];
 
 	if (live_cluster_get(c, path, &now, e) < 0)
@@ -250,7 +249,6 @@ static int poll_object(struct live_cluster *c, const char *path,
 	               json_text_at(now, "metadata.name"));
 	(void)escape_name(live_cluster_is_ending(c, now) ? text : "", title);
 	describe_delay(now, cause);
-	json_free(now);
 	return interrupt_check(e);
 }
 

@@ -215,7 +215,7 @@ static bool has_member(const char *dir)
 static void hint_move_aside(const struct data_dir_flags *s)
 {
 	const char *const dirs[] = { s->data_dir, s->wal_dir, NULL };
-	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	char path[PATH_MAX];
 
 	buf_puts(&b, "hint: the directory contains etcd data: stop etcd, then "
@@ -228,7 +228,6 @@ static void hint_move_aside(const struct data_dir_flags *s)
 	}
 	if (!b.failed)
 		print_notice(b.data);
-	buf_close(&b);
 }
 
 static int cmd_data_dir(struct cli *cli)

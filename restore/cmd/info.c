@@ -223,8 +223,8 @@ static const char *member_label(const struct json *m)
 
 static void print_members(const struct db_check *im)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct json *all = NULL;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_JSON struct json *all = NULL;
 	const struct json *m;
 	struct err ignored = ERR_INIT;
 	const char *between = "  members       ";
@@ -241,8 +241,6 @@ static void print_members(const struct db_check *im)
 		}
 	if (between[0] == ',')
 		(void)printf("\n");
-	json_free(all);
-	buf_close(&text);
 }
 
 static void print_unknown(const struct info *j)
@@ -268,14 +266,13 @@ static const char *condition_of(const struct info *j)
  * snapshot's checksum, such as a member's own file. */
 static void print_losses(const struct info *j)
 {
-	struct buf lines = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf lines = BUF_INIT(BUF_MAX_TEXT);
 
 	member_db_list_losses(&j->d.in.member, "  data loss     ", &lines);
 	if (lines.len > 0)
 		(void)fputs(lines.data, stdout);
 	else if (!j->d.in.has_digest)
 		(void)printf("  WAL           %s\n", j->d.in.member.wal_note);
-	buf_close(&lines);
 }
 
 static void print_node(const struct catalog_node *n)

@@ -83,7 +83,7 @@ static void warn_uninstalled(const struct accident_search *a,
 	const struct undo_flags *f = &a->choice.q->undo;
 	const char *name = n->name + strlen(TEARDOWN_RELEASE);
 	const char *version = strrchr(name, '.');
-	struct buf command = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 	char release[sizeof(n->name)], shown[ESCAPE_LINES_MAX];
 	const struct deletion *all;
 	const size_t count = deletion_log_find(&a->log, r, &all);
@@ -105,7 +105,6 @@ static void warn_uninstalled(const struct accident_search *a,
 	              "uninstalled; after the restore, run:\n  %s\n",
 	              escape_lines(command.failed ? "helm rollback"
 	                                          : command.data, shown));
-	buf_close(&command);
 }
 
 static void warn_versions(const struct accident_search *a,

@@ -46,7 +46,7 @@ bool teardown_is_routine(const struct resource_key *n)
 bool teardown_has_begun(struct object_export *reader, const struct record *r,
                         const struct resource_key *n, const struct object *o)
 {
-	struct document release = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document release = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
 	struct object_meta meta;
 
@@ -56,7 +56,6 @@ bool teardown_has_begun(struct object_export *reader, const struct record *r,
 		meta.ending = str_has_prefix(
 			json_text_at(release.json, "metadata.labels.status"),
 			"uninstall");
-	object_export_free(&release);
 	return meta.ending;
 }
 

@@ -51,7 +51,8 @@ bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 /* Certificates usually expire together, so one finding is enough. */
 static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 {
-	struct buf pem = BUF_INIT(BUF_MAX_TEXT);
+	/* The file may also contain the private key. */
+	AUTO(file_wipe) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
 	bool found = false;
 
@@ -65,8 +66,6 @@ static bool check_file(struct diagnosis *d, const char *path, bool is_bundle)
 	if (found && (d->has_node || d->is_host_report) &&
 	    str_list_has("kubespray,package", ",", d->distribution))
 		diagnosis_about(d, path);
-	/* The file may also contain the private key. */
-	file_wipe(&pem);
 	return found;
 }
 

@@ -112,7 +112,7 @@ static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
                            const char *snap, struct err *e)
 {
 	char path[2 * PATH_MAX], size[UNITS_TEXT];
-	struct dirent **names;
+	AUTO_FREE struct dirent **names = NULL;
 	struct stat st;
 	const int count = scandir(snap, &names, NULL, alphasort);
 
@@ -133,7 +133,6 @@ static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
 		}
 		free(names[i]);
 	}
-	free(names);
 	return 0;
 }
 

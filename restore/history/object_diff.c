@@ -95,7 +95,7 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 	struct object_print p = {
 		.types = &c->d->types, .secrets = true, .lost = &c->lost,
 	};
-	struct buf plain = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_RPC);
 	struct object o;
 	int rc = object_diff_decrypt(c->d->keys, &r, &plain, e);
 
@@ -107,7 +107,6 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 		rc = o.form == OBJECT_OTHER || o.form == OBJECT_CBOR
 		     ? wrap_value(&r, out, e)
 		     : object_json_parse(&o, &p, out, e);
-	file_wipe(&plain);
 	return rc;
 }
 
@@ -116,7 +115,7 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 static struct json *parse_wrapped(const struct json *wrapped)
 {
 	const char *value = json_text_at(wrapped, "value");
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct err unused = ERR_INIT;
 	struct json *parsed = NULL;
 
@@ -125,7 +124,6 @@ static struct json *parse_wrapped(const struct json *wrapped)
 	buf_printf(&text, "{\"value\":%s}", value);
 	if (text.failed || json_parse_buf(&parsed, &text, &unused) < 0)
 		parsed = NULL;
-	file_wipe(&text);
 	return parsed;
 }
 

@@ -140,12 +140,11 @@ void keys_print_neighbours(const struct keys_plan *p)
 void keys_print_base64(struct jsonout *o, const char *name, const void *data,
                        size_t len)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 
 	base64_encode(&text, data, len, false);
 	jsonout_str(o, name, text.len > 0 ? text.data : "");
 	o->b->failed |= text.failed;
-	file_wipe(&text);
 }
 
 void keys_print_json_key(struct jsonout *o, const struct record *r)

@@ -31,7 +31,7 @@ static bool keeps_unknown(const struct json *definition)
 static int read_definition(struct custom_resource *c, struct deleted_objects *m,
                            size_t at, struct err *e)
 {
-	struct document old = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document old = DOCUMENT_INIT;
 	struct record r;
 	int rc;
 
@@ -48,7 +48,6 @@ static int read_definition(struct custom_resource *c, struct deleted_objects *m,
 	 * it is known to be missing, the stored one may still be in effect. */
 	if (!m->compared || m->ranks[at] == DELETED_OBJECTS_NOT)
 		c->keeps_unknown = keeps_unknown(c->definition);
-	object_export_free(&old);
 	return rc;
 }
 

@@ -160,7 +160,7 @@ bool deleted_objects_is_selected(struct deleted_objects *m,
                                  const struct record *r,
                                  struct resource_key *n)
 {
-	struct document one = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	bool matches = selector_has(&m->pick, r, n);
 	const int mark = m->marks != NULL
@@ -174,7 +174,6 @@ bool deleted_objects_is_selected(struct deleted_objects *m,
 	    object_export_read(m->reader, r, &one, &unused) == 0)
 		matches = label_selector_matches(
 			m->labels, json_find(one.json, "metadata.labels"));
-	object_export_free(&one);
 	return matches;
 }
 
@@ -270,7 +269,7 @@ void deleted_objects_add(struct deleted_objects *m, size_t at)
 static void add_volume(struct deleted_objects *m, const struct record *r,
                        bool alive)
 {
-	struct document claim = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document claim = DOCUMENT_INIT;
 	struct live_objects_details now;
 	struct err unused = ERR_INIT;
 
@@ -281,7 +280,6 @@ static void add_volume(struct deleted_objects *m, const struct record *r,
 	    (!alive || live_objects_describe(&m->now, r, &now, &unused) < 0 ||
 	     json_is_text(claim.json, "spec.volumeName", now.bound_to)))
 		deleted_objects_add(m, deleted_objects_find_volume(m, &claim));
-	object_export_free(&claim);
 }
 
 static void add_needs(struct deleted_objects *m, size_t i)

@@ -284,32 +284,28 @@ static int read_yaml(struct live_objects *p, const char *path,
 	const struct yaml_notes notes = { note_dropped, &dropped };
 	const struct yaml_node *root, *items;
 	const size_t len = (size_t)(text.end - text.at);
-	struct yaml *c = NULL;
-	int rc;
+	AUTO_YAML struct yaml *c = NULL;
 
 	if (len > BUF_MAX_CONFIG) {
 		(void)err_set(e, ERR_LIMIT,
 		              "the file is too large to parse as YAML");
 		return err_hint(e, "use 'kubectl get -o json'");
 	}
-	rc = yaml_parse_loose(&c, path, text.at, len, &notes, e);
-	if (rc < 0)
+	if (yaml_parse_loose(&c, path, text.at, len, &notes, e) < 0)
 		return -1;
 	root = yaml_root(c);
 	items = yaml_get(root, "items");
 	p->has_items = items != NULL;
 	if (dropped != 0)
-		rc = err_set(e, ERR_FORM, "a second YAML document or list "
-		             "starts near line %u; use 'kubectl get -o json' "
-		             "to combine several lists", dropped);
-	else if (items == NULL)
-		rc = add_yaml(p, root, e);
-	else
-		for (items = items->first; rc == 0 && items != NULL;
-		     items = items->next)
-			rc = add_yaml(p, items, e);
-	yaml_free(c);
-	return rc;
+		return err_set(e, ERR_FORM, "a second YAML document or list "
+		               "starts near line %u; use 'kubectl get -o json' "
+		               "to combine several lists", dropped);
+	if (items == NULL)
+		return add_yaml(p, root, e);
+	for (items = items->first; items != NULL; items = items->next)
+		if (add_yaml(p, items, e) < 0)
+			return -1;
+	return 0;
 }
 
 static int by_name(const void *a, const void *b)

@@ -9,13 +9,12 @@
 /* The file is an EncryptionConfiguration or a cluster state. */
 static int load_file(struct key_set *k, const char *path, struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	int rc = state_keys_read(path, &text, e);
 
 	key_set_init(k, "'%s'", path);
 	if (rc == 0)
 		key_set_from_text(k, text.data, text.len);
-	file_wipe(&text);
 	return rc;
 }
 

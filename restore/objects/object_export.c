@@ -186,19 +186,16 @@ void object_export_format(const struct object_export *d,
 bool object_export_has_labels(struct object_export *d, const struct record *r,
                               const char *labels)
 {
-	struct document one = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct err why = ERR_INIT;
-	bool matches = false;
 
 	if (labels == NULL || selector_is_plain_key(r))
 		return labels == NULL;
-	if (object_export_read(d, r, &one, &why) < 0)
-		object_export_fail(d, r, &why);
-	else
-		matches = label_selector_matches(
+	if (object_export_read(d, r, &one, &why) == 0)
+		return label_selector_matches(
 			labels, json_find(one.json, "metadata.labels"));
-	object_export_free(&one);
-	return matches;
+	object_export_fail(d, r, &why);
+	return false;
 }
 
 int object_export_write(struct object_export *d,

@@ -82,7 +82,7 @@ static int run_objects(const struct query_flags *s, int argc, char **argv,
 static int run_each(const struct query_flags *s, int argc, char **argv,
                     query_each_fn run, void *arg)
 {
-	struct strvec spaces = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec spaces = STRVEC_INIT;
 	struct query_flags own = *s;
 	struct err e = ERR_INIT;
 	int first = argc, code = 0;
@@ -108,7 +108,6 @@ static int run_each(const struct query_flags *s, int argc, char **argv,
 		}
 		code = code != 0 ? code : result;
 	}
-	strvec_clear(&spaces);
 	return code;
 }
 
@@ -127,9 +126,8 @@ int query_each_run(const struct query_flags *s, int argc, char **argv,
                    query_each_fn run, void *arg)
 {
 	const int kind = s->backups.legacy ? -1 : find_kind(argc, argv);
-	struct strvec own = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec own = STRVEC_INIT;
 	struct err e = ERR_INIT;
-	int code;
 
 	if (kind < 0)
 		return run_each(s, argc, argv, run, arg);
@@ -137,8 +135,6 @@ int query_each_run(const struct query_flags *s, int argc, char **argv,
 		if (i != kind)
 			strvec_add(&own, "%s%s%s", i > kind ? argv[kind] : "",
 			           i > kind ? "/" : "", argv[i]);
-	code = strvec_check(&own, &e) < 0 ? cli_fail(&e)
+	return strvec_check(&own, &e) < 0 ? cli_fail(&e)
 	       : run_each(s, (int)own.count, own.list, run, arg);
-	strvec_clear(&own);
-	return code;
 }

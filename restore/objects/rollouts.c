@@ -94,7 +94,7 @@ static int is_left_paused(struct deleted_objects *m, const struct record *r,
                           bool *out, struct err *e)
 {
 	struct resource_key n;
-	struct json *now;
+	AUTO_JSON struct json *now = NULL;
 
 	if (!selector_has(&m->pick, owner, &n) &&
 	    !selector_has(&m->pick, r, &n))
@@ -107,7 +107,6 @@ static int is_left_paused(struct deleted_objects *m, const struct record *r,
 		return err_wrap(e, "cannot read its Deployment");
 	*out = json_lookup_flag(now, "spec.paused") &&
 	       !json_is_text(now, "metadata.uid", uid);
-	json_free(now);
 	return 0;
 }
 
@@ -117,7 +116,7 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 {
 	const char *resource = may_be_part(n) ? workload_of(n, j) : NULL;
 	const struct json *owner = controller_owned_owner(j);
-	struct document workload = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document workload = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record found;
 	char rest[700];
@@ -139,7 +138,6 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 	if (object_export_read(m->reader, &found, &workload, &unused) == 0)
 		*out = json_lookup_flag(workload.json, "spec.paused") ||
 		       rollouts_is_unfinished(workload.json);
-	object_export_free(&workload);
 	return 0;
 }
 

@@ -230,7 +230,7 @@ int secret_keys_learn(struct secret_keys *k, struct selector *p,
 
 void secret_keys_hint(const struct secret_keys *k, struct err *e)
 {
-	struct keyspace v = KEYSPACE_INIT;
+	AUTO(keyspace_close) struct keyspace v = KEYSPACE_INIT;
 	struct err unused = ERR_INIT;   /* an error only omits the hint */
 
 	if (!k->failed)
@@ -246,7 +246,6 @@ void secret_keys_hint(const struct secret_keys *k, struct err *e)
 	    k3s_bootstrap_exists(&v))
 		(void)err_hint(e, "this snapshot of k3s or RKE2 contains its "
 		               "keys; give the server token with --token-file");
-	keyspace_close(&v);
 }
 
 void secret_keys_clear(struct secret_keys *k)

@@ -114,7 +114,7 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 	const bool is_node = strcmp(old->names.resource, "nodes") == 0;
 	const bool is_copy = m->query->undo.to_namespace != NULL;
 	char title[ESCAPE_MAX], command[ESCAPE_LINES_MAX];
-	struct json *now;
+	AUTO_JSON struct json *now = NULL;
 
 	/* Each cluster issues its own tokens. */
 	if (json_is_text(old->json, "type",
@@ -137,7 +137,6 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 			(void)fprintf(stderr, "hint: to review a return to the "
 			              "old contents, run:\n  %s\n", command);
 	}
-	json_free(now);
 	return 0;
 }
 
@@ -147,7 +146,7 @@ static void check_object(struct deleted_objects *m, const struct record *r,
                          bool is_claim, struct undelete_hints *t,
                          size_t *count)
 {
-	struct document old = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document old = DOCUMENT_INIT;
 	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
 	struct err why = ERR_INIT;
 	int rc = object_export_read(m->reader, r, &old, &why);
@@ -161,7 +160,6 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 		              "with the backup: %s\n",
 		              object_export_title(r, title),
 		              escape_lines(ERR_TEXT(&why), shown));
-	object_export_free(&old);
 }
 
 /* This needs no decryption key. */

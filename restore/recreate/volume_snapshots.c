@@ -52,7 +52,7 @@ static int is_snapshot_selected(struct deleted_objects *m,
 {
 	const struct json *ref = json_find(content->json,
 	                                   "spec.volumeSnapshotRef");
-	struct document snapshot = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document snapshot = DOCUMENT_INIT;
 	char rest[400];
 	int rc;
 
@@ -64,7 +64,6 @@ static int is_snapshot_selected(struct deleted_objects *m,
 	*out = rc == 0 && are_bound(&snapshot, content) &&
 	        m->ranks[deleted_objects_index(m, &snapshot.at)] <
 	        DELETED_OBJECTS_RANKS;
-	object_export_free(&snapshot);
 	return rc;
 }
 
@@ -75,13 +74,12 @@ static int is_retained(struct deleted_objects *m,
                        const struct document *content, bool *out,
                        struct err *e)
 {
-	struct json *now;
+	AUTO_JSON struct json *now = NULL;
 
 	if (live_objects_read(&m->now, &content->at, &now, e) < 0)
 		return err_wrap(e, "cannot read its VolumeSnapshotContent");
 	*out = json_is_text(now != NULL ? now : content->json,
 	                    "spec.deletionPolicy", "Retain");
-	json_free(now);
 	return 0;
 }
 

@@ -210,7 +210,7 @@ static int add_share(struct json *list, const struct json *entry,
 int field_set_hand_back(const struct json *live, const struct json *old,
                         const char *own, struct json **out, struct err *e)
 {
-	struct json *reverted = NULL;
+	AUTO_JSON struct json *reverted = NULL;
 	int rc = json_edit_new_list(out, e);
 
 	if (rc == 0)
@@ -225,7 +225,6 @@ int field_set_hand_back(const struct json *live, const struct json *old,
 	for (size_t i = 0; rc == 0 && i < json_count(old); i++)
 		if (!json_is_text(json_item(old, i), "manager", own))
 			rc = add_share(*out, json_item(old, i), reverted, e);
-	json_free(reverted);
 	return rc;
 }
 
@@ -315,7 +314,7 @@ static int add_string_data(struct json *set, const struct field_set_versions *v,
 static int remove_gained(struct json *entry, const struct json *within,
                          const struct field_set_versions *v, struct err *e)
 {
-	struct json *gained = NULL;
+	AUTO_JSON struct json *gained = NULL;
 
 	if (json_is_text(entry, "subresource", "status"))
 		return 0;
@@ -324,7 +323,6 @@ static int remove_gained(struct json *entry, const struct json *within,
 	intersect(gained, fields_in(v->after, entry));
 	subtract(gained, fields_in(v->before, entry));
 	subtract(json_edit_find(entry, "fieldsV1"), gained);
-	json_free(gained);
 	return 0;
 }
 

@@ -34,13 +34,10 @@ static uint64_t revision_in(const struct release *r, const char *record)
 static bool is_deployed(struct revert_source *src, const struct record *r)
 {
 	struct err unused = ERR_INIT;   /* the advice is then `helm history` */
-	struct json *record = NULL;
-	const bool deployed =
-		revert_source_read(src, r, &record, &unused) == 0 &&
-		json_is_text(record, "metadata.labels.status", "deployed");
+	AUTO_JSON struct json *record = NULL;
 
-	json_free(record);
-	return deployed;
+	return revert_source_read(src, r, &record, &unused) == 0 &&
+	       json_is_text(record, "metadata.labels.status", "deployed");
 }
 
 static void read_backup(struct release *r, struct revert_source *src)

@@ -66,7 +66,7 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 
 int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
 {
-	struct revert_source src = REVERT_SOURCE_INIT;
+	AUTO(revert_source_close) struct revert_source src = REVERT_SOURCE_INIT;
 	int rc = connect_once(p, q, e);
 
 	src.q = q;
@@ -75,7 +75,6 @@ int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
 	if (rc == 0)
 		rc = add_steps(p, &src, e);
 	p->cluster.m = NULL;
-	revert_source_close(&src);
 	return rc;
 }
 

@@ -140,14 +140,13 @@ static int add_undo(struct revert_plan *p, size_t first, bool *is_listed,
 /* The selection itself would include what other clients wrote meanwhile. */
 int revert_advice_undo(struct revert_plan *p, struct err *e)
 {
-	bool *is_listed = calloc(p->count + 1, sizeof(*is_listed));
+	AUTO_FREE bool *is_listed = calloc(p->count + 1, sizeof(*is_listed));
 	int rc = is_listed != NULL ? 0 : err_nomem(e);
 
 	for (size_t i = 0; rc == 0 && p->undo_start.len > 0 && i < p->count;
 	     i++)
 		if (p->steps[i].is_written && !is_listed[i])
 			rc = add_undo(p, i, is_listed, e);
-	free(is_listed);
 	return rc;
 }
 
@@ -189,7 +188,8 @@ static int note_expiry(struct revert_step *s, const char *key,
 {
 	const size_t len = strcspn(encoded, "=");
 	struct err unused = ERR_INIT;
-	char *pem = calloc(1, len + 1), when[CLOCK_TEXT];
+	AUTO_FREE char *pem = calloc(1, len + 1);
+	char when[CLOCK_TEXT];
 	struct cert_info info;
 	size_t pem_len;
 
@@ -202,7 +202,6 @@ static int note_expiry(struct revert_step *s, const char *key,
 		strvec_add(&s->notes, "the restored certificate in %s expired "
 		           "at %s", key, when);
 	}
-	free(pem);
 	return 0;
 }
 

@@ -95,7 +95,7 @@ static int check_served(struct candidate *c, struct err *e)
 {
 	const char *version = json_text_at(c->s->before, "apiVersion");
 	char path[LIVE_CLUSTER_PATH];
-	struct json *collection;
+	AUTO_JSON struct json *collection = NULL;
 
 	live_cluster_path(version, c->s->resource, c->s->space, "", path);
 	(void)strncat(path, "?limit=1", sizeof(path) - strlen(path) - 1);
@@ -106,7 +106,6 @@ static int check_served(struct candidate *c, struct err *e)
 		                  "serves its API version %.200s; if its "
 		                  "definition was deleted, use 'lifeboat "
 		                  "undelete'", version);
-	json_free(collection);
 	return 0;
 }
 

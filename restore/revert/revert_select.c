@@ -59,16 +59,13 @@ static bool is_same_version(struct selection *x, const struct record *r,
                             const struct json *live)
 {
 	struct err unused = ERR_INIT;
-	struct json *old = NULL;
-	bool same;
+	AUTO_JSON struct json *old = NULL;
 
 	if ((uint64_t)r->mod_revision != revert_plan_revision(live) ||
 	    x->p->flags.other_cluster)
 		return false;
-	same = revert_source_read(x->src, r, &old, &unused) < 0 ||
+	return revert_source_read(x->src, r, &old, &unused) < 0 ||
 	       sum_write_times(old) == sum_write_times(live);
-	json_free(old);
-	return same;
 }
 
 /* Return the index of the record of an object of this kind, or `x->to`. */
@@ -168,16 +165,13 @@ static int list_like(struct selection *x, const struct record *r,
 {
 	const char *space = x->src->m.pick.space;
 	struct err unused = ERR_INIT;
-	struct json *sample = NULL;
+	AUTO_JSON struct json *sample = NULL;
 	const char *version = "v1";
-	int rc;
 
 	if (revert_source_read(x->src, r, &sample, &unused) == 0)
 		version = json_text_at(sample, "apiVersion");
-	rc = list_live(x, version, space != NULL && n->space[0] != '\0'
-	               ? space : "", e);
-	json_free(sample);
-	return rc;
+	return list_live(x, version, space != NULL && n->space[0] != '\0'
+	                 ? space : "", e);
 }
 
 static int compare_kind(struct selection *x, struct err *e)

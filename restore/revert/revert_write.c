@@ -373,7 +373,7 @@ static void check_lasted(struct revert_plan *p, struct revert_step *s)
 {
 	const char *reconciler = revert_advice_reconciler(s->live);
 	struct err why = ERR_INIT;
-	struct json *now = NULL;
+	AUTO_JSON struct json *now = NULL;
 	bool lasted = false;
 
 	if (read_again(p, s, &now, &why) < 0 ||
@@ -387,7 +387,6 @@ static void check_lasted(struct revert_plan *p, struct revert_step *s)
 		                  reconciler != NULL
 		                  ? reconciler : "the client that manages it");
 	}
-	json_free(now);
 }
 
 void revert_write_all(struct revert_plan *p)

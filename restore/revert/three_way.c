@@ -122,7 +122,7 @@ static bool is_in_both(const struct json *key, const struct three_way *c,
 static int restore_order(struct merge *m, const struct json *key,
                          const struct three_way *c, struct json *live)
 {
-	struct json *old = NULL;
+	AUTO_JSON struct json *old = NULL;
 	int rc = json_edit_copy(live, &old, m->e);
 	size_t slot = 0;
 
@@ -137,7 +137,6 @@ static int restore_order(struct merge *m, const struct json *key,
 		json_edit_remove_item(live, slot);
 		rc = json_edit_insert(live, slot++, item, m->e);
 	}
-	json_free(old);
 	return rc;
 }
 
@@ -284,7 +283,7 @@ static int merge_annotation(struct merge *m, const struct three_way *c,
 		parse_annotation(text), parse_annotation(text),
 	};
 	const struct three_way inner = { all[0], all[1], m->root_fields };
-	struct buf merged = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf merged = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
 	m->is_in_annotation = true;
@@ -303,7 +302,6 @@ static int merge_annotation(struct merge *m, const struct three_way *c,
 		                        merged.data, m->e);
 	for (size_t i = 0; i < COUNT(all); i++)
 		json_free(all[i]);
-	file_wipe(&merged);
 	return rc;
 }
 

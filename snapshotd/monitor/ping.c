@@ -181,7 +181,7 @@ int ping_send(const struct settings *s, const struct health *h, struct err *e)
 {
 	const struct http_options o = { .name = "the ping service" };
 	const struct proxy proxy = find_proxy(s);
-	struct buf url = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf url = BUF_INIT(BUF_MAX_LINE);
 	struct http *http = NULL;
 	char body[sizeof(h->why) + 300], node[256];
 	int rc = -1;
@@ -194,7 +194,6 @@ int ping_send(const struct settings *s, const struct health *h, struct err *e)
 	if (http != NULL)
 		rc = post_with_retries(http, url.data, body, e);
 	http_free(http);
-	file_wipe(&url);
 	return rc;
 }
 

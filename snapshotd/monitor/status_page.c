@@ -136,7 +136,7 @@ static void print_destination(const struct metrics *m,
                               const struct metrics_destination *d,
                               struct buf *b)
 {
-	struct strvec warnings = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	char text[OFFSITE_TEXT];
 	struct health h;
 
@@ -155,7 +155,6 @@ static void print_destination(const struct metrics *m,
 		put_element(b, "p", STATUS_WARNING, warnings.list[i]);
 	buf_puts(b, "\n");
 	b->failed |= warnings.failed;
-	strvec_clear(&warnings);
 }
 
 static void print_destinations(const struct metrics *m, struct buf *b)

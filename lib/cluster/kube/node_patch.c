@@ -240,11 +240,10 @@ static bool write_taints(struct jsonout *o, const struct config_node *n,
 static void write_list(struct map_patch *m, const char *key,
                        const struct yaml_node *own)
 {
-	struct buf list = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_TEXT);
 
 	list_own(own, &list);
 	patch_entry(m, key, list.data);
-	buf_close(&list);
 }
 
 /* kubeadm finds control plane nodes by the label KUBEADM_CONTROL_PLANE, and a

@@ -62,7 +62,7 @@ static int request_as_peer(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct query *q = arg;
 	struct divergence_one *own = &q->of[h->number];
-	struct buf response = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf response = BUF_INIT(BUF_MAX_TEXT);
 	struct tunnel_http_call c = {
 		.way = FLEET_ETCD_PEER, .path = "/members", .text = &response,
 	};
@@ -72,7 +72,6 @@ static int request_as_peer(struct fleet_host *h, void *arg, struct err *e)
 	if (!own->answers && tunnel_http_send(h, q->id, &c, &why) == 0 &&
 	    response.len > 0 && !names_any(&response, q->all))
 		own->data = DIVERGENCE_FOREIGN;
-	buf_close(&response);
 	return 0;
 }
 

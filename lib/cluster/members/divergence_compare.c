@@ -74,7 +74,7 @@ static void request_compactions(const struct comparison *q, size_t i)
 	struct divergence_one *own = &q->of[i];
 	struct err why = ERR_INIT;
 	int64_t last, before;
-	struct etcd_client *c;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 	own->kept_count = 0;
 	if (!is_peer(own))
@@ -85,7 +85,6 @@ static void request_compactions(const struct comparison *q, size_t i)
 	    etcd_compaction_read(c, 0, before, own->kept, &own->kept_count,
 	                         &why) < 0)
 		own->kept_count = 0;
-	etcd_client_free(c);
 }
 
 static int64_t oldest_revision(const struct divergence_one *of, size_t n)

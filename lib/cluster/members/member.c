@@ -28,22 +28,18 @@ int member_status(const struct fleet_host *h,
                   const struct tunnel_http_identity *id,
                   struct etcd_maintenance_status *out, struct err *e)
 {
-	struct etcd_client *c = member_client(h, id, e);
-	int rc = c == NULL ? -1 : etcd_maintenance_status(c, 0, out, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c = member_client(h, id, e);
 
-	etcd_client_free(c);
-	return rc;
+	return c == NULL ? -1 : etcd_maintenance_status(c, 0, out, e);
 }
 
 int member_move_leader(const struct fleet_host *h,
                        const struct tunnel_http_identity *id, uint64_t to,
                        struct err *e)
 {
-	struct etcd_client *c = member_client(h, id, e);
-	int rc = c == NULL ? -1 : etcd_maintenance_move_leader(c, 0, to, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c = member_client(h, id, e);
 
-	etcd_client_free(c);
-	return rc;
+	return c == NULL ? -1 : etcd_maintenance_move_leader(c, 0, to, e);
 }
 
 /* ---- configuration ---- */

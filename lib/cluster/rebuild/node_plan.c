@@ -195,7 +195,7 @@ static int choose_peer_url(struct node_plan *p, struct err *e)
 {
 	const struct node_profile *old = &p->from->is;
 	const char *host = old->peer.host;
-	struct buf url = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf url = BUF_INIT(BUF_MAX_LINE);
 	int rc;
 
 	if (strcmp(host, old->address) == 0)
@@ -213,7 +213,6 @@ static int choose_peer_url(struct node_plan *p, struct err *e)
 	if (rc >= 0)
 		str_copy_upto(p->peer_url, sizeof(p->peer_url), url.data,
 		              url.len);
-	buf_close(&url);
 	return rc < 0 ? -1 : 0;
 }
 

@@ -94,13 +94,10 @@ int word_map_apply(const struct word_map *m, struct buf *text, struct err *e)
 int word_map_replace(struct buf *text, const char *prefix, const char *from,
                      const char *to, struct err *e)
 {
-	struct word_map m = { STRVEC_INIT };
-	int rc;
+	AUTO(word_map_clear) struct word_map m = { STRVEC_INIT };
 
 	word_map_add(&m, prefix, from, to);
-	rc = word_map_apply(&m, text, e);
-	word_map_clear(&m);
-	return rc;
+	return word_map_apply(&m, text, e);
 }
 
 bool word_map_occurs(const struct buf *text, const char *word)

@@ -21,16 +21,13 @@ static int pack(const struct daemon_request *r, struct memtar *out,
                 struct err *e)
 {
 	const struct tar_entry entry = { .mode = 0600 };
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	int rc = 0;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 
 	daemon_request_print(r, &text);
 	if (buf_check(&text, e) < 0 ||
-	    memtar_add(out, REQUEST, &entry, text.data, text.len, e) < 0 ||
-	    memtar_finish(out, e) < 0)
-		rc = -1;
-	file_wipe(&text);
-	return rc;
+	    memtar_add(out, REQUEST, &entry, text.data, text.len, e) < 0)
+		return -1;
+	return memtar_finish(out, e);
 }
 
 /* `files`, which may be NULL, has the command's standard input. */
@@ -147,7 +144,7 @@ int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
                          const char *option, struct json **out, struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
-	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err invalid = ERR_INIT;
 	char program[PATH_MAX];
 	const char *const args[] = { "host", program, command, option, NULL };
@@ -159,12 +156,10 @@ int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
 	(void)snprintf(program, sizeof(program), PROGRAM, l->home, l->digest);
 	rc = agent_run(h, &o, &output, e);
 	/* The command reports a problem, and then fails. */
-	if (json_parse_buf(out, &output, &invalid) == 0) {
-		rc = 0;
-	} else if (rc == 0) {
-		*e = invalid;
-		rc = agent_bad_response(h, e);
-	}
-	buf_close(&output);
-	return rc;
+	if (json_parse_buf(out, &output, &invalid) == 0)
+		return 0;
+	if (rc < 0)
+		return -1;
+	*e = invalid;
+	return agent_bad_response(h, e);
 }

@@ -12,15 +12,12 @@
 
 static bool is_current(const struct buf *text)
 {
-	struct buf own = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;  /* an unreadable file is rewritten */
-	const bool same = file_read(RESOLV_CONF, &own, &ignored) == 0 &&
-	                  own.len == text->len &&
-	                  (own.len == 0 ||
-	                   memcmp(own.data, text->data, own.len) == 0);
 
-	buf_close(&own);
-	return same;
+	return file_read(RESOLV_CONF, &own, &ignored) == 0 &&
+	       own.len == text->len &&
+	       (own.len == 0 || memcmp(own.data, text->data, own.len) == 0);
 }
 
 /* The file may be a mount point, which a rename cannot replace.  It is only a

@@ -685,7 +685,7 @@ static void reset_stale_pool(struct http *h)
 void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
                   const volatile sig_atomic_t *stop)
 {
-	struct transfer *t = calloc(n > 0 ? n : 1, sizeof(*t));
+	AUTO_FREE struct transfer *t = calloc(n > 0 ? n : 1, sizeof(*t));
 
 	reset_stale_pool(h);
 	for (size_t i = 0; i < n; i++) {
@@ -712,7 +712,6 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 		curl_easy_cleanup(t[i].easy);
 		curl_slist_free_all(t[i].headers);
 	}
-	free(t);
 }
 
 /* Select the route on which the call's origin has responded, if any. */

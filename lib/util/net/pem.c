@@ -139,7 +139,7 @@ static bool from_base64(const struct buf *in, struct buf *out)
 
 bool pem_decode(const struct buf *in, bool is_key, struct buf *out)
 {
-	struct buf plain = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_CONFIG);
 	bool ok = true;
 
 	if (utf8_is_utf16(in->data, in->len))
@@ -153,7 +153,6 @@ bool pem_decode(const struct buf *in, bool is_key, struct buf *out)
 		ok = in->len > 0 && from_base64(in, &plain) &&
 		     (is_pem(&plain) || plain.data[0] == 0x30) &&
 		     pem_decode(&plain, is_key, out);
-	file_wipe(&plain);
 	return ok && !out->failed;
 }
 

@@ -135,7 +135,7 @@ void sftp_wire_close(struct sftp_wire *w)
 static int fail(struct sftp_wire *w, struct err *e)
 {
 	struct wait end = wait_begin_ms(wait_ms(WAIT_END));
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 
 	end.what = "ssh to exit";
 	while (!proc_exited(&w->proc) && wait_more(&end))
@@ -143,7 +143,6 @@ static int fail(struct sftp_wire *w, struct err *e)
 	proc_output(&w->proc, &output);
 	(void)ssh_errors(output.data == NULL ? "" : output.data, w->user,
 	                 w->host, e);
-	buf_close(&output);
 	return -1;
 }
 
