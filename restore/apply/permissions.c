@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/shown.h"
 #include "util/formats/jsonout.h"
 
 static void format_review(const struct permission *p, struct buf *out)
@@ -49,11 +50,9 @@ static int ask(struct live_cluster *c, const struct permission *p,
 
 void permissions_deny(struct permissions *r, const char *permission)
 {
-	char shown[ESCAPE_MAX];
-
 	r->denied++;
 	(void)fprintf(stderr, "missing permission: %s\n",
-	              escape_name(permission, shown));
+	              SHOWN_NAME(permission));
 }
 
 int permissions_require(struct permissions *r, const struct permission *p,

@@ -3,9 +3,8 @@
 
 #include "backup/verify/drill_receipts.h"
 #include "restore/cluster/rebuild.h"
-#include "util/base/clock.h"
 #include "util/base/interrupt.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
 
 static void print_result(const struct rebuild *b, const char *text)
@@ -99,7 +98,7 @@ static void report_number(const struct rebuild *b, const char *name, int64_t n)
 
 static void report_success(const struct rebuild *b, int64_t took_ms)
 {
-	char text[BUF_MAX_LINE], took[UNITS_TEXT], age[UNITS_TEXT];
+	char text[BUF_MAX_LINE];
 	const int64_t age_ms = data_age_ms(b);
 
 	report_number(b, "revision", (int64_t)b->r->revision);
@@ -108,8 +107,8 @@ static void report_success(const struct rebuild *b, int64_t took_ms)
 	(void)snprintf(text, sizeof(text), "the rehearsal passed in %s: the "
 	               "API served revision %" PRIu64 " and read Secrets; age "
 	               "of the data when the rehearsal began: %s",
-	               units_format_ms(took_ms, took), b->r->revision,
-	               age_ms < 0 ? "unknown" : units_format_ms(age_ms, age));
+	               SHOWN_SPAN(took_ms), b->r->revision,
+	               age_ms < 0 ? "unknown" : SHOWN_SPAN(age_ms));
 	print_result(b, text);
 }
 

@@ -8,7 +8,7 @@
 #include "db/etcd/disk_space.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/progress.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/files/dir_swap.h"
 #include "util/formats/jsonout.h"
 
@@ -26,19 +26,16 @@ static int check_free_space(const struct recovery *r, struct fleet_host *h,
                             struct err *e)
 {
 	uint64_t left = 0, needed = disk_space_for_repair(r->image_bytes);
-	char is[UNITS_TEXT], wanted[UNITS_TEXT];
 
 	if (member_free_space(h, &r->of[h->number].etcd, &left, e) < 0)
 		return -1;
 	if (left >= needed)
 		return 0;
-	units_format_bytes(left, is);
-	units_format_bytes(needed, wanted);
 	return err_set(e, ERR_REFUSED,
 	               "%s: not enough disk space: %s free in '%s', but "
 	               "%s needed, because the old data is kept",
-	               h->node->address, is, r->of[h->number].etcd.is.data,
-	               wanted);
+	               h->node->address, SHOWN_BYTES(left),
+	               r->of[h->number].etcd.is.data, SHOWN_BYTES(needed));
 }
 
 /* ---- building ---- */

@@ -8,10 +8,9 @@
 #include "restore/conf/query_flags.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/query_args.h"
-#include "util/base/clock.h"
 #include "util/base/colour.h"
-#include "util/base/escape.h"
 #include "util/base/notice.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
@@ -73,14 +72,14 @@ static void print_title(enum change c, const struct record *r,
 	static const enum colour colours[CHANGES] = {
 		COLOUR_GOOD, COLOUR_BAD, COLOUR_WARNING,
 	};
-	char title[1024], shown[ESCAPE_MAX], space[ESCAPE_MAX];
+	char title[1024];
 
 	if (selector_is_plain_key(r))
 		resource_key_clear(n);
 	selector_title(r, n, title, sizeof(title));
 	(void)printf("%s%c%s %-16s  %s\n", colour_begin(colours[c]), signs[c],
-	             colour_end(colours[c]), escape_name(n->space, space),
-	             escape_name(title, shown));
+	             colour_end(colours[c]), SHOWN_NAME(n->space),
+	             SHOWN_NAME(title));
 }
 
 /* `before` is NULL for an added key, and `after` for a removed one. */

@@ -13,9 +13,9 @@
 #include "restore/conf/rewrite_flags.h"
 #include "restore/objects/local_keys.h"
 #include "restore/objects/secret_keys.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 
 struct export_flags {
@@ -86,9 +86,7 @@ static int check_keys(void *arg, const struct keyspace *v, struct err *e)
 static void format_text(const struct snapshot_export_report *r,
                         const struct export_steps *steps, struct buf *b)
 {
-	char shown[ESCAPE_MAX];
-
-	buf_printf(b, "file         %s\n", escape_name(steps->file, shown));
+	buf_printf(b, "file         %s\n", SHOWN_NAME(steps->file));
 	buf_printf(b, "revision     %" PRIu64, r->revision);
 	if (r->revision != r->old_revision)
 		buf_printf(b, ", bumped from %" PRIu64 ", which is marked "
@@ -98,7 +96,7 @@ static void format_text(const struct snapshot_export_report *r,
 	buf_printf(b, "size         %" PRIu64 " bytes\n", r->size_bytes);
 	if (steps->token_file != NULL)
 		buf_printf(b, "token        %s matches\n",
-		           escape_name(steps->token_file, shown));
+		           SHOWN_NAME(steps->token_file));
 	export_steps_text(steps, b);
 }
 

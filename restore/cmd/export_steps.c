@@ -9,8 +9,8 @@
 #include "db/distro/distro.h"
 #include "db/distro/rancher_server.h"
 #include "restore/cmd/data_dir_steps.h"
-#include "util/base/escape.h"
 #include "util/base/shell_quote.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 struct tool {
@@ -119,7 +119,7 @@ static void copy_flags(const struct strvec *args, struct buf *command,
 		"service-cidr cluster-dns cluster-domain flannel-backend "
 		"flannel-iface cni disable profile write-kubeconfig-mode "
 		"secrets-encryption secrets-encryption-provider";
-	char name[64], shown[ESCAPE_MAX];
+	char name[64];
 
 	for (size_t i = 0; i < args->count; i++) {
 		const char *word = args->list[i], *value = args->list[i + 1];
@@ -140,7 +140,7 @@ static void copy_flags(const struct strvec *args, struct buf *command,
 			continue;
 		if ((joined || value != NULL) &&
 		    !str_list_has(harmless, " ", name)) {
-			buf_printf(unknown, " --%s", escape_name(name, shown));
+			buf_printf(unknown, " --%s", SHOWN_NAME(name));
 			continue;
 		}
 		buf_puts(command, " \\\n    ");
@@ -155,7 +155,7 @@ static void copy_flags(const struct strvec *args, struct buf *command,
 static void name_variables(const struct server *v, struct buf *unknown)
 {
 	const char *prefix = v->is.env_prefix;
-	char name[64], shown[ESCAPE_MAX];
+	char name[64];
 
 	for (size_t i = 0; i < v->is.unit.env.count; i++) {
 		const char *rest =
@@ -166,8 +166,7 @@ static void name_variables(const struct server *v, struct buf *unknown)
 		str_copy_upto(name, sizeof(name), rest, strcspn(rest, "="));
 		if (!str_list_has("URL TOKEN TOKEN_FILE CLUSTER_INIT DATA_DIR "
 		                  "CONFIG_FILE", " ", name))
-			buf_printf(unknown, " %s%s", prefix,
-			           escape_name(name, shown));
+			buf_printf(unknown, " %s%s", prefix, SHOWN_NAME(name));
 	}
 }
 
@@ -178,18 +177,16 @@ static void name_variables(const struct server *v, struct buf *unknown)
 static void write_settings(const struct server *v, const struct export_steps *s,
                            struct buf *out)
 {
-	char shown[ESCAPE_MAX];
-
 	buf_printf(out, "  # 1. %s\n"
 	           "  # On every server, edit %s, and set 'token' to\n",
 	           v->is_local ? "This host is the restoring server; the paths "
 	                         "and flags are its own."
 	                       : "Choose one restoring server. Check the paths "
 	                         "below against its own.",
-	           escape_name(v->is.config, shown));
+	           SHOWN_NAME(v->is.config));
 	if (s->token_file != NULL)
 		buf_printf(out, "  # the contents of %s.\n",
-		           escape_name(s->token_file, shown));
+		           SHOWN_NAME(s->token_file));
 	else
 		buf_puts(out, "  # the snapshot's server token.\n");
 	buf_printf(out, "  # On the restoring server, remove 'server', or the "
@@ -276,14 +273,13 @@ static void export_k3s_steps(const char *program, const struct export_steps *s,
 {
 	struct server v = { .is_rke2 = strcmp(program, "rke2") == 0 };
 	struct err why = ERR_INIT;
-	char shown[ESCAPE_MAX];
 
 	rancher_server_init(&v.is, program);
 	if (read_settings(&v, &why) < 0) {
 		v.is_local = false;
 		err_join_hints(&why);
 		buf_printf(out, "  # This host's settings are unknown: %s\n",
-		           escape_name(why.text, shown));
+		           SHOWN_NAME(why.text));
 	}
 	write_settings(&v, s, out);
 	write_stop(&v, out);

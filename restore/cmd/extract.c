@@ -11,11 +11,10 @@
 #include "cluster/backups/backup_flags.h"
 #include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/base/shown.h"
 #include "util/base/strvec.h"
-#include "util/base/units.h"
 #include "util/cli/cli_json.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
@@ -68,7 +67,6 @@ static int choose_name(const struct tar_entry *p, struct strvec *seen,
 static int report_file(const struct tar_entry *p, const char *dir,
                        const char *name, bool json, struct err *e)
 {
-	char size[UNITS_TEXT], shown[ESCAPE_MAX];
 	struct jsonout o;
 	struct buf line;
 
@@ -79,10 +77,9 @@ static int report_file(const struct tar_entry *p, const char *dir,
 		jsonout_str(&o, "source", p->name);
 		return cli_json_print(&o, e);
 	}
-	(void)printf("%s/%s  %s", dir, escape_name(name, shown),
-	             units_format_bytes(p->size, size));
+	(void)printf("%s/%s  %s", dir, SHOWN_NAME(name), SHOWN_BYTES(p->size));
 	if (p->role == TAR_ENTRY_OTHER)
-		(void)printf("  from %s", escape_name(p->name, shown));
+		(void)printf("  from %s", SHOWN_NAME(p->name));
 	(void)putchar('\n');
 	return 0;
 }

@@ -17,10 +17,8 @@
 #include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/query_flags.h"
-#include "util/base/clock.h"
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 
@@ -193,7 +191,7 @@ static int count(struct info *j, struct err *e)
 static void print_totals(const char *title, const struct tally *t)
 {
 	int width = (int)strlen(title);
-	char size[UNITS_TEXT], name[ESCAPE_MAX];
+	char name[ESCAPE_MAX];
 
 	for (size_t i = 0; i < t->count; i++) {
 		(void)escape_name(t->list[i].name, name);
@@ -202,11 +200,10 @@ static void print_totals(const char *title, const struct tally *t)
 	}
 	(void)printf("\n%-*s  %8s  %10s\n", width, title, "COUNT", "SIZE");
 	for (size_t i = 0; i < t->count; i++) {
-		units_format_bytes(t->list[i].bytes, size);
 		(void)escape_name(t->list[i].name, name);
 		(void)printf("%s%*s  %8" PRIu64 "  %10s\n", name,
 		             width - (int)escape_width(name), "",
-		             t->list[i].count, size);
+		             t->list[i].count, SHOWN_BYTES(t->list[i].bytes));
 	}
 }
 
@@ -228,7 +225,6 @@ static void print_members(const struct db_check *im)
 	const struct json *m;
 	struct err ignored = ERR_INIT;
 	const char *between = "  members       ";
-	char shown[ESCAPE_MAX];
 	void *it = NULL;
 
 	buf_puts(&text, im->members.len == 0 ? "{" : im->members.data);
@@ -236,7 +232,7 @@ static void print_members(const struct db_check *im)
 	if (json_parse_buf(&all, &text, &ignored) == 0)
 		while (json_each(all, &it, &m) != NULL) {
 			(void)printf("%s%s", between,
-			             escape_name(member_label(m), shown));
+			             SHOWN_NAME(member_label(m)));
 			between = ", ";
 		}
 	if (between[0] == ',')
@@ -277,26 +273,26 @@ static void print_losses(const struct info *j)
 
 static void print_node(const struct catalog_node *n)
 {
-	char label[ESCAPE_MAX], missing[ESCAPE_MAX];
+	char label[ESCAPE_MAX];
 
 	if (n->name[0] != '\0')
 		(void)printf("  node files    %s%s%s\n",
 		             catalog_node_label(n, label),
 		             n->missing[0] != '\0' ? "; they lack " : "",
-		             escape_name(n->missing, missing));
+		             SHOWN_NAME(n->missing));
 }
 
 static void print_biggest(const struct info *j)
 {
-	char key[1024], size[UNITS_TEXT], shown[ESCAPE_MAX];
+	char key[1024];
 
 	(void)printf("\nBIGGEST\n");
 	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
 		(void)snprintf(key, sizeof(key), "%.*s",
 		               (int)j->biggest[i].key_len,
 		               (const char *)j->biggest[i].key);
-		units_format_bytes(j->biggest[i].value_len, size);
-		(void)printf("%10s  %s\n", size, escape_name(key, shown));
+		(void)printf("%10s  %s\n", SHOWN_BYTES(j->biggest[i].value_len),
+		             SHOWN_NAME(key));
 	}
 }
 
@@ -305,13 +301,13 @@ static void print_text(const struct info *j)
 	const struct db_check_summary *s = &j->d.in.image.sum;
 	uint64_t size = s->pages * s->page_size;
 	char total[UNITS_TEXT], free_part[UNITS_TEXT], live[UNITS_TEXT];
-	char shown[ESCAPE_MAX], storage[ESCAPE_MAX], taken[CLOCK_TEXT];
+	char taken[CLOCK_TEXT];
 
 	units_format_bytes(size, total);
 	units_format_bytes(s->free_pages * s->page_size, free_part);
 	units_format_bytes(j->bytes, live);
 	clock_format_local(j->file.taken * CLOCK_NS, taken);
-	(void)printf("%s: %s\n", escape_name(j->d.in.path, shown),
+	(void)printf("%s: %s\n", SHOWN_NAME(j->d.in.path),
 	             j->d.in.is_stored ? file_type_text(j->d.in.form)
 	                               : "replayed to the revision below");
 	(void)printf("  taken         %s%s; %s\n", taken,
@@ -331,10 +327,9 @@ static void print_text(const struct info *j)
 	             free_part);
 	if (s->cluster_version[0] != '\0')
 		(void)printf("  etcd          cluster version %s (members may "
-		             "be newer)%s%s\n",
-		             escape_name(s->cluster_version, shown),
+		             "be newer)%s%s\n", SHOWN_NAME(s->cluster_version),
 		             s->storage_version[0] != '\0' ? ", storage " : "",
-		             escape_name(s->storage_version, storage));
+		             SHOWN_NAME(s->storage_version));
 	print_members(&j->d.in.image);
 	print_node(&j->file.files);
 	(void)printf("  leases        %" PRIu64 "\n", s->leases);
@@ -344,7 +339,7 @@ static void print_text(const struct info *j)
 	for (unsigned i = 0; i < s->n_buckets; i++) {
 		units_format_bytes(s->buckets[i].bytes, total);
 		(void)printf("%-15s  %8" PRIu64 "  %10s\n",
-		             escape_name(s->buckets[i].name, shown),
+		             SHOWN_NAME(s->buckets[i].name),
 		             s->buckets[i].entries, total);
 	}
 	print_totals("RESOURCE", &j->kinds);

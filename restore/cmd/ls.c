@@ -16,9 +16,7 @@
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
 #include "util/base/buf.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 #include "util/formats/protobuf.h"
@@ -184,7 +182,7 @@ static int note(struct listing *j, const struct record *r,
 static void print_row(const struct listing *j, size_t i)
 {
 	char title[1024], shown[ESCAPE_MAX], age[UNITS_TEXT] = "-";
-	char size[UNITS_TEXT], space[ESCAPE_MAX];
+	char space[ESCAPE_MAX];
 	struct record r;
 	struct resource_key n;
 	const struct ls_table_note *note = ls_table_get(&j->table, i, &r);
@@ -200,11 +198,10 @@ static void print_row(const struct listing *j, size_t i)
 	(void)escape_name(n.space, space);
 	if (note->created > 0 && note->created <= j->now)
 		units_format_ms((j->now - note->created) * 1000, age);
-	units_format_bytes(note->bytes, size);
 	(void)printf("%s%*s  %s%*s  %9s  %10s  %12" PRId64 "%s\n",
 	             space, j->space - (int)escape_width(space), "",
 	             shown, j->name - (int)escape_width(shown), "",
-	             age, size, note->revision,
+	             age, SHOWN_BYTES(note->bytes), note->revision,
 	             note->encrypted ? "  encrypted" : "");
 }
 

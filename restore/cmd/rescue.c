@@ -13,9 +13,9 @@
 #include "restore/cmd/data_dir_steps.h"
 #include "restore/cmd/rescue_summary.h"
 #include "restore/conf/print_notice.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/shell_quote.h"
+#include "util/base/shown.h"
 #include "util/cli/cli_hint.h"
 #include "util/formats/jsonout.h"
 
@@ -89,12 +89,10 @@ static void format_last_line(const struct outcome *o, struct buf *b)
 
 static void format_text(const struct outcome *o, struct buf *b)
 {
-	char shown[ESCAPE_MAX];
-
 	rescue_summary_format(o->report, b);
 	if (o->file != NULL) {
 		buf_printf(b, "hash-kv      %" PRIu32 "\nfile         %s\n",
-		           o->hash_kv, escape_name(o->file, shown));
+		           o->hash_kv, SHOWN_NAME(o->file));
 		format_next_steps(o->file, b);
 	}
 	format_last_line(o, b);
@@ -187,15 +185,13 @@ static void history_text(const struct listing *l,
                          const struct rescue_history *h, size_t number,
                          struct buf *b)
 {
-	char shown[ESCAPE_MAX];
-
 	buf_printf(b, "history %-4zu ", number);
 	rescue_history_describe(h, b);
 	buf_puts(b, "\n");
 	for (size_t i = 0, n = 0; i < l->count; i++)
 		if (h->has_argument[i])
 			buf_printf(b, "%-12s %s\n", n++ == 0 ? "sources" : "",
-			           escape_name(l->arguments[i], shown));
+			           SHOWN_NAME(l->arguments[i]));
 	if (h->reason.len > 0)
 		buf_printf(b, "because      %s\n", h->reason.data);
 	if (has_command(h)) {

@@ -7,8 +7,7 @@
 #include "backup/datadir/time_parse.h"
 #include "restore/deletions/accident_list.h"
 #include "restore/deletions/deletion_facts.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 enum { OTHERS_MAX = 5 };
@@ -97,17 +96,17 @@ static int hint_alone(const struct accident_choice *c, struct err *e)
 
 static void print_doubt(const struct deletion *d)
 {
-	char title[ESCAPE_MAX], time[CLOCK_TEXT];
+	char title[ESCAPE_MAX];
 	struct resource_key n;
 	struct record r;
 
 	if (d == NULL)
 		return;
 	r = deletion_facts_key(d, &n);
-	clock_format_ms(d->first_ms, time);
 	(void)fprintf(stderr, "note: %s was deleted later, at %s. That looks "
 	              "routine; if it is the accident, select it as "
-	              "KIND/NAME\n", object_export_title(&r, title), time);
+	              "KIND/NAME\n", object_export_title(&r, title),
+	              SHOWN_TIME_MS(d->first_ms));
 }
 
 static int ask(struct accident_choice *c, struct err *e)
@@ -152,7 +151,6 @@ static void add_chosen(struct accident_choice *c, const struct accident *one)
 int accident_choice_make(struct accident_choice *c, struct err *e)
 {
 	const struct accident *one;
-	char shown[ESCAPE_MAX];
 	const char *id;
 	bool evident;
 	size_t len;
@@ -171,8 +169,7 @@ int accident_choice_make(struct accident_choice *c, struct err *e)
 		if (one == NULL || one->selected == 0) {
 			(void)err_set(e, ERR_MISSING, "the backups have no "
 			              "accident '%.*s' that matches the "
-			              "selection", (int)len,
-			              escape_name(id, shown));
+			              "selection", (int)len, SHOWN_NAME(id));
 			return err_hint(e, "--list shows the IDs");
 		}
 		if (c->chosen.first != 0 && one->start->kind != 0 &&

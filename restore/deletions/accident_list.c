@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore/deletions/deletion_facts.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 enum { NAMED_MAX = 3, OUTPUT_MAX = 256 << 20 };
@@ -57,7 +57,7 @@ const struct accident *accident_list_end(const struct accident_choice *c)
 
 static void print_members(FILE *out, const struct accident *one)
 {
-	char text[ESCAPE_MAX], shown[ESCAPE_MAX];
+	char text[ESCAPE_MAX];
 	struct resource_key n;
 	size_t count = 0;
 
@@ -71,7 +71,7 @@ static void print_members(FILE *out, const struct accident *one)
 			(void)snprintf(text, sizeof(text), "%s/%s", n.resource,
 			               n.name);
 		(void)fprintf(out, "%s%s", count > 1 ? ", " : "",
-		              escape_name(text, shown));
+		              SHOWN_NAME(text));
 	}
 	if (count > NAMED_MAX)
 		(void)fprintf(out, " and %zu more", count - NAMED_MAX);
@@ -80,7 +80,7 @@ static void print_members(FILE *out, const struct accident *one)
 void accident_list_row(FILE *out, const struct accident *one, bool is_first)
 {
 	const bool is_timed = !one->start->late && one->start->gap == 0;
-	char id[ACCIDENTS_ID], time[CLOCK_TEXT], shown[ESCAPE_MAX];
+	char id[ACCIDENTS_ID], time[CLOCK_TEXT];
 	struct resource_key n;
 	const char *name = name_of(one, &n);
 
@@ -93,12 +93,11 @@ void accident_list_row(FILE *out, const struct accident *one, bool is_first)
 	if (one->cause != ACCIDENT_OBJECTS)
 		(void)fprintf(out, "%s ", causes[one->cause]);
 	if (one->cause >= ACCIDENT_RELEASE)
-		(void)fputs(escape_name(name, shown), out);
+		(void)fputs(SHOWN_NAME(name), out);
 	else
 		print_members(out, one);
 	if (one->head->kind != 0 && n.space[0] != '\0')
-		(void)fprintf(out, " in namespace %s",
-		              escape_name(n.space, shown));
+		(void)fprintf(out, " in namespace %s", SHOWN_NAME(n.space));
 	(void)fputs(is_timed ? "\n" : " (exact time unknown)\n", out);
 }
 
@@ -107,7 +106,6 @@ static size_t print_table(const struct accident *list,
                           const struct accident *end)
 {
 	size_t rows = 0, folded = 0;
-	char shown[ESCAPE_MAX];
 	struct resource_key n;
 
 	for (const struct accident *one = list; one < end; one++)
@@ -117,7 +115,7 @@ static size_t print_table(const struct accident *list,
 		if (one->selected > 0 && is_folded(one) && folded++ < NAMED_MAX)
 			(void)printf("%s %s", folded > 1 ? ","
 			             : "short-lived namespaces:",
-			             escape_name(name_of(one, &n), shown));
+			             SHOWN_NAME(name_of(one, &n)));
 	if (folded > NAMED_MAX)
 		(void)printf(" and %zu more", folded - NAMED_MAX);
 	if (folded > 0)

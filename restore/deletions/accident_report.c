@@ -7,8 +7,8 @@
 
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
-#include "util/base/clock.h"
 #include "util/base/shell_quote.h"
+#include "util/base/shown.h"
 #include "util/cli/cli_hint.h"
 
 enum { NAMED_MAX = 20 };                /* objects in one note */
@@ -19,7 +19,6 @@ void accident_report_unsearched(const struct accident_search *a)
 {
 	const struct undo_flags *f = &a->choice.q->undo;
 	const struct backups_log *l = &a->log.changes;
-	char time[CLOCK_TEXT];
 
 	if (f->from_revision != 0 && f->from_revision <= l->after)
 		(void)fprintf(stderr, "warning: the change log begins after "
@@ -29,17 +28,16 @@ void accident_report_unsearched(const struct accident_search *a)
 		(void)fprintf(stderr, "warning: the backups end at revision %"
 		              PRIu64 "; later deletions are left out\n",
 		              l->newest);
-	clock_format_ms(a->log.since_ms, time);
 	if (a->has_older && f->since == NULL)
 		(void)fprintf(stderr, "note: deletions before %s are not "
-		              "considered; --since includes them\n", time);
+		              "considered; --since includes them\n",
+		              SHOWN_TIME_MS(a->log.since_ms));
 }
 
 static void warn_gaps(const struct accident_search *a, bool may_exist)
 {
 	const uint64_t first = a->choice.q->undo.from_revision;
 	const struct accident *b = &a->choice.chosen;
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	for (size_t i = a->log.changes.n_gaps; i-- > 0; ) {
 		const struct backups_log_gap *g = &a->log.changes.gaps[i];
@@ -49,12 +47,11 @@ static void warn_gaps(const struct accident_search *a, bool may_exist)
 		    (first == 0 &&
 		     g->until_ms < b->first_ms - ACCIDENTS_DOUBT_MS))
 			continue;
-		clock_format_ms(g->from_ms, from);
-		clock_format_ms(g->until_ms, until);
 		(void)fprintf(stderr, "warning: the change log has a gap "
 		              "between %s and %s; objects that were changed or "
 		              "deleted in it may be outdated or left out\n",
-		              from, until);
+		              SHOWN_TIME_MS(g->from_ms),
+		              SHOWN_TIME_MS(g->until_ms));
 	}
 }
 

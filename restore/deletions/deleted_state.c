@@ -10,8 +10,7 @@
 #include "restore/deletions/dependents.h"
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 enum { TITLE = 200 };
@@ -23,7 +22,7 @@ static void format_title(const struct deletion_search *s, char out[TITLE])
 	const struct selector *p = s->subject;
 	const char *kind = s->key[0] != '\0' ? s->names.resource : p->word;
 	const char *space = s->key[0] != '\0' ? s->names.space : p->space;
-	char text[TITLE], shown[ESCAPE_MAX];
+	char text[TITLE];
 
 	if (strcmp(kind, "namespaces") == 0)
 		(void)snprintf(text, TITLE, "namespace '%.63s'", p->name);
@@ -32,7 +31,7 @@ static void format_title(const struct deletion_search *s, char out[TITLE])
 	else
 		(void)snprintf(text, TITLE, "%.50s/%.63s in namespace '%.63s'",
 		               kind, p->name, space);
-	(void)snprintf(out, TITLE, "%.199s", escape_name(text, shown));
+	(void)snprintf(out, TITLE, "%.199s", SHOWN_NAME(text));
 }
 
 static const char *format_time(int64_t ms, char out[CLOCK_TEXT])
@@ -83,12 +82,12 @@ static void report_objects(const struct deleted_state *t, uint64_t revision)
 	const struct accident *b = &t->accident.search.choice.chosen;
 	const bool late = b->start != NULL && b->start->late;
 	const char *space = t->accident.search.space;
-	char time[CLOCK_TEXT], shown[ESCAPE_MAX];
+	char time[CLOCK_TEXT];
 
 	(void)fprintf(stderr, "objects%s%s%s were deleted %s %s; using the "
 	              "%s, at revision %" PRIu64 "\n",
 	              space != NULL ? " in namespace '" : "",
-	              space != NULL ? escape_name(space, shown) : "",
+	              space != NULL ? SHOWN_NAME(space) : "",
 	              space != NULL ? "'" : "", late ? "before" : "at",
 	              format_time(late ? b->last_ms : b->first_ms, time),
 	              late ? "last known state" : "state just before",
@@ -160,13 +159,11 @@ static int choose_namespace(struct deleted_state *t, const char *name,
 /* A backup that cannot be read may be a better one than the search finds. */
 static void warn_unreadable(const struct catalog *all)
 {
-	char shown[ESCAPE_MAX];
-
 	for (size_t i = 0; i < all->count; i++)
 		if (catalog_is_unknown(&all->entries[i]))
 			(void)fprintf(stderr, "warning: snapshot %s cannot be "
 			              "read, and is not searched\n",
-			              escape_name(all->entries[i].name, shown));
+			              SHOWN_NAME(all->entries[i].name));
 }
 
 /* Return the revision that created the subject, or 0 unless it is live in the

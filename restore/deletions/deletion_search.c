@@ -8,8 +8,8 @@
 #include "restore/deletions/accidents.h"
 #include "restore/deletions/teardown.h"
 #include "restore/objects/backups_log.h"
-#include "util/base/escape.h"
 #include "util/base/notice.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 enum state { GONE, TERMINATING, LIVE };
@@ -53,13 +53,11 @@ static int match(struct deletion_search *s, const struct record *r,
 static int read_state(struct deletion_search *s, const struct record *r,
                       enum state *out, struct err *e)
 {
-	char shown[ESCAPE_MAX];
 	struct object o;
 
 	if (object_export_decrypt(s->reader, r, &o, e) < 0) {
 		secret_keys_hint(&s->reader->keys, e);
-		return err_wrap(e, "cannot read %.100s",
-		                escape_name(s->key, shown));
+		return err_wrap(e, "cannot read %.100s", SHOWN_NAME(s->key));
 	}
 	*out = teardown_has_begun(s->reader, r, &s->names, &o) ? TERMINATING
 	                                                       : LIVE;
@@ -198,11 +196,9 @@ static int search_earlier(struct deletion_search *s, uint64_t revision,
 static int open_state(struct deletion_search *s, const char *name,
                       uint64_t revision, struct database *d, struct err *e)
 {
-	char shown[ESCAPE_MAX];
-
 	if (revision == 0)
 		(void)fprintf(stderr, "searching snapshot %s\n",
-		              escape_name(name, shown));
+		              SHOWN_NAME(name));
 	s->snapshot = name;
 	s->state_ms = 0;
 	return backups_open(s->backups, name, revision, d, e);

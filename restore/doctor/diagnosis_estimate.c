@@ -6,7 +6,7 @@
 #include "db/raft/raft_files.h"
 #include "restore/cluster/member_copy.h"
 #include "restore/doctor/diagnosis.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 void diagnosis_estimate_sources(const struct diagnosis *d,
@@ -95,8 +95,6 @@ static void describe_histories(struct diagnosis *d,
                                const struct rescue_report *r,
                                const struct strvec *paths)
 {
-	char shown[ESCAPE_MAX];
-
 	for (size_t n = 0; n < r->history_count; n++) {
 		const struct rescue_history *h = &r->histories[n];
 
@@ -104,7 +102,7 @@ static void describe_histories(struct diagnosis *d,
 		for (size_t i = 0; i < paths->count; i++)
 			if (h->has_argument[i])
 				buf_printf(&d->recoverable, " %s",
-				           escape_name(paths->list[i], shown));
+				           SHOWN_NAME(paths->list[i]));
 		buf_puts(&d->recoverable, ": ");
 		rescue_history_describe(h, &d->recoverable);
 		buf_puts(&d->recoverable, "\n");

@@ -15,8 +15,8 @@
 #include "db/raft/wal.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
-#include "util/base/units.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
 #include "util/files/tempfile.h"
@@ -85,7 +85,6 @@ bool diagnosis_files_are_locked(const struct diagnosis_member *m)
 static void check_space(struct diagnosis *d, const struct diagnosis_member *m,
                         const char *dir, const char *what)
 {
-	char size[UNITS_TEXT];
 	struct statvfs fs;
 	struct stat st;
 	uint64_t bytes;
@@ -97,11 +96,10 @@ static void check_space(struct diagnosis *d, const struct diagnosis_member *m,
 	/* Only root can use the reserved blocks. */
 	bytes = (uint64_t)(st.st_uid == 0 ? fs.f_bfree : fs.f_bavail) *
 	        fs.f_frsize;
-	units_format_bytes(bytes, size);
 	if (bytes < WAL_SEGMENT)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "the disk of the %s has "
 		              "only %s free, and a WAL segment needs 64 MB",
-		              what, size);
+		              what, SHOWN_BYTES(bytes));
 	else if (fs.f_files > 0 && fs.f_ffree == 0)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "the disk of the %s has "
 		              "no free inodes", what);
@@ -111,7 +109,7 @@ static void check_space(struct diagnosis *d, const struct diagnosis_member *m,
 static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
                            const char *snap, struct err *e)
 {
-	char path[2 * PATH_MAX], size[UNITS_TEXT];
+	char path[2 * PATH_MAX];
 	AUTO_FREE struct dirent **names = NULL;
 	struct stat st;
 	const int count = scandir(snap, &names, NULL, alphasort);
@@ -125,10 +123,10 @@ static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
 		(void)snprintf(path, sizeof(path), "%s/%s", snap, name);
 		if (str_has_prefix(name, "db.tmp") && lstat(path, &st) == 0 &&
 		    S_ISREG(st.st_mode) && !lock_is_held(path)) {
-			units_format_bytes((uint64_t)st.st_size, size);
 			diagnosis_add(d, m, CAUSE_LEFTOVER, "a failed "
 			              "defragmentation has left the file "
-			              "member/snap/%s of %s", name, size);
+			              "member/snap/%s of %s", name,
+			              SHOWN_BYTES((uint64_t)st.st_size));
 			STR_COPY(m->leftover, name);
 		}
 		free(names[i]);

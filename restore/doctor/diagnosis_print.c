@@ -5,7 +5,7 @@
 #include "restore/doctor/diagnosis.h"
 #include "util/base/colour.h"
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
@@ -80,16 +80,14 @@ static void format_finding(const struct diagnosis_finding *f, struct buf *b)
 	const enum colour c = severity == DIAGNOSIS_NOTE ? COLOUR_WARNING
 	                                                 : COLOUR_BAD;
 	const char *effect = diagnosis_effect(f->cause);
-	char shown[ESCAPE_MAX];
 
 	buf_printf(b, "%s" LABEL "%s", colour_begin(c), severities[severity],
 	           colour_end(c));
 	if (f->member != NULL)
-		buf_printf(b, "%s: ",
-		           escape_name(diagnosis_label(f->member), shown));
+		buf_printf(b, "%s: ", SHOWN_NAME(diagnosis_label(f->member)));
 	else if (f->node != NULL)
 		buf_printf(b, "%s: ", f->node->address);
-	buf_printf(b, "%s\n", escape_name(f->text, shown));
+	buf_printf(b, "%s\n", SHOWN_NAME(f->text));
 	if (effect[0] != '\0')
 		buf_printf(b, LABEL "%s\n", "", effect);
 }
@@ -110,10 +108,8 @@ static void each_line(const struct buf *lines,
 
 static void format_recoverable(void *b, size_t n, const char *line)
 {
-	char shown[ESCAPE_MAX];
-
 	buf_printf(b, LABEL "%s\n", n == 0 ? "recoverable" : "",
-	           escape_name(line, shown));
+	           SHOWN_NAME(line));
 }
 
 /* A command may be longer than escape_name() allows. */
@@ -132,7 +128,6 @@ static void put_escaped(struct buf *b, const struct buf *text)
 static void format_files(const struct diagnosis *d, struct buf *b)
 {
 	const char *label = "files";
-	char shown[ESCAPE_MAX];
 
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -140,7 +135,7 @@ static void format_files(const struct diagnosis *d, struct buf *b)
 		if (!m->examined || m->index == 0)
 			continue;
 		buf_printf(b, LABEL "%s: Raft index %" PRIu64, label,
-		           escape_name(diagnosis_label(m), shown), m->index);
+		           SHOWN_NAME(diagnosis_label(m)), m->index);
 		if (m->minor_version != 0)
 			buf_printf(b, ", written by etcd 3.%u",
 			           m->minor_version);

@@ -8,9 +8,8 @@
 #include <string.h>
 
 #include "backup/query/selector.h"
-#include "util/base/clock.h"
 #include "util/base/colour.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 
 enum {
@@ -95,24 +94,19 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 static void begin_line(struct buf *out, const struct changelog_reader_item *it,
                        enum colour colour, const char *verb, const char *space)
 {
-	char when[CLOCK_TEXT], shown[ESCAPE_MAX];
-
-	clock_format_ms(it->time_ms, when);
 	buf_printf(out, "%s%s  %10" PRIu64 "  %s  %-15s  ",
-	           colour_begin(colour), when, it->revision.main, verb,
-	           escape_name(space, shown));
+	           colour_begin(colour), SHOWN_TIME_MS(it->time_ms),
+	           it->revision.main, verb, SHOWN_NAME(space));
 }
 
 static void end_line(struct buf *out, const struct changelog_reader_item *it,
                      enum colour colour)
 {
-	char when[CLOCK_TEXT], earliest[CLOCK_TEXT];
-
 	buf_puts(out, colour_end(colour));
 	if (it->earliest_ms != 0) {
-		clock_format_ms(it->earliest_ms, earliest);
-		clock_format_ms(it->time_ms, when);
-		buf_printf(out, "  (between %s and %s)", earliest, when);
+		buf_printf(out, "  (between %s and %s)",
+		           SHOWN_TIME_MS(it->earliest_ms),
+		           SHOWN_TIME_MS(it->time_ms));
 	}
 	buf_puts(out, "\n");
 }
@@ -130,16 +124,15 @@ static void format_entry(struct buf *out, const struct log_print_entry *en,
 {
 	const enum colour colour =
 		deletes_namespace(en, n) ? COLOUR_BAD : COLOUR_NONE;
-	char title[1024], shown[ESCAPE_MAX];
+	char title[1024];
 
 	begin_line(out, en->item, colour, en->change.verb, n->space);
 	selector_title(&en->change.record, n, title, sizeof(title));
-	buf_puts(out, escape_name(title, shown));
+	buf_puts(out, SHOWN_NAME(title));
 	if (en->change.ending)
 		buf_puts(out, "  is being deleted");
 	if (en->manager != NULL)
-		buf_printf(out, "  (manager: %s)",
-		           escape_name(en->manager, shown));
+		buf_printf(out, "  (manager: %s)", SHOWN_NAME(en->manager));
 	end_line(out, en->item, colour);
 }
 
@@ -180,7 +173,6 @@ static int track_mark(struct log_print_run *run, const struct resource_key *n,
 static void format_marks(struct buf *out, const struct log_print_run *run)
 {
 	const char *separator = "; marked for deletion: ";
-	char shown[ESCAPE_MAX];
 
 	for (size_t i = 0; i < run->marks.count; i++) {
 		const struct tally_one *kind = &run->marks.list[i];
@@ -192,7 +184,7 @@ static void format_marks(struct buf *out, const struct log_print_run *run)
 		if (left == 0)
 			continue;
 		buf_printf(out, "%s%" PRIu64 " %s", separator, left,
-		           escape_name(kind->name, shown));
+		           SHOWN_NAME(kind->name));
 		separator = ", ";
 	}
 }
@@ -209,7 +201,6 @@ static void clear_run(struct log_print_run *run)
 static void format_run(struct buf *out, struct log_print_run *run)
 {
 	struct tally *kinds = &run->kinds;
-	char shown[ESCAPE_MAX];
 
 	begin_line(out, &run->first, COLOUR_BAD, "delete",
 	           run->mixed_spaces ? "" : run->space);
@@ -217,7 +208,7 @@ static void format_run(struct buf *out, struct log_print_run *run)
 	for (size_t i = 0; i < kinds->count && i < RUN_KINDS_SHOWN; i++) {
 		buf_printf(out, "%s%" PRIu64 " %s", i > 0 ? ", " : "",
 		           kinds->list[i].count,
-		           escape_name(kinds->list[i].name, shown));
+		           SHOWN_NAME(kinds->list[i].name));
 		run->deletions -= (size_t)kinds->list[i].count;
 	}
 	if (run->deletions > 0)

@@ -9,9 +9,7 @@
 #include <string.h>
 
 #include "backup/query/selector.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli_json.h"
 
 enum { ROWS = 10 };
@@ -152,7 +150,6 @@ static int print_json(const struct log_top *t, struct err *e)
 static void print_table(const struct log_top *t, const void *tree,
                         const char *heading, const char *unnamed)
 {
-	char size[UNITS_TEXT], name[ESCAPE_MAX], space[ESCAPE_MAX];
 	struct ranking r = { .count = 0 };
 
 	twalk_r(tree, rank, &r);
@@ -161,29 +158,24 @@ static void print_table(const struct log_top *t, const void *tree,
 	for (size_t i = 0; i < r.count; i++) {
 		const struct writer *w = r.rows[i];
 
-		units_format_bytes(w->bytes, size);
 		(void)printf("%8" PRIu64 "  %4.0f%%  %10s  %s%s%s\n", w->writes,
 		             100.0 * (double)w->writes / (double)t->writes,
-		             size, w->name[0] != '\0'
-		             ? escape_name(w->name, name) : unnamed,
+		             SHOWN_BYTES(w->bytes), w->name[0] != '\0'
+		             ? SHOWN_NAME(w->name) : unnamed,
 		             w->space[0] != '\0' ? " in " : "",
-		             escape_name(w->space, space));
+		             SHOWN_NAME(w->space));
 	}
 }
 
 int log_top_print(const struct log_top *t, bool json, struct err *e)
 {
-	char from[CLOCK_TEXT], until[CLOCK_TEXT], size[UNITS_TEXT];
-
 	if (json)
 		return print_json(t, e);
 	if (t->writes == 0)
 		return 0;
-	clock_format_ms(t->first_ms, from);
-	clock_format_ms(t->last_ms, until);
-	units_format_bytes(t->bytes, size);
 	(void)printf("%" PRIu64 " write%s, %s, from %s to %s\n", t->writes,
-	             t->writes == 1 ? "" : "s", size, from, until);
+	             t->writes == 1 ? "" : "s", SHOWN_BYTES(t->bytes),
+	             SHOWN_TIME_MS(t->first_ms), SHOWN_TIME_MS(t->last_ms));
 	print_table(t, t->kinds, "KIND", "(other keys)");
 	print_table(t, t->objects, "OBJECT", "");
 	print_table(t, t->managers, "MANAGER", "(unknown)");

@@ -10,7 +10,7 @@
 #include "db/objects/resource_key.h"
 #include "util/base/colour.h"
 #include "util/base/crc32c.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/utf8.h"
 #include "util/files/file.h"
@@ -149,7 +149,7 @@ static void expand_plain_json(struct json *versions[2])
 /* escape_name() truncates long texts, so pass it whole characters in pieces. */
 static void print_escaped(const char *text, size_t len)
 {
-	char piece[ESCAPE_MAX / 5], shown[ESCAPE_MAX];
+	char piece[ESCAPE_MAX / 5];
 
 	while (len > 0) {
 		size_t n = 0;
@@ -161,7 +161,7 @@ static void print_escaped(const char *text, size_t len)
 			n += step > 0 ? step : 1;
 		}
 		str_copy_upto(piece, sizeof(piece), text, n);
-		(void)fputs(escape_name(piece, shown), stdout);
+		(void)fputs(SHOWN_NAME(piece), stdout);
 		text += n;
 		len -= n;
 	}
@@ -289,12 +289,10 @@ static int show_field(void *arg, const char *path, const struct json *before,
 
 void object_diff_note(struct jsonout *json, const char *text)
 {
-	char shown[ESCAPE_MAX];
-
 	if (json != NULL)
 		jsonout_str(json, "note", text);
 	else
-		(void)printf("    (%s)\n", escape_name(text, shown));
+		(void)printf("    (%s)\n", SHOWN_NAME(text));
 }
 
 static int show_fields(struct comparison *c, struct err *e)

@@ -9,8 +9,7 @@
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
 #include "restore/keys/keys_versions.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 /* The result of a step that leaves the arguments to the other command. */
 enum { NOT_KEYS = 1 };
@@ -34,13 +33,12 @@ struct keys {
 static int fail_empty(const struct keys *j, const char *where, struct err *e)
 {
 	const struct keys_args *a = &j->args;
-	char shown[ESCAPE_MAX];
 
 	if (a->q.given > 0 && (a->may_be_kind || a->may_be_backup))
 		return NOT_KEYS;
 	(void)err_set(e, ERR_MISSING, "%s no etcd key %s '%.200s'", where,
 	              j->undo->exact ? "named" : "that starts with",
-	              escape_name(a->prefix, shown));
+	              SHOWN_NAME(a->prefix));
 	if (a->is_certain || a->q.given == a->backups)
 		return -1;
 	return err_hint(e, "no snapshot has this path either");
@@ -83,12 +81,10 @@ static bool is_of_kubernetes(struct backup_set *set)
 
 static void announce(const struct keys *j)
 {
-	char shown[ESCAPE_MAX];
-
 	if (j->args.may_be_kind)
 		notice_send(print_notice, "reading '%.200s' as an etcd key; "
 		            "for a Kubernetes object, add -n NAMESPACE",
-		            escape_name(j->args.prefix, shown));
+		            SHOWN_NAME(j->args.prefix));
 }
 
 /* ---- a given state ---- */

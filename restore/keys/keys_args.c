@@ -8,8 +8,8 @@
 #include "backup/archive/name.h"
 #include "db/objects/object.h"
 #include "db/secrets/k3s_bootstrap.h"
-#include "util/base/escape.h"
 #include "util/base/shell_quote.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 
@@ -170,12 +170,11 @@ bool keys_args_is_kubernetes(const struct record *r)
 
 int keys_args_refuse(const struct record *r, struct err *e)
 {
-	char key[200], shown[ESCAPE_MAX];
+	char key[200];
 
 	str_copy_upto(key, sizeof(key), r->key, r->key_len);
 	(void)err_set(e, ERR_REFUSED, "the key %.200s belongs to Kubernetes, "
-	              "whose keys are never written directly",
-	              escape_name(key, shown));
+	              "whose keys are never written directly", SHOWN_NAME(key));
 	return err_hint(e, "select a longer prefix, or select objects with -n "
 	                "or as KIND/NAME");
 }

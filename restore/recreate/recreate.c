@@ -17,6 +17,7 @@
 #include "restore/recreate/token_references.h"
 #include "restore/recreate/volume_snapshots.h"
 #include "restore/recreate/volumes.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/json_lookup.h"
@@ -364,22 +365,19 @@ void recreate_all(struct recreate *j)
 
 void recreate_print_notes(const struct record *r, const struct buf *notes)
 {
-	char title[ESCAPE_MAX], line[ESCAPE_MAX], shown[ESCAPE_MAX];
+	char title[ESCAPE_MAX], line[ESCAPE_MAX];
 	size_t n;
 
 	for (size_t at = 0; at < notes->len; at += n + 1) {
 		n = strcspn(notes->data + at, "\n");
 		str_copy_upto(line, sizeof(line), notes->data + at, n);
 		(void)fprintf(stderr, "note: %s: %s\n",
-		              object_export_title(r, title),
-		              escape_name(line, shown));
+		              object_export_title(r, title), SHOWN_NAME(line));
 	}
 }
 
 void recreate_print_totals(const char *title, struct tally *t)
 {
-	char shown[ESCAPE_MAX];
-
 	if (t->count == 0)
 		return;
 	tally_sort(t);
@@ -387,7 +385,7 @@ void recreate_print_totals(const char *title, struct tally *t)
 	for (size_t i = 0; i < t->count; i++)
 		(void)fprintf(stderr, "%s %zu %s", i > 0 ? "," : "",
 		              (size_t)t->list[i].count,
-		              escape_name(t->list[i].name, shown));
+		              SHOWN_NAME(t->list[i].name));
 	(void)fprintf(stderr, "\n");
 }
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "restore/objects/query_args.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 
@@ -132,10 +132,8 @@ void undelete_hints_deleted_disk(struct undelete_hints *t, const char *volume,
 void undelete_hints_volume_taken(struct undelete_hints *t, const char *volume,
                                  const char *claim)
 {
-	char shown[ESCAPE_MAX];
-
 	buf_printf(&t->lists[UNDELETE_HINTS_TAKEN], "  %s (claim %s)\n",
-	           shell_name(volume), escape_name(claim, shown));
+	           shell_name(volume), SHOWN_NAME(claim));
 }
 
 void undelete_hints_volume_in_use(struct undelete_hints *t, const char *volume)

@@ -9,8 +9,8 @@
 #include "cluster/certs/cert.h"
 #include "restore/deletions/undo_command.h"
 #include "util/base/base64.h"
-#include "util/base/clock.h"
 #include "util/base/shell_quote.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
@@ -189,7 +189,6 @@ static int note_expiry(struct revert_step *s, const char *key,
 	const size_t len = strcspn(encoded, "=");
 	struct err unused = ERR_INIT;
 	AUTO_FREE char *pem = calloc(1, len + 1);
-	char when[CLOCK_TEXT];
 	struct cert_info info;
 	size_t pem_len;
 
@@ -198,9 +197,8 @@ static int note_expiry(struct revert_step *s, const char *key,
 	if (base64_decode(encoded, len, (unsigned char *)pem, len, &pem_len) &&
 	    cert_read(pem, pem_len, &info, &unused) == 0 &&
 	    info.until < clock_wall_ns() / CLOCK_NS) {
-		clock_format_local(info.until * CLOCK_NS, when);
 		strvec_add(&s->notes, "the restored certificate in %s expired "
-		           "at %s", key, when);
+		           "at %s", key, SHOWN_TIME(info.until * CLOCK_NS));
 	}
 	return 0;
 }

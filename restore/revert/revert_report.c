@@ -7,6 +7,7 @@
 
 #include "restore/history/object_diff.h"
 #include "restore/revert/revert_merge.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"
 
@@ -60,34 +61,28 @@ static int show_fields(const struct revert_plan *p, const struct revert_step *s,
 
 static void print_title(const struct revert_step *s)
 {
-	char title[ESCAPE_MAX], shown[ESCAPE_MAX];
+	char title[ESCAPE_MAX];
 
 	(void)printf("  %s %s%s%s\n", words[s->state][0],
 	             revert_plan_title(s, title),
 	             s->why.kind != ERR_NONE ? ": " : "",
-	             escape_name(s->why.text, shown));
+	             SHOWN_NAME(s->why.text));
 	for (size_t i = 0; i < s->conflicts.count; i++)
-		(void)printf("    ! %s\n",
-		             escape_name(s->conflicts.list[i], shown));
+		(void)printf("    ! %s\n", SHOWN_NAME(s->conflicts.list[i]));
 }
 
 static void print_ignored(const struct tally *all)
 {
-	char shown[ESCAPE_MAX];
-
 	for (size_t i = 0; i < all->count; i++)
 		(void)printf("%s%" PRIu64 " %s%s",
 		             i == 0 ? "  left to their controllers: " : ", ",
-		             all->list[i].count,
-		             escape_name(all->list[i].name, shown),
+		             all->list[i].count, SHOWN_NAME(all->list[i].name),
 		             i + 1 == all->count ? "\n" : "");
 }
 
 /* The commands with the same reason are printed together. */
 static void print_advice(const struct strvec *all)
 {
-	char shown[ESCAPE_LINES_MAX];
-
 	for (size_t i = 0; i < all->count; i++) {
 		const size_t len = strcspn(all->list[i], "\n") + 1;
 		size_t first = 0;
@@ -99,8 +94,8 @@ static void print_advice(const struct strvec *all)
 		(void)printf("%.*s:\n", (int)len - 1, all->list[i]);
 		for (size_t k = i; k < all->count; k++)
 			if (strncmp(all->list[k], all->list[i], len) == 0)
-				(void)printf("  %s\n", escape_lines(
-					all->list[k] + len, shown));
+				(void)printf("  %s\n",
+				             SHOWN_LINES(all->list[k] + len));
 	}
 }
 
@@ -108,10 +103,9 @@ int revert_report_plan(const struct revert_plan *p, struct err *e)
 {
 	const size_t writes = revert_plan_count(p, REVERT_PENDING) +
 	                      revert_plan_count(p, REVERT_UNFINISHED);
-	char shown[ESCAPE_MAX];
 
 	(void)printf("plan for %s (context %s):\n", p->cluster.client.server,
-	             escape_name(p->cluster.client.context, shown));
+	             SHOWN_NAME(p->cluster.client.context));
 	for (size_t i = 0; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];
 
@@ -123,7 +117,7 @@ int revert_report_plan(const struct revert_plan *p, struct err *e)
 			return -1;
 		for (size_t k = 0; k < s->notes.count; k++)
 			(void)printf("    note: %s\n",
-			             escape_name(s->notes.list[k], shown));
+			             SHOWN_NAME(s->notes.list[k]));
 	}
 	print_ignored(&p->ignored);
 	/* With writes to come, the advice follows their result. */
@@ -142,20 +136,19 @@ void revert_report_blockers(const struct revert_plan *p)
 
 void revert_report_saved(const struct revert_plan *p)
 {
-	char title[ESCAPE_MAX], file[ESCAPE_MAX];
+	char title[ESCAPE_MAX];
 
 	for (size_t i = 0; i < p->count; i++)
 		if (p->steps[i].saved_as != NULL)
 			(void)printf("saved the live version of %s, which the "
 			             "backups may lack, in %s\n",
 			             revert_plan_title(&p->steps[i], title),
-			             escape_name(p->steps[i].saved_as, file));
+			             SHOWN_NAME(p->steps[i].saved_as));
 	(void)fflush(stdout);
 }
 
 void revert_report_result(const struct revert_plan *p)
 {
-	char shown[ESCAPE_LINES_MAX];
 	bool is_first = true;
 
 	for (size_t i = 0; i < p->count; i++) {
@@ -172,8 +165,7 @@ void revert_report_result(const struct revert_plan *p)
 	for (size_t i = 0; p->first_write != 0 && i < p->undo.count; i++)
 		(void)printf("%s  " UNDO_FORMAT "\n", i > 0 ? ""
 		             : "to undo this revert, once the change log has "
-		               "recorded it:\n",
-		             escape_lines(p->undo.list[i], shown),
+		               "recorded it:\n", SHOWN_LINES(p->undo.list[i]),
 		             p->first_write - 1, p->last_write);
 }
 

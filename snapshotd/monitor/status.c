@@ -6,9 +6,7 @@
 #include <stdio.h>
 
 #include "snapshotd/monitor/offsite.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 struct lines {
 	struct buf *b;
@@ -46,14 +44,13 @@ static const char *format_failures(uint64_t count, char out[64])
 
 static void print_snapshots(const struct metrics *m, const struct lines *l)
 {
-	char time[CLOCK_TEXT], bytes[UNITS_TEXT], wait[UNITS_TEXT];
+	char wait[UNITS_TEXT];
 	char failures[64];
 
 	if (m->verified.wall > 0)
 		line(l, STATUS_NEUTRAL, "snapshot", "%s, taken %s, %s",
-		     m->verified_name,
-		     clock_format_local(m->verified.wall * CLOCK_NS, time),
-		     units_format_bytes(m->verified_bytes, bytes));
+		     m->verified_name, SHOWN_TIME(m->verified.wall * CLOCK_NS),
+		     SHOWN_BYTES(m->verified_bytes));
 	if (m->consecutive_failures > 0)
 		line(l, STATUS_FAILING, "snapshot", "%s: %s",
 		     format_failures(m->consecutive_failures, failures),
@@ -63,7 +60,7 @@ static void print_snapshots(const struct metrics *m, const struct lines *l)
 	units_format_ms((m->next_at > m->now.wall
 	                 ? m->next_at - m->now.wall : 0) * 1000, wait);
 	line(l, STATUS_NEUTRAL, "next", "%s, in %s",
-	     clock_format_local(m->next_at * CLOCK_NS, time), wait);
+	     SHOWN_TIME(m->next_at * CLOCK_NS), wait);
 }
 
 static void print_database(const struct database_status *s,
@@ -109,23 +106,20 @@ static void print_dir(const struct metrics *m, const struct lines *l)
 
 static void print_drill(const struct metrics *m, const struct lines *l)
 {
-	char time[CLOCK_TEXT], took[UNITS_TEXT];
-
 	if (m->drill.at == 0)
 		return;
 	if (m->drill.ok)
 		line(l, STATUS_NEUTRAL, "drill", "%s: etcd started in %s",
-		     clock_format_local(m->drill.at * CLOCK_NS, time),
-		     units_format_ms(m->drill.took_ms, took));
+		     SHOWN_TIME(m->drill.at * CLOCK_NS),
+		     SHOWN_SPAN(m->drill.took_ms));
 	else
 		line(l, STATUS_FAILING, "drill", "%s: failed: %s",
-		     clock_format_local(m->drill.at * CLOCK_NS, time),
-		     m->drill.why);
+		     SHOWN_TIME(m->drill.at * CLOCK_NS), m->drill.why);
 }
 
 static void print_ping(const struct metrics_ping *p, const struct lines *l)
 {
-	char time[CLOCK_TEXT], failures[64];
+	char failures[64];
 
 	if (!p->on)
 		return;
@@ -134,7 +128,7 @@ static void print_ping(const struct metrics_ping *p, const struct lines *l)
 		     format_failures(p->failures, failures), p->why);
 	else if (p->at != 0)
 		line(l, STATUS_NEUTRAL, "ping", "delivered %s",
-		     clock_format_local(p->at * CLOCK_NS, time));
+		     SHOWN_TIME(p->at * CLOCK_NS));
 	else
 		line(l, STATUS_NEUTRAL, "ping", "none yet");
 }
@@ -173,16 +167,15 @@ static void print_changes(const struct metrics *m, const struct lines *l)
 static void print_windows(const struct metrics *m, const struct lines *l)
 {
 	const struct recovery_points_spans *s = &m->history.spans;
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (s->count > 0)
 		line(l, STATUS_NEUTRAL, "recovery", "window from %s until %s",
-		     clock_format_ms(s->list[0].from_ms, from),
-		     clock_format_ms(s->list[s->count - 1].until_ms, until));
+		     SHOWN_TIME_MS(s->list[0].from_ms),
+		     SHOWN_TIME_MS(s->list[s->count - 1].until_ms));
 	for (size_t i = 1; i < s->count; i++)
 		line(l, STATUS_WARNING, "recovery", "gap from %s until %s",
-		     clock_format_ms(s->list[i - 1].until_ms, from),
-		     clock_format_ms(s->list[i].from_ms, until));
+		     SHOWN_TIME_MS(s->list[i - 1].until_ms),
+		     SHOWN_TIME_MS(s->list[i].from_ms));
 }
 
 void status_node_lines(const struct metrics *m, status_line_fn print,
@@ -223,9 +216,7 @@ enum status_state status_of_destination(const struct metrics_destination *d,
 
 void status_print_line(struct buf *b, const char *title, const char *text)
 {
-	char shown[ESCAPE_MAX];
-
-	buf_printf(b, "%-10s %s\n", title, escape_name(text, shown));
+	buf_printf(b, "%-10s %s\n", title, SHOWN_NAME(text));
 }
 
 static void print_text(struct buf *b, enum status_state state,

@@ -7,8 +7,7 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/html.h"
-#include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 enum {
 	HOUR_S = 3600, DAY_S = 24 * HOUR_S,
@@ -76,28 +75,24 @@ static double percent(const struct chart *c, int64_t at)
 static void put_mark(const struct chart *c, const char *class, const char *kind,
                      int64_t at)
 {
-	char time[CLOCK_TEXT];
-
 	if (at >= c->from)
 		buf_printf(c->b, "<i class=\"%s %s\" style=\"left:%.2f%%\" "
 		           "title=\"%s %s, %s\"></i>\n", class, kind,
 		           percent(c, at), kind, class,
-		           clock_format_local(at * CLOCK_NS, time));
+		           SHOWN_TIME(at * CLOCK_NS));
 }
 
 static void put_span(const struct chart *c, const char *class, int64_t from_ms,
                      int64_t until_ms)
 {
 	const int64_t from = from_ms / 1000, until = until_ms / 1000;
-	char first[CLOCK_TEXT], last[CLOCK_TEXT];
 
 	if (until >= c->from)
 		buf_printf(c->b, "<i class=\"%s\" style=\"left:%.2f%%;"
 		           "width:%.2f%%\" title=\"%s from %s until %s\">"
 		           "</i>\n", class, percent(c, from),
 		           percent(c, until) - percent(c, from), class,
-		           clock_format_ms(from_ms, first),
-		           clock_format_ms(until_ms, last));
+		           SHOWN_TIME_MS(from_ms), SHOWN_TIME_MS(until_ms));
 }
 
 static void put_label(const struct chart *c, const char *name, const char *note,
@@ -157,15 +152,13 @@ static void put_directory(const struct chart *c, const struct metrics *m)
 
 static const char *note_of(const struct metrics_destination *d, char out[64])
 {
-	char lag[UNITS_TEXT];
-
 	if (d->checked == 0)
 		return "not checked yet";
 	if (d->is_unknown)
 		return "contents unknown; drawn as last seen";
 	if (!d->inventory.is_recoverable)
 		return "restores nothing";
-	(void)snprintf(out, 64, "lag %s", units_format_ms(d->lag_ms, lag));
+	(void)snprintf(out, 64, "lag %s", SHOWN_SPAN(d->lag_ms));
 	return out;
 }
 

@@ -8,8 +8,7 @@
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_chart.h"
-#include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/base/version.h"
 
 /* Each state has a symbol as well as a colour. */
@@ -184,8 +183,6 @@ static enum status_state state_of(enum verdict v)
 
 static void print_list(const struct metrics *m, struct buf *b)
 {
-	char time[CLOCK_TEXT], size[UNITS_TEXT];
-
 	if (m->snapshot_count == 0)
 		return;
 	buf_puts(b, "<h2>Snapshots on this node</h2>\n"
@@ -195,15 +192,13 @@ static void print_list(const struct metrics *m, struct buf *b)
 	for (size_t i = m->snapshot_count; i-- > 0; ) {
 		const struct metrics_snapshot *s = &m->snapshots[i];
 
-		buf_printf(b, "<tr><td>%s",
-		           clock_format_local(s->taken * CLOCK_NS, time));
+		buf_printf(b, "<tr><td>%s", SHOWN_TIME(s->taken * CLOCK_NS));
 		put_element(b, "td", state_of(s->verdict),
 		            verdict_word(s->verdict));
 		buf_puts(b, "<td class=\"number\">");
 		if (s->revision != 0)
 			buf_printf(b, "%" PRIu64, s->revision);
-		buf_printf(b, "<td class=\"number\">%s",
-		           units_format_bytes(s->bytes, size));
+		buf_printf(b, "<td class=\"number\">%s", SHOWN_BYTES(s->bytes));
 		put_element(b, "td", STATUS_NEUTRAL, s->name);
 		buf_puts(b, "\n");
 	}
@@ -224,7 +219,6 @@ static void print_title(const struct metrics *m, struct buf *b)
 
 void status_page_print(const struct metrics *m, struct buf *b)
 {
-	char time[CLOCK_TEXT];
 	struct health h;
 
 	health_evaluate(m, &h);
@@ -255,5 +249,5 @@ void status_page_print(const struct metrics *m, struct buf *b)
 	buf_printf(b, "<footer>%s &middot; <a href=\"metrics\">metrics</a> "
 	           "&middot; <a href=\"healthz.json\">JSON</a> &middot; "
 	           "lifeboat " LIFEBOAT_VERSION "</footer>\n",
-	           clock_format_local(m->now.wall * CLOCK_NS, time));
+	           SHOWN_TIME(m->now.wall * CLOCK_NS));
 }

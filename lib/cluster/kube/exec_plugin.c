@@ -6,8 +6,7 @@
 #include <unistd.h>
 
 #include "cluster/config/config.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
@@ -204,17 +203,15 @@ static int explain(const struct exec_plugin *p, struct err *e)
 {
 	const struct err cause = *e;
 	const bool missing = cause.kind == ERR_MISSING;
-	char shown[ESCAPE_LINES_MAX];
 
 	if (cause.kind == ERR_STOPPED)
 		return -1;
 	/* Callers take ERR_MISSING for an object that does not exist. */
 	(void)err_set(e, missing ? ERR_USAGE : cause.kind,
 	              "exec credential plugin '%.200s' %.200s",
-	              escape_name(p->argv.list[0], shown), cause.text);
+	              SHOWN_NAME(p->argv.list[0]), cause.text);
 	if (missing && p->install_hint[0] != '\0')
-		return err_hint(e, "%s",
-		                escape_lines(p->install_hint, shown));
+		return err_hint(e, "%s", SHOWN_LINES(p->install_hint));
 	return err_hint(e, "%s, or pass another --kubeconfig",
 	                missing ? "install it"
 	                : "check the login with 'kubectl version'");

@@ -10,9 +10,7 @@
 #include "db/distro/local_member.h"
 #include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_kv.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/base/wait.h"
 #include "util/files/tempfile.h"
 
@@ -68,7 +66,6 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
                struct err *e)
 {
 	struct defrag_member *m;
-	char shown[ESCAPE_MAX];
 	unsigned tries = 0;
 
 	if (client == NULL)
@@ -79,8 +76,7 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
 	}
 	m = &d->members[d->count++];
 	*m = (struct defrag_member){ .client = client };
-	(void)snprintf(m->name, sizeof(m->name), "%.255s",
-	               escape_name(name, shown));
+	(void)snprintf(m->name, sizeof(m->name), "%.255s", SHOWN_NAME(name));
 	while (etcd_maintenance_status(client, 0, &m->is, e) < 0)
 		if (!try_again(&tries, e))
 			return refuse_unhealthy(e);
@@ -320,7 +316,6 @@ static int show_plan(struct defrag *d, int64_t revision, struct err *e)
 {
 	struct db_usage usage;
 	struct defrag_member *m;
-	char live[UNITS_TEXT];
 
 	if (report_usage(d, &usage, e) < 0)
 		return -1;
@@ -337,8 +332,7 @@ static int show_plan(struct defrag *d, int64_t revision, struct err *e)
 		report(d, NULL, "NOSPACE alarm", "would be disarmed");
 	(void)snprintf(d->summary, sizeof(d->summary), "dry run: nothing was "
 	               "changed; the current keys and values, which would "
-	               "remain, take %s",
-	               units_format_bytes(usage.live_bytes, live));
+	               "remain, take %s", SHOWN_BYTES(usage.live_bytes));
 	return 0;
 }
 
@@ -475,7 +469,7 @@ static int defrag_space_check(const struct defrag *d, struct defrag_member *m,
 {
 	uint64_t copy = m->is.db_in_use > 0 ? m->is.db_in_use : m->is.db_size;
 	uint64_t free_bytes = 0;
-	char left[UNITS_TEXT], needed[UNITS_TEXT];
+	char needed[UNITS_TEXT];
 	const int known = d->free_space(d->arg, m, &free_bytes, e);
 
 	if (known < 0 || (known && free_bytes < disk_space_for_repair(copy) &&
@@ -492,7 +486,7 @@ static int defrag_space_check(const struct defrag *d, struct defrag_member *m,
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "not enough disk space to defragment %s: "
 	              "%s free, but up to %s needed", m->name,
-	              units_format_bytes(free_bytes, left), needed);
+	              SHOWN_BYTES(free_bytes), needed);
 	return err_hint(e, "free space on the disk of its data directory, or "
 	                "enlarge that disk, then run 'lifeboat defrag' again");
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "cluster/rebuild/node_adapt.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 
@@ -20,7 +20,6 @@ static int check_ca(const struct node_adapt *a, const struct node_plan *p,
                     const char *name, struct err *e)
 {
 	const struct cert_pair ca = node_profile_pair(&p->files, name);
-	char when[CLOCK_TEXT];
 	struct cert_info is;
 
 	if (ca.key.len == 0) {
@@ -36,9 +35,8 @@ static int check_ca(const struct node_adapt *a, const struct node_plan *p,
 		return err_wrap(e, KUBEADM_PKI "%s.crt", name);
 	if (is.until > a->now)
 		return 0;
-	clock_format_local(is.until * CLOCK_NS, when);
 	return err_set(e, ERR_REFUSED, "the CA " KUBEADM_PKI "%s.crt expired "
-	               "at %s", name, when);
+	               "at %s", name, SHOWN_TIME(is.until * CLOCK_NS));
 }
 
 int node_adapt_certs_issue(const struct node_adapt *a,

@@ -9,7 +9,7 @@
 #include "backup/source/location.h"
 #include "cluster/certs/cert.h"
 #include "cluster/hosts/agent.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
@@ -155,17 +155,15 @@ static int send_plan(const struct session *s, struct fleet_host *h,
 int node_host_check_clock(struct fleet_host *h, int minutes, struct err *e)
 {
 	struct transport_facts is;
-	char when[CLOCK_TEXT];
 
 	if (h->transport->facts(h, &is, e) < 0)
 		return -1;
 	if (is.now_ns == 0 ||
 	    llabs(is.now_ns - clock_wall_ns()) < CLOCK_NS * 60 * minutes)
 		return 0;
-	clock_format_local(is.now_ns, when);
 	return err_set(e, ERR_REFUSED, "%s: the host's clock shows %s, which "
 	               "differs from this machine's by more than %d minutes",
-	               h->node->address, when, minutes);
+	               h->node->address, SHOWN_TIME(is.now_ns), minutes);
 }
 
 int node_host_check(const struct session *s, struct fleet_host *h,

@@ -5,7 +5,7 @@
 
 #include "cluster/certs/cert.h"
 #include "db/etcd/etcd_endpoints.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
@@ -41,16 +41,14 @@ int unmanaged_restart_covers_api(const struct unmanaged_check *u,
 static int check_certificate(const char *path, const char *pem, int64_t now,
                              struct err *e)
 {
-	char when[CLOCK_TEXT];
 	struct cert_info is;
 
 	if (cert_read(pem, strlen(pem), &is, e) < 0)
 		return err_wrap(e, "'%.200s'", path);
 	if (is.until > now)
 		return 0;
-	clock_format_local(is.until * CLOCK_NS, when);
 	(void)err_set(e, ERR_REFUSED, "the certificate in '%.200s' expired at "
-	              "%s", path, when);
+	              "%s", path, SHOWN_TIME(is.until * CLOCK_NS));
 	return err_hint(e, "renew it with 'lifeboat cert rotate --ssh HOSTS'; "
 	                "the cluster may then need no restore");
 }

@@ -13,7 +13,7 @@
 
 #include "util/base/interrupt.h"
 #include "util/base/proc.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 enum { POLL_MS = 10 };
 
@@ -69,7 +69,7 @@ static int spawn(const struct foreground *f, int output, pid_t *out_pid)
 /* Read what the pipe has now. At its end, make poll() ignore it. */
 static int drain(struct pollfd *from, struct buf *out, struct err *e)
 {
-	char piece[4096], limit[UNITS_TEXT];
+	char piece[4096];
 	ssize_t n = -1;
 
 	while (!out->failed && poll(from, 1, 0) > 0 &&
@@ -81,7 +81,7 @@ static int drain(struct pollfd *from, struct buf *out, struct err *e)
 	if (!out->failed)
 		return 0;
 	return err_set(e, ERR_REFUSED, "printed more than %s",
-	               units_format_bytes(out->max, limit));
+	               SHOWN_BYTES(out->max));
 }
 
 /* Wait for the exit and not for the end of the pipe, which a process that the
@@ -91,7 +91,6 @@ static int collect(const struct foreground *f, struct proc *p, int fd,
 {
 	const struct wait w = wait_begin_ms(f->timeout_ms);
 	struct pollfd from = { .fd = fd, .events = POLLIN };
-	char limit[UNITS_TEXT];
 
 	for (;;) {
 		const bool exited = proc_exited(p);
@@ -102,7 +101,7 @@ static int collect(const struct foreground *f, struct proc *p, int fd,
 			return 0;
 		if (wait_left(&w) == 0)
 			return err_set(e, ERR_REFUSED, "did not exit within %s",
-			               units_format_ms(f->timeout_ms, limit));
+			               SHOWN_SPAN(f->timeout_ms));
 		(void)poll(&from, 1, POLL_MS);
 	}
 }

@@ -1,0 +1,19 @@
+/* shown.h - values as text for people, without a buffer to declare.
+ *
+ * Like that of ERR_TEXT(), each result is valid until the end of the enclosing
+ * block, so use it as an argument, and do not store it. */
+#ifndef BASE_SHOWN_H
+#define BASE_SHOWN_H
+
+#include "util/base/clock.h"
+#include "util/base/escape.h"
+#include "util/base/units.h"
+
+#define SHOWN_NAME(text) escape_name(text, (char[ESCAPE_MAX]){ 0 })
+#define SHOWN_LINES(text) escape_lines(text, (char[ESCAPE_LINES_MAX]){ 0 })
+#define SHOWN_BYTES(bytes) units_format_bytes(bytes, (char[UNITS_TEXT]){ 0 })
+#define SHOWN_SPAN(ms) units_format_ms(ms, (char[UNITS_TEXT]){ 0 })
+#define SHOWN_TIME(ns) clock_format_local(ns, (char[CLOCK_TEXT]){ 0 })
+#define SHOWN_TIME_MS(ms) clock_format_ms(ms, (char[CLOCK_TEXT]){ 0 })
+
+#endif
