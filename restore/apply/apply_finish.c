@@ -22,10 +22,9 @@ static int hold_rollout(struct apply_step *s, struct live_cluster *c,
                         const char *path, const struct json *live,
                         int *out_status, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	char status[LIVE_CLUSTER_PATH + 8];
-	int rc;
 
 	if (s->held_revision == NULL)
 		return 0;
@@ -43,9 +42,7 @@ static int hold_rollout(struct apply_step *s, struct live_cluster *c,
 	jsonout_end(&o);
 	jsonout_end(&o);
 	(void)snprintf(status, sizeof(status), "%s/status", path);
-	rc = live_cluster_patch(c, status, &body, NULL, out_status, e);
-	buf_close(&body);
-	if (rc < 0)
+	if (live_cluster_patch(c, status, &body, NULL, out_status, e) < 0)
 		return -1;
 	return err_set(e, ERR_REMOTE, "the StatefulSet controller does not "
 	               "keep the revision %.100s", s->held_revision);

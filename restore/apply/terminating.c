@@ -46,7 +46,7 @@ static int is_restored(struct deleted_objects *m, struct document *one,
 static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
                        struct undelete_hints *hints, struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	char path[LIVE_CLUSTER_PATH];
 	enum live_objects_state state;
@@ -61,7 +61,6 @@ static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
 	/* The same errors are reported when the plan is made. */
 	if (object_export_read(c->m->reader, &r, &one, &unused) == 0)
 		(void)!is_restored(c->m, &one, hints, &restored, &unused);
-	object_export_free(&one);
 	if (!restored)
 		return 0;
 	if (state == LIVE_OBJECTS_SPACE_TERMINATING)
@@ -170,7 +169,7 @@ static void find_dependents(const struct cascade *x)
 	size_t unknown = 0;
 
 	for (size_t i = 0; i < m->d.view.count; i++) {
-		struct document one = DOCUMENT_INIT;
+		AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 		struct resource_key n;
 		struct record r;
 
@@ -184,7 +183,6 @@ static void find_dependents(const struct cascade *x)
 			continue;
 		unknown += object_export_read(m->reader, &r, &one, &why) < 0 ||
 		           advise_keeping(x, &one, &why) < 0;
-		object_export_free(&one);
 	}
 	if (unknown > 0)
 		(void)fprintf(stderr, "warning: cannot check whether %zu "

@@ -58,19 +58,17 @@ static void find_token(struct export *x)
 static int check_token(void *arg, const struct keyspace *v, struct err *e)
 {
 	struct export *x = arg;
-	struct buf plain = BUF_INIT(BUF_MAX_RPC);
-	int rc;
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_RPC);
 
 	if (x->s->token_file == NULL && k3s_bootstrap_exists(v))
 		find_token(x);
-	if (x->token.path == NULL)
+	if (x->token.path == NULL ||
+	    k3s_bootstrap_open(v, &x->token, &plain, e) == 0)
 		return 0;
-	rc = k3s_bootstrap_open(v, &x->token, &plain, e);
-	file_wipe(&plain);
-	if (rc < 0 && x->s->token_file == NULL)
+	if (x->s->token_file == NULL)
 		(void)err_hint(e, "to export without this check, set "
 		               DISTRO_ROOT_ENV "=off");
-	return rc;
+	return -1;
 }
 
 static int check_keys(void *arg, const struct keyspace *v, struct err *e)

@@ -181,7 +181,7 @@ static int check_node(const struct extract_flags *s,
 
 static int read_through(int fd, struct err *e)
 {
-	struct archive_in *a = NULL;
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
 	const void *data;
 	int rc = archive_in_open(&a, fd, e);
@@ -191,7 +191,6 @@ static int read_through(int fd, struct err *e)
 			if (archive_in_read(a, &data, &len, e) < 0 ||
 			    interrupt_check(e) < 0)
 				rc = -1;
-	archive_in_close(a);
 	return rc;
 }
 

@@ -106,15 +106,13 @@ static void query_learner(struct diagnosis_member *m,
 {
 	for (char **url = is->client_urls; *url != NULL; url++) {
 		struct err ignored = ERR_INIT;
-		struct etcd_client *c =
+		AUTO_ETCD_CLIENT struct etcd_client *c =
 			etcd_discovery_connect(reach, *url, &ignored);
 		struct etcd_maintenance_status status;
-		const bool responds = c != NULL &&
-			etcd_maintenance_status(c, 0, &status, &ignored) == 0 &&
-			status.member_id == is->id;
 
-		etcd_client_free(c);
-		if (!responds)
+		if (c == NULL ||
+		    etcd_maintenance_status(c, 0, &status, &ignored) < 0 ||
+		    status.member_id != is->id)
 			continue;
 		m->is = status;
 		STR_COPY(m->url, *url);

@@ -93,18 +93,14 @@ static int write_all(const struct keys_plan *p, const struct keyspace *newest,
 static int keys_save_unrecorded(const struct keys_plan *p,
                                 char out_name[KEYS_SAVE_NAME], struct err *e)
 {
-	struct atomic_file f = ATOMIC_FILE_INIT;
-	struct database newest = DATABASE_INIT;
-	int rc;
+	AUTO(database_close) struct database newest = DATABASE_INIT;
+	AUTO(atomic_file_close) struct atomic_file f = ATOMIC_FILE_INIT;
 
 	out_name[0] = '\0';
 	if (p->counts[KEYS_PLAN_UPDATE] + p->counts[KEYS_PLAN_DELETE] == 0)
 		return 0;
-	rc = write_all(p, open_newest(p->args, &newest) ? &newest.view : NULL,
-	               &f, out_name, e);
-	atomic_file_close(&f);
-	database_close(&newest);
-	if (rc == 0)
+	if (write_all(p, open_newest(p->args, &newest) ? &newest.view : NULL,
+	              &f, out_name, e) == 0)
 		return 0;
 	out_name[0] = '\0';
 	(void)err_wrap(e, "cannot save the live values that no backup has");

@@ -75,22 +75,19 @@ int keys_etcd_read(struct keys_etcd *t, const struct keys_etcd_request *r,
                    struct err *e)
 {
 	const size_t page = PAGE_BYTES / (r->value_bytes + 1) + PAGE_KEYS_MIN;
-	struct buf end = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf end = BUF_INIT(BUF_MAX_TEXT);
+	struct etcd_kv_range range = {
+		.key = { r->prefix, strlen(r->prefix) },
+		.page = page < PAGE_KEYS_MAX ? (unsigned)page : PAGE_KEYS_MAX,
+	};
 	struct etcd_kv_range_info info;
-	int rc;
 
 	if (!r->exact)
 		put_range_end(r->prefix, &end);
-	rc = buf_check(&end, e);
-	if (rc == 0)
-		rc = etcd_kv_range(t->client, &(struct etcd_kv_range){
-			.key = { r->prefix, strlen(r->prefix) },
-			.end = { end.data, end.len },
-			.page = page < PAGE_KEYS_MAX ? (unsigned)page
-			                             : PAGE_KEYS_MAX,
-		}, r->take, r->arg, &info, e);
-	buf_close(&end);
-	if (rc < 0)
+	range.end.data = end.data;
+	range.end.len = end.len;
+	if (buf_check(&end, e) < 0 ||
+	    etcd_kv_range(t->client, &range, r->take, r->arg, &info, e) < 0)
 		return -1;
 	t->cluster_id = info.cluster_id;
 	t->revision = (uint64_t)info.revision;

@@ -64,13 +64,11 @@ static void print_step(const struct keys_plan_step *s, FILE *to)
 /* No selected value is encrypted, so the diff needs no keys. */
 static int print_values(const struct keys_plan_step *s, struct err *e)
 {
-	struct object_diff diff = { .show_secrets = true };
-	const int rc = object_diff_show(
-		&diff, s->live.mod_revision != 0 ? &s->live : NULL,
-		s->wanted.mod_revision != 0 ? &s->wanted : NULL, NULL, e);
+	AUTO(object_diff_close) struct object_diff d = { .show_secrets = true };
 
-	object_diff_close(&diff);
-	return rc;
+	return object_diff_show(
+		&d, s->live.mod_revision != 0 ? &s->live : NULL,
+		s->wanted.mod_revision != 0 ? &s->wanted : NULL, NULL, e);
 }
 
 static int print_list(const struct keys_plan *p, enum keys_plan_action action,

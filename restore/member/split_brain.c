@@ -48,17 +48,15 @@ bool split_brain_has_one_leader(const struct split_brain *s)
 static int read_members(struct split_brain_endpoint *p,
                         const struct etcd_discovery *r, struct err *e)
 {
-	struct etcd_client *c = etcd_discovery_connect(r, p->url, e);
-	int rc = c == NULL ? -1
-	        : etcd_cluster_list(c, 0, false, &p->members, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		etcd_discovery_connect(r, p->url, e);
 
-	etcd_client_free(c);
-	if (rc == 0 || e->kind == ERR_STOPPED)
-		return rc;
+	if (c != NULL && etcd_cluster_list(c, 0, false, &p->members, e) == 0)
+		return 0;
 	/* A missing member list is not an error. The status is enough to
 	 * compare cluster IDs, and the callers treat an empty list as
 	 * unknown. */
-	return 0;
+	return e->kind == ERR_STOPPED ? -1 : 0;
 }
 
 static bool may_list(const struct split_brain_endpoint *p, uint64_t id)

@@ -145,7 +145,7 @@ static int add_if_needed(struct deleted_objects *m, size_t i,
                          const struct record *r, const struct resource_key *n,
                          struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct resource_key same;
 	bool needed = false;
@@ -154,7 +154,6 @@ static int add_if_needed(struct deleted_objects *m, size_t i,
 	/* An unreadable object was not requested, and may be unrelated. */
 	if (object_export_read(m->reader, r, &one, &unused) == 0)
 		rc = rollouts_needs(m, r, n, one.json, &needed, e);
-	object_export_free(&one);
 	if (rc < 0 || !needed)
 		return rc;
 	/* deleted_objects_choose() has already counted a requested object. */

@@ -333,14 +333,13 @@ static int take_unless_owned(struct recreate *j, struct document *one,
 static int take_object(void *arg, struct document *one, unsigned rank,
                        struct err *e)
 {
-	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_TEXT);
 	enum volume_snapshots_action action;
 	struct recreate *j = arg;
 	const int rc = volume_snapshots_adapt(j->m, one, &action, &notes, e);
 
 	recreate_print_notes(&one->at, &notes);
 	j->has_omitted |= notes.len > 0;
-	buf_close(&notes);
 	if (rc < 0 || action == VOLUME_SNAPSHOTS_OMIT)
 		return rc;
 	if (action == VOLUME_SNAPSHOTS_IMPORT)

@@ -109,14 +109,13 @@ static int choose_key(struct deleted_objects *m, struct document *content,
 	bool is_bound = true;
 
 	for (unsigned attempt = 1; is_bound; attempt++) {
-		struct json *now;
+		AUTO_JSON struct json *now = NULL;
 
 		if (set_key(m, content, attempt, e) < 0 ||
 		    live_objects_read(&m->now, &content->at, &now, e) < 0)
 			return -1;
 		*out_exists = now != NULL;
 		is_bound = json_find(now, "spec.volumeSnapshotRef.uid") != NULL;
-		json_free(now);
 	}
 	return 0;
 }
@@ -126,7 +125,8 @@ static int choose_key(struct deleted_objects *m, struct document *content,
 static int add_content(struct deleted_objects *m, const struct record *r,
                        struct err *e)
 {
-	struct document snapshot = DOCUMENT_INIT, content = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document snapshot = DOCUMENT_INIT;
+	AUTO(object_export_free) struct document content = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is printed */
 	bool retained = false;
 	int rc = 0;
@@ -142,8 +142,6 @@ static int add_content(struct deleted_objects *m, const struct record *r,
 		deleted_objects_add(m, deleted_objects_find_definition(
 			m, &content.at, &content.names));
 	}
-	object_export_free(&snapshot);
-	object_export_free(&content);
 	return rc;
 }
 

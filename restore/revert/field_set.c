@@ -148,13 +148,12 @@ int field_set_item(const struct json *set, const struct json *item,
 
 	*out = NULL;
 	while (*out == NULL && (name = json_each(set, &it, &node)) != NULL) {
-		struct json *key;
+		AUTO_JSON struct json *key = NULL;
 
 		if (parse_key(name, &key, e) < 0)
 			return -1;
 		if (has_key(item, key))
 			*out = node;
-		json_free(key);
 	}
 	return 0;
 }
@@ -330,7 +329,8 @@ int field_set_undo_claims(struct json *list, const struct field_set_versions *v,
                           struct err *e)
 {
 	const struct json *old = json_find(v->before, "metadata.managedFields");
-	struct json *strings = NULL, *unchanged = NULL;
+	AUTO_JSON struct json *strings = NULL;
+	AUTO_JSON struct json *unchanged = NULL;
 	int rc = 0;
 
 	if (json_edit_new_object(&strings, e) < 0 ||
@@ -350,7 +350,5 @@ int field_set_undo_claims(struct json *list, const struct field_set_versions *v,
 	}
 	for (size_t i = 0; rc == 0 && i < json_count(old); i++)
 		rc = add_share(list, json_item(old, i), strings, e);
-	json_free(strings);
-	json_free(unchanged);
 	return rc;
 }

@@ -10,6 +10,7 @@
 #include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"
+#include "util/formats/json_strvec.h"
 
 /* The word in the plan, and that in JSON. */
 static const char *const words[][2] = {
@@ -171,15 +172,6 @@ void revert_report_result(const struct revert_plan *p)
 
 /* ---- JSON ---- */
 
-static void put_texts(struct jsonout *o, const char *key,
-                      const struct strvec *all)
-{
-	jsonout_list(o, key);
-	for (size_t i = 0; i < all->count; i++)
-		jsonout_str(o, NULL, all->list[i]);
-	jsonout_end(o);
-}
-
 static int put_step(const struct revert_plan *p, const struct revert_step *s,
                     struct jsonout *o, struct err *e)
 {
@@ -192,8 +184,8 @@ static int put_step(const struct revert_plan *p, const struct revert_step *s,
 		jsonout_str(o, "reason", s->why.text);
 	if (s->saved_as != NULL)
 		jsonout_str(o, "savedAs", s->saved_as);
-	put_texts(o, "conflicts", &s->conflicts);
-	put_texts(o, "notes", &s->notes);
+	json_strvec_put(o, "conflicts", &s->conflicts);
+	json_strvec_put(o, "notes", &s->notes);
 	if ((s->state == REVERT_PENDING || s->state == REVERT_DONE) &&
 	    show_fields(p, s, o, e) < 0)
 		return -1;

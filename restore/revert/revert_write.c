@@ -61,7 +61,7 @@ static int merge_again(struct revert_plan *p, struct revert_step *s,
 static int put(struct revert_plan *p, struct revert_step *s, bool dry_run,
                int *out_status, struct err *e)
 {
-	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	char path[LIVE_CLUSTER_PATH + 64];
 	struct json *stored = NULL;
 	struct kube_client_call call = {
@@ -77,7 +77,6 @@ static int put(struct revert_plan *p, struct revert_step *s, bool dry_run,
 	if (rc == 0)
 		rc = kube_client_send(&p->cluster.client, &call, e);
 	*out_status = call.status;
-	file_wipe(&body);
 	if (rc == 0) {
 		json_free(s->merged);
 		s->merged = stored;
@@ -309,7 +308,7 @@ static int finish(struct revert_plan *p, struct revert_step *s, struct err *e)
 	struct ownership_patch patch = { .path = s->path, .live = s->merged };
 	struct wait w = wait_begin(WAIT_API_LEADER);
 	uint64_t revision = revert_plan_revision(s->merged);
-	struct json *now = NULL;
+	AUTO_JSON struct json *now = NULL;
 	int rc;
 
 	while ((rc = patch_managers(p, s, &patch, e)) < 0 &&
@@ -319,7 +318,6 @@ static int finish(struct revert_plan *p, struct revert_step *s, struct err *e)
 		revision = revert_plan_revision(now);
 		patch.live = now;
 	}
-	json_free(now);
 	if (rc == 0)
 		s->state = REVERT_DONE;
 	return rc;

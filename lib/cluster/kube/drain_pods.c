@@ -114,12 +114,6 @@ static bool blocks_drain(const struct json *pod, enum reason why,
 	return why == LOCAL && !r->local_data && has_local_data(pod);
 }
 
-static void append_name(const struct json *pod, struct buf *out)
-{
-	buf_printf(out, "%.63s/%.100s", json_text_at(pod, "metadata.namespace"),
-	           json_text_at(pod, "metadata.name"));
-}
-
 /* Append "default/a, default/b without a controller (force)", or nothing if no
  * pod blocks the drain for that reason. */
 static void append_kept(const struct json *pods, enum reason why,
@@ -128,14 +122,17 @@ static void append_kept(const struct json *pods, enum reason why,
 	size_t n = 0;
 
 	for (size_t i = 0; i < json_count(pods); i++) {
-		if (!blocks_drain(json_item(pods, i), why, r) ||
-		    n++ >= MAX_NAMED)
+		const struct json *pod = json_item(pods, i);
+
+		if (!blocks_drain(pod, why, r) || n++ >= MAX_NAMED)
 			continue;
 		if (n > 1)
 			buf_puts(out, ", ");
 		else
 			buf_puts(out, out->len > 0 ? "; " : "");
-		append_name(json_item(pods, i), out);
+		buf_printf(out, "%.63s/%.100s",
+		           json_text_at(pod, "metadata.namespace"),
+		           json_text_at(pod, "metadata.name"));
 	}
 	if (n > MAX_NAMED)
 		buf_printf(out, " and %zu more", n - MAX_NAMED);

@@ -47,14 +47,13 @@ int system_pods_missing(const struct session *session, struct strvec *out,
 	};
 
 	for (size_t i = 0; i < COUNT(all); i++) {
-		struct json *response = NULL;
+		AUTO_JSON struct json *response = NULL;
 		struct tunnel_http_call c = {.path = all[i].path,
 		                             .out = &response};
 
 		if (kube_api_call(session, &c, e) < 0)
 			return -1;
 		system_pods_compare(response, all[i].kind, out);
-		json_free(response);
 	}
 	return strvec_check(out, e);
 }
@@ -79,7 +78,7 @@ int system_pods_wait_rollout(const struct session *session, const char *path,
 	int64_t most = -1;
 
 	do {
-		struct json *set = NULL;
+		AUTO_JSON struct json *set = NULL;
 		int64_t count;
 
 		if (kube_api_get(session, path, &set, e) < 0)
@@ -87,7 +86,6 @@ int system_pods_wait_rollout(const struct session *session, const char *path,
 		count = count_rolled_out(set);
 		*out_done =
 			count >= number(set, "status.desiredNumberScheduled");
-		json_free(set);
 		if (count > most) {
 			most = count;
 			wait_renew(&w, WAIT_COMPONENT);

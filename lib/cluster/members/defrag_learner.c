@@ -42,11 +42,10 @@ static void measure(const struct defrag *d, struct learner *l)
 		query(d, d->learners[i], l);
 	for (char **url = l->listed->client_urls;
 	     d->options != NULL && url != NULL && *url != NULL; url++) {
-		struct etcd_client *c =
+		AUTO_ETCD_CLIENT struct etcd_client *c =
 			etcd_discovery_connect(&reach, *url, &ignored);
 
 		query(d, c, l);
-		etcd_client_free(c);
 	}
 }
 

@@ -248,16 +248,12 @@ int divergence_check_split(struct session *session,
                            const struct fleet_host *except, struct err *e)
 {
 	const size_t n = session->fleet.count;
-	struct query q = {
-		.id = &session->id, .of = calloc(n + 1, sizeof(*q.of)),
-	};
-	int rc;
+	AUTO_FREE struct divergence_one *of = calloc(n + 1, sizeof(*of));
+	struct query q = { .id = &session->id, .of = of };
 
-	if (q.of == NULL)
+	if (of == NULL)
 		return err_nomem(e);
 	(void)fleet_each(&session->fleet, CONFIG_ETCD, request_status, &q);
-	divergence_find_foreign(q.of, n);
-	rc = check_answers(session, q.of, except, e);
-	free(q.of);
-	return rc;
+	divergence_find_foreign(of, n);
+	return check_answers(session, of, except, e);
 }

@@ -30,25 +30,23 @@ static void request_hash(struct comparison *q, size_t i)
 {
 	struct divergence_one *own = &q->of[i];
 	struct err why = ERR_INIT;
-	struct etcd_client *c;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 	own->hash.revision = 0;
 	if (!is_peer(own) || q->skip_hashes)
 		return;
 	c = q->connect(q->arg, i, &why);
 	if (c == NULL || etcd_maintenance_status(c, 0, &own->is, &why) < 0)
-		goto out;
+		return;
 	q->skip_hashes = !etcd_maintenance_hash_is_quick(&own->is);
 	if (q->skip_hashes)
-		goto out;
+		return;
 	if (etcd_maintenance_hash(c, 0, q->revision, &own->hash, &why) < 0) {
 		own->hash.revision = 0;
 		q->skip_hashes = etcd_client_fault(c) == ETCD_ERRORS_NONE;
 	} else if (q->revision == 0 && own->hash.revision != own->is.revision) {
 		own->hash.revision = 0;
 	}
-out:
-	etcd_client_free(c);
 }
 
 /* Query one member at a time, because a member blocks clients while it hashes.
@@ -102,14 +100,13 @@ static void refresh_status(const struct comparison *q)
 {
 	for (size_t i = 0; i < q->n; i++) {
 		struct divergence_one *own = &q->of[i];
-		struct etcd_client *c;
+		AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 		if (!is_peer(own))
 			continue;
 		c = q->connect(q->arg, i, &own->err);
 		own->answers = c != NULL && etcd_maintenance_status(
 			c, 0, &own->is, &own->err) == 0;
-		etcd_client_free(c);
 	}
 }
 

@@ -69,8 +69,7 @@ static bool is_number(const char *s)
  * latter include U+0085, U+2028 and U+2029. */
 static bool is_escaped(uint32_t c)
 {
-	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x2028 ||
-	       c == 0x2029 || c == 0xfeff || c == 0xfffe || c == 0xffff;
+	return utf8_is_control(c) || c == 0xfeff || c == 0xfffe || c == 0xffff;
 }
 
 /* Return whether the text needs no escapes other than for newlines. */

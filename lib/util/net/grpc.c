@@ -203,8 +203,8 @@ static void check_response(struct exchange *x)
 void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
                   const volatile sig_atomic_t *stop)
 {
-	struct exchange *x = calloc(n > 0 ? n : 1, sizeof(*x));
-	struct http_call **http = calloc(n > 0 ? n : 1, sizeof(*http));
+	AUTO_FREE struct exchange *x = calloc(n + 1, sizeof(*x));
+	AUTO_FREE struct http_call **http = calloc(n + 1, sizeof(*http));
 	bool ok = x != NULL && http != NULL;
 
 	for (size_t i = 0; ok && i < n; i++) {
@@ -224,8 +224,6 @@ void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
 			explicit_bzero(x[i].token, sizeof(x[i].token));
 		}
 	}
-	free(http);
-	free(x);
 }
 
 int grpc_run(struct http *h, struct grpc_call *call,
