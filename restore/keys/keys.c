@@ -8,7 +8,7 @@
 #include "restore/deletions/accident_list.h"
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
-#include "restore/keys/keys_versions.h"
+#include "restore/keys/keys_print.h"
 #include "util/base/shown.h"
 
 /* The result of a step that leaves the arguments to the other command. */
@@ -171,7 +171,7 @@ static int list_versions(struct keys *j, struct err *e)
 	if (j->history.count == 0)
 		return fail_empty(j, "the newest backups have", e);
 	announce(j);
-	return keys_versions_print(&j->history, e);
+	return keys_print_versions(&j->history, e);
 }
 
 static int list_accidents(struct keys *j, struct err *e)

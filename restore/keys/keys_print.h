@@ -1,9 +1,10 @@
-/* keys_print.h - show a plan for plain keys, and its result. */
+/* keys_print.h - show plain keys: a plan, its result, and their versions. */
 #ifndef RESTORE_KEYS_PRINT_H
 #define RESTORE_KEYS_PRINT_H
 
 #include <stdio.h>
 
+#include "restore/keys/keys_history.h"
 #include "restore/keys/keys_write.h"
 #include "util/base/escape.h"
 
@@ -32,5 +33,9 @@ const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX]);
 void keys_print_json_key(struct jsonout *o, const struct record *r);
 void keys_print_base64(struct jsonout *o, const char *name, const void *data,
                        size_t len);
+
+/* List the versions in the current period of `h`, without values and without
+ * keys that have a lease.  Only the text is shortened, not --json. */
+int keys_print_versions(const struct keys_history *h, struct err *e) MUST_USE;
 
 #endif

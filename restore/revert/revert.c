@@ -11,7 +11,6 @@
 #include "restore/revert/revert_report.h"
 #include "restore/revert/revert_select.h"
 #include "restore/revert/revert_write.h"
-#include "restore/revert/stale_pods.h"
 #include "util/base/interrupt.h"
 
 /* ---- one selection ---- */
@@ -271,7 +270,7 @@ int revert_run(struct revert_plan *p, struct err *e)
 	revert_plan_sort(p);
 	if (revert_write_check(p, e) < 0)
 		return -1;
-	stale_pods_advise(p);
+	revert_advice_pods(p);
 	if (!p->s.json && revert_report_plan(p, e) < 0)
 		return -1;
 	rc = carry_out(p, &applied, e);

@@ -29,4 +29,9 @@ const char *revert_advice_reconciler(const struct json *object);
 /* Is it a StatefulSet that deletes claims when it is scaled down? */
 bool revert_advice_deletes_claims(const struct json *object);
 
+/* For the pending steps, advise a restart of the workloads that use a reverted
+ * ConfigMap or Secret, and the deletion of unready StatefulSet Pods.  Blocks.
+ * If a kind cannot be listed, a warning says so. */
+void revert_advice_pods(struct revert_plan *p);
+
 #endif
