@@ -68,8 +68,8 @@ int apply_confirm(struct err *e)
 static void print_account_patch(FILE *out, const struct apply_step *s,
                                 const struct undo_flags *f)
 {
-	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
-	struct buf line = BUF_INIT(BUF_MAX_RPC);
+	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf line = BUF_INIT(BUF_MAX_RPC);
 
 	json_print(s->object, &patch, false);
 	buf_puts(&line, "kubectl patch serviceaccount default -n ");
@@ -82,8 +82,6 @@ static void print_account_patch(FILE *out, const struct apply_step *s,
 		(void)fprintf(out, "    to restore its settings, run this "
 		              "command and restart the Pods that use it:\n"
 		              "    %s\n", line.data);
-	buf_close(&patch);
-	buf_close(&line);
 }
 
 static const char *reason_of(const struct apply_step *s)

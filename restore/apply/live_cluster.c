@@ -15,7 +15,7 @@ void live_cluster_path(const char *api_version, const char *resource,
                        const char *space, const char *name,
                        char out[LIVE_CLUSTER_PATH])
 {
-	struct buf path = BUF_INIT(LIVE_CLUSTER_PATH - 1);
+	AUTO(buf_close) struct buf path = BUF_INIT(LIVE_CLUSTER_PATH - 1);
 	char plural[200];
 
 	str_copy_upto(plural, sizeof(plural), resource, strcspn(resource, "."));
@@ -31,7 +31,6 @@ void live_cluster_path(const char *api_version, const char *resource,
 	 * one. */
 	(void)snprintf(out, LIVE_CLUSTER_PATH, "%s",
 	               path.failed ? "/api/invalid" : path.data);
-	buf_close(&path);
 }
 
 /* Remember a version in which the cluster serves the resource of `one`. */
@@ -40,7 +39,7 @@ static int learn_version(struct live_cluster *c, const struct document *one,
 {
 	struct custom_resource custom = { .definition = NULL };
 	const char *version, *served;
-	struct json *object = NULL;
+	AUTO_JSON struct json *object = NULL;
 	int rc = object_export_convert(c->m->reader, one, &object, e);
 
 	if (rc == 0 && custom_resource_is(&one->names))
@@ -53,7 +52,6 @@ static int learn_version(struct live_cluster *c, const struct document *one,
 	else if (rc == 0)
 		strvec_set(&c->versions, one->names.resource, "%s", version);
 	custom_resource_clear(&custom);
-	json_free(object);
 	return rc;
 }
 
@@ -145,7 +143,7 @@ static enum live_objects_state query(struct live_cluster *c, const char *path)
 {
 	enum live_objects_state state = LIVE_OBJECTS_UNKNOWN;
 	struct err why = ERR_INIT;
-	struct json *meta = NULL;
+	AUTO_JSON struct json *meta = NULL;
 	struct kube_client_call call = {
 		.path = path, .out = &meta,
 		.header = "Accept: application/json;as=PartialObjectMetadata;"
@@ -163,7 +161,6 @@ static enum live_objects_state query(struct live_cluster *c, const char *path)
 		(void)err_wrap(&why, "cannot read %.150s", path);
 		c->failure = why;
 	}
-	json_free(meta);
 	return state;
 }
 
@@ -192,7 +189,7 @@ static bool list_names(struct live_cluster *c, const char *collection)
 {
 	char path[LIVE_CLUSTER_PATH + 300];
 	struct err unused = ERR_INIT;
-	struct json *list = NULL;
+	AUTO_JSON struct json *list = NULL;
 	struct kube_client_call call = {
 		.path = path, .out = &list,
 		.header = "Accept: application/json;"
@@ -213,7 +210,6 @@ static bool list_names(struct live_cluster *c, const char *collection)
 		                            "metadata.name"));
 		complete = tally_add(&c->listed, path, 0, &unused) == 0;
 	}
-	json_free(list);
 	return complete;
 }
 
@@ -306,7 +302,7 @@ void live_cluster_forget(struct live_cluster *c)
 static int read_uid(void *arg, char out[OBJECT_UID], struct err *e)
 {
 	struct live_cluster *c = arg;
-	struct json *system = NULL;
+	AUTO_JSON struct json *system = NULL;
 	struct kube_client_call call = {
 		.path = "/api/v1/namespaces/kube-system", .out = &system,
 	};
@@ -316,7 +312,6 @@ static int read_uid(void *arg, char out[OBJECT_UID], struct err *e)
 		return err_wrap(e, "cannot read namespace kube-system");
 	(void)snprintf(out, OBJECT_UID, "%s",
 	               json_text_at(system, "metadata.uid"));
-	json_free(system);
 	return 0;
 }
 
@@ -400,7 +395,7 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
                       const char *context, struct err *e)
 {
 	const struct profile *p = profile_choice.used;
-	struct json *version = NULL;
+	AUTO_JSON struct json *version = NULL;
 
 	c->manager = OWN_MANAGER_UNDELETE;
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
@@ -420,7 +415,6 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
 	if (live_cluster_get(c, "/version", &version, e) < 0)
 		return err_wrap(e, "cannot use the cluster of the kubeconfig");
 	c->minor = kube_minor_read(json_text_at(version, "gitVersion"));
-	json_free(version);
 	return 0;
 }
 

@@ -6,9 +6,8 @@
 #include <string.h>
 
 #include "cluster/kube/kubeconfig_in.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
@@ -241,9 +240,8 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 {
 	struct err ignored = ERR_INIT;
 	enum err_kind kind = ERR_REFUSED;
-	struct json *status = NULL;
+	AUTO_JSON struct json *status = NULL;
 	const char *message, *reason;
-	char shown[ESCAPE_MAX];
 
 	/* The error of a proxy is not a Status object, and often not JSON. */
 	(void)!parse(body, &status, &ignored);
@@ -261,7 +259,7 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 		              "kubeconfig; they may have expired, or belong to "
 		              "another cluster", c->server);
 	else if (message[0] != '\0')
-		(void)err_set(e, kind, "%.450s", escape_name(message, shown));
+		(void)err_set(e, kind, "%.450s", SHOWN_NAME(message));
 	else
 		(void)err_set(e, kind, "%.200s returned HTTP %d", c->server,
 		              call->status);
@@ -269,7 +267,6 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 		e->cause = http_errors_cause(call->status);
 	if (strstr(message, "does not support dry run") != NULL)
 		e->detail = ERR_DETAIL_NO_DRY_RUN;
-	json_free(status);
 	return err_about(e, call->path);
 }
 
