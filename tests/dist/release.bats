@@ -96,6 +96,20 @@ backs_up_and_restores() { # EXECUTABLE
 	tar -tzf "$release/$name.tar.gz" "$name"/in-cluster/{monitoring.yml,dashboard.json}
 }
 
+@test "the packaged chart has this version, and renders like its source" {
+	local helm chart=$release/lifeboat-$version.tgz
+	local values=(--set 'monitoring.alerts=true,monitoring.dashboard=true')
+
+	[ "$(tar -xzOf "$chart" lifeboat/Chart.yaml |
+		grep -cxE "(version|appVersion): \"?$version\"?")" -eq 2 ]
+	helm=$("$etcd_root/scripts/helm-versions" --list | sed -n '1s/^[^ ]* //p')
+	[ -n "$helm" ] || skip "no Helm; run scripts/helm-versions"
+	"$helm" template lifeboat "$chart" "${values[@]}" >"$top/packaged"
+	"$helm" template lifeboat "$etcd_root/share/chart/lifeboat" "${values[@]}" |
+		cmp - "$top/packaged"
+	grep -q LifeboatDataLost "$top/packaged"
+}
+
 @test "the executable backs up and restores in an empty root directory" {
 	cp "$release/$name" "$top/lifeboat"
 	backs_up_and_restores /lifeboat
