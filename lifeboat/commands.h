@@ -43,6 +43,7 @@
 	X(snapshotd_cmd_check) \
 	X(profiles_cmd_list) \
 	X(profiles_cmd_use) \
+	X(snapshotd_cmd_key_create) \
 	X(provision_cmd_init) \
 	X(provision_cmd_check) \
 	X(provision_cmd_plan) \

@@ -153,7 +153,7 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
 	struct rescue_options o = {
 		.identity = x->r->identity, .clears_alarms = true,
 		.include_doubtful = x->r->include_doubtful,
-		.relative_to = x->links.path,
+		.relative_to = x->links.path, .is_authenticated = true,
 	};
 
 	for (size_t i = 0; i < x->count; i++)
@@ -336,6 +336,7 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
 	struct changelog_index *l = &x->r->ref.set->points.changes;
 	const struct changelog_index_chain *c = plan->chain;
 	const struct catalog_entry *base = plan->base;
+	struct changelog_format_head head;      /* checks the signature */
 	struct changelog_reader_input log;
 	struct snapshot_file file;
 	int fd;
@@ -352,7 +353,8 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
 		                           c->last))
 			continue;
 		if (member_copy_check_space(0, e) < 0 ||
-		    changelog_index_input(l, c->first + i, &log, e) < 0)
+		    changelog_index_input(l, c->first + i, &log, e) < 0 ||
+		    changelog_reader_read_head(log, &head, e) < 0)
 			return -1;
 		fd = fcntl(log.fd, F_DUPFD_CLOEXEC, 0);
 		if (fd < 0)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/catalog/sidecar.h"
 #include "backup/store/store_url.h"
 #include "backup/verify/verify_record.h"
@@ -240,6 +241,20 @@ static int fetch_despite_quorum(struct recovery *r, struct err *e)
 	                "--at TIME or --revision N", r->from.name);
 }
 
+/* A rebuild runs the backup's static pods as root. */
+static int report_trust(const struct recovery *r, struct err *e)
+{
+	const int rc = trust_requires(
+		r->ref.set != NULL ? r->ref.set->members[0].store : NULL, e);
+
+	if (rc >= 0)
+		reporter_change(&r->session.events, NULL, "signatures", rc > 0
+		                ? "required, and checked for each file"
+		                : "not checked, so the backup is not "
+		                "authenticated");
+	return rc;
+}
+
 int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 {
 	const int rc = recovery_source_find(r, arg, e);
@@ -262,6 +277,9 @@ int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 	if (r->ref.set != NULL && !r->ref.set->is_directory && !is_on_hosts(r))
 		reporter_change(&r->session.events, NULL, r->ref.text,
 		                "fetching");
+	if (recovery_rebuilds_unmanaged(r) && !is_on_hosts(r) &&
+	    report_trust(r, e) < 0)
+		return -1;
 	if (!is_latest || !is_on_hosts(r))
 		return recovery_source_open(r, r->target, e);
 	if (recovery_latest(r, e) < 0)
@@ -292,7 +310,7 @@ static int check_cluster(const struct recovery *r, const char *name,
 	const struct state *own = &r->session.state;
 	AUTO(state_clear) struct state saved = STATE_INIT;
 	int rc = state_recover(&(struct snapshot_file){
-		.path = r->path, .label = "the snapshot",
+		.path = r->path, .label = "the snapshot", .is_own = true,
 	}, NULL, &saved, e);
 
 	if (rc < 0 && e->kind == ERR_MISSING) {

@@ -20,7 +20,7 @@
 static int read_members(const struct recovery *r, int fd, struct buf *out,
                         struct err *e)
 {
-	const struct backup_ref ref = BACKUP_REF_FILE(r->path, "the snapshot");
+	const struct backup_ref ref = BACKUP_REF_OWN(r->path, "the snapshot");
 	AUTO(database_close) struct database d = DATABASE_INIT;
 
 	if (stored_members_read(fd, out, e) == 0)

@@ -26,6 +26,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "accept-loss", CLI_FIELD(address_flags, backups.accept_loss),
 	  .help = "continue even if damaged files of etcd have lost writes" },
 	{ CLI_PART(backup_flags, address_flags, backups, identity) },
+	{ CLI_PART(backup_flags, address_flags, backups, signers) },
+	{ CLI_PART(backup_flags, address_flags, backups, accept_unsigned) },
 	{ CLI_GROUP(cluster_flags, address_flags, steps.cluster) },
 	{ CLI_WITHOUT(address_flags, steps.cluster.file) },
 	{ CLI_JSON(address_flags) },

@@ -187,7 +187,7 @@ static int read_keys(struct recovery *r, const struct recovery_flags *s,
 	    recovery_source_fetch(r, s->snapshot, e) < 0)
 		return -1;
 	return state_recover(&(struct snapshot_file){
-		.path = r->path, .label = "the snapshot",
+		.path = r->path, .label = "the snapshot", .is_own = true,
 	}, NULL, &r->session.state, e);
 }
 

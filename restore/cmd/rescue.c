@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/rescue/rescue.h"
 #include "cluster/backups/backup_flags.h"
 #include "restore/cmd/data_dir_report.h"
@@ -54,6 +55,7 @@ struct outcome {
 
 static void format_next_steps(const char *file, struct buf *b)
 {
+	struct err unknown = ERR_INIT;
 	char path[PATH_MAX + 2];
 
 	/* A bare name would be looked up among the snapshots. */
@@ -72,6 +74,9 @@ static void format_next_steps(const char *file, struct buf *b)
 	shell_quote(b, path);
 	buf_puts(b, " exported.db --safe-revision now\nFor any other etcd:\n");
 	data_dir_steps_restore(path, b);
+	if (trust_requires(NULL, &unknown) != 0)
+		buf_puts(b, "The file is not signed, so add --accept-unsigned "
+		         "to these commands.\n");
 }
 
 static void format_last_line(const struct outcome *o, struct buf *b)

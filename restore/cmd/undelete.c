@@ -270,7 +270,7 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	if (name == NULL)
 		*b = j->q.refs[0];
 	else if (backup_ref_name(name) != NULL && is_file(name))
-		*b = BACKUP_REF_FILE(name, name);
+		*b = BACKUP_REF_OWN(name, name);
 	else if (locator_find(&j->q.locator, name, b, e) < 0)
 		return -1;
 	j->m.now.filter = selector_filter_for(&j->m.pick,
@@ -467,7 +467,7 @@ static int open_salvaged(struct undelete *j, char *path,
 	(void)snprintf(copy, sizeof(copy), "/proc/self/fd/%d", fd);
 	/* The copy has no change log, so --revision reads its own history. */
 	j->m.d.in.target.revision = 0;
-	rc = database_open(&j->m.d, &BACKUP_REF_FILE(copy, path), o,
+	rc = database_open(&j->m.d, &BACKUP_REF_OWN(copy, path), o,
 	                   print_notice, e);
 	if (rc == 0)
 		rc = database_check(&j->m.d, e);

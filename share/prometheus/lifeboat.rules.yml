@@ -211,6 +211,16 @@ groups:
           summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} also has the backups of another cluster"
           description: "`latest` is ambiguous there. Move this cluster to a new, empty prefix."
 
+      - alert: LifeboatUnknownWriter
+        # A destination has files that no known signer has signed.
+        expr: lifeboat_destination_unsigned_files > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} has files from an unknown writer"
+          description: "`lifeboat status` names the newest. Unless a node lacks the signing key, replace the destination's credentials."
+
       - alert: LifeboatRecipientsDiffer
         # The newest snapshots of two nodes in a destination have different recipients.
         expr: lifeboat_destination_recipients_differ == 1

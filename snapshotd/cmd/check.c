@@ -19,7 +19,7 @@
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/repository/repository.h"
 #include "snapshotd/upload/other_cluster.h"
-#include "util/age/age_key.h"
+#include "util/age/age_signer.h"
 #include "util/base/clock.h"
 #include "util/base/strvec.h"
 #include "util/cli/cli.h"
@@ -240,6 +240,28 @@ static int check_recipients(const struct settings *s, struct err *e)
 	return 0;
 }
 
+static int check_signing_key(const struct settings *s, struct err *e)
+{
+	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+
+	return !is_given(s->signing_key_file) ? 0
+	       : age_signer_read(&key, s->signing_key_file, e);
+}
+
+static int check_signers(const struct settings *s, struct err *e)
+{
+	AUTO(age_key_clear) struct age_keys all = AGE_KEYS_INIT;
+
+	if (is_given(s->signing_key_file) && !is_given(s->recipients))
+		return err_set(e, ERR_USAGE, "only encrypted backups can be "
+		               "signed; set 'recipients' too");
+	if (is_given(s->signers) && !is_given(s->signing_key_file) &&
+	    !cli_has_word(s->cli->target->name, "install"))
+		return err_set(e, ERR_USAGE, "this host's own backups would be "
+		               "refused; set 'signing_key_file' too");
+	return age_signer_add_all(&all, s->signers, e);
+}
+
 static int check_drill(const struct settings *s, struct err *e)
 {
 	if (s->drill_every_ms == 0 || !is_given(s->recipients))
@@ -268,6 +290,7 @@ static const struct {
 	{ "user", PAIRS, check_user_alone },
 	{ "password-file", PAIRS, check_password_alone },
 	{ "recipients", TAKES, check_recipients },
+	{ "signers", TAKES, check_signers },
 	{ "node-files", TAKES, check_node_files },
 	{ "cron", RUNS, check_cron },
 	{ "full-compare-at", RUNS, check_window },
@@ -282,6 +305,7 @@ static const struct {
 	{ "cert", CHECKS, check_cert },
 	{ "key", CHECKS, check_key },
 	{ "password-file", CHECKS, check_password },
+	{ "signing-key-file", CHECKS, check_signing_key },
 	{ "ping-url-file", CHECKS, check_ping_file },
 	{ "cluster-config", CHECKS, check_cluster_config },
 	{ "cluster-state", CHECKS, check_cluster_state },

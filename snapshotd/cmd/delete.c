@@ -100,7 +100,8 @@ static int choose_entry(struct deletion *d, const struct catalog_entry *en,
 	if (en->kind == CATALOG_UNREADABLE && !is_archived)
 		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
 		               en->note);
-	if (!en->ours && !is_archived) {
+	if (!en->ours && !is_archived &&
+	    !(en->kind == CATALOG_UNSIGNED && strstr(en->name, ".tar.zst"))) {
 		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is not "
 		              "recognised as a Lifeboat snapshot", en->name);
 		return err_hint(e, "if you do not need the file, remove it "

@@ -17,8 +17,13 @@
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_host.h"
 #include "snapshotd/install/install_profile.h"
+#include "snapshotd/install/install_signing.h"
 #include "snapshotd/install/install_summary.h"
 #include "util/cli/cli_timeouts.h"
+
+static const char *const sign_modes[] = {
+	"auto", "on", "off", "new-key", NULL,
+};
 
 static const struct cli_opt opts[] = {
 	{ .name = "ssh", CLI_LIST_FIELD(install_flags, ssh), .arg = "HOST,...",
@@ -68,6 +73,14 @@ static const struct cli_opt opts[] = {
 	  .letter = 'i', .repeats = true, .arg = "FILE",
 	  .help = "encrypt to the public key of this existing age identity; "
 	  "may be repeated" },
+	{ .name = "sign", CLI_FIELD(install_flags, sign), .arg = "MODE",
+	  .choices = sign_modes, .dflt = "auto",
+	  .help = "sign the backups (auto: keep a key, or create one in a new, "
+	  "encrypted installation on all etcd hosts; new-key: also distrust "
+	  "the former keys)" },
+	{ .name = "signing-key", CLI_PATH_FIELD(install_flags, signing_key),
+	  .similar = "signing-key-file signers", .arg = "FILE",
+	  .help = "copy this signing key to the hosts, and create none" },
 	{ .name = "copy-files", CLI_FIELD(install_flags, copy_files),
 	  .help = "with --ssh, copy the files of settings such as "
 	  "--ping-url-file from this machine to the hosts" },
@@ -80,6 +93,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "request", CLI_FIELD(install_flags, is_request),
 	  .hidden = true, .help = "read a daemon_request from standard input" },
 	{ CLI_GROUP(settings, install_flags, settings) },
+	{ CLI_WITHOUT(install_flags, settings.signing_key_file) },
+	{ CLI_WITHOUT(install_flags, settings.signers) },
 	{ CLI_TIMEOUTS_ROW(install_flags) },
 	{ CLI_JSON(install_flags) },
 	{ .name = NULL },
@@ -89,7 +104,9 @@ static const struct cli_opt opts[] = {
 static int install_here(struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
-	struct install_host host = { .f = f, .request = &in->request };
+	struct install_host host = {
+		.f = f, .input = in, .request = &in->request,
+	};
 	int rc;
 
 	if (in->request.files.count == 0 &&
@@ -162,6 +179,8 @@ static int run_locally(struct install_flags *f, struct install_input *in,
 		return cli_fail(e);
 	if (rc == 0 && f->dry_run)
 		return 0;
+	if (rc == 0 && install_signing_record(in, f, e) < 0)
+		return cli_fail(e);
 	code = report_state(f, e);
 	if (rc == 0 && install_summary_print(in, f, e) < 0)
 		return cli_fail(e);
@@ -176,7 +195,7 @@ static int run_locally(struct install_flags *f, struct install_input *in,
 struct host_checks {
 	const struct daemon_request *request;
 	const struct reporter *events;
-	uint64_t *cluster_ids;          /* one per host */
+	struct unmanaged_daemon_etcd *etcds;    /* one per host */
 };
 
 static int check_host(struct fleet_host *h, void *arg, struct err *e)
@@ -184,23 +203,23 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	const struct host_checks *c = arg;
 
 	return unmanaged_daemon_check(h, c->request, c->events,
-	                              &c->cluster_ids[h->number], e);
+	                              &c->etcds[h->number], e);
 }
 
 static int check_all(struct fleet *f, struct host_checks *c, struct err *e)
 {
-	const uint64_t *ids = c->cluster_ids;
+	const struct unmanaged_daemon_etcd *all = c->etcds;
 
 	if (fleet_all(f, ~0U, check_host, c, e) < 0)
 		return -1;
 	for (size_t i = 1; i < f->count; i++)
-		if (ids[i] != ids[0])
+		if (all[i].cluster_id != all[0].cluster_id)
 			return err_set(e, ERR_REFUSED, "%s and %s belong to "
 			               "different etcd clusters (%" PRIx64
 			               " and %" PRIx64 ")",
 			               f->hosts[0].node->address,
-			               f->hosts[i].node->address, ids[0],
-			               ids[i]);
+			               f->hosts[i].node->address,
+			               all[0].cluster_id, all[i].cluster_id);
 	return 0;
 }
 
@@ -208,7 +227,7 @@ static int check_all(struct fleet *f, struct host_checks *c, struct err *e)
  * reports the planned changes.  Call session_close() even on failure. */
 static int install_ssh_prepare(struct session *session,
                                const struct install_flags *f,
-                               const struct daemon_request *r, struct err *e)
+                               struct install_input *in, struct err *e)
 {
 	/* Without `changes`, the agent runs from a private directory, and
 	 * leaves the programs of a managed host alone. */
@@ -217,7 +236,8 @@ static int install_ssh_prepare(struct session *session,
 		.stop = &settings_stop,
 	};
 	struct host_checks checks = {
-		.request = r, .events = f->dry_run ? &session->events : NULL,
+		.request = &in->request,
+		.events = f->dry_run ? &session->events : NULL,
 	};
 	int rc;
 
@@ -228,11 +248,14 @@ static int install_ssh_prepare(struct session *session,
 	reporter_step(&session->events, "checking the hosts");
 	if (!f->dry_run && cluster_lock_take(session, e) < 0)
 		return -1;
-	checks.cluster_ids = calloc(session->fleet.count, sizeof(uint64_t));
-	if (checks.cluster_ids == NULL)
+	checks.etcds = calloc(session->fleet.count, sizeof(*checks.etcds));
+	if (checks.etcds == NULL)
 		return err_nomem(e);
 	rc = check_all(&session->fleet, &checks, e);
-	free(checks.cluster_ids);
+	if (rc == 0)
+		rc = install_signing_decide(in, f, &session->fleet,
+		                            checks.etcds[0].members, e);
+	free(checks.etcds);
 	return rc < 0 ? err_hint(e, "no host was changed") : 0;
 }
 
@@ -261,7 +284,7 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
 	char ca_hash[CERT_PEM_HASH];
 
 	if (rc == 0)
-		rc = install_ssh_prepare(&session, f, &in->request, e);
+		rc = install_ssh_prepare(&session, f, in, e);
 	if (rc == 0)
 		rc = install_input_save_key(in, f, e);
 	if (rc == 0 && !f->dry_run)
@@ -271,6 +294,8 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
 		install_profile_save(in, f, ca_hash);
 	}
 	session_close(&session);
+	if (rc == 0 && !f->dry_run)
+		rc = install_signing_record(in, f, e);
 	if (rc == 0 && !f->dry_run)
 		rc = install_summary_print(in, f, e);
 	return rc < 0 ? cli_fail(e) : 0;

@@ -47,7 +47,8 @@ static int apply_settings(struct daemon *d, struct err *e)
 	d->metrics.dir = s->dir;
 	d->metrics.cluster_name = s->cluster_name;
 	d->metrics.configured = metrics_update_now();
-	recipients_from_list(&d->metrics.recipients, s->recipients);
+	recipients_from_list(&d->metrics.recipients, s->recipients,
+	                     s->signing_key_file);
 	return schedule_allows_age(&d->snapshot.schedule,
 	                           metrics_update_now().wall,
 	                           &d->metrics.max_age_s, e);

@@ -9,6 +9,7 @@
 #include "backup/changelog/changelog_verify.h"
 #include "backup/changelog/recovery_path.h"
 #include "backup/changelog/recovery_unusable.h"
+#include "backup/changelog/unsigned_files.h"
 #include "backup/keys/key_verify.h"
 #include "backup/verify/verify.h"
 #include "backup/verify/verify_record.h"
@@ -427,6 +428,7 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 	const struct catalog_entry *newest =
 		catalog_newest(&set->snapshots, CATALOG_USABLE, NULL);
 	size_t count = 0, archived = 0;
+	struct unsigned_files foreign;
 
 	for (size_t i = 0; i < set->snapshots.count && *b->stop == 0; i++) {
 		const struct catalog_entry *en = &set->snapshots.entries[i];
@@ -446,6 +448,9 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 	}
 	if (archived > 0)
 		warnx("archived snapshots were not checked: %zu", archived);
+	unsigned_files_count(&foreign, &set->snapshots, &set->points.changes);
+	if (foreign.unexpected > 0)
+		note_error(b, ERR_REFUSED);
 	if (set->unknown > 0)
 		note_error(b, ERR_REMOTE);
 	return count;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/retention/retention_options.h"
 #include "backup/source/location.h"
 #include "snapshotd/conf/discovery.h"
@@ -88,6 +89,14 @@ static const struct cli_opt snapshots[] = {
 	  .yaml = "recipients",
 	  .help = "encrypt snapshots to these age public keys (age1...); this "
 	  "host cannot decrypt them" },
+	{ .name = "signing-key-file", .arg = "FILE", .yaml = "signing_key_file",
+	  CLI_PATH_FIELD(settings, signing_key_file),
+	  .help = "sign encrypted backups with the Ed25519 private key in this "
+	  "file, which all nodes share and only its owner may read" },
+	{ .name = "signers", CLI_LIST_FIELD(settings, signers),
+	  .arg = "KEY,...", .yaml = "signers",
+	  .help = "use only the backups that one of these public keys "
+	  "(ed25519:...) or the signing key has signed" },
 	{ .name = "cluster-config", CLI_PATH_FIELD(settings, cluster_config),
 	  .arg = "FILE", .yaml = "cluster_config",
 	  .help = "include this cluster.yml in every snapshot" },
@@ -241,6 +250,18 @@ static bool is_connection_from_env(const struct cli *cli)
 	return true;
 }
 
+/* A --dir may be a destination, unless the key was typed with it. */
+static void set_trust(const struct settings *s)
+{
+	const bool is_own = cli_typed(s->cli, "dir") == NULL ||
+	                    cli_typed(s->cli, "signing-key-file") != NULL;
+
+	trust_set_settings(&(struct trust_settings){
+		.signers = s->signers, .signing_key_file = s->signing_key_file,
+		.dir = is_own ? s->dir : NULL,
+	});
+}
+
 static void finish(struct cli *cli, void *values)
 {
 	struct settings *s = values;
@@ -253,6 +274,7 @@ static void finish(struct cli *cli, void *values)
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
 	s->connection_from_env = is_connection_from_env(cli);
+	set_trust(s);
 }
 
 const struct cli_group settings_group = { opts, finish };
@@ -329,6 +351,7 @@ int settings_reload(struct settings *s, struct schedule *schedule,
 	    discovery_apply(&fresh, e) < 0 ||
 	    settings_schedule(&fresh, schedule, e) < 0) {
 		cli_unload(s->cli, &fresh);
+		set_trust(s);
 		return -1;
 	}
 	*s = fresh;
@@ -409,6 +432,8 @@ void settings_take(const struct settings *s, const char *node,
 		.format = s->format == 0 ? TAKE_ARCHIVE : TAKE_RKE_ZIP,
 		.level = zstd_level(s->compression),
 		.recipients = s->recipients,
+		.signing_key_file = is_given(s->signing_key_file)
+		                    ? s->signing_key_file : NULL,
 		.full_compare = s->full_compare,
 		.config_file = s->cluster_config,
 		.state_file = s->cluster_state,

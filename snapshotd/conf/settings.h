@@ -47,7 +47,7 @@ struct settings {
 	        idle_timeout_ms;
 	/* snapshots */
 	char *dir, *node, *cluster_config, *cluster_state, *recipients;
-	char *node_files;
+	char *node_files, *signing_key_file, *signers;
 	int format, compression;
 	uint64_t reserve_bytes;         /* use settings_space_rule() */
 	bool low_priority, full_compare;

@@ -59,7 +59,8 @@ static void note_newest(struct daemon *d, const struct catalog *list)
 	/* Unknown recipients count as other ones. */
 	d->dir.has_former_keys = own != NULL &&
 		(own->recipients.encrypted != d->metrics.recipients.encrypted ||
-		 own->recipients.crc != d->metrics.recipients.crc);
+		 own->recipients.crc != d->metrics.recipients.crc ||
+		 own->recipients.signer != d->metrics.recipients.signer);
 }
 
 int directory_read(struct daemon *d, struct err *e)

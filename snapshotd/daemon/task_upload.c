@@ -153,11 +153,17 @@ static void log_changes(const struct metrics_destination *m,
                         const struct inventory *now, bool had_snapshot)
 {
 	const struct inventory *was = &m->inventory;
+	char text[UNSIGNED_FILES_TEXT];
 
 	if (now->other_cluster[0] != '\0' && was->other_cluster[0] == '\0')
 		log_say(LOG_WARN_LINE, "destination-shared",
 		        LOG_TEXT("destination", m->name),
 		        LOG_TEXT("error", now->other_cluster));
+	if (now->foreign.unexpected > was->foreign.unexpected)
+		log_say(LOG_WARN_LINE, "unsigned-files",
+		        LOG_TEXT("destination", m->name),
+		        LOG_TEXT("error", unsigned_files_describe(&now->foreign,
+		                                                  text)));
 	if (!now->is_recoverable && had_snapshot &&
 	    (was->is_recoverable || m->checked == 0 || m->awaits_snapshot))
 		log_say(LOG_ERROR_LINE, "destination-unusable",

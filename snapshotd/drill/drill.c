@@ -15,7 +15,6 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/drill/drill_run.h"
 #include "snapshotd/repository/selection.h"
-#include "util/age/age_identity.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -121,7 +120,7 @@ static int open_base(const struct drill_run *w, int *out_fd, struct err *e)
 }
 
 /* Copy the data into the work directory, so that the subprocess needs no access
- * to the location. */
+ * to the location, and no key. */
 static int fetch(struct drill_run *w, const struct pitr *target,
                  const char *work, struct err *e)
 {
@@ -173,7 +172,8 @@ static int run_inside(struct drill_run *w, const struct atomic_dir *work,
 static int try_one(struct drill_run *w, const struct pitr *target,
                    struct err *e)
 {
-	const bool copies = target != NULL || !w->is_in_place;
+	const bool copies = target != NULL || !w->is_in_place ||
+	                    w->source->backups.identity != NULL;
 	AUTO(atomic_dir_close) struct atomic_dir work = ATOMIC_DIR_INIT;
 	char path[PATH_MAX], file[PATH_MAX];
 
@@ -448,11 +448,7 @@ static int find_files(struct drill_run *w, struct err *e)
 	/* The free space is checked on this file system. */
 	if (setenv("TMPDIR", w->directory, 1) < 0)
 		return err_nomem(e);
-	if (w->source->backups.identity == NULL)
-		return 0;
-	if (age_key_read(&keys, w->source->backups.identity, e) < 0)
-		return -1;
-	return age_identity_share(w->source->backups.identity, &w->identity, e);
+	return age_key_read(&keys, w->source->backups.identity, e);
 }
 
 /* An idle change log shows that the newest data was current until its end. */
@@ -522,7 +518,7 @@ void drill_try(const struct settings *s, const struct drill_source *source,
 	struct drill_run w = {
 		.s = &sel.s, .source = source, .ref = &sel.ref,
 		.out = out, .bar = bar,
-		.is_manual = out->findings != NULL, .identity = MEMFILE_INIT,
+		.is_manual = out->findings != NULL,
 	};
 
 	(void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
@@ -541,5 +537,4 @@ void drill_try(const struct settings *s, const struct drill_source *source,
 		drill_record_store(&w);
 	}
 	selection_close(&sel);
-	memfile_close(&w.identity);
 }

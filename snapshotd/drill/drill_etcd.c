@@ -93,9 +93,7 @@ static int build(void *arg, struct etcd_digest *out, struct err *e)
 	const struct drill_run *w = l->w;
 	const char *const argv[] = {
 		"lifeboat-restore", "data-dir", l->file, "--json",
-		"--data-dir=data", DRILL_BUILD_FLAGS,
-		w->identity.fd >= 0 ? "--identity" : NULL, w->identity.path,
-		NULL,
+		"--data-dir=data", DRILL_BUILD_FLAGS, NULL,
 	};
 	const struct wait deadline = wait_begin(WAIT_DATA_JOB);
 	uint64_t seen = 0;

@@ -5,7 +5,6 @@
 #include "backup/datadir/pitr.h"
 #include "backup/verify/drill_attempt.h"
 #include "snapshotd/drill/drill.h"
-#include "util/files/memfile.h"
 
 /* The restored database, relative to the work directory. */
 #define DRILL_RUN_DATABASE "data/member/snap/db"
@@ -21,7 +20,6 @@ struct drill_run {
 	bool is_destination;
 	bool is_in_place;               /* `directory` has the snapshots */
 	char directory[PATH_MAX];       /* contains the work directory */
-	struct memfile identity;        /* for the subprocess */
 	struct catalog_entry base;      /* the snapshot that was used last */
 	/* The first failure was caused by the backup, not by this machine, its
 	 * connection or the command line. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/install/install_input.h"
 #include "snapshotd/install/install_report.h"
@@ -19,6 +20,7 @@
 EMBED_FILE(config_template, "share/debian/snapshotd.yml");
 
 #define FORMER ".previous"
+#define SIGNING_KEY "/etc/lifeboat/signing.key"
 
 /* ---- keys and files ---- */
 
@@ -402,9 +404,36 @@ static int plan_copies(struct install_config *c, struct err *e)
 	return 0;
 }
 
+/* A file of the user's that has the same key stays in use. */
+static int plan_signing(struct install_config *c, struct err *e)
+{
+	const struct daemon_request *r = c->request;
+	const char *path = c->s->signing_key_file;
+
+	if (r->signing_key.len == 0 && !r->stops_signing)
+		return 0;
+	if (r->stops_signing) {
+		path = NULL;
+	} else if (path == NULL ||
+	           !install_plan_has_contents(path, &r->signing_key)) {
+		path = SIGNING_KEY;
+		if (replace_file(c->plan, path, 0600, &r->signing_key, e) < 0)
+			return -1;
+	}
+	/* The new backups are checked as the daemon will check them. */
+	trust_set_settings(&(struct trust_settings){
+		.signers = r->signers.data, .signing_key_file = path,
+		.dir = c->s->dir,
+	});
+	if (set_key(c, root_of(c), "signing_key_file", path, e) < 0)
+		return -1;
+	return set_key(c, root_of(c), "signers",
+	               path != NULL ? r->signers.data : NULL, e);
+}
+
 int install_config_plan(struct install_config *c, struct err *e)
 {
-	if (plan_copies(c, e) < 0)
+	if (plan_copies(c, e) < 0 || plan_signing(c, e) < 0)
 		return -1;
 	/* In the file, the same connection no longer implies the node files. */
 	if (c->s->discovery.named_node &&

@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "cluster/plan/desired.h"
+#include "db/etcd/etcd_cluster.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/install/install_report.h"
 #include "snapshotd/install/install_service.h"
+#include "snapshotd/install/install_signing.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/files/memfile.h"
@@ -69,8 +71,21 @@ static int check_other_daemon(const struct install_host *in, struct err *e)
 	                "its state");
 }
 
-static int check_etcd(struct install_flags *f, struct err *e)
+static int count_members(const struct settings *s, size_t *out, struct err *e)
 {
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	struct etcd_client *c = settings_connect(s, e);
+	const int rc = c == NULL ? -1
+	               : etcd_cluster_list(c, ETCD_CLIENT_ANY, false, &all, e);
+
+	*out = all.count;
+	etcd_client_free(c);
+	return rc;
+}
+
+static int check_etcd(struct install_host *in, struct err *e)
+{
+	struct install_flags *f = in->f;
 	struct settings *s = &f->settings;
 	struct etcd_maintenance_status status;
 
@@ -90,9 +105,12 @@ static int check_etcd(struct install_flags *f, struct err *e)
 		return err_hint(e, "run the command on an etcd host, or give "
 		                "--endpoints, --cacert, --cert and --key");
 	}
+	if (count_members(s, &in->members, e) < 0)
+		return -1;
 	if (f->is_request && f->dry_run)
-		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64 "\n",
-		             status.cluster_id);
+		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64
+		             DAEMON_REQUEST_MEMBERS "%zu\n", status.cluster_id,
+		             in->members);
 	if (!s->discovery.found)
 		install_report(f->json, "using the etcd at %s",
 		               s->etcd.endpoints);
@@ -105,7 +123,7 @@ static int check_etcd(struct install_flags *f, struct err *e)
 
 /* The files of --copy-files are not written yet, so point the options from `w`
  * on at their contents during the check. */
-static int check_etcd_with_copies(const struct install_host *in,
+static int check_etcd_with_copies(struct install_host *in,
                                   const struct cli_word *w, struct err *e)
 {
 	AUTO(memfile_close) struct memfile file = MEMFILE_INIT;
@@ -113,7 +131,7 @@ static int check_etcd_with_copies(const struct install_host *in,
 	const char *text;
 
 	if (w->opt == NULL)
-		return check_etcd(in->f, e);
+		return check_etcd(in, e);
 	text = strvec_get(&in->request->files, w->opt->name);
 	if (text == NULL)
 		return check_etcd_with_copies(in, w + 1, e);
@@ -153,6 +171,9 @@ static int plan_files(struct install_host *in, struct err *e)
 
 	if (install_config_edit(&config, e) == 0 &&
 	    check_etcd_with_copies(in, config.s->cli->words, e) == 0 &&
+	    (in->f->is_request ||
+	     install_signing_decide(in->input, in->f, NULL, in->members,
+	                            e) == 0) &&
 	    install_config_plan(&config, e) == 0 && plan_directory(in, e) == 0)
 		rc = install_service_plan(&in->plan, in->request->recovery, e);
 	yaml_edit_close(&config.file);

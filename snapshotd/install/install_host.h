@@ -11,7 +11,9 @@
 struct install_host {
 	/* The caller sets these two, and zeroes the rest. */
 	struct install_flags *f;
+	struct install_input *input;
 	const struct daemon_request *request;
+	size_t members;                 /* of etcd */
 	struct install_plan plan;
 	struct install_verify verify;
 	struct systemctl_state before;

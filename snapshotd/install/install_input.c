@@ -53,6 +53,10 @@ static int unset_keys(struct cli *cli, struct install_flags *f, struct err *e)
 	const struct cli_opt *o;
 	size_t len;
 
+	if (str_list_has(at, ",", "signing_key_file") ||
+	    str_list_has(at, ",", "signers"))
+		return err_set(e, ERR_USAGE, "to stop signing, give '--sign "
+		               "off'");
 	if (str_list_has(at, ",", "recipients"))
 		return err_set(e, ERR_USAGE, "to stop encrypting, edit "
 		               SETTINGS_FILE);

@@ -9,6 +9,8 @@ struct install_flags {
 	struct settings settings;
 	struct destination destination; /* `at` may also be a name */
 	char *ssh, *key_file, *identity;
+	char *signing_key;
+	int sign;                       /* an install_signing_mode */
 	char *unset;                    /* keys, separated by commas */
 	char *destination_settings;     /* "KEY=VALUE", one per line */
 	uint64_t timeout_factor;

@@ -245,6 +245,10 @@ static int save(const struct install_input *in, const struct install_flags *f,
 	extend(&keys, "hosts", f->ssh);
 	extend(&keys, "ca_hash", ca_hash);
 	add_identities(&keys, &old, f);
+	if (in->request.signers.len > 0)
+		extend(&keys, "signers", in->request.signers.data);
+	else if (in->request.stops_signing && old.signers != NULL)
+		strvec_set(&keys, "signers", "%s", "");
 	add_destination(&row, &keys, in);
 	if (old.destinations.count == 0 && strvec_get(&row, "name") == NULL)
 		strvec_set(&row, "name", "offsite");

@@ -158,6 +158,8 @@ static void add_commands(struct summary *m, const struct install_input *in,
 		add_file(m, "--config ", "the configuration",
 		         f->settings.config_read);
 	add_keys(m, &in->request, f);
+	if (in->request.signers.len > 0)
+		add_word(m, "--signer ", in->request.signers.data);
 	compose(m, "snapshot drill --destination", &m->drill);
 	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
 	if (settings_node_files(&f->settings) != SETTINGS_NODE_FILES_OFF)

@@ -403,6 +403,9 @@ static int64_t offsite_value(const struct metrics *m,
 	case DESTINATION_SHARED:
 		return v->other_cluster[0] != '\0'
 		       ? 1 : known_if(v->is_recoverable, 0);
+	case DESTINATION_UNSIGNED:
+		return known_if(d->checked != 0,
+		                (int64_t)v->foreign.unexpected);
 	case DESTINATION_KEYS_DIFFER:
 		return known_if(v->is_recoverable,
 		                inventory_nodes_disagree(v, pair));

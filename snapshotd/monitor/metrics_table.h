@@ -180,6 +180,9 @@ METRIC(DESTINATION_REPAIRS, counter, "lifeboat_destination_repairs_total",
 METRIC(DESTINATION_SHARED, gauge, "lifeboat_destination_other_cluster",
        "destination", "",
        "1 if the destination also has the backups of another cluster.")
+METRIC(DESTINATION_UNSIGNED, gauge, "lifeboat_destination_unsigned_files",
+       "destination", "",
+       "Files that no known signer has signed, other than older backups.")
 METRIC(DESTINATION_KEYS_DIFFER, gauge,
        "lifeboat_destination_recipients_differ", "destination", "",
        "1 if the nodes encrypt their snapshots to different recipients.")

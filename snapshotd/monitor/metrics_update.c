@@ -196,7 +196,8 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 	m->space_rule = settings_space_rule(s, 0);
 	m->node = settings_node(s, node);
 	m->started = metrics_update_now();
-	recipients_from_list(&m->recipients, s->recipients);
+	recipients_from_list(&m->recipients, s->recipients,
+	                     s->signing_key_file);
 	metrics_update_refresh(m);
 	if (repository_open(&repo, s, e) < 0 ||
 	    settings_schedule(s, &schedule, e) < 0 ||

@@ -204,10 +204,15 @@ void offsite_warnings(const struct metrics_destination *d, int64_t now,
 {
 	const struct inventory *v = &d->inventory;
 	const size_t damaged = count_snapshots(v, 1U << VERDICT_DAMAGED);
+	char text[UNSIGNED_FILES_TEXT];
 
 	warn_about_uploads(d, now, out);
 	if (v->other_cluster[0] != '\0')
 		strvec_add(out, "%s", v->other_cluster);
+	if (v->foreign.unexpected > 0)
+		strvec_add(out, "%s; if a node wrote it, repeat the "
+		           "installation with all nodes in --ssh",
+		           unsigned_files_describe(&v->foreign, text));
 	if (damaged > 0)
 		strvec_add(out, "damaged snapshots: %zu; 'lifeboat snapshot "
 		           "list' shows them", damaged);

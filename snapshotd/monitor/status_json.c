@@ -45,6 +45,7 @@ static void print_contents(const struct metrics_destination *d,
 	jsonout_bool(o, "recent_only", v->is_partial);
 	recovery_points_print_json(&v->history.spans, "recoveryWindows", o);
 	jsonout_bool(o, "other_cluster", v->other_cluster[0] != '\0');
+	jsonout_u64(o, "unsigned_files", v->foreign.unexpected);
 	if (v->drills_error[0] == '\0')
 		drill_receipts_print(&v->drills, "drills", o);
 	jsonout_list(o, "nodes");

@@ -97,6 +97,7 @@ static int add_configuration(const struct settings *s, const char *root,
 		{ s->peer_cacert, false }, { s->peer_cert, false },
 		{ s->peer_key, true },
 		{ s->etcd.password_file, true }, { s->ping_url_file, true },
+		{ s->signing_key_file, true },
 	};
 
 	if (config == NULL)

@@ -197,9 +197,8 @@ static int confirm_time(struct prune_plan *plan,
 	return 0;
 }
 
-/* Keep a snapshot that the rules delete, or delete one that they keep. */
-static void overrule(struct prune_plan *plan, struct retention_entry *r,
-                     const char *reason)
+void prune_plan_overrule(struct prune_plan *plan, struct retention_entry *r,
+                         const char *reason)
 {
 	r->keep = !r->keep;
 	STR_COPY(r->reason, reason);
@@ -242,7 +241,8 @@ static void expire_extras(struct prune_plan *plan,
 		if ((in->lacks_space || plan->now - r->time > window_s ||
 		     (kept >= EXTRAS && r->time / HOUR_S == hour)) &&
 		    has_successor(&plan->scope, r->name)) {
-			overrule(plan, r, "extra, and replaced by a newer one");
+			prune_plan_overrule(plan, r, "extra, and replaced by a "
+			                    "newer one");
 			plan->shortens_window = false;
 		} else {
 			kept++;
@@ -275,7 +275,8 @@ static void keep_window_base(struct prune_plan *plan, int64_t window_s)
 	for (size_t i = 0; !base->keep && i < list->count; i++)
 		if (name_parse_changelog(list->entries[i].name, &n) &&
 		    n.revision <= base->revision + 1) {
-			overrule(plan, base, "starts the recovery window");
+			prune_plan_overrule(plan, base,
+			                    "starts the recovery window");
 			/* Another node may already have pruned its copy. */
 			base->is_doubtful = true;
 		}
@@ -293,8 +294,8 @@ static void keep_working_files(struct prune_plan *plan, const char *dir)
 		struct retention_entry *r = &plan->entries[i];
 
 		if (!r->keep && strcmp(r->name, w.snapshot) == 0)
-			overrule(plan, r,
-			         "has the node files that last worked");
+			prune_plan_overrule(plan, r, "has the node files that "
+			                    "last worked");
 	}
 }
 
@@ -324,7 +325,7 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	/* In a destination, the other nodes would delete it again. */
 	if (in->local == NULL)
 		keep_working_files(out, s->dir);
-	return 0;
+	return prune_plan_unsigned_expire(out, in, e);
 }
 
 /* Has the node of `en` stored a later verified snapshot of its timeline? */

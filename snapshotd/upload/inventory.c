@@ -224,6 +224,7 @@ static int read_once(struct inventory *out, struct store *store,
 	if (rc == 0)
 		rc = changelog_links_check(&m.changes, o->links, e);
 	if (rc == 0) {
+		unsigned_files_count(&out->foreign, list, &m.changes);
 		plan(out, &m, o);
 		rc = check_readable(out, &m, e);
 	}

@@ -8,6 +8,7 @@
 
 #include "backup/changelog/changelog_links.h"
 #include "backup/changelog/recovery_points.h"
+#include "backup/changelog/unsigned_files.h"
 #include "backup/verify/drill_receipts.h"
 #include "snapshotd/upload/other_cluster.h"
 
@@ -60,6 +61,7 @@ struct inventory {
 	struct inventory_node nodes[INVENTORY_NODES];   /* sorted by name */
 	size_t node_count;
 	char other_cluster[OTHER_CLUSTER_TEXT];         /* "": there is none */
+	struct unsigned_files foreign;
 	struct drill_receipts drills;
 	char drills_error[INVENTORY_TEXT];      /* why they are unknown */
 };

@@ -123,7 +123,10 @@ static int examine(struct upload *w, const struct catalog_entry *own,
 {
 	const struct catalog_entry *was = upload_find(&w->earlier, own->name);
 	const bool is_condemned = copy->verdict == VERDICT_DAMAGED ||
-	                          copy->kind == CATALOG_NO_INDEX;
+	                          copy->kind == CATALOG_NO_INDEX ||
+	                          (copy->kind == CATALOG_UNSIGNED &&
+	                           own->recipients.signer != 0 &&
+	                           copy->size != own->size);
 	int rc;
 
 	if (is_condemned && !may_replace(w, copy)) {

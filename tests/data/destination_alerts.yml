@@ -26,6 +26,7 @@ tests:
   - {series: 'lifeboat_destination_healthy{destination="unreadable"}', values: 0x200}
   - {series: 'lifeboat_destination_other_cluster{destination="shared"}', values: 1x200}
   - {series: 'lifeboat_destination_recipients_differ{destination="keys"}', values: 1x200}
+  - {series: 'lifeboat_destination_unsigned_files{destination="forged"}', values: 2x200}
   - {series: 'lifeboat_destination_healthy{destination="failed"}', values: 0x200}
   - {series: 'lifeboat_destination_recoverable{destination="failed"}', values: 1x200}
   - {series: 'lifeboat_destination_drill_ok{destination="failed"}', values: 0x200}
@@ -44,6 +45,7 @@ tests:
     - {labels: '{alertname="LifeboatDestinationShared",destination="shared"}', value: 1}
     - {labels: '{alertname="LifeboatDestinationDrillFailed",destination="failed"}', value: 1}
     - {labels: '{alertname="LifeboatRecipientsDiffer",destination="keys"}', value: 1}
+    - {labels: '{alertname="LifeboatUnknownWriter",destination="forged"}', value: 1}
   - expr: count by (alertname, destination) (ALERTS{alertstate="firing"})
     eval_time: 8d
     exp_samples:
@@ -53,6 +55,7 @@ tests:
     - {labels: '{alertname="LifeboatDestinationShared",destination="shared"}', value: 1}
     - {labels: '{alertname="LifeboatDestinationDrillFailed",destination="failed"}', value: 1}
     - {labels: '{alertname="LifeboatRecipientsDiffer",destination="keys"}', value: 1}
+    - {labels: '{alertname="LifeboatUnknownWriter",destination="forged"}', value: 1}
     - {labels: '{alertname="LifeboatDestinationNeverDrilled",destination="new"}', value: 1}
   - expr: count by (destination) (ALERTS{alertname=~".*DrillTooOld",alertstate="firing"})
     eval_time: 8d2h

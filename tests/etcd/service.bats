@@ -410,3 +410,55 @@ schedule_drills() {
 	long "another systemd"
 	on_node schedule_drills
 }
+
+signing() {
+	local first second install=(./lifeboat daemon install --ssh 127.0.0.1)
+	signers() { sed -n 's/^# lifeboat signer: //p' key | paste -sd,; }
+	# The key file, the profile and the host agree, and the key opens the copies.
+	agree() {
+		grep -F "signers: \"$(signers)\"" $config ~/.config/lifeboat/far.yml |
+			wc -l | grep -x 2
+		./lifeboat snapshot info /srv/far/latest -i key
+	}
+
+	mv ssh /usr/local/bin
+	printf '#!/bin/sh\ncd / && exec "$@"\n' | install /dev/stdin /usr/local/bin/enter
+	export MOCK_DIR=$PWD
+	unset LIFEBOAT_PROFILE XDG_CONFIG_HOME
+	mkdir /srv/far
+	expect 0 'signing as ed25519:*--identity */key --signer ed25519:' \
+		"${install[@]}" --destination /srv/far --generate-key key
+	[ "$(stat -c %a /etc/lifeboat/signing.key)" = 600 ]
+	first=$(signers)
+	agree
+	install+=(--profile far)
+	expect 0 'keeping the configuration' "${install[@]}"
+	[ "$(signers)" = "$first" ]
+
+	rm /etc/lifeboat/signing.key
+	expect 4 "is missing or damaged*'--sign on'*no host was changed" "${install[@]}"
+	"${install[@]}" --sign on
+	[[ $(signers) == "$first",ed25519:* ]]
+	agree
+
+	second=$(signers)
+	sleep 1.1                       # names have whole seconds
+	"${install[@]}" --sign new-key
+	[[ $second != *"$(signers)"* ]]
+	agree
+	expect 0 'before the current signing key' ./lifeboat snapshot verify /srv/far -i key
+
+	"${install[@]}" --sign off
+	[ -z "$(signers)" ]
+	./lifeboat snapshot verify -i key
+	# An existing installation does not begin to sign by itself.
+	./lifeboat daemon install -i key
+	expect 1 '' grep '^sign.*: "' $config
+	./lifeboat snapshot verify /srv/far -i key
+}
+
+@test "a new installation signs, and its key can be replaced after a loss or a leak" {
+	long "another systemd"
+	on_node signing -C "$etcd_root/tests/scripts/mock/shell" ssh \
+		-h -C "$etcd_root/${BUILD:-build}" lifeboat-{onhost,probe}
+}

@@ -68,7 +68,8 @@ static uint64_t last_revision(int dir, const char *name)
 	uint64_t rev = 0;
 	int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
 
-	if (fd >= 0 && changelog_reader_new(&c, fd, NULL, &e) == 0)
+	if (fd >= 0 && changelog_reader_open(&c, CHANGELOG_READER_FD(fd),
+	                                     NULL, &e) == 0)
 		for (rev = 10; changelog_reader_next(c, &it, &e) == 0 &&
 		     it.type != 0; )
 			rev = it.revision.main;

@@ -52,7 +52,7 @@ static void read_all(int fd)
 
 	if (changelog_reader_measure(fd, &x, &e) < 0 ||
 	    changelog_reader_late(in, x.head.time_ms, &late, &e) < 0 ||
-	    changelog_reader_new(&c, fd, NULL, &e) < 0)
+	    changelog_reader_open(&c, CHANGELOG_READER_FD(fd), NULL, &e) < 0)
 		return;
 	last = x.head.after;
 	while (it.type != 0 && (rc = changelog_reader_next(c, &it, &e)) == 0) {

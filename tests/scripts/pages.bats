@@ -10,6 +10,7 @@ README.md|Run the demo|scripts/demo
 README.md|Test|scripts/check
 README.md|Use|tests/lab/reference.bats
 README.md|Install|tests/scripts/bare.bats
+docs/security.md|Sign the backups|tests/etcd/service.bats
 docs/install.md|Run on macOS or in CI|tests/dist/release.bats
 docs/create-cluster.md|Adopt an RKE cluster|tests/scripts/plan.bats
 docs/create-cluster.md|Adopt a kubeadm cluster|tests/lab/kubeadm.bats

@@ -140,13 +140,14 @@ bool archive_source_is_remote(const struct snapshot_file *f)
 	return f->store != NULL && f->store->ops->read != NULL;
 }
 
-static int start_decrypting(struct archive_source *s, const char *identity,
+static int start_decrypting(struct archive_source *s,
+                            const struct snapshot_file *f, const char *identity,
                             struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 
 	s->encrypted = true;
-	if (age_key_read(&own, identity, e) < 0)
+	if (snapshot_file_keys(f, identity, &own, e) < 0)
 		return -1;
 	return age_file_read_from(&s->age, &own, read_ciphertext, s, e);
 }
@@ -179,8 +180,8 @@ static int start(struct archive_source *s, const struct snapshot_file *f,
 		return s->fd >= 0 || e->kind == ERR_MISSING ? 0 : -1;
 	if (identity != NULL &&
 	    file_type_starts_as(block->data, block->len, FILE_TYPE_ENCRYPTED))
-		rc = start_decrypting(s, identity, e);
-	else if (s->fd >= 0)
+		rc = start_decrypting(s, f, identity, e);
+	else if (s->fd >= 0 || snapshot_file_needs_signature(f, e) != 0)
 		return 0;
 	if (rc < 0 || read_plaintext(s, &s->first, &s->first_len, e) < 0) {
 		(void)err_about(e, f->label);

@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/archive/manifest_parse.h"
+#include "backup/archive/name.h"
+#include "backup/archive/trust.h"
 #include "util/age/age_armor.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
@@ -46,6 +49,7 @@ int encrypted_begin(struct encrypted *x, const struct age_keys *to,
 
 	*x = (struct encrypted)ENCRYPTED_INIT;
 	x->stage = st;
+	x->signer = to->signer;
 	(void)memset(hex, '0', DIGEST_HEX);
 	hex[DIGEST_HEX] = '\0';
 	pad(space, NULL, 0);
@@ -89,7 +93,7 @@ int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
 	digest_update(&x->digest, space, RESERVED);
 	buf_append(&head, to->data, to->len);
 	if (digest_final_hex(&x->digest, hex, e) < 0 ||
-	    age_header_end(&note, x->file.key, &head, e) < 0)
+	    age_header_end(&note, x->signer, x->file.key, &head, e) < 0)
 		return -1;
 	return write_head(x, &head, e);
 }
@@ -170,6 +174,36 @@ int encrypted_manifest(int fd, struct buf *out, struct err *e)
 	while (len > 0 && s.manifest.data[len - 1] == ' ')
 		len--;
 	return buf_collect(out, s.manifest.data, len, e);
+}
+
+int encrypted_admit(const void *name, const char *head, size_t len,
+                    struct err *e)
+{
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
+	char word[AGE_HEADER_WORD];
+	size_t at;
+
+	if (trust_check_header(head, len, e) < 0)
+		return -1;
+	if (age_header_note(head, len, NOTE, word, &text, &at, e) < 0)
+		return trust_refuse(e, "it is not signed as a snapshot");
+	if (name == NULL)
+		return 0;
+	if (manifest_parse(&m, text.data, text.len, e) < 0)
+		return -1;
+	return trust_check_name(m.name != NULL ? m.name : "", name,
+	                        name_stem(name), e);
+}
+
+int encrypted_authenticate(int fd, const char *name, struct err *e)
+{
+	AUTO(header_close) struct header s = HEADER_INIT;
+	struct source f = { .fd = fd };
+
+	if (age_header_fetch(&s.head, read_sealed, &f, &s.len, e) < 0)
+		return -1;
+	return encrypted_admit(name, s.head.data, s.len, e);
 }
 
 static int compute_digest(int fd, const struct header *s,

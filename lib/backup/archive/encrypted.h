@@ -19,6 +19,7 @@
 struct encrypted {
 	struct age_file file;
 	struct atomic_file *stage;
+	const struct age_signer *signer;        /* or NULL */
 	/* Covers the payload, the recipients and the manifest, in that order.
 	 * The header MAC is excluded, and can be checked only with a key. */
 	struct digest digest;
@@ -26,7 +27,8 @@ struct encrypted {
 };
 #define ENCRYPTED_INIT { .file = AGE_FILE_INIT, .digest = DIGEST_INIT }
 
-/* Start writing to the open, empty file `st`, which must outlive `x`. */
+/* Start writing to the open, empty file `st`.  It must outlive `x`, and so must
+ * the signer of `to`. */
 int encrypted_begin(struct encrypted *x, const struct age_keys *to,
                     struct atomic_file *st, struct err *e) MUST_USE;
 int encrypted_write(struct encrypted *x, const void *data, size_t len,
@@ -38,6 +40,11 @@ void encrypted_close(struct encrypted *x);
 /* Append the manifest from the header of `fd`. Fails with ERR_MISSING if
  * another program encrypted the file. */
 int encrypted_manifest(int fd, struct buf *out, struct err *e) MUST_USE;
+/* Check that a known signer (trust.h) has signed the header, as that of the
+ * file `name` unless that is NULL.  The second form suits age_keys.admit. */
+int encrypted_authenticate(int fd, const char *name, struct err *e) MUST_USE;
+int encrypted_admit(const void *name, const char *head, size_t len,
+                    struct err *e) MUST_USE;
 /* Verify the checksum in the header, which needs no key. Fails with ERR_CORRUPT
  * on a mismatch, and with ERR_MISSING if there is no checksum. */
 int encrypted_check(int fd, struct err *e) MUST_USE;

@@ -23,6 +23,7 @@ static void clear_texts(struct manifest *m)
 	free(m->node);
 	free(m->started);
 	free(m->finished);
+	free(m->signer);
 	free(m->member_name);
 	free(m->server_version);
 	free(m->cluster_version);

@@ -81,6 +81,7 @@ struct manifest {
 	/* The age public keys of an encrypted archive, if they are known. */
 	char *recipients[MANIFEST_RECIPIENTS];
 	size_t recipient_count;
+	char *signer;                   /* of a signed one; see trust.h */
 
 	uint64_t cluster_id, member_id;
 	char *member_name;

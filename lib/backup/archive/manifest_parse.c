@@ -77,6 +77,7 @@ static int parse_texts(struct manifest *m, const struct json *j, struct err *e)
 		{ "node", &m->node },
 		{ "started", &m->started },
 		{ "finished", &m->finished },
+		{ "signer", &m->signer },
 		{ "etcd.memberName", &m->member_name },
 		{ "etcd.serverVersion", &m->server_version },
 		{ "etcd.clusterVersion", &m->cluster_version },

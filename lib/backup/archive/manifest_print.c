@@ -23,6 +23,8 @@ static void print_head(struct jsonout *o, const struct manifest *m)
 	jsonout_str(o, "started", m->started);
 	jsonout_str(o, "finished", m->finished);
 	jsonout_u64(o, "durationMs", m->duration_ms);
+	if (m->signer != NULL)
+		jsonout_str(o, "signer", m->signer);
 	if (m->recipient_count == 0)
 		return;
 	jsonout_list(o, "recipients");

@@ -7,27 +7,74 @@
 
 #include "backup/archive/encrypted.h"
 #include "backup/archive/file_type.h"
+#include "backup/archive/trust.h"
 #include "util/base/interrupt.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
-int snapshot_file_decrypt(int *fd, const char *identity, struct err *e)
+int snapshot_file_needs_signature(const struct snapshot_file *f, struct err *e)
+{
+	return f->is_own ? 0 : trust_requires(f->store, e);
+}
+
+/* Users rename the files that they download. */
+static const char *signed_name(const struct snapshot_file *f)
+{
+	return f->path != NULL ? NULL : f->name;
+}
+
+int snapshot_file_authenticate(const struct snapshot_file *f, int fd,
+                               struct err *e)
+{
+	const int rc = snapshot_file_needs_signature(f, e);
+
+	if (rc <= 0 || encrypted_authenticate(fd, signed_name(f), e) == 0)
+		return rc < 0 ? -1 : 0;
+	(void)err_about(e, f->label);
+	return err_wrap(e, "'%s'", f->label);
+}
+
+int snapshot_file_keys(const struct snapshot_file *f, const char *identity,
+                       struct age_keys *out, struct err *e)
+{
+	const int rc = snapshot_file_needs_signature(f, e);
+
+	if (rc > 0) {
+		out->admit = encrypted_admit;
+		out->admit_arg = signed_name(f);
+	}
+	return rc < 0 ? -1 : age_key_read(out, identity, e);
+}
+
+/* The file may change after its signature was checked, so the content does not
+ * decide whether a signed one is decrypted. */
+static int decrypt(const struct snapshot_file *f, int *fd, const char *identity,
+                   struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	struct err ignored = ERR_INIT;
 	enum file_type form;
 	int plain = -1;
 
-	if (identity == NULL || file_type_recognise(*fd, &form, &ignored) < 0 ||
-	    form != FILE_TYPE_ENCRYPTED)
+	if (identity == NULL ||
+	    (snapshot_file_needs_signature(f, e) == 0 &&
+	     (file_type_recognise(*fd, &form, &ignored) < 0 ||
+	      form != FILE_TYPE_ENCRYPTED)))
 		return 0;
-	if (age_key_read(&own, identity, e) < 0 ||
+	if (snapshot_file_keys(f, identity, &own, e) < 0 ||
 	    encrypted_open(*fd, &own, tempfile_dir(), &plain, e) < 0)
 		return -1;
 	(void)close(*fd);
 	*fd = plain;
 	return 0;
+}
+
+int snapshot_file_decrypt(int *fd, const char *identity, struct err *e)
+{
+	return decrypt(&(struct snapshot_file){ .is_own = true }, fd, identity,
+	               e);
 }
 
 /* Unlike store_open(), this follows a link that the user has named. */
@@ -47,16 +94,17 @@ static int open_stored(const struct snapshot_file *f, int *out_fd,
 int snapshot_file_open(const struct snapshot_file *f, const char *identity,
                        int *out_fd, struct err *e)
 {
-	int fd;
+	AUTO_FD int fd = -1;
 
-	if (open_stored(f, &fd, e) < 0)
+	if (open_stored(f, &fd, e) < 0 ||
+	    snapshot_file_authenticate(f, fd, e) < 0)
 		return -1;
-	if (snapshot_file_decrypt(&fd, identity, e) < 0) {
-		(void)close(fd);
+	if (decrypt(f, &fd, identity, e) < 0) {
 		(void)err_about(e, f->label);
 		return err_wrap(e, "'%s'", f->label);
 	}
 	*out_fd = fd;
+	fd = -1;
 	return 0;
 }
 

@@ -79,9 +79,13 @@ static int open_ends(const struct snapshot_file *f, size_t bytes, int *out_fd,
 
 	if (f->path != NULL || f->store->path != NULL)
 		return snapshot_file_open(f, NULL, out_fd, e);
-	if (store_stat(f->store, f->name, &item, e) < 0)
+	if (store_stat(f->store, f->name, &item, e) < 0 ||
+	    store_open_ends(f->store, &item, bytes, out_fd, e) < 0)
 		return -1;
-	return store_open_ends(f->store, &item, bytes, out_fd, e);
+	if (snapshot_file_authenticate(f, *out_fd, e) == 0)
+		return 0;
+	fd_close(out_fd);
+	return -1;
 }
 
 static int read_plain_tail(int fd, uint64_t from, size_t bytes, struct buf *out,
@@ -100,8 +104,9 @@ static int read_plain_tail(int fd, uint64_t from, size_t bytes, struct buf *out,
 }
 
 /* Read the plaintext of the last `bytes`, less an incomplete age chunk. */
-static int read_tail(int fd, const char *identity, size_t bytes,
-                     struct buf *out, struct err *e)
+static int read_tail(const struct snapshot_file *f, int fd,
+                     const char *identity, size_t bytes, struct buf *out,
+                     struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	enum file_type form;
@@ -113,11 +118,12 @@ static int read_tail(int fd, const char *identity, size_t bytes,
 	if (file_type_recognise(fd, &form, e) < 0)
 		return -1;
 	from = (uint64_t)st.st_size > bytes ? (uint64_t)st.st_size - bytes : 0;
-	if (form != FILE_TYPE_ENCRYPTED)
+	if (form != FILE_TYPE_ENCRYPTED &&
+	    snapshot_file_needs_signature(f, e) == 0)
 		return read_plain_tail(fd, from, bytes, out, e);
 	if (identity == NULL)
 		return encrypted_require_identity(e);
-	if (age_key_read(&own, identity, e) < 0)
+	if (snapshot_file_keys(f, identity, &own, e) < 0)
 		return -1;
 	return encrypted_read_from(fd, &own, from, out, e);
 }
@@ -172,7 +178,7 @@ static int read_listed(const struct snapshot_file *f, const char *identity,
 		return -1;
 	/* A growing buffer would leave copies that are not wiped. */
 	rc = buf_reserve(&tail, bytes) == NULL ? err_nomem(e)
-	     : read_tail(fd, identity, bytes, &tail, e);
+	     : read_tail(f, fd, identity, bytes, &tail, e);
 	if (rc < 0)
 		return err_wrap(e, "'%s'", f->label);
 	return search_tail(&tail, m, out);

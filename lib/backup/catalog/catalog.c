@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/archive/name.h"
+#include "backup/archive/trust.h"
 #include "backup/catalog/classify.h"
 #include "backup/catalog/dated_series.h"
 #include "backup/catalog/lineage.h"
@@ -61,9 +62,10 @@ static int by_time(const void *a, const void *b)
  * a download. Damage to the local file does not apply to the remote one, which
  * has its own verification record. Records of equal size are assumed to be
  * identical. A generated name identifies the data, but a given name may have
- * been used again, so such an archive must also have the same time. */
+ * been used again, so such an archive must also have the same time.  The copy
+ * of an unsigned original is read if the store requires signatures. */
 static bool fill_known(struct catalog_entry *en, const struct store_item *i,
-                       const struct catalog *known)
+                       const struct catalog *known, bool needs_signature)
 {
 	if (known == NULL || i->name[0] == '.' ||
 	    str_has_suffix(i->name, NAME_CHANGES))
@@ -74,7 +76,8 @@ static bool fill_known(struct catalog_entry *en, const struct store_item *i,
 		            own->sidecar_size == i->sidecar_size;
 
 		if (!own->ours || own->kind == CATALOG_DAMAGED ||
-		    own->size != i->size || strcmp(own->name, i->name) != 0)
+		    own->size != i->size || strcmp(own->name, i->name) != 0 ||
+		    (needs_signature && own->recipients.signer == 0))
 			continue;
 		if (own->kind == CATALOG_ARCHIVE && own->mtime != i->mtime &&
 		    name_is_given(i->name))
@@ -101,14 +104,16 @@ static int read_listing(struct catalog *c, struct store *s,
                         struct err *e)
 {
 	AUTO(store_list_clear) struct store_list l = STORE_LIST_INIT;
+	const int needs_signature = trust_requires(s, e);
 
-	if (store_list(s, &l, e) < 0)
+	if (needs_signature < 0 || store_list(s, &l, e) < 0)
 		return -1;
 	c->entries = calloc(l.count > 0 ? l.count : 1, sizeof(c->entries[0]));
 	if (c->entries == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < l.count; i++)
-		if (!fill_known(&c->entries[i], &l.items[i], known))
+		if (!fill_known(&c->entries[i], &l.items[i], known,
+		                needs_signature))
 			classify_expect(s, &l.items[i]);
 	for (size_t i = 0; i < l.count; i++) {
 		struct catalog_entry en = c->entries[i];
@@ -528,6 +533,7 @@ bool catalog_skipped(const struct catalog *c,
 	     en > chosen; en--) {
 		/* Another node may have a snapshot of the same data. */
 		if (!may_be_ours(en) || en->restored ||
+		    en->kind == CATALOG_UNSIGNED ||
 		    (verdict_bits(en) & CATALOG_ELIGIBLE) != 0 ||
 		    (en->taken == chosen->taken &&
 		     en->revision == chosen->revision))

@@ -26,6 +26,7 @@
 	X(CATALOG_NO_INDEX, "no-index", 1)      /* truncated, repacked */ \
 	X(CATALOG_DAMAGED, "damaged", 0) \
 	X(CATALOG_UNREADABLE, "unreadable", 0)  /* no permission, I/O error */ \
+	X(CATALOG_UNSIGNED, "unsigned", 0)      /* see trust.h */ \
 	X(CATALOG_LEFTOVER, "leftover", 0)      /* from a killed run */ \
 	X(CATALOG_HELPER, "helper", 0)          /* lock, pin or record */ \
 	X(CATALOG_FOREIGN, "foreign", 0)

@@ -7,8 +7,10 @@
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_index.h"
+#include "backup/archive/encrypted.h"
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/name.h"
+#include "backup/archive/trust.h"
 #include "backup/catalog/consistency.h"
 #include "backup/catalog/consistency_pending.h"
 #include "backup/catalog/sidecar.h"
@@ -214,6 +216,30 @@ static void inspect_content(struct catalog_entry *en, int fd, bool remote)
 		inspect_packed(en, fd);
 }
 
+/* Of a file without a valid signature, only the name and the timeline ID are
+ * kept.  The ID lets the file expire, but places it on no timeline. */
+static void inspect_trusted(struct catalog_entry *en, int fd, struct store *s)
+{
+	struct catalog_entry named = *en;
+	struct err e = ERR_INIT;
+
+	inspect_content(en, fd, s->remote);
+	if (!catalog_has_verdict(en) || trust_requires(s, &e) == 0 ||
+	    (e.kind == ERR_NONE &&
+	     encrypted_authenticate(fd, en->name, &e) == 0))
+		return;
+	if (en->kind == CATALOG_DAMAGED || en->kind == CATALOG_UNREADABLE)
+		note(&named, en->kind, en->verdict, en->note);
+	else if (e.sys == TRUST_UNSIGNED)
+		note(&named, CATALOG_UNSIGNED, VERDICT_NOT_CHECKED, e.text);
+	else if (e.kind == ERR_REFUSED)         /* from a newer version */
+		return;
+	else
+		classify_error(&named, &e);
+	named.timeline = en->timeline;
+	*en = named;
+}
+
 /* Fetch both ends of the file, and fetch more if the manifest is unusually
  * long. */
 static int open_ends(struct store *s, const struct store_item *i, int *out_fd,
@@ -294,9 +320,10 @@ static bool inspect_file(struct catalog_entry *en, const struct store_item *i,
 		en->archived = e.sys == STORE_ARCHIVED;
 		return e.kind != ERR_MISSING;
 	}
-	inspect_content(en, fd, s->remote);
+	inspect_trusted(en, fd, s);
 	en->compared = en->verdict;
-	if (en->sidecar_size > 0 && catalog_has_verdict(en))
+	if (en->sidecar_size > 0 && catalog_has_verdict(en) &&
+	    en->kind != CATALOG_UNSIGNED)
 		apply_sidecar(en, s, fd);
 	(void)close(fd);
 	return true;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "util/age/age_key.h"
+#include "util/age/age_signer.h"
 #include "util/base/crc32c.h"
 
 enum { SHOWN = 12 };                    /* characters of each key */
@@ -20,6 +20,11 @@ static void add(struct recipients *r, const char *key)
 		               len > 0 ? "," : "", SHOWN, key);
 }
 
+static uint32_t summarise(const char *signer)
+{
+	return crc32c_update(0, signer, strlen(signer)) | 1;
+}
+
 void recipients_from_manifest(struct recipients *out, const struct manifest *m,
                               bool encrypted)
 {
@@ -27,10 +32,14 @@ void recipients_from_manifest(struct recipients *out, const struct manifest *m,
 	/* A file that was decrypted with `age -d` keeps its manifest. */
 	for (size_t i = 0; encrypted && i < m->recipient_count; i++)
 		add(out, m->recipients[i]);
+	if (encrypted && m->signer != NULL)
+		out->signer = summarise(m->signer);
 }
 
-void recipients_from_list(struct recipients *out, const char *list)
+void recipients_from_list(struct recipients *out, const char *list,
+                          const char *signing_key_file)
 {
+	AUTO(age_signer_clear) struct age_signer own = { .public = { 0 } };
 	struct age_keys keys = AGE_KEYS_INIT;
 	struct err invalid = ERR_INIT;  /* the keys then stay unknown */
 	char key[AGE_KEY_TEXT];
@@ -43,6 +52,9 @@ void recipients_from_list(struct recipients *out, const char *list)
 			add(out, key);
 		}
 	age_key_clear(&keys);
+	if (signing_key_file != NULL &&
+	    age_signer_read(&own, signing_key_file, &invalid) == 0)
+		out->signer = summarise(age_signer_format(own.public, key));
 }
 
 bool recipients_differ(const struct recipients *a, const struct recipients *b)

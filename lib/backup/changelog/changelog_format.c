@@ -49,7 +49,8 @@ int changelog_format_get_head(struct changelog_format_head *h,
 		return err_because(e, ERR_CAUSE_DAMAGED, NULL);
 	}
 	if (in[5] != HEAD_MAGIC[5] ||
-	    (flags & ~(unsigned)CHANGELOG_FORMAT_ENCRYPTED) != 0)
+	    (flags & ~(unsigned)(CHANGELOG_FORMAT_ENCRYPTED |
+	                         CHANGELOG_FORMAT_SIGNED)) != 0)
 		return err_set(e, ERR_FORM, "the change log was written by a "
 		               "newer version of Lifeboat");
 	if (!has_valid_crc(in, CHANGELOG_FORMAT_HEAD))
@@ -114,14 +115,39 @@ void changelog_format_put_late(struct changelog_format_section *s,
 	s->revision_crc ^= (uint32_t)back_ms + 1;
 }
 
-int64_t changelog_format_get_late(const struct changelog_format_section *s,
-                                  uint32_t crc)
+/* If `s` is a late marker, return the earliest time of the changes in the next
+ * section, else 0.  `crc` is the revision CRC before `s`. */
+static int64_t get_late(const struct changelog_format_section *s, uint32_t crc)
 {
 	int64_t back_ms = (int64_t)(s->revision_crc ^ crc) - 1;
 
-	if (s->len != 0 || s->last >= s->first || back_ms < 0)
+	if (s->records_len != 0 || s->last >= s->first || back_ms < 0)
 		return 0;
 	return s->time_ms > back_ms ? s->time_ms - back_ms : 1;
+}
+
+struct changelog_format_position
+changelog_format_begin(const struct changelog_format_head *h)
+{
+	return (struct changelog_format_position){
+		.at = (uint64_t)CHANGELOG_FORMAT_HEAD + h->key_len,
+		.last = h->after,
+		.last_crc = h->after_crc,
+		.time_ms = h->time_ms,
+	};
+}
+
+void changelog_format_advance(struct changelog_format_position *p,
+                              const struct changelog_format_section *s)
+{
+	p->at += CHANGELOG_FORMAT_SECTION + s->len;
+	p->last = s->last;
+	p->late_before_ms = p->late_after_ms;
+	p->late_after_ms = get_late(s, p->last_crc);
+	if (p->late_after_ms == 0)
+		p->last_crc = s->revision_crc;
+	p->time_ms = s->time_ms;
+	p->unpacked += s->records_len;
 }
 
 void changelog_format_put_record(const struct changelog_format_record *r,

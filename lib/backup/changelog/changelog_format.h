@@ -56,7 +56,10 @@ enum {
 	CHANGELOG_FORMAT_VALUE_MAX = 64 << 20,
 };
 
-enum changelog_format_flag { CHANGELOG_FORMAT_ENCRYPTED = 1 };
+enum changelog_format_flag {
+	CHANGELOG_FORMAT_ENCRYPTED = 1,
+	CHANGELOG_FORMAT_SIGNED = 2,    /* see changelog_signature.h */
+};
 
 enum changelog_format_type {
 	/* A row of etcd's `key` bucket, in etcd's own encoding. */
@@ -73,6 +76,19 @@ struct changelog_format_head {
 	uint32_t after_crc;             /* of the rows of `after`; 0: unknown */
 	struct timeline_id timeline;
 	uint32_t resumed;               /* see timelines_item */
+	bool is_authenticated;          /* set by a reader, and not stored */
+};
+
+/* A position just after the file header or a complete section. */
+struct changelog_format_position {
+	uint64_t at;                    /* file offset */
+	uint64_t last;                  /* the last revision so far */
+	uint32_t last_crc;              /* CRC32C of its rows */
+	int64_t time_ms;
+	uint64_t unpacked;              /* uncompressed bytes so far */
+	/* From late markers: the earliest time of the changes in the previous
+	 * and in the next section, or 0 if they are not late. */
+	int64_t late_before_ms, late_after_ms;
 };
 
 struct changelog_format_section {
@@ -105,10 +121,12 @@ bool changelog_format_get_section(
 /* Make `s`, an empty section, a late marker. */
 void changelog_format_put_late(struct changelog_format_section *s,
                                int64_t earliest_ms);
-/* If `s` is a late marker, return the earliest time of the changes in the next
- * section, else 0.  `crc` is the revision CRC before `s`. */
-int64_t changelog_format_get_late(const struct changelog_format_section *s,
-                                  uint32_t crc);
+/* Return the position of the first section. */
+struct changelog_format_position
+changelog_format_begin(const struct changelog_format_head *h);
+/* Move past the section `s`, which begins at `p`. */
+void changelog_format_advance(struct changelog_format_position *p,
+                              const struct changelog_format_section *s);
 void changelog_format_put_record(const struct changelog_format_record *r,
                                  unsigned char out[CHANGELOG_FORMAT_RECORD]);
 /* Return false if `in` is not a valid record header. */

@@ -7,38 +7,59 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/archive/trust.h"
 #include "backup/store/segments.h"
 #include "backup/store/store_window.h"
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 #include "util/files/fd.h"
-#include "util/files/file.h"
 #include "util/files/tempfile.h"
 
-enum { MEMORY_BYTES = 12 << 20 };       /* for copies of remote files */
+enum {
+	MEMORY_BYTES = 12 << 20,        /* for copies of remote files */
+	SIGNED_HEAD_BYTES = 4 << 10,    /* with the key */
+};
 
 /* ---- files ---- */
+
+static size_t head_bytes(bool needs_signature)
+{
+	return needs_signature ? SIGNED_HEAD_BYTES : CHANGELOG_FORMAT_HEAD;
+}
+
+static int read_head(struct store *s, const struct store_item *i,
+                     bool needs_signature, struct changelog_format_head *out,
+                     struct err *e)
+{
+	const size_t len = head_bytes(needs_signature);
+	/* Read only the header. In S3, a growing file is a series of objects
+	 * (segments.h), and the first may contain nothing else. */
+	struct store_item begin = *i;
+	struct changelog_reader_input in = {
+		.fd = -1, .name = i->name, .needs_signature = needs_signature,
+	};
+	int rc;
+
+	if (begin.size > len)
+		begin.size = len;
+	*out = (struct changelog_format_head){ .key_len = 0 };
+	if (store_open_ends(s, &begin, len, &in.fd, e) < 0)
+		return -1;
+	rc = changelog_reader_read_head(in, out, e);
+	fd_close(&in.fd);
+	/* A key for dozens of recipients is longer than that. */
+	if (rc < 0 && out->key_len > 0 && e->sys != TRUST_UNSIGNED &&
+	    changelog_format_begin(out).at > len &&
+	    store_open(s, i->name, &in.fd, e) == 0)
+		rc = changelog_reader_read_head(in, out, e);
+	fd_close(&in.fd);
+	return rc;
+}
 
 int changelog_index_head(struct store *s, const struct store_item *i,
                          struct changelog_format_head *out, struct err *e)
 {
-	unsigned char head[CHANGELOG_FORMAT_HEAD];
-	/* Read only the header. In S3, a growing file is a series of objects
-	 * (segments.h), and the first may contain nothing else. */
-	struct store_item begin = *i;
-	ssize_t n;
-	AUTO_FD int fd = -1;
-
-	if (begin.size > sizeof(head))
-		begin.size = sizeof(head);
-	if (store_open_ends(s, &begin, sizeof(head), &fd, e) < 0)
-		return -1;
-	n = file_read_at(fd, head, sizeof(head), 0);
-	if (n < 0)
-		return err_sys(e, "cannot read its header");
-	if (n < CHANGELOG_FORMAT_HEAD)
-		return err_set(e, ERR_CORRUPT, "its header is truncated");
-	return changelog_format_get_head(out, head, e);
+	return read_head(s, i, false, out, e);
 }
 
 static int add_skipped(struct changelog_index *l, struct store *s,
@@ -55,9 +76,13 @@ static int add_skipped(struct changelog_index *l, struct store *s,
 		.store = s, .why = *why, .last = UINT64_MAX,
 	};
 	STR_COPY(one->name, name);
+	(void)err_brief(why, one->reason, sizeof(one->reason));
 	(void)err_about(&one->why, name);
 	(void)err_wrap(&one->why, "change log '%s' is %s", name,
-	               invalid ? "unusable" : "unreadable");
+	               invalid || why->sys == TRUST_UNSIGNED ? "unusable"
+	                                                     : "unreadable");
+	if (why->sys == TRUST_UNSIGNED)
+		return 0;
 	if (note->kind == ERR_NONE || note->sys == STORE_ARCHIVED)
 		*note = one->why;
 	return 0;
@@ -133,11 +158,13 @@ find_known(const struct changelog_index *l, uint64_t key)
 }
 
 static int add_file(struct changelog_index *l, struct store *s,
-                    const struct store_item *i, struct err *e)
+                    const struct store_item *i, bool needs_signature,
+                    struct err *e)
 {
 	struct changelog_index_file *list, f = {
 		.store = s, .source = l->sources, .fd = -1, .size = i->size,
 		.in_pieces = i->in_pieces, .key = key_of(i),
+		.needs_signature = needs_signature,
 	};
 	const struct changelog_index_known *known = find_known(l, f.key);
 	struct err why = ERR_INIT;
@@ -147,7 +174,7 @@ static int add_file(struct changelog_index *l, struct store *s,
 		return 0;
 	if (known != NULL)
 		f.head = known->head;
-	else if (changelog_index_head(s, i, &f.head, &why) < 0)
+	else if (read_head(s, i, needs_signature, &f.head, &why) < 0)
 		return skip_file(l, s, i->name, &why, e);
 	list = array_grow(l->files, l->n_files, &l->files_room, sizeof(f));
 	if (list == NULL)
@@ -245,6 +272,7 @@ int changelog_index_input(struct changelog_index *l, size_t i,
 	*out = (struct changelog_reader_input){
 		.fd = f->fd, .window = f->streamed ? l->window : NULL,
 		.name = f->name, .unpacked = f->intact.unpacked,
+		.needs_signature = f->needs_signature,
 	};
 	return rc < 0 ? err_wrap(e, "'%s'", f->name) : 0;
 }
@@ -287,7 +315,7 @@ static int measure(struct changelog_index *l, size_t i,
 		if (changelog_index_input(l, i, &in, e) < 0)
 			return -1;
 		if (in.window == NULL)
-			return changelog_reader_measure(in.fd, out, e);
+			return changelog_reader_measure_input(in, out, e);
 		/* The whole file is downloaded anyway, so verify it now. */
 		if (changelog_reader_check_input(in, &f->intact, e) < 0)
 			return -1;
@@ -391,16 +419,17 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;
-	int rc = store_list_again(s, &all, e);
+	const int needs_signature = trust_requires(s, e);
+	int rc = needs_signature < 0 ? -1 : store_list_again(s, &all, e);
 	struct name n;
 
 	for (size_t i = 0; i < all.count; i++)
 		if (name_parse_changelog(all.items[i].name, &n) &&
 		    find_known(l, key_of(&all.items[i])) == NULL)
-			store_expect(s, &all.items[i], CHANGELOG_FORMAT_HEAD,
-			             0);
+			store_expect(s, &all.items[i],
+			             head_bytes(needs_signature), 0);
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
-		rc = add_file(l, s, &all.items[i], e);
+		rc = add_file(l, s, &all.items[i], needs_signature, e);
 	if (rc == 0)
 		rc = skip_orphans(l, s, &all, e);
 	store_list_clear(&all);
@@ -642,7 +671,7 @@ int changelog_index_check_link(struct changelog_index *l, size_t i,
 	if (found > 0 || (found == 0 && measure(l, i, &x, e) == 0))
 		f->broken = x.last != f[1].head.after;
 	else if (e->kind == ERR_CORRUPT || e->kind == ERR_MISSING ||
-	         e->sys == STORE_ARCHIVED)
+	         e->sys == STORE_ARCHIVED || e->sys == TRUST_UNSIGNED)
 		f->broken = true;
 	else
 		return err_wrap(e, "'%s'", f->name);

@@ -21,7 +21,7 @@ struct changelog_index_file {
 	struct changelog_format_head head;
 	uint64_t size;                  /* as listed; see store_item */
 	uint64_t key;                   /* of its name, size and time */
-	bool in_pieces;
+	bool in_pieces, needs_signature;
 	int fd;                         /* -1 until the file is opened */
 	bool streamed;                  /* it is read without `fd` */
 	/* Valid once `checked` is set: the intact part of the file, and whether
@@ -39,6 +39,7 @@ struct changelog_index_skipped {
 	char name[STORE_NAME_MAX + 1];
 	struct store *store;
 	struct err why;
+	char reason[120];               /* the same, without the name */
 	/* NULL and UINT64_MAX, unless it was in a chain before. */
 	const struct timelines_one *timeline;
 	uint64_t last;
@@ -74,7 +75,8 @@ struct changelog_index {
 	unsigned sources;               /* stores that were added */
 	/* The first file that was left out, and why: it is damaged or from a
 	 * later version (`invalid`), or it could not be read (`unreadable`).
-	 * The history may then be longer than the chains show. */
+	 * The history may then be longer than the chains show.  For unsigned
+	 * files, see unsigned_files.h. */
 	struct err invalid, unreadable;
 	struct changelog_index_skipped *skipped;        /* all of them */
 	size_t n_skipped, skipped_room;
@@ -104,7 +106,7 @@ struct changelog_index_point {
 
 /* Compare two `known` entries, for qsort(). */
 int changelog_index_by_key(const void *a, const void *b);
-/* Read the header of one change log in the store. */
+/* Read the header of one change log in the store, without authenticating it. */
 int changelog_index_head(struct store *s, const struct store_item *i,
                          struct changelog_format_head *out, struct err *e)
 	MUST_USE;

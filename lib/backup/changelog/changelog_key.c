@@ -4,20 +4,22 @@
 #include <string.h>
 
 #include "util/age/age_file.h"
-#include "util/base/bytes.h"
 #include "util/base/digest.h"
 
 int changelog_key_make(struct age_crypt *c, const char *recipients,
-                       struct buf *out, struct err *e)
+                       const struct age_signer *signer,
+                       const struct age_note *note, struct buf *out,
+                       struct err *e)
 {
 	unsigned char key[AGE_CRYPT_KEY];
 	AUTO(age_file_close) struct age_file f = AGE_FILE_INIT;
-	AUTO(age_key_clear) struct age_keys to = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys to = { .signer = signer };
 	int rc = -1;
 
 	if (digest_random(key, sizeof(key), e) == 0 &&
 	    age_key_add_all(&to, recipients, e) == 0 &&
-	    age_file_write_to(&f, &to, NULL, buf_collect, out, e) == 0 &&
+	    age_file_write_to(&f, &to, signer != NULL ? note : NULL,
+	                      buf_collect, out, e) == 0 &&
 	    age_file_put(&f, key, sizeof(key), e) == 0 &&
 	    age_file_finish(&f, e) == 0)
 		rc = age_crypt_open(c, key, true, e);
@@ -65,11 +67,4 @@ int changelog_key_open(struct age_crypt *c, const struct buf *text,
 		return err_set(e, ERR_CORRUPT,
 		               "the change log's encryption key is damaged");
 	return age_crypt_open(c, key, false, e);
-}
-
-void changelog_key_nonce(uint64_t at, uint32_t records_len,
-                         unsigned char out[AGE_CRYPT_NONCE])
-{
-	bytes_put_le64(out, at);
-	bytes_put_le32(out + 8, records_len);
 }

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/archive/trust.h"
 #include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_key.h"
+#include "backup/changelog/changelog_signature.h"
 #include "backup/store/store_window.h"
 #include "util/base/buf.h"
 #include "util/base/bytes.h"
@@ -23,18 +25,10 @@ struct block {
 	unsigned char data[CHUNK];
 };
 
-/* A position just after the file header or a complete section. */
 struct cursor {
 	struct changelog_reader_input in;
 	struct block *block;            /* optional */
-	uint64_t at;                    /* file offset */
-	uint64_t last;                  /* the last revision so far */
-	uint32_t last_crc;              /* CRC32C of its rows */
-	int64_t time_ms;
-	uint64_t unpacked;              /* uncompressed bytes so far */
-	/* From late markers: the earliest time of the changes in the previous
-	 * and in the next section, or 0 if they are not late. */
-	int64_t late_before_ms, late_after_ms;
+	struct changelog_format_position pos;
 };
 
 struct changelog_reader {
@@ -103,13 +97,28 @@ static int find_size(struct changelog_reader_input in, uint64_t *out,
 	return 0;
 }
 
-static struct changelog_reader_input local(int fd)
+static int read_key(const struct changelog_format_head *h,
+                    struct changelog_reader_input in, struct buf *out,
+                    struct err *e)
 {
-	return (struct changelog_reader_input){ .fd = fd };
+	void *to = buf_reserve(out, h->key_len);
+	ssize_t n = 0;
+
+	if (to != NULL)
+		n = read_at(in, to, h->key_len, CHANGELOG_FORMAT_HEAD, e);
+	if (n < 0)
+		return -1;
+	if (to == NULL || (size_t)n < h->key_len)
+		return err_set(e, ERR_CORRUPT,
+		               "the change log's encryption key is truncated");
+	out->len = h->key_len;
+	return 0;
 }
 
-static int open_head(struct changelog_format_head *h, struct cursor *p,
-                     struct changelog_reader_input in, struct err *e)
+/* `key` gets the encrypted key if that was read, to check its signature. */
+static int open_keyed(struct changelog_format_head *h, struct cursor *p,
+                      struct changelog_reader_input in, struct buf *key,
+                      struct err *e)
 {
 	unsigned char head[CHANGELOG_FORMAT_HEAD];
 	ssize_t n = read_at(in, head, sizeof(head), 0, e);
@@ -121,21 +130,39 @@ static int open_head(struct changelog_format_head *h, struct cursor *p,
 		               "the change log header is truncated");
 	if (changelog_format_get_head(h, head, e) < 0)
 		return -1;
-	*p = (struct cursor){
-		.in = in,
-		.at = (uint64_t)CHANGELOG_FORMAT_HEAD + h->key_len,
-		.last = h->after,
-		.last_crc = h->after_crc,
-		.time_ms = h->time_ms,
-	};
+	*p = (struct cursor){ .in = in, .pos = changelog_format_begin(h) };
+	if (!in.needs_signature)
+		return 0;
+	if ((h->flags & CHANGELOG_FORMAT_SIGNED) == 0)
+		return trust_refuse(e, "it is not signed");
+	if (read_key(h, in, key, e) < 0 ||
+	    changelog_signature_check_key(h, in.name, key, e) < 0)
+		return -1;
+	h->is_authenticated = true;
 	return 0;
+}
+
+static int open_head(struct changelog_format_head *h, struct cursor *p,
+                     struct changelog_reader_input in, struct err *e)
+{
+	AUTO(buf_close) struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
+
+	return open_keyed(h, p, in, &key, e);
+}
+
+int changelog_reader_read_head(struct changelog_reader_input in,
+                               struct changelog_format_head *out, struct err *e)
+{
+	struct cursor p;
+
+	return open_head(out, &p, in, e);
 }
 
 static bool continues(const struct cursor *p,
                       const struct changelog_format_section *s)
 {
-	return s->first == p->last + 1 && s->last >= p->last &&
-	       s->time_ms >= p->time_ms &&
+	return s->first == p->pos.last + 1 && s->last >= p->pos.last &&
+	       s->time_ms >= p->pos.time_ms &&
 	       s->len <= CHANGELOG_FORMAT_PAYLOAD_MAX;
 }
 
@@ -145,7 +172,7 @@ static int read_header(const struct cursor *p,
                        struct changelog_format_section *s, struct err *e)
 {
 	unsigned char header[CHANGELOG_FORMAT_SECTION];
-	ssize_t n = read_buffered(p, header, sizeof(header), p->at, e);
+	ssize_t n = read_buffered(p, header, sizeof(header), p->pos.at, e);
 
 	if (n < 0)
 		return -1;
@@ -153,17 +180,29 @@ static int read_header(const struct cursor *p,
 	       changelog_format_get_section(s, header) && continues(p, s);
 }
 
-static void advance(struct cursor *p,
-                    const struct changelog_format_section *s)
+static void advance(struct cursor *p, const struct changelog_format_section *s)
 {
-	p->at += CHANGELOG_FORMAT_SECTION + s->len;
-	p->last = s->last;
-	p->late_before_ms = p->late_after_ms;
-	p->late_after_ms = changelog_format_get_late(s, p->last_crc);
-	if (p->late_after_ms == 0)
-		p->last_crc = s->revision_crc;
-	p->time_ms = s->time_ms;
-	p->unpacked += s->records_len;
+	changelog_format_advance(&p->pos, s);
+}
+
+/* Check the signature of the section that ends at `p`. */
+static int authenticate(const struct changelog_format_head *h,
+                        const struct cursor *p, struct err *e)
+{
+	unsigned char signature[AGE_CRYPT_SIGNATURE];
+	ssize_t n;
+
+	if (!h->is_authenticated || p->pos.at == changelog_format_begin(h).at)
+		return 0;
+	n = read_at(p->in, signature, sizeof(signature),
+	            p->pos.at - sizeof(signature), e);
+	if (n < 0)
+		return -1;
+	if (n == sizeof(signature) &&
+	    changelog_signature_is_valid(h, &p->pos, signature))
+		return 0;
+	return err_set(e, ERR_CORRUPT, "the change log does not match its "
+	               "signature at revision %" PRIu64, p->pos.last);
 }
 
 /* Read a section's payload. *whole is set if its length and CRC match. */
@@ -178,7 +217,8 @@ static int read_payload(const struct cursor *p,
 	to = buf_reserve(out, s->len);
 	if (to == NULL)
 		return buf_check(out, e);
-	n = read_buffered(p, to, s->len, p->at + CHANGELOG_FORMAT_SECTION, e);
+	n = read_buffered(p, to, s->len, p->pos.at + CHANGELOG_FORMAT_SECTION,
+	                  e);
 	if (n < 0)
 		return -1;
 	out->len = s->len;
@@ -188,9 +228,10 @@ static int read_payload(const struct cursor *p,
 
 static int64_t complete_ms(const struct cursor *p)
 {
-	if (p->late_after_ms != 0)
-		return p->late_after_ms;
-	return p->late_before_ms != 0 ? p->late_before_ms : p->time_ms;
+	if (p->pos.late_after_ms != 0)
+		return p->pos.late_after_ms;
+	return p->pos.late_before_ms != 0 ? p->pos.late_before_ms
+	                                  : p->pos.time_ms;
 }
 
 /* Is there an intact section header anywhere after the one at `p`? */
@@ -203,7 +244,7 @@ static int find_later_header(const struct cursor *p, bool *found,
 	ssize_t n = sizeof(block);
 
 	*found = false;
-	for (uint64_t at = p->at + 1; !*found && n > STEP; at += STEP) {
+	for (uint64_t at = p->pos.at + 1; !*found && n > STEP; at += STEP) {
 		n = read_at(p->in, block, sizeof(block), at, e);
 		if (n < 0)
 			return -1;
@@ -238,11 +279,11 @@ static int is_damaged(const struct cursor *p, uint64_t size, bool *out,
 	int rc;
 
 	*out = false;
-	if (size < p->at + CHANGELOG_FORMAT_SECTION)
+	if (size < p->pos.at + CHANGELOG_FORMAT_SECTION)
 		return 0;
 	rc = read_header(p, &s, e);
 	if (rc == 1) {
-		if (size < p->at + CHANGELOG_FORMAT_SECTION + s.len)
+		if (size < p->pos.at + CHANGELOG_FORMAT_SECTION + s.len)
 			return 0;
 		rc = read_payload(p, &s, &payload, &whole, e);
 		buf_close(&payload);
@@ -253,7 +294,7 @@ static int is_damaged(const struct cursor *p, uint64_t size, bool *out,
 		return -1;
 	if (*out)
 		return 0;
-	rc = is_zeroed(p, p->at, e);
+	rc = is_zeroed(p, p->pos.at, e);
 	if (rc == 0)
 		rc = is_zeroed(p, size - 8, e);
 	*out = rc == 0;
@@ -267,18 +308,18 @@ static int fill_extent(const struct changelog_format_head *head,
 	uint64_t size = 0;
 	bool damaged;
 
-	if (find_size(p->in, &size, e) < 0 ||
+	if (authenticate(head, p, e) < 0 || find_size(p->in, &size, e) < 0 ||
 	    is_damaged(p, size, &damaged, e) < 0)
 		return -1;
 	*out = (struct changelog_reader_extent){
 		.head = *head,
-		.last = p->last,
-		.last_crc = p->last_crc,
-		.end_ms = p->time_ms,
+		.last = p->pos.last,
+		.last_crc = p->pos.last_crc,
+		.end_ms = p->pos.time_ms,
 		.complete_ms = complete_ms(p),
-		.unpacked = p->unpacked,
-		.size = p->at,
-		.rest = size > p->at ? size - p->at : 0,
+		.unpacked = p->pos.unpacked,
+		.size = p->pos.at,
+		.rest = size > p->pos.at ? size - p->pos.at : 0,
 		.damaged = damaged,
 	};
 	return 0;
@@ -287,6 +328,13 @@ static int fill_extent(const struct changelog_format_head *head,
 int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
                              struct err *e)
 {
+	return changelog_reader_measure_input(CHANGELOG_READER_FD(fd), out, e);
+}
+
+int changelog_reader_measure_input(struct changelog_reader_input in,
+                                   struct changelog_reader_extent *out,
+                                   struct err *e)
+{
 	struct changelog_format_section s = { .len = 0 }, next;
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_head head;
@@ -294,7 +342,7 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
 	bool whole = false;
 	int rc;
 
-	if (open_head(&head, &p, local(fd), e) < 0)
+	if (open_head(&head, &p, in, e) < 0)
 		return -1;
 	for (before = p; (rc = read_header(&p, &next, e)) == 1;
 	     advance(&p, &s)) {
@@ -318,17 +366,18 @@ static bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
 	struct changelog_format_section s;
 	unsigned certain = 0;
 
-	while (p->at < len) {
-		const size_t payload = p->at + CHANGELOG_FORMAT_SECTION;
+	while (p->pos.at < len) {
+		const size_t payload = p->pos.at + CHANGELOG_FORMAT_SECTION;
 
 		if (payload > len ||
-		    !changelog_format_get_section(&s, tail + p->at) ||
+		    !changelog_format_get_section(&s, tail + p->pos.at) ||
 		    !continues(p, &s) || s.len > len - payload ||
 		    crc32c_update(0, tail + payload, s.len) != s.crc)
 			return false;
 		if (certain == 0)
-			p->last_crc = s.revision_crc;
-		certain += certain > 0 || s.len > 0 || s.time_ms > p->time_ms;
+			p->pos.last_crc = s.revision_crc;
+		certain += certain > 0 || s.records_len > 0 ||
+		           s.time_ms > p->pos.time_ms;
 		advance(p, &s);
 	}
 	return certain > 1;
@@ -340,22 +389,27 @@ bool changelog_reader_measure_tail(const struct changelog_format_head *head,
 {
 	const unsigned char *bytes = tail;
 	struct changelog_format_section s;
-	struct cursor p = { .at = 0 };
+	struct cursor p = { .block = NULL };
 
-	for (;; p.at++) {
-		if (p.at + CHANGELOG_FORMAT_SECTION > len)
+	for (;; p.pos.at++) {
+		if (p.pos.at + CHANGELOG_FORMAT_SECTION > len)
 			return false;
-		if (changelog_format_get_section(&s, bytes + p.at))
+		if (changelog_format_get_section(&s, bytes + p.pos.at))
 			break;
 	}
-	p.last = s.first - 1;
-	p.time_ms = s.time_ms;
+	p.pos.last = s.first - 1;
+	p.pos.time_ms = s.time_ms;
 	if (s.first <= head->after || s.time_ms < head->time_ms ||
 	    !walk_tail(&p, bytes, len))
 		return false;
+	p.pos.at = size;
+	if (head->is_authenticated &&
+	    !changelog_signature_is_valid(head, &p.pos,
+	                                  bytes + len - AGE_CRYPT_SIGNATURE))
+		return false;
 	*out = (struct changelog_reader_extent){
-		.head = *head, .last = p.last, .last_crc = p.last_crc,
-		.end_ms = p.time_ms, .complete_ms = complete_ms(&p),
+		.head = *head, .last = p.pos.last, .last_crc = p.pos.last_crc,
+		.end_ms = p.pos.time_ms, .complete_ms = complete_ms(&p),
 		.size = size,
 	};
 	return true;
@@ -364,7 +418,7 @@ bool changelog_reader_measure_tail(const struct changelog_format_head *head,
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,
                            struct err *e)
 {
-	return changelog_reader_check_input(local(fd), out, e);
+	return changelog_reader_check_input(CHANGELOG_READER_FD(fd), out, e);
 }
 
 int changelog_reader_check_input(struct changelog_reader_input in,
@@ -400,10 +454,10 @@ int changelog_reader_around(struct changelog_reader_input in, int64_t time_ms,
 		return -1;
 	while ((more = read_header(&p, &s, e)) == 1 && s.time_ms <= time_ms)
 		advance(&p, &s);
-	if (more < 0)
+	if (more < 0 || authenticate(&head, &p, e) < 0)
 		return -1;
-	out[0] = p.last;
-	out[1] = more ? s.last : p.last;
+	out[0] = p.pos.last;
+	out[1] = more ? s.last : p.pos.last;
 	return 0;
 }
 
@@ -418,10 +472,11 @@ int changelog_reader_late(struct changelog_reader_input in, int64_t time_ms,
 	if (open_head(&head, &p, in, e) < 0)
 		return -1;
 	while (!out->done && (rc = read_header(&p, &s, e)) == 1) {
-		int64_t start_ms = p.time_ms, earliest_ms = p.late_after_ms;
+		const int64_t start_ms = p.pos.time_ms;
+		const int64_t earliest_ms = p.pos.late_after_ms;
 
 		advance(&p, &s);
-		if (p.late_after_ms != 0 || s.time_ms <= time_ms)
+		if (p.pos.late_after_ms != 0 || s.time_ms <= time_ms)
 			continue;
 		if (earliest_ms == 0 || earliest_ms >= time_ms) {
 			out->done = start_ms > time_ms;
@@ -435,35 +490,11 @@ int changelog_reader_late(struct changelog_reader_input in, int64_t time_ms,
 	return rc < 0 ? -1 : 0;
 }
 
-static int read_key(struct changelog_reader *c, const struct age_keys *own,
-                    struct err *e)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(CHANGELOG_KEY_MAX);
-	size_t len = c->head.key_len;
-	void *to = buf_reserve(&text, len);
-	ssize_t n = 0;
-
-	if (to != NULL)
-		n = read_at(c->cursor.in, to, len, CHANGELOG_FORMAT_HEAD, e);
-	if (n < 0)
-		return -1;
-	if (to == NULL || (size_t)n < len)
-		return err_set(e, ERR_CORRUPT,
-		               "the change log's encryption key is truncated");
-	text.len = len;
-	return changelog_key_open(&c->key, &text, own, e);
-}
-
-int changelog_reader_new(struct changelog_reader **out, int fd,
-                         const struct age_keys *own, struct err *e)
-{
-	return changelog_reader_open(out, local(fd), own, e);
-}
-
 int changelog_reader_open(struct changelog_reader **out,
                           struct changelog_reader_input in,
                           const struct age_keys *own, struct err *e)
 {
+	AUTO(buf_close) struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
 	struct changelog_reader *c = malloc(sizeof(*c));
 
 	if (c == NULL)
@@ -475,10 +506,11 @@ int changelog_reader_open(struct changelog_reader **out,
 		.records = BUF_INIT(REVISION_TOMBSTONE_BYTES +
 		                    CHANGELOG_FORMAT_VALUE_MAX),
 	};
-	if (open_head(&c->head, &c->cursor, in, e) < 0)
+	if (open_keyed(&c->head, &c->cursor, in, &key, e) < 0)
 		goto fail;
 	if ((c->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0 &&
-	    read_key(c, own, e) < 0)
+	    ((key.len == 0 && read_key(&c->head, in, &key, e) < 0) ||
+	     changelog_key_open(&c->key, &key, own, e) < 0))
 		goto fail;
 	c->cursor.block = &c->block;
 	c->row.main = c->head.after;
@@ -504,30 +536,34 @@ static int damaged(const struct changelog_reader *c, struct err *e)
 	               c->section.first);
 }
 
-/* Return the decrypted, still compressed payload, or NULL on failure. */
-static const struct buf *decrypt(struct changelog_reader *c,
-                                 const struct changelog_format_section *s)
+/* Pass the section's payload to zstd, without its signature and decrypted. */
+static int unpack(struct changelog_reader *c, struct err *e)
 {
+	const struct changelog_format_section *s = &c->section;
+	const size_t rest = (c->head.flags & CHANGELOG_FORMAT_SIGNED) != 0
+	                    ? AGE_CRYPT_SIGNATURE : 0;
+	const size_t len = s->len - rest;
 	unsigned char nonce[AGE_CRYPT_NONCE];
 	void *to;
 
-	if (c->key.ctx == NULL || s->len == 0)
-		return &c->payload;
+	if (s->len < rest || (s->records_len == 0 && s->last >= s->first))
+		return -1;
+	if (c->key.ctx == NULL || len == 0)
+		return zstd_stream_in_feed(c->z, c->payload.data, len, e);
 	buf_clear(&c->plain);
-	to = buf_reserve(&c->plain, s->len);
-	changelog_key_nonce(c->cursor.at, s->records_len, nonce);
-	if (to == NULL || s->len < AGE_CRYPT_TAG ||
-	    !age_crypt_unseal(&c->key, nonce, c->payload.data, s->len, to))
-		return NULL;
-	c->plain.len = s->len - AGE_CRYPT_TAG;
-	return &c->plain;
+	to = buf_reserve(&c->plain, len);
+	if (to == NULL || len < AGE_CRYPT_TAG ||
+	    changelog_signature_nonce(&c->head, &c->cursor.pos, s, nonce,
+	                              e) < 0 ||
+	    !age_crypt_unseal(&c->key, nonce, c->payload.data, len, to))
+		return -1;
+	return zstd_stream_in_feed(c->z, to, len - AGE_CRYPT_TAG, e);
 }
 
 /* Advance to the next section. *more is false if no complete one follows. */
 static int next_section(struct changelog_reader *c, bool *more, struct err *e)
 {
 	struct changelog_format_section s;
-	const struct buf *packed;
 	int rc = read_header(&c->cursor, &s, e);
 
 	*more = rc == 1;
@@ -538,12 +574,10 @@ static int next_section(struct changelog_reader *c, bool *more, struct err *e)
 	if (!*more)
 		return 0;
 	c->section = s;
-	packed = decrypt(c, &s);
-	if (packed == NULL || (s.records_len == 0 && s.last >= s.first) ||
-	    zstd_stream_in_feed(c->z, packed->data, packed->len, e) < 0)
+	if (unpack(c, e) < 0)
 		return damaged(c, e);
 	c->left = s.records_len;
-	c->base_ms = c->cursor.time_ms;
+	c->base_ms = c->cursor.pos.time_ms;
 	advance(&c->cursor, &s);
 	return 0;
 }
@@ -601,7 +635,7 @@ static bool decode_record(struct changelog_reader *c,
 	*out = (struct changelog_reader_item){
 		.type = r->type,
 		.time_ms = c->base_ms + r->since_ms,
-		.earliest_ms = c->cursor.late_before_ms,
+		.earliest_ms = c->cursor.pos.late_before_ms,
 		.value = key + r->key_len,
 		.len = r->value_len,
 		.section_first = c->section.first,

@@ -17,9 +17,12 @@ struct store_window;
 struct changelog_reader_input {
 	int fd;                         /* used if `window` is NULL */
 	struct store_window *window;
-	const char *name;               /* of the remote file */
+	const char *name;               /* in its store, or NULL */
 	uint64_t unpacked;              /* as in its extent; 0: unknown */
+	/* Fail unless a known signer has written it (trust.h), under `name`. */
+	bool needs_signature;
 };
+#define CHANGELOG_READER_FD(n) ((struct changelog_reader_input){ .fd = (n) })
 
 /* The usable part of a file. */
 struct changelog_reader_extent {
@@ -55,9 +58,15 @@ struct changelog_reader_item {
 	uint64_t section_first;
 };
 
+int changelog_reader_read_head(struct changelog_reader_input in,
+                               struct changelog_format_head *out,
+                               struct err *e) MUST_USE;
 /* Find the extent from the headers and the last payload. Needs no key. */
 int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
                              struct err *e) MUST_USE;
+int changelog_reader_measure_input(struct changelog_reader_input in,
+                                   struct changelog_reader_extent *out,
+                                   struct err *e) MUST_USE;
 
 /* Find where a file of `size` bytes ends from its header and its last `len`
  * bytes; `unpacked` is then 0. Returns false if these bytes are too few, or do
@@ -90,11 +99,8 @@ int changelog_reader_late(struct changelog_reader_input in, int64_t time_ms,
                           struct changelog_reader_late *out, struct err *e)
 	MUST_USE;
 
-/* Create a reader. `fd` is borrowed, and `own` has the decryption keys or is
- * NULL. On success, call changelog_reader_free(). */
-int changelog_reader_new(struct changelog_reader **out, int fd,
-                         const struct age_keys *own, struct err *e) MUST_USE;
-/* Like changelog_reader_new(), but the file may be remote. */
+/* Create a reader. The file is borrowed, and `own` has the decryption keys or
+ * is NULL. On success, call changelog_reader_free(). */
 int changelog_reader_open(struct changelog_reader **out,
                           struct changelog_reader_input in,
                           const struct age_keys *own, struct err *e) MUST_USE;

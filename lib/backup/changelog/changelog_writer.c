@@ -12,6 +12,7 @@
 #include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/changelog/changelog_key.h"
+#include "backup/changelog/changelog_signature.h"
 #include "util/base/buf.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
@@ -23,9 +24,8 @@ enum {
 	 * and each costs every reader a cache miss. */
 	LEVEL = 2,
 	FILE_BYTES = 64 << 20, UNPACKED_BYTES = 256 << 20,
-	/* Leave room for the authentication tag. */
-	SECTION_MAX = CHANGELOG_FORMAT_SECTION + CHANGELOG_FORMAT_PAYLOAD_MAX -
-	              AGE_CRYPT_TAG,
+	PACKED_MAX = CHANGELOG_FORMAT_PAYLOAD_MAX - AGE_CRYPT_TAG -
+	             AGE_CRYPT_SIGNATURE,
 	NAMES = 60,                     /* names to try if one is taken */
 	KEPT = 1 << 20,                 /* buffer size kept for reuse */
 	NAME_SIZE = NAME_MAX_LEN + sizeof(CHANGELOG_FORMAT_SUFFIX),
@@ -34,21 +34,20 @@ enum {
 struct changelog_writer {
 	int fd;
 	char name[NAME_SIZE];
-	uint64_t size, unpacked;        /* bytes up to the last section */
+	struct changelog_format_head head;
+	struct changelog_format_position end;   /* after the last section */
 	struct zstd_stream_out *z;
-	/* The pending section: space for its header, and the payload compressed
-	 * so far. It is kept after a failed write, for a retry. */
+	/* The pending records, as far as they are compressed.  They are kept
+	 * after a failed write, for a retry. */
 	struct buf section;
 	uint32_t records_len;
 	bool broken;                    /* the zstd stream has lost data */
-	bool late;                      /* the late marker has been written */
-	uint64_t written;               /* last revision in a section */
 	struct revision last;           /* last row, written or pending */
 	uint32_t crc;                   /* CRC32C of the rows of `last` */
-	uint32_t written_crc;           /* CRC32C of the rows of `written` */
-	int64_t section_ms, row_ms;     /* times of the last section and row */
+	int64_t row_ms;                 /* time of the last row */
 	struct age_crypt key;           /* open if the file is encrypted */
-	struct buf sealed;              /* the section, encrypted */
+	struct age_signer signer;       /* set if it is signed */
+	struct buf stored;              /* the section as it is written */
 };
 
 /* Create the file. If the name is taken, use the next second. */
@@ -70,44 +69,42 @@ static int create(struct changelog_writer *c,
 	return c->fd < 0 ? err_sys(e, "cannot create '%s'", c->name) : 0;
 }
 
-static int write_head(struct changelog_writer *c,
-                      const struct changelog_writer_options *o,
-                      const struct buf *key, struct err *e)
+static int make_key(struct changelog_writer *c,
+                    const struct changelog_writer_options *o, struct buf *out,
+                    struct err *e)
 {
-	const struct changelog_format_head h = {
-		.flags = c->key.ctx != NULL ? CHANGELOG_FORMAT_ENCRYPTED : 0,
-		.key_len = (uint32_t)key->len,
-		.cluster_id = o->cluster_id,
-		.chain = o->chain,
-		.after = c->written,
-		.after_crc = c->written_crc,
-		.timeline = o->timeline,
-		.resumed = o->resumed,
-		.time_ms = c->section_ms,
-	};
-	unsigned char head[CHANGELOG_FORMAT_HEAD];
+	AUTO(buf_close) struct buf data = BUF_INIT(BUF_MAX_LINE);
+	const bool signs = o->signing_key_file != NULL;
+	struct age_note note;
 
-	changelog_format_put_head(&h, head);
-	if (file_write_at(c->fd, head, sizeof(head), 0) < 0 ||
-	    file_write_at(c->fd, key->data, key->len, sizeof(head)) < 0)
+	c->head.flags = CHANGELOG_FORMAT_ENCRYPTED |
+	                (signs ? CHANGELOG_FORMAT_SIGNED : 0);
+	changelog_signature_note(&c->head, c->name, &data, &note);
+	if (buf_check(&data, e) < 0 ||
+	    (signs && age_signer_read(&c->signer, o->signing_key_file, e) < 0))
+		return -1;
+	return changelog_key_make(&c->key, o->recipients,
+	                          signs ? &c->signer : NULL, &note, out, e);
+}
+
+/* One write, so that an upload never has the header without the key. */
+static int write_head(struct changelog_writer *c,
+                      const struct changelog_writer_options *o, struct err *e)
+{
+	static const unsigned char no_header[CHANGELOG_FORMAT_HEAD];
+	AUTO(buf_close) struct buf all = BUF_INIT(CHANGELOG_KEY_MAX);
+
+	if (buf_collect(&all, no_header, sizeof(no_header), e) < 0 ||
+	    (o->recipients != NULL && make_key(c, o, &all, e) < 0))
+		return -1;
+	c->head.key_len = (uint32_t)(all.len - CHANGELOG_FORMAT_HEAD);
+	changelog_format_put_head(&c->head, (unsigned char *)all.data);
+	if (file_write_at(c->fd, all.data, all.len, 0) < 0)
 		return err_sys(e, "cannot write '%s'", c->name);
 	if (fsync(c->fd) < 0)
 		return err_sys(e, "cannot sync '%s'", c->name);
-	c->size = sizeof(head) + key->len;
+	c->end = changelog_format_begin(&c->head);
 	return fs_compat_sync_dir(o->dir, c->name, e);
-}
-
-/* Start a new section by reserving space for its header. */
-static int begin(struct changelog_writer *c, struct err *e)
-{
-	static const unsigned char header[CHANGELOG_FORMAT_SECTION];
-
-	if (c->section.cap > KEPT)
-		buf_close(&c->section);
-	buf_clear(&c->section);
-	buf_append(&c->section, header, sizeof(header));
-	c->records_len = 0;
-	return buf_check(&c->section, e);
 }
 
 /* Choose the file's start time: the end of the previous file, but at most 24
@@ -126,34 +123,32 @@ int changelog_writer_new(struct changelog_writer **out,
                          const struct changelog_writer_options *o,
                          uint64_t after, int64_t now_ms, struct err *e)
 {
-	struct changelog_writer *c;
-	AUTO(buf_close) struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
+	struct changelog_writer *c = malloc(sizeof(*c));
 
-	c = malloc(sizeof(*c));
 	if (c == NULL)
 		return err_nomem(e);
 	*c = (struct changelog_writer){
 		.fd = -1,
-		.section = BUF_INIT(SECTION_MAX),
-		.sealed = BUF_INIT(SECTION_MAX + AGE_CRYPT_TAG),
+		.head = {
+			.cluster_id = o->cluster_id, .chain = o->chain,
+			.after = after, .after_crc = o->after_crc,
+			.timeline = o->timeline, .resumed = o->resumed,
+			.time_ms = start_ms(o, now_ms),
+		},
+		.section = BUF_INIT(PACKED_MAX),
+		.stored = BUF_INIT(CHANGELOG_FORMAT_SECTION +
+		                   CHANGELOG_FORMAT_PAYLOAD_MAX),
 		.key = AGE_CRYPT_INIT,
-		.written = after,
 		.last = { .main = after },
 		.crc = o->after_crc,
-		.written_crc = o->after_crc,
-		.section_ms = start_ms(o, now_ms),
 		.row_ms = start_ms(o, now_ms),
 	};
-	if (o->recipients != NULL &&
-	    changelog_key_make(&c->key, o->recipients, &key, e) < 0)
-		goto fail;
-	if (begin(c, e) < 0 ||
-	    zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section, e) <
+	if (zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section, e) <
 	            0 ||
 	    zstd_stream_out_window(c->z, CHANGELOG_FORMAT_WINDOW, e) < 0 ||
 	    create(c, o, after, now_ms, e) < 0)
 		goto fail;
-	if (write_head(c, o, &key, e) < 0) {
+	if (write_head(c, o, e) < 0) {
 		/* The file was created above, and holds no change. */
 		(void)unlinkat(o->dir, c->name, 0);
 		goto fail;
@@ -209,7 +204,7 @@ static int add(struct changelog_writer *c,
 static bool follows(const struct changelog_writer *c, const struct revision *r)
 {
 	if (r->main == c->last.main)
-		return r->main > c->written && r->sub == c->last.sub + 1;
+		return r->main > c->end.last && r->sub == c->last.sub + 1;
 	return r->main == c->last.main + 1 && r->sub == 0;
 }
 
@@ -230,7 +225,7 @@ int changelog_writer_row(struct changelog_writer *c, const struct revision *r,
 		               "large", len);
 	if (at_ms > c->row_ms)
 		c->row_ms = at_ms;
-	since = c->row_ms - c->section_ms;
+	since = c->row_ms - c->end.time_ms;
 	rec.since_ms = since > UINT32_MAX ? UINT32_MAX : (uint32_t)since;
 	rec.key_len = (uint8_t)revision_format(r, key);
 	rec.value_len = (uint32_t)len;
@@ -257,34 +252,52 @@ int changelog_writer_lease(struct changelog_writer *c, int64_t id,
 	return add(c, &rec, key, value, e);
 }
 
-/* Return the section to write, encrypted if the file has a key. */
-static struct buf *seal(struct changelog_writer *c, struct err *e)
+/* Build the section `s` in `c->stored`, from `len` bytes of compressed records.
+ * They are encrypted and signed if the file is. */
+static int build(struct changelog_writer *c, struct changelog_format_section *s,
+                 size_t len, struct err *e)
 {
-	size_t len = c->section.len - CHANGELOG_FORMAT_SECTION;
+	const bool seals = c->key.ctx != NULL && len > 0;
+	const bool signs = (c->head.flags & CHANGELOG_FORMAT_SIGNED) != 0;
+	struct changelog_format_position after = c->end;
 	unsigned char nonce[AGE_CRYPT_NONCE], *to;
 
-	if (c->key.ctx == NULL || len == 0)
-		return &c->section;
-	buf_clear(&c->sealed);
-	to = buf_reserve(&c->sealed, c->section.len + AGE_CRYPT_TAG);
-	changelog_key_nonce(c->size, c->records_len, nonce);
-	if (buf_check(&c->sealed, e) < 0 ||
-	    age_crypt_seal(&c->key, nonce,
-	                   c->section.data + CHANGELOG_FORMAT_SECTION, len,
-	                   to + CHANGELOG_FORMAT_SECTION, e) < 0)
-		return NULL;
-	c->sealed.len = c->section.len + AGE_CRYPT_TAG;
-	return &c->sealed;
+	s->len = (uint32_t)len + (seals ? AGE_CRYPT_TAG : 0) +
+	         (signs ? AGE_CRYPT_SIGNATURE : 0);
+	if (c->stored.cap > KEPT)
+		buf_close(&c->stored);
+	buf_clear(&c->stored);
+	to = buf_reserve(&c->stored, CHANGELOG_FORMAT_SECTION + s->len);
+	if (to == NULL)
+		return buf_check(&c->stored, e);
+	to += CHANGELOG_FORMAT_SECTION;
+	if (!seals && len > 0)
+		(void)memcpy(to, c->section.data, len);
+	if (seals &&
+	    (changelog_signature_nonce(&c->head, &c->end, s, nonce, e) < 0 ||
+	     age_crypt_seal(&c->key, nonce, c->section.data, len, to, e) < 0))
+		return -1;
+	changelog_format_advance(&after, s);
+	if (signs &&
+	    changelog_signature_sign(&c->head, &after, &c->signer,
+	                             to + s->len - AGE_CRYPT_SIGNATURE, e) < 0)
+		return -1;
+	s->crc = crc32c_update(0, to, s->len);
+	changelog_format_put_section(s, to - CHANGELOG_FORMAT_SECTION);
+	return 0;
 }
 
-static int append(struct changelog_writer *c, const void *data, size_t len,
-                  struct err *e)
+static int append(struct changelog_writer *c,
+                  struct changelog_format_section *s, size_t len, struct err *e)
 {
-	if (file_write_at(c->fd, data, len, c->size) < 0)
+	if (build(c, s, len, e) < 0)
+		return -1;
+	if (file_write_at(c->fd, c->stored.data,
+	                  CHANGELOG_FORMAT_SECTION + s->len, c->end.at) < 0)
 		return err_sys(e, "cannot write '%s'", c->name);
 	if (fdatasync(c->fd) < 0)
 		return err_sys(e, "cannot sync '%s'", c->name);
-	c->size += len;
+	changelog_format_advance(&c->end, s);
 	return 0;
 }
 
@@ -292,21 +305,16 @@ int changelog_writer_late(struct changelog_writer *c, int64_t earliest_ms,
                           struct err *e)
 {
 	struct changelog_format_section s = {
-		.revision_crc = c->written_crc,
-		.time_ms = c->section_ms,
-		.first = c->written + 1,
-		.last = c->written,
+		.revision_crc = c->end.last_crc,
+		.time_ms = c->end.time_ms,
+		.first = c->end.last + 1,
+		.last = c->end.last,
 	};
-	unsigned char marker[CHANGELOG_FORMAT_SECTION];
 
-	if (c->late)
+	if (c->end.late_after_ms != 0)
 		return 0;
 	changelog_format_put_late(&s, earliest_ms);
-	changelog_format_put_section(&s, marker);
-	if (append(c, marker, sizeof(marker), e) < 0)
-		return -1;
-	c->late = true;
-	return 0;
+	return append(c, &s, 0, e);
 }
 
 uint32_t changelog_writer_pending(const struct changelog_writer *c)
@@ -320,12 +328,10 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 	struct changelog_format_section s = {
 		.revision_crc = c->crc,
 		.time_ms = now_ms > c->row_ms ? now_ms : c->row_ms,
-		.first = c->written + 1,
+		.first = c->end.last + 1,
 		.last = c->last.main,
 		.records_len = c->records_len,
 	};
-	struct buf *b;
-	unsigned char *at;
 
 	if (is_broken(c, e))
 		return -1;
@@ -333,21 +339,14 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 		c->broken = true;
 		return -1;
 	}
-	b = seal(c, e);
-	if (b == NULL)
+	if (append(c, &s, c->section.len, e) < 0)
 		return -1;
-	at = (unsigned char *)b->data;
-	s.len = (uint32_t)(b->len - CHANGELOG_FORMAT_SECTION);
-	s.crc = crc32c_update(0, at + CHANGELOG_FORMAT_SECTION, s.len);
-	changelog_format_put_section(&s, at);
-	if (append(c, at, b->len, e) < 0)
-		return -1;
-	c->late = false;
-	c->unpacked += s.records_len;
-	c->written = s.last;
-	c->written_crc = s.revision_crc;
-	c->section_ms = c->row_ms = s.time_ms;
-	return begin(c, e);
+	c->row_ms = s.time_ms;
+	if (c->section.cap > KEPT)
+		buf_close(&c->section);
+	buf_clear(&c->section);
+	c->records_len = 0;
+	return 0;
 }
 
 const char *changelog_writer_name(const struct changelog_writer *c)
@@ -357,19 +356,19 @@ const char *changelog_writer_name(const struct changelog_writer *c)
 
 uint64_t changelog_writer_size(const struct changelog_writer *c)
 {
-	return c->size;
+	return c->end.at;
 }
 
 bool changelog_writer_is_full(const struct changelog_writer *c)
 {
-	return c->size >= FILE_BYTES || c->unpacked >= UNPACKED_BYTES;
+	return c->end.at >= FILE_BYTES || c->end.unpacked >= UNPACKED_BYTES;
 }
 
 uint64_t changelog_writer_revision(const struct changelog_writer *c,
                                    uint32_t *out_crc)
 {
-	*out_crc = c->written_crc;
-	return c->written;
+	*out_crc = c->end.last_crc;
+	return c->end.last;
 }
 
 void changelog_writer_free(struct changelog_writer *c)
@@ -380,7 +379,8 @@ void changelog_writer_free(struct changelog_writer *c)
 		(void)close(c->fd);
 	zstd_stream_out_free(c->z);
 	buf_close(&c->section);
-	buf_close(&c->sealed);
+	buf_close(&c->stored);
+	age_signer_clear(&c->signer);
 	age_crypt_close(&c->key);
 	free(c);
 }

@@ -29,6 +29,7 @@ struct changelog_writer_options {
 	int64_t after_ms;
 	const char *recipients;         /* comma-separated age public keys, or
 	                                 * NULL */
+	const char *signing_key_file;   /* with `recipients`; or NULL */
 };
 
 /* Create a file that starts after revision `after`, at Unix time `now_ms`. On

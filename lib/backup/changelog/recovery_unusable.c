@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/catalog/recency.h"
 #include "backup/store/segments.h"
 #include "util/files/file.h"
@@ -242,6 +243,11 @@ static int check_skipped(const struct newest *n, bool lost, struct err *e)
 		if (s->why.sys == STORE_ARCHIVED &&
 		    find_range(l, s->name, &parsed).last <= n->revision)
 			continue;
+		/* Its writer could otherwise block every later recovery. */
+		if (s->why.sys == TRUST_UNSIGNED &&
+		    (find_range(l, s->name, &parsed).last <= n->revision ||
+		     ends_by(l, s->store, s->name, n->time_ms)))
+			continue;
 		if (err_is_loss(&s->why) == lost &&
 		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
 		    (s->last != UINT64_MAX ||
@@ -282,8 +288,10 @@ static bool snapshot_may_be_later(const struct newest *n, size_t i)
 		       en->revision > n->revision &&
 		       (en->excluded || en->verdict == VERDICT_DAMAGED ||
 		        catalog_is_unknown(en));
-	if (!catalog_is_unknown(en) && en->kind != CATALOG_DAMAGED &&
-	    en->kind != CATALOG_NO_INDEX)
+	if (en->kind == CATALOG_UNSIGNED
+	    ? en->mtime < n->time_ms / 1000
+	    : !catalog_is_unknown(en) && en->kind != CATALOG_DAMAGED &&
+	      en->kind != CATALOG_NO_INDEX)
 		return false;
 	if (en->revision != 0)
 		return may_belong(t, n->timeline, en->node, en->taken * 1000) &&
@@ -303,6 +311,10 @@ static int check_snapshots(const struct newest *n, bool unread, struct err *e)
 		if (unread)
 			return err_set(e, ERR_SYS, "snapshot '%s' is "
 			               "unreadable: %s", en->name, en->note);
+		if (en->kind == CATALOG_UNSIGNED) {
+			(void)trust_refuse(e, en->note);
+			return err_wrap(e, "snapshot '%s'", en->name);
+		}
 		if (!en->excluded)
 			return err_set(e, ERR_CORRUPT, "snapshot '%s' is "
 			               "damaged: %s", en->name, en->note);

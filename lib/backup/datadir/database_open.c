@@ -87,7 +87,7 @@ int database_open_verified(struct database *d, int fd,
 	}
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	d->in.reports_losses = true;
-	if (database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
+	if (database_open(d, &BACKUP_REF_OWN(path, "the snapshot"), o,
 	                  database_no_notice, e) < 0)
 		return -1;
 	return database_check(d, e);

@@ -133,12 +133,30 @@ static int finish(struct pitr_run *j, struct err *e)
 	return rc;
 }
 
+static int check_encryption(const struct pitr_run *j, struct err *e)
+{
+	const struct catalog_entry *base = j->path.base;
+	const struct changelog_index_chain *c = recovery_path_end(&j->path);
+	const struct changelog_index_file *f = c == NULL ? NULL
+		: &j->set->points.changes.files[c->first + c->count - 1];
+
+	if (!recovery_points_wants_newest(&j->request))
+		return 0;
+	if (!base->recipients.encrypted)
+		return backup_ref_check_plain(j->set, base->store, base->name,
+		                              base->taken, e);
+	if (f == NULL || (f->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0)
+		return 0;
+	return backup_ref_check_plain(j->set, f->store, f->name, base->taken,
+	                              e);
+}
+
 static int try_latest(struct pitr_run *j, struct err *e)
 {
 	const struct catalog_entry *base;
 	int rc = find_path(j, e);
 
-	if (rc != 0)
+	if (rc != 0 || (rc = check_encryption(j, e)) != 0)
 		return rc;
 	base = j->path.base;
 	j->timeline = base->timeline;

@@ -82,6 +82,7 @@ struct rescue_options {
 	const struct snapshot_file *stored;     /* more snapshots */
 	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */
+	bool is_authenticated;          /* `paths` need no signatures */
 	bool include_doubtful;          /* see rescue_report.doubtful_count */
 	bool clears_alarms;             /* so they need no warning */
 };

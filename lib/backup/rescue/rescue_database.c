@@ -110,6 +110,8 @@ static int open_file(struct rescue *r, struct rescue_source *s,
 	if (type == FILE_TYPE_DB_BARE)
 		return map_file(s, fd, e);
 	STR_COPY(f.label, path);
+	/* etcd's own files are never signed. */
+	f.is_own = type == FILE_TYPE_DB || r->options->is_authenticated;
 	return open_snapshot(r, s, &f, e);
 }
 

@@ -11,6 +11,7 @@
 #include "backup/archive/packed_dirs.h"
 #include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_format.h"
+#include "backup/archive/trust.h"
 #include "backup/changelog/changelog_reader.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
@@ -256,14 +257,16 @@ static int read_change_log(struct rescue *r, const char *path, int fd,
 	AUTO(age_key_clear) struct age_keys own = AGE_KEYS_INIT;
 	struct changelog_reader *c = NULL;
 	struct rescue_source *s;
-	int rc;
+	int rc = r->options->is_authenticated ? 0 : trust_requires(NULL, e);
+	const struct changelog_reader_input in = {
+		.fd = fd, .needs_signature = rc > 0,
+	};
 
-	if (rescue_add_source(r, RESCUE_CHANGES, path, &s, e) < 0 ||
+	if (rc < 0 || rescue_add_source(r, RESCUE_CHANGES, path, &s, e) < 0 ||
 	    (identity != NULL && age_key_read(&own, identity, e) < 0))
 		return -1;
 	if (find_damage(s, fd, e) < 0 ||
-	    changelog_reader_new(&c, fd, identity != NULL ? &own : NULL,
-	                         e) < 0)
+	    changelog_reader_open(&c, in, &own, e) < 0)
 		return err_wrap(e, "'%s'", s->name);
 	rc = read_changes(r, s, c, e);
 	changelog_reader_free(c);

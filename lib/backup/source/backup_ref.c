@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/archive/trust.h"
 #include "backup/changelog/recovery_faults.h"
+#include "util/base/escape.h"
 
 struct backup_ref backup_ref_in(struct backup_set *s, const char *name)
 {
@@ -58,6 +60,30 @@ static void report(const struct backup_ref *ref, const struct catalog_entry *en,
 		notice_send(s->notice, "using %s", label);
 }
 
+int backup_ref_check_plain(const struct backup_set *s,
+                           const struct store *store, const char *name,
+                           int64_t at, struct err *e)
+{
+	bool was_encrypted = false;
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < s->snapshots.count; i++)
+		was_encrypted |= s->snapshots.entries[i].recipients.encrypted &&
+		                 s->snapshots.entries[i].taken <= at;
+	if (!was_encrypted || store->is_authentic)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%.300s' is not encrypted, although "
+	              "earlier backups are, so it may be from another writer",
+	              escape_name(name, shown));
+	if (!trust_expects_encryption()) {
+		notice_send(s->notice, "warning: %s", ERR_TEXT(e));
+		return 0;
+	}
+	(void)err_wrap(e, "cannot determine the newest state");
+	return err_hint(e, "if the cluster wrote it, pass --accept-unsigned; "
+	                "otherwise remove it, or name an encrypted snapshot");
+}
+
 int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
                     struct err *e)
 {
@@ -71,6 +97,7 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 			                ref->name, out);
 		out->path = ref->path;
 		out->accepts_loss = ref->accepts_loss;
+		out->is_own = ref->is_own;
 		STR_COPY(out->label, ref->text);
 		return 0;
 	}
@@ -84,6 +111,10 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 			               "has no --timeline");
 		return -1;
 	}
+	if (ref->kind == BACKUP_NEWEST && !en->recipients.encrypted &&
+	    backup_ref_check_plain(ref->set, en->store, en->name, en->taken,
+	                           e) < 0)
+		return -1;
 	backup_set_file(ref->set, en->store, en->name, out);
 	report(ref, en, out->label);
 	return 0;

@@ -21,11 +21,14 @@ struct backup_ref {
 	const char *text;               /* for messages */
 	/* The argument named only a directory or a destination. */
 	bool is_location;
-	bool accepts_loss;              /* for a file; see snapshot_file */
+	bool accepts_loss, is_own;      /* for a file; see snapshot_file */
 };
 /* A file on its own, without the change log next to it. */
 #define BACKUP_REF_FILE(file, shown) ((struct backup_ref){ \
 	.kind = BACKUP_FILE, .path = (file), .text = (shown) })
+/* The same, for one that needs no signature. */
+#define BACKUP_REF_OWN(file, shown) ((struct backup_ref){ \
+	.kind = BACKUP_FILE, .path = (file), .text = (shown), .is_own = true })
 
 /* Refer to the snapshot `name` of a set, or for NULL to its newest state. */
 struct backup_ref backup_ref_in(struct backup_set *s, const char *name);
@@ -35,6 +38,11 @@ const char *backup_ref_name(const char *word);
  * user is told of the choice, unless the reference leaves none. */
 int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
                     struct err *e) MUST_USE;
+/* `name`, of the time `at`, is about to be used as the newest state, but is not
+ * encrypted.  If earlier snapshots are, warn; or fail if a key was given. */
+int backup_ref_check_plain(const struct backup_set *s,
+                           const struct store *store, const char *name,
+                           int64_t at, struct err *e) MUST_USE;
 /* Call this if reading `file` has failed with `why`.  It excludes the file from
  * the set's searches, and returns true if another search may succeed.  The
  * set's entries and index can become invalid. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/changelog/unsigned_files.h"
 #include "backup/store/store_recent.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
@@ -162,6 +163,24 @@ int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
 	return 0;
 }
 
+/* The result lacks these files, so say that once, even if they are old. */
+static void note_unsigned(struct backup_set *s,
+                          const struct changelog_index *logs)
+{
+	char text[UNSIGNED_FILES_TEXT];
+	struct unsigned_files u;
+
+	unsigned_files_count(&u, &s->snapshots, logs);
+	if (u.unexpected > 0 && !s->noted_forged)
+		notice_send(s->notice, "warning: %s",
+		            unsigned_files_describe(&u, text));
+	else if (u.count > 0 && !s->noted_unsigned)
+		notice_send(s->notice, "note: %s; --accept-unsigned includes "
+		            "such files", unsigned_files_describe(&u, text));
+	s->noted_forged |= u.unexpected > 0;
+	s->noted_unsigned |= u.count > 0;
+}
+
 int backup_set_list(struct backup_set *s, struct err *e)
 {
 	if (backup_set_read(s, s->scope, e) < 0)
@@ -182,6 +201,7 @@ int backup_set_list(struct backup_set *s, struct err *e)
 			            ERR_TEXT(&m->err));
 	}
 	s->reported = s->unknown;
+	note_unsigned(s, NULL);
 	return 0;
 }
 
@@ -280,6 +300,7 @@ int backup_set_read_points(struct backup_set *s, struct recovery_points *out,
 	for (size_t i = 0; i < s->count; i++)
 		if (index_member(s, &s->members[i], &out->changes, e) < 0)
 			return -1;
+	note_unsigned(s, &out->changes);
 	return recovery_points_link(out, &s->snapshots, e);
 }
 

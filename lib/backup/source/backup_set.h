@@ -69,6 +69,7 @@ struct backup_set {
 	enum backup_set_scope scope;
 	size_t reported;                /* `unknown` at the last warning */
 	size_t unknown;                 /* stores that could not be listed */
+	bool noted_unsigned, noted_forged;
 	int64_t noted_since;            /* by backup_set_note_partial() */
 	/* Set by backup_set_index(). */
 	struct recovery_points points;

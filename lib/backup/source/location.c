@@ -94,20 +94,35 @@ int location_read_config(const struct location_options *o, struct yaml **out,
 	return is_absent(path) ? 0 : yaml_read(out, path, e);
 }
 
+const char *location_setting(const struct yaml_node *root, const char *key)
+{
+	const struct yaml_node *n = yaml_get(root, key);
+
+	return n != NULL && !yaml_is_null(n) ? yaml_text(root, key) : "";
+}
+
+void location_read_signers(const struct yaml_node *root, struct buf *out)
+{
+	buf_puts(out, location_setting(root, "signers"));
+	for (const struct yaml_node *n = yaml_first(root, "signers"); n != NULL;
+	     n = n->next)
+		buf_printf(out, ",%s", n->text != NULL ? n->text : "?");
+}
+
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e)
 {
 	struct yaml *file = NULL;
-	const struct yaml_node *dir;
+	const char *dir;
 
 	(void)snprintf(out, PATH_MAX, LOCATION_DIR);
 	if (location_read_config(o, &file, e) < 0)
 		return -1;
 	if (file == NULL)
 		return 0;
-	dir = yaml_get(yaml_root(file), "dir");
-	if (dir != NULL && dir->kind == YAML_SCALAR && !yaml_is_null(dir))
-		(void)snprintf(out, PATH_MAX, "%s", dir->text);
+	dir = location_setting(yaml_root(file), "dir");
+	if (dir[0] != '\0')
+		(void)snprintf(out, PATH_MAX, "%s", dir);
 	yaml_free(file);
 	return 0;
 }

@@ -16,6 +16,7 @@
 
 struct destination;
 struct yaml;
+struct yaml_node;
 
 struct location_options {
 	const char *config;                     /* NULL: the default */
@@ -30,6 +31,10 @@ int location_config_from_env(const char **out, struct err *e) MUST_USE;
  * with yaml_free(). */
 int location_read_config(const struct location_options *o, struct yaml **out,
                          struct err *e) MUST_USE;
+/* Return the text of a setting, or "" if it is missing or null. */
+const char *location_setting(const struct yaml_node *root, const char *key);
+/* Append the setting `signers`, separated by commas. */
+void location_read_signers(const struct yaml_node *root, struct buf *out);
 /* Get the path of the snapshot directory. */
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e) MUST_USE;

@@ -115,6 +115,7 @@ struct store {
 	/* store_open_ends() fetches only the ends of a file. */
 	bool remote;
 	const char *path;               /* of a local directory; else NULL */
+	bool is_authentic;              /* only a host can write to it */
 	bool read_only;                 /* it shows earlier object versions */
 	struct segments *segments;      /* found since the last listing */
 	struct strvec replacements;     /* likewise; see store_sidecar.h */

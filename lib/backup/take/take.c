@@ -93,6 +93,20 @@ static void record_recipients(struct take_run *t)
 	}
 }
 
+static int read_signer(struct take_run *t, struct err *e)
+{
+	char text[AGE_KEY_TEXT];
+
+	if (t->o->signing_key_file == NULL || t->to.count == 0)
+		return 0;
+	if (age_signer_read(&t->signer, t->o->signing_key_file, e) < 0)
+		return -1;
+	t->to.signer = &t->signer;
+	manifest_set(t->m, &t->m->signer,
+	             age_signer_format(t->signer.public, text));
+	return 0;
+}
+
 static int open_file(struct take_run *t, struct err *e)
 {
 	char temporary[64];
@@ -103,7 +117,8 @@ static int open_file(struct take_run *t, struct err *e)
 	record_recipients(t);
 	(void)snprintf(temporary, sizeof(temporary), "lifeboat-%ld",
 	               (long)getpid());
-	if (atomic_file_open(&t->stage, t->o->dir, temporary, 0600, e) < 0 ||
+	if (read_signer(t, e) < 0 ||
+	    atomic_file_open(&t->stage, t->o->dir, temporary, 0600, e) < 0 ||
 	    choose_name(t, e) < 0)
 		return -1;
 	if (t->o->format == TAKE_RKE_ZIP)
@@ -244,6 +259,7 @@ static int attempt(const struct take_options *o, uint64_t *member,
 		consistency_pending_remove(o->dir, out->file);
 	snapshot_writer_free(t.sink);
 	age_key_clear(&t.to);
+	age_signer_clear(&t.signer);
 	atomic_file_close(&t.stage);
 	db_check_close(&t.image);
 	digest_clear(&t.digest);

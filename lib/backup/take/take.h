@@ -45,6 +45,7 @@ struct take_options {
 	enum take_format format;
 	/* Comma-separated age public keys to encrypt to, or NULL. */
 	const char *recipients;
+	const char *signing_key_file;   /* with `recipients`; or NULL */
 	int level;                      /* zstd compression level */
 	bool one_thread;                /* compress without a worker thread */
 	enum manifest_trigger trigger;

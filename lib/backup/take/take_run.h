@@ -9,6 +9,7 @@
 #include "db/etcd/etcd_discovery.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/db_check.h"
+#include "util/age/age_signer.h"
 #include "util/base/digest.h"
 #include "util/files/atomic_file.h"
 
@@ -29,6 +30,7 @@ struct take_run {
 	struct atomic_file stage;
 	struct snapshot_writer *sink;
 	struct age_keys to;                     /* recipients, if any */
+	struct age_signer signer;               /* if `to` points to it */
 	struct db_check image;
 	int64_t uid_revision;           /* of the row behind m->kube_uid_crc */
 	struct digest digest;                   /* of the part `db` */

@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/datadir/time_parse.h"
 #include "cluster/backups/cluster_backups.h"
 #include "cluster/certs/state_file.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "util/base/clock.h"
+#include "util/formats/yaml.h"
 #include "util/process/interrupt_scope.h"
 
 static const struct cli_opt opts[] = {
@@ -42,14 +44,51 @@ static const struct cli_opt opts[] = {
 	  .letter = 'i', .repeats = true, .arg = "FILE", .topic = CLI_KEYS,
 	  .help = "decrypt snapshots with the age identity (private key) in "
 	  "this file or pipe, or - for standard input; may be repeated" },
+	{ .name = "signer", CLI_LIST_FIELD(backup_flags, signers),
+	  .arg = "KEY,...", .topic = CLI_KEYS,
+	  .help = "use only backups that one of these public keys has signed "
+	  "(default: those in the --identity files and in snapshotd.yml)" },
+	{ .name = "accept-unsigned", CLI_FIELD(backup_flags, accept_unsigned),
+	  .topic = CLI_KEYS,
+	  .help = "also use backups that no known signer has signed; anyone "
+	  "who can write to their location could have made them" },
 	{ .name = NULL },
 };
+
+/* For a command that reads only the locations from snapshotd.yml.  The locator
+ * reports a file that cannot be read. */
+static void trust_config(const struct backup_flags *f)
+{
+	const struct location_options o = { .config = f->config };
+	AUTO(buf_close) struct buf signers = BUF_INIT(BUF_MAX_TEXT);
+	struct trust_settings s = { .dir = LOCATION_DIR };
+	AUTO_YAML struct yaml *file = NULL;
+	struct err ignored = ERR_INIT;
+
+	if (!f->legacy && f->cluster == NULL &&
+	    location_read_config(&o, &file, &ignored) == 0 && file != NULL) {
+		const struct yaml_node *root = yaml_root(file);
+
+		location_read_signers(root, &signers);
+		s.signing_key_file = location_setting(root, "signing_key_file");
+		if (location_setting(root, "dir")[0] != '\0')
+			s.dir = location_setting(root, "dir");
+	}
+	s.signers = signers.data;
+	trust_set_settings(&s);
+}
 
 static void finish(struct cli *cli, void *values)
 {
 	struct backup_flags *f = values;
 
 	f->legacy = cli->program->is_legacy;
+	trust_set_options(&(struct trust_options){
+		.chosen = f->signers, .identity = f->identity,
+		.accepts_unsigned = f->accept_unsigned,
+	});
+	if (cli->target->file == NULL)
+		trust_config(f);
 }
 
 const struct cli_group backup_flags_group = { opts, finish };

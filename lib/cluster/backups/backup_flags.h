@@ -13,7 +13,8 @@ struct backup_flags {
 	char *cluster, *ssh;
 	const struct s3_flags *store;   /* overrides the cluster's bucket */
 	char *identity;                 /* age identity files, one per line */
-	bool accept_new_hosts;
+	char *signers;
+	bool accept_new_hosts, accept_unsigned;
 	bool accept_loss;               /* the group has no row for it */
 	bool legacy;                    /* called by an old program name */
 };

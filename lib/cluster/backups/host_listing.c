@@ -23,7 +23,7 @@
 	X(raft_index) X(keys) X(hash) X(hash_compact_revision) X(image_bytes) \
 	X(ours) X(verdict) X(compared) X(sidecar_size) X(early) X(quorum) \
 	X(different) X(pinned) X(recipients.encrypted) X(recipients.crc) \
-	X(is_extra)
+	X(recipients.signer) X(is_extra)
 #define EXTENT_NUMBERS(X) \
 	X(last) X(last_crc) X(end_ms) X(complete_ms) X(unpacked) X(size) \
 	X(rest) X(damaged)

@@ -412,8 +412,8 @@ int host_store_add(struct backup_set *s, struct fleet_host *h, struct err *e)
 	if (own == NULL)
 		return err_nomem(e);
 	*own = (struct host_store){
-		.s = { .ops = &ops, .remote = true }, .h = h,
-		.kept = TEMPFILE_INIT,
+		.s = { .ops = &ops, .remote = true, .is_authentic = true },
+		.h = h, .kept = TEMPFILE_INIT,
 	};
 	*m = (struct backup_set_member){
 		.store = &own->s, .address = h->node->address,

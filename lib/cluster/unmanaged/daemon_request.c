@@ -160,66 +160,73 @@ void daemon_request_clear(struct daemon_request *r)
 	buf_close(&r->ca);
 	file_wipe(&r->credentials);
 	file_wipe(&r->proxy_password);
+	file_wipe(&r->signing_key);
+	buf_close(&r->signers);
 }
 
 /* ---- records of a type, a text and a zero byte, within one build ---- */
 
 enum {
-	RECOVERY = 'r', NEW_KEY = 'n', KEY = 'k', CA = 'a', CREDENTIALS = 'c',
-	PROXY_PASSWORD = 'p', COPY = 'f',
+	RECOVERY = 'r', NEW_KEY = 'n', UNSIGNED = 'u', KEY = 'k', COPY = 'f',
+	FIRST_TEXT = '0',
 };
+#define TEXTS(r) { \
+	&(r)->ca, &(r)->credentials, &(r)->proxy_password, &(r)->signing_key, \
+	&(r)->signers }
 
-static void print_record(struct buf *out, char type, const char *text)
+static void print_record(struct buf *out, size_t type, const char *text)
 {
-	buf_append(out, &type, 1);
+	buf_printf(out, "%c", (int)type);
 	buf_append(out, text, strlen(text) + 1);
 }
 
 void daemon_request_print(const struct daemon_request *r, struct buf *out)
 {
+	const struct buf *const texts[] = TEXTS(r);
+
 	buf_puts(out, "");
 	if (r->recovery)
 		print_record(out, RECOVERY, "");
 	if (r->new_key)
 		print_record(out, NEW_KEY, "");
+	if (r->stops_signing)
+		print_record(out, UNSIGNED, "");
 	for (size_t i = 0; i < r->destination.count; i++)
 		print_record(out, KEY, r->destination.list[i]);
 	for (size_t i = 0; i < r->files.count; i++)
 		print_record(out, COPY, r->files.list[i]);
-	if (r->ca.len > 0)
-		print_record(out, CA, r->ca.data);
-	if (r->credentials.len > 0)
-		print_record(out, CREDENTIALS, r->credentials.data);
-	if (r->proxy_password.len > 0)
-		print_record(out, PROXY_PASSWORD, r->proxy_password.data);
+	for (size_t i = 0; i < COUNT(texts); i++)
+		if (texts[i]->len > 0)
+			print_record(out, FIRST_TEXT + i, texts[i]->data);
 }
 
 int daemon_request_parse(struct daemon_request *r, const struct buf *text,
                          struct err *e)
 {
+	struct buf *const texts[] = TEXTS(r);
+
 	if (text->len > 0 && text->data[text->len - 1] != '\0')
 		return err_set(e, ERR_USAGE, "the request is truncated");
 	for (size_t at = 0; at < text->len; at += strlen(text->data + at) + 1) {
 		const char type = text->data[at], *value = text->data + at + 1;
+		const size_t i = (size_t)(type - FIRST_TEXT);
 
 		if (type == RECOVERY)
 			r->recovery = true;
 		else if (type == NEW_KEY)
 			r->new_key = true;
+		else if (type == UNSIGNED)
+			r->stops_signing = true;
 		else if (type == KEY)
 			strvec_add(&r->destination, "%s", value);
 		else if (type == COPY)
 			strvec_add(&r->files, "%s", value);
-		else if (type == CA || type == CREDENTIALS)
-			buf_puts(type == CA ? &r->ca : &r->credentials, value);
-		else if (type == PROXY_PASSWORD)
-			buf_puts(&r->proxy_password, value);
-		else
+		else if (i >= COUNT(texts))
 			return err_set(e, ERR_USAGE, "the request is invalid");
+		else if (buf_collect(texts[i], value, strlen(value), e) < 0)
+			return -1;
 	}
-	if (buf_check(&r->ca, e) < 0 || buf_check(&r->credentials, e) < 0 ||
-	    buf_check(&r->proxy_password, e) < 0 ||
-	    strvec_check(&r->files, e) < 0)
+	if (strvec_check(&r->files, e) < 0)
 		return -1;
 	return strvec_check(&r->destination, e);
 }

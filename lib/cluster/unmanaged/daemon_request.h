@@ -8,8 +8,9 @@
 #include "backup/source/destination.h"
 #include "backup/source/location.h"
 
-/* The host prints this before its etcd's cluster ID in a dry run. */
+/* In a dry run, the host prints these before etcd's cluster ID and size. */
 #define DAEMON_REQUEST_CLUSTER "etcd has the cluster ID "
+#define DAEMON_REQUEST_MEMBERS "; members: "
 /* With an option's name appended, the host's copy of that option's file. */
 #define DAEMON_REQUEST_COPY "/etc/lifeboat/copied-"
 
@@ -26,12 +27,17 @@ struct daemon_request {
 	struct buf recipients;          /* separated by commas */
 	struct strvec destination;      /* "KEY=VALUE", as in snapshotd.yml */
 	struct buf ca, credentials, proxy_password;     /* its files */
+	/* If the key is set, these two replace the host's. */
+	struct buf signing_key, signers;
+	bool stops_signing;
 	struct strvec files;            /* "OPTION=TEXT" */
 };
 #define DAEMON_REQUEST_INIT \
 	{ .recipients = BUF_INIT(BUF_MAX_TEXT), .ca = BUF_INIT(BUF_MAX_TEXT), \
 	  .credentials = BUF_INIT(BUF_MAX_TEXT), \
-	  .proxy_password = BUF_INIT(BUF_MAX_LINE) }
+	  .proxy_password = BUF_INIT(BUF_MAX_LINE), \
+	  .signing_key = BUF_INIT(BUF_MAX_TEXT), \
+	  .signers = BUF_INIT(BUF_MAX_TEXT) }
 
 /* Set the destination, with the endpoint, CA and credentials that
  * location_open() uses for `text`: a name, path or URL without a snapshot name.

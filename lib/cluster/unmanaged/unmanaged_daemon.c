@@ -63,14 +63,18 @@ int unmanaged_daemon_call(struct fleet_host *h, const struct strvec *words,
 
 /* A recovery creates all files of the host, so it does not list them. */
 static void report(const struct fleet_host *h, char *output, bool is_recovery,
-                   const struct reporter *events, uint64_t *out_cluster_id)
+                   const struct reporter *events,
+                   struct unmanaged_daemon_etcd *etcd)
 {
 	const char *line, *rest;
 
 	while ((line = strsep(&output, "\n")) != NULL) {
 		rest = str_skip_prefix(line, DAEMON_REQUEST_CLUSTER);
-		if (rest != NULL && out_cluster_id != NULL)
-			*out_cluster_id = strtoull(rest, NULL, 16);
+		if (rest != NULL && etcd != NULL)
+			etcd->cluster_id = strtoull(rest, NULL, 16);
+		rest = strstr(line, DAEMON_REQUEST_MEMBERS);
+		if (rest != NULL && etcd != NULL)
+			etcd->members = strtoull(strrchr(rest, ' '), NULL, 10);
 		if (events == NULL || line[0] == '\0')
 			continue;
 		rest = str_skip_prefix(line, "lifeboat: warning: ");
@@ -88,10 +92,10 @@ void unmanaged_daemon_report(const struct fleet_host *h, char *output,
 	report(h, output, false, events, NULL);
 }
 
-/* With `out_cluster_id`, this is a dry run. */
+/* With `etcd`, this is a dry run. */
 static int run(struct fleet_host *h, const struct daemon_request *r,
-               const struct reporter *events, uint64_t *out_cluster_id,
-               struct err *e)
+               const struct reporter *events,
+               struct unmanaged_daemon_etcd *etcd, struct err *e)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
@@ -101,7 +105,7 @@ static int run(struct fleet_host *h, const struct daemon_request *r,
 	strvec_add(&words, "daemon");
 	strvec_add(&words, "install");
 	strvec_add(&words, "--request");
-	if (out_cluster_id != NULL)
+	if (etcd != NULL)
 		strvec_add(&words, "--dry-run");
 	if (r->recipients.len > 0)
 		strvec_add(&words, "--recipients=%s", r->recipients.data);
@@ -110,7 +114,7 @@ static int run(struct fleet_host *h, const struct daemon_request *r,
 	if (strvec_check(&r->options, e) < 0 || pack(r, &files, e) < 0)
 		return -1;
 	rc = call(h, &words, &files, &output, e);
-	report(h, output.data, r->recovery, events, out_cluster_id);
+	report(h, output.data, r->recovery, events, etcd);
 	return rc;
 }
 
@@ -123,12 +127,12 @@ int unmanaged_daemon_install(struct fleet_host *h,
 
 int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
                            const struct reporter *events,
-                           uint64_t *out_cluster_id, struct err *e)
+                           struct unmanaged_daemon_etcd *out, struct err *e)
 {
-	*out_cluster_id = 0;
-	if (run(h, r, events, out_cluster_id, e) < 0)
+	*out = (struct unmanaged_daemon_etcd){ .cluster_id = 0 };
+	if (run(h, r, events, out, e) < 0)
 		return -1;
-	if (*out_cluster_id != 0)
+	if (out->cluster_id != 0 && out->members != 0)
 		return 0;
 	(void)err_set(e, ERR_REMOTE, "etcd's cluster ID is missing");
 	return agent_bad_response(h, e);

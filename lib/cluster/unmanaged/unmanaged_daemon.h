@@ -17,10 +17,14 @@ int unmanaged_daemon_install(struct fleet_host *h,
                              const struct daemon_request *r,
                              const struct reporter *events,
                              struct err *e) MUST_USE;
-/* Run only the checks, and get the cluster ID of the host's etcd. */
+/* Run only the checks, and describe the host's etcd. */
+struct unmanaged_daemon_etcd {
+	uint64_t cluster_id, members;
+};
 int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
                            const struct reporter *events,
-                           uint64_t *out_cluster_id, struct err *e) MUST_USE;
+                           struct unmanaged_daemon_etcd *out,
+                           struct err *e) MUST_USE;
 /* Get the output of `lifeboat status --json` on the host, whether or not it has
  * a healthy daemon.  Free *out with json_free(). */
 int unmanaged_daemon_status(struct fleet_host *h, struct json **out,

@@ -1,4 +1,4 @@
-/* age_crypt.c - HKDF, X25519 and ChaCha20-Poly1305 on top of OpenSSL. */
+/* age_crypt.c - HKDF, X25519, Ed25519 and ChaCha20-Poly1305 from OpenSSL. */
 #include "util/age/age_crypt.h"
 
 #include <openssl/hmac.h>
@@ -33,18 +33,24 @@ int age_crypt_derive(const void *key, size_t key_len, const void *salt,
 	return digest_hmac(prk, sizeof(prk), text, n + 1, out, e);
 }
 
-/* ---- X25519 ---- */
-
-int age_crypt_public(const unsigned char secret[AGE_CRYPT_KEY],
-                     unsigned char out[AGE_CRYPT_KEY], struct err *e)
+static int derive_public(int type, const unsigned char secret[AGE_CRYPT_KEY],
+                         unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
-	EVP_PKEY *k = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL,
-	                                           secret, AGE_CRYPT_KEY);
+	EVP_PKEY *k = EVP_PKEY_new_raw_private_key(type, NULL, secret,
+	                                           AGE_CRYPT_KEY);
 	size_t len = AGE_CRYPT_KEY;
 	bool ok = k != NULL && EVP_PKEY_get_raw_public_key(k, out, &len) == 1;
 
 	EVP_PKEY_free(k);
 	return ok ? 0 : fail("compute a public key", e);
+}
+
+/* ---- X25519 ---- */
+
+int age_crypt_public(const unsigned char secret[AGE_CRYPT_KEY],
+                     unsigned char out[AGE_CRYPT_KEY], struct err *e)
+{
+	return derive_public(EVP_PKEY_X25519, secret, out, e);
 }
 
 int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
@@ -68,6 +74,48 @@ int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
 	EVP_PKEY_free(k);
 	EVP_PKEY_free(other);
 	return rc;
+}
+
+/* ---- Ed25519 ---- */
+
+int age_crypt_signer(const unsigned char secret[AGE_CRYPT_KEY],
+                     unsigned char out[AGE_CRYPT_KEY], struct err *e)
+{
+	return derive_public(EVP_PKEY_ED25519, secret, out, e);
+}
+
+int age_crypt_sign(const unsigned char secret[AGE_CRYPT_KEY], const void *data,
+                   size_t len, unsigned char out[AGE_CRYPT_SIGNATURE],
+                   struct err *e)
+{
+	EVP_PKEY *k = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL,
+	                                           secret, AGE_CRYPT_KEY);
+	EVP_MD_CTX *c = EVP_MD_CTX_new();
+	size_t size = AGE_CRYPT_SIGNATURE;
+	const bool ok = k != NULL && c != NULL &&
+	                EVP_DigestSignInit(c, NULL, NULL, NULL, k) == 1 &&
+	                EVP_DigestSign(c, out, &size, data, len) == 1;
+
+	EVP_MD_CTX_free(c);
+	EVP_PKEY_free(k);
+	return ok ? 0 : fail("sign with Ed25519", e);
+}
+
+bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
+                      const void *data, size_t len,
+                      const unsigned char signature[AGE_CRYPT_SIGNATURE])
+{
+	EVP_PKEY *k = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL,
+	                                          signer, AGE_CRYPT_KEY);
+	EVP_MD_CTX *c = EVP_MD_CTX_new();
+	const bool ok = k != NULL && c != NULL &&
+	                EVP_DigestVerifyInit(c, NULL, NULL, NULL, k) == 1 &&
+	                EVP_DigestVerify(c, signature, AGE_CRYPT_SIGNATURE,
+	                                 data, len) == 1;
+
+	EVP_MD_CTX_free(c);
+	EVP_PKEY_free(k);
+	return ok;
 }
 
 /* ---- ChaCha20-Poly1305 ---- */

@@ -11,6 +11,7 @@ enum {
 	AGE_CRYPT_KEY = 32,             /* size of all keys but the file key */
 	AGE_CRYPT_TAG = 16,             /* size of the authentication tag */
 	AGE_CRYPT_NONCE = 12,
+	AGE_CRYPT_SIGNATURE = 64,
 };
 
 /* Wipe a key at the end of its scope; see AUTO(). */
@@ -32,6 +33,16 @@ int age_crypt_public(const unsigned char secret[AGE_CRYPT_KEY],
 int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
                     const unsigned char peer[AGE_CRYPT_KEY],
                     unsigned char out[AGE_CRYPT_KEY], struct err *e) MUST_USE;
+
+/* Ed25519: compute the public key for `secret`, sign, and verify. */
+int age_crypt_signer(const unsigned char secret[AGE_CRYPT_KEY],
+                     unsigned char out[AGE_CRYPT_KEY], struct err *e) MUST_USE;
+int age_crypt_sign(const unsigned char secret[AGE_CRYPT_KEY], const void *data,
+                   size_t len, unsigned char out[AGE_CRYPT_SIGNATURE],
+                   struct err *e) MUST_USE;
+bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
+                      const void *data, size_t len,
+                      const unsigned char signature[AGE_CRYPT_SIGNATURE]);
 
 /* A ChaCha20-Poly1305 context for one key. */
 struct age_crypt {

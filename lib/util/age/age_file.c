@@ -57,7 +57,7 @@ int age_file_write_to(struct age_file *f, const struct age_keys *to,
 	    age_header_begin(to, f->key, &f->recipients, e) < 0)
 		return -1;
 	buf_append(&head, f->recipients.data, f->recipients.len);
-	if (age_header_end(note, f->key, &head, e) < 0 ||
+	if (age_header_end(note, to->signer, f->key, &head, e) < 0 ||
 	    open_payload(f, salt, true, e) < 0 ||
 	    buf_collect(&head, salt, sizeof(salt), e) < 0)
 		return -1;

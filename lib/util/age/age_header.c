@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/age/age_signer.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 
 #define VERSION "age-encryption.org/v1\n"
 #define END "---"
+#define SIGNATURE "lifeboat-signature"
 #define X25519_LABEL "age-encryption.org/v1/X25519"
 
 enum {
@@ -143,7 +145,61 @@ static int compute_mac(const unsigned char key[AGE_HEADER_KEY],
 	return digest_hmac(by, sizeof(by), text, len, out, e);
 }
 
-int age_header_end(const struct age_note *note,
+/* The message names its purpose, because the key also signs other data. */
+enum { MESSAGE = sizeof(SIGNATURE) + DIGEST_LEN };
+
+static int put_message(const char *text, size_t len, unsigned char out[MESSAGE],
+                       struct err *e)
+{
+	(void)memcpy(out, SIGNATURE, sizeof(SIGNATURE));
+	return digest_of(text, len, out + sizeof(SIGNATURE), e);
+}
+
+static int print_signature(const struct age_signer *signer, struct buf *out,
+                           struct err *e)
+{
+	unsigned char message[MESSAGE], signature[AGE_CRYPT_SIGNATURE];
+	char name[AGE_KEY_TEXT];
+
+	if (put_message(out->data, out->len, message, e) < 0 ||
+	    age_crypt_sign(signer->secret, message, MESSAGE, signature, e) < 0)
+		return -1;
+	print_note(&(struct age_note){
+		SIGNATURE, age_signer_format(signer->public, name), signature,
+		sizeof(signature),
+	}, out);
+	return 0;
+}
+
+/* The stanza must be the last one.  Otherwise another recipient, with another
+ * file key, could follow it. */
+int age_header_signer(const char *text, size_t len,
+                      unsigned char out[AGE_CRYPT_KEY], struct err *e)
+{
+	enum {
+		STANZA = sizeof("-> " SIGNATURE " ") + 72 + LINE + 1 + 22 + 1,
+		REST = STANZA + sizeof(END " ") + 43,
+	};
+	AUTO(buf_close) struct buf signature = BUF_INIT(REST);
+	unsigned char message[MESSAGE];
+	char name[AGE_HEADER_WORD];
+	size_t at = 0;
+
+	if (len < REST ||
+	    age_header_note(text + len - REST, STANZA, SIGNATURE, name,
+	                    &signature, &at, e) < 0 || at != 0)
+		return err_set(e, ERR_MISSING, "the file is not signed");
+	if (put_message(text, len - REST, message, e) < 0)
+		return -1;
+	if (!age_signer_scan(name, strlen(name), out) ||
+	    signature.len != AGE_CRYPT_SIGNATURE ||
+	    !age_crypt_verify(out, message, MESSAGE,
+	                      (const unsigned char *)signature.data))
+		return fail("it does not match its signature", e);
+	return 0;
+}
+
+int age_header_end(const struct age_note *note, const struct age_signer *signer,
                    const unsigned char key[AGE_HEADER_KEY], struct buf *out,
                    struct err *e)
 {
@@ -151,6 +207,8 @@ int age_header_end(const struct age_note *note,
 
 	if (note != NULL)
 		print_note(note, out);
+	if (signer != NULL && print_signature(signer, out, e) < 0)
+		return -1;
 	buf_puts(out, END);
 	if (buf_check(out, e) < 0 ||
 	    compute_mac(key, out->data, out->len, mac, e) < 0)
@@ -296,6 +354,8 @@ int age_header_read(const char *text, size_t len, const struct age_keys *own,
 	if (len < sizeof(VERSION) ||
 	    memcmp(text, VERSION, sizeof(VERSION) - 1) != 0)
 		return fail("not an age file, or an unsupported version", e);
+	if (own->admit != NULL && own->admit(own->admit_arg, text, len, e) < 0)
+		return -1;
 	while (next_line(&at, end, &line, &n) && n > 3 &&
 	       memcmp(line, "-> ", 3) == 0) {
 		struct stanza s = { .args = line + 3, .len = n - 3 };
@@ -334,7 +394,8 @@ int age_header_note(const char *text, size_t len, const char *name,
 	size_t n = 0, m;
 
 	m = (size_t)snprintf(begin, sizeof(begin), "-> %s ", name);
-	while (next_line(&at, end, &line, &n) && memcmp(line, END, 3) != 0) {
+	while (next_line(&at, end, &line, &n) &&
+	       (n < 3 || memcmp(line, END, 3) != 0)) {
 		if (n < m || n - m >= AGE_HEADER_WORD ||
 		    memcmp(line, begin, m) != 0)
 			continue;

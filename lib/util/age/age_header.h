@@ -20,10 +20,16 @@ struct age_note {
 int age_header_begin(const struct age_keys *to,
                      const unsigned char key[AGE_HEADER_KEY], struct buf *out,
                      struct err *e) MUST_USE;
-/* Finish the header with `note`, which may be NULL, and the MAC. */
-int age_header_end(const struct age_note *note,
+/* Finish the header with `note`, a signature of all that precedes it, and the
+ * MAC.  `note` and `signer` may be NULL. */
+int age_header_end(const struct age_note *note, const struct age_signer *signer,
                    const unsigned char key[AGE_HEADER_KEY], struct buf *out,
                    struct err *e) MUST_USE;
+/* Verify the signature, and get its signer.  It covers the wrapped file key,
+ * and so the payload, which only the recipients could replace.  Fails with
+ * ERR_MISSING if there is none, and with ERR_CORRUPT if it is wrong. */
+int age_header_signer(const char *text, size_t len,
+                      unsigned char out[AGE_CRYPT_KEY], struct err *e) MUST_USE;
 /* Find the note `name` in a header. Copy its argument to `word`, append its
  * data to `out`, and set `*out_at` to its offset. Fails with ERR_MISSING if
  * there is none. */

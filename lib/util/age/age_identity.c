@@ -176,16 +176,3 @@ int age_identity_read(const char *path, struct buf *text, struct err *e)
 	}
 	return buf_collect(text, s->text.data, s->text.len, e);
 }
-
-int age_identity_share(const char *identity, struct memfile *out, struct err *e)
-{
-	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	char path[PATH_MAX];
-
-	while (age_identity_next(&identity, path)) {
-		if (age_identity_read(path, &text, e) < 0 ||
-		    buf_collect(&text, "\n", 1, e) < 0)
-			return -1;
-	}
-	return memfile_open(out, text.data, text.len, e);
-}

@@ -9,7 +9,6 @@
 #include <limits.h>
 
 #include "util/base/buf.h"
-#include "util/files/memfile.h"
 
 /* This path stands for the output of a shell command, which is borrowed.  The
  * command runs once, when the key is first needed, and may prompt the user. */
@@ -24,9 +23,5 @@ bool age_identity_is_stream(const char *path);
  * owner.  Blocks until a stream ends.  Wipe `text` with file_wipe(). */
 int age_identity_read(const char *path, struct buf *text,
                       struct err *e) MUST_USE;
-/* Join all files into one that a subprocess can open.  Initialise `out`, and
- * call memfile_close() even on failure. */
-int age_identity_share(const char *identity, struct memfile *out,
-                       struct err *e) MUST_USE;
 
 #endif

@@ -151,6 +151,29 @@ static unsigned char *add(struct age_keys *k, struct err *e)
 	return k->list[k->count++];
 }
 
+int age_key_include(struct age_keys *k, const unsigned char key[AGE_CRYPT_KEY],
+                    struct err *e)
+{
+	unsigned char *to;
+
+	if (age_key_has(k, key))
+		return 0;
+	to = add(k, e);
+	if (to == NULL)
+		return -1;
+	(void)memcpy(to, key, AGE_CRYPT_KEY);
+	return 0;
+}
+
+bool age_key_has(const struct age_keys *k,
+                 const unsigned char key[AGE_CRYPT_KEY])
+{
+	for (size_t i = 0; i < k->count; i++)
+		if (memcmp(k->list[i], key, AGE_CRYPT_KEY) == 0)
+			return true;
+	return false;
+}
+
 /* Explain why `text` is not a usable recipient. */
 static const char *diagnose(const char *text)
 {

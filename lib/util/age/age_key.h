@@ -11,9 +11,20 @@ enum { AGE_KEY_TEXT = 80 };             /* holds either kind of key */
 struct age_keys {
 	unsigned char (*list)[AGE_CRYPT_KEY];
 	size_t count, room;
+	/* Optional, for recipients: this key signs each header. */
+	const struct age_signer *signer;
+	/* Optional, for identities: decrypt only if this accepts the header. */
+	int (*admit)(const void *arg, const char *head, size_t len,
+	             struct err *e);
+	const void *admit_arg;
 };
 #define AGE_KEYS_INIT { .list = NULL }
 
+/* Add `key` unless the list has it. */
+int age_key_include(struct age_keys *k, const unsigned char key[AGE_CRYPT_KEY],
+                    struct err *e) MUST_USE;
+bool age_key_has(const struct age_keys *k,
+                 const unsigned char key[AGE_CRYPT_KEY]);
 /* Add the public key `text`. Fails with ERR_USAGE if it is invalid. */
 int age_key_add(struct age_keys *k, const char *text, struct err *e) MUST_USE;
 /* Add all public keys in a comma-separated list. */

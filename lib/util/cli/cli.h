@@ -158,7 +158,7 @@ struct cli_file {
 };
 
 enum {
-	CLI_OPTIONS_MAX = 256,          /* of a command, and of a program */
+	CLI_OPTIONS_MAX = 320,          /* of a command, and of a program */
 	CLI_TARGETS_MAX = 4,
 };
 

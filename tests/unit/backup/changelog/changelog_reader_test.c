@@ -129,7 +129,7 @@ static int read_all(int fd, size_t *good, struct err *e)
 	int rc;
 
 	*good = 0;
-	if (changelog_reader_new(&c, fd, NULL, e) < 0)
+	if (changelog_reader_open(&c, CHANGELOG_READER_FD(fd), NULL, e) < 0)
 		return -1;
 	while ((rc = changelog_reader_next(c, &it, e)) == 0 && it.type != 0) {
 		const struct expected *x = &rows[*good];
@@ -456,7 +456,8 @@ static int read_made(const struct made *m, size_t n, uint64_t last,
 	changelog_format_put_section(&s, head + CHANGELOG_FORMAT_HEAD);
 	fd = put(head, sizeof(head));
 	assert_int_equal(file_write_at(fd, b.data, b.len, sizeof(head)), 0);
-	assert_int_equal(changelog_reader_new(&c, fd, NULL, e), 0);
+	assert_int_equal(changelog_reader_open(&c, CHANGELOG_READER_FD(fd),
+	                                       NULL, e), 0);
 	while ((rc = changelog_reader_next(c, &it, e)) == 0 && it.type != 0)
 		;
 	changelog_reader_free(c);
@@ -548,11 +549,13 @@ static void decrypts_with_a_key(void **state)
 
 	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
 	assert_true(x.last == 3 && x.rest == 0);
-	assert_int_equal(changelog_reader_new(&in, fd, NULL, &e), -1);
+	assert_int_equal(changelog_reader_open(&in, CHANGELOG_READER_FD(fd),
+	                                       NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	(void)close(put(SECRET, strlen(SECRET)));
 	assert_int_equal(age_key_read(&own, tempdir_path("x"), &e), 0);
-	assert_int_equal(changelog_reader_new(&in, fd, &own, &e), 0);
+	assert_int_equal(changelog_reader_open(&in, CHANGELOG_READER_FD(fd),
+	                                       &own, &e), 0);
 	for (r.main = 1; r.main < 4; r.main++) {
 		assert_int_equal(changelog_reader_next(in, &it, &e), 0);
 		assert_int_equal(it.revision.main, r.main);
@@ -573,14 +576,16 @@ static void checks_the_file_header(void **state)
 	int fd = put(text, CHANGELOG_FORMAT_HEAD);
 
 	(void)state;
-	assert_int_equal(changelog_reader_new(&c, fd, NULL, &e), -1);
+	assert_int_equal(changelog_reader_open(&c, CHANGELOG_READER_FD(fd),
+	                                       NULL, &e), -1);
 	assert_int_equal(e.kind, ERR_FORM);
 	assert_string_equal(ERR_TEXT(&e), "not a change log");
 	(void)close(fd);
 	(void)memcpy(text, file.data, CHANGELOG_FORMAT_HEAD);
 	text[5] = '2';
 	fd = put(text, CHANGELOG_FORMAT_HEAD);
-	assert_int_equal(changelog_reader_new(&c, fd, NULL, &e), -1);
+	assert_int_equal(changelog_reader_open(&c, CHANGELOG_READER_FD(fd),
+	                                       NULL, &e), -1);
 	assert_string_equal(ERR_TEXT(&e),
 	                    "the change log was written by a newer "
 	                    "version of Lifeboat");

@@ -164,7 +164,8 @@ static void marks_late_changes(void **state)
 	assert_int_equal(late_at(fd, NOW - 699), 401);
 	assert_int_equal(late_at(fd, NOW + 4), 401);
 	assert_int_equal(late_at(fd, NOW + 5), 0);
-	assert_int_equal(changelog_reader_new(&in, fd, NULL, &e), 0);
+	assert_int_equal(changelog_reader_open(&in, CHANGELOG_READER_FD(fd),
+	                                       NULL, &e), 0);
 	assert_int_equal(changelog_reader_next(in, &it, &e), 0);
 	assert_true(it.revision.main == 401 && it.earliest_ms == NOW - 700);
 	assert_int_equal(changelog_reader_next(in, &it, &e), 0);

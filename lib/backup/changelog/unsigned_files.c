@@ -1,0 +1,86 @@
+/* unsigned_files.c - tell old unsigned backups from those of another writer. */
+#include "backup/changelog/unsigned_files.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/archive/trust.h"
+#include "util/base/escape.h"
+#include "util/base/str.h"
+
+/* The time of the node's first signed snapshot, or else of any node's. */
+static int64_t signing_began(const struct catalog *c, const char *node)
+{
+	int64_t began = INT64_MIN;
+
+	for (size_t i = 0; i < c->count; i++) {
+		const struct catalog_entry *en = &c->entries[i];
+
+		if (en->recipients.signer == 0)
+			continue;
+		if (strcmp(en->node, node) == 0)
+			return en->taken;
+		if (began == INT64_MIN)
+			began = en->taken;
+	}
+	return began;
+}
+
+static void add(struct unsigned_files *u, const struct catalog *c,
+                const char *name, const char *node, int64_t at,
+                const char *reason)
+{
+	const bool is_unexpected = at >= signing_began(c, node);
+
+	if (is_unexpected ? u->unexpected == 0 || at >= u->newest_at
+	                  : u->unexpected == 0 && at >= u->newest_at) {
+		u->newest_at = at;
+		STR_COPY(u->newest, name);
+		STR_COPY(u->reason, reason);
+	}
+	u->count++;
+	u->unexpected += is_unexpected;
+}
+
+void unsigned_files_count(struct unsigned_files *out,
+                          const struct catalog *snapshots,
+                          const struct changelog_index *logs)
+{
+	struct name n;
+
+	*out = (struct unsigned_files){ .count = 0 };
+	for (size_t i = 0; i < snapshots->count; i++) {
+		const struct catalog_entry *en = &snapshots->entries[i];
+
+		if (en->kind == CATALOG_UNSIGNED)
+			add(out, snapshots, en->name, en->node, en->taken,
+			    en->note);
+	}
+	for (size_t i = 0; logs != NULL && i < logs->n_skipped; i++) {
+		const struct changelog_index_skipped *s = &logs->skipped[i];
+
+		if (s->why.sys == TRUST_UNSIGNED &&
+		    name_parse_changelog(s->name, &n))
+			add(out, snapshots, s->name, n.node, n.time, s->reason);
+	}
+}
+
+const char *unsigned_files_describe(const struct unsigned_files *u,
+                                    char out[UNSIGNED_FILES_TEXT])
+{
+	const size_t count = u->unexpected > 0 ? u->unexpected : u->count;
+	char shown[ESCAPE_MAX];
+
+	if (u->unexpected == 0)
+		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu file%s from "
+		               "before the current signing key %s ignored",
+		               count, count == 1 ? "" : "s",
+		               count == 1 ? "is" : "are");
+	else
+		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu file%s from an "
+		               "unknown writer %s ignored; the newest is "
+		               "'%.300s': %s", count, count == 1 ? "" : "s",
+		               count == 1 ? "is" : "are",
+		               escape_name(u->newest, shown), u->reason);
+	return out;
+}

@@ -1,0 +1,83 @@
+/* key.c - `lifeboat key create`. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "util/age/age_signer.h"
+#include "util/cli/cli.h"
+#include "util/files/atomic_file.h"
+#include "util/files/file.h"
+
+struct key_flags {
+	char *identity, *signing_key_file;
+};
+
+static const struct cli_opt opts[] = {
+	{ .name = "identity", CLI_PATH_FIELD(key_flags, identity),
+	  .letter = 'i', .arg = "FILE",
+	  .help = "the age key, which decrypts; keep it off the cluster" },
+	{ .name = "signing-key-file", .arg = "FILE",
+	  CLI_PATH_FIELD(key_flags, signing_key_file),
+	  .help = "the signing key, which every daemon of the cluster needs" },
+	{ .name = NULL },
+};
+
+static int create_missing(const struct key_flags *f, struct err *e)
+{
+	AUTO(file_wipe) struct buf age = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf pem = BUF_INIT(BUF_MAX_LINE);
+	char recipient[AGE_KEY_TEXT];
+
+	if (access(f->identity, F_OK) < 0 &&
+	    (age_key_generate(&age, recipient, e) < 0 ||
+	     atomic_file_save(f->identity, &age, 0600, false, e) < 0))
+		return -1;
+	if (access(f->signing_key_file, F_OK) < 0 &&
+	    (age_signer_generate(&pem, e) < 0 ||
+	     atomic_file_save(f->signing_key_file, &pem, 0600, false, e) < 0))
+		return -1;
+	return 0;
+}
+
+static int create(const struct key_flags *f, struct err *e)
+{
+	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+	AUTO(age_key_clear) struct age_keys recipients = AGE_KEYS_INIT;
+	AUTO(age_key_clear) struct age_keys signers = AGE_KEYS_INIT;
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	char recipient[AGE_KEY_TEXT];
+
+	if (f->identity == NULL || f->signing_key_file == NULL)
+		return err_set(e, ERR_USAGE, "--identity and "
+		               "--signing-key-file are required");
+	if (create_missing(f, e) < 0 ||
+	    age_key_read_public(&recipients, f->identity, e) < 0 ||
+	    age_signer_read(&key, f->signing_key_file, e) < 0 ||
+	    age_signer_add_named(&signers, f->identity, e) < 0 ||
+	    age_key_include(&signers, key.public, e) < 0 ||
+	    age_signer_record(f->identity, &signers, e) < 0)
+		return -1;
+	age_key_format(recipients.list[0], recipient);
+	buf_printf(&text, "recipients: %s\nsigners: ", recipient);
+	age_signer_print_all(&signers, &text);
+	return cli_print(&text, e);
+}
+
+static int cmd_create(struct cli *cli)
+{
+	struct err e = ERR_INIT;
+
+	return create(cli->options, &e) < 0 ? cli_fail(&e) : 0;
+}
+
+const struct cli_cmd snapshotd_cmd_key_create = {
+	.name = "key create",
+	.help = "create the keys that encrypt and sign backups",
+	.example = "lifeboat key create -i backup.key --signing-key-file "
+	"signing.key",
+	.text = "'lifeboat daemon install' creates both keys by itself; use "
+	"this command for a daemon that you configure in another way. A file "
+	"that exists keeps its key. The signer is added to the age key file, "
+	"so commands that get this file refuse unsigned backups. The public "
+	"keys are printed as settings for snapshotd.yml.",
+	.opts = opts, .size = sizeof(struct key_flags), .run = cmd_create,
+};
