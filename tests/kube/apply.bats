@@ -387,6 +387,10 @@ check_missing_key() {
 	k -n shop delete secret/password
 	run -4 "${apply[@]}" --yes
 	[[ $output == *"backup is of another cluster"* ]]
+	mkdir lifeboat
+	printf '%s\n' 'hosts: unused' "kubeconfig: $KUBECONFIG" >lifeboat/prod.yml
+	XDG_CONFIG_HOME=$PWD KUBECONFIG=absent run -4 "${apply[@]}" --yes --profile prod
+	[[ $output == *"backup is of another cluster"*"check 'kubeconfig'"*prod.yml* ]]
 	run ! k -n shop get secret/password
 	run -0 lifeboat undelete ./a.db secrets -n shop --apply --yes --other-cluster
 	k -n shop get secret/password

@@ -103,3 +103,17 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	expect 0 undelete secrets -n blog --apply --yes
 	[[ $output == *"plan for https://192.168.0.11:6443"* ]]
 }
+
+@test "the profile gets a node's new address" {
+	use_profiles
+	moved=192.168.0.113
+	on m3 "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries
+		ip address add $moved/24 dev eth0"
+	"$lab" run ssh -o StrictHostKeyChecking=accept-new root@$moved \
+		ip address del 192.168.0.13/24 dev eth0
+	expect 1 status
+	[[ $output == *"1 of 3 hosts cannot be reached"*prod.yml* ]]
+	await has_secret shop
+	expect 0 restore addresses --ssh "m1,m2,$moved,w1"
+	prints "m1,m2,$moved" hosts_of prod
+}
