@@ -382,6 +382,29 @@ static void print_names(const struct catalog *list)
 			(void)printf("%s\n", list->entries[i].name);
 }
 
+/* A profile adds its destination, which has copies of the hosts' snapshots. */
+static void omit_copies(struct backup_set *set)
+{
+	const struct backup_set_member *last = &set->members[set->count - 1];
+	struct catalog *c = &set->snapshots;
+
+	for (size_t i = c->count; last->open_shared != NULL && i-- > 0;) {
+		struct catalog_entry *en = &c->entries[i];
+		bool is_copy = false;
+
+		if (en->store != last->store)
+			continue;
+		for (size_t k = 0; k < c->count; k++)
+			is_copy |= c->entries[k].store != en->store &&
+			           c->entries[k].taken == en->taken &&
+			           c->entries[k].verdict == en->verdict &&
+			           strcmp(c->entries[k].name, en->name) == 0;
+		if (is_copy)
+			(void)memmove(en, en + 1,
+			              (--c->count - i) * sizeof(*en));
+	}
+}
+
 static int list(const struct settings *s, struct backup_set *set, bool json,
                 bool is_legacy, struct err *e)
 {
@@ -390,6 +413,7 @@ static int list(const struct settings *s, struct backup_set *set, bool json,
 	struct err ignored = ERR_INIT;
 	int rc = backup_set_list(set, e);
 
+	omit_copies(set);
 	/* The snapshot directory affects only the notes on exemptions. */
 	(void)!repository_read_local(&repo, s, &ignored);
 	if (rc == 0)

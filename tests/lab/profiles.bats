@@ -54,7 +54,8 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	expect 0 get secrets/login -n shop --show-secrets
 	[[ $output == *"$(printf password-of-shop | base64)"* ]]
 	expect 0 snapshot save first
-	expect 0 snapshot list
+	expect 0 snapshot list --quiet
+	[[ $output == *-m1-* && -z $(grep -e -m1- <<<"$output" | sort | uniq -d) ]]
 	expect 0 snapshot verify first
 	expect 0 log namespaces
 	expect 0 diff first latest namespaces
@@ -98,7 +99,7 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	prints m1 hosts_of staging
 	await lifeboat status
 	await api delete secret login -n blog
-	is_deleted() { lifeboat log secrets -n blog | grep 'delete  *secrets/'; }
+	is_deleted() { lifeboat log secrets -n blog | grep 'delete .* secrets/login'; }
 	await is_deleted
 	expect 0 undelete secrets -n blog --apply --yes
 	[[ $output == *"plan for https://192.168.0.11:6443"* ]]
