@@ -40,6 +40,8 @@ static const struct cli_opt opts[] = {
 	{ SETTINGS_OPTION(status_flags, listen) },
 	{ CLI_PART(backup_flags, status_flags, backups, accept_new_hosts) },
 	{ CLI_PART(backup_flags, status_flags, backups, identity) },
+	{ CLI_PART(backup_flags, status_flags, backups, signers) },
+	{ CLI_PART(backup_flags, status_flags, backups, accept_unsigned) },
 	{ CLI_JSON(status_flags) },
 	{ .name = NULL },
 };

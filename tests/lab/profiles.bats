@@ -31,6 +31,7 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	use_profiles
 	grep "saved the default profile $profiles/prod.yml" install.log
 	cat "$profiles/prod.yml"
+	grep -F "signers: \"$(grep -o 'ed25519:.*' backup.key)\"" "$profiles/prod.yml"
 	run -1 grep -e AGE-SECRET -e secretsecret "$profiles/prod.yml"
 	expect 0 daemon install --ssh m1 --profile staging
 	[[ $output == *"--profile staging"*"add 'kubeconfig: FILE'"* ]]

@@ -15,7 +15,7 @@
 #include "tests/unit/support/tempdir.h"
 #include "util/cli/cli_hint.h"
 
-#define SHOWN "profile ssh destination identity"
+#define SHOWN "profile ssh destination identity signer"
 #define PROD " profile=prod identity=/prod.key"
 #define HOSTS " ssh=p1,ann@p2:22"
 
@@ -39,7 +39,7 @@ static int set_up(void **state)
 	write_file("lifeboat/default", "prod\n");
 	write_file("lifeboat/prod.yml", "hosts: [p1, 'ann@p2:22']\n"
 	           "identity: /prod.key\ndestinations: [{url: 's3://b/p'}]\n");
-	write_file("lifeboat/test.yml", "hosts: t1\n");
+	write_file("lifeboat/test.yml", "hosts: t1\nsigners: [a, b]\n");
 	cli_extension_set(&target_extension);
 	return 0;
 }
@@ -141,7 +141,7 @@ static void a_named_profile_completes_the_options(void **state)
 	write_file("cluster.yml", "nodes: []\n");
 	assert_int_equal(setenv(PROFILE_ENV, "prod", 1), 0);
 	expect("status", PROD HOSTS);
-	expect("status --profile test", " profile=test ssh=t1");
+	expect("status --profile test", " profile=test signer=a,b ssh=t1");
 	expect("ls --ssh p3", " ssh=p3" PROD);
 	expect("snapshot list ./", PROD);
 	expect("restore cluster ./file", PROD HOSTS);

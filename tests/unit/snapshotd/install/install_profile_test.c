@@ -69,6 +69,7 @@ static void install(const char *hosts, size_t ca, const char *key)
 	strvec_set(&in.request.destination, "url", "s3://backups/prod/");
 	strvec_set(&in.request.destination, "endpoint", "minio:9000");
 	strvec_set(&in.request.destination, "machine_role", "true");
+	buf_printf(&in.request.signers, "ed25519:%s", key);
 	install_profile_save(&in, &f, hashes[ca]);
 	install_input_clear(&in);
 }
@@ -111,6 +112,7 @@ static void another_installation_keeps_hosts_and_keys(void **state)
 	assert_int_equal(profile_read(&p, "prod", &e), 0);
 	assert_string_equal(p.hosts, "a1,a2");
 	assert_non_null(strstr(p.identity, "/old.key,/"));
+	assert_string_equal(p.signers, "ed25519:new.key");
 	assert_int_equal(p.destinations.count, 1);
 	install("a2,a3", 0, "new.key");
 	expect_hosts("prod", "a2,a3");
