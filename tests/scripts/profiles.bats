@@ -75,8 +75,9 @@ sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "${@:2}" <<<"$1"
 	run -0 "${extract[@]}" one
 	[ "$(wc -l <runs)" -eq 1 ]
 	profile prod p1 "identity_command: echo Password >&2; read -r _ && cat $HOME/backup.key"
-	run -2 "${extract[@]}" two <<<secret
+	run -1 "${extract[@]}" two <<<secret
 	[[ $output == *Password*"identity_command: exited with code 1"*terminal*--identity* ]]
+	run -2 "${extract[@]}" two --destination "$HOME/copies/prod" <<<secret
 	run -0 answer secret "${extract[@]}" three
 	run -0 "${extract[@]}" four --identity ../backup.key
 	profile prod p1 'identity_command: "true"'

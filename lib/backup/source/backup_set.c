@@ -183,8 +183,16 @@ static void note_unsigned(struct backup_set *s,
 
 int backup_set_list(struct backup_set *s, struct err *e)
 {
+	const struct backup_set_member *shared = find_shared(s);
+
 	if (backup_set_read(s, s->scope, e) < 0)
 		return -1;
+	/* The error of a dead host must not hide that of the bucket. */
+	if (s->snapshots.count == 0 && s->unknown > 1 && shared != NULL &&
+	    is_in_scope(s, shared) && shared->err.kind != ERR_NONE &&
+	    s->notice != NULL)
+		notice_send(s->notice, "warning: cannot list %s: %s",
+		            shared->label, ERR_TEXT(&shared->err));
 	for (size_t i = 0; i < s->count; i++) {
 		const struct backup_set_member *m = &s->members[i];
 
