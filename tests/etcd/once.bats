@@ -111,6 +111,20 @@ restart_empty() {
 	"$lifeboat" get latest key11 -o raw --config job.yml --destination far
 }
 
+@test "signed runs continue one timeline, and notice a loss without the age key" {
+	"$lifeboat" key create --identity backup.key --signing-key-file signing.key
+	printf '%s\n' "recipients: $(age-keygen -y backup.key)" \
+		"signing_key_file: $D/signing.key" >>job.yml
+	start_own
+	write own 12
+	run -0 once
+	"$lifeboat" get far/latest key11 -o raw --identity backup.key
+	restart_empty
+	for _ in {1..10}; do etcd_ctl_at own put only $RANDOM; done
+	run -1 once
+	[[ $output == *"health ok=false"*"etcd lost its data"* ]]
+}
+
 @test "another cluster with the same prefix and node name fails the run" {
 	run -0 once
 	start_own

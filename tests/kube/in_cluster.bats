@@ -69,3 +69,29 @@ define() { # KIND
 	[ "$(get prometheusrule/lifeboat '.spec.groups[].rules[].alert')" = \
 		"$(sed -n 's/.*- alert: //p' "$kube_root/share/prometheus/lifeboat.rules.yml")" ]
 }
+
+@test "the API server accepts the chart with every preset, and 'restricted' its other modes" {
+	load ../chart
+	chart_setup
+	define PodMonitor
+	define PrometheusRule
+	kube_ctl a create namespace backups
+	accepts() { # OPTION...
+		chart_render --no-hooks "$@" >"$etcd_dir/all.yml"
+		kube_ctl a apply --dry-run=server --validate=strict --warnings-as-errors \
+			-f "$etcd_dir/all.yml"
+	}
+	# Kubernetes warns about the node label that OpenShift uses.
+	for preset in $(jq -r '.properties.preset.enum[]' "$chart/values.schema.json"); do
+		accepts --set "preset=$preset,nodeSelector.etcd=yes,monitoring.labels.release=prometheus" \
+			--set=monitoring.{podMonitor,alerts,dashboard}=true
+	done
+	kube_ctl a label namespace backups pod-security.kubernetes.io/warn=restricted
+	run ! accepts
+	for mode in Deployment CronJob; do
+		for preset in kubeadm openshift; do
+			accepts --set "mode=$mode,preset=$preset,config.endpoints=etcd:2379" \
+				--set existingClaim=backups,cronJob.timeZone=Europe/Oslo
+		done
+	done
+}

@@ -76,7 +76,8 @@ pod_names() { api -n backups get pods -l app.kubernetes.io/name=lifeboat -o name
 	run ! grep -E '^[^ ]+ error ' log
 }
 
-@test "the backups pass a drill, and the daemons stay healthy" {
+@test "the backups are signed and pass a drill, and the daemons stay healthy" {
+	is_signed latest "${bucket[@]}"
 	expect 0 snapshot drill "${bucket[@]}" "${identity[@]}" --verbose \
 		--etcd "$("$root/scripts/etcd-versions" | sed -n 's/^3\.5\.16 //p')/etcd"
 	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]

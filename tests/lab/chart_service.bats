@@ -133,6 +133,7 @@ empty_etcd() {
 		write_values 'endpoint: http://192.168.0.10:9000'
 	manual 3
 	await is_off_site /stock/1 7
+	is_signed store/backups/shop/latest
 	manual 4
 	[ "$(on m1 ps -o uid= -C lifeboat | sort -u | xargs)" = 65532 ]
 	k logs deployment/lifeboat | tee log
@@ -189,6 +190,6 @@ empty_etcd() {
 	[[ $output == *"health ok=false"*"etcd lost its data"* ]]
 	as_admin "$(sed -n 's/^#  *\(kubectl debug\) POD/\1 lifeboat-test-0/p' \
 		"$root/share/chart/lifeboat/values.yaml")"
-	k wait pod/accept --for jsonpath=.status.phase=Succeeded --timeout 5m
+	as_admin 'kubectl wait pod/accept --for jsonpath=.status.phase=Succeeded --timeout 5m'
 	manual 4
 }

@@ -16,6 +16,7 @@ setup() {
 	config:
 	  endpoints: http://etcd:2379
 	  recipients: $key
+	  signing_key_file: /etc/lifeboat/signing.key
 	  destinations: [{url: "s3://backups/prod"}, {name: nas, url: /mnt/nas}]
 	END
 }
@@ -79,6 +80,8 @@ refuses() { # MESSAGE OPTION...
 
 @test "values that would lose or expose backups are refused" {
 	refuses 'set config.recipients' -f values.yaml --set config.recipients=
+	refuses 'would not be signed' -f values.yaml --set config.signing_key_file=
+	chart_render -f values.yaml --set config.signing_key_file=,allowUnsigned=true >/dev/null
 	refuses 'requires config.endpoints' --set mode=Deployment
 	refuses 'deleted with the pod' --set mode=CronJob,config.endpoints=etcd:2379
 	refuses 'has no metrics' -f values.yaml --set mode=CronJob,monitoring.alerts=true

@@ -49,7 +49,8 @@ talos:
     key: /host/system/secrets/etcd/admin.key
     node_files: "off"
 
-# The chart also grants the SecurityContextConstraints "privileged".
+# OpenShift's own backup job selects this label, although Kubernetes has deprecated
+# it.  The chart also grants the SecurityContextConstraints "privileged".
 openshift:
   nodeSelector: {node-role.kubernetes.io/master: ""}
   hostPaths:

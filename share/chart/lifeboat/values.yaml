@@ -44,6 +44,10 @@ secrets: []
 #  - name: etcd-client
 #    items: [{key: ca.crt, path: etcd-ca.crt}]
 
+# Allow config.destinations without config.signing_key_file.  Anyone who can write
+# to a destination can then forge a backup.  Only encrypted backups can be signed.
+allowUnsigned: false
+
 # ---- DaemonSet
 
 # Further host paths to mount read-only below /host, with their hostPath types.

@@ -83,6 +83,9 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- else if not (or $config.destinations .Values.existingClaim) -}}
   {{- fail "the backups would be deleted with the pod; set config.destinations or existingClaim" -}}
 {{- end -}}
+{{- if and $config.destinations (not $config.signing_key_file) (not .Values.allowUnsigned) -}}
+  {{- fail "the backups would not be signed; add the signing key of 'lifeboat key create' to a Secret, and set config.signing_key_file" -}}
+{{- end -}}
 {{- with .Values.monitoring -}}
   {{- if and (eq $.Values.mode "CronJob") (or .podMonitor .alerts .dashboard) -}}
     {{- fail "a CronJob has no metrics; disable monitoring, and set config.ping_url_file" -}}
