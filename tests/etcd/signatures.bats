@@ -49,6 +49,7 @@ forge() { # OPTION...
 	run -0 "$lifeboat" key create -i key --signing-key-file second.pem
 	[[ ${lines[1]} == "signers: $signer,ed25519:"* ]]
 	[ "$(age-keygen -y key)" = "$recipient" ]
+	[ "$(cat key their.key | age-keygen -y | wc -l)" -eq 2 ]
 	run -2 "$lifeboat" key create -i key --signing-key-file their.key
 	[[ $output == *"not an Ed25519 private key"* ]]
 }

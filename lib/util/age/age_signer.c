@@ -155,8 +155,10 @@ int age_signer_record(const char *path, const struct age_keys *k, struct err *e)
 
 	if (realpath(path, real) == NULL)
 		return err_sys(e, "cannot find '%s'", path);
+	/* Restore the last newline, so that another key can be appended. */
 	if (file_read_secret(path, &old, e) < 0 ||
-	    buf_collect(&old, "", 0, e) < 0 || buf_collect(&new, "", 0, e) < 0)
+	    buf_collect(&old, "\n", 1, e) < 0 ||
+	    buf_collect(&new, "", 0, e) < 0)
 		return -1;
 	for (size_t i = 0; i < k->count; i++)
 		buf_printf(&new, AGE_SIGNER_COMMENT "%s\n",
