@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/trust.h"
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/store_recent.h"
 #include "snapshotd/conf/destinations.h"
@@ -19,6 +20,34 @@
 
 /* ---- how much the destination already has ---- */
 
+/* If a known signer has signed the local file, a copy without such a signature
+ * is damaged.  `len` covers its header and key. */
+static int check_signature(struct changelog_copy_target *t,
+                           struct store_item remote, uint64_t len, int fd,
+                           struct err *e)
+{
+	struct changelog_reader_input in = {
+		.fd = fd, .name = remote.name, .needs_signature = true,
+	};
+	const int is_required = trust_requires(t->to, e);
+	struct err not_signed = ERR_INIT;       /* nor is its copy, then */
+	struct changelog_format_head head;
+	AUTO_FD int copy = -1;
+
+	if (is_required <= 0)
+		return is_required;
+	if (changelog_reader_read_head(in, &head, &not_signed) < 0)
+		return 0;
+	if (remote.size > len)
+		remote.size = len;
+	if (store_open_ends(t->to, &remote, len, &copy, e) < 0)
+		return -1;
+	in.fd = copy;
+	if (changelog_reader_read_head(in, &head, e) == 0)
+		return 0;
+	return e->sys == TRUST_UNSIGNED ? err_reclassify(e, ERR_CORRUPT) : -1;
+}
+
 /* Check that the remote file is an upload of the local one, and not another
  * daemon's file with the same name: compare the random chain ID and the time in
  * their headers. */
@@ -29,7 +58,9 @@ static int check_head(struct changelog_copy_target *t,
 	struct changelog_reader_extent own;
 
 	if (changelog_index_head(t->to, remote, &copy, e) < 0 ||
-	    changelog_reader_measure(fd, &own, e) < 0)
+	    changelog_reader_measure(fd, &own, e) < 0 ||
+	    check_signature(t, *remote, changelog_format_begin(&copy).at, fd,
+	                    e) < 0)
 		return -1;
 	if (copy.chain == own.head.chain && copy.time_ms == own.head.time_ms)
 		return 0;

@@ -159,6 +159,26 @@ forge() { # OPTION...
 	until_true has later
 }
 
+@test "a replaced change log is repaired, and does not block the later ones" {
+	local own
+
+	start unsigned
+	until_true logged following
+	etcd_stop unsigned
+	mv "$folder"/*.changes their.changes
+	rm -f nas/*.changes
+	start signed
+	put ours
+	until_true has ours
+	until_true compgen -G 'nas/*.changes'
+	etcd_stop signed
+	own=$(basename "$folder"/*.changes)
+	cp their.changes "nas/$own"
+	start signed
+	until_true cmp -s "$folder/$own" "nas/$own"
+	run ! logged ship-failed
+}
+
 @test "unsigned snapshots displace nothing, and expire after the signed ones fill the rules" {
 	local i prune=("$lifeboat" snapshot prune -c signed.yml --destination nas
 		--keep 2 --keep-at-least 1 --retention 0s)
