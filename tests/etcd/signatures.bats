@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A reader that knows the signer uses only the cluster's own backups.
 # run and the sourced files set variables, and each test runs in a subshell.
-# shellcheck disable=SC2154,SC1091,SC2030,SC2031,SC2034
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031,SC2034,SC2016
 
 load one
 
