@@ -116,6 +116,27 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 	[[ $output == *"reached revision 6, but its backups here end at 2"* ]]
 }
 
+@test "signed backups are authenticated and replayed" {
+	local file other
+
+	lifeboat=${restore%-restore}
+	cd 1321b22a
+	chmod 600 signing.key
+	"$lifeboat" key create -i identity --signing-key-file signing.key | cmp - public.yml
+	"$lifeboat" snapshot verify signed -i identity
+	holds "c1 c2" signed/*.age
+	holds "c2 c3 c4 c5" signed/latest
+	holds "c2 c3" signed/latest --at 2027-01-03T13:11:43Z
+
+	other=$("$lifeboat" key create -i other --signing-key-file other.key)
+	run -4 "$lifeboat" snapshot verify signed -i identity --signer "${other##* }"
+	[[ $output == *"signed by an unknown key"* ]]
+	file=$(echo signed/*6.changes)
+	mv "$file" "${file/m1/m2}"
+	run -4 "$lifeboat" ls signed/latest -i identity
+	[[ $output == *"was renamed from '${file#*/}'"* ]]
+}
+
 # ---- the files of three daemons
 
 each_deployment() { # FUNCTION: call it among the files of each $release

@@ -1,0 +1,2 @@
+recipients: age14cevcs2f99wg3440c2vff6qe2070asfzxrcnea24h6nueftkp9aswnflvx
+signers: ed25519:bc66dd1d2a2c03d2e6b91c965cf8b09e28342afe6c30f4afa42701be019717bf
