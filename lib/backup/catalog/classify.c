@@ -217,7 +217,7 @@ static void inspect_content(struct catalog_entry *en, int fd, bool remote)
 }
 
 /* Of a file without a valid signature, only the name and the timeline ID are
- * kept.  The ID lets the file expire, but places it on no timeline. */
+ * kept.  The ID lets the file expire, but assigns it to no timeline. */
 static void inspect_trusted(struct catalog_entry *en, int fd, struct store *s)
 {
 	struct catalog_entry named = *en;

@@ -8,32 +8,26 @@
 #include "util/base/escape.h"
 #include "util/base/str.h"
 
-/* The time of the node's first signed snapshot, or else of any node's. */
-static int64_t signing_began(const struct catalog *c, const char *node)
+/* Compare `at` with the node's first signed snapshot, or else with that of any
+ * node, which is the first entry of `c`. */
+static bool is_expected(const struct catalog *c, const char *node, int64_t at)
 {
-	int64_t began = INT64_MIN;
-
-	for (size_t i = 0; i < c->count; i++) {
-		const struct catalog_entry *en = &c->entries[i];
-
-		if (en->recipients.signer == 0)
-			continue;
-		if (strcmp(en->node, node) == 0)
-			return en->taken;
-		if (began == INT64_MIN)
-			began = en->taken;
-	}
-	return began;
+	if (c->count == 0 || at < c->entries[0].taken)
+		return c->count > 0;
+	for (size_t i = 0; i < c->count; i++)
+		if (c->entries[i].recipients.signer != 0 &&
+		    strcmp(c->entries[i].node, node) == 0)
+			return at < c->entries[i].taken;
+	return false;
 }
 
 static void add(struct unsigned_files *u, const struct catalog *c,
                 const char *name, const char *node, int64_t at,
                 const char *reason)
 {
-	const bool is_unexpected = at >= signing_began(c, node);
+	const bool is_unexpected = !is_expected(c, node, at);
 
-	if (is_unexpected ? u->unexpected == 0 || at >= u->newest_at
-	                  : u->unexpected == 0 && at >= u->newest_at) {
+	if (is_unexpected && (u->unexpected == 0 || at >= u->newest_at)) {
 		u->newest_at = at;
 		STR_COPY(u->newest, name);
 		STR_COPY(u->reason, reason);
@@ -46,14 +40,18 @@ void unsigned_files_count(struct unsigned_files *out,
                           const struct catalog *snapshots,
                           const struct changelog_index *logs)
 {
+	struct catalog since = *snapshots;
 	struct name n;
 
 	*out = (struct unsigned_files){ .count = 0 };
+	for (; since.count > 0 && since.entries->recipients.signer == 0;
+	     since.count--)
+		since.entries++;
 	for (size_t i = 0; i < snapshots->count; i++) {
 		const struct catalog_entry *en = &snapshots->entries[i];
 
 		if (en->kind == CATALOG_UNSIGNED)
-			add(out, snapshots, en->name, en->node, en->taken,
+			add(out, &since, en->name, en->node, en->taken,
 			    en->note);
 	}
 	for (size_t i = 0; logs != NULL && i < logs->n_skipped; i++) {
@@ -61,7 +59,7 @@ void unsigned_files_count(struct unsigned_files *out,
 
 		if (s->why.sys == TRUST_UNSIGNED &&
 		    name_parse_changelog(s->name, &n))
-			add(out, snapshots, s->name, n.node, n.time, s->reason);
+			add(out, &since, s->name, n.node, n.time, s->reason);
 	}
 }
 
