@@ -68,7 +68,8 @@ static int note_key(struct survey *v, struct fleet_host *h, const char *path,
 		              "is missing or damaged", path);
 		return 0;
 	}
-	v->has_other_key |= v->key.len > 0 && strcmp(v->key.data, key.data);
+	v->has_other_key |= v->key.len > 0 &&
+	                    strcmp(v->key.data, key.data) != 0;
 	return v->key.len > 0 ? 0 : buf_collect(&v->key, key.data, key.len, e);
 }
 
