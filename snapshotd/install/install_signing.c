@@ -17,7 +17,8 @@
 struct survey {
 	struct buf key;                 /* of the first host that has one */
 	struct age_keys signers;
-	bool has_settings, has_plaintext, has_other_key;
+	bool is_in_use;                 /* a host encrypts, or has copies */
+	bool has_plaintext, has_other_key;
 	struct err lost;                /* why a host's key cannot be used */
 };
 
@@ -79,14 +80,17 @@ static int note_host(struct survey *v, struct fleet_host *h, struct err *e)
 	AUTO(buf_close) struct buf signers = BUF_INIT(BUF_MAX_TEXT);
 	AUTO_YAML struct yaml *file = NULL;
 	const struct yaml_node *root;
+	bool encrypts;
 
 	if (read_file(h, SETTINGS_FILE, &text, e) < 0 ||
 	    yaml_parse(&file, SETTINGS_FILE, text.data, text.len, e) < 0)
 		return -1;
 	root = yaml_root(file);
-	v->has_settings |= root->first != NULL;
-	v->has_plaintext |= location_setting(root, "recipients")[0] == '\0' &&
-	                    yaml_first(root, "recipients") == NULL;
+	encrypts = location_setting(root, "recipients")[0] != '\0' ||
+	           yaml_first(root, "recipients") != NULL;
+	v->has_plaintext |= !encrypts;
+	v->is_in_use |= encrypts || yaml_first(root, DESTINATION_KEY) != NULL ||
+	                yaml_first(root, DESTINATION_KEY_ALIAS) != NULL;
 	location_read_signers(root, &signers);
 	if (age_signer_add_all(&v->signers, signers.data, e) < 0)
 		return -1;
@@ -159,12 +163,12 @@ int install_signing_decide(struct install_input *in,
 	if (note_hosts(&v, hosts, e) < 0 || add_named(&v.signers, in, f, e) < 0)
 		return -1;
 	encrypts = r->recipients.len > 0 || !v.has_plaintext;
-	rc = choose_key(&v, f, encrypts && has_all && !v.has_settings, e);
+	rc = choose_key(&v, f, encrypts && has_all && !v.is_in_use, e);
 	if (rc == 0 && v.signers.count > 0)
 		warnx("warning: the age key names a signer, so it will not "
 		      "open these unsigned backups; add a host that signs to "
 		      "--ssh, or give '--sign on'");
-	else if (rc == 0 && encrypts && !v.has_settings)
+	else if (rc == 0 && encrypts && !v.is_in_use)
 		install_report(f->json, "the backups will not be signed; give "
 		               "all etcd hosts with --ssh, and '--sign on'");
 	if (rc <= 0)

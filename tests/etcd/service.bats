@@ -425,7 +425,8 @@ signing() {
 	printf '#!/bin/sh\ncd / && exec "$@"\n' | install /dev/stdin /usr/local/bin/enter
 	export MOCK_DIR=$PWD
 	unset LIFEBOAT_PROFILE XDG_CONFIG_HOME
-	mkdir /srv/far
+	mkdir /srv/far /etc/lifeboat
+	echo 'retention: 9d' >$config
 	expect 0 'signing as ed25519:*--identity */key --signer ed25519:' \
 		"${install[@]}" --destination /srv/far --generate-key key
 	[ "$(stat -c %a /etc/lifeboat/signing.key)" = 600 ]
