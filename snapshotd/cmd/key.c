@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "util/age/age_signer.h"
+#include "util/base/notice.h"
 #include "util/cli/cli.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
@@ -56,6 +57,11 @@ static int create(const struct key_flags *f, struct err *e)
 	    age_key_include(&signers, key.public, e) < 0 ||
 	    age_signer_record(f->identity, &signers, e) < 0)
 		return -1;
+	if (signers.count > 1)
+		notice_send(cli_notice, "note: the key file also trusts other "
+		            "signers; if one has leaked, delete its line there "
+		            "and keep only %s",
+		            age_signer_format(key.public, recipient));
 	age_key_format(recipients.list[0], recipient);
 	buf_printf(&text, "recipients: %s\nsigners: ", recipient);
 	age_signer_print_all(&signers, &text);

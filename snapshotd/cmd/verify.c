@@ -449,8 +449,11 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 	if (archived > 0)
 		warnx("archived snapshots were not checked: %zu", archived);
 	unsigned_files_count(&foreign, &set->snapshots, &set->points.changes);
-	if (foreign.unexpected > 0)
+	if (foreign.unexpected > 0) {
+		warnx("files from an unknown writer cannot be verified: %zu",
+		      foreign.unexpected);
 		note_error(b, ERR_REFUSED);
+	}
 	if (set->unknown > 0)
 		note_error(b, ERR_REMOTE);
 	return count;

@@ -131,7 +131,7 @@ static bool needs_new_keys(const struct daemon *d)
 static const char *why_needed(const struct daemon *d)
 {
 	if (needs_new_keys(d))
-		return "the recipients have changed";
+		return "the recipients or the signer have changed";
 	if (d->snapshot.lost_ms != 0 &&
 	    d->snapshot.state.now.wall - d->dir.newest_at >
 	    d->metrics.max_age_s)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/archive/trust.h"
 #include "backup/store/store_recent.h"
 #include "snapshotd/upload/upload_run.h"
 #include "util/base/clock.h"
@@ -173,7 +174,10 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 
 	o.own = catalog_newest(&w->local, CATALOG_USABLE, NULL);
 	o.links = &t->memory->links;
-	out->had_snapshot = o.own != NULL;
+	/* Signing has just begun if the newest snapshot is not signed. */
+	out->had_snapshot = o.own != NULL &&
+	                    (o.own->recipients.signer != 0 ||
+	                     trust_requires(w->to, e) == 0);
 	/* A routine check has only just listed the destination. */
 	if ((w->prunes || w->is_full || t->reads_back || w->out->copied > 0) &&
 	    list(w, &w->remote, e) < 0)

@@ -44,10 +44,13 @@ forge() { # OPTION...
 	[ "$(manifest a.tar.zst .signer)" = "$signer" ]
 	[ "ed25519:$(openssl pkey -in signing.key -pubout -outform DER |
 		tail -c 32 | od -An -v -tx1 | tr -d ' \n')" = "$signer" ]
-	[ "$(owner nas/a -i key)" = ours ]
+	run -0 owner nas/latest -i key
+	[[ $output == *"revision "[0-9]*" of 20"*ours ]]
+	run -6 owner nas/latest -i key --signer "$(sed -n 's/.*signer: //p' their.key)"
+	[[ $output == *"no snapshot has a known signer"*"unknown key"* ]]
 	openssl genpkey -algorithm ed25519 -out second.pem
 	run -0 "$lifeboat" key create -i key --signing-key-file second.pem
-	[[ ${lines[1]} == "signers: $signer,ed25519:"* ]]
+	[[ $output == *"if one has leaked"*"signers: $signer,ed25519:"* ]]
 	[ "$(age-keygen -y key)" = "$recipient" ]
 	[ "$(cat key their.key | age-keygen -y | wc -l)" -eq 2 ]
 	run -2 "$lifeboat" key create -i key --signing-key-file their.key
@@ -134,8 +137,9 @@ forge() { # OPTION...
 	put after
 	until_true has after
 	until_true status_is '.healthy and .destinations[0].unsigned_files == 0'
+	run ! logged 'unsigned-files\|destination-unusable'
 	run -0 owner nas/latest -i key
-	[[ $output == *"from before the current signing key"*after ]]
+	[[ $output == *"dated before the current signing key"*after ]]
 	[ "$(owner nas/latest -i key --revision "$before" --accept-unsigned)" = before ]
 	"$lifeboat" snapshot verify nas -i key
 	"$lifeboat" snapshot drill --destination "$D/nas" -i key --etcd "$etcd"

@@ -100,6 +100,8 @@ int trust_refuse(struct err *e, const char *reason)
 	(void)err_set(e, ERR_REFUSED, "%s", reason);
 	e->cause = ERR_CAUSE_DAMAGED;
 	e->sys = TRUST_UNSIGNED;
+	(void)err_hint(e, "if the cluster has a new signing key, give --signer "
+	               "with the 'signers' of a host's snapshotd.yml");
 	return err_hint(e, "anyone with write access to its location could "
 	                "have made it; only if you know who did, pass "
 	                "--accept-unsigned");
@@ -115,12 +117,10 @@ int trust_check_header(const char *head, size_t len, struct err *e)
 		       : trust_refuse(e, "it is not signed");
 	if (age_key_has(&policy.known, signer))
 		return 0;
+	/* Show only its start, because a signer must not come from a store. */
 	(void)snprintf(reason, sizeof(reason), "it is signed by an unknown "
 	               "key, %.20s...", age_signer_format(signer, text));
-	(void)trust_refuse(e, reason);
-	return err_hint(e, "if the cluster has a new signing key, give "
-	                "--signer with the 'signers' of a host's "
-	                "snapshotd.yml");
+	return trust_refuse(e, reason);
 }
 
 bool trust_has_signed(const void *data, size_t len,

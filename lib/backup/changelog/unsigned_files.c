@@ -13,7 +13,7 @@
 static bool is_expected(const struct catalog *c, const char *node, int64_t at)
 {
 	if (c->count == 0 || at < c->entries[0].taken)
-		return c->count > 0;
+		return true;
 	for (size_t i = 0; i < c->count; i++)
 		if (c->entries[i].recipients.signer != 0 &&
 		    strcmp(c->entries[i].node, node) == 0)
@@ -27,7 +27,8 @@ static void add(struct unsigned_files *u, const struct catalog *c,
 {
 	const bool is_unexpected = !is_expected(c, node, at);
 
-	if (is_unexpected && (u->unexpected == 0 || at >= u->newest_at)) {
+	if (is_unexpected ? u->unexpected == 0 || at >= u->newest_at
+	                  : c->count == 0 && at >= u->newest_at) {
 		u->newest_at = at;
 		STR_COPY(u->newest, name);
 		STR_COPY(u->reason, reason);
@@ -47,6 +48,7 @@ void unsigned_files_count(struct unsigned_files *out,
 	for (; since.count > 0 && since.entries->recipients.signer == 0;
 	     since.count--)
 		since.entries++;
+	out->has_signed = since.count > 0;
 	for (size_t i = 0; i < snapshots->count; i++) {
 		const struct catalog_entry *en = &snapshots->entries[i];
 
@@ -69,10 +71,14 @@ const char *unsigned_files_describe(const struct unsigned_files *u,
 	const size_t count = u->unexpected > 0 ? u->unexpected : u->count;
 	char shown[ESCAPE_MAX];
 
-	if (u->unexpected == 0)
-		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu file%s from "
-		               "before the current signing key %s ignored",
-		               count, count == 1 ? "" : "s",
+	if (!u->has_signed)
+		(void)snprintf(out, UNSIGNED_FILES_TEXT, "no snapshot has a "
+		               "known signer; the newest file is '%.300s': %s",
+		               escape_name(u->newest, shown), u->reason);
+	else if (u->unexpected == 0)
+		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu unauthenticated "
+		               "file%s dated before the current signing key %s "
+		               "ignored", count, count == 1 ? "" : "s",
 		               count == 1 ? "is" : "are");
 	else
 		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu file%s from an "

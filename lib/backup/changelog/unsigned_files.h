@@ -11,6 +11,7 @@
 
 struct unsigned_files {
 	size_t count, unexpected;
+	bool has_signed;                /* any snapshot */
 	int64_t newest_at;              /* seconds since 1970 */
 	char newest[STORE_NAME_MAX + 1];        /* preferably unexpected */
 	char reason[120];               /* for that one */

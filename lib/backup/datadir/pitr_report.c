@@ -32,7 +32,7 @@ void pitr_report_source(struct pitr_run *j)
 {
 	const struct recovery_path *p = &j->path;
 	AUTO(buf_close) struct buf logs = BUF_INIT(BUF_MAX_LINE);
-	char skipped[CATALOG_SKIPPED_MAX];
+	char skipped[CATALOG_SKIPPED_MAX], taken[CLOCK_TEXT];
 
 	recovery_faults_report(&j->set->points, j->notice, NULL);
 	if (p->timeline != NULL && p->timeline->origin == TIMELINE_RESET)
@@ -54,6 +54,12 @@ void pitr_report_source(struct pitr_run *j)
 	if (j->set->announces || j->set->points.faults.count > 0)
 		notice_send(j->notice, "using %s%s", j->base.label,
 		            logs.len > 0 ? logs.data : "");
+	/* No signature shows that later files have been removed. */
+	if (j->set->announces && p->count == 0 && p->base->recipients.signer &&
+	    recovery_points_wants_newest(&j->request))
+		notice_send(j->notice, "revision %" PRIu64 " of %s",
+		            p->base->revision,
+		            clock_format_ms(p->base->taken * 1000, taken));
 }
 
 /* The change after the target is shown so that the operator can confirm the

@@ -175,8 +175,9 @@ static void note_unsigned(struct backup_set *s,
 		notice_send(s->notice, "warning: %s",
 		            unsigned_files_describe(&u, text));
 	else if (u.count > 0 && !s->noted_unsigned)
-		notice_send(s->notice, "note: %s; --accept-unsigned includes "
-		            "such files", unsigned_files_describe(&u, text));
+		notice_send(s->notice, "note: %s; only if you know that the "
+		            "cluster wrote such files, pass --accept-unsigned",
+		            unsigned_files_describe(&u, text));
 	s->noted_forged |= u.unexpected > 0;
 	s->noted_unsigned |= u.count > 0;
 }

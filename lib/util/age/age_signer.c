@@ -64,8 +64,12 @@ int age_signer_read(struct age_signer *out, const char *path, struct err *e)
 {
 	AUTO(file_wipe) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
 
-	if (file_read_secret(path, &pem, e) < 0)
+	if (file_read_secret(path, &pem, e) < 0) {
+		if (e->kind == ERR_MISSING)
+			(void)err_hint(e, "copy it from another node, or "
+			               "create one with 'lifeboat key create'");
 		return err_wrap(e, "the signing key");
+	}
 	return age_signer_parse(out, &pem, e) < 0 ? err_wrap(e, "'%s'", path)
 	                                          : 0;
 }
