@@ -416,8 +416,8 @@ signing() {
 	signers() { sed -n 's/^# lifeboat signer: //p' key | paste -sd,; }
 	# The key file, the profile and the host agree, and the key opens the copies.
 	agree() {
-		grep -F "signers: \"$(signers)\"" $config ~/.config/lifeboat/far.yml |
-			wc -l | grep -x 2
+		grep -F "signers: \"$(signers)\"" $config
+		grep -F "signers: \"$(signers)\"" ~/.config/lifeboat/far.yml
 		./lifeboat snapshot info /srv/far/latest -i key
 	}
 
