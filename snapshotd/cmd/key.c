@@ -5,11 +5,13 @@
 #include "util/age/age_signer.h"
 #include "util/base/notice.h"
 #include "util/cli/cli.h"
+#include "util/cli/cli_json.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
 struct key_flags {
 	char *identity, *signing_key_file;
+	bool json;
 };
 
 static const struct cli_opt opts[] = {
@@ -19,6 +21,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "signing-key-file", .arg = "FILE",
 	  CLI_PATH_FIELD(key_flags, signing_key_file),
 	  .help = "the signing key, which every daemon of the cluster needs" },
+	{ CLI_JSON(key_flags) },
 	{ .name = NULL },
 };
 
@@ -39,12 +42,32 @@ static int create_missing(const struct key_flags *f, struct err *e)
 	return 0;
 }
 
+static int print(const char *recipient, const struct age_keys *signers,
+                 bool json, struct err *e)
+{
+	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_TEXT);
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o;
+
+	age_signer_print_all(signers, &list);
+	if (buf_check(&list, e) < 0)
+		return -1;
+	if (!json) {
+		buf_printf(&text, "recipients: %s\nsigners: %s", recipient,
+		           list.data);
+		return cli_print(&text, e);
+	}
+	o = cli_json_begin(&text);
+	jsonout_str(&o, "recipients", recipient);
+	jsonout_str(&o, "signers", list.data);
+	return cli_json_print(&o, e);
+}
+
 static int create(const struct key_flags *f, struct err *e)
 {
 	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
 	AUTO(age_key_clear) struct age_keys recipients = AGE_KEYS_INIT;
 	AUTO(age_key_clear) struct age_keys signers = AGE_KEYS_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char recipient[AGE_KEY_TEXT];
 
 	if (f->identity == NULL || f->signing_key_file == NULL)
@@ -63,9 +86,7 @@ static int create(const struct key_flags *f, struct err *e)
 		            "and keep only %s",
 		            age_signer_format(key.public, recipient));
 	age_key_format(recipients.list[0], recipient);
-	buf_printf(&text, "recipients: %s\nsigners: ", recipient);
-	age_signer_print_all(&signers, &text);
-	return cli_print(&text, e);
+	return print(recipient, &signers, f->json, e);
 }
 
 static int cmd_create(struct cli *cli)

@@ -2,7 +2,6 @@
 #include "snapshotd/install/install_signing.h"
 
 #include <err.h>
-#include <unistd.h>
 
 #include "cluster/backups/download.h"
 #include "cluster/unmanaged/profile.h"
@@ -186,20 +185,24 @@ int install_signing_decide(struct install_input *in,
 
 /* ---- the operator's files ---- */
 
-/* Returns 1 if the file names the signers afterwards.  One of --identity that
- * names none may also serve an unsigned cluster, so it is left alone. */
-static int record(const char *path, const struct age_keys *signers,
-                  const struct install_flags *f, struct err *e)
+/* A key file must name the signers, or it would accept forged backups.  The
+ * daemons are installed by now, so a failure is only a warning. */
+static void record(const char *path, const struct age_keys *signers,
+                   const struct install_flags *f)
 {
-	AUTO(age_key_clear) struct age_keys named = AGE_KEYS_INIT;
+	struct err e = ERR_INIT;
+	int rc = -1;
 
 	if (age_identity_is_stream(path))
-		return 0;
-	if (age_signer_add_named(&named, path, e) < 0)
-		return -1;
-	if (named.count == 0 && path != f->key_file)
-		return 0;
-	return age_signer_record(path, signers, e) < 0 ? -1 : 1;
+		(void)err_set(&e, ERR_REFUSED, "it is not a regular file");
+	else
+		rc = age_signer_record(path, signers, &e);
+	if (rc < 0)
+		warnx("warning: cannot update the signers in the age key '%s': "
+		      "%s", path, ERR_BRIEF(&e));
+	else if (rc > 0)
+		install_report(f->json, "updated the signers in the age key %s",
+		               path);
 }
 
 int install_signing_record(const struct install_input *in,
@@ -211,31 +214,26 @@ int install_signing_record(const struct install_input *in,
 	const char *identity = f->identity, *item;
 	char path[PATH_MAX];
 	size_t len;
-	int rc = 0;
 
 	if (r->signers.len == 0 && !r->stops_signing)
 		return 0;
 	if (age_signer_add_all(&signers, r->signers.data, e) < 0)
 		return -1;
 	if (f->key_file != NULL)
-		rc = record(f->key_file, &signers, f, e);
-	while (rc >= 0 && age_identity_next(&identity, path))
-		rc |= record(path, &signers, f, e);
-	for (identity = p != NULL ? p->identity : NULL; rc >= 0 &&
-	     identity != NULL && str_list_next(&identity, ",", &item, &len); ) {
+		record(f->key_file, &signers, f);
+	while (age_identity_next(&identity, path))
+		record(path, &signers, f);
+	identity = p != NULL ? p->identity : NULL;
+	while (identity != NULL && str_list_next(&identity, ",", &item, &len)) {
 		str_copy_upto(path, sizeof(path), item, len);
-		if (access(path, W_OK) == 0)
-			rc |= record(path, &signers, f, e);
+		record(path, &signers, f);
 	}
-	if (rc < 0)
-		return err_wrap(e, "the daemon is installed, but its signer "
-		                "cannot be recorded");
-	if (rc == 0 && r->stops_signing)
-		install_report(f->json, "remove the lines '" AGE_SIGNER_COMMENT
-		               "...' from each copy of the age key file");
-	else if (rc == 0)
-		install_report(f->json, "each copy of the age key file should "
-		               "have the line '" AGE_SIGNER_COMMENT "%s', and "
-		               "no other signer", r->signers.data);
+	if (r->stops_signing)
+		install_report(f->json, "no copy of the age key may keep a "
+		               "line '" AGE_SIGNER_COMMENT "...'");
+	else
+		install_report(f->json, "every copy of the age key needs the "
+		               "line '" AGE_SIGNER_COMMENT "%s', and no other "
+		               "signer", r->signers.data);
 	return 0;
 }

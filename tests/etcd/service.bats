@@ -456,6 +456,8 @@ signing() {
 	./lifeboat daemon install -i key
 	expect 1 '' grep '^sign.*: "' $config
 	./lifeboat snapshot verify /srv/far -i key
+	expect 0 'updated the signers in the age key key' ./lifeboat daemon install -i key --sign on
+	grep -F "signers: \"$(signers)\"" $config
 }
 
 @test "a new installation signs, and its key can be replaced after a loss or a leak" {

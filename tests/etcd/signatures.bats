@@ -48,6 +48,8 @@ forge() { # OPTION...
 	[[ $output == *"revision "[0-9]*" of 20"*ours ]]
 	run -6 owner nas/latest -i key --signer "$(sed -n 's/.*signer: //p' their.key)"
 	[[ $output == *"no snapshot has a known signer"*"unknown key"* ]]
+	[ "$("$lifeboat" key create -i key --signing-key-file signing.key --json |
+		jq -r '.recipients + .signers')" = "$recipient$signer" ]
 	openssl genpkey -algorithm ed25519 -out second.pem
 	run -0 "$lifeboat" key create -i key --signing-key-file second.pem
 	[[ $output == *"if one has leaked"*"signers: $signer,ed25519:"* ]]

@@ -42,6 +42,7 @@ JSON_SECTIONS = {
     "restore/revert/*.c": "revert",
     "snapshotd/install/install_summary.c": "Progress events",
     "snapshotd/cmd/check.c": "daemon check",
+    "snapshotd/cmd/key.c": "key create",
     "snapshotd/cmd/delete.c": "snapshot delete",
     "lib/backup/catalog/catalog_node.c": "snapshot list",
     "snapshotd/cmd/list.c": "snapshot list",

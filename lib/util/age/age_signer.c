@@ -177,6 +177,7 @@ int age_signer_record(const char *path, const struct age_keys *k, struct err *e)
 	}
 	if (buf_check(&new, e) < 0)
 		return -1;
-	return strcmp(old.data, new.data) == 0 ? 0
-	       : atomic_file_save(real, &new, 0600, true, e);
+	if (strcmp(old.data, new.data) == 0)
+		return 0;
+	return atomic_file_save(real, &new, 0600, true, e) < 0 ? -1 : 1;
 }
