@@ -21,6 +21,7 @@
 #include "snapshotd/upload/other_cluster.h"
 #include "util/age/age_signer.h"
 #include "util/base/clock.h"
+#include "util/base/env.h"
 #include "util/base/strvec.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
@@ -370,11 +371,22 @@ struct check {
 	int shared;                     /* those that another cluster uses */
 };
 
+/* An emptyDir has mode 0777, but only its pod can reach it. */
+static bool is_pod_volume(const struct stat *st)
+{
+	struct stat root;
+
+	return env_get("KUBERNETES_SERVICE_HOST") != NULL &&
+	       (st->st_mode & 0777) == 0777 && stat("/", &root) == 0 &&
+	       root.st_dev != st->st_dev;
+}
+
 static void warn_about_dir(const struct settings *s, struct strvec *out)
 {
 	struct stat st;
 
-	if (stat(s->dir, &st) == 0 && (st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+	if (stat(s->dir, &st) == 0 && (st.st_mode & (S_IWGRP | S_IWOTH)) != 0 &&
+	    !is_pod_volume(&st))
 		strvec_add(out,
 		           "directory '%s' is writable by other users, who can "
 		           "delete or block snapshots; run chmod go-w '%s'",

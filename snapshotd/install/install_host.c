@@ -374,7 +374,7 @@ int install_host_remove(const struct settings *s, bool json, bool dry_run,
 	    (!dry_run && (systemctl_reload_units(e) < 0 ||
 	                  install_service_prune(e) < 0)))
 		return -1;
-	install_report(json, "the snapshots in %s and " SETTINGS_FILE
-	               " are kept", s->dir);
+	install_report(json, "the snapshots in %s, " SETTINGS_FILE " and the "
+	               "keys that it names are kept", s->dir);
 	return 0;
 }

@@ -100,8 +100,9 @@ int trust_refuse(struct err *e, const char *reason)
 	(void)err_set(e, ERR_REFUSED, "%s", reason);
 	e->cause = ERR_CAUSE_DAMAGED;
 	e->sys = TRUST_UNSIGNED;
-	(void)err_hint(e, "if the cluster has a new signing key, give --signer "
-	               "with the 'signers' of a host's snapshotd.yml");
+	(void)err_hint(e, "if the cluster has a new signing key, put its "
+	               "signer in the profile and the age key file, or give "
+	               "--signer");
 	return err_hint(e, "anyone with write access to its location could "
 	                "have made it; only if you know who did, pass "
 	                "--accept-unsigned");

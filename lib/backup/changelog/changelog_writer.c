@@ -143,7 +143,10 @@ int changelog_writer_new(struct changelog_writer **out,
 		.crc = o->after_crc,
 		.row_ms = start_ms(o, now_ms),
 	};
-	if (zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section, e) <
+	/* Heartbeats and small sections then need no allocation. */
+	(void)buf_reserve(&c->stored, BUF_MAX_LINE);
+	if (buf_check(&c->stored, e) < 0 ||
+	    zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section, e) <
 	            0 ||
 	    zstd_stream_out_window(c->z, CHANGELOG_FORMAT_WINDOW, e) < 0 ||
 	    create(c, o, after, now_ms, e) < 0)
