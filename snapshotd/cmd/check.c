@@ -253,11 +253,14 @@ static int check_signers(const struct settings *s, struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys all = AGE_KEYS_INIT;
 
-	if (is_given(s->signing_key_file) && !is_given(s->recipients))
+	/* An installation is about to change these settings. */
+	if (strcmp(s->cli->target->name, "daemon install") == 0)
+		return 0;
+	if (is_given(s->signing_key_file) && !is_given(s->recipients) &&
+	    cli_typed(s->cli, "recipients") == NULL)
 		return err_set(e, ERR_USAGE, "only encrypted backups can be "
 		               "signed; set 'recipients' too");
-	if (is_given(s->signers) && !is_given(s->signing_key_file) &&
-	    !cli_has_word(s->cli->target->name, "install"))
+	if (is_given(s->signers) && !is_given(s->signing_key_file))
 		return err_set(e, ERR_USAGE, "this host's own backups would be "
 		               "refused; set 'signing_key_file' too");
 	return age_signer_add_all(&all, s->signers, e);

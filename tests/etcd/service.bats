@@ -145,7 +145,7 @@ settings() {
 	[ "$(state)" = "$before" ]
 	[ ! -e key ]
 
-	expect 0 "copied*restore rebuild /srv/far --identity $PWD/key --ssh HOSTS" \
+	expect 0 "copied*restore rebuild /srv/far --identity $PWD/key --signer ed25519:* --ssh HOSTS" \
 		"${all[@]}" --generate-key key --interval 1h
 	[ "$(stat -c %a key)" = 600 ]
 	grep "$(age-keygen -y key)" $config

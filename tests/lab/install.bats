@@ -91,12 +91,17 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 	run -0 eval "${command/cp1,cp2,cp3/m1,m2}"
 	echo "$output" >&2
 	rebuild=$(grep 'lifeboat restore rebuild' <<<"$output")
-	[[ $rebuild == *" restore rebuild $bucket_url --identity $PWD/backup.key --ssh m1,m2" ]]
+	[[ $rebuild == *" restore rebuild $bucket_url --identity $PWD/backup.key --signer ed25519:"*" --ssh m1,m2" ]]
 	run -0 lifeboat snapshot list --destination "$bucket_url" --quiet
 	[[ $output == *-m1-*.age* && $output == *-m2-*.age* ]]
 
+	# A second run reads the signing key from the hosts.
+	lifeboat "${install[@]}"
+	signing_key=$(on m1 sed -n 2p /etc/lifeboat/signing.key)
+	[ "$(on m2 sed -n 2p /etc/lifeboat/signing.key)" = "$signing_key" ]
 	on m1 'grep -rq -e --recipients /var/log/sudo-io'
 	run -1 on m1 'grep -rE "secretsecret|AGE-SECRET-KEY-1[0-9A-Z]" /var/log/sudo-io'
+	run -1 on m1 "grep -rF '$signing_key' /var/log/sudo-io"
 	on m1 'rm /etc/sudoers.d/log; lifeboat status'
 	[ "$(on m1 'stat -c %a /etc/lifeboat/*.keys')" = 600 ]
 
@@ -144,7 +149,8 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 	on m2 systemctl stop lifeboat-snapshotd
 	on m1 'lifeboat snapshot save --recipients= --to= --dir /root old &&
 		systemctl stop lifeboat-snapshotd etcd &&
-		lifeboat restore data-dir /root/old.tar.zst --data-dir /var/lib/etcd/of-1 \
+		lifeboat restore data-dir /root/old.tar.zst --accept-unsigned \
+			--data-dir /var/lib/etcd/of-1 \
 			--name m1 --initial-cluster m1=http://192.168.0.11:2380 \
 			--initial-advertise-peer-urls http://192.168.0.11:2380 \
 			--bump-revision 1000000000000 --mark-compacted'
