@@ -2,7 +2,8 @@
 
 Each node is a directory with the files of a kubeadm control plane node, a real
 etcd member, and a daemon that discovers both.  All daemons copy to one
-destination, named `offsite`.  Only the operator's directory has the age key.
+destination, named `offsite`.  Only the operator's directory has the age key,
+and only the nodes have the signing key.
 There is no API server, and etcd does not use TLS.
 
 Tests in bats use it through ../deployment.bash.
@@ -28,7 +29,7 @@ class Operator:
     def __init__(self, program, home, store):
         self.program, self.home, self.store = program, home, store
         self.config, self.identity = home / 'snapshotd.yml', home / 'backup.key'
-        self.env = None
+        self.env, self.signers = None, []
         write_config(self.config, store, {'dir': str(home / 'none'), 'host_root': 'off'})
         self.identity.touch(0o600)
         self.add_age_key()
@@ -38,6 +39,16 @@ class Operator:
         result = must_run('age-keygen')
         self.identity.write_bytes(self.identity.read_bytes() + result.stdout)
         self.recipient = result.stderr.split()[-1]
+
+    def add_signing_key(self):
+        """Return a new key.  The age key file names its signer, and the earlier ones."""
+        path = self.home / 'signing.key'
+        result = must_run(self.program, 'key', 'create', '--identity', self.identity,
+                          '--signing-key-file', path)
+        self.signers = result.stdout.decode().split()[-1].split(',')
+        key = path.read_bytes()
+        path.unlink()
+        return key
 
     def run(self, *arguments, runner=must_run):
         return runner(self.program, *arguments, '--config', self.config,
@@ -142,7 +153,7 @@ class Deployment:
         self.etcd = Cluster(etcd_bin, directory, prefix, [])
         self.nodes = [Node(operator.program, directory, f'{prefix}{i // 2 + 1}', ports[i:i + 2])
                       for i in range(0, len(ports), 2)]
-        self.keys = kubeadm.ClusterKeys.create()
+        self.keys = kubeadm.ClusterKeys.create(operator.add_signing_key())
         self.token = 'etcd-cluster'     # with the peer URLs, it determines the cluster ID
 
     def node(self, name):
@@ -154,8 +165,9 @@ class Deployment:
             kubeadm.write_node_files(node.root, node.member, self.keys)
             write_config(node.config, self.operator.store, {
                 'node': node.name, 'host_root': str(node.root), 'dir': str(node.snapshots),
-                'recipients': [self.operator.recipient], 'listen': '127.0.0.1:0',
-                'log': {'format': 'json'},
+                'recipients': [self.operator.recipient], 'signers': self.operator.signers,
+                'signing_key_file': str(node.root / kubeadm.SIGNING_KEY),
+                'listen': '127.0.0.1:0', 'log': {'format': 'json'},
                 # The machine that runs the tests may be busy, and short of space.
                 'timeouts': {'connect': '30s', 'call': '30s'}, 'reserve': '64MiB',
                 **self.settings})

@@ -130,7 +130,7 @@ def reinstall_all(sim):
     rename = sim.rng.random() < 0.5
     for node in list(sim.site.nodes):
         sim.site.reinstall(node, sim.new_name() if rename else None)
-    sim.site.keys = ClusterKeys.create()
+    sim.site.keys = None
     sim.note('all nodes are reinstalled, as ' + ', '.join(n.name for n in sim.site.nodes))
 
 
@@ -141,6 +141,9 @@ def lose_etcd(sim):
 
 def lose_all_nodes(sim):
     reinstall_all(sim)
+    sim.site.keys = ClusterKeys.create(sim.operator.add_signing_key())
+    if sim.neighbour in sim.sites:
+        sim.neighbour.configure()
     lose_etcd(sim)
 
 

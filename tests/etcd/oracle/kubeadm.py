@@ -9,6 +9,7 @@ from servers import Failure, encode, must_run
 
 PKI = 'etc/kubernetes/pki'
 ENCRYPTION = 'etc/kubernetes/enc/config.yaml'
+SIGNING_KEY = 'etc/lifeboat/signing.key'
 SECRETS = '/registry/secrets/'
 
 
@@ -24,11 +25,12 @@ class ClusterKeys:
         self.files = files
 
     @classmethod
-    def create(cls):
+    def create(cls, signing_key):
         ca = must_run('openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes',
                       '-subj', '/CN=kubernetes', '-keyout', '-').stdout
         split = ca.index(b'-----BEGIN CERTIFICATE')
         keys = cls({f'{PKI}/ca.key': ca[:split], f'{PKI}/ca.crt': ca[split:],
+                    SIGNING_KEY: signing_key,
                     f'{PKI}/sa.key': must_run('openssl', 'genpkey',
                                               '-algorithm', 'ed25519').stdout})
         keys.secrets_keys = [new_secrets_key()]
@@ -38,7 +40,8 @@ class ClusterKeys:
     def read(cls, node_files_tar):
         with tarfile.open(node_files_tar) as tar:
             return cls({entry.name: tar.extractfile(entry).read() for entry in tar
-                        if entry.isfile() and entry.name.startswith((PKI, ENCRYPTION))})
+                        if entry.isfile()
+                        and entry.name.startswith((PKI, ENCRYPTION, SIGNING_KEY))})
 
     @property
     def secrets_keys(self):
