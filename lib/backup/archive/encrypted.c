@@ -163,17 +163,23 @@ static void header_close(struct header *s)
 	buf_close(&s->manifest);
 }
 
+static size_t unpadded_length(const struct buf *manifest)
+{
+	size_t len = manifest->len;
+
+	while (len > 0 && manifest->data[len - 1] == ' ')
+		len--;
+	return len;
+}
+
 int encrypted_manifest(int fd, struct buf *out, struct err *e)
 {
 	AUTO(header_close) struct header s = HEADER_INIT;
-	size_t len;
 
 	if (read_header(&s, fd, e) < 0)
 		return -1;
-	len = s.manifest.len;
-	while (len > 0 && s.manifest.data[len - 1] == ' ')
-		len--;
-	return buf_collect(out, s.manifest.data, len, e);
+	return buf_collect(out, s.manifest.data, unpadded_length(&s.manifest),
+	                   e);
 }
 
 int encrypted_admit(const void *name, const char *head, size_t len,
@@ -190,7 +196,7 @@ int encrypted_admit(const void *name, const char *head, size_t len,
 		return trust_refuse(e, "it is not signed as a snapshot");
 	if (name == NULL)
 		return 0;
-	if (manifest_parse(&m, text.data, text.len, e) < 0)
+	if (manifest_parse(&m, text.data, unpadded_length(&text), e) < 0)
 		return -1;
 	return trust_check_name(m.name != NULL ? m.name : "", name,
 	                        name_stem(name), e);

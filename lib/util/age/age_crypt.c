@@ -1,6 +1,7 @@
 /* age_crypt.c - HKDF, X25519, Ed25519 and ChaCha20-Poly1305 from OpenSSL. */
 #include "util/age/age_crypt.h"
 
+#include <limits.h>
 #include <openssl/hmac.h>
 #include <string.h>
 
@@ -101,9 +102,9 @@ int age_crypt_sign(const unsigned char secret[AGE_CRYPT_KEY], const void *data,
 	return ok ? 0 : fail("sign with Ed25519", e);
 }
 
-bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
-                      const void *data, size_t len,
-                      const unsigned char signature[AGE_CRYPT_SIGNATURE])
+static bool verify(const unsigned char signer[AGE_CRYPT_KEY], const void *data,
+                   size_t len,
+                   const unsigned char signature[AGE_CRYPT_SIGNATURE])
 {
 	EVP_PKEY *k = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL,
 	                                          signer, AGE_CRYPT_KEY);
@@ -116,6 +117,31 @@ bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
 	EVP_MD_CTX_free(c);
 	EVP_PKEY_free(k);
 	return ok;
+}
+
+/* A file is authenticated each time it is listed or opened, so each thread
+ * remembers the hashes of some inputs that were valid. */
+bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
+                      const void *data, size_t len,
+                      const unsigned char signature[AGE_CRYPT_SIGNATURE])
+{
+	static _Thread_local unsigned char valid[UCHAR_MAX + 1][DIGEST_LEN];
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
+	struct err failure = ERR_INIT;  /* it only prevents the shortcut */
+	unsigned char hash[DIGEST_LEN];
+
+	if (digest_init(&d, &failure) < 0)
+		return verify(signer, data, len, signature);
+	digest_update(&d, signer, AGE_CRYPT_KEY);
+	digest_update(&d, signature, AGE_CRYPT_SIGNATURE);
+	digest_update(&d, data, len);
+	if (digest_final(&d, hash, &failure) < 0)
+		return verify(signer, data, len, signature);
+	if (memcmp(valid[hash[0]], hash, DIGEST_LEN) != 0 &&
+	    !verify(signer, data, len, signature))
+		return false;
+	(void)memcpy(valid[hash[0]], hash, DIGEST_LEN);
+	return true;
 }
 
 /* ---- ChaCha20-Poly1305 ---- */
