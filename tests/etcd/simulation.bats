@@ -42,14 +42,18 @@ work() { # PORT...
 	minio=$(deployment_minio)
 	[ -z "${LIFEBOAT_LONG-}" ] || range=(1 100)
 	seeds=${SIMULATION_SEEDS:-$(seq "${range[@]}")}
-	mapfile -t ports < <(etcd_ports $((9 * workers)))
+	mapfile -t ports < <(etcd_ports $((11 * workers)))
 	for ((i = 0; i < workers; i++)); do
-		work "${ports[@]:9 * i:9}" 3>&- &
+		work "${ports[@]:11 * i:11}" 3>&- &
 		pids+=($!)
 	done
 	wait "${pids[@]}"
 	for i in $seeds; do cat "$i".*; done
 	for i in $seeds; do
 		[ -e "$i.passed" ] || { tail -q -n 1 ./*.log; false; }
+	done
+	# The order of the events decides whether these invariants apply.
+	for i in 'forgeries reported' 'advice followed'; do
+		[ -n "${SIMULATION_SEEDS-}" ] || grep -q "$i" ./*.passed
 	done
 }

@@ -182,13 +182,14 @@ class Deployment:
         self.etcd.members = [node.member for node in self.nodes]
         self.configure()
 
-    def start_members(self, nodes, state='new'):
+    def start_members(self, nodes, state='new', *options):
         # The strict check refuses member changes for five seconds after a start.
         # With a single thread, an idle member needs much less CPU time.
         for node in nodes:
             node.member.start('--initial-cluster-token', self.token,
                               '--initial-cluster-state', state, '--strict-reconfig-check=false',
-                              '--heartbeat-interval=100', env={**os.environ, 'GOMAXPROCS': '1'})
+                              '--heartbeat-interval=100', *options,
+                              env={**os.environ, 'GOMAXPROCS': '1'})
         for node in nodes:
             self.etcd.catch_up(node.member)
 

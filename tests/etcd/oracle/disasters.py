@@ -4,6 +4,7 @@ An event happens between two rounds, while the daemons are stopped, and must be
 possible in any state.  An event that lasts is a generator: it yields the number
 of rounds after which it continues.  Other events happen meanwhile.
 """
+import second_writer
 from kubeadm import ClusterKeys
 from promises import locate
 from simulated_time import DAY, HOUR
@@ -164,12 +165,16 @@ def restore_on_new_nodes(sim):
 
 # ---- the destination
 
-def choose_object(sim):
-    """Choose from a round that another node's files can still recover."""
+def dispensable_files(sim):
+    """The files of the rounds that another node's files can still recover."""
     points = sim.site.recovery_points()
-    names = {file.name for file in sim.site.files.values() if file.intact and any(
+    return [file for file in sim.site.files.values() if file.intact and any(
         other.time == file.time and other.node is not file.node and not other.misdated
-        for other, _ in points)}
+        for other, _ in points)]
+
+
+def choose_object(sim):
+    names = {file.name for file in dispensable_files(sim)}
     key = sim.rng.choice([key for key in sorted(sim.store.list()) if locate(key)[0] in names])
     sim.site.files[locate(key)[0]].tampered = True
     return key
@@ -194,10 +199,52 @@ def delete_object(sim):
     sim.store.delete(key)
 
 
-# A seed gets one of these groups, and some events of the others.  The default
-# seeds must cover all groups.
+def replace_file(sim, is_snapshot, change):
+    """Replace one of the newest files with the result of `change`."""
+    if files := [file for file in dispensable_files(sim) if file.is_snapshot == is_snapshot]:
+        file = sim.rng.choice(files[-2:])
+        sim.note(f'    {change.__name__}: {file.name}')
+        file.tampered = True
+        sim.store.write(file.name, change(second_writer.read_file(sim.store, file.name)))
+
+
+def forge_files(sim):
+    site = sim.site
+    original = sim.cloned = sim.rng.choice(site.live_nodes)
+    sim.note(f'a second writer uses a clone of {original.name}')
+    sim.skip_to(sim.now + HOUR)
+    theirs = second_writer.clone_files(sim, original)
+    added = dict(theirs)
+    for is_snapshot, suffix in (True, '.tar.zst.age'), (False, '.changes'):
+        oldest = next(f for f in site.files.values() if f.intact and f.name.endswith(suffix))
+        replayed = second_writer.read_file(sim.store, oldest.name)
+        added[second_writer.later_name(sim, original) + suffix] = replayed
+
+        def use_their_file(_):
+            return theirs[sim.rng.choice([name for name in theirs if name.endswith(suffix)])]
+
+        def use_oldest_file(_):
+            return replayed
+
+        def truncate(data):
+            return data[:-sim.rng.randint(1, 100)]
+
+        edits = [] if is_snapshot else second_writer.LOG_EDITS
+        for change in sim.rng.sample([use_their_file, use_oldest_file, truncate, *edits],
+                                     1 if is_snapshot else 3):
+            replace_file(sim, is_snapshot, change)
+    sim.note('    add ' + ' '.join(added))
+    for name, data in added.items():
+        sim.store.write(name, data)
+        sim.forged[name] = sim.now
+    sim.skip_to(sim.now + 2 * HOUR)
+    sim.check('forgery', site)
+
+
+# A seed gets one of these groups.  The default seeds must cover all groups, and
+# the other seeds add some events of any group.
 EVENTS = [
     [restore_on_new_nodes, slow_clock, fail_node, damage_object, pin_in_destination, lose_etcd],
-    [lose_all_nodes, rename_node, rotate_age_key, delete_object, compact],
+    [lose_all_nodes, forge_files, rename_node, rotate_age_key, delete_object, compact],
     [restore, fast_clock, reinstall_node, rotate_secrets_key, pin_on_node, add_neighbour],
 ]

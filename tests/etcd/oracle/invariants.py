@@ -1,8 +1,11 @@
 """What must hold in the disaster simulation.  To add an invariant, list it in INVARIANTS."""
 import json
+import re
+import shutil
 from collections import namedtuple
 from datetime import datetime
 
+from kubeadm import ClusterKeys
 from model import difference, summary
 from promises import INTERVAL_H, may_stay, promise
 from servers import Failure, run_tool
@@ -153,6 +156,67 @@ def all_timelines_are_recovered(sim, site):
         recover(sim, requests_on(site, timeline))
 
 
+# ---- a second writer
+
+def forged_states_are_not_recovered(sim, site):
+    """The clone continued the current timeline, an hour after the round."""
+    timeline = site.timeline
+    select = '--timeline', max((f for f in site.snapshots() if f.timeline is timeline),
+                               key=lambda f: (f.node is sim.cloned, f.time)).name
+    end = timeline.states[timeline.stored]
+    recover(sim, [
+        Request((*select, '--revision', timeline.stored), end, True),
+        *(Request((*select, '--revision', timeline.stored + n), None, False) for n in (1, 2, 4, 6)),
+        *(Request((*select, '--at', sim.now + s), end, False) for s in (HOUR + 300, 2 * HOUR - 1))])
+
+
+def refusal_names_the_last_signed_revision(sim, site):
+    result = sim.operator.read('ls', 'offsite:latest', '--json', runner=run_tool)
+    request = request_latest(sim)
+    returns_the_data_or_refuses(sim, request, result)
+    if result.returncode == 0:
+        raise Failure(f'latest has ignored files that claim a later state\n{result.stderr}')
+    if request.has_route:
+        if not (advice := re.search(r'(--timeline \S+ )?--revision \d+$', result.stderr, re.M)):
+            raise Failure(f'the refusal of latest names no revision\n{result.stderr}')
+        recover(sim, [request._replace(options=advice[0].split())])
+        sim.counts['advice followed'] += 1
+
+
+def named_snapshots_are_real(sim, site):
+    """Neither the data nor the node files may come from another file."""
+    states = {name: None for name in sim.forged if not name.endswith('.changes')}
+    states.update((file.name, file.timeline.states[file.revision]) for file in site.files.values()
+                  if file.is_snapshot and file.tampered and file.size)
+    for name, state in states.items():
+        result = sim.operator.read('ls', f'offsite:{name}', '--json', runner=run_tool)
+        returns_the_data_or_refuses(sim, Request((), state, False), result)
+    for name in *states, 'latest':
+        parts = sim.operator.home / 'parts'
+        result = sim.operator.read('snapshot', 'extract', f'offsite:{name}', parts, runner=run_tool)
+        if (tar := parts / 'node-files.tar').exists():
+            if ClusterKeys.read(tar).files not in site.had_keys + sim.neighbour.had_keys:
+                raise Failure(f'{name} has node files that the cluster never had')
+        elif result.returncode not in REFUSALS:
+            raise Failure(f'extract {name}: exit code {result.returncode}\n{result.stderr}')
+        shutil.rmtree(parts, ignore_errors=True)
+
+
+def only_forged_files_are_reported(sim, site):
+    """Old files, by their own date or by a wrong clock, are not reported."""
+    if site is not sim.site or any(file.misdated for file in site.files.values()):
+        return
+    least = sum(time == sim.now - INTERVAL_H * HOUR for time in sim.forged.values())
+    most = len(sim.forged) + sum(file.tampered for file in site.files.values())
+    for node, status in site.statuses().items():
+        count = status['destinations'][0]['unsigned_files']
+        if not least <= count <= most or count and not node.daemon.events('unsigned-files'):
+            raise Failure(f'{node.name} reports {count} unsigned files instead of {least} to '
+                          f'{most}, and has logged {node.daemon.events("unsigned-files")}')
+        if least:
+            sim.counts['forgeries reported'] += 1
+
+
 # ---- health
 
 def is_disturbed(site):
@@ -206,11 +270,15 @@ def healthy_means_recoverable(sim, site):
 
 INVARIANTS = {
     # The daemons of `site` are running, and each has reconciled the destination.
-    'reconciled': [healthy_without_faults, healthy_means_recoverable],
+    'reconciled': [healthy_without_faults, healthy_means_recoverable,
+                   only_forged_files_are_reported],
     # A daemon of `site` has taken a snapshot and pruned, or the daemons have exited.
     'step': [promised_files_stay],
     # The daemons of `site` have completed a round.
     'round': [new_files_arrive, expired_files_go, latest_is_right, current_timeline_is_recovered],
+    # A second writer has just changed the destination.
+    'forgery': [forged_states_are_not_recovered, named_snapshots_are_real,
+                refusal_names_the_last_signed_revision],
     # Only the destination and the operator's machine are left.
     'recovery': [old_snapshots_open, change_logs_replay, all_timelines_are_recovered],
 }

@@ -16,6 +16,7 @@ class Site(Deployment):
         self.files = {}         # name -> File
         self.wrong_clocks = {}  # node -> seconds that it is fast
         self.last_started = None
+        self.had_keys = []      # every ClusterKeys.files that the nodes have had
 
     @property
     def timeline(self):
@@ -27,6 +28,10 @@ class Site(Deployment):
 
     def statuses(self):
         return {node: node.daemon.status() for node in self.live_nodes}
+
+    def configure(self):
+        super().configure()
+        self.had_keys.append(dict(self.keys.files))
 
     def put(self, key, value):
         self.workload.transact([('put', key, value, 0)])
@@ -94,6 +99,7 @@ class Site(Deployment):
         self.start_empty()
 
     def restore_to(self, snapshot, revision, bump):
+        had_keys = list(self.had_keys)
         self.restore(snapshot.name, '--revision', revision, '--bump-revision', bump,
                      *(['--mark-compacted'] if bump else []))
         self.begin_timeline(History(snapshot.timeline, revision, bump))
@@ -103,6 +109,8 @@ class Site(Deployment):
         if (head, state) != (self.timeline.head, self.timeline.state):
             raise Failure(f'the restore of revision {revision} (+{bump}) is at revision {head}; '
                           + difference(state, self.timeline.state))
+        if self.keys.files not in had_keys:
+            raise Failure(f'{snapshot.name} has node files that the cluster never had')
         if not self.read_secrets():
             raise Failure('the restored cluster has no Secrets')
         # A lease whose TTL was not recorded would expire behind the model's back.

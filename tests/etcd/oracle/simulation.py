@@ -7,7 +7,7 @@ snapshot, prune, record some writes and exit.  Between the rounds, the events of
 disasters.py happen.  In the end, all nodes are destroyed, and the cluster is
 recovered from the destination.  invariants.py says what must hold meanwhile.
 
-It needs nine free ports.  A seed repeats the sequence, but not its timing.  The
+It needs eleven free ports.  A seed repeats the sequence, but not its timing.  The
 files of a seed that fails stay in WORK_DIR.
 """
 import argparse
@@ -42,6 +42,8 @@ NEIGHBOUR_POLICY = Policy(age_h=0, count=2, daily=0, at_least=1, window_h=1)
 
 # MinIO doubles the CPU time, so the other seeds use a directory.
 MINIO_EVERY = 7
+# simulation.bats runs these in every check, so they are kept short.
+DEFAULT_SEEDS = 2, 3, 4
 
 
 class Simulation:
@@ -62,6 +64,8 @@ class Simulation:
         self.ongoing = {}               # event -> rounds until it continues
         self.dying = None               # the node that dies in the next round
         self.deleted = []               # the files that the last step deleted
+        self.forged = {}                # name of a second writer's file -> its round
+        self.cloned = None              # the node that this writer imitated last
         self.names = len(self.site.nodes)
         self.notes, self.counts = [], Counter()
 
@@ -95,9 +99,17 @@ class Simulation:
 
     # ---- rounds
 
-    def observe(self, site, actor):
+    def stamp_files(self):
         if isinstance(self.store, Directory):
             self.clock.stamp(self.store.path)
+
+    def skip_to(self, seconds):
+        self.stamp_files()
+        self.clock.skip_to(seconds)
+        self.operator.env = self.clock.env()
+
+    def observe(self, site, actor):
+        self.stamp_files()
         objects = self.store.list()
         sizes = readable_sizes(objects)
         site.record_files()
@@ -135,8 +147,7 @@ class Simulation:
 
     def round(self):
         self.now += INTERVAL_H * HOUR
-        self.clock.skip_to(self.now)
-        self.operator.env = self.clock.env()
+        self.skip_to(self.now)
         for site in self.sites:
             self.run_daemons(site)
         self.dying = None
@@ -173,7 +184,8 @@ class Simulation:
         self.round()
 
     def run(self):
-        events = EVENTS[self.seed % len(EVENTS)] + self.rng.sample(sum(EVENTS, []), 2)
+        extra = 0 if self.seed in DEFAULT_SEEDS else 2
+        events = EVENTS[self.seed % len(EVENTS)] + self.rng.sample(sum(EVENTS, []), extra)
         self.rng.shuffle(events)
         self.note(f'{self.site.policy}, {self.store.settings["url"]}')
         self.site.create()
@@ -202,7 +214,7 @@ def main():
     parser.add_argument('seed', type=int)
     for name in '--minio', 'lifeboat', 'etcd_bin', 'libfaketime', 'work':
         parser.add_argument(name, type=Path)
-    parser.add_argument('ports', type=int, nargs=9)
+    parser.add_argument('ports', type=int, nargs=11)
     for number in signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, lambda *_: sys.exit('interrupted'))
     with ExitStack() as cleanup:
