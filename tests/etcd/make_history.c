@@ -1,12 +1,12 @@
 /* make_history.c - write what three daemons leave in a bucket, without etcd.
  *
- * Usage: make_history DIRECTORY RECIPIENT SNAPSHOTS HOURS
+ * Usage: make_history DIRECTORY RECIPIENT SNAPSHOTS HOURS [SIGNING-KEY-FILE]
  *
  * Each node has SNAPSHOTS snapshots, 12 hours apart, and a change log for the
  * last HOURS hours, with one change per second. The newest snapshot is 11 hours
  * old, or as old as a shorter log. The last hour is stored as segments of 10
  * seconds. The namespace "shop" was deleted 20 minutes before the end. Prints
- * the last revision. */
+ * the last revision.  The path of the signing key must be absolute. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,6 +23,7 @@
 #include "backup/datadir/database_rewrite.h"
 #include "backup/store/segments.h"
 #include "db/bolt/bulk_load.h"
+#include "util/age/age_signer.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
@@ -37,7 +38,8 @@ enum {
 };
 
 static struct err e = ERR_INIT;
-static const char *recipient;
+static const char *recipient, *signing_key_file;
+static struct age_signer signer;
 static time_t end;
 
 static void must(int rc)
@@ -154,12 +156,15 @@ static void make_manifest(const struct changelog_writer_options *node,
 {
 	struct manifest m = MANIFEST_INIT;
 	unsigned char sum[DIGEST_LEN];
-	char when[CLOCK_TEXT];
+	char when[CLOCK_TEXT], key[AGE_KEY_TEXT];
 
 	clock_format_utc(time_ms_of(revision) * CLOCK_MS, when);
 	manifest_set(&m, &m.name, name);
 	manifest_set(&m, &m.node, node->node);
 	manifest_set(&m, &m.started, when);
+	if (signing_key_file != NULL)
+		manifest_set(&m, &m.signer,
+		             age_signer_format(signer.public, key));
 	m.cluster_id = CLUSTER;
 	m.timeline = node->timeline;
 	m.revision = revision;
@@ -179,7 +184,9 @@ static void write_snapshot(const struct changelog_writer_options *node,
 	char name[NAME_MAX_LEN + 1], file[STORE_NAME_MAX + 1];
 	struct buf manifest = BUF_INIT(BUF_MAX_TEXT);
 	struct atomic_file f = ATOMIC_FILE_INIT;
-	struct age_keys to = AGE_KEYS_INIT;
+	struct age_keys to = {
+		.signer = signing_key_file != NULL ? &signer : NULL,
+	};
 	struct snapshot_writer *w = NULL;
 
 	name_make(name, time_ms_of(revision) / 1000, node->node, revision);
@@ -253,6 +260,7 @@ static void write_node(uint32_t number, uint64_t snapshots, uint64_t hours)
 		.dir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
 		.node = name, .cluster_id = CLUSTER, .chain = number,
 		.timeline = { number, 1 }, .recipients = recipient,
+		.signing_key_file = signing_key_file,
 	};
 	struct buf image = BUF_INIT(BUF_MAX_RPC);
 
@@ -268,12 +276,15 @@ static void write_node(uint32_t number, uint64_t snapshots, uint64_t hours)
 
 int main(int argc, char **argv)
 {
-	if (argc != 5) {
+	if (argc != 5 && argc != 6) {
 		(void)fprintf(stderr, "usage: make_history DIRECTORY RECIPIENT "
-		              "SNAPSHOTS HOURS\n");
+		              "SNAPSHOTS HOURS [SIGNING-KEY-FILE]\n");
 		return 2;
 	}
 	recipient = argv[2];
+	signing_key_file = argv[5];
+	if (signing_key_file != NULL)
+		must(age_signer_read(&signer, signing_key_file, &e));
 	end = time(NULL);
 	must(chdir(argv[1]));
 	must(mkdir(SEGMENTS_DIR, 0700));
