@@ -38,8 +38,8 @@ int age_signer_add_named(struct age_keys *k, const char *identity,
                          struct err *e) MUST_USE;
 /* Append the signers, separated by commas. */
 void age_signer_print_all(const struct age_keys *k, struct buf *out);
-/* Replace the signers that the regular identity file `path` names.  Returns 1 if
- * that has changed it, or else 0. */
+/* Replace the signers that the regular identity file `path` names.  Returns 1
+ * if that has changed it, or else 0. */
 int age_signer_record(const char *path, const struct age_keys *k,
                       struct err *e) MUST_USE;
 
