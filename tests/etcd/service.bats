@@ -113,7 +113,8 @@ json() {
 	jq -r '.keep[]?' events | grep -x "the age key: $PWD/key"
 	jq -r .rebuild events | grep '^lifeboat restore rebuild /srv/far'
 	jq -r .drill events |
-		grep -x "lifeboat snapshot drill --destination /srv/far --identity $PWD/key"
+		grep -x "lifeboat snapshot drill --destination /srv/far --identity $PWD/key --signer $(
+			sed -n 's/^# lifeboat signer: //p' key)"
 
 	# An empty CA key makes the daemon unhealthy.
 	: >/etc/kubernetes/pki/etcd/ca.key

@@ -185,6 +185,31 @@ forge() { # OPTION...
 	run ! logged ship-failed
 }
 
+@test "verify finds a changed payload whose checksums were corrected" {
+	start signed
+	until_true logged 'verdict=verified'
+	until_true logged following
+	put ours
+	until_true has ours
+	etcd_stop signed
+	"$lifeboat" snapshot verify nas -i key
+	PYTHONPATH=$BATS_TEST_DIRNAME/oracle python3 -B - nas/*.changes <<-'END'
+	import pathlib, struct, sys
+	from second_writer import crc32c
+	path = pathlib.Path(sys.argv[-1])
+	log = bytearray(path.read_bytes())
+	at = 64 + struct.unpack_from('<I', log, 40)[0]
+	while (size := struct.unpack_from('<I', log, at + 4)[0]) == 64:
+	    at += 48 + size
+	log[at + 48] ^= 1
+	struct.pack_into('<I', log, at + 8, crc32c(log[at + 48:at + 48 + size]))
+	struct.pack_into('<I', log, at + 44, crc32c(log[at:at + 44]))
+	path.write_bytes(log)
+	END
+	run -3 "$lifeboat" snapshot verify nas -i key
+	[[ $output == *"the change log is damaged"* ]]
+}
+
 @test "unsigned snapshots displace nothing, and expire after the signed ones fill the rules" {
 	local i prune=("$lifeboat" snapshot prune -c signed.yml --destination nas
 		--keep 2 --keep-at-least 1 --retention 0s)

@@ -154,6 +154,22 @@ static void set_result(const struct chain_check *j, bool compared, uint64_t to,
 			       : ", but encrypted and not compared");
 }
 
+static int skip_row(void *arg, const struct changelog_reader_item *row,
+                    struct err *e)
+{
+	(void)arg, (void)row, (void)e;
+	return 0;
+}
+
+/* Another writer can correct checksums, so only the key shows such a change. */
+static int decrypt(const struct chain_check *j, uint64_t to, struct err *e)
+{
+	if (!j->changes->files[j->chain->first].needs_signature || lacks_key(j))
+		return 0;
+	return changelog_scan_chain(j->changes, j->chain, j->base->revision, to,
+	                            skip_row, NULL, e);
+}
+
 static int verify_chain(struct chain_check *j, const struct recovery_points *m,
                         const struct row_index *rows,
                         struct changelog_verify *out, struct err *e)
@@ -173,7 +189,7 @@ static int verify_chain(struct chain_check *j, const struct recovery_points *m,
 		return -1;
 	if (to == j->base->revision)
 		return 0;
-	if (compares && compare(j, rows, e) < 0)
+	if ((compares ? compare(j, rows, e) : decrypt(j, to, e)) < 0)
 		return -1;
 	set_result(j, compares, to, out);
 	return 0;
