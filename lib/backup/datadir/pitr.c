@@ -133,22 +133,30 @@ static int finish(struct pitr_run *j, struct err *e)
 	return rc;
 }
 
-static int check_encryption(const struct pitr_run *j, struct err *e)
+/* Encrypted files may reach the same state without the refused one. */
+static int check_encryption(struct pitr_run *j, struct err *e)
 {
-	const struct catalog_entry *base = j->path.base;
+	struct changelog_index *l = &j->set->points.changes;
 	const struct changelog_index_chain *c = recovery_path_end(&j->path);
-	const struct changelog_index_file *f = c == NULL ? NULL
-		: &j->set->points.changes.files[c->first + c->count - 1];
+	const struct catalog_entry *base = j->path.base;
+	const struct changelog_index_file *f;
 
 	if (!recovery_points_wants_newest(&j->request))
 		return 0;
-	if (!base->recipients.encrypted)
-		return backup_ref_check_plain(j->set, base->store, base->name,
-		                              base->taken, e);
-	if (f == NULL || (f->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0)
+	if (!base->recipients.encrypted) {
+		if (backup_ref_check_plain(j->set, base->store, base->name,
+		                           base->taken, e) == 0)
+			return 0;
+		return backup_ref_reject(j->ref, &j->base, e)
+		       ? RECOVERY_FAULTS_AGAIN : -1;
+	}
+	f = c != NULL ? &l->files[c->first + c->count - 1] : NULL;
+	if (f == NULL || (f->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0 ||
+	    backup_ref_check_plain(j->set, f->store, f->name, base->taken,
+	                           e) == 0)
 		return 0;
-	return backup_ref_check_plain(j->set, f->store, f->name, base->taken,
-	                              e);
+	l->opened = (size_t)(f - l->files);
+	return recovery_faults_exclude_log(&j->set->points, e);
 }
 
 static int try_latest(struct pitr_run *j, struct err *e)
@@ -156,12 +164,14 @@ static int try_latest(struct pitr_run *j, struct err *e)
 	const struct catalog_entry *base;
 	int rc = find_path(j, e);
 
-	if (rc != 0 || (rc = check_encryption(j, e)) != 0)
+	if (rc != 0)
 		return rc;
 	base = j->path.base;
 	j->timeline = base->timeline;
 	backup_set_file(j->set, base->store, base->name, &j->base);
-	rc = is_plain(j) ? 0 : load(j, e);
+	rc = check_encryption(j, e);
+	if (rc == 0 && !is_plain(j))
+		rc = load(j, e);
 	return rc != 0 ? rc : finish(j, e);
 }
 

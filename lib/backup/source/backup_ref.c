@@ -79,7 +79,7 @@ int backup_ref_check_plain(const struct backup_set *s,
 		notice_send(s->notice, "warning: %s", ERR_TEXT(e));
 		return 0;
 	}
-	(void)err_wrap(e, "cannot determine the newest state");
+	(void)err_because(e, ERR_CAUSE_DAMAGED, name);
 	return err_hint(e, "if the cluster wrote it, pass --accept-unsigned; "
 	                "otherwise remove it, or name an encrypted snapshot");
 }
