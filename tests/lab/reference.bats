@@ -237,7 +237,11 @@ old_snapshots() {
 	grep -q ^cut link.log
 	grep -q ^lose link.log
 	old_snapshots | diff old -
-	expect 0 ls "$(head -n 1 old)" services -n billing "${bucket[@]}" "${identity[@]}"
+	# They were written before the installation began to sign.
+	earlier=(ls "$(head -n 1 old)" services -n billing "${bucket[@]}" "${identity[@]}")
+	expect 4 "${earlier[@]}"
+	[[ $output == *'is not signed'*--accept-unsigned* ]]
+	expect 0 "${earlier[@]}" --accept-unsigned
 	[[ $output == *api-9* ]]
 }
 
