@@ -449,6 +449,8 @@ static size_t check_all(struct batch *b, const struct backup_set *set)
 	if (archived > 0)
 		warnx("archived snapshots were not checked: %zu", archived);
 	unsigned_files_count(&foreign, &set->snapshots, &set->points.changes);
+	if (!foreign.has_signed)
+		foreign.unexpected = foreign.count;
 	if (foreign.unexpected > 0) {
 		warnx("files from an unknown writer cannot be verified: %zu",
 		      foreign.unexpected);
