@@ -1,6 +1,5 @@
 /* commands.h - the list of lifeboat's commands. */
-#ifndef LIFEBOAT_COMMANDS_H
-#define LIFEBOAT_COMMANDS_H
+#pragma once
 
 #include "util/cli/cli.h"
 
@@ -72,5 +71,3 @@ extern const struct cli_cmd provision_cmd_defrag, provision_cmd_list,
                             restore_cmd_drill;
 
 extern const struct cli_program commands_program;
-
-#endif

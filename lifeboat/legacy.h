@@ -3,8 +3,7 @@
  * Scripts, the daemon's containers and the calls to hosts depend on these
  * tables.  They are frozen: each lists its own options, so that nothing that is
  * added to lifeboat appears here. */
-#ifndef LIFEBOAT_LEGACY_H
-#define LIFEBOAT_LEGACY_H
+#pragma once
 
 #include "lifeboat/advice.h"
 #include "lifeboat/commands.h"
@@ -33,5 +32,3 @@ extern const struct cli_cmd restore_cmd_member, snapshotd_cmd_verify_files;
 	"access-key secret-key "
 #define LEGACY_RESTORE "at revision timeline accept-missing-keys identity " \
 	"json " LEGACY_HOSTS LEGACY_S3
-
-#endif

@@ -10,11 +10,8 @@
  *
  * A profile of 2 also completes the options of 1.  The commands handle 1 and 3
  * themselves. */
-#ifndef LIFEBOAT_TARGET_H
-#define LIFEBOAT_TARGET_H
+#pragma once
 
 #include "util/cli/cli_extension.h"
 
 extern const struct cli_extension target_extension;
-
-#endif

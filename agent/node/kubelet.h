@@ -1,7 +1,6 @@
 /* kubelet.h - the kubelet as a systemd service, with the files that kubeadm
  * generates for it. commands.h describes the operations. */
-#ifndef AGENT_KUBELET_H
-#define AGENT_KUBELET_H
+#pragma once
 
 #include "util/formats/jsonout.h"
 
@@ -33,5 +32,3 @@ int kubelet_undo(struct err *e) MUST_USE;
 int kubelet_why(struct err *e) MUST_USE;
 /* Append the end of its journal, if that can be read. */
 void kubelet_log(struct buf *out);
-
-#endif

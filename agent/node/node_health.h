@@ -1,7 +1,6 @@
 /* node_health.h - the state and the last error of a node's container runtime,
  * kubelet and static pods. */
-#ifndef AGENT_NODE_HEALTH_H
-#define AGENT_NODE_HEALTH_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -9,5 +8,3 @@
  * with a code, a subject and a message.  It takes no arguments, and must
  * already be in the host's namespaces. */
 int node_health_run(int argc, char **argv, struct err *e) MUST_USE;
-
-#endif

@@ -6,8 +6,7 @@
  *	node_install.c    write the node's files
  *	node_swap.c       replace the files of an existing node
  *	node_rehearsal.c  isolate a spare host, and clean it afterwards */
-#ifndef AGENT_NODE_SETUP_H
-#define AGENT_NODE_SETUP_H
+#pragma once
 
 #include "cluster/rebuild/node_profile.h"
 #include "db/distro/distro.h"
@@ -84,5 +83,3 @@ int node_swap_read(const char *path, struct node_tar *out,
 int node_swap_plan_move(const struct node_tar *files, const char *id,
                         const struct buf *record, struct err *e) MUST_USE;
 int node_swap_move(const char *id, bool has_moved, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  * describes the operations.
  *
  * The manifest of a stopped pod is kept in KUBEADM_STOPPED. */
-#ifndef AGENT_STATIC_POD_H
-#define AGENT_STATIC_POD_H
+#pragma once
 
 #include "util/formats/jsonout.h"
 
@@ -51,5 +50,3 @@ int static_pod_write(const char *name, const struct buf *text,
 int static_pod_wait(const char *name, struct err *e) MUST_USE;
 /* Delete its manifest without keeping a copy. */
 int static_pod_delete(const char *name, struct err *e) MUST_USE;
-
-#endif

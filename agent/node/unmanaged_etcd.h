@@ -1,7 +1,6 @@
 /* unmanaged_etcd.h - the etcd member of a host that Lifeboat does not manage;
  * requires host_ns_enter(). */
-#ifndef AGENT_UNMANAGED_ETCD_H
-#define AGENT_UNMANAGED_ETCD_H
+#pragma once
 
 #include "db/distro/distro.h"
 
@@ -30,5 +29,3 @@ bool unmanaged_etcd_would_bootstrap(const struct unmanaged_etcd *etcd);
 /* Wait until no process has the database open, or fail with ERR_BUSY. */
 int unmanaged_etcd_wait_closed(const struct unmanaged_etcd *etcd,
                                struct err *e) MUST_USE;
-
-#endif

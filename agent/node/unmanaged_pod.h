@@ -4,8 +4,7 @@
  * A pod is stopped by renaming its manifest to a hidden name in the same
  * directory (DISTRO_STOPPED), so it stays stopped after a reboot.  The file's
  * contents never change, and the kubelet is neither enabled nor disabled. */
-#ifndef AGENT_UNMANAGED_POD_H
-#define AGENT_UNMANAGED_POD_H
+#pragma once
 
 #include <limits.h>
 
@@ -28,5 +27,3 @@ int unmanaged_pod_start(const char *name, struct err *e) MUST_USE;
  * NULL, only check that this is possible. */
 int unmanaged_pod_join(const char *members, struct err *e) MUST_USE;
 int unmanaged_pod_start_kubelet(struct err *e) MUST_USE;
-
-#endif

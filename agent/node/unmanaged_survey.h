@@ -1,7 +1,6 @@
 /* unmanaged_survey.h - describe a host that Lifeboat does not manage; requires
  * host_ns_enter(). */
-#ifndef AGENT_UNMANAGED_SURVEY_H
-#define AGENT_UNMANAGED_SURVEY_H
+#pragma once
 
 #include "agent/node/unmanaged_etcd.h"
 #include "util/formats/jsonout.h"
@@ -22,5 +21,3 @@ int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
                             struct err *e) MUST_USE;
 /* Resolve the daemon's snapshot directory; "" if it does not exist. */
 int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A temporary drop-in keeps the service stopped after a reboot.  The unit's own
  * files never change, and it is neither enabled nor disabled. */
-#ifndef AGENT_UNMANAGED_UNIT_H
-#define AGENT_UNMANAGED_UNIT_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -17,5 +16,3 @@ int unmanaged_unit_start(struct err *e) MUST_USE;
 int unmanaged_unit_join(const char *members, struct err *e) MUST_USE;
 /* If etcd has exited, print the end of its log. */
 int unmanaged_unit_why(struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A call has a record, which is a file that its processes keep locked, and a
  * scratch directory of the same name.  Its processes form a process group. */
-#ifndef AGENT_CALL_RECORD_H
-#define AGENT_CALL_RECORD_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -28,5 +27,3 @@ int call_record_lock(const char *path, bool wait, int *out_fd,
 int call_record_kill_others(const char *run_id, struct err *e) MUST_USE;
 /* Remove the records, leases and scratch directories that are not in use. */
 int call_record_sweep(struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* commands.h - the subcommands of lifeboat-onhost. */
-#ifndef AGENT_COMMANDS_H
-#define AGENT_COMMANDS_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -182,5 +181,3 @@ int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
  *	joinable            fail if `join` is impossible
  *	snapshot            take one with the settings of the host's daemon */
 int cmd_unmanaged_run(int argc, char **argv, struct err *e) MUST_USE;
-
-#endif

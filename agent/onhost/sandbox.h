@@ -3,8 +3,7 @@
  * It has the layout that cluster/hosts/agent.h describes.  Its root is a tmpfs
  * in a private mount namespace, so the files that are sent with a call never
  * reach a disk and disappear with the call.  It is not a security boundary. */
-#ifndef AGENT_SANDBOX_H
-#define AGENT_SANDBOX_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -19,5 +18,3 @@ struct sandbox {
 
 /* Move this process into the sandbox. */
 int sandbox_enter(const struct sandbox *s, struct err *e) MUST_USE;
-
-#endif

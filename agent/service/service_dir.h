@@ -2,8 +2,7 @@
  *
  * A service exists once its definition is stored, which happens last.  All
  * functions require host_ns_enter(), and names that are already validated. */
-#ifndef AGENT_SERVICE_DIR_H
-#define AGENT_SERVICE_DIR_H
+#pragma once
 
 #include "cluster/cri/cri.h"
 #include "cluster/hosts/service_spec.h"
@@ -42,5 +41,3 @@ int service_dir_create(const char *runtime, const struct service_spec *s,
 /* Succeeds if the directory does not exist. */
 int service_dir_remove(const char *runtime, const char *name,
                        struct err *e) MUST_USE;
-
-#endif

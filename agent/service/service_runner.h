@@ -4,8 +4,7 @@
  * The unit file or manifest is derived from the service's definition, and is
  * written whenever the service is enabled or started.  All operations require
  * host_ns_enter(). */
-#ifndef AGENT_SERVICE_RUNNER_H
-#define AGENT_SERVICE_RUNNER_H
+#pragma once
 
 #include "cluster/hosts/service_manager.h"
 #include "cluster/hosts/service_spec.h"
@@ -30,5 +29,3 @@ struct service_runner {
 };
 
 extern const struct service_runner service_runner_unit, service_runner_pod;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * `runtime` is containerd's socket or CRI endpoint.  All functions require
  * host_ns_enter(). */
-#ifndef AGENT_CONTAINERD_H
-#define AGENT_CONTAINERD_H
+#pragma once
 
 #include "util/base/err.h"
 #include "util/formats/json.h"
@@ -23,5 +22,3 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
 void containerd_release(const char *runtime, const char *scratch);
 /* Does the result of cri_settings() select the systemd cgroup driver? */
 bool containerd_uses_systemd(const struct json *settings);
-
-#endif

@@ -1,7 +1,6 @@
 /* host_ns.h - work in the host's mount namespace, with its files and programs.
  * The container must share the host's PID namespace. */
-#ifndef AGENT_HOST_NS_H
-#define AGENT_HOST_NS_H
+#pragma once
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -52,5 +51,3 @@ int host_ns_run(int argc, char **argv, struct err *e) MUST_USE;
  * nothing if SELinux is disabled.  A failure to label is ERR_REFUSED if SELinux
  * is enforcing, and is otherwise ignored.  Requires host_ns_enter(). */
 int host_ns_label_root(const char *root, struct err *e) MUST_USE;
-
-#endif

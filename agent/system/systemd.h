@@ -1,6 +1,5 @@
 /* systemd.h - control the host's systemd units; requires host_ns_enter(). */
-#ifndef AGENT_SYSTEMD_H
-#define AGENT_SYSTEMD_H
+#pragma once
 
 #include "agent/system/host_ns.h"
 
@@ -16,5 +15,3 @@ static inline bool systemd_is_active(const char *unit)
 
 	return SYSTEMCTL(&ignored, "is-active", unit) == 0;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* adopt_api.h - read the configuration of a kubeadm cluster from its API. */
-#ifndef PROVISION_ADOPT_API_H
-#define PROVISION_ADOPT_API_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/formats/json.h"
@@ -20,5 +19,3 @@ struct adopt_api {
 int adopt_api_read(struct adopt_api *out, const char *kubeconfig,
                    struct err *e) MUST_USE;
 void adopt_api_clear(struct adopt_api *a);
-
-#endif

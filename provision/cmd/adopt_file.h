@@ -1,6 +1,5 @@
 /* adopt_file.h - generate the cluster.yml for a kubeadm cluster. */
-#ifndef PROVISION_ADOPT_FILE_H
-#define PROVISION_ADOPT_FILE_H
+#pragma once
 
 #include "provision/cmd/adopt_api.h"
 
@@ -9,5 +8,3 @@
  * the cluster. */
 int adopt_file_print(const struct adopt_api *a, const char *user,
                      struct buf *out, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* adopt_pod.h - translate the static pods of a kubeadm cluster into the
  * `services` of a cluster.yml. */
-#ifndef PROVISION_ADOPT_POD_H
-#define PROVISION_ADOPT_POD_H
+#pragma once
 
 #include "provision/cmd/adopt_api.h"
 #include "util/formats/jsonout.h"
@@ -24,5 +23,3 @@ void adopt_pod_put_node(const struct adopt_api *a, const char *node,
                         struct jsonout *o);
 /* Return true if `text` contains the whole IP address, which may be NULL. */
 bool adopt_pod_has_address(const char *text, const char *address);
-
-#endif

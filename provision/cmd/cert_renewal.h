@@ -3,8 +3,7 @@
  * Every run renews and restarts everything, so it also finishes a killed run.
  * etcd reads its certificates for each new connection and is never restarted,
  * so the hosts may be any part of a cluster without risk to its quorum. */
-#ifndef PROVISION_CERT_RENEWAL_H
-#define PROVISION_CERT_RENEWAL_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/kube/node_certs.h"
@@ -19,5 +18,3 @@ struct cert_renewal_flags {
 int cert_renewal_list(struct fleet_host *h, void *arg, struct err *e) MUST_USE;
 int cert_renewal_run(const struct cert_renewal_flags *s,
                      const struct up_flags *up, struct err *e) MUST_USE;
-
-#endif

@@ -1,8 +1,7 @@
 /* plan_inspect_files.h - read the saved `docker inspect` output that `cluster
  * plan
  * --running` names, and match each file to a node. */
-#ifndef PROVISION_PLAN_INSPECT_FILES_H
-#define PROVISION_PLAN_INSPECT_FILES_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/plan/k8s_release.h"
@@ -24,5 +23,3 @@ size_t
 plan_inspect_files_parts(const struct plan_host *hosts, const struct config *c,
                          struct observed_container out[K8S_RELEASE_PARTS]);
 void plan_inspect_files_clear(struct plan_host *hosts, const struct config *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* plan_migration.h - the plan for a migration to kubeadm or a rollback to RKE.
  * It queries the hosts but changes nothing. */
-#ifndef PROVISION_PLAN_MIGRATION_H
-#define PROVISION_PLAN_MIGRATION_H
+#pragma once
 
 #include "cluster/session/cluster_flags.h"
 
@@ -9,5 +8,3 @@
  * them, if there are blocking problems. */
 int plan_migration_print(const struct cluster_flags *cluster, bool json,
                          struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* status_collect.h - the facts that `cluster status` collects. */
-#ifndef PROVISION_STATUS_COLLECT_H
-#define PROVISION_STATUS_COLLECT_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 #include "cluster/backups/cluster_backups.h"
@@ -81,5 +80,3 @@ int64_t status_collect_at_risk(const struct json *changes);
 void status_problems_access(const struct status_collect *l, struct strvec *out);
 /* List the problems of the cluster, one per line. */
 void status_problems(const struct status_collect *l, struct strvec *out);
-
-#endif

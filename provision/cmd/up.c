@@ -23,7 +23,6 @@
 #include "cluster/rollout/node_remove.h"
 #include "cluster/rollout/rke_state.h"
 #include "cluster/rollout/route_network.h"
-#include "cluster/session/cluster_flags.h"
 #include "cluster/session/custom_files.h"
 #include "cluster/session/ownership.h"
 #include "cluster/session/secrets_key_guard.h"

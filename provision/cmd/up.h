@@ -1,6 +1,5 @@
 /* up.h - make a cluster match its cluster.yml: `up`, and `cert rotate`. */
-#ifndef PROVISION_UP_H
-#define PROVISION_UP_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 #include "cluster/session/cluster_flags.h"
@@ -36,5 +35,3 @@ int up_run(const struct up_flags *s, enum up_certs certs,
 /* Print the result of `up`. Fails if a host was unreachable, because that host
  * lacks the changes. */
 int up_report(const struct rollout *r, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * `path` is the state file. It is cleared to force session_settle() to write a
  * change that it would not detect. */
-#ifndef PROVISION_UP_ROTATE_H
-#define PROVISION_UP_ROTATE_H
+#pragma once
 
 #include "provision/cmd/up.h"
 
@@ -13,5 +12,3 @@ int up_rotate_change(struct session *session, const struct up_flags *s,
 /* Once all hosts have the etcd CA, make etcd trust only that CA. Returns false
  * if there is nothing to do yet. */
 bool up_rotate_close_etcd(struct session *session, char *path);
-
-#endif

@@ -1,7 +1,6 @@
 /* up_upgrade.h - checks and warnings before a Kubernetes upgrade. Only
  * up_upgrade_etcd_via() changes the cluster. */
-#ifndef PROVISION_UP_UPGRADE_H
-#define PROVISION_UP_UPGRADE_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -21,5 +20,3 @@ int up_upgrade_etcd_via(struct rollout *r, const char *via,
  * version no longer serves. This queries the API, so `session` must be logged
  * in. */
 void up_upgrade_warn(const struct session *session, const struct version *from);
-
-#endif

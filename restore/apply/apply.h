@@ -1,7 +1,6 @@
 /* apply.h - `undelete --apply`: create the missing objects in a running
  * cluster. */
-#ifndef RESTORE_APPLY_H
-#define RESTORE_APPLY_H
+#pragma once
 
 #include "restore/apply/live_cluster.h"
 #include "restore/conf/undo_flags.h"
@@ -21,5 +20,3 @@ int apply_confirm(struct err *e) MUST_USE;
  * the result of a search. */
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
               const struct deleted_state *found, struct err *e) MUST_USE;
-
-#endif

@@ -6,8 +6,7 @@
  * ServiceAccount of a restored namespace gets its settings.  No state is kept
  * between runs: a new plan contains exactly what an interrupted one did not
  * finish. */
-#ifndef RESTORE_APPLY_CREATE_H
-#define RESTORE_APPLY_CREATE_H
+#pragma once
 
 #include "restore/apply/apply_plan.h"
 
@@ -15,5 +14,3 @@
  * Temporary errors are retried as long as there is progress. Blocks. After a
  * caught signal, it returns and leaves the remaining steps pending. */
 void apply_create_all(struct apply_plan *p, struct live_cluster *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* apply_finish.h - restore what a create request cannot set: an object's field
  * managers and owners, and the current revision of a StatefulSet. */
-#ifndef RESTORE_APPLY_FINISH_H
-#define RESTORE_APPLY_FINISH_H
+#pragma once
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -32,5 +31,3 @@ void apply_finish_close(struct apply_finish *f);
  * Blocks, and retries temporary errors. */
 void apply_finish_range(struct apply_plan *p, struct live_cluster *c,
                         size_t from, size_t to);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The plan is already in creation order. These rules apply when a step is
  * delayed or fails, and cover the cases in which continuing would do harm. */
-#ifndef RESTORE_APPLY_ORDER_H
-#define RESTORE_APPLY_ORDER_H
+#pragma once
 
 #include "restore/apply/apply_plan.h"
 
@@ -16,5 +15,3 @@ bool apply_order_needs(const struct apply_step *step,
 /* Is `earlier` the definition of the custom resource `step`? */
 bool apply_order_is_definition(const struct apply_step *step,
                                const struct apply_step *earlier);
-
-#endif

@@ -1,7 +1,6 @@
 /* apply_plan.c - the objects that `undelete --apply` creates, in order. */
 #include "restore/apply/apply_plan.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

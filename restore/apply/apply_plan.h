@@ -1,7 +1,6 @@
 /* apply_plan.h - the objects that `undelete --apply` creates, in order. Making
  * a plan does not change the cluster. */
-#ifndef RESTORE_APPLY_PLAN_H
-#define RESTORE_APPLY_PLAN_H
+#pragma once
 
 #include <stdio.h>
 
@@ -60,5 +59,3 @@ void apply_plan_volume_path(const struct apply_step *claim,
 bool apply_plan_is_reserved(const struct apply_step *claim,
                             const struct json *ref);
 void apply_plan_clear(struct apply_plan *p);
-
-#endif

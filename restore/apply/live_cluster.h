@@ -1,7 +1,6 @@
 /* live_cluster.h - ask a running cluster which objects of a snapshot exist.
  * Nothing here changes the cluster. */
-#ifndef RESTORE_LIVE_CLUSTER_H
-#define RESTORE_LIVE_CLUSTER_H
+#pragma once
 
 #include "cluster/kube/kube_client.h"
 #include "restore/objects/custom_resource.h"
@@ -66,5 +65,3 @@ void live_cluster_path_of(struct live_cluster *c, const struct record *r,
                           const struct resource_key *n,
                           char out[LIVE_CLUSTER_PATH]);
 void live_cluster_close(struct live_cluster *c);
-
-#endif

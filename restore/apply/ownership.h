@@ -4,8 +4,7 @@
  * owners are known only once they exist.  Both are therefore patched in later.
  * Until then, the object has the field manager OWN_MANAGER_UNDELETE, by which
  * a later run recognises it. */
-#ifndef RESTORE_OWNERSHIP_H
-#define RESTORE_OWNERSHIP_H
+#pragma once
 
 #include "restore/apply/live_cluster.h"
 
@@ -37,5 +36,3 @@ int ownership_set_managers(struct live_cluster *c, struct ownership_patch *p,
                            const struct json *managers, struct json **out,
                            struct err *e) MUST_USE;
 void ownership_clear(struct ownership *o);
-
-#endif

@@ -1,6 +1,5 @@
 /* permissions.h - check the user's RBAC permissions before any write. */
-#ifndef RESTORE_PERMISSIONS_H
-#define RESTORE_PERMISSIONS_H
+#pragma once
 
 #include "restore/apply/live_cluster.h"
 
@@ -24,5 +23,3 @@ void permissions_deny(struct permissions *r, const char *permission);
 /* Release `r`.  Returns a negative `rc` as it is, and otherwise fails with
  * ERR_REFUSED if a permission is missing. */
 int permissions_finish(struct permissions *r, int rc, struct err *e) MUST_USE;
-
-#endif

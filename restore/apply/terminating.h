@@ -1,7 +1,6 @@
 /* terminating.h - wait until the deletion of the selected objects has finished,
  * because an object cannot be created while its predecessor exists. */
-#ifndef RESTORE_TERMINATING_H
-#define RESTORE_TERMINATING_H
+#pragma once
 
 #include "restore/apply/live_cluster.h"
 
@@ -9,5 +8,3 @@
  * Terminating. Progress goes to standard error. Blocks, and fails with
  * ERR_REMOTE if a deletion does not finish in time. */
 int terminating_wait(struct live_cluster *c, struct err *e) MUST_USE;
-
-#endif

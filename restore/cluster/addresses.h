@@ -6,8 +6,7 @@
  *
  * No node changes until a host has committed its record (node_host.h).  From
  * then on, each run takes the plan from the records, and repeats all steps. */
-#ifndef RESTORE_ADDRESSES_H
-#define RESTORE_ADDRESSES_H
+#pragma once
 
 #include "cluster/rebuild/node_host.h"
 #include "restore/cluster/recovery.h"
@@ -20,5 +19,3 @@ int addresses_run(struct recovery *r, const struct recovery_flags *s,
  * cluster is discovered and, except in a dry run, the files are staged. */
 int addresses_plan(struct recovery *r, const struct recovery_flags *s,
                    const struct node_host_set *hosts, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * The files contain Secrets and can be large, so they are anonymous temporary
  * files, which disappear however the process exits.  The directory of a copy
  * has only symbolic links to them.  Nothing is written on the host. */
-#ifndef RESTORE_MEMBER_COPY_H
-#define RESTORE_MEMBER_COPY_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/plan/etcd_paths.h"
@@ -37,5 +36,3 @@ void member_copy_close(struct member_copy *c);
 /* Fail with ERR_REFUSED unless the directory for temporary files has room for
  * `bytes` and a reserve.  This machine may itself be a cluster host. */
 int member_copy_check_space(uint64_t bytes, struct err *e) MUST_USE;
-
-#endif

@@ -10,8 +10,7 @@
  * A rehearsal runs the same steps on one isolated host, with those of
  * rebuild_rehearsal.c in place of the guards and of rebuild_finish.c.
  */
-#ifndef RESTORE_REBUILD_H
-#define RESTORE_REBUILD_H
+#pragma once
 
 #include "cluster/rebuild/node_host.h"
 #include "restore/cluster/recovery.h"
@@ -53,5 +52,3 @@ int rebuild_rehearsal_open(struct rebuild *b, struct err *e) MUST_USE;
 int rebuild_rehearsal_pass(struct rebuild *b, struct err *e) MUST_USE;
 int rebuild_rehearsal_fail(struct rebuild *b, struct err *e) MUST_USE;
 int rebuild_rehearsal_discard(struct rebuild *b, struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * one.  Next to a running original, its hosts can join that cluster, and its
  * backups make `latest` ambiguous.  The checks fail with ERR_REFUSED, unless
  * the operator has abandoned the old cluster.  The data must be open. */
-#ifndef RESTORE_REBUILD_GUARD_H
-#define RESTORE_REBUILD_GUARD_H
+#pragma once
 
 #include "restore/cluster/recovery.h"
 
@@ -23,5 +22,3 @@ int rebuild_guard_log(struct recovery *r, int64_t upload_ms,
                       struct err *e) MUST_USE;
 /* Run the checks for a cluster with a cluster.yml. */
 int rebuild_guard_managed(struct recovery *r, struct err *e) MUST_USE;
-
-#endif

@@ -11,7 +11,6 @@
 #include "cluster/engine/component.h"
 #include "cluster/session/cluster_lock.h"
 #include "util/base/array.h"
-#include "util/base/clock.h"
 #include "util/files/dir_swap.h"
 
 /* ---- interrupted restores ---- */

@@ -16,8 +16,7 @@
  *	recovery_undo.c      report the command that undoes the restore
  *	recovery_unmanaged.c the steps that differ with --ssh
  *	recovery_nodes.c     match the Node objects to the hosts of --ssh */
-#ifndef RESTORE_RECOVERY_H
-#define RESTORE_RECOVERY_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "backup/source/locator.h"
@@ -346,5 +345,3 @@ void recovery_nodes_advise_workers(const struct recovery *r);
 void recovery_nodes_warn_of_pods(const struct recovery *r);
 /* Take a snapshot on each host that has the backup daemon. */
 void recovery_unmanaged_snapshots(struct recovery *r);
-
-#endif

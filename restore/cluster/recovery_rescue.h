@@ -3,8 +3,7 @@
  *
  * The files are copied, and all work is done on this machine.  No member is
  * started or stopped. */
-#ifndef RESTORE_RECOVERY_RESCUE_H
-#define RESTORE_RECOVERY_RESCUE_H
+#pragma once
 
 #include "restore/cluster/recovery.h"
 
@@ -39,5 +38,3 @@ int recovery_loss_check(const struct recovery_rescue *x, bool is_chosen,
 int recovery_rescue_open(struct recovery_rescue *x, int *out_fd,
                          struct err *e) MUST_USE;
 void recovery_rescue_free(struct recovery_rescue *x);
-
-#endif

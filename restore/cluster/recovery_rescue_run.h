@@ -1,6 +1,5 @@
 /* recovery_rescue_run.h - the state shared with recovery_loss.c. */
-#ifndef RESTORE_RECOVERY_RESCUE_RUN_H
-#define RESTORE_RECOVERY_RESCUE_RUN_H
+#pragma once
 
 #include "backup/rescue/rescue.h"
 #include "restore/cluster/member_copy.h"
@@ -83,5 +82,3 @@ static inline bool has_unusable(const struct recovery_rescue *x)
 /* Report up to `max` lines, as warnings if there is a `subject`. */
 void recovery_loss_lines(const struct recovery_rescue *x, const char *subject,
                          const struct buf *lines, size_t max);
-
-#endif

@@ -1,7 +1,6 @@
 /* commands.h - what the commands use of each other.  Each function returns the
  * exit code. */
-#ifndef RESTORE_COMMANDS_H
-#define RESTORE_COMMANDS_H
+#pragma once
 
 #include "restore/conf/query_flags.h"
 
@@ -9,5 +8,3 @@
 int ls_print(const struct query_flags *s, bool names_only, bool no_headers);
 /* Run `log` on the given arguments. */
 int log_show(const struct query_flags *s, bool patch, int argc, char **argv);
-
-#endif

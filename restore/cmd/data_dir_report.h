@@ -1,6 +1,5 @@
 /* data_dir_report.h - format the result of `restore data-dir`. */
-#ifndef RESTORE_DATA_DIR_REPORT_H
-#define RESTORE_DATA_DIR_REPORT_H
+#pragma once
 
 #include "backup/datadir/data_dir.h"
 #include "util/formats/jsonout.h"
@@ -18,5 +17,3 @@ void data_dir_report_warnings(const struct buf *warnings);
 /* Write the same lines as the list "warnings". */
 void data_dir_report_warnings_json(struct jsonout *j,
                                    const struct buf *warnings);
-
-#endif

@@ -1,6 +1,5 @@
 /* data_dir_steps.h - the printed commands that replace a data directory. */
-#ifndef RESTORE_DATA_DIR_STEPS_H
-#define RESTORE_DATA_DIR_STEPS_H
+#pragma once
 
 #include "backup/datadir/data_dir.h"
 
@@ -11,5 +10,3 @@ void data_dir_steps_move_aside(const char *dir, struct buf *out);
 void data_dir_steps_restore(const char *file, struct buf *out);
 /* Append the steps that undo the restore `o`. */
 void data_dir_steps_undo(const struct data_dir_options *o, struct buf *out);
-
-#endif

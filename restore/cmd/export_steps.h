@@ -1,7 +1,6 @@
 /* export_steps.h - the commands with which each distribution restores an
  * exported snapshot.  Lifeboat prints them and never runs them. */
-#ifndef RESTORE_EXPORT_STEPS_H
-#define RESTORE_EXPORT_STEPS_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/formats/jsonout.h"
@@ -16,5 +15,3 @@ struct export_steps {
 void export_steps_text(const struct export_steps *s, struct buf *out);
 /* Write the same as the list "restore". */
 void export_steps_json(const struct export_steps *s, struct jsonout *out);
-
-#endif

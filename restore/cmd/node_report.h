@@ -1,6 +1,5 @@
 /* node_report.h - whose node files a snapshot has, for `info` and `extract`. */
-#ifndef RESTORE_NODE_REPORT_H
-#define RESTORE_NODE_REPORT_H
+#pragma once
 
 #include "backup/source/backup_ref.h"
 
@@ -12,5 +11,3 @@ int node_report_complete(struct catalog_node *n, const struct buf *tar,
  * in the cluster that "latest" belongs to.  The user is told of the choice. */
 int node_report_newest(struct backup_set *set, const char *node,
                        struct snapshot_file *out, struct err *e) MUST_USE;
-
-#endif

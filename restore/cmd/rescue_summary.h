@@ -1,6 +1,5 @@
 /* rescue_summary.h - format the report of a rescue as text. */
-#ifndef RESTORE_RESCUE_SUMMARY_H
-#define RESTORE_RESCUE_SUMMARY_H
+#pragma once
 
 #include "backup/rescue/rescue.h"
 
@@ -9,5 +8,3 @@ void rescue_summary_format(const struct rescue_report *r, struct buf *b);
 /* After rescue_new() has failed with `e`, show on standard error which sources
  * were unusable, and why.  Returns -1. */
 int rescue_summary_fail(const struct rescue *r, const struct err *e);
-
-#endif

@@ -1,7 +1,6 @@
 /* etcd_config.h - the daemon's connection to etcd, for the commands that do not
  * load all of snapshotd.yml. */
-#ifndef RESTORE_ETCD_CONFIG_H
-#define RESTORE_ETCD_CONFIG_H
+#pragma once
 
 #include "db/etcd/etcd_flags.h"
 
@@ -19,5 +18,3 @@ int etcd_config_apply(struct etcd_config *c, const char *path,
                       const struct cli *cli, struct etcd_flags *f,
                       struct err *e) MUST_USE;
 void etcd_config_close(struct etcd_config *c);
-
-#endif

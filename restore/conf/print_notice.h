@@ -1,6 +1,5 @@
 /* print_notice.h - the notice_fn of the commands. */
-#ifndef RESTORE_PRINT_NOTICE_H
-#define RESTORE_PRINT_NOTICE_H
+#pragma once
 
 #include <stdio.h>
 
@@ -8,5 +7,3 @@ static inline void print_notice(const char *line)
 {
 	(void)fprintf(stderr, "%s\n", line);
 }
-
-#endif

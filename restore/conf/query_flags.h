@@ -1,6 +1,5 @@
 /* query_flags.h - the options that select and read the objects of a backup. */
-#ifndef RESTORE_QUERY_FLAGS_H
-#define RESTORE_QUERY_FLAGS_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "cluster/backups/backup_flags.h"
@@ -46,5 +45,3 @@ static inline bool query_flags_has_pitr(const struct query_flags *s)
 	return s->target.at != NULL || s->target.revision != 0 ||
 	       s->target.timeline != NULL;
 }
-
-#endif

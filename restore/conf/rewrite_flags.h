@@ -1,6 +1,5 @@
 /* rewrite_flags.h - the options of `restore data-dir` and `snapshot export`. */
-#ifndef RESTORE_REWRITE_FLAGS_H
-#define RESTORE_REWRITE_FLAGS_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "cluster/backups/backup_flags.h"
@@ -14,5 +13,3 @@ struct rewrite_flags {
 	bool accept_missing_keys, json, quiet;
 };
 extern const struct cli_group rewrite_flags_group;
-
-#endif

@@ -1,6 +1,5 @@
 /* undo_flags.h - the options of `undelete` and `revert`. */
-#ifndef RESTORE_UNDO_FLAGS_H
-#define RESTORE_UNDO_FLAGS_H
+#pragma once
 
 #include "db/etcd/etcd_flags.h"
 
@@ -31,5 +30,3 @@ int undo_flags_check_search(const struct cli *cli, bool searches, struct err *e)
 	"that do not belong to Kubernetes. They are compared with the etcd " \
 	"of --endpoints, snapshotd.yml or this host, and --apply writes them " \
 	"there. Keys with a lease are skipped."
-
-#endif

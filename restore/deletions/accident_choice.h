@@ -1,6 +1,5 @@
 /* accident_choice.h - settle with the user which accident `undelete` undoes. */
-#ifndef RESTORE_ACCIDENT_CHOICE_H
-#define RESTORE_ACCIDENT_CHOICE_H
+#pragma once
 
 #include "restore/deletions/accidents.h"
 #include "restore/objects/query_args.h"
@@ -31,5 +30,3 @@ void accident_choice_report(const struct accident_choice *c);
 /* After a failure, say how a retry selects the same accidents.  Returns -1. */
 int accident_choice_hint(const struct accident_choice *c, struct err *e);
 void accident_choice_close(struct accident_choice *c);
-
-#endif

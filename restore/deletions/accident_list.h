@@ -1,6 +1,5 @@
 /* accident_list.h - show accidents, one in each row. */
-#ifndef RESTORE_ACCIDENT_LIST_H
-#define RESTORE_ACCIDENT_LIST_H
+#pragma once
 
 #include "restore/deletions/accident_choice.h"
 #include "restore/objects/backups_log.h"
@@ -15,5 +14,3 @@ const struct accident *accident_list_end(const struct accident_choice *c);
 int accident_list_print(const struct accident_choice *c,
                         const struct backups_log *log, int64_t since_ms,
                         const struct buf *command, struct err *e) MUST_USE;
-
-#endif

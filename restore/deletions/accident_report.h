@@ -1,7 +1,6 @@
 /* accident_report.h - explain on standard error what is uncertain about the
  * chosen accident, and which related deletions `undelete` does not undo. */
-#ifndef RESTORE_ACCIDENT_REPORT_H
-#define RESTORE_ACCIDENT_REPORT_H
+#pragma once
 
 #include "restore/deletions/accident_state.h"
 
@@ -21,5 +20,3 @@ int accident_report_unlogged(struct deleted_objects *m, uint64_t created,
  * and for the separate deletions of objects that refer to it. */
 int accident_report_others(const struct accident_state *a,
                            struct deleted_objects *m, struct err *e) MUST_USE;
-
-#endif

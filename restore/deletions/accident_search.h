@@ -1,7 +1,6 @@
 /* accident_search.h - search the backups for the accidents that a selection of
  * Kubernetes objects has had, until older ones cannot change the choice. */
-#ifndef RESTORE_ACCIDENT_SEARCH_H
-#define RESTORE_ACCIDENT_SEARCH_H
+#pragma once
 
 #include "restore/deletions/accident_choice.h"
 #include "restore/deletions/deletion_log.h"
@@ -23,5 +22,3 @@ int accident_search_run(struct accident_search *s, struct backups *b,
 bool accident_search_covers(const struct accident_search *s,
                             const struct resource_key *n);
 void accident_search_close(struct accident_search *s);
-
-#endif

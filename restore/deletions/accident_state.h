@@ -1,6 +1,5 @@
 /* accident_state.h - the state that has the objects of the chosen accident. */
-#ifndef RESTORE_ACCIDENT_STATE_H
-#define RESTORE_ACCIDENT_STATE_H
+#pragma once
 
 #include "restore/deletions/accident_search.h"
 #include "restore/deletions/last_versions.h"
@@ -32,5 +31,3 @@ int accident_state_check_live(const struct accident_state *a,
                               struct deleted_objects *m, struct err *e)
 	MUST_USE;
 void accident_state_close(struct accident_state *a);
-
-#endif

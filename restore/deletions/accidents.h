@@ -7,8 +7,7 @@
  *     also takes the series of its contents that leads up to its deletion.
  *  3. A short-lived object can join such a series, but does not extend it.
  *  4. A routine deletion neither starts an accident nor connects two. */
-#ifndef RESTORE_ACCIDENTS_H
-#define RESTORE_ACCIDENTS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -122,5 +121,3 @@ struct accident *accidents_find(const struct accidents *a, const char *id,
                                 size_t len);
 /* Widen the revisions and times of `one` to include `d`. */
 void accidents_include(struct accident *one, const struct deletion *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* deleted_state.h - choose the two states that `undelete` compares when it is
  * given no snapshot, and explain the choice on standard error. */
-#ifndef RESTORE_DELETED_STATE_H
-#define RESTORE_DELETED_STATE_H
+#pragma once
 
 #include "restore/deletions/accident_state.h"
 #include "restore/deletions/deletion_search.h"
@@ -40,5 +39,3 @@ int deleted_state_check_live(const struct deleted_state *t,
                              struct deleted_objects *m, struct err *e) MUST_USE;
 /* This accepts a zeroed `t` too. */
 void deleted_state_close(struct deleted_state *t);
-
-#endif

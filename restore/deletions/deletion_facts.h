@@ -1,7 +1,6 @@
 /* deletion_facts.h - read what may explain the deletion of a Kubernetes object,
  * from its key and from the metadata of its last version. */
-#ifndef RESTORE_DELETION_FACTS_H
-#define RESTORE_DELETION_FACTS_H
+#pragma once
 
 #include "restore/deletions/accidents.h"
 #include "restore/objects/object_export.h"
@@ -21,5 +20,3 @@ void deletion_facts_complete(struct deletion *d, bool has_begun);
 /* Return the key as a record without a value, and parse it into `n`. */
 struct record deletion_facts_key(const struct deletion *d,
                                  struct resource_key *n);
-
-#endif

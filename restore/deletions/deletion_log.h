@@ -5,8 +5,7 @@
  * the change log, or else in a snapshot.  Where the log has a gap, consecutive
  * states are compared.  No values are kept, and large lists are spilled to
  * disk. */
-#ifndef RESTORE_DELETION_LOG_H
-#define RESTORE_DELETION_LOG_H
+#pragma once
 
 #include "db/mvcc/spill_arena.h"
 #include "restore/deletions/deletion_facts.h"
@@ -68,5 +67,3 @@ int deletion_log_each_row(const struct backups_log *l, uint64_t after,
                           const struct keyspace_filter *filter,
                           deletion_log_row_fn take, void *arg, struct err *e)
 	MUST_USE;
-
-#endif

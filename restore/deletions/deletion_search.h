@@ -3,8 +3,7 @@
  * A deletion begins when the object gets a deletionTimestamp or, without one,
  * when its key is removed.  The search goes back from the newest state: through
  * the change log, and across its gaps through the snapshots. */
-#ifndef RESTORE_DELETION_SEARCH_H
-#define RESTORE_DELETION_SEARCH_H
+#pragma once
 
 #include "backup/query/selector.h"
 #include "restore/objects/backups.h"
@@ -55,5 +54,3 @@ int deletion_search_earlier(struct deletion_search *s, uint64_t created,
  * `s->found` unless compaction hides an earlier step of the deletion. */
 int deletion_search_within(struct deletion_search *s, struct database *d,
                            struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* deletion_steps.h - for deletion_log.c: collect the steps in the lives of
  * objects, in any order, and derive the list of deletions from them. */
-#ifndef RESTORE_DELETION_STEPS_H
-#define RESTORE_DELETION_STEPS_H
+#pragma once
 
 #include "restore/deletions/deletion_log.h"
 
@@ -25,5 +24,3 @@ bool deletion_steps_survives(const struct keyspace *v, const struct record *r,
                              uint64_t revision);
 /* Replace `l->list`. */
 int deletion_steps_list(struct deletion_log *l, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* dependents.h - select the deleted objects that belong to selected ones,
  * although the user's selection does not match them. */
-#ifndef RESTORE_DEPENDENTS_H
-#define RESTORE_DEPENDENTS_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -18,5 +17,3 @@ int dependents_widen(struct deleted_objects *m, struct err *e) MUST_USE;
  * ClusterRoles of its ServiceAccounts.  Those in `m->excluded` are only
  * marked. */
 int dependents_add(struct deleted_objects *m, struct err *e) MUST_USE;
-
-#endif

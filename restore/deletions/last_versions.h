@@ -3,8 +3,7 @@
  *
  * No single revision has these versions, because objects are created and
  * changed while others are already being deleted. */
-#ifndef RESTORE_LAST_VERSIONS_H
-#define RESTORE_LAST_VERSIONS_H
+#pragma once
 
 #include "restore/deletions/deletion_log.h"
 #include "restore/objects/deleted_objects.h"
@@ -23,5 +22,3 @@ struct last_versions {
 int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
                         struct err *e) MUST_USE;
 void last_versions_close(struct last_versions *v);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Without -n, a query keeps the whole database, twice.  A first search shows
  * which namespaces an ID, a range of revisions or a deleted CRD needs. */
-#ifndef RESTORE_NAMESPACE_FILTER_H
-#define RESTORE_NAMESPACE_FILTER_H
+#pragma once
 
 #include "restore/deletions/accident_search.h"
 
@@ -22,5 +21,3 @@ int namespace_filter_install(struct namespace_filter *f,
 int namespace_filter_check(const struct namespace_filter *f,
                            const struct keyspace *v, struct err *e) MUST_USE;
 void namespace_filter_close(struct namespace_filter *f);
-
-#endif

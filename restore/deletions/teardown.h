@@ -1,7 +1,6 @@
 /* teardown.h - recognise the steps by which Kubernetes and Helm delete objects,
  * and the deletions that happen in every cluster all the time. */
-#ifndef RESTORE_TEARDOWN_H
-#define RESTORE_TEARDOWN_H
+#pragma once
 
 #include "restore/objects/object_export.h"
 
@@ -23,5 +22,3 @@ bool teardown_is_hook(const struct json *object);
  * around it are deleted?  A volume becomes Released, for example, and a
  * workload loses its Pods.  Both documents are modified. */
 bool teardown_is_side_effect(struct document *before, struct document *now);
-
-#endif

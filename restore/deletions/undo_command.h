@@ -1,6 +1,5 @@
 /* undo_command.h - format the suggested `undelete` and `revert` commands. */
-#ifndef RESTORE_UNDO_COMMAND_H
-#define RESTORE_UNDO_COMMAND_H
+#pragma once
 
 #include "restore/objects/query_args.h"
 
@@ -16,5 +15,3 @@ void undo_command_options(const struct cli *cli, struct buf *out);
 void undo_command_object(const struct query_args *q, const char *verb,
                          const struct resource_key *n, uint64_t revision,
                          struct buf *out);
-
-#endif

@@ -11,8 +11,7 @@
  *
  * A `condition` is a prefix for the text of a step, such as "if it fails, ", or
  * is empty. */
-#ifndef RESTORE_ADVICE_H
-#define RESTORE_ADVICE_H
+#pragma once
 
 #include "restore/doctor/diagnosis.h"
 #include "util/cli/cli_hint.h"
@@ -151,5 +150,3 @@ void advice_restore_timeline(struct diagnosis *d);
 void advice_restore_compare(struct diagnosis *d);
 /* Choose one of several clusters, without discarding the data of another. */
 void advice_restore_choose(struct diagnosis *d);
-
-#endif

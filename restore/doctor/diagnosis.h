@@ -24,8 +24,7 @@
  *
  * No step changes etcd or its files.  A problem of etcd is a finding, not a
  * failure. */
-#ifndef RESTORE_DIAGNOSIS_H
-#define RESTORE_DIAGNOSIS_H
+#pragma once
 
 #include <inttypes.h>
 #include <limits.h>
@@ -390,5 +389,3 @@ void diagnosis_members(struct diagnosis *d);
 void diagnosis_advice(struct diagnosis *d);
 /* Print the diagnosis, and return the exit code or -1. */
 int diagnosis_print(const struct diagnosis *d, bool json, struct err *e);
-
-#endif

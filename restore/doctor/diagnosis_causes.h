@@ -1,6 +1,5 @@
 /* diagnosis_causes.h - everything that `doctor` can find. */
-#ifndef RESTORE_DIAGNOSIS_CAUSES_H
-#define RESTORE_DIAGNOSIS_CAUSES_H
+#pragma once
 
 /* From the least to the most severe. */
 enum diagnosis_severity {
@@ -127,5 +126,3 @@ enum diagnosis_cause {
 #undef X
 	CAUSE_COUNT
 };
-
-#endif

@@ -2,8 +2,7 @@
  *
  * In text, a long run of deletions becomes one line. Such a run is held back
  * until it ends, so call log_print_flush() before any other output. */
-#ifndef RESTORE_LOG_PRINT_H
-#define RESTORE_LOG_PRINT_H
+#pragma once
 
 #include "backup/query/change_summary.h"
 #include "backup/query/tally.h"
@@ -46,5 +45,3 @@ void log_print_flush(struct log_print *p);
 void log_print_close(struct log_print *p);
 /* Write a time in UTC with milliseconds. */
 void log_print_time(struct jsonout *o, const char *key, int64_t ms);
-
-#endif

@@ -1,7 +1,6 @@
 /* log_top.h - `log --top`: the kinds, objects and field managers that write
  * the most. */
-#ifndef RESTORE_LOG_TOP_H
-#define RESTORE_LOG_TOP_H
+#pragma once
 
 #include "restore/history/log_print.h"
 
@@ -15,5 +14,3 @@ int log_top_add(struct log_top *t, const struct log_print_entry *en,
                 struct err *e) MUST_USE;
 int log_top_print(const struct log_top *t, bool json, struct err *e) MUST_USE;
 void log_top_clear(struct log_top *t);
-
-#endif

@@ -12,8 +12,6 @@
 #include "backup/changelog/recovery_clock.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
-#include "backup/datadir/time_parse.h"
-#include "util/base/clock.h"
 #include "util/base/interrupt.h"
 
 /* The change log of an idle etcd may be a minute behind.  An open-ended request

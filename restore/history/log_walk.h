@@ -5,8 +5,7 @@
  *
  * Set the first group of fields and call log_walk_open(), then log_walk_run()
  * any number of times. Always call log_walk_close(). */
-#ifndef RESTORE_LOG_WALK_H
-#define RESTORE_LOG_WALK_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 #include "backup/datadir/time_parse.h"
@@ -79,5 +78,3 @@ void log_walk_period(const struct log_walk *w, char from[CLOCK_TEXT],
 /* After a run, visit the rows that have been recorded since. */
 int log_walk_resume(struct log_walk *w, struct err *e) MUST_USE;
 void log_walk_close(struct log_walk *w);
-
-#endif

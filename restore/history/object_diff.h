@@ -4,8 +4,7 @@
  * their managedFields. Any other value is one field, "value". Unless
  * `show_secrets` is set, the data and annotations of a Secret and any object's
  * last-applied annotation are reported as changed, but without their values. */
-#ifndef RESTORE_OBJECT_DIFF_H
-#define RESTORE_OBJECT_DIFF_H
+#pragma once
 
 #include "db/objects/proto_schema.h"
 #include "restore/objects/secret_keys.h"
@@ -33,5 +32,3 @@ void object_diff_note(struct jsonout *json, const char *text);
 int object_diff_decrypt(struct secret_keys *keys, struct record *r,
                         struct buf *plain, struct err *e) MUST_USE;
 void object_diff_close(struct object_diff *d);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The change log holds only new values. A key that has not changed since the
  * walk began is looked up in a snapshot, which is opened on first use. */
-#ifndef RESTORE_PREVIOUS_H
-#define RESTORE_PREVIOUS_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "backup/query/field_manager.h"
@@ -51,5 +50,3 @@ int previous_load_keys(struct previous *p, struct secret_keys *keys,
                        struct err *e) MUST_USE;
 /* Forget everything, because rows were skipped or the walk is over. */
 void previous_clear(struct previous *p);
-
-#endif

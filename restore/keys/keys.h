@@ -1,6 +1,5 @@
 /* keys.h - `undelete` and `revert` for plain etcd keys. */
-#ifndef RESTORE_KEYS_H
-#define RESTORE_KEYS_H
+#pragma once
 
 #include "restore/conf/query_flags.h"
 #include "restore/conf/undo_flags.h"
@@ -13,5 +12,3 @@ enum keys_command { KEYS_UNDELETE, KEYS_REVERT };
 bool keys_handle(enum keys_command command, const struct query_flags *s,
                  const struct undo_flags *undo, int argc, char **argv,
                  int *out_code);
-
-#endif

@@ -7,7 +7,6 @@
 
 #include "backup/datadir/database_open.h"
 #include "restore/apply/apply.h"
-#include "restore/keys/keys_plan.h"
 #include "restore/keys/keys_print.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"

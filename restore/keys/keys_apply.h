@@ -1,6 +1,5 @@
 /* keys_apply.h - show a plan for plain keys and, with --apply, carry it out. */
-#ifndef RESTORE_KEYS_APPLY_H
-#define RESTORE_KEYS_APPLY_H
+#pragma once
 
 #include "restore/keys/keys_plan.h"
 
@@ -10,5 +9,3 @@
  * --skip-conflicts is set. */
 int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
                    uint64_t cluster_id, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* keys_args.h - recognise the arguments that select plain etcd keys, and the
  * keys that belong to Kubernetes. */
-#ifndef RESTORE_KEYS_ARGS_H
-#define RESTORE_KEYS_ARGS_H
+#pragma once
 
 #include "restore/objects/query_args.h"
 
@@ -40,5 +39,3 @@ int keys_args_refuse(const struct record *r, struct err *e);
  * left out, because the revisions of another cluster have other data. */
 void keys_args_command(const struct keys_args *a, const char *verb,
                        struct buf *out);
-
-#endif

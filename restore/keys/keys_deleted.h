@@ -2,8 +2,7 @@
  * of each key in the chosen ones.
  *
  * Keys with a lease expire all the time, so their deletions are routine. */
-#ifndef RESTORE_KEYS_DELETED_H
-#define RESTORE_KEYS_DELETED_H
+#pragma once
 
 #include "restore/deletions/accident_choice.h"
 #include "restore/keys/keys_history.h"
@@ -30,5 +29,3 @@ int keys_deleted_search(struct keys_deleted *s, struct keys_history *h,
 int keys_deleted_choose(struct keys_deleted *s, struct keyspace *out,
                         struct err *e) MUST_USE;
 void keys_deleted_close(struct keys_deleted *s);
-
-#endif

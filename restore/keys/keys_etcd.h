@@ -1,7 +1,6 @@
 /* keys_etcd.h - the live etcd whose keys are restored, and the checks that
  * precede any write. */
-#ifndef RESTORE_KEYS_ETCD_H
-#define RESTORE_KEYS_ETCD_H
+#pragma once
 
 #include "db/etcd/etcd_flags.h"
 #include "db/etcd/etcd_kv.h"
@@ -40,5 +39,3 @@ int keys_etcd_check_identity(const struct keys_etcd *t, uint64_t cluster_id,
 int keys_etcd_check_members(const struct keys_etcd *t, size_t puts,
                             uint64_t bytes, struct err *e) MUST_USE;
 void keys_etcd_close(struct keys_etcd *t);
-
-#endif

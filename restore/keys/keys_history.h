@@ -4,8 +4,7 @@
  * A period is either covered by the change log, or lies between two states.  In
  * the second case, only the history in the later snapshot is known.  The
  * versions are spilled to disk if they are large. */
-#ifndef RESTORE_KEYS_HISTORY_H
-#define RESTORE_KEYS_HISTORY_H
+#pragma once
 
 #include "db/mvcc/spill_arena.h"
 #include "restore/keys/keys_args.h"
@@ -54,5 +53,3 @@ size_t keys_history_key_end(const struct keys_history *h, size_t i);
 void keys_history_close(struct keys_history *h);
 /* Return the ID of the cluster that an open backup is of, or 0. */
 uint64_t keys_history_cluster_id(const struct database *d);
-
-#endif

@@ -4,8 +4,7 @@
  * end of the period that is undone, and L the live state.  A key keeps L if B
  * equals X or L.  It gets B if L equals X, and is a conflict otherwise.  Large
  * plans are spilled to disk. */
-#ifndef RESTORE_KEYS_PLAN_H
-#define RESTORE_KEYS_PLAN_H
+#pragma once
 
 #include "db/mvcc/spill_arena.h"
 #include "restore/keys/keys_args.h"
@@ -68,5 +67,3 @@ bool keys_plan_is_same(const struct record *a, const struct record *b);
 /* Look up the key of `r` in the sorted view `v`. */
 struct record keys_plan_find(const struct keyspace *v, const struct record *r);
 struct record keys_plan_record(const struct etcd_kv_pair *pair);
-
-#endif

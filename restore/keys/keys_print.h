@@ -1,6 +1,5 @@
 /* keys_print.h - show plain keys: a plan, its result, and their versions. */
-#ifndef RESTORE_KEYS_PRINT_H
-#define RESTORE_KEYS_PRINT_H
+#pragma once
 
 #include <stdio.h>
 
@@ -37,5 +36,3 @@ void keys_print_base64(struct jsonout *o, const char *name, const void *data,
 /* List the versions in the current period of `h`, without values and without
  * keys that have a lease.  Only the text is shortened, not --json. */
 int keys_print_versions(const struct keys_history *h, struct err *e) MUST_USE;
-
-#endif

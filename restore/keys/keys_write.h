@@ -1,7 +1,6 @@
 /* keys_write.h - carry out a plan in transactions that compare the
  * mod_revision of each key. */
-#ifndef RESTORE_KEYS_WRITE_H
-#define RESTORE_KEYS_WRITE_H
+#pragma once
 
 #include "restore/keys/keys_plan.h"
 
@@ -23,5 +22,3 @@ int keys_write_prepare(struct keys_write *w, struct err *e) MUST_USE;
  * changed since the plan becomes KEYS_PLAN_CONFLICT.  That is ERR_REFUSED,
  * unless --skip-conflicts is set.  Stops between transactions on a signal. */
 int keys_write_run(struct keys_write *w, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* local_etcd.h - connects the member commands to the etcd of this host. */
-#ifndef RESTORE_LOCAL_ETCD_H
-#define RESTORE_LOCAL_ETCD_H
+#pragma once
 
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_flags.h"
@@ -10,5 +9,3 @@
  * `changes_members`, a distribution that manages its members is refused. */
 int local_etcd_connect(struct etcd_flags *f, struct distro_etcd *d,
                        bool changes_members, struct err *e) MUST_USE;
-
-#endif

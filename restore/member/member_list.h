@@ -1,6 +1,5 @@
 /* member_list.h - print the members of an etcd cluster and their health. */
-#ifndef RESTORE_MEMBER_LIST_H
-#define RESTORE_MEMBER_LIST_H
+#pragma once
 
 #include "cluster/members/divergence.h"
 #include "restore/member/split_brain.h"
@@ -27,5 +26,3 @@ struct member_list {
  * data, 1 if a member does not respond or follow the leader, and otherwise
  * 0. */
 int member_list_print(const struct member_list *l, bool json, struct err *e);
-
-#endif

@@ -13,7 +13,6 @@
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/node_objects.h"
 #include "cluster/rollout/member_join.h"
-#include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "db/etcd/etcd_membership.h"
 #include "util/base/clock.h"

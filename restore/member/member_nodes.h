@@ -1,7 +1,6 @@
 /* member_nodes.h - `member replace --ssh` on empty hosts, which become control
  * plane nodes with a copy of a surviving node's files. */
-#ifndef RESTORE_MEMBER_NODES_H
-#define RESTORE_MEMBER_NODES_H
+#pragma once
 
 #include "cluster/unmanaged/unmanaged.h"
 
@@ -11,5 +10,3 @@
  * next run finishes an interrupted one. */
 int member_nodes_add(struct unmanaged *u, const char *names,
                      const char *addresses, struct err *e) MUST_USE;
-
-#endif

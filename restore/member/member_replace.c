@@ -9,7 +9,6 @@
 #include "cluster/hosts/reporter.h"
 #include "db/etcd/etcd_discovery.h"
 #include "db/etcd/etcd_membership.h"
-#include "restore/member/member_list.h"
 #include "restore/member/member_select.h"
 #include "restore/member/member_start_hint.h"
 #include "restore/member/split_brain.h"

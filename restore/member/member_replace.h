@@ -3,8 +3,7 @@
  *
  * The new member joins as a learner and is promoted once in sync. An
  * interrupted replacement is resumed by the next run. */
-#ifndef RESTORE_MEMBER_REPLACE_H
-#define RESTORE_MEMBER_REPLACE_H
+#pragma once
 
 #include "db/etcd/etcd_flags.h"
 #include "restore/member/member_list.h"
@@ -29,5 +28,3 @@ int member_replace_survey(const struct member_replace_flags *s,
 /* List and compare the members; returns the exit code, or -1. */
 int member_replace_list(const struct member_replace_flags *s,
                         struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * etcd forgets a member once it is removed. So that an interrupted replacement
  * can resume, the member is first recorded in a file in $TMPDIR or /var/tmp. */
-#ifndef RESTORE_MEMBER_SELECT_H
-#define RESTORE_MEMBER_SELECT_H
+#pragma once
 
 #include "db/etcd/etcd_cluster.h"
 
@@ -25,5 +24,3 @@ int member_select_find(struct member_select *out,
 int member_select_note(const struct member_select *l, uint64_t cluster_id,
                        struct err *e) MUST_USE;
 void member_select_forget(uint64_t cluster_id);
-
-#endif

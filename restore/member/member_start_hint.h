@@ -1,6 +1,5 @@
 /* member_start_hint.h - instructions for starting a replacement etcd member. */
-#ifndef RESTORE_MEMBER_START_HINT_H
-#define RESTORE_MEMBER_START_HINT_H
+#pragma once
 
 #include "restore/member/member_select.h"
 #include "util/base/strvec.h"
@@ -15,5 +14,3 @@ void member_start_hint_flags(const struct member_select *l,
 int member_start_hint_print(const struct member_select *l,
                             const struct strvec *flags, bool json,
                             struct err *e) MUST_USE;
-
-#endif

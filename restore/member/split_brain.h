@@ -4,8 +4,7 @@
  * a new cluster gets the ID that it had.  Two endpoints belong to one cluster
  * if their cluster IDs are equal, and they have the same leader or list each
  * other as members (--force-new-cluster keeps the cluster ID). */
-#ifndef RESTORE_SPLIT_BRAIN_H
-#define RESTORE_SPLIT_BRAIN_H
+#pragma once
 
 #include "db/etcd/etcd_discovery.h"
 #include "util/formats/jsonout.h"
@@ -55,5 +54,3 @@ int split_brain_refuse(const struct split_brain *s, struct err *e);
 
 /* Discard all responses. */
 void split_brain_clear(struct split_brain *s);
-
-#endif

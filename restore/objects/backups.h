@@ -3,8 +3,7 @@
  *
  * The states form one history: a timeline, and its recorded ancestors up to
  * their forks (lineage.h).  A revision bump appears as a gap. */
-#ifndef RESTORE_BACKUPS_H
-#define RESTORE_BACKUPS_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "backup/query/etcd_prefix.h"
@@ -82,5 +81,3 @@ struct backups_state backups_state_before(const struct backups *b,
                                           uint64_t revision);
 int backups_open_state(struct backups *b, struct backups_state s,
                        struct database *d, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Each step reads one file, so the caller stops as soon as it has its answer.
  * The files come newest first, and the rows of each file oldest first. */
-#ifndef RESTORE_BACKUPS_LOG_H
-#define RESTORE_BACKUPS_LOG_H
+#pragma once
 
 #include "backup/changelog/changelog_scan.h"
 #include "restore/objects/backups.h"
@@ -47,5 +46,3 @@ uint64_t backups_log_base(const struct backups *b, uint64_t revision,
                           int64_t time_ms);
 /* This also accepts a zeroed struct. */
 void backups_log_close(struct backups_log *l);
-
-#endif

@@ -1,8 +1,7 @@
 /* controller_owned.h - detect objects that undelete does not need to restore,
  * because one of Kubernetes' own controllers recreates them or they have
  * finished.  What users or operators created is restored. */
-#ifndef RESTORE_CONTROLLER_OWNED_H
-#define RESTORE_CONTROLLER_OWNED_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 #include "util/formats/json.h"
@@ -32,5 +31,3 @@ const struct json *controller_owned_owner(const struct json *j);
 bool controller_owned_is_token_name(const char *name);
 bool controller_owned_is_token(const struct resource_key *n,
                                const struct json *j);
-
-#endif

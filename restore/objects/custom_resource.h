@@ -2,8 +2,7 @@
  *
  * The API server converts and prunes custom resources when it reads them, so
  * etcd may have a version or fields that the definition no longer accepts. */
-#ifndef RESTORE_CUSTOM_RESOURCE_H
-#define RESTORE_CUSTOM_RESOURCE_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -29,5 +28,3 @@ const char *custom_resource_version(const struct custom_resource *c,
 int custom_resource_adapt(const struct custom_resource *c, struct json *object,
                           struct buf *notes, struct err *e) MUST_USE;
 void custom_resource_clear(struct custom_resource *c);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The selected objects are returned with their dependencies: the Namespace, the
  * volumes of claims, and the definitions of custom resources. */
-#ifndef RESTORE_DELETED_OBJECTS_H
-#define RESTORE_DELETED_OBJECTS_H
+#pragma once
 
 #include "backup/query/selector.h"
 #include "restore/objects/live_objects.h"
@@ -131,5 +130,3 @@ size_t deleted_objects_find_definition(const struct deleted_objects *m,
 /* Does the second snapshot have a lower revision than the first? */
 bool deleted_objects_is_reversed(const struct deleted_objects *m);
 void deleted_objects_close(struct deleted_objects *m);
-
-#endif

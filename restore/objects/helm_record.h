@@ -1,6 +1,5 @@
 /* helm_record.h - the Secrets or ConfigMaps with a Helm release's history. */
-#ifndef RESTORE_HELM_RECORD_H
-#define RESTORE_HELM_RECORD_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -16,5 +15,3 @@ struct record helm_record_at(const struct record *r, uint64_t revision,
  * Helm would then take its values for the current ones. */
 bool helm_record_is_obsolete(struct deleted_objects *m,
                              const struct document *one);
-
-#endif

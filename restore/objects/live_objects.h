@@ -1,7 +1,6 @@
 /* live_objects.h - look up objects in a second snapshot or in kubectl
  * output. */
-#ifndef RESTORE_LIVE_OBJECTS_H
-#define RESTORE_LIVE_OBJECTS_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "backup/query/tally.h"
@@ -101,5 +100,3 @@ void live_objects_each_service(struct live_objects *p,
                                void (*visit)(void *arg, const struct json *j),
                                void *arg);
 void live_objects_close(struct live_objects *p);
-
-#endif

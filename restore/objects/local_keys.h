@@ -1,6 +1,5 @@
 /* local_keys.h - the key check of `restore data-dir` and `snapshot export`. */
-#ifndef RESTORE_LOCAL_KEYS_H
-#define RESTORE_LOCAL_KEYS_H
+#pragma once
 
 #include "db/secrets/k3s_bootstrap.h"
 #include "restore/conf/rewrite_flags.h"
@@ -13,5 +12,3 @@ int local_keys_check(const struct rewrite_flags *s,
                      const struct k3s_bootstrap_token *token,
                      const struct keyspace *v, struct buf *warnings,
                      struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* object_export.h - print objects to standard output as YAML documents for
  * `kubectl apply`. */
-#ifndef RESTORE_OBJECT_EXPORT_H
-#define RESTORE_OBJECT_EXPORT_H
+#pragma once
 
 #include "backup/query/etcd_prefix.h"
 #include "db/mvcc/keyspace.h"
@@ -114,5 +113,3 @@ int object_export_check(const struct object_export *d, struct err *e) MUST_USE;
 /* Print the final warnings, which concern all objects. */
 void object_export_warn(const struct object_export *d);
 void object_export_close(struct object_export *d);
-
-#endif

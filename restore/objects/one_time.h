@@ -1,7 +1,6 @@
 /* one_time.h - recognise objects that requested a single operation, such as a
  * Job or a database restore.  Creating one again would repeat the operation. */
-#ifndef RESTORE_ONE_TIME_H
-#define RESTORE_ONE_TIME_H
+#pragma once
 
 #include "db/objects/resource_key.h"
 #include "util/formats/json.h"
@@ -10,5 +9,3 @@
  * resources have no standard for this, so the answer follows the conventions of
  * common operators. */
 bool one_time_has_run(const struct resource_key *n, const struct json *object);
-
-#endif

@@ -1,7 +1,6 @@
 /* own_manager.h - the field managers of Lifeboat's writes.  An object has one
  * only until a second write has restored its original managers. */
-#ifndef RESTORE_OWN_MANAGER_H
-#define RESTORE_OWN_MANAGER_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -10,5 +9,3 @@
 
 /* Does the object still have this manager, because the second write is due? */
 bool own_manager_remains(const struct json *object, const char *manager);
-
-#endif

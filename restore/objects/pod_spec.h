@@ -1,7 +1,6 @@
 /* pod_spec.h - remove what a stored Pod or Pod template may have, but a new one
  * may not. Each function appends one line to `notes` for each change. */
-#ifndef RESTORE_POD_SPEC_H
-#define RESTORE_POD_SPEC_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -18,5 +17,3 @@ void pod_spec_drop_duplicates(struct json *spec, struct buf *notes);
  * `secret` into a Pod. The API server then adds a new one. */
 void pod_spec_drop_token(struct json *spec, const char *secret,
                          struct buf *notes);
-
-#endif

@@ -1,7 +1,6 @@
 /* query_args.h - the arguments of ls, get, diff, log and undelete: up to two
  * backups, which may be omitted, and then a selection of objects. */
-#ifndef RESTORE_QUERY_ARGS_H
-#define RESTORE_QUERY_ARGS_H
+#pragma once
 
 #include "backup/query/etcd_prefix.h"
 #include "backup/query/selector.h"
@@ -48,5 +47,3 @@ bool query_args_is_kind(const char *word);
 const char *query_args_possible_key(const struct query_args *q);
 /* Release `q`, print `e` if `rc` is negative, and return the exit code. */
 int query_args_finish(struct query_args *q, int rc, struct err *e);
-
-#endif

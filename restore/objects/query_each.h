@@ -1,8 +1,7 @@
 /* query_each.h - run a command once for each namespace and object that the
  * command line names, as in "-n a -n b", "deploy/web secret/db" or "cm a b".
  */
-#ifndef RESTORE_QUERY_EACH_H
-#define RESTORE_QUERY_EACH_H
+#pragma once
 
 #include "restore/conf/query_flags.h"
 
@@ -12,5 +11,3 @@ typedef int (*query_each_fn)(const struct query_flags *s, int argc, char **argv,
                              void *arg);
 int query_each_run(const struct query_flags *s, int argc, char **argv,
                    query_each_fn run, void *arg);
-
-#endif

@@ -3,8 +3,7 @@
  * Its controller would recreate all Pods from the template, which completes a
  * rollout that was held or stuck.  The objects that record the old version are
  * therefore restored with it. */
-#ifndef RESTORE_ROLLOUTS_H
-#define RESTORE_ROLLOUTS_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -26,5 +25,3 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 void rollouts_add(struct deleted_objects *m);
 /* Append a line to `notes` if the workload `j` was in a rollout. */
 void rollouts_note(const struct json *j, bool sets_status, struct buf *notes);
-
-#endif

@@ -5,8 +5,7 @@
  * this host's files are used once an encrypted value is read: those of its
  * distribution (distro.h), or else its copy of the cluster state.  If none of
  * these keys fits, those inside the backups are tried (key_search.h). */
-#ifndef RESTORE_SECRET_KEYS_H
-#define RESTORE_SECRET_KEYS_H
+#pragma once
 
 #include <limits.h>
 
@@ -52,5 +51,3 @@ void secret_keys_clear(struct secret_keys *k);
  * `path`, which must outlive `out`.  Return 1, or 0 on other hosts. */
 int secret_keys_host_token(struct k3s_bootstrap_token *out, char path[PATH_MAX],
                            struct err *e) MUST_USE;
-
-#endif

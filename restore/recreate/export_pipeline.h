@@ -4,8 +4,7 @@
  * The threads decode and format batches of objects in parallel, and take turns
  * for the steps that depend on the order. A batch stays with one thread: moving
  * decoded objects to another CPU costs as much as decoding them. */
-#ifndef RESTORE_EXPORT_PIPELINE_H
-#define RESTORE_EXPORT_PIPELINE_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -24,5 +23,3 @@ struct export_pipeline {
 /* Print the objects that deleted_objects_choose() selected. An object that
  * fails is passed to object_export_fail(), and the others are still printed. */
 void export_pipeline_run(const struct export_pipeline *p);
-
-#endif

@@ -3,8 +3,7 @@
  * The open state is rewritten as if the objects had been in the new namespace.
  * The originals and their volumes are then no longer in it, so no later step
  * can change them, or print a command that does. */
-#ifndef RESTORE_NAMESPACE_COPY_H
-#define RESTORE_NAMESPACE_COPY_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -16,5 +15,3 @@ int namespace_copy_check(const struct deleted_objects *m, struct err *e)
 int namespace_copy_rewrite(struct deleted_objects *m, struct err *e) MUST_USE;
 /* Return what creating the object starts, such as "Pods", or NULL. */
 const char *namespace_copy_starts(struct json *object, bool is_custom);
-
-#endif

@@ -1,8 +1,7 @@
 /* recreate.h - turn the deleted objects of a snapshot into objects that an API
  * server accepts, in creation order. Whatever changes is reported on standard
  * error. */
-#ifndef RESTORE_RECREATE_H
-#define RESTORE_RECREATE_H
+#pragma once
 
 #include "restore/objects/custom_resource.h"
 #include "restore/recreate/service_addresses.h"
@@ -39,5 +38,3 @@ void recreate_report(struct recreate *j);
  * tally is sorted by tally_sort(). */
 void recreate_print_totals(const char *title, struct tally *t);
 void recreate_clear(struct recreate *j);
-
-#endif

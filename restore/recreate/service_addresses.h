@@ -1,7 +1,6 @@
 /* service_addresses.h - release the node ports and cluster IPs of a deleted
  * Service if other Services have them by now. */
-#ifndef RESTORE_SERVICE_ADDRESSES_H
-#define RESTORE_SERVICE_ADDRESSES_H
+#pragma once
 
 #include "restore/objects/live_objects.h"
 #include "util/base/strvec.h"
@@ -22,5 +21,3 @@ int service_addresses_adapt(struct service_addresses *a,
 bool service_addresses_drop_rejected(struct json *service, const char *message,
                                      struct buf *notes);
 void service_addresses_clear(struct service_addresses *a);
-
-#endif

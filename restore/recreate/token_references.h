@@ -1,6 +1,5 @@
 /* token_references.h - references to generated token Secrets. */
-#ifndef RESTORE_TOKEN_REFERENCES_H
-#define RESTORE_TOKEN_REFERENCES_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -9,5 +8,3 @@
 int token_references_adapt(struct deleted_objects *m,
                            const struct document *one, struct json *object,
                            struct buf *notes, struct err *e) MUST_USE;
-
-#endif

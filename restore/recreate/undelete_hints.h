@@ -1,7 +1,6 @@
 /* undelete_hints.h - the manual steps that follow an undelete. They are printed
  * to standard error after the manifest, as complete commands where possible. */
-#ifndef RESTORE_UNDELETE_HINTS_H
-#define RESTORE_UNDELETE_HINTS_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 #include "util/formats/json.h"
@@ -69,5 +68,3 @@ int undelete_hints_print(const struct undelete_hints *t,
                          const struct deleted_objects *m, struct err *e)
 	MUST_USE;
 void undelete_hints_close(struct undelete_hints *t);
-
-#endif

@@ -4,8 +4,7 @@
  * PVC.  Its old VolumeSnapshotContent cannot be reused: the source is
  * immutable, and must be a snapshot handle.  The snapshot is therefore imported
  * through a new content with that handle, and the old one is not changed. */
-#ifndef RESTORE_VOLUME_SNAPSHOTS_H
-#define RESTORE_VOLUME_SNAPSHOTS_H
+#pragma once
 
 #include "restore/objects/deleted_objects.h"
 
@@ -26,5 +25,3 @@ void volume_snapshots_add(struct deleted_objects *m);
 int volume_snapshots_adapt(struct deleted_objects *m, struct document *one,
                            enum volume_snapshots_action *out, struct buf *notes,
                            struct err *e) MUST_USE;
-
-#endif

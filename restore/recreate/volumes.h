@@ -3,8 +3,7 @@
  * etcd does not record whether a disk exists.  A volume is given up only if
  * everything suggests that its disk was deleted; otherwise it is restored, and
  * the operator is told how to protect the disk. */
-#ifndef RESTORE_VOLUMES_H
-#define RESTORE_VOLUMES_H
+#pragma once
 
 #include "restore/recreate/undelete_hints.h"
 
@@ -30,5 +29,3 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
 /* Is the volume now reserved for another claim than this one? */
 bool volumes_is_taken(const struct live_objects_details *volume,
                       const struct resource_key *claim);
-
-#endif

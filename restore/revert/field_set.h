@@ -4,8 +4,7 @@
  * k:{"name":"web"} is the list item with that key.  A node belongs to the set
  * if it has no children, or if it has the child ".".  No function here does any
  * I/O.  Free each result with json_free(). */
-#ifndef RESTORE_FIELD_SET_H
-#define RESTORE_FIELD_SET_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -44,5 +43,3 @@ struct field_set_versions {
  * the change in the managedFields `list`, and keep later ones. */
 int field_set_undo_claims(struct json *list, const struct field_set_versions *v,
                           struct err *e) MUST_USE;
-
-#endif

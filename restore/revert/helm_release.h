@@ -2,8 +2,7 @@
  *
  * Helm computes the next upgrade from its own record of the release, which only
  * `helm rollback` can correct. */
-#ifndef RESTORE_HELM_RELEASE_H
-#define RESTORE_HELM_RELEASE_H
+#pragma once
 
 #include "restore/objects/helm_record.h"
 #include "restore/revert/revert_source.h"
@@ -12,5 +11,3 @@
  * advise a rollback, and skip the step unless it is named.  Blocks. */
 int helm_release_check(struct revert_plan *p, struct revert_source *src,
                        struct revert_step *s, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* live_list.h - list the objects of one kind in the live cluster. */
-#ifndef RESTORE_LIVE_LIST_H
-#define RESTORE_LIVE_LIST_H
+#pragma once
 
 #include "cluster/kube/kube_pager.h"
 #include "restore/apply/live_cluster.h"
@@ -18,5 +17,3 @@ struct live_list {
 /* Request the list page by page, and visit each item.  Blocks. */
 int live_list_each(struct live_cluster *c, struct live_list *l,
                    struct err *e) MUST_USE;
-
-#endif

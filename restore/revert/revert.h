@@ -2,8 +2,7 @@
  *
  * Zero a plan, call revert_add() for each selection and then revert_run().
  * Always call revert_plan_clear().  Both functions block. */
-#ifndef RESTORE_REVERT_H
-#define RESTORE_REVERT_H
+#pragma once
 
 #include "restore/objects/query_args.h"
 #include "restore/revert/revert_plan.h"
@@ -15,5 +14,3 @@ int revert_add(struct revert_plan *p, struct query_args *q,
 /* Check and print the plan.  With --apply, ask for confirmation and carry it
  * out.  A conflict fails with ERR_REFUSED before the first write. */
 int revert_run(struct revert_plan *p, struct err *e) MUST_USE;
-
-#endif

@@ -1,8 +1,7 @@
 /* revert_advice.h - the commands and warnings that `revert` prints for what it
  * does not do itself.  Each command repeats the options that select the backups
  * and the cluster, so that it can be run as it is. */
-#ifndef RESTORE_REVERT_ADVICE_H
-#define RESTORE_REVERT_ADVICE_H
+#pragma once
 
 #include "restore/revert/revert_source.h"
 
@@ -33,5 +32,3 @@ bool revert_advice_deletes_claims(const struct json *object);
  * ConfigMap or Secret, and the deletion of unready StatefulSet Pods.  Blocks.
  * If a kind cannot be listed, a warning says so. */
 void revert_advice_pods(struct revert_plan *p);
-
-#endif

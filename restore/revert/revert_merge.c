@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "restore/revert/field_set.h"
-#include "restore/revert/revert_plan.h"
 #include "restore/revert/three_way.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/json_lookup.h"

@@ -1,7 +1,6 @@
 /* revert_merge.h - compute the reverted version of one object, without the
  * fields that are unsafe to revert.  Nothing here does I/O. */
-#ifndef RESTORE_REVERT_MERGE_H
-#define RESTORE_REVERT_MERGE_H
+#pragma once
 
 #include "restore/revert/revert_plan.h"
 
@@ -21,5 +20,3 @@ int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
                             bool *out, struct err *e) MUST_USE;
 /* Was the object deleted and created again during the period? */
 bool revert_merge_is_recreated(const struct revert_step *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* revert_object.h - plan the revert of one object. */
-#ifndef RESTORE_REVERT_OBJECT_H
-#define RESTORE_REVERT_OBJECT_H
+#pragma once
 
 #include "restore/revert/revert_source.h"
 
@@ -9,5 +8,3 @@
  * the selected labels.  Fails if the record cannot be decoded.  Blocks. */
 int revert_object_plan(struct revert_plan *p, struct revert_source *src,
                        const struct record *r, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A plan owns copies of all that it needs, so it outlives the backups, and
  * several selections can add to it before anything is written. */
-#ifndef RESTORE_REVERT_PLAN_H
-#define RESTORE_REVERT_PLAN_H
+#pragma once
 
 #include "restore/apply/live_cluster.h"
 #include "restore/conf/query_flags.h"
@@ -81,5 +80,3 @@ uint64_t revert_plan_revision(const struct json *object);
 const char *revert_plan_title(const struct revert_step *s,
                               char out[ESCAPE_MAX]);
 void revert_plan_clear(struct revert_plan *p);
-
-#endif

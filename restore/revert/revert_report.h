@@ -1,7 +1,6 @@
 /* revert_report.h - print the plan and the result of a revert to standard
  * output.  The values of Secrets are hidden without --show-secrets. */
-#ifndef RESTORE_REVERT_REPORT_H
-#define RESTORE_REVERT_REPORT_H
+#pragma once
 
 #include "restore/revert/revert_plan.h"
 
@@ -15,5 +14,3 @@ void revert_report_result(const struct revert_plan *p);
 /* Print everything as one JSON object. */
 int revert_report_json(const struct revert_plan *p, bool applied,
                        struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* revert_select.h - find the selected objects that differ between the backup
  * and the live cluster, with one list request for each kind. */
-#ifndef RESTORE_REVERT_SELECT_H
-#define RESTORE_REVERT_SELECT_H
+#pragma once
 
 #include "restore/revert/revert_source.h"
 
@@ -9,5 +8,3 @@
  * it matches nothing.  Blocks, and does not change the cluster. */
 int revert_select_run(struct revert_plan *p, struct revert_source *src,
                       struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* revert_source.h - the selected objects in the backups, at the start and at
  * the end of the period that `revert` undoes. */
-#ifndef RESTORE_REVERT_SOURCE_H
-#define RESTORE_REVERT_SOURCE_H
+#pragma once
 
 #include "restore/objects/backups.h"
 #include "restore/objects/deleted_objects.h"
@@ -43,5 +42,3 @@ bool revert_source_has_log(struct revert_source *src);
 void revert_source_find_live(struct revert_source *src, struct revert_plan *p,
                              size_t first);
 void revert_source_close(struct revert_source *src);
-
-#endif

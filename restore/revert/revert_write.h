@@ -7,8 +7,7 @@
  * No state is kept between runs: the manager marks an unfinished object.
  *
  * All functions block, and record the result of each step in that step. */
-#ifndef RESTORE_REVERT_WRITE_H
-#define RESTORE_REVERT_WRITE_H
+#pragma once
 
 #include "restore/revert/revert_plan.h"
 
@@ -23,5 +22,3 @@ int revert_write_save(struct revert_plan *p, struct err *e) MUST_USE;
 /* Write the objects, and finally check that none was changed back.  After a
  * caught signal, the remaining steps stay pending. */
 void revert_write_all(struct revert_plan *p);
-
-#endif

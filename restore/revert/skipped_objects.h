@@ -1,7 +1,6 @@
 /* skipped_objects.h - the objects that `revert` leaves alone, although the API
  * server would accept their old version.  Nothing here does I/O. */
-#ifndef RESTORE_SKIPPED_OBJECTS_H
-#define RESTORE_SKIPPED_OBJECTS_H
+#pragma once
 
 #include "restore/revert/revert_plan.h"
 
@@ -11,5 +10,3 @@ bool skipped_objects_is_state(const struct resource_key *n);
  * `s->live`. */
 const char *skipped_objects_reason(const struct revert_step *s,
                                    const struct resource_key *n);
-
-#endif

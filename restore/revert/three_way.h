@@ -10,8 +10,7 @@
  * restored item returns to its old position.  Lists without a known, unique key
  * are one field, and so are maps that the set has as a leaf.  kubectl's
  * last-applied annotation is merged as a document.  Nothing here does I/O. */
-#ifndef RESTORE_THREE_WAY_H
-#define RESTORE_THREE_WAY_H
+#pragma once
 
 #include "util/base/strvec.h"
 #include "util/formats/json.h"
@@ -28,5 +27,3 @@ struct three_way {
  * there is one, `live` is only partly merged and must not be written. */
 int three_way_revert(const struct three_way *change, struct json *live,
                      struct strvec *conflicts, struct err *e) MUST_USE;
-
-#endif

@@ -9,7 +9,6 @@
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/buckets.h"
 #include "snapshotd/conf/settings.h"
-#include "util/base/digest.h"
 
 /* ---- loading the database ---- */
 

@@ -3,8 +3,7 @@
  * A snapshot contains every row since its last compaction, exactly as a watch
  * would deliver it, and taking one does not block etcd's writers.  The database
  * is held in a temporary file without a name. */
-#ifndef SNAPSHOTD_BACKFILL_H
-#define SNAPSHOTD_BACKFILL_H
+#pragma once
 
 #include <stdint.h>
 
@@ -51,5 +50,3 @@ int backfill_rows(struct backfill *b, uint64_t from, uint64_t until,
 /* Write the TTL of every lease in the snapshot to the change log. */
 int backfill_leases(struct backfill *b, struct changelog_writer *out,
                     struct err *e) MUST_USE;
-
-#endif

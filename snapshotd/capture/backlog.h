@@ -11,8 +11,7 @@
  *
  * etcd does not report the size of its history, so it is estimated from the
  * growth of the database since the change log was last up to date. */
-#ifndef SNAPSHOTD_BACKLOG_H
-#define SNAPSHOTD_BACKLOG_H
+#pragma once
 
 #include <stdint.h>
 
@@ -37,5 +36,3 @@ bool backlog_is_small(const struct backlog *b);
  * errors: without a baseline the estimate is merely higher. */
 uint64_t backlog_load_baseline(int dir);
 void backlog_save_baseline(const struct lock *l, uint64_t in_use);
-
-#endif

@@ -4,8 +4,7 @@
  * through its watch (backlog.h), and a large or compacted one from a snapshot
  * (backfill.h). If the history is lost or differs, it begins a new chain of
  * files, which becomes usable with the next snapshot. */
-#ifndef SNAPSHOTD_CAPTURE_H
-#define SNAPSHOTD_CAPTURE_H
+#pragma once
 
 #include <stdatomic.h>
 #include <stdint.h>
@@ -59,5 +58,3 @@ void capture_run(const struct capture_task *task, struct child_result *out);
 uint64_t capture_mark(const char *name);
 /* Check whether `name` is a change log file written by `node`. */
 bool capture_is_own(const char *node, const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* capture_run.h - internal state shared by the capture*.c files. */
-#ifndef SNAPSHOTD_CAPTURE_RUN_H
-#define SNAPSHOTD_CAPTURE_RUN_H
+#pragma once
 
 #include "db/etcd/watch_thread.h"
 #include "snapshotd/capture/recorder.h"
@@ -67,5 +66,3 @@ int capture_watch_silent(const struct capture *f, struct err *e);
  * the timeline.  With CHAIN_CONTINUES, the watch is running and the recorder
  * has a file. */
 int capture_resume(struct capture *f, struct err *e) MUST_USE;
-
-#endif

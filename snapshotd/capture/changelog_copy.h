@@ -1,6 +1,5 @@
 /* changelog_copy.h - extend or repair the copy of one change log file. */
-#ifndef SNAPSHOTD_CHANGELOG_COPY_H
-#define SNAPSHOTD_CHANGELOG_COPY_H
+#pragma once
 
 #include "snapshotd/capture/changelog_upload.h"
 
@@ -46,5 +45,3 @@ void changelog_copy_close(struct changelog_copy_target *t);
 int changelog_copy_update(struct changelog_copy_target *t,
                           struct changelog_copy *f, bool grows,
                           struct err *e) MUST_USE;
-
-#endif

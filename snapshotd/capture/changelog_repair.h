@@ -1,8 +1,7 @@
 /* changelog_repair.h - join, compare and repair the copies of finished change
  * logs.  This runs in a thread with its own connection, so that new changes
  * never wait for it. */
-#ifndef SNAPSHOTD_CHANGELOG_REPAIR_H
-#define SNAPSHOTD_CHANGELOG_REPAIR_H
+#pragma once
 
 #include "snapshotd/capture/changelog_copy.h"
 
@@ -13,5 +12,3 @@ void changelog_repair_poll(const struct changelog_upload_task *task,
                            struct changelog_copy *files, size_t count);
 /* Give the thread a moment to clean up, before the process exits. */
 void changelog_repair_stop(void);
-
-#endif

@@ -5,8 +5,7 @@
  * that was unreachable therefore catches up later, and blocks nothing in the
  * meantime. On request, it compares the destination with the directory again,
  * and repairs the files that are missing or truncated (changelog_repair.h). */
-#ifndef SNAPSHOTD_CHANGELOG_UPLOAD_H
-#define SNAPSHOTD_CHANGELOG_UPLOAD_H
+#pragma once
 
 #include "backup/store/store.h"
 #include "snapshotd/capture/capture.h"
@@ -57,5 +56,3 @@ const char *changelog_upload_last_written(const struct store_list *remote,
 /* Upload until an error occurs. When stopped, upload once more and return. */
 void changelog_upload_run(const struct changelog_upload_task *task,
                           struct child_result *out);
-
-#endif

@@ -3,8 +3,7 @@
  * Watch events carry only the ID of a lease, so its TTL must be requested
  * separately.  The queue has no size limit.  A cache of recent IDs avoids most
  * repeated requests: Kubernetes attaches many objects to one lease. */
-#ifndef SNAPSHOTD_LEASE_QUEUE_H
-#define SNAPSHOTD_LEASE_QUEUE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -41,5 +40,3 @@ void lease_queue_done(struct lease_queue *l);
 /* Empty the cache, but not the queue. */
 void lease_queue_forget(struct lease_queue *l);
 void lease_queue_close(struct lease_queue *l);
-
-#endif

@@ -5,8 +5,7 @@
  * on disk, the log is complete up to the time of the request, and every later
  * change is known to have happened after it. A section whose changes arrive
  * long after the last such checkpoint is marked as late. */
-#ifndef SNAPSHOTD_RECORDER_H
-#define SNAPSHOTD_RECORDER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -55,5 +54,3 @@ int recorder_flush(struct recorder *r, bool force, struct err *e) MUST_USE;
 /* ERR_REFUSED when the remaining disk space is reserved for snapshots. */
 int recorder_check_space(const struct recorder *r, struct err *e) MUST_USE;
 void recorder_close(struct recorder *r);
-
-#endif

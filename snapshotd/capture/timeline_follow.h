@@ -1,6 +1,5 @@
 /* timeline_follow.h - find the timeline that the change log writer is on. */
-#ifndef SNAPSHOTD_TIMELINE_FOLLOW_H
-#define SNAPSHOTD_TIMELINE_FOLLOW_H
+#pragma once
 
 #include "backup/archive/timeline.h"
 #include "backup/changelog/changelog_reader.h"
@@ -23,5 +22,3 @@ int timeline_follow_find(const struct timeline_follow *f,
 /* ERR_REFUSED when a snapshot has shown that etcd is no longer on `id`. */
 int timeline_follow_check(const char *dir, struct timeline_id id,
                           struct err *e) MUST_USE;
-
-#endif

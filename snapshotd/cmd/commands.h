@@ -1,6 +1,5 @@
 /* commands.h - what the backup commands use of each other. */
-#ifndef SNAPSHOTD_COMMANDS_H
-#define SNAPSHOTD_COMMANDS_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/repository/consistency_wait.h"
@@ -22,5 +21,3 @@ int status_show(const struct settings *s);
  * ten seconds, and fails only if there is no report. */
 int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,
                         bool *out_healthy, struct err *e) MUST_USE;
-
-#endif

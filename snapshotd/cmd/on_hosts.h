@@ -2,8 +2,7 @@
  *
  * Each host runs the same command line from the agent bundle, with its own
  * snapshotd.yml, so the paths in the options refer to the hosts. */
-#ifndef SNAPSHOTD_ON_HOSTS_H
-#define SNAPSHOTD_ON_HOSTS_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "util/cli/cli.h"
@@ -36,5 +35,3 @@ int on_hosts_merge_output(struct err *e) MUST_USE;
 /* Write `e` to that descriptor if `rc` is negative, close it, and return the
  * exit code. */
 int on_hosts_exit(int errors, int rc, const struct err *e);
-
-#endif

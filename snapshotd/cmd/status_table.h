@@ -1,7 +1,6 @@
 /* status_table.h - the table of members that `lifeboat status` prints with
  * --ssh and with --destination. */
-#ifndef SNAPSHOTD_STATUS_TABLE_H
-#define SNAPSHOTD_STATUS_TABLE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -18,5 +17,3 @@ void status_table_add_age(struct strvec *cells, int64_t wall, int64_t now);
 void status_table_print(struct strvec *cells, struct buf *b);
 /* Print the whole report, close it, and return the exit code. */
 int status_table_finish(struct buf *report, bool is_healthy);
-
-#endif

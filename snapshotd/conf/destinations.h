@@ -1,6 +1,5 @@
 /* destinations.h - the configured destinations for copies of snapshots. */
-#ifndef SNAPSHOTD_DESTINATIONS_H
-#define SNAPSHOTD_DESTINATIONS_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 #include "util/base/strvec.h"
@@ -39,5 +38,3 @@ void destinations_warn(const struct settings *s, const struct destination *all,
                        size_t n, struct strvec *out);
 /* Check that the configured credentials files are readable and valid. */
 int destinations_check_keys(const struct settings *s, struct err *e) MUST_USE;
-
-#endif

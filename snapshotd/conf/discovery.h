@@ -3,8 +3,7 @@
  * Discovery applies only if no endpoint, CA, certificate or key is set.  Such a
  * configuration has always meant an etcd without TLS at 127.0.0.1:2379, so that
  * etcd is still used whenever it responds. */
-#ifndef SNAPSHOTD_DISCOVERY_H
-#define SNAPSHOTD_DISCOVERY_H
+#pragma once
 
 #include <stdio.h>
 
@@ -33,5 +32,3 @@ void discovery_log(const struct settings *s);
 /* Has the etcd appeared that a pending discovery did not find?  The files are
  * read at most every few seconds. */
 bool discovery_has_changed(struct settings *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* reserve.h - the setting `reserve` in `daemon check` and for destinations. */
-#ifndef SNAPSHOTD_RESERVE_H
-#define SNAPSHOTD_RESERVE_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 #include "util/base/strvec.h"
@@ -13,5 +12,3 @@ void reserve_warn(const struct settings *s, uint64_t db_bytes,
  * etcd's disk, for example while its share is not mounted. */
 int reserve_check_copy(const struct settings *s, const struct store *to,
                        uint64_t bytes, struct err *e) MUST_USE;
-
-#endif

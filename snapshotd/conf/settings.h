@@ -1,6 +1,5 @@
 /* settings.h - the settings of snapshotd.yml, which options can override. */
-#ifndef SNAPSHOTD_SETTINGS_H
-#define SNAPSHOTD_SETTINGS_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -126,5 +125,3 @@ int settings_reload(struct settings *s, struct schedule *schedule,
 /* Compute the snapshot schedule. */
 int settings_schedule(const struct settings *s, struct schedule *out,
                       struct err *e) MUST_USE;
-
-#endif

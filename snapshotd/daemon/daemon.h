@@ -1,6 +1,5 @@
 /* daemon.h - the state that the daemon's event loop and its tasks share. */
-#ifndef SNAPSHOTD_DAEMON_H
-#define SNAPSHOTD_DAEMON_H
+#pragma once
 
 #include "snapshotd/capture/capture.h"
 #include "snapshotd/capture/changelog_upload.h"
@@ -147,5 +146,3 @@ struct daemon {
 	 * receive the change log. */
 	char ship_names[DESTINATIONS_MAX][METRICS_NAME];
 };
-
-#endif

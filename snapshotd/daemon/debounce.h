@@ -4,8 +4,7 @@
  * snapshots, that period doubles with each further one.  A file that keeps
  * changing thus neither loads etcd nor pushes older snapshots out of retention,
  * and its final content is still saved.  Times are monotonic. */
-#ifndef SNAPSHOTD_DEBOUNCE_H
-#define SNAPSHOTD_DEBOUNCE_H
+#pragma once
 
 #include "util/base/digest.h"
 
@@ -20,5 +19,3 @@ struct debounce {
 void debounce_see(struct debounce *b, const char *checksum, int64_t now_ms);
 /* Return true, and count a snapshot, if the quiet period is over. */
 bool debounce_fire(struct debounce *b, int64_t now_ms);
-
-#endif

@@ -1,6 +1,5 @@
 /* directory.h - the daemon's view of the snapshot directory, and pruning. */
-#ifndef SNAPSHOTD_DIRECTORY_H
-#define SNAPSHOTD_DIRECTORY_H
+#pragma once
 
 #include "snapshotd/daemon/daemon.h"
 
@@ -19,5 +18,3 @@ void directory_prune(struct daemon *d);
  * and a check of the change log.  A `changed` snapshot triggers uploads, and
  * pruning too if its comparison is deferred. */
 void directory_update(struct daemon *d, bool verified, bool changed);
-
-#endif

@@ -4,8 +4,7 @@
  * stores no hashes (before 3.5.5), or that is never compacted, must be read in
  * full instead. This is done at most once a day, and only if no snapshot was
  * verified since the previous window. */
-#ifndef SNAPSHOTD_MAINTENANCE_WINDOW_H
-#define SNAPSHOTD_MAINTENANCE_WINDOW_H
+#pragma once
 
 #include "backup/schedule/schedule.h"
 #include "snapshotd/conf/settings.h"
@@ -24,5 +23,3 @@ int64_t maintenance_window_gap_s(const struct maintenance_window *w);
 /* Return true once per window, if a full comparison is needed. */
 bool maintenance_window_is_due(struct maintenance_window *w,
                                const struct metrics *m, int64_t now);
-
-#endif

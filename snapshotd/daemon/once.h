@@ -1,6 +1,5 @@
 /* once.h - one round of the daemon's tasks, for a job that keeps no state. */
-#ifndef SNAPSHOTD_ONCE_H
-#define SNAPSHOTD_ONCE_H
+#pragma once
 
 #include "snapshotd/daemon/daemon.h"
 
@@ -8,5 +7,3 @@
  * No step is retried.  Returns the exit code: 0 if every step has succeeded and
  * the health check passes.  The caller stops any task that is still running. */
 int once_run(struct daemon *d);
-
-#endif

@@ -3,8 +3,7 @@
  * A task type says when its task is due, what the child does, and what the
  * daemon does with the result.  task.c has the table of all types, and starts,
  * collects and stops their processes. */
-#ifndef SNAPSHOTD_TASK_H
-#define SNAPSHOTD_TASK_H
+#pragma once
 
 #include "backup/changelog/changelog_verify.h"
 #include "snapshotd/drill/drill.h"
@@ -162,5 +161,3 @@ void task_note_progress(struct task *t, int64_t good_ms);
 /* Log an error, and name the destination if `t` has one.  `t` may be NULL. */
 void task_log_error(const struct task *t, enum log_level level,
                     const char *event, const struct err *e);
-
-#endif

@@ -4,8 +4,7 @@
  *	drill_etcd.c    the local runner for drill_attempt.h
  *	drill_checks.c  recipients, Secrets and node files
  *	drill_record.c  the outcome, the receipt, and the marks of damage */
-#ifndef SNAPSHOTD_DRILL_H
-#define SNAPSHOTD_DRILL_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "backup/verify/drill_failure.h"
@@ -79,5 +78,3 @@ void drill_try(const struct settings *s, const struct drill_source *source,
 /* Fail unless every part of the drill that ran has passed.  `r` must have
  * findings. */
 int drill_record_outcome(const struct drill_result *r, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* drill_run.h - the state of one drill, private to drill*.c. */
-#ifndef SNAPSHOTD_DRILL_RUN_H
-#define SNAPSHOTD_DRILL_RUN_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "backup/verify/drill_attempt.h"
@@ -40,5 +39,3 @@ int drill_checks_run(struct drill_run *w, int work, struct err *e) MUST_USE;
 /* Mark the damaged snapshots of a directory, and give a destination its
  * receipt. */
 void drill_record_store(struct drill_run *w);
-
-#endif

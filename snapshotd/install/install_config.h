@@ -1,7 +1,6 @@
 /* install_config.h - plans the changes to snapshotd.yml, and to the files of a
  * destination. */
-#ifndef SNAPSHOTD_INSTALL_CONFIG_H
-#define SNAPSHOTD_INSTALL_CONFIG_H
+#pragma once
 
 #include "cluster/unmanaged/daemon_request.h"
 #include "snapshotd/conf/settings.h"
@@ -22,5 +21,3 @@ struct install_config {
 int install_config_edit(struct install_config *c, struct err *e) MUST_USE;
 /* After discovery, add the new file and a copy of the old one to the plan. */
 int install_config_plan(struct install_config *c, struct err *e) MUST_USE;
-
-#endif

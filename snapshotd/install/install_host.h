@@ -1,7 +1,6 @@
 /* install_host.h - installs, changes or removes the service on this host, and
  * prints each step. */
-#ifndef SNAPSHOTD_INSTALL_HOST_H
-#define SNAPSHOTD_INSTALL_HOST_H
+#pragma once
 
 #include "snapshotd/install/install_config.h"
 #include "snapshotd/install/install_input.h"
@@ -31,5 +30,3 @@ void install_host_close(struct install_host *in);
 
 int install_host_remove(const struct settings *s, bool json, bool dry_run,
                         struct err *e) MUST_USE;
-
-#endif

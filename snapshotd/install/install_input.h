@@ -1,6 +1,5 @@
 /* install_input.h - what the operator gives to `lifeboat daemon install`. */
-#ifndef SNAPSHOTD_INSTALL_INPUT_H
-#define SNAPSHOTD_INSTALL_INPUT_H
+#pragma once
 
 #include "cluster/unmanaged/daemon_request.h"
 #include "snapshotd/conf/settings.h"
@@ -49,5 +48,3 @@ int install_input_save_key(struct install_input *in,
                            const struct install_flags *f,
                            struct err *e) MUST_USE;
 void install_input_clear(struct install_input *in);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Planning only reads.  A plan keeps the former contents of its files in
  * memory, so that it can be rolled back. */
-#ifndef SNAPSHOTD_INSTALL_PLAN_H
-#define SNAPSHOTD_INSTALL_PLAN_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -56,5 +55,3 @@ int install_plan_apply(struct install_plan *p, bool dry_run,
  * after an error. */
 int install_plan_roll_back(struct install_plan *p, struct err *e) MUST_USE;
 void install_plan_clear(struct install_plan *p);
-
-#endif

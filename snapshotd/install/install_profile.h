@@ -1,6 +1,5 @@
 /* install_profile.h - remembers the cluster of `daemon install --ssh`. */
-#ifndef SNAPSHOTD_INSTALL_PROFILE_H
-#define SNAPSHOTD_INSTALL_PROFILE_H
+#pragma once
 
 #include "snapshotd/install/install_input.h"
 
@@ -8,5 +7,3 @@
  * Only the first profile becomes the default.  A failure is only a warning. */
 void install_profile_save(const struct install_input *in,
                           const struct install_flags *f, const char *ca_hash);
-
-#endif

@@ -1,11 +1,8 @@
 /* install_report.h - the progress of `daemon install` and `uninstall`. */
-#ifndef SNAPSHOTD_INSTALL_REPORT_H
-#define SNAPSHOTD_INSTALL_REPORT_H
+#pragma once
 
 #include <stdbool.h>
 
 /* Print one line on standard output, or with `json` a progress event. */
 __attribute__((format(printf, 2, 3)))
 void install_report(bool json, const char *fmt, ...);
-
-#endif

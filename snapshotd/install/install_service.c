@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "db/mvcc/fingerprint.h"
-#include "snapshotd/install/install_plan.h"
 #include "snapshotd/install/install_report.h"
 #include "snapshotd/install/systemctl.h"
 #include "util/base/digest.h"

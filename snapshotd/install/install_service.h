@@ -1,6 +1,5 @@
 /* install_service.h - plans the daemon's executable and its systemd unit. */
-#ifndef SNAPSHOTD_INSTALL_SERVICE_H
-#define SNAPSHOTD_INSTALL_SERVICE_H
+#pragma once
 
 #include "snapshotd/install/install_plan.h"
 
@@ -15,5 +14,3 @@ int install_service_plan_removal(struct install_plan *p,
 bool install_service_is_outdated(pid_t pid);
 /* Remove the libraries of replaced programs, after the service's restart. */
 int install_service_prune(struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Note each host, decide, install, and then record the signers.  A key that a
  * host already has is kept, and copied to the others. */
-#ifndef SNAPSHOTD_INSTALL_SIGNING_H
-#define SNAPSHOTD_INSTALL_SIGNING_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "snapshotd/install/install_input.h"
@@ -23,5 +22,3 @@ int install_signing_decide(struct install_input *in,
 int install_signing_record(const struct install_input *in,
                            const struct install_flags *f,
                            struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* install_summary.h - what the operator needs after the loss of all hosts. */
-#ifndef SNAPSHOTD_INSTALL_SUMMARY_H
-#define SNAPSHOTD_INSTALL_SUMMARY_H
+#pragma once
 
 #include "snapshotd/install/install_input.h"
 
@@ -9,5 +8,3 @@
 int install_summary_print(const struct install_input *in,
                           const struct install_flags *f,
                           struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* install_verify.h - shows that an installation makes backups: it tests the
  * destinations beforehand, and afterwards waits for a snapshot in each. */
-#ifndef SNAPSHOTD_INSTALL_VERIFY_H
-#define SNAPSHOTD_INSTALL_VERIFY_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/install/install_plan.h"
@@ -30,5 +29,3 @@ int install_verify_begin(struct install_verify *v, struct err *e) MUST_USE;
  * service reports a failure that its retries do not cure.  A signal or a
  * timeout gives ERR_STOPPED. */
 int install_verify_wait(struct install_verify *v, struct err *e) MUST_USE;
-
-#endif

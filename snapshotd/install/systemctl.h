@@ -1,6 +1,5 @@
 /* systemctl.h - controls the daemon's service with systemctl and journalctl. */
-#ifndef SNAPSHOTD_SYSTEMCTL_H
-#define SNAPSHOTD_SYSTEMCTL_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -26,5 +25,3 @@ int systemctl_log(int64_t since_ns, struct buf *out, struct err *e) MUST_USE;
 /* Give the service's files their default labels, if the host uses SELinux. */
 int systemctl_label(const char *const *paths, size_t count,
                     struct err *e) MUST_USE;
-
-#endif

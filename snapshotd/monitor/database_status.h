@@ -1,6 +1,5 @@
 /* database_status.h - how close etcd's database is to its quota. */
-#ifndef SNAPSHOTD_DATABASE_STATUS_H
-#define SNAPSHOTD_DATABASE_STATUS_H
+#pragma once
 
 #include "backup/query/db_usage.h"
 #include "backup/store/store.h"
@@ -34,5 +33,3 @@ bool database_status_has_parts(const struct database_status *s);
 /* Describe the status in one line, with the remedy, and return `out`. */
 const char *database_status_format(const struct database_status *s,
                                    char out[DATABASE_STATUS_TEXT]);
-
-#endif

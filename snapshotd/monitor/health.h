@@ -9,8 +9,7 @@
  * - snapshots are refused, members have diverged, or etcd has lost its data;
  * - the change log is a minute behind, or has failed verification;
  * - the last restore drill failed, here or of a destination. */
-#ifndef SNAPSHOTD_HEALTH_H
-#define SNAPSHOTD_HEALTH_H
+#pragma once
 
 #include "snapshotd/monitor/metrics.h"
 
@@ -37,5 +36,3 @@ bool health_log_is_late(const struct metrics_changelog *c);
 bool health_copy_is_late(const struct metrics_shipped *c, int64_t grace_s);
 /* Append a line of text; return the HTTP status, 200 or 503. */
 unsigned health_print(const struct metrics *m, struct buf *b);
-
-#endif

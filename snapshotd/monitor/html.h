@@ -1,10 +1,7 @@
 /* html.h - escaping for the status page. */
-#ifndef SNAPSHOTD_HTML_H
-#define SNAPSHOTD_HTML_H
+#pragma once
 
 #include "util/base/buf.h"
 
 /* Append untrusted text, for use as content or in a quoted attribute. */
 void html_put(struct buf *b, const char *text);
-
-#endif

@@ -3,8 +3,7 @@
  * Monitoring systems read /metrics, /livez, /healthz and /healthz.json;
  * operators read / and /status. The daemon keeps a struct metrics up to date,
  * and refreshes `now` and the free space before it serves a request. */
-#ifndef SNAPSHOTD_METRICS_H
-#define SNAPSHOTD_METRICS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -197,5 +196,3 @@ void metrics_print(const struct metrics *m, struct buf *b);
 
 /* The routes for httpd_open(), whose context must be the struct metrics. */
 extern const struct httpd_route metrics_routes[];
-
-#endif

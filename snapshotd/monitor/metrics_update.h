@@ -1,6 +1,5 @@
 /* metrics_update.h - update the metrics from the snapshot directory. */
-#ifndef SNAPSHOTD_METRICS_UPDATE_H
-#define SNAPSHOTD_METRICS_UPDATE_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "snapshotd/conf/settings.h"
@@ -26,5 +25,3 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 /* Return the time of the newest managed snapshot, or 0 if there is none or it
  * is dated in the future. */
 int64_t metrics_update_newest(const struct catalog *list);
-
-#endif

@@ -1,7 +1,6 @@
 /* offsite.h - sentences about the destinations, for every form of the
  * status. */
-#ifndef SNAPSHOTD_OFFSITE_H
-#define SNAPSHOTD_OFFSITE_H
+#pragma once
 
 #include "snapshotd/monitor/metrics.h"
 
@@ -23,5 +22,3 @@ void offsite_warnings(const struct metrics_destination *d, int64_t now,
 /* Format the one of those warnings that is about an inactive node. */
 const char *offsite_node_warning(const struct inventory_node *n,
                                  char out[OFFSITE_TEXT]);
-
-#endif

@@ -3,8 +3,7 @@
  * The protocol is that of healthchecks.io: a POST to the URL reports success,
  * a POST to URL/fail reports failure, and the body gives the reason.  Anyone
  * who knows the URL can silence the alert, so no message contains any of it. */
-#ifndef SNAPSHOTD_PING_H
-#define SNAPSHOTD_PING_H
+#pragma once
 
 #include "snapshotd/monitor/health.h"
 
@@ -24,5 +23,3 @@ int ping_send(const struct settings *s, const struct health *h,
  * a daemon reports on that directory. */
 int ping_after_save(const struct settings *s, const struct err *failure,
                     struct err *e) MUST_USE;
-
-#endif

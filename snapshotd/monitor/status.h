@@ -1,7 +1,6 @@
 /* status.h - the daemon's status as lines of text, for `lifeboat status` and
  * the status page. */
-#ifndef SNAPSHOTD_STATUS_H
-#define SNAPSHOTD_STATUS_H
+#pragma once
 
 #include "snapshotd/monitor/health.h"
 
@@ -27,5 +26,3 @@ enum status_state status_of_destination(const struct metrics_destination *d,
 void status_print(const struct metrics *m, struct buf *b);
 void status_print_health(struct buf *b, const struct health *h);
 void status_print_line(struct buf *b, const char *title, const char *text);
-
-#endif

@@ -1,7 +1,6 @@
 /* status_chart.h - the recovery windows on the status page: one lane for the
  * snapshot directory and for each destination, on one time axis. */
-#ifndef SNAPSHOTD_STATUS_CHART_H
-#define SNAPSHOTD_STATUS_CHART_H
+#pragma once
 
 #include "snapshotd/monitor/metrics.h"
 
@@ -9,5 +8,3 @@
 extern const char status_chart_style[];
 
 void status_chart_print(const struct metrics *m, struct buf *b);
-
-#endif

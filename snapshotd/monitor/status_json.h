@@ -1,6 +1,5 @@
 /* status_json.h - the daemon's status as JSON, for /healthz.json. */
-#ifndef SNAPSHOTD_STATUS_JSON_H
-#define SNAPSHOTD_STATUS_JSON_H
+#pragma once
 
 #include "snapshotd/monitor/health.h"
 
@@ -10,5 +9,3 @@ unsigned status_json_print(const struct metrics *m, struct buf *b);
 void status_json_destination(const struct metrics_destination *d,
                              const struct health *h, int64_t now,
                              struct jsonout *o);
-
-#endif

@@ -1,6 +1,5 @@
 /* changelog_retention.h - the retention policy for change log files. */
-#ifndef SNAPSHOTD_CHANGELOG_RETENTION_H
-#define SNAPSHOTD_CHANGELOG_RETENTION_H
+#pragma once
 
 #include <stdint.h>
 
@@ -30,5 +29,3 @@ int changelog_retention_own_end(const struct settings *s,
 int changelog_retention_remove(const struct settings *s, struct store *store,
                                const struct prune_plan *plan,
                                uint64_t *out_removed, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* consistency_wait.h - compare snapshots with the members at etcd's next
  * compactions. */
-#ifndef SNAPSHOTD_CONSISTENCY_WAIT_H
-#define SNAPSHOTD_CONSISTENCY_WAIT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -26,5 +25,3 @@ void consistency_wait_pending(const struct settings *s, const char *name,
                               void (*on_finding)(const char *name,
                                            const struct sidecar_finding *f),
                               struct consistency_wait_result *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* node_backup.h - the node files: what a kubeadm or kubespray node needs, apart
  * from etcd's data, to be rebuilt.  They include the cluster's private keys. */
-#ifndef SNAPSHOTD_NODE_BACKUP_H
-#define SNAPSHOTD_NODE_BACKUP_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "cluster/plan/node_collect.h"
@@ -29,5 +28,3 @@ int node_backup_confirm(const struct settings *s, int64_t *started_ns,
  * it has node files and is not encrypted; otherwise 0, or -1 on error. */
 int node_backup_is_withheld(const struct settings *s, struct store *store,
                             const char *name, struct err *e) MUST_USE;
-
-#endif

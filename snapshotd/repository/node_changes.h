@@ -2,8 +2,7 @@
  *
  * These are the node files and the cluster state.  They are compared with the
  * checksums in a snapshot's manifest, which is readable without the age key. */
-#ifndef SNAPSHOTD_NODE_CHANGES_H
-#define SNAPSHOTD_NODE_CHANGES_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 #include "util/pack/tar_entry.h"
@@ -27,5 +26,3 @@ int node_changes_read(const struct settings *s, struct node_changes *out,
 int node_changes_are_saved(const struct settings *s,
                            const struct node_changes *now,
                            struct err *e) MUST_USE;
-
-#endif

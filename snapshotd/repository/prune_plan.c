@@ -6,7 +6,6 @@
 
 #include "backup/archive/name.h"
 #include "backup/catalog/recency.h"
-#include "backup/retention/retention.h"
 #include "cluster/rebuild/node_working.h"
 #include "util/base/clock.h"
 

@@ -4,8 +4,7 @@
  * All automatic deletion of snapshots goes through this module. It applies the
  * rules (retention.h) to this node's timeline (prune_scope.h), at a time that
  * does not depend on one clock. */
-#ifndef SNAPSHOTD_PRUNE_PLAN_H
-#define SNAPSHOTD_PRUNE_PLAN_H
+#pragma once
 
 #include "backup/retention/prune_scope.h"
 #include "backup/retention/retention.h"
@@ -70,5 +69,3 @@ void prune_plan_overrule(struct prune_plan *plan, struct retention_entry *r,
 int prune_plan_unsigned_expire(struct prune_plan *plan,
                                const struct prune_plan_input *in,
                                struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* repository.h - operations on the snapshot directory, shared by the commands
  * and the daemon. */
-#ifndef SNAPSHOTD_REPOSITORY_H
-#define SNAPSHOTD_REPOSITORY_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/catalog/sidecar.h"
@@ -56,5 +55,3 @@ int repository_save(const struct settings *s, const struct take_options *how,
 int repository_record(const struct settings *s, struct store *store,
                       const char *name, const struct sidecar_finding *f,
                       struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* selection.h - the snapshot that an argument of a backup command names. */
-#ifndef SNAPSHOTD_SELECTION_H
-#define SNAPSHOTD_SELECTION_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 
@@ -27,5 +26,3 @@ int selection_find(struct selection *sel, const char *arg,
 int selection_find_snapshot(struct selection *sel, const char *arg,
                             struct err *e) MUST_USE;
 void selection_close(struct selection *sel);
-
-#endif

@@ -4,8 +4,7 @@
  * revision, Raft index or rows contradict the newest snapshot or the end of the
  * change log.  The first snapshot of a new timeline also shows whether etcd was
  * restored or has lost its data. */
-#ifndef SNAPSHOTD_TIMELINE_STAMP_H
-#define SNAPSHOTD_TIMELINE_STAMP_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/take/take.h"
@@ -30,5 +29,3 @@ uint64_t timeline_stamp_prepare(struct timeline_stamp *s, struct store *store);
  * gets a warning instead. */
 int timeline_stamp_apply(struct timeline_stamp *s, const struct take_facts *f,
                          struct manifest *m, struct err *e) MUST_USE;
-
-#endif

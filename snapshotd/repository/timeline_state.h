@@ -4,8 +4,7 @@
  * The daemon's change log writer and every `save` share this record.  Read it
  * before asking etcd anything, decide, and then replace it.  The replacement
  * takes effect only if nobody has begun another timeline in between. */
-#ifndef SNAPSHOTD_TIMELINE_STATE_H
-#define SNAPSHOTD_TIMELINE_STATE_H
+#pragma once
 
 #include "backup/archive/timeline.h"
 #include "util/base/err.h"
@@ -48,5 +47,3 @@ bool timeline_state_has_returned(const struct timeline_state *s,
  * Otherwise return 1 with the current record in `*s`. */
 int timeline_state_replace(const char *dir, struct timeline_id seen,
                            struct timeline_state *s, struct err *e) MUST_USE;
-
-#endif

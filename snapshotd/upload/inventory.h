@@ -3,8 +3,7 @@
  * The inventory uses the same search as a restore (recovery_path.h), but reads
  * only the listing and the ends of files, and needs no key.  It has no
  * pointers, so a child process can leave it in shared memory. */
-#ifndef SNAPSHOTD_INVENTORY_H
-#define SNAPSHOTD_INVENTORY_H
+#pragma once
 
 #include "backup/changelog/changelog_links.h"
 #include "backup/changelog/recovery_points.h"
@@ -110,5 +109,3 @@ void inventory_nodes_read(struct inventory *out,
                           const struct recovery_points *m,
                           const struct timelines_one *one,
                           const struct inventory_options *o);
-
-#endif

@@ -1,6 +1,5 @@
 /* other_cluster.h - find another cluster's backups in a destination. */
-#ifndef SNAPSHOTD_OTHER_CLUSTER_H
-#define SNAPSHOTD_OTHER_CLUSTER_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "snapshotd/conf/settings.h"
@@ -22,5 +21,3 @@ bool other_cluster_find(const struct timelines *t,
 int other_cluster_read(const struct settings *s, struct store *store,
                        uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
                        struct err *e) MUST_USE;
-
-#endif

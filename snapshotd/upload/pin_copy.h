@@ -3,8 +3,7 @@
  * Other nodes cannot see a local pin, so it is repeated in each destination. A
  * marker next to it distinguishes it from a pin that the operator has set in
  * the destination, which must outlive the local one. */
-#ifndef SNAPSHOTD_PIN_COPY_H
-#define SNAPSHOTD_PIN_COPY_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -17,5 +16,3 @@ int pin_copy_remove(struct store *dest, const char *name,
 /* Make the copy's pin independent of the local one. */
 int pin_copy_detach(struct store *dest, const char *name,
                     struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* read_back.h - compare a copy with its original, without storing the copy. */
-#ifndef SNAPSHOTD_READ_BACK_H
-#define SNAPSHOTD_READ_BACK_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -8,5 +7,3 @@
  * signal interrupts the comparison with ERR_STOPPED. */
 int read_back_compare(struct store *s, const char *name, int original,
                       bool *out_same, struct err *e) MUST_USE;
-
-#endif

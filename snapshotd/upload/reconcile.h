@@ -1,7 +1,6 @@
 /* reconcile.h - bring the snapshots in one destination in line with the
  * snapshot directory, and find out what it can restore afterwards. */
-#ifndef SNAPSHOTD_RECONCILE_H
-#define SNAPSHOTD_RECONCILE_H
+#pragma once
 
 #include "snapshotd/upload/inventory.h"
 #include "snapshotd/upload/upload.h"
@@ -43,5 +42,3 @@ void reconcile_forget(struct reconcile_memory *m);
  * returned in out->upload. */
 void reconcile_run(const struct reconcile_task *task,
                    struct reconcile_result *out);
-
-#endif

@@ -3,8 +3,7 @@
  * The first repair is allowed at once.  The pause before each further one
  * doubles, up to a day, so that a job which keeps deleting files causes no
  * loop.  Two days without a repair reset it.  Times are monotonic. */
-#ifndef SNAPSHOTD_THROTTLE_H
-#define SNAPSHOTD_THROTTLE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -18,5 +17,3 @@ struct throttle {
 int64_t throttle_wait_ms(const struct throttle *t, int64_t first_ms,
                          int64_t now_ms);
 void throttle_note(struct throttle *t, int64_t now_ms);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A job with an empty snapshot directory would otherwise begin a new series of
  * timelines on every run, and a loss of data could only be guessed. */
-#ifndef SNAPSHOTD_TIMELINE_RECALL_H
-#define SNAPSHOTD_TIMELINE_RECALL_H
+#pragma once
 
 #include "snapshotd/conf/settings.h"
 
@@ -12,5 +11,3 @@
  * only if the directory is unusable. */
 int timeline_recall_run(const struct settings *s, const char *node,
                         struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* upload.h - copies of snapshots in one destination. */
-#ifndef SNAPSHOTD_UPLOAD_H
-#define SNAPSHOTD_UPLOAD_H
+#pragma once
 
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/repository.h"
@@ -32,5 +31,3 @@ struct upload_result {
 /* Copy one snapshot from the snapshot directory. */
 void upload_one(const struct settings *s, const struct destination *p,
                 const char *name, struct upload_result *out);
-
-#endif

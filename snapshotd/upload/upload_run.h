@@ -1,6 +1,5 @@
 /* upload_run.h - the state that the steps of one upload share. */
-#ifndef SNAPSHOTD_UPLOAD_RUN_H
-#define SNAPSHOTD_UPLOAD_RUN_H
+#pragma once
 
 #include "snapshotd/repository/prune_plan.h"
 #include "snapshotd/upload/upload.h"
@@ -50,5 +49,3 @@ int upload_synchronise(struct upload *w, struct err *e) MUST_USE;
  * that is allowed.  Returns 1 if `remote` is out of date, or else 0 or -1. */
 int upload_repair_run(struct upload *w, bool reads_back,
                       struct err *e) MUST_USE;
-
-#endif

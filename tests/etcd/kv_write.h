@@ -1,8 +1,7 @@
 /* kv_write.h - writes keys to etcd, for tests and benchmarks.
  *
  * A write is not retried if its response was lost. */
-#ifndef TESTS_KV_WRITE_H
-#define TESTS_KV_WRITE_H
+#pragma once
 
 #include "db/etcd/etcd_kv.h"
 
@@ -22,5 +21,3 @@ int kv_write_delete(struct etcd_client *c, struct etcd_kv_bytes key,
  * compaction. */
 int kv_write_compact(struct etcd_client *c, int64_t revision,
                      struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The child that runs a scenario records its calls in memory shared with the
  * parent, so that the record survives a crash. */
-#ifndef FAULT_ENGINE_H
-#define FAULT_ENGINE_H
+#pragma once
 
 #include "torture.h"
 
@@ -62,5 +61,3 @@ void engine_done(bool ok);
  * `all_names`, every creation and removal too. Returns NULL, or the reason in a
  * static buffer. */
 const char *order_check(const struct engine_shared *s, bool all_names);
-
-#endif

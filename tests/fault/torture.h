@@ -28,8 +28,7 @@
  * inside libc and other libraries, such as stdio's writes, are not intercepted.
  * A scenario must use one thread and make the same calls in every run, so their
  * number must not depend on random names or the clock. */
-#ifndef FAULT_TORTURE_H
-#define FAULT_TORTURE_H
+#pragma once
 
 #include <stddef.h>
 
@@ -113,5 +112,3 @@ int torture_put(const char *dir, const char *name, const char *text);
 bool torture_holds(const char *dir, const char *name, const char *text);
 /* Count the temporary files (".x.part") directly in `dir`. */
 unsigned torture_leftovers(const char *dir);
-
-#endif

@@ -4,8 +4,7 @@
  * DIR has the socket that leads to the API server, as ssh would create it, and
  * the files ca.crt, client.crt and client.key.  The exit code is that of `up`.
  */
-#ifndef TESTS_API_HOST_H
-#define TESTS_API_HOST_H
+#pragma once
 
 #include <stdio.h>
 
@@ -66,5 +65,3 @@ static int api_host_main(int argc, char **argv, api_host_step step)
 	session_close(&s);
 	return code;
 }
-
-#endif

@@ -11,8 +11,7 @@
  * truncation give ERR_CORRUPT. A file that is neither an archive nor a database
  * gives ERR_FORM. Nothing is extracted, so entry names are never used as
  * paths. */
-#ifndef ARCHIVE_ARCHIVE_IN_H
-#define ARCHIVE_ARCHIVE_IN_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -68,5 +67,3 @@ static inline void archive_in_close_at(struct archive_in **a)
 /* Append the manifest to `b`, using the index at the end of `fd` so that no
  * other entry is read. Fails with ERR_MISSING if there is no index. */
 int archive_in_manifest_fast(int fd, struct buf *b, struct err *e) MUST_USE;
-
-#endif

@@ -5,8 +5,7 @@
  * the payload length (4 bytes each), "LIFEBOAT", the layout version, 4 zero
  * bytes, the offset and length of the manifest frame (8 bytes each), and the
  * SHA-256 of that frame. Integers are little-endian. */
-#ifndef ARCHIVE_ARCHIVE_INDEX_H
-#define ARCHIVE_ARCHIVE_INDEX_H
+#pragma once
 
 #include <stdint.h>
 
@@ -35,5 +34,3 @@ int archive_index_read(int fd, uint64_t size, struct archive_index *t,
 /* Return how many trailing bytes archive_index_read() needs, or 0 if the file
  * has no index. */
 uint64_t archive_index_reach(int fd, uint64_t size);
-
-#endif

@@ -6,8 +6,7 @@
  * -xf` and `zstd -t` can read it. Entries must be written in this order. The
  * manifest is last because its values are known only at the end of the
  * stream. */
-#ifndef ARCHIVE_ARCHIVE_OUT_H
-#define ARCHIVE_ARCHIVE_OUT_H
+#pragma once
 
 #include "backup/archive/snapshot_writer.h"
 
@@ -17,5 +16,3 @@
  * `level`; `workers` is 0 or 1. */
 int archive_out_new(struct snapshot_writer **out, struct atomic_file *st,
                     int level, unsigned workers, struct err *e) MUST_USE;
-
-#endif

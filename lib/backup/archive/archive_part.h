@@ -1,7 +1,6 @@
 /* archive_part.h - roles and size limits of the files in a snapshot
  * archive. */
-#ifndef ARCHIVE_ARCHIVE_PART_H
-#define ARCHIVE_ARCHIVE_PART_H
+#pragma once
 
 #include "util/base/err.h"
 #include "util/pack/tar_entry.h"
@@ -17,5 +16,3 @@ enum tar_entry_role archive_part_role(const char *name, bool zip);
  * Entries without a role have no limit. */
 int archive_part_check_size(const struct tar_entry *p, struct err *e)
 	MUST_USE;
-
-#endif

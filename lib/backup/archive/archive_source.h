@@ -1,7 +1,6 @@
 /* archive_source.h - read a remote or encrypted archive in order, without a
  * temporary file. */
-#ifndef ARCHIVE_ARCHIVE_SOURCE_H
-#define ARCHIVE_ARCHIVE_SOURCE_H
+#pragma once
 
 #include "backup/archive/snapshot_file.h"
 
@@ -23,5 +22,3 @@ int archive_source_read(void *source, const void **out_data, size_t *out_len,
                         struct err *e) MUST_USE;
 /* Free `s`, which may be NULL. */
 void archive_source_close(struct archive_source *s);
-
-#endif

@@ -7,8 +7,7 @@
  * To write one, call encrypted_begin(), encrypted_write() any number of times,
  * and encrypted_end(), without which the file is incomplete. Always call
  * encrypted_close(). */
-#ifndef ARCHIVE_ENCRYPTED_H
-#define ARCHIVE_ENCRYPTED_H
+#pragma once
 
 #include "util/age/age_file.h"
 #include "util/base/digest.h"
@@ -58,5 +57,3 @@ int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
                         struct buf *out, struct err *e) MUST_USE;
 /* Fail with ERR_REFUSED, and ask for the key. */
 int encrypted_require_identity(struct err *e);
-
-#endif

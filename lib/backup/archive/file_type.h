@@ -1,6 +1,5 @@
 /* file_type.h - detect the type of a snapshot file from its content. */
-#ifndef ARCHIVE_FILE_TYPE_H
-#define ARCHIVE_FILE_TYPE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -47,5 +46,3 @@ size_t file_type_split(uint64_t done, uint64_t size, const void *data,
 /* Do the bytes start with the magic number of this compressed or encrypted
  * type? */
 bool file_type_starts_as(const void *data, size_t len, enum file_type form);
-
-#endif

@@ -4,8 +4,7 @@
  * when unknown. Control characters are replaced with spaces. The setters do not
  * return errors: running out of memory or exceeding a limit sets `failed`,
  * which manifest_print() reports. */
-#ifndef ARCHIVE_MANIFEST_H
-#define ARCHIVE_MANIFEST_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -159,5 +158,3 @@ __attribute__((format(printf, 2, 3)))
 void manifest_warn(struct manifest *m, const char *fmt, ...);
 
 const char *manifest_result_word(enum manifest_result r);
-
-#endif

@@ -4,8 +4,7 @@
  * gives ERR_REFUSED. Invalid content gives ERR_CORRUPT, with the name of the
  * field. Pass a MANIFEST_INIT manifest, and call manifest_clear() even on
  * failure. */
-#ifndef ARCHIVE_MANIFEST_PARSE_H
-#define ARCHIVE_MANIFEST_PARSE_H
+#pragma once
 
 #include <stddef.h>
 
@@ -18,5 +17,3 @@ int manifest_parse(struct manifest *m, const char *text, size_t len,
  * kilobytes of I/O. Fails with ERR_MISSING if there is no index, as in an RKE
  * zip or a raw database. */
 int manifest_parse_fast(struct manifest *m, int fd, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* manifest_print.h - serialise a manifest as manifest.json, schema 1. */
-#ifndef ARCHIVE_MANIFEST_PRINT_H
-#define ARCHIVE_MANIFEST_PRINT_H
+#pragma once
 
 #include "backup/archive/manifest.h"
 #include "util/base/buf.h"
@@ -9,5 +8,3 @@
 /* Append the manifest as indented JSON with a trailing newline. */
 int manifest_print(const struct manifest *m, struct buf *b,
                    struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * contains no colon. RKE uses <RFC 3339 time>_etcd, Rancher uses <cluster>_<RFC
  * 3339 time>, and k3s and RKE2 use <name>-<node>-<Unix time>. A name excludes
  * the file suffix: ".tar.zst", ".tar.zst.age" or ".zip". */
-#ifndef ARCHIVE_NAME_H
-#define ARCHIVE_NAME_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -55,5 +54,3 @@ size_t name_stem(const char *file);
  * fractions of a second. Returns the end of it in `s`, or NULL if it is
  * invalid. */
 const char *name_time(const char *s, int64_t *out);
-
-#endif

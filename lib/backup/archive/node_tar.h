@@ -6,8 +6,7 @@
  *
  * Adding or removing an entry invalidates pointers to entries.  Call
  * node_tar_clear() even after a failure. */
-#ifndef ARCHIVE_NODE_TAR_H
-#define ARCHIVE_NODE_TAR_H
+#pragma once
 
 #include "util/pack/memtar.h"
 
@@ -69,5 +68,3 @@ int node_tar_copy(struct node_tar *out, const struct node_tar *from,
                   struct err *e) MUST_USE;
 /* Wipe and free the entries.  `t` may be used again. */
 void node_tar_clear(struct node_tar *t);
-
-#endif

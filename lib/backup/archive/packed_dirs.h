@@ -3,8 +3,7 @@
  * Only databases, Raft snapshots and WAL segments are unpacked, to a private
  * directory in $TMPDIR.  Their paths are generated, and no links are created,
  * so an archive cannot write anywhere else. */
-#ifndef ARCHIVE_PACKED_DIRS_H
-#define ARCHIVE_PACKED_DIRS_H
+#pragma once
 
 #include <limits.h>
 #include <stddef.h>
@@ -43,5 +42,3 @@ int packed_dirs_open(struct packed_dirs *p, int fd, const char *identity,
                      struct err *e) MUST_USE;
 /* Remove the files.  Those that are open or mapped remain readable. */
 void packed_dirs_close(struct packed_dirs *p);
-
-#endif

@@ -1,6 +1,5 @@
 /* raw_db_in.h - read a raw database file, using mmap where possible. */
-#ifndef ARCHIVE_RAW_DB_IN_H
-#define ARCHIVE_RAW_DB_IN_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -20,5 +19,3 @@ int raw_db_in_read(struct raw_db_in *p, const void **out_data, size_t *out_len,
 /* Return true if `data` remains valid until raw_db_in_close(). */
 bool raw_db_in_stays(const struct raw_db_in *p, const void *data);
 void raw_db_in_close(struct raw_db_in *p);
-
-#endif

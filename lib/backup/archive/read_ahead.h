@@ -3,8 +3,7 @@
  * Decompressing and hashing a database take about equally long, so running them
  * in parallel halves the time to verify a snapshot. The producer callback runs
  * only in that thread, between read_ahead_new() and read_ahead_free(). */
-#ifndef ARCHIVE_READ_AHEAD_H
-#define ARCHIVE_READ_AHEAD_H
+#pragma once
 
 #include <stddef.h>
 
@@ -33,5 +32,3 @@ void read_ahead_hash(struct read_ahead *a, struct digest *d, const void *data,
 void read_ahead_hash_wait(struct read_ahead *a);
 /* Stop the thread and free `a`, which may be NULL. */
 void read_ahead_free(struct read_ahead *a);
-
-#endif

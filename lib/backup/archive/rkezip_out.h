@@ -5,8 +5,7 @@
  * leading slashes. RKE derives both paths from the file name, so the file must
  * never be renamed. The last entry is `manifest.json`, which RKE ignores and
  * which marks the zip as Lifeboat's. The format cannot store cluster.yml. */
-#ifndef ARCHIVE_RKEZIP_OUT_H
-#define ARCHIVE_RKEZIP_OUT_H
+#pragma once
 
 #include "backup/archive/snapshot_writer.h"
 
@@ -18,5 +17,3 @@
 /* Create a writer for the open temporary file `st`. `name` has no suffix. */
 int rkezip_out_new(struct snapshot_writer **out, struct atomic_file *st,
                    const char *name, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* snapshot_file.h - open a local or remote snapshot and decrypt it. */
-#ifndef ARCHIVE_SNAPSHOT_FILE_H
-#define ARCHIVE_SNAPSHOT_FILE_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -37,5 +36,3 @@ int snapshot_file_decrypt(int *fd, const char *identity,
 struct atomic_file;
 /* Append the open file `fd` to `to`, and sync that. */
 int snapshot_file_copy(int fd, struct atomic_file *to, struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * decrypted, so the result says nothing about the database.  Any other file is
  * read completely.  The entries are checked against the manifest, if there is
  * one.  `identity` is as for snapshot_file_open(). */
-#ifndef ARCHIVE_SNAPSHOT_PARTS_H
-#define ARCHIVE_SNAPSHOT_PARTS_H
+#pragma once
 
 #include "backup/archive/node_tar.h"
 #include "backup/archive/snapshot_file.h"
@@ -32,5 +31,3 @@ int snapshot_parts_stored_manifest(struct store *s, const char *name,
 int snapshot_parts_node_files(const struct snapshot_file *f,
                               const char *identity, struct node_tar *out,
                               struct err *e) MUST_USE;
-
-#endif

@@ -7,8 +7,7 @@
  * snapshot_writer_readback(). snapshot_writer_free() may be called at any
  * point, and is the only call allowed after a failure. The file is borrowed and
  * must outlive the writer. */
-#ifndef ARCHIVE_SNAPSHOT_WRITER_H
-#define ARCHIVE_SNAPSHOT_WRITER_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -81,5 +80,3 @@ int snapshot_writer_encrypt(struct snapshot_writer *s,
 /* For format implementations: write raw output. */
 int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
 	MUST_USE;
-
-#endif

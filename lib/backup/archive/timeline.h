@@ -5,8 +5,7 @@
  * snapshot directory numbers the histories that it has seen and records the
  * number in every snapshot and change log.  timelines.h combines the records
  * of several directories, and lineage.h relates the timelines. */
-#ifndef ARCHIVE_TIMELINE_H
-#define ARCHIVE_TIMELINE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -100,5 +99,3 @@ bool timeline_is_reset(uint64_t revision, uint64_t keys,
 /* Return the lowest revision that etcd can have started from, given that it is
  * now at `p`. Each revision since then has used at least one Raft entry. */
 uint64_t timeline_earliest_start(struct timeline_position p);
-
-#endif

@@ -4,8 +4,7 @@
  * signed by one, except in a store that only the cluster's hosts can write to.
  * The policy belongs to the process, so no way of opening a file can omit it.
  * The groups of options set it.  Signers never come from a store. */
-#ifndef ARCHIVE_TRUST_H
-#define ARCHIVE_TRUST_H
+#pragma once
 
 #include "backup/store/store.h"
 #include "util/age/age_header.h"
@@ -46,5 +45,3 @@ int trust_refuse(struct err *e, const char *reason);
 /* Check the name under which a file was signed. */
 int trust_check_name(const char *signed_name, const char *name, size_t len,
                      struct err *e) MUST_USE;
-
-#endif

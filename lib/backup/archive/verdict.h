@@ -1,6 +1,5 @@
 /* verdict.h - the verification status of a snapshot. */
-#ifndef ARCHIVE_VERDICT_H
-#define ARCHIVE_VERDICT_H
+#pragma once
 
 #include "util/base/colour.h"
 
@@ -31,5 +30,3 @@ const char *verdict_word(enum verdict v);
 const char *verdict_text(enum verdict v);
 /* Return the colour for a verdict: good, warning or bad. */
 enum colour verdict_colour(enum verdict v);
-
-#endif

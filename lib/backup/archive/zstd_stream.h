@@ -5,8 +5,7 @@
  * memory use, is at most 2 MiB by default. Compression needs 2 to 6 MiB up to
  * level 6, 15 MiB at level 9 and 86 MiB at level 19. A worker thread adds
  * about 10 MiB. */
-#ifndef ARCHIVE_ZSTD_STREAM_H
-#define ARCHIVE_ZSTD_STREAM_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -64,5 +63,3 @@ int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t room,
 int zstd_stream_in_feed(struct zstd_stream_in *f, const void *data, size_t len,
                         struct err *e) MUST_USE;
 void zstd_stream_in_free(struct zstd_stream_in *f);
-
-#endif

@@ -1,6 +1,5 @@
 /* aws_role.h - temporary credentials of an IAM role. */
-#ifndef AUTH_AWS_ROLE_H
-#define AUTH_AWS_ROLE_H
+#pragma once
 
 #include "backup/auth/login.h"
 
@@ -16,5 +15,3 @@ int aws_role_of_machine(struct login *l, struct err *e) MUST_USE;
 /* Set the credentials from a response. `token` names its session token. */
 int aws_role_read(struct login *l, const struct json *j, const char *token,
                   struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* azure_keys.h - find the account and the credentials for Azure Blob. */
-#ifndef AUTH_AZURE_KEYS_H
-#define AUTH_AZURE_KEYS_H
+#pragma once
 
 #include "backup/auth/login.h"
 
@@ -10,5 +9,3 @@
 
 /* For login_open(): complete `l->o`, and set `l->fetch`. */
 int azure_keys_choose(struct login *l, struct err *e) MUST_USE;
-
-#endif

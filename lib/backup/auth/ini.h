@@ -1,6 +1,5 @@
 /* ini.h - read files in the format of ~/.aws/config, as people type them. */
-#ifndef AUTH_INI_H
-#define AUTH_INI_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
@@ -17,5 +16,3 @@ int ini_read_secret(const char *path, struct strvec *out,
 int ini_split(const char *command, struct strvec *out, struct err *e) MUST_USE;
 /* Like strvec_clear(), for secrets. */
 void ini_wipe(struct strvec *v);
-
-#endif

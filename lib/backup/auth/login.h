@@ -3,8 +3,7 @@
  * What a destination does not set is resolved as the cloud's own CLI does it.
  * login_open() only chooses the source of the credentials. login_refresh() gets
  * them, and gets them again before they expire. */
-#ifndef AUTH_LOGIN_H
-#define AUTH_LOGIN_H
+#pragma once
 
 #include <signal.h>
 
@@ -77,5 +76,3 @@ int login_run(const struct login *l, struct json **out, struct err *e) MUST_USE;
 int login_ask_metadata(const struct login *l, const char *method,
                        const char *url, const char *header, struct buf *out,
                        struct err *e) MUST_USE;
-
-#endif

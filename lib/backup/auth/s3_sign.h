@@ -2,8 +2,7 @@
  *
  * libcurl has its own signer, but in every version that Debian ships it fails
  * for some requests. */
-#ifndef AUTH_S3_SIGN_H
-#define AUTH_S3_SIGN_H
+#pragma once
 
 #include <stdint.h>
 
@@ -34,5 +33,3 @@ void s3_sign_query(const struct strvec *query, struct buf *out);
 int s3_sign(const struct s3_request *r, const struct s3_keys *keys,
             const char *region, int64_t now, struct buf *out_target,
             struct strvec *out_headers, struct err *e) MUST_USE;
-
-#endif

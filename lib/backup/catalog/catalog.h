@@ -4,8 +4,7 @@
  * first bytes of other files are read, so thousands of large files list
  * quickly. Listing fails only if the store does. A file that is unreadable or
  * unrecognised gets an entry that says so. */
-#ifndef CATALOG_CATALOG_H
-#define CATALOG_CATALOG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -194,5 +193,3 @@ const struct catalog_entry *catalog_newest_on(const struct catalog *c,
                                               const struct timelines *t,
                                               const struct timelines_one *one,
                                               unsigned verdicts);
-
-#endif

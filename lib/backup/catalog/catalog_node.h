@@ -1,6 +1,5 @@
 /* catalog_node.h - whose node files a snapshot has, by its manifest. */
-#ifndef CATALOG_CATALOG_NODE_H
-#define CATALOG_CATALOG_NODE_H
+#pragma once
 
 #include "backup/archive/manifest.h"
 #include "util/base/escape.h"
@@ -22,5 +21,3 @@ const char *catalog_node_label(const struct catalog_node *n,
                                char out[ESCAPE_MAX]);
 /* Add the key "nodeFiles", which is null if there are none. */
 void catalog_node_print(const struct catalog_node *n, struct jsonout *o);
-
-#endif

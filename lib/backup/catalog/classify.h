@@ -1,7 +1,6 @@
 /* classify.h - describe one stored file as a catalog entry, from its name, its
  * ends and its verification record. */
-#ifndef CATALOG_CLASSIFY_H
-#define CATALOG_CLASSIFY_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 
@@ -13,5 +12,3 @@ bool classify(struct catalog_entry *en, const struct store_item *i,
               struct store *s);
 /* Is the file named like a snapshot? */
 bool classify_is_named(const struct catalog_entry *en);
-
-#endif

@@ -4,8 +4,7 @@
  * are comparable only for the same revision and compact revision. If a member
  * has compacted further, the snapshot's hash is recomputed for the member's
  * compact revision. */
-#ifndef CATALOG_CONSISTENCY_H
-#define CATALOG_CONSISTENCY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -42,5 +41,3 @@ unsigned consistency_count(const struct manifest *m,
                            enum manifest_match result);
 /* Write "different data on m2, m3", or "" if no member differs. */
 void consistency_describe(const struct manifest *m, char *out, size_t size);
-
-#endif

@@ -4,8 +4,7 @@
  * database row. They are enough to compute etcd's hash for any compaction
  * (row_index.h) without reading or decrypting the snapshot. The file is
  * specific to this host and is removed after the check. */
-#ifndef CATALOG_CONSISTENCY_PENDING_H
-#define CATALOG_CONSISTENCY_PENDING_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -40,5 +39,3 @@ bool consistency_pending_is(const char *name);
 size_t consistency_pending_count(const struct catalog *list);
 /* Remove the .rows files of snapshots that no longer exist. */
 void consistency_pending_clear(const char *dir, const struct catalog *list);
-
-#endif

@@ -4,8 +4,7 @@
  * cluster.  The names must be equal up to a date that starts with the year, or
  * a Unix time, and differ only in digits after that, except those of a name
  * such as "prod2".  Their order must agree with the modification times. */
-#ifndef CATALOG_DATED_SERIES_H
-#define CATALOG_DATED_SERIES_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 
@@ -17,5 +16,3 @@ const struct catalog_entry *dated_series_newest(const struct catalog *c,
 bool dated_series_has_date(const char *name);
 /* Is this a type of file in which a listing does not look for a database? */
 bool dated_series_is_opaque(const struct catalog_entry *en);
-
-#endif

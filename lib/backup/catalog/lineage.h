@@ -43,8 +43,7 @@
  *   recorded or proven parents connect it to.
  * Searches for a deletion continue in each recorded parent, from the fork
  *   revision back.  They see neither its later changes nor other timelines. */
-#ifndef CATALOG_LINEAGE_H
-#define CATALOG_LINEAGE_H
+#pragma once
 
 #include "backup/catalog/timelines.h"
 
@@ -84,5 +83,3 @@ const struct timelines_one *lineage_current(const struct timelines *t);
 const struct timelines_one *
 lineage_last_with_data(const struct timelines *t,
                        const struct timelines_one *lost, bool any);
-
-#endif

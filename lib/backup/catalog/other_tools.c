@@ -1,7 +1,6 @@
 /* other_tools.c - count the snapshots that other backup tools have written. */
 #include "backup/catalog/other_tools.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/catalog/dated_series.h"

@@ -3,8 +3,7 @@
  * A listing recognises a plain or zipped database.  It cannot look into an
  * encrypted file, a tarball or a subdirectory, so these are only possible
  * snapshots.  The counts are for display: retention and health ignore them. */
-#ifndef CATALOG_OTHER_TOOLS_H
-#define CATALOG_OTHER_TOOLS_H
+#pragma once
 
 #include <stdio.h>
 
@@ -31,5 +30,3 @@ const char *other_tools_next(const struct other_tools *t,
                              char out[OTHER_TOOLS_TEXT]);
 /* Print both, as the last lines of a listing. */
 void other_tools_print(const struct other_tools *t, FILE *to);
-
-#endif

@@ -1,8 +1,7 @@
 /* recency.h - compare dates that may come from a wrong clock.
  *
  * A date in the future ranks last.  Times are in seconds since 1970. */
-#ifndef CATALOG_RECENCY_H
-#define CATALOG_RECENCY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,5 +11,3 @@ enum { RECENCY_SLACK = 600 };           /* tolerated clock skew in seconds */
 bool recency_is_future(int64_t taken, int64_t now);
 /* Return true if time `a` ranks as newer than time `b`. */
 bool recency_is_newer(int64_t a, int64_t b, int64_t now);
-
-#endif

@@ -1,7 +1,6 @@
 /* recipients.h - a summary of the age public keys that a backup is encrypted
  * to, for comparing and showing them. */
-#ifndef CATALOG_RECIPIENTS_H
-#define CATALOG_RECIPIENTS_H
+#pragma once
 
 #include "backup/archive/manifest.h"
 
@@ -24,5 +23,3 @@ void recipients_from_list(struct recipients *out, const char *list,
 bool recipients_differ(const struct recipients *a, const struct recipients *b);
 /* Return the label, "unknown" or "none". */
 const char *recipients_describe(const struct recipients *r);
-
-#endif

@@ -14,8 +14,7 @@
  * A record identifies its file by size and by a hash of the last bytes, where
  * archives, zips and etcd snapshots store checksums of their content. A record
  * of an earlier file with the same name is ignored. */
-#ifndef CATALOG_SIDECAR_H
-#define CATALOG_SIDECAR_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -88,5 +87,3 @@ int sidecar_restored(struct store *s, const char *name, struct err *e) MUST_USE;
 /* Clear recorded damage after the whole file has been verified as intact. */
 int sidecar_clear_damage(struct store *s, const char *name, struct err *e)
 	MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* timeline_select.h - decide which timeline a request refers to, and describe
  * timelines to the operator.  All functions take grouped timelines. */
-#ifndef CATALOG_TIMELINE_SELECT_H
-#define CATALOG_TIMELINE_SELECT_H
+#pragma once
 
 #include "backup/catalog/timelines.h"
 #include "util/base/buf.h"
@@ -48,5 +47,3 @@ enum { TIMELINE_SELECT_TEXT = 256 };
  * return `out`. */
 const char *timeline_select_describe(const struct timelines_one *one,
                                      char out[TIMELINE_SELECT_TEXT]);
-
-#endif

@@ -8,8 +8,7 @@
  *
  * Call timelines_add() for every file, then lineage_build() once. Always call
  * timelines_clear(). */
-#ifndef CATALOG_TIMELINES_H
-#define CATALOG_TIMELINES_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -120,5 +119,3 @@ bool timelines_is_other_kubernetes(const struct timelines *t,
                                    const struct timelines_item *leader);
 /* How many timelines have that cluster ID? */
 size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id);
-
-#endif

@@ -31,8 +31,7 @@
  * before it XOR (1 + N). The changes in the next section happened no earlier
  * than N milliseconds before the marker's time. Markers can be read without
  * the key, and readers that do not know them see a heartbeat. */
-#ifndef CHANGELOG_CHANGELOG_FORMAT_H
-#define CHANGELOG_CHANGELOG_FORMAT_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -137,5 +136,3 @@ bool changelog_format_get_record(
 /* Add a row to the CRC32C of a revision. Start with a `crc` of 0. */
 uint32_t changelog_format_crc(uint32_t crc, const struct revision *r,
                               const void *value, size_t len);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * Files in S3 or SFTP are not copied to disk. Small ones are kept in memory,
  * and the others are downloaded again unless the store has cached them. */
-#ifndef CHANGELOG_CHANGELOG_INDEX_H
-#define CHANGELOG_CHANGELOG_INDEX_H
+#pragma once
 
 #include "backup/catalog/timelines.h"
 #include "backup/changelog/changelog_reader.h"
@@ -184,5 +183,3 @@ int changelog_index_open(struct changelog_index *l,
                          const struct changelog_index_chain *c, uint64_t from,
                          uint64_t to, struct changelog_reader_input **out,
                          size_t *out_n, struct err *e) MUST_USE;
-
-#endif

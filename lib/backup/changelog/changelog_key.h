@@ -2,8 +2,7 @@
  *
  * The writer keeps the key in memory, and stores it in the change log as an age
  * file that only the recipients can decrypt. */
-#ifndef CHANGELOG_CHANGELOG_KEY_H
-#define CHANGELOG_CHANGELOG_KEY_H
+#pragma once
 
 #include "util/age/age_header.h"
 
@@ -20,5 +19,3 @@ int changelog_key_make(struct age_crypt *c, const char *recipients,
  * match. */
 int changelog_key_open(struct age_crypt *c, const struct buf *text,
                        const struct age_keys *own, struct err *e) MUST_USE;
-
-#endif

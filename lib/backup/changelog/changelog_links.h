@@ -1,7 +1,6 @@
 /* changelog_links.h - find missing and truncated files within the chains of an
  * index, without reading the files in full. */
-#ifndef CHANGELOG_CHANGELOG_LINKS_H
-#define CHANGELOG_CHANGELOG_LINKS_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_index.h"
@@ -25,5 +24,3 @@ int changelog_links_check(struct changelog_index *l,
 void changelog_links_keep_heads(struct changelog_links *known,
                                 const struct changelog_index *l,
                                 const struct catalog_entry *base);
-
-#endif

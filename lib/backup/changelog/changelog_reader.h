@@ -4,8 +4,7 @@
  * last section is ignored. Reading also stops at a damaged section, because
  * later ones cannot be decompressed without it. Memory use depends on the
  * largest section, not on the file size. */
-#ifndef CHANGELOG_CHANGELOG_READER_H
-#define CHANGELOG_CHANGELOG_READER_H
+#pragma once
 
 #include "backup/changelog/changelog_format.h"
 #include "util/age/age_key.h"
@@ -112,5 +111,3 @@ int changelog_reader_next(struct changelog_reader *c,
                           struct changelog_reader_item *out, struct err *e)
 	MUST_USE;
 void changelog_reader_free(struct changelog_reader *c);
-
-#endif

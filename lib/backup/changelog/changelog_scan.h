@@ -4,8 +4,7 @@
  * file.  While the caller reads one, up to three threads collect the selected
  * rows of the next ones, in about 20 MiB each.  A file that is streamed from a
  * remote store is not read ahead. */
-#ifndef CHANGELOG_CHANGELOG_SCAN_H
-#define CHANGELOG_CHANGELOG_SCAN_H
+#pragma once
 
 #include "backup/changelog/changelog_index.h"
 #include "db/mvcc/keyspace.h"
@@ -55,5 +54,3 @@ int changelog_scan_chain(struct changelog_index *l,
                          const struct changelog_index_chain *c, uint64_t after,
                          uint64_t last, changelog_scan_fn take, void *arg,
                          struct err *e) MUST_USE;
-
-#endif

@@ -6,8 +6,7 @@
  *
  * Each section also ends with a signature of the position after it.  One
  * verification therefore shows where a log ends, even without a key. */
-#ifndef CHANGELOG_CHANGELOG_SIGNATURE_H
-#define CHANGELOG_CHANGELOG_SIGNATURE_H
+#pragma once
 
 #include "backup/changelog/changelog_format.h"
 #include "util/age/age_header.h"
@@ -41,5 +40,3 @@ int changelog_signature_nonce(const struct changelog_format_head *h,
                               const struct changelog_format_section *s,
                               unsigned char out[AGE_CRYPT_NONCE],
                               struct err *e) MUST_USE;
-
-#endif

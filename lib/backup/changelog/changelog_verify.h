@@ -5,8 +5,7 @@
  * that the etcd members confirmed for the newer one. The hash covers all rows
  * that etcd had not compacted by then. Consecutive revision numbers show that
  * no earlier revision is missing. */
-#ifndef CHANGELOG_CHANGELOG_VERIFY_H
-#define CHANGELOG_CHANGELOG_VERIFY_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 #include "db/mvcc/row_index.h"
@@ -28,5 +27,3 @@ int changelog_verify_run(struct recovery_points *m,
                          const struct catalog_entry *base,
                          const struct row_index *rows,
                          struct changelog_verify *out, struct err *e) MUST_USE;
-
-#endif

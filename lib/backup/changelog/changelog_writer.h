@@ -2,8 +2,7 @@
  *
  * A section that has been synced survives any crash, and readers ignore an
  * incomplete one. See changelog_format.h for the format. */
-#ifndef CHANGELOG_CHANGELOG_WRITER_H
-#define CHANGELOG_CHANGELOG_WRITER_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -70,5 +69,3 @@ uint64_t changelog_writer_revision(const struct changelog_writer *c,
                                    uint32_t *out_crc);
 /* Free `c`, which may be NULL, and discard any pending records. */
 void changelog_writer_free(struct changelog_writer *c);
-
-#endif

@@ -3,8 +3,7 @@
  * Each change log has the times of its own node.  Two clocks agree if they put
  * the same revision within about two seconds of the requested time, so an error
  * that does not affect the result is ignored.  No decryption key is needed. */
-#ifndef CHANGELOG_RECOVERY_CLOCK_H
-#define CHANGELOG_RECOVERY_CLOCK_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 
@@ -22,5 +21,3 @@ struct recovery_clock {
 int recovery_clock_choose(struct recovery_points *m,
                           const struct timelines_one *timeline, int64_t at_ms,
                           struct recovery_clock *out, struct err *e) MUST_USE;
-
-#endif

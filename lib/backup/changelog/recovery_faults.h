@@ -3,8 +3,7 @@
  *
  * Excluding or splitting a change log rebuilds the chains.  The functions then
  * return RECOVERY_FAULTS_AGAIN, and all pointers to chains are invalid. */
-#ifndef CHANGELOG_RECOVERY_FAULTS_H
-#define CHANGELOG_RECOVERY_FAULTS_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 #include "util/base/notice.h"
@@ -44,5 +43,3 @@ void recovery_faults_doubt_loss(const struct recovery_points *m,
 /* Send the new warnings, except one that `error` repeats; that may be NULL. */
 void recovery_faults_report(struct recovery_points *m, notice_fn notice,
                             const struct err *error);
-
-#endif

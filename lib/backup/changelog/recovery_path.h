@@ -3,8 +3,7 @@
  * The change logs of a path are verified, and those that fail are replaced by
  * others (recovery_faults.h).  Its snapshot is not read: if that fails, the
  * caller excludes it and searches again. */
-#ifndef CHANGELOG_RECOVERY_PATH_H
-#define CHANGELOG_RECOVERY_PATH_H
+#pragma once
 
 #include "backup/changelog/recovery_clock.h"
 
@@ -47,5 +46,3 @@ int recovery_path_open(struct recovery_points *m,
 const struct changelog_index_chain *
 recovery_path_end(const struct recovery_path *path);
 void recovery_path_clear(struct recovery_path *path);
-
-#endif

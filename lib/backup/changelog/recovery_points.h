@@ -1,7 +1,6 @@
 /* recovery_points.h - the points in time that a store can recover, and the
  * snapshot and change logs that reach each one. No decryption key is needed. */
-#ifndef CHANGELOG_RECOVERY_POINTS_H
-#define CHANGELOG_RECOVERY_POINTS_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_index.h"
@@ -102,5 +101,3 @@ void recovery_points_print_json(const struct recovery_points_spans *s,
                                 const char *key, struct jsonout *o);
 int recovery_points_parse(struct recovery_points_spans *s,
                           const struct json *list, struct err *e) MUST_USE;
-
-#endif

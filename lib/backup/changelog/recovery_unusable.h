@@ -1,8 +1,7 @@
 /* recovery_unusable.h - decide whether a request depends on a file that is
  * damaged or unreadable.  Such a file is judged by its name, its neighbours and
  * its intact parts. */
-#ifndef CHANGELOG_RECOVERY_UNUSABLE_H
-#define CHANGELOG_RECOVERY_UNUSABLE_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 
@@ -24,5 +23,3 @@ int recovery_unusable_check_range(const struct recovery_points *m,
                                   const struct timelines_one *timeline,
                                   struct recovery_unusable_range range,
                                   struct err *e) MUST_USE;
-
-#endif

@@ -5,8 +5,7 @@
  * newest row of each key and is compacted at the target revision. Leases that
  * keys use keep their granted TTL. Users, roles and alarms are copied from the
  * snapshot. */
-#ifndef CHANGELOG_REPLAY_H
-#define CHANGELOG_REPLAY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -57,5 +56,3 @@ int replay_write(const struct replay_options *o, struct outfile *out,
  * would write. Otherwise leases are ignored. */
 int replay_subset(const struct replay_options *o, struct db_check *base,
                   struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Those that are dated before their node began to sign are expected.  A forged
  * date can avoid the warning, but never makes a file usable. */
-#ifndef CHANGELOG_UNSIGNED_FILES_H
-#define CHANGELOG_UNSIGNED_FILES_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_index.h"
@@ -25,5 +24,3 @@ void unsigned_files_count(struct unsigned_files *out,
 enum { UNSIGNED_FILES_TEXT = 600 };
 const char *unsigned_files_describe(const struct unsigned_files *u,
                                     char out[UNSIGNED_FILES_TEXT]);
-
-#endif

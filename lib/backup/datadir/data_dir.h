@@ -2,8 +2,7 @@
  *
  * The directory is built under a temporary name, verified and synced. A final
  * rename publishes it, so it is either complete or absent. */
-#ifndef DATADIR_DATA_DIR_H
-#define DATADIR_DATA_DIR_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -71,5 +70,3 @@ struct data_dir_report {
 int data_dir_make(const struct data_dir_options *o, struct data_dir_report *r,
                   struct err *e) MUST_USE;
 void data_dir_report_close(struct data_dir_report *r);
-
-#endif

@@ -9,8 +9,7 @@
  * The WAL directory follows, and the database is renamed last.  etcd cannot
  * start from any intermediate state, because it rejects a WAL and a Raft
  * snapshot without a database.  The next run cleans up after a killed one. */
-#ifndef DATADIR_DATA_DIR_LAYOUT_H
-#define DATADIR_DATA_DIR_LAYOUT_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -46,5 +45,3 @@ int data_dir_layout_write_raft(struct data_dir_layout *l,
  * synced. */
 int data_dir_layout_publish(struct data_dir_layout *l, struct err *e) MUST_USE;
 void data_dir_layout_close(struct data_dir_layout *l);
-
-#endif

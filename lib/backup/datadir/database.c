@@ -8,8 +8,6 @@
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/datadir/etcd_compat.h"
-#include "db/mvcc/keyspace.h"
-#include "db/mvcc/row_index.h"
 
 int database_find_scratch(struct database *d, struct err *e)
 {

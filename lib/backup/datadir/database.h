@@ -4,8 +4,7 @@
  * archive is checked while it is read. With a filter, only the selected rows of
  * the archive and of its change log are kept. Without one, the whole database
  * is extracted to an anonymous file. */
-#ifndef DATADIR_DATABASE_H
-#define DATADIR_DATABASE_H
+#pragma once
 
 #include "backup/datadir/database_extract.h"
 #include "db/mvcc/keyspace.h"
@@ -83,5 +82,3 @@ void database_drop_copy(struct database *d);
 void database_close(struct database *d);
 /* A notice_fn for callers that show no notices. */
 void database_no_notice(const char *line);
-
-#endif

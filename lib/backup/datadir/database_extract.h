@@ -5,8 +5,7 @@
  * can read it concurrently. Publish nothing until database_extract_judge() has
  * confirmed that the digest matches, the database is intact, and the input was
  * not modified. */
-#ifndef DATADIR_DATABASE_EXTRACT_H
-#define DATADIR_DATABASE_EXTRACT_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -112,5 +111,3 @@ void database_extract_close(struct database_extract *in);
 /* A progress bar is shown on a terminal. Hide it before printing results while
  * database_extract_inspect() is still running. */
 void database_extract_hide_bar(void);
-
-#endif

@@ -6,8 +6,7 @@
  *	pitr              chooses the files, and replays the change log
  *	database          gives random access to one file
  *	database_extract  reads and checks one file in a single pass */
-#ifndef DATADIR_DATABASE_OPEN_H
-#define DATADIR_DATABASE_OPEN_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "backup/datadir/pitr.h"
@@ -30,5 +29,3 @@ int database_open_tree(struct database *d, const struct backup_ref *ref,
 int database_open_input(struct database_extract *in,
                         const struct backup_ref *ref, bool skip_hash_check,
                         int scratch, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A data directory and an exported snapshot both get their database from here.
  * The caller syncs and publishes the file, or discards it after a failure. */
-#ifndef DATADIR_DATABASE_REWRITE_H
-#define DATADIR_DATABASE_REWRITE_H
+#pragma once
 
 #include "backup/datadir/database_extract.h"
 #include "backup/datadir/revision_bump.h"
@@ -44,5 +43,3 @@ void database_rewrite_close(struct database_rewrite *w);
 /* Append the SHA-256 digest of everything in `out`, as in a snapshot saved by
  * etcdctl, and flush it. */
 int database_rewrite_add_digest(struct outfile *out, struct err *e) MUST_USE;
-
-#endif

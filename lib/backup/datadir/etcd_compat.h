@@ -1,6 +1,5 @@
 /* etcd_compat.h - check that an etcd version can start from restored data. */
-#ifndef DATADIR_ETCD_COMPAT_H
-#define DATADIR_ETCD_COMPAT_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -13,5 +12,3 @@ enum { ETCD_COMPAT_TEXT = 256 };
  * `text` (ETCD_COMPAT_TEXT bytes). */
 int etcd_compat_check(const char *storage, const char *cluster,
                       const char *server, char *text, struct err *e) MUST_USE;
-
-#endif

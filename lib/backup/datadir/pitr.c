@@ -7,7 +7,6 @@
 #include "backup/datadir/pitr_run.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/datadir/time_scan.h"
-#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 

@@ -3,8 +3,7 @@
  * A file that is damaged, missing or cannot be decrypted is replaced by others
  * that reach the same revision, with a warning.  If there are none, the
  * recovery fails: it never returns an earlier state. */
-#ifndef DATADIR_PITR_H
-#define DATADIR_PITR_H
+#pragma once
 
 #include <stdint.h>
 
@@ -80,5 +79,3 @@ struct database;
  * them.  Otherwise the caller reads `file`. */
 int pitr_select(struct database *d, const struct backup_ref *ref,
                 struct snapshot_file *file, struct err *e) MUST_USE;
-
-#endif

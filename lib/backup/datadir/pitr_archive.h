@@ -1,6 +1,5 @@
 /* pitr_archive.h - pack a replayed database for sending it to the hosts. */
-#ifndef DATADIR_PITR_ARCHIVE_H
-#define DATADIR_PITR_ARCHIVE_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/pack/tar_entry.h"
@@ -10,5 +9,3 @@
  * It has no manifest, because the snapshot's describes another database. */
 int pitr_archive_make(const struct buf parts[TAR_ENTRY_OTHER], int db,
                       int *out_fd, struct err *e) MUST_USE;
-
-#endif

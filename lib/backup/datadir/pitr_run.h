@@ -1,6 +1,5 @@
 /* pitr_run.h - the state of one recovery, private to pitr*.c. */
-#ifndef DATADIR_PITR_RUN_H
-#define DATADIR_PITR_RUN_H
+#pragma once
 
 #include "backup/changelog/recovery_path.h"
 #include "backup/datadir/database.h"
@@ -37,5 +36,3 @@ void pitr_report_result(struct pitr_run *j);
 /* Fail because there is no path, or only one to an earlier state. */
 int pitr_report_unreachable(struct pitr_run *j, struct err *e);
 int pitr_report_incomplete(const struct pitr_run *j, struct err *e);
-
-#endif

@@ -4,8 +4,7 @@
  * there again, and after data loss the last served revision may be unknown.
  * The safe revision is therefore derived from the time, and grows faster than
  * any etcd can write. */
-#ifndef DATADIR_REVISION_BUMP_H
-#define DATADIR_REVISION_BUMP_H
+#pragma once
 
 #include <stdint.h>
 
@@ -39,5 +38,3 @@ uint64_t revision_bump_amount(const struct revision_bump *b, uint64_t revision);
  * database at `revision` gets. */
 void revision_bump_warn(const struct revision_bump *b, uint64_t revision,
                         struct buf *lines);
-
-#endif

@@ -4,8 +4,7 @@
  * save` writes it.  The membership is kept, because the program that restores
  * the file resets it.  The file is synced, read back and verified before it
  * gets its name, and it never replaces another file. */
-#ifndef DATADIR_SNAPSHOT_EXPORT_H
-#define DATADIR_SNAPSHOT_EXPORT_H
+#pragma once
 
 #include "backup/datadir/pitr.h"
 #include "db/mvcc/keyspace.h"
@@ -43,5 +42,3 @@ struct snapshot_export_report {
 int snapshot_export_write(const struct snapshot_export_options *o,
                           struct snapshot_export_report *r, struct err *e)
 	MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* time_parse.h - parse the times that operators type and paste. */
-#ifndef DATADIR_TIME_PARSE_H
-#define DATADIR_TIME_PARSE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -27,5 +26,3 @@ struct time_parse_range { int64_t since_ms, until_ms; };
 int time_parse_range(const char *since, const char *until, int64_t now_ms,
                      struct time_parse_range *out, struct err *e)
 	MUST_USE;
-
-#endif

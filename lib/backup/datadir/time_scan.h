@@ -1,6 +1,5 @@
 /* time_scan.h - split a typed or pasted time into its fields. */
-#ifndef DATADIR_TIME_SCAN_H
-#define DATADIR_TIME_SCAN_H
+#pragma once
 
 #include <stdbool.h>
 #include <time.h>
@@ -40,5 +39,3 @@ const char *time_scan_fraction(const char *text, int *out_ms);
  *
  * Returns false if the text has another form.  `out` points to `text`. */
 bool time_scan(const char *text, struct time_scan *out);
-
-#endif

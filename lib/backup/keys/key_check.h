@@ -2,8 +2,7 @@
  *
  * Every encrypted value is decrypted, because operators reuse key names.  The
  * result says nothing about a snapshot's integrity. */
-#ifndef KEYS_KEY_CHECK_H
-#define KEYS_KEY_CHECK_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "backup/keys/key_set.h"
@@ -41,5 +40,3 @@ int key_check_view(struct key_check *c, const struct keyspace *v,
 /* Return the result so far, and describe it in one line. */
 enum key_check_result key_check_describe(const struct key_check *c,
                                          char out[KEY_CHECK_TEXT]);
-
-#endif

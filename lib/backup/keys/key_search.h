@@ -3,8 +3,7 @@
  * The snapshots that the command has read are tried first.  A value from the
  * change log may need another key, so a few snapshots around its revision are
  * read as well.  The keys stay in memory. */
-#ifndef KEYS_KEY_SEARCH_H
-#define KEYS_KEY_SEARCH_H
+#pragma once
 
 #include "backup/datadir/database.h"
 #include "util/base/strvec.h"
@@ -32,5 +31,3 @@ void key_search_add(struct key_search *s, const struct database *d);
 int key_search_decrypt(struct key_search *s, const struct record *r,
                        struct buf *out, struct err *e) MUST_USE;
 void key_search_clear(struct key_search *s);
-
-#endif

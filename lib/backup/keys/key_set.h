@@ -2,8 +2,7 @@
  *
  * Loading never fails.  If the source cannot be read, the keys are unknown,
  * which is not the same as an API server that has none. */
-#ifndef KEYS_KEY_SET_H
-#define KEYS_KEY_SET_H
+#pragma once
 
 #include "backup/archive/node_tar.h"
 #include "db/secrets/encryption_config.h"
@@ -30,5 +29,3 @@ void key_set_from_node_files(struct key_set *k, const struct buf *tar);
 /* Initialise `k` from a snapshot's entries, indexed by enum tar_entry_role. */
 void key_set_from_snapshot(struct key_set *k, const struct buf *parts);
 void key_set_clear(struct key_set *k);
-
-#endif

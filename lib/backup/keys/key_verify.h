@@ -1,6 +1,5 @@
 /* key_verify.h - checks that a backup contains the keys for its own data. */
-#ifndef KEYS_KEY_VERIFY_H
-#define KEYS_KEY_VERIFY_H
+#pragma once
 
 #include "backup/changelog/recovery_points.h"
 #include "backup/verify/verify.h"
@@ -12,5 +11,3 @@
 int key_verify_run(int fd, struct recovery_points *points,
                    const struct catalog_entry *en, struct verify_report *r,
                    struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* change_summary.h - describe an entry of the change log in one line. */
-#ifndef QUERY_CHANGE_SUMMARY_H
-#define QUERY_CHANGE_SUMMARY_H
+#pragma once
 
 #include "backup/changelog/changelog_index.h"
 #include "db/mvcc/record.h"
@@ -30,5 +29,3 @@ int change_summary_skip_routine(struct changelog_index *l,
                                 const struct changelog_index_chain *c,
                                 struct changelog_index_point *p, struct err *e)
 	MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* cluster_origin.h - recognise a Kubernetes distribution by its keys in
  * etcd. */
-#ifndef QUERY_CLUSTER_ORIGIN_H
-#define QUERY_CLUSTER_ORIGIN_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 
@@ -17,5 +16,3 @@ enum cluster_origin {
 /* Return the set of distributions that may have written `v`, a sorted view of
  * all keys. The set is never empty. */
 unsigned cluster_origin_of(const struct keyspace *v);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The whole database is read.  Unlike a range request, that also shows the
  * history. */
-#ifndef QUERY_DB_USAGE_H
-#define QUERY_DB_USAGE_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -41,5 +40,3 @@ int db_usage_read_file(struct db_usage *out, const char *path,
 /* Format "secrets 1.2 GiB (75% history), unused pages 300.0 MiB", and return
  * `out`. */
 const char *db_usage_format(const struct db_usage *u, char out[DB_USAGE_TEXT]);
-
-#endif

@@ -8,8 +8,7 @@
  * prefix must be selected, by the user or by the UID of kube-system in the live
  * cluster.  A command uses one struct for all the states and logs that it
  * reads.  Where it is NULL, all keys are selected. */
-#ifndef QUERY_ETCD_PREFIX_H
-#define QUERY_ETCD_PREFIX_H
+#pragma once
 
 #include "backup/query/tally.h"
 #include "db/mvcc/keyspace.h"
@@ -58,5 +57,3 @@ int etcd_prefix_restrict(struct etcd_prefix *p, struct keyspace *v,
 int etcd_prefix_check_found(const struct etcd_prefix *p, int rc, struct err *e)
 	MUST_USE;
 void etcd_prefix_clear(struct etcd_prefix *p);
-
-#endif

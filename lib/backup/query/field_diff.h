@@ -5,8 +5,7 @@
  * data["app.conf"]. List items are paired by their "name" if the names are
  * unique and in the same order, conditions by their "type", and all others by
  * position. */
-#ifndef QUERY_FIELD_DIFF_H
-#define QUERY_FIELD_DIFF_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -19,5 +18,3 @@ typedef int (*field_diff_fn)(void *arg, const char *path,
  * NULL. */
 int field_diff_run(const struct json *before, const struct json *after,
                    field_diff_fn fn, void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -5,8 +5,7 @@
  * field. Deleting the object, removing a field and binding a Pod leave no
  * trace, so the newest entry is not always that of the last writer. A manager
  * is therefore reported only if its entry is known to have changed. */
-#ifndef QUERY_FIELD_MANAGER_H
-#define QUERY_FIELD_MANAGER_H
+#pragma once
 
 #include "db/objects/object.h"
 
@@ -41,5 +40,3 @@ const char *field_manager_changed(const struct field_manager_list *now,
 /* The previous version is unknown, but was written before `time_ms`. */
 const char *field_manager_since(const struct field_manager_list *now,
                                 int64_t time_ms);
-
-#endif

@@ -1,8 +1,7 @@
 /* kube_minor.h - detect the Kubernetes minor version of a snapshot.
  *
  * The minor version of 1.17.5 is 17. The value 0 means unknown. */
-#ifndef QUERY_KUBE_MINOR_H
-#define QUERY_KUBE_MINOR_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 #include "db/objects/proto_schema.h"
@@ -19,5 +18,3 @@ unsigned kube_minor_of_service(const char *name);
  * prefix as `key`. The view must be sorted. */
 unsigned kube_minor_in(const struct keyspace *v, const struct proto_schema *t,
                        const struct record *key);
-
-#endif

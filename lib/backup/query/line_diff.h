@@ -1,6 +1,5 @@
 /* line_diff.h - list the lines in which two texts differ. */
-#ifndef QUERY_LINE_DIFF_H
-#define QUERY_LINE_DIFF_H
+#pragma once
 
 #include <stddef.h>
 
@@ -19,5 +18,3 @@ typedef void (*line_diff_fn)(void *arg, bool added,
  * unless the changes are spread over thousands of lines. */
 int line_diff_run(const char *before, const char *after, line_diff_fn fn,
                   void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* selector.h - select keys by kubectl-style arguments or by etcd key prefix. */
-#ifndef QUERY_SELECTOR_H
-#define QUERY_SELECTOR_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 #include "db/objects/resource_key.h"
@@ -85,5 +84,3 @@ void selector_json(struct jsonout *o, const struct record *r,
 /* Set ERR_MISSING for an empty selection, with a spelling suggestion. */
 int selector_none(const struct selector *p, const struct keyspace *v,
                   const char *file, struct err *e) MUST_USE;
-
-#endif

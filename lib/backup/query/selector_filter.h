@@ -4,8 +4,7 @@
  * match later. It also keeps the keys that selector_is_recognized() and
  * selector_none() look at, the namespace kube-system, and the bootstrap data of
  * k3s and RKE2. */
-#ifndef QUERY_SELECTOR_FILTER_H
-#define QUERY_SELECTOR_FILTER_H
+#pragma once
 
 #include "backup/query/selector.h"
 
@@ -24,5 +23,3 @@ enum selector_filter_needs {
  * database has been opened. */
 struct keyspace_filter selector_filter_for(const struct selector *p,
                                            enum selector_filter_needs needs);
-
-#endif

@@ -1,6 +1,5 @@
 /* tally.h - count objects and sum their sizes by name. */
-#ifndef QUERY_TALLY_H
-#define QUERY_TALLY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -25,5 +24,3 @@ const struct tally_one *tally_find(const struct tally *t, const char *name);
 /* Sort by size, largest first. Do not add or look up entries afterwards. */
 void tally_sort(struct tally *t);
 void tally_clear(struct tally *t);
-
-#endif

@@ -44,8 +44,7 @@
  *
  * The sources are only read.  They are mapped, so an I/O error raises SIGBUS.
  */
-#ifndef RESCUE_RESCUE_H
-#define RESCUE_RESCUE_H
+#pragma once
 
 #include "db/mvcc/revision_set.h"
 #include "util/base/buf.h"
@@ -197,5 +196,3 @@ static inline bool rescue_has_quorum(const struct rescue_report *r)
 {
 	return r->voters > 0 && r->intact_logs > r->voters / 2;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* rescue_align.h - relates rows and leases to the entries of the chosen WAL. */
-#ifndef RESCUE_RESCUE_ALIGN_H
-#define RESCUE_RESCUE_ALIGN_H
+#pragma once
 
 #include "backup/rescue/rescue_run.h"
 
@@ -55,5 +54,3 @@ uint64_t rescue_align_next_disarm(const struct rescue *r, uint64_t index);
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
                         uint64_t index, struct mem_bucket *out, struct err *e)
 	MUST_USE;
-
-#endif

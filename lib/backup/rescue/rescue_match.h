@@ -1,6 +1,5 @@
 /* rescue_match.h - searches any WAL for the entries that wrote given rows. */
-#ifndef RESCUE_RESCUE_MATCH_H
-#define RESCUE_RESCUE_MATCH_H
+#pragma once
 
 #include "backup/rescue/rescue_run.h"
 
@@ -25,5 +24,3 @@ int rescue_match_find_written(struct rescue_log *wal,
 /* Return the first entry that has a put or a deletion, or NULL. */
 const struct raft_log_entry *rescue_match_first_write(
 	const struct raft_log *log);
-
-#endif

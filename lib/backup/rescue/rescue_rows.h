@@ -1,6 +1,5 @@
 /* rescue_rows.h - compares the newest rows that two sources have in common. */
-#ifndef RESCUE_RESCUE_ROWS_H
-#define RESCUE_RESCUE_ROWS_H
+#pragma once
 
 #include "backup/rescue/rescue_run.h"
 
@@ -19,5 +18,3 @@ bool rescue_rows_share_newest(const struct rescue_source *a,
 /* Likewise, but the rows of `a` before the position `first` do not count. */
 bool rescue_rows_share_from(const struct rescue_source *a, size_t first,
                             const struct rescue_source *b);
-
-#endif

@@ -10,8 +10,7 @@
  *	5 lost rows  merge, replay, affected
  *	6, 7 verdict doubt, report
  *	output       format, write */
-#ifndef RESCUE_RESCUE_RUN_H
-#define RESCUE_RESCUE_RUN_H
+#pragma once
 
 #include <inttypes.h>
 
@@ -562,5 +561,3 @@ void rescue_report_loss(struct rescue *r, enum rescue_finding kind,
 /* Add the findings about r->data, and derive the verdict from all of them. */
 int rescue_report(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
-
-#endif

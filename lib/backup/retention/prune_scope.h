@@ -4,8 +4,7 @@
  * addresses get the ID of the cluster that was lost. The store's own catalog is
  * therefore grouped into timelines, and the snapshot directory only selects one
  * of them. A file is outside the scope whenever the evidence is in doubt. */
-#ifndef RETENTION_PRUNE_SCOPE_H
-#define RETENTION_PRUNE_SCOPE_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 
@@ -57,5 +56,3 @@ const char *prune_scope_reason(const struct prune_scope *s, size_t i,
                                bool deletes_named);
 /* Return the released wording of a reason, for the JSON field "spared". */
 const char *prune_scope_spared(const char *reason);
-
-#endif

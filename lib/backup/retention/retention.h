@@ -32,8 +32,7 @@
  * - Diverged and damaged snapshots are reported and kept as evidence, for
  *   age_ms (RETENTION_SUSPECT_S without an age rule) and while fewer than
  *   `at_least` verified ones are newer. */
-#ifndef RETENTION_RETENTION_H
-#define RETENTION_RETENTION_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -115,5 +114,3 @@ bool retention_has_rules(const struct retention_rules *r);
 int retention_plan(struct retention_entry *v, size_t n,
                    const struct retention_rules *r, int64_t now,
                    struct retention_sum *out, struct err *e) MUST_USE;
-
-#endif

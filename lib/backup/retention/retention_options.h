@@ -1,7 +1,6 @@
 /* retention_options.h - option rows for the retention rules of the snapshot
  * directory and of each destination. */
-#ifndef RETENTION_RETENTION_OPTIONS_H
-#define RETENTION_RETENTION_OPTIONS_H
+#pragma once
 
 #include "backup/retention/retention.h"
 #include "util/cli/cli.h"
@@ -30,5 +29,3 @@
 #define RETENTION_TYPE_SPAN CLI_SPAN
 #define RETENTION_ARG_SPAN "TIME"
 #define RETENTION_MAX_SPAN 0
-
-#endif

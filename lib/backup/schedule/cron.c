@@ -7,7 +7,6 @@
 #include <strings.h>
 #include <time.h>
 
-#include "backup/schedule/time_zone.h"
 #include "util/base/utf8.h"
 
 #define BLANKS " \t\r\n"

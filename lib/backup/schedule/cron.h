@@ -17,8 +17,7 @@
  *
  * These functions change TZ temporarily (time_zone.h), and are not
  * thread-safe. */
-#ifndef SCHEDULE_CRON_H
-#define SCHEDULE_CRON_H
+#pragma once
 
 #include <stdint.h>
 
@@ -49,5 +48,3 @@ int cron_next(const struct cron *c, int64_t after, int64_t *out,
  * to the first slot at or after `until`. */
 int cron_longest_gap(const struct cron *c, int64_t from, int64_t until,
                      int64_t *out, struct err *e) MUST_USE;
-
-#endif

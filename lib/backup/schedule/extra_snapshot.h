@@ -3,8 +3,7 @@
  * An extra snapshot only makes recovery faster.  It does not count for the
  * schedule, the retention rules or the node files, and a destination is
  * complete without it. */
-#ifndef SCHEDULE_EXTRA_SNAPSHOT_H
-#define SCHEDULE_EXTRA_SNAPSHOT_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 
@@ -25,5 +24,3 @@ bool extra_snapshot_is_due(const struct extra_snapshot_state *s);
 bool extra_snapshot_is_worth_copying(const struct catalog_entry *en,
                                      const struct catalog *local,
                                      const struct catalog *remote);
-
-#endif

@@ -13,8 +13,7 @@
  * snapshot, and skips only the slots that the clock jumped over. Times from
  * before the process started are treated as unknown if they are in the
  * future. */
-#ifndef SCHEDULE_SCHEDULE_H
-#define SCHEDULE_SCHEDULE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -108,5 +107,3 @@ int schedule_allows_age(const struct schedule *s, int64_t now, int64_t *out,
 
 /* Return the name of `reason` in JSON and logs. */
 const char *schedule_word(enum schedule_reason reason);
-
-#endif

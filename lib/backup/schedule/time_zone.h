@@ -3,8 +3,7 @@
  * The C library selects a zone only through TZ. time_zone_enter() sets TZ and
  * time_zone_leave() restores it, so use the pair within one function and only
  * in a single-threaded process. UTC changes nothing and needs no zone files. */
-#ifndef SCHEDULE_TIME_ZONE_H
-#define SCHEDULE_TIME_ZONE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -33,5 +32,3 @@ int64_t time_zone_wall(const struct time_zone *z, int64_t t);
 /* Return the first Unix time at which the wall clock reaches `wall`. The result
  * never decreases as `wall` increases. */
 int64_t time_zone_to_unix(const struct time_zone *z, int64_t wall);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * locator_find() parses an argument into a reference, and no other code
  * interprets that text.  A reference borrows its set and its strings. */
-#ifndef SOURCE_BACKUP_REF_H
-#define SOURCE_BACKUP_REF_H
+#pragma once
 
 #include "backup/source/backup_set.h"
 
@@ -53,5 +52,3 @@ bool backup_ref_reject(const struct backup_ref *ref,
  * file of the same revision.  Returns false if there is none. */
 bool backup_ref_next_copy(const struct backup_ref *ref,
                           struct snapshot_file *file, struct err *why);
-
-#endif

@@ -8,8 +8,7 @@
  * The listing of a single, large store may omit its old files (store_recent.h).
  * It suffices for a request if it has a snapshot that backup_set_is_base()
  * accepts.  Until then, the caller repeats backup_set_deepen(). */
-#ifndef SOURCE_BACKUP_SET_H
-#define SOURCE_BACKUP_SET_H
+#pragma once
 
 #include <limits.h>
 
@@ -136,5 +135,3 @@ const struct catalog_entry *backup_set_entry(const struct backup_set *s,
                                              const struct snapshot_file *f);
 /* Does reading the set need the network? */
 bool backup_set_is_remote(const struct backup_set *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* destination.h - a location that snapshots are copied to: one entry of
  * `destinations` in snapshotd.yml. */
-#ifndef SOURCE_DESTINATION_H
-#define SOURCE_DESTINATION_H
+#pragma once
 
 #include <signal.h>
 
@@ -56,5 +55,3 @@ int destination_compare_urls(const char *a, const char *b);
 /* Fail because `url` does not identify one destination. */
 int destination_refuse_shared_url(const char *url, struct err *e);
 void destination_clear(struct destination *p);
-
-#endif

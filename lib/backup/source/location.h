@@ -1,7 +1,6 @@
 /* location.h - open a directory, a URL or a destination with the settings that
  * snapshotd.yml has for it, if that file exists. */
-#ifndef SOURCE_LOCATION_H
-#define SOURCE_LOCATION_H
+#pragma once
 
 #include <limits.h>
 #include <signal.h>
@@ -51,5 +50,3 @@ int location_open(struct store **out, const struct location_options *o,
  * Call destination_clear() afterwards, even on failure. */
 int location_describe(struct destination *out, const struct location_options *o,
                       const char *text, struct err *e) MUST_USE;
-
-#endif

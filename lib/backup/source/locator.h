@@ -4,8 +4,7 @@
  * A location is a directory, a URL, or a destination in snapshotd.yml.  The
  * name "latest", or none, means the newest state.  A bare name is looked up in
  * the location that the options select, or else in the snapshot directory. */
-#ifndef SOURCE_LOCATOR_H
-#define SOURCE_LOCATOR_H
+#pragma once
 
 #include <signal.h>
 
@@ -62,5 +61,3 @@ bool locator_has_snapshot(struct locator *l, const char *name,
                           bool or_prefix);
 /* Close all locations, which invalidates the references. */
 void locator_close(struct locator *l);
-
-#endif

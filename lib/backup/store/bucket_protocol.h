@@ -2,8 +2,7 @@
  *
  * The segments, the cache, ranges, the choice of parts and the retries are the
  * same for every protocol. */
-#ifndef STORE_BUCKET_PROTOCOL_H
-#define STORE_BUCKET_PROTOCOL_H
+#pragma once
 
 #include "backup/store/s3.h"
 #include "util/base/digest.h"
@@ -41,5 +40,3 @@ struct bucket_protocol {
 };
 
 extern const struct bucket_protocol s3_protocol, azure_protocol;
-
-#endif

@@ -7,8 +7,7 @@
  * Only regular files that are not hidden, and leftover temporary files, can be
  * removed. The caller must check that a file is a Lifeboat snapshot
  * (catalog.h), because the name does not show it. */
-#ifndef STORE_LOCAL_STORE_H
-#define STORE_LOCAL_STORE_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -24,5 +23,3 @@ int local_store_fd(const struct store *s);
 bool local_store_is_pin(const char *name);
 /* Map a file mode to an item type. */
 enum store_type local_store_type(mode_t mode);
-
-#endif

@@ -1,6 +1,5 @@
 /* remote_common.h - code shared by the S3 and SFTP stores. */
-#ifndef STORE_REMOTE_COMMON_H
-#define STORE_REMOTE_COMMON_H
+#pragma once
 
 #include "backup/store/store.h"
 #include "util/files/tempfile.h"
@@ -17,5 +16,3 @@ int remote_common_check_remove(struct store *s, const char *name,
                                struct err *e) MUST_USE;
 int remote_common_check_pin(struct store *s, const char *name, struct err *e)
 	MUST_USE;
-
-#endif

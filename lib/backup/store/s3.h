@@ -2,8 +2,7 @@
  *
  * Transient failures are retried with a fresh signature. If the server reports
  * another region or clock skew, the request is corrected and retried. */
-#ifndef STORE_S3_H
-#define STORE_S3_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -71,5 +70,3 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e) MUST_USE;
 /* Send up to S3_PARALLEL requests at once, each of which has an `out`. There
  * are no retries and no errors: use s3_call() for those that do not succeed. */
 void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n);
-
-#endif

@@ -4,8 +4,7 @@
  * the bytes at both of its ends that were downloaded since it last changed. The
  * bytes of the least recently used objects are dropped to stay within a limit.
  * This module sends no requests. */
-#ifndef STORE_S3_CACHE_H
-#define STORE_S3_CACHE_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -73,5 +72,3 @@ void s3_cache_copy(struct s3_cache *c, struct s3_cache_object *o, uint64_t from,
 /* Offer bytes that the cache lacks. They are kept if they extend one end. */
 void s3_cache_keep(struct s3_cache *c, struct s3_cache_object *o, uint64_t at,
                    const char *data, size_t len);
-
-#endif

@@ -1,6 +1,5 @@
 /* s3_endpoint_rewrite.h - rewrite an S3 endpoint for another region. */
-#ifndef STORE_S3_ENDPOINT_REWRITE_H
-#define STORE_S3_ENDPOINT_REWRITE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -11,5 +10,3 @@
  * valid in a host name. */
 bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
                          const char *region);
-
-#endif

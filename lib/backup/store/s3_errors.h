@@ -1,6 +1,5 @@
 /* s3_errors.h - map S3 error responses to errors, hints and retries. */
-#ifndef STORE_S3_ERRORS_H
-#define STORE_S3_ERRORS_H
+#pragma once
 
 #include <stddef.h>
 
@@ -31,5 +30,3 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 /* Return a static copy of `code` if it reports an archived object, or NULL. */
 const char *s3_errors_archived(const char *code);
 int s3_errors_set_archived(const char *code, const char *key, struct err *e);
-
-#endif

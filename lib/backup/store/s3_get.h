@@ -3,8 +3,7 @@
  * Reads use the cache. If it lacks the bytes of an object that is in its queue
  * of expected reads, the next objects in the queue are downloaded with it, in
  * parallel. */
-#ifndef STORE_S3_GET_H
-#define STORE_S3_GET_H
+#pragma once
 
 #include "backup/store/s3_cache.h"
 #include "backup/store/store.h"
@@ -38,5 +37,3 @@ int s3_get_range(struct s3_get *g, const char *key, uint64_t from, uint64_t to,
  * with ERR_CORRUPT if the object does not match the SHA-256 in its metadata. */
 int s3_get_next(struct s3_get *g, const char *key, struct store_reader *r,
                 struct err *e) MUST_USE;
-
-#endif

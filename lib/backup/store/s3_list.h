@@ -3,8 +3,7 @@
  * Servers return 1000 objects per page. Servers that support only ListObjects
  * V1 or ignore encoding-type are handled. A truncated listing that cannot be
  * continued is an error. */
-#ifndef STORE_S3_LIST_H
-#define STORE_S3_LIST_H
+#pragma once
 
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
@@ -31,5 +30,3 @@ int s3_list(struct s3 *s, const char *prefix, const struct store_list *list,
 /* Likewise for every version and delete marker of these keys. */
 int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
                      void *arg, struct err *e) MUST_USE;
-
-#endif

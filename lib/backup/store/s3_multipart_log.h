@@ -5,8 +5,7 @@
  * uploader keeps locked until it exits. Only uploads with an unlocked marker
  * are aborted. If no marker can be written, cleanup is left to the bucket's
  * lifecycle rules. */
-#ifndef STORE_S3_MULTIPART_LOG_H
-#define STORE_S3_MULTIPART_LOG_H
+#pragma once
 
 #include "util/files/atomic_file.h"
 
@@ -28,5 +27,3 @@ void s3_multipart_log_end(const char *dir, const char *store,
                           bool (*end)(void *arg,
                                       const struct s3_multipart_log *b),
                           void *arg);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The server verifies the checksum of each part, and the object appears only
  * when the upload is complete. */
-#ifndef STORE_S3_PUT_H
-#define STORE_S3_PUT_H
+#pragma once
 
 #include "backup/store/s3.h"
 
@@ -20,5 +19,3 @@ int s3_put_check(struct s3 *s, const char *key, size_t bytes,
 /* Abort the multipart uploads that killed runs left, since their parts are
  * billed but not listed. Uploads of other clients are never touched. */
 void s3_put_clean(struct s3 *s, const char *notes);
-
-#endif

@@ -1,6 +1,5 @@
 /* s3_sse.h - server-side encryption of new S3 objects (SSE-S3 and SSE-KMS). */
-#ifndef STORE_S3_SSE_H
-#define STORE_S3_SSE_H
+#pragma once
 
 #include "util/base/err.h"
 #include "util/base/strvec.h"
@@ -17,5 +16,3 @@ struct s3_sse {
 int s3_sse_check(const struct s3_sse *sse, struct err *e) MUST_USE;
 /* Add the headers that request the encryption, as "name:value". */
 void s3_sse_headers(const struct s3_sse *sse, struct strvec *out);
-
-#endif

@@ -9,7 +9,6 @@
 
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/remote_common.h"
-#include "backup/store/s3.h"
 #include "backup/store/s3_get.h"
 #include "backup/store/s3_put.h"
 #include "backup/store/s3_versions.h"

@@ -2,8 +2,7 @@
  *
  * It contains the objects directly under the prefix, not those under longer
  * ones. As in a directory, a pin is an empty object ".<name>.pin". */
-#ifndef STORE_S3_STORE_H
-#define STORE_S3_STORE_H
+#pragma once
 
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
@@ -18,5 +17,3 @@ struct s3_store_options {
 
 int s3_store_open(struct store **out, const struct s3_store_options *o,
                   struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* s3_versions.h - list a versioned bucket as it was at an earlier time. */
-#ifndef STORE_S3_VERSIONS_H
-#define STORE_S3_VERSIONS_H
+#pragma once
 
 #include "backup/store/s3_list.h"
 
@@ -10,5 +9,3 @@ int s3_versions_check(struct s3 *s, struct err *e) MUST_USE;
  * `at_ms`, by the server's clock. A prefix may have been empty then. */
 int s3_versions_list(struct s3 *s, const char *prefix, int64_t at_ms,
                      s3_list_visit on_item, void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -13,8 +13,7 @@
  *
  * The functions that read fail with ERR_MISSING if the file has no segments, or
  * if they have been merged. */
-#ifndef STORE_SEGMENTS_H
-#define STORE_SEGMENTS_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -53,5 +52,3 @@ int segments_find_orphans(struct store *s, const struct store_list *files,
 /* Open the last segment of an orphan. */
 int segments_open_last(struct store *s, const char *name, int *out_fd,
                        struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The layout is that of local_store.h: pins are files next to the snapshots,
  * and a file gets its final name only when it is complete. */
-#ifndef STORE_SFTP_STORE_H
-#define STORE_SFTP_STORE_H
+#pragma once
 
 #include "backup/store/store.h"
 #include "util/net/sftp.h"
@@ -16,5 +15,3 @@ struct sftp_store_options {
 /* Connect and open the directory; ERR_MISSING if it does not exist. */
 int sftp_store_open(struct store **out, const struct sftp_store_options *o,
                     struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * plain file names: they contain no '/' and are never "." or "..". A pinned
  * file is never removed. A file can have a sidecar, ".<name>.remark", which
  * holds its verification record and is opaque to the store. */
-#ifndef STORE_STORE_H
-#define STORE_STORE_H
+#pragma once
 
 #include <errno.h>
 #include <stddef.h>
@@ -226,5 +225,3 @@ int64_t store_locked_size(struct store *s, const char *path,
 /* For backends: append a zeroed item. Returns NULL with `e` set if there are
  * too many or memory runs out. */
 struct store_item *store_list_add(struct store_list *l, struct err *e);
-
-#endif

@@ -1,6 +1,5 @@
 /* store_check.h - test that a store will accept backups. */
-#ifndef STORE_STORE_CHECK_H
-#define STORE_STORE_CHECK_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -21,5 +20,3 @@ struct store_check {
 /* Test listing, reading and writing.  Existing files are not changed. */
 int store_check_run(struct store *s, struct store_check *c,
                     struct err *e) MUST_USE;
-
-#endif

@@ -11,8 +11,7 @@
  *   while older files affect "latest", or while its clock is slow.
  *
  * A caller that does not find what it needs calls store_recent_widen(). */
-#ifndef STORE_STORE_RECENT_H
-#define STORE_STORE_RECENT_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -38,5 +37,3 @@ bool store_recent_filter(struct store *s, struct store_list *l);
  * the size of a page that may start after the name `out` instead. */
 unsigned store_recent_skip(const struct store_list *l, const char *last,
                            char out[STORE_NAME_MAX + 1]);
-
-#endif

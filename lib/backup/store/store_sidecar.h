@@ -5,8 +5,7 @@
  *
  * The numbers count down, so that a listing begins with the current one.  Every
  * store reads replacements, because a directory may be a copy of a bucket. */
-#ifndef STORE_STORE_SIDECAR_H
-#define STORE_STORE_SIDECAR_H
+#pragma once
 
 #include "backup/store/store.h"
 
@@ -24,5 +23,3 @@ int store_sidecar_write(struct store *s, char path[STORE_NAME_MAX + 1],
 /* Delete a sidecar and its known replacements. */
 int store_sidecar_remove(struct store *s, const char *path,
                          struct err *e) MUST_USE;
-
-#endif

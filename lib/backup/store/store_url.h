@@ -1,7 +1,6 @@
 /* store_url.h - open a destination given as a directory, "s3://bucket/prefix",
  * "azure://container/prefix" or "ssh://host/directory". */
-#ifndef STORE_STORE_URL_H
-#define STORE_STORE_URL_H
+#pragma once
 
 #include <signal.h>
 
@@ -32,5 +31,3 @@ int store_url_check(const char *text, struct err *e) MUST_USE;
  * on first use. `stop` may be NULL. */
 int store_url_open(struct store **out, const struct store_url *a,
                    const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
-
-#endif

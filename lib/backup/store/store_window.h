@@ -3,8 +3,7 @@
  *
  * One block of one file is kept in memory. Reading an earlier block or another
  * file starts a new download, so read mostly in order. */
-#ifndef STORE_STORE_WINDOW_H
-#define STORE_STORE_WINDOW_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -30,5 +29,3 @@ ssize_t store_window_read(struct store_window *w, const char *name, void *to,
                           size_t len, uint64_t at, struct err *e) MUST_USE;
 /* Free `w`, which may be NULL. */
 void store_window_free(struct store_window *w);
-
-#endif

@@ -5,8 +5,7 @@
  * a tie. It never picks a learner or a member of another cluster, and picks a
  * member without a leader only on request. A CORRUPT alarm on any member blocks
  * the snapshot, because it is unknown which data is correct. */
-#ifndef TAKE_MEMBER_CHOICE_H
-#define TAKE_MEMBER_CHOICE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -35,5 +34,3 @@ int member_choice_choose(const struct member_choice *all, size_t n,
                          const struct member_choice_policy *policy,
                          size_t *out_index, struct buf *warnings, struct err *e)
 	MUST_USE;
-
-#endif

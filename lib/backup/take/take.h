@@ -8,8 +8,7 @@
  * succeeds, but it is marked diverged unless a quorum confirms it. If a quorum
  * differs from the source member, another endpoint is tried once. A corrupt
  * database is not kept. */
-#ifndef TAKE_TAKE_H
-#define TAKE_TAKE_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -99,5 +98,3 @@ struct take_result {
 int take_snapshot(const struct take_options *o, struct take_result *out,
                   struct err *e) MUST_USE;
 void take_clear(struct take_result *r);
-
-#endif

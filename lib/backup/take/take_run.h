@@ -1,6 +1,5 @@
 /* take_run.h - state shared by the take_*.c files while a snapshot is taken. */
-#ifndef TAKE_TAKE_RUN_H
-#define TAKE_TAKE_RUN_H
+#pragma once
 
 #include "backup/archive/snapshot_writer.h"
 #include "backup/catalog/consistency.h"
@@ -69,5 +68,3 @@ int take_verify(struct take_run *t, struct err *e) MUST_USE;
 /* After take_verify(), return true if a quorum differs from the source member
  * and another member is reachable. */
 bool take_verify_is_outvoted(const struct take_run *t);
-
-#endif

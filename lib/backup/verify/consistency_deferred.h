@@ -4,8 +4,7 @@
  * If etcd compacts after the snapshot, at a revision that the snapshot
  * contains, each member hashes rows that are also in the snapshot. Writes
  * between that revision and the snapshot's revision are not compared. */
-#ifndef VERIFY_CONSISTENCY_DEFERRED_H
-#define VERIFY_CONSISTENCY_DEFERRED_H
+#pragma once
 
 #include <stdint.h>
 
@@ -53,5 +52,3 @@ int consistency_deferred_judge(const struct consistency_deferred *l,
                                enum consistency_deferred_state *out_state,
                                struct sidecar_finding *out, struct err *e)
 	MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Every drill runs these steps.  A runner only decides where they happen: in
  * local processes, or in a container on one of a cluster's hosts. */
-#ifndef VERIFY_DRILL_ATTEMPT_H
-#define VERIFY_DRILL_ATTEMPT_H
+#pragma once
 
 #include "db/etcd/etcd_digest.h"
 #include "util/base/buf.h"
@@ -63,5 +62,3 @@ int drill_attempt_start(const struct drill_runner *r, void *arg,
 /* Parse the output of `restore data-dir --json`. */
 int drill_attempt_read_built(const struct json *result, struct etcd_digest *out,
                              struct err *e) MUST_USE;
-
-#endif

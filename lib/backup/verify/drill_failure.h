@@ -4,8 +4,7 @@
  * continue with an older one if the snapshot is to blame, and report the
  * failures. The etcd binary or its host may be the real cause, so only a
  * verification marks a snapshot as damaged (verify_record.h). */
-#ifndef VERIFY_DRILL_FAILURE_H
-#define VERIFY_DRILL_FAILURE_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/catalog/sidecar.h"
@@ -28,5 +27,3 @@ void drill_failure_set(struct drill_failure *f, const char *name,
  * selects without it, or NULL. */
 const struct catalog_entry *
 drill_failure_next(struct catalog *all, const struct catalog_entry *failed);
-
-#endif

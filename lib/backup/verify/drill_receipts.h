@@ -3,8 +3,7 @@
  * The machine with the key writes them to one small file in the destination,
  * where the daemons read them.  Of two drills that finish at the same moment,
  * one may go unrecorded. */
-#ifndef VERIFY_DRILL_RECEIPTS_H
-#define VERIFY_DRILL_RECEIPTS_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "util/formats/jsonout.h"
@@ -47,5 +46,3 @@ const struct drill_receipt *drill_receipts_failed(
 	const struct drill_receipts *r);
 void drill_receipts_print(const struct drill_receipts *r, const char *key,
                           struct jsonout *o);
-
-#endif

@@ -5,8 +5,7 @@
  * compared with the WAL and the Raft snapshots, provided that it is still in a
  * directory named "snap", which may be in an archive.  Nothing is repaired or
  * replayed. */
-#ifndef VERIFY_MEMBER_DB_H
-#define VERIFY_MEMBER_DB_H
+#pragma once
 
 #include "backup/archive/file_type.h"
 #include "db/mvcc/db_check.h"
@@ -35,5 +34,3 @@ int member_db_check(struct member_db *db, int fd, enum file_type form,
 void member_db_list_losses(const struct member_db *db, const char *prefix,
                            struct buf *lines);
 void member_db_close(struct member_db *db);
-
-#endif

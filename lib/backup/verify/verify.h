@@ -4,8 +4,7 @@
  * the database checksum, every page, bucket and record (db_check.h), and the
  * values in the manifest, if there is one. Damage and unsupported formats are
  * reported as results, not as failures of the call. */
-#ifndef VERIFY_VERIFY_H
-#define VERIFY_VERIFY_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -81,5 +80,3 @@ int verify_file(int fd, const struct verify_options *o,
                 struct verify_report *out, struct err *e) MUST_USE;
 void verify_clear(struct verify_report *r);
 const char *verify_name(enum verify_check c);
-
-#endif

@@ -1,7 +1,6 @@
 /* verify_record.h - record the result of a verification next to the snapshot,
  * so that listings, retention and `latest` take it into account. */
-#ifndef VERIFY_VERIFY_RECORD_H
-#define VERIFY_VERIFY_RECORD_H
+#pragma once
 
 #include <signal.h>
 
@@ -31,5 +30,3 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
                         const struct err *failure,
                         const volatile sig_atomic_t *stop,
                         struct err *e) MUST_USE;
-
-#endif

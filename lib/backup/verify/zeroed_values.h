@@ -4,8 +4,7 @@
  * only a suspicion.  They are damage if the value no longer parses, or if
  * another copy of it has data there.  A copy with the same zeros clears the
  * suspicion.  Without evidence, the value is used and reported. */
-#ifndef VERIFY_ZEROED_VALUES_H
-#define VERIFY_ZEROED_VALUES_H
+#pragma once
 
 #include "db/bolt/check_errors.h"
 #include "db/mvcc/db_check_zeros.h"
@@ -43,5 +42,3 @@ int zeroed_values_check(const struct db_check_zeros *found, const char *wal_dir,
                         struct check_errors *damage,
                         struct zeroed_values_doubt *doubt, struct err *e)
 	MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* backup_flags.h - the options that say where the backups are. */
-#ifndef BACKUPS_BACKUP_FLAGS_H
-#define BACKUPS_BACKUP_FLAGS_H
+#pragma once
 
 #include "backup/source/locator.h"
 #include "cluster/plan/s3_flags.h"
@@ -34,5 +33,3 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 /* Return the cluster.yml that was given, or whose hosts such a locator has
  * opened; or NULL. */
 const char *backup_flags_cluster(const struct locator *l);
-
-#endif

@@ -1,6 +1,5 @@
 /* cluster_backups.h - the backups on a cluster's hosts and in its bucket. */
-#ifndef BACKUPS_CLUSTER_BACKUPS_H
-#define BACKUPS_CLUSTER_BACKUPS_H
+#pragma once
 
 #include "backup/source/backup_set.h"
 #include "cluster/session/session.h"
@@ -19,5 +18,3 @@ const char *cluster_backups_where(const struct backup_set *s,
 /* Count the hosts that have an eligible snapshot about as recent as `as`. */
 size_t cluster_backups_count_current(const struct backup_set *s,
                                      const struct catalog_entry *as);
-
-#endif

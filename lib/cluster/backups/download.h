@@ -1,6 +1,5 @@
 /* download.h - download a file or a directory from a host. */
-#ifndef BACKUPS_DOWNLOAD_H
-#define BACKUPS_DOWNLOAD_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "util/pack/tar_entry.h"
@@ -19,5 +18,3 @@ struct download {
  * file is read up to its current size. */
 int download_run(struct fleet_host *h, const struct download *d,
                  struct err *e) MUST_USE;
-
-#endif

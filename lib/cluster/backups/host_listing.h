@@ -6,8 +6,7 @@
  * With "segments", its size may be only that of the first segment.
  * "orphans" names the change logs that lack their first segment (segments.h).
  * Docker logs the agent's output, so none of etcd's data may be added. */
-#ifndef BACKUPS_HOST_LISTING_H
-#define BACKUPS_HOST_LISTING_H
+#pragma once
 
 #include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_reader.h"
@@ -24,5 +23,3 @@ int host_listing_entry(const struct json *j, struct catalog_entry *out,
 int host_listing_extent(const struct json *j,
                         struct changelog_reader_extent *out,
                         struct err *e) MUST_USE;
-
-#endif

@@ -13,7 +13,6 @@
 #include "cluster/backups/download.h"
 #include "cluster/backups/host_listing.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/fleet.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"

@@ -4,8 +4,7 @@
  * opened.  Nothing can be added or removed.  Writing a verification record
  * makes the host verify the file and record its own result, because the
  * transfer may have caused the damage. */
-#ifndef BACKUPS_HOST_STORE_H
-#define BACKUPS_HOST_STORE_H
+#pragma once
 
 #include "backup/source/backup_set.h"
 #include "cluster/hosts/fleet.h"
@@ -16,5 +15,3 @@ int host_store_add(struct backup_set *s, struct fleet_host *h,
 /* A fleet_step that lists the host's member of `set`.  The files of a host that
  * has an error in the fleet are unknown. */
 int host_store_query(struct fleet_host *h, void *set, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* snapshots_report.h - the result of `snapshot save` on several etcd hosts. */
-#ifndef BACKUPS_SNAPSHOTS_REPORT_H
-#define BACKUPS_SNAPSHOTS_REPORT_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -22,5 +21,3 @@ int snapshots_report_print(struct snapshots_report *r, bool json,
 void snapshots_report_close(struct snapshots_report *r);
 /* Print the error of each etcd host that has one. */
 void snapshots_report_errors(const struct fleet *f);
-
-#endif

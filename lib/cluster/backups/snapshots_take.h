@@ -1,6 +1,5 @@
 /* snapshots_take.h - take a snapshot on a cluster's etcd hosts. */
-#ifndef BACKUPS_SNAPSHOTS_TAKE_H
-#define BACKUPS_SNAPSHOTS_TAKE_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -20,5 +19,3 @@ void snapshots_take_one(struct session *session, size_t host);
  * was emptied on purpose. */
 void snapshots_take_reset(struct session *session, const char *name,
                           struct buf *output);
-
-#endif

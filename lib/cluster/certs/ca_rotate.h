@@ -3,8 +3,7 @@
  * The old CA cross-signs the new one. That certificate is appended to
  * everything the new CA issues, so clients that trust only the old CA keep
  * working. Both CAs are trusted until the old one is dropped. */
-#ifndef CERTS_CA_ROTATE_H
-#define CERTS_CA_ROTATE_H
+#pragma once
 
 #include "cluster/certs/state.h"
 
@@ -30,5 +29,3 @@ void ca_rotate_etcd_drop_old(struct state *s);
  * that trust only the old CA. Nothing is appended once it has expired. */
 void ca_rotate_add_cross_cert(const struct state *s, const char *ca,
                               int64_t now, struct buf *cert);
-
-#endif

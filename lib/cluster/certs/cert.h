@@ -2,8 +2,7 @@
  *
  * Certificates and keys are PEM text. Keys are secret, so wipe them with
  * cert_pair_clear(). No function here accesses files. */
-#ifndef CERTS_CERT_H
-#define CERTS_CERT_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -81,5 +80,3 @@ bool cert_is_same(const struct buf *a, const struct buf *b);
 bool cert_share_key(const struct buf *a, const struct buf *b);
 /* Return true if the private key matches the certificate. */
 bool cert_matches(const struct cert_pair *p);
-
-#endif

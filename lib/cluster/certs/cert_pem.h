@@ -1,6 +1,5 @@
 /* cert_pem.h - convert certificates and keys between PEM and OpenSSL. */
-#ifndef CERTS_CERT_PEM_H
-#define CERTS_CERT_PEM_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/err.h"
@@ -24,5 +23,3 @@ int cert_pem_print_key(const struct evp_pkey_st *k, struct buf *out,
 /* Append the public part of each private key in `keys`. */
 int cert_pem_print_public(const struct buf *keys, struct buf *out,
                           struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * new key is therefore distributed to all of them, then moved to the front, and
  * then all Secrets are rewritten. Old keys are kept: they cannot decrypt new
  * data, and older snapshots cannot be restored without them. */
-#ifndef CERTS_ENCRYPTION_ROTATE_H
-#define CERTS_ENCRYPTION_ROTATE_H
+#pragma once
 
 #include "cluster/certs/state.h"
 
@@ -19,5 +18,3 @@ int encryption_rotate_switch(struct state *s, struct err *e) MUST_USE;
 void encryption_rotate_end(struct state *s);
 /* Return true if the configuration `old` has a key that `new` lacks. */
 bool encryption_rotate_drops(const struct buf *old, const struct buf *new);
-
-#endif

@@ -3,8 +3,7 @@
  * The certificate file contains either a root CA, or the signing CA and its
  * chain up to the root, in any order. The private key identifies the signing
  * CA. Unrelated certificates are ignored. */
-#ifndef CERTS_EXTERNAL_CA_H
-#define CERTS_EXTERNAL_CA_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 
@@ -22,5 +21,3 @@ struct external_ca_passphrase {
 int external_ca_read(const char *cert_file, const char *key_file,
                      const struct external_ca_passphrase *phrase, int64_t now,
                      struct cert_pair *out, struct err *e) MUST_USE;
-
-#endif

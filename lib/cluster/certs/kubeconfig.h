@@ -1,6 +1,5 @@
 /* kubeconfig.h - kubeconfig files for administrators, users and components. */
-#ifndef CERTS_KUBECONFIG_H
-#define CERTS_KUBECONFIG_H
+#pragma once
 
 #include "cluster/certs/state.h"
 #include "cluster/config/config.h"
@@ -38,5 +37,3 @@ struct kubeconfig_user {
 int kubeconfig_issue(const struct config *c, const struct state *s,
                      const struct kubeconfig_user *p, struct buf *out,
                      struct err *e) MUST_USE;
-
-#endif

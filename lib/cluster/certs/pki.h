@@ -3,8 +3,7 @@
  * Names and paths follow RKE. Unlike in RKE, each node (CN system:node:<name>)
  * and each etcd member has its own certificate, and service account tokens have
  * a dedicated signing key. */
-#ifndef CERTS_PKI_H
-#define CERTS_PKI_H
+#pragma once
 
 #include "cluster/certs/state.h"
 #include "cluster/config/config.h"
@@ -69,5 +68,3 @@ void pki_changes_clear(struct pki_changes *c);
 /* Build the state entry name of a host's certificate: "kube-etcd-10-0-0-11". */
 void pki_host_name(const char *kind, const struct config_node *n,
                    char out[STATE_NAME]);
-
-#endif

@@ -3,8 +3,7 @@
  * API servers accept tokens signed by any key in their key file, and sign with
  * the first. The new key is therefore distributed to all of them before it is
  * moved to the front. Old tokens stay valid until the old key is dropped. */
-#ifndef CERTS_SA_KEY_ROTATE_H
-#define CERTS_SA_KEY_ROTATE_H
+#pragma once
 
 #include "cluster/certs/state.h"
 
@@ -16,5 +15,3 @@ int sa_key_rotate_switch(struct state *s, struct err *e) MUST_USE;
 /* Return true if the old key no longer signs but is still accepted. */
 bool sa_key_rotate_has_old(const struct state *s);
 void sa_key_rotate_drop_old(struct state *s);
-
-#endif

@@ -4,8 +4,7 @@
  * Lifeboat writes "cluster.lifeboat" and also reads RKE's "cluster.rkestate".
  * Both contain private keys and must be readable only by their owner. A
  * truncated file is rejected, because a new CA would lock out all nodes. */
-#ifndef CERTS_STATE_H
-#define CERTS_STATE_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 #include "cluster/certs/state_custom_files.h"
@@ -66,5 +65,3 @@ struct cert_pair *state_add(struct state *s, const char *name, struct err *e);
 /* Remove the named pair if it exists. */
 void state_remove(struct state *s, const char *name);
 void state_clear(struct state *s);
-
-#endif

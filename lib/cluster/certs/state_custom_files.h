@@ -3,8 +3,7 @@
  * Custom files are the operator's own files that a control plane node needs:
  * those that flags name, and additional static pods.  They can differ between
  * nodes, so each node has its own set.  Their contents are secret. */
-#ifndef CERTS_STATE_CUSTOM_FILES_H
-#define CERTS_STATE_CUSTOM_FILES_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/base/digest.h"
@@ -97,5 +96,3 @@ int state_custom_files_add(struct state_fileset *set,
                            struct err *e) MUST_USE;
 void state_custom_files_clear_set(struct state_fileset *set);
 void state_custom_files_clear(struct state_custom_files *s);
-
-#endif

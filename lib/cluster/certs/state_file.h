@@ -2,8 +2,7 @@
  *
  * "cluster.lifeboat" takes precedence over RKE's "cluster.rkestate", which is
  * never modified. */
-#ifndef CERTS_STATE_FILE_H
-#define CERTS_STATE_FILE_H
+#pragma once
 
 #include "cluster/certs/state.h"
 #include "util/files/lock.h"
@@ -28,5 +27,3 @@ int state_file_lock(const char *file, struct lock *out, struct err *e) MUST_USE;
 /* Call this when there is no state file. Fails with ERR_REFUSED if the cluster
  * appears to exist anyway, because a new CA would lock out its nodes. */
 int state_file_check_new(const char *file, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * A node that is being removed is no longer in cluster.yml, and the address in
  * its Node object cannot be trusted. Only hosts in this list are therefore
  * wiped. Removed nodes stay in the list. */
-#ifndef CERTS_STATE_NODES_H
-#define CERTS_STATE_NODES_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/formats/json.h"
@@ -39,5 +38,3 @@ const struct state_node *state_nodes_find(const struct state_nodes *s,
 const struct state_node *state_nodes_at(const struct state_nodes *s,
                                         const char *address);
 void state_nodes_clear(struct state_nodes *s);
-
-#endif

@@ -1,7 +1,6 @@
 /* cidr.h - CIDR ranges in Kubernetes syntax: "10.43.0.0/16", or a
  * comma-separated pair for dual-stack clusters. */
-#ifndef CONFIG_CIDR_H
-#define CONFIG_CIDR_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -13,5 +12,3 @@ bool cidr_overlap(const char *a, const char *b);
 bool cidr_has_both(const char *ranges);
 /* Compute the `n`-th address of the first range. */
 bool cidr_address(const char *ranges, unsigned n, char out[64]);
-
-#endif

@@ -3,8 +3,7 @@
  * The file is read once. Returned strings and nodes live as long as the config.
  * Values are addressed by paths such as "services.etcd.creation". Empty values
  * count as unset. */
-#ifndef CONFIG_CONFIG_H
-#define CONFIG_CONFIG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -140,5 +139,3 @@ int64_t config_snapshot_ms(const struct config *c);
 
 /* Format an address for use in a URL, with brackets around IPv6. */
 void config_url_host(const char *address, char out[CONFIG_URL_HOST]);
-
-#endif

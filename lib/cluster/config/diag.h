@@ -1,8 +1,7 @@
 /* diag.h - errors and warnings about a file, each with its position.
  *
  * All problems are reported together, so adding one never stops the caller. */
-#ifndef CONFIG_DIAG_H
-#define CONFIG_DIAG_H
+#pragma once
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -43,5 +42,3 @@ void diag_clear(struct diag *n);
 void diag_put(const struct diag *n, const char *key, struct jsonout *o);
 /* Return "error" or "warning". */
 const char *diag_word(enum diag_level level);
-
-#endif

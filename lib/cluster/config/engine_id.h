@@ -1,6 +1,5 @@
 /* engine_id.h - the ways in which a host can run etcd and Kubernetes. */
-#ifndef CONFIG_ENGINE_ID_H
-#define CONFIG_ENGINE_ID_H
+#pragma once
 
 enum engine_id {
 	ENGINE_RKE,                     /* Docker containers */
@@ -11,5 +10,3 @@ static inline const char *engine_id_name(enum engine_id id)
 {
 	return id == ENGINE_KUBEADM ? "kubeadm" : "rke";
 }
-
-#endif

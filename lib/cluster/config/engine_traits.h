@@ -3,8 +3,7 @@
  * Code that depends on such a difference tests its trait.  IDs are compared
  * only to choose, store or migrate an engine, and in code for one engine alone.
  * The operations are in cluster/engine/engine.h. */
-#ifndef CONFIG_ENGINE_TRAITS_H
-#define CONFIG_ENGINE_TRAITS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -25,5 +24,3 @@ struct engine_traits {
 };
 
 const struct engine_traits *engine_traits(enum engine_id id);
-
-#endif

@@ -1,6 +1,5 @@
 /* kube_manifests.h - Kubernetes objects in multi-document YAML manifests. */
-#ifndef CONFIG_KUBE_MANIFESTS_H
-#define CONFIG_KUBE_MANIFESTS_H
+#pragma once
 
 #include <stddef.h>
 
@@ -38,5 +37,3 @@ int kube_manifests_json(const struct kube_object *o, struct buf *out,
                         struct err *e) MUST_USE;
 bool kube_manifests_has(const struct kube_manifests *m, const char *id);
 void kube_manifests_clear(struct kube_manifests *m);
-
-#endif

@@ -1,7 +1,6 @@
 /* kubeadm.h - the kubeadm settings of a cluster.yml, and kubeadm's host
  * paths. */
-#ifndef CONFIG_KUBEADM_H
-#define CONFIG_KUBEADM_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -58,5 +57,3 @@ bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL]);
 
 /* Add an error for each setting that kubeadm does not support. */
 void kubeadm_check(const struct config *c, struct diag *notes);
-
-#endif

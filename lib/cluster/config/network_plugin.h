@@ -3,8 +3,7 @@
  * One table defines how each is installed. A network that is installed with the
  * addons has its manifest in plan/default_addons.c. For one that uses its
  * upstream manifest, plan/network_manifest.c adjusts the settings. */
-#ifndef CONFIG_NETWORK_PLUGIN_H
-#define CONFIG_NETWORK_PLUGIN_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -40,5 +39,3 @@ int network_plugin_check_routes(const struct config *c, struct err *e) MUST_USE;
 /* The names of all networks, separated by spaces. */
 enum { NETWORK_PLUGIN_NAMES = 100 };
 void network_plugin_names(char out[NETWORK_PLUGIN_NAMES]);
-
-#endif

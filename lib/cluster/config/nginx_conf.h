@@ -1,6 +1,5 @@
 /* nginx_conf.h - the nginx.conf of the API server load balancer. */
-#ifndef CONFIG_NGINX_CONF_H
-#define CONFIG_NGINX_CONF_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/base/buf.h"
@@ -30,5 +29,3 @@ void nginx_conf_address(const struct config *c, char out[CONFIG_URL_HOST + 16]);
 /* Append the whole file. Fails with ERR_USAGE without control plane nodes. */
 int nginx_conf_print(const struct nginx_conf *b, const struct config *c,
                      struct buf *out, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The two lists below define its settings. The schema, the command-line
  * overrides (plan/s3_flags.h) and the struct are all derived from them. */
-#ifndef CONFIG_OBJECT_STORE_H
-#define CONFIG_OBJECT_STORE_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/net/proxy.h"
@@ -29,5 +28,3 @@ struct object_store {
 struct object_store object_store_of(const struct config *c);
 /* The hosts' proxy, for use on this machine. */
 struct proxy object_store_proxy(const struct object_store *s);
-
-#endif

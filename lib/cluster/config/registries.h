@@ -1,6 +1,5 @@
 /* registries.h - the credentials in `private_registries`. */
-#ifndef CONFIG_REGISTRIES_H
-#define CONFIG_REGISTRIES_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -13,5 +12,3 @@ struct registries_login {
  * cluster.yml has none for that registry. */
 void registries_find(const struct config *c, const char *image,
                      struct registries_login *out);
-
-#endif

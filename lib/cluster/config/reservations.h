@@ -1,7 +1,6 @@
 /* reservations.h - a node's allocatable resources, as the kubelet computes
  * them. */
-#ifndef CONFIG_RESERVATIONS_H
-#define CONFIG_RESERVATIONS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -46,5 +45,3 @@ bool reservations_is_systems(const struct reservations_limit *l);
 /* Return true if the limit is too low for that cgroup, with a warning in
  * `out`. */
 bool reservations_is_tight(const struct reservations_limit *l, char out[300]);
-
-#endif

@@ -3,8 +3,7 @@
  * The schema has every key of RKE 0.1 to 1.6, which silently ignores other
  * keys, and Lifeboat's extensions. Each map has a name: "cluster" is the whole
  * file, and "node" is an item of `nodes`. */
-#ifndef CONFIG_SCHEMA_H
-#define CONFIG_SCHEMA_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -29,5 +28,3 @@ struct schema_key {
 bool schema_find(const char *map, const char *key, struct schema_key *out);
 /* Suggest a similar key of `map` in `out`. Return false if there is none. */
 bool schema_nearest(const char *map, const char *key, char out[64]);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The top-level `services` applies to all nodes. The `services` of a node adds
  * flags, binds and variables for that node alone. */
-#ifndef CONFIG_SERVICE_SETTINGS_H
-#define CONFIG_SERVICE_SETTINGS_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -21,5 +20,3 @@ const char *service_settings_kubelet_flag(const struct config *c,
 /* Return true if extra_args or extra_args_array sets the flag on any node. */
 bool service_settings_has_flag(const struct config *c, const char *service,
                                const char *flag);
-
-#endif

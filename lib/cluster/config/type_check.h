@@ -3,8 +3,7 @@
  * The rules are RKE's. An unknown key is ignored, with a warning that suggests
  * the likely spelling or parent. A value of the wrong type is an error. Empty
  * values count as unset. */
-#ifndef CONFIG_TYPE_CHECK_H
-#define CONFIG_TYPE_CHECK_H
+#pragma once
 
 #include "cluster/config/diag.h"
 #include "util/formats/yaml.h"
@@ -19,5 +18,3 @@ bool type_check_whole(const struct yaml_node *n, long long *out);
 bool type_check_fraction(const struct yaml_node *n, double *out);
 bool type_check_number(const struct yaml_node *n, long long *out);
 bool type_check_bool(const struct yaml_node *n, bool *out);
-
-#endif

@@ -3,8 +3,7 @@
  * Errors cover what RKE rejects, and what RKE accepts but would fail on the
  * hosts. Warnings cover risks such as disabled snapshots or an even number of
  * etcd members. */
-#ifndef CONFIG_VALIDATE_H
-#define CONFIG_VALIDATE_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -15,5 +14,3 @@ int validate_read(const char *file, struct config *out, struct err *e) MUST_USE;
 
 /* Return true if the file itself contains a private key or a password. */
 bool validate_security_has_secret(const struct config *c);
-
-#endif

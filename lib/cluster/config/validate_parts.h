@@ -1,7 +1,6 @@
 /* validate_parts.h - the checks of validate_check() that have their own files.
  * Each adds its findings to `notes`. */
-#ifndef CONFIG_VALIDATE_PARTS_H
-#define CONFIG_VALIDATE_PARTS_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -13,5 +12,3 @@ void validate_removed_features(const struct config *c, struct diag *notes);
 /* Validate the values that reach shells, manifests and configuration files, so
  * that none can change their syntax. */
 void validate_interpolated_values(const struct config *c, struct diag *notes);
-
-#endif

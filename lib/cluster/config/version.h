@@ -1,6 +1,5 @@
 /* version.h - the Kubernetes version of a cluster.yml. */
-#ifndef CONFIG_VERSION_H
-#define CONFIG_VERSION_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -19,5 +18,3 @@ bool version_of_image(const char *image, struct version *out);
  * node that was used. */
 bool version_of(const struct config *c, struct version *out,
                 const struct yaml_node **at);
-
-#endif

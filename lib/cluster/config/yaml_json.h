@@ -1,6 +1,5 @@
 /* yaml_json.h - convert YAML to JSON, which is also valid YAML. */
-#ifndef CONFIG_YAML_JSON_H
-#define CONFIG_YAML_JSON_H
+#pragma once
 
 #include "util/formats/jsonout.h"
 #include "util/formats/yaml.h"
@@ -11,5 +10,3 @@ void yaml_json_put(struct jsonout *o, const char *key,
 void yaml_json_put_fields(struct jsonout *o, const struct yaml_node *map);
 /* Print `n` as a whole document. Check `out` for errors with buf_check(). */
 void yaml_json_print(const struct yaml_node *n, struct buf *out);
-
-#endif

@@ -1,8 +1,7 @@
 /* cri.h - calls to the kubelet's container runtime over its Unix socket.
  *
  * Errors are as described in grpc.h. */
-#ifndef CRI_CRI_H
-#define CRI_CRI_H
+#pragma once
 
 #include "util/base/strvec.h"
 #include "util/formats/json.h"
@@ -75,5 +74,3 @@ int cri_stop_pod(struct cri *c, const char *id, bool remove,
                  struct err *e) MUST_USE;
 /* Stop and delete all sandboxes of the runtime at `address`. */
 int cri_remove_pods(const char *address, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* container_spec.h - build the request that creates a container. */
-#ifndef DOCKER_CONTAINER_SPEC_H
-#define DOCKER_CONTAINER_SPEC_H
+#pragma once
 
 #include "cluster/docker/docker.h"
 #include "cluster/plan/desired.h"
@@ -35,5 +34,3 @@ void container_spec_print(const struct container_spec *s, struct buf *out);
 struct container_spec container_spec_planned(
 	const struct desired_container *c, const char *files_digest,
 	const char *group);
-
-#endif

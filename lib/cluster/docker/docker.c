@@ -11,7 +11,6 @@
 
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_call.h"
-#include "util/base/wait.h"
 #include "util/net/http.h"
 
 /* The supported range of API versions (1.x). The responses have changed little

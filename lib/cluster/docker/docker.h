@@ -4,8 +4,7 @@
  * Errors include Docker's message and are ERR_MISSING (no such container or
  * image), ERR_REFUSED (name or port in use) or ERR_REMOTE. A client is not
  * thread-safe. */
-#ifndef DOCKER_DOCKER_H
-#define DOCKER_DOCKER_H
+#pragma once
 
 #include <signal.h>
 
@@ -95,5 +94,3 @@ int docker_put(struct docker *d, const char *name, const char *directory,
  * container's input. Fails with ERR_MISSING if the container does not exist. */
 int docker_attach(const struct docker *d, const char *socket, const char *name,
                   int *out_fd, struct err *e) MUST_USE;
-
-#endif

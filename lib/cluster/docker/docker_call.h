@@ -1,6 +1,5 @@
 /* docker_call.h - a single Docker API request. */
-#ifndef DOCKER_DOCKER_CALL_H
-#define DOCKER_DOCKER_CALL_H
+#pragma once
 
 #include "cluster/docker/docker.h"
 
@@ -40,5 +39,3 @@ int docker_call_for(struct docker *d, struct docker_call *c, const char *before,
                     struct err *e) MUST_USE;
 /* Append `text`, URL-escaped. */
 void docker_call_escape(struct buf *url, const char *text);
-
-#endif

@@ -1,6 +1,5 @@
 /* docker_image.h - image operations of the Docker Engine API. */
-#ifndef DOCKER_DOCKER_IMAGE_H
-#define DOCKER_DOCKER_IMAGE_H
+#pragma once
 
 #include "cluster/docker/docker.h"
 
@@ -24,5 +23,3 @@ int docker_image_import(struct docker *d, const char *image, const char *change,
 /* Pull an image; `auth` is base64 of {"username":...}, or NULL. */
 int docker_image_pull(struct docker *d, const char *image, const char *auth,
                       struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * A migrated host has both variants. RKE's container is the active one if it is
  * running or set to restart while kubeadm's is not running. Any other name
  * refers to a service, which the RKE engine treats like a component. */
-#ifndef ENGINE_COMPONENT_H
-#define ENGINE_COMPONENT_H
+#pragma once
 
 #include "cluster/engine/engine.h"
 
@@ -47,5 +46,3 @@ int component_remove_containers(struct fleet_host *h, bool pods,
  * and `why`) to `e`, and return -1. */
 int component_finish_revert(const struct engine_change *c, int rc,
                             const struct err *why, struct err *e);
-
-#endif

@@ -3,8 +3,7 @@
  * An engine has no connection of its own: it uses the host's transport and
  * service manager.  component.h finds the engine that runs a component now, and
  * describes the operations that have no comment here. */
-#ifndef ENGINE_ENGINE_H
-#define ENGINE_ENGINE_H
+#pragma once
 
 #include "cluster/config/engine_traits.h"
 #include "cluster/engine/file_contents.h"
@@ -79,5 +78,3 @@ static inline const struct engine *engine_of(enum engine_id id)
 {
 	return id == ENGINE_KUBEADM ? &engine_kubeadm : &engine_rke;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* file_contents.h - the contents of the files that a node should have. */
-#ifndef ENGINE_FILE_CONTENTS_H
-#define ENGINE_FILE_CONTENTS_H
+#pragma once
 
 #include "cluster/plan/node_files.h"
 
@@ -27,5 +26,3 @@ int file_contents_digest(const struct file_contents *c,
                          const struct desired_container *want, char out[65],
                          struct err *e) MUST_USE;
 void file_contents_clear(struct file_contents *c);
-
-#endif

@@ -2,8 +2,7 @@
  * The subcommands are documented in agent/. The host must have Lifeboat's
  * image.  In an unmanaged cluster, the calls go to `lifeboat-onhost unmanaged`
  * instead. */
-#ifndef ENGINE_KUBEADM_HOST_H
-#define ENGINE_KUBEADM_HOST_H
+#pragma once
 
 #include "cluster/engine/engine.h"
 
@@ -38,5 +37,3 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        const struct strvec *images, const char *extra,
                        struct buf *out, struct err *e) MUST_USE;
-
-#endif

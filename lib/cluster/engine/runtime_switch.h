@@ -1,6 +1,5 @@
 /* runtime_switch.h - move a node's pods between Docker and containerd. */
-#ifndef ENGINE_RUNTIME_SWITCH_H
-#define ENGINE_RUNTIME_SWITCH_H
+#pragma once
 
 #include "cluster/engine/engine.h"
 
@@ -18,5 +17,3 @@ int runtime_switch_stop_old(const struct engine_change *c,
 /* Remove the pods from the new runtime after its kubelet has failed, because
  * the old kubelet would not see them. */
 void runtime_switch_undo(const struct engine_change *c);
-
-#endif

@@ -4,8 +4,7 @@
  * With every transport, the program runs as root in a private file system: the
  * bundle, the files that were sent with the call, and the host's root at
  * AGENT_ROOT. */
-#ifndef HOSTS_AGENT_H
-#define HOSTS_AGENT_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "util/base/strvec.h"
@@ -64,5 +63,3 @@ int agent_failed(const struct fleet_host *h, int status, const char *errors,
                  struct err *e);
 /* Describe this run for those that wait for its lock. */
 void agent_describe_run(char out[TRANSPORT_HOLDER]);
-
-#endif

@@ -3,8 +3,7 @@
  * The image is built locally from the running programs and their libraries, so
  * no registry is needed.  Its tag is the version.  A label holds the digest of
  * its contents, so that it is sent to each host only once. */
-#ifndef HOSTS_AGENT_BUNDLE_H
-#define HOSTS_AGENT_BUNDLE_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/plan/desired.h"
@@ -53,5 +52,3 @@ void agent_bundle_tar_close(struct agent_bundle_tar *t);
 
 /* A fleet_step that sends the bundle `arg` unless the host already has it. */
 int agent_bundle_send(struct fleet_host *h, void *arg, struct err *e);
-
-#endif

@@ -8,8 +8,7 @@
  * Each end calls agent_cipher_open(), sends its `public_key` to the other, and
  * calls agent_cipher_agree().  Data must be decrypted in the order in which it
  * was encrypted. */
-#ifndef HOSTS_AGENT_CIPHER_H
-#define HOSTS_AGENT_CIPHER_H
+#pragma once
 
 #include <stddef.h>
 
@@ -34,5 +33,3 @@ int agent_cipher_encrypt(struct agent_cipher *c, void *data, size_t len,
 int agent_cipher_decrypt(struct agent_cipher *c, void *data, size_t len,
                          struct err *e) MUST_USE;
 void agent_cipher_close(struct agent_cipher *c);
-
-#endif

@@ -6,8 +6,7 @@
  * type, a 32-bit little-endian length, and that many bytes.  The client keeps
  * the connection open after its request; when it closes, the server kills the
  * program. */
-#ifndef HOSTS_AGENT_WIRE_H
-#define HOSTS_AGENT_WIRE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -44,5 +43,3 @@ static inline bool agent_wire_is_encrypted(int type)
 	return type == AGENT_WIRE_FILES || type == AGENT_WIRE_FILE ||
 	       type == AGENT_WIRE_STDOUT || type == AGENT_WIRE_STDERR;
 }
-
-#endif

@@ -3,8 +3,7 @@
  *
  * An unreachable host stays in the list with its error, and is never dropped
  * from the configuration that the other hosts receive. */
-#ifndef HOSTS_FLEET_H
-#define HOSTS_FLEET_H
+#pragma once
 
 #include <signal.h>
 
@@ -108,5 +107,3 @@ int fleet_failure(const struct fleet *f, unsigned roles,
  * responded may have the newest data, and may still serve it.  Returns -1. */
 int fleet_hint_lost(const struct fleet *f, unsigned roles, const char *hint,
                     struct err *e);
-
-#endif

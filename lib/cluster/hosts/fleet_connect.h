@@ -2,8 +2,7 @@
  *
  * sshd starts dropping connections when about ten are unauthenticated. With a
  * jump host, all connections count against that one limit. */
-#ifndef HOSTS_FLEET_CONNECT_H
-#define HOSTS_FLEET_CONNECT_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -11,5 +10,3 @@
  * transport, until transport_choice_open() decides. Fails only if out of
  * memory; check `up` and `err` of each host. */
 int fleet_connect(struct fleet *f, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* host_paths.h - where Lifeboat keeps its own files on a host without Docker.
  * The scripts in share/hosts use the same paths. */
-#ifndef HOSTS_HOST_PATHS_H
-#define HOSTS_HOST_PATHS_H
+#pragma once
 
 /* The directory may also contain the user's files, such as snapshots. */
 #define HOST_PATHS_HOME "/var/lib/lifeboat"
@@ -21,5 +20,3 @@
 /* Followed by a run ID; locked with flock(2) while the run has a lease. */
 #define HOST_PATHS_LEASE HOST_PATHS_RUN "/lease."
 #define HOST_PATHS_CALLS HOST_PATHS_RUN "/calls"
-
-#endif

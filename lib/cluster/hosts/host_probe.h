@@ -1,7 +1,6 @@
 /* host_probe.h - the facts that a host's login user can read without Docker,
  * sudo or the agent. */
-#ifndef HOSTS_HOST_PROBE_H
-#define HOSTS_HOST_PROBE_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -15,5 +14,3 @@ struct host_probe {
 
 int host_probe_run(const struct fleet_host *h, struct host_probe *out,
                    struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* image_store.h - the interface for a host's container images. */
-#ifndef HOSTS_IMAGE_STORE_H
-#define HOSTS_IMAGE_STORE_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -29,5 +28,3 @@ struct image_store {
 };
 
 extern const struct image_store image_store_docker, image_store_cri;
-
-#endif

@@ -1,7 +1,6 @@
 /* reporter.h - report progress on hosts, as text on standard error or as JSON
  * lines on standard output. */
-#ifndef HOSTS_REPORTER_H
-#define HOSTS_REPORTER_H
+#pragma once
 
 #include "cluster/config/diag.h"
 
@@ -23,5 +22,3 @@ __attribute__((format(printf, 3, 4))) void reporter_warn(
 /* Report the final result in JSON mode; in text mode the caller prints it.
  * `what` may be NULL. */
 void reporter_end(const struct reporter *ev, const char *what, const char *how);
-
-#endif

@@ -3,8 +3,7 @@
  * Services are Lifeboat's own daemons and, with the RKE engine, the components.
  * An operation on a service that does not exist fails with ERR_MISSING, unless
  * its comment says otherwise. */
-#ifndef HOSTS_SERVICE_MANAGER_H
-#define HOSTS_SERVICE_MANAGER_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 #include "cluster/plan/observed.h"
@@ -91,5 +90,3 @@ struct service_manager {
 
 extern const struct service_manager service_manager_docker;
 extern const struct service_manager service_manager_systemd;
-
-#endif

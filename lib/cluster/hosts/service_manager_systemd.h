@@ -1,7 +1,6 @@
 /* service_manager_systemd.h - what a transport needs from the services of a
  * host without Docker.  The host must have the agent bundle. */
-#ifndef HOSTS_SERVICE_MANAGER_SYSTEMD_H
-#define HOSTS_SERVICE_MANAGER_SYSTEMD_H
+#pragma once
 
 #include <limits.h>
 
@@ -14,5 +13,3 @@ int service_manager_systemd_sweep(struct fleet_host *h, struct err *e) MUST_USE;
 int service_manager_systemd_path(struct fleet_host *h, const char *name,
                                  const char *path, char out[PATH_MAX],
                                  struct err *e) MUST_USE;
-
-#endif

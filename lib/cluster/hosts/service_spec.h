@@ -3,8 +3,7 @@
  * The plan describes every service as a container.  This module decides how
  * such a host runs it instead, and converts it to and from the JSON that the
  * host stores in the service's directory. */
-#ifndef HOSTS_SERVICE_SPEC_H
-#define HOSTS_SERVICE_SPEC_H
+#pragma once
 
 #include <limits.h>
 
@@ -73,5 +72,3 @@ struct service_spec_status {
 int service_spec_observe(const struct service_spec *s,
                          struct service_spec_status status,
                          struct observed *out, struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* service_unit.h - the systemd unit of a service, and its state. */
-#ifndef HOSTS_SERVICE_UNIT_H
-#define HOSTS_SERVICE_UNIT_H
+#pragma once
 
 #include "cluster/hosts/service_manager.h"
 #include "cluster/hosts/service_spec.h"
@@ -21,5 +20,3 @@ int service_unit_print(const struct service_spec *s, struct buf *out,
 /* Fails with ERR_FORM if `text` does not report a state. */
 int service_unit_parse_state(const char *text, struct service_unit_state *out,
                              struct err *e) MUST_USE;
-
-#endif

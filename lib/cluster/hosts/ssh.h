@@ -4,8 +4,7 @@
  * known_hosts work as usual. It never prompts: anything that needs input fails
  * with an error that says what to do. The thread that starts a connection must
  * outlive it (see proc.h). */
-#ifndef HOSTS_SSH_H
-#define HOSTS_SSH_H
+#pragma once
 
 #include "util/base/err.h"
 #include "util/base/proc.h"
@@ -55,5 +54,3 @@ bool ssh_refused(const struct ssh *s, struct err *e);
 void ssh_socket(const char *dir, size_t i, char out[108]);
 /* The path of the socket through which commands use the connection. */
 void ssh_control_socket(const char *dir, char out[108]);
-
-#endif

@@ -1,6 +1,5 @@
 /* ssh_config.h - a node's SSH settings from cluster.yml. */
-#ifndef HOSTS_SSH_CONFIG_H
-#define HOSTS_SSH_CONFIG_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/hosts/ssh.h"
@@ -28,5 +27,3 @@ int ssh_config_build(struct ssh_config *l, const struct config *c,
 void ssh_config_clear(struct ssh_config *l);
 /* Does the node name a Docker socket other than the default? */
 bool ssh_config_has_docker_socket(const struct config_node *n);
-
-#endif

@@ -4,8 +4,7 @@
  * The command's standard input closes when this process exits for any reason.
  * A call that waits fails with ERR_STOPPED once *h->stop is set, and with
  * ERR_REMOTE at the deadline. */
-#ifndef HOSTS_SSH_EXEC_H
-#define HOSTS_SSH_EXEC_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -47,5 +46,3 @@ int ssh_exec_expect(struct ssh_exec *x, const char *marker, char *out,
 /* Close the command's input and wait for it to exit, for at most WAIT_END, even
  * after a stop signal.  Returns false if it may still be running. */
 bool ssh_exec_close(struct ssh_exec *x);
-
-#endif

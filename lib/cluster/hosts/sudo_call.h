@@ -1,7 +1,6 @@
 /* sudo_call.h - one program that runs on a host through `lifeboat-onhost
  * serve`; the client side of agent_wire.h. */
-#ifndef HOSTS_SUDO_CALL_H
-#define HOSTS_SUDO_CALL_H
+#pragma once
 
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/ssh_exec.h"
@@ -20,5 +19,3 @@ struct sudo_call {
  * has exited, with any code, and the server awaits the next call. */
 int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
                   bool *out_exited, struct err *e) MUST_USE;
-
-#endif

@@ -7,8 +7,7 @@
  *
  * transport_choice_open() chooses the implementation.  Calls block, and only
  * one thread at a time may use a host. */
-#ifndef HOSTS_TRANSPORT_H
-#define HOSTS_TRANSPORT_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/stream.h"
@@ -95,5 +94,3 @@ struct transport {
 };
 
 extern const struct transport transport_docker, transport_sudo;
-
-#endif

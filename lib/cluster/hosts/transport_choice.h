@@ -1,6 +1,5 @@
 /* transport_choice.h - choose between Docker and sudo for a host. */
-#ifndef HOSTS_TRANSPORT_CHOICE_H
-#define HOSTS_TRANSPORT_CHOICE_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -19,5 +18,3 @@ int transport_choice_open(struct fleet_host *h, struct err *e) MUST_USE;
 /* If Docker was chosen only because the host's shell failed, check through
  * Docker that the host has no systemd services.  Requires the agent. */
 int transport_choice_confirm(struct fleet_host *h, struct err *e) MUST_USE;
-
-#endif

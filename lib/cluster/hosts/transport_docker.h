@@ -1,7 +1,6 @@
 /* transport_docker.h - the state that the Docker implementations of the host
  * interfaces share.  SSH forwards the host's Docker socket. */
-#ifndef HOSTS_TRANSPORT_DOCKER_H
-#define HOSTS_TRANSPORT_DOCKER_H
+#pragma once
 
 #include "cluster/docker/docker.h"
 #include "cluster/hosts/fleet.h"
@@ -50,5 +49,3 @@ int lease_docker_take(struct fleet_host *h, struct err *e) MUST_USE;
 void lease_docker_release(struct fleet_host *h);
 int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
                           struct err *e) MUST_USE;
-
-#endif

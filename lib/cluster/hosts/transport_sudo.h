@@ -1,6 +1,5 @@
 /* transport_sudo.h - the state that the files of the sudo transport share. */
-#ifndef HOSTS_TRANSPORT_SUDO_H
-#define HOSTS_TRANSPORT_SUDO_H
+#pragma once
 
 #include <pthread.h>
 
@@ -45,5 +44,3 @@ int transport_sudo_uninstall(struct fleet_host *h, struct err *e) MUST_USE;
  * it the bundle that new services and the `lifeboat` command use. */
 int sudo_install_bundle(struct fleet_host *h, bool activate,
                         struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The switch lasts for this run.  Later runs choose sudo once the host has a
  * service outside of Docker, or after transport_switch_commit(). */
-#ifndef HOSTS_TRANSPORT_SWITCH_H
-#define HOSTS_TRANSPORT_SWITCH_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 
@@ -22,5 +21,3 @@ int transport_switch_cancel(struct fleet_host *h, struct err *e) MUST_USE;
  * respond. */
 int transport_switch_docker(struct fleet_host *h, struct fleet_host **out,
                             struct err *e) MUST_USE;
-
-#endif

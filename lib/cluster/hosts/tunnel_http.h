@@ -1,6 +1,5 @@
 /* tunnel_http.h - HTTP requests to a host's components through SSH tunnels. */
-#ifndef HOSTS_TUNNEL_HTTP_H
-#define HOSTS_TUNNEL_HTTP_H
+#pragma once
 
 #include "cluster/certs/state.h"
 #include "cluster/hosts/fleet.h"
@@ -55,5 +54,3 @@ int tunnel_http_send(const struct fleet_host *h,
 /* Write a comma-separated list of the failed checks in a /healthz response, or
  * "" if `text` is something else. */
 void tunnel_http_failed_checks(const char *text, char *out, size_t size);
-
-#endif

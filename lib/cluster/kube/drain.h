@@ -1,6 +1,5 @@
 /* drain.h - cordon, drain and uncordon nodes. */
-#ifndef KUBE_DRAIN_H
-#define KUBE_DRAIN_H
+#pragma once
 
 #include "cluster/kube/drain_pods.h"
 #include "cluster/kube/nodes.h"
@@ -26,5 +25,3 @@ int drain_node(const struct session *session, const struct nodes_one *n,
  * this run or an interrupted one. If `name` is set, only that node. */
 int drain_uncordon(const struct session *session, const struct nodes *all,
                    const char *name, struct err *e) MUST_USE;
-
-#endif

@@ -1,8 +1,7 @@
 /* drain_pods.h - decide which pods a drain evicts and which pods block it. The
  * rules are those of kubectl and of RKE's
  * `upgrade_strategy.node_drain_input`. */
-#ifndef KUBE_DRAIN_PODS_H
-#define KUBE_DRAIN_PODS_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "util/formats/json.h"
@@ -28,5 +27,3 @@ bool drain_pods_evicts(const struct json *pod,
  * would allow their eviction. Appends nothing if there are none. */
 void drain_pods_kept(const struct json *pods, const struct drain_pods_rules *r,
                      struct buf *out);
-
-#endif

@@ -3,8 +3,7 @@
  * The protocol is client.authentication.k8s.io/v1 or v1beta1, as in client-go.
  * The plugin's standard error is ours, because it may ask the user to log in.
  * Its standard output has the credentials, and never appears in a message. */
-#ifndef KUBE_EXEC_PLUGIN_H
-#define KUBE_EXEC_PLUGIN_H
+#pragma once
 
 #include <stdint.h>
 
@@ -48,5 +47,3 @@ int exec_plugin_run(const struct exec_plugin *p,
                     struct exec_plugin_credentials *out,
                     struct err *e) MUST_USE;
 void exec_plugin_forget(struct exec_plugin_credentials *c);
-
-#endif

@@ -1,6 +1,5 @@
 /* kube_api.h - Kubernetes API requests through any reachable API server. */
-#ifndef KUBE_KUBE_API_H
-#define KUBE_KUBE_API_H
+#pragma once
 
 #include "cluster/kube/kube_pager.h"
 #include "cluster/session/session.h"
@@ -40,5 +39,3 @@ int kube_api_delete(const struct session *session, const char *path,
 int kube_api_put(const struct session *session, const char *path,
                  const char *name, const char *text, bool *out_changed,
                  struct err *e) MUST_USE;
-
-#endif

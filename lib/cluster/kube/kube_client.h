@@ -1,7 +1,6 @@
 /* kube_client.h - Kubernetes API requests with the user's kubeconfig. Unlike
  * kube_api.h, it needs neither a cluster.yml nor SSH. All calls block. */
-#ifndef KUBE_KUBE_CLIENT_H
-#define KUBE_KUBE_CLIENT_H
+#pragma once
 
 #include "util/formats/json.h"
 #include "util/net/http.h"
@@ -55,5 +54,3 @@ int kube_client_send(struct kube_client *c, struct kube_client_call *call,
                      struct err *e) MUST_USE;
 /* Accepts a zeroed client. */
 void kube_client_close(struct kube_client *c);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Each page has its own time limit and size limit.  A list expires at etcd's
  * next compaction, so do slow work only after it is complete. */
-#ifndef KUBE_KUBE_PAGER_H
-#define KUBE_KUBE_PAGER_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -24,5 +23,3 @@ struct kube_pager {
 /* Visit every item, or stop at the first failure.  Blocks. */
 int kube_pager_each(const struct kube_pager *p, kube_pager_visit visit,
                     void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The rules are those of client-go. Settings that Lifeboat cannot honour, such
  * as auth providers and impersonation, are refused. No program is run. */
-#ifndef KUBE_KUBECONFIG_IN_H
-#define KUBE_KUBECONFIG_IN_H
+#pragma once
 
 #include <limits.h>
 
@@ -39,5 +38,3 @@ struct kubeconfig_in {
 int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
                        const char *context, struct err *e) MUST_USE;
 void kubeconfig_in_close(struct kubeconfig_in *k);
-
-#endif

@@ -1,8 +1,7 @@
 /* kubelet_rbac.h - RBAC rules between the API server and the kubelets. They let
  * the API server read logs and metrics and run exec, and authorize kubelets
  * that share one certificate. */
-#ifndef KUBE_KUBELET_RBAC_H
-#define KUBE_KUBELET_RBAC_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -10,5 +9,3 @@
  * unchanged. */
 int kubelet_rbac_put(const struct session *session, size_t *out_changed,
                      struct err *e) MUST_USE;
-
-#endif

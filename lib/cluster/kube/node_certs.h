@@ -1,7 +1,6 @@
 /* node_certs.h - the certificates of a node, including those in its
  * kubeconfigs, and when they expire.  The list contains no private keys. */
-#ifndef KUBE_NODE_CERTS_H
-#define KUBE_NODE_CERTS_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 #include "util/formats/json.h"
@@ -64,5 +63,3 @@ int node_certs_check_renewable(const struct node_certs *all, int64_t now,
 void node_certs_put(const struct node_certs *all, struct jsonout *o,
                     const char *key);
 void node_certs_from_json(struct node_certs *all, const struct json *list);
-
-#endif

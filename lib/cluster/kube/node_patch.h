@@ -1,6 +1,5 @@
 /* node_patch.h - the labels, annotations and taints of a node. */
-#ifndef KUBE_NODE_PATCH_H
-#define KUBE_NODE_PATCH_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/config/engine_id.h"
@@ -11,5 +10,3 @@
 bool node_patch(const struct config *c, const struct config_node *n,
                 enum engine_id engine, const struct json *current,
                 struct buf *out);
-
-#endif

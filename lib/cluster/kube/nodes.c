@@ -10,7 +10,6 @@
 #include "cluster/kube/kube_api.h"
 #include "cluster/kube/node_patch.h"
 #include "cluster/plan/desired.h"
-#include "util/base/wait.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 

@@ -1,6 +1,5 @@
 /* nodes.h - read, create and update the cluster's Node objects. */
-#ifndef KUBE_NODES_H
-#define KUBE_NODES_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "util/base/wait.h"
@@ -62,5 +61,3 @@ int nodes_create(const struct session *session, size_t *out_changed,
  * changed nodes to *out_changed. */
 int nodes_mark(const struct session *session, size_t *out_changed,
                struct err *e) MUST_USE;
-
-#endif

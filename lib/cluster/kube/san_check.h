@@ -1,7 +1,6 @@
 /* san_check.h - check that the API server certificates cover the names that
  * clients use. */
-#ifndef KUBE_SAN_CHECK_H
-#define KUBE_SAN_CHECK_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -9,5 +8,3 @@
  * under the load balancer's name. Waits for servers that have not loaded a new
  * certificate yet. */
 int san_check_run(struct session *session, struct err *e) MUST_USE;
-
-#endif

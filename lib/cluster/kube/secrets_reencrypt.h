@@ -1,7 +1,6 @@
 /* secrets_reencrypt.h - rewrite all Secrets so that they are encrypted with the
  * current primary key. */
-#ifndef KUBE_SECRETS_REENCRYPT_H
-#define KUBE_SECRETS_REENCRYPT_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -9,5 +8,3 @@
  * again. */
 int secrets_reencrypt_rewrite(const struct session *session, struct err *e)
 	MUST_USE;
-
-#endif

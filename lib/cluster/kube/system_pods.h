@@ -1,7 +1,6 @@
 /* system_pods.h - check the readiness of system pods such as DNS, the metrics
  * server and the pod network. */
-#ifndef KUBE_SYSTEM_PODS_H
-#define KUBE_SYSTEM_PODS_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -17,5 +16,3 @@ void system_pods_compare(const struct json *list, const char *kind,
  * *out_done is false if the rollout has stalled. */
 int system_pods_wait_rollout(const struct session *session, const char *path,
                              bool *out_done, struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * defragment one member at a time, with the leader last and a health check of
  * all members after each; and disarm the alarm.  Every step can be repeated, so
  * the next run completes an interrupted one. */
-#ifndef MEMBERS_DEFRAG_H
-#define MEMBERS_DEFRAG_H
+#pragma once
 
 #include "cluster/hosts/reporter.h"
 #include "db/etcd/etcd_discovery.h"
@@ -55,5 +54,3 @@ int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
  * full, the alarm stays and the error is ERR_REFUSED. */
 int defrag_run(struct defrag *d, struct err *e) MUST_USE;
 void defrag_close(struct defrag *d);
-
-#endif

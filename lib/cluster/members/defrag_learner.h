@@ -2,13 +2,10 @@
  *
  * etcd rejects a request to defragment a learner, but a learner that reaches
  * its quota blocks the writes of the whole cluster like any other member. */
-#ifndef MEMBERS_DEFRAG_LEARNER_H
-#define MEMBERS_DEFRAG_LEARNER_H
+#pragma once
 
 #include "cluster/members/defrag.h"
 
 /* Warn about each learner, and fail with ERR_REFUSED if one is full.  A learner
  * whose size or quota is unknown counts as full if it has raised the alarm. */
 int defrag_learner_check(const struct defrag *d, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* divergence.h - read the status of all etcd members and detect diverged
  * data. */
-#ifndef MEMBERS_DIVERGENCE_H
-#define MEMBERS_DIVERGENCE_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "db/etcd/etcd_cluster.h"
@@ -80,5 +79,3 @@ bool divergence_compare_compactions(struct divergence_one *of, size_t n);
  * same order. Equal hashes at an earlier revision do not rule out a difference
  * here. */
 void divergence_compare_revisions(struct divergence_one *of, size_t n);
-
-#endif

@@ -1,6 +1,5 @@
 /* member.h - the configuration of a host's etcd member, and a client for it. */
-#ifndef MEMBERS_MEMBER_H
-#define MEMBERS_MEMBER_H
+#pragma once
 
 #include "cluster/plan/etcd_paths.h"
 #include "cluster/session/session.h"
@@ -44,5 +43,3 @@ int member_move_leader(const struct fleet_host *h,
 /* Get the free space on the disk of the member's data directory. */
 int member_free_space(struct fleet_host *h, const struct member *m,
                       uint64_t *out_bytes, struct err *e) MUST_USE;
-
-#endif

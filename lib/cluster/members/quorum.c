@@ -8,7 +8,6 @@
 
 #include "cluster/config/version.h"
 #include "cluster/members/member.h"
-#include "db/etcd/etcd_cluster.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/doc_hint.h"
 #include "util/base/str.h"

@@ -1,7 +1,6 @@
 /* quorum.h - check the health, leadership and membership of the etcd
  * cluster. */
-#ifndef MEMBERS_QUORUM_H
-#define MEMBERS_QUORUM_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "db/etcd/etcd_cluster.h"
@@ -45,5 +44,3 @@ bool quorum_is_known(const struct config *c,
 int quorum_check(struct session *session, struct err *e) MUST_USE;
 /* Check that no alarm makes etcd reject writes. */
 int quorum_check_alarms(const struct session *session, struct err *e) MUST_USE;
-
-#endif

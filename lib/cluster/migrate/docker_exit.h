@@ -1,7 +1,6 @@
 /* docker_exit.h - move Lifeboat's services out of Docker after a migration, so
  * that Docker can be uninstalled. */
-#ifndef MIGRATE_DOCKER_EXIT_H
-#define MIGRATE_DOCKER_EXIT_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -16,5 +15,3 @@ struct docker_exit {
  * second run continues an interrupted one. */
 int docker_exit_run(struct session *session, bool dry, struct docker_exit *out,
                     struct err *e) MUST_USE;
-
-#endif

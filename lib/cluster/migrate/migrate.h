@@ -5,8 +5,7 @@
  * place. This module adds the preparation, checks and cleanup around them.
  * Progress is read from the hosts, so the next run resumes an interrupted
  * one. */
-#ifndef MIGRATE_MIGRATE_H
-#define MIGRATE_MIGRATE_H
+#pragma once
 
 #include "cluster/migrate/postcheck.h"
 #include "cluster/rollout/rollout_steps.h"
@@ -47,5 +46,3 @@ int migrate_is_unfinished(struct session *session, bool *out,
 /* Check whether the cluster can be rolled back to RKE's containers of version
  * `to`. */
 bool migrate_can_roll_back(const struct state *s, const struct version *to);
-
-#endif

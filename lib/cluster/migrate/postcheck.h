@@ -5,8 +5,7 @@
  * servers must be ready, and the new one must accept an existing token and read
  * Secrets. After a kubelet, a new pod must start on the node and reach the API
  * by its DNS name. */
-#ifndef MIGRATE_POSTCHECK_H
-#define MIGRATE_POSTCHECK_H
+#pragma once
 
 #include "cluster/rollout/deploy.h"
 
@@ -43,5 +42,3 @@ int postcheck_open(struct postcheck *p, struct session *session, bool rollback,
  * checked. */
 int postcheck_baseline(struct postcheck *p, struct err *e) MUST_USE;
 void postcheck_clear(struct postcheck *p);
-
-#endif

@@ -1,6 +1,5 @@
 /* precheck.h - find the problems that block a migration to kubeadm. */
-#ifndef MIGRATE_PRECHECK_H
-#define MIGRATE_PRECHECK_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -15,5 +14,3 @@ int precheck_find(struct session *session, struct diag *notes,
 void precheck_hosts(struct session *session, struct diag *notes);
 int precheck_cluster(struct session *session, struct diag *notes,
                      struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* rke_cleanup.h - remove the containers, keys and permissions that RKE left in
  * a migrated cluster. */
-#ifndef MIGRATE_RKE_CLEANUP_H
-#define MIGRATE_RKE_CLEANUP_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -9,5 +8,3 @@
  * Anything that kubeadm or cluster.yml still needs is kept. */
 int rke_cleanup_remove(struct session *session, bool dry, size_t *out_count,
                        struct err *e) MUST_USE;
-
-#endif

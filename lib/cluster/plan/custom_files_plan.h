@@ -1,7 +1,6 @@
 /* custom_files_plan.h - decide which custom files (certs/state_custom_files.h)
  * to look for on a node, and compare the result with the cluster state. */
-#ifndef PLAN_CUSTOM_FILES_PLAN_H
-#define PLAN_CUSTOM_FILES_PLAN_H
+#pragma once
 
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/k8s_release.h"
@@ -43,5 +42,3 @@ int custom_files_plan_merge(const struct state_fileset *saved,
                             const struct custom_files_scan *host,
                             custom_files_plan_reader read, void *arg,
                             struct state_fileset *out, struct err *e) MUST_USE;
-
-#endif

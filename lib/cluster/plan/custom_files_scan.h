@@ -3,8 +3,7 @@
  *
  * The scan runs on the host and reports paths and digests, never contents,
  * because its output passes through Docker's log. */
-#ifndef PLAN_CUSTOM_FILES_SCAN_H
-#define PLAN_CUSTOM_FILES_SCAN_H
+#pragma once
 
 #include <limits.h>
 
@@ -64,5 +63,3 @@ int custom_files_scan_read(struct custom_files_scan *out,
                            const struct json *list,
                            struct err *e) MUST_USE;
 void custom_files_scan_clear(struct custom_files_scan *s);
-
-#endif

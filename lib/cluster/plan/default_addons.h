@@ -1,7 +1,6 @@
 /* default_addons.h - the built-in addons: CoreDNS, metrics-server and
  * flannel. */
-#ifndef PLAN_DEFAULT_ADDONS_H
-#define PLAN_DEFAULT_ADDONS_H
+#pragma once
 
 #include "cluster/plan/k8s_release.h"
 #include "util/base/buf.h"
@@ -31,5 +30,3 @@ extern const struct default_addons default_addons_all[DEFAULT_ADDONS_COUNT];
 int default_addons_print(const struct default_addons *b, const struct config *c,
                          const struct k8s_release *k, struct buf *out,
                          struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * Names, images, directories and flags follow RKE, so that RKE clusters can be
  * adopted; deviations are explained where they are made. Under kubeadm, the
  * components have the same names and flags, except for file paths. */
-#ifndef PLAN_DESIRED_H
-#define PLAN_DESIRED_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/plan/k8s_release.h"
@@ -95,5 +94,3 @@ const char *desired_flag(const struct desired_container *c, const char *flag);
 /* The components that kubeadm can install, in start order; NULL-terminated. */
 extern const char *const desired_components[];
 bool desired_is_component(const char *name);
-
-#endif

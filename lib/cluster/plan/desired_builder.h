@@ -1,6 +1,5 @@
 /* desired_builder.h - build a node's containers; internal to desired_*.c. */
-#ifndef PLAN_DESIRED_BUILDER_H
-#define PLAN_DESIRED_BUILDER_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 
@@ -52,5 +51,3 @@ void desired_control(const struct desired_builder *p);
 void desired_worker(const struct desired_builder *p);
 /* The contents of DESIRED_GROUPS. */
 extern const char desired_worker_groups[];
-
-#endif

@@ -1,7 +1,6 @@
 /* desired_kubeadm.h - derive a kubeadm component from the container that RKE
  * would run. */
-#ifndef PLAN_DESIRED_KUBEADM_H
-#define PLAN_DESIRED_KUBEADM_H
+#pragma once
 
 #include "cluster/plan/desired_builder.h"
 
@@ -14,5 +13,3 @@ void desired_kubeadm_end(struct desired_container *d);
 bool desired_kubeadm_is_usual(const char *component, const char *flag);
 /* Return true if kubeadm may add a flag of this name that the plan lacks. */
 bool desired_kubeadm_adds(const char *component, const char *flag);
-
-#endif

@@ -14,8 +14,7 @@
  *  - The flags that kubeadm adds to a static pod, whatever their values.
  *
  * Containers that neither Lifeboat nor RKE created are ignored. */
-#ifndef PLAN_DRIFT_H
-#define PLAN_DRIFT_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 #include "cluster/plan/observed.h"
@@ -68,5 +67,3 @@ bool drift_is_for_first_start(const char *entry);
 
 const char *drift_word(enum drift_verdict v);
 const char *drift_action(enum drift_verdict v);
-
-#endif

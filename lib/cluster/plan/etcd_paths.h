@@ -1,7 +1,6 @@
 /* etcd_paths.h - an etcd member's identity and host directories, derived from
  * the arguments, environment and binds of its container. */
-#ifndef PLAN_ETCD_PATHS_H
-#define PLAN_ETCD_PATHS_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 #include "util/base/strvec.h"
@@ -24,5 +23,3 @@ int etcd_paths_read(struct etcd_paths *out, const struct strvec *args,
 int etcd_paths_planned(struct etcd_paths *out, const struct config *c,
                        const struct k8s_release *k, size_t node,
                        struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* etcd_version.h - the etcd version for each kubeadm release, the flags that it
  * accepts, and the upgrade steps that etcd supports. */
-#ifndef PLAN_ETCD_VERSION_H
-#define PLAN_ETCD_VERSION_H
+#pragma once
 
 #include "cluster/config/version.h"
 
@@ -24,5 +23,3 @@ int etcd_version_check_step(const struct version *from,
 /* Fails with ERR_USAGE if cluster.yml sets a flag that `etcd` rejects. */
 int etcd_version_check_flags(const struct config *c, const struct version *etcd,
                              bool by_kubeadm, struct err *e) MUST_USE;
-
-#endif

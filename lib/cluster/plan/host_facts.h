@@ -1,6 +1,5 @@
 /* host_facts.h - collect the facts about a host that are not in cluster.yml. */
-#ifndef PLAN_HOST_FACTS_H
-#define PLAN_HOST_FACTS_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/plan/observed.h"
@@ -13,5 +12,3 @@ void host_facts_by_docker(struct config_host *h, const char *root,
                           const char *cgroup_driver, const char *architecture);
 /* Use the output of `lifeboat-onhost kubeadm look`, which may be NULL. */
 void host_facts_by_agent(struct config_host *h, const struct json *report);
-
-#endif

@@ -4,8 +4,7 @@
  * take precedence. Opening never rejects a version, because a cluster that
  * needs recovery may run any. An unknown version gets the flags of the nearest
  * older one, and k8s_release_warning() warns about it. */
-#ifndef PLAN_K8S_RELEASE_H
-#define PLAN_K8S_RELEASE_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/config/version.h"
@@ -127,5 +126,3 @@ void k8s_release_kubeadm_image(const struct k8s_release *k,
 /* Format the version without its build: "v1.30.14". */
 void k8s_release_release(const struct k8s_release *k, char out[40]);
 void k8s_release_close(struct k8s_release *k);
-
-#endif

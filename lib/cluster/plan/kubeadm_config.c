@@ -7,7 +7,6 @@
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/yaml_json.h"
-#include "cluster/plan/desired.h"
 #include "cluster/plan/desired_kubeadm.h"
 #include "cluster/plan/drift.h"
 #include "cluster/plan/kubeadm_patch.h"

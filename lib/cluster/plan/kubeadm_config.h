@@ -1,6 +1,5 @@
 /* kubeadm_config.h - the kubeadm configuration file for a node. */
-#ifndef PLAN_KUBEADM_CONFIG_H
-#define PLAN_KUBEADM_CONFIG_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 
@@ -21,5 +20,3 @@ int kubeadm_config_print(const struct kubeadm_config *t, struct buf *out,
 /* Append only the KubeProxyConfiguration, as JSON. */
 int kubeadm_config_proxy(const struct kubeadm_config *t, struct buf *out,
                          struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * `digest` covers everything that the component runs with. Check `out` for
  * errors with buf_check(). */
-#ifndef PLAN_KUBEADM_PATCH_H
-#define PLAN_KUBEADM_PATCH_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 
@@ -42,5 +41,3 @@ void kubeadm_patch_volume_at(const struct strvec *binds, size_t n,
                              struct kubeadm_patch_volume *out);
 /* Append those CA directories as binds. */
 void kubeadm_patch_trust_binds(struct strvec *out);
-
-#endif

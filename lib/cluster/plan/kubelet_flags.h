@@ -1,6 +1,5 @@
 /* kubelet_flags.h - adapt kubeadm-flags.env to a newer kubelet. */
-#ifndef PLAN_KUBELET_FLAGS_H
-#define PLAN_KUBELET_FLAGS_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -10,5 +9,3 @@ bool kubelet_flags_drop_pause_image(struct buf *text);
 /* Return true if the kubelet no longer has that flag. `version` is the output
  * of `kubelet --version`, or NULL. */
 bool kubelet_flags_rejects_pause_image(const char *version);
-
-#endif

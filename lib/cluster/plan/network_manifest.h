@@ -3,8 +3,7 @@
  *
  * share/kubernetes/networks.tsv lists the URL and digest of each manifest. The
  * manifests are not bundled; rollout/ downloads them when needed. */
-#ifndef PLAN_NETWORK_MANIFEST_H
-#define PLAN_NETWORK_MANIFEST_H
+#pragma once
 
 #include "cluster/config/kube_manifests.h"
 #include "cluster/plan/k8s_release.h"
@@ -33,5 +32,3 @@ void network_manifest_backend(const struct config *c, const char *network,
 int network_manifest_set(const struct network_manifest *m,
                          const struct config *c, struct kube_manifests *all,
                          struct err *e) MUST_USE;
-
-#endif

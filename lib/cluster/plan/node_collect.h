@@ -2,8 +2,7 @@
  *
  * A file is stored under its real path, together with the symbolic links that
  * lead to it.  A file that contains an age identity is never stored. */
-#ifndef PLAN_NODE_COLLECT_H
-#define PLAN_NODE_COLLECT_H
+#pragma once
 
 #include "backup/archive/node_tar.h"
 #include "util/base/strvec.h"
@@ -26,5 +25,3 @@ int node_collect_run(const char *root, struct node_collect *out,
 int node_collect_file(const char *root, const char *path,
                       struct node_collect *out, struct err *e) MUST_USE;
 void node_collect_clear(struct node_collect *c);
-
-#endif

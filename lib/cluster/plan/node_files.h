@@ -4,8 +4,7 @@
  * can generate it; all others are the user's. A private key is therefore stored
  * only on hosts that need it. In addition, the kubelet's directory gets the
  * credentials for private registries. */
-#ifndef PLAN_NODE_FILES_H
-#define PLAN_NODE_FILES_H
+#pragma once
 
 #include "cluster/certs/state.h"
 #include "cluster/plan/desired.h"
@@ -55,5 +54,3 @@ bool node_files_stale(const struct node_files *f, const char *path);
 /* Likewise for the keys, certificates and kubeconfigs in RKE's directory. */
 bool node_files_stale_rke(const struct node_files *f, const char *path);
 void node_files_clear(struct node_files *f);
-
-#endif

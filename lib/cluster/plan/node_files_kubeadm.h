@@ -1,7 +1,6 @@
 /* node_files_kubeadm.h - map kubeadm's certificate and kubeconfig paths to
  * entries of the cluster state. */
-#ifndef PLAN_NODE_FILES_KUBEADM_H
-#define PLAN_NODE_FILES_KUBEADM_H
+#pragma once
 
 #include "cluster/plan/node_files.h"
 #include "cluster/plan/node_files_render.h"
@@ -12,5 +11,3 @@ void node_files_kubeadm_describe(const struct node_files_render *t,
                                  struct node_files_entry *f);
 /* Append all of these paths. */
 void node_files_kubeadm_list(struct strvec *out);
-
-#endif

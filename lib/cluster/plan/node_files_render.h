@@ -1,7 +1,6 @@
 /* node_files_render.h - the contents of the files that containers read;
  * internal to node_files.c. */
-#ifndef PLAN_NODE_FILES_RENDER_H
-#define PLAN_NODE_FILES_RENDER_H
+#pragma once
 
 #include "cluster/config/config.h"
 #include "cluster/plan/k8s_release.h"
@@ -32,5 +31,3 @@ bool node_files_render_encryption(const struct node_files_render *t,
 bool node_files_render_registries(const struct config *c, struct buf *out);
 /* Append the kubeconfig of the component `name` ("kube-proxy"). */
 void node_files_render_kubeconfig(const char *name, struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* node_files_s3.h - the S3 destination in RKE's `s3backupconfig` key. */
-#ifndef PLAN_NODE_FILES_S3_H
-#define PLAN_NODE_FILES_S3_H
+#pragma once
 
 #include <signal.h>
 
@@ -28,5 +27,3 @@ void node_files_s3_config(const struct node_files_render *t, struct buf *out);
 void node_files_s3_keys(const struct node_files_render *t, struct buf *out);
 void node_files_s3_proxy(const struct node_files_render *t, struct buf *out);
 void node_files_s3_ca(const struct node_files_render *t, struct buf *out);
-
-#endif

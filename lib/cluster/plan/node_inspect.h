@@ -1,6 +1,5 @@
 /* node_inspect.h - what a set of node files says about its node. */
-#ifndef PLAN_NODE_INSPECT_H
-#define PLAN_NODE_INSPECT_H
+#pragma once
 
 #include "backup/archive/node_tar.h"
 #include "db/distro/launch.h"
@@ -41,5 +40,3 @@ bool node_inspect_has(const struct node_tar *t, const char *path);
  * case with an external CA. */
 int node_inspect_missing(const struct node_tar *t, struct strvec *out,
                          struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * `docker inspect` and the Engine API's GET /containers/ID/json return the same
  * data. It is untrusted: sizes are limited, and malformed input is rejected
  * with its location. */
-#ifndef PLAN_OBSERVED_H
-#define PLAN_OBSERVED_H
+#pragma once
 
 #include "cluster/config/engine_id.h"
 #include "util/base/strvec.h"
@@ -57,5 +56,3 @@ const struct observed_container *observed_find(const struct observed *r,
  * not set or `c` is NULL. Images differ in which list has the flags. */
 const char *observed_flag(const struct observed_container *c, const char *flag);
 void observed_clear(struct observed *r);
-
-#endif

@@ -1,6 +1,5 @@
 /* observed_pod.h - describe a static pod in the JSON of observed_add(). */
-#ifndef PLAN_OBSERVED_POD_H
-#define PLAN_OBSERVED_POD_H
+#pragma once
 
 #include "util/formats/jsonout.h"
 #include "util/formats/yaml.h"
@@ -8,5 +7,3 @@
 /* Write the first container of the manifest `pod`, under that name. */
 void observed_pod_put(struct jsonout *o, const char *name,
                       const struct yaml_node *pod, bool runs);
-
-#endif

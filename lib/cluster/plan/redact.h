@@ -1,6 +1,5 @@
 /* redact.h - decide how much of a flag or variable may be printed. */
-#ifndef PLAN_REDACT_H
-#define PLAN_REDACT_H
+#pragma once
 
 #include <stddef.h>
 
@@ -12,5 +11,3 @@
  * if its name mentions a token, password, secret, key or credential. Paths,
  * booleans and values of up to three characters are always shown. */
 size_t redact_shown(const char *text);
-
-#endif

@@ -1,7 +1,6 @@
 /* s3_flags.c - the S3 options of RKE's snapshot commands. */
 #include "cluster/plan/s3_flags.h"
 
-#include "cluster/config/object_store.h"
 #include "cluster/plan/node_files_s3.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"

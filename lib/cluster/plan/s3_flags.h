@@ -1,7 +1,6 @@
 /* s3_flags.h - the S3 options of RKE's snapshot commands, which override
  * s3backupconfig in cluster.yml. */
-#ifndef PLAN_S3_FLAGS_H
-#define PLAN_S3_FLAGS_H
+#pragma once
 
 #include "cluster/config/object_store.h"
 #include "util/cli/cli.h"
@@ -18,5 +17,3 @@ extern const struct cli_group s3_flags_group;
 /* Override the S3 settings of `c` with the options that were given. */
 int s3_flags_apply(const struct s3_flags *f, struct config *c,
                    struct err *e) MUST_USE;
-
-#endif

@@ -1,8 +1,7 @@
 /* upgrade_path.h - the steps from the running Kubernetes version to the desired
  * one. Upgrades advance one minor version at a time. Downgrades are not
  * possible, because older servers may not understand the data in etcd. */
-#ifndef PLAN_UPGRADE_PATH_H
-#define PLAN_UPGRADE_PATH_H
+#pragma once
 
 #include "cluster/config/version.h"
 #include "util/base/strvec.h"
@@ -17,5 +16,3 @@ bool upgrade_path_restart(const struct version *from,
  * the minor version increases. */
 void upgrade_path_list(const struct version *from, const struct version *to,
                        struct strvec *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * All hosts are inspected in parallel, the connections between them are tested,
  * and all findings are reported together. */
-#ifndef PREFLIGHT_PREFLIGHT_H
-#define PREFLIGHT_PREFLIGHT_H
+#pragma once
 
 #include "cluster/config/diag.h"
 #include "cluster/session/session.h"
@@ -27,5 +26,3 @@ bool preflight_old_tools(const struct transport_facts *d,
                          char out[PREFLIGHT_TEXT]);
 bool preflight_wants_bridge(const struct config *c,
                             const struct k8s_release *k);
-
-#endif

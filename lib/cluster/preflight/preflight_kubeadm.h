@@ -1,7 +1,6 @@
 /* preflight_kubeadm.h - check that hosts have the programs that the kubeadm
  * engine requires. */
-#ifndef PREFLIGHT_PREFLIGHT_KUBEADM_H
-#define PREFLIGHT_PREFLIGHT_KUBEADM_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/plan/k8s_release.h"
@@ -14,5 +13,3 @@ enum { PREFLIGHT_KUBEADM_CGROUP2 = 35 };
  * fails keeps its error in the fleet. */
 void preflight_kubeadm_check(struct fleet *f, const struct k8s_release *k,
                              bool check_space, struct diag *notes);
-
-#endif

@@ -1,7 +1,6 @@
 /* preflight_ports.h - check that hosts can reach the ports they need on each
  * other, and no others. */
-#ifndef PREFLIGHT_PREFLIGHT_PORTS_H
-#define PREFLIGHT_PREFLIGHT_PORTS_H
+#pragma once
 
 #include "cluster/config/diag.h"
 #include "cluster/hosts/fleet.h"
@@ -11,5 +10,3 @@
 void preflight_ports_check(struct fleet *f, bool exposure, struct diag *notes);
 /* Stop the listeners that an interrupted run left behind. */
 void preflight_ports_free(struct fleet *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* client_cert.h - renew the client certificate of a kubeconfig.  Its key stays
  * the same, so no private key leaves its machine. */
-#ifndef REBUILD_CLIENT_CERT_H
-#define REBUILD_CLIENT_CERT_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 
@@ -14,5 +13,3 @@ int client_cert_sign(const struct buf *pem, const struct cert_pair *ca,
  * with ERR_REFUSED if `pem` is for another key. */
 int client_cert_replace(const char *file, const struct buf *pem,
                         struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* endpoint.h - change the control plane endpoint of a kubeadm cluster. */
-#ifndef REBUILD_ENDPOINT_H
-#define REBUILD_ENDPOINT_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "cluster/unmanaged/url_list.h"
@@ -12,5 +11,3 @@ int endpoint_parse(struct url_list_item *out, const char *text,
  * and restart kube-proxy.  This can be repeated. */
 int endpoint_update(const struct session *s, const char *from, const char *to,
                     struct err *e) MUST_USE;
-
-#endif

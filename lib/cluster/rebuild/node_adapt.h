@@ -8,8 +8,7 @@
  *	node_adapt_rehearsal.c    the further changes for a rehearsal
  *	node_adapt_certs.c        certificates
  *	node_adapt_kubeconfigs.c  kubeconfigs, and the kubelet's credentials */
-#ifndef REBUILD_NODE_ADAPT_H
-#define REBUILD_NODE_ADAPT_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 #include "cluster/hosts/reporter.h"
@@ -72,5 +71,3 @@ bool node_adapt_kubeconfigs_has(const struct node_plan *p,
                                 const struct node_tar_file *f);
 /* Check whether that step creates the file if it is missing. */
 bool node_adapt_kubeconfigs_creates(const char *path);
-
-#endif

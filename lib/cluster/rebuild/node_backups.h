@@ -2,8 +2,7 @@
  *
  * Each node gets the files of its own newest snapshot, unless node_history.h
  * selects earlier ones.  The keys for Secrets must match the data. */
-#ifndef REBUILD_NODE_BACKUPS_H
-#define REBUILD_NODE_BACKUPS_H
+#pragma once
 
 #include "backup/keys/key_check.h"
 #include "cluster/hosts/reporter.h"
@@ -56,5 +55,3 @@ int node_backups_list(struct node_backups *b, struct err *e) MUST_USE;
 /* Read one of them.  Returns 1 if its files are usable, 0 if not, or -1. */
 int node_backups_load(const struct node_backups *b,
                       struct node_backups_snapshot *s, struct err *e) MUST_USE;
-
-#endif

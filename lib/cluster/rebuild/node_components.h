@@ -1,7 +1,6 @@
 /* node_components.h - the kubelet and kubeadm's static pods on this node: which
  * files they read, and whether they work. */
-#ifndef REBUILD_NODE_COMPONENTS_H
-#define REBUILD_NODE_COMPONENTS_H
+#pragma once
 
 #include "cluster/config/version.h"
 #include "cluster/rebuild/node_profile.h"
@@ -26,5 +25,3 @@ struct version node_components_version(const struct node_tar *files,
  * first component that fails, or NULL.  With `strict`, a pod without such a
  * probe fails too. */
 const char *node_components_probe(const struct node_tar *files, bool strict);
-
-#endif

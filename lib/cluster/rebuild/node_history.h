@@ -1,7 +1,6 @@
 /* node_history.h - select the node files of an earlier time.  All functions
  * require node_backups_list(). */
-#ifndef REBUILD_NODE_HISTORY_H
-#define REBUILD_NODE_HISTORY_H
+#pragma once
 
 #include "cluster/rebuild/node_backups.h"
 
@@ -27,5 +26,3 @@ bool node_history_has_host(const struct node_backups *b,
 int node_history_find(struct node_backups *b,
                       const struct node_history_target *t, struct node_plan *p,
                       struct err *e) MUST_USE;
-
-#endif

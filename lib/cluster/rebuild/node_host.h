@@ -15,8 +15,7 @@
  *	rehearsal       it has a rehearsal copy, which is kept if `committed`
  *
  * The record is written before the node's files, and removed last. */
-#ifndef REBUILD_NODE_HOST_H
-#define REBUILD_NODE_HOST_H
+#pragma once
 
 #include "cluster/rebuild/node_plan.h"
 #include "cluster/session/session.h"
@@ -114,5 +113,3 @@ int node_host_send(const struct session *s, struct fleet_host *h,
 int node_host_compare(const struct session *s, struct fleet_host *h,
                       const struct node_plan *p, bool with_data,
                       struct json **out, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* node_merge.h - decide which of a node's files may return to an earlier state.
  * Nothing here contacts a host. */
-#ifndef REBUILD_NODE_MERGE_H
-#define REBUILD_NODE_MERGE_H
+#pragma once
 
 #include "cluster/rebuild/node_components.h"
 
@@ -25,5 +24,3 @@ bool node_merge_has_keys(const struct node_tar *files);
 int node_merge_diff(const struct node_tar_file *from,
                     const struct node_tar_file *to, struct strvec *out,
                     struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* node_needs.h - what a host must provide in addition to a node's files. */
-#ifndef REBUILD_NODE_NEEDS_H
-#define REBUILD_NODE_NEEDS_H
+#pragma once
 
 #include "cluster/rebuild/node_profile.h"
 
@@ -17,5 +16,3 @@ struct node_needs {
 int node_needs_read(struct node_needs *out, const struct node_tar *files,
                     struct err *e) MUST_USE;
 void node_needs_clear(struct node_needs *n);
-
-#endif

@@ -1,7 +1,6 @@
 /* node_objects.h - update the Node objects after control plane nodes have been
  * set up, and check that the cluster works.  Every step can be repeated. */
-#ifndef REBUILD_NODE_OBJECTS_H
-#define REBUILD_NODE_OBJECTS_H
+#pragma once
 
 #include "cluster/kube/nodes.h"
 
@@ -34,5 +33,3 @@ int node_objects_check_api(const struct session *s, struct fleet_host *h,
  * report the events since `revision` that show why it has not. */
 int node_objects_warn_unready(const struct session *s, uint64_t revision,
                               struct err *e) MUST_USE;
-
-#endif

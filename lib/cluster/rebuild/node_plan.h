@@ -1,7 +1,6 @@
 /* node_plan.h - decide which control plane node each empty host becomes.
  * Nothing here contacts a host. */
-#ifndef REBUILD_NODE_PLAN_H
-#define REBUILD_NODE_PLAN_H
+#pragma once
 
 #include "cluster/hosts/reporter.h"
 #include "cluster/rebuild/node_profile.h"
@@ -43,5 +42,3 @@ void node_plan_match(struct node_plan *plans, size_t count,
 int node_plan_identify(struct node_plan *plans, size_t count,
                        const char *addresses, struct err *e) MUST_USE;
 void node_plan_report(const struct node_plan *p, const struct reporter *events);
-
-#endif

@@ -1,7 +1,6 @@
 /* node_profile.h - what the node files of a kubeadm control plane node say
  * about that node. */
-#ifndef REBUILD_NODE_PROFILE_H
-#define REBUILD_NODE_PROFILE_H
+#pragma once
 
 #include "cluster/certs/cert.h"
 #include "cluster/config/kubeadm.h"
@@ -52,5 +51,3 @@ const struct yaml_node *node_profile_current(const struct yaml *kubeconfig,
  * file, "" if there is none, or NULL if it cannot be decoded. */
 const char *node_profile_certificate(const struct yaml *kubeconfig,
                                      struct buf *pem);
-
-#endif

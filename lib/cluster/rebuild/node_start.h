@@ -2,8 +2,7 @@
  *
  * `doctor` and the preflights of the recovery commands share these checks.
  * They change nothing, and fail only with evidence, usually as ERR_REFUSED. */
-#ifndef REBUILD_NODE_START_H
-#define REBUILD_NODE_START_H
+#pragma once
 
 #include "cluster/rebuild/node_profile.h"
 
@@ -23,5 +22,3 @@ int node_start_etcd(const struct launch *etcd, const char *source,
                     struct err *e) MUST_USE;
 /* Return the Kubernetes minor version that a program prints, or 0. */
 unsigned long node_start_minor(const char *program, const char *option);
-
-#endif

@@ -4,8 +4,7 @@
  * restarts.  The daemon therefore records files only after their readers have
  * started with them, and while all components pass their probes.  The record is
  * in the snapshot directory, and has only checksums, so it needs no age key. */
-#ifndef REBUILD_NODE_WORKING_H
-#define REBUILD_NODE_WORKING_H
+#pragma once
 
 #include "cluster/plan/node_collect.h"
 #include "util/formats/json.h"
@@ -37,5 +36,3 @@ bool node_working_is_confirmed(const struct node_working *w);
 int node_working_save(const struct node_working *w, const char *snapshot,
                       struct err *e) MUST_USE;
 void node_working_clear(struct node_working *w);
-
-#endif

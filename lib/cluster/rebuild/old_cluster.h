@@ -2,8 +2,7 @@
  *
  * Finding none does not show that the cluster is lost: a firewall may hide its
  * API servers, and its uploads may be failing. */
-#ifndef REBUILD_OLD_CLUSTER_H
-#define REBUILD_OLD_CLUSTER_H
+#pragma once
 
 #include <signal.h>
 
@@ -36,5 +35,3 @@ int old_cluster_find_growth(const struct old_cluster_logs *l,
                             char node[NAME_NODE_MAX + 1],
                             struct err *e) MUST_USE;
 void old_cluster_clear_logs(struct old_cluster_logs *l);
-
-#endif

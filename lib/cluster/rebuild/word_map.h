@@ -1,6 +1,5 @@
 /* word_map.h - replace addresses and names in a text, and keep its layout. */
-#ifndef REBUILD_WORD_MAP_H
-#define REBUILD_WORD_MAP_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
@@ -25,5 +24,3 @@ int word_map_replace(struct buf *text, const char *prefix, const char *from,
                      const char *to, struct err *e) MUST_USE;
 bool word_map_occurs(const struct buf *text, const char *word);
 void word_map_clear(struct word_map *m);
-
-#endif

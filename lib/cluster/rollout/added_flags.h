@@ -2,8 +2,7 @@
  *
  * Only `cluster up` removes them (session.removes_flags). Other commands do not
  * replace a pod because of them, and keep them if they replace it anyway. */
-#ifndef ROLLOUT_ADDED_FLAGS_H
-#define ROLLOUT_ADDED_FLAGS_H
+#pragma once
 
 #include "cluster/plan/desired.h"
 #include "cluster/session/session.h"
@@ -16,5 +15,3 @@ int added_flags_merge(const struct session *session, struct fleet_host *h,
                       struct desired_container *out, struct err *e) MUST_USE;
 /* Free the arguments and the binds, which are all that the copy owns. */
 void added_flags_clear(struct desired_container *merged);
-
-#endif

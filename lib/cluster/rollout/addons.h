@@ -1,7 +1,6 @@
 /* addons.h - deploy the cluster's addons: `addons` and `addons_include` from
  * cluster.yml, DNS and the metrics server. */
-#ifndef ROLLOUT_ADDONS_H
-#define ROLLOUT_ADDONS_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -9,5 +8,3 @@
  * were removed. A rejected object does not keep the others from being
  * applied. */
 int addons_rollout(struct rollout *r, struct err *e) MUST_USE;
-
-#endif

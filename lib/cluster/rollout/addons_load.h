@@ -1,6 +1,5 @@
 /* addons_load.h - load the manifests that cluster.yml lists. */
-#ifndef ROLLOUT_ADDONS_LOAD_H
-#define ROLLOUT_ADDONS_LOAD_H
+#pragma once
 
 #include "cluster/config/kube_manifests.h"
 #include "cluster/session/session.h"
@@ -25,5 +24,3 @@ bool addons_load_is_url(const char *from);
 int addons_load_add(struct addons_load *t, const char *source, struct buf *text,
                     struct err *e) MUST_USE;
 void addons_load_clear(struct addons_load *t);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The manifest comes from the upstream URL or from the location in cluster.yml,
  * and must match its known digest. */
-#ifndef ROLLOUT_ADDONS_NETWORK_H
-#define ROLLOUT_ADDONS_NETWORK_H
+#pragma once
 
 #include "cluster/config/kube_manifests.h"
 #include "cluster/rollout/rollout_steps.h"
@@ -17,5 +16,3 @@ int addons_network_check(const struct session *session, struct err *e) MUST_USE;
  * r->no_manifest if no manifest is known or the upstream URL is unreachable. */
 int addons_network_rollout(struct rollout *r, const struct kube_manifests *own,
                            struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  * removed from it.
  *
  * A ConfigMap in the cluster records what the last run applied. */
-#ifndef ROLLOUT_APPLY_SET_H
-#define ROLLOUT_APPLY_SET_H
+#pragma once
 
 #include "cluster/rollout/addons_load.h"
 #include "util/base/digest.h"
@@ -32,5 +31,3 @@ int apply_set_read(struct apply_set *a, struct err *e) MUST_USE;
  * again. */
 int apply_set_change(struct apply_set *a, struct err *e) MUST_USE;
 void apply_set_clear(struct apply_set *a);
-
-#endif

@@ -1,6 +1,5 @@
 /* component_health.h - check the health of a component on a host. */
-#ifndef ROLLOUT_COMPONENT_HEALTH_H
-#define ROLLOUT_COMPONENT_HEALTH_H
+#pragma once
 
 #include "cluster/hosts/tunnel_http.h"
 #include "cluster/plan/desired.h"
@@ -28,5 +27,3 @@ int component_health_wait_for(struct fleet_host *h,
 /* Return the last error in the tail of a log, or else its last line.  `log` is
  * modified, and may be NULL. */
 const char *component_health_find_error(char *log);
-
-#endif

@@ -4,8 +4,7 @@
  * are removed. A replaced container is kept under another name until the new
  * one is healthy, and is restored if that fails. The same applies to components
  * that kubeadm runs, and to those that move between engines. */
-#ifndef ROLLOUT_DEPLOY_H
-#define ROLLOUT_DEPLOY_H
+#pragma once
 
 #include "cluster/plan/drift.h"
 #include "cluster/session/session.h"
@@ -52,5 +51,3 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 int deploy_compare(const struct session *session, struct fleet_host *h,
                    const struct desired_container *want, const char *digest,
                    enum drift_verdict *out, struct err *e) MUST_USE;
-
-#endif

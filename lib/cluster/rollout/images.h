@@ -2,8 +2,7 @@
  *
  * A missing image is sent over SSH from one of the `docker save` archives
  * listed under `images:` in cluster.yml, or pulled from a registry. */
-#ifndef ROLLOUT_IMAGES_H
-#define ROLLOUT_IMAGES_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/hosts/reporter.h"
@@ -42,5 +41,3 @@ int images_for_pods(struct fleet_host *h, struct images *im,
                     const char *runtime, const struct strvec *all,
                     const char *pause, bool *out_sent, struct err *e)
 	MUST_USE;
-
-#endif

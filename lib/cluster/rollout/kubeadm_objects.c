@@ -13,7 +13,6 @@
 #include "cluster/kube/system_pods.h"
 #include "cluster/plan/kubeadm_config.h"
 #include "cluster/rollout/component_health.h"
-#include "cluster/rollout/rollout_steps.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 #include "util/base/wait.h"

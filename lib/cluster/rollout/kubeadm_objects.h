@@ -1,7 +1,6 @@
 /* kubeadm_objects.h - manage kubeadm's API objects: its configuration, the RBAC
  * rules for joining nodes, and kube-proxy. */
-#ifndef ROLLOUT_KUBEADM_OBJECTS_H
-#define ROLLOUT_KUBEADM_OBJECTS_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -14,5 +13,3 @@ int kubeadm_objects_rollout(struct rollout *r, bool early,
 /* If that has changed kube-proxy, wait until its new pods are ready.  Does
  * nothing while a host is down. */
 int kubeadm_objects_wait_proxy(const struct rollout *r, struct err *e) MUST_USE;
-
-#endif

@@ -1,8 +1,7 @@
 /* load_balancer.h - the nginx load balancer in front of the API servers. It
  * runs on the host that `load_balancer` in cluster.yml names, in a container
  * or, without Docker, as a systemd unit. */
-#ifndef ROLLOUT_LOAD_BALANCER_H
-#define ROLLOUT_LOAD_BALANCER_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -21,5 +20,3 @@ int load_balancer_check(struct session *session, struct err *e) MUST_USE;
 /* Run `step` on the load balancer's host, if cluster.yml has one. */
 int load_balancer_host(struct session *session, fleet_step step, void *arg,
                        struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* member_join.h - join a host's etcd to the cluster that runs on the other
  * hosts. */
-#ifndef ROLLOUT_MEMBER_JOIN_H
-#define ROLLOUT_MEMBER_JOIN_H
+#pragma once
 
 #include "cluster/unmanaged/unmanaged.h"
 
@@ -22,5 +21,3 @@ int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
  * joining.  Nothing is restarted. */
 int member_join_prepared(struct unmanaged *u, struct fleet_host *h,
                          struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* node_remove.h - remove the nodes that cluster.yml no longer lists. */
-#ifndef ROLLOUT_NODE_REMOVE_H
-#define ROLLOUT_NODE_REMOVE_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -10,5 +9,3 @@ int node_remove_check(struct session *session, struct err *e) MUST_USE;
 /* Drain the nodes, remove their etcd members and Node objects, and clean their
  * hosts. Nodes that were never in cluster.yml are left alone. */
 int node_remove_rollout(struct rollout *r, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * It gives administrator access to anyone who can read ConfigMaps in
  * kube-system or, with later RKE releases, Secrets there (CVE-2023-32191). */
-#ifndef ROLLOUT_RKE_STATE_H
-#define ROLLOUT_RKE_STATE_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -14,5 +13,3 @@ int rke_state_find(const struct session *session, bool *out,
 /* Remove RKE's copy. The state file next to cluster.yml and the copies in
  * snapshots are sufficient. */
 int rke_state_remove(struct rollout *r, struct err *e) MUST_USE;
-
-#endif

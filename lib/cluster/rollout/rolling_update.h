@@ -1,6 +1,5 @@
 /* rolling_update.h - update the components on nodes, a few nodes at a time. */
-#ifndef ROLLOUT_ROLLING_UPDATE_H
-#define ROLLOUT_ROLLING_UPDATE_H
+#pragma once
 
 #include "cluster/rollout/deploy.h"
 
@@ -18,5 +17,3 @@ int rolling_update_run(struct session *session, struct deploy *p,
 bool rolling_update_drains(const struct session *session,
                            const struct fleet_host *h,
                            const struct version *from);
-
-#endif

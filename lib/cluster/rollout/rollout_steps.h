@@ -3,8 +3,7 @@
  *
  * All steps are idempotent: whatever is up to date is left alone, and the next
  * run finishes an interrupted one. */
-#ifndef ROLLOUT_ROLLOUT_STEPS_H
-#define ROLLOUT_ROLLOUT_STEPS_H
+#pragma once
 
 #include "cluster/rollout/deploy.h"
 #include "cluster/rollout/images.h"
@@ -42,5 +41,3 @@ int rollout_steps_ready(struct rollout *r, struct err *e) MUST_USE;
 /* Call this after the addons, which may include the pod network. */
 int rollout_steps_network_ready(struct rollout *r, struct err *e) MUST_USE;
 int rollout_steps_snapshots(struct rollout *r, struct err *e) MUST_USE;
-
-#endif

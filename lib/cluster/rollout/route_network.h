@@ -3,8 +3,7 @@
  *
  * It is used for a new cluster whose cluster.yml names no plugin, or `routes`.
  * A cluster that already has a network keeps it. */
-#ifndef ROLLOUT_ROUTE_NETWORK_H
-#define ROLLOUT_ROUTE_NETWORK_H
+#pragma once
 
 #include "cluster/rollout/rollout_steps.h"
 
@@ -14,5 +13,3 @@ int route_network_check_new(const struct session *s, struct err *e) MUST_USE;
 /* A rollout step that runs once all Node objects exist. A kubelet that starts
  * afterwards is ready at once. */
 int route_network_rollout(struct rollout *r, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The container is removed last, so every later deployment of the service
  * finishes an interrupted move. */
-#ifndef ROLLOUT_SERVICE_MOVE_H
-#define ROLLOUT_SERVICE_MOVE_H
+#pragma once
 
 #include "cluster/engine/engine.h"
 
@@ -15,5 +14,3 @@ int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
 /* Move a pending service and wait until it is healthy.  If it is not, restart
  * the container, and fail. */
 int service_move_apply(const struct engine_change *c, struct err *e) MUST_USE;
-
-#endif

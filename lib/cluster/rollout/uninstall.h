@@ -1,6 +1,5 @@
 /* uninstall.h - remove a cluster's containers and files from a host. */
-#ifndef ROLLOUT_UNINSTALL_H
-#define ROLLOUT_UNINSTALL_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -32,5 +31,3 @@ int uninstall_host(struct fleet_host *h, void *arg, struct err *e);
 /* Remove only the load balancer, because its host may also be a node of another
  * cluster. A load balancer that forwards to none of our nodes is kept. */
 int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e);
-
-#endif

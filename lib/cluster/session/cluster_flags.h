@@ -1,7 +1,6 @@
 /* cluster_flags.h - the options that name the cluster that a command works on.
  * Those in backup_flags.h only say where backups are read from. */
-#ifndef SESSION_CLUSTER_FLAGS_H
-#define SESSION_CLUSTER_FLAGS_H
+#pragma once
 
 #include "util/cli/cli.h"
 
@@ -35,5 +34,3 @@ bool cluster_flags_has_default(void);
 int cluster_flags_check_ssh(const struct cli *cli, struct err *e) MUST_USE;
 /* Fail with ERR_MISSING if --cluster names a file that does not exist. */
 int cluster_flags_check_file(const struct cli *cli, struct err *e) MUST_USE;
-
-#endif

@@ -8,8 +8,7 @@
  * The majority excludes a run that reaches other hosts of the same cluster.yml.
  * Locking all reachable hosts also excludes a run whose cluster.yml lists fewer
  * hosts, as after quorum loss, and older releases, which lock only one host. */
-#ifndef SESSION_CLUSTER_LOCK_H
-#define SESSION_CLUSTER_LOCK_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -20,5 +19,3 @@
  * that holder.  Any other error on a reachable host is a failure, too.  The
  * lock, or the part that was taken, is held until fleet_close(). */
 int cluster_lock_take(struct session *session, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A node that runs its components is the source of truth: the state follows its
  * files.  No function here overwrites or removes a file on a host. */
-#ifndef SESSION_CUSTOM_FILES_H
-#define SESSION_CUSTOM_FILES_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -24,5 +23,3 @@ int custom_files_restore(struct fleet_host *h, const struct session *session,
 int custom_files_check(struct fleet_host *h, const struct session *session,
                        struct strvec *outdated, struct strvec *problems,
                        struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* extra_host.h - connect to a host that is not a node in cluster.yml, as a
  * fleet of one. */
-#ifndef SESSION_EXTRA_HOST_H
-#define SESSION_EXTRA_HOST_H
+#pragma once
 
 #include "cluster/session/session.h"
 
@@ -18,5 +17,3 @@ struct extra_host {
 int extra_host_open(struct extra_host *l, const struct session *session,
                     const struct config_node *n, struct err *e) MUST_USE;
 void extra_host_close(struct extra_host *l);
-
-#endif

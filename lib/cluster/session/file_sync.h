@@ -2,8 +2,7 @@
  *
  * Existing files are read through an existing container, so a host that is up
  * to date is not modified at all. */
-#ifndef SESSION_FILE_SYNC_H
-#define SESSION_FILE_SYNC_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "util/pack/tar_entry.h"
@@ -56,5 +55,3 @@ int file_sync_compare(struct fleet_host *h, struct file_sync_file *list,
 int file_sync_files(struct fleet_host *h, struct file_sync *in,
                     struct file_sync_file *list, size_t n,
                     struct err *e) MUST_USE;
-
-#endif

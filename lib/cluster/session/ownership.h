@@ -1,8 +1,7 @@
 /* ownership.h - determine which cluster a host belongs to.
  *
  * The host's CA certificate is compared with the one in the cluster state. */
-#ifndef SESSION_OWNERSHIP_H
-#define SESSION_OWNERSHIP_H
+#pragma once
 
 #include "cluster/certs/pki.h"
 #include "cluster/plan/desired_builder.h"
@@ -30,5 +29,3 @@ int ownership_kubeadm(struct fleet_host *h, const char **out,
  * has no CA, so that the owner of its files is unknown. */
 int ownership_verify(const struct session *session, struct fleet_host *h,
                      bool *out_ours, struct err *e) MUST_USE;
-
-#endif

@@ -10,7 +10,6 @@
 
 #include "cluster/certs/kubeconfig.h"
 #include "cluster/certs/pki.h"
-#include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"

@@ -1,7 +1,6 @@
 /* session.h - a connection to a cluster: its cluster.yml, its state and its
  * hosts. */
-#ifndef SESSION_SESSION_H
-#define SESSION_SESSION_H
+#pragma once
 
 #include "cluster/certs/state_file.h"
 #include "cluster/engine/engine.h"
@@ -81,5 +80,3 @@ int session_etcd_host(struct session *s, const char *name,
                       struct fleet_host **out, struct err *e) MUST_USE;
 struct engine_cluster session_for_engine(const struct session *s);
 void session_close(struct session *s);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * An empty request keeps the host's snapshotd.yml, or creates the default one.
  * Building a request contacts no host, so do it before changing any. */
-#ifndef UNMANAGED_DAEMON_REQUEST_H
-#define UNMANAGED_DAEMON_REQUEST_H
+#pragma once
 
 #include "backup/source/destination.h"
 #include "backup/source/location.h"
@@ -66,5 +65,3 @@ void daemon_request_clear(struct daemon_request *r);
 void daemon_request_print(const struct daemon_request *r, struct buf *out);
 int daemon_request_parse(struct daemon_request *r, const struct buf *text,
                          struct err *e) MUST_USE;
-
-#endif

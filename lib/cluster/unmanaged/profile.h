@@ -3,8 +3,7 @@
  * A profile is NAME.yml in $XDG_CONFIG_HOME/lifeboat or ~/.config/lifeboat.  It
  * has no secrets, and its destinations have the form of snapshotd.yml.  The
  * file "default" next to it contains the name of the default profile. */
-#ifndef UNMANAGED_PROFILE_H
-#define UNMANAGED_PROFILE_H
+#pragma once
 
 #include <limits.h>
 
@@ -56,5 +55,3 @@ int profile_set_default(const char *name, struct err *e) MUST_USE;
  * or adds the row. */
 int profile_write(const char *name, const struct strvec *keys,
                   const struct strvec *destination, struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * A cluster is identified by the key of its Kubernetes CA, which survives a
  * restore, a rebuild and a renewal.  A host without that CA is unknown, and is
  * never refused. */
-#ifndef UNMANAGED_PROFILE_HOSTS_H
-#define UNMANAGED_PROFILE_HOSTS_H
+#pragma once
 
 #include "cluster/certs/cert_pem.h"
 #include "cluster/unmanaged/profile.h"
@@ -26,5 +25,3 @@ int profile_hosts_find(struct profile *out, const char *ca_hash,
 /* After a command has changed the cluster on `hosts`, store them and any new
  * API endpoint in its profile.  A failure is only a warning. */
 void profile_hosts_update(const struct unmanaged *u, const char *hosts);
-
-#endif

@@ -15,7 +15,6 @@
 #include "cluster/unmanaged/profile_hosts.h"
 #include "cluster/unmanaged/unmanaged_hosts.h"
 #include "cluster/unmanaged/unmanaged_restart.h"
-#include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_kv.h"
 #include "util/base/clock.h"

@@ -5,8 +5,7 @@
  * from them, so that the usual restore and member replacement can run.  The
  * configuration of the hosts never changes: components are only stopped and
  * started, and Lifeboat's programs are removed when the session ends. */
-#ifndef UNMANAGED_UNMANAGED_H
-#define UNMANAGED_UNMANAGED_H
+#pragma once
 
 #include "cluster/session/session.h"
 #include "cluster/unmanaged/unmanaged_check.h"
@@ -70,5 +69,3 @@ int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
 /* Check whether an earlier run had left components stopped. */
 bool unmanaged_was_stopped(const struct unmanaged *u);
 void unmanaged_close(struct unmanaged *u);
-
-#endif

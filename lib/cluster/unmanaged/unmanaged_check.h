@@ -18,8 +18,7 @@
  *
  * The checks fail with ERR_REFUSED, or with ERR_USAGE for contradicting
  * options. */
-#ifndef UNMANAGED_UNMANAGED_CHECK_H
-#define UNMANAGED_UNMANAGED_CHECK_H
+#pragma once
 
 #include <stdint.h>
 
@@ -46,5 +45,3 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e) MUST_USE;
 int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
                              uint64_t cluster_id, const char *members,
                              struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The host runs `lifeboat daemon install` from the agent bundle.  The service
  * gets its own copy of the program, so it outlasts unmanaged_close(). */
-#ifndef UNMANAGED_UNMANAGED_DAEMON_H
-#define UNMANAGED_UNMANAGED_DAEMON_H
+#pragma once
 
 #include "cluster/hosts/fleet.h"
 #include "cluster/hosts/reporter.h"
@@ -40,5 +39,3 @@ int unmanaged_daemon_call(struct fleet_host *h, const struct strvec *words,
 /* Report each line that `lifeboat daemon ...` has printed as a change. */
 void unmanaged_daemon_report(const struct fleet_host *h, char *output,
                              const struct reporter *events);
-
-#endif

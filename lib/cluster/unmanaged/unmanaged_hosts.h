@@ -1,6 +1,5 @@
 /* unmanaged_hosts.h - turn the value of --ssh into the nodes of a cluster. */
-#ifndef UNMANAGED_UNMANAGED_HOSTS_H
-#define UNMANAGED_UNMANAGED_HOSTS_H
+#pragma once
 
 #include "cluster/config/config.h"
 
@@ -8,5 +7,3 @@
  * etcd role until its host is surveyed.  Free `out` with config_clear(). */
 int unmanaged_hosts_parse(struct config *out, const char *list,
                           struct err *e) MUST_USE;
-
-#endif

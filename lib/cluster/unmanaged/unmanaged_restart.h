@@ -1,7 +1,6 @@
 /* unmanaged_restart.h - decide whether the whole control plane can be restarted
  * from the hosts of --ssh.  Nothing here contacts a host. */
-#ifndef UNMANAGED_UNMANAGED_RESTART_H
-#define UNMANAGED_UNMANAGED_RESTART_H
+#pragma once
 
 #include "cluster/unmanaged/unmanaged_check.h"
 #include "cluster/unmanaged/url_list.h"
@@ -21,5 +20,3 @@ typedef int (*unmanaged_restart_probe)(void *arg, const struct url_list_item *m,
 int unmanaged_restart_check_quorum(const char *host, const char *members,
                                    unmanaged_restart_probe runs, void *arg,
                                    struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* url_list.h - reads etcd's lists of URLs, such as "NAME=URL,..." or
  * "URL,...". */
-#ifndef UNMANAGED_URL_LIST_H
-#define UNMANAGED_URL_LIST_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -17,5 +16,3 @@ bool url_list_next(const char **at, struct url_list_item *out);
 /* Check whether a URL in the list has this host, and this port unless that is
  * NULL. */
 bool url_list_has(const char *list, const char *host, const char *port);
-
-#endif

@@ -9,8 +9,7 @@
  *
  * Neither an edit nor a rewrite is crash-safe. Use them only on a file that is
  * still under a temporary name, and discard that file after a crash. */
-#ifndef BOLT_BUCKET_EDIT_H
-#define BOLT_BUCKET_EDIT_H
+#pragma once
 
 #include "db/bolt/leaf_filter.h"
 
@@ -40,5 +39,3 @@ int bucket_edit_in_place(const struct bucket_edit *p, struct tree *t,
 int bucket_edit_rewrite(const struct bucket_edit *p, struct tree *t,
                         unsigned fill, struct outfile *out,
                         struct meta *out_meta, struct err *e) MUST_USE;
-
-#endif

@@ -11,8 +11,7 @@
  *
  * Memory use is one page per level. Keys and values are not copied, so they
  * must remain valid until bulk_load_bucket_end() or bulk_load_finish(). */
-#ifndef BOLT_BULK_LOAD_H
-#define BOLT_BULK_LOAD_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -106,5 +105,3 @@ int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
 /* Return the size of a page with these elements, including its header. */
 uint64_t bulk_load_size(bool leaf, const struct bulk_load_element *items,
                         size_t n);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Damage is a result of a check, not a failure, so checks record it here and
  * continue. */
-#ifndef BOLT_CHECK_ERRORS_H
-#define BOLT_CHECK_ERRORS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -30,5 +29,3 @@ void check_errors_close(struct check_errors *f);
  * keys are truncated. `out` must hold CHECK_ERRORS_KEY bytes. */
 enum { CHECK_ERRORS_KEY = 96 };
 const char *check_errors_key(const void *key, size_t len, char *out);
-
-#endif

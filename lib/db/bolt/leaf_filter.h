@@ -4,8 +4,7 @@
  * Each leaf that loses entries is overwritten at its position, and a leaf that
  * loses all of them becomes free.  Only the branch pages are written again.
  * The database is inconsistent until the caller has finished the bulk load. */
-#ifndef BOLT_LEAF_FILTER_H
-#define BOLT_LEAF_FILTER_H
+#pragma once
 
 #include "db/bolt/bulk_load.h"
 #include "db/bolt/tree.h"
@@ -34,5 +33,3 @@ int leaf_filter_link(const struct leaf_filter *f, struct tree *t,
 int leaf_filter_apply(const struct leaf_filter *f, struct tree *t,
                       const struct tree_bucket *b, struct bulk_load *d,
                       struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* mem_bucket.h - a sorted in-memory copy of a small bucket. */
-#ifndef BOLT_MEM_BUCKET_H
-#define BOLT_MEM_BUCKET_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -29,5 +28,3 @@ void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len);
 const struct mem_bucket_item *mem_bucket_find(const struct mem_bucket *s,
                                               const void *key, size_t key_len);
 void mem_bucket_close(struct mem_bucket *s);
-
-#endif

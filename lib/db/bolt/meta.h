@@ -3,8 +3,7 @@
  * The format is bbolt file version 2, little endian. A meta page holds the root
  * page of the root bucket and the page count. The valid meta page with the
  * higher transaction ID is the active one. */
-#ifndef BOLT_META_H
-#define BOLT_META_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -39,5 +38,3 @@ bool meta_find_second(struct meta *out, const struct meta *first,
 void meta_format(const struct meta *m, uint64_t id, void *page);
 /* Return the active meta. Pass NULL for one that is invalid. */
 const struct meta *meta_choose(const struct meta *a, const struct meta *b);
-
-#endif

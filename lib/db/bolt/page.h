@@ -3,8 +3,7 @@
  * A page with an overflow of k occupies a run of k+1 consecutive pages. A leaf
  * holds keys with values or buckets, and a branch holds keys with child page
  * IDs. Keys are sorted bytewise. All input is treated as untrusted. */
-#ifndef BOLT_PAGE_H
-#define BOLT_PAGE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -91,5 +90,3 @@ uint64_t page_list_id(const struct page *p, uint64_t i);
 /* Compare like memcmp. A key sorts before any longer key that it prefixes. */
 int page_key_cmp(const void *a, size_t a_len, const void *b, size_t b_len);
 int page_key_order(struct page_key a, struct page_key b);
-
-#endif

@@ -9,8 +9,7 @@
  * Memory use is one page. While overflow runs are incomplete, it is all bytes
  * since the start of the first one, which is at most twice
  * PAGE_STREAM_RUN_MAX. */
-#ifndef BOLT_PAGE_STREAM_H
-#define BOLT_PAGE_STREAM_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -55,5 +54,3 @@ int page_stream_open(struct page_stream *w,
 int page_stream_feed(struct page_stream *w, const void *data, size_t len,
                      struct err *e) MUST_USE;
 void page_stream_close(struct page_stream *w);
-
-#endif

@@ -4,8 +4,7 @@
  * or stale is an exact range of keys.  A walk reports these ranges and
  * continues.  No page is visited twice.  The file is untrusted, and is
  * never modified. */
-#ifndef BOLT_SALVAGE_H
-#define BOLT_SALVAGE_H
+#pragma once
 
 #include "db/bolt/meta.h"
 #include "db/bolt/page.h"
@@ -52,5 +51,3 @@ int salvage_unreached(const struct salvage *s, uint64_t id,
 /* Forget which pages were visited, so that they can be walked again. */
 void salvage_restart(struct salvage *s);
 void salvage_close(struct salvage *s);
-
-#endif

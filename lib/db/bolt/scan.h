@@ -17,8 +17,7 @@
  *
  * Memory use is about 36 bytes per branch or leaf, 4 bytes per page,
  * SCAN_KEPT_MAX, and the buffer of page_stream.h. */
-#ifndef BOLT_SCAN_H
-#define BOLT_SCAN_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -120,5 +119,3 @@ int scan_walk_account(struct scan *s, uint64_t *free_pages,
 /* After the walks, free everything except the meta and the sizes. */
 void scan_release(struct scan *s);
 void scan_close(struct scan *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* scan_record.h - the per-page records shared by scan.c and scan_walk.c. */
-#ifndef BOLT_SCAN_RECORD_H
-#define BOLT_SCAN_RECORD_H
+#pragma once
 
 #include "db/bolt/scan.h"
 #include "util/base/bytes.h"
@@ -49,5 +48,3 @@ static inline struct page_child scan_unpack_child(const unsigned char **at)
 	*at += SCAN_CHILD + c.key_len;
 	return c;
 }
-
-#endif

@@ -11,8 +11,7 @@
  * process dies of SIGBUS, which cli_main() explains to the user.
  *
  * Keys and values point into the mapping and are valid until tree_close(). */
-#ifndef BOLT_TREE_H
-#define BOLT_TREE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -93,5 +92,3 @@ int tree_last(struct tree *t, const struct tree_bucket *b,
  * 1. */
 int tree_right_edge(struct tree_cursor *c, struct tree *t,
                     const struct tree_bucket *b, struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The search reads files and, on an RKE node, asks Docker for the container
  * `etcd`.  It never contacts etcd, so it also finds a member that is down. */
-#ifndef DISTRO_DISTRO_H
-#define DISTRO_DISTRO_H
+#pragma once
 
 #include <stdint.h>
 
@@ -58,5 +57,3 @@ int distro_find_launch(const char *root, struct distro_etcd *out,
                        struct launch *out_launch, struct err *e) MUST_USE;
 /* Check that this process can read the CA, client certificate and key. */
 int distro_check_access(const struct distro_etcd *d, struct err *e) MUST_USE;
-
-#endif

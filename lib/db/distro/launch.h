@@ -3,8 +3,7 @@
  * The parsers accept the subset of shell and systemd syntax that distributions
  * use to start etcd. They never fail on syntax. Other failures are recorded in
  * the struct: call launch_check() afterwards. */
-#ifndef DISTRO_LAUNCH_H
-#define DISTRO_LAUNCH_H
+#pragma once
 
 #include <limits.h>
 
@@ -48,5 +47,3 @@ bool launch_host_path(const struct launch *l, const char *path,
 
 int launch_check(const struct launch *l, struct err *e) MUST_USE;
 void launch_clear(struct launch *l);
-
-#endif

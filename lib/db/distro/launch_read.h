@@ -3,8 +3,7 @@
  * Paths are the host's, and are opened below `root` (rooted.h).  Each function
  * returns 1 if it has added to `l`, 0 if its source does not exist, and -1 if
  * the source is unreadable or invalid. */
-#ifndef DISTRO_LAUNCH_READ_H
-#define DISTRO_LAUNCH_READ_H
+#pragma once
 
 #include "db/distro/launch.h"
 
@@ -37,5 +36,3 @@ int launch_read_yaml(struct launch *l, const char *root, const char *path,
 /* Read `path`, and then the files in PATH.d, as k3s does. */
 int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
                          struct err *e) MUST_USE;
-
-#endif

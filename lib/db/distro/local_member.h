@@ -1,6 +1,5 @@
 /* local_member.h - recognises endpoints that name the etcd of this host. */
-#ifndef DISTRO_LOCAL_MEMBER_H
-#define DISTRO_LOCAL_MEMBER_H
+#pragma once
 
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_quota.h"
@@ -15,5 +14,3 @@ int local_member_find(const char *root, const char *endpoints,
 int local_member_quota(const char *root, struct etcd_client *c, size_t endpoint,
                        const struct etcd_maintenance_status *is,
                        uint64_t *out_bytes, struct err *e) MUST_USE;
-
-#endif

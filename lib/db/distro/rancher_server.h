@@ -3,8 +3,7 @@
  * The configuration file is named by $K3S_CONFIG_FILE, or else by the first
  * --config.  The data directory is set by --data-dir, or else by that file and
  * its drop-ins, or else by $K3S_DATA_DIR.  RKE2's variables begin with RKE2. */
-#ifndef DISTRO_RANCHER_SERVER_H
-#define DISTRO_RANCHER_SERVER_H
+#pragma once
 
 #include "db/distro/launch.h"
 
@@ -23,5 +22,3 @@ void rancher_server_init(struct rancher_server *s, const char *program);
  * files may, or -1.  Call launch_clear() on s->unit in any case. */
 int rancher_server_read(struct rancher_server *s, const char *root,
                         struct err *e) MUST_USE;
-
-#endif

@@ -3,8 +3,7 @@
  * etcd exits when its disk is full, and the kubelet evicts pods long before.
  * Backups, which can wait, therefore leave a reserve for both.  A restore or a
  * defragmentation, which repairs etcd, leaves only what keeps etcd running. */
-#ifndef ETCD_DISK_SPACE_H
-#define ETCD_DISK_SPACE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -44,5 +43,3 @@ bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
 /* Return the free space that a repair needs to write a database of this size
  * next to a running etcd. */
 uint64_t disk_space_for_repair(uint64_t db_bytes);
-
-#endif

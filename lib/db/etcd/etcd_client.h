@@ -7,8 +7,7 @@
  * concurrently, so dead endpoints cost only one timeout. The RPCs are declared
  * in etcd_kv.h, etcd_maintenance.h and etcd_cluster.h. A client must not be
  * used by two threads at once, or from a call's callback. */
-#ifndef ETCD_ETCD_CLIENT_H
-#define ETCD_ETCD_CLIENT_H
+#pragma once
 
 #include <signal.h>
 #include <stddef.h>
@@ -118,5 +117,3 @@ int etcd_client_get(struct etcd_client *c, size_t endpoint, const char *path,
                     struct buf *body, struct err *e) MUST_USE;
 /* Report that the response to `method` could not be decoded. */
 int etcd_client_undecodable(const char *method, struct err *e);
-
-#endif

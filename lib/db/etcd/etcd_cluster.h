@@ -2,8 +2,7 @@
  *
  * Calls go to any reachable endpoint. A change may have been applied even
  * though its response was lost, so list the members before retrying. */
-#ifndef ETCD_ETCD_CLUSTER_H
-#define ETCD_ETCD_CLUSTER_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -52,5 +51,3 @@ int etcd_cluster_remove(struct etcd_client *c, uint64_t id,
  * fails with the client fault ETCD_FAULT_LEARNER_BEHIND. */
 int etcd_cluster_promote(struct etcd_client *c, uint64_t id,
                          struct err *e) MUST_USE;
-
-#endif

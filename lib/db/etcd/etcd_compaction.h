@@ -6,8 +6,7 @@
  * blocks its clients meanwhile. For an older compaction it only reports that
  * the revision is compacted. Therefore the hash of the newest compaction is
  * never requested. */
-#ifndef ETCD_ETCD_COMPACTION_H
-#define ETCD_ETCD_COMPACTION_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -42,5 +41,3 @@ int etcd_compaction_before(struct etcd_client *c, size_t endpoint, int64_t last,
 int etcd_compaction_read(struct etcd_client *c, size_t endpoint, int64_t from,
                          struct etcd_compaction *out, size_t *out_n,
                          struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* etcd_digest.h - a member's revision, key count and hash. Members with equal
  * digests hold the same data. */
-#ifndef ETCD_ETCD_DIGEST_H
-#define ETCD_ETCD_DIGEST_H
+#pragma once
 
 #include <stdint.h>
 
@@ -30,5 +29,3 @@ int etcd_digest_compare(const struct etcd_digest *got,
  * revision, only check that the member responds. */
 int etcd_digest_check(struct etcd_client *c, const struct etcd_digest *want,
                       struct err *e) MUST_USE;
-
-#endif

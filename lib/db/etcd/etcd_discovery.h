@@ -4,8 +4,7 @@
  * URLs. Members behind a load balancer are reached by connecting repeatedly.
  * Members are identified by the ID in their responses, never by their
  * address. */
-#ifndef ETCD_ETCD_DISCOVERY_H
-#define ETCD_ETCD_DISCOVERY_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -63,5 +62,3 @@ typedef int (*etcd_discovery_fn)(void *arg, struct etcd_discovery_member *m,
  * stopped. */
 int etcd_discovery_all(struct etcd_discovery *r, etcd_discovery_fn visit,
                        void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -9,8 +9,7 @@
  * user names, an invalid host or port, an empty list, more than
  * ETCD_CLIENT_ENDPOINTS_MAX endpoints, and http together with `tls`, which
  * would send secrets unencrypted. */
-#ifndef ETCD_ETCD_ENDPOINTS_H
-#define ETCD_ETCD_ENDPOINTS_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -23,5 +22,3 @@ int etcd_endpoints_parse(const char *list, bool tls,
 void etcd_endpoints_explain(const char *url, struct err *e);
 /* Is the host of `url` "localhost" or a loopback address? */
 bool etcd_endpoints_is_loopback(const char *url);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The gRPC status codes differ between etcd versions, and 3.4 and 3.5 report
  * some errors as UNKNOWN, but the messages are stable. */
-#ifndef ETCD_ETCD_ERRORS_H
-#define ETCD_ETCD_ERRORS_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -58,5 +57,3 @@ enum etcd_errors {
 enum etcd_errors etcd_errors_of(const char *message);
 /* Set `e->kind` to match `fault`, and append the hint for that fault. */
 void etcd_errors_refine(enum etcd_errors fault, struct err *e);
-
-#endif

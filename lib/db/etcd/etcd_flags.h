@@ -1,7 +1,6 @@
 /* etcd_flags.h - the options for connecting to etcd, and the etcdctl
  * environment variables that stand in for them. */
-#ifndef ETCD_ETCD_FLAGS_H
-#define ETCD_ETCD_FLAGS_H
+#pragma once
 
 #include "db/etcd/etcd_client.h"
 #include "util/base/buf.h"
@@ -28,5 +27,3 @@ int etcd_flags_password(const struct etcd_flags *f, struct buf *out,
  * `password`, which may be NULL. */
 struct etcd_client_options etcd_flags_options(const struct etcd_flags *f,
                                               const char *password);
-
-#endif

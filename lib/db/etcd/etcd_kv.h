@@ -1,8 +1,7 @@
 /* etcd_kv.h - reads keys, and writes them in guarded transactions.
  *
  * Keys and values are byte strings. Calls go to any reachable endpoint. */
-#ifndef ETCD_ETCD_KV_H
-#define ETCD_ETCD_KV_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -66,5 +65,3 @@ struct etcd_kv_write {
  * request if a reused connection breaks. */
 int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
                 size_t count, int64_t *out_revision, struct err *e) MUST_USE;
-
-#endif

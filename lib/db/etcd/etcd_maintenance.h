@@ -3,8 +3,7 @@
  * `endpoint` is an index below etcd_client_count(). The *_all functions query
  * every endpoint concurrently and return one result per endpoint, in order.
  * Errors are those of http.h and grpc_status.h, with etcd's messages. */
-#ifndef ETCD_ETCD_MAINTENANCE_H
-#define ETCD_ETCD_MAINTENANCE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -113,5 +112,3 @@ int etcd_maintenance_snapshot(struct etcd_client *c, size_t endpoint,
                               const struct snapshot_stream_sink *sink,
                               struct etcd_maintenance_snapshot *out,
                               struct err *e) MUST_USE;
-
-#endif

@@ -6,8 +6,7 @@
  *
  * A response can be lost, so each change also succeeds if it is already
  * made. */
-#ifndef ETCD_ETCD_MEMBERSHIP_H
-#define ETCD_ETCD_MEMBERSHIP_H
+#pragma once
 
 #include "db/etcd/etcd_cluster.h"
 #include "util/base/strvec.h"
@@ -38,5 +37,3 @@ int etcd_membership_disarm_stale(struct etcd_client *c,
                                  const struct etcd_cluster *all,
                                  void (*notify)(const void *arg),
                                  const void *arg, struct err *e) MUST_USE;
-
-#endif

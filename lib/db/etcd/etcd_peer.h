@@ -4,8 +4,7 @@
  * other hosts only at its peer URL. etcd's own corruption check uses the same
  * request. The response has no member ID: the member is identified by its peer
  * URL in the member list. With TLS, the request needs a peer certificate. */
-#ifndef ETCD_ETCD_PEER_H
-#define ETCD_ETCD_PEER_H
+#pragma once
 
 #include "db/etcd/etcd_cluster.h"
 #include "db/etcd/etcd_compaction.h"
@@ -31,5 +30,3 @@ int etcd_peer_hash(struct etcd_peer *p, int64_t revision,
 int etcd_peer_compactions(struct etcd_peer *p, int64_t from,
                           struct etcd_compaction *out, size_t *out_n,
                           struct err *e) MUST_USE;
-
-#endif

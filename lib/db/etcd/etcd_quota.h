@@ -2,8 +2,7 @@
  *
  * When a write would grow the database file of any member beyond that member's
  * quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes. */
-#ifndef ETCD_ETCD_QUOTA_H
-#define ETCD_ETCD_QUOTA_H
+#pragma once
 
 #include <stdint.h>
 
@@ -34,5 +33,3 @@ bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
 /* Format "1.7 GiB, 85% of the 2.0 GiB quota", and return `out`. */
 const char *etcd_quota_format(uint64_t size, uint64_t quota,
                               char out[ETCD_QUOTA_TEXT]);
-
-#endif

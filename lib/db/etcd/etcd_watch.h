@@ -1,6 +1,5 @@
 /* etcd_watch.h - watches all changes in etcd. */
-#ifndef ETCD_ETCD_WATCH_H
-#define ETCD_ETCD_WATCH_H
+#pragma once
 
 #include <stdint.h>
 
@@ -32,5 +31,3 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 int etcd_watch_is_compacted(struct etcd_client *c, size_t endpoint,
                             uint64_t revision, bool *out,
                             struct err *e) MUST_USE;
-
-#endif

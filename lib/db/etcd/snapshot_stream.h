@@ -6,8 +6,7 @@
  * agree with the announced size, no data may follow the digest, and a long run
  * of empty blobs is an error. The caller hashes the image and compares the
  * digest. */
-#ifndef ETCD_SNAPSHOT_STREAM_H
-#define ETCD_SNAPSHOT_STREAM_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -61,5 +60,3 @@ int snapshot_stream_end(void *arg, struct err *e) MUST_USE;
 /* Call after the end of the stream. Fails if the snapshot is incomplete. */
 int snapshot_stream_finish(const struct snapshot_stream *s,
                            struct err *e) MUST_USE;
-
-#endif

@@ -5,8 +5,7 @@
  * it in the `key` bucket of its database. It buffers at most one event, however
  * long the message is. In a watch on all keys every revision has at least one
  * event, so a missing revision is detected and is an error. */
-#ifndef ETCD_WATCH_STREAM_H
-#define ETCD_WATCH_STREAM_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -62,5 +61,3 @@ int watch_stream_begin(void *arg, size_t len, struct err *e) MUST_USE;
 int watch_stream_bytes(void *arg, const void *data, size_t len,
                        struct err *e) MUST_USE;
 int watch_stream_end(void *arg, struct err *e) MUST_USE;
-
-#endif

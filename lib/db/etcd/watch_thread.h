@@ -2,8 +2,7 @@
  *
  * Rows are buffered until the caller takes them. A full buffer applies
  * backpressure to the watch, which does not block other etcd clients. */
-#ifndef ETCD_WATCH_THREAD_H
-#define ETCD_WATCH_THREAD_H
+#pragma once
 
 #include <stdint.h>
 
@@ -57,5 +56,3 @@ bool watch_thread_next(struct watch_thread_rows *r,
                        struct watch_thread_row *out);
 /* Stop the watch and free it. `t` may be NULL. */
 void watch_thread_stop(struct watch_thread *t);
-
-#endif

@@ -1,6 +1,5 @@
 /* buckets.h - etcd's small metadata buckets, and the revisions they record. */
-#ifndef MVCC_BUCKETS_H
-#define MVCC_BUCKETS_H
+#pragma once
 
 #include "db/bolt/mem_bucket.h"
 #include "db/bolt/tree.h"
@@ -21,5 +20,3 @@ uint64_t buckets_compacted(const struct mem_bucket *meta);
  * compaction revision in `meta` if that is higher. */
 int buckets_revision(struct tree *t, const struct mem_bucket *meta,
                      uint64_t *out, struct err *e) MUST_USE;
-
-#endif

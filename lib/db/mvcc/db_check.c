@@ -7,7 +7,6 @@
 
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_leaf.h"
-#include "db/mvcc/db_check_zeros.h"
 #include "db/mvcc/keyspace_subset.h"
 #include "db/mvcc/revision.h"
 #include "util/base/bytes.h"

@@ -7,8 +7,7 @@
  *
  * The status hash matches `etcdctl snapshot status`, and db_check_hash_kv()
  * matches a member's HashKV response. */
-#ifndef MVCC_DB_CHECK_H
-#define MVCC_DB_CHECK_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -100,5 +99,3 @@ int db_check_hash_kv(struct db_check *check, uint64_t revision,
 /* Return the compaction revision of a member started from this database. */
 int64_t db_check_effective_compaction(const struct db_check_summary *sum);
 void db_check_close(struct db_check *check);
-
-#endif

@@ -1,7 +1,6 @@
 /* db_check_leaf.h - summarises the leaf pages of an etcd database as they
  * arrive. */
-#ifndef MVCC_DB_CHECK_LEAF_H
-#define MVCC_DB_CHECK_LEAF_H
+#pragma once
 
 #include "db/mvcc/db_check.h"
 #include "db/mvcc/record.h"
@@ -26,5 +25,3 @@ const char *db_check_leaf_fault_text(const struct scan_leaf *sum);
  * ERR_CORRUPT if it is invalid. */
 int db_check_leaf_row(struct record *out, const struct revision *at,
                       const void *data, size_t len, struct err *e) MUST_USE;
-
-#endif

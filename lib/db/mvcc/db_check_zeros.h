@@ -9,8 +9,7 @@
  * Two cases are considered legitimate: a value that consists only of zeros, and
  * a block that holds just the last byte of a page, because Kubernetes objects
  * in protobuf end with a zero byte. */
-#ifndef MVCC_DB_CHECK_ZEROS_H
-#define MVCC_DB_CHECK_ZEROS_H
+#pragma once
 
 #include "db/bolt/page.h"
 #include "db/mvcc/spill_arena.h"
@@ -43,5 +42,3 @@ int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,
                            uint64_t page, const char *bucket, struct err *e)
 	MUST_USE;
 void db_check_zeros_close(struct db_check_zeros *all);
-
-#endif

@@ -1,7 +1,6 @@
 /* fingerprint.h - 64-bit fingerprints that identify the keys of a database. The
  * seed is random, so that collisions cannot be crafted. */
-#ifndef MVCC_FINGERPRINT_H
-#define MVCC_FINGERPRINT_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ static inline void fingerprint_set_prefetch(const struct fingerprint_set *s,
 	__builtin_prefetch(&s->slots[key & s->mask], 1);
 }
 void fingerprint_set_close(struct fingerprint_set *s);
-
-#endif

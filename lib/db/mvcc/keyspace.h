@@ -3,8 +3,7 @@
  * Opening it reads the `key` bucket once. The view takes 24 bytes per matching
  * row, and up to 32 more while it is being opened, spilled to a file if large.
  * Keys and values are not copied. */
-#ifndef MVCC_KEYSPACE_H
-#define MVCC_KEYSPACE_H
+#pragma once
 
 #include "db/bolt/tree.h"
 #include "db/mvcc/record.h"
@@ -103,5 +102,3 @@ size_t keyspace_find(const struct keyspace *v, const void *key, size_t len);
  * cluster share most rows, in the same order. */
 void keyspace_drop_same(struct keyspace *a, struct keyspace *b);
 void keyspace_close(struct keyspace *v);
-
-#endif

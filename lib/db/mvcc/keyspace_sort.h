@@ -1,7 +1,6 @@
 /* keyspace_sort.h - sorts the items of a view by their keys, which are
  * unique. */
-#ifndef MVCC_KEYSPACE_SORT_H
-#define MVCC_KEYSPACE_SORT_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 
@@ -21,5 +20,3 @@ static inline void keyspace_prefetch(const struct keyspace_item *items,
 		__builtin_prefetch(next->record + next->len);
 	}
 }
-
-#endif

@@ -6,8 +6,7 @@
  * those that the tree walk reached. The rows of a change log can then be
  * applied: call keyspace_subset_resume(), keyspace_subset_apply() for each row,
  * and keyspace_subset_compact(). */
-#ifndef MVCC_KEYSPACE_SUBSET_H
-#define MVCC_KEYSPACE_SUBSET_H
+#pragma once
 
 #include "db/bolt/mem_bucket.h"
 #include "db/mvcc/db_check.h"
@@ -85,5 +84,3 @@ struct keyspace_subset_original {
 struct keyspace_subset_original keyspace_subset_original(
 	const struct keyspace_item *it);
 void keyspace_subset_close(struct keyspace_subset *s);
-
-#endif

@@ -10,8 +10,7 @@
  * Optionally, alarms are cleared, and the revision is bumped with all earlier
  * revisions marked as compacted, so that clients that saw later revisions
  * notice the restore. */
-#ifndef MVCC_MEMBERSHIP_RESET_H
-#define MVCC_MEMBERSHIP_RESET_H
+#pragma once
 
 #include "db/bolt/bucket_edit.h"
 
@@ -55,5 +54,3 @@ int membership_reset_plan(struct membership_reset *r, struct tree *t,
                           const struct membership_reset_options *opts,
                           struct err *e) MUST_USE;
 void membership_reset_close(struct membership_reset *r);
-
-#endif

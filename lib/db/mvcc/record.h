@@ -3,8 +3,7 @@
  * They are decoded in place by hand, because a snapshot has millions of them
  * and only the location of each value is needed. Unknown fields are skipped, as
  * protobuf requires (protobuf encoding guide, "Unknown Fields"). */
-#ifndef MVCC_RECORD_H
-#define MVCC_RECORD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,5 +30,3 @@ bool record_is_encrypted(const struct record *r);
 /* Append `r` in etcd's encoding.  Errors are recorded in the buffer. */
 struct buf;
 void record_format(const struct record *r, struct buf *out);
-
-#endif

@@ -4,8 +4,7 @@
  * and the database does not always record the index of a request that changed
  * nothing.  "Data" means keys, users and roles; compactions, alarms and leases
  * without keys do not count. */
-#ifndef MVCC_REQUEST_H
-#define MVCC_REQUEST_H
+#pragma once
 
 #include <stddef.h>
 
@@ -41,5 +40,3 @@ int request_each_write(const struct protobuf_field *body,
                        struct err *e) MUST_USE;
 /* Return the lease that the request grants or revokes, or 0. */
 uint64_t request_lease(const struct protobuf_field *body);
-
-#endif

@@ -1,7 +1,6 @@
 /* request_fields.h - field numbers and values from etcd's raft_internal.proto
  * and rpc.proto, for the files that evaluate Raft requests. */
-#ifndef MVCC_REQUEST_FIELDS_H
-#define MVCC_REQUEST_FIELDS_H
+#pragma once
 
 #include "util/formats/protobuf.h"
 
@@ -69,5 +68,3 @@ static inline bool range_is_unbounded(struct protobuf_field end)
 {
 	return end.len == 1 && end.data[0] == 0;
 }
-
-#endif

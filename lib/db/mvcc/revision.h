@@ -1,7 +1,6 @@
 /* revision.h - the keys of etcd's `key` bucket: the main revision, '_', the
  * sub-revision, and 't' for a tombstone (see mvcc/revision.go in etcd). */
-#ifndef MVCC_REVISION_H
-#define MVCC_REVISION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,5 +17,3 @@ struct revision {
 bool revision_parse(struct revision *r, const void *key, size_t len);
 /* Encode `r` into `out` and return the length: 17, or 18 for a tombstone. */
 size_t revision_format(const struct revision *r, void *out);
-
-#endif

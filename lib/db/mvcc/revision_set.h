@@ -2,8 +2,7 @@
  *
  * A revision is a main revision and a sub-revision; its tombstone flag is
  * ignored.  A range includes `from` and excludes `to`. */
-#ifndef MVCC_REVISION_SET_H
-#define MVCC_REVISION_SET_H
+#pragma once
 
 #include "db/mvcc/revision.h"
 #include "util/base/err.h"
@@ -52,5 +51,3 @@ bool revision_set_overlaps(const struct revision_set *s, struct revision from,
 bool revision_set_covers(const struct revision_set *s, struct revision from,
                          struct revision to);
 void revision_set_close(struct revision_set *s);
-
-#endif

@@ -7,8 +7,7 @@
  * 32 bytes. Beyond ROW_INDEX_CHUNKS_IN_MEMORY, rows are moved to a temporary
  * file, so memory use is bounded. Keys are identified by a 64-bit fingerprint
  * with a random seed. */
-#ifndef MVCC_ROW_INDEX_H
-#define MVCC_ROW_INDEX_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -105,5 +104,3 @@ int row_index_live(struct row_index *r, unsigned char **out_bits,
  * or 0 if there are none. Requires row_index_finish(). */
 uint32_t row_index_revision_crc(const struct row_index *r, uint64_t revision);
 void row_index_close(struct row_index *r);
-
-#endif

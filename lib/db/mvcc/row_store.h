@@ -5,8 +5,7 @@
  * are not copied.  The store takes about 50 bytes per row, which are kept in
  * temporary files beyond a million rows.  Once a range of keys has been
  * requested, it also takes 24 bytes of memory per key. */
-#ifndef MVCC_ROW_STORE_H
-#define MVCC_ROW_STORE_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 #include "db/mvcc/spill_list.h"
@@ -105,5 +104,3 @@ int row_store_leased(const struct row_store *s, int64_t lease,
 /* Return whether an existing key has that lease. */
 bool row_store_has_lease(const struct row_store *s, int64_t lease);
 void row_store_close(struct row_store *s);
-
-#endif

@@ -1,8 +1,7 @@
 /* spill_arena.h - copies of values that may not fit in memory.
  *
  * The copies are stored in spill arrays, never move, and are freed together. */
-#ifndef MVCC_SPILL_ARENA_H
-#define MVCC_SPILL_ARENA_H
+#pragma once
 
 #include "db/mvcc/spill_array.h"
 
@@ -18,5 +17,3 @@ struct spill_arena {
 int spill_arena_copy(struct spill_arena *a, const void *data, size_t len,
                      const unsigned char **out, struct err *e) MUST_USE;
 void spill_arena_close(struct spill_arena *a);
-
-#endif

@@ -4,8 +4,7 @@
  * which the kernel writes out under memory pressure, such as in a container
  * with a memory limit. Its first bytes are plain memory too, so nothing is
  * written if little of it is used. The array never moves when it grows. */
-#ifndef MVCC_SPILL_ARRAY_H
-#define MVCC_SPILL_ARRAY_H
+#pragma once
 
 #include <stddef.h>
 
@@ -34,5 +33,3 @@ int spill_array_open_head(struct spill_array *b, size_t max, size_t head,
 int spill_array_grow(struct spill_array *b, size_t len, struct err *e)
 	MUST_USE;
 void spill_array_close(struct spill_array *b);
-
-#endif

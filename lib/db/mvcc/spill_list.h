@@ -2,8 +2,7 @@
  *
  * As in array.h, an array is a pointer, a count and a capacity.  It also has a
  * pointer to its spill array, which is NULL while it is in plain memory. */
-#ifndef MVCC_SPILL_LIST_H
-#define MVCC_SPILL_LIST_H
+#pragma once
 
 #include "db/mvcc/spill_array.h"
 
@@ -13,5 +12,3 @@ enum { SPILL_LIST_IN_MEMORY = 24 << 20 };       /* bytes */
 void *spill_list_grow(void *list, size_t count, size_t *capacity, size_t size,
                       struct spill_array **spill, struct err *e) MUST_USE;
 void spill_list_free(void *list, struct spill_array *spill);
-
-#endif

@@ -5,8 +5,7 @@
  * be rejected.  Permissions are not modelled, and a few requests have different
  * results in different etcd releases.  Such a request is reported as undecided
  * and changes nothing. */
-#ifndef MVCC_STATE_MACHINE_H
-#define MVCC_STATE_MACHINE_H
+#pragma once
 
 #include "db/bolt/mem_bucket.h"
 #include "db/mvcc/revision_set.h"
@@ -53,5 +52,3 @@ int state_machine_put_lease(struct mem_bucket *leases, int64_t id,
                             int64_t ttl_s, struct err *e) MUST_USE;
 /* Free the private memory. */
 void state_machine_close(struct state_machine *m);
-
-#endif

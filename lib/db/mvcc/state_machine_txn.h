@@ -1,6 +1,5 @@
 /* state_machine_txn.h - the requests that write rows. */
-#ifndef MVCC_STATE_MACHINE_TXN_H
-#define MVCC_STATE_MACHINE_TXN_H
+#pragma once
 
 #include "db/mvcc/state_machine.h"
 
@@ -13,5 +12,3 @@ int state_machine_txn_apply(struct state_machine *m,
                             const struct protobuf_field *request,
                             bool no_space, const char **out_undecided,
                             struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* stored_members.h - reads the member list in an etcd database. */
-#ifndef MVCC_STORED_MEMBERS_H
-#define MVCC_STORED_MEMBERS_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -8,5 +7,3 @@
  * that has never started has an empty name.  Only a few pages are read, so this
  * usually works for a damaged file and for that of a running member. */
 int stored_members_read(int fd, struct buf *out, struct err *e) MUST_USE;
-
-#endif

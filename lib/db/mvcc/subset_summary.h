@@ -1,7 +1,6 @@
 /* subset_summary.h - describe the database that a replay would write, without
  * writing it. */
-#ifndef MVCC_SUBSET_SUMMARY_H
-#define MVCC_SUBSET_SUMMARY_H
+#pragma once
 
 #include "db/mvcc/keyspace_subset.h"
 
@@ -11,5 +10,3 @@
 int subset_summary_update(struct db_check_summary *sum,
                           struct keyspace_subset *s, uint32_t page_size,
                           unsigned fill, struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * ago and no longer served. CustomResourceDefinitions are stored as v1beta1
  * even today. A field that a conversion does not know is copied, so that the
  * API server either accepts it or reports it. */
-#ifndef OBJECTS_API_CONVERT_H
-#define OBJECTS_API_CONVERT_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -17,5 +16,3 @@ int api_convert_object(const struct json *j, unsigned minor, struct json **out,
 /* Return whether the object's API version has been removed from current
  * Kubernetes, but Kubernetes 1.MINOR is too old to serve its replacement. */
 bool api_convert_is_old(const struct json *j, unsigned minor);
-
-#endif

@@ -3,8 +3,7 @@
  * A custom resource can be megabytes long, while a listing needs only three
  * fields of each. Results are not validated, so parse the JSON properly before
  * relying on them. */
-#ifndef OBJECTS_JSON_PEEK_H
-#define OBJECTS_JSON_PEEK_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -43,5 +42,3 @@ bool json_peek_member(struct json_peek object, const char *name,
 /* Copy the contents of a string that has no escapes, truncated to fit. Other
  * values yield "". */
 void json_peek_text(struct json_peek value, char *out, size_t size);
-
-#endif

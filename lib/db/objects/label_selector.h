@@ -1,8 +1,7 @@
 /* label_selector.h - Kubernetes label selectors, as `kubectl -l` takes them:
  * "a=b", "a==b", "a!=b", "a in (b,c)", "a notin (b)", "a" and "!a", separated
  * by commas. */
-#ifndef OBJECTS_LABEL_SELECTOR_H
-#define OBJECTS_LABEL_SELECTOR_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -11,5 +10,3 @@ int label_selector_check(const char *text, struct err *e) MUST_USE;
 /* Return whether the object `labels`, which may be NULL, meets every
  * requirement.  An invalid selector matches nothing. */
 bool label_selector_matches(const char *text, const struct json *labels);
-
-#endif

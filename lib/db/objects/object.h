@@ -4,8 +4,7 @@
  * resources are JSON, or CBOR behind a feature gate. With encryption at rest,
  * some can be decrypted only with the API server's key. All input is treated as
  * untrusted. */
-#ifndef OBJECTS_OBJECT_H
-#define OBJECTS_OBJECT_H
+#pragma once
 
 #include "db/objects/proto_schema.h"
 #include "util/base/buf.h"
@@ -63,5 +62,3 @@ int object_json(const struct object *o, struct object_print *p, struct buf *out,
 /* Parse the output of object_json(). Free the result with json_free(). */
 int object_json_parse(const struct object *o, struct object_print *p,
                       struct json **out, struct err *e) MUST_USE;
-
-#endif

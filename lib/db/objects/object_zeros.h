@@ -1,6 +1,5 @@
 /* object_zeros.h - what the format of a value says about the zeros in it. */
-#ifndef OBJECTS_OBJECT_ZEROS_H
-#define OBJECTS_OBJECT_ZEROS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,5 +9,3 @@
 bool object_zeros_are_damage(const void *value, size_t len);
 /* Return whether the value is an allocation bitmap, which is mostly zeros. */
 bool object_zeros_are_usual(const void *value, size_t len);
-
-#endif

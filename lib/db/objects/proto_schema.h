@@ -1,8 +1,7 @@
 /* proto_schema.h - the protobuf layout and JSON field names of Kubernetes
  * objects. They come from share/kubernetes/types.tsv, which scripts/kube-types
  * generates. */
-#ifndef OBJECTS_PROTO_SCHEMA_H
-#define OBJECTS_PROTO_SCHEMA_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -62,5 +61,3 @@ const struct proto_schema_message *proto_schema_of_kind(
 unsigned proto_schema_dropped_in(const char *api_version, const char *kind);
 const struct proto_schema_field *proto_schema_field(
 	const struct proto_schema_message *m, uint32_t number);
-
-#endif

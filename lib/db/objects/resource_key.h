@@ -1,7 +1,6 @@
 /* resource_key.h - maps etcd keys to the resource, namespace and name that
  * kubectl uses. */
-#ifndef OBJECTS_RESOURCE_KEY_H
-#define OBJECTS_RESOURCE_KEY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -30,5 +29,3 @@ bool resource_key_has_default_prefix(const void *key, size_t len);
 bool resource_key_matches(const char *word, const char *resource);
 /* Return whether `word` refers to a resource of Kubernetes itself. */
 bool resource_key_is_builtin(const char *word);
-
-#endif

@@ -4,8 +4,7 @@
  * by one configuration change per member, all committed in term 1, and that
  * then took a snapshot. They are identical for all members except for the
  * member ID in the WAL. */
-#ifndef RAFT_BOOTSTRAP_H
-#define RAFT_BOOTSTRAP_H
+#pragma once
 
 #include "db/raft/initial_cluster.h"
 
@@ -24,5 +23,3 @@ int bootstrap_snap(const struct initial_cluster *m, struct buf *b,
 int bootstrap_verify(const struct initial_cluster *m,
                      const struct initial_cluster_one *self, int wal_fd,
                      int snap_fd, struct err *e) MUST_USE;
-
-#endif

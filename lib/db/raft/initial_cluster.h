@@ -7,8 +7,7 @@
  *
  * As in etcd, the IDs are derived from the URLs and the token, not from the
  * names. initial_cluster_bind_to_data() can then change the cluster ID. */
-#ifndef RAFT_INITIAL_CLUSTER_H
-#define RAFT_INITIAL_CLUSTER_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -67,5 +66,3 @@ void initial_cluster_attributes_json(const struct initial_cluster_one *m,
  * write the URL with a lower-case scheme to `out`. Fails with ERR_USAGE. */
 int initial_cluster_url(const char *text, size_t len, char *out, size_t size,
                         struct err *e) MUST_USE;
-
-#endif

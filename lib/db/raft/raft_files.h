@@ -2,8 +2,7 @@
  *
  * etcd names both by two hexadecimal numbers, as in
  * "0000000000000002-00000000000003e9.wal". */
-#ifndef RAFT_RAFT_FILES_H
-#define RAFT_RAFT_FILES_H
+#pragma once
 
 #include <limits.h>
 #include <stddef.h>
@@ -28,5 +27,3 @@ bool raft_files_has_wal(const char *dir);
 int raft_files_path(const char *dir, const struct raft_file *file,
                     const char *suffix, char out[PATH_MAX], struct err *e)
 	MUST_USE;
-
-#endif

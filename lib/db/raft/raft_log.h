@@ -3,8 +3,7 @@
  * Reading resumes after damage, so a log may have gaps.  Every entry that is
  * present has a correct checksum and was not overwritten by a later leader.
  * The segments are mapped, and each entry takes 32 bytes of memory. */
-#ifndef RAFT_RAFT_LOG_H
-#define RAFT_RAFT_LOG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -85,5 +84,3 @@ enum raft_log_relation raft_log_compare(const struct raft_log *a,
 int raft_log_fill(struct raft_log *log, const struct raft_log *other,
                   struct err *e) MUST_USE;
 void raft_log_close(struct raft_log *log);
-
-#endif

@@ -4,8 +4,7 @@
  * do not record a promotion there.  And a removal by --force-new-cluster is
  * missing if it has the index of an entry that the member had already applied.
  * The Raft snapshots and the WAL have the real roles. */
-#ifndef RAFT_RAFT_ROLES_H
-#define RAFT_RAFT_ROLES_H
+#pragma once
 
 #include "db/raft/raft_log.h"
 #include "db/raft/snapfile.h"
@@ -38,5 +37,3 @@ bool raft_roles_is_removed(const struct raft_roles *r,
  * shows that the members have not changed since the Raft snapshot. */
 size_t raft_roles_count(const struct raft_roles *r, const struct raft_log *log);
 void raft_roles_close(struct raft_roles *r);
-
-#endif

@@ -1,8 +1,7 @@
 /* snapfile.h - Raft snapshot files (.snap), as in etcd's snap package. A file
  * holds the index, term and voters, and the membership that servers up to 3.5
  * read, protected by a CRC32C. */
-#ifndef RAFT_SNAPFILE_H
-#define RAFT_SNAPFILE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -31,5 +30,3 @@ void snapfile_write(const struct snapfile *s, struct buf *b);
  * is wrong. */
 int snapfile_read(struct snapfile *s, const void *data, size_t len,
                   struct err *e) MUST_USE;
-
-#endif

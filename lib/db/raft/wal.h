@@ -3,8 +3,7 @@
  * A segment is a sequence of frames, each with a length, a record and padding
  * to 8 bytes. A record has a type, a checksum and data. The checksum is a
  * rolling CRC32C over the data of all records (see etcd's wal package). */
-#ifndef RAFT_WAL_H
-#define RAFT_WAL_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ typedef int (*wal_record_fn)(void *arg, const struct wal_record *r,
                              struct err *e);
 int wal_each_intact(int fd, wal_record_fn visit, void *arg,
                     struct err *e) MUST_USE;
-
-#endif

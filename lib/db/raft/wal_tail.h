@@ -4,8 +4,7 @@
  * The log may be damaged.  Reading resumes after a damaged record, and the
  * result says whether the damage may hide entries after that index.  A torn
  * last record is not damage: it was never synced, so never acknowledged. */
-#ifndef RAFT_WAL_TAIL_H
-#define RAFT_WAL_TAIL_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -44,5 +43,3 @@ int wal_tail_read(struct wal_tail *t, const char *wal_dir,
                   struct err *e) MUST_USE;
 /* Read the single segment `fd`, which the caller still owns. */
 int wal_tail_read_segment(struct wal_tail *t, int fd, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* encryption_config.h - the EncryptionConfiguration, which holds the keys that
  * the API server uses to encrypt Secrets at rest. */
-#ifndef SECRETS_ENCRYPTION_CONFIG_H
-#define SECRETS_ENCRYPTION_CONFIG_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/err.h"
@@ -44,5 +43,3 @@ int encryption_config_decrypt(const struct encryption_config *x,
 void encryption_config_key_of(const void *value, size_t len,
                               struct encryption_config_key *out);
 void encryption_config_clear(struct encryption_config *x);
-
-#endif

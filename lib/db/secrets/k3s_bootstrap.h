@@ -10,8 +10,7 @@
  * The cipher is AES-256-GCM, with a key from PBKDF2-HMAC-SHA1.  The plain text
  * is a JSON object with one member for each file.  See pkg/cluster/encrypt.go
  * and storage.go in k3s. */
-#ifndef SECRETS_K3S_BOOTSTRAP_H
-#define SECRETS_K3S_BOOTSTRAP_H
+#pragma once
 
 #include "db/mvcc/keyspace.h"
 #include "util/base/buf.h"
@@ -51,5 +50,3 @@ int k3s_bootstrap_decrypt(const char *password, const void *value, size_t len,
  * Wipe `out` with file_wipe(). */
 int k3s_bootstrap_file(const struct buf *plain, const char *name,
                        struct buf *out, struct err *e) MUST_USE;
-
-#endif

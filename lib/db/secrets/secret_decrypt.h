@@ -4,8 +4,7 @@
  * The functions return false if the key is wrong or the data was modified.
  * `out` must be SECRET_DECRYPT_MORE bytes larger than the data. Treat its
  * contents as secret even on failure. */
-#ifndef SECRETS_SECRET_DECRYPT_H
-#define SECRETS_SECRET_DECRYPT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -34,5 +33,3 @@ bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
 bool secret_decrypt_derive(const char *password, const void *salt,
                            size_t salt_len, int iterations,
                            unsigned char *out, size_t out_len);
-
-#endif

@@ -1,6 +1,5 @@
 /* state_keys.h - finds the EncryptionConfiguration in a cluster state file. */
-#ifndef SECRETS_STATE_KEYS_H
-#define SECRETS_STATE_KEYS_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -12,5 +11,3 @@ int state_keys_find(const struct buf *state, struct buf *out, bool *is_custom,
                     struct err *e) MUST_USE;
 /* Read the configuration in `path`, which is one or is a cluster state. */
 int state_keys_read(const char *path, struct buf *out, struct err *e) MUST_USE;
-
-#endif

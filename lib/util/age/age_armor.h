@@ -1,6 +1,5 @@
 /* age_armor.h - removes the ASCII armor of `age --armor` from a stream. */
-#ifndef AGE_AGE_ARMOR_H
-#define AGE_AGE_ARMOR_H
+#pragma once
 
 #include <stddef.h>
 
@@ -29,5 +28,3 @@ struct age_armor {
  * armor is returned unchanged.  Invalid armor causes ERR_CORRUPT. */
 int age_armor_read(void *armor, void *to, size_t size, size_t *out_len,
                    struct err *e) MUST_USE;
-
-#endif

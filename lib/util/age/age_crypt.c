@@ -3,7 +3,6 @@
 
 #include <limits.h>
 #include <openssl/hmac.h>
-#include <string.h>
 
 #include "util/base/digest.h"
 

@@ -1,6 +1,5 @@
 /* age_crypt.h - the cryptographic primitives of the age format. */
-#ifndef AGE_AGE_CRYPT_H
-#define AGE_AGE_CRYPT_H
+#pragma once
 
 #include <stddef.h>
 #include <string.h>
@@ -62,5 +61,3 @@ bool age_crypt_unseal(struct age_crypt *c,
                       const unsigned char nonce[AGE_CRYPT_NONCE],
                       const void *data, size_t len, unsigned char *out);
 void age_crypt_close(struct age_crypt *c);
-
-#endif

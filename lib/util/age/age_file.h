@@ -6,8 +6,7 @@
  * age_file_read_from(), then age_file_next() until it returns no data;
  * truncation can be detected as late as that last call. Always call
  * age_file_close(). */
-#ifndef AGE_AGE_FILE_H
-#define AGE_AGE_FILE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -53,5 +52,3 @@ int age_file_next(struct age_file *f, const unsigned char **out,
                   size_t *out_len, struct err *e) MUST_USE;
 
 void age_file_close(struct age_file *f);
-
-#endif

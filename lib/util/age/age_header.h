@@ -1,7 +1,6 @@
 /* age_header.h - the age header, which holds the file key wrapped for each
  * recipient. */
-#ifndef AGE_AGE_HEADER_H
-#define AGE_AGE_HEADER_H
+#pragma once
 
 #include "util/age/age_key.h"
 #include "util/base/buf.h"
@@ -51,5 +50,3 @@ int age_header_fetch(struct buf *head,
  * `own` matches. */
 int age_header_read(const char *text, size_t len, const struct age_keys *own,
                     unsigned char out[AGE_HEADER_KEY], struct err *e) MUST_USE;
-
-#endif

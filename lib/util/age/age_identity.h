@@ -3,8 +3,7 @@
  * An `identity` is a list of paths, separated by newlines.  The path "-" means
  * standard input.  Such a stream can be read only once, so its text stays in
  * memory until the process exits.  Read it before fork(). */
-#ifndef AGE_AGE_IDENTITY_H
-#define AGE_AGE_IDENTITY_H
+#pragma once
 
 #include <limits.h>
 
@@ -23,5 +22,3 @@ bool age_identity_is_stream(const char *path);
  * owner.  Blocks until a stream ends.  Wipe `text` with file_wipe(). */
 int age_identity_read(const char *path, struct buf *text,
                       struct err *e) MUST_USE;
-
-#endif

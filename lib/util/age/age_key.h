@@ -1,7 +1,6 @@
 /* age_key.h - age keys: public keys (recipients, "age1...") encrypt, and secret
  * keys (identities, "AGE-SECRET-KEY-1...") decrypt. */
-#ifndef AGE_AGE_KEY_H
-#define AGE_AGE_KEY_H
+#pragma once
 
 #include "util/age/age_crypt.h"
 #include "util/base/buf.h"
@@ -46,5 +45,3 @@ void age_key_format(const unsigned char key[AGE_CRYPT_KEY],
  * key.  Wipe `file` with file_wipe(). */
 int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
                      struct err *e) MUST_USE;
-
-#endif

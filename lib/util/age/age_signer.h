@@ -3,8 +3,7 @@
  * The private key is a PKCS#8 PEM file, as from `openssl genpkey -algorithm
  * ed25519`.  The public key is called the signer, and is written as "ed25519:"
  * and 64 hex digits. */
-#ifndef AGE_AGE_SIGNER_H
-#define AGE_AGE_SIGNER_H
+#pragma once
 
 #include "util/age/age_key.h"
 
@@ -42,5 +41,3 @@ void age_signer_print_all(const struct age_keys *k, struct buf *out);
  * if that has changed it, or else 0. */
 int age_signer_record(const char *path, const struct age_keys *k,
                       struct err *e) MUST_USE;
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Start with a zeroed struct. arena_clear() wipes the memory before freeing it,
  * because it may hold secrets. Allocations return NULL when out of memory. */
-#ifndef BASE_ARENA_H
-#define BASE_ARENA_H
+#pragma once
 
 #include <stddef.h>
 
@@ -16,5 +15,3 @@ void *arena_alloc(struct arena *a, size_t len);
 /* Return a NUL-terminated copy of `len` bytes. */
 char *arena_text(struct arena *a, const void *text, size_t len);
 void arena_clear(struct arena *a);
-
-#endif

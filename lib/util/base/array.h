@@ -1,6 +1,5 @@
 /* array.h - dynamic arrays, kept as a pointer, a count and a capacity. */
-#ifndef BASE_ARRAY_H
-#define BASE_ARRAY_H
+#pragma once
 
 #include <stddef.h>
 
@@ -16,5 +15,3 @@ void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 	array_reserve(&(list), count, &(capacity), sizeof(*(list)), e)
 int array_reserve(void *list_at, size_t count, size_t *capacity, size_t size,
                   struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* base64.h - base64 encoding and decoding. */
-#ifndef BASE_BASE64_H
-#define BASE_BASE64_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -10,5 +9,3 @@ void base64_encode(struct buf *out, const void *data, size_t len, bool url);
  * Returns false unless they are canonical base64 in the standard alphabet. */
 bool base64_decode(const char *text, size_t len, unsigned char *out,
                    size_t size, size_t *out_len);
-
-#endif

@@ -3,8 +3,7 @@
  * A failed append leaves the buffer unchanged, later appends do nothing, and
  * buf_check() reports the failure. `data` is NULL until the first append and
  * NUL-terminated afterwards; `len` excludes the NUL. */
-#ifndef BASE_BUF_H
-#define BASE_BUF_H
+#pragma once
 
 #include <stddef.h>
 
@@ -41,5 +40,3 @@ int buf_check(const struct buf *b, struct err *e) MUST_USE;
 void buf_clear(struct buf *b);
 /* Free the memory; the buffer may be used again. */
 void buf_close(struct buf *b);
-
-#endif

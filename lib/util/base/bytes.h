@@ -1,6 +1,5 @@
 /* bytes.h - unaligned access to little- and big-endian integers. */
-#ifndef BASE_BYTES_H
-#define BASE_BYTES_H
+#pragma once
 
 #include <endian.h>
 #include <stdbool.h>
@@ -70,5 +69,3 @@ static inline void bytes_put_be64(void *p, uint64_t v)
 	v = htobe64(v);
 	(void)memcpy(p, &v, sizeof(v));
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* clock.h - wall and monotonic clocks, and RFC 3339 timestamps. */
-#ifndef BASE_CLOCK_H
-#define BASE_CLOCK_H
+#pragma once
 
 #include <stdint.h>
 
@@ -32,5 +31,3 @@ const char *clock_format_ms(int64_t wall_ms, char out[CLOCK_TEXT]);
  * and quotes the input. */
 int clock_parse(const char *text, int64_t *out_wall_ns,
                 struct err *e) MUST_USE;
-
-#endif

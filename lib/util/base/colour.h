@@ -5,12 +5,9 @@
  *
  * Both functions return "" if standard output is not a terminal, $TERM is
  * "dumb" or $NO_COLOR is set. */
-#ifndef BASE_COLOUR_H
-#define BASE_COLOUR_H
+#pragma once
 
 enum colour { COLOUR_NONE, COLOUR_GOOD, COLOUR_WARNING, COLOUR_BAD };
 
 const char *colour_begin(enum colour c);
 const char *colour_end(enum colour c);
-
-#endif

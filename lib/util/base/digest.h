@@ -6,8 +6,7 @@
  * Call digest_init(), digest_update() and digest_final() in that order.
  * digest_clear() is safe at any point, repeatedly, and on a DIGEST_INIT value.
  * A failed update is remembered and reported by digest_final(). */
-#ifndef BASE_DIGEST_H
-#define BASE_DIGEST_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -66,5 +65,3 @@ bool digest_unhex(const char *text, void *out, size_t len);
 
 /* Fill `out` with cryptographically secure random bytes. */
 int digest_random(void *out, size_t len, struct err *e) MUST_USE;
-
-#endif

@@ -6,8 +6,7 @@
  * Call digest_thread_start(), digest_thread_update() for all bytes in order,
  * then digest_thread_finish(). digest_thread_close() may be called at any point
  * and abandons an unfinished digest. */
-#ifndef BASE_DIGEST_THREAD_H
-#define BASE_DIGEST_THREAD_H
+#pragma once
 
 #include <pthread.h>
 #include <stddef.h>
@@ -53,5 +52,3 @@ int digest_thread_finish(struct digest_thread *b, unsigned char out[DIGEST_LEN],
  * use until digest_thread_close(). */
 struct digest *digest_thread_take(struct digest_thread *b);
 void digest_thread_close(struct digest_thread *b);
-
-#endif

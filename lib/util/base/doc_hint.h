@@ -1,6 +1,5 @@
 /* doc_hint.h - hints that refer to the emergency runbook. */
-#ifndef BASE_DOC_HINT_H
-#define BASE_DOC_HINT_H
+#pragma once
 
 #include <limits.h>
 
@@ -12,5 +11,3 @@ const char *doc_hint_path(char out[PATH_MAX]);
 /* Append a hint to `e`, an error about an unreachable etcd. The hint refers to
  * the runbook or, after a TLS failure, to the TLS settings. Returns -1. */
 int doc_hint_add(struct err *e);
-
-#endif

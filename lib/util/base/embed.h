@@ -5,8 +5,7 @@
  * Use it at file scope.  It defines a NUL-terminated `const char name[]` that
  * only that source file can use.  The path is relative to the top of the tree.
  */
-#ifndef BASE_EMBED_H
-#define BASE_EMBED_H
+#pragma once
 
 /* The assembler label is local, so the C declaration must have hidden
  * visibility. Otherwise the compiler may load the address from the global
@@ -18,5 +17,3 @@
 	        ".byte 0\n" \
 	        ".popsection\n"); \
 	extern __attribute__((visibility("hidden"))) const char name[]
-
-#endif

@@ -1,6 +1,5 @@
 /* env.h - access to environment variables. */
-#ifndef BASE_ENV_H
-#define BASE_ENV_H
+#pragma once
 
 #include <stdlib.h>
 
@@ -11,5 +10,3 @@ static inline const char *env_get(const char *name)
 
 	return value == NULL || value[0] == '\0' ? NULL : value;
 }
-
-#endif

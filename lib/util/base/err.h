@@ -15,8 +15,7 @@
  *    They are lower case, have no full stop and never contain secrets.
  *  - A hint that offers older data or a new cluster is a fallback.  It is shown
  *    only if the data is absent or damaged. */
-#ifndef BASE_ERR_H
-#define BASE_ERR_H
+#pragma once
 
 #include "util/base/macro.h"
 
@@ -180,5 +179,3 @@ const char *err_word(enum err_kind kind);
 /* Return whether a retry within minutes could succeed. Corruption and invalid
  * settings are permanent; a member without a leader may recover. */
 bool err_is_transient(enum err_kind kind);
-
-#endif

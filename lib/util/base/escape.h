@@ -3,8 +3,7 @@
  * File names can contain newlines and terminal control sequences. Such bytes,
  * and any that are not valid UTF-8, are written as \xNN. Backslashes are not
  * escaped, because the output is not meant to be parsed. */
-#ifndef BASE_ESCAPE_H
-#define BASE_ESCAPE_H
+#pragma once
 
 #include <stddef.h>
 
@@ -17,5 +16,3 @@ enum { ESCAPE_LINES_MAX = 16 << 10 };
 const char *escape_lines(const char *text, char out[ESCAPE_LINES_MAX]);
 /* Estimate the display width of escaped text, at one column per character. */
 size_t escape_width(const char *shown);
-
-#endif

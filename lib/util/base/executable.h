@@ -1,6 +1,5 @@
 /* executable.h - the running executable, and the files installed with it. */
-#ifndef BASE_EXECUTABLE_H
-#define BASE_EXECUTABLE_H
+#pragma once
 
 #include <limits.h>
 
@@ -32,5 +31,3 @@ int executable_find(const char *name, char out[PATH_MAX],
  * its release name.  Fail if it is truncated or built for another CPU. */
 int executable_find_for(const char *architecture, char out[PATH_MAX],
                         struct err *e) MUST_USE;
-
-#endif

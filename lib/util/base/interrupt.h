@@ -1,6 +1,5 @@
 /* interrupt.h - graceful handling of SIGINT and SIGTERM. */
-#ifndef BASE_INTERRUPT_H
-#define BASE_INTERRUPT_H
+#pragma once
 
 #include <signal.h>
 
@@ -22,5 +21,3 @@ void interrupt_end(void);
 /* For programs that need no cleanup: print a message in the name of `program`
  * before SIGINT or SIGTERM terminates it. Ignored signals stay ignored. */
 void interrupt_report(const char *program);
-
-#endif

@@ -3,8 +3,7 @@
  * On a host that lacks Lifeboat's libraries, a script starts it as
  * "LOADER --library-path DIRECTORIES PROGRAM ARGUMENT...".  EXECUTABLE_SELF is
  * then the loader, not the program. */
-#ifndef BASE_LOADER_H
-#define BASE_LOADER_H
+#pragma once
 
 #include <limits.h>
 
@@ -25,5 +24,3 @@ void loader_command(const struct loader *l, const char *const *argv,
 /* Add the paths of the loader and of the libraries that it has loaded from its
  * own directories. */
 void loader_list(const struct loader *l, struct strvec *out);
-
-#endif

@@ -12,8 +12,7 @@
  * control characters and invalid UTF-8 are escaped (the latter as U+FFFD in
  * JSON). Nothing is written before log_init(). Write errors are ignored, and
  * errno is preserved. */
-#ifndef BASE_LOG_H
-#define BASE_LOG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -59,5 +58,3 @@ void log_event(enum log_level level, const char *event,
 	log_event(level, event, (const struct log_field[]){ __VA_ARGS__ }, \
 	          sizeof((const struct log_field[]){ __VA_ARGS__ }) / \
 	          sizeof(struct log_field))
-
-#endif

@@ -1,7 +1,6 @@
 /* macro.h - the few additions to C17 that all of the source uses.  err.h
  * includes it. */
-#ifndef BASE_MACRO_H
-#define BASE_MACRO_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,5 +31,3 @@ static inline void macro_free_at(void *pointer)
 {
 	free(*(void **)pointer);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* notice.h - pass warnings and notes from the library to the command. */
-#ifndef BASE_NOTICE_H
-#define BASE_NOTICE_H
+#pragma once
 
 /* Receives one line for the user, without a newline.  Warnings start with
  * "warning: ".  The text is only valid during the call. */
@@ -10,5 +9,3 @@ typedef void (*notice_fn)(const char *line);
  * not be NULL. */
 __attribute__((format(printf, 2, 3)))
 void notice_send(notice_fn to, const char *fmt, ...);
-
-#endif

@@ -4,8 +4,7 @@
  * abstract name. If it is unset, every call succeeds and does nothing. Sending
  * never blocks and never raises a signal. A failure merits a log line at most,
  * so callers may ignore the result of the sending functions. */
-#ifndef BASE_NOTIFY_H
-#define BASE_NOTIFY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -38,5 +37,3 @@ int notify_watchdog(struct notify *n, struct err *e);
 int notify_reloading(struct notify *n, struct err *e);
 /* Report that the service is shutting down. */
 int notify_stopping(struct notify *n, struct err *e);
-
-#endif

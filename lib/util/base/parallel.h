@@ -1,6 +1,5 @@
 /* parallel.h - a minimal helper for sharing work between threads. */
-#ifndef BASE_PARALLEL_H
-#define BASE_PARALLEL_H
+#pragma once
 
 #include <pthread.h>
 #include <stddef.h>
@@ -15,5 +14,3 @@ void parallel_run(void *(*work)(void *arg), void *arg, size_t count);
 /* Start a thread in which all signals are blocked, so that the caller receives
  * them.  Returns 0 or an error number, like pthread_create(). */
 int parallel_start(pthread_t *out, void *(*work)(void *arg), void *arg);
-
-#endif

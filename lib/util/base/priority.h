@@ -1,9 +1,6 @@
 /* priority.h - CPU and I/O scheduling priority. */
-#ifndef BASE_PRIORITY_H
-#define BASE_PRIORITY_H
+#pragma once
 
 /* Give this process, and the threads and children it creates from now on, the
  * lowest CPU priority and the idle I/O class. This cannot be undone. */
 void priority_lowest(void);
-
-#endif

@@ -3,8 +3,7 @@
  * A child is terminated when the thread that started it exits for any reason.
  * It has no terminal, and no standard input unless proc_start_connected()
  * started it.  Its output is kept for proc_output(). */
-#ifndef BASE_PROC_H
-#define BASE_PROC_H
+#pragma once
 
 #include <limits.h>
 #include <sys/types.h>
@@ -48,5 +47,3 @@ void proc_output(const struct proc *p, struct buf *out);
 void proc_dismiss(struct proc *p);
 /* Send SIGTERM, then SIGKILL if necessary.  Accepts a PROC_INIT process. */
 void proc_stop(struct proc *p);
-
-#endif

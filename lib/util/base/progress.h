@@ -5,8 +5,7 @@
  * The bar is redrawn in place at most PROGRESS_PER_SECOND times a second.
  * Nothing is written if `fd` is not a terminal. All functions are thread-safe,
  * but only one bar should be visible at a time. */
-#ifndef BASE_PROGRESS_H
-#define BASE_PROGRESS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -57,5 +56,3 @@ void progress_resume(void);
  * characters. Returns the length. */
 size_t progress_format(const struct progress *p, int64_t elapsed_ms,
                        size_t width, char out[PROGRESS_WIDTH_MAX + 1]);
-
-#endif

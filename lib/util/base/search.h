@@ -1,6 +1,5 @@
 /* search.h - binary search in a sorted array. */
-#ifndef BASE_SEARCH_H
-#define BASE_SEARCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -25,5 +24,3 @@ static inline size_t search_lower_bound(const void *list, size_t count,
 	}
 	return low;
 }
-
-#endif

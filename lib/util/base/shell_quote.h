@@ -1,6 +1,5 @@
 /* shell_quote.h - quote a word in a command that is printed for the user. */
-#ifndef BASE_SHELL_QUOTE_H
-#define BASE_SHELL_QUOTE_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -8,5 +7,3 @@
 bool shell_quote_is_plain(const char *text);
 /* Append `text` as one word of a POSIX shell, in quotes only if necessary. */
 void shell_quote(struct buf *out, const char *text);
-
-#endif

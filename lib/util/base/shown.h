@@ -2,8 +2,7 @@
  *
  * Like that of ERR_TEXT(), each result is valid until the end of the enclosing
  * block, so use it as an argument, and do not store it. */
-#ifndef BASE_SHOWN_H
-#define BASE_SHOWN_H
+#pragma once
 
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -15,5 +14,3 @@
 #define SHOWN_SPAN(ms) units_format_ms(ms, (char[UNITS_TEXT]){ 0 })
 #define SHOWN_TIME(ns) clock_format_local(ns, (char[CLOCK_TEXT]){ 0 })
 #define SHOWN_TIME_MS(ms) clock_format_ms(ms, (char[CLOCK_TEXT]){ 0 })
-
-#endif

@@ -1,6 +1,5 @@
 /* str.h - matching, copying and splitting strings. */
-#ifndef BASE_STR_H
-#define BASE_STR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,5 +25,3 @@ bool str_list_next(const char **at, const char *separators, const char **item,
                    size_t *len);
 /* Return whether the list contains `name`. */
 bool str_list_has(const char *list, const char *separators, const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* stream.h - callbacks that produce and consume a stream of bytes. */
-#ifndef BASE_STREAM_H
-#define BASE_STREAM_H
+#pragma once
 
 #include <stddef.h>
 
@@ -17,5 +16,3 @@ struct stream_sink {
 	int (*write)(void *arg, const void *data, size_t len, struct err *e);
 	void *arg;
 };
-
-#endif

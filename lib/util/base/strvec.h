@@ -2,8 +2,7 @@
  *
  * A failed allocation is recorded in the list: call strvec_check() after the
  * last append. */
-#ifndef BASE_STRVEC_H
-#define BASE_STRVEC_H
+#pragma once
 
 #include <stddef.h>
 
@@ -33,5 +32,3 @@ const char *strvec_get(const struct strvec *t, const char *name);
 
 int strvec_check(const struct strvec *t, struct err *e) MUST_USE;
 void strvec_clear(struct strvec *t);
-
-#endif

@@ -1,6 +1,5 @@
 /* suggest.h - "did you mean" suggestions for misspelled words. */
-#ifndef BASE_SUGGEST_H
-#define BASE_SUGGEST_H
+#pragma once
 
 #include <stddef.h>
 
@@ -14,5 +13,3 @@ const char *suggest_word(const char *word, const char *const *words, size_t n);
  * one of `words` is close enough. */
 void suggest_hint(struct err *e, const char *word, const char *const *words,
                   size_t n);
-
-#endif

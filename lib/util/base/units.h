@@ -4,8 +4,7 @@
  * to six fractional digits and are rounded up to the next millisecond or byte,
  * so a non-zero value never becomes zero. Errors are ERR_USAGE and quote the
  * input. */
-#ifndef BASE_UNITS_H
-#define BASE_UNITS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -27,5 +26,3 @@ int units_parse_bytes(const char *text, uint64_t *out_bytes,
 const char *units_format_ms(int64_t ms, char out[UNITS_TEXT]);
 /* "512 B", "1.2 GiB" */
 const char *units_format_bytes(uint64_t bytes, char out[UNITS_TEXT]);
-
-#endif

@@ -1,6 +1,5 @@
 /* utf8.h - UTF-8 decoding and character classes. */
-#ifndef BASE_UTF8_H
-#define BASE_UTF8_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -22,5 +21,3 @@ bool utf8_is_utf16(const void *s, size_t len);
 /* Append UTF-16 text as UTF-8, without the byte order mark. Returns false if
  * the input is invalid or `out` is full. */
 bool utf8_from_utf16(const void *s, size_t len, struct buf *out);
-
-#endif

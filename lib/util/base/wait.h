@@ -8,8 +8,7 @@
  * A loop does not retry an error that waiting cannot cure, and is not silent
  * for more than ten seconds. One that sleeps by other means than the functions
  * here calls wait_report(). */
-#ifndef BASE_WAIT_H
-#define BASE_WAIT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -125,5 +124,3 @@ void wait_set_reporter(void (*to)(const char *line));
 void wait_report(const char *what, int64_t since_ms);
 /* Postpone the next report, because other progress was just shown. */
 void wait_postpone_report(void);
-
-#endif

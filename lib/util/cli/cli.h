@@ -8,8 +8,7 @@
  * completion, the Markdown reference, the YAML file and --print-config.
  * The command line overrides the file, and the file overrides the defaults.
  * Options may appear anywhere before "--". */
-#ifndef CLI_CLI_H
-#define CLI_CLI_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -357,5 +356,3 @@ int cli_print(struct buf *text, struct err *e) MUST_USE;
 /* Parse the command line, then print help or run the command, and return the
  * exit code.  Core dumps are disabled, because they would contain keys. */
 int cli_main(const struct cli_program *p, int argc, char **argv);
-
-#endif

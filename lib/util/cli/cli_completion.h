@@ -1,6 +1,5 @@
 /* cli_completion.h - generates completion scripts for bash, zsh and fish. */
-#ifndef CLI_CLI_COMPLETION_H
-#define CLI_CLI_COMPLETION_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
@@ -8,5 +7,3 @@
 void cli_completion_bash(const struct cli_program *p, struct buf *b);
 void cli_completion_zsh(const struct cli_program *p, struct buf *b);
 void cli_completion_fish(const struct cli_program *p, struct buf *b);
-
-#endif

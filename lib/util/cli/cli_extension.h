@@ -1,7 +1,6 @@
 /* cli_extension.h - options that many commands accept without having a field
  * for them, and option values from outside the command line. */
-#ifndef CLI_CLI_EXTENSION_H
-#define CLI_CLI_EXTENSION_H
+#pragma once
 
 #include "util/cli/cli.h"
 
@@ -38,5 +37,3 @@ bool cli_extension_is_implied(const struct cli *cli, const char *name);
 void cli_extension_list(struct cli_opt list[CLI_OPTIONS_MAX]);
 /* Call cli_line_check() between the extension's two steps. */
 int cli_extension_check(struct cli *cli, struct err *e) MUST_USE;
-
-#endif

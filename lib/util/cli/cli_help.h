@@ -1,6 +1,5 @@
 /* cli_help.h - generates the --help pages from a program's table. */
-#ifndef CLI_CLI_HELP_H
-#define CLI_CLI_HELP_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
@@ -34,5 +33,3 @@ const struct cli_file *cli_help_file(const struct cli_program *p);
 /* Append the meaning of an exit code; return false if it is not used. */
 enum { CLI_HELP_EXIT_MAX = 15 };
 bool cli_help_exit(int code, struct buf *b);
-
-#endif

@@ -1,6 +1,5 @@
 /* cli_hint.h - repeats the user's options in the commands that we suggest. */
-#ifndef CLI_CLI_HINT_H
-#define CLI_CLI_HINT_H
+#pragma once
 
 #include "util/cli/cli.h"
 
@@ -19,5 +18,3 @@ void cli_hint_set_location(const char *option, const char *value);
  * `cli` is NULL or memory is short. */
 const char *cli_hint_complete(const struct cli *cli, const char *text,
                               struct buf *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* cli_json.h - prints a result for --json. */
-#ifndef CLI_CLI_JSON_H
-#define CLI_CLI_JSON_H
+#pragma once
 
 #include "util/formats/jsonout.h"
 
@@ -8,5 +7,3 @@
 struct jsonout cli_json_begin(struct buf *line);
 /* Print the object on one line, and close its buffer. */
 int cli_json_print(struct jsonout *o, struct err *e) MUST_USE;
-
-#endif

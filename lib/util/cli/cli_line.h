@@ -1,6 +1,5 @@
 /* cli_line.h - splits a command line into command, options and arguments. */
-#ifndef CLI_CLI_LINE_H
-#define CLI_CLI_LINE_H
+#pragma once
 
 #include "util/cli/cli.h"
 
@@ -9,5 +8,3 @@ int cli_line_parse(struct cli *cli, int argc, char **argv,
                    struct err *e) MUST_USE;
 /* Choose the command's target, and check that it accepts what was given. */
 int cli_line_check(struct cli *cli, struct err *e) MUST_USE;
-
-#endif

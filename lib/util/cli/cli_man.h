@@ -1,10 +1,7 @@
 /* cli_man.h - generates a man page, in roff, from a program's table. */
-#ifndef CLI_CLI_MAN_H
-#define CLI_CLI_MAN_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
 
 void cli_man_page(const struct cli_program *p, struct buf *b);
-
-#endif

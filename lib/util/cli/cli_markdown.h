@@ -1,6 +1,5 @@
 /* cli_markdown.h - generates reference pages from a program's table. */
-#ifndef CLI_CLI_MARKDOWN_H
-#define CLI_CLI_MARKDOWN_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
@@ -11,5 +10,3 @@
 void cli_markdown_commands(const struct cli_program *p, struct buf *b);
 /* Describe the keys of the configuration file and their aliases. */
 void cli_markdown_config(const struct cli_program *p, struct buf *b);
-
-#endif

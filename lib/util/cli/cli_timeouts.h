@@ -1,6 +1,5 @@
 /* cli_timeouts.h - the --timeout-factor option of commands that use hosts. */
-#ifndef CLI_CLI_TIMEOUTS_H
-#define CLI_CLI_TIMEOUTS_H
+#pragma once
 
 #include "util/base/wait.h"
 #include "util/cli/cli.h"
@@ -19,5 +18,3 @@
 void cli_timeouts_apply(const struct cli *cli);
 /* Could a larger --timeout-factor have prevented the failure `e`? */
 bool cli_timeouts_helps(const struct cli *cli, const struct err *e);
-
-#endif

@@ -1,6 +1,5 @@
 /* cli_value.h - converts between an option's text and its field. */
-#ifndef CLI_CLI_VALUE_H
-#define CLI_CLI_VALUE_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
@@ -31,5 +30,3 @@ int cli_value_defaults(const struct cli_opt *opts, void *config,
 void cli_value_clear_all(const struct cli_opt *opts, void *config);
 /* Return the rows of a table in the program's struct. */
 struct cli_rows *cli_value_rows(const struct cli_table *t, void *config);
-
-#endif

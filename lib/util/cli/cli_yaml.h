@@ -1,6 +1,5 @@
 /* cli_yaml.h - reads options from a YAML file, and prints them as one. */
-#ifndef CLI_CLI_YAML_H
-#define CLI_CLI_YAML_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
@@ -29,5 +28,3 @@ int cli_yaml_find_row(const struct cli_table *t, const char *path,
 enum cli_yaml_keys { CLI_YAML_CURRENT, CLI_YAML_FORMER };
 void cli_yaml_print(const struct cli_file *s, const void *config,
                     enum cli_yaml_keys keys, struct buf *b);
-
-#endif

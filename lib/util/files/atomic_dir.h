@@ -9,8 +9,7 @@
  * An existing empty target is kept, because it may be a mount point or its
  * owner may have no write access elsewhere. In that case the staging directory
  * is created inside it, and its single entry is renamed into place. */
-#ifndef FILES_ATOMIC_DIR_H
-#define FILES_ATOMIC_DIR_H
+#pragma once
 
 #include <limits.h>
 #include <sys/types.h>
@@ -50,5 +49,3 @@ void atomic_dir_close(struct atomic_dir *s);
 /* Remove the contents of `dir`, to a limited depth, without following symbolic
  * links or entering other file systems. */
 int atomic_dir_empty(int dir, struct err *e) MUST_USE;
-
-#endif

@@ -4,8 +4,7 @@
  * after a power loss. The caller must ensure, with a lock, that each name has
  * only one writer. Before publishing, it may read the data back through `fd`
  * and reject it. */
-#ifndef FILES_ATOMIC_FILE_H
-#define FILES_ATOMIC_FILE_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -59,5 +58,3 @@ int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
                      bool replace, struct err *e) MUST_USE;
 /* Return whether `name` is the temporary file of an interrupted write. */
 bool atomic_file_is_leftover(const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* dir_iter.h - iteration over the entries of a directory. */
-#ifndef FILES_DIR_ITER_H
-#define FILES_DIR_ITER_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -17,5 +16,3 @@ const char *dir_iter_next(struct dir_iter *l);
 /* Close the iterator. Returns `rc`, the result of the caller's loop, or -1 if a
  * read error cut the listing short. */
 int dir_iter_close(struct dir_iter *l, int rc, struct err *e) MUST_USE;
-
-#endif

@@ -11,8 +11,7 @@
  * move is a rename. etcd ignores entries that it does not know. An interrupted
  * call is resumed by repeating it, or rolled back by dir_swap_rollback().
  * Nothing else may use the directory during a swap. */
-#ifndef FILES_DIR_SWAP_H
-#define FILES_DIR_SWAP_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -76,5 +75,3 @@ int dir_swap_clean(struct dir_swap *s, struct err *e) MUST_USE;
 int dir_swap_each(const struct dir_swap *s,
                   int (*visit)(struct dir_swap *one, void *arg, struct err *e),
                   void *arg, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* dir_walk.h - recursive directory traversal that by default does not follow
  * symbolic links or enter other file systems. */
-#ifndef FILES_DIR_WALK_H
-#define FILES_DIR_WALK_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -25,5 +24,3 @@ int dir_walk(const char *directory, dir_walk_fn visit, void *arg,
  * is a symbolic link. */
 int dir_walk_all(const char *directory, dir_walk_fn visit, void *arg,
                  struct err *e) MUST_USE;
-
-#endif

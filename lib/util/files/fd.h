@@ -1,6 +1,5 @@
 /* fd.h - closing a file descriptor that may not be open. */
-#ifndef FILES_FD_H
-#define FILES_FD_H
+#pragma once
 
 #include <unistd.h>
 
@@ -16,5 +15,3 @@ static inline void fd_close(int *fd)
 }
 /* Close a descriptor at the end of its scope; see AUTO(). */
 #define AUTO_FD AUTO(fd_close)
-
-#endif

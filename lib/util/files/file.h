@@ -1,6 +1,5 @@
 /* file.h - reading whole files, and positional reads and writes. */
-#ifndef FILES_FILE_H
-#define FILES_FILE_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -24,5 +23,3 @@ ssize_t file_read_at(int fd, void *out, size_t len, uint64_t at) MUST_USE;
 int file_write_at(int fd, const void *data, size_t len, uint64_t at) MUST_USE;
 /* Wipe the contents of `b`, then close it. */
 void file_wipe(struct buf *b);
-
-#endif

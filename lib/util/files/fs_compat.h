@@ -4,8 +4,7 @@
  * preallocation. Some also lack hard links, or fail a directory sync with
  * EINVAL. Each function documents its fallback and the guarantees that
  * remain. */
-#ifndef FILES_FS_COMPAT_H
-#define FILES_FS_COMPAT_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -32,5 +31,3 @@ int fs_compat_set_mode(int fd, mode_t mode, const char *of, struct err *e)
  * replaced. A directory can only replace an empty directory. */
 int fs_compat_rename_new(int from_dir, const char *from, int to_dir,
                          const char *to, struct err *e) MUST_USE;
-
-#endif

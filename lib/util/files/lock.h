@@ -9,8 +9,7 @@
  * hosts. If the server has no lock support, the directory
  * "<dir>/.<name>.host.lock" is locked instead. The local kernel manages that
  * lock, so it only excludes processes on this host. */
-#ifndef FILES_LOCK_H
-#define FILES_LOCK_H
+#pragma once
 
 #include <signal.h>
 
@@ -40,5 +39,3 @@ void lock_drop(struct lock *l);
 /* In a forked child: close the inherited descriptors, and leave the lock with
  * the parent. */
 void lock_forget(struct lock *l);
-
-#endif

@@ -1,8 +1,7 @@
 /* memfile.h - passes a secret to an API or program that only accepts a path.
  *
  * The file exists only in memory and disappears when this process exits. */
-#ifndef FILES_MEMFILE_H
-#define FILES_MEMFILE_H
+#pragma once
 
 #include <stddef.h>
 
@@ -19,5 +18,3 @@ struct memfile {
 int memfile_open(struct memfile *m, const char *text, size_t len,
                  struct err *e) MUST_USE;
 void memfile_close(struct memfile *m);
-
-#endif

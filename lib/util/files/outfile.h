@@ -4,8 +4,7 @@
  * soon afterwards so that the final sync is short. The caller owns the
  * descriptor, and is responsible for syncing it and for removing an incomplete
  * file. A signal aborts writing (see base/interrupt.h). */
-#ifndef FILES_OUTFILE_H
-#define FILES_OUTFILE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -40,5 +39,3 @@ int outfile_put_at(struct outfile *o, uint64_t at, const void *data,
 int outfile_sync(struct outfile *o, struct err *e) MUST_USE;
 /* Free the buffer, discarding any unflushed data. */
 void outfile_close(struct outfile *o);
-
-#endif

@@ -1,6 +1,5 @@
 /* rooted.h - paths of a host whose file system is mounted below a prefix. */
-#ifndef FILES_ROOTED_H
-#define FILES_ROOTED_H
+#pragma once
 
 #include <limits.h>
 
@@ -10,5 +9,3 @@
  * itself.  After a link loop or an overlong path, the result is "", which
  * cannot be opened. */
 void rooted_path(const char *root, const char *path, char out[PATH_MAX]);
-
-#endif

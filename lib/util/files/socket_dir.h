@@ -3,8 +3,7 @@
  * It is in $TMPDIR, or in /tmp if that is unset or cannot be part of a socket
  * address for ssh.  A run that was killed leaves its directory behind, and the
  * next one removes it. */
-#ifndef FILES_SOCKET_DIR_H
-#define FILES_SOCKET_DIR_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -18,5 +17,3 @@ struct socket_dir {
 int socket_dir_open(struct socket_dir *t, struct err *e) MUST_USE;
 /* Remove the directory and its contents. Safe on a SOCKET_DIR_INIT value. */
 void socket_dir_close(struct socket_dir *t);
-
-#endif

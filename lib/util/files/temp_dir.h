@@ -2,8 +2,7 @@
  *
  * The directory is locked while it is in use.  A run that was killed leaves it
  * behind, and the next one with the same parent and prefix removes it. */
-#ifndef FILES_TEMP_DIR_H
-#define FILES_TEMP_DIR_H
+#pragma once
 
 #include <stddef.h>
 
@@ -15,5 +14,3 @@ int temp_dir_create(const char *parent, const char *prefix, char *out_path,
                     size_t size, struct err *e) MUST_USE;
 /* Remove the directory and its contents, and close `fd`. */
 void temp_dir_remove(int fd, const char *path);
-
-#endif

@@ -4,8 +4,7 @@
  * systems without O_TMPFILE, it is unlinked right after creation; a process
  * killed in between leaves a name that atomic_file_is_leftover() recognises. If
  * an open file cannot be unlinked, it is removed on close. */
-#ifndef FILES_TEMPFILE_H
-#define FILES_TEMPFILE_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -38,5 +37,3 @@ int tempfile_read(const struct tempfile *t, uint64_t at, void *data,
 int tempfile_keep(struct tempfile *t, int rc, int *out_fd, struct err *e);
 /* Safe on a TEMPFILE_INIT value. */
 void tempfile_close(struct tempfile *t);
-
-#endif

@@ -7,8 +7,7 @@
  * path.
  *
  * Values returned by getters live as long as the root. Free only the root. */
-#ifndef FORMATS_JSON_H
-#define FORMATS_JSON_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ int json_opt_list(const struct json *j, const char *path,
 
 /* Append a value as JSON text, either compact or indented by two spaces. */
 void json_print(const struct json *j, struct buf *b, bool indent);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Removing or replacing a value invalidates all pointers into it. The functions
  * that return nothing ignore NULL and values of another type. */
-#ifndef FORMATS_JSON_EDIT_H
-#define FORMATS_JSON_EDIT_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -35,5 +34,3 @@ void json_edit_remove_item(struct json *list, size_t i);
 void json_edit_prune(struct json *j, const char *owner,
                      bool (*skip)(const char *owner, const char *key));
 bool json_edit_is_equal(const struct json *a, const struct json *b);
-
-#endif

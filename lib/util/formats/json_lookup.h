@@ -2,8 +2,7 @@
  *
  * A value of the wrong type counts as absent, as for json_text_at().  Use the
  * getters of json.h where the type has to be checked. */
-#ifndef FORMATS_JSON_LOOKUP_H
-#define FORMATS_JSON_LOOKUP_H
+#pragma once
 
 #include "util/formats/json.h"
 
@@ -16,5 +15,3 @@ int64_t json_lookup_number(const struct json *j, const char *path,
  * or NULL. */
 const struct json *json_lookup_item(const struct json *list, const char *path,
                                     const char *text);
-
-#endif

@@ -1,6 +1,5 @@
 /* json_strvec.h - writes a list of strings as JSON. */
-#ifndef FORMATS_JSON_STRVEC_H
-#define FORMATS_JSON_STRVEC_H
+#pragma once
 
 #include "util/base/strvec.h"
 #include "util/formats/jsonout.h"
@@ -8,5 +7,3 @@
 /* Write all of `strings` as one list.  `key` is as in jsonout.h. */
 void json_strvec_put(struct jsonout *o, const char *key,
                      const struct strvec *strings);
-
-#endif

@@ -11,8 +11,7 @@
  * `key` is the member name inside an object, and NULL inside a list or at the
  * top level. Errors are recorded in the buffer, so call buf_check() at the end.
  * Each byte that is not valid UTF-8 is written as U+FFFD. */
-#ifndef FORMATS_JSONOUT_H
-#define FORMATS_JSONOUT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -49,5 +48,3 @@ void jsonout_hex(struct jsonout *o, const char *key, uint64_t value);
 /* A value that is already encoded as JSON. */
 void jsonout_raw(struct jsonout *o, const char *key, const char *text);
 void jsonout_bool(struct jsonout *o, const char *key, bool value);
-
-#endif

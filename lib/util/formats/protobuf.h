@@ -3,8 +3,7 @@
  * Use this instead of protobuf-c for messages that are decoded millions of
  * times, or that must include zero-valued scalars, which generated code
  * omits. */
-#ifndef FORMATS_PROTOBUF_H
-#define FORMATS_PROTOBUF_H
+#pragma once
 
 #include <stdint.h>
 
@@ -37,5 +36,3 @@ struct protobuf_field protobuf_find(const void *message, size_t len,
 void protobuf_put_u64(struct buf *b, unsigned field, uint64_t value);
 void protobuf_put_bytes(struct buf *b, unsigned field, const void *data,
                         size_t len);
-
-#endif

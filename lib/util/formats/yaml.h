@@ -4,8 +4,7 @@
  * YAML_NODES_MAX nodes. It must be UTF-8, or UTF-16 with a byte order mark. The
  * strict functions accept one document without tags, anchors, aliases or
  * duplicate keys. All messages start with "'file':line:column: ". */
-#ifndef FORMATS_YAML_H
-#define FORMATS_YAML_H
+#pragma once
 
 #include <stddef.h>
 
@@ -71,5 +70,3 @@ bool yaml_is_null(const struct yaml_node *n);
 __attribute__((format(printf, 4, 5)))
 int yaml_error(const struct yaml *c, const struct yaml_node *at, struct err *e,
                const char *fmt, ...);
-
-#endif

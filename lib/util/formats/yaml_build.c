@@ -6,8 +6,6 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "util/base/arena.h"
-#include "util/formats/yaml.h"
 #include "util/formats/yaml_duplicates.h"
 #include "util/formats/yaml_errors.h"
 

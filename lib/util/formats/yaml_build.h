@@ -1,6 +1,5 @@
 /* yaml_build.h - the tree builder, internal to yaml.c. */
-#ifndef FORMATS_YAML_BUILD_H
-#define FORMATS_YAML_BUILD_H
+#pragma once
 
 #include <stdarg.h>
 
@@ -20,5 +19,3 @@ int yaml_build(struct yaml *c, const char *text, size_t len,
 __attribute__((format(printf, 5, 0)))
 int yaml_build_vfail(const struct yaml *c, size_t line, size_t column,
                      struct err *e, const char *fmt, va_list ap);
-
-#endif

@@ -1,6 +1,5 @@
 /* yaml_duplicates.h - handling of duplicate keys in a YAML map. */
-#ifndef FORMATS_YAML_DUPLICATES_H
-#define FORMATS_YAML_DUPLICATES_H
+#pragma once
 
 #include "util/formats/yaml.h"
 
@@ -15,5 +14,3 @@ int yaml_duplicates_find(const struct yaml_node *map,
  * Each duplicate is reported to `notes`. */
 int yaml_duplicates_merge(struct yaml_node *map, const struct yaml_notes *notes,
                           struct err *e) MUST_USE;
-
-#endif

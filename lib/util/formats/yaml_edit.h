@@ -3,8 +3,7 @@
  * Each change parses the text again, which invalidates all nodes.  A layout
  * that cannot be edited, such as a multi-line scalar, fails with ERR_REFUSED.
  * Discard the text after any failure. */
-#ifndef FORMATS_YAML_EDIT_H
-#define FORMATS_YAML_EDIT_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/formats/yaml.h"
@@ -25,5 +24,3 @@ int yaml_edit_set(struct yaml_edit *y, const struct yaml_node *map,
 int yaml_edit_add_row(struct yaml_edit *y, const char *list, const char *key,
                       const char *value, struct err *e) MUST_USE;
 void yaml_edit_close(struct yaml_edit *y);
-
-#endif

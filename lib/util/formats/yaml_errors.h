@@ -3,8 +3,7 @@
  * This module does not depend on libyaml. It takes the parser's error and
  * returns a position and an explanation, followed by the parser's message in
  * parentheses. */
-#ifndef FORMATS_YAML_ERRORS_H
-#define FORMATS_YAML_ERRORS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -35,5 +34,3 @@ struct yaml_errors_position yaml_errors_explain(const struct yaml_errors *w,
  * true. */
 bool yaml_errors_odd_blank(const char *text, size_t *before, char *what,
                            size_t size);
-
-#endif

@@ -1,7 +1,6 @@
 /* yamlout.h - writes YAML in the style of kubectl: sorted keys, unindented
  * lists, and unquoted strings where that is safe. */
-#ifndef FORMATS_YAMLOUT_H
-#define FORMATS_YAMLOUT_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/formats/json.h"
@@ -17,5 +16,3 @@ void yamlout_json(struct buf *out, const struct json *j,
 void yamlout_line(struct buf *out, const char *key, const char *text);
 /* Append a text in single quotes. */
 void yamlout_single(struct buf *out, const char *s);
-
-#endif

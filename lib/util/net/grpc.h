@@ -2,8 +2,7 @@
  *
  * A call succeeds only if the server sends grpc-status 0 and the body consists
  * of complete messages. A stream may deliver many messages before it fails. */
-#ifndef NET_GRPC_H
-#define NET_GRPC_H
+#pragma once
 
 #include <signal.h>
 #include <stddef.h>
@@ -49,5 +48,3 @@ void grpc_run_all(struct http *h, struct grpc_call *const *calls, size_t n,
                   const volatile sig_atomic_t *stop);
 int grpc_run(struct http *h, struct grpc_call *call,
              const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
-
-#endif

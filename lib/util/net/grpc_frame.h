@@ -4,8 +4,7 @@
  * The body may be fed in chunks of any size. For each message the sink receives
  * begin(), bytes() for every chunk, and end(). Compressed messages and those
  * longer than `max` are rejected. */
-#ifndef NET_GRPC_FRAME_H
-#define NET_GRPC_FRAME_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -41,5 +40,3 @@ int grpc_frame_feed(struct grpc_frame *f, const void *data, size_t len,
 int grpc_frame_finish(const struct grpc_frame *f, struct err *e) MUST_USE;
 /* Write the frame header for a message of `len` bytes. */
 void grpc_frame_head(unsigned char head[GRPC_FRAME_HEAD], uint32_t len);
-
-#endif

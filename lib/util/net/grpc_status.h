@@ -1,6 +1,5 @@
 /* grpc_status.h - gRPC status codes and the corresponding error kinds. */
-#ifndef NET_GRPC_STATUS_H
-#define NET_GRPC_STATUS_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -41,5 +40,3 @@ int grpc_status_of_http(int http_status);
 /* Percent-decode a grpc-message in place. Control characters and invalid UTF-8
  * become '?', so the text is safe for a terminal or a log. */
 void grpc_status_decode(char *message);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A container gets a copy or a bind mount of that file, and neither changes
  * when the host replaces it.  A mounted directory does show the new file. */
-#ifndef NET_HOST_DNS_H
-#define NET_HOST_DNS_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -22,5 +21,3 @@ struct host_dns {
  * nothing if HOST_DNS_ROOT does not exist.  Fails if the host's file cannot be
  * followed, even if the fallback was copied. */
 int host_dns_update(struct host_dns *h, struct err *e) MUST_USE;
-
-#endif

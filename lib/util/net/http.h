@@ -7,8 +7,7 @@
  * `struct http`. Redirects and cookies are not supported, and proxy variables
  * in the environment are ignored. A `struct http` must not be used by two
  * threads at once. */
-#ifndef NET_HTTP_H
-#define NET_HTTP_H
+#pragma once
 
 #include <signal.h>
 #include <stddef.h>
@@ -104,5 +103,3 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 /* Run a single call like http_run_all(). Returns its rc and fills `e`. */
 int http_run(struct http *h, struct http_call *call,
              const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
-
-#endif

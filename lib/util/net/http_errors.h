@@ -2,8 +2,7 @@
  *
  * This module does no I/O and does not depend on libcurl. It turns the details
  * of a failure into a struct err. */
-#ifndef NET_HTTP_ERRORS_H
-#define NET_HTTP_ERRORS_H
+#pragma once
 
 #include <stddef.h>
 
@@ -50,5 +49,3 @@ enum err_cause http_errors_cause(int status);
  * https, where the socket is a tunnel to the URL's host. */
 void http_errors_origin(const char *url, const char *socket, char *out,
                         size_t size);
-
-#endif

@@ -1,6 +1,5 @@
 /* http_header.h - parsing of a single HTTP status, header or trailer line. */
-#ifndef NET_HTTP_HEADER_H
-#define NET_HTTP_HEADER_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ struct http_header {
 void http_header_parse(struct http_header *h, const char *data, size_t len);
 /* Parse an HTTP date into Unix time. Returns 0 if it is invalid. */
 int64_t http_header_time(const char *value);
-
-#endif

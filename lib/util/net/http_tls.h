@@ -1,7 +1,6 @@
 /* http_tls.h - the identity of an HTTP client: validated copies of the CA,
  * client certificate, key and socket path from its options. */
-#ifndef NET_HTTP_TLS_H
-#define NET_HTTP_TLS_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/err.h"
@@ -17,5 +16,3 @@ struct http_tls {
 int http_tls_init(struct http_tls *id, const struct http_options *o,
                   struct err *e) MUST_USE;
 void http_tls_clear(struct http_tls *id);
-
-#endif

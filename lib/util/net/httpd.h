@@ -6,8 +6,7 @@
  * httpd_run(), which invokes the handlers. At most HTTPD_CONNECTIONS are open
  * at once, and each is dropped after HTTPD_IDLE_S idle seconds. There is no
  * authentication, so bind it to a loopback or private address. */
-#ifndef NET_HTTPD_H
-#define NET_HTTPD_H
+#pragma once
 
 #include <stddef.h>
 
@@ -62,5 +61,3 @@ void httpd_close(struct httpd *h);
  * descriptors without disturbing the parent's server. `h` is unusable
  * afterwards. */
 void httpd_abandon(struct httpd *h);
-
-#endif

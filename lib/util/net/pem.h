@@ -4,8 +4,7 @@
  * kubeconfigs. PEM may be indented or use "\n" escapes for line breaks. The
  * result is plain PEM that has been parsed successfully. Errors are ERR_USAGE
  * and name the file, the cause and a remedy. */
-#ifndef NET_PEM_H
-#define NET_PEM_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/err.h"
@@ -31,5 +30,3 @@ unsigned char *pem_find(const char *text, size_t len, const char *label,
 /* Report that a key does not match its certificate. Returns -1. */
 int pem_refuse_pair(const char *cert_file, const char *key_file,
                     struct err *e);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * A configured proxy takes all requests.  One from the usual variables may be
  * meant for other programs, so it is used only if a direct connection fails. */
-#ifndef NET_PROXY_H
-#define NET_PROXY_H
+#pragma once
 
 #include "util/net/http.h"
 
@@ -27,5 +26,3 @@ bool proxy_is_exempt(const char *url, const char *list);
 /* Like http_new(), for a client of the server at `url`. */
 struct http *proxy_new_client(const struct proxy *p, const char *url,
                               struct http_options o, struct err *e) MUST_USE;
-
-#endif

@@ -8,8 +8,7 @@
  * before, and otherwise for three seconds, because its address may be wrong.
  * All requests to a store share that time, so a command waits once for an
  * outage, and not once for each file. */
-#ifndef NET_RETRY_H
-#define NET_RETRY_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -35,5 +34,3 @@ void retry_note_progress(struct retry *r);
 /* How long the next attempt may be silent.  `work_ms` is the time that this
  * request may need in addition to a small one. */
 unsigned retry_silence_ms(const struct retry *r, unsigned work_ms);
-
-#endif

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "util/base/wait.h"
-#include "util/net/sftp_wire.h"
 
 static const char posix_rename[] = "posix-rename@openssh.com";
 

@@ -6,8 +6,7 @@
  *
  * The thread that opens a session must outlive it (see proc.h). Paths are
  * absolute or relative to the user's home directory. */
-#ifndef NET_SFTP_H
-#define NET_SFTP_H
+#pragma once
 
 #include <signal.h>
 #include <stdint.h>
@@ -51,5 +50,3 @@ int sftp_replace(struct sftp *s, const char *from, const char *to,
 int sftp_remove(struct sftp *s, const char *path, struct err *e) MUST_USE;
 /* Sync a remote directory, if the server supports it. */
 void sftp_sync(struct sftp *s, const char *directory);
-
-#endif

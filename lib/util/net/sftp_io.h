@@ -2,8 +2,7 @@
  *
  * Requests are pipelined to hide the round-trip time.  After a lost connection,
  * a transfer resumes at the first unanswered request. */
-#ifndef NET_SFTP_IO_H
-#define NET_SFTP_IO_H
+#pragma once
 
 #include "util/net/sftp.h"
 
@@ -20,5 +19,3 @@ int sftp_io_write(struct sftp *s, const char *path, int fd,
 /* Write `len` bytes at offset `at` of an existing remote file, and sync it. */
 int sftp_io_append(struct sftp *s, const char *path, uint64_t at,
                    const void *data, size_t len, struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* sftp_wire.h - SFTP packets, round trips and the ssh process that carries
  * them. Internal to sftp.c and sftp_io.c. */
-#ifndef NET_SFTP_WIRE_H
-#define NET_SFTP_WIRE_H
+#pragma once
 
 #include <signal.h>
 #include <stddef.h>
@@ -127,5 +126,3 @@ int sftp_wire_close_handle(struct sftp *s, const struct sftp_handle *h,
 /* Sync the remote file if the server supports it. */
 int sftp_wire_sync_handle(struct sftp *s, const struct sftp_handle *h,
                           const char *path, struct err *e) MUST_USE;
-
-#endif

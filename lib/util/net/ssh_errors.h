@@ -1,6 +1,5 @@
 /* ssh_errors.h - explains OpenSSH failures and suggests remedies. */
-#ifndef NET_SSH_ERRORS_H
-#define NET_SSH_ERRORS_H
+#pragma once
 
 #include "util/base/err.h"
 
@@ -18,5 +17,3 @@ bool ssh_errors_is_unreachable(const char *output);
  * contain a known forwarding error. */
 bool ssh_errors_forward(const char *output, const char *user,
                         const char *address, struct err *e);
-
-#endif

@@ -1,6 +1,5 @@
 /* url.h - percent-encoding for URL components. */
-#ifndef NET_URL_H
-#define NET_URL_H
+#pragma once
 
 #include "util/base/buf.h"
 
@@ -13,5 +12,3 @@ size_t url_unescape(char *text);
 /* Return whether `text` has only printable ASCII and no space, as a URL or a
  * bearer token must. */
 bool url_is_one_word(const char *text);
-
-#endif

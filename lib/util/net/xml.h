@@ -1,6 +1,5 @@
 /* xml.h - reads the short XML responses of object stores. */
-#ifndef NET_XML_H
-#define NET_XML_H
+#pragma once
 
 #include <stddef.h>
 
@@ -25,5 +24,3 @@ struct xml_field {
  * fits.  The string of an absent element is left unchanged. */
 int xml_read_fields(const char *text, size_t len, struct xml_field *fields,
                     struct err *e) MUST_USE;
-
-#endif

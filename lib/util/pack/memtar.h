@@ -1,6 +1,5 @@
 /* memtar.h - a small in-memory tar archive that can be read repeatedly. */
-#ifndef PACK_MEMTAR_H
-#define PACK_MEMTAR_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/pack/tar_entry.h"
@@ -47,5 +46,3 @@ typedef int (*memtar_entry_fn)(void *arg, const struct tar_entry *entry,
                                const struct buf *data, struct err *e);
 int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
                 struct err *e) MUST_USE;
-
-#endif

@@ -1,6 +1,5 @@
 /* tar_entry.h - the entries of a snapshot archive, in any container format. */
-#ifndef PACK_TAR_ENTRY_H
-#define PACK_TAR_ENTRY_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -36,5 +35,3 @@ struct tar_entry {
 	uid_t uid;                      /* 0: root */
 	gid_t gid;
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* tar_from_files.h - reads a set of local files as one tar stream. */
-#ifndef PACK_TAR_FROM_FILES_H
-#define PACK_TAR_FROM_FILES_H
+#pragma once
 
 #include <stdint.h>
 
@@ -29,5 +28,3 @@ struct tar_from_files {
 int tar_from_files_read(void *arg, void *to, size_t cap, size_t *out_len,
                         struct err *e);
 void tar_from_files_close(struct tar_from_files *t);
-
-#endif

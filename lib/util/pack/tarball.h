@@ -5,8 +5,7 @@
  * write a zip, use tarball_zip_*. To read either, use tarball_in_*, which
  * yields members in file order and data without copying. Names are not
  * validated here. */
-#ifndef PACK_TARBALL_H
-#define PACK_TARBALL_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -92,5 +91,3 @@ static inline void tarball_in_free_at(struct tarball_in **t)
  * *found is false if there is none. */
 int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
                      bool *found, struct err *e) MUST_USE;
-
-#endif

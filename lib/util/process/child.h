@@ -2,8 +2,7 @@
  *
  * The parent stays responsive, gets all the memory back, and survives a crash
  * caused by malformed data. The child returns its result through a pipe. */
-#ifndef PROCESS_CHILD_H
-#define PROCESS_CHILD_H
+#pragma once
 
 #include <poll.h>
 #include <signal.h>
@@ -51,5 +50,3 @@ void child_stop(struct child *c, struct wait *w);
 /* Allocate zeroed memory that is shared with future children, or return NULL.
  * Release it with munmap(). */
 void *child_share(size_t size, struct err *e);
-
-#endif

@@ -1,8 +1,7 @@
 /* foreground.h - run a program that may talk to the user, and read its output.
  *
  * Unlike a child of proc.h, it shares our terminal and standard error. */
-#ifndef PROCESS_FOREGROUND_H
-#define PROCESS_FOREGROUND_H
+#pragma once
 
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
@@ -21,5 +20,3 @@ struct foreground {
  * "exited with code 1", and never quote the arguments or the output. */
 int foreground_run(const struct foreground *f, struct buf *out,
                    struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* interrupt_scope.h - catch SIGINT and SIGTERM during one operation that has to
  * clean up, in a command that these signals otherwise terminate. */
-#ifndef PROCESS_INTERRUPT_SCOPE_H
-#define PROCESS_INTERRUPT_SCOPE_H
+#pragma once
 
 #include "util/base/interrupt.h"
 
@@ -16,5 +15,3 @@ void interrupt_scope_begin(struct interrupt_scope *s,
 /* Restore the handlers.  Returns `rc`, or fails with ERR_STOPPED. */
 int interrupt_scope_end(const struct interrupt_scope *s, int rc,
                         struct err *e) MUST_USE;
-
-#endif

@@ -1,7 +1,6 @@
 /* cliprog.h - a sample program with one option of each type, for the tests of
  * util/cli. */
-#ifndef TESTS_UNIT_CLIPROG_H
-#define TESTS_UNIT_CLIPROG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -183,5 +182,3 @@ static inline int split(char *words, char *argv[WORDS])
 		argv[argc++] = w;
 	return argc;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* dbfile.h - databases in unnamed files, for testing readers and writers. */
-#ifndef TESTS_UNIT_DBFILE_H
-#define TESTS_UNIT_DBFILE_H
+#pragma once
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -67,5 +66,3 @@ static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 	db_check_close(&im);
 	return text;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* signature.h - checks the signature of a certificate. */
-#ifndef UNIT_SIGNATURE_H
-#define UNIT_SIGNATURE_H
+#pragma once
 
 #include <openssl/x509.h>
 
@@ -18,5 +17,3 @@ static inline bool is_signed_by(const struct buf *cert, const struct buf *ca)
 	X509_free(signer);
 	return ok;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* tempdir.h - a temporary directory for the files of a test program. */
-#ifndef UNIT_TEMPDIR_H
-#define UNIT_TEMPDIR_H
+#pragma once
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,5 +33,3 @@ static inline const char *tempdir_path(const char *name)
 	(void)snprintf(out, sizeof(out), "%s/%s", tempdir, name);
 	return out;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* tempname.h - a mkdtemp() template for a directory in $TMPDIR or /tmp. */
-#ifndef UNIT_TEMPNAME_H
-#define UNIT_TEMPNAME_H
+#pragma once
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,5 +13,3 @@ static inline void tempname(char *out, size_t size, const char *name)
 		tmp = "/tmp";
 	(void)snprintf(out, size, "%s/%s-XXXXXX", tmp, name);
 }
-
-#endif

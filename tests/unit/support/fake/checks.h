@@ -1,6 +1,5 @@
 /* checks.h - the checks and preparations that several scenario tests share. */
-#ifndef TESTS_FAKE_CHECKS_H
-#define TESTS_FAKE_CHECKS_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -59,5 +58,3 @@ void checks_give_own_backups(const char *sample);
 void checks_power_off(struct host *h);
 /* Remove the helper containers that a killed command has left. */
 void checks_remove_helpers(void);
-
-#endif

@@ -7,8 +7,7 @@
  * Each command runs in a child process and is parsed by the real command line.
  * A test fails as soon as a command breaks an invariant.  With FAKE_TRACE=1 in
  * the environment, the calls and the output of each command are printed. */
-#ifndef TESTS_FAKE_SCENARIO_H
-#define TESTS_FAKE_SCENARIO_H
+#pragma once
 
 #include "world.h"
 
@@ -121,5 +120,3 @@ struct exploration {
 void scenario_explore(const struct exploration *x);
 /* Tells `recover` whether two runs have failed. */
 bool scenario_is_second_run(void);
-
-#endif

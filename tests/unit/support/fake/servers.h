@@ -1,6 +1,5 @@
 /* servers.h - the interfaces between the parts of the fake cluster. */
-#ifndef TESTS_FAKE_SERVERS_H
-#define TESTS_FAKE_SERVERS_H
+#pragma once
 
 #include <signal.h>
 
@@ -75,5 +74,3 @@ void etcd_note_stop(struct host *h);
 /* Return the identity of the host's member in a new cluster. */
 struct etcd_data etcd_bootstrap(struct host *h, const char *initial_cluster,
                                 const char *token);
-
-#endif

@@ -16,8 +16,7 @@
  *
  * `struct world` owns no memory, so assigning it saves or restores the whole
  * cluster.  Its strings come from world_keep(). */
-#ifndef TESTS_FAKE_WORLD_H
-#define TESTS_FAKE_WORLD_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -226,5 +225,3 @@ uint64_t world_write(void);
 /* The writes that the voting members serve, and those that any host stores. */
 uint64_t world_served_writes(void);
 uint64_t world_stored_writes(void);
-
-#endif
