@@ -20,11 +20,17 @@
 #include "util/base/str.h"
 
 #define LOCATIONS "dir destination"
+/* These commands change one store, and take no hosts. */
+#define STORE_COMMANDS "snapshot pin,snapshot unpin,snapshot delete"
+
+#define PROFILE_OPTION { \
+	.name = "profile", .type = CLI_TEXT, .arg = "NAME", \
+	.topic = CLI_SOURCE, .help = "use the hosts, destination and keys of " \
+	"this profile, or '" PROFILE_OFF "' (default $" PROFILE_ENV ")" }
 
 static const struct cli_extension_option options[] = {
-	{ "ssh", { .name = "profile", .type = CLI_TEXT, .arg = "NAME",
-	  .topic = CLI_SOURCE, .help = "use the hosts, destination and keys of "
-	  "this profile, or '" PROFILE_OFF "' (default $" PROFILE_ENV ")" } },
+	{ "ssh", PROFILE_OPTION },
+	{ "destination", PROFILE_OPTION },
 	{ "destination", { .name = "s3-endpoint", .type = CLI_TEXT,
 	  .arg = "HOST", .topic = CLI_SOURCE,
 	  .help = "host and port of an S3 service other than Amazon's" } },
@@ -119,8 +125,9 @@ static int choose(const struct cli *cli, char out[PROFILE_NAME], struct err *e)
 {
 	const char *typed = cli_typed(cli, "profile");
 	const char *name = typed != NULL ? typed : env_get(PROFILE_ENV);
+	const struct cli_opt *ssh = option(cli, "ssh");
 	const char *rival = cli_first_typed(cli,
-		cli_has_word(option(cli, "ssh")->excludes, "endpoints")
+		ssh != NULL && cli_has_word(ssh->excludes, "endpoints")
 		? "cluster endpoints" : "cluster");
 
 	out[0] = '\0';
@@ -183,7 +190,7 @@ static int add_hosts(struct cli *cli, struct err *e)
 	AUTO(buf_close) struct buf hosts = BUF_INIT(BUF_MAX_TEXT);
 	const struct cli_opt *ssh = option(cli, "ssh");
 
-	if (cli_first_typed(cli, ssh->excludes) != NULL ||
+	if (ssh == NULL || cli_first_typed(cli, ssh->excludes) != NULL ||
 	    (has_path(cli) &&
 	     (ssh->topic == CLI_SOURCE || is_command(cli, "doctor"))))
 		return 0;
@@ -201,6 +208,8 @@ static int add_destination(struct cli *cli, struct err *e)
 	const struct destination *d = profile_destination(&profile);
 	const bool is_off_site = cli_typed(cli, "versions-at") != NULL ||
 		is_command(cli, "restore rebuild,doctor") ||
+		(is_command(cli, STORE_COMMANDS) &&
+		 (cli->args[0] == NULL || !strchr(cli->args[0], ':'))) ||
 		(is_command(cli, "snapshot drill") && !cli_typed(cli, "ssh"));
 
 	if (option(cli, "destination") == NULL)
@@ -241,6 +250,17 @@ static int set_variables(struct err *e)
 	return 0;
 }
 
+/* The default rules may delete what the daemons' rules keep. */
+static int refuse_prune(const struct cli *cli, struct err *e)
+{
+	const char *name = cli_typed(cli, "profile");
+
+	if (name == NULL || strcmp(name, PROFILE_OFF) == 0)
+		return 0;
+	(void)err_set(e, ERR_USAGE, "a profile has no retention rules");
+	return err_hint(e, "give the daemons' snapshotd.yml with --config");
+}
+
 static int complete(struct cli *cli, struct err *e)
 {
 	const bool installs = is_command(cli, "daemon install");
@@ -248,8 +268,8 @@ static int complete(struct cli *cli, struct err *e)
 
 	profile_clear(&profile);
 	profile_choice = (struct profile_choice){ .used = NULL };
-	if (option(cli, "ssh") == NULL)
-		return 0;
+	if (option(cli, "ssh") == NULL && !is_command(cli, STORE_COMMANDS))
+		return refuse_prune(cli, e);
 	if (choose(cli, name, e) < 0)
 		return -1;
 	if (name[0] == '\0')
@@ -281,7 +301,7 @@ static int confirm(const struct cli *cli, struct err *e)
 	    cli_first_typed(cli, "dry-run rehearse") != NULL ||
 	    !is_command(cli, "restore cluster,restore rebuild,restore files,"
 	                "restore addresses,restore cleanup,member replace,"
-	                "cert rotate"))
+	                "cert rotate,snapshot delete"))
 		return 0;
 	(void)fprintf(stderr, "Run '%s' for the cluster %s? [y/N]: ",
 	              cli->cmd->name, profile.name);

@@ -94,6 +94,25 @@ sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "${@:2}" <<<"$1"
 	run -1 answer n lifeboat restore cluster --profile prod
 }
 
+@test "pin, unpin and delete change the destination, and prune needs its rules" {
+	lifeboat profile use staging
+	cp ../copies/staging/{plain,second}.tar.zst
+	run -0 lifeboat snapshot pin plain
+	[[ $output == *"using the profile staging"*"pinned plain.tar.zst" ]]
+	run -4 lifeboat snapshot delete plain
+	[[ $output == *"it is pinned"* ]]
+	run -6 lifeboat snapshot unpin plain --profile prod
+	lifeboat snapshot unpin plain
+	run -4 answer n lifeboat snapshot delete plain
+	[[ $output == *"for the cluster staging?"* && -e ../copies/staging/plain.tar.zst ]]
+	run -0 answer y lifeboat snapshot delete plain
+	[ ! -e ../copies/staging/plain.tar.zst ]
+	run -2 lifeboat snapshot prune --profile staging
+	[[ $output == *"no retention rules"*--config* ]]
+	run ! lifeboat snapshot prune
+	[[ $output != *profile* && -e ../copies/staging/second.tar.zst ]]
+}
+
 @test "an invalid profile is refused with its position" {
 	profile prod p1 'identiy: /key'
 	run -2 lifeboat status --profile prod
