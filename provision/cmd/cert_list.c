@@ -4,6 +4,7 @@
 
 #include "cluster/unmanaged/unmanaged.h"
 #include "provision/cmd/cert_renewal.h"
+#include "util/age/age_signer.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -151,6 +152,10 @@ static int print_list(const struct state *s, struct jsonout *o, bool *expired,
 		else
 			print_line(&l, width);
 	}
+	if (o == NULL && s->signer[0] != '\0')
+		(void)printf("\nThe backups are signed. The age key file "
+		             "should have this line:\n"
+		             AGE_SIGNER_COMMENT "%s\n", s->signer);
 	return 0;
 }
 
@@ -162,6 +167,7 @@ static int print_list_json(const struct state *s, const char *path,
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "state", path);
+	jsonout_str(&o, "backupSigner", s->signer[0] ? s->signer : NULL);
 	jsonout_list(&o, "certificates");
 	if (print_list(s, &o, expired, e) < 0)
 		return -1;

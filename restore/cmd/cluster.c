@@ -179,8 +179,10 @@ static int read_keys(struct recovery *r, const struct recovery_flags *s,
 	struct err why = ERR_INIT;
 
 	if (state_file_read(s->cluster.file, &r->session.state, path,
-	                    &why) == 0)
+	                    &why) == 0) {
+		state_trust(&r->session.state);
 		return 0;
+	}
 	path[0] = '\0';
 	*e = why;
 	if (!rebuilds(r) || why.kind != ERR_MISSING ||

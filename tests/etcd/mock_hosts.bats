@@ -103,6 +103,44 @@ start_bucket() { # FILE...
 	[[ $stderr == *"cannot list $h1, which may have newer backups"* ]]
 }
 
+@test "the state's signer protects every way of reading a cluster's bucket" {
+	start_etcd
+	age-keygen -o key 2>/dev/null
+	start_bucket "$archive"
+	rm store/bucket/*
+	sed -i "s/^services: {etcd: {/& sign: true, recipients: [$(age-keygen -y key)],/" cluster.yml
+	run -0 "$bin/lifeboat" cert create
+	[[ $output == "backup-signing-key "* ]]
+	(umask 077 && jq -r .signingKey cluster.lifeboat >signing.key)
+	save() {
+		"$bin/lifeboat" snapshot save -q --dir store/bucket --endpoints "$ETCDCTL_ENDPOINTS" \
+			--recipients "$(age-keygen -y key)" "$@"
+	}
+	save ours --signing-key-file signing.key
+	save forged
+	[ "$(grep -ao 'ed25519:[0-9a-f]*' store/bucket/ours.tar.zst.age)" = \
+		"$("$bin/lifeboat" cert list --json | jq -r .backupSigner)" ]
+	run -0 "$bin/lifeboat" ls ours -i key --cluster cluster.yml
+	for command in 'ls forged' 'ls forged --cluster cluster.yml' \
+		'ls store/bucket/forged.tar.zst.age --cluster cluster.yml' \
+		'snapshot fetch forged'; do
+		# shellcheck disable=SC2086  # a list of words
+		run -4 "$bin/lifeboat" $command -i key
+		[[ $output == *"it is not signed"* ]]
+	done
+	run -0 "$bin/lifeboat" ls forged -i key --accept-unsigned
+
+	# Without the state, the line that `cert list` prints has the same effect.
+	"$bin/lifeboat" cert list | tail -n 1 >>key
+	cp cluster.lifeboat state
+	rm cluster.lifeboat
+	run -4 "$bin/lifeboat" ls store/bucket/forged.tar.zst.age -i key
+	run -0 "$bin/lifeboat" ls store/bucket/ours.tar.zst.age -i key
+	sed 's/BEGIN PRIVATE KEY-----\\nMC4/BEGIN/' state >cluster.lifeboat
+	run -3 "$bin/lifeboat" ls store/bucket/ours.tar.zst.age -i key --cluster cluster.yml
+	[[ $output == *"the signing key is invalid"* ]]
+}
+
 @test "doctor examines the members and files of a cluster.yml" {
 	add_control_plane
 	start_etcd --quota-backend-bytes 2000000

@@ -295,12 +295,17 @@ raise_alarm() { # MEMBER-ID
 	has_configmaps both
 }
 
-@test "a deleted namespace is recovered from an encrypted snapshot" {
+@test "a deleted namespace is recovered from an encrypted, signed snapshot" {
 	long "reference.bats also recovers a namespace"
 	age-keygen -o admin.key 2>/dev/null
-	sed -i "s/snapshot: true/&, recipients: [$(age-keygen -y admin.key)]/" \
+	sed -i "s/snapshot: true/&, sign: true, recipients: [$(age-keygen -y admin.key)]/" \
 		cluster.yml
-	provision up
+	run -0 provision up
+	grep -o '# lifeboat signer: .*' <<<"$output" >>admin.key
+	run -0 provision up
+	[[ $output == *"nothing was changed"* ]]
+	"$lab" ssh root@m1 test "\$(stat -c %a /etc/kubernetes/lifeboat/signing.key)" = 600
+	"$lab" ssh root@w1 test ! -e /etc/kubernetes/lifeboat/signing.key
 	kubectl create namespace shop
 	kubectl -n shop create configmap prices --from-literal=tea=3
 	kubectl -n shop create secret generic till --from-literal=code=1234

@@ -160,16 +160,16 @@ static int add_hosts(const struct locator *l, struct backup_set *s,
 	return cluster_backups_add(s, &c->session, e);
 }
 
-static bool has_cluster_state(void)
+/* The signer also applies to a file or URL, which is read without the hosts. */
+static int use_state(const char *file, struct err *e)
 {
-	struct state state = STATE_INIT;
-	struct err ignored = ERR_INIT;  /* --cluster reports it */
+	AUTO(state_clear) struct state state = STATE_INIT;
 	char path[STATE_FILE_PATH];
-	const int rc = state_file_read(CLUSTER_FLAGS_FILE, &state, path,
-	                               &ignored);
 
-	state_clear(&state);
-	return rc == 0;
+	if (state_file_read(file, &state, path, e) < 0)
+		return -1;
+	state_trust(&state);
+	return 0;
 }
 
 struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
@@ -182,6 +182,7 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 		.legacy = f->legacy, .quiet = quiet, .notice = notice,
 		.accepts_loss = f->accept_loss,
 	};
+	struct err why = ERR_INIT;
 
 	if (f->versions_at != NULL &&
 	    time_parse(f->versions_at, clock_wall_ns() / CLOCK_MS,
@@ -189,10 +190,14 @@ struct locator backup_flags_locator(const struct backup_flags *f, bool quiet,
 		(void)err_wrap(&l.invalid, "--versions-at");
 	l.is_implicit = !has_hosts && f->dir == NULL &&
 	                f->destination == NULL && f->versions_at == NULL;
+	/* A lost state file has no signer, but a damaged one may have. */
+	if (f->cluster != NULL && use_state(f->cluster, &why) < 0 &&
+	    why.kind != ERR_MISSING)
+		l.invalid = why;
 	if (has_hosts ||
 	    (l.is_implicit && !f->legacy && f->config == NULL &&
-	     cluster_flags_has_default() &&
-	     !location_has_dir(&l.options) && has_cluster_state()))
+	     cluster_flags_has_default() && !location_has_dir(&l.options) &&
+	     use_state(CLUSTER_FLAGS_FILE, &why) == 0))
 		l.add_hosts = add_hosts;
 	return l;
 }

@@ -12,6 +12,7 @@
 #include "cluster/config/cidr.h"
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
+#include "util/age/age_signer.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/base/parallel.h"
@@ -502,6 +503,23 @@ static int ensure_encryption(const struct issuer *j, struct err *e)
 	return j->keys != NULL ? encryption_rotate_first(j->s, e) : 0;
 }
 
+static int ensure_signing_key(const struct issuer *j, struct err *e)
+{
+	AUTO(file_wipe) struct buf pem = BUF_INIT(BUF_MAX_TEXT);
+	const bool is_wanted = j->hardening.signs_backups;
+
+	if (is_wanted == (j->s->signing_key.len > 0))
+		return 0;
+	if (add_change(j->out, PKI_SIGNING,
+	               is_wanted ? "it is missing" : "it is not used", e) < 0)
+		return -1;
+	if (j->keys == NULL)
+		return 0;
+	if (is_wanted && age_signer_generate(&pem, e) < 0)
+		return -1;
+	return state_set_signing_key(j->s, is_wanted ? pem.data : "", e);
+}
+
 /* The state of a new cluster contains at most a user-supplied CA. */
 static bool is_new(const struct state *s)
 {
@@ -513,6 +531,18 @@ bool pki_has_etcd_ca(const struct state *s, const struct config *c)
 	return state_get(s, PKI_ETCD_CA) != NULL ||
 	       (is_new(s) && config_find(c, "services.etcd.external_urls") ==
 	        NULL);
+}
+
+/* Without encryption, every snapshot would reveal the key. */
+static bool signs_backups(const struct state *s, const struct config *c)
+{
+	const struct yaml_node *to = config_find(c, "services.etcd.recipients");
+
+	if (to == NULL || to->first == NULL)
+		return false;
+	if (config_find(c, "services.etcd.sign") != NULL)
+		return config_bool(c, "services.etcd.sign");
+	return is_new(s) || s->signing_key.len > 0;
 }
 
 /* Choose the hardening for a new cluster; an existing one keeps its own.
@@ -529,7 +559,10 @@ static struct config_hardening hardening_of(const struct state *s,
 
 	for (size_t i = 0; i < c->count; i++)
 		d.kubelet_certs &= config_is_address(c->nodes[i].internal);
-	return is_new(s) ? d : s->hardening;
+	if (!is_new(s))
+		d = s->hardening;
+	d.signs_backups = signs_backups(s, c);
+	return d;
 }
 
 static enum config_ca kind_of(const struct cert_pair *ca)
@@ -554,7 +587,8 @@ static int ensure_all(const struct issuer *j, struct err *e)
 
 	if (ensure_cas(j, e) < 0 || ensure_api(j, e) < 0 ||
 	    ensure_clients(j, e) < 0 || ensure_etcd_client(j, e) < 0 ||
-	    ensure_encryption(j, e) < 0 || ensure_shared(j, e) < 0)
+	    ensure_encryption(j, e) < 0 || ensure_signing_key(j, e) < 0 ||
+	    ensure_shared(j, e) < 0)
 		return -1;
 	for (size_t i = 0; i < c->count; i++)
 		if (((c->nodes[i].roles & CONFIG_ETCD) != 0 &&

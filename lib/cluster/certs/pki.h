@@ -24,12 +24,13 @@ void pki_set_validity(struct cert_spec *spec, int64_t now);
 /* Its successor during a rotation; see sa_key_rotate.h. */
 #define PKI_TOKENS_NEXT PKI_TOKENS "-next"
 
-/* The name under which a new encryption key for Secrets is listed as a
- * change. */
+/* The names under which the encryption key for Secrets, and the key that signs
+ * backups, are listed as changes. */
 #define PKI_ENCRYPTION "encryption-key"
+#define PKI_SIGNING "backup-signing-key"
 
 struct pki_change {
-	char name[STATE_NAME];          /* a certificate, or PKI_ENCRYPTION */
+	char name[STATE_NAME];          /* of a certificate or a key */
 	char why[160];                  /* "it is not valid for 10.0.0.14" */
 };
 
@@ -48,8 +49,9 @@ int pki_adopt(struct state *s, const struct cert_pair *ca,
  * the names that the cluster.yml gives their host, in the subject or in the
  * subject alternative names. With `make`, issue them with the CA in `s`; a new
  * CA is created only when `s` is empty. The encryption key for Secrets is
- * created when the cluster.yml asks for one and `s` has none. `now` is Unix
- * time. Free `out` with pki_changes_clear(). */
+ * created when the cluster.yml asks for one and `s` has none. The signing key
+ * is also deleted when it is not wanted. `now` is Unix time. Free `out` with
+ * pki_changes_clear(). */
 int pki_update(struct state *s, const struct config *c, enum cert_key key,
                int64_t now, bool make, struct pki_changes *out,
                struct err *e) MUST_USE;

@@ -6,7 +6,9 @@
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/snapshot_file.h"
+#include "backup/archive/trust.h"
 #include "cluster/certs/pki.h"
+#include "util/age/age_signer.h"
 #include "util/base/array.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"
@@ -65,6 +67,30 @@ struct cert_pair *state_add(struct state *s, const char *name, struct err *e)
 	return &n->pair;
 }
 
+int state_set_signing_key(struct state *s, const char *pem, struct err *e)
+{
+	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
+
+	file_wipe(&s->signing_key);
+	s->signer[0] = '\0';
+	if (pem[0] == '\0')
+		return 0;
+	if (buf_collect(&s->signing_key, pem, strlen(pem), e) < 0)
+		return -1;
+	if (age_signer_parse(&key, &s->signing_key, e) < 0)
+		return err_set(e, ERR_CORRUPT, "the signing key is invalid");
+	(void)age_signer_format(key.public, s->signer);
+	return 0;
+}
+
+void state_trust(const struct state *s)
+{
+	if (s->signer[0] != '\0')
+		trust_set_settings(&(struct trust_settings){
+			.signers = s->signer,
+		});
+}
+
 void state_remove(struct state *s, const char *name)
 {
 	size_t i = 0;
@@ -87,6 +113,7 @@ void state_clear(struct state *s)
 	}
 	free(s->list);
 	file_wipe(&s->encryption);
+	file_wipe(&s->signing_key);
 	state_nodes_clear(&s->nodes);
 	state_custom_files_clear(&s->files);
 	*s = (struct state)STATE_INIT;
@@ -160,7 +187,7 @@ static int parse_rke(struct state *s, const struct json *root, struct err *e)
 static int parse_lifeboat(struct state *s, const struct json *root,
                           struct err *e)
 {
-	const char *next = "", *rke = "", *etcd = "";
+	const char *next = "", *rke = "", *etcd = "", *signing_key = "";
 	uint64_t schema = 0;
 
 	if (json_get_u64(root, "schema", &schema, e) < 0)
@@ -180,7 +207,9 @@ static int parse_lifeboat(struct state *s, const struct json *root,
 	                  &s->hardening.kubelet_certs, e) < 0 ||
 	    json_opt_str(root, "encryptionNext", &next, e) < 0 ||
 	    json_opt_str(root, "etcdTag", &etcd, e) < 0 ||
-	    json_opt_str(root, "handedOver", &rke, e) < 0)
+	    json_opt_str(root, "handedOver", &rke, e) < 0 ||
+	    json_opt_str(root, "signingKey", &signing_key, e) < 0 ||
+	    state_set_signing_key(s, signing_key, e) < 0)
 		return -1;
 	s->engine = schema == SCHEMA_KUBEADM ? ENGINE_KUBEADM : ENGINE_RKE;
 	STR_COPY(s->rke, rke);
@@ -296,6 +325,8 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 	jsonout_end(&o);
 	if (s->encryption.len > 0)
 		jsonout_str(&o, "encryption", s->encryption.data);
+	if (s->signing_key.len > 0)
+		jsonout_str(&o, "signingKey", s->signing_key.data);
 	if (s->encryption_next[0] != '\0')
 		jsonout_str(&o, "encryptionNext", s->encryption_next);
 	if (s->hardening.loopback || s->hardening.kubelet_certs) {

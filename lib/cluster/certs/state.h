@@ -10,6 +10,7 @@
 #include "cluster/certs/state_custom_files.h"
 #include "cluster/certs/state_nodes.h"
 #include "cluster/config/engine_id.h"
+#include "util/age/age_key.h"
 
 enum { STATE_NAME = 96, STATE_ENTRIES_MAX = 40000 };
 
@@ -22,6 +23,8 @@ struct state {
 	struct state_entry **list;      /* in insertion order */
 	size_t count, room;
 	struct buf encryption;          /* EncryptionConfiguration; secret */
+	struct buf signing_key;         /* for backups, in PEM; may be empty */
+	char signer[AGE_KEY_TEXT];      /* its public key, or "" */
 	char kubernetes[64];            /* last deployed version, or "" */
 	char etcd_tag[24];              /* of its default etcd image, or "" */
 	/* The name of the newest key in `encryption` while Secrets are being
@@ -38,6 +41,7 @@ struct state {
 	struct state_custom_files files; /* custom files; secret */
 };
 #define STATE_INIT { .encryption = BUF_INIT(BUF_MAX_TEXT), \
+                     .signing_key = BUF_INIT(BUF_MAX_TEXT), \
                      .nodes = STATE_NODES_INIT }
 
 /* Parse the contents of a state file. Free `out` with state_clear(). */
@@ -62,6 +66,12 @@ const struct buf *state_encryption(const struct state *s);
 /* Return the named pair for modification, adding an empty one if necessary.
  * Return NULL if memory runs out. */
 struct cert_pair *state_add(struct state *s, const char *name, struct err *e);
+/* Replace the signing key with a copy of `pem`; "" removes it. */
+int state_set_signing_key(struct state *s, const char *pem,
+                          struct err *e) MUST_USE;
+/* If `s` has a signer, use only its backups from now on (trust.h).  The state
+ * must be the operator's file, and not come from a backup. */
+void state_trust(const struct state *s);
 /* Remove the named pair if it exists. */
 void state_remove(struct state *s, const char *name);
 void state_clear(struct state *s);

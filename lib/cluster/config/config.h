@@ -58,6 +58,7 @@ struct config_hardening {
 	/* Kubelets get CA-signed serving certificates, unless cluster.yml
 	 * overrides it. */
 	bool kubelet_certs;
+	bool signs_backups;             /* the state has a key for that */
 };
 
 /* How the cluster CA is stored in the state file. */

@@ -279,7 +279,7 @@ static const struct {
 	  "backup_config:backup uid# gid# "
 	  /* Lifeboat extensions */
 	  "pitr_window changes drill recipients[] low_priority? gentle? "
-	  "own_ca? reserve extra_snapshot_after" },
+	  "own_ca? reserve extra_snapshot_after sign?" },
 	{ "backup",
 	  "enabled? interval_hours# retention# s3backupconfig:s3 "
 	  "safe_timestamp? timeout#" },

@@ -147,8 +147,12 @@ static void check_recipients(const struct validator *j)
 	struct age_keys all = AGE_KEYS_INIT;
 	struct err e = ERR_INIT;
 
-	if (list == NULL || list->first == NULL)
+	if (list == NULL || list->first == NULL) {
+		if (config_bool(j->c, "services.etcd.sign"))
+			report(j, DIAG_ERROR, "services.etcd.sign", "only "
+			       "encrypted backups can be signed: set %s", key);
 		return;
+	}
 	for (const struct yaml_node *n = list->first; n != NULL; n = n->next)
 		if (age_key_add(&all, n->text == NULL ? "" : n->text, &e) < 0)
 			report(j, DIAG_ERROR, key, "%s", ERR_TEXT(&e));

@@ -71,6 +71,9 @@ const struct buf *file_contents_of(const struct file_contents *c,
 	case NODE_FILES_ENCRYPTION:
 		return c->state->encryption.len > 0 ? &c->state->encryption
 		       : NULL;
+	case NODE_FILES_SIGNING_KEY:
+		return c->state->signing_key.len > 0 ? &c->state->signing_key
+		       : NULL;
 	}
 	return NULL;
 }

@@ -145,6 +145,7 @@ static const struct {
          node_files_render_webhook},
 	{OWN "cluster.lifeboat", NODE_FILES_STATE, true, NULL},
 	{OWN "cluster.yml", NODE_FILES_CLUSTER, true, NULL},
+	{NODE_FILES_SIGNING_PATH, NODE_FILES_SIGNING_KEY, true, NULL},
 	{NODE_FILES_S3_CA, NODE_FILES_TEXT, false, node_files_s3_ca},
 	{NODE_FILES_S3_KEYS, NODE_FILES_TEXT, true, node_files_s3_keys},
 	{NODE_FILES_S3_PROXY, NODE_FILES_TEXT, true, node_files_s3_proxy},

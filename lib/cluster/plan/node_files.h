@@ -14,6 +14,7 @@ enum node_files_kind {
 	NODE_FILES_CERT,        /* of the pair `name` in the state */
 	NODE_FILES_KEY,
 	NODE_FILES_ENCRYPTION,  /* the state's EncryptionConfiguration */
+	NODE_FILES_SIGNING_KEY, /* the state's key that signs backups */
 	NODE_FILES_CLUSTER,     /* the cluster.yml itself */
 	NODE_FILES_STATE,       /* the state file */
 	/* file_contents_fill() derives `text` from the pair `name`: */

@@ -229,6 +229,9 @@ static void write_recipients(const struct node_files_render *t, struct buf *out)
 	buf_puts(out, "recipients:\n");
 	for (const struct yaml_node *n = list->first; n != NULL; n = n->next)
 		buf_printf(out, "  - %s\n", n->text);
+	if (t->c->hardening.signs_backups)
+		buf_puts(out, "signing_key_file: " NODE_FILES_SIGNING_PATH
+		         "\n");
 }
 
 /* The daemon authenticates with the member's own certificate. */

@@ -6,6 +6,8 @@
 #include "cluster/plan/k8s_release.h"
 #include "util/base/buf.h"
 
+#define NODE_FILES_SIGNING_PATH "/etc/kubernetes/lifeboat/signing.key"
+
 struct node_files_render {
 	const struct config *c;
 	const struct k8s_release *k;

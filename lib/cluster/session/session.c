@@ -17,6 +17,7 @@
 #include "cluster/plan/host_facts.h"
 #include "cluster/session/cluster_lock.h"
 #include "cluster/session/ownership.h"
+#include "util/age/age_signer.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
@@ -293,6 +294,7 @@ int session_settle(struct session *s, enum cert_key key,
 	bool other = strcmp(s->state.kubernetes, s->k.version.text) != 0 ||
 	             strcmp(s->state.etcd_tag, tag) != 0 ||
 	             engine_in_use(s) != s->state.engine;
+	const bool had_signer = s->state.signer[0] != '\0';
 
 	s->state.engine = engine_in_use(s);
 	if (pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, true,
@@ -305,6 +307,11 @@ int session_settle(struct session *s, enum cert_key key,
 	    (state_file_path(s->file, path, e) < 0 ||
 	     state_write(&s->state, path, true, e) < 0))
 		return -1;
+	if (!had_signer && s->state.signer[0] != '\0')
+		reporter_warn(&s->events, "backups", "to authenticate them if "
+		              "the state file is lost, add this line to the "
+		              "age key file:\n" AGE_SIGNER_COMMENT "%s",
+		              s->state.signer);
 	return kubeconfig_admin_write(s->file, &s->c, &s->state, e);
 }
 
@@ -329,6 +336,7 @@ int session_open(struct session *s, const char *file,
 	    state_file_read(file, &s->state, path, e) < 0 ||
 	    session_read(s, file, e) < 0 || session_connect(s, o, e) < 0)
 		return -1;
+	state_trust(&s->state);
 	return session_log_in(s, path, e);
 }
 

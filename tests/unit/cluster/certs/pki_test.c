@@ -527,6 +527,58 @@ static void no_key_is_used_twice(void **state)
 	config_clear(&c);
 }
 
+#define ENCRYPTED(more) "services: {etcd: {recipients: [age1x]" more "}}\n"
+
+/* Run `up` with another cluster.yml, and read the state that it has written. */
+static void reconfigure(struct state *s, const char *more, const char *want)
+{
+	AUTO(config_clear) struct config c = CONFIG_INIT;
+	struct err e = ERR_INIT;
+
+	read_config(&c, more);
+	expect(s, &c, false, want);
+	expect(s, &c, true, want);
+	assert_int_equal(state_write(s, tempdir_path("state"), true, &e), 0);
+	state_clear(s);
+	assert_int_equal(state_read(s, tempdir_path("state"), &e), 0);
+	pki_configure(s, &c);
+	assert_int_equal(c.hardening.signs_backups, s->signer[0] != '\0');
+}
+
+static void an_existing_cluster_signs_only_on_request(void **state)
+{
+	AUTO(state_clear) struct state s = STATE_INIT;
+	char first[sizeof(s.signer)];
+
+	(void)state;
+	reconfigure(&s, "", ALL);
+	reconfigure(&s, ENCRYPTED(""), "");
+	assert_string_equal(s.signer, "");
+	reconfigure(&s, ENCRYPTED(", sign: true"),
+	            PKI_SIGNING ": it is missing\n");
+	STR_COPY(first, s.signer);
+	assert_non_null(strstr(first, "ed25519:"));
+	reconfigure(&s, ENCRYPTED(""), "");
+	assert_string_equal(s.signer, first);
+	reconfigure(&s, ENCRYPTED(", sign: false"),
+	            PKI_SIGNING ": it is not used\n");
+	reconfigure(&s, ENCRYPTED(", sign: true"),
+	            PKI_SIGNING ": it is missing\n");
+	assert_string_not_equal(s.signer, first);
+	reconfigure(&s, "", PKI_SIGNING ": it is not used\n");
+	assert_int_equal(s.signing_key.len, 0);
+}
+
+static void a_new_encrypted_cluster_signs(void **state)
+{
+	AUTO(state_clear) struct state s = STATE_INIT;
+
+	(void)state;
+	reconfigure(&s, ENCRYPTED(""), COMMON PKI_SIGNING ": it is missing\n"
+	            "kube-etcd-10-0-0-11: it is missing\n" NODES);
+	assert_non_null(strstr(s.signer, "ed25519:"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -534,6 +586,8 @@ int main(void)
 		cmocka_unit_test(a_renamed_host_gets_a_new_kubelet_certificate),
 		cmocka_unit_test(only_subjects_that_grant_rights_must_match),
 		cmocka_unit_test(no_key_is_used_twice),
+		cmocka_unit_test(an_existing_cluster_signs_only_on_request),
+		cmocka_unit_test(a_new_encrypted_cluster_signs),
 		cmocka_unit_test(a_lost_ca_is_not_recreated),
 		cmocka_unit_test(
 			token_key_survives_expiry),

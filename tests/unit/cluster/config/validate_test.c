@@ -429,6 +429,9 @@ static void values_cannot_change_manifests(void **state)
 	       "an image reference\n"
 	       "E 9:28 private_registries[0].url: invalid value 'a\"': "
 	       "expected a registry such as example.com:5000\n");
+	expect(NODE "services: {etcd: {sign: true}}\n",
+	       "E 5:25 services.etcd.sign: only encrypted backups can be "
+	       "signed: set services.etcd.recipients\n");
 	/* Options of another network are not used. */
 	expect(NODE "network: {plugin: calico,\n"
 	       "  options: {flannel_backend_vni: '<vni>'}}\n", "");
