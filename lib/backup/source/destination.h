@@ -16,7 +16,7 @@ struct destination {
 	char *name;                     /* NULL: use the URL */
 	char *at;                       /* URL or directory */
 	char *endpoint, *region, *account, *ca, *keys;
-	char *sse, *sse_kms_key_id;     /* see s3_sse.h */
+	char *sse, *sse_kms_key_id;     /* see s3.h */
 	char *proxy, *proxy_password_file;
 	int addressing;
 	struct retention_rules keep;    /* if empty, the directory's rules */

@@ -16,12 +16,14 @@
 #include "util/base/wait.h"
 #include "util/net/http_header.h"
 #include "util/net/retry.h"
+#include "util/net/url.h"
 
 enum {
 	CORRECTIONS_MAX = 4,            /* of region, clock or credentials */
 	/* A proxy may accept a body at once, and forward it this slowly. */
 	BYTES_PER_MS = 300,
 	SKEW_S = 300,                   /* clock skew that needs correcting */
+	KEY_ID_MAX = 2048,              /* the limit of AWS KMS */
 };
 
 struct s3 {
@@ -38,7 +40,6 @@ struct s3 {
 	bool hurry;                     /* the option, until a connection */
 	bool serial;                    /* parallel requests got no response */
 	int64_t ahead_s;                /* server clock minus local clock */
-	const volatile sig_atomic_t *stop;
 };
 
 /* ---- opening ---- */
@@ -60,8 +61,25 @@ static int check_bucket(const char *name, struct err *e)
 	                               "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	                               "0123456789.-_") == n)
 		return 0;
-	return err_set(e, ERR_USAGE, "invalid bucket name '%.100s'",
-	               name);
+	return err_set(e, ERR_USAGE, "invalid bucket name '%.100s'", name);
+}
+
+int s3_sse_check(const struct s3_sse *sse, struct err *e)
+{
+	const char *name = sse->algorithm, *id = sse->kms_key_id;
+	const bool kms = name != NULL && strcmp(name, "aws:kms") == 0;
+
+	if (name != NULL && !kms && strcmp(name, "AES256") != 0)
+		return err_set(e, ERR_USAGE, "'sse' must be AES256 or aws:kms");
+	if (id == NULL)
+		return 0;
+	if (!kms)
+		return err_set(e, ERR_USAGE, "'sse_kms_key_id' requires "
+		               "'sse: aws:kms'");
+	if (id[0] == '\0' || strlen(id) > KEY_ID_MAX || !url_is_one_word(id))
+		return err_set(e, ERR_USAGE, "'sse_kms_key_id' must be the ID, "
+		               "alias or ARN of a key, without spaces");
+	return 0;
 }
 
 static bool names_bucket_in_path(const struct s3 *s, enum s3_style style,
@@ -97,9 +115,9 @@ static int set_address(struct s3 *s, enum s3_style style, struct err *e)
 	(void)snprintf(own, sizeof(own), "s3.%s%.20s", s->region,
 	               aws_role_domain(s->region));
 	STR_COPY(s->scheme,
-	         strncmp(at, "http://", 7) == 0 ? "http://" : "https://");
-	at += strncmp(at, s->scheme, strlen(s->scheme)) == 0
-	      ? strlen(s->scheme) : 0;
+	         str_has_prefix(at, "http://") ? "http://" : "https://");
+	if (str_has_prefix(at, s->scheme))
+		at += strlen(s->scheme);
 	n = strcspn(at, "/");
 	str_copy_upto(s->root, sizeof(s->root), at + n,
 	              strlen(at + n) - str_has_suffix(at, "/"));
@@ -138,11 +156,13 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	if (s == NULL)
 		return err_nomem(e);
 	s->protocol = o->login.azure ? &azure_protocol : &s3_protocol;
-	s->stop = o->login.stop;
 	s->hurry = o->hurry;
 	STR_COPY(s->bucket, o->bucket);
-	s->sse = (struct strvec)STRVEC_INIT;
-	s3_sse_headers(&o->sse, &s->sse);
+	if (o->sse.algorithm != NULL)
+		strvec_add(&s->sse, S3_SSE_HEADER ":%s", o->sse.algorithm);
+	if (o->sse.kms_key_id != NULL)
+		strvec_add(&s->sse, S3_SSE_HEADER "-aws-kms-key-id:%s",
+		           o->sse.kms_key_id);
 	if (login_get(&s->login, &o->login, e) < 0 ||
 	    set_address(s, o->style, e) < 0 ||
 	    strvec_check(&s->sse, e) < 0 || open_client(s, e) < 0) {
@@ -328,7 +348,7 @@ static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 	if (rc == 0)
 		rc = prepare(s, t, e);
 	if (rc == 0)
-		rc = http_run(s->http, &t->http, s->stop, e);
+		rc = http_run(s->http, &t->http, s->login.o.stop, e);
 	/* A store that is only busy or slow may have the only copy. */
 	s->hurry &= t->http.unsent;
 	s->retry.has_responded |= t->http.status != 0;
@@ -353,7 +373,7 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 			ready[count++] = &t[i].http;
 		t[i].http.shares_ca = true;
 	}
-	http_run_all(s->http, ready, count, s->stop);
+	http_run_all(s->http, ready, count, s->login.o.stop);
 	s->serial = n > 1;
 	for (size_t i = 0; i < n; i++) {
 		calls[i]->succeeded = t[i].http.rc == 0 &&

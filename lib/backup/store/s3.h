@@ -8,7 +8,15 @@
 #include <stdint.h>
 
 #include "backup/auth/login.h"
-#include "backup/store/s3_sse.h"
+
+/* The request header, which the server repeats if it encrypts the object. */
+#define S3_SSE_HEADER "x-amz-server-side-encryption"
+
+/* Server-side encryption of new objects (SSE-S3 and SSE-KMS). */
+struct s3_sse {
+	const char *algorithm;  /* "AES256" or "aws:kms"; NULL: no headers */
+	const char *kms_key_id; /* NULL: the server's default key */
+};
 
 enum s3_style {
 	S3_AUTO,                        /* chosen from the endpoint */
@@ -34,6 +42,8 @@ struct s3_options {
 struct bucket_protocol;
 struct s3;
 
+/* Fails with ERR_USAGE if the settings are invalid. */
+int s3_sse_check(const struct s3_sse *sse, struct err *e) MUST_USE;
 /* Create a client, and get its credentials. All strings are copied. Fails with
  * ERR_USAGE if the endpoint or the bucket name is invalid. */
 int s3_open(struct s3 **out, const struct s3_options *o,
