@@ -283,9 +283,11 @@ static int64_t server_time(const struct s3 *s)
 	return clock_wall_ns() / CLOCK_NS + s->ahead_s;
 }
 
-static int set_up(const struct s3 *s, const struct s3_call *c,
-                  struct buf *url, struct strvec *headers, struct err *e)
+/* Fill `t->http`. Call release() afterwards, even on failure. */
+static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 {
+	const struct s3_call *c = t->c;
+	const unsigned send_ms = (unsigned)(c->body_len / BYTES_PER_MS);
 	AUTO(strvec_clear) struct strvec to_sign = STRVEC_INIT;
 	char hex[DIGEST_HEX + 1], path[1200];
 	const struct s3_request r = {
@@ -302,24 +304,13 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 	if (digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex, e) <
 	    0 || collect_headers(s, c, &to_sign, e) < 0 ||
 	    s->protocol->sign(&r, &s->login.keys, s->region, server_time(s),
-	                      &target, headers, e) < 0)
+	                      &target, &t->headers, e) < 0)
 		return -1;
 	/* It is not signed, because proxies may change it. */
-	strvec_add(headers, "User-Agent: lifeboat");
-	if (strvec_check(headers, e) < 0)
-		return -1;
-	buf_printf(url, "%s%s%s", s->scheme, s->host, target.data);
-	return buf_check(url, e);
-}
-
-/* Fill `t->http`. Call release() afterwards, even on failure. */
-static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
-{
-	const struct s3_call *c = t->c;
-	const unsigned send_ms = (unsigned)(c->body_len / BYTES_PER_MS);
-
+	strvec_add(&t->headers, "User-Agent: lifeboat");
 	t->url = (struct buf)BUF_INIT(BUF_MAX_TEXT);
-	if (set_up(s, c, &t->url, &t->headers, e) < 0)
+	buf_printf(&t->url, "%s%s%s", s->scheme, s->host, target.data);
+	if (strvec_check(&t->headers, e) < 0 || buf_check(&t->url, e) < 0)
 		return -1;
 	t->http = (struct http_call){
 		.method = c->method, .url = t->url.data, .version = HTTP_1,
@@ -501,9 +492,8 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 				return err_hint(e, "the server uses TLS; begin "
 				                "the endpoint with https://");
 			if (t.truncated)
-				(void)err_set(e, ERR_REMOTE,
-				        "truncated response from '%s'",
-				        s->name);
+				(void)err_set(e, ERR_REMOTE, "truncated "
+				              "response from '%s'", s->name);
 		} else if (s->hurry) {
 			break;
 		}
