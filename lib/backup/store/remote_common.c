@@ -58,7 +58,7 @@ int remote_common_list(struct store *s, struct store_list *l, struct err *e)
 	return 0;
 }
 
-int remote_common_check_remove(struct store *s, const char *name, struct err *e)
+int remote_common_remove(struct store *s, const char *name, struct err *e)
 {
 	struct store_item i;
 
@@ -67,7 +67,9 @@ int remote_common_check_remove(struct store *s, const char *name, struct err *e)
 		               "cannot remove '%s': not a snapshot", name);
 	if (s->ops->stat(s, name, &i, e) < 0)
 		return -1;
-	return !i.pinned ? 0 : err_set(e, ERR_REFUSED, "'%s' is pinned", name);
+	if (i.pinned)
+		return err_set(e, ERR_REFUSED, "'%s' is pinned", name);
+	return s->ops->note(s, name, NULL, e);
 }
 
 int remote_common_check_pin(struct store *s, const char *name, struct err *e)

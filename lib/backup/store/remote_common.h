@@ -11,8 +11,9 @@ int remote_common_open_ends(struct store *s, const struct store_item *i,
  * that has a ".<name>.pin" file. */
 int remote_common_list(struct store *s, struct store_list *l,
                        struct err *e) MUST_USE;
-/* Fail with ERR_REFUSED if the file may not be removed, or pinned. */
-int remote_common_check_remove(struct store *s, const char *name,
-                               struct err *e) MUST_USE;
+/* Implement store_remove() with `stat` and `note`. */
+int remote_common_remove(struct store *s, const char *name, struct err *e)
+	MUST_USE;
+/* Fail with ERR_REFUSED if the file may not be pinned. */
 int remote_common_check_pin(struct store *s, const char *name, struct err *e)
 	MUST_USE;

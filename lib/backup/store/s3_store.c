@@ -255,13 +255,6 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 	return 0;
 }
 
-static int remove_file(struct store *s, const char *name, struct err *e)
-{
-	if (remote_common_check_remove(s, name, e) < 0)
-		return -1;
-	return note(s, name, NULL, e);
-}
-
 static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
 	char path[STORE_NAME_MAX + sizeof("..pin")], nothing[] = "";
@@ -342,7 +335,7 @@ static const struct store_ops ops = {
 	.expect = expect, .list_segments = list_prefix,
 	.remove_segments = remove_segments,
 	.put = put, .append = append, .appends_segments = true,
-	.remove = remove_file, .pin = pin, .note = note,
+	.remove = remote_common_remove, .pin = pin, .note = note,
 	.check = check, .close = release,
 };
 

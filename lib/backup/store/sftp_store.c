@@ -392,13 +392,6 @@ static int note(struct store *s, const char *name, const struct buf *text,
 	return 0;
 }
 
-static int remove_file(struct store *s, const char *name, struct err *e)
-{
-	if (remote_common_check_remove(s, name, e) < 0)
-		return -1;
-	return note(s, name, NULL, e);
-}
-
 static int remove_segments(struct store *s, const struct strvec *paths,
                            struct err *e)
 {
@@ -426,9 +419,8 @@ static const struct store_ops ops = {
 	.list = remote_common_list, .stat = item, .open = open_file,
 	.glance = remote_common_open_ends, .range = range,
 	.list_segments = list_directory, .remove_segments = remove_segments,
-	.put = put, .append = append, .remove = remove_file, .pin = pin,
-	.note = note, .read = read_next,
-	.close = release,
+	.put = put, .append = append, .remove = remote_common_remove,
+	.pin = pin, .note = note, .read = read_next, .close = release,
 };
 
 static int set_up(struct sftp_store *f, const struct sftp_store_options *o,
