@@ -23,7 +23,7 @@ struct bucket {
 	struct store s;                 /* base struct; must be first */
 	struct s3_get get;
 	char prefix[PREFIX_MAX];        /* "" or "a/b/" */
-	char *notes;                    /* as in the options */
+	char *notes;                    /* as for s3_store_open() */
 	bool clean;                     /* abandoned uploads were aborted */
 };
 
@@ -344,7 +344,7 @@ static int set_prefix(struct bucket *b, const char *directory, struct err *e)
 {
 	size_t n;
 
-	directory = directory == NULL ? "" : directory + strspn(directory, "/");
+	directory += strspn(directory, "/");
 	n = strlen(directory);
 	while (n > 0 && directory[n - 1] == '/')
 		n--;
@@ -357,28 +357,23 @@ static int set_prefix(struct bucket *b, const char *directory, struct err *e)
 	return 0;
 }
 
-int s3_store_open(struct store **out, const struct s3_store_options *o,
-                  struct err *e)
+int s3_store_open(struct store **out, const struct s3_options *o,
+                  const char *directory, const char *notes,
+                  int64_t versions_at_ms, struct err *e)
 {
 	struct bucket *b = calloc(1, sizeof(*b));
-	int rc;
 
-	if (b == NULL)
+	if (b == NULL || (notes != NULL && !(b->notes = strdup(notes)))) {
+		free(b);
 		return err_nomem(e);
+	}
 	b->s = (struct store){
-		.ops = &ops, .remote = true,
-		.read_only = o->versions_at_ms != 0,
+		.ops = &ops, .remote = true, .read_only = versions_at_ms != 0,
 	};
-	b->get.versions_at_ms = o->versions_at_ms;
+	b->get.versions_at_ms = versions_at_ms;
 	s3_cache_init(&b->get.cache);
-	b->notes = o->notes == NULL ? NULL : strdup(o->notes);
-	rc = o->notes != NULL && b->notes == NULL ? err_nomem(e)
-	     : set_prefix(b, o->directory, e);
-	if (rc == 0)
-		rc = s3_open(&b->get.s3, &o->s3, e);
-	if (rc == 0 && o->versions_at_ms != 0)
-		rc = s3_versions_check(b->get.s3, e);
-	if (rc < 0) {
+	if (set_prefix(b, directory, e) < 0 || s3_open(&b->get.s3, o, e) < 0 ||
+	    (versions_at_ms != 0 && s3_versions_check(b->get.s3, e) < 0)) {
 		release(&b->s);
 		return -1;
 	}

@@ -7,13 +7,8 @@
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
 
-struct s3_store_options {
-	struct s3_options s3;
-	const char *directory;          /* key prefix; NULL or "": none */
-	const char *notes; /* local directory for upload markers
-	                    * (s3_multipart_log.h), or NULL */
-	int64_t versions_at_ms;         /* see store_url.h */
-};
-
-int s3_store_open(struct store **out, const struct s3_store_options *o,
-                  struct err *e) MUST_USE;
+/* `directory` is the key prefix, or "". `notes` is a local directory for upload
+ * markers (s3_multipart_log.h), or NULL. See store_url.h for the time. */
+int s3_store_open(struct store **out, const struct s3_options *o,
+                  const char *directory, const char *notes,
+                  int64_t versions_at_ms, struct err *e) MUST_USE;

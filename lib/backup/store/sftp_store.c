@@ -423,29 +423,22 @@ static const struct store_ops ops = {
 	.pin = pin, .note = note, .read = read_next, .close = release,
 };
 
-static int set_up(struct sftp_store *f, const struct sftp_store_options *o,
-                  struct err *e)
+int sftp_store_open(struct store **out, const struct sftp_options *to,
+                    const char *path, struct err *e)
 {
+	struct sftp_store *f;
 	struct sftp_item i;
 
-	if ((size_t)snprintf(f->path, sizeof(f->path), "%s", o->path) >=
-	    sizeof(f->path))
-		return err_set(e, ERR_USAGE,
-		               "the directory name is too long: '%.100s...'",
-		               o->path);
-	return sftp_open(&f->sftp, &o->to, e) < 0 ? -1
-	       : sftp_stat(f->sftp, f->path, &i, e);
-}
-
-int sftp_store_open(struct store **out, const struct sftp_store_options *o,
-                    struct err *e)
-{
-	struct sftp_store *f = calloc(1, sizeof(*f));
-
+	if (strlen(path) >= sizeof(f->path))
+		return err_set(e, ERR_USAGE, "the directory name is too long: "
+		               "'%.100s...'", path);
+	f = calloc(1, sizeof(*f));
 	if (f == NULL)
 		return err_nomem(e);
 	f->s = (struct store){ .ops = &ops, .remote = true };
-	if (set_up(f, o, e) < 0) {
+	STR_COPY(f->path, path);
+	if (sftp_open(&f->sftp, to, e) < 0 ||
+	    sftp_stat(f->sftp, f->path, &i, e) < 0) {
 		release(&f->s);
 		return -1;
 	}

@@ -7,11 +7,7 @@
 #include "backup/store/store.h"
 #include "util/net/sftp.h"
 
-struct sftp_store_options {
-	struct sftp_options to;
-	const char *path;               /* absolute, or relative to $HOME */
-};
-
-/* Connect and open the directory; ERR_MISSING if it does not exist. */
-int sftp_store_open(struct store **out, const struct sftp_store_options *o,
-                    struct err *e) MUST_USE;
+/* Connect and open the directory `path`, which is absolute or relative to
+ * $HOME.  Fails with ERR_MISSING if it does not exist. */
+int sftp_store_open(struct store **out, const struct sftp_options *to,
+                    const char *path, struct err *e) MUST_USE;

@@ -42,17 +42,15 @@ static int open_bucket(struct store **out, const struct store_url *a,
 	const char *at = strchr(a->at, '/') + 2;
 	size_t n = strcspn(at, "/");
 	char bucket[200];
-	struct s3_store_options o = {
-		.s3 = { .login = a->login, .bucket = bucket, .style = a->style,
-		        .hurry = a->hurry, .sse = a->sse },
-		.directory = at + n, .notes = a->notes,
-		.versions_at_ms = a->versions_at_ms,
+	struct s3_options o = {
+		.login = a->login, .bucket = bucket, .style = a->style,
+		.hurry = a->hurry, .sse = a->sse,
 	};
 
 	str_copy_upto(bucket, sizeof(bucket), at, n);
-	o.s3.login.azure = store_url_is_azure(a->at);
-	o.s3.login.stop = stop;
-	return s3_store_open(out, &o, e);
+	o.login.azure = store_url_is_azure(a->at);
+	o.login.stop = stop;
+	return s3_store_open(out, &o, at + n, a->notes, a->versions_at_ms, e);
 }
 
 /* Split [USER@]HOST[:PORT] in place. */
@@ -92,17 +90,17 @@ static const char *find_dir(const char *path)
 static int open_ssh(struct store **out, const char *at,
                     const volatile sig_atomic_t *stop, struct err *e)
 {
-	struct sftp_store_options o = { .to = { .stop = stop } };
+	struct sftp_options to = { .stop = stop };
 	size_t n = strcspn(at, "/");
 	char login[512];
 
 	if (at[n] == '\0' || n >= sizeof(login))
 		return err_set(e, ERR_USAGE, "'%.200s' has no directory; "
 		               "expected " SSH "HOST/DIRECTORY", at);
-	(void)snprintf(login, sizeof(login), "%.*s", (int)n, at);
-	o.path = find_dir(at + n);
-	return read_login(login, &o.to, e) < 0 ? -1
-	       : sftp_store_open(out, &o, e);
+	str_copy_upto(login, sizeof(login), at, n);
+	if (read_login(login, &to, e) < 0)
+		return -1;
+	return sftp_store_open(out, &to, find_dir(at + n), e);
 }
 
 /* Return true if the path has a "." or ".." component. These are normalised
