@@ -23,7 +23,7 @@ enum { PIN_SIZE = STORE_NAME_MAX + 8, CHUNK = 1 << 20 };
 struct local_store {
 	struct store s;                 /* base struct; must be first */
 	int fd;
-	char *path;
+	char path[];
 };
 
 int local_store_fd(const struct store *s)
@@ -139,13 +139,10 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 
 	if (fd < 0 && errno == ENOENT)
 		return err_set(e, ERR_MISSING, "'%s' does not exist", name);
-	if (fd < 0 && (errno == ELOOP || errno == ENXIO))
-		return err_set(e, ERR_REFUSED, "'%s' is not a regular file",
-		               name);
-	if (fd < 0)
+	if (fd < 0 && errno != ELOOP && errno != ENXIO)
 		return err_sys(e, "cannot open '%s'", name);
-	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-		(void)close(fd);
+	if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
+		fd_close(&fd);
 		return err_set(e, ERR_REFUSED, "'%s' is not a regular file",
 		               name);
 	}
@@ -284,23 +281,20 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 static int append(struct store *s, const char *name,
                   const struct store_bytes *b, struct err *e)
 {
-	int fd = openat(local_store_fd(s), name, O_WRONLY | O_NONBLOCK |
-	                O_NOFOLLOW | O_NOCTTY | O_CLOEXEC), rc = 0;
+	AUTO_FD int fd = openat(local_store_fd(s), name, O_WRONLY | O_NONBLOCK |
+	                        O_NOFOLLOW | O_NOCTTY | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0)
 		return errno != ENOENT ? err_sys(e, "cannot open '%s'", name)
 		       : err_set(e, ERR_MISSING, "'%s' does not exist", name);
 	if (fstat(fd, &st) < 0)
-		rc = err_sys(e, "cannot stat '%s'", name);
-	else if (!S_ISREG(st.st_mode) || (uint64_t)st.st_size < b->at)
-		rc = err_set(e, ERR_MISSING, "'%s' is truncated", name);
-	else if (file_write_at(fd, b->data, b->len, b->at) < 0)
-		rc = err_sys(e, "cannot write '%s'", name);
-	else if (fdatasync(fd) < 0)
-		rc = err_sys(e, "cannot sync '%s'", name);
-	(void)close(fd);
-	return rc;
+		return err_sys(e, "cannot stat '%s'", name);
+	if (!S_ISREG(st.st_mode) || (uint64_t)st.st_size < b->at)
+		return err_set(e, ERR_MISSING, "'%s' is truncated", name);
+	if (file_write_at(fd, b->data, b->len, b->at) < 0)
+		return err_sys(e, "cannot write '%s'", name);
+	return fdatasync(fd) < 0 ? err_sys(e, "cannot sync '%s'", name) : 0;
 }
 
 /* ---- removing and pinning ---- */
@@ -372,8 +366,7 @@ static int remove_sidecar(struct store *s, const char *name, struct err *e)
 static int note(struct store *s, const char *name, const struct buf *text,
                 struct err *e)
 {
-	enum { SIDECAR_MODE = 0644 };        /* the directory mode restricts
-	                                 * access */
+	enum { SIDECAR_MODE = 0644 };   /* the directory restricts access */
 	AUTO(atomic_file_close) struct atomic_file new = ATOMIC_FILE_INIT;
 
 	if (text == NULL)
@@ -388,11 +381,8 @@ static int note(struct store *s, const char *name, const struct buf *text,
 
 static void release(struct store *s)
 {
-	struct local_store *f = (struct local_store *)s;
-
-	fd_close(&f->fd);
-	free(f->path);
-	free(f);
+	(void)close(local_store_fd(s));
+	free(s);
 }
 
 static const struct store_ops ops = {
@@ -404,26 +394,24 @@ static const struct store_ops ops = {
 
 int local_store_open(struct store **out, const char *path, struct err *e)
 {
-	struct local_store *f = calloc(1, sizeof(*f));
+	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct local_store *f;
 
-	if (f == NULL)
-		return err_nomem(e);
-	f->s.ops = &ops;
-	f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	f->s.path = f->path = strdup(path);
-	if (f->fd < 0 || f->path == NULL) {
-		if (f->fd >= 0) {
-			(void)err_nomem(e);
-		} else if (errno == ENOENT) {
-			(void)err_set(e, ERR_MISSING, "snapshot directory '%s' "
-			              "does not exist", path);
-			e->sys = ENOENT;
-		} else {
-			(void)err_sys(e, "cannot open directory '%s'", path);
-		}
-		release(&f->s);
+	if (fd < 0 && errno == ENOENT) {
+		(void)err_set(e, ERR_MISSING, "snapshot directory '%s' does "
+		              "not exist", path);
+		e->sys = ENOENT;
 		return -1;
 	}
+	if (fd < 0)
+		return err_sys(e, "cannot open directory '%s'", path);
+	f = calloc(1, sizeof(*f) + strlen(path) + 1);
+	if (f == NULL) {
+		(void)close(fd);
+		return err_nomem(e);
+	}
+	f->s = (struct store){ .ops = &ops, .path = strcpy(f->path, path) };
+	f->fd = fd;
 	*out = &f->s;
 	return 0;
 }
