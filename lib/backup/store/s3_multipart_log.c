@@ -10,6 +10,7 @@
 #include "util/base/digest.h"
 #include "util/base/str.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 #define PREFIX ".upload-"
@@ -80,44 +81,35 @@ static bool read_marker(int fd, char text[BUF_MAX_LINE + 1],
 }
 
 static void abort_if_stale(int dir, const char *name, const char *store,
-                           bool (*end)(void *arg,
-                                       const struct s3_multipart_log *b),
-                           void *arg)
+                           s3_multipart_log_fn end, void *arg)
 {
 	char text[BUF_MAX_LINE + 1];
 	struct s3_multipart_log b;
-	int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK |
-	                O_CLOEXEC);
+	AUTO_FD int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK |
+	                        O_CLOEXEC);
 
-	if (fd < 0)
-		return;
 	/* A running upload holds the lock, and an unfinished one has created
 	 * no object. */
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && read_marker(fd, text, &b) &&
-	    strcmp(b.store, store) == 0 && end(arg, &b))
+	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0 &&
+	    read_marker(fd, text, &b) && strcmp(b.store, store) == 0 &&
+	    end(arg, &b))
 		(void)unlinkat(dir, name, 0);
-	(void)close(fd);
 }
 
 void s3_multipart_log_end(const char *dir, const char *store,
-                          bool (*end)(void *arg,
-                                      const struct s3_multipart_log *b),
-                          void *arg)
+                          s3_multipart_log_fn end, void *arg)
 {
-	int fd = dir == NULL ? -1 : open(dir, O_RDONLY | O_DIRECTORY |
-	                                 O_CLOEXEC);
+	AUTO_FD int fd = dir == NULL ? -1 : open(dir, O_RDONLY | O_DIRECTORY |
+	                                         O_CLOEXEC);
 	struct dir_iter all;
 	struct err ignored = ERR_INIT;
 	const char *name;
 
-	if (fd < 0)
+	if (fd < 0 || dir_iter_open(&all, fd, &ignored) < 0)
 		return;
-	if (dir_iter_open(&all, fd, &ignored) == 0) {
-		while ((name = dir_iter_next(&all)) != NULL)
-			if (strncmp(name, PREFIX, strlen(PREFIX)) == 0 &&
-			    str_has_suffix(name, SUFFIX))
-				abort_if_stale(fd, name, store, end, arg);
-		(void)!dir_iter_close(&all, 0, &ignored);
-	}
-	(void)close(fd);
+	while ((name = dir_iter_next(&all)) != NULL)
+		if (str_has_prefix(name, PREFIX) &&
+		    str_has_suffix(name, SUFFIX))
+			abort_if_stale(fd, name, store, end, arg);
+	(void)!dir_iter_close(&all, 0, &ignored);
 }

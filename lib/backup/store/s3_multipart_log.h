@@ -21,9 +21,9 @@ void s3_multipart_log_open(struct atomic_file *marker, const char *dir,
 /* Remove the marker if the upload is `finished`; otherwise a later run aborts
  * the upload. */
 void s3_multipart_log_close(struct atomic_file *marker, bool finished);
-/* Call `end` for each abandoned upload to the bucket `store`. It returns true
- * if the upload no longer exists. */
+/* Abort an upload, and return true if it no longer exists. */
+typedef bool (*s3_multipart_log_fn)(void *arg,
+                                    const struct s3_multipart_log *b);
+/* Call `end` for each abandoned upload to the bucket `store`. */
 void s3_multipart_log_end(const char *dir, const char *store,
-                          bool (*end)(void *arg,
-                                      const struct s3_multipart_log *b),
-                          void *arg);
+                          s3_multipart_log_fn end, void *arg);
