@@ -32,14 +32,11 @@ static const struct bucket *of(const struct store *s)
 	return (const struct bucket *)s;
 }
 
-static void set_key(const struct store *s, const char *name, char out[KEY_MAX])
+static const char *key_of(const struct store *s, const char *path,
+                          char out[KEY_MAX])
 {
-	(void)snprintf(out, KEY_MAX, "%s%s", of(s)->prefix, name);
-}
-
-static void set_pin(const struct store *s, const char *name, char out[KEY_MAX])
-{
-	(void)snprintf(out, KEY_MAX, "%s.%s.pin", of(s)->prefix, name);
+	(void)snprintf(out, KEY_MAX, "%s%s", of(s)->prefix, path);
+	return out;
 }
 
 static struct s3_get *reader(struct store *s)
@@ -54,8 +51,7 @@ static int list_prefix(struct store *s, const char *directory,
 {
 	char prefix[KEY_MAX];
 
-	set_key(s, directory, prefix);
-	return s3_get_list(reader(s), prefix, out, e);
+	return s3_get_list(reader(s), key_of(s, directory, prefix), out, e);
 }
 
 static int item(struct store *s, const char *name, struct store_item *out,
@@ -65,8 +61,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 	struct err why = ERR_INIT;
 	char key[KEY_MAX];
 
-	set_key(s, name, key);
-	o = s3_get_stat(reader(s), key, e);
+	o = s3_get_stat(reader(s), key_of(s, name, key), e);
 	if (o == NULL)
 		return -1;
 	*out = (struct store_item){
@@ -75,7 +70,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 	STR_COPY(out->name, name);
 	if (name[0] == '.')             /* hidden files cannot be pinned */
 		return 0;
-	set_pin(s, name, key);
+	(void)snprintf(key, sizeof(key), "%s.%s.pin", of(s)->prefix, name);
 	out->pinned = s3_get_stat(reader(s), key, &why) != NULL;
 	if (out->pinned || why.kind == ERR_MISSING)
 		return 0;
@@ -90,8 +85,7 @@ static int read_next(struct store *s, const char *name, struct store_reader *r,
 {
 	char key[KEY_MAX];
 
-	set_key(s, name, key);
-	return s3_get_next(reader(s), key, r, e);
+	return s3_get_next(reader(s), key_of(s, name, key), r, e);
 }
 
 static int open_file(struct store *s, const char *name, int *out_fd,
@@ -116,8 +110,7 @@ static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
 {
 	char key[KEY_MAX];
 
-	set_key(s, path, key);
-	return s3_get_range(reader(s), key, from, to, out, e);
+	return s3_get_range(reader(s), key_of(s, path, key), from, to, out, e);
 }
 
 static void expect(struct store *s, const char *path, uint64_t head,
@@ -126,8 +119,7 @@ static void expect(struct store *s, const char *path, uint64_t head,
 	struct s3_cache_object *o;
 	char key[KEY_MAX];
 
-	set_key(s, path, key);
-	o = s3_cache_find(&reader(s)->cache, key);
+	o = s3_cache_find(&reader(s)->cache, key_of(s, path, key));
 	if (o != NULL)
 		s3_cache_expect(&reader(s)->cache, o, head, tail);
 }
@@ -138,8 +130,7 @@ static void expect(struct store *s, const char *path, uint64_t head,
 static void set_changed_key(struct store *s, const char *path,
                             char out[KEY_MAX])
 {
-	set_key(s, path, out);
-	s3_cache_forget(&reader(s)->cache, out);
+	s3_cache_forget(&reader(s)->cache, key_of(s, path, out));
 }
 
 static int put(struct store *s, const char *name, int fd, struct err *e)
@@ -154,37 +145,36 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	return s3_put_file(b->get.s3, key, fd, b->notes, e);
 }
 
+static int change(struct store *s, const char *method, const char *path,
+                  const void *body, size_t len, struct err *e)
+{
+	char key[KEY_MAX];
+
+	set_changed_key(s, path, key);
+	return s3_call(of(s)->get.s3, &(struct s3_call){
+		.method = method, .key = key, .body = body, .body_len = len,
+	}, e);
+}
+
 /* Replace a small object with `text`, or delete it if `text` is NULL. */
 static int note(struct store *s, const char *path, const struct buf *text,
                 struct err *e)
 {
-	char key[KEY_MAX];
-	struct s3_call c = { .method = "DELETE", .key = key };
-
-	set_changed_key(s, path, key);
-	if (text != NULL) {
-		c.method = "PUT";
-		c.body = text->data;
-		c.body_len = text->len;
-	}
-	if (s3_call(of(s)->get.s3, &c, e) == 0)
-		return 0;
+	if (text != NULL)
+		return change(s, "PUT", path, text->data, text->len, e);
 	/* Unlike AWS, some services report the deletion of a missing object. */
-	return text == NULL && e->kind == ERR_MISSING ? 0 : -1;
+	if (change(s, "DELETE", path, NULL, 0, e) < 0 && e->kind != ERR_MISSING)
+		return -1;
+	return 0;
 }
 
 static int append(struct store *s, const char *name,
                   const struct store_bytes *b, struct err *e)
 {
-	char path[SEGMENTS_PATH], key[KEY_MAX];
-	struct s3_call c = {
-		.method = "PUT", .key = key, .body = b->data,
-		.body_len = b->len,
-	};
+	char path[SEGMENTS_PATH];
 
 	segments_path(name, b->at, path);
-	set_changed_key(s, path, key);
-	return s3_call(of(s)->get.s3, &c, e);
+	return change(s, "PUT", path, b->data, b->len, e);
 }
 
 enum { BATCH = 1000 };                  /* the limit of DeleteObjects */
@@ -257,15 +247,16 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 
 static int pin(struct store *s, const char *name, bool on, struct err *e)
 {
-	char path[STORE_NAME_MAX + sizeof("..pin")], nothing[] = "";
-	const struct buf empty = { .data = nothing };
+	char path[STORE_NAME_MAX + sizeof("..pin")];
 
 	if (remote_common_check_pin(s, name, e) < 0)
 		return -1;
 	(void)snprintf(path, sizeof(path), ".%s.pin", name);
-	if (note(s, path, on ? &empty : NULL, e) == 0)
+	if (!on)
+		return note(s, path, NULL, e);
+	if (change(s, "PUT", path, "", 0, e) == 0)
 		return 0;
-	return on && store_locked_size(s, path, e) >= 0 ? 0 : -1;
+	return store_locked_size(s, path, e) >= 0 ? 0 : -1;
 }
 
 /* ---- checking access ---- */
@@ -276,13 +267,13 @@ static int check_read(struct store *s, struct err *warning, struct err *e)
 {
 	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
 	char key[KEY_MAX];
-	struct s3_call c = { .method = "HEAD", .key = key };
+	struct s3_call c = { .method = "HEAD" };
 
 	all.since = clock_wall_ns() / CLOCK_NS;
 	if (remote_common_list(s, &all, e) < 0)
 		return -1;
-	set_key(s, all.count > 0 ? all.items[all.count - 1].name
-	                         : STORE_CHECK_NAME, key);
+	c.key = key_of(s, all.count > 0 ? all.items[all.count - 1].name
+	                                : STORE_CHECK_NAME, key);
 	if (s3_call(of(s)->get.s3, &c, e) == 0 || e->kind == ERR_MISSING)
 		return 0;
 	if (all.count > 0 || e->cause != ERR_CAUSE_DENIED)
@@ -299,9 +290,9 @@ static void check_expiry(const struct login *l, struct err *warning)
 	if (l->keys.sas == NULL || l->expires == 0 ||
 	    l->expires - clock_wall_ns() / CLOCK_NS > EXPIRY_WARNING_S)
 		return;
-	clock_format_local(l->expires * CLOCK_NS, when);
 	(void)err_set(warning, ERR_USAGE, "the SAS expires at %s; replace it "
-	              "before then", when);
+	              "before then",
+	              clock_format_local(l->expires * CLOCK_NS, when));
 }
 
 /* No object is created, because a locked bucket would keep it. */
@@ -310,9 +301,9 @@ static int check(struct store *s, struct store_check *c, struct err *e)
 	char key[KEY_MAX];
 
 	check_expiry(s3_login(of(s)->get.s3), &c->warning);
-	set_key(s, STORE_CHECK_NAME, key);
 	if (check_read(s, &c->warning, e) < 0 ||
-	    s3_put_check(of(s)->get.s3, key, c->bytes, &c->warning, e) < 0)
+	    s3_put_check(of(s)->get.s3, key_of(s, STORE_CHECK_NAME, key),
+	                 c->bytes, &c->warning, e) < 0)
 		return -1;
 	return c->deletes ? note(s, STORE_CHECK_NAME, NULL, e) : 0;
 }
