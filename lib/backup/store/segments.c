@@ -23,9 +23,8 @@ struct segment {
 
 struct segments {
 	struct segments *next;
-	char name[STORE_NAME_MAX + 1];
 	uint64_t size, largest_gap;
-	struct store_item unbroken;     /* the part before the first gap */
+	struct store_item unbroken;     /* the file up to the first gap */
 	size_t count;
 	struct segment list[];          /* sorted by offset, starting at 0 */
 };
@@ -130,7 +129,9 @@ static struct segments *list(struct store *s, const char *name, struct err *e)
 		(void)err_nomem(e);
 		return NULL;
 	}
-	STR_COPY(f->name, name);
+	STR_COPY(f->unbroken.name, name);
+	f->unbroken.type = STORE_FILE;
+	f->unbroken.in_pieces = true;
 	if (later.count > 1)
 		qsort(later.items, later.count, sizeof(first),
 		      by_name_whole_first);
@@ -148,7 +149,7 @@ static struct segments *find_known(const struct store *s, const char *name)
 {
 	struct segments *f = s->segments;
 
-	while (f != NULL && strcmp(f->name, name) != 0)
+	while (f != NULL && strcmp(f->unbroken.name, name) != 0)
 		f = f->next;
 	return f;
 }
@@ -204,15 +205,11 @@ static const struct segments *find(struct store *s, const char *name,
 int segments_stat(struct store *s, const char *name, struct store_item *out,
                   struct err *e)
 {
-	struct segments *f = list(s, name, e);
+	AUTO_FREE struct segments *f = list(s, name, e);
 
 	if (f == NULL)
 		return -1;
 	*out = f->unbroken;
-	out->type = STORE_FILE;
-	out->in_pieces = true;
-	(void)memcpy(out->name, f->name, sizeof(out->name));
-	free(f);
 	return 0;
 }
 
@@ -238,8 +235,7 @@ static int copy_overlap(struct store *s, const char *name,
 	segments_path(name, one->at, path);
 	if (s->ops->range(s, path, from - one->at, to - one->at, &data, e) < 0)
 		return -1;
-	(void)memcpy(r->block.data + (from - r->at), data.data,
-	             to - from);
+	(void)memcpy(r->block.data + (from - r->at), data.data, to - from);
 	return 0;
 }
 
@@ -256,13 +252,13 @@ static int read_block(struct store *s, const struct segments *f,
 	(void)memset(r->block.data, 0, len + 1);
 	r->block.len = len;
 	for (size_t i = 0; s->ops->expect != NULL && i < f->count; i++) {
-		segments_path(f->name, f->list[i].at, path);
+		segments_path(f->unbroken.name, f->list[i].at, path);
 		if (overlaps(&f->list[i], r))
 			s->ops->expect(s, path, STORE_WHOLE, 0);
 	}
 	for (size_t i = 0; i < f->count; i++)
 		if (overlaps(&f->list[i], r) &&
-		    copy_overlap(s, f->name, &f->list[i], r, e) < 0) {
+		    copy_overlap(s, f->unbroken.name, &f->list[i], r, e) < 0) {
 			segments_forget(s);
 			buf_clear(&r->block);
 			return -1;
@@ -306,20 +302,19 @@ int segments_read_tail(struct store *s, const char *name,
 int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
 {
 	AUTO(store_reader_close) struct store_reader r = STORE_READER_INIT;
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = segments_read(s, name, &r, e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
-	if (rc == 0)
-		rc = tempfile_open(&t, r.at < r.size ? tempfile_dir() : NULL,
-		                   e);
-	while (rc == 0) {
-		rc = tempfile_write(&t, r.at - r.block.len, r.block.data,
-		                    r.block.len, e);
-		if (rc < 0 || r.at == r.size)
+	if (segments_read(s, name, &r, e) < 0 ||
+	    tempfile_open(&t, r.at < r.size ? tempfile_dir() : NULL, e) < 0)
+		return -1;
+	while (tempfile_write(&t, r.at - r.block.len, r.block.data, r.block.len,
+	                      e) == 0) {
+		if (r.at == r.size)
+			return tempfile_keep(&t, 0, out_fd, e);
+		if (segments_read(s, name, &r, e) < 0)
 			break;
-		rc = segments_read(s, name, &r, e);
 	}
-	return tempfile_keep(&t, rc, out_fd, e);
+	return -1;
 }
 
 /* ---- orphans ---- */
@@ -330,21 +325,21 @@ static int find_last(struct store *s, const char *name, struct segment *out,
 {
 	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
 	char path[SEGMENTS_PATH];
-	int rc = 0;
 
 	*out = (struct segment){ .at = 0 };
 	(void)snprintf(path, sizeof(path), SEGMENTS_DIR "/%s/", name);
-	if (segments_are_possible(s, name))
-		rc = s->ops->list_segments(s, path, &all, e);
-	for (size_t i = 0; i < all.count; i++)
-		if (offset_of(all.items[i].name) > out->at)
-			*out = (struct segment){
-				offset_of(all.items[i].name),
-				all.items[i].size,
-			};
-	if (rc == 0 && out->at == 0)
+	if (segments_are_possible(s, name) &&
+	    s->ops->list_segments(s, path, &all, e) < 0)
+		return -1;
+	for (size_t i = 0; i < all.count; i++) {
+		const uint64_t at = offset_of(all.items[i].name);
+
+		if (at > out->at)
+			*out = (struct segment){ at, all.items[i].size };
+	}
+	if (out->at == 0)
 		return err_set(e, ERR_MISSING, "'%s' has no segments", name);
-	return rc;
+	return 0;
 }
 
 /* Returns 1 for an orphan.  The file may also be newer than the listing.  One
@@ -398,20 +393,18 @@ int segments_open_last(struct store *s, const char *name, int *out_fd,
                        struct err *e)
 {
 	AUTO(buf_close) struct buf data = BUF_INIT(STORE_READ_MAX);
-	struct tempfile t = TEMPFILE_INIT;
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	char path[SEGMENTS_PATH];
 	struct segment last;
-	int rc;
 
 	if (find_last(s, name, &last, e) < 0)
 		return -1;
 	segments_path(name, last.at, path);
-	rc = s->ops->range(s, path, 0, last.len, &data, e);
-	if (rc == 0)
-		rc = tempfile_open(&t, NULL, e);
-	if (rc == 0)
-		rc = tempfile_write(&t, 0, data.data, data.len, e);
-	return tempfile_keep(&t, rc, out_fd, e);
+	if (s->ops->range(s, path, 0, last.len, &data, e) < 0 ||
+	    tempfile_open(&t, NULL, e) < 0 ||
+	    tempfile_write(&t, 0, data.data, data.len, e) < 0)
+		return -1;
+	return tempfile_keep(&t, 0, out_fd, e);
 }
 
 /* ---- deleting ---- */
@@ -423,7 +416,7 @@ static int remove_some(struct store *s, const struct segments *f, size_t from,
 	char path[SEGMENTS_PATH];
 
 	while (to > from) {
-		segments_path(f->name, f->list[--to].at, path);
+		segments_path(f->unbroken.name, f->list[--to].at, path);
 		strvec_add(&paths, "%s", path);
 	}
 	if (strvec_check(&paths, e) < 0)

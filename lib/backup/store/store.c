@@ -11,6 +11,7 @@
 #include "backup/store/store_sidecar.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
@@ -232,28 +233,24 @@ static int read_block(struct store *s, const char *name, struct store_reader *r,
 	                 : s->ops->read(s, name, r, e);
 }
 
-static int read_first_block(struct store *s, const char *name,
-                            struct store_reader *r, struct err *e)
-{
-	int rc = read_block(s, name, r, segments_are_known(s, name), e);
-
-	if (rc < 0 && may_have_other_form(s, name, e))
-		rc = read_block(s, name, r, true, e);
-	if (rc < 0 && may_have_other_form(s, name, e))
-		rc = read_block(s, name, r, false, e);
-	return rc;
-}
-
 int store_read(struct store *s, const char *name, struct store_reader *r,
                struct err *e)
 {
+	int rc;
+
 	buf_clear(&r->block);
 	if (r->at > 0 && r->at == r->size)
 		return 0;
 	if (check(name, e) < 0)
 		return -1;
-	return r->at == 0 ? read_first_block(s, name, r, e)
-	                  : read_block(s, name, r, r->in_pieces, e);
+	if (r->at > 0)
+		return read_block(s, name, r, r->in_pieces, e);
+	rc = read_block(s, name, r, segments_are_known(s, name), e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = read_block(s, name, r, true, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = read_block(s, name, r, false, e);
+	return rc;
 }
 
 void store_reader_close(struct store_reader *r)
@@ -430,8 +427,6 @@ int store_unpin(struct store *s, const char *name, struct err *e)
 static int check_sidecar(const char *name, char sidecar[STORE_NAME_MAX + 1],
                          struct err *e)
 {
-	if (check(name, e) < 0)
-		return -1;
 	if (!sidecar_name(name, sidecar))
 		return err_set(e, ERR_USAGE,
 		               "'%s' cannot have a verification record", name);
@@ -444,9 +439,9 @@ int store_get_sidecar(struct store *s, const char *name, struct buf *out,
 	char sidecar[STORE_NAME_MAX + 1], chunk[4096];
 	uint64_t at = 0;
 	ssize_t n;
-	int fd;
+	AUTO_FD int fd = -1;
 
-	if (check_sidecar(name, sidecar, e) < 0 ||
+	if (check(name, e) < 0 || check_sidecar(name, sidecar, e) < 0 ||
 	    store_sidecar_find(s, sidecar, !s->is_listed ||
 	                       store_recent_omits(s, name), e) < 0 ||
 	    s->ops->open(s, sidecar, &fd, e) < 0)
@@ -457,11 +452,10 @@ int store_get_sidecar(struct store *s, const char *name, struct buf *out,
 		at += (uint64_t)n;
 	}
 	if (n < 0)
-		(void)err_sys(e, "cannot read '%s'", sidecar);
-	(void)close(fd);
+		return err_sys(e, "cannot read '%s'", sidecar);
 	if (n == 0 && at == 0 && store_sidecar_stem(sidecar) > 0)
 		return err_set(e, ERR_MISSING, "'%s' has no record", name);
-	return n < 0 ? -1 : buf_check(out, e);
+	return buf_check(out, e);
 }
 
 int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
