@@ -72,24 +72,6 @@ struct sts_result {
 	char code[100], message[500];   /* from an error response */
 };
 
-static int read_result(const struct buf *response, struct sts_result *g,
-                       struct err *e)
-{
-#define GIVEN "AssumeRoleWithWebIdentityResult/Credentials/"
-	struct xml_field fields[] = {
-		{ GIVEN "AccessKeyId", g->access, sizeof(g->access) },
-		{ GIVEN "SecretAccessKey", g->secret, sizeof(g->secret) },
-		{ GIVEN "SessionToken", g->token, sizeof(g->token) },
-		{ GIVEN "Expiration", g->expiry, sizeof(g->expiry) },
-		{ "Error/Code", g->code, sizeof(g->code) },
-		{ "Error/Message", g->message, sizeof(g->message) },
-		{ .path = NULL },
-	};
-
-	return xml_read_fields(response->data == NULL ? "" : response->data,
-	                       response->len, fields, e);
-}
-
 /* Build the STS URL. Object stores other than AWS provide STS themselves. */
 static void set_sts_url(const struct login_options *at, char out[URL_SIZE])
 {
@@ -109,31 +91,37 @@ static void set_sts_url(const struct login_options *at, char out[URL_SIZE])
 		               own, str_has_suffix(own, "/") ? "" : "/");
 }
 
-static int set_form(struct buf *out, const char *role, const char *file,
-                    struct err *e)
+static int set_form(struct buf *out, struct err *e)
 {
 	const char *name = env_get("AWS_ROLE_SESSION_NAME");
-	struct buf token = BUF_INIT(BUF_MAX_TEXT);
-	int rc = file_read(file, &token, e);
+	AUTO(file_wipe) struct buf token = BUF_INIT(BUF_MAX_TEXT);
 
+	if (file_read(getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), &token, e) < 0)
+		return -1;
+	token.data[strcspn(token.data, "\r\n")] = '\0';
 	buf_puts(out, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
 	              "&DurationSeconds=3600&RoleArn=");
-	url_escape(out, role, "");
+	url_escape(out, getenv("AWS_ROLE_ARN"), "");
 	buf_puts(out, "&RoleSessionName=");
 	url_escape(out, name == NULL ? "lifeboat" : name, "");
 	buf_puts(out, "&WebIdentityToken=");
-	if (rc == 0 && token.data != NULL) {
-		token.data[strcspn(token.data, "\r\n")] = '\0';
-		url_escape(out, token.data, "");
-	}
-	file_wipe(&token);
-	return rc < 0 ? -1 : buf_check(out, e);
+	url_escape(out, token.data, "");
+	return buf_check(out, e);
 }
 
-static int exchange(struct http *http, const char *url, const struct buf *form,
-                    const volatile sig_atomic_t *stop, struct sts_result *out,
-                    struct err *e)
+static int exchange(struct login *l, const char *url, const struct buf *form,
+                    struct sts_result *out, struct err *e)
 {
+#define GIVEN "AssumeRoleWithWebIdentityResult/Credentials/"
+	struct xml_field fields[] = {
+		{ GIVEN "AccessKeyId", out->access, sizeof(out->access) },
+		{ GIVEN "SecretAccessKey", out->secret, sizeof(out->secret) },
+		{ GIVEN "SessionToken", out->token, sizeof(out->token) },
+		{ GIVEN "Expiration", out->expiry, sizeof(out->expiry) },
+		{ "Error/Code", out->code, sizeof(out->code) },
+		{ "Error/Message", out->message, sizeof(out->message) },
+		{ .path = NULL },
+	};
 	static const char *const headers[] = {
 		"Content-Type: application/x-www-form-urlencoded", NULL,
 	};
@@ -144,8 +132,8 @@ static int exchange(struct http *http, const char *url, const struct buf *form,
 		.on_data = buf_collect, .arg = &response, .total_ms = 30000,
 	};
 
-	if (http_run(http, &c, stop, e) < 0 ||
-	    read_result(&response, out, e) < 0)
+	if (http_run(l->sts, &c, l->o.stop, e) < 0 ||
+	    xml_read_fields(response.data, response.len, fields, e) < 0)
 		return -1;
 	if (c.status == 200 && out->secret[0] != '\0')
 		return 0;
@@ -170,11 +158,9 @@ int aws_role_for_token(struct login *l, struct err *e)
 	set_sts_url(&l->o, url);
 	if (l->sts == NULL)
 		l->sts = proxy_new_client(&l->o.proxy, url, o, e);
-	if (l->sts == NULL ||
-	    set_form(&form, getenv("AWS_ROLE_ARN"),
-	             getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), e) < 0)
+	if (l->sts == NULL || set_form(&form, e) < 0)
 		return -1;
-	rc = exchange(l->sts, url, &form, l->o.stop, &g, e);
+	rc = exchange(l, url, &form, &g, e);
 	if (rc == 0)
 		rc = set_keys(l, &keys, g.expiry, e);
 	explicit_bzero(&g, sizeof(g));

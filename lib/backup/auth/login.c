@@ -80,15 +80,14 @@ int login_open(struct login *l, const struct login_options *o, struct err *e)
 	return strvec_check(&l->strings, e);
 }
 
-static int hint_setting(const struct login *l, struct err *e)
+static void hint_setting(const struct login *l, struct err *e)
 {
-	if (l->o.config == NULL || (l->o.file == NULL && !l->o.machine))
-		return -1;
-	return err_hint(e, "'%s' in '%s' selects these credentials; if that "
-	                "file is a copy from a host, remove that setting to "
-	                "use your own login",
-	                l->o.file != NULL ? "credentials_file" : "machine_role",
-	                l->o.config);
+	if (l->o.config != NULL && (l->o.file != NULL || l->o.machine))
+		(void)err_hint(e, "'%s' in '%s' selects these credentials; if "
+		               "that file is a copy from a host, remove that "
+		               "setting to use your own login",
+		               l->o.file != NULL ? "credentials_file"
+		                                 : "machine_role", l->o.config);
 }
 
 static void fetch(struct login *l, int64_t now)
@@ -101,7 +100,7 @@ static void fetch(struct login *l, int64_t now)
 		if (err_is_loss(e) || e->kind == ERR_FORM)
 			(void)err_reclassify(e, ERR_USAGE);
 		(void)err_wrap(e, "cannot get credentials from %s", l->source);
-		(void)hint_setting(l, e);
+		hint_setting(l, e);
 		l->fetch_at = now + PAUSE_S;
 		return;
 	}
@@ -144,7 +143,7 @@ void login_explain(const struct login *l, struct err *e)
 	}
 	(void)err_wrap(e, "with credentials from %s%s%s", l->source,
 	               when[0] != '\0' ? ", which expired at " : "", when);
-	(void)hint_setting(l, e);
+	hint_setting(l, e);
 }
 
 int login_print(const struct login *l, struct buf *out, struct err *e)

@@ -36,26 +36,21 @@ static void sort(struct strvec *t)
 
 void s3_sign_query(const struct strvec *query, struct buf *out)
 {
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 
 	for (size_t i = 0; query != NULL && i < query->count; i++) {
-		const char *value = strchr(query->list[i], '=');
-		struct buf one = BUF_INIT(BUF_MAX_LINE);
-		char name[64];
+		const char *value = strchr(query->list[i], '=') + 1;
+		AUTO(buf_close) struct buf one = BUF_INIT(BUF_MAX_LINE);
 
-		(void)snprintf(name, sizeof(name), "%.*s",
-		               (int)(value - query->list[i]), query->list[i]);
-		url_escape(&one, value + 1, "");
-		strvec_add(&all, "%s=%s", name, one.data == NULL ? ""
-		           : one.data);
+		url_escape(&one, value, "");
+		strvec_add(&all, "%.*s%s", (int)(value - query->list[i]),
+		           query->list[i], one.data == NULL ? "" : one.data);
 		all.failed |= one.failed;
-		buf_close(&one);
 	}
 	sort(&all);
 	for (size_t i = 0; i < all.count; i++)
 		buf_printf(out, "%s%s", i > 0 ? "&" : "", all.list[i]);
 	out->failed |= all.failed;
-	strvec_clear(&all);
 }
 
 /* Append the canonical headers, an empty line and the signed header names. */
