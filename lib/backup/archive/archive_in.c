@@ -4,12 +4,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "backup/archive/archive_index.h"
 #include "backup/archive/archive_part.h"
 #include "backup/archive/encrypted.h"
-#include "backup/archive/raw_db_in.h"
 #include "backup/archive/read_ahead.h"
 #include "util/base/digest_thread.h"
 #include "util/base/interrupt.h"
@@ -28,7 +28,7 @@ struct archive_in {
 	uint64_t at, size;              /* read offset and file size */
 	char *data;
 	size_t head_len;                /* unread tar bytes in `data` */
-	struct raw_db_in plain;         /* used for a raw database */
+	char *map;                      /* of a raw database, or NULL */
 	struct zstd_stream_in *f;
 	struct read_ahead *ahead;       /* decompresses `f` in a thread */
 	struct tarball_in *t;
@@ -84,6 +84,52 @@ static int decompress(void *arg, void *to, size_t capacity, size_t *out_len,
                       struct err *e)
 {
 	return zstd_stream_in_fill(arg, to, capacity, out_len, e);
+}
+
+/* ---- a raw database ---- */
+
+/* Return the next bytes from the mapping, or NULL to fall back to read(). The
+ * pages are populated first, because an I/O error on access would kill the
+ * process. */
+static const void *map_block(struct archive_in *a, size_t len)
+{
+	if (a->map == NULL) {
+		void *map = mmap(NULL, (size_t)a->size, PROT_READ, MAP_PRIVATE,
+		                 a->fd, 0);
+
+		if (map == MAP_FAILED)
+			return NULL;
+		a->map = map;
+	}
+	return madvise(a->map + a->at, len, MADV_POPULATE_READ) == 0
+	       ? a->map + a->at : NULL;
+}
+
+static int read_raw(struct archive_in *a, const void **out_data,
+                    size_t *out_len, struct err *e)
+{
+	const uint64_t left = a->size - a->at;
+	const size_t len = left < BLOCK ? (size_t)left : BLOCK;
+	const void *mapped = len == 0 ? NULL : map_block(a, len);
+
+	if (mapped == NULL && len > 0) {
+		const ssize_t n = file_read_at(a->fd, a->data, len, a->at);
+
+		if (n < 0)
+			return err_sys(e, "cannot read the database");
+		if ((size_t)n != len)
+			return err_set(e, ERR_CORRUPT, "the file was truncated "
+			               "while being read");
+	}
+	a->at += len;
+	*out_data = mapped == NULL ? a->data : mapped;
+	*out_len = len;
+	return 0;
+}
+
+static bool is_mapped(const struct archive_in *a, const char *data)
+{
+	return a->map != NULL && data >= a->map && data < a->map + a->size;
 }
 
 /* ---- archive entries ---- */
@@ -361,12 +407,11 @@ int archive_in_next(struct archive_in *a, const struct tar_entry **out,
 	}
 	if (fstat(a->fd, &st) < 0)
 		return err_sys(e, "cannot stat the file");
-	a->part = (struct tar_entry){.role = TAR_ENTRY_DATABASE,
-	                             .size = a->size,
-	                             .name = TAR_ENTRY_NAME_DATABASE,
-	                             .mode = st.st_mode & 07777,
-	                             .mtime = st.st_mtime};
-	a->plain = (struct raw_db_in){ .fd = a->fd, .size = a->size };
+	a->part = (struct tar_entry){
+		.role = TAR_ENTRY_DATABASE, .name = TAR_ENTRY_NAME_DATABASE,
+		.size = a->size, .mode = st.st_mode & 07777,
+		.mtime = st.st_mtime,
+	};
 	*out = &a->part;
 	return 0;
 }
@@ -377,8 +422,7 @@ void archive_in_hash(struct archive_in *a, struct digest_thread *h,
 	if (a->ahead != NULL && !h->running)
 		read_ahead_hash(a->ahead, &h->digest, data, len);
 	else
-		digest_thread_update(h, data, len,
-		                     raw_db_in_stays(&a->plain, data));
+		digest_thread_update(h, data, len, is_mapped(a, data));
 }
 
 void archive_in_hash_wait(struct archive_in *a)
@@ -402,7 +446,7 @@ int archive_in_read(struct archive_in *a, const void **out_data,
 		return 0;
 	}
 	return a->t != NULL ? tarball_in_read(a->t, out_data, out_len, e)
-	                    : raw_db_in_read(&a->plain, out_data, out_len, e);
+	                    : read_raw(a, out_data, out_len, e);
 }
 
 int archive_in_slurp(struct archive_in *a, struct buf *b, struct err *e)
@@ -427,7 +471,8 @@ void archive_in_close(struct archive_in *a)
 	tarball_in_free(a->t);
 	read_ahead_free(a->ahead);
 	zstd_stream_in_free(a->f);
-	raw_db_in_close(&a->plain);
+	if (a->map != NULL)
+		(void)munmap(a->map, (size_t)a->size);
 	free(a->data);
 	free(a);
 }
