@@ -62,7 +62,8 @@ static int read_tar_block(void *arg, const void **data, size_t *len,
 		if (read_ahead_next(a->ahead, data, len, e) < 0)
 			return -1;
 	} else if (a->f != NULL) {
-		if (zstd_stream_in_read(a->f, data, len, e) < 0)
+		*data = a->data;
+		if (zstd_stream_in_fill(a->f, a->data, BLOCK, len, e) < 0)
 			return -1;
 	} else {
 		ssize_t got = file_read_at(a->fd, a->data, BLOCK, a->at);
@@ -232,9 +233,9 @@ static int check_entry(struct archive_in *a, struct err *e)
 	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)
 		return refuse_duplicate(p, e);
 	a->seen |= 1U << p->role;
-	return p->size == TARBALL_SIZE_UNKNOWN
-	               ? 0
-	               : archive_part_check_size(p, e);
+	if (p->size == TARBALL_SIZE_UNKNOWN)
+		return 0;
+	return archive_part_check_size(p, e);
 }
 
 /* Read the next entry's header into `part`. */

@@ -16,7 +16,6 @@ enum {
 	JOB_SIZE = 2 << 20,
 	OUT_SIZE = 128 << 10,
 	IN_SIZE = 256 << 10,
-	READ_OUT_SIZE = 256 << 10,
 };
 
 struct zstd_stream_out {
@@ -36,7 +35,6 @@ struct zstd_stream_in {
 	bool inside;                    /* within a frame */
 	ZSTD_inBuffer in;
 	char raw[IN_SIZE];
-	char out[READ_OUT_SIZE];
 };
 
 static int set(struct zstd_stream_out *f, ZSTD_cParameter p, int value,
@@ -50,19 +48,23 @@ static int set(struct zstd_stream_out *f, ZSTD_cParameter p, int value,
 	return 0;
 }
 
-/* Cap the window size. Fast levels keep their smaller default, because a larger
- * window would slow them down. */
-static int set_window(struct zstd_stream_out *f, int level, struct err *e)
+static int configure(struct zstd_stream_out *f, int level, unsigned workers,
+                     struct err *e)
 {
-	if (level < 4)
-		return 0;               /* 2 MiB or less already */
-	return set(f, ZSTD_c_windowLog, WINDOW_LOG, e);
-}
-
-/* A libzstd built without threads rejects the worker parameters. */
-static bool zstd_has_threads(void)
-{
-	return ZSTD_cParam_getBounds(ZSTD_c_nbWorkers).upperBound > 0;
+	if (set(f, ZSTD_c_compressionLevel, level, e) < 0 ||
+	    set(f, ZSTD_c_checksumFlag, 1, e) < 0)
+		return -1;
+	/* Fast levels keep their window of 2 MiB or less, because a larger one
+	 * would slow them down. */
+	if (level >= 4 && set(f, ZSTD_c_windowLog, WINDOW_LOG, e) < 0)
+		return -1;
+	/* A libzstd built without threads rejects the worker parameters. */
+	if (workers == 0 ||
+	    ZSTD_cParam_getBounds(ZSTD_c_nbWorkers).upperBound <= 0)
+		return 0;
+	if (set(f, ZSTD_c_nbWorkers, (int)workers, e) < 0)
+		return -1;
+	return set(f, ZSTD_c_jobSize, JOB_SIZE, e);
 }
 
 int zstd_stream_out_new(struct zstd_stream_out **out, int level,
@@ -72,11 +74,9 @@ int zstd_stream_out_new(struct zstd_stream_out **out, int level,
 	struct zstd_stream_out *f;
 
 	if (level < ZSTD_STREAM_LEVEL_MIN || level > ZSTD_STREAM_LEVEL_MAX)
-		return err_set(e, ERR_USAGE,
-		               "compression level %d is outside the range %d "
-		               "to %d",
-		               level, ZSTD_STREAM_LEVEL_MIN,
-		               ZSTD_STREAM_LEVEL_MAX);
+		return err_set(e, ERR_USAGE, "compression level %d is outside "
+		               "the range %d to %d", level,
+		               ZSTD_STREAM_LEVEL_MIN, ZSTD_STREAM_LEVEL_MAX);
 	f = calloc(1, sizeof(*f));
 	if (f == NULL || (f->z = ZSTD_createCCtx()) == NULL) {
 		free(f);
@@ -84,19 +84,12 @@ int zstd_stream_out_new(struct zstd_stream_out **out, int level,
 	}
 	f->put = put;
 	f->arg = arg;
-	if (set(f, ZSTD_c_compressionLevel, level, e) < 0 ||
-	    set(f, ZSTD_c_checksumFlag, 1, e) < 0 ||
-	    set_window(f, level, e) < 0)
-		goto fail;
-	if (workers > 0 && zstd_has_threads() &&
-	    (set(f, ZSTD_c_nbWorkers, (int)workers, e) < 0 ||
-	     set(f, ZSTD_c_jobSize, JOB_SIZE, e) < 0))
-		goto fail;
+	if (configure(f, level, workers, e) < 0) {
+		zstd_stream_out_free(f);
+		return -1;
+	}
 	*out = f;
 	return 0;
-fail:
-	zstd_stream_out_free(f);
-	return -1;
 }
 
 int zstd_stream_out_window(struct zstd_stream_out *f, int log, struct err *e)
@@ -251,13 +244,6 @@ int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t capacity,
 	return 0;
 }
 
-int zstd_stream_in_read(struct zstd_stream_in *f, const void **out_data,
-                        size_t *out_len, struct err *e)
-{
-	*out_data = f->out;
-	return zstd_stream_in_fill(f, f->out, sizeof(f->out), out_len, e);
-}
-
 int zstd_stream_in_feed(struct zstd_stream_in *f, const void *data, size_t len,
                         struct err *e)
 {
@@ -268,7 +254,7 @@ int zstd_stream_in_feed(struct zstd_stream_in *f, const void *data, size_t len,
 		                             ZSTD_d_ignoreChecksum);
 	/* Consume the end of the previous flush, which produces no output. */
 	while (f->in.pos < f->in.size) {
-		ZSTD_outBuffer none = { .dst = f->out };
+		ZSTD_outBuffer none = { .dst = f->raw };
 		size_t before = f->in.pos;
 
 		if (ZSTD_isError(ZSTD_decompressStream(f->z, &none, &f->in)) ||

@@ -50,11 +50,8 @@ typedef int (*zstd_stream_get)(void *arg, const void **out_data,
                                size_t *out_len, struct err *e);
 int zstd_stream_in_from(struct zstd_stream_in **out, zstd_stream_get get,
                         void *arg, struct err *e) MUST_USE;
-/* Return the next block, valid until the next call; length 0 at the end. Fails
+/* Decompress into `to`, filling all `room` bytes unless the stream ends. Fails
  * with ERR_CORRUPT if the data is damaged or ends within a frame. */
-int zstd_stream_in_read(struct zstd_stream_in *f, const void **out_data,
-                        size_t *out_len, struct err *e) MUST_USE;
-/* Decompress into `to`, filling all `room` bytes unless the stream ends. */
 int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t room,
                         size_t *out_len, struct err *e) MUST_USE;
 /* Supply the next input from memory, which must stay valid until it has been
