@@ -9,26 +9,14 @@
 #include "util/base/buf.h"
 #include "util/base/str.h"
 
-/* Match RKE's two absolute paths in a zip. Some tools drop the leading
- * slash. */
-static bool rke_role(const char *name, enum tar_entry_role *role)
+/* Is `name` a file directly in the absolute directory `dir`?  Some tools drop
+ * the leading slash. */
+static bool is_in(const char *name, const char *dir)
 {
-	const char *slash = strrchr(name, '/');
-	size_t dir = slash == NULL ? 0 : (size_t)(slash - name) + 1;
-	size_t skip = name[0] == '/' ? 0 : 1;
+	const char *file = str_skip_prefix(name + (name[0] == '/'), dir + 1);
 
-	if (slash == NULL || slash[1] == '\0' || strcmp(slash, "/..") == 0)
-		return false;
-	if (dir == strlen(RKEZIP_OUT_DATABASE) - skip &&
-	    str_has_prefix(name, &RKEZIP_OUT_DATABASE[skip]))
-		*role = TAR_ENTRY_DATABASE;
-	else if (dir == strlen(RKEZIP_OUT_STATE) - skip &&
-	         str_has_prefix(name, &RKEZIP_OUT_STATE[skip]) &&
-	         str_has_suffix(name, RKEZIP_OUT_STATE_SUFFIX))
-		*role = TAR_ENTRY_STATE;
-	else
-		return false;
-	return true;
+	return file != NULL && file[0] != '\0' && strchr(file, '/') == NULL &&
+	       strcmp(file, "..") != 0;
 }
 
 static uint64_t max_of(enum tar_entry_role role)
@@ -48,10 +36,12 @@ static uint64_t max_of(enum tar_entry_role role)
 enum tar_entry_role archive_part_role(const char *name, bool zip)
 {
 	const char *slash = strrchr(name, '/');
-	enum tar_entry_role role;
 
-	if (zip && rke_role(name, &role))
-		return role;
+	if (zip && is_in(name, RKEZIP_OUT_DATABASE))
+		return TAR_ENTRY_DATABASE;
+	if (zip && is_in(name, RKEZIP_OUT_STATE) &&
+	    str_has_suffix(name, RKEZIP_OUT_STATE_SUFFIX))
+		return TAR_ENTRY_STATE;
 	return tar_entry_role(slash == NULL ? name : slash + 1);
 }
 
