@@ -6,37 +6,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+const char *const manifest_matches[] = { "not_compared", "equal", "different" };
+const char *const manifest_results[] = { "skipped", "ok", "failed" };
+const char *const manifest_triggers[] = { "manual", "scheduled" };
+
 const char *manifest_result_word(enum manifest_result r)
 {
-#define X(name, word) word,
-	static const char *const words[] = { MANIFEST_RESULTS(X) };
-#undef X
-
-	return words[r];
-}
-
-static void clear_texts(struct manifest *m)
-{
-	free(m->name);
-	free(m->lifeboat);
-	free(m->host);
-	free(m->node);
-	free(m->started);
-	free(m->finished);
-	free(m->signer);
-	free(m->member_name);
-	free(m->server_version);
-	free(m->cluster_version);
-	free(m->storage_version);
-	free(m->files_node);
-	free(m->files_address);
-	free(m->files_missing);
-	free(m->rescue_verdict);
+	return manifest_results[r];
 }
 
 void manifest_clear(struct manifest *m)
 {
-	clear_texts(m);
+#define X(field, path) free(m->field);
+	MANIFEST_TEXTS(X)
+#undef X
 	for (size_t i = 0; i < m->endpoint_count; i++)
 		free(m->endpoints[i]);
 	for (size_t i = 0; i < m->recipient_count; i++)

@@ -27,23 +27,15 @@ enum {
 };
 
 /* The result of comparing a member's hash with the snapshot's. */
-#define MANIFEST_MATCHES(X) \
-	X(MANIFEST_NOT_COMPARED, "not_compared") \
-	X(MANIFEST_EQUAL, "equal") \
-	X(MANIFEST_DIFFERENT, "different")
-#define MANIFEST_RESULTS(X) \
-	X(MANIFEST_SKIPPED, "skipped") \
-	X(MANIFEST_OK, "ok") \
-	X(MANIFEST_FAILED, "failed")
-#define MANIFEST_TRIGGERS(X) \
-	X(MANIFEST_MANUAL, "manual") \
-	X(MANIFEST_SCHEDULED, "scheduled")
-
-#define X(name, word) name,
-enum manifest_match { MANIFEST_MATCHES(X) };
-enum manifest_result { MANIFEST_RESULTS(X) };
-enum manifest_trigger { MANIFEST_TRIGGERS(X) };
-#undef X
+enum manifest_match {
+	MANIFEST_NOT_COMPARED, MANIFEST_EQUAL, MANIFEST_DIFFERENT,
+};
+enum manifest_result { MANIFEST_SKIPPED, MANIFEST_OK, MANIFEST_FAILED };
+enum manifest_trigger { MANIFEST_MANUAL, MANIFEST_SCHEDULED };
+/* Their names in JSON. */
+extern const char *const manifest_matches[MANIFEST_DIFFERENT + 1];
+extern const char *const manifest_results[MANIFEST_FAILED + 1];
+extern const char *const manifest_triggers[MANIFEST_SCHEDULED + 1];
 
 struct manifest_member {
 	uint64_t id;
@@ -130,6 +122,24 @@ struct manifest {
 	bool failed;                    /* a setter has failed */
 };
 #define MANIFEST_INIT { .compact_revision = -1, .hash_compact_revision = -1 }
+
+/* The strings outside of lists.  Columns: field, and its path in the JSON. */
+#define MANIFEST_TEXTS(X) \
+	X(name, "name") \
+	X(lifeboat, "lifeboat") \
+	X(host, "host") \
+	X(node, "node") \
+	X(started, "started") \
+	X(finished, "finished") \
+	X(signer, "signer") \
+	X(member_name, "etcd.memberName") \
+	X(server_version, "etcd.serverVersion") \
+	X(cluster_version, "etcd.clusterVersion") \
+	X(storage_version, "etcd.storageVersion") \
+	X(files_node, "nodeFiles.node") \
+	X(files_address, "nodeFiles.address") \
+	X(files_missing, "nodeFiles.missing") \
+	X(rescue_verdict, "rescue.verdict")
 
 /* Free the contents and reset `m` to MANIFEST_INIT. */
 void manifest_clear(struct manifest *m);

@@ -7,11 +7,6 @@
 #include "backup/archive/archive_in.h"
 #include "util/formats/json.h"
 
-#define X(name, word) word,
-static const char *const matches[] = { MANIFEST_MATCHES(X) };
-static const char *const results[] = { MANIFEST_RESULTS(X) };
-static const char *const triggers[] = { MANIFEST_TRIGGERS(X) };
-#undef X
 /* The verdicts that a published snapshot can have. */
 #define X(verdict, word, text) word,
 static const char *const verdicts[] = { VERDICTS(X) };
@@ -71,21 +66,9 @@ static int parse_texts(struct manifest *m, const struct json *j, struct err *e)
 		const char *path;
 		char **field;
 	} all[] = {
-		{ "name", &m->name },
-		{ "lifeboat", &m->lifeboat },
-		{ "host", &m->host },
-		{ "node", &m->node },
-		{ "started", &m->started },
-		{ "finished", &m->finished },
-		{ "signer", &m->signer },
-		{ "etcd.memberName", &m->member_name },
-		{ "etcd.serverVersion", &m->server_version },
-		{ "etcd.clusterVersion", &m->cluster_version },
-		{ "etcd.storageVersion", &m->storage_version },
-		{ "nodeFiles.node", &m->files_node },
-		{ "nodeFiles.address", &m->files_address },
-		{ "nodeFiles.missing", &m->files_missing },
-		{ "rescue.verdict", &m->rescue_verdict },
+#define X(field, path) { path, &m->field },
+		MANIFEST_TEXTS(X)
+#undef X
 	};
 
 	for (size_t i = 0; i < COUNT(all); i++) {
@@ -129,11 +112,11 @@ typedef int (*parse_one)(struct manifest *m, const struct json *j,
 static int parse_endpoint(struct manifest *m, const struct json *j,
                           struct err *e)
 {
-	const char *s = NULL;
+	const char *s = "";
 
 	if (text(j, "", &s, e) < 0)
 		return -1;
-	manifest_add_endpoint(m, s == NULL ? "" : s);
+	manifest_add_endpoint(m, s);
 	return 0;
 }
 
@@ -151,11 +134,11 @@ static int parse_recipient(struct manifest *m, const struct json *j,
 static int parse_warning(struct manifest *m, const struct json *j,
                          struct err *e)
 {
-	const char *s = NULL;
+	const char *s = "";
 
 	if (text(j, "", &s, e) < 0)
 		return -1;
-	manifest_warn(m, "%s", s == NULL ? "" : s);
+	manifest_warn(m, "%s", s);
 	return 0;
 }
 
@@ -201,7 +184,8 @@ static int parse_member(struct manifest *m, const struct json *j,
 	    text(j, "name", &name, e) < 0 ||
 	    text(j, "endpoint", &endpoint, e) < 0 ||
 	    text(j, "reason", &reason, e) < 0 ||
-	    word(j, "result", matches, COUNT(matches), &result, e) < 0 ||
+	    word(j, "result", manifest_matches, COUNT(manifest_matches),
+	         &result, e) < 0 ||
 	    u32(j, "hash", &p.hash, e) < 0 ||
 	    json_opt_i64(j, "compactRevision", &p.compact_revision, e) < 0)
 		return -1;
@@ -223,7 +207,8 @@ static int parse_check(struct manifest *m, const struct json *j,
 
 	if (json_get_str(j, "name", &name, e) < 0 ||
 	    text(j, "name", &name, e) < 0 || text(j, "note", &note, e) < 0 ||
-	    word(j, "result", results, COUNT(results), &result, e) < 0)
+	    word(j, "result", manifest_results, COUNT(manifest_results),
+	         &result, e) < 0)
 		return -1;
 	manifest_add_check(m, name, (enum manifest_result)result, note);
 	return 0;
@@ -287,7 +272,8 @@ static int parse_rest(struct manifest *m, const struct json *j, struct err *e)
 	unsigned char b[4];
 
 	if (word(j, "verdict", verdicts, VERDICTS_PUBLISHED, &verdict, e) < 0 ||
-	    word(j, "trigger", triggers, COUNT(triggers), &trigger, e) < 0 ||
+	    word(j, "trigger", manifest_triggers, COUNT(manifest_triggers),
+	         &trigger, e) < 0 ||
 	    json_opt_bool(j, "extra", &m->is_extra, e) < 0 ||
 	    json_opt_bool(j, "rescue.lostData", &m->rescue_lost_data, e) < 0 ||
 	    u32(j, "hashKv.hash", &m->hash, e) < 0 ||
@@ -340,5 +326,5 @@ int manifest_parse_fast(struct manifest *m, int fd, struct err *e)
 
 	if (archive_in_manifest_fast(fd, &b, e) < 0)
 		return -1;
-	return manifest_parse(m, b.data == NULL ? "" : b.data, b.len, e);
+	return manifest_parse(m, b.data, b.len, e);
 }

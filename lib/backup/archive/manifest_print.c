@@ -3,18 +3,21 @@
 
 #include "util/formats/jsonout.h"
 
-#define X(name, word) word,
-static const char *const matches[] = { MANIFEST_MATCHES(X) };
-static const char *const results[] = { MANIFEST_RESULTS(X) };
-static const char *const triggers[] = { MANIFEST_TRIGGERS(X) };
-#undef X
+static void print_texts(struct jsonout *o, const char *key, char *const *texts,
+                        size_t count)
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < count; i++)
+		jsonout_str(o, NULL, texts[i]);
+	jsonout_end(o);
+}
 
 static void print_head(struct jsonout *o, const struct manifest *m)
 {
 	jsonout_u64(o, "schema", MANIFEST_SCHEMA);
 	jsonout_str(o, "name", m->name);
 	jsonout_str(o, "verdict", verdict_word(m->verdict));
-	jsonout_str(o, "trigger", triggers[m->trigger]);
+	jsonout_str(o, "trigger", manifest_triggers[m->trigger]);
 	if (m->is_extra)
 		jsonout_bool(o, "extra", true);
 	jsonout_str(o, "lifeboat", m->lifeboat);
@@ -25,12 +28,8 @@ static void print_head(struct jsonout *o, const struct manifest *m)
 	jsonout_u64(o, "durationMs", m->duration_ms);
 	if (m->signer != NULL)
 		jsonout_str(o, "signer", m->signer);
-	if (m->recipient_count == 0)
-		return;
-	jsonout_list(o, "recipients");
-	for (size_t i = 0; i < m->recipient_count; i++)
-		jsonout_str(o, NULL, m->recipients[i]);
-	jsonout_end(o);
+	if (m->recipient_count > 0)
+		print_texts(o, "recipients", m->recipients, m->recipient_count);
 }
 
 static void print_etcd(struct jsonout *o, const struct manifest *m)
@@ -42,10 +41,7 @@ static void print_etcd(struct jsonout *o, const struct manifest *m)
 	jsonout_str(o, "serverVersion", m->server_version);
 	jsonout_str(o, "clusterVersion", m->cluster_version);
 	jsonout_str(o, "storageVersion", m->storage_version);
-	jsonout_list(o, "endpoints");
-	for (size_t i = 0; i < m->endpoint_count; i++)
-		jsonout_str(o, NULL, m->endpoints[i]);
-	jsonout_end(o);
+	print_texts(o, "endpoints", m->endpoints, m->endpoint_count);
 	jsonout_end(o);
 }
 
@@ -103,7 +99,7 @@ static void print_members(struct jsonout *o, const struct manifest *m)
 		jsonout_hex(o, "id", p->id);
 		jsonout_str(o, "name", p->name);
 		jsonout_str(o, "endpoint", p->endpoint);
-		jsonout_str(o, "result", matches[p->result]);
+		jsonout_str(o, "result", manifest_matches[p->result]);
 		jsonout_u64(o, "hash", p->hash);
 		jsonout_i64(o, "compactRevision", p->compact_revision);
 		jsonout_str(o, "reason", p->reason);
@@ -137,15 +133,12 @@ static void print_checks(struct jsonout *o, const struct manifest *m)
 	for (size_t i = 0; i < m->check_count; i++) {
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", m->checks[i].name);
-		jsonout_str(o, "result", results[m->checks[i].result]);
+		jsonout_str(o, "result", manifest_results[m->checks[i].result]);
 		jsonout_str(o, "note", m->checks[i].note);
 		jsonout_end(o);
 	}
 	jsonout_end(o);
-	jsonout_list(o, "warnings");
-	for (size_t i = 0; i < m->warning_count; i++)
-		jsonout_str(o, NULL, m->warnings[i]);
-	jsonout_end(o);
+	print_texts(o, "warnings", m->warnings, m->warning_count);
 }
 
 int manifest_print(const struct manifest *m, struct buf *b, struct err *e)
