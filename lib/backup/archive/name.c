@@ -111,22 +111,20 @@ const char *name_time(const char *s, int64_t *out)
 	int hours = 0, minutes = 0, sign;
 
 	s = calendar(s, true, &t);
-	if (s != NULL && *s == '.' && isdigit((unsigned char)s[1]))
-		for (s++; isdigit((unsigned char)*s); s++)
-			;
-	if (s == NULL || *s == '\0')
+	if (s == NULL)
 		return NULL;
-	if (*s != 'Z' && *s != 'z') {
-		sign = *s == '-' ? -1 : 1;
+	if (*s == '.' && isdigit((unsigned char)s[1]))
+		s += 1 + strspn(s + 1, "0123456789");
+	sign = *s == '-' ? -1 : 1;
+	if (*s == 'Z' || *s == 'z') {
+		s++;
+	} else {
 		s = number(expect(s, "+-"), 2, &hours);
 		s = number(expect(s, ":"), 2, &minutes);
-		if (s == NULL || hours > 23 || minutes > 59)
-			return NULL;
-		t -= sign * (hours * 3600 + minutes * 60);
-	} else {
-		s++;
 	}
-	*out = t;
+	if (s == NULL || hours > 23 || minutes > 59)
+		return NULL;
+	*out = t - sign * (hours * 3600 + minutes * 60);
 	return s;
 }
 
@@ -136,7 +134,7 @@ size_t name_stem(const char *file)
 		".tar.zst.age", ".tar.zst", ".zip",
 	};
 
-	for (size_t i = 0; i < 3; i++)
+	for (size_t i = 0; i < COUNT(suffixes); i++)
 		if (str_has_suffix(file, suffixes[i]))
 			return strlen(file) - strlen(suffixes[i]);
 	return strlen(file);
@@ -193,15 +191,11 @@ static bool unix_time(const char *s, int64_t *out)
 static bool other_time(const char *s, int64_t *out)
 {
 	const char *at = strrchr(s, '_'), *end;
-	int64_t t;
 
 	if (unix_time(s, out))
 		return true;
-	end = at == NULL || at == s ? NULL : name_time(at + 1, &t);
-	if (end == NULL || *end != '\0')
-		return false;
-	*out = t;
-	return true;
+	end = at == NULL || at == s ? NULL : name_time(at + 1, out);
+	return end != NULL && *end == '\0';
 }
 
 bool name_parse(const char *file, struct name *out)
@@ -213,8 +207,7 @@ bool name_parse(const char *file, struct name *out)
 
 	if (len > NAME_MAX_LEN)
 		return false;
-	(void)memcpy(text, file, len);
-	text[len] = '\0';
+	str_copy_upto(text, sizeof(text), file, len);
 	s = calendar(text, false, &n.time);
 	if (s != NULL && *s == 'Z' && parse_node_revision(s + 1, &n)) {
 		*out = n;
@@ -281,7 +274,6 @@ int name_check(const char *text, char out[NAME_MAX_LEN + 1], struct err *e)
 		return err_hint(e, "a name must not contain '/' or start with "
 		                "'.' or '-'");
 	}
-	(void)memcpy(out, text, n);
-	out[n] = '\0';
+	str_copy_upto(out, NAME_MAX_LEN + 1, text, n);
 	return 0;
 }
