@@ -61,25 +61,14 @@ static int end(struct snapshot_writer *s, const struct tar_entry *p,
 	return p->role == TAR_ENTRY_DATABASE ? zstd_stream_out_cut(a->f, e) : 0;
 }
 
-static int write_manifest(struct archive_out *a, const char *text, size_t len,
-                          struct err *e)
-{
-	struct tar_entry p = {.role = TAR_ENTRY_MANIFEST,
-	                      .size = len,
-	                      .mode = 0600,
-	                      .mtime = time(NULL)};
-
-	if (begin(&a->s, &p, e) < 0 || add(&a->s, text, len, e) < 0 ||
-	    end(&a->s, &p, e) < 0 ||
-	    zstd_stream_out_write(a->f, zeros, TARBALL_END, e) < 0)
-		return -1;
-	return zstd_stream_out_cut(a->f, e);
-}
-
 static int finish(struct snapshot_writer *s, const char *text, size_t len,
                   struct err *e)
 {
 	struct archive_out *a = (struct archive_out *)s;
+	const struct tar_entry p = {
+		.role = TAR_ENTRY_MANIFEST, .size = len, .mode = 0600,
+		.mtime = time(NULL),
+	};
 	unsigned char index[ARCHIVE_INDEX_LEN];
 	struct archive_index t;
 
@@ -87,7 +76,9 @@ static int finish(struct snapshot_writer *s, const char *text, size_t len,
 		return -1;
 	t.offset = s->packed;
 	a->in_manifest = true;
-	if (write_manifest(a, text, len, e) < 0)
+	if (begin(s, &p, e) < 0 || add(s, text, len, e) < 0 ||
+	    end(s, &p, e) < 0 || add(s, zeros, TARBALL_END, e) < 0 ||
+	    zstd_stream_out_cut(a->f, e) < 0)
 		return -1;
 	a->in_manifest = false;
 	t.length = s->packed - t.offset;

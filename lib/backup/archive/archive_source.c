@@ -3,12 +3,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/file_type.h"
 #include "backup/archive/read_ahead.h"
 #include "util/age/age_file.h"
 #include "util/base/interrupt.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum { LOCAL_BLOCK = 256 << 10 };
@@ -220,7 +220,6 @@ void archive_source_close(struct archive_source *s)
 	read_ahead_free(s->ahead);
 	age_file_close(&s->age);
 	store_reader_close(&s->file);
-	if (s->fd >= 0)
-		(void)close(s->fd);
+	fd_close(&s->fd);
 	free(s);
 }

@@ -98,39 +98,29 @@ int snapshot_writer_finish(struct snapshot_writer *s, const char *manifest,
 	return 0;
 }
 
-/* Compute the CRC of the file and check that it has `want` bytes. */
-static int sum_file(int fd, uint64_t want, uint32_t *crc, struct err *e)
-{
-	AUTO_FREE char *data = malloc(READ_SIZE);
-	uint64_t at = 0;
-
-	if (data == NULL)
-		return err_nomem(e);
-	for (;;) {
-		ssize_t n = file_read_at(fd, data, READ_SIZE, at);
-
-		if (n < 0)
-			return err_sys(e, "cannot read the file back");
-		if (n == 0)
-			break;
-		*crc = crc32c_update(*crc, data, (size_t)n);
-		at += (uint64_t)n;
-	}
-	if (at == want)
-		return 0;
-	return err_set(e, ERR_CORRUPT, "the file has %" PRIu64 " bytes, "
-	               "but %" PRIu64 " were written", at, want);
-}
-
 int snapshot_writer_readback(struct snapshot_writer *s, struct err *e)
 {
+	AUTO_FREE char *data = NULL;
+	uint64_t at = 0;
 	uint32_t crc = 0;
+	ssize_t n;
 
 	assert(s->finished);
 	if (s->encrypted != NULL)
 		return encrypted_check(s->stage->fd, e);
-	if (sum_file(s->stage->fd, s->packed, &crc, e) < 0)
-		return -1;
+	data = malloc(READ_SIZE);
+	if (data == NULL)
+		return err_nomem(e);
+	while ((n = file_read_at(s->stage->fd, data, READ_SIZE, at)) > 0) {
+		crc = crc32c_update(crc, data, (size_t)n);
+		at += (uint64_t)n;
+	}
+	if (n < 0)
+		return err_sys(e, "cannot read the file back");
+	if (at != s->packed)
+		return err_set(e, ERR_CORRUPT, "the file has %" PRIu64 " "
+		               "bytes, but %" PRIu64 " were written", at,
+		               s->packed);
 	if (crc != s->crc)
 		return err_set(e, ERR_CORRUPT, "the data read back differs "
 		               "from what was written");
