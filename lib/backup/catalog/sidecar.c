@@ -11,8 +11,7 @@
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 
-enum { RECORD_MAX = 16 << 10 };         /* bytes; leaves room for future
-                                         * fields */
+enum { RECORD_MAX = 16 << 10 };         /* with room for future fields */
 
 /* ---- reading ---- */
 
@@ -120,18 +119,16 @@ int sidecar_parse(struct sidecar *out, const char *text, size_t len,
 int sidecar_read(struct sidecar *out, struct store *s, const char *name,
                  struct err *e)
 {
-	struct buf text = BUF_INIT(RECORD_MAX);
-	int rc = store_get_sidecar(s, name, &text, e);
-	bool was_read = rc == 0 || text.failed;
+	AUTO(buf_close) struct buf text = BUF_INIT(RECORD_MAX);
+	const bool was_read = store_get_sidecar(s, name, &text, e) == 0;
 
-	if (rc == 0)
-		rc = sidecar_parse(out, text.data == NULL ? "" : text.data,
-		                   text.len, e);
-	if (rc < 0 && was_read)
+	if (was_read && sidecar_parse(out, text.data, text.len, e) == 0)
+		return 0;
+	if (was_read || text.failed)
 		(void)err_reclassify(e, ERR_CORRUPT);
-	buf_close(&text);
-	return rc == 0 || e->kind == ERR_MISSING ? rc
-	       : err_wrap(e, "verification record of '%s'", name);
+	if (e->kind == ERR_MISSING)
+		return -1;
+	return err_wrap(e, "verification record of '%s'", name);
 }
 
 /* ---- matching and applying a record ---- */
