@@ -90,38 +90,31 @@ void consistency_pending_clear(const char *dir, const struct catalog *list)
 
 /* ---- writing ---- */
 
-struct out {
-	struct atomic_file stage;
-	struct digest digest;
-	struct row batch[BATCH];
-	size_t n;
-};
-
-static int write_out(struct out *o, const void *data, size_t len, struct err *e)
+static int put(struct atomic_file *to, struct digest *d, const void *data,
+               size_t len, struct err *e)
 {
-	digest_update(&o->digest, data, len);
-	return atomic_file_write(&o->stage, data, len, e);
+	digest_update(d, data, len);
+	return atomic_file_write(to, data, len, e);
 }
 
-static int flush(struct out *o, struct err *e)
+static int put_rows(struct atomic_file *to, struct digest *d,
+                    const struct row_index *rows, struct err *e)
 {
-	size_t n = o->n;
+	AUTO_FREE struct row *batch = calloc(BATCH, sizeof(*batch));
+	size_t n = 0;
 
-	o->n = 0;
-	return n == 0 ? 0 : write_out(o, o->batch, n * sizeof(o->batch[0]), e);
-}
-
-static int write_rows(struct out *o, const struct row_index *rows,
-                      struct err *e)
-{
+	if (batch == NULL)
+		return err_nomem(e);
 	for (size_t k = 0; k < rows->n_runs; k++)
 		for (uint32_t i = 0; i < rows->runs[k].count; i++) {
-			o->batch[o->n++] =
-				*row_index_get(rows, rows->runs[k].first + i);
-			if (o->n == BATCH && flush(o, e) < 0)
+			batch[n] = *row_index_get(rows,
+			                          rows->runs[k].first + i);
+			n = (n + 1) % BATCH;
+			if (n == 0 &&
+			    put(to, d, batch, BATCH * sizeof(*batch), e) < 0)
 				return -1;
 		}
-	return flush(o, e);
+	return n == 0 ? 0 : put(to, d, batch, n * sizeof(*batch), e);
 }
 
 int consistency_pending_write(const char *dir, const char *name,
@@ -130,43 +123,40 @@ int consistency_pending_write(const char *dir, const char *name,
 {
 	struct head h = { .magic = MAGIC, .row_size = sizeof(struct row),
 	                  .p = *p };
-	struct out *o = calloc(1, sizeof(*o));
+	AUTO(atomic_file_close) struct atomic_file file = ATOMIC_FILE_INIT;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	unsigned char sum[DIGEST_LEN];
 	char path[PATH_SIZE];
-	int rc = -1;
 
-	if (o == NULL)
-		return err_nomem(e);
-	o->stage = (struct atomic_file)ATOMIC_FILE_INIT;
 	for (size_t k = 0; k < rows->n_runs; k++)
 		h.count += rows->runs[k].count;
-	if (path_of(dir, name, path, e) == 0 &&
-	    atomic_file_open_path(&o->stage, path, 0600, e) == 0 &&
-	    digest_init(&o->digest, e) == 0 &&
-	    write_out(o, &h, sizeof(h), e) == 0 &&
-	    write_rows(o, rows, e) == 0 &&
-	    digest_final(&o->digest, sum, e) == 0 &&
-	    atomic_file_write(&o->stage, sum, sizeof(sum), e) == 0)
-		rc = atomic_file_publish(&o->stage, e);
-	atomic_file_close(&o->stage);
-	digest_clear(&o->digest);
-	free(o);
-	return rc;
+	if (path_of(dir, name, path, e) < 0 ||
+	    atomic_file_open_path(&file, path, 0600, e) < 0 ||
+	    digest_init(&d, e) < 0 || put(&file, &d, &h, sizeof(h), e) < 0 ||
+	    put_rows(&file, &d, rows, e) < 0 || digest_final(&d, sum, e) < 0 ||
+	    atomic_file_write(&file, sum, sizeof(sum), e) < 0)
+		return -1;
+	return atomic_file_publish(&file, e);
 }
 
 /* ---- reading ---- */
 
 struct in {
-	FILE *f;
+	int fd;
+	uint64_t at;
 	struct digest digest;
 	struct row batch[BATCH];
 };
 
 static int get(struct in *i, void *to, size_t len, struct err *e)
 {
-	if (fread(to, 1, len, i->f) != len)
-		return ferror(i->f) ? err_sys(e, "cannot read the file")
-		       : err_set(e, ERR_CORRUPT, "the file is truncated");
+	const ssize_t n = file_read_at(i->fd, to, len, i->at);
+
+	if (n < 0)
+		return err_sys(e, "cannot read the file");
+	if ((size_t)n < len)
+		return err_set(e, ERR_CORRUPT, "the file is truncated");
+	i->at += len;
 	digest_update(&i->digest, to, len);
 	return 0;
 }
@@ -197,7 +187,7 @@ static int check_end(struct in *i, struct err *e)
 
 	if (digest_final(&i->digest, actual, e) < 0)
 		return -1;
-	if (fread(want, 1, sizeof(want), i->f) != sizeof(want) ||
+	if (file_read_at(i->fd, want, DIGEST_LEN, i->at) != DIGEST_LEN ||
 	    memcmp(actual, want, sizeof(actual)) != 0)
 		return err_set(e, ERR_CORRUPT, "checksum mismatch");
 	return 0;
@@ -224,27 +214,17 @@ int consistency_pending_read(const char *dir, const char *name,
                              struct consistency_pending *out,
                              struct row_index *rows, struct err *e)
 {
-	struct in *i = calloc(1, sizeof(*i));
+	AUTO_FREE struct in *i = calloc(1, sizeof(*i));
 	char path[PATH_SIZE];
-	int fd = -1, rc = -1;
+	int rc;
 
 	if (i == NULL)
 		return err_nomem(e);
-	if ((rows == NULL || row_index_open(rows, dir, e) == 0) &&
-	    path_of(dir, name, path, e) == 0 && file_open(path, &fd, e) == 0) {
-		i->f = fdopen(fd, "r");
-		if (i->f == NULL)
-			rc = err_sys(e, "cannot read '%s'", path);
-		else if (read_all(i, out, rows, e) < 0)
-			rc = err_wrap(e, "'%s'", path);
-		else
-			rc = 0;
-	}
-	if (i->f != NULL)
-		(void)fclose(i->f);
-	else if (fd >= 0)
-		(void)close(fd);
+	if ((rows != NULL && row_index_open(rows, dir, e) < 0) ||
+	    path_of(dir, name, path, e) < 0 || file_open(path, &i->fd, e) < 0)
+		return -1;
+	rc = read_all(i, out, rows, e);
+	(void)close(i->fd);
 	digest_clear(&i->digest);
-	free(i);
-	return rc;
+	return rc < 0 ? err_wrap(e, "'%s'", path) : 0;
 }
