@@ -133,7 +133,7 @@ static int read_listing(struct catalog *c, struct store *s,
 int catalog_read_copies(struct catalog *out, struct store *s,
                         const struct catalog *known, struct err *e)
 {
-	struct strvec gone = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec gone = STRVEC_INIT;
 	struct catalog c = CATALOG_INIT;
 	int rc = read_listing(&c, s, known, &gone, e);
 
@@ -142,7 +142,6 @@ int catalog_read_copies(struct catalog *out, struct store *s,
 		catalog_clear(&c);
 		rc = read_listing(&c, s, known, &gone, e);
 	}
-	strvec_clear(&gone);
 	if (rc < 0 || catalog_mark_former(&c, e) < 0) {
 		catalog_clear(&c);
 		return -1;
@@ -232,14 +231,13 @@ const struct catalog_entry *catalog_find(const struct catalog *c,
 static int not_found(const struct catalog *c, const char *name,
                      const char *where, struct err *e)
 {
-	const char **names = calloc(c->count + 1, sizeof(*names));
+	AUTO_FREE const char **names = calloc(c->count + 1, sizeof(*names));
 
 	for (size_t i = 0; names != NULL && i < c->count; i++)
 		names[i] = c->entries[i].name;
 	(void)err_set(e, ERR_MISSING, "no snapshot '%s' in '%s'", name, where);
 	if (names != NULL)
 		suggest_hint(e, name, names, c->count);
-	free(names);
 	return -1;
 }
 

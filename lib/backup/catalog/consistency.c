@@ -11,13 +11,13 @@ static int64_t compaction(int64_t revision)
 	return revision > 0 ? revision : -1;
 }
 
-static void not_compared(struct consistency_member *m, const char *why,
-                         int64_t member_rev, int64_t snapshot_rev)
+static int not_compared(struct consistency_member *m, const char *why,
+                        int64_t snapshot_rev)
 {
-	m->result = MANIFEST_NOT_COMPARED;
 	(void)snprintf(m->why, sizeof(m->why), "%s (compact revision: member %"
-	               PRId64 ", snapshot %" PRId64 ")", why, member_rev,
-	               snapshot_rev);
+	               PRId64 ", snapshot %" PRId64 ")", why,
+	               compaction(m->compact_revision), snapshot_rev);
+	return 0;
 }
 
 static int compare_one(struct db_check *im, uint64_t revision,
@@ -30,35 +30,24 @@ static int compare_one(struct db_check *im, uint64_t revision,
 
 	if (!m->responded)
 		return 0;
-	if (member_rev < snapshot_rev) {
-		/* The member hashed rows that the snapshot has compacted. */
-		not_compared(m,
-		             "the member's hash is for an earlier compaction",
-		             member_rev,
-		             snapshot_rev);
-		return 0;
-	}
-	if (member_rev > snapshot_rev && im->sum.rows.live_keys == 0) {
-		not_compared(m, "hashes of an empty keyspace depend on the "
-		             "compaction history", member_rev, snapshot_rev);
-		return 0;
-	}
+	/* The member hashed rows that the snapshot has compacted. */
+	if (member_rev < snapshot_rev)
+		return not_compared(m, "the member's hash is for an earlier "
+		                    "compaction", snapshot_rev);
+	if (member_rev > snapshot_rev && im->sum.rows.live_keys == 0)
+		return not_compared(m, "hashes of an empty keyspace depend on "
+		                    "the compaction history", snapshot_rev);
 	if (db_check_hash_kv(im, revision, member_rev, &hash, e) < 0)
 		return -1;
-	if (hash == m->hash) {
-		m->result = MANIFEST_EQUAL;
-		m->why[0] = '\0';
-	} else if (m->inexact) {
-		not_compared(m, "the member cannot hash this exact revision",
-		             member_rev, snapshot_rev);
-	} else {
-		m->result = MANIFEST_DIFFERENT;
-		(void)snprintf(m->why, sizeof(m->why),
-		               "hash %" PRIu32 " differs from the snapshot's "
-		               "hash %" PRIu32 " at revision %" PRIu64,
-		               m->hash, hash,
-		               revision);
-	}
+	if (hash != m->hash && m->inexact)
+		return not_compared(m, "the member cannot hash this exact "
+		                    "revision", snapshot_rev);
+	m->result = hash == m->hash ? MANIFEST_EQUAL : MANIFEST_DIFFERENT;
+	m->why[0] = '\0';
+	if (hash != m->hash)
+		(void)snprintf(m->why, sizeof(m->why), "hash %" PRIu32 " "
+		               "differs from the snapshot's hash %" PRIu32 " "
+		               "at revision %" PRIu64, m->hash, hash, revision);
 	return 0;
 }
 
