@@ -180,11 +180,6 @@ static int read_header(const struct cursor *p,
 	       changelog_format_get_section(s, header) && continues(p, s);
 }
 
-static void advance(struct cursor *p, const struct changelog_format_section *s)
-{
-	changelog_format_advance(&p->pos, s);
-}
-
 /* Check the signature of the section that ends at `p`. */
 static int authenticate(const struct changelog_format_head *h,
                         const struct cursor *p, struct err *e)
@@ -234,25 +229,21 @@ static int64_t complete_ms(const struct cursor *p)
 	                                  : p->pos.time_ms;
 }
 
-/* Is there an intact section header anywhere after the one at `p`? */
-static int find_later_header(const struct cursor *p, bool *found,
-                             struct err *e)
+/* Returns 1 if an intact section header follows the one at `p`, 0, or -1. */
+static int has_later_header(const struct cursor *p, struct err *e)
 {
 	enum { STEP = 32 << 10 };
 	unsigned char block[STEP + CHANGELOG_FORMAT_SECTION];
 	struct changelog_format_section s;
 	ssize_t n = sizeof(block);
 
-	*found = false;
-	for (uint64_t at = p->pos.at + 1; !*found && n > STEP; at += STEP) {
+	for (uint64_t at = p->pos.at + 1; n > STEP; at += STEP) {
 		n = read_at(p->in, block, sizeof(block), at, e);
-		if (n < 0)
-			return -1;
-		for (ssize_t i = 0;
-		     !*found && i + CHANGELOG_FORMAT_SECTION <= n; i++)
-			*found = changelog_format_get_section(&s, block + i);
+		for (ssize_t i = 0; i + CHANGELOG_FORMAT_SECTION <= n; i++)
+			if (changelog_format_get_section(&s, block + i))
+				return 1;
 	}
-	return 0;
+	return n < 0 ? -1 : 0;
 }
 
 /* Returns 1 if the eight bytes at `at` are zeros, 0 if not, or -1. */
@@ -266,19 +257,17 @@ static int is_zeroed(const struct cursor *p, uint64_t at, struct err *e)
 	return n == sizeof(bytes) && bytes_are_zero(bytes, sizeof(bytes));
 }
 
-/* Decide whether the bytes from `p` to `size` are damage or an unfinished
+/* Return 1 if the bytes from `p` to `size` are damage, and 0 for an unfinished
  * write. An interrupted write leaves one section that is too short or,
  * after a power cut, begins or ends with zeros. A section that is intact by now
  * was being written while the file was read. */
-static int is_damaged(const struct cursor *p, uint64_t size, bool *out,
-                      struct err *e)
+static int is_damaged(const struct cursor *p, uint64_t size, struct err *e)
 {
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_section s;
 	bool whole = false;
 	int rc;
 
-	*out = false;
 	if (size < p->pos.at + CHANGELOG_FORMAT_SECTION)
 		return 0;
 	rc = read_header(p, &s, e);
@@ -288,17 +277,12 @@ static int is_damaged(const struct cursor *p, uint64_t size, bool *out,
 		rc = read_payload(p, &s, &payload, &whole, e);
 		buf_close(&payload);
 	}
-	if (rc < 0 || whole)
+	if (rc < 0 || whole || (rc = has_later_header(p, e)) != 0)
 		return rc;
-	if (find_later_header(p, out, e) < 0)
-		return -1;
-	if (*out)
-		return 0;
 	rc = is_zeroed(p, p->pos.at, e);
 	if (rc == 0)
 		rc = is_zeroed(p, size - 8, e);
-	*out = rc == 0;
-	return rc < 0 ? -1 : 0;
+	return rc < 0 ? -1 : !rc;
 }
 
 static int fill_extent(const struct changelog_format_head *head,
@@ -306,10 +290,10 @@ static int fill_extent(const struct changelog_format_head *head,
                        struct changelog_reader_extent *out, struct err *e)
 {
 	uint64_t size = 0;
-	bool damaged;
+	int damaged;
 
 	if (authenticate(head, p, e) < 0 || find_size(p->in, &size, e) < 0 ||
-	    is_damaged(p, size, &damaged, e) < 0)
+	    (damaged = is_damaged(p, size, e)) < 0)
 		return -1;
 	*out = (struct changelog_reader_extent){
 		.head = *head,
@@ -345,7 +329,7 @@ int changelog_reader_measure_input(struct changelog_reader_input in,
 	if (open_head(&head, &p, in, e) < 0)
 		return -1;
 	for (before = p; (rc = read_header(&p, &next, e)) == 1;
-	     advance(&p, &s)) {
+	     changelog_format_advance(&p.pos, &s)) {
 		before = p;
 		s = next;
 	}
@@ -378,7 +362,7 @@ static bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
 			p->pos.last_crc = s.revision_crc;
 		certain += certain > 0 || s.records_len > 0 ||
 		           s.time_ms > p->pos.time_ms;
-		advance(p, &s);
+		changelog_format_advance(&p->pos, &s);
 	}
 	return certain > 1;
 }
@@ -436,7 +420,7 @@ int changelog_reader_check_input(struct changelog_reader_input in,
 	p.block = &block;
 	while (rc == 0 && (rc = read_header(&p, &s, e)) == 1 &&
 	       (rc = read_payload(&p, &s, &payload, &whole, e)) == 0 && whole)
-		advance(&p, &s);
+		changelog_format_advance(&p.pos, &s);
 	buf_close(&payload);
 	p.block = NULL;                 /* a write may have completed since */
 	return rc < 0 ? -1 : fill_extent(&head, &p, out, e);
@@ -453,7 +437,7 @@ int changelog_reader_around(struct changelog_reader_input in, int64_t time_ms,
 	if (open_head(&head, &p, in, e) < 0)
 		return -1;
 	while ((more = read_header(&p, &s, e)) == 1 && s.time_ms <= time_ms)
-		advance(&p, &s);
+		changelog_format_advance(&p.pos, &s);
 	if (more < 0 || authenticate(&head, &p, e) < 0)
 		return -1;
 	out[0] = p.pos.last;
@@ -475,7 +459,7 @@ int changelog_reader_late(struct changelog_reader_input in, int64_t time_ms,
 		const int64_t start_ms = p.pos.time_ms;
 		const int64_t earliest_ms = p.pos.late_after_ms;
 
-		advance(&p, &s);
+		changelog_format_advance(&p.pos, &s);
 		if (p.pos.late_after_ms != 0 || s.time_ms <= time_ms)
 			continue;
 		if (earliest_ms == 0 || earliest_ms >= time_ms) {
@@ -506,21 +490,18 @@ int changelog_reader_open(struct changelog_reader **out,
 		.records = BUF_INIT(REVISION_TOMBSTONE_BYTES +
 		                    CHANGELOG_FORMAT_VALUE_MAX),
 	};
-	if (open_keyed(&c->head, &c->cursor, in, &key, e) < 0)
-		goto fail;
-	if ((c->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0 &&
-	    ((key.len == 0 && read_key(&c->head, in, &key, e) < 0) ||
-	     changelog_key_open(&c->key, &key, own, e) < 0))
-		goto fail;
+	if (open_keyed(&c->head, &c->cursor, in, &key, e) < 0 ||
+	    ((c->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0 &&
+	     ((key.len == 0 && read_key(&c->head, in, &key, e) < 0) ||
+	      changelog_key_open(&c->key, &key, own, e) < 0)) ||
+	    zstd_stream_in_new(&c->z, -1, 0, 0, e) < 0) {
+		changelog_reader_free(c);
+		return -1;
+	}
 	c->cursor.block = &c->block;
 	c->row.main = c->head.after;
-	if (zstd_stream_in_new(&c->z, -1, 0, 0, e) < 0)
-		goto fail;
 	*out = c;
 	return 0;
-fail:
-	changelog_reader_free(c);
-	return -1;
 }
 
 const struct changelog_format_head *changelog_reader_head(
@@ -560,26 +541,24 @@ static int unpack(struct changelog_reader *c, struct err *e)
 	return zstd_stream_in_feed(c->z, to, len - AGE_CRYPT_TAG, e);
 }
 
-/* Advance to the next section. *more is false if no complete one follows. */
-static int next_section(struct changelog_reader *c, bool *more, struct err *e)
+/* Advance to the next section.  Returns 1, or 0 if no complete one follows. */
+static int next_section(struct changelog_reader *c, struct err *e)
 {
 	struct changelog_format_section s;
+	bool whole = false;
 	int rc = read_header(&c->cursor, &s, e);
 
-	*more = rc == 1;
-	if (!*more)
+	if (rc == 1)
+		rc = read_payload(&c->cursor, &s, &c->payload, &whole, e);
+	if (rc < 0 || !whole)
 		return rc;
-	if (read_payload(&c->cursor, &s, &c->payload, more, e) < 0)
-		return -1;
-	if (!*more)
-		return 0;
 	c->section = s;
 	if (unpack(c, e) < 0)
 		return damaged(c, e);
 	c->left = s.records_len;
 	c->base_ms = c->cursor.pos.time_ms;
-	advance(&c->cursor, &s);
-	return 0;
+	changelog_format_advance(&c->cursor.pos, &s);
+	return 1;
 }
 
 /* Decompress at least `len` bytes of the section, including the unread ones. */
@@ -657,11 +636,12 @@ int changelog_reader_next(struct changelog_reader *c,
 {
 	struct changelog_format_record r;
 	const unsigned char *data;
-	bool more = true;
+	int more = 1;
 
-	while (c->left == 0 && more)
-		if (next_section(c, &more, e) < 0)
-			return -1;
+	while (c->left == 0 && more > 0)
+		more = next_section(c, e);
+	if (more < 0)
+		return -1;
 	if (!more) {
 		*out = (struct changelog_reader_item){ .type = 0 };
 		return 0;
@@ -674,9 +654,7 @@ int changelog_reader_next(struct changelog_reader *c,
 	data = read_records(c, (size_t)r.key_len + r.value_len, e);
 	if (data == NULL)
 		return -1;
-	if (!decode_record(c, &r, data, out))
-		return damaged(c, e);
-	return 0;
+	return decode_record(c, &r, data, out) ? 0 : damaged(c, e);
 }
 
 void changelog_reader_free(struct changelog_reader *c)
