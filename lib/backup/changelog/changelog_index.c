@@ -161,7 +161,7 @@ static int add_file(struct changelog_index *l, struct store *s,
                     const struct store_item *i, bool needs_signature,
                     struct err *e)
 {
-	struct changelog_index_file *list, f = {
+	struct changelog_index_file f = {
 		.store = s, .source = l->sources, .fd = -1, .size = i->size,
 		.in_pieces = i->in_pieces, .key = key_of(i),
 		.needs_signature = needs_signature,
@@ -176,10 +176,8 @@ static int add_file(struct changelog_index *l, struct store *s,
 		f.head = known->head;
 	else if (read_head(s, i, needs_signature, &f.head, &why) < 0)
 		return skip_file(l, s, i->name, &why, e);
-	list = array_grow(l->files, l->n_files, &l->files_room, sizeof(f));
-	if (list == NULL)
-		return err_nomem(e);
-	l->files = list;
+	if (ARRAY_RESERVE(l->files, l->n_files, l->files_room, e) < 0)
+		return -1;
 	STR_COPY(f.name, i->name);
 	STR_COPY(f.node, n.node);
 	l->files[l->n_files++] = f;
@@ -402,23 +400,11 @@ int changelog_index_skip_orphan(struct changelog_index *l, struct store *s,
 	return add_skipped(l, s, name, &why, e);
 }
 
-static int skip_orphans(struct changelog_index *l, struct store *s,
-                        const struct store_list *all, struct err *e)
-{
-	struct store_list orphans = STORE_LIST_INIT;
-	int rc = segments_find_orphans(s, all, &orphans, e);
-
-	for (size_t i = 0; rc == 0 && i < orphans.count; i++)
-		rc = changelog_index_skip_orphan(l, s, orphans.items[i].name,
-		                                 NULL, e);
-	store_list_clear(&orphans);
-	return rc;
-}
-
 int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e)
 {
-	struct store_list all = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list all = STORE_LIST_INIT;
+	AUTO(store_list_clear) struct store_list orphans = STORE_LIST_INIT;
 	const int needs_signature = trust_requires(s, e);
 	int rc = needs_signature < 0 ? -1 : store_list_again(s, &all, e);
 	struct name n;
@@ -431,8 +417,10 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		rc = add_file(l, s, &all.items[i], needs_signature, e);
 	if (rc == 0)
-		rc = skip_orphans(l, s, &all, e);
-	store_list_clear(&all);
+		rc = segments_find_orphans(s, &all, &orphans, e);
+	for (size_t i = 0; rc == 0 && i < orphans.count; i++)
+		rc = changelog_index_skip_orphan(l, s, orphans.items[i].name,
+		                                 NULL, e);
 	l->sources++;
 	return rc;
 }
