@@ -16,6 +16,7 @@
 #include "util/base/buf.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -146,40 +147,26 @@ int changelog_writer_new(struct changelog_writer **out,
 	/* Heartbeats and small sections then need no allocation. */
 	(void)buf_reserve(&c->stored, BUF_MAX_LINE);
 	if (buf_check(&c->stored, e) < 0 ||
-	    zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section, e) <
-	            0 ||
+	    zstd_stream_out_new(&c->z, LEVEL, 0, buf_collect, &c->section,
+	                        e) < 0 ||
 	    zstd_stream_out_window(c->z, CHANGELOG_FORMAT_WINDOW, e) < 0 ||
-	    create(c, o, after, now_ms, e) < 0)
-		goto fail;
-	if (write_head(c, o, e) < 0) {
-		/* The file was created above, and holds no change. */
-		(void)unlinkat(o->dir, c->name, 0);
-		goto fail;
+	    create(c, o, after, now_ms, e) < 0 || write_head(c, o, e) < 0) {
+		/* An open file was created above, and holds no change. */
+		if (c->fd >= 0)
+			(void)unlinkat(o->dir, c->name, 0);
+		changelog_writer_free(c);
+		return -1;
 	}
 	*out = c;
 	return 0;
-fail:
-	changelog_writer_free(c);
-	return -1;
 }
 
-static bool is_broken(const struct changelog_writer *c, struct err *e)
+static int check_stream(const struct changelog_writer *c, struct err *e)
 {
-	if (c->broken)
-		(void)err_set(e, ERR_LIMIT,
-		              "cannot continue '%s': changes were lost",
-		              c->name);
-	return c->broken;
-}
-
-/* Compress data. After a failure, the stream cannot be continued. */
-static int compress(struct changelog_writer *c, const void *data, size_t len,
-                    struct err *e)
-{
-	if (zstd_stream_out_write(c->z, data, len, e) == 0)
+	if (!c->broken)
 		return 0;
-	c->broken = true;
-	return -1;
+	return err_set(e, ERR_LIMIT, "cannot continue '%s': changes were lost",
+	               c->name);
 }
 
 static int add(struct changelog_writer *c,
@@ -194,10 +181,13 @@ static int add(struct changelog_writer *c,
 	                           r->key_len + r->value_len, &len))
 		return err_set(e, ERR_LIMIT, "too many changes in one section");
 	changelog_format_put_record(r, head);
-	if (is_broken(c, e) || compress(c, head, sizeof(head), e) < 0 ||
-	    compress(c, key, r->key_len, e) < 0 ||
-	    compress(c, value, r->value_len, e) < 0)
+	if (check_stream(c, e) < 0 ||
+	    zstd_stream_out_write(c->z, head, sizeof(head), e) < 0 ||
+	    zstd_stream_out_write(c->z, key, r->key_len, e) < 0 ||
+	    zstd_stream_out_write(c->z, value, r->value_len, e) < 0) {
+		c->broken = true;
 		return -1;
+	}
 	c->records_len = len;
 	return 0;
 }
@@ -336,9 +326,8 @@ int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
 		.records_len = c->records_len,
 	};
 
-	if (is_broken(c, e))
-		return -1;
-	if (c->records_len > 0 && zstd_stream_out_flush(c->z, e) < 0) {
+	if (check_stream(c, e) < 0 ||
+	    (c->records_len > 0 && zstd_stream_out_flush(c->z, e) < 0)) {
 		c->broken = true;
 		return -1;
 	}
@@ -378,8 +367,7 @@ void changelog_writer_free(struct changelog_writer *c)
 {
 	if (c == NULL)
 		return;
-	if (c->fd >= 0)
-		(void)close(c->fd);
+	fd_close(&c->fd);
 	zstd_stream_out_free(c->z);
 	buf_close(&c->section);
 	buf_close(&c->stored);
