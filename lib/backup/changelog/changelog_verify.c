@@ -14,7 +14,6 @@ struct chain_check {
 	struct changelog_index *changes;
 	const struct changelog_index_chain *chain;
 	const struct catalog_entry *base, *next;
-	struct row_index rows;          /* snapshot rows, then logged rows */
 };
 
 /* ---- the rows ---- */
@@ -43,19 +42,18 @@ static int copy_base(struct row_index *to, const struct row_index *from,
 		return -1;
 	to->seed = from->seed;
 	for (size_t n = 0; n < from->n_runs; n++)
-		for (uint32_t i = 0; i < from->runs[n].count; i++)
-			if (add_row(to,
-			            row_index_get(from,
-			                          from->runs[n].first + i),
-			            e) < 0)
+		for (uint32_t i = 0; i < from->runs[n].count; i++) {
+			const uint32_t at = from->runs[n].first + i;
+
+			if (add_row(to, row_index_get(from, at), e) < 0)
 				return -1;
+		}
 	return 0;
 }
 
-static int add_change(void *arg, const struct changelog_reader_item *it,
+static int add_change(void *rows, const struct changelog_reader_item *it,
                       struct err *e)
 {
-	struct chain_check *j = arg;
 	const struct revision *at = &it->revision;
 	unsigned char key[REVISION_TOMBSTONE_BYTES];
 	struct record r;
@@ -69,34 +67,30 @@ static int add_change(void *arg, const struct changelog_reader_item *it,
 	if (!record_parse(&r, it->value, it->len))
 		return err_set(e, ERR_CORRUPT,
 		               "invalid record at revision %" PRIu64, at->main);
-	row.key = row_index_fingerprint(&j->rows, r.key, r.key_len);
+	row.key = row_index_fingerprint(rows, r.key, r.key_len);
 	row.version = (uint32_t)r.version & 0xffffff;
-	return add_row(&j->rows, &row, e);
+	return add_row(rows, &row, e);
 }
 
-static int compare(struct chain_check *j, const struct row_index *base,
+static int compare(const struct chain_check *j, const struct row_index *base,
                    struct err *e)
 {
+	AUTO(row_index_close) struct row_index rows = ROW_INDEX_INIT;
 	uint32_t hash = 0;
-	int rc = copy_base(&j->rows, base, e);
 
-	if (rc == 0)
-		rc = changelog_scan_chain(j->changes, j->chain,
-		                          j->base->revision, j->next->revision,
-		                          add_change, j, e);
-	if (rc == 0 &&
-	    (end_run(&j->rows, e) < 0 || row_index_map(&j->rows, e) < 0 ||
-	     row_index_hash(&j->rows, j->next->revision,
-	                    j->next->hash_compact_revision, &hash, e) < 0))
-		rc = -1;
-	if (rc == 0 && hash != j->next->hash)
-		rc = err_set(e, ERR_CORRUPT, "replaying the change log of %s "
-		             "does not reproduce '%s': hash %" PRIu32 ", "
-		             "expected %" PRIu32,
-		             j->chain->node, j->next->name, hash,
-		             j->next->hash);
-	row_index_close(&j->rows);
-	return rc;
+	if (copy_base(&rows, base, e) < 0 ||
+	    changelog_scan_chain(j->changes, j->chain, j->base->revision,
+	                         j->next->revision, add_change, &rows, e) < 0 ||
+	    end_run(&rows, e) < 0 || row_index_map(&rows, e) < 0 ||
+	    row_index_hash(&rows, j->next->revision,
+	                   j->next->hash_compact_revision, &hash, e) < 0)
+		return -1;
+	if (hash != j->next->hash)
+		return err_set(e, ERR_CORRUPT, "replaying the change log of %s "
+		               "does not reproduce '%s': hash %" PRIu32 ", "
+		               "expected %" PRIu32, j->chain->node,
+		               j->next->name, hash, j->next->hash);
+	return 0;
 }
 
 /* ---- one chain ---- */
@@ -205,7 +199,7 @@ static int verify_chains(struct recovery_points *m,
 	for (size_t i = 0; i < m->changes.count; i++) {
 		struct chain_check j = {
 			.changes = &m->changes, .chain = &m->changes.chains[i],
-			.base = base, .rows = ROW_INDEX_INIT,
+			.base = base,
 		};
 
 		if (!recovery_points_is_base(m, base, j.chain))
