@@ -17,6 +17,7 @@
 #include "util/base/array.h"
 #include "util/base/buf.h"
 #include "util/base/bytes.h"
+#include "util/base/str.h"
 #include "util/formats/protobuf.h"
 
 enum { FILL = 100, PAGE = 4096, PAGE_LARGEST = 65536 };
@@ -549,16 +550,12 @@ static int copy_others(const struct replay_state *j, struct bulk_load *d,
 	tree_top(t, &top);
 	if (tree_first(&c, t, &top, e) < 0)
 		return -1;
-	for (;;) {
-		if (tree_next(&c, &name, &found, e) < 0)
-			return -1;
+	while (tree_next(&c, &name, &found, e) == 0) {
 		if (!found)
 			return 0;
 		if (tree_bucket_of(t, &name, &b, e) < 0)
 			return -1;
-		if (strcmp(b.name, "key") == 0 ||
-		    strcmp(b.name, "lease") == 0 ||
-		    strcmp(b.name, "meta") == 0)
+		if (str_list_has("key lease meta", " ", b.name))
 			continue;
 		if (bulk_load_bucket(d, name.key, name.key_len, b.sequence,
 		                     e) < 0 ||
@@ -571,34 +568,29 @@ static int copy_others(const struct replay_state *j, struct bulk_load *d,
 		if (found || bulk_load_bucket_end(d, e) < 0)
 			return -1;
 	}
+	return -1;
 }
 
-/* Mark the database as compacted at the new revision. */
-static int compact(const struct replay_state *j, struct mem_bucket *meta,
-                   struct err *e)
+/* Mark the database as compacted at the new revision, and add a consistent
+ * index if there is none.  etcd 3.4 has none before its first write, but a
+ * database with rows requires one. */
+static int update_meta(const struct replay_state *j, struct mem_bucket *meta,
+                       struct err *e)
 {
+	static const unsigned char one[8] = { [7] = 1 };
 	const struct revision r = { .main = j->o->revision };
 	unsigned char at[REVISION_BYTES];
 	size_t len = revision_format(&r, at);
 
 	if (mem_bucket_put(meta, BUCKETS_COMPACTED, strlen(BUCKETS_COMPACTED),
+	                   at, len, e) < 0 ||
+	    mem_bucket_put(meta, BUCKETS_COMPACTING, strlen(BUCKETS_COMPACTING),
 	                   at, len, e) < 0)
 		return -1;
-	return mem_bucket_put(meta, BUCKETS_COMPACTING,
-	                      strlen(BUCKETS_COMPACTING), at, len, e);
-}
-
-/* Add a consistent index if there is none. etcd 3.4 has none before its first
- * write, but a database with rows requires one. */
-static int add_index(struct mem_bucket *meta, struct err *e)
-{
-	static const unsigned char one[8] = { [7] = 1 };
-	size_t len = strlen(BUCKETS_INDEX);
-
-	return mem_bucket_find(meta, BUCKETS_INDEX, len) != NULL
-	               ? 0
-	               : mem_bucket_put(meta, BUCKETS_INDEX, len, one,
-	                                sizeof(one), e);
+	if (mem_bucket_find(meta, BUCKETS_INDEX, strlen(BUCKETS_INDEX)) != NULL)
+		return 0;
+	return mem_bucket_put(meta, BUCKETS_INDEX, strlen(BUCKETS_INDEX), one,
+	                      sizeof(one), e);
 }
 
 static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
@@ -611,7 +603,7 @@ static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
 	tree_top(t, &top);
 	if (put_rows(j, d, e) < 0 || put_leases(j, &leases, e) < 0 ||
 	    put_bucket(d, "lease", &leases, e) < 0 ||
-	    compact(j, &j->meta, e) < 0 || add_index(&j->meta, e) < 0 ||
+	    update_meta(j, &j->meta, e) < 0 ||
 	    put_bucket(d, "meta", &j->meta, e) < 0 || copy_others(j, d, e) < 0)
 		return -1;
 	return bulk_load_finish(d, t->meta.txid, top.sequence, &m, e);
@@ -761,8 +753,7 @@ static int update_all(struct replay_state *j, struct db_check_summary *sum,
 		if (add_used_lease(j, &s->rows, i, e) < 0)
 			return -1;
 	mem_bucket_close(leases);
-	if (put_leases(j, leases, e) < 0 || compact(j, meta, e) < 0 ||
-	    add_index(meta, e) < 0)
+	if (put_leases(j, leases, e) < 0 || update_meta(j, meta, e) < 0)
 		return -1;
 	return subset_summary_update(sum, s, choose_page_size(sum->page_size),
 	                             FILL, e);
