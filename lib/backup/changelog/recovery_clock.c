@@ -317,20 +317,15 @@ int recovery_clock_choose(struct recovery_points *m,
                           struct recovery_clock *out, struct err *e)
 {
 	const struct changelog_index *l = &m->changes;
-	struct vote v = {
-		.m = m, .at_ms = at_ms,
-		.voters = calloc(l->n_files + 1, sizeof(*v.voters)),
-	};
+	AUTO_FREE struct voter *all = calloc(l->n_files + 1, sizeof(*all));
+	struct vote v = { .m = m, .at_ms = at_ms, .voters = all };
 	int rc = 0;
 
-	if (v.voters == NULL)
+	if (all == NULL)
 		return err_nomem(e);
 	*out = (struct recovery_clock){ .chain = NULL };
 	for (size_t i = 0; rc == 0 && i < l->count; i++)
 		if (recovery_points_timeline(m, &l->chains[i]) == timeline)
 			rc = add_chain(&v, &l->chains[i], e);
-	if (rc == 0)
-		rc = decide(&v, out, e);
-	free(v.voters);
-	return rc;
+	return rc != 0 ? rc : decide(&v, out, e);
 }

@@ -139,28 +139,23 @@ int recovery_faults_exclude_log(struct recovery_points *m, struct err *e)
 	return RECOVERY_FAULTS_AGAIN;
 }
 
-static int check_key(struct changelog_index *l, size_t i, struct err *e)
-{
-	struct changelog_reader_input in;
-	struct changelog_reader *reader;
-
-	if (l->own == NULL || !is_encrypted(&l->files[i]))
-		return 0;
-	if (changelog_index_input(l, i, &in, e) < 0 ||
-	    changelog_reader_open(&reader, in, l->own, e) < 0)
-		return -1;
-	changelog_reader_free(reader);
-	return 0;
-}
-
 int recovery_faults_check_keys(struct recovery_points *m,
                                const struct changelog_index_chain *c,
                                uint64_t from, uint64_t to, struct err *e)
 {
-	for (size_t i = c->first; i < c->first + c->count; i++)
-		if (changelog_index_needs(&m->changes, c, i, from, to) &&
-		    check_key(&m->changes, i, e) < 0)
+	struct changelog_index *l = &m->changes;
+	struct changelog_reader_input in;
+	struct changelog_reader *reader;
+
+	for (size_t i = c->first; i < c->first + c->count; i++) {
+		if (l->own == NULL || !is_encrypted(&l->files[i]) ||
+		    !changelog_index_needs(l, c, i, from, to))
+			continue;
+		if (changelog_index_input(l, i, &in, e) < 0 ||
+		    changelog_reader_open(&reader, in, l->own, e) < 0)
 			return recovery_faults_exclude_log(m, e);
+		changelog_reader_free(reader);
+	}
 	return 0;
 }
 

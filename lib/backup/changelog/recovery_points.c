@@ -6,12 +6,15 @@
 #include "backup/catalog/lineage.h"
 #include "util/base/clock.h"
 
-static int group(struct recovery_points *m, struct err *e)
+int recovery_points_link(struct recovery_points *m,
+                         const struct catalog *snapshots, struct err *e)
 {
 	struct changelog_index *l = &m->changes;
 	const struct timelines_item *items;
 
-	if (catalog_add_timelines(m->snapshots, &m->timelines, e) < 0)
+	m->snapshots = snapshots;
+	if (changelog_index_link(l, e) < 0 ||
+	    catalog_add_timelines(snapshots, &m->timelines, e) < 0)
 		return -1;
 	for (size_t i = 0; i < l->count; i++) {
 		const struct changelog_index_chain *c = &l->chains[i];
@@ -36,15 +39,6 @@ static int group(struct recovery_points *m, struct err *e)
 			l->files[l->chains[i].first + k].timeline =
 			        items[m->snapshots->count + i].timeline;
 	return 0;
-}
-
-int recovery_points_link(struct recovery_points *m,
-                         const struct catalog *snapshots, struct err *e)
-{
-	m->snapshots = snapshots;
-	if (changelog_index_link(&m->changes, e) < 0)
-		return -1;
-	return group(m, e);
 }
 
 int recovery_points_read(struct recovery_points *m, struct store *s,
