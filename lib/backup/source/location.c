@@ -76,11 +76,9 @@ static int find_destination(const struct location_options *o, const char *name,
 int location_is_destination(const struct location_options *o, const char *name,
                             struct err *e)
 {
-	struct destination dest;
-	const int rc = find_destination(o, name, &dest, e);
+	AUTO(destination_clear) struct destination dest = { .name = NULL };
 
-	destination_clear(&dest);
-	return rc;
+	return find_destination(o, name, &dest, e);
 }
 
 int location_read_config(const struct location_options *o, struct yaml **out,
@@ -156,38 +154,33 @@ static int open_url(struct store **out, const struct location_options *o,
                     const char *url, struct err *e)
 {
 	char at[PATH_MAX];
-	const struct destination plain = {
-		.at = at, .versions_at_ms = o->versions_at_ms,
-	};
-	struct destination dest = { .name = NULL };
+	AUTO(destination_clear) struct destination dest = { .name = NULL };
+	struct destination used = { .name = NULL };
 	struct err why = ERR_INIT;
 	const char *path;
-	int found = 0, rc;
+	int found = 0;
 
-	STR_COPY(at, url);
-	if (!store_url_is_bucket(url))
-		return destination_open(out, &plain, NULL, o->stop, e);
-	if (config_path(o, &path, e) < 0)
-		return -1;
-	if (!is_absent(path))
-		found = find_enclosing(&dest, path, url, &why);
+	if (store_url_is_bucket(url)) {
+		if (config_path(o, &path, e) < 0)
+			return -1;
+		if (!is_absent(path))
+			found = find_enclosing(&dest, path, url, &why);
+	}
 	if (found == 1) {
-		struct destination inner = dest;
-
-		inner.at = at;
-		inner.versions_at_ms = o->versions_at_ms;
-		rc = destination_open(out, &inner, NULL, o->stop, e);
+		used = dest;
 	} else if (dest.at != NULL) {
 		*e = why;
-		rc = -1;
-	} else {
-		rc = destination_open(out, &plain, NULL, o->stop, e);
-		if (rc < 0 && found < 0)
-			(void)err_hint(e, "the configured destinations are "
-			               "unknown: %s", ERR_TEXT(&why));
+		return -1;
 	}
-	destination_clear(&dest);
-	return rc;
+	STR_COPY(at, url);
+	used.at = at;
+	used.versions_at_ms = o->versions_at_ms;
+	if (destination_open(out, &used, NULL, o->stop, e) == 0)
+		return 0;
+	if (found >= 0)
+		return -1;
+	return err_hint(e, "the configured destinations are unknown: %s",
+	                ERR_TEXT(&why));
 }
 
 static int find_named(struct destination *out, const struct location_options *o,
@@ -228,15 +221,12 @@ int location_describe(struct destination *out, const struct location_options *o,
 int location_open(struct store **out, const struct location_options *o,
                   const char *text, struct err *e)
 {
-	struct destination dest;
-	int rc;
+	AUTO(destination_clear) struct destination dest = { .name = NULL };
 
 	if (strchr(text, '/') != NULL)
 		return open_url(out, o, text, e);
-	rc = find_named(&dest, o, text, e);
+	if (find_named(&dest, o, text, e) < 0)
+		return -1;
 	dest.versions_at_ms = o->versions_at_ms;
-	if (rc == 1)
-		rc = destination_open(out, &dest, NULL, o->stop, e);
-	destination_clear(&dest);
-	return rc;
+	return destination_open(out, &dest, NULL, o->stop, e);
 }

@@ -38,9 +38,8 @@ static int check_options(const struct locator *l, bool is_destination,
 static int new_set(struct locator *l, const char *label,
                    struct backup_set **out, struct err *e)
 {
-	if (ARRAY_RESERVE(l->sets, l->count, l->room, e) < 0)
-		return -1;
-	if (backup_set_new(out, label, l->notice, e) < 0)
+	if (ARRAY_RESERVE(l->sets, l->count, l->room, e) < 0 ||
+	    backup_set_new(out, label, l->notice, e) < 0)
 		return -1;
 	(*out)->announces = !l->legacy && !l->quiet;
 	(*out)->accepts_loss = l->accepts_loss;
