@@ -53,7 +53,7 @@ static const struct {
 /* ---- parsing ---- */
 
 struct reader {
-	const char *text, *p;           /* the expression and the position */
+	const char *text, *p;           /* `p` stops at an error */
 	const struct field *f;
 };
 
@@ -73,9 +73,8 @@ static int read_number(struct reader *r, unsigned lo, unsigned hi,
 	while (isdigit((unsigned char)r->p[n]))
 		n++;
 	if (n > 4 || v < lo || v > hi)
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: '%.*s' is not in %u-%u",
-		               r->f->name, column(r), n, r->p, lo, hi);
+		return err_set(e, ERR_USAGE, "'%.*s' is not in %u-%u", n, r->p,
+		               lo, hi);
 	r->p += n;
 	*out = v;
 	return 0;
@@ -92,20 +91,13 @@ static int find_name(const char *const *words, const char *p, int n)
 
 static int refuse_char(const struct reader *r, struct err *e)
 {
-	uint32_t c = 0;
-	size_t n = utf8_decode(r->p, strlen(r->p), &c);
-
-	if (n > 1 && !utf8_is_control(c))
-		return err_set(e, ERR_USAGE, "%s field, column %d: unexpected "
-		               "'%.*s' (U+%04X)", r->f->name, column(r), (int)n,
-		               r->p, (unsigned)c);
-	return err_set(e, ERR_USAGE, "%s field, column %d: unexpected '%c'",
-	               r->f->name, column(r),
+	return err_set(e, ERR_USAGE, "unexpected '%c'",
 	               isprint((unsigned char)*r->p) ? *r->p : '?');
 }
 
 static int read_value(struct reader *r, unsigned *out, struct err *e)
 {
+	uint32_t c = 0;
 	int n = 0, name;
 
 	if (isdigit((unsigned char)*r->p))
@@ -119,13 +111,14 @@ static int read_value(struct reader *r, unsigned *out, struct err *e)
 		return 0;
 	}
 	if (n > 0 && r->f->words != NULL)
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: unknown name '%.*s'",
-		               r->f->name, column(r), n > 20 ? 20 : n, r->p);
+		return err_set(e, ERR_USAGE, "unknown name '%.*s'",
+		               n > 20 ? 20 : n, r->p);
 	if (*r->p == '\0' || isspace((unsigned char)*r->p))
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: a value is missing",
-		               r->f->name, column(r));
+		return err_set(e, ERR_USAGE, "a value is missing");
+	n = (int)utf8_decode(r->p, strlen(r->p), &c);
+	if (n > 1 && !utf8_is_control(c))
+		return err_set(e, ERR_USAGE, "unexpected '%.*s' (U+%04X)", n,
+		               r->p, (unsigned)c);
 	return refuse_char(r, e);
 }
 
@@ -139,7 +132,7 @@ static bool is_star(char c)
 static int read_range(struct reader *r, unsigned *a, unsigned *b,
                       struct err *e)
 {
-	int start = column(r);
+	const char *start = r->p;
 
 	*a = r->f->lo;
 	*b = r->f->hi;
@@ -162,12 +155,10 @@ static int read_range(struct reader *r, unsigned *a, unsigned *b,
 		return -1;
 	if (r->f->words == wday_names && *b == 0 && *a > 0)
 		*b = 7;
-	if (*a > *b)
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: the range ends before it "
-		               "starts",
-		               r->f->name, start);
-	return 0;
+	if (*a <= *b)
+		return 0;
+	r->p = start;
+	return err_set(e, ERR_USAGE, "the range ends before it starts");
 }
 
 /* Steps restart every hour or day. "*"/60 therefore fires once an hour, and a
@@ -177,9 +168,7 @@ static int read_step(struct reader *r, unsigned *step, struct err *e)
 	unsigned max_step = r->f->hi + (r->f->unit != NULL);
 
 	if (!isdigit((unsigned char)*r->p))
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: the step must be a number",
-		               r->f->name, column(r));
+		return err_set(e, ERR_USAGE, "the step must be a number");
 	if (read_number(r, 1, max_step, step, e) == 0)
 		return 0;
 	if (r->f->unit == NULL || *r->p == '0')
@@ -205,23 +194,16 @@ static int read_item(struct reader *r, uint64_t *bits, struct err *e)
 	return 0;
 }
 
-static int read_field(struct reader *r, uint64_t *out, struct err *e)
+static int read_field(struct reader *r, uint64_t *bits, struct err *e)
 {
-	uint64_t bits = 0;
-
-	for (;;) {
-		if (read_item(r, &bits, e) < 0)
+	for (*bits = 0;; r->p++) {
+		if (read_item(r, bits, e) < 0)
 			return -1;
 		if (*r->p != ',')
 			break;
-		r->p++;
 	}
 	if (*r->p != '\0' && !isspace((unsigned char)*r->p))
-		return err_set(e, ERR_USAGE,
-		               "%s field, column %d: unexpected '%c'",
-		               r->f->name, column(r),
-		               isprint((unsigned char)*r->p) ? *r->p : '?');
-	*out = bits;
+		return refuse_char(r, e);
 	return 0;
 }
 
@@ -283,7 +265,8 @@ static int read_fields(struct cron *c, const char *all, const char *text,
 		r.f = &fields[i];
 		star[i] = is_star(*r.p);
 		if (read_field(&r, &bits[i], e) < 0)
-			return -1;
+			return err_wrap(e, "%s field, column %d", r.f->name,
+			                column(&r));
 	}
 	while (isspace((unsigned char)*r.p))
 		r.p++;
@@ -426,14 +409,11 @@ int cron_parse(struct cron *c, const char *text, const char *zone,
 
 int cron_next(const struct cron *c, int64_t after, int64_t *out, struct err *e)
 {
-	struct time_zone z = TIME_ZONE_INIT;
-	int rc;
+	AUTO(time_zone_leave) struct time_zone z = TIME_ZONE_INIT;
 
 	if (time_zone_enter(&z, c->zone, e) < 0)
 		return -1;
-	rc = next_in(c, &z, after, out, e);
-	time_zone_leave(&z);
-	return rc;
+	return next_in(c, &z, after, out, e);
 }
 
 int cron_longest_gap(const struct cron *c, int64_t from, int64_t until,
