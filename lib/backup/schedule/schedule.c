@@ -226,8 +226,7 @@ static void plan_first(const struct position *v, struct schedule_plan *p)
 
 	*p = (struct schedule_plan){ .reason = SCHEDULE_FIRST, .at = v->now };
 	if (v->good == 0)
-		(void)snprintf(p->why, sizeof(p->why),
-		               "there is no snapshot yet");
+		STR_COPY(p->why, "there is no snapshot yet");
 	else
 		(void)snprintf(p->why, sizeof(p->why),
 		               "the last snapshot, from %s, is too old",
@@ -270,46 +269,41 @@ static void plan_slot(const struct schedule *s, const struct position *v,
 	}
 }
 
-/* Check whether the newest snapshot is older than one schedule period. */
+/* Return 1 if the newest snapshot is older than one period, or else 0. */
 static int is_stale(const struct schedule *s, const struct position *v,
-                    bool *out, struct err *e)
+                    struct err *e)
 {
 	int64_t slot = v->slot;
 
-	*out = true;
 	if (v->good == 0)
-		return 0;
-	if (s->interval_s > 0) {
-		*out = v->now - v->good > s->interval_s;
-		return 0;
-	}
+		return 1;
+	if (s->interval_s > 0)
+		return v->now - v->good > s->interval_s;
 	/* With cron, it is stale once two slots have passed. */
 	if (slot <= v->now && next_slot(s, slot, &slot, e) < 0)
 		return -1;
-	*out = slot <= v->now;
-	return 0;
+	return slot <= v->now;
 }
 
 int schedule_next(const struct schedule *s, const struct schedule_state *st,
                   struct schedule_plan *out, struct err *e)
 {
-	struct schedule_plan p;
+	const bool fresh_start = st->good.mono < 0 && st->attempt.mono < 0;
 	struct position v;
-	bool stale, fresh_start = st->good.mono < 0 && st->attempt.mono < 0;
+	int stale;
 
-	if (read_position(s, st, &v, e) < 0 || is_stale(s, &v, &stale, e) < 0)
+	if (read_position(s, st, &v, e) < 0 || (stale = is_stale(s, &v, e)) < 0)
 		return -1;
 	if (v.round >= 1 && v.round <= s->retries) {
-		plan_retry(s, &v, &p);
-		if (v.at < p.at)
-			plan_slot(s, &v, &p);
+		plan_retry(s, &v, out);
+		if (v.at < out->at)
+			plan_slot(s, &v, out);
 	} else if (v.round == 0 && fresh_start && stale) {
-		plan_first(&v, &p);
+		plan_first(&v, out);
 	} else {
-		plan_slot(s, &v, &p);
+		plan_slot(s, &v, out);
 	}
-	p.wait_s = max_i64(p.at - v.now, 0);
-	*out = p;
+	out->wait_s = max_i64(out->at - v.now, 0);
 	return 0;
 }
 

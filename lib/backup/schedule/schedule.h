@@ -22,9 +22,7 @@
 #include "util/base/buf.h"
 #include "util/base/err.h"
 
-enum {
-	SCHEDULE_INTERVAL_MAX = 366 * 86400,
-};
+enum { SCHEDULE_INTERVAL_MAX = 366 * 86400 };
 
 struct schedule {
 	int64_t interval_s;     /* 0: use `cron` */

@@ -57,8 +57,7 @@ int time_zone_enter(struct time_zone *z, const char *name, struct err *e)
 		return 0;
 	if (time_zone_check(name, e) < 0)
 		return -1;
-	z->had_tz = old != NULL;
-	if (z->had_tz && (z->saved = strdup(old)) == NULL)
+	if (old != NULL && (z->saved = strdup(old)) == NULL)
 		return err_nomem(e);
 	(void)snprintf(tz, sizeof(tz), ":" ZONE_DIR "%s", name);
 	if (setenv("TZ", tz, 1) < 0) {
@@ -75,7 +74,7 @@ void time_zone_leave(struct time_zone *z)
 {
 	if (!z->active)
 		return;
-	if (z->had_tz)
+	if (z->saved != NULL)
 		(void)setenv("TZ", z->saved, 1);
 	else
 		(void)unsetenv("TZ");

@@ -13,8 +13,7 @@ enum { TIME_ZONE_NAME_MAX = 63 };
 
 struct time_zone {
 	bool active;            /* TZ has been overridden */
-	bool had_tz;            /* TZ was set, and `saved` is its value */
-	char *saved;
+	char *saved;            /* its earlier value; NULL: it was unset */
 };
 #define TIME_ZONE_INIT { .active = 0 }
 
