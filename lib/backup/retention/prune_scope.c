@@ -201,10 +201,11 @@ static bool loss_is_inferred(const struct prune_scope *s)
 	        s->own->origin == TIMELINE_ACCEPTED);
 }
 
-/* Keep the first snapshot of each node that was there at the start, so that one
- * lost object does not remove the evidence, and the first one that records the
- * acceptance of a loss. */
-bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
+/* Without the snapshots that show how this timeline began, a new cluster that
+ * has outgrown a lost one would look like its continuation.  Keep the first of
+ * each node that was there at the start, so that one lost object does not
+ * remove the evidence, and the first that records the acceptance of a loss. */
+static bool marks_start(const struct prune_scope *s, size_t i)
 {
 	const struct catalog_entry *all = s->list->entries;
 	bool starts = all[i].taken - all[s->first].taken <= RETENTION_ROUND_S;
@@ -231,7 +232,7 @@ const char *prune_scope_reason(const struct prune_scope *s, size_t i,
 		return reason;
 	if (name_is_given(en->name) && !deletes_named)
 		return "named";
-	return prune_scope_marks_start(s, i) ? "first of its timeline" : NULL;
+	return marks_start(s, i) ? "first of its timeline" : NULL;
 }
 
 const char *prune_scope_spared(const char *reason)

@@ -47,10 +47,6 @@ bool prune_scope_is_lost(const struct prune_scope *s);
 enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i);
 /* Return why the snapshot is outside the scope, or NULL. */
 const char *prune_scope_exemption(const struct prune_scope *s, size_t i);
-/* Return true if the snapshot shows where or how this timeline began. Without
- * it, a new cluster that has outgrown a lost one would look like its
- * continuation. */
-bool prune_scope_marks_start(const struct prune_scope *s, size_t i);
 /* Return why the retention rules do not apply to the snapshot, or NULL. */
 const char *prune_scope_reason(const struct prune_scope *s, size_t i,
                                bool deletes_named);

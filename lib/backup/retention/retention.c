@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "backup/catalog/recency.h"
+#include "util/base/search.h"
 
 /* A verified snapshot that the rules count. */
 struct counted {
@@ -131,19 +132,15 @@ static int series_init(struct series *l, const struct retention_entry *v,
 	return 0;
 }
 
+static bool is_newer(const void *snapshot, const void *t)
+{
+	return ((const struct counted *)snapshot)->time > *(const int64_t *)t;
+}
+
 /* Count the verified snapshots that are newer than `t`. */
 static size_t newer_than(const struct series *l, int64_t t)
 {
-	size_t lo = 0, hi = l->n, mid;
-
-	while (lo < hi) {
-		mid = lo + (hi - lo) / 2;
-		if (l->v[mid].time > t)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
+	return search_lower_bound(l->v, l->n, sizeof(*l->v), &t, is_newer);
 }
 
 static size_t rounds_after(const struct series *l, int64_t t)
