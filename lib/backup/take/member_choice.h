@@ -17,8 +17,7 @@ struct member_choice {
 	bool responded;
 	const struct err *why;          /* the error, if it did not respond */
 	uint64_t cluster_id, member_id, leader;         /* leader 0: none */
-	uint64_t applied_index, revision;
-	uint64_t db_size, db_in_use;    /* bytes */
+	uint64_t applied_index;
 	bool learner, corrupt, no_space;
 };
 

@@ -8,27 +8,22 @@
 #include "backup/take/take_run.h"
 #include "db/etcd/etcd_kv.h"
 
-static void fill_source(struct member_choice *s, const char *url,
-                        const struct etcd_maintenance_status_result *r)
+static struct member_choice
+source_of(const char *url, const struct etcd_maintenance_status_result *r)
 {
 	const struct etcd_maintenance_status *st = &r->status;
 
-	*s = (struct member_choice){ .endpoint = url };
-	if (r->rc != 0) {
-		s->why = &r->err;
-		return;
-	}
-	s->responded = true;
-	s->cluster_id = st->cluster_id;
-	s->member_id = st->member_id;
-	s->leader = st->no_leader ? 0 : st->leader_id;
-	s->applied_index = st->raft_applied;
-	s->revision = (uint64_t)st->revision;
-	s->db_size = st->db_size;
-	s->db_in_use = st->db_in_use;
-	s->learner = st->learner;
-	s->corrupt = st->corrupt;
-	s->no_space = st->no_space;
+	if (r->rc != 0)
+		return (struct member_choice){
+			.endpoint = url, .why = &r->err,
+		};
+	return (struct member_choice){
+		.endpoint = url, .responded = true,
+		.cluster_id = st->cluster_id, .member_id = st->member_id,
+		.leader = st->no_leader ? 0 : st->leader_id,
+		.applied_index = st->raft_applied, .learner = st->learner,
+		.corrupt = st->corrupt, .no_space = st->no_space,
+	};
 }
 
 static void keep_warnings(struct manifest *m, struct buf *text)
@@ -77,8 +72,7 @@ static int choose(struct take_run *t,
 	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 
 	for (size_t i = 0; i < n; i++) {
-		fill_source(&all[i], etcd_client_url(t->client, i),
-		            &results[i]);
+		all[i] = source_of(etcd_client_url(t->client, i), &results[i]);
 		t->member_at[i] = all[i].member_id;
 		/* Avoid a member that a quorum disagreed with: the choice
 		 * prefers a high applied index, so 0 ranks it last. */

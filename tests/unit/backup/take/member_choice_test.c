@@ -25,7 +25,6 @@ static void reset(void)
 		three[i] = (struct member_choice){
 			.endpoint = urls[i], .responded = true, .cluster_id = 7,
 			.member_id = i + 1, .leader = 1, .applied_index = 100,
-			.revision = 50,
 		};
 }
 
