@@ -90,14 +90,13 @@ static int report_no_member(const struct member_choice *all, size_t n,
                             const struct member_choice_policy *policy,
                             struct err *e)
 {
-	struct buf why = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf why = BUF_INIT(BUF_MAX_LINE);
 	const struct err *hinted = NULL, *tls = NULL;
 	bool responded = false, leaderless = false;
 
 	for (size_t i = 0; i < n; i++) {
-		responded = responded || all[i].responded;
-		leaderless =
-			leaderless || (all[i].responded && !all[i].learner);
+		responded |= all[i].responded;
+		leaderless |= all[i].responded && !all[i].learner;
 		if (i > 0)
 			buf_puts(&why, "; ");
 		append_reason(&all[i], policy, &why);
@@ -111,7 +110,6 @@ static int report_no_member(const struct member_choice *all, size_t n,
 	(void)err_set(e, responded ? ERR_REFUSED : ERR_REMOTE,
 	              "no member to take a snapshot from: %s",
 	              why.data == NULL ? "no endpoints" : why.data);
-	buf_close(&why);
 	if (leaderless)
 		return err_hint(e, "if quorum is permanently lost, 'lifeboat "
 		                "snapshot save --without-leader' saves this "

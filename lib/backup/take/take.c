@@ -63,11 +63,8 @@ static void make_name(struct take_run *t)
 static int choose_name(struct take_run *t, struct err *e)
 {
 	if (t->o->name != NULL) {
-		char checked[NAME_MAX_LEN + 1];
-
-		if (name_check(t->o->name, checked, e) < 0)
+		if (name_check(t->o->name, t->name, e) < 0)
 			return -1;
-		STR_COPY(t->name, checked);
 	} else if (t->o->format == TAKE_RKE_ZIP) {
 		make_name(t);
 	} else {
@@ -75,8 +72,7 @@ static int choose_name(struct take_run *t, struct err *e)
 	}
 	if (is_taken(t))
 		return err_set(e, ERR_REFUSED, "'%s/%s%s' already exists",
-		               t->o->dir,
-		               t->name, suffix(t));
+		               t->o->dir, t->name, suffix(t));
 	return 0;
 }
 
@@ -198,12 +194,6 @@ static void keep_rows(struct take_run *t, struct take_result *out)
 		              ERR_TEXT(&why));
 }
 
-static int publish(struct take_run *t, struct take_result *out, struct err *e)
-{
-	out->file_bytes = t->stage.size;
-	return atomic_file_publish_as(&t->stage, out->file, e);
-}
-
 /* Returns 1 if the snapshot should be taken from another member instead. */
 static int run(struct take_run *t, struct take_result *out, struct err *e)
 {
@@ -236,7 +226,8 @@ static int run(struct take_run *t, struct take_result *out, struct err *e)
 	set_times(t, begun_ms);
 	if (finish_file(t, e) < 0)
 		return -1;
-	return publish(t, out, e);
+	out->file_bytes = t->stage.size;
+	return atomic_file_publish_as(&t->stage, out->file, e);
 }
 
 /* Take a snapshot, avoiding `*member`, and set `*member` to the member used. */

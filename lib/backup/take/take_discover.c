@@ -48,26 +48,14 @@ static bool is_new_history(const struct take_options *o,
 	return o->follow_cluster && o->previous.cluster_id != 0;
 }
 
-/* A wrong endpoint looks the same as a restore, so warn the operator. */
-static void warn_new_history(struct take_run *t)
-{
-	if (t->new_history)
-		manifest_warn(t->m,
-		              "the cluster ID is %" PRIx64 ", but earlier "
-		              "snapshots are from cluster %" PRIx64 "; this is "
-		              "expected after a restore, otherwise check the "
-		              "endpoint %s; the earlier snapshots are kept",
-		              t->status.cluster_id, t->o->previous.cluster_id,
-		              etcd_client_url(t->client, t->endpoint));
-}
-
 static int choose(struct take_run *t,
                   const struct etcd_maintenance_status_result *results,
                   size_t n, struct err *e)
 {
 	const struct take_options *o = t->o;
-	struct member_choice_policy policy = {.without_leader =
-	                                              o->without_leader};
+	struct member_choice_policy policy = {
+		.without_leader = o->without_leader,
+	};
 	struct member_choice all[ETCD_CLIENT_ENDPOINTS_MAX];
 	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 
@@ -87,7 +75,15 @@ static int choose(struct take_run *t,
 		return -1;
 	t->status = results[t->endpoint].status;
 	keep_warnings(t->m, &warnings);
-	warn_new_history(t);
+	/* A wrong endpoint looks the same as a restore. */
+	if (t->new_history)
+		manifest_warn(t->m, "the cluster ID is %" PRIx64 ", but "
+		              "earlier snapshots are from cluster %" PRIx64 "; "
+		              "this is expected after a restore, otherwise "
+		              "check the endpoint %s; the earlier snapshots "
+		              "are kept", t->status.cluster_id,
+		              o->previous.cluster_id,
+		              all[t->endpoint].endpoint);
 	return 0;
 }
 
@@ -103,16 +99,6 @@ static int refuse_lower(const struct take_run *t, const char *why,
 	return err_hint(e, "%s; run 'lifeboat snapshot save "
 	                "--allow-lower-revision' once; the earlier snapshots "
 	                "are kept", why);
-}
-
-static void warn_restored(struct take_run *t)
-{
-	manifest_warn(t->m, "etcd was restored or lost data: it is back at "
-	              "revision %" PRId64 ", and the newest snapshot is at %"
-	              PRIu64 "; the earlier snapshots are kept",
-	              t->status.revision, t->o->previous.revision);
-	if (t->o->restored != NULL)
-		t->o->restored(t->o->history_arg, t->m);
 }
 
 /* RKE and etcdctl restore a cluster with its old ID and an earlier revision.
@@ -144,7 +130,12 @@ static int check_revision(struct take_run *t, struct err *e)
 		return refuse_lower(t, "a quorum confirms that etcd was "
 		                    "restored or lost data", e);
 	t->new_history = true;
-	warn_restored(t);
+	manifest_warn(t->m, "etcd was restored or lost data: it is back at "
+	              "revision %" PRId64 ", and the newest snapshot is at %"
+	              PRIu64 "; the earlier snapshots are kept",
+	              t->status.revision, p->revision);
+	if (o->restored != NULL)
+		o->restored(o->history_arg, t->m);
 	return 0;
 }
 
@@ -186,7 +177,7 @@ static int detect_balancer(struct take_run *t, struct err *e)
  * of an overlong listing is enough. */
 static int warn_v2_keys(struct take_run *t, struct err *e)
 {
-	struct buf root = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf root = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
 	int rc = 0;
 
@@ -202,7 +193,6 @@ static int warn_v2_keys(struct take_run *t, struct err *e)
 	else if (root.len > 0 && strstr(root.data, "\"errorCode\":") != NULL)
 		manifest_warn(t->m, "etcd serves the v2 API, but refuses to "
 		              "list its keys; v2 keys are not backed up");
-	buf_close(&root);
 	return rc;
 }
 
@@ -226,9 +216,7 @@ int take_discover(struct take_run *t, struct err *e)
 		     results[i].err.kind == ERR_REFUSED))
 			*e = results[i].err;
 	free(results);
-	if (rc < 0)
-		return -1;
-	if (check_revision(t, e) < 0 || confirm_revision(t, e) < 0 ||
+	if (rc < 0 || check_revision(t, e) < 0 || confirm_revision(t, e) < 0 ||
 	    detect_balancer(t, e) < 0)
 		return -1;
 	for (size_t i = 0; i < n; i++)

@@ -14,12 +14,12 @@
 
 /* ---- the member list ---- */
 
-static bool is_listed(const struct take_run *t)
+static const struct etcd_cluster_member *find_source(const struct take_run *t)
 {
 	for (size_t i = 0; i < t->members.count; i++)
 		if (t->members.members[i].id == t->status.member_id)
-			return true;
-	return false;
+			return &t->members.members[i];
+	return NULL;
 }
 
 static int copy_urls(struct etcd_cluster_member *m, const struct json *member,
@@ -32,9 +32,8 @@ static int copy_urls(struct etcd_cluster_member *m, const struct json *member,
 	if (m->client_urls == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < n; i++) {
-		const char *url = json_text(json_item(urls, i));
-
-		m->client_urls[i] = strdup(url == NULL ? "" : url);
+		m->client_urls[i] = strdup(json_text_at(json_item(urls, i),
+		                                        ""));
 		if (m->client_urls[i] == NULL)
 			return err_nomem(e);
 	}
@@ -55,10 +54,9 @@ static int copy_members(struct etcd_cluster *out, const struct json *list,
 		return err_nomem(e);
 	while ((id = json_each(list, &it, &member)) != NULL) {
 		struct etcd_cluster_member *m = &out->members[out->count++];
-		const char *name = json_text(json_find(member, "name"));
 
 		m->id = strtoull(id, NULL, 16);
-		m->name = strdup(name == NULL ? "" : name);
+		m->name = strdup(json_text_at(member, "name"));
 		if (m->name == NULL)
 			return err_nomem(e);
 		if (copy_urls(m, member, e) < 0)
@@ -76,7 +74,7 @@ static int find_members(struct take_run *t, struct err *e)
 	struct err why = ERR_INIT;
 	AUTO_JSON struct json *j = NULL;
 
-	if (is_listed(t))
+	if (find_source(t) != NULL)
 		return 0;
 	t->behind_proxy = true;
 	if (text->len == 0)
@@ -100,28 +98,13 @@ static int find_members(struct take_run *t, struct err *e)
 
 /* ---- the manifest ---- */
 
-static const char *member_name(const struct take_run *t)
-{
-	for (size_t i = 0; i < t->members.count && !t->balanced; i++)
-		if (t->members.members[i].id == t->status.member_id)
-			return t->members.members[i].name;
-	return NULL;
-}
-
-static void add_checks(struct manifest *m)
+/* Copy the database summary and the member's status to the manifest. */
+static void describe(struct take_run *t)
 {
 	static const char *const passed[] = {
 		"stream", "sha256", "pages", "buckets", "records",
 	};
-
-	/* A snapshot that fails one of these is never published. */
-	for (size_t i = 0; i < COUNT(passed); i++)
-		manifest_add_check(m, passed[i], MANIFEST_OK, NULL);
-}
-
-/* Copy the database summary and the member's status to the manifest. */
-static void describe(struct take_run *t)
-{
+	const struct etcd_cluster_member *source = find_source(t);
 	struct manifest *m = t->m;
 	char host[256] = "";
 
@@ -133,14 +116,17 @@ static void describe(struct take_run *t)
 	m->is_extra = t->o->is_extra;
 	m->cluster_id = t->status.cluster_id;
 	m->member_id = t->balanced ? 0 : t->status.member_id;
-	manifest_set(m, &m->member_name, member_name(t));
+	manifest_set(m, &m->member_name,
+	             source != NULL && !t->balanced ? source->name : NULL);
 	manifest_set(m, &m->server_version, t->status.version);
 	manifest_database_fill(m, &t->image);
 	/* A database of etcd 3.4 has no term, or the one that a restore wrote.
 	 */
 	if (m->raft_term <= RAFT_LOG_INITIAL_TERM)
 		m->raft_term = t->status.raft_term;
-	add_checks(m);
+	/* A snapshot that fails one of these is never published. */
+	for (size_t i = 0; i < COUNT(passed); i++)
+		manifest_add_check(m, passed[i], MANIFEST_OK, NULL);
 }
 
 static void add_hash_check(struct manifest *m, enum verdict verdict,
