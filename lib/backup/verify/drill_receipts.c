@@ -66,38 +66,35 @@ int drill_receipts_parse(struct drill_receipts *out, const char *text,
 {
 	const struct json *list = NULL;
 	struct drill_receipt one;
-	struct json *j = NULL;
-	int rc = json_parse(&j, text, len, BUF_MAX_TEXT, e);
+	struct drill_receipts all = { .count = 0 };
+	AUTO_JSON struct json *j = NULL;
 
 	out->count = 0;
-	if (rc == 0)
-		rc = json_get_list(j, "drills", &list, e);
-	for (size_t i = 0; rc == 0 && i < json_count(list); i++) {
-		rc = parse_one(&one, json_item(list, i), e);
-		if (rc == 0)
-			append(out, &one);
+	if (json_parse(&j, text, len, BUF_MAX_TEXT, e) < 0 ||
+	    json_get_list(j, "drills", &list, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(list); i++) {
+		if (parse_one(&one, json_item(list, i), e) < 0)
+			return -1;
+		append(&all, &one);
 	}
-	json_free(j);
-	if (rc < 0)
-		out->count = 0;
-	return rc;
+	*out = all;
+	return 0;
 }
 
 int drill_receipts_read(struct drill_receipts *out, struct store *s,
                         struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = store_get_sidecar(s, OWNER, &text, e);
 
 	out->count = 0;
 	if (rc == 0)
-		rc = drill_receipts_parse(out, text.len > 0 ? text.data : "",
-		                          text.len, e);
+		rc = drill_receipts_parse(out, text.data, text.len, e);
 	else if (e->kind == ERR_MISSING)
 		rc = 0;
 	else if (text.failed && text.len > text.max / 2)
 		rc = err_set(e, ERR_CORRUPT, "the file is too large");
-	buf_close(&text);
 	return rc < 0 ? err_wrap(e, "drill receipts") : 0;
 }
 

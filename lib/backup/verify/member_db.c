@@ -78,19 +78,6 @@ static bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
 	return true;
 }
 
-static int newest_raft_snapshot(const char *snap_dir, uint64_t *out_index,
-                                struct err *e)
-{
-	struct raft_file *list;
-	size_t count;
-
-	if (raft_files_list(snap_dir, ".snap", &list, &count, e) < 0)
-		return -1;
-	*out_index = count > 0 ? list[count - 1].index : 0;
-	free(list);
-	return 0;
-}
-
 /* ---- the WAL ---- */
 
 static int open_keys(struct unapplied *u, struct err *e)
@@ -158,17 +145,13 @@ static void report_wal(struct member_db *db, const struct wal_tail *t,
 	if (u->count > 0)
 		report_writes(db, t, u);
 	if (snapshot_index > t->after)
-		check_errors_add(&db->losses,
-		                 "the database is behind the member's "
-		                 "Raft snapshot (index %" PRIu64 " of %" PRIu64
-		                 ")",
-		                 t->after, snapshot_index);
+		check_errors_add(&db->losses, "the database is behind the "
+		                 "member's Raft snapshot (index %" PRIu64 " of "
+		                 "%" PRIu64 ")", t->after, snapshot_index);
 	if (t->has_gap || t->damaged_end)
-		check_errors_add(&db->losses,
-		                 "the WAL is damaged or incomplete "
-		                 "after the database's Raft index %" PRIu64
-		                 ", so "
-		                 "the database may lack writes",
+		check_errors_add(&db->losses, "the WAL is damaged or "
+		                 "incomplete after the database's Raft index "
+		                 "%" PRIu64 ", so the database may lack writes",
 		                 t->after);
 	if (t->segments == 0)
 		return;
@@ -189,7 +172,8 @@ static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
 		.arg = &u,
 	};
 	char path[PATH_MAX], dir[PATH_MAX + sizeof(SNAP_DIR)];
-	uint64_t snapshot_index = 0;
+	AUTO_FREE struct raft_file *snapshots = NULL;
+	size_t n = 0;
 	int len, rc;
 
 	if (!find_in_data_dir(fd, path, &len))
@@ -201,14 +185,14 @@ static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
 		return 0;
 	}
 	(void)snprintf(dir, sizeof(dir), "%.*s" SNAP_DIR, len, path);
-	rc = newest_raft_snapshot(dir, &snapshot_index, e);
+	if (raft_files_list(dir, ".snap", &snapshots, &n, e) < 0)
+		return -1;
 	(void)snprintf(dir, sizeof(dir), "%.*s/wal", len, path);
 	if (wal_dir == NULL)
 		wal_dir = dir;
-	if (rc == 0)
-		rc = wal_tail_read(&t, wal_dir, e);
+	rc = wal_tail_read(&t, wal_dir, e);
 	if (rc == 0) {
-		report_wal(db, &t, &u, snapshot_index);
+		report_wal(db, &t, &u, n > 0 ? snapshots[n - 1].index : 0);
 		rc = check_zeros(db, im, wal_dir, e);
 	}
 	free(u.writes);

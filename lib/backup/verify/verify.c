@@ -213,21 +213,19 @@ static int check_database(struct run *v, const struct tar_entry *p,
 static int check_small(struct run *v, const struct tar_entry *p, struct seen *s,
                        struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	int rc = archive_in_slurp(v->in, &text, e);
+	struct buf *text = &v->r->parts[p->role];
 
-	if (rc == 0)
-		rc = digest_of(text.data, text.len, s->sha256, e);
-	if (rc == 0 && p->role == TAR_ENTRY_MANIFEST) {
-		if (manifest_parse(&v->r->manifest, text.data, text.len,
-		                   e) == 0)
-			v->r->has_manifest = true;
-		else
-			rc = damage(v, VERIFY_MANIFEST, e);
-	}
-	file_wipe(&v->r->parts[p->role]);
-	v->r->parts[p->role] = text;
-	return rc;
+	file_wipe(text);
+	text->max = BUF_MAX_STATE;
+	if (archive_in_slurp(v->in, text, e) < 0 ||
+	    digest_of(text->data, text->len, s->sha256, e) < 0)
+		return -1;
+	if (p->role != TAR_ENTRY_MANIFEST)
+		return 0;
+	if (manifest_parse(&v->r->manifest, text->data, text->len, e) < 0)
+		return damage(v, VERIFY_MANIFEST, e);
+	v->r->has_manifest = true;
+	return 0;
 }
 
 /* An unknown file can have any size.  A newer manifest may list it. */
@@ -380,14 +378,6 @@ static int check_index(struct run *v, int fd, struct err *e)
 	return 0;
 }
 
-static void begin(struct run *v)
-{
-	for (enum verify_check c = 0; c < VERIFY_N; c++)
-		set(v, c, MANIFEST_SKIPPED, c < VERIFY_PARTS
-		    ? "not reached" : "there is no manifest to compare with");
-	pass(v, VERIFY_FILE);
-}
-
 static void conclude(struct run *v)
 {
 	struct verify_report *r = v->r;
@@ -451,7 +441,10 @@ int verify_file(int fd, const struct verify_options *o,
 	enum file_type form;
 	int rc;
 
-	begin(&v);
+	for (enum verify_check c = 0; c < VERIFY_N; c++)
+		set(&v, c, MANIFEST_SKIPPED, c < VERIFY_PARTS
+		    ? "not reached" : "there is no manifest to compare with");
+	pass(&v, VERIFY_FILE);
 	if (file_type_recognise(fd, &form, e) == 0 &&
 	    form == FILE_TYPE_ENCRYPTED)
 		return check_encrypted(&v, fd, e);
