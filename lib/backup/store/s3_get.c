@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "backup/store/s3_errors.h"
-#include "backup/store/s3_versions.h"
 #include "util/base/str.h"
 #include "util/net/http_header.h"
 
@@ -92,8 +91,8 @@ static struct s3_cache_object *stat_version(struct s3_get *g, const char *key,
 
 	if (o != NULL)
 		return o;
-	if (s3_versions_list(g->s3, key, g->versions_at_ms, add_entry,
-	                     &g->cache, e) < 0)
+	if (s3_list_as_of(g->s3, key, g->versions_at_ms, add_entry, &g->cache,
+	                  e) < 0)
 		return NULL;
 	o = s3_cache_find(&g->cache, key);
 	if (o == NULL)
@@ -159,8 +158,8 @@ int s3_get_list(struct s3_get *g, const char *prefix, struct store_list *out,
 
 	s3_cache_begin_listing(&g->cache, prefix);
 	if (g->versions_at_ms != 0)
-		rc = s3_versions_list(g->s3, prefix, g->versions_at_ms,
-		                      add_item, &l, e);
+		rc = s3_list_as_of(g->s3, prefix, g->versions_at_ms, add_item,
+		                   &l, e);
 	else
 		rc = s3_list(g->s3, prefix, out, add_item, &l, e);
 	s3_cache_end_listing(&g->cache);

@@ -27,6 +27,9 @@ typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,
  * whether pages can be skipped (store_recent.h).  Keys may then repeat. */
 int s3_list(struct s3 *s, const char *prefix, const struct store_list *list,
             s3_list_visit on_item, void *arg, struct err *e) MUST_USE;
-/* Likewise for every version and delete marker of these keys. */
-int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
-                     void *arg, struct err *e) MUST_USE;
+/* Like s3_list(), but report the version of each object that was current at
+ * `at_ms`, by the server's clock. A prefix may have been empty then. */
+int s3_list_as_of(struct s3 *s, const char *prefix, int64_t at_ms,
+                  s3_list_visit on_item, void *arg, struct err *e) MUST_USE;
+/* Fail with ERR_REFUSED if versioning was never enabled for the bucket. */
+int s3_list_check_versioning(struct s3 *s, struct err *e) MUST_USE;

@@ -11,7 +11,6 @@
 #include "backup/store/remote_common.h"
 #include "backup/store/s3_get.h"
 #include "backup/store/s3_put.h"
-#include "backup/store/s3_versions.h"
 #include "backup/store/segments.h"
 #include "backup/store/store_check.h"
 #include "util/base/clock.h"
@@ -364,7 +363,8 @@ int s3_store_open(struct store **out, const struct s3_options *o,
 	b->get.versions_at_ms = versions_at_ms;
 	s3_cache_init(&b->get.cache);
 	if (set_prefix(b, directory, e) < 0 || s3_open(&b->get.s3, o, e) < 0 ||
-	    (versions_at_ms != 0 && s3_versions_check(b->get.s3, e) < 0)) {
+	    (versions_at_ms != 0 &&
+	     s3_list_check_versioning(b->get.s3, e) < 0)) {
 		release(&b->s);
 		return -1;
 	}
