@@ -68,15 +68,13 @@ static int request_object(struct s3 *s, struct s3_call *c, struct err *e)
 int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
                 struct err *e)
 {
-	struct s3_get_head h = { .size = 0 };
 	struct s3_call c = {
-		.method = "HEAD", .key = key, .on_header = on_header, .arg = &h,
+		.method = "HEAD", .key = key, .on_header = on_header,
+		.arg = out,
 	};
 
-	if (request_object(s, &c, e) < 0)
-		return -1;
-	*out = h;
-	return 0;
+	*out = (struct s3_get_head){ .size = 0 };
+	return request_object(s, &c, e);
 }
 
 static int add_entry(void *cache, const struct s3_list_item *i, struct err *e)
