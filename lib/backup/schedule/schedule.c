@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #include "backup/catalog/recency.h"
+#include "util/base/clock.h"
 #include "util/base/units.h"
 
 #define DAY ((int64_t)86400)
@@ -124,17 +124,6 @@ static const char *format_duration(int64_t s, char out[24])
 	return out;
 }
 
-static const char *format_time(int64_t t, char out[32])
-{
-	time_t tt = (time_t)t;
-	struct tm tm;
-
-	if (gmtime_r(&tt, &tm) == NULL ||
-	    strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
-		(void)snprintf(out, 32, "%lld", (long long)t);
-	return out;
-}
-
 /* schedule_spread() hashes this text, so changing it moves every node's
  * snapshot time. */
 void schedule_print(const struct schedule *s, struct buf *b)
@@ -222,15 +211,15 @@ static int64_t backoff(const struct schedule *s, int k)
 
 static void plan_first(const struct position *v, struct schedule_plan *p)
 {
-	char t[32];
+	char t[CLOCK_TEXT];
 
 	*p = (struct schedule_plan){ .reason = SCHEDULE_FIRST, .at = v->now };
+	clock_format_utc(v->good * CLOCK_NS, t);
 	if (v->good == 0)
 		STR_COPY(p->why, "there is no snapshot yet");
 	else
 		(void)snprintf(p->why, sizeof(p->why),
-		               "the last snapshot, from %s, is too old",
-		               format_time(v->good, t));
+		               "the last snapshot, from %s, is too old", t);
 }
 
 static void plan_retry(const struct schedule *s, const struct position *v,
@@ -245,10 +234,10 @@ static void plan_retry(const struct schedule *s, const struct position *v,
 static void plan_slot(const struct schedule *s, const struct position *v,
                       struct schedule_plan *p)
 {
-	char t[32];
+	char t[CLOCK_TEXT];
 
 	*p = (struct schedule_plan){ .at = v->at, .slot = v->slot };
-	(void)format_time(v->slot, t);
+	clock_format_utc(v->slot * CLOCK_NS, t);
 	if (v->round > s->retries + 1) {
 		p->reason = SCHEDULE_RESUME;
 		(void)snprintf(p->why, sizeof(p->why), "slot %s: the last "
