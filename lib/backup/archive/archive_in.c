@@ -1,7 +1,6 @@
 /* archive_in.c - read the entries of a snapshot archive, or a raw database. */
 #include "backup/archive/archive_in.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

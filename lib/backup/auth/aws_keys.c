@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <string.h>
 #include <strings.h>
 
 #include "backup/auth/aws_role.h"

@@ -1,7 +1,6 @@
 /* consistency_pending.c - read and write the .rows file of a snapshot. */
 #include "backup/catalog/consistency_pending.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "backup/changelog/changelog_scan.h"
 #include "db/mvcc/record.h"

@@ -2,7 +2,6 @@
 #include "backup/changelog/recovery_faults.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "util/base/str.h"
 

@@ -6,7 +6,6 @@
 
 #include "backup/archive/trust.h"
 #include "util/base/escape.h"
-#include "util/base/str.h"
 
 /* Compare `at` with the node's first signed snapshot, or else with that of any
  * node, which is the first entry of `c`. */

@@ -1,7 +1,6 @@
 /* s3_errors.c - map S3 error responses to errors, hints and retries. */
 #include "backup/store/s3_errors.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

@@ -1,7 +1,6 @@
 /* s3_store.c - a store under a prefix in an S3 bucket. */
 #include "backup/store/s3_store.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,6 @@
 #include "backup/store/store_url.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/store/local_store.h"

@@ -1,10 +1,8 @@
 /* take.c - the steps of taking a snapshot, from naming to publishing. */
 #include "backup/take/take.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -1,6 +1,4 @@
 /* take_verify.c - run the consistency check and fill in the manifest. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

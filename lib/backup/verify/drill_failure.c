@@ -2,7 +2,6 @@
 #include "backup/verify/drill_failure.h"
 
 #include <stdio.h>
-#include <string.h>
 
 bool drill_failure_is_blamed(const struct err *why, bool bad_data)
 {

@@ -1,8 +1,6 @@
 /* member_db.c - detect data loss in a member's own database file. */
 #include "backup/verify/member_db.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>

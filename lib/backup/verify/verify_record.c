@@ -1,7 +1,6 @@
 /* verify_record.c - store the result of a verification next to the snapshot. */
 #include "backup/verify/verify_record.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/archive/name.h"
