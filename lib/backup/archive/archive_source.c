@@ -26,8 +26,6 @@ struct archive_source {
 	struct read_ahead *ahead;       /* downloads and decrypts; or NULL */
 };
 
-/* ---- the stored bytes ---- */
-
 static int read_local(struct archive_source *s, struct err *e)
 {
 	struct buf *block = &s->file.block;
@@ -73,8 +71,6 @@ static int read_ciphertext(void *arg, void *to, size_t size, size_t *out_len,
 	s->taken += *out_len;
 	return 0;
 }
-
-/* ---- the plaintext ---- */
 
 static int read_plaintext(struct archive_source *s, const void **out_data,
                           size_t *out_len, struct err *e)
@@ -132,8 +128,6 @@ int archive_source_read(void *source, const void **out_data, size_t *out_len,
 	}
 	return read_plaintext(s, out_data, out_len, e);
 }
-
-/* ---- opening ---- */
 
 bool archive_source_is_remote(const struct snapshot_file *f)
 {

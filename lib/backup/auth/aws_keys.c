@@ -11,8 +11,6 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 
-/* ---- the profile ---- */
-
 enum { CREDENTIALS, CONFIG, FILES };    /* the first takes precedence */
 
 struct profile {
@@ -89,8 +87,6 @@ static void resolve_settings(struct login *l, const struct profile *p)
 	login_default(l, &o->ca_file, env_get("AWS_CA_BUNDLE"));
 	login_default(l, &o->ca_file, get(p, "ca_bundle"));
 }
-
-/* ---- the sources of credentials ---- */
 
 static bool find_keys(const struct strvec *section, struct s3_keys *out)
 {

@@ -65,8 +65,6 @@ int aws_role_read(struct login *l, const struct json *j, const char *token,
 	return set_keys(l, &keys, json_text_at(j, "Expiration"), e);
 }
 
-/* ---- web identity ---- */
-
 struct sts_result {
 	char access[200], secret[200], token[TOKEN_SIZE], expiry[64];
 	char code[100], message[500];   /* from an error response */
@@ -166,8 +164,6 @@ int aws_role_for_token(struct login *l, struct err *e)
 	explicit_bzero(&g, sizeof(g));
 	return rc;
 }
-
-/* ---- instance metadata ---- */
 
 static int request(const struct login *l, const char *method, const char *path,
                    const char *header, struct buf *out, struct err *e)

@@ -32,8 +32,6 @@ static void sort(struct strvec *t)
 		qsort(t->list, t->count, sizeof(*t->list), compare);
 }
 
-/* ---- the canonical request ---- */
-
 void s3_sign_query(const struct strvec *query, struct buf *out)
 {
 	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
@@ -91,8 +89,6 @@ static int sign(const struct s3_keys *keys, const char *scope,
 	explicit_bzero(md, sizeof(md));
 	return rc;
 }
-
-/* ---- signing ---- */
 
 static void add_headers(const struct s3_request *r, const struct s3_keys *keys,
                         const char *when, struct strvec *out)

@@ -24,8 +24,6 @@ struct head {
 	struct consistency_pending p;
 };
 
-/* ---- names ---- */
-
 static int path_of(const char *dir, const char *name, char out[PATH_SIZE],
                    struct err *e)
 {
@@ -87,8 +85,6 @@ void consistency_pending_clear(const char *dir, const struct catalog *list)
 	}
 }
 
-/* ---- writing ---- */
-
 static int put(struct atomic_file *to, struct digest *d, const void *data,
                size_t len, struct err *e)
 {
@@ -137,8 +133,6 @@ int consistency_pending_write(const char *dir, const char *name,
 		return -1;
 	return atomic_file_publish(&file, e);
 }
-
-/* ---- reading ---- */
 
 struct in {
 	int fd;

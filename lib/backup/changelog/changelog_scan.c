@@ -27,8 +27,6 @@ struct changelog_scan_file {
 	atomic_bool stops;
 };
 
-/* ---- one file ---- */
-
 /* In a full table, every further directory counts as new each time. */
 static bool is_new_directory(struct changelog_scan_file *f,
                              const struct record *r, bool is_deleted)
@@ -121,8 +119,6 @@ static struct changelog_scan_file *open_file(struct changelog_scan *s,
 	f->ahead.max = 2 * AHEAD_BYTES + CHANGELOG_FORMAT_VALUE_MAX;
 	return f;
 }
-
-/* ---- the scan ---- */
 
 int changelog_scan_open(struct changelog_scan *s,
                         const struct changelog_reader_input *files, size_t n,

@@ -13,8 +13,6 @@ enum {
 	MESSAGE = sizeof(POSITION) + CHANGELOG_FORMAT_HEAD + POSITION_BYTES,
 };
 
-/* ---- the header ---- */
-
 /* The length of the key is not known before the key is signed. */
 void changelog_signature_note(const struct changelog_format_head *h,
                               const char *name, struct buf *data,
@@ -53,8 +51,6 @@ int changelog_signature_check_key(const struct changelog_format_head *h,
 	return name == NULL ? 0 : trust_check_name(found.data + note.len, name,
 	                                           strlen(name), e);
 }
-
-/* ---- sections ---- */
 
 static void put_position(const struct changelog_format_position *p,
                          unsigned char out[POSITION_BYTES])

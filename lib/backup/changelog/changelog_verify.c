@@ -15,8 +15,6 @@ struct chain_check {
 	const struct catalog_entry *base, *next;
 };
 
-/* ---- the rows ---- */
-
 static int end_run(struct row_index *r, struct err *e)
 {
 	uint32_t first = (uint32_t)r->n_runs * RUN;
@@ -91,8 +89,6 @@ static int compare(const struct chain_check *j, const struct row_index *base,
 		               j->next->name, hash, j->next->hash);
 	return 0;
 }
-
-/* ---- one chain ---- */
 
 static const struct catalog_entry *find_next(const struct recovery_points *m,
                                              const struct chain_check *j)

@@ -89,8 +89,6 @@ bool recovery_points_wants_newest(const struct recovery_points_request *w)
 	return w->at_ms == 0 && w->revision == 0;
 }
 
-/* ---- recovery windows ---- */
-
 void recovery_points_add(struct recovery_points_spans *s,
                          struct recovery_points_span one)
 {

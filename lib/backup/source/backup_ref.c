@@ -120,8 +120,6 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 	return 0;
 }
 
-/* ---- after a failure ---- */
-
 /* Find the file that `ref` selects now, or return NULL. */
 static const struct catalog_entry *find_next(const struct backup_ref *ref)
 {

@@ -9,8 +9,6 @@
 
 #define SHA256_HEADER "x-ms-meta-sha256"
 
-/* ---- authorization ---- */
-
 static const char *header(const struct strvec *headers, const char *prefix)
 {
 	for (size_t i = 0; i < headers->count; i++)
@@ -113,8 +111,6 @@ static const char *permission_for(const struct s3 *s, const struct s3_call *c)
 		       "Contributor";
 	return "the SAS permissions 'rl' or the role Storage Blob Data Reader";
 }
-
-/* ---- blocks ---- */
 
 /* Block IDs are random, because two nodes may upload the same name. */
 static int begin(struct bucket_upload *u, struct err *e)

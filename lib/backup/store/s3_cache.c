@@ -27,8 +27,6 @@ static void drop_bytes(struct s3_cache *c, struct s3_cache_object *o)
 	o->head.len = o->tail.len = 0;
 }
 
-/* ---- entries ---- */
-
 static int by_key(const void *a, const void *b)
 {
 	const struct s3_cache_object *x = a, *y = b;
@@ -133,8 +131,6 @@ void s3_cache_end_listing(struct s3_cache *c)
 	}
 }
 
-/* ---- expected reads ---- */
-
 static size_t room_for(const struct s3_cache_object *o)
 {
 	return o->size <= S3_CACHE_OBJECT_BYTES ? o->size : LARGE_OBJECT_BYTES;
@@ -163,8 +159,6 @@ void s3_cache_expect(struct s3_cache *c, struct s3_cache_object *o,
 	TAILQ_INSERT_TAIL(&c->queue, o, queue);
 	c->keeps_bytes = true;
 }
-
-/* ---- bytes ---- */
 
 bool s3_cache_lacks(const struct s3_cache_object *o, uint64_t *from,
                     uint64_t *to)

@@ -16,8 +16,6 @@
 #define PREFIX ".upload-"
 #define SUFFIX ".lock"                     /* listings ignore this suffix */
 
-/* ---- the current upload ---- */
-
 static int write_marker(struct atomic_file *marker, const char *dir,
                         const struct s3_multipart_log *b, struct err *e)
 {
@@ -55,8 +53,6 @@ void s3_multipart_log_close(struct atomic_file *marker, bool finished)
 		(void)unlinkat(marker->dirfd, marker->name, 0);
 	atomic_file_close(marker);
 }
-
-/* ---- abandoned uploads ---- */
 
 /* Split a marker file into its three fields. */
 static bool read_marker(int fd, char text[BUF_MAX_LINE + 1],

@@ -21,8 +21,6 @@ struct transfer {
 	char *buffer;                   /* S3_BODY_MAX */
 };
 
-/* ---- the file ---- */
-
 static int read_chunk(const struct transfer *j, uint64_t at, size_t *out_len,
                       struct err *e)
 {
@@ -53,8 +51,6 @@ static int digest_file(struct transfer *j, struct err *e)
 	}
 	return digest_final_hex(&d, j->up.sha256, e);
 }
-
-/* ---- requests ---- */
 
 static const struct bucket_protocol *protocol(const struct transfer *j)
 {
@@ -108,8 +104,6 @@ static bool abort_upload(struct transfer *j, struct err *e)
 	return protocol(j)->abort == NULL ||
 	       protocol(j)->abort(&j->up, e) == 0 || e->kind == ERR_MISSING;
 }
-
-/* ---- uploading a file ---- */
 
 /* The response to CompleteMultipartUpload can be lost. A retry then fails or
  * finds no upload, although the object exists. */
@@ -197,8 +191,6 @@ int s3_put_check(struct s3 *s, const char *key, size_t bytes,
 		              s3_name(s));
 	return rc;
 }
-
-/* ---- abandoned uploads ---- */
 
 static bool abort_stale(void *arg, const struct s3_multipart_log *b)
 {

@@ -88,8 +88,6 @@ int store_recent_mark(struct store *s, int64_t time, struct err *e)
 	return s->ops->note(s, name, &content, e);
 }
 
-/* ---- listing ---- */
-
 static bool is_old(const struct store_item *i, int64_t since)
 {
 	if (i->name[0] == '.' || date_of(i->name) >= 0)

@@ -87,8 +87,6 @@ static int choose(struct take_run *t,
 	return 0;
 }
 
-/* ---- restored under the same id ---- */
-
 static int refuse_lower(const struct take_run *t, const char *why,
                         struct err *e)
 {

@@ -10,8 +10,6 @@
 #include "util/base/commit.h"
 #include "util/formats/json.h"
 
-/* ---- the member list ---- */
-
 static const struct etcd_cluster_member *find_source(const struct take_run *t)
 {
 	for (size_t i = 0; i < t->members.count; i++)
@@ -94,8 +92,6 @@ static int find_members(struct take_run *t, struct err *e)
 	return 0;
 }
 
-/* ---- the manifest ---- */
-
 /* Copy the database summary and the member's status to the manifest. */
 static void describe(struct take_run *t)
 {
@@ -170,8 +166,6 @@ static void add_results(struct take_run *t, const struct take_hashkv *p,
 		              "'lifeboat snapshot save --full-compare'");
 	add_hash_check(t->m, verdict, p->used_peers);
 }
-
-/* ---- entry points ---- */
 
 bool take_verify_is_outvoted(const struct take_run *t)
 {

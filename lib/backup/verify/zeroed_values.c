@@ -108,8 +108,6 @@ void zeroed_values_note(struct zeroed_values_doubt *doubt,
 	               more);
 }
 
-/* ---- the WAL ---- */
-
 static int by_key(const void *x, const void *y)
 {
 	const struct suspect *a = x, *b = y;
@@ -162,8 +160,6 @@ static int compare_entry(void *arg, const struct wal_tail_entry *entry,
 
 	return request_each_write(&body, compare_put, arg, e);
 }
-
-/* ---- the result ---- */
 
 static void report(const struct suspect *s, struct check_errors *damage,
                    struct zeroed_values_doubt *doubt)
