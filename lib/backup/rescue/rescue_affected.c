@@ -84,19 +84,19 @@ static void name_key(struct namer *x, const unsigned char *key, size_t len,
 /* A key that the WAL writes, and of which no row is left, is either lost or was
  * deleted before the compaction.  The entries are read backwards, so that a
  * later deletion excludes the key. */
-static int name_step(void *arg, const struct protobuf_field *step,
-                     unsigned depth, struct err *e)
+static void name_writes(struct namer *x, const struct raft_log_entry *entry)
 {
-	struct namer *x = arg;
-	const struct protobuf_field key = field_of(step, PUT_KEY);
+	struct request_writes w;
 
-	(void)depth;
-	(void)e;
-	if (step->number == OP_PUT && !rescue_keys_has_expired(x->r, step))
-		name_key(x, key.data, key.len, 0);
-	(void)fingerprint_set_add(
-		&x->seen, fingerprint_of(x->r->wal->seed, key.data, key.len));
-	return 0;
+	for (rescue_writes(&w, entry); request_writes_next(&w);) {
+		const struct protobuf_field key = field_of(&w.op, PUT_KEY);
+
+		if (w.op.number == OP_PUT &&
+		    !rescue_keys_has_expired(x->r, &w.op))
+			name_key(x, key.data, key.len, 0);
+		(void)fingerprint_set_add(&x->seen, fingerprint_of(
+			x->r->wal->seed, key.data, key.len));
+	}
 }
 
 static int name_keys(struct rescue *r, struct err *e)
@@ -113,7 +113,7 @@ static int name_keys(struct rescue *r, struct err *e)
 		name_key(&x, p.key, p.key_len, rejected->rows[i].main);
 	}
 	for (size_t i = r->log->count; rc == 0 && i-- > 0;)
-		rc = rescue_each_write(&r->log->entries[i], name_step, &x, e);
+		name_writes(&x, &r->log->entries[i]);
 	fingerprint_set_close(&x.seen);
 	return rc;
 }

@@ -23,11 +23,6 @@ enum {
 
 /* ---- the index ---- */
 
-struct indexer {
-	struct rescue_log *wal;
-	uint64_t index;
-};
-
 static uint64_t put_id(uint64_t seed, const void *key, size_t key_len,
                        const void *value, size_t value_len)
 {
@@ -44,19 +39,13 @@ static int add_mention(struct rescue_mentions *m, uint64_t id, uint64_t index,
 	return 0;
 }
 
-static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
-                   struct err *e)
+static int add_put(struct rescue_log *wal, const struct protobuf_field *put,
+                   uint64_t index, struct err *e)
 {
-	const struct indexer *x = arg;
 	const struct protobuf_field key = field_of(put, PUT_KEY);
 	const struct protobuf_field value = field_of(put, PUT_VALUE);
-	struct rescue_log *wal = x->wal;
 	uint64_t id;
 
-	(void)depth;
-	wal->deletions += put->number != OP_PUT;
-	if (put->number != OP_PUT)
-		return 0;
 	/* A put that keeps the value repeats an earlier row.  It is indexed by
 	 * its key alone, which disqualifies that key as an anchor. */
 	if (field_of(put, PUT_KEEP_VALUE).varint != 0)
@@ -64,7 +53,7 @@ static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
 	else
 		id = put_id(wal->seed, key.data, key.len, value.data,
 		            value.len);
-	return add_mention(&wal->puts, id, x->index, e);
+	return add_mention(&wal->puts, id, index, e);
 }
 
 static int by_id(const void *a, const void *b)
@@ -91,12 +80,16 @@ int rescue_align_index(struct rescue_log *wal, struct err *e)
 	for (size_t i = 0; i < wal->log.count; i++) {
 		const struct raft_log_entry *entry = &wal->log.entries[i];
 		const struct protobuf_field body = rescue_body(entry);
-		struct indexer x = { wal, entry->index };
 		const uint64_t lease = request_lease(&body);
+		struct request_writes w;
 
-		if (request_each_write(&body, add_put, &x, e) < 0 ||
-		    (lease != 0 &&
-		     add_mention(&wal->leases, lease, entry->index, e) < 0))
+		for (request_writes_begin(&w, &body); request_writes_next(&w);)
+			if (w.op.number != OP_PUT)
+				wal->deletions++;
+			else if (add_put(wal, &w.op, entry->index, e) < 0)
+				return -1;
+		if (lease != 0 &&
+		    add_mention(&wal->leases, lease, entry->index, e) < 0)
 			return -1;
 		if (body.number == REQUEST_ALARM &&
 		    add_mention(&wal->alarms,

@@ -62,47 +62,47 @@ static bool is_in_ranges(const struct key_writes *ranges,
 	return false;
 }
 
-struct collector {
-	const struct rescue *r;
-	struct fingerprint_set wanted;
-	const struct raft_log_entry *entry;
-	struct key_writes *all;
-};
-
-static int collect_write(void *arg, const struct protobuf_field *op,
-                         unsigned depth, struct err *e)
+static bool deletes_range(const struct protobuf_field *op)
 {
-	const struct collector *c = arg;
-	const struct protobuf_field key = field_of(op, PUT_KEY);
-	const struct key_write w = {
-		.id = fingerprint_of(c->r->wal->seed, key.data, key.len),
-		.entry = c->entry, .key = key, .op = *op,
-	};
+	return op->number == OP_DELETE && field_of(op, DELETE_END).len > 0;
+}
 
-	(void)depth;
-	if (!fingerprint_set_has(&c->wanted, w.id) ||
-	    (op->number == OP_DELETE && field_of(op, DELETE_END).len > 0))
-		return 0;
-	return add_write(c->all, &w, e);
+static int collect_entry(const struct rescue *r,
+                         const struct raft_log_entry *entry,
+                         const struct fingerprint_set *wanted,
+                         struct key_writes *all, struct err *e)
+{
+	struct request_writes it;
+
+	for (rescue_writes(&it, entry); request_writes_next(&it);) {
+		const struct protobuf_field key = field_of(&it.op, PUT_KEY);
+		const struct key_write w = {
+			.id = fingerprint_of(r->wal->seed, key.data, key.len),
+			.entry = entry, .key = key, .op = it.op,
+		};
+
+		if (fingerprint_set_has(wanted, w.id) &&
+		    !deletes_range(&w.op) && add_write(all, &w, e) < 0)
+			return -1;
+	}
+	return 0;
 }
 
 /* Add all requests for the keys in `all`. */
 static int collect(const struct rescue *r, struct key_writes *all,
                    size_t first, size_t end, struct err *e)
 {
-	struct collector c = {
-		.r = r, .wanted = FINGERPRINT_SET_INIT, .all = all,
-	};
-	int rc = fingerprint_set_open(&c.wanted, all->count, e);
+	AUTO(fingerprint_set_close) struct fingerprint_set wanted =
+		FINGERPRINT_SET_INIT;
 
-	for (size_t i = 0; rc == 0 && i < all->count; i++)
-		(void)fingerprint_set_add(&c.wanted, all->list[i].id);
-	for (size_t i = first; rc == 0 && i < end; i++) {
-		c.entry = &r->log->entries[i];
-		rc = rescue_each_write(c.entry, collect_write, &c, e);
-	}
-	fingerprint_set_close(&c.wanted);
-	return rc;
+	if (fingerprint_set_open(&wanted, all->count, e) < 0)
+		return -1;
+	for (size_t i = 0; i < all->count; i++)
+		(void)fingerprint_set_add(&wanted, all->list[i].id);
+	for (size_t i = first; i < end; i++)
+		if (collect_entry(r, &r->log->entries[i], &wanted, all, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* Sort by key, and then from the newest request to the oldest. */
@@ -298,17 +298,6 @@ static int apply_alone(struct audit *a, struct mem_bucket *leases, bool *out,
 	return rc;
 }
 
-static int count_write(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
-{
-	(void)depth;
-	(void)e;
-	/* A range may have had other keys. */
-	*(size_t *)arg += op->number == OP_DELETE &&
-	                  field_of(op, DELETE_END).len > 0 ? 2 : 1;
-	return 0;
-}
-
 /* An absent key may have existed at the current entry, until its lease ended.
  * After the last compaction, that leaves a tombstone. */
 static bool may_have_expired(const struct audit *a,
@@ -328,13 +317,16 @@ static int changes_key(struct audit *a, struct protobuf_field key,
 	AUTO(mem_bucket_close) struct mem_bucket leases = MEM_BUCKET_INIT;
 	const struct protobuf_field body = rescue_body(a->entry);
 	struct row_store_row absent;
+	struct request_writes w;
 	size_t writes = 0;
-	int rc = request_each_write(&body, count_write, &writes, e);
 
+	/* A range may have had other keys. */
+	for (request_writes_begin(&w, &body); request_writes_next(&w);)
+		writes += deletes_range(&w.op) ? 2 : 1;
 	*out = a->has_written && writes == 1 &&
 	       request_changes_data(a->entry->request, a->entry->len, NULL);
-	if (rc < 0 || *out || !a->no_alarm || !a->same_auth)
-		return rc;
+	if (*out || !a->no_alarm || !a->same_auth)
+		return 0;
 	if (may_have_expired(a, row) && body.number == REQUEST_TXN)
 		return 0;
 	if (row == NULL) {
@@ -448,18 +440,16 @@ static int check_rows(struct audit *a, struct err *e)
 
 /* One branch of a transaction may have written what the other one deletes, so
  * all puts of an entry are visited first. */
-static int settle_write(void *arg, const struct protobuf_field *op,
-                        unsigned depth, struct err *e)
+static int settle_write(struct audit *a, const struct protobuf_field *op,
+                        struct err *e)
 {
-	struct audit *a = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct key_write range = { .entry = a->entry, .op = *op };
 	const struct row_store_row *row =
 		row_store_find(a->store, key.data, key.len);
 	const bool is_live = row != NULL && !row->tombstone;
 
-	(void)depth;
-	if (op->number == OP_DELETE && field_of(op, DELETE_END).len > 0)
+	if (deletes_range(op))
 		return add_write(&a->ranges, &range, e);
 	if (op->number == OP_PUT ? is_live && may_have_written(op, row)
 	                         : !is_live)
@@ -468,15 +458,13 @@ static int settle_write(void *arg, const struct protobuf_field *op,
 	return 0;
 }
 
-static int check_write(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
+static int check_write(struct audit *a, const struct protobuf_field *op,
+                       struct err *e)
 {
-	struct audit *a = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct protobuf_field end = field_of(op, DELETE_END);
 	const struct row_store_row *row;
 
-	(void)depth;
 	if (op->number == OP_DELETE && end.len > 0) {
 		if (row_store_range(a->store, key.data, key.len, end.data,
 		                    end.len, &a->rows, e) < 0)
@@ -496,6 +484,7 @@ static int check_entry(struct audit *a, struct err *e)
 {
 	const struct protobuf_field body = rescue_body(a->entry);
 	const uint64_t lease = field_of(&body, REVOKE_ID).varint;
+	struct request_writes w;
 
 	/* Health checks list the alarms, which also goes through Raft. */
 	if (body.number == REQUEST_ALARM &&
@@ -509,9 +498,13 @@ static int check_entry(struct audit *a, struct err *e)
 			return -1;
 		return check_rows(a, e);
 	}
-	if (request_each_write(&body, settle_write, a, e) < 0)
-		return -1;
-	return request_each_write(&body, check_write, a, e);
+	for (request_writes_begin(&w, &body); request_writes_next(&w);)
+		if (settle_write(a, &w.op, e) < 0)
+			return -1;
+	for (request_writes_begin(&w, &body); request_writes_next(&w);)
+		if (check_write(a, &w.op, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* Return the index of the last compaction, or UINT64_MAX if it is not among the

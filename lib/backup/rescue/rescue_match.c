@@ -7,42 +7,28 @@
 /* Damage may explain fewer puts that a WAL lacks. */
 enum { FOREIGN_PUTS_MIN = 3 };
 
-struct matcher {
-	const struct row_store_row *row;        /* NULL: any */
-	bool found;
-};
-
-static int match_write(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
+static bool matches(const struct protobuf_field *op,
+                    const struct row_store_row *row)
 {
-	struct matcher *m = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct protobuf_field value = field_of(op, PUT_VALUE);
-	struct record r;
+	const struct record r = row_store_record(row);
 
-	(void)depth;
-	(void)e;
-	if (m->row == NULL) {
-		m->found = true;
-		return 0;
-	}
-	r = row_store_record(m->row);
-	m->found |= m->row->tombstone == (op->number == OP_DELETE) &&
-	            page_key_cmp(key.data, key.len, r.key, r.key_len) == 0 &&
-	            (m->row->tombstone ||
-	             page_key_cmp(value.data, value.len, r.value,
-	                          r.value_len) == 0);
-	return 0;
+	return row->tombstone == (op->number == OP_DELETE) &&
+	       page_key_cmp(key.data, key.len, r.key, r.key_len) == 0 &&
+	       (row->tombstone ||
+	        page_key_cmp(value.data, value.len, r.value, r.value_len) == 0);
 }
 
 bool rescue_match_writes(const struct raft_log_entry *entry,
                          const struct row_store_row *row)
 {
-	struct matcher m = { .row = row };
-	struct err unused = ERR_INIT;           /* the visitor cannot fail */
+	struct request_writes w;
 
-	return rescue_each_write(entry, match_write, &m, &unused) == 0 &&
-	       m.found;
+	for (rescue_writes(&w, entry); request_writes_next(&w);)
+		if (row == NULL || matches(&w.op, row))
+			return true;
+	return false;
 }
 
 const struct raft_log_entry *rescue_match_first_write(

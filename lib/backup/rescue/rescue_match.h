@@ -3,8 +3,8 @@
 
 #include "backup/rescue/rescue_run.h"
 
-/* Return whether `entry` has a put or a deletion that can have written `row`.
- */
+/* Return whether `entry` has a put or a deletion that can have written `row`,
+ * or any row if that is NULL. */
 bool rescue_match_writes(const struct raft_log_entry *entry,
                          const struct row_store_row *row);
 /* Return whether `log` has the last put of `s`, at or before its index. */

@@ -19,8 +19,6 @@ struct rewind {
 	const struct rescue_state *base;
 	struct state_machine m;
 	uint64_t alarm_until;           /* the entry that clears it, or 0 */
-	uint64_t index;                 /* of the entry that is examined */
-	bool rejects;                   /* the correction rejects a request */
 };
 
 /* Return a stored lease whose next request is a grant after the entry `index`.
@@ -79,35 +77,35 @@ static int correct(struct rewind *x, size_t end, struct err *e)
 
 /* ---- the later entries ---- */
 
-static int check_lease(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
+/* Return whether the correction rejects the request of `entry`. */
+static bool rejects(const struct rewind *x, const struct raft_log_entry *entry)
 {
-	struct rewind *x = arg;
-	const uint64_t id =
-		op->number == OP_PUT ? field_of(op, PUT_LEASE).varint : 0;
+	const struct protobuf_field body = rescue_body(entry);
+	struct request_writes w;
 
-	(void)depth;
-	(void)e;
-	x->rejects |= find_early_lease(x, id, x->index) != NULL &&
-	              state_machine_find_lease(x->m.leases, id) == NULL;
-	return 0;
+	if (entry->index < x->alarm_until &&
+	    (request_lease(&body) != 0 || rescue_match_writes(entry, NULL)))
+		return true;
+	for (request_writes_begin(&w, &body); request_writes_next(&w);) {
+		const uint64_t id = field_of(&w.op, PUT_LEASE).varint;
+
+		if (w.op.number == OP_PUT &&
+		    find_early_lease(x, id, entry->index) != NULL &&
+		    state_machine_find_lease(x->m.leases, id) == NULL)
+			return true;
+	}
+	return false;
 }
 
-/* Set x->rejects, and return to the stored state. */
-static int withdraw(struct rewind *x, size_t from, struct err *e)
+/* Find out whether the correction matters, and return to the stored state. */
+static int withdraw(struct rewind *x, size_t from, bool *out_rejects,
+                    struct err *e)
 {
 	const struct raft_log *log = x->r->log;
 
-	for (size_t i = from; !x->rejects && i < log->count; i++) {
-		const struct raft_log_entry *entry = &log->entries[i];
-		const struct protobuf_field body = rescue_body(entry);
-
-		x->index = entry->index;
-		x->rejects = x->index < x->alarm_until &&
-		             (request_lease(&body) != 0 ||
-		              rescue_match_writes(entry, NULL));
-		if (interrupt_check(e) < 0 ||
-		    request_each_write(&body, check_lease, x, e) < 0)
+	for (size_t i = from; !*out_rejects && i < log->count; i++) {
+		*out_rejects = rejects(x, &log->entries[i]);
+		if (interrupt_check(e) < 0)
 			return -1;
 	}
 	mem_bucket_close(x->m.alarms);
@@ -168,8 +166,7 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 	d->may_be_ahead = base->index > 0 && may_be_ahead(&x);
 	rc = correct(&x, end, e);
 	if (rc == 0 && has_discarded(r))
-		rc = withdraw(&x, end, e);
+		rc = withdraw(&x, end, out_unsure, e);
 	state_machine_close(&x.m);
-	*out_unsure = x.rejects;
 	return rc;
 }

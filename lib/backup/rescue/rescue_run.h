@@ -323,13 +323,13 @@ static inline struct protobuf_field rescue_body(
 	return request_body(entry->request, entry->len);
 }
 
-static inline int rescue_each_write(const struct raft_log_entry *entry,
-                                    request_write_fn visit, void *arg,
-                                    struct err *e)
+/* Begin to iterate over the puts and deletes of an entry. */
+static inline void rescue_writes(struct request_writes *w,
+                                 const struct raft_log_entry *entry)
 {
 	const struct protobuf_field body = rescue_body(entry);
 
-	return request_each_write(&body, visit, arg, e);
+	request_writes_begin(w, &body);
 }
 
 /* Return the highest index that is known to be committed or applied. */

@@ -131,24 +131,19 @@ struct original {
 	unsigned count;
 };
 
-static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
-                     struct err *e)
+static void match_put(struct original *o, const struct protobuf_field *op)
 {
-	struct original *o = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct protobuf_field value = field_of(op, PUT_VALUE);
 
-	(void)depth;
-	(void)e;
 	if (op->number != OP_PUT || value.len != o->damaged.value_len ||
 	    page_key_cmp(key.data, key.len, o->damaged.key,
 	                 o->damaged.key_len) != 0 ||
 	    !rescue_looks_damaged(o->damaged.value, value.data, value.len) ||
 	    (o->count > 0 && memcmp(o->value.data, value.data, value.len) == 0))
-		return 0;
+		return;
 	o->value = value;
 	o->count++;
-	return 0;
 }
 
 /* Return whether there is one original, of which the row has lost sectors. */
@@ -160,18 +155,21 @@ static bool has_lost_sectors(const struct original *o)
 }
 
 /* Count the values in those entries of which `row` may be a damaged copy. */
-static int find_original(const struct checker *c,
-                         const struct row_store_row *row, uint64_t first,
-                         uint64_t last, struct original *out, struct err *e)
+static struct original find_original(const struct checker *c,
+                                     const struct row_store_row *row,
+                                     uint64_t first, uint64_t last)
 {
 	const struct raft_log *log = c->r->log;
+	struct original o = { .damaged = row_store_record(row) };
+	struct request_writes w;
 
-	*out = (struct original){ .damaged = row_store_record(row) };
 	for (size_t i = raft_log_position(log, first);
-	     i < log->count && log->entries[i].index <= last; i++)
-		if (rescue_each_write(&log->entries[i], match_put, out, e) < 0)
-			return -1;
-	return 0;
+	     i < log->count && log->entries[i].index <= last; i++) {
+		rescue_writes(&w, &log->entries[i]);
+		while (request_writes_next(&w))
+			match_put(&o, &w.op);
+	}
+	return o;
 }
 
 static int repair(const struct checker *c, struct row_store_row *row,
@@ -265,9 +263,7 @@ static int repair_across_gap(struct checker *c, struct row_store_row *row,
 	if (c->first == 0 || !has_zero_sector(row) ||
 	    ++c->attempts > REPAIRS_MAX)
 		return 0;
-	if (find_original(c, row, 0, c->r->log->entries[c->first - 1].index, &o,
-	                  e) < 0)
-		return -1;
+	o = find_original(c, row, 0, c->r->log->entries[c->first - 1].index);
 	return has_lost_sectors(&o) ? repair(c, row, &o, e) : 0;
 }
 
@@ -280,9 +276,7 @@ static int repair_zeros(struct checker *c, struct row_store_row *row,
 
 	if (!has_zeros(row) || ++c->attempts > REPAIRS_MAX)
 		return 0;
-	if (find_original(c, row, c->r->log->entries[c->first].index, last, &o,
-	                  e) < 0)
-		return -1;
+	o = find_original(c, row, c->r->log->entries[c->first].index, last);
 	if (o.count == 0)
 		return repair_across_gap(c, row, e);
 	return has_lost_sectors(&o) ? repair(c, row, &o, e) : 0;
@@ -328,9 +322,8 @@ static int correct_rows(struct checker *c, struct rescue_anchor next,
 				return -1;
 			continue;
 		}
-		if (++damaged <= REPAIRS_MAX &&
-		    find_original(c, row, from->index, next.index, &o, e) < 0)
-			return -1;
+		if (++damaged <= REPAIRS_MAX)
+			o = find_original(c, row, from->index, next.index);
 		if ((o.count == 1 ? repair(c, row, &o, e)
 		                  : reject(c, c->unmatched[i], e)) < 0)
 			return -1;

@@ -201,38 +201,58 @@ struct protobuf_field request_body(const void *request, size_t len)
 	return (struct protobuf_field){ .data = end };
 }
 
-static int each_write_in(const struct protobuf_field *txn, unsigned depth,
-                         request_write_fn visit, void *arg, struct err *e)
+static void enter_txn(struct request_writes *w)
 {
-	const unsigned char *at = txn->data, *end = at + txn->len;
-	struct protobuf_field f, op;
+	w->open[w->depth++] =
+		(struct request_rest){ w->op.data, w->op.data + w->op.len };
+}
 
-	while (depth <= TXN_DEPTH_MAX && protobuf_next(&f, &at, end)) {
-		const unsigned char *inner = f.data;
+void request_writes_begin(struct request_writes *w,
+                          const struct protobuf_field *body)
+{
+	w->op = *body;
+	w->op.number = body->number == REQUEST_PUT ? OP_PUT : OP_DELETE;
+	w->depth = 0;
+	w->has_single = body->number == REQUEST_PUT ||
+	                body->number == REQUEST_DELETE;
+	if (body->number == REQUEST_TXN)
+		enter_txn(w);
+}
 
-		if (f.number == TXN_COMPARE ||
-		    !protobuf_next(&op, &inner, f.data + f.len))
-			continue;
-		if (((op.number == OP_PUT || op.number == OP_DELETE) &&
-		     visit(arg, &op, depth, e) < 0) ||
-		    (op.number == OP_TXN &&
-		     each_write_in(&op, depth + 1, visit, arg, e) < 0))
-			return -1;
+bool request_writes_next(struct request_writes *w)
+{
+	if (w->has_single) {
+		w->has_single = false;
+		return true;
 	}
-	return 0;
+	while (w->depth > 0) {
+		struct request_rest *txn = &w->open[w->depth - 1];
+		struct protobuf_field f;
+
+		if (!protobuf_next(&f, &txn->at, txn->end)) {
+			w->depth--;
+			continue;
+		}
+		if (f.number == TXN_COMPARE ||
+		    !protobuf_next(&w->op, &f.data, f.data + f.len))
+			continue;
+		if (w->op.number == OP_PUT || w->op.number == OP_DELETE)
+			return true;
+		if (w->op.number == OP_TXN && w->depth < TXN_DEPTH_MAX)
+			enter_txn(w);
+	}
+	return false;
 }
 
 int request_each_write(const struct protobuf_field *body,
                        request_write_fn visit, void *arg, struct err *e)
 {
-	struct protobuf_field op = *body;
+	struct request_writes w;
 
-	if (body->number == REQUEST_TXN)
-		return each_write_in(body, 1, visit, arg, e);
-	if (body->number != REQUEST_PUT && body->number != REQUEST_DELETE)
-		return 0;
-	op.number = body->number == REQUEST_PUT ? OP_PUT : OP_DELETE;
-	return visit(arg, &op, 0, e);
+	for (request_writes_begin(&w, body); request_writes_next(&w);)
+		if (visit(arg, &w.op, w.depth, e) < 0)
+			return -1;
+	return 0;
 }
 
 bool request_guard(const struct protobuf_field *body,

@@ -31,8 +31,24 @@ bool request_guard(const struct protobuf_field *body,
                    struct protobuf_field *out_key, uint64_t *out_revision);
 /* Set the value and the lease of `r` as the request `put` does. */
 void request_put_record(const struct protobuf_field *put, struct record *r);
-/* Call `visit` for each put and delete in any branch of `body`.  The number of
- * `op` is OP_PUT or OP_DELETE, and `depth` is its level of nesting. */
+
+/* etcd's default limit of 128 operations also limits the nesting. */
+enum { TXN_DEPTH_MAX = 128 };
+
+/* An iterator over the puts and deletes in all branches of a request. */
+struct request_writes {
+	struct protobuf_field op;       /* its number is OP_PUT or OP_DELETE */
+	unsigned depth;                 /* its level of nesting */
+	/* Private. */
+	bool has_single;
+	struct request_rest {
+		const unsigned char *at, *end;
+	} open[TXN_DEPTH_MAX];
+};
+void request_writes_begin(struct request_writes *w,
+                          const struct protobuf_field *body);
+bool request_writes_next(struct request_writes *w);
+/* Call `visit` for each of them. */
 typedef int (*request_write_fn)(void *arg, const struct protobuf_field *op,
                                 unsigned depth, struct err *e);
 int request_each_write(const struct protobuf_field *body,

@@ -40,9 +40,6 @@ enum {
 enum { EQUAL, GREATER, LESS, NOT_EQUAL };
 enum { TARGET_VERSION, TARGET_CREATE, TARGET_MOD, TARGET_VALUE, TARGET_LEASE };
 
-/* etcd's default limit of 128 operations also limits the nesting. */
-enum { TXN_DEPTH_MAX = 128 };
-
 static inline struct protobuf_field field_of(
 	const struct protobuf_field *message, uint32_t number)
 {

@@ -64,41 +64,26 @@ static void note_read(struct txn *t, const struct protobuf_field *key,
 		note_guess(t);
 }
 
-struct writes {
-	size_t count;
-	bool nested;
-};
-
-static int count_write(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
-{
-	struct writes *w = arg;
-
-	(void)op;
-	(void)e;
-	w->count++;
-	w->nested = w->nested || depth > 1;
-	return 0;
-}
-
-static int record_guess(const struct txn *t,
-                        const struct protobuf_field *request, struct err *e)
+static void record_guess(const struct txn *t,
+                         const struct protobuf_field *request)
 {
 	struct state_machine *m = t->m;
-	struct writes all = { .count = 0 };
-	size_t selected = 0;
+	struct request_writes w;
+	size_t writes = 0, selected = 0;
+	bool nested = false;
 
-	if (request_each_write(request, count_write, &all, e) < 0)
-		return -1;
-	if (request->number == REQUEST_TXN && all.count == 0)
-		return 0;
+	for (request_writes_begin(&w, request); request_writes_next(&w);) {
+		writes++;
+		nested = nested || w.depth > 1;
+	}
+	if (request->number == REQUEST_TXN && writes == 0)
+		return;
 	for (size_t i = 0; i < m->step_count; i++)
 		selected += m->steps[i].number != OP_RANGE;
 	if (m->guessed_from == 0)
 		m->guessed_from = m->revision + 1;
-	if (t->rows == 0 || all.nested || selected < all.count)
+	if (t->rows == 0 || nested || selected < writes)
 		m->ambiguous = true;
-	return 0;
 }
 
 static bool is_assumed(const struct txn *t, const struct protobuf_field *key)
@@ -317,31 +302,22 @@ static bool check_steps(struct txn *t)
 	return t->undecided == NULL;
 }
 
-static int count_put(void *arg, const struct protobuf_field *op,
-                     unsigned depth, struct err *e)
-{
-	unsigned *least_depth = arg;
-
-	(void)e;
-	if (op->number == OP_PUT && depth < *least_depth)
-		*least_depth = depth;
-	return 0;
-}
-
 /* NOSPACE rejects a request with a put in either branch.  Only some releases
  * look into nested transactions. */
-static int check_space(struct txn *t, const struct protobuf_field *request,
-                       bool *out_fits, struct err *e)
+static bool needs_space(struct txn *t, const struct protobuf_field *request)
 {
-	unsigned least_depth = UINT32_MAX;
+	struct request_writes w;
+	bool has_put = false;
 
-	if (request_each_write(request, count_put, &least_depth, e) < 0)
-		return -1;
-	*out_fits = least_depth == UINT32_MAX;
-	if (!*out_fits && least_depth > 1)
+	for (request_writes_begin(&w, request); request_writes_next(&w);) {
+		if (w.op.number == OP_PUT && w.depth <= 1)
+			return true;
+		has_put |= w.op.number == OP_PUT;
+	}
+	if (has_put)
 		t->undecided = "a put in a nested transaction during a NOSPACE "
 		               "alarm";
-	return 0;
+	return has_put;
 }
 
 /* ---- writing rows ---- */
@@ -478,18 +454,16 @@ int state_machine_txn_apply(struct state_machine *m,
                             struct err *e)
 {
 	struct txn t = { .m = m };
-	bool fits = true;
 
 	m->step_count = 0;
-	if ((no_space && check_space(&t, request, &fits, e) < 0) ||
-	    (fits && run(&t, request, e) < 0))
+	if (!(no_space && needs_space(&t, request)) && run(&t, request, e) < 0)
 		return -1;
 	*out_undecided = t.undecided;
 	/* Deleting only lost keys would have taken a revision. */
 	if (t.rows == 0 && t.may_delete_lost)
 		note_guess(&t);
-	if (t.guessed && record_guess(&t, request, e) < 0)
-		return -1;
+	if (t.guessed)
+		record_guess(&t, request);
 	m->revision += t.rows > 0;
 	return 0;
 }
