@@ -69,12 +69,11 @@ struct page_item page_item(const struct page *p, unsigned i)
 struct page_child page_child(const struct page *p, unsigned i)
 {
 	const unsigned char *el = element(p, i);
-	struct page_child c;
 
-	c.key = el + bytes_le32(el);
-	c.key_len = bytes_le32(el + 4);
-	c.page = bytes_le64(el + 8);
-	return c;
+	return (struct page_child){
+		.key = el + bytes_le32(el), .key_len = bytes_le32(el + 4),
+		.page = bytes_le64(el + 8),
+	};
 }
 
 struct page_key page_key(const struct page *p, unsigned i)
@@ -97,72 +96,48 @@ static bool inside(const struct page *p, unsigned i, uint64_t pos,
 	       at + len <= p->size;
 }
 
-static enum page_fault leaf_check(const struct page *p, unsigned *at)
+enum page_fault page_check(const struct page *p, uint64_t pages)
 {
-	const unsigned char *last = NULL;
-	size_t last_len = 0;
+	const bool is_leaf = p->flags == PAGE_LEAF;
+	struct page_key last = { .data = NULL };
 
-	for (unsigned i = 0; i < p->count; i++) {
-		const unsigned char *el = element(p, i);
-		uint32_t pos = bytes_le32(el + 4), klen = bytes_le32(el + 8);
-		uint32_t vlen = bytes_le32(el + 12);
-
-		*at = i;
-		if ((bytes_le32(el) & ~(uint32_t)LEAF_IS_BUCKET) != 0)
-			return PAGE_BAD_FLAGS;
-		if (!inside(p, i, pos, (uint64_t)klen + vlen))
-			return PAGE_BOUNDS;
-		if (klen == 0 || klen > PAGE_KEY_MAX)
-			return PAGE_NO_KEY;
-		if (last != NULL &&
-		    page_key_cmp(last, last_len, el + pos, klen) >= 0)
-			return PAGE_ORDER;
-		last = el + pos;
-		last_len = klen;
-	}
-	return PAGE_OK;
-}
-
-static enum page_fault branch_check(const struct page *p, uint64_t pages,
-                                    unsigned *at)
-{
-	const unsigned char *last = NULL;
-	size_t last_len = 0;
-
-	*at = 0;
-	if (p->count == 0)
+	if (PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT > p->size)
+		return PAGE_BOUNDS;
+	if (!is_leaf && p->flags != PAGE_BRANCH)
+		return PAGE_WRONG_TYPE;
+	if (!is_leaf && p->count == 0)
 		return PAGE_NO_CHILD;
 	for (unsigned i = 0; i < p->count; i++) {
 		const unsigned char *el = element(p, i);
-		uint32_t pos = bytes_le32(el), klen = bytes_le32(el + 4);
-		uint64_t child = bytes_le64(el + 8);
+		const unsigned char *field = is_leaf ? el + 4 : el;
+		const uint32_t pos = bytes_le32(field);
+		const uint64_t key_len = bytes_le32(field + 4);
+		const uint64_t value_len = is_leaf ? bytes_le32(el + 12) : 0;
+		const uint64_t child = bytes_le64(el + 8);
 
-		*at = i;
-		if (!inside(p, i, pos, klen))
+		if (is_leaf && bytes_le32(el) > LEAF_IS_BUCKET)
+			return PAGE_BAD_FLAGS;
+		if (!inside(p, i, pos, key_len + value_len))
 			return PAGE_BOUNDS;
-		if (klen == 0 || klen > PAGE_KEY_MAX)
+		if (key_len == 0 || key_len > PAGE_KEY_MAX)
 			return PAGE_NO_KEY;
-		if (child < 2 || child >= pages)
+		if (!is_leaf && (child < 2 || child >= pages))
 			return PAGE_BAD_CHILD;
-		if (last != NULL &&
-		    page_key_cmp(last, last_len, el + pos, klen) >= 0)
+		if (i > 0 &&
+		    page_key_cmp(last.data, last.len, el + pos, key_len) >= 0)
 			return PAGE_ORDER;
-		last = el + pos;
-		last_len = klen;
+		last = (struct page_key){ el + pos, key_len };
 	}
 	return PAGE_OK;
 }
 
-enum page_fault page_check(const struct page *p, uint64_t pages, unsigned *at)
+enum page_fault page_view_inline(struct page *p, const struct page_item *it)
 {
-	*at = 0;
-	if (PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT > p->size)
-		return PAGE_BOUNDS;
-	if (p->flags == PAGE_LEAF)
-		return leaf_check(p, at);
-	if (p->flags == PAGE_BRANCH)
-		return branch_check(p, pages, at);
-	return PAGE_WRONG_TYPE;
+	page_view(p, it->value + PAGE_BUCKET_HEADER,
+	          it->value_len - PAGE_BUCKET_HEADER);
+	if (p->flags != PAGE_LEAF || p->overflow != 0)
+		return PAGE_WRONG_TYPE;
+	return page_check(p, 0);
 }
 
 size_t page_used(const struct page *p)

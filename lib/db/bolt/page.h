@@ -73,8 +73,11 @@ struct page_key {
 /* Decode the header at `data`. `size` is the page's extent. Never fails. */
 void page_view(struct page *p, const void *data, size_t size);
 /* Validate the bounds, flags, keys and key order of a leaf or branch. Child IDs
- * must be in [2, pages). `at` receives the index of the faulty element. */
-enum page_fault page_check(const struct page *p, uint64_t pages, unsigned *at);
+ * must be in [2, pages). */
+enum page_fault page_check(const struct page *p, uint64_t pages);
+/* Decode and validate the leaf of an inline bucket.  The value must have room
+ * for both headers. */
+enum page_fault page_view_inline(struct page *p, const struct page_item *it);
 /* Return element `i` of a page that has passed page_check(). */
 struct page_item page_item(const struct page *p, unsigned i);
 struct page_child page_child(const struct page *p, unsigned i);

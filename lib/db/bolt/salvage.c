@@ -190,9 +190,7 @@ static bool fits(const struct page *p, unsigned count, struct page_key from,
  */
 static bool is_intact_branch(const struct page *p)
 {
-	unsigned at;
-
-	return page_check(p, UINT64_MAX, &at) == PAGE_OK && p->count > 0 &&
+	return page_check(p, UINT64_MAX) == PAGE_OK && p->count > 0 &&
 	       page_child(p, 0).key ==
 	               p->data + PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT;
 }

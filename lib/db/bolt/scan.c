@@ -160,12 +160,11 @@ static int check_page(void *arg, const struct page *p, enum page_fault fault,
 {
 	struct scan *s = arg;
 	struct scan_record *r = NULL;
-	unsigned at = 0;
 
 	if (fault == PAGE_OK && p->flags == PAGE_FREELIST)
 		return keep_freelist(s, p, e);
 	if (fault == PAGE_OK)
-		fault = page_check(p, s->meta.pages, &at);
+		fault = page_check(p, s->meta.pages);
 	if (fault == PAGE_OK && p->flags == PAGE_BRANCH &&
 	    p->size > SCAN_BRANCH_MAX)
 		fault = PAGE_TOO_LARGE;

@@ -100,7 +100,6 @@ static int get_page(struct tree *t, const struct tree_bucket *b, uint64_t id,
 	size_t ps = t->meta.page_size;
 	unsigned char bit = (unsigned char)(1u << (id & 7));
 	enum page_fault fault;
-	unsigned at;
 
 	if (id < 2 || id >= t->meta.pages)
 		return bad_page(id, b, PAGE_PAST_END, e);
@@ -112,7 +111,7 @@ static int get_page(struct tree *t, const struct tree_bucket *b, uint64_t id,
 		return 0;
 	if (out->id != id)
 		return bad_page(id, b, PAGE_WRONG_ID, e);
-	fault = page_check(out, t->meta.pages, &at);
+	fault = page_check(out, t->meta.pages);
 	if (fault != PAGE_OK)
 		return bad_page(id, b, fault, e);
 	t->checked[id >> 3] |= bit;
@@ -131,15 +130,11 @@ static int open_inline(const struct page_item *it, struct tree_bucket *b,
                        struct err *e)
 {
 	enum page_fault fault;
-	unsigned at;
 
 	if (it->value_len < PAGE_BUCKET_HEADER + PAGE_HEADER)
 		return err_set(e, ERR_CORRUPT, "bucket '%s' is truncated",
 		               b->name);
-	page_view(&b->inlined, it->value + PAGE_BUCKET_HEADER,
-	          it->value_len - PAGE_BUCKET_HEADER);
-	fault = b->inlined.flags != PAGE_LEAF || b->inlined.overflow != 0
-	                ? PAGE_WRONG_TYPE : page_check(&b->inlined, 0, &at);
+	fault = page_view_inline(&b->inlined, it);
 	if (fault != PAGE_OK)
 		return err_set(e, ERR_CORRUPT, "inline bucket '%s' %s",
 		               b->name, page_fault_text(fault));

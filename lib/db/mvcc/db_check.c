@@ -259,7 +259,6 @@ static int visit_inline(struct db_check *c, uint64_t page,
 	struct scan_leaf sum = { 0 };
 	enum page_fault fault;
 	struct page p;
-	unsigned at;
 
 	if (it->value_len < PAGE_BUCKET_HEADER + PAGE_HEADER) {
 		check_errors_add(&c->findings,
@@ -267,11 +266,7 @@ static int visit_inline(struct db_check *c, uint64_t page,
 		                 page, c->sum.buckets[c->at].name);
 		return 0;
 	}
-	page_view(&p, it->value + PAGE_BUCKET_HEADER,
-	          it->value_len - PAGE_BUCKET_HEADER);
-	fault = PAGE_WRONG_TYPE;
-	if (p.flags == PAGE_LEAF && p.overflow == 0)
-		fault = page_check(&p, 0, &at);
+	fault = page_view_inline(&p, it);
 	if (fault != PAGE_OK) {
 		check_errors_add(&c->findings,
 		                 "page %" PRIu64 ": inline bucket '%s' %s",
