@@ -64,8 +64,7 @@ static void name_parent(struct timeline_fork *f,
 
 static struct timeline_fork read_fork(const struct mem_bucket *meta)
 {
-	const struct mem_bucket_item *it =
-		mem_bucket_find(meta, BUCKETS_FORK, strlen(BUCKETS_FORK));
+	const struct mem_bucket_item *it = mem_bucket_get(meta, BUCKETS_FORK);
 	char text[DB_CHECK_FORK_MAX + 1] = "";
 
 	if (it != NULL)
@@ -93,8 +92,8 @@ static int record_fork(struct database_rewrite *w, struct err *e)
 	timeline_fork_print(f, &o, NULL);
 	if (buf_check(&text, e) < 0)
 		return -1;
-	return mem_bucket_put(&w->reset.meta, BUCKETS_FORK,
-	                      strlen(BUCKETS_FORK), text.data, text.len, e);
+	return mem_bucket_set(&w->reset.meta, BUCKETS_FORK, text.data, text.len,
+	                      e);
 }
 
 /* Patch the database at `fd`, either in place or by writing a compacted copy.

@@ -64,8 +64,7 @@ static void blame_key(struct key_check *c,
 static void check_plaintext(struct key_check *c, const struct record *r)
 {
 	if (c->keys->config.rejects_plaintext && r->key_len > strlen(SECRETS) &&
-	    memcmp(r->key, SECRETS, strlen(SECRETS)) == 0 &&
-	    count_unreadable(c, r))
+	    record_has_prefix(r, SECRETS) && count_unreadable(c, r))
 		(void)strcpy(c->problem, "the 'identity' provider for "
 		             "unencrypted Secrets is missing");
 }

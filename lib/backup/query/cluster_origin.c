@@ -14,8 +14,7 @@ static bool has_prefix(const struct keyspace *v, size_t i, const char *prefix,
 	if (i >= v->count)
 		return false;
 	keyspace_get(v, i, out);
-	return out->key_len >= strlen(prefix) &&
-	       memcmp(out->key, prefix, strlen(prefix)) == 0;
+	return record_has_prefix(out, prefix);
 }
 
 static bool has_keys(const struct keyspace *v, const char *prefix)

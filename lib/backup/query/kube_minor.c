@@ -80,8 +80,7 @@ static unsigned newest(const struct keyspace *v, const struct proto_schema *t,
 	for (size_t i = keyspace_from(v, prefix, strlen(prefix)); i < v->count;
 	     i++) {
 		keyspace_get(v, i, &r);
-		if (r.key_len < strlen(prefix) ||
-		    memcmp(r.key, prefix, strlen(prefix)) != 0 ||
+		if (!record_has_prefix(&r, prefix) ||
 		    !resource_key_parse(&name, r.key, r.key_len))
 			break;
 		one = strcmp(name.resource, "nodes") == 0 ? of_node(t, &r)

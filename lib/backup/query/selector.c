@@ -121,8 +121,7 @@ bool selector_has_maybe_key(const struct selector *p, const struct record *r)
 {
 	const size_t len = p->maybe_key == NULL ? 0 : strlen(p->maybe_key);
 
-	if (len == 0 || r->key_len < len ||
-	    memcmp(r->key, p->maybe_key, len) != 0)
+	if (len == 0 || !record_has_prefix(r, p->maybe_key))
 		return false;
 	return r->key_len == len || r->key[len] == '/' ||
 	       r->key[len - 1] == '/';
@@ -304,8 +303,7 @@ bool selector_has(const struct selector *p, const struct record *r,
 		is_object = false;
 	}
 	if (p->prefix != NULL)
-		return r->key_len >= strlen(p->prefix) &&
-		       memcmp(r->key, p->prefix, strlen(p->prefix)) == 0;
+		return record_has_prefix(r, p->prefix);
 	if ((p->word[0] == '\0' && p->space == NULL) ||
 	    (p->accepts_keys && selector_has_maybe_key(p, r)))
 		return true;

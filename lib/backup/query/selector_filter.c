@@ -8,12 +8,6 @@
 #include "util/base/str.h"
 #include "util/base/suggest.h"
 
-static bool has_prefix(const struct record *r, const char *prefix)
-{
-	return r->key_len >= strlen(prefix) &&
-	       memcmp(r->key, prefix, strlen(prefix)) == 0;
-}
-
 /* Is the kind certainly a built-in one, and spelt correctly? */
 static bool is_certain(const struct selector_kind *k)
 {
@@ -84,11 +78,11 @@ static enum keyspace_keep keep(const struct selector *p, const struct record *r,
 {
 	struct resource_key n;
 
-	if (p->prefix != NULL ? has_prefix(r, p->prefix)
+	if (p->prefix != NULL ? record_has_prefix(r, p->prefix)
 	                      : p->word[0] == '\0' && p->space == NULL)
 		return KEYSPACE_ROW;
-	if (has_prefix(r, K3S_BOOTSTRAP_PREFIX) || etcd_prefix_is_marker(r) ||
-	    selector_has_maybe_key(p, r))
+	if (record_has_prefix(r, K3S_BOOTSTRAP_PREFIX) ||
+	    etcd_prefix_is_marker(r) || selector_has_maybe_key(p, r))
 		return KEYSPACE_ROW;
 	(void)resource_key_parse(&n, r->key, r->key_len);
 	if ((needs >= SELECTOR_FILTER_VERSION && shows_version(&n)) ||

@@ -157,8 +157,7 @@ const char *rescue_bucket_name(enum rescue_bucket b)
 
 uint64_t rescue_meta_number(const struct mem_bucket *meta, const char *key)
 {
-	const struct mem_bucket_item *it =
-		mem_bucket_find(meta, key, strlen(key));
+	const struct mem_bucket_item *it = mem_bucket_get(meta, key);
 
 	if (it == NULL || it->value_len < 8)
 		return 0;
@@ -212,7 +211,7 @@ const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
 	char key[17];
 
 	(void)snprintf(key, sizeof(key), "%" PRIx64, id);
-	return mem_bucket_find(b, key, strlen(key));
+	return mem_bucket_get(b, key);
 }
 
 int rescue_make_row(struct spill_arena *values, const struct record *record,

@@ -161,11 +161,10 @@ static int vote(struct rescue *r, struct rescue_source *base,
 static bool has_same_auth(const struct rescue_state *a,
                           const struct rescue_state *b)
 {
-	static const char key[] = "authRevision";
 	const struct mem_bucket_item *x, *y;
 
-	x = mem_bucket_find(&a->buckets[RESCUE_AUTH], key, strlen(key));
-	y = mem_bucket_find(&b->buckets[RESCUE_AUTH], key, strlen(key));
+	x = mem_bucket_get(&a->buckets[RESCUE_AUTH], "authRevision");
+	y = mem_bucket_get(&b->buckets[RESCUE_AUTH], "authRevision");
 	return x != NULL && y != NULL &&
 	       page_key_cmp(x->value, x->value_len, y->value, y->value_len) ==
 	               0;

@@ -119,7 +119,7 @@ static int check_version(const struct rescue_source *s, enum rescue_bucket b,
                          const char *key, struct err *e)
 {
 	const struct mem_bucket_item *it =
-		mem_bucket_find(&s->state.buckets[b], key, strlen(key));
+		mem_bucket_get(&s->state.buckets[b], key);
 
 	if (it == NULL)
 		return 0;

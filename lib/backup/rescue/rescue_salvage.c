@@ -5,17 +5,13 @@
 #include "backup/rescue/rescue_run.h"
 #include "backup/verify/zeroed_values.h"
 #include "db/mvcc/buckets.h"
+#include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/db_check_zeros.h"
 #include "db/objects/object.h"
 #include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 
 #define KEY_BUCKET "key"
-
-static bool has_key(const struct page_item *it, const char *key)
-{
-	return page_key_cmp(it->key, it->key_len, key, strlen(key)) == 0;
-}
 
 /* ---- rows ---- */
 
@@ -188,15 +184,6 @@ struct bucket_reader {
 	bool is_leases, damaged;
 };
 
-static bool is_lease(const struct page_item *it)
-{
-	struct record_lease l;
-
-	return it->key_len == 8 &&
-	       record_parse_lease(&l, it->value, it->value_len) &&
-	       (uint64_t)l.id == bytes_be64(it->key);
-}
-
 /* A role can end with the range end "\0", which stands for all later keys. */
 static bool has_lost_end(const struct page *p, const struct page_item *it)
 {
@@ -211,7 +198,7 @@ static int on_entry(void *arg, const struct page *p, const struct page_item *it,
 
 	if (it == NULL || it->is_bucket || it->key_len > PAGE_KEY_MAX ||
 	    db_check_zeros_in(p, p->size, it) || has_lost_end(p, it) ||
-	    (x->is_leases && !is_lease(it))) {
+	    (x->is_leases && !db_check_leaf_is_lease(it))) {
 		x->damaged = true;
 		return 0;
 	}
@@ -262,10 +249,10 @@ static int on_bucket(void *arg, const struct page *p,
 		root->damaged = true;
 		return 0;
 	}
-	if (has_key(it, KEY_BUCKET))
+	if (page_item_is(it, KEY_BUCKET))
 		root->rows = *it;
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
-		if (has_key(it, rescue_bucket_name(b)))
+		if (page_item_is(it, rescue_bucket_name(b)))
 			root->buckets[b] = *it;
 	return 0;
 }

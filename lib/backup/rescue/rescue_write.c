@@ -95,12 +95,6 @@ static int write_bucket(struct bulk_load *d, enum rescue_bucket b,
 	return bulk_load_bucket_end(d, e);
 }
 
-static int put_value(struct mem_bucket *meta, const char *key,
-                     const void *value, size_t len, struct err *e)
-{
-	return mem_bucket_put(meta, key, strlen(key), value, len, e);
-}
-
 /* An initial term is kept.  The database may be one of etcd 3.4, and must not
  * look like that of a later version. */
 static int update_meta(const struct writer *w, struct mem_bucket *meta,
@@ -114,15 +108,15 @@ static int update_meta(const struct writer *w, struct mem_bucket *meta,
 	bytes_put_be64(index, s->index);
 	bytes_put_be64(term, s->term);
 	if (rescue_copy_bucket(meta, &s->buckets[RESCUE_META], e) < 0 ||
-	    put_value(meta, BUCKETS_INDEX, index, sizeof(index), e) < 0 ||
+	    mem_bucket_set(meta, BUCKETS_INDEX, index, sizeof(index), e) < 0 ||
 	    (rescue_stores_term(s) &&
-	     put_value(meta, "term", term, sizeof(term), e) < 0))
+	     mem_bucket_set(meta, "term", term, sizeof(term), e) < 0))
 		return -1;
 	if (compacted.main == 0)
 		return 0;
-	if (put_value(meta, BUCKETS_COMPACTING, rev, len, e) < 0)
+	if (mem_bucket_set(meta, BUCKETS_COMPACTING, rev, len, e) < 0)
 		return -1;
-	return put_value(meta, BUCKETS_COMPACTED, rev, len, e);
+	return mem_bucket_set(meta, BUCKETS_COMPACTED, rev, len, e);
 }
 
 static int write_database(struct writer *w, int fd, struct err *e)

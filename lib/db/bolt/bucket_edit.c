@@ -211,14 +211,12 @@ static int append_row(struct editor *ed, const struct page_item *name,
 
 /* ---- all buckets ---- */
 
-static const struct bucket_edit_bucket *replaced(const struct bucket_edit *p,
-                                                 const struct page_item *name)
+static bool is_replaced(const struct bucket_edit *p, const struct page_item *it)
 {
 	for (size_t i = 0; i < p->n_replace; i++)
-		if (strlen(p->replace[i].name) == name->key_len &&
-		    memcmp(p->replace[i].name, name->key, name->key_len) == 0)
-			return &p->replace[i];
-	return NULL;
+		if (page_item_is(it, p->replace[i].name))
+			return true;
+	return false;
 }
 
 static int write_bucket(struct editor *ed, const struct bucket_edit_bucket *r,
@@ -241,10 +239,9 @@ static int old_bucket(struct editor *ed, const struct page_item *it,
 {
 	const char *row = ed->p->append_to;
 	struct tree_bucket b;
-	bool with_row = row != NULL && strlen(row) == it->key_len &&
-	                memcmp(row, it->key, it->key_len) == 0;
+	bool with_row = row != NULL && page_item_is(it, row);
 
-	if (replaced(ed->p, it) != NULL)
+	if (is_replaced(ed->p, it))
 		return 0;
 	if (tree_bucket_of(ed->t, it, &b, e) < 0)
 		return -1;

@@ -86,6 +86,18 @@ const struct mem_bucket_item *mem_bucket_find(const struct mem_bucket *s,
 	return &s->items[at];
 }
 
+int mem_bucket_set(struct mem_bucket *s, const char *key, const void *value,
+                   size_t value_len, struct err *e)
+{
+	return mem_bucket_put(s, key, strlen(key), value, value_len, e);
+}
+
+const struct mem_bucket_item *mem_bucket_get(const struct mem_bucket *s,
+                                             const char *key)
+{
+	return mem_bucket_find(s, key, strlen(key));
+}
+
 void mem_bucket_close(struct mem_bucket *s)
 {
 	for (size_t i = 0; i < s->n; i++)

@@ -27,4 +27,9 @@ void mem_bucket_delete(struct mem_bucket *s, const void *key, size_t key_len);
 /* Returns NULL if the key does not exist. */
 const struct mem_bucket_item *mem_bucket_find(const struct mem_bucket *s,
                                               const void *key, size_t key_len);
+/* Put and find for keys that are strings. */
+int mem_bucket_set(struct mem_bucket *s, const char *key, const void *value,
+                   size_t value_len, struct err *e) MUST_USE;
+const struct mem_bucket_item *mem_bucket_get(const struct mem_bucket *s,
+                                             const char *key);
 void mem_bucket_close(struct mem_bucket *s);

@@ -36,6 +36,11 @@ int page_key_order(struct page_key a, struct page_key b)
 	return page_key_cmp(a.data, a.len, b.data, b.len);
 }
 
+bool page_item_is(const struct page_item *it, const char *name)
+{
+	return page_key_cmp(it->key, it->key_len, name, strlen(name)) == 0;
+}
+
 void page_view(struct page *p, const void *data, size_t size)
 {
 	const unsigned char *d = data;

@@ -93,3 +93,5 @@ uint64_t page_list_id(const struct page *p, uint64_t i);
 /* Compare like memcmp. A key sorts before any longer key that it prefixes. */
 int page_key_cmp(const void *a, size_t a_len, const void *b, size_t b_len);
 int page_key_order(struct page_key a, struct page_key b);
+/* Return whether the key of `it` is `name`. */
+bool page_item_is(const struct page_item *it, const char *name);

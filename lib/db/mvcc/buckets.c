@@ -34,8 +34,7 @@ int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,
 static void apply_compaction(uint64_t *revision, const struct mem_bucket *meta,
                              const char *key)
 {
-	const struct mem_bucket_item *it =
-		mem_bucket_find(meta, key, strlen(key));
+	const struct mem_bucket_item *it = mem_bucket_get(meta, key);
 	struct revision rev;
 
 	if (it != NULL && revision_parse(&rev, it->value, it->value_len) &&

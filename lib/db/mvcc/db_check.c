@@ -16,12 +16,6 @@
 
 /* ---- walking the buckets, once the whole file has been read ---- */
 
-static bool named(const struct page_item *it, const char *name)
-{
-	return it->key_len == strlen(name) &&
-	       memcmp(it->key, name, it->key_len) == 0;
-}
-
 static bool read_u64(const struct page_item *it, uint64_t *out)
 {
 	if (it->value_len != 8)
@@ -46,18 +40,18 @@ static void read_meta(struct db_check *c, const struct page_item *it)
 	char text[CHECK_ERRORS_KEY];
 	bool ok = true;
 
-	if (named(it, "consistent_index"))
+	if (page_item_is(it, "consistent_index"))
 		ok = read_u64(it, &s->consistent_index);
-	else if (named(it, "term"))
+	else if (page_item_is(it, "term"))
 		ok = read_u64(it, &s->term);
-	else if (named(it, "finishedCompactRev"))
+	else if (page_item_is(it, "finishedCompactRev"))
 		ok = read_revision(it, &s->compact_revision);
-	else if (named(it, "scheduledCompactRev"))
+	else if (page_item_is(it, "scheduledCompactRev"))
 		ok = read_revision(it, &s->scheduled_compact);
-	else if (named(it, "storageVersion"))
+	else if (page_item_is(it, "storageVersion"))
 		str_copy_upto(s->storage_version, DB_CHECK_TEXT_MAX + 1,
 		              it->value, it->value_len);
-	else if (named(it, BUCKETS_FORK))
+	else if (page_item_is(it, BUCKETS_FORK))
 		str_copy_upto(s->fork, sizeof(s->fork), it->value,
 		              it->value_len);
 	if (!ok)
@@ -119,7 +113,7 @@ static void read_member(struct db_check *c, const struct page_item *it)
 
 static void read_cluster(struct db_check *c, const struct page_item *it)
 {
-	if (named(it, "clusterVersion"))
+	if (page_item_is(it, "clusterVersion"))
 		str_copy_upto(c->sum.cluster_version, DB_CHECK_TEXT_MAX + 1,
 		              it->value, it->value_len);
 }

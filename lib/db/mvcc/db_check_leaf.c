@@ -155,7 +155,7 @@ static int sum_rows(struct db_check *c, const struct page *p,
 	return 0;
 }
 
-static bool is_lease(const struct page_item *it)
+bool db_check_leaf_is_lease(const struct page_item *it)
 {
 	struct record_lease l;
 
@@ -176,7 +176,7 @@ static int sum_others(struct db_check *c, const struct page *p,
 
 		sum->crc = crc32c_update(sum->crc, it.key, len);
 		sum->len += len;
-		leases = leases && is_lease(&it);
+		leases = leases && db_check_leaf_is_lease(&it);
 	}
 	if (sum->kind == DB_CHECK_LEAF_LEASES && !leases)
 		sum->kind = DB_CHECK_LEAF_OTHER;

@@ -21,6 +21,8 @@ size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, bool last,
 /* Return the text for sum->fault, which follows "revision N", or NULL if there
  * is no fault. */
 const char *db_check_leaf_fault_text(const struct scan_leaf *sum);
+/* Return whether `it` is a valid entry of the `lease` bucket. */
+bool db_check_leaf_is_lease(const struct page_item *it);
 /* Decode a row that is not from a page, and apply the same checks. Fails with
  * ERR_CORRUPT if it is invalid. */
 int db_check_leaf_row(struct record *out, const struct revision *at,

@@ -25,8 +25,8 @@ static int plan_members(struct membership_reset *r,
 		const struct membership_reset_member *m = &opts->members[i];
 
 		(void)snprintf(id, sizeof(id), "%" PRIx64, m->id);
-		if (mem_bucket_put(&r->members, id, strlen(id), m->json,
-		                   strlen(m->json), e) < 0)
+		if (mem_bucket_set(&r->members, id, m->json, strlen(m->json),
+		                   e) < 0)
 			return -1;
 	}
 	return 0;
@@ -38,7 +38,7 @@ static int put_u64(struct mem_bucket *s, const char *key, uint64_t v,
 	unsigned char b[8];
 
 	bytes_put_be64(b, v);
-	return mem_bucket_put(s, key, strlen(key), b, sizeof(b), e);
+	return mem_bucket_set(s, key, b, sizeof(b), e);
 }
 
 /* Store raftpb.ConfState in etcd's JSON encoding. */
@@ -55,7 +55,7 @@ static int put_voters(struct membership_reset *r,
 	buf_puts(&b, "],\"auto_leave\":false}");
 	if (buf_check(&b, e) < 0)
 		return -1;
-	return mem_bucket_put(&r->meta, "confState", 9, b.data, b.len, e);
+	return mem_bucket_set(&r->meta, "confState", b.data, b.len, e);
 }
 
 static int plan_meta(struct membership_reset *r, struct tree *t,
@@ -125,18 +125,11 @@ static int plan_auth(struct membership_reset *r, struct tree *t,
 	return 0;
 }
 
-static int put_revision(struct membership_reset *r, const char *key,
-                        struct err *e)
-{
-	return mem_bucket_put(&r->meta, key, strlen(key), r->row_key,
-	                      r->patch.key_len, e);
-}
-
 static int plan_bump(struct membership_reset *r,
                      const struct membership_reset_options *opts, struct err *e)
 {
 	const uint64_t by = opts->bump_revision;
-	struct revision rev = { .sub = 0 };
+	size_t len;
 
 	if (by == 0)
 		return 0;
@@ -144,18 +137,19 @@ static int plan_bump(struct membership_reset *r,
 		return err_set(e, ERR_USAGE, "a revision bump of %" PRIu64 " "
 		               "exceeds the maximum revision", by);
 	r->revision += by;
-	rev.main = r->revision;
+	len = revision_format(&(struct revision){ .main = r->revision },
+	                      r->row_key);
 	r->patch.append_to = "key";
 	r->patch.key = r->row_key;
-	r->patch.key_len = revision_format(&rev, r->row_key);
+	r->patch.key_len = len;
 	/* The appended entry only records the new revision. Its value is empty,
 	 * so it names no etcd key. */
-	r->patch.value = r->row_key + r->patch.key_len;
-	r->patch.value_len = 0;
+	r->patch.value = r->row_key + len;
 	r->patch.filter = opts->live;
-	if (put_revision(r, BUCKETS_COMPACTING, e) < 0)
+	if (opts->live != NULL &&
+	    mem_bucket_set(&r->meta, BUCKETS_COMPACTED, r->row_key, len, e) < 0)
 		return -1;
-	return opts->live == NULL ? 0 : put_revision(r, BUCKETS_COMPACTED, e);
+	return mem_bucket_set(&r->meta, BUCKETS_COMPACTING, r->row_key, len, e);
 }
 
 int membership_reset_plan(struct membership_reset *r, struct tree *t,

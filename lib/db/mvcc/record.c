@@ -118,6 +118,13 @@ void record_format(const struct record *r, struct buf *out)
 	format_number(out, 6, r->lease);
 }
 
+bool record_has_prefix(const struct record *r, const char *prefix)
+{
+	const size_t len = strlen(prefix);
+
+	return r->key_len >= len && memcmp(r->key, prefix, len) == 0;
+}
+
 bool record_is_encrypted(const struct record *r)
 {
 	return r->value_len >= 8 && memcmp(r->value, "k8s:enc:", 8) == 0;

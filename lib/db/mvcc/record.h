@@ -25,6 +25,8 @@ bool record_parse(struct record *r, const void *data, size_t len);
 bool record_key(const void *data, size_t len, const unsigned char **key,
                 size_t *key_len);
 bool record_parse_lease(struct record_lease *l, const void *data, size_t len);
+/* Does the key begin with `prefix`? */
+bool record_has_prefix(const struct record *r, const char *prefix);
 /* Has the Kubernetes API server encrypted the value? */
 bool record_is_encrypted(const struct record *r);
 /* Append `r` in etcd's encoding.  Errors are recorded in the buffer. */

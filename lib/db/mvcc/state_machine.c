@@ -97,12 +97,6 @@ static int grant_lease(struct state_machine *m, const struct protobuf_field *r,
 
 /* ---- authorisation ---- */
 
-static const struct mem_bucket_item *find_text(const struct mem_bucket *b,
-                                               const char *key)
-{
-	return mem_bucket_find(b, key, strlen(key));
-}
-
 static bool has_root_role(const struct mem_bucket_item *user)
 {
 	const unsigned char *at = user->value, *end = at + user->value_len;
@@ -121,10 +115,10 @@ static bool is_permitted(const struct state_machine *m,
                          const struct protobuf_field *header)
 {
 	const struct protobuf_field name = field_of(header, HEADER_USER);
-	const struct mem_bucket_item *on = find_text(m->auth, "authEnabled");
-	const struct mem_bucket_item *at = find_text(m->auth, "authRevision");
-	const struct mem_bucket_item *user;
+	const struct mem_bucket_item *on, *at, *user;
 
+	on = mem_bucket_get(m->auth, "authEnabled");
+	at = mem_bucket_get(m->auth, "authRevision");
 	if (on == NULL || on->value_len != 1 || on->value[0] == 0)
 		return true;
 	user = mem_bucket_find(m->users, name.data, name.len);
