@@ -17,18 +17,9 @@ struct edge {
 struct editor {
 	const struct bucket_edit *p;
 	struct tree *t;
-	struct bulk_load d;
+	struct bulk_load *d;
 	bool rewrite;
 };
-
-static struct bulk_load_element first_of(const struct page *p, uint64_t child)
-{
-	const struct page_key key = page_key(p, 0);
-
-	return (struct bulk_load_element){
-		.key = key.data, .key_len = (uint32_t)key.len, .child = child,
-	};
-}
 
 /* ---- appending a row ---- */
 
@@ -54,12 +45,12 @@ static int edge_leaf(struct editor *ed, const struct page *p, struct edge *out,
 	};
 	out->up[0] = items[0];
 	out->up[1] = items[n];
-	out->n = bulk_load_size(true, items, n + 1) <= ed->d.page_size ? 1 : 2;
+	out->n = bulk_load_size(true, items, n + 1) > ed->d->page_size ? 2 : 1;
 	if (out->n == 1)
-		return bulk_load_page(&ed->d, true, items, n + 1,
+		return bulk_load_page(ed->d, true, items, n + 1,
 		                      &out->up[0].child, e);
 	out->up[0].child = p->id;
-	return bulk_load_page(&ed->d, true, items + n, 1, &out->up[1].child, e);
+	return bulk_load_page(ed->d, true, items + n, 1, &out->up[1].child, e);
 }
 
 /* Copy the branch with its last child replaced by `below`. A full branch is
@@ -83,17 +74,18 @@ static int edge_branch(struct editor *ed, const struct page *p,
 	items[n].child = below->up[0].child;
 	if (below->n == 2)
 		items[n + 1] = below->up[1];
-	if (total >= 4 && bulk_load_size(false, items, total) > ed->d.page_size)
+	if (total >= 4 &&
+	    bulk_load_size(false, items, total) > ed->d->page_size)
 		left = total / 2;
 	out->n = left == total ? 1 : 2;
 	out->up[0] = items[0];
-	if (bulk_load_page(&ed->d, false, items, left, &out->up[0].child,
+	if (bulk_load_page(ed->d, false, items, left, &out->up[0].child,
 	                   e) < 0)
 		return -1;
 	if (out->n == 1)
 		return 0;
 	out->up[1] = items[left];
-	return bulk_load_page(&ed->d, false, items + left, total - left,
+	return bulk_load_page(ed->d, false, items + left, total - left,
 	                      &out->up[1].child, e);
 }
 
@@ -127,8 +119,7 @@ static int append_to_tree(struct editor *ed, const struct tree_cursor *c,
 		return 0;
 	}
 	/* The root was split, so add a new root above it. */
-	now.up[0] = first_of(&c->path[0].page, now.up[0].child);
-	return bulk_load_page(&ed->d, false, now.up, 2, out_root, e);
+	return bulk_load_page(ed->d, false, now.up, 2, out_root, e);
 }
 
 static int copy_bucket(struct editor *ed, const struct page_item *name,
@@ -142,7 +133,7 @@ static int copy_bucket(struct editor *ed, const struct page_item *name,
 	uint64_t n = 0;
 	bool found;
 
-	if (bulk_load_bucket(&ed->d, name->key, name->key_len, b->sequence, e) <
+	if (bulk_load_bucket(ed->d, name->key, name->key_len, b->sequence, e) <
 	            0 ||
 	    tree_first(&c, ed->t, b, e) < 0)
 		return -1;
@@ -157,16 +148,16 @@ static int copy_bucket(struct editor *ed, const struct page_item *name,
 			               b->name);
 		if (f != NULL && !leaf_filter_keeps(f, n++))
 			continue;
-		if (bulk_load_put(&ed->d, it.key, it.key_len, it.value,
+		if (bulk_load_put(ed->d, it.key, it.key_len, it.value,
 		                  it.value_len, e) < 0)
 			return err_wrap(e, "bucket '%s'", b->name);
 	}
 	if (f != NULL && leaf_filter_check(f, b, n, e) < 0)
 		return -1;
-	if (with_row && bulk_load_put(&ed->d, p->key, p->key_len, p->value,
+	if (with_row && bulk_load_put(ed->d, p->key, p->key_len, p->value,
 	                              p->value_len, e) < 0)
 		return err_wrap(e, "bucket '%s'", b->name);
-	return bulk_load_bucket_end(&ed->d, e);
+	return bulk_load_bucket_end(ed->d, e);
 }
 
 /* The new entry gets a leaf of its own. */
@@ -174,7 +165,7 @@ static int filter_and_append(struct editor *ed, const struct page_item *name,
                              const struct tree_bucket *b, struct err *e)
 {
 	const struct bucket_edit *p = ed->p;
-	struct bulk_load *d = &ed->d;
+	struct bulk_load *d = ed->d;
 
 	if (bulk_load_bucket(d, name->key, name->key_len, b->sequence, e) < 0 ||
 	    leaf_filter_link(p->filter, ed->t, b, d, e) < 0 ||
@@ -205,7 +196,7 @@ static int append_row(struct editor *ed, const struct page_item *name,
 		return -1;
 	bytes_put_le64(v, root);
 	bytes_put_le64(v + 8, b->sequence);
-	return bulk_load_adopt(&ed->d, name->key, name->key_len, v, sizeof(v),
+	return bulk_load_adopt(ed->d, name->key, name->key_len, v, sizeof(v),
 	                       e);
 }
 
@@ -222,16 +213,16 @@ static bool is_replaced(const struct bucket_edit *p, const struct page_item *it)
 static int write_bucket(struct editor *ed, const struct bucket_edit_bucket *r,
                         struct err *e)
 {
-	if (bulk_load_bucket(&ed->d, r->name, strlen(r->name), 0, e) < 0)
+	if (bulk_load_bucket(ed->d, r->name, strlen(r->name), 0, e) < 0)
 		return -1;
 	for (size_t i = 0; i < r->content->n; i++) {
 		const struct mem_bucket_item *it = &r->content->items[i];
 
-		if (bulk_load_put(&ed->d, it->key, it->key_len, it->value,
+		if (bulk_load_put(ed->d, it->key, it->key_len, it->value,
 		                  it->value_len, e) < 0)
 			return err_wrap(e, "bucket '%s'", r->name);
 	}
-	return bulk_load_bucket_end(&ed->d, e);
+	return bulk_load_bucket_end(ed->d, e);
 }
 
 static int old_bucket(struct editor *ed, const struct page_item *it,
@@ -249,7 +240,7 @@ static int old_bucket(struct editor *ed, const struct page_item *it,
 		return copy_bucket(ed, it, &b, with_row, e);
 	if (with_row)
 		return append_row(ed, it, &b, e);
-	return bulk_load_adopt(&ed->d, it->key, it->key_len, it->value,
+	return bulk_load_adopt(ed->d, it->key, it->key_len, it->value,
 	                       it->value_len, e);
 }
 
@@ -263,18 +254,15 @@ static int apply(struct editor *ed, struct meta *out_meta, struct err *e)
 	tree_top(ed->t, &top);
 	if (tree_first(&c, ed->t, &top, e) < 0)
 		return -1;
-	for (;;) {
-		if (tree_next(&c, &it, &found, e) < 0)
+	do
+		if (tree_next(&c, &it, &found, e) < 0 ||
+		    (found && old_bucket(ed, &it, e) < 0))
 			return -1;
-		if (!found)
-			break;
-		if (old_bucket(ed, &it, e) < 0)
-			return -1;
-	}
+	while (found);
 	for (size_t i = 0; i < ed->p->n_replace; i++)
 		if (write_bucket(ed, &ed->p->replace[i], e) < 0)
 			return -1;
-	return bulk_load_finish(&ed->d, ed->t->meta.txid, ed->t->meta.sequence,
+	return bulk_load_finish(ed->d, ed->t->meta.txid, ed->t->meta.sequence,
 	                        out_meta, e);
 }
 
@@ -282,14 +270,13 @@ int bucket_edit_in_place(const struct bucket_edit *p, struct tree *t,
                          struct outfile *out, struct meta *out_meta,
                          struct err *e)
 {
-	struct editor ed = { .p = p, .t = t, .d = BULK_LOAD_INIT };
-	int rc = -1;
+	AUTO(bulk_load_close) struct bulk_load d = BULK_LOAD_INIT;
+	struct editor ed = { .p = p, .t = t, .d = &d };
 
-	if (bulk_load_open(&ed.d, out, t->meta.page_size, 100, t->meta.pages,
-	                   e) == 0)
-		rc = apply(&ed, out_meta, e);
-	bulk_load_close(&ed.d);
-	return rc;
+	if (bulk_load_open(&d, out, t->meta.page_size, 100, t->meta.pages,
+	                   e) < 0)
+		return -1;
+	return apply(&ed, out_meta, e);
 }
 
 /* Replace a page size that no real machine uses with 4096. */
@@ -303,13 +290,10 @@ int bucket_edit_rewrite(const struct bucket_edit *p, struct tree *t,
                         unsigned fill, struct outfile *out,
                         struct meta *out_meta, struct err *e)
 {
-	struct editor ed = {
-		.p = p, .t = t, .d = BULK_LOAD_INIT, .rewrite = true,
-	};
-	int rc = -1;
+	AUTO(bulk_load_close) struct bulk_load d = BULK_LOAD_INIT;
+	struct editor ed = { .p = p, .t = t, .d = &d, .rewrite = true };
 
-	if (bulk_load_open(&ed.d, out, page_size_for(t), fill, 2, e) == 0)
-		rc = apply(&ed, out_meta, e);
-	bulk_load_close(&ed.d);
-	return rc;
+	if (bulk_load_open(&d, out, page_size_for(t), fill, 2, e) < 0)
+		return -1;
+	return apply(&ed, out_meta, e);
 }

@@ -14,11 +14,10 @@ enum { COUNT_MAX = 0xFFFE };            /* maximum elements per page */
 int bulk_load_open(struct bulk_load *d, struct outfile *out, uint32_t page_size,
                    unsigned fill, uint64_t first, struct err *e)
 {
-	*d = (struct bulk_load)BULK_LOAD_INIT;
-	d->out = out;
-	d->page_size = page_size;
-	d->limit = page_size / 100 * fill + page_size % 100 * fill / 100;
-	d->next = first;
+	*d = (struct bulk_load){
+		.out = out, .page_size = page_size, .next = first,
+		.limit = page_size / 100 * fill + page_size % 100 * fill / 100,
+	};
 	if (first == 2 && out != NULL)
 		return outfile_zeros(out, 2 * (uint64_t)page_size, e);
 	return 0;

@@ -8,17 +8,12 @@ int page_stream_open(struct page_stream *w,
                      const struct page_stream_owner *owner, size_t page_size,
                      uint64_t first, uint64_t pages, struct err *e)
 {
-	*w = (struct page_stream)PAGE_STREAM_INIT;
-	w->owner = *owner;
-	w->page_size = page_size;
-	w->pages = pages;
-	w->next = first;
-	w->first = first;
-	w->held_cap = 4 * page_size;
-	w->held = malloc(w->held_cap);
-	if (w->held == NULL)
-		return err_nomem(e);
-	return 0;
+	*w = (struct page_stream){
+		.owner = *owner, .page_size = page_size, .pages = pages,
+		.next = first, .first = first,
+		.held = malloc(4 * page_size), .held_cap = 4 * page_size,
+	};
+	return w->held == NULL ? err_nomem(e) : 0;
 }
 
 void page_stream_close(struct page_stream *w)
@@ -126,13 +121,6 @@ static int hold(struct page_stream *w, const unsigned char *data, size_t len,
 	return 0;
 }
 
-static int past_end(const struct page_stream *w, struct err *e)
-{
-	return err_set(e, ERR_CORRUPT,
-	               "data continues after the %llu pages of the database",
-	               (unsigned long long)w->pages);
-}
-
 /* While no bytes are buffered, process a complete page directly from the
  * caller's memory. The page is copied only if it has overflow pages. */
 static int feed_direct(struct page_stream *w, const unsigned char *data,
@@ -177,7 +165,9 @@ int page_stream_feed(struct page_stream *w, const void *data, size_t len,
 		size_t take = w->page_size - w->held_len % w->page_size;
 
 		if (w->next >= w->pages)
-			return past_end(w, e);
+			return err_set(e, ERR_CORRUPT, "data continues after "
+			               "the %llu pages of the database",
+			               (unsigned long long)w->pages);
 		if (w->held_len == 0 && len >= take) {
 			if (feed_direct(w, p, e) < 0)
 				return -1;

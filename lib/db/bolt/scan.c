@@ -89,26 +89,18 @@ static int keep(struct scan *s, struct scan_record *r, const void *data,
 	return 0;
 }
 
-int scan_content(const struct scan *s, const struct scan_record *r,
-                 struct scan_content *out, struct err *e)
+int scan_read_spilled(const struct scan *s, const struct scan_record *r,
+                      unsigned char **out, struct err *e)
 {
 	unsigned char head[4];
-	uint32_t len;
 
-	*out = (struct scan_content){ .data = NULL };
-	if (!r->leaf.is_spilled) {
-		out->data = r->content.memory;
-		return 0;
-	}
 	if (tempfile_read(&s->spill, r->content.at, head, sizeof(head), e) < 0)
 		return -1;
-	len = bytes_le32(head);
-	out->copy = malloc(len);
-	if (out->copy == NULL)
+	*out = malloc(bytes_le32(head));
+	if (*out == NULL)
 		return err_nomem(e);
-	out->data = out->copy;
-	return tempfile_read(&s->spill, r->content.at + sizeof(head),
-	                     out->copy, len, e);
+	return tempfile_read(&s->spill, r->content.at + sizeof(head), *out,
+	                     bytes_le32(head), e);
 }
 
 /* Pack a branch's children in the format that scan_unpack_child() reads. */

@@ -25,16 +25,10 @@ static inline struct scan_record *scan_record(const struct scan *s, uint32_t n)
 	return &s->chunks[n / SCAN_CHUNK][n % SCAN_CHUNK];
 }
 
-/* The bytes that were kept of a page. If they were read back from the temporary
- * file, `copy` is their allocation. */
-struct scan_content {
-	const unsigned char *data;
-	unsigned char *copy;
-};
-/* Load the content of `r`. `data` is NULL if it was dropped because too much
- * was retained. Free `copy` afterwards. */
-int scan_content(const struct scan *s, const struct scan_record *r,
-                 struct scan_content *out, struct err *e) MUST_USE;
+/* Read the content of `r` from the temporary file.  The caller frees `*out`,
+ * even on failure. */
+int scan_read_spilled(const struct scan *s, const struct scan_record *r,
+                      unsigned char **out, struct err *e) MUST_USE;
 
 /* Unpack the next child of a branch: page ID, key length and key. */
 static inline struct page_child scan_unpack_child(const unsigned char **at)

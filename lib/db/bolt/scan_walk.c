@@ -14,6 +14,12 @@ struct walk {
 	const struct scan_visitor *visitor;
 };
 
+struct position {                       /* a page's position in its tree */
+	uint64_t page;
+	unsigned depth;
+	const struct page_key *low, *high;      /* NULL if unbounded */
+};
+
 static bool mark(struct scan *s, uint64_t page)
 {
 	unsigned char bit = (unsigned char)(1u << (page & 7));
@@ -69,30 +75,25 @@ static bool mark_run(const struct walk *w, uint64_t page, uint32_t overflow)
 	return true;
 }
 
-static void check_edges(const struct walk *w, uint64_t page,
-                        const struct page_key *first,
-                        const struct page_key *last, const struct page_key *low,
-                        const struct page_key *high)
+static void check_edges(const struct walk *w, const struct position *at,
+                        struct page_key first, struct page_key last)
 {
 	char text[CHECK_ERRORS_KEY];
 
-	if (low != NULL && page_key_order(*first, *low) < 0)
-		check_errors_add(
-			w->s->findings,
-			"page %" PRIu64 " of bucket '%s': key '%s' sorts "
-			"before its parent's key for the page",
-			page, w->bucket,
-			check_errors_key(first->data, first->len, text));
-	if (high != NULL && page_key_order(*last, *high) >= 0)
+	if (at->low != NULL && page_key_order(first, *at->low) < 0)
+		check_errors_add(w->s->findings, "page %" PRIu64 " of bucket "
+		                 "'%s': key '%s' sorts before its parent's key "
+		                 "for the page", at->page, w->bucket,
+		                 check_errors_key(first.data, first.len, text));
+	if (at->high != NULL && page_key_order(last, *at->high) >= 0)
 		check_errors_add(w->s->findings, "page %" PRIu64
 		                 " of bucket '%s': key '%s' belongs to a later "
-		                 "page", page, w->bucket,
-		                 check_errors_key(last->data, last->len, text));
+		                 "page", at->page, w->bucket,
+		                 check_errors_key(last.data, last.len, text));
 }
 
-static int visit_leaf(const struct walk *w, uint64_t page,
+static int visit_leaf(const struct walk *w, const struct position *at,
                       const struct scan_record *r, const struct page *content,
-                      const struct page_key *low, const struct page_key *high,
                       struct err *e)
 {
 	const struct scan_owner *o = &w->s->owner;
@@ -107,15 +108,10 @@ static int visit_leaf(const struct walk *w, uint64_t page,
 		last.len = o->edge(o->arg, &r->leaf, true, b);
 	}
 	if (first.len > 0)
-		check_edges(w, page, &first, &last, low, high);
-	return w->visitor->leaf(w->visitor->arg, page, &r->leaf, content, e);
+		check_edges(w, at, first, last);
+	return w->visitor->leaf(w->visitor->arg, at->page, &r->leaf, content,
+	                        e);
 }
-
-struct position {                    /* a page's position in its tree */
-	uint64_t page;
-	unsigned depth;
-	const struct page_key *low, *high;   /* key bounds; NULL if unbounded */
-};
 
 static int walk_page(const struct walk *w, const struct position *at,
                      struct err *e);
@@ -124,27 +120,22 @@ static int walk_branch(const struct walk *w, const struct position *at,
                        const struct scan_record *r, const unsigned char *packed,
                        struct err *e)
 {
-	struct page_child child, next = scan_unpack_child(&packed);
+	struct page_child next = scan_unpack_child(&packed);
+	struct page_key to = { next.key, next.key_len };
 
-	if (at->low != NULL) {
-		struct page_key first = { next.key, next.key_len };
-
-		check_edges(w, at->page, &first, &first, at->low, at->high);
-	}
+	if (at->low != NULL)
+		check_edges(w, at, to, to);
 	for (unsigned i = 0; i < r->leaf.count; i++) {
-		bool more = i + 1u < r->leaf.count;
-		struct page_key from, to;
-		struct position below = {.depth = at->depth + 1,
-		                            .low = &from};
+		const struct page_key from = to;
+		struct position below = {
+			next.page, at->depth + 1, &from, at->high,
+		};
 
-		child = next;
-		from = (struct page_key){ child.key, child.key_len };
-		if (more) {
+		if (i + 1u < r->leaf.count) {
 			next = scan_unpack_child(&packed);
 			to = (struct page_key){ next.key, next.key_len };
+			below.high = &to;
 		}
-		below.page = child.page;
-		below.high = more ? &to : at->high;
 		if (walk_page(w, &below, e) < 0)
 			return -1;
 	}
@@ -152,11 +143,15 @@ static int walk_branch(const struct walk *w, const struct position *at,
 }
 
 static int walk_content(const struct walk *w, const struct position *at,
-                        const struct scan_record *r, const unsigned char *data,
-                        struct err *e)
+                        const struct scan_record *r, struct err *e)
 {
+	AUTO_FREE unsigned char *copy = NULL;
+	const unsigned char *data;
 	struct page content;
 
+	if (r->leaf.is_spilled && scan_read_spilled(w->s, r, &copy, e) < 0)
+		return -1;
+	data = r->leaf.is_spilled ? copy : r->content.memory;
 	if (data == NULL)
 		return limit_error(w, at->page,
 		                   "was dropped because too many pages overlap",
@@ -164,22 +159,20 @@ static int walk_content(const struct walk *w, const struct position *at,
 	if (r->leaf.is_branch)
 		return walk_branch(w, at, r, data, e);
 	page_view(&content, data, 0);
-	return visit_leaf(w, at->page, r, &content, at->low, at->high, e);
+	return visit_leaf(w, at, r, &content, e);
 }
 
 static int walk_page(const struct walk *w, const struct position *at,
                      struct err *e)
 {
 	const struct scan_record *r;
-	struct scan_content content;
-	int rc;
 
 	if (look_up(w, at->page, &r, e) < 0)
 		return -1;
 	if (r == NULL || !mark_run(w, at->page, r->overflow))
 		return 0;
 	if (!r->leaf.is_branch && !r->leaf.keep)
-		return visit_leaf(w, at->page, r, NULL, at->low, at->high, e);
+		return visit_leaf(w, at, r, NULL, e);
 	if (r->leaf.is_branch && at->depth == DEPTH_MAX) {
 		check_errors_add(
 			w->s->findings,
@@ -188,11 +181,7 @@ static int walk_page(const struct walk *w, const struct position *at,
 			at->page, w->bucket, DEPTH_MAX);
 		return 0;
 	}
-	rc = scan_content(w->s, r, &content, e);
-	if (rc == 0)
-		rc = walk_content(w, at, r, content.data, e);
-	free(content.copy);
-	return rc;
+	return walk_content(w, at, r, e);
 }
 
 int scan_walk(struct scan *s, uint64_t root, const char *bucket,
