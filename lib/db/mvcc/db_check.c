@@ -127,6 +127,13 @@ static const struct {
 	{ "members", read_member }, { "cluster", read_cluster },
 };
 
+static void report_page(struct db_check *c, uint64_t page, const char *bucket,
+                        const char *contents)
+{
+	check_errors_add(&c->findings, "page %" PRIu64 " of bucket '%s' "
+	                 "contains %s", page, bucket, contents);
+}
+
 static int visit_rows(struct db_check *c, uint64_t page,
                       const struct scan_leaf *sum, struct err *e)
 {
@@ -138,10 +145,7 @@ static int visit_rows(struct db_check *c, uint64_t page,
 	if (sum->kind == DB_CHECK_LEAF_EMPTY)
 		return 0;
 	if (sum->kind != DB_CHECK_LEAF_ROWS) {
-		check_errors_add(&c->findings,
-		                 "page %" PRIu64 " of bucket 'key' contains "
-		                 "keys that are not revisions",
-		                 page);
+		report_page(c, page, "key", "keys that are not revisions");
 		return 0;
 	}
 	if (db_check_leaf_fault_text(sum) != NULL) {
@@ -161,10 +165,7 @@ static void visit_leases(struct db_check *c, uint64_t page,
 	c->sum.leases += sum->count;
 	if (sum->kind != DB_CHECK_LEAF_LEASES &&
 	    sum->kind != DB_CHECK_LEAF_EMPTY)
-		check_errors_add(&c->findings,
-		                 "page %" PRIu64 " of bucket 'lease' contains "
-		                 "entries that are not leases",
-		                 page);
+		report_page(c, page, "lease", "entries that are not leases");
 }
 
 static void visit_others(struct db_check *c, const struct db_check_bucket *b,
@@ -178,10 +179,7 @@ static void visit_others(struct db_check *c, const struct db_check_bucket *b,
 	if (i == n)
 		return;
 	if (content == NULL && sum->count > 0)
-		check_errors_add(&c->findings,
-		                 "page %" PRIu64 " of bucket '%s' contains "
-		                 "unexpected entries",
-		                 page, b->name);
+		report_page(c, page, b->name, "unexpected entries");
 	for (unsigned k = 0; content != NULL && k < content->count; k++) {
 		struct page_item it = page_item(content, k);
 
@@ -216,7 +214,7 @@ static int visit_leaf(void *arg, uint64_t page, const struct scan_leaf *sum,
                       const struct page *content, struct err *e)
 {
 	struct db_check *c = arg;
-	struct db_check_bucket *b = &c->sum.buckets[c->at];
+	struct db_check_bucket *b = &c->sum.buckets[c->sum.n_buckets - 1];
 
 	b->entries += sum->count;
 	b->bytes += sum->len;
@@ -225,10 +223,7 @@ static int visit_leaf(void *arg, uint64_t page, const struct scan_leaf *sum,
 	c->sum.status_hash = crc32c_combine(c->sum.status_hash, sum->crc,
 	                                    sum->len);
 	if (sum->kind == DB_CHECK_LEAF_BUCKETS) {
-		check_errors_add(&c->findings,
-		                 "page %" PRIu64 " of bucket '%s' contains "
-		                 "nested buckets",
-		                 page, b->name);
+		report_page(c, page, b->name, "nested buckets");
 		return 0;
 	}
 	if (content != NULL && !c->scan.exact &&
@@ -247,8 +242,9 @@ static int visit_leaf(void *arg, uint64_t page, const struct scan_leaf *sum,
 }
 
 /* Visit an inline bucket, whose leaf page is stored in the value itself. */
-static int visit_inline(struct db_check *c, uint64_t page,
-                        const struct page_item *it, struct err *e)
+static int visit_inline(struct db_check *c, struct db_check_bucket *b,
+                        uint64_t page, const struct page_item *it,
+                        struct err *e)
 {
 	struct scan_leaf sum = { 0 };
 	enum page_fault fault;
@@ -257,22 +253,21 @@ static int visit_inline(struct db_check *c, uint64_t page,
 	if (it->value_len < PAGE_BUCKET_HEADER + PAGE_HEADER) {
 		check_errors_add(&c->findings,
 		                 "page %" PRIu64 ": bucket '%s' is truncated",
-		                 page, c->sum.buckets[c->at].name);
+		                 page, b->name);
 		return 0;
 	}
 	fault = page_view_inline(&p, it);
 	if (fault != PAGE_OK) {
 		check_errors_add(&c->findings,
 		                 "page %" PRIu64 ": inline bucket '%s' %s",
-		                 page, c->sum.buckets[c->at].name,
-		                 page_fault_text(fault));
+		                 page, b->name, page_fault_text(fault));
 		return 0;
 	}
 	sum.count = p.count;
 	if (db_check_leaf_take(c, &p, &sum, e) < 0 ||
 	    visit_leaf(c, page, &sum, &p, e) < 0)
 		return -1;
-	c->sum.buckets[c->at].leaf_pages = 0;
+	b->leaf_pages = 0;
 	return 0;
 }
 
@@ -296,15 +291,14 @@ static int visit_bucket(struct db_check *c, uint64_t page,
 		return err_set(e, ERR_CORRUPT,
 		               "not an etcd database: more than %d buckets",
 		               DB_CHECK_BUCKETS_MAX);
-	c->at = (int)c->sum.n_buckets++;
-	b = &c->sum.buckets[c->at];
+	b = &c->sum.buckets[c->sum.n_buckets++];
 	(void)snprintf(b->name, sizeof(b->name), "%.*s", DB_CHECK_NAME_MAX,
 	               text);
 	c->sum.status_hash = crc32c_update(c->sum.status_hash, it->key,
 	                                   it->key_len);
 	root = bytes_le64(it->value);
 	if (root == 0)
-		return visit_inline(c, page, it, e);
+		return visit_inline(c, b, page, it, e);
 	return scan_walk(&c->scan, root, b->name, &v, e);
 }
 
@@ -313,15 +307,10 @@ static int visit_top(void *arg, uint64_t page, const struct scan_leaf *sum,
 {
 	struct db_check *c = arg;
 
-	if (content == NULL) {
-		if (sum->count > 0)
-			check_errors_add(&c->findings,
-			                 "page %" PRIu64 " of the root bucket "
-			                 "does not contain buckets",
-			                 page);
-		return 0;
-	}
-	for (unsigned i = 0; i < content->count; i++) {
+	if (content == NULL && sum->count > 0)
+		check_errors_add(&c->findings, "page %" PRIu64 " of the root "
+		                 "bucket does not contain buckets", page);
+	for (unsigned i = 0; content != NULL && i < content->count; i++) {
 		struct page_item it = page_item(content, i);
 
 		if (visit_bucket(c, page, &it, e) < 0)
@@ -351,18 +340,6 @@ static void check_buckets(struct db_check *c)
 		                 "bucket 'meta': consistent_index is missing");
 }
 
-/* Fill c->sum, append the leaves of the `key` bucket to c->rows in revision
- * order, and add any damage to c->findings. */
-static int walk_buckets(struct db_check *c, struct err *e)
-{
-	const struct scan_visitor top = { .leaf = visit_top, .arg = c };
-
-	if (scan_walk(&c->scan, c->scan.meta.root, "(top)", &top, e) < 0)
-		return -1;
-	check_buckets(c);
-	return 0;
-}
-
 /* ---- the check ---- */
 
 int db_check_open(struct db_check *check, uint64_t image_size, bool exact,
@@ -374,7 +351,6 @@ int db_check_open(struct db_check *check, uint64_t image_size, bool exact,
 		.arg = check,
 	};
 
-	check->at = -1;
 	check->sum.compact_revision = -1;
 	check->sum.scheduled_compact = -1;
 	if (row_index_open(&check->rows, spill_dir, e) < 0)
@@ -419,6 +395,7 @@ static int give_up(const struct db_check *check, struct err *e)
 int db_check_finish(struct db_check *check, struct err *e)
 {
 	struct db_check_summary *s = &check->sum;
+	const struct scan_visitor top = { .leaf = visit_top, .arg = check };
 	int64_t compact;
 
 	if (scan_end(&check->scan, e) < 0 || row_index_map(&check->rows, e) < 0)
@@ -426,8 +403,11 @@ int db_check_finish(struct db_check *check, struct err *e)
 	s->page_size = check->scan.meta.page_size;
 	s->pages = check->scan.meta.pages;
 	s->txid = check->scan.meta.txid;
-	if (walk_buckets(check, e) < 0 ||
-	    buf_check(&check->members, e) < 0 ||
+	if (scan_walk(&check->scan, check->scan.meta.root, "(top)", &top,
+	              e) < 0)
+		return give_up(check, e);
+	check_buckets(check);
+	if (buf_check(&check->members, e) < 0 ||
 	    scan_walk_account(&check->scan, &s->free_pages, e) < 0)
 		return give_up(check, e);
 	/* Free the page summaries, because the next step needs the memory. */

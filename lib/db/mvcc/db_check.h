@@ -75,7 +75,6 @@ struct db_check {
 	/* If set, it is called for the same rows. */
 	void (*on_row)(void *arg, const struct record *r);
 	void *on_row_arg;
-	int at;                         /* bucket being walked, or -1 */
 };
 #define DB_CHECK_INIT { .findings = CHECK_ERRORS_INIT, .rows = ROW_INDEX_INIT, \
                         .members = BUF_INIT(BUF_MAX_TEXT), .scan = SCAN_INIT }

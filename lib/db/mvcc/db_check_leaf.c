@@ -103,7 +103,6 @@ static int log_row(struct db_check *c, const struct page_item *it,
 	struct record rec = { 0 };
 	struct row row = { 0 };
 
-	*fault = ROW_FINE;
 	if (!revision_parse(&rev, it->key, it->key_len))
 		*fault = ROW_KEY;
 	else if (!record_parse(&rec, it->value, it->value_len))
@@ -128,14 +127,6 @@ static int log_row(struct db_check *c, const struct page_item *it,
 	return row_index_add(&c->rows, &row, e);
 }
 
-static void note_fault(struct scan_leaf *sum, unsigned i, enum row_fault fault)
-{
-	if (fault != ROW_FINE && sum->fault == ROW_FINE) {
-		sum->fault = (uint8_t)fault;
-		sum->fault_at = (uint16_t)i;
-	}
-}
-
 static int sum_rows(struct db_check *c, const struct page *p,
                     struct scan_leaf *sum, struct err *e)
 {
@@ -146,7 +137,10 @@ static int sum_rows(struct db_check *c, const struct page *p,
 
 		if (log_row(c, &it, &fault, e) < 0)
 			return -1;
-		note_fault(sum, i, fault);
+		if (fault != ROW_FINE && sum->fault == ROW_FINE) {
+			sum->fault = (uint8_t)fault;
+			sum->fault_at = (uint16_t)i;
+		}
 		sum->crc = crc32c_combine(sum->crc,
 		        row_index_get(&c->rows, c->rows.n_rows - 1)->crc,
 		        it.key_len + it.value_len);
@@ -221,8 +215,6 @@ size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, bool last,
 		return 8;
 	}
 	row = row_index_get(&c->rows, sum->tag + (last ? sum->count - 1u : 0));
-	rev.main = row->main;
-	rev.sub = row->sub;
-	rev.tombstone = row->tombstone;
+	rev = (struct revision){ row->main, row->sub, row->tombstone };
 	return revision_format(&rev, key);
 }
