@@ -5,39 +5,35 @@
 #include <string.h>
 
 #include "util/base/array.h"
+#include "util/base/search.h"
+
+static bool is_before(const void *item, const void *name)
+{
+	return strcmp(((const struct tally_one *)item)->name, name) < 0;
+}
 
 /* Return the index of `name`, or the index at which to insert it. */
 static size_t find(const struct tally *t, const char *name, bool *found)
 {
-	size_t low = 0, high = t->count;
+	const size_t at = search_lower_bound(t->list, t->count,
+	                                     sizeof(*t->list), name, is_before);
 
-	*found = false;
-	while (low < high && !*found) {
-		size_t mid = low + (high - low) / 2;
-		int c = strcmp(t->list[mid].name, name);
-
-		*found = c == 0;
-		if (c < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return *found ? high : low;
+	*found = at < t->count && strcmp(t->list[at].name, name) == 0;
+	return at;
 }
 
 static int insert(struct tally *t, size_t at, const char *name, struct err *e)
 {
+	char *copy;
+
 	if (ARRAY_RESERVE(t->list, t->count, t->capacity, e) < 0)
 		return -1;
-	(void)memmove(&t->list[at + 1], &t->list[at],
-	              (t->count - at) * sizeof(*t->list));
-	t->list[at] = (struct tally_one){ .name = strdup(name) };
-	if (t->list[at].name == NULL) {
-		(void)memmove(&t->list[at], &t->list[at + 1],
-		              (t->count - at) * sizeof(*t->list));
+	copy = strdup(name);
+	if (copy == NULL)
 		return err_nomem(e);
-	}
-	t->count++;
+	(void)memmove(&t->list[at + 1], &t->list[at],
+	              (t->count++ - at) * sizeof(*t->list));
+	t->list[at] = (struct tally_one){ .name = copy };
 	return 0;
 }
 

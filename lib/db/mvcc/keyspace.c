@@ -7,6 +7,7 @@
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"
+#include "util/base/search.h"
 
 enum { AHEAD = 16 };                    /* fingerprints to prefetch */
 
@@ -256,19 +257,17 @@ static int compare(const struct keyspace_item *it, const void *key, size_t len)
 	return page_key_cmp(at, n, key, len);
 }
 
+static bool is_before(const void *item, const void *key)
+{
+	const struct page_key *k = key;
+
+	return compare(item, k->data, k->len) < 0;
+}
+
 size_t keyspace_from(const struct keyspace *v, const void *key, size_t len)
 {
-	size_t low = 0, high = v->count;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (compare(&v->items[mid], key, len) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return search_lower_bound(v->items, v->count, sizeof(*v->items),
+	                          &(struct page_key){ key, len }, is_before);
 }
 
 size_t keyspace_find(const struct keyspace *v, const void *key, size_t len)

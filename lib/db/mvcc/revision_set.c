@@ -5,26 +5,24 @@
 #include <string.h>
 
 #include "util/base/array.h"
+#include "util/base/search.h"
 
 static bool is_before(struct revision a, struct revision b)
 {
 	return revision_set_order(a, b) < 0;
 }
 
+static bool has_ended(const void *range, const void *r)
+{
+	return !is_before(*(const struct revision *)r,
+	                  ((const struct revision_set_range *)range)->to);
+}
+
 /* Return the position of the first range that ends after `r`. */
 static size_t first_after(const struct revision_set *s, struct revision r)
 {
-	size_t low = 0, high = s->count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (is_before(r, s->ranges[middle].to))
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return low;
+	return search_lower_bound(s->ranges, s->count, sizeof(*s->ranges), &r,
+	                          has_ended);
 }
 
 /* Replace the ranges from position `first` up to `end` with `n` others, of
