@@ -129,12 +129,6 @@ int keyspace_subset_offer(struct keyspace_subset *s, uint32_t number,
 	return rc == 1 ? keyspace_append(&s->offered, &item, e) : rc;
 }
 
-static bool has_lower_number(const void *item, const void *number)
-{
-	return ((const struct keyspace_item *)item)->part <
-	       *(const uint32_t *)number;
-}
-
 struct mem_bucket *keyspace_subset_bucket(struct keyspace_subset *s,
                                           const char *name, struct err *e)
 {
@@ -153,19 +147,20 @@ struct mem_bucket *keyspace_subset_bucket(struct keyspace_subset *s,
 	return &b->entries;
 }
 
-/* Return the index of the first offered row with at least this number. */
-static size_t find_offered(const struct keyspace *offered, uint32_t number)
+static bool has_lower_number(const void *item, const void *number)
 {
-	return search_lower_bound(offered->items, offered->count,
-	                          sizeof(*offered->items), &number,
-	                          has_lower_number);
+	return ((const struct keyspace_item *)item)->part <
+	       *(const uint32_t *)number;
 }
 
 static int add_run(struct keyspace_subset *s, const struct row_index *index,
                    const struct row_index_run *run, struct err *e)
 {
-	for (size_t i = find_offered(&s->offered, run->first);
-	     i < s->offered.count &&
+	size_t i = search_lower_bound(s->offered.items, s->offered.count,
+	                              sizeof(*s->offered.items), &run->first,
+	                              has_lower_number);
+
+	for (; i < s->offered.count &&
 	     s->offered.items[i].part - run->first < run->count; i++) {
 		struct keyspace_item item = s->offered.items[i];
 

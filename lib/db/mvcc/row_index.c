@@ -415,60 +415,49 @@ int row_index_finish(struct row_index *r, struct row_index_summary *sum,
 
 /* ---- the hash ---- */
 
-struct hash_args {                            /* the arguments of HashKV */
-	uint64_t revision;
-	uint64_t compact;               /* 0: never compacted */
-	bool drop_old;                  /* skip superseded rows */
-};
-
-static bool is_hashed(const struct row *row, const struct hash_args *c)
+/* `compact` is 0 if there was no compaction. */
+static bool is_hashed(const struct row_index *r, const struct row *row,
+                      uint64_t revision, uint64_t compact)
 {
-	if (row->main > c->revision)
+	if (row->main > revision)
 		return false;
-	if (row->main <= c->compact && c->drop_old && !row->newest)
+	if (row->main <= compact && r->n_newest > 0 && !row->newest)
 		return false;
 	/* etcd 3.4.34, 3.5.16 and later keep a tombstone at the compaction
 	 * revision, and older versions do not. It is never hashed. */
-	return !(row->main == c->compact && row->tombstone);
-}
-
-static uint32_t hash_run(const struct row_index *r,
-                         const struct row_index_run *run,
-                         const struct hash_args *c, uint32_t crc)
-{
-	for (uint32_t i = 0; i < run->count; i++) {
-		const struct row *row = row_at(r, run->first + i);
-
-		if (is_hashed(row, c))
-			crc = crc32c_combine(crc, row->crc, row->len);
-	}
-	return crc;
+	return !(row->main == compact && row->tombstone);
 }
 
 static uint64_t last_revision(const struct row_index *r)
 {
-	const struct row_index_run *run = &r->runs[r->n_runs - 1];
+	const struct row_index_run *run;
 
+	if (r->n_runs == 0)
+		return 0;
+	run = &r->runs[r->n_runs - 1];
 	return row_at(r, run->first + run->count - 1)->main;
 }
 
 int row_index_hash(struct row_index *r, uint64_t revision,
                    int64_t compact_revision, uint32_t *out_hash, struct err *e)
 {
-	struct hash_args c = { .revision = revision };
+	const uint64_t compact =
+		compact_revision > 0 ? (uint64_t)compact_revision : 0;
 	uint32_t crc = crc32c_update(0, "key", 3);
-	uint64_t last = r->n_runs == 0 ? 0 : last_revision(r);
+	uint64_t last = last_revision(r);
 
 	/* The newest row of each key is the same for all revisions after the
 	 * last row, so clamp the revision to reuse the existing flags. */
 	if (mark_newest(r, revision > last ? last : revision, NULL, e) < 0)
 		return -1;
-	if (compact_revision > 0)
-		c.compact = (uint64_t)compact_revision;
-	c.drop_old = r->n_newest > 0;
 	for (size_t n = 0; n < r->n_runs; n++) {
 		release_mapped(r, n);
-		crc = hash_run(r, &r->runs[n], &c, crc);
+		for (uint32_t i = 0; i < r->runs[n].count; i++) {
+			const struct row *row = row_at(r, r->runs[n].first + i);
+
+			if (is_hashed(r, row, revision, compact))
+				crc = crc32c_combine(crc, row->crc, row->len);
+		}
 	}
 	*out_hash = crc;
 	return 0;
@@ -481,7 +470,7 @@ int row_index_live(struct row_index *r, unsigned char **out_bits, struct err *e)
 	unsigned char *bits;
 	size_t at = 0;
 
-	if (mark_newest(r, r->n_runs == 0 ? 0 : last_revision(r), NULL, e) < 0)
+	if (mark_newest(r, last_revision(r), NULL, e) < 0)
 		return -1;
 	bits = calloc(r->n_rows / 8 + 1, 1);
 	if (bits == NULL)

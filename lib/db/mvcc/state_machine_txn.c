@@ -46,11 +46,6 @@ static bool is_unsure(const struct txn *t, const struct row_store_row *row)
 	return has_losses(t) && (row == NULL || row->main < t->m->stale_before);
 }
 
-static void note_guess(struct txn *t)
-{
-	t->guessed = true;
-}
-
 /* After a wrong guess, any later row may be wrong, if only in its revision. */
 static void note_read(struct txn *t, const struct protobuf_field *key,
                       bool is_range)
@@ -61,7 +56,7 @@ static void note_read(struct txn *t, const struct protobuf_field *key,
 		return;
 	row = row_store_find(t->m->store, key->data, key->len);
 	if (is_range || (row != NULL && row->main >= t->m->guessed_from))
-		note_guess(t);
+		t->guessed = true;
 }
 
 static void record_guess(const struct txn *t,
@@ -105,24 +100,24 @@ static bool assume(struct txn *t, const struct protobuf_field *compare)
 		field_of(compare, COMPARE_OPERAND + TARGET_MOD).varint;
 
 	if (field_of(compare, COMPARE_END).len > 0) {
-		note_guess(t);
+		t->guessed = true;
 		return false;
 	}
 	if (!is_unsure(t, row)) {
 		if (row != NULL && row->approximate && target <= TARGET_CREATE)
-			note_guess(t);
+			t->guessed = true;
 		return false;
 	}
 	if (target != TARGET_MOD || expected == 0 || expected > INT64_MAX ||
 	    field_of(compare, COMPARE_RESULT).varint != EQUAL ||
 	    (row != NULL && row->main >= expected)) {
-		note_guess(t);
+		t->guessed = true;
 		return false;
 	}
 	if (!revision_set_overlaps(t->m->lost, revision_set_at(expected),
 	                           revision_set_at(expected + 1)))
 		return false;
-	note_guess(t);
+	t->guessed = true;
 	t->assumed = key;
 	t->assumed_revision = (int64_t)expected;
 	return true;
@@ -219,7 +214,7 @@ static bool has_lease(struct txn *t, uint64_t id)
 	if (t->m->leases_unsure && (lease == NULL || lease->value_len == 0)) {
 		if (row_store_has_lease(t->m->store, (int64_t)id))
 			return true;
-		note_guess(t);
+		t->guessed = true;
 	}
 	return lease != NULL;
 }
@@ -382,7 +377,7 @@ static int delete_found(struct txn *t, struct err *e)
 		const struct record r = row_store_record(&t->m->found.rows[i]);
 
 		if (is_unsure(t, &t->m->found.rows[i]))
-			note_guess(t);
+			t->guessed = true;
 		if (add_tombstone(t, r.key, r.key_len, e) < 0)
 			return -1;
 	}
@@ -461,7 +456,7 @@ int state_machine_txn_apply(struct state_machine *m,
 	*out_undecided = t.undecided;
 	/* Deleting only lost keys would have taken a revision. */
 	if (t.rows == 0 && t.may_delete_lost)
-		note_guess(&t);
+		t.guessed = true;
 	if (t.guessed)
 		record_guess(&t, request);
 	m->revision += t.rows > 0;
