@@ -14,8 +14,6 @@
 
 /* ---- copying ---- */
 
-static const char *const nothing[] = { NULL };
-
 /* Write the JSON in `text`, and release it. */
 static void put_text(struct jsonout *o, const char *key, struct buf *text)
 {
@@ -36,17 +34,31 @@ static void put(struct jsonout *o, const char *key, const struct json *value)
 	put_text(o, key, &text);
 }
 
-/* Copy all members except those in the NULL-terminated list `without`. */
+/* Copy all members except those in the space-separated list `without`. */
 static void put_members(struct jsonout *o, const struct json *from,
-                        const char *const *without)
+                        const char *without)
 {
 	const struct json *value;
 	const char *key;
 	void *it = NULL;
 
 	while ((key = json_each(from, &it, &value)) != NULL)
-		if (!str_is_one_of(key, without))
+		if (!str_list_has(without, " ", key))
 			put(o, key, value);
+}
+
+/* Convert a list of objects, whose members `put_item` writes. */
+static void put_list(struct jsonout *o, const char *key,
+                     const struct json *list,
+                     void (*put_item)(struct jsonout *, const struct json *))
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < json_count(list); i++) {
+		jsonout_object(o, NULL);
+		put_item(o, json_item(list, i));
+		jsonout_end(o);
+	}
+	jsonout_end(o);
 }
 
 static const struct json *either(const struct json *a, const struct json *b)
@@ -56,24 +68,10 @@ static const struct json *either(const struct json *a, const struct json *b)
 
 /* ---- CustomResourceDefinition ---- */
 
-/* In v1, each entry of `versions` has the fields that v1beta1 kept in the
- * spec. */
-static void put_columns(struct jsonout *o, const struct json *columns)
+static void put_column(struct jsonout *o, const struct json *column)
 {
-	static const char *const renamed[] = { "JSONPath", NULL };
-
-	if (columns == NULL)
-		return;
-	jsonout_list(o, "additionalPrinterColumns");
-	for (size_t i = 0; i < json_count(columns); i++) {
-		const struct json *c = json_item(columns, i);
-
-		jsonout_object(o, NULL);
-		put_members(o, c, renamed);
-		put(o, "jsonPath", json_member(c, "JSONPath"));
-		jsonout_end(o);
-	}
-	jsonout_end(o);
+	put_members(o, column, "JSONPath");
+	put(o, "jsonPath", json_member(column, "JSONPath"));
 }
 
 #define PRESERVE "x-kubernetes-preserve-unknown-fields"
@@ -105,9 +103,6 @@ static void put_properties(struct jsonout *o, const struct json *properties,
 static void put_preserving(struct jsonout *o, const char *key,
                            const struct json *schema, bool root)
 {
-	static const char *const nested[] = {
-		"items", "additionalProperties", NULL,
-	};
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout level = JSONOUT_INIT(&text, 0);
 	const bool untyped =
@@ -127,7 +122,7 @@ static void put_preserving(struct jsonout *o, const char *key,
 	while ((name = json_each(schema, &it, &value)) != NULL) {
 		if (strcmp(name, "properties") == 0)
 			put_properties(&level, value, root);
-		else if (str_is_one_of(name, nested))
+		else if (str_list_has("items additionalProperties", " ", name))
 			put_preserving(&level, name, value, false);
 		else if (!preserve || strcmp(name, PRESERVE) != 0)
 			put(&level, name, value);
@@ -143,26 +138,25 @@ static void put_preserving(struct jsonout *o, const char *key,
 static void put_schema(struct jsonout *o, const struct json *validation,
                        bool keep_unknown)
 {
-	static const char *const changed[] = { "openAPIV3Schema", NULL };
-
 	if (validation != NULL && !keep_unknown) {
 		put(o, "schema", validation);
 		return;
 	}
 	jsonout_object(o, "schema");
-	put_members(o, validation, changed);
+	put_members(o, validation, "openAPIV3Schema");
 	put_preserving(o, "openAPIV3Schema",
 	               json_member(validation, "openAPIV3Schema"), true);
 	jsonout_end(o);
 }
 
+/* In v1, each entry of `versions` has the fields that v1beta1 kept in the
+ * spec. */
 static void put_version(struct jsonout *o, const struct json *spec,
                         const struct json *version)
 {
-	static const char *const moved[] = {
-		"schema", "subresources", "additionalPrinterColumns",
-		"selectableFields", NULL,
-	};
+	const struct json *columns =
+		either(json_member(version, "additionalPrinterColumns"),
+		       json_member(spec, "additionalPrinterColumns"));
 	struct err ignored = ERR_INIT;
 	bool keep = true;               /* the default of v1beta1 */
 
@@ -173,7 +167,8 @@ static void put_version(struct jsonout *o, const struct json *spec,
 		jsonout_bool(o, "served", true);
 		jsonout_bool(o, "storage", true);
 	}
-	put_members(o, version, moved);
+	put_members(o, version, "schema subresources "
+	            "additionalPrinterColumns selectableFields");
 	put_schema(o, either(json_member(version, "schema"),
 	                     json_member(spec, "validation")), keep);
 	put(o, "subresources", either(json_member(version, "subresources"),
@@ -181,23 +176,21 @@ static void put_version(struct jsonout *o, const struct json *spec,
 	put(o, "selectableFields",
 	    either(json_member(version, "selectableFields"),
 	           json_member(spec, "selectableFields")));
-	put_columns(o, either(json_member(version, "additionalPrinterColumns"),
-	                      json_member(spec, "additionalPrinterColumns")));
+	if (columns != NULL)
+		put_list(o, "additionalPrinterColumns", columns, put_column);
 	jsonout_end(o);
 }
 
 static void put_conversion(struct jsonout *o, const struct json *conversion)
 {
-	static const char *const moved[] = {
-		"webhookClientConfig", "conversionReviewVersions", NULL,
-	};
 	const struct json *client = json_member(conversion,
 	                                        "webhookClientConfig");
 
 	if (conversion == NULL)
 		return;
 	jsonout_object(o, "conversion");
-	put_members(o, conversion, moved);
+	put_members(o, conversion,
+	            "webhookClientConfig conversionReviewVersions");
 	if (client != NULL) {
 		jsonout_object(o, "webhook");
 		put(o, "clientConfig", client);
@@ -210,14 +203,11 @@ static void put_conversion(struct jsonout *o, const struct json *conversion)
 
 static void put_definition(struct jsonout *o, const struct json *spec)
 {
-	static const char *const moved[] = {
-		"version", "versions", "validation", "subresources",
-		"additionalPrinterColumns", "selectableFields", "conversion",
-		"preserveUnknownFields", NULL,
-	};
 	const struct json *versions = json_member(spec, "versions");
 
-	put_members(o, spec, moved);
+	put_members(o, spec, "version versions validation subresources "
+	            "additionalPrinterColumns selectableFields conversion "
+	            "preserveUnknownFields");
 	put_conversion(o, json_member(spec, "conversion"));
 	jsonout_list(o, "versions");
 	for (size_t i = 0; i < json_count(versions); i++)
@@ -232,15 +222,12 @@ static void put_definition(struct jsonout *o, const struct json *spec)
 static void put_backend(struct jsonout *o, const char *key,
                         const struct json *backend)
 {
-	static const char *const moved[] = {
-		"serviceName", "servicePort", NULL,
-	};
 	const struct json *port = json_member(backend, "servicePort");
 
 	if (backend == NULL)
 		return;
 	jsonout_object(o, key);
-	put_members(o, backend, moved);
+	put_members(o, backend, "serviceName servicePort");
 	if (json_member(backend, "serviceName") != NULL) {
 		jsonout_object(o, "service");
 		put(o, "name", json_member(backend, "serviceName"));
@@ -254,50 +241,33 @@ static void put_backend(struct jsonout *o, const char *key,
 
 static void put_path(struct jsonout *o, const struct json *path)
 {
-	static const char *const renamed[] = { "backend", NULL };
-
-	jsonout_object(o, NULL);
-	put_members(o, path, renamed);
+	put_members(o, path, "backend");
 	if (json_member(path, "pathType") == NULL)
 		jsonout_str(o, "pathType", "ImplementationSpecific");
 	put_backend(o, "backend", json_member(path, "backend"));
-	jsonout_end(o);
 }
 
 static void put_rule(struct jsonout *o, const struct json *rule)
 {
-	static const char *const renamed[] = { "http", NULL };
-	static const char *const changed[] = { "paths", NULL };
 	const struct json *http = json_member(rule, "http");
-	const struct json *paths = json_member(http, "paths");
 
-	jsonout_object(o, NULL);
-	put_members(o, rule, renamed);
+	put_members(o, rule, "http");
 	if (json_edit_is_object(http)) {
 		jsonout_object(o, "http");
-		put_members(o, http, changed);
-		jsonout_list(o, "paths");
-		for (size_t i = 0; i < json_count(paths); i++)
-			put_path(o, json_item(paths, i));
-		jsonout_end(o);
+		put_members(o, http, "paths");
+		put_list(o, "paths", json_member(http, "paths"), put_path);
 		jsonout_end(o);
 	}
-	jsonout_end(o);
 }
 
 static void put_ingress(struct jsonout *o, const struct json *spec)
 {
-	static const char *const renamed[] = { "backend", "rules", NULL };
 	const struct json *rules = json_member(spec, "rules");
 
-	put_members(o, spec, renamed);
+	put_members(o, spec, "backend rules");
 	put_backend(o, "defaultBackend", json_member(spec, "backend"));
-	if (json_count(rules) == 0)
-		return;
-	jsonout_list(o, "rules");
-	for (size_t i = 0; i < json_count(rules); i++)
-		put_rule(o, json_item(rules, i));
-	jsonout_end(o);
+	if (json_count(rules) > 0)
+		put_list(o, "rules", rules, put_rule);
 }
 
 /* ---- devices ---- */
@@ -306,90 +276,67 @@ static void put_ingress(struct jsonout *o, const struct json *spec)
  * alternatives has no details, and its device class is empty. */
 static void put_request(struct jsonout *o, const struct json *request)
 {
-	static const char *const own[] = { "name", "firstAvailable", NULL };
-	static const char *const empty[] = { "deviceClassName", NULL };
-
-	jsonout_object(o, NULL);
 	if (json_text_at(request, "deviceClassName")[0] == '\0') {
-		put_members(o, request, empty);
+		put_members(o, request, "deviceClassName");
 	} else {
 		put(o, "name", json_member(request, "name"));
 		put(o, "firstAvailable",
 		    json_member(request, "firstAvailable"));
 		jsonout_object(o, "exactly");
-		put_members(o, request, own);
+		put_members(o, request, "name firstAvailable");
 		jsonout_end(o);
 	}
-	jsonout_end(o);
 }
 
 static void put_claim(struct jsonout *o, const struct json *spec)
 {
-	static const char *const changed[] = { "devices", NULL };
-	static const char *const requests[] = { "requests", NULL };
 	const struct json *devices = json_member(spec, "devices");
 	const struct json *all = json_member(devices, "requests");
 
-	put_members(o, spec, changed);
+	put_members(o, spec, "devices");
 	if (devices == NULL)
 		return;
 	jsonout_object(o, "devices");
-	put_members(o, devices, requests);
-	if (all != NULL) {
-		jsonout_list(o, "requests");
-		for (size_t i = 0; i < json_count(all); i++)
-			put_request(o, json_item(all, i));
-		jsonout_end(o);
-	}
+	put_members(o, devices, "requests");
+	if (all != NULL)
+		put_list(o, "requests", all, put_request);
 	jsonout_end(o);
 }
 
 static void put_claim_template(struct jsonout *o, const struct json *spec)
 {
-	static const char *const changed[] = { "spec", NULL };
-
-	put_members(o, spec, changed);
+	put_members(o, spec, "spec");
 	jsonout_object(o, "spec");
 	put_claim(o, json_member(spec, "spec"));
 	jsonout_end(o);
 }
 
+static void put_device(struct jsonout *o, const struct json *device)
+{
+	put_members(o, device, "basic");
+	put_members(o, json_member(device, "basic"), "");
+}
+
 static void put_slice(struct jsonout *o, const struct json *spec)
 {
-	static const char *const changed[] = { "devices", NULL };
-	static const char *const basic[] = { "basic", NULL };
 	const struct json *all = json_member(spec, "devices");
 
-	put_members(o, spec, changed);
-	if (all == NULL)
-		return;
-	jsonout_list(o, "devices");
-	for (size_t i = 0; i < json_count(all); i++) {
-		const struct json *device = json_item(all, i);
-
-		jsonout_object(o, NULL);
-		put_members(o, device, basic);
-		put_members(o, json_member(device, "basic"), nothing);
-		jsonout_end(o);
-	}
-	jsonout_end(o);
+	put_members(o, spec, "devices");
+	if (all != NULL)
+		put_list(o, "devices", all, put_device);
 }
 
 /* ---- others ---- */
 
 static void put_priority(struct jsonout *o, const struct json *spec)
 {
-	static const char *const changed[] = { "limited", NULL };
-	static const char *const renamed[] = {
-		"assuredConcurrencyShares", NULL,
-	};
 	const struct json *limited = json_member(spec, "limited");
 
-	put_members(o, spec, changed);
+	put_members(o, spec, "limited");
 	if (limited == NULL)
 		return;
 	jsonout_object(o, "limited");
-	put_members(o, limited, renamed);
+	put_members(o, limited, "assuredConcurrencyShares");
 	put(o, "nominalConcurrencyShares",
 	    json_member(limited, "assuredConcurrencyShares"));
 	jsonout_end(o);
@@ -399,16 +346,14 @@ static void put_priority(struct jsonout *o, const struct json *spec)
  * missing selector matches no pods. */
 static void put_budget(struct jsonout *o, const struct json *spec)
 {
-	static const char *const selector[] = { "selector", NULL };
-
-	put_members(o, spec, selector);
+	put_members(o, spec, "selector");
 	if (json_count(json_member(spec, "selector")) > 0)
 		put(o, "selector", json_member(spec, "selector"));
 }
 
 static void put_same(struct jsonout *o, const struct json *spec)
 {
-	put_members(o, spec, nothing);
+	put_members(o, spec, "");
 }
 
 /* ---- choosing the version ---- */
@@ -540,7 +485,6 @@ bool api_convert_is_old(const struct json *j, unsigned minor)
 int api_convert_object(const struct json *j, unsigned minor, struct json **out,
                        struct err *e)
 {
-	static const char *const own[] = { "apiVersion", "spec", NULL };
 	const struct served *s = find(j, minor);
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
@@ -550,7 +494,7 @@ int api_convert_object(const struct json *j, unsigned minor, struct json **out,
 		return 0;
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", s->to);
-	put_members(&o, j, own);
+	put_members(&o, j, "apiVersion spec");
 	if (json_member(j, "spec") != NULL) {
 		jsonout_object(&o, "spec");
 		s->put_spec(&o, json_member(j, "spec"));
