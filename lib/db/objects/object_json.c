@@ -279,6 +279,12 @@ static void put_hidden(struct jsonout *o, const char *key, size_t len)
 	jsonout_fmt(o, key, "(%zu bytes)", len);
 }
 
+static bool has_bytes(const struct proto_schema_field *f)
+{
+	return f->kind == PROTO_SCHEMA_MESSAGE ||
+	       f->kind == PROTO_SCHEMA_STRING || f->kind == PROTO_SCHEMA_BYTES;
+}
+
 static int put_value(struct printer *j, const char *key,
                      const struct proto_schema_field *f,
                      const struct protobuf_field *v)
@@ -288,18 +294,15 @@ static int put_value(struct printer *j, const char *key,
 	double d;
 	char number[40];
 
+	if (has_bytes(f) && v->type != PROTOBUF_BYTES)
+		return corrupt(j, f->name);
 	switch (f->kind) {
 	case PROTO_SCHEMA_MESSAGE:
-		return v->type == PROTOBUF_BYTES ? put_message(j, key, f, in)
-		       : corrupt(j, f->name);
+		return put_message(j, key, f, in);
 	case PROTO_SCHEMA_STRING:
-		if (v->type != PROTOBUF_BYTES)
-			return corrupt(j, f->name);
 		put_text(j, key, in);
 		return 0;
 	case PROTO_SCHEMA_BYTES:
-		if (v->type != PROTOBUF_BYTES)
-			return corrupt(j, f->name);
 		base64_encode(&text, in.data, in.len, false);
 		jsonout_str(j->o, key, text.data == NULL ? "" : text.data);
 		if (text.failed)
@@ -326,8 +329,7 @@ static bool is_empty(const struct proto_schema_field *f,
 {
 	if (f->kind == PROTO_SCHEMA_MESSAGE || f->pointer)
 		return false;
-	return f->kind == PROTO_SCHEMA_STRING || f->kind == PROTO_SCHEMA_BYTES
-	       ? v->len == 0 : v->varint == 0;
+	return has_bytes(f) ? v->len == 0 : v->varint == 0;
 }
 
 /* ---- fields ---- */
@@ -358,27 +360,24 @@ static int put_entry(struct printer *j, const struct proto_schema_field *f,
 {
 	struct bytes key = text_of(in, 1);
 	const unsigned char *at = in.data;
-	struct protobuf_field v,
-		value = {
-			.type = f->kind == PROTO_SCHEMA_INT ||
-	                                        f->kind == PROTO_SCHEMA_BOOL
-	                                ? 0
-	                                : 2,
-			.data = in.data,
-		};
+	const bool is_varint = f->kind == PROTO_SCHEMA_INT ||
+	                       f->kind == PROTO_SCHEMA_BOOL;
+	struct protobuf_field v, value = {
+		.type = is_varint ? PROTOBUF_VARINT : PROTOBUF_BYTES,
+		.data = in.data,
+	};
 	AUTO_FREE char *name = strndup((const char *)key.data, key.len);
-	int rc = 0;
 
 	if (name == NULL)
 		return err_nomem(j->e);
 	while (protobuf_next(&v, &at, in.data + in.len))
 		if (v.number == 2)
 			value = v;
-	if (j->hide && (j->depth == 0 || strcmp(name, LAST_APPLIED) == 0))
+	if (j->hide && (j->depth == 0 || strcmp(name, LAST_APPLIED) == 0)) {
 		put_hidden(j->o, name, value.len);
-	else
-		rc = put_value(j, name, f, &value);
-	return rc;
+		return 0;
+	}
+	return put_value(j, name, f, &value);
 }
 
 static int put_map(struct printer *j, const char *key,
@@ -414,16 +413,12 @@ static int put_absent(struct printer *j, const struct proto_schema_field *f)
 static int print_field(struct printer *j, const struct proto_schema_field *f,
                        struct bytes in)
 {
-	const unsigned char *at = in.data;
-	struct protobuf_field v, last = { .number = 0 };
+	const struct protobuf_field last =
+		protobuf_find(in.data, in.len, f->number);
 
-	while (protobuf_next(&v, &at, in.data + in.len))
-		if (v.number == f->number)
-			last = v;
 	if (f->inlined && f->message != NULL)
-		return print_fields(j, f->message, last.number == 0
-		                    ? (struct bytes){ in.data, 0 }
-		                    : (struct bytes){ last.data, last.len });
+		return print_fields(j, f->message,
+		                    (struct bytes){ last.data, last.len });
 	if (last.number == 0)
 		return put_absent(j, f);
 	if (f->map)
