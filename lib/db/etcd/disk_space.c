@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "util/base/env.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/files/rooted.h"
 
 enum {
@@ -172,7 +172,6 @@ bool disk_space_fits(const struct disk_space *s, uint64_t bytes)
 int disk_space_check(const struct disk_space_rule *rule, const char *dir,
                      uint64_t bytes, struct err *e)
 {
-	char reserve[UNITS_TEXT];
 	struct disk_space s;
 
 	if (disk_space_read(rule, dir, &s, e) < 0)
@@ -186,8 +185,7 @@ int disk_space_check(const struct disk_space_rule *rule, const char *dir,
 	e->detail = ERR_DETAIL_RESERVE;
 	return err_hint(e, "%s must stay free %s; free some space, shorten the "
 	                "retention, use another disk, or set 'reserve'",
-	                units_format_bytes(s.reserve_bytes, reserve),
-	                s.purpose);
+	                SHOWN_BYTES(s.reserve_bytes), s.purpose);
 }
 
 bool disk_space_was_short(const struct err *e)
@@ -199,8 +197,6 @@ bool disk_space_was_short(const struct err *e)
 bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
                       char out[DISK_SPACE_TEXT])
 {
-	char left[UNITS_TEXT], reserve[UNITS_TEXT];
-
 	out[0] = '\0';
 	if (disk_space_fits(s, s->reserve_bytes / 4 + 3 * snapshot_bytes))
 		return false;
@@ -209,9 +205,8 @@ bool disk_space_warns(const struct disk_space *s, uint64_t snapshot_bytes,
 	               disk_space_fits(s, snapshot_bytes)
 	               ? "disk space for backups is running low"
 	               : "there is no disk space for backups",
-	               units_format_bytes(s->free_bytes, left),
-	               units_format_bytes(s->reserve_bytes, reserve),
-	               s->purpose);
+	               SHOWN_BYTES(s->free_bytes),
+	               SHOWN_BYTES(s->reserve_bytes), s->purpose);
 	return true;
 }
 

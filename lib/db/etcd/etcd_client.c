@@ -8,6 +8,7 @@
 
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/rpc.pb-c.h"
+#include "util/base/array.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/net/grpc.h"
@@ -26,7 +27,7 @@ struct server {
 struct etcd_client {
 	struct http *http;
 	struct server *servers;
-	size_t count, used;
+	size_t count, capacity, used;
 	char *user, *password;
 	unsigned connect_ms, call_ms, slow_ms, idle_ms;
 	const volatile sig_atomic_t *stop;
@@ -71,14 +72,11 @@ void etcd_client_free(struct etcd_client *c)
 static int add_server(void *arg, const char *url, struct err *e)
 {
 	struct etcd_client *c = arg;
-	struct server *more;
 
-	more = realloc(c->servers, (c->count + 1) * sizeof(*more));
-	if (more == NULL)
-		return err_nomem(e);
-	c->servers = more;
-	more[c->count] = (struct server){ .token = NULL };
-	(void)snprintf(more[c->count].url, sizeof(more->url), "%s", url);
+	if (ARRAY_RESERVE(c->servers, c->count, c->capacity, e) < 0)
+		return -1;
+	c->servers[c->count] = (struct server){ .token = NULL };
+	STR_COPY(c->servers[c->count].url, url);
 	c->count++;
 	return 0;
 }

@@ -170,8 +170,7 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 		           ERR_DETAIL_NONE);
 	if (m == NULL && o->member[k] != NULL) {
 		o->member[k]->unknown_server = result->status;
-		(void)snprintf(o->member[k]->stranger_url, ETCD_CLIENT_URL_MAX,
-		               "%s", url);
+		STR_COPY(o->member[k]->stranger_url, url);
 	}
 	if (m == NULL || m->done)
 		return 0;
@@ -255,23 +254,20 @@ bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k)
  * as that finds new ones. */
 static int probe_balancer(const struct walk *w, size_t k, struct err *e)
 {
-	int rc = 0;
+	for (int idle = 0; missing(w->r) > 0 && idle < 2 * CONNECTIONS;
+	     idle++) {
+		const size_t before = missing(w->r);
+		AUTO_FREE struct round *o = calloc(1, sizeof(*o));
 
-	for (int idle = 0; rc == 0 && idle < 2 * CONNECTIONS; idle++) {
-		size_t before = missing(w->r);
-		AUTO_FREE struct round *o = NULL;
-
-		if (before == 0)
-			break;
-		o = calloc(1, sizeof(*o));
 		if (o == NULL)
 			return err_nomem(e);
 		add(o, NULL, etcd_client_url(w->r->client, k));
-		rc = probe(w, o, e);
+		if (probe(w, o, e) < 0)
+			return -1;
 		if (missing(w->r) < before)
 			idle = 0;
 	}
-	return rc;
+	return 0;
 }
 
 /* ---- the search ---- */

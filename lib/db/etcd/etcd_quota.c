@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 #define QUOTA_LINE "\netcd_server_quota_backend_bytes "
 #define DEFAULT_BYTES (UINT64_C(2) << 30)
@@ -79,14 +79,12 @@ bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
 const char *etcd_quota_format(uint64_t size, uint64_t quota,
                               char out[ETCD_QUOTA_TEXT])
 {
-	char used[UNITS_TEXT], limit[UNITS_TEXT];
-
-	units_format_bytes(size, used);
 	if (quota == 0)
-		(void)snprintf(out, ETCD_QUOTA_TEXT, "%s, quota unknown", used);
+		(void)snprintf(out, ETCD_QUOTA_TEXT, "%s, quota unknown",
+		               SHOWN_BYTES(size));
 	else
 		(void)snprintf(out, ETCD_QUOTA_TEXT, "%s, %.0f%% of the %s "
-		               "quota", used, percent(size, quota),
-		               units_format_bytes(quota, limit));
+		               "quota", SHOWN_BYTES(size), percent(size, quota),
+		               SHOWN_BYTES(quota));
 	return out;
 }

@@ -60,7 +60,7 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseLeases",
 		.request = &m.base, .idempotent = true };
-	Etcd__LeaseLeasesResponse *r = etcd_client_ask(
+	AUTO_MESSAGE Etcd__LeaseLeasesResponse *r = etcd_client_ask(
 		c, endpoint, &rpc, &etcd__lease_leases_response__descriptor, e);
 	int rc = 0;
 
@@ -68,7 +68,6 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 		return -1;
 	for (size_t i = 0; rc == 0 && i < r->n_leases; i++)
 		rc = on_lease(arg, r->leases[i]->id, e);
-	etcd__lease_leases_response__free_unpacked(r, NULL);
 	return rc;
 }
 

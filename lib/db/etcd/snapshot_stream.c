@@ -1,7 +1,10 @@
 /* snapshot_stream.c - an incremental parser for SnapshotResponse messages. */
 #include "db/etcd/snapshot_stream.h"
 
+#include <inttypes.h>
 #include <string.h>
+
+#include "util/formats/protobuf.h"
 
 /* Fields of etcd's SnapshotResponse; 1 is a header that is never set. */
 enum { FIELD_REMAINING = 2, FIELD_BLOB = 3, FIELD_VERSION = 4 };
@@ -14,8 +17,6 @@ enum state {
 	IN_VERSION,
 	IN_OTHER,               /* bytes to skip */
 };
-
-enum { PROTOBUF_VARINT = 0, WIRE_64 = 1, PROTOBUF_BYTES = 2, WIRE_32 = 5 };
 
 static int malformed(struct err *e)
 {
@@ -37,11 +38,10 @@ static int learn_size(struct snapshot_stream *s, struct err *e)
 
 	if (__builtin_add_overflow(s->remaining, s->blob_len, &size) ||
 	    size > INT64_MAX || size == 0 || size % 512 != 0)
-		return err_set(e, ERR_REMOTE,
-		               "snapshot: the server announced %llu + %llu "
-		               "bytes, which is not a valid database size",
-		               (unsigned long long)s->blob_len,
-		               (unsigned long long)s->remaining);
+		return err_set(e, ERR_REMOTE, "snapshot: the server announced %"
+		               PRIu64 " + %" PRIu64 " bytes, which is not a "
+		               "valid database size", s->blob_len,
+		               s->remaining);
 	s->size = size;
 	s->sized = true;
 	if (s->sink->size == NULL)
@@ -64,8 +64,8 @@ static int begin_blob(struct snapshot_stream *s, struct err *e)
 	                          : SNAPSHOT_STREAM_DIGEST - s->digest_len;
 	if (s->blob_len > expected)
 		return err_set(e, ERR_REMOTE, "snapshot: the server sent more "
-		               "than the %llu bytes it announced",
-		               (unsigned long long)s->size);
+		               "than the %" PRIu64 " bytes it announced",
+		               s->size);
 	return 0;
 }
 
@@ -91,17 +91,15 @@ static int end_message(struct snapshot_stream *s, struct err *e)
 	if (!s->sized && learn_size(s, e) < 0)
 		return -1;
 	if (s->remaining != s->size - s->taken)
-		return err_set(e, ERR_REMOTE, "snapshot: the server reports "
-		               "%llu remaining bytes, but %llu of %llu remain",
-		               (unsigned long long)s->remaining,
-		               (unsigned long long)(s->size - s->taken),
-		               (unsigned long long)s->size);
+		return err_set(e, ERR_REMOTE, "snapshot: the server reports %"
+		               PRIu64 " remaining bytes, but %" PRIu64 " of %"
+		               PRIu64 " remain", s->remaining,
+		               s->size - s->taken, s->size);
 	s->empty = s->blob_len > 0 ? 0 : s->empty + 1;
 	if (s->empty > SNAPSHOT_STREAM_EMPTY_MAX)
 		return err_set(e, ERR_REMOTE, "snapshot: the server sent only "
-		               "empty messages after %llu of %llu bytes",
-		               (unsigned long long)s->taken,
-		               (unsigned long long)s->size);
+		               "empty messages after %" PRIu64 " of %" PRIu64
+		               " bytes", s->taken, s->size);
 	return 0;
 }
 
@@ -112,9 +110,8 @@ int snapshot_stream_finish(const struct snapshot_stream *s, struct err *e)
 		               "snapshot: the server sent nothing");
 	if (s->taken < s->size)
 		return err_set(e, ERR_REMOTE, "snapshot: the stream ended "
-		               "after %llu of %llu bytes",
-		               (unsigned long long)s->taken,
-		               (unsigned long long)s->size);
+		               "after %" PRIu64 " of %" PRIu64 " bytes",
+		               s->taken, s->size);
 	if (s->digest_len < SNAPSHOT_STREAM_DIGEST)
 		return err_set(e, ERR_REMOTE,
 		               "snapshot: the stream ended without a digest");
@@ -160,23 +157,14 @@ static int parse_key(struct snapshot_stream *s, uint64_t key, struct err *e)
 	case PROTOBUF_BYTES:
 		s->state = AT_LENGTH;
 		return 0;
-	case WIRE_64:
-	case WIRE_32:
+	case PROTOBUF_FIXED64:
+	case PROTOBUF_FIXED32:
 		s->state = IN_OTHER;
-		s->left = wire == WIRE_64 ? 8 : 4;
+		s->left = wire == PROTOBUF_FIXED64 ? 8 : 4;
 		return 0;
 	default:
 		return malformed(e);
 	}
-}
-
-static void parse_number(struct snapshot_stream *s, uint64_t v)
-{
-	/* etcd sends remaining_bytes before the blob, and learn_size() relies
-	 * on that order. Any other order can only make the size checks fail. */
-	s->state = AT_KEY;
-	if (s->field == FIELD_REMAINING)
-		s->remaining = v;
 }
 
 static int parse_length(struct snapshot_stream *s, uint64_t len, struct err *e)
@@ -186,14 +174,14 @@ static int parse_length(struct snapshot_stream *s, uint64_t len, struct err *e)
 		return malformed(e);
 	s->left = len;
 	s->state = IN_OTHER;
-	if (s->field == FIELD_BLOB)
+	if (s->field == FIELD_BLOB) {
 		s->state = IN_BLOB;
-	else if (s->field == FIELD_VERSION)
+		if (begin_blob(s, e) < 0)
+			return -1;
+	} else if (s->field == FIELD_VERSION) {
 		s->state = IN_VERSION;
-	if (s->state == IN_VERSION)
 		s->version_len = 0;
-	if (s->state == IN_BLOB && begin_blob(s, e) < 0)
-		return -1;
+	}
 	if (len == 0)
 		s->state = AT_KEY;
 	return 0;
@@ -217,7 +205,11 @@ static int parse_byte(struct snapshot_stream *s, unsigned char c, struct err *e)
 		return parse_key(s, v, e);
 	if (s->state == AT_LENGTH)
 		return parse_length(s, v, e);
-	parse_number(s, v);
+	/* etcd sends remaining_bytes before the blob, and learn_size() relies
+	 * on that order. Any other order can only make the size checks fail. */
+	s->state = AT_KEY;
+	if (s->field == FIELD_REMAINING)
+		s->remaining = v;
 	return 0;
 }
 
@@ -269,14 +261,10 @@ static int blame(struct snapshot_stream *s, int rc)
 int snapshot_stream_bytes(void *arg, const void *data, size_t len,
                           struct err *e)
 {
-	struct snapshot_stream *s = arg;
-
-	return blame(s, parse_bytes(s, data, len, e));
+	return blame(arg, parse_bytes(arg, data, len, e));
 }
 
 int snapshot_stream_end(void *arg, struct err *e)
 {
-	struct snapshot_stream *s = arg;
-
-	return blame(s, end_message(s, e));
+	return blame(arg, end_message(arg, e));
 }

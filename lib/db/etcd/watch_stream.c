@@ -263,14 +263,10 @@ static int blame(struct watch_stream *s, int rc)
 
 int watch_stream_bytes(void *arg, const void *data, size_t len, struct err *e)
 {
-	struct watch_stream *s = arg;
-
-	return blame(s, take_bytes(s, data, len, e));
+	return blame(arg, take_bytes(arg, data, len, e));
 }
 
 int watch_stream_end(void *arg, struct err *e)
 {
-	struct watch_stream *s = arg;
-
-	return blame(s, end_message(s, e));
+	return blame(arg, end_message(arg, e));
 }
