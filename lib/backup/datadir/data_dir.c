@@ -2,7 +2,6 @@
 #include "backup/datadir/data_dir.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +22,7 @@
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
 #include "util/base/digest.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 struct builder {
 	const struct data_dir_options *o;
@@ -39,19 +38,6 @@ struct builder {
 	struct buf json[INITIAL_CLUSTER_MAX];
 };
 
-__attribute__((format(printf, 2, 3)))
-static void warn(struct builder *j, const char *fmt, ...)
-{
-	char line[512];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
-	buf_puts(&j->r->warnings, line);
-	buf_puts(&j->r->warnings, "\n");
-}
-
 /* ---- the plan ---- */
 
 /* The cluster token of a restore that was given none.
@@ -61,12 +47,9 @@ static void warn(struct builder *j, const char *fmt, ...)
  * and member IDs, and from the revision bump.  Only the bump distinguishes two
  * restores of one snapshot. */
 
-enum { DATA_DIR_TOKEN_TEXT = 32 };
-
-static void format_token(const unsigned char bytes[8],
-                         char out[DATA_DIR_TOKEN_TEXT])
+static void set_token(struct builder *j, const unsigned char bytes[8])
 {
-	(void)snprintf(out, DATA_DIR_TOKEN_TEXT, "lifeboat-%016" PRIx64,
+	(void)snprintf(j->r->token, sizeof(j->r->token), "lifeboat-%016" PRIx64,
 	               bytes_be64(bytes));
 }
 
@@ -75,9 +58,7 @@ static void format_token(const unsigned char bytes[8],
  * Members may be restored by different releases, so the input of the digest
  * must never change.  The member IDs distinguish the snapshot of a restored
  * cluster from the one that it was restored from. */
-static int data_dir_token_derive(struct tree *t,
-                                 const struct revision_bump *bump,
-                                 char out[DATA_DIR_TOKEN_TEXT], struct err *e)
+static int derive_token(struct builder *j, struct tree *t, struct err *e)
 {
 	AUTO(mem_bucket_close) struct mem_bucket meta = MEM_BUCKET_INIT;
 	AUTO(mem_bucket_close) struct mem_bucket members = MEM_BUCKET_INIT;
@@ -90,7 +71,7 @@ static int data_dir_token_derive(struct tree *t,
 	    buckets_revision(t, &meta, &revision, e) < 0)
 		return -1;
 	buf_printf(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64, revision,
-	           bump->fixed, bump->time_s);
+	           j->bump.fixed, j->bump.time_s);
 	for (size_t i = 0; i < members.n; i++) {
 		buf_puts(&text, " ");
 		buf_append(&text, members.items[i].key,
@@ -99,7 +80,7 @@ static int data_dir_token_derive(struct tree *t,
 	if (buf_check(&text, e) < 0 ||
 	    digest_of(text.data, text.len, sum, e) < 0)
 		return -1;
-	format_token(sum, out);
+	set_token(j, sum);
 	return 0;
 }
 
@@ -112,7 +93,7 @@ static int choose_token(struct builder *j, struct err *e)
 	if (j->o->token == NULL) {
 		if (digest_random(bytes, sizeof(bytes), e) < 0)
 			return -1;
-		format_token(bytes, j->r->token);
+		set_token(j, bytes);
 		return 0;
 	}
 	if (strlen(j->o->token) > DATA_DIR_TOKEN_MAX)
@@ -164,8 +145,7 @@ static int store_members(void *arg, struct tree *t, struct err *e)
 	struct builder *j = arg;
 
 	if (derives_token(j) &&
-	    (data_dir_token_derive(t, &j->bump, j->r->token, e) < 0 ||
-	     read_members(j, e) < 0))
+	    (derive_token(j, t, e) < 0 || read_members(j, e) < 0))
 		return -1;
 	j->db.fork.token_crc = crc32c_update(0, j->r->token,
 	                                     strlen(j->r->token));
@@ -260,24 +240,22 @@ static int add_bucket(struct digest *d, struct tree *t, const char *name,
 	return rc;
 }
 
-/* `im` is the completed check of the input, `fd` is the new database, and
- * `refit` is the plan that it was written from. */
-static int data_dir_digest(struct db_check *im, int fd,
-                           const struct membership_reset *refit,
-                           unsigned char out[DIGEST_LEN], struct err *e)
+static int bind_to_data(struct builder *j, struct err *e)
 {
 	AUTO(digest_clear) struct digest d = DIGEST_INIT;
 	AUTO(tree_close) struct tree t = TREE_INIT;
+	unsigned char sum[DIGEST_LEN];
 
-	if (digest_init(&d, e) < 0 || tree_open(&t, fd, e) < 0)
+	if (digest_init(&d, e) < 0 || tree_open(&t, j->to.db, e) < 0)
 		return -1;
-	add_number(&d, refit->revision);
-	if (add_keys(&d, im, e) < 0 || add_bucket(&d, &t, "auth", e) < 0 ||
+	add_number(&d, j->db.reset.revision);
+	if (add_keys(&d, &j->in.image, e) < 0 ||
+	    add_bucket(&d, &t, "auth", e) < 0 ||
 	    add_bucket(&d, &t, "authUsers", e) < 0 ||
 	    add_bucket(&d, &t, "authRoles", e) < 0 ||
-	    add_bucket(&d, &t, "alarm", e) < 0)
+	    add_bucket(&d, &t, "alarm", e) < 0 || digest_final(&d, sum, e) < 0)
 		return -1;
-	return digest_final(&d, out, e);
+	return initial_cluster_bind_to_data(&j->members, sum, sizeof(sum), e);
 }
 
 /* With several members, derive the cluster ID from the data too, so that
@@ -285,13 +263,7 @@ static int data_dir_digest(struct db_check *im, int fd,
  * the ID that etcd would compute. */
 static int write_raft(struct builder *j, struct err *e)
 {
-	unsigned char data[DIGEST_LEN];
-
-	if (j->members.n > 1 &&
-	    (data_dir_digest(&j->in.image, j->to.db, &j->db.reset, data,
-	                     e) < 0 ||
-	     initial_cluster_bind_to_data(&j->members, data, sizeof(data), e) <
-	             0))
+	if (j->members.n > 1 && bind_to_data(j, e) < 0)
 		return -1;
 	j->r->cluster_id = j->members.cluster_id;
 	return data_dir_layout_write_raft(&j->to, &j->members, j->self, e);
@@ -351,7 +323,7 @@ static int check_versions(struct builder *j, struct err *e)
 	                      j->o->server_version, text, e) < 0)
 		return -1;
 	if (text[0] != '\0')
-		warn(j, "%s", text);
+		buf_printf(&j->r->warnings, "%s\n", text);
 	database_rewrite_warnings(&j->db, &j->r->warnings);
 	return 0;
 }
@@ -360,17 +332,15 @@ static int check_versions(struct builder *j, struct err *e)
 static void warn_of_quota(struct builder *j)
 {
 	uint64_t size = j->r->size_bytes, gib = UINT64_C(1) << 30;
-	char is[UNITS_TEXT], quota[UNITS_TEXT];
 
 	if (size < j->o->quota_bytes)
 		return;
-	warn(j,
-	     "the database size is %s, and etcd rejects writes at its quota of "
-	     "%s: start etcd with --quota-backend-bytes=%" PRIu64 " or more%s",
-	     units_format_bytes(size, is),
-	     units_format_bytes(j->o->quota_bytes, quota),
-	     (2 * size / gib + 1) * gib,
-	     j->o->compact ? "" : "; --compact may make it smaller");
+	buf_printf(&j->r->warnings, "the database size is %s, and etcd rejects "
+	           "writes at its quota of %s: start etcd with "
+	           "--quota-backend-bytes=%" PRIu64 " or more%s\n",
+	           SHOWN_BYTES(size), SHOWN_BYTES(j->o->quota_bytes),
+	           (2 * size / gib + 1) * gib,
+	           j->o->compact ? "" : "; --compact may make it smaller");
 }
 
 /* Restoring only one of three members causes a split brain, in which both
@@ -380,23 +350,24 @@ static void warn_of_members(struct builder *j)
 	uint64_t old = j->in.image.sum.members, new = j->members.n;
 
 	if (new < old)
-		warn(j, "the snapshot's cluster had %" PRIu64 " members, and "
-		     "the new one has %" PRIu64 ": permanently stop all old "
-		     "members before you start it, or you will have a split "
-		     "brain; if the old cluster still has quorum, use "
-		     "'lifeboat member replace' instead", old,
-		     new);
+		buf_printf(&j->r->warnings, "the snapshot's cluster had %"
+		           PRIu64 " members, and the new one has %" PRIu64 ": "
+		           "permanently stop all old members before you start "
+		           "it, or you will have a split brain; if the old "
+		           "cluster still has quorum, use 'lifeboat member "
+		           "replace' instead\n", old, new);
 }
 
 /* Nothing on this host shows reliably whether the command has run before. */
 static void warn_of_token(struct builder *j)
 {
 	if (derives_token(j) && !revision_bump_is_recent(&j->bump))
-		warn(j, "each restore of this snapshot with these options gets "
-		     "the same cluster ID, so a member of an earlier one could "
-		     "join and undo this restore; to prevent that, restore all "
-		     "members with the same new --safe-revision time or "
-		     "--initial-cluster-token");
+		buf_puts(&j->r->warnings, "each restore of this snapshot with "
+		         "these options gets the same cluster ID, so a member "
+		         "of an earlier one could join and undo this restore; "
+		         "to prevent that, restore all members with the same "
+		         "new --safe-revision time or "
+		         "--initial-cluster-token\n");
 }
 
 /* ---- the whole restore ---- */
@@ -467,7 +438,7 @@ int data_dir_make(const struct data_dir_options *o, struct data_dir_report *r,
 		again = rc < 0 && database_extract_reject(&j.in, &o->backup, e);
 		if (again)
 			buf_clear(&r->warnings);
-		database_rewrite_close(&j.db);
+		membership_reset_close(&j.db.reset);
 		database_extract_close(&j.in);
 		data_dir_layout_close(&j.to);
 		initial_cluster_close(&j.members);

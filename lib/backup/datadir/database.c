@@ -8,6 +8,7 @@
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/datadir/etcd_compat.h"
+#include "util/files/fd.h"
 
 int database_find_scratch(struct database *d, struct err *e)
 {
@@ -296,8 +297,7 @@ void database_close(struct database *d)
 	loan_close(&d->loan);
 	keyspace_subset_close(&d->subset);
 	database_extract_close(&d->in);
-	if (d->scratch >= 0)
-		(void)close(d->scratch);
+	fd_close(&d->scratch);
 	*d = (struct database)DATABASE_INIT;
 }
 

@@ -10,9 +10,10 @@
 
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_file.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/base/shown.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 /* Shared by all databases that the command reads, possibly in parallel. */
@@ -302,14 +303,13 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
  * repacked archive has no index, and is therefore still hashed. */
 static void use_status_hash(struct database_extract *in)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err unused = ERR_INIT;
 
 	in->checks_status_hash = in->form == FILE_TYPE_TAR_ZSTD &&
 	                         in->fd >= 0 &&
 	                         manifest_parse_fast(&m, in->fd, &unused) == 0;
 	in->status_hash = m.status_hash;
-	manifest_clear(&m);
 }
 
 int database_extract_select(struct database_extract *in,
@@ -441,13 +441,6 @@ static int check_losses(struct database_extract *in, struct err *e)
 	                    in->member.is_packed_dir ? "ARCHIVE" : "DATA-DIR");
 }
 
-static int check_structure(const struct database_extract *in, struct err *e)
-{
-	if (check_errors_check(&in->image.findings, e) == 0)
-		return 0;
-	return add_damage_hint(in, e);
-}
-
 /* Structural findings are reported first, because they locate the damage and a
  * digest mismatch does not. */
 int database_extract_judge(struct database_extract *in, struct err *e)
@@ -460,8 +453,11 @@ int database_extract_judge(struct database_extract *in, struct err *e)
 		*e = in->err;
 		return add_damage_hint(in, e);
 	}
-	if (check_structure(in, e) < 0 || check_digest(in, e) < 0 ||
-	    check_losses(in, e) < 0)
+	if (check_errors_check(&in->image.findings, e) < 0) {
+		(void)add_damage_hint(in, e);
+		return database_extract_blame(in, e);
+	}
+	if (check_digest(in, e) < 0 || check_losses(in, e) < 0)
 		return database_extract_blame(in, e);
 	in->has_failed = false;
 	return 0;
@@ -484,12 +480,10 @@ bool database_extract_reject(const struct database_extract *in,
 void database_extract_warnings(const struct database_extract *in,
                                struct buf *lines)
 {
-	char shown[ESCAPE_MAX];
-
 	if (in->is_lossy_rescue)
 		buf_printf(lines, "'%s' is the result of a rescue that lost "
 		           "data, so keys may be missing or stale\n",
-		           escape_name(in->path, shown));
+		           SHOWN_NAME(in->path));
 	if (in->member.warning[0] != '\0')
 		buf_printf(lines, "%s\n", in->member.warning);
 	if (!in->reports_losses)
@@ -514,7 +508,6 @@ void database_extract_close(struct database_extract *in)
 	member_db_close(&in->member);
 	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++)
 		file_wipe(&in->parts[i]);
-	if (in->fd >= 0)
-		(void)close(in->fd);
+	fd_close(&in->fd);
 	*in = (struct database_extract)DATABASE_EXTRACT_INIT;
 }

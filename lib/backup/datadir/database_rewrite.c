@@ -18,20 +18,17 @@ enum { DENSE_FILL = 100 };
 static int apply(struct database_rewrite *w, struct tree *t, struct err *e)
 {
 	const struct bucket_edit *p = &w->reset.patch;
-	struct outfile out = OUTFILE_INIT;
-	struct meta m = { .pages = 0 };
-	int rc = outfile_open(&out, w->fd, w->compact ? 0 : w->size_bytes,
-	                      w->name, e);
+	AUTO(outfile_close) struct outfile out = OUTFILE_INIT;
+	struct meta m;
 
-	if (rc == 0 && w->compact)
-		rc = bucket_edit_rewrite(p, t, DENSE_FILL, &out, &m, e);
-	else if (rc == 0)
-		rc = bucket_edit_in_place(p, t, &out, &m, e);
-	if (rc == 0)
-		rc = outfile_flush(&out, e);
+	if (outfile_open(&out, w->fd, w->compact ? 0 : w->size_bytes, w->name,
+	                 e) < 0)
+		return -1;
+	if ((w->compact ? bucket_edit_rewrite(p, t, DENSE_FILL, &out, &m, e)
+	                : bucket_edit_in_place(p, t, &out, &m, e)) < 0)
+		return -1;
 	w->size_bytes = m.pages * m.page_size;
-	outfile_close(&out);
-	return rc;
+	return outfile_flush(&out, e);
 }
 
 /* The bump depends on the revision, which a plan without a bump provides. */
@@ -247,11 +244,6 @@ void database_rewrite_warnings(const struct database_rewrite *w,
 		           w->cleared_alarms ? "cleared" : "kept",
 		           w->cleared_alarms ? "" : "; the new cluster rejects "
 		           "writes unless you restore with --clear-alarms");
-}
-
-void database_rewrite_close(struct database_rewrite *w)
-{
-	membership_reset_close(&w->reset);
 }
 
 int database_rewrite_add_digest(struct outfile *out, struct err *e)

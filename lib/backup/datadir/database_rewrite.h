@@ -30,7 +30,7 @@ struct database_rewrite {
 
 /* Copy the database with `w->bump` and the changes in `o`, which must have no
  * bump, and without its digest. Fails as database_extract_judge() does.
- * Afterwards, w->in->image describes the input. Call database_rewrite_close()
+ * Afterwards, w->in->image describes the input. Close w->reset afterwards,
  * even on failure. */
 int database_rewrite_run(struct database_rewrite *w,
                          const struct membership_reset_options *o,
@@ -38,7 +38,6 @@ int database_rewrite_run(struct database_rewrite *w,
 /* Append the warnings about the input, alarms and revision, one per line. */
 void database_rewrite_warnings(const struct database_rewrite *w,
                                struct buf *lines);
-void database_rewrite_close(struct database_rewrite *w);
 
 /* Append the SHA-256 digest of everything in `out`, as in a snapshot saved by
  * etcdctl, and flush it. */

@@ -75,9 +75,7 @@ static int inspect_keys(struct exporter *x, struct err *e)
 	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) < 0)
 		return -1;
 	x->r->origin = cluster_origin_of(&v);
-	if (x->o->check != NULL && x->o->check(x->o->arg, &v, e) < 0)
-		return -1;
-	return 0;
+	return x->o->check != NULL ? x->o->check(x->o->arg, &v, e) : 0;
 }
 
 static int add_digest(struct exporter *x, struct err *e)
@@ -184,7 +182,7 @@ int snapshot_export_write(const struct snapshot_export_options *o,
 
 		rc = run(&x, e);
 		again = rc < 0 && database_extract_reject(&x.in, &o->backup, e);
-		database_rewrite_close(&x.db);
+		membership_reset_close(&x.db.reset);
 		database_extract_close(&x.in);
 		atomic_file_close(&x.file);
 	}
