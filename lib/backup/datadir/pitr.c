@@ -7,7 +7,7 @@
 #include "backup/datadir/pitr_run.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/datadir/time_scan.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 
 static const struct cli_opt opts[] = {
@@ -222,7 +222,6 @@ static int choose_base(struct pitr_run *j, struct err *e)
 	const bool only_timeline = j->m->timeline != NULL &&
 	                           !pitr_is_asked(j->m);
 	const struct catalog_entry *foreign;
-	char shown[ESCAPE_MAX];
 
 	if (j->ref->kind != BACKUP_NEWEST && only_timeline)
 		return err_set(e, ERR_USAGE, "--timeline requires --at or "
@@ -241,7 +240,7 @@ static int choose_base(struct pitr_run *j, struct err *e)
 	backup_set_file(j->set, foreign->store, foreign->name, &j->base);
 	notice_send(j->notice, "using %s, the newest snapshot by its name; "
 	            "it was not compared with the members",
-	            escape_name(foreign->name, shown));
+	            SHOWN_NAME(foreign->name));
 	return 0;
 }
 

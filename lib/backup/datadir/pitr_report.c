@@ -9,7 +9,7 @@
 #include "backup/changelog/replay.h"
 #include "backup/datadir/pitr_run.h"
 #include "backup/query/change_summary.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 
 /* A restore's record shows how far its parent went. */
 static void warn_of_missing_end(const struct pitr_run *j)
@@ -32,7 +32,7 @@ void pitr_report_source(struct pitr_run *j)
 {
 	const struct recovery_path *p = &j->path;
 	AUTO(buf_close) struct buf logs = BUF_INIT(BUF_MAX_LINE);
-	char skipped[CATALOG_SKIPPED_MAX], taken[CLOCK_TEXT];
+	char skipped[CATALOG_SKIPPED_MAX];
 
 	recovery_faults_report(&j->set->points, j->notice, NULL);
 	if (p->timeline != NULL && p->timeline->origin == TIMELINE_RESET)
@@ -59,7 +59,7 @@ void pitr_report_source(struct pitr_run *j)
 	    recovery_points_wants_newest(&j->request))
 		notice_send(j->notice, "revision %" PRIu64 " of %s",
 		            p->base->revision,
-		            clock_format_ms(p->base->taken * 1000, taken));
+		            SHOWN_TIME_MS(p->base->taken * 1000));
 }
 
 /* The change after the target is shown so that the operator can confirm the
@@ -80,7 +80,7 @@ static void skip_routine(struct pitr_run *j)
 static void report_choice(const struct pitr_run *j)
 {
 	const struct changelog_index_point *p = &j->path.point;
-	char when[CLOCK_TEXT] = "", next[CLOCK_TEXT], what[2048];
+	char when[CLOCK_TEXT] = "", what[2048];
 	char id[TIMELINE_TEXT] = "", following[sizeof(what) + 64] = "";
 	struct change_summary c;
 
@@ -92,9 +92,8 @@ static void report_choice(const struct pitr_run *j)
 		change_summary_read(&c, &p->next, p->record.data,
 		                    p->record.len);
 		change_summary_text(&c, what, sizeof(what));
-		clock_format_ms(p->next_ms, next);
 		(void)snprintf(following, sizeof(following), "; next: %s %s",
-		               next, what);
+		               SHOWN_TIME_MS(p->next_ms), what);
 	}
 	notice_send(j->notice, "revision %" PRIu64 "%s%s%s%s%s", p->revision,
 	            when[0] != '\0' ? " of " : "", when,
@@ -104,7 +103,6 @@ static void report_choice(const struct pitr_run *j)
 static void warn_uncertain(const struct pitr_run *j)
 {
 	const struct changelog_reader_late *late = &j->path.clock.late;
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (j->path.clock.outvoted != NULL)
 		notice_send(j->notice, "warning: the clock of %s disagreed "
@@ -112,14 +110,13 @@ static void warn_uncertain(const struct pitr_run *j)
 		            "%s", j->path.clock.outvoted,
 		            j->path.clock.chain->node);
 	if (late->last > j->path.point.revision) {
-		clock_format_ms(late->earliest_ms, from);
-		clock_format_ms(late->latest_ms, until);
 		notice_send(j->notice, "warning: the result may lack changes "
 		            "from before the requested time: revisions %"
 		            PRIu64 " to %" PRIu64 " were recorded late, and "
 		            "happened between %s and %s",
-		            j->path.point.revision + 1, late->last, from,
-		            until);
+		            j->path.point.revision + 1, late->last,
+		            SHOWN_TIME_MS(late->earliest_ms),
+		            SHOWN_TIME_MS(late->latest_ms));
 		j->notice("hint: list them with 'lifeboat log', then select "
 		          "one with --revision");
 	}
@@ -161,7 +158,6 @@ static void name_snapshot(const struct pitr_run *j, struct err *e)
 	const struct recovery_points *m = &j->set->points;
 	const struct timelines_one *own = j->path.timeline;
 	const struct catalog_entry *best = NULL;
-	char time[CLOCK_TEXT], shown[ESCAPE_MAX];
 
 	if (own == NULL || j->request.at_ms > own->until_ms ||
 	    j->set->unknown > 0)
@@ -178,16 +174,15 @@ static void name_snapshot(const struct pitr_run *j, struct err *e)
 	}
 	if (best == NULL)
 		return;
-	clock_format_ms(best->taken * 1000, time);
 	(void)err_hint(e, "the last snapshot before that time is %s, of %s",
-	               escape_name(best->name, shown), time);
+	               SHOWN_NAME(best->name),
+	               SHOWN_TIME_MS(best->taken * 1000));
 }
 
 static int fail_outside(const struct pitr_run *j, struct err *e)
 {
 	const char *path = j->ref->text;
 	const struct changelog_index *l = &j->set->points.changes;
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 
 	if (j->request.revision != 0 && l->count == 0)
 		(void)err_set(e, ERR_REFUSED,
@@ -208,11 +203,10 @@ static int fail_outside(const struct pitr_run *j, struct err *e)
 		    recovery_points_timeline(&j->set->points, c))
 			continue;
 		shown++;
-		clock_format_ms(c->from_ms, from);
-		clock_format_ms(c->until_ms, until);
 		(void)err_hint(e, "the change log of %s covers %s (revision %"
 		               PRIu64 ") to %s (revision %" PRIu64 ")", c->node,
-		               from, c->after, until, c->last);
+		               SHOWN_TIME_MS(c->from_ms), c->after,
+		               SHOWN_TIME_MS(c->until_ms), c->last);
 	}
 	if (j->set->points.timelines.count > 1)
 		(void)err_hint(e, "'lifeboat snapshot list' shows the other "

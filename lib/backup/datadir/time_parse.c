@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "backup/datadir/time_scan.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/units.h"
 
@@ -66,7 +66,6 @@ static int from_local(const struct time_scan *t, time_t wall_s, int64_t *out_ms,
 	const time_t second = wall_s - utc_offset_s(wall_s + DAY_S);
 	const bool first_ok = is_shown_at(t, wall_s, first);
 	const bool second_ok = is_shown_at(t, wall_s, second);
-	char one[CLOCK_TEXT], other[CLOCK_TEXT];
 
 	if (!first_ok && !second_ok && t->zone[0] != '\0') {
 		(void)err_set(e, ERR_USAGE, "invalid time '%.64s': %s is not "
@@ -84,12 +83,12 @@ static int from_local(const struct time_scan *t, time_t wall_s, int64_t *out_ms,
 		                "14:32+01:00\"");
 	}
 	if (first_ok && second_ok && first != second) {
-		clock_format_ms((int64_t)first * 1000 + t->ms, one);
-		clock_format_ms((int64_t)second * 1000 + t->ms, other);
 		(void)err_set(e, ERR_USAGE, "local time '%.64s' is ambiguous: "
 		              "a daylight saving time change repeats it",
 		              t->text);
-		return err_hint(e, "use \"%s\" or \"%s\"", one, other);
+		return err_hint(e, "use \"%s\" or \"%s\"",
+		                SHOWN_TIME_MS((int64_t)first * 1000 + t->ms),
+		                SHOWN_TIME_MS((int64_t)second * 1000 + t->ms));
 	}
 	*out_ms = (int64_t)(first_ok ? first : second) * 1000 + t->ms;
 	return 0;
@@ -194,11 +193,10 @@ static int from_fields(const struct time_scan *t, int64_t now_ms,
 static int report_future(const struct time_scan *t, int64_t ms, int64_t now_ms,
                          struct err *e)
 {
-	char now[CLOCK_TEXT], earlier[CLOCK_TEXT];
+	char earlier[CLOCK_TEXT];
 
-	clock_format_ms(now_ms, now);
 	(void)err_set(e, ERR_USAGE, "'%.64s' is in the future: the time on "
-	              "this host is %s", t->text, now);
+	              "this host is %s", t->text, SHOWN_TIME_MS(now_ms));
 	if (t->date != TIME_SCAN_NO_DATE)
 		return err_hint(e, "check the time zone");
 	clock_format_utc((wall_time(t, ms) - DAY_S) * CLOCK_NS, earlier);
@@ -329,19 +327,16 @@ int time_parse_range(const char *since, const char *until, int64_t now_ms,
                      struct time_parse_range *out, struct err *e)
 {
 	struct time_parse_range r = { .until_ms = INT64_MAX };
-	char start[CLOCK_TEXT], end[CLOCK_TEXT];
 
 	if (since != NULL && parse(since, now_ms, NULL, &r.since_ms, e) < 0)
 		return err_wrap(e, "--since");
 	if (until != NULL &&
 	    parse(until, now_ms, &r.since_ms, &r.until_ms, e) < 0)
 		return err_wrap(e, "--until");
-	if (r.until_ms < r.since_ms) {
-		clock_format_ms(r.since_ms, start);
-		clock_format_ms(r.until_ms, end);
+	if (r.until_ms < r.since_ms)
 		return err_set(e, ERR_USAGE, "--until (%s) is before --since "
-		               "(%s)", end, start);
-	}
+		               "(%s)", SHOWN_TIME_MS(r.until_ms),
+		               SHOWN_TIME_MS(r.since_ms));
 	*out = r;
 	return 0;
 }

@@ -7,8 +7,8 @@
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/etcd_prefix.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 
@@ -50,14 +50,13 @@ static void blame_key(struct key_check *c,
                       const struct encryption_config_key *wanted)
 {
 	const struct encryption_config *all = &c->keys->config;
-	char name[ESCAPE_MAX];
 	bool listed = false;
 
 	for (size_t i = 0; i < all->count; i++)
 		listed |= strcmp(all->keys[i].name, wanted->name) == 0 &&
 		          strcmp(all->keys[i].provider, wanted->provider) == 0;
 	(void)snprintf(c->problem, sizeof(c->problem), "the %s key '%.60s' %s",
-	               wanted->provider, escape_name(wanted->name, name),
+	               wanted->provider, SHOWN_NAME(wanted->name),
 	               listed ? "has a different secret" : "is missing");
 }
 

@@ -7,8 +7,8 @@
 
 #include "backup/archive/snapshot_parts.h"
 #include "backup/keys/key_set.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 
 enum {
 	/* Snapshots on each side of a revision.  The nodes get a new key one
@@ -39,7 +39,6 @@ static int try_source(const struct request *q, struct key_search_source *from,
 {
 	const struct record *r = q->r;
 	struct err why = ERR_INIT;      /* the caller names the missing key */
-	char shown[ESCAPE_MAX];
 
 	if (from->keys.config.count == 0 ||
 	    encryption_config_decrypt(&from->keys.config, r->key, r->key_len,
@@ -47,7 +46,7 @@ static int try_source(const struct request *q, struct key_search_source *from,
 		return buf_check(q->out, e);
 	if (!from->is_announced)
 		notice_send(q->s->notice, "using the encryption keys in %s",
-		            escape_name(from->label, shown));
+		            SHOWN_NAME(from->label));
 	from->is_announced = true;
 	return 1;
 }

@@ -14,9 +14,8 @@
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 #include "util/base/digest.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
-#include "util/base/units.h"
 #include "util/files/fd.h"
 
 #define OTHER_KEYS "other keys"
@@ -172,7 +171,6 @@ static int by_falling_size(const void *a, const void *b)
 static void summarize(struct counter *n, struct db_usage *out)
 {
 	struct db_usage_part *unused = &n->slots[find_slot(n, DB_USAGE_UNUSED)];
-	char shown[ESCAPE_MAX];
 
 	*out = (struct db_usage){ .count = 0 };
 	sum_rows(n);
@@ -186,8 +184,7 @@ static void summarize(struct counter *n, struct db_usage *out)
 		struct db_usage_part *p = &out->largest[out->count++];
 
 		*p = n->slots[i];
-		(void)escape_name(p->name, shown);
-		str_copy_upto(p->name, sizeof(p->name), shown, strlen(shown));
+		STR_COPY(p->name, SHOWN_NAME(n->slots[i].name));
 	}
 }
 
@@ -300,15 +297,14 @@ const char *db_usage_format(const struct db_usage *u, char out[DB_USAGE_TEXT])
 		const struct db_usage_part *p = &u->largest[i];
 		const unsigned percent =
 			(unsigned)(100 * p->history_bytes / p->bytes);
-		char size[UNITS_TEXT], history[32] = "";
+		char history[32] = "";
 
-		units_format_bytes(p->bytes, size);
 		if (percent > 0)
 			(void)snprintf(history, sizeof(history),
 			               " (%u%% history)", percent);
 		len += (size_t)snprintf(out + len, DB_USAGE_TEXT - len,
 		                        "%s%s %s%s", i > 0 ? ", " : "", p->name,
-		                        size, history);
+		                        SHOWN_BYTES(p->bytes), history);
 	}
 	return out;
 }

@@ -8,8 +8,8 @@
 #include "backup/archive/snapshot_file.h"
 #include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
-#include "util/base/clock.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 
 /* ---- relations ---- */
 
@@ -252,17 +252,14 @@ int rescue_history_require_one(struct rescue *r, struct err *e)
 
 void rescue_history_describe(const struct rescue_history *h, struct buf *out)
 {
-	char when[CLOCK_TEXT];
-
 	if (h->revision > 0)
 		buf_printf(out, "revision %" PRIu64 "%s", h->revision,
 		           h->index > 0 ? " or later" : "");
 	else
 		buf_puts(out, "unknown revision");
-	if (h->modified_ms > 0) {
-		clock_format_local(h->modified_ms * 1000000, when);
-		buf_printf(out, ", last modified %s", when);
-	}
+	if (h->modified_ms > 0)
+		buf_printf(out, ", last modified %s",
+		           SHOWN_TIME(h->modified_ms * 1000000));
 	if (h->is_restored)
 		buf_puts(out, ", begun by a restore");
 }
