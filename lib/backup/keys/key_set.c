@@ -68,11 +68,6 @@ void key_set_from_cluster(struct key_set *k, const struct buf *text,
 
 /* ---- node files ---- */
 
-struct search {
-	struct key_set *all;
-	bool has_api_server, has_invalid;
-};
-
 /* Operators keep old copies of the file, which repeat most keys. */
 static int add_key(struct encryption_config *all,
                    const struct encryption_config_key *k, struct err *e)
@@ -88,52 +83,44 @@ static int add_key(struct encryption_config *all,
 	return 0;
 }
 
-static int add_file(struct search *s, const char *name, const struct buf *text,
-                    struct err *e)
+static int add_file(struct key_set *all, const char *name,
+                    const struct buf *text, bool *has_invalid, struct err *e)
 {
 	static const char kind[] = "EncryptionConfig";
 	struct key_set one;
 	int rc = 0;
 
-	s->has_api_server |= str_has_suffix(name, "/kube-apiserver.yaml");
 	if (text->len == 0 ||
 	    memmem(text->data, text->len, kind, strlen(kind)) == NULL)
 		return 0;
 	key_set_init(&one, "%s", name);
 	key_set_from_text(&one, text->data, text->len);
-	s->has_invalid |= one.unknown[0] != '\0';
+	*has_invalid |= one.unknown[0] != '\0';
 	for (size_t i = 0; rc == 0 && i < one.config.count; i++)
-		rc = add_key(&s->all->config, &one.config.keys[i], e);
+		rc = add_key(&all->config, &one.config.keys[i], e);
 	key_set_clear(&one);
 	return rc;
 }
 
-void key_set_from_node_tar(struct key_set *k, const struct node_tar *t)
-{
-	struct search s = { .all = k };
-	struct err why = ERR_INIT;
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < t->count; i++)
-		rc = add_file(&s, t->list[i].path, &t->list[i].data, &why);
-	if (rc < 0)
-		key_set_unknown(k, why.text);
-	else if (k->config.count == 0 && s.has_invalid)
-		key_set_unknown(k, INVALID);
-	else if (k->config.count == 0 && !s.has_api_server)
-		key_set_unknown(k, "the node files have no API server");
-}
-
 void key_set_from_node_files(struct key_set *k, const struct buf *tar)
 {
-	struct node_tar t = NODE_TAR_INIT;
+	AUTO(node_tar_clear) struct node_tar t = NODE_TAR_INIT;
 	struct err why = ERR_INIT;
+	bool has_api_server = false, has_invalid = false;
+	int rc = node_tar_parse(&t, tar->data, tar->len, &why);
 
-	if (node_tar_parse(&t, tar->data, tar->len, &why) < 0)
+	for (size_t i = 0; rc == 0 && i < t.count; i++) {
+		const char *path = t.list[i].path;
+
+		has_api_server |= str_has_suffix(path, "/kube-apiserver.yaml");
+		rc = add_file(k, path, &t.list[i].data, &has_invalid, &why);
+	}
+	if (rc < 0)
 		key_set_unknown(k, why.text);
-	else
-		key_set_from_node_tar(k, &t);
-	node_tar_clear(&t);
+	else if (k->config.count == 0 && has_invalid)
+		key_set_unknown(k, INVALID);
+	else if (k->config.count == 0 && !has_api_server)
+		key_set_unknown(k, "the node files have no API server");
 }
 
 /* ---- snapshots ---- */

@@ -24,7 +24,6 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len);
 void key_set_from_cluster(struct key_set *k, const struct buf *text,
                           bool is_custom, const struct yaml_node *cluster_yml);
 /* Load the keys of every EncryptionConfiguration among the node files. */
-void key_set_from_node_tar(struct key_set *k, const struct node_tar *t);
 void key_set_from_node_files(struct key_set *k, const struct buf *tar);
 /* Initialise `k` from a snapshot's entries, indexed by enum tar_entry_role. */
 void key_set_from_snapshot(struct key_set *k, const struct buf *parts);

@@ -188,6 +188,15 @@ static void summarize(struct counter *n, struct db_usage *out)
 	}
 }
 
+static void counter_free(struct counter **n)
+{
+	if (*n == NULL)
+		return;
+	db_check_close(&(*n)->check);
+	free((*n)->slot_of);
+	free(*n);
+}
+
 static struct counter *counter_new(const char *spill_dir, struct err *e)
 {
 	struct counter *n = calloc(1, sizeof(*n));
@@ -211,30 +220,19 @@ static int counter_finish(struct counter *n, struct db_usage *out,
 	return 0;
 }
 
-static void counter_free(struct counter *n)
-{
-	if (n == NULL)
-		return;
-	db_check_close(&n->check);
-	free(n->slot_of);
-	free(n);
-}
-
 int db_usage_read(struct db_usage *out, struct etcd_client *c, size_t endpoint,
                   const char *spill_dir, struct err *e)
 {
-	struct counter *n = counter_new(spill_dir, e);
+	AUTO(counter_free) struct counter *n = counter_new(spill_dir, e);
 	const struct snapshot_stream_sink sink = {
 		.size = on_size, .data = on_data, .arg = n,
 	};
 	struct etcd_maintenance_snapshot got;
-	int rc = -1;
 
-	if (n != NULL &&
-	    etcd_maintenance_snapshot(c, endpoint, &sink, &got, e) == 0)
-		rc = counter_finish(n, out, e);
-	counter_free(n);
-	return rc;
+	if (n == NULL ||
+	    etcd_maintenance_snapshot(c, endpoint, &sink, &got, e) < 0)
+		return -1;
+	return counter_finish(n, out, e);
 }
 
 /* Feed the archive's database, without its digest, to the counter. */
@@ -275,17 +273,15 @@ int db_usage_read_file(struct db_usage *out, const char *path,
 {
 	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	AUTO_ARCHIVE struct archive_in *a = NULL;
-	struct counter *n;
-	int rc = -1;
+	AUTO(counter_free) struct counter *n = NULL;
 
 	if (fd < 0)
 		return err_sys(e, "cannot open '%s'", path);
 	n = counter_new(spill_dir, e);
-	if (n != NULL && archive_in_open(&a, fd, e) == 0 &&
-	    feed_archive(n, a, stop, e) == 0)
-		rc = counter_finish(n, out, e);
-	counter_free(n);
-	return rc;
+	if (n == NULL || archive_in_open(&a, fd, e) < 0 ||
+	    feed_archive(n, a, stop, e) < 0)
+		return -1;
+	return counter_finish(n, out, e);
 }
 
 const char *db_usage_format(const struct db_usage *u, char out[DB_USAGE_TEXT])

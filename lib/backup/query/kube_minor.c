@@ -48,18 +48,15 @@ static unsigned of_node(const struct proto_schema *t, const struct record *r)
 {
 	struct object_print print = { .types = t };
 	struct err ignored = ERR_INIT;
-	struct json *node = NULL;
+	AUTO_JSON struct json *node = NULL;
 	const char *version = NULL;
-	unsigned minor;
 	struct object o;
 
 	object_read(&o, r->value, r->value_len);
 	if (object_json_parse(&o, &print, &node, &ignored) == 0)
 		version = json_text(json_find(
 			node, "status.nodeInfo.kubeletVersion"));
-	minor = version == NULL ? 0 : kube_minor_read(version);
-	json_free(node);
-	return minor;
+	return version == NULL ? 0 : kube_minor_read(version);
 }
 
 /* Return the highest version that any object under `directory` indicates. */

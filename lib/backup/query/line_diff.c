@@ -20,21 +20,21 @@ static size_t line_len(const char *text)
 	return len + (text[len] == '\n');
 }
 
-static int split(struct lines *out, const char *text, struct err *e)
+/* Return an array for the caller to free, or NULL if memory has run out. */
+static struct line_diff_line *split(const char *text, size_t *out_count)
 {
+	struct line_diff_line *all;
 	size_t count = 0;
 
 	for (const char *at = text; *at != '\0'; at += line_len(at))
 		count++;
-	out->at = calloc(count + 1, sizeof(*out->at));
-	if (out->at == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; i < count; text += out->at[i++].len)
-		out->at[i] = (struct line_diff_line){
+	all = calloc(count + 1, sizeof(*all));
+	for (size_t i = 0; all != NULL && i < count; text += all[i++].len)
+		all[i] = (struct line_diff_line){
 			.text = text, .len = line_len(text), .number = i + 1,
 		};
-	out->count = count;
-	return 0;
+	*out_count = count;
+	return all;
 }
 
 static bool is_same(const struct line_diff_line *a,
@@ -111,18 +111,14 @@ static int report(struct lines a, struct lines b, line_diff_fn fn, void *arg,
 int line_diff_run(const char *before, const char *after, line_diff_fn fn,
                   void *arg, struct err *e)
 {
-	struct lines a = { .at = NULL }, b = { .at = NULL };
-	int rc = split(&a, before, e);
+	struct lines a, b;
+	AUTO_FREE struct line_diff_line *old = split(before, &a.count);
+	AUTO_FREE struct line_diff_line *new = split(after, &b.count);
 
-	if (rc == 0)
-		rc = split(&b, after, e);
-	if (rc == 0) {
-		struct lines x = a, y = b;
-
-		trim_common(&x, &y);
-		rc = report(x, y, fn, arg, e);
-	}
-	free(a.at);
-	free(b.at);
-	return rc;
+	if (old == NULL || new == NULL)
+		return err_nomem(e);
+	a.at = old;
+	b.at = new;
+	trim_common(&a, &b);
+	return report(a, b, fn, arg, e);
 }

@@ -9,6 +9,7 @@
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "util/base/str.h"
+#include "util/base/strvec.h"
 #include "util/base/suggest.h"
 
 /* ---- kinds ---- */
@@ -411,53 +412,46 @@ void selector_json(struct jsonout *o, const struct record *r,
 
 enum { WORDS_MAX = 4000 };
 
-struct words { char *list[WORDS_MAX]; size_t n; };
-
-static void add_word(struct words *w, const char *word)
+/* A lack of memory only costs a suggestion. */
+static void add_word(struct strvec *w, const char *word)
 {
-	if (w->n == WORDS_MAX ||
-	    (w->n > 0 && strcmp(w->list[w->n - 1], word) == 0))
-		return;
-	w->list[w->n] = strdup(word);
-	w->n += w->list[w->n] != NULL;
+	if (w->count < WORDS_MAX &&
+	    (w->count == 0 || strcmp(w->list[w->count - 1], word) != 0))
+		strvec_add(w, "%s", word);
 }
 
 /* Collect the names of the requested kind, or else all kinds. Returns true for
  * names. */
 static bool collect_candidates(const struct selector *p,
-                               const struct keyspace *v, struct words *w)
+                               const struct keyspace *v, struct strvec *w)
 {
 	struct selector kind = *p;
-	bool names = false;
+	struct resource_key n;
+	struct record r;
 
 	kind.name = NULL;
-	for (int pass = 0; pass < 2 && !names; pass++)
-		for (size_t i = 0; i < v->count; i++) {
-			struct record r;
-			struct resource_key n;
-
-			keyspace_get(v, i, &r);
-			if (pass == 0 && p->name != NULL &&
-			    selector_has(&kind, &r, &n)) {
-				add_word(w, n.name);
-				names = true;
-			} else if (pass == 1 &&
-			           resource_key_parse(&n, r.key, r.key_len)) {
-				add_word(w, n.resource);
-			}
-		}
-	return names;
+	for (size_t i = 0; p->name != NULL && i < v->count; i++) {
+		keyspace_get(v, i, &r);
+		if (selector_has(&kind, &r, &n))
+			add_word(w, n.name);
+	}
+	if (w->count > 0)
+		return true;
+	for (size_t i = 0; i < v->count; i++) {
+		keyspace_get(v, i, &r);
+		if (resource_key_parse(&n, r.key, r.key_len))
+			add_word(w, n.resource);
+	}
+	return false;
 }
 
 int selector_none(const struct selector *p, const struct keyspace *v,
                   const char *file, struct err *e)
 {
-	struct words *w = calloc(1, sizeof(*w));
+	AUTO(strvec_clear) struct strvec w = STRVEC_INIT;
 	const char *what = p->word[0] != '\0' ? p->word : "objects";
 	bool names;
 
-	if (w == NULL)
-		return err_nomem(e);
 	(void)err_set(e, ERR_MISSING, "'%s' has no %.200s%s%.200s%s%.100s%s",
 	              file, p->prefix != NULL ? p->prefix : what,
 	              p->name != NULL ? "/" : "",
@@ -465,11 +459,8 @@ int selector_none(const struct selector *p, const struct keyspace *v,
 	              p->space != NULL ? " in namespace '" : "",
 	              p->space != NULL ? p->space : "",
 	              p->space != NULL ? "'" : "");
-	names = p->prefix == NULL && collect_candidates(p, v, w);
+	names = p->prefix == NULL && collect_candidates(p, v, &w);
 	suggest_hint(e, names ? p->name : p->word,
-	             (const char *const *)w->list, w->n);
-	for (size_t i = 0; i < w->n; i++)
-		free(w->list[i]);
-	free(w);
+	             (const char *const *)w.list, w.count);
 	return -1;
 }
