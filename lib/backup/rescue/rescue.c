@@ -300,13 +300,6 @@ static int fail_empty(const struct rescue *r, struct err *e)
 	                "member");
 }
 
-static int open_relations(struct rescue *r, struct err *e)
-{
-	r->relations = calloc(r->input_count * r->input_count + 1,
-	                      sizeof(*r->relations));
-	return r->relations == NULL ? err_nomem(e) : 0;
-}
-
 static int finish(struct rescue *r, struct err *e)
 {
 	const struct rescue_source *base = rescue_base_choose(r);
@@ -342,8 +335,13 @@ int rescue_begin(struct rescue **out, const struct rescue_options *o,
 	r->report.incomplete.max = r->report.outvoted.max = BUF_MAX_RPC;
 	r->report.unconfirmed_keys.max = BUF_MAX_RPC;
 	r->report.doubtful_keys.max = BUF_MAX_RPC;
-	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
-	    rescue_origin(r, e) < 0 || rescue_end_check_roots(r, e) < 0 ||
+	if (rescue_input(r, e) < 0)
+		return -1;
+	r->relations = calloc(r->input_count * r->input_count + 1,
+	                      sizeof(*r->relations));
+	if (r->relations == NULL)
+		return err_nomem(e);
+	if (rescue_origin(r, e) < 0 || rescue_end_check_roots(r, e) < 0 ||
 	    rescue_history_check(r, e) < 0 || rescue_wal_choose(r, e) < 0 ||
 	    rescue_align_index(r->wal, e) < 0)
 		return -1;

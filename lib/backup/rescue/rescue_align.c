@@ -14,12 +14,7 @@
 #include "util/base/bytes.h"
 #include "util/base/search.h"
 
-enum {
-	ANCHOR_ROWS_MAX = 4096,         /* rows that are tried */
-	/* An anchor is preferably this many revisions before the target, so
-	 * that the replay can be checked against them. */
-	ANCHOR_DISTANCE = 4,
-};
+enum { ANCHOR_ROWS_MAX = 4096 };        /* rows that are tried */
 
 /* ---- the index ---- */
 
@@ -175,9 +170,9 @@ bool rescue_align_entry(const struct rescue_log *wal,
 	       rescue_align_writers(wal, row, out_index) == RESCUE_ONE_WRITER;
 }
 
-static bool find_anchor(const struct rescue *r, const struct rescue_data *d,
-                        uint64_t before, uint64_t last, uint64_t distance,
-                        uint64_t *out_revision, uint64_t *out_index)
+bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
+                         uint64_t before, uint64_t last, uint64_t distance,
+                         uint64_t *out_revision, uint64_t *out_index)
 {
 	size_t at = row_store_position(&d->known, revision_set_at(before));
 	bool found = false;
@@ -198,22 +193,6 @@ static bool find_anchor(const struct rescue *r, const struct rescue_data *d,
 			break;
 	}
 	return found;
-}
-
-bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
-                         uint64_t before, uint64_t last,
-                         uint64_t *out_revision, uint64_t *out_index)
-{
-	return find_anchor(r, d, before, last, ANCHOR_DISTANCE, out_revision,
-	                   out_index);
-}
-
-bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
-                          uint64_t before, uint64_t *out_revision,
-                          uint64_t *out_index)
-{
-	return find_anchor(r, d, before, UINT64_MAX, 0, out_revision,
-	                   out_index);
 }
 
 bool rescue_align_is_anchor(const struct rescue *r,

@@ -23,15 +23,11 @@ bool rescue_align_entry(const struct rescue_log *wal,
 bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
                                 uint64_t index);
 /* Find a put that occurs once in the WAL, up to the entry `last`, among the
- * rows shortly before the revision `before`.  Returns false if there is
- * none. */
+ * rows shortly before the revision `before`, and preferably `distance`
+ * revisions before it.  Returns false if there is none. */
 bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
-                         uint64_t before, uint64_t last,
+                         uint64_t before, uint64_t last, uint64_t distance,
                          uint64_t *out_revision, uint64_t *out_index);
-/* Like rescue_align_anchor(), but find the last such put. */
-bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
-                          uint64_t before, uint64_t *out_revision,
-                          uint64_t *out_index);
 /* Return whether only the entry `index` can have written the known rows of
  * `revision`. */
 bool rescue_align_is_anchor(const struct rescue *r,

@@ -389,21 +389,21 @@ static int read_directory(struct rescue *r, const char *dir,
 /* The file may be an archive of data directories. */
 static int read_file(struct rescue *r, const char *path, int fd, struct err *e)
 {
-	struct packed_dirs p = PACKED_DIRS_INIT;
+	AUTO(packed_dirs_close) struct packed_dirs p = PACKED_DIRS_INIT;
 	int rc = packed_dirs_open(&p, fd, r->options->identity, e);
 
 	if (rc < 0)
-		(void)err_wrap(e, "'%s'", path);
+		return err_wrap(e, "'%s'", path);
 	r->archive = path;
 	r->packed = &p;
 	for (size_t i = 0; rc == 0 && i < p.count; i++)
 		rc = read_directory(r, p.list[i].path, p.list[i].wal_dir, e);
 	r->packed = NULL;
-	if (rc == 0 && !p.is_complete &&
-	    (add_input(r, path, e) < 0 || rescue_database(r, path, e) < 0))
-		rc = -1;
-	packed_dirs_close(&p);
-	return rc;
+	if (rc < 0 || p.is_complete)
+		return rc;
+	if (add_input(r, path, e) < 0)
+		return -1;
+	return rescue_database(r, path, e);
 }
 
 static int read_path(struct rescue *r, const char *path, struct err *e)

@@ -246,7 +246,7 @@ struct audit {
 	struct rescue *r;
 	struct row_store *store;
 	bool wants_absent;              /* list every put of an absent key */
-	struct key_writes *found;
+	struct key_writes found;
 	const struct raft_log_entry *entry;     /* the current one */
 	struct fingerprint_set settled; /* keys that need no older request */
 	struct key_writes ranges;       /* the later deletions of ranges */
@@ -355,7 +355,7 @@ static int add_found(struct audit *a, const struct protobuf_field *op,
 	};
 
 	(void)fingerprint_set_add(&a->settled, w.id);
-	return add_write(a->found, &w, e);
+	return add_write(&a->found, &w, e);
 }
 
 static bool may_have_written(const struct protobuf_field *put,
@@ -554,10 +554,9 @@ int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
 	const struct rescue_state *s = &r->data.state;
 	const size_t end = raft_log_position(r->log, s->index + 1);
 	const size_t first = raft_log_run_start(r->log, end);
-	struct key_writes found = { .list = NULL };
 	struct audit a = {
 		.r = r, .store = store, .wants_absent = add_absent,
-		.found = &found, .settled = FINGERPRINT_SET_INIT,
+		.settled = FINGERPRINT_SET_INIT,
 		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = true,
 		.next_revoke = UINT64_MAX,
 		.compaction = find_compaction(r, first, end),
@@ -575,11 +574,11 @@ int rescue_keys(struct rescue *r, struct row_store *store, bool add_absent,
 	                     revision_set_at(REVISION_SET_END), e) < 0 ||
 	    check_entries(&a, first, end, e) < 0)
 		goto out;
-	for (size_t i = 0; i < found.count; i++)
-		*out_wrong += found.list[i].is_certain;
-	rc = apply_writes(r, &found, &a.ranges, first, end, store, e);
+	for (size_t i = 0; i < a.found.count; i++)
+		*out_wrong += a.found.list[i].is_certain;
+	rc = apply_writes(r, &a.found, &a.ranges, first, end, store, e);
 out:
-	free(found.list);
+	free(a.found.list);
 	free(a.ranges.list);
 	fingerprint_set_close(&a.settled);
 	row_store_close(&a.single);

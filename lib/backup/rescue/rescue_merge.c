@@ -533,11 +533,10 @@ static int check_survivors(const struct merge *m, struct err *e)
 int rescue_merge(const struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e)
 {
-	struct merge m = { .count = count, .data = d };
-	int rc;
+	AUTO_FREE struct cursor *cursors = calloc(count + 1, sizeof(*cursors));
+	struct merge m = { .cursors = cursors, .count = count, .data = d };
 
-	m.cursors = calloc(count + 1, sizeof(*m.cursors));
-	if (m.cursors == NULL)
+	if (cursors == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < count; i++) {
 		size_t first = 0;
@@ -550,15 +549,13 @@ int rescue_merge(const struct rescue_source *const *sources, size_t count,
 			.continues_member = sources[i]->tally->continues_member,
 		};
 	}
-	rc = find_lost(&m, e);
-	if (rc == 0)
-		rc = merge_rows(&m, e);
-	/* The row that supersedes another may be among the lost ones. */
-	if (rc == 0 && m.has_deleted &&
-	    !revision_set_overlaps(&d->lost, revision_set_at(m.floor + 1),
-	                           revision_set_at(d->compacted + 1)))
-		rc = check_survivors(&m, e);
+	if (find_lost(&m, e) < 0 || merge_rows(&m, e) < 0)
+		return -1;
 	d->floor = m.unfinished ? 0 : m.floor;
-	free(m.cursors);
-	return rc;
+	/* The row that supersedes another may be among the lost ones. */
+	if (!m.has_deleted ||
+	    revision_set_overlaps(&d->lost, revision_set_at(m.floor + 1),
+	                          revision_set_at(d->compacted + 1)))
+		return 0;
+	return check_survivors(&m, e);
 }

@@ -74,8 +74,9 @@ static int replay(struct trial *t, uint64_t bump, struct err *e)
 {
 	const struct rescue_state *s = &t->snapshot->state;
 	AUTO(spill_arena_close) struct spill_arena values = SPILL_ARENA_INIT;
-	struct mem_bucket leases = MEM_BUCKET_INIT, alarms = MEM_BUCKET_INIT;
-	struct state_machine m = {
+	AUTO(mem_bucket_close) struct mem_bucket leases = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket alarms = MEM_BUCKET_INIT;
+	AUTO(state_machine_close) struct state_machine m = {
 		.store = &t->store, .values = &values, .leases = &leases,
 		.alarms = &alarms, .auth = &s->buckets[RESCUE_AUTH],
 		.users = &s->buckets[RESCUE_USERS],
@@ -100,9 +101,6 @@ static int replay(struct trial *t, uint64_t bump, struct err *e)
 	}
 	t->writes = m.revision - s->revision - bump;
 	row_store_truncate(&t->store, t->snapshot->rows.count);
-	state_machine_close(&m);
-	mem_bucket_close(&leases);
-	mem_bucket_close(&alarms);
 	return rc;
 }
 

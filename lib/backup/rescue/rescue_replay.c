@@ -25,6 +25,9 @@
 enum { EVIDENCE_MIN = 2 };
 /* A pass runs for up to this many more revisions to confirm a guess. */
 enum { OVERRUN_MAX = 4096 };
+/* An anchor is preferably this many revisions before the target, so that the
+ * replay can be checked against them. */
+enum { DISTANCE = 4 };
 
 struct replay {
 	struct rescue *r;
@@ -310,7 +313,7 @@ static int refill(struct replay *x, struct revision_set_range lost,
 
 	if (lost.to.main < first)
 		return 0;
-	if (!rescue_align_anchor(x->r, x->d, before, UINT64_MAX,
+	if (!rescue_align_anchor(x->r, x->d, before, UINT64_MAX, DISTANCE,
 	                         &p.from_revision, &p.index) &&
 	    !rescue_align_compaction(x->r, x->d, &p.index))
 		return 0;
@@ -318,8 +321,8 @@ static int refill(struct replay *x, struct revision_set_range lost,
 		return -1;
 	/* A wrong guess before the range need not affect the range itself. */
 	if (p.matches || !p.guessed ||
-	    !rescue_align_nearest(x->r, x->d, before, &nearest.from_revision,
-	                          &nearest.index) ||
+	    !rescue_align_anchor(x->r, x->d, before, UINT64_MAX, 0,
+	                         &nearest.from_revision, &nearest.index) ||
 	    nearest.from_revision == p.from_revision)
 		return 0;
 	return refill_from(x, &nearest, lost, e);
@@ -358,7 +361,7 @@ static int align_base(struct replay *x, struct err *e)
 	if (!rescue_has_end(base))
 		d->state.revision = last_known(d);
 	if (!rescue_align_anchor(x->r, d, d->state.revision + 1, d->state.index,
-	                         &p.from_revision, &p.index))
+	                         DISTANCE, &p.from_revision, &p.index))
 		return 0;
 	if (run_pass(x, &p, d->state.index, UINT64_MAX, e) < 0)
 		return -1;
@@ -492,7 +495,7 @@ static int bridge(struct replay *x, struct err *e)
 		return 0;
 	d->state.revision = last;
 	d->skipped = d->beyond_log = true;
-	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX,
+	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX, DISTANCE,
 	                         &p.from_revision, &p.index))
 		return 0;
 	if (run_pass(x, &p, UINT64_MAX, UINT64_MAX, e) < 0)
