@@ -162,24 +162,25 @@ static int store_members(void *arg, struct tree *t, struct err *e)
 
 static int write_database(struct builder *j, struct err *e)
 {
-	const struct membership_reset_options opts = {
-		.members = j->stored, .n_members = j->members.n,
-		.index = bootstrap_index(&j->members), .term = BOOTSTRAP_TERM,
-		.clear_alarms = j->o->clear_alarms,
-		.disable_auth = j->o->disable_auth,
-	};
 	int rc;
 
 	j->db = (struct database_rewrite){
 		.in = &j->in, .fd = j->to.db, .name = "db", .bump = j->bump,
 		.compact = j->o->compact, .reset = MEMBERSHIP_RESET_INIT,
 		.prepare = store_members, .arg = j, .fork = j->o->fork,
+		.changes = {
+			.members = j->stored, .n_members = j->members.n,
+			.index = bootstrap_index(&j->members),
+			.term = BOOTSTRAP_TERM,
+			.clear_alarms = j->o->clear_alarms,
+			.disable_auth = j->o->disable_auth,
+		},
 	};
 	if (j->db.fork.cause[0] == '\0')
 		STR_COPY(j->db.fork.cause, "data-dir");
-	rc = database_rewrite_run(&j->db, &opts, e);
+	rc = database_rewrite_run(&j->db, e);
 	j->r->size_bytes = j->db.size_bytes;
-	for (size_t i = 0; i < opts.n_members; i++)
+	for (size_t i = 0; i < j->db.changes.n_members; i++)
 		buf_close(&j->json[i]);
 	return rc;
 }

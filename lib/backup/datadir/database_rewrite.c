@@ -32,19 +32,18 @@ static int apply(struct database_rewrite *w, struct tree *t, struct err *e)
 }
 
 /* The bump depends on the revision, which a plan without a bump provides. */
-static int plan(struct database_rewrite *w, struct tree *t,
-                const struct membership_reset_options *o, struct err *e)
+static int plan(struct database_rewrite *w, struct tree *t, struct err *e)
 {
-	struct membership_reset_options bumped = *o;
+	struct membership_reset_options *o = &w->changes;
 
 	if (membership_reset_plan(&w->reset, t, o, e) < 0)
 		return -1;
 	w->old_revision = w->reset.revision;
-	bumped.bump_revision = revision_bump_amount(&w->bump, w->old_revision);
-	if (bumped.bump_revision == 0)
+	o->bump_revision = revision_bump_amount(&w->bump, w->old_revision);
+	if (o->bump_revision == 0)
 		return 0;
 	membership_reset_close(&w->reset);
-	return membership_reset_plan(&w->reset, t, &bumped, e);
+	return membership_reset_plan(&w->reset, t, o, e);
 }
 
 /* A replay has no manifest, so the catalog describes its base snapshot. */
@@ -95,11 +94,10 @@ static int record_fork(struct database_rewrite *w, struct err *e)
 
 /* Patch the database at `fd`, either in place or by writing a compacted copy.
  * The integrity check may still be running. */
-static int patch(struct database_rewrite *w,
-                 const struct membership_reset_options *o, int fd,
-                 struct err *e)
+static int patch(struct database_rewrite *w, int fd, struct err *e)
 {
-	const bool unchanged = o->keep_members && !o->clear_alarms &&
+	const bool unchanged = w->changes.keep_members &&
+	                       !w->changes.clear_alarms &&
 	                       !revision_bump_is_set(&w->bump) && !w->compact;
 	AUTO(tree_close) struct tree t = TREE_INIT;
 
@@ -107,7 +105,7 @@ static int patch(struct database_rewrite *w,
 		return -1;
 	w->size_bytes = t.meta.pages * t.meta.page_size;
 	if ((w->prepare != NULL && w->prepare(w->arg, &t, e) < 0) ||
-	    plan(w, &t, o, e) < 0)
+	    plan(w, &t, e) < 0)
 		return -1;
 	if (unchanged)
 		return 0;
@@ -129,29 +127,23 @@ static int copy_to(struct database_rewrite *w, int fd, bool temporary,
 
 /* Do the compaction that a revision bump schedules.  etcd takes several times
  * as long for it, and does it while the API servers start. */
-static int patch_without_history(struct database_rewrite *w,
-                                 const struct membership_reset_options *o,
-                                 struct err *e)
+static int patch_without_history(struct database_rewrite *w, struct err *e)
 {
-	struct membership_reset_options with_live = *o;
 	struct leaf_filter live = { .count = w->in->image.sum.rows.rows };
-	unsigned char *bits = NULL;
+	AUTO_FREE unsigned char *bits = NULL;
 	int rc = row_index_live(&w->in->image.rows, &bits, e);
 
 	live.bits = bits;
-	with_live.live = &live;
+	w->changes.live = &live;
 	if (rc == 0)
-		rc = patch(w, &with_live, w->fd, e);
-	w->reset.patch.filter = NULL;
-	free(bits);
+		rc = patch(w, w->fd, e);
+	w->changes.live = w->reset.patch.filter = NULL;
 	return rc;
 }
 
 /* Copy the database, check it, and patch the few pages that must change. The
  * digest takes longest, so the copy is synced while it is computed. */
-static int write_in_place(struct database_rewrite *w,
-                          const struct membership_reset_options *o,
-                          struct err *e)
+static int write_in_place(struct database_rewrite *w, struct err *e)
 {
 	const struct db_check_summary *s = &w->in->image.sum;
 
@@ -164,16 +156,14 @@ static int write_in_place(struct database_rewrite *w,
 	/* A database copied from a member has unused space at its end. */
 	if (ftruncate(w->fd, (off_t)(s->pages * s->page_size)) < 0)
 		return err_sys(e, "cannot truncate '%s'", w->name);
-	if (revision_bump_is_set(&w->bump) && !o->keep_members)
-		return patch_without_history(w, o, e);
-	return patch(w, o, w->fd, e);
+	if (revision_bump_is_set(&w->bump) && !w->changes.keep_members)
+		return patch_without_history(w, e);
+	return patch(w, w->fd, e);
 }
 
 /* A database in an archive is extracted to a temporary file first, because
  * walking the tree needs random access. */
-static int write_compact_from_archive(struct database_rewrite *w,
-                                      const struct membership_reset_options *o,
-                                      struct err *e)
+static int write_compact_from_archive(struct database_rewrite *w, struct err *e)
 {
 	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
@@ -181,22 +171,20 @@ static int write_compact_from_archive(struct database_rewrite *w,
 	    copy_to(w, t.fd, true, e) < 0 ||
 	    database_extract_judge(w->in, e) < 0)
 		return -1;
-	return patch(w, o, t.fd, e);
+	return patch(w, t.fd, e);
 }
 
 /* The check and the rewrite read the input concurrently. */
-static int write_compact(struct database_rewrite *w,
-                         const struct membership_reset_options *o,
-                         struct err *e)
+static int write_compact(struct database_rewrite *w, struct err *e)
 {
 	struct err why;
 	int rc;
 
 	if (!database_extract_is_plain(w->in))
-		return write_compact_from_archive(w, o, e);
+		return write_compact_from_archive(w, e);
 	if (database_extract_inspect(w->in, e) < 0)
 		return -1;
-	rc = patch(w, o, w->in->fd, &why);
+	rc = patch(w, w->in->fd, &why);
 	/* If both fail, prefer the error from the check, which locates the
 	 * damage. */
 	if (database_extract_judge(w->in, e) < 0)
@@ -206,14 +194,11 @@ static int write_compact(struct database_rewrite *w,
 	return rc;
 }
 
-int database_rewrite_run(struct database_rewrite *w,
-                         const struct membership_reset_options *o,
-                         struct err *e)
+int database_rewrite_run(struct database_rewrite *w, struct err *e)
 {
 	const struct db_check_summary *s = &w->in->image.sum;
 
-	w->cleared_alarms = o->clear_alarms;
-	if ((w->compact ? write_compact(w, o, e) : write_in_place(w, o, e)) < 0)
+	if ((w->compact ? write_compact(w, e) : write_in_place(w, e)) < 0)
 		return -1;
 	/* Cross-check two independent readers: the page scan and the tree
 	 * walk. */
@@ -228,21 +213,23 @@ int database_rewrite_run(struct database_rewrite *w,
 void database_rewrite_warnings(const struct database_rewrite *w,
                                struct buf *lines)
 {
+	const bool clears = w->changes.clear_alarms;
+
 	if (!w->in->has_digest)
 		buf_printf(lines, "the database has no digest, so corruption "
 		           "inside values cannot be detected; %s\n",
 		           w->in->member.wal_note);
 	database_extract_warnings(w->in, lines);
 	revision_bump_warn(&w->bump, w->old_revision, lines);
-	if (w->reset.nospace > 0 && !w->cleared_alarms)
+	if (w->reset.nospace > 0 && !clears)
 		buf_puts(lines, "the NOSPACE alarm is kept: etcd rejects "
 		         "writes until you disarm it or restore with "
 		         "--clear-alarms\n");
 	if (w->reset.corrupt > 0)
 		buf_printf(lines, "the CORRUPT alarm is %s: the members of the "
 		           "old cluster held different data%s\n",
-		           w->cleared_alarms ? "cleared" : "kept",
-		           w->cleared_alarms ? "" : "; the new cluster rejects "
+		           clears ? "cleared" : "kept",
+		           clears ? "" : "; the new cluster rejects "
 		           "writes unless you restore with --clear-alarms");
 }
 

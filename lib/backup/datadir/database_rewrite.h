@@ -15,26 +15,24 @@ struct database_rewrite {
 	const char *name;               /* of that file, for messages */
 	bool compact;                   /* defragment the database */
 	struct revision_bump bump;
+	/* Its `bump_revision` and `live` are filled in. */
+	struct membership_reset_options changes;
 	/* The record to store.  Its revisions are filled in, and so is the
 	 * parent if that is unknown.  An unchanged copy gets no record. */
 	struct timeline_fork fork;
-	/* Optional.  It is called once with the input, before the options are
+	/* Optional.  It is called once with the input, before the changes are
 	 * read, and may fill in their members. */
 	int (*prepare)(void *arg, struct tree *t, struct err *e);
 	void *arg;
 	/* The results. */
 	struct membership_reset reset;
 	uint64_t old_revision, size_bytes;
-	bool cleared_alarms;
 };
 
-/* Copy the database with `w->bump` and the changes in `o`, which must have no
- * bump, and without its digest. Fails as database_extract_judge() does.
- * Afterwards, w->in->image describes the input. Close w->reset afterwards,
- * even on failure. */
-int database_rewrite_run(struct database_rewrite *w,
-                         const struct membership_reset_options *o,
-                         struct err *e) MUST_USE;
+/* Copy the database with the bump and the changes, and without its digest.
+ * Fails as database_extract_judge() does.  Afterwards, w->in->image describes
+ * the input.  Close w->reset even on failure. */
+int database_rewrite_run(struct database_rewrite *w, struct err *e) MUST_USE;
 /* Append the warnings about the input, alarms and revision, one per line. */
 void database_rewrite_warnings(const struct database_rewrite *w,
                                struct buf *lines);

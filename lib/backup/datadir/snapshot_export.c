@@ -47,16 +47,14 @@ static int check_output(const char *path, struct err *e)
 
 static int write_database(struct exporter *x, struct err *e)
 {
-	const struct membership_reset_options changes = {
-		.keep_members = true, .clear_alarms = x->o->clear_alarms,
-	};
-
 	x->db = (struct database_rewrite){
 		.in = &x->in, .fd = x->file.fd, .name = x->o->output,
 		.compact = x->o->compact, .reset = MEMBERSHIP_RESET_INIT,
 		.bump = x->bump, .fork.cause = "export",
+		.changes.keep_members = true,
+		.changes.clear_alarms = x->o->clear_alarms,
 	};
-	if (database_rewrite_run(&x->db, &changes, e) < 0 ||
+	if (database_rewrite_run(&x->db, e) < 0 ||
 	    etcd_compat_check(x->in.image.sum.storage_version, "", NULL, NULL,
 	                      e) < 0)
 		return -1;
