@@ -206,16 +206,6 @@ static int on_entry(void *arg, const struct page *p, const struct page_item *it,
 	                      it->value_len, e);
 }
 
-static int on_lost_entries(void *arg, struct page_key from, struct page_key to,
-                           struct err *e)
-{
-	(void)from;
-	(void)to;
-	(void)e;
-	((struct bucket_reader *)arg)->damaged = true;
-	return 0;
-}
-
 static int read_bucket(struct salvage *file, const struct page_item *bucket,
                        enum rescue_bucket b, struct rescue_state *state,
                        struct err *e)
@@ -223,7 +213,7 @@ static int read_bucket(struct salvage *file, const struct page_item *bucket,
 	struct bucket_reader x = {
 		.entries = &state->buckets[b], .is_leases = b == RESCUE_LEASE,
 	};
-	const struct salvage_visitor v = { on_entry, on_lost_entries, &x };
+	const struct salvage_visitor v = { on_entry, NULL, &x };
 
 	if (bucket->key != NULL && salvage_bucket(file, bucket, &v, e) < 0)
 		return -1;
@@ -254,16 +244,6 @@ static int on_bucket(void *arg, const struct page *p,
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
 		if (page_item_is(it, rescue_bucket_name(b)))
 			root->buckets[b] = *it;
-	return 0;
-}
-
-static int on_lost_buckets(void *arg, struct page_key from, struct page_key to,
-                           struct err *e)
-{
-	(void)from;
-	(void)to;
-	(void)e;
-	((struct root *)arg)->damaged = true;
 	return 0;
 }
 
@@ -317,7 +297,7 @@ static int search_root(struct salvage *file, struct root *best, struct err *e)
 static int find_root(struct salvage *file, struct root *root, bool *out_newest,
                      struct err *e)
 {
-	const struct salvage_visitor v = { on_bucket, on_lost_buckets, root };
+	const struct salvage_visitor v = { on_bucket, NULL, root };
 
 	for (unsigned i = 0; i < file->meta_count; i++) {
 		*root = (struct root){ .damaged = false };

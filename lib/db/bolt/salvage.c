@@ -174,6 +174,13 @@ static int visit_leaf(const struct salvage_visitor *v, const struct page *p,
 
 /* ---- trees ---- */
 
+static int report_lost(const struct salvage_visitor *v, struct page_key from,
+                       struct page_key to, struct err *e)
+{
+	return v->lost != NULL ? v->lost(v->arg, from, to, e)
+	                       : v->item(v->arg, NULL, NULL, e);
+}
+
 /* A stale page, left by a lost write, has other keys than its parent says. */
 static bool fits(const struct page *p, unsigned count, struct page_key from,
                  struct page_key to)
@@ -204,11 +211,11 @@ static int walk_page(struct salvage *s, const struct salvage_visitor *v,
 
 	if (depth == DEPTH_MAX || !read_page(s, id, &p) ||
 	    (p.flags != PAGE_LEAF && !is_intact_branch(&p)))
-		return v->lost(v->arg, from, to, e);
+		return report_lost(v, from, to, e);
 	count = p.flags == PAGE_LEAF ? trim_leaf(&p) : p.count;
 	if (!fits(&p, count, from, to)) {
 		s->has_misfit |= count > 0;
-		return v->lost(v->arg, from, to, e);
+		return report_lost(v, from, to, e);
 	}
 	for (uint64_t n = id; (n - id) * s->page_size < p.size; n++)
 		s->visited[n / 8] |= (unsigned char)(1 << n % 8);
@@ -239,11 +246,11 @@ int salvage_bucket(struct salvage *s, const struct page_item *bucket,
 	if (bucket->value_len == PAGE_BUCKET_HEADER)
 		return salvage_walk(s, bytes_le64(bucket->value), v, e);
 	if (bucket->value_len < PAGE_BUCKET_HEADER + PAGE_HEADER)
-		return v->lost(v->arg, unbounded, unbounded, e);
+		return report_lost(v, unbounded, unbounded, e);
 	page_view(&p, bucket->value + PAGE_BUCKET_HEADER,
 	          bucket->value_len - PAGE_BUCKET_HEADER);
 	if (bytes_le64(bucket->value) != 0 || p.flags != PAGE_LEAF)
-		return v->lost(v->arg, unbounded, unbounded, e);
+		return report_lost(v, unbounded, unbounded, e);
 	return visit_leaf(v, &p, trim_leaf(&p), e);
 }
 

@@ -28,7 +28,8 @@ struct salvage_visitor {
 	int (*item)(void *arg, const struct page *p, const struct page_item *it,
 	            struct err *e);
 	/* The entries from `from` up to, but excluding, `to` are lost.  A key's
-	 * `data` is NULL if the range is unbounded on that side. */
+	 * `data` is NULL if the range is unbounded on that side.  Without this
+	 * function, `item` receives NULL as both `p` and `it`. */
 	int (*lost)(void *arg, struct page_key from, struct page_key to,
 	            struct err *e);
 	void *arg;
