@@ -203,8 +203,7 @@ static int compare(struct walk *w, const struct json *a, const struct json *b)
 		return compare_maps(w, a, b);
 	if (x == LIST || y == LIST)
 		return compare_lists(w, a, b);
-	return compare_fields(w, x == ABSENT ? NULL : a,
-	                      y == ABSENT ? NULL : b);
+	return compare_fields(w, a, b);
 }
 
 int field_diff_run(const struct json *before, const struct json *after,

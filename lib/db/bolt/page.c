@@ -162,45 +162,33 @@ size_t page_used(const struct page *p)
 }
 
 /* A count that does not fit in 16 bits is stored as the first id. */
-static const unsigned char *list_ids(const struct page *p, uint64_t *count)
+static const unsigned char *list_ids(const struct page *p)
 {
-	const unsigned char *ids = p->data + PAGE_HEADER;
-
-	*count = p->count;
-	if (p->count == 0xFFFF) {
-		*count = bytes_le64(ids);
-		ids += 8;
-	}
-	return ids;
+	return p->data + PAGE_HEADER + (p->count == 0xFFFF ? 8 : 0);
 }
 
 uint64_t page_list_count(const struct page *p)
 {
-	uint64_t count;
-
-	(void)list_ids(p, &count);
-	return count;
+	return p->count == 0xFFFF ? bytes_le64(p->data + PAGE_HEADER)
+	                          : p->count;
 }
 
 uint64_t page_list_id(const struct page *p, uint64_t i)
 {
-	uint64_t count;
-	const unsigned char *ids = list_ids(p, &count);
-
-	return bytes_le64(ids + i * 8);
+	return bytes_le64(list_ids(p) + i * 8);
 }
 
 enum page_fault page_list_check(const struct page *p, uint64_t pages)
 {
-	uint64_t count, last = 1;
-	const unsigned char *ids = list_ids(p, &count);
+	const uint64_t count = page_list_count(p);
+	uint64_t last = 1;
 
 	if (p->flags != PAGE_FREELIST)
 		return PAGE_WRONG_TYPE;
-	if (count > (p->size - (size_t)(ids - p->data)) / 8)
+	if (count > (p->size - (size_t)(list_ids(p) - p->data)) / 8)
 		return PAGE_BOUNDS;
 	for (uint64_t i = 0; i < count; i++) {
-		uint64_t id = bytes_le64(ids + i * 8);
+		uint64_t id = page_list_id(p, i);
 
 		if (id <= last || id >= pages)
 			return PAGE_BAD_LIST;

@@ -185,24 +185,25 @@ static int read_external_etcd(struct candidate *c, struct err *e)
 
 /* ---- etcd as a service ---- */
 
-static void rank_service(struct candidate *c)
+/* Rank a service whose settings were read from `source`.  Returns `found`. */
+static int finish_service(struct candidate *c, const char *source, int found)
 {
 	struct err ignored = ERR_INIT;  /* the service then counts as enabled */
 
+	set_host_path(c, c->etcd.source, source);
 	if (launch_read_exists(c->root, "/etc/systemd/system/multi-user.target."
 	                       "wants/etcd.service", &ignored) == 0)
 		c->rank = RANK_INACTIVE;
+	if (found == 1)
+		read_api_server(c, API_SERVER, NULL);
+	return found;
 }
 
 static int read_kubespray(struct candidate *c, struct err *e)
 {
 	int found = launch_read_env_file(&c->launch, c->root, KUBESPRAY_ENV, e);
 
-	set_host_path(c, c->etcd.source, KUBESPRAY_ENV);
-	rank_service(c);
-	if (found == 1)
-		read_api_server(c, API_SERVER, NULL);
-	return found;
+	return finish_service(c, KUBESPRAY_ENV, found);
 }
 
 static int read_package(struct candidate *c, struct err *e)
@@ -214,11 +215,7 @@ static int read_package(struct candidate *c, struct err *e)
 	if (found != 0)
 		return found < 0 ? -1 : 0;
 	found = launch_read_unit(&c->launch, c->root, "etcd", unit, e);
-	set_host_path(c, c->etcd.source, unit);
-	rank_service(c);
-	if (found == 1)
-		read_api_server(c, API_SERVER, NULL);
-	return found;
+	return finish_service(c, unit, found);
 }
 
 /* ---- RKE ---- */
