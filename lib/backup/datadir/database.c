@@ -2,9 +2,7 @@
 #include "backup/datadir/database.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/datadir/etcd_compat.h"

@@ -66,8 +66,6 @@ void key_set_from_cluster(struct key_set *k, const struct buf *text,
 	}
 }
 
-/* ---- node files ---- */
-
 /* Operators keep old copies of the file, which repeat most keys. */
 static int add_key(struct encryption_config *all,
                    const struct encryption_config_key *k, struct err *e)
@@ -122,8 +120,6 @@ void key_set_from_node_files(struct key_set *k, const struct buf *tar)
 	else if (k->config.count == 0 && !has_api_server)
 		key_set_unknown(k, "the node files have no API server");
 }
-
-/* ---- snapshots ---- */
 
 static void load_cluster(struct key_set *k, const struct buf *parts)
 {

@@ -15,8 +15,6 @@ static int check_database(struct key_check *c, int fd, struct err *e)
 	return key_check_view(c, &d.view, e);
 }
 
-/* ---- the change log ---- */
-
 static int check_row(void *check, const struct changelog_reader_item *it,
                      struct err *e)
 {
@@ -59,8 +57,6 @@ static int check_changes(struct key_check *c, struct recovery_points *m,
 	return changelog_scan_chain(&m->changes, tail, en->revision, tail->last,
 	                            check_row, c, e);
 }
-
-/* ---- the result ---- */
 
 static void report(const struct key_check *c, const char *log_error,
                    struct verify_result *out)

@@ -63,8 +63,6 @@ static int descend(struct walk *w, size_t parent_len, const struct json *a,
 	return 0;
 }
 
-/* ---- maps ---- */
-
 static int compare_member(struct walk *w, const char *key, const struct json *a,
                           const struct json *b)
 {
@@ -93,8 +91,6 @@ static int compare_maps(struct walk *w, const struct json *a,
 			return -1;
 	return 0;
 }
-
-/* ---- lists ---- */
 
 static const char *name_at(const struct json *list, size_t i, const char *key)
 {
@@ -187,8 +183,6 @@ static int compare_lists(struct walk *w, const struct json *a,
 	}
 	return 0;
 }
-
-/* ---- any value ---- */
 
 /* The recursion is bounded by JSON_DEPTH_MAX. */
 static int compare(struct walk *w, const struct json *a, const struct json *b)

@@ -1,6 +1,5 @@
 /* rescue_base.c - chooses the state that the final replay starts from, and
  * repairs its buckets. */
-#include <string.h>
 
 #include "backup/rescue/rescue_run.h"
 
@@ -10,8 +9,6 @@ enum {
 	USER_PASSWORD = 2,              /* field number */
 	SALTED_BYTES_MIN = 16,          /* that differ between two hashes */
 };
-
-/* ---- choosing ---- */
 
 static struct rescue_rank rank_base(const struct rescue *r,
                                     const struct rescue_source *s)
@@ -43,8 +40,6 @@ const struct rescue_source *rescue_base_choose(const struct rescue *r)
 	}
 	return best;
 }
-
-/* ---- the vote on users, roles and auth settings ---- */
 
 /* Each etcd 3.4 member hashes a password with its own salt.  Such hashes differ
  * in most bytes, whereas damage changes few. */
@@ -155,8 +150,6 @@ static int vote(struct rescue *r, struct rescue_source *base,
 	return rescue_copy_bucket(&base->state.buckets[b],
 	                          &best->state.buckets[b], e);
 }
-
-/* ---- damaged buckets ---- */
 
 static bool has_same_auth(const struct rescue_state *a,
                           const struct rescue_state *b)

@@ -31,8 +31,6 @@ static int map_file(struct rescue_source *s, int fd, struct err *e)
 	return 0;
 }
 
-/* ---- snapshots ---- */
-
 static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
                          struct err *e)
 {
@@ -86,8 +84,6 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 		rc = map_file(s, d.copy.fd >= 0 ? d.copy.fd : d.in.fd, e);
 	return rc;
 }
-
-/* ---- any database ---- */
 
 static int open_file(struct rescue *r, struct rescue_source *s,
                      const char *path, int fd, struct err *e)

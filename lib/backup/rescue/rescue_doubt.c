@@ -15,8 +15,6 @@ static void doubt(struct rescue *r, const struct rescue_source *s,
 		r->doubt_from = from;
 }
 
-/* ---- compactions ---- */
-
 /* Find a source that had not reached the compaction revision of `s` at the same
  * or a later index.  A member is preferred. */
 static const struct rescue_source *find_witness(const struct rescue *r,
@@ -71,8 +69,6 @@ int rescue_doubt_compactions(struct rescue *r, struct err *e)
 	}
 	return 0;
 }
-
-/* ---- the result ---- */
 
 static bool has_other_member(const struct rescue *r,
                              const struct rescue_source *s)

@@ -14,7 +14,6 @@
 #include "backup/archive/trust.h"
 #include "backup/changelog/changelog_reader.h"
 #include "backup/rescue/rescue_run.h"
-#include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "db/raft/raft_files.h"
 #include "util/base/array.h"

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/archive/archive_out.h"
 #include "backup/archive/manifest_database.h"

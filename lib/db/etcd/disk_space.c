@@ -28,8 +28,6 @@ enum {
 #define TYPE_CIFS 0xff534d42U
 #define TYPE_SMB2 0xfe534d42U
 
-/* ---- file systems ---- */
-
 struct disk {
 	struct statfs fs;
 	uint32_t type;
@@ -68,8 +66,6 @@ static bool may_hold_etcd(const struct disk *d,
 	return d->type != NFS_SUPER_MAGIC && d->type != TYPE_CIFS &&
 	       d->type != TYPE_SMB2;
 }
-
-/* ---- the kubelet ---- */
 
 static bool host_has(const char *root, const char *path)
 {
@@ -123,8 +119,6 @@ static unsigned eviction_percent(const struct disk *d, const char *root)
 			return IMAGEFS_PERCENT;
 	return holds_on_host(d, root, KUBELET_PODS) ? NODEFS_PERCENT : 0;
 }
-
-/* ---- the reserve ---- */
 
 static void raise_reserve(struct disk_space *s, uint64_t bytes,
                           const char *purpose)

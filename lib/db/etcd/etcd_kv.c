@@ -16,8 +16,6 @@ static struct etcd_kv_bytes bytes(ProtobufCBinaryData b)
 	return (struct etcd_kv_bytes){ b.data, b.len };
 }
 
-/* ---- ranges ---- */
-
 /* The state of a paginated range request. */
 struct walk {
 	Etcd__RangeRequest m;
@@ -126,8 +124,6 @@ int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
 	return rc;
 }
 
-/* ---- revisions ---- */
-
 int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
                      struct err *e)
 {
@@ -147,8 +143,6 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 	*out = r->header->revision;
 	return 0;
 }
-
-/* ---- transactions ---- */
 
 enum { COMPARE_MOD_REVISION = 2 };      /* Compare.CompareTarget */
 

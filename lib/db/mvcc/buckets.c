@@ -1,8 +1,6 @@
 /* buckets.c - reads etcd's metadata buckets and the current revision. */
 #include "db/mvcc/buckets.h"
 
-#include <string.h>
-
 #include "db/mvcc/revision.h"
 
 int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,

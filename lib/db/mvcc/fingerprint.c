@@ -18,8 +18,6 @@ uint64_t fingerprint_of(uint64_t seed, const void *key, size_t len)
 	return h == 0 ? 1 : h;
 }
 
-/* ---- sets ---- */
-
 int fingerprint_set_open(struct fingerprint_set *s, size_t n, struct err *e)
 {
 	size_t capacity = 16;

@@ -16,8 +16,6 @@ enum { USER_ROLE = 3 };                 /* field of authpb.User */
 enum { STORED_ALARM_MEMBER = 1, STORED_ALARM_TYPE = 2 };
 enum { LEASE_ID = 1, LEASE_TTL = 2 };
 
-/* ---- alarms ---- */
-
 /* Return the active alarm types as a set of bits. */
 static unsigned active_alarms(const struct state_machine *m)
 {
@@ -57,8 +55,6 @@ static int apply_alarm(struct state_machine *m, const struct protobuf_field *r,
 	return 0;
 }
 
-/* ---- leases ---- */
-
 const struct mem_bucket_item *state_machine_find_lease(
 	const struct mem_bucket *leases, uint64_t id)
 {
@@ -95,8 +91,6 @@ static int grant_lease(struct state_machine *m, const struct protobuf_field *r,
 	return state_machine_put_lease(m->leases, (int64_t)id, ttl_s, e);
 }
 
-/* ---- authorisation ---- */
-
 static bool has_root_role(const struct mem_bucket_item *user)
 {
 	const unsigned char *at = user->value, *end = at + user->value_len;
@@ -127,8 +121,6 @@ static bool is_permitted(const struct state_machine *m,
 	       field_of(header, HEADER_AUTH_REVISION).varint >=
 	       bytes_be64(at->value);
 }
-
-/* ---- requests ---- */
 
 static bool has_no_effect(uint32_t number)
 {

@@ -70,8 +70,6 @@ static void read_encrypted(struct object *o, const char *text, size_t len)
 	(void)snprintf(o->provider, sizeof(o->provider), "%.*s", (int)n, text);
 }
 
-/* ---- metadata ---- */
-
 /* OwnerReference fields: 4 is uid, and 6 controller. */
 static void read_owner(struct object_meta *out,
                        const struct protobuf_field *owner)
@@ -187,8 +185,6 @@ bool object_is_server_field(const char *owner, const char *key)
 			return true;
 	return false;
 }
-
-/* ---- detecting the encoding ---- */
 
 void object_read(struct object *out, const void *value, size_t len)
 {

@@ -12,8 +12,6 @@ EMBED_FILE(types_dropped, "share/kubernetes/dropped.tsv");
 
 enum { NAME_SIZE = 200 };
 
-/* ---- loading ---- */
-
 static int allocate(struct proto_schema *t, struct err *e)
 {
 	size_t messages = 0, fields = 0;
@@ -112,8 +110,6 @@ void proto_schema_close(struct proto_schema *t)
 	free(t->fields);
 	*t = (struct proto_schema)PROTO_SCHEMA_INIT;
 }
-
-/* ---- lookup ---- */
 
 /* Build a message name such as "apps/v1.Deployment". The API version
  * "rbac.authorization.k8s.io/v1" maps to rbac/v1, and "v1" to core/v1. The
