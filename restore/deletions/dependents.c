@@ -393,7 +393,6 @@ static int add_if_dependent(struct deleted_objects *m, size_t i,
                             const struct document *one, struct err *e)
 {
 	const char *space = m->pick.space;
-	char role[600];
 
 	if (one->names.space[0] == '\0' && !is_served_from(one->json, space) &&
 	    !has_subject_in(one->json, space))
@@ -403,9 +402,9 @@ static int add_if_dependent(struct deleted_objects *m, size_t i,
 	if (is_excluded(m, i) ||
 	    !json_is_text(one->json, "roleRef.kind", "ClusterRole"))
 		return 0;
-	(void)snprintf(role, sizeof(role), "clusterroles/%.512s",
-	               json_text_at(one->json, "roleRef.name"));
-	return add_if_missing(m, deleted_objects_find(m, &one->at, role), e);
+	return add_if_missing(m, deleted_objects_find(
+		m, &one->at, "clusterroles/%.512s",
+		json_text_at(one->json, "roleRef.name")), e);
 }
 
 static bool may_refer_to(const struct resource_key *n, const char *space)

@@ -29,15 +29,13 @@ static const char *annotation(const struct json *j, const char *key)
 static bool has_selector(const struct deleted_objects *m,
                          const struct record *r, const struct resource_key *n)
 {
-	char rest[sizeof(n->space) + sizeof(n->name) + 32];
+	const size_t at = deleted_objects_find(m, r, "services/specs/%s/%s",
+	                                       n->space, n->name);
 	AUTO(object_export_free) struct document service = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 
-	(void)snprintf(rest, sizeof(rest), "services/specs/%s/%s", n->space,
-	               n->name);
 	/* If the Service is unreadable, restoring its Endpoints is safe. */
-	return deleted_objects_read(m, deleted_objects_find(m, r, rest),
-	                            &service, &unused) == 0 &&
+	return deleted_objects_read(m, at, &service, &unused) == 0 &&
 	       json_count(json_find(service.json, "spec.selector")) > 0;
 }
 

@@ -1,6 +1,7 @@
 /* deleted_objects.c - find the objects of a snapshot that no longer exist. */
 #include "restore/objects/deleted_objects.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,6 +67,17 @@ int deleted_objects_read(const struct deleted_objects *m, size_t i,
 		return 0;
 	keyspace_get(&m->d.view, i, &r);
 	return object_export_read(m->reader, &r, out, e);
+}
+
+int deleted_objects_describe(struct deleted_objects *m, size_t i,
+                             struct live_objects_details *out, struct err *e)
+{
+	struct record r;
+
+	if (i == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, i, &r);
+	return live_objects_describe(&m->now, &r, out, e);
 }
 
 size_t deleted_objects_index(const struct deleted_objects *m,
@@ -198,15 +210,19 @@ static bool is_wanted(struct deleted_objects *m, const struct record *r,
 /* ---- dependencies ---- */
 
 size_t deleted_objects_find(const struct deleted_objects *m,
-                            const struct record *r, const char *rest)
+                            const struct record *r, const char *fmt, ...)
 {
 	const char *key = (const char *)r->key;
 	const size_t len = resource_key_prefix_len(key, r->key_len);
-	char name[1024];
+	char rest[701], name[1024];
+	va_list ap;
 
 	if (len == 0 || len > 256)
 		return m->d.view.count;
-	(void)snprintf(name, sizeof(name), "%.*s/%.700s", (int)len, key, rest);
+	va_start(ap, fmt);
+	(void)vsnprintf(rest, sizeof(rest), fmt, ap);
+	va_end(ap);
+	(void)snprintf(name, sizeof(name), "%.*s/%s", (int)len, key, rest);
 	return keyspace_find(&m->d.view, name, strlen(name));
 }
 
@@ -214,12 +230,11 @@ size_t deleted_objects_find_volume(const struct deleted_objects *m,
                                    const struct document *claim)
 {
 	const char *name = json_text(json_find(claim->json, "spec.volumeName"));
-	char rest[300];
 
 	if (name == NULL)
 		return m->d.view.count;
-	(void)snprintf(rest, sizeof(rest), "persistentvolumes/%s", name);
-	return deleted_objects_find(m, &claim->at, rest);
+	return deleted_objects_find(m, &claim->at, "persistentvolumes/%s",
+	                            name);
 }
 
 size_t deleted_objects_find_class(const struct deleted_objects *m,
@@ -232,24 +247,20 @@ size_t deleted_objects_find_class(const struct deleted_objects *m,
 		{ "ingressclasses", "ingressClassName" },
 	};
 	const struct json *spec = pod_spec_find(one->json);
-	char rest[300];
 
 	if (spec == NULL)
 		spec = json_member(one->json, "spec");
-	(void)snprintf(rest, sizeof(rest), "%s/%s", all[which][0],
-	               json_text_at(spec, all[which][1]));
-	return deleted_objects_find(m, &one->at, rest);
+	return deleted_objects_find(m, &one->at, "%s/%s", all[which][0],
+	                            json_text_at(spec, all[which][1]));
 }
 
 size_t deleted_objects_find_definition(const struct deleted_objects *m,
                                        const struct record *r,
                                        const struct resource_key *n)
 {
-	char rest[300];
-
-	(void)snprintf(rest, sizeof(rest), "apiextensions.k8s.io/"
-	               "customresourcedefinitions/%s", n->resource);
-	return deleted_objects_find(m, r, rest);
+	return deleted_objects_find(m, r, "apiextensions.k8s.io/"
+	                            "customresourcedefinitions/%s",
+	                            n->resource);
 }
 
 void deleted_objects_add(struct deleted_objects *m, size_t at)
@@ -286,13 +297,11 @@ static void add_needs(struct deleted_objects *m, size_t i)
 {
 	struct record r;
 	struct resource_key n;
-	char rest[sizeof(n.space) + 16];
 
 	(void)deleted_objects_get(m, i, &r, &n);
-	if (m->pick.space == NULL && m->compared && n.space[0] != '\0') {
-		(void)snprintf(rest, sizeof(rest), "namespaces/%s", n.space);
-		deleted_objects_add(m, deleted_objects_find(m, &r, rest));
-	}
+	if (m->pick.space == NULL && m->compared && n.space[0] != '\0')
+		deleted_objects_add(m, deleted_objects_find(
+			m, &r, "namespaces/%s", n.space));
 	if (strcmp(n.resource, "persistentvolumeclaims") == 0)
 		add_volume(m, &r, false);
 	else if (strchr(n.resource, '.') != NULL)

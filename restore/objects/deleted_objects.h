@@ -73,6 +73,10 @@ bool deleted_objects_get(const struct deleted_objects *m, size_t i,
 /* Decode the i-th object.  `out` is unchanged if `i` is the number of keys. */
 int deleted_objects_read(const struct deleted_objects *m, size_t i,
                          struct document *out, struct err *e) MUST_USE;
+/* Likewise, describe its current version. */
+int deleted_objects_describe(struct deleted_objects *m, size_t i,
+                             struct live_objects_details *out, struct err *e)
+	MUST_USE;
 /* Return the index of the key of `r`, or else the number of keys. */
 size_t deleted_objects_index(const struct deleted_objects *m,
                              const struct record *r);
@@ -113,9 +117,10 @@ int deleted_objects_find_uid(struct deleted_objects *m, const char *uid,
 int deleted_objects_returns(struct deleted_objects *m, const char *uid,
                             bool *out, struct err *e) MUST_USE;
 /* Return the index of the key "REGISTRY/REST", where REGISTRY is the prefix of
- * `r`. Returns the number of keys if the snapshot lacks it. */
+ * `r` and `fmt` gives REST. Returns the number of keys if there is none. */
+__attribute__((format(printf, 3, 4)))
 size_t deleted_objects_find(const struct deleted_objects *m,
-                            const struct record *r, const char *rest);
+                            const struct record *r, const char *fmt, ...);
 /* Like deleted_objects_find(), for the volume of a claim. */
 size_t deleted_objects_find_volume(const struct deleted_objects *m,
                                    const struct document *claim);

@@ -119,15 +119,13 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 	AUTO(object_export_free) struct document workload = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record found;
-	char rest[700];
 	size_t at;
 
 	*out = false;
 	if (resource == NULL)
 		return 0;
-	(void)snprintf(rest, sizeof(rest), "%s/%s/%.300s", resource, n->space,
-	               json_text_at(owner, "name"));
-	at = deleted_objects_find(m, r, rest);
+	at = deleted_objects_find(m, r, "%s/%s/%.300s", resource, n->space,
+	                          json_text_at(owner, "name"));
 	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &found);

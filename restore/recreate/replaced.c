@@ -34,19 +34,6 @@ static int format_command(const struct deleted_objects *m, const char *verb,
 
 /* ---- claims ---- */
 
-static int read_volume(struct deleted_objects *m, const struct document *claim,
-                       struct live_objects_details *out, struct err *e)
-{
-	const size_t at = deleted_objects_find_volume(m, claim);
-	struct record r;
-
-	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_UNKNOWN };
-	if (at == m->d.view.count)
-		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	return live_objects_describe(&m->now, &r, out, e);
-}
-
 static const char *describe_volume(const struct live_objects_details *volume)
 {
 	if (live_objects_is_unknown(volume->state))
@@ -64,7 +51,9 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 		json_text_at(old->json, "metadata.creationTimestamp");
 	char title[ESCAPE_MAX], shown[ESCAPE_MAX], time[ESCAPE_MAX];
 	char command[ESCAPE_LINES_MAX];
-	struct live_objects_details now, volume;
+	struct live_objects_details now, volume = {
+		.state = LIVE_OBJECTS_UNKNOWN,
+	};
 	bool is_taken;
 
 	if (live_objects_describe(&m->now, &old->at, &now, e) < 0)
@@ -72,7 +61,8 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	if (name[0] == '\0' || !has_other_uid(old, now.uid) ||
 	    strcmp(now.bound_to, name) == 0)
 		return 0;
-	if (read_volume(m, old, &volume, e) < 0 ||
+	if (deleted_objects_describe(m, deleted_objects_find_volume(m, old),
+	                             &volume, e) < 0 ||
 	    format_command(m, "undelete", old, command, e) < 0)
 		return -1;
 	++*count;

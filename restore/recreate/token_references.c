@@ -15,15 +15,13 @@
 static bool is_lost_token(struct deleted_objects *m,
                           const struct document *one, const char *name)
 {
+	const size_t at = deleted_objects_find(m, &one->at, "secrets/%s/%.300s",
+	                                       one->names.space, name);
 	AUTO(object_export_free) struct document secret = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
-	char rest[700];
 
-	(void)snprintf(rest, sizeof(rest), "secrets/%s/%.300s",
-	               one->names.space, name);
 	/* A Secret that cannot be decrypted is not restored either. */
-	if (deleted_objects_read(m, deleted_objects_find(m, &one->at, rest),
-	                         &secret, &unused) == 0 &&
+	if (deleted_objects_read(m, at, &secret, &unused) == 0 &&
 	    !controller_owned_is_token(&secret.names, secret.json))
 		return false;
 	return live_objects_is_lost(live_objects_look(&m->now, &secret.at,

@@ -33,13 +33,12 @@ static int read_content(struct deleted_objects *m,
                         const struct document *snapshot, struct document *out,
                         struct err *e)
 {
-	char rest[400];
+	const size_t at = deleted_objects_find(
+		m, &snapshot->at, GROUP "/volumesnapshotcontents/%s",
+		json_text_at(snapshot->json,
+		             "status.boundVolumeSnapshotContentName"));
 
-	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshotcontents/%s",
-	               json_text_at(snapshot->json,
-	                            "status.boundVolumeSnapshotContentName"));
-	if (deleted_objects_read(m, deleted_objects_find(m, &snapshot->at,
-	                                                 rest), out, e) < 0)
+	if (deleted_objects_read(m, at, out, e) < 0)
 		return err_wrap(e, "cannot read its VolumeSnapshotContent");
 	if (!are_bound(snapshot, out) || handle_of(out->json)[0] == '\0')
 		object_export_free(out);
@@ -52,19 +51,16 @@ static int is_snapshot_selected(struct deleted_objects *m,
 {
 	const struct json *ref = json_find(content->json,
 	                                   "spec.volumeSnapshotRef");
+	const size_t at = deleted_objects_find(
+		m, &content->at, GROUP "/volumesnapshots/%s/%s",
+		json_text_at(ref, "namespace"), json_text_at(ref, "name"));
 	AUTO(object_export_free) struct document snapshot = DOCUMENT_INIT;
-	char rest[400];
-	int rc;
 
-	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshots/%s/%s",
-	               json_text_at(ref, "namespace"),
-	               json_text_at(ref, "name"));
-	rc = deleted_objects_read(m, deleted_objects_find(m, &content->at,
-	                                                  rest), &snapshot, e);
-	*out = rc == 0 && are_bound(&snapshot, content) &&
-	        m->ranks[deleted_objects_index(m, &snapshot.at)] <
-	        DELETED_OBJECTS_RANKS;
-	return rc;
+	if (deleted_objects_read(m, at, &snapshot, e) < 0)
+		return -1;
+	*out = are_bound(&snapshot, content) &&
+	       m->ranks[at] < DELETED_OBJECTS_RANKS;
+	return 0;
 }
 
 /* ---- the current state ---- */

@@ -11,30 +11,14 @@ static bool deletes_disk(const struct json *volume)
 	       json_find(volume, "spec.claimRef") != NULL;
 }
 
-/* Look up the current state of the snapshot's key "REGISTRY/REST".  An object
- * that the snapshot lacks is reported as absent. */
-static int describe(struct deleted_objects *m, const struct document *volume,
-                    const char *rest, struct live_objects_details *out,
-                    struct err *e)
-{
-	const size_t at = deleted_objects_find(m, &volume->at, rest);
-	struct record r;
-
-	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_NO };
-	if (at == m->d.view.count)
-		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	return live_objects_describe(&m->now, &r, out, e);
-}
-
 /* Absence only means deletion in a later state of the same cluster.  The UID of
  * kube-system identifies a cluster, because it cannot be deleted. */
 static int is_later_state(struct deleted_objects *m,
                           const struct document *volume, bool *out,
                           struct err *e)
 {
-	static const char rest[] = "namespaces/kube-system";
-	const size_t at = deleted_objects_find(m, &volume->at, rest);
+	const size_t at = deleted_objects_find(m, &volume->at,
+	                                       "namespaces/kube-system");
 	struct live_objects_details now;
 	struct object_meta then;
 	struct object o;
@@ -44,7 +28,7 @@ static int is_later_state(struct deleted_objects *m,
 	if (!*out || at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &r);
-	if (describe(m, volume, rest, &now, e) < 0 ||
+	if (live_objects_describe(&m->now, &r, &now, e) < 0 ||
 	    object_export_decrypt(m->reader, &r, &o, e) < 0)
 		return -1;
 	object_meta(&o, &then);
@@ -63,19 +47,18 @@ static int read_binding(struct deleted_objects *m,
                         const struct document *volume, struct binding *b,
                         struct err *e)
 {
+	const size_t at = deleted_objects_find(
+		m, &volume->at, "persistentvolumeclaims/%s/%s",
+		json_text_at(volume->json, "spec.claimRef.namespace"),
+		json_text_at(volume->json, "spec.claimRef.name"));
 	struct record claim = volume->at;
-	char rest[700];
-	size_t at;
 
-	(void)snprintf(rest, sizeof(rest), "persistentvolumeclaims/%s/%s",
-	               json_text_at(volume->json, "spec.claimRef.namespace"),
-	               json_text_at(volume->json, "spec.claimRef.name"));
+	/* A claim that the snapshot lacks counts as absent. */
+	*b = (struct binding){ .claim.state = LIVE_OBJECTS_NO };
 	if (live_objects_describe(&m->now, &volume->at, &b->volume, e) < 0 ||
-	    describe(m, volume, rest, &b->claim, e) < 0)
+	    deleted_objects_describe(m, at, &b->claim, e) < 0)
 		return -1;
 	b->in_use = strcmp(b->claim.bound_to, volume->names.name) == 0;
-	b->disk_deleted = false;
-	at = deleted_objects_find(m, &volume->at, rest);
 	if (at < m->d.view.count)
 		keyspace_get(&m->d.view, at, &claim);
 	/* A volume or claim that was requested by name is restored even if its
