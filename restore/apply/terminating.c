@@ -29,8 +29,7 @@ static int is_restored(struct deleted_objects *m, struct document *one,
 	*out = snapshot == VOLUME_SNAPSHOTS_IMPORT;
 	if (rc < 0 || snapshot != VOLUME_SNAPSHOTS_NONE)
 		return rc;
-	if (controller_owned_look(m, &one->at, &one->names, one->json, &owned,
-	                          e) < 0)
+	if (controller_owned_look(m, one, &owned, e) < 0)
 		return -1;
 	if (strcmp(one->names.resource, "persistentvolumeclaims") == 0 &&
 	    volumes_plan_claim(m, one, hints, &new_disk, e) < 0)

@@ -92,8 +92,7 @@ static int add_links(struct family *f, size_t i, const struct document *one,
 	const struct json *all = json_find(one->json,
 	                                   "metadata.ownerReferences");
 	struct ownership_link link = {
-		i, find_claim(f->m, one),
-		controller_owned_is_recreated(&one->names, one->json),
+		i, find_claim(f->m, one), controller_owned_is_recreated(one),
 	};
 
 	for (size_t k = 0; ; k++) {

@@ -27,10 +27,11 @@ static const char *annotation(const struct json *j, const char *key)
 
 /* The controller creates the Endpoints of a Service that has a selector. */
 static bool has_selector(const struct deleted_objects *m,
-                         const struct record *r, const struct resource_key *n)
+                         const struct document *endpoints)
 {
-	const size_t at = deleted_objects_find(m, r, "services/specs/%s/%s",
-	                                       n->space, n->name);
+	const size_t at = deleted_objects_find(
+		m, &endpoints->at, "services/specs/%s/%s",
+		endpoints->names.space, endpoints->names.name);
 	AUTO(object_export_free) struct document service = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 
@@ -50,16 +51,17 @@ bool controller_owned_is_token_name(const char *name)
 	       strspn(name + len - 5, "bcdfghjklmnpqrstvwxz2456789") == 5;
 }
 
-bool controller_owned_is_token(const struct resource_key *n,
-                               const struct json *j)
+bool controller_owned_is_token(const struct document *secret)
 {
+	const char *name = secret->names.name;
 	const char *account =
-		annotation(j, "kubernetes.io/service-account.name");
+		annotation(secret->json, "kubernetes.io/service-account.name");
 
-	return json_is_text(j, "type", "kubernetes.io/service-account-token") &&
-	       controller_owned_is_token_name(n->name) &&
-	       strlen(n->name) == strlen(account) + TOKEN_SUFFIX &&
-	       str_has_prefix(n->name, account);
+	return json_is_text(secret->json, "type",
+	                    "kubernetes.io/service-account-token") &&
+	       controller_owned_is_token_name(name) &&
+	       strlen(name) == strlen(account) + TOKEN_SUFFIX &&
+	       str_has_prefix(name, account);
 }
 
 /* The API server maintains its default flow control objects unless the
@@ -96,18 +98,18 @@ static bool is_plain_account(const struct resource_key *n,
 }
 
 bool controller_owned_is_system(const struct deleted_objects *m,
-                                const struct record *r,
-                                const struct resource_key *n,
-                                const struct json *j)
+                                const struct document *one)
 {
 	static const char *const controllers[] = {
 		"endpointslice-controller.k8s.io",
 		"endpointslicemirroring-controller.k8s.io", NULL,
 	};
+	const struct resource_key *n = &one->names;
+	const struct json *j = one->json;
 
 	if (strcmp(n->resource, "endpoints") == 0)
 		return annotation(j, "control-plane.alpha.kubernetes.io/"
-		                  "leader")[0] != '\0' || has_selector(m, r, n);
+		                  "leader")[0] != '\0' || has_selector(m, one);
 	if (strcmp(n->resource, "endpointslices") == 0)
 		return str_is_one_of(label(j, "endpointslice.kubernetes.io/"
 		                           "managed-by"), controllers);
@@ -120,7 +122,7 @@ bool controller_owned_is_system(const struct deleted_objects *m,
 	if (strcmp(n->resource, "serviceaccounts") == 0)
 		return is_plain_account(n, j);
 	return strcmp(n->resource, "secrets") == 0 &&
-	       controller_owned_is_token(n, j);
+	       controller_owned_is_token(one);
 }
 
 /* ---- objects that an owner creates ---- */
@@ -139,8 +141,7 @@ const struct json *controller_owned_owner(const struct json *j)
  * with a new password, or a claim with an empty disk.  Only its Pods and Jobs
  * have no state.  A claim that a StatefulSet owns must be restored as well,
  * whereas one that a Pod owns is recreated with the Pod. */
-bool controller_owned_is_recreated(const struct resource_key *n,
-                                   const struct json *j)
+bool controller_owned_is_recreated(const struct document *one)
 {
 	static const char *const own_groups[] = {
 		"v1", "apps/v1", "apps/v1beta1", "apps/v1beta2", "batch/v1",
@@ -150,40 +151,40 @@ bool controller_owned_is_recreated(const struct resource_key *n,
 		"secrets", "configmaps", "persistentvolumes",
 		"persistentvolumeclaims", NULL,
 	};
-	const struct json *owner = controller_owned_owner(j);
+	const struct json *owner = controller_owned_owner(one->json);
 
 	if (owner == NULL)
 		return false;
 	if (json_is_text(owner, "kind", "Pod") ||
-	    strcmp(n->resource, "pods") == 0 ||
-	    strcmp(n->resource, "jobs") == 0)
+	    strcmp(one->names.resource, "pods") == 0 ||
+	    strcmp(one->names.resource, "jobs") == 0)
 		return true;
 	return str_is_one_of(json_text_at(owner, "apiVersion"), own_groups) &&
-	       !str_is_one_of(n->resource, with_data);
+	       !str_is_one_of(one->names.resource, with_data);
 }
 
 /* ---- the decision ---- */
 
-int controller_owned_look(struct deleted_objects *m, const struct record *r,
-                          const struct resource_key *n, const struct json *j,
+int controller_owned_look(struct deleted_objects *m, const struct document *one,
                           enum controller_owned *out, struct err *e)
 {
-	const struct json *owner = controller_owned_owner(j);
+	const struct json *owner = controller_owned_owner(one->json);
 	bool held, returns = false;
 
 	*out = CONTROLLER_OWNED_NOT;
-	if (deleted_objects_is_named(m, r))
+	if (deleted_objects_is_named(m, &one->at))
 		return 0;
-	if (rollouts_needs(m, r, n, j, &held, e) < 0)
+	if (rollouts_needs(m, one, &held, e) < 0)
 		return -1;
-	if (controller_owned_is_recreated(n, j) && !held &&
+	if (controller_owned_is_recreated(one) && !held &&
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;
 	/* The owner of a finished custom resource does not recreate it. */
-	if ((!returns || custom_resource_is(n)) && one_time_has_run(n, j))
+	if ((!returns || custom_resource_is(&one->names)) &&
+	    one_time_has_run(&one->names, one->json))
 		*out = CONTROLLER_OWNED_ENDED;
-	else if (returns || controller_owned_is_system(m, r, n, j))
+	else if (returns || controller_owned_is_system(m, one))
 		*out = CONTROLLER_OWNED_BY_CLUSTER;
 	return 0;
 }

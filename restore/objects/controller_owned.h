@@ -12,22 +12,16 @@ enum controller_owned {
 	CONTROLLER_OWNED_ENDED,         /* restoring it would run it again */
 };
 
-/* `j` is the parsed form of the record `r` of `m`. */
-int controller_owned_look(struct deleted_objects *m, const struct record *r,
-                          const struct resource_key *n, const struct json *j,
+int controller_owned_look(struct deleted_objects *m, const struct document *one,
                           enum controller_owned *out, struct err *e) MUST_USE;
 /* Does it have a controller that recreates it without any loss? */
-bool controller_owned_is_recreated(const struct resource_key *n,
-                                   const struct json *j);
+bool controller_owned_is_recreated(const struct document *one);
 /* Does Kubernetes maintain it, with or without an owner reference? */
 bool controller_owned_is_system(const struct deleted_objects *m,
-                                const struct record *r,
-                                const struct resource_key *n,
-                                const struct json *j);
+                                const struct document *one);
 /* Return the owner reference of the object's controller, or NULL. */
 const struct json *controller_owned_owner(const struct json *j);
 /* Up to Kubernetes 1.23, a controller creates a token Secret such as
  * "web-token-x7k2p" for each ServiceAccount. These test a name and a Secret. */
 bool controller_owned_is_token_name(const char *name);
-bool controller_owned_is_token(const struct resource_key *n,
-                               const struct json *j);
+bool controller_owned_is_token(const struct document *secret);

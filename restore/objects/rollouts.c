@@ -65,12 +65,21 @@ void rollouts_note(const struct json *j, bool sets_status, struct buf *notes)
 
 /* ---- their parts ---- */
 
+static bool may_be_part(const struct resource_key *n)
+{
+	return strcmp(n->resource, "replicasets") == 0 ||
+	       strcmp(n->resource, "controllerrevisions") == 0 ||
+	       strcmp(n->resource, "pods") == 0;
+}
+
 /* Return the resource of the workload that can need this object, or NULL. */
 static const char *workload_of(const struct resource_key *n,
                                const struct json *j)
 {
 	const struct json *owner = controller_owned_owner(j);
 
+	if (!may_be_part(n))
+		return NULL;
 	if (strcmp(n->resource, "replicasets") == 0)
 		return json_is_text(owner, "kind", "Deployment") &&
 		       json_lookup_number(j, "spec.replicas", 0) > 0
@@ -80,16 +89,9 @@ static const char *workload_of(const struct resource_key *n,
 	                                                    : NULL;
 }
 
-static bool may_be_part(const struct resource_key *n)
-{
-	return strcmp(n->resource, "replicasets") == 0 ||
-	       strcmp(n->resource, "controllerrevisions") == 0 ||
-	       strcmp(n->resource, "pods") == 0;
-}
-
-/* The Deployment `owner` may have been recreated without its ReplicaSet `r`.
+/* The Deployment `owner` may have been recreated without its ReplicaSet.
  * It then no longer has the UID `uid`. */
-static int is_left_paused(struct deleted_objects *m, const struct record *r,
+static int is_left_paused(struct deleted_objects *m, const struct document *one,
                           const struct record *owner, const char *uid,
                           bool *out, struct err *e)
 {
@@ -97,11 +99,11 @@ static int is_left_paused(struct deleted_objects *m, const struct record *r,
 	AUTO_JSON struct json *now = NULL;
 
 	if (!selector_has(&m->pick, owner, &n) &&
-	    !selector_has(&m->pick, r, &n))
+	    !selector_has(&m->pick, &one->at, &n))
 		return 0;
-	(void)resource_key_parse(&n, r->key, r->key_len);
-	if (strcmp(n.resource, "replicasets") != 0 ||
-	    !live_objects_is_lost(live_objects_look(&m->now, r, &n)))
+	if (strcmp(one->names.resource, "replicasets") != 0 ||
+	    !live_objects_is_lost(live_objects_look(&m->now, &one->at,
+	                                            &one->names)))
 		return 0;
 	if (live_objects_read(&m->now, owner, &now, e) < 0)
 		return err_wrap(e, "cannot read its Deployment");
@@ -110,12 +112,11 @@ static int is_left_paused(struct deleted_objects *m, const struct record *r,
 	return 0;
 }
 
-int rollouts_needs(struct deleted_objects *m, const struct record *r,
-                   const struct resource_key *n, const struct json *j,
+int rollouts_needs(struct deleted_objects *m, const struct document *one,
                    bool *out, struct err *e)
 {
-	const char *resource = may_be_part(n) ? workload_of(n, j) : NULL;
-	const struct json *owner = controller_owned_owner(j);
+	const char *resource = workload_of(&one->names, one->json);
+	const struct json *owner = controller_owned_owner(one->json);
 	AUTO(object_export_free) struct document workload = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record found;
@@ -124,14 +125,15 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 	*out = false;
 	if (resource == NULL)
 		return 0;
-	at = deleted_objects_find(m, r, "%s/%s/%.300s", resource, n->space,
+	at = deleted_objects_find(m, &one->at, "%s/%s/%.300s", resource,
+	                          one->names.space,
 	                          json_text_at(owner, "name"));
 	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &found);
 	if (m->ranks[at] >= DELETED_OBJECTS_RANKS)
-		return is_left_paused(m, r, &found, json_text_at(owner, "uid"),
-		                      out, e);
+		return is_left_paused(m, one, &found,
+		                      json_text_at(owner, "uid"), out, e);
 	/* An unreadable workload is reported when it is printed. */
 	if (object_export_read(m->reader, &found, &workload, &unused) == 0)
 		*out = json_lookup_flag(workload.json, "spec.paused") ||
@@ -147,13 +149,13 @@ static int add_if_needed(struct deleted_objects *m, size_t i,
 	struct err unused = ERR_INIT;
 	struct resource_key same;
 	bool needed = false;
-	int rc = 0;
 
 	/* An unreadable object was not requested, and may be unrelated. */
-	if (object_export_read(m->reader, r, &one, &unused) == 0)
-		rc = rollouts_needs(m, r, n, one.json, &needed, e);
-	if (rc < 0 || !needed)
-		return rc;
+	if (object_export_read(m->reader, r, &one, &unused) == 0 &&
+	    rollouts_needs(m, &one, &needed, e) < 0)
+		return -1;
+	if (!needed)
+		return 0;
 	/* deleted_objects_choose() has already counted a requested object. */
 	if (live_objects_look(&m->now, r, n) == LIVE_OBJECTS_UNKNOWN &&
 	    !selector_has(&m->pick, r, &same))

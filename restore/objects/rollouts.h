@@ -14,11 +14,10 @@ const char *rollouts_held_revision(const struct json *j);
 bool rollouts_is_unfinished(const struct json *j);
 /* Does it show all the wanted Pods, and only in the new version? */
 bool rollouts_is_complete(const struct json *j);
-/* Is the record `r`, parsed as `j`, a ReplicaSet, ControllerRevision or Pod
- * that keeps a restored workload at its old version?  A paused Deployment
- * creates no ReplicaSets at all, so it needs its current one too. */
-int rollouts_needs(struct deleted_objects *m, const struct record *r,
-                   const struct resource_key *n, const struct json *j,
+/* Is `one` a ReplicaSet, ControllerRevision or Pod that keeps a restored
+ * workload at its old version?  A paused Deployment creates no ReplicaSets at
+ * all, so it needs its current one too. */
+int rollouts_needs(struct deleted_objects *m, const struct document *one,
                    bool *out, struct err *e) MUST_USE;
 /* After deleted_objects_choose(), select those objects too.  Errors are passed
  * to object_export_fail(). */

@@ -67,7 +67,7 @@ static const char *find_risk(const struct deleted_objects *m,
 
 	if (str_list_has("endpoints endpointslices", " ",
 	                 one->names.resource) &&
-	    !controller_owned_is_system(m, &one->at, &one->names, one->json))
+	    !controller_owned_is_system(m, one))
 		return "would route requests to the original's addresses";
 	if (strcmp(one->names.resource, "ingresses") == 0)
 		return "could take the requests for the original's hosts";
@@ -115,7 +115,7 @@ static int review(struct deleted_objects *m, size_t i, const char *from,
 	else if (memmem(one.at.value, one.at.value_len, host,
 	                strlen(host)) != NULL)
 		buf_printf(&notes, "it still names a Service in %s\n", from);
-	if (!controller_owned_is_recreated(&one.names, one.json) &&
+	if (!controller_owned_is_recreated(&one) &&
 	    (owners.has_named ||
 	     deleted_objects_is_selected(m, &one.at, &one.names)))
 		recreate_print_notes(&one.at, &notes);

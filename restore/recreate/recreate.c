@@ -250,7 +250,7 @@ static int prepare(struct recreate *j, struct document *one, unsigned rank,
 	                        live_objects_look(&j->m->now, &one->at, n),
 	                        e) < 0)
 		return -1;
-	undelete_hints_add(j->todo, &one->at, n, one->json);
+	undelete_hints_add(j->todo, one);
 	return emit(j, one, rank,
 	            plan.keep_claim_uid ? is_old_but_claim_uid : is_old, e);
 }
@@ -311,8 +311,7 @@ static int take_unless_owned(struct recreate *j, struct document *one,
 		note_omitted(j, &one->at, "its release has been reinstalled");
 		return 0;
 	}
-	if (controller_owned_look(j->m, &one->at, &one->names, one->json,
-	                          &remade, e) < 0)
+	if (controller_owned_look(j->m, one, &remade, e) < 0)
 		return -1;
 	if (remade == CONTROLLER_OWNED_ENDED)
 		note_omitted(j, &one->at, "it could run again");

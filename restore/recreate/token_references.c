@@ -22,7 +22,7 @@ static bool is_lost_token(struct deleted_objects *m,
 
 	/* A Secret that cannot be decrypted is not restored either. */
 	if (deleted_objects_read(m, at, &secret, &unused) == 0 &&
-	    !controller_owned_is_token(&secret.names, secret.json))
+	    !controller_owned_is_token(&secret))
 		return false;
 	return live_objects_is_lost(live_objects_look(&m->now, &secret.at,
 	                                              &secret.names));

@@ -54,15 +54,16 @@ void undelete_hints_init(struct undelete_hints *t)
 		t->lists[i] = (struct buf)BUF_INIT(BUF_MAX_STATE);
 }
 
-void undelete_hints_add(struct undelete_hints *t, const struct record *r,
-                        const struct resource_key *n, const struct json *j)
+void undelete_hints_add(struct undelete_hints *t, const struct document *one)
 {
+	const struct resource_key *n = &one->names;
+
 	if (str_has_prefix(n->resource, "customresourcedefinitions."))
 		t->definitions++;
 	else
 		t->custom += strchr(n->resource, '.') != NULL;
-	t->big += r->value_len > APPLY_MAX;
-	if (has_third_party_finalizer(j)) {
+	t->big += one->at.value_len > APPLY_MAX;
+	if (has_third_party_finalizer(one->json)) {
 		add_object(&t->lists[UNDELETE_HINTS_FINALIZERS], "", n);
 		buf_puts(&t->lists[UNDELETE_HINTS_FINALIZERS], "\n");
 	}

@@ -29,9 +29,8 @@ struct undelete_hints {
 
 /* Call undelete_hints_close() afterwards. */
 void undelete_hints_init(struct undelete_hints *t);
-/* Record that the object `r` was printed; `j` is its parsed form. */
-void undelete_hints_add(struct undelete_hints *t, const struct record *r,
-                        const struct resource_key *n, const struct json *j);
+/* Record that the object was printed. */
+void undelete_hints_add(struct undelete_hints *t, const struct document *one);
 /* The claim's volume still exists, and waits for the old claim. */
 void undelete_hints_volume(struct undelete_hints *t, const char *volume);
 /* The volume's disk will be deleted unless its policy becomes Retain. */
