@@ -76,7 +76,7 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	              escape_name(name, shown), is_taken
 	              ? "belongs to another claim" : describe_volume(&volume));
 	if (!is_taken && volume.deletes_disk)
-		undelete_hints_retention(t, name);
+		undelete_hints_volume(t, UNDELETE_HINTS_RETENTION, name);
 	if (is_taken || m->query->undo.salvage)
 		return 0;               /* the command would not work */
 	/* Only the live cluster shows what a deletion would affect. */

@@ -69,16 +69,6 @@ void undelete_hints_add(struct undelete_hints *t, const struct document *one)
 	}
 }
 
-void undelete_hints_volume(struct undelete_hints *t, const char *volume)
-{
-	buf_printf(&t->lists[UNDELETE_HINTS_REBIND],
-	           "  kubectl patch pv %s --type=json -p '["
-	           "{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"},"
-	           "{\"op\":\"remove\",\"path\":"
-	           "\"/spec/claimRef/resourceVersion\"}]'\n",
-	           shell_name(volume));
-}
-
 static void add_policy(struct buf *list, const char *volume, const char *policy)
 {
 	buf_printf(list, "  kubectl patch pv %s -p '{\"spec\":"
@@ -86,9 +76,23 @@ static void add_policy(struct buf *list, const char *volume, const char *policy)
 	           shell_name(volume), policy);
 }
 
-void undelete_hints_retention(struct undelete_hints *t, const char *volume)
+void undelete_hints_volume(struct undelete_hints *t,
+                           enum undelete_hints_list list, const char *volume)
 {
-	add_policy(&t->lists[UNDELETE_HINTS_RETENTION], volume, "Retain");
+	struct buf *out = &t->lists[list];
+
+	if (list == UNDELETE_HINTS_RETENTION)
+		add_policy(out, volume, "Retain");
+	else if (list == UNDELETE_HINTS_RESET_POLICY)
+		add_policy(out, volume, "Delete");
+	else if (list == UNDELETE_HINTS_REBIND)
+		buf_printf(out, "  kubectl patch pv %s --type=json -p '["
+		           "{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}"
+		           ",{\"op\":\"remove\",\"path\":"
+		           "\"/spec/claimRef/resourceVersion\"}]'\n",
+		           shell_name(volume));
+	else
+		buf_printf(out, "  %s\n", shell_name(volume));
 }
 
 void undelete_hints_detach(struct undelete_hints *t,
@@ -117,11 +121,6 @@ void undelete_hints_replace(struct undelete_hints *t,
 	buf_printf(list, "\n  %s --apply\n", restore);
 }
 
-void undelete_hints_reset_policy(struct undelete_hints *t, const char *volume)
-{
-	add_policy(&t->lists[UNDELETE_HINTS_RESET_POLICY], volume, "Delete");
-}
-
 void undelete_hints_deleted_disk(struct undelete_hints *t, const char *volume,
                                  const char *space, const char *claim)
 {
@@ -135,19 +134,6 @@ void undelete_hints_volume_taken(struct undelete_hints *t, const char *volume,
 {
 	buf_printf(&t->lists[UNDELETE_HINTS_TAKEN], "  %s (claim %s)\n",
 	           shell_name(volume), SHOWN_NAME(claim));
-}
-
-void undelete_hints_volume_in_use(struct undelete_hints *t, const char *volume)
-{
-	buf_printf(&t->lists[UNDELETE_HINTS_IN_USE], "  %s\n",
-	           shell_name(volume));
-}
-
-void undelete_hints_volume_excluded(struct undelete_hints *t,
-                                    const char *volume)
-{
-	buf_printf(&t->lists[UNDELETE_HINTS_EXCLUDED], "  %s\n",
-	           shell_name(volume));
 }
 
 int undelete_hints_wait(struct undelete_hints *t, const struct resource_key *n,

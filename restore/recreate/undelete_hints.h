@@ -5,18 +5,19 @@
 #include "restore/objects/deleted_objects.h"
 #include "util/formats/json.h"
 
-/* In the order in which they are printed. */
+/* In the order in which they are printed.  The comments describe the volumes
+ * that undelete_hints_volume() adds. */
 enum undelete_hints_list {
-	UNDELETE_HINTS_RETENTION,
+	UNDELETE_HINTS_RETENTION,       /* its disk needs the policy Retain */
 	UNDELETE_HINTS_DETACH,
 	UNDELETE_HINTS_REPLACE,
 	UNDELETE_HINTS_DELETED_DISKS,
 	UNDELETE_HINTS_TAKEN,
-	UNDELETE_HINTS_EXCLUDED,
-	UNDELETE_HINTS_IN_USE,
+	UNDELETE_HINTS_EXCLUDED,        /* but its claim is restored */
+	UNDELETE_HINTS_IN_USE,          /* Terminating, with a live claim */
 	UNDELETE_HINTS_WAIT,
-	UNDELETE_HINTS_REBIND,
-	UNDELETE_HINTS_RESET_POLICY,
+	UNDELETE_HINTS_REBIND,          /* it waits for the old claim */
+	UNDELETE_HINTS_RESET_POLICY,    /* printed without its policy Delete */
 	UNDELETE_HINTS_FINALIZERS,
 	UNDELETE_HINTS_LISTS,
 };
@@ -31,10 +32,8 @@ struct undelete_hints {
 void undelete_hints_init(struct undelete_hints *t);
 /* Record that the object was printed. */
 void undelete_hints_add(struct undelete_hints *t, const struct document *one);
-/* The claim's volume still exists, and waits for the old claim. */
-void undelete_hints_volume(struct undelete_hints *t, const char *volume);
-/* The volume's disk will be deleted unless its policy becomes Retain. */
-void undelete_hints_retention(struct undelete_hints *t, const char *volume);
+void undelete_hints_volume(struct undelete_hints *t,
+                           enum undelete_hints_list list, const char *volume);
 /* The live object is deleted with the owner at `index` in its references.  Add
  * the owners of one object from the last to the first. */
 void undelete_hints_detach(struct undelete_hints *t,
@@ -45,20 +44,12 @@ void undelete_hints_detach(struct undelete_hints *t,
 void undelete_hints_replace(struct undelete_hints *t,
                             const struct resource_key *claim,
                             const char *new_volume, const char *restore);
-/* The volume is printed without its reclaim policy Delete, which the operator
- * can set again later. */
-void undelete_hints_reset_policy(struct undelete_hints *t, const char *volume);
 /* The volume is omitted, because its disk was deleted with the claim. */
 void undelete_hints_deleted_disk(struct undelete_hints *t, const char *volume,
                                  const char *space, const char *claim);
 /* The volume now belongs to another claim, "NAMESPACE/NAME". */
 void undelete_hints_volume_taken(struct undelete_hints *t, const char *volume,
                                  const char *claim);
-/* The volume is Terminating, but its claim is alive. */
-void undelete_hints_volume_in_use(struct undelete_hints *t, const char *volume);
-/* --exclude matches the volume of a restored claim. */
-void undelete_hints_volume_excluded(struct undelete_hints *t,
-                                    const char *volume);
 /* A printed object has this current state: wait for it if it is terminating. */
 int undelete_hints_wait(struct undelete_hints *t, const struct resource_key *n,
                         enum live_objects_state state, struct err *e) MUST_USE;

@@ -99,10 +99,10 @@ int volumes_plan_volume(struct deleted_objects *m,
 		return 0;
 	}
 	if (is_at_risk(m, volume, &b))
-		undelete_hints_retention(t, name);
+		undelete_hints_volume(t, UNDELETE_HINTS_RETENTION, name);
 	alive = b.in_use && b.claim.state == LIVE_OBJECTS_YES;
 	if (alive && b.volume.state == LIVE_OBJECTS_TERMINATING) {
-		undelete_hints_volume_in_use(t, name);
+		undelete_hints_volume(t, UNDELETE_HINTS_IN_USE, name);
 		out->omit = true;
 		return 0;
 	}
@@ -110,7 +110,7 @@ int volumes_plan_volume(struct deleted_objects *m,
 		volume->json, "spec.claimRef.uid", b.claim.uid);
 	out->retain = deletes_disk(volume->json);
 	if (out->retain)
-		undelete_hints_reset_policy(t, name);
+		undelete_hints_volume(t, UNDELETE_HINTS_RESET_POLICY, name);
 	return 0;
 }
 
@@ -130,15 +130,15 @@ static void plan_rebind(const struct deleted_objects *m,
                         const struct document *volume, const struct binding *b,
                         struct undelete_hints *t)
 {
-	const char *holder = b->volume.bound_to;
+	const char *name = volume->names.name;
 
 	if (volumes_is_taken(&b->volume, &claim->names)) {
-		undelete_hints_volume_taken(t, volume->names.name, holder);
+		undelete_hints_volume_taken(t, name, b->volume.bound_to);
 		return;
 	}
 	if (is_at_risk(m, volume, b))
-		undelete_hints_retention(t, volume->names.name);
-	undelete_hints_volume(t, volume->names.name);
+		undelete_hints_volume(t, UNDELETE_HINTS_RETENTION, name);
+	undelete_hints_volume(t, UNDELETE_HINTS_REBIND, name);
 }
 
 /* The volume is neither restored nor rebound, but its warnings still apply. */
@@ -156,8 +156,8 @@ static void plan_excluded(const struct deleted_objects *m,
 	}
 	if (!volumes_is_taken(&b->volume, &claim->names) &&
 	    is_at_risk(m, volume, b))
-		undelete_hints_retention(t, name);
-	undelete_hints_volume_excluded(t, name);
+		undelete_hints_volume(t, UNDELETE_HINTS_RETENTION, name);
+	undelete_hints_volume(t, UNDELETE_HINTS_EXCLUDED, name);
 }
 
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
@@ -180,6 +180,7 @@ int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
 	else if (m->ranks[at] == DELETED_OBJECTS_EXCLUDED)
 		plan_excluded(m, claim, &volume, &b, t);
 	else if (!m->compared)
-		undelete_hints_volume(t, volume.names.name);
+		undelete_hints_volume(t, UNDELETE_HINTS_REBIND,
+		                      volume.names.name);
 	return 0;
 }
