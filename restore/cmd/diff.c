@@ -123,11 +123,12 @@ static bool is_changed(struct diff *j, struct record x, struct record y)
 {
 	struct err unused = ERR_INIT;   /* see warn_undecrypted() */
 	struct resource_key n;
+	struct object o;
 
 	if (is_equal(&x, &y) || !selector_has(&j->pick, &y, &n))
 		return false;
-	if (object_diff_decrypt(&j->keys, &x, &j->plain[0], &unused) == 0 &&
-	    object_diff_decrypt(&j->keys, &y, &j->plain[1], &unused) == 0)
+	if (secret_keys_decrypt(&j->keys, &x, &j->plain[0], &o, &unused) == 0 &&
+	    secret_keys_decrypt(&j->keys, &y, &j->plain[1], &o, &unused) == 0)
 		return !is_equal(&x, &y);
 	j->undecrypted++;
 	return true;
@@ -267,9 +268,7 @@ static int run(struct diff *j, struct query_args *q, struct err *e)
 	j->fields.show_secrets = j->s->show_secrets;
 	if (check_options(j->f, q, e) < 0 || query_args_locate(q, e) < 0 ||
 	    set_targets(j, e) < 0 ||
-	    secret_keys_open(&j->keys, j->s->encryption_config,
-	                     j->s->token_file, e) < 0 ||
-	    open_both(j, q, e) < 0)
+	    secret_keys_open(&j->keys, j->s, e) < 0 || open_both(j, q, e) < 0)
 		return -1;
 	return compare(j, e);
 }

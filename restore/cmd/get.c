@@ -192,13 +192,9 @@ static int run(struct query *j, struct query_args *q, struct err *e)
 	}
 	j->d.in.identity = s->backups.identity;
 	j->d.in.target = s->target;
-	if (object_export_open(&j->out, &(struct object_export_options){
-		.secrets = s->show_secrets, .version = j->f->for_version,
-		.encryption_config = s->encryption_config,
-		.token_file = s->token_file,
-	}, e) < 0)
-		return -1;
-	if (database_open(&j->d, q->refs, &o, print_notice, e) < 0 ||
+	j->out.secrets = s->show_secrets;
+	if (object_export_open(&j->out, s, j->f->for_version, e) < 0 ||
+	    database_open(&j->d, q->refs, &o, print_notice, e) < 0 ||
 	    database_check(&j->d, e) < 0 ||
 	    etcd_prefix_restrict(query_args_prefix(q, &j->pick), &j->d.view,
 	                         e) < 0 ||

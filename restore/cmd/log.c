@@ -136,9 +136,8 @@ static struct previous_version read_version(struct query *j, struct record r,
 	struct object o;
 
 	v.is_plain_key = selector_is_plain_key(&r);
-	v.is_readable = object_diff_decrypt(&j->keys, &r, &j->plain,
+	v.is_readable = secret_keys_decrypt(&j->keys, &r, &j->plain, &o,
 	                                    &unused) == 0;
-	object_read(&o, r.value, r.value_len);
 	object_meta(&o, &meta);
 	field_manager_read(managers, &o);
 	v.ending = meta.ending;
@@ -376,8 +375,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 	    time_parse_range(f->since, f->until, clock_wall_ns() / CLOCK_MS,
 	                     &j->walk.range, e) < 0 ||
 	    query_args_locate(q, e) < 0 ||
-	    secret_keys_open(&j->keys, s->encryption_config, s->token_file,
-	                     e) < 0)
+	    secret_keys_open(&j->keys, s, e) < 0)
 		return -1;
 	if (s->backups.identity != NULL &&
 	    age_key_read(&j->own, s->backups.identity, e) < 0)

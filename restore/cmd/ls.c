@@ -11,13 +11,11 @@
 #include "db/objects/object.h"
 #include "restore/cmd/commands.h"
 #include "restore/conf/query_flags.h"
-#include "restore/history/object_diff.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
 #include "util/base/buf.h"
 #include "util/base/shown.h"
-#include "util/files/file.h"
 #include "util/formats/jsonout.h"
 #include "util/formats/protobuf.h"
 
@@ -128,7 +126,6 @@ struct listing {
 	const struct ls_flags *f;
 	const struct query_flags *s;
 	struct object_export reader;    /* for the keys and the labels */
-	struct buf plain;               /* the last decrypted value */
 	struct ls_table table;
 	int space, name;                /* column widths */
 	int64_t now;                    /* Unix time */
@@ -137,16 +134,16 @@ struct listing {
 };
 
 /* Decode the value of `r`, and return whether it is encrypted at rest. */
-static bool read_object(struct listing *j, struct record r, struct object *out)
+static bool read_object(struct listing *j, const struct record *r,
+                        struct object *out)
 {
 	/* Without the key, the object is listed without its metadata. */
 	struct err unused = ERR_INIT;
 
-	object_read(out, r.value, r.value_len);
+	object_read(out, r->value, r->value_len);
 	if (out->form != OBJECT_ENCRYPTED)
 		return false;
-	if (object_diff_decrypt(&j->reader.keys, &r, &j->plain, &unused) == 0)
-		object_read(out, r.value, r.value_len);
+	(void)!object_export_decrypt(&j->reader, r, out, &unused);
 	return true;
 }
 
@@ -165,7 +162,7 @@ static int note(struct listing *j, const struct record *r,
 	struct object o;
 	int width;
 
-	note.encrypted = read_object(j, *r, &o);
+	note.encrypted = read_object(j, r, &o);
 	object_meta(&o, &meta);
 	note.created = meta.created;
 	note.plain_key = selector_is_plain_key(r);
@@ -227,7 +224,7 @@ static int print_json(struct listing *j, const struct record *r,
 	char time[CLOCK_TEXT];
 	struct object_meta meta;
 	struct object ob;
-	const bool encrypted = read_object(j, *r, &ob);
+	const bool encrypted = read_object(j, r, &ob);
 
 	object_meta(&ob, &meta);
 	clock_format_utc(meta.created * CLOCK_NS, time);
@@ -287,15 +284,9 @@ static int fail_empty(struct listing *j, const struct query_args *q,
 /* Only labels need the schema of the objects. */
 static int open_reader(struct listing *j, struct err *e)
 {
-	const struct object_export_options o = {
-		.encryption_config = j->s->encryption_config,
-		.token_file = j->s->token_file,
-	};
-
 	if (j->s->labels != NULL)
-		return object_export_open(&j->reader, &o, e);
-	return secret_keys_open(&j->reader.keys, o.encryption_config,
-	                        o.token_file, e);
+		return object_export_open(&j->reader, j->s, NULL, e);
+	return secret_keys_open(&j->reader.keys, j->s, e);
 }
 
 static int run(struct listing *j, struct query_args *q, struct err *e)
@@ -339,8 +330,7 @@ static int list(const struct query_flags *given, int argc, char **argv,
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
-		.plain = BUF_INIT(BUF_MAX_RPC), .f = arg, .s = &q.s,
-		.reader = OBJECT_EXPORT_INIT,
+		.f = arg, .s = &q.s, .reader = OBJECT_EXPORT_INIT,
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
 	struct err e = ERR_INIT;
@@ -349,7 +339,6 @@ static int list(const struct query_flags *given, int argc, char **argv,
 	query_args_split(&q, given, 1, argc, argv);
 	rc = run(&j, &q, &e);
 	buf_close(&j.line);
-	file_wipe(&j.plain);
 	object_export_close(&j.reader);
 	ls_table_close(&j.table);
 	database_close(&j.d);

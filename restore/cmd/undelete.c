@@ -576,12 +576,10 @@ static int run(struct undelete *j, struct err *e)
 	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
 		return -1;
 	if (read_args(j, e) < 0 || check_options(j, e) < 0 ||
-	    object_export_open(&j->out, &(struct object_export_options){
-		    .secrets = true, .omits_managed_fields = !f->undo.apply,
-		    .version = f->for_version, .token_file = s->token_file,
-		    .encryption_config = s->encryption_config,
-	    }, e) < 0)
+	    object_export_open(&j->out, s, f->for_version, e) < 0)
 		return -1;
+	j->out.secrets = true;
+	j->out.omits_managed_fields = !f->undo.apply;
 	j->out.prefix = &j->q.prefix;
 	j->state.query = &j->q;
 	j->state.backups = (struct backups){

@@ -31,21 +31,6 @@ struct comparison {
 
 /* ---- decoding ---- */
 
-int object_diff_decrypt(struct secret_keys *keys, struct record *r,
-                        struct buf *plain, struct err *e)
-{
-	struct object o;
-
-	object_read(&o, r->value, r->value_len);
-	if (o.form != OBJECT_ENCRYPTED)
-		return 0;
-	if (secret_keys_decrypt(keys, r, plain, e) < 0)
-		return -1;
-	r->value = (const unsigned char *)plain->data;
-	r->value_len = plain->len;
-	return 0;
-}
-
 static bool is_text(const unsigned char *at, size_t len)
 {
 	uint32_t c;
@@ -97,17 +82,15 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 	};
 	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_RPC);
 	struct object o;
-	int rc = object_diff_decrypt(c->d->keys, &r, &plain, e);
+	const int rc = secret_keys_decrypt(c->d->keys, &r, &plain, &o, e);
 
-	object_read(&o, r.value, r.value_len);
 	c->is_secret |= is_secret(&r, &o);
-	if (rc == 0 && o.form == OBJECT_PROTOBUF && c->d->types.text == NULL)
-		rc = proto_schema_open(&c->d->types, e);
-	if (rc == 0)
-		rc = o.form == OBJECT_OTHER || o.form == OBJECT_CBOR
-		     ? wrap_value(&r, out, e)
-		     : object_json_parse(&o, &p, out, e);
-	return rc;
+	if (rc < 0 || (o.form == OBJECT_PROTOBUF && c->d->types.text == NULL &&
+	               proto_schema_open(&c->d->types, e) < 0))
+		return -1;
+	if (o.form == OBJECT_OTHER || o.form == OBJECT_CBOR)
+		return wrap_value(&r, out, e);
+	return object_json_parse(&o, &p, out, e);
 }
 
 /* Return the wrapped value with its JSON object parsed, or NULL if it has none.

@@ -28,7 +28,4 @@ int object_diff_show_decoded(struct object_diff *d, struct json *before,
                              struct err *e) MUST_USE;
 /* Show a note in place of the fields. */
 void object_diff_note(struct jsonout *json, const char *text);
-/* If `r` is encrypted, decrypt it into `plain` and point `r` there. */
-int object_diff_decrypt(struct secret_keys *keys, struct record *r,
-                        struct buf *plain, struct err *e) MUST_USE;
 void object_diff_close(struct object_diff *d);

@@ -20,16 +20,11 @@ enum {
 	YAML_BYTES = 1000,              /* the initial size of a document */
 };
 
-int object_export_open(struct object_export *d,
-                       const struct object_export_options *o, struct err *e)
+int object_export_open(struct object_export *d, const struct query_flags *s,
+                       const char *version, struct err *e)
 {
-	*d = (struct object_export)OBJECT_EXPORT_INIT;
-	d->secrets = o->secrets;
-	d->omits_managed_fields = o->omits_managed_fields;
-	if (kube_minor_wanted(o->version, &d->minor, e) < 0)
-		return -1;
-	if (secret_keys_open(&d->keys, o->encryption_config, o->token_file,
-	                     e) < 0)
+	if (kube_minor_wanted(version, &d->minor, e) < 0 ||
+	    secret_keys_open(&d->keys, s, e) < 0)
 		return -1;
 	return proto_schema_open(&d->types, e);
 }
@@ -45,13 +40,9 @@ void object_export_for(struct object_export *d, const struct keyspace *v)
 int object_export_decrypt(struct object_export *d, const struct record *r,
                           struct object *out, struct err *e)
 {
-	object_read(out, r->value, r->value_len);
-	if (out->form != OBJECT_ENCRYPTED)
-		return 0;
-	if (secret_keys_decrypt(&d->keys, r, &d->plain, e) < 0)
-		return -1;
-	object_read(out, d->plain.data, d->plain.len);
-	return 0;
+	struct record copy = *r;
+
+	return secret_keys_decrypt(&d->keys, &copy, &d->plain, out, e);
 }
 
 int object_export_read(struct object_export *d, const struct record *r,

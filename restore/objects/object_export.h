@@ -28,14 +28,6 @@ struct object_export {
 #define OBJECT_EXPORT_INIT \
 	{ .types = PROTO_SCHEMA_INIT, .plain = BUF_INIT(BUF_MAX_RPC) }
 
-struct object_export_options {
-	bool secrets, omits_managed_fields;
-	const char *version; /* target Kubernetes version, "1.34"; NULL: see
-	                      * object_export_for() */
-	const char *encryption_config;  /* path, or NULL */
-	const char *token_file;         /* path, or NULL */
-};
-
 /* A decoded object. */
 struct document {
 	struct record at;               /* borrowed */
@@ -52,10 +44,11 @@ struct object_export_text {
 	bool old;                       /* its API version is obsolete */
 };
 
-/* Call object_export_close() even on failure. */
-int object_export_open(struct object_export *d,
-                       const struct object_export_options *o, struct err *e)
-	MUST_USE;
+/* `d` starts as OBJECT_EXPORT_INIT.  `version` is the target Kubernetes
+ * version, such as "1.34"; for NULL, see object_export_for().  Call
+ * object_export_close() even on failure. */
+int object_export_open(struct object_export *d, const struct query_flags *s,
+                       const char *version, struct err *e) MUST_USE;
 /* If no version was requested, target the version of the cluster in `v`. The
  * view is borrowed and must be sorted by key. */
 void object_export_for(struct object_export *d, const struct keyspace *v);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "db/distro/distro.h"
-#include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/notice.h"
 #include "util/files/file.h"
@@ -15,19 +14,17 @@
 /* See node_files.h. */
 #define HOST_STATE "/etc/kubernetes/lifeboat/cluster.lifeboat"
 
-int secret_keys_open(struct secret_keys *k, const char *encryption_config,
-                     const char *token_file, struct err *e)
+int secret_keys_open(struct secret_keys *k, const struct query_flags *s,
+                     struct err *e)
 {
-	*k = (struct secret_keys){
-		.search_host = encryption_config == NULL && token_file == NULL,
-		.backups.notice = print_notice,
-	};
-	if (encryption_config != NULL &&
-	    encryption_config_read(&k->config, encryption_config, e) < 0)
+	*k = (struct secret_keys){ .backups.notice = print_notice };
+	k->search_host = s->encryption_config == NULL && s->token_file == NULL;
+	if (s->encryption_config != NULL &&
+	    encryption_config_read(&k->config, s->encryption_config, e) < 0)
 		return -1;
-	if (token_file == NULL)
+	if (s->token_file == NULL)
 		return 0;
-	return k3s_bootstrap_read_token(&k->token, token_file, e);
+	return k3s_bootstrap_read_token(&k->token, s->token_file, e);
 }
 
 /* Open a separate view of the bootstrap keys, because the command's own view
@@ -181,21 +178,26 @@ static void search_host(struct secret_keys *k)
 
 /* ---- decrypting ---- */
 
-int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
-                        struct buf *out, struct err *e)
+int secret_keys_decrypt(struct secret_keys *k, struct record *r,
+                        struct buf *plain, struct object *out, struct err *e)
 {
-	int rc;
-
+	object_read(out, r->value, r->value_len);
+	if (out->form != OBJECT_ENCRYPTED)
+		return 0;
 	if (k->search_host)
 		search_host(k);
-	buf_clear(out);
-	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
-	                               r->value_len, out, e);
-	if (rc < 0 && e->kind == ERR_REFUSED &&
-	    key_search_decrypt(&k->backups, r, out, e) == 1)
-		rc = 0;
-	k->failed |= rc < 0;
-	return rc;
+	buf_clear(plain);
+	if (encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
+	                              r->value_len, plain, e) < 0 &&
+	    (e->kind != ERR_REFUSED ||
+	     key_search_decrypt(&k->backups, r, plain, e) != 1)) {
+		k->failed = true;
+		return -1;
+	}
+	r->value = (const unsigned char *)plain->data;
+	r->value_len = plain->len;
+	object_read(out, r->value, r->value_len);
+	return 0;
 }
 
 struct definition {
@@ -210,12 +212,7 @@ static void decrypt_definition(void *arg, struct record *r)
 	struct err unused = ERR_INIT;
 	struct object o;
 
-	object_read(&o, r->value, r->value_len);
-	if (o.form != OBJECT_ENCRYPTED ||
-	    secret_keys_decrypt(d->keys, r, &d->plain, &unused) < 0)
-		return;
-	r->value = (const unsigned char *)d->plain.data;
-	r->value_len = d->plain.len;
+	(void)!secret_keys_decrypt(d->keys, r, &d->plain, &o, &unused);
 }
 
 int secret_keys_learn(struct secret_keys *k, struct selector *p,

@@ -12,8 +12,10 @@
 #include "backup/datadir/database.h"
 #include "backup/keys/key_search.h"
 #include "backup/query/selector.h"
+#include "db/objects/object.h"
 #include "db/secrets/encryption_config.h"
 #include "db/secrets/k3s_bootstrap.h"
+#include "restore/conf/query_flags.h"
 
 enum { SECRET_KEYS_SNAPSHOTS = 2 };
 
@@ -29,17 +31,19 @@ struct secret_keys {
 	bool failed;                    /* a value could not be decrypted */
 };
 
-/* Read the files, either of which may be NULL.  Call secret_keys_clear() even
- * on failure. */
-int secret_keys_open(struct secret_keys *k, const char *encryption_config,
-                     const char *token_file, struct err *e) MUST_USE;
+/* Read the files that the options name.  Call secret_keys_clear() even on
+ * failure. */
+int secret_keys_open(struct secret_keys *k, const struct query_flags *s,
+                     struct err *e) MUST_USE;
 /* Add the keys from the bootstrap data of the open snapshots, which are
  * borrowed; `second` may be NULL.  Fails if the token fits neither. */
 int secret_keys_load(struct secret_keys *k, struct database *first,
                      struct database *second, struct err *e) MUST_USE;
-/* Replace the contents of `out` with the decrypted value of `r`. */
-int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
-                        struct buf *out, struct err *e) MUST_USE;
+/* Like object_read(), but if `r` is encrypted, decrypt it into `plain` and
+ * point `r` there.  On failure, `out` is OBJECT_ENCRYPTED. */
+int secret_keys_decrypt(struct secret_keys *k, struct record *r,
+                        struct buf *plain, struct object *out, struct err *e)
+	MUST_USE;
 /* Like selector_learn(), but decrypt the CRDs for which there is a key. */
 int secret_keys_learn(struct secret_keys *k, struct selector *p,
                       const struct keyspace *v, struct err *e) MUST_USE;

@@ -9,7 +9,6 @@
 #include "backup/changelog/recovery_path.h"
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
-#include "db/objects/label_selector.h"
 #include "restore/deletions/deletion_log.h"
 #include "restore/revert/helm_release.h"
 #include "restore/revert/skipped_objects.h"
@@ -205,12 +204,9 @@ int revert_source_open(struct revert_source *src, struct err *e)
 	src->has_end = src->q->undo.until != NULL ||
 	        src->q->undo.to_revision != 0;
 	src->matches = selector_filter_for(&m->pick, SELECTOR_FILTER_MATCHES);
-	if ((s->labels != NULL && label_selector_check(s->labels, e) < 0) ||
-	    query_args_select(src->q, &m->pick, e) < 0 ||
-	    object_export_open(&src->reader, &(struct object_export_options){
-		    .secrets = true, .token_file = s->token_file,
-		    .encryption_config = s->encryption_config,
-	    }, e) < 0 ||
+	src->reader.secrets = true;
+	if (query_args_select(src->q, &m->pick, e) < 0 ||
+	    object_export_open(&src->reader, s, NULL, e) < 0 ||
 	    open_state(src, &m->d, &src->q->refs[0], s->target, e) < 0 ||
 	    (src->has_end && open_end(src, e) < 0) ||
 	    secret_keys_load(&src->reader.keys, &m->d,
