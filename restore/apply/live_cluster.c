@@ -33,43 +33,40 @@ void live_cluster_path(const char *api_version, const char *resource,
 	               path.failed ? "/api/invalid" : path.data);
 }
 
-/* Remember a version in which the cluster serves the resource of `one`. */
-static int learn_version(struct live_cluster *c, const struct document *one,
-                         struct err *e)
+/* Remember a version in which the cluster serves the resource of `r`.  An
+ * unreadable object is usually an encrypted Secret, and is looked for in the
+ * core group.  If it is not found, the error is reported when it is
+ * prepared. */
+static void learn_version(struct live_cluster *c, const struct record *r)
 {
-	struct custom_resource custom = { .definition = NULL };
+	AUTO(custom_resource_clear) struct custom_resource custom = { 0 };
+	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;
 	const char *version, *served;
-	AUTO_JSON struct json *object = NULL;
-	int rc = object_export_convert(c->m->reader, one, &object, e);
+	int rc = 0;
 
-	if (rc == 0 && custom_resource_is(&one->names))
-		rc = custom_resource_load(&custom, c->m, one, e);
-	version = json_text_at(object, "apiVersion");
+	if (object_export_read(c->m->reader, r, &one, &unused) < 0 ||
+	    object_export_convert(c->m->reader, &one, &unused) < 0)
+		return;
+	if (custom_resource_is(&one.names))
+		rc = custom_resource_load(&custom, c->m, &one, &unused);
+	version = json_text_at(one.json, "apiVersion");
 	served = custom_resource_version(&custom, version);
 	if (served != NULL)
-		strvec_set(&c->versions, one->names.resource, "%.*s/%s",
+		strvec_set(&c->versions, one.names.resource, "%.*s/%s",
 		           (int)strcspn(version, "/"), version, served);
 	else if (rc == 0)
-		strvec_set(&c->versions, one->names.resource, "%s", version);
-	custom_resource_clear(&custom);
-	return rc;
+		strvec_set(&c->versions, one.names.resource, "%s", version);
 }
 
 void live_cluster_path_of(struct live_cluster *c, const struct record *r,
                           const struct resource_key *n,
                           char out[LIVE_CLUSTER_PATH])
 {
-	struct document one = DOCUMENT_INIT;
-	struct err unused = ERR_INIT;
 	const char *version;
 
-	/* An unreadable object is usually an encrypted Secret, so look for it
-	 * in the core group. If it is not found, the error is reported when the
-	 * object is prepared. */
-	if (strvec_get(&c->versions, n->resource) == NULL &&
-	    object_export_read(c->m->reader, r, &one, &unused) == 0)
-		(void)!learn_version(c, &one, &unused);
-	object_export_free(&one);
+	if (strvec_get(&c->versions, n->resource) == NULL)
+		learn_version(c, r);
 	version = strvec_get(&c->versions, n->resource);
 	live_cluster_path(version != NULL ? version : "v1", n->resource,
 	                  n->space, n->name, out);

@@ -10,6 +10,7 @@
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 
 enum { OUTPUT_YAML, OUTPUT_RAW, OUTPUT_JSON, OUTPUT_NAME, OUTPUT_WIDE };
 static const char *const outputs[] = {
@@ -100,15 +101,24 @@ static bool is_server_field(const char *owner, const char *key)
 static int print_object(struct query *j, const struct record *r, struct err *e)
 {
 	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
-	int rc;
+	struct object_export_text text;
 
 	if (object_export_read(&j->out, r, &one, e) < 0)
 		return -1;
-	if (j->f->output != OUTPUT_JSON)
-		return object_export_print(&j->out, &one, is_server_field, e);
-	rc = print_json(one.json, e);
-	object_export_report_unknown(&j->out, &one, NULL);
-	return rc;
+	if (j->f->output == OUTPUT_JSON) {
+		const int rc = print_json(one.json, e);
+
+		object_export_report_unknown(&j->out, &one, NULL);
+		return rc;
+	}
+	if (object_export_convert(&j->out, &one, e) < 0)
+		return -1;
+	json_edit_prune(one.json, "", is_server_field);
+	object_export_format(&j->out, one.json, &text);
+	if (object_export_write(&j->out, &text, e) < 0)
+		return -1;
+	object_export_report_unknown(&j->out, &one, is_server_field);
+	return 0;
 }
 
 static bool is_secret(const struct record *r)

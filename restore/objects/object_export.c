@@ -12,7 +12,6 @@
 #include "util/base/notice.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
-#include "util/formats/json_edit.h"
 #include "util/formats/yamlout.h"
 
 enum {
@@ -131,28 +130,14 @@ void object_export_report_unknown(struct object_export *d,
 
 /* ---- printing ---- */
 
-static void find_version(struct object_export *d, const struct record *r)
-{
-	if (d->cluster != NULL)
-		d->minor = kube_minor_in(d->cluster, &d->types, r);
-	d->cluster = NULL;
-}
-
-int object_export_convert(struct object_export *d, const struct document *one,
-                          struct json **out, struct err *e)
-{
-	find_version(d, &one->at);
-	if (api_convert_object(one->json, d->minor, out, e) < 0)
-		return -1;
-	return *out != NULL ? 0 : json_edit_copy(one->json, out, e);
-}
-
-int object_export_convert_in_place(struct object_export *d,
-                                   struct document *one, struct err *e)
+int object_export_convert(struct object_export *d, struct document *one,
+                          struct err *e)
 {
 	struct json *converted;
 
-	find_version(d, &one->at);
+	if (d->cluster != NULL)
+		d->minor = kube_minor_in(d->cluster, &d->types, &one->at);
+	d->cluster = NULL;
 	if (api_convert_object(one->json, d->minor, &converted, e) < 0)
 		return -1;
 	if (converted != NULL) {
@@ -205,24 +190,6 @@ int object_export_write(struct object_export *d,
 	}
 	file_wipe(&text->yaml);
 	return rc;
-}
-
-int object_export_print(struct object_export *d, const struct document *one,
-                        bool (*skip)(const char *owner, const char *key),
-                        struct err *e)
-{
-	struct object_export_text text;
-	AUTO_JSON struct json *served = NULL;
-
-	if (object_export_convert(d, one, &served, e) < 0)
-		return -1;
-	if (skip != NULL)
-		json_edit_prune(served, "", skip);
-	object_export_format(d, served, &text);
-	if (object_export_write(d, &text, e) < 0)
-		return -1;
-	object_export_report_unknown(d, one, skip);
-	return 0;
 }
 
 void object_export_fail(struct object_export *d, const struct record *r,

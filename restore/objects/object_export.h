@@ -68,19 +68,10 @@ void object_export_free(struct document *one);
 bool object_export_has_labels(struct object_export *d, const struct record *r,
                               const char *labels);
 
-/* Print the object in an API version that the target serves. `skip` is passed
- * to json_edit_prune(). Unknown fields are reported on standard error. */
-int object_export_print(struct object_export *d, const struct document *one,
-                        bool (*skip)(const char *owner, const char *key),
-                        struct err *e) MUST_USE;
-/* The steps of object_export_print(), for callers that edit the object in
- * between. The first returns a copy; free it with json_free(). */
-int object_export_convert(struct object_export *d, const struct document *one,
-                          struct json **out, struct err *e) MUST_USE;
-/* Like object_export_convert(), but replaces `one->json` instead of copying. */
-int object_export_convert_in_place(struct object_export *d,
-                                   struct document *one, struct err *e)
-	MUST_USE;
+/* Printing takes three steps.  The first converts `one->json` to an API version
+ * that the target serves. */
+int object_export_convert(struct object_export *d, struct document *one,
+                          struct err *e) MUST_USE;
 /* Format a converted object. This does not modify `d`, and any thread may call
  * it. Always pass `out` to object_export_write(), which reports any failure. */
 void object_export_format(const struct object_export *d,
@@ -92,7 +83,8 @@ int object_export_write(struct object_export *d,
 	MUST_USE;
 /* Format "deployments/web in namespace shop" for messages. Returns `out`. */
 const char *object_export_title(const struct record *r, char out[ESCAPE_MAX]);
-/* Only report the unknown fields. */
+/* Report the unknown fields on standard error, except those that `skip` would
+ * remove in json_edit_prune(). */
 void object_export_report_unknown(struct object_export *d,
                                   const struct document *one,
                                   bool (*skip)(const char *owner,

@@ -212,7 +212,7 @@ static int emit(struct recreate *j, struct document *one, unsigned rank,
 {
 	struct json *object = NULL;
 
-	if (object_export_convert_in_place(j->m->reader, one, e) < 0)
+	if (object_export_convert(j->m->reader, one, e) < 0)
 		return -1;
 	if (j->sink == NULL)
 		return adapt(j, one, one->json, skipped, e) < 0 ? -1 : 1;

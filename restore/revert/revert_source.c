@@ -228,7 +228,7 @@ int revert_source_read(struct revert_source *src, const struct record *r,
 		               "this version of Lifeboat cannot "
 		               "decode %.*s", (int)strcspn(one.lost.data, "\n"),
 		               one.lost.data);
-	if (object_export_convert_in_place(&src->reader, &one, e) < 0)
+	if (object_export_convert(&src->reader, &one, e) < 0)
 		return -1;
 	*out = one.json;
 	one.json = NULL;
