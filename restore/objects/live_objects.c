@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/kube_minor.h"
@@ -17,6 +16,7 @@
 #include "restore/conf/print_notice.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/yaml.h"
@@ -47,26 +47,45 @@ static void kind_in(const char *kind, const char *space, char *out)
 
 /* ---- kubectl output ---- */
 
+/* An object in JSON, or else in YAML. */
 struct item {
-	const char *version, *kind, *space, *name, *deleted;
-	const char *kubelet;            /* version, for a Node */
-	const char *uid, *volume, *claim_space, *claim, *policy;
+	const struct json *json;
+	const struct yaml_node *yaml;
 };
 
-static void describe_item(const struct item *i,
-                          struct live_objects_details *out)
+/* Return the string at a path such as "metadata.name", or else `missing`. */
+static const char *field(struct item i, const char *path, const char *missing)
 {
-	STR_COPY(out->uid, i->uid != NULL ? i->uid : "");
-	if (i->claim != NULL && i->claim_space != NULL)
-		(void)snprintf(out->bound_to, sizeof(out->bound_to), "%s/%s",
-		               i->claim_space, i->claim);
-	else
-		STR_COPY(out->bound_to, i->volume != NULL ? i->volume : "");
-	out->deletes_disk = i->policy != NULL &&
-	                    strcmp(i->policy, "Delete") == 0;
+	const char *text = json_text(json_find(i.json, path)), *word;
+	const struct yaml_node *n = i.yaml;
+	char key[64];
+	size_t len;
+
+	while (n != NULL && str_list_next(&path, ".", &word, &len)) {
+		str_copy_upto(key, sizeof(key), word, len);
+		n = yaml_get(n, key);
+	}
+	if (n != NULL && n->kind == YAML_SCALAR)
+		text = n->text;
+	return text != NULL ? text : missing;
 }
 
-static int keep_details(struct live_objects_object *o, const struct item *i,
+static void describe_item(struct item i, struct live_objects_details *out)
+{
+	const char *space = field(i, "spec.claimRef.namespace", NULL);
+	const char *claim = field(i, "spec.claimRef.name", NULL);
+	const char *policy = field(i, "spec.persistentVolumeReclaimPolicy", "");
+
+	STR_COPY(out->uid, field(i, "metadata.uid", ""));
+	if (claim != NULL && space != NULL)
+		(void)snprintf(out->bound_to, sizeof(out->bound_to), "%s/%s",
+		               space, claim);
+	else
+		STR_COPY(out->bound_to, field(i, "spec.volumeName", ""));
+	out->deletes_disk = strcmp(policy, "Delete") == 0;
+}
+
+static int keep_details(struct live_objects_object *o, struct item i,
                         struct err *e)
 {
 	struct live_objects_details d = { .state = LIVE_OBJECTS_YES };
@@ -83,8 +102,9 @@ static int keep_details(struct live_objects_object *o, const struct item *i,
 }
 
 static int keep(struct live_objects *p, const char *kind, const char *space,
-                const struct item *i, struct err *e)
+                const char *name, struct item i, struct err *e)
 {
+	const char *deleted = field(i, "metadata.deletionTimestamp", NULL);
 	struct live_objects_object *o;
 
 	if (ARRAY_RESERVE(p->list, p->count, p->capacity, e) < 0)
@@ -92,64 +112,39 @@ static int keep(struct live_objects *p, const char *kind, const char *space,
 	o = &p->list[p->count++];
 	*o = (struct live_objects_object){
 		.kind = strdup(kind), .space = strdup(space),
-		.name = strdup(i->name), .terminating = i->deleted != NULL,
+		.name = strdup(name), .terminating = deleted != NULL,
 	};
 	if (o->kind == NULL || o->space == NULL || o->name == NULL)
 		return err_nomem(e);
 	return keep_details(o, i, e);
 }
 
-static void learn_minor(struct live_objects *p, const struct item *i)
+static int add(struct live_objects *p, struct item i, struct err *e)
 {
+	const char *kubelet = field(i, "status.nodeInfo.kubeletVersion", NULL);
+	const char *space = field(i, "metadata.namespace", "");
+	const char *name = field(i, "metadata.name", NULL);
+	const char *word = field(i, "kind", NULL);
+	char kind[KIND], scope[SCOPE];
 	unsigned minor = 0;
 
-	if (i->kubelet != NULL)
-		minor = kube_minor_read(i->kubelet);
-	else if (strcmp(i->kind, "APIService") == 0)
-		minor = kube_minor_of_service(i->name);
-	p->minor = minor > p->minor ? minor : p->minor;
-}
-
-static int add(struct live_objects *p, const struct item *i, struct err *e)
-{
-	const char *space = i->space == NULL ? "" : i->space;
-	char kind[KIND], scope[SCOPE];
-
 	/* kubectl 1.30 prints the empty lists of some kinds as objects. */
-	if (i->kind != NULL && i->name == NULL &&
-	    str_has_suffix(i->kind, "List"))
+	if (word != NULL && name == NULL && str_has_suffix(word, "List"))
 		return 0;
-	if (i->kind == NULL || i->name == NULL)
+	if (word == NULL || name == NULL)
 		return err_set(e, ERR_FORM, "an object has no kind or name");
-	full_kind(i->version == NULL ? "" : i->version, i->kind, kind);
+	full_kind(field(i, "apiVersion", ""), word, kind);
 	kind_in(kind, space, scope);
-	learn_minor(p, i);
+	if (kubelet != NULL)
+		minor = kube_minor_read(kubelet);
+	else if (strcmp(word, "APIService") == 0)
+		minor = kube_minor_of_service(name);
+	p->minor = minor > p->minor ? minor : p->minor;
 	if (tally_add(&p->kinds, kind, 0, e) < 0 ||
 	    tally_add(&p->scopes, scope, 0, e) < 0 ||
 	    tally_add(&p->spaces, space, 0, e) < 0)
 		return -1;
-	return keep(p, kind, space, i, e);
-}
-
-static struct item item_from_json(const struct json *j)
-{
-	return (struct item){
-		.version = json_text(json_member(j, "apiVersion")),
-		.kind = json_text(json_member(j, "kind")),
-		.space = json_text(json_find(j, "metadata.namespace")),
-		.name = json_text(json_find(j, "metadata.name")),
-		.deleted = json_text(json_find(j,
-		                               "metadata.deletionTimestamp")),
-		.kubelet = json_text(json_find(
-			j, "status.nodeInfo.kubeletVersion")),
-		.uid = json_text(json_find(j, "metadata.uid")),
-		.volume = json_text(json_find(j, "spec.volumeName")),
-		.claim_space = json_text(json_find(j,
-		                                   "spec.claimRef.namespace")),
-		.claim = json_text(json_find(j, "spec.claimRef.name")),
-		.policy = json_text(json_find(
-			j, "spec.persistentVolumeReclaimPolicy")),
-	};
+	return keep(p, kind, space, name, i, e);
 }
 
 /* Keep the text of the newest item if undelete needs more than its details. */
@@ -168,16 +163,14 @@ static int keep_text(struct live_objects *p, struct json_peek text,
 static int parse_one(struct live_objects *p, struct json_peek text,
                      struct err *e)
 {
+	const size_t count = p->count;
 	AUTO_JSON struct json *j = NULL;
-	struct item i;
 
 	if (json_parse_stored(&j, text.at, (size_t)(text.end - text.at),
-	                      BUF_MAX_STATE, e) < 0)
+	                      BUF_MAX_STATE, e) < 0 ||
+	    add(p, (struct item){ .json = j }, e) < 0)
 		return -1;
-	i = item_from_json(j);
-	if (add(p, &i, e) < 0)
-		return -1;
-	return i.name != NULL ? keep_text(p, text, e) : 0;
+	return p->count > count ? keep_text(p, text, e) : 0;
 }
 
 static int fail_truncated(struct err *e)
@@ -233,39 +226,6 @@ static int read_json(struct live_objects *p, struct json_peek text,
 	return 0;
 }
 
-static const char *text_at(const struct yaml_node *map, const char *key)
-{
-	const struct yaml_node *n = map == NULL ? NULL : yaml_get(map, key);
-
-	return n == NULL || n->kind != YAML_SCALAR ? NULL : n->text;
-}
-
-static int add_yaml(struct live_objects *p, const struct yaml_node *n,
-                    struct err *e)
-{
-	const struct yaml_node *meta = yaml_get(n, "metadata");
-	const struct yaml_node *status = yaml_get(n, "status");
-	const struct yaml_node *spec = yaml_get(n, "spec");
-	const struct yaml_node *claim = spec == NULL ? NULL
-	                                : yaml_get(spec, "claimRef");
-
-	return add(p, &(struct item){
-		.version = text_at(n, "apiVersion"),
-		.kind = text_at(n, "kind"),
-		.space = text_at(meta, "namespace"),
-		.name = text_at(meta, "name"),
-		.deleted = text_at(meta, "deletionTimestamp"),
-		.kubelet = text_at(status == NULL ? NULL
-		                   : yaml_get(status, "nodeInfo"),
-		                   "kubeletVersion"),
-		.uid = text_at(meta, "uid"),
-		.volume = text_at(spec, "volumeName"),
-		.claim_space = text_at(claim, "namespace"),
-		.claim = text_at(claim, "name"),
-		.policy = text_at(spec, "persistentVolumeReclaimPolicy"),
-	}, e);
-}
-
 /* Record the line of a YAML parser warning in column 1, which means a second
  * document or a repeated top-level key. In both cases the parser drops
  * objects. */
@@ -301,9 +261,9 @@ static int read_yaml(struct live_objects *p, const char *path,
 		               "starts near line %u; use 'kubectl get -o json' "
 		               "to combine several lists", dropped);
 	if (items == NULL)
-		return add_yaml(p, root, e);
+		return add(p, (struct item){ .yaml = root }, e);
 	for (items = items->first; items != NULL; items = items->next)
-		if (add_yaml(p, items, e) < 0)
+		if (add(p, (struct item){ .yaml = items }, e) < 0)
 			return -1;
 	return 0;
 }
@@ -315,13 +275,15 @@ static int by_name(const void *a, const void *b)
 	return strcmp(x->name, y->name);
 }
 
-static int read_text(struct live_objects *p, const char *path, int fd,
-                     struct err *e)
+static int read_text(struct live_objects *p, const char *path, struct err *e)
 {
+	AUTO_FD int fd = -1;
 	struct stat st;
 	char *map;
 	int rc;
 
+	if (file_open(path, &fd, e) < 0)
+		return -1;
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot read '%s'", path);
 	if (!S_ISREG(st.st_mode) || st.st_size == 0)
@@ -339,23 +301,19 @@ static int read_text(struct live_objects *p, const char *path, int fd,
 
 static int read_output(struct live_objects *p, const char *path, struct err *e)
 {
-	int fd, rc;
-
-	if (file_open(path, &fd, e) < 0)
+	if (read_text(p, path, e) < 0)
 		return -1;
-	rc = read_text(p, path, fd, e);
-	(void)close(fd);
-	if (rc == 0 && p->count > 0)
+	if (p->count > 0)
 		qsort(p->list, p->count, sizeof(*p->list), by_name);
 	p->is_list = true;
 	/* Every cluster has APIServices, so a list without them lacks some
 	 * kinds. */
 	p->some = tally_find(&p->kinds, "APIService") == NULL;
-	if (rc == 0 && p->all_kinds && p->some)
+	if (p->all_kinds && p->some)
 		return err_set(e, ERR_REFUSED,
 		               "the list does not cover all kinds: it has no "
 		               "APIServices, which every cluster has");
-	return rc;
+	return 0;
 }
 
 /* ---- lookup ---- */
@@ -575,7 +533,6 @@ int live_objects_describe(struct live_objects *p, const struct record *r,
 	const struct live_objects_object *o;
 	AUTO_JSON struct json *now = NULL;
 	struct resource_key n;
-	struct item i;
 
 	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_NO };
 	if (!resource_key_parse(&n, r->key, r->key_len))
@@ -586,8 +543,7 @@ int live_objects_describe(struct live_objects *p, const struct record *r,
 		    !live_objects_is_unknown(out->state) &&
 		    read_current(p, r, &now, e) < 0)
 			return -1;
-		i = item_from_json(now);
-		describe_item(&i, out);
+		describe_item((struct item){ .json = now }, out);
 		return 0;
 	}
 	out->state = state_in_list(p, r, &n, &o);
