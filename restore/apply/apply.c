@@ -97,13 +97,10 @@ static const char *reason_of(const struct apply_step *s)
 static void print_failure(FILE *out, const struct apply_step *s,
                           const struct undo_flags *f)
 {
-	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
-
-	(void)fprintf(out, "  %s: %s%s\n", object_export_title(&s->at, title),
+	(void)fprintf(out, "  %s: %s%s\n", SHOWN_OBJECT(&s->at),
 	              s->state == APPLY_UNFINISHED
 	              ? "created, but without its field managers and owners: "
-	              : "",
-	              escape_lines(reason_of(s), shown));
+	              : "", SHOWN_LINES(reason_of(s)));
 	if (s->state == APPLY_EXISTS &&
 	    strcmp(s->resource, "serviceaccounts") == 0 &&
 	    json_is_text(s->object, "metadata.name", "default"))

@@ -285,9 +285,8 @@ static bool run_step(const struct apply_plan *p, struct live_cluster *c,
 		.out = p->out,
 	};
 	struct err why = ERR_INIT;
-	char title[ESCAPE_MAX];
+	const char *title = SHOWN_OBJECT(&s->at);
 
-	(void)object_export_title(&s->at, title);
 	if (create(&a, &why) == 0 ||
 	    (strcmp(a.call.reason, "AlreadyExists") == 0 &&
 	     is_account_of_new_namespace(p, s) &&
@@ -329,7 +328,6 @@ static bool is_missing(const struct apply_step *s)
 static bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 {
 	struct apply_step *s = &p->steps[i];
-	char title[ESCAPE_MAX];
 
 	for (size_t n = from; n < i; n++) {
 		const struct apply_step *earlier = &p->steps[n];
@@ -338,8 +336,7 @@ static bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 			continue;
 		s->why.kind = ERR_REFUSED;
 		(void)snprintf(s->why.text, sizeof(s->why.text),
-		               "it needs %.400s",
-		               object_export_title(&earlier->at, title));
+		               "it needs %.400s", SHOWN_OBJECT(&earlier->at));
 		if (earlier->state == APPLY_FAILED)
 			s->state = APPLY_FAILED;
 		return true;

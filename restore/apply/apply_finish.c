@@ -69,15 +69,12 @@ static void path_of(const struct apply_step *s, struct live_cluster *c,
 static void record(struct apply_step *s, int rc, int status,
                    const struct err *why)
 {
-	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
-
 	s->why = err_record_of(why);
 	if (rc < 0 && status == 403)
 		(void)fprintf(stderr, "warning: %s lacks its field managers "
 		              "and owners, so its next deployment may report a "
-		              "conflict: %s\n",
-		              object_export_title(&s->at, title),
-		              escape_lines(ERR_TEXT(why), shown));
+		              "conflict: %s\n", SHOWN_OBJECT(&s->at),
+		              SHOWN_LINES(ERR_TEXT(why)));
 	if (rc == 0 || status == 403)
 		s->state = APPLY_CREATED;
 }
@@ -198,7 +195,6 @@ void apply_finish_close(struct apply_finish *f)
 static bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 {
 	const struct json *owners = s->ownership.owners;
-	char title[ESCAPE_MAX];
 
 	for (size_t n = 0; owners != NULL && n < p->count; n++) {
 		const struct apply_step *owner = &p->steps[n];
@@ -210,7 +206,7 @@ static bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 		s->why.kind = ERR_REFUSED;
 		(void)snprintf(s->why.text, sizeof(s->why.text),
 		               "its owner %.400s is missing",
-		               object_export_title(&owner->at, title));
+		               SHOWN_OBJECT(&owner->at));
 		return true;
 	}
 	return false;

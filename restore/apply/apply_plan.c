@@ -266,21 +266,19 @@ int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
 
 void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 {
-	char shown[ESCAPE_MAX];
-
 	(void)fprintf(p->out, "plan for %s (context %s):\n", c->client.server,
-	              escape_name(c->client.context, shown));
+	              SHOWN_NAME(c->client.context));
 	for (size_t i = 0; i < p->count; i++) {
 		const struct apply_step *s = &p->steps[i];
 		const char *volume = json_text_at(s->object, "spec.volumeName");
 
 		if (s->old_claim_uid[0] != '\0')
 			(void)fprintf(p->out, "  rebind persistentvolumes/%s\n",
-			              escape_name(volume, shown));
+			              SHOWN_NAME(volume));
 		if (!s->only_rebinds)
 			(void)fprintf(p->out, "  %s %s%s%s\n",
 			              s->object != NULL ? "create" : "finish",
-			              object_export_title(&s->at, shown),
+			              SHOWN_OBJECT(&s->at),
 			              s->starts != NULL ? ": starts " : "",
 			              s->starts != NULL ? s->starts : "");
 	}

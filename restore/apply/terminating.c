@@ -163,7 +163,6 @@ static int advise_keeping(const struct cascade *x, const struct document *one,
 static void find_dependents(const struct cascade *x)
 {
 	struct deleted_objects *m = x->c->m;
-	char shown[ESCAPE_LINES_MAX];
 	struct err why = ERR_INIT;
 	size_t unknown = 0;
 
@@ -186,7 +185,7 @@ static void find_dependents(const struct cascade *x)
 	if (unknown > 0)
 		(void)fprintf(stderr, "warning: cannot check whether %zu "
 		              "objects depend on a Terminating one: %s\n",
-		              unknown, escape_lines(ERR_TEXT(&why), shown));
+		              unknown, SHOWN_LINES(ERR_TEXT(&why)));
 }
 
 /* ---- waiting ---- */

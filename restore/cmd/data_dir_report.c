@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "restore/cmd/data_dir_steps.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"
 
@@ -77,11 +77,11 @@ void data_dir_report_text(const struct data_dir_options *o,
 void data_dir_report_warnings(const struct buf *warnings)
 {
 	const char *at = warnings->len > 0 ? warnings->data : "", *end;
-	char line[BUF_MAX_LINE], shown[ESCAPE_LINES_MAX];
+	char line[BUF_MAX_LINE];
 
 	for (; (end = strchr(at, '\n')) != NULL; at = end + 1) {
 		str_copy_upto(line, sizeof(line), at, (size_t)(end - at));
-		warnx("warning: %s", escape_lines(line, shown));
+		warnx("warning: %s", SHOWN_LINES(line));
 	}
 }
 

@@ -19,6 +19,7 @@
 #include "restore/conf/query_flags.h"
 #include "util/base/doc_hint.h"
 #include "util/base/shown.h"
+#include "util/base/str.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 
@@ -288,9 +289,8 @@ static void print_biggest(const struct info *j)
 
 	(void)printf("\nBIGGEST\n");
 	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
-		(void)snprintf(key, sizeof(key), "%.*s",
-		               (int)j->biggest[i].key_len,
-		               (const char *)j->biggest[i].key);
+		str_copy_upto(key, sizeof(key), j->biggest[i].key,
+		              j->biggest[i].key_len);
 		(void)printf("%10s  %s\n", SHOWN_BYTES(j->biggest[i].value_len),
 		             SHOWN_NAME(key));
 	}
@@ -299,18 +299,12 @@ static void print_biggest(const struct info *j)
 static void print_text(const struct info *j)
 {
 	const struct db_check_summary *s = &j->d.in.image.sum;
-	uint64_t size = s->pages * s->page_size;
-	char total[UNITS_TEXT], free_part[UNITS_TEXT], live[UNITS_TEXT];
-	char taken[CLOCK_TEXT];
 
-	units_format_bytes(size, total);
-	units_format_bytes(s->free_pages * s->page_size, free_part);
-	units_format_bytes(j->bytes, live);
-	clock_format_local(j->file.taken * CLOCK_NS, taken);
 	(void)printf("%s: %s\n", SHOWN_NAME(j->d.in.path),
 	             j->d.in.is_stored ? file_type_text(j->d.in.form)
 	                               : "replayed to the revision below");
-	(void)printf("  taken         %s%s; %s\n", taken,
+	(void)printf("  taken         %s%s; %s\n",
+	             SHOWN_TIME(j->file.taken * CLOCK_NS),
 	             j->file.taken_by == CATALOG_BY_MTIME
 	             ? " (file modification time)" : "", condition_of(j));
 	print_losses(j);
@@ -321,10 +315,11 @@ static void print_text(const struct info *j)
 	(void)printf("\n");
 	(void)printf("  keys          %" PRIu64 " live (%s); %" PRIu64 " rows, "
 	             "including %" PRIu64 " tombstones; %" PRIu64 " in all "
-	             "buckets\n", s->rows.live_keys, live, s->rows.rows,
-	             s->rows.tombstones, s->entries);
-	(void)printf("  size          %s, including %s of free pages\n", total,
-	             free_part);
+	             "buckets\n", s->rows.live_keys, SHOWN_BYTES(j->bytes),
+	             s->rows.rows, s->rows.tombstones, s->entries);
+	(void)printf("  size          %s, including %s of free pages\n",
+	             SHOWN_BYTES(s->pages * s->page_size),
+	             SHOWN_BYTES(s->free_pages * s->page_size));
 	if (s->cluster_version[0] != '\0')
 		(void)printf("  etcd          cluster version %s (members may "
 		             "be newer)%s%s\n", SHOWN_NAME(s->cluster_version),
@@ -336,12 +331,11 @@ static void print_text(const struct info *j)
 	if (s->alarms > 0)
 		(void)printf("  alarms        %" PRIu64 "\n", s->alarms);
 	(void)printf("\n%-15s  %8s  %10s\n", "BUCKET", "ENTRIES", "SIZE");
-	for (unsigned i = 0; i < s->n_buckets; i++) {
-		units_format_bytes(s->buckets[i].bytes, total);
+	for (unsigned i = 0; i < s->n_buckets; i++)
 		(void)printf("%-15s  %8" PRIu64 "  %10s\n",
 		             SHOWN_NAME(s->buckets[i].name),
-		             s->buckets[i].entries, total);
-	}
+		             s->buckets[i].entries,
+		             SHOWN_BYTES(s->buckets[i].bytes));
 	print_totals("RESOURCE", &j->kinds);
 	print_totals("NAMESPACE", &j->spaces);
 	print_biggest(j);

@@ -26,7 +26,6 @@
 #include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/recreate.h"
 #include "restore/recreate/undelete_hints.h"
-#include "util/base/escape.h"
 
 struct undelete_flags {
 	struct query_flags query;
@@ -105,15 +104,14 @@ static void warn_half_deleted(const struct undelete *j,
 {
 	const char *since = json_text(json_find(ns->json,
 	                                        "metadata.deletionTimestamp"));
-	char name[ESCAPE_MAX], time[ESCAPE_MAX];
+	const char *name = SHOWN_NAME(ns->names.name);
 
 	if (since == NULL)
 		return;
-	(void)escape_name(ns->names.name, name);
 	(void)fprintf(stderr, "warning: namespace '%s' was already being "
 	              "deleted at revision %" PRIu64 " (since %s); objects "
 	              "deleted by then are not in the manifest\n", name,
-	              j->m.d.view.revision, escape_name(since, time));
+	              j->m.d.view.revision, SHOWN_NAME(since));
 	if (j->uncertain)
 		return;                 /* salvaged data has no history */
 	/* The namespace controller adds conditions with its first update.
@@ -175,8 +173,6 @@ static void warn_overwrite(const struct undelete *j)
 
 static void warn_unknown(struct deleted_objects *m)
 {
-	char shown[ESCAPE_MAX];
-
 	if (m->now.undecrypted)
 		(void)fprintf(stderr, "warning: encrypted objects are assumed "
 		              "to be live, but may be Terminating; use "
@@ -187,8 +183,8 @@ static void warn_unknown(struct deleted_objects *m)
 		(void)fprintf(stderr, "warning: these namespaces are skipped, "
 		              "because the list has no objects in them:");
 		for (size_t i = 0; i < m->unlisted.count; i++)
-			(void)fprintf(stderr, " %s", escape_name(
-				m->unlisted.list[i].name, shown));
+			(void)fprintf(stderr, " %s",
+			              SHOWN_NAME(m->unlisted.list[i].name));
 		(void)fprintf(stderr, "\n");
 	}
 	if (m->unknown.count + m->unlisted.count > 0)

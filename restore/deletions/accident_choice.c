@@ -96,7 +96,6 @@ static int hint_alone(const struct accident_choice *c, struct err *e)
 
 static void print_doubt(const struct deletion *d)
 {
-	char title[ESCAPE_MAX];
 	struct resource_key n;
 	struct record r;
 
@@ -105,7 +104,7 @@ static void print_doubt(const struct deletion *d)
 	r = deletion_facts_key(d, &n);
 	(void)fprintf(stderr, "note: %s was deleted later, at %s. That looks "
 	              "routine; if it is the accident, select it as "
-	              "KIND/NAME\n", object_export_title(&r, title),
+	              "KIND/NAME\n", SHOWN_OBJECT(&r),
 	              SHOWN_TIME_MS(d->first_ms));
 }
 

@@ -128,17 +128,16 @@ static void print_text(const struct accident_choice *c,
                        const char *command)
 {
 	const struct accident *end = accident_list_end(c);
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
 	size_t count;
 
 	for (size_t i = log->n_gaps; i-- > 0; ) {
 		if (log->gaps[i].until_ms < c->all.since_ms)
 			continue;
-		clock_format_ms(log->gaps[i].from_ms, from);
-		clock_format_ms(log->gaps[i].until_ms, until);
 		(void)fprintf(stderr, "warning: the change log has a gap "
 		              "between %s and %s; only snapshots show its "
-		              "deletions\n", from, until);
+		              "deletions\n",
+		              SHOWN_TIME_MS(log->gaps[i].from_ms),
+		              SHOWN_TIME_MS(log->gaps[i].until_ms));
 	}
 	count = print_table(c->all.list,
 	                    end != NULL ? end : c->all.list + c->all.count);
@@ -148,10 +147,9 @@ static void print_text(const struct accident_choice *c,
 	else if (c->q->s.space == NULL)
 		(void)printf("'lifeboat log --deletions' shows every deleted "
 		             "etcd key\n");
-	clock_format_ms(since_ms, from);
-	clock_format_ms(log->until_ms, until);
 	(void)printf("%zu possible accident%s between %s and %s%s\n", count,
-	             count == 1 ? "" : "s", from, until,
+	             count == 1 ? "" : "s", SHOWN_TIME_MS(since_ms),
+	             SHOWN_TIME_MS(log->until_ms),
 	             end != NULL ? "; --since shows older ones" : "");
 }
 
@@ -239,8 +237,5 @@ int accident_list_print(const struct accident_choice *c,
 	jsonout_end(&o);
 	jsonout_bool(&o, "truncated", end != NULL);
 	jsonout_end(&o);
-	if (buf_check(&out, e) < 0)
-		return -1;
-	(void)puts(out.data);
-	return 0;
+	return cli_print(&out, e);
 }

@@ -81,7 +81,7 @@ static void warn_uninstalled(const struct accident_search *a,
 	const char *name = n->name + strlen(TEARDOWN_RELEASE);
 	const char *version = strrchr(name, '.');
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
-	char release[sizeof(n->name)], shown[ESCAPE_LINES_MAX];
+	char release[sizeof(n->name)];
 	const struct deletion *all;
 	const size_t count = deletion_log_find(&a->log, r, &all);
 
@@ -100,8 +100,8 @@ static void warn_uninstalled(const struct accident_search *a,
 	cli_hint_option(&command, "kube-context", f->context);
 	(void)fprintf(stderr, "warning: Helm still lists a release as "
 	              "uninstalled; after the restore, run:\n  %s\n",
-	              escape_lines(command.failed ? "helm rollback"
-	                                          : command.data, shown));
+	              SHOWN_LINES(command.failed ? "helm rollback"
+	                                         : command.data));
 }
 
 static void warn_versions(const struct accident_search *a,
@@ -111,7 +111,6 @@ static void warn_versions(const struct accident_search *a,
 
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		const struct deletion *first;
-		char title[ESCAPE_MAX];
 		struct resource_key n;
 		struct record r;
 
@@ -129,7 +128,7 @@ static void warn_versions(const struct accident_search *a,
 			              "recreated and deleted again; using its "
 			              "last version; for the earlier one, "
 			              "select it with --revision %" PRIu64 "\n",
-			              object_export_title(&r, title),
+			              SHOWN_OBJECT(&r),
 			              first->first - 1);
 	}
 	if (twice > NAMED_MAX)
@@ -225,7 +224,7 @@ static int print_left_out(struct deleted_objects *m, const struct accident *one,
                           struct err *e)
 {
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_TEXT);
-	char shown[ESCAPE_LINES_MAX], id[ACCIDENTS_ID];
+	char id[ACCIDENTS_ID];
 	size_t count = 0;
 
 	for (const struct deletion *d = one->start; d != NULL; d = d->next) {
@@ -241,8 +240,7 @@ static int print_left_out(struct deleted_objects *m, const struct accident *one,
 			              ? "in the same accident, but"
 			              : "separately, perhaps on purpose, and");
 		if (count <= NAMED_MAX)
-			(void)fprintf(stderr, "  %s\n",
-			              object_export_title(&r, shown));
+			(void)fprintf(stderr, "  %s\n", SHOWN_OBJECT(&r));
 	}
 	if (count > NAMED_MAX)
 		(void)fprintf(stderr, "  and %zu more\n", count - NAMED_MAX);
@@ -252,7 +250,7 @@ static int print_left_out(struct deleted_objects *m, const struct accident *one,
 	if (count > 0)
 		(void)fprintf(stderr, "to restore them too, run this command "
 		              "and review its plan:\n  %s --accident %s "
-		              "--apply\n", escape_lines(command.data, shown),
+		              "--apply\n", SHOWN_LINES(command.data),
 		              accidents_id(one, id));
 	return 0;
 }

@@ -17,7 +17,8 @@ enum { TITLE = 200 };
 
 /* ---- messages ---- */
 
-static void format_title(const struct deletion_search *s, char out[TITLE])
+#define SHOWN_SUBJECT(s) title_of(s, (char[TITLE]){ 0 })
+static const char *title_of(const struct deletion_search *s, char out[TITLE])
 {
 	const struct selector *p = s->subject;
 	const char *kind = s->key[0] != '\0' ? s->names.resource : p->word;
@@ -32,41 +33,33 @@ static void format_title(const struct deletion_search *s, char out[TITLE])
 		(void)snprintf(text, TITLE, "%.50s/%.63s in namespace '%.63s'",
 		               kind, p->name, space);
 	(void)snprintf(out, TITLE, "%.199s", SHOWN_NAME(text));
-}
-
-static const char *format_time(int64_t ms, char out[CLOCK_TEXT])
-{
-	if (ms == 0)
-		return "an unknown time";
-	clock_format_ms(ms, out);
 	return out;
 }
+
+#define SHOWN_WHEN(ms) ((ms) != 0 ? SHOWN_TIME_MS(ms) : "an unknown time")
 
 static void report(const struct deleted_state *t, uint64_t revision)
 {
 	const struct deletion_search *s = &t->search;
-	char title[TITLE], from[CLOCK_TEXT], until[CLOCK_TEXT];
+	const char *title = SHOWN_SUBJECT(s);
+	const char *until = SHOWN_WHEN(s->gone.time_ms);
 
-	format_title(s, title);
 	if (s->gone.changed && revision + 1 < s->gone.revision &&
 	    t->accident.search.choice.chosen.first != 0)
 		(void)fprintf(stderr, "%s was deleted %s %s, after some of its "
 		              "objects; using the state just before the first "
 		              "deletion, at revision %" PRIu64 "\n", title,
-		              s->gone.timed ? "at" : "before",
-		              format_time(s->gone.time_ms, until), revision);
+		              s->gone.timed ? "at" : "before", until, revision);
 	else if (revision + 1 == s->gone.revision)
 		(void)fprintf(stderr, "%s was deleted %s %s; using the state "
 		              "just before, at revision %" PRIu64 "\n", title,
-		              s->gone.timed ? "at" : "before",
-		              format_time(s->gone.time_ms, until), revision);
+		              s->gone.timed ? "at" : "before", until, revision);
 	else
 		(void)fprintf(stderr, "warning: %s was deleted between %s and "
 		              "%s, where the backups have a gap; using the "
 		              "state at revision %" PRIu64 ", which lacks any "
 		              "changes made in the gap\n", title,
-		              format_time(s->state_ms, from),
-		              format_time(s->gone.time_ms, until), revision);
+		              SHOWN_WHEN(s->state_ms), until, revision);
 	if (s->exists)
 		(void)fprintf(stderr, "note: it has been recreated since; "
 		              "objects that exist again are left as they "
@@ -82,39 +75,33 @@ static void report_objects(const struct deleted_state *t, uint64_t revision)
 	const struct accident *b = &t->accident.search.choice.chosen;
 	const bool late = b->start != NULL && b->start->late;
 	const char *space = t->accident.search.space;
-	char time[CLOCK_TEXT];
 
 	(void)fprintf(stderr, "objects%s%s%s were deleted %s %s; using the "
 	              "%s, at revision %" PRIu64 "\n",
 	              space != NULL ? " in namespace '" : "",
 	              space != NULL ? SHOWN_NAME(space) : "",
 	              space != NULL ? "'" : "", late ? "before" : "at",
-	              format_time(late ? b->last_ms : b->first_ms, time),
+	              SHOWN_WHEN(late ? b->last_ms : b->first_ms),
 	              late ? "last known state" : "state just before",
 	              revision);
 }
 
 static void report_earlier(const struct deletion_search *s)
 {
-	char title[TITLE], time[CLOCK_TEXT];
-
 	if (!s->earlier.changed)
 		return;
-	format_title(s, title);
 	(void)fprintf(stderr, "note: %s was also deleted at %s; for the state "
-	              "before that, add --revision %" PRIu64 "\n", title,
-	              format_time(s->earlier.time_ms, time),
+	              "before that, add --revision %" PRIu64 "\n",
+	              SHOWN_SUBJECT(s), SHOWN_WHEN(s->earlier.time_ms),
 	              s->earlier.revision - 1);
 }
 
 static int fail_not_found(const struct deletion_search *s, struct err *e)
 {
 	const struct timelines_one *timeline = s->backups->timeline;
-	char title[TITLE], time[CLOCK_TEXT];
-	const char *end = format_time(timeline != NULL ? timeline->until_ms : 0,
-	                              time);
+	const char *end = SHOWN_WHEN(timeline != NULL ? timeline->until_ms : 0);
+	const char *title = SHOWN_SUBJECT(s);
 
-	format_title(s, title);
 	if (s->gone.changed) {
 		(void)err_set(e, ERR_MISSING, "%s was deleted by revision %"
 		              PRIu64 ", and no backup has the state before "
@@ -427,21 +414,20 @@ bool deleted_state_explain(struct deleted_objects *m,
 	};
 	const struct deletion_search *s = &t.search;
 	struct err unused = ERR_INIT;   /* the caller has a general message */
-	char title[TITLE];
 
 	if (search_within(&t, m, &unused) < 0 || !s->gone.changed)
 		return false;
-	format_title(s, title);
 	if (s->found)
 		(void)err_set(e, ERR_MISSING, "%s was deleted at revision %"
 		              PRIu64 "; retry with --revision %" PRIu64 "%s",
-		              title, s->gone.revision, s->gone.revision - 1,
+		              SHOWN_SUBJECT(s), s->gone.revision,
+		              s->gone.revision - 1,
 		              m->d.in.target.at != NULL ? " instead of --at"
 		                                        : "");
 	else
 		(void)err_set(e, ERR_MISSING, "%s was deleted at or before "
 		              "revision %" PRIu64 "; use an older snapshot",
-		              title, s->gone.revision);
+		              SHOWN_SUBJECT(s), s->gone.revision);
 	return true;
 }
 
@@ -454,7 +440,6 @@ int deleted_state_check_live(const struct deleted_state *t,
 	const struct keyspace *newest = &m->now.d.view;
 	struct live_objects_details now;
 	struct object_meta then;
-	char title[TITLE];
 	struct record r;
 	struct object o;
 
@@ -469,10 +454,9 @@ int deleted_state_check_live(const struct deleted_state *t,
 	if (live_objects_is_unknown(now.state) ||
 	    (now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0))
 		return accident_state_check_live(&t->accident, m, e);
-	format_title(s, title);
 	(void)err_set(e, ERR_REFUSED, "%s is in the newest backup, but is "
 	              "missing, Terminating or replaced in the cluster; "
-	              "nothing was changed", title);
+	              "nothing was changed", SHOWN_SUBJECT(s));
 	(void)err_hint(e, "to restore its newest state, " ACCIDENT_STATE_HINT);
 	return err_hint(e, "for the state before the earlier deletion, add "
 	                "--revision %" PRIu64, m->d.view.revision);

@@ -117,13 +117,12 @@ static int read_state(struct deletion_log *l, struct backups_state s,
 		l, s.revision, compares ? &l->later->view : NULL,
 	};
 	struct backups b = *l->backups;
-	char shown[ESCAPE_MAX];
 
 	b.filter = (struct keyspace_filter){ keep_deleted, &f };
 	b.newest = NULL;                /* it keeps its snapshot for later */
 	if (compares && s.name != NULL)
 		notice_send(print_notice, "searching snapshot %s",
-		            escape_name(s.name, shown));
+		            SHOWN_NAME(s.name));
 	if (backups_open_state(&b, s, d, e) < 0 ||
 	    (compares ? deletion_steps_add_gap(l, &d->view, s.time_ms, e)
 	              : deletion_steps_add_versions(l, &d->view, e)) < 0)

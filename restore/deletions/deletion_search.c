@@ -29,7 +29,7 @@ static enum keyspace_keep keep_name(const void *name, const struct record *r)
 static int match(struct deletion_search *s, const struct record *r,
                  struct err *e)
 {
-	char key[sizeof(s->key)], shown[2][ESCAPE_MAX];
+	char key[sizeof(s->key)];
 	struct resource_key n;
 
 	if (r->key_len >= sizeof(key) ||
@@ -40,8 +40,7 @@ static int match(struct deletion_search *s, const struct record *r,
 	str_copy_upto(key, sizeof(key), r->key, r->key_len);
 	if (s->key[0] != '\0' && strcmp(key, s->key) != 0) {
 		(void)err_set(e, ERR_USAGE, "several objects match: %.150s and "
-		              "%.150s", escape_name(s->key, shown[0]),
-		              escape_name(key, shown[1]));
+		              "%.150s", SHOWN_NAME(s->key), SHOWN_NAME(key));
 		return err_hint(e, "give one kind, and the namespace with -n");
 	}
 	(void)memcpy(s->key, key, sizeof(key));

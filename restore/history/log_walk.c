@@ -13,6 +13,7 @@
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 
 /* The change log of an idle etcd may be a minute behind.  An open-ended request
  * gets a warning only if the log ends earlier than this. */
@@ -261,17 +262,14 @@ int log_walk_check_end(struct log_walk *w, bool is_empty, struct err *e)
 
 int log_walk_check_covered(const struct log_walk *w, struct err *e)
 {
-	char from[CLOCK_TEXT], until[CLOCK_TEXT];
-
 	if (w->at.covered)
 		return 0;
-	clock_format_ms(w->at.first_ms, from);
-	clock_format_ms(w->at.handled_ms, until);
 	(void)err_set(e, ERR_MISSING, "the change log does not cover the "
 	              "requested period");
 	return err_hint(e, "it starts at %s (after revision %" PRIu64 ") and "
-	                "ends at %s (revision %" PRIu64 ")", from, w->at.first,
-	                until, w->at.handled);
+	                "ends at %s (revision %" PRIu64 ")",
+	                SHOWN_TIME_MS(w->at.first_ms), w->at.first,
+	                SHOWN_TIME_MS(w->at.handled_ms), w->at.handled);
 }
 
 /* ---- chain by chain ---- */

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 enum { DELETIONS_MAX = 1 << 24 };
@@ -220,10 +220,7 @@ static void report(const struct keys_deleted *s, size_t inferred)
 {
 	const struct accident *one = &s->choice.chosen;
 	const uint64_t newest = s->h->newest.view.revision;
-	char time[CLOCK_TEXT] = "an unknown time";
 
-	if (!one->start->late)
-		clock_format_ms(one->first_ms, time);
 	if (one->last > newest)
 		notice_send(print_notice, "warning: keys were deleted after "
 		            "the newest backup, which ends at revision %" PRIu64
@@ -237,8 +234,9 @@ static void report(const struct keys_deleted *s, size_t inferred)
 		            one->last + 1);
 	else
 		notice_send(print_notice, "accident %s began at %s, in "
-		            "revision %" PRIu64, s->choice.ids, time,
-		            one->first);
+		            "revision %" PRIu64, s->choice.ids,
+		            one->start->late ? "an unknown time"
+		            : SHOWN_TIME_MS(one->first_ms), one->first);
 	backups_warn_of_fork(&s->h->backups, one->first);
 	warn_repeated(s);
 	accident_choice_report(&s->choice);

@@ -7,7 +7,7 @@
 #include "db/etcd/etcd_quota.h"
 #include "restore/conf/etcd_config.h"
 #include "restore/member/local_etcd.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/files/file.h"
 
 enum {
@@ -122,7 +122,7 @@ static int check_quota(const struct keys_etcd *t, size_t i,
                        const struct etcd_maintenance_status *is, uint64_t cost,
                        struct err *e)
 {
-	char text[ETCD_QUOTA_TEXT], size[UNITS_TEXT];
+	char text[ETCD_QUOTA_TEXT];
 	struct err why = ERR_INIT;
 	uint64_t quota = 0;
 
@@ -139,7 +139,7 @@ static int check_quota(const struct keys_etcd *t, size_t i,
 	          quota))
 		(void)err_set(e, ERR_REFUSED, "writing %s could exceed the "
 		              "quota of %s, whose database has %s; nothing was "
-		              "changed", units_format_bytes(cost, size),
+		              "changed", SHOWN_BYTES(cost),
 		              etcd_client_url(t->client, i),
 		              etcd_quota_format(is->db_size, quota, text));
 	else

@@ -7,8 +7,7 @@
 #include "restore/history/log_print.h"
 #include "restore/history/object_diff.h"
 #include "util/base/base64.h"
-#include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli_json.h"
 #include "util/files/file.h"
 
@@ -35,7 +34,8 @@ static const struct {
 
 /* ---- text ---- */
 
-const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX])
+#define SHOWN_KEY(r) escape_key(r, (char[ESCAPE_MAX]){ 0 })
+static const char *escape_key(const struct record *r, char out[ESCAPE_MAX])
 {
 	char text[ESCAPE_MAX];
 	size_t len = 0;
@@ -51,11 +51,10 @@ const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX])
 
 static void print_step(const struct keys_plan_step *s, FILE *to)
 {
-	char key[ESCAPE_MAX], old[UNITS_TEXT], new[UNITS_TEXT];
+	const char *old = SHOWN_BYTES(s->live.value_len);
+	const char *new = SHOWN_BYTES(s->wanted.value_len);
 
-	(void)units_format_bytes(s->live.value_len, old);
-	(void)units_format_bytes(s->wanted.value_len, new);
-	(void)fprintf(to, "  %s", keys_print_key(&s->wanted, key));
+	(void)fprintf(to, "  %s", SHOWN_KEY(&s->wanted));
 	if (s->action == KEYS_PLAN_UPDATE)
 		(void)fprintf(to, " (%s -> %s)", old, new);
 	else if (keys_plan_is_write(s))
@@ -120,7 +119,6 @@ void keys_print_neighbours(const struct keys_plan *p)
 {
 	const char *prefix = p->args->prefix;
 	const size_t len = strlen(prefix);
-	char shown[2][ESCAPE_MAX];
 
 	for (size_t i = 0; prefix[len - 1] != '/' && i < p->count; i++) {
 		const struct record *r = &p->steps[i].wanted;
@@ -130,8 +128,7 @@ void keys_print_neighbours(const struct keys_plan *p)
 			continue;
 		(void)fprintf(stderr, "warning: the prefix %s also selects %s; "
 		              "end it with a slash, or add --exact for one "
-		              "key\n", escape_name(prefix, shown[0]),
-		              keys_print_key(r, shown[1]));
+		              "key\n", SHOWN_NAME(prefix), SHOWN_KEY(r));
 		return;
 	}
 }
@@ -253,9 +250,8 @@ static int print_json(const struct keys_history *h,
 static void print_key(const struct keys_history *h, size_t first, size_t end)
 {
 	struct record r = record_of(&h->rows[first]);
-	char key[ESCAPE_MAX];
 
-	(void)printf("%s\n", keys_print_key(&r, key));
+	(void)printf("%s\n", SHOWN_KEY(&r));
 	if (end - first > VERSIONS_MAX) {
 		(void)printf("  %zu earlier versions; --json lists them\n",
 		             end - first - VERSIONS_MAX);
@@ -263,16 +259,16 @@ static void print_key(const struct keys_history *h, size_t first, size_t end)
 	}
 	for (size_t i = first; i < end; i++) {
 		const struct keys_history_row *row = &h->rows[i];
-		char time[CLOCK_TEXT] = "-", size[UNITS_TEXT] = "-";
+		char size[UNITS_TEXT] = "-";
 
 		r = record_of(row);
-		if (row->time_ms != 0)
-			clock_format_ms(row->time_ms, time);
 		if (row->record != NULL)
 			(void)units_format_bytes(r.value_len, size);
 		(void)printf("  revision %-10" PRIu64 "  %s  %9s  %s%s\n",
-		             revision_of(h, row), change_of(h, &r), size,
-		             time, row->is_inferred ? " (or earlier)" : "");
+		             revision_of(h, row), change_of(h, &r),
+		             size, row->time_ms != 0
+		             ? SHOWN_TIME_MS(row->time_ms) : "-",
+		             row->is_inferred ? " (or earlier)" : "");
 	}
 }
 

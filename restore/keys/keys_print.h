@@ -5,7 +5,6 @@
 
 #include "restore/keys/keys_history.h"
 #include "restore/keys/keys_write.h"
-#include "util/base/escape.h"
 
 /* List the steps and their totals.  Long lists are shortened.  Values are shown
  * only with --show-secrets, and only on standard output. */
@@ -26,8 +25,6 @@ struct keys_print_result {
 int keys_print_json(const struct keys_write *w,
                     const struct keys_print_result *r, struct err *e) MUST_USE;
 
-/* Escape the key of `r` for a terminal, and return `out`. */
-const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX]);
 /* Write "key" and, because a key may be binary, "keyBase64". */
 void keys_print_json_key(struct jsonout *o, const struct record *r);
 void keys_print_base64(struct jsonout *o, const char *name, const void *data,

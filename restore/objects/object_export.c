@@ -106,7 +106,7 @@ void object_export_report_unknown(struct object_export *d,
                                   bool (*skip)(const char *owner,
                                                const char *key))
 {
-	char title[ESCAPE_MAX], line[512], shown[ESCAPE_MAX];
+	char line[512];
 	bool first = true;
 	size_t n;
 
@@ -121,9 +121,9 @@ void object_export_report_unknown(struct object_export *d,
 		if (first)
 			(void)fprintf(stderr, "warning: %s has unknown fields, "
 			              "which are omitted:\n",
-			              object_export_title(&one->at, title));
+			              SHOWN_OBJECT(&one->at));
 		str_copy_upto(line, sizeof(line), at, n);
-		(void)fprintf(stderr, "  %s\n", escape_name(line, shown));
+		(void)fprintf(stderr, "  %s\n", SHOWN_NAME(line));
 		first = false;
 	}
 }
@@ -195,10 +195,8 @@ int object_export_write(struct object_export *d,
 void object_export_fail(struct object_export *d, const struct record *r,
                         const struct err *why)
 {
-	char title[ESCAPE_MAX];
-
 	notice_send(print_notice, "warning: %s is omitted: %s",
-	            object_export_title(r, title), ERR_TEXT(why));
+	            SHOWN_OBJECT(r), ERR_TEXT(why));
 	if (d->failed++ == 0)
 		d->why = why->kind;
 }

@@ -8,8 +8,8 @@
 
 #include "db/objects/resource_key.h"
 #include "restore/objects/query_args.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/strvec.h"
 
@@ -41,8 +41,7 @@ static bool is_object(const char *argument)
 
 	if (slash == NULL || strchr(slash + 1, '/') != NULL || slash[1] == '\0')
 		return false;
-	(void)snprintf(kind, sizeof(kind), "%.*s", (int)(slash - argument),
-	               argument);
+	str_copy_upto(kind, sizeof(kind), argument, (size_t)(slash - argument));
 	return resource_key_is_builtin(kind) ? access(argument, F_OK) < 0
 	       : isalpha((unsigned char)kind[0]) && strchr(kind, ':') == NULL &&
 	         access(kind, F_OK) < 0;
@@ -50,14 +49,12 @@ static bool is_object(const char *argument)
 
 static void announce(const char *space, const char *object)
 {
-	char shown[2][ESCAPE_MAX];
-
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "==> %s%s%s%s\n",
-	              object != NULL ? escape_name(object, shown[0]) : "",
+	              object != NULL ? SHOWN_NAME(object) : "",
 	              object != NULL && space != NULL ? " in " : "",
 	              space != NULL ? "namespace " : "",
-	              space != NULL ? escape_name(space, shown[1]) : "");
+	              space != NULL ? SHOWN_NAME(space) : "");
 }
 
 /* The arguments from `first` on each name an object. */

@@ -89,7 +89,7 @@ static int review(struct deleted_objects *m, size_t i, const char *from,
 	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
 	AUTO(buf_close) struct buf notes = BUF_INIT(BUF_MAX_TEXT);
 	struct err unused = ERR_INIT;   /* it is reported when it is printed */
-	char title[ESCAPE_MAX], host[300];
+	char host[300];
 	struct owners owners;
 	const char *risk;
 	bool is_named;
@@ -103,7 +103,7 @@ static int review(struct deleted_objects *m, size_t i, const char *from,
 	if (controls_original(&one.names) && is_named)
 		return err_set(e, ERR_REFUSED, "%.300s is never created as a "
 		               "copy, because it would control the original",
-		               object_export_title(&one.at, title));
+		               SHOWN_OBJECT(&one.at));
 	if (controls_original(&one.names))
 		buf_puts(&notes, "not copied, because it would control the "
 		         "original\n");

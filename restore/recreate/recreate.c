@@ -258,21 +258,17 @@ static int prepare(struct recreate *j, struct document *one, unsigned rank,
 static void list_omitted(const struct recreate *j, const struct record *r,
                          const char *reason)
 {
-	char title[ESCAPE_MAX];
-
 	if (j->lists_omitted)
 		(void)fprintf(stderr, "omitted %s: %s\n",
-		              object_export_title(r, title), reason);
+		              SHOWN_OBJECT(r), reason);
 }
 
 static void note_omitted(struct recreate *j, const struct record *r,
                          const char *reason)
 {
-	char title[ESCAPE_MAX];
-
 	j->has_omitted = true;
 	(void)fprintf(stderr, "note: %s is omitted, because %s\n",
-	              object_export_title(r, title), reason);
+	              SHOWN_OBJECT(r), reason);
 }
 
 static void list_unranked(struct recreate *j)
@@ -304,7 +300,6 @@ static int take_unless_owned(struct recreate *j, struct document *one,
                              unsigned rank, struct err *e)
 {
 	enum controller_owned remade;
-	char title[ESCAPE_MAX];
 
 	if (!deleted_objects_is_named(j->m, &one->at) &&
 	    helm_record_is_obsolete(j->m, one)) {
@@ -319,7 +314,7 @@ static int take_unless_owned(struct recreate *j, struct document *one,
 	         one_time_has_run(&one->names, one->json))
 		(void)fprintf(stderr, "warning: %s has already run, and can "
 		              "run again when it is created\n",
-		              object_export_title(&one->at, title));
+		              SHOWN_OBJECT(&one->at));
 	if (remade == CONTROLLER_OWNED_NOT)
 		return prepare(j, one, rank, e);
 	if (remade == CONTROLLER_OWNED_BY_CLUSTER)
@@ -363,14 +358,14 @@ void recreate_all(struct recreate *j)
 
 void recreate_print_notes(const struct record *r, const struct buf *notes)
 {
-	char title[ESCAPE_MAX], line[ESCAPE_MAX];
+	char line[ESCAPE_MAX];
 	size_t n;
 
 	for (size_t at = 0; at < notes->len; at += n + 1) {
 		n = strcspn(notes->data + at, "\n");
 		str_copy_upto(line, sizeof(line), notes->data + at, n);
 		(void)fprintf(stderr, "note: %s: %s\n",
-		              object_export_title(r, title), SHOWN_NAME(line));
+		              SHOWN_OBJECT(r), SHOWN_NAME(line));
 	}
 }
 

@@ -49,7 +49,6 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	const char *name = json_text_at(old->json, "spec.volumeName");
 	const char *created =
 		json_text_at(old->json, "metadata.creationTimestamp");
-	char title[ESCAPE_MAX], shown[ESCAPE_MAX], time[ESCAPE_MAX];
 	char command[ESCAPE_LINES_MAX];
 	struct live_objects_details now, volume = {
 		.state = LIVE_OBJECTS_UNKNOWN,
@@ -71,9 +70,8 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	(void)fprintf(stderr, "warning: %s was recreated. The deleted claim, "
 	              "created at %s, used another volume, "
 	              "persistentvolumes/%s, which %s\n",
-	              object_export_title(&old->at, title),
-	              escape_name(created, time),
-	              escape_name(name, shown), is_taken
+	              SHOWN_OBJECT(&old->at), SHOWN_NAME(created),
+	              SHOWN_NAME(name), is_taken
 	              ? "belongs to another claim" : describe_volume(&volume));
 	if (!is_taken && volume.deletes_disk)
 		undelete_hints_volume(t, UNDELETE_HINTS_RETENTION, name);
@@ -103,7 +101,7 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 {
 	const bool is_node = strcmp(old->names.resource, "nodes") == 0;
 	const bool is_copy = m->query->undo.to_namespace != NULL;
-	char title[ESCAPE_MAX], command[ESCAPE_LINES_MAX];
+	char command[ESCAPE_LINES_MAX];
 	AUTO_JSON struct json *now = NULL;
 
 	/* Each cluster issues its own tokens. */
@@ -119,7 +117,7 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 	              is_node ? "spec.taints" : "binaryData"))) {
 		++*count;
 		(void)fprintf(stderr, "warning: %s %s with other %s\n",
-		              object_export_title(&old->at, title),
+		              SHOWN_OBJECT(&old->at),
 		              is_copy ? "already exists" : "was recreated",
 		              is_node ? "labels or taints" : "contents");
 		if (!m->query->undo.salvage && !is_copy &&
@@ -137,7 +135,6 @@ static void check_object(struct deleted_objects *m, const struct record *r,
                          size_t *count)
 {
 	AUTO(object_export_free) struct document old = DOCUMENT_INIT;
-	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
 	struct err why = ERR_INIT;
 	int rc = object_export_read(m->reader, r, &old, &why);
 
@@ -147,9 +144,8 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 	/* The object exists, so a restore of the others can go ahead. */
 	if (rc < 0)
 		(void)fprintf(stderr, "note: %s exists, but was not compared "
-		              "with the backup: %s\n",
-		              object_export_title(r, title),
-		              escape_lines(ERR_TEXT(&why), shown));
+		              "with the backup: %s\n", SHOWN_OBJECT(r),
+		              SHOWN_LINES(ERR_TEXT(&why)));
 }
 
 /* This needs no decryption key. */

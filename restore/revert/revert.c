@@ -124,8 +124,6 @@ static size_t count_skipped(const struct revert_plan *p)
 /* A named object that cannot be reverted must not look like a success. */
 static int check_named(const struct revert_plan *p, struct err *e)
 {
-	char title[ESCAPE_MAX];
-
 	for (size_t i = 0; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];
 
@@ -134,8 +132,7 @@ static int check_named(const struct revert_plan *p, struct err *e)
 			return err_set(e, s->state == REVERT_DELETED
 			               ? ERR_MISSING : ERR_REFUSED,
 			               "%.150s cannot be reverted: %.250s; "
-			               "nothing was changed",
-			               revert_plan_title(s, title),
+			               "nothing was changed", SHOWN_STEP(s),
 			               s->why.text);
 	}
 	return 0;

@@ -25,12 +25,10 @@ struct candidate {
 static int read_version(struct candidate *c, const struct record *r,
                         struct json **out, struct err *e)
 {
-	char title[ESCAPE_MAX];
-
 	if (revert_source_read(c->src, r, out, e) == 0)
 		return 0;
 	(void)err_wrap(e, "cannot read %.200s from the backup",
-	               revert_plan_title(c->s, title));
+	               SHOWN_STEP(c->s));
 	secret_keys_hint(&c->src->reader.keys, e);
 	return -1;
 }
@@ -59,7 +57,7 @@ static int read_after(struct candidate *c, struct err *e)
 
 static int read_before_and_live(struct candidate *c, struct err *e)
 {
-	char path[LIVE_CLUSTER_PATH], title[ESCAPE_MAX];
+	char path[LIVE_CLUSTER_PATH];
 	struct revert_step *s = c->s;
 
 	if (read_version(c, c->r, &s->before, e) < 0)
@@ -71,7 +69,7 @@ static int read_before_and_live(struct candidate *c, struct err *e)
 		return err_nomem(e);
 	if (live_cluster_get(&c->p->cluster, path, &s->live, e) < 0)
 		return err_wrap(e, "cannot read %.200s from the cluster",
-		                revert_plan_title(s, title));
+		                SHOWN_STEP(s));
 	return 0;
 }
 

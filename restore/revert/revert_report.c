@@ -62,10 +62,7 @@ static int show_fields(const struct revert_plan *p, const struct revert_step *s,
 
 static void print_title(const struct revert_step *s)
 {
-	char title[ESCAPE_MAX];
-
-	(void)printf("  %s %s%s%s\n", words[s->state][0],
-	             revert_plan_title(s, title),
+	(void)printf("  %s %s%s%s\n", words[s->state][0], SHOWN_STEP(s),
 	             s->why.kind != ERR_NONE ? ": " : "",
 	             SHOWN_NAME(s->why.text));
 	for (size_t i = 0; i < s->conflicts.count; i++)
@@ -137,13 +134,11 @@ void revert_report_blockers(const struct revert_plan *p)
 
 void revert_report_saved(const struct revert_plan *p)
 {
-	char title[ESCAPE_MAX];
-
 	for (size_t i = 0; i < p->count; i++)
 		if (p->steps[i].saved_as != NULL)
 			(void)printf("saved the live version of %s, which the "
 			             "backups may lack, in %s\n",
-			             revert_plan_title(&p->steps[i], title),
+			             SHOWN_STEP(&p->steps[i]),
 			             SHOWN_NAME(p->steps[i].saved_as));
 	(void)fflush(stdout);
 }

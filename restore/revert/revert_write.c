@@ -177,7 +177,6 @@ static int check_permissions(struct revert_plan *p, struct err *e)
 /* The API server's defaults can cancel a difference from the stored object. */
 static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 {
-	char title[ESCAPE_MAX];
 	bool is_same = false;
 	int status = 0;
 
@@ -196,7 +195,7 @@ static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 		revert_plan_leave(s, REVERT_REJECTED, "%s", ERR_TEXT(e));
 	} else {
 		return err_wrap(e, "the dry run for %.200s failed, so nothing "
-		                "was changed", revert_plan_title(s, title));
+		                "was changed", SHOWN_STEP(s));
 	}
 	return strvec_check(&s->notes, e);
 }
@@ -327,8 +326,6 @@ static int finish(struct revert_plan *p, struct revert_step *s, struct err *e)
 
 static void record_write(struct revert_plan *p, struct revert_step *s)
 {
-	char title[ESCAPE_MAX];
-
 	s->state = REVERT_UNFINISHED;
 	s->is_written = true;
 	p->last_write = revert_plan_revision(s->merged);
@@ -337,7 +334,7 @@ static void record_write(struct revert_plan *p, struct revert_step *s)
 	if (p->s.json)
 		return;
 	(void)printf("reverted %s at revision %" PRIu64 "\n",
-	             revert_plan_title(s, title), p->last_write);
+	             SHOWN_STEP(s), p->last_write);
 	(void)fflush(stdout);
 }
 
