@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "restore/deletions/dependents.h"
 #include "restore/objects/pod_spec.h"
 #include "restore/recreate/volume_snapshots.h"
 #include "util/base/str.h"
@@ -99,17 +100,9 @@ static bool is_claim_of(const struct apply_step *set, const char *claim)
 static bool may_serve(const struct apply_step *server,
                       const struct apply_step *hook)
 {
-	const struct json *all = json_find(hook->object, "webhooks");
-
-	if (!is(server, "services") && pod_spec_find(server->object) == NULL)
-		return false;
-	for (size_t i = 0; i < json_count(all); i++)
-		if (json_is_text(json_item(all, i),
-		                 "clientConfig.service.namespace",
-		                 space_of(server)))
-			return true;
-	return json_is_text(hook->object, "spec.service.namespace",
-	                    space_of(server));
+	return (is(server, "services") ||
+	        pod_spec_find(server->object) != NULL) &&
+	       dependents_is_served_from(hook->object, space_of(server));
 }
 
 bool apply_order_needs(const struct apply_step *step,

@@ -328,7 +328,6 @@ static int compare_namespace(struct live_cluster *c, const char *name,
 	struct object_meta then;
 	struct resource_key n;
 	struct record r;
-	struct object o;
 
 	*out = MATCH_UNKNOWN;
 	for (size_t i = 0; i < c->m->d.view.count; i++) {
@@ -336,13 +335,12 @@ static int compare_namespace(struct live_cluster *c, const char *name,
 		    strcmp(n.resource, "namespaces") != 0 ||
 		    strcmp(n.name, name) != 0)
 			continue;
-		if (object_export_decrypt(c->m->reader, &r, &o, e) < 0) {
+		if (object_export_meta(c->m->reader, &r, &then, e) < 0) {
 			secret_keys_hint(&c->m->reader->keys, e);
 			return err_wrap(e, "cannot read namespace %s", name);
 		}
 		if (live_objects_describe(&c->m->now, &r, &now, e) < 0)
 			return -1;
-		object_meta(&o, &then);
 		if (now.uid[0] != '\0' && then.uid[0] != '\0')
 			*out = strcmp(now.uid, then.uid) == 0 ? MATCH_SAME
 			       : MATCH_DIFFERENT;

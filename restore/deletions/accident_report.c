@@ -78,7 +78,7 @@ static void warn_uninstalled(const struct accident_search *a,
                              const struct resource_key *n)
 {
 	const struct undo_flags *f = &a->choice.q->undo;
-	const char *name = n->name + strlen(TEARDOWN_RELEASE);
+	const char *name = n->name + strlen(HELM_RECORD_PREFIX);
 	const char *version = strrchr(name, '.');
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 	char release[sizeof(n->name)];
@@ -118,7 +118,7 @@ static void warn_versions(const struct accident_search *a,
 		if (deletion_log_chosen(&a->log, &r) == NULL ||
 		    !deleted_objects_is_selected(m, &r, &n))
 			continue;
-		if (teardown_is_release(&n))
+		if (helm_record_is(&n))
 			warn_uninstalled(a, &r, &n);
 		newer += !teardown_is_routine(&n) &&
 		         (uint64_t)r.mod_revision > m->d.view.revision;

@@ -58,13 +58,10 @@ static int exclude_orphan(struct deleted_objects *m, size_t i,
 {
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
 	struct object_meta meta;
-	struct object o;
 	size_t at;
 
-	if (object_export_decrypt(m->reader, r, &o, &unused) < 0)
-		return 0;
-	object_meta(&o, &meta);
-	if (meta.controller[0] == '\0')
+	if (object_export_meta(m->reader, r, &meta, &unused) < 0 ||
+	    meta.controller[0] == '\0')
 		return 0;
 	if (deleted_objects_find_uid(m, meta.controller, &at, e) < 0)
 		return -1;

@@ -161,13 +161,11 @@ static uint64_t subject_created(const struct deletion_search *s,
 	const size_t at = keyspace_find(&m->d.view, s->key, strlen(s->key));
 	struct err unused = ERR_INIT;   /* deletion_search_run() reports it */
 	struct record r;
-	struct object o;
 
 	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &r);
-	if (object_export_decrypt(m->reader, &r, &o, &unused) < 0 ||
-	    teardown_has_begun(m->reader, &r, &s->names, &o))
+	if (teardown_has_begun(m->reader, &r, &s->names, &unused) != 0)
 		return 0;
 	return (uint64_t)r.create_revision;
 }
@@ -441,15 +439,13 @@ int deleted_state_check_live(const struct deleted_state *t,
 	struct live_objects_details now;
 	struct object_meta then;
 	struct record r;
-	struct object o;
 
 	if (!s->exists)
 		return accident_state_check_live(&t->accident, m, e);
 	keyspace_get(newest, keyspace_find(newest, s->key, strlen(s->key)), &r);
 	if (live_objects_describe(&m->now, &r, &now, e) < 0 ||
-	    object_export_decrypt(m->reader, &r, &o, e) < 0)
+	    object_export_meta(m->reader, &r, &then, e) < 0)
 		return -1;
-	object_meta(&o, &then);
 	/* A failed lookup is reported when the objects are chosen. */
 	if (live_objects_is_unknown(now.state) ||
 	    (now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0))

@@ -159,7 +159,7 @@ static const char *read_application(struct metadata *m,
 static void read_release(const struct resource_key *n, struct metadata *m,
                          struct deletion_facts *out)
 {
-	const char *name = n->name + strlen(TEARDOWN_RELEASE);
+	const char *name = n->name + strlen(HELM_RECORD_PREFIX);
 	const char *end = strrchr(name, '.');
 
 	str_copy_upto(m->tags[HELM], DELETION_FACTS_NAME, name,
@@ -196,7 +196,7 @@ bool deletion_facts_read(struct object_export *reader, const struct record *r,
 		           m.tags[ARGO_HOOK][0] != '\0',
 		.is_volume = strcmp(n->resource, "persistentvolumes") == 0,
 	};
-	if (teardown_is_release(n)) {
+	if (helm_record_is(n)) {
 		read_release(n, &m, out);
 		meta.ending |= str_has_prefix(m.tags[STATUS], "uninstall");
 	}
@@ -255,7 +255,7 @@ void deletion_facts_complete(struct deletion *d, bool has_begun)
 		d->defines = name_of("Kind", n.name);
 	} else if (strcmp(n.resource, "nodes") == 0) {
 		d->space = d->kind;     /* an autoscaler may remove them */
-	} else if (!teardown_is_release(&n) || d->facts.application == 0) {
+	} else if (!helm_record_is(&n) || d->facts.application == 0) {
 		d->facts.is_routine |= teardown_is_routine(&n);
 	} else if (has_begun) {
 		d->cause = ACCIDENT_RELEASE;

@@ -52,14 +52,13 @@ static int match(struct deletion_search *s, const struct record *r,
 static int read_state(struct deletion_search *s, const struct record *r,
                       enum state *out, struct err *e)
 {
-	struct object o;
+	const int has_begun = teardown_has_begun(s->reader, r, &s->names, e);
 
-	if (object_export_decrypt(s->reader, r, &o, e) < 0) {
+	if (has_begun < 0) {
 		secret_keys_hint(&s->reader->keys, e);
 		return err_wrap(e, "cannot read %.100s", SHOWN_NAME(s->key));
 	}
-	*out = teardown_has_begun(s->reader, r, &s->names, &o) ? TERMINATING
-	                                                       : LIVE;
+	*out = has_begun ? TERMINATING : LIVE;
 	return 0;
 }
 

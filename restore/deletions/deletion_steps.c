@@ -49,7 +49,7 @@ static bool is_followed(const struct deletion_log *l, const struct record *r,
 		return false;
 	if (deleted_objects_is_generated(n))
 		return !l->skips_nodes && strcmp(n->resource, "nodes") == 0;
-	return !teardown_is_routine(n) || teardown_is_release(n) ||
+	return !teardown_is_routine(n) || helm_record_is(n) ||
 	       (!l->skips_routine && f->keep(f->arg, r) == KEYSPACE_ROW);
 }
 

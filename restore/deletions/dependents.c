@@ -3,13 +3,12 @@
 
 #include <string.h>
 
+#include "restore/deletions/deletion_facts.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/custom_resource.h"
 #include "restore/objects/query_args.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
-
-#define DEFINITIONS "customresourcedefinitions.apiextensions.k8s.io"
 
 static bool is_excluded(const struct deleted_objects *m, size_t i)
 {
@@ -249,7 +248,7 @@ static bool is_contained(const struct selector *p, const struct resource_key *n)
 	       ((strcmp(p->name, n->space) == 0 &&
 	         resource_key_matches(p->word, "namespaces")) ||
 	        (strcmp(p->name, n->resource) == 0 &&
-	         resource_key_matches(p->word, DEFINITIONS)));
+	         resource_key_matches(p->word, DELETION_FACTS_CRDS)));
 }
 
 static int exclude(struct deleted_objects *m, char *text, struct err *e)
@@ -311,8 +310,8 @@ int dependents_exclude(struct deleted_objects *m, struct err *e)
 const char *dependents_definition(const struct selector *pick)
 {
 	return pick->n_kinds == 1 && pick->space == NULL &&
-	       resource_key_matches(pick->word, DEFINITIONS) ? pick->name
-	       : NULL;
+	       resource_key_matches(pick->word, DELETION_FACTS_CRDS)
+	       ? pick->name : NULL;
 }
 
 int dependents_widen(struct deleted_objects *m, struct err *e)
@@ -334,7 +333,7 @@ int dependents_widen(struct deleted_objects *m, struct err *e)
 
 /* ---- the objects that refer to a namespace ---- */
 
-static bool is_served_from(const struct json *object, const char *space)
+bool dependents_is_served_from(const struct json *object, const char *space)
 {
 	const struct json *all = json_find(object, "webhooks");
 
@@ -393,7 +392,8 @@ static int add_if_dependent(struct deleted_objects *m, size_t i,
 {
 	const char *space = m->pick.space;
 
-	if (one->names.space[0] == '\0' && !is_served_from(one->json, space) &&
+	if (one->names.space[0] == '\0' &&
+	    !dependents_is_served_from(one->json, space) &&
 	    !has_subject_in(one->json, space))
 		return 0;
 	if (add_if_missing(m, i, e) < 0)

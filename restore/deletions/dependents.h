@@ -6,6 +6,8 @@
 
 /* Return the name of the CRD that `pick` selects by name, or NULL. */
 const char *dependents_definition(const struct selector *pick);
+/* Does the webhook configuration or APIService call a Service in `space`? */
+bool dependents_is_served_from(const struct json *object, const char *space);
 /* Before deleted_objects_choose(), mark what --exclude names, and what that
  * owns.  An exclusion that matches nothing fails if it may be misspelt. */
 int dependents_exclude(struct deleted_objects *m, struct err *e) MUST_USE;

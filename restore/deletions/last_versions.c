@@ -58,10 +58,8 @@ static bool has_begun(struct merge *g, const struct record *r,
                       const struct resource_key *n)
 {
 	struct err unused = ERR_INIT;
-	struct object o;
 
-	return object_export_decrypt(g->m->reader, r, &o, &unused) == 0 &&
-	       teardown_has_begun(g->m->reader, r, n, &o);
+	return teardown_has_begun(g->m->reader, r, n, &unused) > 0;
 }
 
 /* ---- objects that still exist ---- */

@@ -4,23 +4,11 @@
 #include <string.h>
 
 #include "restore/objects/controller_owned.h"
-#include "restore/objects/deleted_objects.h"
 #include "restore/objects/one_time.h"
 #include "restore/objects/own_manager.h"
 #include "restore/objects/rollouts.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
-
-static bool is_data(const struct resource_key *n)
-{
-	return strcmp(n->resource, "secrets") == 0 ||
-	       strcmp(n->resource, "configmaps") == 0;
-}
-
-bool teardown_is_release(const struct resource_key *n)
-{
-	return is_data(n) && str_has_prefix(n->name, TEARDOWN_RELEASE);
-}
 
 bool teardown_is_routine(const struct resource_key *n)
 {
@@ -37,21 +25,24 @@ bool teardown_is_routine(const struct resource_key *n)
 	const char *group = strchr(n->resource, '.');
 
 	/* An upgrade prunes the oldest revision of a release. */
-	return deleted_objects_is_generated(n) || teardown_is_release(n) ||
+	return deleted_objects_is_generated(n) || helm_record_is(n) ||
 	       str_is_one_of(n->resource, kinds) ||
 	       (group != NULL && str_is_one_of(group, groups)) ||
-	       (is_data(n) && controller_owned_is_token_name(n->name));
+	       ((strcmp(n->resource, "secrets") == 0 ||
+	         strcmp(n->resource, "configmaps") == 0) &&
+	        controller_owned_is_token_name(n->name));
 }
 
-bool teardown_has_begun(struct object_export *reader, const struct record *r,
-                        const struct resource_key *n, const struct object *o)
+int teardown_has_begun(struct object_export *reader, const struct record *r,
+                       const struct resource_key *n, struct err *e)
 {
 	AUTO(object_export_free) struct document release = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
 	struct object_meta meta;
 
-	object_meta(o, &meta);
-	if (!meta.ending && teardown_is_release(n) &&
+	if (object_export_meta(reader, r, &meta, e) < 0)
+		return -1;
+	if (!meta.ending && helm_record_is(n) &&
 	    object_export_read(reader, r, &release, &unused) == 0)
 		meta.ending = str_has_prefix(
 			json_text_at(release.json, "metadata.labels.status"),

@@ -68,7 +68,6 @@ int backups_log_previous(struct backups_log *l, changelog_scan_fn take,
  * shows that backups were running. */
 int backups_log_skip_gap(struct backups_log *l, bool gives_up, struct err *e)
 {
-	const struct catalog *all = l->backups->set->points.snapshots;
 	const struct backups_log_end end =
 		backups_previous_log(l->backups, gives_up ? 0 : l->after);
 	struct backups_log_gap gap = {
@@ -79,14 +78,12 @@ int backups_log_skip_gap(struct backups_log *l, bool gives_up, struct err *e)
 	if (end.stopped_ms <= gap.until_ms)
 		gap.from_ms = end.stopped_ms;
 	l->exhausted = end.last == 0;
-	for (size_t i = 0; l->exhausted && i < all->count; i++) {
-		const struct catalog_entry *en = &all->entries[i];
+	if (l->exhausted) {
+		const struct backups_state s =
+			backups_snapshot_before(l->backups, gap.last);
 
-		if (backups_is_current(l->backups, en) &&
-		    en->revision < gap.last && en->revision > gap.after) {
-			gap.after = en->revision;
-			gap.from_ms = en->taken * 1000;
-		}
+		gap.after = s.revision;
+		gap.from_ms = s.time_ms;
 	}
 	if (gap.after == 0)
 		return 0;

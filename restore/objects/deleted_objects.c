@@ -116,6 +116,7 @@ bool deleted_objects_is_generated(const struct resource_key *n)
 		"podmetrics", "ranges", "masterleases", "controllerrevisions",
 		"certificatesigningrequests", "ipaddresses",
 		"csistoragecapacities", "resourceslices", "leasecandidates",
+		NULL,
 	};
 	static const char *const names[][2] = {
 		{ "configmaps", "kube-root-ca.crt" },
@@ -123,9 +124,8 @@ bool deleted_objects_is_generated(const struct resource_key *n)
 		{ "servicecidrs", "kubernetes" },
 	};
 
-	for (size_t i = 0; i < COUNT(made); i++)
-		if (strcmp(made[i], n->resource) == 0)
-			return true;
+	if (str_is_one_of(n->resource, made))
+		return true;
 	for (size_t i = 0; i < COUNT(names); i++)
 		if (strcmp(names[i][0], n->resource) == 0 &&
 		    strcmp(names[i][1], n->name) == 0)
@@ -369,7 +369,6 @@ static bool is_picked_namespace(struct deleted_objects *m, size_t i)
 {
 	struct err unused = ERR_INIT;   /* the selection then stays empty */
 	struct object_meta meta;
-	struct object o;
 	struct record r;
 
 	if (m->pick.space == NULL || m->pick.word[0] != '\0' ||
@@ -377,10 +376,8 @@ static bool is_picked_namespace(struct deleted_objects *m, size_t i)
 	    m->ranks[i] != deleted_objects_rank("namespaces"))
 		return false;
 	keyspace_get(&m->d.view, i, &r);
-	if (object_export_decrypt(m->reader, &r, &o, &unused) < 0)
-		return false;
-	object_meta(&o, &meta);
-	return !meta.ending;
+	return object_export_meta(m->reader, &r, &meta, &unused) == 0 &&
+	       !meta.ending;
 }
 
 static void forget_choice(struct deleted_objects *m)
@@ -425,9 +422,8 @@ static bool is_back(struct deleted_objects *m, size_t i)
 	struct resource_key n;
 	struct record r;
 
-	keyspace_get(&m->d.view, i, &r);
 	return m->ranks[i] != DELETED_OBJECTS_NOT ||
-	       (resource_key_parse(&n, r.key, r.key_len) &&
+	       (deleted_objects_get(m, i, &r, &n) &&
 	        !live_objects_is_lost(live_objects_look(&m->now, &r, &n)));
 }
 
@@ -445,7 +441,6 @@ static int index_uids(struct deleted_objects *m, struct err *e)
 {
 	struct err unused = ERR_INIT;
 	struct object_meta meta;
-	struct object o;
 	struct record r;
 
 	if (fingerprint_seed(&m->seed, e) < 0)
@@ -457,10 +452,8 @@ static int index_uids(struct deleted_objects *m, struct err *e)
 		keyspace_get(&m->d.view, i, &r);
 		/* An owner that cannot be decrypted cannot be printed either,
 		 * so the objects that it owns are restored themselves. */
-		if (object_export_decrypt(m->reader, &r, &o, &unused) < 0)
-			continue;
-		object_meta(&o, &meta);
-		if (meta.uid[0] != '\0')
+		if (object_export_meta(m->reader, &r, &meta, &unused) == 0 &&
+		    meta.uid[0] != '\0')
 			m->uids[i] = (struct deleted_objects_uid){
 				fingerprint_of(m->seed, meta.uid,
 				               strlen(meta.uid)), i,

@@ -452,16 +452,14 @@ static bool is_terminating(struct live_objects *p, size_t at,
 	struct err unused = ERR_INIT;
 	struct object_meta meta;
 	struct record r;
-	struct object o;
 
 	keyspace_get(&p->d.view, at, &r);
 	/* An object that cannot be decrypted counts as not terminating. Secrets
 	 * get no warning about that: most clusters encrypt them, and they
 	 * rarely have finalizers. */
-	if (object_export_decrypt(p->reader, &r, &o, &unused) < 0 &&
+	if (object_export_meta(p->reader, &r, &meta, &unused) < 0 &&
 	    strcmp(resource, "secrets") != 0)
 		p->undecrypted = true;
-	object_meta(&o, &meta);
 	return meta.ending;
 }
 

@@ -44,6 +44,16 @@ int object_export_decrypt(struct object_export *d, const struct record *r,
 	return secret_keys_decrypt(&d->keys, &copy, &d->plain, out, e);
 }
 
+int object_export_meta(struct object_export *d, const struct record *r,
+                       struct object_meta *out, struct err *e)
+{
+	struct object o;
+	const int rc = object_export_decrypt(d, r, &o, e);
+
+	object_meta(&o, out);
+	return rc;
+}
+
 int object_export_read(struct object_export *d, const struct record *r,
                        struct document *out, struct err *e)
 {

@@ -58,6 +58,9 @@ void object_export_for(struct object_export *d, const struct keyspace *v);
  * OBJECT_ENCRYPTED. */
 int object_export_decrypt(struct object_export *d, const struct record *r,
                           struct object *out, struct err *e) MUST_USE;
+/* The same for only the metadata, which is empty on failure. */
+int object_export_meta(struct object_export *d, const struct record *r,
+                       struct object_meta *out, struct err *e) MUST_USE;
 /* Decode a record. Call object_export_free() even on failure. Unless the value
  * is encrypted, this does not modify `d`, and any thread may call it. */
 int object_export_read(struct object_export *d, const struct record *r,

@@ -21,7 +21,6 @@ static int is_later_state(struct deleted_objects *m,
 	                                       "namespaces/kube-system");
 	struct live_objects_details now;
 	struct object_meta then;
-	struct object o;
 	struct record r;
 
 	*out = !deleted_objects_is_reversed(m);
@@ -29,9 +28,8 @@ static int is_later_state(struct deleted_objects *m,
 		return 0;
 	keyspace_get(&m->d.view, at, &r);
 	if (live_objects_describe(&m->now, &r, &now, e) < 0 ||
-	    object_export_decrypt(m->reader, &r, &o, e) < 0)
+	    object_export_meta(m->reader, &r, &then, e) < 0)
 		return -1;
-	object_meta(&o, &then);
 	*out = now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0;
 	return 0;
 }
