@@ -8,6 +8,7 @@
 #include "restore/conf/query_flags.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/query_args.h"
+#include "restore/objects/records.h"
 #include "util/base/colour.h"
 #include "util/base/notice.h"
 #include "util/base/shown.h"
@@ -167,7 +168,7 @@ static int compare(struct diff *j, struct err *e)
 		else if (k == b->count)
 			c = -1;
 		else
-			c = page_key_cmp(x.key, x.key_len, y.key, y.key_len);
+			c = records_compare(&x, &y);
 		if (c != 0)
 			rc = c < 0 ? print(j, REMOVED, &x, NULL, e)
 			     : print(j, ADDED, NULL, &y, e);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "restore/deletions/teardown.h"
+#include "restore/objects/records.h"
 #include "util/base/str.h"
 
 bool accident_state_is_neighbour(const struct accident_state *a,
@@ -244,15 +245,13 @@ static bool is_unrecorded(const struct accident_state *a,
                           struct deleted_objects *m, const struct record *r)
 {
 	const struct accident_choice *c = &a->search.choice;
-	const size_t at = deleted_objects_index(m, r);
 	char name[DELETION_FACTS_NAME];
 	struct deletion_facts facts;
 	struct resource_key n;
 	struct record old = *r;
 	bool is_newer;
 
-	if (at < m->d.view.count)
-		keyspace_get(&m->d.view, at, &old);
+	(void)records_find(&m->d.view, r->key, r->key_len, &old);
 	is_newer = old.mod_revision < r->mod_revision &&
 	           deleted_objects_is_selected(m, &old, &n);
 	if (!is_newer && (c->ids != c->text || c->chosen.first == 0 ||

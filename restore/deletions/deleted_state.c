@@ -10,6 +10,7 @@
 #include "restore/deletions/dependents.h"
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
+#include "restore/objects/records.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
 
@@ -158,14 +159,11 @@ static void warn_unreadable(const struct catalog *all)
 static uint64_t subject_created(const struct deletion_search *s,
                                 struct deleted_objects *m)
 {
-	const size_t at = keyspace_find(&m->d.view, s->key, strlen(s->key));
 	struct err unused = ERR_INIT;   /* deletion_search_run() reports it */
 	struct record r;
 
-	if (at == m->d.view.count)
-		return 0;
-	keyspace_get(&m->d.view, at, &r);
-	if (teardown_has_begun(m->reader, &r, &s->names, &unused) != 0)
+	if (!records_find(&m->d.view, s->key, strlen(s->key), &r) ||
+	    teardown_has_begun(m->reader, &r, &s->names, &unused) != 0)
 		return 0;
 	return (uint64_t)r.create_revision;
 }

@@ -7,6 +7,7 @@
 #include "restore/deletions/teardown.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/own_manager.h"
+#include "restore/objects/records.h"
 
 /* Sorting takes 32 bytes of memory for each step. */
 enum { STEPS_MAX = 1 << 21, RECENT = 1 << 16 };
@@ -152,14 +153,12 @@ int deletion_steps_add_versions(struct deletion_log *l,
                                 const struct keyspace *v, struct err *e)
 {
 	for (const struct deletion *d = l->list; d < l->list + l->count; d++) {
-		const size_t at = keyspace_find(v, d->key, d->key_len);
 		struct resource_key n;
 		struct record r;
 
-		if (d->facts.created != 0 || at == v->count ||
-		    d->first <= v->revision)
+		if (d->facts.created != 0 || d->first <= v->revision ||
+		    !records_find(v, d->key, d->key_len, &r))
 			continue;
-		keyspace_get(v, at, &r);
 		if (r.value_len > 0 && is_followed(l, &r, &n) &&
 		    add_version(l, &r, &n, (struct step){ 0 }, e) < 0)
 			return -1;
@@ -170,13 +169,10 @@ int deletion_steps_add_versions(struct deletion_log *l,
 bool deletion_steps_survives(const struct keyspace *v, const struct record *r,
                              uint64_t revision)
 {
-	const size_t at = keyspace_find(v, r->key, r->key_len);
 	struct record later;
 
-	if (at == v->count)
-		return false;
-	keyspace_get(v, at, &later);
-	return (uint64_t)later.create_revision <= revision;
+	return records_find(v, r->key, r->key_len, &later) &&
+	       (uint64_t)later.create_revision <= revision;
 }
 
 int deletion_steps_add_gap(struct deletion_log *l,

@@ -7,6 +7,7 @@
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "restore/deletions/teardown.h"
+#include "restore/objects/records.h"
 
 enum { ROWS_MAX = 1 << 24 };            /* taken from the change log */
 
@@ -20,13 +21,6 @@ struct merge {
 	bool *is_intact;                /* for each key of the newest state */
 };
 
-static int by_key(const void *a, const void *b)
-{
-	const struct record *x = a, *y = b;
-
-	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
-}
-
 static int append(struct merge *g, struct keyspace_item it,
                   const struct record *r, struct err *e)
 {
@@ -38,18 +32,12 @@ static int append(struct merge *g, struct keyspace_item it,
 static bool find_chosen(const struct merge *g, const struct record *r,
                         struct record *out)
 {
-	const struct keyspace *base = &g->m->d.view;
-	struct record *const *taken = tfind(r, &g->taken, by_key);
-	size_t at;
+	struct record *const *taken = tfind(r, &g->taken, records_compare);
 
-	if (taken != NULL) {
-		*out = **taken;
-		return true;
-	}
-	at = keyspace_find(base, r->key, r->key_len);
-	if (at < base->count)
-		keyspace_get(base, at, out);
-	return at < base->count;
+	if (taken == NULL)
+		return records_find(&g->m->d.view, r->key, r->key_len, out);
+	*out = **taken;
+	return true;
 }
 
 /* An unreadable version may be the last one, so it must not be skipped.  The
@@ -164,7 +152,7 @@ static int take_row(void *arg, const struct deletion_log_row *row,
 	if (copy == NULL)
 		return err_nomem(e);
 	(void)record_parse(copy, it.record, it.len);    /* as in `row` */
-	node = tsearch(copy, &g->taken, by_key);
+	node = tsearch(copy, &g->taken, records_compare);
 	if (node == NULL) {
 		free(copy);
 		return err_nomem(e);

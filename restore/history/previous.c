@@ -8,41 +8,27 @@
 
 #include "backup/datadir/database_open.h"
 #include "restore/conf/print_notice.h"
+#include "restore/objects/records.h"
 
 enum { VALUES_MAX = 512 << 20 };
 
 /* ---- versions seen during the walk ---- */
 
-static int by_key(const void *a, const void *b)
+struct previous_version *previous_find(const struct previous *p,
+                                       const struct record *r)
 {
-	const struct record *x = &((const struct previous_version *)a)->record;
-	const struct record *y = &((const struct previous_version *)b)->record;
-
-	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
-}
-
-static struct previous_version *find(const struct previous *p,
-                                     const struct record *r)
-{
-	const struct previous_version wanted = { .record = *r };
-	void *const *node = tfind(&wanted, &p->versions, by_key);
+	void *const *node = tfind(r, &p->versions, records_compare);
 
 	return node == NULL ? NULL : *node;
 }
 
-const struct previous_version *previous_find(const struct previous *p,
-                                             const struct record *r)
-{
-	return find(p, r);
-}
-
 void previous_remove(struct previous *p, const struct record *r)
 {
-	struct previous_version *v = find(p, r);
+	struct previous_version *v = previous_find(p, r);
 
 	if (v == NULL)
 		return;
-	(void)tdelete(v, &p->versions, by_key);
+	(void)tdelete(v, &p->versions, records_compare);
 	p->bytes -= v->record.value_len;
 	free(v);
 }
@@ -81,7 +67,7 @@ int previous_store(struct previous *p, const struct previous_version *v,
 	copy->record.key = append(&at, r->key, r->key_len);
 	copy->record.value = append(&at, r->value, value_len);
 	copy->record.value_len = value_len;
-	if (tsearch(copy, &p->versions, by_key) == NULL) {
+	if (tsearch(copy, &p->versions, records_compare) == NULL) {
 		free(copy);
 		return err_nomem(e);
 	}
@@ -183,17 +169,11 @@ int previous_from_snapshot(struct previous *p, const struct log_walk_row *row,
                            const struct record *r, struct record *out,
                            struct err *e)
 {
-	const struct keyspace *view = &p->snapshot.view;
-	size_t i;
-
 	if (!p->is_open && !p->has_failed && open_snapshot(p, row, e) < 0)
 		return -1;
-	if (!p->is_open)
+	if (!p->is_open ||
+	    !records_find(&p->snapshot.view, r->key, r->key_len, out))
 		return 0;
-	i = keyspace_find(view, r->key, r->key_len);
-	if (i == view->count)
-		return 0;
-	keyspace_get(view, i, out);
 	/* Do not present another history's value as the previous one. */
 	return row->item->revision.tombstone ||
 	       (out->create_revision == r->create_revision &&

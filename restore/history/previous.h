@@ -9,6 +9,7 @@
 #include "restore/history/log_walk.h"
 #include "restore/objects/secret_keys.h"
 
+/* It begins with its record, for records_compare(). */
 struct previous_version {
 	struct record record;           /* without a value, unless kept */
 	bool ending;                    /* the object is being deleted */
@@ -32,8 +33,8 @@ struct previous {
 
 /* Return the last version that was stored for the key of `r`, or NULL.  It is
  * valid until the next change to `p`. */
-const struct previous_version *previous_find(const struct previous *p,
-                                             const struct record *r);
+struct previous_version *previous_find(const struct previous *p,
+                                       const struct record *r);
 /* Store a copy of `v`.  ERR_LIMIT if the values take too much memory. */
 int previous_store(struct previous *p, const struct previous_version *v,
                    struct err *e) MUST_USE;

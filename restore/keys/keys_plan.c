@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "restore/objects/records.h"
 #include "util/base/str.h"
 
 enum { STEPS_MAX = 1 << 26 };
@@ -28,11 +29,9 @@ bool keys_plan_is_same(const struct record *a, const struct record *b)
 
 struct record keys_plan_find(const struct keyspace *v, const struct record *r)
 {
-	const size_t i = keyspace_find(v, r->key, r->key_len);
 	struct record found = absent(r);
 
-	if (i < v->count)
-		keyspace_get(v, i, &found);
+	(void)records_find(v, r->key, r->key_len, &found);
 	return found;
 }
 
@@ -160,8 +159,7 @@ static int advance(struct keys_plan *p, const struct record *live,
 
 		keyspace_get(p->before, p->next, &b);
 		if (live != NULL)
-			order = page_key_cmp(b.key, b.key_len, live->key,
-			                     live->key_len);
+			order = records_compare(&b, live);
 		if (order > 0)
 			break;
 		p->next++;

@@ -14,6 +14,7 @@
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
+#include "restore/objects/records.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 #include "util/files/fd.h"
@@ -446,18 +447,16 @@ static enum live_objects_state state_in_list(
 	                           : LIVE_OBJECTS_YES;
 }
 
-static bool is_terminating(struct live_objects *p, size_t at,
+static bool is_terminating(struct live_objects *p, const struct record *r,
                            const char *resource)
 {
 	struct err unused = ERR_INIT;
 	struct object_meta meta;
-	struct record r;
 
-	keyspace_get(&p->d.view, at, &r);
 	/* An object that cannot be decrypted counts as not terminating. Secrets
 	 * get no warning about that: most clusters encrypt them, and they
 	 * rarely have finalizers. */
-	if (object_export_meta(p->reader, &r, &meta, &unused) < 0 &&
+	if (object_export_meta(p->reader, r, &meta, &unused) < 0 &&
 	    strcmp(resource, "secrets") != 0)
 		p->undecrypted = true;
 	return meta.ending;
@@ -471,14 +470,14 @@ static bool space_is_terminating(struct live_objects *p,
 	const char *key = (const char *)r->key;
 	const size_t len = resource_key_prefix_len(key, r->key_len);
 	char space[KIND + sizeof(n->space)];
-	size_t at;
+	struct record found;
 
 	if (n->space[0] == '\0' || len == 0 || len > KIND / 2)
 		return false;
 	(void)snprintf(space, sizeof(space), "%.*s/namespaces/%s", (int)len,
 	               key, n->space);
-	at = keyspace_find(&p->d.view, space, strlen(space));
-	return at < p->d.view.count && is_terminating(p, at, "namespaces");
+	return records_find(&p->d.view, space, strlen(space), &found) &&
+	       is_terminating(p, &found, "namespaces");
 }
 
 enum live_objects_state live_objects_look(struct live_objects *p,
@@ -486,18 +485,17 @@ enum live_objects_state live_objects_look(struct live_objects *p,
                                           const struct resource_key *n)
 {
 	const struct live_objects_object *listed;
-	size_t at;
+	struct record now;
 
 	if (p->source.look != NULL)
 		return p->source.look(p->source.arg, r, n);
 	if (p->is_list)
 		return state_in_list(p, r, n, &listed);
-	at = keyspace_find(&p->d.view, r->key, r->key_len);
-	if (at == p->d.view.count)
+	if (!records_find(&p->d.view, r->key, r->key_len, &now))
 		return LIVE_OBJECTS_NO;
 	if (space_is_terminating(p, r, n))
 		return LIVE_OBJECTS_SPACE_TERMINATING;
-	return is_terminating(p, at, n->resource) ? LIVE_OBJECTS_TERMINATING
+	return is_terminating(p, &now, n->resource) ? LIVE_OBJECTS_TERMINATING
 	       : LIVE_OBJECTS_YES;
 }
 

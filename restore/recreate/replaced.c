@@ -6,6 +6,7 @@
 
 #include "restore/deletions/undo_command.h"
 #include "restore/objects/helm_record.h"
+#include "restore/objects/records.h"
 #include "restore/recreate/volumes.h"
 #include "util/formats/json_edit.h"
 
@@ -152,17 +153,11 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 static bool was_never_deleted(const struct deleted_objects *m,
                               const struct record *r)
 {
-	const struct keyspace *now = &m->now.d.view;
 	struct record current;
-	size_t at;
 
-	if (m->now.source.look != NULL || m->now.is_list)
-		return false;
-	at = keyspace_find(now, r->key, r->key_len);
-	if (at == now->count)
-		return false;
-	keyspace_get(now, at, &current);
-	return current.create_revision == r->create_revision;
+	return m->now.source.look == NULL && !m->now.is_list &&
+	       records_find(&m->now.d.view, r->key, r->key_len, &current) &&
+	       current.create_revision == r->create_revision;
 }
 
 size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t)

@@ -10,6 +10,7 @@
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "restore/deletions/deletion_log.h"
+#include "restore/objects/records.h"
 #include "restore/revert/helm_release.h"
 #include "restore/revert/skipped_objects.h"
 
@@ -64,13 +65,6 @@ struct logged_row {
 	unsigned char bytes[];
 };
 
-static int by_key(const void *a, const void *b)
-{
-	const struct record *x = a, *y = b;
-
-	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
-}
-
 /* Keep the last row of each selected object that existed at the start, and of
  * Helm's records. */
 static int keep_change(void *arg, const struct deletion_log_row *row,
@@ -90,7 +84,7 @@ static int keep_change(void *arg, const struct deletion_log_row *row,
 	(void)memcpy(copy->bytes, row->item->value, row->item->len);
 	(void)record_parse(&copy->record, copy->bytes, row->item->len);
 	copy->is_deleted = row->item->revision.tombstone;
-	slot = tsearch(copy, &src->changes, by_key);
+	slot = tsearch(copy, &src->changes, records_compare);
 	if (slot == NULL) {
 		free(copy);
 		return err_nomem(e);
@@ -177,17 +171,13 @@ bool revert_source_find_end(const struct revert_source *src,
                             const struct record *start, struct record *out)
 {
 	struct logged_row *const *row;
-	size_t at;
 
-	if (!src->is_end_open) {
-		row = tfind(start, &src->changes, by_key);
-		*out = row != NULL ? (*row)->record : *start;
-		return row == NULL || !(*row)->is_deleted;
-	}
-	at = keyspace_find(&src->end.view, start->key, start->key_len);
-	if (at < src->end.view.count)
-		keyspace_get(&src->end.view, at, out);
-	return at < src->end.view.count;
+	if (src->is_end_open)
+		return records_find(&src->end.view, start->key, start->key_len,
+		                    out);
+	row = tfind(start, &src->changes, records_compare);
+	*out = row != NULL ? (*row)->record : *start;
+	return row == NULL || !(*row)->is_deleted;
 }
 
 /* ---- both ---- */
