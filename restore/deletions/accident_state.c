@@ -203,10 +203,8 @@ static int open_logged(struct accident_state *a, struct deleted_objects *m,
 		              b->first, earliest);
 		b->first = earliest + 1;
 	}
-	a->versions = (struct last_versions){
-		.log = l, .first = b->first, .until = wide.last,
-	};
-	return last_versions_apply(&a->versions, m, e) < 0 ? -1 : 1;
+	return last_versions_apply(m, l, b->first, wide.last, &a->versions,
+	                           e) < 0 ? -1 : 1;
 }
 
 int accident_state_open(struct accident_state *a, struct deleted_objects *m,
@@ -235,7 +233,7 @@ void accident_state_discard(struct accident_state *a, struct deleted_objects *m)
 	m->excluded = NULL;
 	m->marks = NULL;
 	m->uids = NULL;
-	last_versions_close(&a->versions);
+	spill_arena_close(&a->versions);
 	a->search.choice.chosen = (struct accident){ .first = 0 };
 }
 
@@ -291,6 +289,6 @@ int accident_state_check_live(const struct accident_state *a,
 
 void accident_state_close(struct accident_state *a)
 {
-	last_versions_close(&a->versions);
+	spill_arena_close(&a->versions);
 	accident_search_close(&a->search);
 }

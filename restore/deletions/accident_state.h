@@ -10,7 +10,7 @@
 
 struct accident_state {
 	struct accident_search search;
-	struct last_versions versions;
+	struct spill_arena versions;    /* see last_versions_apply() */
 };
 
 /* Open a state before the chosen deletions as `m->d`, give the objects their

@@ -12,8 +12,10 @@
 enum { ROWS_MAX = 1 << 24 };            /* taken from the change log */
 
 struct merge {
-	struct last_versions *v;
 	struct deleted_objects *m;
+	const struct deletion_log *log;
+	uint64_t first, until;
+	struct spill_arena *records;
 	uint64_t seed;
 	struct keyspace all;            /* a later item replaces an earlier */
 	void *taken;                    /* a tsearch() tree of the last record
@@ -92,7 +94,7 @@ static int add_existing(struct merge *g, struct err *e)
 		if (!g->is_intact[i])
 			continue;
 		keyspace_get(now, i, &r);
-		if (deletion_log_chosen(g->v->log, &r) != NULL &&
+		if (deletion_log_chosen(g->log, &r) != NULL &&
 		    find_chosen(g, &r, &chosen) &&
 		    chosen.create_revision != r.create_revision)
 			continue;
@@ -123,16 +125,15 @@ static bool is_side_effect(struct merge *g, const struct record *r)
 static bool is_version(struct merge *g, const struct deletion_log_row *row)
 {
 	const uint64_t revision = row->item->revision.main;
-	const struct last_versions *v = g->v;
 	const struct record *r = &row->record;
-	const struct deletion *own = deletion_log_chosen(v->log, r);
+	const struct deletion *own = deletion_log_chosen(g->log, r);
 
 	if (row->item->revision.tombstone || still_exists(g, r) ||
 	    (own != NULL && revision > own->first) ||
-	    (uint64_t)r->create_revision > v->until ||
+	    (uint64_t)r->create_revision > g->until ||
 	    has_begun(g, r, &row->names))
 		return false;
-	return revision < v->first || revision > v->until ||
+	return revision < g->first || revision > g->until ||
 	       !is_side_effect(g, r);
 }
 
@@ -145,7 +146,7 @@ static int take_row(void *arg, const struct deletion_log_row *row,
 
 	if (!is_version(g, row))
 		return 0;
-	if (spill_arena_copy(&g->v->records, row->item->value, it.len,
+	if (spill_arena_copy(g->records, row->item->value, it.len,
 	                     &it.record, e) < 0)
 		return -1;
 	copy = malloc(sizeof(*copy));
@@ -182,18 +183,21 @@ static int collect(struct merge *g, struct err *e)
 			return -1;
 	}
 	find_intact(g);
-	if (deletion_log_each_row(&g->v->log->changes, base->revision,
-	                          &g->v->log->backups->filter, take_row, g,
+	if (deletion_log_each_row(&g->log->changes, base->revision,
+	                          &g->log->backups->filter, take_row, g,
 	                          e) < 0 || add_existing(g, e) < 0)
 		return -1;
 	return keyspace_newest(&g->all, e);
 }
 
-int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
+int last_versions_apply(struct deleted_objects *m,
+                        const struct deletion_log *log, uint64_t first,
+                        uint64_t until, struct spill_arena *records,
                         struct err *e)
 {
 	struct merge g = {
-		.v = v, .m = m, .all = KEYSPACE_INIT,
+		.m = m, .log = log, .first = first, .until = until,
+		.records = records, .all = KEYSPACE_INIT,
 		.is_intact = calloc(m->now.d.view.count + 1, sizeof(bool)),
 	};
 	const int rc = g.is_intact != NULL ? collect(&g, e) : err_nomem(e);
@@ -205,14 +209,9 @@ int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
 		return -1;
 	}
 	keyspace_sort(g.all.items, g.all.count);
-	g.all.revision = v->first - 1;
+	g.all.revision = first - 1;
 	g.all.compact_revision = m->d.view.compact_revision;
 	keyspace_close(&m->d.view);
 	m->d.view = g.all;
 	return 0;
-}
-
-void last_versions_close(struct last_versions *v)
-{
-	spill_arena_close(&v->records);
 }

@@ -8,17 +8,11 @@
 #include "restore/deletions/deletion_log.h"
 #include "restore/objects/deleted_objects.h"
 
-struct last_versions {
-	/* Set these first.  The log is borrowed. */
-	struct deletion_log *log;
-	uint64_t first, until;          /* the revisions of the accident */
-
-	struct spill_arena records;     /* the view points into them */
-};
-
-/* `m->d` is a state before the accident, and `m->now.d` the newest state.
- * Replace the view of `m->d`.  A chosen object keeps its deleted version, even
- * if it was recreated.  `v` must outlive the view. */
-int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
+/* `m->d` is a state before the accident, which spans the revisions `first` to
+ * `until`, and `m->now.d` is the newest state.  Replace the view of `m->d`.  A
+ * chosen object keeps its deleted version, even if it was recreated.  The view
+ * then points into `records`. */
+int last_versions_apply(struct deleted_objects *m,
+                        const struct deletion_log *log, uint64_t first,
+                        uint64_t until, struct spill_arena *records,
                         struct err *e) MUST_USE;
-void last_versions_close(struct last_versions *v);
