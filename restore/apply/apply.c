@@ -26,9 +26,8 @@ int apply_connect(struct live_cluster *c, const struct undo_flags *s,
 	                  s->kubeconfig != NULL))
 		return err_set(e, ERR_USAGE, "--yes, --kubeconfig, --context "
 		               "and --other-cluster require --apply");
-	if (!s->apply)
-		return 0;
-	if (live_cluster_open(c, s->kubeconfig, s->context, e) == 0)
+	if (!s->apply ||
+	    live_cluster_open(c, s->kubeconfig, s->context, e) == 0)
 		return 0;
 	if (e->kind != ERR_USAGE)
 		return -1;
@@ -58,8 +57,6 @@ int apply_confirm(struct err *e)
 		               "changed");
 	return 0;
 }
-
-/* The result of `undelete --apply`. */
 
 /* ---- text ---- */
 
@@ -109,8 +106,8 @@ static void print_failure(FILE *out, const struct apply_step *s,
 
 /* Count the restored objects, and name the others.  Fails unless every step is
  * done. */
-static int apply_report_summary(const struct apply_plan *p,
-                                const struct undo_flags *f, struct err *e)
+static int summarize(const struct apply_plan *p, const struct undo_flags *f,
+                     struct err *e)
 {
 	enum err_kind kind = ERR_REFUSED;
 	size_t done = 0, created = 0, missing = 0;
@@ -173,9 +170,8 @@ static void put_step(struct jsonout *o, const struct apply_step *s,
 }
 
 /* Print the steps and their states to standard output, on one line. */
-static int apply_report_json(const struct apply_plan *p,
-                             const struct live_cluster *c, bool applied,
-                             struct err *e)
+static int print_json(const struct apply_plan *p, const struct live_cluster *c,
+                      bool applied, struct err *e)
 {
 	struct buf line;
 	struct jsonout o = cli_json_begin(&line);
@@ -211,9 +207,9 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
 		(void)interrupt_by_signal();
 		apply_create_all(p, c);
 	}
-	if (json && apply_report_json(p, c, writes, e) < 0)
+	if (json && print_json(p, c, writes, e) < 0)
 		return -1;
-	return writes ? apply_report_summary(p, s, e) : 0;
+	return writes ? summarize(p, s, e) : 0;
 }
 
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
@@ -222,7 +218,6 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	const struct undo_flags *s = &m->query->undo;
 	const bool json = m->query->s.json;
 	AUTO(apply_plan_clear) struct apply_plan plan = {
-		.lists_omitted = s->show_omitted,
 		.is_copy = s->to_namespace != NULL,
 		.out = json ? stderr : stdout,
 	};

@@ -28,20 +28,11 @@ struct attempt {
 
 /* ---- requests ---- */
 
-static int send_call(struct attempt *a, const struct buf *body, struct err *e)
-{
-	a->call.body = body->data;
-	if (buf_check(body, e) < 0)
-		return -1;
-	return kube_client_send(&a->cluster->client, &a->call, e);
-}
-
 static int post(struct attempt *a, bool dry_run, struct err *e)
 {
 	const struct json *object = a->step->object;
 	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 64];
 	AUTO(file_wipe) struct buf body = BUF_INIT(BUF_MAX_RPC);
-	int rc;
 
 	live_cluster_path(json_text_at(object, "apiVersion"), a->step->resource,
 	                  json_text_at(object, "metadata.namespace"), "",
@@ -59,9 +50,7 @@ static int post(struct attempt *a, bool dry_run, struct err *e)
 	if (strcmp(a->step->resource, "controllerrevisions") == 0)
 		a->call.header = "Content-Type: application/yaml";
 	json_print(object, &body, false);
-	rc = send_call(a, &body, e);
-	a->call.path = a->call.body = NULL;
-	return rc;
+	return live_cluster_send(a->cluster, &a->call, &body, e);
 }
 
 /* A rejected write may be the repetition of one whose response was lost, so its
@@ -132,7 +121,6 @@ static int release_volume(struct attempt *a, struct err *e)
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	char path[LIVE_CLUSTER_PATH];
 	AUTO_JSON struct json *volume = NULL;
-	int rc;
 
 	jsonout_list(&o, NULL);
 	jsonout_object(&o, NULL);
@@ -148,12 +136,11 @@ static int release_volume(struct attempt *a, struct err *e)
 		.method = "PATCH", .path = path,
 		.header = "Content-Type: application/json-patch+json",
 	};
-	rc = send_call(a, &body, e);
-	a->call.path = a->call.body = NULL;
-	if (rc < 0 && read_target(a, path, &volume, e) == 0 &&
-	    is_released(a->step, volume))
-		rc = 0;
-	return rc;
+	if (live_cluster_send(a->cluster, &a->call, &body, e) < 0 &&
+	    (read_target(a, path, &volume, e) < 0 ||
+	     !is_released(a->step, volume)))
+		return -1;
+	return 0;
 }
 
 /* The volume comes first, so that a run that is interrupted in between still

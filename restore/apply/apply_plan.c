@@ -6,6 +6,7 @@
 
 #include "restore/apply/apply_order.h"
 #include "restore/apply/permissions.h"
+#include "restore/objects/query_args.h"
 #include "restore/objects/rollouts.h"
 #include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/recreate.h"
@@ -55,17 +56,15 @@ static void clear_step(struct apply_step *s)
 static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
                           struct err *e)
 {
-	const struct keyspace *view = &c->m->d.view;
-
-	for (size_t i = 0; c->unfinished.count > 0 && i < view->count; i++) {
+	for (size_t i = 0; c->unfinished.count > 0 && i < c->m->d.view.count;
+	     i++) {
 		AUTO(object_export_free) struct document old = DOCUMENT_INIT;
 		char path[LIVE_CLUSTER_PATH];
 		struct resource_key n;
 		struct record r;
 
-		keyspace_get(view, i, &r);
 		if (c->m->ranks[i] != DELETED_OBJECTS_NOT ||
-		    !resource_key_parse(&n, r.key, r.key_len))
+		    !deleted_objects_get(c->m, i, &r, &n))
 			continue;
 		live_cluster_path_of(c, &r, &n, path);
 		if (tally_find(&c->unfinished, path) == NULL)
@@ -80,12 +79,11 @@ static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
 static int add_steps(struct apply_plan *p, struct live_cluster *c,
                      struct err *e)
 {
-	struct undelete_hints hints;
-	struct recreate objects = {
+	AUTO(undelete_hints_close) struct undelete_hints hints = { 0 };
+	AUTO(recreate_clear) struct recreate objects = {
 		.m = c->m, .todo = &hints, .sink = add_step, .arg = p,
-		.lists_omitted = p->lists_omitted,
+		.lists_omitted = c->m->query->undo.show_omitted,
 	};
-	int rc;
 
 	undelete_hints_init(&hints);
 	recreate_all(&objects);
@@ -97,12 +95,9 @@ static int add_steps(struct apply_plan *p, struct live_cluster *c,
 	buf_clear(&hints.lists[UNDELETE_HINTS_WAIT]);
 	buf_clear(&hints.lists[UNDELETE_HINTS_REBIND]);
 	hints.custom = hints.big = 0;
-	rc = live_cluster_check(c, e);
-	if (rc == 0)
-		rc = undelete_hints_print(&hints, c->m, e);
-	recreate_clear(&objects);
-	undelete_hints_close(&hints);
-	return rc;
+	if (live_cluster_check(c, e) < 0)
+		return -1;
+	return undelete_hints_print(&hints, c->m, e);
 }
 
 /* An object without a step could not block the objects that need it. An

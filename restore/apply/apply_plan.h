@@ -38,7 +38,6 @@ struct apply_step {
 struct apply_plan {
 	struct apply_step *steps;
 	size_t count, capacity;
-	bool lists_omitted;             /* set by the caller; see recreate.h */
 	bool is_copy;                   /* set by the caller */
 	FILE *out;                      /* set by the caller; for the text */
 	bool has_omitted;               /* see recreate.h */

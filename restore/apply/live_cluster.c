@@ -85,22 +85,32 @@ int live_cluster_get(struct live_cluster *c, const char *path,
 	return 0;
 }
 
+int live_cluster_send(struct live_cluster *c, struct kube_client_call *call,
+                      const struct buf *body, struct err *e)
+{
+	int rc = buf_check(body, e);
+
+	call->body = body->data;
+	if (rc == 0)
+		rc = kube_client_send(&c->client, call, e);
+	call->path = call->body = NULL; /* the call may outlive them */
+	return rc;
+}
+
 int live_cluster_patch(struct live_cluster *c, const char *path,
                        const struct buf *body, struct json **out,
                        int *out_status, struct err *e)
 {
 	char target[LIVE_CLUSTER_PATH + 64];
 	struct kube_client_call call = {
-		.method = "PATCH", .path = target, .body = body->data,
+		.method = "PATCH", .path = target, .out = out,
 		.header = "Content-Type: application/merge-patch+json",
-		.out = out,
 	};
-	int rc = buf_check(body, e);
+	int rc;
 
 	(void)snprintf(target, sizeof(target), "%s?fieldManager=%s", path,
 	               c->manager);
-	if (rc == 0)
-		rc = kube_client_send(&c->client, &call, e);
+	rc = live_cluster_send(c, &call, body, e);
 	*out_status = call.status;
 	return rc;
 }

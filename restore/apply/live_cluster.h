@@ -51,6 +51,9 @@ int live_cluster_get(struct live_cluster *c, const char *path,
 /* Is the live object Terminating, or about to be collected because its owner, a
  * selected custom resource or a dependent, is gone?  Blocks. */
 bool live_cluster_is_ending(struct live_cluster *c, const struct json *object);
+/* Send `call` with `body`, unless that buffer has failed. */
+int live_cluster_send(struct live_cluster *c, struct kube_client_call *call,
+                      const struct buf *body, struct err *e) MUST_USE;
 /* Send a merge patch.  `out`, which may be NULL, receives the result. */
 int live_cluster_patch(struct live_cluster *c, const char *path,
                        const struct buf *body, struct json **out,

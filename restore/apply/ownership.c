@@ -219,15 +219,14 @@ static int send_patch(struct live_cluster *c, struct ownership_patch *p,
 }
 
 int ownership_set_managers(struct live_cluster *c, struct ownership_patch *p,
-                           const struct json *managers, struct json **out,
-                           struct err *e)
+                           const struct json *managers, struct err *e)
 {
 	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout patch = JSONOUT_INIT(&body, 0);
 
 	begin_patch(&patch, p, p->live, "managedFields");
 	put_managers(NULL, managers, &patch);
-	return send_patch(c, p, &patch, out, e);
+	return send_patch(c, p, &patch, NULL, e);
 }
 
 /* The patch of the owners makes Lifeboat their manager, so it comes first. */

@@ -30,9 +30,7 @@ struct ownership_patch {
  * object since it was created are kept. */
 int ownership_restore(const struct ownership *o, struct live_cluster *c,
                       struct ownership_patch *p, struct err *e) MUST_USE;
-/* Replace the field managers of the live object with the list `managers`.
- * `out` receives the result; free it with json_free(). */
+/* Replace the field managers of the live object with the list `managers`. */
 int ownership_set_managers(struct live_cluster *c, struct ownership_patch *p,
-                           const struct json *managers, struct json **out,
-                           struct err *e) MUST_USE;
+                           const struct json *managers, struct err *e) MUST_USE;
 void ownership_clear(struct ownership *o);

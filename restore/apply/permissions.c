@@ -40,9 +40,7 @@ static int ask(struct live_cluster *c, const struct permission *p,
 	};
 
 	format_review(p, &body);
-	call.body = body.data;
-	if (buf_check(&body, e) < 0 ||
-	    kube_client_send(&c->client, &call, e) < 0 ||
+	if (live_cluster_send(c, &call, &body, e) < 0 ||
 	    json_get_bool(result, "status.allowed", out_allowed, e) < 0)
 		return err_wrap(e, "cannot check the RBAC permissions");
 	return 0;

@@ -72,10 +72,7 @@ static int put(struct revert_plan *p, struct revert_step *s, bool dry_run,
 	(void)snprintf(path, sizeof(path), "%s?fieldManager=%s%s", s->path,
 	               p->cluster.manager, dry_run ? "&dryRun=All" : "");
 	json_print(s->merged, &body, false);
-	call.body = body.data;
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = kube_client_send(&p->cluster.client, &call, e);
+	rc = live_cluster_send(&p->cluster, &call, &body, e);
 	*out_status = call.status;
 	if (rc == 0) {
 		json_free(s->merged);
@@ -297,7 +294,7 @@ static int patch_managers(struct revert_plan *p, const struct revert_step *s,
 	if (json_count(managers) + json_count(now) == 0 ||
 	    json_edit_is_equal(managers, now))
 		return 0;
-	return ownership_set_managers(&p->cluster, patch, managers, NULL, e);
+	return ownership_set_managers(&p->cluster, patch, managers, e);
 }
 
 /* A controller often updates the status between the two writes.  If the patch
