@@ -39,86 +39,16 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-/* The rows of the `ls` table, sorted by key.
- *
- * The rows are collected in file order, because reading the objects in key
- * order would cause a cache miss for each one. */
-
-struct ls_table_note {
+/* A row of the table.  The rows are collected in file order, because reading
+ * the objects in key order would cause a cache miss for each one. */
+struct ls_row {
 	int64_t created;                /* Unix time; 0: unknown */
 	int64_t revision;
 	uint64_t bytes;
 	bool encrypted;
 	bool plain_key;                 /* see selector_is_plain_key() */
+	_Alignas(8) unsigned char record[];     /* only the key, for sorting */
 };
-
-struct ls_table {
-	struct keyspace_item *items;
-	size_t count;
-	struct spill_array notes;
-	size_t used;                    /* bytes of `notes` */
-	struct buf record;
-};
-#define LS_TABLE_INIT \
-	{ .notes = SPILL_ARRAY_INIT, .record = BUF_INIT(BUF_MAX_RPC) }
-
-struct entry {
-	struct ls_table_note note;
-	unsigned char record[];         /* only the key, for sorting */
-};
-
-/* `size` is the size of the database. Call ls_table_close() even on failure. */
-static int ls_table_open(struct ls_table *t, size_t size, struct err *e)
-{
-	/* A database row takes at least 16 bytes plus its key, which bounds the
-	 * size of the table. */
-	return spill_array_open(&t->notes,
-	                        size / 16 * (sizeof(struct entry) + 24), e);
-}
-
-/* Add a row. To save memory, the table reuses the start of v->items for its own
- * array, so call this in the order of `v`, and at most once per item. */
-static int ls_table_add(struct ls_table *t, const struct keyspace *v,
-                        const struct record *r, const struct ls_table_note *n,
-                        struct err *e)
-{
-	struct entry *entry;
-
-	t->items = v->items;
-	buf_clear(&t->record);
-	protobuf_put_bytes(&t->record, 1, r->key, r->key_len);
-	if (buf_check(&t->record, e) < 0)
-		return -1;
-	entry = (struct entry *)((char *)t->notes.at + t->used);
-	t->used += (sizeof(*entry) + t->record.len + 7) / 8 * 8;
-	if (spill_array_grow(&t->notes, t->used, e) < 0)
-		return -1;
-	entry->note = *n;
-	(void)memcpy(entry->record, t->record.data, t->record.len);
-	t->items[t->count++] = (struct keyspace_item){
-		.record = entry->record, .len = (uint32_t)t->record.len,
-	};
-	return 0;
-}
-
-/* Return row `i`. Only the key of `r` is set. */
-static const struct ls_table_note *ls_table_get(const struct ls_table *t,
-                                                size_t i, struct record *r)
-{
-	const struct keyspace_item *it = &t->items[i];
-	const void *entry = it->record - offsetof(struct entry, record);
-
-	keyspace_prefetch(t->items, i, t->count);
-	*r = (struct record){ .key = it->record };
-	(void)record_key(it->record, it->len, &r->key, &r->key_len);
-	return &((const struct entry *)entry)->note;
-}
-
-static void ls_table_close(struct ls_table *t)
-{
-	spill_array_close(&t->notes);
-	buf_close(&t->record);
-}
 
 struct listing {
 	struct selector pick;
@@ -126,7 +56,9 @@ struct listing {
 	const struct ls_flags *f;
 	const struct query_flags *s;
 	struct object_export reader;    /* for the keys and the labels */
-	struct ls_table table;
+	struct spill_array rows;
+	size_t used;                    /* bytes of `rows` */
+	struct buf record;              /* of the last row */
 	int space, name;                /* column widths */
 	int64_t now;                    /* Unix time */
 	struct buf line;                /* JSON output */
@@ -149,42 +81,65 @@ static bool read_object(struct listing *j, const struct record *r,
 
 /* ---- the table ---- */
 
-/* Add a row to the table, and widen the columns to fit it. */
-static int note(struct listing *j, const struct record *r,
-                const struct resource_key *n, struct err *e)
+/* A database row takes at least 16 bytes plus its key, which bounds the size of
+ * the table. */
+static int open_table(struct listing *j, struct err *e)
+{
+	return spill_array_open(&j->rows, database_size(&j->d) / 16 *
+	                        (sizeof(struct ls_row) + 24), e);
+}
+
+/* Add a row, and widen the columns to fit it.  To save memory, the row's item
+ * replaces an item of the view that has been read. */
+static int add_row(struct listing *j, const struct record *r,
+                   const struct resource_key *n, struct err *e)
 {
 	static const struct resource_key none;
+	struct ls_row *row = (struct ls_row *)((char *)j->rows.at + j->used);
 	char title[1024], shown[ESCAPE_MAX];
-	struct ls_table_note note = {
-		.revision = r->mod_revision, .bytes = r->value_len,
-	};
 	struct object_meta meta;
 	struct object o;
 	int width;
 
-	note.encrypted = read_object(j, r, &o);
+	buf_clear(&j->record);
+	protobuf_put_bytes(&j->record, 1, r->key, r->key_len);
+	j->used += (sizeof(*row) + j->record.len + 7) / 8 * 8;
+	if (buf_check(&j->record, e) < 0 ||
+	    spill_array_grow(&j->rows, j->used, e) < 0)
+		return -1;
+	row->encrypted = read_object(j, r, &o);
 	object_meta(&o, &meta);
-	note.created = meta.created;
-	note.plain_key = selector_is_plain_key(r);
-	if (note.plain_key)
+	row->created = meta.created;
+	row->revision = r->mod_revision;
+	row->bytes = r->value_len;
+	row->plain_key = selector_is_plain_key(r);
+	(void)memcpy(row->record, j->record.data, j->record.len);
+	j->d.view.items[j->found] = (struct keyspace_item){
+		.record = row->record, .len = (uint32_t)j->record.len,
+	};
+	if (row->plain_key)
 		n = &none;
 	selector_title(r, n, title, sizeof(title));
 	width = (int)escape_width(escape_name(title, shown));
 	j->name = width > j->name ? width : j->name;
 	width = (int)escape_width(escape_name(n->space, shown));
 	j->space = width > j->space ? width : j->space;
-	return ls_table_add(&j->table, &j->d.view, r, &note, e);
+	return 0;
 }
 
 static void print_row(const struct listing *j, size_t i)
 {
 	char title[1024], shown[ESCAPE_MAX], age[UNITS_TEXT] = "-";
 	char space[ESCAPE_MAX];
-	struct record r;
+	const struct keyspace_item *it = &j->d.view.items[i];
+	const struct ls_row *row =
+		(const void *)(it->record - offsetof(struct ls_row, record));
+	struct record r = { .key = it->record };
 	struct resource_key n;
-	const struct ls_table_note *note = ls_table_get(&j->table, i, &r);
 
-	if (note->plain_key || !resource_key_parse(&n, r.key, r.key_len))
+	keyspace_prefetch(j->d.view.items, i, j->found);
+	(void)record_key(it->record, it->len, &r.key, &r.key_len);
+	if (row->plain_key || !resource_key_parse(&n, r.key, r.key_len))
 		resource_key_clear(&n);
 	selector_title(&r, &n, title, sizeof(title));
 	(void)escape_name(title, shown);
@@ -193,25 +148,25 @@ static void print_row(const struct listing *j, size_t i)
 		return;
 	}
 	(void)escape_name(n.space, space);
-	if (note->created > 0 && note->created <= j->now)
-		units_format_ms((j->now - note->created) * 1000, age);
+	if (row->created > 0 && row->created <= j->now)
+		units_format_ms((j->now - row->created) * 1000, age);
 	(void)printf("%s%*s  %s%*s  %9s  %10s  %12" PRId64 "%s\n",
 	             space, j->space - (int)escape_width(space), "",
 	             shown, j->name - (int)escape_width(shown), "",
-	             age, SHOWN_BYTES(note->bytes), note->revision,
-	             note->encrypted ? "  encrypted" : "");
+	             age, SHOWN_BYTES(row->bytes), row->revision,
+	             row->encrypted ? "  encrypted" : "");
 }
 
 static void print_table(struct listing *j)
 {
-	if (j->table.count == 0)
+	if (j->found == 0 || j->s->json)
 		return;
-	keyspace_sort(j->table.items, j->table.count);
+	keyspace_sort(j->d.view.items, j->found);
 	if (!j->f->no_headers && j->f->output == OUTPUT_WIDE)
 		(void)printf("%-*s  %-*s  %9s  %10s  %12s\n", j->space,
 		             "NAMESPACE", j->name, "NAME", "AGE", "SIZE",
 		             "REVISION");
-	for (size_t i = 0; i < j->table.count; i++)
+	for (size_t i = 0; i < j->found; i++)
 		print_row(j, i);
 }
 
@@ -249,10 +204,7 @@ static int print_json(struct listing *j, const struct record *r,
 
 /* ---- the command ---- */
 
-static int each(struct listing *j,
-                int (*take)(struct listing *j, const struct record *r,
-                            const struct resource_key *n, struct err *e),
-                struct err *e)
+static int list_selected(struct listing *j, struct err *e)
 {
 	for (size_t i = 0; i < j->d.view.count; i++) {
 		struct record r;
@@ -262,9 +214,10 @@ static int each(struct listing *j,
 		if (!selector_has(&j->pick, &r, &n) ||
 		    !object_export_has_labels(&j->reader, &r, j->s->labels))
 			continue;
-		j->found++;
-		if (take(j, &r, &n, e) < 0)
+		if (j->s->json ? print_json(j, &r, &n, e) < 0
+		               : add_row(j, &r, &n, e) < 0)
 			return -1;
+		j->found++;
 	}
 	return 0;
 }
@@ -310,11 +263,11 @@ static int run(struct listing *j, struct query_args *q, struct err *e)
 	    etcd_prefix_restrict(query_args_prefix(q, &j->pick), &j->d.view,
 	                         e) < 0 ||
 	    secret_keys_load(&j->reader.keys, &j->d, NULL, e) < 0 ||
-	    (!s->json && ls_table_open(&j->table, database_size(&j->d), e) < 0))
+	    (!s->json && open_table(j, e) < 0))
 		return -1;
 	rc = secret_keys_learn(&j->reader.keys, &j->pick, &j->d.view, e);
 	selector_warn_encrypted(&j->pick, print_notice);
-	if (rc < 0 || each(j, s->json ? print_json : note, e) < 0)
+	if (rc < 0 || list_selected(j, e) < 0)
 		return -1;
 	print_table(j);
 	if (database_done(&j->d, e) < 0 ||
@@ -329,8 +282,9 @@ static int list(const struct query_flags *given, int argc, char **argv,
 	struct query_args q;
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
-		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
+		.now = clock_wall_ns() / CLOCK_NS, .rows = SPILL_ARRAY_INIT,
 		.f = arg, .s = &q.s, .reader = OBJECT_EXPORT_INIT,
+		.record = BUF_INIT(BUF_MAX_RPC),
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
 	struct err e = ERR_INIT;
@@ -339,8 +293,9 @@ static int list(const struct query_flags *given, int argc, char **argv,
 	query_args_split(&q, given, 1, argc, argv);
 	rc = run(&j, &q, &e);
 	buf_close(&j.line);
+	buf_close(&j.record);
 	object_export_close(&j.reader);
-	ls_table_close(&j.table);
+	spill_array_close(&j.rows);
 	database_close(&j.d);
 	return query_args_finish(&q, rc, &e);
 }
