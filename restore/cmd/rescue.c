@@ -158,50 +158,42 @@ static int fail_with_loss(const struct rescue_flags *s, const struct outcome *o,
 	return -1;
 }
 
-/* Let the user choose among the histories of a rescue. */
-
-struct listing {
-	const struct rescue_flags *s;
-	char *const *arguments;
-	size_t count;
-};
-
 /* One archive can hold the data directories of several histories. */
 static bool has_command(const struct rescue_history *h)
 {
 	return h->is_usable && h->is_separable;
 }
 
-static void format_command(const struct listing *l,
+static void format_command(const struct cli *cli,
                            const struct rescue_history *h, struct buf *b)
 {
 	buf_puts(b, "lifeboat rescue");
-	for (size_t i = 0; i < l->count; i++) {
+	for (int i = 0; i < cli->n_args; i++) {
 		if (!h->has_argument[i])
 			continue;
-		buf_puts(b, l->arguments[i][0] == '-' ? " ./" : " ");
-		shell_quote(b, l->arguments[i]);
+		buf_puts(b, cli->args[i][0] == '-' ? " ./" : " ");
+		shell_quote(b, cli->args[i]);
 	}
-	cli_hint_repeat(l->s->cli, CLI_SOURCE | CLI_KEYS,
+	cli_hint_repeat(cli, CLI_SOURCE | CLI_KEYS,
 	                "output dry-run accept-loss include-doubtful", b);
 }
 
-static void history_text(const struct listing *l,
+static void history_text(const struct cli *cli,
                          const struct rescue_history *h, size_t number,
                          struct buf *b)
 {
 	buf_printf(b, "history %-4zu ", number);
 	rescue_history_describe(h, b);
 	buf_puts(b, "\n");
-	for (size_t i = 0, n = 0; i < l->count; i++)
+	for (int i = 0, n = 0; i < cli->n_args; i++)
 		if (h->has_argument[i])
 			buf_printf(b, "%-12s %s\n", n++ == 0 ? "sources" : "",
-			           SHOWN_NAME(l->arguments[i]));
+			           SHOWN_NAME(cli->args[i]));
 	if (h->reason.len > 0)
 		buf_printf(b, "because      %s\n", h->reason.data);
 	if (has_command(h)) {
 		buf_puts(b, "\n    ");
-		format_command(l, h, b);
+		format_command(cli, h, b);
 	} else {
 		buf_printf(b, "%-12s %s", "", h->is_usable
 		           ? "unpack the archive to rescue these directories"
@@ -210,36 +202,32 @@ static void history_text(const struct listing *l,
 	buf_puts(b, "\n\n");
 }
 
-static void history_json(const struct listing *l,
-                         const struct rescue_history *h, struct jsonout *j,
-                         struct buf *b)
+static void history_json(const struct cli *cli,
+                         const struct rescue_history *h, struct jsonout *j)
 {
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_RPC);
 
 	jsonout_object(j, NULL);
 	jsonout_list(j, "sources");
-	for (size_t i = 0; i < l->count; i++)
+	for (int i = 0; i < cli->n_args; i++)
 		if (h->has_argument[i])
-			jsonout_str(j, NULL, l->arguments[i]);
+			jsonout_str(j, NULL, cli->args[i]);
 	jsonout_end(j);
 	jsonout_u64(j, "revision", h->revision);
 	jsonout_str(j, "reason", h->reason.len > 0 ? h->reason.data : NULL);
 	if (has_command(h))
-		format_command(l, h, &command);
+		format_command(cli, h, &command);
 	jsonout_str(j, "command", command.len > 0 ? command.data : NULL);
 	jsonout_end(j);
-	b->failed |= command.failed;
+	j->b->failed |= command.failed;
 }
 
 /* Print each history with the command that rescues it, and add a hint to the
- * refusal in `e`.  `arguments` are the sources as the user has named them, in
- * the order of rescue_history.has_argument.  Returns -1. */
-static int rescue_histories_fail(const struct rescue_flags *s,
-                                 const struct rescue_report *r,
-                                 char *const *arguments, size_t count,
-                                 struct err *e)
+ * refusal in `e`.  find_snapshots() has put the arguments in the order of
+ * rescue_history.has_argument.  Returns -1. */
+static int fail_with_histories(const struct rescue_flags *s,
+                               const struct rescue_report *r, struct err *e)
 {
-	const struct listing l = { s, arguments, count };
 	struct buf b = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout j = JSONOUT_INIT(&b, 1);
 
@@ -247,12 +235,12 @@ static int rescue_histories_fail(const struct rescue_flags *s,
 		jsonout_object(&j, NULL);
 		jsonout_list(&j, "histories");
 		for (size_t i = 0; i < r->history_count; i++)
-			history_json(&l, &r->histories[i], &j, &b);
+			history_json(s->cli, &r->histories[i], &j);
 		jsonout_end(&j);
 		jsonout_end(&j);
 	}
 	for (size_t i = 0; !s->json && i < r->history_count; i++)
-		history_text(&l, &r->histories[i], i + 1, &b);
+		history_text(s->cli, &r->histories[i], i + 1, &b);
 	if (cli_print(&b, e) < 0)
 		return -1;
 	if (fflush(stdout) != 0)
@@ -261,16 +249,13 @@ static int rescue_histories_fail(const struct rescue_flags *s,
 	                "used last; it may not have the highest revision");
 }
 
-static int explain_failure(const struct rescue_flags *s,
-                           const struct rescue_options *o,
-                           const struct rescue *r, struct err *e)
+static int explain_failure(const struct rescue_flags *s, const struct rescue *r,
+                           struct err *e)
 {
 	if (e->sys == EIO)
 		return err_hint(e, ERR_READ_HINT);
 	if (e->kind == ERR_REFUSED && rescue_result(r)->history_count > 1)
-		return rescue_histories_fail(s, rescue_result(r), o->paths,
-		                             o->path_count + o->stored_count,
-		                             e);
+		return fail_with_histories(s, rescue_result(r), e);
 	return rescue_summary_fail(r, e);
 }
 
@@ -292,7 +277,7 @@ static int run(const struct rescue_flags *s,
 		              "itself; name a snapshot, such as 'latest'\n",
 		              unused);
 	if (rescue_new(r, options, e) < 0)
-		return explain_failure(s, options, *r, e);
+		return explain_failure(s, *r, e);
 	o.report = rescue_result(*r);
 	if (!s->dry_run &&
 	    (s->backups.accept_loss || !rescue_has_loss(o.report))) {
