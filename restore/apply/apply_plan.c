@@ -60,16 +60,14 @@ static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
 	     i++) {
 		AUTO(object_export_free) struct document old = DOCUMENT_INIT;
 		char path[LIVE_CLUSTER_PATH];
-		struct resource_key n;
-		struct record r;
 
 		if (c->m->ranks[i] != DELETED_OBJECTS_NOT ||
-		    !deleted_objects_get(c->m, i, &r, &n))
+		    !deleted_objects_get(c->m, i, &old.at, &old.names))
 			continue;
-		live_cluster_path_of(c, &r, &n, path);
+		live_cluster_path_of(c, &old.at, &old.names, path);
 		if (tally_find(&c->unfinished, path) == NULL)
 			continue;
-		if (object_export_read(c->m->reader, &r, &old, e) < 0 ||
+		if (deleted_objects_read(c->m, i, &old, e) < 0 ||
 		    add_step(p, &old, 0, NULL, e) < 0)
 			return -1;
 	}

@@ -90,21 +90,19 @@ static int follow_owner(const struct cascade *x, const struct json *ref,
 	struct deleted_objects *m = x->c->m;
 	AUTO(object_export_free) struct document owner = DOCUMENT_INIT;
 	char path[LIVE_CLUSTER_PATH];
-	struct resource_key n;
-	struct record r;
 	size_t at;
 
 	if (deleted_objects_find_uid(m, json_text_at(ref, "uid"), &at, e) < 0)
 		return -1;
 	if (at == m->d.view.count)
 		return 0;
-	(void)deleted_objects_get(m, at, &r, &n);
-	live_cluster_path_of(x->c, &r, &n, path);
+	(void)deleted_objects_get(m, at, &owner.at, &owner.names);
+	live_cluster_path_of(x->c, &owner.at, &owner.names, path);
 	if (tally_find(x->blockers, path) != NULL)
 		return 1;
 	if (depth == 0)
 		return 0;
-	if (object_export_read(m->reader, &r, &owner, e) < 0)
+	if (deleted_objects_read(m, at, &owner, e) < 0)
 		return -1;
 	return find_owner(x, owner.json, depth - 1, e);
 }
@@ -168,18 +166,15 @@ static void find_dependents(const struct cascade *x)
 
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		AUTO(object_export_free) struct document one = DOCUMENT_INIT;
-		struct resource_key n;
-		struct record r;
 
-		keyspace_get(&m->d.view, i, &r);
 		if ((m->ranks[i] != DELETED_OBJECTS_NOT &&
 		     (m->marks == NULL ||
 		      m->marks[i] != DELETED_OBJECTS_MARK_EXCLUDED)) ||
-		    !resource_key_parse(&n, r.key, r.key_len) ||
-		    deleted_objects_is_generated(&n) ||
-		    deleted_objects_is_foreign(m, &r, &n))
+		    !deleted_objects_get(m, i, &one.at, &one.names) ||
+		    deleted_objects_is_generated(&one.names) ||
+		    deleted_objects_is_foreign(m, &one.at, &one.names))
 			continue;
-		unknown += object_export_read(m->reader, &r, &one, &why) < 0 ||
+		unknown += deleted_objects_read(m, i, &one, &why) < 0 ||
 		           advise_keeping(x, &one, &why) < 0;
 	}
 	if (unknown > 0)
@@ -278,19 +273,19 @@ static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
 int terminating_wait(struct live_cluster *c, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_TERMINATING);
-	struct tally paths = TALLY_INIT;
-	bool waited;
-	int rc;
 
 	/* Volumes and other objects may change during the wait, so choose
 	 * again afterwards. */
-	do {
+	for (;;) {
+		AUTO(tally_clear) struct tally paths = TALLY_INIT;
+
 		live_cluster_forget(c);
-		rc = find_blockers(c, &paths, e);
-		for (size_t i = 0; rc == 0 && i < paths.count; i++)
-			rc = wait_for(c, paths.list[i].name, &w, e);
-		waited = paths.count > 0;
-		tally_clear(&paths);
-	} while (rc == 0 && waited);
-	return rc;
+		if (find_blockers(c, &paths, e) < 0)
+			return -1;
+		if (paths.count == 0)
+			return 0;
+		for (size_t i = 0; i < paths.count; i++)
+			if (wait_for(c, paths.list[i].name, &w, e) < 0)
+				return -1;
+	}
 }

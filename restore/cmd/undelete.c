@@ -133,22 +133,18 @@ static void check_namespaces(struct undelete *j)
 
 	for (size_t i = 0; j->m.pick.name == NULL && i < j->m.d.view.count;
 	     i++) {
-		struct document ns = DOCUMENT_INIT;
+		AUTO(object_export_free) struct document ns = DOCUMENT_INIT;
 		struct err unused = ERR_INIT;
-		struct record r;
-		struct resource_key n;
 
-		keyspace_get(&j->m.d.view, i, &r);
-		if (!resource_key_parse(&n, r.key, r.key_len) ||
-		    strcmp(n.resource, "namespaces") != 0 ||
+		if (!deleted_objects_get(&j->m, i, &ns.at, &ns.names) ||
+		    strcmp(ns.names.resource, "namespaces") != 0 ||
 		    (j->m.excluded != NULL && j->m.excluded[i]) ||
-		    (space != NULL && strcmp(space, n.name) != 0))
+		    (space != NULL && strcmp(space, ns.names.name) != 0))
 			continue;
 		/* Ignore an unreadable Namespace here. If it has to be
 		 * restored, the error is reported when it is printed. */
-		if (object_export_read(&j->out, &r, &ns, &unused) == 0)
+		if (deleted_objects_read(&j->m, i, &ns, &unused) == 0)
 			warn_half_deleted(j, &ns);
-		object_export_free(&ns);
 	}
 }
 
