@@ -84,8 +84,7 @@ static void write_openshift(const char *program, const struct export_steps *s,
 	         "as the manual of\n  # your OpenShift release describes.\n");
 }
 
-/* The steps with which k3s and RKE2 restore a snapshot. */
-
+/* A k3s or RKE2 server. */
 struct server {
 	struct rancher_server is;
 	bool is_rke2;
@@ -268,8 +267,8 @@ static void write_join(const struct server *v, struct buf *out)
 
 /* Append the steps for `program`, which is "k3s" or "rke2".  If this host is
  * such a server, they use its data directory and the flags of its service. */
-static void export_k3s_steps(const char *program, const struct export_steps *s,
-                             struct buf *out)
+static void write_k3s(const char *program, const struct export_steps *s,
+                      struct buf *out)
 {
 	struct server v = { .is_rke2 = strcmp(program, "rke2") == 0 };
 	struct err why = ERR_INIT;
@@ -290,8 +289,8 @@ static void export_k3s_steps(const char *program, const struct export_steps *s,
 
 static const struct tool tools[] = {
 	{ CLUSTER_ORIGIN_ETCD, "etcd", "etcdutl", write_etcd },
-	{ CLUSTER_ORIGIN_K3S, "k3s", "k3s", export_k3s_steps },
-	{ CLUSTER_ORIGIN_RKE2, "RKE2", "rke2", export_k3s_steps },
+	{ CLUSTER_ORIGIN_K3S, "k3s", "k3s", write_k3s },
+	{ CLUSTER_ORIGIN_RKE2, "RKE2", "rke2", write_k3s },
 	{ CLUSTER_ORIGIN_TALOS, "Talos", "talosctl", write_talos },
 	{ CLUSTER_ORIGIN_OPENSHIFT, "OpenShift", "cluster-restore.sh",
 	  write_openshift },

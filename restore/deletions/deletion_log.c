@@ -7,6 +7,7 @@
 #include "backup/query/change_summary.h"
 #include "restore/conf/print_notice.h"
 #include "restore/deletions/deletion_steps.h"
+#include "util/base/search.h"
 
 enum { KEY_MAX = 1024 };
 
@@ -286,19 +287,18 @@ static int compare(const struct deletion *d, const struct record *r)
 	                    r->key_len);
 }
 
+static bool is_before(const void *d, const void *r)
+{
+	return compare(d, r) < 0;
+}
+
 size_t deletion_log_find(const struct deletion_log *l, const struct record *r,
                          const struct deletion **out)
 {
-	size_t low = 0, high = l->count;
+	const size_t low = search_lower_bound(l->list, l->count,
+	                                      sizeof(*l->list), r, is_before);
+	size_t high = low;
 
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (compare(&l->list[middle], r) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	while (high < l->count && compare(&l->list[high], r) == 0)
 		high++;
 	*out = l->list + low;

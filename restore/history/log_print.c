@@ -61,6 +61,7 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 	const struct change_summary *c = &en->change;
 	struct jsonout o = JSONOUT_INIT(&p->text, 0);
 	char id[TIMELINE_TEXT];
+	int rc;
 
 	jsonout_object(&o, NULL);
 	log_print_time(&o, "time", en->item->time_ms);
@@ -75,13 +76,10 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 	jsonout_u64(&o, "bytes", c->record.value_len);
 	if (en->manager != NULL)
 		jsonout_str(&o, "manager", en->manager);
-	if (p->diff != NULL && show_diff(p, en, &o, e) < 0) {
-		buf_clear(&p->text);
-		return -1;
-	}
+	rc = p->diff != NULL ? show_diff(p, en, &o, e) : 0;
 	jsonout_end(&o);
 	buf_puts(&p->text, "\n");
-	if (buf_check(&p->text, e) < 0) {
+	if (rc < 0 || buf_check(&p->text, e) < 0) {
 		buf_clear(&p->text);
 		return -1;
 	}
@@ -103,11 +101,10 @@ static void end_line(struct buf *out, const struct changelog_reader_item *it,
                      enum colour colour)
 {
 	buf_puts(out, colour_end(colour));
-	if (it->earliest_ms != 0) {
+	if (it->earliest_ms != 0)
 		buf_printf(out, "  (between %s and %s)",
 		           SHOWN_TIME_MS(it->earliest_ms),
 		           SHOWN_TIME_MS(it->time_ms));
-	}
 	buf_puts(out, "\n");
 }
 

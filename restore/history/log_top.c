@@ -108,11 +108,12 @@ static void rank(const void *node, VISIT visit, void *arg)
 		r->rows[i] = w;
 }
 
-static void put_ranking(struct jsonout *o, const void *tree)
+static void put_ranking(struct jsonout *o, const char *key, const void *tree)
 {
 	struct ranking r = { .count = 0 };
 
 	twalk_r(tree, rank, &r);
+	jsonout_list(o, key);
 	for (size_t i = 0; i < r.count; i++) {
 		const struct writer *w = r.rows[i];
 
@@ -138,12 +139,9 @@ static int print_json(const struct log_top *t, struct err *e)
 	}
 	jsonout_u64(&o, "writes", t->writes);
 	jsonout_u64(&o, "bytes", t->bytes);
-	jsonout_list(&o, "kinds");
-	put_ranking(&o, t->kinds);
-	jsonout_list(&o, "objects");
-	put_ranking(&o, t->objects);
-	jsonout_list(&o, "managers");
-	put_ranking(&o, t->managers);
+	put_ranking(&o, "kinds", t->kinds);
+	put_ranking(&o, "objects", t->objects);
+	put_ranking(&o, "managers", t->managers);
 	return cli_json_print(&o, e);
 }
 

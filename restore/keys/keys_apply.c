@@ -13,8 +13,6 @@
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
-/* Keep the live values that a plan would destroy. */
-
 enum { KEYS_SAVE_NAME = 96 };
 
 /* If the newest backup is unreadable, all values are saved.  The directory of a
@@ -89,8 +87,8 @@ static int write_all(const struct keys_plan *p, const struct keyspace *newest,
 /* Write each value that the plan overwrites or deletes, and that the newest
  * backup lacks, to a new file with mode 0600 in the current directory.  Each
  * line is a JSON object.  `out_name` is "" if there is no such value. */
-static int keys_save_unrecorded(const struct keys_plan *p,
-                                char out_name[KEYS_SAVE_NAME], struct err *e)
+static int save_unrecorded(const struct keys_plan *p,
+                           char out_name[KEYS_SAVE_NAME], struct err *e)
 {
 	AUTO(database_close) struct database newest = DATABASE_INIT;
 	AUTO(atomic_file_close) struct atomic_file f = ATOMIC_FILE_INIT;
@@ -260,7 +258,7 @@ static int write_keys(struct application *j, struct err *e)
 	struct err why = ERR_INIT;
 	int rc;
 
-	if (keys_save_unrecorded(j->plan, j->saved, e) < 0)
+	if (save_unrecorded(j->plan, j->saved, e) < 0)
 		return -1;
 	if (j->saved[0] != '\0')
 		(void)fprintf(j->out, "saved the live values that no backup "

@@ -182,12 +182,6 @@ static int infer_deletions(struct keys_history *h, struct err *e)
 
 /* ---- periods ---- */
 
-static void clear_rows(struct keys_history *h)
-{
-	spill_arena_close(&h->copies);
-	h->count = 0;
-}
-
 int keys_history_previous(struct keys_history *h, struct err *e)
 {
 	struct database *earlier = &h->states[h->state == &h->states[0]];
@@ -195,7 +189,8 @@ int keys_history_previous(struct keys_history *h, struct err *e)
 
 	if (h->after == 0)
 		return 0;
-	clear_rows(h);
+	spill_arena_close(&h->copies);
+	h->count = 0;
 	h->last = h->after;
 	h->until_ms = h->since_ms;
 	changelog_scan_close(&h->log.scan);
@@ -262,7 +257,7 @@ void keys_history_close(struct keys_history *h)
 {
 	if (h->args == NULL)
 		return;
-	clear_rows(h);
+	spill_arena_close(&h->copies);
 	spill_array_close(&h->bulk);
 	database_close(&h->states[0]);
 	database_close(&h->states[1]);

@@ -22,7 +22,8 @@ static int load_file(struct key_set *k, const char *path, struct err *e)
 static void load_bootstrap(struct key_set *k, const struct keyspace *v,
                            const struct k3s_bootstrap_token *token)
 {
-	struct buf plain = BUF_INIT(BUF_MAX_RPC), text = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_RPC);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct err why = ERR_INIT;
 
 	key_set_init(k, "the bootstrap data");
@@ -36,8 +37,6 @@ static void load_bootstrap(struct key_set *k, const struct keyspace *v,
 		key_set_from_text(k, text.data, text.len);
 	else
 		key_set_unknown(k, "they are not in the bootstrap data");
-	file_wipe(&plain);
-	file_wipe(&text);
 }
 
 static void load_host(struct key_set *k)
@@ -79,22 +78,19 @@ int local_keys_check(const struct rewrite_flags *s,
                      const struct keyspace *v, struct buf *warnings,
                      struct err *e)
 {
-	struct key_set keys;
+	AUTO(key_set_clear) struct key_set keys = { 0 };
 	struct key_check c = { .keys = &keys };
-	int rc = 0;
 
-	if (s->encryption_config != NULL)
-		rc = load_file(&keys, s->encryption_config, e);
-	else if (k3s_bootstrap_exists(v))
+	if (s->encryption_config == NULL && k3s_bootstrap_exists(v))
 		load_bootstrap(&keys, v, token);
-	else
+	else if (s->encryption_config == NULL)
 		load_host(&keys);
-	if (rc == 0 && s->encryption_config != NULL && keys.unknown[0] != '\0')
-		rc = err_set(e, ERR_USAGE, "%s: %s", keys.source, keys.unknown);
-	if (rc == 0)
-		rc = key_check_view(&c, v, e);
-	if (rc == 0)
-		rc = report(s, &c, warnings, e);
-	key_set_clear(&keys);
-	return rc;
+	else if (load_file(&keys, s->encryption_config, e) < 0)
+		return -1;
+	else if (keys.unknown[0] != '\0')
+		return err_set(e, ERR_USAGE, "%s: %s", keys.source,
+		               keys.unknown);
+	if (key_check_view(&c, v, e) < 0)
+		return -1;
+	return report(s, &c, warnings, e);
 }

@@ -168,14 +168,6 @@ static void search_state(struct secret_keys *k)
 		k->host_error = why;
 }
 
-static void search_host(struct secret_keys *k)
-{
-	k->search_host = false;
-	search_distribution(k);
-	if (k->config.count == 0)
-		search_state(k);
-}
-
 /* ---- decrypting ---- */
 
 int secret_keys_decrypt(struct secret_keys *k, struct record *r,
@@ -184,8 +176,12 @@ int secret_keys_decrypt(struct secret_keys *k, struct record *r,
 	object_read(out, r->value, r->value_len);
 	if (out->form != OBJECT_ENCRYPTED)
 		return 0;
-	if (k->search_host)
-		search_host(k);
+	if (k->search_host) {
+		k->search_host = false;
+		search_distribution(k);
+		if (k->config.count == 0)
+			search_state(k);
+	}
 	buf_clear(plain);
 	if (encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
 	                              r->value_len, plain, e) < 0 &&

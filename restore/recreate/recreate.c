@@ -407,7 +407,6 @@ void recreate_clear(struct recreate *j)
 {
 	custom_resource_clear(&j->definition);
 	service_addresses_clear(&j->addresses);
-	j->has_omitted = false;
 	tally_clear(&j->ownerless);
 	tally_clear(&j->without_status);
 	tally_clear(&j->remade);

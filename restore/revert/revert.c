@@ -66,12 +66,10 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
 {
 	AUTO(revert_source_close) struct revert_source src = REVERT_SOURCE_INIT;
-	int rc = connect_once(p, q, e);
+	int rc = -1;
 
 	src.q = q;
-	if (rc == 0)
-		rc = revert_source_open(&src, e);
-	if (rc == 0)
+	if (connect_once(p, q, e) == 0 && revert_source_open(&src, e) == 0)
 		rc = add_steps(p, &src, e);
 	p->cluster.m = NULL;
 	return rc;
