@@ -95,38 +95,12 @@ static bool read_id(const char *text, uint32_t *out)
 	return true;
 }
 
-static int find_user(const char *name, uid_t *out, struct err *e)
-{
-	const struct passwd *p;
-
-	if (read_id(name, out))
-		return 0;
-	p = getpwnam(name);
-	if (p == NULL)
-		return err_set(e, ERR_USAGE, "--owner: unknown user '%s'",
-		               name);
-	*out = p->pw_uid;
-	return 0;
-}
-
-static int find_group(const char *name, gid_t *out, struct err *e)
-{
-	const struct group *g;
-
-	if (read_id(name, out))
-		return 0;
-	g = getgrnam(name);
-	if (g == NULL)
-		return err_set(e, ERR_USAGE, "--owner: unknown group '%s'",
-		               name);
-	*out = g->gr_gid;
-	return 0;
-}
-
 static int read_owner(const char *text, struct data_dir_options *o,
                       struct err *e)
 {
 	char user[OWNER_NAME_MAX + 1];
+	const struct passwd *p;
+	const struct group *g;
 	const char *colon;
 
 	if (text == NULL)
@@ -137,9 +111,20 @@ static int read_owner(const char *text, struct data_dir_options *o,
 		return err_set(e, ERR_USAGE,
 		               "--owner must be USER:GROUP, not '%s'", text);
 	(void)snprintf(user, sizeof(user), "%.*s", (int)(colon - text), text);
-	if (find_user(user, &o->uid, e) < 0 ||
-	    find_group(colon + 1, &o->gid, e) < 0)
-		return -1;
+	if (!read_id(user, &o->uid)) {
+		p = getpwnam(user);
+		if (p == NULL)
+			return err_set(e, ERR_USAGE,
+			               "--owner: unknown user '%s'", user);
+		o->uid = p->pw_uid;
+	}
+	if (!read_id(colon + 1, &o->gid)) {
+		g = getgrnam(colon + 1);
+		if (g == NULL)
+			return err_set(e, ERR_USAGE, "--owner: unknown group "
+			               "'%s'", colon + 1);
+		o->gid = g->gr_gid;
+	}
 	o->has_owner = true;
 	return 0;
 }

@@ -318,14 +318,11 @@ int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
 	struct err why = ERR_INIT;
 	int rc = keys_plan_check_exclusions(p, e) < 0 ? -1
 	        : run(&j, cluster_id, e);
-	const struct keys_print_result result = {
-		.live_revision = etcd->revision, .error = rc < 0 ? e : NULL,
-		.saved = j.saved[0] != '\0' ? j.saved : NULL,
-		.undo = j.undo.len > 0 ? j.undo.data : NULL,
-	};
+	const char *saved = j.saved[0] != '\0' ? j.saved : NULL;
+	const char *undo = j.undo.len > 0 ? j.undo.data : NULL;
 
-	if (json && keys_print_json(&j.write, &result, &why) < 0 &&
-	    rc == 0) {
+	if (json && keys_print_json(&j.write, saved, undo, rc < 0 ? e : NULL,
+	                            &why) < 0 && rc == 0) {
 		*e = why;
 		rc = -1;
 	}

@@ -161,29 +161,30 @@ static void put_step(struct jsonout *o, const struct keys_plan_step *s)
 }
 
 static void put_result(struct jsonout *o, const struct keys_write *w,
-                       const struct keys_print_result *r)
+                       const char *saved, const char *undo,
+                       const struct err *error)
 {
 	const size_t transactions = w->committed > w->planned ? w->committed
 	                                                      : w->planned;
 
-	jsonout_str(o, "result", err_word(r->error != NULL ? r->error->kind
-	                                                   : ERR_NONE));
-	jsonout_str(o, "error", r->error != NULL ? ERR_TEXT(r->error) : NULL);
+	jsonout_str(o, "result", err_word(error != NULL ? error->kind
+	                                                : ERR_NONE));
+	jsonout_str(o, "error", error != NULL ? ERR_TEXT(error) : NULL);
 	jsonout_object(o, "actions");
 	for (size_t i = 0; i < KEYS_PLAN_ACTIONS; i++)
 		jsonout_u64(o, actions[i].word, w->plan->counts[i]);
 	jsonout_end(o);
 	jsonout_u64(o, "revision", w->plan->before->revision);
-	jsonout_u64(o, "liveRevision", r->live_revision);
+	jsonout_u64(o, "liveRevision", (uint64_t)w->plan_revision);
 	jsonout_u64(o, "transactions", transactions);
 	jsonout_bool(o, "atomic", transactions <= 1);
 	jsonout_u64(o, "written", w->written);
-	jsonout_str(o, "savedFile", r->saved);
-	jsonout_str(o, "undo", r->undo);
+	jsonout_str(o, "savedFile", saved);
+	jsonout_str(o, "undo", undo);
 }
 
-int keys_print_json(const struct keys_write *w,
-                    const struct keys_print_result *r, struct err *e)
+int keys_print_json(const struct keys_write *w, const char *saved,
+                    const char *undo, const struct err *error, struct err *e)
 {
 	for (size_t i = 0; i <= w->plan->count; i++) {
 		struct buf line;
@@ -192,7 +193,7 @@ int keys_print_json(const struct keys_write *w,
 		if (i < w->plan->count)
 			put_step(&o, &w->plan->steps[i]);
 		else
-			put_result(&o, w, r);
+			put_result(&o, w, saved, undo, error);
 		if (cli_json_print(&o, e) < 0)
 			return -1;
 	}

@@ -16,14 +16,11 @@ void keys_print_action(const struct keys_plan *p, enum keys_plan_action action,
 /* Warn if a prefix such as "/app" also selects "/apple". */
 void keys_print_neighbours(const struct keys_plan *p);
 
-struct keys_print_result {
-	uint64_t live_revision;
-	const char *saved, *undo;       /* a file and a command, or NULL */
-	const struct err *error;        /* or NULL */
-};
-/* Print a line of JSON for each step, and one for the result. */
-int keys_print_json(const struct keys_write *w,
-                    const struct keys_print_result *r, struct err *e) MUST_USE;
+/* Print a line of JSON for each step, and one for the result.  The file
+ * `saved`, the command `undo` and `error` may be NULL. */
+int keys_print_json(const struct keys_write *w, const char *saved,
+                    const char *undo, const struct err *error, struct err *e)
+	MUST_USE;
 
 /* Write "key" and, because a key may be binary, "keyBase64". */
 void keys_print_json_key(struct jsonout *o, const struct record *r);

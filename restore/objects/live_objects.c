@@ -581,26 +581,25 @@ void live_objects_each_service(struct live_objects *p,
 	struct err unused = ERR_INIT;
 	struct resource_key n;
 	struct record r;
-	struct json *j;
 
 	if (p->source.look != NULL)
 		return;
 	for (size_t i = 0; i < p->count; i++) {
-		if (p->list[i].text == NULL ||
-		    strcmp(p->list[i].kind, "Service") != 0 ||
-		    parse_listed(&p->list[i], &j, &unused) < 0)
-			continue;
-		visit(arg, j);
-		json_free(j);
+		AUTO_JSON struct json *j = NULL;
+
+		if (p->list[i].text != NULL &&
+		    strcmp(p->list[i].kind, "Service") == 0 &&
+		    parse_listed(&p->list[i], &j, &unused) == 0)
+			visit(arg, j);
 	}
 	for (size_t i = 0; i < p->d.view.count; i++) {
+		AUTO_JSON struct json *j = NULL;
+
 		keyspace_get(&p->d.view, i, &r);
-		if (!resource_key_parse(&n, r.key, r.key_len) ||
-		    strcmp(n.resource, "services") != 0 ||
-		    read_stored(p, i, &j, &unused) < 0)
-			continue;
-		visit(arg, j);
-		json_free(j);
+		if (resource_key_parse(&n, r.key, r.key_len) &&
+		    strcmp(n.resource, "services") == 0 &&
+		    read_stored(p, i, &j, &unused) == 0)
+			visit(arg, j);
 	}
 }
 

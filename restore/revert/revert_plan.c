@@ -12,20 +12,18 @@ struct revert_step *revert_plan_add(struct revert_plan *p,
                                     const struct resource_key *n,
                                     struct err *e)
 {
-	struct revert_step *s = array_grow(p->steps, p->count, &p->capacity,
-	                                   sizeof(*s));
+	struct revert_step *s;
 
-	if (s != NULL) {
-		p->steps = s;
-		s += p->count++;
-		*s = (struct revert_step){
-			.resource = strdup(n->resource),
-			.space = strdup(n->space), .name = strdup(n->name),
-		};
-		if (s->resource != NULL && s->space != NULL && s->name != NULL)
-			return s;
-		revert_plan_drop(p);
-	}
+	if (ARRAY_RESERVE(p->steps, p->count, p->capacity, e) < 0)
+		return NULL;
+	s = &p->steps[p->count++];
+	*s = (struct revert_step){
+		.resource = strdup(n->resource),
+		.space = strdup(n->space), .name = strdup(n->name),
+	};
+	if (s->resource != NULL && s->space != NULL && s->name != NULL)
+		return s;
+	revert_plan_drop(p);
 	(void)err_nomem(e);
 	return NULL;
 }
