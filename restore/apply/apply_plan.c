@@ -6,7 +6,6 @@
 
 #include "restore/apply/apply_order.h"
 #include "restore/apply/permissions.h"
-#include "restore/objects/query_args.h"
 #include "restore/objects/rollouts.h"
 #include "restore/recreate/namespace_copy.h"
 #include "restore/recreate/recreate.h"

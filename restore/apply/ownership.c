@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/objects/query_args.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"
 

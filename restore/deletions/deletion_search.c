@@ -12,7 +12,7 @@
 #include "util/base/shown.h"
 #include "util/base/str.h"
 
-enum state { GONE, TERMINATING, LIVE };
+enum phase { GONE, TERMINATING, LIVE };
 
 /* ---- the object's rows ---- */
 
@@ -50,7 +50,7 @@ static int match(struct deletion_search *s, const struct record *r,
 
 /* Without the key, a half-deleted namespace would pass for a complete one. */
 static int read_state(struct deletion_search *s, const struct record *r,
-                      enum state *out, struct err *e)
+                      enum phase *out, struct err *e)
 {
 	const int has_begun = teardown_has_begun(s->reader, r, &s->names, e);
 
@@ -63,7 +63,7 @@ static int read_state(struct deletion_search *s, const struct record *r,
 }
 
 static int look_up(struct deletion_search *s, const struct database *d,
-                   enum state *out, struct record *out_record, struct err *e)
+                   enum phase *out, struct record *out_record, struct err *e)
 {
 	*out = GONE;
 	for (size_t i = 0; i < d->view.count; i++) {
@@ -95,7 +95,7 @@ static int add_row(void *arg, const struct changelog_reader_item *it,
 {
 	struct row_scan *c = arg;
 	struct err why = ERR_INIT;
-	enum state state = GONE;
+	enum phase state = GONE;
 	struct record r;
 	int rc;
 
@@ -329,7 +329,7 @@ static int step_back(struct deletion_search *s, struct database *open,
 
 /* Set `p` to the latest point at which an object that is now in `state` was not
  * live. */
-static void start_at(struct deletion_search_point *p, enum state state,
+static void start_at(struct deletion_search_point *p, enum phase state,
                      const struct record *r, uint64_t revision, int64_t time_ms)
 {
 	*p = (struct deletion_search_point){
@@ -346,7 +346,7 @@ int deletion_search_start(struct deletion_search *s, struct database *newest,
                           struct err *e)
 {
 	struct record r;
-	enum state state;
+	enum phase state;
 
 	if (look_up(s, newest, &state, &r, e) < 0)
 		return -1;
@@ -374,7 +374,7 @@ static int search_listed(struct deletion_search *s, struct database *newest,
 {
 	const struct timelines_one *timeline = s->backups->timeline;
 	struct record r = { .key = NULL };
-	enum state state;
+	enum phase state;
 
 	s->found = false;
 	s->snapshot = NULL;

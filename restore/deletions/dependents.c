@@ -6,7 +6,6 @@
 #include "restore/deletions/deletion_facts.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/custom_resource.h"
-#include "restore/objects/query_args.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 

@@ -2,7 +2,6 @@
  * restore. */
 #include "restore/objects/controller_owned.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "restore/objects/custom_resource.h"

@@ -6,6 +6,7 @@
 
 #include "backup/query/selector.h"
 #include "restore/objects/live_objects.h"
+#include "restore/objects/query_args.h"
 #include "util/base/arena.h"
 #include "util/base/strvec.h"
 
@@ -33,8 +34,6 @@ struct deleted_objects_uid {
 	uint64_t fingerprint;           /* of the UID; 0 if there is none */
 	size_t index;                   /* of the key in the snapshot */
 };
-
-struct query_args;
 
 struct deleted_objects {
 	const struct query_args *query; /* borrowed; for printed commands */

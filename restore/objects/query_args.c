@@ -2,7 +2,6 @@
 #include "restore/objects/query_args.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

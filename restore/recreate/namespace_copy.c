@@ -7,7 +7,6 @@
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/helm_record.h"
 #include "restore/objects/pod_spec.h"
-#include "restore/objects/query_args.h"
 #include "restore/recreate/recreate.h"
 #include "util/base/str.h"
 #include "util/files/file.h"

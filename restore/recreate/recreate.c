@@ -9,7 +9,6 @@
 #include "restore/objects/helm_record.h"
 #include "restore/objects/one_time.h"
 #include "restore/objects/pod_spec.h"
-#include "restore/objects/query_args.h"
 #include "restore/objects/rollouts.h"
 #include "restore/recreate/export_pipeline.h"
 #include "restore/recreate/namespace_copy.h"

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/objects/query_args.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"

@@ -8,7 +8,7 @@
 
 #include "db/objects/label_selector.h"
 #include "restore/objects/controller_owned.h"
-#include "restore/revert/helm_release.h"
+#include "restore/objects/helm_record.h"
 #include "restore/revert/live_list.h"
 #include "restore/revert/revert_object.h"
 #include "restore/revert/skipped_objects.h"

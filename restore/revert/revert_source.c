@@ -10,8 +10,8 @@
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"
 #include "restore/deletions/deletion_log.h"
+#include "restore/objects/helm_record.h"
 #include "restore/objects/records.h"
-#include "restore/revert/helm_release.h"
 #include "restore/revert/skipped_objects.h"
 
 /* ---- the start ---- */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "restore/objects/controller_owned.h"
-#include "restore/revert/helm_release.h"
+#include "restore/objects/helm_record.h"
 #include "util/base/str.h"
 
 bool skipped_objects_is_state(const struct resource_key *n)
