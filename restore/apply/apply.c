@@ -58,8 +58,6 @@ int apply_confirm(struct err *e)
 	return 0;
 }
 
-/* ---- text ---- */
-
 /* Kubernetes creates the default ServiceAccount together with the namespace, so
  * its settings can only be restored by modifying it. */
 static void print_account_patch(FILE *out, const struct apply_step *s,
@@ -139,8 +137,6 @@ static int summarize(const struct apply_plan *p, const struct undo_flags *f,
 	return err_hint(e, "resolve the causes above, and run the same command "
 	                "again; it does only what is still left");
 }
-
-/* ---- JSON ---- */
 
 static void put_step(struct jsonout *o, const struct apply_step *s,
                      bool applied)

@@ -11,8 +11,6 @@
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 
-/* ---- a held rollout ---- */
-
 enum { HELD_CHECKS = 3 };
 
 /* The controller takes the template for the current revision unless the status
@@ -47,8 +45,6 @@ static int hold_rollout(struct apply_step *s, struct live_cluster *c,
 	return err_set(e, ERR_REMOTE, "the StatefulSet controller does not "
 	               "keep the revision %.100s", s->held_revision);
 }
-
-/* ---- one step ---- */
 
 static void path_of(const struct apply_step *s, struct live_cluster *c,
                     char out[LIVE_CLUSTER_PATH])
@@ -109,8 +105,6 @@ static bool finish(struct apply_step *s, struct live_cluster *c,
 	record(s, rc, p.status, &why);
 	return rc == 0 || wait_can_cure(&why) || p.status == 409;
 }
-
-/* ---- overlapping with the next step ---- */
 
 static void await(sem_t *s)
 {
@@ -188,8 +182,6 @@ void apply_finish_close(struct apply_finish *f)
 	(void)sem_destroy(&f->done);
 	kube_client_close(&f->second.client);
 }
-
-/* ---- all steps ---- */
 
 /* The next run creates the owner, and finishes the step then. */
 static bool lacks_owner(struct apply_plan *p, struct apply_step *s)

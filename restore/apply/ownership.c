@@ -30,8 +30,6 @@ void ownership_clear(struct ownership *o)
 	*o = (struct ownership){ .managers = NULL };
 }
 
-/* ---- owners ---- */
-
 /* CloudNativePG rebuilds the status of a restored Cluster from its claims, but
  * only from those that have no owner.  It then adopts them. */
 static bool adopts(const struct json *owner, const struct json *object)
@@ -141,8 +139,6 @@ static int put_owners(const struct ownership *o, struct live_cluster *c,
 	return 0;
 }
 
-/* ---- field managers ---- */
-
 static bool is_same_manager(const struct json *a, const struct json *b)
 {
 	static const char *const fields[] = {
@@ -192,8 +188,6 @@ static void put_managers(const struct json *stored, const struct json *live,
 	if (count == 0)
 		jsonout_raw(out, NULL, "{}");
 }
-
-/* ---- the patches ---- */
 
 /* Begin a patch of the list `key`, which fails if `live` has been replaced or,
  * unless it is new, changed. */

@@ -45,8 +45,6 @@ struct query {
 	size_t printed;
 };
 
-/* ---- selecting ---- */
-
 /* Without a namespace or -A, use the only object with that name or, like
  * kubectl, the one in 'default'. */
 static int choose_namespace(struct query *j, struct err *e)
@@ -77,8 +75,6 @@ static int choose_namespace(struct query *j, struct err *e)
 	               "'%s': select one with --namespace, or all with -A",
 	               others, j->pick.word, j->pick.name, first.space);
 }
-
-/* ---- printing ---- */
 
 static int print_json(const struct json *parsed, struct err *e)
 {

@@ -51,8 +51,6 @@ static int check_selection(const struct query_args *q, struct err *e)
 	return 0;
 }
 
-/* ---- without a point in time ---- */
-
 static bool has_start(const struct query_args *q)
 {
 	return query_flags_has_pitr(&q->s) ||
@@ -81,8 +79,6 @@ static int list_versions(const struct query_args *q, int argc, char **argv)
 		             "revision before it");
 	return code;
 }
-
-/* ---- the command ---- */
 
 struct selections {
 	struct undo_flags undo;

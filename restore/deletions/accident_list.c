@@ -53,8 +53,6 @@ const struct accident *accident_list_end(const struct accident_choice *c)
 	return NULL;
 }
 
-/* ---- text ---- */
-
 static void print_members(FILE *out, const struct accident *one)
 {
 	char text[ESCAPE_MAX];
@@ -152,8 +150,6 @@ static void print_text(const struct accident_choice *c,
 	             SHOWN_TIME_MS(log->until_ms),
 	             end != NULL ? "; --since shows older ones" : "");
 }
-
-/* ---- JSON ---- */
 
 static void put_period(struct jsonout *o, int64_t from_ms, int64_t until_ms)
 {

@@ -54,8 +54,6 @@ static uint64_t application_of(enum tag tool, const char *space,
 	return fingerprint_of(name_of(space, name), &tool, sizeof(tool));
 }
 
-/* ---- metadata ---- */
-
 static char *tag_of(struct metadata *m, const void *name, size_t len)
 {
 	size_t i = 0;
@@ -125,8 +123,6 @@ static void read_json(const struct object *o, struct metadata *m)
 		}
 	}
 }
-
-/* ---- facts ---- */
 
 /* Argo CD writes "[NAMESPACE_]NAME:GROUP/KIND:...".  Before version 3, it used
  * the label INSTANCE, which many others set too. */

@@ -52,8 +52,6 @@ static bool has_begun(struct merge *g, const struct record *r,
 	return teardown_has_begun(g->m->reader, r, n, &unused) > 0;
 }
 
-/* ---- objects that still exist ---- */
-
 /* Objects that have not changed since the base state need no decision. */
 static void find_intact(struct merge *g)
 {
@@ -103,8 +101,6 @@ static int add_existing(struct merge *g, struct err *e)
 	}
 	return 0;
 }
-
-/* ---- the change log ---- */
 
 static bool is_side_effect(struct merge *g, const struct record *r)
 {
@@ -164,8 +160,6 @@ static int take_row(void *arg, const struct deletion_log_row *row,
 	}
 	return append(g, it, *node, e);
 }
-
-/* ---- the view ---- */
 
 static int collect(struct merge *g, struct err *e)
 {

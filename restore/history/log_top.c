@@ -84,8 +84,6 @@ int log_top_add(struct log_top *t, const struct log_print_entry *en,
 	return count(&t->objects, &one, e);
 }
 
-/* ---- printing ---- */
-
 static bool ranks_before(const struct writer *a, const struct writer *b)
 {
 	return a->writes != b->writes ? a->writes > b->writes

@@ -12,8 +12,6 @@
 
 enum { VALUES_MAX = 512 << 20 };
 
-/* ---- versions seen during the walk ---- */
-
 struct previous_version *previous_find(const struct previous *p,
                                        const struct record *r)
 {
@@ -83,8 +81,6 @@ void previous_clear(struct previous *p)
 	database_close(&p->snapshot);
 	p->is_open = p->has_failed = false;
 }
-
-/* ---- versions in a snapshot ---- */
 
 /* Choose the newest snapshot before the row, which needs the least replay. */
 static const struct catalog_entry *choose_snapshot(

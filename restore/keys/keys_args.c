@@ -18,8 +18,6 @@
 	"context etcd-prefix to-namespace"
 #define KEY_OPTIONS "exact prune endpoints cacert cert key user password-file"
 
-/* ---- the command line ---- */
-
 static bool parent_exists(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -115,8 +113,6 @@ int keys_args_check(const struct query_flags *s, bool selects_keys,
 	return 0;
 }
 
-/* ---- keys ---- */
-
 bool keys_args_selects(const struct keys_args *a, const struct record *r)
 {
 	const size_t len = strlen(a->prefix);
@@ -178,8 +174,6 @@ int keys_args_refuse(const struct record *r, struct err *e)
 	return err_hint(e, "select a longer prefix, or select objects with -n "
 	                "or as KIND/NAME");
 }
-
-/* ---- suggested commands ---- */
 
 /* A bare name is in the location that the options select. */
 static void put_location(const struct query_args *q, struct buf *out)

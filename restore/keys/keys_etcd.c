@@ -17,8 +17,6 @@ enum {
 	PUT_OVERHEAD_BYTES = 256,
 };
 
-/* ---- connecting ---- */
-
 static int discover(const struct etcd_config *config, struct etcd_flags *f,
                     struct distro_etcd *local, struct err *e)
 {
@@ -57,8 +55,6 @@ void keys_etcd_close(struct keys_etcd *t)
 	t->client = NULL;
 }
 
-/* ---- reading ---- */
-
 /* Append the first key that is greater than all keys with the prefix. */
 static void put_range_end(const char *prefix, struct buf *out)
 {
@@ -93,8 +89,6 @@ int keys_etcd_read(struct keys_etcd *t, const struct keys_etcd_request *r,
 	t->revision = (uint64_t)info.revision;
 	return 0;
 }
-
-/* ---- checks ---- */
 
 int keys_etcd_check_identity(const struct keys_etcd *t, uint64_t cluster_id,
                              uint64_t revision, struct err *e)

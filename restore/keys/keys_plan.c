@@ -8,8 +8,6 @@
 
 enum { STEPS_MAX = 1 << 26 };
 
-/* ---- records ---- */
-
 static struct record absent(const struct record *r)
 {
 	return (struct record){ .key = r->key, .key_len = r->key_len };
@@ -43,8 +41,6 @@ struct record keys_plan_record(const struct etcd_kv_pair *pair)
 		.mod_revision = pair->mod_revision, .lease = pair->lease,
 	};
 }
-
-/* ---- one key ---- */
 
 /* Returns KEYS_PLAN_ACTIONS if there is nothing to do or to report. */
 static enum keys_plan_action decide(const struct keys_plan *p,
@@ -146,8 +142,6 @@ static int add_key(struct keys_plan *p, struct record b, struct record live,
 		p->put_bytes += b.key_len + b.value_len;
 	return 0;
 }
-
-/* ---- the merge ---- */
 
 /* Add the keys of B up to `live`, and then that key.  NULL adds the rest. */
 static int advance(struct keys_plan *p, const struct record *live,

@@ -22,8 +22,6 @@ static const char *annotation(const struct json *j, const char *key)
 	                                key), "");
 }
 
-/* ---- objects that Kubernetes creates ---- */
-
 /* The controller creates the Endpoints of a Service that has a selector. */
 static bool has_selector(const struct deleted_objects *m,
                          const struct document *endpoints)
@@ -124,8 +122,6 @@ bool controller_owned_is_system(const struct deleted_objects *m,
 	       controller_owned_is_token(one);
 }
 
-/* ---- objects that an owner creates ---- */
-
 const struct json *controller_owned_owner(const struct json *j)
 {
 	const struct json *all = json_find(j, "metadata.ownerReferences");
@@ -161,8 +157,6 @@ bool controller_owned_is_recreated(const struct document *one)
 	return str_is_one_of(json_text_at(owner, "apiVersion"), own_groups) &&
 	       !str_is_one_of(one->names.resource, with_data);
 }
-
-/* ---- the decision ---- */
 
 int controller_owned_look(struct deleted_objects *m, const struct document *one,
                           enum controller_owned *out, struct err *e)

@@ -9,8 +9,6 @@
 #include "util/formats/json_edit.h"
 #include "util/formats/json_lookup.h"
 
-/* ---- the definition ---- */
-
 bool custom_resource_is(const struct resource_key *n)
 {
 	return strchr(n->resource, '.') != NULL &&
@@ -79,8 +77,6 @@ void custom_resource_clear(struct custom_resource *c)
 	*c = (struct custom_resource){ .definition = NULL };
 }
 
-/* ---- versions ---- */
-
 static const char *version_name(const char *api_version)
 {
 	const char *slash = strchr(api_version, '/');
@@ -137,8 +133,6 @@ static int convert(const struct custom_resource *c, struct json *object,
 	           "serve, to %s\n", from, served);
 	return json_edit_set_text(object, "apiVersion", served, e);
 }
-
-/* ---- pruning ---- */
 
 struct position {
 	const struct json *schema;

@@ -34,8 +34,6 @@ void object_export_for(struct object_export *d, const struct keyspace *v)
 		d->cluster = v;
 }
 
-/* ---- reading ---- */
-
 int object_export_decrypt(struct object_export *d, const struct record *r,
                           struct object *out, struct err *e)
 {
@@ -78,8 +76,6 @@ void object_export_free(struct document *one)
 	buf_close(&one->lost);
 	*one = (struct document)DOCUMENT_INIT;
 }
-
-/* ---- dropped fields ---- */
 
 /* Is the field within a skipped part? `line` is like "metadata.x[0]: field
  * 3". */
@@ -137,8 +133,6 @@ void object_export_report_unknown(struct object_export *d,
 		first = false;
 	}
 }
-
-/* ---- printing ---- */
 
 int object_export_convert(struct object_export *d, struct document *one,
                           struct err *e)

@@ -8,8 +8,6 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
-/* ---- the conventions ---- */
-
 /* The last word of a kind, as in PerconaXtraDBClusterRestore or PipelineRun. */
 static const char *const restores[] = {
 	"Restore", "RestoreJob", "RestoreSession", "RestoreAction", NULL,
@@ -43,8 +41,6 @@ static const char *const end_time_fields[] = {
 static const char *const schedule_fields[] = {
 	"spec.schedule", "spec.schedules", "spec.cron", NULL,
 };
-
-/* ---- reading an object ---- */
 
 static bool is_one_of(const char *word, const char *const *list)
 {
@@ -90,8 +86,6 @@ static bool reports(const struct json *j, const char *const *words)
 			return true;
 	return has_condition(j, words);
 }
-
-/* ---- the decision ---- */
 
 /* A schedule reports the outcome of its last run.  Crossplane's resources and
  * imported VolumeSnapshots stand for something that exists elsewhere. */

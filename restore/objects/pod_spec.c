@@ -68,8 +68,6 @@ void pod_spec_drop_ephemeral(struct json *spec, struct buf *notes)
 	json_edit_remove(spec, "ephemeralContainers");
 }
 
-/* ---- duplicates ---- */
-
 /* A list whose entries server-side apply identifies by one or two members. */
 struct keyed_list {
 	const char *name, *key, *second_key;
@@ -179,8 +177,6 @@ void pod_spec_drop_duplicates(struct json *spec, struct buf *notes)
 		for (size_t k = 0; k < COUNT(of_container); k++)
 			drop_duplicates(container, &of_container[k], notes);
 }
-
-/* ---- tokens ---- */
 
 /* Remove the standard token mounts of a volume. Returns whether any other mount
  * of it remains. */

@@ -11,8 +11,6 @@
 #include "util/base/env.h"
 #include "util/base/str.h"
 
-/* ---- a snapshot or a resource type? ---- */
-
 static bool is_directory(const char *path)
 {
 	struct stat st;
@@ -120,8 +118,6 @@ struct etcd_prefix *query_args_prefix(struct query_args *q,
 	                                                        : NULL;
 }
 
-/* ---- defaults from the cluster ---- */
-
 /* An unreadable state is reported when the command connects to the hosts. */
 static void use_cluster(struct query_args *q, const char *file)
 {
@@ -176,8 +172,6 @@ int query_args_locate(struct query_args *q, struct err *e)
 		use_profile(q, profile_choice.used);
 	return 0;
 }
-
-/* ---- errors ---- */
 
 int query_args_none(const struct query_args *q, const struct selector *pick,
                     const struct keyspace *v, struct err *e)

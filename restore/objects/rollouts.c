@@ -8,8 +8,6 @@
 #include "restore/objects/controller_owned.h"
 #include "util/formats/json_lookup.h"
 
-/* ---- workloads ---- */
-
 static bool has_old_pods(const struct json *j, const char *all,
                          const char *updated)
 {
@@ -62,8 +60,6 @@ void rollouts_note(const struct json *j, bool sets_status, struct buf *notes)
 		buf_puts(notes, "it was in a rollout, but all its Pods now get "
 		         "the new version\n");
 }
-
-/* ---- their parts ---- */
 
 static bool may_be_part(const struct resource_key *n)
 {

@@ -103,8 +103,6 @@ int secret_keys_load(struct secret_keys *k, struct database *first,
 	return k->token.path != NULL ? load_all(k, e) : 0;
 }
 
-/* ---- the files of this host ---- */
-
 static int read_token(const struct distro_etcd *d,
                       struct k3s_bootstrap_token *out, char path[PATH_MAX],
                       struct err *e)
@@ -167,8 +165,6 @@ static void search_state(struct secret_keys *k)
 	if (why.sys == EACCES)
 		k->host_error = why;
 }
-
-/* ---- decrypting ---- */
 
 int secret_keys_decrypt(struct secret_keys *k, struct record *r,
                         struct buf *plain, struct object *out, struct err *e)

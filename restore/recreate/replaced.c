@@ -33,8 +33,6 @@ static int format_command(const struct deleted_objects *m, const char *verb,
 	return 0;
 }
 
-/* ---- claims ---- */
-
 static const char *describe_volume(const struct live_objects_details *volume)
 {
 	if (live_objects_is_unknown(volume->state))
@@ -87,8 +85,6 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	return 0;
 }
 
-/* ---- Secrets, ConfigMaps and Nodes ---- */
-
 static bool is_same(const struct json *a, const struct json *b,
                     const char *field)
 {
@@ -128,8 +124,6 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 	}
 	return 0;
 }
-
-/* ---- all objects ---- */
 
 static void check_object(struct deleted_objects *m, const struct record *r,
                          bool is_claim, struct undelete_hints *t,

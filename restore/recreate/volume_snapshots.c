@@ -10,8 +10,6 @@
 #define GROUP "snapshot.storage.k8s.io"
 #define SNAPSHOTS "volumesnapshots." GROUP
 
-/* ---- the stored objects ---- */
-
 static const char *handle_of(const struct json *content)
 {
 	const char *handle = json_text_at(content, "status.snapshotHandle");
@@ -62,8 +60,6 @@ static int is_snapshot_selected(struct deleted_objects *m,
 	       m->ranks[at] < DELETED_OBJECTS_RANKS;
 	return 0;
 }
-
-/* ---- the current state ---- */
 
 /* The policy may have been changed since the backup, to save the data. */
 static int is_retained(struct deleted_objects *m,
@@ -116,8 +112,6 @@ static int choose_key(struct deleted_objects *m, struct document *content,
 	return 0;
 }
 
-/* ---- selecting ---- */
-
 static int add_content(struct deleted_objects *m, const struct record *r,
                        struct err *e)
 {
@@ -156,8 +150,6 @@ void volume_snapshots_add(struct deleted_objects *m)
 			object_export_fail(m->reader, &r, &why);
 	}
 }
-
-/* ---- editing ---- */
 
 /* These annotations make the CSI driver create or delete a snapshot. */
 static bool is_of_old_binding(const char *owner, const char *key)

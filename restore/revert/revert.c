@@ -13,8 +13,6 @@
 #include "restore/revert/revert_write.h"
 #include "util/base/interrupt.h"
 
-/* ---- one selection ---- */
-
 /* This comes first, so that a wrong kubeconfig fails at once. */
 static int connect_once(struct revert_plan *p, const struct query_args *q,
                         struct err *e)
@@ -74,8 +72,6 @@ int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
 	p->cluster.m = NULL;
 	return rc;
 }
-
-/* ---- the plan ---- */
 
 static size_t count_writes(const struct revert_plan *p)
 {

@@ -20,8 +20,6 @@ struct candidate {
 	struct resource_key names;
 };
 
-/* ---- the three versions ---- */
-
 static int read_version(struct candidate *c, const struct record *r,
                         struct json **out, struct err *e)
 {
@@ -86,8 +84,6 @@ static bool has_labels(const struct candidate *c)
 	                                                 "metadata.labels")));
 }
 
-/* ---- an object that the cluster does not have ---- */
-
 /* A custom resource may exist in another version of its definition. */
 static int check_served(struct candidate *c, struct err *e)
 {
@@ -120,8 +116,6 @@ static int plan_missing(struct candidate *c, struct err *e)
 	return s->state == REVERT_DELETED
 	       ? revert_advice_undelete(c->p, c->src, s, e) : 0;
 }
-
-/* ---- an object that exists ---- */
 
 static int match_autoscaler(void *arg, const struct json *item, struct err *e)
 {

@@ -58,8 +58,6 @@ static int show_fields(const struct revert_plan *p, const struct revert_step *s,
 	return object_diff_show_decoded(&diff, live, merged, json, e);
 }
 
-/* ---- text ---- */
-
 static void print_title(const struct revert_step *s)
 {
 	(void)printf("  %s %s%s%s\n", words[s->state][0], SHOWN_STEP(s),
@@ -164,8 +162,6 @@ void revert_report_result(const struct revert_plan *p)
 		               "recorded it:\n", SHOWN_LINES(p->undo.list[i]),
 		             p->first_write - 1, p->last_write);
 }
-
-/* ---- JSON ---- */
 
 static int put_step(const struct revert_plan *p, const struct revert_step *s,
                     struct jsonout *o, struct err *e)
