@@ -48,51 +48,32 @@ static bool is_given(const char *text)
 
 /* ---- checks of the values alone ---- */
 
-static int check_endpoints(const struct settings *s, struct err *e)
+/* Refuse the options that are set without their counterparts. */
+static void check_pairs(struct cli *cli, const struct settings *s)
 {
-	return etcd_endpoints_parse(s->etcd.endpoints, s->etcd.cacert != NULL ||
-	                            s->etcd.cert != NULL, NULL, NULL, e);
-}
+	const char *peer = "set both 'peer_cert' and 'peer_key', or neither";
+	const struct {
+		const char *option, *value, *counterpart, *text;
+	} pairs[] = {
+		{ "cert", s->etcd.cert, s->etcd.key,
+		  "a client certificate requires a private key" },
+		{ "key", s->etcd.key, s->etcd.cert,
+		  "a private key requires a client certificate" },
+		{ "peer-cert", s->peer_cert, s->peer_key, peer },
+		{ "peer-cert", s->peer_key, s->peer_cert, peer },
+		{ "user", s->etcd.user, s->etcd.password_file,
+		  "a user requires a password file" },
+		{ "password-file", s->etcd.password_file, s->etcd.user,
+		  "a password file requires a user" },
+	};
+	struct err e = ERR_INIT;
 
-/* Fail with `text` if `one` is set without `other`. An error is reported for
- * the option that is set, so each option of a pair has its own check. */
-static int needs(const char *one, const char *other, const char *text,
-                 struct err *e)
-{
-	return !is_given(one) || is_given(other) ? 0
-	       : err_set(e, ERR_USAGE, "%s", text);
-}
-
-static int check_cert_alone(const struct settings *s, struct err *e)
-{
-	return needs(s->etcd.cert, s->etcd.key,
-	             "a client certificate requires a private key", e);
-}
-
-static int check_key_alone(const struct settings *s, struct err *e)
-{
-	return needs(s->etcd.key, s->etcd.cert,
-	             "a private key requires a client certificate",
-	             e);
-}
-
-static int check_peer_pair(const struct settings *s, struct err *e)
-{
-	return is_given(s->peer_cert) == is_given(s->peer_key) ? 0
-	       : err_set(e, ERR_USAGE, "set both 'peer_cert' and 'peer_key', "
-	                 "or neither");
-}
-
-static int check_user_alone(const struct settings *s, struct err *e)
-{
-	return needs(s->etcd.user, s->etcd.password_file,
-	             "a user requires a password file", e);
-}
-
-static int check_password_alone(const struct settings *s, struct err *e)
-{
-	return needs(s->etcd.password_file, s->etcd.user,
-	             "a password file requires a user", e);
+	for (size_t i = 0; i < COUNT(pairs); i++) {
+		if (!is_given(pairs[i].value) || is_given(pairs[i].counterpart))
+			continue;
+		(void)err_set(&e, ERR_USAGE, "%s", pairs[i].text);
+		cli_refuse(cli, pairs[i].option, &e);
+	}
 }
 
 static int check_node_files(const struct settings *s, struct err *e)
@@ -278,21 +259,14 @@ static int check_drill(const struct settings *s, struct err *e)
 
 /* ---- running the checks ---- */
 
-/* Each level includes those before it.  PAIRS applies only without earlier
- * errors, since the other key may be misspelt. */
-enum level { PAIRS, TAKES, RUNS, CHECKS };
+/* Each level includes those before it. */
+enum level { TAKES, RUNS, CHECKS };
 
 static const struct {
 	const char *option;             /* the error is reported for it */
 	enum level when;
 	int (*check)(const struct settings *s, struct err *e);
 } checks[] = {
-	{ "endpoints", TAKES, check_endpoints },
-	{ "cert", PAIRS, check_cert_alone },
-	{ "key", PAIRS, check_key_alone },
-	{ "peer-cert", PAIRS, check_peer_pair },
-	{ "user", PAIRS, check_user_alone },
-	{ "password-file", PAIRS, check_password_alone },
 	{ "recipients", TAKES, check_recipients },
 	{ "signers", TAKES, check_signers },
 	{ "node-files", TAKES, check_node_files },
@@ -319,16 +293,18 @@ static void run_checks(struct cli *cli, const struct settings *s,
                        enum level level)
 {
 	const bool has_errors = cli->errors > 0;
+	const bool has_tls = s->etcd.cacert != NULL || s->etcd.cert != NULL;
+	struct err e = ERR_INIT;
 
-	for (size_t i = 0; i < COUNT(checks); i++) {
-		struct err e = ERR_INIT;
-
-		if (checks[i].when > level ||
-		    (checks[i].when == PAIRS && has_errors))
-			continue;
-		if (checks[i].check(s, &e) < 0)
+	if (etcd_endpoints_parse(s->etcd.endpoints, has_tls, NULL, NULL,
+	                         &e) < 0)
+		cli_refuse(cli, "endpoints", &e);
+	/* After an earlier error, the counterpart may only be misspelt. */
+	if (!has_errors)
+		check_pairs(cli, s);
+	for (size_t i = 0; i < COUNT(checks); i++)
+		if (checks[i].when <= level && checks[i].check(s, &e) < 0)
 			cli_refuse(cli, checks[i].option, &e);
-	}
 }
 
 void check_save_settings(struct cli *cli, const void *settings)
@@ -551,8 +527,7 @@ static int print_json(const struct check *c, const char *schedule,
 	return cli_print(&text, e);
 }
 
-static int report(const struct daemon_check_flags *f, struct strvec *warnings,
-                  struct err *e)
+static int report(const struct daemon_check_flags *f, struct err *e)
 {
 	const struct settings *s = &f->settings;
 	const int64_t now = clock_wall_ns() / CLOCK_NS;
@@ -564,16 +539,17 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 	struct schedule schedule;
 	struct schedule_plan next;
 	char at[CLOCK_TEXT];
-	struct check c = { .s = s, .warnings = warnings };
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
+	struct check c = { .s = s, .warnings = &warnings };
 
 	if (settings_schedule(s, &schedule, e) < 0 ||
 	    schedule_next(&schedule, &state, &next, e) < 0)
 		return -1;
-	warn_about_dir(s, warnings);
-	warn_about_config(s, warnings);
-	destinations_warn(s, s->dests.list, s->dests.count, warnings);
+	warn_about_dir(s, &warnings);
+	warn_about_config(s, &warnings);
+	destinations_warn(s, s->dests.list, s->dests.count, &warnings);
 	if (probe_etcd(&c, e) < 0 ||
-	    check_destinations(&c, e) < 0 || strvec_check(warnings, e) < 0)
+	    check_destinations(&c, e) < 0 || strvec_check(&warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);
 	clock_format_utc(next.at * CLOCK_NS, at);
@@ -587,13 +563,12 @@ static int report(const struct daemon_check_flags *f, struct strvec *warnings,
 static int cmd_check(struct cli *cli)
 {
 	struct daemon_check_flags *f = cli->options;
-	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	struct err e = ERR_INIT;
 
 	if (discovery_apply(&f->settings, &e) < 0)
 		return cli_fail(&e);
 	discovery_print(&f->settings, f->json ? stderr : stdout);
-	return report(f, &warnings, &e) == 0 ? 0 : cli_fail(&e);
+	return report(f, &e) == 0 ? 0 : cli_fail(&e);
 }
 
 const struct cli_cmd snapshotd_cmd_check = {
