@@ -21,11 +21,10 @@
 #include "snapshotd/repository/timeline_state.h"
 #include "snapshotd/upload/upload.h"
 #include "util/base/colour.h"
-#include "util/base/escape.h"
 #include "util/base/priority.h"
 #include "util/base/progress.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
-#include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_hint.h"
 #include "util/files/file.h"
@@ -100,17 +99,16 @@ static void report_copy(const struct copy_task *t,
                         const struct upload_result *r)
 {
 	const bool is_older = r->twin_revision < t->taken->manifest.revision;
-	char dest[ESCAPE_MAX], node[ESCAPE_MAX];
+	const char *dest = destination_name(&t->dest);
 
-	(void)escape_name(destination_name(&t->dest), dest);
 	if (r->twin_node[0] != '\0' && (is_older || !t->s->quiet))
 		warnx("%snot copied to '%s': it has node %s's snapshot of this "
 		      "name, at %srevision %llu", is_older ? "warning: " : "",
-		      dest, escape_name(r->twin_node, node),
+		      SHOWN_NAME(dest), SHOWN_NAME(r->twin_node),
 		      is_older ? "the earlier " : "",
 		      (unsigned long long)r->twin_revision);
 	else if (!t->s->quiet)
-		warnx("copied to '%s'", dest);
+		warnx("copied to '%s'", SHOWN_NAME(dest));
 }
 
 static int finish_copy(struct copy_task *t, int rc, struct err *e)
@@ -164,13 +162,13 @@ static void warn_about_copies(const struct settings *s)
 	struct destination dests[DESTINATIONS_MAX];
 	struct strvec all = STRVEC_INIT;
 	struct err ignored = ERR_INIT;  /* validated earlier */
-	char text[ESCAPE_MAX], *words;
+	char *words;
 	size_t count;
 
 	if (destinations_choose(s, dests, &count, &words, &ignored) == 0)
 		destinations_warn(s, dests, count, &all);
 	for (size_t i = 0; i < all.count; i++)
-		warnx("warning: %s", escape_name(all.list[i], text));
+		warnx("warning: %s", SHOWN_NAME(all.list[i]));
 	strvec_clear(&all);
 	free(words);
 }
@@ -269,7 +267,6 @@ static void report(const struct settings *s, const struct take_result *r)
 	 * summary goes only to a terminal, so that jobs which treat any stderr
 	 * output as an error stay quiet. */
 	FILE *terminal = find_terminal();
-	char file[UNITS_TEXT], image[UNITS_TEXT], took[UNITS_TEXT];
 
 	if (s->quiet)
 		return;
@@ -281,10 +278,9 @@ static void report(const struct settings *s, const struct take_result *r)
 		              verdict_word(m->verdict), colour_end(c),
 		              (unsigned long long)m->revision,
 		              (unsigned long long)m->live_keys,
-		              m->status_hash,
-		              units_format_bytes(r->file_bytes, file),
-		              units_format_bytes(m->image_size, image),
-		              units_format_ms((int64_t)m->duration_ms, took));
+		              m->status_hash, SHOWN_BYTES(r->file_bytes),
+		              SHOWN_BYTES(m->image_size),
+		              SHOWN_SPAN((int64_t)m->duration_ms));
 }
 
 /* A job that gets a new directory on every run would never complete a deferred
@@ -301,20 +297,21 @@ static bool is_stateless_job(const struct save_flags *f)
 	       !timeline_is_set(state.id);
 }
 
-static int save(struct save_flags *f, const char *password,
-                struct take_result *r, struct err *e)
+static int save(struct save_flags *f, struct take_result *r, struct err *e)
 {
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct settings *s = &f->settings;
 	struct progress bar;
 	struct take_options o;
 	char node[256];
 	int rc;
 
-	if (discovery_apply(s, e) < 0)
+	if (etcd_flags_password(&s->etcd, &password, e) < 0 ||
+	    discovery_apply(s, e) < 0)
 		return -1;
 	discovery_report(s);
 	discovery_report_node_files(s);
-	settings_take(s, settings_node(s, node), password, &o);
+	settings_take(s, settings_node(s, node), password.data, &o);
 	o.name = f->name;
 	o.full_compare |= is_stateless_job(f);
 	o.without_leader = f->without_leader;
@@ -481,15 +478,42 @@ static int check_name(const struct cli *cli, struct err *e)
 	return 0;
 }
 
+static int save_and_copy(struct save_flags *f, struct err *e)
+{
+	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
+	const struct settings *s = &f->settings;
+	bool differs;
+
+	if (save(f, &r, e) < 0) {
+		if (e->kind == ERR_REFUSED)
+			hint_copy(s, f->name, e);
+		return -1;
+	}
+	differs = consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0;
+	report_warnings(&r.manifest);
+	warn_about_copies(s);
+	if (!f->json)
+		report(s, &r);
+	else if (wait_for_check(f, &r, &differs, e) < 0 ||
+	         report_json(&r, e) < 0)
+		return -1;
+	if (copy_to_destinations(s, &r, e) < 0) {
+		/* A name conflict would only happen again. */
+		if (e->kind != ERR_REFUSED || e->cause != ERR_CAUSE_OTHER)
+			hint_copy(s, r.file, e);
+		return -1;
+	}
+	if (!f->json && wait_for_check(f, &r, &differs, e) < 0)
+		return -1;
+	return differs ? fail_diverged(r.manifest.verdict, e) : 0;
+}
+
 static int cmd_save(struct cli *cli)
 {
 	struct save_flags *f = cli->options;
-	struct settings *s = &f->settings;
-	struct take_result r = TAKE_RESULT_INIT;
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	const struct settings *s = &f->settings;
 	struct err e = ERR_INIT;
-	bool differs = false;
-	int rc = -1;
+	int rc;
 
 	if (f->hosts.ssh != NULL)
 		return save_on_hosts(f, &e) < 0 ? cli_fail(&e) : 0;
@@ -499,31 +523,7 @@ static int cmd_save(struct cli *cli)
 		progress_disable();
 	if (f->copy_only)
 		return copy_existing(f);
-	if (etcd_flags_password(&s->etcd, &password, &e) == 0)
-		rc = save(f, password.data, &r, &e);
-	if (rc < 0 && e.kind == ERR_REFUSED)
-		hint_copy(s, f->name, &e);
-	if (rc == 0) {
-		differs =
-			consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0;
-		report_warnings(&r.manifest);
-		warn_about_copies(s);
-		if (f->json)
-			rc = wait_for_check(f, &r, &differs, &e) < 0
-			     ? -1 : report_json(&r, &e);
-		else
-			report(s, &r);
-	}
-	/* A name conflict would only happen again. */
-	if (rc == 0 && (rc = copy_to_destinations(s, &r, &e)) < 0 &&
-	    (e.kind != ERR_REFUSED || e.cause != ERR_CAUSE_OTHER))
-		hint_copy(s, r.file, &e);
-	if (rc == 0 && !f->json)
-		rc = wait_for_check(f, &r, &differs, &e);
-	if (rc == 0 && differs)
-		rc = fail_diverged(r.manifest.verdict, &e);
-	file_wipe(&password);
-	take_clear(&r);
+	rc = save_and_copy(f, &e);
 	send_ping(s, rc == 0 ? NULL : &e);
 	return rc == 0 ? 0 : on_hosts_fail(&f->hosts, &e);
 }
