@@ -133,12 +133,10 @@ static int run_request(struct install_flags *f, struct install_input *in,
 
 static int check_health(const struct settings *s, struct err *e)
 {
-	struct buf report = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf report = BUF_INIT(BUF_MAX_TEXT);
 	bool healthy = false;
-	const int rc = status_daemon_fetch(s, true, &report, &healthy, e);
 
-	buf_close(&report);
-	if (rc < 0)
+	if (status_daemon_fetch(s, true, &report, &healthy, e) < 0)
 		(void)err_wrap(e, "the daemon is installed, but unreachable");
 	else if (!healthy)
 		(void)err_set(e, ERR_REMOTE,
@@ -190,7 +188,7 @@ static int run_locally(struct install_flags *f, struct install_input *in,
 	return code;
 }
 
-/* Installs the daemon on all hosts of --ssh. */
+/* ---- --ssh ---- */
 
 struct host_checks {
 	const struct daemon_request *request;
@@ -261,44 +259,39 @@ static int install_ssh_prepare(struct session *session,
 
 /* Change one host at a time, so that the others keep recording the change log,
  * and stop at the first failure. */
-static int install_ssh_apply(struct session *session,
-                             const struct daemon_request *r, struct err *e)
+static int install_on_hosts(const struct install_flags *f,
+                            struct install_input *in, struct err *e)
 {
-	struct fleet *f = &session->fleet;
+	AUTO(session_close) struct session session = SESSION_INIT;
+	struct fleet *fleet = &session.fleet;
+	char ca_hash[CERT_PEM_HASH];
 
-	reporter_step(&session->events, "installing the daemons");
-	for (size_t i = 0; i < f->count; i++)
-		if (unmanaged_daemon_install(&f->hosts[i], r, &session->events,
-		                             e) < 0)
+	if ((f->copy_files && check_given_files(&f->settings, e) < 0) ||
+	    install_ssh_prepare(&session, f, in, e) < 0 ||
+	    install_input_save_key(in, f, e) < 0)
+		return -1;
+	if (f->dry_run)
+		return 0;
+	reporter_step(&session.events, "installing the daemons");
+	for (size_t i = 0; i < fleet->count; i++)
+		if (unmanaged_daemon_install(&fleet->hosts[i], &in->request,
+		                             &session.events, e) < 0)
 			return err_hint(e, "finished %zu of %zu hosts; run the "
 			                "command again to continue", i,
-			                f->count);
+			                fleet->count);
+	profile_hosts_read_ca(fleet, ca_hash);
+	install_profile_save(in, f, ca_hash);
 	return 0;
 }
 
 static int run_with_ssh(const struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
-	struct session session = SESSION_INIT;
-	int rc = f->copy_files ? check_given_files(&f->settings, e) : 0;
-	char ca_hash[CERT_PEM_HASH];
-
-	if (rc == 0)
-		rc = install_ssh_prepare(&session, f, in, e);
-	if (rc == 0)
-		rc = install_input_save_key(in, f, e);
-	if (rc == 0 && !f->dry_run)
-		rc = install_ssh_apply(&session, &in->request, e);
-	if (rc == 0 && !f->dry_run) {
-		profile_hosts_read_ca(&session.fleet, ca_hash);
-		install_profile_save(in, f, ca_hash);
-	}
-	session_close(&session);
-	if (rc == 0 && !f->dry_run)
-		rc = install_signing_record(in, f, e);
-	if (rc == 0 && !f->dry_run)
-		rc = install_summary_print(in, f, e);
-	return rc < 0 ? cli_fail(e) : 0;
+	if (install_on_hosts(f, in, e) < 0 ||
+	    (!f->dry_run && (install_signing_record(in, f, e) < 0 ||
+	                     install_summary_print(in, f, e) < 0)))
+		return cli_fail(e);
+	return 0;
 }
 
 static int cmd_install(struct cli *cli)
