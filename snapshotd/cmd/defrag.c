@@ -46,7 +46,6 @@ static const struct cli_opt opts[] = {
 
 struct local_defrag {
 	const struct defrag_flags *f;
-	struct settings *s;
 	struct take_options take;
 	struct reporter events;
 	struct defrag defrag;
@@ -72,15 +71,16 @@ static void hint_alternatives(const struct defrag *d, struct err *e)
 static int save(void *arg, struct err *e)
 {
 	struct local_defrag *l = arg;
+	const struct settings *s = &l->f->settings;
 	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
 	char text[BUF_MAX_LINE];
 
-	if (repository_save(l->s, &l->take, &r, e) < 0) {
+	if (repository_save(s, &l->take, &r, e) < 0) {
 		if (e->kind != ERR_CORRUPT && e->kind != ERR_STOPPED)
 			hint_alternatives(&l->defrag, e);
 		return -1;
 	}
-	(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)", l->s->dir,
+	(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)", s->dir,
 	               r.file, verdict_word(r.manifest.verdict));
 	reporter_change(&l->events, NULL, "snapshot", text);
 	if (consistency_count(&r.manifest, MANIFEST_DIFFERENT) == 0)
@@ -112,8 +112,9 @@ static int free_space(void *arg, const struct defrag_member *m,
 	struct disk_space space;
 	bool named;
 
-	if (local_member_find(l->s->host_root, etcd_client_url(m->client, 0),
-	                      &local, &named, &ignored) != 1 ||
+	if (local_member_find(l->defrag.host_root,
+	                      etcd_client_url(m->client, 0), &local, &named,
+	                      &ignored) != 1 ||
 	    !named || access(local.data_dir, F_OK) < 0)
 		return find_disk(l->f->disks, m->is.member_id, out_bytes);
 	if (disk_space_read(&l->take.space, local.data_dir, &space, e) < 0)
@@ -141,30 +142,12 @@ static int print_disk(struct local_defrag *l, struct err *e)
 	return 0;
 }
 
-static int run(struct local_defrag *l, const char *password, struct err *e)
-{
-	static char nowhere[] = "";
-	struct settings *s = l->s;
-	char node[256];
-
-	/* An unreachable destination must not delay the repair.  The daemon
-	 * uploads the snapshot later. */
-	s->to = nowhere;
-	if (discovery_apply(s, e) < 0)
-		return -1;
-	s->quiet = l->f->hosts.is_host;
-	discovery_report(s);
-	settings_take(s, settings_node(s, node), password, &l->take);
-	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0)
-		return -1;
-	return l->f->measure ? print_disk(l, e) : defrag_run(&l->defrag, e);
-}
-
 static int defrag_here(struct defrag_flags *f, struct err *e)
 {
+	static char nowhere[] = "";
 	struct settings *s = &f->settings;
 	struct local_defrag l = {
-		.f = f, .s = s, .events = { .json = f->json },
+		.f = f, .events = { .json = f->json },
 		.defrag = {
 			.events = &l.events, .dry_run = f->dry_run,
 			.snapshot = f->skip_snapshot ? NULL : save, .arg = &l,
@@ -172,10 +155,21 @@ static int defrag_here(struct defrag_flags *f, struct err *e)
 		},
 	};
 	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
-	int rc = etcd_flags_password(&s->etcd, &password, e);
+	char node[256];
+	int rc;
 
+	/* An unreachable destination must not delay the repair.  The daemon
+	 * uploads the snapshot later. */
+	s->to = nowhere;
+	if (etcd_flags_password(&s->etcd, &password, e) < 0 ||
+	    discovery_apply(s, e) < 0)
+		return -1;
+	s->quiet = f->hosts.is_host;
+	discovery_report(s);
+	settings_take(s, settings_node(s, node), password.data, &l.take);
+	rc = defrag_discover(&l.defrag, &l.take.etcd, e);
 	if (rc == 0)
-		rc = run(&l, password.data, e);
+		rc = f->measure ? print_disk(&l, e) : defrag_run(&l.defrag, e);
 	if (rc == 0 && f->json)
 		reporter_end(&l.events, f->dry_run ? "dry run" : NULL, "done");
 	else if (rc == 0 && !f->measure)
