@@ -17,6 +17,8 @@ void compare_print(const char *name, const struct sidecar_finding *f);
 /* Run `snapshot list` or `status` for this host, and return the exit code. */
 int list_print(const struct settings *s);
 int status_show(const struct settings *s);
+/* Run `status --ssh`, and return the exit code. */
+int status_ssh_run(const struct backup_flags *hosts, bool json);
 /* Append the daemon's report to `out`, as text or JSON.  This blocks for up to
  * ten seconds, and fails only if there is no report. */
 int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,

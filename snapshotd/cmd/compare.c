@@ -65,42 +65,37 @@ static int check_result(const struct consistency_wait_result *r, bool json,
 	return 0;
 }
 
-static int compare(const struct compare_flags *f, const struct selection *sel,
-                   struct err *e)
+static int compare(struct compare_flags *f, const char *arg, struct err *e)
 {
 	int64_t wait_ms = f->wait_compare_ms > 0 ? f->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
-	const bool is_named = sel->ref.name != NULL;
+	AUTO(selection_close) struct selection sel = { 0 };
 	struct consistency_wait_result r;
 	struct snapshot_file file;
 
-	if (sel->s.dest != NULL)
+	if (discovery_apply(&f->settings, e) < 0)
+		return -1;
+	discovery_report(&f->settings);
+	selection_init(&sel, &f->settings, NULL);
+	if (selection_find(&sel, arg, e) < 0)
+		return -1;
+	if (sel.s.dest != NULL)
 		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
 		               "snapshot in a local snapshot directory");
-	if (is_named && backup_ref_file(&sel->ref, &file, e) < 0)
+	if (sel.ref.name != NULL && backup_ref_file(&sel.ref, &file, e) < 0)
 		return -1;
-	consistency_wait_pending(&sel->s, is_named ? file.name : NULL, wait_ms,
-	                         f->json ? print_json : compare_print, &r);
+	consistency_wait_pending(&sel.s, sel.ref.name ? file.name : NULL,
+	                         wait_ms, f->json ? print_json : compare_print,
+	                         &r);
 	*e = r.err;
 	return r.ok ? check_result(&r, f->json, e) : -1;
 }
 
 static int cmd_compare(struct cli *cli)
 {
-	struct compare_flags *f = cli->options;
 	struct err e = ERR_INIT;
-	struct selection sel;
-	int rc;
 
-	if (discovery_apply(&f->settings, &e) < 0)
-		return cli_fail(&e);
-	discovery_report(&f->settings);
-	selection_init(&sel, &f->settings, NULL);
-	rc = selection_find(&sel, cli->args[0], &e);
-	if (rc == 0)
-		rc = compare(f, &sel, &e);
-	selection_close(&sel);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return compare(cli->options, cli->args[0], &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd snapshotd_cmd_compare = {

@@ -10,7 +10,7 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/repository.h"
 #include "snapshotd/repository/selection.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 #include "util/formats/json_strvec.h"
 
@@ -181,8 +181,6 @@ static int check_remaining(const struct deletion *d, struct err *e)
 	return err_hint(e, "run 'lifeboat snapshot save' first");
 }
 
-/* The recovery windows that depend on certain snapshots. */
-
 /* Add the parts of `one` that `kept` does not cover. */
 static void add_uncovered(struct recovery_points_span one,
                           const struct recovery_points_spans *kept,
@@ -205,13 +203,11 @@ static void add_uncovered(struct recovery_points_span one,
 
 /* Find the periods, on any timeline, that `m` can no longer recover without the
  * snapshots in `removed`, which has a flag for each entry of m->snapshots. */
-static void recovery_loss_find(const struct recovery_points *m,
-                               const bool *removed,
-                               struct recovery_points_spans *out)
+static void find_lost(const struct recovery_points *m, const bool *removed,
+                      struct recovery_points_spans *out)
 {
 	const struct changelog_index *l = &m->changes;
 
-	*out = (struct recovery_points_spans){ .count = 0 };
 	for (size_t i = 0; i < l->count; i++) {
 		struct recovery_points_spans had = { .count = 0 }, kept = had;
 
@@ -273,7 +269,7 @@ static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 	    (d->f->timeline != NULL && choose_timeline(d, &m, e) < 0) ||
 	    check_remaining(d, e) < 0)
 		return -1;
-	recovery_loss_find(&m, d->chosen, &d->lost);
+	find_lost(&m, d->chosen, &d->lost);
 	for (size_t i = 0; i < d->repo.list.count; i++)
 		if (d->chosen[i])
 			strvec_add(&d->files, "%s",
@@ -281,24 +277,12 @@ static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 	return strvec_check(&d->files, e);
 }
 
-/* The operator named these files, and plan() has checked the rest. */
-static int remove_all(const struct deletion *d, struct err *e)
-{
-	for (size_t i = 0; i < d->files.count; i++)
-		if (store_remove(d->repo.store, d->files.list[i], e) < 0)
-			return err_wrap(e, "deleted %zu files, but not '%s'", i,
-			                d->files.list[i]);
-	return 0;
-}
-
 static void format_text(const struct deletion *d, struct buf *out)
 {
-	char shown[ESCAPE_MAX];
-
 	for (size_t i = 0; i < d->files.count; i++)
 		buf_printf(out, "%s %s\n",
 		           d->f->dry_run ? "would delete" : "deleted",
-		           escape_name(d->files.list[i], shown));
+		           SHOWN_NAME(d->files.list[i]));
 	if (d->f->timeline != NULL) {
 		buf_puts(out, "the other timelines do not change\n");
 		return;
@@ -327,9 +311,13 @@ static int run(struct deletion *d, int argc, char **argv, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 
-	if (plan(d, argc, argv, e) < 0 ||
-	    (!d->f->dry_run && remove_all(d, e) < 0))
+	if (plan(d, argc, argv, e) < 0)
 		return -1;
+	/* The operator named these files, and plan() has checked the rest. */
+	for (size_t i = 0; !d->f->dry_run && i < d->files.count; i++)
+		if (store_remove(d->repo.store, d->files.list[i], e) < 0)
+			return err_wrap(e, "deleted %zu files, but not '%s'", i,
+			                d->files.list[i]);
 	if (d->f->json)
 		format_json(d, &text);
 	else

@@ -6,10 +6,8 @@
 #include "backup/verify/drill_attempt.h"
 #include "cluster/backups/backup_flags.h"
 #include "snapshotd/drill/drill.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
 #include "util/base/progress.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
@@ -118,22 +116,21 @@ static int print_json(const struct drill_result *r, bool passed, struct err *e)
 static void print_findings(const struct drill_result *r)
 {
 	const struct drill_findings *f = r->findings;
-	char shown[ESCAPE_LINES_MAX], time[CLOCK_TEXT], span[UNITS_TEXT];
+	const int64_t data_ns = r->data_ms * CLOCK_MS;
 
 	for (size_t i = 0; i < DRILL_CHECKS; i++)
 		(void)printf("  %-11s %s: %s\n", check_names[i].label,
 		             verdicts[f->checks[i].verdict],
-		             escape_lines(f->checks[i].note, shown));
-	clock_format_local(r->data_ms * CLOCK_MS, time);
+		             SHOWN_LINES(f->checks[i].note));
 	if (r->data_ms == 0)
 		(void)puts("  data        of unknown age");
 	else if (data_age_ms(r) < 0)
 		(void)printf("  data        as of %s, which is in the future\n",
-		             time);
+		             SHOWN_TIME(data_ns));
 	else
 		(void)printf("  data        as of %s, %s before the drill\n",
-		             time, units_format_ms(data_age_ms(r), span));
-	(void)printf("  duration    %s\n", units_format_ms(r->took_ms, span));
+		             SHOWN_TIME(data_ns), SHOWN_SPAN(data_age_ms(r)));
+	(void)printf("  duration    %s\n", SHOWN_SPAN(r->took_ms));
 	if (f->has_receipt)
 		(void)puts("  receipt     left in the destination; 'lifeboat "
 		           "status' shows it within ten minutes");
@@ -141,7 +138,7 @@ static void print_findings(const struct drill_result *r)
 
 static void print(const struct drill_result *r, bool is_verbose)
 {
-	char more[60] = "", shown[ESCAPE_MAX];
+	char more[60] = "";
 
 	if (r->replayed > 0)
 		(void)snprintf(more, sizeof(more), " and %" PRIu64 " revision%s"
@@ -158,8 +155,7 @@ static void print(const struct drill_result *r, bool is_verbose)
 		             (double)r->build_ms / 1000,
 		             (double)r->start_ms / 1000);
 	else
-		(void)printf("  snapshot    %s%s\n",
-		             escape_name(r->name, shown), more);
+		(void)printf("  snapshot    %s%s\n", SHOWN_NAME(r->name), more);
 	print_findings(r);
 }
 

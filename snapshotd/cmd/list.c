@@ -7,17 +7,15 @@
 #include "backup/catalog/other_tools.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
+#include "backup/retention/prune_scope.h"
 #include "cluster/backups/backup_flags.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/settings.h"
-#include "snapshotd/repository/prune_plan.h"
 #include "snapshotd/repository/repository.h"
 #include "snapshotd/repository/selection.h"
-#include "util/base/clock.h"
 #include "util/base/colour.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
-#include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
@@ -96,7 +94,8 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
-		const char *exempt = prune_plan_exemption(s, scope, i);
+		const char *exempt = prune_scope_reason(scope, i,
+		                                        s->delete_named);
 
 		if (en->kind == CATALOG_HELPER)
 			continue;
@@ -145,11 +144,8 @@ struct table {
 static const char *name_of(const struct catalog_entry *en, bool cut,
                            char out[ESCAPE_MAX])
 {
-	size_t len = strlen(en->name);
-
 	(void)escape_name(en->name, out);
-	if (cut && len > SUFFIX &&
-	    strcmp(en->name + len - SUFFIX, ".tar.zst") == 0)
+	if (cut && str_has_suffix(en->name, ".tar.zst"))
 		out[strlen(out) - SUFFIX] = '\0';
 	return out;
 }
@@ -158,10 +154,7 @@ static void measure(struct table *t, const struct catalog *list)
 {
 	char name[ESCAPE_MAX];
 
-	t->name = 4;
-	t->state = 5;
-	t->node = 0;
-	t->rows = t->usable = t->bytes = 0;
+	*t = (struct table){ .name = 4, .state = 5, .cut = t->cut };
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
 		int width = (int)escape_width(name_of(en, t->cut, name));
@@ -183,10 +176,7 @@ static void measure(struct table *t, const struct catalog *list)
 
 static int taken_width(void)
 {
-	char now[CLOCK_TEXT];
-
-	clock_format_local(clock_wall_ns(), now);
-	return (int)strlen(now);
+	return (int)strlen(SHOWN_TIME(clock_wall_ns()));
 }
 
 static void print_row(const struct table *t, const struct catalog_entry *en,
@@ -194,12 +184,10 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 {
 	enum colour c = catalog_has_verdict(en) ? verdict_colour(en->verdict)
 	                : COLOUR_NONE;
-	char taken[CLOCK_TEXT], size[UNITS_TEXT];
 	char name[ESCAPE_MAX], text[ESCAPE_MAX];
 	const char *note = en->note;
 
 	(void)name_of(en, t->cut, name);
-	clock_format_local(en->taken * CLOCK_NS, taken);
 	if (!en->ours && catalog_has_verdict(en) && en->note[0] == '\0')
 		note = catalog_word(en->kind);
 	if (en->archived)
@@ -207,13 +195,12 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 	(void)printf("%s%*s  %s%-*s%s  %*s  %9s", name,
 	             t->name - (int)escape_width(name), "", colour_begin(c),
 	             t->state, state_of(en), colour_end(c), taken_width(),
-	             taken, units_format_bytes(en->size, size));
+	             SHOWN_TIME(en->taken * CLOCK_NS), SHOWN_BYTES(en->size));
 	if (t->node > 0)
 		(void)printf("  %-*s", t->node, en->files.name[0] == '\0' ? "-"
 		             : catalog_node_label(&en->files, text));
 	if (en->files.missing[0] != '\0')
-		(void)printf("  lacks %s",
-		             escape_name(en->files.missing, text));
+		(void)printf("  lacks %s", SHOWN_NAME(en->files.missing));
 	(void)printf("%s%s%s%s%s\n", en->pinned ? "  pinned" : "",
 	             why != NULL ? "  " : "", why != NULL ? why : "",
 	             note[0] != '\0' ? "  " : "", escape_name(note, text));
@@ -226,23 +213,18 @@ static void print_summary(const struct table *t, const struct catalog *list)
 	        catalog_newest(list, CATALOG_VERIFIED, NULL);
 	struct err unknown = ERR_INIT;  /* each row has its reason */
 	int64_t now = clock_wall_ns() / CLOCK_NS;
-	char size[UNITS_TEXT], age[UNITS_TEXT];
 
 	(void)printf("%zu snapshot%s, %s; ", t->usable,
-	             t->usable == 1 ? "" : "s",
-	             units_format_bytes(t->bytes, size));
-	if (catalog_check_latest(list, en, "", &unknown) < 0) {
+	             t->usable == 1 ? "" : "s", SHOWN_BYTES(t->bytes));
+	if (catalog_check_latest(list, en, "", &unknown) < 0)
 		(void)printf("the newest verified one is unknown, because some "
 		             "are unreadable\n");
-		return;
-	}
-	if (en == NULL) {
+	else if (en == NULL)
 		(void)printf("%snone is verified%s\n",
 		             colour_begin(COLOUR_BAD), colour_end(COLOUR_BAD));
-		return;
-	}
-	units_format_ms(now > en->taken ? (now - en->taken) * 1000 : 0, age);
-	(void)printf("the newest verified one is %s old\n", age);
+	else
+		(void)printf("the newest verified one is %s old\n", SHOWN_SPAN(
+		             now > en->taken ? (now - en->taken) * 1000 : 0));
 }
 
 static void print_window(const struct recovery_points *m,
@@ -286,13 +268,6 @@ static void print_warnings(const struct recovery_points *m)
 		print_warning(&e);
 }
 
-static void print_timeline(const struct timelines_one *one)
-{
-	char text[TIMELINE_SELECT_TEXT];
-
-	(void)printf("%s\n", timeline_select_describe(one, text));
-}
-
 /* With several timelines, a heading precedes the snapshots of each. */
 static void print_rows(const struct settings *s,
                        const struct prune_scope *scope,
@@ -301,6 +276,7 @@ static void print_rows(const struct settings *s,
 	const struct catalog *list = m->snapshots;
 	const struct timelines *all = &m->timelines;
 	size_t groups = all->count > 1 ? all->count : 0;
+	char text[TIMELINE_SELECT_TEXT];
 
 	for (size_t k = 0; k <= groups; k++) {
 		const struct timelines_one *one = k < groups ? all->list[k]
@@ -308,7 +284,7 @@ static void print_rows(const struct settings *s,
 		bool heading = groups > 0;
 
 		if (one != NULL)
-			print_timeline(one);
+			(void)puts(timeline_select_describe(one, text));
 		for (size_t i = 0; i < list->count; i++) {
 			const struct catalog_entry *en = &list->entries[i];
 
@@ -318,7 +294,8 @@ static void print_rows(const struct settings *s,
 			if (heading && one == NULL)
 				(void)printf("no timeline:\n");
 			heading = false;
-			print_row(t, en, prune_plan_exemption(s, scope, i));
+			print_row(t, en, prune_scope_reason(scope, i,
+			                                    s->delete_named));
 		}
 	}
 }
@@ -408,8 +385,8 @@ static void omit_copies(struct backup_set *set)
 static int list(const struct settings *s, struct backup_set *set, bool json,
                 bool is_legacy, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
-	struct prune_scope scope = PRUNE_SCOPE_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	AUTO(prune_scope_clear) struct prune_scope scope = PRUNE_SCOPE_INIT;
 	struct err ignored = ERR_INIT;
 	int rc = backup_set_list(set, e);
 
@@ -424,8 +401,6 @@ static int list(const struct settings *s, struct backup_set *set, bool json,
 		print_names(&set->snapshots);
 	else if (rc == 0)
 		rc = print_report(s, set, &scope, is_legacy, e);
-	prune_scope_clear(&scope);
-	repository_close(&repo);
 	if (rc < 0 || set->unknown == 0)
 		return rc;
 	return err_set(e, ERR_REMOTE, "the list is incomplete: %zu of %zu "

@@ -8,7 +8,7 @@
 #include "snapshotd/repository/repository.h"
 #include "snapshotd/repository/selection.h"
 #include "snapshotd/upload/pin_copy.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_json.h"
 
@@ -95,13 +95,12 @@ static int change_pin(const struct settings *s, const struct catalog_entry *en,
 
 static int report(const char *name, bool pinned, bool json, struct err *e)
 {
-	char shown[ESCAPE_MAX];
 	struct jsonout o;
 	struct buf line;
 
 	if (!json) {
 		(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
-		             escape_name(name, shown));
+		             SHOWN_NAME(name));
 		return 0;
 	}
 	o = cli_json_begin(&line);
@@ -149,16 +148,14 @@ static int set_pins(const struct cli *cli, bool pinned)
 {
 	const struct pin_flags *f = cli->options;
 	struct err e = ERR_INIT;
-	struct selection sel;
-	int code = 0;
+	AUTO(selection_close) struct selection sel = { 0 };
 
 	selection_init(&sel, &f->settings, NULL);
-	for (int i = 0; code == 0 && i < cli->n_args; i++)
+	for (int i = 0; i < cli->n_args; i++)
 		if (selection_find_snapshot(&sel, cli->args[i], &e) < 0 ||
 		    set_pin(&sel, pinned, f->json, &e) < 0)
-			code = cli_fail(&e);
-	selection_close(&sel);
-	return code;
+			return cli_fail(&e);
+	return 0;
 }
 
 static int cmd_pin(struct cli *cli)

@@ -4,8 +4,7 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/prune_plan.h"
 #include "snapshotd/repository/repository.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
@@ -30,12 +29,11 @@ static const struct cli_opt opts[] = {
 
 static void print_table(const struct prune_plan *plan, bool dry_run)
 {
-	char bytes[UNITS_TEXT], name[ESCAPE_MAX];
+	char name[ESCAPE_MAX];
 	int width = 4;
 
 	for (size_t i = 0; i < plan->count; i++) {
-		int n = (int)escape_width(escape_name(plan->entries[i].name,
-		                                      name));
+		int n = (int)escape_width(SHOWN_NAME(plan->entries[i].name));
 
 		width = n > width ? n : width;
 	}
@@ -48,7 +46,7 @@ static void print_table(const struct prune_plan *plan, bool dry_run)
 	}
 	(void)printf("%s %zu of %zu (%s)\n", dry_run ? "would remove"
 	             : "removed", plan->sum.deleted, plan->count,
-	             units_format_bytes(plan->sum.deleted_bytes, bytes));
+	             SHOWN_BYTES(plan->sum.deleted_bytes));
 }
 
 static int print_json(const struct prune_plan *plan, struct err *e)

@@ -9,7 +9,6 @@
 #include "cluster/backups/backup_flags.h"
 #include "snapshotd/capture/changelog_upload.h"
 #include "snapshotd/cmd/commands.h"
-#include "snapshotd/cmd/status_ssh.h"
 #include "snapshotd/cmd/status_table.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/monitor/metrics_update.h"
@@ -18,7 +17,6 @@
 #include "snapshotd/monitor/status_json.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
-#include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/net/http.h"
 #include "util/net/httpd.h"
@@ -147,7 +145,7 @@ static int read_destination(const struct settings *s,
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
 	struct inventory_options o = { .upload_every_ms = 0 };
 
-	str_copy_upto(d->name, sizeof(d->name), s->dest, strlen(s->dest));
+	STR_COPY(d->name, s->dest);
 	d->checked = now_ms / 1000;
 	repo.is_recent = true;
 	if (read_intervals(s, d->checked, &o, e) < 0 ||

@@ -1,12 +1,11 @@
 /* status_ssh.c - combine the reports of the daemons on the etcd hosts. */
-#include "snapshotd/cmd/status_ssh.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/status_table.h"
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
@@ -155,11 +154,6 @@ static bool has_recipients(const struct json *status)
 {
 	return is_from_daemon(status) &&
 	       json_find(status, "recipients_crc") != NULL;
-}
-
-static const char *recipients_of(const struct json *status)
-{
-	return has_recipients(status) ? json_text_at(status, "recipients") : "";
 }
 
 static void warn_about_recipients(struct report *r)
@@ -318,7 +312,8 @@ static void print_table(const struct report *r, struct buf *b)
 		status_table_add(&cells, age_s >= 0 && age_s < INT32_MAX
 		                 ? units_format_ms(age_s * 1000, text) : "");
 		status_table_add(&cells, format_lag(w->status, text));
-		status_table_add(&cells, recipients_of(w->status));
+		status_table_add(&cells, has_recipients(w->status)
+		                 ? json_text_at(w->status, "recipients") : "");
 	}
 	status_table_print(&cells, b);
 }

@@ -18,9 +18,9 @@
 #include "util/base/buf.h"
 #include "util/base/colour.h"
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/files/fd.h"
@@ -48,22 +48,6 @@ enum { NAMED_MAX = 10 };
 
 /* ---- the report of one file ---- */
 
-/* Run verify_file() with a progress display on standard error. */
-static int verify_with_progress(int fd, const struct verify_options *o,
-                                struct verify_report *out, struct err *e)
-{
-	struct progress bar;
-	struct verify_options with = *o;
-	int rc;
-
-	with.progress = progress_report;
-	with.arg = &bar;
-	progress_start_brief(&bar, 2, "verify", 0, false);
-	rc = verify_file(fd, &with, out, e);
-	progress_end(&bar);
-	return rc;
-}
-
 static const char *const words[] = {
 	[MANIFEST_SKIPPED] = "skipped", [MANIFEST_OK] = "ok",
 	[MANIFEST_FAILED] = "FAILED",
@@ -74,21 +58,20 @@ static void print_check(struct buf *out, const char *name,
 {
 	enum colour colour = r->result == MANIFEST_FAILED ? COLOUR_BAD
 	                 : COLOUR_NONE;
-	char shown[ESCAPE_LINES_MAX];
 
 	buf_printf(out, "  %-9s %s%-8s%s%s%s\n", name, colour_begin(colour),
 	           words[r->result], colour_end(colour),
-	           r->note[0] == '\0' ? "" : " ", escape_lines(r->note, shown));
+	           r->note[0] == '\0' ? "" : " ", SHOWN_LINES(r->note));
 }
 
 static void print_origin(struct buf *out, const struct verify_report *r)
 {
-	char shown[ESCAPE_LINES_MAX], path[PATH_MAX];
+	char path[PATH_MAX];
 
 	if (r->manifest.rescue_verdict != NULL)
 		buf_printf(out, "  written by 'lifeboat rescue', with the "
 		           "verdict '%s'\n",
-		           escape_name(r->manifest.rescue_verdict, shown));
+		           SHOWN_NAME(r->manifest.rescue_verdict));
 	if (r->form == FILE_TYPE_DB_BARE)
 		buf_printf(out, "  this is a member's own database file; to "
 		           "recover from it, see %s\n",
@@ -101,9 +84,8 @@ static void print_report(struct buf *out, const char *name,
 {
 	const struct db_check_summary *s = &r->sum;
 	enum colour colour = verdict_colour(r->verdict);
-	char shown[ESCAPE_LINES_MAX];
 
-	buf_printf(out, "%s: %s, %s%s%s: %s\n", escape_name(name, shown),
+	buf_printf(out, "%s: %s, %s%s%s: %s\n", SHOWN_NAME(name),
 	           file_type_text(r->form), colour_begin(colour),
 	           verdict_word(r->verdict), colour_end(colour),
 	           verdict_text(r->verdict));
@@ -116,7 +98,7 @@ static void print_report(struct buf *out, const char *name,
 	if (r->findings.count > 1)
 		buf_printf(out, "  all findings (%llu):\n%s",
 		             (unsigned long long)r->findings.count,
-		             escape_lines(r->findings.text.data, shown));
+		             SHOWN_LINES(r->findings.text.data));
 	if (r->has_database && r->ok)
 		buf_printf(out, "  revision %llu, %llu live keys, hash %08x, "
 		             "hash_kv %u\n", (unsigned long long)s->revision,
@@ -128,8 +110,6 @@ static void print_report(struct buf *out, const char *name,
 /* Consecutive checks that were skipped for the same reason share a line. */
 static void print_skipped(struct buf *out, const struct verify_report *r)
 {
-	char shown[ESCAPE_LINES_MAX];
-
 	for (enum verify_check c = 0; c < VERIFY_N; c++) {
 		const char *why = r->checks[c].note;
 
@@ -139,11 +119,11 @@ static void print_skipped(struct buf *out, const struct verify_report *r)
 		while (c + 1 < VERIFY_N &&
 		       strcmp(r->checks[c + 1].note, why) == 0)
 			buf_printf(out, ", %s", verify_name(++c));
-		buf_printf(out, " (%s)\n", escape_lines(why, shown));
+		buf_printf(out, " (%s)\n", SHOWN_LINES(why));
 	}
 	if (r->keys.result == MANIFEST_SKIPPED && r->keys.note[0] != '\0')
 		buf_printf(out, "  not run: keys (%s)\n",
-		           escape_lines(r->keys.note, shown));
+		           SHOWN_LINES(r->keys.note));
 }
 
 /* Append one line for a file that has passed, and the limits of that result. */
@@ -152,9 +132,8 @@ static void print_brief(struct buf *out, const char *name,
 {
 	const struct verify_result *pages = &r->checks[VERIFY_PAGES];
 	enum colour colour = verdict_colour(r->verdict);
-	char shown[ESCAPE_LINES_MAX];
 
-	buf_printf(out, "%s: %s%s%s", escape_name(name, shown),
+	buf_printf(out, "%s: %s%s%s", SHOWN_NAME(name),
 	           colour_begin(colour), verdict_word(r->verdict),
 	           colour_end(colour));
 	if (r->verdict != VERDICT_VERIFIED)
@@ -307,10 +286,8 @@ static void fail(struct batch *b, const char *name, struct err *e)
 
 static void add_name(struct names *list, const char *name)
 {
-	char shown[ESCAPE_LINES_MAX];
-
 	if (list->count++ < NAMED_MAX)
-		buf_printf(&list->lines, "\n  %s", escape_name(name, shown));
+		buf_printf(&list->lines, "\n  %s", SHOWN_NAME(name));
 }
 
 /* An error other than a loss says nothing about the snapshot. */
@@ -387,17 +364,22 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 		t->entry != NULL && t->entry->ours ? t->entry : NULL;
 	AUTO(verify_clear) struct verify_report r = VERIFY_REPORT_INIT;
 	AUTO(row_index_close) struct row_index rows = ROW_INDEX_INIT;
+	struct progress bar;
 	const struct verify_options o = {
 		.spill_dir = tempfile_dir(), .stop = b->stop,
 		.rows = ours != NULL ? &rows : NULL,
+		.progress = progress_report, .arg = &bar,
 	};
 	struct err e = ERR_INIT;
 	AUTO_FD int fd = -1;
 	int rc = -1;
 
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
-	    snapshot_file_decrypt(&fd, b->s->backups.identity, &e) == 0)
-		rc = verify_with_progress(fd, &o, &r, &e);
+	    snapshot_file_decrypt(&fd, b->s->backups.identity, &e) == 0) {
+		progress_start_brief(&bar, 2, "verify", 0, false);
+		rc = verify_file(fd, &o, &r, &e);
+		progress_end(&bar);
+	}
 	record(b, t, &r, rc < 0 ? &e : NULL);
 	/* Use the catalog's verdict, which includes any consistency check that
 	 * finished after the manifest was written. */
@@ -408,18 +390,19 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	if (rc == 0 && r.ok)
 		rc = key_verify_run(fd, ours != NULL ? &b->sel.ref.set->points
 		                                     : NULL, ours, &r, &e);
-	if (rc < 0)
+	b->checked++;
+	if (rc < 0) {
 		fail_snapshot(b, name, &e);
-	else if (b->s->json)
+		return;
+	}
+	if (b->s->json)
 		print_json(&b->out, name, &r);
 	else
 		print_text(b, name, &r);
-	if (rc == 0)
-		note_error(b, kind_of_report(&r));
-	if (rc == 0 && (kind_of_report(&r) != ERR_NONE ||
-	                r.changes.result == MANIFEST_FAILED))
+	note_error(b, kind_of_report(&r));
+	if (kind_of_report(&r) != ERR_NONE ||
+	    r.changes.result == MANIFEST_FAILED)
 		add_name(&b->failed, name);
-	b->checked++;
 }
 
 /* Returns the number of snapshots. */

@@ -11,20 +11,14 @@
 
 enum { EXTRAS = 4, HOUR_S = 3600 };
 
-const char *prune_plan_exemption(const struct settings *s,
-                                 const struct prune_scope *scope, size_t i)
-{
-	return prune_scope_reason(scope, i, s->delete_named);
-}
-
 static void add_entry(struct prune_plan *plan,
                       const struct prune_plan_input *in, size_t i)
 {
 	const struct catalog_entry *en = &in->list->entries[i];
 	const struct catalog_entry *original =
 		in->local != NULL ? catalog_find(in->local, en->name) : NULL;
-	const char *spared = prune_plan_exemption(in->settings, &plan->scope,
-	                                          i);
+	const char *spared = prune_scope_reason(&plan->scope, i,
+	                                        in->settings->delete_named);
 	bool is_extra;
 
 	if (spared == NULL && plan->scope.own == NULL)

@@ -37,10 +37,6 @@ struct prune_plan_input {
 	bool lacks_space;
 };
 
-/* Return why entry `i` of the scope's list is exempt from retention, or
- * NULL. */
-const char *prune_plan_exemption(const struct settings *s,
-                                 const struct prune_scope *scope, size_t i);
 /* The plan borrows the catalogs. Call prune_plan_clear() even on failure. */
 int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
                     struct err *e) MUST_USE;
