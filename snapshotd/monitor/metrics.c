@@ -7,8 +7,6 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/status.h"
-#include "snapshotd/monitor/status_json.h"
-#include "snapshotd/monitor/status_page.h"
 #include "util/base/commit.h"
 #include "util/base/utf8.h"
 #include "util/base/version.h"
@@ -334,30 +332,6 @@ static void print_changes(const struct metrics *m, struct buf *b)
 		put_all(b, DESTINATION_AT_RISK, at_risk, n);
 }
 
-static void print_destinations(const struct metrics *m, struct buf *b)
-{
-	struct sample verified[DESTINATIONS_MAX], copied[DESTINATIONS_MAX];
-	struct sample removed[DESTINATIONS_MAX], failures[DESTINATIONS_MAX];
-	size_t n = m->destination_count, verified_count = 0;
-
-	if (n == 0)
-		return;
-	for (size_t i = 0; i < n; i++) {
-		const struct metrics_destination *d = &m->dests[i];
-
-		if (d->verified != 0)
-			verified[verified_count++] =
-				integer(d->name, (uint64_t)d->verified);
-		copied[i] = integer(d->name, d->copied);
-		removed[i] = integer(d->name, d->removed);
-		failures[i] = integer(d->name, d->failures);
-	}
-	put_all(b, DESTINATION_VERIFIED, verified, verified_count);
-	put_all(b, DESTINATION_COPIED, copied, n);
-	put_all(b, DESTINATION_REMOVED, removed, n);
-	put_all(b, DESTINATION_FAILURES, failures, n);
-}
-
 enum { UNKNOWN = -1 };
 
 static int64_t known_if(bool is_known, int64_t value)
@@ -378,6 +352,14 @@ static int64_t offsite_value(const struct metrics *m,
 	struct health h;
 
 	switch (id) {
+	case DESTINATION_VERIFIED:
+		return known_if(d->verified != 0, d->verified);
+	case DESTINATION_COPIED:
+		return (int64_t)d->copied;
+	case DESTINATION_REMOVED:
+		return (int64_t)d->removed;
+	case DESTINATION_FAILURES:
+		return (int64_t)d->failures;
 	case DESTINATION_HEALTHY:
 		health_evaluate_destination(m, d, &h);
 		return known_if(status_of_destination(d, &h) != STATUS_WARNING,
@@ -422,8 +404,8 @@ static void print_offsite(const struct metrics *m, struct buf *b)
 {
 	struct sample all[DESTINATIONS_MAX];
 
-	for (enum metric id = DESTINATION_HEALTHY; id <= DESTINATION_DRILL_OK;
-	     id++) {
+	for (enum metric id = DESTINATION_VERIFIED;
+	     m->destination_count > 0 && id <= DESTINATION_DRILL_OK; id++) {
 		size_t n = 0;
 
 		for (const struct metrics_destination *d = m->dests;
@@ -433,18 +415,9 @@ static void print_offsite(const struct metrics *m, struct buf *b)
 			if (value >= 0)
 				all[n++] = integer(d->name, (uint64_t)value);
 		}
-		if (n > 0)
+		if (n > 0 || id == DESTINATION_VERIFIED)
 			put_all(b, id, all, n);
 	}
-}
-
-static void print_drill(const struct metrics *m, struct buf *b)
-{
-	if (m->drill.at == 0)
-		return;
-	put(b, DRILL_TIME, (uint64_t)m->drill.at);
-	put(b, DRILL_OK, m->drill.ok);
-	put(b, DRILL_DURATION, (uint64_t)m->drill.took_ms / 1000);
 }
 
 void metrics_print(const struct metrics *m, struct buf *b)
@@ -456,9 +429,12 @@ void metrics_print(const struct metrics *m, struct buf *b)
 	print_database(&m->database, b);
 	print_dir(m, b);
 	print_changes(m, b);
-	print_destinations(m, b);
 	print_offsite(m, b);
-	print_drill(m, b);
+	if (m->drill.at != 0) {
+		put(b, DRILL_TIME, (uint64_t)m->drill.at);
+		put(b, DRILL_OK, m->drill.ok);
+		put(b, DRILL_DURATION, (uint64_t)m->drill.took_ms / 1000);
+	}
 	if (m->certificate.until > 0)
 		put(b, CERTIFICATE_EXPIRY, (uint64_t)m->certificate.until);
 	if (m->ping.on)
