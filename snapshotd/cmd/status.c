@@ -14,7 +14,6 @@
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
-#include "snapshotd/monitor/status_json.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/cli/cli.h"

@@ -8,9 +8,11 @@
 
 #include "backup/catalog/recency.h"
 #include "snapshotd/monitor/offsite.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 enum { CHANGES_MS = 60000 };            /* the normal lag is half a second */
+
+#define SHOWN_SECONDS(s) SHOWN_SPAN((s) * 1000)
 
 static int64_t since(const struct schedule_time *t,
                      const struct schedule_time *now)
@@ -18,12 +20,6 @@ static int64_t since(const struct schedule_time *t,
 	if (t->mono >= 0 && t->mono <= now->mono)
 		return now->mono - t->mono;
 	return now->wall - t->wall;
-}
-
-/* Format a duration such as "6h 12m". */
-static const char *duration(int64_t s, char out[UNITS_TEXT])
-{
-	return units_format_ms(s * 1000, out);
 }
 
 /* Mark the daemon as unhealthy, replacing any earlier reason. */
@@ -43,7 +39,6 @@ static void check_none(const struct metrics *m, struct health *h)
 {
 	int64_t up = since(&m->started, &m->now);
 	int64_t grace = m->grace_s + metrics_max_age(m) - m->max_age_s;
-	char t[UNITS_TEXT];
 
 	h->age_s = -1;
 	if (m->had_verified && !metrics_is_deferring(m))
@@ -52,42 +47,39 @@ static void check_none(const struct metrics *m, struct health *h)
 	else if (up <= grace)
 		(void)snprintf(h->why, sizeof(h->why),
 		               "no verified snapshot yet; the grace period "
-		               "ends in %s",
-		               duration(grace - up, t));
+		               "ends in %s", SHOWN_SECONDS(grace - up));
 	else
 		fail(h, "no verified snapshot since the daemon started %s ago",
-		     duration(up, t));
+		     SHOWN_SECONDS(up));
 }
 
 static void check_age(const struct metrics *m, struct health *h)
 {
 	int64_t age = since(&m->verified, &m->now), max = metrics_max_age(m);
-	char t[UNITS_TEXT], limit[UNITS_TEXT];
 
 	h->age_s = age > 0 ? age : 0;
 	if (recency_is_future(m->now.wall - age, m->now.wall))
 		fail(h, "the last verified snapshot is dated %s in the future; "
-		     "check the system clock", duration(-age, t));
+		     "check the system clock", SHOWN_SECONDS(-age));
 	else if (age > max)
 		fail(h, "the last verified snapshot is %s old, which exceeds "
-		     "the limit of %s", duration(h->age_s, t),
-		     duration(max, limit));
+		     "the limit of %s", SHOWN_SECONDS(h->age_s),
+		     SHOWN_SECONDS(max));
 	else
 		(void)snprintf(h->why, sizeof(h->why),
 		               "the last verified snapshot is %s old (limit "
-		               "%s)", duration(h->age_s, t),
-		               duration(max, limit));
+		               "%s)", SHOWN_SECONDS(h->age_s),
+		               SHOWN_SECONDS(max));
 }
 
 static void check_intact_age(const struct metrics_destination *d, int64_t now,
                              int64_t limit_s, struct health *h)
 {
 	const int64_t age = now - d->inventory.snapshot_at;
-	char t[UNITS_TEXT];
 
 	if (d->inventory.is_recoverable && age > limit_s)
 		fail(h, "the newest snapshot in destination '%s' is %s old",
-		     d->name, duration(age, t));
+		     d->name, SHOWN_SECONDS(age));
 }
 
 /* The newest snapshot in a destination may exceed the local age limit by the
@@ -97,14 +89,13 @@ static void check_copies(const struct metrics *m,
 {
 	const int64_t limit = metrics_max_age(m) + m->grace_s;
 	const int64_t age = m->now.wall - d->verified;
-	char t[UNITS_TEXT];
 
 	if (d->verified == 0 && m->now.mono >= d->unknown_until_s &&
 	    since(&m->started, &m->now) > limit)
 		fail(h, "no verified snapshot in destination '%s'", d->name);
 	else if (d->verified != 0 && age > limit)
 		fail(h, "the newest verified snapshot in destination '%s' is "
-		     "%s old", d->name, duration(age, t));
+		     "%s old", d->name, SHOWN_SECONDS(age));
 	else if (metrics_is_deferring(m))
 		check_intact_age(d, m->now.wall, m->max_age_s + m->grace_s, h);
 }
@@ -144,15 +135,14 @@ bool health_copy_is_late(const struct metrics_shipped *c, int64_t grace_s)
 static void check_changes(const struct metrics *m, struct health *h)
 {
 	const struct metrics_changelog *c = &m->changes;
-	char t[UNITS_TEXT];
 
 	if (health_log_is_late(c) && m->database.no_quorum)
 		fail(h, DATABASE_STATUS_NO_QUORUM ", and the change log ended "
 		     "%s ago; run 'lifeboat doctor'",
-		     duration(c->at_risk_ms / 1000, t));
+		     SHOWN_SECONDS(c->at_risk_ms / 1000));
 	else if (h->ok && health_log_is_late(c))
 		fail(h, "the change log is %s behind etcd%s%.*s",
-		     duration(c->at_risk_ms / 1000, t),
+		     SHOWN_SECONDS(c->at_risk_ms / 1000),
 		     c->why[0] != '\0' ? ": " : "",
 		     (int)strcspn(c->why, "\n"), c->why);
 }
@@ -178,11 +168,10 @@ static void check_complete(const struct metrics_destination *d, int64_t grace_s,
 	const struct inventory *v = &d->inventory;
 	const struct drill_receipt *drill = drill_receipts_failed(&v->drills);
 	const struct inventory_node *incomplete = inventory_nodes_incomplete(v);
-	char t[UNITS_TEXT];
 
 	if (health_copy_is_late(&d->changes, grace_s))
 		fail(out, "the change log is %s behind etcd in destination "
-		     "'%s'", duration(d->changes.at_risk_ms / 1000, t),
+		     "'%s'", SHOWN_SECONDS(d->changes.at_risk_ms / 1000),
 		     d->name);
 	else if (v->is_recoverable && v->problem[0] != '\0')
 		fail(out, "destination '%s' cannot restore its newest state: "

@@ -4,8 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 enum { REPAIR_SHOWN_S = 24 * 3600 };
 
@@ -41,7 +40,6 @@ bool offsite_summary(const struct metrics *m, bool is_healthy,
                      char out[OFFSITE_TEXT])
 {
 	const struct metrics_destination *best = NULL;
-	char lag[UNITS_TEXT];
 
 	for (const struct metrics_destination *d = m->dests;
 	     is_healthy && d < m->dests + m->destination_count; d++)
@@ -61,7 +59,7 @@ bool offsite_summary(const struct metrics *m, bool is_healthy,
 		(void)snprintf(out, OFFSITE_TEXT, "if all nodes were lost now, "
 		               "a restore from '%s' would lack at most the "
 		               "last %s of changes", best->name,
-		               units_format_ms(best->lag_ms, lag));
+		               SHOWN_SPAN(best->lag_ms));
 	return best != NULL;
 }
 
@@ -86,14 +84,13 @@ static void describe_reach(const struct inventory *v, bool is_healthy,
                            char *out, size_t size)
 {
 	const struct recovery_points_spans *s = &v->history.spans;
-	char from[CLOCK_TEXT], until[CLOCK_TEXT], gaps[40] = "";
+	char gaps[40] = "";
 
 	if (s->count == 0 ||
 	    s->list[s->count - 1].until_ms / 1000 < v->snapshot_at) {
 		(void)snprintf(out, size, "%s the snapshot of %s",
 		               is_healthy ? "restores" : "failing; has",
-		               clock_format_local(v->snapshot_at * CLOCK_NS,
-		                                  until));
+		               SHOWN_TIME(v->snapshot_at * CLOCK_NS));
 		return;
 	}
 	if (s->count > 1)
@@ -101,10 +98,9 @@ static void describe_reach(const struct inventory *v, bool is_healthy,
 		               s->count - 1, s->count == 2 ? "" : "s");
 	(void)snprintf(out, size, "%s from %s%s until %s%s",
 	               is_healthy ? "restores" : "failing; has files",
-	               clock_format_ms(s->list[0].from_ms, from),
+	               SHOWN_TIME_MS(s->list[0].from_ms),
 	               v->is_partial ? " (older files not checked)" : "",
-	               clock_format_ms(s->list[s->count - 1].until_ms, until),
-	               gaps);
+	               SHOWN_TIME_MS(s->list[s->count - 1].until_ms), gaps);
 }
 
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
@@ -113,7 +109,7 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 	const struct inventory *v = &d->inventory;
 	const struct drill_receipt *drill = drill_receipts_last(&v->drills,
 	                                                        false);
-	char reach[200], lag[UNITS_TEXT], age[UNITS_TEXT], drilled[60] = "";
+	char reach[200], age[UNITS_TEXT], drilled[60] = "";
 
 	if (d->checked == 0)
 		return "not checked yet";
@@ -132,7 +128,7 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 		(void)snprintf(drilled, sizeof(drilled), "; passed a drill %s "
 		               "ago", age_of(drill->at, now, age));
 	(void)snprintf(out, OFFSITE_TEXT, "%s; lag %s; checked %s ago%s", reach,
-	               units_format_ms(d->lag_ms, lag),
+	               SHOWN_SPAN(d->lag_ms),
 	               age_of(d->checked, now, age), drilled);
 	return out;
 }

@@ -34,33 +34,30 @@ static enum status_state failing_if(bool failed)
 	return failed ? STATUS_FAILING : STATUS_NEUTRAL;
 }
 
-static const char *format_failures(uint64_t count, char out[64])
+static void print_failures(const struct lines *l, const char *title,
+                           uint64_t count, const char *why)
 {
 	if (count == 1)
-		return "the last attempt failed";
-	(void)snprintf(out, 64, "the last %" PRIu64 " attempts failed", count);
-	return out;
+		line(l, STATUS_FAILING, title, "the last attempt failed: %s",
+		     why);
+	else if (count > 1)
+		line(l, STATUS_FAILING, title,
+		     "the last %" PRIu64 " attempts failed: %s", count, why);
 }
 
 static void print_snapshots(const struct metrics *m, const struct lines *l)
 {
-	char wait[UNITS_TEXT];
-	char failures[64];
+	const int64_t wait_s = m->next_at - m->now.wall;
 
 	if (m->verified.wall > 0)
 		line(l, STATUS_NEUTRAL, "snapshot", "%s, taken %s, %s",
 		     m->verified_name, SHOWN_TIME(m->verified.wall * CLOCK_NS),
 		     SHOWN_BYTES(m->verified_bytes));
-	if (m->consecutive_failures > 0)
-		line(l, STATUS_FAILING, "snapshot", "%s: %s",
-		     format_failures(m->consecutive_failures, failures),
-		     m->last_error);
-	if (m->next_at <= 0)
-		return;
-	units_format_ms((m->next_at > m->now.wall
-	                 ? m->next_at - m->now.wall : 0) * 1000, wait);
-	line(l, STATUS_NEUTRAL, "next", "%s, in %s",
-	     SHOWN_TIME(m->next_at * CLOCK_NS), wait);
+	print_failures(l, "snapshot", m->consecutive_failures, m->last_error);
+	if (m->next_at > 0)
+		line(l, STATUS_NEUTRAL, "next", "%s, in %s",
+		     SHOWN_TIME(m->next_at * CLOCK_NS),
+		     SHOWN_SPAN(wait_s > 0 ? wait_s * 1000 : 0));
 }
 
 static void print_database(const struct database_status *s,
@@ -80,7 +77,7 @@ static void print_database(const struct database_status *s,
 
 static void print_dir(const struct metrics *m, const struct lines *l)
 {
-	char counts[300] = "", used[UNITS_TEXT], available[UNITS_TEXT];
+	char counts[300] = "";
 	uint64_t sum = 0;
 	size_t len = 0;
 
@@ -97,9 +94,8 @@ static void print_dir(const struct metrics *m, const struct lines *l)
 	line(l, failing_if(m->archives[VERDICT_DAMAGED] > 0 ||
 	                   m->archives[VERDICT_DIVERGED] > 0),
 	     "directory", "%s: %s, %s; %s free", m->dir,
-	     len > 0 ? counts : "no snapshots",
-	     units_format_bytes(sum, used),
-	     units_format_bytes(m->free_bytes, available));
+	     len > 0 ? counts : "no snapshots", SHOWN_BYTES(sum),
+	     SHOWN_BYTES(m->free_bytes));
 	if (m->space_warning[0] != '\0')
 		line(l, STATUS_WARNING, "directory", "%s", m->space_warning);
 }
@@ -119,13 +115,10 @@ static void print_drill(const struct metrics *m, const struct lines *l)
 
 static void print_ping(const struct metrics_ping *p, const struct lines *l)
 {
-	char failures[64];
-
 	if (!p->on)
 		return;
 	if (p->failures > 0)
-		line(l, STATUS_FAILING, "ping", "%s: %s",
-		     format_failures(p->failures, failures), p->why);
+		print_failures(l, "ping", p->failures, p->why);
 	else if (p->at != 0)
 		line(l, STATUS_NEUTRAL, "ping", "delivered %s",
 		     SHOWN_TIME(p->at * CLOCK_NS));
@@ -210,6 +203,22 @@ enum status_state status_of_destination(const struct metrics_destination *d,
 		return STATUS_FAILING;
 	return d->inventory.is_recoverable && !d->is_unknown ? STATUS_GOOD
 	                                                     : STATUS_WARNING;
+}
+
+void status_put_html(struct buf *b, const char *text)
+{
+	char shown[ESCAPE_MAX];
+
+	for (const char *c = escape_name(text, shown); *c != '\0'; c++) {
+		if (*c == '<')
+			buf_puts(b, "&lt;");
+		else if (*c == '&')
+			buf_puts(b, "&amp;");
+		else if (*c == '"')
+			buf_puts(b, "&quot;");
+		else
+			buf_append(b, c, 1);
+	}
 }
 
 /* ---- plain text ---- */

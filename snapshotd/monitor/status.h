@@ -1,5 +1,4 @@
-/* status.h - the daemon's status as lines of text, for `lifeboat status` and
- * the status page. */
+/* status.h - the daemon's status as lines of text, as JSON and as a page. */
 #pragma once
 
 #include "snapshotd/monitor/health.h"
@@ -26,3 +25,19 @@ enum status_state status_of_destination(const struct metrics_destination *d,
 void status_print(const struct metrics *m, struct buf *b);
 void status_print_health(struct buf *b, const struct health *h);
 void status_print_line(struct buf *b, const char *title, const char *text);
+/* Append untrusted text, for use as HTML content or in a quoted attribute. */
+void status_put_html(struct buf *b, const char *text);
+
+/* Append one JSON object; return the HTTP status, 200 or 503. */
+unsigned status_json_print(const struct metrics *m, struct buf *b);
+/* Add the fields that describe a destination to the current object. */
+void status_json_destination(const struct metrics_destination *d,
+                             const struct health *h, int64_t now,
+                             struct jsonout *o);
+
+/* Append the HTML page, which has no scripts and loads nothing. */
+void status_page_print(const struct metrics *m, struct buf *b);
+/* Append its chart of the recovery windows: one lane for the snapshot directory
+ * and for each destination.  The chart's CSS uses the colours of the page. */
+void status_chart_print(const struct metrics *m, struct buf *b);
+extern const char status_chart_style[];

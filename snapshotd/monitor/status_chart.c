@@ -1,12 +1,10 @@
 /* status_chart.c - draw the recovery windows.  Positions are percentages, so
  * the chart fits any width while its text keeps its size. */
-#include "snapshotd/monitor/status_chart.h"
+#include "snapshotd/monitor/status.h"
 
 #include <stdio.h>
 #include <time.h>
 
-#include "snapshotd/monitor/health.h"
-#include "snapshotd/monitor/html.h"
 #include "util/base/shown.h"
 
 enum {
@@ -103,7 +101,7 @@ static void put_label(const struct chart *c, const char *name, const char *note,
 	for (size_t i = 0; i < h->snapshot_count; i++)
 		older += h->snapshots[i].taken < c->from;
 	buf_puts(c->b, "<p><strong>");
-	html_put(c->b, name);
+	status_put_html(c->b, name);
 	buf_puts(c->b, "</strong>");
 	if (note[0] != '\0')
 		buf_printf(c->b, " &middot; %s", note);
@@ -224,7 +222,7 @@ static void put_axis(const struct chart *c)
 	}
 	buf_printf(c->b, "<span class=\"now\" style=\"right:%.2f%%\">now<br>",
 	           100 - percent(c, c->now));
-	html_put(c->b, local_time(c->now).tm_zone);
+	status_put_html(c->b, local_time(c->now).tm_zone);
 	buf_puts(c->b, "</span>\n</div>\n");
 }
 

@@ -1,8 +1,7 @@
 /* status_json.c - write the daemon's status as JSON. */
-#include "snapshotd/monitor/status_json.h"
+#include "snapshotd/monitor/status.h"
 
 #include "snapshotd/monitor/offsite.h"
-#include "snapshotd/monitor/status.h"
 #include "util/base/str.h"
 #include "util/formats/json_strvec.h"
 

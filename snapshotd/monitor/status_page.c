@@ -1,13 +1,10 @@
 /* status_page.c - lay out the status page. */
-#include "snapshotd/monitor/status_page.h"
+#include "snapshotd/monitor/status.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 
-#include "snapshotd/monitor/html.h"
 #include "snapshotd/monitor/offsite.h"
-#include "snapshotd/monitor/status.h"
-#include "snapshotd/monitor/status_chart.h"
 #include "util/base/shown.h"
 #include "util/base/version.h"
 
@@ -68,7 +65,7 @@ static void put_element(struct buf *b, const char *tag, enum status_state state,
                         const char *text)
 {
 	buf_printf(b, "<%s%s>", tag, class_of(state));
-	html_put(b, text);
+	status_put_html(b, text);
 }
 
 /* ---- the summary ---- */
@@ -95,7 +92,7 @@ static void warn_about_unknown(const struct metrics *m, struct buf *b)
 		if (status_of_destination(d, &h) != STATUS_WARNING)
 			continue;
 		put_element(b, "p", STATUS_WARNING, "Destination '");
-		html_put(b, d->name);
+		status_put_html(b, d->name);
 		buf_puts(b, "' is not known to restore anything now.\n");
 	}
 }
@@ -111,10 +108,10 @@ static void print_summary(const struct metrics *m, const struct health *h,
 	buf_printf(b, "<header%s>\n<p class=\"cost\">",
 	           class_of(h->ok && !is_recoverable ? STATUS_WARNING
 	                                             : health));
-	html_put(b, cost);
+	status_put_html(b, cost);
 	buf_printf(b, ".\n<p id=\"health\"%s>%s: ", class_of(health),
 	           h->ok ? "Healthy" : "Failing");
-	html_put(b, h->why);
+	status_put_html(b, h->why);
 	buf_puts(b, ".\n");
 	if (m->database.no_quorum && !health_log_is_late(&m->changes))
 		put_element(b, "p", STATUS_WARNING, DATABASE_STATUS_NO_QUORUM
@@ -214,7 +211,7 @@ static void print_title(const struct metrics *m, struct buf *b)
 	buf_puts(b, "etcd backups");
 	if (metrics_cluster(m)[0] != '\0')
 		buf_puts(b, " of cluster ");
-	html_put(b, metrics_cluster(m));
+	status_put_html(b, metrics_cluster(m));
 }
 
 void status_page_print(const struct metrics *m, struct buf *b)
@@ -229,14 +226,14 @@ void status_page_print(const struct metrics *m, struct buf *b)
 	           "<meta http-equiv=\"refresh\" content=\"60\">\n"
 	           "<link rel=\"icon\" href=\"data:,\">\n<title>%s",
 	           h.ok ? "" : "Failing: ");
-	html_put(b, m->node);
+	status_put_html(b, m->node);
 	buf_puts(b, ": ");
 	print_title(m, b);
 	buf_printf(b, "</title>\n<style>\n%s%s</style>\n<h1>", style,
 	           status_chart_style);
 	print_title(m, b);
 	buf_puts(b, " on ");
-	html_put(b, m->node);
+	status_put_html(b, m->node);
 	buf_puts(b, "</h1>\n");
 	print_summary(m, &h, b);
 	buf_puts(b, "<h2>Recovery windows</h2>\n");

@@ -8,7 +8,6 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/status.h"
-#include "snapshotd/monitor/status_page.h"
 
 #define NOW ((int64_t)1795154400)
 #define H ((int64_t)3600)

@@ -12,8 +12,7 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/metrics_update.h"
-#include "snapshotd/monitor/status_json.h"
-#include "snapshotd/monitor/status_page.h"
+#include "snapshotd/monitor/status.h"
 #include "util/base/version.h"
 
 #define NOW ((int64_t)1795154400)
