@@ -190,8 +190,9 @@ static int confirm_time(struct prune_plan *plan,
 	return 0;
 }
 
-void prune_plan_overrule(struct prune_plan *plan, struct retention_entry *r,
-                         const char *reason)
+/* Keep a snapshot that the rules delete, or delete one that they keep. */
+static void overrule(struct prune_plan *plan, struct retention_entry *r,
+                     const char *reason)
 {
 	r->keep = !r->keep;
 	STR_COPY(r->reason, reason);
@@ -234,8 +235,7 @@ static void expire_extras(struct prune_plan *plan,
 		if ((in->lacks_space || plan->now - r->time > window_s ||
 		     (kept >= EXTRAS && r->time / HOUR_S == hour)) &&
 		    has_successor(&plan->scope, r->name)) {
-			prune_plan_overrule(plan, r, "extra, and replaced by a "
-			                    "newer one");
+			overrule(plan, r, "extra, and replaced by a newer one");
 			plan->shortens_window = false;
 		} else {
 			kept++;
@@ -268,8 +268,7 @@ static void keep_window_base(struct prune_plan *plan, int64_t window_s)
 	for (size_t i = 0; !base->keep && i < list->count; i++)
 		if (name_parse_changelog(list->entries[i].name, &n) &&
 		    n.revision <= base->revision + 1) {
-			prune_plan_overrule(plan, base,
-			                    "starts the recovery window");
+			overrule(plan, base, "starts the recovery window");
 			/* Another node may already have pruned its copy. */
 			base->is_doubtful = true;
 		}
@@ -287,9 +286,71 @@ static void keep_working_files(struct prune_plan *plan, const char *dir)
 		struct retention_entry *r = &plan->entries[i];
 
 		if (!r->keep && strcmp(r->name, w.snapshot) == 0)
-			prune_plan_overrule(plan, r, "has the node files that "
-			                    "last worked");
+			overrule(plan, r, "has the node files that last "
+			         "worked");
 	}
+}
+
+/* Do the signed snapshots alone fill every rule, so that any older one would
+ * expire?  Returns 1 or 0. */
+static int fills_rules(const struct prune_plan *plan,
+                       const struct prune_plan_input *in, struct err *e)
+{
+	AUTO_FREE struct retention_entry *all =
+		calloc(plan->count + 1, sizeof(*all));
+	struct retention_sum sum;
+
+	if (all == NULL)
+		return err_nomem(e);
+	all[0] = (struct retention_entry){
+		.name = "", .time = 1, .stored = 1, .verdict = VERDICT_VERIFIED,
+	};
+	(void)memcpy(all + 1, plan->entries, plan->count * sizeof(*all));
+	if (retention_plan(all, plan->count + 1, in->rules, plan->now, &sum,
+	                   e) < 0)
+		return -1;
+	return !all[0].keep;
+}
+
+/* Is `en` from before the first signed snapshot, and of the same timeline? */
+static bool precedes_signed(const struct prune_scope *s,
+                            const struct catalog_entry *en)
+{
+	if (s->own == NULL || en->kind != CATALOG_UNSIGNED ||
+	    en->taken >= s->list->entries[s->first].taken)
+		return false;
+	for (size_t i = s->first; i < s->end; i++)
+		if (prune_scope_owner(s, i) == PRUNE_SCOPE_OWN &&
+		    timeline_is_set(en->timeline) &&
+		    timeline_is_same(en->timeline,
+		                     s->list->entries[i].timeline))
+			return true;
+	return false;
+}
+
+/* Let the snapshots from before signing expire.  They are never counted, so a
+ * forged one cannot displace another. */
+static int expire_unsigned(struct prune_plan *plan,
+                           const struct prune_plan_input *in, struct err *e)
+{
+	int is_full = 0;
+
+	for (size_t i = 0, k = 0; i < in->list->count && k < plan->count; i++) {
+		const struct catalog_entry *en = &in->list->entries[i];
+		struct retention_entry *r = &plan->entries[k];
+
+		if (r->name != en->name)
+			continue;
+		k++;
+		if (r->pinned || !precedes_signed(&plan->scope, en) ||
+		    name_is_given(en->name) ||
+		    plan->now - en->taken <= in->rules->age_ms / 1000)
+			continue;
+		if (!is_full && (is_full = fills_rules(plan, in, e)) <= 0)
+			return is_full;
+		overrule(plan, r, "replaced by signed snapshots");
+	}
+	return 0;
 }
 
 int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
@@ -318,7 +379,7 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	/* In a destination, the other nodes would delete it again. */
 	if (in->local == NULL)
 		keep_working_files(out, s->dir);
-	return prune_plan_unsigned_expire(out, in, e);
+	return expire_unsigned(out, in, e);
 }
 
 /* Has the node of `en` stored a later verified snapshot of its timeline? */

@@ -56,12 +56,3 @@ bool prune_plan_was_pruned(const struct prune_plan *plan,
 int prune_plan_apply(const struct prune_plan *plan, struct store *store,
                      uint64_t *removed, struct err *e) MUST_USE;
 void prune_plan_clear(struct prune_plan *plan);
-
-/* ---- for the steps of prune_plan_make() ---- */
-
-/* Keep a snapshot that the rules delete, or delete one that they keep. */
-void prune_plan_overrule(struct prune_plan *plan, struct retention_entry *r,
-                         const char *reason);
-int prune_plan_unsigned_expire(struct prune_plan *plan,
-                               const struct prune_plan_input *in,
-                               struct err *e) MUST_USE;
