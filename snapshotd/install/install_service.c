@@ -30,8 +30,10 @@ EMBED_FILE(unit_template, "share/systemd/lifeboat-snapshotd.service.in");
                   "edit' to change it.\n"
 #define COPY_MARK "# 'lifeboat daemon uninstall' also removes "
 
-/* The directories for a copy of the executable, in order of preference. */
-static const char *const copy_dirs[] = { "/usr/local/bin", "/opt/bin", NULL };
+/* The paths for a copy of the executable, in order of preference. */
+static const char *const copies[] = {
+	"/usr/local/bin/lifeboat", "/opt/bin/lifeboat",
+};
 
 /* Read the unit in /etc.  Return 1 if an installation wrote it, and set `copy`
  * to the executable that it copied, or to "". */
@@ -39,21 +41,18 @@ static int read_own_unit(char copy[PATH_MAX], struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char line[200];
-	int rc = 0;
 
 	copy[0] = '\0';
 	if (file_read(UNIT, &text, e) < 0)
-		rc = e->kind == ERR_MISSING ? 0 : -1;
-	else if (text.len > 0)
-		rc = strncmp(text.data, UNIT_MARK, strlen(UNIT_MARK)) == 0;
-	for (size_t i = 0; rc == 1 && copy_dirs[i] != NULL; i++) {
-		(void)snprintf(line, sizeof(line), COPY_MARK "%s/lifeboat\n",
-		               copy_dirs[i]);
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (text.len == 0 || !str_has_prefix(text.data, UNIT_MARK))
+		return 0;
+	for (size_t i = 0; i < COUNT(copies); i++) {
+		(void)snprintf(line, sizeof(line), COPY_MARK "%s\n", copies[i]);
 		if (strstr(text.data, line) != NULL)
-			(void)snprintf(copy, PATH_MAX, "%s/lifeboat",
-			               copy_dirs[i]);
+			(void)strcpy(copy, copies[i]);
 	}
-	return rc;
+	return 1;
 }
 
 static const char *find_packaged_unit(void)
@@ -82,15 +81,14 @@ static int choose_copy(const struct install_plan *p, char out[PATH_MAX],
 {
 	struct err first = ERR_INIT;
 
-	(void)snprintf(out, PATH_MAX, "%s/lifeboat", copy_dirs[0]);
+	(void)strcpy(out, copies[0]);
 	if (install_plan_check_writable(out, &first) == 0)
 		return 0;
-	(void)snprintf(out, PATH_MAX, "%s/lifeboat", copy_dirs[1]);
+	(void)strcpy(out, copies[1]);
 	if (install_plan_check_writable(out, e) < 0)
 		return err_wrap(e, "cannot install the executable: %s; and",
 		                first.text);
-	install_report(p->json, "%s; using %s instead", ERR_TEXT(&first),
-	               copy_dirs[1]);
+	install_report(p->json, "%s; using /opt/bin instead", ERR_TEXT(&first));
 	return 0;
 }
 
@@ -152,16 +150,17 @@ static int identify(const struct strvec *files, char out[ID_DIGITS + 1],
 {
 	AUTO(buf_close) struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	uint64_t id = 0;
-	int rc = strvec_check(files, e);
 
-	for (size_t i = 0; rc == 0 && i < files->count; i++) {
+	if (strvec_check(files, e) < 0)
+		return -1;
+	for (size_t i = 0; i < files->count; i++) {
 		buf_clear(&data);
-		rc = file_read(files->list[i], &data, e);
-		if (rc == 0)
-			id += fingerprint_of(0, data.data, data.len);
+		if (file_read(files->list[i], &data, e) < 0)
+			return -1;
+		id += fingerprint_of(0, data.data, data.len);
 	}
 	digest_hex(&id, sizeof(id), out);
-	return rc;
+	return 0;
 }
 
 static int add_runtime_file(struct install_plan *p, const char *dir,
@@ -170,36 +169,37 @@ static int add_runtime_file(struct install_plan *p, const char *dir,
 	AUTO(buf_close) struct buf data = BUF_INIT(INSTALL_PLAN_FILE_MAX);
 	const size_t count = p->count;
 	char path[PATH_MAX];
-	int rc = file_read(from, &data, e);
 
 	(void)snprintf(path, sizeof(path), "%s/%s", dir, basename(from));
-	if (rc == 0)
-		rc = install_plan_file(p, path, 0755, &data, e);
+	if (file_read(from, &data, e) < 0 ||
+	    install_plan_file(p, path, 0755, &data, e) < 0)
+		return -1;
 	if (p->count > count)
 		p->steps[p->count - 1].quiet = true;
-	return rc;
+	return 0;
 }
 
-/* Plan a copy of the running program, and append the script to `script`. */
-static int install_runtime_plan(struct install_plan *p, const struct loader *l,
-                                const char *command, struct buf *script,
-                                struct err *e)
+/* Plan a copy of the running program, and the script that starts it. */
+static int plan_runtime(struct install_plan *p, const struct loader *l,
+                        const char *command, struct err *e)
 {
 	char home[HOME_MAX], id[ID_DIGITS + 1], dir[2 * HOME_MAX];
+	AUTO(buf_close) struct buf script = BUF_INIT(BUF_MAX_LINE);
 	AUTO(strvec_clear) struct strvec files = STRVEC_INIT;
-	int rc;
 
 	strvec_add(&files, "%s", l->program);
 	loader_list(l, &files);
-	rc = identify(&files, id, e);
+	if (identify(&files, id, e) < 0)
+		return -1;
 	find_home(command, home);
 	(void)snprintf(dir, sizeof(dir), "%s/%s", home, id);
-	for (size_t i = 0; rc == 0 && i < files.count; i++)
-		rc = add_runtime_file(p, dir, files.list[i], e);
-	buf_printf(script, MARK "exec %s/%s " LOADER_OPTION " %s %s/%s "
+	for (size_t i = 0; i < files.count; i++)
+		if (add_runtime_file(p, dir, files.list[i], e) < 0)
+			return -1;
+	buf_printf(&script, MARK "exec %s/%s " LOADER_OPTION " %s %s/%s "
 	           "\"$@\"\n", dir, basename(l->path), dir, dir,
 	           basename(l->program));
-	return rc;
+	return install_plan_file(p, command, 0755, &script, e);
 }
 
 /* Read the start of a file; a missing one is empty.  False if it is unreadable,
@@ -216,7 +216,7 @@ static bool read_head(const char *path, char out[HEAD])
 }
 
 /* Is the file such a script? */
-static bool install_runtime_is_script(const char *command)
+static bool is_script(const char *command)
 {
 	char head[HEAD];
 
@@ -224,7 +224,7 @@ static bool install_runtime_is_script(const char *command)
 }
 
 /* Is `path` part of a copy that `command` no longer starts? */
-static bool install_runtime_is_unused(const char *command, const char *path)
+static bool is_unused(const char *command, const char *path)
 {
 	char home[HOME_MAX], id[ID_DIGITS + 1], head[HEAD];
 	const char *rest;
@@ -246,7 +246,7 @@ static int remove_unused(const struct dir_walk_entry *t, void *arg,
 
 	if (t->top)
 		(void)rmdir(t->path);   /* fails if a copy is still in use */
-	else if (install_runtime_is_unused(command, t->path) &&
+	else if (is_unused(command, t->path) &&
 	         remove(t->path) < 0 && errno != ENOENT)
 		return err_sys(e, "cannot remove '%s'", t->path);
 	return 0;
@@ -256,18 +256,14 @@ static int remove_unused(const struct dir_walk_entry *t, void *arg,
 static int add_copy(struct install_plan *p, const struct program *self,
                     const char *path, const char *copy, struct err *e)
 {
-	AUTO(buf_close) struct buf script = BUF_INIT(BUF_MAX_LINE);
-
 	if (install_plan_has_contents(path, &self->contents))
 		return 0;
 	if (strcmp(path, copy) != 0 && install_plan_exists(path) &&
-	    !install_runtime_is_script(path))
+	    !is_script(path))
 		return keep_foreign(self, path, e);
-	if (!self->has_loader)
-		return install_plan_file(p, path, 0755, &self->contents, e);
-	if (install_runtime_plan(p, &self->loader, path, &script, e) < 0)
-		return -1;
-	return install_plan_file(p, path, 0755, &script, e);
+	if (self->has_loader)
+		return plan_runtime(p, &self->loader, path, e);
+	return install_plan_file(p, path, 0755, &self->contents, e);
 }
 
 /* Set `path` to the service's executable, and `copy` to the same if this
@@ -283,7 +279,7 @@ static int plan_executable(struct install_plan *p, const struct program *self,
 	    (choose_copy(p, path, e) < 0 ||
 	     add_copy(p, self, path, copy, e) < 0))
 		return -1;
-	if (p->count > count || install_runtime_is_script(path))
+	if (p->count > count || is_script(path))
 		(void)snprintf(copy, PATH_MAX, "%s", path);
 	else if (strcmp(copy, path) != 0)
 		copy[0] = '\0';
@@ -378,7 +374,7 @@ int install_service_plan_removal(struct install_plan *p, struct err *e)
 
 bool install_service_is_outdated(pid_t pid)
 {
-	char link[40], path[PATH_MAX], command[PATH_MAX];
+	char link[40], path[PATH_MAX];
 	struct stat st;
 
 	(void)snprintf(link, sizeof(link), "/proc/%ld/exe", (long)pid);
@@ -386,20 +382,15 @@ bool install_service_is_outdated(pid_t pid)
 		return true;
 	if (realpath(link, path) == NULL)
 		return false;
-	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
-		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
-		if (install_runtime_is_unused(command, path))
-			return true;
-	}
-	return false;
+	return is_unused(copies[0], path) || is_unused(copies[1], path);
 }
 
 int install_service_prune(struct err *e)
 {
 	char command[PATH_MAX], home[HOME_MAX];
 
-	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
-		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
+	for (size_t i = 0; i < COUNT(copies); i++) {
+		STR_COPY(command, copies[i]);
 		find_home(command, home);
 		if (dir_walk(home, remove_unused, command, e) < 0)
 			return -1;
