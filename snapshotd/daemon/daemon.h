@@ -136,7 +136,6 @@ struct daemon {
 	struct {
 		struct health health;   /* as last evaluated */
 		struct lock lock;       /* PING_LOCK, held until exit */
-		bool locked;
 	} ping;
 	struct {
 		struct host_dns host;

@@ -120,17 +120,6 @@ static void log_result(const struct drill_result *r, int64_t ms)
 		           err_word(r->err.kind), ERR_TEXT(&r->err));
 }
 
-static void describe_failure(const struct drill_result *r,
-                             struct metrics_drill *m)
-{
-	if (r->ok && r->bad_count > 0)
-		str_copy_upto(m->why, sizeof(m->why), r->bad[0].why,
-		              strlen(r->bad[0].why));
-	else
-		(void)err_brief(r->ok ? &r->changes : &r->err, m->why,
-		                sizeof(m->why));
-}
-
 /* The drill counts as failed if the newest snapshot failed, even if an older
  * one passed. It is then repeated soon, with the newest snapshot that is not
  * marked as damaged. */
@@ -145,8 +134,12 @@ static void finish(struct task *t, union task_result *result)
 		      r->changes.kind == ERR_NONE,
 		.took_ms = r->build_ms + r->start_ms,
 	};
-	if (!m->ok)
-		describe_failure(r, m);
+	if (r->ok && r->bad_count > 0)
+		str_copy_upto(m->why, sizeof(m->why), r->bad[0].why,
+		              strlen(r->bad[0].why));
+	else if (!m->ok)
+		(void)err_brief(r->ok ? &r->changes : &r->err, m->why,
+		                sizeof(m->why));
 	log_result(r, m->took_ms);
 	write_record(t->daemon);
 	directory_reread(t->daemon);

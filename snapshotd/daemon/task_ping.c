@@ -7,7 +7,6 @@
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/ping.h"
-#include "util/base/str.h"
 
 enum { EVERY_MS = 60000 };
 
@@ -15,10 +14,9 @@ enum { EVERY_MS = 60000 };
  * lock is unavailable, both send pings until a later attempt succeeds. */
 static void take_lock(struct daemon *d)
 {
-	if (!d->ping.locked)
-		d->ping.locked = lock_take(&d->ping.lock, d->settings->dir,
-		                           PING_LOCK,
-		                           &(struct err)ERR_INIT) == 0;
+	if (d->ping.lock.fd < 0)
+		(void)!lock_take(&d->ping.lock, d->settings->dir, PING_LOCK,
+		                 &(struct err)ERR_INIT);
 }
 
 static void configure(struct daemon *d)
@@ -26,12 +24,10 @@ static void configure(struct daemon *d)
 	d->metrics.ping.on = ping_is_enabled(d->settings);
 	d->tasks[TASK_PING]->error[0] = '\0';
 	task_reset(d, TASK_PING);
-	if (d->metrics.ping.on) {
+	if (d->metrics.ping.on)
 		take_lock(d);
-		return;
-	}
-	lock_drop(&d->ping.lock);
-	d->ping.locked = false;
+	else
+		lock_drop(&d->ping.lock);
 }
 
 static int64_t until_due(struct task *t)
@@ -74,14 +70,14 @@ static void finish(struct task *t, union task_result *r)
 {
 	struct metrics_ping *m = &t->daemon->metrics.ping;
 
-	if (r->any.ok)
+	if (r->any.ok) {
 		t->error[0] = '\0';
-	else if (task_note_error(t, &r->any.err))
+		m->at = metrics_update_now().wall;
+	} else if (task_note_error(t, &r->any.err)) {
 		task_log_error(t, LOG_WARN_LINE, "ping-failed", &r->any.err);
+	}
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 	m->failures = r->any.ok ? 0 : m->failures + 1;
-	if (r->any.ok)
-		m->at = metrics_update_now().wall;
 }
 
 const struct task_type task_ping = {

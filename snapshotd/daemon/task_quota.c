@@ -11,9 +11,7 @@ enum { EVERY_MS = 60000 };
 /* A running snapshot has priority. */
 static int64_t until_due(struct task *t)
 {
-	const struct daemon *d = t->daemon;
-
-	if (d->tasks[TASK_SNAPSHOT]->child.pid != 0)
+	if (t->daemon->tasks[TASK_SNAPSHOT]->child.pid != 0)
 		return TASK_NEVER;
 	return task_until_due(t);
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/consistency.h"
 #include "backup/schedule/extra_snapshot.h"
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/daemon/directory.h"
@@ -191,22 +192,13 @@ static int64_t until_due(struct task *t)
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
 }
 
-/* The daemon's response to a snapshot directory that fills up. */
+/* ---- free space ---- */
 
 enum {
 	CHECK_MS = 1000,                /* the shortest time between checks */
 	PRUNE_MS = 60000,
 	EXTRA_ROOM = 6,                 /* snapshots; three cause a warning */
 };
-
-static bool is_blocked(const struct daemon *d)
-{
-	struct err refusal = ERR_INIT;  /* the snapshot has reported it */
-
-	return d->space.needed_bytes > 0 &&
-	       disk_space_check(&d->metrics.space_rule, d->settings->dir,
-	                        d->space.needed_bytes, &refusal) < 0;
-}
 
 /* Warn and prune if space is low.  Return 0 if a snapshot that was refused now
  * fits, or else the time until the next call is due, which may be TASK_NEVER.
@@ -216,6 +208,7 @@ static int64_t free_space_watch(struct daemon *d)
 	const int64_t now = clock_monotonic_ms();
 	const char *warning = d->metrics.space_warning;
 	const bool waits = d->space.needed_bytes > 0;
+	struct err refusal = ERR_INIT;  /* the snapshot has reported it */
 
 	if (now < d->space.check_ms)
 		return waits ? d->space.check_ms - now : TASK_NEVER;
@@ -233,7 +226,10 @@ static int64_t free_space_watch(struct daemon *d)
 	d->space.warned = warning[0] != '\0';
 	if (!waits)
 		return TASK_NEVER;
-	return is_blocked(d) ? CHECK_MS : 0;
+	if (disk_space_check(&d->metrics.space_rule, d->settings->dir,
+	                     d->space.needed_bytes, &refusal) < 0)
+		return CHECK_MS;
+	return 0;
 }
 
 /* Take note of a finished attempt to take a snapshot. */
@@ -333,8 +329,7 @@ static void fill(struct task_snapshot_result *out, const struct take_result *r)
 	out->revision = m->revision;
 	out->file_bytes = r->file_bytes;
 	STR_COPY(out->file, r->file);
-	for (size_t i = 0; i < m->member_count; i++)
-		out->different += m->members[i].result == MANIFEST_DIFFERENT;
+	out->different = consistency_count(m, MANIFEST_DIFFERENT);
 	for (size_t i = 0; i < m->warning_count; i++)
 		if (len < sizeof(out->warnings))
 			len += (size_t)snprintf(out->warnings + len,
@@ -378,14 +373,6 @@ static void run(const struct task *t, union task_result *result)
 }
 
 /* ---- the result ---- */
-
-static void log_warnings(char *lines)
-{
-	char *at = strtok(lines, "\n");
-
-	for (; at != NULL; at = strtok(NULL, "\n"))
-		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", at));
-}
 
 static void log_result(const struct task_snapshot_result *res, int64_t ms)
 {
@@ -453,7 +440,9 @@ static void finish(struct task *t, union task_result *result)
 	int64_t ms = clock_monotonic_ms() - t->started_ms;
 	unsigned chains = d->shared->capture.chains;
 
-	log_warnings(r->warnings);
+	for (char *line = strtok(r->warnings, "\n"); line != NULL;
+	     line = strtok(NULL, "\n"))
+		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", line));
 	d->extra.duration_ms = ms;
 	if (d->extra.was_last) {
 		finish_extra(t, r);

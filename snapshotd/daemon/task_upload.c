@@ -21,6 +21,9 @@ enum {
 	YOUNG_MS = 60000,
 	RECHECK_MS = 1000,              /* after the next upload of the log */
 	RECHECKS = 2,                   /* before a new snapshot is requested */
+	/* The nodes of a destination spread their snapshots over this time. */
+	TURNS_S = 900,
+	READ_BACK_ATTEMPTS = 3,
 };
 
 static int64_t lesser(int64_t a, int64_t b)
@@ -106,12 +109,7 @@ static void run(const struct task *t, union task_result *out)
 	reconcile_run(&task, &out->reconcile);
 }
 
-/* Keep the daemon's view of a destination up to date, from the reconciliations
- * and the uploads of the change log. */
-
-/* The nodes that share a destination spread their snapshots over this time. */
-enum { TURNS_S = 900 };
-enum { READ_BACK_ATTEMPTS = 3 };
+/* ---- the daemon's view of a destination ---- */
 
 static bool has_log(const struct daemon *d, size_t i)
 {
@@ -337,28 +335,24 @@ static bool needs_snapshot(const struct settings *s)
 	                               &ignored) == 1;
 }
 
-static void log_failure(const char *name, const struct upload_result *r)
-{
-	log_say(LOG_ERROR_LINE, "copy-failed", LOG_TEXT("place", name),
-	        LOG_TEXT("cause", err_word(r->err.kind)),
-	        LOG_TEXT("error", ERR_TEXT(&r->err)),
-	        LOG_TEXT("destination", name),
-	        LOG_BOOL("withheld",
-	                 r->withheld && r->err.kind == ERR_REFUSED));
-}
-
 static void note_failure(struct task *t, const struct upload_result *r)
 {
 	struct daemon *d = t->daemon;
 	/* A snapshot that was completed during the attempt has woken it. */
 	const bool woken = t->due_ms == 0;
+	const char *name = d->metrics.dests[t->index].name;
 
 	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
 	if (r->err.cause == ERR_CAUSE_UNAVAILABLE)
 		d->uploads[t->index].outage_ms = clock_wall_ns() / CLOCK_MS;
 	/* A retry reports only a new error. */
 	if (task_note_error(t, &r->err) || d->uploads[t->index].was_woken)
-		log_failure(d->metrics.dests[t->index].name, r);
+		log_say(LOG_ERROR_LINE, "copy-failed", LOG_TEXT("place", name),
+		        LOG_TEXT("cause", err_word(r->err.kind)),
+		        LOG_TEXT("error", ERR_TEXT(&r->err)),
+		        LOG_TEXT("destination", name),
+		        LOG_BOOL("withheld",
+		                 r->withheld && r->err.kind == ERR_REFUSED));
 	if (woken)
 		t->due_ms = 0;
 	/* One snapshot with the current settings is enough, even if a wrong
