@@ -2,10 +2,10 @@
 #include "snapshotd/capture/backlog.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include "snapshotd/repository/repository.h"
 #include "util/base/bytes.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum {
@@ -40,15 +40,13 @@ bool backlog_is_small(const struct backlog *b)
 uint64_t backlog_load_baseline(int dir)
 {
 	unsigned char bytes[8];
-	int fd = openat(dir, "." REPOSITORY_CHANGES ".lock",
-	                O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	ssize_t n;
+	AUTO_FD int fd = openat(dir, "." REPOSITORY_CHANGES ".lock",
+	                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
-	if (fd < 0)
+	if (fd < 0 || file_read_at(fd, bytes, sizeof(bytes),
+	                           BASELINE_OFFSET) != sizeof(bytes))
 		return 0;
-	n = file_read_at(fd, bytes, sizeof(bytes), BASELINE_OFFSET);
-	(void)close(fd);
-	return n == sizeof(bytes) ? bytes_le64(bytes) : 0;
+	return bytes_le64(bytes);
 }
 
 void backlog_save_baseline(const struct lock *l, uint64_t in_use)

@@ -107,13 +107,6 @@ static int read_last(struct capture *f, struct err *e)
 
 /* ---- continuing the last chain ---- */
 
-/* The caller has stored the reason in f->chain_error. */
-static int end_chain(struct capture *f, enum chain how)
-{
-	f->chain = how;
-	return 0;
-}
-
 /* Check whether etcd's history continues the change log. `crc` is the CRC of
  * etcd's rows at the last logged revision, and `all_rows` says that none of
  * them was compacted. */
@@ -147,14 +140,12 @@ static int catch_up_by_watch(struct capture *f, struct err *e)
 		return -1;
 	rc = after == 1 ? capture_watch_from(f, 2, e)
 	                : capture_watch_after(f, after, &crc, e);
-	if (rc < 0) {
-		/* If a compaction has removed all rows of revision `after`, the
-		 * watch skips it. Do not fail then: compare() reports a gap. */
-		if (all_rows || after == 1 || settings_stop != 0 ||
-		    (e->kind != ERR_CORRUPT &&
-		     f->recorder.checkpoint.revision > after))
-			return -1;
-	}
+	/* If a compaction has removed all rows of revision `after`, the watch
+	 * skips it. Do not fail then: compare() reports a gap. */
+	if (rc < 0 && (all_rows || after == 1 || settings_stop != 0 ||
+	               (e->kind != ERR_CORRUPT &&
+	                f->recorder.checkpoint.revision > after)))
+		return -1;
 	f->chain = compare(f, crc, all_rows);
 	if (f->chain != CHAIN_CONTINUES)
 		return 0;
@@ -231,7 +222,8 @@ static int catch_up_by_snapshot(struct capture *f, struct err *e)
 		(void)err_wrap(&f->chain_error, "a backlog of %" PRIu64
 		               " revisions is too large for a watch, and "
 		               "cannot be read from a snapshot", until - after);
-		return end_chain(f, CHAIN_GAP);
+		f->chain = CHAIN_GAP;
+		return 0;
 	}
 	f->chain = compare(f, crc, b.compacted < after);
 	if (f->chain != CHAIN_CONTINUES)
@@ -289,16 +281,16 @@ static int fill_from_file(struct capture *f, struct store *store,
 static int fill_from_directory(struct capture *f, struct err *e)
 {
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
-	int rc;
 
 	if (f->recorder.o.recipients != NULL)
 		return 0;
-	rc = repository_open(&repo, f->task->settings, e);
-	for (size_t i = 0; rc == 0 && i < repo.list.count; i++)
-		if (may_continue(f, &repo.list.entries[i]))
-			rc = fill_from_file(f, repo.store,
-			                    &repo.list.entries[i], e);
-	return rc;
+	if (repository_open(&repo, f->task->settings, e) < 0)
+		return -1;
+	for (size_t i = 0; i < repo.list.count; i++)
+		if (may_continue(f, &repo.list.entries[i]) &&
+		    fill_from_file(f, repo.store, &repo.list.entries[i], e) < 0)
+			return -1;
+	return 0;
 }
 
 /* Find a source for the history after the last logged revision. */
@@ -326,7 +318,8 @@ static int find_history(struct capture *f, struct err *e)
 	(void)err_set(&f->chain_error, ERR_REFUSED, "etcd has compacted the "
 	              "history after revision %" PRIu64 ", and no readable "
 	              "snapshot contains it", f->last.last);
-	return end_chain(f, CHAIN_GAP);
+	f->chain = CHAIN_GAP;
+	return 0;
 }
 
 /* Decide whether the last chain can be resumed, as far as that is possible

@@ -36,9 +36,7 @@ static int reserve(struct lease_queue *l, struct err *e)
 		if (l->count < l->capacity / 2)
 			return 0;
 	}
-	if (ARRAY_RESERVE(l->queue, l->capacity, l->capacity, e) < 0)
-		return -1;
-	return 0;
+	return ARRAY_RESERVE(l->queue, l->capacity, l->capacity, e);
 }
 
 int lease_queue_add(struct lease_queue *l, int64_t id, struct err *e)
