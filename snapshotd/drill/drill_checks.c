@@ -159,16 +159,13 @@ static int try_later_keys(const struct checks *c, const struct keyspace *view,
                           const struct catalog_entry *en, struct err *e)
 {
 	struct snapshot_file file;
-	struct snapshot_parts p;
-	int rc;
+	AUTO(snapshot_parts_clear) struct snapshot_parts p = { 0 };
 
 	backup_set_file(c->w->set, en->store, en->name, &file);
 	if (snapshot_parts_read(&file, c->w->source->backups.identity, &p,
 	                        e) < 0)
 		return is_inconclusive(e) ? -1 : 0;
-	rc = try_keys(c, view, &p, en->name, e);
-	snapshot_parts_clear(&p);
-	return rc;
+	return try_keys(c, view, &p, en->name, e);
 }
 
 /* Without a rebuild, the keys are the snapshot's own.  A key that the change

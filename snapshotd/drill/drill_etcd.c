@@ -147,7 +147,6 @@ static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
  * does not test. */
 static void clear_environment(void)
 {
-	static const char kept[] = "ETCD_UNSUPPORTED_ARCH=";
 	char name[256];
 	size_t i = 0;
 
@@ -155,8 +154,8 @@ static void clear_environment(void)
 		const char *v = environ[i++];
 		size_t len = strcspn(v, "=");
 
-		if (strncmp(v, "ETCD_", 5) != 0 || len >= sizeof(name) ||
-		    strncmp(v, kept, strlen(kept)) == 0)
+		if (!str_has_prefix(v, "ETCD_") || len >= sizeof(name) ||
+		    str_has_prefix(v, "ETCD_UNSUPPORTED_ARCH="))
 			continue;
 		(void)snprintf(name, sizeof(name), "%.*s", (int)len, v);
 		if (unsetenv(name) == 0)

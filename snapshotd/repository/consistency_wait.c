@@ -25,6 +25,7 @@ struct waiter {
 	struct etcd_client *client;
 	int64_t last;                   /* last compaction seen; 0: none */
 	struct repository repo;
+	const char *current;            /* the snapshot that is being checked */
 	struct consistency_deferred *later;
 };
 
@@ -32,11 +33,10 @@ struct waiter {
 
 static int read_rows(void *arg, struct row_index *out, struct err *e)
 {
-	const struct waiter *p = ((void **)arg)[0];
-	const char *name = ((void **)arg)[1];
-	struct consistency_pending ignored;
+	const struct waiter *p = arg;
+	struct consistency_pending unused;
 
-	return consistency_pending_read(p->s->dir, name, &ignored, out, e);
+	return consistency_pending_read(p->s->dir, p->current, &unused, out, e);
 }
 
 static int record(struct waiter *p, const char *name,
@@ -66,14 +66,14 @@ static int check_one(struct waiter *p, const struct catalog_entry *en,
 {
 	const char *name = en->name;
 	struct sidecar_finding f = { .text = "" };
-	void *arg[] = { p, (void *)(uintptr_t)name };
 	enum consistency_deferred_state state = CONSISTENCY_DEFERRED_WAITS;
 	struct consistency_pending pending;
 
+	p->current = name;
 	if (consistency_pending_read(p->s->dir, name, &pending, NULL, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	if (later != NULL &&
-	    consistency_deferred_judge(later, &pending, read_rows, arg, &state,
+	    consistency_deferred_judge(later, &pending, read_rows, p, &state,
 	                               &f, e) < 0)
 		return -1;
 	/* Keep an earlier confirmation by a quorum, even if the members have
@@ -119,37 +119,28 @@ static int check_all(struct waiter *p,
 	return rc;
 }
 
-/* Find the compaction whose hashes can be requested. This is never the latest
- * one, but the one before it (etcd_compaction.h). The result is 0 until a new
- * compaction is seen. */
-static int find_compaction(struct waiter *p, int64_t *out_from, struct err *e)
+/* After a new compaction, compare the hashes of the one before it.  Those of
+ * the latest one cannot be requested (etcd_compaction.h). */
+static int step(struct waiter *p, struct err *e)
 {
-	int64_t last, before;
+	int64_t last, from;
 
-	*out_from = 0;
 	if (etcd_compaction_last(p->client, ETCD_CLIENT_ANY, p->last, &last,
 	                         e) < 0)
 		return -1;
 	if (last == p->last)
 		return 0;
-	if (etcd_compaction_before(p->client, ETCD_CLIENT_ANY, last, &before,
+	if (etcd_compaction_before(p->client, ETCD_CLIENT_ANY, last, &from,
 	                           e) < 0)
 		return -1;
-	*out_from = before > p->last ? before : p->last;
+	if (from < p->last)
+		from = p->last;
 	p->last = last;
-	return 0;
-}
-
-static int step(struct waiter *p, struct err *e)
-{
-	int64_t from;
-
-	if (find_compaction(p, &from, e) < 0)
-		return -1;
 	if (from == 0)
 		return 0;
-	return consistency_deferred_ask(&p->o.etcd, from, p->later, e) < 0 ? -1
-	       : check_all(p, p->later, e);
+	if (consistency_deferred_ask(&p->o.etcd, from, p->later, e) < 0)
+		return -1;
+	return check_all(p, p->later, e);
 }
 
 static unsigned found(const struct consistency_wait_result *r)

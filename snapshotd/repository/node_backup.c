@@ -64,21 +64,17 @@ static bool mentions_ping_url(char *text)
 /* The file may have been edited since the settings were read from it. */
 static bool may_have_secret(const char *config)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO_YAML struct yaml *y = NULL;
 	struct err why = ERR_INIT;
 	const struct yaml_node *url;
-	struct yaml *y = NULL;
-	bool may = true;
 
-	if (yaml_read(&y, config, &why) == 0 &&
-	    file_read(config, &text, &why) == 0) {
-		url = yaml_get(yaml_root(y), "ping_url");
-		may = (url != NULL && !yaml_is_null(url)) ||
-		      mentions_ping_url(text.data);
-	}
-	file_wipe(&text);
-	yaml_free(y);
-	return may;
+	if (yaml_read(&y, config, &why) < 0 ||
+	    file_read(config, &text, &why) < 0)
+		return true;
+	url = yaml_get(yaml_root(y), "ping_url");
+	return (url != NULL && !yaml_is_null(url)) ||
+	       mentions_ping_url(text.data);
 }
 
 static int add_configuration(const struct settings *s, const char *root,
@@ -187,9 +183,7 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
 		return -1;
 	if (discovery_wants_node_files(s))
 		describe(s, &c, m);
-	if (c.files.count > 0 && node_tar_write(&c.files, out, e) < 0)
-		return -1;
-	return 0;
+	return c.files.count > 0 ? node_tar_write(&c.files, out, e) : 0;
 }
 
 /* ---- saved snapshots ---- */

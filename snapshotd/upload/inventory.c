@@ -11,11 +11,6 @@
 #include "backup/store/store_recent.h"
 #include "util/base/str.h"
 
-static void describe(char out[INVENTORY_TEXT], const struct err *why)
-{
-	(void)err_brief(why, out, INVENTORY_TEXT);
-}
-
 /* ---- the history ---- */
 
 /* The history of `one` includes the timelines that it has replaced. */
@@ -106,7 +101,7 @@ static void note_path(struct inventory *out, const struct recovery_points *m,
 		newest = path->base;
 	out->is_recoverable = true;
 	(void)strcpy(out->base, path->base->name);
-	describe(out->problem, &path->incomplete);
+	(void)err_brief(&path->incomplete, out->problem, INVENTORY_TEXT);
 	out->revision = path->point.revision;
 	out->snapshot_at = newest->taken;
 	out->recipients = newest->recipients;
@@ -163,7 +158,7 @@ static void plan(struct inventory *out, struct recovery_points *m,
 		(void)strcpy(out->problem, "it has no backup of this node's "
 		             "timeline");
 	else if (recovery_path_find(m, &request, &path, &why) < 0)
-		describe(out->problem, &why);
+		(void)err_brief(&why, out->problem, INVENTORY_TEXT);
 	else if (path.found)
 		note_path(out, m, &path);
 	/* The logs that a restore needs must prove to be readable each time. */
@@ -231,7 +226,7 @@ static int read_once(struct inventory *out, struct store *store,
 	if (rc < 0 && out->not_latest[0] != '\0')
 		(void)err_wrap(e, "'latest' may be ambiguous");
 	if (rc == 0 && drill_receipts_read(&out->drills, store, &why) < 0)
-		describe(out->drills_error, &why);
+		(void)err_brief(&why, out->drills_error, INVENTORY_TEXT);
 	recovery_points_clear(&m);
 	return rc;
 }

@@ -1,13 +1,13 @@
 /* upload_repair.c - find and replace the damaged copies of local snapshots. */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/name.h"
 #include "backup/verify/verify_record.h"
 #include "snapshotd/upload/read_back.h"
 #include "snapshotd/upload/upload_run.h"
 #include "util/base/log.h"
+#include "util/files/fd.h"
 
 /* ---- comparing a copy with its original ---- */
 
@@ -51,7 +51,8 @@ static int is_damaged(struct upload *w, const struct catalog_entry *own,
 {
 	bool same = copy->size == own->size &&
 	            copy->verdict != VERDICT_DAMAGED;
-	int fd, rc = 0;
+	AUTO_FD int fd = -1;
+	int rc = 0;
 
 	if (store_open(w->from, own->name, &fd, e) < 0)
 		return -1;
@@ -63,10 +64,7 @@ static int is_damaged(struct upload *w, const struct catalog_entry *own,
 	}
 	if (rc == 0 && !same)
 		rc = is_copy_of(w, own, e);
-	if (rc == 1)
-		rc = check_original(w, own, fd, e);
-	(void)close(fd);
-	return rc;
+	return rc == 1 ? check_original(w, own, fd, e) : rc;
 }
 
 /* ---- repairing it ---- */
