@@ -388,23 +388,14 @@ const struct json *json_find(const struct json *j, const char *path)
 
 static const char *kind_of(const struct json *j)
 {
-	switch (json_typeof(in(j))) {
-	case JSON_OBJECT:
-		return "an object";
-	case JSON_ARRAY:
-		return "a list";
-	case JSON_STRING:
-		return "a string";
-	case JSON_INTEGER:
-		return "an integer";
-	case JSON_REAL:
-		return "a floating-point number";
-	case JSON_TRUE:
-	case JSON_FALSE:
-		return "true or false";
-	default:
-		return "null";
-	}
+	static const char *const kinds[] = {
+		[JSON_OBJECT] = "an object", [JSON_ARRAY] = "a list",
+		[JSON_STRING] = "a string", [JSON_INTEGER] = "an integer",
+		[JSON_REAL] = "a floating-point number", [JSON_NULL] = "null",
+		[JSON_TRUE] = "true or false", [JSON_FALSE] = "true or false",
+	};
+
+	return kinds[json_typeof(in(j))];
 }
 
 static int type_error(const struct json *j, const char *path, const char *want,

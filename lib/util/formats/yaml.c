@@ -10,18 +10,6 @@
 #include "util/files/file.h"
 #include "util/formats/yaml_build.h"
 
-__attribute__((format(printf, 5, 6)))
-static int fail(const struct yaml *c, size_t line, size_t column,
-                struct err *e, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)yaml_build_vfail(c, line, column, e, fmt, ap);
-	va_end(ap);
-	return -1;
-}
-
 int yaml_error(const struct yaml *c, const struct yaml_node *at, struct err *e,
                const char *fmt, ...)
 {
@@ -42,28 +30,27 @@ int yaml_error(const struct yaml *c, const struct yaml_node *at, struct err *e,
 static int check_text(const struct yaml *c, const char *text, size_t len,
                       struct err *e)
 {
-	size_t line = 1, column = 1;
+	struct yaml_node at = { .line = 1, .column = 1 };
 	uint32_t ch;
 	size_t n;
 
 	for (size_t i = 0; i < len; i += n) {
 		n = utf8_decode(text + i, len - i, &ch);
 		if (n == 0) {
-			(void)fail(c, line, column, e, "invalid UTF-8");
+			(void)yaml_error(c, &at, e, "invalid UTF-8");
 			return err_hint(e, "save the file as UTF-8");
 		}
 		if (ch == 0)
-			return fail(c, line, column, e, "unexpected NUL byte");
+			return yaml_error(c, &at, e, "unexpected NUL byte");
 		if ((ch < 0x20 && ch != '\t' && ch != '\n' && ch != '\r') ||
 		    (ch >= 0x7f && ch < 0xa0 && ch != 0x85) || ch == 0xfeff ||
 		    ch == 0xfffe || ch == 0xffff)
-			return fail(c, line, column, e,
-			            "invalid character U+%04X",
-			            (unsigned)ch);
-		column++;
+			return yaml_error(c, &at, e, "invalid character U+%04X",
+			                  (unsigned)ch);
+		at.column++;
 		if (ch == '\n') {
-			line++;
-			column = 1;
+			at.line++;
+			at.column = 1;
 		}
 	}
 	return 0;

@@ -316,8 +316,7 @@ static int add_scalar(struct build *b, const yaml_event_t *ev, struct err *e)
 	char why[64];
 
 	if (memchr(value, '\0', len) != NULL)
-		return fail_mark(b->c, ev->start_mark, e,
-		                 "unexpected NUL byte");
+		return fail_mark(b->c, at, e, "unexpected NUL byte");
 	text = arena_text(&b->c->arena, value, len);
 	if (text == NULL)
 		return err_nomem(e);
@@ -329,13 +328,13 @@ static int add_scalar(struct build *b, const yaml_event_t *ev, struct err *e)
 	}
 	if (wants_key(b)) {
 		if (len == 0)
-			return fail_mark(b->c, ev->start_mark, e, "empty key");
+			return fail_mark(b->c, at, e, "empty key");
 		b->key = text;
-		b->key_line = (unsigned)ev->start_mark.line + 1;
-		b->key_column = (unsigned)ev->start_mark.column + 1;
+		b->key_line = (unsigned)at.line + 1;
+		b->key_column = (unsigned)at.column + 1;
 		return 0;
 	}
-	n = add(b, YAML_SCALAR, ev->start_mark, e);
+	n = add(b, YAML_SCALAR, at, e);
 	if (n == NULL)
 		return -1;
 	n->text = text;
@@ -455,13 +454,12 @@ static int handle_event(struct build *b, const yaml_event_t *ev, struct err *e)
 static int read_events(struct build *b, struct err *e)
 {
 	yaml_event_t ev;
-	bool end = false;
 	int rc = 0;
 
-	while (rc == 0 && !end && !b->end) {
+	while (rc == 0 && !b->end) {
 		if (!yaml_parser_parse(&b->yaml, &ev))
 			return fail_yaml(b, e);
-		end = ev.type == YAML_STREAM_END_EVENT;
+		b->end = ev.type == YAML_STREAM_END_EVENT;
 		rc = handle_event(b, &ev, e);
 		yaml_event_delete(&ev);
 	}

@@ -123,14 +123,10 @@ static int join(struct yaml_node **same, size_t n,
 			append(first, again->first);
 			joined = true;
 		} else {
-			first->kind = again->kind;
-			first->text = again->text;
-			first->quoted = again->quoted;
-			first->first = again->first;
-			first->line = again->line;
-			first->column = again->column;
-			first->key_line = again->key_line;
-			first->key_column = again->key_column;
+			const struct yaml_node *next = first->next;
+
+			*first = *again;
+			first->next = next;
 		}
 		again->key = NULL;
 	}
