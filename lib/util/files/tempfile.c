@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "util/base/env.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -36,10 +37,8 @@ static int open_named(struct tempfile *t, const char *dir, struct err *e)
 		return err_sys(e, "cannot create a temporary file in '%s'",
 		               dir);
 	/* O_EXCL ensures that the file is our own. */
-	if (unlinkat(t->dir, t->name, 0) < 0)
-		return 0;
-	(void)close(t->dir);
-	t->dir = -1;
+	if (unlinkat(t->dir, t->name, 0) == 0)
+		fd_close(&t->dir);
 	return 0;
 }
 
@@ -80,13 +79,12 @@ int tempfile_read(const struct tempfile *t, uint64_t at, void *data,
 
 void tempfile_close(struct tempfile *t)
 {
-	if (t->fd >= 0)
-		(void)close(t->fd);
-	if (t->dir >= 0) {
-		if (t->fd >= 0)
-			(void)unlinkat(t->dir, t->name, 0);
-		(void)close(t->dir);
-	}
+	const bool is_named = t->fd >= 0 && t->dir >= 0;
+
+	fd_close(&t->fd);
+	if (is_named)
+		(void)unlinkat(t->dir, t->name, 0);
+	fd_close(&t->dir);
 	*t = (struct tempfile)TEMPFILE_INIT;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -22,27 +23,19 @@ static bool is_current(const struct buf *text)
 
 /* The file may be a mount point, which a rename cannot replace.  It is only a
  * copy, and the next update repairs a partial write. */
-static int overwrite(const struct buf *text, struct err *e)
-{
-	const int fd = open(RESOLV_CONF, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-	int rc = 0;
-
-	if (fd < 0 || file_write_at(fd, text->data, text->len, 0) < 0 ||
-	    ftruncate(fd, (off_t)text->len) < 0)
-		rc = err_sys(e, "cannot update '" RESOLV_CONF "'");
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
-}
-
 static int copy(const char *from, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO_FD int fd = -1;
 
 	if (file_read(from, &text, e) < 0)
 		return -1;
-	if (!is_current(&text) && overwrite(&text, e) < 0)
-		return -1;
+	if (is_current(&text))
+		return 0;
+	fd = open(RESOLV_CONF, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+	if (fd < 0 || file_write_at(fd, text.data, text.len, 0) < 0 ||
+	    ftruncate(fd, (off_t)text.len) < 0)
+		return err_sys(e, "cannot update '" RESOLV_CONF "'");
 	return 0;
 }
 

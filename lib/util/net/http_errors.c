@@ -14,6 +14,9 @@ enum { NOT_YET_VALID = 9, EXPIRED = 10 };
 static const char untrusted[] =
 	"the server's certificate is not signed by the trusted CA";
 static const char plain_server[] = "the server does not speak TLS";
+static const char other_host[] =
+	"the server's certificate is for a different host name";
+static const char needs_cert[] = "the server requires a client certificate";
 
 static const struct {
 	long verify;
@@ -35,23 +38,17 @@ static const struct {
 static const struct {
 	const char *part, *without_cert, *with_cert;
 } phrases[] = {
-	{"no alternative certificate subject name",
-	 "the server's certificate is for a different host name",
-	 "the server's certificate is for a different host name"},
-	{"does not match target host",
-	 "the server's certificate is for a different host name",
-	 "the server's certificate is for a different host name"},
-	{"alert certificate required",
-	 "the server requires a client certificate",
+	{"no alternative certificate subject name", other_host, other_host},
+	{"does not match target host", other_host, other_host},
+	{"alert certificate required", needs_cert,
 	 "the server did not receive the client certificate"},
-	{ALERT_EXPIRED,
-	 "the server requires a client certificate",
+	{ALERT_EXPIRED, needs_cert,
 	 "the server rejected the client certificate: it has expired"},
-	{"alert bad certificate", "the server requires a client certificate",
+	{"alert bad certificate", needs_cert,
 	 "the server rejected the client certificate"},
-	{"alert unknown ca", "the server requires a client certificate",
+	{"alert unknown ca", needs_cert,
 	 "the server rejected the client certificate: unknown CA"},
-	{"certificate unknown", "the server requires a client certificate",
+	{"certificate unknown", needs_cert,
 	 "the server rejected the client certificate"},
 	{"wrong version number", plain_server, plain_server},
 };

@@ -52,25 +52,6 @@ bad:
 	return err_hint(e, "use a form such as 127.0.0.1:9420 or [::1]:9420");
 }
 
-static int listen_on(const char *address, const struct addrinfo *a,
-                     struct err *e)
-{
-	int one = 1, fd;
-
-	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
-	            0);
-	if (fd < 0)
-		return err_sys(e, "cannot listen on %s", address);
-	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) < 0 ||
-	    bind(fd, a->ai_addr, a->ai_addrlen) < 0 ||
-	    listen(fd, HTTPD_CONNECTIONS) < 0) {
-		(void)err_sys(e, "cannot listen on %s", address);
-		(void)close(fd);
-		return -1;
-	}
-	return fd;
-}
-
 static int resolve(const char *address, struct addrinfo **out, struct err *e)
 {
 	struct addrinfo want = { .ai_family = AF_UNSPEC,
@@ -89,16 +70,23 @@ static int resolve(const char *address, struct addrinfo **out, struct err *e)
 	return 0;
 }
 
-static int open_listener(const char *address, struct err *e)
+static int open_listener(struct httpd *h, const char *address, struct err *e)
 {
 	struct addrinfo *a;
-	int fd;
+	int one = 1, rc = 0, fd;
 
 	if (resolve(address, &a, e) < 0)
 		return -1;
-	fd = listen_on(address, a, e);
+	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
+	            0);
+	h->listen_fd = fd;
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) < 0 ||
+	    bind(fd, a->ai_addr, a->ai_addrlen) < 0 ||
+	    listen(fd, HTTPD_CONNECTIONS) < 0)
+		rc = err_sys(e, "cannot listen on %s", address);
 	freeaddrinfo(a);
-	return fd;
+	return rc;
 }
 
 int httpd_check(const char *address, struct err *e)
@@ -240,9 +228,9 @@ int httpd_open(struct httpd **out, const char *address,
 		return err_nomem(e);
 	h->routes = routes;
 	h->ctx = ctx;
-	h->epoll_fd = -1;
-	h->listen_fd = open_listener(address, e);
-	if (h->listen_fd < 0 || name_socket(h, e) < 0 || start(h, e) < 0) {
+	h->listen_fd = h->epoll_fd = -1;
+	if (open_listener(h, address, e) < 0 || name_socket(h, e) < 0 ||
+	    start(h, e) < 0) {
 		httpd_close(h);
 		return -1;
 	}

@@ -11,6 +11,7 @@
 #include <openssl/pkcs12.h>
 
 #include "util/base/utf8.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 #define BEGIN "-----BEGIN "
@@ -42,15 +43,12 @@ static int read_fd(int fd, struct buf *text)
 static int read_raw(const char *file, const char *what, struct buf *text,
                     struct err *e)
 {
-	int fd = open(file, O_RDONLY | O_CLOEXEC);
-	int rc = fd < 0 ? -1 : read_fd(fd, text);
+	AUTO_FD int fd = open(file, O_RDONLY | O_CLOEXEC);
 
-	if (rc < 0)
-		(void)err_set(e, ERR_USAGE, "cannot read the %s '%s': %s", what,
-		              file, strerror(errno));
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
+	if (fd < 0 || read_fd(fd, text) < 0)
+		return err_set(e, ERR_USAGE, "cannot read the %s '%s': %s",
+		               what, file, strerror(errno));
+	return 0;
 }
 
 /* ---- encodings ---- */

@@ -6,9 +6,9 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 #include "util/net/ssh_errors.h"
 
 /* ---- decoding ---- */
@@ -123,9 +123,7 @@ int sftp_wire_open(struct sftp_wire *w, const char *const *argv, struct err *e)
 
 void sftp_wire_close(struct sftp_wire *w)
 {
-	if (w->fd >= 0)
-		(void)close(w->fd);
-	w->fd = -1;
+	fd_close(&w->fd);
 	proc_stop(&w->proc);
 	buf_close(&w->out);
 	buf_close(&w->in);
@@ -169,7 +167,7 @@ static int wait_for(struct sftp_wire *w, short what, struct err *e)
 
 /* ---- requests ---- */
 
-static void append_u32(struct sftp_wire *w, uint32_t v)
+void sftp_wire_u32(struct sftp_wire *w, uint32_t v)
 {
 	v = htobe32(v);
 	buf_append(&w->out, &v, sizeof(v));
@@ -180,15 +178,10 @@ uint32_t sftp_wire_begin(struct sftp_wire *w, enum sftp_type type)
 	unsigned char t = (unsigned char)type;
 
 	buf_clear(&w->out);
-	append_u32(w, 0);                  /* the length, filled in later */
+	sftp_wire_u32(w, 0);               /* the length, filled in later */
 	buf_append(&w->out, &t, 1);
-	append_u32(w, type == SFTP_INIT ? 3 : ++w->last_id);
+	sftp_wire_u32(w, type == SFTP_INIT ? 3 : ++w->last_id);
 	return w->last_id;
-}
-
-void sftp_wire_u32(struct sftp_wire *w, uint32_t v)
-{
-	append_u32(w, v);
 }
 
 void sftp_wire_u64(struct sftp_wire *w, uint64_t v)
@@ -199,7 +192,7 @@ void sftp_wire_u64(struct sftp_wire *w, uint64_t v)
 
 void sftp_wire_text(struct sftp_wire *w, const void *data, size_t len)
 {
-	append_u32(w, (uint32_t)len);
+	sftp_wire_u32(w, (uint32_t)len);
 	buf_append(&w->out, data, len);
 }
 
@@ -400,7 +393,7 @@ int sftp_wire_open_path(struct sftp *s, const char *path, uint32_t flags,
 
 	sftp_wire_u32(&s->w, flags);
 	if ((flags & SFTP_CREATE) != 0) {
-		sftp_wire_u32(&s->w, 4);        /* HAS_MODE: the mode follows */
+		sftp_wire_u32(&s->w, HAS_MODE);
 		sftp_wire_u32(&s->w, 0600);
 	} else {
 		sftp_wire_u32(&s->w, 0);

@@ -281,7 +281,7 @@ static la_int64_t seek_fd(struct archive *a, void *arg, la_int64_t n,
 	return n;
 }
 
-static struct tarball_in *in_new(void)
+static struct tarball_in *in_new(int fd)
 {
 	struct tarball_in *t = calloc(1, sizeof(*t));
 
@@ -289,7 +289,7 @@ static struct tarball_in *in_new(void)
 		return NULL;
 	t->a = archive_read_new();
 	t->data = malloc(IN_SIZE);
-	t->fd = -1;
+	t->fd = fd;
 	t->chunk = IN_FIRST;
 	if (t->a == NULL || t->data == NULL) {
 		tarball_in_free(t);
@@ -323,7 +323,7 @@ static int in_open(struct tarball_in *t, archive_read_callback *read,
 int tarball_in_stream(struct tarball_in **out, tarball_pull pull, void *arg,
                       struct err *e)
 {
-	struct tarball_in *t = in_new();
+	struct tarball_in *t = in_new(-1);
 
 	if (t == NULL)
 		return err_nomem(e);
@@ -335,11 +335,10 @@ int tarball_in_stream(struct tarball_in **out, tarball_pull pull, void *arg,
 
 int tarball_in_packed(struct tarball_in **out, int fd, struct err *e)
 {
-	struct tarball_in *t = in_new();
+	struct tarball_in *t = in_new(fd);
 
 	if (t == NULL)
 		return err_nomem(e);
-	t->fd = fd;
 	(void)archive_read_support_filter_gzip(t->a);
 	(void)archive_read_support_filter_bzip2(t->a);
 	(void)archive_read_support_filter_xz(t->a);
@@ -353,11 +352,10 @@ int tarball_in_packed(struct tarball_in **out, int fd, struct err *e)
 int tarball_in_zip(struct tarball_in **out, int fd, uint64_t size,
                    struct err *e)
 {
-	struct tarball_in *t = in_new();
+	struct tarball_in *t = in_new(fd);
 
 	if (t == NULL)
 		return err_nomem(e);
-	t->fd = fd;
 	t->size = size;
 	t->zip = true;
 	(void)archive_read_support_format_zip_seekable(t->a);
