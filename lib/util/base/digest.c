@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 
 int digest_init(struct digest *d, struct err *e)
@@ -51,16 +52,12 @@ int digest_final_hex(struct digest *d, char out[DIGEST_HEX + 1], struct err *e)
 int digest_so_far(const struct digest *d, unsigned char out[DIGEST_LEN],
                   struct err *e)
 {
-	struct digest copy = { .ctx = EVP_MD_CTX_new(), .failed = d->failed };
-	int rc;
+	AUTO(digest_clear) struct digest copy = { .ctx = EVP_MD_CTX_new() };
 
 	if (copy.ctx == NULL)
 		return err_nomem(e);
-	if (EVP_MD_CTX_copy_ex(copy.ctx, d->ctx) != 1)
-		copy.failed = true;
-	rc = digest_final(&copy, out, e);
-	digest_clear(&copy);
-	return rc;
+	copy.failed = EVP_MD_CTX_copy_ex(copy.ctx, d->ctx) != 1 || d->failed;
+	return digest_final(&copy, out, e);
 }
 
 void digest_clear(struct digest *d)
@@ -135,29 +132,17 @@ void digest_hex(const void *data, size_t len, char *out)
 	*out = '\0';
 }
 
-static int nibble(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 bool digest_unhex(const char *text, void *out, size_t len)
 {
+	const unsigned char *digit = (const unsigned char *)text;
 	unsigned char *p = out;
 
-	if (strlen(text) != 2 * len)
+	if (strlen(text) != 2 * len ||
+	    strspn(text, "0123456789abcdefABCDEF") != 2 * len)
 		return false;
-	for (const char *c = text; *c != '\0'; c++)
-		if (nibble(*c) < 0)
-			return false;
-	for (size_t i = 0; i < len; i++)
-		p[i] = (unsigned char)(nibble(text[2 * i]) << 4 |
-		                       nibble(text[2 * i + 1]));
+	for (size_t i = 0; i < len; i++, digit += 2)
+		p[i] = (unsigned char)(OPENSSL_hexchar2int(digit[0]) << 4 |
+		                       OPENSSL_hexchar2int(digit[1]));
 	return true;
 }
 

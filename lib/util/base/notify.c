@@ -35,12 +35,11 @@ static int64_t watchdog_ms(void)
 	return ms > INT32_MAX ? INT32_MAX : (int64_t)ms;
 }
 
-static int dial(const char *name, struct err *e)
+static int dial(struct notify *n, const char *name, struct err *e)
 {
 	struct sockaddr_un a = { .sun_family = AF_UNIX };
 	size_t len = strlen(name);
 	socklen_t size;
-	int fd;
 
 	if ((name[0] != '/' && name[0] != '@') || len < 2 ||
 	    len >= sizeof(a.sun_path))
@@ -52,16 +51,17 @@ static int dial(const char *name, struct err *e)
 		a.sun_path[0] = '\0';
 	else
 		size++;
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
+	n->fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (n->fd < 0)
 		return err_sys(e, "cannot create a socket to notify '%s'",
 		               name);
-	if (connect(fd, (struct sockaddr *)&a, size) < 0) {
+	if (connect(n->fd, (struct sockaddr *)&a, size) < 0) {
 		(void)err_sys(e, "cannot notify '%s'", name);
-		(void)close(fd);
+		notify_close(n);
 		return -1;
 	}
-	return fd;
+	n->watchdog_ms = watchdog_ms();
+	return 0;
 }
 
 int notify_open(struct notify *n, struct err *e)
@@ -70,12 +70,8 @@ int notify_open(struct notify *n, struct err *e)
 	int rc = 0;
 
 	*n = (struct notify)NOTIFY_INIT;
-	if (name != NULL && *name != '\0') {
-		n->fd = dial(name, e);
-		rc = n->fd < 0 ? -1 : 0;
-		if (rc == 0)
-			n->watchdog_ms = watchdog_ms();
-	}
+	if (name != NULL && *name != '\0')
+		rc = dial(n, name, e);
 	(void)unsetenv("NOTIFY_SOCKET");
 	(void)unsetenv("WATCHDOG_USEC");
 	(void)unsetenv("WATCHDOG_PID");

@@ -49,42 +49,37 @@ bool strvec_has(const struct strvec *t, const char *text)
 	return i < t->count;
 }
 
-static int compare(const char *entry, const char *name)
+static bool is_named(const char *entry, const char *name)
 {
-	size_t n = strlen(name);
-	int d = strncmp(entry, name, n);
+	const size_t n = strlen(name);
 
-	if (d != 0)
-		return d;
-	return entry[n] == '=' ? 0 : 1;
+	return strncmp(entry, name, n) == 0 && entry[n] == '=';
 }
 
-/* Return the index of `name`, or the index at which to insert it. */
-static size_t find(const struct strvec *t, const char *name)
+/* Return the entry for `name`, or NULL. */
+static char **find(const struct strvec *t, const char *name)
 {
-	size_t i = 0;
-
-	while (i < t->count && compare(t->list[i], name) != 0)
-		i++;
-	if (i < t->count)
-		return i;
-	for (i = 0; i < t->count && strcmp(t->list[i], name) < 0; i++)
-		;
-	return i;
+	for (size_t i = 0; i < t->count; i++)
+		if (is_named(t->list[i], name))
+			return &t->list[i];
+	return NULL;
 }
 
 /* Store and take ownership of `text`, which is "NAME=VALUE", or NULL if its
  * allocation failed. */
 static void put(struct strvec *t, const char *name, char *text)
 {
-	size_t at = find(t, name);
+	char **entry = find(t, name);
+	size_t at = 0;
 
 	if (text == NULL) {
 		t->failed = true;
-	} else if (at < t->count && compare(t->list[at], name) == 0) {
-		free(t->list[at]);
-		t->list[at] = text;
+	} else if (entry != NULL) {
+		free(*entry);
+		*entry = text;
 	} else {
+		while (at < t->count && strcmp(t->list[at], name) < 0)
+			at++;
 		insert(t, at, text);
 	}
 }
@@ -126,7 +121,7 @@ void strvec_drop(struct strvec *t, const char *name)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < t->count; i++)
-		if (compare(t->list[i], name) == 0)
+		if (is_named(t->list[i], name))
 			free(t->list[i]);
 		else
 			t->list[kept++] = t->list[i];
@@ -137,10 +132,9 @@ void strvec_drop(struct strvec *t, const char *name)
 
 const char *strvec_get(const struct strvec *t, const char *name)
 {
-	size_t at = find(t, name);
+	char **entry = find(t, name);
 
-	return at < t->count && compare(t->list[at], name) == 0
-	               ? t->list[at] + strlen(name) + 1 : NULL;
+	return entry != NULL ? *entry + strlen(name) + 1 : NULL;
 }
 
 int strvec_check(const struct strvec *t, struct err *e)
