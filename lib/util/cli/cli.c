@@ -13,8 +13,8 @@
 
 #include "util/base/commit.h"
 #include "util/base/env.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
@@ -32,15 +32,6 @@
 static const struct cli *running;
 
 /* ---- lists of options ---- */
-
-static const struct cli_opt *find_name(const struct cli_opt *o,
-                                       const char *name)
-{
-	for (; o != NULL && o->name != NULL; o++)
-		if (strcmp(o->name, name) == 0)
-			return o;
-	return NULL;
-}
 
 static bool is_in_part(const struct cli_opt *row, const struct cli_opt *o)
 {
@@ -120,7 +111,7 @@ static void add_accepted(const struct cli_cmd *c, const struct cli_opt *list,
 		const bool accepts = c->frozen != NULL
 			? cli_has_word(c->frozen, o->name) : !o->unlisted;
 
-		if (accepts && find_name(out, o->name) == NULL) {
+		if (accepts && cli_help_first(out, o->name) == end) {
 			*end++ = *o;
 			end->name = NULL;
 		}
@@ -214,9 +205,11 @@ bool cli_has_word(const char *list, const char *word)
 /* Return the index of an option in cli->opts, or -1. */
 static ptrdiff_t find_field(const struct cli *cli, const char *name)
 {
-	const struct cli_opt *o = find_name(cli->opts, name);
-
-	return o != NULL ? o - cli->opts : -1;
+	for (ptrdiff_t i = 0; cli->opts != NULL && cli->opts[i].name != NULL;
+	     i++)
+		if (strcmp(cli->opts[i].name, name) == 0)
+			return i;
+	return -1;
 }
 
 bool cli_is_given(const struct cli *cli, const char *name)
@@ -437,15 +430,13 @@ int cli_fail(const struct err *e)
 {
 	/* Overwrite the "^C" that the terminal has echoed. */
 	bool overwrite = e->kind == ERR_STOPPED && isatty(STDERR_FILENO);
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	char shown[ESCAPE_LINES_MAX];
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "%s%s: %s\n", overwrite ? "\r" : "",
 	              program_name(),
-	              escape_lines(cli_hint_complete(running, ERR_TEXT(e),
-	                                             &text), shown));
-	buf_close(&text);
+	              SHOWN_LINES(cli_hint_complete(running, ERR_TEXT(e),
+	                                            &text)));
 	if (running != NULL && cli_timeouts_helps(running, e))
 		(void)fprintf(stderr, "hint: on slow machines, --" CLI_TIMEOUTS
 		              " N waits N times as long\n");

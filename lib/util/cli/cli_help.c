@@ -241,14 +241,13 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
                       struct buf *b)
 {
 	struct cli_opt opts[CLI_OPTIONS_MAX];
-	struct buf about = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf about = BUF_INIT(BUF_MAX_LINE);
 
 	print_example(c->example, b);
 	buf_printf(b, "usage: %s %s [OPTION...]%s%s\n\n", p->name, c->name,
 	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);
 	wrap(b, about.data == NULL ? "" : about.data, 0, 0);
-	buf_close(&about);
 	buf_puts(b, "\noptions:\n");
 	cli_help_options(p, c, opts);
 	print_topic(opts, CLI_OWN, NULL, b);

@@ -96,7 +96,7 @@ static void synopsis(const struct cli_program *p, struct buf *b)
 
 static void commands(const struct cli_program *p, struct buf *b)
 {
-	struct buf about = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf about = BUF_INIT(BUF_MAX_LINE);
 
 	section(b, "COMMANDS");
 	CLI_EACH_COMMAND(c, p) {
@@ -106,7 +106,6 @@ static void commands(const struct cli_program *p, struct buf *b)
 		free_text(about.data == NULL ? "" : about.data, b);
 		example(c->example, b);
 	}
-	buf_close(&about);
 }
 
 static void accepted_by(const struct cli_program *p, const struct cli_opt *o,
@@ -127,11 +126,10 @@ static void accepted_by(const struct cli_program *p, const struct cli_opt *o,
 
 static void explain(const struct cli_opt *o, struct buf *b)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	cli_help_option(o, &text);
 	append_text(b, text.data, text.len);
-	buf_close(&text);
 	if (o->dflt != NULL)
 		markup(b, " Default: %s.", o->dflt);
 }
@@ -214,7 +212,7 @@ static void file(const struct cli_program *p, struct buf *b)
 
 static void exit_status(struct buf *b)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	section(b, "EXIT STATUS");
 	for (int code = 0; code <= CLI_HELP_EXIT_MAX; code++) {
@@ -225,7 +223,6 @@ static void exit_status(struct buf *b)
 		append_text(b, text.data, text.len);
 		buf_puts(b, "\n");
 	}
-	buf_close(&text);
 }
 
 void cli_man_page(const struct cli_program *p, struct buf *b)

@@ -48,7 +48,7 @@ static void code_block(const char *text, struct buf *b)
 /* Append the cells for an option's default and description. */
 static void option_cells(const struct cli_opt *o, struct buf *b)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	if (o->dflt != NULL)
 		buf_printf(b, "`%s`", o->dflt);
@@ -56,7 +56,6 @@ static void option_cells(const struct cli_opt *o, struct buf *b)
 	cli_help_option(o, &text);
 	append(b, text.data);
 	buf_puts(b, " |\n");
-	buf_close(&text);
 }
 
 /* ---- commands ---- */
@@ -78,7 +77,7 @@ static void command(const struct cli_program *p, const struct cli_cmd *c,
                     struct buf *b)
 {
 	struct cli_opt opts[CLI_OPTIONS_MAX];
-	struct buf about = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf about = BUF_INIT(BUF_MAX_LINE);
 	const char *header = "\n| Option | Default | Description |\n|-|-|-|\n";
 
 	buf_printf(b, "\n## %s %s\n\n", p->name, c->name);
@@ -87,7 +86,6 @@ static void command(const struct cli_program *p, const struct cli_cmd *c,
 	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);
 	append(b, about.data);
-	buf_close(&about);
 	if (c->alias != NULL)
 		buf_printf(b, " Alias: `%s %s`.", p->name, c->alias);
 	buf_puts(b, "\n");
@@ -127,7 +125,7 @@ static void option_aliases(const struct cli_program *p, struct buf *b)
 
 static void exit_codes(struct buf *b)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(b, "\n## Exit codes\n\n| Code | Meaning |\n|-|-|\n");
 	for (int code = 0; code <= CLI_HELP_EXIT_MAX; code++) {
@@ -135,7 +133,6 @@ static void exit_codes(struct buf *b)
 		if (cli_help_exit(code, &text))
 			buf_printf(b, "| %d | %s |\n", code, text.data);
 	}
-	buf_close(&text);
 }
 
 static void sections(const struct cli_section *s, struct buf *b)
