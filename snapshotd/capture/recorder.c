@@ -2,7 +2,6 @@
 #include "snapshotd/capture/recorder.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 

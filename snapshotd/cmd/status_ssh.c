@@ -7,7 +7,6 @@
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/status_table.h"
-#include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"

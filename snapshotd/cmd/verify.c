@@ -21,7 +21,6 @@
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/base/shown.h"
-#include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/files/fd.h"
 #include "util/files/tempfile.h"

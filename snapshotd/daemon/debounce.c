@@ -1,7 +1,6 @@
 /* debounce.c - the quiet period before a snapshot of changed files. */
 #include "snapshotd/daemon/debounce.h"
 
-#include <stdio.h>
 #include <string.h>
 
 enum {

@@ -19,8 +19,6 @@
 
 enum { RETRY_S = 3600 };                /* after a failure */
 
-/* ---- the record of the last drill ---- */
-
 static void read_record(struct daemon *d)
 {
 	struct metrics_drill *m = &d->metrics.drill;
@@ -72,8 +70,6 @@ static void configure(struct daemon *d)
 	else
 		d->metrics.drill = (struct metrics_drill){ .at = 0 };
 }
-
-/* ---- the task ---- */
 
 /* The first drill waits for a verified snapshot. */
 static int64_t until_due(struct task *t)

@@ -5,10 +5,8 @@
  * reusing freed pages, which can itself raise the NOSPACE alarm. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "snapshotd/daemon/directory.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/buf.h"
 

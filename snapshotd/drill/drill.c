@@ -17,7 +17,6 @@
 #include "snapshotd/repository/selection.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
-#include "util/base/str.h"
 #include "util/files/atomic_dir.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"

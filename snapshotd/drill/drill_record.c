@@ -9,8 +9,6 @@
 #include "util/base/clock.h"
 #include "util/files/fd.h"
 
-/* ---- the outcome ---- */
-
 static const struct drill_check *find_failed(const struct drill_result *r)
 {
 	for (size_t i = 0; r->ok && i < DRILL_CHECKS; i++)
@@ -42,8 +40,6 @@ int drill_record_outcome(const struct drill_result *r, struct err *e)
 		return err_set(e, ERR_REFUSED, "%s", failed->note);
 	return 0;
 }
-
-/* ---- damaged snapshots ---- */
 
 /* A snapshot that cannot be verified is not known to be damaged. The drill has
  * failed in any case. */
@@ -86,8 +82,6 @@ static void mark_damage(struct drill_run *w, struct store *store)
 	    repository_record(w->s, store, w->out->name, NULL, &e) < 0)
 		(void)cli_fail(&e);
 }
-
-/* ---- the receipt ---- */
 
 static void leave_receipt(const struct drill_run *w, struct store *store)
 {

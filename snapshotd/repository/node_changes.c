@@ -15,8 +15,6 @@ bool node_changes_apply(const struct settings *s)
 	return s->cluster_state != NULL || discovery_wants_node_files(s);
 }
 
-/* ---- the current files ---- */
-
 static bool contains(const struct buf *text, const char *word)
 {
 	return text->len > 0 &&
@@ -82,8 +80,6 @@ int node_changes_read(const struct settings *s, struct node_changes *out,
 		return -1;
 	return digest_of_hex(out->parts, sizeof(out->parts), out->all, e);
 }
-
-/* ---- the saved files ---- */
 
 static bool has_part(const struct manifest *m, const char *checksum)
 {

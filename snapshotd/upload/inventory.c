@@ -9,7 +9,6 @@
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"
 #include "backup/store/store_recent.h"
-#include "util/base/str.h"
 
 /* ---- the history ---- */
 

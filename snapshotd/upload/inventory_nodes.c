@@ -1,5 +1,4 @@
 /* inventory_nodes.c - what each node has contributed to a store. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* upload_repair.c - find and replace the damaged copies of local snapshots. */
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/archive/name.h"
@@ -8,8 +7,6 @@
 #include "snapshotd/upload/upload_run.h"
 #include "util/base/log.h"
 #include "util/files/fd.h"
-
-/* ---- comparing a copy with its original ---- */
 
 /* Several nodes may save a snapshot under one given name.  The file is read
  * again, because a listing describes it by its original if the sizes agree. */
@@ -66,8 +63,6 @@ static int is_damaged(struct upload *w, const struct catalog_entry *own,
 		rc = is_copy_of(w, own, e);
 	return rc == 1 ? check_original(w, own, fd, e) : rc;
 }
-
-/* ---- repairing it ---- */
 
 static bool may_replace(const struct upload *w,
                         const struct catalog_entry *copy)

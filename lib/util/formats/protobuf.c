@@ -3,8 +3,6 @@
 
 #include "util/base/bytes.h"
 
-/* ---- reading ---- */
-
 static bool read_varint(uint64_t *out, const unsigned char **at,
                         const unsigned char *end)
 {
@@ -78,8 +76,6 @@ struct protobuf_field protobuf_find(const void *message, size_t len,
 			found = f;
 	return found;
 }
-
-/* ---- writing ---- */
 
 static void append_varint(struct buf *b, uint64_t v)
 {
