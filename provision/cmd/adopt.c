@@ -42,8 +42,6 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-/* ---- the cluster.yml ---- */
-
 static int write_file(const struct adopt_flags *s, const char *file,
                       struct err *e)
 {
@@ -129,15 +127,12 @@ static int check_secrets(struct fleet_host *h, struct err *e)
 	return rc;
 }
 
-/* Keep the flags of an adopted cluster's kubelets. They are stored on the
- * hosts, so the API does not show them. */
+/* ---- the kubelets' flags, which only the hosts show ---- */
 
 static void name_of(const char *flag, char out[160])
 {
 	(void)snprintf(out, 160, "%.*s", (int)strcspn(flag, "="), flag);
 }
-
-/* ---- reading the flags ---- */
 
 static bool is_in_file(const struct config *c, const struct config_node *node,
                        const char *name)
@@ -216,25 +211,6 @@ static bool is_shared(const struct config *c, const struct strvec *by_node,
 
 /* ---- rewriting the file ---- */
 
-struct edit {
-	const struct config *c;
-	const struct strvec *by_node;
-	struct jsonout o;
-};
-
-/* Select the shared flags of a node, or the others. */
-static struct strvec select_flags(const struct edit *j, size_t node,
-                                  bool shared)
-{
-	const struct strvec *all = &j->by_node[node];
-	struct strvec out = STRVEC_INIT;
-
-	for (size_t i = 0; i < all->count; i++)
-		if (is_shared(j->c, j->by_node, all->list[i]) == shared)
-			strvec_add(&out, "%s", all->list[i]);
-	return out;
-}
-
 /* Copy the members of `map` except `skip`, and add `flags` to the map at `path`
  * below it. `map` and `skip` may be NULL. */
 static void put_members(struct jsonout *o, const struct yaml_node *map,
@@ -261,39 +237,42 @@ static void put_members(struct jsonout *o, const struct yaml_node *map,
 	}
 }
 
-static void put_with_flags(struct edit *j, const struct yaml_node *map,
-                           const char *skip, struct strvec flags)
+/* Copy the top level of the file with the flags that `node` shares with all
+ * others, or else the entry of that node with its remaining flags. */
+static void put_with_flags(struct jsonout *o, const struct config *c,
+                           const struct strvec *by_node, size_t node,
+                           bool shared)
 {
 	static const char *const path[] = {
 		"services", "kubelet", "extra_args", NULL,
 	};
+	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
 
-	put_members(&j->o, map, skip, path, &flags);
-	j->o.b->failed |= flags.failed;
-	strvec_clear(&flags);
+	for (size_t i = 0; i < by_node[node].count; i++)
+		if (is_shared(c, by_node, by_node[node].list[i]) == shared)
+			strvec_add(&flags, "%s", by_node[node].list[i]);
+	put_members(o, shared ? yaml_root(c->file) : c->nodes[node].at,
+	            shared ? "nodes" : NULL, path, &flags);
+	o->b->failed |= flags.failed;
 }
 
 static int print(const struct config *c, const struct strvec *by_node,
                  struct buf *out, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	struct edit j = {
-		.c = c, .by_node = by_node, .o = JSONOUT_INIT(&text, 0),
-	};
+	struct jsonout o = JSONOUT_INIT(&text, 0);
 	AUTO_JSON struct json *all = NULL;
 
-	jsonout_object(&j.o, NULL);
-	put_with_flags(&j, yaml_root(c->file), "nodes",
-	               select_flags(&j, 0, true));
-	jsonout_list(&j.o, "nodes");
+	jsonout_object(&o, NULL);
+	put_with_flags(&o, c, by_node, 0, true);
+	jsonout_list(&o, "nodes");
 	for (size_t i = 0; i < c->count; i++) {
-		jsonout_object(&j.o, NULL);
-		put_with_flags(&j, c->nodes[i].at, NULL,
-		               select_flags(&j, i, false));
-		jsonout_end(&j.o);
+		jsonout_object(&o, NULL);
+		put_with_flags(&o, c, by_node, i, false);
+		jsonout_end(&o);
 	}
-	jsonout_end(&j.o);
-	jsonout_end(&j.o);
+	jsonout_end(&o);
+	jsonout_end(&o);
 	if (buf_check(&text, e) < 0 || json_parse_buf(&all, &text, e) < 0)
 		return -1;
 	yamlout_json(out, all, NULL);
@@ -325,10 +304,10 @@ static int rewrite(const struct session *session, const struct strvec *by_node,
 /* Add the flags that `up` would otherwise drop or change to the session's
  * cluster.yml. The file is rewritten only if there are any, and the previous
  * one is then kept as FILE.orig. `session` still has the previous contents. */
-static int adopt_kubelet_keep_flags(struct session *session, struct err *e)
+static int keep_kubelet_flags(struct session *session, struct err *e)
 {
 	size_t count = session->c.count, found = 0;
-	struct strvec *by_node = calloc(count, sizeof(*by_node));
+	AUTO_FREE struct strvec *by_node = calloc(count, sizeof(*by_node));
 	int rc = 0;
 
 	if (by_node == NULL)
@@ -342,7 +321,6 @@ static int adopt_kubelet_keep_flags(struct session *session, struct err *e)
 		rc = rewrite(session, by_node, e);
 	for (size_t i = 0; i < count; i++)
 		strvec_clear(&by_node[i]);
-	free(by_node);
 	return rc;
 }
 
@@ -371,7 +349,7 @@ static int import_keys(const struct adopt_flags *s, const char *file,
 		return err_set(e, ERR_USAGE, "no node has the etcd role");
 	if (check_secrets(etcd_host, e) < 0 ||
 	    read_keys(&session, etcd_host, e) < 0 ||
-	    adopt_kubelet_keep_flags(&session, e) < 0 ||
+	    keep_kubelet_flags(&session, e) < 0 ||
 	    custom_files_collect(&session, &changed, e) < 0)
 		return -1;
 	return session_settle(&session, CERT_RSA_2048, path, e);

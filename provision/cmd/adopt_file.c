@@ -71,24 +71,12 @@ static int put_node(const struct adopt_api *a, const struct json *node,
 
 /* ---- components ---- */
 
-/* The caller may add more keys, and must close the map. */
-static const struct json *begin_service(const struct adopt_api *a,
-                                        const char *key, const char *component,
-                                        struct jsonout *o)
-{
-	jsonout_object(o, key);
-	adopt_pod_put_shared(a, component, o);
-	return adopt_pod_find(a, component, NULL);
-}
-
 /* cluster_dns_server becomes a flag, which would hide the other servers. */
-static void put_more_dns(const struct yaml_node *dns, struct jsonout *o)
+static void put_more_dns(const struct yaml_node *first, struct jsonout *o)
 {
 	AUTO(buf_close) struct buf all = BUF_INIT(BUF_MAX_LINE);
 
-	if (dns == NULL || dns->first == NULL || dns->first->next == NULL)
-		return;
-	for (const struct yaml_node *n = dns->first; n != NULL; n = n->next)
+	for (const struct yaml_node *n = first; n != NULL; n = n->next)
 		if (n->kind == YAML_SCALAR)
 			buf_printf(&all, "%s%s", all.len > 0 ? "," : "",
 			           n->text);
@@ -101,14 +89,15 @@ static void put_more_dns(const struct yaml_node *dns, struct jsonout *o)
 static void put_kubelet(const struct adopt_api *a, struct jsonout *o)
 {
 	const struct yaml_node *all = yaml_root(a->kubelet);
-	const struct yaml_node *dns = yaml_get(all, "clusterDNS");
+	const struct yaml_node *dns = yaml_first(all, "clusterDNS");
 
 	jsonout_object(o, "kubelet");
 	put_given(o, "cluster_domain", config_text_in(all, "clusterDomain",
 	                                              NULL));
-	if (dns != NULL && dns->first != NULL)
-		put_given(o, "cluster_dns_server", dns->first->text);
-	put_more_dns(dns, o);
+	if (dns != NULL)
+		put_given(o, "cluster_dns_server", dns->text);
+	if (dns != NULL && dns->next != NULL)
+		put_more_dns(dns, o);
 	jsonout_bool(o, "fail_swap_on", strcmp(config_text_in(
 		all, "failSwapOn", "true"), "true") == 0);
 	jsonout_end(o);
@@ -116,22 +105,26 @@ static void put_kubelet(const struct adopt_api *a, struct jsonout *o)
 
 static void put_services(const struct adopt_api *a, struct jsonout *o)
 {
-	const struct json *pod;
-	const char *range;
+	const char *range = adopt_pod_flag(
+		adopt_pod_find(a, "kube-apiserver", NULL),
+		"--service-cluster-ip-range=");
+	const char *pods = adopt_pod_flag(
+		adopt_pod_find(a, "kube-controller-manager", NULL),
+		"--cluster-cidr=");
 
 	jsonout_object(o, "services");
-	(void)begin_service(a, "etcd", "etcd", o);
+	adopt_pod_begin_shared(a, "etcd", "etcd", o);
 	jsonout_end(o);
-	pod = begin_service(a, "kube-api", "kube-apiserver", o);
-	range = adopt_pod_flag(pod, "--service-cluster-ip-range=");
+	adopt_pod_begin_shared(a, "kube-api", "kube-apiserver", o);
 	put_given(o, "service_cluster_ip_range", range);
 	jsonout_raw(o, "audit_log", "{\"enabled\":false}");
 	jsonout_end(o);
-	pod = begin_service(a, "kube-controller", "kube-controller-manager", o);
+	adopt_pod_begin_shared(a, "kube-controller", "kube-controller-manager",
+	                       o);
 	put_given(o, "service_cluster_ip_range", range);
-	put_given(o, "cluster_cidr", adopt_pod_flag(pod, "--cluster-cidr="));
+	put_given(o, "cluster_cidr", pods);
 	jsonout_end(o);
-	(void)begin_service(a, "scheduler", "kube-scheduler", o);
+	adopt_pod_begin_shared(a, "scheduler", "kube-scheduler", o);
 	jsonout_end(o);
 	put_kubelet(a, o);
 	jsonout_end(o);
@@ -141,13 +134,13 @@ static void put_services(const struct adopt_api *a, struct jsonout *o)
 
 static void put_names(const struct adopt_api *a, struct jsonout *o)
 {
-	const struct yaml_node *n = yaml_get(yaml_get(yaml_root(a->cluster),
-	                                              "apiServer"), "certSANs");
+	const struct yaml_node *n = yaml_first(
+		yaml_get(yaml_root(a->cluster), "apiServer"), "certSANs");
 
 	jsonout_object(o, "authentication");
 	jsonout_list(o, "sans");
 	jsonout_str(o, NULL, a->host);
-	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
+	for (; n != NULL; n = n->next)
 		if (n->kind == YAML_SCALAR && strcmp(n->text, a->host) != 0)
 			jsonout_str(o, NULL, n->text);
 	jsonout_end(o);
@@ -177,10 +170,8 @@ static bool has_value(const struct yaml_node *n)
 static void put_settings(struct jsonout *o, const char *key,
                          const struct yaml_node *map)
 {
-	const struct yaml_node *n = map == NULL ? NULL : map->first;
-
 	jsonout_object(o, key);
-	for (; n != NULL; n = n->next) {
+	for (const struct yaml_node *n = map->first; n != NULL; n = n->next) {
 		if (!has_value(n))
 			continue;
 		if (n->kind == YAML_MAP)

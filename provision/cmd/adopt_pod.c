@@ -37,7 +37,7 @@ const char *adopt_pod_flag(const struct json *pod, const char *start)
 	for (size_t i = 0; i < json_count(all); i++) {
 		const char *word = json_text_at(json_item(all, i), "");
 
-		if (strncmp(word, start, strlen(start)) == 0)
+		if (str_has_prefix(word, start))
 			return word + strlen(start);
 	}
 	return NULL;
@@ -77,7 +77,7 @@ static bool is_planned(const char *name)
 static void read_flags(const struct json *pod, struct pod_settings *out)
 {
 	const struct json *all = json_find(pod, "spec.containers[0].command");
-	struct strvec seen = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec seen = STRVEC_INIT;
 	char name[160];
 
 	for (size_t i = 1; i < json_count(all); i++) {
@@ -97,7 +97,6 @@ static void read_flags(const struct json *pod, struct pod_settings *out)
 		strvec_add(&seen, "%s", name);
 	}
 	out->lists[FLAGS].failed |= seen.failed;
-	strvec_clear(&seen);
 }
 
 /* Add a component's implicit defaults where Lifeboat's defaults differ. */
@@ -331,11 +330,12 @@ static void put_settings(struct pod_settings *s, struct jsonout *o)
 	o->b->failed |= clear_settings(s);
 }
 
-void adopt_pod_put_shared(const struct adopt_api *a, const char *component,
-                          struct jsonout *o)
+void adopt_pod_begin_shared(const struct adopt_api *a, const char *key,
+                            const char *component, struct jsonout *o)
 {
 	struct pod_settings shared = read_shared(a, component);
 
+	jsonout_object(o, key);
 	put_settings(&shared, o);
 }
 

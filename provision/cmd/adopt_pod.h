@@ -14,10 +14,10 @@ const char *adopt_pod_flag(const struct json *pod, const char *start);
 /* Fails with ERR_REFUSED if a pod has a setting that cluster.yml cannot
  * express, or if a component has different images on different nodes. */
 int adopt_pod_check(const struct adopt_api *a, struct err *e) MUST_USE;
-/* Write the settings that all pods of the component share, as keys of the
- * current map. */
-void adopt_pod_put_shared(const struct adopt_api *a, const char *component,
-                          struct jsonout *o);
+/* Open the map `key`, and write the settings that all pods of the component
+ * share. The caller may add more keys, and must close the map. */
+void adopt_pod_begin_shared(const struct adopt_api *a, const char *key,
+                            const char *component, struct jsonout *o);
 /* Write the `services` key with the remaining settings of a node, if any. */
 void adopt_pod_put_node(const struct adopt_api *a, const char *node,
                         struct jsonout *o);
