@@ -104,35 +104,26 @@ static const struct cli_opt create_opts[] = {
 
 struct creation {
 	const struct cert_create_flags *flags;
-	const char *file;
 	struct config config;
 	struct cert_pair ca;            /* supplied by the user, or empty */
 	int64_t now;
 	struct pki_changes changes;
 };
 
-static int read_ca(struct creation *j, struct err *e)
-{
-	const struct cert_create_flags *s = j->flags;
-	const struct external_ca_passphrase phrase = {read_passphrase,
-	                                              s->ca_passphrase_file};
-
-	if (s->ca_cert == NULL)
-		return 0;
-	return external_ca_read(s->ca_cert, s->ca_key, &phrase, j->now, &j->ca,
-	                        e);
-}
-
 /* Find the certificates that the state lacks. With `make`, also create them and
- * write the state. */
+ * write the state, under its lock. */
 static int update(struct creation *j, bool make, struct err *e)
 {
+	const char *file = j->flags->cluster.file;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(state_clear) struct state s = STATE_INIT;
 	char path[STATE_FILE_PATH];
 
+	if (make && state_file_lock(file, &lock, e) < 0)
+		return -1;
 	pki_changes_clear(&j->changes);
-	if (state_file_read(j->file, &s, path, e) < 0 &&
-	    (e->kind != ERR_MISSING || state_file_check_new(j->file, e) < 0))
+	if (state_file_read(file, &s, path, e) < 0 &&
+	    (e->kind != ERR_MISSING || state_file_check_new(file, e) < 0))
 		return -1;
 	if (j->ca.cert.len > 0 && pki_adopt(&s, &j->ca, &j->changes, e) < 0)
 		return -1;
@@ -141,7 +132,7 @@ static int update(struct creation *j, bool make, struct err *e)
 		return -1;
 	if (!make || j->changes.count == 0)
 		return 0;
-	if (state_file_path(j->file, path, e) < 0)
+	if (state_file_path(file, path, e) < 0)
 		return -1;
 	/* This is the locked file's own state, updated. */
 	return state_write(&s, path, true, e);
@@ -188,17 +179,13 @@ static void warn_of_root(const struct creation *j)
 		              j->flags->ca_cert);
 }
 
-static int create(const struct cert_create_flags *s, const char *file,
-                  struct err *e)
+static int create(struct creation *j, struct err *e)
 {
-	struct creation j = {
-		.flags = s, .file = file, .config = CONFIG_INIT,
-		.ca = CERT_PAIR_INIT, .now = clock_wall_ns() / CLOCK_NS,
-		.changes = PKI_CHANGES_INIT,
+	const struct cert_create_flags *s = j->flags;
+	const struct external_ca_passphrase phrase = {
+		read_passphrase, s->ca_passphrase_file,
 	};
-	struct lock lock = LOCK_INIT;
 	char path[STATE_FILE_PATH];
-	int rc = state_file_path(file, path, e);
 
 	if ((s->ca_cert == NULL) != (s->ca_key == NULL))
 		return err_set(e, ERR_USAGE,
@@ -206,40 +193,39 @@ static int create(const struct cert_create_flags *s, const char *file,
 	if (s->ca_passphrase_file != NULL && s->ca_key == NULL)
 		return err_set(e, ERR_USAGE,
 		               "--ca-passphrase-file requires --ca-key");
+	if (state_file_path(s->cluster.file, path, e) < 0 ||
+	    validate_read(s->cluster.file, &j->config, e) < 0)
+		return -1;
+	if (s->ca_cert != NULL &&
+	    external_ca_read(s->ca_cert, s->ca_key, &phrase, j->now, &j->ca,
+	                     e) < 0)
+		return -1;
 	/* Compare without the lock first: a run that has nothing to do then
 	 * writes no file at all. */
-	if (rc == 0)
-		rc = validate_read(file, &j.config, e);
-	if (rc == 0)
-		rc = read_ca(&j, e);
-	if (rc == 0)
-		rc = update(&j, false, e);
-	if (rc == 0 && j.changes.count > 0 && !s->dry_run) {
-		rc = state_file_lock(file, &lock, e);
-		if (rc == 0)
-			rc = update(&j, true, e);
-		lock_drop(&lock);
-	}
-	if (rc == 0) {
-		warn_of_root(&j);
-		if (s->json)
-			rc = print_created_json(&j, path, e);
-		else
-			print_created(&j, path);
-	}
-	pki_changes_clear(&j.changes);
-	cert_pair_clear(&j.ca);
-	config_clear(&j.config);
-	return rc;
+	if (update(j, false, e) < 0 ||
+	    (j->changes.count > 0 && !s->dry_run && update(j, true, e) < 0))
+		return -1;
+	warn_of_root(j);
+	if (s->json)
+		return print_created_json(j, path, e);
+	print_created(j, path);
+	return 0;
 }
 
 static int cmd_cert_create(struct cli *cli)
 {
-	const struct cert_create_flags *s = cli->options;
+	struct creation j = {
+		.flags = cli->options, .config = CONFIG_INIT,
+		.ca = CERT_PAIR_INIT, .now = clock_wall_ns() / CLOCK_NS,
+		.changes = PKI_CHANGES_INIT,
+	};
 	struct err e = ERR_INIT;
-	const int rc = create(s, s->cluster.file, &e);
+	const int rc = create(&j, &e);
 
-	return rc < 0 ? cli_fail(&e) : rc;
+	pki_changes_clear(&j.changes);
+	cert_pair_clear(&j.ca);
+	config_clear(&j.config);
+	return rc < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd provision_cmd_cert_create = {
@@ -278,12 +264,11 @@ static const struct cli_opt recover_opts[] = {
  * precedence. */
 static int check_lost(const char *file, const char *own_path, struct err *e)
 {
-	struct state s = STATE_INIT;
+	AUTO(state_clear) struct state s = STATE_INIT;
 	char path[STATE_FILE_PATH];
-	int rc = state_file_read(file, &s, path, e);
 
-	state_clear(&s);
-	if (rc < 0 && (e->kind == ERR_MISSING || strcmp(path, own_path) != 0))
+	if (state_file_read(file, &s, path, e) < 0 &&
+	    (e->kind == ERR_MISSING || strcmp(path, own_path) != 0))
 		return 0;
 	(void)err_set(e, ERR_REFUSED,
 	              "'%s' already exists and is never overwritten",
@@ -292,9 +277,9 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 	                "file away first");
 }
 
-static int recover(const struct cert_recover_flags *s, const char *file,
-                   struct err *e)
+static int recover(const struct cert_recover_flags *s, struct err *e)
 {
+	const char *file = s->cluster.file;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(state_clear) struct state state = STATE_INIT;
 	AUTO(locator_close) struct locator l =
@@ -317,11 +302,9 @@ static int recover(const struct cert_recover_flags *s, const char *file,
 
 static int cmd_cert_recover(struct cli *cli)
 {
-	const struct cert_recover_flags *s = cli->options;
 	struct err e = ERR_INIT;
-	const int rc = recover(s, s->cluster.file, &e);
 
-	return rc < 0 ? cli_fail(&e) : rc;
+	return recover(cli->options, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd provision_cmd_cert_recover = {
@@ -382,11 +365,15 @@ static const struct cli_opt rotate_opts[] = {
 };
 
 /* Pods only read the CA certificate when they start. */
-static void print_next(void)
+static int rotate_ca(const struct up_flags *s, struct err *e)
 {
-	(void)printf("the old CA is still trusted; once all pods that use the "
-	             "API have restarted, run 'lifeboat cert rotate "
-	             "--drop-old-ca'\n");
+	if (up_run(s, UP_NEW_CA, e) < 0)
+		return -1;
+	if (!s->json)
+		(void)printf("the old CA is still trusted; once all pods that "
+		             "use the API have restarted, run 'lifeboat cert "
+		             "rotate --drop-old-ca'\n");
+	return 0;
 }
 
 /* All API servers must accept the new key before it signs any token. */
@@ -405,8 +392,6 @@ static int rotate_tokens(const struct up_flags *s, struct err *e)
 
 static int rotate(const struct cert_rotate_flags *s, struct err *e)
 {
-	int rc;
-
 	if (s->ssh.hosts != NULL)
 		return cert_renewal_run(&s->ssh, &s->up, e);
 	if (s->ssh.dry_run || s->ssh.kubeconfig != NULL)
@@ -428,10 +413,9 @@ static int rotate(const struct cert_rotate_flags *s, struct err *e)
 		/* All hosts must trust the new CA first. */
 		return up_run(&s->up, UP_PREPARE, e) < 0 ? -1
 		       : up_run(&s->up, UP_DROP_OLD_CA, e);
-	rc = up_run(&s->up, s->rotate_ca ? UP_NEW_CA : UP_ROTATE, e);
-	if (rc == 0 && s->rotate_ca && !s->up.json)
-		print_next();
-	return rc;
+	if (s->rotate_ca)
+		return rotate_ca(&s->up, e);
+	return up_run(&s->up, UP_ROTATE, e);
 }
 
 static int cmd_cert_rotate(struct cli *cli)

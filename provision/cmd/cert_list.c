@@ -5,9 +5,9 @@
 #include "cluster/unmanaged/unmanaged.h"
 #include "provision/cmd/cert_renewal.h"
 #include "util/age/age_signer.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shown.h"
+#include "util/base/str.h"
 
 enum { DAY_S = 86400, PATH_WIDTH = 48 };
 
@@ -56,7 +56,7 @@ static const char *purpose(const char *name)
 	};
 
 	for (size_t i = 0; i < COUNT(all); i++)
-		if (strncmp(name, all[i].name, strlen(all[i].name)) == 0)
+		if (str_has_prefix(name, all[i].name))
 			return all[i].text;
 	return "";
 }
@@ -77,17 +77,6 @@ static void set_state(struct line *l, int64_t now, bool is_due)
 		l->state = is_due ? "ends soon" : "ok";
 }
 
-static int read_line(const struct state_entry *n, int64_t now,
-                     struct line *out, struct err *e)
-{
-	out->name = n->name;
-	out->purpose = purpose(n->name);
-	if (cert_read(n->pair.cert.data, n->pair.cert.len, &out->cert, e) < 0)
-		return err_wrap(e, "'%s'", n->name);
-	set_state(out, now, out->cert.until - now < NODE_CERTS_WARN_S);
-	return 0;
-}
-
 /* The table uses the standard terms; the JSON values must stay as they are. */
 static const char *state_text(const struct line *l)
 {
@@ -102,22 +91,19 @@ static void print_titles(const char *first, int width)
 	             "PURPOSE", "KEY", "EXPIRES", "DAYS", "", "SIGNED BY");
 }
 
-static void print_line(const struct line *l, int width)
-{
-	char day[CLOCK_TEXT], name[ESCAPE_MAX], signer[ESCAPE_MAX];
-
-	clock_format_utc(l->cert.until * CLOCK_NS, day);
-	(void)printf("%-*s  %-31s  %-11s  %.10s  %6" PRId64 "  %-9s  %s\n",
-	             width, escape_name(l->name, name), l->purpose,
-	             l->cert.kind, day, l->days, state_text(l),
-	             escape_name(l->cert.signer, signer));
-}
-
-static void append_line(struct jsonout *o, const struct line *l)
+/* Append the line to `o`, or print it if that is NULL. */
+static void put_line(const struct line *l, int width, struct jsonout *o)
 {
 	char day[CLOCK_TEXT];
 
 	clock_format_utc(l->cert.until * CLOCK_NS, day);
+	if (o == NULL) {
+		(void)printf("%-*s  %-31s  %-11s  %.10s  %6" PRId64 "  %-9s  "
+		             "%s\n", width, SHOWN_NAME(l->name), l->purpose,
+		             l->cert.kind, day, l->days, state_text(l),
+		             SHOWN_NAME(l->cert.signer));
+		return;
+	}
 	jsonout_object(o, NULL);
 	jsonout_str(o, "name", l->name);
 	jsonout_str(o, "purpose", l->purpose);
@@ -130,66 +116,47 @@ static void append_line(struct jsonout *o, const struct line *l)
 	jsonout_end(o);
 }
 
-/* Print all certificates, or append them to `o` when that is not NULL. */
-static int print_list(const struct state *s, struct jsonout *o, bool *expired,
-                      struct err *e)
-{
-	int64_t now = clock_wall_ns() / CLOCK_NS;
-	struct line l;
-	int width = 4;
-
-	for (size_t i = 0; i < s->count; i++)
-		if ((int)strlen(s->list[i]->name) > width)
-			width = (int)strlen(s->list[i]->name);
-	if (o == NULL)
-		print_titles("NAME", width);
-	for (size_t i = 0; i < s->count; i++) {
-		if (read_line(s->list[i], now, &l, e) < 0)
-			return -1;
-		*expired = *expired || l.cert.until <= now;
-		if (o != NULL)
-			append_line(o, &l);
-		else
-			print_line(&l, width);
-	}
-	if (o == NULL && s->signer[0] != '\0')
-		(void)printf("\nThe backups are signed. The age key file "
-		             "should have this line:\n"
-		             AGE_SIGNER_COMMENT "%s\n", s->signer);
-	return 0;
-}
-
-static int print_list_json(const struct state *s, const char *path,
-                           bool *expired, struct err *e)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-
-	jsonout_object(&o, NULL);
-	jsonout_str(&o, "state", path);
-	jsonout_str(&o, "backupSigner", s->signer[0] ? s->signer : NULL);
-	jsonout_list(&o, "certificates");
-	if (print_list(s, &o, expired, e) < 0)
-		return -1;
-	jsonout_end(&o);
-	jsonout_end(&o);
-	return cli_print(&text, e);
-}
-
-static int list(const struct cert_list_flags *s, const char *file,
-                struct err *e)
+/* Return the exit code, or -1. */
+static int list_state(const struct cert_list_flags *s, struct err *e)
 {
 	AUTO(state_clear) struct state state = STATE_INIT;
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
 	char path[STATE_FILE_PATH];
-	bool expired = false;
-	int rc = state_file_read(file, &state, path, e);
+	int width = 4, code = 0;
 
-	if (rc == 0)
-		rc = s->json ? print_list_json(&state, path, &expired, e)
-		             : print_list(&state, NULL, &expired, e);
-	if (rc < 0)
+	if (state_file_read(s->cluster.file, &state, path, e) < 0)
 		return -1;
-	return expired ? err_exit_code(ERR_CORRUPT) : 0;
+	for (size_t i = 0; i < state.count; i++)
+		if ((int)strlen(state.list[i]->name) > width)
+			width = (int)strlen(state.list[i]->name);
+	if (!s->json)
+		print_titles("NAME", width);
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "state", path);
+	jsonout_str(&o, "backupSigner", state.signer[0] ? state.signer : NULL);
+	jsonout_list(&o, "certificates");
+	for (size_t i = 0; i < state.count; i++) {
+		const struct state_entry *n = state.list[i];
+		struct line l = { .name = n->name,
+		                  .purpose = purpose(n->name) };
+
+		if (cert_read(n->pair.cert.data, n->pair.cert.len, &l.cert,
+		              e) < 0)
+			return err_wrap(e, "'%s'", n->name);
+		set_state(&l, now, l.cert.until - now < NODE_CERTS_WARN_S);
+		if (l.cert.until <= now)
+			code = err_exit_code(ERR_CORRUPT);
+		put_line(&l, width, s->json ? &o : NULL);
+	}
+	if (!s->json && state.signer[0] != '\0')
+		(void)printf("\nThe backups are signed. The age key file "
+		             "should have this line:\n"
+		             AGE_SIGNER_COMMENT "%s\n", state.signer);
+	jsonout_end(&o);
+	jsonout_end(&o);
+	return s->json && cli_print(&text, e) < 0 ? -1 : code;
 }
 
 /* ---- the hosts of --ssh ---- */
@@ -210,19 +177,15 @@ static int print_host(const struct fleet_host *h, const struct node_certs *all,
 		const struct node_cert *c = &all->list[i];
 		struct line l = { .name = c->path, .cert = c->is,
 		                  .purpose = purposes[c->kind] };
-		char shown[ESCAPE_MAX];
 
 		set_state(&l, now, node_certs_is_due(c, now));
 		if (c->is.until <= now)         /* or is unknown */
 			code = err_exit_code(ERR_CORRUPT);
 		if (c->error[0] != '\0')
 			(void)fprintf(stderr, "%s: %s\n", h->node->address,
-			              escape_name(NODE_CERTS_TEXT(c, now),
-			                          shown));
-		else if (o != NULL)
-			append_line(o, &l);
+			              SHOWN_NAME(NODE_CERTS_TEXT(c, now)));
 		else
-			print_line(&l, PATH_WIDTH);
+			put_line(&l, PATH_WIDTH, o);
 	}
 	return code;
 }
@@ -274,8 +237,7 @@ static int cmd_cert_list(struct cli *cli)
 {
 	const struct cert_list_flags *s = cli->options;
 	struct err e = ERR_INIT;
-	const int rc = s->hosts != NULL ? list_hosts(s, &e)
-	                                : list(s, s->cluster.file, &e);
+	const int rc = s->hosts != NULL ? list_hosts(s, &e) : list_state(s, &e);
 
 	return rc < 0 ? cli_fail(&e) : rc;
 }
