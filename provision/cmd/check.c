@@ -117,25 +117,19 @@ static void warn_of_version(const struct config *c, const struct k8s_release *k,
 		diag_add(n, DIAG_WARNING, 0, 0, "", "%s", warning);
 }
 
-/* Without the state file, the default image is only that of a new cluster. */
-static void check_etcd(const struct config *c, const struct k8s_release *k,
-                       struct diag *n)
-{
-	struct err why = ERR_INIT;
-
-	if (k8s_release_check_etcd(k, c, &why) < 0)
-		diag_add(n, k->etcd_tag[0] == '\0' ? DIAG_ERROR : DIAG_WARNING,
-		         0, 0, "", "%s", ERR_TEXT(&why));
-}
-
 static int check_version(const struct config *c, struct diag *n, struct err *e)
 {
 	AUTO(k8s_release_close) struct k8s_release k = K8S_RELEASE_INIT;
+	struct err why = ERR_INIT;
 
 	if (k8s_release_open(&k, c, e) < 0)
 		return -1;
 	warn_of_version(c, &k, false, n);
-	check_etcd(c, &k, n);
+	/* Without the state file, the default image is only that of a new
+	 * cluster. */
+	if (k8s_release_check_etcd(&k, c, &why) < 0)
+		diag_add(n, k.etcd_tag[0] == '\0' ? DIAG_ERROR : DIAG_WARNING,
+		         0, 0, "", "%s", ERR_TEXT(&why));
 	return 0;
 }
 
@@ -196,9 +190,8 @@ static int check_keys(const char *file, const struct config *c, struct diag *n,
 	int64_t soon = clock_wall_ns() / CLOCK_NS + SOON_S;
 	AUTO(state_clear) struct state s = STATE_INIT;
 	char path[4096], day[CLOCK_TEXT];
-	int rc;
+	const int rc = state_file_read(file, &s, path, e);
 
-	rc = state_file_read(file, &s, path, e);
 	if (rc < 0 && e->kind != ERR_MISSING)
 		return -1;
 	check_external_etcd(c, &s, n);

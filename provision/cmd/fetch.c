@@ -6,9 +6,8 @@
 #include "backup/verify/verify.h"
 #include "cluster/backups/backup_flags.h"
 #include "cluster/plan/s3_flags.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli_json.h"
 #include "util/cli/cli_timeouts.h"
 #include "util/files/atomic_file.h"
@@ -41,12 +40,13 @@ static int verify_copy(const struct atomic_file *file, const char *name,
 	const struct verify_options options = {
 		.spill_dir = tempfile_dir(), .stop = interrupt_flag(),
 	};
-	int rc = verify_file(file->fd, &options, &report, e);
 
-	if (rc == 0 && !report.ok)
-		rc = err_set(e, ERR_CORRUPT, "snapshot '%s' is %s, and was not "
-		             "saved", name, verdict_word(report.verdict));
-	return rc;
+	if (verify_file(file->fd, &options, &report, e) < 0)
+		return -1;
+	if (!report.ok)
+		return err_set(e, ERR_CORRUPT, "snapshot '%s' is %s, and was "
+		               "not saved", name, verdict_word(report.verdict));
+	return 0;
 }
 
 static void output_path(const char *output, const char *name,
@@ -65,14 +65,12 @@ static void output_path(const char *output, const char *name,
 static int report(const struct snapshot_file *from, const char *path,
                   uint64_t bytes, bool json, struct err *e)
 {
-	char size[UNITS_TEXT], shown[ESCAPE_MAX];
 	struct jsonout o;
 	struct buf line;
 
 	if (!json) {
-		(void)printf("%s: %s from %s\n", path,
-		             units_format_bytes(bytes, size),
-		             escape_name(from->label, shown));
+		(void)printf("%s: %s from %s\n", path, SHOWN_BYTES(bytes),
+		             SHOWN_NAME(from->label));
 		return 0;
 	}
 	o = cli_json_begin(&line);
@@ -106,17 +104,19 @@ static int save(const struct snapshot_file *from, const char *output,
 	return report(from, path, to.size, json, e);
 }
 
-static int fetch(const struct backup_ref *ref, const char *output, bool json,
-                 struct err *e)
+static int fetch(struct locator *l, const char *arg, const char *output,
+                 bool json, struct err *e)
 {
 	struct snapshot_file from;
+	struct backup_ref ref;
 	int rc;
 
-	if (backup_ref_file(ref, &from, e) < 0)
+	if (locator_find(l, arg, &ref, e) < 0 ||
+	    backup_ref_file(&ref, &from, e) < 0)
 		return -1;
 	do
 		rc = save(&from, output, json, e);
-	while (rc > 0 && backup_ref_next_copy(ref, &from, e));
+	while (rc > 0 && backup_ref_next_copy(&ref, &from, e));
 	return rc == 0 ? 0 : -1;
 }
 
@@ -148,7 +148,7 @@ static int cmd_fetch(struct cli *cli)
 	static char here[] = CLUSTER_FLAGS_FILE;
 	const struct fetch_flags *s = cli->options;
 	struct backup_flags flags = s->backups;
-	struct backup_ref ref;
+	const char *output = cli->n_args > 1 ? cli->args[1] : s->output;
 	struct err e = ERR_INIT;
 	struct locator l;
 	int rc;
@@ -162,10 +162,7 @@ static int cmd_fetch(struct cli *cli)
 	(void)interrupt_by_signal();
 	rc = check_s3_options(cli, &l, cli->args[0], &e);
 	if (rc == 0)
-		rc = locator_find(&l, cli->args[0], &ref, &e);
-	if (rc == 0)
-		rc = fetch(&ref, cli->n_args > 1 ? cli->args[1] : s->output,
-		           s->json, &e);
+		rc = fetch(&l, cli->args[0], output, s->json, &e);
 	locator_close(&l);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

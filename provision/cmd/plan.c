@@ -15,8 +15,7 @@
 #include "cluster/session/cluster_flags.h"
 #include "provision/cmd/plan_inspect_files.h"
 #include "provision/cmd/plan_migration.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/formats/json_strvec.h"
 
 struct plan_flags {
@@ -42,11 +41,6 @@ static const struct cli_opt opts[] = {
 
 #define GIB 1073741824.0
 
-/* Drift totals over all compared nodes. */
-struct drift_sum {
-	size_t counts[DRIFT_COUNT], nodes;
-};
-
 struct plan {
 	const struct plan_flags *s;
 	struct config c;
@@ -57,7 +51,8 @@ struct plan {
 	char no_state[STATE_FILE_PATH];  /* the missing file, or "" */
 	struct version runs;            /* the running version, or "" */
 	struct strvec steps;            /* upgrade path to the target version */
-	struct drift_sum sum;
+	size_t compared;                /* nodes with running containers */
+	size_t drift[DRIFT_COUNT];      /* their containers, by verdict */
 	struct reservations_size left;  /* allocatable on a --node-size node */
 	struct err none_left;           /* set if nothing is allocatable */
 };
@@ -119,21 +114,6 @@ static void append_container(struct jsonout *o,
 	jsonout_end(o);
 }
 
-static void append_node(struct jsonout *o, const struct config_node *n,
-                        const struct desired *d)
-{
-	jsonout_str(o, "address", n->address);
-	jsonout_str(o, "internalAddress", n->internal);
-	jsonout_str(o, "name", n->name);
-	state_nodes_put_roles(o, "roles", n->roles);
-	jsonout_list(o, "containers");
-	for (size_t i = 0; i < d->count; i++)
-		append_container(o, &d->list[i]);
-	jsonout_end(o);
-}
-
-/* ---- files ---- */
-
 static void append_file(struct jsonout *o, const struct config *c,
                         const struct node_files_entry *f)
 {
@@ -156,33 +136,11 @@ static void append_file(struct jsonout *o, const struct config *c,
 	jsonout_end(o);
 }
 
-static int append_files(struct jsonout *o, const struct plan *p, size_t node,
-                        const struct desired *d, struct err *e)
-{
-	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
-	int rc = node_files_list(&p->c, &p->k, node, d, &files, e);
-
-	jsonout_list(o, "files");
-	for (size_t i = 0; rc == 0 && i < files.count; i++)
-		append_file(o, &p->c, &files.list[i]);
-	jsonout_end(o);
-	return rc;
-}
-
 /* ---- drift ---- */
-
-static void add_drift(struct drift_sum *sum, const struct drift *d)
-{
-	for (int i = 0; i < DRIFT_COUNT; i++)
-		sum->counts[i] += d->counts[i];
-	sum->nodes++;
-}
 
 /* Print the containers that would change. */
 static void print_drift(const struct config_node *n, const struct drift *d)
 {
-	char text[ESCAPE_MAX];
-
 	if (d->count == d->counts[DRIFT_SAME])
 		return;
 	(void)printf("%s\n", n->address);
@@ -195,24 +153,24 @@ static void print_drift(const struct config_node *n, const struct drift *d)
 		             c->reasons.count > 0 ? ":" : "");
 		for (size_t k = 0; k < c->reasons.count; k++)
 			(void)printf("    %s\n",
-			             escape_name(c->reasons.list[k], text));
+			             SHOWN_NAME(c->reasons.list[k]));
 	}
 }
 
-static void print_sum(const struct drift_sum *sum, size_t all)
+static void print_sum(const struct plan *p)
 {
-	size_t same = sum->counts[DRIFT_SAME], total = 0;
+	size_t same = p->drift[DRIFT_SAME], total = 0;
 
 	for (int i = 0; i < DRIFT_COUNT; i++)
-		total += sum->counts[i];
+		total += p->drift[i];
 	if (same == total)
 		(void)printf("all %zu containers are unchanged", total);
 	else
 		(void)printf("%zu of %zu containers are unchanged", same,
 		             total);
-	if (sum->nodes < all)
-		(void)printf("; %zu of %zu nodes were compared", sum->nodes,
-		             all);
+	if (p->compared < p->c.count)
+		(void)printf("; %zu of %zu nodes were compared", p->compared,
+		             p->c.count);
 	(void)printf("\n");
 }
 
@@ -231,39 +189,44 @@ static void append_drift(struct jsonout *o, const struct drift *d)
 	jsonout_end(o);
 }
 
-static void append_sum(struct jsonout *o, const struct drift_sum *sum)
+static void append_sum(struct jsonout *o, const struct plan *p)
 {
 	jsonout_object(o, "running");
-	jsonout_u64(o, "nodes", sum->nodes);
+	jsonout_u64(o, "nodes", p->compared);
 	for (int i = 0; i < DRIFT_COUNT; i++)
-		jsonout_u64(o, drift_word((enum drift_verdict)i),
-		            sum->counts[i]);
+		jsonout_u64(o, drift_word((enum drift_verdict)i), p->drift[i]);
 	jsonout_end(o);
 }
 
 /* ---- each node ---- */
 
 /* `drift` is NULL if the running containers are unknown. */
-static int report_node(const struct plan *p, size_t i, const struct desired *d,
-                       const struct drift *drift, struct jsonout *o,
+static int append_node(struct jsonout *o, const struct plan *p, size_t node,
+                       const struct desired *d, const struct drift *drift,
                        struct err *e)
 {
-	const struct config_node *n = &p->c.nodes[i];
-	int rc = 0;
+	AUTO(node_files_clear) struct node_files files = NODE_FILES_INIT;
+	const struct config_node *n = &p->c.nodes[node];
 
-	if (o != NULL) {
-		jsonout_object(o, NULL);
-		append_node(o, n, d);
-		rc = append_files(o, p, i, d, e);
-		if (drift != NULL)
-			append_drift(o, drift);
-		jsonout_end(o);
-	} else if (drift != NULL) {
-		print_drift(n, drift);
-	} else if (p->hosts == NULL) {
-		print_node(n, d);
-	}
-	return rc;
+	if (node_files_list(&p->c, &p->k, node, d, &files, e) < 0)
+		return -1;
+	jsonout_object(o, NULL);
+	jsonout_str(o, "address", n->address);
+	jsonout_str(o, "internalAddress", n->internal);
+	jsonout_str(o, "name", n->name);
+	state_nodes_put_roles(o, "roles", n->roles);
+	jsonout_list(o, "containers");
+	for (size_t i = 0; i < d->count; i++)
+		append_container(o, &d->list[i]);
+	jsonout_end(o);
+	jsonout_list(o, "files");
+	for (size_t i = 0; i < files.count; i++)
+		append_file(o, &p->c, &files.list[i]);
+	jsonout_end(o);
+	if (drift != NULL)
+		append_drift(o, drift);
+	jsonout_end(o);
+	return 0;
 }
 
 /* Print node number `i`, or append it to `o` when that is not NULL. */
@@ -277,21 +240,18 @@ static int plan_node(struct plan *p, size_t i, struct jsonout *o,
 	if (known)
 		host_facts_by_containers(&p->c.nodes[i].host,
 		                         &p->hosts[i].running);
-	if (desired_node(&p->c, &p->k, i, &d, e) < 0)
+	if (desired_node(&p->c, &p->k, i, &d, e) < 0 ||
+	    (known && drift_compare(&d, &p->hosts[i].running, &drift, e) < 0))
 		return -1;
-	if (known) {
-		if (drift_compare(&d, &p->hosts[i].running, &drift, e) < 0)
-			return -1;
-		add_drift(&p->sum, &drift);
-	}
-	return report_node(p, i, &d, known ? &drift : NULL, o, e);
-}
-
-static int each_node(struct plan *p, struct jsonout *o, struct err *e)
-{
-	for (size_t i = 0; i < p->c.count; i++)
-		if (plan_node(p, i, o, e) < 0)
-			return -1;
+	p->compared += known;
+	for (int k = 0; k < DRIFT_COUNT; k++)
+		p->drift[k] += drift.counts[k];
+	if (o != NULL)
+		return append_node(o, p, i, &d, known ? &drift : NULL, e);
+	if (known)
+		print_drift(&p->c.nodes[i], &drift);
+	else if (p->hosts == NULL)
+		print_node(&p->c.nodes[i], &d);
 	return 0;
 }
 
@@ -312,14 +272,6 @@ static int read_state(struct plan *p, const char *file, struct err *e)
 	return 0;
 }
 
-/* The state records the version that `up` last deployed. */
-static void find_steps(struct plan *p, const struct observed_container *api)
-{
-	if ((api != NULL && version_of_image(api->image, &p->runs)) ||
-	    version_parse(p->state.kubernetes, &p->runs))
-		upgrade_path_list(&p->runs, &p->k.version, &p->steps);
-}
-
 static void find_version(struct plan *p, const char *file)
 {
 	static const struct reporter reporter = { .json = false };
@@ -328,6 +280,8 @@ static void find_version(struct plan *p, const char *file)
 		.list = list,
 		.count = plan_inspect_files_parts(p->hosts, &p->c, list),
 	};
+	const struct observed_container *api =
+		observed_find(&runs, "kube-apiserver");
 	char warning[K8S_RELEASE_UNTESTED];
 	struct err why = ERR_INIT;
 
@@ -336,7 +290,10 @@ static void find_version(struct plan *p, const char *file)
 	k8s_release_keep_etcd(&p->k, &p->c, p->state.kubernetes,
 	                      p->state.etcd_tag);
 	k8s_release_take_running(&p->k, &p->c, &runs, p->state.kubernetes);
-	find_steps(p, observed_find(&runs, "kube-apiserver"));
+	/* The state records the version that `up` last deployed. */
+	if ((api != NULL && version_of_image(api->image, &p->runs)) ||
+	    version_parse(p->state.kubernetes, &p->runs))
+		upgrade_path_list(&p->runs, &p->k.version, &p->steps);
 	if (k8s_release_warning(&p->k, warning))
 		reporter_warn(&reporter, file, "%s", warning);
 	if (k8s_release_check_etcd(&p->k, &p->c, &why) < 0)
@@ -382,14 +339,6 @@ static void print_certs(const struct plan *p)
 		(void)printf("certificates to issue: %zu\n", c->count);
 	for (size_t i = 0; i < c->count; i++)
 		(void)printf("  %-34s %s\n", c->list[i].name, c->list[i].why);
-}
-
-static void append_certs(struct jsonout *o, const struct plan *p)
-{
-	if (p->no_state[0] != '\0')
-		jsonout_str(o, "certificates", NULL);
-	else
-		pki_changes_put(&p->certs, "certificates", o);
 }
 
 /* ---- allocatable resources ---- */
@@ -466,12 +415,16 @@ static int print_json(struct plan *p, struct err *e)
 	jsonout_str(&o, "engine", engine_id_name(p->k.engine));
 	json_strvec_put(&o, "upgrades", &p->steps);
 	jsonout_list(&o, "nodes");
-	if (each_node(p, &o, e) < 0)
-		return -1;
+	for (size_t i = 0; i < p->c.count; i++)
+		if (plan_node(p, i, &o, e) < 0)
+			return -1;
 	jsonout_end(&o);
 	if (p->hosts != NULL)
-		append_sum(&o, &p->sum);
-	append_certs(&o, p);
+		append_sum(&o, p);
+	if (p->no_state[0] != '\0')
+		jsonout_str(&o, "certificates", NULL);
+	else
+		pki_changes_put(&p->certs, "certificates", &o);
 	if (p->s->node_size != NULL)
 		append_left(&o, p);
 	report_limits(p, &o);
@@ -481,15 +434,16 @@ static int print_json(struct plan *p, struct err *e)
 
 static int print_text(struct plan *p, struct err *e)
 {
-	if (each_node(p, NULL, e) < 0)
-		return -1;
+	for (size_t i = 0; i < p->c.count; i++)
+		if (plan_node(p, i, NULL, e) < 0)
+			return -1;
 	print_steps(p);
 	print_certs(p);
 	report_limits(p, NULL);
 	if (p->s->node_size != NULL)
 		print_left(p);
 	if (p->hosts != NULL)
-		print_sum(&p->sum, p->c.count);
+		print_sum(p);
 	return 0;
 }
 

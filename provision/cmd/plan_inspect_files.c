@@ -135,7 +135,7 @@ static int is_json(const struct dirent *d)
 static int read_dir(struct plan_host *hosts, const struct config *c,
                     const char *dir, struct err *e)
 {
-	struct dirent **list;
+	AUTO_FREE struct dirent **list = NULL;
 	int n = scandir(dir, &list, is_json, alphasort), rc = 0;
 	char path[PATH_SIZE + 257];
 
@@ -151,7 +151,6 @@ static int read_dir(struct plan_host *hosts, const struct config *c,
 			rc = read_host(hosts, c, NO_NODE, path, e);
 		free(list[i]);
 	}
-	free(list);
 	return rc;
 }
 

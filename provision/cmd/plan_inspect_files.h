@@ -1,6 +1,5 @@
 /* plan_inspect_files.h - read the saved `docker inspect` output that `cluster
- * plan
- * --running` names, and match each file to a node. */
+ * plan --running` names, and match each file to a node. */
 #pragma once
 
 #include "cluster/config/config.h"
