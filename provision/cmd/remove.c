@@ -87,18 +87,14 @@ static void print_all(const struct removal *j)
 
 static int list(struct removal *j, struct err *e)
 {
-	int rc = 0;
-
 	j->of = calloc(j->session.fleet.count + 1, sizeof(*j->of));
 	if (j->of == NULL)
 		return err_nomem(e);
 	(void)fleet_each(&j->session.fleet, ~0U, inspect_host, j);
 	if (j->s->json)
-		rc = print_json(j, e);
-	else
-		print_all(j);
-	free(j->of);
-	return rc;
+		return print_json(j, e);
+	print_all(j);
+	return 0;
 }
 
 /* ---- removing ---- */
@@ -207,6 +203,7 @@ static int cmd_remove(struct cli *cli)
 		rc = session_open(&j.session, file, &o, &e);
 	if (rc == 0)
 		rc = j.s->force ? clear(&j, &e) : list(&j, &e);
+	free(j.of);
 	session_close(&j.session);
 	lock_drop(&j.lock);
 	return rc == 0 ? 0 : cli_fail(&e);

@@ -14,10 +14,8 @@
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/plan/s3_flags.h"
 #include "cluster/session/cluster_flags.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/jsonout.h"
 
 static int connect_hosts(struct session *session,
@@ -57,32 +55,23 @@ static const struct cli_opt save_opts[] = {
 	{ .name = NULL },
 };
 
-static int save(const struct cluster_save_flags *s, struct session *session,
-                struct err *e)
-{
-	AUTO(snapshots_report_close) struct snapshots_report r = {
-		.fleet = &session->fleet, .advisor = "cluster status",
-	};
-
-	if (snapshots_report_open(&r, e) < 0)
-		return -1;
-	if (s->accept_reset)
-		snapshots_take_reset(session, s->name, r.output);
-	else
-		snapshots_take(session, s->name, false, r.output);
-	return snapshots_report_print(&r, s->json, e);
-}
-
 static int cmd_save(struct cli *cli)
 {
 	const struct cluster_save_flags *s = cli->options;
 	AUTO(session_close) struct session session = SESSION_INIT;
+	AUTO(snapshots_report_close) struct snapshots_report r = {
+		.fleet = &session.fleet, .advisor = "cluster status",
+	};
 	struct err e = ERR_INIT;
 
 	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
-	    save(s, &session, &e) < 0)
+	    snapshots_report_open(&r, &e) < 0)
 		return cli_fail(&e);
-	return 0;
+	if (s->accept_reset)
+		snapshots_take_reset(&session, s->name, r.output);
+	else
+		snapshots_take(&session, s->name, false, r.output);
+	return snapshots_report_print(&r, s->json, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 /* `lifeboat snapshot save` with a cluster.yml. */
@@ -129,8 +118,7 @@ static const char *exemption_of(const struct listing *s,
 	return reason != NULL ? reason : "";
 }
 
-static int print_list_json(const struct listing *s, const struct timelines *t,
-                           struct err *e)
+static int print_list_json(const struct listing *s, struct err *e)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -138,7 +126,8 @@ static int print_list_json(const struct listing *s, const struct timelines *t,
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < s->all->count; i++) {
 		const struct catalog_entry *n = &s->all->entries[i];
-		const struct timelines_one *timeline = t->items[i].timeline;
+		const struct timelines_one *timeline =
+			s->timelines.items[i].timeline;
 		char time[CLOCK_TEXT], id[TIMELINE_TEXT];
 
 		clock_format_utc(n->taken * CLOCK_NS, time);
@@ -181,27 +170,25 @@ static const struct catalog_entry *first_of(const struct listing *s,
 static void print_row(const struct listing *s, const struct catalog_entry *n,
                       const int width[2], int64_t now)
 {
-	char age[UNITS_TEXT], size[UNITS_TEXT], revision[24] = "-";
-	char name[ESCAPE_MAX], note[ESCAPE_MAX];
+	const int64_t age_ms = now > n->taken ? (now - n->taken) * 1000 : 0;
 	const struct catalog_entry *first = first_of(s, n);
+	char name[ESCAPE_MAX], revision[24] = "-";
 
 	(void)escape_name(n->name, name);
-	units_format_ms(now > n->taken ? (now - n->taken) * 1000 : 0, age);
 	if (n->revision != 0)
 		(void)snprintf(revision, sizeof(revision), "%" PRIu64,
 		               n->revision);
 	(void)printf("%-*s  %s%*s  %-14s  %9s  %12s  %10s", width[0],
 	             cluster_backups_where(s->set, n),
 	             name, width[1] - (int)escape_width(name), "", state_of(n),
-	             age, revision, units_format_bytes(n->size, size));
+	             SHOWN_SPAN(age_ms), revision, SHOWN_BYTES(n->size));
 	if (first != n)
 		(void)printf("  same as on %s",
 		             cluster_backups_where(s->set, first));
 	(void)printf("%s%s%s%s%s\n", n->pinned ? "  pinned" : "",
 	             exemption_of(s, n)[0] != '\0' ? "  " : "",
 	             exemption_of(s, n),
-	             n->note[0] != '\0' ? "  " : "",
-	             escape_name(n->note, note));
+	             n->note[0] != '\0' ? "  " : "", SHOWN_NAME(n->note));
 }
 
 /* With several timelines, a heading marks each change between them. */
@@ -216,16 +203,15 @@ static void print_heading(const struct timelines *t, size_t i)
 	             : timeline_select_describe(one, text));
 }
 
-static void print_list(const struct listing *s, const struct timelines *t)
+static void print_list(const struct listing *s)
 {
 	int64_t now = clock_wall_ns() / CLOCK_NS;
-	char name[ESCAPE_MAX];
 	int width[2] = { 15, 4 };
 
 	for (size_t i = 0; i < s->all->count; i++) {
 		const struct catalog_entry *en = &s->all->entries[i];
 		int where = (int)strlen(cluster_backups_where(s->set, en));
-		int n = (int)escape_width(escape_name(en->name, name));
+		int n = (int)escape_width(SHOWN_NAME(en->name));
 
 		width[0] = where > width[0] ? where : width[0];
 		width[1] = n > width[1] ? n : width[1];
@@ -239,7 +225,7 @@ static void print_list(const struct listing *s, const struct timelines *t)
 	(void)printf("%-*s  %-*s  %-14s  %9s  %12s  %10s\n", width[0], "HOST",
 	             width[1], "NAME", "STATE", "AGE", "REVISION", "SIZE");
 	for (size_t i = 0; i < s->all->count; i++) {
-		print_heading(t, i);
+		print_heading(&s->timelines, i);
 		print_row(s, &s->all->entries[i], width, now);
 	}
 }
@@ -343,38 +329,32 @@ static int read_listing(struct listing *s, struct session *session,
 	return lineage_build(&s->timelines, clock_wall_ns() / CLOCK_MS, e);
 }
 
-static int list(const struct cluster_list_flags *s, struct session *session,
-                bool is_legacy, struct err *e)
+static void clear_listing(struct listing *s)
 {
-	struct listing l = { .timelines = TIMELINES_INIT };
-	int rc = read_listing(&l, session, e);
-
-	if (is_legacy)
-		l.others.files = 0;
-	if (rc == 0 && s->json)
-		rc = print_list_json(&l, &l.timelines, e);
-	else if (rc == 0)
-		print_list(&l, &l.timelines);
-	if (rc == 0 && !s->json && l.others.files > 0)
-		other_tools_print(&l.others, stdout);
-	if (rc == 0)
-		rc = fail_incomplete(l.set, session, e);
-	free(l.exemptions);
-	timelines_clear(&l.timelines);
-	backup_set_free(l.set);
-	return rc;
+	free(s->exemptions);
+	timelines_clear(&s->timelines);
+	backup_set_free(s->set);
 }
 
 static int cmd_list(struct cli *cli)
 {
 	const struct cluster_list_flags *s = cli->options;
 	AUTO(session_close) struct session session = SESSION_INIT;
+	AUTO(clear_listing) struct listing l = { .timelines = TIMELINES_INIT };
 	struct err e = ERR_INIT;
 
 	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
-	    list(s, &session, cli->program->is_legacy, &e) < 0)
+	    read_listing(&l, &session, &e) < 0)
 		return cli_fail(&e);
-	return 0;
+	if (cli->program->is_legacy)
+		l.others.files = 0;
+	if (!s->json)
+		print_list(&l);
+	else if (print_list_json(&l, &e) < 0)
+		return cli_fail(&e);
+	if (!s->json && l.others.files > 0)
+		other_tools_print(&l.others, stdout);
+	return fail_incomplete(l.set, &session, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 /* `lifeboat snapshot list` with a cluster.yml. */
