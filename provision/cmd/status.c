@@ -6,11 +6,10 @@
 #include "cluster/config/nginx_conf.h"
 #include "cluster/session/cluster_flags.h"
 #include "provision/cmd/status_collect.h"
-#include "util/base/clock.h"
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
 #include "util/base/interrupt.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
+#include "util/formats/json_lookup.h"
 #include "util/formats/json_strvec.h"
 
 struct cluster_status_flags {
@@ -50,20 +49,19 @@ static void print_host(const struct status_collect *l, size_t i)
 {
 	const struct config_node *n = &l->session.c.nodes[i];
 	const struct status_host *h = &l->hosts[i];
-	char roles[CONFIG_ROLES_TEXT], name[ESCAPE_MAX];
-	size_t off = status_collect_off(h);
+	char roles[CONFIG_ROLES_TEXT];
 
 	config_roles_text(n->roles, roles);
 	(void)printf("%-15s  %-15s  %-26s  %-9s  ", n->address,
-	             escape_name(n->name, name), roles, node_word(l, i));
+	             SHOWN_NAME(n->name), roles, node_word(l, i));
 	if (!l->session.fleet.hosts[i].up)
 		(void)printf("unreachable\n");
 	else if (!h->compared)
 		(void)printf("unknown\n");
-	else if (off == 0)
+	else if (h->as_planned == h->count)
 		(void)printf("%zu as planned\n", h->count);
 	else
-		(void)printf("%zu of %zu as planned\n", h->count - off,
+		(void)printf("%zu of %zu as planned\n", h->as_planned,
 		             h->count);
 }
 
@@ -87,7 +85,6 @@ static void print_member(const struct fleet_host *h,
 		[DIVERGENCE_DIFFERENT] = "DIFFERENT",
 		[DIVERGENCE_FOREIGN] = "FOREIGN",
 	};
-	char size[UNITS_TEXT];
 
 	if (!h->up) {
 		(void)printf("%-15s  unknown: the host could not be queried\n",
@@ -102,31 +99,35 @@ static void print_member(const struct fleet_host *h,
 	}
 	(void)printf("%-15s  %-9s  %-9s  %14" PRId64 "  %10s  %s\n",
 	             h->node->address, member_word(m), m->is.version,
-	             m->is.revision, units_format_bytes(m->is.db_size, size),
-	             data[m->data]);
+	             m->is.revision, SHOWN_BYTES(m->is.db_size), data[m->data]);
 }
 
 /* ---- as text: the summary ---- */
 
+/* Return how many milliseconds of changes may not be stored yet, in the host's
+ * change log or in one of its destinations. */
+static int64_t at_risk_ms(const struct json *changes)
+{
+	return json_lookup_number(changes, "at_risk_ms", 0);
+}
+
 static void print_at_risk(const struct status_collect *l, size_t i)
 {
-	const struct json *changes = status_collect_changes(&l->hosts[i]);
-	const struct json *list;
-	char text[ESCAPE_MAX];
+	const struct json *changes = json_find(l->hosts[i].daemon, "changes");
+	const struct json *list = json_member(changes, "places");
 
 	if (changes == NULL)
 		return;
 	(void)printf("changes at risk   %s: %.1f s",
 	             l->session.c.nodes[i].address,
-	             (double)status_collect_at_risk(changes) / 1000);
-	list = json_member(changes, "places");
+	             (double)at_risk_ms(changes) / 1000);
 	for (size_t k = 0; k < json_count(list); k++) {
 		const struct json *p = json_item(list, k);
 		const char *name = json_text(json_member(p, "name"));
 
 		(void)printf("; in %s %.1f s",
-		             escape_name(name != NULL ? name : "?", text),
-		             (double)status_collect_at_risk(p) / 1000);
+		             SHOWN_NAME(name != NULL ? name : "?"),
+		             (double)at_risk_ms(p) / 1000);
 	}
 	(void)printf("\n");
 }
@@ -134,7 +135,7 @@ static void print_at_risk(const struct status_collect *l, size_t i)
 static void print_window(const struct status_collect *l)
 {
 	struct recovery_points_spans windows = l->windows;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	/* The daemons round down to seconds, so a window may start later. */
 	for (size_t i = 0; i < windows.count; i++)
@@ -143,26 +144,24 @@ static void print_window(const struct status_collect *l)
 	recovery_points_print(&windows, &text);
 	if (text.len > 0)
 		(void)printf("recovery window   %s\n", text.data);
-	buf_close(&text);
 	for (size_t i = 0; i < l->session.fleet.count; i++)
 		print_at_risk(l, i);
 }
 
 static void print_backups(const struct status_collect *l)
 {
-	char day[CLOCK_TEXT], age[UNITS_TEXT], name[ESCAPE_MAX];
-	char at[CONFIG_URL_HOST + 16];
+	const int64_t now = clock_wall_ns() / CLOCK_NS;
+	char day[CLOCK_TEXT], at[CONFIG_URL_HOST + 16];
 
 	(void)printf("\n");
 	if (l->newest != NULL) {
-		units_format_ms((clock_wall_ns() / CLOCK_NS - l->newest->taken)
-		                * 1000, age);
 		(void)printf("newest snapshot   %s, %s, %s old; %zu of %u "
 		             "hosts are up to date",
-		             escape_name(l->newest->name, name),
-		             verdict_word(l->newest->verdict), age,
-		             l->has_newest, config_count(&l->session.c,
-		                                         CONFIG_ETCD));
+		             SHOWN_NAME(l->newest->name),
+		             verdict_word(l->newest->verdict),
+		             SHOWN_SPAN((now - l->newest->taken) * 1000),
+		             l->has_newest,
+		             config_count(&l->session.c, CONFIG_ETCD));
 		if (l->backups->unknown > 0)
 			(void)printf(", %zu unknown", l->backups->unknown);
 		(void)printf("\n");
@@ -190,22 +189,12 @@ static bool lacks_member(const struct status_collect *l)
 	return false;
 }
 
-static void print_access(const struct status_collect *l)
-{
-	struct strvec all = STRVEC_INIT;
-
-	status_problems_access(l, &all);
-	for (size_t i = 0; i < all.count; i++)
-		(void)printf("%s  %s\n", i == 0 ? "\nsecurity warnings:\n" : "",
-		             all.list[i]);
-	strvec_clear(&all);
-}
-
 static void print_text(const struct status_collect *l,
+                       const struct strvec *warnings,
                        const struct strvec *problems)
 {
 	const struct fleet *f = &l->session.fleet;
-	char text[ESCAPE_MAX], path[PATH_MAX];
+	char path[PATH_MAX];
 
 	(void)printf("%-15s  %-15s  %-26s  %-9s  %s\n", "HOST", "NODE", "ROLES",
 	             "STATE", "CONTAINERS");
@@ -217,14 +206,17 @@ static void print_text(const struct status_collect *l,
 		if ((f->hosts[i].node->roles & CONFIG_ETCD) != 0)
 			print_member(&f->hosts[i], &l->etcd[i]);
 	print_backups(l);
-	print_access(l);
+	if (warnings->count > 0)
+		(void)printf("\nsecurity warnings:\n");
+	for (size_t i = 0; i < warnings->count; i++)
+		(void)printf("  %s\n", warnings->list[i]);
 	if (problems->count == 0) {
 		(void)printf("\nno problems found\n");
 		return;
 	}
 	(void)printf("\nproblems:\n");
 	for (size_t i = 0; i < problems->count; i++)
-		(void)printf("  %s\n", escape_name(problems->list[i], text));
+		(void)printf("  %s\n", SHOWN_NAME(problems->list[i]));
 	if (lacks_member(l))
 		(void)printf("\nif etcd is down, see %s\n",
 		             doc_hint_path(path));
@@ -249,7 +241,7 @@ static void append_destinations(const struct json *changes, const char *key,
 
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", json_text(json_member(p, "name")));
-		jsonout_i64(o, "atRiskMs", status_collect_at_risk(p));
+		jsonout_i64(o, "atRiskMs", at_risk_ms(p));
 		jsonout_end(o);
 	}
 	jsonout_end(o);
@@ -260,7 +252,7 @@ static void append_changes(const struct json *changes, struct jsonout *o)
 	if (changes == NULL)
 		return;
 	jsonout_object(o, "changes");
-	jsonout_i64(o, "atRiskMs", status_collect_at_risk(changes));
+	jsonout_i64(o, "atRiskMs", at_risk_ms(changes));
 	append_destinations(changes, "destinations", o);
 	append_destinations(changes, "places", o);
 	jsonout_end(o);
@@ -289,7 +281,7 @@ static void append_host(const struct status_collect *l, size_t i,
 		jsonout_str(o, own->containers[k].name,
 		            drift_word(own->containers[k].verdict));
 	jsonout_end(o);
-	append_changes(status_collect_changes(own), o);
+	append_changes(json_find(own->daemon, "changes"), o);
 	jsonout_end(o);
 }
 
@@ -329,17 +321,8 @@ static void append_snapshot(const struct status_collect *l, struct jsonout *o)
 	jsonout_end(o);
 }
 
-static void append_access(const struct status_collect *l, struct jsonout *o)
-{
-	struct strvec all = STRVEC_INIT;
-
-	status_problems_access(l, &all);
-	json_strvec_put(o, "securityWarnings", &all);
-	json_strvec_put(o, "leftOpen", &all);
-	strvec_clear(&all);
-}
-
 static void append_all(const struct status_collect *l,
+                       const struct strvec *warnings,
                        const struct strvec *problems, struct jsonout *o)
 {
 	const struct fleet *f = &l->session.fleet;
@@ -369,29 +352,14 @@ static void append_all(const struct status_collect *l,
 	}
 	clock_format_utc(l->first_end * CLOCK_NS, until);
 	jsonout_str(o, "certificatesUntil", until);
-	append_access(l, o);
+	json_strvec_put(o, "securityWarnings", warnings);
+	json_strvec_put(o, "leftOpen", warnings);
 	json_strvec_put(o, "problems", problems);
 	json_strvec_put(o, "troubles", problems);
 	jsonout_end(o);
 }
 
 /* ---- the command ---- */
-
-static int report(const struct status_collect *l, const struct strvec *problems,
-                  bool json, struct err *e)
-{
-	struct buf text = BUF_INIT((size_t)64 << 20);
-	struct jsonout o = JSONOUT_INIT(&text, 1);
-
-	if (strvec_check(problems, e) < 0)
-		return -1;
-	if (!json) {
-		print_text(l, problems);
-		return 0;
-	}
-	append_all(l, problems, &o);
-	return cli_print(&text, e);
-}
 
 /* Diverged etcd data takes precedence over all other problems. */
 static int exit_code(const struct status_collect *l,
@@ -413,13 +381,23 @@ static int cmd_status(struct cli *cli)
 	AUTO(status_collect_clear) struct status_collect l =
 		STATUS_COLLECT_INIT;
 	AUTO(strvec_clear) struct strvec problems = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
+	struct buf text = BUF_INIT((size_t)64 << 20);
+	struct jsonout json = JSONOUT_INIT(&text, 1);
 	struct err e = ERR_INIT;
 
 	if (session_open(&l.session, s->cluster.file, &o, &e) < 0 ||
 	    status_collect(&l, &e) < 0)
 		return cli_fail(&e);
 	status_problems(&l, &problems);
-	if (report(&l, &problems, s->json, &e) < 0)
+	status_problems_access(&l, &warnings);
+	if (strvec_check(&problems, &e) < 0)
+		return cli_fail(&e);
+	if (s->json)
+		append_all(&l, &warnings, &problems, &json);
+	else
+		print_text(&l, &warnings, &problems);
+	if (s->json && cli_print(&text, &e) < 0)
 		return cli_fail(&e);
 	return exit_code(&l, &problems);
 }

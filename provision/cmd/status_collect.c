@@ -18,7 +18,6 @@
 #include "cluster/session/custom_files.h"
 #include "db/etcd/etcd_quota.h"
 #include "util/base/clock.h"
-#include "util/formats/json_lookup.h"
 
 /* ---- hosts ---- */
 
@@ -78,6 +77,7 @@ static int collect_host(struct fleet_host *h, void *arg, struct err *e)
 		    deploy_compare(s, h, want, digest, &out->verdict, e) < 0)
 			return -1;
 		own->count++;
+		own->as_planned += out->verdict == DRIFT_SAME;
 	}
 	own->compared = true;
 	if (custom_files_check(h, s, &own->stale_files, NULL, e) < 0 ||
@@ -94,7 +94,7 @@ static int collect_quota(struct fleet_host *h, void *arg, struct err *e)
 	struct status_collect *l = arg;
 	const struct divergence_one *m = &l->etcd[h->number];
 	struct err ignored = ERR_INIT;
-	struct etcd_client *c;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 
 	if (!m->answers)
 		return 0;
@@ -103,27 +103,7 @@ static int collect_quota(struct fleet_host *h, void *arg, struct err *e)
 		return -1;
 	(void)!etcd_quota_read(c, 0, &m->is, &l->hosts[h->number].quota,
 	                       &ignored);
-	etcd_client_free(c);
 	return 0;
-}
-
-size_t status_collect_off(const struct status_host *h)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < h->count; i++)
-		n += h->containers[i].verdict != DRIFT_SAME;
-	return n;
-}
-
-const struct json *status_collect_changes(const struct status_host *h)
-{
-	return h->daemon == NULL ? NULL : json_find(h->daemon, "changes");
-}
-
-int64_t status_collect_at_risk(const struct json *changes)
-{
-	return json_lookup_number(changes, "at_risk_ms", 0);
 }
 
 /* ---- nodes and backups ---- */

@@ -23,7 +23,7 @@ struct host_certs {
 
 struct status_host {
 	struct status_container containers[DESIRED_MAX];
-	size_t count;
+	size_t count, as_planned;
 	bool has_ca_key;                /* RKE left the CA key on this host */
 	struct strvec stale_files;      /* custom files that `up` would sync */
 	struct host_certs certs;        /* under kubeadm */
@@ -68,13 +68,6 @@ struct status_collect {
 int status_collect(struct status_collect *l, struct err *e) MUST_USE;
 void status_collect_clear(struct status_collect *l);
 
-/* Count the host's containers that differ from cluster.yml. */
-size_t status_collect_off(const struct status_host *h);
-/* Return the change log status of the host's daemon, or NULL if it records
- * none. The second function takes that status or one of its destinations, and
- * returns how many milliseconds of changes may not be stored yet. */
-const struct json *status_collect_changes(const struct status_host *h);
-int64_t status_collect_at_risk(const struct json *changes);
 /* List the keys that grant more access than they should, one per line. They are
  * inherited from RKE and do not affect operation. */
 void status_problems_access(const struct status_collect *l, struct strvec *out);

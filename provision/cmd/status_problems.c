@@ -1,4 +1,5 @@
-/* status_problems.c - derive the list of problems from the collected status. */
+/* status_problems.c - derive the list of problems from the collected status.
+ * Errors are quoted without their hints, which apply to a failed command. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,19 +10,10 @@
 #include "cluster/migrate/migrate.h"
 #include "db/etcd/etcd_quota.h"
 #include "provision/cmd/status_collect.h"
-#include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
 
 enum { SOON_S = 30 * 86400 };
-
-/* Add the first line of an error. Its hints only apply to a command that
- * failed. */
-static void add_err(struct strvec *out, const char *where, const char *what,
-                    const struct err *e)
-{
-	strvec_add(out, "%s%s%s", where, what, ERR_BRIEF(e));
-}
 
 /* ---- hosts and their nodes ---- */
 
@@ -32,7 +24,7 @@ static void check_host(const struct status_collect *l, size_t i,
 	const struct status_host *own = &l->hosts[i];
 
 	if (h->err.kind != ERR_NONE)
-		add_err(out, "", "", &h->err);
+		strvec_add(out, "%s", ERR_BRIEF(&h->err));
 	for (size_t k = 0; k < own->count; k++)
 		if (own->containers[k].verdict != DRIFT_SAME)
 			strvec_add(out, "%s: %s %s by 'up'", h->node->address,
@@ -113,7 +105,8 @@ static void report_member_down(const struct status_collect *l, size_t i,
 {
 	const char *host = l->session.c.nodes[i].address;
 
-	add_err(out, host, ": etcd does not respond: ", &l->etcd[i].err);
+	strvec_add(out, "%s: etcd does not respond: %s", host,
+	           ERR_BRIEF(&l->etcd[i].err));
 	if (has_quorum(l))
 		strvec_add(out, "%s: if etcd cannot start because its data or "
 		           "WAL is damaged, run 'lifeboat member replace %s'",
@@ -234,7 +227,6 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 	size_t unknown = l->backups->unknown;
 	AUTO(timelines_clear) struct timelines t = TIMELINES_INIT;
 	struct err loss = ERR_INIT;
-	char age[UNITS_TEXT];
 
 	if (catalog_timelines(&l->backups->snapshots, &t, &loss) < 0 ||
 	    timeline_select_check_loss(&t, &loss) < 0) {
@@ -256,26 +248,22 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 		return;
 	}
 	age_ms = (now - l->newest->taken) * 1000;
-	units_format_ms(age_ms, age);
 	if (age_ms > 2 * config_snapshot_ms(&l->session.c))
 		strvec_add(out, "the newest verified snapshot%s is %s old",
-		           unknown > 0 ? " on the other hosts" : "", age);
-}
-
-/* The daemon decides whether the change log is lagging. */
-static bool is_late(const struct json *changes)
-{
-	return json_lookup_flag(changes, "late");
+		           unknown > 0 ? " on the other hosts" : "",
+		           SHOWN_SPAN(age_ms));
 }
 
 static void check_changes(const struct status_collect *l, size_t i,
                           struct strvec *out)
 {
-	const struct json *changes = status_collect_changes(&l->hosts[i]);
+	const struct json *changes = json_find(l->hosts[i].daemon, "changes");
 	const struct json *list = json_member(changes, "places");
 	const char *host = l->session.c.nodes[i].address;
 
-	if (is_late(changes) || json_is_text(changes, "proof", "failed")) {
+	/* The daemon decides whether the change log is lagging. */
+	if (json_lookup_flag(changes, "late") ||
+	    json_is_text(changes, "proof", "failed")) {
 		char command[SERVICE_LOG_COMMAND];
 
 		l->session.fleet.hosts[i].services->log_command(
@@ -288,7 +276,7 @@ static void check_changes(const struct status_collect *l, size_t i,
 		const struct json *p = json_item(list, k);
 		const char *why = json_text(json_member(p, "why"));
 
-		if (is_late(p) && why != NULL)
+		if (json_lookup_flag(p, "late") && why != NULL)
 			strvec_add(out, "%s: the change log is not being "
 			           "uploaded: %.*s",
 			           host, (int)strcspn(why, "\n"), why);
@@ -341,11 +329,11 @@ void status_problems(const struct status_collect *l, struct strvec *out)
 		strvec_add(out, "the API servers and nodes were not queried, "
 		           "because etcd has no leader");
 	else if (!l->has_api)
-		add_err(out, "no API server responds: ", "", &l->no_api);
+		strvec_add(out, "no API server responds: %s",
+		           ERR_BRIEF(&l->no_api));
 	if (l->no_balancer.kind != ERR_NONE)
-		add_err(out,
-		        "no API server responds through the load balancer: ",
-		        "", &l->no_balancer);
+		strvec_add(out, "no API server responds through the load "
+		           "balancer: %s", ERR_BRIEF(&l->no_balancer));
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
 		check_host(l, i, out);
 		check_member(l, i, out);
