@@ -172,18 +172,6 @@ static int check_new(struct up *u, struct err *e)
 	                "kubeadm cluster");
 }
 
-/* Read the state file. A missing one is not an error: a new cluster has
- * none. */
-static int read_keys(struct up *u, struct err *e)
-{
-	struct session *session = &u->session;
-
-	if (state_file_read(session->file, &session->state, u->path, e) == 0)
-		return 0;
-	u->path[0] = '\0';
-	return e->kind == ERR_MISSING ? 0 : -1;
-}
-
 /* Certificate rotation can use the running version, even if it is
  * unsupported. */
 static int check_version(const struct up *u, struct err *e)
@@ -197,6 +185,14 @@ static int check_version(const struct up *u, struct err *e)
 }
 
 /* Write the keys to the local disk before any host receives one. */
+static int settle_keys(struct up *u, struct err *e)
+{
+	if (session_settle(&u->session, (enum cert_key)u->s->key_type, u->path,
+	                   e) < 0)
+		return -1;
+	return session_log_in(&u->session, u->path, e);
+}
+
 static int prepare_keys(struct up *u, struct err *e)
 {
 	struct session *session = &u->session;
@@ -221,9 +217,7 @@ static int prepare_keys(struct up *u, struct err *e)
 	if (u->new_files)
 		u->path[0] = '\0';      /* session_settle() must write it */
 	if (up_rotate_change(session, u->s, u->certs, u->path, e) < 0 ||
-	    session_settle(session, (enum cert_key)u->s->key_type, u->path,
-	                   e) < 0 ||
-	    session_log_in(session, u->path, e) < 0)
+	    settle_keys(u, e) < 0)
 		return -1;
 	up_upgrade_warn(session, &runs);
 	return 0;
@@ -305,16 +299,13 @@ static int roll_out(struct up *u, struct err *e)
 static int restrict_etcd(struct up *u, struct err *e)
 {
 	struct rollout *r = &u->rollout;
-	struct session *session = &u->session;
 
-	if (u->certs != UP_KEEP || !up_rotate_close_etcd(session, u->path))
+	if (u->certs != UP_KEEP || !up_rotate_close_etcd(&u->session, u->path))
 		return 0;
-	if (session_settle(session, (enum cert_key)u->s->key_type, u->path, e) <
-	            0 ||
-	    session_log_in(session, u->path, e) < 0)
+	if (settle_keys(u, e) < 0 ||
+	    step(r, "files", rollout_steps_files, e) < 0)
 		return -1;
-	return step(r, "files", rollout_steps_files, e) < 0 ? -1
-	       : roll_out_control_plane(r, e);
+	return roll_out_control_plane(r, e);
 }
 
 /* All API servers now have the state's encryption keys. A point-in-time restore
@@ -370,18 +361,6 @@ static int back_up_files(struct up *u, struct err *e)
 
 /* ---- the result ---- */
 
-static int report_down(const struct fleet *f, size_t down, struct err *e)
-{
-	for (size_t i = 0; i < f->count; i++)
-		if (!f->hosts[i].up)
-			(void)fprintf(stderr, "%s\n",
-			              ERR_TEXT(&f->hosts[i].err));
-	(void)err_set(e, ERR_REMOTE, "%zu of %zu hosts could not be reached; "
-	              "the others are up to date", down, f->count);
-	return err_hint(e, "run 'lifeboat cluster up' again when they are "
-	                "reachable");
-}
-
 static int print_next_step(const struct rollout *r, struct err *e)
 {
 	char path[STATE_FILE_PATH];
@@ -397,11 +376,20 @@ static int print_next_step(const struct rollout *r, struct err *e)
 
 int up_report(const struct rollout *r, struct err *e)
 {
-	size_t down =
-		r->session->fleet.count - fleet_count(&r->session->fleet, ~0U);
+	const struct fleet *f = &r->session->fleet;
+	const size_t down = f->count - fleet_count(f, ~0U);
 
-	if (down > 0)
-		return report_down(&r->session->fleet, down, e);
+	for (size_t i = 0; i < f->count; i++)
+		if (!f->hosts[i].up)
+			(void)fprintf(stderr, "%s\n",
+			              ERR_TEXT(&f->hosts[i].err));
+	if (down > 0) {
+		(void)err_set(e, ERR_REMOTE, "%zu of %zu hosts could not be "
+		              "reached; the others are up to date", down,
+		              f->count);
+		return err_hint(e, "run 'lifeboat cluster up' again when they "
+		                "are reachable");
+	}
 	if (r->no_place) {
 		(void)err_set(e, ERR_REMOTE, "the cluster is running, but no "
 		              "node can start pods");
@@ -453,8 +441,14 @@ int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 		              "cluster check' for details",
 		              u.session.c.warnings,
 		              u.session.c.warnings == 1 ? "" : "s");
-	if (state_file_lock(file, &u.lock, e) < 0 || read_keys(&u, e) < 0)
+	if (state_file_lock(file, &u.lock, e) < 0)
 		return -1;
+	/* A new cluster has no state file. */
+	if (state_file_read(file, &u.session.state, u.path, e) < 0) {
+		if (e->kind != ERR_MISSING)
+			return -1;
+		u.path[0] = '\0';
+	}
 	/* A new cluster has no running version to fall back on. */
 	if (u.session.state.count == 0 &&
 	    k8s_release_check(&u.session.k, e) < 0)
@@ -480,10 +474,9 @@ int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 
 static int cmd_up(struct cli *cli)
 {
-	const struct up_flags *s = cli->options;
 	struct err e = ERR_INIT;
 
-	return up_run(s, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
+	return up_run(cli->options, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
 }
 
 const struct cli_cmd provision_cmd_up = {

@@ -108,17 +108,6 @@ static bool wants_etcd_ca(const struct session *session)
 	       engine_traits(session->k.engine)->needs_etcd_ca;
 }
 
-static int separate_etcd_ca(const struct rotation *j, struct err *e)
-{
-	if (!wants_etcd_ca(j->session) ||
-	    pki_has_etcd_ca(&j->session->state, &j->session->c))
-		return 0;
-	j->path[0] = '\0';
-	return ca_rotate_split_etcd(&j->session->state,
-	                            (enum cert_key)j->s->key_type,
-	                            clock_wall_ns() / CLOCK_NS, e);
-}
-
 static int change_certs(const struct rotation *j, struct err *e)
 {
 	if (j->session->state.count == 0) {
@@ -147,9 +136,15 @@ int up_rotate_change(struct session *session, const struct up_flags *s,
 	j.path = path;
 	if (certs != UP_KEEP && certs != UP_PREPARE && change_certs(&j, e) < 0)
 		return -1;
-	if (certs == UP_KEEP || engine_traits(session->k.engine)->needs_etcd_ca)
-		return separate_etcd_ca(&j, e);
-	return 0;
+	if (certs != UP_KEEP &&
+	    !engine_traits(session->k.engine)->needs_etcd_ca)
+		return 0;
+	if (!wants_etcd_ca(session) ||
+	    pki_has_etcd_ca(&session->state, &session->c))
+		return 0;
+	path[0] = '\0';
+	return ca_rotate_split_etcd(&session->state, (enum cert_key)s->key_type,
+	                            clock_wall_ns() / CLOCK_NS, e);
 }
 
 /* Do nothing unless all hosts are reachable: a member that missed the new etcd
