@@ -7,33 +7,24 @@
 
 #include "util/base/array.h"
 
-static struct diag_item *append_item(struct diag *n)
-{
-	struct diag_item *more;
-
-	if (n->count == DIAG_MAX)
-		return NULL;
-	more = array_grow(n->items, n->count, &n->room, sizeof(*more));
-	if (more == NULL) {
-		n->no_memory = true;
-		return NULL;
-	}
-	n->items = more;
-	return &n->items[n->count++];
-}
-
 __attribute__((format(printf, 6, 0)))
 static void add(struct diag *n, enum diag_level level, unsigned line,
                 unsigned column, const char *path, const char *fmt, va_list ap)
 {
-	struct diag_item *item = append_item(n);
+	struct diag_item *item;
+	struct err why = ERR_INIT;
 
 	if (level == DIAG_ERROR)
 		n->errors++;
 	else
 		n->warnings++;
-	if (item == NULL)
+	if (n->count == DIAG_MAX)
 		return;
+	if (ARRAY_RESERVE(n->items, n->count, n->room, &why) < 0) {
+		n->no_memory = true;
+		return;
+	}
+	item = &n->items[n->count++];
 	*item = (struct diag_item){
 		.level = level, .line = line, .column = column,
 	};

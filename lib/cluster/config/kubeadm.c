@@ -90,18 +90,10 @@ static void check_kubelet_flags(const struct config *c,
 			         "backslashes in the value of '%.60s'", n->key);
 }
 
-static void check_endpoint(const struct config *c, struct diag *notes)
-{
-	static const char path[] = "kubeadm.control_plane_endpoint";
-	char host[CONFIG_URL_HOST];
-
-	kubeadm_endpoint_host(c, host);
-	if (config_find(c, path) != NULL && !config_is_host(host))
-		refuse(c, notes, path, "expected HOST:PORT");
-}
-
 void kubeadm_check(const struct config *c, struct diag *notes)
 {
+	static const char endpoint[] = "kubeadm.control_plane_endpoint";
+	char host[CONFIG_URL_HOST];
 	struct version v;
 
 	if (!kubeadm_is_named(c))
@@ -122,5 +114,7 @@ void kubeadm_check(const struct config *c, struct diag *notes)
 	check_kubelet_flags(c, NULL, notes);
 	for (size_t i = 0; i < c->count; i++)
 		check_kubelet_flags(c, &c->nodes[i], notes);
-	check_endpoint(c, notes);
+	kubeadm_endpoint_host(c, host);
+	if (config_find(c, endpoint) != NULL && !config_is_host(host))
+		refuse(c, notes, endpoint, "expected HOST:PORT");
 }

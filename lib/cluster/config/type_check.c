@@ -11,7 +11,7 @@
 #include <strings.h>
 
 #include "cluster/config/schema.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 /* The node that is being checked, with its schema map and its path. */
 struct cursor {
@@ -178,9 +178,8 @@ static void report_unknown(const struct cursor *s, const struct yaml_node *n)
 	/* The search for a hint is slow, and later notes are only counted. */
 	const bool is_shown = s->notes->count < DIAG_MAX;
 	const char *parent = is_shown ? likely_parent(s, n) : NULL;
-	char near[64], key[ESCAPE_MAX], hint[160] = "";
+	char near[64], hint[160] = "";
 
-	(void)escape_name(n->key, key);
 	if (parent != NULL)
 		(void)snprintf(hint, sizeof(hint), "; it belongs under '%s'",
 		               parent);
@@ -188,8 +187,7 @@ static void report_unknown(const struct cursor *s, const struct yaml_node *n)
 		(void)snprintf(hint, sizeof(hint), "; did you mean '%s'?",
 		               near);
 	diag_add(s->notes, DIAG_WARNING, n->key_line, n->key_column, s->path,
-	         "unknown key '%.100s' is ignored%s", key,
-	         hint);
+	         "unknown key '%.100s' is ignored%s", SHOWN_NAME(n->key), hint);
 }
 
 /* A file that was copied from a web page has many such keys, so they are
@@ -329,44 +327,25 @@ static void check_children(const struct cursor *s,
 	}
 }
 
-static void check_texts(const struct cursor *s)
+static void check_value(const struct cursor *s, enum schema_kind kind)
 {
-	if (is_list(s))
-		check_children(s, check_text);
-}
-
-static void check_pairs(const struct cursor *s)
-{
-	if (is_map(s))
-		check_children(s, check_text);
-}
-
-static void check_maps(const struct cursor *s)
-{
-	if (is_list(s))
-		check_children(s, check_map);
-}
-
-static void check_named(const struct cursor *s)
-{
-	if (is_map(s))
-		check_children(s, check_map);
-}
-
-static void check_any(const struct cursor *s)
-{
-	(void)s;
+	if (kind == SCHEMA_TEXT)
+		check_text(s);
+	else if (kind == SCHEMA_NUMBER)
+		check_number(s);
+	else if (kind == SCHEMA_BOOL)
+		check_bool(s);
+	else if (kind == SCHEMA_MAP)
+		check_map(s);
+	else if ((kind == SCHEMA_TEXTS || kind == SCHEMA_MAPS) && is_list(s))
+		check_children(s, kind == SCHEMA_MAPS ? check_map : check_text);
+	else if ((kind == SCHEMA_PAIRS || kind == SCHEMA_NAMED) && is_map(s))
+		check_children(s,
+		               kind == SCHEMA_NAMED ? check_map : check_text);
 }
 
 static void check_key(const struct cursor *s, const struct yaml_node *n)
 {
-	static void (*const checks[])(const struct cursor *s) = {
-		[SCHEMA_TEXT] = check_text, [SCHEMA_NUMBER] = check_number,
-		[SCHEMA_BOOL] = check_bool, [SCHEMA_TEXTS] = check_texts,
-		[SCHEMA_PAIRS] = check_pairs, [SCHEMA_MAP] = check_map,
-		[SCHEMA_MAPS] = check_maps, [SCHEMA_NAMED] = check_named,
-		[SCHEMA_ANY] = check_any,
-	};
 	struct cursor c = { .notes = s->notes, .node = n };
 	struct schema_key k;
 
@@ -380,7 +359,7 @@ static void check_key(const struct cursor *s, const struct yaml_node *n)
 	c.map = k.map;
 	(void)snprintf(c.path, sizeof(c.path), "%.100s%s%.50s", s->path,
 	               s->path[0] == '\0' ? "" : ".", n->key);
-	checks[k.kind](&c);
+	check_value(&c, k.kind);
 }
 
 static void check_map(const struct cursor *s)

@@ -93,13 +93,6 @@ static void check_enums(const struct validator *j)
 
 /* ---- etcd and its snapshots ---- */
 
-static void check_external_etcd(const struct validator *j)
-{
-	if (config_find(j->c, "services.etcd.path") == NULL)
-		report(j, DIAG_ERROR, "services.etcd.external_urls",
-		       "an external etcd also requires services.etcd.path");
-}
-
 /* Warn that the etcd certificates in cluster.yml are ignored. RKE copies them
  * into its state file, and Lifeboat reads only that file. */
 static void check_etcd_certificates(const struct validator *j, bool external)
@@ -219,8 +212,9 @@ static void check_members(const struct validator *j)
 	bool external = config_find(j->c, "services.etcd.external_urls") !=
 	                NULL;
 
-	if (external)
-		check_external_etcd(j);
+	if (external && config_find(j->c, "services.etcd.path") == NULL)
+		report(j, DIAG_ERROR, "services.etcd.external_urls",
+		       "an external etcd also requires services.etcd.path");
 	check_etcd_certificates(j, external);
 	if (external && members > 0)
 		report(j, DIAG_ERROR, "services.etcd.external_urls",
@@ -448,56 +442,31 @@ static void check_manifest(const struct validator *j)
 
 /* ---- insecure settings ---- */
 
-static void warn(struct diag *notes, const struct yaml_node *at,
-                 const char *path, const char *text)
+static void check_security(const struct validator *j)
 {
-	diag_add(notes, DIAG_WARNING, at == NULL ? 0 : at->line,
-	         at == NULL ? 0 : at->column, path, "%s", text);
-}
+	static const char mode[] = "authorization.mode";
+	const struct yaml_node *n = yaml_first(yaml_root(j->c->file),
+	                                       "addons_include");
+	const struct object_store s = object_store_of(j->c);
+	const struct yaml_node *recipients =
+		config_find(j->c, "services.etcd.recipients");
 
-/* A snapshot contains the cluster's private keys as well as its data. */
-static void check_copies(const struct config *c, struct diag *notes)
-{
-	static const char key[] = "services.etcd.recipients";
-	const struct yaml_node *recipients = config_find(c, key);
-	const struct object_store s = object_store_of(c);
-
+	if (strcmp(config_text(j->c, mode), "none") == 0)
+		report(j, DIAG_WARNING, mode, "'none' gives every pod and "
+		       "kubelet full access to the cluster");
+	for (; n != NULL; n = n->next)
+		if (n->kind == YAML_SCALAR &&
+		    strncasecmp(n->text, "http://", 7) == 0)
+			diag_add(j->notes, DIAG_WARNING, n->line, n->column,
+			         "addons_include", "a man-in-the-middle could "
+			         "modify this manifest: use https:// or a "
+			         "local file");
 	if (s.bucket_name[0] != '\0' &&
 	    (s.access_key[0] != '\0' || s.machine_role) &&
 	    (recipients == NULL || recipients->first == NULL))
-		warn(notes, config_find(c, OBJECT_STORE_KEY), OBJECT_STORE_KEY,
-		     "snapshots in this bucket contain the cluster's private "
-		     "keys and are not encrypted: set "
-		     "services.etcd.recipients");
-}
-
-static void check_includes(const struct config *c, struct diag *notes)
-{
-	static const char key[] = "addons_include";
-	const struct yaml_node *list = config_find(c, key);
-
-	for (const struct yaml_node *n = list == NULL ? NULL : list->first;
-	     n != NULL; n = n->next)
-		if (n->kind == YAML_SCALAR &&
-		    strncasecmp(n->text, "http://", 7) == 0)
-			warn(notes, n, key, "a man-in-the-middle could modify "
-			     "this manifest: use https:// or a local file");
-}
-
-static void check_security(const struct config *c, struct diag *notes)
-{
-	static const char mode[] = "authorization.mode";
-
-	if (strcmp(config_text(c, mode), "none") == 0)
-		warn(notes, config_find(c, mode), mode, "'none' gives every "
-		     "pod and kubelet full access to the cluster");
-	check_includes(c, notes);
-	check_copies(c, notes);
-}
-
-static bool has(const struct yaml_node *map, const char *key)
-{
-	return config_text_in(map, key, "")[0] != '\0';
+		report(j, DIAG_WARNING, OBJECT_STORE_KEY, "snapshots in this "
+		       "bucket contain the cluster's private keys and are not "
+		       "encrypted: set services.etcd.recipients");
 }
 
 bool validate_security_has_secret(const struct config *c)
@@ -505,10 +474,10 @@ bool validate_security_has_secret(const struct config *c)
 	const struct yaml_node *n = config_find(c, "private_registries");
 
 	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
-		if (has(n, "password"))
+		if (config_text_in(n, "password", NULL) != NULL)
 			return true;
 	for (size_t i = 0; i < c->count; i++)
-		if (has(c->nodes[i].at, "ssh_key"))
+		if (config_text_in(c->nodes[i].at, "ssh_key", NULL) != NULL)
 			return true;
 	return config_text(c, "bastion_host.ssh_key")[0] != '\0' ||
 	       object_store_of(c).proxy_password[0] != '\0' ||
@@ -534,7 +503,7 @@ void validate_check(const struct config *c, struct diag *notes)
 	check_mtu(&j);
 	check_routes(&j);
 	validate_interpolated_values(c, notes);
-	check_security(c, notes);
+	check_security(&j);
 	check_manifest(&j);
 	validate_removed_features(c, notes);
 	kubeadm_check(c, notes);
@@ -543,18 +512,17 @@ void validate_check(const struct config *c, struct diag *notes)
 int validate_read(const char *file, struct config *out, struct err *e)
 {
 	AUTO(diag_clear) struct diag n = DIAG_INIT;
-	int rc = config_read(out, file, &n, e);
 
-	if (rc == 0) {
-		validate_check(out, &n);
-		rc = diag_finish(&n, e);
-	}
+	if (config_read(out, file, &n, e) < 0)
+		return -1;
+	validate_check(out, &n);
 	out->warnings = n.warnings;
-	if (rc == 0 && n.errors > 0) {
-		(void)err_set(e, ERR_USAGE, "'%s' has %zu error%s", file,
-		              n.errors, n.errors == 1 ? "" : "s");
-		rc = err_hint(e, "run 'lifeboat cluster check --cluster %s' "
-		              "for details", file);
-	}
-	return rc;
+	if (diag_finish(&n, e) < 0)
+		return -1;
+	if (n.errors == 0)
+		return 0;
+	(void)err_set(e, ERR_USAGE, "'%s' has %zu error%s", file, n.errors,
+	              n.errors == 1 ? "" : "s");
+	return err_hint(e, "run 'lifeboat cluster check --cluster %s' for "
+	                "details", file);
 }

@@ -7,7 +7,7 @@
 #include "cluster/config/network_plugin.h"
 #include "cluster/config/object_store.h"
 #include "cluster/config/type_check.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 #define DIGITS "0123456789"
 #define ALNUM "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS
@@ -55,15 +55,13 @@ static const struct rule {
 static void check_value(const struct yaml_node *n, const char *path,
                         const struct syntax *syntax, struct diag *notes)
 {
-	char shown[ESCAPE_MAX];
-
 	/* type_check_run() reports a map or list in place of a scalar. */
 	if (n == NULL || n->kind != YAML_SCALAR || yaml_is_null(n) ||
 	    n->text[strspn(n->text, syntax->characters)] == '\0')
 		return;
 	diag_add(notes, DIAG_ERROR, n->line, n->column, path,
 	         "invalid value '%.60s': expected %s",
-	         escape_name(n->text, shown), syntax->expected);
+	         SHOWN_NAME(n->text), syntax->expected);
 }
 
 static void check_rule(const struct config *c, const struct rule *r,

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 struct validator {
 	const struct config *c;
@@ -86,18 +86,17 @@ static void check_roles(const struct validator *j, size_t i)
 static void check_internal(const struct validator *j, size_t i, const char *key)
 {
 	const char *address = j->c->nodes[i].internal;
-	char text[ESCAPE_MAX];
 
 	if (!config_is_host(address) || address[0] == '-')
 		report(j, DIAG_ERROR, i, key, "invalid address '%.60s': "
 		       "expected an IP address or a DNS name",
-		       escape_name(address, text));
+		       SHOWN_NAME(address));
 }
 
 static void check_node(const struct validator *j, size_t i)
 {
 	const struct config_node *n = &j->c->nodes[i];
-	char text[ESCAPE_MAX], *end;
+	char *end;
 	unsigned long port = strtoul(n->port != NULL ? n->port : "22", &end,
 	                             10);
 
@@ -106,14 +105,13 @@ static void check_node(const struct validator *j, size_t i)
 	else if (is_placeholder(n->address))
 		report(j, DIAG_ERROR, i, "address", "'%.60s' is a placeholder: "
 		       "replace it with the node's address",
-		       escape_name(n->address, text));
+		       SHOWN_NAME(n->address));
 	else if (!is_name(n->name))
 		report(j, DIAG_ERROR, i,
 		       yaml_get(n->at, "hostname_override") == NULL
 		       ? "address" : "hostname_override",
 		       "invalid node name '%.60s': use only letters, digits, "
-		       "'-' and '.'",
-		       escape_name(n->name, text));
+		       "'-' and '.'", SHOWN_NAME(n->name));
 	else if (strcmp(n->internal, n->address) == 0)
 		check_internal(j, i, "address");
 	if (strcmp(n->internal, n->address) != 0)
@@ -143,13 +141,6 @@ static int by_text(const void *a, const void *b)
 	return x->node < y->node ? -1 : x->node > y->node;
 }
 
-static const char *field(const struct config_node *n, int i)
-{
-	const char *const values[] = { n->address, n->name, n->internal };
-
-	return values[i];
-}
-
 /* Addresses and names must be unique, or two nodes would be the same host. */
 static void check_unique(const struct validator *j, struct entry *all, int what)
 {
@@ -158,8 +149,12 @@ static void check_unique(const struct validator *j, struct entry *all, int what)
 	};
 	const char *key = keys[what];
 
-	for (size_t i = 0; i < j->c->count; i++)
-		all[i] = (struct entry){ field(&j->c->nodes[i], what), i };
+	for (size_t i = 0; i < j->c->count; i++) {
+		const struct config_node *n = &j->c->nodes[i];
+		const char *texts[] = { n->address, n->name, n->internal };
+
+		all[i] = (struct entry){ texts[what], i };
+	}
 	qsort(all, j->c->count, sizeof(*all), by_text);
 	for (size_t i = 1; i < j->c->count; i++) {
 		const struct config_node *n = &j->c->nodes[all[i].node];
@@ -179,7 +174,7 @@ static void check_unique(const struct validator *j, struct entry *all, int what)
 void validate_nodes(const struct config *c, struct diag *notes)
 {
 	const struct validator j = { .c = c, .notes = notes };
-	struct entry *all = calloc(c->count + 1, sizeof(*all));
+	AUTO_FREE struct entry *all = calloc(c->count + 1, sizeof(*all));
 
 	for (size_t i = 0; i < c->count; i++)
 		check_node(&j, i);
@@ -187,7 +182,6 @@ void validate_nodes(const struct config *c, struct diag *notes)
 		notes->no_memory = true;
 	for (int i = 0; all != NULL && i < 3; i++)
 		check_unique(&j, all, i);
-	free(all);
 	if (c->count == 0)
 		diag_add(notes, DIAG_ERROR, 0, 0, "nodes",
 		         "no nodes are defined");
