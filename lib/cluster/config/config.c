@@ -201,12 +201,11 @@ static unsigned roles_of(const struct yaml_node *node)
 	const struct yaml_node *list = yaml_get(node, "role");
 	unsigned all = 0;
 
-	if (list == NULL)
-		return 0;
 	/* A string instead of a list is an error, but still identifies the
 	 * role. */
-	for (const struct yaml_node *r = list->kind == YAML_LIST ? list->first
-	     : list; r != NULL; r = list->kind == YAML_LIST ? r->next : NULL)
+	if (list == NULL || list->kind != YAML_LIST)
+		return config_role(yaml_text(node, "role"));
+	for (const struct yaml_node *r = list->first; r != NULL; r = r->next)
 		if (r->kind == YAML_SCALAR)
 			all |= config_role(r->text);
 	return all;

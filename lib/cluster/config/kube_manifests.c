@@ -98,8 +98,7 @@ static int add_one(struct kube_manifests *m, const char *source,
 static int add_items(struct kube_manifests *m, const char *source,
                      const struct yaml_node *list, struct err *e)
 {
-	const struct yaml_node *items = yaml_get(list, "items");
-	const struct yaml_node *n = items == NULL ? NULL : items->first;
+	const struct yaml_node *n = yaml_first(list, "items");
 	char name[340];
 
 	for (unsigned number = 1; n != NULL; n = n->next, number++) {

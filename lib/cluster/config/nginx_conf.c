@@ -15,7 +15,7 @@ bool nginx_conf_wanted(const struct config *c)
 }
 
 static int read_number(const struct config *c, const char *key, long long max,
-unsigned *out, struct err *e)
+                       unsigned *out, struct err *e)
 {
 	char path[80];
 	long long n;
@@ -54,8 +54,6 @@ static int read_duration(const struct config *c, const char *key,
 int nginx_conf_read(const struct config *c, struct nginx_conf *out,
                     struct err *e)
 {
-	if (!nginx_conf_wanted(c))
-		return 0;
 	return read_number(c, "port", 65535, &out->listen, e) < 0 ||
 	       read_number(c, "weight", 65535, &out->weight, e) < 0 ||
 	       read_number(c, "max_fails", 1000, &out->max_fails, e) < 0 ||
@@ -78,36 +76,26 @@ void nginx_conf_address(const struct config *c, char out[CONFIG_URL_HOST + 16])
 
 /* ---- nginx.conf ---- */
 
-static bool is_served(const struct nginx_conf *b, const struct config_node *n)
-{
-	return (n->roles & CONFIG_CONTROL) != 0 && n != b->resting;
-}
-
-static void write_server(const struct nginx_conf *b, const char *address,
-                         struct buf *out)
+static void write_servers(const struct nginx_conf *b, const struct config *c,
+                          const char *options, struct buf *out)
 {
 	char host[CONFIG_URL_HOST];
 
-	config_url_host(address, host);
-	buf_printf(out, "\t\tserver %s:6443 weight=%u max_fails=%u "
-	           "fail_timeout=%us;\n", host, b->weight, b->max_fails,
-	           b->fail_timeout_s);
-}
+	for (size_t i = 0; i < c->count; i++) {
+		const struct config_node *n = &c->nodes[i];
 
-/* Once all servers have failed, even one after another as in a rolling restart,
- * nginx rejects all clients for fail_timeout. Listing each server again as a
- * backup prevents that. */
-static void write_backup(const char *address, struct buf *out)
-{
-	char host[CONFIG_URL_HOST];
-
-	config_url_host(address, host);
-	buf_printf(out, "\t\tserver %s:6443 max_fails=0 backup;\n", host);
+		config_url_host(n->internal, host);
+		if ((n->roles & CONFIG_CONTROL) != 0 && n != b->resting)
+			buf_printf(out, "\t\tserver %s:6443 %s;\n", host,
+			           options);
+	}
 }
 
 int nginx_conf_print(const struct nginx_conf *b, const struct config *c,
                      struct buf *out, struct err *e)
 {
+	char options[80];
+
 	if (config_count(c, CONFIG_CONTROL) == 0)
 		return err_set(e, ERR_USAGE, "no node has the controlplane "
 		               "role, so the load balancer has no backends");
@@ -117,12 +105,14 @@ int nginx_conf_print(const struct nginx_conf *b, const struct config *c,
 	         "worker_processes auto;\n\nevents {\n"
 	         "\tworker_connections 1024;\n}\n\nstream {\n"
 	         "\tupstream kube_apiserver {\n");
-	for (size_t i = 0; i < c->count; i++)
-		if (is_served(b, &c->nodes[i]))
-			write_server(b, c->nodes[i].internal, out);
-	for (size_t i = 0; i < c->count; i++)
-		if (is_served(b, &c->nodes[i]))
-			write_backup(c->nodes[i].internal, out);
+	(void)snprintf(options, sizeof(options),
+	               "weight=%u max_fails=%u fail_timeout=%us", b->weight,
+	               b->max_fails, b->fail_timeout_s);
+	write_servers(b, c, options, out);
+	/* Once all servers have failed, even one after another as in a rolling
+	 * restart, nginx rejects all clients for fail_timeout. Listing each
+	 * server again as a backup prevents that. */
+	write_servers(b, c, "max_fails=0 backup", out);
 	buf_printf(out, "\t}\n\n\tserver {\n\t\tlisten %u;\n"
 	           "\t\tproxy_pass kube_apiserver;\n"
 	           "\t\tproxy_connect_timeout %us;\n\t\tproxy_timeout %us;\n"
