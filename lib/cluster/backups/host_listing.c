@@ -122,16 +122,16 @@ static void put_orphans(struct jsonout *o, const struct catalog *all,
 
 int host_listing_print(const char *dir, struct buf *out, struct err *e)
 {
-	struct changelog_index logs = CHANGELOG_INDEX_INIT;
+	AUTO_STORE struct store *s = NULL;
+	AUTO(catalog_clear) struct catalog all = CATALOG_INIT;
+	AUTO(changelog_index_clear) struct changelog_index logs =
+		CHANGELOG_INDEX_INIT;
 	struct jsonout o = JSONOUT_INIT(out, 1);
-	struct catalog all = CATALOG_INIT;
-	struct store *s = NULL;
-	int rc = -1;
 
 	if (dir[0] != '\0' && (local_store_open(&s, dir, e) < 0 ||
 	                       catalog_read(&all, s, e) < 0 ||
 	                       changelog_index_read(&logs, s, e) < 0))
-		goto out;
+		return -1;
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "directory", dir);
 	jsonout_list(&o, "files");
@@ -143,12 +143,7 @@ int host_listing_print(const char *dir, struct buf *out, struct err *e)
 	jsonout_end(&o);
 	put_orphans(&o, &all, &logs);
 	jsonout_end(&o);
-	rc = buf_check(out, e);
-out:
-	changelog_index_clear(&logs);
-	catalog_clear(&all);
-	store_close(s);
-	return rc;
+	return buf_check(out, e);
 }
 
 /* ---- parsing ---- */

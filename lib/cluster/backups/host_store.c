@@ -104,23 +104,10 @@ static const struct json *orphans_of(const struct store *s)
 	return json_member(((const struct host_store *)s)->listing, "orphans");
 }
 
-static int skip_orphans(struct changelog_index *l, struct store *s,
-                        struct err *e)
-{
-	const struct json *all = orphans_of(s);
-	const char *host = ((struct host_store *)s)->h->node->address;
-
-	for (size_t i = 0; i < json_count(all); i++) {
-		const char *name = json_text_at(json_item(all, i), "name");
-
-		if (changelog_index_skip_orphan(l, s, name, host, e) < 0)
-			return -1;
-	}
-	return 0;
-}
-
 static int add_logs(struct changelog_index *l, struct store *s, struct err *e)
 {
+	const char *host = ((struct host_store *)s)->h->node->address;
+	const struct json *orphans = orphans_of(s);
 	const size_t first = l->n_files;
 
 	if (changelog_index_add(l, s, e) < 0)
@@ -136,7 +123,13 @@ static int add_logs(struct changelog_index *l, struct store *s, struct err *e)
 		    host_listing_extent(extent, &f->intact, e) < 0)
 			return -1;
 	}
-	return skip_orphans(l, s, e);
+	for (size_t i = 0; i < json_count(orphans); i++) {
+		const char *name = json_text_at(json_item(orphans, i), "name");
+
+		if (changelog_index_skip_orphan(l, s, name, host, e) < 0)
+			return -1;
+	}
+	return 0;
 }
 
 /* Without a cluster.yml, the agent finds the directory. */

@@ -48,26 +48,24 @@ static int add_keys(struct daemon_request *r, const struct destination *p,
                     struct err *e)
 {
 	static const struct destination unset;
-	struct buf value = BUF_INIT(BUF_MAX_LINE), zero = value;
-	int rc = 0;
 
-	for (const struct cli_opt *o = destination_options;
-	     rc == 0 && o->name != NULL; o++) {
-		buf_clear(&value);
-		buf_clear(&zero);
+	for (const struct cli_opt *o = destination_options; o->name != NULL;
+	     o++) {
+		AUTO(buf_close) struct buf value = BUF_INIT(BUF_MAX_LINE);
+		AUTO(buf_close) struct buf zero = BUF_INIT(BUF_MAX_LINE);
+
 		if (!cli_value_print(o, p, &value))
 			continue;
 		(void)cli_value_print(o, &unset, &zero);
+		buf_puts(&value, "");
 		buf_puts(&zero, "");
 		if (buf_check(&value, e) < 0 || buf_check(&zero, e) < 0)
-			rc = -1;
-		else if (strcmp(value.data, zero.data) != 0 &&
-		         (o->dflt == NULL || strcmp(value.data, o->dflt) != 0))
+			return -1;
+		if (strcmp(value.data, zero.data) != 0 &&
+		    (o->dflt == NULL || strcmp(value.data, o->dflt) != 0))
 			strvec_set(&r->destination, o->yaml, "%s", value.data);
 	}
-	buf_close(&value);
-	buf_close(&zero);
-	return rc;
+	return 0;
 }
 
 int daemon_request_set_destination(struct daemon_request *r,

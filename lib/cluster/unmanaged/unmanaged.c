@@ -64,9 +64,8 @@ static int survey(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	if (agent_run(h, &o, &text, e) < 0)
 		return -1;
-	if (json_parse_buf(&u->check.surveys[h->number], &text, e) < 0 &&
-	    agent_bad_response(h, e) < 0)
-		return -1;
+	if (json_parse_buf(&u->check.surveys[h->number], &text, e) < 0)
+		return agent_bad_response(h, e);
 	return 0;
 }
 
@@ -363,12 +362,12 @@ static int list_api_servers(const struct unmanaged *u,
 		.end = { API_LEASES "0", sizeof(API_LEASES) },
 		.keys_only = true, .serializable = true,
 	};
-	struct etcd_client *c = member_client(h, &u->session->id, e);
-	int rc = c == NULL ? -1
-	         : etcd_kv_range(c, &leases, add_address, out, NULL, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		member_client(h, &u->session->id, e);
 
-	etcd_client_free(c);
-	return rc;
+	if (c == NULL)
+		return -1;
+	return etcd_kv_range(c, &leases, add_address, out, NULL, e);
 }
 
 /* An API server that keeps running would serve old objects from its cache. */

@@ -194,10 +194,9 @@ static int check_related(const struct unmanaged_check *u, size_t first,
 		return err_nomem(e);
 	mark_related(u, first, seen);
 	for (size_t i = 0; i < u->c->count; i++)
-		if (!seen[i] && has(u, i, "etcd") &&
-		    refuse_two(u, first, i, "their etcd members do "
-		               "not list each other", e) < 0)
-			return -1;
+		if (!seen[i] && has(u, i, "etcd"))
+			return refuse_two(u, first, i, "their etcd members do "
+			                  "not list each other", e);
 	return 0;
 }
 

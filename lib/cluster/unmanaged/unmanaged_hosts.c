@@ -89,18 +89,6 @@ static int print_nodes(const char *list, struct buf *out, struct err *e)
 	return buf_check(out, e);
 }
 
-/* Messages, the lock and local directories identify a host by its address. */
-static int check_unique(const struct config *c, struct err *e)
-{
-	for (size_t i = 0; i < c->count; i++)
-		for (size_t k = 0; k < i; k++)
-			if (strcmp(c->nodes[i].address,
-			           c->nodes[k].address) == 0)
-				return err_set(e, ERR_USAGE, "--ssh names %s "
-				               "twice", c->nodes[i].address);
-	return 0;
-}
-
 int unmanaged_hosts_parse(struct config *out, const char *list, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -112,5 +100,13 @@ int unmanaged_hosts_parse(struct config *out, const char *list, struct err *e)
 	    config_read(out, file.path, &notes, e) < 0)
 		return -1;
 	out->unmanaged = true;
-	return check_unique(out, e);
+	/* Messages, the lock and local directories identify a host by its
+	 * address. */
+	for (size_t i = 0; i < out->count; i++)
+		for (size_t k = 0; k < i; k++)
+			if (strcmp(out->nodes[i].address,
+			           out->nodes[k].address) == 0)
+				return err_set(e, ERR_USAGE, "--ssh names %s "
+				               "twice", out->nodes[i].address);
+	return 0;
 }
