@@ -91,11 +91,12 @@ static int ask_endpoints(struct members *j, struct etcd_discovery *r,
 {
 	AUTO_FREE struct etcd_maintenance_status_result *of =
 		calloc(etcd_client_count(j->c), sizeof(*of));
-	size_t n = of == NULL ? 0 : etcd_client_count(j->c);
-	int rc = of == NULL ? err_nomem(e) : -1;
+	const size_t n = etcd_client_count(j->c);
+	int rc = -1;
 
-	if (n > 0)
-		etcd_maintenance_status_all(j->c, of);
+	if (of == NULL)
+		return err_nomem(e);
+	etcd_maintenance_status_all(j->c, of);
 	for (size_t k = n; k-- > 0; ) {
 		if (of[k].rc != 0) {
 			if (rc < 0)
@@ -210,9 +211,15 @@ static int check_quorum(struct members *j, struct err *e)
 	                "doctor'");
 }
 
-/* Refuse if etcd would remove the old member and then reject the new one. */
-static int check_others(const struct members *j, struct err *e)
+/* Refuse if the old member still runs, or if etcd would remove it and then
+ * reject the new one. */
+static int check_removal(const struct members *j, struct err *e)
 {
+	if (j->answers) {
+		(void)err_set(e, ERR_REFUSED, "'%s' is still running",
+		              j->lost.name);
+		return err_hint(e, "to replace it anyway, stop its etcd first");
+	}
 	for (size_t i = 0; i < j->all.count; i++) {
 		const struct etcd_cluster_member *m = &j->all.members[i];
 
@@ -236,29 +243,7 @@ static int check_others(const struct members *j, struct err *e)
 	                "NAME=https://ADDRESS:2380");
 }
 
-static int check(struct members *j, struct err *e)
-{
-	if (check_quorum(j, e) < 0)
-		return -1;
-	if (j->answers) {
-		(void)err_set(e, ERR_REFUSED, "'%s' is still running",
-		              j->lost.name);
-		return err_hint(e, "to replace it anyway, stop its etcd first");
-	}
-	return check_others(j, e);
-}
-
 /* ---- changing the membership ---- */
-
-static int add(struct members *j, struct err *e)
-{
-	report(j, "joining");
-	if (etcd_membership_add(j->c, j->lost.urls, check_signal, NULL,
-	                        &j->lost.id, e) < 0 ||
-	    list(j, e) < 0)
-		return -1;
-	return member_select_find(&j->lost, &j->all, j->lost.urls, e);
-}
 
 static int remove_and_add(struct members *j, struct err *e)
 {
@@ -275,7 +260,12 @@ static int remove_and_add(struct members *j, struct err *e)
 		if (etcd_membership_remove(j->c, old->id, e) < 0)
 			return -1;
 	}
-	return add(j, e);
+	report(j, "joining");
+	if (etcd_membership_add(j->c, j->lost.urls, check_signal, NULL,
+	                        &j->lost.id, e) < 0 ||
+	    list(j, e) < 0)
+		return -1;
+	return member_select_find(&j->lost, &j->all, j->lost.urls, e);
 }
 
 /* ---- starting the new member ---- */
@@ -364,7 +354,8 @@ static int replace(struct members *j, const char *which, struct err *e)
 	}
 	/* A learner was added by an earlier run, and does not count for
 	 * quorum. */
-	if ((m == NULL || !m->learner ? check(j, e) : check_quorum(j, e)) < 0)
+	if (check_quorum(j, e) < 0 ||
+	    ((m == NULL || !m->learner) && check_removal(j, e) < 0))
 		return -1;
 	if (open_client(j, j->urls.data, e) < 0 || remove_and_add(j, e) < 0 ||
 	    start(j, e) < 0 || promote(j, e) < 0 ||

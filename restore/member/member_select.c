@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/unmanaged/url_list.h"
 #include "db/raft/initial_cluster.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"
@@ -19,18 +20,12 @@ enum { PATH = 300 };
 
 /* ---- matching ---- */
 
-/* Does `url` have this host? IPv6 addresses in URLs are in brackets. */
-static bool has_host(const char *url, const char *host)
+/* Does the first of `urls` have this host? */
+static bool has_host(const char *urls, const char *host)
 {
-	const char *at = strstr(url, "://");
-	size_t n;
+	struct url_list_item first;
 
-	at = at == NULL ? url : at + 3;
-	if (*at == '[')
-		n = strcspn(++at, "]");
-	else
-		n = strcspn(at, ":/,");
-	return strlen(host) == n && strncmp(at, host, n) == 0;
+	return url_list_next(&urls, &first) && strcmp(first.host, host) == 0;
 }
 
 static bool has_url(const char *urls, const char *word)
@@ -88,7 +83,7 @@ static size_t search(struct member_select *out, const struct etcd_cluster *all,
 	return n;
 }
 
-static int fail_with_members(const struct etcd_cluster *all, enum err_kind kind,
+static int fail_with_members(const struct etcd_cluster *all, size_t found,
                              const char *word, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
@@ -103,17 +98,15 @@ static int fail_with_members(const struct etcd_cluster *all, enum err_kind kind,
 	}
 	list = text.data == NULL ? "none" : text.data;
 	if (word[0] == '\0')
-		(void)err_set(e, kind, "specify the member to replace; "
-		              "members: %.250s", list);
-	else if (kind == ERR_MISSING)
-		(void)err_set(e, kind, "etcd has no member '%.100s'; "
-		              "members: %.250s", word, list);
-	else
-		(void)err_set(e, kind, "more than one member matches "
-		              "'%.100s'; members: %.250s", word, list);
-	return kind != ERR_MISSING ? -1
-	       : err_hint(e, "if the member was already removed, specify it as "
-	                  "NAME=https://ADDRESS:2380");
+		return err_set(e, ERR_USAGE, "specify the member to replace; "
+		               "members: %.250s", list);
+	if (found > 1)
+		return err_set(e, ERR_USAGE, "more than one member matches "
+		               "'%.100s'; members: %.250s", word, list);
+	(void)err_set(e, ERR_MISSING, "etcd has no member '%.100s'; members: "
+	              "%.250s", word, list);
+	return err_hint(e, "if the member was already removed, specify it as "
+	                "NAME=https://ADDRESS:2380");
 }
 
 /* ---- the note for the next run ---- */
@@ -178,19 +171,6 @@ static bool read_note(struct member_select *out, uint64_t cluster_id)
 
 /* ---- resolving ---- */
 
-/* A member that was added but never started has no name; use the one given. */
-static int ensure_name(struct member_select *out, const char *name,
-                       struct err *e)
-{
-	if (out->name[0] == '\0')
-		STR_COPY(out->name, name);
-	if (out->name[0] != '\0')
-		return 0;
-	return err_set(e, ERR_USAGE, "the member at %s has never been started, "
-	               "so it has no name: specify it as NAME=%s",
-	               out->urls, out->urls);
-}
-
 int member_select_find(struct member_select *out,
                        const struct etcd_cluster *all, const char *word,
                        struct err *e)
@@ -222,9 +202,14 @@ int member_select_find(struct member_select *out,
 		*out = typed;
 		return 0;
 	}
-	if (n == 0 && word[0] != '\0')
-		return fail_with_members(all, ERR_MISSING, word, e);
 	if (n != 1)
-		return fail_with_members(all, ERR_USAGE, word, e);
-	return ensure_name(out, typed.name, e);
+		return fail_with_members(all, n, word, e);
+	/* A member that was added but never started has no name. */
+	if (out->name[0] == '\0')
+		STR_COPY(out->name, typed.name);
+	if (out->name[0] != '\0')
+		return 0;
+	return err_set(e, ERR_USAGE, "the member at %s has never been started, "
+	               "so it has no name: specify it as NAME=%s",
+	               out->urls, out->urls);
 }

@@ -185,15 +185,6 @@ static void put_member(struct buf *out, const struct etcd_cluster *members,
 	                                             id, label), shown));
 }
 
-static void put_endpoints(struct buf *out, const struct split_brain *s,
-                          size_t first)
-{
-	for (size_t i = first; i < s->count; i++)
-		if (s->list[i].first == first)
-			buf_printf(out, "%s%s", i > first ? "," : "",
-			           s->list[i].url);
-}
-
 static void put_cluster(struct buf *out, const struct split_brain *s,
                         size_t first)
 {
@@ -209,7 +200,10 @@ static void put_cluster(struct buf *out, const struct split_brain *s,
 		put_member(out, &p->members, p->members.members[i].id);
 	}
 	buf_puts(out, "\n    at ");
-	put_endpoints(out, s, first);
+	for (size_t i = first; i < s->count; i++)
+		if (s->list[i].first == first)
+			buf_printf(out, "%s%s", i > first ? "," : "",
+			           s->list[i].url);
 	buf_puts(out, "\n");
 }
 
