@@ -14,8 +14,8 @@
 #include "db/raft/wal.h"
 #include "util/base/array.h"
 #include "util/base/bytes.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
-#include "util/base/units.h"
 #include "util/files/atomic_dir.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
@@ -31,17 +31,16 @@ enum {
 
 int member_copy_check_space(uint64_t bytes, struct err *e)
 {
-	char is[UNITS_TEXT], needed[UNITS_TEXT];
 	struct statvfs fs;
 
 	if (statvfs(tempfile_dir(), &fs) < 0)
 		return err_sys(e, "cannot use '%s'", tempfile_dir());
 	if ((uint64_t)fs.f_bavail * fs.f_frsize >= bytes + RESERVE_BYTES)
 		return 0;
-	units_format_bytes((uint64_t)fs.f_bavail * fs.f_frsize, is);
 	(void)err_set(e, ERR_REFUSED, "not enough disk space on this machine: "
-	              "%s free in '%.200s', but %s needed", is, tempfile_dir(),
-	              units_format_bytes(bytes + RESERVE_BYTES, needed));
+	              "%s free in '%.200s', but %s needed",
+	              SHOWN_BYTES((uint64_t)fs.f_bavail * fs.f_frsize),
+	              tempfile_dir(), SHOWN_BYTES(bytes + RESERVE_BYTES));
 	return err_hint(e, "set TMPDIR to a directory with more space");
 }
 
@@ -63,14 +62,12 @@ int member_copy_open(struct member_copy *c, const char *parent,
 int member_copy_add(struct member_copy *c, const char *name, int fd,
                     struct err *e)
 {
-	int *files = array_grow(c->files, c->count, &c->capacity, sizeof(fd));
 	char target[40], path[PATH_MAX];
 
-	if (files == NULL) {
+	if (ARRAY_RESERVE(c->files, c->count, c->capacity, e) < 0) {
 		(void)close(fd);
-		return err_nomem(e);
+		return -1;
 	}
-	c->files = files;
 	c->files[c->count++] = fd;
 	(void)snprintf(target, sizeof(target), "/proc/self/fd/%d", fd);
 	(void)snprintf(path, sizeof(path), "%s/%s", c->path, name);
@@ -294,12 +291,13 @@ int member_copy_fetch(struct member_copy *c, struct fleet_host *h,
                       const struct etcd_paths *from, struct progress *bar,
                       struct err *e)
 {
-	struct transfer snap = { .copy = c, .host = h, .bar = bar };
+	struct transfer snap = {
+		.copy = c, .host = h, .bar = bar, .name = "snap",
+	};
 	struct transfer wal = snap;
 	struct err why = ERR_INIT;
 	int rc;
 
-	snap.name = "snap";
 	wal.name = "wal";
 	(void)snprintf(snap.from, sizeof(snap.from), "%s/member/snap",
 	               from->data);

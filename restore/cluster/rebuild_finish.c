@@ -196,21 +196,19 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 		json_lookup_flag(record_of(b, h->number), "daemon") ||
 		json_lookup_flag(b->r->unmanaged.check.surveys[h->number],
 		                 "daemon");
-	int rc = 0;
 
 	reporter_change(events, h->node->address, "daemon",
 	                "installing, and waiting for its first backup");
 	request.recovery = true;
-	if (!is_configured && rebuild_is_from_destination(b))
-		rc = request_source(b, &request, e);
-	if (!is_configured && rc == 0 && request.destination.count == 0)
+	if (!is_configured && rebuild_is_from_destination(b) &&
+	    request_source(b, &request, e) < 0)
+		return -1;
+	if (!is_configured && request.destination.count == 0)
 		reporter_warn(events, h->node->address, "its backups stay on "
 		              "the host until you run 'lifeboat daemon "
 		              "install' with --destination and permanent "
 		              "credentials");
-	if (rc == 0)
-		rc = unmanaged_daemon_install(h, &request, events, e);
-	return rc;
+	return unmanaged_daemon_install(h, &request, events, e);
 }
 
 static int install_daemons(struct rebuild *b, struct err *e)
@@ -225,7 +223,7 @@ static int install_daemons(struct rebuild *b, struct err *e)
 	    kube_api_get(s, "/apis/apps/v1/daemonsets?labelSelector="
 	                 "app.kubernetes.io/name%3Dlifeboat", &list, e) < 0)
 		return -1;
-	pods = list != NULL ? json_find(list, "items[0]") : NULL;
+	pods = json_find(list, "items[0]");
 	if (pods != NULL) {
 		reporter_warn(&s->events, "backups", "they are left to the "
 		              "DaemonSet %s/%s: check that it makes a new "

@@ -218,11 +218,9 @@ static int64_t upload_interval_ms(const struct node_tar *files)
 	if (d == NULL)
 		d = yaml_first(yaml_root(config), DESTINATION_KEY_ALIAS);
 	for (; d != NULL; d = d->next) {
-		const struct yaml_node *every = yaml_get(d, "changes_every");
+		const char *every = yaml_text(d, "changes_every");
 
-		if (every != NULL && every->kind == YAML_SCALAR &&
-		    units_parse_ms(every->text, &ms, &why) == 0 &&
-		    ms > longest_ms)
+		if (units_parse_ms(every, &ms, &why) == 0 && ms > longest_ms)
 			longest_ms = ms;
 	}
 	return longest_ms;

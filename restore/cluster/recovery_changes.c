@@ -7,6 +7,7 @@
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "restore/cluster/recovery.h"
+#include "util/base/str.h"
 
 enum { LISTED_MAX = 8, QUERIED_MAX_BYTES = 64 << 20 };
 
@@ -33,22 +34,21 @@ static bool is_transient(const char *name)
 	};
 
 	for (size_t i = 0; i < COUNT(kinds); i++)
-		if (strncmp(name, kinds[i], strlen(kinds[i])) == 0)
+		if (str_has_prefix(name, kinds[i]))
 			return true;
 	return false;
 }
 
 static void add_object(struct object_list *l, const void *key, size_t len)
 {
-	static const char registry[] = "/registry/";
 	size_t at = strlen(l->names);
-	char name[200];
+	char text[200];
+	const char *name = text;
 	bool is_system;
 
-	(void)snprintf(name, sizeof(name), "%.*s", (int)len, (const char *)key);
-	if (strncmp(name, registry, strlen(registry)) == 0)
-		(void)memmove(name, name + strlen(registry),
-		              strlen(name + strlen(registry)) + 1);
+	str_copy_upto(text, sizeof(text), key, len);
+	if (str_has_prefix(text, "/registry/"))
+		name += strlen("/registry/");
 	if (is_transient(name))
 		return;
 	/* The control plane's own changes must not hide those of users. */

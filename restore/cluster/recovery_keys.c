@@ -75,19 +75,6 @@ static int check(struct inspection *x, struct err *e)
 	return 0;
 }
 
-static void load_host(struct key_set *k, const char *address,
-                      const struct json *api)
-{
-	const char *path = json_text_at(api, "encryptionPath");
-	const char *text = json_text_at(api, "encryption");
-
-	key_set_init(k, "%s on %s", path[0] != '\0' ? path
-	             : "the API server's configuration", address);
-	key_set_unknown(k, json_text_at(api, "encryptionError"));
-	if (text[0] != '\0')
-		key_set_from_text(k, text, strlen(text));
-}
-
 /* Each API server has its own file. */
 static int check_hosts(struct inspection *x, struct err *e)
 {
@@ -100,10 +87,17 @@ static int check_hosts(struct inspection *x, struct err *e)
 	for (size_t i = 0; i < c->count; i++) {
 		const struct json *api =
 			json_find(x->r->unmanaged.check.surveys[i], "api");
+		const char *path = json_text_at(api, "encryptionPath");
+		const char *text = json_text_at(api, "encryption");
 
 		if (api == NULL)
 			continue;
-		load_host(&x->keys, c->nodes[i].address, api);
+		key_set_init(&x->keys, "%s on %s", path[0] != '\0' ? path
+		             : "the API server's configuration",
+		             c->nodes[i].address);
+		key_set_unknown(&x->keys, json_text_at(api, "encryptionError"));
+		if (text[0] != '\0')
+			key_set_from_text(&x->keys, text, strlen(text));
 		if (check(x, e) < 0)
 			return -1;
 	}

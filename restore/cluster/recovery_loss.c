@@ -49,30 +49,23 @@ void recovery_loss_lines(const struct recovery_rescue *x, const char *subject,
 	}
 }
 
-static void report_doubtful(const struct recovery_rescue *x,
-                            const struct rescue_report *result)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
-
-	if (result->doubtful_count > 0)
-		rescue_format_doubtful(result, &text);
-	if (text.len > 0)
-		reporter_warn(&x->r->session.events, "doubtful", "%s",
-		              text.data);
-	recovery_loss_lines(x, "doubtful", &result->doubtful_keys, SHOWN_KEYS);
-}
-
 static void report_loss(const struct recovery_rescue *x,
                         const struct rescue_report *result)
 {
 	AUTO(buf_close) struct buf ranges = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf doubtful = BUF_INIT(BUF_MAX_LINE);
 
 	recovery_loss_lines(x, "data loss", &result->losses, SIZE_MAX);
 	rescue_format_ranges(result, SHOWN_RANGES, &ranges);
 	if (ranges.len > 0)
 		reporter_warn(&x->r->session.events, "data loss",
 		              "revisions %s", ranges.data);
-	report_doubtful(x, result);
+	if (result->doubtful_count > 0)
+		rescue_format_doubtful(result, &doubtful);
+	if (doubtful.len > 0)
+		reporter_warn(&x->r->session.events, "doubtful", "%s",
+		              doubtful.data);
+	recovery_loss_lines(x, "doubtful", &result->doubtful_keys, SHOWN_KEYS);
 	recovery_loss_lines(x, "probably lost", &result->named_keys,
 	                    SHOWN_KEYS);
 }

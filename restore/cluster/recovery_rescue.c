@@ -53,19 +53,7 @@ static int add_history(struct recovery_rescue *x,
 	return 0;
 }
 
-/* Begin with one history of all usable hosts, or with none. */
-static int open_histories(struct recovery_rescue *x, struct err *e)
-{
-	x->histories = calloc(x->count + 1, sizeof(*x->histories));
-	if (x->histories == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; i < x->count; i++)
-		if (takes_part(x, i))
-			return add_history(x, NULL, e);
-	return 0;
-}
-
-/* Replace that history with those that its rescue has found. */
+/* Replace the first history with those that its rescue has found. */
 static int split_history(struct recovery_rescue *x,
                          const struct rescue_report *found, struct err *e)
 {
@@ -263,9 +251,16 @@ static int rescue_each(struct recovery_rescue *x, struct err *e)
 
 static int rescue_members(struct recovery_rescue *x, struct err *e)
 {
-	if (open_histories(x, e) < 0 ||
-	    (x->history_count == 1 &&
-	     rescue_history(x, x->histories, true, e) < 0))
+	size_t first = 0;
+
+	x->histories = calloc(x->count + 1, sizeof(*x->histories));
+	if (x->histories == NULL)
+		return err_nomem(e);
+	while (first < x->count && !takes_part(x, first))
+		first++;
+	/* Begin with one history of all usable hosts, or with none. */
+	if (first < x->count && (add_history(x, NULL, e) < 0 ||
+	                         rescue_history(x, x->histories, true, e) < 0))
 		return -1;
 	if (x->r->history != NULL && choose_history(x, e) < 0)
 		return -1;

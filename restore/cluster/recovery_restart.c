@@ -44,27 +44,6 @@ static bool is_within(const char *a, const char *b)
 	return true;
 }
 
-/* Do the hosts in the container's `flag` differ from those in cluster.yml? */
-static int compare_hosts(const struct recovery *r, const struct fleet_host *h,
-                         const struct observed_container *is, const char *flag,
-                         bool *out, struct err *e)
-{
-	const char *has = observed_flag(is, flag);
-	const char *wants;
-	const struct desired_container *want;
-	AUTO(desired_clear) struct desired d = { .count = 0 };
-
-	if (desired_node(&r->session.c, &r->session.k, h->number, &d, e) < 0)
-		return -1;
-	want = desired_find(&d, is->name);
-	wants = desired_flag(want, flag);
-	if (want != NULL && (has == NULL || wants == NULL))
-		*out = has != wants;
-	else if (want != NULL)
-		*out = !is_within(has, wants) || !is_within(wants, has);
-	return 0;
-}
-
 /* Recreate a container from cluster.yml if its `flag` lists different hosts,
  * and set *out if so. Otherwise, an API server could read stale data from a
  * former member that comes back. */
@@ -74,17 +53,22 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 	const char *const names[] = { name, NULL };
 	struct deploy p = { .session = &r->session, .names = names };
 	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
-	struct err why = ERR_INIT;
+	AUTO(desired_clear) struct desired d = { .count = 0 };
+	const struct desired_container *want;
+	const char *has, *wants;
 
 	*out = false;
-	if (component_read(h, name, &all, &why) < 0) {
-		if (why.kind == ERR_MISSING)
-			return 0;       /* no such container */
-		*e = why;
+	if (component_read(h, name, &all, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (desired_node(&r->session.c, &r->session.k, h->number, &d, e) < 0)
 		return -1;
-	}
-	if (compare_hosts(r, h, &all.list[0], flag, out, e) < 0)
-		return -1;
+	want = desired_find(&d, all.list[0].name);
+	has = observed_flag(&all.list[0], flag);
+	wants = desired_flag(want, flag);
+	if (want != NULL && (has == NULL || wants == NULL))
+		*out = has != wants;
+	else if (want != NULL)
+		*out = !is_within(has, wants) || !is_within(wants, has);
 	return *out ? deploy_host(h, &p, e) : 0;
 }
 

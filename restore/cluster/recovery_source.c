@@ -14,7 +14,7 @@
 #include "cluster/members/quorum.h"
 #include "restore/cluster/recovery.h"
 #include "restore/conf/print_notice.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/files/fd.h"
 #include "util/files/tempfile.h"
 
@@ -95,14 +95,13 @@ static void report_choice(const struct recovery *r)
 {
 	const struct catalog_entry *en =
 		is_on_hosts(r) ? backup_set_entry(r->ref.set, &r->from) : NULL;
-	char when[CLOCK_TEXT], what[CLOCK_TEXT + 80];
+	char what[CLOCK_TEXT + 80];
 
 	if (en == NULL)
 		return;
-	clock_format_local(en->taken * CLOCK_NS, when);
 	(void)snprintf(what, sizeof(what), "%.20s, revision %" PRIu64
 	               ", taken %s", verdict_word(en->verdict), en->revision,
-	               when);
+	               SHOWN_TIME(en->taken * CLOCK_NS));
 	reporter_change(&r->session.events,
 	                cluster_backups_where(r->ref.set, en), en->name, what);
 }

@@ -236,17 +236,6 @@ static bool is_member(const struct etcd_cluster *all,
 	return false;
 }
 
-static void advise_replacement(const struct recovery *r, size_t count)
-{
-	if (!recovery_rebuilds_unmanaged(r))
-		reporter_warn(&r->session.events, "etcd", "it now has %zu of "
-		              "its %zu members; to replace kubeadm nodes, "
-		              "prepare empty hosts, and run 'lifeboat member "
-		              "replace LOST_NODES --ssh HOSTS' with the "
-		              "surviving and the empty hosts", count,
-		              r->unmanaged.check.most_members);
-}
-
 /* A resumed restore keeps the members that it began with.  An old snapshot may
  * list members that others have since replaced. */
 static int warn_of_lost_members(struct recovery *r, struct err *e)
@@ -285,8 +274,13 @@ static int warn_of_lost_members(struct recovery *r, struct err *e)
 	}
 	if (all.count >= r->unmanaged.check.most_members)
 		r->lost_are_replaced = kept == 0;
-	else if (removed > 0)
-		advise_replacement(r, all.count);
+	else if (removed > 0 && !recovery_rebuilds_unmanaged(r))
+		reporter_warn(&r->session.events, "etcd", "it now has %zu of "
+		              "its %zu members; to replace kubeadm nodes, "
+		              "prepare empty hosts, and run 'lifeboat member "
+		              "replace LOST_NODES --ssh HOSTS' with the "
+		              "surviving and the empty hosts", all.count,
+		              r->unmanaged.check.most_members);
 	return 0;
 }
 
