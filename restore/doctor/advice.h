@@ -43,7 +43,6 @@ struct buf *advice_step_add(struct diagnosis *d, const char *action,
                             const char *fmt, ...);
 
 /* These append to a command.  They append nothing for a NULL value. */
-void advice_step_text(struct buf *command, const char *text);
 void advice_step_word(struct buf *command, const char *word);
 void advice_step_directories(struct buf *command,
                              const struct diagnosis_member *m);

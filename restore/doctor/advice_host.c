@@ -69,12 +69,11 @@ void advice_host_certificates(struct diagnosis *d,
 
 void advice_host_address(struct diagnosis *d)
 {
-	advice_step_text(advice_step_add(d, "check-address", "if the host's "
-	                                 "address has changed by accident, "
-	                                 "restore the old one; if the "
-	                                 "configuration is another node's, do "
-	                                 "not start etcd with it"),
-	                 d->nodes == NULL ? "ip -brief address" : NULL);
+	buf_puts(advice_step_add(d, "check-address", "if the host's address "
+	                         "has changed by accident, restore the old "
+	                         "one; if the configuration is another "
+	                         "node's, do not start etcd with it"),
+	         d->nodes == NULL ? "ip -brief address" : "");
 	if (!is_kubeadm(d))
 		return;
 	(void)advice_step_add(d, "restore-addresses", "to keep the new "

@@ -59,7 +59,7 @@ static void advise_stop(struct diagnosis *d, const char *condition)
 		"exited, so that its files can be rescued%s", condition,
 		names.len > 0 ? names.data : "this host",
 		p->stop_note != NULL ? p->stop_note : "");
-	advice_step_text(command, p->stop);
+	buf_puts(command, p->stop != NULL ? p->stop : "");
 }
 
 /* May the directories of other members have data that the rescue lacks? */
@@ -209,20 +209,6 @@ static bool prefers_survivor(const struct diagnosis *d)
 	       (newest > 0 && newest == r->revision && rescue_has_loss(r));
 }
 
-static void advise_ssh_restore(struct diagnosis *d, const char *condition)
-{
-	struct buf *command = advice_step_add(
-		d, "restore-cluster", "%srestore the cluster from a machine "
-		"with SSH access; name all etcd and control plane nodes in "
-		"--ssh, but reinstalled and permanently lost ones in --lost "
-		"instead; this dry run shows what will be recovered",
-		condition);
-
-	advice_ssh_lifeboat(d, "restore cluster", NULL,
-	                    ADVICE_KEY | ADVICE_LOST);
-	buf_puts(command, " --dry-run");
-}
-
 static void advise_managed_restore(struct diagnosis *d, const char *condition,
                                    const char *words)
 {
@@ -255,18 +241,6 @@ void advice_restore_snapshot(struct diagnosis *d, const char *condition)
 	advise_export(d, name);
 }
 
-/* The WAL of a restored member continues the snapshot that was restored. */
-static void advise_origin(struct diagnosis *d, const char *condition)
-{
-	struct buf *command = advice_step_add(
-		d, "rescue", "%swith the snapshot that the cluster was last "
-		"restored from as SNAPSHOT, rescue the writes since then%s",
-		condition, then_restore(d));
-
-	put_rescue(command, d, false);
-	buf_puts(command, " SNAPSHOT --output " RESCUED " --accept-loss");
-}
-
 static void advise_backup(struct diagnosis *d, const char *condition)
 {
 	bool restored = false;
@@ -274,7 +248,15 @@ static void advise_backup(struct diagnosis *d, const char *condition)
 	for (size_t i = 0; i < d->member_count; i++)
 		restored |= d->members[i].restored && d->members[i].dir != NULL;
 	if (restored) {
-		advise_origin(d, condition);
+		/* The WAL of such a member continues the restored snapshot. */
+		struct buf *command = advice_step_add(
+			d, "rescue", "%swith the snapshot that the cluster was "
+			"last restored from as SNAPSHOT, rescue the writes "
+			"since then%s", condition, then_restore(d));
+
+		put_rescue(command, d, false);
+		buf_puts(command,
+		         " SNAPSHOT --output " RESCUED " --accept-loss");
 		condition = "without that snapshot, ";
 	}
 	buf_puts(advice_step_add(d, "restore-backup", "%sstop etcd on every "
@@ -292,7 +274,16 @@ void advice_restore(struct diagnosis *d, const char *condition)
 		return;
 	}
 	if (advice_step_supports_ssh(d)) {
-		advise_ssh_restore(d, condition);
+		struct buf *command = advice_step_add(
+			d, "restore-cluster", "%srestore the cluster from a "
+			"machine with SSH access; name all etcd and control "
+			"plane nodes in --ssh, but reinstalled and permanently "
+			"lost ones in --lost instead; this dry run shows what "
+			"will be recovered", condition);
+
+		advice_ssh_lifeboat(d, "restore cluster", NULL,
+		                    ADVICE_KEY | ADVICE_LOST);
+		buf_puts(command, " --dry-run");
 		condition = "to restore it without SSH instead, ";
 	}
 	if (d->cluster_yml != NULL)

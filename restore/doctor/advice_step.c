@@ -73,12 +73,6 @@ struct buf *advice_step_add(struct diagnosis *d, const char *action,
 	return &step->command;
 }
 
-void advice_step_text(struct buf *command, const char *text)
-{
-	if (text != NULL)
-		buf_puts(command, text);
-}
-
 void advice_step_word(struct buf *command, const char *word)
 {
 	if (word == NULL)

@@ -3,12 +3,12 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/bolt/salvage.h"
 #include "db/mvcc/buckets.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/bytes.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 struct bucket_search {
@@ -65,23 +65,20 @@ int diagnosis_buckets_visit(const char *path, const char *bucket,
                             const struct salvage_visitor *v, struct err *e)
 {
 	struct salvage file = SALVAGE_INIT;
-	void *map = MAP_FAILED;
+	AUTO_FD int fd = -1;
 	struct stat st;
-	int fd, rc;
+	void *map;
+	int rc;
 
 	if (file_open(path, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = fstat(fd, &st);
-	if (rc == 0 && st.st_size > 0) {
-		map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd,
-		           0);
-		rc = map == MAP_FAILED ? -1 : 0;
-	}
-	if (rc < 0)
-		(void)err_sys(e, "cannot map '%s'", path);
-	(void)close(fd);
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot map '%s'", path);
+	if (st.st_size == 0)
+		return 0;
+	map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd, 0);
 	if (map == MAP_FAILED)
-		return rc;
+		return err_sys(e, "cannot map '%s'", path);
 	rc = salvage_open(&file, map, (size_t)st.st_size, e);
 	if (rc == 0)
 		rc = visit(&file, bucket, v, e);

@@ -17,6 +17,7 @@
 #include "util/base/interrupt.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
 #include "util/files/tempfile.h"
@@ -148,15 +149,6 @@ static int read_chunk(struct database_file *f, uint64_t at, struct err *e)
 	return interrupt_check(e);
 }
 
-/* The later steps map the file, and a read error would then end the process. */
-static int read_rest(struct database_file *f, struct err *e)
-{
-	while (f->read_bytes < f->size)
-		if (read_chunk(f, f->read_bytes, e) < 0)
-			return -1;
-	return 0;
-}
-
 static int read_metas(struct database_file *f, struct err *e)
 {
 	AUTO(salvage_close) struct salvage head = SALVAGE_INIT;
@@ -279,33 +271,33 @@ static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
 	return rc;
 }
 
+/* The caller releases f->fd and f->chunk, even on failure. */
 static int check_database(struct diagnosis *d, const struct diagnosis_member *m,
                           const char *path, struct database_file *f,
                           struct err *e)
 {
 	struct stat st;
-	int rc = 0;
 
 	if (file_open(path, &f->fd, e) < 0) {
 		f->absence = "missing";
 		return e->kind == ERR_MISSING ? 0 : -1;
 	}
 	f->chunk = malloc(CHUNK);
-	if (f->chunk == NULL) {
-		rc = err_nomem(e);
-	} else if (fstat(f->fd, &st) < 0) {
-		rc = err_sys(e, "cannot stat '%s'", path);
-	} else if (st.st_size == 0) {
+	if (f->chunk == NULL)
+		return err_nomem(e);
+	if (fstat(f->fd, &st) < 0)
+		return err_sys(e, "cannot stat '%s'", path);
+	f->size = (uint64_t)st.st_size;
+	if (f->size == 0)
 		f->absence = "empty";
-	} else {
-		f->size = (uint64_t)st.st_size;
-		rc = check_pages(d, m, f, e);
-		if (rc == 0)
-			rc = read_rest(f, e);
-	}
-	free(f->chunk);
-	(void)close(f->fd);
-	return rc;
+	else if (check_pages(d, m, f, e) < 0)
+		return -1;
+	/* The later steps map the file, and a read error would then end the
+	 * process. */
+	while (f->read_bytes < f->size)
+		if (read_chunk(f, f->read_bytes, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* ---- the database and the WAL together ---- */
@@ -338,24 +330,16 @@ static void compare_with_snapshot(struct diagnosis *d,
 		              PRIu64, f->index, start);
 }
 
-static void note_position(struct diagnosis_member *m,
-                          const struct database_file *f,
-                          const struct diagnosis_wal *wal)
-{
-	m->bytes = f->size + (uint64_t)wal->segments * WAL_SEGMENT;
-	m->newest = f->newest;
-	if (f->has_index && f->index >= wal->start_index)
-		m->revision = f->revision;
-}
-
 static int check_files(struct diagnosis *d, struct diagnosis_member *m,
                        const struct diagnosis_paths *paths, struct err *e)
 {
 	struct database_file f = { .fd = -1, .wal_dir = paths->wal };
 	struct diagnosis_wal wal = { .segments = 0 };
+	const int rc = check_database(d, m, paths->db, &f, e);
 
-	if (check_database(d, m, paths->db, &f, e) < 0 ||
-	    diagnosis_buckets_position(m, paths->db, e) < 0 ||
+	free(f.chunk);
+	fd_close(&f.fd);
+	if (rc < 0 || diagnosis_buckets_position(m, paths->db, e) < 0 ||
 	    diagnosis_log(d, m, paths->wal, e) < 0 ||
 	    diagnosis_wal(d, m, paths, &wal, e) < 0)
 		return -1;
@@ -364,7 +348,10 @@ static int check_files(struct diagnosis *d, struct diagnosis_member *m,
 		              "neither a database nor a WAL");
 		return 0;
 	}
-	note_position(m, &f, &wal);
+	m->bytes = f.size + (uint64_t)wal.segments * WAL_SEGMENT;
+	m->newest = f.newest;
+	if (f.has_index && f.index >= wal.start_index)
+		m->revision = f.revision;
 	compare_with_snapshot(d, m, paths->snap, &f, &wal);
 	if (wal.segments == 0)
 		diagnosis_add(d, m, CAUSE_WAL_BEHIND, "the WAL is missing%s",

@@ -412,16 +412,6 @@ static int read_member_lists(struct diagnosis *d, struct err *e)
 	return 0;
 }
 
-static int examine_directories(struct diagnosis *d, struct err *e)
-{
-	for (size_t i = 0; i < d->member_count; i++)
-		if (diagnosis_files(d, &d->members[i], e) < 0)
-			return -1;
-	diagnosis_history_clusters(d);
-	diagnosis_history_duplicates(d);
-	return read_member_lists(d, e);
-}
-
 /* Find the causes outside a stopped member's data that keep it from starting.
  * `found` is NULL unless the member is the etcd of this host. */
 static int check_start(struct diagnosis *d, struct diagnosis_member *m,
@@ -441,7 +431,14 @@ int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
 	const int discovered = diagnosis_select(d, s, dirs, count, found, e);
 	const struct distro_etcd *local = discovered == 1 ? found : NULL;
 
-	if (discovered < 0 || examine_directories(d, e) < 0)
+	if (discovered < 0)
+		return -1;
+	for (size_t i = 0; i < d->member_count; i++)
+		if (diagnosis_files(d, &d->members[i], e) < 0)
+			return -1;
+	diagnosis_history_clusters(d);
+	diagnosis_history_duplicates(d);
+	if (read_member_lists(d, e) < 0)
 		return -1;
 	for (size_t i = 0; i < d->member_count; i++)
 		if (check_start(d, &d->members[i], local, e) < 0)

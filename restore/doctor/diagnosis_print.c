@@ -92,24 +92,16 @@ static void format_finding(const struct diagnosis_finding *f, struct buf *b)
 		buf_printf(b, LABEL "%s\n", "", effect);
 }
 
-/* Call `put` for each line of `lines`, with its number. */
-static void each_line(const struct buf *lines,
-                      void (*put)(void *arg, size_t n, const char *line),
-                      void *arg)
+/* Copy the line at `*at` to `out`, and advance.  Returns false at the end. */
+static bool next_line(const char **at, char out[DIAGNOSIS_TEXT])
 {
-	const char *at = lines->len > 0 ? lines->data : "", *end;
-	char line[DIAGNOSIS_TEXT];
+	const char *end = *at != NULL ? strchr(*at, '\n') : NULL;
 
-	for (size_t n = 0; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-		str_copy_upto(line, sizeof(line), at, (size_t)(end - at));
-		put(arg, n++, line);
-	}
-}
-
-static void format_recoverable(void *b, size_t n, const char *line)
-{
-	buf_printf(b, LABEL "%s\n", n == 0 ? "recoverable" : "",
-	           SHOWN_NAME(line));
+	if (end == NULL)
+		return false;
+	str_copy_upto(out, DIAGNOSIS_TEXT, *at, (size_t)(end - *at));
+	*at = end + 1;
+	return true;
 }
 
 /* A command may be longer than escape_name() allows. */
@@ -147,7 +139,8 @@ static void format_files(const struct diagnosis *d, struct buf *b)
 static void format_text(const struct diagnosis *d, const char *summary,
                         struct buf *b)
 {
-	char path[PATH_MAX];
+	const char *at = d->recoverable.data;
+	char path[PATH_MAX], line[DIAGNOSIS_TEXT];
 
 	buf_printf(b, LABEL "%s\n", "state", summary);
 	if (d->api_servers > 0)
@@ -162,7 +155,9 @@ static void format_text(const struct diagnosis *d, const char *summary,
 	if (not_checked(d) != NULL)
 		buf_printf(b, LABEL "%s\n", "not checked", not_checked(d));
 	format_files(d, b);
-	each_line(&d->recoverable, format_recoverable, b);
+	for (size_t i = 0; next_line(&at, line); i++)
+		buf_printf(b, LABEL "%s\n", i == 0 ? "recoverable" : "",
+		           SHOWN_NAME(line));
 	for (size_t i = 0; i < d->step_count; i++) {
 		const struct diagnosis_step *step = &d->steps[i];
 
@@ -177,12 +172,6 @@ static void format_text(const struct diagnosis *d, const char *summary,
 }
 
 /* ---- JSON ---- */
-
-static void list_line(void *j, size_t n, const char *line)
-{
-	(void)n;
-	jsonout_str(j, NULL, line);
-}
 
 static void list_findings(const struct diagnosis *d, struct jsonout *j)
 {
@@ -228,8 +217,6 @@ static void list_removals(const struct diagnosis *d,
 
 static void list_directories(const struct diagnosis *d, struct jsonout *j)
 {
-	char version[16];
-
 	jsonout_list(j, "directories");
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -249,10 +236,8 @@ static void list_directories(const struct diagnosis *d, struct jsonout *j)
 			jsonout_u64(j, "lastRaftIndex", m->last_index);
 		if (m->id != 0)
 			jsonout_hex(j, "memberId", m->id);
-		(void)snprintf(version, sizeof(version), "3.%u",
-		               m->minor_version);
 		if (m->minor_version != 0)
-			jsonout_str(j, "etcdVersion", version);
+			jsonout_fmt(j, "etcdVersion", "3.%u", m->minor_version);
 		list_removals(d, m, j);
 		jsonout_end(j);
 	}
@@ -263,6 +248,7 @@ static void format_json(const struct diagnosis *d, const char *summary,
                         struct buf *b)
 {
 	struct jsonout j = JSONOUT_INIT(b, 1);
+	char line[DIAGNOSIS_TEXT];
 
 	jsonout_object(&j, NULL);
 	jsonout_str(&j, "summary", summary);
@@ -282,7 +268,8 @@ static void format_json(const struct diagnosis *d, const char *summary,
 	list_findings(d, &j);
 	list_directories(d, &j);
 	jsonout_list(&j, "recoverable");
-	each_line(&d->recoverable, list_line, &j);
+	for (const char *at = d->recoverable.data; next_line(&at, line);)
+		jsonout_str(&j, NULL, line);
 	jsonout_end(&j);
 	if (d->rescue != NULL) {
 		jsonout_object(&j, "rescue");
