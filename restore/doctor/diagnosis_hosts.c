@@ -47,7 +47,6 @@ static void probe(const struct hosts *all, const struct fleet_host *h)
 		own->probe = why;
 }
 
-/* A fleet_step. */
 static int confirm_leader(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct hosts *all = arg;
@@ -92,7 +91,6 @@ static int check_files(struct hosts *all, struct fleet_host *h,
 	return rc;
 }
 
-/* A fleet_step. */
 static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct hosts *all = arg;
@@ -105,8 +103,8 @@ static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 	return 0;
 }
 
-/* A fleet_step.  A member that keeps restarting may have written its files
- * after the first query, and must not appear to be ahead for that reason. */
+/* A member that keeps restarting may have written its files after the first
+ * query, and must not appear to be ahead for that reason. */
 static int refresh_position(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct hosts *all = arg;

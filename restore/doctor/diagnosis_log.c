@@ -54,33 +54,11 @@ uint64_t diagnosis_log_removed(const struct raft_log_entry *entry)
 	                     DIAGNOSIS_CHANGE_MEMBER).varint;
 }
 
-/* Entries that are not committed may be ahead of a healthy cluster. */
-static int read_committed(struct diagnosis *d, struct diagnosis_member *m,
-                          const struct raft_log *log, struct err *e)
-{
-	const size_t count = raft_log_position(log, m->index + 1);
-
-	for (size_t i = 0; i < count; i++) {
-		const struct raft_log_entry *entry = &log->entries[i];
-		const struct diagnosis_removal removal = {
-			.witness = m, .id = diagnosis_log_removed(entry),
-			.index = entry->index,
-		};
-
-		if (removal.id != 0 &&
-		    diagnosis_history_add_removal(d, removal, e) < 0)
-			return -1;
-		m->pending += entry->len > 0 && entry->index > m->applied;
-		if (entry->index > m->applied || m->minor_version == 0)
-			note_version(m, entry);
-	}
-	return 0;
-}
-
 int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
                   const char *wal_dir, struct err *e)
 {
 	AUTO(raft_log_close) struct raft_log log = RAFT_LOG_INIT;
+	size_t committed;
 
 	if (raft_log_read(&log, wal_dir, ".wal", e) < 0)
 		return -1;
@@ -90,5 +68,20 @@ int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
 	m->last_index = log.last_index;
 	m->index = log.known_index > m->applied ? log.known_index
 	                                        : m->applied;
-	return read_committed(d, m, &log, e);
+	/* Entries that are not committed may be ahead of a healthy cluster. */
+	committed = raft_log_position(&log, m->index + 1);
+	for (size_t i = 0; i < committed; i++) {
+		const struct raft_log_entry *entry = &log.entries[i];
+		const struct diagnosis_removal removal = {
+			.witness = m, .id = diagnosis_log_removed(entry),
+			.index = entry->index,
+		};
+
+		if (diagnosis_history_add_removal(d, removal, e) < 0)
+			return -1;
+		m->pending += entry->len > 0 && entry->index > m->applied;
+		if (entry->index > m->applied || m->minor_version == 0)
+			note_version(m, entry);
+	}
+	return 0;
 }

@@ -194,21 +194,17 @@ static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
 
 static void set_peer_url(struct diagnosis_member *m, const struct json *stored)
 {
-	const char *url =
-		json_text(json_item(json_find(stored, "peerURLs"), 0));
+	const char *url = json_text(json_find(stored, "peerURLs[0]"));
 
 	if (url != NULL)
 		STR_COPY(m->peer_url, url);
 }
 
 /* The owner may be missing from a newer list. */
-static void name_owner(struct peer_reader *x, const struct json *stored)
+static void name_owner(struct diagnosis_member *m, const struct json *stored)
 {
-	struct diagnosis_member *m = x->owner;
-	const char *name = json_text_at(stored, "name");
-
 	if (m->name[0] == '\0' && !m->copy)
-		STR_COPY(m->name, name);
+		STR_COPY(m->name, json_text_at(stored, "name"));
 }
 
 static int enter_stored(struct peer_reader *x, uint64_t id,
@@ -234,7 +230,7 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
 		x->ids[x->id_count++] = id;
 	}
 	if (id == x->owner->id) {
-		name_owner(x, attributes);
+		name_owner(x->owner, attributes);
 		set_peer_url(x->owner, stored);
 	}
 	if (!x->adds_members)
@@ -342,7 +338,7 @@ static int name_removed_owner(struct peer_reader *x, struct err *e)
 	if (read_raft_files(x, e) < 0)
 		return -1;
 	j = find_attributes(x, x->owner->id);
-	name_owner(x, j);
+	name_owner(x->owner, j);
 	json_free(j);
 	for (size_t i = 0; i < x->log.count; i++) {
 		const struct raft_log_entry *entry = &x->log.entries[i];
@@ -355,7 +351,7 @@ static int name_removed_owner(struct peer_reader *x, struct err *e)
 		f = protobuf_find(entry->request, entry->change_len,
 		                  DIAGNOSIS_CHANGE_CONTEXT);
 		j = parse_or_null(f.data, f.len);
-		name_owner(x, j);
+		name_owner(x->owner, j);
 		set_peer_url(x->owner, j);
 		json_free(j);
 	}

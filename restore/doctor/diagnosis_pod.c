@@ -34,10 +34,11 @@ static unsigned minor_of_image(const char *image)
 static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
                         const char *manifest)
 {
-	const struct yaml_node *containers, *image;
+	const struct yaml_node *containers;
 	struct err ignored = ERR_INIT;
 	AUTO_YAML struct yaml *file = NULL;
-	unsigned minor = 0;
+	const char *image;
+	unsigned minor;
 
 	if (yaml_read_loose(&file, manifest,
 	                    &(struct yaml_notes){ .report = NULL },
@@ -45,14 +46,12 @@ static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
 		return;
 	containers = yaml_first(yaml_get(yaml_root(file), "spec"),
 	                        "containers");
-	image = yaml_get(containers, "image");
-	if (image != NULL && image->kind == YAML_SCALAR &&
-	    containers->next == NULL)
-		minor = minor_of_image(image->text);
-	if (minor != 0 && minor < m->minor_version)
+	image = yaml_text(containers, "image");
+	minor = minor_of_image(image);
+	if (minor != 0 && minor < m->minor_version && containers->next == NULL)
 		diagnosis_add(d, m, CAUSE_DOWNGRADE, "its data was written by "
 		              "etcd 3.%u, but '%.250s' runs the image %.250s",
-		              m->minor_version, manifest, image->text);
+		              m->minor_version, manifest, image);
 }
 
 static bool ends_with_text(const char *path, const char *text)
