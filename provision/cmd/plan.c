@@ -386,7 +386,7 @@ static void append_left(struct jsonout *o, const struct plan *p)
 static void report_limits(const struct plan *p, struct jsonout *o)
 {
 	struct reservations_limit all[RESERVATIONS_LIMITS];
-	int n = reservations_limits(&p->c, all);
+	int n = reservations_limits_on(&p->c, NULL, all);
 	char text[300];
 
 	if (o != NULL)

@@ -258,14 +258,6 @@ static void add_warning(void *arg, unsigned line, unsigned column,
 
 #define RANCHER "rancher_kubernetes_engine_config"
 
-static int refuse_export(const char *path, struct err *e)
-{
-	(void)err_set(e, ERR_USAGE, "'%s' is a Rancher export: the cluster.yml "
-	              "is the part under '" RANCHER "'", path);
-	return err_hint(e, "sed -n '/^" RANCHER ":/,/^[^ ]/s/^  //p' '%s' "
-	                ">cluster.yml", path);
-}
-
 int config_read(struct config *out, const char *path, struct diag *notes,
                 struct err *e)
 {
@@ -276,7 +268,11 @@ int config_read(struct config *out, const char *path, struct diag *notes,
 		return -1;
 	if (yaml_get(yaml_root(c.file), RANCHER) != NULL) {
 		config_clear(&c);
-		return refuse_export(path, e);
+		(void)err_set(e, ERR_USAGE, "'%s' is a Rancher export: the "
+		              "cluster.yml is the part under '" RANCHER "'",
+		              path);
+		return err_hint(e, "sed -n '/^" RANCHER ":/,/^[^ ]/s/^  //p' "
+		                "'%s' >cluster.yml", path);
 	}
 	type_check_run(yaml_root(c.file), notes);
 	if (read_nodes(&c, notes, e) < 0) {

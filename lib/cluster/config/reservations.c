@@ -224,12 +224,6 @@ int reservations_limits_on(const struct config *c,
 	return n;
 }
 
-int reservations_limits(const struct config *c,
-                        struct reservations_limit out[RESERVATIONS_LIMITS])
-{
-	return reservations_limits_on(c, NULL, out);
-}
-
 bool reservations_is_systems(const struct reservations_limit *l)
 {
 	const char *slash = strrchr(l->group, '/');

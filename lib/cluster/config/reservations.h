@@ -33,10 +33,8 @@ struct reservations_limit {
 };
 
 enum { RESERVATIONS_LIMITS = 2 };
-/* List the enforced reservations and return their number. */
-int reservations_limits(const struct config *c,
-                        struct reservations_limit out[RESERVATIONS_LIMITS]);
-/* Likewise, but the flags of `node` override the shared ones. */
+/* List the enforced reservations and return their number. The flags of `node`,
+ * which may be NULL, override the shared ones. */
 int reservations_limits_on(const struct config *c,
                            const struct config_node *node,
                            struct reservations_limit out[RESERVATIONS_LIMITS]);

@@ -370,7 +370,7 @@ static void check_rancher_actions(const struct validator *j)
 static void check_limits(const struct validator *j)
 {
 	struct reservations_limit all[RESERVATIONS_LIMITS];
-	int n = reservations_limits(j->c, all);
+	int n = reservations_limits_on(j->c, NULL, all);
 	char path[80], text[300];
 
 	for (int i = 0; i < n; i++) {

@@ -7,6 +7,7 @@
 #include "util/base/str.h"
 #include "util/files/memfile.h"
 #include "util/formats/jsonout.h"
+#include "util/net/url.h"
 
 static bool is_port(const char *text)
 {
@@ -18,12 +19,7 @@ static bool is_port(const char *text)
 
 static bool is_user(const char *text)
 {
-	if (text[0] == '\0' || text[0] == '-')
-		return false;
-	for (; *text != '\0'; text++)
-		if (*text <= ' ' || *text > '~')
-			return false;
-	return true;
+	return text[0] != '\0' && text[0] != '-' && url_is_one_word(text);
 }
 
 /* Cut the port, or else NULL, and the brackets of an IPv6 address off. */

@@ -136,7 +136,8 @@ static void only_enforced_limits_are_listed(void **state)
 		               cases[i].enforced, cases[i].group,
 		               cases[i].memory);
 		read_config(&c, args);
-		assert_int_equal(reservations_limits(&c, all), cases[i].count);
+		assert_int_equal(reservations_limits_on(&c, NULL, all),
+		                 cases[i].count);
 		assert_int_equal(cases[i].count > 0 &&
 		                 reservations_is_tight(&all[0], text),
 		                 cases[i].tight);
