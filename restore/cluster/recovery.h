@@ -236,9 +236,6 @@ void recovery_source_close(struct recovery *r);
  * record.  A failure is a warning. */
 void recovery_source_mark(const struct recovery *r,
                           const struct snapshot_file *f, const char *damage);
-/* Fail if the members' files decided the source, and etcd may have accepted
- * writes since they were copied. */
-int recovery_source_check_current(struct recovery *r, struct err *e) MUST_USE;
 /* After quorum loss, open the newest data of the backups, the members' files
  * or a surviving member.  If r->own_data is then set, it is not verified. */
 int recovery_latest(struct recovery *r, struct err *e) MUST_USE;
@@ -249,7 +246,8 @@ const struct fleet_host *recovery_survivor(struct recovery *r);
 int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
                             struct err *e) MUST_USE;
 /* Record the revisions of the members that respond, without starting any.  The
- * second function fails if one has since advanced beyond r->revision. */
+ * second function fails if etcd may have accepted writes since then: it has
+ * quorum, or a member has advanced beyond r->revision. */
 void recovery_survivor_note(struct recovery *r);
 int recovery_survivor_check_idle(struct recovery *r, struct err *e) MUST_USE;
 

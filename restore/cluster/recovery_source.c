@@ -370,19 +370,6 @@ int recovery_source_check(struct recovery *r, struct err *e)
 	return 0;
 }
 
-int recovery_source_check_current(struct recovery *r, struct err *e)
-{
-	if (!r->compared_files)
-		return 0;
-	if (!quorum_has_leader(&r->session))
-		return recovery_survivor_check_idle(r, e);
-	(void)err_set(e, ERR_REFUSED, "etcd has regained quorum, so a restore "
-	              "would discard its newest writes");
-	return err_hint(e, "run 'lifeboat %s', and replace the members that "
-	                "still fail",
-	                r->session.c.unmanaged ? "doctor" : "cluster status");
-}
-
 int recovery_source(struct recovery *r, const char *arg, struct err *e)
 {
 	if (!recovery_source_is_open(r) && recovery_source_fetch(r, arg, e) < 0)

@@ -3,6 +3,7 @@
 
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"
+#include "cluster/members/quorum.h"
 #include "cluster/rollout/component_health.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "restore/cluster/recovery.h"
@@ -117,7 +118,14 @@ static int check_idle(struct fleet_host *h, void *arg, struct err *e)
 
 int recovery_survivor_check_idle(struct recovery *r, struct err *e)
 {
-	return fleet_all(&r->session.fleet, CONFIG_ETCD, check_idle, r, e);
+	if (!quorum_has_leader(&r->session))
+		return fleet_all(&r->session.fleet, CONFIG_ETCD, check_idle, r,
+		                 e);
+	(void)err_set(e, ERR_REFUSED, "etcd has regained quorum, so a restore "
+	              "would discard its newest writes");
+	return err_hint(e, "run 'lifeboat %s', and replace the members that "
+	                "still fail",
+	                r->session.c.unmanaged ? "doctor" : "cluster status");
 }
 
 /* ---- fetching its data ---- */

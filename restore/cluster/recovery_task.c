@@ -125,7 +125,7 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 	reporter_step(&r->session.events, "new data");
 	if (recovery_stage(r, e) < 0)
 		return -1;
-	return recovery_source_check_current(r, e);
+	return r->compared_files ? recovery_survivor_check_idle(r, e) : 0;
 }
 
 static int begin(struct recovery *r, const char *snapshot, struct err *e)
