@@ -21,8 +21,6 @@ struct client {
 	struct http *http;
 };
 
-/* ---- the kubeconfig ---- */
-
 /* Find an entry by name: for kind "user", the `user` of an item of "users". */
 static const struct yaml_node *find(const struct client *j, const char *kind,
                                     const char *name)
@@ -91,8 +89,6 @@ static int log_in(struct client *j, struct err *e)
 	j->http = http_new(&o, e);
 	return j->http == NULL ? -1 : 0;
 }
-
-/* ---- the API ---- */
 
 /* *out stays NULL when there is no such object. */
 static int get(const struct client *j, const char *path, struct json **out,

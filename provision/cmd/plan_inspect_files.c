@@ -13,8 +13,6 @@
 
 enum { PATH_SIZE = 4096, NO_NODE = -1 };
 
-/* ---- identifying the node ---- */
-
 /* Return the value of "--NAME=VALUE" in a container's command line, or NULL. */
 static const char *flag(const struct observed *r, const char *container,
                         const char *start)
@@ -81,8 +79,6 @@ static int guess_node(const struct config *c, const struct observed *r)
 	}
 	return node;
 }
-
-/* ---- reading ---- */
 
 static int refuse_unknown(const char *file, const struct observed *r,
                           struct err *e)

@@ -13,8 +13,6 @@
 #include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
-/* ---- the steps ---- */
-
 static const char *change_of(const struct migrate *h,
                              const struct desired_container *d)
 {
@@ -71,8 +69,6 @@ static void list_for_all(const struct migrate *h, struct strvec *out)
 	strvec_add(out, "RKE's stopped containers are kept until 'lifeboat "
 	           "cluster finish-migration'");
 }
-
-/* ---- output ---- */
 
 static void print_steps(const char *heading, const struct strvec *steps)
 {

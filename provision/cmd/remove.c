@@ -36,8 +36,6 @@ struct removal {
 	struct uninstall_count *of;     /* indexed by host number */
 };
 
-/* ---- the preview ---- */
-
 static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct removal *j = arg;
@@ -96,8 +94,6 @@ static int list(struct removal *j, struct err *e)
 	print_all(j);
 	return 0;
 }
-
-/* ---- removing ---- */
 
 /* Take a final snapshot. If that fails on any host, the etcd data is kept,
  * because that member may hold writes that the others lack. */
@@ -180,8 +176,6 @@ static int clear(struct removal *j, struct err *e)
 		              ERR_TEXT(&why));
 	return report(j, e);
 }
-
-/* ---- the command ---- */
 
 static int cmd_remove(struct cli *cli)
 {

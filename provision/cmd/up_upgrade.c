@@ -68,8 +68,6 @@ int up_upgrade_check(struct session *session, struct version *out,
 	                "in etcd: specify the running version or a later one");
 }
 
-/* ---- etcd ---- */
-
 /* Raise kubeadm's default image to the patch release that a member runs. */
 static void keep_patch(struct session *session, const struct version *runs,
                        struct version *to)
@@ -151,8 +149,6 @@ int up_upgrade_etcd_via(struct rollout *r, const char *via, struct err *e)
 	(void)memcpy(image, planned, sizeof(planned));
 	return rc;
 }
-
-/* ---- removed kinds ---- */
 
 /* These objects stay in etcd, but the new API servers no longer serve them. */
 static void warn_of_lost(const struct session *session,

@@ -25,8 +25,6 @@ bool rebuild_is_from_destination(const struct rebuild *b)
 	return set != NULL && !set->is_directory && set != b->r->locator.hosts;
 }
 
-/* ---- opening ---- */
-
 static const char *or_empty(const char *text)
 {
 	return text != NULL ? text : "";
@@ -141,8 +139,6 @@ static int open_hosts(struct rebuild *b, const struct fleet_options *o,
 	b->r->repeats = json_is_text(rebuild_record(b), "request", b->request);
 	return recovery_source_find(b->r, b->s->snapshot, e);
 }
-
-/* ---- handing over to the restore ---- */
 
 /* Any task but a resume would replace data that clients may have changed. */
 static int check_resumable(struct rebuild *b, struct err *e)

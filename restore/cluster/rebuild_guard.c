@@ -33,8 +33,6 @@ static int refuse(struct err *e)
 	                "--abandon-old-cluster to 'lifeboat restore rebuild'");
 }
 
-/* ---- the servers ---- */
-
 static int refuse_api(const char *url, const char *client, struct err *e)
 {
 	(void)err_set(e, ERR_REFUSED, "%.200s responds to %.100s with a "
@@ -84,8 +82,6 @@ int rebuild_guard_members(struct recovery *r, const char *urls, struct err *e)
 	              "connections at %.100s", m.name, m.url);
 	return refuse(e);
 }
-
-/* ---- the change log ---- */
 
 static int watch(const struct recovery *r, const struct old_cluster_logs *logs,
                  int64_t watch_ms, struct err *e)
@@ -143,8 +139,6 @@ int rebuild_guard_log(struct recovery *r, int64_t upload_ms, struct err *e)
 	old_cluster_clear_logs(&logs);
 	return rc;
 }
-
-/* ---- with a cluster.yml ---- */
 
 int rebuild_guard_managed(struct recovery *r, struct err *e)
 {

@@ -31,8 +31,6 @@ int recovery_files_open(const struct recovery *r, struct node_backups *out,
 	return 0;
 }
 
-/* ---- versions ---- */
-
 static int compare_versions(const struct recovery *r, struct fleet_host *h,
                             const struct node_tar *files, struct err *e)
 {
@@ -81,8 +79,6 @@ static int check_packages(struct fleet_host *h, void *arg, struct err *e)
 	return node_host_send(&r->session, h, "packages", r->files_version.text,
 	                      NULL, e);
 }
-
-/* ---- staging and swapping ---- */
 
 static int stage_host(struct recovery *r, struct fleet_host *h,
                       struct node_backups *b,

@@ -11,8 +11,6 @@
 #include "util/base/wait.h"
 #include "util/files/tempfile.h"
 
-/* ---- finding the newest member ---- */
-
 static int read_revision(const struct recovery *r, const struct fleet_host *h,
                          uint64_t *out_revision, struct err *e)
 {
@@ -77,8 +75,6 @@ const struct fleet_host *recovery_survivor(struct recovery *r)
 	return best;
 }
 
-/* ---- noticing new writes ---- */
-
 /* After quorum loss, members are expected to be unreachable. */
 static uint64_t revision_or_zero(const struct recovery *r,
                                  const struct fleet_host *h)
@@ -127,8 +123,6 @@ int recovery_survivor_check_idle(struct recovery *r, struct err *e)
 	                "still fail",
 	                r->session.c.unmanaged ? "doctor" : "cluster status");
 }
-
-/* ---- fetching its data ---- */
 
 struct download {
 	struct tempfile to;

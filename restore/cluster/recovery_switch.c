@@ -17,8 +17,6 @@
  * kill. */
 enum { STOP_S = 0 };
 
-/* ---- stopping ---- */
-
 /* The control plane is stopped before any swap. So once all hosts have swapped,
  * a component that runs has seen only the new data. */
 static bool may_keep_running(const struct recovery *r,
@@ -59,8 +57,6 @@ static int stop_etcd(struct fleet_host *h, void *arg, struct err *e)
 {
 	return stop(arg, h, "etcd", e);
 }
-
-/* ---- starting ---- */
 
 static int start_etcd(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -124,8 +120,6 @@ static int start_all(struct recovery *r, struct err *e)
 		return -1;
 	return quorum_check(&r->session, e);
 }
-
-/* ---- swapping and rolling back ---- */
 
 static int swap(struct recovery *r, struct fleet_host *h, const char *what,
                 enum recovery_phase then, struct err *e)

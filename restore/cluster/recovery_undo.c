@@ -11,8 +11,6 @@
 #include "util/cli/cli_hint.h"
 #include "util/files/dir_swap.h"
 
-/* ---- the timeline of the old data ---- */
-
 /* The backups alone cannot show which data was replaced: the newest ones may be
  * those of a restore that was rolled back. */
 static int read_old_cluster(struct fleet_host *h, void *arg, struct err *e)
@@ -65,8 +63,6 @@ static const struct timelines_one *find_timeline(const struct recovery *r,
 		return found;
 	return NULL;
 }
-
-/* ---- the command ---- */
 
 /* Return true if no key is missing.  A pipe cannot be read a second time. */
 static bool add_identities(struct buf *out, const char *identity)

@@ -4,8 +4,6 @@
 #include "db/distro/distro.h"
 #include "restore/doctor/advice.h"
 
-/* ---- starting ---- */
-
 /* The data directory itself may contain files that are not etcd's. */
 static void put_chown(struct buf *command, const struct diagnosis_member *m)
 {
@@ -118,8 +116,6 @@ void advice_member_first_start(struct diagnosis *d,
 		m->peer_url, all.len > 0 ? all.data : "");
 	command->failed |= all.failed;
 }
-
-/* ---- changing the membership ---- */
 
 static const char *tls_hint(const struct diagnosis *d)
 {

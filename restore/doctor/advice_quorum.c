@@ -9,8 +9,6 @@ static const struct diagnosis_member *member_with(const struct diagnosis *d,
 	return f != NULL ? f->member : NULL;
 }
 
-/* ---- members ---- */
-
 /* The other members may have started empty when its WAL was deleted. */
 static bool is_ahead_of_raft(const struct diagnosis *d,
                              const struct diagnosis_member *m)
@@ -94,8 +92,6 @@ static bool advise_members(struct diagnosis *d)
 	return d->step_count > 0;
 }
 
-/* ---- alarms ---- */
-
 static void advise_alarm(struct diagnosis *d)
 {
 	const char *host = advice_step_etcdctl_host(d);
@@ -139,8 +135,6 @@ static void advise_quota(struct diagnosis *d)
 	if (learner != NULL)
 		advice_member_rejoin(d, learner, "to replace the learner, ");
 }
-
-/* ---- the choice ---- */
 
 void advice_quorum_network(struct diagnosis *d)
 {

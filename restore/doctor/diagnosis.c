@@ -62,8 +62,6 @@ void diagnosis_free(struct diagnosis *d)
 	free(d);
 }
 
-/* ---- findings ---- */
-
 void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
                    enum diagnosis_cause cause, const char *fmt, ...)
 {
@@ -148,8 +146,6 @@ enum diagnosis_severity diagnosis_worst(const struct diagnosis *d,
 	}
 	return worst;
 }
-
-/* ---- members ---- */
 
 struct diagnosis_member *diagnosis_add_member(struct diagnosis *d,
                                               struct err *e)

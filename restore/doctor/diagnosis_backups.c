@@ -40,8 +40,6 @@ static void close_backups(struct backups *b, int rc)
 	store_close(b->store);
 }
 
-/* ---- the other members ---- */
-
 /* The directory may also have copies of another cluster's snapshots, whose
  * members can have the same names. */
 static bool is_from_here(const struct manifest *m, const char *member)
@@ -90,8 +88,6 @@ void diagnosis_backups_members(const struct diagnosis *d, bool former,
 		rc = add_newest(&b.list, d, former, out, &b.why);
 	close_backups(&b, rc);
 }
-
-/* ---- a loss of data ---- */
 
 static void report_loss(struct diagnosis *d, const struct timelines *t,
                         const struct timelines_one *lost)

@@ -4,8 +4,6 @@
 
 enum { REQUEST_BYTES_MAX = 3 << 19 };   /* etcd's default */
 
-/* ---- single members ---- */
-
 /* An SSH tunnel accepts a connection even if nothing listens at its end, and
  * then closes it during the handshake. */
 static bool is_closed_port(const struct diagnosis_member *m)
@@ -73,8 +71,6 @@ static void check_member(struct diagnosis *d, const struct diagnosis_member *m)
 		diagnosis_add(d, m, CAUSE_IN_USE, "etcd is running, so its "
 		              "files were not checked");
 }
-
-/* ---- the cluster ---- */
 
 /* Discarding a separate cluster is the obvious remedy only if it is the smaller
  * one, and is known not to be ahead.  It may be a restore without the others,

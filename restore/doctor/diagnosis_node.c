@@ -19,8 +19,6 @@
 #include "util/base/str.h"
 #include "util/net/http.h"
 
-/* ---- files ---- */
-
 /* Return whether the host has a configured kubelet.  The package alone installs
  * the unit, but neither of its files. */
 static bool find_kubelet(struct strvec *missing)
@@ -87,8 +85,6 @@ static int check_changes(struct diagnosis *d, struct err *e)
 	diagnosis_about(d, w.snapshot);
 	return 0;
 }
-
-/* ---- components ---- */
 
 static int check_components(struct diagnosis *d, struct err *e)
 {
@@ -189,8 +185,6 @@ static void check_api(struct diagnosis *d, const struct launch *api)
 		diagnosis_add(d, NULL, CAUSE_API, "the API server is not "
 		              "ready: %s", status == 0 ? ERR_TEXT(&why) : text);
 }
-
-/* ---- all checks ---- */
 
 static void add_unchecked(struct diagnosis *d, const char *what,
                           const struct err *why)

@@ -21,8 +21,6 @@ struct etcd_user {
 	const char *evidence;           /* continues "user N, " */
 };
 
-/* ---- the user ---- */
-
 static int read_unit_user(const char *path, char name[USER_NAME_MAX],
                           struct err *e)
 {
@@ -92,8 +90,6 @@ static int find_user(const struct distro_etcd *found, struct etcd_user *user,
 		look_up(name, user);
 	return 0;
 }
-
-/* ---- the files ---- */
 
 /* Return whether a finding was added.  Other checks report a missing file. */
 static bool check_path(struct diagnosis *d, const struct diagnosis_member *m,

@@ -18,8 +18,6 @@
 
 enum { PATH = 300 };
 
-/* ---- matching ---- */
-
 /* Does the first of `urls` have this host? */
 static bool has_host(const char *urls, const char *host)
 {
@@ -109,8 +107,6 @@ static int fail_with_members(const struct etcd_cluster *all, size_t found,
 	                "NAME=https://ADDRESS:2380");
 }
 
-/* ---- the note for the next run ---- */
-
 static void set_path(uint64_t cluster_id, char out[PATH])
 {
 	(void)snprintf(out, PATH, "%.200s/lifeboat-member-%" PRIx64,
@@ -168,8 +164,6 @@ static bool read_note(struct member_select *out, uint64_t cluster_id)
 	               (int)strcspn(name, "\n"), name);
 	return true;
 }
-
-/* ---- resolving ---- */
 
 int member_select_find(struct member_select *out,
                        const struct etcd_cluster *all, const char *word,

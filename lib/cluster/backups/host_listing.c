@@ -28,8 +28,6 @@
 	X(last) X(last_crc) X(end_ms) X(complete_ms) X(unpacked) X(size) \
 	X(rest) X(damaged)
 
-/* ---- writing ---- */
-
 #define PUT_TEXT(field) jsonout_str(o, #field, in->field);
 #define PUT_NUMBER(field) jsonout_hex(o, #field, (uint64_t)in->field);
 
@@ -145,8 +143,6 @@ int host_listing_print(const char *dir, struct buf *out, struct err *e)
 	jsonout_end(&o);
 	return buf_check(out, e);
 }
-
-/* ---- parsing ---- */
 
 #define GET_TEXT(field) \
 	STR_COPY(out->field, \

@@ -13,8 +13,6 @@
 #include "util/formats/yaml.h"
 #include "util/formats/yamlout.h"
 
-/* ---- one document ---- */
-
 static int read_head(const struct yaml_node *root, const char *source,
                      struct kube_object *o, struct err *e)
 {
@@ -131,8 +129,6 @@ static int add_document(struct kube_manifests *m, const char *source,
 		return add_items(m, name, root, e);
 	return add_one(m, name, root, text, len, e);
 }
-
-/* ---- multiple documents ---- */
 
 /* Find the next "---" separator, which may be followed by a comment. */
 static const char *find_end(const char *at)

@@ -62,8 +62,6 @@ bool kubeadm_endpoint_url(const struct config *c, char out[KUBEADM_URL])
 	return text[0] != '\0';
 }
 
-/* ---- settings that kubeadm does not support ---- */
-
 static void refuse(const struct config *c, struct diag *notes, const char *path,
                    const char *why)
 {

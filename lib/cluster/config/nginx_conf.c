@@ -7,8 +7,6 @@
 
 #define KEY "load_balancer"
 
-/* ---- settings in cluster.yml ---- */
-
 bool nginx_conf_wanted(const struct config *c)
 {
 	return config_find(c, KEY) != NULL;
@@ -73,8 +71,6 @@ void nginx_conf_address(const struct config *c, char out[CONFIG_URL_HOST + 16])
 	config_url_host(config_text(c, KEY ".host"), host);
 	(void)snprintf(out, CONFIG_URL_HOST + 16, "%s:%u", host, b.listen);
 }
-
-/* ---- nginx.conf ---- */
 
 static void write_servers(const struct nginx_conf *b, const struct config *c,
                           const char *options, struct buf *out)

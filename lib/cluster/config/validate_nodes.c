@@ -29,8 +29,6 @@ static void report(const struct validator *j, enum diag_level level, size_t i,
 	va_end(ap);
 }
 
-/* ---- one node ---- */
-
 /* Detect template placeholders: "<IP of node 1>", "{{ address }}",
  * "$ADDRESS". */
 static bool is_placeholder(const char *text)
@@ -123,8 +121,6 @@ static void check_node(const struct validator *j, size_t i)
 		       "invalid port: expected a number from 1 to 65535");
 	check_roles(j, i);
 }
-
-/* ---- all nodes ---- */
 
 struct entry {
 	const char *text;

@@ -10,8 +10,6 @@
 #include "util/files/file.h"
 #include "util/net/pem.h"
 
-/* ---- the destination ---- */
-
 /* The service sees neither the operator's variables nor ~/.aws. */
 static int add_connection(struct daemon_request *r, const struct destination *p,
                           struct err *e)
@@ -94,8 +92,6 @@ int daemon_request_set_location(struct daemon_request *r,
 	destination_clear(&p);
 	return rc;
 }
-
-/* ---- recipients ---- */
 
 static int add_public_keys(struct daemon_request *r, const struct age_keys *k,
                            struct err *e)
