@@ -1,7 +1,6 @@
 /* member_copy.c - download a member's database and WAL. */
 #include "restore/cluster/member_copy.h"
 
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

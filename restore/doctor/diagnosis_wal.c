@@ -1,7 +1,5 @@
 /* diagnosis_wal.c - reads the WAL and the Raft snapshots as etcd does when it
  * starts, and reports the first damage. */
-#include <unistd.h>
-
 #include "db/raft/raft_files.h"
 #include "db/raft/raft_log.h"
 #include "db/raft/snapfile.h"
