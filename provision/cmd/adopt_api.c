@@ -1,5 +1,5 @@
 /* adopt_api.c - read the configuration of a kubeadm cluster from its API. */
-#include "provision/cmd/adopt_api.h"
+#include "provision/cmd/adopt.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,12 +1,10 @@
 /* adopt_file.c - generate the cluster.yml for a kubeadm cluster. */
-#include "provision/cmd/adopt_file.h"
-
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/version.h"
 #include "cluster/config/yaml_json.h"
-#include "provision/cmd/adopt_pod.h"
+#include "provision/cmd/adopt.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/yamlout.h"

@@ -1,6 +1,6 @@
 /* adopt_pod.c - read the settings of static pods, and separate the shared ones
  * from those of a single node. */
-#include "provision/cmd/adopt_pod.h"
+#include "provision/cmd/adopt.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -26,8 +26,6 @@
 #include "cluster/session/custom_files.h"
 #include "cluster/session/ownership.h"
 #include "cluster/session/secrets_key_guard.h"
-#include "provision/cmd/up_rotate.h"
-#include "provision/cmd/up_upgrade.h"
 #include "util/base/interrupt.h"
 
 /* In the order of enum cert_key. */

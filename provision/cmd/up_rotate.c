@@ -1,5 +1,5 @@
 /* up_rotate.c - change the keys in the cluster state before a rollout. */
-#include "provision/cmd/up_rotate.h"
+#include "provision/cmd/up.h"
 
 #include "cluster/certs/ca_rotate.h"
 #include "cluster/certs/encryption_rotate.h"

@@ -1,5 +1,5 @@
 /* up_upgrade.c - checks and warnings before a Kubernetes upgrade. */
-#include "provision/cmd/up_upgrade.h"
+#include "provision/cmd/up.h"
 
 #include <stdio.h>
 #include <string.h>

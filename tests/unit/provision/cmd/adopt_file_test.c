@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "provision/cmd/adopt_file.h"
+#include "provision/cmd/adopt.h"
 
 #define POD(name) "{\"metadata\":{\"name\":\"" name "-m1\",\"labels\":" \
 	"{\"component\":\"" name "\"}},\"spec\":{\"containers\":[{" \
