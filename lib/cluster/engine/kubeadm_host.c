@@ -21,8 +21,7 @@ static const char *command_for(const struct fleet_host *h)
 static int query(struct fleet_host *h, const char *verb, struct json **out,
                  struct err *e)
 {
-	const char *const args[] = { command_for(h), verb, NULL };
-	const struct agent o = { .args = args, .host_pid = true };
+	const struct agent o = AGENT_HOST_CALL(command_for(h), verb);
 
 	return agent_ask(h, &o, out, e);
 }
@@ -54,8 +53,8 @@ int kubeadm_host_programs(struct fleet_host *h, struct json **out,
 int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
                       const char *more, struct buf *output, struct err *e)
 {
-	const char *const args[] = { command_for(h), verb, word, more, NULL };
-	const struct agent o = { .args = args, .host_pid = true };
+	const struct agent o =
+		AGENT_HOST_CALL(command_for(h), verb, word, more);
 
 	if (str_list_has("start stop pause", " ", verb))
 		h->look_is_stale = true;
@@ -143,29 +142,26 @@ int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
 {
 	AUTO(desired_clear) struct desired d = { .count = 0 };
 	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
-	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .files = &files, .host_pid = true };
+	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
+	struct agent o = AGENT_HOST_CALL("kubeadm", "stage");
 
-	strvec_add(&args, "kubeadm");
-	strvec_add(&args, "stage");
 	if (desired_node(cluster.c, cluster.k, h->number, &d, e) < 0 ||
-	    pack(cluster, h, d, want, &files, &args, e) < 0 ||
-	    strvec_check(&args, e) < 0)
+	    pack(cluster, h, d, want, &files, &names, e) < 0 ||
+	    strvec_check(&names, e) < 0)
 		return -1;
-	o.args = (const char *const *)args.list;
+	o.more = (const char *const *)names.list;
+	o.files = &files;
 	return agent_run(h, &o, NULL, e);
 }
 
 int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
                        const char *phase, const char *part, struct err *e)
 {
-	const char *const args[] = { "kubeadm", "phase", phase, part, NULL };
+	struct agent o = AGENT_HOST_CALL("kubeadm", "phase", phase, part);
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
-	const struct agent o = {
-		.args = args, .files = &files, .host_pid = true,
-	};
 
+	o.files = &files;
 	buf_append(&text, config->data, config->len);
 	if (add(&files, KUBEADM_CLUSTER_FILE, &text, e) < 0 ||
 	    memtar_finish(&files, e) < 0)
@@ -179,18 +175,8 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        const struct strvec *images, const char *extra,
                        struct buf *out, struct err *e)
 {
-	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .host_pid = true };
+	struct agent o = AGENT_HOST_CALL("kubeadm", "lacks", runtime, extra);
 
-	strvec_add(&args, "kubeadm");
-	strvec_add(&args, "lacks");
-	strvec_add(&args, "%s", runtime);
-	if (extra != NULL)
-		strvec_add(&args, "%s", extra);
-	for (size_t i = 0; i < images->count; i++)
-		strvec_add(&args, "%s", images->list[i]);
-	o.args = (const char *const *)args.list;
-	if (strvec_check(&args, e) < 0)
-		return -1;
+	o.more = (const char *const *)images->list;
 	return agent_run(h, &o, out, e);
 }

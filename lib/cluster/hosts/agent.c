@@ -12,46 +12,38 @@ enum { ANSWER_MAX = 64 << 20 };
 int agent_run(struct fleet_host *h, const struct agent *o, struct buf *output,
               struct err *e)
 {
-	return h->transport->run(h, o, output, e);
-}
-
-/* Run lifeboat-onhost with `first` followed by `words`; both lists are
- * NULL-terminated. */
-static int run_onhost(struct fleet_host *h, const char *const *first,
-                      const char *const *words, struct err *e)
-{
 	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .host_pid = true };
+	struct agent joined = *o;
 
-	while (*first != NULL)
-		strvec_add(&args, "%s", *first++);
-	while (*words != NULL)
-		strvec_add(&args, "%s", *words++);
-	o.args = (const char *const *)args.list;
+	if (o->more == NULL)
+		return h->transport->run(h, o, output, e);
+	for (size_t i = 0; o->args[i] != NULL; i++)
+		strvec_add(&args, "%s", o->args[i]);
+	for (size_t i = 0; o->more[i] != NULL; i++)
+		strvec_add(&args, "%s", o->more[i]);
 	if (strvec_check(&args, e) < 0)
 		return -1;
-	return agent_run(h, &o, NULL, e);
+	joined.args = (const char *const *)args.list;
+	return h->transport->run(h, &joined, output, e);
 }
 
 int agent_shell(struct fleet_host *h, const char *script,
                 const char *const *words, struct err *e)
 {
-	const char *const first[] = {
-		"host", "/bin/sh", "-c", script, "sh", NULL,
-	};
+	struct agent o = AGENT_HOST_CALL("host", "/bin/sh", "-c", script, "sh");
 
-	return run_onhost(h, first, words, e);
+	o.more = words;
+	return agent_run(h, &o, NULL, e);
 }
 
 int agent_clean(struct fleet_host *h, const struct strvec *paths, struct err *e)
 {
-	static const char *const first[] = { "clean", NULL };
+	struct agent o = AGENT_HOST_CALL("clean");
 
 	if (strvec_check(paths, e) < 0)
 		return -1;
-	if (paths->count == 0)
-		return 0;
-	return run_onhost(h, first, (const char *const *)paths->list, e);
+	o.more = (const char *const *)paths->list;
+	return paths->count == 0 ? 0 : agent_run(h, &o, NULL, e);
 }
 
 int agent_ask(struct fleet_host *h, const struct agent *o,

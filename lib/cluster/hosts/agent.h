@@ -16,6 +16,7 @@ struct agent {
 	const char *image;              /* NULL: Lifeboat's image */
 	const char *program;            /* NULL: lifeboat-onhost */
 	const char *const *args;        /* NULL-terminated */
+	const char *const *more;        /* agent_run() appends these; or NULL */
 	const char *directory;          /* also mounted at its own path */
 	const struct memtar *files;     /* extracted at its root; or NULL */
 	const char *file;               /* local file sent as /stage/file */
@@ -25,6 +26,12 @@ struct agent {
 	const char *volumes_of, *network_of;
 	bool host_pid;                  /* share the host's PID namespace */
 };
+
+/* Initialisers for a command of lifeboat-onhost, without and with the host's
+ * PID namespace.  A NULL argument ends the list. */
+#define AGENT_CALL(...) { .args = (const char *const[]){ __VA_ARGS__, NULL } }
+#define AGENT_HOST_CALL(...) \
+	{ .args = (const char *const[]){ __VA_ARGS__, NULL }, .host_pid = true }
 
 /* Run a program to completion and append its standard output to `output`,
  * unless that is NULL. A non-zero exit code becomes an error of the matching

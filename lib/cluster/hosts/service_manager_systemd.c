@@ -8,45 +8,25 @@
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/service_spec.h"
 
-/* The verb and up to three arguments of a call. */
-struct request {
-	const char *verb, *name, *first, *second;
-	const struct memtar *files;
-};
-
-/* Set *out to the parsed output, or append it to `text`.  Both may be NULL. */
-static int call(struct fleet_host *h, struct request r, struct json **out,
-                struct buf *text, struct err *e)
-{
-	const char *const args[] = {
-		"service", kubeadm_runtime(h->config, h->node), r.verb, r.name,
-		r.first, r.second, NULL,
-	};
-	const struct agent o = {
-		.args = args, .files = r.files, .host_pid = true,
-	};
-
-	return out != NULL ? agent_ask(h, &o, out, e)
-	                   : agent_run(h, &o, text, e);
-}
+#define SERVICE_CALL(h, ...) AGENT_HOST_CALL("service", \
+	kubeadm_runtime((h)->config, (h)->node), __VA_ARGS__)
 
 static int change(struct fleet_host *h, const char *verb, const char *name,
                   const char *argument, struct err *e)
 {
-	const struct request r = {
-		.verb = verb, .name = name, .first = argument,
-	};
+	const struct agent o = SERVICE_CALL(h, verb, name, argument);
 
-	return call(h, r, NULL, NULL, e);
+	return agent_run(h, &o, NULL, e);
 }
 
 /* ---- queries ---- */
 
 static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 {
+	const struct agent o = SERVICE_CALL(h, "list");
 	AUTO_JSON struct json *all = NULL;
 
-	if (call(h, (struct request){ .verb = "list" }, &all, NULL, e) < 0)
+	if (agent_ask(h, &o, &all, e) < 0)
 		return -1;
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *one = json_item(all, i);
@@ -100,9 +80,9 @@ static int parse_report(const struct json *j, const char *name,
 static int read_report(struct fleet_host *h, const char *name,
                        struct report *out, struct err *e)
 {
-	const struct request r = { .verb = "read", .name = name };
+	const struct agent o = SERVICE_CALL(h, "read", name);
 	AUTO_JSON struct json *j = NULL;
-	int rc = call(h, r, &j, NULL, e);
+	int rc = agent_ask(h, &o, &j, e);
 
 	*out = (struct report){ .spec = SERVICE_SPEC_INIT };
 	if (rc == 0 && parse_report(j, name, out, e) < 0)
@@ -137,13 +117,11 @@ static int logs(struct fleet_host *h, const char *name, bool with_stderr,
                 unsigned lines, struct buf *out, struct err *e)
 {
 	char count[16];
-	const struct request r = {
-		.verb = "logs", .name = name, .first = count,
-		.second = with_stderr ? "all" : "stdout",
-	};
+	const struct agent o = SERVICE_CALL(h, "logs", name, count,
+	                                    with_stderr ? "all" : "stdout");
 
 	(void)snprintf(count, sizeof(count), "%u", lines);
-	return call(h, r, NULL, out, e);
+	return agent_run(h, &o, out, e);
 }
 
 /* Each unit names its own slice. */
@@ -189,10 +167,7 @@ static int send_spec(struct fleet_host *h, const struct service_spec *s,
 	const struct tar_entry entry = { .mode = 0600 };
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
-	const struct request r = {
-		.verb = "create", .name = s->c.name, .first = h->run_id,
-		.files = &files,
-	};
+	struct agent o = SERVICE_CALL(h, "create", s->c.name, h->run_id);
 
 	service_spec_print(s, &text);
 	if (service_spec_check(s, e) < 0)
@@ -202,7 +177,8 @@ static int send_spec(struct fleet_host *h, const struct service_spec *s,
 	               text.len, e) < 0 ||
 	    memtar_finish(&files, e) < 0)
 		return -1;
-	return call(h, r, NULL, NULL, e);
+	o.files = &files;
+	return agent_run(h, &o, NULL, e);
 }
 
 static int create(struct fleet_host *h, const struct desired_container *want,

@@ -242,10 +242,8 @@ static void warn_without_docker_lock(const struct fleet_host *h,
 static int remove_orphans(struct fleet_host *h, const struct reporter *events,
                           struct err *e)
 {
-	const char *const args[] = {
-		"orphans", h->exclusive ? h->run_id : NULL, NULL,
-	};
-	const struct agent o = { .args = args };
+	const struct agent o =
+		AGENT_CALL("orphans", h->exclusive ? h->run_id : NULL);
 	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 	/* This is the first operation under the cluster lock.  Earlier, the
 	 * current bundle still belonged to the previous holder. */
@@ -260,14 +258,22 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 	return rc < 0 ? -1 : sweep_services(h, events, e);
 }
 
-static int start(struct fleet_host *h, const struct agent *o, struct err *e)
+/* Start a program that runs until `held` is closed. */
+static int hold(struct fleet_host *h, const struct agent *o,
+                struct ssh_exec *held, struct err *e)
 {
 	const struct sudo_call c = { .agent = o, .background = true };
+
+	return transport_sudo_call(h, &c, held, e);
+}
+
+static int start(struct fleet_host *h, const struct agent *o, struct err *e)
+{
 	struct sudo_link *l = sudo_link_of(h);
 
 	/* An earlier program exits once the host sees the closed input. */
 	(void)ssh_exec_close(&l->background);
-	return transport_sudo_call(h, &c, &l->background, e);
+	return hold(h, o, &l->background, e);
 }
 
 static int stop(struct fleet_host *h, struct err *e)
@@ -282,8 +288,7 @@ static int stop(struct fleet_host *h, struct err *e)
 
 int transport_sudo_uninstall(struct fleet_host *h, struct err *e)
 {
-	static const char *const args[] = { "uninstall", NULL };
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL("uninstall");
 
 	if (run(h, &o, NULL, e) < 0)
 		return -1;
@@ -294,29 +299,16 @@ int transport_sudo_uninstall(struct fleet_host *h, struct err *e)
 
 /* ---- reading files ---- */
 
-static int add_path(struct strvec *args, struct fleet_host *h, const char *in,
-                    const char *path, struct err *e)
+static int read_path(struct fleet_host *h, const char *in, const char *path,
+                     const struct stream_sink *tar, struct err *e)
 {
 	char resolved[PATH_MAX];
+	const struct agent o = AGENT_CALL("read", in != NULL ? resolved : path);
+	const struct sudo_call c = { .agent = &o, .output = tar };
 
 	if (in != NULL &&
 	    service_manager_systemd_path(h, in, path, resolved, e) < 0)
 		return -1;
-	strvec_add(args, "%s", in != NULL ? resolved : path);
-	return strvec_check(args, e);
-}
-
-static int read_path(struct fleet_host *h, const char *in, const char *path,
-                     const struct stream_sink *tar, struct err *e)
-{
-	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .args = NULL };
-	const struct sudo_call c = { .agent = &o, .output = tar };
-
-	strvec_add(&args, "read");
-	if (add_path(&args, h, in, path, e) < 0)
-		return -1;
-	o.args = (const char *const *)args.list;
 	return transport_sudo_call(h, &c, NULL, e);
 }
 
@@ -324,15 +316,18 @@ static int find_path(struct fleet_host *h, const char *in,
                      const char *const *paths, int n, int *out, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .args = NULL };
+	struct agent o = AGENT_CALL("find");
 	AUTO_JSON struct json *reply = NULL;
+	char resolved[PATH_MAX];
 	int64_t index = -1;
 
-	strvec_add(&args, "find");
-	for (int i = 0; i < n; i++)
-		if (add_path(&args, h, in, paths[i], e) < 0)
+	for (int i = 0; i < n; i++) {
+		if (in != NULL && service_manager_systemd_path(h, in, paths[i],
+		                                               resolved, e) < 0)
 			return -1;
-	o.args = (const char *const *)args.list;
+		strvec_add(&args, "%s", in != NULL ? resolved : paths[i]);
+	}
+	o.more = (const char *const *)args.list;
 	if (strvec_check(&args, e) < 0 || agent_ask(h, &o, &reply, e) < 0)
 		return -1;
 	if (json_get_i64(reply, "index", &index, e) < 0)
@@ -355,26 +350,17 @@ static struct fleet_host *through_docker(const struct fleet_host *h)
 	return l->docker.link != NULL ? &l->docker : NULL;
 }
 
-static int hold(struct fleet_host *h, const char *const *args,
-                struct ssh_exec *held, struct err *e)
-{
-	const struct agent o = { .args = args };
-	const struct sudo_call c = { .agent = &o, .background = true };
-
-	return transport_sudo_call(h, &c, held, e);
-}
-
 static int sudo_lock_take(struct fleet_host *h, struct err *e)
 {
 	struct fleet_host *docker = through_docker(h);
 	struct sudo_link *l = sudo_link_of(h);
 	char holder[TRANSPORT_HOLDER];
-	const char *const args[] = { "lock", h->run_id, holder, NULL };
+	const struct agent o = AGENT_CALL("lock", h->run_id, holder);
 
 	if (l->lock.fd >= 0)
 		return 0;
 	agent_describe_run(holder);
-	if (hold(h, args, &l->lock, e) < 0)
+	if (hold(h, &o, &l->lock, e) < 0)
 		return -1;
 	if (docker == NULL ||
 	    (docker->transport->install(docker, h->bundle, e) == 0 &&
@@ -401,11 +387,10 @@ static int sudo_lock_release(struct fleet_host *h, struct err *e)
 static int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
                           struct err *e)
 {
-	static const char *const args[] = { "holder", NULL };
 	struct fleet_host *docker = through_docker(h);
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const struct stream_sink sink = { .write = buf_collect, .arg = &text };
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL("holder");
 	const struct sudo_call c = { .agent = &o, .output = &sink };
 	int rc = transport_sudo_call(h, &c, NULL, e);
 
@@ -432,10 +417,10 @@ static void sudo_lock_break(struct fleet_host *h, const char *id)
 
 static int sudo_lock_lease(struct fleet_host *h, struct err *e)
 {
-	const char *const args[] = { "lease", h->run_id, NULL };
+	const struct agent o = AGENT_CALL("lease", h->run_id);
 	struct sudo_link *l = sudo_link_of(h);
 
-	return l->lease.fd >= 0 ? 0 : hold(h, args, &l->lease, e);
+	return l->lease.fd >= 0 ? 0 : hold(h, &o, &l->lease, e);
 }
 
 const struct transport transport_sudo = {

@@ -16,8 +16,7 @@ struct survey {
 static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
 {
 	struct etcd_paths planned;
-	const char *const args[] = { "look", AGENT_ROOT, planned.data, NULL };
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL("look", AGENT_ROOT, planned.data);
 	AUTO_JSON struct json *host = NULL;
 	bool data = false;
 

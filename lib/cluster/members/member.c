@@ -99,10 +99,8 @@ int member_swap(struct fleet_host *h, const struct member *m, const char *what,
                 const char *id, struct buf *output, struct err *e)
 {
 	char data[ETCD_PATHS_PATH + 8], wal[ETCD_PATHS_PATH + 8];
-	const char *args[] = {
-		"swap", what, id, data, m->is.wal[0] != '\0' ? wal : NULL, NULL,
-	};
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL("swap", what, id, data,
+	                                  m->is.wal[0] != '\0' ? wal : NULL);
 
 	(void)snprintf(data, sizeof(data), AGENT_ROOT "%s", m->is.data);
 	(void)snprintf(wal, sizeof(wal), AGENT_ROOT "%s", m->is.wal);
@@ -112,8 +110,7 @@ int member_swap(struct fleet_host *h, const struct member *m, const char *what,
 int member_free_space(struct fleet_host *h, const struct member *m,
                       uint64_t *out_bytes, struct err *e)
 {
-	const char *args[] = { "look", AGENT_ROOT, m->is.data, NULL };
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL("look", AGENT_ROOT, m->is.data);
 	AUTO_JSON struct json *facts = NULL;
 
 	if (agent_ask(h, &o, &facts, e) < 0)

@@ -101,16 +101,13 @@ static int read_host_facts(const struct preflight *j, struct fleet_host *h,
                            struct err *e)
 {
 	struct facts *f = &j->of[h->number];
-	const char *args[] = {
-		"look", AGENT_ROOT, f->etcd.data, "/var/lib/docker",
-		"/opt/rke/etcd-snapshots", NULL,
-	};
-	const struct agent o = { .args = args };
+	const char *docker = f->system.docker_root[0] != '\0'
+	                     ? f->system.docker_root : "/var/lib/docker";
+	const struct agent o = AGENT_CALL("look", AGENT_ROOT, f->etcd.data,
+	                                  docker, "/opt/rke/etcd-snapshots");
 
 	if (etcd_paths_planned(&f->etcd, j->f->c, j->k, h->number, e) < 0)
 		return -1;
-	if (f->system.docker_root[0] != '\0')
-		args[3] = f->system.docker_root;
 	return agent_ask(h, &o, &f->host, e);
 }
 

@@ -36,10 +36,8 @@ struct port_check {
 static int start_listeners(struct fleet_host *h, void *arg, struct err *e)
 {
 	/* The ports of `needs`. */
-	static const char *const args[] = {
-		"listen", "2379", "2380", "6443", "10250", NULL,
-	};
-	const struct agent o = { .args = args };
+	const struct agent o =
+		AGENT_CALL("listen", "2379", "2380", "6443", "10250");
 
 	(void)arg;
 	return h->transport->start(h, &o, e);
@@ -134,15 +132,14 @@ static int reach(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct port_check *j = arg;
 	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .args = NULL };
+	struct agent o = AGENT_CALL("reach");
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	size_t exposure, closed = 0;
 	char *next, *line;
 
-	strvec_add(&args, "reach");
 	add_pairs(j, h, &args);
 	exposure = add_etcd_ports(j, h, &args);
-	o.args = (const char *const *)args.list;
+	o.more = (const char *const *)args.list;
 	if (strvec_check(&args, e) < 0 || agent_run(h, &o, &output, e) < 0)
 		return -1;
 	next = output.data;

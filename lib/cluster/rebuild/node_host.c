@@ -47,7 +47,7 @@ static int call(const struct session *s, struct fleet_host *h,
 
 static int inspect(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct agent o = { .args = ARGS("facts"), .host_pid = true };
+	const struct agent o = AGENT_HOST_CALL("node", "facts");
 	struct node_host_set *s = arg;
 
 	return agent_ask(h, &o, &s->facts[h->number], e);
@@ -234,10 +234,8 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 int node_host_move(const struct session *s, struct fleet_host *h,
                    const char *id, bool has_moved, struct err *e)
 {
-	const struct agent o = {
-		.args = ARGS("move", id, has_moved ? "stop" : "-"),
-		.host_pid = true,
-	};
+	const struct agent o =
+		AGENT_HOST_CALL("node", "move", id, has_moved ? "stop" : "-");
 
 	reporter_change(&s->events, h->node->address, "node files",
 	                "replacing; the old ones are kept in " NODE_HOST_KEPT);
@@ -290,7 +288,7 @@ int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
 int node_host_ask(struct fleet_host *h, const char *verb, const char *word,
                   struct buf *out, struct err *e)
 {
-	const struct agent o = { .args = ARGS(verb, word), .host_pid = true };
+	const struct agent o = AGENT_HOST_CALL("node", verb, word);
 
 	return agent_run(h, &o, out, e);
 }

@@ -49,16 +49,12 @@ static int run(struct fleet_host *h, const char *verb,
                const struct strvec *words, const struct memtar *files,
                struct json **out, struct err *e)
 {
-	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
-	struct agent o = { .files = files };
+	struct agent o = AGENT_CALL("custom", verb);
 
-	strvec_add(&args, "custom");
-	strvec_add(&args, "%s", verb);
-	for (size_t i = 0; i < words->count; i++)
-		strvec_add(&args, "%s", words->list[i]);
-	o.args = (const char *const *)args.list;
-	if (strvec_check(words, e) < 0 || strvec_check(&args, e) < 0)
+	if (strvec_check(words, e) < 0)
 		return -1;
+	o.more = (const char *const *)words->list;
+	o.files = files;
 	return agent_ask(h, &o, out, e);
 }
 
