@@ -153,6 +153,17 @@ void fleet_clear_errors(struct fleet *f)
 			f->hosts[i].err = (struct err)ERR_INIT;
 }
 
+struct fleet_host *fleet_next(const struct fleet *f, unsigned roles,
+                              const struct fleet_host *last)
+{
+	size_t i = last == NULL ? 0 : (size_t)(last - f->hosts) + 1;
+
+	for (; i < f->count; i++)
+		if (f->hosts[i].up && (f->hosts[i].node->roles & roles) != 0)
+			return &f->hosts[i];
+	return NULL;
+}
+
 unsigned fleet_count(const struct fleet *f, unsigned roles)
 {
 	unsigned n = 0;

@@ -93,6 +93,10 @@ size_t fleet_one(struct fleet *f, size_t i, unsigned roles, fleet_step step,
 /* Clear the errors of connected hosts so that later steps, such as a cleanup,
  * run on them again. */
 void fleet_clear_errors(struct fleet *f);
+/* Return the next connected host that has one of `roles`, or NULL.  Start with
+ * `last` set to NULL. */
+struct fleet_host *fleet_next(const struct fleet *f, unsigned roles,
+                              const struct fleet_host *last);
 /* Count the connected hosts that have one of `roles`. */
 unsigned fleet_count(const struct fleet *f, unsigned roles);
 /* The ERR_TEXT() of the host's error, without the address prefix. */

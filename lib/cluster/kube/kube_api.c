@@ -12,15 +12,13 @@ enum { LIST_PAGE = 50 };                /* about 1 MB of Nodes */
 static int request(const struct session *session, struct tunnel_http_call *c,
                    struct err *e)
 {
+	const struct fleet_host *h = NULL;
+
 	c->status = 0;
 	(void)err_set(e, ERR_REMOTE, "no control plane node is reachable");
 	c->way = FLEET_API;
 	c->reuses = true;
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		const struct fleet_host *h = &session->fleet.hosts[i];
-
-		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
-			continue;
+	while ((h = fleet_next(&session->fleet, CONFIG_CONTROL, h)) != NULL) {
 		if (tunnel_http_send(h, &session->id, c, e) == 0)
 			return 0;
 		if (c->status != 0 || e->kind == ERR_STOPPED)

@@ -67,14 +67,14 @@ static struct etcd_client *request_list(const struct session *session,
                                         bool linearizable,
                                         struct etcd_cluster *out, struct err *e)
 {
+	const struct fleet_host *h = NULL;
+
 	(void)err_set(e, ERR_REMOTE, "no etcd member is reachable");
 	(void)doc_hint_add(e);
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		const struct fleet_host *h = &session->fleet.hosts[i];
+	while ((h = fleet_next(&session->fleet, CONFIG_ETCD, h)) != NULL) {
 		struct etcd_client *c;
 
-		if (h == except || !h->up ||
-		    (h->node->roles & CONFIG_ETCD) == 0)
+		if (h == except)
 			continue;
 		c = member_client(h, &session->id, e);
 		if (c != NULL && etcd_cluster_list(c, 0, linearizable, out,
@@ -179,6 +179,7 @@ bool quorum_step_down(const struct fleet_host *h,
                       const struct session *session)
 {
 	struct etcd_maintenance_status own, other;
+	const struct fleet_host *to = NULL;
 	struct err ignored = ERR_INIT;
 
 	if (config_count(&session->c, CONFIG_ETCD) < 3 ||
@@ -187,16 +188,13 @@ bool quorum_step_down(const struct fleet_host *h,
 		return false;
 	if (!etcd_maintenance_leads(&own))
 		return true;
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		const struct fleet_host *to = &session->fleet.hosts[i];
-
-		if (to != h && to->up && (to->node->roles & CONFIG_ETCD) != 0 &&
+	while ((to = fleet_next(&session->fleet, CONFIG_ETCD, to)) != NULL)
+		if (to != h &&
 		    member_status(to, &session->id, &other, &ignored) == 0 &&
 		    other.leader_id == own.member_id)
 			return member_move_leader(h, &session->id,
 			                          other.member_id,
 			                          &ignored) == 0;
-	}
 	return false;
 }
 
@@ -220,16 +218,11 @@ static int read_status(struct fleet_host *h, void *arg, struct err *e)
 static int compare(const struct fleet *f, const struct statuses *v,
                    struct err *e)
 {
-	const struct fleet_host *first = NULL;
+	const struct fleet_host *first = fleet_next(f, CONFIG_ETCD, NULL), *h;
 
-	for (size_t i = 0; i < f->count; i++) {
-		const struct fleet_host *h = &f->hosts[i];
-		const struct etcd_maintenance_status *s = &v->of[i];
+	for (h = first; h != NULL; h = fleet_next(f, CONFIG_ETCD, h)) {
+		const struct etcd_maintenance_status *s = &v->of[h->number];
 
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
-		if (first == NULL)
-			first = h;
 		if (s->cluster_id != v->of[first->number].cluster_id)
 			return err_set(e, ERR_REFUSED, "etcd on %s and etcd on "
 			               "%s belong to different clusters",
@@ -282,14 +275,11 @@ static int refuse_alarm(const struct etcd_maintenance_status *is, struct err *e)
 /* Each member reports the alarms of the whole cluster. */
 int quorum_check_alarms(const struct session *session, struct err *e)
 {
+	const struct fleet_host *h = NULL;
+	struct etcd_maintenance_status is;
 	int rc = 0;
 
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		const struct fleet_host *h = &session->fleet.hosts[i];
-		struct etcd_maintenance_status is;
-
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
+	while ((h = fleet_next(&session->fleet, CONFIG_ETCD, h)) != NULL) {
 		rc = member_status(h, &session->id, &is, e);
 		if (rc == 0)
 			return refuse_alarm(&is, e);
@@ -347,15 +337,14 @@ int quorum_newcomer(struct session *session, struct fleet_host **out,
                     struct err *e)
 {
 	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	struct etcd_client *c = quorum_list(session, NULL, &all, e);
-	int rc = c == NULL ? -1 : 0;
+	AUTO_ETCD_CLIENT struct etcd_client *c =
+		quorum_list(session, NULL, &all, e);
 
 	*out = NULL;
-	for (size_t i = 0; i < session->c.count && rc == 0 && *out == NULL; i++)
-		if (session->fleet.hosts[i].up &&
-		    (session->c.nodes[i].roles & CONFIG_ETCD) != 0 &&
-		    !has_member(&all, &session->c.nodes[i]))
-			*out = &session->fleet.hosts[i];
-	etcd_client_free(c);
-	return rc;
+	if (c == NULL)
+		return -1;
+	do
+		*out = fleet_next(&session->fleet, CONFIG_ETCD, *out);
+	while (*out != NULL && has_member(&all, (*out)->node));
+	return 0;
 }

@@ -252,18 +252,12 @@ static int remove_all(const struct objects *j, struct err *e)
 /* Prefer a node that also runs etcd, because its plan has all components. */
 static struct fleet_host *find_control_plane(struct fleet *f)
 {
-	struct fleet_host *found = NULL;
+	struct fleet_host *h = NULL;
 
-	for (size_t i = 0; i < f->count; i++) {
-		struct fleet_host *h = &f->hosts[i];
-
-		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
-			continue;
+	while ((h = fleet_next(f, CONFIG_CONTROL, h)) != NULL)
 		if ((h->node->roles & CONFIG_ETCD) != 0)
 			return h;
-		found = found == NULL ? h : found;
-	}
-	return found;
+	return fleet_next(f, CONFIG_CONTROL, NULL);
 }
 
 /* The ConfigMap from which `kubeadm join` learns the address and the CA of the

@@ -77,13 +77,11 @@ static bool blocks_kubelet(const struct session *session,
 static int switch_servers(struct session *session, bool run, struct err *e)
 {
 	static const char name[] = "kube-apiserver";
+	struct fleet_host *h = NULL;
 
-	for (size_t i = 0; i < session->fleet.count; i++) {
-		struct fleet_host *h = &session->fleet.hosts[i];
+	while ((h = fleet_next(&session->fleet, CONFIG_CONTROL, h)) != NULL) {
 		bool exists = false;
 
-		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
-			continue;
 		if (component_has(h, name, &exists, e) < 0)
 			return -1;
 		if (!exists)

@@ -97,15 +97,11 @@ static int lock_host(struct lock_attempt *a, struct fleet_host *h,
 static struct fleet_host *next_host(const struct lock_attempt *a,
                                     const struct fleet_host *last)
 {
-	struct fleet_host *next = NULL;
+	struct fleet_host *next = NULL, *h = NULL;
 
-	for (size_t i = 0; i < a->session->fleet.count; i++) {
-		struct fleet_host *h = &a->session->fleet.hosts[i];
-
-		if (!h->up || (h->node->roles & a->role) == 0)
-			continue;
-		if (last != NULL && (i == last->number ||
-		    strcmp(h->node->address, last->node->address) <= 0))
+	while ((h = fleet_next(&a->session->fleet, a->role, h)) != NULL) {
+		if (last != NULL &&
+		    strcmp(h->node->address, last->node->address) <= 0)
 			continue;
 		if (next == NULL ||
 		    strcmp(h->node->address, next->node->address) < 0)

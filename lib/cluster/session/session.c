@@ -242,15 +242,14 @@ int session_keep_running_etcd(struct session *s,
 	char found[sizeof(s->k.images[0])] = "";
 	struct version planned, oldest = { .minor = ~0U }, is;
 	bool fits = !version_of_image(image, &planned);
+	struct fleet_host *h = NULL;
 	int rc = 0;
 
-	for (size_t i = 0; !fits && i < s->fleet.count; i++) {
-		struct fleet_host *h = &s->fleet.hosts[i];
+	while (!fits && (h = fleet_next(&s->fleet, CONFIG_ETCD, h)) != NULL) {
 		AUTO(observed_clear) struct observed runs = OBSERVED_INIT;
 		struct err why = ERR_INIT;
 
-		if (h == except || !h->up ||
-		    (h->node->roles & CONFIG_ETCD) == 0)
+		if (h == except)
 			continue;
 		if (component_read(h, "etcd", &runs, &why) == 0 &&
 		    version_of_image(runs.list[0].image, &is)) {
