@@ -11,7 +11,9 @@
 
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_call.h"
+#include "util/files/fd.h"
 #include "util/net/http.h"
+#include "util/net/url.h"
 
 /* The supported range of API versions (1.x). The responses have changed little
  * since 1.24. */
@@ -35,12 +37,6 @@ static unsigned minor_of(const struct json *j, const char *key)
 	       : (unsigned)strtoul(text + 2, NULL, 10);
 }
 
-void docker_copy_text(const struct json *j, const char *key, char *out,
-                      size_t size)
-{
-	(void)snprintf(out, size, "%s", json_text_at(j, key));
-}
-
 static int negotiate_version(struct docker *d, struct err *e)
 {
 	AUTO_JSON struct json *v = NULL;
@@ -50,8 +46,8 @@ static int negotiate_version(struct docker *d, struct err *e)
 		return -1;
 	newest = minor_of(v, "ApiVersion");
 	oldest = minor_of(v, "MinAPIVersion");
-	docker_copy_text(v, "Version", d->version, sizeof(d->version));
-	docker_copy_text(v, "Arch", d->arch, sizeof(d->arch));
+	STR_COPY(d->version, json_text_at(v, "Version"));
+	STR_COPY(d->arch, json_text_at(v, "Arch"));
 	d->oldest_api = oldest;
 	chosen = newest < NEWEST ? newest : NEWEST;
 	chosen = chosen < oldest ? oldest : chosen;
@@ -286,7 +282,7 @@ static int archive(struct docker *d, struct docker_call *c, const char *name,
 	AUTO(buf_close) struct buf what = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&what, "/archive?path=");
-	docker_call_escape(&what, path);
+	url_escape(&what, path, "/");
 	if (buf_check(&what, e) < 0)
 		return -1;
 	c->lasts = DOCKER_WHILE_BYTES_COME;
@@ -317,10 +313,8 @@ static int connect_to(const char *path)
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	STR_COPY(to.sun_path, path);
-	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0) {
-		(void)close(fd);
-		fd = -1;
-	}
+	if (fd >= 0 && connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0)
+		fd_close(&fd);
 	return fd;
 }
 

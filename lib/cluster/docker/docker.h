@@ -37,9 +37,6 @@ void docker_close(struct docker *d);
 /* Turn the parse error in `e` into ERR_REMOTE, and return -1. Otherwise a
  * malformed response would be reported as damaged data. */
 int docker_bad_response(const struct docker *d, struct err *e);
-/* Copy a string member of a response, or "" if there is none. */
-void docker_copy_text(const struct json *j, const char *key, char *out,
-                      size_t size);
 
 /* Get the output of `docker info` or `docker inspect`; free it with
  * json_free(). */

@@ -8,11 +8,6 @@
 #include "util/net/http.h"
 #include "util/net/url.h"
 
-void docker_call_escape(struct buf *url, const char *text)
-{
-	url_escape(url, text, "/");
-}
-
 /* The HTTP callbacks share one argument. */
 struct transfer {
 	struct docker_call *c;
@@ -28,8 +23,7 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 	/* The body of an error response must not end up in a file. */
 	if (sink != NULL && b->h->status < 300)
 		return sink->write(sink->arg, data, len, e);
-	buf_append(b->response, data, len);
-	return buf_check(b->response, e);
+	return buf_collect(b->response, data, len, e);
 }
 
 static int on_body(void *arg, void *to, size_t room, size_t *out_len,
@@ -63,19 +57,6 @@ static int status_error(const struct docker *d, const struct docker_call *c,
 					     : "empty response";
 	(void)err_import(e, kind, why);
 	return err_wrap(e, "%s: Docker error", d->host);
-}
-
-static int finish(const struct docker *d, struct docker_call *c,
-                  struct buf *response, struct err *e)
-{
-	if (c->status >= 400)
-		return status_error(d, c, response, e);
-	if (c->out == NULL)
-		return 0;
-	if (json_parse(c->out, response->data,
-	               response->len, DOCKER_ANSWER_MAX, e) < 0)
-		return docker_bad_response(d, e);
-	return 0;
 }
 
 static bool ignores_stop(const struct docker *d, const struct docker_call *c)
@@ -139,7 +120,15 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 	h.url = url.data;
 	rc = http_run(d->http, &h, ignores_stop(d, c) ? NULL : d->stop, e);
 	c->status = h.status;
-	return rc < 0 ? -1 : finish(d, c, b.response, e);
+	if (rc < 0)
+		return -1;
+	if (c->status >= 400)
+		return status_error(d, c, b.response, e);
+	if (c->out != NULL && json_parse(c->out, b.response->data,
+	                                 b.response->len, DOCKER_ANSWER_MAX,
+	                                 e) < 0)
+		return docker_bad_response(d, e);
+	return 0;
 }
 
 int docker_call_for(struct docker *d, struct docker_call *c, const char *before,
@@ -148,7 +137,7 @@ int docker_call_for(struct docker *d, struct docker_call *c, const char *before,
 	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&path, before);
-	docker_call_escape(&path, name);
+	url_escape(&path, name, "/");
 	buf_puts(&path, after);
 	if (buf_check(&path, e) < 0)
 		return -1;

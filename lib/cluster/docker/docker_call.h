@@ -37,5 +37,3 @@ int docker_call(struct docker *d, struct docker_call *c,
 int docker_call_for(struct docker *d, struct docker_call *c, const char *before,
                     const char *name, const char *after,
                     struct err *e) MUST_USE;
-/* Append `text`, URL-escaped. */
-void docker_call_escape(struct buf *url, const char *text);

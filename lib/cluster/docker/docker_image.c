@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/docker/docker_call.h"
+#include "util/net/url.h"
 
 /* Docker responds with 200 and reports a failure as a line of the progress
  * stream: {"errorDetail":{"message":...}}. Older versions also put
@@ -17,7 +18,7 @@ static int check_stream(const struct docker *d, const struct buf *text,
 
 	while (*at != '\0') {
 		size_t n = strcspn(at, "\n");
-		struct json *j = NULL;
+		AUTO_JSON struct json *j = NULL;
 		const char *why = NULL;
 
 		if (json_parse(&j, at, n, BUF_MAX_TEXT, &ignored) == 0) {
@@ -25,17 +26,16 @@ static int check_stream(const struct docker *d, const struct buf *text,
 			if (why == NULL)
 				why = json_text(json_member(j, "error"));
 		}
-		if (why != NULL)
+		if (why != NULL) {
 			(void)err_import(e, kind, why);
-		json_free(j);
-		if (why != NULL)
 			return err_wrap(e, "%s: Docker error", d->host);
+		}
 		at += n + (at[n] == '\n');
 	}
 	return 0;
 }
 
-static int stream(struct docker *d, struct buf *path,
+static int stream(struct docker *d, const struct buf *path,
                   const struct stream_source *tar, const char *auth,
                   enum err_kind kind, struct err *e)
 {
@@ -45,14 +45,10 @@ static int stream(struct docker *d, struct buf *path,
 		.auth = auth, .text = &text,
 		.lasts = DOCKER_WHILE_BYTES_COME,
 	};
-	int rc = buf_check(path, e);
 
-	if (rc == 0)
-		rc = docker_call(d, &c, e);
-	if (rc == 0)
-		rc = check_stream(d, &text, kind, e);
-	buf_close(path);
-	return rc;
+	if (buf_check(path, e) < 0 || docker_call(d, &c, e) < 0)
+		return -1;
+	return check_stream(d, &text, kind, e);
 }
 
 int docker_image_find(struct docker *d, const char *image, struct json **out,
@@ -78,7 +74,7 @@ int docker_image_remove(struct docker *d, const char *image, struct err *e)
 int docker_image_load(struct docker *d, const struct stream_source *tar,
                       struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&path, "/images/load?quiet=1");
 	return stream(d, &path, tar, NULL, ERR_CORRUPT, e);
@@ -94,36 +90,32 @@ static void append_name(struct buf *path, const char *image,
 	const char *base = slash != NULL ? slash : image;
 	size_t n = (size_t)(base - image) + strcspn(base, ":@");
 	const char *digest = strchr(image + n, '@');
+	const char *tag = digest != NULL ? digest : image + n;
 	char name[BUF_MAX_LINE / 2];
 
 	(void)snprintf(name, sizeof(name), "%.*s", (int)n, image);
 	buf_printf(path, "%s=", name_key);
-	docker_call_escape(path, name);
+	url_escape(path, name, "/");
 	buf_puts(path, "&tag=");
-	if (digest != NULL)
-		docker_call_escape(path, digest + 1);
-	else if (image[n] != '\0')
-		docker_call_escape(path, image + n + 1);
-	else
-		docker_call_escape(path, "latest");
+	url_escape(path, tag[0] != '\0' ? tag + 1 : "latest", "/");
 }
 
 int docker_image_import(struct docker *d, const char *image, const char *change,
                         const struct stream_source *tar, struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&path, "/images/create?fromSrc=-&");
 	append_name(&path, image, "repo");
 	buf_puts(&path, "&changes=");
-	docker_call_escape(&path, change);
+	url_escape(&path, change, "/");
 	return stream(d, &path, tar, NULL, ERR_REMOTE, e);
 }
 
 int docker_image_pull(struct docker *d, const char *image, const char *auth,
                       struct err *e)
 {
-	struct buf path = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
 
 	buf_puts(&path, "/images/create?");
 	append_name(&path, image, "fromImage");

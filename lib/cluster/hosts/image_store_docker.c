@@ -22,7 +22,7 @@ static int find(struct fleet_host *h, const char *image,
 	AUTO_JSON struct json *j = NULL;
 	int rc = docker_image_find(docker_of(h), image, &j, e);
 
-	docker_copy_text(j, "Id", out_id, IMAGE_STORE_ID);
+	(void)snprintf(out_id, IMAGE_STORE_ID, "%s", json_text_at(j, "Id"));
 	return rc;
 }
 

@@ -20,13 +20,16 @@
 #define HOLDER_LABEL "lifeboat.holder"
 #define RUN_LABEL "lifeboat.run"
 
-static int create(struct fleet_host *h, const char *name,
-                  char out_id[DOCKER_ID], struct err *e)
+/* After its creation the container is addressed by ID: the name may pass to
+ * another run's container at any time.  ERR_BUSY if the name is taken, or if
+ * another run removed the container before it started. */
+static int hold(struct fleet_host *h, const char *name, int *out_fd,
+                char out_id[DOCKER_ID], struct err *e)
 {
 	static const char *const program[] = {
 		"/usr/bin/lifeboat-onhost", "hold", NULL,
 	};
-	char holder[TRANSPORT_HOLDER];
+	char holder[TRANSPORT_HOLDER], socket[108];
 	const struct container_spec spec = {
 		.image = DESIRED_OWN_IMAGE, .entrypoint = program,
 		.network = "none", .log_driver = "none", .has_stdin = true,
@@ -36,21 +39,10 @@ static int create(struct fleet_host *h, const char *name,
 			{ RUN_LABEL, h->run_id },
 		},
 	};
-
-	agent_describe_run(holder);
-	return docker_create_exclusive(docker_of(h), name, &spec, out_id, e);
-}
-
-/* After its creation the container is addressed by ID: the name may pass to
- * another run's container at any time.  ERR_BUSY if the name is taken, or if
- * another run removed the container before it started. */
-static int hold(struct fleet_host *h, const char *name, int *out_fd,
-                char out_id[DOCKER_ID], struct err *e)
-{
-	char socket[108];
 	int fd = -1;
 
-	if (create(h, name, out_id, e) < 0)
+	agent_describe_run(holder);
+	if (docker_create_exclusive(docker_of(h), name, &spec, out_id, e) < 0)
 		return -1;
 	ssh_socket(h->dir, FLEET_DOCKER, socket);
 	if (docker_attach(docker_of(h), socket, out_id, &fd, e) == 0) {
@@ -117,7 +109,7 @@ int lease_docker_read_lock(struct fleet_host *h, struct transport_lock *out,
 {
 	const struct json *labels;
 	const char *holder, *id, *run_id;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 
 	*out = (struct transport_lock){ .holder = "another run" };
 	if (docker_inspect(docker_of(h), LOCK_NAME, &j, e) < 0)
@@ -134,6 +126,5 @@ int lease_docker_read_lock(struct fleet_host *h, struct transport_lock *out,
 	out->idle = json_is_text(j, "State.Status", "created") ||
 	            json_is_text(j, "State.Status", "exited") ||
 	            json_is_text(j, "State.Status", "dead");
-	json_free(j);
 	return 0;
 }

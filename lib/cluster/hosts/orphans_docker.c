@@ -53,18 +53,18 @@ static int64_t max_age_s(const struct json *container)
 static int read_age_s(struct fleet_host *h, const struct json *container,
                       int64_t *out, struct err *e)
 {
-	struct json *info = NULL;
+	AUTO_JSON struct json *info = NULL;
 	const char *now = "";
 	int64_t now_ns = 0, created_s = 0;
-	int rc = docker_info(docker_of(h), &info, e);
 
-	if (rc == 0 && (json_get_str(info, "SystemTime", &now, e) < 0 ||
-	                clock_parse(now, &now_ns, e) < 0 ||
-	                json_get_i64(container, "Created", &created_s, e) < 0))
-		rc = docker_bad_response(docker_of(h), e);
-	json_free(info);
+	if (docker_info(docker_of(h), &info, e) < 0)
+		return -1;
+	if (json_get_str(info, "SystemTime", &now, e) < 0 ||
+	    clock_parse(now, &now_ns, e) < 0 ||
+	    json_get_i64(container, "Created", &created_s, e) < 0)
+		return docker_bad_response(docker_of(h), e);
 	*out = now_ns / CLOCK_NS - created_s;
-	return rc;
+	return 0;
 }
 
 static int is_orphan(struct fleet_host *h, const struct json *all,

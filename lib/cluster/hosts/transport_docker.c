@@ -17,7 +17,7 @@
 
 #define BACKGROUND_PREFIX "lifeboat-beside."
 
-enum { NAME_SIZE = 40, LAST_LINES = 20 };
+enum { LAST_LINES = 20 };
 
 /* ---- the connection ---- */
 
@@ -32,6 +32,8 @@ static int open_link(struct fleet_host *h, struct err *e)
 	(void)snprintf(l->helper, sizeof(l->helper), "%s%s",
 	               h->exclusive ? HELPER_EXCLUSIVE : HELPER_SHARED,
 	               h->run_id);
+	(void)snprintf(l->background, sizeof(l->background),
+	               BACKGROUND_PREFIX "%s", h->run_id);
 	ssh_socket(h->dir, FLEET_DOCKER, path);
 	if (docker_open(&l->api, path, h->node->address, h->stop, e) == 0)
 		return 0;
@@ -60,20 +62,16 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 	struct docker *d = docker_of(h);
 	struct err ignored = ERR_INIT;
 	AUTO_JSON struct json *info = NULL;
-	char now[64];
 
 	*out = (struct transport_facts){ .docker_oldest_api = d->oldest_api };
 	if (docker_info(d, &info, e) < 0)
 		return -1;
 	(void)strcpy(out->docker_version, d->version);
-	docker_copy_text(info, "Architecture", out->architecture,
-	                 sizeof(out->architecture));
-	docker_copy_text(info, "CgroupDriver", out->cgroup_driver,
-	                 sizeof(out->cgroup_driver));
-	docker_copy_text(info, "DockerRootDir", out->docker_root,
-	                 sizeof(out->docker_root));
-	docker_copy_text(info, "SystemTime", now, sizeof(now));
-	if (clock_parse(now, &out->now_ns, &ignored) < 0)
+	STR_COPY(out->architecture, json_text_at(info, "Architecture"));
+	STR_COPY(out->cgroup_driver, json_text_at(info, "CgroupDriver"));
+	STR_COPY(out->docker_root, json_text_at(info, "DockerRootDir"));
+	if (clock_parse(json_text_at(info, "SystemTime"), &out->now_ns,
+	                &ignored) < 0)
 		out->now_ns = 0;
 	return 0;
 }
@@ -84,13 +82,10 @@ static bool has_image(struct fleet_host *h, const struct agent_bundle *o)
 {
 	struct err ignored = ERR_INIT;
 	AUTO_JSON struct json *j = NULL;
-	const char *label;
 
-	if (docker_image_find(docker_of(h), o->name, &j, &ignored) < 0)
-		return false;
-	label = json_text(json_member(json_find(j, "Config.Labels"),
-	                              "lifeboat.digest"));
-	return label != NULL && strcmp(label, o->digest) == 0;
+	return docker_image_find(docker_of(h), o->name, &j, &ignored) == 0 &&
+	       json_is_text(json_member(json_find(j, "Config.Labels"),
+	                                "lifeboat.digest"), "", o->digest);
 }
 
 static int import_bundle(struct fleet_host *h, const struct agent_bundle *o,
@@ -292,16 +287,10 @@ static int read_path(struct fleet_host *h, const char *in, const char *path,
 
 /* ---- background programs ---- */
 
-static void background_name(const struct fleet_host *h, char out[NAME_SIZE])
-{
-	(void)snprintf(out, NAME_SIZE, BACKGROUND_PREFIX "%s", h->run_id);
-}
-
 static int start(struct fleet_host *h, const struct agent *o, struct err *e)
 {
-	char name[NAME_SIZE];
+	const char *name = link_of(h)->background;
 
-	background_name(h, name);
 	if (lease_docker_take(h, e) < 0 ||
 	    docker_remove(docker_of(h), name, e) < 0 ||
 	    create(h, o, name, e) < 0)
@@ -311,10 +300,7 @@ static int start(struct fleet_host *h, const struct agent *o, struct err *e)
 
 static int stop(struct fleet_host *h, struct err *e)
 {
-	char name[NAME_SIZE];
-
-	background_name(h, name);
-	if (docker_remove(docker_of(h), name, e) < 0)
+	if (docker_remove(docker_of(h), link_of(h)->background, e) < 0)
 		return -1;
 	lease_docker_release(h);
 	return orphans_docker_remove(h, NULL, e);

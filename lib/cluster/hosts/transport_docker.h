@@ -16,7 +16,7 @@
 
 struct docker_link {
 	struct docker api;
-	char helper[40];                /* name of the helper container */
+	char helper[40], background[40];        /* container names */
 	const char *cgroup;             /* cached parent cgroup, or NULL */
 	char lease[40], lock[DOCKER_ID];        /* their containers */
 	int lease_fd, lock_fd;          /* lock_fd is -1 without the lock */
