@@ -12,6 +12,7 @@
 #include "util/base/digest.h"
 #include "util/base/executable.h"
 #include "util/base/proc.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/net/ca_bundle.h"
 #include "util/pack/tarball.h"
@@ -154,7 +155,7 @@ static void add_cas(struct agent_bundle *o)
  * identifies a local build, and does not protect against tampering. */
 static int digest_file(struct digest *d, const char *path, struct err *e)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
+	AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
 	char piece[PIECE];
 	ssize_t n = -1;
 
@@ -165,11 +166,7 @@ static int digest_file(struct digest *d, const char *path, struct err *e)
 
 		digest_update(d, &hash, sizeof(hash));
 	}
-	if (n < 0)
-		rc = err_sys(e, "cannot read '%s'", path);
-	if (fd >= 0)
-		(void)close(fd);
-	return rc;
+	return n < 0 ? err_sys(e, "cannot read '%s'", path) : 0;
 }
 
 static int digest_files(struct agent_bundle *o, struct err *e)
@@ -288,32 +285,17 @@ void agent_bundle_clear(struct agent_bundle *o)
 
 /* ---- the archive ---- */
 
-/* Append the ustar header of a symbolic link to lifeboat in /usr/bin. */
+/* Append the header of a symbolic link to lifeboat in /usr/bin.  A failure is
+ * recorded in `b`. */
 static void append_link(struct buf *b, const char *name)
 {
-	enum {
-		MODE = 100, UID = 108, GID = 116, SIZE = 124, MTIME = 136,
-		CHECKSUM = 148, TYPE = 156, TARGET = 157, MAGIC = 257,
-		VERSION = 263,
-	};
-	char h[TARBALL_BLOCK] = { 0 };
-	unsigned sum = 0;
+	const struct tar_entry link = { .mode = 0777 };
+	struct err why = ERR_INIT;
+	char path[80];
 
-	(void)snprintf(h, MODE, "usr/bin/%s", name);
-	(void)snprintf(h + MODE, UID - MODE, "%07o", 0777U);
-	(void)memset(h + UID, '0', GID - UID - 1);
-	(void)memset(h + GID, '0', SIZE - GID - 1);
-	(void)memset(h + SIZE, '0', MTIME - SIZE - 1);
-	(void)memset(h + MTIME, '0', CHECKSUM - MTIME - 1);
-	(void)memset(h + CHECKSUM, ' ', TYPE - CHECKSUM);
-	h[TYPE] = '2';
-	(void)snprintf(h + TARGET, MAGIC - TARGET, "lifeboat");
-	(void)snprintf(h + MAGIC, VERSION - MAGIC, "ustar");
-	(void)memset(h + VERSION, '0', 2);
-	for (size_t i = 0; i < sizeof(h); i++)
-		sum += (unsigned char)h[i];
-	(void)snprintf(h + CHECKSUM, TYPE - CHECKSUM, "%06o", sum & 0777777);
-	buf_append(b, h, sizeof(h));
+	(void)snprintf(path, sizeof(path), "usr/bin/%s", name);
+	if (tarball_link_header(b, path, &link, "lifeboat", &why) < 0)
+		b->failed = true;
 }
 
 void agent_bundle_tar_open(struct agent_bundle_tar *t,
