@@ -113,13 +113,12 @@ int component_remove(struct fleet_host *h, const char *name, struct err *e)
 
 int component_remove_containers(struct fleet_host *h, bool pods, struct err *e)
 {
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	const struct strvec *chosen = pods ? &names.pods : &names.managed;
 	int rc = h->services->list(h, &names, e);
 
 	for (size_t i = 0; rc == 0 && i < chosen->count; i++)
 		rc = h->services->remove(h, chosen->list[i], e);
-	service_names_clear(&names);
 	return rc;
 }
 

@@ -8,22 +8,20 @@
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/engine/runtime_switch.h"
+#include "util/formats/json_lookup.h"
 
 /* Get the agent's description of a component; *out is NULL if there is none.
  * Unless `fresh` is set, its state may be outdated. */
 static int describe(struct fleet_host *h, const char *name, bool fresh,
                     const struct json **out, struct err *e)
 {
-	const struct json *look = NULL, *all;
+	const struct json *look = NULL;
 	int rc = 0;
 
 	if (desired_is_component(name))
 		rc = fresh ? kubeadm_host_look(h, &look, e)
 		           : kubeadm_host_look_cached(h, &look, e);
-	all = json_member(look, "components");
-	for (size_t i = 0; (*out = json_item(all, i)) != NULL; i++)
-		if (json_is_text(*out, "name", name))
-			break;
+	*out = json_lookup_item(json_member(look, "components"), "name", name);
 	return rc;
 }
 

@@ -20,7 +20,7 @@ static int read_container(struct fleet_host *h, const char *name,
 static int find(struct fleet_host *h, const char *name,
                 enum engine_presence *out, struct err *e)
 {
-	struct observed r = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed r = OBSERVED_INIT;
 	struct err why = ERR_INIT;
 	int rc = h->services->read(h, name, &r, &why);
 
@@ -28,7 +28,6 @@ static int find(struct fleet_host *h, const char *name,
 	if (rc == 0 && (strcmp(r.list[0].state, "running") == 0 ||
 	                strcmp(r.list[0].restart, "always") == 0))
 		*out = ENGINE_ACTIVE;
-	observed_clear(&r);
 	if (rc == 0 || why.kind == ERR_MISSING)
 		return 0;
 	*e = why;

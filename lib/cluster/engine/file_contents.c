@@ -94,7 +94,7 @@ static void digest_plan(struct digest *d, const struct config *config,
 {
 	const struct yaml_node *own = config_find(config,
 	                                          "kubeadm.kubelet_config");
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 
 	digest_texts(d, &want->entrypoint);
 	digest_texts(d, &want->args);
@@ -107,7 +107,6 @@ static void digest_plan(struct digest *d, const struct config *config,
 		yaml_json_print(own, &text);
 	d->failed |= text.failed;
 	digest_update(d, text.data, text.len);
-	buf_close(&text);
 }
 
 /* Return how many bytes of the file the digest covers. Previous etcd CAs follow

@@ -25,11 +25,20 @@ static int64_t parse_time(const char *text)
 	return strtoll(text, NULL, 10) * CLOCK_NS + strtoll(fraction, NULL, 10);
 }
 
-static int parse(const struct fleet_host *h, const char *line,
-                 struct host_probe *out, struct err *e)
+int host_probe_run(const struct fleet_host *h, struct host_probe *out,
+                   struct err *e)
 {
-	char docker[2], services[2], uid[16], now[32];
+	static const char *const shell[] = { "/bin/sh", "-s", NULL };
+	/* The script changes nothing, so it may outlive the session. */
+	AUTO(ssh_exec_close) struct ssh_exec x = SSH_EXEC_INIT;
+	char line[128], docker[2], services[2], uid[16], now[32];
 
+	if (ssh_exec_start(&x, h, shell, WAIT_SSH, e) < 0 ||
+	    ssh_exec_write(&x, probe_script, strlen(probe_script), e) < 0)
+		return -1;
+	ssh_exec_end_input(&x);
+	if (ssh_exec_expect(&x, "lifeboat-probe", line, sizeof(line), e) < 0)
+		return -1;
 	if (sscanf(line, " %1[01] %1[01] %15[0-9] %31s %31s", docker, services,
 	           uid, out->architecture, now) != 5)
 		return err_set(e, ERR_REMOTE, "%s: unexpected response from "
@@ -40,24 +49,4 @@ static int parse(const struct fleet_host *h, const char *line,
 	out->is_root = strcmp(uid, "0") == 0;
 	out->now_ns = parse_time(now);
 	return 0;
-}
-
-int host_probe_run(const struct fleet_host *h, struct host_probe *out,
-                   struct err *e)
-{
-	static const char *const shell[] = { "/bin/sh", "-s", NULL };
-	struct ssh_exec x = SSH_EXEC_INIT;
-	char line[128];
-	int rc = ssh_exec_start(&x, h, shell, WAIT_SSH, e);
-
-	if (rc == 0)
-		rc = ssh_exec_write(&x, probe_script, strlen(probe_script), e);
-	if (rc == 0) {
-		ssh_exec_end_input(&x);
-		rc = ssh_exec_expect(&x, "lifeboat-probe", line, sizeof(line),
-		                     e);
-	}
-	/* The script changes nothing, so it may still run. */
-	(void)ssh_exec_close(&x);
-	return rc < 0 ? -1 : parse(h, line, out, e);
 }

@@ -13,7 +13,7 @@
 static void print_line(const char *type, const char *host, const char *what,
                        const char *how)
 {
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
 	jsonout_object(&o, NULL);
@@ -28,7 +28,6 @@ static void print_line(const char *type, const char *host, const char *what,
 	if (text.data != NULL)
 		(void)printf("%s\n", text.data);
 	(void)fflush(stdout);
-	buf_close(&text);
 }
 
 /* The terminal's last line may hold a progress bar. */

@@ -1,11 +1,10 @@
 /* service_manager_systemd.c - run services as systemd units and static pods,
  * through `lifeboat-onhost service`. */
-#include "cluster/hosts/service_manager_systemd.h"
+#include "cluster/hosts/transport_sudo.h"
 
 #include <stdio.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/hosts/agent.h"
 #include "cluster/hosts/service_spec.h"
 
 #define SERVICE_CALL(h, ...) AGENT_HOST_CALL("service", \

@@ -14,14 +14,13 @@ enum { GRACE_S = 2 };
 /* The kubelet expands "$(NAME)" in commands and variables. */
 static void print_literal(struct jsonout *o, const char *key, const char *text)
 {
-	struct buf escaped = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf escaped = BUF_INIT(BUF_MAX_TEXT);
 
 	for (; *text != '\0'; text++)
 		buf_append(&escaped, *text == '$' ? "$$" : text,
 		           *text == '$' ? 2 : 1);
 	jsonout_str(o, key, escaped.data == NULL ? "" : escaped.data);
 	o->b->failed |= escaped.failed;
-	buf_close(&escaped);
 }
 
 static void print_words(struct jsonout *o, const char *key,

@@ -123,22 +123,18 @@ int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 int ssh_poll(struct ssh *s, struct err *e)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
+	const char *text;
 
-	if (proc_exited(&s->proc)) {
-		proc_output(&s->proc, &output);
-		s->turned_away = output.data != NULL && !s->ready &&
-		                 ssh_errors_is_throttled(output.data);
-		s->unreachable = output.data != NULL && !s->ready &&
-		                 ssh_errors_is_unreachable(output.data);
-		(void)ssh_errors(output.data == NULL ? "" : output.data,
-		                 s->user, s->address, e);
-		return -1;
+	if (!proc_exited(&s->proc)) {
+		s->ready = s->ready || access(s->last, F_OK) == 0;
+		return s->ready;
 	}
-	if (s->ready || access(s->last, F_OK) == 0) {
-		s->ready = true;
-		return 1;
-	}
-	return 0;
+	proc_output(&s->proc, &output);
+	text = output.data == NULL ? "" : output.data;
+	s->turned_away = !s->ready && ssh_errors_is_throttled(text);
+	s->unreachable = !s->ready && ssh_errors_is_unreachable(text);
+	(void)ssh_errors(text, s->user, s->address, e);
+	return -1;
 }
 
 /* The connection replaces the old socket, because of StreamLocalBindUnlink. */

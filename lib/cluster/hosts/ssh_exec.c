@@ -29,7 +29,6 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
 {
 	AUTO(buf_close) struct buf command = BUF_INIT(BUF_MAX_LINE);
 	char control[108];
-	int rc;
 
 	*x = (struct ssh_exec){
 		.h = h, .proc = PROC_INIT, .fd = -1, .limit = limit,
@@ -40,20 +39,16 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
 		shell_quote(&command, *words);
 		buf_puts(&command, words[1] != NULL ? " " : "");
 	}
-	rc = buf_check(&command, e);
-	if (rc == 0) {
-		/* The user's configuration has already been applied to the
-		 * connection.  If that is lost, the proxy command keeps ssh
-		 * from logging in again with other settings. */
-		const char *const argv[] = {
-			"ssh", "-F/dev/null", "-T", "-S", control,
-			"-oBatchMode=yes", "-oProxyCommand=false", "--",
-			h->node->address, command.data, NULL,
-		};
-
-		rc = proc_start_filter(&x->proc, argv, &x->fd, e);
-	}
-	return rc;
+	if (buf_check(&command, e) < 0)
+		return -1;
+	/* The user's configuration has already been applied to the connection.
+	 * If that is lost, the proxy command keeps ssh from logging in again
+	 * with other settings. */
+	return proc_start_filter(&x->proc, (const char *const[]){
+		"ssh", "-F/dev/null", "-T", "-S", control, "-oBatchMode=yes",
+		"-oProxyCommand=false", "--", h->node->address, command.data,
+		NULL,
+	}, &x->fd, e);
 }
 
 bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
@@ -119,7 +114,7 @@ void ssh_exec_end_input(struct ssh_exec *x)
 	x->input_closed = true;
 }
 
-/* Explains why a command on a host failed to start, and suggests remedies. */
+/* ---- why a command failed to start ---- */
 
 #define NOPASSWD "log in as root, or on each host run 'sudo visudo -f " \
 	"/etc/sudoers.d/lifeboat' and add 'USER ALL=(root) NOPASSWD: ALL' " \

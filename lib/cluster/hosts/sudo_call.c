@@ -1,5 +1,5 @@
 /* sudo_call.c - sends a request to the agent and reads its response. */
-#include "cluster/hosts/sudo_call.h"
+#include "cluster/hosts/transport_sudo.h"
 
 #include <stdlib.h>
 #include <string.h>

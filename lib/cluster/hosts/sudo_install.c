@@ -38,7 +38,7 @@ static void add_libraries(struct strvec *words, const struct agent_bundle *b)
 static int upload(struct ssh_exec *x, const struct agent_bundle *b,
                   struct err *e)
 {
-	struct agent_bundle_tar t;
+	AUTO(agent_bundle_tar_close) struct agent_bundle_tar t = { .sent = 0 };
 	char piece[PIECE];
 	size_t len = 1;
 	int rc = 0;
@@ -49,7 +49,6 @@ static int upload(struct ssh_exec *x, const struct agent_bundle *b,
 		if (rc == 0)
 			rc = ssh_exec_write(x, piece, len, e);
 	}
-	agent_bundle_tar_close(&t);
 	ssh_exec_end_input(x);
 	return rc;
 }
@@ -75,8 +74,8 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 {
 	struct sudo_link *l = sudo_link_of(h);
 	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;
-	struct ssh_exec x = SSH_EXEC_INIT;
-	int rc;
+	/* A script that is still running cannot publish a partial bundle. */
+	AUTO(ssh_exec_close) struct ssh_exec x = SSH_EXEC_INIT;
 
 	strvec_add(&words, "/bin/sh");
 	strvec_add(&words, "-s");
@@ -84,19 +83,14 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 	strvec_add(&words, "%s", b->digest);
 	strvec_add(&words, "%d", activate);
 	add_libraries(&words, b);
-	rc = strvec_check(&words, e);
-	if (rc == 0)
-		rc = transport_sudo_exec(&x, h, (const char *const *)words.list,
-		                         WAIT_PROGRAM, e);
-	if (rc == 0)
-		rc = converse(&x, b, e);
-	/* A script that is still running cannot publish a partial bundle. */
-	(void)ssh_exec_close(&x);
-	if (rc == 0) {
-		(void)strcpy(l->digest, b->digest);
-		l->activated = activate;
-	}
-	return rc;
+	if (strvec_check(&words, e) < 0 ||
+	    transport_sudo_exec(&x, h, (const char *const *)words.list,
+	                        WAIT_PROGRAM, e) < 0 ||
+	    converse(&x, b, e) < 0)
+		return -1;
+	(void)strcpy(l->digest, b->digest);
+	l->activated = activate;
+	return 0;
 }
 
 /* A restore with --ssh removes the shared bundles when it ends, and a run

@@ -9,7 +9,6 @@
 #include "cluster/hosts/agent_bundle.h"
 #include "cluster/hosts/host_paths.h"
 #include "cluster/hosts/reporter.h"
-#include "cluster/hosts/service_manager_systemd.h"
 #include "cluster/hosts/transport_choice.h"
 
 /* ---- the idle agent ---- */
@@ -65,16 +64,13 @@ static int check_sudo(struct fleet_host *h, struct err *e)
 	static const char *const words[] = {
 		"/bin/sh", "-c", "echo lifeboat-root", NULL,
 	};
-	struct ssh_exec x = SSH_EXEC_INIT;
+	/* The command changes nothing, so it may outlive the session. */
+	AUTO(ssh_exec_close) struct ssh_exec x = SSH_EXEC_INIT;
 	char rest[2];
-	int rc = transport_sudo_exec(&x, h, words, WAIT_SSH, e);
 
-	if (rc == 0)
-		rc = ssh_exec_expect(&x, "lifeboat-root", rest, sizeof(rest),
-		                     e);
-	/* The command changes nothing, so it may still run. */
-	(void)ssh_exec_close(&x);
-	return rc;
+	if (transport_sudo_exec(&x, h, words, WAIT_SSH, e) < 0)
+		return -1;
+	return ssh_exec_expect(&x, "lifeboat-root", rest, sizeof(rest), e);
 }
 
 /* Docker is only needed to exclude runs that use it.  If this user cannot reach
@@ -176,8 +172,10 @@ static int open_agent(struct ssh_exec *x, struct fleet_host *h,
 	return transport_sudo_exec(x, h, words, limit, e);
 }
 
-int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
-                        struct ssh_exec *held, struct err *e)
+/* A background program runs until the caller closes `held`, which is NULL for
+ * any other. */
+static int call(struct fleet_host *h, const struct sudo_call *c,
+                struct ssh_exec *held, struct err *e)
 {
 	struct ssh_exec own = SSH_EXEC_INIT, *x = held != NULL ? held : &own;
 	bool exited = false;
@@ -210,7 +208,7 @@ static int run(struct fleet_host *h, const struct agent *o, struct buf *output,
 		.output = output != NULL ? &sink : NULL,
 	};
 
-	return transport_sudo_call(h, &c, NULL, e);
+	return call(h, &c, NULL, e);
 }
 
 /* A temporary service that cannot be removed must not block a restore. */
@@ -264,7 +262,7 @@ static int hold(struct fleet_host *h, const struct agent *o,
 {
 	const struct sudo_call c = { .agent = o, .background = true };
 
-	return transport_sudo_call(h, &c, held, e);
+	return call(h, &c, held, e);
 }
 
 static int start(struct fleet_host *h, const struct agent *o, struct err *e)
@@ -309,7 +307,7 @@ static int read_path(struct fleet_host *h, const char *in, const char *path,
 	if (in != NULL &&
 	    service_manager_systemd_path(h, in, path, resolved, e) < 0)
 		return -1;
-	return transport_sudo_call(h, &c, NULL, e);
+	return call(h, &c, NULL, e);
 }
 
 static int find_path(struct fleet_host *h, const char *in,
@@ -392,7 +390,7 @@ static int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
 	const struct stream_sink sink = { .write = buf_collect, .arg = &text };
 	const struct agent o = AGENT_CALL("holder");
 	const struct sudo_call c = { .agent = &o, .output = &sink };
-	int rc = transport_sudo_call(h, &c, NULL, e);
+	int rc = call(h, &c, NULL, e);
 
 	*out = (struct transport_lock){
 		.exists = text.len > 0, .holder = "another run",

@@ -65,8 +65,6 @@ static int open_credentials(struct tunnel_http_creds *c, const struct state *s,
 int tunnel_http_identity_open(struct tunnel_http_identity *id,
                               const struct state *s, struct err *e)
 {
-	bool own = state_get(s, PKI_ETCD_CA) != NULL;
-
 	id->kept = malloc(sizeof(*id->kept));
 	if (id->kept == NULL)
 		return err_nomem(e);
@@ -74,7 +72,7 @@ int tunnel_http_identity_open(struct tunnel_http_identity *id,
 		(struct tunnel_http_cache){.lock = PTHREAD_MUTEX_INITIALIZER};
 	if (open_credentials(&id->api, s, PKI_CA, "kube-admin", e) < 0)
 		return -1;
-	if (own)
+	if (state_get(s, PKI_ETCD_CA) != NULL)
 		return open_credentials(&id->etcd, s, PKI_ETCD_CA,
 		                        PKI_ETCD_CLIENT, e);
 	return open_credentials(&id->etcd, s, PKI_CA, "kube-admin", e);
@@ -150,7 +148,7 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
 	enum err_kind kind = ERR_REMOTE;
 	const char *text = response->data == NULL ? "" : response->data;
 	struct err ignored = ERR_INIT;
-	struct json *j = NULL;
+	AUTO_JSON struct json *j = NULL;
 	const char *why = NULL;
 	char checks[300];
 
@@ -172,7 +170,6 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
 		e->cause = ERR_CAUSE_OTHER;
 	if (strstr(text, "calling webhook") != NULL)
 		e->detail = ERR_DETAIL_WEBHOOK;
-	json_free(j);
 	return -1;
 }
 
