@@ -157,13 +157,8 @@ void kubelet_describe(struct jsonout *o)
 
 void kubelet_log(struct buf *out)
 {
-	static const char *const argv[] = {
-		"journalctl", "--unit=kubelet", "--lines=200", "--output=cat",
-		"--identifier=kubelet", "--identifier=sh", NULL,
-	};
-	struct err ignored = ERR_INIT;
-
-	(void)!host_ns_call(argv, out, &ignored);
+	HOST_NS_TRY(out, "journalctl", "--unit=kubelet", "--lines=200",
+	            "--output=cat", "--identifier=kubelet", "--identifier=sh");
 }
 
 int kubelet_why(struct err *e)
@@ -200,7 +195,7 @@ static int start_runtime(struct err *e)
 	          cri_settings(&c, &settings, &ignored) == 0;
 	json_free(settings);
 	cri_close(&c);
-	(void)!SYSTEMCTL(&ignored, "reset-failed", DOCKER_UNITS);
+	SYSTEMCTL_TRY("reset-failed", DOCKER_UNITS);
 	if (SYSTEMCTL(e, "enable", "--no-reload", DOCKER_UNITS) < 0)
 		return -1;
 	return reachable ? 0 : SYSTEMCTL(e, "restart", DOCKER_UNITS);
@@ -248,10 +243,8 @@ int kubelet_pause(struct err *e)
 
 int kubelet_stop(struct err *e)
 {
-	struct err ignored = ERR_INIT;
-
 	/* Stop the kubelet even if a full disk prevents disabling it. */
-	(void)!SYSTEMCTL(&ignored, "disable", "--no-reload", "kubelet");
+	SYSTEMCTL_TRY("disable", "--no-reload", "kubelet");
 	return kubelet_pause(e);
 }
 
@@ -293,8 +286,7 @@ static int remove_files(struct err *e)
 	 * are unreadable, and the cri-dockerd units may not exist. */
 	if (kubelet_runtime(runtime, &ignored) == 0 &&
 	    kubeadm_is_docker(runtime))
-		(void)!SYSTEMCTL(&ignored, "disable", "--no-reload", "--now",
-		                 DOCKER_UNITS);
+		SYSTEMCTL_TRY("disable", "--no-reload", "--now", DOCKER_UNITS);
 	for (int i = FILES; i-- > 0;)
 		if (host_ns_move(files[i].live, NULL, e) < 0)
 			return -1;

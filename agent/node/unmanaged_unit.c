@@ -44,10 +44,8 @@ int unmanaged_unit_stop(struct err *e)
 
 static int start(struct err *e)
 {
-	struct err ignored = ERR_INIT;
-
 	/* This fails if the unit is not loaded, and so has not failed. */
-	(void)!SYSTEMCTL(&ignored, "reset-failed", UNIT);
+	SYSTEMCTL_TRY("reset-failed", UNIT);
 	return SYSTEMCTL(e, "start", "--no-block", UNIT);
 }
 

@@ -60,11 +60,8 @@ static int confine(char kubeadm[PATH_MAX], struct err *e)
 static int call_phase(const char *kubeadm, const char *file, const char *phase,
                       const char *part, struct err *e)
 {
-	const char *const argv[] = {
-		kubeadm, "init", "phase", phase, "--config", file, part, NULL,
-	};
-
-	return host_ns_call(argv, NULL, e);
+	return HOST_NS_CALL(NULL, e, kubeadm, "init", "phase", phase,
+	                    "--config", file, part);
 }
 
 static int stage_one(const char *kubeadm, const char *name, struct err *e)
@@ -264,23 +261,22 @@ static void put_version(struct jsonout *o, const char *const *argv)
 /* The output is "containerd PACKAGE VERSION COMMIT". */
 static void put_containerd_version(struct jsonout *o)
 {
-	static const char *const argv[] = { "containerd", "--version", NULL };
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 	struct err ignored = ERR_INIT;
 	char version[64];
 
-	if (host_ns_call(argv, &output, &ignored) == 0 && output.data != NULL &&
+	if (HOST_NS_CALL(&output, &ignored, "containerd", "--version") == 0 &&
+	    output.data != NULL &&
 	    sscanf(output.data, "containerd %*s %63[v0-9.]", version) == 1)
 		jsonout_str(o, "containerd", version);
 }
 
 static bool has_unit(const char *name, const char *with)
 {
-	const char *const argv[] = { "systemctl", "cat", name, NULL };
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
 
-	return host_ns_call(argv, &output, &ignored) == 0 &&
+	return HOST_NS_CALL(&output, &ignored, "systemctl", "cat", name) == 0 &&
 	       output.data != NULL && strstr(output.data, with) != NULL;
 }
 

@@ -69,7 +69,6 @@ static int read_journal(const struct service_spec *s, struct buf *out,
                         struct err *e)
 {
 	const struct unit u = unit_of(s->c.name);
-	struct err ignored = ERR_INIT;
 	char since[48];
 	struct stat st;
 
@@ -79,7 +78,7 @@ static int read_journal(const struct service_spec *s, struct buf *out,
 	(void)snprintf(since, sizeof(since), "--since=@%lld.%06ld",
 	               (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec / 1000);
 	/* If this fails, only the newest lines may be missing. */
-	(void)!HOST_NS_CALL(NULL, &ignored, "journalctl", "--sync");
+	HOST_NS_TRY(NULL, "journalctl", "--sync");
 	return HOST_NS_CALL(out, e, "journalctl", "--quiet", "--no-pager",
 	                    "--output=cat", since, "--identifier",
 	                    u.identifier);
@@ -207,7 +206,6 @@ static int stop(const char *name, unsigned grace_s, struct err *e)
 	const struct unit u = unit_of(name);
 	struct wait w = wait_begin_ms(grace_s * INT64_C(1000));
 	struct service_unit_state state;
-	struct err ignored = ERR_INIT;
 
 	/* A service whose file was deleted by hand keeps running. */
 	if (!host_ns_has(u.file) && !systemd_is_active(u.name))
@@ -220,7 +218,7 @@ static int stop(const char *name, unsigned grace_s, struct err *e)
 	} while (state.pid != 0 && wait_more(&w));
 	/* The process may just have exited.  The next call waits for that. */
 	if (state.pid != 0)
-		(void)!SYSTEMCTL(&ignored, "kill", "--signal=KILL", u.name);
+		SYSTEMCTL_TRY("kill", "--signal=KILL", u.name);
 	if (SYSTEMCTL(e, "stop", u.name) < 0 && host_ns_has(u.file))
 		return -1;
 	return 0;
@@ -229,14 +227,13 @@ static int stop(const char *name, unsigned grace_s, struct err *e)
 static int uninstall(const char *name, struct err *e)
 {
 	const struct unit u = unit_of(name);
-	struct err ignored = ERR_INIT;
 
 	if (stop(name, 0, e) < 0)
 		return -1;
 	if (!host_ns_has(u.file))
 		return 0;
 	/* This fails if systemd has already unloaded the unit. */
-	(void)!SYSTEMCTL(&ignored, "reset-failed", u.name);
+	SYSTEMCTL_TRY("reset-failed", u.name);
 	/* install() can generate the file again. */
 	if (SYSTEMCTL(e, "disable", "--no-reload", u.name) < 0 ||
 	    host_ns_move(u.file, NULL, e) < 0)

@@ -23,6 +23,9 @@ int host_ns_call(const char *const *argv, struct buf *output,
                  struct err *e) MUST_USE;
 #define HOST_NS_CALL(output, e, ...) \
 	host_ns_call((const char *const[]){ __VA_ARGS__, NULL }, output, e)
+/* The same for a program whose failure does not matter. */
+#define HOST_NS_TRY(output, ...) \
+	((void)!HOST_NS_CALL(output, &(struct err)ERR_INIT, __VA_ARGS__))
 /* Check whether a file is readable and has exactly this content. */
 bool host_ns_has_text(const char *path, const struct buf *text);
 /* False only if the path does not exist.  After any other error it is true, so

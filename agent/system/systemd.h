@@ -8,6 +8,7 @@
 #define SYSTEMD_RUNTIME_UNITS "/run/systemd/system"
 
 #define SYSTEMCTL(e, ...) HOST_NS_CALL(NULL, e, "systemctl", __VA_ARGS__)
+#define SYSTEMCTL_TRY(...) HOST_NS_TRY(NULL, "systemctl", __VA_ARGS__)
 
 static inline bool systemd_is_active(const char *unit)
 {
