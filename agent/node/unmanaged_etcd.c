@@ -109,11 +109,6 @@ int unmanaged_etcd_find(struct unmanaged_etcd *out, struct err *e)
 	return out->exists ? find_directories(out, e) : 0;
 }
 
-void unmanaged_etcd_clear(struct unmanaged_etcd *etcd)
-{
-	launch_clear(&etcd->launch);
-}
-
 /* ---- data ---- */
 
 void unmanaged_etcd_database(const struct unmanaged_etcd *etcd,

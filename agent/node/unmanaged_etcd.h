@@ -15,9 +15,8 @@ struct unmanaged_etcd {
 };
 
 /* Fails with ERR_REFUSED if the host has an etcd that cannot be restored.  Call
- * unmanaged_etcd_clear() even on failure. */
+ * launch_clear() on out->launch even on failure. */
 int unmanaged_etcd_find(struct unmanaged_etcd *out, struct err *e) MUST_USE;
-void unmanaged_etcd_clear(struct unmanaged_etcd *etcd);
 
 /* Get the path of the database, and that of the directory of the WAL. */
 void unmanaged_etcd_database(const struct unmanaged_etcd *etcd,

@@ -16,19 +16,16 @@
 /* The disk latency test imitates etcd's WAL writes. */
 enum { SYNCS = 20, SYNC_BYTES = 2300 };
 
-/* Read the first line of a file under `root`; "" if it cannot be read. */
-static void first_line(const char *root, const char *path, char *out,
-                       size_t size)
+/* Read a file into `text` and return its contents; "" if it cannot be read. */
+static const char *read_text(const char *root, const char *directory,
+                             const char *file, struct buf *text)
 {
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
-	char full[4096];
+	char path[4096];
 
-	(void)snprintf(full, sizeof(full), "%s%s", root, path);
-	out[0] = '\0';
-	if (file_read(full, &text, &ignored) == 0 && text.len > 0)
-		(void)snprintf(out, size, "%.*s",
-		               (int)strcspn(text.data, "\n"), text.data);
+	(void)snprintf(path, sizeof(path), "%s%s/%s", root, directory, file);
+	return file_read(path, text, &ignored) == 0 && text->len > 0
+	       ? text->data : "";
 }
 
 static bool exists(const char *root, const char *path)
@@ -95,25 +92,18 @@ static uint64_t sync_us(const char *directory)
 	return (uint64_t)took[SYNCS - 2] / 1000;
 }
 
-/* Find the directory, or its nearest existing ancestor. */
-static void existing(const char *root, const char *directory, char out[4096])
-{
-	struct stat st;
-	char *slash;
-
-	(void)snprintf(out, 4096, "%s%s", root, directory);
-	while (stat(out, &st) < 0 && (slash = strrchr(out, '/')) != NULL &&
-	       slash > out)
-		*slash = '\0';
-}
-
+/* Describe the disk of the directory, or of its nearest existing ancestor. */
 static void append_disk(struct jsonout *o, const char *root,
                         const char *directory)
 {
+	char path[4096], *slash;
 	struct statvfs v;
-	char path[4096];
+	struct stat st;
 
-	existing(root, directory, path);
+	(void)snprintf(path, sizeof(path), "%s%s", root, directory);
+	while (stat(path, &st) < 0 && (slash = strrchr(path, '/')) != NULL &&
+	       slash > path)
+		*slash = '\0';
 	jsonout_object(o, NULL);
 	jsonout_str(o, "folder", directory);
 	if (statvfs(path, &v) == 0) {
@@ -128,40 +118,30 @@ static void append_disk(struct jsonout *o, const char *root,
 
 /* ---- system.slice ---- */
 
-/* Read the number after `key`, which may be "", in a cgroup file.  Return 0 if
- * there is none, as for "max". */
-static uint64_t cgroup_value(const char *root, const char *file,
-                             const char *key)
+/* Read the number after `key`, which may be "", in a file of system.slice.
+ * Return 0 if there is none, as for "max". */
+static uint64_t slice_value(const char *root, bool v2, const char *file,
+                            const char *key)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;
-	char path[4096];
-	const char *at = NULL;
+	const char *slice = v2 ? "/sys/fs/cgroup/system.slice"
+	                       : "/sys/fs/cgroup/memory/system.slice";
+	const char *at = strstr(read_text(root, slice, file, &text), key);
 
-	(void)snprintf(path, sizeof(path), "%s/sys/fs/cgroup/%s", root, file);
-	if (file_read(path, &text, &ignored) == 0 && text.data != NULL)
-		at = strstr(text.data, key);
 	return at == NULL ? 0 : strtoull(at + strlen(key), NULL, 10);
 }
 
 /* Report the memory usage of system.slice without reclaimable cache, and its
  * limit. */
-static void append_system(struct jsonout *o, const char *root)
+static void append_system(struct jsonout *o, const char *root, bool v2)
 {
-#define SLICE "system.slice/memory."
-	bool v2 = exists("", "/sys/fs/cgroup/cgroup.controllers");
-	uint64_t used = v2 ? cgroup_value(root, SLICE "current", "")
-	                : cgroup_value(root, "memory/" SLICE "usage_in_bytes",
-	                               "");
-	uint64_t cache = v2 ? cgroup_value(root, SLICE "stat",
-	                                   "\ninactive_file ")
-	                 : cgroup_value(root, "memory/" SLICE "stat",
-	                                "\ntotal_inactive_file ");
-	uint64_t limit = v2 ? cgroup_value(root, SLICE "max", "")
-	                 : cgroup_value(root, "memory/" SLICE "limit_in_bytes",
-	                                "");
-
-#undef SLICE
+	uint64_t used = slice_value(root, v2, v2 ? "memory.current"
+	                            : "memory.usage_in_bytes", "");
+	uint64_t cache = slice_value(root, v2, "memory.stat", v2
+	                             ? "\ninactive_file "
+	                             : "\ntotal_inactive_file ");
+	uint64_t limit = slice_value(root, v2, v2 ? "memory.max"
+	                             : "memory.limit_in_bytes", "");
 
 	jsonout_u64(o, "systemBytes", used > cache ? used - cache : 0);
 	/* cgroup v1 reports "no limit" as a huge number. */
@@ -192,6 +172,8 @@ static void append_ports(struct jsonout *o, const char *table)
 int cmd_facts_run(int argc, char **argv, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf file = BUF_INIT(BUF_MAX_TEXT);
+	const bool v2 = exists("", "/sys/fs/cgroup/cgroup.controllers");
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 	char line[512];
 
@@ -199,17 +181,17 @@ int cmd_facts_run(int argc, char **argv, struct err *e)
 		return err_set(e, ERR_USAGE, "look requires the host's root "
 		               "directory and the etcd data directory");
 	jsonout_object(&o, NULL);
-	first_line(argv[0], "/etc/machine-id", line, sizeof(line));
+	STR_COPY(line, read_text(argv[0], "/etc", "machine-id", &file));
+	line[strcspn(line, "\n")] = '\0';
 	jsonout_str(&o, "machineId", line);
 	jsonout_i64(&o, "processors", sysconf(_SC_NPROCESSORS_ONLN));
 	jsonout_u64(&o, "memoryBytes", memory("MemTotal"));
 	jsonout_u64(&o, "swapBytes", memory("SwapTotal"));
-	jsonout_bool(&o, "cgroup2", exists("", "/sys/fs/cgroup/"
-	                                   "cgroup.controllers"));
+	jsonout_bool(&o, "cgroup2", v2);
 	/* This file is provided by the br_netfilter kernel module. */
 	jsonout_bool(&o, "bridgeFilter", exists("", "/proc/sys/net/bridge/"
 	                                        "bridge-nf-call-iptables"));
-	append_system(&o, argv[0]);
+	append_system(&o, argv[0], v2);
 	(void)snprintf(line, sizeof(line), "%.500s/member", argv[1]);
 	jsonout_bool(&o, "etcdData", exists(argv[0], line));
 	jsonout_list(&o, "disks");

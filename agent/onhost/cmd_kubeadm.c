@@ -76,34 +76,33 @@ static int stage_one(const char *kubeadm, const char *name, struct err *e)
 	                  name + strlen("kube-"), e);
 }
 
-static int stage(int argc, char **argv, struct err *e)
+static int stage(char **argv, struct err *e)
 {
 	char kubeadm[PATH_MAX];
 	int rc = confine(kubeadm, e);
 
-	for (int i = 0; rc == 0 && i < argc; i++)
+	for (int i = 0; rc == 0 && argv[i] != NULL; i++)
 		rc = stage_one(kubeadm, argv[i], e);
 	return rc;
 }
 
-static int phase(int argc, char **argv, struct err *e)
+static int phase(char **argv, struct err *e)
 {
 	char kubeadm[PATH_MAX];
 
 	if (confine(kubeadm, e) < 0)
 		return -1;
-	return call_phase(kubeadm, KUBEADM_CLUSTER_FILE, argv[0],
-	                  argc > 1 ? argv[1] : NULL, e);
+	return call_phase(kubeadm, KUBEADM_CLUSTER_FILE, argv[0], argv[1], e);
 }
 
 /* ---- the container runtime ---- */
 
-static int missing_images(int argc, char **argv, struct err *e)
+static int missing_images(char **argv, struct err *e)
 {
 	AUTO(cri_close) struct cri c = CRI_INIT;
 	int rc = cri_open(&c, argv[0], e);
 
-	for (int i = 1; rc == 0 && i < argc; i++) {
+	for (int i = 1; rc == 0 && argv[i] != NULL; i++) {
 		bool present = true;
 
 		rc = cri_has_image(&c, argv[i], &present, e);
@@ -113,18 +112,15 @@ static int missing_images(int argc, char **argv, struct err *e)
 	return rc;
 }
 
-static int remove_pods(int argc, char **argv, struct err *e)
+static int remove_pods(char **argv, struct err *e)
 {
-	(void)argc;
 	return cri_remove_pods(argv[0], e);
 }
 
 /* ---- one component ---- */
 
-#define EITHER(verb) static int verb##_one(int argc, char **argv, \
-                                           struct err *e) \
+#define EITHER(verb) static int verb##_one(char **argv, struct err *e) \
 { \
-	(void)argc; \
 	return is_kubelet(argv[0]) ? kubelet_##verb(e) \
 	       : static_pod_##verb(argv[0], e); \
 }
@@ -135,17 +131,15 @@ EITHER(remove)
 EITHER(undo)
 EITHER(why)
 
-static int stop_one(int argc, char **argv, struct err *e)
+static int stop_one(char **argv, struct err *e)
 {
-	(void)argc;
 	return is_kubelet(argv[0]) ? kubelet_stop(e)
 	       : static_pod_stop(argv[0], (unsigned)strtoul(argv[1], NULL, 10),
 	                         e);
 }
 
-static int pause_one(int argc, char **argv, struct err *e)
+static int pause_one(char **argv, struct err *e)
 {
-	(void)argc;
 	(void)argv;
 	return kubelet_pause(e);
 }
@@ -161,20 +155,20 @@ static const char *plugin_directory(const struct json *all)
 	for (size_t i = 0; i < json_count(list); i++)
 		if (json_is_text(json_item(list, i), "", KUBEADM_CNI_PLUGINS))
 			return KUBEADM_CNI_PLUGINS;
-	return json_text(json_count(list) > 0 ? json_item(list, 0)
-	                 : json_find(all, "cni.binDir"));
+	return json_text_at(all, json_count(list) > 0 ? "cni.binDirs[0]"
+	                                              : "cni.binDir");
 }
 
 static void put_settings(struct jsonout *o, const struct json *all)
 {
 	const char *plugins = plugin_directory(all);
-	const char *pause = json_text(json_member(all, "sandboxImage"));
+	const char *pause = json_text_at(all, "sandboxImage");
 
 	jsonout_bool(o, "systemd", containerd_uses_systemd(all));
-	if (plugins != NULL && plugins[0] != '\0')
+	if (plugins[0] != '\0')
 		jsonout_str(o, "plugins", plugins);
 	/* Not every release of containerd 2 reports its pause image. */
-	if (pause != NULL && pause[0] != '\0')
+	if (pause[0] != '\0')
 		jsonout_str(o, "pause", pause);
 }
 
@@ -219,12 +213,11 @@ static void put_certificates(struct jsonout *o)
 /* Print the "components" for observed_add(), the CA that they trust
  * ("authority"), the "containerd" settings, and whether systemd-resolved is in
  * use ("resolved"). */
-static int kubeadm_facts_run(int argc, char **argv, struct err *e)
+static int look(char **argv, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 
-	(void)argc;
 	(void)argv;
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "resolved",
@@ -306,7 +299,7 @@ static void put_free_space(struct jsonout *o)
 
 /* Print the versions of "kubeadm" and "kubelet", and which other tools are
  * installed. This is slower. */
-static int kubeadm_facts_programs(int argc, char **argv, struct err *e)
+static int programs(char **argv, struct err *e)
 {
 	static const char *const kubeadm[] = {
 		"kubeadm", "version", "--output=short", NULL,
@@ -319,7 +312,6 @@ static int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	char path[PATH_MAX];
 
-	(void)argc;
 	(void)argv;
 	jsonout_object(&o, NULL);
 	put_version(&o, kubeadm);
@@ -349,10 +341,9 @@ int cmd_kubeadm_run(int argc, char **argv, struct err *e)
 	static const struct {
 		const char *name;
 		int min_args;
-		int (*run)(int argc, char **argv, struct err *e);
+		int (*run)(char **argv, struct err *e);
 	} verbs[] = {
-		{ "look", 0, kubeadm_facts_run },
-		{ "programs", 0, kubeadm_facts_programs },
+		{ "look", 0, look }, { "programs", 0, programs },
 		{ "stage", 1, stage }, { "phase", 1, phase },
 		{ "place", 1, place_one }, { "stop", 2, stop_one },
 		{ "start", 1, start_one }, { "remove", 1, remove_one },
@@ -367,7 +358,7 @@ int cmd_kubeadm_run(int argc, char **argv, struct err *e)
 		    strcmp(argv[0], verbs[i].name) == 0)
 			return cmd_install_run(2, files, e) < 0 ||
 			       host_ns_enter(e) < 0 ? -1
-			       : verbs[i].run(argc - 1, argv + 1, e);
+			       : verbs[i].run(argv + 1, e);
 	return err_set(e, ERR_USAGE,
 	               "unknown kubeadm subcommand or missing arguments");
 }

@@ -31,16 +31,6 @@ struct input {
 
 /* ---- an empty host ---- */
 
-static int facts(struct err *e)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&text, 0);
-
-	if (node_facts_put(&o, e) < 0)
-		return node_facts_hint_files(e);
-	return cmd_print(&text, e);
-}
-
 static int check(const struct input *in, struct err *e)
 {
 	const uint64_t bytes = strtoull(in->args[0], NULL, 10);
@@ -49,15 +39,6 @@ static int check(const struct input *in, struct err *e)
 		return -1;
 	return node_preflight_run(&in->files, bytes,
 	                          strcmp(in->args[1], "pull") == 0, e);
-}
-
-static int discard(struct err *e)
-{
-	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
-
-	if (node_rehearsal_discard(&warnings, e) < 0)
-		return -1;
-	return cmd_print(&warnings, e);
 }
 
 /* ---- a running node ---- */
@@ -166,16 +147,6 @@ static int probe(struct err *e)
 	return 0;
 }
 
-static int compare(const struct input *in, struct err *e)
-{
-	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&text, 0);
-
-	if (node_swap_plan(&in->files, in->args[0][0] != '-', &o, e) < 0)
-		return -1;
-	return cmd_print(&text, e);
-}
-
 /* ---- dispatch ---- */
 
 static int read_staged(struct input *in, struct err *e)
@@ -192,20 +163,21 @@ static bool is(const struct input *in, const char *verb, int n_args)
 	return in->n_args == n_args && strcmp(in->verb, verb) == 0;
 }
 
-static int run(const struct input *in, struct err *e)
+/* The result in `o` is printed on success. */
+static int run(const struct input *in, struct jsonout *o, struct err *e)
 {
 	const struct node_tar *files = &in->files;
 	const char *arg = in->n_args > 0 ? in->args[0] : "";
 
 	if (is(in, "facts", 0))
-		return facts(e);
+		return node_facts_put(o, e) < 0 ? node_facts_hint_files(e) : 0;
 	if (is(in, "check", 2))
 		return check(in, e);
 	if (is(in, "isolate", 1))
 		return node_rehearsal_isolate(files, strcmp(arg, "apply") != 0,
 		                              e);
 	if (is(in, "discard", 0))
-		return discard(e);
+		return node_rehearsal_discard(o->b, e);
 	if (is(in, "install", 0))
 		return node_install_run(files, &in->record, e);
 	if (is(in, "commit", 0))
@@ -220,7 +192,7 @@ static int run(const struct input *in, struct err *e)
 	if (is(in, "probe", 0))
 		return probe(e);
 	if (is(in, "compare", 1))
-		return compare(in, e);
+		return node_swap_plan(files, arg[0] != '-', o, e);
 	if (is(in, "images", 1))
 		return node_preflight_images(files, arg[0] != '-', e);
 	if (is(in, "packages", 1)) {
@@ -253,10 +225,13 @@ int cmd_node_run(int argc, char **argv, struct err *e)
 		.verb = argv[0], .args = argv + 1, .n_args = argc - 1,
 		.record = BUF_INIT(BUF_MAX_TEXT),
 	};
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
 	int rc = -1;
 
-	if (read_staged(&in, e) == 0 && host_ns_enter(e) == 0)
-		rc = run(&in, e);
+	if (read_staged(&in, e) == 0 && host_ns_enter(e) == 0 &&
+	    run(&in, &o, e) == 0)
+		rc = cmd_print(&text, e);
 	node_tar_clear(&in.files);
 	buf_close(&in.record);
 	return rc;

@@ -110,20 +110,24 @@ static void report(char **pair, int sys)
 	(void)printf("%s %s %s\n", pair[0], pair[1], reason);
 }
 
-static int result_of(const struct pollfd *p)
+/* Report the connection if it has failed, and close it. */
+static void finish(struct pollfd *p, char **pair)
 {
 	socklen_t len = sizeof(int);
 	int sys = 0;
 
-	return getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &sys, &len) < 0 ? errno
-	       : sys;
+	if (getsockopt(p->fd, SOL_SOCKET, SO_ERROR, &sys, &len) < 0)
+		sys = errno;
+	if (sys != 0)
+		report(pair, sys);
+	fd_close(&p->fd);
 }
 
 int cmd_ports_reach(int argc, char **argv, struct err *e)
 {
 	static struct pollfd fds[PAIRS_MAX];
 	struct wait w = wait_begin(WAIT_TCP);
-	int n = argc / 2, sys;
+	int n = argc / 2;
 
 	if (argc % 2 != 0 || n > PAIRS_MAX)
 		return err_set(e, ERR_USAGE,
@@ -140,16 +144,9 @@ int cmd_ports_reach(int argc, char **argv, struct err *e)
 		(void)poll(fds, (nfds_t)n, wait_left(&w));
 		open = 0;
 		for (int i = 0; i < n; i++) {
-			if (fds[i].fd < 0)
-				continue;
-			if (fds[i].revents == 0) {
-				open++;
-				continue;
-			}
-			sys = result_of(&fds[i]);
-			if (sys != 0)
-				report(argv + 2 * i, sys);
-			fd_close(&fds[i].fd);
+			if (fds[i].fd >= 0 && fds[i].revents != 0)
+				finish(&fds[i], argv + 2 * i);
+			open += fds[i].fd >= 0;
 		}
 	}
 	for (int i = 0; i < n; i++)

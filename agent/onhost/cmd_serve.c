@@ -88,9 +88,7 @@ static bool forward(struct relay *r, int which)
 	return n > 0 && !r->disconnected;
 }
 
-/* ---- the program ---- */
-
-/* Reads the request of cluster/hosts/agent_wire.h from standard input. */
+/* ---- the request; see cluster/hosts/agent_wire.h ---- */
 
 struct serve_request {
 	struct call_record record;
@@ -234,6 +232,8 @@ static void serve_request_close(struct serve_request *r)
 	strvec_clear(&r->argv);
 	call_record_close(&r->record);
 }
+
+/* ---- the program ---- */
 
 /* Runs in the child, and returns only on failure. */
 static int exec_program(const struct serve_request *q, const char *bundle,

@@ -177,17 +177,8 @@ static int sweep(const struct request *r, struct err *e)
 
 /* ---- starting and stopping ---- */
 
-static int check_runnable(const struct request *r, struct err *e)
-{
-	if (r->spec.kind != SERVICE_SPEC_FILES)
-		return 0;
-	return err_set(e, ERR_REFUSED, "%s only provides files", r->name);
-}
-
 static int enable(const struct request *r, struct err *e)
 {
-	if (check_runnable(r, e) < 0)
-		return -1;
 	return runner_of(r)->enable(&r->spec, true, e);
 }
 
@@ -198,8 +189,6 @@ static int disable(const struct request *r, struct err *e)
 
 static int start(const struct request *r, struct err *e)
 {
-	if (check_runnable(r, e) < 0)
-		return -1;
 	return runner_of(r)->start(&r->spec, e);
 }
 
@@ -215,7 +204,8 @@ static int reload(const struct request *r, struct err *e)
 
 /* ---- dispatch ---- */
 
-enum source { NO_SPEC, STORED_SPEC, STAGED_SPEC };
+/* RUNNABLE_SPEC is a stored one that has a program. */
+enum source { NO_SPEC, STAGED_SPEC, STORED_SPEC, RUNNABLE_SPEC };
 
 static const struct verb {
 	const char *name;
@@ -227,9 +217,9 @@ static const struct verb {
 	{ "remove", 1, NO_SPEC, remove_one },
 	{ "create", 2, STAGED_SPEC, create },
 	{ "read", 1, STORED_SPEC, describe }, { "logs", 3, STORED_SPEC, logs },
-	{ "enable", 1, STORED_SPEC, enable },
+	{ "enable", 1, RUNNABLE_SPEC, enable },
 	{ "disable", 1, STORED_SPEC, disable },
-	{ "start", 1, STORED_SPEC, start }, { "stop", 2, STORED_SPEC, stop },
+	{ "start", 1, RUNNABLE_SPEC, start }, { "stop", 2, STORED_SPEC, stop },
 	{ "reload", 1, STORED_SPEC, reload },
 	{ "rename", 2, STORED_SPEC, set_name },
 };
@@ -248,9 +238,12 @@ static int run_verb(const struct verb *v, struct request *r, struct err *e)
 	if ((v->args > 0 && service_spec_check_name(r->name, e) < 0) ||
 	    (v->spec == STAGED_SPEC && read_staged(r, e) < 0) ||
 	    host_ns_enter(e) < 0 ||
-	    (v->spec == STORED_SPEC &&
+	    (v->spec >= STORED_SPEC &&
 	     service_dir_read(r->name, &r->spec, e) < 0))
 		return -1;
+	if (v->spec == RUNNABLE_SPEC && r->spec.kind == SERVICE_SPEC_FILES)
+		return err_set(e, ERR_REFUSED, "%s only provides files",
+		               r->name);
 	if (v->run(r, e) == 0)
 		return 0;
 	/* To the caller, ERR_MISSING means that the service does not exist. */

@@ -83,16 +83,6 @@ static int identify(const char *id, int n, char **directories, struct err *e)
 	return 0;
 }
 
-static int run_one(int (*step)(struct dir_swap *s, struct err *e),
-                   const char *directory, const char *id, struct err *e)
-{
-	struct dir_swap s;
-
-	if (dir_swap_set(&s, directory, id, e) < 0 || step(&s, e) < 0)
-		return err_wrap(e, "'%s'", directory);
-	return 0;
-}
-
 int cmd_swap_run(int argc, char **argv, struct err *e)
 {
 	static const struct {
@@ -104,6 +94,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 		{ "back", dir_swap_rollback }, { "end", dir_swap_commit },
 		{ "drop", drop }, { "clean", clean },
 	};
+	struct dir_swap s;
 
 	if (argc < 3)
 		return err_set(e, ERR_USAGE, "swap requires a subcommand, an "
@@ -116,8 +107,9 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 		if (strcmp(argv[0], cmds[i].name) != 0)
 			continue;
 		for (int k = 2; k < argc; k++)
-			if (run_one(cmds[i].run, argv[k], argv[1], e) < 0)
-				return -1;
+			if (dir_swap_set(&s, argv[k], argv[1], e) < 0 ||
+			    cmds[i].run(&s, e) < 0)
+				return err_wrap(e, "'%s'", argv[k]);
 		return 0;
 	}
 	return err_set(e, ERR_USAGE, "unknown swap subcommand '%s'", argv[0]);

@@ -47,6 +47,8 @@ static void begin_component(struct jsonout *o, const char *name, bool runs,
  * paths. */
 static void put_member(struct jsonout *o, const struct unmanaged_etcd *etcd)
 {
+	struct stat st;
+
 	jsonout_list(o, "args");
 	jsonout_fmt(o, NULL, "--name=%s", etcd->found.name);
 	jsonout_fmt(o, NULL, "--initial-advertise-peer-urls=%s",
@@ -60,13 +62,8 @@ static void put_member(struct jsonout *o, const struct unmanaged_etcd *etcd)
 	if (etcd->wal[0] != '\0')
 		jsonout_fmt(o, NULL, "%s:%s", etcd->wal, etcd->wal);
 	jsonout_end(o);
-}
-
-/* The new data gets the owner of the data directory, which may be missing. */
-static void put_owner(struct jsonout *o, const struct unmanaged_etcd *etcd)
-{
-	struct stat st;
-
+	/* The new data gets the owner of the data directory, which may be
+	 * missing. */
 	if (stat(etcd->data, &st) == 0)
 		jsonout_fmt(o, "user", "%u:%u", st.st_uid, st.st_gid);
 }
@@ -102,10 +99,8 @@ static int put_component(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	} else {
 		return 0;
 	}
-	if (is_etcd(name)) {
+	if (is_etcd(name))
 		put_member(o, etcd);
-		put_owner(o, etcd);
-	}
 	jsonout_end(o);
 	return rc;
 }
@@ -243,7 +238,7 @@ int cmd_unmanaged_run(int argc, char **argv, struct err *e)
 		rc = unmanaged_etcd_find(&etcd, e);
 		if (rc == 0)
 			rc = verbs[i].run(&etcd, argv + 1, e);
-		unmanaged_etcd_clear(&etcd);
+		launch_clear(&etcd.launch);
 		if (rc < 0 && verbs[i].run == survey)
 			return node_facts_hint_files(e);
 		return rc;

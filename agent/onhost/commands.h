@@ -37,6 +37,11 @@ int cmd_etcd_digest_run(int argc, char **argv, struct err *e) MUST_USE;
  * checked, starting with the etcd data directory. */
 int cmd_facts_run(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Print a JSON list of the components that do not work, as findings of `doctor`
+ * with a code, a subject and a message.  It takes no arguments, and must
+ * already be in the host's namespaces. */
+int cmd_health_run(int argc, char **argv, struct err *e) MUST_USE;
+
 /* Manage the images of a host without Docker.
  * argv: the CRI endpoint, then one of the following.
  *

@@ -6,7 +6,6 @@
 
 #include <openssl/crypto.h>
 
-#include "agent/node/node_health.h"
 #include "agent/onhost/commands.h"
 #include "agent/system/host_ns.h"
 
@@ -31,7 +30,7 @@ int main(int argc, char **argv)
 		{ "listen", cmd_ports_listen }, { "look", cmd_facts_run },
 		{ "reach", cmd_ports_reach }, { "swap", cmd_swap_run },
 		{ "find-api", cmd_ports_find_api },
-		{ "health", node_health_run },
+		{ "health", cmd_health_run },
 	};
 	struct err e = ERR_INIT;
 

@@ -1,5 +1,5 @@
-/* node_health.c - finds the components of a node that do not work. */
-#include "agent/node/node_health.h"
+/* cmd_health.c - the "health" command: find the components that do not work. */
+#include "agent/onhost/commands.h"
 
 #include <glob.h>
 #include <string.h>
@@ -138,7 +138,7 @@ static void check_manifest(struct jsonout *o, const char *path,
 	}
 }
 
-int node_health_run(int argc, char **argv, struct err *e)
+int cmd_health_run(int argc, char **argv, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
