@@ -224,24 +224,21 @@ static int make_dir(const char *name, struct err *e)
 	return 0;
 }
 
-static int save(const char *name, const char *entry, struct buf *text,
+/* Only Lifeboat writes to a service's directory. */
+static int save(const char *name, const char *entry, const struct buf *text,
                 struct err *e)
 {
-	int rc = buf_check(text, e);
-
-	if (rc == 0)
-		/* Only Lifeboat writes to a service's directory. */
-		rc = atomic_file_save(service_dir_entry(name, entry).text, text,
-		                      0600, true, e);
-	buf_close(text);
-	return rc;
+	if (buf_check(text, e) < 0)
+		return -1;
+	return atomic_file_save(service_dir_entry(name, entry).text, text, 0600,
+	                        true, e);
 }
 
 int service_dir_create(const char *runtime, const struct service_spec *s,
                        struct err *e)
 {
 	bool temporary = s->kind == SERVICE_SPEC_TEMPORARY;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct service_spec stored = *s;
 	const char *name = s->c.name;
 	char id[CRI_ID] = "";
@@ -268,14 +265,6 @@ int service_dir_create(const char *runtime, const struct service_spec *s,
 
 enum { UNIT_SIZE = SERVICE_SPEC_HOST_NAME + 48 };
 
-static void unit_of(const char *name, const char *suffix, char out[UNIT_SIZE])
-{
-	char base[SERVICE_SPEC_HOST_NAME];
-
-	service_spec_host_name(name, base);
-	(void)snprintf(out, UNIT_SIZE, "%s%s.service", base, suffix);
-}
-
 static int add_link(const char *name, const char *entry, const char *target,
                     struct err *e)
 {
@@ -289,8 +278,9 @@ static int add_link(const char *name, const char *entry, const char *target,
 int service_dir_tie_to_run(const char *runtime, const char *name,
                            const char *run_id, struct err *e)
 {
-	struct buf script = BUF_INIT(BUF_MAX_TEXT);
-	char lease[PATH_MAX], unit[UNIT_SIZE], cleanup[UNIT_SIZE], suffix[32];
+	const char *base = SERVICE_SPEC_ON_HOST(name);
+	AUTO(buf_close) struct buf script = BUF_INIT(BUF_MAX_TEXT);
+	char lease[PATH_MAX], unit[UNIT_SIZE], cleanup[UNIT_SIZE];
 
 	(void)snprintf(lease, sizeof(lease), HOST_PATHS_LEASE "%s", run_id);
 	if (!lock_is_held(lease))
@@ -298,17 +288,16 @@ int service_dir_tie_to_run(const char *runtime, const char *name,
 		               "lost its lease", name);
 	if (make_dir(name, e) < 0 ||
 	    add_link(name, SERVICE_DIR_LEASE, lease, e) < 0 ||
-	    add_link(name, CONTAINERD, containerd_socket(runtime), e) < 0)
+	    add_link(name, CONTAINERD, cri_socket(runtime), e) < 0)
 		return -1;
 	buf_puts(&script, discard_script);
 	if (save(name, DISCARD, &script, e) < 0)
 		return -1;
-	unit_of(name, "", unit);
+	(void)snprintf(unit, sizeof(unit), "%s.service", base);
 	/* A run may reuse the service's name, and systemd keeps the name of a
 	 * stopped unit reserved until it has unloaded that unit. */
-	(void)snprintf(suffix, sizeof(suffix), "-cleanup-%" PRId64,
-	               clock_wall_ns());
-	unit_of(name, suffix, cleanup);
+	(void)snprintf(cleanup, sizeof(cleanup),
+	               "%s-cleanup-%" PRId64 ".service", base, clock_wall_ns());
 	return HOST_NS_CALL(NULL, e, "systemd-run", "--collect", "--unit",
 	                    cleanup, "/bin/sh",
 	                    service_dir_entry(name, DISCARD).text,
@@ -349,7 +338,8 @@ int service_dir_remove(const char *runtime, const char *name, struct err *e)
 	    dir_walk(service_dir_entry(name, "").text, remove_entry, lease.text,
 	             e) < 0)
 		return -1;
-	unit_of(name, "-cleanup*", cleanup);
+	(void)snprintf(cleanup, sizeof(cleanup), "%s-cleanup*.service",
+	               SERVICE_SPEC_ON_HOST(name));
 	/* The cleanup unit may also exit by itself at any time. */
 	if (temporary && SYSTEMCTL(e, "stop", cleanup) < 0 &&
 	    systemd_is_active(cleanup))

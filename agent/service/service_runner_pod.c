@@ -5,33 +5,21 @@
 #include "agent/node/static_pod.h"
 #include "cluster/hosts/service_pod.h"
 
-struct pod {
-	char name[SERVICE_SPEC_HOST_NAME];
-};
-
-static struct pod pod_of(const char *name)
-{
-	struct pod p = { .name = "" };
-
-	service_spec_host_name(name, p.name);
-	return p;
-}
-
 /* A static pod starts at boot unless it is stopped, so it is always reported as
  * enabled. */
 static int status(const struct service_spec *s, struct service_spec_status *out,
                   struct service_state *out_state, struct err *e)
 {
-	const struct pod p = pod_of(s->c.name);
+	const char *pod = SERVICE_SPEC_ON_HOST(s->c.name);
 	AUTO(buf_close) struct buf want = BUF_INIT(BUF_MAX_TEXT);
-	int rc = service_pod_print(s, &want, e);
 
 	*out_state = (struct service_state){ .running = false };
-	if (rc == 0)
-		rc = static_pod_runs(p.name, &out_state->running, e);
+	if (service_pod_print(s, &want, e) < 0 ||
+	    static_pod_runs(pod, &out_state->running, e) < 0)
+		return -1;
 	out->enabled = true;
-	out->edited = rc == 0 && !static_pod_has_manifest(p.name, &want);
-	return rc;
+	out->edited = !static_pod_has_manifest(pod, &want);
+	return 0;
 }
 
 static int read_log(const struct service_spec *s, bool with_stderr,
@@ -40,26 +28,27 @@ static int read_log(const struct service_spec *s, bool with_stderr,
 	struct static_pod_state is;
 
 	(void)with_stderr;
-	return static_pod_inspect(pod_of(s->c.name).name, &is, out, e);
+	return static_pod_inspect(SERVICE_SPEC_ON_HOST(s->c.name), &is, out, e);
 }
 
 static int enable(const struct service_spec *s, bool enabled, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = enabled ? service_pod_print(s, &text, e) : 0;
 
-	if (enabled && rc == 0)
-		rc = static_pod_write(pod_of(s->c.name).name, &text, e);
-	return rc;
+	if (!enabled)
+		return 0;
+	if (service_pod_print(s, &text, e) < 0)
+		return -1;
+	return static_pod_write(SERVICE_SPEC_ON_HOST(s->c.name), &text, e);
 }
 
 static int start(const struct service_spec *s, struct err *e)
 {
-	const struct pod p = pod_of(s->c.name);
+	const char *pod = SERVICE_SPEC_ON_HOST(s->c.name);
 
-	if (enable(s, true, e) < 0 || static_pod_start(p.name, e) < 0)
+	if (enable(s, true, e) < 0 || static_pod_start(pod, e) < 0)
 		return -1;
-	return static_pod_wait(p.name, e);
+	return static_pod_wait(pod, e);
 }
 
 static int reload(const struct service_spec *s, struct err *e)
@@ -70,11 +59,11 @@ static int reload(const struct service_spec *s, struct err *e)
 
 static int stop(const char *name, unsigned grace_s, struct err *e)
 {
-	const struct pod p = pod_of(name);
+	const char *pod = SERVICE_SPEC_ON_HOST(name);
 
-	if (!static_pod_has_manifest(p.name, NULL))
+	if (!static_pod_has_manifest(pod, NULL))
 		return 0;
-	return static_pod_stop(p.name, grace_s, e);
+	return static_pod_stop(pod, grace_s, e);
 }
 
 /* The pods are removed with the kubelet, whose files name the runtime. */
@@ -82,7 +71,7 @@ static int uninstall(const char *name, struct err *e)
 {
 	if (kubelet_is_configured() && stop(name, 0, e) < 0)
 		return -1;
-	return static_pod_delete(pod_of(name).name, e);
+	return static_pod_delete(SERVICE_SPEC_ON_HOST(name), e);
 }
 
 const struct service_runner service_runner_pod = {

@@ -16,18 +16,15 @@
 #include "util/files/file.h"
 
 struct unit {
-	char identifier[SERVICE_SPEC_HOST_NAME];        /* in the journal */
 	char name[SERVICE_SPEC_HOST_NAME + 8];
 	char file[SERVICE_SPEC_HOST_NAME + 40];
 };
 
 static struct unit unit_of(const char *name)
 {
-	char identifier[SERVICE_SPEC_HOST_NAME];
+	const char *identifier = SERVICE_SPEC_ON_HOST(name);
 	struct unit u;
 
-	service_spec_host_name(name, identifier);
-	(void)memcpy(u.identifier, identifier, sizeof(identifier));
 	(void)snprintf(u.name, sizeof(u.name), "%s.service", identifier);
 	(void)snprintf(u.file, sizeof(u.file), "%s/%s.service",
 	               service_dir_is_temporary(name) ? SYSTEMD_RUNTIME_UNITS
@@ -68,7 +65,6 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 static int read_journal(const struct service_spec *s, struct buf *out,
                         struct err *e)
 {
-	const struct unit u = unit_of(s->c.name);
 	char since[48];
 	struct stat st;
 
@@ -81,7 +77,7 @@ static int read_journal(const struct service_spec *s, struct buf *out,
 	HOST_NS_TRY(NULL, "journalctl", "--sync");
 	return HOST_NS_CALL(out, e, "journalctl", "--quiet", "--no-pager",
 	                    "--output=cat", since, "--identifier",
-	                    u.identifier);
+	                    SERVICE_SPEC_ON_HOST(s->c.name));
 }
 
 /* The journal merges a service's standard output and standard error. */
@@ -128,8 +124,7 @@ static int enable(const struct service_spec *s, bool enabled, struct err *e)
 }
 
 /* Replace systemctl's message, which only refers to the journal. */
-static int explain_failure(const struct service_spec *s, const struct unit *u,
-                           struct err *e)
+static int explain_failure(const struct service_spec *s, struct err *e)
 {
 	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct err ignored = ERR_INIT;
@@ -142,7 +137,8 @@ static int explain_failure(const struct service_spec *s, const struct unit *u,
 		              line == NULL ? log.data : line + 1);
 	}
 	(void)err_wrap(e, "cannot start %s", s->c.name);
-	return err_hint(e, "run 'journalctl -u %s' on the host", u->identifier);
+	return err_hint(e, "run 'journalctl -u %s' on the host",
+	                SERVICE_SPEC_ON_HOST(s->c.name));
 }
 
 /* Publish the network namespace for the agent.  systemd starts a service in the
@@ -189,7 +185,7 @@ static int start(const struct service_spec *s, struct err *e)
 	if (install(s, &u, e) < 0)
 		return -1;
 	if (SYSTEMCTL(e, "start", u.name) < 0)
-		return explain_failure(s, &u, e);
+		return explain_failure(s, e);
 	return s->c.host_network ? 0 : link_network(s, &u, e);
 }
 

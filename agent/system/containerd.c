@@ -7,44 +7,32 @@
 
 #include "agent/system/host_ns.h"
 #include "cluster/cri/cri.h"
-#include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
 #define CTR_IMAGES(runtime, output, e, ...) \
 	HOST_NS_CALL(output, e, "ctr", "--address", \
-	             containerd_socket(runtime), "--namespace", "k8s.io", \
+	             cri_socket(runtime), "--namespace", "k8s.io", \
 	             "images", __VA_ARGS__)
 
 enum { SNAPSHOTTER_FLAG = 80 };
 
-const char *containerd_socket(const char *runtime)
+/* Check that `ctr` can be used, and get its flag for the snapshotter of the
+ * pods, if containerd reports it. */
+static int prepare_ctr(const char *runtime, char out[SNAPSHOTTER_FLAG],
+                       struct err *e)
 {
-	const char *path = str_skip_prefix(runtime, "unix://");
-
-	return path != NULL ? path : runtime;
-}
-
-/* A missing program must not be mistaken for a missing image. */
-static int need_ctr(const char *runtime, struct err *e)
-{
+	AUTO_JSON struct json *settings = NULL;
+	AUTO(cri_close) struct cri c = CRI_INIT;
 	char path[PATH_MAX];
 
 	if (cri_refuse_crio(runtime, e) < 0)
 		return -1;
-	if (host_ns_find("ctr", path))
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "containerd's client 'ctr' is not "
-	              "installed");
-	return err_hint(e, "install the package that provides it");
-}
-
-/* Use the snapshotter of the pods, if containerd reports it. */
-static int find_snapshotter(const char *runtime, char out[SNAPSHOTTER_FLAG],
-                            struct err *e)
-{
-	AUTO_JSON struct json *settings = NULL;
-	AUTO(cri_close) struct cri c = CRI_INIT;
-
+	/* A missing program must not be mistaken for a missing image. */
+	if (!host_ns_find("ctr", path)) {
+		(void)err_set(e, ERR_REFUSED, "containerd's client 'ctr' is "
+		              "not installed");
+		return err_hint(e, "install the package that provides it");
+	}
 	if (cri_open(&c, runtime, e) < 0 || cri_settings(&c, &settings, e) < 0)
 		return -1;
 	(void)snprintf(out, SNAPSHOTTER_FLAG, "--snapshotter=%.60s",
@@ -61,8 +49,7 @@ int containerd_import(const char *runtime, const char *archive, struct err *e)
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	char snapshotter[SNAPSHOTTER_FLAG];
 
-	if (need_ctr(runtime, e) < 0 ||
-	    find_snapshotter(runtime, snapshotter, e) < 0)
+	if (prepare_ctr(runtime, snapshotter, e) < 0)
 		return -1;
 	if (CTR_IMAGES(runtime, &output, e, "import", snapshotter,
 	               archive) == 0)
@@ -80,8 +67,7 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
 	struct err why = ERR_INIT;
 	int rc;
 
-	if (need_ctr(runtime, e) < 0 ||
-	    find_snapshotter(runtime, snapshotter, e) < 0 ||
+	if (prepare_ctr(runtime, snapshotter, e) < 0 ||
 	    host_ns_make_dir(scratch, e) < 0 || host_ns_unshare(e) < 0 ||
 	    CTR_IMAGES(runtime, NULL, e, "mount", snapshotter, image,
 	               scratch) < 0)

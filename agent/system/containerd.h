@@ -7,8 +7,6 @@
 #include "util/base/err.h"
 #include "util/formats/json.h"
 
-/* Return the path of the socket. */
-const char *containerd_socket(const char *runtime);
 /* Import a `docker save` archive; ERR_CORRUPT if it is invalid. */
 int containerd_import(const char *runtime, const char *archive,
                       struct err *e) MUST_USE;

@@ -13,6 +13,11 @@ enum { CONTAINER_RUNNING = 1, CONTAINER_EXITED = 2, SANDBOX_READY = 0 };
 /* A registry password may be a whole service account key. */
 enum { REQUEST_MAX = 32 << 10 };
 
+const char *cri_socket(const char *address)
+{
+	return strncmp(address, "unix://", 7) == 0 ? address + 7 : address;
+}
+
 bool cri_is_crio(const char *address)
 {
 	return strstr(address, "/crio.sock") != NULL;
@@ -29,9 +34,7 @@ int cri_refuse_crio(const char *address, struct err *e)
 int cri_open(struct cri *c, const char *address, struct err *e)
 {
 	const struct http_options o = {
-		.unix_socket = address + (strncmp(address, "unix://", 7) == 0
-		                          ? 7 : 0),
-		.name = address,
+		.unix_socket = cri_socket(address), .name = address,
 	};
 
 	c->http = http_new(&o, e);

@@ -15,6 +15,8 @@ struct cri {
 
 #define CRI_CRIO_SOCKET "/run/crio/crio.sock"
 
+/* Return the path of the socket; `address` may already be one. */
+const char *cri_socket(const char *address);
 bool cri_is_crio(const char *address);
 /* Fail with ERR_REFUSED for CRI-O.  Call this before using containerd's `ctr`
  * for an operation that CRI lacks. */

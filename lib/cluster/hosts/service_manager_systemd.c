@@ -139,10 +139,8 @@ static bool is_pod(const struct desired_container *want)
 
 static void log_command(const char *name, char out[SERVICE_LOG_COMMAND])
 {
-	char unit[SERVICE_SPEC_HOST_NAME];
-
-	service_spec_host_name(name, unit);
-	(void)snprintf(out, SERVICE_LOG_COMMAND, "journalctl -u %s", unit);
+	(void)snprintf(out, SERVICE_LOG_COMMAND, "journalctl -u %s",
+	               SERVICE_SPEC_ON_HOST(name));
 }
 
 int service_manager_systemd_path(struct fleet_host *h, const char *name,

@@ -59,9 +59,8 @@ int service_pod_print(const struct service_spec *s, struct buf *out,
                       struct err *e)
 {
 	struct jsonout o = JSONOUT_INIT(out, 1);
-	char name[SERVICE_SPEC_HOST_NAME];
+	const char *name = SERVICE_SPEC_ON_HOST(s->c.name);
 
-	service_spec_host_name(s->c.name, name);
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", "v1");
 	jsonout_str(&o, "kind", "Pod");

@@ -72,10 +72,12 @@ int service_spec_check_name(const char *name, struct err *e)
 	return err_set(e, ERR_USAGE, "invalid service name '%.80s'", name);
 }
 
-void service_spec_host_name(const char *name, char out[SERVICE_SPEC_HOST_NAME])
+const char *service_spec_host_name(const char *name,
+                                   char out[SERVICE_SPEC_HOST_NAME])
 {
 	(void)snprintf(out, SERVICE_SPEC_HOST_NAME, "%s%.31s",
 	               str_has_prefix(name, PREFIX) ? "" : PREFIX, name);
+	return out;
 }
 
 /* ---- paths ---- */

@@ -46,8 +46,12 @@ enum service_spec_kind service_spec_kind_of(const struct desired_container *c);
 int service_spec_check(const struct service_spec *s, struct err *e) MUST_USE;
 /* Fail with ERR_USAGE unless `name` is safe as a file and unit name. */
 int service_spec_check_name(const char *name, struct err *e) MUST_USE;
-/* Get the name of the service's unit or static pod, without a suffix. */
-void service_spec_host_name(const char *name, char out[SERVICE_SPEC_HOST_NAME]);
+/* Return the name of the service's unit or static pod, without a suffix.  The
+ * macro's result is valid until the end of the enclosing block. */
+const char *service_spec_host_name(const char *name,
+                                   char out[SERVICE_SPEC_HOST_NAME]);
+#define SERVICE_SPEC_ON_HOST(name) \
+	service_spec_host_name(name, (char[SERVICE_SPEC_HOST_NAME]){ 0 })
 /* Convert a path that the service sees to the host's, with `prefix` before it.
  * Fails with ERR_MISSING for a static pod, whose files only its runtime has. */
 int service_spec_host_path(const struct service_spec *s, const char *prefix,

@@ -186,16 +186,14 @@ static void print_limits(const struct service_spec *s, struct buf *out)
 int service_unit_print(const struct service_spec *s, struct buf *out,
                        struct err *e)
 {
-	char name[SERVICE_SPEC_HOST_NAME];
-
 	if (service_spec_check_name(s->c.name, e) < 0)
 		return -1;
-	service_spec_host_name(s->c.name, name);
 	buf_puts(out, "# Generated from cluster.yml. 'lifeboat cluster up' "
 	         "overwrites changes.\n");
 	if (print_dependencies(s, out, e) < 0)
 		return -1;
-	buf_printf(out, "\n[Service]\nSyslogIdentifier=%s\n", name);
+	buf_printf(out, "\n[Service]\nSyslogIdentifier=%s\n",
+	           SERVICE_SPEC_ON_HOST(s->c.name));
 	print_command(s, out);
 	print_lifecycle(s, out);
 	if (s->kind != SERVICE_SPEC_HOST && print_mounts(s, out, e) < 0)
