@@ -183,7 +183,7 @@ static int start_runtime(struct err *e)
 {
 	struct err ignored = ERR_INIT;
 	char runtime[KUBELET_RUNTIME];
-	struct json *settings = NULL;
+	AUTO_JSON struct json *settings = NULL;
 	struct cri c = CRI_INIT;
 	bool reachable;
 
@@ -193,7 +193,6 @@ static int start_runtime(struct err *e)
 		return 0;
 	reachable = cri_open(&c, runtime, &ignored) == 0 &&
 	          cri_settings(&c, &settings, &ignored) == 0;
-	json_free(settings);
 	cri_close(&c);
 	SYSTEMCTL_TRY("reset-failed", DOCKER_UNITS);
 	if (SYSTEMCTL(e, "enable", "--no-reload", DOCKER_UNITS) < 0)
@@ -206,17 +205,17 @@ static int start_runtime(struct err *e)
  * upgrade is reverted. The rest of the file is kept. */
 int kubelet_drop_removed_flag(struct err *e)
 {
-	static const char *const argv[] = { "kubelet", "--version", NULL };
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
-	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
-	bool had = rc == 0 && kubelet_flags_drop_pause_image(&text);
 
-	if (had)
-		rc = host_ns_call(argv, &output, e);
-	if (had && rc == 0 && kubelet_flags_rejects_pause_image(output.data))
-		rc = atomic_file_save(FLAGS, &text, 0600, true, e);
-	return rc;
+	if (host_ns_has(FLAGS) && file_read(FLAGS, &text, e) < 0)
+		return -1;
+	if (!kubelet_flags_drop_pause_image(&text))
+		return 0;
+	if (HOST_NS_CALL(&output, e, "kubelet", "--version") < 0)
+		return -1;
+	return kubelet_flags_rejects_pause_image(output.data)
+	       ? atomic_file_save(FLAGS, &text, 0600, true, e) : 0;
 }
 
 int kubelet_start(struct err *e)

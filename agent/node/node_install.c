@@ -63,9 +63,7 @@ static int move_aside(const struct installation *in,
 	struct stat st;
 
 	if (f->type == NODE_TAR_DIRECTORY ||
-	    (lstat(f->path, &st) < 0 && errno == ENOENT))
-		return 0;
-	if (node_install_has(f))
+	    (lstat(f->path, &st) < 0 && errno == ENOENT) || node_install_has(f))
 		return 0;
 	if (in->repeats && f->type == NODE_TAR_FILE &&
 	    (str_has_prefix(f->path, KUBEADM_DIR) ||

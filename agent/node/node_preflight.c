@@ -19,7 +19,7 @@
 #include "cluster/rebuild/node_start.h"
 #include "db/etcd/disk_space.h"
 #include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/files/fd.h"
 
 /* ---- programs ---- */
@@ -147,7 +147,7 @@ static int check_empty(const char *dir, struct err *e)
 static int check_space(const char *dir, uint64_t database_bytes, struct err *e)
 {
 	const uint64_t needed = disk_space_for_repair(database_bytes);
-	char path[PATH_MAX], is[UNITS_TEXT], wanted[UNITS_TEXT], *slash;
+	char path[PATH_MAX], *slash;
 	struct disk_space disk;
 
 	(void)snprintf(path, sizeof(path), "/%.4000s", dir);
@@ -158,10 +158,9 @@ static int check_space(const char *dir, uint64_t database_bytes, struct err *e)
 		return -1;
 	if (disk.free_bytes >= needed)
 		return 0;
-	units_format_bytes(disk.free_bytes, is);
-	units_format_bytes(needed, wanted);
 	return err_set(e, ERR_REFUSED, "not enough disk space: %s free for "
-	               "'%.200s', but %s needed", is, dir, wanted);
+	               "'%.200s', but %s needed", SHOWN_BYTES(disk.free_bytes),
+	               dir, SHOWN_BYTES(needed));
 }
 
 int node_preflight_copy(const struct node_tar *files, struct err *e)

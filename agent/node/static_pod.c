@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/system/host_ns.h"
@@ -15,6 +14,7 @@
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 #include "util/files/atomic_file.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 /* A container counts as crashing once it has been down for ENDED_MS. The
@@ -88,14 +88,13 @@ static void read_log(const char *path, struct buf *out)
 	char *next = text, *line;
 	ssize_t n = 0;
 	struct stat st;
-	int fd = -1;
+	AUTO_FD int fd = -1;
 
 	if (file_open(path, &fd, &ignored) < 0)
 		return;
 	if (fstat(fd, &st) == 0)
 		n = file_read_at(fd, text, TAIL_BYTES, st.st_size > TAIL_BYTES
 		                 ? (uint64_t)st.st_size - TAIL_BYTES : 0);
-	(void)close(fd);
 	text[n > 0 ? n : 0] = '\0';
 	while ((line = strsep(&next, "\n")) != NULL) {
 		const char *words = strstr(line, " F ");
