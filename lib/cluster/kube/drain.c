@@ -39,8 +39,7 @@ int drain_uncordon(const struct session *session, const struct nodes *all,
 {
 	for (size_t i = 0; i < all->count; i++) {
 		const struct json *annotations =
-			json_find(json_item(json_member(all->json, "items"), i),
-			          "metadata.annotations");
+			json_find(all->list[i].json, "metadata.annotations");
 
 		if (json_member(annotations, CORDONED) != NULL &&
 		    (name == NULL || strcmp(name, all->list[i].name) == 0) &&

@@ -6,6 +6,7 @@
 
 #include "util/base/wait.h"
 #include "util/formats/json_edit.h"
+#include "util/formats/jsonout.h"
 
 enum { LIST_PAGE = 50 };                /* about 1 MB of Nodes */
 
@@ -123,6 +124,22 @@ int kube_api_send(const struct session *session, const char *method,
 	return strcmp(method, "POST") == 0 && c.status == 409 ? 0 : -1;
 }
 
+int kube_api_set_data(const struct session *session, const char *path,
+                      const char *key, const char *text, struct err *e)
+{
+	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&patch, 0);
+
+	jsonout_object(&o, NULL);
+	jsonout_object(&o, "data");
+	jsonout_str(&o, key, text);
+	jsonout_end(&o);
+	jsonout_end(&o);
+	if (buf_check(&patch, e) < 0)
+		return -1;
+	return kube_api_send(session, "PATCH", path, patch.data, e);
+}
+
 int kube_api_delete(const struct session *session, const char *path,
                     size_t *out_count, struct err *e)
 {
@@ -130,12 +147,13 @@ int kube_api_delete(const struct session *session, const char *path,
 
 	if (kube_api_call(session, &c, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	++*out_count;
+	if (out_count != NULL)
+		++*out_count;
 	return 0;
 }
 
 int kube_api_put(const struct session *session, const char *path,
-                 const char *name, const char *text, bool *out_changed,
+                 const char *name, const char *text, size_t *out_count,
                  struct err *e)
 {
 	char one[600];
@@ -144,6 +162,6 @@ int kube_api_put(const struct session *session, const char *path,
 	(void)snprintf(one, sizeof(one), "%s/%s", path, name);
 	if (kube_api_has(session, one, &exists, e) < 0)
 		return -1;
-	*out_changed = !exists;
+	*out_count += !exists;
 	return exists ? 0 : kube_api_send(session, "POST", path, text, e);
 }

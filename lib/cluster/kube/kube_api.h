@@ -31,11 +31,16 @@ int kube_api_list(const struct session *session, const char *collection,
  * object exists, because an attempt without a response may have created it. */
 int kube_api_send(const struct session *session, const char *method,
                   const char *path, const char *text, struct err *e) MUST_USE;
-/* Delete an object if it exists, and increment *out_count if it did. */
+/* Set one entry in the data of the ConfigMap at `path`. */
+int kube_api_set_data(const struct session *session, const char *path,
+                      const char *key, const char *text,
+                      struct err *e) MUST_USE;
+/* Delete an object if it exists, and increment *out_count if it did.
+ * `out_count` may be NULL. */
 int kube_api_delete(const struct session *session, const char *path,
                     size_t *out_count, struct err *e) MUST_USE;
-/* Create the object `text` below `path` unless one named `name` exists.
- * *out_changed is set if it did not. */
+/* Create the object `text` below `path` unless one named `name` exists, and
+ * increment *out_count if it did not. */
 int kube_api_put(const struct session *session, const char *path,
-                 const char *name, const char *text, bool *out_changed,
+                 const char *name, const char *text, size_t *out_count,
                  struct err *e) MUST_USE;

@@ -30,23 +30,12 @@ static void name_own(const struct yaml_node *own, char out[600])
 		(void)snprintf(out, 600, "%s", own->key);
 }
 
-static void list_own(const struct yaml_node *all, struct buf *out)
-{
-	char name[600];
-
-	for (const struct yaml_node *own = all == NULL ? NULL : all->first;
-	     own != NULL; own = own->next) {
-		name_own(own, name);
-		buf_printf(out, "%s%s", out->len > 0 ? "," : "", name);
-	}
-}
-
-static bool has_own(const struct yaml_node *all, const char *name)
+/* `own` is the first of the node's labels or taints, or NULL. */
+static bool has_own(const struct yaml_node *own, const char *name)
 {
 	char other[600];
 
-	for (const struct yaml_node *own = all == NULL ? NULL : all->first;
-	     own != NULL; own = own->next) {
+	for (; own != NULL; own = own->next) {
 		name_own(own, other);
 		if (strcmp(other, name) == 0)
 			return true;
@@ -97,21 +86,20 @@ static bool is_role(const char *key)
 static void write_labels(struct map_patch *m, const struct config_node *n,
                          const char *before)
 {
-	const struct yaml_node *own = yaml_get(n->at, "labels");
+	const struct yaml_node *own = yaml_first(n->at, "labels");
 	char key[64], name[600];
 
 	for (unsigned i = 0; i < CONFIG_ROLES; i++) {
 		(void)snprintf(key, sizeof(key), "node-role.kubernetes.io/%s",
 		               config_role_word(i));
-		if (yaml_get(own, key) == NULL)
+		if (yaml_get(yaml_get(n->at, "labels"), key) == NULL)
 			patch_entry(m, key, (n->roles & 1U << i) != 0 ? "true"
 			            : NULL);
 	}
 	while (next_name(&before, name))
 		if (!has_own(own, name) && !is_role(name))
 			patch_entry(m, name, NULL);
-	for (own = own == NULL ? NULL : own->first; own != NULL;
-	     own = own->next)
+	for (; own != NULL; own = own->next)
 		if (own->kind == YAML_SCALAR)
 			patch_entry(m, own->key, own->text);
 }
@@ -198,7 +186,7 @@ static bool write_taints(struct jsonout *o, const struct config_node *n,
                          bool of_roles, const struct json *current,
                          const char *before)
 {
-	const struct yaml_node *own = yaml_get(n->at, "taints");
+	const struct yaml_node *own = yaml_first(n->at, "taints");
 	bool differs = false;
 
 	jsonout_list(o, "taints");
@@ -222,8 +210,7 @@ static bool write_taints(struct jsonout *o, const struct config_node *n,
 			            role_taints[i].effect);
 			differs = true;
 		}
-	for (own = own == NULL ? NULL : own->first; own != NULL;
-	     own = own->next)
+	for (; own != NULL; own = own->next)
 		if (!has_taint(current, text(own, "key"),
 		               text(own, "effect")) &&
 		    !is_obsolete(n, text(own, "key"))) {
@@ -241,8 +228,12 @@ static void write_list(struct map_patch *m, const char *key,
                        const struct yaml_node *own)
 {
 	AUTO(buf_close) struct buf list = BUF_INIT(BUF_MAX_TEXT);
+	char name[600];
 
-	list_own(own, &list);
+	for (; own != NULL; own = own->next) {
+		name_own(own, name);
+		buf_printf(&list, "%s%s", list.len > 0 ? "," : "", name);
+	}
 	patch_entry(m, key, list.data);
 }
 
@@ -278,8 +269,8 @@ bool node_patch(const struct config *c, const struct config_node *n,
 	patch_entry(&annots, "rke.cattle.io/external-ip", n->address);
 	patch_entry(&annots, "rke.cattle.io/internal-ip", n->internal);
 	patch_entry(&annots, RUNTIME, kubeadm ? kubeadm_runtime(c, n) : NULL);
-	write_list(&annots, LABELS, yaml_get(n->at, "labels"));
-	write_list(&annots, TAINTS, yaml_get(n->at, "taints"));
+	write_list(&annots, LABELS, yaml_first(n->at, "labels"));
+	write_list(&annots, TAINTS, yaml_first(n->at, "taints"));
 	jsonout_end(&o);
 	jsonout_end(&o);
 	jsonout_object(&o, "spec");

@@ -21,6 +21,7 @@ static void read_one(struct nodes_one *out, const struct json *j)
 	const struct json *address = json_lookup_item(
 		json_find(j, "status.addresses"), "type", "InternalIP");
 
+	out->json = j;
 	STR_COPY(out->name, json_text_at(j, "metadata.name"));
 	STR_COPY(out->pods, json_text_at(j, "spec.podCIDR"));
 	STR_COPY(out->version,
@@ -64,8 +65,6 @@ static bool has_address(const struct json *j, const struct config_node *node)
  * address. */
 static void match_config_nodes(struct nodes *n, const struct config *c)
 {
-	const struct json *items = json_member(n->json, "items");
-
 	for (size_t i = 0; i < n->count; i++)
 		for (size_t k = 0; k < c->count && n->list[i].of == NULL; k++)
 			if (strcmp(n->list[i].name, c->nodes[k].name) == 0)
@@ -75,7 +74,7 @@ static void match_config_nodes(struct nodes *n, const struct config *c)
 
 		for (size_t i = 0; i < n->count && !found; i++) {
 			found = n->list[i].of == NULL &&
-			        has_address(json_item(items, i), &c->nodes[k]);
+			        has_address(n->list[i].json, &c->nodes[k]);
 			if (found)
 				n->list[i].of = &c->nodes[k];
 		}
@@ -128,10 +127,9 @@ const struct nodes_one *nodes_of(const struct nodes *n,
 int nodes_remove(const struct session *session, const char *name, struct err *e)
 {
 	char path[300];
-	size_t count = 0;
 
 	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%.253s", name);
-	return kube_api_delete(session, path, &count, e);
+	return kube_api_delete(session, path, NULL, e);
 }
 
 /* ---- waiting ---- */
@@ -194,11 +192,6 @@ int nodes_wait(struct nodes *out, const struct session *session,
 
 /* ---- creating Node objects ---- */
 
-struct node_maker {
-	const struct session *session;
-	char pods[64];                  /* the cluster's pod CIDR, or "" */
-};
-
 static bool must_register(const struct config *c)
 {
 	static const char *const flags[] = {
@@ -227,9 +220,11 @@ static bool has_default_subnets(const struct strvec *flags)
 	       strvec_get(flags, "--node-cidr-mask-size-ipv4") == NULL;
 }
 
-static int find_pod_cidr(struct node_maker *j, struct err *e)
+/* `out` is left unchanged unless the nodes' subnets can be derived from it. */
+static int find_pod_cidr(const struct session *session, char out[64],
+                         struct err *e)
 {
-	const struct fleet *f = &j->session->fleet;
+	const struct fleet *f = &session->fleet;
 	const struct desired_container *c = NULL;
 	AUTO(desired_clear) struct desired d = { .count = 0 };
 	size_t first = 0;
@@ -237,21 +232,21 @@ static int find_pod_cidr(struct node_maker *j, struct err *e)
 	while (first + 1 < f->count &&
 	       (f->hosts[first].node->roles & CONFIG_CONTROL) == 0)
 		first++;
-	if (desired_node(&j->session->c, &j->session->k, first, &d, e) < 0)
+	if (desired_node(&session->c, &session->k, first, &d, e) < 0)
 		return -1;
 	c = desired_find(&d, "kube-controller-manager");
 	if (c != NULL && has_default_subnets(&c->entrypoint))
-		STR_COPY(j->pods, strvec_get(&c->entrypoint, "--cluster-cidr"));
+		(void)snprintf(out, 64, "%s",
+		               strvec_get(&c->entrypoint, "--cluster-cidr"));
 	return 0;
 }
 
-static void write_pod_cidr(const struct node_maker *j, unsigned number,
-                           struct jsonout *o)
+static void write_pod_cidr(const char *pods, unsigned number, struct jsonout *o)
 {
 	char address[64], part[80];
 
-	if (!cidr_address(j->pods, number << 8, address) ||
-	    !cidr_contains(j->pods, address))
+	if (!cidr_address(pods, number << 8, address) ||
+	    !cidr_contains(pods, address))
 		return;
 	(void)snprintf(part, sizeof(part), "%s/24", address);
 	jsonout_object(o, "spec");
@@ -262,25 +257,10 @@ static void write_pod_cidr(const struct node_maker *j, unsigned number,
 	jsonout_end(o);
 }
 
-/* Write a minimal status, because a kubelet cannot add its resources to a node
- * that has none. */
-static void write_resources(struct jsonout *o)
+static int create_node(const struct session *session, const char *pods,
+                       size_t number, size_t *out_changed, struct err *e)
 {
-	static const char *const kinds[] = { "capacity", "allocatable" };
-
-	jsonout_object(o, "status");
-	for (int i = 0; i < 2; i++) {
-		jsonout_object(o, kinds[i]);
-		jsonout_str(o, "pods", "0");
-		jsonout_end(o);
-	}
-	jsonout_end(o);
-}
-
-static int create_node(const struct node_maker *j, size_t number,
-                       bool *out_changed, struct err *e)
-{
-	const char *name = j->session->c.nodes[number].name;
+	const char *name = session->c.nodes[number].name;
 	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 
@@ -290,37 +270,35 @@ static int create_node(const struct node_maker *j, size_t number,
 	jsonout_object(&o, "metadata");
 	jsonout_str(&o, "name", name);
 	jsonout_end(&o);
-	write_pod_cidr(j, (unsigned)number, &o);
-	write_resources(&o);
+	write_pod_cidr(pods, (unsigned)number, &o);
+	/* A kubelet cannot add its resources to a node that has none. */
+	jsonout_raw(&o, "status", "{\"capacity\":{\"pods\":\"0\"},"
+	            "\"allocatable\":{\"pods\":\"0\"}}");
 	jsonout_end(&o);
 	if (buf_check(&body, e) < 0)
 		return -1;
-	return kube_api_put(j->session, "/api/v1/nodes", name, body.data,
+	return kube_api_put(session, "/api/v1/nodes", name, body.data,
 	                    out_changed, e);
 }
 
 int nodes_create(const struct session *session, size_t *out_changed,
                  bool *out_all, struct err *e)
 {
-	struct node_maker j = { .session = session };
 	AUTO(nodes_clear) struct nodes now = NODES_INIT;
-	int rc;
+	char pods[64] = "";
 
 	*out_all = !must_register(&session->c);
 	if (!*out_all)
 		return 0;
-	rc = nodes_read(&now, session, e);
-	if (rc == 0 && now.count == 0)
-		rc = find_pod_cidr(&j, e);
-	for (size_t i = 0; rc == 0 && i < session->fleet.count; i++) {
-		bool changed = false;
-
+	if (nodes_read(&now, session, e) < 0 ||
+	    (now.count == 0 && find_pod_cidr(session, pods, e) < 0))
+		return -1;
+	for (size_t i = 0; i < session->fleet.count; i++)
 		if (session->fleet.hosts[i].up &&
-		    nodes_of(&now, &session->c.nodes[i]) == NULL)
-			rc = create_node(&j, i, &changed, e);
-		*out_changed += changed;
-	}
-	return rc;
+		    nodes_of(&now, &session->c.nodes[i]) == NULL &&
+		    create_node(session, pods, i, out_changed, e) < 0)
+			return -1;
+	return 0;
 }
 
 /* ---- labels, annotations and taints ---- */
@@ -329,20 +307,17 @@ int nodes_mark(const struct session *session, size_t *out_changed,
                struct err *e)
 {
 	AUTO(nodes_clear) struct nodes all = NODES_INIT;
-	const struct json *items;
 	char path[300];
 
 	if (nodes_read(&all, session, e) < 0)
 		return -1;
-	items = json_member(all.json, "items");
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct config_node *node = &session->c.nodes[i];
 		const struct nodes_one *n = nodes_of(&all, node);
 		AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
 
 		if (n == NULL ||
-		    !node_patch(&session->c, node, session->k.engine,
-		                json_item(items, (size_t)(n - all.list)),
+		    !node_patch(&session->c, node, session->k.engine, n->json,
 		                &patch))
 			continue;
 		(void)snprintf(path, sizeof(path), "/api/v1/nodes/%s", n->name);

@@ -16,6 +16,7 @@ struct nodes_one {
 	bool seen, ready;               /* seen: the kubelet has reported */
 	char heartbeat[32];             /* lastHeartbeatTime */
 	char why[200];                  /* why it is not ready */
+	const struct json *json;        /* the whole object */
 };
 
 struct nodes {

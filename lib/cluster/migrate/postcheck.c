@@ -154,7 +154,6 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 	struct wait w = wait_begin(a->limit);
 	char name[40], path[100], delete[130];
 	struct json *pod = NULL;
-	size_t count = 0;
 	int code = -1, rc;
 
 	(void)snprintf(name, sizeof(name), "lifeboat-probe-%zu", h->number);
@@ -162,7 +161,7 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 	(void)snprintf(delete, sizeof(delete), "%s?gracePeriodSeconds=0", path);
 	print_pod(p, h, name, a->seconds, a->by_name, &body);
 	if (buf_check(&body, e) < 0 ||
-	    kube_api_delete(p->session, delete, &count, e) < 0)
+	    kube_api_delete(p->session, delete, NULL, e) < 0)
 		rc = -1;
 	else
 		rc = kube_api_send(p->session, "POST", KUBE_API_SYSTEM "pods",
@@ -180,7 +179,7 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 		a->result = POSTCHECK_ADDRESS;
 	else
 		a->result = POSTCHECK_STARTS;
-	return rc < 0 ? -1 : kube_api_delete(p->session, delete, &count, e);
+	return rc < 0 ? -1 : kube_api_delete(p->session, delete, NULL, e);
 }
 
 static int send_image(const struct postcheck *p, struct fleet_host *h,

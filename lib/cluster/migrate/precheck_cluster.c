@@ -110,15 +110,14 @@ static int64_t cpu_of(const struct json *j, const char *path)
 
 /* A kubelet evicts other pods to make room for static pods. */
 static int check_cpu(const struct session *session, const struct nodes_one *n,
-                     const struct json *node, struct diag *notes,
-                     struct err *e)
+                     struct diag *notes, struct err *e)
 {
-	int64_t left = cpu_of(node, "status.allocatable.cpu");
+	int64_t left = cpu_of(n->json, "status.allocatable.cpu");
 	int64_t wanted = ((n->of->roles & CONFIG_ETCD) != 0 ? ETCD_CPU : 0) +
 	                 ((n->of->roles & CONFIG_CONTROL) != 0 ? CONTROL_CPU
 	                  : 0);
 	const struct json *pods;
-	struct json *all = NULL;
+	AUTO_JSON struct json *all = NULL;
 	char path[400];
 
 	(void)snprintf(path, sizeof(path), "/api/v1/pods?resourceVersion=0&"
@@ -137,7 +136,6 @@ static int check_cpu(const struct session *session, const struct nodes_one *n,
 			left -= cpu_of(json_item(list, k),
 			               "resources.requests.cpu");
 	}
-	json_free(all);
 	if (left < wanted)
 		diag_add(notes, DIAG_ERROR, 0, 0, n->of->address,
 		         "kubeadm's pods request %lldm CPU, but only %lldm is "
@@ -161,8 +159,7 @@ static int check_nodes(const struct session *session, struct diag *notes,
 			         "it, first run 'lifeboat cluster up' without "
 			         "'engine: kubeadm'");
 		else
-			rc = check_cpu(session, n, json_item(json_member(
-				all.json, "items"), i), notes, e);
+			rc = check_cpu(session, n, notes, e);
 	}
 	return rc;
 }

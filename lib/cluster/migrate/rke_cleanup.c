@@ -76,7 +76,6 @@ static int clear_host(struct fleet_host *h, void *arg, struct err *e)
 static int remove_object(struct cleanup *j, const char *path, struct err *e)
 {
 	bool exists;
-	size_t count = 0;
 	char all[200];
 
 	if (kube_api_has(j->session, path, &exists, e) < 0)
@@ -86,7 +85,7 @@ static int remove_object(struct cleanup *j, const char *path, struct err *e)
 	report(j, NULL, strrchr(path, '/') + 1);
 	(void)snprintf(all, sizeof(all), "%s?propagationPolicy=Background",
 	               path);
-	return j->dry ? 0 : kube_api_delete(j->session, all, &count, e);
+	return j->dry ? 0 : kube_api_delete(j->session, all, NULL, e);
 }
 
 /* Remove RKE's grant from the system:node ClusterRoleBinding. RKE's kubelets

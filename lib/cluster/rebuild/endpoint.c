@@ -8,7 +8,6 @@
 #include "cluster/kube/kube_api.h"
 #include "cluster/rebuild/word_map.h"
 #include "util/base/str.h"
-#include "util/formats/jsonout.h"
 
 #define SCHEME "https://"
 #define SETTING "controlPlaneEndpoint:"
@@ -79,57 +78,41 @@ static const struct config_map {
 	{ NULL, NULL, NULL },
 };
 
-static int save(const struct session *s, const struct config_map *m,
-                const char *text, struct err *e)
-{
-	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&patch, 0);
-
-	reporter_change(&s->events, NULL, strrchr(m->path, '/') + 1,
-	                "setting the endpoint");
-	jsonout_object(&o, NULL);
-	jsonout_object(&o, "data");
-	jsonout_str(&o, m->key, text);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	if (buf_check(&patch, e) < 0)
-		return -1;
-	return kube_api_send(s, "PATCH", m->path, patch.data, e);
-}
-
 /* A cluster whose pod network replaces kube-proxy lacks that ConfigMap. */
 static int update(const struct session *s, const struct config_map *m,
                   const char *from, const char *to, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO_JSON struct json *object = NULL;
-	const char *old;
-	int rc = kube_api_get(s, m->path, &object, e);
+	const char *name = strrchr(m->path, '/') + 1, *old;
 
+	if (kube_api_get(s, m->path, &object, e) < 0)
+		return -1;
 	old = json_text(json_member(json_find(object, "data"), m->key));
-	if (rc == 0 && old != NULL)
-		rc = m->edit(old, from, to, &text, e);
-	if (rc == 0 && old != NULL && text.len > 0) {
-		if (strcmp(old, text.data) != 0)
-			rc = save(s, m, text.data, e);
-		else if (!word_map_occurs(&text, to + strlen(SCHEME)))
-			reporter_warn(&s->events, strrchr(m->path, '/') + 1,
-			              "this ConfigMap is unchanged, because "
-			              "its server is not %s", from);
+	if (old == NULL)
+		return 0;
+	if (m->edit(old, from, to, &text, e) < 0)
+		return -1;
+	if (text.len == 0)
+		return 0;
+	if (strcmp(old, text.data) != 0) {
+		reporter_change(&s->events, NULL, name, "setting the endpoint");
+		return kube_api_set_data(s, m->path, m->key, text.data, e);
 	}
-	return rc;
+	if (!word_map_occurs(&text, to + strlen(SCHEME)))
+		reporter_warn(&s->events, name, "this ConfigMap is unchanged, "
+		              "because its server is not %s", from);
+	return 0;
 }
 
 /* The DaemonSet replaces the Pods, and their rules stay in place meanwhile. */
 int endpoint_update(const struct session *s, const char *from, const char *to,
                     struct err *e)
 {
-	size_t count = 0;
-
 	for (const struct config_map *m = config_maps; m->path != NULL; m++)
 		if (update(s, m, from, to, e) < 0)
 			return -1;
 	reporter_change(&s->events, NULL, "kube-proxy", "restarting");
 	return kube_api_delete(s, KUBE_API_SYSTEM "pods?labelSelector="
-	                       "k8s-app%3Dkube-proxy", &count, e);
+	                       "k8s-app%3Dkube-proxy", NULL, e);
 }

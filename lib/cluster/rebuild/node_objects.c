@@ -194,7 +194,6 @@ int node_objects_remove(const struct session *s, const char *name,
 {
 	static const char *const pods[] = { "etcd", "kube-apiserver", NULL };
 	char path[PATH_BYTES];
-	size_t count = 0;
 
 	reporter_change(&s->events, name, "node", "removing");
 	if (nodes_remove(s, name, e) < 0)
@@ -202,7 +201,7 @@ int node_objects_remove(const struct session *s, const char *name,
 	for (size_t i = 0; pods[i] != NULL; i++) {
 		(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods/%s-"
 		               "%.253s?gracePeriodSeconds=0", pods[i], name);
-		if (kube_api_delete(s, path, &count, e) < 0)
+		if (kube_api_delete(s, path, NULL, e) < 0)
 			return -1;
 	}
 	return 0;

@@ -179,11 +179,10 @@ static int delete(const struct apply_set *a, const struct kube_object *o,
                   struct err *e)
 {
 	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
-	size_t count = 0;
 
 	if (find_path(a->session, o, false, &path, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	return kube_api_delete(a->session, path.data, &count, e);
+	return kube_api_delete(a->session, path.data, NULL, e);
 }
 
 /* Get the UID of the object in the cluster, or "" if it does not exist. */

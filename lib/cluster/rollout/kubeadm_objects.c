@@ -16,7 +16,6 @@
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 #include "util/base/wait.h"
-#include "util/formats/jsonout.h"
 
 #define RBAC "/apis/rbac.authorization.k8s.io/v1/"
 #define CONFIG KUBE_API_SYSTEM "configmaps/kubeadm-config"
@@ -299,24 +298,6 @@ static int render(const struct session *session, const char *old,
 	return buf_check(out, e);
 }
 
-/* The controller manager signs the new contents for each bootstrap token. */
-static int replace(struct rollout *r, const char *kubeconfig, struct err *e)
-{
-	AUTO(buf_close) struct buf patch = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&patch, 0);
-
-	r->changed++;
-	reporter_change(&r->session->events, NULL, "cluster-info", "applying");
-	jsonout_object(&o, NULL);
-	jsonout_object(&o, "data");
-	jsonout_str(&o, "kubeconfig", kubeconfig);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	if (buf_check(&patch, e) < 0)
-		return -1;
-	return kube_api_send(r->session, "PATCH", PATH, patch.data, e);
-}
-
 /* Update kube-public/cluster-info, if it exists, with the current CA and with
  * kubeadm.control_plane_endpoint. kubeadm copies the address from a control
  * plane node's admin.conf, which has the loopback address. */
@@ -333,7 +314,12 @@ static int cluster_info_rollout(struct rollout *r, struct err *e)
 		return 0;
 	if (render(r->session, old, &text, e) < 0)
 		return -1;
-	return strcmp(old, text.data) == 0 ? 0 : replace(r, text.data, e);
+	if (strcmp(old, text.data) == 0)
+		return 0;
+	r->changed++;
+	reporter_change(&r->session->events, NULL, "cluster-info", "applying");
+	/* The controller manager signs it again for each bootstrap token. */
+	return kube_api_set_data(r->session, PATH, "kubeconfig", text.data, e);
 }
 
 int kubeadm_objects_rollout(struct rollout *r, bool early, struct err *e)

@@ -75,11 +75,11 @@ static bool read_annotations(const struct json *node, struct config_node *out)
  * by address. A state from an earlier version lists no nodes; only then are the
  * annotations used on their own. */
 static bool has_left(const struct session *session, const struct nodes_one *n,
-                     const struct json *node, struct config_node *out)
+                     struct config_node *out)
 {
 	const struct state_nodes *all = &session->state.nodes;
 	const struct state_node *known = state_nodes_find(all, n->name);
-	bool annotated = known == NULL && read_annotations(node, out);
+	bool annotated = known == NULL && read_annotations(n->json, out);
 
 	if (n->of != NULL)
 		return false;
@@ -339,11 +339,8 @@ static int for_each_removed(struct removal *j, const struct nodes *all,
                             int (*step)(const struct removal *j, struct err *e),
                             struct err *e)
 {
-	const struct json *items = json_member(all->json, "items");
-
 	for (size_t i = 0; i < all->count; i++) {
-		if (!has_left(j->r->session, &all->list[i], json_item(items, i),
-		              &j->node))
+		if (!has_left(j->r->session, &all->list[i], &j->node))
 			continue;
 		j->seen = &all->list[i];
 		if (step(j, e) < 0)
