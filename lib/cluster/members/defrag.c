@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "backup/query/db_usage.h"
-#include "cluster/members/defrag_learner.h"
 #include "db/distro/local_member.h"
 #include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_kv.h"
@@ -139,34 +138,22 @@ static int search_once(struct search *s, const struct etcd_cluster *all,
 	return 0;
 }
 
-static int search_members(struct search *s, struct etcd_cluster *all,
-                          struct err *e)
-{
-	unsigned tries = 0;
-
-	if (list_members(s->reach.client, ETCD_CLIENT_ANY, all, e) < 0)
-		return -1;
-	etcd_discovery_enter(&s->reach, all, false);
-	while (search_once(s, all, e) < 0)
-		if (!try_again(&tries, e))
-			return refuse_unhealthy(e);
-	return 0;
-}
-
 int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
                     struct err *e)
 {
-	struct search s = {
-		.d = d,
-		.reach = { .options = o, .client = etcd_client_new(o, e) },
-	};
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	int rc = s.reach.client == NULL ? -1 : search_members(&s, &all, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c = etcd_client_new(o, e);
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	struct search s = { .d = d, .reach = { .options = o, .client = c } };
+	unsigned tries = 0;
 
 	d->options = o;
-	etcd_cluster_clear(&all);
-	etcd_client_free(s.reach.client);
-	return rc;
+	if (c == NULL || list_members(c, ETCD_CLIENT_ANY, &all, e) < 0)
+		return -1;
+	etcd_discovery_enter(&s.reach, &all, false);
+	while (search_once(&s, &all, e) < 0)
+		if (!try_again(&tries, e))
+			return refuse_unhealthy(e);
+	return 0;
 }
 
 void defrag_close(struct defrag *d)
@@ -438,11 +425,6 @@ static int save_snapshot(struct defrag *d, struct err *e)
 	return 0;
 }
 
-/* Check that a member's disk can hold a second database.
- *
- * etcd copies its data to a new file before it deletes the old one.  If the
- * disk fills up meanwhile, etcd may panic, and leaves the partial copy. */
-
 /* Very small rows, and those that just exceed a page, take this many times
  * their own size. */
 enum { PAGE_OVERHEAD = 3 };
@@ -461,11 +443,14 @@ static int exclude_history(const struct defrag_member *m, uint64_t *bytes,
 	return 0;
 }
 
-/* Fails with ERR_REFUSED if space is short.  If the disk cannot be measured,
+/* etcd copies its data to a new file before it deletes the old one.  If the
+ * disk fills up meanwhile, etcd may panic, and leaves the partial copy.
+ *
+ * Fails with ERR_REFUSED if space is short.  If the disk cannot be measured,
  * this succeeds, with one warning for each member.  It may read the member's
  * whole database. */
-static int defrag_space_check(const struct defrag *d, struct defrag_member *m,
-                              struct err *e)
+static int check_space(const struct defrag *d, struct defrag_member *m,
+                       struct err *e)
 {
 	uint64_t copy = m->is.db_in_use > 0 ? m->is.db_in_use : m->is.db_size;
 	uint64_t free_bytes = 0;
@@ -502,7 +487,7 @@ int defrag_run(struct defrag *d, struct err *e)
 	if (read_quotas(d, e) < 0)
 		return -1;
 	for (size_t i = 0; i < d->count; i++)
-		if (defrag_space_check(d, &d->members[i], e) < 0)
+		if (check_space(d, &d->members[i], e) < 0)
 			return -1;
 	/* Choose a revision that every member has reached, so that the
 	 * snapshot holds all history that is discarded. */
@@ -520,7 +505,7 @@ int defrag_run(struct defrag *d, struct err *e)
 	reporter_step(d->events, "defragment");
 	for (; (m = next_member(d)) != NULL; m->done = true) {
 		/* The snapshot may have been written to the same disk. */
-		if (d->snapshot != NULL && defrag_space_check(d, m, e) < 0)
+		if (d->snapshot != NULL && check_space(d, m, e) < 0)
 			return -1;
 		if (shrink(d, m, revision, e) < 0)
 			return err_hint(e, "check the member's log and free "

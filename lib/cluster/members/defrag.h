@@ -54,3 +54,9 @@ int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
  * full, the alarm stays and the error is ERR_REFUSED. */
 int defrag_run(struct defrag *d, struct err *e) MUST_USE;
 void defrag_close(struct defrag *d);
+
+/* A step of defrag_run().  etcd cannot defragment a learner, but a full learner
+ * blocks the writes of the whole cluster.  Warn about each learner, and fail
+ * with ERR_REFUSED if one is full.  A learner whose size or quota is unknown
+ * counts as full if it has raised the alarm. */
+int defrag_learner_check(const struct defrag *d, struct err *e) MUST_USE;

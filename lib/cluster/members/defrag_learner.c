@@ -1,5 +1,5 @@
 /* defrag_learner.c - compares the databases of learners with their quotas. */
-#include "cluster/members/defrag_learner.h"
+#include "cluster/members/defrag.h"
 
 #include <inttypes.h>
 

@@ -56,19 +56,6 @@ static void copy_container(struct member *out, const char *user,
 		               v.major, v.minor);
 }
 
-static int by_container(struct fleet_host *h, struct member *out, struct err *e)
-{
-	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
-	const struct observed_container *c;
-
-	if (component_read(h, "etcd", &all, e) < 0)
-		return -1;
-	c = &all.list[0];
-	out->has_container = true;
-	copy_container(out, c->user, c->image);
-	return etcd_paths_read(&out->is, &c->args, &c->env, &c->binds, e);
-}
-
 static int by_plan(const struct session *session, size_t host,
                    struct member *out, struct err *e)
 {
@@ -87,12 +74,17 @@ static int by_plan(const struct session *session, size_t host,
 int member_find(const struct session *session, struct fleet_host *h,
                 struct member *out, struct err *e)
 {
-	int rc;
+	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
+	const struct observed_container *c;
 
 	*out = (struct member){ .has_container = false };
-	rc = by_container(h, out, e);
-	return rc < 0 && e->kind == ERR_MISSING
-	       ? by_plan(session, h->number, out, e) : rc;
+	if (component_read(h, "etcd", &all, e) < 0)
+		return e->kind == ERR_MISSING
+		       ? by_plan(session, h->number, out, e) : -1;
+	c = &all.list[0];
+	out->has_container = true;
+	copy_container(out, c->user, c->image);
+	return etcd_paths_read(&out->is, &c->args, &c->env, &c->binds, e);
 }
 
 int member_swap(struct fleet_host *h, const struct member *m, const char *what,

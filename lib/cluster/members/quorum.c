@@ -31,6 +31,19 @@ static int request(struct fleet_host *h, void *arg, struct err *e)
 	return 0;                       /* an unhealthy host is not an error */
 }
 
+/* Count the etcd members or API servers that respond with success. */
+static size_t count(struct session *session, enum fleet_tunnel way,
+                    const struct fleet_host *except, const char *path)
+{
+	struct query q = {
+		.id = &session->id, .way = way, .path = path, .except = except,
+	};
+
+	(void)fleet_each(&session->fleet, way == FLEET_API ? CONFIG_CONTROL
+	                 : CONFIG_ETCD, request, &q);
+	return q.successes;
+}
+
 bool quorum_has_leader(struct session *session)
 {
 	return quorum_healthy(session, NULL) > 0;
@@ -38,26 +51,7 @@ bool quorum_has_leader(struct session *session)
 
 bool quorum_api_is_healthy(struct session *session)
 {
-	struct query q = {
-		.id = &session->id, .way = FLEET_API, .path = "/healthz",
-	};
-
-	(void)fleet_each(&session->fleet, CONFIG_CONTROL, request, &q);
-	return q.successes > 0;
-}
-
-static size_t count_members(struct session *session,
-                            const struct fleet_host *except, const char *path)
-{
-	struct query q = {
-		.id = &session->id,
-		.way = FLEET_ETCD,
-		.path = path,
-		.except = except,
-	};
-
-	(void)fleet_each(&session->fleet, CONFIG_ETCD, request, &q);
-	return q.successes;
+	return count(session, FLEET_API, NULL, "/healthz") > 0;
 }
 
 /* Request the member list from one member after another, and return the client
@@ -104,17 +98,17 @@ size_t quorum_healthy(struct session *session, const struct fleet_host *except)
 {
 	size_t half = config_count(&session->c, CONFIG_ETCD) / 2, votes;
 	struct wait w = wait_begin(WAIT_LEADER);
-	size_t healthy = count_members(session, except, MEMBER_HEALTH);
+	size_t healthy = count(session, FLEET_ETCD, except, MEMBER_HEALTH);
 
 	if (healthy > half)
 		return healthy;
 	votes = half_of_voters(session, except);
 	votes = votes > half ? votes : half;
 	/* The skipped member also has a vote. */
-	while (count_members(session, NULL, "/version") > votes &&
-	       count_members(session, except, "/version") > healthy &&
+	while (count(session, FLEET_ETCD, NULL, "/version") > votes &&
+	       count(session, FLEET_ETCD, except, "/version") > healthy &&
 	       wait_more(&w)) {
-		healthy = count_members(session, except, MEMBER_HEALTH);
+		healthy = count(session, FLEET_ETCD, except, MEMBER_HEALTH);
 		if (healthy > half)
 			break;
 	}
@@ -239,21 +233,20 @@ static int compare(const struct fleet *f, const struct statuses *v,
 int quorum_check(struct session *session, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_LEADER);
-	struct statuses v = {
-		.id = &session->id,
-		.of = calloc(session->fleet.count + 1, sizeof(*v.of)),
-	};
-	int rc;
+	struct fleet *f = &session->fleet;
+	AUTO_FREE struct etcd_maintenance_status *of =
+		calloc(f->count + 1, sizeof(*of));
+	struct statuses v = { .id = &session->id, .of = of };
 
-	if (v.of == NULL)
+	if (of == NULL)
 		return err_nomem(e);
-	while ((rc = fleet_all(&session->fleet, CONFIG_ETCD, read_status, &v,
-	                       e)) == 0 &&
-	       (rc = compare(&session->fleet, &v, e)) < 0 &&
-	       wait_retry(&w, e))
-		;
-	free(v.of);
-	return rc;
+	do {
+		if (fleet_all(f, CONFIG_ETCD, read_status, &v, e) < 0)
+			return -1;
+		if (compare(f, &v, e) == 0)
+			return 0;
+	} while (wait_retry(&w, e));
+	return -1;
 }
 
 static int refuse_alarm(const struct etcd_maintenance_status *is, struct err *e)
