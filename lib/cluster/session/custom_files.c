@@ -98,22 +98,12 @@ static void compare(const struct host_files *n, const struct fleet_host *h,
 		&n->found, out);
 }
 
-/* The problem that would make `up` fail is listed last. */
-static int list_problems(const struct host_files *n, struct strvec *out,
-                         struct err *e)
-{
-	struct err why = ERR_INIT;
-
-	if (custom_files_plan_problems(&n->saved, &n->found, out, &why) < 0)
-		strvec_add(out, "%s", ERR_BRIEF(&why));
-	return strvec_check(out, e);
-}
-
 int custom_files_check(struct fleet_host *h, const struct session *session,
                        struct strvec *outdated, struct strvec *problems,
                        struct err *e)
 {
 	AUTO(close_node) struct host_files n = { .live = false };
+	struct err why = ERR_INIT;
 
 	if (open_node(&n, h, session, e) < 0)
 		return -1;
@@ -124,7 +114,12 @@ int custom_files_check(struct fleet_host *h, const struct session *session,
 		if (strvec_check(outdated, e) < 0)
 			return -1;
 	}
-	return problems == NULL ? 0 : list_problems(&n, problems, e);
+	if (problems == NULL)
+		return 0;
+	/* The problem that would make `up` fail is listed last. */
+	if (custom_files_plan_problems(&n.saved, &n.found, problems, &why) < 0)
+		strvec_add(problems, "%s", ERR_BRIEF(&why));
+	return strvec_check(problems, e);
 }
 
 /* ---- collecting ---- */

@@ -12,11 +12,6 @@
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
-struct list {
-	struct file_sync_file *all;
-	size_t count;
-};
-
 static void set_owner(const char *owner, struct tar_entry *p)
 {
 	char *colon;
@@ -52,20 +47,12 @@ static int build_file_list(const struct file_sync *in,
 
 /* ---- reading the host's files ---- */
 
-/* Find the file that matches a tar entry. In the archive of a directory, names
- * include that directory ("kubernetes/ssl/x.pem"); the archive of a single file
- * has only the base name. */
-static struct file_sync_file *find_by_tar_name(const struct list *l,
-                                               const char *name)
+/* In the archive of a directory, names include that directory
+ * ("kubernetes/ssl/x.pem"); that of a single file has only the base name. */
+static bool has_tar_name(const struct file_sync_file *w, const char *name)
 {
-	for (size_t i = 0; i < l->count; i++) {
-		const char *inside = l->all[i].inside;
-
-		if (strcmp(strncmp(inside, "/etc/", 5) == 0 ? inside + 5
-		           : strrchr(inside, '/') + 1, name) == 0)
-			return &l->all[i];
-	}
-	return NULL;
+	return strcmp(strncmp(w->inside, "/etc/", 5) == 0 ? w->inside + 5
+	              : strrchr(w->inside, '/') + 1, name) == 0;
 }
 
 static int compare(struct tarball_in *t, const struct tar_entry *p,
@@ -86,32 +73,22 @@ static int compare(struct tarball_in *t, const struct tar_entry *p,
 	return rc;
 }
 
-static int pull(void *arg, const void **out_data, size_t *out_len,
-                struct err *e)
+static int read_tar(struct file_sync_file *list, size_t n,
+                    const struct buf *tar, struct err *e)
 {
-	struct buf *tar = arg;
-
-	(void)e;
-	*out_data = tar->data;
-	*out_len = tar->len;
-	tar->len = 0;                   /* the next call reports the end */
-	return 0;
-}
-
-static int read_tar(const struct list *l, struct buf *tar, struct err *e)
-{
+	struct memtar_block unread = { tar->data, tar->len };
 	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry p;
 	bool found = true;
-	int rc = tarball_in_stream(&t, pull, tar, e);
+	int rc = tarball_in_stream(&t, memtar_pull, &unread, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &p, &found, e)) == 0 &&
-	       found) {
-		struct file_sync_file *w = find_by_tar_name(l, p.name);
-
-		if (w != NULL)
-			rc = compare(t, &p, w, e);
-	}
+	       found)
+		for (size_t i = 0; i < n; i++)
+			if (has_tar_name(&list[i], p.name)) {
+				rc = compare(t, &p, &list[i], e);
+				break;
+			}
 	return rc;
 }
 
@@ -141,11 +118,13 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 }
 
 /* Append the content of the only file of `tar`. */
-static int extract_file(struct buf *tar, struct buf *out, struct err *e)
+static int extract_file(const struct buf *tar, struct buf *out, struct err *e)
 {
+	struct memtar_block unread = { tar->data, tar->len };
 	bool found;
 
-	if (tarball_read_one(pull, tar, buf_collect, out, &found, e) < 0)
+	if (tarball_read_one(memtar_pull, &unread, buf_collect, out, &found,
+	                     e) < 0)
 		return -1;
 	return buf_check(out, e);
 }
@@ -176,33 +155,32 @@ int file_sync_read_host(struct fleet_host *h, const char *prefix,
 
 /* Compare the host's files below `path`. If the host has no container to read
  * them through, they all count as missing. */
-static int compare_path(struct fleet_host *h, const struct list *l,
-                        const char *path, struct err *e)
+static int compare_path(struct fleet_host *h, struct file_sync_file *list,
+                        size_t n, const char *path, struct err *e)
 {
 	AUTO(file_wipe) struct buf tar = BUF_INIT(BUF_MAX_STATE);
 
 	if (fetch(h, path, &tar, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	return read_tar(l, &tar, e);
+	return read_tar(list, n, &tar, e);
 }
 
 int file_sync_compare(struct fleet_host *h, struct file_sync_file *list,
                       size_t n, struct err *e)
 {
-	const struct list l = { .all = list, .count = n };
-	int rc = compare_path(h, &l, "/etc/kubernetes", e);
+	int rc = compare_path(h, list, n, "/etc/kubernetes", e);
 
 	for (size_t i = 0; rc == 0 && i < n; i++)
 		if (strncmp(list[i].inside, "/etc/", 5) != 0)
-			rc = compare_path(h, &l, list[i].path, e);
+			rc = compare_path(h, list, n, list[i].path, e);
 	return rc;
 }
 
 /* ---- sending ---- */
 
 /* Sets *out_changed if any file on the host differed. */
-static int send(struct fleet_host *h, const struct list *l, bool plugins,
-                bool *out_changed, struct err *e)
+static int send(struct fleet_host *h, const struct file_sync_file *list,
+                size_t n, bool plugins, bool *out_changed, struct err *e)
 {
 	static const char *const args[] = {
 		"install", "/stage", AGENT_ROOT, NULL,
@@ -219,8 +197,8 @@ static int send(struct fleet_host *h, const struct list *l, bool plugins,
 	char name[400];
 	int rc;
 
-	for (size_t i = 0; i < l->count; i++) {
-		const struct file_sync_file *w = &l->all[i];
+	for (size_t i = 0; i < n; i++) {
+		const struct file_sync_file *w = &list[i];
 
 		(void)snprintf(name, sizeof(name), "stage%s", w->path);
 		if (!w->there && memtar_add(&p, name, &w->part, w->text->data,
@@ -244,7 +222,6 @@ static void report(const struct fleet_host *h, struct file_sync *in)
 int file_sync_files(struct fleet_host *h, struct file_sync *in,
                     struct file_sync_file *list, size_t n, struct err *e)
 {
-	const struct list l = { .all = list, .count = n };
 	bool all_there = true, changed = false;
 	int rc;
 
@@ -252,7 +229,7 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 	 * directory could be slow, because kubeadm may keep full copies of the
 	 * etcd data in it. */
 	if (engine_traits(h->engine)->is_native) {
-		rc = send(h, &l, in->plugins, &changed, e);
+		rc = send(h, list, n, in->plugins, &changed, e);
 		if (changed)
 			report(h, in);
 		return rc;
@@ -264,7 +241,7 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 	if (all_there)
 		return 0;
 	report(h, in);
-	return send(h, &l, in->plugins, &changed, e);
+	return send(h, list, n, in->plugins, &changed, e);
 }
 
 /* List the files that the host should have. */
@@ -308,13 +285,14 @@ static int find_unused(const struct session *session,
                        const struct node_files *files,
                        bool (*is_unused)(const struct node_files *f,
                                        const char *path),
-                      struct buf *tar, struct strvec *out, struct err *e)
+                       const struct buf *tar, struct strvec *out, struct err *e)
 {
+	struct memtar_block unread = { tar->data, tar->len };
 	AUTO_TARBALL struct tarball_in *t = NULL;
 	char path[1100];
 	struct tar_entry p;
 	bool found = true;
-	int rc = tarball_in_stream(&t, pull, tar, e);
+	int rc = tarball_in_stream(&t, memtar_pull, &unread, e);
 
 	while (rc == 0 && (rc = tarball_in_next(t, &p, &found, e)) == 0 &&
 	       found) {

@@ -12,24 +12,22 @@
 static int check_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct session *session = arg;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	bool has_api = false;
 	int rc = component_has(h, "kube-apiserver", &has_api, e);
 
 	if (rc < 0 || !has_api)
 		return rc;
-	if (file_sync_read(h, DESIRED_SSL "encryption.yaml", &text, e) < 0) {
-		rc = e->kind == ERR_MISSING ? 0 : -1;
-	} else if (encryption_rotate_drops(&text, &session->state.encryption)) {
-		(void)err_set(e, ERR_REFUSED, "%s has a Secrets encryption key "
-		              "that the cluster state lacks, and Secrets could "
-		              "become unreadable without it", h->node->address);
-		rc = err_hint(e, "use the current state file, or move this one "
-		              "aside and run 'lifeboat cert recover'; keys "
-		              "from 'custom_config' must stay in cluster.yml");
-	}
-	file_wipe(&text);
-	return rc;
+	if (file_sync_read(h, DESIRED_SSL "encryption.yaml", &text, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (!encryption_rotate_drops(&text, &session->state.encryption))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%s has a Secrets encryption key that "
+	              "the cluster state lacks, and Secrets could become "
+	              "unreadable without it", h->node->address);
+	return err_hint(e, "use the current state file, or move this one aside "
+	                "and run 'lifeboat cert recover'; keys from "
+	                "'custom_config' must stay in cluster.yml");
 }
 
 int secrets_key_guard_check(struct session *session, struct err *e)

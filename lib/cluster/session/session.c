@@ -85,7 +85,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	static const char *const names[] = { "kubelet", "kube-apiserver" };
 	struct session *s = arg;
 	struct config_host *out = &s->c.nodes[h->number].host;
-	struct observed runs = OBSERVED_INIT;
+	AUTO(observed_clear) struct observed runs = OBSERVED_INIT;
 	const struct json *look = NULL;
 	struct transport_facts facts;
 	int rc = h->transport->facts(h, &facts, e);
@@ -109,7 +109,6 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 		host_facts_by_agent(out, look);
 	}
 	h->up = rc == 0;
-	observed_clear(&runs);
 	return rc;
 }
 
@@ -154,6 +153,12 @@ static int check_owner(struct session *s, struct err *e)
 	return 0;
 }
 
+/* During a migration and during its rollback, hosts have both engines. */
+static enum engine_id engine_in_use(const struct session *s)
+{
+	return s->k.engine == ENGINE_KUBEADM ? ENGINE_KUBEADM : s->state.engine;
+}
+
 struct image_search {
 	struct agent_bundle *image;
 	int rc;
@@ -170,15 +175,16 @@ static void *find_image(void *arg)
 
 /* Locate the image while SSH logs in. The ssh processes are started from this
  * thread, because a child process exits with the thread that started it. */
-static int open_fleet(struct session *s, const struct fleet_options *o,
-                      struct err *e)
+static int open_fleet(struct session *s, struct fleet_options o, struct err *e)
 {
 	struct image_search search = { .image = &s->own, .why = ERR_INIT };
 	pthread_t thread;
-	bool threaded =
-		pthread_create(&thread, NULL, find_image, &search) == 0;
-	int rc = fleet_open(&s->fleet, &s->c, o, e);
+	bool threaded = pthread_create(&thread, NULL, find_image, &search) == 0;
+	int rc;
 
+	o.engine = engine_in_use(s);
+	o.bundle = &s->own;
+	rc = fleet_open(&s->fleet, &s->c, &o, e);
 	if (threaded)
 		(void)pthread_join(thread, NULL);
 	else
@@ -188,26 +194,16 @@ static int open_fleet(struct session *s, const struct fleet_options *o,
 	return search.rc < 0 ? -1 : rc;
 }
 
-/* During a migration and during its rollback, hosts have both engines. */
-static enum engine_id engine_in_use(const struct session *s)
-{
-	return s->k.engine == ENGINE_KUBEADM ? ENGINE_KUBEADM : s->state.engine;
-}
-
 int session_connect(struct session *s, const struct fleet_options *o,
                     struct err *e)
 {
-	struct fleet_options own = *o;
-
 	if (s->state.count > 0 && !s->may_migrate)
 		k8s_release_set_engine(&s->k, &s->c, s->state.engine);
 	else if (s->state.engine == ENGINE_RKE)
 		k8s_release_keep_engine(&s->k, &s->c, s->state.kubernetes);
 	k8s_release_keep_etcd(&s->k, &s->c, s->state.kubernetes,
 	                      s->state.etcd_tag);
-	own.engine = engine_in_use(s);
-	own.bundle = &s->own;
-	if (open_fleet(s, &own, e) < 0)
+	if (open_fleet(s, *o, e) < 0)
 		return -1;
 	/* Lock first, because anything read earlier could be stale. */
 	if (o->changes && cluster_lock_take(s, e) < 0)
@@ -222,11 +218,8 @@ int session_connect(struct session *s, const struct fleet_options *o,
 int session_connect_unmanaged(struct session *s, const struct fleet_options *o,
                               struct err *e)
 {
-	struct fleet_options own = *o;
-
-	own.engine = s->k.engine = ENGINE_KUBEADM;
-	own.bundle = &s->own;
-	return open_fleet(s, &own, e);
+	s->k.engine = ENGINE_KUBEADM;
+	return open_fleet(s, *o, e);
 }
 
 /* Return true if `planned` is the member's release or a later patch release. */
