@@ -16,7 +16,7 @@
 #include "cluster/preflight/preflight_ports.h"
 #include "cluster/session/ownership.h"
 #include "util/base/clock.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
 
 #define GIB (UINT64_C(1) << 30)
@@ -65,14 +65,6 @@ static const char *const components[COMPONENTS] = {
 	"etcd", "kube-apiserver", "kubelet",
 };
 
-static int find_components(struct fleet_host *h, struct facts *f, struct err *e)
-{
-	for (int i = 0; i < COMPONENTS; i++)
-		if (component_has(h, components[i], &f->runs[i], e) < 0)
-			return -1;
-	return 0;
-}
-
 /* Read the host's facts and estimate its clock skew. The host read its clock
  * between our two readings, so only a time outside that range counts as
  * skew. */
@@ -90,8 +82,6 @@ static int read_system(struct fleet_host *h, struct facts *f, struct err *e)
 		f->skew_ms = (there - before) / 1000000;
 	else if (there > after)
 		f->skew_ms = (there - after) / 1000000;
-	else
-		f->skew_ms = 0;
 	return 0;
 }
 
@@ -116,9 +106,13 @@ static int read_all(struct fleet_host *h, void *arg, struct err *e)
 	const struct preflight *j = arg;
 	struct facts *f = &j->of[h->number];
 
-	if (read_system(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    (!engine_traits(h->engine)->has_static_pods &&
-	     ownership_kubeadm(h, &f->kubeadm, e) < 0))
+	if (read_system(h, f, e) < 0)
+		return -1;
+	for (int i = 0; i < COMPONENTS; i++)
+		if (component_has(h, components[i], &f->runs[i], e) < 0)
+			return -1;
+	if (!engine_traits(h->engine)->has_static_pods &&
+	    ownership_kubeadm(h, &f->kubeadm, e) < 0)
 		return -1;
 	return read_host_facts(j, h, e);
 }
@@ -161,12 +155,10 @@ static void check_disk(const struct preflight *j, size_t host,
 {
 	const char *directory = json_text(json_member(d, "folder"));
 	uint64_t left = number(d, "freeBytes"), sync = number(d, "syncUs");
-	char size[UNITS_TEXT];
 
-	units_format_bytes(left, size);
 	if (left < 5 * GIB)
 		note(j, host, left < GIB ? DIAG_ERROR : DIAG_WARNING,
-		     "only %s free in %s", size, directory);
+		     "only %s free in %s", SHOWN_BYTES(left), directory);
 	if (json_member(d, "freeInodes") != NULL &&
 	    number(d, "freeInodes") < 10000)
 		note(j, host, DIAG_ERROR, "only %" PRIu64 " inodes are free in "
@@ -199,12 +191,11 @@ static void check_machine(const struct preflight *j, size_t host,
 {
 	bool control = (j->f->hosts[host].node->roles & CONFIG_CONTROL) != 0;
 	uint64_t memory = number(f->host, "memoryBytes");
-	char size[UNITS_TEXT];
 
-	units_format_bytes(memory, size);
 	if (control && memory < 2 * GIB)
 		note(j, host, DIAG_WARNING, "only %s of memory; a control "
-		     "plane node should have at least 2 GiB", size);
+		     "plane node should have at least 2 GiB",
+		     SHOWN_BYTES(memory));
 	if (number(f->host, "swapBytes") > 0)
 		note(j, host, DIAG_WARNING,
 		     "swap is enabled, which can slow down etcd and pods; run "
@@ -298,26 +289,23 @@ static void check_limit(const struct preflight *j, size_t host,
 	int n = reservations_limits_on(j->f->c, &j->f->c->nodes[host], all);
 	uint64_t used = number(f->host, "systemBytes");
 	uint64_t limit = number(f->host, "systemLimitBytes"), wanted = 0;
-	char used_text[UNITS_TEXT], limit_text[UNITS_TEXT];
 
 	for (int i = 0; i < n; i++)
 		if (reservations_is_systems(&all[i]))
 			wanted = (uint64_t)all[i].memory;
-	units_format_bytes(used, used_text);
-	units_format_bytes(wanted > 0 ? wanted : limit, limit_text);
 	/* Near the limit, programs may already be short of memory. */
 	if (wanted > 0 && used > wanted / 10 * 9)
 		note(j, host, DIAG_WARNING,
 		     "system.slice uses %s of memory, "
 		     "and the kubelet limits it to %s; raise system-reserved, "
 		     "or remove it from enforce-node-allocatable",
-		     used_text, limit_text);
+		     SHOWN_BYTES(used), SHOWN_BYTES(wanted));
 	else if (wanted == 0 && limit > 0)
 		note(j, host, DIAG_WARNING,
 		     "system.slice is limited to %s of memory, possibly by an "
 		     "earlier kubelet; to remove the limit, run 'systemctl "
 		     "set-property --runtime system.slice MemoryMax=infinity'",
-		     limit_text);
+		     SHOWN_BYTES(limit));
 }
 
 /* The kubelet talks to Docker through cri-dockerd from rke-tools. Versions

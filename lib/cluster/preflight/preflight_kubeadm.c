@@ -11,7 +11,7 @@
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/host_facts.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
 
 #define NOTE(level, ...) diag_add(notes, level, 0, 0, p->address, __VA_ARGS__)
@@ -112,18 +112,15 @@ static void check_free_space(const struct host_facts *p, struct diag *notes)
 {
 	const struct json *all = json_member(p->programs, "freeBytes"), *one;
 	struct err ignored = ERR_INIT;
-	char size[UNITS_TEXT];
 	const char *directory;
 	void *it = NULL;
 	uint64_t left;
 
-	while (all != NULL && (directory = json_each(all, &it, &one)) != NULL) {
-		if (json_get_u64(one, "", &left, &ignored) < 0 ||
-		    left >= MIN_FREE_BYTES)
-			continue;
-		units_format_bytes(left, size);
-		NOTE(DIAG_ERROR, "only %s free in %.60s", size, directory);
-	}
+	while (all != NULL && (directory = json_each(all, &it, &one)) != NULL)
+		if (json_get_u64(one, "", &left, &ignored) == 0 &&
+		    left < MIN_FREE_BYTES)
+			NOTE(DIAG_ERROR, "only %s free in %.60s",
+			     SHOWN_BYTES(left), directory);
 }
 
 /* The agent lists the missing programs of both transports. */
