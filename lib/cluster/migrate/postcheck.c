@@ -153,23 +153,23 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	struct wait w = wait_begin(a->limit);
 	char name[40], path[100], delete[130];
-	struct json *pod = NULL;
-	int code = -1, rc;
+	int code = -1;
 
 	(void)snprintf(name, sizeof(name), "lifeboat-probe-%zu", h->number);
 	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods/%s", name);
 	(void)snprintf(delete, sizeof(delete), "%s?gracePeriodSeconds=0", path);
 	print_pod(p, h, name, a->seconds, a->by_name, &body);
 	if (buf_check(&body, e) < 0 ||
-	    kube_api_delete(p->session, delete, NULL, e) < 0)
-		rc = -1;
-	else
-		rc = kube_api_send(p->session, "POST", KUBE_API_SYSTEM "pods",
-		                   body.data, e);
-	while (rc == 0 && code < 0 && wait_more(&w)) {
-		rc = kube_api_get(p->session, path, &pod, e);
+	    kube_api_delete(p->session, delete, NULL, e) < 0 ||
+	    kube_api_send(p->session, "POST", KUBE_API_SYSTEM "pods", body.data,
+	                  e) < 0)
+		return -1;
+	while (code < 0 && wait_more(&w)) {
+		AUTO_JSON struct json *pod = NULL;
+
+		if (kube_api_get(p->session, path, &pod, e) < 0)
+			return -1;
 		code = read_exit_code(pod, a->why);
-		json_free(pod);
 	}
 	if (code < 0)
 		a->result = POSTCHECK_NOTHING;
@@ -179,7 +179,7 @@ static int run_pod(const struct postcheck *p, const struct fleet_host *h,
 		a->result = POSTCHECK_ADDRESS;
 	else
 		a->result = POSTCHECK_STARTS;
-	return rc < 0 ? -1 : kube_api_delete(p->session, delete, NULL, e);
+	return kube_api_delete(p->session, delete, NULL, e);
 }
 
 static int send_image(const struct postcheck *p, struct fleet_host *h,
@@ -210,7 +210,7 @@ static bool drains_dns(const struct session *session,
 
 struct round {
 	struct postcheck *p;
-	struct nodes all;
+	const struct nodes *all;
 };
 
 /* Run the baseline probe pod on a node. A migrated node is skipped unless it is
@@ -219,7 +219,7 @@ struct round {
 static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct round *r = arg;
-	const struct nodes_one *n = nodes_of(&r->all, h->node);
+	const struct nodes_one *n = nodes_of(r->all, h->node);
 	struct postcheck *p = r->p;
 	struct attempt a = {
 		.seconds = BEFORE_S, .limit = WAIT_PROBE,
@@ -257,8 +257,8 @@ static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 
 int postcheck_baseline(struct postcheck *p, struct err *e)
 {
-	struct round r = { .p = p, .all = NODES_INIT };
-	int rc;
+	AUTO(nodes_clear) struct nodes all = NODES_INIT;
+	struct round r = { .p = p, .all = &all };
 
 	if (p->token.len == 0)
 		return 0;
@@ -267,12 +267,10 @@ int postcheck_baseline(struct postcheck *p, struct err *e)
 		return err_nomem(e);
 	if (agent_bundle_find_probe(&p->image, e) < 0 ||
 	    kube_api_has(p->session, KUBE_API_SYSTEM "services/kube-dns",
-	                 &p->has_dns, e) < 0)
+	                 &p->has_dns, e) < 0 ||
+	    nodes_read(&all, p->session, e) < 0)
 		return -1;
-	rc = nodes_read(&r.all, p->session, e) < 0 ? -1
-	     : fleet_all(&p->session->fleet, ~0U, probe_node, &r, e);
-	nodes_clear(&r.all);
-	return rc;
+	return fleet_all(&p->session->fleet, ~0U, probe_node, &r, e);
 }
 
 static int check_kubelet(struct postcheck *p, const struct fleet_host *h,

@@ -34,23 +34,23 @@ static int remove_containers(struct cleanup *j, struct fleet_host *h,
 {
 	AUTO(desired_clear) struct desired d = { .count = 0 };
 	AUTO(service_names_clear) struct service_names names = { 0 };
-	int rc = desired_node(&j->session->c, &j->session->k, h->number, &d, e);
 
-	if (rc == 0)
-		rc = h->services->list(h, &names, e);
-	for (size_t i = 0; rc == 0 && i < names.all.count; i++) {
+	if (desired_node(&j->session->c, &j->session->k, h->number, &d,
+	                 e) < 0 ||
+	    h->services->list(h, &names, e) < 0)
+		return -1;
+	for (size_t i = 0; i < names.all.count; i++) {
 		const char *name = names.all.list[i];
-		const struct desired_container *want;
+		const struct desired_container *want = desired_find(&d, name);
 
-		if (!drift_is_rke(name))
-			continue;
-		want = desired_find(&d, name);
-		if (want != NULL && want->kind == DESIRED_CONTAINER)
+		if (!drift_is_rke(name) ||
+		    (want != NULL && want->kind == DESIRED_CONTAINER))
 			continue;
 		report(j, h->node->address, name);
-		rc = j->dry ? 0 : h->services->remove(h, name, e);
+		if (!j->dry && h->services->remove(h, name, e) < 0)
+			return -1;
 	}
-	return rc;
+	return 0;
 }
 
 /* RKE keeps copies of all keys in .tmp. */
