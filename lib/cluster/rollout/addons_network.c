@@ -27,16 +27,6 @@ static void pin(struct network_manifest *m, const char *note)
 		STR_COPY(m->sha256, sha256);
 }
 
-static int digest_mismatch(const struct network_manifest *m, const char *actual,
-                           struct err *e)
-{
-	(void)err_set(e, ERR_REFUSED, "the %s manifest at '%.150s' has "
-	              "changed: its SHA-256 is %s, expected %s",
-	              m->network, m->from, actual, m->sha256);
-	return err_hint(e, "review the changes; to accept them, pin the new "
-	                "digest: " PIN);
-}
-
 /* Fetch the manifest and verify its digest. */
 static int fetch_manifest(const struct session *session,
                           const struct network_manifest *m, struct buf *out,
@@ -47,8 +37,13 @@ static int fetch_manifest(const struct session *session,
 	if (digest_of_hex(out->data == NULL ? "" : out->data, out->len, sha256,
 	                  e) < 0)
 		return -1;
-	return m->sha256[0] == '\0' || strcasecmp(m->sha256, sha256) == 0
-	       ? 0 : digest_mismatch(m, sha256, e);
+	if (m->sha256[0] == '\0' || strcasecmp(m->sha256, sha256) == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the %s manifest at '%.150s' has "
+	              "changed: its SHA-256 is %s, expected %s",
+	              m->network, m->from, sha256, m->sha256);
+	return err_hint(e, "review the changes; to accept them, pin the new "
+	                "digest: " PIN);
 }
 
 /* Add the manifest's objects and apply the cluster's settings to them. */

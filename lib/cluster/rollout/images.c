@@ -12,6 +12,7 @@
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/desired.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/pack/tarball.h"
 
 /* ---- reading archives ---- */
@@ -38,13 +39,8 @@ static int read_names(struct tarball_in *t, struct strvec *names, struct err *e)
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct json *tags;
 	AUTO_JSON struct json *j = NULL;
-	const void *data;
-	size_t len;
-	int rc;
 
-	while ((rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
-		buf_append(&text, data, len);
-	if (rc < 0 || buf_check(&text, e) < 0 ||
+	if (tarball_in_copy(t, buf_collect, &text, e) < 0 ||
 	    json_parse(&j, text.data, text.len, BUF_MAX_TEXT, e) < 0)
 		return -1;
 	for (size_t i = 0; i < json_count(j); i++) {
@@ -59,10 +55,11 @@ static int read_names(struct tarball_in *t, struct strvec *names, struct err *e)
 
 static int read_archive(struct images_archive *a, struct err *e)
 {
-	struct tarball_in *t = NULL;
+	AUTO_FD int fd = open(a->path, O_RDONLY | O_CLOEXEC);
+	AUTO_TARBALL struct tarball_in *t = NULL;
 	struct tar_entry p;
 	bool found = true, known = false;
-	int fd = open(a->path, O_RDONLY | O_CLOEXEC), rc;
+	int rc;
 
 	if (fd < 0)
 		return err_sys(e, "cannot open image archive '%s'", a->path);
@@ -73,8 +70,6 @@ static int read_archive(struct images_archive *a, struct err *e)
 		if (known)
 			rc = read_names(t, &a->names, e);
 	}
-	tarball_in_free(t);
-	(void)close(fd);
 	if (rc == 0 && known)
 		return strvec_check(&a->names, e);
 	if (rc < 0 && e->kind == ERR_SYS)
@@ -87,18 +82,17 @@ int images_open(struct images *im, const struct config *c,
                 const struct k8s_release *k, const char *file, struct err *e)
 {
 	const struct yaml_node *list = config_find(c, "images");
+	const struct yaml_node *first = list == NULL ? NULL : list->first;
 	const char *slash = strrchr(file, '/');
 	size_t n = 0;
 
 	*im = (struct images){ .c = c, .k = k };
-	for (const struct yaml_node *i = list == NULL ? NULL : list->first;
-	     i != NULL; i = i->next)
+	for (const struct yaml_node *i = first; i != NULL; i = i->next)
 		n++;
 	im->list = calloc(n + 1, sizeof(*im->list));
 	if (im->list == NULL)
 		return err_nomem(e);
-	for (const struct yaml_node *i = list == NULL ? NULL : list->first;
-	     i != NULL; i = i->next) {
+	for (const struct yaml_node *i = first; i != NULL; i = i->next) {
 		struct images_archive *a = &im->list[im->count++];
 
 		(void)snprintf(a->path, sizeof(a->path), "%.*s%s",

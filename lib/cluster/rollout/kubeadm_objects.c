@@ -20,6 +20,8 @@
 #define RBAC "/apis/rbac.authorization.k8s.io/v1/"
 #define CONFIG KUBE_API_SYSTEM "configmaps/kubeadm-config"
 #define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
+/* `kubeadm join` learns the address and the CA of the API from this. */
+#define CLUSTER_INFO "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 /* The annotation on CONFIG that holds the digest of kube-proxy's settings.
  * Another one, DESIRED_DIGEST, holds the digest of kubeadm's configuration. */
 #define PROXY_DIGEST "lifeboat.proxy"
@@ -154,23 +156,22 @@ static int wait_pod(const struct session *session, const struct fleet_host *h,
                     struct err *e)
 {
 	struct wait w = wait_begin(WAIT_COMPONENT);
-	struct json *all = NULL;
 	char path[500];
-	size_t count;
 
 	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods?"
 	               "resourceVersion=0&labelSelector=k8s-app%%3Dkube-proxy&"
 	               "fieldSelector=status.phase%%3DRunning,"
 	               "spec.nodeName%%3D%s", h->node->name);
 	do {
+		AUTO_JSON struct json *all = NULL;
+
 		if (kube_api_get(session, path, &all, e) < 0)
 			return -1;
-		count = json_count(json_member(all, "items"));
-		json_free(all);
-	} while (count == 0 && wait_more(&w));
-	return count > 0 ? 0 : err_set(e, ERR_REMOTE,
-	                               "%s: the kube-proxy pod did not start",
-	                               h->node->address);
+		if (json_count(json_member(all, "items")) > 0)
+			return 0;
+	} while (wait_more(&w));
+	return err_set(e, ERR_REMOTE, "%s: the kube-proxy pod did not start",
+	               h->node->address);
 }
 
 /* Stop RKE's kube-proxy container once the kube-proxy pod runs. Both briefly
@@ -223,8 +224,7 @@ static int remove_all(const struct objects *j, struct err *e)
 		BINDING("kubelet-bootstrap"),
 		BINDING("node-autoapprove-bootstrap"),
 		BINDING("node-autoapprove-certificate-rotation"),
-		RBAC "clusterroles/kubeadm:get-nodes",
-		"/api/v1/namespaces/kube-public/configmaps/cluster-info",
+		RBAC "clusterroles/kubeadm:get-nodes", CLUSTER_INFO,
 		KUBE_API_SYSTEM "configmaps/kubelet-config", CONFIG,
 	};
 #undef ROLE
@@ -258,11 +258,6 @@ static struct fleet_host *find_control_plane(struct fleet *f)
 			return h;
 	return fleet_next(f, CONFIG_CONTROL, NULL);
 }
-
-/* The ConfigMap from which `kubeadm join` learns the address and the CA of the
- * API. */
-
-#define PATH "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 
 /* Copy `kubeconfig` to `out`, replacing the rest of the line after `key`. */
 static void set_value(const char *kubeconfig, const char *key,
@@ -307,7 +302,7 @@ static int cluster_info_rollout(struct rollout *r, struct err *e)
 	AUTO_JSON struct json *map = NULL;
 	const char *old;
 
-	if (kube_api_get(r->session, PATH, &map, e) < 0)
+	if (kube_api_get(r->session, CLUSTER_INFO, &map, e) < 0)
 		return -1;
 	old = json_text_at(map, "data.kubeconfig");
 	if (old[0] == '\0')
@@ -319,7 +314,8 @@ static int cluster_info_rollout(struct rollout *r, struct err *e)
 	r->changed++;
 	reporter_change(&r->session->events, NULL, "cluster-info", "applying");
 	/* The controller manager signs it again for each bootstrap token. */
-	return kube_api_set_data(r->session, PATH, "kubeconfig", text.data, e);
+	return kube_api_set_data(r->session, CLUSTER_INFO, "kubeconfig",
+	                         text.data, e);
 }
 
 int kubeadm_objects_rollout(struct rollout *r, bool early, struct err *e)

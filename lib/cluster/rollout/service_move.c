@@ -9,7 +9,7 @@
 int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
                             struct err *e)
 {
-	struct service_names names = { .all = STRVEC_INIT };
+	AUTO(service_names_clear) struct service_names names = { 0 };
 	struct err ignored = ERR_INIT;
 	struct fleet_host *docker = NULL;
 	int rc;
@@ -21,7 +21,6 @@ int service_move_is_pending(struct fleet_host *h, const char *name, bool *out,
 		return 0;
 	rc = docker->services->list(docker, &names, e);
 	*out = strvec_has(&names.managed, name);
-	service_names_clear(&names);
 	return rc;
 }
 

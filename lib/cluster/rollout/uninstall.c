@@ -42,18 +42,20 @@ static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
 	struct err ignored = ERR_INIT;
 	const char *runtime;
 	bool exists = false;
-	int rc = component_is_kubeadms(h, "kubelet", &exists, e);
 
-	if (rc < 0 || !exists)
-		return rc;
-	rc = component_read(h, "kubelet", &kubelet, e) < 0 ? -1
-	     : component_stop(h, "kubelet", 0, e);
-	runtime = rc < 0 ? NULL : strvec_get(&kubelet.list[0].args,
-	                                     "--container-runtime-endpoint");
+	if (component_is_kubeadms(h, "kubelet", &exists, e) < 0)
+		return -1;
+	if (!exists)
+		return 0;
+	if (component_read(h, "kubelet", &kubelet, e) < 0 ||
+	    component_stop(h, "kubelet", 0, e) < 0)
+		return -1;
+	runtime = strvec_get(&kubelet.list[0].args,
+	                     "--container-runtime-endpoint");
 	if (runtime != NULL)
 		(void)!kubeadm_host_call(h, "empty", runtime, NULL, NULL,
 		                         &ignored);
-	return rc < 0 ? -1 : component_remove(h, "kubelet", e);
+	return component_remove(h, "kubelet", e);
 }
 
 /* Remove the kubelet first, or it would restart its pods. */
@@ -93,9 +95,6 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 
 static void add_dirs(const struct uninstall *c, struct strvec *out)
 {
-	static const char *const with_prefix[] = {
-		"/var/lib/kubelet", "/var/lib/cni",
-	};
 	/* Keep net.d itself: containerd watches it and would miss a new one. */
 	static const char *const others[] = {
 		"/var/lib/kubelet", "/etc/cni/net.d/", "/var/lib/calico",
@@ -104,8 +103,8 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 	};
 	const char *prefix = config_prefix(&c->session->c);
 
-	for (size_t i = 0; i < COUNT(with_prefix); i++)
-		strvec_add(out, "%s%s", prefix, with_prefix[i]);
+	strvec_add(out, "%s/var/lib/kubelet", prefix);
+	strvec_add(out, "%s/var/lib/cni", prefix);
 	for (size_t i = 0; i < COUNT(others); i++)
 		strvec_add(out, "%s", others[i]);
 	/* With kubeadm, the CNI plugins belong to a system package and are
