@@ -250,20 +250,17 @@ int node_objects_await_leases(const struct session *s,
 int node_objects_check_api(const struct session *s, struct fleet_host *h,
                            struct err *e)
 {
-	const struct desired_container api = {
-		.name = "kube-apiserver",
-		.health = "https://127.0.0.1:6443/readyz",
-	};
 	AUTO(file_wipe) struct buf secret = BUF_INIT(BUF_MAX_RPC);
 	struct tunnel_http_call c = {
 		.way = FLEET_API, .path = "/api/v1/secrets?limit=1",
 		.text = &secret,
 	};
-	int rc = component_health_wait(h, &s->id, &api, e);
 
-	if (rc == 0 && tunnel_http_send(h, &s->id, &c, e) < 0)
-		rc = err_wrap(e, "cannot read a Secret");
-	return rc;
+	if (component_health_wait_for(h, &s->id, "kube-apiserver", e) < 0)
+		return -1;
+	if (tunnel_http_send(h, &s->id, &c, e) < 0)
+		return err_wrap(e, "cannot read a Secret");
+	return 0;
 }
 
 struct unready {

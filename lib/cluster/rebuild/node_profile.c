@@ -68,13 +68,11 @@ const char *node_profile_manifest_name(const struct node_tar *files,
 static const struct yaml_node *find_named(const struct yaml_node *root,
                                           const char *part, const char *name)
 {
-	const struct yaml_node *list;
 	char plural[16];
 
 	(void)snprintf(plural, sizeof(plural), "%ss", part);
-	list = yaml_get(root, plural);
-	for (const struct yaml_node *n = list != NULL ? list->first : NULL;
-	     n != NULL; n = n->next)
+	for (const struct yaml_node *n = yaml_first(root, plural); n != NULL;
+	     n = n->next)
 		if (strcmp(config_text_in(n, "name", ""), name) == 0)
 			return yaml_get(n, part);
 	return NULL;

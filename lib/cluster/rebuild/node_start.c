@@ -14,6 +14,7 @@
 #include "db/distro/launch_read.h"
 #include "util/base/proc.h"
 #include "util/base/str.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -28,16 +29,14 @@ static int check_address(const char *host, const char *source,
 		.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM,
 	};
 	struct addrinfo *a;
+	AUTO_FD int fd = -1;
 	bool is_missing;
-	int fd;
 
 	if (host == NULL || getaddrinfo(host, NULL, &hints, &a) != 0)
 		return 0;
 	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	is_missing = fd >= 0 && bind(fd, a->ai_addr, a->ai_addrlen) < 0 &&
 	             errno == EADDRNOTAVAIL;
-	if (fd >= 0)
-		(void)close(fd);
 	freeaddrinfo(a);
 	if (!is_missing)
 		return 0;
@@ -175,20 +174,17 @@ static bool is_mounted_by_plugin(const struct node_tar *files, const char *path)
 
 static bool is_dead_socket(const char *root, const char *path)
 {
-	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
-	                      SOCK_NONBLOCK, 0);
+	AUTO_FD int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
+	                        SOCK_NONBLOCK, 0);
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	char local[PATH_MAX];
-	bool is;
 
 	if (fd < 0)
 		return false;
 	rooted_path(root, path, local);
 	str_copy_upto(to.sun_path, sizeof(to.sun_path), local, strlen(local));
-	is = connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
-	     (errno == ENOENT || errno == ECONNREFUSED);
-	(void)close(fd);
-	return is;
+	return connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 &&
+	       (errno == ENOENT || errno == ECONNREFUSED);
 }
 
 /* Check the providers in and below `n`.  "/@" begins an abstract socket. */

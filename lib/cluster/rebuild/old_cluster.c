@@ -94,19 +94,20 @@ static bool reaches(const struct changelog_index *logs,
 int old_cluster_find_growth(const struct old_cluster_logs *l,
                             char node[NAME_NODE_MAX + 1], struct err *e)
 {
-	struct recovery_points now = RECOVERY_POINTS_INIT;
-	int rc = backup_set_read_points(l->set, &now, e);
+	AUTO(recovery_points_clear) struct recovery_points now =
+		RECOVERY_POINTS_INIT;
 
-	for (size_t i = 0; rc == 0 && i < now.changes.count; i++) {
+	if (backup_set_read_points(l->set, &now, e) < 0)
+		return -1;
+	for (size_t i = 0; i < now.changes.count; i++) {
 		const struct changelog_index_chain *c = &now.changes.chains[i];
 
 		if (is_ours(l, &now, c) && !reaches(&l->first.changes, c)) {
 			(void)snprintf(node, NAME_NODE_MAX + 1, "%s", c->node);
-			rc = 1;
+			return 1;
 		}
 	}
-	recovery_points_clear(&now);
-	return rc;
+	return 0;
 }
 
 void old_cluster_clear_logs(struct old_cluster_logs *l)
