@@ -1,7 +1,6 @@
 /* cmd_facts.c - the "look" command: collect host facts for preflight checks. */
 #include "agent/onhost/commands.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

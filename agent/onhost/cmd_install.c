@@ -1,7 +1,6 @@
 /* cmd_install.c - the "install" command: copy staged files to the host. */
 #include "agent/onhost/commands.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

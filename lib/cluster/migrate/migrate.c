@@ -2,8 +2,6 @@
  * back. */
 #include "cluster/migrate/migrate.h"
 
-#include <stdio.h>
-
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"

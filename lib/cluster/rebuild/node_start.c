@@ -6,7 +6,6 @@
 #include <netdb.h>
 #include <string.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include "cluster/preflight/preflight_kubeadm.h"
 #include "cluster/rebuild/word_map.h"

@@ -2,7 +2,6 @@
  * hosts. */
 #include "cluster/rollout/member_join.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

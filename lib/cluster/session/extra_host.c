@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#include "cluster/hosts/transport_sudo.h"
-
 static const struct config_node *first_control_plane(const struct config *c)
 {
 	for (size_t i = 0; i < c->count; i++)
