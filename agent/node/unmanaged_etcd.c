@@ -14,8 +14,6 @@
 #include "util/files/fd.h"
 #include "util/files/file.h"
 
-/* ---- directories ---- */
-
 /* The kubelet creates the missing directories of a pod.  For a service, the
  * right owner of a new directory is unknown. */
 static int resolve(const struct unmanaged_etcd *etcd, const char *path,
@@ -108,8 +106,6 @@ int unmanaged_etcd_find(struct unmanaged_etcd *out, struct err *e)
 	out->exists = out->is_unit || out->launch.args.count > 0;
 	return out->exists ? find_directories(out, e) : 0;
 }
-
-/* ---- data ---- */
 
 void unmanaged_etcd_database(const struct unmanaged_etcd *etcd,
                              char out[PATH_MAX])

@@ -60,8 +60,6 @@ int unmanaged_unit_start(struct err *e)
 	return SYSTEMCTL(e, "daemon-reload") < 0 ? -1 : start(e);
 }
 
-/* ---- joining ---- */
-
 /* kubespray can run etcd in Docker, through a script that ignores flags. */
 static bool takes_flags(const struct launch *l)
 {
@@ -112,8 +110,6 @@ int unmanaged_unit_join(const char *members, struct err *e)
 	print_join(l.commands.list[0], members, &text);
 	return write_drop_in(&text, e) < 0 ? -1 : start(e);
 }
-
-/* ---- status ---- */
 
 int unmanaged_unit_why(struct err *e)
 {

@@ -52,8 +52,6 @@ static uint64_t memory(const char *key)
 	return kib << 10;
 }
 
-/* ---- disks ---- */
-
 static int by_value(const void *a, const void *b)
 {
 	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
@@ -115,8 +113,6 @@ static void append_disk(struct jsonout *o, const char *root,
 	jsonout_end(o);
 }
 
-/* ---- system.slice ---- */
-
 /* Read the number after `key`, which may be "", in a file of system.slice.
  * Return 0 if there is none, as for "max". */
 static uint64_t slice_value(const char *root, bool v2, const char *file,
@@ -147,8 +143,6 @@ static void append_system(struct jsonout *o, const char *root, bool v2)
 	jsonout_u64(o, "systemLimitBytes", limit >> 60 == 0 ? limit : 0);
 }
 
-/* ---- ports ---- */
-
 /* Append the listening ports from a table such as /proc/net/tcp. */
 static void append_ports(struct jsonout *o, const char *table)
 {
@@ -165,8 +159,6 @@ static void append_ports(struct jsonout *o, const char *table)
 	if (f != NULL)
 		(void)fclose(f);
 }
-
-/* ---- the command ---- */
 
 int cmd_facts_run(int argc, char **argv, struct err *e)
 {

@@ -16,8 +16,6 @@
 
 enum { PORTS_MAX = 64, PAIRS_MAX = 4096 };
 
-/* ---- listening ---- */
-
 static int open_port(const char *port)
 {
 	const struct addrinfo hints = {
@@ -71,8 +69,6 @@ int cmd_ports_listen(int argc, char **argv, struct err *e)
 		(void)close(fds[i].fd);
 	return 0;
 }
-
-/* ---- connecting ---- */
 
 /* Start a non-blocking connect. Return -1 with errno if it fails at once. */
 static int start_connect(const char *host, const char *port)

@@ -17,8 +17,6 @@
 #include "util/base/strvec.h"
 #include "util/files/dir_walk.h"
 
-/* ---- mounts ---- */
-
 /* Find the last mount under `directory`, which no other mount can hide; "" if
  * there is none. */
 static int last_mount(const char *directory, char out[4096], struct err *e)
@@ -51,8 +49,6 @@ static int unmount_all(const char *directory, struct err *e)
 	}
 	return -1;
 }
-
-/* ---- files ---- */
 
 #define SPARE "--spare="
 
@@ -119,8 +115,6 @@ static int remove_one(const struct dir_walk_entry *t, void *arg, struct err *e)
 		return 0;
 	return err_sys(e, "cannot remove '%s'", t->path);
 }
-
-/* ---- the command ---- */
 
 /* Remove a directory. If `name` is a symbolic link, its target is only emptied,
  * so that the link keeps working. */

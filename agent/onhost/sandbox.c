@@ -28,8 +28,6 @@ static int join(char out[PATH_MAX], const char *parent, const char *name,
 	return 0;
 }
 
-/* ---- mounts ---- */
-
 /* Mount the host's directory `from` at `inside`. */
 static int bind_dir(const char *from, const char *inside, struct err *e)
 {
@@ -142,8 +140,6 @@ static int join_network(const char *name, struct err *e)
 		return err_sys(e, "cannot join the network of '%s'", name);
 	return 0;
 }
-
-/* ---- files ---- */
 
 /* Copy the host's settings for resolving names. */
 static int copy_resolver(struct err *e)

@@ -68,8 +68,6 @@ int component_runs(struct fleet_host *h, const char *name, bool *out,
 	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
 
-/* ---- stopping, starting and removing ---- */
-
 int component_stop(struct fleet_host *h, const char *name, unsigned grace_s,
                    struct err *e)
 {

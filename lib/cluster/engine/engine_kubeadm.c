@@ -94,8 +94,6 @@ static int remove_component(struct fleet_host *h, const char *name,
 	return kubeadm_host_call(h, "remove", name, NULL, NULL, e);
 }
 
-/* ---- replacing a component ---- */
-
 static int stage(const struct engine_change *c, struct err *e)
 {
 	return kubeadm_host_stage(c->cluster, c->h, c->want, e);

@@ -82,8 +82,6 @@ static int remove_container(struct fleet_host *h, const char *name,
 	return h->services->remove(h, name, e);
 }
 
-/* ---- replacing a component ---- */
-
 /* A replaced container is kept under this name, as in RKE. */
 static void old_name_of(const char *name, char out[NAME_SIZE])
 {

@@ -63,8 +63,6 @@ int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
 	return agent_run(h, &o, output, e);
 }
 
-/* ---- kubeadm's input files ---- */
-
 /* Consumes and wipes `text`, because the user's environment variables in it may
  * be secret. */
 static int add(struct memtar *p, const char *path, struct buf *text,
@@ -168,8 +166,6 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 		return -1;
 	return agent_run(h, &o, NULL, e);
 }
-
-/* ---- images ---- */
 
 int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        const struct strvec *images, const char *extra,

@@ -10,8 +10,6 @@
 /* Docker's default is 1024, so the host's own etcd has priority. */
 enum { TEMPORARY_SHARES = 128 };
 
-/* ---- queries ---- */
-
 static int has(struct fleet_host *h, const char *name, bool *out,
                struct err *e)
 {
@@ -104,8 +102,6 @@ static void log_command(const char *name, char out[SERVICE_LOG_COMMAND])
 {
 	(void)snprintf(out, SERVICE_LOG_COMMAND, "docker logs %.60s", name);
 }
-
-/* ---- changes ---- */
 
 static int create(struct fleet_host *h, const struct desired_container *want,
                   const char *digest, struct err *e)

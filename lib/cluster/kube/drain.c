@@ -14,8 +14,6 @@
 
 enum { POLICY_V1_SINCE = 22 };
 
-/* ---- cordoning ---- */
-
 static int patch(const struct session *session, const char *name,
                  const char *mark, const char *closed, struct err *e)
 {
@@ -48,8 +46,6 @@ int drain_uncordon(const struct session *session, const struct nodes *all,
 	}
 	return 0;
 }
-
-/* ---- evicting pods ---- */
 
 static int evict(const struct session *session, const struct json *pod,
                  long long grace_s, struct err *e)

@@ -35,8 +35,6 @@ void drain_pods_read(struct drain_pods_rules *out, const struct config *c)
 	};
 }
 
-/* ---- classifying pods ---- */
-
 static bool has_terminated(const struct json *pod)
 {
 	return json_is_text(pod, "status.phase", "Succeeded") ||
@@ -86,8 +84,6 @@ bool drain_pods_evicts(const struct json *pod,
 	return !has_terminated(pod) && !is_static(pod) &&
 	       strcmp(controller(pod), "DaemonSet") != 0;
 }
-
-/* ---- pods that block a drain ---- */
 
 enum reason { UNMANAGED, LOCAL, DAEMON_SET, REASONS };
 

@@ -42,8 +42,6 @@ int member_move_leader(const struct fleet_host *h,
 	return c == NULL ? -1 : etcd_maintenance_move_leader(c, 0, to, e);
 }
 
-/* ---- configuration ---- */
-
 /* The image "rancher/coreos-etcd:v3.4.3-rancher1" gives the version 3.4. */
 static void copy_container(struct member *out, const char *user,
                            const char *image)

@@ -11,8 +11,6 @@
 #include "cluster/rollout/kubeadm_objects.h"
 #include "cluster/rollout/rolling_update.h"
 
-/* ---- determining the direction ---- */
-
 static int count_containers(struct fleet_host *h, void *arg, struct err *e)
 {
 	for (const char *const *name = desired_components; *name != NULL;
@@ -86,8 +84,6 @@ bool migrate_is_new(const struct migrate *h)
 	       h->session->state.engine == ENGINE_RKE;
 }
 
-/* ---- before anything changes ---- */
-
 /* A failed snapshot does not block a rollback, because an unhealthy etcd may be
  * the reason for the rollback. */
 int migrate_begin(struct migrate *h, struct err *e)
@@ -116,8 +112,6 @@ int migrate_begin(struct migrate *h, struct err *e)
 	STR_COPY(session->state.rke, session->k.version.text);
 	return 0;
 }
-
-/* ---- the kubelets ---- */
 
 static int stage_all(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -152,8 +146,6 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 	return rc < 0 || h->postcheck.token.len == 0 ? rc
 	       : kubeadm_objects_rollout(r, true, e);
 }
-
-/* ---- after a rollback ---- */
 
 /* RKE's containers run again, and the state has the keys in these files. */
 static int clean(struct fleet_host *h, void *arg, struct err *e)

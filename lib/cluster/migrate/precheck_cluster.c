@@ -14,8 +14,6 @@
 /* The CPU requests of kubeadm's static pods, in millicores. */
 enum { ETCD_CPU = 100, CONTROL_CPU = 550 };
 
-/* ---- DaemonSets ---- */
-
 static bool reads_keys(const struct json *set)
 {
 	const struct json *all = json_find(set, "spec.template.spec.volumes");
@@ -72,8 +70,6 @@ static int check_sets(const struct session *session, struct diag *notes,
 	return rc;
 }
 
-/* ---- admission control ---- */
-
 /* A dry run passes through all admission controllers without storing
  * anything. */
 static void check_admission(const struct session *session, struct diag *notes)
@@ -97,8 +93,6 @@ static void check_admission(const struct session *session, struct diag *notes)
 		         "this namespace rejects pods like kubeadm's: %.280s",
 		         ERR_TEXT(&why));
 }
-
-/* ---- CPU on control plane nodes ---- */
 
 static int64_t cpu_of(const struct json *j, const char *path)
 {

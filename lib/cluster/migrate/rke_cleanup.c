@@ -27,8 +27,6 @@ static void report(struct cleanup *j, const char *host, const char *what)
 	                j->dry ? "would be removed" : "removing");
 }
 
-/* ---- on hosts ---- */
-
 static int remove_containers(struct cleanup *j, struct fleet_host *h,
                              struct err *e)
 {
@@ -70,8 +68,6 @@ static int clear_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	return remove_containers(arg, h, e) < 0 ? -1 : remove_files(arg, h, e);
 }
-
-/* ---- in the API ---- */
 
 static int remove_object(struct cleanup *j, const char *path, struct err *e)
 {

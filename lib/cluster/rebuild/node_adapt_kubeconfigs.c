@@ -65,8 +65,6 @@ static void choose_server(const struct node_adapt *a, const struct node_plan *p,
 		(void)snprintf(out, BUF_MAX_LINE, "%s", old);
 }
 
-/* ---- new files ---- */
-
 static void put_data(struct buf *out, const char *key, const struct buf *pem)
 {
 	buf_printf(out, "    %s-data: ", key);
@@ -133,8 +131,6 @@ static int create(const struct node_adapt *a, struct node_plan *p,
 		return -1;
 	return node_tar_put(&p->files, k->path, 0600, text.data, text.len, e);
 }
-
-/* ---- saved files ---- */
 
 static int renew_embedded(const struct node_adapt *a, const struct node_plan *p,
                           struct node_tar_file *f, const struct yaml *saved,

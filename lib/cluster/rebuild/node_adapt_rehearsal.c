@@ -7,8 +7,6 @@
 /* A kubelet that reaches no API server runs only static pods. */
 #define NO_SERVER "https://127.0.0.1:1"
 
-/* ---- what cannot start in isolation ---- */
-
 static bool uses_kms(const struct yaml *keys)
 {
 	for (const struct yaml_node *r = yaml_first(yaml_root(keys),
@@ -51,8 +49,6 @@ static int check_self_contained(const struct node_plan *p,
 	              "isolated copy cannot reach", needed);
 	return err_hint(e, "test these backups with 'lifeboat snapshot drill'");
 }
-
-/* ---- the files ---- */
 
 static int set_server(struct node_plan *p, struct node_tar_file *f,
                       struct err *e)

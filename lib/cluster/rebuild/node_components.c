@@ -8,8 +8,6 @@
 #include "util/base/wait.h"
 #include "util/net/http.h"
 
-/* ---- files ---- */
-
 /* The kubelet also runs a copy such as etcd.yaml.bak. */
 unsigned node_components_defined_by(const char *path)
 {
@@ -65,8 +63,6 @@ unsigned node_components_readers(const struct node_tar *files, const char *path)
 		set &= ~(unsigned)NODE_COMPONENTS_ETCD;
 	return set;
 }
-
-/* ---- images and probes ---- */
 
 static const struct yaml_node *read_container(const struct node_tar *files,
                                               const char *pod,

@@ -14,8 +14,6 @@ static void add_path(struct node_needs *n, const struct node_tar *files,
 		strvec_add(&n->paths, "%s", path);
 }
 
-/* ---- the kubelet ---- */
-
 static const char *setting(const struct launch *l, const char *flag,
                            const struct yaml *config, const char *key)
 {
@@ -47,8 +45,6 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 	add_path(n, files, setting(&l, "resolv-conf", config, "resolvConf"));
 	return launch_check(&l, e);
 }
-
-/* ---- static pods ---- */
 
 static void add_images(struct node_needs *n, const struct yaml_node *container)
 {

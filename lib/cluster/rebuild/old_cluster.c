@@ -11,8 +11,6 @@
 /* More than the endpoint and the nodes of any control plane. */
 enum { SERVERS_MAX = 32 };
 
-/* ---- the API servers ---- */
-
 int old_cluster_find_api(const char *urls, const char *ca,
                          const volatile sig_atomic_t *stop,
                          struct url_list_item *out, struct err *e)
@@ -50,8 +48,6 @@ int old_cluster_find_api(const char *urls, const char *ca,
 	http_free(h);
 	return rc;
 }
-
-/* ---- the change logs ---- */
 
 /* A restore changes etcd's cluster ID, but not the UID of kube-system. */
 static bool is_ours(const struct old_cluster_logs *l,

@@ -29,8 +29,6 @@ int addons_load_add(struct addons_load *t, const char *source, struct buf *text,
 	       : kube_manifests_add(&t->objects, source, all->data, e);
 }
 
-/* ---- reading files and URLs ---- */
-
 static int fetch(const struct session *session, const char *url,
                  struct buf *out, struct err *e)
 {

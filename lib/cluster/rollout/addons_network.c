@@ -13,8 +13,6 @@ enum { TEXT_MAX = 32 << 20 };
 
 #define PIN "network: {manifest: {url: ..., sha256: ...}}"
 
-/* ---- fetching the manifest ---- */
-
 /* A URL is pinned to the digest that it had on first use. A local file belongs
  * to the user and may change. `note` is "canal https://... SHA256". */
 static void pin(struct network_manifest *m, const char *note)
@@ -77,8 +75,6 @@ int addons_network_check(const struct session *session, struct err *e)
 	return add(&t, session, &m, &text, e);
 }
 
-/* ---- detecting another pod network ---- */
-
 /* Check whether the user's own addons include the pod network. */
 static bool addons_have_network(const struct kube_manifests *own,
                                 const struct config *c)
@@ -109,8 +105,6 @@ static bool has_other(const struct apply_set *a, const char *network)
 	              (int)len, a->last_note);
 	return true;
 }
-
-/* ---- applying ---- */
 
 /* The digest covers the manifest and its settings, so nothing is fetched while
  * both are unchanged. */

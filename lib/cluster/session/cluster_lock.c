@@ -19,8 +19,6 @@ struct lock_attempt {
 	struct wait idle;               /* until that counts as abandoned */
 };
 
-/* ---- waiting for another run ---- */
-
 /* A run that is killed while it takes the lock can leave it behind.  If the
  * removal fails, the wait for the holder times out. */
 static void remove_if_abandoned(struct lock_attempt *a, struct fleet_host *h,
@@ -70,8 +68,6 @@ static int wait_until_free(struct lock_attempt *a, struct fleet_host *h,
 	}
 	return -1;
 }
-
-/* ---- taking the lock ---- */
 
 static int lock_host(struct lock_attempt *a, struct fleet_host *h,
                      struct err *e)

@@ -7,8 +7,6 @@
 #include "cluster/hosts/agent.h"
 #include "cluster/session/file_sync.h"
 
-/* ---- hosts managed by kubeadm ---- */
-
 int ownership_kubeadm(struct fleet_host *h, const char **out, struct err *e)
 {
 	/* Kubelet containers, like our helper, mount the host's /etc at
@@ -48,8 +46,6 @@ static int check_kubeadm(const struct session *session, struct fleet_host *h,
 	                "manage a whole kubeadm cluster, use 'lifeboat cluster "
 	                "adopt'");
 }
-
-/* ---- hosts of another cluster ---- */
 
 static int check_ca(const struct session *session, struct fleet_host *h,
                     const struct buf *host_ca, struct err *e)
