@@ -97,7 +97,7 @@ static int endpoint(const struct input *in, struct err *e)
 	int rc = file_read(path, &text, e);
 
 	if (rc == 0)
-		rc = word_map_replace(&text, "", in->args[0], in->args[1], e);
+		rc = word_map_replace(&text, in->args[0], in->args[1], e);
 	if (rc == 1)
 		rc = atomic_file_save(path, &text, 0600, true, e);
 	if (rc == 0 && !word_map_occurs(&text, in->args[1]))

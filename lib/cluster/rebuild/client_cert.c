@@ -39,7 +39,7 @@ static int edit(const char *file, const char *from, const char *to,
 		return err_sys(e, "cannot find '%s'", file);
 	if (file_read(path, &text, e) < 0)
 		return -1;
-	rc = word_map_replace(&text, "", from, to, e);
+	rc = word_map_replace(&text, from, to, e);
 	if (rc == 0)
 		return err_set(e, ERR_REFUSED, "the certificate in '%s' has an "
 		               "unsupported encoding", path);

@@ -45,7 +45,7 @@ static int edit_kubeconfig(const char *old, const char *from, const char *to,
 	buf_puts(out, old);
 	if (buf_check(out, e) < 0)
 		return -1;
-	return word_map_replace(out, "", from, to, e) < 0 ? -1 : 0;
+	return word_map_replace(out, from, to, e) < 0 ? -1 : 0;
 }
 
 /* A cluster that began with a single node may not have the setting. */

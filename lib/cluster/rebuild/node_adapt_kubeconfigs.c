@@ -150,7 +150,7 @@ static int renew_embedded(const struct node_adapt *a, const struct node_plan *p,
 	base64_encode(&text, pem.data, pem.len, false);
 	if (buf_check(&text, e) < 0)
 		return -1;
-	return word_map_replace(&f->data, "", old, text.data, e);
+	return word_map_replace(&f->data, old, text.data, e);
 }
 
 /* The kubelet's certificate is never saved, because it rotates. */
@@ -173,7 +173,7 @@ static int adapt(const struct node_adapt *a, struct node_plan *p,
 	choose_server(a, p, k, old, server);
 	if (is_kubelet(k))
 		return create(a, p, k, server, e);
-	if (word_map_replace(&f->data, "", old, server, e) < 0)
+	if (word_map_replace(&f->data, old, server, e) < 0)
 		return -1;
 	return renew_embedded(a, p, f, saved, e);
 }

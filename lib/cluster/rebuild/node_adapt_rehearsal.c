@@ -62,7 +62,7 @@ static int set_server(struct node_plan *p, struct node_tar_file *f,
 		               p->from->is.api_port);
 	if (node_profile_yaml(&config, &p->files, f->path, e) < 0)
 		return -1;
-	return word_map_replace(&f->data, "",
+	return word_map_replace(&f->data,
 	                        config_text_in(node_profile_current(config,
 	                                                            "cluster"),
 	                                       "server", ""), server, e);

@@ -209,7 +209,7 @@ static int choose_peer_url(struct node_plan *p, struct err *e)
 	buf_puts(&url, old->peer.url);
 	rc = buf_check(&url, e);
 	if (rc == 0)
-		rc = word_map_replace(&url, "", old->peer.host, host, e);
+		rc = word_map_replace(&url, old->peer.host, host, e);
 	if (rc >= 0)
 		str_copy_upto(p->peer_url, sizeof(p->peer_url), url.data,
 		              url.len);

@@ -91,12 +91,12 @@ int word_map_apply(const struct word_map *m, struct buf *text, struct err *e)
 	return changed;
 }
 
-int word_map_replace(struct buf *text, const char *prefix, const char *from,
-                     const char *to, struct err *e)
+int word_map_replace(struct buf *text, const char *from, const char *to,
+                     struct err *e)
 {
 	AUTO(word_map_clear) struct word_map m = { STRVEC_INIT };
 
-	word_map_add(&m, prefix, from, to);
+	word_map_add(&m, "", from, to);
 	return word_map_apply(&m, text, e);
 }
 

@@ -20,7 +20,7 @@ void word_map_add_all(struct word_map *m, const struct word_map *more);
 int word_map_apply(const struct word_map *m, struct buf *text,
                    struct err *e) MUST_USE;
 /* The same for a single word. */
-int word_map_replace(struct buf *text, const char *prefix, const char *from,
-                     const char *to, struct err *e) MUST_USE;
+int word_map_replace(struct buf *text, const char *from, const char *to,
+                     struct err *e) MUST_USE;
 bool word_map_occurs(const struct buf *text, const char *word);
 void word_map_clear(struct word_map *m);

@@ -18,7 +18,7 @@ static void check(const char *from, const char *to, const char *before,
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
 	buf_puts(&text, before);
-	assert_int_equal(word_map_replace(&text, "", from, to, &e),
+	assert_int_equal(word_map_replace(&text, from, to, &e),
 	                 strcmp(before, after) != 0);
 	assert_string_equal(text.data, after);
 	buf_close(&text);
@@ -42,7 +42,7 @@ static void binary_data_stays(void **state)
 
 	(void)state;
 	buf_append(&text, "m1 \0", 4);
-	assert_int_equal(word_map_replace(&text, "", "m1", "X", &e), 0);
+	assert_int_equal(word_map_replace(&text, "m1", "X", &e), 0);
 	assert_memory_equal(text.data, "m1 \0", 4);
 	buf_close(&text);
 }
