@@ -1,8 +1,6 @@
 /* advice.c - hints for commands and options that users know from elsewhere. */
 #include "lifeboat/advice.h"
 
-#include <string.h>
-
 #include "lifeboat/commands.h"
 
 /* Commands of etcdctl, k3s, restic, Velero and RKE, by their last word. */

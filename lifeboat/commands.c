@@ -1,9 +1,6 @@
 /* commands.c - the lifeboat program, and the commands about itself. */
 #include "lifeboat/commands.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/backups/backup_flags.h"
 #include "db/etcd/etcd_flags.h"
 #include "lifeboat/advice.h"

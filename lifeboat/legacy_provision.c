@@ -1,8 +1,6 @@
 /* legacy_provision.c - the frozen command line of lifeboat-provision. */
 #include "lifeboat/legacy.h"
 
-#include <string.h>
-
 #include "cluster/session/cluster_flags.h"
 
 #define ON_FILE .args = "[FILE]", .max_args = 1, .operand = "cluster"

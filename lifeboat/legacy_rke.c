@@ -1,10 +1,6 @@
 /* legacy_rke.c - the command line of RKE, for a link named "rke". */
 #include "lifeboat/legacy.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/str.h"
 
 /* RKE's options that Lifeboat lacks. Ignoring a NO_EFFECT option does not

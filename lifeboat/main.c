@@ -1,5 +1,4 @@
 /* main.c - selects the command line by the name of the executable. */
-#include <string.h>
 
 #include "lifeboat/commands.h"
 #include "lifeboat/legacy.h"

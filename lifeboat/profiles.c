@@ -1,6 +1,4 @@
 /* profiles.c - `lifeboat profile list` and `lifeboat profile use`. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/unmanaged/profile.h"
 #include "lifeboat/commands.h"

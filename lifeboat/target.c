@@ -1,12 +1,6 @@
 /* target.c - chooses a profile, and turns it into options. */
 #include "lifeboat/target.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "backup/source/destination_override.h"
 #include "backup/source/location.h"

@@ -1,9 +1,6 @@
 /* kubelet.c - start, stop and reconfigure the kubelet's systemd service. */
 #include "agent/node/kubelet.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"
 #include "cluster/config/kubeadm.h"

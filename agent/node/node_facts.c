@@ -1,10 +1,7 @@
 /* node_facts.c - report whether a host is empty, and its name and addresses. */
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <stdio.h>
-#include <unistd.h>
 
 #include "agent/node/node_setup.h"
 #include "agent/node/unmanaged_pod.h"

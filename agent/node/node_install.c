@@ -1,8 +1,4 @@
 /* node_install.c - write a node's files to an empty host. */
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/node/node_setup.h"

@@ -1,12 +1,6 @@
 /* node_preflight.c - check that a node's files can work on this host. */
 #include <dirent.h>
-#include <errno.h>
 #include <netdb.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/node/node_setup.h"
 #include "agent/system/containerd.h"

@@ -1,5 +1,4 @@
 /* node_rehearsal.c - isolate a spare host, and remove a rehearsal from it. */
-#include <string.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/node/node_setup.h"

@@ -2,9 +2,6 @@
  *
  * The files that differ are staged in two archives.  A swap writes one of them,
  * and removes what only the other has, so it can be repeated or reversed. */
-#include <errno.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/node/node_setup.h"

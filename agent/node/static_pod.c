@@ -2,9 +2,6 @@
 #include "agent/node/static_pod.h"
 
 #include <glob.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/system/host_ns.h"

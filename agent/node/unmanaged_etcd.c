@@ -1,12 +1,7 @@
 /* unmanaged_etcd.c - find a host's etcd member and its directories. */
 #include "agent/node/unmanaged_etcd.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 
 #include "db/raft/raft_files.h"
 #include "util/base/str.h"

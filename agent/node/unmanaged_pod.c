@@ -2,8 +2,6 @@
 #include "agent/node/unmanaged_pod.h"
 
 #include <glob.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "agent/node/static_pod.h"
 #include "agent/system/systemd.h"

@@ -6,8 +6,6 @@
  * contents never change, and the kubelet is neither enabled nor disabled. */
 #pragma once
 
-#include <limits.h>
-
 #include "cluster/plan/node_inspect.h"
 #include "util/base/err.h"
 

@@ -1,12 +1,6 @@
 /* unmanaged_survey.c - collect a host's settings, members and certificates. */
 #include "agent/node/unmanaged_survey.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "agent/node/node_setup.h"
 #include "agent/node/unmanaged_pod.h"
 #include "agent/node/unmanaged_unit.h"

@@ -1,10 +1,6 @@
 /* unmanaged_unit.c - stop and start etcd.service with a temporary drop-in. */
 #include "agent/node/unmanaged_unit.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "agent/system/systemd.h"
 #include "db/distro/launch_read.h"
 #include "util/files/atomic_file.h"

@@ -1,16 +1,8 @@
 /* call_record.c - registers calls, and removes what killed calls left. */
 #include "agent/onhost/call_record.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/system/host_ns.h"
 #include "cluster/hosts/host_paths.h"

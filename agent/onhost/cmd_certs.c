@@ -2,7 +2,6 @@
 #include "agent/onhost/commands.h"
 
 #include <glob.h>
-#include <string.h>
 #include <sys/mount.h>
 
 #include "agent/node/static_pod.h"

@@ -1,12 +1,6 @@
 /* cmd_custom_files.c - scan and restore custom files on the host. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "agent/system/host_ns.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "util/files/dir_walk.h"

@@ -1,8 +1,6 @@
 /* cmd_etcd_digest.c - the "ask" command: print a digest of etcd's data. */
 #include "agent/onhost/commands.h"
 
-#include <stdlib.h>
-
 #include "db/etcd/etcd_digest.h"
 #include "util/base/wait.h"
 #include "util/formats/jsonout.h"

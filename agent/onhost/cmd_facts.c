@@ -1,12 +1,7 @@
 /* cmd_facts.c - the "look" command: collect host facts for preflight checks. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "util/base/clock.h"
 #include "util/files/file.h"

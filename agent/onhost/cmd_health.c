@@ -2,7 +2,6 @@
 #include "agent/onhost/commands.h"
 
 #include <glob.h>
-#include <string.h>
 
 #include "agent/node/kubelet.h"
 #include "agent/node/static_pod.h"

@@ -2,10 +2,6 @@
  * without Docker. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "agent/service/service_dir.h"
 #include "agent/system/containerd.h"
 #include "agent/system/host_ns.h"

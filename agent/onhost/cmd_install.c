@@ -1,10 +1,6 @@
 /* cmd_install.c - the "install" command: copy staged files to the host. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "agent/system/host_ns.h"
 #include "cluster/certs/encryption_rotate.h"
 #include "util/base/buf.h"

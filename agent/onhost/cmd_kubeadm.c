@@ -1,9 +1,6 @@
 /* cmd_kubeadm.c - the "kubeadm" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mount.h>
 #include <sys/statvfs.h>
 

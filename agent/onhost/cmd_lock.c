@@ -2,10 +2,7 @@
  * clean up after their holders. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
 #include <poll.h>
-#include <stdio.h>
-#include <unistd.h>
 
 #include "agent/onhost/call_record.h"
 #include "agent/system/host_ns.h"

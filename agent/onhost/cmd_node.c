@@ -1,11 +1,6 @@
 /* cmd_node.c - the "node" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "agent/node/node_setup.h"
 #include "agent/node/static_pod.h"
 #include "agent/node/unmanaged_survey.h"

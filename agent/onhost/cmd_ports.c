@@ -1,14 +1,9 @@
 /* cmd_ports.c - the "listen", "reach" and "find-api" commands. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "cluster/rebuild/old_cluster.h"
 #include "util/base/wait.h"

@@ -1,12 +1,6 @@
 /* cmd_read.c - the "read" and "find" commands: read the host's files. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/hosts/agent.h"
 #include "util/base/str.h"
 #include "util/files/dir_walk.h"

@@ -2,14 +2,8 @@
  * directories. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
 #include <mntent.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mount.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/system/host_ns.h"
 #include "cluster/hosts/host_paths.h"

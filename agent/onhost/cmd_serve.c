@@ -2,19 +2,11 @@
  * at a time, relay their output, and kill them if the client disconnects. */
 #include "agent/onhost/commands.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
-#include <signal.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "agent/onhost/call_record.h"
 #include "agent/onhost/sandbox.h"

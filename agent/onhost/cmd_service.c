@@ -2,10 +2,6 @@
  * on a host without Docker. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "agent/service/service_dir.h"
 #include "agent/service/service_runner.h"
 #include "agent/system/host_ns.h"

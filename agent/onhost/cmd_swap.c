@@ -1,11 +1,6 @@
 /* cmd_swap.c - the "swap" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
-#include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/raft/raft_log.h"
 #include "util/files/dir_swap.h"
 #include "util/formats/jsonout.h"

@@ -1,8 +1,5 @@
 /* main.c - lifeboat-onhost, the agent that runs on cluster hosts. It is shipped
  * in the image that Lifeboat builds, and is not meant to be run by hand. */
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include <openssl/crypto.h>
 

@@ -1,12 +1,8 @@
 /* sandbox.c - builds and enters a program's private file system. */
 #include "agent/onhost/sandbox.h"
 
-#include <fcntl.h>
 #include <sched.h>
-#include <stdio.h>
 #include <sys/mount.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/system/host_ns.h"
 #include "cluster/hosts/agent.h"

@@ -8,10 +8,7 @@
  * It is a separate program so that its image, which is loaded on every node,
  * needs only libc. */
 #include <netdb.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "util/base/err.h"
 #include "util/base/wait.h"

@@ -1,15 +1,6 @@
 /* service_dir.c - create, read and remove the directory of a service. */
 #include "agent/service/service_dir.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "agent/system/containerd.h"
 #include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"

@@ -1,12 +1,6 @@
 /* service_runner_unit.c - run a service as a systemd unit. */
 #include "agent/service/service_runner.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "agent/service/service_dir.h"
 #include "agent/system/host_ns.h"
 #include "agent/system/systemd.h"

@@ -1,10 +1,6 @@
 /* containerd.c - import and copy images with the host's `ctr`. */
 #include "agent/system/containerd.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "agent/system/host_ns.h"
 #include "cluster/cri/cri.h"
 #include "util/formats/json_lookup.h"

@@ -1,14 +1,8 @@
 /* host_ns.c - run programs and move files in the host's mount namespace. */
 #include "agent/system/host_ns.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <sched.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mount.h>
-#include <unistd.h>
 
 #include "util/base/proc.h"
 #include "util/base/str.h"

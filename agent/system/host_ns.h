@@ -2,9 +2,6 @@
  * The container must share the host's PID namespace. */
 #pragma once
 
-#include <limits.h>
-#include <sys/stat.h>
-
 #include "util/base/buf.h"
 
 /* Enter the namespace. The container's own files become inaccessible. */

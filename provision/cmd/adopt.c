@@ -1,8 +1,4 @@
 /* adopt.c - `cluster adopt`: start managing a cluster that kubeadm built. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/certs/pki.h"
 #include "cluster/config/kubeadm.h"

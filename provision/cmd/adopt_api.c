@@ -1,9 +1,6 @@
 /* adopt_api.c - read the configuration of a kubeadm cluster from its API. */
 #include "provision/cmd/adopt.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/kube/kube_api.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"

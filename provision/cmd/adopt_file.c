@@ -1,5 +1,4 @@
 /* adopt_file.c - generate the cluster.yml for a kubeadm cluster. */
-#include <string.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/version.h"

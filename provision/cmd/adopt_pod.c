@@ -2,10 +2,6 @@
  * from those of a single node. */
 #include "provision/cmd/adopt.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/plan/desired_kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"
 #include "util/base/str.h"

@@ -1,9 +1,5 @@
 /* cert.c - `cert create`, `cert recover` and `cert rotate`. */
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
 #include <termios.h>
-#include <unistd.h>
 
 #include "cluster/backups/backup_flags.h"
 #include "cluster/certs/external_ca.h"

@@ -1,6 +1,4 @@
 /* cert_list.c - `cert list`. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "cluster/unmanaged/unmanaged.h"
 #include "provision/cmd/cert_renewal.h"

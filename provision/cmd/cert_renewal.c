@@ -1,8 +1,6 @@
 /* cert_renewal.c - the steps of `cert rotate --ssh`. */
 #include "provision/cmd/cert_renewal.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"

@@ -1,7 +1,5 @@
 /* check.c - `cluster check`: validate a cluster.yml and, optionally, its
  * hosts. */
-#include <stdio.h>
-#include <sys/stat.h>
 
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"

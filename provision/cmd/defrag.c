@@ -1,6 +1,4 @@
 /* defrag.c - `lifeboat defrag` for the etcd hosts of a cluster.yml. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/members/defrag.h"

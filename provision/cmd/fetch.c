@@ -1,7 +1,4 @@
 /* fetch.c - `snapshot fetch`: save a verified copy of a snapshot. */
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "backup/verify/verify.h"
 #include "cluster/backups/backup_flags.h"

@@ -1,6 +1,5 @@
 /* finish_migration.c - `cluster finish-migration`: remove RKE's containers and
  * keys after a migration, and move Lifeboat's services out of Docker. */
-#include <stdio.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/migrate/docker_exit.h"

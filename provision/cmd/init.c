@@ -1,7 +1,4 @@
 /* init.c - `cluster init`: write a new cluster.yml. */
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/config/validate.h"
 #include "cluster/plan/k8s_release.h"

@@ -1,7 +1,5 @@
 /* kubeconfig.c - `cluster kubeconfig`: print a kubeconfig for an administrator
  * or user. */
-#include <stdio.h>
-#include <sys/stat.h>
 
 #include "cluster/certs/kubeconfig.h"
 #include "cluster/certs/state_file.h"

@@ -1,6 +1,5 @@
 /* lb.c - `cluster lb`: print an nginx configuration for the API load
  * balancer. */
-#include <stdio.h>
 
 #include "cluster/config/nginx_conf.h"
 #include "cluster/config/validate.h"

@@ -1,5 +1,4 @@
 /* plan.c - `cluster plan`: show what `up` would deploy or change. */
-#include <stdio.h>
 
 #include "cluster/certs/pki.h"
 #include "cluster/certs/state_file.h"

@@ -3,10 +3,6 @@
 #include "provision/cmd/plan_inspect_files.h"
 
 #include <dirent.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "util/base/str.h"
 #include "util/files/file.h"

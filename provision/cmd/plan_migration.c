@@ -2,9 +2,6 @@
  * RKE. */
 #include "provision/cmd/plan_migration.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/runtime_switch.h"
 #include "cluster/migrate/migrate.h"

@@ -1,6 +1,4 @@
 /* remove.c - `cluster remove`: uninstall a cluster from its hosts. */
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "backup/source/location.h"
 #include "cluster/backups/snapshots_take.h"

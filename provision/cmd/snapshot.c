@@ -1,8 +1,4 @@
 /* snapshot.c - save and list snapshots on the hosts of a cluster. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/other_tools.h"

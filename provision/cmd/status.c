@@ -1,6 +1,4 @@
 /* status.c - `cluster status`: print the health of a cluster. */
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "cluster/certs/state_nodes.h"
 #include "cluster/config/nginx_conf.h"

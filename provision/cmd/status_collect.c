@@ -1,10 +1,6 @@
 /* status_collect.c - query the hosts, etcd and the API for `cluster status`. */
 #include "provision/cmd/status_collect.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/source/location.h"
 #include "cluster/certs/pki.h"
 #include "cluster/config/nginx_conf.h"

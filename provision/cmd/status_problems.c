@@ -1,8 +1,5 @@
 /* status_problems.c - derive the list of problems from the collected status.
  * Errors are quoted without their hints, which apply to a failed command. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "cluster/config/kubeadm.h"

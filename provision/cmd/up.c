@@ -2,8 +2,6 @@
  * cluster.yml. */
 #include "provision/cmd/up.h"
 
-#include <stdio.h>
-
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/state_file.h"

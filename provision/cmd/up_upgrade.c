@@ -1,9 +1,6 @@
 /* up_upgrade.c - checks and warnings before a Kubernetes upgrade. */
 #include "provision/cmd/up.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/upgrade_path.h"

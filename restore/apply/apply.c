@@ -2,10 +2,6 @@
  * cluster. */
 #include "restore/apply/apply.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "cluster/unmanaged/profile.h"
 #include "restore/apply/apply_create.h"
 #include "restore/apply/apply_plan.h"

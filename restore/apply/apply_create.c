@@ -1,9 +1,6 @@
 /* apply_create.c - carry out a plan. */
 #include "restore/apply/apply_create.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/apply/apply_finish.h"
 #include "restore/apply/apply_order.h"
 #include "restore/conf/print_notice.h"

@@ -1,9 +1,6 @@
 /* apply_finish.c - restore what a create request cannot set. */
 #include "restore/apply/apply_finish.h"
 
-#include <errno.h>
-#include <stdio.h>
-
 #include "restore/recreate/recreate.h"
 #include "util/base/interrupt.h"
 #include "util/base/parallel.h"

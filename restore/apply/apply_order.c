@@ -1,8 +1,6 @@
 /* apply_order.c - the dependencies between the steps of a plan. */
 #include "restore/apply/apply_order.h"
 
-#include <string.h>
-
 #include "restore/deletions/dependents.h"
 #include "restore/objects/pod_spec.h"
 #include "restore/recreate/volume_snapshots.h"

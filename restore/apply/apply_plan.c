@@ -1,9 +1,6 @@
 /* apply_plan.c - the objects that `undelete --apply` creates, in order. */
 #include "restore/apply/apply_plan.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "restore/apply/apply_order.h"
 #include "restore/apply/permissions.h"
 #include "restore/objects/rollouts.h"

@@ -2,8 +2,6 @@
  * a plan does not change the cluster. */
 #pragma once
 
-#include <stdio.h>
-
 #include "restore/apply/ownership.h"
 
 enum apply_state {

@@ -1,9 +1,6 @@
 /* live_cluster.c - ask a running cluster which objects of a snapshot exist. */
 #include "restore/apply/live_cluster.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/query/kube_minor.h"
 #include "cluster/unmanaged/profile.h"
 #include "util/base/str.h"

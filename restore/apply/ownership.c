@@ -1,9 +1,6 @@
 /* ownership.c - give a restored object its field managers and its owners. */
 #include "restore/apply/ownership.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"
 

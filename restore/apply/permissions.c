@@ -1,9 +1,6 @@
 /* permissions.c - check the user's RBAC permissions before any write. */
 #include "restore/apply/permissions.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/shown.h"
 #include "util/formats/jsonout.h"
 

@@ -2,9 +2,6 @@
  * finished. */
 #include "restore/apply/terminating.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/deletions/dependents.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/recreate/volume_snapshots.h"

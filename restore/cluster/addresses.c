@@ -1,8 +1,6 @@
 /* addresses.c - apply the plan that the hosts have recorded. */
 #include "restore/cluster/addresses.h"
 
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rebuild/endpoint.h"

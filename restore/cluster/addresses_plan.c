@@ -1,5 +1,4 @@
 /* addresses_plan.c - find each node's new address, and prepare its files. */
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"

@@ -1,13 +1,7 @@
 /* member_copy.c - download a member's database and WAL. */
 #include "restore/cluster/member_copy.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "cluster/backups/download.h"
 #include "db/raft/wal.h"

@@ -1,9 +1,6 @@
 /* rebuild.c - find the progress of a rebuild, and run its remaining steps. */
 #include "restore/cluster/rebuild.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_objects.h"
 #include "util/base/str.h"

@@ -1,6 +1,5 @@
 /* rebuild_finish.c - the steps of a rebuild in the running cluster.  They read
  * the plan from the hosts' records, and can all be repeated. */
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"

@@ -1,8 +1,6 @@
 /* rebuild_guard.c - check that the cluster to rebuild shows no sign of life. */
 #include "restore/cluster/rebuild_guard.h"
 
-#include <stdio.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/hosts/agent.h"

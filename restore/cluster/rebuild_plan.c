@@ -1,5 +1,4 @@
 /* rebuild_plan.c - choose, check and install the files of each new host. */
-#include <string.h>
 
 #include "backup/source/destination.h"
 #include "backup/source/location.h"

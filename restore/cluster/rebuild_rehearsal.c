@@ -1,5 +1,4 @@
 /* rebuild_rehearsal.c - the first and the last steps of a rehearsal. */
-#include <inttypes.h>
 
 #include "backup/verify/drill_receipts.h"
 #include "restore/cluster/rebuild.h"

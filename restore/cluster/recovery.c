@@ -2,10 +2,6 @@
  * next. */
 #include "restore/cluster/recovery.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/engine/component.h"
 #include "cluster/session/cluster_lock.h"

@@ -1,7 +1,4 @@
 /* recovery_changes.c - warn of the changes that a restore discards. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "db/etcd/etcd_kv.h"

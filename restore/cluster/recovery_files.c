@@ -1,5 +1,4 @@
 /* recovery_files.c - return the node files to the time of the restored data. */
-#include <string.h>
 
 #include "backup/archive/snapshot_parts.h"
 #include "cluster/engine/kubeadm_host.h"

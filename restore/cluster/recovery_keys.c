@@ -1,6 +1,5 @@
 /* recovery_keys.c - check that the API servers can decrypt the data that a
  * cluster restore would give them. */
-#include <string.h>
 
 #include "backup/keys/key_check.h"
 #include "restore/cluster/recovery.h"

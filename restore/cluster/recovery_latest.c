@@ -1,7 +1,5 @@
 /* recovery_latest.c - after quorum loss, choose between the backups and the
  * members' own data. */
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"

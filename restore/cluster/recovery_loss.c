@@ -1,6 +1,4 @@
 /* recovery_loss.c - report what a rescue has lost, and refuse such a loss. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "restore/cluster/recovery_rescue_run.h"
 #include "util/base/str.h"

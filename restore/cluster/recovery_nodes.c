@@ -3,8 +3,6 @@
  * The restored data may predate the replacement of a control plane node.  It
  * then has the Node of the former host.  The kubelet of the new host registers
  * again, but without the labels and taints that kubeadm gave it. */
-#include <string.h>
-#include <strings.h>
 
 #include "cluster/rebuild/node_objects.h"
 #include "cluster/unmanaged/url_list.h"

@@ -1,11 +1,6 @@
 /* recovery_rescue.c - run a rescue on copies of the members' files. */
 #include "restore/cluster/recovery_rescue.h"
 
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/timeline.h"
 #include "restore/cluster/recovery_rescue_run.h"
 

@@ -1,7 +1,5 @@
 /* recovery_restart.c - restart the control plane and the nodes after a
  * restore. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"

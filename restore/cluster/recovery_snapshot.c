@@ -1,5 +1,4 @@
 /* recovery_snapshot.c - take the first snapshots of a restored cluster. */
-#include <string.h>
 
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/engine/component.h"

@@ -1,9 +1,5 @@
 /* recovery_source.c - select, fetch and verify the data for a cluster
  * restore. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/trust.h"
 #include "backup/catalog/sidecar.h"

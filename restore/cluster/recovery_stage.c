@@ -1,7 +1,5 @@
 /* recovery_stage.c - build the restored data next to the old data on each
  * host. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "backup/datadir/revision_bump.h"
 #include "cluster/hosts/agent.h"

@@ -1,5 +1,4 @@
 /* recovery_survivor.c - query the etcd members that are still running. */
-#include <inttypes.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"

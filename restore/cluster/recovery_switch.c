@@ -1,6 +1,4 @@
 /* recovery_switch.c - stop etcd, swap in the restored data, and start etcd. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"

@@ -1,8 +1,5 @@
 /* recovery_task.c - the order of the steps in a restore, a rollback and a dry
  * run. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "restore/cluster/rebuild_guard.h"
 #include "util/base/interrupt.h"

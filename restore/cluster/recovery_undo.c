@@ -1,6 +1,4 @@
 /* recovery_undo.c - report the command that undoes a completed restore. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "cluster/backups/cluster_backups.h"

@@ -1,8 +1,5 @@
 /* cleanup.c - `restore cleanup`: delete the old etcd data that restores have
  * kept. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/certs/state_file.h"
 #include "cluster/session/cluster_flags.h"

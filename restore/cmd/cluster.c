@@ -1,7 +1,5 @@
 /* cluster.c - `restore cluster` and `restore rebuild`: restore etcd on all
  * hosts. */
-#include <stdio.h>
-#include <unistd.h>
 
 #include "cluster/backups/backup_flags.h"
 #include "cluster/certs/state_file.h"

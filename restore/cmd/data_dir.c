@@ -1,12 +1,7 @@
 /* data_dir.c - `restore data-dir`: create an etcd data directory from a
  * snapshot. */
 #include <grp.h>
-#include <limits.h>
 #include <pwd.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/datadir/data_dir.h"
 #include "restore/cmd/data_dir_report.h"

@@ -2,8 +2,6 @@
 #include "restore/cmd/data_dir_report.h"
 
 #include <err.h>
-#include <inttypes.h>
-#include <string.h>
 
 #include "restore/cmd/data_dir_steps.h"
 #include "util/base/shown.h"

@@ -1,6 +1,4 @@
 /* diff.c - `diff`: compare two snapshots or points in time. */
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"

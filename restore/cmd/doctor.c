@@ -1,6 +1,4 @@
 /* doctor.c - `doctor`: find out why etcd or the control plane is down. */
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/backups/backup_flags.h"
 #include "db/distro/distro.h"

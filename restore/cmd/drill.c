@@ -2,8 +2,6 @@
  *
  * The data is selected, checked and sent by the code of `restore cluster`, so
  * the drill fails where that restore would. */
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "backup/verify/drill_attempt.h"
 #include "backup/verify/drill_failure.h"

@@ -1,8 +1,5 @@
 /* export.c - `snapshot export`: write a point in time as a plain etcd
  * snapshot. */
-#include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
 
 #include "backup/datadir/snapshot_export.h"
 #include "db/distro/distro.h"

@@ -1,10 +1,6 @@
 /* export_steps.c - the commands that restore an exported snapshot. */
 #include "restore/cmd/export_steps.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "backup/query/cluster_origin.h"
 #include "db/distro/distro.h"
 #include "db/distro/rancher_server.h"

@@ -1,9 +1,4 @@
 /* extract.c - `snapshot extract`: extract the files of a snapshot archive. */
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest_parse.h"

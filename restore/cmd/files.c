@@ -1,5 +1,4 @@
 /* files.c - `restore files`: put back the files of control plane nodes. */
-#include <string.h>
 
 #include "backup/datadir/time_parse.h"
 #include "cluster/backups/backup_flags.h"

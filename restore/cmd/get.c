@@ -1,6 +1,4 @@
 /* get.c - `get`: print objects from a snapshot. */
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"

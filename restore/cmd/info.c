@@ -1,7 +1,4 @@
 /* info.c - `snapshot info`: summarize the contents of a snapshot. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/catalog/catalog.h"
 #include "backup/datadir/database_open.h"

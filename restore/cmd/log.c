@@ -1,7 +1,4 @@
 /* log.c - `log`: list the entries of the change log. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/datadir/time_parse.h"
 #include "backup/query/selector_filter.h"

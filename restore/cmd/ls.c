@@ -1,8 +1,4 @@
 /* ls.c - `ls`: list the objects in a snapshot. */
-#include <inttypes.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"

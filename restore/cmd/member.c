@@ -1,6 +1,4 @@
 /* member.c - `member list` and `member replace`. */
-#include <stdio.h>
-#include <unistd.h>
 
 #include "cluster/certs/state_file.h"
 #include "cluster/engine/component.h"

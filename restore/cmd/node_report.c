@@ -1,8 +1,6 @@
 /* node_report.c - describes node files, and selects a snapshot by them. */
 #include "restore/cmd/node_report.h"
 
-#include <stdio.h>
-
 #include "backup/catalog/lineage.h"
 #include "cluster/plan/node_inspect.h"
 

@@ -1,11 +1,4 @@
 /* rescue.c - `rescue`: recover the data of an etcd that does not start. */
-#include <errno.h>
-#include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/trust.h"
 #include "backup/rescue/rescue.h"

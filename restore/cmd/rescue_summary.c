@@ -1,10 +1,6 @@
 /* rescue_summary.c - format the report of a rescue as text. */
 #include "restore/cmd/rescue_summary.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 enum { SHOWN_RANGES = 8, SHOWN_KEYS = 20 };
 
 /* Append up to `max` lines, with `label` before the first. */

@@ -1,5 +1,4 @@
 /* revert.c - `revert`: undo changes in a running cluster. */
-#include <stdio.h>
 
 #include "restore/cmd/commands.h"
 #include "restore/conf/query_flags.h"

@@ -1,10 +1,4 @@
 /* undelete.c - `undelete`: recreate deleted objects, or print them. */
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/selector_filter.h"

@@ -1,7 +1,7 @@
 /* print_notice.h - the notice_fn of the commands. */
 #pragma once
 
-#include <stdio.h>
+#include "util/base/macro.h"
 
 static inline void print_notice(const char *line)
 {

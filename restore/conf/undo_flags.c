@@ -1,8 +1,6 @@
 /* undo_flags.c - the options of `undelete` and `revert`. */
 #include "restore/conf/undo_flags.h"
 
-#include <string.h>
-
 #include "util/cli/cli_timeouts.h"
 
 static const struct cli_opt opts[] = {

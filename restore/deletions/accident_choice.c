@@ -1,9 +1,6 @@
 /* accident_choice.c - select accidents by ID, by evidence or by asking. */
 #include "restore/deletions/accident_choice.h"
 
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/datadir/time_parse.h"
 #include "restore/deletions/accident_list.h"
 #include "restore/deletions/deletion_facts.h"

@@ -1,8 +1,6 @@
 /* accident_list.c - print accidents as a table or as JSON. */
 #include "restore/deletions/accident_list.h"
 
-#include <string.h>
-
 #include "restore/deletions/deletion_facts.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"

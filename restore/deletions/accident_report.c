@@ -1,10 +1,6 @@
 /* accident_report.c - print the warnings and notes about an accident. */
 #include "restore/deletions/accident_report.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/deletions/teardown.h"
 #include "restore/deletions/undo_command.h"
 #include "util/base/shell_quote.h"

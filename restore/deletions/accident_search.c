@@ -1,8 +1,6 @@
 /* accident_search.c - read older backups until the accidents are known. */
 #include "restore/deletions/accident_search.h"
 
-#include <string.h>
-
 #include "restore/deletions/dependents.h"
 
 /* Each step may read a snapshot, so the periods grow by this factor. */

@@ -1,9 +1,6 @@
 /* accident_state.c - open the state before an accident, and select its part. */
 #include "restore/deletions/accident_state.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "restore/deletions/teardown.h"
 #include "restore/objects/records.h"
 #include "util/base/str.h"

@@ -1,9 +1,6 @@
 /* accidents.c - group deletions by their cause, and choose an accident. */
 #include "restore/deletions/accidents.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "db/bolt/page.h"
 #include "util/base/crc32c.h"
 

@@ -9,8 +9,6 @@
  *  4. A routine deletion neither starts an accident nor connects two. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

@@ -1,10 +1,6 @@
 /* deleted_state.c - choose the states that `undelete` compares. */
 #include "restore/deletions/deleted_state.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/deletions/accident_list.h"
 #include "restore/deletions/accident_report.h"
 #include "restore/deletions/dependents.h"

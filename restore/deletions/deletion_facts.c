@@ -4,8 +4,6 @@
  * read, and in place. */
 #include "restore/deletions/deletion_facts.h"
 
-#include <string.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "db/objects/json_peek.h"
 #include "db/objects/label_selector.h"

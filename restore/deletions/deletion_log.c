@@ -1,9 +1,6 @@
 /* deletion_log.c - read the backups that show deletions and their facts. */
 #include "restore/deletions/deletion_log.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "backup/query/change_summary.h"
 #include "restore/conf/print_notice.h"
 #include "restore/deletions/deletion_steps.h"

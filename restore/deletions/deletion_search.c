@@ -1,9 +1,6 @@
 /* deletion_search.c - find the last state before an object's deletion began. */
 #include "restore/deletions/deletion_search.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/conf/print_notice.h"
 #include "restore/deletions/accidents.h"
 #include "restore/deletions/teardown.h"

@@ -1,8 +1,6 @@
 /* deletion_steps.c - derive deletions from the versions of objects. */
 #include "restore/deletions/deletion_steps.h"
 
-#include <string.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "restore/deletions/teardown.h"
 #include "restore/objects/deleted_objects.h"

@@ -1,8 +1,6 @@
 /* dependents.c - select the deleted objects that belong to selected ones. */
 #include "restore/deletions/dependents.h"
 
-#include <string.h>
-
 #include "restore/deletions/deletion_facts.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/custom_resource.h"

@@ -2,7 +2,6 @@
 #include "restore/deletions/last_versions.h"
 
 #include <search.h>
-#include <stdlib.h>
 
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"

@@ -1,9 +1,6 @@
 /* namespace_filter.c - read only the namespaces that an accident affects. */
 #include "restore/deletions/namespace_filter.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 static bool is_instance(const struct namespace_filter *f,
                         const struct resource_key *n)
 {

@@ -1,8 +1,6 @@
 /* teardown.c - recognise the steps of a deletion, and routine deletions. */
 #include "restore/deletions/teardown.h"
 
-#include <string.h>
-
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/one_time.h"
 #include "restore/objects/own_manager.h"

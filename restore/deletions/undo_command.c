@@ -1,8 +1,6 @@
 /* undo_command.c - format the suggested `undelete` and `revert` commands. */
 #include "restore/deletions/undo_command.h"
 
-#include <inttypes.h>
-
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_hint.h"
 

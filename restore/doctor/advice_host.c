@@ -1,7 +1,5 @@
 /* advice_host.c - the steps that repair a host's clock, certificates, address
  * or disk. */
-#include <stdio.h>
-#include <string.h>
 
 #include "restore/doctor/advice.h"
 

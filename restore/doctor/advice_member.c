@@ -1,5 +1,4 @@
 /* advice_member.c - the steps that start, replace or remove one member. */
-#include <stdio.h>
 
 #include "db/distro/distro.h"
 #include "restore/doctor/advice.h"

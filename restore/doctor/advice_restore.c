@@ -1,6 +1,5 @@
 /* advice_restore.c - the steps that get the data out of a cluster, and restore
  * it. */
-#include <stdio.h>
 
 #include "db/raft/raft_files.h"
 #include "restore/doctor/advice.h"

@@ -1,7 +1,4 @@
 /* advice_step.c - builds the steps of the advice, and their commands. */
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "db/distro/distro.h"
 #include "db/raft/raft_files.h"

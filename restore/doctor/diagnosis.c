@@ -1,11 +1,6 @@
 /* diagnosis.c - the members and findings of a diagnosis. */
 #include "restore/doctor/diagnosis.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 static const struct {
 	const char *code, *effect;
 	enum diagnosis_severity severity;

@@ -26,9 +26,6 @@
  * failure. */
 #pragma once
 
-#include <inttypes.h>
-#include <limits.h>
-
 #include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "cluster/members/divergence.h"

@@ -1,8 +1,6 @@
 /* diagnosis_backups.c - reads what this host's backups know about etcd: the
  * addresses of the members, and whether it has restarted empty. */
 #include <err.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/manifest.h"
 #include "backup/archive/snapshot_parts.h"

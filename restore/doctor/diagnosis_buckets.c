@@ -1,8 +1,6 @@
 /* diagnosis_buckets.c - reads single buckets of a database that may be damaged
  * or in use. */
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 
 #include "db/bolt/salvage.h"
 #include "db/mvcc/buckets.h"

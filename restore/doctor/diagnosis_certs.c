@@ -1,5 +1,4 @@
 /* diagnosis_certs.c - finds certificates that are expired or not yet valid. */
-#include <string.h>
 
 #include "cluster/certs/cert.h"
 #include "cluster/kube/node_certs.h"

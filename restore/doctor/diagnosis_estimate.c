@@ -1,7 +1,5 @@
 /* diagnosis_estimate.c - computes what a rescue of the examined directories
  * would recover. */
-#include <string.h>
-#include <unistd.h>
 
 #include "db/raft/raft_files.h"
 #include "restore/cluster/member_copy.h"

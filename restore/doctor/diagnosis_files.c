@@ -1,12 +1,6 @@
 /* diagnosis_files.c - predicts what etcd does with a data directory. */
 #include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "backup/verify/zeroed_values.h"
 #include "db/bolt/salvage.h"

@@ -1,7 +1,5 @@
 /* diagnosis_history.c - compares the data directories with each other and with
  * the running cluster. */
-#include <stdio.h>
-#include <string.h>
 
 #include "restore/doctor/diagnosis.h"
 #include "util/base/array.h"

@@ -1,7 +1,4 @@
 /* diagnosis_hosts.c - examines the etcd hosts of a cluster.yml. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/hosts/agent.h"
 #include "cluster/members/member.h"

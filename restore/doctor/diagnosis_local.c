@@ -1,7 +1,5 @@
 /* diagnosis_local.c - examines data directories, endpoints, or the etcd of this
  * host. */
-#include <stdio.h>
-#include <string.h>
 
 #include "db/distro/local_member.h"
 #include "db/etcd/etcd_peer.h"

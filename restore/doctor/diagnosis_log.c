@@ -1,7 +1,5 @@
 /* diagnosis_log.c - reads a member's position, etcd's version and the removed
  * members from a WAL that may be damaged. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "db/mvcc/request_fields.h"
 #include "db/raft/raft_log.h"

@@ -1,7 +1,5 @@
 /* diagnosis_node.c - checks the files and the Kubernetes components of this
  * host, if it is a kubeadm or kubespray node. */
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"

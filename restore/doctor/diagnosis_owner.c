@@ -2,9 +2,6 @@
  * files. */
 #include <glob.h>
 #include <pwd.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "db/distro/distro.h"
 #include "db/raft/raft_files.h"

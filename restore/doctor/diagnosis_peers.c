@@ -1,8 +1,5 @@
 /* diagnosis_peers.c - reads the member list from a database that may be
  * damaged, and matches data directories with members. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "db/bolt/salvage.h"
 #include "db/etcd/etcd_endpoints.h"

@@ -3,9 +3,6 @@
  *
  * If the last two cannot be read, the advice still names these causes. */
 #include <glob.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "cluster/rebuild/node_start.h"
 #include "db/distro/distro.h"

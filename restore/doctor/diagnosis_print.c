@@ -1,6 +1,4 @@
 /* diagnosis_print.c - prints a diagnosis as text or JSON. */
-#include <stdio.h>
-#include <string.h>
 
 #include "restore/doctor/diagnosis.h"
 #include "util/base/colour.h"

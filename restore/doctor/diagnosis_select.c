@@ -1,10 +1,6 @@
 /* diagnosis_select.c - chooses the data directories and the endpoints to
  * examine: those on the command line, or those of this host's etcd. */
 #include <err.h>
-#include <errno.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/distro/local_member.h"
 #include "db/raft/raft_files.h"

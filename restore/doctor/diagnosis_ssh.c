@@ -4,8 +4,6 @@
  * Each host is the source for its own files, components and member.  The member
  * list comes from the host that has seen the newest data, so a member is not
  * taken for dead only because SSH does not reach it. */
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/hosts/transport_sudo.h"
 #include "cluster/unmanaged/unmanaged.h"

@@ -1,11 +1,7 @@
 /* log_print.c - print the entries of `log` as text or JSON. */
 #include "restore/history/log_print.h"
 
-#include <inttypes.h>
 #include <search.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/query/selector.h"
 #include "util/base/colour.h"

@@ -2,11 +2,7 @@
  * the most. */
 #include "restore/history/log_top.h"
 
-#include <inttypes.h>
 #include <search.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/query/selector.h"
 #include "util/base/shown.h"

@@ -1,12 +1,6 @@
 /* log_walk.c - visit each row of a store's change logs once, oldest first. */
 #include "restore/history/log_walk.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/changelog_scan.h"
 #include "backup/changelog/recovery_clock.h"

@@ -1,9 +1,6 @@
 /* object_diff.c - show how two versions of an etcd value differ. */
 #include "restore/history/object_diff.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/query/field_diff.h"
 #include "backup/query/line_diff.h"
 #include "db/objects/object.h"

@@ -2,9 +2,6 @@
 #include "restore/history/previous.h"
 
 #include <search.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/datadir/database_open.h"
 #include "restore/conf/print_notice.h"

@@ -2,8 +2,6 @@
  * etcd keys. */
 #include "restore/keys/keys.h"
 
-#include <inttypes.h>
-
 #include "backup/datadir/database_open.h"
 #include "restore/deletions/accident_list.h"
 #include "restore/keys/keys_apply.h"

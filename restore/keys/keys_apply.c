@@ -1,10 +1,6 @@
 /* keys_apply.c - the steps from a plan for plain keys to its result. */
 #include "restore/keys/keys_apply.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <unistd.h>
-
 #include "backup/datadir/database_open.h"
 #include "restore/apply/apply.h"
 #include "restore/keys/keys_print.h"

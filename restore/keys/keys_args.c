@@ -1,10 +1,6 @@
 /* keys_args.c - recognise the arguments that select plain etcd keys. */
 #include "restore/keys/keys_args.h"
 
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "db/objects/object.h"
 #include "db/secrets/k3s_bootstrap.h"

@@ -1,8 +1,6 @@
 /* keys_deleted.c - choose the deleted keys that `undelete` restores. */
 #include "restore/keys/keys_deleted.h"
 
-#include <inttypes.h>
-
 #include "util/base/shown.h"
 #include "util/base/str.h"
 

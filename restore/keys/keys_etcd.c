@@ -1,9 +1,6 @@
 /* keys_etcd.c - connect to the live etcd, read it, and check it. */
 #include "restore/keys/keys_etcd.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "db/etcd/etcd_quota.h"
 #include "restore/conf/etcd_config.h"
 #include "restore/member/local_etcd.h"

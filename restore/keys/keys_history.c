@@ -1,8 +1,6 @@
 /* keys_history.c - collect the versions of keys from logs and snapshots. */
 #include "restore/keys/keys_history.h"
 
-#include <stdlib.h>
-
 enum { ROWS_MAX = 1 << 27 };
 
 /* ---- rows ---- */

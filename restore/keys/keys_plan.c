@@ -1,8 +1,6 @@
 /* keys_plan.c - merge the backups with the live keys into a plan. */
 #include "restore/keys/keys_plan.h"
 
-#include <string.h>
-
 #include "restore/objects/records.h"
 #include "util/base/str.h"
 

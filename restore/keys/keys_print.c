@@ -1,9 +1,6 @@
 /* keys_print.c - show plain keys as text or JSON. */
 #include "restore/keys/keys_print.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "restore/history/log_print.h"
 #include "restore/history/object_diff.h"
 #include "util/base/base64.h"

@@ -1,8 +1,6 @@
 /* keys_print.h - show plain keys: a plan, its result, and their versions. */
 #pragma once
 
-#include <stdio.h>
-
 #include "restore/keys/keys_history.h"
 #include "restore/keys/keys_write.h"
 

@@ -1,9 +1,6 @@
 /* member_list.c - print the members of an etcd cluster and their health. */
 #include "restore/member/member_list.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "util/base/colour.h"
 #include "util/base/doc_hint.h"
 #include "util/base/escape.h"

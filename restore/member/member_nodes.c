@@ -2,9 +2,6 @@
  * has quorum. */
 #include "restore/member/member_nodes.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/members/divergence.h"
 #include "cluster/members/member.h"

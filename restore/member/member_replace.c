@@ -1,11 +1,6 @@
 /* member_replace.c - list the members of any etcd cluster, or replace one. */
 #include "restore/member/member_replace.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/hosts/reporter.h"
 #include "db/etcd/etcd_discovery.h"
 #include "db/etcd/etcd_membership.h"

@@ -1,14 +1,6 @@
 /* member_select.c - resolve the argument that identifies an etcd member. */
 #include "restore/member/member_select.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/unmanaged/url_list.h"
 #include "db/raft/initial_cluster.h"
 #include "util/files/atomic_file.h"

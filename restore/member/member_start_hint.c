@@ -1,9 +1,6 @@
 /* member_start_hint.c - instructions for starting a replacement etcd member. */
 #include "restore/member/member_start_hint.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "db/etcd/etcd_membership.h"
 #include "util/cli/cli.h"
 #include "util/formats/json_strvec.h"

@@ -2,9 +2,6 @@
  * clusters. */
 #include "restore/member/split_brain.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "util/base/doc_hint.h"
 #include "util/base/escape.h"
 

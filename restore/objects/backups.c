@@ -1,8 +1,6 @@
 /* backups.c - open the recoverable states of one location. */
 #include "restore/objects/backups.h"
 
-#include <inttypes.h>
-
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"

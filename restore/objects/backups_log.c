@@ -1,8 +1,6 @@
 /* backups_log.c - read the change log of a history backwards, across gaps. */
 #include "restore/objects/backups_log.h"
 
-#include <inttypes.h>
-
 #include "util/base/array.h"
 
 /* Open the file that has `revision`, and announce its local neighbours in the

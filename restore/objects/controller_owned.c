@@ -2,8 +2,6 @@
  * restore. */
 #include "restore/objects/controller_owned.h"
 
-#include <string.h>
-
 #include "restore/objects/custom_resource.h"
 #include "restore/objects/one_time.h"
 #include "restore/objects/rollouts.h"

@@ -1,9 +1,6 @@
 /* custom_resource.c - adapt a stored custom resource to its definition. */
 #include "restore/objects/custom_resource.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/objects/api_convert.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"

@@ -1,11 +1,6 @@
 /* deleted_objects.c - find the objects of a snapshot that no longer exist. */
 #include "restore/objects/deleted_objects.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "db/objects/label_selector.h"
 #include "db/objects/object.h"

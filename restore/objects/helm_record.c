@@ -1,9 +1,6 @@
 /* helm_record.c - the Secrets or ConfigMaps with a Helm release's history. */
 #include "restore/objects/helm_record.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 

@@ -2,12 +2,7 @@
  * output. */
 #include "restore/objects/live_objects.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 
 #include "backup/datadir/database_open.h"
 #include "backup/query/kube_minor.h"

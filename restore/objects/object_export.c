@@ -1,9 +1,6 @@
 /* object_export.c - print objects as YAML documents for `kubectl apply`. */
 #include "restore/objects/object_export.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"

@@ -1,9 +1,6 @@
 /* one_time.c - recognise objects that requested a single operation. */
 #include "restore/objects/one_time.h"
 
-#include <string.h>
-#include <strings.h>
-
 #include "restore/objects/custom_resource.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"

@@ -1,9 +1,6 @@
 /* pod_spec.c - remove what a stored Pod may have, but a new one may not. */
 #include "restore/objects/pod_spec.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/json_lookup.h"

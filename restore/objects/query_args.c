@@ -1,11 +1,6 @@
 /* query_args.c - tell backups from resource types, and supply defaults. */
 #include "restore/objects/query_args.h"
 
-#include <ctype.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/unmanaged/profile.h"
 #include "db/objects/label_selector.h"
 #include "util/base/env.h"

@@ -1,11 +1,6 @@
 /* query_each.c - run a command once for each namespace and object. */
 #include "restore/objects/query_each.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "db/objects/resource_key.h"
 #include "restore/objects/query_args.h"
 #include "util/base/interrupt.h"

@@ -2,9 +2,6 @@
  */
 #include "restore/objects/rollouts.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/objects/controller_owned.h"
 #include "util/formats/json_lookup.h"
 

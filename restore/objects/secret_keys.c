@@ -1,10 +1,6 @@
 /* secret_keys.c - the keys for objects that are encrypted at rest. */
 #include "restore/objects/secret_keys.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/distro/distro.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/notice.h"

@@ -7,8 +7,6 @@
  * these keys fits, those inside the backups are tried (key_search.h). */
 #pragma once
 
-#include <limits.h>
-
 #include "backup/datadir/database.h"
 #include "backup/keys/key_search.h"
 #include "backup/query/selector.h"

@@ -1,8 +1,6 @@
 /* namespace_copy.c - `undelete --to-namespace`. */
 #include "restore/recreate/namespace_copy.h"
 
-#include <string.h>
-
 #include "db/mvcc/keyspace_sort.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/helm_record.h"

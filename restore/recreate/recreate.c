@@ -1,9 +1,6 @@
 /* recreate.c - turn stored objects into objects that an API server accepts. */
 #include "restore/recreate/recreate.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/helm_record.h"

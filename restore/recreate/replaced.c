@@ -1,9 +1,6 @@
 /* replaced.c - find objects that were recreated without their old data. */
 #include "restore/recreate/replaced.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/deletions/undo_command.h"
 #include "restore/objects/helm_record.h"
 #include "restore/objects/records.h"

@@ -2,10 +2,6 @@
  * Services have them by now. */
 #include "restore/recreate/service_addresses.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/formats/json_edit.h"
 
 /* An address that the API server allocates. */

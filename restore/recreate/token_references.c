@@ -1,8 +1,6 @@
 /* token_references.c - references to generated token Secrets. */
 #include "restore/recreate/token_references.h"
 
-#include <string.h>
-
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/pod_spec.h"
 #include "util/formats/json_edit.h"

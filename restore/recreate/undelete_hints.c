@@ -1,9 +1,6 @@
 /* undelete_hints.c - the manual steps that follow an undelete. */
 #include "restore/recreate/undelete_hints.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/cli/cli_hint.h"

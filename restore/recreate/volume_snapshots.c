@@ -1,9 +1,6 @@
 /* volume_snapshots.c - reconnect deleted VolumeSnapshots to their data. */
 #include "restore/recreate/volume_snapshots.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 

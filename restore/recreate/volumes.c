@@ -1,9 +1,6 @@
 /* volumes.c - decide how undelete handles PersistentVolumes and their disks. */
 #include "restore/recreate/volumes.h"
 
-#include <stdio.h>
-#include <string.h>
-
 static bool deletes_disk(const struct json *volume)
 {
 	return json_is_text(volume, "spec.persistentVolumeReclaimPolicy",

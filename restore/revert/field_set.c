@@ -1,9 +1,6 @@
 /* field_set.c - the sets of fields in an object's managedFields. */
 #include "restore/revert/field_set.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 

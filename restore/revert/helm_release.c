@@ -1,11 +1,6 @@
 /* helm_release.c - objects that belong to a Helm release. */
 #include "restore/revert/helm_release.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "restore/revert/live_list.h"
 #include "restore/revert/revert_advice.h"
 #include "util/base/str.h"

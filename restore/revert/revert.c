@@ -1,9 +1,6 @@
 /* revert.c - undo changes to Kubernetes objects in a running cluster. */
 #include "restore/revert/revert.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/apply/apply.h"
 #include "restore/deletions/dependents.h"
 #include "restore/objects/controller_owned.h"

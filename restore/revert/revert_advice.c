@@ -1,11 +1,6 @@
 /* revert_advice.c - commands and warnings for what `revert` does not do. */
 #include "restore/revert/revert_advice.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/cert.h"
 #include "restore/deletions/undo_command.h"
 #include "restore/revert/live_list.h"

@@ -1,8 +1,6 @@
 /* revert_merge.c - compute the reverted version of one object. */
 #include "restore/revert/revert_merge.h"
 
-#include <string.h>
-
 #include "restore/revert/field_set.h"
 #include "restore/revert/three_way.h"
 #include "util/formats/json_edit.h"

@@ -1,8 +1,6 @@
 /* revert_object.c - plan the revert of one object. */
 #include "restore/revert/revert_object.h"
 
-#include <string.h>
-
 #include "db/objects/label_selector.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/revert/helm_release.h"

@@ -1,11 +1,6 @@
 /* revert_plan.c - the objects that `revert` changes or leaves alone. */
 #include "restore/revert/revert_plan.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 struct revert_step *revert_plan_add(struct revert_plan *p,

@@ -1,10 +1,6 @@
 /* revert_report.c - print the plan and the result of a revert. */
 #include "restore/revert/revert_report.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/history/object_diff.h"
 #include "restore/revert/revert_merge.h"
 #include "util/base/shown.h"

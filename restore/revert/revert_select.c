@@ -1,11 +1,6 @@
 /* revert_select.c - find the selected objects that differ from the backup. */
 #include "restore/revert/revert_select.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/objects/label_selector.h"
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/helm_record.h"

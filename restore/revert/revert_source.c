@@ -1,10 +1,7 @@
 /* revert_source.c - the selected objects in the backups. */
 #include "restore/revert/revert_source.h"
 
-#include <inttypes.h>
 #include <search.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/changelog/recovery_path.h"
 #include "backup/datadir/database_open.h"

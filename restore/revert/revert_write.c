@@ -1,10 +1,6 @@
 /* revert_write.c - check and carry out the steps of a revert. */
 #include "restore/revert/revert_write.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "restore/apply/ownership.h"
 #include "restore/apply/permissions.h"
 #include "restore/revert/field_set.h"

@@ -1,8 +1,6 @@
 /* skipped_objects.c - the objects that `revert` leaves alone. */
 #include "restore/revert/skipped_objects.h"
 
-#include <string.h>
-
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/helm_record.h"
 #include "util/base/str.h"

@@ -1,8 +1,6 @@
 /* three_way.c - undo a change to a JSON document, and keep later changes. */
 #include "restore/revert/three_way.h"
 
-#include <string.h>
-
 #include "restore/revert/field_set.h"
 #include "util/base/str.h"
 #include "util/files/file.h"

@@ -1,9 +1,6 @@
 /* backfill.c - read missed revisions from the database of a snapshot. */
 #include "snapshotd/capture/backfill.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/changelog/changelog_format.h"
 #include "db/etcd/etcd_maintenance.h"

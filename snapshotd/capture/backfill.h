@@ -5,8 +5,6 @@
  * is held in a temporary file without a name. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/changelog/changelog_writer.h"
 #include "db/bolt/tree.h"
 #include "db/etcd/disk_space.h"

@@ -1,8 +1,6 @@
 /* backlog.c - estimate the size of the history that the change log lacks. */
 #include "snapshotd/capture/backlog.h"
 
-#include <fcntl.h>
-
 #include "snapshotd/repository/repository.h"
 #include "util/base/bytes.h"
 #include "util/files/fd.h"

@@ -13,8 +13,6 @@
  * growth of the database since the change log was last up to date. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/changelog/changelog_reader.h"
 #include "util/files/lock.h"
 

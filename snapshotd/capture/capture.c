@@ -1,12 +1,6 @@
 /* capture.c - the main loop of the process that records the change log. */
 #include "snapshotd/capture/capture.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/etcd/etcd_watch.h"

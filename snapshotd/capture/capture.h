@@ -7,7 +7,6 @@
 #pragma once
 
 #include <stdatomic.h>
-#include <stdint.h>
 
 #include "snapshotd/conf/settings.h"
 #include "util/process/child.h"

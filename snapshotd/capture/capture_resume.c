@@ -2,12 +2,6 @@
  * impossible. */
 #include "snapshotd/capture/capture_run.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "db/etcd/etcd_maintenance.h"
 #include "db/etcd/etcd_watch.h"
 #include "snapshotd/capture/backfill.h"

@@ -2,11 +2,6 @@
  * difference. */
 #include "snapshotd/capture/changelog_copy.h"
 
-#include <fcntl.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/trust.h"
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/store_recent.h"

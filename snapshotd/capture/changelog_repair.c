@@ -2,7 +2,6 @@
 #include "snapshotd/capture/changelog_repair.h"
 
 #include <pthread.h>
-#include <string.h>
 
 #include "backup/store/store_recent.h"
 #include "util/base/clock.h"

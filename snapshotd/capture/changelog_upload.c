@@ -2,9 +2,6 @@
  * grow. */
 #include "snapshotd/capture/changelog_upload.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/store/store_url.h"
 #include "snapshotd/capture/changelog_repair.h"

@@ -2,9 +2,6 @@
  * requests. */
 #include "snapshotd/capture/lease_queue.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 static int by_id(const void *a, const void *b)

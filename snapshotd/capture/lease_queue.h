@@ -5,9 +5,6 @@
  * repeated requests: Kubernetes attaches many objects to one lease. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/mvcc/record.h"
 #include "util/base/err.h"
 

@@ -1,10 +1,6 @@
 /* recorder.c - write watch events to the change log in timed sections. */
 #include "snapshotd/capture/recorder.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <sys/stat.h>
-
 #include "snapshotd/capture/timeline_follow.h"
 #include "snapshotd/repository/changelog_retention.h"
 #include "util/base/clock.h"

@@ -7,8 +7,6 @@
  * long after the last such checkpoint is marked as late. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/changelog/changelog_reader.h"
 #include "backup/changelog/changelog_writer.h"
 #include "snapshotd/capture/capture.h"

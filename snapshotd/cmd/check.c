@@ -1,10 +1,5 @@
 /* check.c - validate the configuration, and `lifeboat daemon check`. */
 #include <err.h>
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/store/store_check.h"
 #include "db/etcd/etcd_endpoints.h"

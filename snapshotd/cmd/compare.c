@@ -1,6 +1,5 @@
 /* compare.c - `lifeboat snapshot compare`: compare snapshots with the live etcd
  * members, if that check was deferred when they were taken. */
-#include <stdio.h>
 
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/discovery.h"

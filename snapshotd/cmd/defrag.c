@@ -1,9 +1,4 @@
 /* defrag.c - `lifeboat defrag` for the local etcd, endpoints or --ssh. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/catalog/consistency.h"
 #include "cluster/members/defrag.h"

@@ -1,7 +1,5 @@
 /* delete.c - `lifeboat snapshot delete`: delete snapshots or a timeline. */
 #include <err.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/archive/name.h"
 #include "backup/catalog/timeline_select.h"

@@ -1,6 +1,4 @@
 /* drill.c - `lifeboat snapshot drill`: run a restore drill and report it. */
-#include <inttypes.h>
-#include <stdio.h>
 
 #include "backup/datadir/pitr.h"
 #include "backup/verify/drill_attempt.h"

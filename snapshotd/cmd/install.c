@@ -1,10 +1,5 @@
 /* install.c - `lifeboat daemon install` and `lifeboat daemon uninstall`. */
 #include <err.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "cluster/session/cluster_lock.h"
 #include "cluster/session/session.h"

@@ -1,5 +1,4 @@
 /* key.c - `lifeboat key create`. */
-#include <unistd.h>
 
 #include "util/age/age_signer.h"
 #include "util/base/notice.h"

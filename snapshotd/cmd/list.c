@@ -1,8 +1,5 @@
 /* list.c - `lifeboat snapshot list`: print snapshots as a table or as JSON. */
 #include <err.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "backup/catalog/other_tools.h"
 #include "backup/catalog/timeline_select.h"

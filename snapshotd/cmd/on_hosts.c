@@ -1,10 +1,6 @@
 /* on_hosts.c - pass a command line to the hosts, and their errors back. */
 #include "snapshotd/cmd/on_hosts.h"
 
-#include <fcntl.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/session/cluster_flags.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "snapshotd/conf/settings.h"

@@ -1,7 +1,6 @@
 /* pin.c - `lifeboat snapshot pin` and `unpin`: exempt snapshots from
  * pruning. */
 #include <err.h>
-#include <stdio.h>
 
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"

@@ -1,5 +1,4 @@
 /* prune.c - `lifeboat snapshot prune`: apply the retention policy once. */
-#include <stdio.h>
 
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/prune_plan.h"

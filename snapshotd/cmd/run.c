@@ -1,12 +1,8 @@
 /* run.c - `lifeboat daemon run`: startup, signals and the event loop. */
-#include <errno.h>
 #include <poll.h>
-#include <signal.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/signalfd.h>
-#include <unistd.h>
 
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/discovery.h"

@@ -1,9 +1,5 @@
 /* save.c - `lifeboat snapshot save`: take one snapshot and copy it. */
 #include <err.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/manifest_print.h"
 #include "backup/catalog/consistency.h"

@@ -1,9 +1,6 @@
 /* status.c - `lifeboat status`: show the daemon's status, or the directory's if
  * the daemon is unreachable. */
 #include <err.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/catalog/other_tools.h"
 #include "cluster/backups/backup_flags.h"

@@ -1,7 +1,4 @@
 /* status_ssh.c - combine the reports of the daemons on the etcd hosts. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"

@@ -2,8 +2,6 @@
  * --ssh and with --destination. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 

@@ -1,9 +1,6 @@
 /* verify.c - `lifeboat snapshot verify`: check snapshots and their change
  * logs. */
 #include <err.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_verify.h"

@@ -1,12 +1,6 @@
 /* destinations.c - look up and validate the configured destinations. */
 #include "snapshotd/conf/destinations.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/store/local_store.h"
 #include "backup/store/store_recent.h"
 #include "backup/store/store_url.h"

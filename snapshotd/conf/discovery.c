@@ -2,9 +2,6 @@
 #include "snapshotd/conf/discovery.h"
 
 #include <err.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "db/distro/local_member.h"
 #include "db/etcd/etcd_endpoints.h"

@@ -5,8 +5,6 @@
  * etcd is still used whenever it responds. */
 #pragma once
 
-#include <stdio.h>
-
 #include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/conf/settings.h"
 

@@ -2,9 +2,6 @@
 #include "snapshotd/conf/settings.h"
 
 #include <assert.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/trust.h"
 #include "backup/retention/retention_options.h"

@@ -1,9 +1,6 @@
 /* settings.h - the settings of snapshotd.yml, which options can override. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "backup/schedule/schedule.h"
 #include "backup/source/destination.h"
 #include "backup/take/take.h"

@@ -1,8 +1,6 @@
 /* debounce.c - the quiet period before a snapshot of changed files. */
 #include "snapshotd/daemon/debounce.h"
 
-#include <string.h>
-
 enum {
 	BURST = 3,                      /* a key rotation has three edits */
 	BURST_QUIET_MS = 1000,

@@ -1,8 +1,6 @@
 /* directory.c - read and prune the snapshot directory for the daemon. */
 #include "snapshotd/daemon/directory.h"
 
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/monitor/metrics_update.h"

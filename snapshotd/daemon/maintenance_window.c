@@ -1,8 +1,6 @@
 /* maintenance_window.c - schedule the daily full comparison. */
 #include "snapshotd/daemon/maintenance_window.h"
 
-#include <string.h>
-
 #include "util/base/clock.h"
 
 enum {

@@ -1,12 +1,8 @@
 /* once.c - run the snapshot, upload and ping tasks in sequence. */
 #include "snapshotd/daemon/once.h"
 
-#include <errno.h>
 #include <poll.h>
-#include <signal.h>
-#include <string.h>
 #include <sys/signalfd.h>
-#include <unistd.h>
 
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/upload/timeline_recall.h"

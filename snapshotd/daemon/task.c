@@ -1,10 +1,6 @@
 /* task.c - the task table, and the life cycle that all tasks share. */
 #include "snapshotd/daemon/task.h"
 
-#include <signal.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "snapshotd/daemon/daemon.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

@@ -1,8 +1,6 @@
 /* task_capture.c - keep the process that records the change log running. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <string.h>
-
 #include "util/base/clock.h"
 
 enum { RESTART_MAX_MS = 15000 };

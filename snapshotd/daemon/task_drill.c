@@ -4,9 +4,6 @@
  * so that they survive a restart. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "snapshotd/daemon/directory.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

@@ -4,8 +4,6 @@
  * that they are encrypted with. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <string.h>
-
 #include "snapshotd/repository/node_backup.h"
 #include "util/base/clock.h"
 

@@ -2,8 +2,6 @@
  * it changes. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <string.h>
-
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/ping.h"

@@ -1,8 +1,6 @@
 /* task_ship.c - keep a change log uploader running for each destination. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <string.h>
-
 #include "util/base/clock.h"
 #include "util/base/str.h"
 

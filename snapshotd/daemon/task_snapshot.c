@@ -3,9 +3,6 @@
  * changes requires one. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/catalog/consistency.h"
 #include "backup/schedule/extra_snapshot.h"
 #include "db/etcd/etcd_cluster.h"

@@ -3,9 +3,6 @@
  * neither the others nor new snapshots. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/repository/node_backup.h"

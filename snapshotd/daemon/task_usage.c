@@ -5,8 +5,6 @@
  * reusing freed pages, which can itself raise the NOSPACE alarm. */
 #include "snapshotd/daemon/daemon.h"
 
-#include <string.h>
-
 #include "snapshotd/repository/repository.h"
 #include "util/base/buf.h"
 

@@ -2,8 +2,6 @@
  * change log reproduces it (changelog_verify.h). */
 #include "snapshotd/daemon/daemon.h"
 
-#include <stdio.h>
-
 #include "backup/verify/verify.h"
 #include "snapshotd/repository/repository.h"
 #include "util/files/fd.h"

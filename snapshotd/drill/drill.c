@@ -1,13 +1,7 @@
 /* drill.c - choose the data for a drill, and fall back to older snapshots. */
 #include "snapshotd/drill/drill.h"
 
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"

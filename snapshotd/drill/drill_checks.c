@@ -1,10 +1,4 @@
 /* drill_checks.c - check what a recovery needs in addition to etcd's data. */
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/snapshot_parts.h"
 #include "cluster/rebuild/node_adapt.h"

@@ -1,10 +1,5 @@
 /* drill_etcd.c - build a data directory, and start a temporary etcd on it. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "snapshotd/drill/drill_run.h"
 #include "util/base/clock.h"

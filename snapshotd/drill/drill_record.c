@@ -1,6 +1,4 @@
 /* drill_record.c - decide the outcome of a drill, and store it. */
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/verify/drill_receipts.h"
 #include "backup/verify/verify_record.h"

@@ -2,10 +2,6 @@
 #include "snapshotd/install/install_config.h"
 
 #include <err.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/trust.h"
 #include "snapshotd/conf/destinations.h"

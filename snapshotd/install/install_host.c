@@ -2,11 +2,6 @@
 #include "snapshotd/install/install_host.h"
 
 #include <err.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/plan/desired.h"
 #include "db/etcd/etcd_cluster.h"

@@ -1,10 +1,6 @@
 /* install_input.c - turns the options into a request, and generates the key. */
 #include "snapshotd/install/install_input.h"
 
-#include <errno.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/store/store_url.h"
 #include "snapshotd/install/install_report.h"
 #include "util/age/age_key.h"

@@ -1,15 +1,6 @@
 /* install_plan.c - collects, applies and rolls back changes to files. */
 #include "snapshotd/install/install_plan.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "snapshotd/install/install_report.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"

@@ -4,8 +4,6 @@
  * memory, so that it can be rolled back. */
 #pragma once
 
-#include <sys/types.h>
-
 #include "util/base/buf.h"
 
 enum install_action { INSTALL_MKDIR, INSTALL_WRITE, INSTALL_REMOVE };

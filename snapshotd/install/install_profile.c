@@ -2,11 +2,6 @@
 #include "snapshotd/install/install_profile.h"
 
 #include <err.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/store/store_url.h"
 #include "cluster/kube/kubeconfig_in.h"

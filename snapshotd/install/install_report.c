@@ -1,10 +1,6 @@
 /* install_report.c - prints a step as text or as a progress event. */
 #include "snapshotd/install/install_report.h"
 
-#include <limits.h>
-#include <stdarg.h>
-#include <stdio.h>
-
 #include "cluster/hosts/reporter.h"
 
 void install_report(bool json, const char *fmt, ...)

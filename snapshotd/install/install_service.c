@@ -2,12 +2,6 @@
 #include "snapshotd/install/install_service.h"
 
 #include <err.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/mvcc/fingerprint.h"
 #include "snapshotd/install/install_report.h"

@@ -1,9 +1,6 @@
 /* install_summary.c - prints the files to keep, and the commands to use. */
 #include "snapshotd/install/install_summary.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/store/store_url.h"
 #include "util/age/age_identity.h"
 #include "util/base/env.h"

@@ -2,9 +2,6 @@
 #include "snapshotd/install/install_verify.h"
 
 #include <err.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 
 #include "backup/archive/encrypted.h"
 #include "backup/store/store_check.h"

@@ -1,12 +1,6 @@
 /* systemctl.c - runs systemctl, journalctl and restorecon. */
 #include "snapshotd/install/systemctl.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/base/clock.h"
 #include "util/base/proc.h"
 #include "util/base/strvec.h"

@@ -1,9 +1,6 @@
 /* systemctl.h - controls the daemon's service with systemctl and journalctl. */
 #pragma once
 
-#include <stdint.h>
-#include <sys/types.h>
-
 #include "util/base/buf.h"
 
 #define SYSTEMCTL_SERVICE "lifeboat-snapshotd.service"

@@ -1,8 +1,6 @@
 /* database_status.c - describe how close etcd's database is to its quota. */
 #include "snapshotd/monitor/database_status.h"
 
-#include <stdio.h>
-
 #include "db/etcd/etcd_quota.h"
 #include "util/base/units.h"
 

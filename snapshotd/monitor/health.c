@@ -1,11 +1,6 @@
 /* health.c - evaluate the daemon's health for /healthz and the status. */
 #include "snapshotd/monitor/health.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/catalog/recency.h"
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/shown.h"

@@ -1,10 +1,6 @@
 /* metrics.c - the Prometheus exposition, and the daemon's HTTP routes. */
 #include "snapshotd/monitor/metrics.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/status.h"
 #include "util/base/commit.h"

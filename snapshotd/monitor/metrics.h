@@ -5,8 +5,6 @@
  * and refreshes `now` and the free space before it serves a request. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/catalog/catalog.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/retention/retention.h"

@@ -1,11 +1,6 @@
 /* metrics_update.c - update the metrics from the snapshot directory. */
 #include "snapshotd/monitor/metrics_update.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
-
 #include "backup/catalog/consistency_pending.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"

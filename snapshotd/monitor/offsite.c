@@ -1,9 +1,6 @@
 /* offsite.c - describe what the destinations can restore. */
 #include "snapshotd/monitor/offsite.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "util/base/shown.h"
 
 enum { REPAIR_SHOWN_S = 24 * 3600 };

@@ -1,10 +1,6 @@
 /* ping.c - build the URL of a ping, and send it. */
 #include "snapshotd/monitor/ping.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "util/base/clock.h"

@@ -1,10 +1,6 @@
 /* status.c - the lines of the daemon's status. */
 #include "snapshotd/monitor/status.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/shown.h"
 

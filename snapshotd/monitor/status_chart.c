@@ -2,9 +2,6 @@
  * the chart fits any width while its text keeps its size. */
 #include "snapshotd/monitor/status.h"
 
-#include <stdio.h>
-#include <time.h>
-
 #include "util/base/shown.h"
 
 enum {

@@ -1,9 +1,6 @@
 /* status_page.c - lay out the status page. */
 #include "snapshotd/monitor/status.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/shown.h"
 #include "util/base/version.h"

@@ -1,8 +1,6 @@
 /* changelog_retention.c - delete change log files that are no longer needed. */
 #include "snapshotd/repository/changelog_retention.h"
 
-#include <stdlib.h>
-
 #include "backup/catalog/recency.h"
 #include "backup/changelog/changelog_index.h"
 #include "util/base/log.h"

@@ -1,8 +1,6 @@
 /* changelog_retention.h - the retention policy for change log files. */
 #pragma once
 
-#include <stdint.h>
-
 #include "snapshotd/repository/prune_plan.h"
 
 /* A change log file covers at most this time. */

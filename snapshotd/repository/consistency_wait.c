@@ -1,9 +1,6 @@
 /* consistency_wait.c - complete deferred consistency checks. */
 #include "snapshotd/repository/consistency_wait.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/consistency_pending.h"
 #include "backup/verify/consistency_deferred.h"
 #include "snapshotd/repository/repository.h"

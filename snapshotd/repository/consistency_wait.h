@@ -2,8 +2,6 @@
  * compactions. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/catalog/sidecar.h"
 #include "snapshotd/conf/settings.h"
 

@@ -1,10 +1,6 @@
 /* node_backup.c - collects the node files, and keeps them off destinations. */
 #include "snapshotd/repository/node_backup.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest_parse.h"
 #include "cluster/plan/custom_files_scan.h"

@@ -1,8 +1,6 @@
 /* node_changes.c - compares a node's files with those of its last snapshot. */
 #include "snapshotd/repository/node_changes.h"
 
-#include <string.h>
-
 #include "backup/archive/manifest.h"
 #include "backup/archive/snapshot_parts.h"
 #include "snapshotd/conf/discovery.h"

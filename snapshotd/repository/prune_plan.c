@@ -1,9 +1,6 @@
 /* prune_plan.c - apply the retention rules to the catalog of a store. */
 #include "snapshotd/repository/prune_plan.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/catalog/recency.h"
 #include "cluster/rebuild/node_working.h"

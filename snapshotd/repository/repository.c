@@ -2,11 +2,7 @@
 #include "snapshotd/repository/repository.h"
 
 #include <err.h>
-#include <errno.h>
 #include <fnmatch.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/catalog/consistency_pending.h"
 #include "backup/source/location.h"

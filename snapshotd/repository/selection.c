@@ -1,9 +1,6 @@
 /* selection.c - the snapshot that an argument of a backup command names. */
 #include "snapshotd/repository/selection.h"
 
-#include <errno.h>
-#include <string.h>
-
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/repository/repository.h"
 

@@ -1,8 +1,6 @@
 /* timeline_stamp.c - decide whether a new snapshot continues the timeline. */
 #include "snapshotd/repository/timeline_stamp.h"
 
-#include <inttypes.h>
-
 #include "backup/catalog/lineage.h"
 #include "backup/changelog/changelog_index.h"
 #include "util/base/clock.h"

@@ -1,9 +1,6 @@
 /* timeline_state.c - read and atomically replace the timeline record. */
 #include "snapshotd/repository/timeline_state.h"
 
-#include <limits.h>
-#include <stdio.h>
-
 #include "snapshotd/conf/settings.h"
 #include "util/base/digest.h"
 #include "util/files/atomic_file.h"

@@ -2,9 +2,6 @@
  * it. */
 #include "snapshotd/upload/inventory.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"

@@ -1,6 +1,4 @@
 /* inventory_nodes.c - what each node has contributed to a store. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "snapshotd/upload/inventory.h"
 #include "util/base/str.h"

@@ -1,9 +1,6 @@
 /* other_cluster.c - compare a store's timelines with this node's. */
 #include "snapshotd/upload/other_cluster.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "backup/catalog/lineage.h"
 #include "backup/store/store_recent.h"
 #include "snapshotd/repository/repository.h"

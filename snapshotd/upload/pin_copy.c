@@ -1,8 +1,6 @@
 /* pin_copy.c - repeat a local pin in a destination, and remove it again. */
 #include "snapshotd/upload/pin_copy.h"
 
-#include <stdio.h>
-
 /* The marker is the sidecar of "NAME.pin". */
 enum { MARKER_SIZE = STORE_NAME_MAX + sizeof(".pin") };
 

@@ -1,8 +1,6 @@
 /* read_back.c - download a copy block by block, and compare it. */
 #include "snapshotd/upload/read_back.h"
 
-#include <string.h>
-
 #include "snapshotd/conf/settings.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"

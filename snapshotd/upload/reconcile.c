@@ -2,10 +2,6 @@
  * destination. */
 #include "snapshotd/upload/reconcile.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/trust.h"
 #include "backup/store/store_recent.h"
 #include "snapshotd/upload/upload_run.h"

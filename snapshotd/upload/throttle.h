@@ -5,7 +5,7 @@
  * loop.  Two days without a repair reset it.  Times are monotonic. */
 #pragma once
 
-#include <stdint.h>
+#include "util/base/macro.h"
 
 struct throttle {
 	unsigned count;

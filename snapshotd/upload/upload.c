@@ -2,11 +2,6 @@
  * policy. */
 #include "snapshotd/upload/upload.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "backup/catalog/lineage.h"
 #include "backup/schedule/extra_snapshot.h"

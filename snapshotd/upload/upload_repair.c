@@ -1,5 +1,4 @@
 /* upload_repair.c - find and replace the damaged copies of local snapshots. */
-#include <string.h>
 
 #include "backup/archive/name.h"
 #include "backup/verify/verify_record.h"

@@ -109,6 +109,11 @@ finds() {
 	finds 'restore/plan.h:1: <openssl/evp.h> of a library is named in a header'
 }
 
+@test "an include that macro.h provides is reported" {
+	add lib/util/base/macro.h '#include <stdio.h>'
+	finds 'lib/util/base/err.c:2: <stdio.h> comes from lib/util/base/macro.h'
+}
+
 @test "a header or directory that belongs to no layer is reported" {
 	add lib/backup/store/store.h '#include "stroe/x.h"'
 	finds 'lib/backup/store/store.h:1: "stroe/x.h" is in no layer'

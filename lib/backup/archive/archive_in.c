@@ -1,10 +1,7 @@
 /* archive_in.c - read the entries of a snapshot archive, or a raw database. */
 #include "backup/archive/archive_in.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 
 #include "backup/archive/archive_index.h"
 #include "backup/archive/archive_part.h"

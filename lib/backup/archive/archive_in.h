@@ -13,9 +13,6 @@
  * paths. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/file_type.h"
 #include "backup/archive/zstd_stream.h"
 #include "util/base/buf.h"

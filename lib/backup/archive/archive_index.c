@@ -1,9 +1,6 @@
 /* archive_index.c - encode and validate the index at the end of an archive. */
 #include "backup/archive/archive_index.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/bytes.h"
 #include "util/files/file.h"
 

@@ -7,8 +7,6 @@
  * SHA-256 of that frame. Integers are little-endian. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/digest.h"
 #include "util/base/err.h"
 

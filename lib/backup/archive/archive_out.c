@@ -1,9 +1,6 @@
 /* archive_out.c - the snapshot writer for .tar.zst archives. */
 #include "backup/archive/archive_out.h"
 
-#include <stdlib.h>
-#include <time.h>
-
 #include "backup/archive/archive_index.h"
 #include "backup/archive/zstd_stream.h"
 #include "util/base/buf.h"

@@ -2,9 +2,6 @@
  * archive. */
 #include "backup/archive/archive_part.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "backup/archive/rkezip_out.h"
 #include "util/base/buf.h"
 #include "util/base/str.h"

@@ -1,9 +1,6 @@
 /* archive_source.c - download and decrypt an archive as it is read. */
 #include "backup/archive/archive_source.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/file_type.h"
 #include "backup/archive/read_ahead.h"
 #include "util/age/age_file.h"

@@ -1,9 +1,6 @@
 /* encrypted.c - write, check and decrypt age-encrypted archives. */
 #include "backup/archive/encrypted.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/name.h"
 #include "backup/archive/trust.h"

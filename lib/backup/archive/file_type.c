@@ -1,9 +1,6 @@
 /* file_type.c - detect the type of a snapshot file from its content. */
 #include "backup/archive/file_type.h"
 
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/archive/archive_index.h"
 #include "util/age/age_armor.h"
 #include "util/files/file.h"

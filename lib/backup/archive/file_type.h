@@ -1,9 +1,6 @@
 /* file_type.h - detect the type of a snapshot file from its content. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 /* Columns: type, and its description in messages and JSON. */

@@ -1,11 +1,6 @@
 /* manifest.c - build and free a snapshot manifest. */
 #include "backup/archive/manifest.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 const char *const manifest_matches[] = { "not_compared", "equal", "different" };
 const char *const manifest_results[] = { "skipped", "ok", "failed" };
 const char *const manifest_triggers[] = { "manual", "scheduled" };

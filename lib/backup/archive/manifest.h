@@ -6,9 +6,6 @@
  * which manifest_print() reports. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/timeline.h"
 #include "backup/archive/verdict.h"
 #include "util/base/digest.h"

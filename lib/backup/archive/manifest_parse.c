@@ -1,8 +1,6 @@
 /* manifest_parse.c - parse and validate manifest.json. */
 #include "backup/archive/manifest_parse.h"
 
-#include <string.h>
-
 #include "backup/archive/archive_in.h"
 #include "util/formats/json.h"
 

@@ -6,8 +6,6 @@
  * failure. */
 #pragma once
 
-#include <stddef.h>
-
 #include "backup/archive/manifest.h"
 #include "util/base/err.h"
 

@@ -1,13 +1,6 @@
 /* name.c - generate, parse and validate snapshot names. */
 #include "backup/archive/name.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
 #include "util/base/str.h"
 
 enum { REVISION_DIGITS = 12 };

@@ -6,9 +6,6 @@
  * the file suffix: ".tar.zst", ".tar.zst.age" or ".zip". */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

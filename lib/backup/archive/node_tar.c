@@ -1,11 +1,6 @@
 /* node_tar.c - reads, edits and writes node-files.tar. */
 #include "backup/archive/node_tar.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "util/base/array.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"

@@ -2,14 +2,7 @@
  * unpack them. */
 #include "backup/archive/packed_dirs.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <fnmatch.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_part.h"

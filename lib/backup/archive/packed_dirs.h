@@ -5,9 +5,6 @@
  * so an archive cannot write anywhere else. */
 #pragma once
 
-#include <limits.h>
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 enum { PACKED_DIRS_MAX = 64 };

@@ -1,10 +1,7 @@
 /* read_ahead.c - a producer thread with a ring of blocks. */
 #include "backup/archive/read_ahead.h"
 
-#include <errno.h>
 #include <pthread.h>
-#include <stdint.h>
-#include <stdlib.h>
 
 #include "util/base/parallel.h"
 

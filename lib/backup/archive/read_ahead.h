@@ -5,8 +5,6 @@
  * only in that thread, between read_ahead_new() and read_ahead_free(). */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/digest.h"
 #include "util/base/err.h"
 

@@ -1,10 +1,6 @@
 /* rkezip_out.c - the snapshot writer for RKE's zip format. */
 #include "backup/archive/rkezip_out.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/pack/tarball.h"
 
 struct rkezip_out {

@@ -1,10 +1,6 @@
 /* snapshot_file.c - open a local or remote snapshot and decrypt it. */
 #include "backup/archive/snapshot_file.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <unistd.h>
-
 #include "backup/archive/encrypted.h"
 #include "backup/archive/file_type.h"
 #include "backup/archive/trust.h"

@@ -4,10 +4,6 @@
  * found by their magic number, and confirmed by the manifest's checksums. */
 #include "backup/archive/snapshot_parts.h"
 
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_source.h"
 #include "backup/archive/encrypted.h"

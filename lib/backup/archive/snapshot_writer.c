@@ -2,8 +2,6 @@
 #include "backup/archive/snapshot_writer.h"
 
 #include <assert.h>
-#include <inttypes.h>
-#include <stdlib.h>
 
 #include "util/base/crc32c.h"
 #include "util/files/file.h"

@@ -9,9 +9,6 @@
  * must outlive the writer. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/encrypted.h"
 #include "util/base/err.h"
 #include "util/files/atomic_file.h"

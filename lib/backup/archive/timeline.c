@@ -1,11 +1,6 @@
 /* timeline.c - timeline IDs, fork records, and what Raft indexes reveal. */
 #include "backup/archive/timeline.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 

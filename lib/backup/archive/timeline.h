@@ -7,8 +7,7 @@
  * of several directories, and lineage.h relates the timelines. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 /* All zeros in files that were written without a timeline. */
 struct timeline_id {

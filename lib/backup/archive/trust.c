@@ -2,9 +2,6 @@
 #include "backup/archive/trust.h"
 
 #include <pthread.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 
 #include "util/age/age_signer.h"
 #include "util/base/escape.h"

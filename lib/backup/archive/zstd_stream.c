@@ -1,8 +1,6 @@
 /* zstd_stream.c - streaming compression and decompression with libzstd. */
 #include "backup/archive/zstd_stream.h"
 
-#include <stdlib.h>
-
 #define ZSTD_STATIC_LINKING_ONLY        /* for ZSTD_d_forceIgnoreChecksum */
 #include <zstd.h>
 #include <zstd_errors.h>

@@ -7,9 +7,6 @@
  * about 10 MiB. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

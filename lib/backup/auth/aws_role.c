@@ -2,10 +2,6 @@
  * service. */
 #include "backup/auth/aws_role.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/clock.h"
 #include "util/base/env.h"
 #include "util/base/str.h"

@@ -1,8 +1,6 @@
 /* azure_keys.c - get a SAS, a shared key or an access token for Azure Blob. */
 #include "backup/auth/azure_keys.h"
 
-#include <string.h>
-
 #include "backup/auth/ini.h"
 #include "util/base/clock.h"
 #include "util/base/env.h"

@@ -1,9 +1,6 @@
 /* ini.c - read the sections and values of an AWS configuration file. */
 #include "backup/auth/ini.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/files/file.h"
 

@@ -5,8 +5,6 @@
  * them, and gets them again before they expire. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/auth/s3_sign.h"
 #include "util/formats/json.h"
 #include "util/net/proxy.h"

@@ -1,10 +1,6 @@
 /* s3_sign.c - AWS Signature Version 4 for S3 requests. */
 #include "backup/auth/s3_sign.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/clock.h"
 #include "util/base/digest.h"
 #include "util/files/file.h"

@@ -4,8 +4,6 @@
  * for some requests. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 

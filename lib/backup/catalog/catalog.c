@@ -1,10 +1,6 @@
 /* catalog.c - list and select the snapshots in a store. */
 #include "backup/catalog/catalog.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/archive/trust.h"
 #include "backup/catalog/classify.h"

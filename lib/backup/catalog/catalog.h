@@ -6,9 +6,6 @@
  * unrecognised gets an entry that says so. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/manifest.h"
 #include "backup/catalog/catalog_node.h"
 #include "backup/catalog/recipients.h"

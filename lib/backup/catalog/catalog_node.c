@@ -1,10 +1,6 @@
 /* catalog_node.c - describes the node files of a snapshot. */
 #include "backup/catalog/catalog_node.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/formats/jsonout.h"
 #include "util/pack/tar_entry.h"
 

@@ -1,10 +1,6 @@
 /* classify.c - recognise a stored file without reading all of it. */
 #include "backup/catalog/classify.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_index.h"
 #include "backup/archive/encrypted.h"

@@ -1,10 +1,6 @@
 /* consistency.c - compare a snapshot's HashKV with those of the members. */
 #include "backup/catalog/consistency.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 /* Both 0 and -1 mean that etcd has never compacted. */
 static int64_t compaction(int64_t revision)
 {

@@ -6,9 +6,6 @@
  * compact revision. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/manifest.h"
 #include "db/mvcc/db_check.h"
 

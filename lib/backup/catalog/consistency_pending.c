@@ -1,11 +1,6 @@
 /* consistency_pending.c - read and write the .rows file of a snapshot. */
 #include "backup/catalog/consistency_pending.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/base/digest.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"

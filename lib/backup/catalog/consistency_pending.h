@@ -6,9 +6,6 @@
  * specific to this host and is removed after the check. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/catalog/catalog.h"
 #include "db/mvcc/row_index.h"
 #include "util/base/err.h"

@@ -1,9 +1,6 @@
 /* dated_series.c - orders the snapshots of other programs by their names. */
 #include "backup/catalog/dated_series.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "util/base/escape.h"
 #include "util/base/str.h"
 

@@ -1,9 +1,6 @@
 /* lineage.c - order the timelines of a store, and link them. */
 #include "backup/catalog/lineage.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/recency.h"
 
 /* Working clocks differ by less than this, and a restore takes longer. */

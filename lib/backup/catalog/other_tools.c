@@ -1,8 +1,6 @@
 /* other_tools.c - count the snapshots that other backup tools have written. */
 #include "backup/catalog/other_tools.h"
 
-#include <string.h>
-
 #include "backup/catalog/dated_series.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"

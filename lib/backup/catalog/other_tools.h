@@ -5,8 +5,6 @@
  * snapshots.  The counts are for display: retention and health ignore them. */
 #pragma once
 
-#include <stdio.h>
-
 #include "backup/catalog/catalog.h"
 
 struct other_tools {

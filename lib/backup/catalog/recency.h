@@ -3,8 +3,7 @@
  * A date in the future ranks last.  Times are in seconds since 1970. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 enum { RECENCY_SLACK = 600 };           /* tolerated clock skew in seconds */
 

@@ -1,9 +1,6 @@
 /* recipients.c - summarise a list of age public keys. */
 #include "backup/catalog/recipients.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/age/age_signer.h"
 #include "util/base/crc32c.h"
 

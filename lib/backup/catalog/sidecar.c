@@ -1,10 +1,6 @@
 /* sidecar.c - read and update the verification record of a snapshot. */
 #include "backup/catalog/sidecar.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/clock.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"

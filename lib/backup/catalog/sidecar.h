@@ -16,9 +16,6 @@
  * of an earlier file with the same name is ignored. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "backup/archive/verdict.h"
 #include "backup/store/store.h"
 #include "util/base/digest.h"

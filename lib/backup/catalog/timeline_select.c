@@ -1,10 +1,6 @@
 /* timeline_select.c - select a timeline and explain the choice. */
 #include "backup/catalog/timeline_select.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
 #include "util/base/clock.h"

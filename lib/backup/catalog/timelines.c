@@ -1,9 +1,6 @@
 /* timelines.c - group snapshots and change logs into timelines. */
 #include "backup/catalog/timelines.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 

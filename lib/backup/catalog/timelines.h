@@ -10,9 +10,6 @@
  * timelines_clear(). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/timeline.h"
 #include "util/base/err.h"
 

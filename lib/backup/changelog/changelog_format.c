@@ -1,8 +1,6 @@
 /* changelog_format.c - encode and decode the headers of a change log. */
 #include "backup/changelog/changelog_format.h"
 
-#include <string.h>
-
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
 

@@ -33,9 +33,6 @@
  * the key, and readers that do not know them see a heartbeat. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/name.h"
 #include "backup/archive/timeline.h"
 #include "db/mvcc/revision.h"

@@ -2,11 +2,6 @@
  * chains. */
 #include "backup/changelog/changelog_index.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/trust.h"
 #include "backup/store/segments.h"
 #include "backup/store/store_window.h"

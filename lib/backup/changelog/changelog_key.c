@@ -1,8 +1,6 @@
 /* changelog_key.c - create and unwrap the encryption key of a change log. */
 #include "backup/changelog/changelog_key.h"
 
-#include <string.h>
-
 #include "util/age/age_file.h"
 #include "util/base/digest.h"
 

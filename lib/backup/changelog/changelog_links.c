@@ -1,9 +1,6 @@
 /* changelog_links.c - check that each change log reaches the next one. */
 #include "backup/changelog/changelog_links.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/crc32c.h"
 
 static uint32_t checksum(const struct changelog_index_file *f)

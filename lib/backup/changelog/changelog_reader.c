@@ -1,11 +1,6 @@
 /* changelog_reader.c - scan, verify and decode a change log. */
 #include "backup/changelog/changelog_reader.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/archive/trust.h"
 #include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_key.h"

@@ -3,7 +3,6 @@
 
 #include <sched.h>
 #include <stdatomic.h>
-#include <string.h>
 
 #include "db/mvcc/fingerprint.h"
 #include "util/base/interrupt.h"

@@ -1,9 +1,6 @@
 /* changelog_verify.c - verify a change log against the next snapshot's hash. */
 #include "backup/changelog/changelog_verify.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "backup/changelog/changelog_scan.h"
 #include "db/mvcc/record.h"
 

@@ -1,13 +1,6 @@
 /* changelog_writer.c - append sections to a change log. */
 #include "backup/changelog/changelog_writer.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_format.h"

@@ -4,9 +4,6 @@
  * incomplete one. See changelog_format.h for the format. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/timeline.h"
 #include "db/mvcc/revision.h"
 #include "util/base/err.h"

@@ -1,10 +1,6 @@
 /* recovery_clock.c - compare the nodes' clocks. */
 #include "backup/changelog/recovery_clock.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/recency.h"
 #include "backup/changelog/recovery_faults.h"
 

@@ -1,8 +1,6 @@
 /* recovery_faults.c - exclude the files that fail during a recovery. */
 #include "backup/changelog/recovery_faults.h"
 
-#include <errno.h>
-
 #include "util/base/str.h"
 
 /* After this many failed transfers, the store is probably down.  Each further

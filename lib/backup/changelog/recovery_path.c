@@ -1,9 +1,6 @@
 /* recovery_path.c - search for the files that reach a point in time. */
 #include "backup/changelog/recovery_path.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"

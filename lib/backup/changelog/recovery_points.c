@@ -1,8 +1,6 @@
 /* recovery_points.c - find recovery windows. */
 #include "backup/changelog/recovery_points.h"
 
-#include <string.h>
-
 #include "backup/catalog/lineage.h"
 #include "util/base/clock.h"
 

@@ -1,11 +1,6 @@
 /* recovery_unusable.c - what a damaged or unreadable file may contain. */
 #include "backup/changelog/recovery_unusable.h"
 
-#include <inttypes.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/trust.h"
 #include "backup/catalog/recency.h"
 #include "backup/store/segments.h"

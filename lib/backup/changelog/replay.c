@@ -1,10 +1,6 @@
 /* replay.c - apply a change log to a snapshot's database. */
 #include "backup/changelog/replay.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/changelog/changelog_scan.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"

@@ -7,9 +7,6 @@
  * snapshot. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/changelog/changelog_reader.h"
 #include "db/bolt/tree.h"
 #include "db/mvcc/db_check.h"

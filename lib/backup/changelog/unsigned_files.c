@@ -1,9 +1,6 @@
 /* unsigned_files.c - tell old unsigned backups from those of another writer. */
 #include "backup/changelog/unsigned_files.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/archive/trust.h"
 #include "util/base/escape.h"
 

@@ -1,11 +1,6 @@
 /* data_dir.c - create an etcd data directory from a snapshot. */
 #include "backup/datadir/data_dir.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/datadir/data_dir_layout.h"
 #include "backup/datadir/database_open.h"
 #include "backup/datadir/database_rewrite.h"

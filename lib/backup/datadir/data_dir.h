@@ -4,9 +4,6 @@
  * rename publishes it, so it is either complete or absent. */
 #pragma once
 
-#include <stdint.h>
-#include <sys/types.h>
-
 #include "backup/datadir/pitr.h"
 #include "db/mvcc/keyspace.h"
 #include "util/base/buf.h"

@@ -2,13 +2,7 @@
  * member. */
 #include "backup/datadir/data_dir_layout.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/raft/bootstrap.h"
 #include "db/raft/snapfile.h"

@@ -11,8 +11,6 @@
  * snapshot without a database.  The next run cleans up after a killed one. */
 #pragma once
 
-#include <sys/types.h>
-
 #include "db/raft/initial_cluster.h"
 #include "util/files/atomic_dir.h"
 

@@ -1,9 +1,6 @@
 /* database.c - open the database of a snapshot for random access. */
 #include "backup/datadir/database.h"
 
-#include <fcntl.h>
-#include <string.h>
-
 #include "backup/archive/snapshot_file.h"
 #include "backup/datadir/etcd_compat.h"
 #include "util/files/fd.h"

@@ -1,12 +1,7 @@
 /* database_extract.c - extract the database from a snapshot and check it. */
 #include "backup/datadir/database_extract.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_file.h"

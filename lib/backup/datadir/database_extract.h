@@ -7,8 +7,6 @@
  * not modified. */
 #pragma once
 
-#include <sys/stat.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_source.h"
 #include "backup/datadir/pitr.h"

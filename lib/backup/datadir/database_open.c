@@ -1,8 +1,6 @@
 /* database_open.c - reach a recovery target, and open its database. */
 #include "backup/datadir/database_open.h"
 
-#include <stdio.h>
-
 int database_open_input(struct database_extract *in,
                         const struct backup_ref *ref, bool skip_hash_check,
                         int scratch, struct err *e)

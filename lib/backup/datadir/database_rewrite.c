@@ -2,10 +2,6 @@
  * database. */
 #include "backup/datadir/database_rewrite.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "db/mvcc/buckets.h"
 #include "util/base/str.h"
 #include "util/files/file.h"

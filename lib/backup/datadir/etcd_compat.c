@@ -1,8 +1,6 @@
 /* etcd_compat.c - check that an etcd version can start from restored data. */
 #include "backup/datadir/etcd_compat.h"
 
-#include <stdio.h>
-
 /* The range of etcd versions that restores were tested with. */
 enum { OLDEST = 304, NEWEST = 307 };
 

@@ -1,8 +1,6 @@
 /* pitr.c - try the paths to a recovery target until one works. */
 #include "backup/datadir/pitr.h"
 
-#include <string.h>
-
 #include "backup/changelog/recovery_faults.h"
 #include "backup/datadir/pitr_run.h"
 #include "backup/datadir/time_parse.h"

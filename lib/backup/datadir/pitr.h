@@ -5,8 +5,6 @@
  * recovery fails: it never returns an earlier state. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/source/backup_ref.h"
 #include "util/base/clock.h"
 

@@ -1,8 +1,6 @@
 /* pitr_archive.c - pack a replayed database for sending it to the hosts. */
 #include "backup/datadir/pitr_archive.h"
 
-#include <sys/stat.h>
-
 #include "backup/archive/zstd_stream.h"
 #include "util/files/outfile.h"
 #include "util/files/tempfile.h"

@@ -1,8 +1,4 @@
 /* pitr_replay.c - build the database from the files of a recovery path. */
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/replay.h"

@@ -1,7 +1,4 @@
 /* pitr_report.c - tell the operator what a recovery chose, or why it failed. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/catalog/lineage.h"
 #include "backup/changelog/recovery_faults.h"

@@ -1,10 +1,6 @@
 /* revision_bump.c - choose the revision at which a restored etcd starts. */
 #include "backup/datadir/revision_bump.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/clock.h"
 
 /* Members and successive restores may use different releases, so these values

@@ -6,8 +6,6 @@
  * any etcd can write. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

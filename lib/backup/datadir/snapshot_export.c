@@ -1,10 +1,6 @@
 /* snapshot_export.c - write a point in time as a plain etcd snapshot. */
 #include "backup/datadir/snapshot_export.h"
 
-#include <fcntl.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/datadir/database_open.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"

@@ -1,11 +1,6 @@
 /* time_parse.c - parse the times that operators type and paste. */
 #include "backup/datadir/time_parse.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
 #include "backup/datadir/time_scan.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"

@@ -1,8 +1,6 @@
 /* time_parse.h - parse the times that operators type and paste. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 #define TIME_PARSE_NOW "now"

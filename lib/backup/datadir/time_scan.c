@@ -2,10 +2,6 @@
  * advances `*at` past its field, or leaves it unchanged if there is none. */
 #include "backup/datadir/time_scan.h"
 
-#include <ctype.h>
-#include <string.h>
-#include <strings.h>
-
 #define DIGITS "0123456789"
 
 /* The length in bytes of the space at `s`, or 0.  Browsers use U+00A0, and

@@ -1,8 +1,7 @@
 /* time_scan.h - split a typed or pasted time into its fields. */
 #pragma once
 
-#include <stdbool.h>
-#include <time.h>
+#include "util/base/macro.h"
 
 enum { TIME_SCAN_TEXT = 128 };
 

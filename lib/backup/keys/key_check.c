@@ -1,10 +1,6 @@
 /* key_check.c - decrypts each encrypted value, and summarises the result. */
 #include "backup/keys/key_check.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/datadir/database_open.h"
 #include "backup/query/etcd_prefix.h"
 #include "util/base/interrupt.h"

@@ -1,10 +1,6 @@
 /* key_search.c - finds the API server's keys in the snapshots of a location. */
 #include "backup/keys/key_search.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/snapshot_parts.h"
 #include "backup/keys/key_set.h"
 #include "util/base/interrupt.h"

@@ -1,10 +1,6 @@
 /* key_set.c - loads the API server's keys from their various sources. */
 #include "backup/keys/key_set.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/secrets/state_keys.h"
 #include "util/base/str.h"
 #include "util/files/file.h"

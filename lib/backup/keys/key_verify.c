@@ -1,8 +1,6 @@
 /* key_verify.c - checks a snapshot and its change log against its own keys. */
 #include "backup/keys/key_verify.h"
 
-#include <stdio.h>
-
 #include "backup/changelog/changelog_scan.h"
 #include "backup/keys/key_check.h"
 

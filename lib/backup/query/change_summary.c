@@ -1,9 +1,6 @@
 /* change_summary.c - describe an entry of the change log in one line. */
 #include "backup/query/change_summary.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/changelog/changelog_scan.h"
 #include "backup/query/selector.h"
 #include "db/objects/object.h"

@@ -2,8 +2,6 @@
  * etcd. */
 #include "backup/query/cluster_origin.h"
 
-#include <string.h>
-
 #include "db/secrets/k3s_bootstrap.h"
 
 #define NODES "/registry/minions/"

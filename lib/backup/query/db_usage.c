@@ -1,11 +1,6 @@
 /* db_usage.c - sums the rows of a streamed database by resource. */
 #include "backup/query/db_usage.h"
 
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/archive_in.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/db_check_leaf.h"

@@ -4,9 +4,6 @@
  * history. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 
 enum { DB_USAGE_LARGEST = 3, DB_USAGE_NAME = 96, DB_USAGE_TEXT = 480 };

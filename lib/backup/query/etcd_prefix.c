@@ -1,9 +1,6 @@
 /* etcd_prefix.c - find the clusters in an etcd, and select the keys of one. */
 #include "backup/query/etcd_prefix.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/objects/resource_key.h"
 #include "util/base/str.h"
 

@@ -1,8 +1,6 @@
 /* field_diff.c - list the fields in which two JSON documents differ. */
 #include "backup/query/field_diff.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/files/file.h"
 

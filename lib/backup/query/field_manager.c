@@ -2,8 +2,6 @@
  * object. */
 #include "backup/query/field_manager.h"
 
-#include <string.h>
-
 #include "db/objects/json_peek.h"
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"

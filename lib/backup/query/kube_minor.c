@@ -1,9 +1,6 @@
 /* kube_minor.c - detect the Kubernetes minor version of a snapshot. */
 #include "backup/query/kube_minor.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
 

@@ -1,10 +1,6 @@
 /* line_diff.c - list the lines in which two texts differ. */
 #include "backup/query/line_diff.h"
 
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
-
 /* The table's size limit.  It also keeps the values within 16 bits. */
 enum { CELLS_MAX = 4 << 20 };
 

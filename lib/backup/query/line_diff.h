@@ -1,8 +1,6 @@
 /* line_diff.h - list the lines in which two texts differ. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 struct line_diff_line {

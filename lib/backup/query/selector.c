@@ -1,10 +1,6 @@
 /* selector.c - select keys by kubectl-style arguments or by etcd key prefix. */
 #include "backup/query/selector.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "util/base/str.h"

@@ -1,8 +1,6 @@
 /* selector_filter.c - decide by its key whether a query needs a row. */
 #include "backup/query/selector_filter.h"
 
-#include <string.h>
-
 #include "backup/query/etcd_prefix.h"
 #include "db/secrets/k3s_bootstrap.h"
 #include "util/base/str.h"

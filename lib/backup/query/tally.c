@@ -1,9 +1,6 @@
 /* tally.c - count objects and sum their sizes by name. */
 #include "backup/query/tally.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/base/search.h"
 

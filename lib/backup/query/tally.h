@@ -1,9 +1,6 @@
 /* tally.h - count objects and sum their sizes by name. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct tally_one {

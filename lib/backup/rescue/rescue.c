@@ -1,8 +1,4 @@
 /* rescue.c - runs the steps of a rescue. */
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 #include "backup/datadir/etcd_compat.h"

@@ -1,6 +1,4 @@
 /* rescue_affected.c - names, counts and offers the keys that a loss affects. */
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_match.h"

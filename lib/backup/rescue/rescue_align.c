@@ -5,8 +5,6 @@
  * there.  Such a pair is an anchor. */
 #include "backup/rescue/rescue_align.h"
 
-#include <stdlib.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"

@@ -1,10 +1,6 @@
 /* rescue_database.c - opens a member's database or a snapshot as a source. */
-#include <errno.h>
-#include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/archive/manifest_parse.h"
 #include "backup/datadir/database.h"

@@ -1,5 +1,4 @@
 /* rescue_format.c - formats the report of a rescue. */
-#include <string.h>
 
 #include "backup/rescue/rescue_run.h"
 #include "util/formats/jsonout.h"

@@ -2,8 +2,6 @@
  *
  * A history is a set of inputs of which no two contradict each other.  An input
  * from before two histories separated belongs to both. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/rescue/rescue_rows.h"

@@ -1,12 +1,4 @@
 /* rescue_input.c - finds and reads the files in the given paths. */
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/archive/packed_dirs.h"
 #include "backup/archive/snapshot_file.h"

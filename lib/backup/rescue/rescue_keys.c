@@ -5,7 +5,6 @@
  * the key is applied to the row alone.  A request that certainly changes it
  * shows that the row is stale, or that a row is missing.  This needs neither
  * the revisions of the entries nor the state before the last compaction. */
-#include <stdlib.h>
 
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"

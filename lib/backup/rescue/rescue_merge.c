@@ -10,7 +10,6 @@
  * compacted at the floor or later, because each of their rows is either current
  * or superseded by an available one.  The other sources can still confirm or
  * outvote those rows. */
-#include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
 #include "backup/verify/zeroed_values.h"

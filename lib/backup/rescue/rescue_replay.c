@@ -14,7 +14,6 @@
  * A request that depends on a lost key or lease is guessed.  Reproducing later
  * rows does not confirm a guess: a rejected request can take the revision of
  * the real one, which then fails instead.  See check_guesses(). */
-#include <string.h>
 
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"

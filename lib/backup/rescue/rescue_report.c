@@ -1,6 +1,4 @@
 /* rescue_report.c - collects the findings, and derives the verdict. */
-#include <stdarg.h>
-#include <string.h>
 
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request_fields.h"

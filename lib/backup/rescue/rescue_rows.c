@@ -1,8 +1,6 @@
 /* rescue_rows.c - compares the newest rows that two sources have in common. */
 #include "backup/rescue/rescue_rows.h"
 
-#include <string.h>
-
 #include "backup/changelog/changelog_format.h"
 #include "util/files/disk.h"
 

@@ -12,8 +12,6 @@
  *	output       format, write */
 #pragma once
 
-#include <inttypes.h>
-
 #include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "db/bolt/salvage.h"

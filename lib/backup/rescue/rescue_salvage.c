@@ -1,6 +1,5 @@
 /* rescue_salvage.c - reads the intact rows and buckets of a database, and
  * records which revisions they cover. */
-#include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
 #include "backup/verify/zeroed_values.h"

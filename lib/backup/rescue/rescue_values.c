@@ -3,8 +3,6 @@
  * A replay cannot start before the last compaction, but the WAL usually reaches
  * much further back.  A row between two anchors was written by an entry between
  * theirs.  If none of those entries has its value, the row is damaged. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"

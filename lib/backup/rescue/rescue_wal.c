@@ -1,6 +1,4 @@
 /* rescue_wal.c - chooses the WAL to replay, and counts the intact ones. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/rescue/rescue_run.h"
 #include "util/base/str.h"

@@ -2,11 +2,6 @@
  *
  * The database is built first.  It is then read back once, to check it, to
  * compute its digest and, for an archive, to compress it. */
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 
 #include "backup/archive/archive_out.h"
 #include "backup/archive/manifest_database.h"

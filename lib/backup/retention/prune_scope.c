@@ -1,8 +1,6 @@
 /* prune_scope.c - find this node's timeline among the files of a store. */
 #include "backup/retention/prune_scope.h"
 
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"

@@ -1,12 +1,6 @@
 /* retention.c - apply retention rules to a list of snapshots. */
 #include "backup/retention/retention.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
 #include "backup/catalog/recency.h"
 #include "util/base/search.h"
 

@@ -34,9 +34,6 @@
  *   `at_least` verified ones are newer. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/archive/verdict.h"
 #include "util/base/err.h"
 

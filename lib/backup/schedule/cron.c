@@ -1,12 +1,6 @@
 /* cron.c - parse cron expressions and find the times at which they fire. */
 #include "backup/schedule/cron.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-#include <time.h>
-
 #include "util/base/utf8.h"
 
 #define BLANKS " \t\r\n"

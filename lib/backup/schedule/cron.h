@@ -19,8 +19,6 @@
  * thread-safe. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/schedule/time_zone.h"
 #include "util/base/err.h"
 

@@ -1,8 +1,6 @@
 /* extra_snapshot.c - decide when to take and to copy an extra snapshot. */
 #include "backup/schedule/extra_snapshot.h"
 
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "util/cli/cli_value.h"
 

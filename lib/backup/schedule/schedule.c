@@ -1,10 +1,6 @@
 /* schedule.c - plan the next snapshot: slots, jitter, retries and catch-up. */
 #include "backup/schedule/schedule.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "backup/catalog/recency.h"
 #include "util/base/clock.h"
 #include "util/base/units.h"

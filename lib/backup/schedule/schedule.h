@@ -15,9 +15,6 @@
  * future. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "backup/schedule/cron.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"

@@ -1,12 +1,6 @@
 /* time_zone.c - time zone conversions through the C library and TZ. */
 #include "backup/schedule/time_zone.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <time.h>
-
 #define ZONE_DIR "/usr/share/zoneinfo/"
 #define ZONE_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789_+-/"

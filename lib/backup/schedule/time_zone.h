@@ -5,8 +5,6 @@
  * in a single-threaded process. UTC changes nothing and needs no zone files. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { TIME_ZONE_NAME_MAX = 63 };

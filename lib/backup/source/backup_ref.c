@@ -1,9 +1,6 @@
 /* backup_ref.c - select the snapshot file of a reference. */
 #include "backup/source/backup_ref.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/archive/trust.h"
 #include "backup/changelog/recovery_faults.h"
 #include "util/base/escape.h"

@@ -1,10 +1,6 @@
 /* backup_set.c - merge the listings of a location's stores. */
 #include "backup/source/backup_set.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/changelog/unsigned_files.h"
 #include "backup/store/store_recent.h"
 #include "util/base/array.h"

@@ -10,8 +10,6 @@
  * accepts.  Until then, the caller repeats backup_set_deepen(). */
 #pragma once
 
-#include <limits.h>
-
 #include "backup/archive/snapshot_file.h"
 #include "backup/changelog/recovery_points.h"
 #include "util/base/notice.h"

@@ -1,8 +1,6 @@
 /* destination.c - the keys of a backup destination, and how to open one. */
 #include "backup/source/destination.h"
 
-#include <string.h>
-
 #include "backup/retention/retention_options.h"
 #include "backup/source/destination_override.h"
 #include "backup/store/store_url.h"

@@ -2,8 +2,6 @@
  * `destinations` in snapshotd.yml. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/auth/login.h"
 #include "backup/retention/retention.h"
 #include "backup/store/store.h"

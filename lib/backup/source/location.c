@@ -1,12 +1,6 @@
 /* location.c - open the locations that snapshotd.yml describes. */
 #include "backup/source/location.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/source/destination.h"
 #include "backup/store/store_url.h"
 #include "util/base/env.h"

@@ -2,9 +2,6 @@
  * snapshotd.yml has for it, if that file exists. */
 #pragma once
 
-#include <limits.h>
-#include <signal.h>
-
 #include "backup/store/store.h"
 
 /* The default configuration file, and the variable that overrides it. */

@@ -1,13 +1,6 @@
 /* locator.c - parse the argument that names a backup. */
 #include "backup/source/locator.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/name.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_recent.h"

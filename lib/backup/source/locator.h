@@ -6,8 +6,6 @@
  * the location that the options select, or else in the snapshot directory. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/source/backup_ref.h"
 #include "backup/source/location.h"
 #include "util/base/strvec.h"

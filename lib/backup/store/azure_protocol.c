@@ -1,6 +1,4 @@
 /* azure_protocol.c - authorize requests to Azure Blob, and upload blocks. */
-#include <string.h>
-#include <time.h>
 
 #include "backup/store/bucket_protocol.h"
 #include "util/base/base64.h"

@@ -1,14 +1,6 @@
 /* local_store.c - a store in a local or NFS directory. */
 #include "backup/store/local_store.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/store/segments.h"
 #include "util/base/digest.h"
 #include "util/base/str.h"

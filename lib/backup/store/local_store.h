@@ -9,8 +9,6 @@
  * (catalog.h), because the name does not show it. */
 #pragma once
 
-#include <sys/types.h>
-
 #include "backup/store/store.h"
 
 /* Open the directory `path`. Fails with ERR_MISSING if it does not exist. */

@@ -1,10 +1,6 @@
 /* remote_common.c - code shared by the S3 and SFTP stores. */
 #include "backup/store/remote_common.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/store/local_store.h"
 #include "util/files/atomic_file.h"
 

@@ -1,10 +1,6 @@
 /* s3.c - sign, send and retry requests to a bucket. */
 #include "backup/store/s3.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/auth/aws_role.h"
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/s3_endpoint_rewrite.h"

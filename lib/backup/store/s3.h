@@ -4,9 +4,6 @@
  * another region or clock skew, the request is corrected and retried. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "backup/auth/login.h"
 
 /* The request header, which the server repeats if it encrypts the object. */

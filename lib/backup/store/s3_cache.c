@@ -2,8 +2,6 @@
 #include "backup/store/s3_cache.h"
 
 #include <search.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "util/base/str.h"
 

@@ -1,9 +1,6 @@
 /* s3_endpoint_rewrite.c - rewrite an S3 endpoint for another region. */
 #include "backup/store/s3_endpoint_rewrite.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/macro.h"
 
 #define GLOBAL "s3.amazonaws.com"

@@ -1,8 +1,7 @@
 /* s3_endpoint_rewrite.h - rewrite an S3 endpoint for another region. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 /* Replace the region `old` with `region` in an endpoint such as
  * "s3.us-1.example.org:443", or insert it into the global AWS endpoint. Returns

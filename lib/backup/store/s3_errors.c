@@ -1,9 +1,6 @@
 /* s3_errors.c - map S3 error responses to errors, hints and retries. */
 #include "backup/store/s3_errors.h"
 
-#include <string.h>
-#include <strings.h>
-
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
 #include "util/net/http_errors.h"

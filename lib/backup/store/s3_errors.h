@@ -1,8 +1,6 @@
 /* s3_errors.h - map S3 error responses to errors, hints and retries. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 struct s3_refusal {

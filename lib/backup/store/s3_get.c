@@ -1,11 +1,6 @@
 /* s3_get.c - download S3 objects with range requests. */
 #include "backup/store/s3_get.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/store/s3_errors.h"
 #include "util/base/str.h"
 #include "util/net/http_header.h"

@@ -1,10 +1,6 @@
 /* s3_list.c - list a bucket page by page. */
 #include "backup/store/s3_list.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/segments.h"
 #include "backup/store/store_recent.h"

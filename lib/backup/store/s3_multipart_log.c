@@ -1,11 +1,7 @@
 /* s3_multipart_log.c - marker files for multipart uploads in progress. */
 #include "backup/store/s3_multipart_log.h"
 
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include "util/base/digest.h"
 #include "util/base/str.h"

@@ -1,5 +1,4 @@
 /* s3_protocol.c - the permissions and multipart uploads of S3. */
-#include <string.h>
 
 #include "backup/store/bucket_protocol.h"
 #include "util/net/xml.h"

@@ -1,11 +1,6 @@
 /* s3_put.c - upload a file with a single PUT or a multipart upload. */
 #include "backup/store/s3_put.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/s3_get.h"
 #include "backup/store/s3_multipart_log.h"

@@ -1,11 +1,6 @@
 /* s3_store.c - a store under a prefix in an S3 bucket. */
 #include "backup/store/s3_store.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/store/bucket_protocol.h"
 #include "backup/store/remote_common.h"
 #include "backup/store/s3_get.h"

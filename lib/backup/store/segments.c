@@ -1,11 +1,6 @@
 /* segments.c - find, read and delete the segments of a change log. */
 #include "backup/store/segments.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/store/store_recent.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"

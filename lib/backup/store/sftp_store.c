@@ -1,12 +1,6 @@
 /* sftp_store.c - a store in a directory on an SFTP server. */
 #include "backup/store/sftp_store.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "backup/store/local_store.h"
 #include "backup/store/remote_common.h"
 #include "util/base/digest.h"

@@ -1,11 +1,6 @@
 /* store.c - the backend-independent part of a store. */
 #include "backup/store/store.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/store/segments.h"
 #include "backup/store/store_recent.h"
 #include "backup/store/store_sidecar.h"

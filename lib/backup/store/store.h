@@ -6,10 +6,6 @@
  * holds its verification record and is opaque to the store. */
 #pragma once
 
-#include <errno.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/digest.h"
 #include "util/base/strvec.h"

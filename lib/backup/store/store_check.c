@@ -1,9 +1,6 @@
 /* store_check.c - test a store with the operations that backups use. */
 #include "backup/store/store_check.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "backup/store/s3.h"
 #include "util/files/tempfile.h"
 

@@ -1,11 +1,6 @@
 /* store_recent.c - decide which files a listing of a large store may omit. */
 #include "backup/store/store_recent.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <string.h>
-#include <time.h>
-
 #include "backup/store/store_sidecar.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

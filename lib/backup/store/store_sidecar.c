@@ -1,8 +1,6 @@
 /* store_sidecar.c - find, write and delete the replacements of a sidecar. */
 #include "backup/store/store_sidecar.h"
 
-#include <string.h>
-
 #define SUFFIX STORE_SIDECAR_SUFFIX
 
 enum { DIGITS = 9, FIRST = 999999999 };

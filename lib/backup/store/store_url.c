@@ -1,9 +1,6 @@
 /* store_url.c - parse a destination URL and open its store. */
 #include "backup/store/store_url.h"
 
-#include <errno.h>
-#include <string.h>
-
 #include "backup/store/local_store.h"
 #include "backup/store/s3_store.h"
 #include "backup/store/sftp_store.h"

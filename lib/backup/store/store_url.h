@@ -2,8 +2,6 @@
  * "azure://container/prefix" or "ssh://host/directory". */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
 

@@ -1,10 +1,6 @@
 /* store_window.c - a sliding window over a remote file. */
 #include "backup/store/store_window.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/interrupt.h"
 
 int store_window_new(struct store_window **out, struct store *s, struct err *e)

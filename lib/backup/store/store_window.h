@@ -5,8 +5,6 @@
  * file starts a new download, so read mostly in order. */
 #pragma once
 
-#include <sys/types.h>
-
 #include "backup/store/store.h"
 
 enum { STORE_WINDOW_BYTES = 4 << 20 };

@@ -1,8 +1,6 @@
 /* member_choice.c - choose the etcd member to take a snapshot from. */
 #include "backup/take/member_choice.h"
 
-#include <inttypes.h>
-
 #include "util/base/doc_hint.h"
 
 /* Return the reason why `s` cannot be used, or NULL. */

@@ -7,9 +7,6 @@
  * the snapshot, because it is unknown which data is correct. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 
 struct member_choice {

@@ -1,11 +1,6 @@
 /* take.c - the steps of taking a snapshot, from naming to publishing. */
 #include "backup/take/take.h"
 
-#include <fcntl.h>
-#include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "backup/archive/archive_out.h"
 #include "backup/archive/manifest_print.h"
 #include "backup/archive/name.h"

@@ -10,9 +10,6 @@
  * database is not kept. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "backup/archive/manifest.h"
 #include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_client.h"

@@ -1,8 +1,5 @@
 /* take_discover.c - choose the source member and run the checks that precede a
  * snapshot. */
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "backup/take/member_choice.h"
 #include "backup/take/take_run.h"

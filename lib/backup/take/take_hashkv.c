@@ -1,6 +1,4 @@
 /* take_hashkv.c - collect the HashKV of each voting member. */
-#include <stdio.h>
-#include <string.h>
 
 #include "backup/take/take_run.h"
 #include "db/etcd/etcd_peer.h"

@@ -1,6 +1,4 @@
 /* take_stream.c - download, check and write the database in one pass. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "backup/take/take_run.h"
 #include "db/mvcc/record.h"

@@ -1,7 +1,4 @@
 /* take_verify.c - run the consistency check and fill in the manifest. */
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "backup/archive/manifest_database.h"
 #include "backup/take/take_run.h"

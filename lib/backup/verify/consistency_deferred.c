@@ -2,12 +2,6 @@
  * members. */
 #include "backup/verify/consistency_deferred.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/catalog/consistency.h"
 #include "db/etcd/etcd_peer.h"
 

@@ -6,8 +6,6 @@
  * between that revision and the snapshot's revision are not compared. */
 #pragma once
 
-#include <stdint.h>
-
 #include "backup/catalog/consistency_pending.h"
 #include "backup/catalog/sidecar.h"
 #include "db/etcd/etcd_compaction.h"

@@ -1,9 +1,6 @@
 /* drill_attempt.c - the steps of a drill, wherever its etcd runs. */
 #include "backup/verify/drill_attempt.h"
 
-#include <signal.h>
-#include <string.h>
-
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 

@@ -1,8 +1,6 @@
 /* drill_failure.c - the policy for snapshots that fail a drill. */
 #include "backup/verify/drill_failure.h"
 
-#include <stdio.h>
-
 bool drill_failure_is_blamed(const struct err *why, bool bad_data)
 {
 	return why->kind == ERR_CORRUPT ||

@@ -1,8 +1,6 @@
 /* drill_receipts.c - read and write the drill receipts of a destination. */
 #include "backup/verify/drill_receipts.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json.h"
 

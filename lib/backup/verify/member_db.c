@@ -1,13 +1,6 @@
 /* member_db.c - detect data loss in a member's own database file. */
 #include "backup/verify/member_db.h"
 
-#include <inttypes.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/archive/packed_dirs.h"
 #include "backup/verify/zeroed_values.h"
 #include "db/mvcc/request.h"

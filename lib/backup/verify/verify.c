@@ -1,11 +1,6 @@
 /* verify.c - verify a snapshot file and compare it with its manifest. */
 #include "backup/verify/verify.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/archive/encrypted.h"
 #include "backup/archive/manifest_parse.h"
 #include "backup/verify/member_db.h"

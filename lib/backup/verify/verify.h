@@ -6,9 +6,6 @@
  * reported as results, not as failures of the call. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest.h"
 #include "db/mvcc/db_check.h"

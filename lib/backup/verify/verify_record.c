@@ -1,8 +1,6 @@
 /* verify_record.c - store the result of a verification next to the snapshot. */
 #include "backup/verify/verify_record.h"
 
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/catalog/sidecar.h"
 #include "util/base/str.h"

@@ -2,8 +2,6 @@
  * so that listings, retention and `latest` take it into account. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/archive/snapshot_file.h"
 #include "backup/catalog/catalog.h"
 #include "backup/verify/verify.h"

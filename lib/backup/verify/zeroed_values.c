@@ -2,11 +2,6 @@
  */
 #include "backup/verify/zeroed_values.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "db/objects/object_zeros.h"

@@ -1,9 +1,6 @@
 /* backup_flags.c - turn the options that locate backups into a locator. */
 #include "cluster/backups/backup_flags.h"
 
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "backup/archive/trust.h"
 #include "backup/datadir/time_parse.h"
 #include "cluster/backups/cluster_backups.h"

@@ -1,8 +1,6 @@
 /* cluster_backups.c - build the backup set of a cluster. */
 #include "cluster/backups/cluster_backups.h"
 
-#include <stdio.h>
-
 #include "backup/source/location.h"
 #include "cluster/backups/host_store.h"
 #include "cluster/plan/node_files_s3.h"

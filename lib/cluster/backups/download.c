@@ -1,12 +1,8 @@
 /* download.c - download a file or a directory from a host. */
 #include "cluster/backups/download.h"
 
-#include <errno.h>
-#include <limits.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "cluster/hosts/agent.h"
 #include "util/pack/tarball.h"

@@ -1,10 +1,6 @@
 /* host_listing.c - write and parse the listing of a host's backups. */
 #include "cluster/backups/host_listing.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/local_store.h"
 #include "util/files/file.h"

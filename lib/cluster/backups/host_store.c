@@ -1,12 +1,6 @@
 /* host_store.c - read a host's backups through the agent. */
 #include "cluster/backups/host_store.h"
 
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/name.h"
 #include "backup/source/location.h"
 #include "backup/store/segments.h"

@@ -1,11 +1,6 @@
 /* snapshots_report.c - print the snapshots that the etcd hosts have taken. */
 #include "cluster/backups/snapshots_report.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/verdict.h"
 #include "util/cli/cli.h"
 #include "util/formats/json_lookup.h"

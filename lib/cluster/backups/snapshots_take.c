@@ -1,8 +1,6 @@
 /* snapshots_take.c - take a snapshot on a cluster's etcd hosts. */
 #include "cluster/backups/snapshots_take.h"
 
-#include <stdio.h>
-
 #include "backup/source/location.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/node_files_s3.h"

@@ -1,9 +1,6 @@
 /* ca_rotate.c - CA rotation with cross-signed certificates. */
 #include "cluster/certs/ca_rotate.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "util/base/clock.h"
 

@@ -2,9 +2,6 @@
 #include "cluster/certs/cert.h"
 
 #include <openssl/x509v3.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
 
 #include "cluster/certs/cert_pem.h"
 #include "cluster/config/config.h"

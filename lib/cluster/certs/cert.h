@@ -4,9 +4,6 @@
  * cert_pair_clear(). No function here accesses files. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -2,8 +2,6 @@
 #include "cluster/certs/cert_pem.h"
 
 #include <openssl/x509.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "util/base/digest.h"
 #include "util/net/pem.h"

@@ -1,8 +1,6 @@
 /* encryption_rotate.c - add and reorder the keys that encrypt Secrets. */
 #include "cluster/certs/encryption_rotate.h"
 
-#include <string.h>
-
 #include "db/secrets/encryption_config.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"

@@ -3,7 +3,6 @@
 
 #include <openssl/decoder.h>
 #include <openssl/x509_vfy.h>
-#include <string.h>
 
 #include "cluster/certs/cert_pem.h"
 #include "util/base/clock.h"

@@ -1,8 +1,6 @@
 /* kubeconfig.c - render kubeconfig files from the cluster state. */
 #include "cluster/certs/kubeconfig.h"
 
-#include <string.h>
-
 #include "cluster/certs/ca_rotate.h"
 #include "cluster/certs/pki.h"
 #include "cluster/certs/state_file.h"

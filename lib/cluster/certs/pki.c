@@ -1,11 +1,6 @@
 /* pki.c - decide which certificates a cluster needs, and issue them. */
 #include "cluster/certs/pki.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/certs/ca_rotate.h"
 #include "cluster/certs/cert.h"
 #include "cluster/certs/encryption_rotate.h"

@@ -1,8 +1,6 @@
 /* sa_key_rotate.c - the steps of a service account key rotation. */
 #include "cluster/certs/sa_key_rotate.h"
 
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "util/files/file.h"
 

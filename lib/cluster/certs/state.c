@@ -1,9 +1,6 @@
 /* state.c - read and write Lifeboat and RKE state files. */
 #include "cluster/certs/state.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/archive_in.h"
 #include "backup/archive/snapshot_file.h"
 #include "backup/archive/trust.h"

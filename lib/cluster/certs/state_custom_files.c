@@ -1,10 +1,6 @@
 /* state_custom_files.c - store and select the custom files of each node. */
 #include "cluster/certs/state_custom_files.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/base/base64.h"
 #include "util/base/str.h"

@@ -1,11 +1,6 @@
 /* state_file.c - locate, read and lock the state file of a cluster.yml. */
 #include "cluster/certs/state_file.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 static const char *base_of(const char *file)
 {
 	const char *slash = strrchr(file, '/');

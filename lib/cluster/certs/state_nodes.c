@@ -1,11 +1,6 @@
 /* state_nodes.c - the list of current and former nodes in the state file. */
 #include "cluster/certs/state_nodes.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 static struct state_node *find(const struct state_nodes *s, const char *name)

@@ -2,8 +2,6 @@
 #include "cluster/config/cidr.h"
 
 #include <arpa/inet.h>
-#include <stdlib.h>
-#include <string.h>
 
 enum { BYTES = 16 };
 

@@ -2,7 +2,7 @@
  * comma-separated pair for dual-stack clusters. */
 #pragma once
 
-#include <stdbool.h>
+#include "util/base/macro.h"
 
 bool cidr_is_valid(const char *ranges);
 /* Return true if `address` is a valid IP address in one of the ranges. */

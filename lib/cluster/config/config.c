@@ -2,10 +2,6 @@
 #include "cluster/config/config.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/config/schema.h"
 #include "cluster/config/type_check.h"

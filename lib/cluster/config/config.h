@@ -5,9 +5,6 @@
  * count as unset. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "cluster/config/diag.h"
 #include "util/formats/yaml.h"
 

@@ -1,10 +1,6 @@
 /* diag.c - collect, sort and print diagnostics. */
 #include "cluster/config/diag.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 __attribute__((format(printf, 6, 0)))

@@ -3,9 +3,6 @@
  * All problems are reported together, so adding one never stops the caller. */
 #pragma once
 
-#include <stdarg.h>
-#include <stddef.h>
-
 #include "util/formats/jsonout.h"
 #include "util/formats/yaml.h"
 

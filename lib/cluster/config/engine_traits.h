@@ -5,9 +5,8 @@
  * The operations are in cluster/engine/engine.h. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "cluster/config/engine_id.h"
+#include "util/base/macro.h"
 
 struct engine_traits {
 	bool needs_docker;              /* it cannot use the sudo transport */

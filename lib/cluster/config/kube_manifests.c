@@ -1,10 +1,6 @@
 /* kube_manifests.c - split multi-document YAML into Kubernetes objects. */
 #include "cluster/config/kube_manifests.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/config.h"
 #include "cluster/config/yaml_json.h"
 #include "db/objects/object.h"

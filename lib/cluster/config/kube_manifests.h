@@ -1,8 +1,6 @@
 /* kube_manifests.h - Kubernetes objects in multi-document YAML manifests. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/arena.h"
 #include "util/base/buf.h"
 

@@ -1,9 +1,6 @@
 /* kubeadm.c - read and validate the kubeadm settings of a cluster.yml. */
 #include "cluster/config/kubeadm.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/service_settings.h"
 #include "cluster/config/version.h"
 

@@ -2,9 +2,6 @@
  * `routes`. */
 #include "cluster/config/network_plugin.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/cidr.h"
 
 static const struct network_plugin all[] = {

@@ -1,8 +1,6 @@
 /* nginx_conf.c - read the load_balancer settings and render nginx.conf. */
 #include "cluster/config/nginx_conf.h"
 
-#include <stdio.h>
-
 #include "util/base/units.h"
 
 #define KEY "load_balancer"

@@ -1,8 +1,6 @@
 /* registries.c - find an image's credentials in `private_registries`. */
 #include "cluster/config/registries.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 
 void registries_find(const struct config *c, const char *image,

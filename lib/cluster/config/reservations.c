@@ -1,11 +1,6 @@
 /* reservations.c - parse kubelet reservations and compute node allocatable. */
 #include "cluster/config/reservations.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/service_settings.h"
 
 /* CONTROL_PLANE: bytes of memory that the control plane of an empty cluster

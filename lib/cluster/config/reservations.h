@@ -2,8 +2,6 @@
  * them. */
 #pragma once
 
-#include <stdint.h>
-
 #include "cluster/config/config.h"
 
 struct reservations_size {

@@ -1,10 +1,6 @@
 /* schema.c - the table of all cluster.yml keys and their types. */
 #include "cluster/config/schema.h"
 
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/object_store.h"
 #include "util/base/suggest.h"
 

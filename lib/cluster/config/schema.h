@@ -5,7 +5,7 @@
  * file, and "node" is an item of `nodes`. */
 #pragma once
 
-#include <stdbool.h>
+#include "util/base/macro.h"
 
 enum schema_kind {
 	SCHEMA_TEXT,            /* also accepts numbers and booleans */

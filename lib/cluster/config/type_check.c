@@ -1,14 +1,7 @@
 /* type_check.c - check the types in a cluster.yml against the schema. */
 #include "cluster/config/type_check.h"
 
-#include <ctype.h>
-#include <errno.h>
 #include <math.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #include "cluster/config/schema.h"
 #include "util/base/shown.h"

@@ -1,11 +1,6 @@
 /* validate.c - the cluster-wide checks of a cluster.yml. */
 #include "cluster/config/validate.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "cluster/config/cidr.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/network_plugin.h"

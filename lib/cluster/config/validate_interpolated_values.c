@@ -1,9 +1,6 @@
 /* validate_interpolated_values.c - the characters that each value may have. */
 #include "cluster/config/validate_parts.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/config/object_store.h"
 #include "cluster/config/type_check.h"

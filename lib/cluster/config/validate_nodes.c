@@ -1,11 +1,6 @@
 /* validate_nodes.c - check the addresses, names and roles of the nodes. */
 #include "cluster/config/validate_parts.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/shown.h"
 
 struct validator {

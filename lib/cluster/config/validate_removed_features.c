@@ -2,9 +2,6 @@
  * removed. */
 #include "cluster/config/validate_parts.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/service_settings.h"
 #include "cluster/config/version.h"
 #include "util/base/str.h"

@@ -1,9 +1,6 @@
 /* version.c - parse Kubernetes versions and image tags. */
 #include "cluster/config/version.h"
 
-#include <stdio.h>
-#include <string.h>
-
 /* Parse up to three digits. Return the text after them, or NULL. */
 static const char *number(const char *s, unsigned *out)
 {

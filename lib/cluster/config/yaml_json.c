@@ -1,10 +1,6 @@
 /* yaml_json.c - print YAML nodes as JSON. */
 #include "cluster/config/yaml_json.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/type_check.h"
 
 /* Use 17 digits only if 15 do not reproduce the number. */

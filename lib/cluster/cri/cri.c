@@ -1,10 +1,6 @@
 /* cri.c - a gRPC client for the Container Runtime Interface. */
 #include "cluster/cri/cri.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/cri/api.pb-c.h"
 #include "util/base/wait.h"
 #include "util/net/grpc.h"

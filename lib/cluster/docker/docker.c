@@ -2,12 +2,8 @@
 #include "cluster/docker/docker.h"
 
 #include <poll.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_call.h"

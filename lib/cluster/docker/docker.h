@@ -6,8 +6,6 @@
  * thread-safe. */
 #pragma once
 
-#include <signal.h>
-
 #include "util/base/buf.h"
 #include "util/base/stream.h"
 #include "util/base/wait.h"

@@ -2,8 +2,6 @@
  * directory. */
 #include "cluster/docker/docker_call.h"
 
-#include <stdio.h>
-
 #include "util/base/wait.h"
 #include "util/net/http.h"
 #include "util/net/url.h"

@@ -1,9 +1,6 @@
 /* docker_image.c - image operations of the Docker Engine API. */
 #include "cluster/docker/docker_image.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/docker/docker_call.h"
 #include "util/net/url.h"
 

@@ -1,8 +1,6 @@
 /* component.c - control a component through the engine that runs it. */
 #include "cluster/engine/component.h"
 
-#include <string.h>
-
 /* The state of kubeadm's variant is read last, because that may take an agent
  * call, and only matters during a migration. */
 int component_engine(struct fleet_host *h, const char *name,

@@ -2,9 +2,6 @@
  * kubelet as a systemd service. */
 #include "cluster/engine/engine.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/engine/runtime_switch.h"

@@ -1,9 +1,6 @@
 /* engine_rke.c - run components as containers, as RKE does. */
 #include "cluster/engine/engine.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/engine/runtime_switch.h"
 

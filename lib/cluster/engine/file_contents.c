@@ -1,8 +1,6 @@
 /* file_contents.c - the contents of the files that a node should have. */
 #include "cluster/engine/file_contents.h"
 
-#include <string.h>
-
 #include "cluster/certs/cert_pem.h"
 #include "cluster/certs/kubeconfig.h"
 #include "cluster/certs/pki.h"

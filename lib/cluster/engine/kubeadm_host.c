@@ -2,9 +2,6 @@
  * kubeadm`. */
 #include "cluster/engine/kubeadm_host.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/kubeadm_config.h"

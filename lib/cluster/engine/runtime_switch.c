@@ -1,8 +1,6 @@
 /* runtime_switch.c - move a node's pods between Docker and containerd. */
 #include "cluster/engine/runtime_switch.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/engine/component.h"

@@ -1,10 +1,6 @@
 /* agent.c - run a Lifeboat program on a host. */
 #include "cluster/hosts/agent.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <unistd.h>
-
 #include "util/base/clock.h"
 
 enum { ANSWER_MAX = 64 << 20 };

@@ -1,12 +1,6 @@
 /* agent_bundle.c - builds the image that delivers Lifeboat to a host. */
 #include "cluster/hosts/agent_bundle.h"
 
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "util/base/digest.h"
 #include "util/base/executable.h"

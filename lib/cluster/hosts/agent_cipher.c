@@ -2,10 +2,8 @@
  * age, these are available when OpenSSL is in FIPS mode. */
 #include "cluster/hosts/agent_cipher.h"
 
-#include <limits.h>
 #include <openssl/core_names.h>
 #include <openssl/ssl.h>
-#include <string.h>
 
 #include "util/base/digest.h"
 

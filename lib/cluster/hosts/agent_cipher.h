@@ -10,8 +10,6 @@
  * was encrypted. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 enum { AGENT_CIPHER_POINT = 65 };       /* bytes of a P-256 public key */

@@ -8,7 +8,7 @@
  * program. */
 #pragma once
 
-#include <stdbool.h>
+#include "util/base/macro.h"
 
 #define AGENT_WIRE_GREETING "lifeboat-serve "
 

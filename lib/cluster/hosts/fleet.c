@@ -2,11 +2,6 @@
  * parallel. */
 #include "cluster/hosts/fleet.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-
 #include "cluster/hosts/fleet_connect.h"
 #include "cluster/hosts/transport_choice.h"
 #include "util/base/parallel.h"

@@ -5,8 +5,6 @@
  * from the configuration that the other hosts receive. */
 #pragma once
 
-#include <signal.h>
-
 #include "cluster/config/config.h"
 #include "cluster/hosts/image_store.h"
 #include "cluster/hosts/service_manager.h"

@@ -1,8 +1,6 @@
 /* fleet_connect.c - log in to the hosts of a fleet, a few at a time. */
 #include "cluster/hosts/fleet_connect.h"
 
-#include <stdlib.h>
-
 #include "cluster/hosts/ssh_config.h"
 #include "cluster/hosts/transport_choice.h"
 #include "util/base/clock.h"

@@ -1,10 +1,6 @@
 /* host_probe.c - runs share/hosts/probe.sh and parses its output. */
 #include "cluster/hosts/host_probe.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/hosts/ssh_exec.h"
 #include "util/base/clock.h"
 #include "util/base/embed.h"

@@ -2,8 +2,6 @@
  * `lifeboat-onhost image`. */
 #include "cluster/hosts/image_store.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/registries.h"
 #include "cluster/hosts/agent.h"

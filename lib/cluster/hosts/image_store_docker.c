@@ -1,10 +1,6 @@
 /* image_store_docker.c - keep a host's images in Docker. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "cluster/config/config.h"
 #include "cluster/config/registries.h"
 #include "cluster/cri/cri.h"

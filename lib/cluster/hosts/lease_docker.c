@@ -7,10 +7,6 @@
  * containers labelled with its name are still in use. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker.h"
 #include "cluster/hosts/agent.h"

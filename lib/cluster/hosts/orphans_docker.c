@@ -9,8 +9,6 @@
  *   - it has no lease and is older than any run would keep it. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <string.h>
-
 #include "cluster/hosts/reporter.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

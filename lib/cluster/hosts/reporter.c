@@ -2,8 +2,6 @@
  * lines on standard output. */
 #include "cluster/hosts/reporter.h"
 
-#include <stdio.h>
-
 #include "util/base/escape.h"
 #include "util/base/progress.h"
 #include "util/base/wait.h"

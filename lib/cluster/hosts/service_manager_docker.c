@@ -1,9 +1,6 @@
 /* service_manager_docker.c - run each service as a Docker container. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_call.h"
 

@@ -2,8 +2,6 @@
  * through `lifeboat-onhost service`. */
 #include "cluster/hosts/transport_sudo.h"
 
-#include <stdio.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/hosts/service_spec.h"
 

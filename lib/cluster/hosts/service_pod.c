@@ -1,8 +1,6 @@
 /* service_pod.c - render a service as a static pod. */
 #include "cluster/hosts/service_pod.h"
 
-#include <string.h>
-
 #include "util/formats/jsonout.h"
 
 /* The value of the class system-node-critical.  The kubelet cannot look it up

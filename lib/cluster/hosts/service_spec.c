@@ -1,9 +1,6 @@
 /* service_spec.c - the definition of a service on a host without Docker. */
 #include "cluster/hosts/service_spec.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"

@@ -5,8 +5,6 @@
  * host stores in the service's directory. */
 #pragma once
 
-#include <limits.h>
-
 #include "cluster/hosts/host_paths.h"
 #include "cluster/plan/desired.h"
 #include "cluster/plan/observed.h"

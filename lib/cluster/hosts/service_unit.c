@@ -1,10 +1,6 @@
 /* service_unit.c - render a service as a systemd unit, and parse its state. */
 #include "cluster/hosts/service_unit.h"
 
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/net/host_dns.h"
 

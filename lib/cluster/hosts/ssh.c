@@ -1,9 +1,6 @@
 /* ssh.c - an OpenSSH connection that forwards local Unix sockets to a host. */
 #include "cluster/hosts/ssh.h"
 
-#include <stdio.h>
-#include <unistd.h>
-
 #include "util/base/strvec.h"
 #include "util/base/wait.h"
 #include "util/net/ssh_errors.h"

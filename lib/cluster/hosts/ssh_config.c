@@ -1,11 +1,6 @@
 /* ssh_config.c - a node's SSH settings from cluster.yml. */
 #include "cluster/hosts/ssh_config.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/hosts/fleet.h"
 #include "util/files/file.h"
 

@@ -1,13 +1,9 @@
 /* ssh_exec.c - run a command through the control socket of a host's ssh. */
 #include "cluster/hosts/ssh_exec.h"
 
-#include <errno.h>
 #include <poll.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "util/base/err.h"
 #include "util/base/shell_quote.h"

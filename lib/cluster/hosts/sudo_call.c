@@ -1,11 +1,6 @@
 /* sudo_call.c - sends a request to the agent and reads its response. */
 #include "cluster/hosts/transport_sudo.h"
 
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/hosts/agent_cipher.h"
 #include "cluster/hosts/agent_wire.h"
 #include "util/base/bytes.h"

@@ -1,8 +1,6 @@
 /* sudo_install.c - sends the agent bundle to share/hosts/install_bundle.sh. */
 #include "cluster/hosts/transport_sudo.h"
 
-#include <string.h>
-
 #include "cluster/hosts/agent_bundle.h"
 #include "util/base/embed.h"
 #include "util/base/str.h"

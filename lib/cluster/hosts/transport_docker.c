@@ -2,12 +2,6 @@
  * container, whose image is the agent bundle. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_image.h"
 #include "cluster/hosts/agent.h"

@@ -2,10 +2,6 @@
  * programs in SSH sessions, through sudo and `lifeboat-onhost serve`. */
 #include "cluster/hosts/transport_sudo.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/hosts/agent_bundle.h"
 #include "cluster/hosts/host_paths.h"
 #include "cluster/hosts/reporter.h"

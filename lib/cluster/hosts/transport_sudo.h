@@ -1,7 +1,6 @@
 /* transport_sudo.h - the state that the files of the sudo transport share. */
 #pragma once
 
-#include <limits.h>
 #include <pthread.h>
 
 #include "cluster/hosts/agent.h"

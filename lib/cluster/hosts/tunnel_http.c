@@ -2,9 +2,6 @@
 #include "cluster/hosts/tunnel_http.h"
 
 #include <pthread.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/certs/pki.h"
 #include "util/base/wait.h"

@@ -1,9 +1,6 @@
 /* drain.c - cordon, drain and uncordon nodes. */
 #include "cluster/kube/drain.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/kube/kube_api.h"
 #include "util/base/wait.h"
 #include "util/formats/jsonout.h"

@@ -1,8 +1,6 @@
 /* drain_pods.c - decide which pods a drain evicts and which pods block it. */
 #include "cluster/kube/drain_pods.h"
 
-#include <string.h>
-
 #include "cluster/config/type_check.h"
 #include "util/formats/json_lookup.h"
 

@@ -1,10 +1,6 @@
 /* exec_plugin.c - the exec credential plugin of a kubeconfig. */
 #include "cluster/kube/exec_plugin.h"
 
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/config/config.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"

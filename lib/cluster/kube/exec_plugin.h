@@ -5,8 +5,6 @@
  * Its standard output has the credentials, and never appears in a message. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 #include "util/files/memfile.h"

@@ -1,9 +1,6 @@
 /* kube_api.c - Kubernetes API requests through any reachable API server. */
 #include "cluster/kube/kube_api.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/wait.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"

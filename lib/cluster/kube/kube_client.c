@@ -1,10 +1,6 @@
 /* kube_client.c - Kubernetes API requests with the user's kubeconfig. */
 #include "cluster/kube/kube_client.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/kube/kubeconfig_in.h"
 #include "util/base/interrupt.h"
 #include "util/base/shown.h"

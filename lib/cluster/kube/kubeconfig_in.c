@@ -1,11 +1,6 @@
 /* kubeconfig_in.c - reading the server and credentials from a kubeconfig. */
 #include "cluster/kube/kubeconfig_in.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/config/config.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/yaml_json.h"

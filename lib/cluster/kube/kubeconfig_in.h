@@ -4,8 +4,6 @@
  * as auth providers and impersonation, are refused. No program is run. */
 #pragma once
 
-#include <limits.h>
-
 #include "cluster/kube/exec_plugin.h"
 #include "util/base/buf.h"
 #include "util/files/memfile.h"

@@ -1,10 +1,6 @@
 /* node_certs.c - read the certificates of a node. */
 #include "cluster/kube/node_certs.h"
 
-#include <errno.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kubeconfig_in.h"
 #include "util/base/clock.h"

@@ -1,9 +1,6 @@
 /* node_patch.c - the labels, annotations and taints of a node. */
 #include "cluster/kube/node_patch.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "util/formats/jsonout.h"
 

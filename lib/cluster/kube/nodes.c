@@ -1,10 +1,6 @@
 /* nodes.c - read, create and update the cluster's Node objects. */
 #include "cluster/kube/nodes.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/cidr.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/kube/kube_api.h"

@@ -2,8 +2,6 @@
  * current primary key. */
 #include "cluster/kube/secrets_reencrypt.h"
 
-#include <stdio.h>
-
 #include "cluster/kube/kube_api.h"
 
 /* Pages are small because each Secret may be 1 MiB. */

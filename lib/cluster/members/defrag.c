@@ -1,10 +1,6 @@
 /* defrag.c - the checks and steps of `lifeboat defrag`. */
 #include "cluster/members/defrag.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-
 #include "backup/query/db_usage.h"
 #include "db/distro/local_member.h"
 #include "db/etcd/disk_space.h"

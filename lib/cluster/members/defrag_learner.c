@@ -1,8 +1,6 @@
 /* defrag_learner.c - compares the databases of learners with their quotas. */
 #include "cluster/members/defrag.h"
 
-#include <inttypes.h>
-
 #include "db/distro/local_member.h"
 #include "util/base/escape.h"
 

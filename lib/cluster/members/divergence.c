@@ -2,11 +2,6 @@
  * data. */
 #include "cluster/members/divergence.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
 

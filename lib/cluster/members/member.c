@@ -1,8 +1,6 @@
 /* member.c - the configuration of a host's etcd member, and a client for it. */
 #include "cluster/members/member.h"
 
-#include <stdio.h>
-
 #include "cluster/config/version.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"

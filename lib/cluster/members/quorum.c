@@ -2,10 +2,6 @@
  * cluster. */
 #include "cluster/members/quorum.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/version.h"
 #include "cluster/members/member.h"
 #include "db/etcd/etcd_maintenance.h"

@@ -1,8 +1,6 @@
 /* docker_exit.c - move Lifeboat's services out of Docker after a migration. */
 #include "cluster/migrate/docker_exit.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/transport_switch.h"

@@ -2,10 +2,6 @@
  * component. */
 #include "cluster/migrate/postcheck.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/engine/runtime_switch.h"
 #include "cluster/kube/kube_api.h"

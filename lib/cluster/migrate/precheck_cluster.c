@@ -1,7 +1,5 @@
 /* precheck_cluster.c - find the objects in the cluster that block a
  * migration. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/config/reservations.h"
 #include "cluster/kube/kube_api.h"

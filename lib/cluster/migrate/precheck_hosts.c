@@ -1,7 +1,5 @@
 /* precheck_hosts.c - find differences between the hosts and cluster.yml that
  * would lose data in a migration. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"

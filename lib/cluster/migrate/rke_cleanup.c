@@ -2,9 +2,6 @@
  * a migrated cluster. */
 #include "cluster/migrate/rke_cleanup.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/hosts/agent.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/drift.h"

@@ -2,9 +2,6 @@
  * cluster state. */
 #include "cluster/plan/custom_files_plan.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"

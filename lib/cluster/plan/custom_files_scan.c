@@ -3,12 +3,6 @@
 #include "cluster/plan/custom_files_scan.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"

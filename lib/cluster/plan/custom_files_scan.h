@@ -5,8 +5,6 @@
  * because its output passes through Docker's log. */
 #pragma once
 
-#include <limits.h>
-
 #include "cluster/certs/state_custom_files.h"
 #include "util/base/strvec.h"
 

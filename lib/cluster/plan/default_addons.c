@@ -1,8 +1,6 @@
 /* default_addons.c - fill in the templates of the built-in addons. */
 #include "cluster/plan/default_addons.h"
 
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/plan/network_manifest.h"
 #include "util/base/embed.h"

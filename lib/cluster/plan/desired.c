@@ -1,8 +1,6 @@
 /* desired.c - assemble the list of containers for a node. */
 #include "cluster/plan/desired.h"
 
-#include <string.h>
-
 #include "cluster/config/engine_traits.h"
 #include "cluster/plan/desired_builder.h"
 

@@ -1,9 +1,6 @@
 /* desired_builder.c - helpers shared by the desired_*.c files. */
 #include "cluster/plan/desired_builder.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"

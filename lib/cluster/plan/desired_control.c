@@ -1,6 +1,4 @@
 /* desired_control.c - the API server, controller manager and scheduler. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/certs/pki.h"
 #include "cluster/config/engine_traits.h"

@@ -1,6 +1,4 @@
 /* desired_etcd.c - the containers of etcd and the snapshot daemon. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/plan/desired_builder.h"
 #include "util/net/host_dns.h"

@@ -1,9 +1,6 @@
 /* desired_kubeadm.c - convert RKE's containers to kubeadm components. */
 #include "cluster/plan/desired_kubeadm.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/etcd_paths.h"
 #include "util/base/str.h"

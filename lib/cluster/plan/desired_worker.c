@@ -1,6 +1,4 @@
 /* desired_worker.c - the kubelet, kube-proxy and nginx-proxy. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/certs/pki.h"
 #include "cluster/config/cidr.h"

@@ -1,10 +1,6 @@
 /* drift.c - compare desired and observed containers. */
 #include "cluster/plan/drift.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/plan/desired_kubeadm.h"
 #include "cluster/plan/redact.h"
 #include "util/base/array.h"

@@ -1,10 +1,6 @@
 /* etcd_paths.c - derive an etcd member's host paths from its container. */
 #include "cluster/plan/etcd_paths.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 /* Find "--name=x", "-name=x" or "--name" "x", or else the variable
  * ETCD_NAME. */
 static const char *find(const struct strvec *args, const struct strvec *env,

@@ -1,8 +1,6 @@
 /* etcd_version.c - kubeadm's etcd versions, and etcd's upgrade rules. */
 #include "cluster/plan/etcd_version.h"
 
-#include <string.h>
-
 #include "cluster/config/service_settings.h"
 #include "util/base/str.h"
 

@@ -1,9 +1,6 @@
 /* host_facts.c - extract host facts from containers, Docker and the agent. */
 #include "cluster/plan/host_facts.h"
 
-#include <stdio.h>
-#include <string.h>
-
 void host_facts_by_containers(struct config_host *h, const struct observed *r)
 {
 	const struct observed_container *api =

@@ -1,9 +1,6 @@
 /* k8s_release.c - look up images and flags in the built-in release tables. */
 #include "cluster/plan/k8s_release.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/type_check.h"
 #include "util/base/embed.h"

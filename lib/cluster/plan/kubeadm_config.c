@@ -1,10 +1,6 @@
 /* kubeadm_config.c - render the documents of a kubeadm configuration file. */
 #include "cluster/plan/kubeadm_config.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/yaml_json.h"
 #include "cluster/plan/desired_kubeadm.h"

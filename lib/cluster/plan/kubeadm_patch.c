@@ -1,11 +1,6 @@
 /* kubeadm_patch.c - render static pod patches and the kubelet's drop-in. */
 #include "cluster/plan/kubeadm_patch.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/crc32c.h"
 #include "util/base/str.h"
 #include "util/formats/jsonout.h"

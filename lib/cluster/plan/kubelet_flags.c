@@ -1,9 +1,6 @@
 /* kubelet_flags.c - remove an obsolete flag from kubeadm-flags.env. */
 #include "cluster/plan/kubelet_flags.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 bool kubelet_flags_drop_pause_image(struct buf *text)
 {
 	char *flag = text->len == 0 ? NULL

@@ -1,9 +1,6 @@
 /* network_manifest.c - select and customize the manifest of a pod network. */
 #include "cluster/plan/network_manifest.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/config/yaml_json.h"
 #include "util/base/embed.h"

@@ -1,12 +1,6 @@
 /* node_collect.c - copies a host's keys and static pods into a node_tar. */
 #include "cluster/plan/node_collect.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_inspect.h"
 #include "db/distro/distro.h"

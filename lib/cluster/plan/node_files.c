@@ -1,11 +1,6 @@
 /* node_files.c - derive a node's files from the arguments of its containers. */
 #include "cluster/plan/node_files.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"

@@ -1,9 +1,6 @@
 /* node_files_kubeadm.c - the table of kubeadm's file names. */
 #include "cluster/plan/node_files_kubeadm.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/kubeadm.h"
 

@@ -1,8 +1,6 @@
 /* node_files_render.c - render configuration files from cluster.yml. */
 #include "cluster/plan/node_files_render.h"
 
-#include <string.h>
-
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/yaml_json.h"

@@ -1,9 +1,6 @@
 /* node_files_s3.c - render and open the S3 destination of a cluster.yml. */
 #include "cluster/plan/node_files_s3.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/store/store_url.h"
 #include "cluster/config/object_store.h"
 #include "util/files/memfile.h"

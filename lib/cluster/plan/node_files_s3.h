@@ -1,8 +1,6 @@
 /* node_files_s3.h - the S3 destination in RKE's `s3backupconfig` key. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/store/store.h"
 #include "cluster/plan/node_files_render.h"
 

@@ -1,9 +1,6 @@
 /* node_inspect.c - finds the owner and the essential files of a node_tar. */
 #include "cluster/plan/node_inspect.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/config.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "db/distro/distro.h"

@@ -2,9 +2,6 @@
  * description of kubeadm's components. */
 #include "cluster/plan/observed.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 /* Read the string at the JSON path `path`; "" if there is none. Here and below,

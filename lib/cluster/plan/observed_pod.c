@@ -1,8 +1,6 @@
 /* observed_pod.c - describe a static pod from its manifest. */
 #include "cluster/plan/observed_pod.h"
 
-#include <string.h>
-
 #include "cluster/plan/desired.h"
 
 static const struct yaml_node *first_of(const struct yaml_node *map,

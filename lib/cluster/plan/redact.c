@@ -1,9 +1,6 @@
 /* redact.c - heuristics for values that may be secret. */
 #include "cluster/plan/redact.h"
 
-#include <stdbool.h>
-#include <string.h>
-
 #include "util/base/macro.h"
 
 enum { SHORT = 3 };

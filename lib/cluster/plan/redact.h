@@ -1,7 +1,7 @@
 /* redact.h - decide how much of a flag or variable may be printed. */
 #pragma once
 
-#include <stddef.h>
+#include "util/base/macro.h"
 
 /* `text` is "--NAME=VALUE", "NAME=VALUE", or a word without a value. Return the
  * number of bytes that may be shown: all of them, or only the name.

@@ -1,8 +1,6 @@
 /* upgrade_path.c - compute the intermediate versions of an upgrade. */
 #include "cluster/plan/upgrade_path.h"
 
-#include <stdio.h>
-
 #include "cluster/plan/k8s_release.h"
 
 bool upgrade_path_lowers(const struct version *from, const struct version *to)

@@ -1,11 +1,6 @@
 /* preflight.c - check that hosts meet the requirements of a cluster. */
 #include "cluster/preflight/preflight.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/config/reservations.h"
 #include "cluster/config/version.h"

@@ -2,9 +2,6 @@
  * engine requires. */
 #include "cluster/preflight/preflight_kubeadm.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/cri/cri.h"

@@ -3,7 +3,6 @@
 #include "cluster/preflight/preflight_ports.h"
 
 #include <pthread.h>
-#include <string.h>
 
 #include "cluster/hosts/agent.h"
 #include "util/base/strvec.h"

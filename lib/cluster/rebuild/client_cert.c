@@ -1,9 +1,6 @@
 /* client_cert.c - renew the client certificate of a kubeconfig. */
 #include "cluster/rebuild/client_cert.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cluster/kube/kubeconfig_in.h"
 #include "cluster/rebuild/word_map.h"
 #include "util/base/base64.h"

@@ -1,10 +1,6 @@
 /* endpoint.c - put a new control plane endpoint in kubeadm's ConfigMaps. */
 #include "cluster/rebuild/endpoint.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/kube/kube_api.h"
 #include "cluster/rebuild/word_map.h"
 #include "util/base/str.h"

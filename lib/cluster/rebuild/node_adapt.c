@@ -1,9 +1,6 @@
 /* node_adapt.c - substitute a node's name and address in its text files. */
 #include "cluster/rebuild/node_adapt.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/source/location.h"
 #include "db/distro/distro.h"
 #include "util/base/str.h"

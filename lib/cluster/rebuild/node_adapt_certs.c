@@ -1,5 +1,4 @@
 /* node_adapt_certs.c - renew a node's certificates, and add its new names. */
-#include <string.h>
 
 #include "cluster/rebuild/node_adapt.h"
 #include "util/base/shown.h"

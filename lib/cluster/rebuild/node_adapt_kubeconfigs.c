@@ -1,7 +1,5 @@
 /* node_adapt_kubeconfigs.c - update a node's kubeconfigs, and create those that
  * its files lack. */
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/rebuild/node_adapt.h"
 #include "util/base/base64.h"

@@ -1,5 +1,4 @@
 /* node_adapt_rehearsal.c - reduce a node to a control plane on its own. */
-#include <string.h>
 
 #include "cluster/rebuild/node_adapt.h"
 #include "util/base/str.h"

@@ -1,10 +1,6 @@
 /* node_backups.c - find each node's files, and the keys for the data. */
 #include "cluster/rebuild/node_backups.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/archive/snapshot_parts.h"
 #include "backup/catalog/lineage.h"
 #include "cluster/rebuild/node_adapt.h"

@@ -1,8 +1,6 @@
 /* node_components.c - read the flags, images and probes of the static pods. */
 #include "cluster/rebuild/node_components.h"
 
-#include <string.h>
-
 #include "db/distro/distro.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"

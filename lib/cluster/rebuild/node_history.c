@@ -1,8 +1,6 @@
 /* node_history.c - find a node's last usable files up to a target. */
 #include "cluster/rebuild/node_history.h"
 
-#include <string.h>
-
 #include "cluster/rebuild/node_merge.h"
 
 int node_history_target_of(const struct node_backups *b, const char *name,

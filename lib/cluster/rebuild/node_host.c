@@ -1,11 +1,6 @@
 /* node_host.c - call `lifeboat-onhost node`. */
 #include "cluster/rebuild/node_host.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "backup/source/location.h"
 #include "cluster/certs/cert.h"
 #include "cluster/hosts/agent.h"

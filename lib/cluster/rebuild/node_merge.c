@@ -1,8 +1,6 @@
 /* node_merge.c - protect keys and certificates from older node files. */
 #include "cluster/rebuild/node_merge.h"
 
-#include <string.h>
-
 #include "backup/query/line_diff.h"
 #include "backup/source/location.h"
 #include "cluster/plan/redact.h"

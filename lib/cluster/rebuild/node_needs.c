@@ -1,10 +1,6 @@
 /* node_needs.c - read the requirements of the kubelet and the static pods. */
 #include "cluster/rebuild/node_needs.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/str.h"
 
 static void add_path(struct node_needs *n, const struct node_tar *files,

@@ -1,10 +1,6 @@
 /* node_objects.c - label, delete and wait for Nodes. */
 #include "cluster/rebuild/node_objects.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/rollout/component_health.h"

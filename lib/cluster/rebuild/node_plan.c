@@ -2,9 +2,6 @@
 #include "cluster/rebuild/node_plan.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/rebuild/word_map.h"
 #include "util/base/str.h"

@@ -1,9 +1,6 @@
 /* node_profile.c - read a node's name, addresses and paths from its files. */
 #include "cluster/rebuild/node_profile.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/distro/distro.h"
 #include "util/base/str.h"
 #include "util/net/pem.h"

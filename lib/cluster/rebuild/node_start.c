@@ -1,10 +1,8 @@
 /* node_start.c - find what keeps a node's components from starting. */
 #include "cluster/rebuild/node_start.h"
 
-#include <errno.h>
 #include <net/if.h>
 #include <netdb.h>
-#include <string.h>
 #include <sys/un.h>
 
 #include "cluster/preflight/preflight_kubeadm.h"

@@ -3,8 +3,6 @@
 
 #include <glob.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backup/catalog/catalog.h"
 #include "cluster/rebuild/node_components.h"

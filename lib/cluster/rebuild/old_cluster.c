@@ -1,9 +1,6 @@
 /* old_cluster.c - probe a cluster's API servers, and watch its change logs. */
 #include "cluster/rebuild/old_cluster.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/wait.h"
 #include "util/files/memfile.h"
 #include "util/net/http.h"

@@ -4,8 +4,6 @@
  * API servers, and its uploads may be failing. */
 #pragma once
 
-#include <signal.h>
-
 #include "backup/source/backup_set.h"
 #include "cluster/unmanaged/url_list.h"
 

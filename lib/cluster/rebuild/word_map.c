@@ -1,9 +1,6 @@
 /* word_map.c - replace addresses and names in a text. */
 #include "cluster/rebuild/word_map.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "util/files/file.h"
 
 void word_map_add(struct word_map *m, const char *prefix, const char *from,

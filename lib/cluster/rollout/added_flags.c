@@ -1,8 +1,6 @@
 /* added_flags.c - keep or report the flags that were added to a static pod. */
 #include "cluster/rollout/added_flags.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
 #include "cluster/plan/custom_files_scan.h"

@@ -2,8 +2,6 @@
  * cluster.yml, DNS and the metrics server. */
 #include "cluster/rollout/addons.h"
 
-#include <string.h>
-
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/default_addons.h"
 #include "cluster/rollout/addons_network.h"

@@ -1,10 +1,6 @@
 /* addons_load.c - load the manifests that cluster.yml lists. */
 #include "cluster/rollout/addons_load.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"

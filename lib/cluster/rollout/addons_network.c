@@ -1,9 +1,6 @@
 /* addons_network.c - deploy a pod network from its upstream manifest. */
 #include "cluster/rollout/addons_network.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/plan/network_manifest.h"
 #include "cluster/rollout/apply_set.h"

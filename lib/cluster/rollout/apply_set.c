@@ -2,9 +2,6 @@
  * removed from it. */
 #include "cluster/rollout/apply_set.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kube_manifests.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/session/session.h"

@@ -1,8 +1,6 @@
 /* component_health.c - check the health of a component on a host. */
 #include "cluster/rollout/component_health.h"
 
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"

@@ -1,10 +1,6 @@
 /* deploy.c - bring a host's containers to their desired state. */
 #include "cluster/rollout/deploy.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/config/reservations.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"

@@ -1,13 +1,6 @@
 /* images.c - make sure that a host has the images of its containers. */
 #include "cluster/rollout/images.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/desired.h"

@@ -2,9 +2,6 @@
  * rules for joining nodes, and kube-proxy. */
 #include "cluster/rollout/kubeadm_objects.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"

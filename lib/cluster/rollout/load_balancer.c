@@ -1,9 +1,6 @@
 /* load_balancer.c - the nginx load balancer in front of the API servers. */
 #include "cluster/rollout/load_balancer.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/nginx_conf.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"

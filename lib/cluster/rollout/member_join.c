@@ -2,9 +2,6 @@
  * hosts. */
 #include "cluster/rollout/member_join.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/members/divergence.h"

@@ -1,9 +1,6 @@
 /* node_remove.c - remove the nodes that cluster.yml no longer lists. */
 #include "cluster/rollout/node_remove.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/source/location.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"

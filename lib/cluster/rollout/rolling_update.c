@@ -1,12 +1,8 @@
 /* rolling_update.c - update the components on nodes, a few nodes at a time. */
 #include "cluster/rollout/rolling_update.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cluster/config/reservations.h"
 #include "cluster/engine/component.h"

@@ -1,8 +1,6 @@
 /* rollout_steps.c - the steps that turn hosts into a running cluster. */
 #include "cluster/rollout/rollout_steps.h"
 
-#include <string.h>
-
 #include "cluster/config/network_plugin.h"
 #include "cluster/engine/component.h"
 #include "cluster/kube/drain.h"

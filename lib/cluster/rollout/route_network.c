@@ -2,9 +2,6 @@
  * between the hosts. */
 #include "cluster/rollout/route_network.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/network_plugin.h"
 #include "cluster/kube/kube_api.h"

@@ -1,9 +1,6 @@
 /* uninstall.c - remove a cluster's containers and files from a host. */
 #include "cluster/rollout/uninstall.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/network_plugin.h"

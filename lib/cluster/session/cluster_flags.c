@@ -1,8 +1,6 @@
 /* cluster_flags.c - the options that name the cluster to work on. */
 #include "cluster/session/cluster_flags.h"
 
-#include <unistd.h>
-
 #include "util/cli/cli_timeouts.h"
 #include "util/formats/yaml.h"
 

@@ -2,8 +2,6 @@
  * whichever machine it is started on. */
 #include "cluster/session/cluster_lock.h"
 
-#include <string.h>
-
 #include "util/base/wait.h"
 
 /* The holder is reported only after this many tries, which take a second or

@@ -2,10 +2,6 @@
  * control plane and etcd nodes, and restore them. */
 #include "cluster/session/custom_files.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/custom_files_plan.h"

@@ -2,8 +2,6 @@
  * fleet of one. */
 #include "cluster/session/extra_host.h"
 
-#include <string.h>
-
 static const struct config_node *first_control_plane(const struct config *c)
 {
 	for (size_t i = 0; i < c->count; i++)

@@ -1,10 +1,6 @@
 /* file_sync.c - write a node's files to its host. */
 #include "cluster/session/file_sync.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/desired_builder.h"

@@ -1,8 +1,6 @@
 /* ownership.c - determine which cluster a host belongs to. */
 #include "cluster/session/ownership.h"
 
-#include <string.h>
-
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/session/file_sync.h"

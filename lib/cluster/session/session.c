@@ -2,10 +2,7 @@
  * hosts. */
 #include "cluster/session/session.h"
 
-#include <errno.h>
 #include <pthread.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "cluster/certs/kubeconfig.h"
 #include "cluster/certs/pki.h"

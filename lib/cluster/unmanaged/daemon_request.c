@@ -1,8 +1,6 @@
 /* daemon_request.c - collects settings from the operator's machine. */
 #include "cluster/unmanaged/daemon_request.h"
 
-#include <string.h>
-
 #include "backup/store/store_url.h"
 #include "util/age/age_key.h"
 #include "util/base/str.h"

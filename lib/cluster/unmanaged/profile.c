@@ -2,12 +2,6 @@
 #include "cluster/unmanaged/profile.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/base/env.h"
 #include "util/base/str.h"

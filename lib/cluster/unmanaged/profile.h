@@ -5,8 +5,6 @@
  * file "default" next to it contains the name of the default profile. */
 #pragma once
 
-#include <limits.h>
-
 #include "backup/source/destination.h"
 #include "util/base/strvec.h"
 

@@ -1,8 +1,6 @@
 /* profile_hosts.c - compares a profile with the hosts, and updates it. */
 #include "cluster/unmanaged/profile_hosts.h"
 
-#include <string.h>
-
 #include "cluster/certs/cert.h"
 #include "cluster/hosts/ssh_exec.h"
 #include "util/base/embed.h"

@@ -1,11 +1,6 @@
 /* unmanaged.c - discover a cluster from its hosts. */
 #include "cluster/unmanaged/unmanaged.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/pki.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"

@@ -1,10 +1,6 @@
 /* unmanaged_check.c - compare the surveys of the hosts. */
 #include "cluster/unmanaged/unmanaged_check.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/certs/cert.h"
 #include "cluster/plan/node_inspect.h"
 #include "cluster/unmanaged/url_list.h"

@@ -20,8 +20,6 @@
  * options. */
 #pragma once
 
-#include <stdint.h>
-
 #include "cluster/config/config.h"
 #include "cluster/hosts/reporter.h"
 #include "util/formats/json.h"

@@ -1,11 +1,6 @@
 /* unmanaged_daemon.c - installs or queries the daemon on a host. */
 #include "cluster/unmanaged/unmanaged_daemon.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/transport_sudo.h"
 #include "util/base/str.h"

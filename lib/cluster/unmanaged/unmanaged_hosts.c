@@ -1,9 +1,6 @@
 /* unmanaged_hosts.c - parse the value of --ssh. */
 #include "cluster/unmanaged/unmanaged_hosts.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/files/memfile.h"
 #include "util/formats/jsonout.h"

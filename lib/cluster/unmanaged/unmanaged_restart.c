@@ -1,8 +1,6 @@
 /* unmanaged_restart.c - find obstacles to a restart in the hosts' surveys. */
 #include "cluster/unmanaged/unmanaged_restart.h"
 
-#include <string.h>
-
 #include "cluster/certs/cert.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "util/base/shown.h"

@@ -1,9 +1,6 @@
 /* url_list.c - reads etcd's lists of URLs. */
 #include "cluster/unmanaged/url_list.h"
 
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/str.h"
 
 static void split_url(struct url_list_item *out)

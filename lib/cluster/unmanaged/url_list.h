@@ -2,7 +2,7 @@
  * "URL,...". */
 #pragma once
 
-#include <stdbool.h>
+#include "util/base/macro.h"
 
 struct url_list_item {
 	char name[256];                 /* "" if there is none */

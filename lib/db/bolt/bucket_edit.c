@@ -1,9 +1,6 @@
 /* bucket_edit.c - copy-on-write edits and full rewrites of a bbolt file. */
 #include "db/bolt/bucket_edit.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/bytes.h"
 
 /* Appending a key changes the last page at each level of the tree. This is the

@@ -1,10 +1,6 @@
 /* bulk_load.c - builds bbolt B+trees bottom-up from sorted entries. */
 #include "db/bolt/bulk_load.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/bolt/check_errors.h"
 #include "util/base/array.h"
 #include "util/base/bytes.h"

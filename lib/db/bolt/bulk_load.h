@@ -13,9 +13,6 @@
  * must remain valid until bulk_load_bucket_end() or bulk_load_finish(). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/bolt/mem_bucket.h"
 #include "db/bolt/meta.h"
 #include "db/bolt/page.h"

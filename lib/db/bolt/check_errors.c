@@ -1,12 +1,6 @@
 /* check_errors.c - collects and formats the findings of a database check. */
 #include "db/bolt/check_errors.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 void check_errors_add(struct check_errors *f, const char *fmt, ...)
 {
 	char line[512];

@@ -5,8 +5,6 @@
  * continue. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 
 enum { CHECK_ERRORS_KEPT = 20, CHECK_ERRORS_TEXT = 64 << 10 };

@@ -1,9 +1,6 @@
 /* leaf_filter.c - removes entries from the leaves of a bucket in place. */
 #include "db/bolt/leaf_filter.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-
 #include "util/base/interrupt.h"
 
 struct walk {

@@ -1,9 +1,6 @@
 /* mem_bucket.c - a sorted in-memory array of keys and values. */
 #include "db/bolt/mem_bucket.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/bolt/page.h"
 #include "util/base/array.h"
 #include "util/base/search.h"

@@ -1,9 +1,6 @@
 /* mem_bucket.h - a sorted in-memory copy of a small bucket. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { MEM_BUCKET_BYTES_MAX = 32 << 20 };  /* keys and values together */

@@ -1,8 +1,6 @@
 /* meta.c - parses, validates and formats bbolt meta pages. */
 #include "db/bolt/meta.h"
 
-#include <inttypes.h>
-
 #include "db/bolt/page.h"
 #include "util/base/bytes.h"
 

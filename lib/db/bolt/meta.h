@@ -5,9 +5,6 @@
  * higher transaction ID is the active one. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

@@ -5,9 +5,6 @@
  * IDs. Keys are sorted bytewise. All input is treated as untrusted. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

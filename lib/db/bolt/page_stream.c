@@ -1,9 +1,6 @@
 /* page_stream.c - reassembles pages and overflow runs from a byte stream. */
 #include "db/bolt/page_stream.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 int page_stream_open(struct page_stream *w,
                      const struct page_stream_owner *owner, size_t page_size,
                      uint64_t first, uint64_t pages, struct err *e)

@@ -11,9 +11,6 @@
  * PAGE_STREAM_RUN_MAX. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/bolt/page.h"
 
 enum {

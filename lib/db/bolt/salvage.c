@@ -1,8 +1,6 @@
 /* salvage.c - walks bbolt trees past damaged pages. */
 #include "db/bolt/salvage.h"
 
-#include <stdlib.h>
-
 #include "util/base/bytes.h"
 
 enum {

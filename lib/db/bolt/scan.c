@@ -1,10 +1,6 @@
 /* scan.c - the streaming phase of a scan: meta pages and page summaries. */
 #include "db/bolt/scan.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/bolt/scan_record.h"
 
 enum { PROBES = 7 };                    /* page sizes to try if meta 0 is bad */

@@ -19,9 +19,6 @@
  * SCAN_KEPT_MAX, and the buffer of page_stream.h. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/bolt/check_errors.h"
 #include "db/bolt/meta.h"
 #include "db/bolt/page_stream.h"

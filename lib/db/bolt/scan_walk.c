@@ -1,9 +1,6 @@
 /* scan_walk.c - the final phase of a scan: tree walks and page accounting. */
 #include "db/bolt/scan.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-
 #include "db/bolt/scan_record.h"
 
 enum { DEPTH_MAX = 64 };                /* 10 levels already hold a petabyte */

@@ -1,9 +1,6 @@
 /* tree.c - validating cursors over a memory-mapped bbolt file. */
 #include "db/bolt/tree.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 #include "db/bolt/check_errors.h"

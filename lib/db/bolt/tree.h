@@ -13,10 +13,6 @@
  * Keys and values point into the mapping and are valid until tree_close(). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-#include <sys/stat.h>
-
 #include "db/bolt/meta.h"
 #include "db/bolt/page.h"
 #include "util/base/err.h"

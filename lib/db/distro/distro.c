@@ -1,12 +1,6 @@
 /* distro.c - the table of distributions, and the search through it. */
 #include "db/distro/distro.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "db/distro/launch_read.h"
 #include "db/distro/rancher_server.h"
 #include "db/etcd/etcd_endpoints.h"

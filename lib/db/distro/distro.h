@@ -4,8 +4,6 @@
  * `etcd`.  It never contacts etcd, so it also finds a member that is down. */
 #pragma once
 
-#include <stdint.h>
-
 #include "db/distro/launch.h"
 #include "util/base/err.h"
 

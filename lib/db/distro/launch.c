@@ -1,10 +1,6 @@
 /* launch.c - parses command lines, environment files and systemd units. */
 #include "db/distro/launch.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 
 #define BLANKS " \t\r\n"

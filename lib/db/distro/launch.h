@@ -5,8 +5,6 @@
  * the struct: call launch_check() afterwards. */
 #pragma once
 
-#include <limits.h>
-
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 

@@ -2,12 +2,6 @@
 #include "db/distro/launch_read.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-#include <unistd.h>
 
 #include "util/base/str.h"
 #include "util/base/wait.h"

@@ -1,8 +1,6 @@
 /* local_member.c - compares endpoints with the local etcd's client URLs. */
 #include "db/distro/local_member.h"
 
-#include <string.h>
-
 #include "db/etcd/etcd_endpoints.h"
 
 struct comparison {

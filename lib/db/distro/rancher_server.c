@@ -1,9 +1,6 @@
 /* rancher_server.c - applies the configuration rules of k3s and RKE2. */
 #include "db/distro/rancher_server.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/distro/launch_read.h"
 #include "util/base/str.h"
 

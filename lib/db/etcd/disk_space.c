@@ -1,12 +1,8 @@
 /* disk_space.c - finds out who shares a disk, and how much space they need. */
 #include "db/etcd/disk_space.h"
 
-#include <inttypes.h>
 #include <linux/magic.h>
-#include <stdio.h>
-#include <sys/stat.h>
 #include <sys/statfs.h>
-#include <unistd.h>
 
 #include "util/base/env.h"
 #include "util/base/shown.h"

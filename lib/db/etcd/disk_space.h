@@ -5,8 +5,6 @@
  * defragmentation, which repairs etcd, leaves only what keeps etcd running. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { DISK_SPACE_TEXT = 200 };

@@ -1,11 +1,6 @@
 /* etcd_client.c - endpoint failover and authentication for etcd calls. */
 #include "db/etcd/etcd_client.h"
 
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/rpc.pb-c.h"
 #include "util/base/array.h"

@@ -9,9 +9,6 @@
  * used by two threads at once, or from a call's callback. */
 #pragma once
 
-#include <signal.h>
-#include <stddef.h>
-
 #include "db/etcd/etcd_errors.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"

@@ -1,11 +1,6 @@
 /* etcd_cluster.c - the RPCs of etcd's Cluster service. */
 #include "db/etcd/etcd_cluster.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/etcd/rpc.pb-c.h"
 #include "util/base/str.h"
 #include "util/base/strvec.h"

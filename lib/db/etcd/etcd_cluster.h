@@ -4,9 +4,6 @@
  * though its response was lost, so list the members before retrying. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "util/base/err.h"
 

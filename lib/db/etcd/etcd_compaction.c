@@ -1,10 +1,6 @@
 /* etcd_compaction.c - finds a member's compactions and their cached hashes. */
 #include "db/etcd/etcd_compaction.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/etcd/etcd_maintenance.h"
 #include "db/etcd/rpc.pb-c.h"
 

@@ -8,9 +8,6 @@
  * never requested. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 
 enum { ETCD_COMPACTION_KEPT = 10 };

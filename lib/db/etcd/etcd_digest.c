@@ -1,8 +1,6 @@
 /* etcd_digest.c - compares a running member with the snapshot it came from. */
 #include "db/etcd/etcd_digest.h"
 
-#include <inttypes.h>
-
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/wait.h"

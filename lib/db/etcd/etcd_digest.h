@@ -2,8 +2,6 @@
  * digests hold the same data. */
 #pragma once
 
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 
 struct etcd_digest {

@@ -1,10 +1,6 @@
 /* etcd_discovery.c - probes addresses until every voting member is reached. */
 #include "db/etcd/etcd_discovery.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 enum {
 	URL_TRIES = 3,                  /* addresses to try per member */
 	CONNECTIONS = 4,                /* probes to detect a load balancer */

@@ -6,9 +6,6 @@
  * address. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "db/etcd/etcd_cluster.h"
 #include "db/etcd/etcd_maintenance.h"

@@ -1,12 +1,6 @@
 /* etcd_endpoints.c - validates endpoint URLs and explains common mistakes. */
 #include "db/etcd/etcd_endpoints.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-
 #include "db/etcd/etcd_client.h"
 #include "util/base/str.h"
 #include "util/base/utf8.h"

@@ -1,9 +1,6 @@
 /* etcd_errors.c - classifies etcd's error messages. */
 #include "db/etcd/etcd_errors.h"
 
-#include <stddef.h>
-#include <string.h>
-
 static const struct {
 	const char *words, *hint;
 	enum err_kind kind;

@@ -1,8 +1,6 @@
 /* etcd_flags.c - the options for connecting to etcd. */
 #include "db/etcd/etcd_flags.h"
 
-#include <string.h>
-
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/files/file.h"

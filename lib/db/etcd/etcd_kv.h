@@ -3,9 +3,6 @@
  * Keys and values are byte strings. Calls go to any reachable endpoint. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "util/base/err.h"
 

@@ -1,8 +1,6 @@
 /* etcd_maintenance.c - the RPCs of etcd's Maintenance service. */
 #include "db/etcd/etcd_maintenance.h"
 
-#include <string.h>
-
 #include "db/etcd/rpc.pb-c.h"
 #include "util/base/wait.h"
 

@@ -5,9 +5,6 @@
  * Errors are those of http.h and grpc_status.h, with etcd's messages. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "db/etcd/snapshot_stream.h"
 #include "util/base/err.h"

@@ -1,9 +1,6 @@
 /* etcd_membership.c - retries and cleanup for membership changes. */
 #include "db/etcd/etcd_membership.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"

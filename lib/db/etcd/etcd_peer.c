@@ -1,10 +1,6 @@
 /* etcd_peer.c - the HashKV request of etcd's peer protocol. */
 #include "db/etcd/etcd_peer.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/etcd/etcd_endpoints.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"

@@ -1,10 +1,6 @@
 /* etcd_quota.c - reads a member's backend quota and compares sizes with it. */
 #include "db/etcd/etcd_quota.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/shown.h"
 
 #define QUOTA_LINE "\netcd_server_quota_backend_bytes "

@@ -4,8 +4,6 @@
  * quota, etcd raises the NOSPACE alarm and the whole cluster rejects writes. */
 #pragma once
 
-#include <stdint.h>
-
 #include "db/etcd/etcd_maintenance.h"
 
 enum { ETCD_QUOTA_WARN_PERCENT = 80, ETCD_QUOTA_TEXT = 96 };

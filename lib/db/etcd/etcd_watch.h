@@ -1,8 +1,6 @@
 /* etcd_watch.h - watches all changes in etcd. */
 #pragma once
 
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "db/etcd/watch_stream.h"
 #include "util/base/err.h"

@@ -1,9 +1,6 @@
 /* snapshot_stream.c - an incremental parser for SnapshotResponse messages. */
 #include "db/etcd/snapshot_stream.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "util/formats/protobuf.h"
 
 /* Fields of etcd's SnapshotResponse; 1 is a header that is never set. */

@@ -8,9 +8,6 @@
  * digest. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 #include "util/net/grpc_frame.h"
 

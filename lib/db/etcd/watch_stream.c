@@ -1,9 +1,6 @@
 /* watch_stream.c - an incremental parser for WatchResponse messages. */
 #include "db/etcd/watch_stream.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "db/mvcc/record.h"
 #include "util/base/str.h"
 #include "util/formats/protobuf.h"

@@ -7,9 +7,6 @@
  * event, so a missing revision is detected and is an error. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/etcd/etcd_errors.h"
 #include "db/mvcc/revision.h"
 #include "util/base/buf.h"

@@ -1,12 +1,7 @@
 /* watch_thread.c - the thread and row buffer of a background watch. */
 #include "db/etcd/watch_thread.h"
 
-#include <errno.h>
 #include <pthread.h>
-#include <signal.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
 #include "db/etcd/etcd_watch.h"
 #include "util/base/clock.h"

@@ -4,8 +4,6 @@
  * backpressure to the watch, which does not block other etcd clients. */
 #pragma once
 
-#include <stdint.h>
-
 #include "db/etcd/etcd_client.h"
 #include "db/mvcc/revision.h"
 #include "util/base/buf.h"

@@ -1,10 +1,6 @@
 /* db_check.c - runs the phases of an etcd database check. */
 #include "db/mvcc/db_check.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/keyspace_subset.h"

@@ -9,9 +9,6 @@
  * matches a member's HashKV response. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/bolt/scan.h"
 #include "db/mvcc/db_check_zeros.h"
 #include "db/mvcc/row_index.h"

@@ -1,8 +1,6 @@
 /* db_check_leaf.c - classifies leaf pages and validates their rows. */
 #include "db/mvcc/db_check_leaf.h"
 
-#include <inttypes.h>
-
 #include "db/mvcc/db_check_zeros.h"
 #include "db/mvcc/keyspace_subset.h"
 #include "util/base/bytes.h"

@@ -1,8 +1,6 @@
 /* db_check_zeros.c - finds zeroed disk blocks inside values. */
 #include "db/mvcc/db_check_zeros.h"
 
-#include <stdlib.h>
-
 #include "db/mvcc/record.h"
 #include "db/mvcc/revision.h"
 #include "util/base/array.h"

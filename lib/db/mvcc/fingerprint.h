@@ -2,9 +2,6 @@
  * seed is random, so that collisions cannot be crafted. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/mvcc/spill_array.h"
 #include "util/base/err.h"
 

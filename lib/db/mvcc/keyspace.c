@@ -1,9 +1,6 @@
 /* keyspace.c - builds and searches a view of the keys at one revision. */
 #include "db/mvcc/keyspace.h"
 
-#include <inttypes.h>
-#include <string.h>
-
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"

@@ -1,8 +1,6 @@
 /* keyspace_sort.c - a cache-friendly radix quicksort for etcd keys. */
 #include "db/mvcc/keyspace_sort.h"
 
-#include <stdlib.h>
-
 #include "db/bolt/page.h"
 
 /* The keys of a cluster share long prefixes, and each comparison that reads

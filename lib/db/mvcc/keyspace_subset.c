@@ -1,8 +1,6 @@
 /* keyspace_subset.c - collects the selected rows of a streamed database. */
 #include "db/mvcc/keyspace_subset.h"
 
-#include <string.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "util/base/crc32c.h"
 #include "util/base/search.h"

@@ -1,10 +1,6 @@
 /* membership_reset.c - plans the bucket edits for a restored database. */
 #include "db/mvcc/membership_reset.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/revision.h"
 #include "util/base/buf.h"

@@ -1,8 +1,6 @@
 /* record.c - zero-copy decoders for KeyValue and Lease messages. */
 #include "db/mvcc/record.h"
 
-#include <string.h>
-
 #include "util/formats/protobuf.h"
 
 static bool put_varint(const struct protobuf_field *f, int64_t *slot)

@@ -5,9 +5,7 @@
  * protobuf requires (protobuf encoding guide, "Unknown Fields"). */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 struct record {                         /* mvccpb.KeyValue; points into input */
 	const unsigned char *key, *value;

@@ -6,8 +6,6 @@
  * without keys do not count. */
 #pragma once
 
-#include <stddef.h>
-
 #include "db/mvcc/keyspace.h"
 #include "util/formats/protobuf.h"
 

@@ -2,9 +2,7 @@
  * sub-revision, and 't' for a tombstone (see mvcc/revision.go in etcd). */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 enum { REVISION_BYTES = 17, REVISION_TOMBSTONE_BYTES = 18 };
 

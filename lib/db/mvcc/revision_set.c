@@ -1,9 +1,6 @@
 /* revision_set.c - adds, removes and finds ranges of revisions. */
 #include "db/mvcc/revision_set.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/base/search.h"
 

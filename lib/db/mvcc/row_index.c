@@ -2,10 +2,6 @@
  * HashKV. */
 #include "db/mvcc/row_index.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 
 #include "db/mvcc/fingerprint.h"

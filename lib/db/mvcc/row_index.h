@@ -9,9 +9,6 @@
  * with a random seed. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "db/bolt/check_errors.h"
 #include "util/base/err.h"
 #include "util/files/tempfile.h"

@@ -1,9 +1,6 @@
 /* row_store.c - a hash table of keys, lease chains and a lazy key order. */
 #include "db/mvcc/row_store.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "db/mvcc/revision_set.h"

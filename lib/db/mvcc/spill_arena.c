@@ -1,8 +1,6 @@
 /* spill_arena.c - appends values to a series of growing spill arrays. */
 #include "db/mvcc/spill_arena.h"
 
-#include <string.h>
-
 enum { FIRST_CHUNK = 1 << 20 };
 
 int spill_arena_copy(struct spill_arena *a, const void *data, size_t len,

@@ -1,11 +1,7 @@
 /* spill_array.c - a large array backed by a mapped temporary file. */
 #include "db/mvcc/spill_array.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 enum { STEP = 8 << 20 };
 

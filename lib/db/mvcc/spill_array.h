@@ -6,8 +6,6 @@
  * written if little of it is used. The array never moves when it grows. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/files/tempfile.h"
 
 enum {

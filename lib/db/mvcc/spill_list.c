@@ -1,9 +1,6 @@
 /* spill_list.c - grows an array in memory, and then in temporary files. */
 #include "db/mvcc/spill_list.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 static struct spill_array *new_spill(size_t bytes, struct err *e)

@@ -2,8 +2,6 @@
  * themselves. */
 #include "db/mvcc/state_machine.h"
 
-#include <stdlib.h>
-
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "db/mvcc/state_machine_txn.h"

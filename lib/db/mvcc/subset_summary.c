@@ -1,9 +1,6 @@
 /* subset_summary.c - counts, hashes and lays out the buckets of a subset. */
 #include "db/mvcc/subset_summary.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/bolt/bulk_load.h"
 #include "util/base/crc32c.h"
 

@@ -5,8 +5,6 @@
  * ones. */
 #include "db/objects/api_convert.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"

@@ -1,8 +1,6 @@
 /* json_peek.c - a non-validating scanner that skips over JSON values. */
 #include "db/objects/json_peek.h"
 
-#include <string.h>
-
 static void space(struct json_peek *s)
 {
 	while (s->at < s->end && (*s->at == ' ' || *s->at == '\t' ||

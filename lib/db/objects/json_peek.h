@@ -5,8 +5,7 @@
  * relying on them. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 struct json_peek { const char *at, *end; };
 

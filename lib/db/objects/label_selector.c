@@ -1,8 +1,6 @@
 /* label_selector.c - evaluates Kubernetes label selectors. */
 #include "db/objects/label_selector.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 
 #define WORD_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" \

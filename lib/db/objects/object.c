@@ -1,9 +1,6 @@
 /* object.c - detects the encoding of an object and reads its metadata. */
 #include "db/objects/object.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "db/objects/json_peek.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

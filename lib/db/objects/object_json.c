@@ -1,8 +1,4 @@
 /* object_json.c - converts a protobuf-encoded Kubernetes object to JSON. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
 
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"

@@ -1,8 +1,6 @@
 /* object_zeros.c - checks that a value with zeros still has its format. */
 #include "db/objects/object_zeros.h"
 
-#include <string.h>
-
 #include "db/objects/object.h"
 #include "util/formats/protobuf.h"
 

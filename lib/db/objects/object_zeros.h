@@ -1,8 +1,7 @@
 /* object_zeros.h - what the format of a value says about the zeros in it. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 /* Return whether the value begins like one that an API server wrote, but no
  * longer has that format.  Any other value may have any content. */

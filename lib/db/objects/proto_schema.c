@@ -1,10 +1,6 @@
 /* proto_schema.c - loads and searches the built-in Kubernetes type table. */
 #include "db/objects/proto_schema.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/embed.h"
 
 EMBED_FILE(types_table, "share/kubernetes/types.tsv");

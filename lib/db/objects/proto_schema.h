@@ -3,9 +3,6 @@
  * generates. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum proto_schema_kind {

@@ -1,10 +1,6 @@
 /* resource_key.c - parses registry keys and matches resource names. */
 #include "db/objects/resource_key.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/macro.h"
 #include "util/base/str.h"
 

@@ -2,8 +2,7 @@
  * kubectl uses. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 struct resource_key {
 	char resource[200];             /* "deployments", "boats.example.org" */

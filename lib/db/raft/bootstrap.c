@@ -1,11 +1,6 @@
 /* bootstrap.c - generates and verifies the initial WAL and Raft snapshot. */
 #include "db/raft/bootstrap.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "db/raft/snapfile.h"
 #include "db/raft/wal.h"
 #include "util/files/file.h"

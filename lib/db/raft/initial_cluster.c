@@ -1,12 +1,6 @@
 /* initial_cluster.c - parses --initial-cluster and derives etcd's IDs. */
 #include "db/raft/initial_cluster.h"
 
-#include <ctype.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/bytes.h"
 #include "util/base/digest.h"
 #include "util/base/str.h"

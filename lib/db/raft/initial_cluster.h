@@ -9,9 +9,6 @@
  * names. initial_cluster_bind_to_data() can then change the cluster ID. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

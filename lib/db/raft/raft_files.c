@@ -1,13 +1,6 @@
 /* raft_files.c - lists and sorts .wal and .snap files. */
 #include "db/raft/raft_files.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 #include "util/files/dir_iter.h"
 #include "util/files/fd.h"

@@ -4,10 +4,6 @@
  * "0000000000000002-00000000000003e9.wal". */
 #pragma once
 
-#include <limits.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct raft_file {

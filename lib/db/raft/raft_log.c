@@ -1,12 +1,7 @@
 /* raft_log.c - indexes the entries of a WAL, and fills gaps from other logs. */
 #include "db/raft/raft_log.h"
 
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/raft/raft_files.h"
 #include "db/raft/wal.h"

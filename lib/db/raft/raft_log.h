@@ -5,9 +5,6 @@
  * The segments are mapped, and each entry takes 32 bytes of memory. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 /* The first leader of a cluster is elected in the term after this one. */

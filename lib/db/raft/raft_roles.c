@@ -1,8 +1,6 @@
 /* raft_roles.c - follows a member through the configuration changes. */
 #include "db/raft/raft_roles.h"
 
-#include <stdlib.h>
-
 #include "db/raft/raft_files.h"
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"

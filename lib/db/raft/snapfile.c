@@ -1,9 +1,6 @@
 /* snapfile.c - encodes and decodes Raft snapshot files. */
 #include "db/raft/snapfile.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "util/base/crc32c.h"
 #include "util/formats/protobuf.h"
 

@@ -3,9 +3,6 @@
  * read, protected by a CRC32C. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -1,10 +1,6 @@
 /* wal.c - writes and reads WAL frames, and resynchronises after damage. */
 #include "db/raft/wal.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
 #include "util/base/interrupt.h"

@@ -5,9 +5,6 @@
  * rolling CRC32C over the data of all records (see etcd's wal package). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -1,10 +1,6 @@
 /* wal_tail.c - collects the last WAL entries and detects gaps and damage. */
 #include "db/raft/wal_tail.h"
 
-#include <limits.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "db/raft/raft_files.h"
 #include "db/raft/wal.h"
 #include "util/files/file.h"

@@ -6,9 +6,6 @@
  * last record is not damage: it was never synced, so never acknowledged. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct wal_tail_entry {

@@ -2,9 +2,6 @@
  * values with its keys. */
 #include "db/secrets/encryption_config.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "db/objects/object.h"
 #include "db/secrets/secret_decrypt.h"
 #include "db/secrets/state_keys.h"

@@ -1,10 +1,6 @@
 /* k3s_bootstrap.c - the server token and the bootstrap data of k3s and RKE2. */
 #include "db/secrets/k3s_bootstrap.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "db/secrets/secret_decrypt.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"

@@ -2,11 +2,7 @@
  * providers. */
 #include "db/secrets/secret_decrypt.h"
 
-#include <limits.h>
 #include <openssl/cmac.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "util/base/bytes.h"
 

@@ -6,8 +6,7 @@
  * contents as secret even on failure. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 enum { SECRET_DECRYPT_MORE = 32 };
 

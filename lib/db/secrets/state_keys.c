@@ -1,8 +1,6 @@
 /* state_keys.c - finds the EncryptionConfiguration in a cluster state file. */
 #include "db/secrets/state_keys.h"
 
-#include <string.h>
-
 #include "util/base/base64.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"

@@ -1,9 +1,6 @@
 /* age_armor.c - decodes the PEM form of an age file, one line at a time. */
 #include "util/age/age_armor.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "util/base/base64.h"
 
 #define END "-----END AGE ENCRYPTED FILE-----"

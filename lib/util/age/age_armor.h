@@ -1,8 +1,6 @@
 /* age_armor.h - removes the ASCII armor of `age --armor` from a stream. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 #define AGE_ARMOR_BEGIN "-----BEGIN AGE ENCRYPTED FILE-----"

@@ -1,7 +1,6 @@
 /* age_crypt.c - HKDF, X25519, Ed25519 and ChaCha20-Poly1305 from OpenSSL. */
 #include "util/age/age_crypt.h"
 
-#include <limits.h>
 #include <openssl/hmac.h>
 
 #include "util/base/digest.h"

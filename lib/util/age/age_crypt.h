@@ -1,9 +1,6 @@
 /* age_crypt.h - the cryptographic primitives of the age format. */
 #pragma once
 
-#include <stddef.h>
-#include <string.h>
-
 #include "util/base/err.h"
 
 enum {

@@ -1,9 +1,6 @@
 /* age_file.c - chunked encryption and decryption of the age payload. */
 #include "util/age/age_file.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/age/age_armor.h"
 #include "util/base/bytes.h"
 #include "util/base/digest.h"

@@ -8,8 +8,6 @@
  * age_file_close(). */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/age/age_header.h"
 
 enum { AGE_FILE_CHUNK = 64 << 10 };

@@ -1,9 +1,6 @@
 /* age_header.c - writes and parses age headers. */
 #include "util/age/age_header.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/age/age_signer.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"

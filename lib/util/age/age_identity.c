@@ -1,13 +1,8 @@
 /* age_identity.c - reads identity files, and remembers those that are pipes. */
 #include "util/age/age_identity.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/base/str.h"
 #include "util/base/wait.h"

@@ -5,8 +5,6 @@
  * memory until the process exits.  Read it before fork(). */
 #pragma once
 
-#include <limits.h>
-
 #include "util/base/buf.h"
 
 /* This path stands for the output of a shell command, which is borrowed.  The

@@ -1,10 +1,6 @@
 /* age_key.c - parses and generates age recipients and identity files. */
 #include "util/age/age_key.h"
 
-#include <ctype.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/age/age_identity.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"

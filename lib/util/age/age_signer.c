@@ -1,9 +1,6 @@
 /* age_signer.c - parses and generates signing keys and signers. */
 #include "util/age/age_signer.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/age/age_identity.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"

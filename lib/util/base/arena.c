@@ -1,9 +1,6 @@
 /* arena.c - an arena allocator built from a list of chunks. */
 #include "util/base/arena.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 enum { CHUNK = 16 << 10 };
 
 struct arena_chunk {

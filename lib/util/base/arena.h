@@ -4,7 +4,7 @@
  * because it may hold secrets. Allocations return NULL when out of memory. */
 #pragma once
 
-#include <stddef.h>
+#include "util/base/macro.h"
 
 struct arena_chunk;
 struct arena {

@@ -1,9 +1,6 @@
 /* array.c - growth of dynamic arrays. */
 #include "util/base/array.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 {
 	size_t new_capacity = *capacity == 0 ? 16 : 2 * *capacity;

@@ -1,8 +1,6 @@
 /* array.h - dynamic arrays, kept as a pointer, a count and a capacity. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 /* Ensure that `list` has space for one more item of `size` bytes, and return

@@ -1,11 +1,6 @@
 /* buf.c - a growable byte buffer with a size limit. */
 #include "util/base/buf.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 void *buf_reserve(struct buf *b, size_t len)
 {
 	size_t want, cap = b->cap;

@@ -5,8 +5,6 @@
  * NUL-terminated afterwards; `len` excludes the NUL. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 struct buf {

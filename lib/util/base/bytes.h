@@ -2,9 +2,8 @@
 #pragma once
 
 #include <endian.h>
-#include <stdbool.h>
-#include <stdint.h>
-#include <string.h>
+
+#include "util/base/macro.h"
 
 /* Also true if `len` is 0. */
 static inline bool bytes_are_zero(const void *p, size_t len)

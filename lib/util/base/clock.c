@@ -1,11 +1,6 @@
 /* clock.c - clock access, and formatting and parsing of timestamps. */
 #include "util/base/clock.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-
 int64_t clock_wall_ns(void)
 {
 	struct timespec t;

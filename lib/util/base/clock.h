@@ -1,8 +1,6 @@
 /* clock.h - wall and monotonic clocks, and RFC 3339 timestamps. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 #define CLOCK_NS INT64_C(1000000000)    /* nanoseconds in a second */

@@ -1,10 +1,6 @@
 /* colour.c - ANSI colour codes, enabled only on a terminal. */
 #include "util/base/colour.h"
 
-#include <stdbool.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/base/env.h"
 
 static bool is_enabled(void)

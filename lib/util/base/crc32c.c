@@ -1,8 +1,6 @@
 /* crc32c.c - CRC-32C, in portable C and with x86-64 or arm64 instructions. */
 #include "util/base/crc32c.h"
 
-#include <string.h>
-
 #if defined(__x86_64__)
 #include <immintrin.h>
 #define HAVE_FAST 1

@@ -5,8 +5,7 @@
  * checksummed in arrival order and combined in a different order. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 /* Update `crc` (initially 0) with `len` bytes. The check value for "123456789"
  * is e3069283. */

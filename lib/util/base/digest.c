@@ -1,8 +1,6 @@
 /* digest.c - OpenSSL hash wrappers, hex encoding and random bytes. */
 #include "util/base/digest.h"
 
-#include <errno.h>
-#include <string.h>
 #include <sys/random.h>
 
 #include <openssl/crypto.h>

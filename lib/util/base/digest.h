@@ -8,9 +8,6 @@
  * A failed update is remembered and reported by digest_final(). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum {

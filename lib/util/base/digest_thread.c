@@ -1,10 +1,7 @@
 /* digest_thread.c - the queue and worker of the background SHA-256. */
 #include "util/base/digest_thread.h"
 
-#include <errno.h>
 #include <sched.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void *thread_main(void *arg)
 {

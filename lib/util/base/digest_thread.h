@@ -9,7 +9,6 @@
 #pragma once
 
 #include <pthread.h>
-#include <stddef.h>
 
 #include "util/base/digest.h"
 

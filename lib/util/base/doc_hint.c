@@ -1,11 +1,6 @@
 /* doc_hint.c - locates the installed emergency runbook. */
 #include "util/base/doc_hint.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #define PAGE "runbook.md"
 
 const char *doc_hint_path(char out[PATH_MAX])

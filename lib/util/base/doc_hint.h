@@ -1,8 +1,6 @@
 /* doc_hint.h - hints that refer to the emergency runbook. */
 #pragma once
 
-#include <limits.h>
-
 #include "util/base/err.h"
 
 /* Return the path of the runbook if it is installed with this program,

@@ -1,7 +1,7 @@
 /* env.h - access to environment variables. */
 #pragma once
 
-#include <stdlib.h>
+#include "util/base/macro.h"
 
 /* Returns NULL if the variable is unset or empty. */
 static inline const char *env_get(const char *name)

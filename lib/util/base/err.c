@@ -1,11 +1,6 @@
 /* err.c - building, showing and transferring errors. */
 #include "util/base/err.h"
 
-#include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 
 #define HINT "\nhint: "

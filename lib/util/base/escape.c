@@ -1,9 +1,6 @@
 /* escape.c - escapes untrusted text for display on a terminal. */
 #include "util/base/escape.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/utf8.h"
 
 static const char *escape(const char *text, const char *kept, char *out,

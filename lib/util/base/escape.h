@@ -5,7 +5,7 @@
  * escaped, because the output is not meant to be parsed. */
 #pragma once
 
-#include <stddef.h>
+#include "util/base/macro.h"
 
 enum { ESCAPE_MAX = 1040 };             /* any file name fits, escaped */
 

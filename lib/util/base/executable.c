@@ -1,15 +1,9 @@
 /* executable.c - the running executable, and the files installed with it. */
 #include "util/base/executable.h"
 
-#include <fcntl.h>
 #include <link.h>
 #include <nss.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/auxv.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/base/version.h"
 

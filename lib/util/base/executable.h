@@ -1,8 +1,6 @@
 /* executable.h - the running executable, and the files installed with it. */
 #pragma once
 
-#include <limits.h>
-
 #include "util/base/err.h"
 
 /* This path stays valid if the file is replaced during an upgrade. */

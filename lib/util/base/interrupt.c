@@ -1,10 +1,6 @@
 /* interrupt.c - handlers for SIGINT and SIGTERM. */
 #include "util/base/interrupt.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #define MESSAGE "stopped by a signal"
 
 static volatile sig_atomic_t flag;

@@ -1,8 +1,6 @@
 /* interrupt.h - graceful handling of SIGINT and SIGTERM. */
 #pragma once
 
-#include <signal.h>
-
 #include "util/base/err.h"
 
 /* Make SIGINT and SIGTERM store their number in the returned flag instead of

@@ -1,11 +1,8 @@
 /* loader.c - reads the loader's command line, and lists what it has loaded. */
 #include "util/base/loader.h"
 
-#include <fcntl.h>
 #include <link.h>
-#include <string.h>
 #include <sys/auxv.h>
-#include <unistd.h>
 
 #include "util/base/executable.h"
 #include "util/base/str.h"

@@ -5,8 +5,6 @@
  * then the loader, not the program. */
 #pragma once
 
-#include <limits.h>
-
 #include "util/base/strvec.h"
 
 #define LOADER_OPTION "--library-path"

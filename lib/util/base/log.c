@@ -1,14 +1,6 @@
 /* log.c - formats log events as text or JSON lines. */
 #include "util/base/log.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "util/base/clock.h"
 #include "util/base/env.h"
 #include "util/base/utf8.h"

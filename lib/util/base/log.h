@@ -14,9 +14,6 @@
  * errno is preserved. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { LOG_LINE_MAX = 4096 };

@@ -1,11 +1,25 @@
-/* macro.h - the few additions to C17 that all of the source uses.  err.h
- * includes it. */
+/* macro.h - the parts of C17 and POSIX that all of the source uses, and a few
+ * additions.  err.h includes it, and no other file repeats its includes. */
 #pragma once
 
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+#include <time.h>
+#include <unistd.h>
 
 /* Make the compiler warn if the result is ignored. */
 #define MUST_USE __attribute__((warn_unused_result))

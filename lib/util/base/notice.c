@@ -1,9 +1,6 @@
 /* notice.c - pass warnings and notes from the library to the command. */
 #include "util/base/notice.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-
 #include "util/base/escape.h"
 
 void notice_send(notice_fn to, const char *fmt, ...)

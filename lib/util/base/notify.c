@@ -1,16 +1,8 @@
 /* notify.c - a client for systemd's sd_notify protocol. */
 #include "util/base/notify.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
-#include <unistd.h>
 
 /* Parse a positive integer. Returns 0 for invalid input. */
 static uint64_t number(const char *text)

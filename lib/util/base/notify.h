@@ -6,8 +6,6 @@
  * so callers may ignore the result of the sending functions. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { NOTIFY_TEXT_MAX = 400 };         /* longer statuses are truncated */

@@ -1,8 +1,6 @@
 /* parallel.c - runs one function in several threads. */
 #include "util/base/parallel.h"
 
-#include <signal.h>
-
 void parallel_run(void *(*work)(void *arg), void *arg, size_t count)
 {
 	pthread_t others[PARALLEL_MAX];

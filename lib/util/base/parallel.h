@@ -2,7 +2,8 @@
 #pragma once
 
 #include <pthread.h>
-#include <stddef.h>
+
+#include "util/base/macro.h"
 
 enum { PARALLEL_MAX = 33 };
 

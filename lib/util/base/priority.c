@@ -3,7 +3,8 @@
 
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <unistd.h>
+
+#include "util/base/macro.h"
 
 /* Values from linux/ioprio.h, which lacks these names on Debian 12. */
 enum { WHO_PROCESS = 1, CLASS_IDLE = 3, CLASS_SHIFT = 13 };

@@ -1,16 +1,10 @@
 /* proc.c - starts and stops child processes. */
 #include "util/base/proc.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <stdint.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "util/base/clock.h"
 #include "util/base/executable.h"

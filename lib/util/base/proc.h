@@ -5,9 +5,6 @@
  * started it.  Its output is kept for proc_output(). */
 #pragma once
 
-#include <limits.h>
-#include <sys/types.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/base/wait.h"

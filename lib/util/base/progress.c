@@ -2,10 +2,7 @@
 #include "util/base/progress.h"
 
 #include <pthread.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
 
 #include "util/base/clock.h"
 #include "util/base/units.h"

@@ -7,9 +7,7 @@
  * but only one bar should be visible at a time. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 enum { PROGRESS_PER_SECOND = 10, PROGRESS_WIDTH_MAX = 160 };
 

@@ -1,8 +1,7 @@
 /* search.h - binary search in a sorted array. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 typedef bool (*search_before_fn)(const void *item, const void *key);
 

@@ -1,9 +1,6 @@
 /* shell_quote.c - quote a word in a command that is printed for the user. */
 #include "util/base/shell_quote.h"
 
-#include <ctype.h>
-#include <string.h>
-
 bool shell_quote_is_plain(const char *text)
 {
 	for (const char *at = text; *at != '\0'; at++)

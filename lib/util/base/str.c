@@ -1,8 +1,6 @@
 /* str.c - matches, copies and splits strings. */
 #include "util/base/str.h"
 
-#include <string.h>
-
 bool str_has_prefix(const char *s, const char *prefix)
 {
 	return strncmp(s, prefix, strlen(prefix)) == 0;

@@ -1,8 +1,7 @@
 /* str.h - matching, copying and splitting strings. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 bool str_has_prefix(const char *s, const char *prefix);
 /* Return the text after the prefix, or NULL if it does not match. */

@@ -1,8 +1,6 @@
 /* stream.h - callbacks that produce and consume a stream of bytes. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 /* `read` fills up to `size` bytes, and reports a length of 0 at the end. */

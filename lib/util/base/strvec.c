@@ -1,11 +1,6 @@
 /* strvec.c - a growable list of owned strings. */
 #include "util/base/strvec.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/array.h"
 
 /* Insert `text` at index `at`. The list takes ownership of it. */

@@ -4,8 +4,6 @@
  * last append. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 struct strvec {

@@ -1,8 +1,6 @@
 /* suggest.c - spelling suggestions based on edit distance. */
 #include "util/base/suggest.h"
 
-#include <string.h>
-
 enum { LONGEST = 64 };                  /* longer words are never matched */
 
 static char lower(char c)

@@ -1,8 +1,6 @@
 /* suggest.h - "did you mean" suggestions for misspelled words. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 /* Return the one of `n` words that is closest to `word`, or NULL if each

@@ -1,10 +1,6 @@
 /* units.c - parses and formats durations and sizes. */
 #include "util/base/units.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 struct unit {
 	const char *name;
 	uint64_t factor;

@@ -6,8 +6,6 @@
  * input. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { UNITS_TEXT = 24 };               /* buffer size for the formatters */

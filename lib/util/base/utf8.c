@@ -1,8 +1,6 @@
 /* utf8.c - UTF-8 decoding and conversion from UTF-16. */
 #include "util/base/utf8.h"
 
-#include <string.h>
-
 /* Return the length of the multi-byte sequence that `lead` starts, or 0. */
 static size_t sequence_length(uint32_t lead)
 {

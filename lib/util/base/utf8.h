@@ -1,9 +1,6 @@
 /* utf8.h - UTF-8 decoding and character classes. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 
 /* Decode the first character of the `len` bytes at `s` into `*out`. Returns its

@@ -1,7 +1,6 @@
 /* wait.c - deadlines, retry backoff, the timeout factor and reports. */
 #include "util/base/wait.h"
 
-#include <limits.h>
 #include <stdatomic.h>
 
 #include "util/base/clock.h"

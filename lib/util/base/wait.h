@@ -10,8 +10,6 @@
  * here calls wait_report(). */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 /* All timeouts, in milliseconds. Each is far above what a healthy machine

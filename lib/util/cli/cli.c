@@ -3,13 +3,7 @@
 #include "util/cli/cli.h"
 
 #include <assert.h>
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "util/base/commit.h"
 #include "util/base/env.h"

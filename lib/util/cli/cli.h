@@ -10,9 +10,6 @@
  * Options may appear anywhere before "--". */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -1,10 +1,6 @@
 /* cli_completion.c - generates completion scripts for bash, zsh and fish. */
 #include "util/cli/cli_completion.h"
 
-#include <ctype.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/cli/cli_help.h"
 
 enum { WORD_MAX = 64 };

@@ -2,9 +2,6 @@
 #include "util/cli/cli_extension.h"
 
 #include <assert.h>
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "util/cli/cli_help.h"
 #include "util/cli/cli_line.h"

@@ -2,8 +2,6 @@
 #include "util/cli/cli_help.h"
 
 #include <assert.h>
-#include <ctype.h>
-#include <string.h>
 
 enum { WIDTH = 78, INDENT = 26 };
 

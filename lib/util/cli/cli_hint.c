@@ -1,10 +1,6 @@
 /* cli_hint.c - adds the user's options to the commands in a hint. */
 #include "util/cli/cli_hint.h"
 
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/cli/cli_extension.h"

@@ -1,9 +1,6 @@
 /* cli_line.c - splits a command line into command, options and arguments. */
 #include "util/cli/cli_line.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/suggest.h"
 #include "util/cli/cli_help.h"
 #include "util/cli/cli_value.h"

@@ -1,11 +1,6 @@
 /* cli_man.c - generates a man page, in roff, from a program's table. */
 #include "util/cli/cli_man.h"
 
-#include <ctype.h>
-#include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/version.h"
 #include "util/cli/cli_help.h"
 

@@ -1,9 +1,6 @@
 /* cli_markdown.c - generates reference pages from a program's table. */
 #include "util/cli/cli_markdown.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #include "util/cli/cli_help.h"
 
 /* Does an option name start at `at`, within the text at `start`? */

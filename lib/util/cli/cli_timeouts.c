@@ -1,9 +1,6 @@
 /* cli_timeouts.c - the --timeout-factor option of commands that use hosts. */
 #include "util/cli/cli_timeouts.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
 #include "util/base/progress.h"
 
 static void print_report(const char *line)

@@ -1,13 +1,6 @@
 /* cli_value.c - converts between an option's text and its field. */
 #include "util/cli/cli_value.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/suggest.h"
 #include "util/base/units.h"
 

@@ -1,10 +1,6 @@
 /* cli_yaml.c - reads options from a YAML file, and prints them as one. */
 #include "util/cli/cli_yaml.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/suggest.h"
 #include "util/cli/cli_extension.h"
 #include "util/cli/cli_value.h"

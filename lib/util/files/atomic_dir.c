@@ -1,14 +1,7 @@
 /* atomic_dir.c - builds a directory under a staging name and publishes it. */
 #include "util/files/atomic_dir.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/files/dir_iter.h"
 #include "util/files/fd.h"

@@ -11,9 +11,6 @@
  * is created inside it, and its single entry is renamed into place. */
 #pragma once
 
-#include <limits.h>
-#include <sys/types.h>
-
 #include "util/base/err.h"
 
 enum { ATOMIC_DIR_NAME_MAX = 200 };

@@ -1,12 +1,6 @@
 /* atomic_file.c - writes a file under a temporary name and renames it. */
 #include "util/files/atomic_file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/base/str.h"
 #include "util/files/fd.h"
 #include "util/files/fs_compat.h"

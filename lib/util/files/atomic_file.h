@@ -6,9 +6,6 @@
  * and reject it. */
 #pragma once
 
-#include <stdint.h>
-#include <sys/types.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -2,10 +2,6 @@
 #include "util/files/dir_iter.h"
 
 #include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <unistd.h>
 
 int dir_iter_open(struct dir_iter *l, int dir, struct err *e)
 {

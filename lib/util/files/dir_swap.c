@@ -2,13 +2,6 @@
  * contents. */
 #include "util/files/dir_swap.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "util/files/atomic_dir.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"

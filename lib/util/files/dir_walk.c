@@ -1,9 +1,7 @@
 /* dir_walk.c - recursive directory traversal with fts(3). */
 #include "util/files/dir_walk.h"
 
-#include <errno.h>
 #include <fts.h>
-#include <string.h>
 
 static int visit_entry(const FTSENT *f, dir_walk_fn visit, void *arg,
                        struct err *e)

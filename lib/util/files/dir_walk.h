@@ -2,8 +2,6 @@
  * symbolic links or enter other file systems. */
 #pragma once
 
-#include <sys/stat.h>
-
 #include "util/base/err.h"
 
 struct dir_walk_entry {

@@ -1,8 +1,6 @@
 /* fd.h - closing a file descriptor that may not be open. */
 #pragma once
 
-#include <unistd.h>
-
 #include "util/base/macro.h"
 
 /* Close `*fd` unless it is -1, and set it to -1.  Errors are ignored, so sync

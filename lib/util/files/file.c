@@ -1,12 +1,7 @@
 /* file.c - helpers for reading and writing files. */
 #include "util/files/file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "util/files/fd.h"
 

@@ -1,9 +1,6 @@
 /* file.h - reading whole files, and positional reads and writes. */
 #pragma once
 
-#include <stdint.h>
-#include <sys/types.h>
-
 #include "util/base/buf.h"
 
 /* Open `path` for reading, without blocking on a pipe or device. Fails with

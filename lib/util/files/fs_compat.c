@@ -1,12 +1,6 @@
 /* fs_compat.c - fallbacks for calls that network file systems lack. */
 #include "util/files/fs_compat.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 struct move {
 	int from_dir, to_dir;
 	const char *from, *to;

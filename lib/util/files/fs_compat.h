@@ -6,8 +6,6 @@
  * remain. */
 #pragma once
 
-#include <sys/types.h>
-
 #include "util/base/err.h"
 
 /* Return whether the errno value `error` means "operation not supported". */

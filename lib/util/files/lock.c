@@ -1,15 +1,7 @@
 /* lock.c - lock files that record their holder. */
 #include "util/files/lock.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/base/clock.h"
 #include "util/files/fd.h"

@@ -11,8 +11,6 @@
  * lock, so it only excludes processes on this host. */
 #pragma once
 
-#include <signal.h>
-
 #include "util/base/err.h"
 #include "util/base/wait.h"
 

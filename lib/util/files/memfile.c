@@ -1,10 +1,7 @@
 /* memfile.c - in-memory files based on memfd_create(2). */
 #include "util/files/memfile.h"
 
-#include <stdio.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "util/files/file.h"
 

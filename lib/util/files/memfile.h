@@ -3,8 +3,6 @@
  * The file exists only in memory and disappears when this process exits. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 struct memfile {

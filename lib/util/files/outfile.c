@@ -1,11 +1,6 @@
 /* outfile.c - buffered file output with early write-back. */
 #include "util/files/outfile.h"
 
-#include <fcntl.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
 

@@ -6,9 +6,6 @@
  * file. A signal aborts writing (see base/interrupt.h). */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 enum { OUTFILE_BUFFER = 1 << 20 };

@@ -1,10 +1,6 @@
 /* rooted.c - resolves a host's paths below a prefix. */
 #include "util/files/rooted.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
 enum { LINKS_MAX = 40 };                /* as in the kernel */
 
 /* Append the components of `path` to `out`, whose first `top` bytes are the

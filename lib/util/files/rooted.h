@@ -1,7 +1,7 @@
 /* rooted.h - paths of a host whose file system is mounted below a prefix. */
 #pragma once
 
-#include <limits.h>
+#include "util/base/macro.h"
 
 /* Write the path at which this process finds the host's absolute `path`.
  * Symbolic links are resolved as the host would resolve them, so an absolute

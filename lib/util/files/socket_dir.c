@@ -1,8 +1,6 @@
 /* socket_dir.c - chooses where to create a directory for sockets. */
 #include "util/files/socket_dir.h"
 
-#include <string.h>
-
 #include "util/base/env.h"
 #include "util/files/temp_dir.h"
 

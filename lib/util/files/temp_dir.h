@@ -4,8 +4,6 @@
  * behind, and the next one with the same parent and prefix removes it. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 /* Create PARENT/PREFIXxxxxxx with mode 0700, and return its descriptor, or -1.

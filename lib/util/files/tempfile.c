@@ -1,13 +1,8 @@
 /* tempfile.c - unnamed temporary files, with a fallback for O_TMPFILE. */
 #include "util/files/tempfile.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/random.h>
-#include <unistd.h>
 
 #include "util/base/env.h"
 #include "util/files/fd.h"

@@ -6,9 +6,6 @@
  * an open file cannot be unlinked, it is removed on close. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct tempfile {

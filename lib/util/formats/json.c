@@ -1,11 +1,6 @@
 /* json.c - JSON parsing and typed accessors on top of Jansson. */
 #include "util/formats/json.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include <jansson.h>
 
 #include "util/files/file.h"

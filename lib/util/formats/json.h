@@ -9,9 +9,6 @@
  * Values returned by getters live as long as the root. Free only the root. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -2,10 +2,6 @@
 #include "util/formats/jsonout.h"
 
 #include <assert.h>
-#include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "util/base/utf8.h"
 

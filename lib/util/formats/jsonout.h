@@ -13,8 +13,6 @@
  * Each byte that is not valid UTF-8 is written as U+FFFD. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 
 enum { JSONOUT_DEPTH = 48 };

@@ -5,8 +5,6 @@
  * omits. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 
 enum {

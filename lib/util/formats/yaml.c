@@ -1,10 +1,6 @@
 /* yaml.c - reads YAML files, checks their encoding and looks up nodes. */
 #include "util/formats/yaml.h"
 
-#include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/buf.h"
 #include "util/base/utf8.h"
 #include "util/files/file.h"

@@ -6,8 +6,6 @@
  * duplicate keys. All messages start with "'file':line:column: ". */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 enum { YAML_DEPTH_MAX = 32, YAML_NODES_MAX = 100000 };

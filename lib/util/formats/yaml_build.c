@@ -1,9 +1,6 @@
 /* yaml_build.c - builds the node tree from libyaml events. */
 #include "util/formats/yaml_build.h"
 
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
 #include <yaml.h>
 
 #include "util/formats/yaml_duplicates.h"

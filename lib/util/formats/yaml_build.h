@@ -1,8 +1,6 @@
 /* yaml_build.h - the tree builder, internal to yaml.c. */
 #pragma once
 
-#include <stdarg.h>
-
 #include "util/base/arena.h"
 #include "util/formats/yaml.h"
 

@@ -1,11 +1,6 @@
 /* yaml_duplicates.c - finds and merges duplicate keys by sorting. */
 #include "util/formats/yaml_duplicates.h"
 
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 /* The children of a map, sorted so that large maps are checked quickly. */
 struct sorted {
 	struct yaml_node **all;

@@ -1,8 +1,6 @@
 /* yaml_edit.c - locates nodes in the text, and splices new values in. */
 #include "util/formats/yaml_edit.h"
 
-#include <string.h>
-
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/yamlout.h"
@@ -116,8 +114,8 @@ static int refuse(const struct yaml_edit *y, const char *key, struct err *e)
 }
 
 /* Replace the text between `from` and `to`, and close `with`. */
-static int splice(struct yaml_edit *y, const char *key, const char *from,
-                  const char *to, struct buf *with, struct err *e)
+static int substitute(struct yaml_edit *y, const char *key, const char *from,
+                      const char *to, struct buf *with, struct err *e)
 {
 	struct buf text = BUF_INIT(y->text.max);
 	int rc = buf_check(with, e);
@@ -157,7 +155,7 @@ static int append(struct yaml_edit *y, const struct yaml_node *parent,
 		at = line_end(at);
 		buf_printf(&with, "\n%*s%s", indent, "", item);
 	}
-	return splice(y, key, at, at, &with, e);
+	return substitute(y, key, at, at, &with, e);
 }
 
 static int put(struct yaml_edit *y, const struct yaml_node *map,
@@ -174,8 +172,8 @@ static int put(struct yaml_edit *y, const struct yaml_node *map,
 	if (old->kind != YAML_SCALAR && !is_flow(y, old))
 		end = line_end(end);
 	buf_puts(&with, pair);
-	return splice(y, key, locate(y, old->key_line, old->key_column), end,
-	              &with, e);
+	return substitute(y, key, locate(y, old->key_line, old->key_column),
+	                  end, &with, e);
 }
 
 static void print_pair(struct buf *out, const char *key, const char *value)

@@ -1,10 +1,6 @@
 /* yaml_errors.c - diagnoses common YAML syntax mistakes. */
 #include "util/formats/yaml_errors.h"
 
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/utf8.h"
 
 #define STRAY_COLON "mapping values are not allowed"

@@ -5,8 +5,7 @@
  * parentheses. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "util/base/macro.h"
 
 enum { YAML_ERRORS_MAX = 320 };
 

@@ -1,10 +1,6 @@
 /* yamlout.c - converts JSON values to YAML. */
 #include "util/formats/yamlout.h"
 
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-
 #include "util/base/utf8.h"
 
 /* ---- deciding whether a string needs quotes ---- */

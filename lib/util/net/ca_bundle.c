@@ -1,8 +1,7 @@
 /* ca_bundle.c - locates the system's trusted CAs. */
 #include "util/net/ca_bundle.h"
 
-#include <stdlib.h>
-#include <unistd.h>
+#include "util/base/macro.h"
 
 const char *const ca_bundle_paths[] = {
 	"/etc/ssl/certs/ca-certificates.crt",   /* Debian, Ubuntu, Flatcar */

@@ -1,10 +1,6 @@
 /* grpc.c - a gRPC client on top of HTTP/2. */
 #include "util/net/grpc.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/version.h"
 #include "util/files/file.h"
 #include "util/net/http_errors.h"

@@ -4,9 +4,6 @@
  * of complete messages. A stream may deliver many messages before it fails. */
 #pragma once
 
-#include <signal.h>
-#include <stddef.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/net/grpc_frame.h"

@@ -6,9 +6,6 @@
  * longer than `max` are rejected. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct grpc_frame_sink {

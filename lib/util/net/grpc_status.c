@@ -1,10 +1,6 @@
 /* grpc_status.c - parses and maps gRPC status codes and messages. */
 #include "util/net/grpc_status.h"
 
-#include <stddef.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/utf8.h"
 #include "util/net/url.h"
 

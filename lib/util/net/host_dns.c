@@ -1,10 +1,6 @@
 /* host_dns.c - copies the host's resolv.conf into this container. */
 #include "util/net/host_dns.h"
 
-#include <fcntl.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"

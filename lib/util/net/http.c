@@ -1,13 +1,7 @@
 /* http.c - an HTTP client on top of libcurl's multi interface. */
 #include "util/net/http.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 
 #include <curl/curl.h>
 

@@ -9,10 +9,6 @@
  * threads at once. */
 #pragma once
 
-#include <signal.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct http;

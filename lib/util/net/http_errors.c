@@ -1,10 +1,6 @@
 /* http_errors.c - maps libcurl and OpenSSL failures to messages and hints. */
 #include "util/net/http_errors.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "util/base/str.h"
 
 enum { NOT_YET_VALID = 9, EXPIRED = 10 };

@@ -4,8 +4,6 @@
  * of a failure into a struct err. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 enum { HTTP_ERRORS_ORIGIN_MAX = 320 };

@@ -1,12 +1,6 @@
 /* http_header.c - parses HTTP header lines and dates. */
 #include "util/net/http_header.h"
 
-#include <ctype.h>
-#include <stdlib.h>
-#include <string.h>
-#include <strings.h>
-#include <time.h>
-
 void http_header_parse(struct http_header *h, const char *data, size_t len)
 {
 	size_t n = len < sizeof(h->line) ? len : sizeof(h->line) - 1;

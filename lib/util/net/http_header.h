@@ -1,8 +1,7 @@
 /* http_header.h - parsing of a single HTTP status, header or trailer line. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
+#include "util/base/macro.h"
 
 enum { HTTP_HEADER_MAX = 4096 };
 

@@ -1,9 +1,6 @@
 /* http_tls.c - loads and checks the TLS identity of an HTTP client. */
 #include "util/net/http_tls.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/files/file.h"
 #include "util/net/pem.h"
 

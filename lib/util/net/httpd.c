@@ -1,15 +1,9 @@
 /* httpd.c - an embedded HTTP server on top of libmicrohttpd. */
 #include "util/net/httpd.h"
 
-#include <limits.h>
 #include <microhttpd.h>
 #include <netdb.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 struct httpd {
 	struct MHD_Daemon *daemon;

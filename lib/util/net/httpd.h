@@ -8,8 +8,6 @@
  * authentication, so bind it to a loopback or private address. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 

@@ -1,11 +1,6 @@
 /* pem.c - converts certificate and key files to PEM and validates them. */
 #include "util/net/pem.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <unistd.h>
-
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>

@@ -2,8 +2,6 @@
 #include "util/net/proxy.h"
 
 #include <arpa/inet.h>
-#include <string.h>
-#include <strings.h>
 
 #include "util/base/env.h"
 #include "util/base/str.h"

@@ -2,7 +2,6 @@
 #include "util/net/resolve.h"
 
 #include <netdb.h>
-#include <string.h>
 
 bool resolve_matches(const char *name, const char *address)
 {

@@ -1,7 +1,7 @@
 /* resolve.h - look up host names. */
 #pragma once
 
-#include <stdbool.h>
+#include "util/base/macro.h"
 
 /* Check whether `name` resolves to the numeric `address`.  A failed lookup
  * counts as no match. */

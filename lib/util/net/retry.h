@@ -10,9 +10,6 @@
  * outage, and not once for each file. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 
 struct retry {

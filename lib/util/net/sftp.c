@@ -1,9 +1,6 @@
 /* sftp.c - SFTP session setup and operations on paths. */
 #include "util/net/sftp.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "util/base/wait.h"
 
 static const char posix_rename[] = "posix-rename@openssh.com";

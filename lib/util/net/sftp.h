@@ -8,9 +8,6 @@
  * absolute or relative to the user's home directory. */
 #pragma once
 
-#include <signal.h>
-#include <stdint.h>
-
 #include "util/base/err.h"
 #include "util/net/sftp_wire.h"
 

@@ -2,9 +2,7 @@
 #include "util/net/sftp_wire.h"
 
 #include <endian.h>
-#include <errno.h>
 #include <poll.h>
-#include <string.h>
 #include <sys/socket.h>
 
 #include "util/base/wait.h"

@@ -2,10 +2,6 @@
  * them. Internal to sftp.c and sftp_io.c. */
 #pragma once
 
-#include <signal.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/proc.h"
 #include "util/base/strvec.h"

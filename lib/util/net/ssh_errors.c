@@ -1,8 +1,6 @@
 /* ssh_errors.c - maps OpenSSH error output to messages and hints. */
 #include "util/net/ssh_errors.h"
 
-#include <string.h>
-
 struct reason {
 	const char *output;               /* substring of ssh's output */
 	enum err_kind kind;

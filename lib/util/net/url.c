@@ -1,8 +1,6 @@
 /* url.c - percent-encoding and decoding. */
 #include "util/net/url.h"
 
-#include <string.h>
-
 #include "util/base/digest.h"
 
 void url_escape(struct buf *out, const char *text, const char *also)

@@ -1,8 +1,6 @@
 /* xml.c - reports XML elements by path, on top of expat. */
 #include "util/net/xml.h"
 
-#include <string.h>
-
 #include <expat.h>
 
 #include "util/base/buf.h"

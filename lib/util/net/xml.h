@@ -1,8 +1,6 @@
 /* xml.h - reads the short XML responses of object stores. */
 #pragma once
 
-#include <stddef.h>
-
 #include "util/base/err.h"
 
 /* Call `on_end` at the end of each element, with its text and its path, such as

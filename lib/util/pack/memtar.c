@@ -1,9 +1,6 @@
 /* memtar.c - builds and reads back an in-memory tar archive. */
 #include "util/pack/memtar.h"
 
-#include <string.h>
-#include <sys/stat.h>
-
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 

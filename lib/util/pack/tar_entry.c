@@ -1,9 +1,6 @@
 /* tar_entry.c - maps the roles of archive entries to their names. */
 #include "util/pack/tar_entry.h"
 
-#include <stddef.h>
-#include <string.h>
-
 static const char *const names[] = {
 	[TAR_ENTRY_DATABASE] = TAR_ENTRY_NAME_DATABASE,
 	[TAR_ENTRY_CONFIG] = TAR_ENTRY_NAME_CONFIG,

@@ -1,8 +1,7 @@
 /* tar_entry.h - the entries of a snapshot archive, in any container format. */
 #pragma once
 
-#include <stdint.h>
-#include <sys/types.h>
+#include "util/base/macro.h"
 
 enum tar_entry_role {
 	TAR_ENTRY_DATABASE,     /* etcd database, with or without its hash */

@@ -1,12 +1,6 @@
 /* tar_from_files.c - generates a tar stream from local files. */
 #include "util/pack/tar_from_files.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "util/base/str.h"
 #include "util/files/fd.h"
 #include "util/pack/tarball.h"

@@ -1,8 +1,6 @@
 /* tar_from_files.h - reads a set of local files as one tar stream. */
 #pragma once
 
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/progress.h"
 

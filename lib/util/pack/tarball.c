@@ -1,12 +1,6 @@
 /* tarball.c - reads and writes tar and zip archives with libarchive. */
 #include "util/pack/tarball.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include <archive.h>
 #include <archive_entry.h>
 

@@ -7,9 +7,6 @@
  * validated here. */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
-
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/pack/tar_entry.h"

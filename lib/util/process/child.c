@@ -2,12 +2,9 @@
 #include "util/process/child.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "util/base/priority.h"
 

@@ -5,9 +5,6 @@
 #pragma once
 
 #include <poll.h>
-#include <signal.h>
-#include <stddef.h>
-#include <sys/types.h>
 
 #include "util/base/err.h"
 #include "util/base/wait.h"

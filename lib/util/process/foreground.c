@@ -2,14 +2,9 @@
  * output. */
 #include "util/process/foreground.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <spawn.h>
-#include <string.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "util/base/interrupt.h"
 #include "util/base/proc.h"

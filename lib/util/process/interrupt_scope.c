@@ -1,8 +1,6 @@
 /* interrupt_scope.c - replace the signal handlers temporarily. */
 #include "util/process/interrupt_scope.h"
 
-#include <stddef.h>
-
 void interrupt_scope_begin(struct interrupt_scope *s,
                            const volatile sig_atomic_t *stop)
 {
