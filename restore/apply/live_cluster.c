@@ -288,8 +288,7 @@ int live_cluster_check(const struct live_cluster *c, struct err *e)
 {
 	if (c->failure.kind == ERR_NONE)
 		return strvec_check(&c->versions, e);
-	*e = c->failure;
-	return -1;
+	return err_copy(e, &c->failure);
 }
 
 void live_cluster_forget(struct live_cluster *c)

@@ -305,6 +305,5 @@ int member_copy_fetch(struct member_copy *c, struct fleet_host *h,
 		return -1;
 	if (fetch_part(&wal, fetch_wal, &why) == 0)
 		return rc;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }

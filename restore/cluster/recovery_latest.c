@@ -93,8 +93,7 @@ static int open_remainder(struct recovery *r, const struct offer *b,
 	if (pitr_plan(s, b->timeline, &plan, &why) < 0) {
 		if (why.kind == ERR_MISSING)
 			return 1;
-		*e = why;
-		return -1;
+		return err_copy(e, &why);
 	}
 	if (plan.chain != NULL && plan.revision > after) {
 		const struct pitr target = {

@@ -351,9 +351,7 @@ int recovery_restart_nodes(struct recovery *r, struct err *e)
 		              "network, which Lifeboat does not manage for "
 		              "this network.plugin");
 	for (size_t i = 0; i < f->count; i++)
-		if (f->hosts[i].up && f->hosts[i].err.kind != ERR_NONE) {
-			*e = f->hosts[i].err;
-			return -1;
-		}
+		if (f->hosts[i].up && f->hosts[i].err.kind != ERR_NONE)
+			return err_copy(e, &f->hosts[i].err);
 	return 0;
 }

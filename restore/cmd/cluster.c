@@ -215,10 +215,8 @@ static int can_start(struct fleet_host *h, void *events, struct err *e)
 
 	if (unmanaged_can_start(h, NULL, &why) == 0)
 		return 0;
-	if (h->node->roles != CONFIG_WORKER || why.kind != ERR_REFUSED) {
-		*e = why;
-		return -1;
-	}
+	if (h->node->roles != CONFIG_WORKER || why.kind != ERR_REFUSED)
+		return err_copy(e, &why);
 	reporter_warn(events, "a worker may stay NotReady", "%s",
 	              ERR_TEXT(&why));
 	return 0;

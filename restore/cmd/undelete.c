@@ -392,10 +392,8 @@ static int retry_as_b(struct undelete *j, struct err *e)
 		                         e);
 	}
 	if (why.kind != ERR_MISSING && why.sys != ENOENT && why.sys != EISDIR &&
-	    why.kind != ERR_USAGE) {
-		*e = why;
-		return -1;
-	}
+	    why.kind != ERR_USAGE)
+		return err_copy(e, &why);
 	if (selector_none(&j->m.pick, &j->m.d.view, j->q.refs[0].text, e) < 0)
 		(void)err_hint(e, "it is not a snapshot or list to compare "
 		               "with either: %s", ERR_TEXT(&why));

@@ -125,8 +125,7 @@ static int check_readable(const struct row_scan *c, struct err *e)
 {
 	if (c->unreadable.kind == ERR_NONE)
 		return 0;
-	*e = c->unreadable;
-	return -1;
+	return err_copy(e, &c->unreadable);
 }
 
 /* ---- the change log ---- */

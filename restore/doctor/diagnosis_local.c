@@ -369,10 +369,8 @@ static int query_members(struct diagnosis *d, struct err *e)
 	if (survey(d, d->etcd.endpoints, &own) == 0)
 		return interrupt_check(e);
 	if (own.kind != ERR_REMOTE && !err_is_tls(own.detail) &&
-	    diagnosis_find(d, CAUSE_FILES) == NULL) {
-		*e = own;
-		return -1;
-	}
+	    diagnosis_find(d, CAUSE_FILES) == NULL)
+		return err_copy(e, &own);
 	if (!needs_retry(d) &&
 	    (survey_peers(d, &peers) == 0 || survey_recorded(d) == 0))
 		return interrupt_check(e);

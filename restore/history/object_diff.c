@@ -298,10 +298,8 @@ static int show_fields(struct comparison *c, struct err *e)
 /* Turn a failure to decode into a note, unless the system has failed. */
 static int explain(struct jsonout *json, struct err *why, struct err *e)
 {
-	if (why->kind == ERR_SYS) {
-		*e = *why;
-		return -1;
-	}
+	if (why->kind == ERR_SYS)
+		return err_copy(e, why);
 	(void)err_wrap(why, "cannot show the fields");
 	err_join_hints(why);
 	object_diff_note(json, why->text);

@@ -148,10 +148,8 @@ static int open_snapshot(struct previous *p, const struct log_walk_row *row,
 		return open_snapshot(p, row, e);
 	}
 	p->has_failed = !p->is_open;
-	if (p->has_failed && why.kind == ERR_STOPPED) {
-		*e = why;
-		return -1;
-	}
+	if (p->has_failed && why.kind == ERR_STOPPED)
+		return err_copy(e, &why);
 	if (p->has_failed)
 		notice_send(print_notice, "warning: cannot read previous "
 		            "versions from a snapshot: %s", ERR_TEXT(&why));

@@ -128,10 +128,8 @@ static int check_identity(const struct application *j, uint64_t cluster_id,
 	    keys_etcd_check_identity(j->etcd, cluster_id,
 	                             j->plan->before->revision, &why) == 0)
 		return 0;
-	if (j->s->apply) {
-		*e = why;
-		return -1;
-	}
+	if (j->s->apply)
+		return err_copy(e, &why);
 	notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
 	return 0;
 }

@@ -322,10 +322,8 @@ int live_objects_open(struct live_objects *p, const struct backup_ref *ref,
 
 	if (database_open(&p->d, ref, &o, print_notice, &why) == 0)
 		return database_check(&p->d, e);
-	if (why.kind != ERR_FORM || ref->kind != BACKUP_FILE) {
-		*e = why;
-		return -1;
-	}
+	if (why.kind != ERR_FORM || ref->kind != BACKUP_FILE)
+		return err_copy(e, &why);
 	return read_output(p, ref->path, e) == 0 ? 0
 	       : err_wrap(e, "'%s' is neither a snapshot nor the output of "
 	                  "'kubectl get'", ref->text);

@@ -79,10 +79,8 @@ static int load_all(struct secret_keys *k, struct err *e)
 
 	for (size_t i = k->count; i-- > 0; )
 		failed += load_one(k, k->snapshots[i], &why) < 0;
-	if (failed == k->count) {
-		*e = why;
-		return -1;
-	}
+	if (failed == k->count)
+		return err_copy(e, &why);
 	if (failed > 0)
 		notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
 	return 0;

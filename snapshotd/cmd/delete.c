@@ -228,10 +228,8 @@ static int choose_timeline(struct deletion *d, const struct recovery_points *m,
 {
 	const struct timelines_one *one = NULL;
 
-	if (m->changes.unreadable.kind != ERR_NONE) {
-		*e = m->changes.unreadable;
-		return -1;
-	}
+	if (m->changes.unreadable.kind != ERR_NONE)
+		return err_copy(e, &m->changes.unreadable);
 	if (timeline_select_stray(&m->timelines, d->f->timeline, &one, e) < 0)
 		return -1;
 	for (size_t i = 0; i < d->repo.list.count; i++) {

@@ -346,10 +346,8 @@ static int wait_for_check(const struct save_flags *f, struct take_result *r,
 	}
 	consistency_wait_pending(s, r->file, f->wait_compare_ms,
 	                         f->json ? NULL : compare_print, &check);
-	if (!check.ok) {
-		*e = check.err;
-		return -1;
-	}
+	if (!check.ok)
+		return err_copy(e, &check.err);
 	if (check.diverged > 0)
 		r->manifest.verdict = VERDICT_DIVERGED;
 	else if (check.verified > 0)

@@ -357,10 +357,8 @@ static int try_stored(struct drill_run *w, struct err *e)
 		rc = try_changes(w);
 	if (rc != 0)
 		return rc < 0 ? -1 : 0;
-	if (w->out->changes.kind == ERR_STOPPED) {
-		*e = w->out->changes;
-		return -1;
-	}
+	if (w->out->changes.kind == ERR_STOPPED)
+		return err_copy(e, &w->out->changes);
 	return try_snapshots(w, e);
 }
 

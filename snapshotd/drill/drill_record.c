@@ -19,10 +19,8 @@ int drill_record_outcome(const struct drill_result *r, struct err *e)
 {
 	const struct drill_check *failed = find_failed(r);
 
-	if (!r->ok || drill_failure_is_wrong_key(&r->err)) {
-		*e = r->err;
-		return -1;
-	}
+	if (!r->ok || drill_failure_is_wrong_key(&r->err))
+		return err_copy(e, &r->err);
 	if (r->bad_count > 0)
 		return err_set(e, ERR_CORRUPT, "etcd does not start from the "
 		               "newest snapshot; the newest usable one is '%s'",

@@ -283,10 +283,8 @@ static int poll_copy(struct install_verify *v, struct store *store,
 			return -1;
 		if (find_new(v, e) < 0)
 			return -1;
-		if (failed) {
-			*e = failure;
-			return -1;
-		}
+		if (failed)
+			return err_copy(e, &failure);
 		/* The failure may concern a later step, so look once more. */
 		failed = pause_polling(v, &w, &failure) < 0;
 	}

@@ -63,10 +63,8 @@ int timeline_state_read(const char *dir, struct timeline_state *out,
 		*out = s;
 		return 0;
 	}
-	if (why.kind == ERR_SYS) {
-		*e = why;
-		return -1;
-	}
+	if (why.kind == ERR_SYS)
+		return err_copy(e, &why);
 	/* Without the record a new series begins.  That is safe, because
 	 * readers compare the rows of files from different series. */
 	*out = (struct timeline_state){ .cluster_id = 0 };

@@ -182,10 +182,8 @@ static int check_readable(const struct inventory *v,
 	    v->not_latest[0] == '\0')
 		return 0;
 	if (m->changes.unreadable.kind != ERR_NONE &&
-	    m->changes.unreadable.sys != STORE_ARCHIVED) {
-		*e = m->changes.unreadable;
-		return -1;
-	}
+	    m->changes.unreadable.sys != STORE_ARCHIVED)
+		return err_copy(e, &m->changes.unreadable);
 	for (size_t i = 0; i < m->snapshots->count; i++) {
 		const struct catalog_entry *en = &m->snapshots->entries[i];
 

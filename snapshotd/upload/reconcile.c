@@ -98,8 +98,7 @@ static int update(struct upload *w, bool reads_back, struct err *e)
 		return -1;
 	if (rc >= 0)
 		return 0;
-	*e = failure;
-	return -1;
+	return err_copy(e, &failure);
 }
 
 /* Readable ends do not outweigh a failed download. */

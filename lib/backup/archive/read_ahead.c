@@ -164,10 +164,8 @@ int read_ahead_next(struct read_ahead *a, const void **out_data,
 		rc = a->rc;
 	}
 	(void)pthread_mutex_unlock(&a->mutex);
-	if (rc < 0) {
-		*e = a->err;
-		return -1;
-	}
+	if (rc < 0)
+		return err_copy(e, &a->err);
 	*out_data = b == NULL ? "" : b->data;
 	*out_len = b == NULL ? 0 : b->len;
 	return 0;

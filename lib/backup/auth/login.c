@@ -118,8 +118,7 @@ int login_refresh(struct login *l, int64_t now, struct err *e)
 		fetch(l, now);
 	if (l->failure.kind == ERR_NONE)
 		return 0;
-	*e = l->failure;
-	return -1;
+	return err_copy(e, &l->failure);
 }
 
 int login_get(struct login *l, const struct login_options *o, struct err *e)

@@ -233,8 +233,7 @@ static int load_record(struct store *s, const char *name, struct sidecar *out,
 			now = old;
 	} else if (why.kind != ERR_MISSING && why.kind != ERR_CORRUPT) {
 		/* Writing now would erase the findings that it holds. */
-		*e = why;
-		return -1;
+		return err_copy(e, &why);
 	}
 	*out = now;
 	return 0;

@@ -87,10 +87,8 @@ static int add_skipped(struct changelog_index *l, struct store *s,
 static int skip_file(struct changelog_index *l, struct store *s,
                      const char *name, const struct err *why, struct err *e)
 {
-	if (why->kind == ERR_STOPPED) {
-		*e = *why;
-		return -1;
-	}
+	if (why->kind == ERR_STOPPED)
+		return err_copy(e, why);
 	if (why->kind == ERR_MISSING)
 		return 0;
 	return add_skipped(l, s, name, why, e);

@@ -165,10 +165,8 @@ int changelog_scan_next(struct changelog_scan *s,
 			s->reached = out->revision.main;
 		return 0;
 	}
-	if (f->error.kind != ERR_NONE) {
-		*e = f->error;
-		return -1;
-	}
+	if (f->error.kind != ERR_NONE)
+		return err_copy(e, &f->error);
 	while ((rc = read_item(f, out, e)) == 0)
 		;
 	s->reached = f->reached;

@@ -247,10 +247,8 @@ static int check_skipped(const struct newest *n, bool lost, struct err *e)
 		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
 		    (s->last != UINT64_MAX ||
 		     log_may_be_later(n, s->store, s->name,
-		                      s->why.kind == ERR_CORRUPT))) {
-			*e = s->why;
-			return -1;
-		}
+		                      s->why.kind == ERR_CORRUPT)))
+			return err_copy(e, &s->why);
 	}
 	return 0;
 }
@@ -313,8 +311,7 @@ static int check_snapshots(const struct newest *n, bool unread, struct err *e)
 		if (!en->excluded)
 			return err_set(e, ERR_CORRUPT, "snapshot '%s' is "
 			               "damaged: %s", en->name, en->note);
-		*e = n->m->faults.snapshot;
-		return -1;
+		return err_copy(e, &n->m->faults.snapshot);
 	}
 	return 0;
 }
@@ -407,10 +404,8 @@ int recovery_unusable_check_range(const struct recovery_points *m,
 				own = t->list[k];
 		if (s->why.kind != ERR_CORRUPT && s->why.kind != ERR_FORM &&
 		    (own == NULL || is_on(m, s, own)) &&
-		    is_needed(m, s, own, range)) {
-			*e = s->why;
-			return -1;
-		}
+		    is_needed(m, s, own, range))
+			return err_copy(e, &s->why);
 	}
 	return 0;
 }

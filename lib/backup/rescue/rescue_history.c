@@ -512,8 +512,7 @@ static int try_part(const struct rescue *r, const struct part *p,
 	rescue_free(own);
 	if (why.kind != ERR_STOPPED)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 static int try_histories(const struct rescue *r, bool *out_changed,

@@ -163,8 +163,7 @@ static int open_url(struct store **out, const struct location_options *o,
 	if (found == 1) {
 		used = dest;
 	} else if (dest.at != NULL) {
-		*e = why;
-		return -1;
+		return err_copy(e, &why);
 	}
 	STR_COPY(at, url);
 	used.at = at;

@@ -18,10 +18,8 @@ enum location_kind { DIRECTORY, DESTINATION };
 static int check_options(const struct locator *l, bool is_destination,
                          struct err *e)
 {
-	if (l->invalid.kind != ERR_NONE) {
-		*e = l->invalid;
-		return -1;
-	}
+	if (l->invalid.kind != ERR_NONE)
+		return err_copy(e, &l->invalid);
 	if (is_destination || l->options.versions_at_ms == 0)
 		return 0;
 	return err_set(e, ERR_USAGE, "--versions-at requires an S3 bucket: "

@@ -172,8 +172,7 @@ static int read_page(struct listing *j, const struct buf *response,
 	(void)decode(j, j->marker);
 	if (j->err.kind == ERR_NONE)
 		return 0;
-	*e = j->err;
-	return -1;
+	return err_copy(e, &j->err);
 }
 
 /* ---- pagination ---- */

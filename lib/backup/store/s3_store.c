@@ -67,8 +67,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 	out->pinned = s3_get_stat(reader(s), key, &why) != NULL;
 	if (out->pinned || why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 /* ---- reading ---- */

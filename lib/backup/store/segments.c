@@ -176,8 +176,7 @@ static int check_not_merged(struct store *s, const char *name, struct err *e)
 		               "merged while they were being read", name);
 	if (why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 static const struct segments *find(struct store *s, const char *name,
@@ -380,8 +379,7 @@ int segments_find_orphans(struct store *s, const struct store_list *files,
 	out->count = count;
 	if (rc >= 0)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 int segments_open_last(struct store *s, const char *name, int *out_fd,

@@ -201,8 +201,7 @@ int store_stat(struct store *s, const char *name, struct store_item *out,
 	}
 	if (why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 int store_open(struct store *s, const char *name, int *out_fd, struct err *e)
@@ -388,8 +387,7 @@ static int remove_both_forms(struct store *s, const char *name, struct err *e)
 	found = segments_remove(s, name, &why);
 	if (found >= 0)
 		return found ? 0 : rc;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 /* The caller decides what is expendable. Each backend also checks the pin, and

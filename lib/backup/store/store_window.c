@@ -49,8 +49,7 @@ int store_window_seek(struct store_window *w, const char *name, uint64_t at,
 	/* An uploader may have replaced the segments with one object. */
 	if (why.kind == ERR_MISSING && store_uses_segments(w->store))
 		return download(w, name, at, e);
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 ssize_t store_window_read(struct store_window *w, const char *name, void *to,

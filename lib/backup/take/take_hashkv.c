@@ -107,10 +107,8 @@ static int request_hash(struct poll *l, struct etcd_discovery_member *m,
 		record_hash(l, m, &a.hash, newest);
 		return 0;
 	}
-	if (a.err.kind == ERR_SYS || a.err.kind == ERR_STOPPED) {
-		*e = a.err;
-		return -1;
-	}
+	if (a.err.kind == ERR_SYS || a.err.kind == ERR_STOPPED)
+		return err_copy(e, &a.err);
 	set_reason(m, ERR_TEXT(&a.err));
 	if (a.fault == ETCD_ERRORS_NONE && !a.unsent)
 		m->done = l->timed_out = true;
@@ -189,8 +187,7 @@ static int download_member(struct poll *l, struct etcd_discovery_member *m,
 	set_reason(m, ERR_TEXT(&why));
 	if (why.kind != ERR_SYS && why.kind != ERR_STOPPED)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 static int visit(void *arg, struct etcd_discovery_member *m,

@@ -83,8 +83,7 @@ static int find_members(struct take_run *t, struct err *e)
 		t->members = list;
 		list = (struct etcd_cluster)ETCD_CLUSTER_INIT;
 	} else if (why.kind == ERR_SYS) {
-		*e = why;
-		return -1;
+		return err_copy(e, &why);
 	}
 	return 0;
 }

@@ -31,8 +31,7 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	(void)snprintf(m->why, sizeof(m->why), "%.300s", ERR_TEXT(&why));
 	if (why.kind != ERR_SYS && why.kind != ERR_STOPPED)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 /* Get a member's compaction hashes from its peer URL. That port reports neither

@@ -53,10 +53,8 @@ int drill_attempt_start(const struct drill_runner *r, void *arg,
 	while (r->read(arg, a->expected.revision, &a->actual, &why) < 0) {
 		if (why.kind != ERR_STOPPED && check_running(r, arg, a, e) < 0)
 			return -1;
-		if (!wait_retry(&w, &why)) {
-			*e = why;
-			return -1;
-		}
+		if (!wait_retry(&w, &why))
+			return err_copy(e, &why);
 	}
 	a->start_ms = clock_monotonic_ms() - w.since_ms;
 	return 0;

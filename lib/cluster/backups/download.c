@@ -128,9 +128,7 @@ int download_run(struct fleet_host *h, const struct download *d, struct err *e)
 	(void)close(f.out);
 	(void)pthread_join(thread, NULL);
 	/* If the request failed, its error is the real cause. */
-	if (f.rc < 0 && (rc == 0 || f.err.kind != ERR_SYS)) {
-		*e = f.err;
-		return -1;
-	}
+	if (f.rc < 0 && (rc == 0 || f.err.kind != ERR_SYS))
+		return err_copy(e, &f.err);
 	return rc;
 }

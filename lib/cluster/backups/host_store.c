@@ -260,10 +260,8 @@ static int receive_segments(struct transfer *t, const char *name, struct err *e)
 	segments_path(name, 0, first);
 	(void)snprintf(later, sizeof(later), SEGMENTS_DIR "/%s", name);
 	if ((receive(t, first, false, &why) < 0 && why.kind != ERR_MISSING) ||
-	    (receive(t, later, true, &why) < 0 && why.kind != ERR_MISSING)) {
-		*e = why;
-		return -1;
-	}
+	    (receive(t, later, true, &why) < 0 && why.kind != ERR_MISSING))
+		return err_copy(e, &why);
 	t->s.ops = &ops;
 	if (t->received == 0 || segments_open(&t->s, name, &joined.fd, e) < 0)
 		return -1;

@@ -104,8 +104,7 @@ int docker_has(struct docker *d, const char *name, bool *out, struct err *e)
 	*out = docker_inspect(d, name, &j, &why) == 0;
 	if (*out || why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 int docker_list(struct docker *d, struct json **out, struct err *e)
@@ -194,8 +193,7 @@ static int remove_one(struct docker *d, const char *name,
 	                    &why) == 0 || why.kind == ERR_MISSING ||
 	    (c.status == 409 && wait_until_removed(d, name)))
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 int docker_remove(struct docker *d, const char *name, struct err *e)

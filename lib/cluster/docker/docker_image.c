@@ -64,8 +64,7 @@ int docker_image_remove(struct docker *d, const char *image, struct err *e)
 	if (docker_call_for(d, &c, "/images/", image, "", &why) == 0 ||
 	    why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 int docker_image_load(struct docker *d, const struct stream_source *tar,

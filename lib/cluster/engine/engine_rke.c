@@ -27,8 +27,7 @@ static int find(struct fleet_host *h, const char *name,
 		*out = ENGINE_ACTIVE;
 	if (rc == 0 || why.kind == ERR_MISSING)
 		return 0;
-	*e = why;
-	return -1;
+	return err_copy(e, &why);
 }
 
 static int has(struct fleet_host *h, const char *name, bool *out,

@@ -196,8 +196,7 @@ int fleet_failure(const struct fleet *f, unsigned roles, struct err *e)
 
 	if (h == NULL)
 		return 0;
-	*e = h->err;
-	return -1;
+	return err_copy(e, &h->err);
 }
 
 int fleet_hint_lost(const struct fleet *f, unsigned roles, const char *hint,

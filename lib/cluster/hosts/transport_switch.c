@@ -64,10 +64,8 @@ int transport_switch_docker(struct fleet_host *h, struct fleet_host **out,
 		return 0;
 	if (l->docker.link == NULL && l->docker.err.kind == ERR_NONE)
 		transport_sudo_open_docker(h);
-	if (l->docker.link == NULL) {
-		*e = l->docker.err;
-		return -1;
-	}
+	if (l->docker.link == NULL)
+		return err_copy(e, &l->docker.err);
 	*out = &l->docker;
 	return 0;
 }

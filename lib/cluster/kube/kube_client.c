@@ -191,8 +191,7 @@ static int renew(struct kube_client_session *s, struct kube_client_call *call,
 	s->renew_at_ns = 0;
 	call->status = 0;
 	call->reason[0] = '\0';
-	*e = s->plugin_error;
-	return -1;
+	return err_copy(e, &s->plugin_error);
 }
 
 /* ---- requests ---- */

@@ -68,10 +68,8 @@ static int try_switch(const struct move *m, struct fleet_host *h, struct err *e)
 	if (check_runtime(h, &why) == 0 && check_programs(h, &why) == 0 &&
 	    transport_switch_to_sudo(h, &why) == 0)
 		return 0;
-	if (why.kind == ERR_STOPPED) {
-		*e = why;
-		return -1;
-	}
+	if (why.kind == ERR_STOPPED)
+		return err_copy(e, &why);
 	err_join_hints(&why);
 	keep_docker(m, h->node->address,
 	            err_skip_context(why.text, h->node->address));
@@ -212,10 +210,8 @@ static int report_host(const struct move *m, struct fleet_host *h,
 		m->result->freed += docker != NULL;
 		return 0;
 	}
-	if (why.kind == ERR_STOPPED) {
-		*e = why;
-		return -1;
-	}
+	if (why.kind == ERR_STOPPED)
+		return err_copy(e, &why);
 	if (docker == NULL || why.kind != ERR_REFUSED)
 		(void)err_wrap(&why, "its containers cannot be checked");
 	err_join_hints(&why);

@@ -175,10 +175,8 @@ static int warn_about_failures(const struct setup *setup, struct fleet_host *h,
 
 	if (read_result(h, &why) == 0)
 		return 0;
-	if (why.kind == ERR_STOPPED) {
-		*e = why;
-		return -1;
-	}
+	if (why.kind == ERR_STOPPED)
+		return err_copy(e, &why);
 	h->services->log_command(NAME, command);
 	reporter_warn(&setup->r->session->events, h->node->address,
 	              "pod network setup %.250s; see '%s' on this host",

@@ -120,10 +120,8 @@ int ownership_check(struct session *session, struct err *e)
 	failed = fleet_each(f, ~0U, send_image, &session->own);
 	failed += fleet_each(f, ~0U, check, session);
 	for (size_t i = 0; failed > 0 && i < f->count; i++)
-		if (f->hosts[i].up && f->hosts[i].err.kind == ERR_REFUSED) {
-			*e = f->hosts[i].err;
-			return -1;
-		}
+		if (f->hosts[i].up && f->hosts[i].err.kind == ERR_REFUSED)
+			return err_copy(e, &f->hosts[i].err);
 	return failed == 0 ? 0 : fleet_failure(f, ~0U, e);
 }
 

@@ -84,10 +84,8 @@ int profile_hosts_check(struct session *s, struct err *e)
 	if (p->ca_hash != NULL)
 		(void)fleet_each(f, ~0U, check_host, NULL);
 	for (size_t i = 0; i < f->count; i++)
-		if (f->hosts[i].up && f->hosts[i].err.kind == ERR_REFUSED) {
-			*e = f->hosts[i].err;
-			return -1;
-		}
+		if (f->hosts[i].up && f->hosts[i].err.kind == ERR_REFUSED)
+			return err_copy(e, &f->hosts[i].err);
 	if (fleet_count(f, ~0U) < f->count)
 		reporter_warn(&s->events, "profile", "%zu of %zu hosts cannot "
 		              "be reached; if the cluster has other hosts now, "

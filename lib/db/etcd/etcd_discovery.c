@@ -157,8 +157,7 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 		if (result->err.kind != ERR_SYS &&
 		    result->err.kind != ERR_STOPPED)
 			return 0;
-		*e = result->err;
-		return -1;
+		return err_copy(e, &result->err);
 	}
 	m = etcd_discovery_find(w->r, result->status.member_id);
 	if (m != o->member[k])

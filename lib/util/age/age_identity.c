@@ -165,9 +165,7 @@ int age_identity_read(const char *path, struct buf *text, struct err *e)
 	(void)pthread_mutex_unlock(&lock);
 	if (s == NULL)
 		return err_nomem(e);
-	if (s->error.kind != ERR_NONE) {
-		*e = s->error;
-		return -1;
-	}
+	if (s->error.kind != ERR_NONE)
+		return err_copy(e, &s->error);
 	return buf_collect(text, s->text.data, s->text.len, e);
 }

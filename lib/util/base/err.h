@@ -119,6 +119,12 @@ int err_reclassify(struct err *e, enum err_kind kind);
 /* Prefix the message with "<context>: ". */
 __attribute__((format(printf, 2, 3)))
 int err_wrap(struct err *e, const char *fmt, ...);
+/* Pass on `why` unchanged. */
+static inline int err_copy(struct err *e, const struct err *why)
+{
+	*e = *why;
+	return -1;
+}
 /* Pass on `why`, which may be `e`, with another kind and a context. */
 __attribute__((format(printf, 4, 5)))
 int err_from(struct err *e, enum err_kind kind, const struct err *why,

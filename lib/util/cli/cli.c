@@ -369,8 +369,7 @@ int cli_load(struct cli *cli, void *config, struct err *e)
 		c->validate(cli, config);
 	if (cli->errors == 0)
 		return 0;
-	*e = cli->first;
-	return -1;
+	return err_copy(e, &cli->first);
 }
 
 void cli_unload(const struct cli *cli, void *config)

@@ -42,10 +42,8 @@ static int failed(struct archive *a, const struct err *own, enum err_kind kind,
 {
 	const char *text = archive_error_string(a);
 
-	if (own->kind != ERR_NONE) {
-		*e = *own;
-		return -1;
-	}
+	if (own->kind != ERR_NONE)
+		return err_copy(e, own);
 	if (archive_errno(a) == ENOMEM)
 		kind = ERR_SYS;
 	return err_set(e, kind, "%s: %s", what, text ? text : "unknown reason");
