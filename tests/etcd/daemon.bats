@@ -250,6 +250,15 @@ at '0 2 * * *' in Europe/Berlin" ]
 	[ "$status" -eq 0 ]
 	[[ $stderr == *"warning: directory '$folder' is writable by other users"*"chmod go-w"* ]]
 	chmod 700 "$folder"
+	# A pod's emptyDir has that mode too, on a file system of its own.
+	volume=$(mktemp -d -p /dev/shm)
+	chmod 777 "$volume"
+	run --separate-stderr "${check[@]}" "${to[@]}" --dir "$volume"
+	outside=$stderr
+	KUBERNETES_SERVICE_HOST=127.0.0.1 run --separate-stderr "${check[@]}" "${to[@]}" --dir "$volume"
+	rmdir "$volume"
+	[[ $outside == *"writable by other users"* ]]
+	[[ $status -eq 0 && $stderr != *"writable by other users"* ]]
 	run --separate-stderr "${check[@]}" --dir "$folder/none"
 	[ "$status" -eq 2 ]
 	[ -z "$output" ]

@@ -67,14 +67,15 @@ compact_on() {
 	done
 }
 
-# Run COMMAND while etcd is compacted repeatedly.
+# Run COMMAND while etcd is compacted repeatedly.  On a slow machine, standard error
+# also has progress lines.
 compacting() { # COMMAND...
 	compact_on 3>&- &
-	run "$@"
+	run --separate-stderr "$@"
 	touch "$BATS_TEST_TMPDIR/enough"
 	wait $!
 	rm "$BATS_TEST_TMPDIR/enough"
-	echo "$*: $status: $output"
+	echo "$*: $status: $output $stderr"
 }
 
 prove() { "$snapshotd" prove --dir "$folder" "${to[@]}" "$@"; }
@@ -185,8 +186,8 @@ change_value() { # NAME TEXT
 	compacting prove
 	[ "$status" -eq 3 ]
 	[[ "$output" == "differs.tar.zst
-verified: different data up to revision "*" on m2
-lifeboat-snapshotd: members hold different data" ]]
+verified: different data up to revision "*" on m2" ]]
+	[[ $stderr == *"lifeboat-snapshotd: members hold different data" ]]
 	[ "$(verdict differs.tar.zst)" = verified ]
 	"$snapshotd" list --dir "$folder" --json |
 		jq -e '.[0] | .differentMembers == 1 and (.note | contains("on m2"))'

@@ -73,3 +73,19 @@ in_tree() { [ -n "$(find "${@:2}" -path "*/$1" -print -quit)" ]; }
 		grep -qE "^$target:" Makefile tests/tests.mk tests/*/*.mk
 	done
 }
+
+@test "every fault of scripts/mutate matches one line of its file" {
+	local line file stale=() n=0
+
+	while IFS= read -r line; do
+		case $line in
+		'in '*) read -r _ file _ <<<"$line" ;;
+		'- '*)
+			n=$((n + 1))
+			[ "$(grep -scF -- "${line#- }" "$file")" = 1 ] || stale+=("$file: $line") ;;
+		esac
+	done <tests/data/faults.txt
+	printf '%s\n' "${stale[@]}"
+	[ ${#stale[@]} -eq 0 ]
+	[ $n -gt 50 ]
+}
