@@ -116,20 +116,17 @@ static bool precedes(const void *a, const void *b)
 	return by_key(a, b) < 0;
 }
 
-static int compare_put(void *arg, const struct protobuf_field *op,
-                       unsigned depth, struct err *e)
+static void compare_put(const struct suspects *all,
+                        const struct protobuf_field *op)
 {
-	const struct suspects *all = arg;
 	const struct protobuf_field key = field_of(op, PUT_KEY);
 	const struct protobuf_field value = field_of(op, PUT_VALUE);
 	const struct suspect put = {
 		.row = { .key = key.data, .key_len = key.len },
 	};
 
-	(void)depth;
-	(void)e;
 	if (op->number != OP_PUT || key.len == 0 || value.len == 0)
-		return 0;
+		return;
 	for (size_t i = search_lower_bound(all->list, all->count, sizeof(put),
 	                                   &put, precedes);
 	     i < all->count && by_key(&all->list[i], &put) == 0; i++) {
@@ -144,7 +141,6 @@ static int compare_put(void *arg, const struct protobuf_field *op,
 			s->found->offset + (size_t)(own - s->found->item.value),
 			DISK_BLOCK);
 	}
-	return 0;
 }
 
 static int compare_entry(void *arg, const struct wal_tail_entry *entry,
@@ -152,8 +148,12 @@ static int compare_entry(void *arg, const struct wal_tail_entry *entry,
 {
 	const struct protobuf_field body =
 		request_body(entry->request, entry->len);
+	struct request_writes w;
 
-	return request_each_write(&body, compare_put, arg, e);
+	(void)e;
+	for (request_writes_begin(&w, &body); request_writes_next(&w);)
+		compare_put(arg, &w.op);
+	return 0;
 }
 
 static void report(const struct suspect *s, struct check_errors *damage,

@@ -244,17 +244,6 @@ bool request_writes_next(struct request_writes *w)
 	return false;
 }
 
-int request_each_write(const struct protobuf_field *body,
-                       request_write_fn visit, void *arg, struct err *e)
-{
-	struct request_writes w;
-
-	for (request_writes_begin(&w, body); request_writes_next(&w);)
-		if (visit(arg, &w.op, w.depth, e) < 0)
-			return -1;
-	return 0;
-}
-
 bool request_guard(const struct protobuf_field *body,
                    struct protobuf_field *out_key, uint64_t *out_revision)
 {

@@ -46,11 +46,5 @@ struct request_writes {
 void request_writes_begin(struct request_writes *w,
                           const struct protobuf_field *body);
 bool request_writes_next(struct request_writes *w);
-/* Call `visit` for each of them. */
-typedef int (*request_write_fn)(void *arg, const struct protobuf_field *op,
-                                unsigned depth, struct err *e);
-int request_each_write(const struct protobuf_field *body,
-                       request_write_fn visit, void *arg,
-                       struct err *e) MUST_USE;
 /* Return the lease that the request grants or revokes, or 0. */
 uint64_t request_lease(const struct protobuf_field *body);
