@@ -520,19 +520,6 @@ static int put_leases(struct replay_state *j, struct mem_bucket *out,
 	return 0;
 }
 
-static int put_bucket(struct bulk_load *d, const char *name,
-                      const struct mem_bucket *s, struct err *e)
-{
-	if (bulk_load_bucket(d, name, strlen(name), 0, e) < 0)
-		return -1;
-	for (size_t i = 0; i < s->n; i++)
-		if (bulk_load_put(d, s->items[i].key, s->items[i].key_len,
-		                  s->items[i].value, s->items[i].value_len,
-		                  e) < 0)
-			return -1;
-	return bulk_load_bucket_end(d, e);
-}
-
 /* Copy the buckets that the replay does not rewrite. */
 static int copy_others(const struct replay_state *j, struct bulk_load *d,
                        struct err *e)
@@ -598,9 +585,10 @@ static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
 
 	tree_top(t, &top);
 	if (put_rows(j, d, e) < 0 || put_leases(j, &leases, e) < 0 ||
-	    put_bucket(d, "lease", &leases, e) < 0 ||
+	    bulk_load_copy(d, "lease", &leases, e) < 0 ||
 	    update_meta(j, &j->meta, e) < 0 ||
-	    put_bucket(d, "meta", &j->meta, e) < 0 || copy_others(j, d, e) < 0)
+	    bulk_load_copy(d, "meta", &j->meta, e) < 0 ||
+	    copy_others(j, d, e) < 0)
 		return -1;
 	return bulk_load_finish(d, t->meta.txid, top.sequence, &m, e);
 }

@@ -72,23 +72,6 @@ static int write_rows(const struct writer *w, struct bulk_load *d,
 	return bulk_load_bucket_end(d, e);
 }
 
-static int write_bucket(struct bulk_load *d, enum rescue_bucket b,
-                        const struct mem_bucket *entries, struct err *e)
-{
-	const char *name = rescue_bucket_name(b);
-
-	if (bulk_load_bucket(d, name, strlen(name), 0, e) < 0)
-		return -1;
-	for (size_t i = 0; i < entries->n; i++) {
-		const struct mem_bucket_item *it = &entries->items[i];
-
-		if (bulk_load_put(d, it->key, it->key_len, it->value,
-		                  it->value_len, e) < 0)
-			return -1;
-	}
-	return bulk_load_bucket_end(d, e);
-}
-
 /* An initial term is kept.  The database may be one of etcd 3.4, and must not
  * look like that of a later version. */
 static int update_meta(const struct writer *w, struct mem_bucket *meta,
@@ -128,8 +111,8 @@ static int write_database(struct writer *w, int fd, struct err *e)
 	    write_rows(w, &d, e) < 0 || update_meta(w, &meta, e) < 0)
 		return -1;
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
-		if (write_bucket(&d, b, b == RESCUE_META ? &meta : &buckets[b],
-		                 e) < 0)
+		if (bulk_load_copy(&d, rescue_bucket_name(b), b == RESCUE_META
+		                   ? &meta : &buckets[b], e) < 0)
 			return -1;
 	if (bulk_load_finish(&d, 0, 0, &written, e) < 0 ||
 	    outfile_flush(&out, e) < 0)

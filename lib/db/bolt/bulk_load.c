@@ -339,6 +339,21 @@ int bulk_load_bucket_end(struct bulk_load *d, struct err *e)
 	return rc;
 }
 
+int bulk_load_copy(struct bulk_load *d, const char *name,
+                   const struct mem_bucket *entries, struct err *e)
+{
+	if (bulk_load_bucket(d, name, strlen(name), 0, e) < 0)
+		return -1;
+	for (size_t i = 0; i < entries->n; i++) {
+		const struct mem_bucket_item *it = &entries->items[i];
+
+		if (bulk_load_put(d, it->key, it->key_len, it->value,
+		                  it->value_len, e) < 0)
+			return -1;
+	}
+	return bulk_load_bucket_end(d, e);
+}
+
 int bulk_load_adopt(struct bulk_load *d, const void *name, size_t len,
                     const void *header, size_t header_len, struct err *e)
 {

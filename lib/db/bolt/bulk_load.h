@@ -79,6 +79,9 @@ int bulk_load_put(struct bulk_load *d, const void *key, size_t key_len,
 int bulk_load_link(struct bulk_load *d, const struct bulk_load_element *first,
                    uint64_t page, struct err *e) MUST_USE;
 int bulk_load_bucket_end(struct bulk_load *d, struct err *e) MUST_USE;
+/* Write a whole bucket with the sequence 0. */
+int bulk_load_copy(struct bulk_load *d, const char *name,
+                   const struct mem_bucket *entries, struct err *e) MUST_USE;
 /* Add an existing bucket by copying its header and any inline page. */
 int bulk_load_adopt(struct bulk_load *d, const void *name, size_t len,
                     const void *header, size_t header_len, struct err *e)
