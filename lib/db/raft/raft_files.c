@@ -4,6 +4,7 @@
 #include "util/base/array.h"
 #include "util/files/dir_iter.h"
 #include "util/files/fd.h"
+#include "util/files/file.h"
 
 #define HEX "0123456789abcdef"
 
@@ -94,4 +95,18 @@ int raft_files_path(const char *dir, const struct raft_file *file,
 	             file->sequence, file->index, suffix) >= PATH_MAX)
 		return err_set(e, ERR_LIMIT, "the WAL path is too long");
 	return 0;
+}
+
+int raft_files_read(const char *dir, const struct raft_file *file,
+                    const char *suffix,
+                    int (*take)(void *arg, int fd, struct err *e), void *arg,
+                    struct err *e)
+{
+	char path[PATH_MAX];
+	AUTO_FD int fd = -1;
+
+	if (raft_files_path(dir, file, suffix, path, e) < 0 ||
+	    file_open(path, &fd, e) < 0)
+		return -1;
+	return take(arg, fd, e) == 0 ? 0 : err_wrap(e, "'%s'", path);
 }

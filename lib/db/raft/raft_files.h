@@ -19,6 +19,11 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 /* Return whether `dir` is a directory with WAL segments.  An error gives false;
  * it is reported when the path is read. */
 bool raft_files_has_wal(const char *dir);
+/* Open a listed file and pass it to `take`, whose errors get the path. */
+int raft_files_read(const char *dir, const struct raft_file *file,
+                    const char *suffix,
+                    int (*take)(void *arg, int fd, struct err *e), void *arg,
+                    struct err *e) MUST_USE;
 /* Format the path of a listed file. */
 int raft_files_path(const char *dir, const struct raft_file *file,
                     const char *suffix, char out[PATH_MAX], struct err *e)

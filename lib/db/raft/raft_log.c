@@ -7,7 +7,6 @@
 #include "db/raft/wal.h"
 #include "util/base/array.h"
 #include "util/base/search.h"
-#include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
 /* ---- lookups ---- */
@@ -181,8 +180,9 @@ static int on_record(void *arg, const struct wal_record *r, struct err *e)
 	return add_record(log, &mapped, e);
 }
 
-int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
+int raft_log_read_segment(void *arg, int fd, struct err *e)
 {
+	struct raft_log *log = arg;
 	struct raft_log_segment segment;
 	struct stat st;
 
@@ -204,39 +204,24 @@ int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
 	return wal_each_intact(fd, on_record, log, e);
 }
 
-static int read_named(struct raft_log *log, const char *wal_dir,
-                      const struct raft_file *file, const char *suffix,
-                      struct err *e)
-{
-	char path[PATH_MAX];
-	int fd, rc;
-
-	if (raft_files_path(wal_dir, file, suffix, path, e) < 0 ||
-	    file_open(path, &fd, e) < 0)
-		return -1;
-	rc = raft_log_read_segment(log, fd, e);
-	(void)close(fd);
-	return rc == 0 ? 0 : err_wrap(e, "'%s'", path);
-}
-
 int raft_log_read(struct raft_log *log, const char *wal_dir, const char *suffix,
                   struct err *e)
 {
-	struct raft_file *list;
+	AUTO_FREE struct raft_file *list = NULL;
 	size_t count;
-	int rc = 0;
 
 	if (raft_files_list(wal_dir, suffix, &list, &count, e) < 0)
 		return -1;
-	for (size_t i = 0; rc == 0 && i < count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		if (i > 0 && (list[i].sequence != list[i - 1].sequence + 1 ||
 		              (list[i].index > log->last_index + 1 &&
 		               !log->damaged_end)))
 			note_fault(log);
-		rc = read_named(log, wal_dir, &list[i], suffix, e);
+		if (raft_files_read(wal_dir, &list[i], suffix,
+		                    raft_log_read_segment, log, e) < 0)
+			return -1;
 	}
-	free(list);
-	return rc;
+	return 0;
 }
 
 /* ---- comparing and combining logs ---- */

@@ -50,8 +50,8 @@ struct raft_log {
  * none.  Call raft_log_close() afterwards, even on failure. */
 int raft_log_read(struct raft_log *log, const char *wal_dir, const char *suffix,
                   struct err *e) MUST_USE;
-/* Add the next segment.  The caller still owns `fd`. */
-int raft_log_read_segment(struct raft_log *log, int fd, struct err *e) MUST_USE;
+/* Add the next segment to a struct raft_log.  The caller still owns `fd`. */
+int raft_log_read_segment(void *arg, int fd, struct err *e) MUST_USE;
 
 /* Return the position of the first entry whose index is at least `index`. */
 size_t raft_log_position(const struct raft_log *log, uint64_t index);

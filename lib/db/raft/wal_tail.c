@@ -3,7 +3,6 @@
 
 #include "db/raft/raft_files.h"
 #include "db/raft/wal.h"
-#include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
 enum { ENTRY_NORMAL = 0 };
@@ -59,29 +58,17 @@ static int take_record(void *arg, const struct wal_record *r, struct err *e)
 	return 0;
 }
 
-int wal_tail_read_segment(struct wal_tail *t, int fd, struct err *e)
+int wal_tail_read_segment(void *tail, int fd, struct err *e)
 {
+	struct wal_tail *t = tail;
+
 	t->segments++;
 	return wal_each_intact(fd, take_record, t, e);
 }
 
-static int read_named(struct wal_tail *t, const char *wal_dir,
-                      const struct raft_file *segment, struct err *e)
-{
-	char path[PATH_MAX];
-	int fd, rc;
-
-	if (raft_files_path(wal_dir, segment, ".wal", path, e) < 0 ||
-	    file_open(path, &fd, e) < 0)
-		return -1;
-	rc = wal_tail_read_segment(t, fd, e);
-	(void)close(fd);
-	return rc == 0 ? 0 : err_wrap(e, "'%s'", path);
-}
-
 int wal_tail_read(struct wal_tail *t, const char *wal_dir, struct err *e)
 {
-	struct raft_file *list;
+	AUTO_FREE struct raft_file *list = NULL;
 	size_t count, first = 0;
 	int rc = 0;
 
@@ -95,8 +82,8 @@ int wal_tail_read(struct wal_tail *t, const char *wal_dir, struct err *e)
 	if (count > 0 && list[first].index > 0)
 		t->last_index = list[first].index - 1;
 	for (size_t i = first; rc == 0 && i < count; i++)
-		rc = read_named(t, wal_dir, &list[i], e);
-	free(list);
+		rc = raft_files_read(wal_dir, &list[i], ".wal",
+		                     wal_tail_read_segment, t, e);
 	if (t->commit_index > larger(t->last_index, t->after))
 		t->has_gap = true;
 	return rc;

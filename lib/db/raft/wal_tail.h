@@ -38,5 +38,5 @@ struct wal_tail {
  * If the directory is missing or has no segments, t->segments stays 0. */
 int wal_tail_read(struct wal_tail *t, const char *wal_dir,
                   struct err *e) MUST_USE;
-/* Read the single segment `fd`, which the caller still owns. */
-int wal_tail_read_segment(struct wal_tail *t, int fd, struct err *e) MUST_USE;
+/* Read one segment into a struct wal_tail.  The caller still owns `fd`. */
+int wal_tail_read_segment(void *tail, int fd, struct err *e) MUST_USE;
