@@ -6,11 +6,22 @@
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
-enum { CONF_CHANGE = 1, ADD_NODE = 0, VOTERS_MAX = INITIAL_CLUSTER_MAX };
+enum { CONF_CHANGE = 1, ADD_NODE = 0 };
 
 uint64_t bootstrap_index(const struct initial_cluster *m)
 {
 	return m->n;
+}
+
+/* Return the Raft snapshot of the new cluster, without its data. */
+static struct snapfile snapshot_of(const struct initial_cluster *m)
+{
+	struct snapfile s = { .index = bootstrap_index(m),
+	                      .term = BOOTSTRAP_TERM, .n_voters = m->n };
+
+	for (size_t i = 0; i < m->n; i++)
+		s.voters[i] = m->list[i].id;
+	return s;
 }
 
 /* ---- the WAL ---- */
@@ -50,19 +61,11 @@ static void append_entries(struct wal_out *w, const struct initial_cluster *m,
 	}
 }
 
-static void append_conf(const struct initial_cluster *m, struct buf *b)
-{
-	uint64_t voters[VOTERS_MAX];
-
-	for (size_t i = 0; i < m->n; i++)
-		voters[i] = m->list[i].id;
-	snapfile_conf_state(b, voters, m->n);
-}
-
 static void append_all(struct wal_out *w, const struct initial_cluster *m,
                        const struct initial_cluster_one *self, struct buf *b)
 {
 	AUTO(buf_close) struct buf conf = BUF_INIT(BUF_MAX_LINE);
+	const struct snapfile s = snapshot_of(m);
 
 	protobuf_put_u64(b, 1, self->id);
 	protobuf_put_u64(b, 2, m->cluster_id);
@@ -75,7 +78,7 @@ static void append_all(struct wal_out *w, const struct initial_cluster *m,
 	protobuf_put_u64(b, 2, m->list[0].id);
 	protobuf_put_u64(b, 3, bootstrap_index(m));
 	append_record(w, WAL_STATE, b);
-	append_conf(m, &conf);
+	snapfile_conf_state(&conf, s.voters, s.n_voters);
 	protobuf_put_u64(b, 1, bootstrap_index(m));
 	protobuf_put_u64(b, 2, BOOTSTRAP_TERM);
 	protobuf_put_bytes(b, 3, conf.data, conf.len);
@@ -165,11 +168,8 @@ int bootstrap_snap(const struct initial_cluster *m, struct buf *b,
                    struct err *e)
 {
 	AUTO(buf_close) struct buf json = BUF_INIT(BOOTSTRAP_MAX / 2);
-	struct snapfile s = { .index = bootstrap_index(m),
-	                      .term = BOOTSTRAP_TERM, .n_voters = m->n };
+	struct snapfile s = snapshot_of(m);
 
-	for (size_t i = 0; i < m->n; i++)
-		s.voters[i] = m->list[i].id;
 	store_json(m, &json);
 	s.data = (const unsigned char *)json.data;
 	s.data_len = json.len;

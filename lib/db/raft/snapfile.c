@@ -20,8 +20,9 @@ void snapfile_conf_state(struct buf *b, const uint64_t *voters, size_t n)
 
 void snapfile_write(const struct snapfile *s, struct buf *b)
 {
-	struct buf conf = BUF_INIT(BUF_MAX_LINE), meta = BUF_INIT(BUF_MAX_LINE);
-	struct buf snap = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf conf = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf meta = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf snap = BUF_INIT(BUF_MAX_TEXT);
 
 	snapfile_conf_state(&conf, s->voters, s->n_voters);
 	protobuf_put_bytes(&meta, 1, conf.data, conf.len);
@@ -35,17 +36,6 @@ void snapfile_write(const struct snapfile *s, struct buf *b)
 		protobuf_put_u64(b, 1, crc32c_update(0, snap.data, snap.len));
 		protobuf_put_bytes(b, 2, snap.data, snap.len);
 	}
-	buf_close(&conf);
-	buf_close(&meta);
-	buf_close(&snap);
-}
-
-static bool add_voter(struct snapfile *s, uint64_t id)
-{
-	if (s->n_voters == SNAPFILE_VOTERS)
-		return false;
-	s->voters[s->n_voters++] = id;
-	return true;
 }
 
 static bool read_conf(struct snapfile *s, const unsigned char *at,
@@ -53,11 +43,15 @@ static bool read_conf(struct snapfile *s, const unsigned char *at,
 {
 	struct protobuf_field f;
 
-	while (at < end)
-		if (!protobuf_next(&f, &at, end) ||
-		    (f.number == 1 && (f.type != PROTOBUF_VARINT ||
-		                       !add_voter(s, f.varint))))
+	while (at < end) {
+		if (!protobuf_next(&f, &at, end))
 			return false;
+		if (f.number != 1)
+			continue;
+		if (f.type != PROTOBUF_VARINT || s->n_voters == SNAPFILE_VOTERS)
+			return false;
+		s->voters[s->n_voters++] = f.varint;
+	}
 	return true;
 }
 
