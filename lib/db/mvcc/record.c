@@ -83,18 +83,12 @@ bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
 	struct protobuf_field f;
 	struct record_lease got = { 0 };
 
-	while (at < end) {
-		bool ok = protobuf_next(&f, &at, end);
-
-		if (ok && f.number == 1)
-			ok = put_varint(&f, &got.id);
-		else if (ok && f.number == 2)
-			ok = put_varint(&f, &got.ttl);
-		else if (ok && f.number == 3)
-			ok = put_varint(&f, &got.remaining_ttl);
-		if (!ok)
+	while (at < end)
+		if (!protobuf_next(&f, &at, end) ||
+		    (f.number == 1 && !put_varint(&f, &got.id)) ||
+		    (f.number == 2 && !put_varint(&f, &got.ttl)) ||
+		    (f.number == 3 && !put_varint(&f, &got.remaining_ttl)))
 			return false;
-	}
 	*l = got;
 	return true;
 }
