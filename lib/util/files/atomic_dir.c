@@ -11,11 +11,6 @@ enum { DEPTH = 8 };
 
 /* ---- recursive removal ---- */
 
-static bool is_dot(const char *name)
-{
-	return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
-}
-
 static int open_dir(int at, const char *name)
 {
 	return openat(at, name,
@@ -161,8 +156,8 @@ static int open_parent(struct atomic_dir *s, bool exists, struct err *e)
 	char parent[PATH_MAX];
 	const char *name = strrchr(s->path, '/') + 1;
 
-	if (name[0] == '\0' || is_dot(name) ||
-	    strlen(name) > ATOMIC_DIR_NAME_MAX)
+	if (name[0] == '\0' || strcmp(name, ".") == 0 ||
+	    strcmp(name, "..") == 0 || strlen(name) > ATOMIC_DIR_NAME_MAX)
 		return err_set(e, ERR_USAGE,
 		               "cannot create a directory named '%.100s'",
 		               s->path);

@@ -176,12 +176,10 @@ static int find_other(struct dir_swap *other, void *arg, struct err *e)
 {
 	const struct dir_swap *s = arg;
 
-	return strcmp(other->id, s->id) == 0 || other->phase == DIR_SWAP_ENDED
-	               ? 0
-	               : err_set(e, ERR_BUSY,
-	                         "restore '%s' is still unfinished in this "
-	                         "directory",
-	                         other->id);
+	if (strcmp(other->id, s->id) == 0 || other->phase == DIR_SWAP_ENDED)
+		return 0;
+	return err_set(e, ERR_BUSY, "restore '%s' is still unfinished in this "
+	               "directory", other->id);
 }
 
 static int finish_aside(struct dir_swap *s, void *arg, struct err *e)

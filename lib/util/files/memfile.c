@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 int memfile_open(struct memfile *m, const char *text, size_t len,
@@ -21,7 +22,6 @@ int memfile_open(struct memfile *m, const char *text, size_t len,
 
 void memfile_close(struct memfile *m)
 {
-	if (m->fd >= 0)
-		(void)close(m->fd);
+	fd_close(&m->fd);
 	*m = (struct memfile)MEMFILE_INIT;
 }
