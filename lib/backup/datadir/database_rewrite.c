@@ -184,9 +184,7 @@ static int write_compact(struct database_rewrite *w, struct err *e)
 	 * damage. */
 	if (database_extract_judge(w->in, e) < 0)
 		return -1;
-	if (rc < 0)
-		*e = why;
-	return rc;
+	return rc < 0 ? err_copy(e, &why) : 0;
 }
 
 int database_rewrite_run(struct database_rewrite *w, struct err *e)

@@ -491,10 +491,8 @@ static void examine(struct candidate *c)
 static int refuse_two(const struct candidate *a, const struct candidate *b,
                       struct err *e)
 {
-	if (a->failed || b->failed) {
-		*e = a->failed ? a->why : b->why;
-		return -1;
-	}
+	if (a->failed || b->failed)
+		return err_copy(e, a->failed ? &a->why : &b->why);
 	(void)err_set(e, ERR_USAGE, "this host has more than one etcd: %.60s "
 	              "(%s, %.100s) and %.60s (%s, %.100s)", a->etcd.endpoint,
 	              a->distro->name, a->etcd.source, b->etcd.endpoint,
@@ -541,8 +539,7 @@ int distro_find_launch(const char *root, struct distro_etcd *out,
 		return 0;
 	if (best.failed || tie.kind != ERR_NONE) {
 		launch_clear(&best.launch);
-		*e = best.failed ? best.why : tie;
-		return -1;
+		return err_copy(e, best.failed ? &best.why : &tie);
 	}
 	*out = best.etcd;
 	*out_launch = best.launch;

@@ -363,9 +363,7 @@ int etcd_client_call(struct etcd_client *c, size_t endpoint,
 	c->fault = a.fault;
 	c->unsent = a.rc < 0 && a.unsent;
 	c->too_long = a.call.too_long;
-	if (a.rc < 0)
-		*e = a.err;
-	return a.rc;
+	return a.rc < 0 ? err_copy(e, &a.err) : 0;
 }
 
 void *etcd_client_ask(struct etcd_client *c, size_t endpoint,

@@ -177,8 +177,7 @@ int watch_thread_begun(struct watch_thread *t, unsigned ms,
 		*out_cluster = t->cluster_id;
 		*out_revision = t->revision;
 	} else if (t->ended) {
-		*e = t->err;
-		rc = -1;
+		rc = err_copy(e, &t->err);
 	} else {
 		rc = err_set(e, ERR_REMOTE,
 		             "%s: no response to a watch request for %u ms",
@@ -217,10 +216,8 @@ int watch_thread_take(struct watch_thread *t, struct watch_thread_rows *r,
 	buf_clear(&empty);
 	empty.max = t->rows.max;
 	(void)pthread_mutex_lock(&t->lock);
-	if (t->ended && t->rows.len == 0) {
-		*e = t->err;
-		rc = -1;
-	}
+	if (t->ended && t->rows.len == 0)
+		rc = err_copy(e, &t->err);
 	*r = (struct watch_thread_rows){
 		.data = t->rows, .whole = t->whole, .cut = t->last > t->whole,
 	};

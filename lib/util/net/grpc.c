@@ -226,7 +226,5 @@ int grpc_run(struct http *h, struct grpc_call *call,
              const volatile sig_atomic_t *stop, struct err *e)
 {
 	grpc_run_all(h, &call, 1, stop);
-	if (call->rc < 0)
-		*e = call->err;
-	return call->rc;
+	return call->rc < 0 ? err_copy(e, &call->err) : 0;
 }

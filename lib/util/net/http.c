@@ -752,7 +752,5 @@ int http_run(struct http *h, struct http_call *call,
 		try_routes(h, call, stop);
 	else
 		http_run_all(h, &call, 1, stop);
-	if (call->rc < 0)
-		*e = call->err;
-	return call->rc;
+	return call->rc < 0 ? err_copy(e, &call->err) : 0;
 }
