@@ -406,24 +406,18 @@ static int check_digest(struct database_extract *in, struct err *e)
 	               want, got);
 }
 
-/* The search for a WAL reads the archive again, so a stream is reopened. */
-static int check_member_db(struct database_extract *in, struct err *e)
-{
-	int fd = in->fd, rc;
-
-	if (fd < 0 && snapshot_file_open(&in->file, in->identity, &fd, e) < 0)
-		return -1;
-	rc = member_db_check(&in->member, fd, in->form, &in->image, e);
-	if (fd != in->fd)
-		(void)close(fd);
-	return rc;
-}
-
 static int check_losses(struct database_extract *in, struct err *e)
 {
+	AUTO_FD int reopened = -1;
+
 	if (in->has_digest)
 		return 0;
-	if (check_member_db(in, e) < 0)
+	/* The search for a WAL reads the archive again, so reopen a stream. */
+	if (in->fd < 0 &&
+	    snapshot_file_open(&in->file, in->identity, &reopened, e) < 0)
+		return -1;
+	if (member_db_check(&in->member, in->fd < 0 ? reopened : in->fd,
+	                    in->form, &in->image, e) < 0)
 		return -1;
 	if (in->reports_losses || in->file.accepts_loss ||
 	    check_errors_check(&in->member.losses, e) == 0)
