@@ -37,30 +37,34 @@ uint64_t bulk_load_size(bool leaf, const struct bulk_load_element *items,
 
 /* ---- one page ---- */
 
+/* Encode an element whose key begins `pos` bytes after `b`. */
+static void format_element(unsigned char *b, bool leaf, uint64_t pos,
+                           const struct bulk_load_element *el)
+{
+	if (leaf) {
+		bytes_put_le32(b, el->is_bucket);
+		bytes_put_le32(b + 4, (uint32_t)pos);
+		bytes_put_le32(b + 8, el->key_len);
+		bytes_put_le32(b + 12, el->value_len);
+	} else {
+		bytes_put_le32(b, (uint32_t)pos);
+		bytes_put_le32(b + 4, el->key_len);
+		bytes_put_le64(b + 8, el->child);
+	}
+}
+
 static int put_elements(struct bulk_load *d, bool leaf,
                         const struct bulk_load_element *items, size_t n,
                         struct err *e)
 {
 	unsigned char b[PAGE_ELEMENT];
-	uint64_t at = PAGE_HEADER + n * PAGE_ELEMENT;
+	uint64_t at = n * PAGE_ELEMENT;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct bulk_load_element *el = &items[i];
-		uint32_t pos = (uint32_t)(at - PAGE_HEADER - i * PAGE_ELEMENT);
-
-		if (leaf) {
-			bytes_put_le32(b, el->is_bucket);
-			bytes_put_le32(b + 4, pos);
-			bytes_put_le32(b + 8, el->key_len);
-			bytes_put_le32(b + 12, el->value_len);
-		} else {
-			bytes_put_le32(b, pos);
-			bytes_put_le32(b + 4, el->key_len);
-			bytes_put_le64(b + 8, el->child);
-		}
+		format_element(b, leaf, at - i * PAGE_ELEMENT, &items[i]);
 		if (outfile_append(d->out, b, sizeof(b), e) < 0)
 			return -1;
-		at += el->key_len + (leaf ? el->value_len : 0);
+		at += items[i].key_len + (leaf ? items[i].value_len : 0);
 	}
 	return 0;
 }
@@ -132,10 +136,7 @@ static void format_leaf(unsigned char *p, uint64_t id, uint64_t overflow,
 		const struct bulk_load_element *el = &items[i];
 		size_t head = PAGE_HEADER + i * PAGE_ELEMENT;
 
-		bytes_put_le32(p + head, el->is_bucket);
-		bytes_put_le32(p + head + 4, (uint32_t)(at - head));
-		bytes_put_le32(p + head + 8, el->key_len);
-		bytes_put_le32(p + head + 12, el->value_len);
+		format_element(p + head, true, at - head, el);
 		(void)memcpy(p + at, el->key, el->key_len);
 		at += el->key_len;
 		if (el->value != NULL)
