@@ -5,6 +5,7 @@
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
+#include "util/pack/tarball.h"
 
 /* The year 2000, because tar warns about 1970. */
 enum { MTIME = 946684800 };
@@ -270,8 +271,8 @@ int node_tar_write(const struct node_tar *t, struct memtar *out, struct err *e)
 		if (f->type == NODE_TAR_DIRECTORY)
 			entry.mode |= S_IFDIR;
 		if (f->type == NODE_TAR_LINK)
-			rc = memtar_add_link(out, f->path + 1, &entry,
-			                     f->data.data, e);
+			rc = tarball_link_header(&out->tar, f->path + 1, &entry,
+			                         f->data.data, e);
 		else
 			rc = memtar_add(out, f->path + 1, &entry, f->data.data,
 			                f->data.len, e);

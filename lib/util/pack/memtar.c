@@ -19,13 +19,6 @@ int memtar_add(struct memtar *p, const char *name, const struct tar_entry *part,
 	return buf_check(&p->tar, e);
 }
 
-int memtar_add_link(struct memtar *p, const char *name,
-                    const struct tar_entry *part, const char *target,
-                    struct err *e)
-{
-	return tarball_link_header(&p->tar, name, part, target, e);
-}
-
 int memtar_finish(struct memtar *p, struct err *e)
 {
 	static const char zeros[TARBALL_END];

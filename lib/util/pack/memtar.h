@@ -14,9 +14,6 @@ struct memtar {
 /* Add a file called `name`, with the mode, mtime and owner from `part`. */
 int memtar_add(struct memtar *p, const char *name, const struct tar_entry *part,
                const void *data, size_t len, struct err *e) MUST_USE;
-int memtar_add_link(struct memtar *p, const char *name,
-                    const struct tar_entry *part, const char *target,
-                    struct err *e) MUST_USE;
 /* Append the end-of-archive marker. */
 int memtar_finish(struct memtar *p, struct err *e) MUST_USE;
 /* Wipe and free the archive. */
