@@ -1,16 +1,13 @@
 /* suggest.c - spelling suggestions based on edit distance. */
 #include "util/base/suggest.h"
 
+#include <sys/param.h>
+
 enum { LONGEST = 64 };                  /* longer words are never matched */
 
 static char lower(char c)
 {
 	return c >= 'A' && c <= 'Z' ? (char)(c | 32) : c;
-}
-
-static unsigned min(unsigned a, unsigned b)
-{
-	return a < b ? a : b;
 }
 
 /* Return the number of insertions, deletions, substitutions and adjacent
@@ -31,12 +28,12 @@ static unsigned distance(const char *a, size_t la, const char *b, size_t lb)
 		for (j = 1; j <= lb; j++) {
 			bool same = lower(a[i - 1]) == lower(b[j - 1]);
 
-			row[j] = min(above[j] + 1, row[j - 1] + 1);
-			row[j] = min(row[j], above[j - 1] + !same);
+			row[j] = MIN(above[j] + 1, row[j - 1] + 1);
+			row[j] = MIN(row[j], above[j - 1] + !same);
 			if (i > 1 && j > 1 &&
 			    lower(a[i - 1]) == lower(b[j - 2]) &&
 			    lower(a[i - 2]) == lower(b[j - 1]))
-				row[j] = min(row[j], before[j - 2] + 1);
+				row[j] = MIN(row[j], before[j - 2] + 1);
 		}
 	}
 	return rows[la % 3][lb];

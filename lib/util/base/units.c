@@ -30,19 +30,14 @@ struct number {
 
 enum outcome { VALID, INVALID, TOO_LARGE };
 
-static bool is_digit(char c)
-{
-	return c >= '0' && c <= '9';
-}
-
 static enum outcome read_number(const char **at, struct number *n)
 {
 	uint64_t digit, scale = FRACTION;
 
 	n->whole = n->millionths = 0;
-	if (!is_digit(**at))
+	if (!isdigit((unsigned char)**at))
 		return INVALID;
-	for (; is_digit(**at); (*at)++) {
+	for (; isdigit((unsigned char)**at); (*at)++) {
 		digit = (uint64_t)(**at - '0');
 		if (__builtin_mul_overflow(n->whole, 10, &n->whole) ||
 		    __builtin_add_overflow(n->whole, digit, &n->whole))
@@ -50,9 +45,9 @@ static enum outcome read_number(const char **at, struct number *n)
 	}
 	if (**at != '.')
 		return VALID;
-	if (!is_digit(*++*at))
+	if (!isdigit((unsigned char)*++*at))
 		return INVALID;
-	for (; is_digit(**at); (*at)++) {
+	for (; isdigit((unsigned char)**at); (*at)++) {
 		scale /= 10;
 		if (scale == 0)
 			return INVALID;
