@@ -3,7 +3,6 @@
 
 #include <sys/random.h>
 
-#include <openssl/crypto.h>
 #include <openssl/evp.h>
 
 int digest_init(struct digest *d, struct err *e)
@@ -130,17 +129,21 @@ void digest_hex(const void *data, size_t len, char *out)
 	*out = '\0';
 }
 
+/* `c` must be a hex digit. */
+static int nibble(char c)
+{
+	return c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10;
+}
+
 bool digest_unhex(const char *text, void *out, size_t len)
 {
-	const unsigned char *digit = (const unsigned char *)text;
 	unsigned char *p = out;
 
 	if (strlen(text) != 2 * len ||
 	    strspn(text, "0123456789abcdefABCDEF") != 2 * len)
 		return false;
-	for (size_t i = 0; i < len; i++, digit += 2)
-		p[i] = (unsigned char)(OPENSSL_hexchar2int(digit[0]) << 4 |
-		                       OPENSSL_hexchar2int(digit[1]));
+	for (size_t i = 0; i < len; i++, text += 2)
+		p[i] = (unsigned char)(nibble(text[0]) << 4 | nibble(text[1]));
 	return true;
 }
 
