@@ -389,7 +389,7 @@ static int cmd_status(struct cli *cli)
 		return cli_fail(&e);
 	status_problems(&l, &problems);
 	status_problems_access(&l, &warnings);
-	if (strvec_check(&problems, &e) < 0)
+	if (strvec_check(&problems, &e) < 0 || strvec_check(&warnings, &e) < 0)
 		return cli_fail(&e);
 	if (s->json)
 		append_all(&l, &warnings, &problems, &json);
