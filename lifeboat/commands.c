@@ -10,33 +10,33 @@
 #include "util/cli/cli_completion.h"
 #include "util/formats/yaml.h"
 
-static int print(void (*generate)(const struct cli_program *, struct buf *))
+static int print(void (*generate)(const struct cli_program *, struct buf *),
+                 struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct err e = ERR_INIT;
 
 	generate(&commands_program, &text);
-	return cli_print(&text, &e) < 0 ? cli_fail(&e) : 0;
+	return cli_print(&text, e);
 }
 
-static int print_version(struct cli *cli)
+static int print_version(struct cli *cli, struct err *e)
 {
 	(void)cli;
+	(void)e;
 	(void)printf("lifeboat " LIFEBOAT_VERSION " (commit %s)\n",
 	             commit_id());
 	return 0;
 }
 
 /* The names are for a shell's word list, which would expand other text. */
-static int print_destinations(void)
+static int print_destinations(struct err *e)
 {
 	const struct location_options o = { .config = NULL };
 	const struct yaml_node *list;
-	struct err e = ERR_INIT;
 	struct yaml *file;
 
-	if (location_read_config(&o, &file, &e) < 0)
-		return cli_fail(&e);
+	if (location_read_config(&o, &file, e) < 0)
+		return -1;
 	list = file != NULL ? yaml_get(yaml_root(file), "destinations") : NULL;
 	for (const struct yaml_node *n = list != NULL ? list->first : NULL;
 	     n != NULL; n = n->next) {
@@ -50,22 +50,21 @@ static int print_destinations(void)
 	return 0;
 }
 
-static int print_completion(struct cli *cli)
+static int print_completion(struct cli *cli, struct err *e)
 {
 	const char *shell = cli->args[0];
-	struct err e = ERR_INIT;
 
 	if (strcmp(shell, "bash") == 0)
-		return print(cli_completion_bash);
+		return print(cli_completion_bash, e);
 	if (strcmp(shell, "zsh") == 0)
-		return print(cli_completion_zsh);
+		return print(cli_completion_zsh, e);
 	if (strcmp(shell, "fish") == 0)
-		return print(cli_completion_fish);
+		return print(cli_completion_fish, e);
 	if (strcmp(shell, "destinations") == 0)
-		return print_destinations();
-	(void)err_set(&e, ERR_USAGE, "unknown shell '%.64s'; use bash, zsh or "
+		return print_destinations(e);
+	(void)err_set(e, ERR_USAGE, "unknown shell '%.64s'; use bash, zsh or "
 	              "fish", shell);
-	return cli_fail_usage(&e);
+	return cli_fail_usage(e);
 }
 
 /* Listed for the documentation only: the parser handles it. */

@@ -64,18 +64,17 @@ static int choose_action(struct cli *cli, struct err *e)
 }
 
 /* The target gets FILE as --cluster, and only NAME as an argument. */
-static int run_action(struct cli *cli)
+static int run_action(struct cli *cli, struct err *e)
 {
 	const char *file = cli->args[count_names(cli) + 1];
-	struct err e = ERR_INIT;
 
 	if (cli_set(cli, "cluster", file != NULL ? file : CLUSTER_FLAGS_FILE,
-	            &e) < 0)
-		return cli_fail(&e);
+	            e) < 0)
+		return -1;
 	cli->n_args = count_names(cli);
 	cli->args[0] = cli->args[1];
 	cli->args[cli->n_args] = NULL;
-	return cli->target->run(cli);
+	return cli->target->run(cli, e);
 }
 
 static const struct cli_cmd *const commands[] = {

@@ -64,9 +64,8 @@ static int check_options(const struct cli *cli, struct err *e)
 }
 
 /* Like RKE, read the answer from standard input even if it is a pipe. */
-static int remove_cluster(struct cli *cli)
+static int remove_cluster(struct cli *cli, struct err *e)
 {
-	struct err e = ERR_INIT;
 	char answer[16] = "";
 
 	if (cli_first_typed(cli, "force") == NULL) {
@@ -76,31 +75,28 @@ static int remove_cluster(struct cli *cli)
 		if (fgets(answer, sizeof(answer), stdin) == NULL)
 			answer[0] = '\0';
 		answer[strcspn(answer, "\r\n")] = '\0';
-		if (strcasecmp(answer, "y") != 0) {
-			(void)err_set(&e, ERR_REFUSED, "not confirmed; nothing "
-			              "was removed");
-			return cli_fail(&e);
-		}
+		if (strcasecmp(answer, "y") != 0)
+			return err_set(e, ERR_REFUSED, "not confirmed; nothing "
+			               "was removed");
 	}
-	return cli->target->run(cli);
+	return cli->target->run(cli, e);
 }
 
 /* RKE accepts --service several times. */
-static int rotate(struct cli *cli)
+static int rotate(struct cli *cli, struct err *e)
 {
-	struct err e = ERR_INIT;
 	int code = 0;
 
 	if (cli_typed(cli, "service") == NULL)
-		return cli->target->run(cli);
+		return cli->target->run(cli, e);
 	for (int i = 0; code == 0 && i < cli->n_words; i++) {
 		const struct cli_word *w = &cli->words[i];
 
 		if (strcmp(w->name, "service") != 0)
 			continue;
-		if (cli_set(cli, "service", w->value, &e) < 0)
-			return cli_fail(&e);
-		code = cli->target->run(cli);
+		if (cli_set(cli, "service", w->value, e) < 0)
+			return -1;
+		code = cli->target->run(cli, e);
 	}
 	return code;
 }
@@ -115,13 +111,11 @@ static int check_name(const struct cli *cli, struct err *e)
 	               "snapshot to restore");
 }
 
-static int restore(struct cli *cli)
+static int restore(struct cli *cli, struct err *e)
 {
-	struct err e = ERR_INIT;
-
-	if (cli_set(cli, "snapshot", cli_typed(cli, "name"), &e) < 0)
-		return cli_fail(&e);
-	return cli->target->run(cli);
+	if (cli_set(cli, "snapshot", cli_typed(cli, "name"), e) < 0)
+		return -1;
+	return cli->target->run(cli, e);
 }
 
 static const struct cli_cmd *const commands[] = {

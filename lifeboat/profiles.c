@@ -35,18 +35,17 @@ static void print_profile(const struct profile *p, bool is_default,
 	jsonout_end(o);
 }
 
-static int cmd_list(struct cli *cli)
+static int cmd_list(struct cli *cli, struct err *e)
 {
 	const struct list_flags *f = cli->options;
 	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct err e = ERR_INIT;
 	char usual[PROFILE_NAME];
 	int code = 0;
 
-	if (profile_list(&names, &e) < 0 || profile_default(usual, &e) < 0)
-		return cli_fail(&e);
+	if (profile_list(&names, e) < 0 || profile_default(usual, e) < 0)
+		return -1;
 	if (!f->json)
 		(void)printf(names.count > 0 ? TITLES : "no profiles; "
 		             "'lifeboat daemon install --ssh' creates one\n");
@@ -54,14 +53,14 @@ static int cmd_list(struct cli *cli)
 	for (size_t i = 0; i < names.count; i++) {
 		AUTO(profile_clear) struct profile p;
 
-		if (profile_read(&p, names.list[i], &e) < 0)
-			code = cli_fail(&e);
+		if (profile_read(&p, names.list[i], e) < 0)
+			code = cli_fail(e);
 		else
 			print_profile(&p, strcmp(p.name, usual) == 0,
 			              f->json ? &o : NULL);
 	}
 	jsonout_end(&o);
-	return f->json && cli_print(&text, &e) < 0 ? cli_fail(&e) : code;
+	return f->json && cli_print(&text, e) < 0 ? -1 : code;
 }
 
 const struct cli_cmd profiles_cmd_list = {
@@ -74,15 +73,14 @@ const struct cli_cmd profiles_cmd_list = {
 	.opts = list_opts, .size = sizeof(struct list_flags), .run = cmd_list,
 };
 
-static int cmd_use(struct cli *cli)
+static int cmd_use(struct cli *cli, struct err *e)
 {
 	AUTO(profile_clear) struct profile p;
-	struct err e = ERR_INIT;
 
-	if (profile_read(&p, cli->args[0], &e) < 0 ||
-	    profile_set_default(p.name, &e) < 0)
-		return cli_fail(&e);
-	return cmd_list(cli);
+	if (profile_read(&p, cli->args[0], e) < 0 ||
+	    profile_set_default(p.name, e) < 0)
+		return -1;
+	return cmd_list(cli, e);
 }
 
 const struct cli_cmd profiles_cmd_use = {

@@ -377,15 +377,14 @@ static int adopt(const struct adopt_flags *s, const char *file, struct err *e)
 	                  file);
 }
 
-static int cmd_adopt(struct cli *cli)
+static int cmd_adopt(struct cli *cli, struct err *e)
 {
 	const struct adopt_flags *s = cli->options;
 	const char *file = s->cluster.file;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
-	struct err e = ERR_INIT;
 
-	if (state_file_lock(file, &lock, &e) < 0 || adopt(s, file, &e) < 0)
-		return cli_fail(&e);
+	if (state_file_lock(file, &lock, e) < 0 || adopt(s, file, e) < 0)
+		return -1;
 	if (s->json) {
 		reporter_end(&(struct reporter){ .json = true }, NULL, "done");
 		return 0;

@@ -208,20 +208,19 @@ static int create(struct creation *j, struct err *e)
 	return 0;
 }
 
-static int cmd_cert_create(struct cli *cli)
+static int cmd_cert_create(struct cli *cli, struct err *e)
 {
 	struct creation j = {
 		.flags = cli->options, .config = CONFIG_INIT,
 		.ca = CERT_PAIR_INIT, .now = clock_wall_ns() / CLOCK_NS,
 		.changes = PKI_CHANGES_INIT,
 	};
-	struct err e = ERR_INIT;
-	const int rc = create(&j, &e);
+	const int rc = create(&j, e);
 
 	pki_changes_clear(&j.changes);
 	cert_pair_clear(&j.ca);
 	config_clear(&j.config);
-	return rc < 0 ? cli_fail(&e) : 0;
+	return rc;
 }
 
 const struct cli_cmd provision_cmd_cert_create = {
@@ -273,8 +272,9 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 	                "file away first");
 }
 
-static int recover(const struct cert_recover_flags *s, struct err *e)
+static int cmd_cert_recover(struct cli *cli, struct err *e)
 {
+	const struct cert_recover_flags *s = cli->options;
 	const char *file = s->cluster.file;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(state_clear) struct state state = STATE_INIT;
@@ -294,13 +294,6 @@ static int recover(const struct cert_recover_flags *s, struct err *e)
 		return -1;
 	(void)printf("written: %s, with %zu certificates\n", path, state.count);
 	return 0;
-}
-
-static int cmd_cert_recover(struct cli *cli)
-{
-	struct err e = ERR_INIT;
-
-	return recover(cli->options, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd provision_cmd_cert_recover = {
@@ -386,8 +379,11 @@ static int rotate_tokens(const struct up_flags *s, struct err *e)
 	return 0;
 }
 
-static int rotate(const struct cert_rotate_flags *s, struct err *e)
+static int cmd_cert_rotate(struct cli *cli, struct err *e)
 {
+	struct cert_rotate_flags *s = cli->options;
+
+	s->up.service = s->service != 0 ? services[s->service] : NULL;
 	if (s->ssh.hosts != NULL)
 		return cert_renewal_run(&s->ssh, &s->up, e);
 	if (s->ssh.dry_run || s->ssh.kubeconfig != NULL)
@@ -412,15 +408,6 @@ static int rotate(const struct cert_rotate_flags *s, struct err *e)
 	if (s->rotate_ca)
 		return rotate_ca(&s->up, e);
 	return up_run(&s->up, UP_ROTATE, e);
-}
-
-static int cmd_cert_rotate(struct cli *cli)
-{
-	struct cert_rotate_flags *s = cli->options;
-	struct err e = ERR_INIT;
-
-	s->up.service = s->service != 0 ? services[s->service] : NULL;
-	return rotate(s, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd provision_cmd_cert_rotate = {

@@ -231,13 +231,11 @@ static int list_hosts(const struct cert_list_flags *s, struct err *e)
 	return s->json && cli_print(&text, e) < 0 ? -1 : code;
 }
 
-static int cmd_cert_list(struct cli *cli)
+static int cmd_cert_list(struct cli *cli, struct err *e)
 {
 	const struct cert_list_flags *s = cli->options;
-	struct err e = ERR_INIT;
-	const int rc = s->hosts != NULL ? list_hosts(s, &e) : list_state(s, &e);
 
-	return rc < 0 ? cli_fail(&e) : rc;
+	return s->hosts != NULL ? list_hosts(s, e) : list_state(s, e);
 }
 
 const struct cli_cmd provision_cmd_cert_list = {

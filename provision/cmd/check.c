@@ -261,31 +261,30 @@ static int check_hosts(const struct cluster_check_flags *s, const char *file,
 	return 0;
 }
 
-static int cmd_check(struct cli *cli)
+static int cmd_check(struct cli *cli, struct err *e)
 {
 	const struct cluster_check_flags *s = cli->options;
 	const char *file = s->cluster.file;
 	AUTO(config_clear) struct config c = CONFIG_INIT;
 	AUTO(diag_clear) struct diag n = DIAG_INIT;
-	struct err e = ERR_INIT;
 	int rc;
 
-	if (config_read(&c, file, &n, &e) < 0)
-		return cli_fail(&e);
+	if (config_read(&c, file, &n, e) < 0)
+		return -1;
 	validate_check(&c, &n);
 	if (validate_security_has_secret(&c))
 		check_readers(file, &n);
-	if (check_keys(file, &c, &n, &e) < 0)
-		return cli_fail(&e);
+	if (check_keys(file, &c, &n, e) < 0)
+		return -1;
 	/* A file with errors may name the wrong hosts, so none is contacted. */
-	rc = s->hosts && n.errors == 0 ? check_hosts(s, file, &n, &e)
-	     : check_version(&c, &n, &e);
-	if (rc < 0 || diag_finish(&n, &e) < 0)
-		return cli_fail(&e);
+	rc = s->hosts && n.errors == 0 ? check_hosts(s, file, &n, e)
+	     : check_version(&c, &n, e);
+	if (rc < 0 || diag_finish(&n, e) < 0)
+		return -1;
 	if (!s->json)
 		print_text(file, &c, &n);
-	else if (print_json(file, &c, &n, &e) < 0)
-		return cli_fail(&e);
+	else if (print_json(file, &c, &n, e) < 0)
+		return -1;
 	return n.errors > 0 ? err_exit_code(ERR_USAGE) : 0;
 }
 

@@ -91,7 +91,7 @@ static int add_members(struct defrag *d, const struct session *session,
 	return 0;
 }
 
-static int cmd_defrag(struct cli *cli)
+static int cmd_defrag(struct cli *cli, struct err *e)
 {
 	const struct cluster_defrag_flags *s = cli->options;
 	const struct fleet_options o = {
@@ -105,12 +105,11 @@ static int cmd_defrag(struct cli *cli)
 		.snapshot = s->skip_snapshot ? NULL : save, .arg = &session,
 		.free_space = free_space, .host_root = "off",
 	};
-	struct err e = ERR_INIT;
 
 	session.events.json = s->json;
-	if (session_open(&session, s->cluster.file, &o, &e) < 0 ||
-	    add_members(&d, &session, &e) < 0 || defrag_run(&d, &e) < 0)
-		return cli_fail(&e);
+	if (session_open(&session, s->cluster.file, &o, e) < 0 ||
+	    add_members(&d, &session, e) < 0 || defrag_run(&d, e) < 0)
+		return -1;
 	if (s->json)
 		reporter_end(&session.events, s->dry_run ? "dry run" : NULL,
 		             "done");

@@ -140,15 +140,13 @@ static int check_s3_options(const struct cli *cli, const struct locator *l,
 	                "s3://BUCKET/PREFIX/latest without the S3 options");
 }
 
-static int cmd_fetch(struct cli *cli)
+static int cmd_fetch(struct cli *cli, struct err *e)
 {
 	static char here[] = CLUSTER_FLAGS_FILE;
 	const struct fetch_flags *s = cli->options;
 	struct backup_flags flags = s->backups;
 	const char *output = cli->n_args > 1 ? cli->args[1] : s->output;
-	struct err e = ERR_INIT;
-	struct locator l;
-	int rc;
+	AUTO(locator_close) struct locator l = { .count = 0 };
 
 	/* A cluster is preferred to this machine's snapshot directory. */
 	if (flags.cluster == NULL && flags.ssh == NULL && flags.dir == NULL &&
@@ -157,11 +155,9 @@ static int cmd_fetch(struct cli *cli)
 	flags.store = &s->store;
 	l = backup_flags_locator(&flags, false, cli_notice);
 	(void)interrupt_by_signal();
-	rc = check_s3_options(cli, &l, cli->args[0], &e);
-	if (rc == 0)
-		rc = fetch(&l, cli->args[0], output, s->json, &e);
-	locator_close(&l);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (check_s3_options(cli, &l, cli->args[0], e) < 0)
+		return -1;
+	return fetch(&l, cli->args[0], output, s->json, e);
 }
 
 const struct cli_cmd provision_cmd_fetch = {

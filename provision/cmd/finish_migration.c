@@ -102,7 +102,7 @@ static int check_confirmed(const struct finish_flags *s, struct err *e)
 	                "removes it");
 }
 
-static int cmd_finish_migration(struct cli *cli)
+static int cmd_finish_migration(struct cli *cli, struct err *e)
 {
 	const struct finish_flags *s = cli->options;
 	const struct fleet_options o = {
@@ -113,20 +113,19 @@ static int cmd_finish_migration(struct cli *cli)
 	const char *file = s->cluster.file;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(session_close) struct session session = SESSION_INIT;
-	struct err e = ERR_INIT;
 	struct docker_exit docker = { .moved = 0 };
 	size_t count = 0;
 
 	session.events.json = s->json;
 	session.may_migrate = true;
-	if (check_confirmed(s, &e) < 0 ||
-	    state_file_lock(file, &lock, &e) < 0 ||
-	    session_open(&session, file, &o, &e) < 0 || check(&session, &e) < 0)
-		return cli_fail(&e);
-	if ((!s->dry_run && disable_rollback(&session, &e) < 0) ||
-	    rke_cleanup_remove(&session, s->dry_run, &count, &e) < 0 ||
-	    docker_exit_run(&session, s->dry_run, &docker, &e) < 0)
-		return cli_fail(&e);
+	if (check_confirmed(s, e) < 0 ||
+	    state_file_lock(file, &lock, e) < 0 ||
+	    session_open(&session, file, &o, e) < 0 || check(&session, e) < 0)
+		return -1;
+	if ((!s->dry_run && disable_rollback(&session, e) < 0) ||
+	    rke_cleanup_remove(&session, s->dry_run, &count, e) < 0 ||
+	    docker_exit_run(&session, s->dry_run, &docker, e) < 0)
+		return -1;
 	if (s->json)
 		reporter_end(&session.events, s->dry_run ? "dry run" : NULL,
 		             count + docker.moved == 0 ? "unchanged" : "done");

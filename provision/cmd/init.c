@@ -86,7 +86,7 @@ static int write_new(const char *file, const struct buf *text, struct err *e)
 	return validate_read(file, &c, e);
 }
 
-static int cmd_init(struct cli *cli)
+static int cmd_init(struct cli *cli, struct err *e)
 {
 	const struct init_flags *s = cli->options;
 	struct answers a = {
@@ -96,7 +96,6 @@ static int cmd_init(struct cli *cli)
 	};
 	const char *file = s->cluster.file;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
-	struct err e = ERR_INIT;
 
 	k8s_release_newest("", a.version);
 	if (isatty(0)) {
@@ -107,8 +106,8 @@ static int cmd_init(struct cli *cli)
 		prompt("load balancer for the API servers, if any", a.balancer);
 	}
 	append_file(&text, &a);
-	if (buf_check(&text, &e) < 0 || write_new(file, &text, &e) < 0)
-		return cli_fail(&e);
+	if (buf_check(&text, e) < 0 || write_new(file, &text, e) < 0)
+		return -1;
 	(void)printf("%s\n", file);
 	return 0;
 }

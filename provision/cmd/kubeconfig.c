@@ -63,30 +63,27 @@ static void warn_of_readers(void)
 		              "this file: run 'chmod 600' on it\n");
 }
 
-static int cmd_kubeconfig(struct cli *cli)
+static int cmd_kubeconfig(struct cli *cli, struct err *e)
 {
 	const struct kubeconfig_flags *s = cli->options;
 	const char *file = s->cluster.file;
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(config_clear) struct config c = CONFIG_INIT;
 	AUTO(state_clear) struct state state = STATE_INIT;
-	struct err e = ERR_INIT;
 	char path[STATE_FILE_PATH];
 	int rc;
 
-	if (s->user == NULL && s->group != NULL) {
-		(void)err_set(&e, ERR_USAGE, "--group requires --user");
-		return cli_fail(&e);
-	}
-	if (validate_read(file, &c, &e) < 0 ||
-	    state_file_read(file, &state, path, &e) < 0)
-		return cli_fail(&e);
-	rc = s->user == NULL ? kubeconfig_admin(&c, &state, &text, &e)
-	     : make(s, &c, &state, &text, &e);
-	if (rc == 0 && fwrite(text.data, 1, text.len, stdout) != text.len)
-		rc = err_sys(&e, "cannot write");
+	if (s->user == NULL && s->group != NULL)
+		return err_set(e, ERR_USAGE, "--group requires --user");
+	if (validate_read(file, &c, e) < 0 ||
+	    state_file_read(file, &state, path, e) < 0)
+		return -1;
+	rc = s->user == NULL ? kubeconfig_admin(&c, &state, &text, e)
+	     : make(s, &c, &state, &text, e);
 	if (rc < 0)
-		return cli_fail(&e);
+		return -1;
+	if (fwrite(text.data, 1, text.len, stdout) != text.len)
+		return err_sys(e, "cannot write");
 	warn_of_readers();
 	return 0;
 }

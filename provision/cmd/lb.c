@@ -43,25 +43,24 @@ static void override(unsigned *to, uint64_t given)
 		*to = (unsigned)given;
 }
 
-static int cmd_lb(struct cli *cli)
+static int cmd_lb(struct cli *cli, struct err *e)
 {
 	const struct lb_flags *s = cli->options;
 	struct nginx_conf b = NGINX_CONF_INIT;
 	AUTO(config_clear) struct config c = CONFIG_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct err e = ERR_INIT;
 
-	if (validate_read(s->cluster.file, &c, &e) < 0 ||
-	    nginx_conf_read(&c, &b, &e) < 0)
-		return cli_fail(&e);
+	if (validate_read(s->cluster.file, &c, e) < 0 ||
+	    nginx_conf_read(&c, &b, e) < 0)
+		return -1;
 	override(&b.listen, s->listen);
 	override(&b.weight, s->weight);
 	override(&b.max_fails, s->max_fails);
 	override(&b.fail_timeout_s, (uint64_t)s->fail_timeout_ms / 1000);
 	override(&b.connect_timeout_s, (uint64_t)s->connect_timeout_ms / 1000);
 	override(&b.timeout_s, (uint64_t)s->timeout_ms / 1000);
-	if (nginx_conf_print(&b, &c, &text, &e) < 0)
-		return cli_fail(&e);
+	if (nginx_conf_print(&b, &c, &text, e) < 0)
+		return -1;
 	(void)fwrite(text.data, 1, text.len, stdout);
 	return 0;
 }

@@ -471,15 +471,14 @@ static int run(struct plan *p, struct err *e)
 	return p->s->json ? print_json(p, e) : print_text(p, e);
 }
 
-static int cmd_plan(struct cli *cli)
+static int cmd_plan(struct cli *cli, struct err *e)
 {
 	struct plan p = {
 		.s = cli->options, .c = CONFIG_INIT, .k = K8S_RELEASE_INIT,
 		.state = STATE_INIT, .certs = PKI_CHANGES_INIT,
 		.none_left = ERR_INIT, .steps = STRVEC_INIT,
 	};
-	struct err e = ERR_INIT;
-	int rc = run(&p, &e);
+	int rc = run(&p, e);
 
 	plan_inspect_files_clear(p.hosts, &p.c);
 	state_clear(&p.state);
@@ -487,7 +486,7 @@ static int cmd_plan(struct cli *cli)
 	strvec_clear(&p.steps);
 	k8s_release_close(&p.k);
 	config_clear(&p.c);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc;
 }
 
 const struct cli_cmd provision_cmd_plan = {

@@ -175,7 +175,7 @@ static int clear(struct removal *j, struct err *e)
 	return report(j, e);
 }
 
-static int cmd_remove(struct cli *cli)
+static int cmd_remove(struct cli *cli, struct err *e)
 {
 	struct removal j = {
 		.s = cli->options, .lock = LOCK_INIT, .session = SESSION_INIT,
@@ -187,18 +187,17 @@ static int cmd_remove(struct cli *cli)
 		.removes = true,
 	};
 	const char *file = j.s->cluster.file;
-	struct err e = ERR_INIT;
-	int rc = state_file_lock(file, &j.lock, &e);
+	int rc = state_file_lock(file, &j.lock, e);
 
 	j.session.events.json = j.s->json;
 	if (rc == 0)
-		rc = session_open(&j.session, file, &o, &e);
+		rc = session_open(&j.session, file, &o, e);
 	if (rc == 0)
-		rc = j.s->force ? clear(&j, &e) : list(&j, &e);
+		rc = j.s->force ? clear(&j, e) : list(&j, e);
 	free(j.of);
 	session_close(&j.session);
 	lock_drop(&j.lock);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc;
 }
 
 const struct cli_cmd provision_cmd_remove = {

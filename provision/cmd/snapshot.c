@@ -51,23 +51,22 @@ static const struct cli_opt save_opts[] = {
 	{ .name = NULL },
 };
 
-static int cmd_save(struct cli *cli)
+static int cmd_save(struct cli *cli, struct err *e)
 {
 	const struct cluster_save_flags *s = cli->options;
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(snapshots_report_close) struct snapshots_report r = {
 		.fleet = &session.fleet, .advisor = "cluster status",
 	};
-	struct err e = ERR_INIT;
 
-	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
-	    snapshots_report_open(&r, &e) < 0)
-		return cli_fail(&e);
+	if (connect_hosts(&session, &s->cluster, &s->store, e) < 0 ||
+	    snapshots_report_open(&r, e) < 0)
+		return -1;
 	if (s->accept_reset)
 		snapshots_take_reset(&session, s->name, r.output);
 	else
 		snapshots_take(&session, s->name, false, r.output);
-	return snapshots_report_print(&r, s->json, &e) < 0 ? cli_fail(&e) : 0;
+	return snapshots_report_print(&r, s->json, e);
 }
 
 /* `lifeboat snapshot save` with a cluster.yml. */
@@ -332,25 +331,24 @@ static void clear_listing(struct listing *s)
 	backup_set_free(s->set);
 }
 
-static int cmd_list(struct cli *cli)
+static int cmd_list(struct cli *cli, struct err *e)
 {
 	const struct cluster_list_flags *s = cli->options;
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(clear_listing) struct listing l = { .timelines = TIMELINES_INIT };
-	struct err e = ERR_INIT;
 
-	if (connect_hosts(&session, &s->cluster, &s->store, &e) < 0 ||
-	    read_listing(&l, &session, &e) < 0)
-		return cli_fail(&e);
+	if (connect_hosts(&session, &s->cluster, &s->store, e) < 0 ||
+	    read_listing(&l, &session, e) < 0)
+		return -1;
 	if (cli->program->is_legacy)
 		l.others.files = 0;
 	if (!s->json)
 		print_list(&l);
-	else if (print_list_json(&l, &e) < 0)
-		return cli_fail(&e);
+	else if (print_list_json(&l, e) < 0)
+		return -1;
 	if (!s->json && l.others.files > 0)
 		other_tools_print(&l.others, stdout);
-	return fail_incomplete(l.set, &session, &e) < 0 ? cli_fail(&e) : 0;
+	return fail_incomplete(l.set, &session, e);
 }
 
 /* `lifeboat snapshot list` with a cluster.yml. */

@@ -369,7 +369,7 @@ static int exit_code(const struct status_collect *l,
 	return err_exit_code(problems->count > 0 ? ERR_REMOTE : ERR_NONE);
 }
 
-static int cmd_status(struct cli *cli)
+static int cmd_status(struct cli *cli, struct err *e)
 {
 	const struct cluster_status_flags *s = cli->options;
 	const struct fleet_options o = {
@@ -382,21 +382,20 @@ static int cmd_status(struct cli *cli)
 	AUTO(strvec_clear) struct strvec warnings = STRVEC_INIT;
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout json = JSONOUT_INIT(&text, 1);
-	struct err e = ERR_INIT;
 
-	if (session_open(&l.session, s->cluster.file, &o, &e) < 0 ||
-	    status_collect(&l, &e) < 0)
-		return cli_fail(&e);
+	if (session_open(&l.session, s->cluster.file, &o, e) < 0 ||
+	    status_collect(&l, e) < 0)
+		return -1;
 	status_problems(&l, &problems);
 	status_problems_access(&l, &warnings);
-	if (strvec_check(&problems, &e) < 0 || strvec_check(&warnings, &e) < 0)
-		return cli_fail(&e);
+	if (strvec_check(&problems, e) < 0 || strvec_check(&warnings, e) < 0)
+		return -1;
 	if (s->json)
 		append_all(&l, &warnings, &problems, &json);
 	else
 		print_text(&l, &warnings, &problems);
-	if (s->json && cli_print(&text, &e) < 0)
-		return cli_fail(&e);
+	if (s->json && cli_print(&text, e) < 0)
+		return -1;
 	return exit_code(&l, &problems);
 }
 

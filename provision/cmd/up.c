@@ -468,11 +468,9 @@ int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 	return up_report(&u.rollout, e);
 }
 
-static int cmd_up(struct cli *cli)
+static int cmd_up(struct cli *cli, struct err *e)
 {
-	struct err e = ERR_INIT;
-
-	return up_run(cli->options, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
+	return up_run(cli->options, UP_KEEP, e);
 }
 
 const struct cli_cmd provision_cmd_up = {

@@ -34,11 +34,10 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-static int cmd_addresses(struct cli *cli)
+static int cmd_addresses(struct cli *cli, struct err *e)
 {
 	const struct address_flags *f = cli->options;
 	AUTO(recovery_clear) struct recovery r = RECOVERY_INIT;
-	struct err e = ERR_INIT;
 
 	r.command = RECOVERY_ADDRESSES;
 	r.session.events.json = f->json;
@@ -47,7 +46,8 @@ static int cmd_addresses(struct cli *cli)
 	r.locator = backup_flags_locator(&f->backups, false, print_notice);
 	r.accept_loss = f->backups.accept_loss;
 	r.explicit_target = true;
-	return addresses_run(&r, &f->steps, &e) == 0 ? 0 : cli_fail(&e);
+	/* The error precedes the steps that recovery_clear() reports. */
+	return addresses_run(&r, &f->steps, e) == 0 ? 0 : cli_fail(e);
 }
 
 const struct cli_cmd restore_cmd_addresses = {

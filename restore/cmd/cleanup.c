@@ -68,29 +68,27 @@ static int clean_all(struct recovery *r, struct err *e)
 	return failed == 0 ? 0 : fleet_failure(f, ~0U, e);
 }
 
-static int cmd_cleanup(struct cli *cli)
+static int cmd_cleanup(struct cli *cli, struct err *e)
 {
 	const struct cleanup_flags *s = cli->options;
 	const struct fleet_options o = { .changes = true };
-	struct recovery r = RECOVERY_INIT;
-	struct lock lock = LOCK_INIT;
-	struct err e = ERR_INIT;
-	int rc = cluster_flags_check_ssh(cli, &e);
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	AUTO(recovery_clear) struct recovery r = RECOVERY_INIT;
 
 	r.session.events.json = s->json;
-	if (rc == 0 && s->ssh.hosts != NULL)
-		rc = unmanaged_open(&r.unmanaged, &r.session, s->ssh.hosts,
-		                    s->ssh.lost, &o, &e);
-	else if (rc == 0)
-		rc = state_file_lock(s->cluster.file, &lock, &e) < 0 ? -1
-		     : session_open(&r.session, s->cluster.file, &o, &e);
-	if (rc == 0)
-		rc = recovery_inspect(&r, &e);
-	if (rc == 0)
-		rc = clean_all(&r, &e);
-	recovery_clear(&r);
-	lock_drop(&lock);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (cluster_flags_check_ssh(cli, e) < 0)
+		return -1;
+	if (s->ssh.hosts != NULL) {
+		if (unmanaged_open(&r.unmanaged, &r.session, s->ssh.hosts,
+		                   s->ssh.lost, &o, e) < 0)
+			return -1;
+	} else if (state_file_lock(s->cluster.file, &lock, e) < 0 ||
+	           session_open(&r.session, s->cluster.file, &o, e) < 0) {
+		return -1;
+	}
+	if (recovery_inspect(&r, e) < 0)
+		return -1;
+	return clean_all(&r, e);
 }
 
 const struct cli_cmd restore_cmd_cleanup = {

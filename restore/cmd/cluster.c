@@ -294,14 +294,13 @@ static int run_on_hosts(struct recovery *r, const struct recovery_flags *s,
 	                  : recovery_task_run(r, s, e);
 }
 
-static int run(const struct cli *cli, enum recovery_command command)
+static int run(const struct cli *cli, enum recovery_command command,
+               struct err *e)
 {
 	const struct restore_flags *f = cli->options;
 	const struct recovery_flags *s = &f->steps;
-	struct recovery r = RECOVERY_INIT;
-	struct lock lock = LOCK_INIT;
-	struct err e = ERR_INIT;
-	int rc = 0;
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	AUTO(recovery_clear) struct recovery r = RECOVERY_INIT;
 
 	r.session.events.json = f->json;
 	r.session.store = &f->store;
@@ -324,23 +323,21 @@ static int run(const struct cli *cli, enum recovery_command command)
 	if (s->snapshot == NULL && !s->abort && !s->discard &&
 	    !pitr_is_asked(&r.target) && s->target.timeline == NULL &&
 	    (s->ssh.hosts == NULL || (!f->explicit_target && !rebuilds(&r))))
-		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
-		             "needs a target: a snapshot, 'latest', --at TIME "
-		             "or --revision N");
-	else if (pitr_fix_time(&r.target, r.at, &e) < 0 ||
-	         cluster_flags_check_ssh(cli, &e) < 0 ||
-	         run_on_hosts(&r, s, &lock, &e) < 0)
-		rc = -1;
-	else if (!r.rehearses)
+		return err_set(e, ERR_USAGE, "no snapshot given; a restore "
+		               "needs a target: a snapshot, 'latest', --at "
+		               "TIME or --revision N");
+	if (pitr_fix_time(&r.target, r.at, e) < 0 ||
+	    cluster_flags_check_ssh(cli, e) < 0 ||
+	    run_on_hosts(&r, s, &lock, e) < 0)
+		return -1;
+	if (!r.rehearses)
 		finish(&r, s);
-	recovery_clear(&r);
-	lock_drop(&lock);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return 0;
 }
 
-static int cmd_cluster(struct cli *cli)
+static int cmd_cluster(struct cli *cli, struct err *e)
 {
-	return run(cli, RECOVERY_CLUSTER);
+	return run(cli, RECOVERY_CLUSTER, e);
 }
 
 const struct cli_cmd restore_cmd_cluster = {
@@ -369,19 +366,16 @@ const struct cli_cmd restore_cmd_cluster = {
 	.run = cmd_cluster,
 };
 
-static int cmd_rebuild(struct cli *cli)
+static int cmd_rebuild(struct cli *cli, struct err *e)
 {
 	const struct restore_flags *f = cli->options;
-	struct err e = ERR_INIT;
 
 	if (f->rehearse && f->steps.ssh.hosts == NULL)
-		(void)err_set(&e, ERR_USAGE, "--rehearse needs --ssh SPARE");
-	else if (!f->rehearse && (f->steps.keep || f->steps.discard))
-		(void)err_set(&e, ERR_USAGE, "--keep-copy and --discard need "
-		              "--rehearse");
-	else
-		return run(cli, RECOVERY_REBUILD);
-	return cli_fail(&e);
+		return err_set(e, ERR_USAGE, "--rehearse needs --ssh SPARE");
+	if (!f->rehearse && (f->steps.keep || f->steps.discard))
+		return err_set(e, ERR_USAGE, "--keep-copy and --discard need "
+		               "--rehearse");
+	return run(cli, RECOVERY_REBUILD, e);
 }
 
 const struct cli_cmd restore_cmd_rebuild = {

@@ -210,30 +210,29 @@ static void hint_move_aside(const struct data_dir_flags *s)
 		print_notice(b.data);
 }
 
-static int cmd_data_dir(struct cli *cli)
+static int cmd_data_dir(struct cli *cli, struct err *e)
 {
 	const struct data_dir_flags *s = cli->options;
 	struct data_dir_options o;
 	struct data_dir_report r = DATA_DIR_REPORT_INIT;
-	struct err e = ERR_INIT;
 	struct locator l = backup_flags_locator(&s->rewrite.backups,
 	                                        s->rewrite.quiet, print_notice);
-	int rc = read_flags(s, &o, &e);
+	int rc = read_flags(s, &o, e);
 
 	(void)interrupt_by_signal();
 	if (s->rewrite.quiet)
 		progress_disable();
 	if (rc == 0)
-		rc = locator_find(&l, cli->args[0], &o.backup, &e);
+		rc = locator_find(&l, cli->args[0], &o.backup, e);
 	if (rc == 0)
-		rc = data_dir_make(&o, &r, &e);
+		rc = data_dir_make(&o, &r, e);
 	locator_close(&l);
 	data_dir_report_warnings(&r.warnings);
 	if (rc == 0 && (s->rewrite.json || !s->rewrite.quiet))
-		rc = print(cli, &o, &r, &e);
+		rc = print(cli, &o, &r, e);
 	data_dir_report_close(&r);
-	rc = rc == 0 ? 0 : cli_fail(&e);
-	if (rc != 0 && e.kind == ERR_REFUSED && has_member(s->data_dir))
+	rc = rc == 0 ? 0 : cli_fail(e);
+	if (rc != 0 && e->kind == ERR_REFUSED && has_member(s->data_dir))
 		hint_move_aside(s);
 	interrupt_end();
 	return rc;

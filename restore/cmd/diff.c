@@ -272,7 +272,7 @@ static int run(struct diff *j, struct query_args *q, struct err *e)
 	return compare(j, e);
 }
 
-static int cmd_diff(struct cli *cli)
+static int cmd_diff(struct cli *cli, struct err *e)
 {
 	struct query_args q;
 	struct diff j = {
@@ -280,17 +280,16 @@ static int cmd_diff(struct cli *cli)
 		.d = { DATABASE_INIT, DATABASE_INIT },
 		.plain = { BUF_INIT(BUF_MAX_RPC), BUF_INIT(BUF_MAX_RPC) },
 	};
-	struct err e = ERR_INIT;
 	int rc;
 
 	query_args_split(&q, &j.f->query, 2, cli->n_args, cli->args);
-	rc = run(&j, &q, &e);
+	rc = run(&j, &q, e);
 	warn_undecrypted(&j);
 	object_diff_close(&j.fields);
 	secret_keys_clear(&j.keys);
 	for (int i = 0; i < 2; i++) {
 		if (rc == 0)
-			rc = database_done(&j.d[i], &e);
+			rc = database_done(&j.d[i], e);
 		database_close(&j.d[i]);
 		file_wipe(&j.plain[i]);
 	}
@@ -298,7 +297,7 @@ static int cmd_diff(struct cli *cli)
 		(void)printf("%zu added, %zu removed, %zu changed\n",
 		             j.count[ADDED], j.count[REMOVED],
 		             j.count[CHANGED]);
-	return query_args_finish(&q, rc, &e);
+	return query_args_finish(&q, rc, e);
 }
 
 const struct cli_cmd restore_cmd_diff = {

@@ -77,27 +77,26 @@ static int examine(struct diagnosis *d, const struct cli *cli,
 	                       found, e);
 }
 
-static int cmd_doctor(struct cli *cli)
+static int cmd_doctor(struct cli *cli, struct err *e)
 {
 	const struct doctor_flags *f = cli->options;
 	const struct diagnosis_flags *s = &f->what;
-	struct err e = ERR_INIT;
-	struct diagnosis *d = diagnosis_new(&e);
+	struct diagnosis *d = diagnosis_new(e);
 	struct distro_etcd found;
 	int rc = -1;
 
 	(void)interrupt_by_signal();
 	if (d != NULL &&
-	    (cli->program->is_legacy || check_options(s, cli, &e) == 0))
-		rc = examine(d, cli, &found, &e);
+	    (cli->program->is_legacy || check_options(s, cli, e) == 0))
+		rc = examine(d, cli, &found, e);
 	if (rc == 0 && !f->host_report) {
 		diagnosis_members(d);
 		diagnosis_advice(d);
 	}
 	if (rc == 0)
-		rc = diagnosis_print(d, f->json || f->host_report, &e);
+		rc = diagnosis_print(d, f->json || f->host_report, e);
 	if (rc < 0)
-		rc = cli_fail(&e);
+		rc = cli_fail(e);
 	diagnosis_free(d);
 	interrupt_end();
 	return rc;

@@ -326,7 +326,7 @@ static void print_outcome(const struct drill *j, bool passed)
 		             (double)(a->build_ms + a->start_ms) / 1000);
 }
 
-static int cmd_drill(struct cli *cli)
+static int cmd_drill(struct cli *cli, struct err *e)
 {
 	const struct cluster_drill_flags *s = cli->options;
 	const struct fleet_options o = {
@@ -334,7 +334,6 @@ static int cmd_drill(struct cli *cli)
 	};
 	const bool is_legacy = cli->program->is_legacy;
 	struct drill j = { .r = RECOVERY_INIT };
-	struct err e = ERR_INIT;
 	int rc = -1;
 
 	j.r.session.events.json = s->json;
@@ -345,24 +344,24 @@ static int cmd_drill(struct cli *cli)
 	j.r.locator = backup_flags_locator(&s->backups, s->quiet, print_notice);
 	j.r.command = RECOVERY_DRILL;
 	j.r.session.store = &s->store;
-	if (session_open(&j.r.session, s->cluster.file, &o, &e) == 0 &&
-	    choose_host(&j, s->host, &e) == 0 && prepare_host(&j, &e) == 0 &&
-	    member_find(&j.r.session, j.h, &j.etcd, &e) == 0 &&
-	    recovery_source_find(&j.r, s->snapshot, &e) == 0)
-		rc = drill_newest(&j, &e);
+	if (session_open(&j.r.session, s->cluster.file, &o, e) == 0 &&
+	    choose_host(&j, s->host, e) == 0 && prepare_host(&j, e) == 0 &&
+	    member_find(&j.r.session, j.h, &j.etcd, e) == 0 &&
+	    recovery_source_find(&j.r, s->snapshot, e) == 0)
+		rc = drill_newest(&j, e);
 	/* The snapshot may have been marked as damaged before. */
 	if (rc == 0 && j.r.ref.kind == BACKUP_NAME)
 		recovery_source_mark(&j.r, &j.r.from, NULL);
 	if (rc == 0 && j.failed == 0 && j.r.ref.kind == BACKUP_NEWEST)
-		rc = drill_changes(&j, &e);
+		rc = drill_changes(&j, e);
 	if (rc == 0 && (s->json || s->verbose || (is_legacy && !s->quiet)))
-		rc = print_result(&j, s->json, &e);
+		rc = print_result(&j, s->json, e);
 	if (rc == 0 && j.failed > 0)
-		rc = err_set(&e, ERR_CORRUPT,
+		rc = err_set(e, ERR_CORRUPT,
 		             "etcd cannot start from the newest snapshot; the "
 		             "newest usable one is '%s'", j.r.from.label);
 	recovery_clear(&j.r);
-	rc = rc == 0 ? 0 : cli_fail(&e);
+	rc = rc == 0 ? 0 : cli_fail(e);
 	if (!s->json && !s->quiet && !is_legacy)
 		print_outcome(&j, rc == 0);
 	return rc;

@@ -161,12 +161,11 @@ static int run(struct export *x, char **argv, struct err *e)
 	return s->rewrite.quiet && !s->rewrite.json ? 0 : print(x, o.output, e);
 }
 
-static int cmd_export(struct cli *cli)
+static int cmd_export(struct cli *cli, struct err *e)
 {
 	struct export x = {
 		.s = cli->options, .r = SNAPSHOT_EXPORT_REPORT_INIT,
 	};
-	struct err e = ERR_INIT;
 	int code;
 
 	(void)interrupt_by_signal();
@@ -174,7 +173,7 @@ static int cmd_export(struct cli *cli)
 		progress_disable();
 	x.locator = backup_flags_locator(&x.s->rewrite.backups,
 	                                 x.s->rewrite.quiet, print_notice);
-	code = run(&x, cli->args, &e) == 0 ? 0 : cli_fail(&e);
+	code = run(&x, cli->args, e) == 0 ? 0 : cli_fail(e);
 	locator_close(&x.locator);
 	k3s_bootstrap_clear_token(&x.token);
 	buf_close(&x.r.warnings);

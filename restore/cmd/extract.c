@@ -267,19 +267,18 @@ static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
 	       : err_wrap(e, "'%s'", file.label);
 }
 
-static int cmd_extract(struct cli *cli)
+static int cmd_extract(struct cli *cli, struct err *e)
 {
 	const struct extract_flags *s = cli->options;
 	struct locator l = backup_flags_locator(&s->backups, false,
 	                                        print_notice);
 	struct backup_ref ref;
-	struct err e = ERR_INIT;
 	int rc = 0;
 
 	(void)interrupt_by_signal();
-	if (locator_find(&l, cli->args[0], &ref, &e) < 0 ||
-	    unpack(s, &ref, cli->args[1], &e) < 0)
-		rc = cli_fail(&e);
+	if (locator_find(&l, cli->args[0], &ref, e) < 0 ||
+	    unpack(s, &ref, cli->args[1], e) < 0)
+		rc = cli_fail(e);
 	locator_close(&l);
 	interrupt_end();
 	return rc;

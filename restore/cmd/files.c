@@ -313,11 +313,10 @@ static void print_result(const struct repair *p)
 		             p->r.id);
 }
 
-static int cmd_files(struct cli *cli)
+static int cmd_files(struct cli *cli, struct err *e)
 {
 	const struct files_flags *f = cli->options;
 	struct repair p = { .f = f, .r = RECOVERY_INIT };
-	struct err e = ERR_INIT;
 	int rc;
 
 	p.facts.session = &p.r.session;
@@ -325,7 +324,7 @@ static int cmd_files(struct cli *cli)
 	p.r.session.dry_run = f->dry_run;
 	p.r.locator = backup_flags_locator(&f->backups, false, print_notice);
 	p.r.locator.lists_all = true;
-	rc = run(&p, &e);
+	rc = run(&p, e);
 	if (rc == 0)
 		print_result(&p);
 	for (size_t i = 0; p.hosts != NULL && i < p.r.session.c.count; i++) {
@@ -336,7 +335,7 @@ static int cmd_files(struct cli *cli)
 	node_backups_clear(&p.backups);
 	node_host_clear(&p.facts);
 	recovery_clear(&p.r);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc;
 }
 
 const struct cli_cmd restore_cmd_files = {

@@ -231,10 +231,11 @@ static int get(const struct query_flags *given, int argc, char **argv,
 	return query_args_finish(&q, rc, &e);
 }
 
-static int cmd_get(struct cli *cli)
+static int cmd_get(struct cli *cli, struct err *e)
 {
 	struct get_flags *f = cli->options;
 
+	(void)e;
 	if (f->query.json)
 		f->output = OUTPUT_JSON;
 	if (f->output == OUTPUT_NAME || f->output == OUTPUT_WIDE)

@@ -420,7 +420,7 @@ static int print_json(const struct info *j, struct err *e)
 	return cli_print(&text, e);
 }
 
-static int cmd_info(struct cli *cli)
+static int cmd_info(struct cli *cli, struct err *e)
 {
 	struct info j = {
 		.s = cli->options, .d = DATABASE_INIT, .kinds = TALLY_INIT,
@@ -431,7 +431,6 @@ static int cmd_info(struct cli *cli)
 	};
 	struct locator l = backup_flags_locator(&j.s->backups, false,
 	                                        print_notice);
-	struct err e = ERR_INIT;
 	struct backup_ref ref;
 	char path[PATH_MAX];
 	int rc = 0;
@@ -440,28 +439,28 @@ static int cmd_info(struct cli *cli)
 	j.d.in.target = j.s->target;
 	j.d.in.reports_losses = true;
 	j.d.needs_summary = true;
-	if (kube_minor_wanted(j.s->for_version, &j.minor, &e) < 0 ||
-	    locator_find(&l, cli->args[0], &ref, &e) < 0 ||
-	    database_open(&j.d, &ref, &o, print_notice, &e) < 0 ||
-	    count(&j, &e) < 0 || database_check(&j.d, &e) < 0 ||
-	    read_entry(&j, &e) < 0)
+	if (kube_minor_wanted(j.s->for_version, &j.minor, e) < 0 ||
+	    locator_find(&l, cli->args[0], &ref, e) < 0 ||
+	    database_open(&j.d, &ref, &o, print_notice, e) < 0 ||
+	    count(&j, e) < 0 || database_check(&j.d, e) < 0 ||
+	    read_entry(&j, e) < 0)
 		rc = -1;
 	else if (j.s->json)
-		rc = print_json(&j, &e);
+		rc = print_json(&j, e);
 	else
 		print_text(&j);
 	if (rc == 0 && !j.s->json && j.d.in.form == FILE_TYPE_DB_BARE)
 		(void)printf("\nto recover etcd from a member's database file, "
 		             "see %s\n", doc_hint_path(path));
 	(void)fflush(stdout);
-	if (rc == 0 && check_errors_check(&j.d.in.member.losses, &e) < 0)
-		rc = err_wrap(&e, "'%s'", j.d.in.path);
+	if (rc == 0 && check_errors_check(&j.d.in.member.losses, e) < 0)
+		rc = err_wrap(e, "'%s'", j.d.in.path);
 	tally_clear(&j.kinds);
 	tally_clear(&j.spaces);
 	tally_clear(&j.unknown);
 	database_close(&j.d);
 	locator_close(&l);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc;
 }
 
 const struct cli_cmd restore_cmd_info = {

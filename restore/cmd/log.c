@@ -442,8 +442,9 @@ int log_show(const struct query_flags *s, bool patch, int argc, char **argv)
 	return show(&f, argc, argv);
 }
 
-static int cmd_log(struct cli *cli)
+static int cmd_log(struct cli *cli, struct err *e)
 {
+	(void)e;
 	return show(cli->options, cli->n_args, cli->args);
 }
 

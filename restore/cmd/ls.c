@@ -306,10 +306,11 @@ int ls_print(const struct query_flags *s, bool names_only, bool no_headers)
 	return query_each_run(s, s->cli->n_args, s->cli->args, list, &f);
 }
 
-static int cmd_ls(struct cli *cli)
+static int cmd_ls(struct cli *cli, struct err *e)
 {
 	struct ls_flags *f = cli->options;
 
+	(void)e;
 	f->query.json |= f->output == OUTPUT_JSON;
 	return query_each_run(&f->query, cli->n_args, cli->args, list, f);
 }

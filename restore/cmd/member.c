@@ -228,18 +228,16 @@ static int list_with_ssh(const struct member_flags *s, struct err *e)
 }
 
 /* With a cluster.yml, `cluster status` runs instead. */
-static int cmd_member_list(struct cli *cli)
+static int cmd_member_list(struct cli *cli, struct err *e)
 {
 	struct member_flags s = *(const struct member_flags *)cli->options;
 	struct distro_etcd local;
-	struct err e = ERR_INIT;
 	int rc;
 
 	if (s.ssh.hosts != NULL)
-		rc = list_with_ssh(&s, &e);
-	else if ((rc = choose_members(cli, &s, &local, false, &e)) == 0)
-		rc = member_replace_list(&s.direct, &e);
-	return rc < 0 ? cli_fail(&e) : rc;
+		return list_with_ssh(&s, e);
+	rc = choose_members(cli, &s, &local, false, e);
+	return rc == 0 ? member_replace_list(&s.direct, e) : rc;
 }
 
 const struct cli_cmd restore_cmd_member_list = {
@@ -256,21 +254,18 @@ const struct cli_cmd restore_cmd_member_list = {
 	.run = cmd_member_list,
 };
 
-static int cmd_member_replace(struct cli *cli)
+static int cmd_member_replace(struct cli *cli, struct err *e)
 {
 	struct member_flags s = *(const struct member_flags *)cli->options;
 	struct distro_etcd local;
-	struct err e = ERR_INIT;
-	int rc = cluster_flags_check_ssh(cli, &e);
+	int rc;
 
-	if (rc == 0)
-		rc = s.ssh.hosts != NULL ? 1
-		     : choose_members(cli, &s, &local, true, &e);
+	if (cluster_flags_check_ssh(cli, e) < 0)
+		return -1;
+	rc = s.ssh.hosts != NULL ? 1 : choose_members(cli, &s, &local, true, e);
 	if (rc == 1)
-		rc = replace_on_host(&s, cli->args[0], &e);
-	else if (rc == 0)
-		rc = member_replace(&s.direct, cli->args[0], &e);
-	return rc < 0 ? cli_fail(&e) : rc;
+		return replace_on_host(&s, cli->args[0], e);
+	return rc == 0 ? member_replace(&s.direct, cli->args[0], e) : -1;
 }
 
 const struct cli_cmd restore_cmd_member_replace = {
@@ -310,25 +305,21 @@ static int refuse(const struct member_flags *s, bool has_file, struct err *e)
 	                "members with --cacert, --cert and --key");
 }
 
-static int cmd_member(struct cli *cli)
+static int cmd_member(struct cli *cli, struct err *e)
 {
 	const struct member_flags *s = cli->options;
 	bool has_file = access(s->cluster.file, F_OK) == 0;
 	const char *which = cli->n_args > 0 ? cli->args[0] : s->host;
-	struct err e = ERR_INIT;
-	int rc;
 
-	if (cluster_flags_check_ssh(cli, &e) < 0)
-		rc = -1;
-	else if (s->ssh.hosts != NULL || (cli->n_args == 0 && has_file))
-		rc = replace_on_host(s, which, &e);
-	else if (s->direct.etcd.endpoints == NULL)
-		rc = refuse(s, has_file, &e);
-	else if (which == NULL)
-		rc = member_replace_list(&s->direct, &e);
-	else
-		rc = member_replace(&s->direct, which, &e);
-	return rc < 0 ? cli_fail(&e) : rc;
+	if (cluster_flags_check_ssh(cli, e) < 0)
+		return -1;
+	if (s->ssh.hosts != NULL || (cli->n_args == 0 && has_file))
+		return replace_on_host(s, which, e);
+	if (s->direct.etcd.endpoints == NULL)
+		return refuse(s, has_file, e);
+	if (which == NULL)
+		return member_replace_list(&s->direct, e);
+	return member_replace(&s->direct, which, e);
 }
 
 const struct cli_cmd restore_cmd_member = {

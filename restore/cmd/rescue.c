@@ -308,7 +308,7 @@ static int find_snapshots(struct locator *l, int argc, char **argv,
 	return 0;
 }
 
-static int cmd_rescue(struct cli *cli)
+static int cmd_rescue(struct cli *cli, struct err *e)
 {
 	struct rescue_flags *s = cli->options;
 	struct snapshot_file *stored = calloc((size_t)cli->n_args,
@@ -321,15 +321,14 @@ static int cmd_rescue(struct cli *cli)
 	struct locator l = backup_flags_locator(&s->backups, false,
 	                                        print_notice);
 	struct rescue *r = NULL;
-	struct err e = ERR_INIT;
 	int code = 0;
 
 	s->cli = cli;
 	(void)interrupt_by_signal();
 	if (find_snapshots(&l, cli->n_args, cli->args, stored, &options,
-	                   &e) < 0 ||
-	    run(s, &options, &r, &e) < 0)
-		code = cli_fail(&e);
+	                   e) < 0 ||
+	    run(s, &options, &r, e) < 0)
+		code = cli_fail(e);
 	rescue_free(r);
 	locator_close(&l);
 	free(stored);

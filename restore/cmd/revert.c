@@ -111,30 +111,29 @@ static int add_selection(const struct query_flags *s, int argc, char **argv,
 }
 
 /* All selections form one plan, so that a conflict in one stops them all. */
-static int revert_objects(const struct revert_flags *f, int argc, char **argv)
+static int revert_objects(const struct revert_flags *f, int argc, char **argv,
+                          struct err *e)
 {
 	struct selections all = { .undo = f->undo };
 	struct pitr end = { .at = f->undo.until };
 	char at[CLOCK_TEXT], until[CLOCK_TEXT];
 	struct query_flags s = f->query;
-	struct err e = ERR_INIT;
 	int code;
 
 	/* A relative time must not move between the selections. */
-	if (pitr_fix_time(&s.target, at, &e) < 0 ||
-	    pitr_fix_time(&end, until, &e) < 0)
-		return cli_fail(&e);
+	if (pitr_fix_time(&s.target, at, e) < 0 ||
+	    pitr_fix_time(&end, until, e) < 0)
+		return -1;
 	if (end.at == until)
 		all.undo.until = until;
 	code = query_each_run(&s, argc, argv, add_selection, &all);
-	if (code == 0 && all.plan.s.cli != NULL &&
-	    revert_run(&all.plan, &e) < 0)
-		code = cli_fail(&e);
+	if (code == 0 && all.plan.s.cli != NULL && revert_run(&all.plan, e) < 0)
+		code = -1;
 	revert_plan_clear(&all.plan);
 	return code;
 }
 
-static int cmd_revert(struct cli *cli)
+static int cmd_revert(struct cli *cli, struct err *e)
 {
 	struct revert_flags *f = cli->options;
 	int code;
@@ -142,7 +141,7 @@ static int cmd_revert(struct cli *cli)
 	if (keys_handle(KEYS_REVERT, &f->query, &f->undo, cli->n_args,
 	                cli->args, &code))
 		return code;
-	return revert_objects(f, cli->n_args, cli->args);
+	return revert_objects(f, cli->n_args, cli->args, e);
 }
 
 const struct cli_cmd restore_cmd_revert = {

@@ -631,11 +631,12 @@ static int undelete_one(const struct query_flags *s, int argc, char **argv,
 	return rc;
 }
 
-static int cmd_undelete(struct cli *cli)
+static int cmd_undelete(struct cli *cli, struct err *e)
 {
 	struct undelete_flags *f = cli->options;
 	int code;
 
+	(void)e;
 	if (keys_handle(KEYS_UNDELETE, &f->query, &f->undo, cli->n_args,
 	                cli->args, &code))
 		return code;

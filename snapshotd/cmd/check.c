@@ -554,15 +554,14 @@ static int report(const struct daemon_check_flags *f, struct err *e)
 	return 0;
 }
 
-static int cmd_check(struct cli *cli)
+static int cmd_check(struct cli *cli, struct err *e)
 {
 	struct daemon_check_flags *f = cli->options;
-	struct err e = ERR_INIT;
 
-	if (discovery_apply(&f->settings, &e) < 0)
-		return cli_fail(&e);
+	if (discovery_apply(&f->settings, e) < 0)
+		return -1;
 	discovery_print(&f->settings, f->json ? stderr : stdout);
-	return report(f, &e) == 0 ? 0 : cli_fail(&e);
+	return report(f, e);
 }
 
 const struct cli_cmd snapshotd_cmd_check = {

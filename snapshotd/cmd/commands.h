@@ -14,11 +14,11 @@ int check_given_files(const struct settings *s, struct err *e) MUST_USE;
 
 /* Print the result for one snapshot; a callback for consistency_wait.h. */
 void compare_print(const char *name, const struct sidecar_finding *f);
-/* Run `snapshot list` or `status` for this host, and return the exit code. */
-int list_print(const struct settings *s);
-int status_show(const struct settings *s);
-/* Run `status --ssh`, and return the exit code. */
-int status_ssh_run(const struct backup_flags *hosts, bool json);
+/* Run `snapshot list` or `status` for this host, or `status --ssh`.  Return the
+ * exit code, or -1. */
+int list_print(const struct settings *s, struct err *e);
+int status_show(const struct settings *s, struct err *e);
+int status_ssh_run(const struct backup_flags *hosts, bool json, struct err *e);
 /* Append the daemon's report to `out`, as text or JSON.  This blocks for up to
  * ten seconds, and fails only if there is no report. */
 int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,

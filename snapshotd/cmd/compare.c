@@ -64,8 +64,9 @@ static int check_result(const struct consistency_wait_result *r, bool json,
 	return 0;
 }
 
-static int compare(struct compare_flags *f, const char *arg, struct err *e)
+static int cmd_compare(struct cli *cli, struct err *e)
 {
+	struct compare_flags *f = cli->options;
 	int64_t wait_ms = f->wait_compare_ms > 0 ? f->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
 	AUTO(selection_close) struct selection sel = { 0 };
@@ -76,7 +77,7 @@ static int compare(struct compare_flags *f, const char *arg, struct err *e)
 		return -1;
 	discovery_report(&f->settings);
 	selection_init(&sel, &f->settings, NULL);
-	if (selection_find(&sel, arg, e) < 0)
+	if (selection_find(&sel, cli->args[0], e) < 0)
 		return -1;
 	if (sel.s.dest != NULL)
 		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
@@ -88,13 +89,6 @@ static int compare(struct compare_flags *f, const char *arg, struct err *e)
 	                         &r);
 	*e = r.err;
 	return r.ok ? check_result(&r, f->json, e) : -1;
-}
-
-static int cmd_compare(struct cli *cli)
-{
-	struct err e = ERR_INIT;
-
-	return compare(cli->options, cli->args[0], &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd snapshotd_cmd_compare = {

@@ -228,21 +228,20 @@ static int defrag_on_hosts(const struct defrag_flags *f, struct err *e)
 	return rc;
 }
 
-static int cmd_defrag(struct cli *cli)
+static int cmd_defrag(struct cli *cli, struct err *e)
 {
 	struct defrag_flags *f = cli->options;
-	struct err e = ERR_INIT;
 	int rc, errors;
 
 	if (!f->hosts.is_host || f->json || f->measure) {
-		rc = f->hosts.ssh != NULL ? defrag_on_hosts(f, &e)
-		                          : defrag_here(f, &e);
-		return rc == 0 ? 0 : on_hosts_fail(&f->hosts, &e);
+		rc = f->hosts.ssh != NULL ? defrag_on_hosts(f, e)
+		                          : defrag_here(f, e);
+		return rc == 0 ? 0 : on_hosts_fail(&f->hosts, e);
 	}
-	errors = on_hosts_merge_output(&e);
+	errors = on_hosts_merge_output(e);
 	if (errors < 0)
-		return cli_fail(&e);
-	return on_hosts_exit(errors, defrag_here(f, &e), &e);
+		return -1;
+	return on_hosts_exit(errors, defrag_here(f, e), e);
 }
 
 const struct cli_cmd snapshotd_cmd_defrag = {

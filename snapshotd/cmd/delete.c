@@ -338,32 +338,31 @@ static int find_store(struct deletion *d, const struct cli *cli, struct err *e)
 	return 0;
 }
 
-static int cmd_delete(struct cli *cli)
+static int cmd_delete(struct cli *cli, struct err *e)
 {
 	struct deletion d = {
 		.f = cli->options, .s = &d.sel.s, .repo = REPOSITORY_INIT,
 		.scope = PRUNE_SCOPE_INIT,
 	};
 	const struct settings *s = d.s;
-	struct err e = ERR_INIT;
 	int rc;
 
 	selection_init(&d.sel, &d.f->settings, NULL);
-	rc = find_store(&d, cli, &e);
+	rc = find_store(&d, cli, e);
 	d.where = repository_name(s);
 	if (rc == 0 && s->dest != NULL)
-		rc = check_destination(s, &e);
+		rc = check_destination(s, e);
 	else if (rc == 0 && !d.f->dry_run)
 		rc = repository_lock(&d.repo.lock, s->dir, REPOSITORY_PRUNE,
-		                     &e);
+		                     e);
 	if (rc == 0)
-		rc = run(&d, cli->n_args, cli->args, &e);
+		rc = run(&d, cli->n_args, cli->args, e);
 	free(d.chosen);
 	strvec_clear(&d.files);
 	prune_scope_clear(&d.scope);
 	repository_close(&d.repo);
 	selection_close(&d.sel);
-	return rc == 0 ? 0 : cli_fail(&e);
+	return rc;
 }
 
 const struct cli_cmd snapshotd_cmd_delete = {

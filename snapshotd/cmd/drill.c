@@ -174,7 +174,7 @@ static void print_outcome(const struct drill_result *r, bool passed)
 	(void)putchar('\n');
 }
 
-static int cmd_drill(struct cli *cli)
+static int cmd_drill(struct cli *cli, struct err *e)
 {
 	const struct drill_flags *f = cli->options;
 	const struct settings *s = &f->settings;
@@ -182,7 +182,7 @@ static int cmd_drill(struct cli *cli)
 	struct drill_result r = { .err = ERR_INIT, .findings = &findings };
 	const char *name = cli->args[0];
 	struct progress bar;
-	struct err why = ERR_INIT, e = ERR_INIT;
+	struct err why = ERR_INIT;
 	bool passed;
 	int code;
 
@@ -194,8 +194,8 @@ static int cmd_drill(struct cli *cli)
 	passed = drill_record_outcome(&r, &why) == 0;
 	if (r.ok && !f->json && !s->quiet)
 		print(&r, f->verbose || cli->program->is_legacy);
-	else if (r.ok && f->json && print_json(&r, passed, &e) < 0)
-		return cli_fail(&e);
+	else if (r.ok && f->json && print_json(&r, passed, e) < 0)
+		return -1;
 	(void)fflush(stdout);           /* the result precedes the warning */
 	if (findings.receipt_error.kind != ERR_NONE) {
 		err_join_hints(&findings.receipt_error);

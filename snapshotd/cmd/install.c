@@ -122,7 +122,7 @@ static int run_request(struct install_flags *f, struct install_input *in,
 	const int errors = on_hosts_merge_output(e);
 
 	if (errors < 0)
-		return cli_fail(e);
+		return -1;
 	return on_hosts_exit(errors, install_here(f, in, e), e);
 }
 
@@ -141,18 +141,16 @@ static int check_health(const struct settings *s, struct err *e)
 	return err_hint(e, "see 'lifeboat status'");
 }
 
-/* Return the exit code, which does not depend on the output format. */
+/* Return the exit code, which does not depend on the output format, or -1. */
 static int report_state(struct install_flags *f, struct err *e)
 {
 	struct settings *s = &f->settings;
 	const bool listens = strcmp(s->listen, "off") != 0;
 
 	if (f->json)
-		return listens && check_health(s, e) < 0 ? cli_fail(e) : 0;
+		return listens ? check_health(s, e) : 0;
 	(void)printf("\n");
-	if (listens)
-		return status_show(s);
-	return list_print(s);
+	return listens ? status_show(s, e) : list_print(s, e);
 }
 
 static void report_end(bool json, bool dry_run)
@@ -169,14 +167,16 @@ static int run_locally(struct install_flags *f, struct install_input *in,
 	int code;
 
 	if (rc < 0)
-		return cli_fail(e);
+		return -1;
 	if (rc == 0 && f->dry_run)
 		return 0;
 	if (rc == 0 && install_signing_record(in, f, e) < 0)
-		return cli_fail(e);
+		return -1;
 	code = report_state(f, e);
+	if (code < 0)
+		code = cli_fail(e);     /* the summary still follows */
 	if (rc == 0 && install_summary_print(in, f, e) < 0)
-		return cli_fail(e);
+		return -1;
 	if (f->key_file != NULL)
 		warnx("warning: the age key '%s' would be lost with this host; "
 		      "move it to another machine", f->key_file);
@@ -285,28 +285,26 @@ static int run_with_ssh(const struct install_flags *f, struct install_input *in,
 	if (install_on_hosts(f, in, e) < 0 ||
 	    (!f->dry_run && (install_signing_record(in, f, e) < 0 ||
 	                     install_summary_print(in, f, e) < 0)))
-		return cli_fail(e);
+		return -1;
 	return 0;
 }
 
-static int cmd_install(struct cli *cli)
+static int cmd_install(struct cli *cli, struct err *e)
 {
-	struct install_input in = INSTALL_INPUT_INIT;
+	AUTO(install_input_clear) struct install_input in = INSTALL_INPUT_INIT;
 	struct install_flags *f = cli->options;
-	struct err e = ERR_INIT;
 	int code;
 
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
 	(void)umask(022);
-	if (install_input_read(&in, f, &e) < 0)
-		code = cli_fail(&e);
-	else if (f->is_request)
-		code = run_request(f, &in, &e);
+	if (install_input_read(&in, f, e) < 0)
+		return -1;
+	if (f->is_request)
+		code = run_request(f, &in, e);
 	else if (f->ssh != NULL)
-		code = run_with_ssh(f, &in, &e);
+		code = run_with_ssh(f, &in, e);
 	else
-		code = run_locally(f, &in, &e);
-	install_input_clear(&in);
+		code = run_locally(f, &in, e);
 	if (code == 0)
 		report_end(f->json, f->dry_run);
 	return code;
@@ -390,18 +388,17 @@ static int uninstall_all(const struct uninstall_flags *f, struct err *e)
 	               fleet->count);
 }
 
-static int cmd_uninstall(struct cli *cli)
+static int cmd_uninstall(struct cli *cli, struct err *e)
 {
 	const struct uninstall_flags *f = cli->options;
-	struct err e = ERR_INIT;
 	int rc;
 
 	if (f->hosts.ssh != NULL)
-		rc = uninstall_all(f, &e);
+		rc = uninstall_all(f, e);
 	else
-		rc = install_host_remove(&f->settings, f->json, f->dry_run, &e);
+		rc = install_host_remove(&f->settings, f->json, f->dry_run, e);
 	if (rc < 0)
-		return on_hosts_fail(&f->hosts, &e);
+		return on_hosts_fail(&f->hosts, e);
 	report_end(f->json, f->dry_run);
 	return 0;
 }

@@ -61,8 +61,9 @@ static int print(const char *recipient, const struct age_keys *signers,
 	return cli_json_print(&o, e);
 }
 
-static int create(const struct key_flags *f, struct err *e)
+static int cmd_create(struct cli *cli, struct err *e)
 {
+	const struct key_flags *f = cli->options;
 	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
 	AUTO(age_key_clear) struct age_keys recipients = AGE_KEYS_INIT;
 	AUTO(age_key_clear) struct age_keys signers = AGE_KEYS_INIT;
@@ -85,13 +86,6 @@ static int create(const struct key_flags *f, struct err *e)
 		            age_signer_format(key.public, recipient));
 	age_key_format(recipients.list[0], recipient);
 	return print(recipient, &signers, f->json, e);
-}
-
-static int cmd_create(struct cli *cli)
-{
-	struct err e = ERR_INIT;
-
-	return create(cli->options, &e) < 0 ? cli_fail(&e) : 0;
 }
 
 const struct cli_cmd snapshotd_cmd_key_create = {

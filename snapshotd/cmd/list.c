@@ -419,26 +419,23 @@ static void set_location(struct settings *s, char *where)
 	}
 }
 
-static int run(const struct list_flags *f, char *where, bool is_legacy)
+static int run(const struct list_flags *f, char *where, bool is_legacy,
+               struct err *e)
 {
+	AUTO(selection_close) struct selection sel = { 0 };
 	struct settings s = f->settings;
-	struct err e = ERR_INIT;
-	struct selection sel;
-	int rc;
 
 	if (where != NULL)
 		set_location(&s, where);
 	selection_init(&sel, &s, &f->backups);
-	rc = selection_find(&sel, NULL, &e);
-	if (rc == 0)
-		rc = list(&sel.s, sel.ref.set, f->json, is_legacy, &e);
-	selection_close(&sel);
-	return rc == 0 ? 0 : cli_fail(&e);
+	if (selection_find(&sel, NULL, e) < 0)
+		return -1;
+	return list(&sel.s, sel.ref.set, f->json, is_legacy, e);
 }
 
-int list_print(const struct settings *s)
+int list_print(const struct settings *s, struct err *e)
 {
-	return run(&(struct list_flags){ .settings = *s }, NULL, false);
+	return run(&(struct list_flags){ .settings = *s }, NULL, false, e);
 }
 
 static int check_location(const struct cli *cli, struct err *e)
@@ -451,9 +448,9 @@ static int check_location(const struct cli *cli, struct err *e)
 	               cli->args[0], other);
 }
 
-static int cmd_list(struct cli *cli)
+static int cmd_list(struct cli *cli, struct err *e)
 {
-	return run(cli->options, cli->args[0], cli->program->is_legacy);
+	return run(cli->options, cli->args[0], cli->program->is_legacy, e);
 }
 
 const struct cli_cmd snapshotd_cmd_list = {

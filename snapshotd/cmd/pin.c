@@ -143,23 +143,22 @@ static int set_pin(const struct selection *sel, bool pinned, bool json,
 	return 0;
 }
 
-static int set_pins(const struct cli *cli, bool pinned)
+static int set_pins(const struct cli *cli, bool pinned, struct err *e)
 {
 	const struct pin_flags *f = cli->options;
-	struct err e = ERR_INIT;
 	AUTO(selection_close) struct selection sel = { 0 };
 
 	selection_init(&sel, &f->settings, NULL);
 	for (int i = 0; i < cli->n_args; i++)
-		if (selection_find_snapshot(&sel, cli->args[i], &e) < 0 ||
-		    set_pin(&sel, pinned, f->json, &e) < 0)
-			return cli_fail(&e);
+		if (selection_find_snapshot(&sel, cli->args[i], e) < 0 ||
+		    set_pin(&sel, pinned, f->json, e) < 0)
+			return -1;
 	return 0;
 }
 
-static int cmd_pin(struct cli *cli)
+static int cmd_pin(struct cli *cli, struct err *e)
 {
-	return set_pins(cli, true);
+	return set_pins(cli, true, e);
 }
 
 const struct cli_cmd snapshotd_cmd_pin = {
@@ -172,9 +171,9 @@ const struct cli_cmd snapshotd_cmd_pin = {
 	.run = cmd_pin,
 };
 
-static int cmd_unpin(struct cli *cli)
+static int cmd_unpin(struct cli *cli, struct err *e)
 {
-	return set_pins(cli, false);
+	return set_pins(cli, false, e);
 }
 
 const struct cli_cmd snapshotd_cmd_unpin = {

@@ -129,8 +129,9 @@ static int check_complete(const struct catalog *list, struct err *e)
 	return 0;
 }
 
-static int prune(const struct prune_flags *f, struct err *e)
+static int cmd_prune(struct cli *cli, struct err *e)
 {
+	const struct prune_flags *f = cli->options;
 	const struct settings *s = &f->settings;
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	AUTO(prune_plan_clear) struct prune_plan plan = PRUNE_PLAN_INIT;
@@ -151,13 +152,6 @@ static int prune(const struct prune_flags *f, struct err *e)
 	else if (print_json(&plan, e) < 0)
 		return -1;
 	return check_complete(&repo.list, e);
-}
-
-static int cmd_prune(struct cli *cli)
-{
-	struct err e = ERR_INIT;
-
-	return prune(cli->options, &e) == 0 ? 0 : cli_fail(&e);
 }
 
 const struct cli_cmd snapshotd_cmd_prune = {

@@ -245,7 +245,7 @@ static int start(struct daemon *d, struct err *e)
 	return directory_read(d, e);
 }
 
-static int cmd_run(struct cli *cli)
+static int cmd_run(struct cli *cli, struct err *e)
 {
 	struct daemon d = {
 		.settings = cli->options, .metrics.grace_s = METRICS_GRACE_S,
@@ -254,8 +254,7 @@ static int cmd_run(struct cli *cli)
 		.snapshot.state = { .good = SCHEDULE_NEVER,
 		                    .attempt = SCHEDULE_NEVER },
 	};
-	struct err e = ERR_INIT;
-	const int rc = start(&d, &e);
+	const int rc = start(&d, e);
 	int exit_code = 0;
 
 	if (rc == 0) {
@@ -264,7 +263,7 @@ static int cmd_run(struct cli *cli)
 			exit_code = once_run(&d);
 		else
 			loop(&d);
-		(void)notify_stopping(&d.notify, &e);
+		(void)notify_stopping(&d.notify, e);
 		task_stop(&d, TASK_SNAPSHOT);
 		stop_background_tasks(&d);
 		if (!d.settings->once)
@@ -278,7 +277,7 @@ static int cmd_run(struct cli *cli)
 	notify_close(&d.notify);
 	lock_drop(&d.lock);
 	fd_close(&d.signals);
-	return rc == 0 ? exit_code : cli_fail(&e);
+	return rc == 0 ? exit_code : -1;
 }
 
 const struct cli_cmd snapshotd_cmd_run = {

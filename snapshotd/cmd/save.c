@@ -190,15 +190,14 @@ static int find_existing(const struct settings *s, const char *name,
 	return 0;
 }
 
-static int copy_existing(const struct save_flags *f)
+static int copy_existing(const struct save_flags *f, struct err *e)
 {
 	AUTO(take_clear) struct take_result r = TAKE_RESULT_INIT;
-	struct err e = ERR_INIT;
 
-	if (find_existing(&f->settings, f->name, &r, &e) < 0)
-		return cli_fail(&e);
+	if (find_existing(&f->settings, f->name, &r, e) < 0)
+		return -1;
 	warn_about_copies(&f->settings);
-	return copy_to_destinations(&f->settings, &r, &e) ? cli_fail(&e) : 0;
+	return copy_to_destinations(&f->settings, &r, e);
 }
 
 static void hint_copy(const struct settings *s, const char *name, struct err *e)
@@ -502,24 +501,23 @@ static int save_and_copy(struct save_flags *f, struct err *e)
 	return differs ? fail_diverged(r.manifest.verdict, e) : 0;
 }
 
-static int cmd_save(struct cli *cli)
+static int cmd_save(struct cli *cli, struct err *e)
 {
 	struct save_flags *f = cli->options;
 	const struct settings *s = &f->settings;
-	struct err e = ERR_INIT;
 	int rc;
 
 	if (f->hosts.ssh != NULL)
-		return save_on_hosts(f, &e) < 0 ? cli_fail(&e) : 0;
+		return save_on_hosts(f, e);
 	if (s->low_priority)
 		priority_lowest();
 	if (s->quiet)
 		progress_disable();
 	if (f->copy_only)
-		return copy_existing(f);
-	rc = save_and_copy(f, &e);
-	send_ping(s, rc == 0 ? NULL : &e);
-	return rc == 0 ? 0 : on_hosts_fail(&f->hosts, &e);
+		return copy_existing(f, e);
+	rc = save_and_copy(f, e);
+	send_ping(s, rc == 0 ? NULL : e);
+	return rc == 0 ? 0 : on_hosts_fail(&f->hosts, e);
 }
 
 const struct cli_cmd snapshotd_cmd_save = {

@@ -231,18 +231,17 @@ static void print_others(const struct other_tools *others, struct buf *b)
 	status_print_line(b, "next", other_tools_next(others, text));
 }
 
-/* Read and report the backups in s->dest.  Returns the exit code. */
-static int status_destination_run(const struct status_flags *f)
+/* Read and report the backups in s->dest.  Returns the exit code, or -1. */
+static int status_destination_run(const struct status_flags *f, struct err *e)
 {
 	struct metrics_destination d = { .checked = 0 };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct err e = ERR_INIT;
 	struct other_tools others = { .snapshots = 0 };
 	struct health h;
 
-	if (read_destination(&f->settings, &d, &h, &others, &e) < 0)
-		return cli_fail(&e);
+	if (read_destination(&f->settings, &d, &h, &others, e) < 0)
+		return -1;
 	if (f->json) {
 		jsonout_object(&o, NULL);
 		status_json_destination(&d, &h, d.checked, &o);
@@ -254,19 +253,19 @@ static int status_destination_run(const struct status_flags *f)
 		print_report(&d, &h, &text);
 		print_others(&others, &text);
 	}
-	return status_table_finish(&text, h.ok);
+	return status_table_finish(&text, h.ok, e);
 }
 
-static int run(const struct status_flags *f)
+static int run(const struct status_flags *f, struct err *e)
 {
-	struct err why = ERR_INIT, e = ERR_INIT;
+	struct err why = ERR_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	bool healthy = false;
 
 	if (f->backups.ssh != NULL)
-		return status_ssh_run(&f->backups, f->json);
+		return status_ssh_run(&f->backups, f->json, e);
 	if (f->settings.dest != NULL)
-		return status_destination_run(f);
+		return status_destination_run(f, e);
 	if (status_daemon_fetch(&f->settings, f->json, &text, &healthy,
 	                        &why) == 0) {
 		(void)printf("%s", text.data == NULL ? "" : text.data);
@@ -275,18 +274,17 @@ static int run(const struct status_flags *f)
 	if (!f->json)
 		(void)printf("%-10s unreachable: %s\n", "daemon",
 		             ERR_TEXT(&why));
-	(void)print_from_directory(f, &why, &e);
-	return cli_fail(&e);
+	return print_from_directory(f, &why, e);
 }
 
-int status_show(const struct settings *s)
+int status_show(const struct settings *s, struct err *e)
 {
-	return run(&(struct status_flags){ .settings = *s });
+	return run(&(struct status_flags){ .settings = *s }, e);
 }
 
-static int cmd_status(struct cli *cli)
+static int cmd_status(struct cli *cli, struct err *e)
 {
-	return run(cli->options);
+	return run(cli->options, e);
 }
 
 const struct cli_cmd snapshotd_cmd_status = {

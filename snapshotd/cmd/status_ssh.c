@@ -349,7 +349,7 @@ static int collect(struct report *r, struct fleet *f, struct err *e)
 	return strvec_check(&r->warnings, e);
 }
 
-int status_ssh_run(const struct backup_flags *hosts, bool json)
+int status_ssh_run(const struct backup_flags *hosts, bool json, struct err *e)
 {
 	const struct fleet_options options = {
 		.accept_new = hosts->accept_new_hosts,
@@ -358,19 +358,16 @@ int status_ssh_run(const struct backup_flags *hosts, bool json)
 	struct report r = { .warnings = STRVEC_INIT };
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct session session = SESSION_INIT;
-	struct err e = ERR_INIT;
-	int code;
+	int code = -1;
 
-	if (unmanaged_connect(&session, hosts->ssh, &options, &e) < 0 ||
-	    collect(&r, &session.fleet, &e) < 0) {
-		code = cli_fail(&e);
+	if (unmanaged_connect(&session, hosts->ssh, &options, e) < 0 ||
+	    collect(&r, &session.fleet, e) < 0)
 		goto out;
-	}
 	if (json)
 		print_json(&r, &text);
 	else
 		print_text(&r, &text);
-	code = status_table_finish(&text, r.failing == 0);
+	code = status_table_finish(&text, r.failing == 0, e);
 out:
 	for (size_t i = 0; r.answers != NULL && i < session.fleet.count; i++)
 		json_free(r.answers[i]);

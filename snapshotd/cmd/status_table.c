@@ -46,11 +46,9 @@ void status_table_print(struct strvec *cells, struct buf *b)
 	strvec_clear(cells);
 }
 
-int status_table_finish(struct buf *report, bool is_healthy)
+int status_table_finish(struct buf *report, bool is_healthy, struct err *e)
 {
-	struct err e = ERR_INIT;
-
-	if (cli_print(report, &e) < 0)
-		return cli_fail(&e);
+	if (cli_print(report, e) < 0)
+		return -1;
 	return is_healthy ? 0 : err_exit_code(ERR_REMOTE);
 }

@@ -13,5 +13,5 @@ void status_table_add(struct strvec *cells, const char *text);
 void status_table_add_age(struct strvec *cells, int64_t wall, int64_t now);
 /* Append the aligned table and an empty line, and clear `cells`. */
 void status_table_print(struct strvec *cells, struct buf *b);
-/* Print the whole report, close it, and return the exit code. */
-int status_table_finish(struct buf *report, bool is_healthy);
+/* Print the whole report, close it, and return the exit code or -1. */
+int status_table_finish(struct buf *report, bool is_healthy, struct err *e);

@@ -487,10 +487,9 @@ static int check_file(struct batch *b, const char *arg, struct err *e)
 }
 
 /* Returns the exit code. */
-static int run(struct batch *b, int argc, char **argv)
+static int run(struct batch *b, int argc, char **argv, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT((size_t)64 << 20);
-	struct err e = ERR_INIT;
 	int rc = 0;
 
 	if (b->s->settings.quiet)
@@ -500,15 +499,15 @@ static int run(struct batch *b, int argc, char **argv)
 	b->out = (struct jsonout)JSONOUT_INIT(&text, 1);
 	jsonout_list(&b->out, NULL);
 	for (int i = 0; i < argc && *b->stop == 0; i++)
-		if (b->check(b, argv[i], &e) < 0) {
-			fail_snapshot(b, argv[i], &e);
+		if (b->check(b, argv[i], e) < 0) {
+			fail_snapshot(b, argv[i], e);
 			b->checked++;
 		}
 	if (argc == 0)
-		rc = b->check(b, NULL, &e);
+		rc = b->check(b, NULL, e);
 	jsonout_end(&b->out);
-	if (rc < 0 || (b->s->json && cli_print(&text, &e) < 0))
-		fail(b, NULL, &e);
+	if (rc < 0 || (b->s->json && cli_print(&text, e) < 0))
+		fail(b, NULL, e);
 	(void)fflush(stdout);
 	print_names(b, &b->unchecked,
 	            "could not be checked, and need another run");
@@ -519,23 +518,22 @@ static int run(struct batch *b, int argc, char **argv)
 	return err_exit_code(b->worst);
 }
 
-static int cmd_verify(struct cli *cli)
+static int cmd_verify(struct cli *cli, struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys keys = AGE_KEYS_INIT;
 	struct batch b = {
 		.s = cli->options, .check = check_argument,
 		.stop = &settings_stop,
 	};
-	struct err e = ERR_INIT;
 
 	/* A bad key file is one error, and not one for each snapshot. */
 	if (b.s->backups.identity != NULL &&
-	    age_key_read(&keys, b.s->backups.identity, &e) < 0)
-		return cli_fail(&e);
+	    age_key_read(&keys, b.s->backups.identity, e) < 0)
+		return -1;
 	b.is_verbose = b.s->verbose || cli->program->is_legacy;
 	selection_init(&b.sel, &b.s->settings, &b.s->backups);
 	b.sel.locator.stored_only = false;
-	return run(&b, cli->n_args, cli->args);
+	return run(&b, cli->n_args, cli->args, e);
 }
 
 const struct cli_cmd snapshotd_cmd_verify = {
@@ -554,7 +552,7 @@ const struct cli_cmd snapshotd_cmd_verify = {
 
 /* For `lifeboat-restore verify`, each argument selects one snapshot file, and
  * the change log is not checked. */
-static int cmd_verify_files(struct cli *cli)
+static int cmd_verify_files(struct cli *cli, struct err *e)
 {
 	struct batch b = {
 		.s = cli->options, .check = check_file,
@@ -565,7 +563,7 @@ static int cmd_verify_files(struct cli *cli)
 	b.sel.locator = backup_flags_locator(&b.s->backups, b.s->settings.quiet,
 	                                     cli_notice);
 	b.sel.locator.lists_all = true;
-	code = run(&b, cli->n_args, cli->args);
+	code = run(&b, cli->n_args, cli->args, e);
 	interrupt_end();
 	return code;
 }

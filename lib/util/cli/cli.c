@@ -548,11 +548,21 @@ static void raise_file_limit(void)
 	}
 }
 
+/* Call the command's function, and report its error. */
+static int call(struct cli *cli)
+{
+	const bool is_wrapped = cli->cmd->frozen != NULL &&
+	                        cli->cmd->run != NULL;
+	const struct cli_cmd *c = is_wrapped ? cli->cmd : cli->target;
+	struct err e = ERR_INIT;
+	const int code = c->run(cli, &e);
+
+	return code < 0 ? cli_fail(&e) : code;
+}
+
 static int run(struct cli *cli)
 {
 	const struct cli_cmd *c = cli->target;
-	const bool is_wrapped = cli->cmd->frozen != NULL &&
-	                        cli->cmd->run != NULL;
 	AUTO_FREE void *config = malloc(c->size > 0 ? c->size : 1);
 	struct err e = ERR_INIT;
 	int code;
@@ -572,7 +582,7 @@ static int run(struct cli *cli)
 	} else {
 		cli_timeouts_apply(cli);
 		cli->options = config;
-		code = is_wrapped ? cli->cmd->run(cli) : c->run(cli);
+		code = call(cli);
 	}
 	cli_unload(cli, config);
 	return code;

@@ -180,7 +180,9 @@ struct cli_cmd {
 	/* Report every invalid value with cli_refuse(); or NULL.  If
 	 * cli->errors is not 0, values that failed to parse are missing. */
 	void (*validate)(struct cli *cli, const void *options);
-	int (*run)(struct cli *cli);    /* returns the exit code */
+	/* Return the exit code, or -1 for cli_main() to report `e`.  A command
+	 * that prints or raises a signal after its error calls cli_fail(). */
+	int (*run)(struct cli *cli, struct err *e);
 
 	/* A frozen command has no table.  It accepts the space-separated
 	 * options in `frozen`, and passes them to its first target, or to the

@@ -106,10 +106,11 @@ static const struct cli_opt list_opts[] = {
 	{ .name = NULL },
 };
 
-static inline int run(struct cli *cli)
+static inline int run(struct cli *cli, struct err *e)
 {
 	const struct sample *s = cli->options;
 
+	(void)e;
 	return s->dry_run ? 40 + cli->n_args : 0;
 }
 

@@ -197,17 +197,15 @@ static void main_runs_and_explains(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-static int give_up(struct cli *cli)
+static int give_up(struct cli *cli, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_TCP);
-	struct err e = ERR_INIT;
 
 	w.until_ms = 0;
 	if (strcmp(cli->args[0], "refused") != 0)
 		(void)!wait_more(&w);
-	(void)err_set(&e, cli->args[0][0] == 'r' ? ERR_REMOTE : ERR_CORRUPT,
-	              "%u", wait_ms(WAIT_TCP));
-	return cli_fail(&e);
+	return err_set(e, cli->args[0][0] == 'r' ? ERR_REMOTE : ERR_CORRUPT,
+	               "%u", wait_ms(WAIT_TCP));
 }
 
 static void timeout_factor_is_applied_and_suggested(void **state)
