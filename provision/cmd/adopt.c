@@ -11,7 +11,6 @@
 #include "cluster/session/session.h"
 #include "provision/cmd/adopt.h"
 #include "util/base/clock.h"
-#include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
@@ -321,10 +320,7 @@ static int keep_kubelet_flags(struct session *session, struct err *e)
 static int import_keys(const struct adopt_flags *s, const char *file,
                        struct err *e)
 {
-	const struct fleet_options o = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, false);
 	AUTO(session_close) struct session session = SESSION_INIT;
 	struct fleet_host *etcd_host = NULL;
 	char path[STATE_FILE_PATH] = "";

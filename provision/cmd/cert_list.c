@@ -3,7 +3,6 @@
 #include "cluster/unmanaged/unmanaged.h"
 #include "provision/cmd/cert_renewal.h"
 #include "util/age/age_signer.h"
-#include "util/base/interrupt.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
 
@@ -190,10 +189,8 @@ static int print_host(const struct fleet_host *h, const struct node_certs *all,
 
 static int list_hosts(const struct cert_list_flags *s, struct err *e)
 {
-	const struct fleet_options options = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
+	const struct fleet_options options =
+		cluster_flags_fleet(&s->cluster, false);
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_RPC);
 	AUTO_FREE struct node_certs *all = NULL;

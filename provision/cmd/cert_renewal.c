@@ -12,7 +12,6 @@
 #include "cluster/rollout/component_health.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "util/base/clock.h"
-#include "util/base/interrupt.h"
 #include "util/base/str.h"
 
 #define NODE_USER "system:node:"
@@ -343,10 +342,7 @@ static int apply_all(struct renewal *r, struct err *e)
 int cert_renewal_run(const struct cert_renewal_flags *s,
                      const struct up_flags *up, struct err *e)
 {
-	const struct fleet_options o = {
-		.accept_new = up->cluster.accept_new_hosts, .changes = true,
-		.stop = interrupt_by_signal(),
-	};
+	const struct fleet_options o = cluster_flags_fleet(&up->cluster, true);
 	struct renewal r = {
 		.s = s, .session = SESSION_INIT, .cluster = UNMANAGED_INIT,
 		.now = clock_wall_ns() / CLOCK_NS,

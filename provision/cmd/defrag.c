@@ -4,7 +4,6 @@
 #include "cluster/members/defrag.h"
 #include "cluster/members/member.h"
 #include "cluster/session/cluster_flags.h"
-#include "util/base/interrupt.h"
 
 struct cluster_defrag_flags {
 	struct cluster_flags cluster;
@@ -94,11 +93,8 @@ static int add_members(struct defrag *d, const struct session *session,
 static int cmd_defrag(struct cli *cli, struct err *e)
 {
 	const struct cluster_defrag_flags *s = cli->options;
-	const struct fleet_options o = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-		.changes = !s->dry_run,
-	};
+	const struct fleet_options o =
+		cluster_flags_fleet(&s->cluster, !s->dry_run);
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(defrag_close) struct defrag d = {
 		.events = &session.events, .dry_run = s->dry_run,

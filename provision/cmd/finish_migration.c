@@ -6,7 +6,6 @@
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/rke_cleanup.h"
 #include "cluster/session/cluster_flags.h"
-#include "util/base/interrupt.h"
 
 struct finish_flags {
 	struct cluster_flags cluster;
@@ -105,11 +104,8 @@ static int check_confirmed(const struct finish_flags *s, struct err *e)
 static int cmd_finish_migration(struct cli *cli, struct err *e)
 {
 	const struct finish_flags *s = cli->options;
-	const struct fleet_options o = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-		.changes = !s->dry_run,
-	};
+	const struct fleet_options o =
+		cluster_flags_fleet(&s->cluster, !s->dry_run);
 	const char *file = s->cluster.file;
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(session_close) struct session session = SESSION_INIT;

@@ -6,7 +6,6 @@
 #include "cluster/engine/runtime_switch.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/precheck.h"
-#include "util/base/interrupt.h"
 #include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
@@ -132,10 +131,7 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 int plan_migration_print(const struct cluster_flags *cluster, bool json,
                          struct err *e)
 {
-	const struct fleet_options o = {
-		.accept_new = cluster->accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
+	const struct fleet_options o = cluster_flags_fleet(cluster, false);
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(migrate_clear) struct migrate h = MIGRATE_INIT;
 	AUTO(diag_clear) struct diag notes = DIAG_INIT;

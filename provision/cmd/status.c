@@ -5,7 +5,6 @@
 #include "cluster/session/cluster_flags.h"
 #include "provision/cmd/status_collect.h"
 #include "util/base/doc_hint.h"
-#include "util/base/interrupt.h"
 #include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/json_strvec.h"
@@ -372,10 +371,7 @@ static int exit_code(const struct status_collect *l,
 static int cmd_status(struct cli *cli, struct err *e)
 {
 	const struct cluster_status_flags *s = cli->options;
-	const struct fleet_options o = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, false);
 	AUTO(status_collect_clear) struct status_collect l =
 		STATUS_COLLECT_INIT;
 	AUTO(strvec_clear) struct strvec problems = STRVEC_INIT;

@@ -24,7 +24,6 @@
 #include "cluster/session/custom_files.h"
 #include "cluster/session/ownership.h"
 #include "cluster/session/secrets_key_guard.h"
-#include "util/base/interrupt.h"
 
 /* In the order of enum cert_key. */
 static const char *const key_types[] = { "rsa-2048", "ecdsa-p256", NULL };
@@ -420,11 +419,7 @@ int up_run(const struct up_flags *s, enum up_certs certs, struct err *e)
 		.s = s, .certs = certs, .lock = LOCK_INIT,
 		.session = SESSION_INIT, .migration = MIGRATE_INIT,
 	};
-	const struct fleet_options o = {
-		.accept_new = s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-		.changes = true,
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, true);
 
 	u.session.events.json = s->json;
 	u.session.may_migrate = certs == UP_KEEP;

@@ -6,7 +6,6 @@
 #include "cluster/unmanaged/profile_hosts.h"
 #include "restore/cluster/rebuild.h"
 #include "restore/conf/print_notice.h"
-#include "util/base/interrupt.h"
 
 struct restore_flags {
 	struct recovery_flags steps;
@@ -280,11 +279,7 @@ static int open_cluster(struct recovery *r, const struct recovery_flags *s,
 static int run_on_hosts(struct recovery *r, const struct recovery_flags *s,
                         struct lock *lock, struct err *e)
 {
-	const struct fleet_options o = {
-		.stop = interrupt_by_signal(),
-		.accept_new = s->cluster.accept_new_hosts,
-		.changes = true,
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, true);
 
 	if (rebuilds(r) && s->ssh.hosts != NULL)
 		return rebuild_run(r, s, &o, e);

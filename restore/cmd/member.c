@@ -11,7 +11,6 @@
 #include "restore/member/local_etcd.h"
 #include "restore/member/member_nodes.h"
 #include "restore/member/member_replace.h"
-#include "util/base/interrupt.h"
 
 struct member_flags {
 	struct member_replace_flags direct;
@@ -145,11 +144,7 @@ static int replace_managed(const struct member_flags *s, const char *name,
 static int replace_on_host(const struct member_flags *s, const char *name,
                            struct err *e)
 {
-	const struct fleet_options o = {
-		.stop = interrupt_by_signal(),
-		.accept_new = s->cluster.accept_new_hosts,
-		.changes = true,
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, true);
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(session_close) struct session session = SESSION_INIT;
 
@@ -198,10 +193,7 @@ static int choose_members(const struct cli *cli, struct member_flags *s,
 /* Return the exit code of the first host that prints a list, or -1. */
 static int list_with_ssh(const struct member_flags *s, struct err *e)
 {
-	const struct fleet_options o = {
-		.stop = interrupt_by_signal(),
-		.accept_new = s->cluster.accept_new_hosts,
-	};
+	const struct fleet_options o = cluster_flags_fleet(&s->cluster, false);
 	AUTO(session_close) struct session session = SESSION_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(strvec_clear) struct strvec words = STRVEC_INIT;

@@ -1,6 +1,7 @@
 /* cluster_flags.c - the options that name the cluster to work on. */
 #include "cluster/session/cluster_flags.h"
 
+#include "util/base/interrupt.h"
 #include "util/cli/cli_timeouts.h"
 #include "util/formats/yaml.h"
 
@@ -33,6 +34,15 @@ static const struct cli_opt ssh_opts[] = {
 };
 
 const struct cli_group cluster_flags_ssh_group = { .opts = ssh_opts };
+
+struct fleet_options cluster_flags_fleet(const struct cluster_flags *f,
+                                         bool changes)
+{
+	return (struct fleet_options){
+		.accept_new = f->accept_new_hosts, .changes = changes,
+		.stop = interrupt_by_signal(),
+	};
+}
 
 bool cluster_flags_has_default(void)
 {

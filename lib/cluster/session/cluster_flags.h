@@ -2,6 +2,7 @@
  * Those in backup_flags.h only say where backups are read from. */
 #pragma once
 
+#include "cluster/hosts/fleet.h"
 #include "util/cli/cli.h"
 
 #define CLUSTER_FLAGS_FILE "cluster.yml"        /* in the current directory */
@@ -27,6 +28,10 @@ struct cluster_flags_ssh {
 };
 extern const struct cli_group cluster_flags_ssh_group;
 
+/* Return the options to connect to all hosts; `changes` takes the cluster lock.
+ * From now on, SIGINT and SIGTERM stop the work, as in interrupt.h. */
+struct fleet_options cluster_flags_fleet(const struct cluster_flags *f,
+                                         bool changes);
 /* Does the current directory have a cluster.yml?  An Ansible playbook of that
  * name, such as kubespray's, does not count. */
 bool cluster_flags_has_default(void);
