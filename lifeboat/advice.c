@@ -76,20 +76,11 @@ static void list_matches(const char *group, const char *word, struct buf *out)
 			           out->len > 0 ? " or " : "", c->name);
 }
 
-static bool is_group(const char *word)
-{
-	CLI_EACH_COMMAND(c, &commands_program)
-		if (cli_subcommand(c, word) != NULL)
-			return true;
-	return false;
-}
-
 static bool advise_command(const struct cli *cli, const char *text,
                            struct err *e)
 {
 	const char *word = last_word(text);
-	struct buf matches = BUF_INIT(BUF_MAX_LINE);
-	bool found;
+	AUTO(buf_close) struct buf matches = BUF_INIT(BUF_MAX_LINE);
 
 	for (size_t i = 0; i < COUNT(command_hints); i++)
 		if (cli_has_word(command_hints[i].words, word)) {
@@ -98,15 +89,13 @@ static bool advise_command(const struct cli *cli, const char *text,
 		}
 	if (cli->group != NULL)
 		list_matches(cli->group, word, &matches);
-	else if (is_group(word))
+	else if (cli_is_group(&commands_program, word))
 		buf_printf(&matches, "'lifeboat %s --help'", word);
 	if (matches.len == 0)
 		list_matches(NULL, word, &matches);
-	found = matches.len > 0;
-	if (found)
+	if (matches.len > 0)
 		(void)err_hint(e, "try %s", matches.data);
-	buf_close(&matches);
-	return found;
+	return matches.len > 0;
 }
 
 static bool is_in_group(const struct cli *cli, const char *groups)

@@ -32,13 +32,12 @@ static int print_version(struct cli *cli, struct err *e)
 static int print_destinations(struct err *e)
 {
 	const struct location_options o = { .config = NULL };
-	const struct yaml_node *list;
-	struct yaml *file;
+	AUTO_YAML struct yaml *file = NULL;
 
 	if (location_read_config(&o, &file, e) < 0)
 		return -1;
-	list = file != NULL ? yaml_get(yaml_root(file), "destinations") : NULL;
-	for (const struct yaml_node *n = list != NULL ? list->first : NULL;
+	for (const struct yaml_node *n = file == NULL ? NULL
+	     : yaml_first(yaml_root(file), "destinations");
 	     n != NULL; n = n->next) {
 		const struct yaml_node *name = yaml_get(n, "name");
 
@@ -46,7 +45,6 @@ static int print_destinations(struct err *e)
 		    shell_quote_is_plain(name->text))
 			(void)puts(name->text);
 	}
-	yaml_free(file);
 	return 0;
 }
 

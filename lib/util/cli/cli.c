@@ -191,6 +191,14 @@ const char *cli_subcommand(const struct cli_cmd *cmd, const char *group)
 	return cmd->name + len + 1;
 }
 
+bool cli_is_group(const struct cli_program *p, const char *word)
+{
+	CLI_EACH_COMMAND(c, p)
+		if (cli_subcommand(c, word) != NULL)
+			return true;
+	return false;
+}
+
 bool cli_has_word(const char *list, const char *word)
 {
 	return list != NULL && str_list_has(list, " ", word);

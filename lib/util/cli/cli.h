@@ -327,6 +327,8 @@ const struct cli_cmd *cli_find_command(const struct cli_program *p,
 /* Return the second word of the command's name if its first word is `group`,
  * otherwise NULL. */
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group);
+/* Is `word` the first word of a two-word command? */
+bool cli_is_group(const struct cli_program *p, const char *word);
 /* Is `word` one of the space-separated words of `list`, which may be NULL? */
 bool cli_has_word(const char *list, const char *word);
 

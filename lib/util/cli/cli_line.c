@@ -208,14 +208,6 @@ static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 
 /* ---- commands ---- */
 
-static bool is_group(const struct cli_program *p, const char *word)
-{
-	CLI_EACH_COMMAND(c, p)
-		if (cli_subcommand(c, word) != NULL)
-			return true;
-	return false;
-}
-
 /* Suggest a command of cli->group, or a first word if there is no group. */
 static int unknown_command(const struct cli *cli, const char *name,
                            const char *word, struct err *e)
@@ -258,7 +250,7 @@ static int parse_command(struct cli *cli, const char *word, struct err *e)
 	cli->cmd = cli_find_command(cli->program, name);
 	if (cli->cmd != NULL)
 		return 0;
-	if (cli->group != NULL || !is_group(cli->program, word))
+	if (cli->group != NULL || !cli_is_group(cli->program, word))
 		return unknown_command(cli, name, word, e);
 	cli->group = word;
 	return 0;
