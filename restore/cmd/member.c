@@ -125,21 +125,6 @@ static int replace_unmanaged(const struct member_flags *s, const char *name,
 	return rc < 0 ? -1 : 0;
 }
 
-static int replace_managed(const struct member_flags *s, const char *name,
-                           struct session *session,
-                           const struct fleet_options *o, struct err *e)
-{
-	struct fleet_host *h = NULL;
-
-	if (session_open(session, s->cluster.file, o, e) < 0 ||
-	    session_etcd_host(session, name, &h, e) < 0 ||
-	    choose_etcd(session, h, e) < 0 || prepare(session, h, e) < 0 ||
-	    member_join_host(session, h, e) < 0)
-		return -1;
-	print_result(session, h);
-	return 0;
-}
-
 /* Replace a member on a host of --ssh or of the cluster.yml. */
 static int replace_on_host(const struct member_flags *s, const char *name,
                            struct err *e)
@@ -147,6 +132,7 @@ static int replace_on_host(const struct member_flags *s, const char *name,
 	const struct fleet_options o = cluster_flags_fleet(&s->cluster, true);
 	AUTO(lock_drop) struct lock lock = LOCK_INIT;
 	AUTO(session_close) struct session session = SESSION_INIT;
+	struct fleet_host *h = NULL;
 
 	if (name == NULL)
 		return err_set(e, ERR_USAGE, "no member given: specify the "
@@ -154,9 +140,14 @@ static int replace_on_host(const struct member_flags *s, const char *name,
 	session.events.json = s->direct.json;
 	if (s->ssh.hosts != NULL)
 		return replace_unmanaged(s, name, &session, &o, e);
-	if (state_file_lock(s->cluster.file, &lock, e) < 0)
+	if (state_file_lock(s->cluster.file, &lock, e) < 0 ||
+	    session_open(&session, s->cluster.file, &o, e) < 0 ||
+	    session_etcd_host(&session, name, &h, e) < 0 ||
+	    choose_etcd(&session, h, e) < 0 || prepare(&session, h, e) < 0 ||
+	    member_join_host(&session, h, e) < 0)
 		return -1;
-	return replace_managed(s, name, &session, &o, e);
+	print_result(&session, h);
+	return 0;
 }
 
 /* Return 1 to use the cluster.yml, or 0 to use `s->direct`, which may then
