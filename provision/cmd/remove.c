@@ -7,7 +7,6 @@
 #include "cluster/rollout/uninstall.h"
 #include "cluster/session/cluster_flags.h"
 #include "cluster/session/ownership.h"
-#include "util/base/interrupt.h"
 #include "util/formats/jsonout.h"
 
 struct remove_flags {
@@ -28,7 +27,6 @@ static const struct cli_opt opts[] = {
 
 struct removal {
 	const struct remove_flags *s;
-	struct lock lock;
 	struct session session;
 	struct uninstall clear;
 	struct uninstall_count *of;     /* indexed by host number */
@@ -177,26 +175,18 @@ static int clear(struct removal *j, struct err *e)
 
 static int cmd_remove(struct cli *cli, struct err *e)
 {
-	struct removal j = {
-		.s = cli->options, .lock = LOCK_INIT, .session = SESSION_INIT,
-	};
-	const struct fleet_options o = {
-		.accept_new = j.s->cluster.accept_new_hosts,
-		.stop = interrupt_by_signal(),
-		.changes = j.s->force,
-		.removes = true,
-	};
-	const char *file = j.s->cluster.file;
-	int rc = state_file_lock(file, &j.lock, e);
+	struct removal j = { .s = cli->options, .session = SESSION_INIT };
+	struct fleet_options o = cluster_flags_fleet(&j.s->cluster, j.s->force);
+	AUTO(lock_drop) struct lock lock = LOCK_INIT;
+	int rc = -1;
 
+	o.removes = true;
 	j.session.events.json = j.s->json;
-	if (rc == 0)
-		rc = session_open(&j.session, file, &o, e);
-	if (rc == 0)
+	if (state_file_lock(j.s->cluster.file, &lock, e) == 0 &&
+	    session_open(&j.session, j.s->cluster.file, &o, e) == 0)
 		rc = j.s->force ? clear(&j, e) : list(&j, e);
 	free(j.of);
 	session_close(&j.session);
-	lock_drop(&j.lock);
 	return rc;
 }
 

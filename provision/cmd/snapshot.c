@@ -10,7 +10,6 @@
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/plan/s3_flags.h"
 #include "cluster/session/cluster_flags.h"
-#include "util/base/interrupt.h"
 #include "util/base/shown.h"
 #include "util/formats/jsonout.h"
 
@@ -18,12 +17,9 @@ static int connect_hosts(struct session *session,
                          const struct cluster_flags *cluster,
                          const struct s3_flags *store, struct err *e)
 {
-	const struct fleet_options o = {
-		.roles = CONFIG_ETCD,
-		.accept_new = cluster->accept_new_hosts,
-		.stop = interrupt_by_signal(),
-	};
+	struct fleet_options o = cluster_flags_fleet(cluster, false);
 
+	o.roles = CONFIG_ETCD;
 	session->store = store;
 	return session_open(session, cluster->file, &o, e);
 }
