@@ -159,14 +159,6 @@ static void print_result(const struct recovery *r,
 		             : "; the old data is kept on the hosts");
 }
 
-static void finish(const struct recovery *r, const struct recovery_flags *s)
-{
-	if (s->ssh.hosts != NULL && !s->dry_run && !s->abort &&
-	    (rebuilds(r) || s->ssh.lost != NULL))
-		profile_hosts_update(&r->unmanaged, s->ssh.hosts);
-	print_result(r, s);
-}
-
 /* ---- connecting to the cluster ---- */
 
 /* For a rebuild, the snapshot may hold the only copy of the cluster state. */
@@ -325,8 +317,12 @@ static int run(const struct cli *cli, enum recovery_command command,
 	    cluster_flags_check_ssh(cli, e) < 0 ||
 	    run_on_hosts(&r, s, &lock, e) < 0)
 		return -1;
-	if (!r.rehearses)
-		finish(&r, s);
+	if (r.rehearses)
+		return 0;
+	if (s->ssh.hosts != NULL && !s->dry_run && !s->abort &&
+	    (rebuilds(&r) || s->ssh.lost != NULL))
+		profile_hosts_update(&r.unmanaged, s->ssh.hosts);
+	print_result(&r, s);
 	return 0;
 }
 

@@ -178,16 +178,6 @@ static int compare(struct diff *j, struct err *e)
 	return rc;
 }
 
-/* --timeline applies to B only if a point in time is given for it. */
-static struct pitr second_target(const struct diff_flags *f)
-{
-	struct pitr target = { .at = f->until, .revision = f->to_revision };
-
-	if (pitr_is_asked(&target))
-		target.timeline = f->query.target.timeline;
-	return target;
-}
-
 static int check_options(const struct diff_flags *f, const struct query_args *q,
                          struct err *e)
 {
@@ -213,7 +203,10 @@ static int set_targets(struct diff *j, struct err *e)
 	bool is_same;
 
 	*a = j->s->target;
-	*b = second_target(j->f);
+	*b = (struct pitr){ .at = j->f->until, .revision = j->f->to_revision };
+	/* --timeline applies to B only if a point in time is given for it. */
+	if (pitr_is_asked(b))
+		b->timeline = j->f->query.target.timeline;
 	is_same = a->at != NULL && b->at != NULL && strcmp(a->at, b->at) == 0;
 	if (pitr_fix_time(a, j->at[0], e) < 0)
 		return -1;
