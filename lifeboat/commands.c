@@ -7,7 +7,7 @@
 #include "util/base/commit.h"
 #include "util/base/shell_quote.h"
 #include "util/base/version.h"
-#include "util/cli/cli_completion.h"
+#include "util/cli/cli_help.h"
 #include "util/formats/yaml.h"
 
 static int print(void (*generate)(const struct cli_program *, struct buf *),

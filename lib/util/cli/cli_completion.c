@@ -1,6 +1,4 @@
 /* cli_completion.c - generates completion scripts for bash, zsh and fish. */
-#include "util/cli/cli_completion.h"
-
 #include "util/cli/cli_help.h"
 
 enum { WORD_MAX = 64 };

@@ -1,4 +1,5 @@
-/* cli_help.h - generates the --help pages from a program's table. */
+/* cli_help.h - generates the --help pages, the other documentation and the
+ * completion scripts from a program's table. */
 #pragma once
 
 #include "util/base/buf.h"
@@ -11,7 +12,19 @@ void cli_help_group(const struct cli_program *p, const char *group,
 void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
                       struct buf *b);
 
-/* The parts below are shared with the man page and the Markdown reference. */
+/* The man page is in roff. */
+void cli_man_page(const struct cli_program *p, struct buf *b);
+
+/* These describe the commands and the configuration file, including former
+ * names.  They append sections only; the caller supplies the page's title. */
+void cli_markdown_commands(const struct cli_program *p, struct buf *b);
+void cli_markdown_config(const struct cli_program *p, struct buf *b);
+
+void cli_completion_bash(const struct cli_program *p, struct buf *b);
+void cli_completion_zsh(const struct cli_program *p, struct buf *b);
+void cli_completion_fish(const struct cli_program *p, struct buf *b);
+
+/* The parts below are shared by all generators. */
 
 /* Append the description of a command, in sentences. */
 void cli_help_about(const struct cli_cmd *c, struct buf *b);

@@ -1,8 +1,7 @@
 /* cli_man.c - generates a man page, in roff, from a program's table. */
-#include "util/cli/cli_man.h"
+#include "util/cli/cli_help.h"
 
 #include "util/base/version.h"
-#include "util/cli/cli_help.h"
 
 /* Append text, escaping roff requests, backslashes, and the characters that
  * roff would replace with typographic ones, which a shell does not accept. */

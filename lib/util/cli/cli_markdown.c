@@ -1,6 +1,4 @@
 /* cli_markdown.c - generates reference pages from a program's table. */
-#include "util/cli/cli_markdown.h"
-
 #include "util/cli/cli_help.h"
 
 /* Does an option name start at `at`, within the text at `start`? */

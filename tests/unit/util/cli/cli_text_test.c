@@ -6,9 +6,7 @@
 #include <cmocka.h>
 
 #include "tests/unit/support/cliprog.h"
-#include "util/cli/cli_completion.h"
 #include "util/cli/cli_help.h"
-#include "util/cli/cli_man.h"
 #include "util/cli/cli_timeouts.h"
 
 /* Assert that `command` accepts the text without printing anything. */
