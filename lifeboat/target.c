@@ -2,7 +2,7 @@
 #include "lifeboat/target.h"
 
 #include "backup/archive/name.h"
-#include "backup/source/destination_override.h"
+#include "backup/source/destination.h"
 #include "backup/source/location.h"
 #include "cluster/session/cluster_flags.h"
 #include "cluster/unmanaged/profile.h"

@@ -2,7 +2,6 @@
 #include "backup/source/destination.h"
 
 #include "backup/retention/retention_options.h"
-#include "backup/source/destination_override.h"
 #include "backup/store/store_url.h"
 #include "util/base/str.h"
 #include "util/cli/cli_value.h"

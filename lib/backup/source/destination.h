@@ -31,6 +31,9 @@ extern const struct cli_opt destination_options[];
 /* Return the name used in logs, in metrics and with --destination. */
 const char *destination_name(const struct destination *p);
 struct proxy destination_proxy(const struct destination *p);
+/* Replace a setting of every bucket that the command opens.  Only `endpoint`,
+ * `ca_file`, `region` and `file` count, and are borrowed. */
+void destination_override(const struct login_options *o);
 /* The result borrows from `p`. */
 struct login_options destination_login(const struct destination *p);
 /* Check the settings without connecting.  Fails with ERR_USAGE. */
