@@ -153,7 +153,7 @@ static void print_check_json(struct jsonout *o, const char *key,
 {
 	jsonout_object(o, key);
 	jsonout_str(o, "name", name);
-	jsonout_str(o, "result", manifest_result_word(r->result));
+	jsonout_str(o, "result", manifest_results[r->result]);
 	jsonout_str(o, "note", r->note);
 	jsonout_end(o);
 }

@@ -127,7 +127,7 @@ static void print_uploads(const struct metrics *m, const char *key,
 
 static void print_changes(const struct metrics *m, struct jsonout *o)
 {
-	const char *verified = manifest_result_word(m->changes.verified);
+	const char *verified = manifest_results[m->changes.verified];
 
 	jsonout_object(o, "changes");
 	jsonout_i64(o, "at_risk_ms", m->changes.at_risk_ms);

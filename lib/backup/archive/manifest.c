@@ -1,14 +1,11 @@
 /* manifest.c - build and free a snapshot manifest. */
 #include "backup/archive/manifest.h"
 
+#include "db/mvcc/db_check.h"
+
 const char *const manifest_matches[] = { "not_compared", "equal", "different" };
 const char *const manifest_results[] = { "skipped", "ok", "failed" };
 const char *const manifest_triggers[] = { "manual", "scheduled" };
-
-const char *manifest_result_word(enum manifest_result r)
-{
-	return manifest_results[r];
-}
 
 void manifest_clear(struct manifest *m)
 {
@@ -145,6 +142,26 @@ void manifest_warn(struct manifest *m, const char *fmt, ...)
 	va_end(ap);
 	if (can_add(m, m->warning_count, MANIFEST_WARNINGS))
 		m->warnings[m->warning_count++] = copy(m, text);
+}
+
+void manifest_set_database(struct manifest *m, const struct db_check *check)
+{
+	const struct db_check_summary *s = &check->sum;
+
+	manifest_set(m, &m->cluster_version, s->cluster_version);
+	manifest_set(m, &m->storage_version, s->storage_version);
+	m->fork = timeline_fork_parse(s->fork);
+	m->revision = s->revision;
+	m->compact_revision = s->compact_revision;
+	m->raft_index = s->consistent_index;
+	m->raft_term = s->term;
+	m->total_keys = s->entries;
+	m->live_keys = s->rows.live_keys;
+	m->image_size = check->scan.image_size;
+	m->status_hash = s->status_hash;
+	for (unsigned i = 0; i < s->n_buckets; i++)
+		manifest_add_bucket(m, s->buckets[i].name,
+		                    s->buckets[i].entries);
 }
 
 bool manifest_is_deferred(const struct manifest *m)

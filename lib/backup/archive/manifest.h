@@ -163,5 +163,6 @@ void manifest_add_check(struct manifest *m, const char *name,
                         enum manifest_result result, const char *note);
 __attribute__((format(printf, 2, 3)))
 void manifest_warn(struct manifest *m, const char *fmt, ...);
-
-const char *manifest_result_word(enum manifest_result r);
+/* Copy the results of a finished check into `m`. */
+struct db_check;
+void manifest_set_database(struct manifest *m, const struct db_check *check);

@@ -4,7 +4,6 @@
  * compute its digest and, for an archive, to compress it. */
 
 #include "backup/archive/archive_out.h"
-#include "backup/archive/manifest_database.h"
 #include "backup/archive/manifest_print.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/bolt/bulk_load.h"
@@ -196,7 +195,7 @@ static void fill_manifest(struct writer *w)
 	manifest_set(m, &m->started, now);
 	manifest_set(m, &m->finished, now);
 	m->cluster_id = w->r->report.cluster_id;
-	manifest_database_fill(m, &w->check);
+	manifest_set_database(m, &w->check);
 }
 
 static int finish_archive(struct writer *w, struct err *e)

@@ -1,6 +1,5 @@
 /* take_verify.c - run the consistency check and fill in the manifest. */
 
-#include "backup/archive/manifest_database.h"
 #include "backup/take/take_run.h"
 #include "db/etcd/etcd_compaction.h"
 #include "db/raft/raft_log.h"
@@ -109,7 +108,7 @@ static void describe(struct take_run *t)
 	manifest_set(m, &m->member_name,
 	             source != NULL && !t->balanced ? source->name : NULL);
 	manifest_set(m, &m->server_version, t->status.version);
-	manifest_database_fill(m, &t->image);
+	manifest_set_database(m, &t->image);
 	/* A database of etcd 3.4 has no term, or the one that a restore wrote.
 	 */
 	if (m->raft_term <= RAFT_LOG_INITIAL_TERM)
