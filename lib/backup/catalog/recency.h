@@ -7,6 +7,15 @@
 
 enum { RECENCY_SLACK = 600 };           /* tolerated clock skew in seconds */
 
-bool recency_is_future(int64_t taken, int64_t now);
+static inline bool recency_is_future(int64_t taken, int64_t now)
+{
+	return taken > now && taken - now > RECENCY_SLACK;
+}
+
 /* Return true if time `a` ranks as newer than time `b`. */
-bool recency_is_newer(int64_t a, int64_t b, int64_t now);
+static inline bool recency_is_newer(int64_t a, int64_t b, int64_t now)
+{
+	const bool wrong = recency_is_future(a, now);
+
+	return wrong != recency_is_future(b, now) ? !wrong : a > b;
+}
