@@ -28,7 +28,7 @@ static int measure(const struct capture *f, const char *name,
 
 	if (fd < 0)
 		return err_sys(e, "cannot open '%s'", name);
-	rc = changelog_reader_measure(fd, out, e);
+	rc = changelog_reader_measure(CHANGELOG_READER_FD(fd), out, e);
 	(void)close(fd);
 	return rc < 0 ? err_wrap(e, "'%s'", name) : 0;
 }

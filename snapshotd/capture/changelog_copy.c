@@ -53,7 +53,7 @@ static int check_head(struct changelog_copy_target *t,
 	struct changelog_reader_extent own;
 
 	if (changelog_index_head(t->to, remote, &copy, e) < 0 ||
-	    changelog_reader_measure(fd, &own, e) < 0 ||
+	    changelog_reader_measure(CHANGELOG_READER_FD(fd), &own, e) < 0 ||
 	    check_signature(t, *remote, changelog_format_begin(&copy).at, fd,
 	                    e) < 0)
 		return -1;
@@ -70,7 +70,7 @@ static int check_original(int fd, uint64_t sent, struct err *e)
 {
 	struct changelog_reader_extent own;
 
-	if (changelog_reader_check(fd, &own, e) < 0)
+	if (changelog_reader_check(CHANGELOG_READER_FD(fd), &own, e) < 0)
 		return -1;
 	if (!own.damaged && own.size + own.rest >= sent)
 		return 0;

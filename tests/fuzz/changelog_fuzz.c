@@ -50,7 +50,7 @@ static void read_all(int fd)
 	uint64_t last;
 	int rc = 0;
 
-	if (changelog_reader_measure(fd, &x, &e) < 0 ||
+	if (changelog_reader_measure(CHANGELOG_READER_FD(fd), &x, &e) < 0 ||
 	    changelog_reader_late(in, x.head.time_ms, &late, &e) < 0 ||
 	    changelog_reader_open(&c, CHANGELOG_READER_FD(fd), NULL, &e) < 0)
 		return;

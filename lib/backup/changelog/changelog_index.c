@@ -306,9 +306,9 @@ static int measure(struct changelog_index *l, size_t i,
 		if (changelog_index_input(l, i, &in, e) < 0)
 			return -1;
 		if (in.window == NULL)
-			return changelog_reader_measure_input(in, out, e);
+			return changelog_reader_measure(in, out, e);
 		/* The whole file is downloaded anyway, so verify it now. */
-		if (changelog_reader_check_input(in, &f->intact, e) < 0)
+		if (changelog_reader_check(in, &f->intact, e) < 0)
 			return -1;
 		f->checked = true;
 	}
@@ -615,7 +615,7 @@ static int check_file(struct changelog_index *l,
 	if (f->checked)
 		return 0;
 	if (changelog_index_input(l, i, &in, e) < 0 ||
-	    changelog_reader_check_input(in, &f->intact, e) < 0)
+	    changelog_reader_check(in, &f->intact, e) < 0)
 		return -1;
 	f->checked = true;
 	f->broken = last ? f->intact.last < c->last

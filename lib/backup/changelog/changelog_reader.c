@@ -304,15 +304,8 @@ static int fill_extent(const struct changelog_format_head *head,
 	return 0;
 }
 
-int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
-                             struct err *e)
-{
-	return changelog_reader_measure_input(CHANGELOG_READER_FD(fd), out, e);
-}
-
-int changelog_reader_measure_input(struct changelog_reader_input in,
-                                   struct changelog_reader_extent *out,
-                                   struct err *e)
+int changelog_reader_measure(struct changelog_reader_input in,
+                             struct changelog_reader_extent *out, struct err *e)
 {
 	struct changelog_format_section s = { .len = 0 }, next;
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
@@ -394,15 +387,8 @@ bool changelog_reader_measure_tail(const struct changelog_format_head *head,
 	return true;
 }
 
-int changelog_reader_check(int fd, struct changelog_reader_extent *out,
-                           struct err *e)
-{
-	return changelog_reader_check_input(CHANGELOG_READER_FD(fd), out, e);
-}
-
-int changelog_reader_check_input(struct changelog_reader_input in,
-                                 struct changelog_reader_extent *out,
-                                 struct err *e)
+int changelog_reader_check(struct changelog_reader_input in,
+                           struct changelog_reader_extent *out, struct err *e)
 {
 	struct buf payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX);
 	struct changelog_format_section s;

@@ -61,11 +61,9 @@ int changelog_reader_read_head(struct changelog_reader_input in,
                                struct changelog_format_head *out,
                                struct err *e) MUST_USE;
 /* Find the extent from the headers and the last payload. Needs no key. */
-int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
+int changelog_reader_measure(struct changelog_reader_input in,
+                             struct changelog_reader_extent *out,
                              struct err *e) MUST_USE;
-int changelog_reader_measure_input(struct changelog_reader_input in,
-                                   struct changelog_reader_extent *out,
-                                   struct err *e) MUST_USE;
 
 /* Find where a file of `size` bytes ends from its header and its last `len`
  * bytes; `unpacked` is then 0. Returns false if these bytes are too few, or do
@@ -75,11 +73,9 @@ bool changelog_reader_measure_tail(const struct changelog_format_head *head,
                                    struct changelog_reader_extent *out);
 
 /* Find the extent by verifying every section. Needs no key. */
-int changelog_reader_check(int fd, struct changelog_reader_extent *out,
+int changelog_reader_check(struct changelog_reader_input in,
+                           struct changelog_reader_extent *out,
                            struct err *e) MUST_USE;
-int changelog_reader_check_input(struct changelog_reader_input in,
-                                 struct changelog_reader_extent *out,
-                                 struct err *e) MUST_USE;
 /* Narrow the last revision received by `time_ms` down to the range out[0] to
  * out[1]. Reads only the headers. */
 int changelog_reader_around(struct changelog_reader_input in, int64_t time_ms,

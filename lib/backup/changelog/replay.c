@@ -639,9 +639,10 @@ static int measure(struct replay_state *j, struct err *e)
 		int rc = 0;
 
 		if (in.unpacked == 0 && in.window == NULL)
-			rc = changelog_reader_measure(in.fd, &x, e);
+			rc = changelog_reader_measure(
+				CHANGELOG_READER_FD(in.fd), &x, e);
 		else if (in.unpacked == 0)
-			rc = changelog_reader_check_input(in, &x, e);
+			rc = changelog_reader_check(in, &x, e);
 		if (rc < 0)
 			return -1;
 		j->unpacked += x.unpacked;

@@ -202,11 +202,11 @@ static int find_damage(struct rescue_source *s, int fd, struct err *e)
 {
 	struct changelog_reader_extent x;
 
-	if (changelog_reader_check(fd, &x, e) < 0)
+	if (changelog_reader_check(CHANGELOG_READER_FD(fd), &x, e) < 0)
 		return -1;
 	if (!x.damaged)
 		return 0;
-	if (changelog_reader_measure(fd, &x, e) < 0)
+	if (changelog_reader_measure(CHANGELOG_READER_FD(fd), &x, e) < 0)
 		return -1;
 	s->damaged_until = x.damaged ? REVISION_SET_END : x.last;
 	return 0;

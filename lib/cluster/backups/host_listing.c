@@ -63,7 +63,8 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 		digest_hex(start, len, hex);
 		jsonout_str(o, "start", hex);
 	}
-	if (with_extent && changelog_reader_measure(fd, &extent, &ignored) == 0)
+	if (with_extent && changelog_reader_measure(CHANGELOG_READER_FD(fd),
+	                                            &extent, &ignored) == 0)
 		put_extent(o, &extent);
 	(void)close(fd);
 }

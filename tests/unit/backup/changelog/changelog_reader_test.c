@@ -24,6 +24,16 @@ enum { ROWS = 160, SECTIONS = 24, VALUE = 60 };
 static int directory = -1;
 static unsigned long seed = 49;
 
+static int measure_fd(int fd, struct changelog_reader_extent *x, struct err *e)
+{
+	return changelog_reader_measure(CHANGELOG_READER_FD(fd), x, e);
+}
+
+static int check_fd(int fd, struct changelog_reader_extent *x, struct err *e)
+{
+	return changelog_reader_check(CHANGELOG_READER_FD(fd), x, e);
+}
+
 static unsigned draw(unsigned below)
 {
 	seed = seed * 6364136223846793005 + 1442695040888963407;
@@ -166,13 +176,11 @@ static void cut_at_every_byte(void **state)
 		if (len < CHANGELOG_FORMAT_HEAD) {
 			assert_int_equal(read_all(fd, &good, &e), -1);
 			assert_int_equal(e.kind, ERR_CORRUPT);
-			assert_int_equal(changelog_reader_measure(fd, &x, &e),
-			                 -1);
+			assert_int_equal(measure_fd(fd, &x, &e), -1);
 		} else {
 			assert_int_equal(read_all(fd, &good, &e), 0);
 			assert_int_equal(good, ends[s].rows);
-			assert_int_equal(changelog_reader_measure(fd, &x, &e),
-			                 0);
+			assert_int_equal(measure_fd(fd, &x, &e), 0);
 			assert_int_equal(x.size, ends[s].size);
 			assert_int_equal(x.rest, len - ends[s].size);
 			assert_false(x.damaged);
@@ -206,7 +214,7 @@ static void damaged_at_every_byte(void **state)
 		if (rc == 0) {
 			struct changelog_reader_extent x;
 
-			assert_int_equal(changelog_reader_check(fd, &x, &e), 0);
+			assert_int_equal(check_fd(fd, &x, &e), 0);
 			assert_true(x.damaged);
 		}
 		(void)close(fd);
@@ -225,7 +233,7 @@ static void a_zeroed_end_is_no_damage(void **state)
 
 	(void)state;
 	assert_int_equal(file_write_at(fd, zeros, file.len - last, last), 0);
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.size == last && !x.damaged);
 	(void)close(fd);
 
@@ -233,7 +241,7 @@ static void a_zeroed_end_is_no_damage(void **state)
 	fd = put(file.data, file.len);
 	assert_int_equal(file_write_at(fd, zeros, CHANGELOG_FORMAT_SECTION,
 	                               ends[3].size), 0);
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.size == ends[3].size && x.damaged);
 	(void)close(fd);
 }
@@ -255,9 +263,9 @@ static void stops_at_a_missing_section(void **state)
 		fd = put(file.data, start);
 		assert_int_equal(file_write_at(fd, file.data + end,
 		                               file.len - end, start), 0);
-		assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+		assert_int_equal(measure_fd(fd, &x, &e), 0);
 		assert_true(x.size == start && x.damaged);
-		assert_int_equal(changelog_reader_check(fd, &x, &e), 0);
+		assert_int_equal(check_fd(fd, &x, &e), 0);
 		assert_true(x.size == start && x.damaged);
 		assert_int_equal(read_all(fd, &good, &e), 0);
 		assert_int_equal(good, ends[s - 1].rows);
@@ -306,7 +314,7 @@ static void the_tail_gives_the_same_end_or_none(void **state)
 	fd = put(all.data, all.len);
 	for (size_t size = all.len; size >= CHANGELOG_FORMAT_HEAD; size--) {
 		assert_int_equal(ftruncate(fd, (off_t)size), 0);
-		assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+		assert_int_equal(measure_fd(fd, &x, &e), 0);
 		for (size_t n = 0; n < size && n < 400; n += 23) {
 			if (!changelog_reader_measure_tail(
 				&x.head, all.data + size - n, n, size, &y))
@@ -364,8 +372,8 @@ static void a_remote_file_has_the_same_extent(void **state)
 		fd = put(file.data, remote.len);
 		assert_int_equal(
 			store_window_new(&in.window, &remote.store, &e), 0);
-		assert_int_equal(changelog_reader_check(fd, &x, &e), 0);
-		assert_int_equal(changelog_reader_check_input(in, &y, &e), 0);
+		assert_int_equal(check_fd(fd, &x, &e), 0);
+		assert_int_equal(changelog_reader_check(in, &y, &e), 0);
 		assert_true(x.size == y.size && x.rest == y.rest &&
 		            x.last == y.last && x.damaged == y.damaged);
 		store_window_free(in.window);
@@ -547,7 +555,7 @@ static void decrypts_with_a_key(void **state)
 	assert_null(memmem(all.data, all.len, "readable", 8));
 	buf_close(&all);
 
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.last == 3 && x.rest == 0);
 	assert_int_equal(changelog_reader_open(&in, CHANGELOG_READER_FD(fd),
 	                                       NULL, &e), -1);

@@ -137,7 +137,7 @@ static void look(const struct buf *file, const char *as, struct view *v)
 		v->items[v->count][3] = crc32c_update(0, it.value, it.len);
 	}
 	changelog_reader_free(c);
-	v->has_end = changelog_reader_check_input(in, &v->end, &e) == 0;
+	v->has_end = changelog_reader_check(in, &v->end, &e) == 0;
 	v->has_tail = changelog_reader_measure_tail(
 		&head, file->data + file->len / 2, file->len - file->len / 2,
 		file->len, &v->tail);
@@ -151,7 +151,7 @@ static void assert_genuine(const struct changelog_reader_extent *x)
 
 	assert_true(x->size <= genuine.len);
 	OK(memfile_open(&m, genuine.data, x->size, &e));
-	OK(changelog_reader_check(m.fd, &real, &e));
+	OK(changelog_reader_check(CHANGELOG_READER_FD(m.fd), &real, &e));
 	assert_int_equal(x->last, real.last);
 	assert_int_equal(x->last_crc, real.last_crc);
 	assert_int_equal(x->end_ms, real.end_ms);

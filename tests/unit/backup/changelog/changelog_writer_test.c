@@ -22,6 +22,11 @@
 
 static int directory = -1;
 
+static int measure_fd(int fd, struct changelog_reader_extent *x, struct err *e)
+{
+	return changelog_reader_measure(CHANGELOG_READER_FD(fd), x, e);
+}
+
 static struct changelog_writer *make(uint64_t after)
 {
 	const struct changelog_writer_options o = {
@@ -148,16 +153,16 @@ static void marks_late_changes(void **state)
 	(void)state;
 	assert_int_equal(changelog_writer_late(c, NOW - 700, &e), 0);
 	/* A crash here keeps both the CRC and the earliest time. */
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.last_crc == 11 && x.complete_ms == NOW - 700);
 	assert_int_equal(row(c, 401, 0, "a", &e), 0);
 	assert_int_equal(changelog_writer_late(c, NOW - 1, &e), 0);
 	assert_int_equal(changelog_writer_section(c, NOW + 5, &e), 0);
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_true(x.end_ms == NOW + 5 && x.complete_ms == NOW - 700);
 	assert_int_equal(row(c, 402, 0, "b", &e), 0);
 	assert_int_equal(changelog_writer_section(c, NOW + 500, &e), 0);
-	assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+	assert_int_equal(measure_fd(fd, &x, &e), 0);
 	assert_int_equal(x.complete_ms, NOW + 500);
 
 	assert_int_equal(late_at(fd, NOW - 700), 0);
