@@ -289,7 +289,7 @@ static int start(struct archive_in *a, struct err *e)
 	case FILE_TYPE_RKE_ZIP:
 		return tarball_in_zip(&a->t, a->fd, a->size, e);
 	case FILE_TYPE_ENCRYPTED:
-		return encrypted_require_identity(e);
+		return encrypted_require_identity("snapshot", e);
 	default:
 		return 0;
 	}

@@ -30,14 +30,6 @@ static int write_sealed(void *arg, const void *data, size_t len, struct err *e)
 	return atomic_file_write(x->stage, data, len, e);
 }
 
-/* Pad the manifest with spaces to the reserved size. */
-static void pad(char space[RESERVED], const char *manifest, size_t len)
-{
-	(void)memset(space, ' ', RESERVED);
-	if (len > 0)
-		(void)memcpy(space, manifest, len);
-}
-
 int encrypted_begin(struct encrypted *x, const struct age_keys *to,
                     struct atomic_file *st, struct err *e)
 {
@@ -49,26 +41,11 @@ int encrypted_begin(struct encrypted *x, const struct age_keys *to,
 	x->signer = to->signer;
 	(void)memset(hex, '0', DIGEST_HEX);
 	hex[DIGEST_HEX] = '\0';
-	pad(space, NULL, 0);
-	return digest_init(&x->digest, e) < 0 ? -1
-	       : age_file_write_to(&x->file, to, &placeholder, write_sealed, x,
-	                           e);
-}
-
-int encrypted_write(struct encrypted *x, const void *data, size_t len,
-                    struct err *e)
-{
-	return age_file_put(&x->file, data, len, e);
-}
-
-static int write_head(const struct encrypted *x, const struct buf *head,
-                      struct err *e)
-{
-	if (head->len != x->head)
-		return err_set(e, ERR_SYS, "the length of the encrypted "
-		               "archive's header changed");
-	return file_write_at(x->stage->fd, head->data, head->len, 0) == 0 ? 0
-	       : err_sys(e, "cannot write the header of the encrypted archive");
+	(void)memset(space, ' ', RESERVED);
+	if (digest_init(&x->digest, e) < 0)
+		return -1;
+	return age_file_write_to(&x->file, to, &placeholder, write_sealed, x,
+	                         e);
 }
 
 int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
@@ -83,7 +60,9 @@ int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
 		return err_set(e, ERR_LIMIT, "the manifest has %zu bytes, but "
 		               "the limit for an encrypted archive is %d",
 		               len, RESERVED);
-	pad(space, manifest, len);
+	(void)memset(space, ' ', RESERVED);
+	if (len > 0)
+		(void)memcpy(space, manifest, len);
 	if (age_file_finish(&x->file, e) < 0)
 		return -1;
 	digest_update(&x->digest, to->data, to->len);
@@ -92,7 +71,13 @@ int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
 	if (digest_final_hex(&x->digest, hex, e) < 0 ||
 	    age_header_end(&note, x->signer, x->file.key, &head, e) < 0)
 		return -1;
-	return write_head(x, &head, e);
+	if (head.len != x->head)
+		return err_set(e, ERR_SYS, "the length of the encrypted "
+		               "archive's header changed");
+	if (file_write_at(x->stage->fd, head.data, head.len, 0) < 0)
+		return err_sys(e, "cannot write the header of the encrypted "
+		               "archive");
+	return 0;
 }
 
 void encrypted_close(struct encrypted *x)
@@ -131,8 +116,7 @@ static int read_sealed(void *arg, void *to, size_t space, size_t *out_len,
 /* The parsed age header and the manifest stanza in it. */
 struct header {
 	struct buf head, manifest;
-	size_t len, note;               /* header length; offset of the
-	                                 * stanza */
+	size_t len, note;               /* header length; stanza offset */
 	char sha256[AGE_HEADER_WORD];
 };
 #define HEADER_INIT { .head = BUF_INIT(AGE_HEADER_MAX + CHUNK), \
@@ -209,31 +193,25 @@ int encrypted_authenticate(int fd, const char *name, struct err *e)
 	return encrypted_admit(name, s.head.data, s.len, e);
 }
 
-static int compute_digest(int fd, const struct header *s,
-                          char hex[DIGEST_HEX + 1], struct err *e)
-{
-	AUTO(digest_clear) struct digest d = DIGEST_INIT;
-	struct source f = { .fd = fd, .at = s->len };
-	AUTO_FREE char *chunk = malloc(CHUNK);
-	size_t n = 1;
-	int rc = chunk == NULL ? err_nomem(e) : digest_init(&d, e);
-
-	while (rc == 0 && n > 0 &&
-	       (rc = read_sealed(&f, chunk, CHUNK, &n, e)) == 0)
-		digest_update(&d, chunk, n);
-	digest_update(&d, s->head.data, s->note);
-	digest_update(&d, s->manifest.data, s->manifest.len);
-	if (rc == 0)
-		rc = digest_final_hex(&d, hex, e);
-	return rc;
-}
-
 int encrypted_check(int fd, struct err *e)
 {
 	AUTO(header_close) struct header s = HEADER_INIT;
+	AUTO(digest_clear) struct digest d = DIGEST_INIT;
+	AUTO_FREE char *chunk = malloc(CHUNK);
+	struct source f = { .fd = fd };
 	char hex[DIGEST_HEX + 1];
+	size_t n = 1;
 
-	if (read_header(&s, fd, e) < 0 || compute_digest(fd, &s, hex, e) < 0)
+	if (chunk == NULL)
+		return err_nomem(e);
+	if (read_header(&s, fd, e) < 0 || digest_init(&d, e) < 0)
+		return -1;
+	for (f.at = s.len; n > 0; digest_update(&d, chunk, n))
+		if (read_sealed(&f, chunk, CHUNK, &n, e) < 0)
+			return -1;
+	digest_update(&d, s.head.data, s.note);
+	digest_update(&d, s.manifest.data, s.manifest.len);
+	if (digest_final_hex(&d, hex, e) < 0)
 		return -1;
 	if (strcmp(hex, s.sha256) != 0)
 		return err_set(e, ERR_CORRUPT,
@@ -245,23 +223,21 @@ int encrypted_check(int fd, struct err *e)
 int encrypted_open(int fd, const struct age_keys *own, const char *dir,
                    int *out_fd, struct err *e)
 {
-	struct age_file a = AGE_FILE_INIT;
-	struct tempfile t = TEMPFILE_INIT;
+	AUTO(age_file_close) struct age_file a = AGE_FILE_INIT;
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	struct source f = { .fd = fd };
 	const unsigned char *data;
-	uint64_t at = 0;
 	size_t len = 1;
-	int rc = tempfile_open(&t, dir, e);
 
-	if (rc == 0)
-		rc = age_file_read_from(&a, own, read_sealed, &f, e);
-	while (rc == 0 && len > 0 && (rc = interrupt_check(e)) == 0 &&
-	       (rc = age_file_next(&a, &data, &len, e)) == 0) {
-		rc = tempfile_write(&t, at, data, len, e);
-		at += len;
-	}
-	age_file_close(&a);
-	return tempfile_keep(&t, rc, out_fd, e);
+	if (tempfile_open(&t, dir, e) < 0 ||
+	    age_file_read_from(&a, own, read_sealed, &f, e) < 0)
+		return -1;
+	for (uint64_t at = 0; len > 0; at += len)
+		if (interrupt_check(e) < 0 ||
+		    age_file_next(&a, &data, &len, e) < 0 ||
+		    tempfile_write(&t, at, data, len, e) < 0)
+			return -1;
+	return tempfile_keep(&t, 0, out_fd, e);
 }
 
 int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
@@ -287,9 +263,9 @@ int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
 	return rc;
 }
 
-int encrypted_require_identity(struct err *e)
+int encrypted_require_identity(const char *what, struct err *e)
 {
-	(void)err_set(e, ERR_REFUSED, "the snapshot is encrypted");
+	(void)err_set(e, ERR_REFUSED, "the %s is encrypted", what);
 	e->cause = ERR_CAUSE_DENIED;
 	return err_hint(e, "pass --identity FILE with the age secret key of "
 	                "one of its recipients");

@@ -4,8 +4,8 @@
  * manifest and a checksum in cleartext, so listing, integrity checks and
  * retention need no key.
  *
- * To write one, call encrypted_begin(), encrypted_write() any number of times,
- * and encrypted_end(), without which the file is incomplete. Always call
+ * To write one, call encrypted_begin(), age_file_put() on `file` any number of
+ * times, and encrypted_end(), without which the file is incomplete. Always call
  * encrypted_close(). */
 #pragma once
 
@@ -30,8 +30,6 @@ struct encrypted {
  * the signer of `to`. */
 int encrypted_begin(struct encrypted *x, const struct age_keys *to,
                     struct atomic_file *st, struct err *e) MUST_USE;
-int encrypted_write(struct encrypted *x, const void *data, size_t len,
-                    struct err *e) MUST_USE;
 int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
                   struct err *e) MUST_USE;
 void encrypted_close(struct encrypted *x);
@@ -55,5 +53,5 @@ int encrypted_open(int fd, const struct age_keys *own, const char *dir,
  * before the offset `from` of the file, which must not be armored. */
 int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
                         struct buf *out, struct err *e) MUST_USE;
-/* Fail with ERR_REFUSED, and ask for the key. */
-int encrypted_require_identity(struct err *e);
+/* Fail with ERR_REFUSED, and ask for the key of a "snapshot" or the like. */
+int encrypted_require_identity(const char *what, struct err *e);

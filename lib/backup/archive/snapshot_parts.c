@@ -118,7 +118,7 @@ static int read_tail(const struct snapshot_file *f, int fd,
 	    snapshot_file_needs_signature(f, e) == 0)
 		return read_plain_tail(fd, from, bytes, out, e);
 	if (identity == NULL)
-		return encrypted_require_identity(e);
+		return encrypted_require_identity("snapshot", e);
 	if (snapshot_file_keys(f, identity, &own, e) < 0)
 		return -1;
 	return encrypted_read_from(fd, &own, from, out, e);

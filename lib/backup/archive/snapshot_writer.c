@@ -11,13 +11,10 @@ enum { READ_SIZE = 256 << 10 };
 int snapshot_writer_encrypt(struct snapshot_writer *s,
                             const struct age_keys *to, struct err *e)
 {
-	struct encrypted *x = malloc(sizeof(*x));
-
-	if (x == NULL)
+	s->encrypted = malloc(sizeof(*s->encrypted));
+	if (s->encrypted == NULL)
 		return err_nomem(e);
-	*x = (struct encrypted)ENCRYPTED_INIT;
-	s->encrypted = x;
-	return encrypted_begin(x, to, s->stage, e);
+	return encrypted_begin(s->encrypted, to, s->stage, e);
 }
 
 int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
@@ -27,7 +24,7 @@ int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
 	s->crc = crc32c_update(s->crc, data, len);
 	s->packed += len;
 	if (s->encrypted != NULL)
-		return encrypted_write(s->encrypted, data, len, e);
+		return age_file_put(&s->encrypted->file, data, len, e);
 	return atomic_file_write(s->stage, data, len, e);
 }
 

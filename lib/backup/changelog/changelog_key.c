@@ -1,8 +1,7 @@
 /* changelog_key.c - create and unwrap the encryption key of a change log. */
 #include "backup/changelog/changelog_key.h"
 
-#include "util/age/age_file.h"
-#include "util/base/digest.h"
+#include "backup/archive/encrypted.h"
 
 int changelog_key_make(struct age_crypt *c, const char *recipients,
                        const struct age_signer *signer,
@@ -52,12 +51,8 @@ int changelog_key_open(struct age_crypt *c, const struct buf *text,
 	const unsigned char *key;
 	size_t len;
 
-	if (own == NULL || own->count == 0) {
-		(void)err_set(e, ERR_REFUSED, "the change log is encrypted");
-		e->cause = ERR_CAUSE_DENIED;
-		return err_hint(e, "pass --identity FILE with the age secret "
-		                "key of one of its recipients");
-	}
+	if (own == NULL || own->count == 0)
+		return encrypted_require_identity("change log", e);
 	if (age_file_read_from(&f, own, read_text, &t, e) < 0 ||
 	    age_file_next(&f, &key, &len, e) < 0)
 		return -1;
