@@ -8,20 +8,18 @@ int changelog_key_make(struct age_crypt *c, const char *recipients,
                        const struct age_note *note, struct buf *out,
                        struct err *e)
 {
-	unsigned char key[AGE_CRYPT_KEY];
+	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = { 0 };
 	AUTO(age_file_close) struct age_file f = AGE_FILE_INIT;
 	AUTO(age_key_clear) struct age_keys to = { .signer = signer };
-	int rc = -1;
 
-	if (digest_random(key, sizeof(key), e) == 0 &&
-	    age_key_add_all(&to, recipients, e) == 0 &&
+	if (digest_random(key, sizeof(key), e) < 0 ||
+	    age_key_add_all(&to, recipients, e) < 0 ||
 	    age_file_write_to(&f, &to, signer != NULL ? note : NULL,
-	                      buf_collect, out, e) == 0 &&
-	    age_file_put(&f, key, sizeof(key), e) == 0 &&
-	    age_file_finish(&f, e) == 0)
-		rc = age_crypt_open(c, key, true, e);
-	explicit_bzero(key, sizeof(key));
-	return rc;
+	                      buf_collect, out, e) < 0 ||
+	    age_file_put(&f, key, sizeof(key), e) < 0 ||
+	    age_file_finish(&f, e) < 0)
+		return -1;
+	return age_crypt_open(c, key, true, e);
 }
 
 struct text {

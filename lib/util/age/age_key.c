@@ -118,47 +118,39 @@ void age_key_format(const unsigned char key[AGE_CRYPT_KEY],
 int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
                      struct err *e)
 {
-	unsigned char secret[AGE_CRYPT_KEY], public[AGE_CRYPT_KEY];
+	AUTO_KEY unsigned char secret[AGE_CRYPT_KEY] = { 0 };
+	unsigned char public[AGE_CRYPT_KEY];
 	char text[AGE_KEY_TEXT], now[CLOCK_TEXT];
-	int rc = -1;
 
-	if (digest_random(secret, sizeof(secret), e) == 0 &&
-	    age_crypt_public(secret, public, e) == 0) {
-		encode(PUBLIC, public, recipient);
-		encode(SECRET, secret, text);
-		for (char *c = text; *c != '\0'; c++)
-			*c = (char)toupper((unsigned char)*c);
-		clock_format_utc(clock_wall_ns(), now);
-		buf_printf(file, "# created: %s\n# public key: %s\n%s\n", now,
-		           recipient, text);
-		rc = buf_check(file, e);
-	}
-	explicit_bzero(secret, sizeof(secret));
+	if (digest_random(secret, sizeof(secret), e) < 0 ||
+	    age_crypt_public(secret, public, e) < 0)
+		return -1;
+	encode(PUBLIC, public, recipient);
+	encode(SECRET, secret, text);
+	for (char *c = text; *c != '\0'; c++)
+		*c = (char)toupper((unsigned char)*c);
+	clock_format_utc(clock_wall_ns(), now);
+	buf_printf(file, "# created: %s\n# public key: %s\n%s\n", now,
+	           recipient, text);
 	explicit_bzero(text, sizeof(text));
-	return rc;
+	return buf_check(file, e);
 }
 
 /* ---- key lists ---- */
 
-static unsigned char *add(struct age_keys *k, struct err *e)
+static int add(struct age_keys *k, const unsigned char key[AGE_CRYPT_KEY],
+               struct err *e)
 {
 	if (ARRAY_RESERVE(k->list, k->count, k->room, e) < 0)
-		return NULL;
-	return k->list[k->count++];
+		return -1;
+	(void)memcpy(k->list[k->count++], key, AGE_CRYPT_KEY);
+	return 0;
 }
 
 int age_key_include(struct age_keys *k, const unsigned char key[AGE_CRYPT_KEY],
                     struct err *e)
 {
-	unsigned char *to;
-
-	if (age_key_has(k, key))
-		return 0;
-	to = add(k, e);
-	if (to == NULL)
-		return -1;
-	(void)memcpy(to, key, AGE_CRYPT_KEY);
-	return 0;
+	return age_key_has(k, key) ? 0 : add(k, key, e);
 }
 
 bool age_key_has(const struct age_keys *k,
@@ -187,13 +179,10 @@ static const char *diagnose(const char *text)
 
 int age_key_add(struct age_keys *k, const char *text, struct err *e)
 {
-	unsigned char *to = add(k, e);
+	unsigned char key[AGE_CRYPT_KEY];
 
-	if (to == NULL)
-		return -1;
-	if (decode(PUBLIC, text, strlen(text), to))
-		return 0;
-	k->count--;
+	if (decode(PUBLIC, text, strlen(text), key))
+		return add(k, key, e);
 	/* Show only a prefix, because the text may be a secret key. */
 	(void)err_set(e, ERR_USAGE, "recipient '%.12s...' %s", text,
 	              diagnose(text));
@@ -215,14 +204,12 @@ int age_key_add_all(struct age_keys *k, const char *list, struct err *e)
 static int parse_line(struct age_keys *k, const char *path, unsigned number,
                       const char *line, size_t len, struct err *e)
 {
-	unsigned char *to;
+	AUTO_KEY unsigned char key[AGE_CRYPT_KEY] = { 0 };
 
 	if (len == 0 || line[0] == '#')
 		return 0;
-	to = add(k, e);
-	if (to == NULL || decode(SECRET, line, len, to))
-		return to == NULL ? -1 : 0;
-	k->count--;
+	if (decode(SECRET, line, len, key))
+		return add(k, key, e);
 	(void)err_set(e, ERR_USAGE, "'%s', line %u: not an age secret key",
 	              path, number);
 	return err_hint(e, "a secret key starts with AGE-SECRET-KEY-1; decrypt "
@@ -263,14 +250,15 @@ int age_key_read(struct age_keys *k, const char *identity, struct err *e)
 int age_key_read_public(struct age_keys *k, const char *identity, struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys secret = AGE_KEYS_INIT;
-	int rc = age_key_read(&secret, identity, e);
+	unsigned char key[AGE_CRYPT_KEY];
 
-	for (size_t i = 0; rc == 0 && i < secret.count; i++) {
-		unsigned char *to = add(k, e);
-
-		rc = to == NULL ? -1 : age_crypt_public(secret.list[i], to, e);
-	}
-	return rc;
+	if (age_key_read(&secret, identity, e) < 0)
+		return -1;
+	for (size_t i = 0; i < secret.count; i++)
+		if (age_crypt_public(secret.list[i], key, e) < 0 ||
+		    add(k, key, e) < 0)
+			return -1;
+	return 0;
 }
 
 void age_key_clear(struct age_keys *k)
