@@ -1,7 +1,7 @@
 /* age_armor.h - removes the ASCII armor of `age --armor` from a stream. */
 #pragma once
 
-#include "util/base/err.h"
+#include "util/age/age_header.h"
 
 #define AGE_ARMOR_BEGIN "-----BEGIN AGE ENCRYPTED FILE-----"
 
@@ -9,8 +9,7 @@ enum { AGE_ARMOR_COLUMNS = 64, AGE_ARMOR_BUFFER = 4096 };
 
 /* Set `read` and `arg`, and leave the rest zero. */
 struct age_armor {
-	int (*read)(void *arg, void *to, size_t size, size_t *out_len,
-	            struct err *e);
+	age_header_input read;
 	void *arg;
 	enum {
 		AGE_ARMOR_START, AGE_ARMOR_BINARY, AGE_ARMOR_BODY, AGE_ARMOR_END

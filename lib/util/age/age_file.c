@@ -118,9 +118,7 @@ static int fill(struct age_file *f, size_t want, struct err *e)
 }
 
 int age_file_read_from(struct age_file *f, const struct age_keys *own,
-                       int (*read)(void *arg, void *to, size_t size,
-                                   size_t *out_len, struct err *e), void *arg,
-                       struct err *e)
+                       age_header_input read, void *arg, struct err *e)
 {
 	AUTO(buf_close) struct buf head = BUF_INIT(AGE_HEADER_MAX + 8192);
 	size_t len = 0;

@@ -41,9 +41,8 @@ int age_file_finish(struct age_file *f, struct err *e) MUST_USE;
 /* Start decrypting with the identities `own`. `read` returns 0 bytes at the end
  * of the file, which may be armored. Fails like age_header_read(). */
 int age_file_read_from(struct age_file *f, const struct age_keys *own,
-                       int (*read)(void *arg, void *to, size_t size,
-                                   size_t *out_len, struct err *e), void *arg,
-                       struct err *e) MUST_USE;
+                       age_header_input read, void *arg, struct err *e)
+	MUST_USE;
 /* Return the next plaintext, valid until the next call, or 0 bytes at the
  * end. */
 int age_file_next(struct age_file *f, const unsigned char **out,

@@ -241,9 +241,7 @@ size_t age_header_length(const char *text, size_t len)
 	return end == NULL ? 0 : (size_t)(end + 1 - text);
 }
 
-int age_header_fetch(struct buf *head,
-                     int (*read)(void *arg, void *to, size_t size,
-                                 size_t *out_len, struct err *e), void *arg,
+int age_header_fetch(struct buf *head, age_header_input read, void *arg,
                      size_t *out_len, struct err *e)
 {
 	size_t n = 1;

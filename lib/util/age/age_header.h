@@ -41,9 +41,9 @@ size_t age_header_length(const char *text, size_t len);
 /* Read into the empty `head`, in small steps, until it contains the whole
  * header. Set `*out_len` to the header's length; any bytes after that are
  * payload. The length is 0 if the file is truncated or not an age file. */
-int age_header_fetch(struct buf *head,
-                     int (*read)(void *arg, void *to, size_t size,
-                                 size_t *out_len, struct err *e), void *arg,
+typedef int (*age_header_input)(void *arg, void *to, size_t size,
+                                size_t *out_len, struct err *e);
+int age_header_fetch(struct buf *head, age_header_input read, void *arg,
                      size_t *out_len, struct err *e) MUST_USE;
 /* Unwrap the file key. Fails with ERR_CORRUPT if the header is invalid or was
  * modified, and with ERR_REFUSED and ERR_DETAIL_WRONG_KEY if no identity in
