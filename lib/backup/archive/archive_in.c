@@ -4,11 +4,12 @@
 #include <sys/mman.h>
 
 #include "backup/archive/archive_index.h"
-#include "backup/archive/archive_part.h"
 #include "backup/archive/encrypted.h"
 #include "backup/archive/read_ahead.h"
+#include "backup/archive/rkezip_out.h"
 #include "util/base/digest_thread.h"
 #include "util/base/interrupt.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -131,6 +132,51 @@ static bool is_mapped(const struct archive_in *a, const char *data)
 
 /* ---- archive entries ---- */
 
+/* Is `name` a file directly in the absolute directory `dir`?  Some tools drop
+ * the leading slash. */
+static bool is_in(const char *name, const char *dir)
+{
+	const char *file = str_skip_prefix(name + (name[0] == '/'), dir + 1);
+
+	return file != NULL && file[0] != '\0' && strchr(file, '/') == NULL &&
+	       strcmp(file, "..") != 0;
+}
+
+static uint64_t max_of(enum tar_entry_role role)
+{
+	switch (role) {
+	case TAR_ENTRY_DATABASE:
+		return ARCHIVE_IN_DATABASE_MAX;
+	case TAR_ENTRY_CONFIG:
+		return BUF_MAX_CONFIG;
+	case TAR_ENTRY_MANIFEST:
+		return BUF_MAX_TEXT;
+	default:
+		return BUF_MAX_STATE;
+	}
+}
+
+enum tar_entry_role archive_in_role(const char *name, bool zip)
+{
+	const char *slash = strrchr(name, '/');
+
+	if (zip && is_in(name, RKEZIP_OUT_DATABASE))
+		return TAR_ENTRY_DATABASE;
+	if (zip && is_in(name, RKEZIP_OUT_STATE) &&
+	    str_has_suffix(name, RKEZIP_OUT_STATE_SUFFIX))
+		return TAR_ENTRY_STATE;
+	return tar_entry_role(slash == NULL ? name : slash + 1);
+}
+
+/* Entries without a role have no limit. */
+static int check_size(const struct tar_entry *p, struct err *e)
+{
+	if (p->role == TAR_ENTRY_OTHER || p->size <= max_of(p->role))
+		return 0;
+	return err_set(e, ERR_REFUSED, "member '%.200s' is larger than %" PRIu64
+	               " bytes", p->name, max_of(p->role));
+}
+
 static int add_length(void *sum, const void *data, size_t len, struct err *e)
 {
 	(void)data;
@@ -162,7 +208,7 @@ static bool is_name_decisive(const struct archive_in *a)
 		return a->has_own_layout;
 	/* The size identifies a snapshot whose first pages are damaged. */
 	if (p->role == TAR_ENTRY_DATABASE &&
-	    archive_part_role(p->name, false) != p->role)
+	    archive_in_role(p->name, false) != p->role)
 		return p->name[0] == '/' ||
 		       (p->size > PAGE && p->size % PAGE == FILE_TYPE_DIGEST);
 	return p->role != TAR_ENTRY_OTHER;
@@ -217,13 +263,13 @@ static int check_entry(struct archive_in *a, struct err *e)
 	if (++a->parts > ARCHIVE_IN_PARTS)
 		return err_set(e, ERR_REFUSED, "the archive has more than %d "
 		               "members", ARCHIVE_IN_PARTS);
-	p->role = archive_part_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
+	p->role = archive_in_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
 	a->has_own_layout |= p->role == TAR_ENTRY_DATABASE &&
 	                     (a->form != FILE_TYPE_RKE_ZIP ||
 	                      p->name[0] == '/');
 	/* etcd's own files are sparse. */
 	if (p->role == TAR_ENTRY_DATABASE || p->role == TAR_ENTRY_OTHER)
-		tarball_in_allow_holes(a->t, ARCHIVE_PART_DATABASE_MAX);
+		tarball_in_allow_holes(a->t, ARCHIVE_IN_DATABASE_MAX);
 	if (!is_name_decisive(a) && detect_role(a, e) < 0)
 		return -1;
 	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)
@@ -231,7 +277,7 @@ static int check_entry(struct archive_in *a, struct err *e)
 	a->seen |= 1U << p->role;
 	if (p->size == TARBALL_SIZE_UNKNOWN)
 		return 0;
-	return archive_part_check_size(p, e);
+	return check_size(p, e);
 }
 
 /* Read the next entry's header into `part`. */
@@ -381,7 +427,7 @@ static int next_member(struct archive_in *a, const struct tar_entry **out,
 	a->primed = false;
 	if (found && a->part.size == TARBALL_SIZE_UNKNOWN &&
 	    (count_bytes(a->fd, &a->part.size, e) < 0 ||
-	     archive_part_check_size(&a->part, e) < 0))
+	     check_size(&a->part, e) < 0))
 		return -1;
 	if (!found && drain(a, e) < 0)
 		return -1;

@@ -7,10 +7,9 @@
  * and their data in blocks. Directories, links and devices are skipped.
  *
  * The input is untrusted. Duplicate roles, more than ARCHIVE_IN_PARTS entries
- * and oversized entries (archive_part.h) give ERR_REFUSED. Damage and
- * truncation give ERR_CORRUPT. A file that is neither an archive nor a database
- * gives ERR_FORM. Nothing is extracted, so entry names are never used as
- * paths. */
+ * and oversized entries give ERR_REFUSED. Damage and truncation give
+ * ERR_CORRUPT. A file that is neither an archive nor a database gives ERR_FORM.
+ * Nothing is extracted, so entry names are never used as paths. */
 #pragma once
 
 #include "backup/archive/file_type.h"
@@ -20,10 +19,15 @@
 #include "util/pack/tar_entry.h"
 
 enum { ARCHIVE_IN_PARTS = 1 << 16 };
+/* The maximum database size. The limits for other files are in buf.h. */
+#define ARCHIVE_IN_DATABASE_MAX (UINT64_C(128) << 30)
 
 struct archive_in;
 struct digest_thread;
 
+/* Return the role for the name of an archive entry, or TAR_ENTRY_OTHER if the
+ * content must decide. In a zip, RKE's two absolute names are recognised. */
+enum tar_entry_role archive_in_role(const char *name, bool zip);
 /* Start reading the regular file `fd`, which is borrowed. On success, call
  * archive_in_close(). */
 int archive_in_open(struct archive_in **out, int fd, struct err *e) MUST_USE;

@@ -5,7 +5,6 @@
 #include <fnmatch.h>
 
 #include "backup/archive/archive_in.h"
-#include "backup/archive/archive_part.h"
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_file.h"
 #include "db/etcd/disk_space.h"
@@ -239,7 +238,7 @@ static int read_entry(struct unpacker *u, struct err *e)
 	const void *data;
 	size_t len;
 
-	tarball_in_allow_holes(u->in, ARCHIVE_PART_DATABASE_MAX);
+	tarball_in_allow_holes(u->in, ARCHIVE_IN_DATABASE_MAX);
 	if (locate(u->entry.name, &at))
 		return unpack_file(u, &at, e);
 	if (!S_ISREG(u->entry.mode) || u->entry.size == 0)

@@ -14,7 +14,6 @@
 #include "backup/archive/archive_in.h"
 #include "backup/archive/archive_index.h"
 #include "backup/archive/archive_out.h"
-#include "backup/archive/archive_part.h"
 #include "backup/archive/rkezip_out.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"
@@ -386,7 +385,7 @@ static void members_get_their_roles(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(m); i++)
-		if (archive_part_role(m[i].name, m[i].zip) != m[i].role)
+		if (archive_in_role(m[i].name, m[i].zip) != m[i].role)
 			fail_msg("'%s' is no %d", m[i].name, (int)m[i].role);
 }
 
