@@ -157,36 +157,28 @@ static void inspect_archive(struct catalog_entry *en, int fd, bool encrypted)
 }
 
 /* In a zip that Lifeboat wrote, the manifest is the last entry. */
-static int inspect_members(struct catalog_entry *en, struct archive_in *a,
-                           struct err *e)
+static void inspect_zip(struct catalog_entry *en, int fd)
 {
+	AUTO_ARCHIVE struct archive_in *a = NULL;
 	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	const struct tar_entry *p = NULL;
-	int rc;
+	struct err e = ERR_INIT;
+	int rc = archive_in_open(&a, fd, &e);
 
-	while ((rc = archive_in_next(a, &p, e)) == 0 && p != NULL) {
+	mark_foreign(en, "a zip without a snapshot");
+	while (rc == 0 && (rc = archive_in_next(a, &p, &e)) == 0 && p != NULL) {
 		if (p->role == TAR_ENTRY_DATABASE)
 			note(en, archive_in_form(a) == FILE_TYPE_RKE_ZIP
 			     ? CATALOG_RKE_ZIP : CATALOG_DATABASE,
 			     VERDICT_NOT_CHECKED, "");
 		else if (p->role == TAR_ENTRY_MANIFEST &&
 		         en->kind == CATALOG_RKE_ZIP &&
-		         archive_in_slurp(a, &text, e) == 0 &&
-		         manifest_parse(&m, text.data, text.len, e) == 0)
+		         archive_in_slurp(a, &text, &e) == 0 &&
+		         manifest_parse(&m, text.data, text.len, &e) == 0)
 			from_manifest(en, CATALOG_RKE_ZIP, &m);
 	}
-	return rc;
-}
-
-static void inspect_zip(struct catalog_entry *en, int fd)
-{
-	AUTO_ARCHIVE struct archive_in *a = NULL;
-	struct err e = ERR_INIT;
-
-	mark_foreign(en, "a zip without a snapshot");
-	if (archive_in_open(&a, fd, &e) < 0 ||
-	    inspect_members(en, a, &e) < 0)
+	if (rc < 0)
 		classify_error(en, &e);
 }
 
