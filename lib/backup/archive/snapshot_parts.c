@@ -222,7 +222,7 @@ static int read_whole(const struct snapshot_file *f, const char *identity,
 int snapshot_parts_read(const struct snapshot_file *f, const char *identity,
                         struct snapshot_parts *out, struct err *e)
 {
-	struct manifest m = MANIFEST_INIT;
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct err why = ERR_INIT;      /* read_whole() reports any damage */
 	int fd, rc = 0;
 
@@ -232,7 +232,6 @@ int snapshot_parts_read(const struct snapshot_file *f, const char *identity,
 		return -1;
 	if (manifest_parse_fast(&m, fd, &why) == 0)
 		rc = read_listed(f, identity, &m, out, e);
-	manifest_clear(&m);
 	(void)close(fd);
 	if (rc == 0)
 		rc = read_whole(f, identity, out, e);
@@ -267,17 +266,15 @@ int snapshot_parts_manifest(const struct snapshot_file *f, struct manifest *out,
                             struct err *e)
 {
 	enum file_type form;
-	int fd, rc;
+	AUTO_FD int fd = -1;
 
 	if (open_ends(f, MANIFEST_BYTES, &fd, e) < 0)
 		return -1;
-	rc = file_type_recognise(fd, &form, e);
-	if (rc == 0)
-		rc = form == FILE_TYPE_RKE_ZIP
-		     ? read_zip_manifest(f, out, e)
-		     : manifest_parse_fast(out, fd, e);
-	(void)close(fd);
-	return rc < 0 ? err_wrap(e, "'%s'", f->label) : 0;
+	if (file_type_recognise(fd, &form, e) < 0 ||
+	    (form == FILE_TYPE_RKE_ZIP ? read_zip_manifest(f, out, e)
+	                               : manifest_parse_fast(out, fd, e)) < 0)
+		return err_wrap(e, "'%s'", f->label);
+	return 0;
 }
 
 int snapshot_parts_stored_manifest(struct store *s, const char *name,

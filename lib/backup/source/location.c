@@ -104,7 +104,7 @@ void location_read_signers(const struct yaml_node *root, struct buf *out)
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e)
 {
-	struct yaml *file = NULL;
+	AUTO_YAML struct yaml *file = NULL;
 	const char *dir;
 
 	(void)snprintf(out, PATH_MAX, LOCATION_DIR);
@@ -115,7 +115,6 @@ int location_dir(const struct location_options *o, char out[PATH_MAX],
 	dir = location_setting(yaml_root(file), "dir");
 	if (dir[0] != '\0')
 		(void)snprintf(out, PATH_MAX, "%s", dir);
-	yaml_free(file);
 	return 0;
 }
 
@@ -160,11 +159,10 @@ static int open_url(struct store **out, const struct location_options *o,
 		if (!is_absent(path))
 			found = find_enclosing(&dest, path, url, &why);
 	}
-	if (found == 1) {
+	if (found == 1)
 		used = dest;
-	} else if (dest.at != NULL) {
+	else if (dest.at != NULL)
 		return err_copy(e, &why);
-	}
 	STR_COPY(at, url);
 	used.at = at;
 	used.versions_at_ms = o->versions_at_ms;

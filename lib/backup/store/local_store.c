@@ -169,7 +169,7 @@ static int list_segments(struct store *s, const char *directory,
 static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
                  struct buf *out, struct err *e)
 {
-	int fd = -1, rc = 0;
+	AUTO_FD int fd = -1;
 	ssize_t n;
 
 	buf_clear(out);
@@ -178,16 +178,14 @@ static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
 	if (open_file(s, path, &fd, e) < 0)
 		return -1;
 	n = file_read_at(fd, out->data, to - from, from);
-	if (n < 0)
-		rc = err_sys(e, "cannot read '%s'", path);
-	else if ((uint64_t)n < to - from)
-		rc = err_set(e, ERR_SYS, "'%s' was truncated while it was "
-		             "being read", path);
-	else
-		out->len = (size_t)n;
+	out->len = n == (ssize_t)(to - from) ? (size_t)n : 0;
 	out->data[out->len] = '\0';
-	(void)close(fd);
-	return rc;
+	if (n < 0)
+		return err_sys(e, "cannot read '%s'", path);
+	if ((uint64_t)n < to - from)
+		return err_set(e, ERR_SYS, "'%s' was truncated while it was "
+		               "being read", path);
+	return 0;
 }
 
 static int remove_segments(struct store *s, const struct strvec *paths,

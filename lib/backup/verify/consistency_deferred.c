@@ -106,8 +106,8 @@ static void copy_members(const struct etcd_discovery *r,
 int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
                              struct consistency_deferred *out, struct err *e)
 {
-	struct etcd_cluster members = ETCD_CLUSTER_INIT;
-	struct etcd_discovery *r = calloc(1, sizeof(*r));
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO_FREE struct etcd_discovery *r = calloc(1, sizeof(*r));
 	struct visit v = { .reach = r, .out = out };
 	const struct etcd_discovery_member *local;
 	int rc = -1;
@@ -118,10 +118,10 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 	out->from = from;
 	r->options = o;
 	r->client = etcd_client_new(o, e);
-	if (r->client == NULL || survey(r, &members, e) < 0)
+	if (r->client == NULL || survey(r, &all, e) < 0)
 		goto out;
-	out->cluster_id = members.cluster_id;
-	etcd_discovery_enter(r, &members, false);
+	out->cluster_id = all.cluster_id;
+	etcd_discovery_enter(r, &all, false);
 	local = etcd_discovery_find(r, r->member_at[r->endpoint]);
 	if (local == NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s does not list all members",
@@ -135,8 +135,6 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 	copy_members(r, out);
 out:
 	etcd_client_free(r->client);
-	etcd_cluster_clear(&members);
-	free(r);
 	return rc;
 }
 
