@@ -1,6 +1,4 @@
 /* aws_keys.c - resolve settings and credentials as the AWS CLI does. */
-#include "backup/auth/aws_keys.h"
-
 #include "backup/auth/aws_role.h"
 #include "backup/auth/ini.h"
 #include "util/base/env.h"

@@ -1,7 +1,6 @@
 /* azure_keys.c - get a SAS, a shared key or an access token for Azure Blob. */
-#include "backup/auth/azure_keys.h"
-
 #include "backup/auth/ini.h"
+#include "backup/auth/login.h"
 #include "util/base/clock.h"
 #include "util/base/env.h"
 #include "util/base/str.h"

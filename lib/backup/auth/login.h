@@ -61,6 +61,13 @@ void login_close(struct login *l);
 /* ---- for the sources of credentials ---- */
 
 #define LOGIN_METADATA "http://169.254.169.254"
+/* The Azure CLI's variables, which a credentials file sets as well. */
+#define AZURE_KEYS_SAS "AZURE_STORAGE_SAS_TOKEN"
+#define AZURE_KEYS_KEY "AZURE_STORAGE_KEY"
+
+/* For login_open(): complete `l->o`, and set the credentials or `l->fetch`. */
+int aws_keys_choose(struct login *l, struct err *e) MUST_USE;
+int azure_keys_choose(struct login *l, struct err *e) MUST_USE;
 
 /* Set a string of `l->o` to a copy of `value`, unless it is set already. */
 void login_default(struct login *l, const char **setting, const char *value);

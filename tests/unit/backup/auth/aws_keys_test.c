@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <cmocka.h>
 
-#include "backup/auth/aws_keys.h"
+#include "backup/auth/login.h"
 #include "tests/unit/support/tempdir.h"
 
 /* `secret` is NULL if the file must be refused. */
