@@ -134,8 +134,6 @@ static int put_part(struct bucket_upload *u, unsigned number, const void *data,
 	(void)snprintf(u->tag, sizeof(u->tag), "%.24s%08x", u->id, number);
 	strvec_add(&q, "comp=block");
 	strvec_add(&q, "blockid=%s", u->tag);
-	if (strvec_check(&q, e) < 0)
-		return -1;
 	return s3_call(u->s, &c, e);
 }
 
@@ -153,8 +151,7 @@ static int finish(struct bucket_upload *u, const struct strvec *tags,
 	for (size_t i = 0; i < tags->count; i++)
 		buf_printf(&list, "<Latest>%s</Latest>", tags->list[i]);
 	buf_puts(&list, "</BlockList>");
-	if (strvec_check(tags, e) < 0 || strvec_check(&q, e) < 0 ||
-	    strvec_check(&h, e) < 0 || buf_check(&list, e) < 0)
+	if (strvec_check(tags, e) < 0 || buf_check(&list, e) < 0)
 		return -1;
 	return s3_call(u->s, &(struct s3_call){
 		.method = "PUT", .key = u->key, .query = &q, .headers = &h,

@@ -258,6 +258,8 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 	unsigned char md5[DIGEST_MD5_LEN];
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 
+	out->failed |= (c->headers != NULL && c->headers->failed) ||
+	               (c->query != NULL && c->query->failed);
 	/* libcurl would add its own type, and Ceph rejects an unsigned one. */
 	strvec_add(out, "content-type:application/octet-stream");
 	for (size_t i = 0; c->headers != NULL && i < c->headers->count; i++)

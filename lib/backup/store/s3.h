@@ -56,6 +56,7 @@ bool s3_requests_sse(const struct s3 *s);
 struct s3_call {
 	const char *method;             /* NULL: GET */
 	const char *key;                /* NULL: the bucket itself */
+	/* A list whose allocation has failed makes the request fail. */
 	const struct strvec *query;     /* "prefix=a/"; or NULL */
 	const struct strvec *headers;   /* "x-amz-meta-a:b"; or NULL */
 	const void *body;

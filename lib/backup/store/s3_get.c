@@ -182,9 +182,9 @@ static void on_range_header(void *arg, const char *name, const char *value)
 		q->resized = strtoull(total + 1, NULL, 10) != q->o->size;
 }
 
-/* Call close_request() afterwards, even on failure. */
-static int open_request(struct request *q, struct s3_cache_object *o,
-                        uint64_t from, uint64_t to, struct err *e)
+/* Call close_request() afterwards. */
+static void open_request(struct request *q, struct s3_cache_object *o,
+                         uint64_t from, uint64_t to)
 {
 	*q = (struct request){
 		.o = o, .from = from, .to = to,
@@ -199,9 +199,6 @@ static int open_request(struct request *q, struct s3_cache_object *o,
 		strvec_add(&q->query, "versionId=%s", o->version);
 		q->call.permission = "s3:GetObjectVersion";
 	}
-	if (strvec_check(&q->headers, e) < 0)
-		return -1;
-	return strvec_check(&q->query, e);
 }
 
 static void close_request(struct request *q)
@@ -275,10 +272,7 @@ static void add_request(struct batch *b, struct s3_cache_object *o,
 
 	if (!s3_cache_lacks(o, &from, &to))
 		return;
-	if (open_request(q, o, from, to, &b->ignored) < 0) {
-		close_request(q);
-		return;
-	}
+	open_request(q, o, from, to);
 	b->calls[b->count++] = &q->call;
 	b->bytes += to - from;
 }
@@ -334,8 +328,7 @@ static int download(struct s3_get *g, struct s3_cache_object *o, uint64_t from,
 
 	if (o->archived != NULL)
 		return s3_errors_set_archived(o->archived, o->key, e);
-	if (open_request(&q, o, from, to, e) < 0)
-		return -1;
+	open_request(&q, o, from, to);
 	q.call.out = out;
 	if (request_object(g->s3, &q.call, e) < 0)
 		return -1;

@@ -249,8 +249,6 @@ static int request(struct s3 *s, const struct listing *j,
 		strvec_add(&q, "restype=container");
 	if (!j->blobs || j->prefix[0] != '\0')
 		strvec_add(&q, "prefix=%s", j->prefix);
-	if (strvec_check(&q, e) < 0)
-		return -1;
 	return s3_call(s, &c, e);
 }
 
@@ -314,7 +312,7 @@ int s3_list_check_versioning(struct s3 *s, struct err *e)
 	};
 
 	strvec_add(&query, "versioning=");
-	if (strvec_check(&query, e) < 0 || s3_call(s, &c, e) < 0 ||
+	if (s3_call(s, &c, e) < 0 ||
 	    xml_read_fields(response.data, response.len, fields, e) < 0)
 		return -1;
 	if (status[0] == '\0')

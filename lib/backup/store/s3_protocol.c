@@ -56,8 +56,6 @@ static int request(struct bucket_upload *u, const char *method,
 		strvec_add(&q, "uploadId=%s", u->id);
 	else
 		strvec_add(&h, SHA256_HEADER ":%s", u->sha256);
-	if (strvec_check(&q, e) < 0 || strvec_check(&h, e) < 0)
-		return -1;
 	return s3_call(u->s, &c, e);
 }
 
@@ -90,8 +88,6 @@ static int put_part(struct bucket_upload *u, unsigned number, const void *data,
 	u->tag[0] = '\0';
 	strvec_add(&q, "partNumber=%u", number);
 	strvec_add(&q, "uploadId=%s", u->id);
-	if (strvec_check(&q, e) < 0)
-		return -1;
 	return s3_call(u->s, &c, e);
 }
 

@@ -75,7 +75,7 @@ static int upload_small(struct transfer *j, struct err *e)
 	struct err why = ERR_INIT;
 
 	strvec_add(&h, "%s:%s", protocol(j)->sha256_header, j->up.sha256);
-	if (strvec_check(&h, e) < 0 || read_chunk(j, 0, &c.body_len, e) < 0)
+	if (read_chunk(j, 0, &c.body_len, e) < 0)
 		return -1;
 	/* After a lost response, a locked bucket refuses the repetition. */
 	if (s3_call(j->up.s, &c, e) < 0 &&

@@ -213,8 +213,7 @@ static bool delete_batch(struct store *s, char *const *paths, size_t n)
 	buf_puts(&body, "</Delete>");
 	c.body = body.data;
 	c.body_len = body.len;
-	return !query.failed && !body.failed &&
-	       s3_call(of(s)->get.s3, &c, &why) == 0 &&
+	return !body.failed && s3_call(of(s)->get.s3, &c, &why) == 0 &&
 	       xml_read(result.data, result.len, count_deleted, &deleted,
 	                &why) == 0 &&
 	       deleted == n;
