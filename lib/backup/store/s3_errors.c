@@ -12,7 +12,6 @@ bool s3_errors_read(struct s3_refusal *r, const char *text, size_t len)
 		{ "Code", r->code, sizeof(r->code) },
 		{ "Message", r->message, sizeof(r->message) },
 		{ "Region", r->region, sizeof(r->region) },
-		{ "RequestId", r->request, sizeof(r->request) },
 		{ .path = NULL },
 	};
 	struct err ignored = ERR_INIT;

@@ -7,7 +7,7 @@ struct s3_refusal {
 	int status;
 	const char *permission;         /* needed by the request; or NULL */
 	bool sse;                       /* the request asked for encryption */
-	char code[64], message[200], region[64], request[64];
+	char code[64], message[200], region[64];
 };
 
 enum s3_next {

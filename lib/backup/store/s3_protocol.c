@@ -46,10 +46,11 @@ static int request(struct bucket_upload *u, const char *method,
 	struct s3_call c = {
 		.method = method, .key = u->key, .query = &q, .headers = &h,
 		.body = body, .body_len = len, .out = out,
-		.work_ms = (unsigned)len * JOIN_MS_PER_BYTE,
 		.on_header = on_header, .arg = u,
 	};
 
+	if (s3_has_method(&c, "POST"))
+		c.work_ms = (unsigned)len * JOIN_MS_PER_BYTE;
 	if (query != NULL)
 		strvec_add(&q, "%s", query);
 	if (u->id[0] != '\0')
@@ -79,16 +80,11 @@ static int begin(struct bucket_upload *u, struct err *e)
 static int put_part(struct bucket_upload *u, unsigned number, const void *data,
                     size_t len, struct err *e)
 {
-	AUTO(strvec_clear) struct strvec q = STRVEC_INIT;
-	struct s3_call c = {
-		.method = "PUT", .key = u->key, .query = &q,
-		.body = data, .body_len = len, .on_header = on_header, .arg = u,
-	};
+	char query[32];
 
 	u->tag[0] = '\0';
-	strvec_add(&q, "partNumber=%u", number);
-	strvec_add(&q, "uploadId=%s", u->id);
-	return s3_call(u->s, &c, e);
+	(void)snprintf(query, sizeof(query), "partNumber=%u", number);
+	return request(u, "PUT", query, data, len, NULL, e);
 }
 
 static int finish(struct bucket_upload *u, const struct strvec *tags,
