@@ -25,16 +25,16 @@ int remote_common_open_ends(struct store *s, const struct store_item *i,
 {
 	uint64_t head = i->size < end ? i->size : end;
 	uint64_t tail = i->size - head < end ? head : i->size - end;
-	struct tempfile t;
-	int rc = tempfile_open(&t, NULL, e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 
-	if (rc == 0 && ftruncate(t.fd, (off_t)i->size) < 0)
-		rc = err_sys(e, "cannot create a temporary file");
-	if (rc == 0)
-		rc = copy_range(s, i->name, 0, head, &t, e);
-	if (rc == 0)
-		rc = copy_range(s, i->name, tail, i->size, &t, e);
-	return tempfile_keep(&t, rc, out_fd, e);
+	if (tempfile_open(&t, NULL, e) < 0)
+		return -1;
+	if (ftruncate(t.fd, (off_t)i->size) < 0)
+		return err_sys(e, "cannot create a temporary file");
+	if (copy_range(s, i->name, 0, head, &t, e) < 0 ||
+	    copy_range(s, i->name, tail, i->size, &t, e) < 0)
+		return -1;
+	return tempfile_keep(&t, 0, out_fd, e);
 }
 
 int remote_common_list(struct store *s, struct store_list *l, struct err *e)

@@ -21,10 +21,11 @@ static const struct sftp_store *of(const struct store *s)
 	return (const struct sftp_store *)s;
 }
 
-static void set_path(const struct store *s, const char *name,
-                     char out[PATH_SIZE])
+static const char *path_of(const struct store *s, const char *name,
+                           char out[PATH_SIZE])
 {
 	(void)snprintf(out, PATH_SIZE, "%s/%s", of(s)->path, name);
+	return out;
 }
 
 static void set_pin(const struct store *s, const char *name,
@@ -84,8 +85,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 	struct err why = ERR_INIT;
 	struct sftp_item i;
 
-	set_path(s, name, path);
-	if (sftp_stat(of(s)->sftp, path, &i, e) < 0)
+	if (sftp_stat(of(s)->sftp, path_of(s, name, path), &i, e) < 0)
 		return -1;
 	describe(&i, name, out);
 	set_pin(s, name, path);
@@ -121,18 +121,15 @@ static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
 	char path[PATH_SIZE];
-	struct tempfile t;
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	uint64_t size = 0;
-	int rc;
 
-	if (find_size(s, name, &size, e) < 0)
+	if (find_size(s, name, &size, e) < 0 ||
+	    tempfile_open(&t, tempfile_dir(), e) < 0 ||
+	    sftp_io_read(of(s)->sftp, path_of(s, name, path), 0, size,
+	                 write_chunk, &t, e) < 0)
 		return -1;
-	set_path(s, name, path);
-	rc = tempfile_open(&t, tempfile_dir(), e);
-	if (rc == 0)
-		rc = sftp_io_read(of(s)->sftp, path, 0, size, write_chunk, &t,
-		                  e);
-	return tempfile_keep(&t, rc, out_fd, e);
+	return tempfile_keep(&t, 0, out_fd, e);
 }
 
 struct block {
@@ -156,13 +153,12 @@ static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
 	struct block b = { .at = from };
 	char path[PATH_SIZE];
 
-	set_path(s, name, path);
 	buf_clear(out);
 	b.data = buf_reserve(out, to - from);
 	if (b.data == NULL)
 		return err_nomem(e);
-	if (from < to &&
-	    sftp_io_read(of(s)->sftp, path, from, to, copy_chunk, &b, e) < 0)
+	if (from < to && sftp_io_read(of(s)->sftp, path_of(s, name, path), from,
+	                              to, copy_chunk, &b, e) < 0)
 		return -1;
 	out->len = to - from;
 	out->data[out->len] = '\0';
@@ -239,8 +235,7 @@ static int find_same(const struct store *s, const char *name, int fd,
 	char path[PATH_SIZE];
 	bool same = false;
 
-	set_path(s, name, path);
-	if (compare(s, path, name, fd, &same, e) < 0)
+	if (compare(s, path_of(s, name, path), name, fd, &same, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	return same ? 1 : err_set(e, ERR_REFUSED,
 	                          "'%s' already contains a different '%s'",
@@ -269,8 +264,7 @@ static int write_part(const struct store *s, const char *part, const char *name,
 
 	if (write_checked(s, part, name, fd, e) < 0)
 		return -1;
-	set_path(s, name, path);
-	return sftp_rename(of(s)->sftp, part, path, e);
+	return sftp_rename(of(s)->sftp, part, path_of(s, name, path), e);
 }
 
 /* Choose a random temporary name, since other nodes may upload the same
@@ -321,8 +315,8 @@ static int append(struct store *s, const char *name,
 {
 	char path[PATH_SIZE];
 
-	set_path(s, name, path);
-	return sftp_io_append(of(s)->sftp, path, b->at, b->data, b->len, e);
+	return sftp_io_append(of(s)->sftp, path_of(s, name, path), b->at,
+	                      b->data, b->len, e);
 }
 
 /* Create an empty file unless it exists. */
@@ -378,7 +372,7 @@ static int note(struct store *s, const char *name, const struct buf *text,
 {
 	char path[PATH_SIZE];
 
-	set_path(s, name, path);
+	(void)path_of(s, name, path);
 	if ((text == NULL ? sftp_remove(of(s)->sftp, path, e)
 	                  : replace(s, name, text, path, e)) < 0)
 		return -1;
@@ -391,11 +385,10 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 {
 	char path[PATH_SIZE];
 
-	for (size_t i = 0; i < paths->count; i++) {
-		set_path(s, paths->list[i], path);
-		if (sftp_remove(of(s)->sftp, path, e) < 0)
+	for (size_t i = 0; i < paths->count; i++)
+		if (sftp_remove(of(s)->sftp, path_of(s, paths->list[i], path),
+		                e) < 0)
 			return -1;
-	}
 	return 0;
 }
 
