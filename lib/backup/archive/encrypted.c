@@ -206,9 +206,11 @@ int encrypted_check(int fd, struct err *e)
 		return err_nomem(e);
 	if (read_header(&s, fd, e) < 0 || digest_init(&d, e) < 0)
 		return -1;
-	for (f.at = s.len; n > 0; digest_update(&d, chunk, n))
+	for (f.at = s.len; n > 0; ) {
 		if (read_sealed(&f, chunk, CHUNK, &n, e) < 0)
 			return -1;
+		digest_update(&d, chunk, n);
+	}
 	digest_update(&d, s.head.data, s.note);
 	digest_update(&d, s.manifest.data, s.manifest.len);
 	if (digest_final_hex(&d, hex, e) < 0)
