@@ -1,6 +1,8 @@
 /* time_zone.c - time zone conversions through the C library and TZ. */
 #include "backup/schedule/time_zone.h"
 
+#include "util/files/fd.h"
+
 #define ZONE_DIR "/usr/share/zoneinfo/"
 #define ZONE_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789_+-/"
@@ -17,9 +19,7 @@ static bool is_utc(const char *zone)
 int time_zone_check(const char *zone, struct err *e)
 {
 	char path[sizeof(ZONE_DIR) + TIME_ZONE_NAME_MAX], magic[4] = "";
-	struct stat st;
-	FILE *f;
-	bool ok;
+	AUTO_FD int fd = -1;
 
 	if (is_utc(zone))
 		return 0;
@@ -29,13 +29,8 @@ int time_zone_check(const char *zone, struct err *e)
 		return err_set(e, ERR_USAGE, "invalid time zone name '%.64s'",
 		               zone);
 	(void)snprintf(path, sizeof(path), ZONE_DIR "%s", zone);
-	ok = stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-	     (f = fopen(path, "re")) != NULL;
-	if (ok) {
-		ok = fread(magic, 1, 4, f) == 4 && !memcmp(magic, "TZif", 4);
-		(void)fclose(f);
-	}
-	if (ok)
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd >= 0 && pread(fd, magic, 4, 0) == 4 && !memcmp(magic, "TZif", 4))
 		return 0;
 	(void)err_set(e, ERR_USAGE, "unknown time zone '%s'", zone);
 	return err_hint(e, "use UTC, or a name in " ZONE_DIR " such as "
