@@ -45,48 +45,62 @@ void cri_close(struct cri *c)
 
 /* ---- one call ---- */
 
-struct call {
-	const char *method;
-	const ProtobufCMessage *request;
-	const ProtobufCMessageDescriptor *response;       /* NULL: ignore it */
-	unsigned extra_ms;
-};
-
-/* Free *out with free_reply(). */
-static int invoke(struct cri *c, const struct call *q, ProtobufCMessage **out,
-                  struct err *e)
+/* Send `m`, and append the encoded response to `reply`. */
+static int invoke(struct cri *c, const char *name, const ProtobufCMessage *m,
+                  unsigned extra_ms, struct buf *reply, struct err *e)
 {
-	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	uint8_t request[REQUEST_MAX];
 	char method[80];
 	struct grpc_call call = {
 		.endpoint = "http://localhost", .method = method,
-		.request = request, .reply = &reply,
-		.request_len = protobuf_c_message_get_packed_size(q->request),
-		.total_ms = wait_ms(WAIT_DOCKER) + q->extra_ms,
+		.request = request, .reply = reply,
+		.request_len = protobuf_c_message_get_packed_size(m),
+		.total_ms = wait_ms(WAIT_DOCKER) + extra_ms,
 	};
 	int rc;
 
 	if (call.request_len > sizeof(request))
 		return err_set(e, ERR_LIMIT, "the CRI request is too large");
-	(void)protobuf_c_message_pack(q->request, request);
-	(void)snprintf(method, sizeof(method), "runtime.v1.%s", q->method);
+	(void)protobuf_c_message_pack(m, request);
+	(void)snprintf(method, sizeof(method), "runtime.v1.%s", name);
 	rc = grpc_run(c->http, &call, NULL, e);
 	explicit_bzero(request, call.request_len);
-	if (rc < 0 || q->response == NULL)
-		return rc;
-	*out = protobuf_c_message_unpack(q->response, NULL, reply.len,
-	                                 (const uint8_t *)reply.data);
-	if (*out == NULL)
-		return err_set(e, ERR_FORM, "cannot parse the response to %s",
-		               q->method);
-	return 0;
+	return rc;
 }
 
-static void free_reply(ProtobufCMessage **m)
+/* Call a method whose response is not needed. */
+static int command(struct cri *c, const char *name, const ProtobufCMessage *m,
+                   unsigned extra_ms, struct err *e)
 {
-	if (*m != NULL)
-		protobuf_c_message_free_unpacked(*m, NULL);
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
+
+	return invoke(c, name, m, extra_ms, &reply, e);
+}
+
+/* Return the response of that `type` for free_reply(), or NULL on failure. */
+static void *query(struct cri *c, const char *name, const ProtobufCMessage *m,
+                   const ProtobufCMessageDescriptor *type, struct err *e)
+{
+	AUTO(buf_close) struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	ProtobufCMessage *response;
+
+	if (invoke(c, name, m, 0, &reply, e) < 0)
+		return NULL;
+	response = protobuf_c_message_unpack(type, NULL, reply.len,
+	                                     (const uint8_t *)reply.data);
+	if (response == NULL)
+		(void)err_set(e, ERR_FORM, "cannot parse the response to %s",
+		              name);
+	return response;
+}
+
+static void free_reply(void *pointer)
+{
+	ProtobufCMessage *m;
+
+	(void)memcpy(&m, pointer, sizeof(void *));
+	if (m != NULL)
+		protobuf_c_message_free_unpacked(m, NULL);
 }
 
 static Runtime__Id id_of(const char *id)
@@ -106,19 +120,16 @@ static const char *value_of(Runtime__Pair *const *all, size_t n,
 	return NULL;
 }
 
-/* `filter` may be NULL.  Free *out with free_reply(). */
-static int list_containers(struct cri *c, Runtime__ContainerFilter *filter,
-                           ProtobufCMessage **out, struct err *e)
+/* `filter` may be NULL.  The result is as for query(). */
+static Runtime__ListContainersResponse *list_containers(
+	struct cri *c, Runtime__ContainerFilter *filter, struct err *e)
 {
 	Runtime__ListContainersRequest m =
 		RUNTIME__LIST_CONTAINERS_REQUEST__INIT;
-	const struct call q = {
-		"RuntimeService/ListContainers", &m.base,
-		&runtime__list_containers_response__descriptor, 0,
-	};
 
 	m.filter = filter;
-	return invoke(c, &q, out, e);
+	return query(c, "RuntimeService/ListContainers", &m.base,
+	             &runtime__list_containers_response__descriptor, e);
 }
 
 /* ---- the runtime ---- */
@@ -126,18 +137,14 @@ static int list_containers(struct cri *c, Runtime__ContainerFilter *filter,
 int cri_settings(struct cri *c, struct json **out, struct err *e)
 {
 	Runtime__StatusRequest m = RUNTIME__STATUS_REQUEST__INIT;
-	const struct call q = {
-		"RuntimeService/Status", &m.base,
-		&runtime__status_response__descriptor, 0,
-	};
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__StatusResponse *r;
+	AUTO(free_reply) Runtime__StatusResponse *r = NULL;
 	const char *text;
 
 	m.verbose = 1;
-	if (invoke(c, &q, &response, e) < 0)
+	r = query(c, "RuntimeService/Status", &m.base,
+	          &runtime__status_response__descriptor, e);
+	if (r == NULL)
 		return -1;
-	r = (const Runtime__StatusResponse *)response;
 	text = value_of(r->info, r->n_info, "config");
 	*out = NULL;
 	if (text == NULL)
@@ -152,18 +159,14 @@ int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
 {
 	Runtime__ImageStatusRequest m = RUNTIME__IMAGE_STATUS_REQUEST__INIT;
 	Runtime__Id name = id_of(image);
-	const struct call q = {
-		"ImageService/ImageStatus", &m.base,
-		&runtime__image_status_response__descriptor, 0,
-	};
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__Image *found;
+	AUTO(free_reply) Runtime__ImageStatusResponse *r = NULL;
 
 	m.image = &name;
-	if (invoke(c, &q, &response, e) < 0)
+	r = query(c, "ImageService/ImageStatus", &m.base,
+	          &runtime__image_status_response__descriptor, e);
+	if (r == NULL)
 		return -1;
-	found = ((const Runtime__ImageStatusResponse *)response)->image;
-	(void)snprintf(out, CRI_ID, "%s", found == NULL ? "" : found->id);
+	(void)snprintf(out, CRI_ID, "%s", r->image == NULL ? "" : r->image->id);
 	return 0;
 }
 
@@ -183,27 +186,24 @@ int cri_pull_image(struct cri *c, const char *image, const char *user,
 	Runtime__PullImageRequest m = RUNTIME__PULL_IMAGE_REQUEST__INIT;
 	Runtime__AuthConfig auth = RUNTIME__AUTH_CONFIG__INIT;
 	Runtime__Id name = id_of(image);
-	const struct call q = {
-		"ImageService/PullImage", &m.base, NULL, wait_ms(WAIT_HELPER),
-	};
 
 	auth.username = (char *)(uintptr_t)user;
 	auth.password = (char *)(uintptr_t)password;
 	m.image = &name;
 	m.auth = user[0] != '\0' ? &auth : NULL;
-	return invoke(c, &q, NULL, e);
+	return command(c, "ImageService/PullImage", &m.base,
+	               wait_ms(WAIT_HELPER), e);
 }
 
 /* The runtime itself would remove an image that is in use. */
 static int check_unused(struct cri *c, const char *image, const char *id,
                         struct err *e)
 {
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__ListContainersResponse *r;
+	AUTO(free_reply) Runtime__ListContainersResponse *r =
+		list_containers(c, NULL, e);
 
-	if (list_containers(c, NULL, &response, e) < 0)
+	if (r == NULL)
 		return -1;
-	r = (const Runtime__ListContainersResponse *)response;
 	for (size_t i = 0; i < r->n_containers; i++)
 		if (strcmp(r->containers[i]->image_ref, id) == 0)
 			return err_set(e, ERR_REFUSED, "a container uses the "
@@ -215,7 +215,6 @@ int cri_remove_image(struct cri *c, const char *image, struct err *e)
 {
 	Runtime__ImageStatusRequest m = RUNTIME__IMAGE_STATUS_REQUEST__INIT;
 	Runtime__Id name = id_of(image);
-	const struct call q = { "ImageService/RemoveImage", &m.base, NULL, 0 };
 	char id[CRI_ID];
 
 	if (cri_image_id(c, image, id, e) < 0)
@@ -225,7 +224,7 @@ int cri_remove_image(struct cri *c, const char *image, struct err *e)
 	if (check_unused(c, image, id, e) < 0)
 		return -1;
 	m.image = &name;
-	return invoke(c, &q, NULL, e);
+	return command(c, "ImageService/RemoveImage", &m.base, 0, e);
 }
 
 /* ---- containers ---- */
@@ -262,8 +261,7 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	Runtime__Pair own = RUNTIME__PAIR__INIT, space = RUNTIME__PAIR__INIT;
 	Runtime__Pair *labels[] = { &own, &space };
 	Runtime__ContainerFilter filter = RUNTIME__CONTAINER_FILTER__INIT;
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__ListContainersResponse *r;
+	AUTO(free_reply) Runtime__ListContainersResponse *r = NULL;
 
 	own.key = "io.kubernetes.container.name";
 	own.value = (char *)(uintptr_t)name;
@@ -271,9 +269,9 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	space.value = "kube-system";
 	filter.label_selector = labels;
 	filter.n_label_selector = 2;
-	if (list_containers(c, &filter, &response, e) < 0)
+	r = list_containers(c, &filter, e);
+	if (r == NULL)
 		return -1;
-	r = (const Runtime__ListContainersResponse *)response;
 	if (r->n_containers > 1)
 		qsort(r->containers, r->n_containers,
 		      sizeof(Runtime__Container *), newest_first);
@@ -286,32 +284,28 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 int cri_stop(struct cri *c, const char *id, unsigned grace_s, struct err *e)
 {
 	Runtime__Id m = id_of(id);
-	const struct call q = {
-		"RuntimeService/StopContainer", &m.base, NULL, grace_s * 1000,
-	};
 
 	m.timeout = grace_s;
-	return invoke(c, &q, NULL, e) == 0 || e->kind == ERR_MISSING ? 0 : -1;
+	if (command(c, "RuntimeService/StopContainer", &m.base, grace_s * 1000,
+	            e) < 0 && e->kind != ERR_MISSING)
+		return -1;
+	return 0;
 }
 
 int cri_end(struct cri *c, const char *id, struct cri_end *out, struct err *e)
 {
 	const Runtime__Id m = id_of(id);
-	const struct call q = {
-		"RuntimeService/ContainerStatus", &m.base,
-		&runtime__container_status_response__descriptor, 0,
-	};
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__ContainerStatus *item;
+	AUTO(free_reply) Runtime__ContainerStatusResponse *r =
+		query(c, "RuntimeService/ContainerStatus", &m.base,
+		      &runtime__container_status_response__descriptor, e);
 
-	if (invoke(c, &q, &response, e) < 0)
+	if (r == NULL)
 		return -1;
-	item = ((const Runtime__ContainerStatusResponse *)response)->status;
 	*out = (struct cri_end){ .at_ns = 0 };
-	if (item != NULL) {
-		out->at_ns = item->finished_at;
-		STR_COPY(out->why, item->message);
-		STR_COPY(out->log, item->log_path);
+	if (r->status != NULL) {
+		out->at_ns = r->status->finished_at;
+		STR_COPY(out->why, r->status->message);
+		STR_COPY(out->log, r->status->log_path);
 	}
 	return 0;
 }
@@ -323,17 +317,13 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out, struct err *e)
 	Runtime__ListPodSandboxRequest m =
 		RUNTIME__LIST_POD_SANDBOX_REQUEST__INIT;
 	Runtime__Id filter = id_of(id == NULL ? "" : id);
-	const struct call q = {
-		"RuntimeService/ListPodSandbox", &m.base,
-		&runtime__list_pod_sandbox_response__descriptor, 0,
-	};
-	AUTO(free_reply) ProtobufCMessage *response = NULL;
-	const Runtime__ListPodSandboxResponse *r;
+	AUTO(free_reply) Runtime__ListPodSandboxResponse *r = NULL;
 
 	m.filter = &filter;
-	if (invoke(c, &q, &response, e) < 0)
+	r = query(c, "RuntimeService/ListPodSandbox", &m.base,
+	          &runtime__list_pod_sandbox_response__descriptor, e);
+	if (r == NULL)
 		return -1;
-	r = (const Runtime__ListPodSandboxResponse *)response;
 	for (size_t i = 0; i < r->n_items; i++)
 		if (id == NULL || r->items[i]->state == SANDBOX_READY)
 			strvec_add(out, "%s", r->items[i]->id);
@@ -343,12 +333,11 @@ int cri_pods(struct cri *c, const char *id, struct strvec *out, struct err *e)
 int cri_stop_pod(struct cri *c, const char *id, bool remove, struct err *e)
 {
 	const Runtime__Id m = id_of(id);
-	struct call q = { "RuntimeService/StopPodSandbox", &m.base, NULL, 0 };
-	int rc = invoke(c, &q, NULL, e);
+	int rc = command(c, "RuntimeService/StopPodSandbox", &m.base, 0, e);
 
-	q.method = "RuntimeService/RemovePodSandbox";
 	if (rc == 0 && remove)
-		rc = invoke(c, &q, NULL, e);
+		rc = command(c, "RuntimeService/RemovePodSandbox", &m.base, 0,
+		             e);
 	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
 }
 
