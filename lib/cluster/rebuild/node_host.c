@@ -25,19 +25,6 @@ static void warn_of_lines(const struct session *s, const struct fleet_host *h,
 	}
 }
 
-static int call(const struct session *s, struct fleet_host *h,
-                const char *const *args, const struct memtar *files,
-                struct err *e)
-{
-	const struct agent o = { .args = args, .files = files,
-	                         .host_pid = true };
-	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	const int rc = agent_run(h, &o, &output, e);
-
-	warn_of_lines(s, h, &output);
-	return rc;
-}
-
 /* ---- facts ---- */
 
 static int inspect(struct fleet_host *h, void *arg, struct err *e)
@@ -136,15 +123,25 @@ static int pack(const struct node_plan *p, const char *record,
 	return memtar_finish(out, e);
 }
 
-static int send_plan(const struct session *s, struct fleet_host *h,
-                     const char *const *args, const struct node_plan *p,
-                     const char *record, struct err *e)
+/* Run the agent with the files of `p`, if that is set.  Its output consists of
+ * warnings. */
+static int call(const struct session *s, struct fleet_host *h,
+                const char *const *args, const struct node_plan *p,
+                const char *record, struct err *e)
 {
 	AUTO(memtar_clear) struct memtar stage = MEMTAR_INIT;
+	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	const struct agent o = {
+		.args = args, .files = p != NULL ? &stage : NULL,
+		.host_pid = true,
+	};
+	int rc;
 
 	if (p != NULL && pack(p, record, &stage, e) < 0)
 		return -1;
-	return call(s, h, args, p != NULL ? &stage : NULL, e);
+	rc = agent_run(h, &o, &output, e);
+	warn_of_lines(s, h, &output);
+	return rc;
 }
 
 int node_host_check_clock(struct fleet_host *h, int minutes, struct err *e)
@@ -170,8 +167,8 @@ int node_host_check(const struct session *s, struct fleet_host *h,
 	if (node_host_check_clock(h, CLOCK_SKEW_MINUTES, e) < 0)
 		return -1;
 	(void)snprintf(bytes, sizeof(bytes), "%" PRIu64, database_bytes);
-	return send_plan(s, h, ARGS("check", bytes, s->dry_run ? "-" : "pull"),
-	                 p, "", e);
+	return call(s, h, ARGS("check", bytes, s->dry_run ? "-" : "pull"), p,
+	            "", e);
 }
 
 int node_host_isolate(const struct session *s, struct fleet_host *h,
@@ -180,8 +177,7 @@ int node_host_isolate(const struct session *s, struct fleet_host *h,
 	if (applies)
 		reporter_change(&s->events, h->node->address, "firewall",
 		                "blocking all new outgoing connections");
-	return send_plan(s, h, ARGS("isolate", applies ? "apply" : "-"), p, "",
-	                 e);
+	return call(s, h, ARGS("isolate", applies ? "apply" : "-"), p, "", e);
 }
 
 int node_host_discard(struct fleet_host *h, void *arg, struct err *e)
@@ -190,7 +186,7 @@ int node_host_discard(struct fleet_host *h, void *arg, struct err *e)
 
 	reporter_change(&s->events, h->node->address, "rehearsal copy",
 	                "removing");
-	return call(s, h, ARGS("discard"), NULL, e);
+	return call(s, h, ARGS("discard"), NULL, "", e);
 }
 
 int node_host_install(const struct session *s, struct fleet_host *h,
@@ -222,8 +218,8 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	fleet_forget_look(h);
 	if (buf_check(&text, e) < 0)
 		return -1;
-	return send_plan(s, h, p->in_place ? ARGS("plan-move", r->id)
-	                 : ARGS("install"), p, text.data, e);
+	return call(s, h, p->in_place ? ARGS("plan-move", r->id)
+	            : ARGS("install"), p, text.data, e);
 }
 
 int node_host_move(const struct session *s, struct fleet_host *h,
@@ -240,12 +236,12 @@ int node_host_move(const struct session *s, struct fleet_host *h,
 
 int node_host_commit(struct fleet_host *h, void *arg, struct err *e)
 {
-	return call(arg, h, ARGS("commit"), NULL, e);
+	return call(arg, h, ARGS("commit"), NULL, "", e);
 }
 
 int node_host_finish(struct fleet_host *h, void *arg, struct err *e)
 {
-	return call(arg, h, ARGS("finish"), NULL, e);
+	return call(arg, h, ARGS("finish"), NULL, "", e);
 }
 
 /* ---- running nodes ---- */
@@ -277,7 +273,7 @@ int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
 {
 	reporter_change(&s->events, h->node->address, "kubelet.conf",
 	                "setting the endpoint");
-	return call(s, h, ARGS("endpoint", from, to), NULL, e);
+	return call(s, h, ARGS("endpoint", from, to), NULL, "", e);
 }
 
 int node_host_ask(struct fleet_host *h, const char *verb, const char *word,
@@ -292,7 +288,7 @@ int node_host_send(const struct session *s, struct fleet_host *h,
                    const char *verb, const char *word,
                    const struct node_plan *p, struct err *e)
 {
-	return send_plan(s, h, ARGS(verb, word), p, "", e);
+	return call(s, h, ARGS(verb, word), p, "", e);
 }
 
 int node_host_compare(const struct session *s, struct fleet_host *h,

@@ -262,7 +262,7 @@ int node_objects_check_api(const struct session *s, struct fleet_host *h,
 struct unready {
 	const struct session *s;
 	uint64_t revision;
-	struct strvec nodes;
+	const struct strvec *nodes;
 	size_t events;
 };
 
@@ -279,7 +279,7 @@ static int warn_of_event(void *arg, const struct json *event, struct err *e)
 	     strcmp(reason, "BackOff") != 0))
 		return 0;
 	if ((strcmp(kind, "DaemonSet") == 0 ||
-	     strvec_has(&u->nodes, json_text_at(event, "source.host"))) &&
+	     strvec_has(u->nodes, json_text_at(event, "source.host"))) &&
 	    u->events++ < EVENTS_SHOWN)
 		reporter_warn(&u->s->events, "event", "%s %s/%s: %s: %.600s",
 		              kind, json_text_at(event, "metadata.namespace"),
@@ -288,28 +288,13 @@ static int warn_of_event(void *arg, const struct json *event, struct err *e)
 	return 0;
 }
 
-static void explain_unready(struct unready *u)
-{
-	struct err why = ERR_INIT;
-
-	if (kube_api_each(u->s, "/api/v1/events", EVENTS_PAGE, warn_of_event, u,
-	                  &why) < 0)
-		reporter_warn(&u->s->events, "events", "cannot read them: %s",
-		              ERR_BRIEF(&why));
-	reporter_warn(&u->s->events, "nodes", "a new node becomes Ready when "
-	              "its network plugin has started; %s'kubectl get events "
-	              "-A --field-selector type=Warning' shows later failures; "
-	              "if no DaemonSet installs the plugin, install its files "
-	              "in /etc/cni and /opt/cni",
-	              u->events > 0 ? "fix the failures above first; " : "");
-}
-
 int node_objects_warn_unready(const struct session *s, uint64_t revision,
                               struct err *e)
 {
 	AUTO(nodes_clear) struct nodes all = NODES_INIT;
-	struct unready u = { .s = s, .revision = revision };
-	int rc;
+	AUTO(strvec_clear) struct strvec names = STRVEC_INIT;
+	struct unready u = { .s = s, .revision = revision, .nodes = &names };
+	struct err why = ERR_INIT;
 
 	if (nodes_read(&all, s, e) < 0)
 		return -1;
@@ -318,11 +303,19 @@ int node_objects_warn_unready(const struct session *s, uint64_t revision,
 			continue;
 		reporter_warn(&s->events, all.list[i].name, "the node is not "
 		              "Ready yet: %s", all.list[i].why);
-		strvec_add(&u.nodes, "%s", all.list[i].name);
+		strvec_add(&names, "%s", all.list[i].name);
 	}
-	if (u.nodes.count > 0)
-		explain_unready(&u);
-	rc = strvec_check(&u.nodes, e);
-	strvec_clear(&u.nodes);
-	return rc;
+	if (names.count == 0)
+		return strvec_check(&names, e);
+	if (kube_api_each(s, "/api/v1/events", EVENTS_PAGE, warn_of_event, &u,
+	                  &why) < 0)
+		reporter_warn(&s->events, "events", "cannot read them: %s",
+		              ERR_BRIEF(&why));
+	reporter_warn(&s->events, "nodes", "a new node becomes Ready when "
+	              "its network plugin has started; %s'kubectl get events "
+	              "-A --field-selector type=Warning' shows later failures; "
+	              "if no DaemonSet installs the plugin, install its files "
+	              "in /etc/cni and /opt/cni",
+	              u.events > 0 ? "fix the failures above first; " : "");
+	return strvec_check(&names, e);
 }

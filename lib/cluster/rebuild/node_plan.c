@@ -193,7 +193,6 @@ static int choose_peer_url(struct node_plan *p, struct err *e)
 	const struct node_profile *old = &p->from->is;
 	const char *host = old->peer.host;
 	AUTO(buf_close) struct buf url = BUF_INIT(BUF_MAX_LINE);
-	int rc;
 
 	if (strcmp(host, old->address) == 0)
 		host = p->address;
@@ -204,13 +203,11 @@ static int choose_peer_url(struct node_plan *p, struct err *e)
 		               "which is neither that node's main address nor "
 		               "an address of this host", old->name, host);
 	buf_puts(&url, old->peer.url);
-	rc = buf_check(&url, e);
-	if (rc == 0)
-		rc = word_map_replace(&url, old->peer.host, host, e);
-	if (rc >= 0)
-		str_copy_upto(p->peer_url, sizeof(p->peer_url), url.data,
-		              url.len);
-	return rc < 0 ? -1 : 0;
+	if (buf_check(&url, e) < 0 ||
+	    word_map_replace(&url, old->peer.host, host, e) < 0)
+		return -1;
+	str_copy_upto(p->peer_url, sizeof(p->peer_url), url.data, url.len);
+	return 0;
 }
 
 static int check_distinct(const struct node_plan *a, const struct node_plan *b,
