@@ -250,21 +250,6 @@ static int send_files(const struct host_files *n, struct fleet_host *h,
 	return 0;
 }
 
-static int restore_live(struct host_files *n, struct fleet_host *h,
-                        const struct session *session, bool *out_changed,
-                        struct err *e)
-{
-	if (n->saved.count == 0)
-		return 0;
-	if (scan(n, h, session, e) < 0)
-		return -1;
-	for (size_t i = 0; i < n->found.count; i++)
-		if (n->found.list[i].missing && state_custom_files_find(
-		    &n->saved, n->found.list[i].file.path) != NULL)
-			return send_files(n, h, session, out_changed, e);
-	return 0;
-}
-
 /* Static pods copied from another node may contain its addresses and interface
  * names. */
 static void warn_about_static_pods(const struct host_files *n,
@@ -334,7 +319,15 @@ int custom_files_restore(struct fleet_host *h, const struct session *session,
 
 	if (open_node(&n, h, session, e) < 0)
 		return -1;
-	if (n.live)
-		return restore_live(&n, h, session, out_changed, e);
-	return restore_fresh(&n, h, session, out_changed, e);
+	if (!n.live)
+		return restore_fresh(&n, h, session, out_changed, e);
+	if (n.saved.count == 0)
+		return 0;
+	if (scan(&n, h, session, e) < 0)
+		return -1;
+	for (size_t i = 0; i < n.found.count; i++)
+		if (n.found.list[i].missing && state_custom_files_find(
+		    &n.saved, n.found.list[i].file.path) != NULL)
+			return send_files(&n, h, session, out_changed, e);
+	return 0;
 }

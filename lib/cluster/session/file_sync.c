@@ -178,17 +178,9 @@ int file_sync_compare(struct fleet_host *h, struct file_sync_file *list,
 static int send(struct fleet_host *h, const struct file_sync_file *list,
                 size_t n, bool plugins, bool *out_changed, struct err *e)
 {
-	static const char *const args[] = {
-		"install", "/stage", AGENT_ROOT, NULL,
-	};
-	/* The CNI plugins are in our image, at /cni. */
-	static const char *const with_plugins[] = {
-		"install", "/cni", "/stage", AGENT_ROOT, NULL,
-	};
 	AUTO(memtar_clear) struct memtar p = MEMTAR_INIT;
-	const struct agent o = {
-		.args = plugins ? with_plugins : args, .files = &p,
-	};
+	/* The CNI plugins are in our image, at /cni. */
+	struct agent o = AGENT_CALL("install", plugins ? "/cni" : NULL);
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_TEXT);
 	char name[400];
 	int rc;
@@ -203,6 +195,8 @@ static int send(struct fleet_host *h, const struct file_sync_file *list,
 	}
 	if (memtar_finish(&p, e) < 0)
 		return -1;
+	o.more = (const char *const[]){ "/stage", AGENT_ROOT, NULL };
+	o.files = &p;
 	rc = agent_run(h, &o, &output, e);
 	*out_changed = output.len > 0;
 	return rc;
