@@ -39,11 +39,9 @@ static void print_host(struct jsonout *o, const struct container_spec *s)
 	jsonout_end(o);
 	if (s->removes_itself)
 		jsonout_bool(o, "AutoRemove", true);
-	if (s->volumes_from != NULL) {
-		jsonout_list(o, "VolumesFrom");
-		jsonout_str(o, NULL, s->volumes_from);
-		jsonout_end(o);
-	}
+	if (s->volumes_from != NULL)
+		print_list(o, "VolumesFrom",
+		           (const char *const[]){ s->volumes_from, NULL });
 	if (s->log_driver != NULL) {
 		jsonout_object(o, "LogConfig");
 		jsonout_str(o, "Type", s->log_driver);

@@ -278,30 +278,26 @@ void agent_bundle_clear(struct agent_bundle *o)
 
 /* ---- the archive ---- */
 
-/* Append the header of a symbolic link to lifeboat in /usr/bin.  A failure is
- * recorded in `b`. */
-static void append_link(struct buf *b, const char *name)
+void agent_bundle_tar_open(struct agent_bundle_tar *t,
+                           const struct agent_bundle *o)
 {
 	const struct tar_entry link = { .mode = 0777 };
 	struct err why = ERR_INIT;
 	char path[80];
 
-	(void)snprintf(path, sizeof(path), "usr/bin/%s", name);
-	if (tarball_link_header(b, path, &link, "lifeboat", &why) < 0)
-		b->failed = true;
-}
-
-void agent_bundle_tar_open(struct agent_bundle_tar *t,
-                           const struct agent_bundle *o)
-{
 	*t = (struct agent_bundle_tar){
 		.links = BUF_INIT(BUF_MAX_TEXT),
 		.files = TAR_FROM_FILES_INIT((const char *const *)o->paths.list,
 		                             (const char *const *)o->names.list,
 		                             0755),
 	};
-	for (size_t i = 0; o->links != NULL && o->links[i] != NULL; i++)
-		append_link(&t->links, o->links[i]);
+	for (size_t i = 0; o->links != NULL && o->links[i] != NULL; i++) {
+		(void)snprintf(path, sizeof(path), "usr/bin/%s", o->links[i]);
+		/* agent_bundle_tar_read() reports a failure. */
+		if (tarball_link_header(&t->links, path, &link, "lifeboat",
+		                        &why) < 0)
+			t->links.failed = true;
+	}
 }
 
 int agent_bundle_tar_read(void *arg, void *to, size_t size, size_t *out_len,

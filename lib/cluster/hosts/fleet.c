@@ -93,12 +93,6 @@ struct step_queue {
 	size_t next, failed;            /* accessed atomically */
 };
 
-static bool is_ready(const struct fleet_host *h, unsigned roles)
-{
-	return h->up && h->err.kind == ERR_NONE &&
-	       (h->node->roles & roles) != 0;
-}
-
 static void *run_steps(void *arg)
 {
 	struct step_queue *c = arg;
@@ -135,7 +129,8 @@ size_t fleet_one(struct fleet *f, size_t i, unsigned roles, fleet_step step,
 	struct fleet_host *h = &f->hosts[i];
 	struct err why = ERR_INIT;
 
-	if (!is_ready(h, roles) || step(h, arg, &why) == 0)
+	if (!h->up || h->err.kind != ERR_NONE ||
+	    (h->node->roles & roles) == 0 || step(h, arg, &why) == 0)
 		return 0;
 	h->err = why;
 	return 1;

@@ -65,38 +65,26 @@ static int read_age_s(struct fleet_host *h, const struct json *container,
 	return 0;
 }
 
-static int is_orphan(struct fleet_host *h, const struct json *all,
-                     const struct json *container, bool *out, struct err *e)
-{
-	const char *lease = json_text(json_member(
-		json_member(container, "Labels"), LEASE_LABEL));
-	int64_t limit_s = max_age_s(container), age_s = 0;
-
-	*out = false;
-	if (lease != NULL) {
-		*out = !lease_exists(all, lease);
-	} else if (is_lock_holders(container_name(container))) {
-		*out = h->exclusive;
-	} else if (limit_s > 0) {
-		if (read_age_s(h, container, &age_s, e) < 0)
-			return -1;
-		*out = age_s > limit_s;
-	}
-	return 0;
-}
-
 /* An orphan is one of Lifeboat's helpers, whose command has exited. */
 static int remove_if_orphan(struct fleet_host *h, const struct json *all,
                             const struct json *container, struct err *e)
 {
 	const char *id = json_text(json_member(container, "Id"));
+	const char *lease = json_text(json_member(
+		json_member(container, "Labels"), LEASE_LABEL));
+	int64_t limit_s = max_age_s(container), age_s = 0;
 	bool orphan = false;
 
-	if (is_orphan(h, all, container, &orphan, e) < 0 ||
-	    (orphan && id != NULL && docker_remove(docker_of(h), id, e) < 0))
-		return err_wrap(e, "cannot remove the leftover container '%s'",
-		                container_name(container));
-	return 0;
+	if (lease != NULL) {
+		orphan = !lease_exists(all, lease);
+	} else if (is_lock_holders(container_name(container))) {
+		orphan = h->exclusive;
+	} else if (limit_s > 0) {
+		if (read_age_s(h, container, &age_s, e) < 0)
+			return -1;
+		orphan = age_s > limit_s;
+	}
+	return orphan && id != NULL ? docker_remove(docker_of(h), id, e) : 0;
 }
 
 static bool may_change_host(const struct json *container)
@@ -117,6 +105,8 @@ int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
 
 		if (remove_if_orphan(h, all, container, e) == 0)
 			continue;
+		(void)err_wrap(e, "cannot remove the leftover container '%s'",
+		               container_name(container));
 		if (e->kind == ERR_STOPPED || may_change_host(container))
 			rc = -1;
 		else if (events != NULL)

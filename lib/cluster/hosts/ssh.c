@@ -74,22 +74,10 @@ static void add_jump(struct strvec *a, const struct ssh_options *o)
 	a->failed |= proxy.failed || command.failed;
 }
 
-static void add_forwards(struct strvec *a, const struct ssh_options *o)
-{
-	char path[108];
-
-	strvec_add(a, "-oExitOnForwardFailure=yes");
-	strvec_add(a, "-oStreamLocalBindUnlink=yes");
-	for (size_t i = 0; i < o->n; i++) {
-		ssh_socket(o->dir, i, path);
-		strvec_add(a, "-L%s:%s", path, o->targets[i]);
-	}
-}
-
 int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec a = STRVEC_INIT;
-	char control[108];
+	char control[108], path[108];
 
 	*s = (struct ssh)SSH_INIT;
 	STR_COPY(s->address, o->to.address);
@@ -109,7 +97,12 @@ int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 	add_login(&a, &o->to);
 	if (o->jump != NULL)
 		add_jump(&a, o);
-	add_forwards(&a, o);
+	strvec_add(&a, "-oExitOnForwardFailure=yes");
+	strvec_add(&a, "-oStreamLocalBindUnlink=yes");
+	for (size_t i = 0; i < o->n; i++) {
+		ssh_socket(o->dir, i, path);
+		strvec_add(&a, "-L%s:%s", path, o->targets[i]);
+	}
 	strvec_add(&a, "--");
 	strvec_add(&a, "%s", o->to.address);
 	if (strvec_check(&a, e) < 0)

@@ -167,30 +167,24 @@ static int protect_transfer(struct fleet_host *h, struct err *e)
 	return h->exclusive ? 0 : lease_docker_take(h, e);
 }
 
-static int send_files(struct docker_link *l, const struct memtar *files,
+/* Copy the call's files into the helper container. */
+static int send_files(struct docker_link *l, const struct agent *o,
                       struct err *e)
-{
-	struct memtar_reader r = { .p = files };
-	const struct stream_source tar = { .read = memtar_read, .arg = &r };
-
-	return files == NULL ? 0 : docker_put(&l->api, l->helper, "/", &tar, e);
-}
-
-static int send_file(struct docker_link *l, const struct agent *o,
-                     struct err *e)
 {
 	const char *const paths[] = { o->file, NULL };
 	static const char *const names[] = { "stage/file" };
 	AUTO(tar_from_files_close) struct tar_from_files t =
 		TAR_FROM_FILES_INIT(paths, names, 0600);
-	const struct stream_source tar = {
-		.read = tar_from_files_read, .arg = &t,
-	};
+	struct memtar_reader r = { .p = o->files };
+	const struct stream_source files = { memtar_read, &r };
+	const struct stream_source file = { tar_from_files_read, &t };
 
-	if (o->file == NULL)
-		return 0;
 	t.bar = o->bar;
-	return docker_put(&l->api, l->helper, "/", &tar, e);
+	if (o->files != NULL &&
+	    docker_put(&l->api, l->helper, "/", &files, e) < 0)
+		return -1;
+	return o->file == NULL ? 0
+	       : docker_put(&l->api, l->helper, "/", &file, e);
 }
 
 static int run_helper(struct fleet_host *h, const struct agent *o,
@@ -203,8 +197,7 @@ static int run_helper(struct fleet_host *h, const struct agent *o,
 
 	if (o->file != NULL && protect_transfer(h, e) < 0)
 		return -1;
-	if (create(h, o, l->helper, e) < 0 || send_files(l, o->files, e) < 0 ||
-	    send_file(l, o, e) < 0 ||
+	if (create(h, o, l->helper, e) < 0 || send_files(l, o, e) < 0 ||
 	    docker_start(&l->api, l->helper, e) < 0 ||
 	    docker_wait(&l->api, l->helper, limit, &status, e) < 0 ||
 	    (output != NULL &&
@@ -236,8 +229,7 @@ static int run(struct fleet_host *h, const struct agent *o, struct buf *output,
 /* Create a container without starting it; Docker can still read its files. */
 static int create_idle(struct fleet_host *h, struct err *e)
 {
-	static const char *const args[] = { NULL };
-	const struct agent o = { .args = args };
+	const struct agent o = AGENT_CALL(NULL);
 	struct docker_link *l = link_of(h);
 
 	return docker_remove(&l->api, l->helper, e) < 0 ? -1

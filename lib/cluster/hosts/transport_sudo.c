@@ -222,22 +222,12 @@ static int sweep_services(struct fleet_host *h, const struct reporter *events,
 	return 0;
 }
 
-static void warn_without_docker_lock(const struct fleet_host *h,
-                                     const struct reporter *events)
-{
-	const struct fleet_host *docker = &sudo_link_of(h)->docker;
-
-	if (events != NULL && docker->err.kind != ERR_NONE)
-		reporter_warn(events, h->node->address, "the cluster lock does "
-		              "not exclude Lifeboat commands that use Docker "
-		              "on this host: %.300s", FLEET_REASON(docker));
-}
-
 static int remove_orphans(struct fleet_host *h, const struct reporter *events,
                           struct err *e)
 {
 	const struct agent o =
 		AGENT_CALL("orphans", h->exclusive ? h->run_id : NULL);
+	const struct fleet_host *docker = &sudo_link_of(h)->docker;
 	AUTO(buf_close) struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 	/* This is the first operation under the cluster lock.  Earlier, the
 	 * current bundle still belonged to the previous holder. */
@@ -248,7 +238,10 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 	if (rc == 0 && warnings.len > 0 && events != NULL)
 		reporter_warn(events, h->node->address, "%.*s",
 		              (int)strcspn(warnings.data, "\n"), warnings.data);
-	warn_without_docker_lock(h, events);
+	if (events != NULL && docker->err.kind != ERR_NONE)
+		reporter_warn(events, h->node->address, "the cluster lock does "
+		              "not exclude Lifeboat commands that use Docker "
+		              "on this host: %.300s", FLEET_REASON(docker));
 	return rc < 0 ? -1 : sweep_services(h, events, e);
 }
 
