@@ -117,28 +117,11 @@ static int digest_all(struct apply_set *a, const struct network_manifest *m,
 	return digest_of_hex(all.data, all.len, a->digest, e);
 }
 
-static int change(struct apply_set *a, const struct network_manifest *m,
-                  struct buf *text, const char *sha256, struct err *e)
-{
-	char what[120];
-
-	(void)snprintf(a->note, sizeof(a->note), "%s %s %s", m->network,
-	               m->from, sha256);
-	if (m->sha256[0] == '\0' && strcmp(a->note, a->last_note) != 0) {
-		(void)snprintf(what, sizeof(what),
-		               "the %s manifest, SHA-256 %s",
-		               m->network, sha256);
-		reporter_change(&a->session->events, NULL, what, "taking");
-	}
-	return add(&a->text, a->session, m, text, e) < 0 ? -1
-	       : apply_set_change(a, e);
-}
-
 static int apply(struct rollout *r, struct apply_set *a,
                  struct network_manifest *m, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(TEXT_MAX);
-	char sha256[DIGEST_HEX + 1];
+	char sha256[DIGEST_HEX + 1], what[120];
 
 	pin(m, a->last_note);
 	if (m->sha256[0] != '\0') {
@@ -159,7 +142,17 @@ static int apply(struct rollout *r, struct apply_set *a,
 		return -1;
 	if (strcmp(a->digest, a->last_digest) == 0)
 		return 0;
-	return change(a, m, &text, sha256, e);
+	(void)snprintf(a->note, sizeof(a->note), "%s %s %s", m->network,
+	               m->from, sha256);
+	if (m->sha256[0] == '\0' && strcmp(a->note, a->last_note) != 0) {
+		(void)snprintf(what, sizeof(what),
+		               "the %s manifest, SHA-256 %s",
+		               m->network, sha256);
+		reporter_change(&a->session->events, NULL, what, "taking");
+	}
+	if (add(&a->text, a->session, m, &text, e) < 0)
+		return -1;
+	return apply_set_change(a, e);
 }
 
 int addons_network_rollout(struct rollout *r, const struct kube_manifests *own,

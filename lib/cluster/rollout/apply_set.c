@@ -117,25 +117,6 @@ static int find_path(const struct session *session, const struct kube_object *o,
 
 /* ---- applying and deleting ---- */
 
-/* The server tracks which fields Lifeboat manages. Only the fields in the
- * manifest are overwritten. */
-static int server_side_apply(const struct session *session,
-                             const struct kube_object *o, struct buf *path,
-                             struct err *e)
-{
-	const struct buf body = { .data = (char *)o->text, .len = o->len };
-	struct tunnel_http_call c = {
-		.method = "PATCH", .type = "application/apply-patch+yaml",
-		.body = &body,
-	};
-
-	buf_puts(path, "?fieldManager=lifeboat&force=true");
-	if (buf_check(path, e) < 0)
-		return -1;
-	c.path = path->data;
-	return kube_api_call(session, &c, e);
-}
-
 /* A fallback for server-side apply, which panics on an APIService until
  * Kubernetes 1.21 (kubernetes/kubernetes#89264). */
 static int merge_patch(const struct session *session,
@@ -163,12 +144,23 @@ static int kube_apply(const struct session *session,
                       struct err *e)
 {
 	AUTO(buf_close) struct buf path = BUF_INIT(BUF_MAX_LINE);
+	const struct buf body = { .data = (char *)o->text, .len = o->len };
+	struct tunnel_http_call c = {
+		.method = "PATCH", .type = "application/apply-patch+yaml",
+		.body = &body,
+	};
 
 	if (find_path(session, o, is_new_kind, &path, e) < 0)
 		return -1;
-	return strncmp(o->api, "apiregistration.k8s.io/", 23) == 0
-	       ? merge_patch(session, o, &path, e)
-	       : server_side_apply(session, o, &path, e);
+	if (str_has_prefix(o->api, "apiregistration.k8s.io/"))
+		return merge_patch(session, o, &path, e);
+	/* The server tracks which fields Lifeboat manages. Only the fields in
+	 * the manifest are overwritten. */
+	buf_puts(&path, "?fieldManager=lifeboat&force=true");
+	if (buf_check(&path, e) < 0)
+		return -1;
+	c.path = path.data;
+	return kube_api_call(session, &c, e);
 }
 
 /* Delete an object. A missing object is not an error. */

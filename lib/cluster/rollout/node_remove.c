@@ -285,33 +285,28 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 	return uninstall_host(h, arg, e);
 }
 
-/* Clean the node's host, unless it now belongs to another cluster. */
-static int uninstall_if_owned(const struct removal *j, struct fleet *f,
-                              struct err *e)
+/* Clean the node's host, unless it is unreachable or now belongs to another
+ * cluster. */
+static int free_host(const struct removal *j, struct err *e)
 {
-	struct uninstall c = { .session = j->r->session,
-	                       .keep_old_data = true };
+	AUTO(extra_host_close) struct extra_host l = EXTRA_HOST_INIT;
+	struct uninstall c = {
+		.session = j->r->session, .keep_old_data = true,
+	};
+	struct err why = ERR_INIT;
 
-	if (fleet_all(f, ~0U, uninstall_check, &c, e) == 0)
-		return fleet_all(f, ~0U, clear, &c, e);
+	if (extra_host_open(&l, j->r->session, &j->node, &why) < 0) {
+		reporter_warn(events_of(j), j->node.address, "the host is "
+		              "unreachable and was not cleaned; reinstall it "
+		              "before you use it again: %s", ERR_TEXT(&why));
+		return 0;
+	}
+	if (fleet_all(&l.fleet, ~0U, uninstall_check, &c, e) == 0)
+		return fleet_all(&l.fleet, ~0U, clear, &c, e);
 	if (e->kind != ERR_REFUSED)
 		return -1;
 	reporter_warn(events_of(j), j->node.address,
 	              "the host was not cleaned: %s", ERR_TEXT(e));
-	return 0;
-}
-
-/* Clean the host if it is reachable; do not wait for a dead one. */
-static int free_host(const struct removal *j, struct err *e)
-{
-	AUTO(extra_host_close) struct extra_host l = EXTRA_HOST_INIT;
-	struct err why = ERR_INIT;
-
-	if (extra_host_open(&l, j->r->session, &j->node, &why) == 0)
-		return uninstall_if_owned(j, &l.fleet, e);
-	reporter_warn(events_of(j), j->node.address,
-	              "the host is unreachable and was not cleaned; reinstall "
-	              "it before you use it again: %s", ERR_TEXT(&why));
 	return 0;
 }
 

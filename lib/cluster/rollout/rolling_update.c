@@ -117,23 +117,6 @@ static void find_obsolete(const struct session *session,
 	}
 }
 
-/* A failure is only a warning, because the new kubelet also works with the old
- * limits. */
-static void remove_limits(const struct session *session, struct fleet_host *h,
-                          const struct strvec *args)
-{
-	struct err why = ERR_INIT;
-
-	reporter_change(&session->events, h->node->address, "control groups",
-	                "removing old limits");
-	if (agent_shell(h, remove_limits_script,
-	                (const char *const *)args->list, &why) < 0)
-		reporter_warn(&session->events, h->node->address,
-		              "cannot remove the previous kubelet's limits; "
-		              "they apply until the host reboots: %s",
-		              ERR_TEXT(&why));
-}
-
 /* Limits outlive the kubelet that set them. Before replacing a kubelet, remove
  * those that cluster.yml no longer requests; the new kubelet sets its own. */
 static int free_cgroups(const struct session *session, struct fleet_host *h,
@@ -141,14 +124,24 @@ static int free_cgroups(const struct session *session, struct fleet_host *h,
 {
 	AUTO(observed_clear) struct observed all = OBSERVED_INIT;
 	AUTO(strvec_clear) struct strvec args = STRVEC_INIT;
+	struct err why = ERR_INIT;
 
 	if (component_read(h, "kubelet", &all, e) < 0)
 		return -1;
 	find_obsolete(session, h->node, &all.list[0], &args);
 	if (strvec_check(&args, e) < 0)
 		return -1;
-	if (args.count > 0)
-		remove_limits(session, h, &args);
+	if (args.count == 0)
+		return 0;
+	reporter_change(&session->events, h->node->address, "control groups",
+	                "removing old limits");
+	/* The new kubelet also works with the old limits. */
+	if (agent_shell(h, remove_limits_script, (const char *const *)args.list,
+	                &why) < 0)
+		reporter_warn(&session->events, h->node->address,
+		              "cannot remove the previous kubelet's limits; "
+		              "they apply until the host reboots: %s",
+		              ERR_TEXT(&why));
 	return 0;
 }
 

@@ -25,17 +25,15 @@ static int finish(const struct rollout *r, size_t failed, struct err *e)
 
 int rollout_steps_images(struct rollout *r, struct err *e)
 {
+	struct session *s = r->session;
 	AUTO(images_close) struct images all = IMAGES_INIT;
-	size_t failed = 0;
+	size_t failed;
 
-	if (images_open(&all, &r->session->c, &r->session->k, r->session->file,
-	                e) < 0)
+	if (images_open(&all, &s->c, &s->k, s->file, e) < 0)
 		return -1;
-	all.events = &r->session->events;
-	failed = fleet_each(&r->session->fleet, ~0U, agent_bundle_send,
-	                    &r->session->own);
-	failed +=
-		fleet_each(&r->session->fleet, ~0U, images_host, &all);
+	all.events = &s->events;
+	failed = fleet_each(&s->fleet, ~0U, agent_bundle_send, &s->own);
+	failed += fleet_each(&s->fleet, ~0U, images_host, &all);
 	r->changed += all.sent;
 	return finish(r, failed, e);
 }

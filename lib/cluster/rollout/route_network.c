@@ -12,6 +12,7 @@
 
 #define NAME DESIRED_NETWORK
 #define SCRIPT "/etc/kubernetes/lifeboat/network.sh"
+#define DAEMON_SETS "/apis/apps/v1/daemonsets?"
 
 EMBED_FILE(network_script, "share/hosts/network.sh");
 
@@ -37,28 +38,21 @@ static int count_existing(struct fleet_host *h, void *arg, struct err *e)
 	return rc;
 }
 
-/* Build the query for DaemonSets that indicate a pod network. One of our own
- * addons does not count, because it may still lack an image that this run
- * provides. */
-static void write_path(const struct config *c, char out[200])
-{
-	const struct network_plugin *n = network_plugin_of(c);
-
-	(void)snprintf(out, 200, "/apis/apps/v1/daemonsets?%s%s",
-	               n == NULL || n->daemon == NULL ? "limit=1"
-	               : "fieldSelector=metadata.name%3D",
-	               n == NULL || n->daemon == NULL ? "" : n->daemon);
-}
-
 /* Check whether the cluster has another pod network. Such a network runs as a
  * DaemonSet, or was set up manually, in which case nodes are ready. */
 static int has_other(const struct setup *setup, bool *out, struct err *e)
 {
 	AUTO_JSON struct json *j = NULL;
-	char path[200];
+	const struct network_plugin *n =
+		network_plugin_of(&setup->r->session->c);
+	char path[200] = DAEMON_SETS "limit=1";
 	struct tunnel_http_call c = { .path = path, .out = &j };
 
-	write_path(&setup->r->session->c, path);
+	/* One of our own addons does not count, because it may still lack an
+	 * image that this run provides. */
+	if (n != NULL && n->daemon != NULL)
+		(void)snprintf(path, sizeof(path), DAEMON_SETS
+		               "fieldSelector=metadata.name%%3D%s", n->daemon);
 	if (kube_api_call(setup->r->session, &c, e) < 0)
 		return -1;
 	*out = json_count(json_member(j, "items")) > 0 &&
