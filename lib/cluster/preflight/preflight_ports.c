@@ -111,19 +111,16 @@ static void add_pairs(const struct port_check *j,
 static size_t add_etcd_ports(const struct port_check *j,
                              const struct fleet_host *h, struct strvec *args)
 {
+	const struct fleet_host *to = NULL;
 	size_t n = 0;
 
-	for (size_t i = 0; j->exposure && is_outsider(h) && i < j->f->count;
-	     i++) {
-		const struct fleet_host *to = &j->f->hosts[i];
-
-		if (!to->up || (to->node->roles & CONFIG_ETCD) == 0)
-			continue;
+	if (!j->exposure || !is_outsider(h))
+		return 0;
+	while ((to = fleet_next(j->f, CONFIG_ETCD, to)) != NULL)
 		for (unsigned port = 2379; port <= 2380; port++, n++) {
 			strvec_add(args, "%s", to->node->internal);
 			strvec_add(args, "%u", port);
 		}
-	}
 	return n;
 }
 
