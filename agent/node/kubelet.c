@@ -102,22 +102,18 @@ static const char *installed_runtime(void)
 	return KUBEADM_CONTAINERD;
 }
 
-static int read_kubeadm_runtime(char out[KUBELET_RUNTIME], struct err *e)
-{
-	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
-	int rc = read_flags(&flags, e);
-	const char *named = strvec_get(&flags, "--container-runtime-endpoint");
-
-	(void)snprintf(out, KUBELET_RUNTIME, "%s",
-	               named != NULL ? named : installed_runtime());
-	return rc;
-}
-
 int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e)
 {
+	AUTO(strvec_clear) struct strvec flags = STRVEC_INIT;
+	const char *named;
+
 	if (read_unit_runtime(out, e) < 0 ||
-	    (out[0] == '\0' && read_kubeadm_runtime(out, e) < 0))
+	    (out[0] == '\0' && read_flags(&flags, e) < 0))
 		return err_wrap(e, "cannot determine the container runtime");
+	named = strvec_get(&flags, "--container-runtime-endpoint");
+	if (out[0] == '\0')
+		(void)snprintf(out, KUBELET_RUNTIME, "%s",
+		               named != NULL ? named : installed_runtime());
 	return 0;
 }
 

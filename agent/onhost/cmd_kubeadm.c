@@ -237,15 +237,16 @@ static int look(char **argv, struct err *e)
 /* ---- installed programs ---- */
 
 /* Both kubeadm and kubelet print the version as the last word. */
-static void put_version(struct jsonout *o, const char *const *argv)
+static void put_version(struct jsonout *o, const char *program,
+                        const char *first, const char *second)
 {
 	AUTO(buf_close) struct buf output = BUF_INIT(BUF_MAX_LINE);
 	struct err ignored = ERR_INIT;
 	const char *at;
 
-	if (host_ns_call(argv, &output, &ignored) == 0 && output.data != NULL &&
-	    (at = strstr(output.data, "v1.")) != NULL)
-		jsonout_text(o, argv[0], at, strcspn(at, " \n"));
+	if (HOST_NS_CALL(&output, &ignored, program, first, second) == 0 &&
+	    output.data != NULL && (at = strstr(output.data, "v1.")) != NULL)
+		jsonout_text(o, program, at, strcspn(at, " \n"));
 }
 
 /* The output is "containerd PACKAGE VERSION COMMIT". */
@@ -298,10 +299,6 @@ static void put_free_space(struct jsonout *o)
  * installed. This is slower. */
 static int programs(char **argv, struct err *e)
 {
-	static const char *const kubeadm[] = {
-		"kubeadm", "version", "--output=short", NULL,
-	};
-	static const char *const kubelet[] = { "kubelet", "--version", NULL };
 	static const char *const tools[] = {
 		"ctr", "docker", "flock", "ip", "iptables",
 	};
@@ -311,8 +308,8 @@ static int programs(char **argv, struct err *e)
 
 	(void)argv;
 	jsonout_object(&o, NULL);
-	put_version(&o, kubeadm);
-	put_version(&o, kubelet);
+	put_version(&o, "kubeadm", "version", "--output=short");
+	put_version(&o, "kubelet", "--version", NULL);
 	put_containerd_version(&o);
 	jsonout_bool(&o, "cgroup1",
 	             !host_ns_has("/sys/fs/cgroup/cgroup.controllers"));

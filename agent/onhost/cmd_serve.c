@@ -414,32 +414,11 @@ static int await_call(pid_t pid, struct err *e)
 
 /* Each call has its own process, which leads the group that a later run kills
  * (see call_record.h). */
-static int serve_calls(const char *bundle, struct agent_cipher *cipher,
-                       struct err *e)
-{
-	const pid_t self = getpid();
-	pid_t pid;
-
-	while (agent_cipher_open(cipher, e) == 0) {
-		if (!await_request(cipher))
-			return 0;
-		pid = fork();
-		if (pid < 0 || (pid == 0 &&
-		                (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 ||
-		                 getppid() != self)))
-			return err_sys(e, "cannot start a call");
-		if (pid == 0)
-			return serve_call(bundle, cipher, e);
-		agent_cipher_close(cipher);
-		if (await_call(pid, e) < 0)
-			return -1;
-	}
-	return -1;
-}
-
 int cmd_serve_run(int argc, char **argv, struct err *e)
 {
 	AUTO(agent_cipher_close) struct agent_cipher cipher = AGENT_CIPHER_INIT;
+	const pid_t self = getpid();
+	pid_t pid;
 
 	if (argc != 1 || strstr(argv[0], "/bundles/") == NULL)
 		return err_set(e, ERR_USAGE, "serve requires the directory of "
@@ -447,5 +426,19 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	(void)umask(022);
 	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return err_sys(e, "cannot ignore SIGPIPE");
-	return serve_calls(argv[0], &cipher, e);
+	while (agent_cipher_open(&cipher, e) == 0) {
+		if (!await_request(&cipher))
+			return 0;
+		pid = fork();
+		if (pid < 0 || (pid == 0 &&
+		                (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 ||
+		                 getppid() != self)))
+			return err_sys(e, "cannot start a call");
+		if (pid == 0)
+			return serve_call(argv[0], &cipher, e);
+		agent_cipher_close(&cipher);
+		if (await_call(pid, e) < 0)
+			return -1;
+	}
+	return -1;
 }
