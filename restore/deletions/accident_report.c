@@ -106,11 +106,10 @@ static void warn_versions(const struct accident_search *a,
 	size_t twice = 0, newer = 0;
 
 	for (size_t i = 0; i < m->d.view.count; i++) {
+		const struct record r = records_at(&m->d.view, i);
 		const struct deletion *first;
 		struct resource_key n;
-		struct record r;
 
-		keyspace_get(&m->d.view, i, &r);
 		if (deletion_log_chosen(&a->log, &r) == NULL ||
 		    !deleted_objects_is_selected(m, &r, &n))
 			continue;

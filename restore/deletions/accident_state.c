@@ -265,17 +265,16 @@ int accident_state_check_live(const struct accident_state *a,
                               struct deleted_objects *m, struct err *e)
 {
 	const struct keyspace *newest = &m->now.d.view;
-	char title[ESCAPE_MAX];
-	struct record r;
 
 	for (size_t i = 0; i < newest->count; i++) {
-		keyspace_get(newest, i, &r);
+		const struct record r = records_at(newest, i);
+
 		if (!is_unrecorded(a, m, &r))
 			continue;
 		(void)err_set(e, ERR_REFUSED, "%.150s was deleted after the "
 		              "newest backup; nothing was changed",
-		              object_export_title(&r, title));
-		(void)err_because(e, ERR_CAUSE_ABSENT, title);
+		              SHOWN_OBJECT(&r));
+		(void)err_because(e, ERR_CAUSE_ABSENT, SHOWN_OBJECT(&r));
 		(void)err_hint(e, "to restore it, " ACCIDENT_STATE_HINT);
 		return err_fallback(e, "for the state before the earlier "
 		                    "deletion, use --revision %" PRIu64,

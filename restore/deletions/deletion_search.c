@@ -5,6 +5,7 @@
 #include "restore/deletions/accidents.h"
 #include "restore/deletions/teardown.h"
 #include "restore/objects/backups_log.h"
+#include "restore/objects/records.h"
 #include "util/base/notice.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
@@ -64,10 +65,9 @@ static int look_up(struct deletion_search *s, const struct database *d,
 {
 	*out = GONE;
 	for (size_t i = 0; i < d->view.count; i++) {
-		struct record r;
+		const struct record r = records_at(&d->view, i);
 		int rc;
 
-		keyspace_get(&d->view, i, &r);
 		rc = match(s, &r, e);
 		if (rc < 0 || (rc > 0 && read_state(s, &r, out, e) < 0))
 			return -1;

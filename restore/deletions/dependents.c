@@ -261,10 +261,9 @@ static int exclude(struct deleted_objects *m, char *text, struct err *e)
 		return err_set(e, ERR_USAGE, "--exclude '%.200s' has several "
 		               "kinds; give one --exclude for each", text);
 	for (size_t i = 0; i < m->d.view.count; i++) {
+		const struct record r = records_at(&m->d.view, i);
 		struct resource_key n;
-		struct record r;
 
-		keyspace_get(&m->d.view, i, &r);
 		if ((!selector_has(&p, &r, &n) && !is_contained(&p, &n)) ||
 		    (m->pick.space != NULL && n.space[0] != '\0' &&
 		     strcmp(m->pick.space, n.space) != 0))

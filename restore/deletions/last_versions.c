@@ -57,10 +57,9 @@ static void find_intact(struct merge *g)
 	const struct keyspace *now = &g->m->now.d.view;
 
 	for (size_t i = 0; i < now->count; i++) {
+		const struct record r = records_at(now, i);
 		struct resource_key n;
-		struct record r;
 
-		keyspace_get(now, i, &r);
 		g->is_intact[i] =
 			(uint64_t)r.mod_revision > g->m->d.view.revision &&
 			resource_key_parse(&n, r.key, r.key_len) &&
@@ -72,12 +71,9 @@ static bool still_exists(const struct merge *g, const struct record *r)
 {
 	const struct keyspace *now = &g->m->now.d.view;
 	const size_t at = keyspace_find(now, r->key, r->key_len);
-	struct record newest;
 
-	if (at == now->count || !g->is_intact[at])
-		return false;
-	keyspace_get(now, at, &newest);
-	return newest.create_revision == r->create_revision;
+	return at < now->count && g->is_intact[at] &&
+	       records_at(now, at).create_revision == r->create_revision;
 }
 
 /* With --apply, they may turn out to have been deleted after the backup. */
@@ -153,10 +149,9 @@ static int take_row(void *arg, const struct deletion_log_row *row,
 		free(copy);
 		return err_nomem(e);
 	}
-	if (*node != copy) {
-		**node = *copy;
-		free(copy);
-	}
+	if (*node != copy)
+		free(*node);
+	*node = copy;
 	return append(g, it, *node, e);
 }
 
@@ -169,9 +164,8 @@ static int collect(struct merge *g, struct err *e)
 	                    e) < 0)
 		return -1;
 	for (size_t i = 0; i < base->count; i++) {
-		struct record r;
+		const struct record r = records_at(base, i);
 
-		keyspace_get(base, i, &r);
 		if (append(g, base->items[i], &r, e) < 0)
 			return -1;
 	}

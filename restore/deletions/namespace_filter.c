@@ -1,6 +1,8 @@
 /* namespace_filter.c - read only the namespaces that an accident affects. */
 #include "restore/deletions/namespace_filter.h"
 
+#include "restore/objects/records.h"
+
 static bool is_instance(const struct namespace_filter *f,
                         const struct resource_key *n)
 {
@@ -79,10 +81,9 @@ int namespace_filter_check(const struct namespace_filter *f,
                            const struct keyspace *v, struct err *e)
 {
 	for (size_t i = 0; f->inner.keep != NULL && i < v->count; i++) {
+		const struct record r = records_at(v, i);
 		struct resource_key n;
-		struct record r;
 
-		keyspace_get(v, i, &r);
 		if (!resource_key_parse(&n, r.key, r.key_len) ||
 		    !is_instance(f, &n) || !is_left_out(f, &n) ||
 		    (uint64_t)r.create_revision > v->revision)

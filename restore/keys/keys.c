@@ -7,6 +7,7 @@
 #include "restore/keys/keys_apply.h"
 #include "restore/keys/keys_deleted.h"
 #include "restore/keys/keys_print.h"
+#include "restore/objects/records.h"
 #include "util/base/shown.h"
 
 /* The result of a step that leaves the arguments to the other command. */
@@ -48,9 +49,8 @@ static int check_plain(const struct keys *j, const struct keyspace *v,
 {
 	*out_count = 0;
 	for (size_t i = 0; i < v->count; i++) {
-		struct record r;
+		const struct record r = records_at(v, i);
 
-		keyspace_get(v, i, &r);
 		if (!keys_args_selects(&j->args, &r))
 			continue;
 		if (!keys_args_is_kubernetes(&r))

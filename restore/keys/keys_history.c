@@ -1,6 +1,8 @@
 /* keys_history.c - collect the versions of keys from logs and snapshots. */
 #include "restore/keys/keys_history.h"
 
+#include "restore/objects/records.h"
+
 enum { ROWS_MAX = 1 << 27 };
 
 /* ---- rows ---- */
@@ -47,9 +49,8 @@ static int add_state(struct keys_history *h, const struct keyspace *v,
                      struct err *e)
 {
 	for (size_t i = 0; i < v->count; i++) {
-		struct record r;
+		const struct record r = records_at(v, i);
 
-		keyspace_get(v, i, &r);
 		if (add_row(h, &(struct changelog_reader_item){
 			.revision.main = (uint64_t)r.mod_revision,
 			.value = v->items[i].record, .len = v->items[i].len,

@@ -238,9 +238,8 @@ int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
 	if (begin(p, e) < 0)
 		return -1;
 	for (size_t i = 0; i < now->count; i++) {
-		struct record r;
+		const struct record r = records_at(now, i);
 
-		keyspace_get(now, i, &r);
 		if (advance(p, &r, e) < 0)
 			return -1;
 	}

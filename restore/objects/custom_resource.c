@@ -26,24 +26,22 @@ static bool keeps_unknown(const struct json *definition)
 static int read_definition(struct custom_resource *c, struct deleted_objects *m,
                            size_t at, struct err *e)
 {
+	const struct record r = records_at(&m->d.view, at);
 	AUTO(object_export_free) struct document old = DOCUMENT_INIT;
-	struct record r;
-	int rc;
 
-	keyspace_get(&m->d.view, at, &r);
 	if (live_objects_read(&m->now, &r, &c->definition, e) < 0)
 		return -1;
 	c->keeps_unknown = keeps_unknown(c->definition);
 	if (c->definition != NULL)
 		return 0;
-	rc = object_export_read(m->reader, &r, &old, e);
-	if (rc == 0)
-		rc = json_edit_copy(old.json, &c->definition, e);
+	if (object_export_read(m->reader, &r, &old, e) < 0 ||
+	    json_edit_copy(old.json, &c->definition, e) < 0)
+		return -1;
 	/* A restored definition is created as v1, which always prunes. Unless
 	 * it is known to be missing, the stored one may still be in effect. */
 	if (!m->compared || m->ranks[at] == DELETED_OBJECTS_NOT)
 		c->keeps_unknown = keeps_unknown(c->definition);
-	return rc;
+	return 0;
 }
 
 int custom_resource_load(struct custom_resource *c, struct deleted_objects *m,

@@ -322,11 +322,10 @@ int deleted_objects_doubt(struct deleted_objects *m, size_t i, bool is_optional,
 
 static int choose(struct deleted_objects *m, size_t i, struct err *e)
 {
-	struct record r;
+	const struct record r = records_at(&m->d.view, i);
 	struct resource_key n;
 	bool is_generated;
 
-	keyspace_get(&m->d.view, i, &r);
 	if (m->marks != NULL && m->marks[i] >= DELETED_OBJECTS_MARK_EXCLUDED) {
 		m->ranks[i] = DELETED_OBJECTS_EXCLUDED;
 		m->picked += m->labels == NULL &&

@@ -495,10 +495,9 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 static int read_stored(struct live_objects *p, size_t at, struct json **out,
                        struct err *e)
 {
+	const struct record now = records_at(&p->d.view, at);
 	AUTO(object_export_free) struct document one = DOCUMENT_INIT;
-	struct record now;
 
-	keyspace_get(&p->d.view, at, &now);
 	if (object_export_read(p->reader, &now, &one, e) < 0)
 		return err_wrap(e, "'%s'", p->d.in.path);
 	*out = one.json;

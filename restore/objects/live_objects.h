@@ -5,6 +5,7 @@
 #include "backup/datadir/database.h"
 #include "backup/query/tally.h"
 #include "restore/objects/object_export.h"
+#include "restore/objects/records.h"
 
 /* An item of kubectl's output; see struct live_objects_details. */
 struct live_objects_object {

@@ -12,6 +12,14 @@ static inline int records_compare(const void *a, const void *b)
 	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
 }
 
+static inline struct record records_at(const struct keyspace *v, size_t i)
+{
+	struct record r;
+
+	keyspace_get(v, i, &r);
+	return r;
+}
+
 /* Find a key in the sorted view `v`.  If it is absent, `out` is unchanged. */
 static inline bool records_find(const struct keyspace *v, const void *key,
                                 size_t len, struct record *out)

@@ -156,11 +156,10 @@ size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t)
 	size_t count = 0;
 
 	for (size_t i = 0; m->compared && i < m->d.view.count; i++) {
+		const struct record r = records_at(&m->d.view, i);
 		struct resource_key n;
-		struct record r;
 		bool is_claim;
 
-		keyspace_get(&m->d.view, i, &r);
 		if (m->ranks[i] != DELETED_OBJECTS_NOT ||
 		    !deleted_objects_is_selected(m, &r, &n))
 			continue;

@@ -38,11 +38,10 @@ static bool is_deployed(struct revert_source *src, const struct record *r)
 static void read_backup(struct release *r, struct revert_source *src)
 {
 	for (size_t i = src->m.d.view.count; i-- > 0; ) {
+		const struct record record = records_at(&src->m.d.view, i);
 		struct resource_key n;
-		struct record record;
 		uint64_t revision;
 
-		keyspace_get(&src->m.d.view, i, &record);
 		if (memmem(record.key, record.key_len, HELM_RECORD_PREFIX,
 		           strlen(HELM_RECORD_PREFIX)) == NULL ||
 		    !resource_key_parse(&n, record.key, record.key_len) ||

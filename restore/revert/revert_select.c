@@ -74,8 +74,7 @@ static size_t find_record(const struct selection *x,
 
 	if (x->from == x->to)
 		return x->to;
-	keyspace_get(&x->src->m.d.view, x->from, &r);
-	(void)resource_key_parse(&sample, r.key, r.key_len);
+	(void)deleted_objects_get(&x->src->m, x->from, &r, &sample);
 	len = r.key_len - strlen(sample.name) - strlen(sample.space) -
 	      (sample.space[0] != '\0');
 	(void)snprintf(key, sizeof(key), "%.*s%s%s%s", (int)len,
@@ -206,17 +205,16 @@ static int compare_kind(struct selection *x, struct err *e)
 /* The view is sorted by key, so the records of a kind are adjacent. */
 static int compare_kinds(struct selection *x, struct err *e)
 {
-	const struct keyspace *view = &x->src->m.d.view;
+	const struct deleted_objects *m = &x->src->m;
 	struct resource_key first, n;
 	struct record r;
 	int rc = 0;
 
-	for (x->from = 0; rc == 0 && x->from < view->count; x->from = x->to) {
-		keyspace_get(view, x->from, &r);
-		(void)resource_key_parse(&first, r.key, r.key_len);
-		for (x->to = x->from + 1; x->to < view->count; x->to++) {
-			keyspace_get(view, x->to, &r);
-			(void)resource_key_parse(&n, r.key, r.key_len);
+	for (x->from = 0; rc == 0 && x->from < m->d.view.count;
+	     x->from = x->to) {
+		(void)deleted_objects_get(m, x->from, &r, &first);
+		for (x->to = x->from + 1; x->to < m->d.view.count; x->to++) {
+			(void)deleted_objects_get(m, x->to, &r, &n);
 			if (strcmp(n.resource, first.resource) != 0)
 				break;
 		}
