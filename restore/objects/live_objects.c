@@ -11,6 +11,7 @@
 #include "restore/conf/print_notice.h"
 #include "restore/objects/records.h"
 #include "util/base/array.h"
+#include "util/base/search.h"
 #include "util/base/str.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
@@ -81,26 +82,11 @@ static void describe_item(struct item i, struct live_objects_details *out)
 	out->deletes_disk = strcmp(policy, "Delete") == 0;
 }
 
-static int keep_details(struct live_objects_object *o, struct item i,
-                        struct err *e)
-{
-	struct live_objects_details d = { .state = LIVE_OBJECTS_YES };
-
-	if (strcmp(o->kind, "Namespace") != 0 &&
-	    strcmp(o->kind, "PersistentVolume") != 0 &&
-	    strcmp(o->kind, "PersistentVolumeClaim") != 0)
-		return 0;
-	describe_item(i, &d);
-	o->deletes_disk = d.deletes_disk;
-	o->uid = strdup(d.uid);
-	o->bound_to = strdup(d.bound_to);
-	return o->uid == NULL || o->bound_to == NULL ? err_nomem(e) : 0;
-}
-
 static int keep(struct live_objects *p, const char *kind, const char *space,
                 const char *name, struct item i, struct err *e)
 {
 	const char *deleted = field(i, "metadata.deletionTimestamp", NULL);
+	struct live_objects_details d = { .state = LIVE_OBJECTS_YES };
 	struct live_objects_object *o;
 
 	if (ARRAY_RESERVE(p->list, p->count, p->capacity, e) < 0)
@@ -112,7 +98,15 @@ static int keep(struct live_objects *p, const char *kind, const char *space,
 	};
 	if (o->kind == NULL || o->space == NULL || o->name == NULL)
 		return err_nomem(e);
-	return keep_details(o, i, e);
+	if (strcmp(kind, "Namespace") != 0 &&
+	    strcmp(kind, "PersistentVolume") != 0 &&
+	    strcmp(kind, "PersistentVolumeClaim") != 0)
+		return 0;
+	describe_item(i, &d);
+	o->deletes_disk = d.deletes_disk;
+	o->uid = strdup(d.uid);
+	o->bound_to = strdup(d.bound_to);
+	return o->uid == NULL || o->bound_to == NULL ? err_nomem(e) : 0;
 }
 
 static int add(struct live_objects *p, struct item i, struct err *e)
@@ -339,21 +333,21 @@ static const char *guess_kind(const struct live_objects *p,
 	return "";
 }
 
+static bool is_before(const void *object, const void *name)
+{
+	const struct live_objects_object *o = object;
+
+	return strcmp(o->name, name) < 0;
+}
+
 static const struct live_objects_object *find_item(const struct live_objects *p,
                                                    const char *kind,
                                                    const char *space,
                                                    const char *name)
 {
-	size_t low = 0, high = p->count;
+	size_t low = search_lower_bound(p->list, p->count, sizeof(*p->list),
+	                                name, is_before);
 
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (strcmp(p->list[mid].name, name) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
 	for (; low < p->count && strcmp(p->list[low].name, name) == 0; low++)
 		if (strcmp(p->list[low].space, space) == 0 &&
 		    strcmp(p->list[low].kind, kind) == 0)

@@ -113,6 +113,14 @@ struct etcd_prefix *query_args_prefix(struct query_args *q,
 	                                                        : NULL;
 }
 
+static bool lacks_kubeconfig(const struct query_args *q)
+{
+	const struct undo_flags *u = &q->undo;
+
+	return (u->apply || q->needs_cluster) && u->kubeconfig == NULL &&
+	       u->context == NULL && !u->other_cluster;
+}
+
 /* An unreadable state is reported when the command connects to the hosts. */
 static void use_cluster(struct query_args *q, const char *file)
 {
@@ -126,27 +134,13 @@ static void use_cluster(struct query_args *q, const char *file)
 	    state_encryption(&state) != NULL)
 		s->encryption_config = q->state;
 	state_clear(&state);
-	if ((!u->apply && !q->needs_cluster) || u->kubeconfig != NULL ||
-	    u->context != NULL || u->other_cluster ||
-	    env_get("KUBECONFIG") != NULL ||
+	if (!lacks_kubeconfig(q) || env_get("KUBECONFIG") != NULL ||
 	    state_file_admin_path(file, q->kubeconfig, &ignored) < 0 ||
 	    access(q->kubeconfig, F_OK) < 0)
 		return;
 	u->kubeconfig = q->kubeconfig;
 	notice_send(print_notice, "lifeboat: using the kubeconfig %s",
 	            u->kubeconfig);
-}
-
-/* Unlike the current context, the profile's stays with its cluster. */
-static void use_profile(struct query_args *q, const struct profile *p)
-{
-	struct undo_flags *u = &q->undo;
-
-	if ((!u->apply && !q->needs_cluster) || u->kubeconfig != NULL ||
-	    u->context != NULL || u->other_cluster)
-		return;
-	u->kubeconfig = p->kubeconfig;
-	u->context = p->context;
 }
 
 int query_args_locate(struct query_args *q, struct err *e)
@@ -161,10 +155,13 @@ int query_args_locate(struct query_args *q, struct err *e)
 		                      i < q->given ? q->backups[i] : NULL,
 		                      &q->refs[i], e) < 0)
 			return -1;
-	if (backup_flags_cluster(&q->locator) != NULL)
+	if (backup_flags_cluster(&q->locator) != NULL) {
 		use_cluster(q, backup_flags_cluster(&q->locator));
-	else if (profile_choice.used != NULL)
-		use_profile(q, profile_choice.used);
+	} else if (profile_choice.used != NULL && lacks_kubeconfig(q)) {
+		/* Unlike the current context, this stays with its cluster. */
+		q->undo.kubeconfig = profile_choice.used->kubeconfig;
+		q->undo.context = profile_choice.used->context;
+	}
 	return 0;
 }
 
