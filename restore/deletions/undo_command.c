@@ -4,6 +4,14 @@
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_hint.h"
 
+void undo_command_word(struct buf *out, const char *option, const char *word)
+{
+	if (word == NULL || word[0] == '\0')
+		return;
+	buf_printf(out, "%s ", option);
+	shell_quote(out, word);
+}
+
 void undo_command_options(const struct cli *cli, struct buf *out)
 {
 	cli_hint_repeat(cli, CLI_SOURCE | CLI_KEYS | CLI_KUBE,
@@ -19,14 +27,6 @@ static void begin(const struct query_args *q, const char *verb, struct buf *out)
 	}
 }
 
-static void put_namespace(const char *space, struct buf *out)
-{
-	if (space == NULL || space[0] == '\0')
-		return;
-	buf_puts(out, " -n ");
-	shell_quote(out, space);
-}
-
 void undo_command_object(const struct query_args *q, const char *verb,
                          const struct resource_key *n, uint64_t revision,
                          struct buf *out)
@@ -34,7 +34,7 @@ void undo_command_object(const struct query_args *q, const char *verb,
 	begin(q, verb, out);
 	buf_printf(out, " %s/", n->resource);
 	shell_quote(out, n->name);
-	put_namespace(n->space, out);
+	undo_command_word(out, " -n", n->space);
 	buf_printf(out, " --revision %" PRIu64, revision);
 	cli_hint_option(out, "timeline", q->s.target.timeline);
 	undo_command_options(q->s.cli, out);
@@ -44,7 +44,7 @@ void undo_command_undelete(const struct query_args *q, const char *space,
                            struct buf *out)
 {
 	begin(q, "undelete", out);
-	put_namespace(space, out);
+	undo_command_word(out, " -n", space);
 	cli_hint_repeat(q->s.cli, 0, "exclude", out);
 	undo_command_options(q->s.cli, out);
 }

@@ -15,3 +15,6 @@ void undo_command_options(const struct cli *cli, struct buf *out);
 void undo_command_object(const struct query_args *q, const char *verb,
                          const struct resource_key *n, uint64_t revision,
                          struct buf *out);
+/* Append `option`, such as " -n" or "", and the quoted `word`, unless that is
+ * NULL or empty. */
+void undo_command_word(struct buf *out, const char *option, const char *word);

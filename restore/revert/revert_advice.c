@@ -5,21 +5,12 @@
 #include "restore/deletions/undo_command.h"
 #include "restore/revert/live_list.h"
 #include "util/base/base64.h"
-#include "util/base/shell_quote.h"
 #include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 #include "util/formats/json_lookup.h"
 
 /* ---- commands ---- */
-
-static void add_word(struct buf *line, const char *option, const char *word)
-{
-	if (word == NULL || word[0] == '\0')
-		return;
-	buf_printf(line, "%s ", option);
-	shell_quote(line, word);
-}
 
 /* Add the line to the list, unless it is there already, and free it. */
 static int add_line(struct strvec *list, struct buf *line, struct err *e)
@@ -43,11 +34,11 @@ int revert_advice_run(struct revert_plan *p, const char *reason,
 
 	buf_printf(&line, "%s\n%s", reason, words[0]);
 	while (*++words != NULL)
-		add_word(&line, "", *words);
-	add_word(&line, " -n", space);
-	add_word(&line, " --kubeconfig", file);
-	add_word(&line, is_helm ? " --kube-context" : " --context",
-	         p->flags.context);
+		undo_command_word(&line, "", *words);
+	undo_command_word(&line, " -n", space);
+	undo_command_word(&line, " --kubeconfig", file);
+	undo_command_word(&line, is_helm ? " --kube-context" : " --context",
+	                  p->flags.context);
 	return add_line(&p->advice, &line, e);
 }
 
@@ -63,14 +54,14 @@ int revert_advice_undelete(struct revert_plan *p,
 	(void)snprintf(object, sizeof(object), "%s/%s", s->resource, s->name);
 	buf_puts(&line, "restore the deleted objects\nlifeboat undelete");
 	if (q->given > 0)
-		add_word(&line, "", q->backups[0]);
-	add_word(&line, "", object);
-	add_word(&line, " -n", s->space);
+		undo_command_word(&line, "", q->backups[0]);
+	undo_command_word(&line, "", object);
+	undo_command_word(&line, " -n", s->space);
 	if (q->given > 0 && !q->refs[0].is_location &&
 	    query_flags_has_pitr(&q->s)) {
 		buf_printf(&line, " --revision %" PRIu64,
 		           src->m.d.view.revision);
-		add_word(&line, " --timeline", q->s.target.timeline);
+		undo_command_word(&line, " --timeline", q->s.target.timeline);
 	}
 	undo_command_options(q->s.cli, &line);
 	buf_puts(&line, " --apply");
@@ -79,31 +70,26 @@ int revert_advice_undelete(struct revert_plan *p,
 
 /* The change log may not lead from a named snapshot to the present, so name its
  * location instead.  A bare name was found through the options. */
-static void add_location(const struct query_args *q, struct buf *line)
+int revert_advice_prepare_undo(struct revert_plan *p,
+                               const struct revert_source *src, struct err *e)
 {
-	const char *text = q->backups[0];
+	const struct query_args *q = src->q;
+	const char *text = q->given > 0 ? q->backups[0] : "";
+	struct buf *line = &p->undo_start;
 	char location[PATH_MAX];
 	size_t len = strlen(text);
 
+	if (line->len > 0)
+		return 0;
 	while (q->refs[0].kind != BACKUP_NEWEST && len > 0 &&
 	       strchr("/:", text[len - 1]) == NULL)
 		len--;
 	str_copy_upto(location, sizeof(location), text, len);
-	add_word(line, "", len == 0 && q->refs[0].kind == BACKUP_FILE
-	         ? "./" : location);
-}
-
-int revert_advice_prepare_undo(struct revert_plan *p,
-                               const struct revert_source *src, struct err *e)
-{
-	struct buf *line = &p->undo_start;
-
-	if (line->len > 0)
-		return 0;
+	if (q->given > 0 && len == 0 && q->refs[0].kind == BACKUP_FILE)
+		STR_COPY(location, "./");
 	*line = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	buf_puts(line, "lifeboat revert");
-	if (src->q->given > 0)
-		add_location(src->q, line);
+	undo_command_word(line, "", location);
 	return buf_check(line, e);
 }
 
@@ -126,10 +112,10 @@ static int add_undo(struct revert_plan *p, size_t first, bool *is_listed,
 			continue;
 		(void)snprintf(object, sizeof(object), "%s/%s", s->resource,
 		               s->name);
-		add_word(&line, "", object);
+		undo_command_word(&line, "", object);
 		is_listed[i] = true;
 	}
-	add_word(&line, " -n", space);
+	undo_command_word(&line, " -n", space);
 	undo_command_options(p->s.cli, &line);
 	return add_line(&p->undo, &line, e);
 }
