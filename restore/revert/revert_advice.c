@@ -165,38 +165,31 @@ const char *revert_advice_reconciler(const struct json *object)
 	return NULL;
 }
 
-/* A value that is not a certificate cannot have expired. */
-static int note_expiry(struct revert_step *s, const char *key,
-                       const char *encoded, struct err *e)
-{
-	const size_t len = strcspn(encoded, "=");
-	struct err unused = ERR_INIT;
-	AUTO_FREE char *pem = calloc(1, len + 1);
-	struct cert_info info;
-	size_t pem_len;
-
-	if (pem == NULL)
-		return err_nomem(e);
-	if (base64_decode(encoded, len, (unsigned char *)pem, len, &pem_len) &&
-	    cert_read(pem, pem_len, &info, &unused) == 0 &&
-	    info.until < clock_wall_ns() / CLOCK_NS) {
-		strvec_add(&s->notes, "the restored certificate in %s expired "
-		           "at %s", key, SHOWN_TIME(info.until * CLOCK_NS));
-	}
-	return 0;
-}
-
-/* Check one restored field, which holds base64. */
+/* Check one restored field, which holds base64.  A value that is not a
+ * certificate cannot have expired. */
 static int check_certificate(struct revert_step *s, const char *parent,
                              const char *key, struct err *e)
 {
 	const char *old = json_text(json_member(json_find(s->merged, parent),
 	                                        key));
+	struct err unused = ERR_INIT;
+	AUTO_FREE char *pem = NULL;
+	struct cert_info info;
+	size_t len, pem_len;
 
 	if (old == NULL ||
 	    json_is_text(json_member(json_find(s->live, parent), key), "", old))
 		return 0;
-	return note_expiry(s, key, old, e);
+	len = strcspn(old, "=");
+	pem = calloc(1, len + 1);
+	if (pem == NULL)
+		return err_nomem(e);
+	if (base64_decode(old, len, (unsigned char *)pem, len, &pem_len) &&
+	    cert_read(pem, pem_len, &info, &unused) == 0 &&
+	    info.until < clock_wall_ns() / CLOCK_NS)
+		strvec_add(&s->notes, "the restored certificate in %s expired "
+		           "at %s", key, SHOWN_TIME(info.until * CLOCK_NS));
+	return 0;
 }
 
 static int check_certificates(struct revert_step *s, struct err *e)

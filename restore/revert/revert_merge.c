@@ -157,7 +157,6 @@ static void set_state(struct revert_step *s, bool is_same)
 
 /* The fields that keep their live value in a reverted object, because the old
  * value would destroy data or is no longer valid. */
-
 struct exclusion {
 	struct revert_step *s;
 	struct json *before;
@@ -327,8 +326,8 @@ static int keep_by_kind(const struct exclusion *x)
 /* Edit `before` so that these fields do not differ from `after`.  Both are
  * results of revert_merge_content().  Each change that is thereby not undone
  * gets a note in `s`, whose notes must be empty, and counts as withheld. */
-static int kept_fields_exclude(struct revert_step *s, struct json *before,
-                               const struct json *after, struct err *e)
+static int exclude_kept(struct revert_step *s, struct json *before,
+                        const struct json *after, struct err *e)
 {
 	const struct exclusion x = { s, before, after, e };
 
@@ -354,7 +353,7 @@ int revert_merge_step(struct revert_step *s, struct err *e)
 	strvec_clear(&s->conflicts);
 	strvec_clear(&s->notes);
 	if (read_change(&c, s->before, s->after, s->live, e) < 0 ||
-	    kept_fields_exclude(s, c.before, c.after, e) < 0 ||
+	    exclude_kept(s, c.before, c.after, e) < 0 ||
 	    undo_change(&c, s->live, &s->merged, &s->conflicts, e) < 0 ||
 	    revert_merge_is_same(s->merged, s->live, &is_same, e) < 0)
 		return -1;

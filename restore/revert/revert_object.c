@@ -51,24 +51,6 @@ static int read_after(struct candidate *c, struct err *e)
 	return json_edit_copy(s->live, &s->after, e);
 }
 
-static int read_before_and_live(struct candidate *c, struct err *e)
-{
-	char path[LIVE_CLUSTER_PATH];
-	struct revert_step *s = c->s;
-
-	if (read_version(c, c->r, &s->before, e) < 0)
-		return -1;
-	live_cluster_path(json_text_at(s->before, "apiVersion"), s->resource,
-	                  s->space, s->name, path);
-	s->path = strdup(path);
-	if (s->path == NULL)
-		return err_nomem(e);
-	if (live_cluster_get(&c->p->cluster, path, &s->live, e) < 0)
-		return err_wrap(e, "cannot read %.200s from the cluster",
-		                SHOWN_STEP(s));
-	return 0;
-}
-
 /* The change may have added or removed the label. */
 static bool has_labels(const struct candidate *c)
 {
@@ -175,16 +157,27 @@ static int plan_existing(struct candidate *c, struct err *e)
 
 static int plan(struct candidate *c, struct err *e)
 {
+	struct revert_step *s = c->s;
+	char path[LIVE_CLUSTER_PATH];
+
 	if (skipped_objects_is_state(&c->names)) {
-		revert_plan_leave(c->s, REVERT_SKIPPED, "%s",
-		                  skipped_objects_reason(c->s, &c->names));
+		revert_plan_leave(s, REVERT_SKIPPED, "%s",
+		                  skipped_objects_reason(s, &c->names));
 		return 1;
 	}
-	if (read_before_and_live(c, e) < 0)
+	if (read_version(c, c->r, &s->before, e) < 0)
 		return -1;
+	live_cluster_path(json_text_at(s->before, "apiVersion"), s->resource,
+	                  s->space, s->name, path);
+	s->path = strdup(path);
+	if (s->path == NULL)
+		return err_nomem(e);
+	if (live_cluster_get(&c->p->cluster, path, &s->live, e) < 0)
+		return err_wrap(e, "cannot read %.200s from the cluster",
+		                SHOWN_STEP(s));
 	if (!has_labels(c))
 		return 0;
-	if ((c->s->live == NULL ? plan_missing(c, e) : plan_existing(c, e)) < 0)
+	if ((s->live == NULL ? plan_missing(c, e) : plan_existing(c, e)) < 0)
 		return -1;
 	return 1;
 }
