@@ -102,15 +102,6 @@ static int find_created(struct attempt *a, struct err *e)
 	return 0;
 }
 
-/* Is the volume reserved for the claim's name, but not for the old claim? */
-static bool is_released(const struct apply_step *s, const struct json *volume)
-{
-	const struct json *ref = json_find(volume, "spec.claimRef");
-
-	return apply_plan_is_reserved(s, ref) &&
-	       !json_is_text(ref, "uid", s->old_claim_uid);
-}
-
 /* Without a UID, claimRef reserves the volume for a new claim of that name. */
 static int release_volume(struct attempt *a, struct err *e)
 {
@@ -118,6 +109,7 @@ static int release_volume(struct attempt *a, struct err *e)
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	char path[LIVE_CLUSTER_PATH];
 	AUTO_JSON struct json *volume = NULL;
+	const struct json *ref;
 
 	jsonout_list(&o, NULL);
 	jsonout_object(&o, NULL);
@@ -133,9 +125,14 @@ static int release_volume(struct attempt *a, struct err *e)
 		.method = "PATCH", .path = path,
 		.header = "Content-Type: application/json-patch+json",
 	};
-	if (live_cluster_send(a->cluster, &a->call, &body, e) < 0 &&
-	    (read_target(a, path, &volume, e) < 0 ||
-	     !is_released(a->step, volume)))
+	if (live_cluster_send(a->cluster, &a->call, &body, e) == 0)
+		return 0;
+	if (read_target(a, path, &volume, e) < 0)
+		return -1;
+	/* Is it reserved for the claim's name, but not for the old claim? */
+	ref = json_find(volume, "spec.claimRef");
+	if (!apply_plan_is_reserved(a->step, ref) ||
+	    json_is_text(ref, "uid", a->step->old_claim_uid))
 		return -1;
 	return 0;
 }
@@ -328,15 +325,6 @@ static bool is_blocked(struct apply_plan *p, size_t from, size_t i)
 	return false;
 }
 
-static size_t count_pending(const struct apply_plan *p, size_t from, size_t to)
-{
-	size_t count = 0;
-
-	for (size_t i = from; i < to; i++)
-		count += p->steps[i].state == APPLY_PENDING;
-	return count;
-}
-
 /* Try each pending step in [from, to) once. */
 static void run_pass(struct apply_plan *p, struct live_cluster *c, size_t from,
                      size_t to)
@@ -386,7 +374,9 @@ static void run_range(struct apply_plan *p, struct live_cluster *c, size_t from,
 	do {
 		before = pending;
 		run_pass(p, c, from, to);
-		pending = count_pending(p, from, to);
+		pending = 0;
+		for (size_t i = from; i < to; i++)
+			pending += p->steps[i].state == APPLY_PENDING;
 		if (pending < before)
 			w = wait_begin(WAIT_ADMISSION);
 		else if (is_deadlocked(p))

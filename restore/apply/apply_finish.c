@@ -58,20 +58,6 @@ static void path_of(const struct apply_step *s, struct live_cluster *c,
 		                  out);
 }
 
-/* A user who may create objects but not patch them still gets the objects. */
-static void record(struct apply_step *s, int rc, int status,
-                   const struct err *why)
-{
-	s->why = err_record_of(why);
-	if (rc < 0 && status == 403)
-		(void)fprintf(stderr, "warning: %s lacks its field managers "
-		              "and owners, so its next deployment may report a "
-		              "conflict: %s\n", SHOWN_OBJECT(&s->at),
-		              SHOWN_LINES(ERR_TEXT(why)));
-	if (rc == 0 || status == 403)
-		s->state = APPLY_CREATED;
-}
-
 /* Returns false if the step has failed for good. */
 static bool finish(struct apply_step *s, struct live_cluster *c,
                    const struct json *created)
@@ -99,7 +85,15 @@ static bool finish(struct apply_step *s, struct live_cluster *c,
 		rc = ownership_restore(&s->ownership, c, &p, &why);
 	if (rc == 0)
 		recreate_print_notes(&s->at, &notes);
-	record(s, rc, p.status, &why);
+	s->why = err_record_of(&why);
+	/* A user who may create objects but not patch them still gets them. */
+	if (rc < 0 && p.status == 403)
+		(void)fprintf(stderr, "warning: %s lacks its field managers "
+		              "and owners, so its next deployment may report a "
+		              "conflict: %s\n", SHOWN_OBJECT(&s->at),
+		              SHOWN_LINES(ERR_TEXT(&why)));
+	if (rc == 0 || p.status == 403)
+		s->state = APPLY_CREATED;
 	return rc == 0 || wait_can_cure(&why) || p.status == 409;
 }
 

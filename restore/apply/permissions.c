@@ -4,10 +4,19 @@
 #include "util/base/shown.h"
 #include "util/formats/jsonout.h"
 
-static void format_review(const struct permission *p, struct buf *out)
+/* Ask the API server, as `kubectl auth can-i` does. */
+static int ask(struct live_cluster *c, const struct permission *p,
+               bool *out_allowed, struct err *e)
 {
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	const char *slash = strchr(p->api_version, '/');
-	struct jsonout o = JSONOUT_INIT(out, 0);
+	struct jsonout o = JSONOUT_INIT(&body, 0);
+	AUTO_JSON struct json *result = NULL;
+	struct kube_client_call call = {
+		.method = "POST", .out = &result,
+		.path = "/apis/authorization.k8s.io/v1/"
+		"selfsubjectaccessreviews",
+	};
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", "authorization.k8s.io/v1");
@@ -22,21 +31,6 @@ static void format_review(const struct permission *p, struct buf *out)
 	jsonout_end(&o);
 	jsonout_end(&o);
 	jsonout_end(&o);
-}
-
-/* Ask the API server, as `kubectl auth can-i` does. */
-static int ask(struct live_cluster *c, const struct permission *p,
-               bool *out_allowed, struct err *e)
-{
-	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	AUTO_JSON struct json *result = NULL;
-	struct kube_client_call call = {
-		.method = "POST", .out = &result,
-		.path = "/apis/authorization.k8s.io/v1/"
-		"selfsubjectaccessreviews",
-	};
-
-	format_review(p, &body);
 	if (live_cluster_send(c, &call, &body, e) < 0 ||
 	    json_get_bool(result, "status.allowed", out_allowed, e) < 0)
 		return err_wrap(e, "cannot check the RBAC permissions");
