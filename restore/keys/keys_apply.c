@@ -118,28 +118,19 @@ static bool writes(const struct undo_flags *s)
 
 /* ---- before the first write ---- */
 
-/* A plan without --apply is useful for another cluster too. */
-static int check_identity(const struct application *j, uint64_t cluster_id,
-                          struct err *e)
-{
-	struct err why = ERR_INIT;
-
-	if (j->s->other_cluster ||
-	    keys_etcd_check_identity(j->etcd, cluster_id,
-	                             j->plan->before->revision, &why) == 0)
-		return 0;
-	if (j->s->apply)
-		return err_copy(e, &why);
-	notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
-	return 0;
-}
-
 static int check_etcd(struct application *j, uint64_t cluster_id, struct err *e)
 {
 	const struct keys_plan *p = j->plan;
+	struct err why = ERR_INIT;
 
-	if (check_identity(j, cluster_id, e) < 0)
-		return -1;
+	if (!j->s->other_cluster &&
+	    keys_etcd_check_identity(j->etcd, cluster_id, p->before->revision,
+	                             &why) < 0) {
+		/* A plan without --apply is useful for another cluster too. */
+		if (j->s->apply)
+			return err_copy(e, &why);
+		notice_send(print_notice, "warning: %s", ERR_TEXT(&why));
+	}
 	if (keys_plan_writes(p) == 0)
 		return 0;
 	if (j->s->apply &&

@@ -172,24 +172,18 @@ int keys_args_refuse(const struct record *r, struct err *e)
 }
 
 /* A bare name is in the location that the options select. */
-static void put_location(const struct query_args *q, struct buf *out)
-{
-	const struct backup_ref *ref = &q->refs[0];
-	const char *label;
-
-	if (q->given == 0 || ref->kind == BACKUP_FILE ||
-	    (!ref->is_location && strpbrk(q->backups[0], "/:") == NULL))
-		return;
-	label = ref->is_location ? q->backups[0] : ref->set->members[0].label;
-	buf_puts(out, " ");
-	shell_quote(out, label);
-}
-
 void keys_args_command(const struct keys_args *a, const char *verb,
                        struct buf *out)
 {
+	const struct backup_ref *ref = &a->q.refs[0];
+
 	buf_printf(out, "lifeboat %s", verb);
-	put_location(&a->q, out);
+	if (a->q.given > 0 && ref->kind != BACKUP_FILE &&
+	    (ref->is_location || strpbrk(a->q.backups[0], "/:") != NULL)) {
+		buf_puts(out, " ");
+		shell_quote(out, ref->is_location ? a->q.backups[0]
+		                                  : ref->set->members[0].label);
+	}
 	buf_puts(out, " " SELECTOR_KEY_MARK);
 	shell_quote(out, a->prefix);
 	cli_hint_repeat(a->q.s.cli, CLI_SOURCE | CLI_KEYS | CLI_ETCD,
