@@ -175,23 +175,21 @@ static void report_changes(const struct recovery *r, const struct fleet_host *h,
 
 void recovery_changes_report(const struct recovery *r)
 {
+	const struct fleet_host *h = NULL;
 	struct err why = ERR_INIT;
 
-	for (size_t i = 0; i < r->session.fleet.count; i++) {
-		const struct fleet_host *h = &r->session.fleet.hosts[i];
+	while ((h = fleet_next(&r->session.fleet, CONFIG_ETCD, h)) != NULL) {
 		struct changes l = { .next = 0 };
 		struct err e = ERR_INIT;
 		AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 		uint64_t now = 0;
 
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
 		c = member_client(h, &r->session.id, &e);
 		if (c != NULL && list_changes(c, r, &now, &l, &e) == 0) {
 			report_changes(r, h, now, &l);
 			return;
 		}
-		if (r->of[i].etcd.has_container)
+		if (r->of[h->number].etcd.has_container)
 			why = e;
 		/* The query reads the whole database.  If one member has
 		 * received it, do not put that load on the others too. */

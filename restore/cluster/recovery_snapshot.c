@@ -14,12 +14,11 @@ static bool is_large(const struct recovery *r)
 {
 	const struct fleet *f = &r->session.fleet;
 	struct etcd_maintenance_status is;
+	const struct fleet_host *h = NULL;
 	struct err ignored = ERR_INIT;
 
-	for (const struct fleet_host *h = f->hosts; h < f->hosts + f->count;
-	     h++)
-		if (h->up && (h->node->roles & CONFIG_ETCD) != 0 &&
-		    member_status(h, &r->session.id, &is, &ignored) == 0)
+	while ((h = fleet_next(f, CONFIG_ETCD, h)) != NULL)
+		if (member_status(h, &r->session.id, &is, &ignored) == 0)
 			return is.db_size > LARGE_BYTES;
 	return false;
 }
@@ -55,13 +54,10 @@ static bool runs_daemon(struct fleet_host *h)
 static void take_in_turn(struct recovery *r)
 {
 	struct fleet *f = &r->session.fleet;
+	struct fleet_host *h = NULL;
 	bool taken = false;
 
-	for (size_t i = 0; i < f->count; i++) {
-		struct fleet_host *h = &f->hosts[i];
-
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
+	while ((h = fleet_next(f, CONFIG_ETCD, h)) != NULL) {
 		if (taken && runs_daemon(h)) {
 			reporter_change(&r->session.events, h->node->address,
 			                "snapshot", "left to the daemon");
@@ -69,7 +65,7 @@ static void take_in_turn(struct recovery *r)
 		}
 		reporter_change(&r->session.events, h->node->address,
 		                "snapshot", "taking one");
-		snapshots_take_one(&r->session, i);
+		snapshots_take_one(&r->session, h->number);
 		taken = taken || h->err.kind == ERR_NONE;
 	}
 }
