@@ -54,20 +54,6 @@ static const struct diagnosis_member *find_stopped(const struct diagnosis *d)
 	return NULL;
 }
 
-/* The files do not show which entries the member has acknowledged. */
-static void advise_stopped(struct diagnosis *d,
-                           const struct diagnosis_member *m)
-{
-	if (!m->examined) {
-		advice_member_replace(d, m, "if it cannot be brought back, ");
-		return;
-	}
-	advice_member_start(d, &m, 1, "");
-	advice_member_replace(d, m, "if it keeps failing, or logs \"tocommit "
-	                      "is out of range\" because its files are an old "
-	                      "copy, ");
-}
-
 /* Return whether a member has failed. */
 static bool advise_members(struct diagnosis *d)
 {
@@ -82,8 +68,15 @@ static bool advise_members(struct diagnosis *d)
 		advice_member_remove(d, added, "if it cannot be started, ");
 	} else if (damaged != NULL) {
 		advice_member_replace(d, damaged, "");
+	} else if (stopped != NULL && !stopped->examined) {
+		advice_member_replace(d, stopped,
+		                      "if it cannot be brought back, ");
 	} else if (stopped != NULL) {
-		advise_stopped(d, stopped);
+		/* The files do not show which entries it has acknowledged. */
+		advice_member_start(d, &stopped, 1, "");
+		advice_member_replace(d, stopped, "if it keeps failing, or "
+		                      "logs \"tocommit is out of range\" "
+		                      "because its files are an old copy, ");
 	} else if (removed != NULL) {
 		advice_member_rejoin(d, removed, "do not start etcd with these "
 		                     "files; unless the host has been "

@@ -245,24 +245,20 @@ static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
                        struct database_file *f, struct err *e)
 {
 	AUTO(db_check_close) struct db_check check = DB_CHECK_INIT;
-	int rc = read_metas(f, e);
 
-	if (rc == 0 && f->metas == 0) {
+	if (read_metas(f, e) < 0 || (f->metas > 0 && scan(f, &check, e) < 0)) {
+		if (e->kind != ERR_CORRUPT)
+			return -1;
+		check_errors_add(&check.findings, "%s", ERR_TEXT(e));
+	} else if (f->metas == 0) {
 		diagnosis_add(d, m, CAUSE_DB_INVALID, "the database has no "
 		              "valid meta page");
 		return 0;
 	}
-	if (rc == 0)
-		rc = scan(f, &check, e);
-	if (rc < 0 && e->kind == ERR_CORRUPT) {
-		check_errors_add(&check.findings, "%s", ERR_TEXT(e));
-		rc = 0;
-	}
-	if (rc == 0)
-		report_pages(d, m, f, &check);
-	if (rc == 0 && f->has_index && !diagnosis_has(d, m, CAUSE_DB_TRUNCATED))
-		rc = check_values(d, m, f, &check, e);
-	return rc;
+	report_pages(d, m, f, &check);
+	if (!f->has_index || diagnosis_has(d, m, CAUSE_DB_TRUNCATED))
+		return 0;
+	return check_values(d, m, f, &check, e);
 }
 
 /* The caller releases f->fd and f->chunk, even on failure. */
