@@ -3,8 +3,7 @@
 
 #include "util/base/colour.h"
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
@@ -24,6 +23,7 @@ static const char *word_of(const struct etcd_cluster_member *m,
 	return etcd_maintenance_leads(&s->is) ? "leader" : "follower";
 }
 
+#define SHOWN_MEMBER(m) name_of(m, (char[ESCAPE_MAX]){ 0 })
 static const char *name_of(const struct etcd_cluster_member *m,
                            char out[ESCAPE_MAX])
 {
@@ -67,7 +67,7 @@ static void print_row(const struct etcd_cluster_member *m,
 	           s->data == DIVERGENCE_FOREIGN ||
 	           s->data == DIVERGENCE_DIFFERENT;
 	enum colour c = bad ? COLOUR_BAD : COLOUR_NONE;
-	char name[ESCAPE_MAX], size[UNITS_TEXT] = "", revision[24] = "";
+	char size[UNITS_TEXT] = "", revision[24] = "";
 
 	if (s->answers) {
 		units_format_bytes(s->is.db_size, size);
@@ -75,7 +75,7 @@ static void print_row(const struct etcd_cluster_member *m,
 		               s->is.revision);
 	}
 	(void)printf("%-*s  %s%-11s%s  %-8s  %12s  %10s  %-9s ", width,
-	             name_of(m, name), colour_begin(c),
+	             SHOWN_MEMBER(m), colour_begin(c),
 	             word_of(m, s), colour_end(c),
 	             s->answers ? s->is.version : "", revision, size,
 	             s->answers ? divergence_data_word(s->data) : "");
@@ -86,11 +86,10 @@ static void print_row(const struct etcd_cluster_member *m,
 
 static void print_table(const struct member_list *l)
 {
-	char name[ESCAPE_MAX];
 	int width = 6;
 
 	for (size_t i = 0; i < l->all->count; i++) {
-		int n = (int)escape_width(name_of(&l->all->members[i], name));
+		int n = (int)escape_width(SHOWN_MEMBER(&l->all->members[i]));
 
 		width = n > width ? n : width;
 	}
@@ -104,13 +103,13 @@ static void print_table(const struct member_list *l)
 
 static void print_differing(const struct member_list *l)
 {
-	char name[ESCAPE_MAX], path[PATH_MAX];
+	char path[PATH_MAX];
 	const char *between = "the data differs on ";
 
 	for (size_t i = 0; i < l->all->count; i++)
 		if (l->seen[i].data == DIVERGENCE_DIFFERENT) {
 			(void)printf("%s%s", between,
-			             name_of(&l->all->members[i], name));
+			             SHOWN_MEMBER(&l->all->members[i]));
 			between = ", ";
 		}
 	if (count_data(l, DIVERGENCE_SAME) > l->all->count / 2)
@@ -125,18 +124,16 @@ static void print_differing(const struct member_list *l)
 
 static void print_replace_hint(const struct member_list *l)
 {
-	char name[ESCAPE_MAX];
-
 	(void)printf("etcd has quorum");
 	for (size_t i = 0; i < l->all->count; i++) {
 		const struct etcd_cluster_member *m = &l->all->members[i];
 
 		if (l->seen[i].answers)
 			continue;
-		(void)name_of(m, name);
 		(void)printf("; to replace %s, run 'lifeboat member replace "
-		             "%s' with the same connection options", name,
-		             m->name[0] != '\0' ? name : "NAME");
+		             "%s' with the same connection options",
+		             SHOWN_MEMBER(m),
+		             m->name[0] != '\0' ? SHOWN_MEMBER(m) : "NAME");
 	}
 	(void)printf("\n");
 }
@@ -170,7 +167,6 @@ static void print_summary(const struct member_list *l)
 static int print_text(const struct member_list *l, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	char name[ESCAPE_MAX];
 
 	print_table(l);
 	if (l->split->clusters > 1) {
@@ -184,7 +180,7 @@ static int print_text(const struct member_list *l, struct err *e)
 		if (l->seen[i].why[0] != '\0' &&
 		    l->seen[i].data != DIVERGENCE_FOREIGN)
 			(void)printf("  %s: %s\n",
-			             name_of(&l->all->members[i], name),
+			             SHOWN_MEMBER(&l->all->members[i]),
 			             l->seen[i].why);
 	return 0;
 }
