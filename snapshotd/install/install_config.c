@@ -256,8 +256,7 @@ static int choose_row(struct install_config *c, const char *url, struct err *e)
 static int set_column(struct install_config *c, const struct cli_opt *o,
                       const char *value, struct err *e)
 {
-	const struct yaml_node *list = yaml_get(root_of(c), list_key(c));
-	const struct yaml_node *n = list != NULL ? list->first : NULL;
+	const struct yaml_node *n = yaml_first(root_of(c), list_key(c));
 
 	for (size_t i = 0; n != NULL && i < c->row; i++)
 		n = n->next;

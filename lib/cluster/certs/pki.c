@@ -371,16 +371,15 @@ static void api_hosts(const struct config *c, struct strvec *hosts)
 		"127.0.0.1", "localhost", "kubernetes", "kubernetes.default",
 		"kubernetes.default.svc",
 	};
-	const struct yaml_node *sans = config_find(c, "authentication.sans");
+	const struct yaml_node *san = config_first(c, "authentication.sans");
 	char text[320];
 
 	for (size_t i = 0; i < c->count; i++)
 		if ((c->nodes[i].roles & CONFIG_CONTROL) != 0)
 			add_node(hosts, &c->nodes[i]);
-	for (const struct yaml_node *n = sans == NULL ? NULL : sans->first;
-	     n != NULL; n = n->next)
-		if (n->kind == YAML_SCALAR)
-			add_host(hosts, n->text);
+	for (; san != NULL; san = san->next)
+		if (san->kind == YAML_SCALAR)
+			add_host(hosts, san->text);
 	add_host(hosts, config_text(c, "load_balancer.host"));
 	kubeadm_endpoint_host(c, text);
 	add_host(hosts, text);
@@ -531,9 +530,7 @@ bool pki_has_etcd_ca(const struct state *s, const struct config *c)
 /* Without encryption, every snapshot would reveal the key. */
 static bool signs_backups(const struct state *s, const struct config *c)
 {
-	const struct yaml_node *to = config_find(c, "services.etcd.recipients");
-
-	if (to == NULL || to->first == NULL)
+	if (config_first(c, "services.etcd.recipients") == NULL)
 		return false;
 	if (config_find(c, "services.etcd.sign") != NULL)
 		return config_bool(c, "services.etcd.sign");

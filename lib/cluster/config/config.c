@@ -99,6 +99,13 @@ const struct yaml_node *config_find(const struct config *c, const char *path)
 	return n;
 }
 
+const struct yaml_node *config_first(const struct config *c, const char *path)
+{
+	const struct yaml_node *n = config_find(c, path);
+
+	return n != NULL ? n->first : NULL;
+}
+
 const char *config_text(const struct config *c, const char *path)
 {
 	const struct yaml_node *n = config_find(c, path);

@@ -115,6 +115,8 @@ extern const struct config_alias config_aliases[CONFIG_ALIASES];
 const struct yaml_node *config_find(const struct config *c, const char *path);
 const struct yaml_node *config_find_exact(const struct config *c,
                                           const char *path);
+/* Return the first item of the list or map at `path`, or NULL. */
+const struct yaml_node *config_first(const struct config *c, const char *path);
 /* Return the string at `path`, or else RKE's default, or else "". */
 const char *config_text(const struct config *c, const char *path);
 /* Return true if the cloud provider assigns node names, overriding the file. */

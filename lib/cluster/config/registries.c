@@ -6,8 +6,7 @@
 void registries_find(const struct config *c, const char *image,
                      struct registries_login *out)
 {
-	const struct yaml_node *n = yaml_first(yaml_root(c->file),
-	                                       "private_registries");
+	const struct yaml_node *n = config_first(c, "private_registries");
 	const size_t len = strcspn(image, "/");
 
 	/* The first path component is the registry if it contains a dot or a

@@ -440,11 +440,8 @@ static void check_manifest(const struct validator *j)
 static void check_security(const struct validator *j)
 {
 	static const char mode[] = "authorization.mode";
-	const struct yaml_node *n = yaml_first(yaml_root(j->c->file),
-	                                       "addons_include");
+	const struct yaml_node *n = config_first(j->c, "addons_include");
 	const struct object_store s = object_store_of(j->c);
-	const struct yaml_node *recipients =
-		config_find(j->c, "services.etcd.recipients");
 
 	if (strcmp(config_text(j->c, mode), "none") == 0)
 		report(j, DIAG_WARNING, mode, "'none' gives every pod and "
@@ -458,7 +455,7 @@ static void check_security(const struct validator *j)
 			         "local file");
 	if (s.bucket_name[0] != '\0' &&
 	    (s.access_key[0] != '\0' || s.machine_role) &&
-	    (recipients == NULL || recipients->first == NULL))
+	    config_first(j->c, "services.etcd.recipients") == NULL)
 		report(j, DIAG_WARNING, OBJECT_STORE_KEY, "snapshots in this "
 		       "bucket contain the cluster's private keys and are not "
 		       "encrypted: set services.etcd.recipients");
@@ -466,9 +463,9 @@ static void check_security(const struct validator *j)
 
 bool validate_security_has_secret(const struct config *c)
 {
-	const struct yaml_node *n = config_find(c, "private_registries");
+	const struct yaml_node *n = config_first(c, "private_registries");
 
-	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
+	for (; n != NULL; n = n->next)
 		if (config_text_in(n, "password", NULL) != NULL)
 			return true;
 	for (size_t i = 0; i < c->count; i++)

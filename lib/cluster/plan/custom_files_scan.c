@@ -276,14 +276,6 @@ static int visit_directory(struct scanner *s, const struct reference *r,
 
 /* ---- static pods ---- */
 
-static const struct yaml_node *first_of(const struct yaml_node *map,
-                                        const char *key)
-{
-	const struct yaml_node *list = yaml_get(map, key);
-
-	return list == NULL ? NULL : list->first;
-}
-
 /* Add the binds of the volume `name`, and set `inside` to a mount path. */
 static void add_mounts(struct scanner *s, const struct yaml_node *spec,
                        const struct yaml_node *volume, const char **inside)
@@ -294,9 +286,9 @@ static void add_mounts(struct scanner *s, const struct yaml_node *spec,
 	const char *name = config_text_in(volume, "name", "");
 
 	for (size_t i = 0; from[0] == '/' && i < 2; i++)
-		for (const struct yaml_node *c = first_of(spec, keys[i]);
+		for (const struct yaml_node *c = yaml_first(spec, keys[i]);
 		     c != NULL; c = c->next)
-			for (const struct yaml_node *m = first_of(
+			for (const struct yaml_node *m = yaml_first(
 			     c, "volumeMounts"); m != NULL; m = m->next) {
 				const char *to = config_text_in(m, "mountPath",
 				                                "");
@@ -331,7 +323,7 @@ static int follow_arguments(struct scanner *s, const struct reference *pod,
 	char path[PATH_MAX];
 
 	for (size_t i = 0; i < COUNT(keys); i++)
-		for (const struct yaml_node *n = first_of(container, keys[i]);
+		for (const struct yaml_node *n = yaml_first(container, keys[i]);
 		     n != NULL; n = n->next) {
 			const char *word = n->kind == YAML_SCALAR ? n->text
 			                   : config_text_in(n, "value", "");
@@ -385,12 +377,12 @@ static int follow_pod(struct scanner *s, const struct reference *pod,
 	const char *inside;
 
 	strvec_clear(&s->binds);
-	for (n = first_of(spec, "volumes"); n != NULL; n = n->next)
+	for (n = yaml_first(spec, "volumes"); n != NULL; n = n->next)
 		add_mounts(s, spec, n, &inside);
-	for (n = first_of(spec, "containers"); n != NULL; n = n->next)
+	for (n = yaml_first(spec, "containers"); n != NULL; n = n->next)
 		if (follow_arguments(s, pod, n, e) < 0)
 			return -1;
-	for (n = first_of(spec, "volumes"); n != NULL; n = n->next) {
+	for (n = yaml_first(spec, "volumes"); n != NULL; n = n->next) {
 		inside = NULL;
 		add_mounts(s, spec, n, &inside);
 		if (inside != NULL && follow_volume(s, pod, n, inside, e) < 0)

@@ -51,16 +51,12 @@ static void write_interface(const struct config *c, struct buf *out)
 
 static void write_upstream(const struct config *c, struct buf *out)
 {
-	const struct yaml_node *list = config_find(
-		c, "dns.upstreamnameservers");
+	const struct yaml_node *n = config_first(c, "dns.upstreamnameservers");
 
-	if (list == NULL || list->first == NULL)
+	if (n == NULL)
 		buf_puts(out, "/etc/resolv.conf");
-	else
-		for (const struct yaml_node *n = list->first; n != NULL;
-		     n = n->next)
-			buf_printf(out, "%s%s", n == list->first ? "" : " ",
-			           n->text);
+	for (; n != NULL; n = n->next)
+		buf_printf(out, "%s%s", n->text, n->next != NULL ? " " : "");
 }
 
 /* The `ready` plugin waits until the Services are loaded.  CoreDNS has had it

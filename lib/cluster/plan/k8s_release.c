@@ -90,11 +90,11 @@ static bool names_all(const struct config *c)
 
 void k8s_release_registry(const struct config *c, char out[128])
 {
-	const struct yaml_node *n = config_find(c, "private_registries");
+	const struct yaml_node *n = config_first(c, "private_registries");
 	bool is = false;
 
 	out[0] = '\0';
-	for (n = n == NULL ? NULL : n->first; n != NULL && !is; n = n->next) {
+	for (; n != NULL && !is; n = n->next) {
 		const struct yaml_node *mark = yaml_get(n, "is_default");
 
 		if (mark != NULL && type_check_bool(mark, &is) && is)

@@ -220,18 +220,15 @@ static size_t find_known(const char *path)
 	return i;
 }
 
-/* `s` is a `services` map, or NULL. */
+/* `s` is the first entry of a `services` map, or NULL. */
 static bool is_in_extra_args(const struct yaml_node *s, const char *path)
 {
-	const struct yaml_node *n;
-
-	for (s = s == NULL ? NULL : s->first; s != NULL; s = s->next) {
-		n = yaml_get(s, "extra_args");
-		for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next)
+	for (; s != NULL; s = s->next)
+		for (const struct yaml_node *n = yaml_first(s, "extra_args");
+		     n != NULL; n = n->next)
 			if (n->kind == YAML_SCALAR &&
 			    strcmp(n->text, path) == 0)
 				return true;
-	}
 	return false;
 }
 
@@ -262,8 +259,8 @@ static bool is_custom(const struct config *c, const struct config_node *node,
                       const char *path)
 {
 	return kubeadm_is_plain(c) &&
-	       (is_in_extra_args(config_find(c, "services"), path) ||
-	        is_in_extra_args(yaml_get(node->at, "services"), path)) &&
+	       (is_in_extra_args(config_first(c, "services"), path) ||
+	        is_in_extra_args(yaml_first(node->at, "services"), path)) &&
 	       !is_configured(c, path + strlen(DIRECTORY));
 }
 

@@ -58,16 +58,11 @@ bool node_files_render_encryption(const struct node_files_render *t,
 
 /* ---- admission ---- */
 
-static const struct yaml_node *own_plugin(const struct node_files_render *t,
-                                          const char *name)
+static bool has_plugin(const struct yaml_node *n, const char *name)
 {
-	const struct yaml_node *list = config_find(
-		t->c, "services.kube-api.admission_configuration.plugins");
-	const struct yaml_node *n = list == NULL ? NULL : list->first;
-
 	while (n != NULL && strcmp(config_text_in(n, "name", ""), name) != 0)
 		n = n->next;
-	return n;
+	return n != NULL;
 }
 
 static void write_rate_limit(const struct node_files_render *t,
@@ -132,7 +127,7 @@ static void write_restricted(const struct node_files_render *t,
 void node_files_render_admission(const struct node_files_render *t,
                                  struct buf *out)
 {
-	const struct yaml_node *own = config_find(
+	const struct yaml_node *own = config_first(
 		t->c, "services.kube-api.admission_configuration.plugins");
 	struct jsonout o = JSONOUT_INIT(out, 1);
 
@@ -140,15 +135,14 @@ void node_files_render_admission(const struct node_files_render *t,
 	jsonout_str(&o, "apiVersion", "apiserver.config.k8s.io/v1");
 	jsonout_str(&o, "kind", "AdmissionConfiguration");
 	jsonout_list(&o, "plugins");
-	for (const struct yaml_node *n = own == NULL ? NULL : own->first;
-	     n != NULL; n = n->next)
+	for (const struct yaml_node *n = own; n != NULL; n = n->next)
 		yaml_json_put(&o, NULL, n);
 	if (config_bool(t->c, "services.kube-api.event_rate_limit.enabled") &&
-	    own_plugin(t, "EventRateLimit") == NULL)
+	    !has_plugin(own, "EventRateLimit"))
 		write_rate_limit(t, &o);
 	if (strcmp(config_text(t->c, "services.kube-api."
 	                       "pod_security_configuration"), "restricted") == 0
-	    && own_plugin(t, "PodSecurity") == NULL)
+	    && !has_plugin(own, "PodSecurity"))
 		write_restricted(t, &o);
 	jsonout_end(&o);
 	jsonout_end(&o);
@@ -219,13 +213,13 @@ static void write_rules(const struct node_files_render *t, struct buf *out)
 
 static void write_recipients(const struct node_files_render *t, struct buf *out)
 {
-	const struct yaml_node *list = config_find(t->c, "services.etcd."
-	                                           "recipients");
+	const struct yaml_node *n = config_first(t->c,
+	                                         "services.etcd.recipients");
 
-	if (list == NULL || list->first == NULL)
+	if (n == NULL)
 		return;
 	buf_puts(out, "recipients:\n");
-	for (const struct yaml_node *n = list->first; n != NULL; n = n->next)
+	for (; n != NULL; n = n->next)
 		buf_printf(out, "  - %s\n", n->text);
 	if (t->c->hardening.signs_backups)
 		buf_puts(out, "signing_key_file: " NODE_FILES_SIGNING_PATH
@@ -317,13 +311,13 @@ static void write_password(struct jsonout *o, const char *url, const char *user,
 
 bool node_files_render_registries(const struct config *c, struct buf *out)
 {
-	const struct yaml_node *n = config_find(c, "private_registries");
+	const struct yaml_node *n = config_first(c, "private_registries");
 	struct jsonout o = JSONOUT_INIT(out, 1);
 	bool any = false;
 
 	jsonout_object(&o, NULL);
 	jsonout_object(&o, "auths");
-	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next) {
+	for (; n != NULL; n = n->next) {
 		const char *user = config_text_in(n, "user", "");
 
 		if (user[0] == '\0')
