@@ -36,8 +36,6 @@ bool drift_is_for_first_start(const char *entry)
 	return false;
 }
 
-/* Describe a changed flag or variable; internal to drift.c. */
-
 enum { LIST_MAX = 4096 };               /* longest list that is split up */
 
 static bool has_item(const char *list, const char *item, size_t len)
@@ -78,15 +76,15 @@ static bool add_list(struct strvec *reasons, const char *kind,
                      const char *name, int name_len, const char *was,
                      const char *is)
 {
-	struct buf removed = BUF_INIT(4 * LIST_MAX);
-	struct buf added = BUF_INIT(4 * LIST_MAX);
-	size_t shared = 0;
+	AUTO(buf_close) struct buf removed = BUF_INIT(4 * LIST_MAX);
+	AUTO(buf_close) struct buf added = BUF_INIT(4 * LIST_MAX);
+	size_t shared;
 
-	if (strchr(was, ',') != NULL && strlen(was) < LIST_MAX &&
-	    strlen(is) < LIST_MAX) {
-		shared = add_missing(&removed, was, is);
-		(void)add_missing(&added, is, was);
-	}
+	if (strchr(was, ',') == NULL || strlen(was) >= LIST_MAX ||
+	    strlen(is) >= LIST_MAX)
+		return false;
+	shared = add_missing(&removed, was, is);
+	(void)add_missing(&added, is, was);
 	reasons->failed |= removed.failed || added.failed;
 	if (shared > 0 && removed.len + added.len == 0)
 		strvec_add(reasons, "%s%.*s: the order becomes %s", kind,
@@ -98,8 +96,6 @@ static bool add_list(struct strvec *reasons, const char *kind,
 		           removed.len > 0 && added.len > 0 ? "; " : "",
 		           added.len > 0 ? "gains " : "",
 		           added.len > 0 ? added.data + 2 : "");
-	buf_close(&removed);
-	buf_close(&added);
 	return shared > 0;
 }
 
@@ -108,40 +104,26 @@ static const char *or_empty(const char *value)
 	return value[0] == '\0' ? "''" : value;
 }
 
-static void add_one(struct strvec *reasons, const char *kind, const char *text,
-                    const char *how)
+/* Describe the change from `was` to `is`. Both are "NAME=VALUE" with the same
+ * name, and either may be NULL. `kind` is a prefix such as "variable ", or "".
+ * For a list, only the differing items are shown; for a possible secret, only
+ * the name. */
+static void add_change(struct strvec *reasons, const char *kind,
+                       const char *was, const char *is)
 {
-	strvec_add(reasons, "%s%.*s is %s", kind, (int)redact_shown(text),
-	           text, how);
-}
+	const char *text = is != NULL ? is : was;
+	const int n = (int)strcspn(text, "=");
 
-static void add_both(struct strvec *reasons, const char *kind, const char *was,
-                     const char *is)
-{
-	int n = (int)strcspn(is, "=");
-
-	if (was[redact_shown(was)] != '\0' ||
-	    is[redact_shown(is)] != '\0')
+	if (was == NULL || is == NULL)
+		strvec_add(reasons, "%s%.*s is %s", kind,
+		           (int)redact_shown(text), text,
+		           was == NULL ? "added" : "removed");
+	else if (was[redact_shown(was)] != '\0' || is[redact_shown(is)] != '\0')
 		strvec_add(reasons, "%s%.*s changes (values that may be secret "
 		           "are not shown)", kind, n, is);
 	else if (!add_list(reasons, kind, is, n, was + n + 1, is + n + 1))
 		strvec_add(reasons, "%s%.*s: %s becomes %s", kind, n, is,
 		           or_empty(was + n + 1), or_empty(is + n + 1));
-}
-
-/* Describe the change from `was` to `is`. Both are "NAME=VALUE" with the same
- * name, and either may be NULL. `kind` is a prefix such as "variable ", or "".
- * For a list, only the differing items are shown; for a possible secret, only
- * the name. */
-static void drift_change_add(struct strvec *reasons, const char *kind,
-                             const char *was, const char *is)
-{
-	if (was == NULL)
-		add_one(reasons, kind, is, "added");
-	else if (is == NULL)
-		add_one(reasons, kind, was, "removed");
-	else
-		add_both(reasons, kind, was, is);
 }
 
 static void compare_flags(const struct strvec *was, const struct strvec *is,
@@ -152,12 +134,12 @@ static void compare_flags(const struct strvec *was, const struct strvec *is,
 
 		if (!drift_is_for_first_start(is->list[i]) &&
 		    (old == NULL || strcmp(old, is->list[i]) != 0))
-			drift_change_add(reasons, "", old, is->list[i]);
+			add_change(reasons, "", old, is->list[i]);
 	}
 	for (size_t i = 0; i < was->count; i++)
 		if (!drift_is_for_first_start(was->list[i]) &&
 		    same_name(is, was->list[i]) == NULL)
-			drift_change_add(reasons, "", was->list[i], NULL);
+			add_change(reasons, "", was->list[i], NULL);
 }
 
 /* Ignore variables that only the running container has: the image may set
@@ -169,8 +151,7 @@ static void compare_env(const struct strvec *was, const struct strvec *is,
 		const char *old = same_name(was, is->list[i]);
 
 		if (old == NULL || strcmp(old, is->list[i]) != 0)
-			drift_change_add(reasons, "variable ", old,
-			                 is->list[i]);
+			add_change(reasons, "variable ", old, is->list[i]);
 	}
 }
 
@@ -216,17 +197,14 @@ static void join(const struct strvec *t, char out[200])
 		                      i > 0 ? " " : "", t->list[i]);
 }
 
-/* A canonical form of a container's arguments and environment; internal to
- * drift.c. */
-
-struct drift_normalize {
+/* A canonical form of a container's arguments and environment. */
+struct spec {
 	struct strvec program;          /* "etcd-backup", "save" */
 	/* "NAME=VALUE", sorted by name. "--x 1" equals "--x=1", and the values
 	 * of a repeated flag are joined with commas. */
 	struct strvec flags;
 	struct strvec env;
 };
-#define DRIFT_NORMALIZE_INIT { .program = STRVEC_INIT }
 
 enum { NAME_SIZE = 256 };               /* of a flag or variable */
 
@@ -235,12 +213,9 @@ enum { NAME_SIZE = 256 };               /* of a flag or variable */
 static const char *split(const char *text, char name[NAME_SIZE])
 {
 	size_t n = strcspn(text, "=");
-	const char *value = text[n] == '=' ? text + n + 1 : NULL;
 
-	n = n < NAME_SIZE ? n : NAME_SIZE - 1;
-	(void)memcpy(name, text, n);
-	name[n] = '\0';
-	return value;
+	str_copy_upto(name, NAME_SIZE, text, n);
+	return text[n] == '=' ? text + n + 1 : NULL;
 }
 
 static void add_flag(struct strvec *flags, const char *name, const char *value)
@@ -255,8 +230,7 @@ static void add_flag(struct strvec *flags, const char *name, const char *value)
 
 /* `next` is the following word, or NULL. Return true if it was used as a
  * value. */
-static bool read_word(struct drift_normalize *s, const char *text,
-                      const char *next)
+static bool read_word(struct spec *s, const char *text, const char *next)
 {
 	char name[NAME_SIZE];
 	const char *value = split(text, name);
@@ -287,10 +261,9 @@ static const char *word(const struct strvec *entrypoint,
 	return i < args->count ? args->list[i] : NULL;
 }
 
-static int drift_normalize_read(struct drift_normalize *s,
-                                const struct strvec *entrypoint,
-                                const struct strvec *args,
-                                const struct strvec *env, struct err *e)
+static int spec_read(struct spec *s, const struct strvec *entrypoint,
+                     const struct strvec *args, const struct strvec *env,
+                     struct err *e)
 {
 	const char *text;
 	char name[NAME_SIZE];
@@ -309,15 +282,14 @@ static int drift_normalize_read(struct drift_normalize *s,
 	return strvec_check(&s->env, e);
 }
 
-static void drift_normalize_clear(struct drift_normalize *s)
+static void spec_clear(struct spec *s)
 {
 	strvec_clear(&s->program);
 	strvec_clear(&s->flags);
 	strvec_clear(&s->env);
 }
 
-static void compare_spec(const struct drift_normalize *was,
-                         const struct drift_normalize *is,
+static void compare_spec(const struct spec *was, const struct spec *is,
                          struct strvec *reasons)
 {
 	char old[200], new[200];
@@ -334,7 +306,7 @@ static void compare_spec(const struct drift_normalize *was,
 	compare_env(&was->env, &is->env, reasons);
 	if (reasons->count > 0 && url != NULL && old_url != NULL &&
 	    strcmp(url, old_url) != 0)
-		drift_change_add(reasons, "", old_url, url);
+		add_change(reasons, "", old_url, url);
 }
 
 static void compare_text(const char *what, const char *was, const char *is,
@@ -376,24 +348,18 @@ static int compare(const struct desired_container *d,
                    struct err *e)
 {
 	static const struct strvec none = STRVEC_INIT;
-	struct drift_normalize was = DRIFT_NORMALIZE_INIT,
-			       is = DRIFT_NORMALIZE_INIT;
-	int rc =
-		drift_normalize_read(&is, &d->entrypoint, &d->args, &d->env, e);
+	AUTO(spec_clear) struct spec was = { .program = STRVEC_INIT };
+	AUTO(spec_clear) struct spec is = { .program = STRVEC_INIT };
 
-	if (rc == 0)
-		rc = drift_normalize_read(
-			&was, d->entrypoint.count == 0 ? &none : &r->entrypoint,
-			&r->args, &r->env, e);
-	if (rc == 0) {
-		compare_text("image", r->image, d->image, reasons);
-		compare_spec(&was, &is, reasons);
-		compare_binds(&r->binds, &d->binds, reasons);
-		compare_settings(d, r, reasons);
-	}
-	drift_normalize_clear(&was);
-	drift_normalize_clear(&is);
-	return rc;
+	if (spec_read(&is, &d->entrypoint, &d->args, &d->env, e) < 0 ||
+	    spec_read(&was, d->entrypoint.count == 0 ? &none : &r->entrypoint,
+	              &r->args, &r->env, e) < 0)
+		return -1;
+	compare_text("image", r->image, d->image, reasons);
+	compare_spec(&was, &is, reasons);
+	compare_binds(&r->binds, &d->binds, reasons);
+	compare_settings(d, r, reasons);
+	return 0;
 }
 
 bool drift_is_added_flag(const struct desired_container *d,
@@ -425,11 +391,11 @@ static void compare_kubeadm(const struct desired_container *d,
 	for (size_t i = 0; i < d->args.count; i++)
 		if (!drift_is_for_first_start(d->args.list[i]) &&
 		    !strvec_has(&r->args, d->args.list[i]))
-			drift_change_add(reasons, "", same_name(
+			add_change(reasons, "", same_name(
 				&r->args, d->args.list[i]), d->args.list[i]);
 	for (size_t i = 1; i < r->args.count; i++)
 		if (drift_is_added_flag(d, r, r->args.list[i]))
-			drift_change_add(reasons, "", r->args.list[i], NULL);
+			add_change(reasons, "", r->args.list[i], NULL);
 }
 
 /* ---- leftover RKE containers ---- */
@@ -513,10 +479,7 @@ static int add_left(const struct desired *d, const struct observed_container *r,
 	                             strcmp(r->state, "running") == 0);
 	struct drift_item *item;
 
-	for (size_t i = 0; i < d->count; i++)
-		if (strcmp(d->list[i].name, r->name) == 0)
-			return 0;
-	if (why == NULL)
+	if (why == NULL || desired_find(d, r->name) != NULL)
 		return 0;
 	item = add(out, r->name);
 	if (item == NULL)
