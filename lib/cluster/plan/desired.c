@@ -3,6 +3,7 @@
 
 #include "cluster/config/engine_traits.h"
 #include "cluster/plan/desired_builder.h"
+#include "util/base/str.h"
 
 /* RKE's service-sidekick container never runs. Its volume provides the
  * entrypoint script of the Kubernetes components. */
@@ -90,9 +91,5 @@ const char *const desired_components[] = {
 
 bool desired_is_component(const char *name)
 {
-	const char *const *at = desired_components;
-
-	while (*at != NULL && strcmp(*at, name) != 0)
-		at++;
-	return *at != NULL;
+	return str_is_one_of(name, desired_components);
 }

@@ -85,10 +85,19 @@ void desired_builder_flags(const struct desired_builder *p,
 		           "NodeRestriction");
 }
 
-/* `extra_args` adds or replaces a flag; `extra_args_array` repeats one. */
-static void add_args(const struct config *c, const struct config_node *node,
-                     const char *service, struct strvec *flags,
-                     struct strvec *more)
+static void add_list(const struct yaml_node *list, struct strvec *to)
+{
+	for (const struct yaml_node *n = list == NULL ? NULL : list->first;
+	     n != NULL; n = n->next)
+		if (n->kind == YAML_SCALAR)
+			strvec_add(to, "%s", n->text);
+}
+
+/* Add the user's settings for `node`, or the shared ones if it is NULL.
+ * `extra_args` adds or replaces a flag; `extra_args_array` repeats one. */
+static void add_settings(const struct config *c, const struct config_node *node,
+                         const char *service, struct desired_container *d,
+                         struct strvec *flags, struct strvec *more)
 {
 	const struct yaml_node *n = service_settings_find(c, node, service,
 	                                                  "extra_args");
@@ -103,22 +112,6 @@ static void add_args(const struct config *c, const struct config_node *node,
 		     v = v->next)
 			if (v->kind == YAML_SCALAR)
 				strvec_add(more, "%s=%s", n->key, v->text);
-}
-
-static void add_list(const struct yaml_node *list, struct strvec *to)
-{
-	for (const struct yaml_node *n = list == NULL ? NULL : list->first;
-	     n != NULL; n = n->next)
-		if (n->kind == YAML_SCALAR)
-			strvec_add(to, "%s", n->text);
-}
-
-/* Add the user's settings for `node`, or the shared ones if it is NULL. */
-static void add_settings(const struct config *c, const struct config_node *node,
-                         const char *service, struct desired_container *d,
-                         struct strvec *flags, struct strvec *more)
-{
-	add_args(c, node, service, flags, more);
 	add_list(service_settings_find(c, node, service, "extra_binds"),
 	         &d->binds);
 	add_list(service_settings_find(c, node, service, "extra_env"), &d->env);

@@ -4,13 +4,6 @@
 #include "cluster/config/engine_traits.h"
 #include "cluster/plan/desired_builder.h"
 
-static void set_all(struct strvec *flags, const char *const (*pairs)[2],
-                    size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		strvec_set(flags, pairs[i][0], "%s", pairs[i][1]);
-}
-
 /* List the local etcd member first, so that the API server prefers it. */
 static void set_etcd(const struct desired_builder *p, struct strvec *flags)
 {
@@ -75,7 +68,8 @@ static void set_api(const struct desired_builder *p, struct strvec *flags)
 		  DESIRED_SSL "kube-apiserver-key.pem" },
 	};
 
-	set_all(flags, pairs, COUNT(pairs));
+	for (size_t i = 0; i < COUNT(pairs); i++)
+		strvec_set(flags, pairs[i][0], "%s", pairs[i][1]);
 	strvec_set(flags, "service-cluster-ip-range", "%s", config_text(
 	           p->c, "services.kube-api.service_cluster_ip_range"));
 	strvec_set(flags, "service-node-port-range", "%s", config_text(

@@ -65,12 +65,6 @@ static void set_flags(const struct desired_builder *p, const char *cert,
 		strvec_set(f, "cipher-suites", "%s", ciphers);
 }
 
-/* Before 3.5, etcd exits on ARM unless ETCD_UNSUPPORTED_ARCH is set. */
-static bool is_unsupported_arch(const struct desired_builder *p)
-{
-	return p->node->host.arm64 && is_before(p, 5, 0);
-}
-
 static void set_env(const struct desired_builder *p, const char *cert,
                     const char *listen, struct strvec *env)
 {
@@ -84,7 +78,8 @@ static void set_env(const struct desired_builder *p, const char *cert,
 		strvec_add(env, "ETCDCTL_ENDPOINTS=https://%s:2379",
 		           strcmp(listen, "0.0.0.0") == 0 ? "127.0.0.1"
 		           : listen);
-	if (is_unsupported_arch(p))
+	/* Before 3.5, etcd exits on ARM without this variable. */
+	if (p->node->host.arm64 && is_before(p, 5, 0))
 		strvec_add(env, "ETCD_UNSUPPORTED_ARCH=arm64");
 }
 

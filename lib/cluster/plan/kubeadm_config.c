@@ -361,14 +361,16 @@ static void put_proxy_flags(const struct desired_container *d,
 		jsonout_end(o);
 }
 
-/* Write a KubeProxyConfiguration for the flags of `d`. Keys in
+/* Write a KubeProxyConfiguration, if the node runs kube-proxy. Keys in
  * kubeadm.proxy_config take precedence. An unknown flag causes ERR_USAGE. */
-static int put_proxy_config(const struct config *c,
-                            const struct desired_container *d,
-                            struct jsonout *o, struct err *e)
+static int put_proxy(const struct kubeadm_config *t, struct jsonout *o,
+                     struct err *e)
 {
-	const struct yaml_node *own = config_find(c, "kubeadm.proxy_config");
+	const struct desired_container *d = desired_find(t->d, "kube-proxy");
+	const struct yaml_node *own = config_find(t->c, "kubeadm.proxy_config");
 
+	if (d == NULL)
+		return 0;
 	for (size_t i = 1; i < d->args.count; i++)
 		if (check_known(d->args.list[i], e) < 0)
 			return -1;
@@ -379,14 +381,6 @@ static int put_proxy_config(const struct config *c,
 	yaml_json_put_fields(o, own);
 	jsonout_end(o);
 	return 0;
-}
-
-static int put_proxy(const struct kubeadm_config *t, struct jsonout *o,
-                     struct err *e)
-{
-	const struct desired_container *d = desired_find(t->d, "kube-proxy");
-
-	return d == NULL ? 0 : put_proxy_config(t->c, d, o, e);
 }
 
 int kubeadm_config_proxy(const struct kubeadm_config *t, struct buf *out,

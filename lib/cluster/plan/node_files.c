@@ -167,47 +167,29 @@ static struct node_files_entry *add(const struct lister *j, const char *path,
 
 /* Map a PEM file to its state entry. "kube-node-key.pem" is the key of this
  * host's own entry, or of "kube-node" in a state that RKE created. */
-static int add_pem(const struct lister *j, const char *path, struct err *e)
+static void set_pem(const struct lister *j, struct node_files_entry *n)
 {
-	const char *name = path + strlen(DESIRED_SSL);
+	const char *name = n->path + strlen(DESIRED_SSL);
 	size_t len = strlen(name) - strlen(".pem");
 	bool key = len > 4 && strncmp(name + len - 4, "-key", 4) == 0;
-	struct node_files_entry *n = add(j, path, e);
 
-	if (n == NULL)
-		return -1;
 	n->kind = key ? NODE_FILES_KEY : NODE_FILES_CERT;
 	n->secret = key;
 	len -= key ? 4 : 0;
 	if (len == strlen("kube-node") && strncmp(name, "kube-node", len) == 0)
 		pki_host_name("kube-node", j->text.node, n->name);
 	else
-		(void)snprintf(n->name, sizeof(n->name), "%.*s", (int)len,
-		               name);
-	return 0;
+		str_copy_upto(n->name, sizeof(n->name), name, len);
 }
 
-static int add_kubeconfig(const struct lister *j, const char *path,
-                          struct err *e)
+static int set_kubeconfig(struct node_files_entry *n, struct err *e)
 {
-	struct node_files_entry *n = add(j, path, e);
 	char name[160];
 
-	if (n == NULL)
-		return -1;
-	STR_COPY(name, path + strlen(KUBECONFIG));
+	STR_COPY(name, n->path + strlen(KUBECONFIG));
 	name[strlen(name) - strlen(".yaml")] = '\0';
 	node_files_render_kubeconfig(name, &n->text);
 	return buf_check(&n->text, e);
-}
-
-static int add_kubeadm(const struct lister *j, const char *path, struct err *e)
-{
-	struct node_files_entry *n = add(j, path, e);
-
-	if (n != NULL)
-		node_files_kubeadm_describe(&j->text, n);
-	return n == NULL ? -1 : 0;
 }
 
 /* Return the row of `path`, or KNOWN if there is none. */
@@ -264,17 +246,11 @@ static bool is_custom(const struct config *c, const struct config_node *node,
 	       !is_configured(c, path + strlen(DIRECTORY));
 }
 
-static int add_known(const struct lister *j, const char *path, struct err *e)
+static int set_known(const struct lister *j, struct node_files_entry *n,
+                     struct err *e)
 {
-	struct node_files_entry *n;
-	size_t i = find_known(path);
+	const size_t i = find_known(n->path);
 
-	if (i == KNOWN || is_custom(j->text.c, j->text.node, path))
-		return 0;                       /* a file that the user
-		                                 * manages */
-	n = add(j, path, e);
-	if (n == NULL)
-		return -1;
 	n->kind = known[i].kind;
 	n->secret = known[i].secret;
 	if (n->kind == NODE_FILES_ENCRYPTION && node_files_render_encryption(
@@ -295,20 +271,19 @@ bool node_files_have(const struct node_files *f, const char *path)
 
 bool node_files_stale(const struct node_files *f, const char *path)
 {
-	return strncmp(path, OWN, strlen(OWN)) == 0 &&
+	return str_has_prefix(path, OWN) &&
 	       find_known(path) < KNOWN && !node_files_have(f, path);
 }
 
 static bool is_kubeconfig(const char *path)
 {
-	return strncmp(path, KUBECONFIG, strlen(KUBECONFIG)) == 0 &&
+	return str_has_prefix(path, KUBECONFIG) &&
 	       str_has_suffix(path, ".yaml");
 }
 
 static bool is_pem(const char *path)
 {
-	return strncmp(path, DESIRED_SSL "kube-",
-	               strlen(DESIRED_SSL "kube-")) == 0 &&
+	return str_has_prefix(path, DESIRED_SSL "kube-") &&
 	       str_has_suffix(path, ".pem");
 }
 
@@ -323,27 +298,32 @@ bool node_files_stale_rke(const struct node_files *f, const char *path)
 static int add_file(const struct lister *j, const char *path, const char *owner,
                     struct err *e)
 {
-	size_t before = j->out->count;
-	int rc;
+	const struct node_files_render *t = &j->text;
+	const bool by_kubeadm = engine_traits(t->k->engine)->uses_kubeadm_pki &&
+	                        node_files_kubeadm_has(path);
+	struct node_files_entry *n;
 
 	/* An adopted kubelet may have its own serving certificate there. */
 	if (node_files_have(j->out, path) ||
 	    (str_has_prefix(path, KUBEADM_PKI "kubelet.") &&
-	     !config_kubelet_certs(j->text.c, &j->text.c->hardening)))
+	     !config_kubelet_certs(t->c, &t->c->hardening)))
 		return 0;
-	if (engine_traits(j->text.k->engine)->uses_kubeadm_pki &&
-	    node_files_kubeadm_has(path))
-		rc = add_kubeadm(j, path, e);
-	else if (is_kubeconfig(path))
-		rc = add_kubeconfig(j, path, e);
+	if (!by_kubeadm && !is_kubeconfig(path) && !is_pem(path) &&
+	    (find_known(path) == KNOWN || is_custom(t->c, t->node, path)))
+		return 0;               /* a file that the user manages */
+	n = add(j, path, e);
+	if (n == NULL)
+		return -1;
+	STR_COPY(n->owner, owner);
+	if (by_kubeadm)
+		node_files_kubeadm_describe(t, n);
 	else if (is_pem(path))
-		rc = add_pem(j, path, e);
+		set_pem(j, n);
+	else if (is_kubeconfig(path))
+		return set_kubeconfig(n, e);
 	else
-		rc = add_known(j, path, e);
-	if (rc == 0 && j->out->count > before)
-		(void)snprintf(j->out->list[before].owner,
-		               sizeof(j->out->list[0].owner), "%s", owner);
-	return rc;
+		return set_known(j, n, e);
+	return 0;
 }
 
 /* Add all files whose paths appear in `text`. */
@@ -359,8 +339,7 @@ static int scan(const struct lister *j, const char *text, const char *owner,
 		size_t n = strspn(text, inside);
 
 		if (n < sizeof(path)) {
-			(void)snprintf(path, sizeof(path), "%.*s", (int)n,
-			               text);
+			str_copy_upto(path, sizeof(path), text, n);
 			if (add_file(j, path, owner, e) < 0)
 				return -1;
 		}
