@@ -56,13 +56,11 @@ static void add_settings(struct builder *b, const struct strvec *settings)
 		const char *at = word + strcspn(word, "=");
 		size_t len;
 
-		(void)snprintf(flag, sizeof(flag), "%.*s", (int)(at - word),
-		               word);
+		str_copy_upto(flag, sizeof(flag), word, (size_t)(at - word));
 		if (*at++ == '\0' || *at != '/')
 			continue;
 		while (str_list_next(&at, ",:", &item, &len)) {
-			(void)snprintf(inside, sizeof(inside), "%.*s", (int)len,
-			               item);
+			str_copy_upto(inside, sizeof(inside), item, len);
 			add_path(b, flag, inside);
 		}
 	}

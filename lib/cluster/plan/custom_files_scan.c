@@ -220,9 +220,9 @@ static int follow_value(struct scanner *s, const struct reference *parent,
 	(void)snprintf(inside, sizeof(inside), "%.*s%s", r.required ? 0
 	               : (int)(slash + 1 - parent->inside), parent->inside,
 	               value);
-	return custom_files_scan_to_host(&s->binds, inside, path)
-	               ? visit(s, &r, e)
-	               : 0;
+	if (!custom_files_scan_to_host(&s->binds, inside, path))
+		return 0;
+	return visit(s, &r, e);
 }
 
 static int follow(struct scanner *s, const struct reference *parent,
@@ -307,8 +307,7 @@ static bool is_configuration(const struct scanner *s, const char *word,
 {
 	char flag[64];
 
-	(void)snprintf(flag, sizeof(flag), "%.*s", (int)strcspn(word, "="),
-	               word);
+	str_copy_upto(flag, sizeof(flag), word, strcspn(word, "="));
 	return strncmp(path, "/etc/", 5) == 0 ||
 	       (s->all_pods && strstr(flag, "log-") == NULL &&
 	        (strstr(flag, "config") != NULL ||
@@ -503,8 +502,7 @@ static void rooted_entry(const char *root, const char *path, char out[PATH_MAX])
 	const char *name = strrchr(path, '/');
 	char directory[PATH_MAX];
 
-	(void)snprintf(directory, sizeof(directory), "%.*s", (int)(name - path),
-	               path);
+	str_copy_upto(directory, PATH_MAX, path, (size_t)(name - path));
 	rooted_path(root, directory, out);
 	(void)snprintf(out + strlen(out), PATH_MAX - strlen(out), "%s", name);
 }
@@ -602,9 +600,8 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	if (problem == NULL)
 		problem = parse(s, r, &text, &item, &yaml);
 	file_wipe(&text);
-	(void)snprintf(item.file.path, STATE_CUSTOM_FILES_PATH, "%s", r->path);
-	(void)snprintf(item.file.source, STATE_CUSTOM_FILES_PATH, "%s",
-	               r->source);
+	STR_COPY(item.file.path, r->path);
+	STR_COPY(item.file.source, r->source);
 	STR_COPY(item.problem, problem == NULL ? "" : problem);
 	if (append(s->out, &item, e) < 0)
 		return -1;

@@ -84,8 +84,7 @@ bool desired_kubeadm_adds(const char *component, const char *flag)
 	};
 	char name[160];
 
-	(void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(flag, "="),
-	               flag);
+	str_copy_upto(name, sizeof(name), flag, strcspn(flag, "="));
 	for (size_t i = 0; i < COUNT(all); i++)
 		if (strcmp(all[i][0], component) == 0)
 			return str_has_prefix(name, "--") &&

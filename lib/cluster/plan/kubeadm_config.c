@@ -313,7 +313,7 @@ static void put_items(struct jsonout *o, const struct row *r, const char *value)
 	while (str_list_next(&value, ",", &item, &len)) {
 		size_t n = strcspn(item, "=,");
 
-		(void)snprintf(name, sizeof(name), "%.*s", (int)n, item);
+		str_copy_upto(name, sizeof(name), item, n);
 		if (r->form == LIST)
 			jsonout_text(o, NULL, item, len);
 		else

@@ -25,12 +25,10 @@ void kubeadm_patch_volume(const char *bind, struct kubeadm_patch_volume *out)
 	const char *to = bind + strcspn(bind, ":"), *options;
 	size_t n = 0;
 
-	(void)snprintf(out->from, sizeof(out->from), "%.*s", (int)(to - bind),
-	               bind);
+	str_copy_upto(out->from, sizeof(out->from), bind, (size_t)(to - bind));
 	to = *to == '\0' ? bind : to + 1;
 	options = to + strcspn(to, ":");
-	(void)snprintf(out->to, sizeof(out->to), "%.*s", (int)(options - to),
-	               to);
+	str_copy_upto(out->to, sizeof(out->to), to, (size_t)(options - to));
 	out->read_only = str_list_has(options, ":,", "ro");
 	/* Keep the end of a long path, which is the more distinctive part. */
 	to = out->to + (strlen(out->to) > 63 ? strlen(out->to) - 63 : 0);

@@ -30,28 +30,25 @@ static void find_row(const char *network, const struct version *v,
 	}
 }
 
-static void take_named(const struct config *c, struct network_manifest *out)
-{
-	const char *url = config_text(c, "network.manifest.url");
-
-	out->named = true;
-	STR_COPY(out->from, url[0] != '\0' ? url
-	         : config_text(c, "network.manifest.file"));
-	STR_COPY(out->sha256, config_text(c, "network.manifest.sha256"));
-}
-
 bool network_manifest_find(const struct config *c, const struct k8s_release *k,
                            struct network_manifest *out)
 {
 	const struct network_plugin *n = network_plugin_of(c);
+	const char *url = config_text(c, "network.manifest.url");
 
 	*out = (struct network_manifest){ .network = n == NULL ? "" : n->name };
-	if (config_find(c, "network.manifest") != NULL)
-		take_named(c, out);
+	if (config_find(c, "network.manifest") != NULL) {
+		out->named = true;
+		STR_COPY(out->from, url[0] != '\0' ? url
+		         : config_text(c, "network.manifest.file"));
+		STR_COPY(out->sha256,
+		         config_text(c, "network.manifest.sha256"));
+		return out->from[0] != '\0';
+	}
 	/* The upstream manifests support only IPv4, and IPv6 would take more
 	 * than a changed setting. */
-	else if (n != NULL && n->installer == NETWORK_PLUGIN_UPSTREAM &&
-	         strchr(config_text(c, PODS), ':') == NULL)
+	if (n != NULL && n->installer == NETWORK_PLUGIN_UPSTREAM &&
+	    strchr(config_text(c, PODS), ':') == NULL)
 		find_row(n->name, &k->version, out);
 	return out->from[0] != '\0';
 }
@@ -84,16 +81,6 @@ void network_manifest_backend(const struct config *c, const char *network,
 	buf_puts(out, "}");
 }
 
-/* Print flanneld's net-conf.json. */
-static void print_flannel(const struct config *c, const char *network,
-                          struct buf *out)
-{
-	buf_printf(out, "{\"Network\": \"%s\", \"Backend\": ",
-	           config_text(c, PODS));
-	network_manifest_backend(c, network, out);
-	buf_puts(out, "}");
-}
-
 /* Print the value for a ConfigMap key, or nothing to keep the upstream
  * value. */
 static void print_value(const struct config *c, const char *network,
@@ -101,12 +88,16 @@ static void print_value(const struct config *c, const char *network,
 {
 	long long mtu = config_number(c, "network.mtu");
 
-	if (strcmp(key, "net-conf.json") == 0)
-		print_flannel(c, network, out);
-	else if (strcmp(key, "veth_mtu") == 0 && mtu != 0)
+	if (strcmp(key, "net-conf.json") == 0) {
+		buf_printf(out, "{\"Network\": \"%s\", \"Backend\": ",
+		           config_text(c, PODS));
+		network_manifest_backend(c, network, out);
+		buf_puts(out, "}");
+	} else if (strcmp(key, "veth_mtu") == 0 && mtu != 0) {
 		buf_printf(out, "%lld", mtu);
-	else if (strcmp(key, "canal_iface") == 0)
+	} else if (strcmp(key, "canal_iface") == 0) {
 		buf_puts(out, option(c, network, "iface", ""));
+	}
 }
 
 /* Image name suffixes, and the matching `system_images` keys without the

@@ -135,22 +135,18 @@ static bool has_age_identity(const struct buf *text)
 
 static const char *add_contents(const struct walk *w)
 {
-	struct buf text = BUF_INIT(NODE_TAR_FILE_BYTES);
+	AUTO(file_wipe) struct buf text = BUF_INIT(NODE_TAR_FILE_BYTES);
 	struct err why = ERR_INIT;
-	const char *problem;
 
 	if (!S_ISREG(w->st.st_mode))
 		return "is not a regular file";
 	if (w->st.st_size > NODE_TAR_FILE_BYTES)
 		return "is larger than 1 MiB";
 	if (file_read(w->local, &text, &why) < 0)
-		problem = "cannot be read";
-	else if (has_age_identity(&text))
-		problem = "contains an age secret key, which is never saved";
-	else
-		problem = add_entry(w, NODE_TAR_FILE, &text);
-	file_wipe(&text);
-	return problem;
+		return "cannot be read";
+	if (has_age_identity(&text))
+		return "contains an age secret key, which is never saved";
+	return add_entry(w, NODE_TAR_FILE, &text);
 }
 
 static void add_problem(struct node_collect *c, const char *path,

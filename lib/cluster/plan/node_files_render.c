@@ -286,27 +286,20 @@ void node_files_render_groups(const struct node_files_render *t,
 	buf_puts(out, desired_worker_groups);
 }
 
-/* Docker Hub has a special key in config.json. */
-static const char *key_of(const char *url)
-{
-	return strcmp(url, "docker.io") == 0 ? "https://index.docker.io/v1/"
-	       : url;
-}
-
 static void write_password(struct jsonout *o, const char *url, const char *user,
-                const char *password)
+                           const char *password)
 {
-	struct buf plain = BUF_INIT(BUF_MAX_LINE);
-	struct buf coded = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf plain = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf coded = BUF_INIT(BUF_MAX_LINE);
 
 	buf_printf(&plain, "%s:%s", user, password);
 	if (plain.data != NULL)
 		base64_encode(&coded, plain.data, plain.len, false);
-	jsonout_object(o, key_of(url));
+	/* Docker Hub has a special key in config.json. */
+	jsonout_object(o, strcmp(url, "docker.io") == 0
+	                  ? "https://index.docker.io/v1/" : url);
 	jsonout_str(o, "auth", coded.data);
 	jsonout_end(o);
-	file_wipe(&plain);
-	file_wipe(&coded);
 }
 
 bool node_files_render_registries(const struct config *c, struct buf *out)
@@ -323,7 +316,7 @@ bool node_files_render_registries(const struct config *c, struct buf *out)
 		if (user[0] == '\0')
 			continue;
 		write_password(&o, config_text_in(n, "url", "docker.io"), user,
-		    config_text_in(n, "password", ""));
+		               config_text_in(n, "password", ""));
 		any = true;
 	}
 	jsonout_end(&o);

@@ -92,8 +92,9 @@ static void set_once(char out[256], const char *value, const char *ends)
 void node_inspect_owner(const struct node_tar *t,
                         struct node_inspect_owner *out)
 {
-	struct launch kubelet = LAUNCH_INIT, api = LAUNCH_INIT,
-	              etcd = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch kubelet = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch api = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch etcd = LAUNCH_INIT;
 	struct err ignored = ERR_INIT;  /* the values stay unknown */
 	const char *host;
 
@@ -114,9 +115,6 @@ void node_inspect_owner(const struct node_tar *t,
 		set_once(out->address, host + 4, "]");
 	else if (host != NULL)
 		set_once(out->address, host + 3, ":,/");
-	launch_clear(&kubelet);
-	launch_clear(&api);
-	launch_clear(&etcd);
 }
 
 /* ---- essential files ---- */
@@ -213,7 +211,7 @@ static int require_for_pod(const struct node_tar *t, const char *name,
 	bool is_core = str_is_one_of(name, control_plane) ||
 	               strcmp(name, "etcd.yaml") == 0;
 	char path[2 * NODE_TAR_PATH], container[NODE_TAR_PATH];
-	struct launch l = LAUNCH_INIT;
+	AUTO(launch_clear) struct launch l = LAUNCH_INIT;
 	int found;
 
 	(void)snprintf(path, sizeof(path), DISTRO_MANIFESTS "%s", name);
@@ -226,7 +224,6 @@ static int require_for_pod(const struct node_tar *t, const char *name,
 		strvec_add(out, "%s", path);
 	if (found == 1 && strcmp(name, API_SERVER ".yaml") == 0)
 		require_for_api_server(t, &l, out);
-	launch_clear(&l);
 	return found < 0 && e->kind == ERR_SYS ? -1 : 0;
 }
 

@@ -150,23 +150,18 @@ static int read_container(struct observed_container *c, const struct json *j,
 	return json_opt_bool(j, "HostConfig.Privileged", &c->privileged, e);
 }
 
-static int grow(struct observed *r, struct err *e)
-{
-	if (r->count == OBSERVED_MAX)
-		return err_set(e, ERR_LIMIT,
-		               "cannot compare more than %d containers",
-		               OBSERVED_MAX);
-	return ARRAY_RESERVE(r->list, r->count, r->room, e);
-}
-
 int observed_add(struct observed *r, const struct json *j,
                  enum engine_id engine, struct err *e)
 {
 	struct observed_container c = { .name = "", .engine = engine };
-	int rc = grow(r, e);
+	int rc;
 
-	if (rc == 0)
-		rc = read_container(&c, j, e);
+	if (r->count == OBSERVED_MAX)
+		return err_set(e, ERR_LIMIT, "cannot compare more than %d "
+		               "containers", OBSERVED_MAX);
+	if (ARRAY_RESERVE(r->list, r->count, r->room, e) < 0)
+		return -1;
+	rc = read_container(&c, j, e);
 	if (rc == 0 && observed_find(r, c.name) != NULL)
 		rc = err_set(e, ERR_CORRUPT, "duplicate container '%.80s': the "
 		             "input must come from one host", c.name);
@@ -177,32 +172,26 @@ int observed_add(struct observed *r, const struct json *j,
 	return rc;
 }
 
-static int add_all(struct observed *r, const struct json *j, struct err *e)
-{
-	const struct json *list;
-
-	if (json_find(j, "Name") != NULL)
-		return observed_add(r, j, ENGINE_RKE, e);
-	if (json_get_list(j, "", &list, e) < 0)
-		return err_set(e, ERR_CORRUPT, "not a list of containers in "
-		               "'docker inspect' format");
-	for (size_t i = 0; i < json_count(list); i++)
-		if (observed_add(r, json_item(list, i), ENGINE_RKE, e) < 0)
-			return err_wrap(e, "container %zu", i + 1);
-	return 0;
-}
-
 int observed_read(struct observed *out, const char *text, size_t len,
                   struct err *e)
 {
 	AUTO_JSON struct json *j = NULL;
+	const struct json *list;
 
 	if (len == 0)
 		return err_set(e, ERR_CORRUPT,
 		               "the input is empty: Docker returned no data");
 	if (json_parse(&j, text, len, OBSERVED_TEXT_MAX, e) < 0)
 		return -1;
-	return add_all(out, j, e);
+	if (json_find(j, "Name") != NULL)
+		return observed_add(out, j, ENGINE_RKE, e);
+	if (json_get_list(j, "", &list, e) < 0)
+		return err_set(e, ERR_CORRUPT, "not a list of containers in "
+		               "'docker inspect' format");
+	for (size_t i = 0; i < json_count(list); i++)
+		if (observed_add(out, json_item(list, i), ENGINE_RKE, e) < 0)
+			return err_wrap(e, "container %zu", i + 1);
+	return 0;
 }
 
 const struct observed_container *observed_find(const struct observed *r,

@@ -1,14 +1,14 @@
 /* redact.c - heuristics for values that may be secret. */
 #include "cluster/plan/redact.h"
 
-#include "util/base/macro.h"
+#include "util/base/str.h"
 
 enum { SHORT = 3 };
 
 static bool begins_with_any(const char *text, const char *const *list)
 {
 	for (; *list != NULL; list++)
-		if (strncmp(text, *list, strlen(*list)) == 0)
+		if (str_has_prefix(text, *list))
 			return true;
 	return false;
 }
@@ -44,9 +44,7 @@ static bool is_public_flag(const char *text, size_t name_len)
 	};
 	/* etcd's cluster token only distinguishes clusters and is not
 	 * secret. */
-	static const char known[] = "--initial-cluster-token=";
-
-	if (strncmp(text, known, strlen(known)) == 0)
+	if (str_has_prefix(text, "--initial-cluster-token="))
 		return true;
 	for (size_t i = 0; i < name_len; i++)
 		for (size_t k = 0; k < COUNT(words); k++)
