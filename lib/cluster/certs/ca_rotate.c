@@ -74,48 +74,30 @@ static int make_ca(const struct cert_pair *old, const struct cert_spec *spec,
 /* Create the CA `ca` as the successor of `before`. The two names may be the
  * same. */
 static int renew(struct state *s, const char *ca, const char *before,
-                 struct cert_spec spec, struct err *e)
+                 enum cert_key key, int64_t now, struct err *e)
 {
-	struct cert_pair made = CERT_PAIR_INIT, cross = CERT_PAIR_INIT;
+	AUTO(cert_pair_clear) struct cert_pair made = CERT_PAIR_INIT;
+	AUTO(cert_pair_clear) struct cert_pair cross = CERT_PAIR_INIT;
 	const struct cert_pair *old = state_get(s, before);
-	struct cert_pair *at = NULL, *to = NULL;
-	char name[STATE_NAME];
-	int rc = 0;
+	char cn[STATE_NAME], name[STATE_NAME], time[CLOCK_TEXT];
+	struct cert_spec spec = { .name = cn, .authority = true, .key = key };
+	struct cert_pair *at;
 
-	(void)snprintf(name, sizeof(name), "%s" CROSS, ca);
 	if (old == NULL || old->key.len == 0)
-		rc = err_set(e, ERR_REFUSED,
-		             "the state file has no private key for the "
-		             "current CA, which must sign the new one");
-	if (rc == 0)
-		rc = make_ca(old, &spec, &made, &cross, e);
-	if (rc == 0)
-		rc = buf_collect(&made.cert, old->cert.data, old->cert.len, e);
-	if (rc == 0 && (at = state_add(s, name, e)) != NULL)
-		to = state_add(s, ca, e);
-	if (to == NULL) {
-		cert_pair_clear(&made);
-		cert_pair_clear(&cross);
-		return err_wrap(e, "CA '%s'", ca);
-	}
-	buf_append(&at->cert, cross.cert.data, cross.cert.len);
-	cert_pair_clear(&cross);
-	cert_pair_clear(to);
-	*to = made;
-	return buf_check(&at->cert, e);
-}
-
-/* Clients look up an issuer by name, so each new CA gets a unique one. */
-static int renew_named(struct state *s, const char *ca, const char *before,
-                       enum cert_key key, int64_t now, struct err *e)
-{
-	char name[STATE_NAME], time[CLOCK_TEXT];
-	struct cert_spec w = { .name = name, .authority = true, .key = key };
-
+		return err_set(e, ERR_REFUSED, "CA '%s': the state file has no "
+		               "private key for the current CA, which must "
+		               "sign the new one", ca);
+	/* Clients look up an issuer by name, so each new CA gets its own. */
 	clock_format_compact(now * CLOCK_NS, time);
-	(void)snprintf(name, sizeof(name), "%s-%.20s", ca, time);
-	pki_set_validity(&w, now);
-	return renew(s, ca, before, w, e);
+	(void)snprintf(cn, sizeof(cn), "%s-%.20s", ca, time);
+	(void)snprintf(name, sizeof(name), "%s" CROSS, ca);
+	pki_set_validity(&spec, now);
+	if (make_ca(old, &spec, &made, &cross, e) < 0 ||
+	    buf_collect(&made.cert, old->cert.data, old->cert.len, e) < 0 ||
+	    (at = state_add(s, name, e)) == NULL ||
+	    state_put(s, ca, &made, e) < 0)
+		return err_wrap(e, "CA '%s'", ca);
+	return buf_collect(&at->cert, cross.cert.data, cross.cert.len, e);
 }
 
 int ca_rotate_renew(struct state *s, enum cert_key key, int64_t now,
@@ -124,8 +106,7 @@ int ca_rotate_renew(struct state *s, enum cert_key key, int64_t now,
 	for (int i = 0; i < CAS; i++)
 		if ((strcmp(ca_names[i], PKI_ETCD_CA) != 0 ||
 		     state_get(s, PKI_ETCD_CA) != NULL) &&
-		    renew_named(s, ca_names[i], ca_names[i], key, now,
-		                e) < 0)
+		    renew(s, ca_names[i], ca_names[i], key, now, e) < 0)
 			return -1;
 	return 0;
 }
@@ -133,7 +114,7 @@ int ca_rotate_renew(struct state *s, enum cert_key key, int64_t now,
 int ca_rotate_split_etcd(struct state *s, enum cert_key key, int64_t now,
                          struct err *e)
 {
-	if (renew_named(s, PKI_ETCD_CA, PKI_CA, key, now, e) < 0)
+	if (renew(s, PKI_ETCD_CA, PKI_CA, key, now, e) < 0)
 		return -1;
 	pki_retire(s, "etcd");
 	return 0;

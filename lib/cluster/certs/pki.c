@@ -185,29 +185,22 @@ static int replace(const struct issuer *j, const char *name,
 {
 	const struct cert_pair *signer = ca == NULL ? NULL
 	                                 : state_get(j->s, ca);
-	struct cert_pair made = CERT_PAIR_INIT, *to = NULL;
+	AUTO(cert_pair_clear) struct cert_pair made = CERT_PAIR_INIT;
 
 	if (ca != NULL && check_signer(j, ca, e) < 0)
 		return -1;
-	if (cert_issue(spec, signer, &made, e) == 0) {
-		/* Keep the whole text: it may include the previous key. */
-		if (spec->keep != NULL) {
-			file_wipe(&made.key);
-			buf_append(&made.key, spec->keep->data,
-			           spec->keep->len);
-		}
-		if (ca != NULL)
-			ca_rotate_add_cross_cert(j->s, ca, j->now, &made.cert);
-		if (buf_check(&made.cert, e) == 0 &&
-		    buf_check(&made.key, e) == 0)
-			to = state_add(j->s, name, e);
-	}
-	if (to == NULL) {
-		cert_pair_clear(&made);
+	if (cert_issue(spec, signer, &made, e) < 0)
 		return err_wrap(e, "certificate '%s'", name);
+	/* Keep the whole text: it may include the previous key. */
+	if (spec->keep != NULL) {
+		file_wipe(&made.key);
+		buf_append(&made.key, spec->keep->data, spec->keep->len);
 	}
-	cert_pair_clear(to);
-	*to = made;
+	if (ca != NULL)
+		ca_rotate_add_cross_cert(j->s, ca, j->now, &made.cert);
+	if (buf_check(&made.cert, e) < 0 || buf_check(&made.key, e) < 0 ||
+	    state_put(j->s, name, &made, e) < 0)
+		return err_wrap(e, "certificate '%s'", name);
 	return 0;
 }
 
@@ -324,6 +317,7 @@ static int ensure_clients(const struct issuer *j, struct err *e)
 		{ "kube-proxy", "system:kube-proxy", NULL, PKI_CA },
 		{ "kube-admin", "kube-admin", "system:masters", PKI_CA },
 		{ PKI_TOKENS, PKI_TOKENS, NULL, PKI_CA },
+		{ PKI_ETCD_CLIENT, PKI_ETCD_CLIENT, NULL, PKI_ETCD_CA },
 	};
 
 	for (size_t i = 0; i < COUNT(all); i++) {
@@ -332,23 +326,11 @@ static int ensure_clients(const struct issuer *j, struct err *e)
 			.client = true,
 		};
 
-		if (ensure(j, all[i].name, w, all[i].ca, NULL, e) < 0)
+		if ((j->etcd_ca || strcmp(all[i].ca, PKI_ETCD_CA) != 0) &&
+		    ensure(j, all[i].name, w, all[i].ca, NULL, e) < 0)
 			return -1;
 	}
 	return 0;
-}
-
-static const char *etcd_signer(const struct issuer *j)
-{
-	return j->etcd_ca ? PKI_ETCD_CA : PKI_CA;
-}
-
-static int ensure_etcd_client(const struct issuer *j, struct err *e)
-{
-	const struct cert_spec w = { .name = PKI_ETCD_CLIENT, .client = true };
-
-	return j->etcd_ca ? ensure(j, PKI_ETCD_CLIENT, w, PKI_ETCD_CA, NULL, e)
-	       : 0;
 }
 
 static void add_host(struct strvec *hosts, const char *host)
@@ -417,7 +399,7 @@ static int ensure_member(const struct issuer *j, const struct config_node *n,
 	add_host(&hosts, "127.0.0.1");
 	add_host(&hosts, "localhost");
 	pki_host_name("kube-etcd", n, name);
-	return ensure(j, name, w, etcd_signer(j), &hosts, e);
+	return ensure(j, name, w, j->etcd_ca ? PKI_ETCD_CA : PKI_CA, &hosts, e);
 }
 
 /* RKE uses one certificate for all kubelets. Keep it while it is valid, because
@@ -578,9 +560,8 @@ static int ensure_all(const struct issuer *j, struct err *e)
 	const struct config *c = j->c;
 
 	if (ensure_cas(j, e) < 0 || ensure_api(j, e) < 0 ||
-	    ensure_clients(j, e) < 0 || ensure_etcd_client(j, e) < 0 ||
-	    ensure_encryption(j, e) < 0 || ensure_signing_key(j, e) < 0 ||
-	    ensure_shared(j, e) < 0)
+	    ensure_clients(j, e) < 0 || ensure_encryption(j, e) < 0 ||
+	    ensure_signing_key(j, e) < 0 || ensure_shared(j, e) < 0)
 		return -1;
 	for (size_t i = 0; i < c->count; i++)
 		if (((c->nodes[i].roles & CONFIG_ETCD) != 0 &&

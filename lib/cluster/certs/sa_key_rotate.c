@@ -23,18 +23,12 @@ static int make_next(struct state *s, enum cert_key key, int64_t now,
 	struct cert_spec w = {
 		.name = PKI_TOKENS_NEXT, .client = true, .key = key,
 	};
-	struct cert_pair made = CERT_PAIR_INIT;
-	struct cert_pair *to = NULL;
+	AUTO(cert_pair_clear) struct cert_pair made = CERT_PAIR_INIT;
 
 	pki_set_validity(&w, now);
-	if (cert_issue(&w, NULL, &made, e) == 0)
-		to = state_add(s, PKI_TOKENS_NEXT, e);
-	if (to == NULL) {
-		cert_pair_clear(&made);
+	if (cert_issue(&w, NULL, &made, e) < 0)
 		return -1;
-	}
-	*to = made;
-	return 0;
+	return state_put(s, PKI_TOKENS_NEXT, &made, e);
 }
 
 int sa_key_rotate_begin(struct state *s, enum cert_key key, int64_t now,

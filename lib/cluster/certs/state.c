@@ -64,6 +64,19 @@ struct cert_pair *state_add(struct state *s, const char *name, struct err *e)
 	return &n->pair;
 }
 
+int state_put(struct state *s, const char *name, struct cert_pair *pair,
+              struct err *e)
+{
+	struct cert_pair *to = state_add(s, name, e);
+
+	if (to == NULL)
+		return -1;
+	cert_pair_clear(to);
+	*to = *pair;
+	*pair = (struct cert_pair)CERT_PAIR_INIT;
+	return 0;
+}
+
 int state_set_signing_key(struct state *s, const char *pem, struct err *e)
 {
 	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };

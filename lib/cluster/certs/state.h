@@ -66,6 +66,10 @@ const struct buf *state_encryption(const struct state *s);
 /* Return the named pair for modification, adding an empty one if necessary.
  * Return NULL if memory runs out. */
 struct cert_pair *state_add(struct state *s, const char *name, struct err *e);
+/* Move `pair` into the named entry, which is added or replaced.  On success,
+ * `pair` is left empty. */
+int state_put(struct state *s, const char *name, struct cert_pair *pair,
+              struct err *e) MUST_USE;
 /* Replace the signing key with a copy of `pem`; "" removes it. */
 int state_set_signing_key(struct state *s, const char *pem,
                           struct err *e) MUST_USE;
