@@ -24,6 +24,17 @@ static int fail(const char *what, struct err *e)
 	return err_set(e, ERR_SYS, "cannot %s", what);
 }
 
+#define AUTO_X509 AUTO(free_x509)
+static void free_x509(X509 **x)
+{
+	X509_free(*x);
+}
+
+static void free_key(EVP_PKEY **key)
+{
+	EVP_PKEY_free(*key);
+}
+
 /* ---- PEM ---- */
 
 bool cert_next(const char **at, const char **out, size_t *out_len)
@@ -65,12 +76,11 @@ static EVP_PKEY *make_key(enum cert_key kind)
 
 int cert_generate_key(enum cert_key kind, struct buf *out, struct err *e)
 {
-	EVP_PKEY *key = make_key(kind);
-	int rc = key == NULL ? fail("generate a key", e)
-	         : cert_pem_print_key(key, out, e);
+	AUTO(free_key) EVP_PKEY *key = make_key(kind);
 
-	EVP_PKEY_free(key);
-	return rc;
+	if (key == NULL)
+		return fail("generate a key", e);
+	return cert_pem_print_key(key, out, e);
 }
 
 static bool set_serial(X509 *x)
@@ -121,25 +131,21 @@ static bool add_extension(X509 *x, X509V3_CTX *c, int nid, const char *text)
 
 static bool add_hosts(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
 {
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	bool ok;
 
 	for (size_t i = 0; i < w->n_hosts; i++) {
 		bool address = config_is_address(w->hosts[i]);
 
 		/* A comma would inject another entry of any type. */
-		if (!address && !config_is_host(w->hosts[i])) {
-			buf_close(&text);
+		if (!address && !config_is_host(w->hosts[i]))
 			return false;
-		}
 		buf_printf(&text, "%s%s:%s", i > 0 ? "," : "",
 		           address ? "IP" : "DNS", w->hosts[i]);
 	}
-	ok = text.len == 0 || (buf_check(&text, &e) == 0 &&
-	     add_extension(x, c, NID_subject_alt_name, text.data));
-	buf_close(&text);
-	return ok;
+	return text.len == 0 ||
+	       (buf_check(&text, &e) == 0 &&
+	        add_extension(x, c, NID_subject_alt_name, text.data));
 }
 
 static bool add_uses(X509 *x, X509V3_CTX *c, const struct cert_spec *w)
@@ -308,31 +314,23 @@ int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
                struct cert_pair *out, struct err *e)
 {
 	struct cert_spec w = *spec;
-	struct signer s = { .count = 0 };
-	X509 *x = NULL;
-	EVP_PKEY *key = NULL;
-	int rc = ca == NULL ? 0 : open_signer(&s, ca, e);
+	AUTO(close_signer) struct signer s = { .count = 0 };
+	AUTO(free_key) EVP_PKEY *key = NULL;
+	AUTO_X509 X509 *x = X509_new();
 
-	if (rc == 0 && ca != NULL)
-		rc = fit_time(&s, &w, e);
-	if (rc == 0) {
-		x = X509_new();
-		key = w.keep == NULL ? make_key(w.key)
-		      : cert_pem_read_key(w.keep->data, w.keep->len);
-		if (x == NULL || key == NULL ||
-		    !fill(x, key, ca == NULL ? NULL : s.chain[0], &w))
-			rc = fail("create a certificate", e);
-	}
-	if (rc == 0 && ca == NULL && EVP_PKEY_up_ref(key) == 1)
+	if (ca != NULL &&
+	    (open_signer(&s, ca, e) < 0 || fit_time(&s, &w, e) < 0))
+		return -1;
+	key = w.keep == NULL ? make_key(w.key)
+	      : cert_pem_read_key(w.keep->data, w.keep->len);
+	if (x == NULL || key == NULL ||
+	    !fill(x, key, ca == NULL ? NULL : s.chain[0], &w))
+		return fail("create a certificate", e);
+	if (ca == NULL && EVP_PKEY_up_ref(key) == 1)
 		s.key = key;
-	if (rc == 0)
-		rc = sign(x, &s, &w, &out->cert, e);
-	if (rc == 0)
-		rc = cert_pem_print_key(key, &out->key, e);
-	X509_free(x);
-	EVP_PKEY_free(key);
-	close_signer(&s);
-	return rc;
+	if (sign(x, &s, &w, &out->cert, e) < 0)
+		return -1;
+	return cert_pem_print_key(key, &out->key, e);
 }
 
 static bool extend_hosts(X509 *x, const struct cert_spec *w)
@@ -360,20 +358,15 @@ int cert_renew(const struct buf *old, const struct cert_spec *spec,
                const struct cert_pair *ca, struct buf *out, struct err *e)
 {
 	struct cert_spec w = *spec;
-	struct signer s = { .count = 0 };
-	X509 *x = cert_pem_read(old->data, old->len);
-	int rc = open_signer(&s, ca, e);
+	AUTO(close_signer) struct signer s = { .count = 0 };
+	AUTO_X509 X509 *x = cert_pem_read(old->data, old->len);
 
-	if (rc == 0)
-		rc = fit_time(&s, &w, e);
-	if (rc == 0 && (x == NULL || !set_serial(x) || !set_period(x, &w) ||
-	                (w.n_hosts > 0 && !extend_hosts(x, &w))))
-		rc = fail("copy a certificate", e);
-	if (rc == 0)
-		rc = sign(x, &s, &w, out, e);
-	X509_free(x);
-	close_signer(&s);
-	return rc;
+	if (open_signer(&s, ca, e) < 0 || fit_time(&s, &w, e) < 0)
+		return -1;
+	if (x == NULL || !set_serial(x) || !set_period(x, &w) ||
+	    (w.n_hosts > 0 && !extend_hosts(x, &w)))
+		return fail("copy a certificate", e);
+	return sign(x, &s, &w, out, e);
 }
 
 void cert_pair_clear(struct cert_pair *p)
@@ -392,13 +385,12 @@ static int64_t chain_expiry(const char *pem, size_t len, int64_t until)
 	size_t n;
 
 	while (!root && cert_next(&at, &text, &n) && text + n <= pem + len) {
-		X509 *x = cert_pem_read(text, n);
+		AUTO_X509 X509 *x = cert_pem_read(text, n);
 		int64_t end = x == NULL ? until
 		              : seconds(X509_get0_notAfter(x));
 
 		until = end < until ? end : until;
 		root = x != NULL && X509_self_signed(x, 0) == 1;
-		X509_free(x);
 	}
 	return until;
 }
@@ -434,7 +426,7 @@ int cert_read(const char *pem, size_t len, struct cert_info *out,
               struct err *e)
 {
 	struct cert_info i = { .bits = 0 };
-	X509 *x = cert_pem_read(pem, len);
+	AUTO_X509 X509 *x = cert_pem_read(pem, len);
 	X509_NAME *name;
 
 	if (x == NULL)
@@ -452,20 +444,17 @@ int cert_read(const char *pem, size_t len, struct cert_info *out,
 	i.authority = X509_check_ca(x) == 1;
 	if (X509_get0_pubkey(x) != NULL)
 		read_key(X509_get0_pubkey(x), &i);
-	X509_free(x);
 	*out = i;
 	return 0;
 }
 
 bool cert_is_for(const char *pem, size_t len, const char *host)
 {
-	X509 *x = cert_pem_read(pem, len);
-	bool ok = x != NULL &&
-	          (config_is_address(host) ? X509_check_ip_asc(x, host, 0)
-	           : X509_check_host(x, host, 0, 0, NULL)) == 1;
+	AUTO_X509 X509 *x = cert_pem_read(pem, len);
 
-	X509_free(x);
-	return ok;
+	return x != NULL &&
+	       (config_is_address(host) ? X509_check_ip_asc(x, host, 0)
+	        : X509_check_host(x, host, 0, 0, NULL)) == 1;
 }
 
 static bool has_attribute(const X509 *x, int nid, const char *value)
@@ -487,36 +476,27 @@ static bool has_attribute(const X509 *x, int nid, const char *value)
 bool cert_has_subject(const struct buf *cert, const char *name,
                       const char *group)
 {
-	X509 *x = cert_pem_read(cert->data, cert->len);
-	bool ok = x != NULL && has_attribute(x, NID_commonName, name) &&
-	          (group == NULL ||
-	           has_attribute(x, NID_organizationName, group));
+	AUTO_X509 X509 *x = cert_pem_read(cert->data, cert->len);
 
-	X509_free(x);
-	return ok;
+	return x != NULL && has_attribute(x, NID_commonName, name) &&
+	       (group == NULL || has_attribute(x, NID_organizationName, group));
 }
 
 bool cert_is_signed_by(const struct buf *cert, const struct buf *ca)
 {
-	X509 *x = cert_pem_read(cert->data, cert->len);
-	X509 *issuer = cert_pem_read(ca->data, ca->len);
-	bool is = x != NULL && issuer != NULL &&
-	          X509_verify(x, X509_get0_pubkey(issuer)) == 1;
+	AUTO_X509 X509 *x = cert_pem_read(cert->data, cert->len);
+	AUTO_X509 X509 *issuer = cert_pem_read(ca->data, ca->len);
 
-	X509_free(x);
-	X509_free(issuer);
-	return is;
+	return x != NULL && issuer != NULL &&
+	       X509_verify(x, X509_get0_pubkey(issuer)) == 1;
 }
 
 bool cert_is_same(const struct buf *a, const struct buf *b)
 {
-	X509 *x = cert_pem_read(a->data, a->len);
-	X509 *y = cert_pem_read(b->data, b->len);
-	bool same = x != NULL && y != NULL && X509_cmp(x, y) == 0;
+	AUTO_X509 X509 *x = cert_pem_read(a->data, a->len);
+	AUTO_X509 X509 *y = cert_pem_read(b->data, b->len);
 
-	X509_free(x);
-	X509_free(y);
-	return same;
+	return x != NULL && y != NULL && X509_cmp(x, y) == 0;
 }
 
 static bool has_key(const struct buf *all, X509 *x)
@@ -526,11 +506,10 @@ static bool has_key(const struct buf *all, X509 *x)
 	size_t len;
 
 	while (!same && cert_next(&at, &text, &len)) {
-		X509 *y = cert_pem_read(text, len);
+		AUTO_X509 X509 *y = cert_pem_read(text, len);
 
 		same = y != NULL && EVP_PKEY_eq(X509_get0_pubkey(x),
 		                                X509_get0_pubkey(y)) == 1;
-		X509_free(y);
 	}
 	return same;
 }
@@ -542,10 +521,9 @@ bool cert_share_key(const struct buf *a, const struct buf *b)
 	size_t len;
 
 	while (!same && cert_next(&at, &text, &len)) {
-		X509 *x = cert_pem_read(text, len);
+		AUTO_X509 X509 *x = cert_pem_read(text, len);
 
 		same = x != NULL && has_key(b, x);
-		X509_free(x);
 	}
 	return same;
 }

@@ -152,15 +152,13 @@ static bool has_key(const struct encryption_config *x,
 
 bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
 {
-	struct encryption_config old_keys = { .count = 0 };
-	struct encryption_config new_keys = { .count = 0 };
+	AUTO(encryption_config_clear) struct encryption_config old_keys = { 0 };
+	AUTO(encryption_config_clear) struct encryption_config new_keys = { 0 };
 	bool drops = false;
 
 	usable_keys(old, &old_keys);
 	usable_keys(new, &new_keys);
 	for (size_t i = 0; i < old_keys.count; i++)
 		drops |= !has_key(&new_keys, &old_keys.keys[i]);
-	encryption_config_clear(&old_keys);
-	encryption_config_clear(&new_keys);
 	return drops;
 }

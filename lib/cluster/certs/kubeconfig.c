@@ -134,9 +134,8 @@ int kubeconfig_admin_write(const char *file, const struct config *c,
 	if (state_file_admin_path(file, path, e) < 0 ||
 	    kubeconfig_admin(c, s, &text, e) < 0)
 		return -1;
-	if ((file_read(path, &old, &ignored) < 0 || old.len != text.len ||
-	     memcmp(old.data, text.data, text.len) != 0) &&
-	    atomic_file_save(path, &text, 0600, true, e) < 0)
-		return -1;
-	return 0;
+	if (file_read(path, &old, &ignored) == 0 && old.len == text.len &&
+	    memcmp(old.data, text.data, text.len) == 0)
+		return 0;
+	return atomic_file_save(path, &text, 0600, true, e);
 }

@@ -202,7 +202,7 @@ void state_custom_files_print_header(const struct state_file *f,
 
 static void print_file(const struct state_file *f, struct jsonout *o)
 {
-	struct buf text = BUF_INIT(ENCODED_MAX);
+	AUTO(file_wipe) struct buf text = BUF_INIT(ENCODED_MAX);
 
 	jsonout_object(o, NULL);
 	state_custom_files_print_header(f, o);
@@ -211,7 +211,6 @@ static void print_file(const struct state_file *f, struct jsonout *o)
 	jsonout_str(o, "base64", text.len == 0 ? "" : text.data);
 	o->b->failed |= text.failed;
 	jsonout_end(o);
-	file_wipe(&text);
 }
 
 void state_custom_files_print(const struct state_custom_files *s,
