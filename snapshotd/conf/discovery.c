@@ -30,12 +30,11 @@ static bool is_default(const char *url)
 int discovery_probe(const struct settings *s,
                     struct etcd_maintenance_status *out, struct err *e)
 {
-	struct etcd_client *c = settings_connect(s, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c = settings_connect(s, e);
 	int rc = -1;
 
 	for (size_t i = 0; c != NULL && rc < 0 && i < etcd_client_count(c); i++)
 		rc = etcd_maintenance_status(c, i, out, e);
-	etcd_client_free(c);
 	return rc;
 }
 
@@ -69,14 +68,6 @@ static int adopt(struct settings *s, struct err *e)
 	}
 	s->discovery.found = true;
 	return 0;
-}
-
-static int refuse_none(const char *root, struct err *e)
-{
-	(void)err_set(e, ERR_USAGE, "no etcd configuration found below "
-	              "'%.300s'", root);
-	return err_hint(e, "check that --host-root is the host's root "
-	                "directory, or give --endpoints");
 }
 
 /* Commands for the default endpoint worked before discovery existed.  Their
@@ -145,8 +136,12 @@ static int discover(struct settings *s, struct err *e)
 		return 0;
 	found = find(s, &d->etcd, &why);
 	d->checked_ms = clock_monotonic_ms();
-	if (found == 0 && strcmp(root, "/") != 0)
-		return refuse_none(root, e);
+	if (found == 0 && strcmp(root, "/") != 0) {
+		(void)err_set(e, ERR_USAGE, "no etcd configuration found below "
+		              "'%.300s'", root);
+		return err_hint(e, "check that --host-root is the host's root "
+		                "directory, or give --endpoints");
+	}
 	if (found != 0 && strcmp(root, "/") == 0 &&
 	    (found < 0 || !is_default(d->etcd.endpoint)) &&
 	    discovery_probe(s, &status, &no_default) == 0) {

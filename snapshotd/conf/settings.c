@@ -411,23 +411,18 @@ struct disk_space_rule settings_space_rule(const struct settings *s,
 	};
 }
 
-/* Levels above 9 would take noticeable CPU time away from etcd. */
-static int zstd_level(int compression)
-{
-	static const int levels[] = { -3, 1, 3, 9 };
-
-	return levels[compression];
-}
-
 void settings_take(const struct settings *s, const char *node,
                    const char *password, struct take_options *out)
 {
+	/* Levels above 9 would take noticeable CPU time away from etcd. */
+	static const int zstd_levels[] = { -3, 1, 3, 9 };
+
 	*out = (struct take_options){
 		.etcd = etcd_flags_options(&s->etcd, password),
 		.dir = s->dir,
 		.node = node,
 		.format = s->format == 0 ? TAKE_ARCHIVE : TAKE_RKE_ZIP,
-		.level = zstd_level(s->compression),
+		.level = zstd_levels[s->compression],
 		.recipients = s->recipients,
 		.signing_key_file = is_given(s->signing_key_file)
 		                    ? s->signing_key_file : NULL,

@@ -221,11 +221,7 @@ static int restore_labels(const struct install_plan *p, struct err *e)
 	return systemctl_label(paths, count, e);
 }
 
-static bool needs_snapshot(const struct install_host *in)
-{
-	return in->restarts || !in->verify.has_own || in->verify.needs_copies;
-}
-
+/* Start or reload the service, and wait for a backup if one is needed. */
 static int start(struct install_host *in, struct err *e)
 {
 	const struct install_plan *p = &in->plan;
@@ -242,19 +238,12 @@ static int start(struct install_host *in, struct err *e)
 		return -1;
 	install_report(in->f->json, "%s " SYSTEMCTL_SERVICE,
 	               in->restarts ? "started" : "reloaded");
+	if (!in->restarts && in->verify.has_own && !in->verify.needs_copies)
+		return 0;
 	/* A daemon that starts without any snapshot takes one by itself. */
-	if (!needs_snapshot(in) ||
-	    (in->restarts && in->verify.known.count == 0))
-		return 0;
-	if (now.pid > 0 && kill(now.pid, SIGUSR1) < 0)
+	if ((!in->restarts || in->verify.known.count > 0) && now.pid > 0 &&
+	    kill(now.pid, SIGUSR1) < 0)
 		return err_sys(e, "cannot request a snapshot");
-	return 0;
-}
-
-static int wait_for_backup(struct install_host *in, struct err *e)
-{
-	if (!needs_snapshot(in))
-		return 0;
 	if (!in->f->is_request)
 		install_report(in->f->json, "waiting for the first snapshot");
 	return install_verify_wait(&in->verify, e);
@@ -326,8 +315,7 @@ int install_host_apply(struct install_host *in, struct err *e)
 		return 0;
 	}
 	if (install_plan_apply(&in->plan, false, e) < 0 ||
-	    restore_labels(&in->plan, e) < 0 || start(in, e) < 0 ||
-	    wait_for_backup(in, e) < 0)
+	    restore_labels(&in->plan, e) < 0 || start(in, e) < 0)
 		return handle_failure(in, e);
 	if (install_service_prune(&why) < 0)
 		warnx("warning: %s", ERR_TEXT(&why));

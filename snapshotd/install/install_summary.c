@@ -16,6 +16,15 @@ struct summary {
 	struct buf rebuild, drill;
 };
 
+static void summary_clear(struct summary *m)
+{
+	strvec_clear(&m->list);
+	buf_close(&m->variables);
+	buf_close(&m->arguments);
+	buf_close(&m->rebuild);
+	buf_close(&m->drill);
+}
+
 /* A `prefix` such as "NAME=" sets a variable. */
 static void add_word(struct summary *m, const char *prefix, const char *value)
 {
@@ -166,24 +175,6 @@ static void add_commands(struct summary *m, const struct install_input *in,
 		           "separated by commas");
 }
 
-static int collect(struct summary *m, const struct install_input *in,
-                   const struct install_flags *f, const char *url,
-                   struct err *e)
-{
-	if (url != NULL)
-		add_commands(m, in, f, url);
-	else
-		add_keys(m, &in->request, f);
-	if (settings_node_files(&f->settings) == SETTINGS_NODE_FILES_OFF)
-		strvec_add(&m->list, "your own copy of /etc/kubernetes, "
-		           "because node files are not saved");
-	if (buf_check(&m->variables, e) < 0 ||
-	    buf_check(&m->arguments, e) < 0 ||
-	    buf_check(&m->rebuild, e) < 0 || buf_check(&m->drill, e) < 0)
-		return -1;
-	return strvec_check(&m->list, e);
-}
-
 static int print_text(const struct summary *m, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -219,24 +210,26 @@ int install_summary_print(const struct install_input *in,
                           const struct install_flags *f, struct err *e)
 {
 	const char *url = strvec_get(&in->request.destination, "url");
-	struct summary m = {
+	AUTO(summary_clear) struct summary m = {
 		.list = STRVEC_INIT,
 		.variables = BUF_INIT(BUF_MAX_TEXT),
 		.arguments = BUF_INIT(BUF_MAX_TEXT),
 		.rebuild = BUF_INIT(BUF_MAX_TEXT),
 		.drill = BUF_INIT(BUF_MAX_TEXT),
 	};
-	int rc;
 
 	if (url == NULL && in->request.recipients.len == 0)
 		return 0;
-	rc = collect(&m, in, f, url, e);
-	if (rc == 0)
-		rc = f->json ? print_json(&m, e) : print_text(&m, e);
-	strvec_clear(&m.list);
-	buf_close(&m.variables);
-	buf_close(&m.arguments);
-	buf_close(&m.rebuild);
-	buf_close(&m.drill);
-	return rc;
+	if (url != NULL)
+		add_commands(&m, in, f, url);
+	else
+		add_keys(&m, &in->request, f);
+	if (settings_node_files(&f->settings) == SETTINGS_NODE_FILES_OFF)
+		strvec_add(&m.list, "your own copy of /etc/kubernetes, "
+		           "because node files are not saved");
+	if (buf_check(&m.variables, e) < 0 || buf_check(&m.arguments, e) < 0 ||
+	    buf_check(&m.rebuild, e) < 0 || buf_check(&m.drill, e) < 0 ||
+	    strvec_check(&m.list, e) < 0)
+		return -1;
+	return f->json ? print_json(&m, e) : print_text(&m, e);
 }
