@@ -278,7 +278,7 @@ static int open_all(struct capture *f, struct buf *password, char node[256],
 		return -1;
 	backlog_save_baseline(&f->lock, f->baseline);
 	f->recorder.o.dir = f->dir;
-	if (s->recipients != NULL && s->recipients[0] != '\0')
+	if (settings_encrypts(s))
 		f->recorder.o.recipients = s->recipients;
 	f->recorder.o.signing_key_file = o.signing_key_file;
 	f->client = etcd_client_new(&f->etcd, e);

@@ -165,7 +165,7 @@ static bool lacks_tls(const struct destination *p)
 void destinations_warn(const struct settings *s, const struct destination *all,
                        size_t n, struct strvec *out)
 {
-	if (n == 0 || (s->recipients != NULL && s->recipients[0] != '\0'))
+	if (n == 0 || settings_encrypts(s))
 		return;
 	strvec_add(out, "remote copies contain the cluster's Secrets and keys, "
 	           "and are not encrypted; set 'recipients' to encrypt them");

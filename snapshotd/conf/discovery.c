@@ -83,7 +83,7 @@ static bool copies_plaintext(const struct settings *s)
 {
 	bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
 
-	return copies && (s->recipients == NULL || s->recipients[0] == '\0');
+	return copies && !settings_encrypts(s);
 }
 
 #define OMITTED "snapshots lack this node's files, with the CA keys and the " \

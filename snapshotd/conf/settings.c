@@ -375,6 +375,11 @@ int settings_schedule(const struct settings *s, struct schedule *out,
 	return 0;
 }
 
+bool settings_encrypts(const struct settings *s)
+{
+	return is_given(s->recipients);
+}
+
 const char *settings_node(const struct settings *s, char out[256])
 {
 	if (s->node != NULL && s->node[0] != '\0')

@@ -103,6 +103,8 @@ extern const struct cli_group settings_group, settings_connection,
 /* Set by SIGTERM and SIGINT to cancel the running operation. */
 extern volatile sig_atomic_t settings_stop;
 
+/* Does `recipients` name any key? */
+bool settings_encrypts(const struct settings *s);
 /* Return the configured node name, or the host name, which is put in `out`. */
 const char *settings_node(const struct settings *s, char out[256]);
 enum settings_node_files settings_node_files(const struct settings *s);

@@ -319,8 +319,7 @@ static bool needs_snapshot(const struct settings *s)
 	const struct catalog_entry *newest = NULL;
 	struct err ignored = ERR_INIT;  /* the upload fails in the same way */
 
-	if ((discovery_wants_node_files(s) &&
-	     (s->recipients == NULL || s->recipients[0] == '\0')) ||
+	if ((discovery_wants_node_files(s) && !settings_encrypts(s)) ||
 	    repository_open(&repo, s, &ignored) < 0)
 		return false;
 	for (size_t i = 0; i < repo.list.count; i++)

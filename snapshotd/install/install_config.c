@@ -357,7 +357,7 @@ static int check_encryption(const struct install_config *c, struct err *e)
 	const struct settings *s = c->s;
 
 	if (c->request->destination.count == 0 || c->request->recovery ||
-	    (s->recipients != NULL && s->recipients[0] != '\0') ||
+	    settings_encrypts(s) ||
 	    settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the copies contain the cluster's "

@@ -76,7 +76,7 @@ static bool may_have_secret(const char *config)
 static int add_configuration(const struct settings *s, const char *root,
                              struct node_collect *out, struct err *e)
 {
-	const bool encrypted = s->recipients != NULL && s->recipients[0] != 0;
+	const bool encrypted = settings_encrypts(s);
 	const char *config = s->cli != NULL ? s->cli->file : NULL;
 	const struct destination *dests = s->dests.list;
 	const struct {
