@@ -12,6 +12,7 @@
 #include "util/base/digest.h"
 #include "util/base/log.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 
 enum {
@@ -291,7 +292,7 @@ static int open_all(struct capture *f, struct buf *password, char node[256],
 void capture_run(const struct capture_task *task, struct child_result *out)
 {
 	struct capture *f = calloc(1, sizeof(*f));
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	char node[256];
 
 	if (f == NULL) {
@@ -307,9 +308,7 @@ void capture_run(const struct capture_task *task, struct child_result *out)
 	buf_close(&f->rows.data);
 	recorder_close(&f->recorder);
 	etcd_client_free(f->client);
-	if (f->dir >= 0)
-		(void)close(f->dir);
+	fd_close(&f->dir);
 	lock_drop(&f->lock);
-	file_wipe(&password);
 	free(f);
 }

@@ -12,6 +12,7 @@
 #include "util/base/log.h"
 #include "util/base/str.h"
 #include "util/files/dir_iter.h"
+#include "util/files/fd.h"
 
 enum {
 	ATTEMPTS_MAX = 3,               /* see capture_state */
@@ -23,14 +24,14 @@ enum {
 static int measure(const struct capture *f, const char *name,
                    struct changelog_reader_extent *out, struct err *e)
 {
-	int rc, fd = openat(f->dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK |
-	                    O_CLOEXEC);
+	AUTO_FD int fd = openat(f->dir, name, O_RDONLY | O_NOFOLLOW |
+	                        O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return err_sys(e, "cannot open '%s'", name);
-	rc = changelog_reader_measure(CHANGELOG_READER_FD(fd), out, e);
-	(void)close(fd);
-	return rc < 0 ? err_wrap(e, "'%s'", name) : 0;
+	if (changelog_reader_measure(CHANGELOG_READER_FD(fd), out, e) < 0)
+		return err_wrap(e, "'%s'", name);
+	return 0;
 }
 
 /* A crash while a file is being created leaves it without a header. */

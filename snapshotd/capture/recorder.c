@@ -131,16 +131,11 @@ static int write_section(struct recorder *r, struct err *e)
 	return 0;
 }
 
-static bool is_heartbeat_due(const struct recorder *r)
-{
-	return reaches_checkpoint(r) &&
-	       clock_monotonic_ms() - r->section_ms >= HEARTBEAT_MS;
-}
-
 int recorder_flush(struct recorder *r, bool force, struct err *e)
 {
-	bool due = force || changelog_writer_pending(r->out) > 0 ||
-	           is_heartbeat_due(r);
+	const bool due = force || changelog_writer_pending(r->out) > 0 ||
+	                 (reaches_checkpoint(r) &&
+	                  clock_monotonic_ms() - r->section_ms >= HEARTBEAT_MS);
 
 	if (due && write_section(r, e) < 0)
 		return -1;

@@ -147,9 +147,8 @@ static int prune(struct daemon *d, bool is_short, struct err *e)
 	uint64_t removed = 0;
 	int rc;
 
-	if (lock_take(&repo.lock, d->settings->dir, REPOSITORY_PRUNE, e) < 0)
-		return -1;
-	if (repository_open(&repo, d->settings, e) < 0 ||
+	if (lock_take(&repo.lock, d->settings->dir, REPOSITORY_PRUNE, e) < 0 ||
+	    repository_open(&repo, d->settings, e) < 0 ||
 	    prune_plan_make(&plan, &in, e) < 0 ||
 	    prune_plan_apply(&plan, repo.store, &d->metrics.pruned, e) < 0)
 		return -1;

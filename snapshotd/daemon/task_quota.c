@@ -74,12 +74,11 @@ static void run(const struct task *t, union task_result *result)
 	struct database_status *out = &result->quota.database;
 	struct err *e = &result->quota.err;
 	const struct settings *s = t->daemon->settings;
-	struct etcd_client *c = settings_connect(s, e);
+	AUTO_ETCD_CLIENT struct etcd_client *c = settings_connect(s, e);
 
 	result->quota.known = t->daemon->quotas;
 	result->quota.ok = c != NULL &&
 	                   measure(s, c, &result->quota.known, out, e) == 0;
-	etcd_client_free(c);
 }
 
 /* A failure is not logged: the other tasks report an unreachable etcd. */

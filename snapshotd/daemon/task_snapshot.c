@@ -453,22 +453,22 @@ static void finish(struct task *t, union task_result *result)
 	state->final = !r->ok && !err_is_transient(r->err.kind);
 	d->snapshot.missed_etcd = !r->ok && r->err.kind == ERR_REMOTE &&
 	                          r->db_bytes == 0;
-	if (r->ok) {
-		state->good = state->attempt;
-		d->snapshot.begun_ms = t->started_ms;
-		d->snapshot.taken_ms = clock_monotonic_ms();
-		if (r->revision >= d->shared->capture.since)
-			d->snapshot.chains = chains;
+	if (!r->ok) {
+		directory_update(d, false, false);
+		return;
 	}
-	for (size_t i = 0; r->ok && i < DESTINATIONS_MAX; i++) {
+	state->good = state->attempt;
+	d->snapshot.begun_ms = t->started_ms;
+	d->snapshot.taken_ms = clock_monotonic_ms();
+	if (r->revision >= d->shared->capture.since)
+		d->snapshot.chains = chains;
+	for (size_t i = 0; i < DESTINATIONS_MAX; i++) {
 		STR_COPY(d->uploads[i].fresh, r->file);
 		d->uploads[i].is_fresh_begun = false;
 	}
-	directory_update(d, r->ok && r->verdict == VERDICT_VERIFIED, r->ok);
-	if (r->ok) {
-		d->snapshot.lost_ms = 0;
-		d->snapshot.is_needed = false;
-	}
+	directory_update(d, r->verdict == VERDICT_VERIFIED, true);
+	d->snapshot.lost_ms = 0;
+	d->snapshot.is_needed = false;
 }
 
 const struct task_type task_snapshot = {

@@ -181,8 +181,8 @@ static void follow_up_drill(struct daemon *d, size_t i)
 		d->shared->ship[i].read_backs = READ_BACK_ATTEMPTS;
 }
 
-static void destination_state_end(struct daemon *d, size_t i,
-                                  const struct reconcile_result *r)
+static void note_inventory(struct daemon *d, size_t i,
+                           const struct reconcile_result *r)
 {
 	const struct inventory *found = &d->shared->reconcile[i].inventory;
 	const struct schedule_time now = metrics_update_now();
@@ -211,7 +211,7 @@ static void destination_state_end(struct daemon *d, size_t i,
 
 /* Extend the recovery window by the uploads since then, and set the lag.  Call
  * this after the refresh of TASK_SHIP. */
-static void destination_state_refresh(struct daemon *d, size_t i)
+static void refresh_lag(struct daemon *d, size_t i)
 {
 	const struct changelog_upload_state *ship = &d->shared->ship[i];
 	struct metrics_destination *m = &d->metrics.dests[i];
@@ -243,7 +243,7 @@ static void destination_state_refresh(struct daemon *d, size_t i)
 }
 
 /* Did the last reconciliation find all that this node should have there? */
-static bool destination_state_is_complete(const struct daemon *d, size_t i)
+static bool is_complete(const struct daemon *d, size_t i)
 {
 	const struct metrics_destination *m = &d->metrics.dests[i];
 
@@ -304,7 +304,7 @@ static void refresh(struct task *t)
 	struct err ignored = ERR_INIT;  /* the alarm then stays */
 	struct timeline_state state;
 
-	destination_state_refresh(t->daemon, t->index);
+	refresh_lag(t->daemon, t->index);
 	if (m->data_loss[0] == '\0' ||
 	    timeline_state_read(t->daemon->settings->dir, &state, &ignored) < 0)
 		return;
@@ -371,7 +371,7 @@ static void plan_next(struct task *t, const struct reconcile_result *r)
 	                    age_ms > YOUNG_MS ? age_ms : YOUNG_MS);
 
 	if (!r->had_snapshot ||
-	    (destination_state_is_complete(d, t->index) &&
+	    (is_complete(d, t->index) &&
 	     d->metrics.dests[t->index].inventory.not_latest[0] == '\0')) {
 		u->rechecks = 0;
 	} else {
@@ -391,7 +391,7 @@ static bool lacks_snapshot(const struct daemon *d, size_t i)
 	const struct daemon_upload *u = &d->uploads[i];
 
 	return u->rechecks > RECHECKS && u->chains == d->snapshot.chains &&
-	       !destination_state_is_complete(d, i) &&
+	       !is_complete(d, i) &&
 	       (!v->is_recoverable || v->problem[0] != '\0' ||
 	        !u->is_catching_up);
 }
@@ -444,7 +444,7 @@ static void finish(struct task *t, union task_result *result)
 		throttle_note(&u->repairs, clock_monotonic_ms());
 	if (r->read_back)
 		u->read_back_ms = t->started_ms + d->settings->read_back_ms;
-	destination_state_end(d, t->index, &result->reconcile);
+	note_inventory(d, t->index, &result->reconcile);
 	if (r->ok)
 		note_success(t, &result->reconcile);
 	else

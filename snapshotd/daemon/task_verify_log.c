@@ -61,8 +61,9 @@ static int replay(const struct settings *s, struct recovery_points *m,
 static void run(const struct task *t, union task_result *out)
 {
 	const struct settings *s = t->daemon->settings;
-	struct repository repo = REPOSITORY_INIT;
-	struct recovery_points m = RECOVERY_POINTS_INIT;
+	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
+	AUTO(recovery_points_clear) struct recovery_points m =
+		RECOVERY_POINTS_INIT;
 	const struct catalog_entry *base;
 	struct err *e = &out->any.err;
 
@@ -71,8 +72,6 @@ static void run(const struct task *t, union task_result *out)
 	                                   e) == 0 &&
 	              ((base = find_base(&m)) == NULL ||
 	               replay(s, &m, base, &out->verify_log.check, e) == 0);
-	recovery_points_clear(&m);
-	repository_close(&repo);
 }
 
 static void finish(struct task *t, union task_result *r)

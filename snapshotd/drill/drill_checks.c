@@ -253,9 +253,12 @@ static int check_nodes(const struct checks *c, const struct node_backups *b,
 	return 0;
 }
 
-static int check_rebuild(const struct checks *c, struct node_backups *b,
-                         struct err *e)
+static int check_node_backups(const struct checks *c, struct err *e)
 {
+	AUTO(node_backups_clear) struct node_backups b = {
+		.events = &warnings, .set = c->w->set, .base = &c->base,
+		.identity = c->w->source->backups.identity,
+	};
 	/* It is not known here whether a value is encrypted. */
 	const struct db_check_summary sum = {
 		.revision = c->w->attempt.expected.revision,
@@ -264,34 +267,18 @@ static int check_rebuild(const struct checks *c, struct node_backups *b,
 	enum key_check_result result;
 	char text[KEY_CHECK_TEXT];
 
-	if (node_backups_choose_keys(b, c->db, &sum, &result, text, e) < 0)
-		return -1;
-	set_secrets(c, result, text);
-	return check_nodes(c, b, e);
-}
-
-/* `why` is the error of node_backups_read(). */
-static int explain_unusable(const struct checks *c,
-                            const struct node_backups *b, const struct err *why)
-{
-	if (is_inconclusive(why) || node_backups_are_stacked(b))
-		return fail_node_files(c, why);
-	set(c, DRILL_NODE_FILES, DRILL_SKIPPED, "%s",
-	    c->parts.parts[TAR_ENTRY_NODE_FILES].len > 0 ? ERR_TEXT(why)
-	    : "the snapshot has no node files, as with plain etcd");
-	return 0;
-}
-
-static int check_node_backups(const struct checks *c, struct err *e)
-{
-	AUTO(node_backups_clear) struct node_backups b = {
-		.events = &warnings, .set = c->w->set, .base = &c->base,
-		.identity = c->w->source->backups.identity,
-	};
-
-	if (node_backups_read(&b, e) == 0)
-		return check_rebuild(c, &b, e);
-	if (explain_unusable(c, &b, e) < 0)
+	if (node_backups_read(&b, e) == 0) {
+		if (node_backups_choose_keys(&b, c->db, &sum, &result, text,
+		                             e) < 0)
+			return -1;
+		set_secrets(c, result, text);
+		return check_nodes(c, &b, e);
+	}
+	if (!is_inconclusive(e) && !node_backups_are_stacked(&b))
+		set(c, DRILL_NODE_FILES, DRILL_SKIPPED, "%s",
+		    c->parts.parts[TAR_ENTRY_NODE_FILES].len > 0 ? ERR_TEXT(e)
+		    : "the snapshot has no node files, as with plain etcd");
+	else if (fail_node_files(c, e) < 0)
 		return -1;
 	return check_secrets(c, e);
 }

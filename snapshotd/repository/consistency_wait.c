@@ -181,7 +181,7 @@ void consistency_wait_pending(const struct settings *s, const char *name,
 		.s = s, .name = name, .on_finding = on_finding, .out = out,
 		.repo = REPOSITORY_INIT,
 	};
-	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	AUTO(file_wipe) struct buf password = BUF_INIT(BUF_MAX_LINE);
 	char node[256];
 
 	*out = (struct consistency_wait_result){ .err = ERR_INIT };
@@ -191,5 +191,4 @@ void consistency_wait_pending(const struct settings *s, const char *name,
 	}
 	etcd_client_free(p.client);
 	free(p.later);
-	file_wipe(&password);
 }

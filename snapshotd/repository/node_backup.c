@@ -130,7 +130,7 @@ int node_backup_read(const struct settings *s, struct node_collect *out,
 
 static void note_missing(const struct strvec *missing, struct manifest *m)
 {
-	struct buf list = BUF_INIT(MANIFEST_TEXT);
+	AUTO(buf_close) struct buf list = BUF_INIT(MANIFEST_TEXT);
 	const size_t count = missing->count;
 
 	for (size_t i = 0; i < count && i < MISSING_MAX; i++)
@@ -143,7 +143,6 @@ static void note_missing(const struct strvec *missing, struct manifest *m)
 	if (list.len > 0)
 		manifest_warn(m, "this snapshot cannot rebuild the node: it "
 		              "lacks %s", list.data);
-	buf_close(&list);
 }
 
 static void describe(const struct settings *s, const struct node_collect *c,

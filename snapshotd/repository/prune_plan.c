@@ -143,9 +143,8 @@ static int64_t confirm_alone(const struct retention_clock *c,
 
 /* Return the confirmed time, which is at most c->now. The entries must be
  * sorted by time, oldest first. Foreign and exempt ones are ignored. */
-static int64_t retention_clock_confirm(const struct retention_clock *c,
-                                       const struct retention_entry *v,
-                                       size_t n)
+static int64_t confirmed_now(const struct retention_clock *c,
+                             const struct retention_entry *v, size_t n)
 {
 	const struct retention_entry *peer = last_of_peers(c, v, n);
 	int64_t limit;
@@ -174,7 +173,7 @@ static int confirm_time(struct prune_plan *plan,
 	plan->now = clock.now;
 	if (in->trusts_clock)
 		return 0;
-	plan->now = retention_clock_confirm(&clock, plan->entries, plan->count);
+	plan->now = confirmed_now(&clock, plan->entries, plan->count);
 	for (size_t i = 0; i < plan->count; i++) {
 		struct retention_entry *r = &plan->entries[i];
 

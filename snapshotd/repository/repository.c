@@ -55,20 +55,16 @@ static int open_dir(const struct settings *s, struct store **store,
 	return e->kind == ERR_MISSING ? repository_missing(s->dir, e) : -1;
 }
 
-static int open_destination(const struct settings *s, struct store **store,
-                            struct err *e)
-{
-	struct destination p;
-
-	return destinations_find(s, s->dest, &p, e) < 0 ? -1
-	       : destination_open(store, &p, NULL, &settings_stop, e);
-}
-
 int repository_open(struct repository *r, const struct settings *s,
                     struct err *e)
 {
-	if ((s->dest != NULL ? open_destination(s, &r->store, e)
-	                     : open_dir(s, &r->store, e)) < 0)
+	struct destination p;
+
+	if (s->dest == NULL && open_dir(s, &r->store, e) < 0)
+		return -1;
+	if (s->dest != NULL &&
+	    (destinations_find(s, s->dest, &p, e) < 0 ||
+	     destination_open(&r->store, &p, NULL, &settings_stop, e) < 0))
 		return -1;
 	if (r->is_recent)
 		store_recent_limit(r->store, s->changes_ms / 1000);
@@ -107,17 +103,13 @@ const char *repository_name(const struct settings *s)
 	return s->dest != NULL ? s->dest : s->dir;
 }
 
-static const struct catalog_entry *find_previous(const struct catalog *list)
-{
-	return catalog_newest(list, CATALOG_USABLE, NULL);
-}
-
 /* Describe for take_snapshot() the newest snapshot that Lifeboat took and that
  * is neither damaged nor diverged. */
 static void describe_previous(const struct catalog *list,
                               struct take_previous *out)
 {
-	const struct catalog_entry *en = find_previous(list);
+	const struct catalog_entry *en =
+		catalog_newest(list, CATALOG_USABLE, NULL);
 
 	*out = (struct take_previous){ 0 };
 	if (en == NULL)
@@ -248,16 +240,6 @@ static void note_restored(void *arg, struct manifest *m)
 		              ERR_TEXT(&e));
 }
 
-/* Did the newest snapshot of this cluster have an earlier timeline? */
-static bool is_first_of_timeline(const struct history *b,
-                                 const struct manifest *m)
-{
-	const struct catalog_entry *en = find_previous(&b->repo->list);
-
-	return en != NULL && en->cluster_id == m->cluster_id &&
-	       timeline_precedes(en->timeline, m->timeline);
-}
-
 /* Give the snapshot its timeline. If that is a new one, mark the earlier
  * snapshots here: a restored etcd may already have passed its old revision, so
  * the revision check before the snapshot can miss the restore. */
@@ -265,10 +247,13 @@ static int stamp(void *arg, const struct take_facts *f, struct manifest *m,
                  struct err *e)
 {
 	struct history *b = arg;
+	const struct catalog_entry *previous =
+		catalog_newest(&b->repo->list, CATALOG_USABLE, NULL);
 
 	if (timeline_stamp_apply(&b->stamp, f, m, e) < 0)
 		return -1;
-	if (is_first_of_timeline(b, m))
+	if (previous != NULL && previous->cluster_id == m->cluster_id &&
+	    timeline_precedes(previous->timeline, m->timeline))
 		note_restored(b, m);
 	return 0;
 }

@@ -50,18 +50,6 @@ static bool find_by_id(const struct timelines *t, uint64_t cluster_id,
 	return true;
 }
 
-/* Only the store's files may count as another cluster. */
-static int add_own_timelines(struct timelines *t, const struct catalog *local,
-                             struct err *e)
-{
-	if (catalog_add_timelines(local, t, e) < 0)
-		return -1;
-	for (size_t i = 0; i < local->count; i++)
-		if (local->entries[i].is_former)
-			t->items[i].cluster_id = 0;
-	return 0;
-}
-
 static int read_once(const struct settings *s, struct store *store,
                      uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
                      struct err *e)
@@ -75,8 +63,13 @@ static int read_once(const struct settings *s, struct store *store,
 	/* The local snapshots come first, so their items have their indexes. */
 	if (repository_open(&local, s, e) < 0 ||
 	    catalog_read_copies(&remote, store, &local.list, e) < 0 ||
-	    add_own_timelines(&t, &local.list, e) < 0 ||
-	    catalog_timelines(&remote, &t, e) < 0)
+	    catalog_add_timelines(&local.list, &t, e) < 0)
+		return -1;
+	/* Only the store's files may count as another cluster. */
+	for (size_t i = 0; i < local.list.count; i++)
+		if (local.list.entries[i].is_former)
+			t.items[i].cluster_id = 0;
+	if (catalog_timelines(&remote, &t, e) < 0)
 		return -1;
 	own = catalog_newest(&local.list, CATALOG_USABLE, NULL);
 	if (own != NULL && (cluster_id == 0 || own->cluster_id == cluster_id))

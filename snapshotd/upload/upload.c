@@ -13,6 +13,7 @@
 #include "snapshotd/upload/upload_run.h"
 #include "util/base/log.h"
 #include "util/base/wait.h"
+#include "util/files/fd.h"
 
 enum { TWIN_S = 300, ABANDONED_S = 24 * 3600 };
 
@@ -98,32 +99,25 @@ static int copy_record(const struct upload *w, const struct catalog_entry *en,
 	return r.restored == 0 ? 0 : sidecar_restored(w->to, en->name, e);
 }
 
-static int check_allowed(const struct upload *w, const struct catalog_entry *en,
-                         struct err *e)
-{
-	int withheld = node_backup_is_withheld(w->s, w->from, en->name, e);
-
-	if (withheld <= 0)
-		return withheld;
-	w->out->withheld = true;
-	return err_set(e, ERR_REFUSED, "'%s' is not copied, because it holds "
-	               "the cluster's keys and is not encrypted; take a new "
-	               "snapshot", en->name);
-}
-
 /* Copy a local snapshot, and return 1.  Return 0 if it was deleted after the
  * listing, or if another node has uploaded an equivalent one. */
 static int copy_one(struct upload *w, const struct catalog_entry *en,
                     struct err *e)
 {
-	int fd, rc;
+	int rc = node_backup_is_withheld(w->s, w->from, en->name, e);
+	AUTO_FD int fd = -1;
 
-	if (check_allowed(w, en, e) < 0)
+	if (rc < 0)
 		return -1;
+	if (rc > 0) {
+		w->out->withheld = true;
+		return err_set(e, ERR_REFUSED, "'%s' is not copied, because it "
+		               "holds the cluster's keys and is not encrypted; "
+		               "take a new snapshot", en->name);
+	}
 	if (store_open(w->from, en->name, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	rc = write_copy(w, en, fd, e);
-	(void)close(fd);
 	if (rc < 0)
 		return err_wrap(e, "copy '%s'", en->name);
 	if (rc > 0)
