@@ -62,6 +62,18 @@ void desired_builder_etcd_cert(const struct config_node *n, char out[160])
 	(void)snprintf(out, 160, DESIRED_SSL "%s", name);
 }
 
+void desired_builder_members(const struct config *c, const char *prefix,
+                             struct strvec *flags)
+{
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
+
+	for (size_t i = 0; i < c->count; i++)
+		if ((c->nodes[i].roles & CONFIG_ETCD) != 0)
+			strvec_add(&all, "%s%s=https://%s:2380", prefix,
+			           c->nodes[i].name, c->nodes[i].internal);
+	strvec_set_list(flags, "initial-cluster", &all);
+}
+
 void desired_builder_cloud(const struct desired_builder *p,
                            struct strvec *flags)
 {

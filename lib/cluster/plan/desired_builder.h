@@ -38,6 +38,9 @@ void desired_builder_bind_prefixed(const struct desired_builder *p,
 const char *desired_builder_etcd_ca(const struct config *c);
 /* Build the path of a member's certificate, without ".pem". */
 void desired_builder_etcd_cert(const struct config_node *n, char out[160]);
+/* Set --initial-cluster to all members: "PREFIXm1=https://10.0.0.11:2380". */
+void desired_builder_members(const struct config *c, const char *prefix,
+                             struct strvec *flags);
 /* Set the cloud provider flags. */
 void desired_builder_cloud(const struct desired_builder *p,
                            struct strvec *flags);

@@ -17,22 +17,6 @@ static bool is_before(const struct desired_builder *p, unsigned minor,
 	       (v.minor < minor || (v.minor == minor && v.patch < patch));
 }
 
-/* List all members: "etcd-m1=https://10.0.0.11:2380,...". */
-static void set_members(const struct desired_builder *p, struct strvec *flags)
-{
-	struct strvec all = STRVEC_INIT;
-
-	for (size_t i = 0; i < p->c->count; i++) {
-		const struct config_node *n = &p->c->nodes[i];
-
-		if ((n->roles & CONFIG_ETCD) != 0)
-			strvec_add(&all, "etcd-%s=https://%s:2380", n->name,
-			           n->internal);
-	}
-	strvec_set_list(flags, "initial-cluster", &all);
-	strvec_clear(&all);
-}
-
 static void set_flags(const struct desired_builder *p, const char *cert,
                       const char *listen, struct strvec *f)
 {
@@ -49,7 +33,7 @@ static void set_flags(const struct desired_builder *p, const char *cert,
 		    "https://%s:2379,https://%s:4001", own, own);
 	strvec_set(f, "initial-cluster-token", "etcd-cluster-1");
 	strvec_set(f, "initial-cluster-state", "new");
-	set_members(p, f);
+	desired_builder_members(p->c, "etcd-", f);
 	strvec_set(f, "trusted-ca-file", "%s", desired_builder_etcd_ca(p->c));
 	strvec_set(f, "peer-trusted-ca-file", "%s",
 	           desired_builder_etcd_ca(p->c));

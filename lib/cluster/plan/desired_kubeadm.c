@@ -98,16 +98,9 @@ static void change_etcd(const struct desired_builder *p,
                         struct desired_container *d, struct strvec *flags)
 {
 	const char *listen = strvec_get(flags, "listen-client-urls");
-	struct strvec members = STRVEC_INIT;
 	struct version v;
 
-	for (size_t i = 0; i < p->c->count; i++)
-		if ((p->c->nodes[i].roles & CONFIG_ETCD) != 0)
-			strvec_add(&members, "%s=https://%s:2380",
-			           p->c->nodes[i].name,
-			           p->c->nodes[i].internal);
-	strvec_set_list(flags, "initial-cluster", &members);
-	strvec_clear(&members);
+	desired_builder_members(p->c, "", flags);
 	strvec_set(flags, "name", "%s", p->node->name);
 	if (listen != NULL && strstr(listen, "//0.0.0.0:") == NULL)
 		strvec_set(flags, "listen-client-urls",

@@ -97,31 +97,15 @@ static void set_serving(const struct desired_builder *p, struct strvec *flags)
 static void bind_kubelet(const struct desired_builder *p,
                          struct desired_container *d)
 {
-	static const char *const binds[] = {
-		"/var/lib/calico:/var/lib/calico:z",
-		"/etc/resolv.conf:/etc/resolv.conf",
-		"/sys:/sys:rprivate",
-	};
-	static const char *const more[] = {
-		"/var/lib/rancher:/var/lib/rancher:shared,z",
-		"/var/run:/var/run:rw,rprivate",
-		"/run:/run:rprivate",
-	};
-	static const char *const host[] = {
-		"/dev:/host/dev:rprivate",
-		"/var/log/containers:/var/log/containers:z",
-		"/var/log/pods:/var/log/pods:z",
-		"/usr:/host/usr:ro",
-		"/etc:/host/etc:ro",
-	};
 	const char *root = p->node->host.docker_root;
 	char docker[600], kubelet[512];
 
 	desired_builder_bind(p, d, "/etc/cni:/etc/cni:rw,z");
 	desired_builder_bind(p, d, "/opt/cni:/opt/cni:rw,z");
 	desired_builder_bind_prefixed(p, d, "/var/lib/cni", "/var/lib/cni:z");
-	for (size_t i = 0; i < COUNT(binds); i++)
-		desired_builder_bind(p, d, binds[i]);
+	desired_builder_bind(p, d, "/var/lib/calico:/var/lib/calico:z");
+	desired_builder_bind(p, d, "/etc/resolv.conf:/etc/resolv.conf");
+	desired_builder_bind(p, d, "/sys:/sys:rprivate");
 	if (root[0] == '\0')
 		root = "/var/lib/docker";
 	(void)snprintf(docker, sizeof(docker), "%s:%s:rw,rslave,z", root, root);
@@ -130,11 +114,16 @@ static void bind_kubelet(const struct desired_builder *p,
 	               "%.200s/var/lib/kubelet:shared,z",
 	               config_prefix(p->c));
 	desired_builder_bind_prefixed(p, d, "/var/lib/kubelet", kubelet);
-	for (size_t i = 0; i < COUNT(more); i++)
-		desired_builder_bind(p, d, more[i]);
+	desired_builder_bind(p, d,
+	                     "/var/lib/rancher:/var/lib/rancher:shared,z");
+	desired_builder_bind(p, d, "/var/run:/var/run:rw,rprivate");
+	desired_builder_bind(p, d, "/run:/run:rprivate");
 	desired_builder_bind_prefixed(p, d, "/etc/ceph", "/etc/ceph");
-	for (size_t i = 0; i < COUNT(host); i++)
-		desired_builder_bind(p, d, host[i]);
+	desired_builder_bind(p, d, "/dev:/host/dev:rprivate");
+	desired_builder_bind(p, d, "/var/log/containers:/var/log/containers:z");
+	desired_builder_bind(p, d, "/var/log/pods:/var/log/pods:z");
+	desired_builder_bind(p, d, "/usr:/host/usr:ro");
+	desired_builder_bind(p, d, "/etc:/host/etc:ro");
 	if (config_prefix(p->c)[0] != '\0')
 		desired_builder_bind(p, d, "/var/lib/kubelet/volumeplugins:"
 		                     "/var/lib/kubelet/volumeplugins:shared,z");
