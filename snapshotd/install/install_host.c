@@ -66,22 +66,12 @@ static int check_other_daemon(const struct install_host *in, struct err *e)
 	                "its state");
 }
 
-static int count_members(const struct settings *s, size_t *out, struct err *e)
-{
-	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
-	struct etcd_client *c = settings_connect(s, e);
-	const int rc = c == NULL ? -1
-	               : etcd_cluster_list(c, ETCD_CLIENT_ANY, false, &all, e);
-
-	*out = all.count;
-	etcd_client_free(c);
-	return rc;
-}
-
 static int check_etcd(struct install_host *in, struct err *e)
 {
 	struct install_flags *f = in->f;
 	struct settings *s = &f->settings;
+	AUTO(etcd_cluster_clear) struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	AUTO_ETCD_CLIENT struct etcd_client *c = NULL;
 	struct etcd_maintenance_status status;
 
 	/* The service does not inherit the variable. */
@@ -100,8 +90,11 @@ static int check_etcd(struct install_host *in, struct err *e)
 		return err_hint(e, "run the command on an etcd host, or give "
 		                "--endpoints, --cacert, --cert and --key");
 	}
-	if (count_members(s, &in->members, e) < 0)
+	c = settings_connect(s, e);
+	if (c == NULL ||
+	    etcd_cluster_list(c, ETCD_CLIENT_ANY, false, &all, e) < 0)
 		return -1;
+	in->members = all.count;
 	if (f->is_request && f->dry_run)
 		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64
 		             DAEMON_REQUEST_MEMBERS "%zu\n", status.cluster_id,

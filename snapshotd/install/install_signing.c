@@ -110,16 +110,6 @@ static int note_hosts(struct survey *v, struct fleet *hosts, struct err *e)
 
 /* ---- the decision ---- */
 
-/* Backups that an earlier key has signed stay usable. */
-static int add_named(struct age_keys *signers, const struct install_input *in,
-                     const struct install_flags *f, struct err *e)
-{
-	if (age_signer_add_named(signers, f->identity, e) < 0)
-		return -1;
-	return in->request.new_key ? 0
-	       : age_signer_add_named(signers, f->key_file, e);
-}
-
 /* Returns 1 if the hosts are to sign with `v->key`, and 0 if they do not. */
 static int choose_key(struct survey *v, const struct install_flags *f,
                       bool is_new, struct err *e)
@@ -159,7 +149,11 @@ int install_signing_decide(struct install_input *in,
 	r->stops_signing = f->sign == INSTALL_SIGNING_OFF;
 	if (r->stops_signing)
 		return 0;
-	if (note_hosts(&v, hosts, e) < 0 || add_named(&v.signers, in, f, e) < 0)
+	/* Backups that an earlier key has signed stay usable. */
+	if (note_hosts(&v, hosts, e) < 0 ||
+	    age_signer_add_named(&v.signers, f->identity, e) < 0 ||
+	    (!r->new_key &&
+	     age_signer_add_named(&v.signers, f->key_file, e) < 0))
 		return -1;
 	encrypts = r->recipients.len > 0 || !v.has_plaintext;
 	rc = choose_key(&v, f, encrypts && has_all && !v.is_in_use, e);
