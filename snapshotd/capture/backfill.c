@@ -9,12 +9,6 @@
 
 /* ---- loading the database ---- */
 
-static int check_stop(struct err *e)
-{
-	return settings_stop == 0 ? 0
-	       : err_set(e, ERR_STOPPED, "stopped by a signal");
-}
-
 static int on_size(void *arg, uint64_t bytes, struct err *e)
 {
 	struct backfill *b = arg;
@@ -32,7 +26,7 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 {
 	struct backfill *b = arg;
 
-	if (check_stop(e) < 0 ||
+	if (settings_check_stop(e) < 0 ||
 	    tempfile_write(&b->file, b->loaded, data, len, e) < 0)
 		return -1;
 	digest_update(&b->digest, data, len);
@@ -127,7 +121,8 @@ int backfill_rows(struct backfill *b, uint64_t from, uint64_t until,
 	    tree_seek(&c, &b->tree, &bucket, key, len, e) < 0)
 		return -1;
 	for (;;) {
-		if (check_stop(e) < 0 || tree_next(&c, &it, &found, e) < 0 ||
+		if (settings_check_stop(e) < 0 ||
+		    tree_next(&c, &it, &found, e) < 0 ||
 		    (found && keyspace_row(&row, &it, e) < 0))
 			return -1;
 		if (!found || row.at.main > until)

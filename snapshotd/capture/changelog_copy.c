@@ -189,8 +189,8 @@ static int send_rest(struct changelog_copy_target *t, struct changelog_copy *f,
 			return -1;
 		f->sent += b.len;
 		f->in_pieces = store_uses_segments(t->to);
-		if (settings_stop != 0 && f->sent < size)
-			return err_set(e, ERR_STOPPED, "stopped by a signal");
+		if (f->sent < size && settings_check_stop(e) < 0)
+			return -1;
 	}
 	return 0;
 }

@@ -309,6 +309,13 @@ static void on_stop(int sig)
 	settings_stop = 1;
 }
 
+int settings_check_stop(struct err *e)
+{
+	if (settings_stop != 0)
+		return err_set(e, ERR_STOPPED, "stopped by a signal");
+	return 0;
+}
+
 static void set_signals(void)
 {
 	const struct sigaction stop = { .sa_handler = on_stop };

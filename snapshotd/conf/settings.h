@@ -102,6 +102,8 @@ extern const struct cli_group settings_group, settings_connection,
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */
 extern volatile sig_atomic_t settings_stop;
+/* Fail with ERR_STOPPED if that flag is set. */
+int settings_check_stop(struct err *e) MUST_USE;
 
 /* Does `recipients` name any key? */
 bool settings_encrypts(const struct settings *s);

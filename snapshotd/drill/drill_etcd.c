@@ -96,8 +96,8 @@ static int build(void *arg, struct etcd_digest *out, struct err *e)
 	if (proc_start_self(&l->proc, argv, e) < 0)
 		return -1;
 	while (!proc_exited(&l->proc)) {
-		if (settings_stop != 0)
-			return err_set(e, ERR_STOPPED, "stopped by a signal");
+		if (settings_check_stop(e) < 0)
+			return -1;
 		if (wait_left(&deadline) == 0)
 			return err_set(e, ERR_SYS, "building the data "
 			               "directory timed out");
@@ -132,8 +132,8 @@ static int read_digest(void *arg, uint64_t revision, struct etcd_digest *out,
 	const struct local *l = arg;
 	const int rc = etcd_digest_read(l->client, revision, 0, out, e);
 
-	if (rc < 0 && settings_stop != 0)
-		return err_set(e, ERR_STOPPED, "stopped by a signal");
+	if (rc < 0 && settings_check_stop(e) < 0)
+		return -1;
 	return rc;
 }
 

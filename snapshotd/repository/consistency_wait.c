@@ -158,10 +158,8 @@ static int run(struct waiter *p, int64_t wait_ms, struct err *e)
 	if (check_all(p, NULL, e) < 0)
 		return -1;
 	while (found(p->out) == 0 && p->out->waiting > 0) {
-		if (step(p, e) < 0)
+		if (step(p, e) < 0 || settings_check_stop(e) < 0)
 			return -1;
-		if (settings_stop != 0)
-			return err_set(e, ERR_STOPPED, "stopped by a signal");
 		if (wait_left(&w) == 0)
 			break;
 		wait_report("etcd's next compaction", w.since_ms);

@@ -20,9 +20,7 @@ static int compare_block(int original, uint64_t at, const char *data,
 			return err_sys(e, "cannot read the original");
 		*same = (size_t)got == n && memcmp(own, data + done, n) == 0;
 	}
-	if (settings_stop != 0)
-		return err_set(e, ERR_STOPPED, "stopped by a signal");
-	return 0;
+	return settings_check_stop(e);
 }
 
 static int compare_remote(struct store *s, const char *name, int original,
