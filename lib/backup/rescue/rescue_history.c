@@ -443,6 +443,7 @@ static int open_part(struct part *p, const struct rescue *r,
 	*o = (struct rescue_options){
 		.paths = p->paths, .stored = p->stored,
 		.identity = all->identity, .relative_to = all->relative_to,
+		.is_authenticated = all->is_authenticated,
 	};
 	for (size_t i = 0; i < all->path_count; i++)
 		if (h->has_argument[i])
