@@ -117,7 +117,9 @@ block_api() { # -I|-D ADDRESS
 
 	refuses 4 'has no node files' restore rebuild ./bare.age "${identity[@]}" --ssh w2
 	back_up_another_cluster
-	refuses 4 --timeline "${rebuild[@]}" --ssh w2
+	refuses 4 --timeline "${rebuild[@]}" --ssh w2 --accept-unsigned
+	expect 0 "${rebuild[@]}" --ssh w2 --dry-run
+	[[ $output == *'unknown writer is ignored'*-other-* ]]
 	rm -r minio/data/backups/prod/*-other-*
 	age-keygen -o wrong.key
 	refuses 4 key "${rebuild[@]::5}" --identity wrong.key --ssh w2
