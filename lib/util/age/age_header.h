@@ -38,11 +38,12 @@ int age_header_note(const char *text, size_t len, const char *name,
 /* Return the length of the header at the start of `text`, or 0 if it is
  * incomplete or not an age header. */
 size_t age_header_length(const char *text, size_t len);
+/* Reads up to `size` bytes, and 0 bytes at the end of the file. */
+typedef int (*age_header_input)(void *arg, void *to, size_t size,
+                                size_t *out_len, struct err *e);
 /* Read into the empty `head`, in small steps, until it contains the whole
  * header. Set `*out_len` to the header's length; any bytes after that are
  * payload. The length is 0 if the file is truncated or not an age file. */
-typedef int (*age_header_input)(void *arg, void *to, size_t size,
-                                size_t *out_len, struct err *e);
 int age_header_fetch(struct buf *head, age_header_input read, void *arg,
                      size_t *out_len, struct err *e) MUST_USE;
 /* Unwrap the file key. Fails with ERR_CORRUPT if the header is invalid or was
