@@ -302,7 +302,7 @@ int recovery_rescue_new(struct recovery_rescue **out, struct recovery *r,
 	x->count = count;
 	x->backup_revision = backup_revision;
 	x->newest_cluster_id = cluster_id;
-	if (socket_dir_open(&x->links, e) < 0)
+	if (temp_dir_open(&x->links, e) < 0)
 		return -1;
 	progress_start_brief(&x->bar, 2, "fetch", 0, false);
 	rc = fleet_all(&r->session.fleet, CONFIG_ETCD, copy_member, x, e);
@@ -402,6 +402,6 @@ void recovery_rescue_free(struct recovery_rescue *x)
 	free(x->histories);
 	member_copy_close(&x->backups);
 	strvec_clear(&x->backup_paths);
-	socket_dir_close(&x->links);
+	temp_dir_close(&x->links);
 	free(x);
 }

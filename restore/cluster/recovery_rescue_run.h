@@ -4,7 +4,7 @@
 #include "backup/rescue/rescue.h"
 #include "restore/cluster/member_copy.h"
 #include "restore/cluster/recovery_rescue.h"
-#include "util/files/socket_dir.h"
+#include "util/files/temp_dir.h"
 
 struct member_files {
 	struct member_copy copy;
@@ -31,7 +31,7 @@ struct attempt {
 
 struct recovery_rescue {
 	struct recovery *r;
-	struct socket_dir links;        /* has the directories of the copies */
+	struct temp_dir links;          /* has the directories of the copies */
 	struct progress bar;
 	struct member_copy backups;
 	struct strvec backup_paths;

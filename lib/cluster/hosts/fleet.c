@@ -13,7 +13,7 @@ static int make_dirs(struct fleet *f, struct err *e)
 {
 	const char *run_id;
 
-	if (socket_dir_open(&f->dir, e) < 0)
+	if (temp_dir_open(&f->dir, e) < 0)
 		return -1;
 	run_id = strrchr(f->dir.path, '.') + 1;
 	for (size_t i = 0; i < f->count; i++) {
@@ -41,7 +41,7 @@ int fleet_open(struct fleet *f, const struct config *c,
 {
 	*f = (struct fleet){
 		.c = c, .options = *o, .count = c->count,
-		.dir = SOCKET_DIR_INIT,
+		.dir = TEMP_DIR_INIT,
 	};
 	wait_set_default_factor((unsigned)config_number(c, "patience"));
 	f->hosts = calloc(c->count + 1, sizeof(*f->hosts));
@@ -79,7 +79,7 @@ void fleet_close(struct fleet *f)
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++)
 		ssh_close(&f->hosts[i].ssh);
 	free(f->hosts);
-	socket_dir_close(&f->dir);
+	temp_dir_close(&f->dir);
 	*f = (struct fleet)FLEET_INIT;
 }
 

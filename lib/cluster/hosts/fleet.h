@@ -10,7 +10,7 @@
 #include "cluster/hosts/service_manager.h"
 #include "cluster/hosts/ssh.h"
 #include "cluster/hosts/transport.h"
-#include "util/files/socket_dir.h"
+#include "util/files/temp_dir.h"
 #include "util/formats/json.h"
 
 /* The SSH tunnels to each host. The socket in `dir` is named by this number. */
@@ -65,9 +65,9 @@ struct fleet {
 	struct fleet_options options;
 	struct fleet_host *hosts;
 	size_t count;
-	struct socket_dir dir;          /* parent of the socket directories */
+	struct temp_dir dir;            /* parent of the socket directories */
 };
-#define FLEET_INIT { .dir = SOCKET_DIR_INIT }
+#define FLEET_INIT { .dir = TEMP_DIR_INIT }
 
 /* Connect to all nodes. Fails only if the local setup fails; check `up` and
  * `err` of each host. Release with fleet_close(). */

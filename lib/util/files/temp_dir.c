@@ -4,7 +4,10 @@
 #include <dirent.h>
 #include <sys/file.h>
 
+#include "util/base/env.h"
 #include "util/files/atomic_dir.h"
+
+#define SOCKETS "lifeboat-sockets."
 
 enum { TRIES = 10 };
 
@@ -71,4 +74,31 @@ int temp_dir_create(const char *parent, const char *prefix, char *out_path,
 	}
 	return err_set(e, ERR_SYS, "cannot lock a temporary directory in '%s'",
 	               parent);
+}
+
+/* Use $TMPDIR only if it is short enough for a socket address, and has no
+ * characters that ssh would interpret, such as ':' and '%'. */
+static const char *find_parent(size_t size)
+{
+	const char *dir = env_get("TMPDIR");
+
+	if (dir == NULL || dir[0] != '/' ||
+	    strlen(dir) + sizeof("/" SOCKETS "XXXXXX") > size ||
+	    strpbrk(dir, ":%$[]\\\"' \t\n") != NULL)
+		return "/tmp";
+	return dir;
+}
+
+int temp_dir_open(struct temp_dir *t, struct err *e)
+{
+	t->fd = temp_dir_create(find_parent(sizeof(t->path)), SOCKETS, t->path,
+	                        sizeof(t->path), e);
+	return t->fd >= 0 ? 0 : -1;
+}
+
+void temp_dir_close(struct temp_dir *t)
+{
+	if (t->fd >= 0)
+		temp_dir_remove(t->fd, t->path);
+	*t = (struct temp_dir)TEMP_DIR_INIT;
 }

@@ -1,4 +1,4 @@
-/* socket_dir_test.c - tests temporary socket directories. */
+/* temp_dir_test.c - tests temporary socket directories. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,9 +11,9 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "util/files/socket_dir.h"
+#include "util/files/temp_dir.h"
 
-static void put(const struct socket_dir *t, const char *name)
+static void put(const struct temp_dir *t, const char *name)
 {
 	char path[sizeof(t->path) + 16];
 	FILE *f;
@@ -26,29 +26,29 @@ static void put(const struct socket_dir *t, const char *name)
 
 static void close_removes_the_contents(void **state)
 {
-	struct socket_dir t, other;
+	struct temp_dir t, other;
 	struct err e = ERR_INIT;
 	struct stat st;
 	char path[sizeof(t.path)];
 
 	(void)state;
-	assert_int_equal(socket_dir_open(&t, &e), 0);
+	assert_int_equal(temp_dir_open(&t, &e), 0);
 	assert_int_equal(stat(t.path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0700);
 	put(&t, "file");
-	assert_int_equal(socket_dir_open(&other, &e), 0);
+	assert_int_equal(temp_dir_open(&other, &e), 0);
 	assert_int_equal(access(t.path, F_OK), 0);
 	assert_string_not_equal(t.path, other.path);
-	socket_dir_close(&other);
+	temp_dir_close(&other);
 	(void)strcpy(path, t.path);
-	socket_dir_close(&t);
+	temp_dir_close(&t);
 	assert_int_equal(access(path, F_OK), -1);
-	socket_dir_close(&t);
+	temp_dir_close(&t);
 }
 
 static void next_run_removes_leftovers(void **state)
 {
-	struct socket_dir t = { .path = "" };
+	struct temp_dir t = { .path = "" };
 	struct err e = ERR_INIT;
 	char path[sizeof(t.path)] = "";
 	int ends[2];
@@ -58,16 +58,16 @@ static void next_run_removes_leftovers(void **state)
 	assert_int_equal(pipe(ends), 0);
 	pid = fork();
 	if (pid == 0) {
-		if (socket_dir_open(&t, &e) == 0)
+		if (temp_dir_open(&t, &e) == 0)
 			(void)!write(ends[1], t.path, sizeof(t.path));
 		_exit(0);               /* as if it had been killed */
 	}
 	assert_int_equal(waitpid(pid, NULL, 0), pid);
 	assert_int_equal(read(ends[0], path, sizeof(path)), sizeof(path));
 	assert_int_equal(access(path, F_OK), 0);
-	assert_int_equal(socket_dir_open(&t, &e), 0);
+	assert_int_equal(temp_dir_open(&t, &e), 0);
 	assert_int_equal(access(path, F_OK), -1);
-	socket_dir_close(&t);
+	temp_dir_close(&t);
 	(void)close(ends[0]);
 	(void)close(ends[1]);
 }
@@ -75,19 +75,19 @@ static void next_run_removes_leftovers(void **state)
 static void expect_below(const char *variable, const char *parent)
 {
 	struct err e = ERR_INIT;
-	struct socket_dir t;
+	struct temp_dir t;
 
 	assert_int_equal(setenv("TMPDIR", variable, 1), 0);
-	assert_int_equal(socket_dir_open(&t, &e), 0);
+	assert_int_equal(temp_dir_open(&t, &e), 0);
 	assert_int_equal(strrchr(t.path, '/') - t.path, strlen(parent));
 	assert_memory_equal(t.path, parent, strlen(parent));
-	socket_dir_close(&t);
+	temp_dir_close(&t);
 	assert_int_equal(unsetenv("TMPDIR"), 0);
 }
 
 static void tmpdir_is_used_if_sockets_fit(void **state)
 {
-	char dir[] = "/tmp/socket_dir_test.XXXXXX", users[64];
+	char dir[] = "/tmp/temp_dir_test.XXXXXX", users[64];
 
 	(void)state;
 	assert_non_null(mkdtemp(dir));
