@@ -3,7 +3,6 @@
 
 #include "backup/auth/aws_role.h"
 #include "backup/store/bucket_protocol.h"
-#include "backup/store/s3_endpoint_rewrite.h"
 #include "backup/store/s3_errors.h"
 #include "util/base/base64.h"
 #include "util/base/clock.h"
@@ -375,6 +374,48 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 }
 
 /* ---- retries ---- */
+
+static bool can_be_host(const char *region)
+{
+	size_t n = strlen(region);
+
+	return n > 0 && strspn(region, "abcdefghijklmnopqrstuvwxyz"
+	                       "0123456789-") == n;
+}
+
+/* Find the region in an endpoint: between dots, or after the legacy "s3-". */
+static char *find_region(char *endpoint, const char *region)
+{
+	size_t n = strlen(region);
+
+	for (char *at = strstr(endpoint, region); n > 0 && at != NULL;
+	     at = strstr(at + 1, region))
+		if (at != endpoint && strchr(".-", at[-1]) != NULL &&
+		    at[n] == '.')
+			return at;
+	return NULL;
+}
+
+bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                         const char *region)
+{
+	char rest[300];
+	char *at = find_region(endpoint, old);
+
+	if (!can_be_host(region) || (at != NULL && strcmp(old, region) == 0))
+		return false;
+	if (at != NULL) {
+		STR_COPY(rest, at + strlen(old));
+	} else if (str_has_prefix(endpoint, "s3.amazonaws.com")) {
+		at = endpoint + strlen("s3.");
+		(void)snprintf(rest, sizeof(rest), ".%s", at);
+	} else {
+		return false;
+	}
+	(void)snprintf(at, size - (size_t)(at - endpoint), "%s%s", region,
+	               rest);
+	return true;
+}
 
 /* Switch to the region that the server named. Returns false if nothing
  * changed. */

@@ -78,3 +78,10 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e) MUST_USE;
 /* Send up to S3_PARALLEL requests at once, each of which has an `out`. There
  * are no retries and no errors: use s3_call() for those that do not succeed. */
 void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n);
+
+/* Replace the region `old` with `region` in an endpoint such as
+ * "s3.us-1.example.org:443", or insert it into the global AWS endpoint. Returns
+ * false, with the endpoint unchanged, if neither applies or the region is not
+ * valid in a host name. */
+bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                         const char *region);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "backup/store/s3_endpoint_rewrite.h"
+#include "backup/store/s3.h"
 #include "util/base/macro.h"
 
 static void expect(const char *endpoint, const char *region, const char *moved)
