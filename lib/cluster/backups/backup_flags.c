@@ -7,8 +7,8 @@
 #include "cluster/certs/state_file.h"
 #include "cluster/unmanaged/unmanaged.h"
 #include "util/base/clock.h"
+#include "util/base/interrupt.h"
 #include "util/formats/yaml.h"
-#include "util/process/interrupt_scope.h"
 
 static const struct cli_opt opts[] = {
 	{ .name = "config", CLI_PATH_FIELD(backup_flags, config), .letter = 'c',

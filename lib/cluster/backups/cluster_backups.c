@@ -5,7 +5,7 @@
 #include "cluster/backups/host_store.h"
 #include "cluster/plan/node_files_s3.h"
 #include "cluster/unmanaged/profile.h"
-#include "util/process/interrupt_scope.h"
+#include "util/base/interrupt.h"
 
 /* Snapshots that are this many seconds apart count as equally recent, because
  * hosts may start them at different times. */

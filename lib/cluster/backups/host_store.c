@@ -7,11 +7,11 @@
 #include "cluster/backups/download.h"
 #include "cluster/backups/host_listing.h"
 #include "cluster/hosts/agent.h"
+#include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"
 #include "util/formats/json_lookup.h"
-#include "util/process/interrupt_scope.h"
 
 struct host_store {
 	struct store s;                 /* must be first, for casts */

@@ -16,6 +16,19 @@ int interrupt_check(struct err *e) MUST_USE;
  * was caught. */
 void interrupt_end(void);
 
+/* Catches the signals during one operation that has to clean up, in a command
+ * that they otherwise terminate. */
+struct interrupt_scope {
+	struct sigaction on_int, on_term;
+};
+/* `stop` is the flag that the operation polls.  The handlers change only if it
+ * is interrupt_flag(). */
+void interrupt_scope_begin(struct interrupt_scope *s,
+                           const volatile sig_atomic_t *stop);
+/* Restore the handlers.  Returns `rc`, or fails with ERR_STOPPED. */
+int interrupt_scope_end(const struct interrupt_scope *s, int rc,
+                        struct err *e) MUST_USE;
+
 /* For programs that need no cleanup: print a message in the name of `program`
  * before SIGINT or SIGTERM terminates it. Ignored signals stay ignored. */
 void interrupt_report(const char *program);
