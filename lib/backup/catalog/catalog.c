@@ -382,6 +382,17 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
 	                where);
 }
 
+const struct catalog_entry *catalog_choose_usable(const struct catalog *c,
+                                                  const char *name)
+{
+	struct err ignored = ERR_INIT;  /* callers report an earlier failure */
+	const struct catalog_entry *en;
+
+	if (catalog_choose_to_read(c, name, "", &en, &ignored) < 0)
+		return NULL;
+	return catalog_is_usable(en) ? en : NULL;
+}
+
 bool catalog_is_usable(const struct catalog_entry *en)
 {
 	return catalog_is_snapshot(en) && !en->excluded &&

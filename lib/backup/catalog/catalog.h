@@ -139,6 +139,9 @@ const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e) MUST_USE;
+/* Return the same entry if it is usable, or else NULL. */
+const struct catalog_entry *catalog_choose_usable(const struct catalog *c,
+                                                  const char *name);
 /* Add one item for each entry to the empty `t`, in the same order.  `c` must
  * outlive `t`. */
 int catalog_add_timelines(const struct catalog *c, struct timelines *t,

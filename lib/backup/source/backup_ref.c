@@ -120,13 +120,7 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 /* Find the file that `ref` selects now, or return NULL. */
 static const struct catalog_entry *find_next(const struct backup_ref *ref)
 {
-	struct err none = ERR_INIT;     /* the caller reports the first error */
-	const struct catalog_entry *en;
-
-	if (catalog_choose_to_read(&ref->set->snapshots, ref->name, "", &en,
-	                           &none) < 0 || !catalog_is_usable(en))
-		return NULL;
-	return en;
+	return catalog_choose_usable(&ref->set->snapshots, ref->name);
 }
 
 /* Hosts may have different snapshots under one name. */

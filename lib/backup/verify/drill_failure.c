@@ -22,11 +22,6 @@ void drill_failure_set(struct drill_failure *f, const char *name,
 const struct catalog_entry *
 drill_failure_next(struct catalog *all, const struct catalog_entry *failed)
 {
-	struct err none = ERR_INIT;     /* the first failure is reported */
-	const struct catalog_entry *en;
-
 	all->entries[failed - all->entries].excluded = true;
-	if (catalog_choose_to_read(all, NULL, "", &en, &none) < 0)
-		return NULL;
-	return catalog_is_usable(en) ? en : NULL;
+	return catalog_choose_usable(all, NULL);
 }
