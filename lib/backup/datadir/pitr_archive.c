@@ -1,7 +1,7 @@
 /* pitr_archive.c - pack a replayed database for sending it to the hosts. */
-#include "backup/datadir/pitr_archive.h"
 
 #include "backup/archive/zstd_stream.h"
+#include "backup/datadir/pitr_run.h"
 #include "util/files/outfile.h"
 #include "util/files/tempfile.h"
 #include "util/pack/tarball.h"

@@ -3,7 +3,6 @@
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/replay.h"
 #include "backup/datadir/database_rewrite.h"
-#include "backup/datadir/pitr_archive.h"
 #include "backup/datadir/pitr_run.h"
 
 int pitr_replay_load(struct pitr_run *j, struct err *e)

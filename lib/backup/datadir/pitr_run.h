@@ -29,6 +29,12 @@ int pitr_replay_load(struct pitr_run *j, struct err *e) MUST_USE;
 /* Apply the path to it.  May return RECOVERY_FAULTS_AGAIN. */
 int pitr_replay_run(struct pitr_run *j, struct err *e) MUST_USE;
 
+/* pitr_archive.c: write an anonymous .tar.zst file with the borrowed database
+ * `db`, and the cluster state in `parts`, the base snapshot's entries by role.
+ * It has no manifest, because the snapshot's describes another database. */
+int pitr_archive_make(const struct buf parts[TAR_ENTRY_OTHER], int db,
+                      int *out_fd, struct err *e) MUST_USE;
+
 /* pitr_report.c: name the files that were chosen and passed over. */
 void pitr_report_source(struct pitr_run *j);
 /* Show the revision that a replay has reached, and any doubts about it. */

@@ -13,7 +13,7 @@
 
 #include "backup/archive/archive_in.h"
 #include "backup/datadir/pitr.h"
-#include "backup/datadir/pitr_archive.h"
+#include "backup/datadir/pitr_run.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
