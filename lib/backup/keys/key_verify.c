@@ -81,10 +81,9 @@ int key_verify_run(int fd, struct recovery_points *points,
                    const struct catalog_entry *en, struct verify_report *r,
                    struct err *e)
 {
-	struct key_set keys;
+	AUTO(key_set_clear) struct key_set keys = { .source = "" };
 	struct key_check c = { .keys = &keys };
 	const char *log_error = NULL;
-	int rc = 0;
 
 	if (!r->has_database) {
 		(void)snprintf(r->keys.note, sizeof(r->keys.note),
@@ -92,15 +91,15 @@ int key_verify_run(int fd, struct recovery_points *points,
 		return 0;
 	}
 	key_set_from_snapshot(&keys, r->parts);
-	if (key_check_is_needed(&keys, &r->sum))
-		rc = check_database(&c, fd, e);
-	if (rc == 0 && en != NULL && check_changes(&c, points, en, e) < 0) {
+	if (key_check_is_needed(&keys, &r->sum) &&
+	    check_database(&c, fd, e) < 0)
+		return -1;
+	if (en != NULL && check_changes(&c, points, en, e) < 0) {
 		err_join_hints(e);
+		if (e->kind == ERR_STOPPED)
+			return -1;
 		log_error = e->text;
-		rc = e->kind == ERR_STOPPED ? -1 : 0;
 	}
-	if (rc == 0)
-		report(&c, log_error, &r->keys);
-	key_set_clear(&keys);
-	return rc;
+	report(&c, log_error, &r->keys);
+	return 0;
 }

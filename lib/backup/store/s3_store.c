@@ -83,18 +83,18 @@ static int read_next(struct store *s, const char *name, struct store_reader *r,
 static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
-	struct store_reader r = STORE_READER_INIT;
-	struct tempfile t;
-	int rc = tempfile_open(&t, tempfile_dir(), e);
+	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
+	AUTO(store_reader_close) struct store_reader r = STORE_READER_INIT;
 
-	while (rc == 0 && (rc = read_next(s, name, &r, e)) == 0) {
-		rc = tempfile_write(&t, r.at - r.block.len, r.block.data,
-		                    r.block.len, e);
-		if (r.at == r.size)
-			break;
-	}
-	store_reader_close(&r);
-	return tempfile_keep(&t, rc, out_fd, e);
+	if (tempfile_open(&t, tempfile_dir(), e) < 0)
+		return -1;
+	do {
+		if (read_next(s, name, &r, e) < 0 ||
+		    tempfile_write(&t, r.at - r.block.len, r.block.data,
+		                   r.block.len, e) < 0)
+			return -1;
+	} while (r.at != r.size);
+	return tempfile_keep(&t, 0, out_fd, e);
 }
 
 static int range(struct store *s, const char *path, uint64_t from, uint64_t to,

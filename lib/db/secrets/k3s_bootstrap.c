@@ -2,6 +2,7 @@
 #include "db/secrets/k3s_bootstrap.h"
 
 #include "db/secrets/secret_decrypt.h"
+#include "util/age/age_crypt.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 #include "util/base/utf8.h"
@@ -138,22 +139,19 @@ int k3s_bootstrap_decrypt(const char *password, const void *value, size_t len,
 {
 	const char *colon = memchr(value, ':', len < SALT_MAX ? len : SALT_MAX);
 	AUTO(buf_close) struct buf sealed = BUF_INIT(BUF_MAX_RPC);
-	unsigned char key[AES_KEY];
+	AUTO_KEY unsigned char key[AES_KEY] = { 0 };
 	size_t salt_len;
-	int rc;
 
 	if (colon == NULL)
 		return invalid("it has no salt", e);
 	salt_len = (size_t)(colon - (const char *)value);
-	rc = decode(colon + 1, len - salt_len - 1, &sealed, e);
-	if (rc == 0 && !secret_decrypt_derive(password, value, salt_len,
-	                                      ITERATIONS, key, sizeof(key)))
-		rc = err_set(e, ERR_SYS, "cannot decrypt the bootstrap data: "
-		             "OpenSSL refuses PBKDF2 with SHA-1");
-	if (rc == 0)
-		rc = unseal(key, &sealed, plain, e);
-	explicit_bzero(key, sizeof(key));
-	return rc;
+	if (decode(colon + 1, len - salt_len - 1, &sealed, e) < 0)
+		return -1;
+	if (!secret_decrypt_derive(password, value, salt_len, ITERATIONS, key,
+	                           sizeof(key)))
+		return err_set(e, ERR_SYS, "cannot decrypt the bootstrap data: "
+		               "OpenSSL refuses PBKDF2 with SHA-1");
+	return unseal(key, &sealed, plain, e);
 }
 
 int k3s_bootstrap_file(const struct buf *plain, const char *name,
