@@ -20,18 +20,6 @@ static size_t search(const struct mem_bucket *s, const void *key, size_t len)
 	                          &(struct page_key){ key, len }, is_before);
 }
 
-static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
-                   struct err *e)
-{
-	if (key_len == 0 || key_len > PAGE_KEY_MAX ||
-	    value_len > MEM_BUCKET_BYTES_MAX ||
-	    s->bytes + key_len + value_len > MEM_BUCKET_BYTES_MAX)
-		return err_set(e, ERR_LIMIT,
-		               "a metadata bucket is larger than %d bytes",
-		               MEM_BUCKET_BYTES_MAX);
-	return ARRAY_RESERVE(s->items, s->n, s->cap, e);
-}
-
 int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
                    const void *value, size_t value_len, struct err *e)
 {
@@ -39,7 +27,13 @@ int mem_bucket_put(struct mem_bucket *s, const void *key, size_t key_len,
 	                              .value_len = (uint32_t)value_len };
 	size_t at;
 
-	if (reserve(s, key_len, value_len, e) < 0)
+	if (key_len == 0 || key_len > PAGE_KEY_MAX ||
+	    value_len > MEM_BUCKET_BYTES_MAX ||
+	    s->bytes + key_len + value_len > MEM_BUCKET_BYTES_MAX)
+		return err_set(e, ERR_LIMIT,
+		               "a metadata bucket is larger than %d bytes",
+		               MEM_BUCKET_BYTES_MAX);
+	if (ARRAY_RESERVE(s->items, s->n, s->cap, e) < 0)
 		return -1;
 	it.key = malloc(key_len + value_len);
 	if (it.key == NULL)

@@ -60,20 +60,14 @@ int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
 	return 0;
 }
 
-static int try_promote(struct etcd_client *c, uint64_t id, struct err *e)
-{
-	if (etcd_cluster_promote(c, id, e) == 0)
-		return 0;
-	return etcd_client_fault(c) == ETCD_FAULT_NOT_A_LEARNER ? 0 : -1;
-}
-
 int etcd_membership_promote(struct etcd_client *const *c, uint64_t id,
                             etcd_membership_hook before_retry, void *arg,
                             struct err *e)
 {
 	struct wait w = wait_begin(WAIT_MEMBERS);
 
-	while (try_promote(*c, id, e) < 0)
+	while (etcd_cluster_promote(*c, id, e) < 0 &&
+	       etcd_client_fault(*c) != ETCD_FAULT_NOT_A_LEARNER)
 		if (!retry(*c, &w, e) || before_retry(arg, e) < 0)
 			return -1;
 	return 0;

@@ -34,12 +34,6 @@ static void append(struct buf *b, const char *text)
 	}
 }
 
-static void code_block(const char *text, struct buf *b)
-{
-	if (text != NULL)
-		buf_printf(b, "```sh\n%s\n```\n\n", text);
-}
-
 /* Append the cells for an option's default and description. */
 static void option_cells(const struct cli_opt *o, struct buf *b)
 {
@@ -76,7 +70,8 @@ static void command(const struct cli_program *p, const struct cli_cmd *c,
 	const char *header = "\n| Option | Default | Description |\n|-|-|-|\n";
 
 	buf_printf(b, "\n## %s %s\n\n", p->name, c->name);
-	code_block(c->example, b);
+	if (c->example != NULL)
+		buf_printf(b, "```sh\n%s\n```\n\n", c->example);
 	buf_printf(b, "Usage: `%s %s [OPTION...]%s%s`\n\n", p->name, c->name,
 	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);

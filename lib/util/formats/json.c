@@ -381,7 +381,8 @@ const struct json *json_find(const struct json *j, const char *path)
 	return json_is_null(in(j)) ? NULL : j;
 }
 
-static const char *kind_of(const struct json *j)
+static int type_error(const struct json *j, const char *path, const char *want,
+                      struct err *e)
 {
 	static const char *const kinds[] = {
 		[JSON_OBJECT] = "an object", [JSON_ARRAY] = "a list",
@@ -390,14 +391,8 @@ static const char *kind_of(const struct json *j)
 		[JSON_TRUE] = "true or false", [JSON_FALSE] = "true or false",
 	};
 
-	return kinds[json_typeof(in(j))];
-}
-
-static int type_error(const struct json *j, const char *path, const char *want,
-                      struct err *e)
-{
 	return err_set(e, ERR_CORRUPT, "'%s': expected %s, found %s", path,
-	               want, kind_of(j));
+	               want, kinds[json_typeof(in(j))]);
 }
 
 static int absent(const char *path, struct err *e)

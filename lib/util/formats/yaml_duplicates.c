@@ -7,21 +7,18 @@ struct sorted {
 	size_t n;
 };
 
-static int by_position(const struct yaml_node *x, const struct yaml_node *y)
-{
-	if (x->key_line != y->key_line)
-		return x->key_line < y->key_line ? -1 : 1;
-	return x->key_column < y->key_column ? -1
-	       : x->key_column > y->key_column;
-}
-
 static int by_key(const void *a, const void *b)
 {
 	const struct yaml_node *x = *(struct yaml_node *const *)a;
 	const struct yaml_node *y = *(struct yaml_node *const *)b;
 	int d = strcmp(x->key, y->key);
 
-	return d != 0 ? d : by_position(x, y);
+	if (d != 0)
+		return d;
+	if (x->key_line != y->key_line)
+		return x->key_line < y->key_line ? -1 : 1;
+	return x->key_column < y->key_column ? -1
+	       : x->key_column > y->key_column;
 }
 
 /* Cast away const. The tree is read-only for users, but is still being

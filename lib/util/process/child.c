@@ -58,16 +58,6 @@ int child_start(struct child *c, const struct child_work *w, struct err *e)
 	return 0;
 }
 
-static int report_death(int status, struct err *e)
-{
-	if (WIFSIGNALED(status))
-		return err_set(e, ERR_SYS,
-		               "the worker process was killed by signal %d",
-		               WTERMSIG(status));
-	return err_set(e, ERR_SYS, "the worker process exited with code %d "
-	               "without a result", WEXITSTATUS(status));
-}
-
 struct pollfd child_poll(const struct child *c)
 {
 	return (struct pollfd){ .fd = c->pipe, .events = POLLIN };
@@ -101,7 +91,14 @@ int child_finish(struct child *c, void *out, size_t size, struct err *e)
 		continue;
 	(void)close(c->pipe);
 	*c = (struct child)CHILD_INIT;
-	return got == size ? 0 : report_death(status, e);
+	if (got == size)
+		return 0;
+	if (WIFSIGNALED(status))
+		return err_set(e, ERR_SYS,
+		               "the worker process was killed by signal %d",
+		               WTERMSIG(status));
+	return err_set(e, ERR_SYS, "the worker process exited with code %d "
+	               "without a result", WEXITSTATUS(status));
 }
 
 void child_stop(struct child *c, struct wait *w)
