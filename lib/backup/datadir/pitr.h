@@ -18,7 +18,7 @@ struct pitr {
 	                                 * from the snapshot itself */
 	bool hides_revision;            /* no notice names the result */
 	/* If set, a replay adds no digest, and this receives a compressed copy
-	 * of its result (pitr_archive.h), which the caller closes. */
+	 * of its result (pitr_archive.c), which the caller closes. */
 	int *out_archive;
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
