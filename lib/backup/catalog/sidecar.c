@@ -79,35 +79,28 @@ static int read_restored(const struct json *root, int64_t *out, struct err *e)
 	return 0;
 }
 
-static int parse(struct sidecar *r, const struct json *j, struct err *e)
-{
-	const char *end = NULL;
-
-	if (json_get_u64(j, "size", &r->size, e) < 0 ||
-	    json_get_str(j, "end", &end, e) < 0 ||
-	    read_finding(j, "damage", &r->damage, e) < 0 ||
-	    read_finding(j, "compared", &r->compared, e) < 0 ||
-	    read_restored(j, &r->restored, e) < 0)
-		return -1;
-	if (!digest_unhex(end, r->end, DIGEST_LEN))
-		return err_set(e, ERR_CORRUPT, "'end': expected %d hex digits",
-		               DIGEST_HEX);
-	/* Only `damage` may have the verdict "damaged", and it has no other. */
-	if ((r->damage.by[0] != '\0' && r->damage.verdict != VERDICT_DAMAGED) ||
-	    r->compared.verdict > VERDICT_DIVERGED)
-		return err_set(e, ERR_CORRUPT,
-		               "invalid verdict for this kind of finding");
-	return 0;
-}
-
 int sidecar_parse(struct sidecar *out, const char *text, size_t len,
                   struct err *e)
 {
 	struct sidecar r = { .size = 0 };
 	AUTO_JSON struct json *j = NULL;
+	const char *end = NULL;
 
-	if (json_parse(&j, text, len, RECORD_MAX, e) < 0 || parse(&r, j, e) < 0)
+	if (json_parse(&j, text, len, RECORD_MAX, e) < 0 ||
+	    json_get_u64(j, "size", &r.size, e) < 0 ||
+	    json_get_str(j, "end", &end, e) < 0 ||
+	    read_finding(j, "damage", &r.damage, e) < 0 ||
+	    read_finding(j, "compared", &r.compared, e) < 0 ||
+	    read_restored(j, &r.restored, e) < 0)
 		return -1;
+	if (!digest_unhex(end, r.end, DIGEST_LEN))
+		return err_set(e, ERR_CORRUPT, "'end': expected %d hex digits",
+		               DIGEST_HEX);
+	/* Only `damage` may have the verdict "damaged", and it has no other. */
+	if ((r.damage.by[0] != '\0' && r.damage.verdict != VERDICT_DAMAGED) ||
+	    r.compared.verdict > VERDICT_DIVERGED)
+		return err_set(e, ERR_CORRUPT,
+		               "invalid verdict for this kind of finding");
 	*out = r;
 	return 0;
 }

@@ -9,23 +9,18 @@
 
 enum { ZEROS_MIN = 2 };                 /* minimum used bytes in a block */
 
-static bool parse_row(const struct page_item *it, struct record *out)
-{
-	struct revision rev;
-
-	return revision_parse(&rev, it->key, it->key_len) &&
-	       record_parse(out, it->value, it->value_len);
-}
-
 /* Return whether a client stored a value that is all zeros. `block` is the
  * value's first zeroed disk block. The value must start before it, because
  * otherwise lost blocks alone could explain the zeros. */
 static bool is_all_zeros(const struct page_item *it,
                          const unsigned char *block)
 {
+	struct revision rev;
 	struct record r;
 
-	return parse_row(it, &r) && r.value + ZEROS_MIN <= block &&
+	return revision_parse(&rev, it->key, it->key_len) &&
+	       record_parse(&r, it->value, it->value_len) &&
+	       r.value + ZEROS_MIN <= block &&
 	       bytes_are_zero(r.value, r.value_len);
 }
 

@@ -246,32 +246,24 @@ static int open_level(struct build *b, enum yaml_kind kind, yaml_mark_t at,
 	return 0;
 }
 
-static int check_keys(const struct build *b, struct yaml_node *map,
-                      struct err *e)
+static int close_level(struct build *b, struct err *e)
 {
+	struct yaml_node *map = b->levels[--b->depth].node;
 	const struct yaml_node *before, *again;
 
-	if (b->notes != NULL)
+	if (map->kind != YAML_MAP)
+		return 0;
+	if (b->notes != NULL) {
+		yaml_alias_merge(map);
 		return yaml_duplicates_merge(map, b->notes, e);
+	}
 	if (yaml_duplicates_find(map, &before, &again, e) < 0)
 		return -1;
 	if (again == NULL)
 		return 0;
 	return yaml_error(b->c, again, e,
 	                  "duplicate key '%.100s', first defined at %u:%u",
-	                  again->key, before->key_line,
-	                  before->key_column);
-}
-
-static int close_level(struct build *b, struct err *e)
-{
-	const struct level *l = &b->levels[--b->depth];
-
-	if (l->node->kind != YAML_MAP)
-		return 0;
-	if (b->notes != NULL)
-		yaml_alias_merge(l->node);
-	return check_keys(b, l->node, e);
+	                  again->key, before->key_line, before->key_column);
 }
 
 /* Expand an alias into a copy of its anchor, within the size limits. */

@@ -12,27 +12,6 @@ static bool is_extension(const char *name, size_t len, const char *wanted)
 	return len == strlen(wanted) && memcmp(name, wanted, len) == 0;
 }
 
-static int handshake(struct sftp *s, struct err *e)
-{
-	struct sftp_response a;
-	const char *name, *version;
-	size_t len, n;
-
-	(void)sftp_wire_begin(&s->w, SFTP_INIT);
-	if (sftp_wire_send(&s->w, e) < 0 || sftp_wire_receive(&s->w, &a, e) < 0)
-		return -1;
-	if (a.type != SFTP_VERSION || a.id < 3)
-		return err_set(e, ERR_REMOTE, "%s: the SFTP server is too old",
-		               s->w.host);
-	s->has_fsync = s->has_posix_rename = false;
-	while (sftp_wire_get_text(&a, &name, &len) &&
-	       sftp_wire_get_text(&a, &version, &n)) {
-		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");
-		s->has_posix_rename |= is_extension(name, len, posix_rename);
-	}
-	return 0;
-}
-
 static int set_argv(struct strvec *a, const struct sftp_options *o,
                     struct err *e)
 {
@@ -57,9 +36,26 @@ static int set_argv(struct strvec *a, const struct sftp_options *o,
 
 static int start_session(struct sftp *s, struct err *e)
 {
+	struct sftp_response a;
+	const char *name, *version;
+	size_t len, n;
+
 	sftp_wire_close(&s->w);
-	return sftp_wire_open(&s->w, (const char *const *)s->argv.list,
-	                      e) < 0 ? -1 : handshake(s, e);
+	if (sftp_wire_open(&s->w, (const char *const *)s->argv.list, e) < 0)
+		return -1;
+	(void)sftp_wire_begin(&s->w, SFTP_INIT);
+	if (sftp_wire_send(&s->w, e) < 0 || sftp_wire_receive(&s->w, &a, e) < 0)
+		return -1;
+	if (a.type != SFTP_VERSION || a.id < 3)
+		return err_set(e, ERR_REMOTE, "%s: the SFTP server is too old",
+		               s->w.host);
+	s->has_fsync = s->has_posix_rename = false;
+	while (sftp_wire_get_text(&a, &name, &len) &&
+	       sftp_wire_get_text(&a, &version, &n)) {
+		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");
+		s->has_posix_rename |= is_extension(name, len, posix_rename);
+	}
+	return 0;
 }
 
 /* A lost connection is about the host, and any other error about a file. */
