@@ -4,6 +4,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"
+#include "cluster/session/session.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
@@ -154,4 +155,37 @@ int component_health_wait_for(struct fleet_host *h,
 		if (strcmp(name, servers[i].name) == 0)
 			return component_health_wait(h, id, &servers[i], e);
 	return component_health_check_state(h, name, e);
+}
+
+static int check_name(const struct session *session, const struct fleet_host *h,
+                      const char *name, struct wait *w, struct err *e)
+{
+	struct tunnel_http_call c = {
+		.way = FLEET_API, .path = "/healthz/ping", .host = name,
+	};
+
+	while (tunnel_http_send(h, &session->id, &c, e) < 0)
+		if (!wait_more_after(w, e))
+			return err_wrap(e, "the API server is not reachable as "
+			                "'%.100s'", name);
+	return 0;
+}
+
+int component_health_wait_sans(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct session *session = arg;
+	const struct yaml_node *n = config_first(&session->c,
+	                                         "authentication.sans");
+	const char *balancer = config_text(&session->c, "load_balancer.host");
+	struct wait w = wait_begin(WAIT_CERTIFICATE);
+
+	for (; n != NULL; n = n->next)
+		/* A wildcard such as "*.example.com" cannot be tested. */
+		if (n->kind == YAML_SCALAR && config_is_host(n->text) &&
+		    n->text[0] != '*' &&
+		    check_name(session, h, n->text, &w, e) < 0)
+			return -1;
+	if (balancer[0] == '\0')
+		return 0;
+	return check_name(session, h, balancer, &w, e);
 }

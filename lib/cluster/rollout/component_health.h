@@ -24,6 +24,10 @@ void component_health_hint_etcd(struct fleet_host *h, struct err *e);
 int component_health_wait_for(struct fleet_host *h,
                               const struct tunnel_http_identity *id,
                               const char *name, struct err *e) MUST_USE;
+/* A fleet_step: query the API server under every name in `authentication.sans`
+ * and under the load balancer's name.  Waits for a server that has not loaded a
+ * new certificate yet.  `arg` is the session. */
+int component_health_wait_sans(struct fleet_host *h, void *arg, struct err *e);
 /* Return the last error in the tail of a log, or else its last line.  `log` is
  * modified, and may be NULL. */
 const char *component_health_find_error(char *log);

@@ -6,7 +6,6 @@
 #include "cluster/kube/drain.h"
 #include "cluster/kube/kubelet_rbac.h"
 #include "cluster/kube/nodes.h"
-#include "cluster/kube/san_check.h"
 #include "cluster/members/empty_etcd_guard.h"
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
@@ -310,8 +309,10 @@ int rollout_steps_control(struct rollout *r, struct err *e)
 	} else {
 		rc = deploy_all(r, CONFIG_CONTROL, &p, e);
 	}
-	return rc < 0 || remove_control(r, &p, e) < 0 ? -1
-	       : san_check_run(r->session, e);
+	if (rc < 0 || remove_control(r, &p, e) < 0)
+		return -1;
+	return fleet_all(f, CONFIG_CONTROL, component_health_wait_sans,
+	                 r->session, e);
 }
 
 /* A kubelet reports its status every ten seconds. If its Node and the pod
