@@ -22,8 +22,8 @@
 #include "cluster/rollout/rke_state.h"
 #include "cluster/rollout/route_network.h"
 #include "cluster/session/custom_files.h"
+#include "cluster/session/file_sync.h"
 #include "cluster/session/ownership.h"
-#include "cluster/session/secrets_key_guard.h"
 
 /* In the order of enum cert_key. */
 static const char *const key_types[] = { "rsa-2048", "ecdsa-p256", NULL };
@@ -207,7 +207,7 @@ static int prepare_keys(struct up *u, struct err *e)
 	    up_upgrade_check_etcd(session, &u->etcd_via, e) < 0 ||
 	    custom_files_collect(session, &u->new_files, e) < 0 ||
 	    begin_migration(u, e) < 0 ||
-	    secrets_key_guard_check(session, e) < 0)
+	    file_sync_check_secrets_keys(session, e) < 0)
 		return -1;
 	if (u->new_files)
 		u->path[0] = '\0';      /* session_settle() must write it */

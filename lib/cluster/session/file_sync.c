@@ -1,12 +1,16 @@
 /* file_sync.c - write a node's files to its host. */
 #include "cluster/session/file_sync.h"
 
+#include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/pki.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/desired_builder.h"
 #include "cluster/session/custom_files.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
+
+#define SECRETS "services.kube-api.secrets_encryption_config."
 
 static void set_owner(const char *owner, struct tar_entry *p)
 {
@@ -367,4 +371,34 @@ int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 	reporter_change(&session->events, h->node->address, "files",
 	                "removing unused files");
 	return agent_clean(h, &args, e);
+}
+
+static int check_keys(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct session *session = arg;
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	bool has_api = false;
+	int rc = component_has(h, "kube-apiserver", &has_api, e);
+
+	if (rc < 0 || !has_api)
+		return rc;
+	if (file_sync_read(h, DESIRED_SSL "encryption.yaml", &text, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	if (!encryption_rotate_drops(&text, &session->state.encryption))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%s has a Secrets encryption key that "
+	              "the cluster state lacks, and Secrets could become "
+	              "unreadable without it", h->node->address);
+	return err_hint(e, "use the current state file, or move this one aside "
+	                "and run 'lifeboat cert recover'; keys from "
+	                "'custom_config' must stay in cluster.yml");
+}
+
+int file_sync_check_secrets_keys(struct session *session, struct err *e)
+{
+	if (!config_bool(&session->c, SECRETS "enabled") ||
+	    config_find(&session->c, SECRETS "custom_config") != NULL)
+		return 0;
+	return fleet_all(&session->fleet, CONFIG_CONTROL, check_keys, session,
+	                 e);
 }

@@ -13,6 +13,12 @@ struct file_sync {
 	size_t changed;                 /* hosts on which files were written */
 };
 
+/* Keep an outdated state from replacing newer keys: fail with ERR_REFUSED if
+ * the state provides the encryption configuration, and lacks a key that a
+ * reachable API server has. */
+int file_sync_check_secrets_keys(struct session *session,
+                                 struct err *e) MUST_USE;
+
 /* A fleet_step: write the node's files that differ, and restore missing custom
  * files. `arg` is a struct file_sync. */
 int file_sync_host(struct fleet_host *h, void *arg, struct err *e);
