@@ -5,6 +5,7 @@
 
 #include "cluster/config/schema.h"
 #include "cluster/config/type_check.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
 
 static const struct {
@@ -324,4 +325,23 @@ void config_url_host(const char *address, char out[CONFIG_URL_HOST])
 
 	(void)snprintf(out, CONFIG_URL_HOST, "%s%.256s%s", v6 ? "[" : "",
 	               address, v6 ? "]" : "");
+}
+
+void config_find_login(const struct config *c, const char *image,
+                       struct config_login *out)
+{
+	const struct yaml_node *n = config_first(c, "private_registries");
+	const size_t len = strcspn(image, "/");
+
+	/* The first path component is the registry if it contains a dot or a
+	 * colon. */
+	if (image[len] == '/' && strcspn(image, ".:") < len)
+		str_copy_upto(out->registry, sizeof(out->registry), image, len);
+	else
+		STR_COPY(out->registry, "docker.io");
+	while (n != NULL && strcmp(config_text_in(n, "url", "docker.io"),
+	                           out->registry) != 0)
+		n = n->next;
+	out->user = config_text_in(n, "user", "");
+	out->password = config_text_in(n, "password", "");
 }

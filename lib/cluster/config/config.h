@@ -137,5 +137,14 @@ bool config_kubelet_certs(const struct config *c,
 /* Return the snapshot interval. */
 int64_t config_snapshot_ms(const struct config *c);
 
+struct config_login {
+	char registry[256];
+	const char *user, *password;    /* owned by the configuration */
+};
+/* Find the registry of an image, and its credentials in `private_registries`.
+ * The user is "" if there are none. */
+void config_find_login(const struct config *c, const char *image,
+                       struct config_login *out);
+
 /* Format an address for use in a URL, with brackets around IPv6. */
 void config_url_host(const char *address, char out[CONFIG_URL_HOST]);

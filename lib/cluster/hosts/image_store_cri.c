@@ -3,7 +3,6 @@
 #include "cluster/hosts/image_store.h"
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/config/registries.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/transport_sudo.h"
 #include "util/base/str.h"
@@ -44,9 +43,9 @@ static int pull(struct fleet_host *h, const struct config *c, const char *image,
                 struct err *e)
 {
 	AUTO(memtar_clear) struct memtar files = MEMTAR_INIT;
-	struct registries_login login;
+	struct config_login login;
 
-	registries_find(c, image, &login);
+	config_find_login(c, image, &login);
 	if (add_secret(&files, "stage/user", login.user, e) < 0 ||
 	    add_secret(&files, "stage/password", login.password, e) < 0 ||
 	    memtar_finish(&files, e) < 0)

@@ -2,7 +2,6 @@
 #include "cluster/hosts/transport_docker.h"
 
 #include "cluster/config/config.h"
-#include "cluster/config/registries.h"
 #include "cluster/cri/cri.h"
 #include "cluster/docker/docker_image.h"
 #include "cluster/hosts/agent.h"
@@ -29,9 +28,9 @@ static int pull(struct fleet_host *h, const struct config *c, const char *image,
 	AUTO(file_wipe) struct buf json = BUF_INIT(BUF_MAX_LINE);
 	AUTO(file_wipe) struct buf auth = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout j = JSONOUT_INIT(&json, 0);
-	struct registries_login login;
+	struct config_login login;
 
-	registries_find(c, image, &login);
+	config_find_login(c, image, &login);
 	if (login.user[0] == '\0')
 		return docker_image_pull(docker_of(h), image, NULL, e);
 	jsonout_object(&j, NULL);
