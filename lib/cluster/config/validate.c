@@ -301,10 +301,9 @@ static bool is_host(const char *text)
 static void check_sans(const struct validator *j)
 {
 	static const char key[] = "authentication.sans";
-	const struct yaml_node *list = config_find(j->c, key);
+	const struct yaml_node *n = config_first(j->c, key);
 
-	for (const struct yaml_node *n = list == NULL ? NULL : list->first;
-	     n != NULL; n = n->next)
+	for (; n != NULL; n = n->next)
 		if (n->kind == YAML_SCALAR && !is_host(n->text))
 			diag_add(j->notes, DIAG_WARNING, n->line, n->column,
 			         key, "'%.60s' is not a DNS name or IP "

@@ -81,11 +81,11 @@ static void check_rule(const struct config *c, const struct rule *r,
 /* The default registry becomes the prefix of every image. */
 static void check_registries(const struct config *c, struct diag *notes)
 {
-	const struct yaml_node *n = config_find(c, "private_registries");
+	const struct yaml_node *n = config_first(c, "private_registries");
 	char path[DIAG_PATH];
 	size_t i = 0;
 
-	for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next, i++) {
+	for (; n != NULL; n = n->next, i++) {
 		const struct yaml_node *flag = yaml_get(n, "is_default");
 		bool is_default = false;
 

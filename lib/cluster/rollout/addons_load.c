@@ -79,15 +79,13 @@ static int include(struct addons_load *t, const struct session *session,
 int addons_load_read(struct addons_load *t, const struct session *session,
                      struct err *e)
 {
-	const struct yaml_node *list =
-		config_find(&session->c, "addons_include");
+	const struct yaml_node *n = config_first(&session->c, "addons_include");
 	struct buf own = BUF_INIT(TEXT_MAX);
 
 	buf_puts(&own, config_text(&session->c, "addons"));
 	if (buf_check(&own, e) < 0 || addons_load_add(t, "addons", &own, e) < 0)
 		return -1;
-	for (const struct yaml_node *n = list == NULL ? NULL : list->first;
-	     n != NULL; n = n->next)
+	for (; n != NULL; n = n->next)
 		if (include(t, session, n->text, e) < 0)
 			return -1;
 	return 0;

@@ -74,8 +74,7 @@ static int read_archive(struct images_archive *a, struct err *e)
 int images_open(struct images *im, const struct config *c,
                 const struct k8s_release *k, const char *file, struct err *e)
 {
-	const struct yaml_node *list = config_find(c, "images");
-	const struct yaml_node *first = list == NULL ? NULL : list->first;
+	const struct yaml_node *first = config_first(c, "images");
 	const char *slash = strrchr(file, '/');
 	size_t n = 0;
 
