@@ -9,7 +9,7 @@ static void set_etcd(const struct desired_builder *p, struct strvec *flags)
 {
 	const struct yaml_node *urls = config_find(
 		p->c, "services.etcd.external_urls");
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 
 	for (const struct yaml_node *u = urls == NULL ? NULL : urls->first;
 	     u != NULL; u = u->next)
@@ -23,7 +23,6 @@ static void set_etcd(const struct desired_builder *p, struct strvec *flags)
 			strvec_add(&all, "https://%s:2379", n->internal);
 	}
 	strvec_set_list(flags, "etcd-servers", &all);
-	strvec_clear(&all);
 	if (urls == NULL && p->c->etcd_ca) {
 		strvec_set(flags, "etcd-cafile", "%s",
 		           desired_builder_etcd_ca(p->c));

@@ -253,7 +253,7 @@ static void add_nginx(const struct desired_builder *p)
 {
 	struct desired_container *d = desired_builder_add(p, "nginx-proxy",
 	                                                  K8S_RELEASE_TOOLS);
-	struct strvec hosts = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec hosts = STRVEC_INIT;
 
 	for (size_t i = 0; i < p->c->count; i++)
 		if ((p->c->nodes[i].roles & CONFIG_CONTROL) != 0)
@@ -263,7 +263,6 @@ static void add_nginx(const struct desired_builder *p)
 	 * container. */
 	strvec_set_list(&d->args, "CP_HOSTS", &hosts);
 	strvec_set_list(&d->env, "CP_HOSTS", &hosts);
-	strvec_clear(&hosts);
 }
 
 void desired_worker(const struct desired_builder *p)

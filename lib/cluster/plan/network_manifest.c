@@ -201,7 +201,7 @@ static void print_children(struct print *p, const struct yaml_node *n,
 static void print_node(struct print *p, const struct yaml_node *n,
                        enum inside in)
 {
-	struct buf image = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf image = BUF_INIT(BUF_MAX_LINE);
 
 	if (n->kind == YAML_MAP || n->kind == YAML_LIST) {
 		if (n->kind == YAML_MAP)
@@ -216,7 +216,6 @@ static void print_node(struct print *p, const struct yaml_node *n,
 	} else {
 		yaml_json_put(&p->o, n->key, n);
 	}
-	buf_close(&image);
 }
 
 static void print_map(struct print *p, const struct yaml_node *root)
