@@ -54,23 +54,24 @@ static int read_flags(struct strvec *out, struct err *e)
 	AUTO_YAML struct yaml *settings = NULL;
 	const char *at = NULL, *word;
 	size_t len;
-	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
 
 	strvec_add(out, "kubelet");
-	if (rc == 0 && text.data != NULL)
+	if (host_ns_has(FLAGS) && file_read(FLAGS, &text, e) < 0)
+		return -1;
+	if (text.data != NULL)
 		at = strstr(text.data, "--");
 	while (at != NULL && str_list_next(&at, " \n", &word, &len))
 		strvec_add(out, "%.*s", (int)len, word);
-	if (rc == 0 && host_ns_has(SETTINGS) &&
-	    strvec_get(out, "--container-runtime-endpoint") == NULL)
-		rc = yaml_read(&settings, SETTINGS, e);
-	if (rc == 0 && settings != NULL) {
-		word = config_text_in(yaml_root(settings),
-		                      "containerRuntimeEndpoint", "");
-		strvec_add(out, RUNTIME "%s", word[0] != '\0' ? word
-		           : KUBEADM_CONTAINERD);
-	}
-	return rc;
+	if (!host_ns_has(SETTINGS) ||
+	    strvec_get(out, "--container-runtime-endpoint") != NULL)
+		return 0;
+	if (yaml_read(&settings, SETTINGS, e) < 0)
+		return -1;
+	word = config_text_in(yaml_root(settings), "containerRuntimeEndpoint",
+	                      "");
+	strvec_add(out, RUNTIME "%s",
+	           word[0] != '\0' ? word : KUBEADM_CONTAINERD);
+	return 0;
 }
 
 /* The unit may override kubeadm's files with KUBELET_EXTRA_ARGS, and that of

@@ -117,19 +117,18 @@ int static_pod_why(const char *name, struct err *e)
 	AUTO(cri_close) struct cri c = CRI_INIT;
 	AUTO(buf_close) struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct cri_end end;
-	int rc = open_runtime(&c, e) < 0 ? -1 : cri_static(&c, name, &all, e);
 
+	if (open_runtime(&c, e) < 0 || cri_static(&c, name, &all, e) < 0)
+		return -1;
 	/* Ignore containers that are older than the current manifest. */
-	if (rc == 0 && all.count > 0 && all.list[0].ended &&
-	    is_newer_than_manifest(&all.list[0], name) &&
-	    cri_end(&c, all.list[0].id, &end, &(struct err)ERR_INIT) == 0 &&
-	    end.at_ns + ENDED_MS * CLOCK_MS < clock_wall_ns()) {
-		read_log(end.log, &log);
-		(void)printf("%s\n%s", end.why, log.len > 0 ? log.data : "");
-	} else if (rc == 0) {
-		rc = kubelet_why(e);
-	}
-	return rc;
+	if (all.count == 0 || !all.list[0].ended ||
+	    !is_newer_than_manifest(&all.list[0], name) ||
+	    cri_end(&c, all.list[0].id, &end, &(struct err)ERR_INIT) < 0 ||
+	    end.at_ns + ENDED_MS * CLOCK_MS >= clock_wall_ns())
+		return kubelet_why(e);
+	read_log(end.log, &log);
+	(void)printf("%s\n%s", end.why, log.len > 0 ? log.data : "");
+	return 0;
 }
 
 /* ---- stopping ---- */
