@@ -19,15 +19,14 @@ static int find(struct fleet_host *h, const char *name,
 {
 	AUTO(observed_clear) struct observed r = OBSERVED_INIT;
 	struct err why = ERR_INIT;
-	int rc = h->services->read(h, name, &r, &why);
 
-	*out = rc == 0 ? ENGINE_STOPPED : ENGINE_ABSENT;
-	if (rc == 0 && (strcmp(r.list[0].state, "running") == 0 ||
-	                strcmp(r.list[0].restart, "always") == 0))
-		*out = ENGINE_ACTIVE;
-	if (rc == 0 || why.kind == ERR_MISSING)
-		return 0;
-	return err_copy(e, &why);
+	*out = ENGINE_ABSENT;
+	if (h->services->read(h, name, &r, &why) < 0)
+		return why.kind == ERR_MISSING ? 0 : err_copy(e, &why);
+	*out = strcmp(r.list[0].state, "running") == 0 ||
+	       strcmp(r.list[0].restart, "always") == 0 ? ENGINE_ACTIVE
+	                                                : ENGINE_STOPPED;
+	return 0;
 }
 
 static int has(struct fleet_host *h, const char *name, bool *out,
