@@ -206,13 +206,14 @@ static int run(const struct fleet_host *h, struct http *http,
 	}
 	rc = http_run(http, &call, h->stop, e);
 	c->status = call.status;
-	if (rc == 0 && c->status >= 400)
-		rc = status_error(name, c, response, e);
-	if (rc == 0 && c->out != NULL)
-		rc = json_parse(c->out,
-		                response->data,
-		                response->len, RESPONSE_MAX, e);
-	return rc;
+	if (rc < 0)
+		return -1;
+	if (c->status >= 400)
+		return status_error(name, c, response, e);
+	if (c->out == NULL)
+		return 0;
+	return json_parse(c->out, response->data, response->len, RESPONSE_MAX,
+	                  e);
 }
 
 int tunnel_http_send(const struct fleet_host *h,

@@ -51,20 +51,19 @@ static int check_token(const struct postcheck *p, const struct fleet_host *h,
 	AUTO(file_wipe) struct buf body = BUF_INIT(BUF_MAX_TEXT);
 	AUTO_JSON struct json *response = NULL;
 	bool accepted = false;
-	int rc;
 
 	buf_printf(&body, "{\"spec\":{\"token\":\"%s\"}}", p->token.data);
-	rc = request(p, h, (struct tunnel_http_call){
+	if (request(p, h, (struct tunnel_http_call){
 		.method = "POST", .body = &body, .out = &response,
-		.path = "/apis/authentication.k8s.io/v1/tokenreviews" }, e);
-	if (rc == 0)
-		rc = json_opt_bool(response, "status.authenticated", &accepted,
-		                   e);
-	if (rc == 0 && !accepted)
-		rc = err_set(e, ERR_REMOTE, "%s: the API server rejects "
-		             "existing service account tokens",
-		             h->node->address);
-	return rc;
+		.path = "/apis/authentication.k8s.io/v1/tokenreviews",
+	}, e) < 0 ||
+	    json_opt_bool(response, "status.authenticated", &accepted, e) < 0)
+		return -1;
+	if (!accepted)
+		return err_set(e, ERR_REMOTE, "%s: the API server rejects "
+		               "existing service account tokens",
+		               h->node->address);
+	return 0;
 }
 
 /* Skip servers that were not ready before; they may be the next to be
