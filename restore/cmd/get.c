@@ -235,13 +235,12 @@ static int cmd_get(struct cli *cli, struct err *e)
 {
 	struct get_flags *f = cli->options;
 
-	(void)e;
 	if (f->query.json)
 		f->output = OUTPUT_JSON;
 	if (f->output == OUTPUT_NAME || f->output == OUTPUT_WIDE)
 		return ls_print(&f->query, f->output == OUTPUT_NAME,
-		                f->no_headers);
-	return query_each_run(&f->query, cli->n_args, cli->args, get, f);
+		                f->no_headers, e);
+	return query_each_run(&f->query, cli->n_args, cli->args, get, f, e);
 }
 
 const struct cli_cmd restore_cmd_get = {

@@ -389,7 +389,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 	return find_log(j, q, e);
 }
 
-static int show(const struct log_flags *f, int argc, char **argv)
+static int show(const struct log_flags *f, int argc, char **argv, struct err *e)
 {
 	const struct query_flags *s = &f->query;
 	struct query_args q;
@@ -416,13 +416,12 @@ static int show(const struct log_flags *f, int argc, char **argv)
 			.others = BUF_INIT(BUF_MAX_STATE),
 		},
 	};
-	struct err e = ERR_INIT;
 	int rc;
 
 	query_args_split(&q, s, 1, argc, argv);
-	rc = prepare(&j, &q, &e);
+	rc = prepare(&j, &q, e);
 	if (rc == 0)
-		rc = run(&j, &e);
+		rc = run(&j, e);
 	log_print_flush(&j.out);
 	log_print_close(&j.out);
 	log_top_clear(&j.top);
@@ -432,20 +431,20 @@ static int show(const struct log_flags *f, int argc, char **argv)
 	secret_keys_clear(&j.keys);
 	age_key_clear(&j.own);
 	file_wipe(&j.plain);
-	return query_args_finish(&q, rc, &e);
+	return query_args_finish(&q, rc, e);
 }
 
-int log_show(const struct query_flags *s, bool patch, int argc, char **argv)
+int log_show(const struct query_flags *s, bool patch, int argc, char **argv,
+             struct err *e)
 {
 	const struct log_flags f = { .query = *s, .patch = patch };
 
-	return show(&f, argc, argv);
+	return show(&f, argc, argv, e);
 }
 
 static int cmd_log(struct cli *cli, struct err *e)
 {
-	(void)e;
-	return show(cli->options, cli->n_args, cli->args);
+	return show(cli->options, cli->n_args, cli->args, e);
 }
 
 const struct cli_cmd restore_cmd_log = {

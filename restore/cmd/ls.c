@@ -296,23 +296,23 @@ static int list(const struct query_flags *given, int argc, char **argv,
 	return query_args_finish(&q, rc, &e);
 }
 
-int ls_print(const struct query_flags *s, bool names_only, bool no_headers)
+int ls_print(const struct query_flags *s, bool names_only, bool no_headers,
+             struct err *e)
 {
 	struct ls_flags f = {
 		.output = names_only ? OUTPUT_NAME : OUTPUT_WIDE,
 		.no_headers = no_headers,
 	};
 
-	return query_each_run(s, s->cli->n_args, s->cli->args, list, &f);
+	return query_each_run(s, s->cli->n_args, s->cli->args, list, &f, e);
 }
 
 static int cmd_ls(struct cli *cli, struct err *e)
 {
 	struct ls_flags *f = cli->options;
 
-	(void)e;
 	f->query.json |= f->output == OUTPUT_JSON;
-	return query_each_run(&f->query, cli->n_args, cli->args, list, f);
+	return query_each_run(&f->query, cli->n_args, cli->args, list, f, e);
 }
 
 const struct cli_cmd restore_cmd_ls = {

@@ -67,9 +67,10 @@ static int check_listing(const struct query_args *q, struct err *e)
 }
 
 /* A whole namespace has too many changes to show their fields. */
-static int list_versions(const struct query_args *q, int argc, char **argv)
+static int list_versions(const struct query_args *q, int argc, char **argv,
+                         struct err *e)
 {
-	const int code = log_show(&q->s, q->argc > 0, argc, argv);
+	const int code = log_show(&q->s, q->argc > 0, argc, argv, e);
 
 	(void)fflush(stdout);
 	if (code == 0)
@@ -105,7 +106,7 @@ static int add_selection(const struct query_flags *s, int argc, char **argv,
 	if (rc == 0 && has_start(&q))
 		rc = revert_add(plan, &q, &e);
 	else if (rc == 0 && (rc = check_listing(&q, &e)) == 0)
-		code = list_versions(&q, argc, argv);
+		code = list_versions(&q, argc, argv, &e);
 	rc = query_args_finish(&q, rc, &e);
 	return rc != 0 ? rc : code;
 }
@@ -126,7 +127,7 @@ static int revert_objects(const struct revert_flags *f, int argc, char **argv,
 		return -1;
 	if (end.at == until)
 		all.undo.until = until;
-	code = query_each_run(&s, argc, argv, add_selection, &all);
+	code = query_each_run(&s, argc, argv, add_selection, &all, e);
 	if (code == 0 && all.plan.s.cli != NULL && revert_run(&all.plan, e) < 0)
 		code = -1;
 	revert_plan_clear(&all.plan);
@@ -136,11 +137,10 @@ static int revert_objects(const struct revert_flags *f, int argc, char **argv,
 static int cmd_revert(struct cli *cli, struct err *e)
 {
 	struct revert_flags *f = cli->options;
-	int code;
+	const int rc = keys_handle(KEYS_REVERT, &f->query, &f->undo, e);
 
-	if (keys_handle(KEYS_REVERT, &f->query, &f->undo, cli->n_args,
-	                cli->args, &code))
-		return code;
+	if (rc != KEYS_OBJECTS)
+		return rc;
 	return revert_objects(f, cli->n_args, cli->args, e);
 }
 

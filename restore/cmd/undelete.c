@@ -634,14 +634,12 @@ static int undelete_one(const struct query_flags *s, int argc, char **argv,
 static int cmd_undelete(struct cli *cli, struct err *e)
 {
 	struct undelete_flags *f = cli->options;
-	int code;
+	const int rc = keys_handle(KEYS_UNDELETE, &f->query, &f->undo, e);
 
-	(void)e;
-	if (keys_handle(KEYS_UNDELETE, &f->query, &f->undo, cli->n_args,
-	                cli->args, &code))
-		return code;
+	if (rc != KEYS_OBJECTS)
+		return rc;
 	return query_each_run(&f->query, cli->n_args, cli->args, undelete_one,
-	                      f);
+	                      f, e);
 }
 
 const struct cli_cmd restore_cmd_undelete = {

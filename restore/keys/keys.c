@@ -10,9 +10,6 @@
 #include "restore/objects/records.h"
 #include "util/base/shown.h"
 
-/* The result of a step that leaves the arguments to the other command. */
-enum { NOT_KEYS = 1 };
-
 struct keys {
 	enum keys_command command;
 	struct keys_args args;
@@ -34,7 +31,7 @@ static int fail_empty(const struct keys *j, const char *where, struct err *e)
 	const struct keys_args *a = &j->args;
 
 	if (a->q.given > 0 && (a->may_be_kind || a->may_be_backup))
-		return NOT_KEYS;
+		return KEYS_OBJECTS;
 	(void)err_set(e, ERR_MISSING, "%s no etcd key %s '%.200s'", where,
 	              j->undo->exact ? "named" : "that starts with",
 	              SHOWN_NAME(a->prefix));
@@ -57,7 +54,7 @@ static int check_plain(const struct keys *j, const struct keyspace *v,
 			++*out_count;
 		else if (j->command == KEYS_UNDELETE && !j->args.is_certain &&
 		         j->args.q.given > 0)
-			return NOT_KEYS;
+			return KEYS_OBJECTS;
 		else
 			return keys_args_refuse(&r, e);
 	}
@@ -258,19 +255,19 @@ static int run(struct keys *j, struct err *e)
 		return err_set(e, ERR_USAGE, "--to-revision does not apply to "
 		               "deleted keys; use 'lifeboat revert'");
 	if (query_args_locate(&a->q, e) < 0)
-		return a->is_certain || e->kind != ERR_MISSING ? -1 : NOT_KEYS;
+		return a->is_certain || e->kind != ERR_MISSING ? -1
+		                                               : KEYS_OBJECTS;
 	a->has_kubernetes = is_of_kubernetes(a->q.refs[0].set);
 	if (a->may_be_kind && a->q.given > 0 && a->has_kubernetes)
-		return NOT_KEYS;
+		return KEYS_OBJECTS;
 	if (j->command == KEYS_UNDELETE &&
 	    undo_flags_check_search(j->s->cli, !has_state(j), e) < 0)
 		return -1;
 	return has_state(j) ? restore_state(j, e) : search(j, e);
 }
 
-bool keys_handle(enum keys_command command, const struct query_flags *s,
-                 const struct undo_flags *undo, int argc, char **argv,
-                 int *out_code)
+int keys_handle(enum keys_command command, const struct query_flags *s,
+                const struct undo_flags *undo, struct err *e)
 {
 	const bool undeletes = command == KEYS_UNDELETE;
 	struct keys j = {
@@ -279,16 +276,12 @@ bool keys_handle(enum keys_command command, const struct query_flags *s,
 		.before = DATABASE_INIT, .after = DATABASE_INIT,
 		.plan = { .args = &j.args, .only_creates = undeletes },
 	};
-	struct err e = ERR_INIT;
 	int rc;
 
-	if (!keys_args_split(&j.args, s, undo, undeletes ? 2 : 1, argc, argv)) {
-		if (keys_args_check(s, false, &e) == 0)
-			return false;
-		*out_code = cli_fail(&e);
-		return true;
-	}
-	rc = run(&j, &e);
+	if (!keys_args_split(&j.args, s, undo, undeletes ? 2 : 1,
+	                     s->cli->n_args, s->cli->args))
+		return keys_args_check(s, false, e) < 0 ? -1 : KEYS_OBJECTS;
+	rc = run(&j, e);
 	keys_plan_close(&j.plan);
 	keys_etcd_close(&j.etcd);
 	keyspace_close(&j.deleted);
@@ -297,6 +290,7 @@ bool keys_handle(enum keys_command command, const struct query_flags *s,
 	database_close(&j.before);
 	database_close(&j.after);
 	locator_close(&j.args.q.locator);
-	*out_code = rc < 0 ? cli_fail(&e) : 0;
-	return rc != NOT_KEYS;
+	if (rc == KEYS_OBJECTS)
+		*e = (struct err)ERR_INIT;      /* the other command retries */
+	return rc;
 }

@@ -5,10 +5,10 @@
 #include "restore/conf/undo_flags.h"
 
 enum keys_command { KEYS_UNDELETE, KEYS_REVERT };
+enum { KEYS_OBJECTS = 1 };
 
-/* If the arguments select plain keys, run the whole command, set `*out_code` to
- * its exit code and return true.  Return false if they are left to the command
- * for Kubernetes objects; deciding that may read a backup. */
-bool keys_handle(enum keys_command command, const struct query_flags *s,
-                 const struct undo_flags *undo, int argc, char **argv,
-                 int *out_code);
+/* Run the whole command if its arguments select plain keys.  Otherwise return
+ * KEYS_OBJECTS, which leaves them to the command for Kubernetes objects.
+ * Deciding that may read a backup. */
+int keys_handle(enum keys_command command, const struct query_flags *s,
+                const struct undo_flags *undo, struct err *e) MUST_USE;

@@ -72,16 +72,15 @@ static int run_objects(const struct query_flags *s, int argc, char **argv,
 }
 
 static int run_each(const struct query_flags *s, int argc, char **argv,
-                    query_each_fn run, void *arg)
+                    query_each_fn run, void *arg, struct err *e)
 {
 	AUTO(strvec_clear) struct strvec spaces = STRVEC_INIT;
 	struct query_flags own = *s;
-	struct err e = ERR_INIT;
 	int first = argc, code = 0;
 
 	list_namespaces(s->cli, &spaces);
-	if (strvec_check(&spaces, &e) < 0)
-		return cli_fail(&e);
+	if (strvec_check(&spaces, e) < 0)
+		return -1;
 	own.has_several_spaces = spaces.count > 1;
 	while (first > 0 && !s->backups.legacy && is_object(argv[first - 1]))
 		first--;
@@ -115,18 +114,18 @@ static int find_kind(int argc, char **argv)
 }
 
 int query_each_run(const struct query_flags *s, int argc, char **argv,
-                   query_each_fn run, void *arg)
+                   query_each_fn run, void *arg, struct err *e)
 {
 	const int kind = s->backups.legacy ? -1 : find_kind(argc, argv);
 	AUTO(strvec_clear) struct strvec own = STRVEC_INIT;
-	struct err e = ERR_INIT;
 
 	if (kind < 0)
-		return run_each(s, argc, argv, run, arg);
+		return run_each(s, argc, argv, run, arg, e);
 	for (int i = 0; i < argc; i++)
 		if (i != kind)
 			strvec_add(&own, "%s%s%s", i > kind ? argv[kind] : "",
 			           i > kind ? "/" : "", argv[i]);
-	return strvec_check(&own, &e) < 0 ? cli_fail(&e)
-	       : run_each(s, (int)own.count, own.list, run, arg);
+	if (strvec_check(&own, e) < 0)
+		return -1;
+	return run_each(s, (int)own.count, own.list, run, arg, e);
 }
