@@ -56,9 +56,12 @@ void task_configure_all(struct daemon *d)
 		str_copy_upto(m->dests[i].name, METRICS_NAME, name,
 		              strlen(name));
 	}
-	for (enum task_id id = 0; id < TASK_TYPES; id++)
+	for (enum task_id id = 0; id < TASK_TYPES; id++) {
+		if (types[id]->resets)
+			task_reset(d, id);
 		if (types[id]->configure != NULL)
 			types[id]->configure(d);
+	}
 }
 
 /* ---- processes ---- */

@@ -97,7 +97,9 @@ struct task_type {
 	/* When stopped, the task gets WAIT_LAST_CHANGES to finish its
 	 * uploads. */
 	bool flushes;
-	/* Optional: set up after startup and after each reload. */
+	/* After startup and after each reload, task_reset() is applied if
+	 * `resets` is set, and then the optional `configure` runs. */
+	bool resets;
 	void (*configure)(struct daemon *d);
 	/* Return the time until an idle task is due, or TASK_NEVER.  It is
 	 * started if the result is not positive. */

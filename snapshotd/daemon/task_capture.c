@@ -5,11 +5,6 @@
 
 enum { RESTART_MAX_MS = 15000 };
 
-static void configure(struct daemon *d)
-{
-	task_reset(d, TASK_CAPTURE);
-}
-
 static int64_t until_due(struct task *t)
 {
 	return t->daemon->settings->changes_ms == 0 ? TASK_NEVER
@@ -62,6 +57,6 @@ static void refresh(struct task *t)
 }
 
 const struct task_type task_capture = {
-	.configure = configure, .wait_ms = until_due, .run = run,
+	.resets = true, .wait_ms = until_due, .run = run,
 	.finish = finish, .refresh = refresh,
 };

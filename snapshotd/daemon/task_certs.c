@@ -6,11 +6,6 @@
 
 enum { POLL_MS = 60000 };
 
-static void configure(struct daemon *d)
-{
-	task_reset(d, TASK_CERTS);
-}
-
 /* An unprivileged daemon reports on the files that it can read. */
 static void run(const struct task *t, union task_result *out)
 {
@@ -48,6 +43,6 @@ static void finish(struct task *t, union task_result *r)
 }
 
 const struct task_type task_certs = {
-	.configure = configure, .wait_ms = task_until_due, .run = run,
+	.resets = true, .wait_ms = task_until_due, .run = run,
 	.finish = finish,
 };

@@ -16,7 +16,6 @@ enum {
 
 static void configure(struct daemon *d)
 {
-	task_reset(d, TASK_NODE_FILES);
 	d->files.saved[0] = '\0';
 	d->files.keys.steady = KEY_CHANGES;
 }
@@ -138,6 +137,6 @@ static void finish(struct task *t, union task_result *r)
 }
 
 const struct task_type task_node_files = {
-	.configure = configure, .wait_ms = until_due, .run = run,
-	.finish = finish,
+	.resets = true, .configure = configure, .wait_ms = until_due,
+	.run = run, .finish = finish,
 };

@@ -21,7 +21,6 @@ static void configure(struct daemon *d)
 {
 	d->metrics.ping.on = ping_is_enabled(d->settings);
 	d->tasks[TASK_PING]->error[0] = '\0';
-	task_reset(d, TASK_PING);
 	if (d->metrics.ping.on)
 		take_lock(d);
 	else
@@ -79,6 +78,6 @@ static void finish(struct task *t, union task_result *r)
 }
 
 const struct task_type task_ping = {
-	.configure = configure, .wait_ms = until_due, .run = run,
-	.started = started, .finish = finish,
+	.resets = true, .configure = configure, .wait_ms = until_due,
+	.run = run, .started = started, .finish = finish,
 };

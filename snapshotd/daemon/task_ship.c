@@ -41,7 +41,6 @@ static void configure(struct daemon *d)
 			(void)memcpy(d->ship_names[i], m->dests[i].name,
 			             METRICS_NAME);
 	}
-	task_reset(d, TASK_SHIP);
 }
 
 static int64_t until_due(struct task *t)
@@ -112,7 +111,7 @@ static void report_lag(const struct task *t)
 }
 
 const struct task_type task_ship = {
-	.per_destination = true, .flushes = true,
+	.per_destination = true, .flushes = true, .resets = true,
 	.configure = configure, .wait_ms = until_due, .run = run,
 	.finish = finish, .refresh = refresh, .at_exit = report_lag,
 };

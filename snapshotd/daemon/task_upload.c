@@ -44,7 +44,6 @@ static void configure(struct daemon *d)
 		reconcile_forget(&d->shared->reconcile[i]);
 	}
 	d->snapshot.is_needed = false;
-	task_reset(d, TASK_UPLOAD);
 }
 
 /* ---- before a run ---- */
@@ -455,7 +454,7 @@ static void finish(struct task *t, union task_result *result)
 }
 
 const struct task_type task_upload = {
-	.per_destination = true, .priority = TASK_CONFIGURABLE,
+	.per_destination = true, .priority = TASK_CONFIGURABLE, .resets = true,
 	.configure = configure, .wait_ms = until_due, .run = run,
 	.started = started, .finish = finish, .refresh = refresh,
 };
