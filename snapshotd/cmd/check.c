@@ -381,7 +381,7 @@ static void warn_about_config(const struct settings *s, struct strvec *out)
 static int probe_etcd(struct check *c, struct err *e)
 {
 	struct etcd_maintenance_status_result status[ETCD_CLIENT_ENDPOINTS_MAX];
-	struct etcd_client *client = settings_connect(c->s, e);
+	AUTO_ETCD_CLIENT struct etcd_client *client = settings_connect(c->s, e);
 
 	if (client == NULL)
 		return -1;
@@ -399,7 +399,6 @@ static int probe_etcd(struct check *c, struct err *e)
 			c->db_bytes = status[i].status.db_size;
 	}
 	reserve_warn(c->s, c->db_bytes, c->warnings);
-	etcd_client_free(client);
 	return 0;
 }
 

@@ -99,7 +99,7 @@ static const struct cli_opt opts[] = {
 static int install_here(struct install_flags *f, struct install_input *in,
                         struct err *e)
 {
-	struct install_host host = {
+	AUTO(install_host_close) struct install_host host = {
 		.f = f, .input = in, .request = &in->request,
 	};
 	int rc;
@@ -109,11 +109,11 @@ static int install_here(struct install_flags *f, struct install_input *in,
 		return !f->is_request ? -1 : err_hint(e, "the path must exist "
 		       "on each host, unless --copy-files sends your own file");
 	rc = install_host_prepare(&host, e);
-	if (rc == 0 && (install_input_save_key(in, f, e) < 0 ||
-	                install_host_apply(&host, e) < 0))
-		rc = -1;
-	install_host_close(&host);
-	return rc;
+	if (rc != 0)
+		return rc;
+	if (install_input_save_key(in, f, e) < 0)
+		return -1;
+	return install_host_apply(&host, e);
 }
 
 static int run_request(struct install_flags *f, struct install_input *in,

@@ -16,20 +16,18 @@ int systemctl_check(struct err *e)
 
 static int run(const char *const *argv, struct buf *out, struct err *e)
 {
-	struct proc p = PROC_INIT;
-	int rc = proc_start(&p, argv, e);
+	AUTO(proc_stop) struct proc p = PROC_INIT;
 
-	if (rc == 0)
-		rc = proc_wait(&p, argv[0], WAIT_PROGRAM, e);
-	if (rc == 0)
-		proc_output(&p, out);
 	buf_puts(out, "");
-	if (rc == 0 && p.status != 0)
-		rc = err_set(e, ERR_REMOTE, "'%s %s' failed: %.*s", argv[0],
-		             argv[1], out->len == 0 ? 0
-		             : (int)strcspn(out->data, "\n"), out->data);
-	proc_stop(&p);
-	return rc;
+	if (proc_start(&p, argv, e) < 0 ||
+	    proc_wait(&p, argv[0], WAIT_PROGRAM, e) < 0)
+		return -1;
+	proc_output(&p, out);
+	if (p.status == 0)
+		return 0;
+	return err_set(e, ERR_REMOTE, "'%s %s' failed: %.*s", argv[0], argv[1],
+	               out->len == 0 ? 0 : (int)strcspn(out->data, "\n"),
+	               out->data);
 }
 
 static int systemctl(const char *verb, const char *unit, struct err *e)

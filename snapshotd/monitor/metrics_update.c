@@ -166,19 +166,17 @@ int metrics_update_windows(struct metrics *m, struct store *store,
                            const struct catalog *list,
                            struct changelog_links *links, struct err *e)
 {
-	struct recovery_points all = RECOVERY_POINTS_INIT;
-	int rc = recovery_points_read(&all, store, list, e);
+	AUTO(recovery_points_clear) struct recovery_points all =
+		RECOVERY_POINTS_INIT;
+	int rc;
 
-	if (rc == 0) {
-		rc = changelog_links_check(&all.changes, links, e);
-		inventory_local_history(&m->history, &all);
-		note_data_loss(m, &all.timelines);
-		note_latest(m, &all.timelines);
-	}
-	if (rc == 0)
-		rc = changelog_index_check_skipped(&all.changes, e);
-	recovery_points_clear(&all);
-	return rc;
+	if (recovery_points_read(&all, store, list, e) < 0)
+		return -1;
+	rc = changelog_links_check(&all.changes, links, e);
+	inventory_local_history(&m->history, &all);
+	note_data_loss(m, &all.timelines);
+	note_latest(m, &all.timelines);
+	return rc < 0 ? -1 : changelog_index_check_skipped(&all.changes, e);
 }
 
 int metrics_update_read(struct metrics *m, const struct settings *s,
