@@ -304,29 +304,29 @@ static int check_cluster(const struct recovery *r, const char *name,
 {
 	const struct state *own = &r->session.state;
 	AUTO(state_clear) struct state saved = STATE_INIT;
-	int rc = state_recover(&(struct snapshot_file){
+	const struct snapshot_file file = {
 		.path = r->path, .label = "the snapshot", .is_own = true,
-	}, NULL, &saved, e);
+	};
 
-	if (rc < 0 && e->kind == ERR_MISSING) {
+	if (state_recover(&file, NULL, &saved, e) < 0) {
+		if (e->kind != ERR_MISSING)
+			return -1;
 		reporter_warn(&r->session.events, name,
 		              "the snapshot contains no cluster state, so it "
 		              "cannot be checked that it belongs to this "
 		              "cluster");
-		rc = 0;
-	} else if (rc == 0 && !r->other_cluster &&
-	           !is_same(own, &saved, PKI_CA, true) &&
+	} else if (!r->other_cluster && !is_same(own, &saved, PKI_CA, true) &&
 	           !is_same(own, &saved, PKI_TOKENS, false)) {
 		(void)err_set(e, ERR_REFUSED, "'%s' belongs to another "
 		              "cluster: its CA differs from that of '%s'", name,
 		              r->session.file);
-		rc = err_hint(e, "pass --other-cluster to restore it anyway");
-	} else if (rc == 0 && !is_same(own, &saved, PKI_TOKENS, true))
+		return err_hint(e, "pass --other-cluster to restore it anyway");
+	} else if (!is_same(own, &saved, PKI_TOKENS, true))
 		reporter_warn(&r->session.events, name,
 		              "its service account tokens were signed with a "
 		              "different key: after the restore, delete the "
 		              "token Secrets and the pods that use them");
-	return rc;
+	return 0;
 }
 
 static int check_hosts(struct recovery *r, struct err *e)

@@ -77,10 +77,7 @@ static int choose_host(struct drill *j, const char *name, struct err *e)
 
 	if (name != NULL)
 		return session_etcd_host(&j->r.session, name, &j->h, e);
-	for (size_t i = 0; i < f->count && j->h == NULL; i++)
-		if (f->hosts[i].up &&
-		    (f->hosts[i].node->roles & CONFIG_ETCD) != 0)
-			j->h = &f->hosts[i];
+	j->h = fleet_next(f, CONFIG_ETCD, NULL);
 	return j->h != NULL ? 0 : fleet_failure(f, CONFIG_ETCD, e);
 }
 

@@ -251,14 +251,11 @@ static int unpack(const struct extract_flags *s, const struct backup_ref *ref,
 		if (!created && errno != EEXIST)
 			rc = err_sys(e, "cannot create directory '%s'", dir);
 	}
-	do {
-		if (rc == 0)
-			rc = archive_in_next(a, &p, e);
-		if (rc == 0 && p != NULL)
-			rc = unpack_one(a, p, dir, &seen, s->json, e);
-		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
+	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL) {
+		rc = unpack_one(a, p, dir, &seen, s->json, e);
+		if (rc == 0 && p->role == TAR_ENTRY_NODE_FILES)
 			report_node(fd, dir);
-	} while (rc == 0 && p != NULL);
+	}
 	archive_in_close(a);
 	(void)close(fd);
 	if (rc < 0 && created)

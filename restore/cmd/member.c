@@ -108,21 +108,23 @@ static int replace_unmanaged(const struct member_flags *s, const char *name,
                              const struct fleet_options *o, struct err *e)
 {
 	AUTO(unmanaged_close) struct unmanaged u = UNMANAGED_INIT;
-	int rc = unmanaged_lock(&u, session, s->ssh.hosts, s->ssh.lost, o, e);
+	int added;
 
-	if (rc == 0)
-		rc = member_nodes_add(&u, name, s->addresses, e);
-	if (rc > 0)
-		profile_hosts_update(&u, s->ssh.hosts);
-	if (rc == 0)
-		rc = rejoin(&u, name, e);
-	else if (rc > 0 && s->direct.json)
+	if (unmanaged_lock(&u, session, s->ssh.hosts, s->ssh.lost, o, e) < 0)
+		return -1;
+	added = member_nodes_add(&u, name, s->addresses, e);
+	if (added < 0)
+		return -1;
+	if (added == 0)
+		return rejoin(&u, name, e);
+	profile_hosts_update(&u, s->ssh.hosts);
+	if (s->direct.json)
 		reporter_end(&session->events, NULL, "done");
-	else if (rc > 0)
+	else
 		(void)printf("the cluster has %u control plane nodes; add any "
 		             "new addresses to the API's load balancer\n",
 		             fleet_count(&session->fleet, CONFIG_CONTROL));
-	return rc < 0 ? -1 : 0;
+	return 0;
 }
 
 /* Replace a member on a host of --ssh or of the cluster.yml. */

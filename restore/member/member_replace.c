@@ -508,14 +508,13 @@ int member_replace_list(const struct member_replace_flags *s, struct err *e)
 int member_replace(const struct member_replace_flags *s, const char *which,
                    struct err *e)
 {
-	struct members j = MEMBERS_INIT(s);
-	int rc = begin(&j, e) < 0 ? -1 : replace(&j, which, e);
+	AUTO(end) struct members j = MEMBERS_INIT(s);
+	const int rc = begin(&j, e) < 0 ? -1 : replace(&j, which, e);
 
 	if (rc == 0 && s->json)
 		reporter_end(&j.events, NULL, "done");
 	else if (rc == 0)
 		(void)printf("'%s' has rejoined the cluster as a voting member "
 		             "and is in sync\n", j.lost.name);
-	end(&j);
 	return rc;
 }
