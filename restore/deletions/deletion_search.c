@@ -66,9 +66,8 @@ static int look_up(struct deletion_search *s, const struct database *d,
 	*out = GONE;
 	for (size_t i = 0; i < d->view.count; i++) {
 		const struct record r = records_at(&d->view, i);
-		int rc;
+		const int rc = match(s, &r, e);
 
-		rc = match(s, &r, e);
 		if (rc < 0 || (rc > 0 && read_state(s, &r, out, e) < 0))
 			return -1;
 		if (rc > 0)
