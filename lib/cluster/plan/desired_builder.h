@@ -53,4 +53,4 @@ void desired_etcd(const struct desired_builder *p);
 void desired_control(const struct desired_builder *p);
 void desired_worker(const struct desired_builder *p);
 /* The contents of DESIRED_GROUPS. */
-extern const char desired_worker_groups[];
+const char *desired_worker_groups(void);

@@ -1,11 +1,11 @@
 /* desired_worker.c - the kubelet, kube-proxy and nginx-proxy. */
-
 #include "cluster/certs/pki.h"
 #include "cluster/config/cidr.h"
 #include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/plan/desired_builder.h"
+#include "util/base/embed.h"
 
 /* Return true if the image's entrypoint gets the node name from the cloud
  * provider. The kubelet's in-tree AWS provider looks it up by itself. */
@@ -129,47 +129,12 @@ static void bind_kubelet(const struct desired_builder *p,
 		                     "/var/lib/kubelet/volumeplugins:shared,z");
 }
 
-/* The kubelet exits if a cgroup named in its flags is missing, and cgroups do
- * not survive a reboot. With Docker's systemd cgroup driver, the kubelet reads
- * "/a-b" as /a.slice/a-b.slice, so both are created. A new v1 cpuset has no
- * CPUs to give to its children, so the parent's are copied.
- *
- * The arguments are the cgroup names, "--", and the command to run. */
-const char desired_worker_groups[] =
-	"roots='/sys/fs/cgroup/*/'\n"
-	"[ ! -e /sys/fs/cgroup/cgroup.procs ] || roots=/sys/fs/cgroup\n"
-	"group() {\n"
-	"\tfor root in $roots; do\n"
-	"\t\tat=${root%/}\n"
-	"\t\tIFS=/\n"
-	"\t\tfor part in ${1#/}; do\n"
-	"\t\t\tunset IFS\n"
-	"\t\t\tfor c in $(cat $at/cgroup.controllers); do\n"
-	"\t\t\t\techo +$c >$at/cgroup.subtree_control\n"
-	"\t\t\tdone 2>/dev/null\n"
-	"\t\t\tat=$at/$part\n"
-	"\t\t\tmkdir -p $at\n"
-	"\t\t\tfor f in cpuset.cpus cpuset.mems; do\n"
-	"\t\t\t\t[ -n \"$(cat $at/$f)\" ] || cat $at/../$f >$at/$f\n"
-	"\t\t\tdone 2>/dev/null\n"
-	"\t\tdone\n"
-	"\tdone\n"
-	"}\n"
-	"mount -o remount,rw /sys/fs/cgroup 2>/dev/null\n"
-	"while [ \"$1\" != -- ]; do\n"
-	"\tgroup \"$1\"\n"
-	"\tname=${1##*/} all= slice=\n"
-	"\tIFS=-\n"
-	"\tfor part in ${name%.slice}; do\n"
-	"\t\tall=$all${all:+-}$part\n"
-	"\t\tslice=$slice/$all.slice\n"
-	"\tdone\n"
-	"\tunset IFS\n"
-	"\tgroup \"$slice\"\n"
-	"\tshift\n"
-	"done\n"
-	"shift\n"
-	"exec \"$@\"\n";
+EMBED_FILE(groups_script, "share/hosts/groups.sh");
+
+const char *desired_worker_groups(void)
+{
+	return strstr(groups_script, "\n\n") + 2;
+}
 
 /* Create the cgroups named in the kubelet's flags before it starts. */
 static void add_groups(const struct desired_builder *p,
@@ -190,7 +155,7 @@ static void add_groups(const struct desired_builder *p,
 		strvec_add(&all, DESIRED_GROUPS);
 	} else {
 		strvec_add(&all, "-c");
-		strvec_add(&all, "%s", desired_worker_groups);
+		strvec_add(&all, "%s", desired_worker_groups());
 		strvec_add(&all, "sh");
 	}
 	for (int i = 0; i < 2; i++)

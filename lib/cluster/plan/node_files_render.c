@@ -283,7 +283,7 @@ void node_files_render_groups(const struct node_files_render *t,
                               struct buf *out)
 {
 	(void)t;
-	buf_puts(out, desired_worker_groups);
+	buf_puts(out, desired_worker_groups());
 }
 
 static void write_password(struct jsonout *o, const char *url, const char *user,
