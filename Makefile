@@ -131,6 +131,7 @@ $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
 $(BUILD)/agent/node/node_rehearsal.o: share/hosts/rehearsal.sh
 $(BUILD)/agent/service/service_dir.o: share/hosts/discard_service.sh
+$(BUILD)/snapshotd/monitor/status_page.o: share/status/page.css
 $(BUILD)/snapshotd/install/install_config.o: share/debian/snapshotd.yml
 $(BUILD)/snapshotd/install/install_service.o: \
     share/systemd/lifeboat-snapshotd.service.in

@@ -38,6 +38,5 @@ void status_json_destination(const struct metrics_destination *d,
 /* Append the HTML page, which has no scripts and loads nothing. */
 void status_page_print(const struct metrics *m, struct buf *b);
 /* Append its chart of the recovery windows: one lane for the snapshot directory
- * and for each destination.  The chart's CSS uses the colours of the page. */
+ * and for each destination. */
 void status_chart_print(const struct metrics *m, struct buf *b);
-extern const char status_chart_style[];

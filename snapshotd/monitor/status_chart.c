@@ -12,44 +12,6 @@ enum {
 	LAST_PHONE_TICK_PERCENT = 62,
 };
 
-const char status_chart_style[] =
-	"figure { margin: 0; font-size: .875em }\n"
-	"figure p { margin: .7em 0 .2em; color: var(--muted) }\n"
-	"figure strong { color: var(--text) }\n"
-	".lane, .axis { position: relative; height: 38px }\n"
-	".lane { background: var(--panel); border-radius: 4px }\n"
-	".lane.stale { filter: grayscale(1); opacity: .6 }\n"
-	"figure i { box-sizing: border-box; display: inline-block }\n"
-	".lane i { position: absolute; top: 15px }\n"
-	".window, .gap { height: 18px; min-width: 3px }\n"
-	".window { background: var(--window) }\n"
-	".gap { background: repeating-linear-gradient(135deg,"
-	" var(--failing) 0 2px, transparent 2px 5px) }\n"
-	".snapshot { width: 10px; height: 10px; border-radius: 50%;"
-	" border: 2px solid var(--warning); background: var(--page) }\n"
-	".snapshot.verified { border: 0; background: var(--ok) }\n"
-	".snapshot.damaged, .snapshot.diverged { border: 0; border-radius: 0;"
-	" background: var(--failing) }\n"
-	".lane .snapshot { top: 19px; margin-left: -5px }\n"
-	".drill { width: 12px; height: 11px; background: var(--drill);"
-	" clip-path: polygon(0 0, 100% 0, 50% 100%) }\n"
-	".drill.failed { background: var(--failing);"
-	" clip-path: polygon(50% 0, 100% 100%, 0 100%) }\n"
-	".lane .drill { top: 2px; margin-left: -6px }\n"
-	".timeline { height: 14px; border-left: 2px dashed var(--text) }\n"
-	".lane .timeline, .lane .grid { top: 0; height: 100% }\n"
-	".grid { border-left: 1px solid var(--line) }\n"
-	".axis { margin-top: .5em; border-top: 1px solid var(--muted);"
-	" color: var(--muted); line-height: 1.2; white-space: nowrap }\n"
-	".axis span { position: absolute; padding: .3em .3em 0;"
-	" border-left: 1px solid }\n"
-	".axis .now { border-left: 0; border-right: 1px solid;"
-	" text-align: right }\n"
-	"figcaption { display: flex; flex-wrap: wrap; gap: .2em 1.2em;"
-	" margin-top: .8em; color: var(--muted) }\n"
-	"figcaption .window, figcaption .gap { width: 20px; height: 11px }\n"
-	"@media (max-width: 50em) { .axis .wide { display: none } }\n";
-
 struct chart {
 	struct buf *b;
 	int64_t from, now, until;       /* Unix time */

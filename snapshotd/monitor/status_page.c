@@ -2,48 +2,11 @@
 #include "snapshotd/monitor/status.h"
 
 #include "snapshotd/monitor/offsite.h"
+#include "util/base/embed.h"
 #include "util/base/shown.h"
 #include "util/base/version.h"
 
-/* Each state has a symbol as well as a colour. */
-static const char style[] =
-	":root { color-scheme: light dark; --page: #fff; --panel: #f3f5f7;"
-	" --text: #1f2328; --muted: #59636e; --line: #d8dee4; --ok: #1a7f37;"
-	" --warning: #9a6700; --failing: #cf222e; --window: #aee0bb;"
-	" --drill: #0969da }\n"
-	"@media (prefers-color-scheme: dark) { :root { --page: #0d1117;"
-	" --panel: #1a2029; --text: #e6edf3; --muted: #9ba5b0;"
-	" --line: #333b45; --ok: #56d364; --warning: #e3b341;"
-	" --failing: #ff7b72; --window: #1f5632; --drill: #79c0ff } }\n"
-	"body { font: 16px/1.45 system-ui, sans-serif; max-width: 60em;"
-	" margin: 1.2em auto; padding: 0 1em; overflow-wrap: anywhere;"
-	" background: var(--page); color: var(--text) }\n"
-	"h1 { font-size: 1.3em }\n"
-	"h2 { font-size: 1.1em; margin: 1.6em 0 .5em }\n"
-	".ok { --state: var(--ok); --symbol: '\\25cf' }\n"
-	".warning { --state: var(--warning); --symbol: '\\25b2' }\n"
-	".failing { --state: var(--failing); --symbol: '\\2716' }\n"
-	":is(p, td):is(.ok, .warning, .failing)::before {"
-	" content: var(--symbol); color: var(--state); margin-right: .4em }\n"
-	":is(p, td).failing { color: var(--failing); font-weight: 600 }\n"
-	"header { padding: .6em 1em; background: var(--panel);"
-	" border-left: 6px solid var(--state); border-radius: 4px }\n"
-	"header p { margin: .3em 0 }\n"
-	"header .cost { font-size: 1.2em; font-weight: 600 }\n"
-	"table { border-spacing: 0; width: 100%; font-size: .925em }\n"
-	"td, th { padding: .35em 1em .35em 0; text-align: left;"
-	" vertical-align: top; border-top: 1px solid var(--line) }\n"
-	"th { font-weight: 600 }\n"
-	"td p { margin: 0 }\n"
-	".facts th { width: 8em }\n"
-	".list { overflow-x: auto; white-space: nowrap }\n"
-	".list .number { text-align: right }\n"
-	"footer { margin-top: 1.5em; color: var(--muted); font-size: .875em }\n"
-	"a { color: var(--drill) }\n"
-	"@media (max-width: 35em) { header .cost { font-size: 1.05em }"
-	" .facts :is(th, td) { display: block; width: auto; padding-right: 0 }"
-	" .facts th { padding-bottom: 0 }"
-	" .facts td { border: 0; padding-top: 0 } }\n";
+EMBED_FILE(style, "share/status/page.css");
 
 static const char *class_of(enum status_state state)
 {
@@ -226,8 +189,7 @@ void status_page_print(const struct metrics *m, struct buf *b)
 	status_put_html(b, m->node);
 	buf_puts(b, ": ");
 	print_title(m, b);
-	buf_printf(b, "</title>\n<style>\n%s%s</style>\n<h1>", style,
-	           status_chart_style);
+	buf_printf(b, "</title>\n<style>\n%s</style>\n<h1>", style);
 	print_title(m, b);
 	buf_puts(b, " on ");
 	status_put_html(b, m->node);
