@@ -11,7 +11,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 #define SETTINGS KUBELET_DIR "/config.yaml"
 #define FLAGS KUBELET_DIR "/kubeadm-flags.env"
@@ -144,7 +144,7 @@ void kubelet_describe(struct jsonout *o)
 	jsonout_object(o, NULL);
 	jsonout_str(o, "name", "kubelet");
 	jsonout_str(o, "state", kubelet_runs() ? "running" : "exited");
-	json_strvec_put(o, "args", &flags);
+	jsonout_strings(o, "args", &flags);
 	describe_digest(o);
 	jsonout_end(o);
 }

@@ -19,7 +19,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 /* This directory has a file for each component that still needs a restart. */
 #define RESTARTS "restarts"
@@ -198,8 +198,8 @@ int node_swap_plan(const struct node_tar *files, bool with_data,
 	for (size_t i = 0; !with_data && (name = next_restart(&s, &i)); i++)
 		strvec_add(&s.lines, "restart %s", name);
 	jsonout_object(o, NULL);
-	json_strvec_put(o, "lines", &s.lines);
-	json_strvec_put(o, "warnings", &s.warnings);
+	jsonout_strings(o, "lines", &s.lines);
+	jsonout_strings(o, "warnings", &s.warnings);
 	jsonout_bool(o, "restartsEtcd", (s.restarts & NODE_COMPONENTS_ETCD) ||
 	             host_ns_has(PATH_OF(RESTARTS, "etcd")));
 	jsonout_bool(o, "incomplete", s.live.missing.count > 0);

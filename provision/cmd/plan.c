@@ -15,7 +15,7 @@
 #include "provision/cmd/plan_inspect_files.h"
 #include "provision/cmd/plan_migration.h"
 #include "util/base/shown.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 struct plan_flags {
 	struct cluster_flags cluster;
@@ -182,7 +182,7 @@ static void append_drift(struct jsonout *o, const struct drift *d)
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", c->name);
 		jsonout_str(o, "verdict", drift_word(c->verdict));
-		json_strvec_put(o, "reasons", &c->reasons);
+		jsonout_strings(o, "reasons", &c->reasons);
 		jsonout_end(o);
 	}
 	jsonout_end(o);
@@ -412,7 +412,7 @@ static int print_json(struct plan *p, struct err *e)
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", p->k.version.text);
 	jsonout_str(&o, "engine", engine_id_name(p->k.engine));
-	json_strvec_put(&o, "upgrades", &p->steps);
+	jsonout_strings(&o, "upgrades", &p->steps);
 	jsonout_list(&o, "nodes");
 	for (size_t i = 0; i < p->c.count; i++)
 		if (plan_node(p, i, &o, e) < 0)

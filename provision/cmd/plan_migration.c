@@ -6,7 +6,6 @@
 #include "cluster/engine/runtime_switch.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/precheck.h"
-#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
 static const char *change_of(const struct migrate *h,
@@ -110,7 +109,7 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 	jsonout_str(&o, "engine", engine_id_name(h->session->k.engine));
 	jsonout_object(&o, "handover");
 	list_for_all(h, &steps);
-	json_strvec_put(&o, "steps", &steps);
+	jsonout_strings(&o, "steps", &steps);
 	jsonout_list(&o, "hosts");
 	for (size_t i = 0; i < f->count; i++) {
 		strvec_clear(&steps);
@@ -118,7 +117,7 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 			return -1;
 		jsonout_object(&o, NULL);
 		jsonout_str(&o, "address", f->hosts[i].node->address);
-		json_strvec_put(&o, "steps", &steps);
+		jsonout_strings(&o, "steps", &steps);
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);

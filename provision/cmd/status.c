@@ -7,7 +7,7 @@
 #include "util/base/doc_hint.h"
 #include "util/base/shown.h"
 #include "util/formats/json_lookup.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 struct cluster_status_flags {
 	struct cluster_flags cluster;
@@ -349,10 +349,10 @@ static void append_all(const struct status_collect *l,
 	}
 	clock_format_utc(l->first_end * CLOCK_NS, until);
 	jsonout_str(o, "certificatesUntil", until);
-	json_strvec_put(o, "securityWarnings", warnings);
-	json_strvec_put(o, "leftOpen", warnings);
-	json_strvec_put(o, "problems", problems);
-	json_strvec_put(o, "troubles", problems);
+	jsonout_strings(o, "securityWarnings", warnings);
+	jsonout_strings(o, "leftOpen", warnings);
+	jsonout_strings(o, "problems", problems);
+	jsonout_strings(o, "troubles", problems);
 	jsonout_end(o);
 }
 

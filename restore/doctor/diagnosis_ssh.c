@@ -12,7 +12,7 @@
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 #include "util/net/resolve.h"
 
 /* The numeric fields of a member in a report.  Both ends run the same release,
@@ -55,7 +55,7 @@ void diagnosis_ssh_put(const struct diagnosis *d, struct jsonout *j)
 
 	if (d->member_count > 0)
 		diagnosis_backups_members(d, true, &former);
-	json_strvec_put(j, "former", &former);
+	jsonout_strings(j, "former", &former);
 	(void)gethostname(name, sizeof(name) - 1);
 	jsonout_str(j, "hostname", name);
 	jsonout_str(j, "distribution", d->distribution);

@@ -3,7 +3,6 @@
 
 #include "db/etcd/etcd_membership.h"
 #include "util/cli/cli.h"
-#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 #include "util/formats/yamlout.h"
 
@@ -55,7 +54,7 @@ static void write_json(const struct member_select *l,
 	jsonout_str(&o, "event", "start");
 	jsonout_str(&o, "name", l->name);
 	jsonout_hex(&o, "member_id", l->id);
-	json_strvec_put(&o, "flags", flags);
+	jsonout_strings(&o, "flags", flags);
 	jsonout_end(&o);
 }
 

@@ -6,7 +6,7 @@
 #include "util/base/shown.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 /* The word in the plan, and that in JSON. */
 static const char *const words[][2] = {
@@ -171,8 +171,8 @@ static int put_step(const struct revert_plan *p, const struct revert_step *s,
 		jsonout_str(o, "reason", s->why.text);
 	if (s->saved_as != NULL)
 		jsonout_str(o, "savedAs", s->saved_as);
-	json_strvec_put(o, "conflicts", &s->conflicts);
-	json_strvec_put(o, "notes", &s->notes);
+	jsonout_strings(o, "conflicts", &s->conflicts);
+	jsonout_strings(o, "notes", &s->notes);
 	if ((s->state == REVERT_PENDING || s->state == REVERT_DONE) &&
 	    show_fields(p, s, o, e) < 0)
 		return -1;

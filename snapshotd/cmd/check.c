@@ -19,7 +19,6 @@
 #include "util/base/strvec.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
-#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 #include "util/net/httpd.h"
 #include "util/net/pem.h"
@@ -515,7 +514,7 @@ static int print_json(const struct check *c, const char *schedule,
 	jsonout_str(&o, "next", next);
 	jsonout_i64(&o, "unavailableDestinations", c->unavailable);
 	jsonout_i64(&o, "sharedDestinations", c->shared);
-	json_strvec_put(&o, "warnings", c->warnings);
+	jsonout_strings(&o, "warnings", c->warnings);
 	jsonout_end(&o);
 	return cli_print(&text, e);
 }

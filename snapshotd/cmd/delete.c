@@ -10,7 +10,7 @@
 #include "snapshotd/repository/selection.h"
 #include "util/base/shown.h"
 #include "util/cli/cli.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 struct delete_flags {
 	struct settings settings;
@@ -298,7 +298,7 @@ static void format_json(const struct deletion *d, struct buf *out)
 
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "deleted", !d->f->dry_run);
-	json_strvec_put(&o, "files", &d->files);
+	jsonout_strings(&o, "files", &d->files);
 	recovery_points_print_json(&d->lost, "lostWindows", &o);
 	jsonout_end(&o);
 }

@@ -9,7 +9,7 @@
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/json_lookup.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 /* A host, or an etcd member without one.  The texts are borrowed. */
 struct host_row {
@@ -264,7 +264,7 @@ static void print_json(const struct report *r, struct buf *b)
 		buf_close(&own);
 	}
 	jsonout_end(&o);
-	json_strvec_put(&o, "warnings", &r->warnings);
+	jsonout_strings(&o, "warnings", &r->warnings);
 	jsonout_end(&o);
 }
 

@@ -6,7 +6,7 @@
 #include "util/base/env.h"
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_json.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 /* Each function below adds to the list, and to the words that locate the
  * backups.  A space precedes each word in the buffers. */
@@ -198,7 +198,7 @@ static int print_json(const struct summary *m, struct err *e)
 	struct jsonout o = cli_json_begin(&line);
 
 	jsonout_str(&o, "event", "recovery");
-	json_strvec_put(&o, "keep", &m->list);
+	jsonout_strings(&o, "keep", &m->list);
 	if (m->rebuild.len > 0)
 		jsonout_str(&o, "rebuild", m->rebuild.data + 1);
 	if (m->drill.len > 0)

@@ -3,7 +3,7 @@
 
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/str.h"
-#include "util/formats/json_strvec.h"
+#include "util/formats/jsonout.h"
 
 static void print_node(const struct inventory_node *n, struct jsonout *o)
 {
@@ -68,7 +68,7 @@ void status_json_destination(const struct metrics_destination *d,
 	if (d->checked != 0)
 		print_contents(d, o);
 	offsite_warnings(d, now, &warnings);
-	json_strvec_put(o, "warnings", &warnings);
+	jsonout_strings(o, "warnings", &warnings);
 	o->b->failed |= warnings.failed;
 }
 

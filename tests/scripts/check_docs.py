@@ -87,7 +87,6 @@ JSON_INTERNAL = (
     "lib/cluster/rollout/kubeadm_objects.c",
     "lib/db/objects/*",
     "lib/util/cli/cli_json.c",
-    "lib/util/formats/json_strvec.c",
     "lib/util/formats/jsonout.c",
     "provision/cmd/adopt*.c",
     "restore/apply/*",

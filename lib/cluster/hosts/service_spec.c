@@ -2,7 +2,6 @@
 #include "cluster/hosts/service_spec.h"
 
 #include "util/base/str.h"
-#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
 #define PREFIX "lifeboat-"
@@ -126,10 +125,10 @@ void service_spec_print(const struct service_spec *s, struct buf *out)
 	jsonout_str(&o, "image", s->c.image);
 	jsonout_str(&o, "imageId", s->image_id);
 	jsonout_str(&o, "digest", s->digest);
-	json_strvec_put(&o, "entrypoint", &s->c.entrypoint);
-	json_strvec_put(&o, "args", &s->c.args);
-	json_strvec_put(&o, "env", &s->c.env);
-	json_strvec_put(&o, "binds", &s->c.binds);
+	jsonout_strings(&o, "entrypoint", &s->c.entrypoint);
+	jsonout_strings(&o, "args", &s->c.args);
+	jsonout_strings(&o, "env", &s->c.env);
+	jsonout_strings(&o, "binds", &s->c.binds);
 	jsonout_str(&o, "volume", s->c.volume);
 	jsonout_str(&o, "volumesFrom", s->c.volumes_from);
 	jsonout_bool(&o, "hostNetwork", s->c.host_network);
@@ -217,7 +216,7 @@ static void print_host_config(struct jsonout *o, const struct service_spec *s,
                               bool enabled)
 {
 	jsonout_object(o, "HostConfig");
-	json_strvec_put(o, "Binds", &s->c.binds);
+	jsonout_strings(o, "Binds", &s->c.binds);
 	jsonout_list(o, "VolumesFrom");
 	if (s->c.volumes_from != NULL)
 		jsonout_str(o, NULL, s->c.volumes_from);
@@ -246,9 +245,9 @@ int service_spec_observe(const struct service_spec *s,
 	jsonout_end(&o);
 	jsonout_object(&o, "Config");
 	jsonout_str(&o, "Image", s->c.image);
-	json_strvec_put(&o, "Entrypoint", &s->c.entrypoint);
-	json_strvec_put(&o, "Cmd", &s->c.args);
-	json_strvec_put(&o, "Env", &s->c.env);
+	jsonout_strings(&o, "Entrypoint", &s->c.entrypoint);
+	jsonout_strings(&o, "Cmd", &s->c.args);
+	jsonout_strings(&o, "Env", &s->c.env);
 	jsonout_object(&o, "Labels");
 	jsonout_str(&o, DESIRED_DIGEST, status.edited ? "edited" : s->digest);
 	jsonout_end(&o);

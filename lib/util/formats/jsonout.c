@@ -169,3 +169,12 @@ void jsonout_bool(struct jsonout *o, const char *key, bool value)
 	before(o, key);
 	buf_puts(o->b, value ? "true" : "false");
 }
+
+void jsonout_strings(struct jsonout *o, const char *key,
+                     const struct strvec *strings)
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < strings->count; i++)
+		jsonout_str(o, NULL, strings->list[i]);
+	jsonout_end(o);
+}

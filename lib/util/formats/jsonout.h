@@ -14,6 +14,7 @@
 #pragma once
 
 #include "util/base/buf.h"
+#include "util/base/strvec.h"
 
 enum { JSONOUT_DEPTH = 48 };
 
@@ -43,6 +44,9 @@ void jsonout_u64(struct jsonout *o, const char *key, uint64_t value);
 void jsonout_i64(struct jsonout *o, const char *key, int64_t value);
 /* An etcd ID, as a string of hex digits without leading zeros. */
 void jsonout_hex(struct jsonout *o, const char *key, uint64_t value);
+/* All of `strings`, as one list. */
+void jsonout_strings(struct jsonout *o, const char *key,
+                     const struct strvec *strings);
 /* A value that is already encoded as JSON. */
 void jsonout_raw(struct jsonout *o, const char *key, const char *text);
 void jsonout_bool(struct jsonout *o, const char *key, bool value);
