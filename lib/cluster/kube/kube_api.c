@@ -159,6 +159,8 @@ int kube_api_put(const struct session *session, const char *path,
 	(void)snprintf(one, sizeof(one), "%s/%s", path, name);
 	if (kube_api_has(session, one, &exists, e) < 0)
 		return -1;
+	if (!exists && kube_api_send(session, "POST", path, text, e) < 0)
+		return -1;
 	*out_count += !exists;
-	return exists ? 0 : kube_api_send(session, "POST", path, text, e);
+	return 0;
 }

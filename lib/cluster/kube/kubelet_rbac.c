@@ -40,13 +40,9 @@ int kubelet_rbac_put(const struct session *session, size_t *out_changed,
 	size_t n = COUNT(objects);
 
 	n -= !config_cloud_names(&session->c);
-	for (size_t i = 0; i < n; i++) {
-		size_t created = 0;     /* a failed attempt is no change */
-
+	for (size_t i = 0; i < n; i++)
 		if (kube_api_put(session, objects[i].path, objects[i].name,
-		                 objects[i].body, &created, e) < 0)
+		                 objects[i].body, out_changed, e) < 0)
 			return -1;
-		*out_changed += created;
-	}
 	return 0;
 }
