@@ -1,8 +1,6 @@
 /* legacy_rke.c - the command line of RKE, for a link named "rke". */
 #include "lifeboat/legacy.h"
 
-#include "util/base/str.h"
-
 /* RKE's options that Lifeboat lacks. Ignoring a NO_EFFECT option does not
  * change the outcome, so it only produces a warning. An UNSUPPORTED option
  * excludes itself, and is refused. */

@@ -11,7 +11,6 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
-#include "util/formats/jsonout.h"
 
 #define SETTINGS KUBELET_DIR "/config.yaml"
 #define FLAGS KUBELET_DIR "/kubeadm-flags.env"

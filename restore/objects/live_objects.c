@@ -9,7 +9,6 @@
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
-#include "restore/objects/records.h"
 #include "util/base/array.h"
 #include "util/base/search.h"
 #include "util/base/str.h"

@@ -5,7 +5,6 @@
 #include "backup/archive/name.h"
 #include "backup/store/store_url.h"
 #include "snapshotd/capture/changelog_repair.h"
-#include "snapshotd/conf/destinations.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"

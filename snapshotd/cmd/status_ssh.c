@@ -7,7 +7,6 @@
 #include "snapshotd/monitor/status.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
-#include "util/cli/cli.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 

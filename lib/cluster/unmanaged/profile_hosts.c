@@ -5,7 +5,6 @@
 #include "cluster/hosts/ssh_exec.h"
 #include "util/base/embed.h"
 #include "util/base/str.h"
-#include "util/formats/json_lookup.h"
 
 EMBED_FILE(ca_script, "share/hosts/read_ca.sh");
 
