@@ -124,7 +124,6 @@ static void check_versions(struct diagnosis *d, const struct node_tar *files)
 static int get_readyz(const char *server, struct buf *body, struct err *e)
 {
 	const struct http_options options = { .any_server = true };
-	struct http *client = http_new(&options, e);
 	char url[BUF_MAX_LINE];
 	struct http_call call = {
 		.url = url, .on_data = buf_collect, .arg = body,
@@ -132,9 +131,8 @@ static int get_readyz(const char *server, struct buf *body, struct err *e)
 	};
 
 	(void)snprintf(url, sizeof(url), "%s/readyz", server);
-	if (client == NULL || http_run(client, &call, interrupt_flag(), e) < 0)
-		call.status = 0;
-	http_free(client);
+	if (http_once(&options, &call, interrupt_flag(), e) < 0)
+		return 0;
 	return call.status;
 }
 

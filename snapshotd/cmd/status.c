@@ -51,23 +51,19 @@ int status_daemon_fetch(const struct settings *s, bool json, struct buf *out,
 		.on_data = buf_collect, .arg = out,
 		.connect_ms = 2000, .total_ms = 10000,
 	};
-	struct http *h;
-	int rc = -1;
 
 	if (strcmp(s->listen, "off") == 0)
 		return err_set(e, ERR_REMOTE, "'listen' is off in the "
 		               "configuration");
 	(void)snprintf(url, sizeof(url), "http://%s%s%s", host, s->listen,
 	               json ? "/healthz.json" : "/status");
-	h = http_new(&o, e);
-	if (h != NULL && http_run(h, &c, &settings_stop, e) == 0) {
-		rc = c.status == 200 || c.status == 503 ? 0
-		     : err_set(e, ERR_REMOTE, "%s returned HTTP status %d",
-		               url, c.status);
-		*out_healthy = c.status == 200;
-	}
-	http_free(h);
-	return rc;
+	if (http_once(&o, &c, &settings_stop, e) < 0)
+		return -1;
+	*out_healthy = c.status == 200;
+	if (c.status == 200 || c.status == 503)
+		return 0;
+	return err_set(e, ERR_REMOTE, "%s returned HTTP status %d", url,
+	               c.status);
 }
 
 static int report_missing(const struct settings *s, struct err *e)

@@ -193,16 +193,13 @@ int login_ask_metadata(const struct login *l, const char *method,
                        struct err *e)
 {
 	const char *const headers[] = { header, NULL };
-	struct http *http = http_new(&(struct http_options){ .name = NULL }, e);
+	const struct http_options o = { .name = NULL };
 	struct http_call c = {
 		.method = method, .url = url, .headers = headers,
 		.version = HTTP_1, .on_data = buf_collect, .arg = out,
 		.connect_ms = 2000, .total_ms = 10000,
 	};
-	int rc;
 
 	buf_clear(out);
-	rc = http == NULL ? -1 : http_run(http, &c, l->o.stop, e);
-	http_free(http);
-	return rc < 0 ? -1 : c.status;
+	return http_once(&o, &c, l->o.stop, e) < 0 ? -1 : c.status;
 }

@@ -95,16 +95,12 @@ static bool responds(const char *scheme, const char *address, const char *port,
 	struct http_call c = { .url = url, .total_ms = wait_ms(WAIT_HEALTH) };
 	const struct http_options o = { .any_server = true };
 	struct err why = ERR_INIT;      /* the component's log has the reason */
-	struct http *h = http_new(&o, &why);
-	bool ok;
 
 	config_url_host(address, host);
 	(void)snprintf(url, sizeof(url), "%s://%s:%s%s",
 	               strcmp(scheme, "HTTPS") == 0 ? "https" : "http", host,
 	               port, path);
-	ok = h != NULL && http_run(h, &c, NULL, &why) == 0 && c.status == 200;
-	http_free(h);
-	return ok;
+	return http_once(&o, &c, NULL, &why) == 0 && c.status == 200;
 }
 
 static bool pod_works(const struct yaml_node *c, bool strict)

@@ -33,12 +33,10 @@ static int fetch(const struct session *session, const char *url,
 		.url = url, .on_data = buf_collect, .arg = out,
 		.total_ms = wait_ms(WAIT_FETCH),
 	};
-	struct http *h = http_new(&o, e);
-	int rc = h == NULL ? -1
-	                   : http_run(h, &c, session->fleet.options.stop, e);
 
-	http_free(h);
-	return rc < 0 || c.status == 200 ? rc
+	if (http_once(&o, &c, session->fleet.options.stop, e) < 0)
+		return -1;
+	return c.status == 200 ? 0
 	       : err_set(e, ERR_REMOTE, "'%s' returned HTTP %d", url, c.status);
 }
 

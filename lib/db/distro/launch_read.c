@@ -252,17 +252,12 @@ static int inspect(const char *socket, const char *container, struct buf *text,
 		.url = url, .version = HTTP_1, .on_data = buf_collect,
 		.arg = text, .total_ms = wait_ms(WAIT_WEB),
 	};
-	struct http *h;
-	int rc;
 
 	if (access(socket, W_OK) < 0)
 		return err_sys(e, "cannot connect to Docker at '%s'", socket);
 	(void)snprintf(url, sizeof(url), "http://docker/containers/%s/json",
 	               container);
-	h = http_new(&o, e);
-	rc = h == NULL ? -1 : http_run(h, &call, NULL, e);
-	http_free(h);
-	if (rc < 0)
+	if (http_once(&o, &call, NULL, e) < 0)
 		return -1;
 	if (call.status != 200 && call.status != 404)
 		return err_set(e, ERR_REMOTE, "Docker returned HTTP status %d "

@@ -42,7 +42,6 @@ static int request(struct etcd_peer *p, int64_t revision, struct buf *reply,
 		                            : wait_ms(WAIT_ETCD_SLOW),
 	};
 	int64_t begun_ms = clock_monotonic_ms();
-	struct http *h = http_new(&identity, e);
 	int rc;
 
 	(void)snprintf(url, sizeof(url), "%.255s/members/hashkv", p->url);
@@ -51,8 +50,7 @@ static int request(struct etcd_peer *p, int64_t revision, struct buf *reply,
 	call.body_len = (size_t)snprintf(body, sizeof(body),
 	                                 "{\"revision\":%" PRId64 "}",
 	                                 revision);
-	rc = h == NULL ? -1 : http_run(h, &call, o->stop, e);
-	http_free(h);
+	rc = http_once(&identity, &call, o->stop, e);
 	p->timed_out = rc < 0 && !call.unsent &&
 	               clock_monotonic_ms() - begun_ms > call.total_ms / 2;
 	return rc < 0 ? -1 : call.status;

@@ -754,3 +754,13 @@ int http_run(struct http *h, struct http_call *call,
 		http_run_all(h, &call, 1, stop);
 	return call->rc < 0 ? err_copy(e, &call->err) : 0;
 }
+
+int http_once(const struct http_options *o, struct http_call *call,
+              const volatile sig_atomic_t *stop, struct err *e)
+{
+	struct http *h = http_new(o, e);
+	const int rc = h == NULL ? -1 : http_run(h, call, stop, e);
+
+	http_free(h);
+	return rc;
+}

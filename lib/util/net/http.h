@@ -99,3 +99,6 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 /* Run a single call like http_run_all(). Returns its rc and fills `e`. */
 int http_run(struct http *h, struct http_call *call,
              const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
+/* The same, with a client that is created for this call alone. */
+int http_once(const struct http_options *o, struct http_call *call,
+              const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
