@@ -25,8 +25,8 @@ struct adopt_flags {
 static const struct cli_opt opts[] = {
 	{ .name = "kubeconfig", CLI_PATH_FIELD(adopt_flags, kubeconfig),
 	  .arg = "FILE",
-	  .help = "an administrator's kubeconfig with a client certificate and "
-	  "key, such as /etc/kubernetes/admin.conf from a control plane node" },
+	  .help = "an administrator's kubeconfig, such as "
+	  "/etc/kubernetes/admin.conf from a control plane node" },
 	{ .name = "ssh-user", CLI_FIELD(adopt_flags, ssh_user), .dflt = "root",
 	  .arg = "NAME",
 	  .help = "SSH user on the hosts; needs Docker or sudo" },

@@ -18,7 +18,7 @@ struct adopt_api {
 };
 #define ADOPT_API_INIT { .nodes = NULL }
 
-/* Query the API with the kubeconfig's client certificate; nothing is modified.
+/* Query the API with the kubeconfig's current context; nothing is modified.
  * Call adopt_api_clear() even on failure. */
 int adopt_api_read(struct adopt_api *out, const char *kubeconfig,
                    struct err *e) MUST_USE;

@@ -268,7 +268,10 @@ static int fail(const struct kube_client *c, struct kube_client_call *call,
 static int send_once(struct kube_client *c, struct kube_client_call *call,
                      struct err *e)
 {
-	struct response r = { BUF_INIT(BUF_MAX_STATE), call->warnings };
+	struct response r = {
+		BUF_INIT(call->max_bytes > 0 ? call->max_bytes : BUF_MAX_STATE),
+		call->warnings,
+	};
 	const struct kube_client_session *s = c->session;
 	char url[URL_MAX];
 	const char *headers[5] = {

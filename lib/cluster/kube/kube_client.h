@@ -21,6 +21,7 @@ struct kube_client_call {
 	const char *body;
 	const char *header;             /* an Accept or Content-Type header */
 	struct json **out;              /* the response; the caller frees it */
+	size_t max_bytes;               /* of the response */
 	struct buf *warnings;           /* receives one line for each */
 
 	/* Results: */
