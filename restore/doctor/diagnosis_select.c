@@ -7,6 +7,7 @@
 #include "restore/doctor/diagnosis.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 #include "util/files/rooted.h"
 
 static char *unless_empty(char *text)
@@ -190,14 +191,6 @@ static int add_directory(struct diagnosis *d, const struct diagnosis_flags *s,
 	return 0;
 }
 
-static bool is_same_directory(const char *a, const char *b)
-{
-	struct stat x, y;
-
-	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev &&
-	       x.st_ino == y.st_ino;
-}
-
 /* If a directory without a WAL belongs to this host's etcd, its configuration
  * shows where the WAL is.  If the search fails, the WAL is reported as missing,
  * with a reference to --wal-dir. */
@@ -212,7 +205,7 @@ static void find_wal_directory(struct diagnosis_member *m,
 	    diagnosis_files_paths(m, &paths, &ignored) < 0 ||
 	    raft_files_has_wal(paths.wal) ||
 	    distro_find(NULL, &local, &ignored) != 1 ||
-	    !is_same_directory(m->dir, local.data_dir))
+	    !file_is_same(m->dir, local.data_dir))
 		return;
 	*found = local;
 	m->wal_dir = unless_empty(found->wal_dir);

@@ -14,6 +14,7 @@
 #include "util/files/atomic_dir.h"
 #include "util/files/atomic_file.h"
 #include "util/files/fd.h"
+#include "util/files/file.h"
 #include "util/files/tempfile.h"
 
 /* The work directory, accessible only to its owner. */
@@ -401,14 +402,6 @@ static int try_all(struct drill_run *w, struct err *e)
 
 /* ---- before and after ---- */
 
-static bool is_same_directory(const char *a, const char *b)
-{
-	struct stat x, y;
-
-	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev &&
-	       x.st_ino == y.st_ino;
-}
-
 /* The operator's machine may have no snapshotd.yml, so any directory but the
  * snapshot directory counts as a destination when it is drilled as a whole.
  * Decrypted data must not be written to a destination. */
@@ -417,7 +410,7 @@ static void classify_location(struct drill_run *w, const struct settings *s,
 {
 	const char *dir = w->set->label;
 	const bool is_directory = w->set->is_directory;
-	const bool is_own = is_directory && is_same_directory(dir, s->dir);
+	const bool is_own = is_directory && file_is_same(dir, s->dir);
 
 	if (!is_directory)
 		w->is_destination = w->set != sel->locator.hosts;

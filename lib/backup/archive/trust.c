@@ -5,6 +5,7 @@
 
 #include "util/age/age_signer.h"
 #include "util/base/escape.h"
+#include "util/files/file.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
@@ -61,12 +62,8 @@ static int load(struct age_keys *k, struct err *e)
 
 static bool is_own(const struct store *s)
 {
-	struct stat a, b;
-
-	return s->is_authentic ||
-	       (s->path != NULL && policy.dir != NULL &&
-	        stat(s->path, &a) == 0 && stat(policy.dir, &b) == 0 &&
-	        a.st_dev == b.st_dev && a.st_ino == b.st_ino);
+	return s->is_authentic || (s->path != NULL && policy.dir != NULL &&
+	                           file_is_same(s->path, policy.dir));
 }
 
 int trust_requires(const struct store *s, struct err *e)

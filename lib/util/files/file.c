@@ -141,6 +141,14 @@ int file_write_at(int fd, const void *data, size_t len, uint64_t at)
 	return 0;
 }
 
+bool file_is_same(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev &&
+	       x.st_ino == y.st_ino;
+}
+
 void file_wipe(struct buf *b)
 {
 	if (b->data != NULL)
