@@ -16,6 +16,7 @@
 #include "util/age/age_signer.h"
 #include "util/base/clock.h"
 #include "util/base/env.h"
+#include "util/base/str.h"
 #include "util/base/strvec.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
@@ -33,11 +34,6 @@ static const struct cli_opt opts[] = {
 	{ CLI_JSON(daemon_check_flags) },
 	{ .name = NULL },
 };
-
-static bool is_given(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
 
 /* ---- checks of the values alone ---- */
 
@@ -62,7 +58,8 @@ static void check_pairs(struct cli *cli, const struct settings *s)
 	struct err e = ERR_INIT;
 
 	for (size_t i = 0; i < COUNT(pairs); i++) {
-		if (!is_given(pairs[i].value) || is_given(pairs[i].counterpart))
+		if (!str_is_set(pairs[i].value) ||
+		    str_is_set(pairs[i].counterpart))
 			continue;
 		(void)err_set(&e, ERR_USAGE, "%s", pairs[i].text);
 		cli_refuse(cli, pairs[i].option, &e);
@@ -83,7 +80,7 @@ static int check_node_files(const struct settings *s, struct err *e)
 
 static int check_zone(const struct settings *s, struct err *e)
 {
-	return s->cron == NULL || !is_given(s->timezone) ? 0
+	return s->cron == NULL || !str_is_set(s->timezone) ? 0
 	       : time_zone_check(s->timezone, e);
 }
 
@@ -143,7 +140,7 @@ static int check_pem(const char *file, const char *what, struct err *e)
 {
 	AUTO(buf_close) struct buf pem = BUF_INIT(BUF_MAX_CONFIG);
 
-	return is_given(file) ? pem_read_certs(file, what, &pem, e) : 0;
+	return str_is_set(file) ? pem_read_certs(file, what, &pem, e) : 0;
 }
 
 static int check_cacert(const struct settings *s, struct err *e)
@@ -162,9 +159,9 @@ static int check_key(const struct settings *s, struct err *e)
 	AUTO(file_wipe) struct buf key = BUF_INIT(BUF_MAX_CONFIG);
 	struct err ignored = ERR_INIT;     /* check_cert() reports it */
 
-	if (is_given(s->etcd.key) && pem_read_key(s->etcd.key, &key, e) < 0)
+	if (str_is_set(s->etcd.key) && pem_read_key(s->etcd.key, &key, e) < 0)
 		return -1;
-	if (key.len > 0 && is_given(s->etcd.cert) &&
+	if (key.len > 0 && str_is_set(s->etcd.cert) &&
 	    pem_read_certs(s->etcd.cert, "certificate", &cert, &ignored) == 0 &&
 	    !pem_match(&cert, &key))
 		return pem_refuse_pair(s->etcd.cert, s->etcd.key, e);
@@ -186,7 +183,7 @@ static int check_ping_file(const struct settings *s, struct err *e)
 
 static int check_file(const char *file, struct err *e)
 {
-	if (!is_given(file) || access(file, R_OK) == 0)
+	if (!str_is_set(file) || access(file, R_OK) == 0)
 		return 0;
 	return err_sys(e, "cannot read '%s'", file);
 }
@@ -205,7 +202,7 @@ static int check_recipients(const struct settings *s, struct err *e)
 {
 	AUTO(age_key_clear) struct age_keys all = AGE_KEYS_INIT;
 
-	if (!is_given(s->recipients))
+	if (!str_is_set(s->recipients))
 		return 0;
 	if (age_key_add_all(&all, s->recipients, e) < 0)
 		return -1;
@@ -219,7 +216,7 @@ static int check_signing_key(const struct settings *s, struct err *e)
 {
 	AUTO(age_signer_clear) struct age_signer key = { .public = { 0 } };
 
-	return !is_given(s->signing_key_file) ? 0
+	return !str_is_set(s->signing_key_file) ? 0
 	       : age_signer_read(&key, s->signing_key_file, e);
 }
 
@@ -230,11 +227,11 @@ static int check_signers(const struct settings *s, struct err *e)
 	/* An installation is about to change these settings. */
 	if (strcmp(s->cli->target->name, "daemon install") == 0)
 		return 0;
-	if (is_given(s->signing_key_file) && !is_given(s->recipients) &&
+	if (str_is_set(s->signing_key_file) && !str_is_set(s->recipients) &&
 	    cli_typed(s->cli, "recipients") == NULL)
 		return err_set(e, ERR_USAGE, "only encrypted backups can be "
 		               "signed; set 'recipients' too");
-	if (is_given(s->signers) && !is_given(s->signing_key_file))
+	if (str_is_set(s->signers) && !str_is_set(s->signing_key_file))
 		return err_set(e, ERR_USAGE, "this host's own backups would be "
 		               "refused; set 'signing_key_file' too");
 	return age_signer_add_all(&all, s->signers, e);
@@ -242,7 +239,7 @@ static int check_signers(const struct settings *s, struct err *e)
 
 static int check_drill(const struct settings *s, struct err *e)
 {
-	if (s->drill_every_ms == 0 || !is_given(s->recipients))
+	if (s->drill_every_ms == 0 || !str_is_set(s->recipients))
 		return 0;
 	(void)err_set(e, ERR_USAGE, "the daemon cannot run drills on encrypted "
 	              "snapshots, because it has no private key");

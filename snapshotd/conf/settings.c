@@ -8,6 +8,7 @@
 #include "backup/source/location.h"
 #include "snapshotd/conf/discovery.h"
 #include "util/base/env.h"
+#include "util/base/str.h"
 #include "util/cli/cli_value.h"
 #include "util/files/file.h"
 
@@ -230,11 +231,6 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-static bool is_given(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
 static bool is_connection_from_env(const struct cli *cli)
 {
 	const struct cli_opt *all = cli->opts;
@@ -268,8 +264,8 @@ static void finish(struct cli *cli, void *values)
 	s->has_jitter = cli_is_given(cli, "jitter");
 	s->is_default_window = !cli_is_given(cli, "pitr-window");
 	s->has_endpoints = cli_is_given(cli, "endpoints");
-	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
-	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
+	s->has_connection = s->has_endpoints || str_is_set(s->etcd.cacert) ||
+	                    str_is_set(s->etcd.cert) || str_is_set(s->etcd.key);
 	s->connection_from_env = is_connection_from_env(cli);
 	set_trust(s);
 }
@@ -384,7 +380,7 @@ int settings_schedule(const struct settings *s, struct schedule *out,
 
 bool settings_encrypts(const struct settings *s)
 {
-	return is_given(s->recipients);
+	return str_is_set(s->recipients);
 }
 
 const char *settings_node(const struct settings *s, char out[256])
@@ -436,7 +432,7 @@ void settings_take(const struct settings *s, const char *node,
 		.format = s->format == 0 ? TAKE_ARCHIVE : TAKE_RKE_ZIP,
 		.level = zstd_levels[s->compression],
 		.recipients = s->recipients,
-		.signing_key_file = is_given(s->signing_key_file)
+		.signing_key_file = str_is_set(s->signing_key_file)
 		                    ? s->signing_key_file : NULL,
 		.full_compare = s->full_compare,
 		.config_file = s->cluster_config,

@@ -4,6 +4,7 @@
 #include "backup/source/destination.h"
 #include "backup/store/store_url.h"
 #include "util/base/env.h"
+#include "util/files/file.h"
 #include "util/formats/yaml.h"
 
 #define FORMER_ENV "LIFEBOAT_PLACES"
@@ -21,12 +22,6 @@ int location_config_from_env(const char **out, struct err *e)
 	return 0;
 }
 
-/* Return false if the check itself fails: opening the file then reports why. */
-static bool is_absent(const char *path)
-{
-	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
-}
-
 static int config_path(const struct location_options *o, const char **out,
                        struct err *e)
 {
@@ -40,7 +35,7 @@ static int config_path(const struct location_options *o, const char **out,
 	if (*out == NULL)
 		*out = LOCATION_CONFIG;
 	/* A mistyped path must not select the default snapshot directory. */
-	if (named != NULL && is_absent(named))
+	if (named != NULL && file_is_absent(named))
 		return err_set(e, ERR_MISSING, LOCATION_CONFIG_ENV " names "
 		               "'%.300s', which does not exist", named);
 	return 0;
@@ -57,7 +52,7 @@ static int find_destination(const struct location_options *o, const char *name,
 	*out = (struct destination){ .name = NULL };
 	if (config_path(o, &path, e) < 0)
 		return -1;
-	if (is_absent(path))
+	if (file_is_absent(path))
 		return 0;
 	rc = destination_find(out, path, name, e);
 	if (rc == 1 && out->at == NULL)
@@ -83,7 +78,7 @@ int location_read_config(const struct location_options *o, struct yaml **out,
 	*out = NULL;
 	if (config_path(o, &path, e) < 0)
 		return -1;
-	return is_absent(path) ? 0 : yaml_read(out, path, e);
+	return file_is_absent(path) ? 0 : yaml_read(out, path, e);
 }
 
 const char *location_setting(const struct yaml_node *root, const char *key)
@@ -123,7 +118,7 @@ bool location_has_dir(const struct location_options *o)
 	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
 	char dir[PATH_MAX];
 
-	return location_dir(o, dir, &ignored) < 0 || !is_absent(dir);
+	return location_dir(o, dir, &ignored) < 0 || !file_is_absent(dir);
 }
 
 /* Find the destination that has `url`, or else the nearest prefix above it. */
@@ -156,7 +151,7 @@ static int open_url(struct store **out, const struct location_options *o,
 	if (store_url_is_bucket(url)) {
 		if (config_path(o, &path, e) < 0)
 			return -1;
-		if (!is_absent(path))
+		if (!file_is_absent(path))
 			found = find_enclosing(&dest, path, url, &why);
 	}
 	if (found == 1)
@@ -197,7 +192,7 @@ int location_describe(struct destination *out, const struct location_options *o,
 	*out = (struct destination){ .name = NULL };
 	if (config_path(o, &path, e) < 0)
 		return -1;
-	if (store_url_is_bucket(text) && !is_absent(path))
+	if (store_url_is_bucket(text) && !file_is_absent(path))
 		found = find_enclosing(out, path, text, e);
 	if (found < 0 ||
 	    (found == 1 && destination_compare_urls(out->at, text) == 0))

@@ -1,6 +1,8 @@
 /* state_file.c - locate, read and lock the state file of a cluster.yml. */
 #include "cluster/certs/state_file.h"
 
+#include "util/files/file.h"
+
 static const char *base_of(const char *file)
 {
 	const char *slash = strrchr(file, '/');
@@ -43,12 +45,14 @@ int state_file_admin_path(const char *file, char out[STATE_FILE_PATH],
 	                  e);
 }
 
-static int report_missing_config(const char *file, struct err *e)
+int state_file_check_config(const char *file, struct err *e)
 {
+	if (!file_is_absent(file))
+		return 0;
 	(void)err_set(e, ERR_MISSING, "%s not found%s", file,
 	              base_of(file) == file ? " in the current directory" : "");
-	return err_hint(e, "change to the cluster's directory, or name its "
-	                "cluster.yml with --cluster FILE");
+	return err_hint(e, "run the command in the cluster's directory, or "
+	                "pass --cluster FILE");
 }
 
 int state_file_read(const char *file, struct state *out,
@@ -64,8 +68,8 @@ int state_file_read(const char *file, struct state *out,
 		if (e->kind != ERR_MISSING)
 			return -1;
 	}
-	if (access(file, F_OK) < 0 && errno == ENOENT)
-		return report_missing_config(file, e);
+	if (state_file_check_config(file, e) < 0)
+		return -1;
 	(void)err_set(e, ERR_MISSING, "no state file (*.lifeboat or "
 	              "*.rkestate) found next to '%s'", file);
 	return err_fallback(e, "for a new cluster, run 'lifeboat cert create'; "

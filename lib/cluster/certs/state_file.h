@@ -27,3 +27,5 @@ int state_file_lock(const char *file, struct lock *out, struct err *e) MUST_USE;
 /* Call this when there is no state file. Fails with ERR_REFUSED if the cluster
  * appears to exist anyway, because a new CA would lock out its nodes. */
 int state_file_check_new(const char *file, struct err *e) MUST_USE;
+/* Fail with ERR_MISSING and a hint if the cluster.yml itself does not exist. */
+int state_file_check_config(const char *file, struct err *e) MUST_USE;

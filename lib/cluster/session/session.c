@@ -17,23 +17,11 @@
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
-/* Without this check, a missing cluster.yml would be reported as a cluster that
- * has no state. */
-static int check_exists(const char *file, struct err *e)
-{
-	if (access(file, F_OK) == 0 || errno != ENOENT)
-		return 0;
-	(void)err_set(e, ERR_MISSING, "%s not found%s", file,
-	              strchr(file, '/') == NULL ? " in the current directory"
-	                                        : "");
-	return err_hint(e, "run the command in the cluster's directory, or "
-	                "pass --cluster FILE");
-}
-
 int session_read(struct session *s, const char *file, struct err *e)
 {
 	s->file = file;
-	if (check_exists(file, e) < 0 || validate_read(file, &s->c, e) < 0 ||
+	if (state_file_check_config(file, e) < 0 ||
+	    validate_read(file, &s->c, e) < 0 ||
 	    (s->store != NULL && s3_flags_apply(s->store, &s->c, e) < 0))
 		return -1;
 	return k8s_release_open(&s->k, &s->c, e);
@@ -320,8 +308,7 @@ int session_open(struct session *s, const char *file,
 	char path[STATE_FILE_PATH];
 
 	/* Report a missing state before contacting any host. */
-	if (check_exists(file, e) < 0 ||
-	    state_file_read(file, &s->state, path, e) < 0 ||
+	if (state_file_read(file, &s->state, path, e) < 0 ||
 	    session_read(s, file, e) < 0 || session_connect(s, o, e) < 0)
 		return -1;
 	state_trust(&s->state);

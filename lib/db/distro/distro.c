@@ -80,13 +80,6 @@ static void set_below(const struct candidate *c, char out[DISTRO_TEXT],
 	set_host_path(c, out, path);
 }
 
-/* A file that cannot be examined counts as present, so that its user reports
- * the cause. */
-static bool is_missing(const char *path)
-{
-	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
-}
-
 /* ---- Kubernetes in static pods ---- */
 
 /* Get the path of the manifest `name`, which a restore may have hidden. */
@@ -99,7 +92,7 @@ static void find_manifest(const struct candidate *c, const char *name,
 	               name);
 	set_host_path(c, stopped, out);
 	set_below(c, live, DISTRO_MANIFESTS, name);
-	if (!is_missing(live) || is_missing(stopped))
+	if (!file_is_absent(live) || file_is_absent(stopped))
 		(void)snprintf(out, PATH_MAX, DISTRO_MANIFESTS "%s", name);
 }
 
@@ -129,7 +122,7 @@ static void read_api_server(struct candidate *c, const char *name,
 	if (rc == 1)
 		set_path(c, &api, out, named != NULL ? named : usual);
 	set_path(c, &api, c->etcd.api_cert, launch_flag(&api, "etcd-certfile"));
-	if (named == NULL && is_missing(out))
+	if (named == NULL && file_is_absent(out))
 		out[0] = '\0';
 }
 
@@ -242,7 +235,7 @@ static int read_rke(struct candidate *c, struct err *e)
 	if (!running)
 		c->rank = found < 0 ? RANK_ELSEWHERE : RANK_INACTIVE;
 	set_path(c, &c->launch, keys, "/etc/kubernetes/ssl/encryption.yaml");
-	if (is_missing(keys))
+	if (file_is_absent(keys))
 		keys[0] = '\0';
 	return found;
 }
@@ -270,7 +263,7 @@ static int refuse_sqlite(struct candidate *c, const char *directory,
                          struct err *e)
 {
 	set_below(c, c->etcd.source, directory, "db/state.db");
-	if (is_missing(c->etcd.source))
+	if (file_is_absent(c->etcd.source))
 		return 0;
 	c->rank = RANK_ELSEWHERE;
 	(void)err_set(e, ERR_REFUSED, "%s stores its data in SQLite "
@@ -302,7 +295,7 @@ static int read_rancher(struct candidate *c, struct err *e)
 		return found < 0 ? -1 : refuse_sqlite(c, server, e);
 	set_host_path(c, c->etcd.server_dir, server);
 	set_below(c, keys, server, "cred/encryption-config.json");
-	if (is_missing(keys))
+	if (file_is_absent(keys))
 		keys[0] = '\0';
 	return 1;
 }
@@ -322,7 +315,7 @@ static int read_k0s(struct candidate *c, struct err *e)
 	if (read_k0s_data_dir(c, dir, e) < 0)
 		return -1;
 	set_below(c, member, dir, "etcd/member");
-	if (is_missing(member))
+	if (file_is_absent(member))
 		return refuse_sqlite(c, dir, e);
 	set_host_path(c, c->etcd.source, dir);
 	(void)gethostname(c->etcd.name, DISTRO_TEXT - 1);
@@ -421,7 +414,8 @@ static void choose_client(struct candidate *c)
 		               i == 0 ? "crt" : "key");
 		set_path(c, l, i == 0 ? d->cert : d->key, path);
 	}
-	if (!is_missing(d->cert) || launch_setting(l, "cert-file")[0] == '\0')
+	if (!file_is_absent(d->cert) ||
+	    launch_setting(l, "cert-file")[0] == '\0')
 		return;
 	/* etcd uses its server certificate as a client certificate, too. */
 	set_path(c, l, d->cert, launch_setting(l, "cert-file"));

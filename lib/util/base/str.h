@@ -3,6 +3,11 @@
 
 #include "util/base/macro.h"
 
+/* Is `s` neither NULL nor empty? */
+static inline bool str_is_set(const char *s)
+{
+	return s != NULL && s[0] != '\0';
+}
 bool str_has_prefix(const char *s, const char *prefix);
 /* Return the text after the prefix, or NULL if it does not match. */
 const char *str_skip_prefix(const char *s, const char *prefix);

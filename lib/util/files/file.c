@@ -141,6 +141,11 @@ int file_write_at(int fd, const void *data, size_t len, uint64_t at)
 	return 0;
 }
 
+bool file_is_absent(const char *path)
+{
+	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
 bool file_is_same(const char *a, const char *b)
 {
 	struct stat x, y;

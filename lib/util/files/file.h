@@ -18,6 +18,9 @@ int file_read_secret(const char *path, struct buf *text,
 ssize_t file_read_at(int fd, void *out, size_t len, uint64_t at) MUST_USE;
 /* Write `len` bytes at offset `at`. Returns -1 and sets errno on failure. */
 int file_write_at(int fd, const void *data, size_t len, uint64_t at) MUST_USE;
+/* Is `path` known not to exist?  If the check itself fails, the file counts as
+ * present, so that opening it reports the cause. */
+bool file_is_absent(const char *path);
 /* Do both paths lead to one file or directory?  False if either fails. */
 bool file_is_same(const char *a, const char *b);
 /* Wipe the contents of `b`, then close it. */

@@ -1,21 +1,17 @@
 /* http_tls.c - loads and checks the TLS identity of an HTTP client. */
 #include "util/net/http_tls.h"
 
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/net/pem.h"
-
-static bool is_given(const char *file)
-{
-	return file != NULL && file[0] != '\0';
-}
 
 static int read_pair(struct http_tls *id, const struct http_options *o,
                      struct err *e)
 {
-	if (is_given(o->cert_file) != is_given(o->key_file))
+	if (str_is_set(o->cert_file) != str_is_set(o->key_file))
 		return err_set(e, ERR_USAGE, "a client certificate and its key "
 		               "must be given together");
-	if (!is_given(o->cert_file))
+	if (!str_is_set(o->cert_file))
 		return 0;
 	if (pem_read_certs(o->cert_file, "certificate", &id->cert, e) < 0 ||
 	    pem_read_key(o->key_file, &id->key, e) < 0)
@@ -37,7 +33,7 @@ int http_tls_init(struct http_tls *id, const struct http_options *o,
                   struct err *e)
 {
 	id->ca = id->cert = id->key = (struct buf)BUF_INIT(BUF_MAX_CONFIG);
-	if (is_given(o->ca_file) &&
+	if (str_is_set(o->ca_file) &&
 	    pem_read_certs(o->ca_file, "CA", &id->ca, e) < 0)
 		return -1;
 	if (read_pair(id, o, e) < 0)
