@@ -91,8 +91,6 @@ const struct cli_cmd commands_completion = {
 	.run = print_completion,
 };
 
-/* ---- the program ---- */
-
 /* lifeboat-restore and RKE take the cluster.yml as --config.  Ignoring such a
  * file would run the command on the cluster in the current directory. */
 static int check_config(const char *path, struct err *e)

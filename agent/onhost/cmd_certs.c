@@ -42,8 +42,6 @@ static int list(const struct buf *word, struct buf *out, struct err *e)
 	return 0;
 }
 
-/* ---- kubeadm's certificates ---- */
-
 /* kubeadm overwrites files in place, so it gets a copy of them.  kubespray
  * configures the directory "ssl". */
 static int stage(const struct node_certs *all, struct node_certs *out,
@@ -129,8 +127,6 @@ static int renew(const struct buf *kept, struct buf *out, struct err *e)
 		return -1;
 	return copy_all(&old, STAGE, KUBEADM_DIR, e);
 }
-
-/* ---- other clients ---- */
 
 static int sign(const struct buf *pem, struct buf *out, struct err *e)
 {

@@ -31,8 +31,6 @@ int cmd_lock_run(int argc, char **argv, struct err *e)
 	}
 }
 
-/* ---- without Docker ---- */
-
 /* `serve` kills this process when the client disconnects. */
 static int hold_forever(struct err *e)
 {

@@ -24,8 +24,6 @@ struct input {
 	struct buf record;
 };
 
-/* ---- an empty host ---- */
-
 static int check(const struct input *in, struct err *e)
 {
 	const uint64_t bytes = strtoull(in->args[0], NULL, 10);
@@ -35,8 +33,6 @@ static int check(const struct input *in, struct err *e)
 	return node_preflight_run(&in->files, bytes,
 	                          strcmp(in->args[1], "pull") == 0, e);
 }
-
-/* ---- a running node ---- */
 
 static int collect_named(const struct yaml_node *n, struct node_collect *out,
                          struct err *e)
@@ -116,8 +112,6 @@ static int restart(const struct input *in, struct err *e)
 	return err_hint(e, "run 'journalctl -u kubelet' on the host");
 }
 
-/* ---- replacing its files ---- */
-
 static int worked(struct err *e)
 {
 	char dir[PATH_MAX] = "";
@@ -141,8 +135,6 @@ static int probe(struct err *e)
 	(void)fputs(failing != NULL ? failing : "", stdout);
 	return 0;
 }
-
-/* ---- dispatch ---- */
 
 static int read_staged(struct input *in, struct err *e)
 {

@@ -26,8 +26,6 @@ static struct unit unit_of(const char *name)
 	return u;
 }
 
-/* ---- status ---- */
-
 static int read_state(const struct unit *u, struct service_unit_state *out,
                       struct err *e)
 {
@@ -87,8 +85,6 @@ static int read_log(const struct service_spec *s, bool with_stderr,
 		return -1;
 	return with_stderr ? read_journal(s, out, e) : 0;
 }
-
-/* ---- starting ---- */
 
 /* The unit is Lifeboat's own, and is generated from the definition. */
 static int install(const struct service_spec *s, const struct unit *u,
@@ -188,8 +184,6 @@ static int reload(const struct service_spec *s, struct err *e)
 	return SYSTEMCTL(e, "kill", "--kill-who=main", "--signal=HUP",
 	                 unit_of(s->c.name).name);
 }
-
-/* ---- stopping ---- */
 
 static int stop(const char *name, unsigned grace_s, struct err *e)
 {

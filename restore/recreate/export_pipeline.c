@@ -39,8 +39,6 @@ struct worker {
 	size_t n_claimed, n_decoded, n_formatted;
 };
 
-/* ---- the parallel steps ---- */
-
 /* Leave an object to adapt_batch() if it needs the reader's decryption buffer,
  * or if it fails, so that the error is reported in order. */
 static void decode_batch(struct worker *w)
@@ -78,8 +76,6 @@ static void format_batch(struct worker *w)
 		object_export_free(&d->document);
 	}
 }
-
-/* ---- the steps of a turn ---- */
 
 static void write_batch(struct worker *w)
 {
@@ -142,8 +138,6 @@ static void claim_batch(struct worker *w)
 	}
 	s->pending += w->n_claimed;
 }
-
-/* ---- the workers ---- */
 
 /* Returns false once no worker has anything left to do. */
 static bool take_turn(struct worker *w)

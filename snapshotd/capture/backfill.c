@@ -7,8 +7,6 @@
 #include "db/mvcc/buckets.h"
 #include "snapshotd/conf/settings.h"
 
-/* ---- loading the database ---- */
-
 static int on_size(void *arg, uint64_t bytes, struct err *e)
 {
 	struct backfill *b = arg;
@@ -101,8 +99,6 @@ void backfill_close(struct backfill *b)
 	tree_close(&b->tree);
 	tempfile_close(&b->file);
 }
-
-/* ---- reading rows and leases ---- */
 
 int backfill_rows(struct backfill *b, uint64_t from, uint64_t until,
                   int (*on_row)(void *arg, const struct keyspace_row *row,

@@ -176,8 +176,6 @@ void destinations_warn(const struct settings *s, const struct destination *all,
 			           destination_name(&all[i]));
 }
 
-/* ---- mounts ---- */
-
 static bool is_on_device_of(const struct stat *dir, const char *path)
 {
 	struct stat other;

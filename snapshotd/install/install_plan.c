@@ -7,8 +7,6 @@
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
-/* ---- steps ---- */
-
 bool install_plan_exists(const char *path)
 {
 	return access(path, F_OK) == 0;
@@ -124,8 +122,6 @@ int install_plan_removal(struct install_plan *p, const char *path,
 		return 0;
 	return add(p, INSTALL_REMOVE, path, 0, e) == NULL ? -1 : 0;
 }
-
-/* ---- applying ---- */
 
 static int remove_file(const char *path, struct err *e)
 {

@@ -27,8 +27,6 @@ static void survey_clear(struct survey *v)
 	age_key_clear(&v->signers);
 }
 
-/* ---- what the hosts have ---- */
-
 /* Returns 1, or 0 if the file does not exist. */
 static int read_file(struct fleet_host *h, const char *path, struct buf *out,
                      struct err *e)
@@ -108,8 +106,6 @@ static int note_hosts(struct survey *v, struct fleet *hosts, struct err *e)
 	return 0;
 }
 
-/* ---- the decision ---- */
-
 /* Returns 1 if the hosts are to sign with `v->key`, and 0 if they do not. */
 static int choose_key(struct survey *v, const struct install_flags *f,
                       bool is_new, struct err *e)
@@ -176,8 +172,6 @@ int install_signing_decide(struct install_input *in,
 	               : "signing as", r->signers.data);
 	return buf_collect(&r->signing_key, v.key.data, v.key.len, e);
 }
-
-/* ---- the operator's files ---- */
 
 /* A key file must name the signers, or it would accept forged backups.  The
  * daemons are installed by now, so a failure is only a warning. */

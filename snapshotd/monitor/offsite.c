@@ -10,8 +10,6 @@ static const char *age_of(int64_t wall, int64_t now, char out[UNITS_TEXT])
 	return units_format_ms(now > wall ? (now - wall) * 1000 : 0, out);
 }
 
-/* ---- the summary ---- */
-
 static const char *why_none(const struct metrics *m)
 {
 	if (m->destination_count == 0)
@@ -59,8 +57,6 @@ bool offsite_summary(const struct metrics *m, bool is_healthy,
 		               SHOWN_SPAN(best->lag_ms));
 	return best != NULL;
 }
-
-/* ---- one destination ---- */
 
 static size_t count_snapshots(const struct inventory *v, unsigned verdicts)
 {

@@ -19,8 +19,6 @@ bool ping_is_enabled(const struct settings *s)
 	return s->ping_url != NULL || s->ping_url_file != NULL;
 }
 
-/* ---- the URL ---- */
-
 static int check_url(const char *url, struct err *e)
 {
 	if (!str_has_prefix(url, "https://") && !str_has_prefix(url, "http://"))
@@ -94,8 +92,6 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 	}
 	return build_url(url, settings_node(s, node), ok, out, e);
 }
-
-/* ---- the request ---- */
 
 /* Keep the start of the response.  It is never shown: it may quote the URL. */
 static int keep_start(void *arg, const void *data, size_t len, struct err *e)
@@ -192,8 +188,6 @@ int ping_send(const struct settings *s, const struct health *h, struct err *e)
 	http_free(http);
 	return rc;
 }
-
-/* ---- snapshot save ---- */
 
 static void evaluate_save(const struct settings *s, const struct err *failure,
                           struct health *out)

@@ -27,8 +27,6 @@ static double percent(const struct chart *c, int64_t at)
 	return 100.0 * (double)(at - c->from) / (double)(c->until - c->from);
 }
 
-/* ---- lanes ---- */
-
 static void put_mark(const struct chart *c, const char *class, const char *kind,
                      int64_t at)
 {
@@ -133,8 +131,6 @@ static void put_destination(const struct chart *c, const struct metrics *m,
 		         r->list[i].at);
 	buf_puts(c->b, "</div>\n");
 }
-
-/* ---- the axis ---- */
 
 static struct tm local_time(int64_t wall)
 {

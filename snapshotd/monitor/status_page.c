@@ -28,8 +28,6 @@ static void put_element(struct buf *b, const char *tag, enum status_state state,
 	status_put_html(b, text);
 }
 
-/* ---- the summary ---- */
-
 /* A drill on this node does not test the copies. */
 static bool was_never_drilled(const struct metrics *m)
 {
@@ -85,8 +83,6 @@ static void print_summary(const struct metrics *m, const struct health *h,
 		            "so a restore is untested.");
 	buf_puts(b, "</header>\n");
 }
-
-/* ---- the details ---- */
 
 static void print_destination(const struct metrics *m,
                               const struct metrics_destination *d,

@@ -26,8 +26,6 @@ struct waiter {
 	struct consistency_deferred *later;
 };
 
-/* ---- one snapshot ---- */
-
 static int read_rows(void *arg, struct row_index *out, struct err *e)
 {
 	const struct waiter *p = arg;
@@ -93,8 +91,6 @@ static int check_one(struct waiter *p, const struct catalog_entry *en,
 	}
 	return record(p, name, &f, e);
 }
-
-/* ---- all pending snapshots ---- */
 
 static bool is_wanted(const struct waiter *p, const struct catalog_entry *en)
 {

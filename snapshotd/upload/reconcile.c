@@ -18,8 +18,6 @@ uint64_t reconcile_mark(const char *name)
 	return UINT64_C(1) + crc32c_update(0, name, strlen(name));
 }
 
-/* ---- listing ---- */
-
 static int join(struct catalog *out, const struct catalog *a,
                 const struct catalog *b, struct err *e)
 {
@@ -83,8 +81,6 @@ static void remember(const struct upload *w, struct reconcile_memory *m)
 			m->files[n++] = w->remote.entries[i];
 	m->count = n;
 }
-
-/* ---- the steps ---- */
 
 /* A copy that cannot be repaired must not block the upload of new snapshots. */
 static int update(struct upload *w, bool reads_back, struct err *e)

@@ -79,8 +79,6 @@ static int add_source(const struct request *q, const char *label,
 	return try_source(q, from, e);
 }
 
-/* ---- reading another snapshot ---- */
-
 static int try_snapshot(const struct request *q, const struct catalog_entry *en,
                         struct err *e)
 {
@@ -100,8 +98,6 @@ static int try_snapshot(const struct request *q, const struct catalog_entry *en,
 	snapshot_parts_clear(&in);
 	return rc;
 }
-
-/* ---- choosing the snapshots ---- */
 
 static bool is_before(const struct catalog_entry *a,
                       const struct catalog_entry *b)
@@ -177,8 +173,6 @@ static int try_set(const struct request *q, struct err *e)
 	strvec_add(misses, "%s", search);
 	return strvec_check(misses, e);
 }
-
-/* ---- the search ---- */
 
 void key_search_add(struct key_search *s, const struct database *d)
 {

@@ -31,8 +31,6 @@ bool rescue_end_is_logged(const struct rescue_source *s)
 	return rescue_end_is_evidence(s) && !may_be_export(s);
 }
 
-/* ---- stale roots ---- */
-
 /* A database that ends before its compaction is taken to be at that revision.
  * Its last changes were deletions, or else a stale page hides the later rows.
  */
@@ -116,8 +114,6 @@ int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
 	}
 	return *out_stale ? mark_stale(r, s, e) : 0;
 }
-
-/* ---- a WAL that may not continue the source ---- */
 
 /* Another history has entries with the same indexes, so a WAL that the database
  * did not come with must reproduce its last rows. */

@@ -37,8 +37,6 @@ static const struct mem_bucket_item *find_early_lease(const struct rewind *x,
 	return state_machine_find_lease(&x->base->buckets[RESCUE_LEASE], id);
 }
 
-/* ---- the entries up to the index ---- */
-
 /* Apply an entry if it concerns an alarm, or a lease that may be ahead. */
 static int apply(struct rewind *x, const struct raft_log_entry *entry,
                  struct err *e)
@@ -74,8 +72,6 @@ static int correct(struct rewind *x, size_t end, struct err *e)
 		mem_bucket_close(x->m.alarms);
 	return 0;
 }
-
-/* ---- the later entries ---- */
 
 /* Return whether the correction rejects the request of `entry`. */
 static bool rejects(const struct rewind *x, const struct raft_log_entry *entry)

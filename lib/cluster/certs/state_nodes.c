@@ -47,8 +47,6 @@ void state_nodes_clear(struct state_nodes *s)
 	*s = (struct state_nodes)STATE_NODES_INIT;
 }
 
-/* ---- reading and writing ---- */
-
 static void copy_text(const struct json *j, const char *key,
                       const char *missing, char *out, size_t size)
 {
@@ -115,8 +113,6 @@ void state_nodes_print(const struct state_nodes *s, struct jsonout *o)
 	}
 	jsonout_end(o);
 }
-
-/* ---- updating from cluster.yml ---- */
 
 /* RKE records its default user and port if cluster.yml sets none. */
 static bool is_same(const struct state_node *old, const struct state_node *n)

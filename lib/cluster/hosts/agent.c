@@ -61,8 +61,6 @@ int agent_bad_response(const struct fleet_host *h, struct err *e)
 	                h->transport->name);
 }
 
-/* ---- for the transports ---- */
-
 /* Programs other than lifeboat-onhost process whole databases. */
 enum wait_limit agent_time_limit(const struct agent *o)
 {

@@ -7,8 +7,6 @@
 #include "util/base/parallel.h"
 #include "util/base/wait.h"
 
-/* ---- connecting ---- */
-
 static int make_dirs(struct fleet *f, struct err *e)
 {
 	const char *run_id;
@@ -82,8 +80,6 @@ void fleet_close(struct fleet *f)
 	temp_dir_close(&f->dir);
 	*f = (struct fleet)FLEET_INIT;
 }
-
-/* ---- steps ---- */
 
 struct step_queue {
 	struct fleet *f;

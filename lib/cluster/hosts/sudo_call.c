@@ -14,8 +14,6 @@ struct channel {
 	char *piece;                    /* the data of the current frame */
 };
 
-/* ---- the request ---- */
-
 static int send_frame(struct channel *x, enum agent_wire_type type,
                       const void *data, size_t len, struct err *e)
 {
@@ -104,8 +102,6 @@ static int send_request(struct channel *x, const struct sudo_call *c,
 	return send_frame(x, AGENT_WIRE_START, "", 0, e);
 }
 
-/* ---- the response ---- */
-
 /* The end of the program's standard error. */
 struct error_tail {
 	char text[AGENT_ERROR_MAX + 1];
@@ -180,8 +176,6 @@ static int read_response(struct channel *x, const struct sudo_call *c,
 	}
 	return -1;
 }
-
-/* ---- the call ---- */
 
 static int read_greeting(struct channel *x, struct err *e)
 {

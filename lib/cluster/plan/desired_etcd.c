@@ -95,8 +95,6 @@ static void add_etcd(const struct desired_builder *p)
 	               "https://%.50s:2379/health", p->node->internal);
 }
 
-/* ---- the snapshot daemon ---- */
-
 /* This container never runs. Its volume provides the etcd binary for drills. */
 static void add_programs(const struct desired_builder *p)
 {

@@ -29,8 +29,6 @@ bool etcd_version_is_older(const struct version *a, const struct version *b)
 	return a->minor != b->minor ? a->minor < b->minor : a->patch < b->patch;
 }
 
-/* ---- upgrades ---- */
-
 /* Return the oldest release of 3.`minor` from which etcd's upgrade guide allows
  * an upgrade, or NULL. For example, 3.5.16 does not record the promotion of a
  * learner in the database, so 3.6 finds too many learners and exits. */
@@ -70,8 +68,6 @@ int etcd_version_check_step(const struct version *from,
 		*out_via = via;
 	return 0;
 }
-
-/* ---- flags ---- */
 
 /* Return why etcd 3.`minor` rejects the flag, or NULL. `gated` is true if
  * Lifeboat sets the feature gate InitialCorruptCheck. */

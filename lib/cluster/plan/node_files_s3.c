@@ -32,8 +32,6 @@ void node_files_s3_address(const struct config *c,
 		               s.folder + strspn(s.folder, "/"));
 }
 
-/* ---- for the daemon ---- */
-
 void node_files_s3_config(const struct node_files_render *t, struct buf *out)
 {
 	const struct object_store s = object_store_of(t->c);
@@ -84,8 +82,6 @@ void node_files_s3_ca(const struct node_files_render *t, struct buf *out)
 {
 	buf_printf(out, "%s\n", object_store_of(t->c).custom_ca);
 }
-
-/* ---- for this machine ---- */
 
 int node_files_s3_open(struct store **out, const struct config *c,
                        const volatile sig_atomic_t *stop, struct err *e)

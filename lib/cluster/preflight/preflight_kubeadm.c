@@ -159,8 +159,6 @@ static void check_host(const struct host_facts *p, const struct k8s_release *k,
 		check_free_space(p, notes);
 }
 
-/* ---- all hosts ---- */
-
 /* A fleet_step; `arg` is an array with one entry per host. */
 static int read_programs(struct fleet_host *h, void *arg, struct err *e)
 {

@@ -156,8 +156,6 @@ void daemon_request_clear(struct daemon_request *r)
 	buf_close(&r->signers);
 }
 
-/* ---- records of a type, a text and a zero byte, within one build ---- */
-
 enum {
 	RECOVERY = 'r', NEW_KEY = 'n', UNSIGNED = 'u', KEY = 'k', COPY = 'f',
 	FIRST_TEXT = '0',

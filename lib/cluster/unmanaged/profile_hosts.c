@@ -10,8 +10,6 @@ EMBED_FILE(ca_script, "share/hosts/read_ca.sh");
 
 enum { CA_MAX = 16384 };
 
-/* ---- the CA ---- */
-
 bool profile_hosts_has_ca(const char *pem, const char *hash)
 {
 	char found[CERT_PEM_HASH];
@@ -93,8 +91,6 @@ int profile_hosts_check(struct session *s, struct err *e)
 		              p->path);
 	return 0;
 }
-
-/* ---- updating ---- */
 
 static bool describes(const struct profile *p, const char *ca_hash,
                       const char *first_host)

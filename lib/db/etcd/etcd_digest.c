@@ -59,8 +59,6 @@ int etcd_digest_compare(const struct etcd_digest *got,
 	               ? ", and their hashes differ" : "");
 }
 
-/* ---- a member that serves clients ---- */
-
 /* After a compaction, older etcd versions can hash only the newest revision, so
  * request that first. If expiring leases have written newer revisions, request
  * the restored revision too. If that one has been compacted, no comparison is

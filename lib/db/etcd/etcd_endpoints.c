@@ -15,8 +15,6 @@ static bool is_port(const char *s)
 	       atoi(s) < 65536;
 }
 
-/* ---- hosts ---- */
-
 /* Allow non-ASCII host names, but reject punctuation left over from a shell. */
 static bool is_host(const char *host)
 {
@@ -96,8 +94,6 @@ static int check_characters(const char *item, struct err *e)
 	}
 	return 0;
 }
-
-/* ---- schemes ---- */
 
 static bool is_word(const char *s, size_t len, const char *word)
 {
@@ -180,8 +176,6 @@ static int read_one(const char *item, bool tls, char *url, size_t size,
 	}
 	return check_host(item, strstr(url, "://") + 3, e);
 }
-
-/* ---- lists ---- */
 
 int etcd_endpoints_parse(const char *list, bool tls,
                          int (*on_url)(void *arg, const char *url,

@@ -109,8 +109,6 @@ void encryption_config_clear(struct encryption_config *x)
 	explicit_bzero(x, sizeof(*x));
 }
 
-/* ---- decryption ---- */
-
 /* aescbc has no authentication: one wrong key in 256 gives valid padding. */
 static bool is_object(const unsigned char *plain, size_t len)
 {

@@ -44,8 +44,6 @@ static int derive_public(int type, const unsigned char secret[AGE_CRYPT_KEY],
 	return ok ? 0 : fail("compute a public key", e);
 }
 
-/* ---- X25519 ---- */
-
 int age_crypt_public(const unsigned char secret[AGE_CRYPT_KEY],
                      unsigned char out[AGE_CRYPT_KEY], struct err *e)
 {
@@ -74,8 +72,6 @@ int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
 	EVP_PKEY_free(other);
 	return rc;
 }
-
-/* ---- Ed25519 ---- */
 
 int age_crypt_signer(const unsigned char secret[AGE_CRYPT_KEY],
                      unsigned char out[AGE_CRYPT_KEY], struct err *e)
@@ -141,8 +137,6 @@ bool age_crypt_verify(const unsigned char signer[AGE_CRYPT_KEY],
 	(void)memcpy(valid[hash[0]], hash, DIGEST_LEN);
 	return true;
 }
-
-/* ---- ChaCha20-Poly1305 ---- */
 
 int age_crypt_open(struct age_crypt *c, const unsigned char key[AGE_CRYPT_KEY],
                    bool seals, struct err *e)

@@ -35,8 +35,6 @@ static int open_payload(struct age_file *f, const unsigned char salt[SALT],
 	return age_crypt_open(&f->crypt, own, seals, e);
 }
 
-/* ---- writing ---- */
-
 int age_file_write_to(struct age_file *f, const struct age_keys *to,
                       const struct age_note *note,
                       int (*write)(void *arg, const void *data, size_t len,
@@ -100,8 +98,6 @@ int age_file_finish(struct age_file *f, struct err *e)
 {
 	return write_chunk(f, true, e);
 }
-
-/* ---- reading ---- */
 
 /* Read until `want` bytes are buffered or the input ends. */
 static int fill(struct age_file *f, size_t want, struct err *e)

@@ -19,8 +19,6 @@ static const unsigned char der_start[] = {
 };
 enum { DER = sizeof(der_start) + AGE_CRYPT_KEY };
 
-/* ---- private keys ---- */
-
 int age_signer_generate(struct buf *pem, struct err *e)
 {
 	unsigned char der[DER];
@@ -75,8 +73,6 @@ void age_signer_clear(struct age_signer *s)
 {
 	explicit_bzero(s, sizeof(*s));
 }
-
-/* ---- signers ---- */
 
 const char *age_signer_format(const unsigned char key[AGE_CRYPT_KEY],
                               char out[AGE_KEY_TEXT])

@@ -43,8 +43,6 @@ static atomic_bool timed_out;             /* set by concurrent threads */
 static _Atomic notice_fn reporter;
 static _Atomic int64_t silent_since_ms;   /* the last progress shown */
 
-/* ---- reports ---- */
-
 void wait_set_reporter(void (*to)(const char *line))
 {
 	reporter = to;
@@ -83,8 +81,6 @@ void wait_report(const char *what, int64_t since_ms)
 {
 	report(what, since_ms, "");
 }
-
-/* ---- deadlines ---- */
 
 static unsigned clamp_factor(unsigned factor)
 {
@@ -151,8 +147,6 @@ int wait_left(const struct wait *w)
 		return 0;
 	return left < INT_MAX ? (int)left : INT_MAX;
 }
-
-/* ---- retries ---- */
 
 static bool back_off(struct wait *w, const char *reason)
 {

@@ -49,8 +49,6 @@ void cli_hint_repeat(const struct cli *cli, unsigned topics, const char *names,
 		repeat(cli, &cli->words[i], topics, names, out);
 }
 
-/* ---- commands that are quoted in an error ---- */
-
 void cli_hint_set_location(const char *option, const char *value)
 {
 	if (location.option != NULL)

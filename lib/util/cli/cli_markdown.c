@@ -47,8 +47,6 @@ static void option_cells(const struct cli_opt *o, struct buf *b)
 	buf_puts(b, " |\n");
 }
 
-/* ---- commands ---- */
-
 static void command_index(const struct cli_program *p, struct buf *b)
 {
 	buf_puts(b, "| Command | Purpose |\n|-|-|\n");
@@ -146,8 +144,6 @@ void cli_markdown_commands(const struct cli_program *p, struct buf *b)
 	sections(p->sections, b);
 	option_aliases(p, b);
 }
-
-/* ---- the configuration file ---- */
 
 static const char *type_name(const struct cli_opt *o)
 {

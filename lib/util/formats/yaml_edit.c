@@ -7,8 +7,6 @@
 
 #define BOM "\xef\xbb\xbf"
 
-/* ---- positions, which are NULL if the layout is not understood ---- */
-
 /* Columns count characters, not bytes.  This never returns NULL. */
 static const char *locate(const struct yaml_edit *y, unsigned line,
                           unsigned column)
@@ -87,8 +85,6 @@ static const char *end_of(const struct yaml_edit *y, const struct yaml_node *n)
 		at = line_end(at);
 	return *at == '}' || *at == ']' ? at + 1 : NULL;
 }
-
-/* ---- changes ---- */
 
 int yaml_edit_begin(struct yaml_edit *y, struct err *e)
 {

@@ -31,8 +31,6 @@ static const struct {
 	{ "", false, "invalid YAML" },
 };
 
-/* ---- positions ---- */
-
 /* Return the start of line `n` (0-based) and store its end in `*end`. */
 static const char *line_of(const struct yaml_errors *w, size_t n,
                            const char **end)
@@ -55,8 +53,6 @@ static char char_at(const struct yaml_errors *w, struct yaml_errors_position at)
 		p += utf8_decode(p, (size_t)(end - p), &c);
 	return p < end ? *p : '\0';
 }
-
-/* ---- Unicode spaces ---- */
 
 static bool is_odd(uint32_t c)
 {
@@ -136,8 +132,6 @@ static bool find_odd(const struct yaml_errors *w,
 	}
 	return false;
 }
-
-/* ---- reasons ---- */
 
 /* Return whether the line is a Markdown code fence. */
 static bool is_fence(const struct yaml_errors *w)

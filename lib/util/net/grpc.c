@@ -19,8 +19,6 @@ struct exchange {
 	const char *headers[7];
 };
 
-/* ---- whole messages ---- */
-
 static int whole_begin(void *arg, size_t len, struct err *e)
 {
 	struct exchange *x = arg;
@@ -46,8 +44,6 @@ static int whole_end(void *arg, struct err *e)
 	(void)arg, (void)e;
 	return 0;
 }
-
-/* ---- the response ---- */
 
 static void on_header(void *arg, const char *name, const char *value)
 {
@@ -80,8 +76,6 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 		return -1;
 	return err_wrap(e, "%s", x->call->endpoint);
 }
-
-/* ---- setting up ---- */
 
 static int set_request(struct exchange *x)
 {
@@ -143,8 +137,6 @@ static int set_up(struct exchange *x, struct grpc_call *c)
 	set_headers(x);
 	return set_request(x);
 }
-
-/* ---- the result ---- */
 
 static int check_status(const struct exchange *x, struct err *e)
 {
