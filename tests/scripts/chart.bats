@@ -18,6 +18,8 @@ setup() {
 	  recipients: $key
 	  signing_key_file: /etc/lifeboat/signing.key
 	  destinations: [{url: "s3://backups/prod"}, {name: nas, url: /mnt/nas}]
+	volumes: [{name: nas, nfs: {server: nas, path: /etcd}}]
+	volumeMounts: [{name: nas, mountPath: /mnt/nas}]
 	END
 }
 
@@ -84,6 +86,13 @@ refuses() { # MESSAGE OPTION...
 	chart_render -f values.yaml --set config.signing_key_file=,allowUnsigned=true >/dev/null
 	refuses 'requires config.endpoints' --set mode=Deployment
 	refuses 'deleted with the pod' --set mode=CronJob,config.endpoints=etcd:2379
+	for url in /var/tmp file:///var/tmp /mnt/nas2 /mnt/nas/../other; do
+		refuses 'deleted with the pod' -f values.yaml --set "config.destinations[1].url=$url"
+	done
+	refuses 'deleted with the pod' -f values.yaml --set-json 'volumes=[{"name": "nas", "emptyDir": {}}]'
+	chart_render -f values.yaml --set 'config.destinations[1].url=/mnt/nas/etcd/' >/dev/null
+	refuses 'age private key' -f values.yaml --set config.recipients=AGE-SECRET-KEY-1ABC
+	refuses mode -f values.yaml --set mode=null
 	refuses 'has no metrics' -f values.yaml --set mode=CronJob,monitoring.alerts=true
 	refuses 'remove config.dir' --set config.dir=/backups
 	refuses 'set config.ping_url_file' --set config.ping_url=https://example.com/a

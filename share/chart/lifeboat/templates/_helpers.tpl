@@ -73,6 +73,12 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- if $config.ping_url -}}
   {{- fail "config.ping_url would be stored in a ConfigMap; put the URL into a Secret, and set config.ping_url_file" -}}
 {{- end -}}
+{{- if contains "AGE-SECRET-KEY-" (toJson $config | upper) -}}
+  {{- fail "config contains an age private key, which would be stored in a ConfigMap; give its public key, from 'age-keygen -y'" -}}
+{{- end -}}
+{{- range $config.destinations -}}
+  {{- include "lifeboat.validateDirectory" (list $.Values (trimPrefix "file://" .url)) -}}
+{{- end -}}
 {{- if eq .Values.mode "DaemonSet" -}}
   {{- if and $host.nodeFiles $config.destinations (not $config.recipients) (not (hasKey $config "node_files")) -}}
     {{- fail "snapshots contain the cluster's CA keys, and would be copied without encryption; set config.recipients to an age public key" -}}
@@ -90,6 +96,25 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
   {{- if and (eq $.Values.mode "CronJob") (or .podMonitor .alerts .dashboard) -}}
     {{- fail "a CronJob has no metrics; disable monitoring, and set config.ping_url_file" -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A destination that is a directory must outlive the pod.  The arguments are the
+     values and its URL. */}}
+{{- define "lifeboat.validateDirectory" -}}
+{{- $values := first . -}}
+{{- $path := last . -}}
+{{- $lasts := not (hasPrefix "/" $path) -}}
+{{- range $mount := $values.volumeMounts -}}
+  {{- if hasPrefix (print (clean $mount.mountPath) "/") (print (clean $path) "/") -}}
+    {{- range $values.volumes -}}
+      {{- $isTemporary := or (hasKey . "emptyDir") (hasKey . "ephemeral") -}}
+      {{- $lasts = or $lasts (and (eq .name $mount.name) (not $isTemporary)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- if not $lasts -}}
+  {{- fail (printf "the destination %s would be deleted with the pod; mount a lasting volume there with volumes and volumeMounts" $path) -}}
 {{- end -}}
 {{- end -}}
 
