@@ -62,7 +62,9 @@ int age_signer_read(struct age_signer *out, const char *path, struct err *e)
 	if (file_read_secret(path, &pem, e) < 0) {
 		if (e->kind == ERR_MISSING)
 			(void)err_hint(e, "copy it from another node, or "
-			               "create one with 'lifeboat key create'");
+			               "create one with 'lifeboat key create' "
+			               "and then update every copy of the age "
+			               "key file");
 		return err_wrap(e, "the signing key");
 	}
 	return age_signer_parse(out, &pem, e) < 0 ? err_wrap(e, "'%s'", path)
