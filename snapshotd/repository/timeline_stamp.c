@@ -246,5 +246,12 @@ int timeline_stamp_apply(struct timeline_stamp *s, const struct take_facts *f,
 		              "confirm the reset with 'lifeboat snapshot save "
 		              "--accept-reset'",
 		              state.earlier_revision);
+	else if (state.origin == TIMELINE_UNKNOWN && state.id.number > 1 &&
+	         !(s->state.has_snapshot &&
+	           timeline_is_same(s->state.id, state.id)))
+		manifest_warn(m, "etcd's history has changed since revision %"
+		              PRIu64 ", without a sign of a restore; if it "
+		              "restarted empty, 'lifeboat snapshot list' shows "
+		              "the earlier timeline", state.earlier_revision);
 	return 0;
 }

@@ -105,6 +105,14 @@ static bool has_member(const struct inventory *v, const char *name)
 	return inventory_nodes_find(v, name) != NULL;
 }
 
+/* A single node that is not evidently a member's host may be a pod or a job
+ * that backs up the whole cluster. */
+static bool runs_on_members(const struct inventory *v, const char *members)
+{
+	return v->node_count != 1 || v->nodes[0].files.name[0] != '\0' ||
+	       str_list_has(members, ",", v->nodes[0].name);
+}
+
 /* Drop the nodes that have left the cluster, and add the members that have no
  * backups.  Nodes need not be named like their members, so names decide only if
  * there are fewer active nodes than members. */
@@ -121,6 +129,8 @@ static void match_members(struct inventory *v, const char *members,
 		    str_list_has(members, ",", v->nodes[i].member))
 			v->nodes[kept++] = v->nodes[i];
 	v->node_count = kept;
+	if (!runs_on_members(v, members))
+		return;
 	while (str_list_next(&at, ",", &item, &len))
 		count++;
 	for (at = members;

@@ -88,11 +88,27 @@ restart_empty() {
 	[ -e "$kept" ]
 }
 
+@test "an etcd that clients have refilled gets one warning, and a new timeline" {
+	start_own
+	write own 4
+	run -0 once
+	restart_empty
+	write own 6
+	run -0 once
+	[[ $output == *" warn "*"history has changed since revision 5"*"restarted empty"* ]]
+	[ "$(copies 'map(.timeline) | unique | length')" -eq 2 ]
+	write own 1
+	run -0 once
+	[[ $output != *"history has changed"* ]]
+}
+
 @test "a snapshot that is not verified fails the run" {
 	long "three members, and an election"
 	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$D/three" 3 --unsafe-no-fsync
 	snap_to m1 m2 m3
 	run -0 once
+	run -0 "$lifeboat" status --config job.yml --destination far
+	[[ $output != *"no backups from"* ]]
 	etcd_kill m3
 	until_true write m1 1
 	run -1 once
