@@ -74,6 +74,7 @@ static bool is_new_timeline(const struct timeline_stamp *s,
 	    rows_differ(f, m, s->logged, s->logged_crc))
 		return true;
 	return timeline_state_has_returned(old, reached(s), position(m)) &&
+	       !rows_differ(f, m, old->earlier.revision, old->earlier_crc) &&
 	       !rows_match(f, m, old->position.revision, old->revision_crc) &&
 	       !rows_match(f, m, s->logged, s->logged_crc);
 }
@@ -123,14 +124,19 @@ static bool is_rollback(const struct timeline_stamp *s,
 	return one != NULL && timeline_precedes(one->id, state->id);
 }
 
-/* Return the set of earlier timelines whose rows the snapshot contradicts. */
+/* Return the set of earlier timelines whose rows the snapshot contradicts.  The
+ * directory of a job has no earlier snapshots, but its record knows one. */
 static uint32_t find_differing(const struct timeline_stamp *s,
-                               struct timeline_id id,
+                               const struct timeline_state *state,
                                const struct take_facts *f,
                                const struct manifest *m)
 {
+	const struct timeline_id id = state->id;
+	const struct timeline_id earlier = { id.series, state->earlier_number };
 	uint32_t set = 0;
 
+	if (rows_differ(f, m, state->earlier.revision, state->earlier_crc))
+		set = timeline_differs_bit(earlier, id);
 	for (size_t i = 0; i < s->snapshots->count; i++) {
 		const struct catalog_entry *en = &s->snapshots->entries[i];
 		const uint32_t bit = timeline_differs_bit(en->timeline, id);
@@ -150,6 +156,7 @@ static enum timeline_origin find_origin(const struct timeline_stamp *s,
 	if (state->id.number == 1)
 		return TIMELINE_UNKNOWN;
 	if (m->fork.start != 0 || timeline_is_seeded(position(m)) ||
+	    rows_match(f, m, state->earlier.revision, state->earlier_crc) ||
 	    has_earlier_data(s, f, m) || is_rollback(s, state, m))
 		return TIMELINE_RESTORE;
 	if (timeline_is_reset(state->position.revision, m->live_keys,
@@ -163,7 +170,7 @@ static void advance(const struct timeline_stamp *s,
                     const struct manifest *m)
 {
 	if (!state->has_snapshot) {
-		state->differs = find_differing(s, state->id, f, m);
+		state->differs = find_differing(s, state, f, m);
 		state->origin = find_origin(s, state, f, m);
 	}
 	if (s->accept_reset && state->origin != TIMELINE_RESTORE)

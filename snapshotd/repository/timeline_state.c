@@ -20,7 +20,7 @@ static const char *path_in(const char *dir, char out[PATH_MAX])
 static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 {
 	const char *id;
-	uint64_t crc, resumed, earlier_number, differs = 0;
+	uint64_t crc, resumed, earlier_number, differs = 0, earlier_crc = 0;
 
 	if (json_get_str(j, "id", &id, e) < 0 ||
 	    json_get_hex(j, "clusterId", &s->cluster_id, e) < 0 ||
@@ -37,6 +37,7 @@ static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 	    json_get_u64(j, "earlierRevision", &s->earlier_revision, e) < 0 ||
 	    json_get_u64(j, "earlierKeys", &s->earlier_keys, e) < 0 ||
 	    json_get_u64(j, "earlierSnapshot", &s->earlier.revision, e) < 0 ||
+	    json_opt_u64(j, "earlierCrc", &earlier_crc, e) < 0 ||
 	    json_get_u64(j, "earlierRaftIndex", &s->earlier.index, e) < 0)
 		return -1;
 	if (!timeline_parse(id, &s->id))
@@ -44,6 +45,7 @@ static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 	s->revision_crc = (uint32_t)crc;
 	s->differs = (uint32_t)differs;
 	s->resumed = (uint32_t)resumed;
+	s->earlier_crc = (uint32_t)earlier_crc;
 	s->earlier_number = (uint32_t)earlier_number;
 	s->origin = timeline_origin_parse(json_text(json_member(j, "origin")));
 	return 0;
@@ -80,7 +82,7 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 		.cluster_id = cluster_id, .position.revision = p.revision,
 		.earlier_revision = reached, .earlier_keys = s->keys,
 		.earlier = s->position, .earlier_number = s->id.number,
-		.start = p,
+		.earlier_crc = s->revision_crc, .start = p,
 	};
 
 	if (!timeline_is_set(s->id) &&
@@ -91,6 +93,7 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 	 * still reported as a loss of data. */
 	if (!s->has_snapshot || s->origin == TIMELINE_RESET) {
 		next.earlier = s->earlier;
+		next.earlier_crc = s->earlier_crc;
 		next.earlier_number = s->earlier_number;
 		if (s->earlier_revision > reached)
 			next.earlier_revision = s->earlier_revision;
@@ -145,6 +148,7 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 	jsonout_u64(&o, "earlierRevision", s->earlier_revision);
 	jsonout_u64(&o, "earlierKeys", s->earlier_keys);
 	jsonout_u64(&o, "earlierSnapshot", s->earlier.revision);
+	jsonout_u64(&o, "earlierCrc", s->earlier_crc);
 	jsonout_u64(&o, "earlierRaftIndex", s->earlier.index);
 	jsonout_end(&o);
 	if (buf_check(&text, e) < 0)

@@ -25,7 +25,7 @@ struct timeline_state {
 	 * with these to find the origin. */
 	uint64_t earlier_revision, earlier_keys;
 	struct timeline_position earlier;       /* its newest snapshot */
-	uint32_t earlier_number;
+	uint32_t earlier_crc, earlier_number;
 };
 
 /* A missing or damaged record gives a state without an ID. */

@@ -25,8 +25,12 @@ copies() { # JQ-FILTER
 	"$lifeboat" snapshot list --config job.yml --destination far --json | jq -r "$1"
 }
 
+earlier_value() { # KEY
+	"$lifeboat" get latest "$1" -o raw --config job.yml --destination far --timeline "$first"
+}
+
 write() { # SERVER COUNT
-	for ((n = 0; n < $2; n++)); do etcd_ctl_at "$1" put "key$n" $RANDOM >/dev/null; done
+	for ((n = 0; n < $2; n++)); do etcd_ctl_at "$1" put "key$n" $RANDOM$RANDOM >/dev/null; done
 }
 
 start_own() { # [OPTION...]
@@ -90,16 +94,32 @@ restart_empty() {
 
 @test "an etcd that clients have refilled gets one warning, and a new timeline" {
 	start_own
-	write own 4
+	write own 5
+	before=$(etcd_ctl_at own get key0 --print-value-only)
 	run -0 once
+	first=$(copies '.[0].timeline')
 	restart_empty
-	write own 6
+	write own 9
 	run -0 once
-	[[ $output == *" warn "*"history has changed since revision 5"*"restarted empty"* ]]
-	[ "$(copies 'map(.timeline) | unique | length')" -eq 2 ]
+	[[ $output == *" warn "*"history has changed since revision 6"*"restarted empty"* ]]
+	[ "$(earlier_value key0)" = "$before" ]
 	write own 1
 	run -0 once
 	[[ $output != *"history has changed"* ]]
+}
+
+@test "an etcd that was found empty still fails after it has outgrown its old revision" {
+	start_own
+	write own 5
+	before=$(etcd_ctl_at own get key0 --print-value-only)
+	run -0 once
+	first=$(copies '.[0].timeline')
+	restart_empty
+	run -1 once
+	write own 9
+	run -1 once
+	[[ $output == *"etcd lost its data"* ]]
+	[ "$(earlier_value key0)" = "$before" ]
 }
 
 @test "a snapshot that is not verified fails the run" {
