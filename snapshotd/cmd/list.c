@@ -356,7 +356,8 @@ static void print_names(const struct catalog *list)
 			(void)printf("%s\n", list->entries[i].name);
 }
 
-/* A profile adds its destination, which has copies of the hosts' snapshots. */
+/* A profile adds its destination, which has copies of the hosts' snapshots.  A
+ * copy is shown only if its verdict or its pin adds something. */
 static void omit_copies(struct backup_set *set)
 {
 	const struct backup_set_member *last = &set->members[set->count - 1];
@@ -370,6 +371,7 @@ static void omit_copies(struct backup_set *set)
 			continue;
 		for (size_t k = 0; k < c->count; k++)
 			is_copy |= c->entries[k].store != en->store &&
+			           (c->entries[k].pinned || !en->pinned) &&
 			           c->entries[k].taken == en->taken &&
 			           c->entries[k].verdict == en->verdict &&
 			           strcmp(c->entries[k].name, en->name) == 0;

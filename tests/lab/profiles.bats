@@ -57,6 +57,10 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	expect 0 snapshot save first
 	expect 0 snapshot list --quiet
 	[[ $output == *-m1-* && -z $(grep -e -m1- <<<"$output" | sort | uniq -d) ]]
+	await lifeboat snapshot pin first
+	expect 0 snapshot list
+	[[ $output == *first*pinned* ]]
+	expect 0 snapshot unpin first
 	expect 0 snapshot verify first
 	expect 0 log namespaces
 	expect 0 diff first latest namespaces
