@@ -225,6 +225,16 @@ static bool is_on(const struct recovery_points *m,
 	       may_belong(&m->timelines, timeline, n.node, n.time * 1000);
 }
 
+/* Another daemon may have pruned it since the listing. */
+static bool is_gone(const struct changelog_index_skipped *s)
+{
+	struct err why = ERR_INIT;
+	struct store_item item;
+
+	return store_stat(s->store, s->name, &item, &why) < 0 &&
+	       why.kind == ERR_MISSING;
+}
+
 /* Check either the skipped logs that are `lost`, or the others. */
 static int check_skipped(const struct newest *n, bool lost, struct err *e)
 {
@@ -241,7 +251,7 @@ static int check_skipped(const struct newest *n, bool lost, struct err *e)
 		/* Its writer could otherwise block every later recovery. */
 		if (s->why.sys == TRUST_UNSIGNED &&
 		    (find_range(l, s->name, &parsed).last <= n->revision ||
-		     ends_by(l, s->store, s->name, n->time_ms)))
+		     ends_by(l, s->store, s->name, n->time_ms) || is_gone(s)))
 			continue;
 		if (err_is_loss(&s->why) == lost &&
 		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
