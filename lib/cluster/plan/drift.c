@@ -112,8 +112,10 @@ static void add_change(struct strvec *reasons, const char *kind,
                        const char *was, const char *is)
 {
 	const char *text = is != NULL ? is : was;
-	const int n = (int)strcspn(text, "=");
+	const int n = text != NULL ? (int)strcspn(text, "=") : 0;
 
+	if (text == NULL)
+		return;
 	if (was == NULL || is == NULL)
 		strvec_add(reasons, "%s%.*s is %s", kind,
 		           (int)redact_shown(text), text,
