@@ -10,8 +10,9 @@ int systemctl_check(struct err *e)
 	if (access("/run/systemd/system", F_OK) == 0)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "this host does not run systemd");
-	return err_hint(e, "have your service manager start 'lifeboat daemon "
-	                "run', which stays in the foreground");
+	return err_hint(e, "for other hosts, give --ssh or --profile; here, "
+	                "your service manager must start and stop 'lifeboat "
+	                "daemon run', which stays in the foreground");
 }
 
 static int run(const char *const *argv, struct buf *out, struct err *e)
