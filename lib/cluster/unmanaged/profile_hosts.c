@@ -39,9 +39,11 @@ static bool read_ca(const struct fleet_host *h, char pem[CA_MAX],
 		rc = ssh_exec_expect(&x, "lifeboat-ca ", pem, CA_MAX, &why);
 	}
 	(void)ssh_exec_close(&x);       /* the script changes nothing */
-	for (char *bar = pem; rc == 0 && (bar = strchr(bar, '|')) != NULL;)
+	if (rc != 0)
+		return false;
+	for (char *bar = strchr(pem, '|'); bar != NULL; bar = strchr(bar, '|'))
 		*bar = '\n';
-	return rc == 0 && cert_pem_key_hash(pem, strlen(pem), hash);
+	return cert_pem_key_hash(pem, strlen(pem), hash);
 }
 
 void profile_hosts_read_ca(struct fleet *f, char out[CERT_PEM_HASH])

@@ -206,16 +206,17 @@ static int give_up(struct cli *cli, struct err *e)
 	               "%u", wait_ms(WAIT_TCP));
 }
 
+struct timed {
+	uint64_t timeout_factor;
+};
+static const struct cli_opt timed_opts[] = {
+	{ CLI_TIMEOUTS_ROW(timed) }, { .name = NULL },
+};
+
 static void timeout_factor_is_applied_and_suggested(void **state)
 {
-	struct timed {
-		uint64_t timeout_factor;
-	};
-	static const struct cli_opt with[] = {
-		{ CLI_TIMEOUTS_ROW(timed) }, { .name = NULL },
-	};
 	static const struct cli_cmd timed = {
-		.name = "save", .max_args = 1, .opts = with,
+		.name = "save", .max_args = 1, .opts = timed_opts,
 		.size = sizeof(struct timed), .run = give_up,
 	};
 	static const struct cli_cmd *const save[] = { &timed, NULL };
