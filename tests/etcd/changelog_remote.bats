@@ -131,7 +131,7 @@ has_one_window() {
 		[.changes.places[].name] == ["nas", "s3"]'
 	[ -n "$(metric 'place_changes_at_risk_seconds{place="s3"}')" ]
 	[[ $(curl -s "$(metrics_url)/status") == *"nas: restores from "* ]]
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	etcd_kill m
 	rm -r "$folder"
 	has "$D/nas/latest" three

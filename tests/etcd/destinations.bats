@@ -154,7 +154,7 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 		etcd_ctl_at one put "/piece-$key" 1
 		until_true in_bucket "piece-$key"
 	done
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	rm "$(find "$D/store/bucket/.pieces" -type f | sort | sed -n 2p)"
 	# The server caches its listing.
 	etcd_kill store

@@ -264,6 +264,21 @@ etcd_wait_exit() { # NAME: wait until its process has exited
 
 etcd_stop() { etcd_signal "$1" TERM; etcd_wait_exit "$1"; }
 etcd_kill() { etcd_signal "$1" KILL; etcd_wait_exit "$1"; }
+# The workers of a killed daemon still finish their uploads.  Wait for them too.
+etcd_kill_and_drain() { # NAME
+	local workers pid i
+
+	workers=$(pgrep -P "$(etcd_noted "$1" 1)") || true
+	etcd_kill "$1" || return 1
+	for pid in $workers; do
+		for ((i = 0; i < etcd_wait_s * 20; i++)); do
+			proc_start "$pid" >/dev/null || continue 2
+			sleep 0.05
+		done
+		echo "worker $pid of '$1' does not exit" >&2
+		return 1
+	done
+}
 etcd_pause() { etcd_signal "$1" STOP; }
 etcd_resume() { etcd_signal "$1" CONT; }
 

@@ -110,7 +110,7 @@ start_peer() { # SCENARIO
 	lost=$(only nas '*.changes')
 	sleep 1         # for a later date in the next file's name
 	next_log
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	# After a clock jump, a node keeps logs whose copies the others have pruned.
 	pruned=20200101T000000Z-m-r000000000001.changes
 	mv "$lost" "$folder/$pruned"
@@ -222,7 +222,7 @@ fail_read_back() {
 	start_with "name: nas, url: $D/nas"
 	first=$(only nas '*.changes')
 	next_log
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	"$lifeboat" status --destination nas
 	rm "$first"
 	run -1 "$lifeboat" status --destination nas

@@ -40,7 +40,7 @@ back_up() {
 		revision=$("$probe" "${to[@]}" put "$key" 1 | cut -d = -f 2)
 		until_true has "$key" far:latest
 	done
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	run ! logged 'failed\|repaired'
 	mv "$folder" "$D/lost"
 }

@@ -189,7 +189,7 @@ is_uploaded() { "$restore" log "$1" --identity "$D/key" | grep -qw "$2"; } # URL
 	etcd_ctl_at m del /registry/configmaps/shop/large
 	put configmaps/shop ConfigMap last
 	until_true is_uploaded s3://bucket/a last
-	etcd_kill daemon
+	etcd_kill_and_drain daemon
 	mkdir "$D/store/bucket/whole"
 	cp "$folder"/*.{age,changes} "$D/store/bucket/whole"
 	# The server caches its listing.
