@@ -163,11 +163,10 @@ int encrypted_manifest(int fd, struct buf *out, struct err *e)
 	                   e);
 }
 
-int encrypted_admit(const void *name, const char *head, size_t len,
-                    struct err *e)
+static int admit(const char *name, const char *head, size_t len,
+                 struct manifest *m, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	char word[AGE_HEADER_WORD];
 	size_t at;
 
@@ -177,20 +176,29 @@ int encrypted_admit(const void *name, const char *head, size_t len,
 		return trust_refuse(e, "it is not signed as a snapshot");
 	if (name == NULL)
 		return 0;
-	if (manifest_parse(&m, text.data, unpadded_length(&text), e) < 0)
+	if (manifest_parse(m, text.data, unpadded_length(&text), e) < 0)
 		return -1;
-	return trust_check_name(m.name != NULL ? m.name : "", name,
+	return trust_check_name(m->name != NULL ? m->name : "", name,
 	                        name_stem(name), e);
 }
 
-int encrypted_authenticate(int fd, const char *name, struct err *e)
+int encrypted_admit(const void *name, const char *head, size_t len,
+                    struct err *e)
+{
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
+
+	return admit(name, head, len, &m, e);
+}
+
+int encrypted_authenticate(int fd, const char *name, struct manifest *m,
+                           struct err *e)
 {
 	AUTO(header_close) struct header s = HEADER_INIT;
 	struct source f = { .fd = fd };
 
 	if (age_header_fetch(&s.head, read_sealed, &f, &s.len, e) < 0)
 		return -1;
-	return encrypted_admit(name, s.head.data, s.len, e);
+	return admit(name, s.head.data, s.len, m, e);
 }
 
 int encrypted_check(int fd, struct err *e)

@@ -9,6 +9,7 @@
  * encrypted_close(). */
 #pragma once
 
+#include "backup/archive/manifest.h"
 #include "util/age/age_file.h"
 #include "util/base/digest.h"
 #include "util/files/atomic_file.h"
@@ -38,8 +39,10 @@ void encrypted_close(struct encrypted *x);
  * another program encrypted the file. */
 int encrypted_manifest(int fd, struct buf *out, struct err *e) MUST_USE;
 /* Check that a known signer (trust.h) has signed the header, as that of the
- * file `name` unless that is NULL.  The second form suits age_keys.admit. */
-int encrypted_authenticate(int fd, const char *name, struct err *e) MUST_USE;
+ * file `name` unless that is NULL.  With a name, `m` receives the signed
+ * manifest; always clear it.  The second form suits age_keys.admit. */
+int encrypted_authenticate(int fd, const char *name, struct manifest *m,
+                           struct err *e) MUST_USE;
 int encrypted_admit(const void *name, const char *head, size_t len,
                     struct err *e) MUST_USE;
 /* Verify the checksum in the header, which needs no key. Fails with ERR_CORRUPT

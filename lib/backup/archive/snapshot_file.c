@@ -24,9 +24,10 @@ static const char *signed_name(const struct snapshot_file *f)
 int snapshot_file_authenticate(const struct snapshot_file *f, int fd,
                                struct err *e)
 {
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	const int rc = snapshot_file_needs_signature(f, e);
 
-	if (rc <= 0 || encrypted_authenticate(fd, signed_name(f), e) == 0)
+	if (rc <= 0 || encrypted_authenticate(fd, signed_name(f), &m, e) == 0)
 		return rc < 0 ? -1 : 0;
 	(void)err_about(e, f->label);
 	return err_wrap(e, "'%s'", f->label);

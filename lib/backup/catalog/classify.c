@@ -208,13 +208,18 @@ static void inspect_content(struct catalog_entry *en, int fd, bool remote)
  * kept.  The ID lets the file expire, but assigns it to no timeline. */
 static void inspect_trusted(struct catalog_entry *en, int fd, struct store *s)
 {
+	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	struct catalog_entry named = *en;
 	struct err e = ERR_INIT;
+	const int required = trust_requires(s, &e);
 
+	if (required > 0 && encrypted_authenticate(fd, en->name, &m, &e) == 0) {
+		from_manifest(en, CATALOG_ARCHIVE, &m);
+		recipients_from_manifest(&en->recipients, &m, true);
+		return;
+	}
 	inspect_content(en, fd, s->remote);
-	if (!catalog_has_verdict(en) || trust_requires(s, &e) == 0 ||
-	    (e.kind == ERR_NONE &&
-	     encrypted_authenticate(fd, en->name, &e) == 0))
+	if (required == 0 || !catalog_has_verdict(en))
 		return;
 	if (en->kind == CATALOG_DAMAGED || en->kind == CATALOG_UNREADABLE)
 		note(&named, en->kind, en->verdict, en->note);
