@@ -62,16 +62,16 @@ find_range(const struct changelog_index *l, const char *name, struct name *n)
 	return r;
 }
 
-/* Did the file stop growing by `time_ms`, or is it a copy of an indexed one?  A
- * failure means that this is unknown. */
+/* Did the file stop growing by `time_ms`, or is it a copy of an indexed one?
+ * Returns `if_gone` if it no longer exists, and false after other failures. */
 static bool ends_by(const struct changelog_index *l, struct store *s,
-                    const char *name, int64_t time_ms)
+                    const char *name, int64_t time_ms, bool if_gone)
 {
-	struct err unknown = ERR_INIT;
+	struct err why = ERR_INIT;
 	struct store_item item;
 
-	if (store_stat(s, name, &item, &unknown) < 0)
-		return false;
+	if (store_stat(s, name, &item, &why) < 0)
+		return if_gone && why.kind == ERR_MISSING;
 	for (size_t i = 0; i < l->n_files; i++)
 		if (l->files[i].store != s && !l->files[i].excluded &&
 		    l->files[i].size >= item.size &&
@@ -208,7 +208,7 @@ static bool log_may_be_later(const struct newest *n, struct store *store,
 	if (is_later(n, s.last, s.time_ms))
 		return true;
 	if (!was_read)
-		return !ends_by(l, store, name, n->time_ms);
+		return !ends_by(l, store, name, n->time_ms, false);
 	return rest > CHANGELOG_FORMAT_SECTION && s.last == n->revision &&
 	       s.time_ms >= n->time_ms;
 }
@@ -225,16 +225,6 @@ static bool is_on(const struct recovery_points *m,
 	       may_belong(&m->timelines, timeline, n.node, n.time * 1000);
 }
 
-/* Another daemon may have pruned it since the listing. */
-static bool is_gone(const struct changelog_index_skipped *s)
-{
-	struct err why = ERR_INIT;
-	struct store_item item;
-
-	return store_stat(s->store, s->name, &item, &why) < 0 &&
-	       why.kind == ERR_MISSING;
-}
-
 /* Check either the skipped logs that are `lost`, or the others. */
 static int check_skipped(const struct newest *n, bool lost, struct err *e)
 {
@@ -248,10 +238,11 @@ static int check_skipped(const struct newest *n, bool lost, struct err *e)
 		if (s->why.sys == STORE_ARCHIVED &&
 		    find_range(l, s->name, &parsed).last <= n->revision)
 			continue;
-		/* Its writer could otherwise block every later recovery. */
+		/* Its writer could otherwise block every later recovery.  A
+		 * daemon may also have pruned it since the listing. */
 		if (s->why.sys == TRUST_UNSIGNED &&
 		    (find_range(l, s->name, &parsed).last <= n->revision ||
-		     ends_by(l, s->store, s->name, n->time_ms) || is_gone(s)))
+		     ends_by(l, s->store, s->name, n->time_ms, true)))
 			continue;
 		if (err_is_loss(&s->why) == lost &&
 		    is_on(n->m, s, n->timeline) && s->last > n->revision &&
@@ -394,7 +385,7 @@ static bool is_needed(const struct recovery_points *m,
 	    r.from_ms > wanted.until_ms || r.until_ms < wanted.from_ms)
 		return false;
 	return r.last != UINT64_MAX ||
-	       !ends_by(&m->changes, s->store, s->name, r.from_ms);
+	       !ends_by(&m->changes, s->store, s->name, r.from_ms, false);
 }
 
 int recovery_unusable_check_range(const struct recovery_points *m,

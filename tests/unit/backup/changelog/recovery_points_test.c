@@ -10,8 +10,10 @@
 
 #include <cmocka.h>
 
+#include "backup/archive/trust.h"
 #include "backup/changelog/changelog_verify.h"
 #include "backup/changelog/recovery_path.h"
+#include "backup/changelog/recovery_unusable.h"
 #include "backup/store/local_store.h"
 #include "backup/verify/verify.h"
 
@@ -178,6 +180,35 @@ static void claims_no_comparison_without_a_next_snapshot(void **state)
 	assert_int_equal(result.revisions, 5);
 }
 
+/* Check the newest state as if the listing had refused the log `name`. */
+static int check_beside_unsigned(const char *name)
+{
+	struct recovery_points m = points;
+	struct changelog_index_skipped log = {
+		.store = store, .last = UINT64_MAX,
+	};
+	const struct timelines *t = &m.timelines;
+	struct err e = ERR_INIT;
+
+	STR_COPY(log.name, name);
+	(void)trust_refuse(&log.why, "it is not signed");
+	m.changes.skipped = &log;
+	m.changes.n_skipped = 1;
+	return recovery_unusable_check_newest(&m, t->list[t->count - 1], 8,
+	                                      true, &e);
+}
+
+static void an_unsigned_log_counts_only_until_it_is_pruned(void **state)
+{
+	const char *present = "20261226T175238Z-n1-r000000000004.changes";
+	const char *pruned = "20261226T175239Z-n1-r000000000004.changes";
+
+	(void)state;
+	read_change_logs();
+	assert_int_equal(check_beside_unsigned(present), -1);
+	assert_int_equal(check_beside_unsigned(pruned), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -189,6 +220,7 @@ int main(void)
 		TEST(a_window_starts_at_a_usable_snapshot),
 		TEST(verifies_the_log_by_the_next_snapshots_hash),
 		TEST(claims_no_comparison_without_a_next_snapshot),
+		TEST(an_unsigned_log_counts_only_until_it_is_pruned),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
