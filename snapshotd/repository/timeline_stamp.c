@@ -82,6 +82,7 @@ static bool is_new_timeline(const struct timeline_stamp *s,
 /* Return true if the snapshot has a row or the Kubernetes UID of an earlier
  * one. Ignore those of an etcd that had restarted empty. */
 static bool has_earlier_data(const struct timeline_stamp *s,
+                             const struct timeline_state *state,
                              const struct take_facts *f,
                              const struct manifest *m)
 {
@@ -94,7 +95,7 @@ static bool has_earlier_data(const struct timeline_stamp *s,
 		      m->kube_uid_crc == en->kube_uid_crc)))
 			return true;
 	}
-	return false;
+	return rows_match(f, m, state->earlier.revision, state->earlier_crc);
 }
 
 /* The rollback of a restore lowers the revision as much as a loss does, but it
@@ -156,8 +157,7 @@ static enum timeline_origin find_origin(const struct timeline_stamp *s,
 	if (state->id.number == 1)
 		return TIMELINE_UNKNOWN;
 	if (m->fork.start != 0 || timeline_is_seeded(position(m)) ||
-	    rows_match(f, m, state->earlier.revision, state->earlier_crc) ||
-	    has_earlier_data(s, f, m) || is_rollback(s, state, m))
+	    has_earlier_data(s, state, f, m) || is_rollback(s, state, m))
 		return TIMELINE_RESTORE;
 	if (timeline_is_reset(state->position.revision, m->live_keys,
 	                      state->earlier_revision, state->earlier_keys))

@@ -45,6 +45,16 @@ restart_empty() {
 	etcd_wait own
 }
 
+# Set $before to the value of key0, and $first to its timeline.
+back_up_and_lose() {
+	start_own
+	write own 5
+	before=$(etcd_ctl_at own get key0 --print-value-only)
+	run -0 once
+	first=$(copies '.[0].timeline')
+	restart_empty
+}
+
 @test "each run copies a verified snapshot of one timeline, and prunes" {
 	for _ in 1 2 3; do
 		write one 1
@@ -93,12 +103,7 @@ restart_empty() {
 }
 
 @test "an etcd that clients have refilled gets one warning, and a new timeline" {
-	start_own
-	write own 5
-	before=$(etcd_ctl_at own get key0 --print-value-only)
-	run -0 once
-	first=$(copies '.[0].timeline')
-	restart_empty
+	back_up_and_lose
 	write own 9
 	run -0 once
 	[[ $output == *" warn "*"history has changed since revision 6"*"restarted empty"* ]]
@@ -109,12 +114,7 @@ restart_empty() {
 }
 
 @test "an etcd that was found empty still fails after it has outgrown its old revision" {
-	start_own
-	write own 5
-	before=$(etcd_ctl_at own get key0 --print-value-only)
-	run -0 once
-	first=$(copies '.[0].timeline')
-	restart_empty
+	back_up_and_lose
 	run -1 once
 	write own 9
 	run -1 once
