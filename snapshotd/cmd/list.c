@@ -348,12 +348,21 @@ static int print_report(const struct settings *s, struct backup_set *set,
 	return 0;
 }
 
-/* For scripts: print the names that `verify`, `pin` and others accept. */
+/* For scripts: print each name once, as `verify`, `pin` and others accept it.
+ * The copies of a snapshot have the same time, by which the list is sorted. */
 static void print_names(const struct catalog *list)
 {
-	for (size_t i = 0; i < list->count; i++)
-		if (catalog_is_snapshot(&list->entries[i]))
-			(void)printf("%s\n", list->entries[i].name);
+	const struct catalog_entry *all = list->entries;
+
+	for (size_t i = 0; i < list->count; i++) {
+		bool is_new = catalog_is_snapshot(&all[i]);
+
+		for (size_t k = i; k-- > 0 && all[k].taken == all[i].taken; )
+			is_new &= !catalog_is_snapshot(&all[k]) ||
+			          strcmp(all[k].name, all[i].name) != 0;
+		if (is_new)
+			(void)printf("%s\n", all[i].name);
+	}
 }
 
 /* A profile adds its destination, which has copies of the hosts' snapshots.  A

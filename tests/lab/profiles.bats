@@ -55,9 +55,9 @@ has_secret() { lifeboat ls secrets -n "$1" "${@:2}" | grep -w login; } # NAMESPA
 	expect 0 get secrets/login -n shop --show-secrets
 	[[ $output == *"$(printf password-of-shop | base64)"* ]]
 	expect 0 snapshot save first
-	expect 0 snapshot list --quiet
-	[[ $output == *-m1-* && -z $(grep -e -m1- <<<"$output" | sort | uniq -d) ]]
 	await lifeboat snapshot pin first
+	expect 0 snapshot list --quiet
+	[[ $output == *-m1-* && -z $(sort <<<"$output" | uniq -d) ]]
 	expect 0 snapshot list
 	[[ $output == *first*pinned* ]]
 	expect 0 snapshot unpin first
