@@ -163,9 +163,9 @@ begin() { # [OPTION...]: as for etcd_start
 		probe put a "$who"
 		last=${output#revision=}
 		until_true is_recorded "$last"
-		etcd_kill $who
+		etcd_kill_parent $who
 		if [ $who = m ]; then etcd_relaunch m; etcd_wait m; fi
-		etcd_kill daemon
+		etcd_kill_parent daemon
 		daemon
 		until_true followed
 		logged "following.*after=$last"

@@ -55,7 +55,7 @@ etcd_teardown() {
 
 	[ -n "${etcd_dir-}" ] && [ -d "$etcd_dir/servers" ] || return 0
 	for f in "$etcd_dir"/servers/*; do
-		[ ! -e "$f" ] || etcd_signal "${f##*/}" KILL
+		[ ! -e "$f" ] || etcd_signal_all "${f##*/}"
 	done
 	for f in "$etcd_dir"/servers/*; do
 		[ ! -e "$f" ] || etcd_wait_exit "${f##*/}"
@@ -262,14 +262,24 @@ etcd_wait_exit() { # NAME: wait until its process has exited
 	return 1
 }
 
+# Kill a process and its workers, as systemd does.  Without its daemon, nothing ends
+# a worker that retries its last upload.  A stopped process starts no more workers.
+etcd_signal_all() { # NAME
+	etcd_alive "$1" || return 0
+	etcd_signal "$1" STOP
+	pkill -KILL -P "$(etcd_noted "$1" 1)" || true
+	etcd_signal "$1" KILL
+}
+
 etcd_stop() { etcd_signal "$1" TERM; etcd_wait_exit "$1"; }
-etcd_kill() { etcd_signal "$1" KILL; etcd_wait_exit "$1"; }
-# The workers of a killed daemon still finish their uploads.  Wait for them too.
+etcd_kill() { etcd_signal_all "$1"; etcd_wait_exit "$1"; }
+etcd_kill_parent() { etcd_signal "$1" KILL; etcd_wait_exit "$1"; }
+# Kill only a daemon, and wait until its workers have finished their uploads.
 etcd_kill_and_drain() { # NAME
 	local workers pid i
 
 	workers=$(pgrep -P "$(etcd_noted "$1" 1)") || true
-	etcd_kill "$1" || return 1
+	etcd_kill_parent "$1" || return 1
 	for pid in $workers; do
 		for ((i = 0; i < etcd_wait_s * 20; i++)); do
 			proc_start "$pid" >/dev/null || continue 2
