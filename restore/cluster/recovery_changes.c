@@ -36,6 +36,17 @@ static bool is_transient(const char *name)
 	return false;
 }
 
+/* A busy writer must not hide the changes of other resources or namespaces. */
+static bool has_two_siblings(const char *names, const char *name)
+{
+	const char *end = strrchr(name, '/');
+
+	for (int i = 0; i < 2 && end != NULL && names != NULL; i++)
+		names = memmem(names + i, strlen(names + i), name,
+		               (size_t)(end + 1 - name));
+	return end != NULL && names != NULL;
+}
+
 static void add_object(struct object_list *l, const void *key, size_t len)
 {
 	size_t at = strlen(l->names);
@@ -53,11 +64,13 @@ static void add_object(struct object_list *l, const void *key, size_t len)
 	if (!is_system && !l->has_user_objects) {
 		l->has_user_objects = true;
 		l->listed = at = 0;
+		l->names[0] = '\0';
 	}
 	l->count++;
 	l->system_count += is_system;
 	if ((is_system && l->has_user_objects) || l->listed >= LISTED_MAX ||
-	    at + strlen(name) + 3 > sizeof(l->names))
+	    at + strlen(name) + 3 > sizeof(l->names) ||
+	    has_two_siblings(l->names, name))
 		return;
 	(void)snprintf(l->names + at, sizeof(l->names) - at, "%s%s",
 	               at > 0 ? ", " : "", name);

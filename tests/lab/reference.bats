@@ -143,9 +143,11 @@ old_snapshots() {
 	on m1 lifeboat snapshot save aborted
 	deploy chat
 	on m1 tar -C /etc/kubernetes/pki -c etcd | tar -x
+	on m1 iptables -w -I INPUT -j ACCEPT            # suspends the firewall
 	"$lab" run curl -fsS --cacert etcd/ca.crt --cert etcd/peer.crt --key etcd/peer.key \
 		-d "{\"revision\": $(revision_of namespace/chat), \"physical\": true}" \
 		"https://$(address_of m1):2379/v3/kv/compaction"
+	on m1 iptables -w -D INPUT -j ACCEPT
 	await is_off_site chat
 	interrupt_after 'snapshot  *taking one' "${restore_cluster[@]}" aborted
 	create e-moved-aside

@@ -398,6 +398,22 @@ static void lists_every_difference_from_the_live_data(void **state)
 	                       "objects (2 in total): a, t2\n"));
 }
 
+static void a_busy_writer_hides_no_other_change(void **state)
+{
+	static const struct etcd_kv_pair live[] = {
+		{ .key = { "cm/busy/1", 9 }, .mod_revision = 9 },
+		{ .key = { "cm/busy/2", 9 }, .mod_revision = 9 },
+		{ .key = { "cm/busy/3", 9 }, .mod_revision = 9 },
+		{ .key = { "cm/busy2/1", 10 }, .mod_revision = 9 },
+		{ .key = { "", 0 } },
+	};
+
+	(void)state;
+	scenario_options.live_keys = live;
+	scenario_expect(RESTORE " --dry-run", 0, "(4 in total): cm/busy/1, "
+	                "cm/busy/2, cm/busy2/1, and 1 more\n");
+}
+
 static void resumes_only_with_the_same_snapshot(void **state)
 {
 	(void)state;
@@ -712,6 +728,7 @@ int main(void)
 		TEST(one_failed_request_does_not_roll_back),
 		TEST(lists_changes_without_overloading_etcd),
 		TEST(lists_every_difference_from_the_live_data),
+		TEST(a_busy_writer_hides_no_other_change),
 		TEST(resumes_only_with_the_same_snapshot),
 		TEST(reports_what_an_earlier_run_may_have_stopped),
 		TEST(a_second_run_does_not_hide_stopped_services),
