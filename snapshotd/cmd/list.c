@@ -1,7 +1,6 @@
 /* list.c - `lifeboat snapshot list`: print snapshots as a table or as JSON. */
 #include <err.h>
 
-#include "backup/archive/name.h"
 #include "backup/catalog/other_tools.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
@@ -349,18 +348,15 @@ static int print_report(const struct settings *s, struct backup_set *set,
 	return 0;
 }
 
-/* For scripts: print each name once, as `verify`, `pin` and others accept it.
- * The list is sorted by time, and a generated name has only one time. */
+/* For scripts: print each name once, as `verify` and `pin` accept it. */
 static void print_names(const struct catalog *list)
 {
 	const struct catalog_entry *all = list->entries;
 
 	for (size_t i = 0; i < list->count; i++) {
-		const bool is_given = name_is_given(all[i].name);
 		bool is_new = catalog_is_snapshot(&all[i]);
 
-		for (size_t k = i; is_new && k-- > 0 &&
-		     (is_given || all[k].taken == all[i].taken); )
+		for (size_t k = i; is_new && k-- > 0;)
 			is_new = !catalog_is_snapshot(&all[k]) ||
 			         strcmp(all[k].name, all[i].name) != 0;
 		if (is_new)

@@ -200,6 +200,14 @@ nothing_is_left() { [ -z "$(host 'ls -A /var/lib')$(ls -A "$TMPDIR")" ]; }
 	nothing_is_left
 }
 
+@test "list --quiet prints a name that two hosts have once" {
+	add_backups
+	lifeboat snapshot list --ssh 192.0.2.1,192.0.2.3 --json | jq -e '
+		map(select(.file | endswith(".zst"))) | length == 2'
+	run -0 --separate-stderr lifeboat snapshot list --ssh 192.0.2.1,192.0.2.3 --quiet
+	[ "$output" = 20261226T155256Z-m1-r000000000001.tar.zst ]
+}
+
 @test "a copy of a bucket on a host is read with its segments" {
 	add_backups
 	lifeboat snapshot export latest whole.db --ssh 192.0.2.1
