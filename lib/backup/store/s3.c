@@ -35,6 +35,8 @@ struct s3 {
 	bool hurry;                     /* the option, until a connection */
 	bool serial;                    /* parallel requests got no response */
 	int64_t ahead_s;                /* server clock minus local clock */
+	struct attempt *batch;          /* the requests of s3_try_all() */
+	size_t count;
 };
 
 /* ---- opening ---- */
@@ -347,7 +349,7 @@ static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 
 void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 {
-	struct attempt *t = s->serial || n == 0 ? NULL : calloc(n, sizeof(*t));
+	struct attempt *t = s->serial ? NULL : calloc(n, sizeof(*t));
 	struct http_call *ready[S3_PARALLEL] = { NULL };
 	struct err unused = ERR_INIT;
 	size_t count = 0;
@@ -361,16 +363,30 @@ void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
 			ready[count++] = &t[i].http;
 		t[i].http.shares_ca = true;
 	}
-	http_run_all(s->http, ready, count, s->login.o.stop);
+	http_start(s->http, ready, count, s->login.o.stop);
 	s->serial = n > 1;
-	for (size_t i = 0; i < n; i++) {
-		calls[i]->succeeded = t[i].http.rc == 0 &&
-		                      t[i].http.status / 100 == 2;
-		if (t[i].http.status != 0)
-			s->serial = false;
-		release(&t[i]);
+	s->batch = t;
+	s->count = n;
+}
+
+bool s3_await(struct s3 *s, size_t i)
+{
+	const bool is_last = i + 1 == s->count;
+	struct attempt *t;
+	bool succeeded;
+
+	if (s->batch == NULL)
+		return false;
+	t = &s->batch[i];
+	http_await(s->http, is_last ? NULL : &t->http);
+	succeeded = t->http.rc == 0 && t->http.status / 100 == 2;
+	s->serial &= t->http.status == 0;
+	release(t);
+	if (is_last) {
+		free(s->batch);
+		s->batch = NULL;
 	}
-	free(t);
+	return succeeded;
 }
 
 /* ---- retries ---- */

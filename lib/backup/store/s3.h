@@ -67,7 +67,6 @@ struct s3_call {
 	struct buf *out;                /* body; NULL: discard it */
 	void (*on_header)(void *arg, const char *name, const char *value);
 	void *arg;
-	bool succeeded;                 /* set by s3_try_all() */
 };
 
 bool s3_has_method(const struct s3_call *c, const char *method);
@@ -75,9 +74,11 @@ bool s3_has_method(const struct s3_call *c, const char *method);
  * if the credentials, bucket or region are wrong, and ERR_REFUSED if the server
  * denies it. */
 int s3_call(struct s3 *s, struct s3_call *c, struct err *e) MUST_USE;
-/* Send up to S3_PARALLEL requests at once, each of which has an `out`. There
- * are no retries and no errors: use s3_call() for those that do not succeed. */
+/* Start 1 to S3_PARALLEL requests, each of which has an `out`.  Then call
+ * s3_await() for each, in order; it returns true if the request succeeded.
+ * There are no retries and no errors: use s3_call() for those that fail. */
 void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n);
+bool s3_await(struct s3 *s, size_t i);
 
 /* Replace the region `old` with `region` in an endpoint such as
  * "s3.us-1.example.org:443", or insert it into the global AWS endpoint. Returns

@@ -100,6 +100,7 @@ struct s3_cache_object *s3_get_stat(struct s3_get *g, const char *key,
 	struct s3_cache_object *o;
 	struct s3_get_head h;
 
+	s3_get_await(g, NULL);
 	if (g->versions_at_ms != 0)
 		return stat_version(g, key, e);
 	if (s3_get_head(g->s3, key, &h, e) < 0) {
@@ -149,6 +150,7 @@ int s3_get_list(struct s3_get *g, const char *prefix, struct store_list *out,
 	struct listing l = { &g->cache, strlen(prefix), out };
 	int rc;
 
+	s3_get_await(g, NULL);
 	s3_cache_begin_listing(&g->cache, prefix);
 	if (g->versions_at_ms != 0)
 		rc = s3_list_as_of(g->s3, prefix, g->versions_at_ms, add_item,
@@ -257,15 +259,15 @@ static int accept_response(struct s3_get *g, const struct request *q,
 
 /* Errors are ignored here: the bytes stay absent from the cache, so the read
  * that needs them repeats the request and reports its error. */
-struct batch {
+struct s3_get_batch {
 	struct request requests[S3_PARALLEL];
 	struct s3_call *calls[S3_PARALLEL];
-	size_t count;
+	size_t count, done;
 	uint64_t bytes;
 	struct err ignored;
 };
 
-static void add_request(struct batch *b, struct s3_cache_object *o,
+static void add_request(struct s3_get_batch *b, struct s3_cache_object *o,
                         uint64_t from, uint64_t to)
 {
 	struct request *q = &b->requests[b->count];
@@ -277,7 +279,8 @@ static void add_request(struct batch *b, struct s3_cache_object *o,
 	b->bytes += to - from;
 }
 
-static bool has_room(const struct batch *b, const struct s3_cache_object *o)
+static bool has_room(const struct s3_get_batch *b,
+                     const struct s3_cache_object *o)
 {
 	return b->count == 0 ||
 	       (b->count + 2 <= S3_PARALLEL &&
@@ -293,11 +296,35 @@ static void note_archived(const struct request *q)
 		q->o->archived = s3_errors_archived(r.code);
 }
 
+void s3_get_await(struct s3_get *g, const struct s3_cache_object *o)
+{
+	struct s3_get_batch *b = g->batch;
+	size_t end = b == NULL ? 0 : b->count;
+
+	while (o != NULL && end > 0 && b->requests[end - 1].o != o)
+		end--;
+	for (; b != NULL && b->done < end; b->done++) {
+		struct request *q = &b->requests[b->done];
+
+		if (s3_await(g->s3, b->done))
+			(void)accept_response(g, q, &b->ignored);
+		else
+			note_archived(q);
+		close_request(q);
+	}
+	if (o == NULL) {
+		free(b);
+		g->batch = NULL;
+	}
+}
+
 /* Download the expected parts of `o` and of the next objects in the queue. */
 static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
 {
-	struct batch *b = calloc(1, sizeof(*b));
+	struct s3_get_batch *b = calloc(1, sizeof(*b));
 
+	s3_get_await(g, NULL);
+	g->batch = b;
 	if (b == NULL)
 		return;
 	while (o != NULL && has_room(b, o)) {
@@ -308,15 +335,8 @@ static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
 		s3_cache_expect(&g->cache, o, 0, 0);
 		o = next;
 	}
-	s3_try_all(g->s3, b->calls, b->count);
-	for (size_t i = 0; i < b->count; i++) {
-		if (b->calls[i]->succeeded)
-			(void)accept_response(g, &b->requests[i], &b->ignored);
-		else
-			note_archived(&b->requests[i]);
-		close_request(&b->requests[i]);
-	}
-	free(b);
+	if (b->count > 0)
+		s3_try_all(g->s3, b->calls, b->count);
 }
 
 /* ---- content ---- */
@@ -344,8 +364,10 @@ static int read_range(struct s3_get *g, struct s3_cache_object *o,
 	buf_clear(out);
 	if (to > o->size)
 		return report_replaced(g, o->key, e);
+	s3_get_await(g, o);
 	if (s3_cache_is_expected(o) && s3_cache_lacks(o, &gap[0], &gap[1]))
 		read_ahead(g, o);
+	s3_get_await(g, o);
 	gap[0] = from;
 	gap[1] = to;
 	if (s3_cache_lacks(o, &gap[0], &gap[1]) &&
@@ -373,6 +395,7 @@ static struct s3_cache_object *look_up(struct s3_get *g, const char *key,
 /* Call this after a failed read. Returns true if the object was replaced. */
 static bool forget_failed(struct s3_get *g, const char *key, struct err *e)
 {
+	s3_get_await(g, NULL);
 	if (e->kind == ERR_BUSY || e->kind == ERR_MISSING ||
 	    e->kind == ERR_CORRUPT)
 		s3_cache_forget(&g->cache, key);

@@ -2,7 +2,7 @@
  *
  * Reads use the cache. If it lacks the bytes of an object that is in its queue
  * of expected reads, the next objects in the queue are downloaded with it, in
- * parallel. */
+ * parallel.  The read returns when its own bytes have arrived. */
 #pragma once
 
 #include "backup/store/s3_cache.h"
@@ -12,6 +12,7 @@ struct s3_get {
 	struct s3 *s3;
 	struct s3_cache cache;
 	int64_t versions_at_ms;         /* 0: read the current versions */
+	struct s3_get_batch *batch;     /* downloads in progress, or NULL */
 };
 
 struct s3_get_head {
@@ -21,6 +22,9 @@ struct s3_get_head {
 	char etag[S3_LIST_ETAG];
 };
 
+/* Wait for the downloads of `o`, or with NULL for all, and cache them.  The
+ * latter is required before an entry of the cache is freed. */
+void s3_get_await(struct s3_get *g, const struct s3_cache_object *o);
 /* Get an object's metadata. Fails with ERR_MISSING if it does not exist. */
 int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
                 struct err *e) MUST_USE;

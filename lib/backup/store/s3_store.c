@@ -122,6 +122,7 @@ static void expect(struct store *s, const char *path, uint64_t head,
 static void set_changed_key(struct store *s, const char *path,
                             char out[KEY_MAX])
 {
+	s3_get_await(reader(s), NULL);
 	s3_cache_forget(&reader(s)->cache, key_of(s, path, out));
 }
 
@@ -305,6 +306,7 @@ static void release(struct store *s)
 {
 	struct bucket *b = (struct bucket *)s;
 
+	s3_get_await(&b->get, NULL);
 	s3_cache_clear(&b->get.cache);
 	s3_close(b->get.s3);
 	free(b->notes);

@@ -29,6 +29,9 @@ struct http {
 	bool prefers_direct, uses_proxy;
 	struct curl_slist *connect_to;
 	bool stale;             /* a call timed out: see reset_stale_pool() */
+	struct transfer *batch; /* the calls of http_start() */
+	size_t count;
+	int64_t left_ms;        /* when the caller last got control */
 };
 
 #define SET(t, option, value) \
@@ -609,9 +612,8 @@ static void report_silence(struct transfer *t)
 	wait_report(where, t->active_ms);
 }
 
-static size_t harvest(struct http *h, struct transfer *t, size_t n)
+static void harvest(struct http *h)
 {
-	size_t open = 0;
 	struct transfer *ended;
 	CURLMsg *m;
 	int left;
@@ -623,44 +625,60 @@ static size_t harvest(struct http *h, struct transfer *t, size_t n)
 		                        &ended);
 		finish(ended, code);
 	}
-	for (size_t i = 0; i < n; i++) {
-		expire(&t[i]);
-		report_silence(&t[i]);
-		open += !t[i].done;
+	for (size_t i = 0; i < h->count; i++) {
+		expire(&h->batch[i]);
+		report_silence(&h->batch[i]);
 	}
-	return open;
 }
 
-static void abort_all(struct transfer *t, size_t n, enum err_kind kind,
-                      const char *why)
+static void abort_all(struct http *h, enum err_kind kind, const char *why)
 {
-	for (size_t i = 0; i < n; i++) {
-		if (t[i].done)
+	for (size_t i = 0; i < h->count; i++) {
+		struct transfer *t = &h->batch[i];
+
+		if (t->done)
 			continue;
-		if (t[i].call->err.kind == ERR_NONE)
-			t[i].call->rc = err_set(&t[i].call->err, kind, "%s",
-			                        why);
-		finish(&t[i], CURLE_ABORTED_BY_CALLBACK);
+		if (t->call->err.kind == ERR_NONE)
+			t->call->rc = err_set(&t->call->err, kind, "%s", why);
+		finish(t, CURLE_ABORTED_BY_CALLBACK);
 	}
 }
 
-static void loop(struct http *h, struct transfer *t, size_t n,
-                 const volatile sig_atomic_t *stop)
+/* Transfer data until `t` is done. */
+static void advance(struct http *h, const struct transfer *t)
 {
 	int running;
 
-	while (curl_multi_perform(h->multi, &running) == CURLM_OK) {
-		if (harvest(h, t, n) == 0)
-			return;
-		if (stopped(stop)) {
-			abort_all(t, n, ERR_STOPPED, "stopped");
-			return;
-		}
-		if (curl_multi_poll(h->multi, NULL, 0, POLL_MS, NULL) !=
-		    CURLM_OK)
-			break;
+	while (!t->done) {
+		if (curl_multi_poll(h->multi, NULL, 0, POLL_MS, NULL) ||
+		    curl_multi_perform(h->multi, &running))
+			abort_all(h, ERR_SYS, "libcurl failed");
+		harvest(h);
+		if (stopped(t->stop))
+			abort_all(h, ERR_STOPPED, "stopped");
 	}
-	abort_all(t, n, ERR_SYS, "libcurl failed");
+}
+
+void http_await(struct http *h, const struct http_call *call)
+{
+	const int64_t away_ms = clock_monotonic_ms() - h->left_ms;
+
+	/* The server was not silent while nothing was read. */
+	for (size_t i = 0; i < h->count; i++)
+		h->batch[i].active_ms += away_ms;
+	for (size_t i = 0; i < h->count; i++)
+		if (call == NULL || call == h->batch[i].call)
+			advance(h, &h->batch[i]);
+	h->left_ms = clock_monotonic_ms();
+	if (call != NULL)
+		return;
+	for (size_t i = 0; i < h->count; i++) {
+		curl_easy_cleanup(h->batch[i].easy);
+		curl_slist_free_all(h->batch[i].headers);
+	}
+	free(h->batch);
+	h->batch = NULL;
+	h->count = 0;
 }
 
 /* Discard all pooled connections after a timeout. A host that has lost power
@@ -676,11 +694,12 @@ static void reset_stale_pool(struct http *h)
 	h->stale = false;
 }
 
-void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
-                  const volatile sig_atomic_t *stop)
+void http_start(struct http *h, struct http_call *const *calls, size_t n,
+                const volatile sig_atomic_t *stop)
 {
-	AUTO_FREE struct transfer *t = calloc(n > 0 ? n : 1, sizeof(*t));
+	struct transfer *t = calloc(n > 0 ? n : 1, sizeof(*t));
 
+	http_await(h, NULL);
 	reset_stale_pool(h);
 	for (size_t i = 0; i < n; i++) {
 		calls[i]->rc = -1;
@@ -699,13 +718,16 @@ void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
 			t[i].done = true;
 		}
 	}
-	if (t == NULL)
-		return;
-	loop(h, t, n, stop);
-	for (size_t i = 0; i < n; i++) {
-		curl_easy_cleanup(t[i].easy);
-		curl_slist_free_all(t[i].headers);
-	}
+	h->batch = t;
+	h->count = t == NULL ? 0 : n;
+	h->left_ms = clock_monotonic_ms();
+}
+
+void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
+                  const volatile sig_atomic_t *stop)
+{
+	http_start(h, calls, n, stop);
+	http_await(h, NULL);
 }
 
 /* Select the route on which the call's origin has responded, if any. */

@@ -96,6 +96,12 @@ void http_free(struct http *h);
  * error from a callback. Messages start with the origin. */
 void http_run_all(struct http *h, struct http_call *const *calls, size_t n,
                   const volatile sig_atomic_t *stop);
+/* The same in steps, for a caller that works while responses arrive.  Data is
+ * transferred only in http_await(), which waits for one call, or with NULL for
+ * all.  The calls must exist until that, or until the next call starts. */
+void http_start(struct http *h, struct http_call *const *calls, size_t n,
+                const volatile sig_atomic_t *stop);
+void http_await(struct http *h, const struct http_call *call);
 /* Run a single call like http_run_all(). Returns its rc and fills `e`. */
 int http_run(struct http *h, struct http_call *call,
              const volatile sig_atomic_t *stop, struct err *e) MUST_USE;

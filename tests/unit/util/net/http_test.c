@@ -6,6 +6,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 #include <cmocka.h>
 
 #include "util/net/http.h"
@@ -277,6 +281,77 @@ static void invalid_url_is_a_usage_error(void **state)
 	http_free(h);
 }
 
+/* Respond to "/now" at once, and to the other request when `go` is closed. */
+static void serve_two(int listener, int go)
+{
+	static const char response[] = "HTTP/1.1 204 No Content\r\n"
+	                               "Connection: close\r\n\r\n";
+	char request[512] = "";
+	int held = -1;
+
+	for (int i = 0; i < 2; i++) {
+		const int client = accept(listener, NULL, NULL);
+
+		if (read(client, request, sizeof(request) - 1) <= 0)
+			_exit(1);
+		if (strncmp(request, "GET /now", 8) != 0)
+			held = client;
+		else if (write(client, response, strlen(response)) < 0)
+			_exit(1);
+	}
+	if (read(go, request, 1) != 0)
+		_exit(1);
+	(void)usleep(300000);           /* longer than one poll */
+	_exit(write(held, response, strlen(response)) < 0);
+}
+
+static void a_caller_works_while_responses_arrive(void **state)
+{
+	struct sockaddr_in at = {
+		.sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) },
+	};
+	socklen_t len = sizeof(at);
+	const int listener = socket(AF_INET, SOCK_STREAM, 0);
+	char urls[2][64];
+	struct http_call now = { .url = urls[0] };
+	struct http_call held = { .url = urls[1], .idle_ms = 3000 };
+	struct err e = ERR_INIT;
+	struct http *h;
+	int go[2], status;
+	pid_t server;
+
+	(void)state;
+	assert_int_equal(bind(listener, (void *)&at, len), 0);
+	assert_int_equal(listen(listener, 2), 0);
+	assert_int_equal(getsockname(listener, (void *)&at, &len), 0);
+	assert_int_equal(pipe(go), 0);
+	for (int i = 0; i < 2; i++)
+		(void)snprintf(urls[i], sizeof(urls[i]),
+		               "http://127.0.0.1:%d/%s", ntohs(at.sin_port),
+		               i == 0 ? "now" : "held");
+	server = fork();
+	if (server == 0) {
+		(void)alarm(60);
+		(void)close(go[1]);
+		serve_two(listener, go[0]);
+	}
+	h = http_new(&(struct http_options){ .ca_file = NULL }, &e);
+	assert_non_null(h);
+	http_start(h, (struct http_call *[]){ &held, &now }, 2, NULL);
+	http_await(h, &now);
+	assert_int_equal(now.status, 204);
+	assert_int_equal(held.err.kind, ERR_NONE);
+	/* The caller's own work does not count as silence of the server. */
+	(void)usleep(held.idle_ms * 1000);
+	(void)close(go[1]);
+	http_await(h, NULL);
+	assert_int_equal(held.status, 204);
+	assert_int_equal(waitpid(server, &status, 0), server);
+	http_free(h);
+	(void)close(go[0]);
+	(void)close(listener);
+}
+
 static void an_outage_does_not_blame_the_settings(void **state)
 {
 	(void)state;
@@ -307,6 +382,7 @@ int main(void)
 		cmocka_unit_test(headers_are_read),
 		cmocka_unit_test(identities_are_checked),
 		cmocka_unit_test(invalid_url_is_a_usage_error),
+		cmocka_unit_test(a_caller_works_while_responses_arrive),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
