@@ -1,18 +1,32 @@
 /* digest.c - OpenSSL hash wrappers, hex encoding and random bytes. */
 #include "util/base/digest.h"
 
+#include <pthread.h>
 #include <sys/random.h>
 
 #include <openssl/evp.h>
 
+/* With EVP_sha256(), the lookup of the algorithm costs more than a short hash,
+ * and is repeated for each one. */
+static EVP_MD *sha256;
+
+static void fetch_sha256(void)
+{
+	sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+}
+
 int digest_init(struct digest *d, struct err *e)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	(void)pthread_once(&once, fetch_sha256);
 	if (d->ctx == NULL)
 		d->ctx = EVP_MD_CTX_new();
 	if (d->ctx == NULL)
 		return err_nomem(e);
 	d->failed = false;
-	if (EVP_DigestInit_ex(d->ctx, EVP_sha256(), NULL) != 1)
+	if (EVP_DigestInit_ex(d->ctx, sha256 != NULL ? sha256 : EVP_sha256(),
+	                      NULL) != 1)
 		return err_set(e, ERR_SYS, "cannot start a sha-256 digest");
 	return 0;
 }
