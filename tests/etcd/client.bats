@@ -35,7 +35,8 @@ digest_matches() {
 }
 
 all_calls() {
-	probe status
+	# gRPC must not reuse the connection of an HTTP/1.1 request.
+	probe after-get /metrics status
 	[ "$status" -eq 0 ]
 	[[ "$output" == "version="*" revision=1 "*" leader=1 "* ]]
 	probe put key one

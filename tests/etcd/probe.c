@@ -455,6 +455,15 @@ static int do_twice(struct etcd_client *c, char **a, struct err *e)
 	return run(c, a, e);
 }
 
+/* Get PATH, and then run COMMAND with the same client. */
+static int do_after_get(struct etcd_client *c, char **a, struct err *e)
+{
+	AUTO(buf_close) struct buf body = BUF_INIT(BUF_MAX_RPC);
+
+	return etcd_client_get(c, 0, a[0], &body, e) < 0 ? -1
+	                                                 : run(c, a + 1, e);
+}
+
 static const struct {
 	const char *name;
 	int args;
@@ -471,6 +480,7 @@ static const struct {
 	{ "count", 1, do_count }, { "delete", 1, do_delete },
 	{ "watch", 2, do_watch }, { "lease", 1, do_lease },
 	{ "compact", 1, do_compact }, { "twice", 1, do_twice },
+	{ "after-get", 2, do_after_get },
 };
 
 static int run(struct etcd_client *c, char **a, struct err *e)

@@ -387,9 +387,11 @@ void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
 int etcd_client_get(struct etcd_client *c, size_t endpoint, const char *path,
                     struct buf *body, struct err *e)
 {
+	/* libcurl would reuse the connection for gRPC, which needs HTTP/2. */
+	static const char *const headers[] = { "Connection: close", NULL };
 	char url[ETCD_CLIENT_URL_MAX + METHOD_MAX];
 	struct http_call get = {
-		.url = url, .version = HTTP_1,
+		.url = url, .version = HTTP_1, .headers = headers,
 		.on_data = buf_collect, .arg = body,
 		.connect_ms = c->connect_ms, .total_ms = c->call_ms,
 	};
