@@ -191,7 +191,6 @@ static void print_text(const struct status_collect *l,
                        const struct strvec *problems)
 {
 	const struct fleet *f = &l->session.fleet;
-	char path[PATH_MAX];
 
 	(void)printf("%-15s  %-15s  %-26s  %-9s  %s\n", "HOST", "NODE", "ROLES",
 	             "STATE", "CONTAINERS");
@@ -215,8 +214,7 @@ static void print_text(const struct status_collect *l,
 	for (size_t i = 0; i < problems->count; i++)
 		(void)printf("  %s\n", SHOWN_NAME(problems->list[i]));
 	if (lacks_member(l))
-		(void)printf("\nif etcd is down, see %s\n",
-		             doc_hint_path(path));
+		(void)printf("\nif etcd is down, see %s\n", SHOWN_RUNBOOK());
 }
 
 /* ---- as JSON ---- */

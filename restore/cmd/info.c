@@ -432,7 +432,6 @@ static int cmd_info(struct cli *cli, struct err *e)
 	struct locator l = backup_flags_locator(&j.s->backups, false,
 	                                        print_notice);
 	struct backup_ref ref;
-	char path[PATH_MAX];
 	int rc = 0;
 
 	j.d.in.identity = j.s->backups.identity;
@@ -451,7 +450,7 @@ static int cmd_info(struct cli *cli, struct err *e)
 		print_text(&j);
 	if (rc == 0 && !j.s->json && j.d.in.form == FILE_TYPE_DB_BARE)
 		(void)printf("\nto recover etcd from a member's database file, "
-		             "see %s\n", doc_hint_path(path));
+		             "see %s\n", SHOWN_RUNBOOK());
 	(void)fflush(stdout);
 	if (rc == 0 && check_errors_check(&j.d.in.member.losses, e) < 0)
 		rc = err_wrap(e, "'%s'", j.d.in.path);

@@ -43,7 +43,6 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
                                                struct err *e)
 {
 	struct diagnosis_member *m = NULL;
-	char label[ETCD_CLUSTER_LABEL];
 
 	for (size_t i = 0; m == NULL && i < d->member_count; i++)
 		if (is_entry_of(&d->members[i], id, name))
@@ -54,7 +53,7 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
 	m->id = id;
 	m->listed = true;
 	m->learner = learner;
-	STR_COPY(m->name, etcd_cluster_label(name, id, label));
+	STR_COPY(m->name, MEMBER_LABEL(name, id));
 	return m;
 }
 

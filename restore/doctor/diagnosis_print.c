@@ -138,7 +138,7 @@ static void format_text(const struct diagnosis *d, const char *summary,
                         struct buf *b)
 {
 	const char *at = d->recoverable.data;
-	char path[PATH_MAX], line[DIAGNOSIS_TEXT];
+	char line[DIAGNOSIS_TEXT];
 
 	buf_printf(b, LABEL "%s\n", "state", summary);
 	if (d->api_servers > 0)
@@ -166,7 +166,7 @@ static void format_text(const struct diagnosis *d, const char *summary,
 		buf_puts(b, step->command.len > 0 ? "\n\n" : "\n");
 	}
 	if (diagnosis_worst(d, NULL) != DIAGNOSIS_NOTE)
-		buf_printf(b, LABEL "%s\n", "see", doc_hint_path(path));
+		buf_printf(b, LABEL "%s\n", "see", SHOWN_RUNBOOK());
 }
 
 /* ---- JSON ---- */

@@ -56,7 +56,6 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 {
 	const struct change_summary *c = &en->change;
 	struct jsonout o = JSONOUT_INIT(&p->text, 0);
-	char id[TIMELINE_TEXT];
 	int rc;
 
 	jsonout_object(&o, NULL);
@@ -64,7 +63,7 @@ static int print_json(struct log_print *p, const struct log_print_entry *en,
 	if (en->item->earliest_ms != 0)
 		log_print_time(&o, "earliestTime", en->item->earliest_ms);
 	jsonout_u64(&o, "revision", en->item->revision.main);
-	jsonout_str(&o, "timeline", timeline_format(en->timeline, id));
+	jsonout_str(&o, "timeline", SHOWN_TIMELINE(en->timeline));
 	jsonout_str(&o, "change", c->verb);
 	selector_json(&o, &c->record, &c->names);
 	jsonout_bool(&o, "beingDeleted", c->ending);

@@ -23,14 +23,7 @@ static const char *word_of(const struct etcd_cluster_member *m,
 	return etcd_maintenance_leads(&s->is) ? "leader" : "follower";
 }
 
-#define SHOWN_MEMBER(m) name_of(m, (char[ESCAPE_MAX]){ 0 })
-static const char *name_of(const struct etcd_cluster_member *m,
-                           char out[ESCAPE_MAX])
-{
-	char label[ETCD_CLUSTER_LABEL];
-
-	return escape_name(etcd_cluster_label(m->name, m->id, label), out);
-}
+#define SHOWN_MEMBER(m) SHOWN_NAME(MEMBER_LABEL((m)->name, (m)->id))
 
 static size_t count_responding(const struct member_list *l)
 {
@@ -103,7 +96,6 @@ static void print_table(const struct member_list *l)
 
 static void print_differing(const struct member_list *l)
 {
-	char path[PATH_MAX];
 	const char *between = "the data differs on ";
 
 	for (size_t i = 0; i < l->all->count; i++)
@@ -119,7 +111,7 @@ static void print_differing(const struct member_list *l)
 	else
 		(void)printf("\nnext: no quorum of members is known to agree; "
 		             "choose the data to keep, and restore all members "
-		             "from it; see %s\n", doc_hint_path(path));
+		             "from it; see %s\n", SHOWN_RUNBOOK());
 }
 
 static void print_replace_hint(const struct member_list *l)
@@ -141,7 +133,6 @@ static void print_replace_hint(const struct member_list *l)
 static void print_summary(const struct member_list *l)
 {
 	const size_t responding = count_responding(l);
-	char path[PATH_MAX];
 
 	(void)printf("%zu of %zu members respond: ", responding, l->all->count);
 	if (count_data(l, DIVERGENCE_DIFFERENT) > 0)
@@ -157,7 +148,7 @@ static void print_summary(const struct member_list *l)
 	else
 		(void)printf("the others could not be reached, so quorum is "
 		             "not confirmed; repeat the command, and if etcd "
-		             "is down, see %s\n", doc_hint_path(path));
+		             "is down, see %s\n", SHOWN_RUNBOOK());
 	if (responding > 1 && count_data(l, DIVERGENCE_UNKNOWN) > 0)
 		(void)printf("  unknown data: no hashes could be compared, "
 		             "only revisions; a large database is not hashed "

@@ -112,11 +112,9 @@ static int ask_endpoints(struct members *j, struct etcd_discovery *r,
 static void note_unreachable(struct members *j,
                              const struct etcd_discovery_member *m)
 {
-	char label[ETCD_CLUSTER_LABEL];
 	struct member_list_seen *s;
 
-	STR_COPY(j->unreachable,
-	         etcd_cluster_label(m->is->name, m->is->id, label));
+	STR_COPY(j->unreachable, MEMBER_LABEL(m->is->name, m->is->id));
 	/* The rest is only for `member list`. A replacement ignores a server
 	 * that merely has a member's address, which may have been given to
 	 * another cluster. */

@@ -3,7 +3,7 @@
 #include "restore/member/split_brain.h"
 
 #include "util/base/doc_hint.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 void split_brain_add(struct split_brain *s, const char *url,
                      const struct etcd_maintenance_status *is)
@@ -176,10 +176,8 @@ static void put_member(struct buf *out, const struct etcd_cluster *members,
                        uint64_t id)
 {
 	const struct etcd_cluster_member *m = etcd_cluster_find(members, id);
-	char label[ETCD_CLUSTER_LABEL], shown[ESCAPE_MAX];
 
-	buf_puts(out, escape_name(etcd_cluster_label(m == NULL ? "" : m->name,
-	                                             id, label), shown));
+	buf_puts(out, SHOWN_NAME(MEMBER_LABEL(m == NULL ? "" : m->name, id)));
 }
 
 static void put_cluster(struct buf *out, const struct split_brain *s,
@@ -250,8 +248,6 @@ static void put_remedy(struct buf *out, const struct split_brain *s)
 
 void split_brain_text(const struct split_brain *s, struct buf *out)
 {
-	char path[PATH_MAX];
-
 	buf_printf(out, "SPLIT BRAIN: the endpoints belong to %zu different "
 	           "clusters\n", s->clusters);
 	for (size_t i = 0; i < s->count; i++)
@@ -265,7 +261,7 @@ void split_brain_text(const struct split_brain *s, struct buf *out)
 		         "check that it has the data to keep\n");
 	buf_printf(out, "Writes that only a discarded cluster accepted are "
 	           "lost, so take a snapshot of it first.\nFor the procedure, "
-	           "see %s\n", doc_hint_path(path));
+	           "see %s\n", SHOWN_RUNBOOK());
 }
 
 void split_brain_json(const struct split_brain *s, struct jsonout *o)

@@ -214,13 +214,12 @@ void backups_warn_of_fork(const struct backups *b, uint64_t revision)
 {
 	const struct timelines_one *one = timeline_at(b, revision);
 	const uint64_t fork = lineage_shared_until(one, b->timeline);
-	char id[TIMELINE_TEXT];
 
 	if (one != NULL && one->last > fork)
 		notice_send(print_notice, "warning: a restore discarded the "
 		            "changes after revision %" PRIu64 ", which may "
 		            "include newer versions; --timeline %s selects "
-		            "them", fork, timeline_format(one->id, id));
+		            "them", fork, SHOWN_TIMELINE(one->id));
 }
 
 /* A fork can lie within a file.  Its time is then at least the file's start. */

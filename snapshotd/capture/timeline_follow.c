@@ -76,12 +76,11 @@ int timeline_follow_find(const struct timeline_follow *f,
 int timeline_follow_check(const char *dir, struct timeline_id id, struct err *e)
 {
 	struct timeline_state s;
-	char text[TIMELINE_TEXT];
 
 	if (timeline_state_read(dir, &s, e) < 0)
 		return -1;
 	if (!timeline_is_set(s.id) || timeline_is_same(s.id, id))
 		return 0;
 	return err_set(e, ERR_REFUSED, "a snapshot has shown that etcd is on a "
-	               "new timeline, %s", timeline_format(s.id, text));
+	               "new timeline, %s", SHOWN_TIMELINE(s.id));
 }

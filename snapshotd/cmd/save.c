@@ -221,16 +221,14 @@ static void hint_copy(const struct settings *s, const char *name, struct err *e)
 
 static void report_warnings(const struct manifest *m)
 {
-	char label[ETCD_CLUSTER_LABEL];
-
 	for (size_t i = 0; i < m->warning_count; i++)
 		warnx("warning: %s", m->warnings[i]);
 	for (size_t i = 0; i < m->member_count; i++)
 		if (m->members[i].result != MANIFEST_EQUAL &&
 		    m->members[i].reason != NULL)
 			warnx("warning: member %s %s: %s",
-			      etcd_cluster_label(m->members[i].name,
-			                         m->members[i].id, label),
+			      MEMBER_LABEL(m->members[i].name,
+			                   m->members[i].id),
 			      m->members[i].result == MANIFEST_DIFFERENT
 			      ? "holds different data"
 			      : "could not be compared",

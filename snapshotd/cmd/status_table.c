@@ -1,15 +1,12 @@
 /* status_table.c - align and escape the table of members. */
 #include "snapshotd/cmd/status_table.h"
 
-#include "util/base/escape.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 #include "util/cli/cli.h"
 
 void status_table_add(struct strvec *cells, const char *text)
 {
-	char shown[ESCAPE_MAX];
-
-	strvec_add(cells, "%s", text[0] != 0 ? escape_name(text, shown) : "-");
+	strvec_add(cells, "%s", text[0] != 0 ? SHOWN_NAME(text) : "-");
 }
 
 void status_table_add_age(struct strvec *cells, int64_t wall, int64_t now)

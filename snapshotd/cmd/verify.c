@@ -62,16 +62,13 @@ static void print_check(struct buf *out, const char *name,
 
 static void print_origin(struct buf *out, const struct verify_report *r)
 {
-	char path[PATH_MAX];
-
 	if (r->manifest.rescue_verdict != NULL)
 		buf_printf(out, "  written by 'lifeboat rescue', with the "
 		           "verdict '%s'\n",
 		           SHOWN_NAME(r->manifest.rescue_verdict));
 	if (r->form == FILE_TYPE_DB_BARE)
 		buf_printf(out, "  this is a member's own database file; to "
-		           "recover from it, see %s\n",
-		           doc_hint_path(path));
+		           "recover from it, see %s\n", SHOWN_RUNBOOK());
 }
 
 /* Append the report for the file `name` as text. */

@@ -318,7 +318,6 @@ static void configure(struct daemon *d)
 static void fill(struct task_snapshot_result *out, const struct take_result *r)
 {
 	const struct manifest *m = &r->manifest;
-	char label[ETCD_CLUSTER_LABEL];
 	size_t len = 0;
 
 	out->ok = true;
@@ -337,8 +336,8 @@ static void fill(struct task_snapshot_result *out, const struct take_result *r)
 		    m->members[i].reason != NULL && len < sizeof(out->warnings))
 			len += (size_t)snprintf(out->warnings + len,
 			        sizeof(out->warnings) - len, "member %s: %s\n",
-			        etcd_cluster_label(m->members[i].name,
-			                           m->members[i].id, label),
+			        MEMBER_LABEL(m->members[i].name,
+			                     m->members[i].id),
 			        m->members[i].reason);
 }
 

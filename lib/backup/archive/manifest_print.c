@@ -47,12 +47,10 @@ static void print_etcd(struct jsonout *o, const struct manifest *m)
 
 static void print_timeline(struct jsonout *o, const struct manifest *m)
 {
-	char id[TIMELINE_TEXT];
-
 	if (!timeline_is_set(m->timeline))
 		return;
 	jsonout_object(o, "timeline");
-	jsonout_str(o, "id", timeline_format(m->timeline, id));
+	jsonout_str(o, "id", SHOWN_TIMELINE(m->timeline));
 	jsonout_str(o, "origin", timeline_origin_word(m->origin));
 	if (m->timeline_differs != 0)
 		jsonout_u64(o, "differs", m->timeline_differs);

@@ -2,7 +2,7 @@
 #include "backup/archive/node_tar.h"
 
 #include "util/base/array.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
@@ -90,10 +90,8 @@ const struct node_tar_file *node_tar_find(const struct node_tar *t,
 
 static int refuse(const char *path, const char *problem, struct err *e)
 {
-	char shown[ESCAPE_MAX];
-
 	return err_set(e, ERR_REFUSED, "node file '%.200s' %s",
-	               escape_name(path, shown), problem);
+	               SHOWN_NAME(path), problem);
 }
 
 static const char *problem_of(const struct node_tar *t,

@@ -83,13 +83,11 @@ enum timeline_origin timeline_origin_parse(const char *word)
 void timeline_fork_print(const struct timeline_fork *f, struct jsonout *o,
                          const char *key)
 {
-	char id[TIMELINE_TEXT];
-
 	jsonout_object(o, key);
 	jsonout_str(o, "cause", f->cause);
 	jsonout_hex(o, "clusterId", f->cluster_id);
 	if (timeline_is_set(f->parent))
-		jsonout_str(o, "parent", timeline_format(f->parent, id));
+		jsonout_str(o, "parent", SHOWN_TIMELINE(f->parent));
 	jsonout_u64(o, "revision", f->revision);
 	jsonout_u64(o, "startRevision", f->start);
 	jsonout_u64(o, "tokenCrc", f->token_crc);

@@ -8,8 +8,7 @@
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
-#include "util/base/clock.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 #include "util/base/suggest.h"
 
@@ -532,8 +531,6 @@ bool catalog_skipped(const struct catalog *c,
                      const struct catalog_entry *chosen,
                      char out[CATALOG_SKIPPED_MAX])
 {
-	char name[ESCAPE_MAX];
-
 	for (const struct catalog_entry *en = c->entries + c->count - 1;
 	     en > chosen; en--) {
 		/* Another node may have a snapshot of the same data. */
@@ -545,7 +542,7 @@ bool catalog_skipped(const struct catalog *c,
 			continue;
 		(void)snprintf(out, CATALOG_SKIPPED_MAX, "'latest' skips the "
 		               "newer snapshot '%.300s', which is %s; %s",
-		               escape_name(en->name, name),
+		               SHOWN_NAME(en->name),
 		               verdict_word(en->verdict), catalog_is_usable(en)
 		               ? "name it to use it"
 		               : "'lifeboat snapshot verify' checks it");

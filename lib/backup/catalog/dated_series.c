@@ -1,7 +1,7 @@
 /* dated_series.c - orders the snapshots of other programs by their names. */
 #include "backup/catalog/dated_series.h"
 
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 struct dated_name {
@@ -80,11 +80,8 @@ find_last(const struct catalog *c, bool (*fits)(const struct catalog_entry *))
 static void refuse(const struct catalog_entry *a, const struct catalog_entry *b,
                    const char *why, struct err *e)
 {
-	char first[ESCAPE_MAX], second[ESCAPE_MAX];
-
 	(void)err_set(e, ERR_MISSING, "'%.120s' and '%.120s' %s",
-	              escape_name(a->name, first), escape_name(b->name, second),
-	              why);
+	              SHOWN_NAME(a->name), SHOWN_NAME(b->name), why);
 	(void)err_hint(e, "name a file; 'lifeboat snapshot info FILE' shows "
 	               "its revision");
 }

@@ -3,7 +3,7 @@
 
 #include "backup/catalog/lineage.h"
 #include "backup/catalog/recency.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 
 enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
 enum { STRAY_ENDED_MS = 300000 };       /* longer than a delayed upload */
@@ -17,14 +17,13 @@ const char *timeline_select_describe(const struct timelines_one *one,
 		[TIMELINE_RESET] = ", began EMPTY (data loss)",
 		[TIMELINE_ACCEPTED] = ", reset accepted",
 	};
-	char id[TIMELINE_TEXT], from[CLOCK_TEXT], until[CLOCK_TEXT];
 
-	clock_format_local(one->from_ms * CLOCK_MS, from);
-	clock_format_local(one->until_ms * CLOCK_MS, until);
 	(void)snprintf(out, TIMELINE_SELECT_TEXT, "timeline %s: revisions "
 	               "%" PRIu64 " to %" PRIu64 ", %s to %s%s",
-	               timeline_format(one->id, id), one->first, one->last,
-	               from, until, origins[one->origin]);
+	               SHOWN_TIMELINE(one->id), one->first, one->last,
+	               SHOWN_TIME(one->from_ms * CLOCK_MS),
+	               SHOWN_TIME(one->until_ms * CLOCK_MS),
+	               origins[one->origin]);
 	return out;
 }
 
@@ -47,7 +46,6 @@ static void hint_earlier(const struct timelines *t,
 	                                                            false);
 	const struct timelines_one *last = lineage_last_with_data(t, current,
 	                                                          true);
-	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
 	bool has_changes;
 
 	if (before == NULL)
@@ -57,20 +55,19 @@ static void hint_earlier(const struct timelines *t,
 		          "later timeline %s may have restored it; "
 		          "compare them with 'lifeboat snapshot list', "
 		          "and select one with --timeline",
-		          timeline_format(before->id, id),
-		          timeline_format(last->id, other));
+		          SHOWN_TIMELINE(before->id), SHOWN_TIMELINE(last->id));
 		return;
 	}
-	clock_format_local(before->until_ms * CLOCK_MS, until);
 	/* The caller may not have added the change logs. */
 	has_changes = before->last > before->newest->last;
 	(void)add(e, "the last %s before that is revision %" PRIu64
 	          " of %s (%s'%.100s', %" PRIu64 " keys); restore it%s "
 	          "with --timeline %s", has_changes ? "state" : "snapshot",
-	          before->last, until, has_changes ? "snapshot " : "",
+	          before->last, SHOWN_TIME(before->until_ms * CLOCK_MS),
+	          has_changes ? "snapshot " : "",
 	          before->newest->name, before->newest->keys,
 	          has_changes ? "" : " and any later changes",
-	          timeline_format(before->id, id));
+	          SHOWN_TIMELINE(before->id));
 }
 
 const struct timelines_one *
@@ -102,14 +99,13 @@ const struct timelines_one *timeline_select_lost(const struct timelines *t)
 int timeline_select_check_loss(const struct timelines *t, struct err *e)
 {
 	const struct timelines_one *one = timeline_select_lost(t);
-	char id[TIMELINE_TEXT], from[CLOCK_TEXT];
 
 	if (one == NULL)
 		return 0;
-	clock_format_local(one->from_ms * CLOCK_MS, from);
 	(void)err_set(e, ERR_REFUSED, "etcd lost its data: it had restarted "
 	              "empty on %s by %s (timeline %s)", one->oldest->node,
-	              from, timeline_format(one->id, id));
+	              SHOWN_TIME(one->from_ms * CLOCK_MS),
+	              SHOWN_TIMELINE(one->id));
 	e->cause = ERR_CAUSE_ABSENT;
 	(void)err_hint(e, "run 'lifeboat doctor' before a restore: other "
 	               "members may have all data");
@@ -180,14 +176,13 @@ static int check_current(const struct timelines *t,
 {
 	const struct timelines_item *dissent = find_dissent(t, one);
 	const struct timelines_one *later = find_bare_successor(t, one);
-	char id[TIMELINE_TEXT];
 
 	if (timeline_select_check_loss(t, e) < 0)
 		return -1;
 	if (one->newest == NULL) {
 		(void)err_set(e, ERR_REFUSED, "etcd was restored or lost its "
 		              "data, and its new timeline %s has no usable "
-		              "snapshot yet", timeline_format(one->id, id));
+		              "snapshot yet", SHOWN_TIMELINE(one->id));
 		e->cause = why_no_snapshot(t, one);
 		hint_earlier(t, one, err_fallback, e);
 		return -1;
@@ -200,8 +195,7 @@ static int check_current(const struct timelines *t,
 		               "another cluster");
 		hint_timeline(later, e);
 		return err_fallback(e, "for the state before them, use "
-		                    "--timeline %s",
-		                    timeline_format(one->id, id));
+		                    "--timeline %s", SHOWN_TIMELINE(one->id));
 	}
 	if (dissent == NULL)
 		return 0;
@@ -310,9 +304,7 @@ static int check_one_cluster(const struct timelines *t,
 
 static bool is_id(struct timeline_id id, const char *name)
 {
-	char text[TIMELINE_TEXT];
-
-	return strcmp(timeline_format(id, text), name) == 0;
+	return strcmp(SHOWN_TIMELINE(id), name) == 0;
 }
 
 static bool is_named(const struct timelines *t,

@@ -2,7 +2,7 @@
 #include "backup/changelog/recovery_points.h"
 
 #include "backup/catalog/lineage.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 
 int recovery_points_link(struct recovery_points *m,
                          const struct catalog *snapshots, struct err *e)
@@ -148,25 +148,17 @@ void recovery_points_spans(const struct recovery_points *m,
 		out->list[out->count - 1].until_ms == l->chains[0].until_ms;
 }
 
-static void print_time(struct buf *out, const char *before, int64_t ms)
-{
-	char text[CLOCK_TEXT];
-
-	buf_printf(out, "%s%s", before, clock_format_ms(ms, text));
-}
-
 void recovery_points_print(const struct recovery_points_spans *s,
                            struct buf *out)
 {
 	if (s->count == 0)
 		return;
-	print_time(out, "from ", s->list[0].from_ms);
-	print_time(out, " until ", s->list[s->count - 1].until_ms);
-	for (size_t i = 1; i < s->count; i++) {
-		print_time(out, i > 1 ? ", from " : ", but not from ",
-		           s->list[i - 1].until_ms);
-		print_time(out, " to ", s->list[i].from_ms);
-	}
+	buf_printf(out, "from %s until %s", SHOWN_TIME_MS(s->list[0].from_ms),
+	           SHOWN_TIME_MS(s->list[s->count - 1].until_ms));
+	for (size_t i = 1; i < s->count; i++)
+		buf_printf(out, ", %sfrom %s to %s", i > 1 ? "" : "but not ",
+		           SHOWN_TIME_MS(s->list[i - 1].until_ms),
+		           SHOWN_TIME_MS(s->list[i].from_ms));
 }
 
 void recovery_points_print_json(const struct recovery_points_spans *s,

@@ -2,7 +2,7 @@
 #include "backup/changelog/unsigned_files.h"
 
 #include "backup/archive/trust.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 /* Compare `at` with the node's first signed snapshot, or else with that of any
  * node, which is the first entry of `c`. */
@@ -65,12 +65,11 @@ const char *unsigned_files_describe(const struct unsigned_files *u,
                                     char out[UNSIGNED_FILES_TEXT])
 {
 	const size_t count = u->unexpected > 0 ? u->unexpected : u->count;
-	char shown[ESCAPE_MAX];
 
 	if (!u->has_signed)
 		(void)snprintf(out, UNSIGNED_FILES_TEXT, "no snapshot has a "
 		               "known signer; the newest file is '%.300s': %s",
-		               escape_name(u->newest, shown), u->reason);
+		               SHOWN_NAME(u->newest), u->reason);
 	else if (u->unexpected == 0)
 		(void)snprintf(out, UNSIGNED_FILES_TEXT, "%zu unauthenticated "
 		               "file%s dated before the current signing key %s "
@@ -81,6 +80,6 @@ const char *unsigned_files_describe(const struct unsigned_files *u,
 		               "unknown writer %s ignored; the newest is "
 		               "'%.300s': %s", count, count == 1 ? "" : "s",
 		               count == 1 ? "is" : "are",
-		               escape_name(u->newest, shown), u->reason);
+		               SHOWN_NAME(u->newest), u->reason);
 	return out;
 }

@@ -3,7 +3,7 @@
 
 #include "backup/archive/trust.h"
 #include "backup/changelog/recovery_faults.h"
-#include "util/base/escape.h"
+#include "util/base/shown.h"
 
 struct backup_ref backup_ref_in(struct backup_set *s, const char *name)
 {
@@ -62,7 +62,6 @@ int backup_ref_check_plain(const struct backup_set *s,
                            int64_t at, struct err *e)
 {
 	bool was_encrypted = false;
-	char shown[ESCAPE_MAX];
 
 	for (size_t i = 0; i < s->snapshots.count; i++)
 		was_encrypted |= s->snapshots.entries[i].recipients.encrypted &&
@@ -71,7 +70,7 @@ int backup_ref_check_plain(const struct backup_set *s,
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "'%.300s' is not encrypted, although "
 	              "earlier backups are, so it may be from another writer",
-	              escape_name(name, shown));
+	              SHOWN_NAME(name));
 	if (!trust_expects_encryption()) {
 		notice_send(s->notice, "warning: %s", ERR_TEXT(e));
 		return 0;

@@ -4,7 +4,7 @@
 #include "backup/changelog/unsigned_files.h"
 #include "backup/store/store_recent.h"
 #include "util/base/array.h"
-#include "util/base/clock.h"
+#include "util/base/shown.h"
 #include "util/base/str.h"
 
 int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
@@ -237,15 +237,13 @@ bool backup_set_is_partial(const struct backup_set *s)
 
 void backup_set_note_partial(struct backup_set *s, const char *advice)
 {
-	char since[CLOCK_TEXT];
-
 	if (!backup_set_is_partial(s) ||
 	    s->noted_since == s->members[0].store->since)
 		return;
 	s->noted_since = s->members[0].store->since;
-	clock_format_local(s->noted_since * CLOCK_NS, since);
 	notice_send(s->notice, "note: backups dated before %s were not "
-	            "considered; %s", since, advice);
+	            "considered; %s", SHOWN_TIME(s->noted_since * CLOCK_NS),
+	            advice);
 }
 
 /* The first change log may be hours older than the snapshot. */

@@ -89,15 +89,12 @@ static int survey(struct etcd_discovery *r, struct etcd_cluster *members,
 static void copy_members(const struct etcd_discovery *r,
                          struct consistency_deferred *out)
 {
-	char label[ETCD_CLUSTER_LABEL];
-
 	out->count = r->count;
 	for (size_t i = 0; i < r->count; i++) {
 		const struct etcd_discovery_member *m = &r->members[i];
 		struct consistency_deferred_member *to = &out->members[i];
 
-		STR_COPY(to->name,
-		         etcd_cluster_label(m->is->name, m->is->id, label));
+		STR_COPY(to->name, MEMBER_LABEL(m->is->name, m->is->id));
 		(void)snprintf(to->why, sizeof(to->why), "%.199s", m->why);
 		to->why[strcspn(to->why, "\n")] = '\0';
 	}

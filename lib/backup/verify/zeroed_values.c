@@ -181,7 +181,6 @@ static void add_suspect(struct suspects *all,
                         struct check_errors *damage)
 {
 	struct suspect s = { .found = v };
-	char key[CHECK_ERRORS_KEY];
 
 	if (strcmp(v->bucket, "key") == 0 &&
 	    record_parse(&s.row, v->item.value, v->item.value_len) &&
@@ -190,8 +189,8 @@ static void add_suspect(struct suspects *all,
 	else
 		check_errors_add(damage, "zeroed page inside the value of '%s' "
 		                 "in bucket '%s' (leaf page %" PRIu64 ")",
-		                 check_errors_key(v->item.key, v->item.key_len,
-		                                  key), v->bucket, v->page);
+		                 SHOWN_DB_KEY(v->item.key, v->item.key_len),
+		                 v->bucket, v->page);
 }
 
 int zeroed_values_check(const struct db_check_zeros *found, const char *wal_dir,

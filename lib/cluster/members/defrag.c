@@ -91,11 +91,9 @@ static int add_found(void *arg, struct etcd_discovery_member *m,
                      const struct etcd_maintenance_status *is, struct err *e)
 {
 	struct search *s = arg;
-	char label[ETCD_CLUSTER_LABEL];
 
 	m->done = true;
-	return defrag_add(s->d, etcd_cluster_label(m->is->name, is->member_id,
-	                                           label),
+	return defrag_add(s->d, MEMBER_LABEL(m->is->name, is->member_id),
 	                  etcd_discovery_connect(&s->reach,
 	                                         etcd_client_url(c, k), e), e);
 }
@@ -105,7 +103,6 @@ static int search_once(struct search *s, const struct etcd_cluster *all,
                        struct err *e)
 {
 	struct etcd_discovery *r = &s->reach;
-	char label[ETCD_CLUSTER_LABEL], shown[ESCAPE_MAX];
 
 	for (size_t k = 0; k < etcd_client_count(r->client); k++) {
 		struct etcd_maintenance_status is;
@@ -127,9 +124,9 @@ static int search_once(struct search *s, const struct etcd_cluster *all,
 
 		if (m->done)
 			continue;
-		(void)escape_name(etcd_cluster_label(m->is->name, m->is->id,
-		                                     label), shown);
-		return err_set(e, ERR_REMOTE, "%.64s: %s", shown, m->why);
+		return err_set(e, ERR_REMOTE, "%.64s: %s",
+		               SHOWN_NAME(MEMBER_LABEL(m->is->name, m->is->id)),
+		               m->why);
 	}
 	return 0;
 }

@@ -64,7 +64,7 @@ static bool is_full(const struct learner *l,
 static int check_one(const struct defrag *d,
                      const struct etcd_cluster_member *m, struct err *e)
 {
-	char label[ETCD_CLUSTER_LABEL], name[ESCAPE_MAX];
+	char name[ESCAPE_MAX];
 	char size[ETCD_QUOTA_TEXT] = "of unknown size";
 	struct etcd_maintenance_alarms alarms;
 	struct learner l = { .listed = m };
@@ -72,7 +72,7 @@ static int check_one(const struct defrag *d,
 	if (etcd_maintenance_alarms(d->members[0].client, 0, &alarms, e) < 0)
 		return -1;
 	measure(d, &l);
-	(void)escape_name(etcd_cluster_label(m->name, m->id, label), name);
+	(void)escape_name(MEMBER_LABEL(m->name, m->id), name);
 	if (l.responds)
 		(void)etcd_quota_format(l.is.db_size, l.quota, size);
 	if (!is_full(&l, &alarms)) {

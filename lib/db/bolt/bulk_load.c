@@ -252,15 +252,14 @@ static int put(struct bulk_load *d, const struct bulk_load_element *el,
 {
 	const struct bulk_load_level *l = &d->levels[0];
 	const struct bulk_load_element *last;
-	char text[CHECK_ERRORS_KEY];
 
 	if (d->height > 0 && l->n > 0) {
 		last = &l->items[l->n - 1];
 		if (page_key_cmp(last->key, last->key_len, el->key,
 		                 el->key_len) >= 0)
 			return err_set(e, ERR_CORRUPT, "key '%s' is out of "
-			               "order", check_errors_key(el->key,
-			               el->key_len, text));
+			               "order",
+			               SHOWN_DB_KEY(el->key, el->key_len));
 	}
 	return level_add(d, 0, el, e);
 }

@@ -27,3 +27,6 @@ void check_errors_close(struct check_errors *f);
  * keys are truncated. `out` must hold CHECK_ERRORS_KEY bytes. */
 enum { CHECK_ERRORS_KEY = 96 };
 const char *check_errors_key(const void *key, size_t len, char *out);
+/* The same without a buffer; see shown.h. */
+#define SHOWN_DB_KEY(key, len) \
+	check_errors_key(key, len, (char[CHECK_ERRORS_KEY]){ 0 })

@@ -75,18 +75,16 @@ static bool mark_run(const struct walk *w, uint64_t page, uint32_t overflow)
 static void check_edges(const struct walk *w, const struct position *at,
                         struct page_key first, struct page_key last)
 {
-	char text[CHECK_ERRORS_KEY];
-
 	if (at->low != NULL && page_key_order(first, *at->low) < 0)
 		check_errors_add(w->s->findings, "page %" PRIu64 " of bucket "
 		                 "'%s': key '%s' sorts before its parent's key "
 		                 "for the page", at->page, w->bucket,
-		                 check_errors_key(first.data, first.len, text));
+		                 SHOWN_DB_KEY(first.data, first.len));
 	if (at->high != NULL && page_key_order(last, *at->high) >= 0)
 		check_errors_add(w->s->findings, "page %" PRIu64
 		                 " of bucket '%s': key '%s' belongs to a later "
 		                 "page", at->page, w->bucket,
-		                 check_errors_key(last.data, last.len, text));
+		                 SHOWN_DB_KEY(last.data, last.len));
 }
 
 static int visit_leaf(const struct walk *w, const struct position *at,

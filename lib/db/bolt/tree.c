@@ -142,9 +142,8 @@ int tree_bucket_of(const struct tree *t, const struct page_item *it,
                    struct tree_bucket *out, struct err *e)
 {
 	struct tree_bucket b = { .root = 0 };
-	char text[CHECK_ERRORS_KEY];
 
-	STR_COPY(b.name, check_errors_key(it->key, it->key_len, text));
+	STR_COPY(b.name, SHOWN_DB_KEY(it->key, it->key_len));
 	if (!it->is_bucket || it->value_len < PAGE_BUCKET_HEADER)
 		return err_set(e, ERR_CORRUPT,
 		               "top-level key '%s' is not a bucket",
@@ -230,7 +229,6 @@ static int check_first_key(const struct tree_cursor *c, struct err *e)
 	const struct tree_step *up = &c->path[c->depth - 2];
 	const struct page *p = &c->path[c->depth - 1].page;
 	struct page_key key;
-	char text[CHECK_ERRORS_KEY];
 
 	if (p->count == 0)
 		return 0;
@@ -240,7 +238,7 @@ static int check_first_key(const struct tree_cursor *c, struct err *e)
 	return err_set(e, ERR_CORRUPT, "page %" PRIu64 " of bucket '%s': key "
 	               "'%s' sorts before its parent's key for the page", p->id,
 	               c->bucket.name,
-	               check_errors_key(key.data, key.len, text));
+	               SHOWN_DB_KEY(key.data, key.len));
 }
 
 /* Descend from the last page of the path to a leaf. */
@@ -339,7 +337,6 @@ int tree_next(struct tree_cursor *c, struct page_item *out, bool *found,
 {
 	struct tree_step *s;
 	struct page_item it;
-	char text[CHECK_ERRORS_KEY];
 
 	if (climb(c, e) < 0)
 		return -1;
@@ -354,7 +351,7 @@ int tree_next(struct tree_cursor *c, struct page_item *out, bool *found,
 		return err_set(e, ERR_CORRUPT, "page %" PRIu64 " of bucket '%s'"
 		               ": key '%s' is out of order", s->page.id,
 		               c->bucket.name,
-		               check_errors_key(it.key, it.key_len, text));
+		               SHOWN_DB_KEY(it.key, it.key_len));
 	s->at++;
 	c->last = it.key;
 	c->last_len = it.key_len;

@@ -32,6 +32,9 @@ etcd_cluster_find(const struct etcd_cluster *list, uint64_t id);
 enum { ETCD_CLUSTER_LABEL = 17 };
 const char *etcd_cluster_label(const char *name, uint64_t id,
                                char out[ETCD_CLUSTER_LABEL]);
+/* The same without a buffer; see shown.h.  The name is not escaped. */
+#define MEMBER_LABEL(name, id) \
+	etcd_cluster_label(name, id, (char[ETCD_CLUSTER_LABEL]){ 0 })
 
 /* List the members. `endpoint` may be ETCD_CLIENT_ANY. A linearizable list
  * needs quorum. Otherwise, and always with etcd 3.4, it is the member's local

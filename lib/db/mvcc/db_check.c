@@ -33,7 +33,6 @@ static bool read_revision(const struct page_item *it, int64_t *out)
 static void read_meta(struct db_check *c, const struct page_item *it)
 {
 	struct db_check_summary *s = &c->sum;
-	char text[CHECK_ERRORS_KEY];
 	bool ok = true;
 
 	if (page_item_is(it, "consistent_index"))
@@ -53,7 +52,7 @@ static void read_meta(struct db_check *c, const struct page_item *it)
 	if (!ok)
 		check_errors_add(&c->findings,
 		                 "bucket 'meta': key '%s' has an invalid value",
-		                 check_errors_key(it->key, it->key_len, text));
+		                 SHOWN_DB_KEY(it->key, it->key_len));
 }
 
 static void read_alarm(struct db_check *c, const struct page_item *it)
@@ -92,8 +91,6 @@ static void keep_member(struct buf *b, const struct page_item *it)
 
 static void read_member(struct db_check *c, const struct page_item *it)
 {
-	char text[CHECK_ERRORS_KEY];
-
 	c->sum.members++;
 	for (uint32_t i = 0; i < it->key_len; i++)
 		if (it->key_len > 16 ||
@@ -101,7 +98,7 @@ static void read_member(struct db_check *c, const struct page_item *it)
 			check_errors_add(
 				&c->findings,
 				"bucket 'members': key '%s' is not a member ID",
-				check_errors_key(it->key, it->key_len, text));
+				SHOWN_DB_KEY(it->key, it->key_len));
 			return;
 		}
 	keep_member(&c->members, it);

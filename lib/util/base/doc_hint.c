@@ -26,11 +26,8 @@ const char *doc_hint_path(char out[PATH_MAX])
 
 int doc_hint_add(struct err *e)
 {
-	char path[PATH_MAX];
-
 	if (!err_is_tls(e->detail))
-		return err_hint(e, "if etcd is down, see %s",
-		                doc_hint_path(path));
+		return err_hint(e, "if etcd is down, see %s", SHOWN_RUNBOOK());
 	/* A TLS failure shows that etcd is running, so do not refer to the
 	 * runbook. Keep the error's own hint if it has one. */
 	if (err_has_hint(e))

@@ -5,7 +5,7 @@
 
 #include "util/base/clock.h"
 #include "util/base/notice.h"
-#include "util/base/units.h"
+#include "util/base/shown.h"
 
 enum { PAUSE_FIRST_MS = 20, PAUSE_MAX_MS = 250 };
 /* A wait is ignored at first, so a report can be late by BRIEF_MS. */
@@ -67,13 +67,12 @@ static void report(const char *what, int64_t since_ms, const char *reason)
 {
 	const int64_t now_ms = clock_monotonic_ms();
 	const notice_fn to = reporter;
-	char time[UNITS_TEXT];
 
 	if (to == NULL || !is_report_due(since_ms, now_ms))
 		return;
 	notice_send(to, "still waiting for %s (%s)%s%s",
 	            what != NULL ? what : "the current step",
-	            units_format_ms(now_ms - since_ms, time),
+	            SHOWN_SPAN(now_ms - since_ms),
 	            reason[0] != '\0' ? ": " : "", reason);
 }
 
