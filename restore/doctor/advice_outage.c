@@ -1,6 +1,8 @@
 /* advice_outage.c - chooses the next steps while etcd has no quorum. */
 #include "restore/doctor/advice.h"
 
+#include <sys/param.h>
+
 /* The voting members, by their state. */
 struct census {
 	size_t running, startable, damaged;
@@ -24,11 +26,6 @@ static bool is_usable(const struct diagnosis *d,
 	return is_voter(d, m) && diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static void count_members(const struct diagnosis *d, struct census *c)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -42,8 +39,8 @@ static void count_members(const struct diagnosis *d, struct census *c)
 			c->running++;
 		else if (m->examined)
 			c->stopped[c->startable++] = m;
-		c->last_index = larger(larger(c->last_index, m->is.raft_index),
-		                       larger(m->last_index, m->index));
+		c->last_index = MAX(MAX(c->last_index, m->is.raft_index),
+		                    MAX(m->last_index, m->index));
 	}
 }
 
@@ -52,8 +49,8 @@ static size_t count_behind(const struct census *c, uint64_t index)
 	size_t count = 0;
 
 	for (size_t i = 0; i < c->startable; i++)
-		count += larger(c->stopped[i]->last_index,
-		                c->stopped[i]->index) < index;
+		count += MAX(c->stopped[i]->last_index,
+		             c->stopped[i]->index) < index;
 	return count;
 }
 

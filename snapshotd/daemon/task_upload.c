@@ -3,6 +3,8 @@
  * neither the others nor new snapshots. */
 #include "snapshotd/daemon/daemon.h"
 
+#include <sys/param.h>
+
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/repository/node_backup.h"
@@ -23,17 +25,12 @@ enum {
 	READ_BACK_ATTEMPTS = 3,
 };
 
-static int64_t lesser(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* A copy has just been verified by its upload, so the first download waits. */
 static void configure(struct daemon *d)
 {
 	const struct settings *s = d->settings;
 	const int64_t read_back_ms = clock_monotonic_ms() +
-		lesser(s->reconcile_ms, s->read_back_ms);
+		MIN(s->reconcile_ms, s->read_back_ms);
 	struct metrics *m = &d->metrics;
 
 	for (size_t i = 0; i < m->destination_count; i++) {
@@ -73,12 +70,12 @@ static int64_t until_due(struct task *t)
 	if (t->failures == 0 &&
 	    (u->logs_repaired != d->shared->ship[t->index].repaired ||
 	     u->chains != d->shared->capture.chains))
-		t->due_ms = lesser(t->due_ms, now_ms + RECHECK_MS);
+		t->due_ms = MIN(t->due_ms, now_ms + RECHECK_MS);
 	/* An upload of later changes shows that the outage is over. */
 	if (u->outage_ms != 0 && !u->has_retried &&
 	    d->shared->ship[t->index].until_ms > u->outage_ms) {
 		u->has_retried = true;
-		t->due_ms = lesser(t->due_ms, now_ms + RECHECK_MS);
+		t->due_ms = MIN(t->due_ms, now_ms + RECHECK_MS);
 	}
 	return task_until_due(t);
 }
@@ -280,6 +277,7 @@ static void note_data_loss(struct task *t, bool lost)
 	struct metrics *all = &t->daemon->metrics;
 	struct metrics_destination *m = &all->dests[t->index];
 	const bool was_known = metrics_data_loss(all) != NULL;
+	const int64_t now_ms = clock_monotonic_ms();
 
 	m->data_loss[0] = '\0';
 	if (!lost)
@@ -293,7 +291,7 @@ static void note_data_loss(struct task *t, bool lost)
 	if (!was_known)
 		log_say(LOG_ERROR_LINE, "data-lost",
 		        LOG_TEXT("error", m->data_loss));
-	t->due_ms = lesser(t->due_ms, clock_monotonic_ms() + DATA_LOSS_POLL_MS);
+	t->due_ms = MIN(t->due_ms, now_ms + DATA_LOSS_POLL_MS);
 }
 
 /* `save --accept-reset` runs in another process and ends the alarm. */
@@ -366,20 +364,19 @@ static void plan_next(struct task *t, const struct reconcile_result *r)
 	struct daemon_upload *u = &d->uploads[t->index];
 	const int64_t now_ms = clock_monotonic_ms();
 	const int64_t age_ms = now_ms - d->snapshot.configured_ms;
-	int64_t ms = lesser(d->settings->reconcile_ms,
-	                    age_ms > YOUNG_MS ? age_ms : YOUNG_MS);
+	int64_t ms = MIN(d->settings->reconcile_ms, MAX(age_ms, YOUNG_MS));
 
 	if (!r->had_snapshot ||
 	    (is_complete(d, t->index) &&
 	     d->metrics.dests[t->index].inventory.not_latest[0] == '\0')) {
 		u->rechecks = 0;
 	} else {
-		ms = lesser(d->settings->reconcile_ms,
-		            (upload_every_ms(t) + RECHECK_MS) <<
-		            lesser(u->rechecks, 10));
+		ms = MIN(d->settings->reconcile_ms,
+		         (upload_every_ms(t) + RECHECK_MS) <<
+		         MIN(u->rechecks, 10));
 		u->rechecks++;
 	}
-	t->due_ms = lesser(t->due_ms, now_ms + ms);
+	t->due_ms = MIN(t->due_ms, now_ms + ms);
 }
 
 /* A new chain gets its own snapshot, and a snapshot does not replace a change

@@ -1,6 +1,8 @@
 /* schedule.c - plan the next snapshot: slots, jitter, retries and catch-up. */
 #include "backup/schedule/schedule.h"
 
+#include <sys/param.h>
+
 #include "backup/catalog/recency.h"
 #include "util/base/clock.h"
 #include "util/base/units.h"
@@ -9,16 +11,6 @@
 
 /* A slot that is more overdue than this counts as missed. */
 enum { LATE_S = 60 };
-
-static int64_t min_i64(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
-static int64_t max_i64(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
 
 int schedule_every(struct schedule *s, int64_t interval_s, struct err *e)
 {
@@ -91,7 +83,7 @@ void schedule_spread(struct schedule *s, const char *node, int64_t spread_s)
 		h = hash(h, b.data, b.len);
 	buf_close(&b);
 	s->phase = (uint32_t)(h >> 32);
-	s->spread_s = min_i64(max_i64(spread_s, 0), SCHEDULE_INTERVAL_MAX);
+	s->spread_s = MIN(MAX(spread_s, 0), SCHEDULE_INTERVAL_MAX);
 }
 
 void schedule_take_turn(struct schedule *s, unsigned turn, unsigned count,
@@ -136,8 +128,8 @@ static int next_slot(const struct schedule *s, int64_t after, int64_t *out,
                      struct err *e)
 {
 	if (s->interval_s == 0)
-		return cron_next(&s->cron, max_i64(after, 0), out, e);
-	*out = (max_i64(after, 0) / s->interval_s + 1) * s->interval_s;
+		return cron_next(&s->cron, MAX(after, 0), out, e);
+	*out = (MAX(after, 0) / s->interval_s + 1) * s->interval_s;
 	return 0;
 }
 
@@ -146,10 +138,10 @@ static int64_t to_wall(const struct schedule_time *t,
                        const struct schedule_time *now)
 {
 	if (t->mono >= 0 && t->mono <= now->mono)
-		return max_i64(now->wall - (now->mono - t->mono), 1);
+		return MAX(now->wall - (now->mono - t->mono), 1);
 	if (t->wall <= 0 || recency_is_future(t->wall, now->wall))
 		return 0;
-	return min_i64(t->wall, now->wall);
+	return MIN(t->wall, now->wall);
 }
 
 /* The inputs of the decision, all on the current wall clock. */
@@ -172,7 +164,7 @@ static int read_position(const struct schedule *s,
 	v->now = st->now.wall;
 	v->good = to_wall(&st->good, &st->now);
 	v->attempt = to_wall(&st->attempt, &st->now);
-	served = max_i64(v->good, v->attempt);
+	served = MAX(v->good, v->attempt);
 	if (served == 0)
 		served = v->now;
 	if (next_slot(s, served, &v->slot, e) < 0 ||
@@ -180,14 +172,14 @@ static int read_position(const struct schedule *s,
 		return -1;
 	/* If the clock is set back by a few seconds after a snapshot, the same
 	 * slot must not run again. */
-	tolerance = min_i64((next - v->slot) / 10, 30);
+	tolerance = MIN((next - v->slot) / 10, 30);
 	if (v->slot - served <= tolerance) {
 		v->slot = next;
 		if (next_slot(s, v->slot, &next, e) < 0)
 			return -1;
 	}
 	v->gap = next - v->slot;
-	spread = (uint64_t)min_i64(s->spread_s, v->gap / 10);
+	spread = (uint64_t)MIN(s->spread_s, v->gap / 10);
 	v->at = v->slot + (int64_t)(spread * s->phase >> 32);
 	v->round = st->failures > 0 ? (st->failures - 1) % (s->retries + 1) + 1
 	                            : 0;
@@ -202,7 +194,7 @@ static int64_t backoff(const struct schedule *s, int k)
 
 	while (--k > 0 && t < s->retry_max_s)
 		t *= 2;
-	return min_i64(t, s->retry_max_s);
+	return MIN(t, s->retry_max_s);
 }
 
 static void plan_first(const struct position *v, struct schedule_plan *p)
@@ -244,7 +236,7 @@ static void plan_slot(const struct schedule *s, const struct position *v,
 		(void)snprintf(p->why, sizeof(p->why),
 		               "slot %s after %d failed retries",
 		               t, s->retries);
-	} else if (v->now - v->at > min_i64(v->gap / 10, LATE_S)) {
+	} else if (v->now - v->at > MIN(v->gap / 10, LATE_S)) {
 		p->reason = SCHEDULE_MISSED;
 		(void)snprintf(p->why, sizeof(p->why),
 		               "catching up on the missed slot %s", t);
@@ -288,7 +280,7 @@ int schedule_next(const struct schedule *s, const struct schedule_state *st,
 	} else {
 		plan_slot(s, &v, out);
 	}
-	out->wait_s = max_i64(out->at - v.now, 0);
+	out->wait_s = MAX(out->at - v.now, 0);
 	return 0;
 }
 
@@ -298,13 +290,13 @@ int schedule_allows_age(const struct schedule *s, int64_t now, int64_t *out,
 	int64_t gap = s->interval_s, age = 2 * s->interval_s;
 
 	if (gap == 0) {
-		if (cron_longest_gap(&s->cron, max_i64(now, 0),
-		                     max_i64(now, 0) + 8 * DAY, &gap, e) < 0)
+		if (cron_longest_gap(&s->cron, MAX(now, 0),
+		                     MAX(now, 0) + 8 * DAY, &gap, e) < 0)
 			return -1;
 		age = gap;
 	}
-	*out = age + min_i64(s->spread_s, gap / 10) +
-	       min_i64(max_i64(gap / 10, 60), 3600);
+	*out = age + MIN(s->spread_s, gap / 10) +
+	       MIN(MAX(gap / 10, 60), 3600);
 	return 0;
 }
 
