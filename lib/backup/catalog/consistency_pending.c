@@ -40,8 +40,7 @@ static const struct catalog_entry *find_snapshot(const struct catalog *list,
 	size_t len = strlen(name) - 1 - strlen(SUFFIX);
 
 	for (size_t i = 0; i < list->count; i++)
-		if (strlen(list->entries[i].name) == len &&
-		    strncmp(list->entries[i].name, name + 1, len) == 0)
+		if (str_equals(list->entries[i].name, name + 1, len))
 			return &list->entries[i];
 	return NULL;
 }

@@ -285,8 +285,7 @@ static int check_known(const char *flag, struct err *e)
 	size_t n = strcspn(flag, "=");
 
 	for (size_t i = 0; i < ROWS; i++)
-		if (strlen(rows[i].flag) == n &&
-		    strncmp(rows[i].flag, flag, n) == 0)
+		if (str_equals(rows[i].flag, flag, n))
 			return 0;
 	(void)err_set(e, ERR_USAGE, "kubeadm configures kube-proxy with a "
 	              "file, and the flag %.*s has no known key in it",

@@ -176,7 +176,7 @@ static void set_pem(const struct lister *j, struct node_files_entry *n)
 	n->kind = key ? NODE_FILES_KEY : NODE_FILES_CERT;
 	n->secret = key;
 	len -= key ? 4 : 0;
-	if (len == strlen("kube-node") && strncmp(name, "kube-node", len) == 0)
+	if (str_equals("kube-node", name, len))
 		pki_host_name("kube-node", j->text.node, n->name);
 	else
 		str_copy_upto(n->name, sizeof(n->name), name, len);

@@ -4,6 +4,7 @@
 #include "cluster/config/network_plugin.h"
 #include "cluster/plan/network_manifest.h"
 #include "cluster/rollout/apply_set.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { TEXT_MAX = 32 << 20 };
@@ -93,8 +94,7 @@ static bool has_other(const struct apply_set *a, const char *network)
 {
 	size_t len = strcspn(a->last_note, " ");
 
-	if (a->last.count == 0 || (strlen(network) == len &&
-	                           strncmp(a->last_note, network, len) == 0))
+	if (a->last.count == 0 || str_equals(network, a->last_note, len))
 		return false;
 	reporter_warn(&a->session->events, "network.plugin",
 	              "the cluster already uses the pod network %.*s, which is "

@@ -23,7 +23,7 @@ static bool is_learner_at(const struct etcd_cluster_member *m,
 	size_t len;
 
 	while (own != NULL && str_list_next(&peer_urls, ",", &url, &len))
-		if (strlen(own) == len && memcmp(own, url, len) == 0)
+		if (str_equals(own, url, len))
 			return true;
 	return false;
 }

@@ -244,8 +244,7 @@ bool resource_key_matches(const char *word, const char *resource)
 		    resource[0] == short_names[i][1][0] &&
 		    n == strlen(short_names[i][0]) &&
 		    strncasecmp(word, short_names[i][0], n) == 0 &&
-		    strlen(short_names[i][1]) == m &&
-		    strncmp(short_names[i][1], resource, m) == 0)
+		    str_equals(short_names[i][1], resource, m))
 			return true;
 	if (!matches_plural(word, n, resource, m))
 		return false;

@@ -34,8 +34,7 @@ static struct initial_cluster_one *named(const struct initial_cluster *m,
                                          const char *name, size_t len)
 {
 	for (size_t i = 0; i < m->n; i++)
-		if (strlen(m->list[i].name) == len &&
-		    memcmp(m->list[i].name, name, len) == 0)
+		if (str_equals(m->list[i].name, name, len))
 			return &m->list[i];
 	return NULL;
 }

@@ -2,6 +2,7 @@
 #include "util/age/age_armor.h"
 
 #include "util/base/base64.h"
+#include "util/base/str.h"
 
 #define END "-----END AGE ENCRYPTED FILE-----"
 
@@ -47,11 +48,6 @@ static const char *next_line(struct age_armor *a, size_t *len, struct err *e)
 	return line;
 }
 
-static bool is_line(const char *line, size_t len, const char *text)
-{
-	return len == strlen(text) && memcmp(line, text, len) == 0;
-}
-
 static int start(struct age_armor *a, struct err *e)
 {
 	const char *line;
@@ -69,7 +65,7 @@ static int start(struct age_armor *a, struct err *e)
 	line = next_line(a, &len, e);
 	if (line == NULL)
 		return -1;
-	return is_line(line, len, AGE_ARMOR_BEGIN) ? 0 : invalid(e);
+	return str_equals(AGE_ARMOR_BEGIN, line, len) ? 0 : invalid(e);
 }
 
 static int finish(struct age_armor *a, struct err *e)
@@ -91,7 +87,7 @@ static int decode_line(struct age_armor *a, struct err *e)
 
 	if (line == NULL)
 		return -1;
-	if (is_line(line, len, END))
+	if (str_equals(END, line, len))
 		return finish(a, e);
 	if (len == 0 || len % 4 != 0)
 		return invalid(e);

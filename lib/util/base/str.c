@@ -18,6 +18,11 @@ bool str_has_suffix(const char *s, const char *suffix)
 	return n > m && strcmp(s + n - m, suffix) == 0;
 }
 
+bool str_equals(const char *s, const char *text, size_t len)
+{
+	return strlen(s) == len && strncmp(s, text, len) == 0;
+}
+
 bool str_is_one_of(const char *s, const char *const *list)
 {
 	while (*list != NULL && strcmp(*list, s) != 0)
@@ -69,7 +74,7 @@ bool str_list_has(const char *list, const char *separators, const char *name)
 	size_t len;
 
 	while (str_list_next(&list, separators, &one, &len))
-		if (len == strlen(name) && strncmp(one, name, len) == 0)
+		if (str_equals(name, one, len))
 			return true;
 	return false;
 }

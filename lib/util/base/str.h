@@ -13,6 +13,8 @@ bool str_has_prefix(const char *s, const char *prefix);
 const char *str_skip_prefix(const char *s, const char *prefix);
 /* Return whether `s` ends with `suffix` and is longer than it. */
 bool str_has_suffix(const char *s, const char *suffix);
+/* Return whether `s` consists of exactly the `len` characters at `text`. */
+bool str_equals(const char *s, const char *text, size_t len);
 /* Return whether `s` equals an entry of the NULL-terminated `list`. */
 bool str_is_one_of(const char *s, const char *const *list);
 

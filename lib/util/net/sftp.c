@@ -1,16 +1,12 @@
 /* sftp.c - SFTP session setup and operations on paths. */
 #include "util/net/sftp.h"
 
+#include "util/base/str.h"
 #include "util/base/wait.h"
 
 static const char posix_rename[] = "posix-rename@openssh.com";
 
 /* ---- connecting ---- */
-
-static bool is_extension(const char *name, size_t len, const char *wanted)
-{
-	return len == strlen(wanted) && memcmp(name, wanted, len) == 0;
-}
 
 static int set_argv(struct strvec *a, const struct sftp_options *o,
                     struct err *e)
@@ -52,8 +48,8 @@ static int start_session(struct sftp *s, struct err *e)
 	s->has_fsync = s->has_posix_rename = false;
 	while (sftp_wire_get_text(&a, &name, &len) &&
 	       sftp_wire_get_text(&a, &version, &n)) {
-		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");
-		s->has_posix_rename |= is_extension(name, len, posix_rename);
+		s->has_fsync |= str_equals("fsync@openssh.com", name, len);
+		s->has_posix_rename |= str_equals(posix_rename, name, len);
 	}
 	return 0;
 }
