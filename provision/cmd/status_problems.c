@@ -337,8 +337,7 @@ void status_problems(const struct status_collect *l, struct strvec *out)
 		check_changes(l, i, out);
 	}
 	check_engine(&l->session, out);
-	for (size_t i = 0; i < l->no_pods.count; i++)
-		strvec_add(out, "%s", l->no_pods.list[i]);
+	strvec_add_all(out, &l->no_pods);
 	check_alarms(l, out);
 	check_unlisted(l, out);
 	check_snapshots(l, out);

@@ -142,8 +142,7 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
 	for (size_t i = 0; i < x->count; i++)
 		if (a->history->has_host[i])
 			strvec_add(&paths, "%s", x->of[i].copy.path);
-	for (size_t i = 0; i < x->backup_paths.count; i++)
-		strvec_add(&paths, "%s", x->backup_paths.list[i]);
+	strvec_add_all(&paths, &x->backup_paths);
 	if (strvec_check(&paths, e) < 0 || check_space(x, e) < 0) {
 		err_join_hints(e);
 		return -1;

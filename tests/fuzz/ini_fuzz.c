@@ -9,8 +9,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	AUTO(ini_wipe) struct strvec settings = STRVEC_INIT;
-	AUTO(ini_wipe) struct strvec words = STRVEC_INIT;
+	AUTO(strvec_wipe) struct strvec settings = STRVEC_INIT;
+	AUTO(strvec_wipe) struct strvec words = STRVEC_INIT;
 	struct err e = ERR_INIT;
 
 	if (size > 0)

@@ -16,9 +16,9 @@ struct profile {
 
 static void close_profile(struct profile *p)
 {
-	ini_wipe(&p->in[CREDENTIALS]);
-	ini_wipe(&p->in[CONFIG]);
-	ini_wipe(&p->services);
+	strvec_wipe(&p->in[CREDENTIALS]);
+	strvec_wipe(&p->in[CONFIG]);
+	strvec_wipe(&p->services);
 }
 
 static const char *either(const char *first, const char *second)
@@ -94,7 +94,7 @@ static bool find_keys(const struct strvec *section, struct s3_keys *out)
 
 static int from_file(struct login *l, struct err *e)
 {
-	AUTO(ini_wipe) struct strvec section = STRVEC_INIT;
+	AUTO(strvec_wipe) struct strvec section = STRVEC_INIT;
 	struct s3_keys keys;
 
 	if (ini_read_secret(l->o.file, &section, e) < 0)

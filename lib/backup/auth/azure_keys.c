@@ -47,7 +47,7 @@ static int set_secret(struct login *l, const char *sas, const char *key,
 
 static int from_file(struct login *l, struct err *e)
 {
-	AUTO(ini_wipe) struct strvec all = STRVEC_INIT;
+	AUTO(strvec_wipe) struct strvec all = STRVEC_INIT;
 
 	if (ini_read_secret(l->o.file, &all, e) < 0)
 		return -1;

@@ -129,10 +129,3 @@ int ini_split(const char *command, struct strvec *out, struct err *e)
 	}
 	return strvec_check(out, e);
 }
-
-void ini_wipe(struct strvec *v)
-{
-	for (size_t i = 0; i < v->count; i++)
-		explicit_bzero(v->list[i], strlen(v->list[i]));
-	strvec_clear(v);
-}

@@ -14,5 +14,3 @@ int ini_read_secret(const char *path, struct strvec *out,
                     struct err *e) MUST_USE;
 /* Split a command into words by the shell's rules for quotes. */
 int ini_split(const char *command, struct strvec *out, struct err *e) MUST_USE;
-/* Like strvec_clear(), for secrets. */
-void ini_wipe(struct strvec *v);

@@ -43,7 +43,7 @@ int login_set(struct login *l, const struct s3_keys *k, int64_t expires,
 		if (strpbrk(all.list[i], "\r\n") != NULL)
 			rc = err_set(e, ERR_USAGE, "the credentials contain a "
 			             "line break");
-	ini_wipe(rc < 0 ? &all : &l->secrets);
+	strvec_wipe(rc < 0 ? &all : &l->secrets);
 	if (rc < 0)
 		return -1;
 	l->secrets = all;
@@ -166,9 +166,9 @@ int login_print(const struct login *l, struct buf *out, struct err *e)
 void login_close(struct login *l)
 {
 	http_free(l->sts);
-	ini_wipe(&l->command);
-	ini_wipe(&l->strings);
-	ini_wipe(&l->secrets);
+	strvec_wipe(&l->command);
+	strvec_wipe(&l->strings);
+	strvec_wipe(&l->secrets);
 }
 
 int login_run(const struct login *l, struct json **out, struct err *e)

@@ -77,8 +77,7 @@ static int sign(const struct s3_request *r, const struct s3_keys *keys,
 	(void)region;
 	(void)gmtime_r(&(time_t){ now }, &tm);
 	(void)strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &tm);
-	for (size_t i = 0; i < r->headers->count; i++)
-		strvec_add(headers, "%s", r->headers->list[i]);
+	strvec_add_all(headers, r->headers);
 	strvec_add(headers, "x-ms-date:%s", date);
 	strvec_add(headers, "x-ms-version:2021-12-02");
 	if (!has_query && strcmp(r->method, "PUT") == 0)

@@ -50,8 +50,7 @@ static int add_dependencies(struct agent_bundle *o, struct err *e)
 	AUTO(proc_stop) struct proc p = PROC_INIT;
 
 	strvec_add(&argv, "ldd");
-	for (size_t i = 0; i < o->paths.count; i++)
-		strvec_add(&argv, "%s", o->paths.list[i]);
+	strvec_add_all(&argv, &o->paths);
 	if (strvec_check(&argv, e) < 0 ||
 	    proc_start(&p, (const char *const *)argv.list, e) < 0 ||
 	    proc_wait(&p, "ldd", WAIT_PROGRAM, e) < 0)

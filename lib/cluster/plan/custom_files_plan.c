@@ -72,8 +72,7 @@ static void add_container(struct builder *b, const struct desired_container *d)
 		kubeadm_patch_trust_binds(&b->binds);
 		strvec_add(&b->binds, KUBEADM_PKI ":" KUBEADM_PKI);
 	}
-	for (size_t i = 0; i < d->binds.count; i++)
-		strvec_add(&b->binds, "%s", d->binds.list[i]);
+	strvec_add_all(&b->binds, &d->binds);
 	strvec_add(&b->words, CUSTOM_FILES_SCAN_CONTAINER);
 	for (size_t i = 0; i < b->binds.count; i++)
 		strvec_add(&b->words, CUSTOM_FILES_SCAN_BIND "%s",
@@ -90,8 +89,7 @@ static void join(const struct builder *b, bool pods, struct strvec *out)
 {
 	for (size_t i = 0; i < b->skip.count; i++)
 		strvec_add(out, CUSTOM_FILES_SCAN_SKIP "%s", b->skip.list[i]);
-	for (size_t i = 0; i < b->words.count; i++)
-		strvec_add(out, "%s", b->words.list[i]);
+	strvec_add_all(out, &b->words);
 	if (pods)
 		strvec_add(out, CUSTOM_FILES_SCAN_PODS);
 }

@@ -162,8 +162,7 @@ static void add_groups(const struct desired_builder *p,
 		if (groups[i][0] != '\0')
 			strvec_add(&all, "%s", groups[i]);
 	strvec_add(&all, "--");
-	for (size_t i = 0; i < d->entrypoint.count; i++)
-		strvec_add(&all, "%s", d->entrypoint.list[i]);
+	strvec_add_all(&all, &d->entrypoint);
 	all.failed |= d->entrypoint.failed;
 	strvec_clear(&d->entrypoint);
 	d->entrypoint = all;

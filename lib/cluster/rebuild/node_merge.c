@@ -57,9 +57,7 @@ struct keys {
 
 static void clear_keys(struct keys *k)
 {
-	for (size_t i = 0; i < k->forms.count; i++)
-		explicit_bzero(k->forms.list[i], strlen(k->forms.list[i]));
-	strvec_clear(&k->forms);
+	strvec_wipe(&k->forms);
 }
 
 /* `k->path` stays if the manifest names no file. */

@@ -14,8 +14,7 @@ void word_map_add(struct word_map *m, const char *prefix, const char *from,
 
 void word_map_add_all(struct word_map *m, const struct word_map *more)
 {
-	for (size_t i = 0; i < more->words.count; i++)
-		strvec_add(&m->words, "%s", more->words.list[i]);
+	strvec_add_all(&m->words, &more->words);
 	m->words.failed |= more->words.failed;
 }
 

@@ -8,15 +8,6 @@
 #include "cluster/plan/kubeadm_patch.h"
 #include "util/base/str.h"
 
-static struct strvec copy(const struct strvec *from)
-{
-	struct strvec to = STRVEC_INIT;
-
-	for (size_t i = 0; i < from->count; i++)
-		strvec_add(&to, "%s", from->list[i]);
-	return to;
-}
-
 /* Return true for the paths that kubeadm mounts by itself, and that a pod must
  * not mount twice. */
 static bool is_kubeadms(const struct observed_container *r, const char *bind)
@@ -95,8 +86,9 @@ int added_flags_merge(const struct session *session, struct fleet_host *h,
 	int rc = component_read(h, want->name, &running, e);
 
 	*out = *want;
-	out->args = copy(&want->args);
-	out->binds = copy(&want->binds);
+	out->args = out->binds = (struct strvec)STRVEC_INIT;
+	strvec_add_all(&out->args, &want->args);
+	strvec_add_all(&out->binds, &want->binds);
 	if (rc == 0)
 		merge(session, h, want, &running.list[0], out);
 	return rc < 0 || strvec_check(&out->args, e) < 0 ? -1

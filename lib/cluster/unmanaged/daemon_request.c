@@ -143,9 +143,7 @@ int daemon_request_add_file(struct daemon_request *r, const char *option,
 
 void daemon_request_clear(struct daemon_request *r)
 {
-	for (size_t i = 0; i < r->files.count; i++)
-		explicit_bzero(r->files.list[i], strlen(r->files.list[i]));
-	strvec_clear(&r->files);
+	strvec_wipe(&r->files);
 	strvec_clear(&r->options);
 	strvec_clear(&r->destination);
 	buf_close(&r->recipients);

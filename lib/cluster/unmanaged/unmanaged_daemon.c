@@ -42,8 +42,7 @@ static int call(struct fleet_host *h, const struct strvec *words,
 	if (files != NULL)
 		strvec_add(&args, "--input=/" REQUEST);
 	strvec_add(&args, PROGRAM, l->home, l->digest);
-	for (size_t i = 0; i < words->count; i++)
-		strvec_add(&args, "%s", words->list[i]);
+	strvec_add_all(&args, words);
 	if (strvec_check(&args, e) < 0)
 		return -1;
 	o.args = (const char *const *)args.list;
@@ -104,8 +103,7 @@ static int run(struct fleet_host *h, const struct daemon_request *r,
 		strvec_add(&words, "--dry-run");
 	if (r->recipients.len > 0)
 		strvec_add(&words, "--recipients=%s", r->recipients.data);
-	for (size_t i = 0; i < r->options.count; i++)
-		strvec_add(&words, "%s", r->options.list[i]);
+	strvec_add_all(&words, &r->options);
 	if (strvec_check(&r->options, e) < 0 || pack(r, &files, e) < 0)
 		return -1;
 	rc = call(h, &words, &files, &output, e);

@@ -35,6 +35,12 @@ void strvec_add(struct strvec *t, const char *fmt, ...)
 	va_end(ap);
 }
 
+void strvec_add_all(struct strvec *t, const struct strvec *more)
+{
+	for (size_t i = 0; i < more->count; i++)
+		strvec_add(t, "%s", more->list[i]);
+}
+
 bool strvec_has(const struct strvec *t, const char *text)
 {
 	size_t i = 0;
@@ -143,4 +149,11 @@ void strvec_clear(struct strvec *t)
 		free(t->list[i]);
 	free(t->list);
 	*t = (struct strvec)STRVEC_INIT;
+}
+
+void strvec_wipe(struct strvec *t)
+{
+	for (size_t i = 0; i < t->count; i++)
+		explicit_bzero(t->list[i], strlen(t->list[i]));
+	strvec_clear(t);
 }

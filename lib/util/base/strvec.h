@@ -15,6 +15,8 @@ struct strvec {
 
 __attribute__((format(printf, 2, 3)))
 void strvec_add(struct strvec *t, const char *fmt, ...);
+/* Append a copy of each string in `more`.  `more->failed` is not passed on. */
+void strvec_add_all(struct strvec *t, const struct strvec *more);
 bool strvec_has(const struct strvec *t, const char *text);
 
 /* These operate on a list of "NAME=VALUE" entries sorted by name. strvec_set()
@@ -30,3 +32,5 @@ const char *strvec_get(const struct strvec *t, const char *name);
 
 int strvec_check(const struct strvec *t, struct err *e) MUST_USE;
 void strvec_clear(struct strvec *t);
+/* Like strvec_clear(), for secrets. */
+void strvec_wipe(struct strvec *t);
