@@ -292,8 +292,7 @@ static int read_output(struct live_objects *p, const char *path, struct err *e)
 {
 	if (read_text(p, path, e) < 0)
 		return -1;
-	if (p->count > 0)
-		qsort(p->list, p->count, sizeof(*p->list), by_name);
+	ARRAY_SORT(p->list, p->count, by_name);
 	p->is_list = true;
 	/* Every cluster has APIServices, so a list without them lacks some
 	 * kinds. */

@@ -55,8 +55,7 @@ static int by_order(const void *a, const void *b)
 
 void revert_plan_sort(struct revert_plan *p)
 {
-	if (p->count > 0)
-		qsort(p->steps, p->count, sizeof(*p->steps), by_order);
+	ARRAY_SORT(p->steps, p->count, by_order);
 }
 
 bool revert_plan_has(const struct revert_plan *p, const struct resource_key *n)

@@ -90,8 +90,7 @@ static int read_dir(struct shipper *s, struct err *e)
 			s->files[kept++] = s->files[i];
 		}
 	s->count = kept;
-	if (kept > 1)
-		qsort(s->files, kept, sizeof(*s->files), by_name);
+	ARRAY_SORT(s->files, kept, by_name);
 	return dir_iter_close(&all, rc, e);
 }
 

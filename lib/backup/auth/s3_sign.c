@@ -1,6 +1,7 @@
 /* s3_sign.c - AWS Signature Version 4 for S3 requests. */
 #include "backup/auth/s3_sign.h"
 
+#include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/base/digest.h"
 #include "util/files/file.h"
@@ -22,12 +23,6 @@ static int compare(const void *a, const void *b)
 	return strcmp(x + n, y + m);
 }
 
-static void sort(struct strvec *t)
-{
-	if (t->count > 1)
-		qsort(t->list, t->count, sizeof(*t->list), compare);
-}
-
 void s3_sign_query(const struct strvec *query, struct buf *out)
 {
 	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
@@ -41,7 +36,7 @@ void s3_sign_query(const struct strvec *query, struct buf *out)
 		           query->list[i], one.data == NULL ? "" : one.data);
 		all.failed |= one.failed;
 	}
-	sort(&all);
+	ARRAY_SORT(all.list, all.count, compare);
 	for (size_t i = 0; i < all.count; i++)
 		buf_printf(out, "%s%s", i > 0 ? "&" : "", all.list[i]);
 	out->failed |= all.failed;
@@ -96,7 +91,7 @@ static void add_headers(const struct s3_request *r, const struct s3_keys *keys,
 	strvec_add(out, "x-amz-date:%s", when);
 	if (keys->token != NULL)
 		strvec_add(out, "x-amz-security-token:%s", keys->token);
-	sort(out);
+	ARRAY_SORT(out->list, out->count, compare);
 }
 
 int s3_sign(const struct s3_request *r, const struct s3_keys *keys,

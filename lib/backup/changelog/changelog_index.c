@@ -376,8 +376,7 @@ int changelog_index_relink(struct changelog_index *l, struct err *e)
 		if (!l->files[i].excluded && add_chain(l, i, n, e) < 0)
 			return -1;
 	}
-	if (l->count > 0)
-		qsort(l->chains, l->count, sizeof(*l->chains), newest_first);
+	ARRAY_SORT(l->chains, l->count, newest_first);
 	return 0;
 }
 
@@ -420,8 +419,7 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
 
 int changelog_index_link(struct changelog_index *l, struct err *e)
 {
-	if (l->n_files > 0)
-		qsort(l->files, l->n_files, sizeof(*l->files), by_chain);
+	ARRAY_SORT(l->files, l->n_files, by_chain);
 	return changelog_index_relink(l, e);
 }
 

@@ -92,8 +92,7 @@ static void leases_sort(struct leases *l)
 {
 	size_t kept = 0;
 
-	if (l->count > 0)
-		qsort(l->list, l->count, sizeof(*l->list), by_id_then_newest);
+	ARRAY_SORT(l->list, l->count, by_id_then_newest);
 	for (size_t i = 0; i < l->count; i++)
 		if (kept == 0 || l->list[kept - 1].id != l->list[i].id)
 			l->list[kept++] = l->list[i];

@@ -66,8 +66,7 @@ static int by_bytes(const void *a, const void *b)
 
 void tally_sort(struct tally *t)
 {
-	if (t->count > 0)
-		qsort(t->list, t->count, sizeof(*t->list), by_bytes);
+	ARRAY_SORT(t->list, t->count, by_bytes);
 }
 
 void tally_clear(struct tally *t)

@@ -230,11 +230,8 @@ static void settle_rows(struct gatherer *g)
 	struct revision gap_end = revision_set_at(0), last = gap_end;
 	size_t kept = 0, n = 0;
 
-	if (g->gaps != NULL)
-		qsort(g->gaps, g->gap_count, sizeof(*g->gaps), by_start);
-	if (g->rows.rows != NULL)
-		qsort(g->rows.rows, g->rows.count, sizeof(*g->rows.rows),
-		      by_revision);
+	ARRAY_SORT(g->gaps, g->gap_count, by_start);
+	ARRAY_SORT(g->rows.rows, g->rows.count, by_revision);
 	for (size_t i = 0; i < g->rows.count; i++) {
 		struct row_store_row row = g->rows.rows[i];
 		const struct revision at = row_store_revision(&row);

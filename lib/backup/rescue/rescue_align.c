@@ -58,12 +58,6 @@ static int by_id(const void *a, const void *b)
 	return (x->index > y->index) - (x->index < y->index);
 }
 
-static void sort_mentions(struct rescue_mentions *m)
-{
-	if (m->list != NULL)
-		qsort(m->list, m->count, sizeof(*m->list), by_id);
-}
-
 int rescue_align_index(struct rescue_log *wal, struct err *e)
 {
 	if (wal->is_indexed)
@@ -90,9 +84,9 @@ int rescue_align_index(struct rescue_log *wal, struct err *e)
 		                entry->index, e) < 0)
 			return -1;
 	}
-	sort_mentions(&wal->puts);
-	sort_mentions(&wal->leases);
-	sort_mentions(&wal->alarms);
+	ARRAY_SORT(wal->puts.list, wal->puts.count, by_id);
+	ARRAY_SORT(wal->leases.list, wal->leases.count, by_id);
+	ARRAY_SORT(wal->alarms.list, wal->alarms.count, by_id);
 	wal->is_indexed = true;
 	return 0;
 }

@@ -493,8 +493,7 @@ static void sort_inputs(struct rescue *r)
 {
 	qsort(r->sources, r->source_count, sizeof(struct rescue_source *),
 	      by_source);
-	if (r->logs != NULL)
-		qsort(r->logs, r->log_count, sizeof(*r->logs), by_log);
+	ARRAY_SORT(r->logs, r->log_count, by_log);
 	for (size_t i = r->source_count; i-- > 0;)
 		r->inputs[r->sources[i]->input].source = r->sources[i];
 	for (size_t i = 0; i < r->log_count; i++) {

@@ -96,8 +96,7 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 		}
 	} while (!store_recent_filter(s, &l));
 	segments_name(s, &l);
-	if (l.count > 1)
-		qsort(l.items, l.count, sizeof(l.items[0]), by_name);
+	ARRAY_SORT(l.items, l.count, by_name);
 	note_sidecars(s, &l);
 	s->is_listed = true;
 	*out = s->kept = l;

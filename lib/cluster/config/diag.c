@@ -62,8 +62,7 @@ int diag_finish(struct diag *n, struct err *e)
 {
 	if (n->no_memory)
 		return err_nomem(e);
-	if (n->count > 1)
-		qsort(n->items, n->count, sizeof(*n->items), by_position);
+	ARRAY_SORT(n->items, n->count, by_position);
 	return 0;
 }
 

@@ -71,8 +71,7 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 		free(f.list);
 		return err_wrap(e, "'%s'", dir);
 	}
-	if (f.list != NULL)
-		qsort(f.list, f.count, sizeof(*f.list), by_age);
+	ARRAY_SORT(f.list, f.count, by_age);
 	*out = f.list;
 	*out_count = f.count;
 	return 0;

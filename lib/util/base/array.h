@@ -13,3 +13,6 @@ void *array_grow(void *list, size_t count, size_t *capacity, size_t size)
 	array_reserve(&(list), count, &(capacity), sizeof(*(list)), e)
 int array_reserve(void *list_at, size_t count, size_t *capacity, size_t size,
                   struct err *e) MUST_USE;
+/* Sort an array.  Unlike qsort(), this accepts the NULL of an empty one. */
+#define ARRAY_SORT(list, count, compare) \
+	((count) > 1 ? qsort(list, count, sizeof(*(list)), compare) : (void)0)
