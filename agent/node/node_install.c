@@ -7,6 +7,7 @@
 #include "agent/system/systemd.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 
 struct installation {
 	const struct node_tar *files;
@@ -46,7 +47,7 @@ bool node_install_has(const struct node_tar_file *f)
 	if (f->type == NODE_TAR_DIRECTORY)
 		return host_ns_has(f->path);
 	return f->type == NODE_TAR_LINK ? has_link(f->path, &f->data)
-	                                : host_ns_has_text(f->path, &f->data);
+	                                : file_has_text(f->path, &f->data);
 }
 
 /* The first run has cleared kubeadm's directories before it wrote the record,

@@ -15,6 +15,7 @@
 #include "util/base/clock.h"
 #include "util/base/shown.h"
 #include "util/files/fd.h"
+#include "util/files/file.h"
 
 /* ---- programs ---- */
 
@@ -222,8 +223,8 @@ static void warn_of_network(const struct node_profile *p)
 		             "endpoint %s; add it to DNS or /etc/hosts\n",
 		             p->endpoint.host);
 	if (strchr(p->address, ':') == NULL &&
-	    host_ns_has_text("/proc/sys/net/ipv4/ip_forward",
-	                     &(struct buf){ .data = off, .len = strlen(off) }))
+	    file_has_text("/proc/sys/net/ipv4/ip_forward",
+	                  &(struct buf){ .data = off, .len = strlen(off) }))
 		(void)printf("net.ipv4.ip_forward is 0, but most pod networks "
 		             "need it to be 1; set it in /etc/sysctl.d, and "
 		             "run 'sysctl --system'\n");

@@ -311,7 +311,7 @@ bool static_pod_has_manifest(const char *name, const struct buf *text)
 	const struct paths p = paths_of(name);
 	const char *path = host_ns_has(p.live) ? p.live : p.stopped;
 
-	return text == NULL ? host_ns_has(path) : host_ns_has_text(path, text);
+	return text == NULL ? host_ns_has(path) : file_has_text(path, text);
 }
 
 int static_pod_runs(const char *name, bool *out, struct err *e)

@@ -49,7 +49,7 @@ static int status(const struct service_spec *s, struct service_spec_status *out,
 		return -1;
 	*out_state = state.is;
 	out->enabled = state.enabled;
-	out->edited = !host_ns_has_text(u.file, &want);
+	out->edited = !file_has_text(u.file, &want);
 	return 0;
 }
 
@@ -94,7 +94,7 @@ static int install(const struct service_spec *s, const struct unit *u,
 
 	if (service_unit_print(s, &text, e) < 0)
 		return -1;
-	if (host_ns_has_text(u->file, &text))
+	if (file_has_text(u->file, &text))
 		return 0;
 	if (atomic_file_save(u->file, &text, 0644, true, e) < 0)
 		return -1;

@@ -110,17 +110,6 @@ bool host_ns_has(const char *path)
 	       (errno != ENOENT && errno != ENOTDIR);
 }
 
-bool host_ns_has_text(const char *path, const struct buf *text)
-{
-	AUTO(buf_close) struct buf found = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;
-
-	return file_read(path, &found, &ignored) == 0 &&
-	       found.len == text->len &&
-	       (found.len == 0 ||
-	        memcmp(found.data, text->data, found.len) == 0);
-}
-
 int host_ns_make_dir(const char *path, struct err *e)
 {
 	char part[PATH_MAX];

@@ -23,8 +23,6 @@ int host_ns_call(const char *const *argv, struct buf *output,
 /* The same for a program whose failure does not matter. */
 #define HOST_NS_TRY(output, ...) \
 	((void)!HOST_NS_CALL(output, &(struct err)ERR_INIT, __VA_ARGS__))
-/* Check whether a file is readable and has exactly this content. */
-bool host_ns_has_text(const char *path, const struct buf *text);
 /* False only if the path does not exist.  After any other error it is true, so
  * that the caller's next operation on the path reports that error. */
 bool host_ns_has(const char *path);

@@ -127,15 +127,12 @@ int kubeconfig_admin_write(const char *file, const struct config *c,
                            const struct state *s, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	AUTO(file_wipe) struct buf old = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;
 	char path[STATE_FILE_PATH];
 
 	if (state_file_admin_path(file, path, e) < 0 ||
 	    kubeconfig_admin(c, s, &text, e) < 0)
 		return -1;
-	if (file_read(path, &old, &ignored) == 0 && old.len == text.len &&
-	    memcmp(old.data, text.data, text.len) == 0)
+	if (file_has_text(path, &text))
 		return 0;
 	return atomic_file_save(path, &text, 0600, true, e);
 }

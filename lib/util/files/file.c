@@ -106,6 +106,15 @@ int file_read_secret(const char *path, struct buf *text, struct err *e)
 	return 0;
 }
 
+bool file_has_text(const char *path, const struct buf *text)
+{
+	AUTO(file_wipe) struct buf own = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;  /* an unreadable file differs */
+
+	return file_read(path, &own, &ignored) == 0 && own.len == text->len &&
+	       (own.len == 0 || memcmp(own.data, text->data, own.len) == 0);
+}
+
 ssize_t file_read_at(int fd, void *out, size_t len, uint64_t at)
 {
 	size_t done = 0;

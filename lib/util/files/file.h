@@ -13,6 +13,9 @@ int file_read(const char *path, struct buf *text, struct err *e) MUST_USE;
  * have access.  A file of root may be readable by a group of this process. */
 int file_read_secret(const char *path, struct buf *text,
                      struct err *e) MUST_USE;
+/* Is the file readable, with exactly this content of at most BUF_MAX_TEXT
+ * bytes? */
+bool file_has_text(const char *path, const struct buf *text);
 /* Read `len` bytes at offset `at`, or fewer at the end of the file. Returns -1
  * and sets errno on failure. */
 ssize_t file_read_at(int fd, void *out, size_t len, uint64_t at) MUST_USE;

@@ -7,16 +7,6 @@
 
 #define RESOLV_CONF "/etc/resolv.conf"
 
-static bool is_current(const struct buf *text)
-{
-	AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;  /* an unreadable file is rewritten */
-
-	return file_read(RESOLV_CONF, &own, &ignored) == 0 &&
-	       own.len == text->len &&
-	       (own.len == 0 || memcmp(own.data, text->data, own.len) == 0);
-}
-
 /* The file may be a mount point, which a rename cannot replace.  It is only a
  * copy, and the next update repairs a partial write. */
 static int copy(const char *from, struct err *e)
@@ -26,7 +16,7 @@ static int copy(const char *from, struct err *e)
 
 	if (file_read(from, &text, e) < 0)
 		return -1;
-	if (is_current(&text))
+	if (file_has_text(RESOLV_CONF, &text))
 		return 0;
 	fd = open(RESOLV_CONF, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 	if (fd < 0 || file_write_at(fd, text.data, text.len, 0) < 0 ||
