@@ -429,8 +429,8 @@ static int cmd_info(struct cli *cli, struct err *e)
 	const struct keyspace_options o = {
 		.unsorted = true, .filter = { keep_needed, &j },
 	};
-	struct locator l = backup_flags_locator(&j.s->backups, false,
-	                                        print_notice);
+	AUTO(locator_close) struct locator l =
+		backup_flags_locator(&j.s->backups, false, print_notice);
 	struct backup_ref ref;
 	int rc = 0;
 
@@ -458,7 +458,6 @@ static int cmd_info(struct cli *cli, struct err *e)
 	tally_clear(&j.spaces);
 	tally_clear(&j.unknown);
 	database_close(&j.d);
-	locator_close(&l);
 	return rc;
 }
 

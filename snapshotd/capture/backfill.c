@@ -174,7 +174,7 @@ int backfill_check(struct backfill *b, uint64_t after, uint64_t until,
 int backfill_leases(struct backfill *b, struct changelog_writer *out,
                     struct err *e)
 {
-	struct mem_bucket all = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket all = MEM_BUCKET_INIT;
 	struct record_lease l;
 	int rc = buckets_copy(&b->tree, "lease", &all, e);
 
@@ -182,6 +182,5 @@ int backfill_leases(struct backfill *b, struct changelog_writer *out,
 		if (record_parse_lease(&l, all.items[i].value,
 		                       all.items[i].value_len))
 			rc = changelog_writer_lease(out, l.id, l.ttl, e);
-	mem_bucket_close(&all);
 	return rc;
 }

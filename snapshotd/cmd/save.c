@@ -131,7 +131,7 @@ static int copy_to_destinations(const struct settings *s,
 	struct destination dests[DESTINATIONS_MAX];
 	struct copy_task all[DESTINATIONS_MAX];
 	size_t count = 0, started = 0;
-	char *words;
+	AUTO_FREE char *words = NULL;
 	int rc = destinations_choose(s, dests, &count, &words, e);
 
 	for (; rc == 0 && started < count; started++) {
@@ -149,24 +149,21 @@ static int copy_to_destinations(const struct settings *s,
 	}
 	for (size_t i = 0; i < started; i++)
 		rc = finish_copy(&all[i], rc, e);
-	free(words);
 	return rc;
 }
 
 static void warn_about_copies(const struct settings *s)
 {
 	struct destination dests[DESTINATIONS_MAX];
-	struct strvec all = STRVEC_INIT;
+	AUTO(strvec_clear) struct strvec all = STRVEC_INIT;
 	struct err ignored = ERR_INIT;  /* validated earlier */
-	char *words;
+	AUTO_FREE char *words = NULL;
 	size_t count;
 
 	if (destinations_choose(s, dests, &count, &words, &ignored) == 0)
 		destinations_warn(s, dests, count, &all);
 	for (size_t i = 0; i < all.count; i++)
 		warnx("warning: %s", SHOWN_NAME(all.list[i]));
-	strvec_clear(&all);
-	free(words);
 }
 
 /* Set the file name and the revision of a snapshot that can be copied. */

@@ -247,7 +247,7 @@ static void print_json(const struct report *r, struct buf *b)
 	jsonout_list(&o, "hosts");
 	for (size_t n = 0; n < r->count; n++) {
 		const struct host_row *w = &r->rows[n];
-		struct buf own = BUF_INIT(BUF_MAX_TEXT);
+		AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
 
 		if (w->status != NULL)
 			json_print(w->status, &own, false);
@@ -260,7 +260,6 @@ static void print_json(const struct report *r, struct buf *b)
 		jsonout_raw(&o, "status", own.len > 0 ? own.data : "null");
 		jsonout_end(&o);
 		b->failed |= own.failed;
-		buf_close(&own);
 	}
 	jsonout_end(&o);
 	jsonout_strings(&o, "warnings", &r->warnings);

@@ -189,7 +189,7 @@ static int check_mount(const struct settings *s, const struct store *to,
                        struct err *e)
 {
 	const char *path = to->path;
-	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct err unsaved = ERR_INIT;  /* the next upload tries again */
 	char record[PATH_MAX];
 	struct stat dir;
@@ -208,7 +208,6 @@ static int check_mount(const struct settings *s, const struct store *to,
 	buf_printf(&text, "%s\n", path);
 	if (access(record, F_OK) < 0)
 		(void)!atomic_file_save(record, &text, 0600, true, &unsaved);
-	buf_close(&text);
 	return 0;
 }
 

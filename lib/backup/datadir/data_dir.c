@@ -219,7 +219,7 @@ static int add_keys(struct digest *d, struct db_check *im, struct err *e)
 static int add_bucket(struct digest *d, struct tree *t, const char *name,
                       struct err *e)
 {
-	struct mem_bucket all = MEM_BUCKET_INIT;
+	AUTO(mem_bucket_close) struct mem_bucket all = MEM_BUCKET_INIT;
 	int rc = buckets_copy(t, name, &all, e);
 
 	add_number(d, all.n);
@@ -231,7 +231,6 @@ static int add_bucket(struct digest *d, struct tree *t, const char *name,
 		add_number(d, it->value_len);
 		digest_update(d, it->value, it->value_len);
 	}
-	mem_bucket_close(&all);
 	return rc;
 }
 

@@ -105,7 +105,7 @@ static int read_back(struct exporter *x, struct err *e)
 	const struct verify_options o = {
 		.spill_dir = x->in.spill_dir, .stop = interrupt_flag(),
 	};
-	struct verify_report v = VERIFY_REPORT_INIT;
+	AUTO(verify_clear) struct verify_report v = VERIFY_REPORT_INIT;
 	struct snapshot_export_report *r = x->r;
 	int rc = verify_file(x->file.fd, &o, &v, e);
 	const char *mismatch = rc == 0 ? find_mismatch(x, &v) : NULL;
@@ -118,7 +118,6 @@ static int read_back(struct exporter *x, struct err *e)
 	r->compact_revision = db_check_effective_compaction(&v.sum);
 	r->hash_kv = v.hash_kv;
 	r->keys = v.sum.rows.served_keys;
-	verify_clear(&v);
 	return rc;
 }
 

@@ -75,13 +75,12 @@ static uint64_t hash(uint64_t h, const char *text, size_t len)
 
 void schedule_spread(struct schedule *s, const char *node, int64_t spread_s)
 {
-	struct buf b = BUF_INIT(BUF_MAX_LINE);
+	AUTO(buf_close) struct buf b = BUF_INIT(BUF_MAX_LINE);
 	uint64_t h = hash(UINT64_C(0xcbf29ce484222325), node, strlen(node));
 
 	schedule_print(s, &b);
 	if (b.data != NULL)
 		h = hash(h, b.data, b.len);
-	buf_close(&b);
 	s->phase = (uint32_t)(h >> 32);
 	s->spread_s = MIN(MAX(spread_s, 0), SCHEDULE_INTERVAL_MAX);
 }

@@ -224,14 +224,13 @@ static int note_failure(struct member_db *db, const struct err *e)
 static int check_packed(struct member_db *db, int fd, const struct db_check *im,
                         struct err *e)
 {
-	struct packed_dirs p = PACKED_DIRS_INIT;
+	AUTO(packed_dirs_close) struct packed_dirs p = PACKED_DIRS_INIT;
 	int rc = packed_dirs_open(&p, fd, NULL, e);
 	const bool is_local_failure = rc < 0 && e->kind == ERR_SYS;
 
 	for (size_t i = 0; rc == 0 && i < p.count; i++)
 		if (p.list[i].has_database)
 			rc = compare_unpacked(db, &p.list[i], im, e);
-	packed_dirs_close(&p);
 	return rc == 0 || is_local_failure ? rc : note_failure(db, e);
 }
 

@@ -128,7 +128,7 @@ static int check_trailer(struct run *v, const unsigned char *trailer,
 /* A database without a digest may lack data although its pages are intact. */
 static int check_member_db(struct run *v, struct err *e)
 {
-	struct member_db db = MEMBER_DB_INIT;
+	AUTO(member_db_close) struct member_db db = MEMBER_DB_INIT;
 	int rc = member_db_check(&db, v->fd, archive_in_form(v->in), &v->image,
 	                         e);
 
@@ -143,7 +143,6 @@ static int check_member_db(struct run *v, struct err *e)
 		    v->r->has_warning ? "warning: " : "", db.warning,
 		    v->r->has_warning ? "; " : "", db.wal_note);
 	}
-	member_db_close(&db);
 	return rc;
 }
 

@@ -3,6 +3,7 @@
 
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/local_store.h"
+#include "util/files/fd.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
@@ -54,7 +55,7 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 	char hex[2 * sizeof(start) + 1];
 	struct changelog_reader_extent extent;
 	struct err ignored = ERR_INIT;
-	int fd;
+	AUTO_FD int fd = -1;
 
 	if (len > sizeof(start) ||
 	    store_open(en->store, en->name, &fd, &ignored) < 0)
@@ -66,7 +67,6 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 	if (with_extent && changelog_reader_measure(CHANGELOG_READER_FD(fd),
 	                                            &extent, &ignored) == 0)
 		put_extent(o, &extent);
-	(void)close(fd);
 }
 
 /* Is the size in the catalog certainly that of the whole file? */

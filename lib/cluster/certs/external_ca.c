@@ -97,14 +97,11 @@ static int unlock(struct ca *ca, const struct external_ca_passphrase *phrase,
 static int read_key(struct ca *ca, const struct external_ca_passphrase *phrase,
                     struct err *e)
 {
-	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 
-	if (pem_read_key(ca->key_file, &text, e) < 0) {
-		file_wipe(&text);
+	if (pem_read_key(ca->key_file, &text, e) < 0)
 		return unlock(ca, phrase, e);
-	}
 	ca->key = cert_pem_read_key(text.data, text.len);
-	file_wipe(&text);
 	return ca->key != NULL ? 0 : err_set(e, ERR_USAGE,
 		"key '%s' has an unsupported type", ca->key_file);
 }

@@ -229,14 +229,13 @@ static void print_map(struct print *p, const struct yaml_node *root)
 		jsonout_object(&p->o, n->key);
 		for (const struct yaml_node *i = n->first; i != NULL;
 		     i = i->next) {
-			struct buf own = BUF_INIT(BUF_MAX_TEXT);
+			AUTO(buf_close) struct buf own = BUF_INIT(BUF_MAX_TEXT);
 
 			print_value(p->c, p->network, i->key, &own);
 			jsonout_str(&p->o, i->key, own.len > 0 ? own.data
 			            : i->text);
 			p->placed = p->placed ||
 			            strcmp(i->key, "net-conf.json") == 0;
-			buf_close(&own);
 		}
 		jsonout_end(&p->o);
 	}

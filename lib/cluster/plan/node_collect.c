@@ -213,7 +213,7 @@ static int add_essential(const char *root, struct node_collect *out,
 	int rc;
 
 	do {
-		struct strvec paths = STRVEC_INIT;
+		AUTO(strvec_clear) struct strvec paths = STRVEC_INIT;
 
 		before = out->files.count;
 		strvec_clear(&out->missing);
@@ -222,7 +222,6 @@ static int add_essential(const char *root, struct node_collect *out,
 			strvec_add(&out->missing, "%s", paths.list[i]);
 			rc = node_collect_file(root, paths.list[i], out, e);
 		}
-		strvec_clear(&paths);
 	} while (rc == 0 && out->files.count > before);
 	return rc;
 }

@@ -28,7 +28,7 @@ static void read_snapshot(struct raft_roles *r, const char *snap_dir,
 
 int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
 {
-	struct raft_file *list;
+	AUTO_FREE struct raft_file *list = NULL;
 	size_t count;
 
 	if (raft_files_list(snap_dir, ".snap", &list, &count, e) < 0)
@@ -36,7 +36,6 @@ int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
 	while (count-- > 0)
 		if (list[count].index > r->snapshot.index)
 			read_snapshot(r, snap_dir, &list[count]);
-	free(list);
 	return 0;
 }
 

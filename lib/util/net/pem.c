@@ -224,7 +224,7 @@ static int refuse_content(const char *file, const char *what, const char *pem,
 int pem_read_certs(const char *file, const char *what, struct buf *out,
                    struct err *e)
 {
-	struct buf raw = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf raw = BUF_INIT(BUF_MAX_CONFIG);
 	X509 *x = NULL;
 	int rc = read_raw(file, what, &raw, e);
 
@@ -233,7 +233,6 @@ int pem_read_certs(const char *file, const char *what, struct buf *out,
 	if (rc == 0 && (x = first_cert(out)) == NULL)
 		rc = refuse_content(file, what, out->data, e);
 	X509_free(x);
-	file_wipe(&raw);
 	ERR_clear_error();
 	return rc;
 }
@@ -261,7 +260,7 @@ static EVP_PKEY *parse_key(const struct buf *key, bool *encrypted)
 
 int pem_read_key(const char *file, struct buf *out, struct err *e)
 {
-	struct buf raw = BUF_INIT(BUF_MAX_CONFIG);
+	AUTO(file_wipe) struct buf raw = BUF_INIT(BUF_MAX_CONFIG);
 	EVP_PKEY *k = NULL;
 	bool encrypted = false;
 	int rc = read_raw(file, "key", &raw, e);
@@ -279,7 +278,6 @@ int pem_read_key(const char *file, struct buf *out, struct err *e)
 		}
 	}
 	EVP_PKEY_free(k);
-	file_wipe(&raw);
 	ERR_clear_error();
 	return rc;
 }
