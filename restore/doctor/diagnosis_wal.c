@@ -29,11 +29,6 @@ struct wal_reader {
 	uint64_t earlier_snapshot;      /* the usable one before that */
 };
 
-static uint64_t number_in(const struct wal_record *r, uint32_t field)
-{
-	return protobuf_find(r->data, r->len, field).varint;
-}
-
 /* ---- records ---- */
 
 /* Return 1 if etcd can start from that Raft snapshot, 0 if not, or -1. */
@@ -58,8 +53,8 @@ static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
                          struct err *e)
 {
 	const struct raft_file file = {
-		.sequence = number_in(r, WAL_SNAPSHOT_TERM),
-		.index = number_in(r, WAL_SNAPSHOT_INDEX),
+		.sequence = wal_number(r, WAL_SNAPSHOT_TERM),
+		.index = wal_number(r, WAL_SNAPSHOT_INDEX),
 	};
 	int usable;
 
@@ -83,9 +78,9 @@ static int note_record(struct wal_reader *x, const struct wal_record *r,
                        struct err *e)
 {
 	if (r->type == WAL_ENTRY)
-		x->result->last_index = number_in(r, WAL_ENTRY_INDEX);
+		x->result->last_index = wal_number(r, WAL_ENTRY_INDEX);
 	if (r->type == WAL_STATE)
-		x->result->commit_index = number_in(r, WAL_STATE_COMMIT);
+		x->result->commit_index = wal_number(r, WAL_STATE_COMMIT);
 	return r->type == WAL_SNAPSHOT ? note_snapshot(x, r, e) : 0;
 }
 
@@ -247,8 +242,8 @@ int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
 		if (wal_in_next(&w, &r, &found, e) < 0)
 			return e->kind == ERR_CORRUPT ? 0 : -1;
 	if (found && r.type == WAL_METADATA) {
-		m->id = number_in(&r, WAL_METADATA_MEMBER);
-		m->cluster_id = number_in(&r, WAL_METADATA_CLUSTER);
+		m->id = wal_number(&r, WAL_METADATA_MEMBER);
+		m->cluster_id = wal_number(&r, WAL_METADATA_CLUSTER);
 	}
 	return 0;
 }

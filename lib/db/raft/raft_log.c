@@ -53,11 +53,6 @@ size_t raft_log_run_start(const struct raft_log *log, size_t end)
 
 /* ---- reading ---- */
 
-static uint64_t number_in(const struct wal_record *r, uint32_t field)
-{
-	return protobuf_find(r->data, r->len, field).varint;
-}
-
 static void drop_uncommitted(struct raft_log *log)
 {
 	log->count = raft_log_position(log, log->commit_index + 1);
@@ -78,9 +73,9 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 	const struct protobuf_field data =
 		protobuf_find(r->data, r->len, WAL_ENTRY_DATA);
 	struct raft_log_entry entry = {
-		.index = number_in(r, WAL_ENTRY_INDEX),
-		.term = number_in(r, WAL_ENTRY_TERM), .request = r->data,
-		.changes_members = number_in(r, WAL_ENTRY_TYPE) != 0,
+		.index = wal_number(r, WAL_ENTRY_INDEX),
+		.term = wal_number(r, WAL_ENTRY_TERM), .request = r->data,
+		.changes_members = wal_number(r, WAL_ENTRY_TYPE) != 0,
 	};
 
 	if (entry.index == 0 || entry.index > INT64_MAX) {
@@ -149,13 +144,13 @@ static int add_record(struct raft_log *log, const struct wal_record *r,
 	if (r->type == WAL_ENTRY)
 		return add_entry(log, r, e);
 	if (r->type == WAL_STATE)
-		note_commit(log, number_in(r, WAL_STATE_COMMIT));
+		note_commit(log, wal_number(r, WAL_STATE_COMMIT));
 	if (r->type == WAL_SNAPSHOT)
-		note_snapshot(log, number_in(r, WAL_SNAPSHOT_INDEX),
-		              number_in(r, WAL_SNAPSHOT_TERM));
+		note_snapshot(log, wal_number(r, WAL_SNAPSHOT_INDEX),
+		              wal_number(r, WAL_SNAPSHOT_TERM));
 	if (r->type == WAL_METADATA && log->cluster_id == 0) {
-		log->member_id = number_in(r, WAL_METADATA_MEMBER);
-		log->cluster_id = number_in(r, WAL_METADATA_CLUSTER);
+		log->member_id = wal_number(r, WAL_METADATA_MEMBER);
+		log->cluster_id = wal_number(r, WAL_METADATA_CLUSTER);
 	}
 	return 0;
 }

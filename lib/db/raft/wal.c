@@ -359,3 +359,8 @@ void wal_in_close(struct wal_in *w)
 	free(w->frame);
 	*w = (struct wal_in)WAL_IN_INIT;
 }
+
+uint64_t wal_number(const struct wal_record *r, uint32_t field)
+{
+	return protobuf_find(r->data, r->len, field).varint;
+}

@@ -49,6 +49,8 @@ struct wal_record {
 	size_t len;
 	uint64_t offset, data_offset;   /* of its frame, and of `data` */
 };
+/* Return an integer field of the record's message, or 0 if it is absent. */
+uint64_t wal_number(const struct wal_record *r, uint32_t field);
 
 struct wal_in {
 	int fd;                         /* borrowed */

@@ -1,33 +1,29 @@
 /* wal_tail.c - collects the last WAL entries and detects gaps and damage. */
 #include "db/raft/wal_tail.h"
 
+#include <sys/param.h>
+
 #include "db/raft/raft_files.h"
 #include "db/raft/wal.h"
 #include "util/formats/protobuf.h"
 
 enum { ENTRY_NORMAL = 0 };
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static int take_entry(struct wal_tail *t, const struct wal_record *r,
                       struct err *e)
 {
 	struct wal_tail_entry entry = {
-		.index = protobuf_find(r->data, r->len, WAL_ENTRY_INDEX).varint,
+		.index = wal_number(r, WAL_ENTRY_INDEX),
 		.request = r->data,
 	};
 
-	if (entry.index > larger(t->last_index, t->after) + 1)
+	if (entry.index > MAX(t->last_index, t->after) + 1)
 		t->has_gap = true;
 	t->last_index = entry.index;
 	t->damaged_end = false;
 	if (entry.index <= t->after)
 		return 0;
-	if (protobuf_find(r->data, r->len, WAL_ENTRY_TYPE).varint ==
-	    ENTRY_NORMAL) {
+	if (wal_number(r, WAL_ENTRY_TYPE) == ENTRY_NORMAL) {
 		struct protobuf_field data =
 			protobuf_find(r->data, r->len, WAL_ENTRY_DATA);
 
@@ -48,12 +44,12 @@ static int take_record(void *arg, const struct wal_record *r, struct err *e)
 	if (r->type == WAL_ENTRY)
 		return take_entry(t, r, e);
 	if (r->type == WAL_STATE)
-		t->commit_index = larger(t->commit_index, protobuf_find(
-			r->data, r->len, WAL_STATE_COMMIT).varint);
+		t->commit_index = MAX(t->commit_index,
+		                      wal_number(r, WAL_STATE_COMMIT));
 	if (r->type == WAL_SNAPSHOT) {
-		t->snapshot_index = larger(t->snapshot_index, protobuf_find(
-			r->data, r->len, WAL_SNAPSHOT_INDEX).varint);
-		t->last_index = larger(t->last_index, t->snapshot_index);
+		t->snapshot_index = MAX(t->snapshot_index,
+		                        wal_number(r, WAL_SNAPSHOT_INDEX));
+		t->last_index = MAX(t->last_index, t->snapshot_index);
 	}
 	return 0;
 }
@@ -84,7 +80,7 @@ int wal_tail_read(struct wal_tail *t, const char *wal_dir, struct err *e)
 	for (size_t i = first; rc == 0 && i < count; i++)
 		rc = raft_files_read(wal_dir, &list[i], ".wal",
 		                     wal_tail_read_segment, t, e);
-	if (t->commit_index > larger(t->last_index, t->after))
+	if (t->commit_index > MAX(t->last_index, t->after))
 		t->has_gap = true;
 	return rc;
 }
