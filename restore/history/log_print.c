@@ -6,6 +6,7 @@
 #include "backup/query/selector.h"
 #include "util/base/colour.h"
 #include "util/base/shown.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum {
@@ -130,11 +131,6 @@ static void format_entry(struct buf *out, const struct log_print_entry *en,
 
 /* ---- mass deletions ---- */
 
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
 /* Track the objects that the run marks for deletion, until it deletes them. */
 static int track_mark(struct log_print_run *run, const struct resource_key *n,
                       const char *kind, bool is_deleted, struct err *e)
@@ -144,17 +140,17 @@ static int track_mark(struct log_print_run *run, const struct resource_key *n,
 
 	(void)snprintf(name, sizeof(name), "%s/%s/%s", n->resource, n->space,
 	               n->name);
-	node = tfind(name, &run->marked, by_name);
+	node = tfind(name, &run->marked, str_order);
 	if (node != NULL && is_deleted) {
 		copy = *node;
-		(void)tdelete(name, &run->marked, by_name);
+		(void)tdelete(name, &run->marked, str_order);
 		free(copy);
 		return tally_add(&run->completed, kind, 0, e);
 	}
 	if (node != NULL || is_deleted)
 		return 0;
 	copy = strdup(name);
-	if (copy == NULL || tsearch(copy, &run->marked, by_name) == NULL) {
+	if (copy == NULL || tsearch(copy, &run->marked, str_order) == NULL) {
 		free(copy);
 		return err_nomem(e);
 	}

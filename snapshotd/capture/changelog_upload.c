@@ -48,17 +48,12 @@ int64_t changelog_upload_turn_ms(int64_t wall_ms, int64_t every_ms,
 
 /* ---- local files ---- */
 
-/* The name is the first field. */
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
 static int note_file(struct shipper *s, const char *name, size_t sorted,
                      struct err *e)
 {
+	/* The name is the first field, so the files compare like strings. */
 	struct changelog_copy *f = sorted == 0 ? NULL
-		: bsearch(name, s->files, sorted, sizeof(*f), by_name);
+		: bsearch(name, s->files, sorted, sizeof(*f), str_order);
 
 	if (f == NULL && !capture_is_own(s->node, name))
 		return 0;
@@ -90,7 +85,7 @@ static int read_dir(struct shipper *s, struct err *e)
 			s->files[kept++] = s->files[i];
 		}
 	s->count = kept;
-	ARRAY_SORT(s->files, kept, by_name);
+	ARRAY_SORT(s->files, kept, str_order);
 	return dir_iter_close(&all, rc, e);
 }
 

@@ -94,11 +94,6 @@ static int add_pair(struct initial_cluster *m, const char *text, size_t len,
 	return add_url(one, eq + 1, len, e);
 }
 
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
 static int by_id(const void *a, const void *b)
 {
 	uint64_t x = ((const struct initial_cluster_one *)a)->id;
@@ -109,7 +104,7 @@ static int by_id(const void *a, const void *b)
 
 static void sort_urls(struct initial_cluster_one *one)
 {
-	qsort(one->urls, one->n_urls, sizeof(one->urls[0]), by_text);
+	qsort(one->urls, one->n_urls, sizeof(one->urls[0]), str_order);
 }
 
 /* ---- IDs ---- */

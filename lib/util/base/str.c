@@ -23,6 +23,11 @@ bool str_equals(const char *s, const char *text, size_t len)
 	return strlen(s) == len && strncmp(s, text, len) == 0;
 }
 
+int str_order(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
 bool str_is_one_of(const char *s, const char *const *list)
 {
 	while (*list != NULL && strcmp(*list, s) != 0)

@@ -15,6 +15,8 @@ const char *str_skip_prefix(const char *s, const char *prefix);
 bool str_has_suffix(const char *s, const char *suffix);
 /* Return whether `s` consists of exactly the `len` characters at `text`. */
 bool str_equals(const char *s, const char *text, size_t len);
+/* strcmp() with the type that qsort(), bsearch() and tsearch() require. */
+int str_order(const void *a, const void *b);
 /* Return whether `s` equals an entry of the NULL-terminated `list`. */
 bool str_is_one_of(const char *s, const char *const *list);
 
