@@ -170,7 +170,7 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 		return -1;
 	if (i < p->count && has_moved(&p->plans[i]))
 		return node_host_check(p->session, h, &p->plans[i], 0, e);
-	return unmanaged_can_start(h, NULL, e);
+	return unmanaged_can_start(h, e);
 }
 
 /* The moved members are removed before they join. */

@@ -132,7 +132,7 @@ struct recovery {
 	bool own_data;                  /* taken from the members */
 	uint64_t own_cluster_id;        /* of those members; 0: unknown */
 	bool compared_files;            /* chosen by a copy of their files */
-	uint64_t revision, image_bytes, keys;
+	uint64_t revision, image_bytes;
 	uint32_t status_hash;
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */

@@ -359,7 +359,6 @@ int recovery_source_check(struct recovery *r, struct err *e)
 	r->revision = v->sum.revision;
 	r->image_bytes = v->image_bytes;
 	r->status_hash = v->sum.status_hash;
-	r->keys = v->sum.rows.served_keys;
 	clock_format_compact(clock_wall_ns(), now);
 	(void)snprintf(r->id, sizeof(r->id), "%s-r%" PRIu64 "-%08" PRIx32, now,
 	               v->sum.revision, v->hash_kv);

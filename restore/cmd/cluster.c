@@ -204,7 +204,7 @@ static int can_start(struct fleet_host *h, void *events, struct err *e)
 {
 	struct err why = ERR_INIT;
 
-	if (unmanaged_can_start(h, NULL, &why) == 0)
+	if (unmanaged_can_start(h, &why) == 0)
 		return 0;
 	if (h->node->roles != CONFIG_WORKER || why.kind != ERR_REFUSED)
 		return err_copy(e, &why);

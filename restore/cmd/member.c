@@ -96,7 +96,7 @@ static int rejoin(struct unmanaged *u, const char *name, struct err *e)
 
 	if (unmanaged_discover(u, NULL, e) < 0 ||
 	    unmanaged_etcd_host(u, name, &h, e) < 0 ||
-	    unmanaged_can_start(h, NULL, e) < 0 ||
+	    unmanaged_can_start(h, e) < 0 ||
 	    unmanaged_preflight(u, e) < 0 || member_join_unmanaged(u, h, e) < 0)
 		return -1;
 	print_result(u->session, h);

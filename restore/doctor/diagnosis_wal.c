@@ -10,7 +10,6 @@
 #include "util/files/disk.h"
 #include "util/files/fd.h"
 #include "util/files/file.h"
-#include "util/formats/protobuf.h"
 
 enum {
 	/* From this release on, etcd ignores the .snap files. */

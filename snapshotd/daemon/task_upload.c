@@ -433,7 +433,6 @@ static void finish(struct task *t, union task_result *result)
 	m->removed += r->removed;
 	if (r->listed) {
 		m->verified = r->verified;
-		m->revision = r->revision;
 		note_data_loss(t, r->data_lost);
 	}
 	if (r->tried_repair)

@@ -40,7 +40,6 @@ struct metrics_shipped {
 struct metrics_destination {
 	char name[METRICS_NAME];
 	int64_t verified;       /* time of the newest verified one; 0: none */
-	uint64_t revision;
 	uint64_t copied, removed;
 	uint64_t failures;      /* consecutive */
 	char error[METRICS_ERROR];      /* of the last attempt, or "" */

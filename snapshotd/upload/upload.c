@@ -23,7 +23,6 @@ static void note_verified(struct upload *w, const struct catalog_entry *en)
 	    en->taken <= w->out->verified)
 		return;
 	w->out->verified = en->taken;
-	w->out->revision = en->revision;
 }
 
 bool upload_is_same(const struct catalog_entry *a,

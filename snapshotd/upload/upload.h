@@ -10,9 +10,8 @@ struct upload_result {
 	bool withheld;                  /* see node_backup_is_withheld() */
 	uint64_t copied, removed;
 	uint64_t bytes;                 /* copied */
-	/* The time and revision of the newest verified copy; 0 if none. */
+	/* The time of the newest verified copy; 0 if none. */
 	int64_t verified;
-	uint64_t revision;
 	/* The node and revision of the snapshot that the destination has under
 	 * the same name instead; `twin_node` is "" if there is none. */
 	char twin_node[64];

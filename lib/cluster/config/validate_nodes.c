@@ -8,10 +8,10 @@ struct validator {
 	struct diag *notes;
 };
 
-/* Add an error or warning about node `i`, at the position of its `key`. */
-__attribute__((format(printf, 5, 6)))
-static void report(const struct validator *j, enum diag_level level, size_t i,
-                   const char *key, const char *fmt, ...)
+/* Add an error about node `i`, at the position of its `key`. */
+__attribute__((format(printf, 4, 5)))
+static void report(const struct validator *j, size_t i, const char *key,
+                   const char *fmt, ...)
 {
 	const struct yaml_node *node = j->c->nodes[i].at;
 	const struct yaml_node *n = yaml_get(node, key);
@@ -20,7 +20,7 @@ static void report(const struct validator *j, enum diag_level level, size_t i,
 
 	(void)snprintf(path, sizeof(path), "nodes[%zu].%s", i, key);
 	va_start(ap, fmt);
-	diag_addv(j->notes, level, n == NULL ? node : n, path, fmt, ap);
+	diag_addv(j->notes, DIAG_ERROR, n == NULL ? node : n, path, fmt, ap);
 	va_end(ap);
 }
 
@@ -63,13 +63,13 @@ static void check_roles(const struct validator *j, size_t i)
 		/* type_check_run() has reported any other type. */
 		if (list == NULL || yaml_is_null(list) ||
 		    list->kind == YAML_LIST)
-			report(j, DIAG_ERROR, i, "role", "a role is required: "
+			report(j, i, "role", "a role is required: "
 			       "etcd, controlplane or worker");
 		return;
 	}
 	for (const struct yaml_node *r = list->first; r != NULL; r = r->next)
 		if (r->kind == YAML_SCALAR && config_role(r->text) == 0)
-			report(j, DIAG_ERROR, i, "role", "invalid role "
+			report(j, i, "role", "invalid role "
 			       "'%.40s': expected etcd, controlplane or worker",
 			       r->text);
 }
@@ -81,7 +81,7 @@ static void check_internal(const struct validator *j, size_t i, const char *key)
 	const char *address = j->c->nodes[i].internal;
 
 	if (!config_is_host(address) || address[0] == '-')
-		report(j, DIAG_ERROR, i, key, "invalid address '%.60s': "
+		report(j, i, key, "invalid address '%.60s': "
 		       "expected an IP address or a DNS name",
 		       SHOWN_NAME(address));
 }
@@ -94,14 +94,13 @@ static void check_node(const struct validator *j, size_t i)
 	                             10);
 
 	if (n->address[0] == '\0')
-		report(j, DIAG_ERROR, i, "address", "the address is missing");
+		report(j, i, "address", "the address is missing");
 	else if (is_placeholder(n->address))
-		report(j, DIAG_ERROR, i, "address", "'%.60s' is a placeholder: "
+		report(j, i, "address", "'%.60s' is a placeholder: "
 		       "replace it with the node's address",
 		       SHOWN_NAME(n->address));
 	else if (!is_name(n->name))
-		report(j, DIAG_ERROR, i,
-		       yaml_get(n->at, "hostname_override") == NULL
+		report(j, i, yaml_get(n->at, "hostname_override") == NULL
 		       ? "address" : "hostname_override",
 		       "invalid node name '%.60s': use only letters, digits, "
 		       "'-' and '.'", SHOWN_NAME(n->name));
@@ -110,9 +109,9 @@ static void check_node(const struct validator *j, size_t i)
 	if (strcmp(n->internal, n->address) != 0)
 		check_internal(j, i, "internal_address");
 	if (n->user[0] == '\0')
-		report(j, DIAG_ERROR, i, "user", "the SSH user is missing");
+		report(j, i, "user", "the SSH user is missing");
 	if (*end != '\0' || port == 0 || port > 65535)
-		report(j, DIAG_ERROR, i, "port",
+		report(j, i, "port",
 		       "invalid port: expected a number from 1 to 65535");
 	check_roles(j, i);
 }
@@ -156,7 +155,7 @@ static void check_unique(const struct validator *j, struct entry *all, int what)
 		/* A value that defaults to the address was already reported. */
 		if (what > 0 && yaml_get(n->at, key) == NULL)
 			continue;
-		report(j, DIAG_ERROR, all[i].node, key,
+		report(j, all[i].node, key,
 		       "%.60s is already used by nodes[%zu]",
 		       all[i].text, all[i - 1].node);
 	}

@@ -398,9 +398,8 @@ int unmanaged_preflight(struct unmanaged *u, struct err *e)
 
 /* ---- hosts ---- */
 
-int unmanaged_can_start(struct fleet_host *h, void *arg, struct err *e)
+int unmanaged_can_start(struct fleet_host *h, struct err *e)
 {
-	(void)arg;
 	if (kubeadm_host_call(h, "startable", NULL, NULL, NULL, e) == 0)
 		return 0;
 	if (e->kind == ERR_REFUSED)

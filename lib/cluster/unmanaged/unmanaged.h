@@ -50,10 +50,8 @@ int unmanaged_refresh(struct unmanaged *u, struct err *e) MUST_USE;
 /* Also check that the components can start again, that no API server is
  * missing, and that the lost members are down. */
 int unmanaged_preflight(struct unmanaged *u, struct err *e) MUST_USE;
-/* Run the checks of rebuild/node_start.h on a host, as a step of fleet_each().
- * `arg` is unused. */
-int unmanaged_can_start(struct fleet_host *h, void *arg,
-                        struct err *e) MUST_USE;
+/* Run the checks of rebuild/node_start.h on a host. */
+int unmanaged_can_start(struct fleet_host *h, struct err *e) MUST_USE;
 /* Fail if a member that was omitted since the last call accepts connections. */
 int unmanaged_probe_lost(struct unmanaged *u, struct err *e) MUST_USE;
 /* Return 1 and set `out` if an etcd host can connect to one of `urls`, a list

@@ -16,7 +16,6 @@ enum {
 	HTTPD_IDLE_S = 10,
 	HTTPD_MEMORY = 16384,           /* request buffer per connection */
 	HTTPD_ADDRESS_MAX = 63,
-	HTTPD_ROUTES_MAX = 16,
 };
 
 struct httpd_response {
