@@ -16,8 +16,7 @@ struct bucket_search {
 
 static bool has_key(const struct page_item *it, const char *key)
 {
-	return it != NULL &&
-	       page_key_cmp(it->key, it->key_len, key, strlen(key)) == 0;
+	return it != NULL && page_item_is(it, key);
 }
 
 /* diagnosis_files.c reports the damage. */

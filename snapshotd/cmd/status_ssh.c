@@ -29,7 +29,8 @@ static int ask(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct report *r = arg;
 
-	return unmanaged_daemon_status(h, &r->answers[h->number], e);
+	return unmanaged_daemon_ask(h, "status", "--json",
+	                            &r->answers[h->number], e);
 }
 
 static bool is_from_daemon(const struct json *status)

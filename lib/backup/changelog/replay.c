@@ -564,15 +564,12 @@ static int update_meta(const struct replay_state *j, struct mem_bucket *meta,
 	unsigned char at[REVISION_BYTES];
 	size_t len = revision_format(&r, at);
 
-	if (mem_bucket_put(meta, BUCKETS_COMPACTED, strlen(BUCKETS_COMPACTED),
-	                   at, len, e) < 0 ||
-	    mem_bucket_put(meta, BUCKETS_COMPACTING, strlen(BUCKETS_COMPACTING),
-	                   at, len, e) < 0)
+	if (mem_bucket_set(meta, BUCKETS_COMPACTED, at, len, e) < 0 ||
+	    mem_bucket_set(meta, BUCKETS_COMPACTING, at, len, e) < 0)
 		return -1;
-	if (mem_bucket_find(meta, BUCKETS_INDEX, strlen(BUCKETS_INDEX)) != NULL)
+	if (mem_bucket_get(meta, BUCKETS_INDEX) != NULL)
 		return 0;
-	return mem_bucket_put(meta, BUCKETS_INDEX, strlen(BUCKETS_INDEX), one,
-	                      sizeof(one), e);
+	return mem_bucket_set(meta, BUCKETS_INDEX, one, sizeof(one), e);
 }
 
 static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)

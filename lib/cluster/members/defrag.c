@@ -445,7 +445,7 @@ static int exclude_history(const struct defrag_member *m, uint64_t *bytes,
 static int check_space(const struct defrag *d, struct defrag_member *m,
                        struct err *e)
 {
-	uint64_t copy = m->is.db_in_use > 0 ? m->is.db_in_use : m->is.db_size;
+	uint64_t copy = etcd_maintenance_used_bytes(&m->is);
 	uint64_t free_bytes = 0;
 	char needed[UNITS_TEXT];
 	const int known = d->free_space(d->arg, m, &free_bytes, e);

@@ -21,11 +21,7 @@ static void write_kind(struct buf *out, const char *version, const char *kind,
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", version);
 	jsonout_str(&o, "kind", kind);
-	for (const struct yaml_node *n = map == NULL ? NULL : map->first;
-	     n != NULL; n = n->next)
-		if (n->key != NULL && strcmp(n->key, "apiVersion") != 0 &&
-		    strcmp(n->key, "kind") != 0)
-			yaml_json_put(&o, n->key, n);
+	yaml_json_put_fields(&o, map);
 	jsonout_end(&o);
 }
 

@@ -131,12 +131,6 @@ int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
 	return agent_bad_response(h, e);
 }
 
-int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
-                            struct err *e)
-{
-	return unmanaged_daemon_ask(h, "status", "--json", out, e);
-}
-
 int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
                          const char *option, struct json **out, struct err *e)
 {

@@ -24,11 +24,8 @@ int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
                            const struct reporter *events,
                            struct unmanaged_daemon_etcd *out,
                            struct err *e) MUST_USE;
-/* Get the output of `lifeboat status --json` on the host, whether or not it has
- * a healthy daemon.  Free *out with json_free(). */
-int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
-                            struct err *e) MUST_USE;
-/* The same for another command that prints JSON. */
+/* Get the JSON output of `lifeboat COMMAND OPTION` on the host, whether or not
+ * it has a healthy daemon.  Free *out with json_free(). */
 int unmanaged_daemon_ask(struct fleet_host *h, const char *command,
                          const char *option, struct json **out,
                          struct err *e) MUST_USE;

@@ -9,6 +9,8 @@
 #define HAVE_FAST 1
 #endif
 
+#include "util/base/bytes.h"
+
 /* The polynomial is bit-reflected, like the checksum: bit 31 represents x^0,
  * and division by x is a left shift. */
 static const uint32_t table[256] = {
@@ -108,14 +110,6 @@ static uint32_t shift_portable(uint32_t crc, uint64_t len)
 }
 
 #if defined(HAVE_FAST)
-static inline unsigned long long word(const unsigned char *p)
-{
-	unsigned long long w;
-
-	(void)memcpy(&w, p, sizeof(w));
-	return w;
-}
-
 /* x^(8 * 2^k - 33): like `zeros`, but compensating for the factor x^33 that
  * results from the carry-less product of two reflected words and its reduction
  * by the crc32 instruction (Gopal et al., "Fast CRC Computation Using
@@ -210,9 +204,9 @@ FAST static inline uint32_t update_lanes(uint32_t crc, const unsigned char *p,
 	unsigned long long a = crc, b = 0, c = 0;
 
 	for (size_t i = 0; i < lane; i += 8) {
-		a = step64(a, word(p + i));
-		b = step64(b, word(p + lane + i));
-		c = step64(c, word(p + 2 * lane + i));
+		a = step64(a, bytes_le64(p + i));
+		b = step64(b, bytes_le64(p + lane + i));
+		c = step64(c, bytes_le64(p + 2 * lane + i));
 	}
 	b ^= fold((uint32_t)a, lane_log2);
 	return (uint32_t)c ^ fold((uint32_t)b, lane_log2);
@@ -230,7 +224,7 @@ FAST static uint32_t update_fast(uint32_t crc, const unsigned char *p,
 		}
 	a = crc;
 	for (; len >= 8; p += 8, len -= 8)
-		a = step64(a, word(p));
+		a = step64(a, bytes_le64(p));
 	for (; len > 0; p++, len--)
 		a = step8((uint32_t)a, *p);
 	return (uint32_t)a;
