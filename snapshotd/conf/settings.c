@@ -367,14 +367,13 @@ int settings_schedule(const struct settings *s, struct schedule *out,
 	int64_t every_s = s->interval_hours != 0
 	                  ? (int64_t)s->interval_hours * 3600
 	                  : s->interval_ms / 1000;
-	char node[256];
 
 	*out = (struct schedule)SCHEDULE_INIT;
 	out->retries = (int)s->retries;
 	if (s->cron != NULL ? schedule_cron(out, s->cron, s->timezone, e) < 0
 	                    : schedule_every(out, every_s, e) < 0)
 		return -1;
-	schedule_spread(out, settings_node(s, node), s->jitter_ms / 1000);
+	schedule_spread(out, SETTINGS_NODE(s), s->jitter_ms / 1000);
 	return 0;
 }
 

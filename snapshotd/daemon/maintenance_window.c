@@ -22,8 +22,6 @@ static int64_t next_window(const struct maintenance_window *w, int64_t now)
 int maintenance_window_init(struct maintenance_window *w,
                             const struct settings *s, struct err *e)
 {
-	char node[256];
-
 	*w = (struct maintenance_window){ .schedule = SCHEDULE_INIT };
 	if (strcmp(s->full_compare_at, "off") == 0)
 		return 0;
@@ -33,7 +31,7 @@ int maintenance_window_init(struct maintenance_window *w,
 	               e) < 0 &&
 	    cron_parse(&w->schedule.cron, s->full_compare_at, NULL, e) < 0)
 		return -1;
-	schedule_spread(&w->schedule, settings_node(s, node), SPREAD_S);
+	schedule_spread(&w->schedule, SETTINGS_NODE(s), SPREAD_S);
 	w->next = next_window(w, clock_wall_ns() / CLOCK_NS);
 	return 0;
 }

@@ -128,11 +128,8 @@ int install_verify_access(const struct settings *s,
 
 static bool is_own(const struct settings *s, const struct catalog_entry *en)
 {
-	char host[256];
-
 	return en->ours && catalog_is_snapshot(en) &&
-	       strncmp(en->node, settings_node(s, host),
-	               sizeof(en->node) - 1) == 0;
+	       strncmp(en->node, SETTINGS_NODE(s), sizeof(en->node) - 1) == 0;
 }
 
 int install_verify_begin(struct install_verify *v, struct err *e)

@@ -77,7 +77,6 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_LINE);
 	const char *url = s->ping_url;
-	char node[256];
 
 	if (url == NULL) {
 		/* Catch a URL given as the file name, because the error for a
@@ -90,7 +89,7 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 		url = text.data == NULL ? "" : text.data;
 		url += str_has_prefix(url, BOM) ? strlen(BOM) : 0;
 	}
-	return build_url(url, settings_node(s, node), ok, out, e);
+	return build_url(url, SETTINGS_NODE(s), ok, out, e);
 }
 
 /* Keep the start of the response.  It is never shown: it may quote the URL. */
@@ -175,11 +174,11 @@ int ping_send(const struct settings *s, const struct health *h, struct err *e)
 	const struct proxy proxy = find_proxy(s);
 	AUTO(file_wipe) struct buf url = BUF_INIT(BUF_MAX_LINE);
 	struct http *http = NULL;
-	char body[sizeof(h->why) + 300], node[256];
+	char body[sizeof(h->why) + 300];
 	int rc = -1;
 
 	(void)snprintf(body, sizeof(body), "%.255s: %s: %s\n",
-	               settings_node(s, node), h->ok ? "ok" : "failing",
+	               SETTINGS_NODE(s), h->ok ? "ok" : "failing",
 	               h->why);
 	if (ping_url(s, h->ok, &url, e) == 0)
 		http = proxy_new_client(&proxy, url.data, o, e);

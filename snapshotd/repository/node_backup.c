@@ -149,7 +149,6 @@ static void describe(const struct settings *s, const struct node_collect *c,
                      struct manifest *m)
 {
 	struct node_inspect_owner owner;
-	char hostname[256];
 
 	for (size_t i = 0; i < c->problems.count && i < WARNINGS_MAX; i++)
 		manifest_warn(m, "the node files are incomplete: %s",
@@ -164,7 +163,7 @@ static void describe(const struct settings *s, const struct node_collect *c,
 	note_missing(&c->missing, m);
 	node_inspect_owner(&c->files, &owner);
 	manifest_set(m, &m->files_node, owner.name[0] != '\0' ? owner.name
-	             : settings_node(s, hostname));
+	             : SETTINGS_NODE(s));
 	if (owner.address[0] != '\0')
 		manifest_set(m, &m->files_address, owner.address);
 }
@@ -204,7 +203,6 @@ int node_backup_confirm(const struct settings *s, int64_t *started_ns,
 		.root = root_of(s), .dir = s->dir,
 	};
 	const struct catalog_entry *en;
-	char hostname[256];
 
 	if (*started_ns == node_working_last_start_ns(w.root))
 		return 0;
@@ -214,7 +212,7 @@ int node_backup_confirm(const struct settings *s, int64_t *started_ns,
 		return 0;
 	if (repository_open(&repo, s, e) < 0)
 		return -1;
-	en = node_backup_newest(&repo.list, settings_node(s, hostname));
+	en = node_backup_newest(&repo.list, SETTINGS_NODE(s));
 	if (en == NULL)
 		return 0;
 	*started_ns = w.started_ns;

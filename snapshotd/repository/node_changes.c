@@ -97,11 +97,10 @@ int node_changes_are_saved(const struct settings *s,
 	AUTO(repository_close) struct repository repo = REPOSITORY_INIT;
 	AUTO(manifest_clear) struct manifest m = MANIFEST_INIT;
 	const struct catalog_entry *en;
-	char hostname[256];
 
 	if (repository_open(&repo, s, e) < 0)
 		return -1;
-	en = node_backup_newest(&repo.list, settings_node(s, hostname));
+	en = node_backup_newest(&repo.list, SETTINGS_NODE(s));
 	if (en == NULL)
 		return 0;
 	if (snapshot_parts_stored_manifest(repo.store, en->name, &m, e) < 0)

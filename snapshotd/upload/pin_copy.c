@@ -4,6 +4,7 @@
 /* The marker is the sidecar of "NAME.pin". */
 enum { MARKER_SIZE = STORE_NAME_MAX + sizeof(".pin") };
 
+#define MARKER_OF(name) marker_of(name, (char[MARKER_SIZE]){ 0 })
 static const char *marker_of(const char *name, char out[MARKER_SIZE])
 {
 	(void)snprintf(out, MARKER_SIZE, "%s.pin", name);
@@ -13,15 +14,13 @@ static const char *marker_of(const char *name, char out[MARKER_SIZE])
 static int find_marker(struct store *dest, const char *name, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
-	char marker[MARKER_SIZE];
 
-	return store_get_sidecar(dest, marker_of(name, marker), &text, e);
+	return store_get_sidecar(dest, MARKER_OF(name), &text, e);
 }
 
 int pin_copy_add(struct store *dest, const char *name, struct err *e)
 {
 	AUTO(buf_close) struct buf text = BUF_INIT(BUF_MAX_LINE);
-	char marker[MARKER_SIZE];
 	struct store_item copy;
 
 	if (store_stat(dest, name, &copy, e) < 0)
@@ -30,7 +29,7 @@ int pin_copy_add(struct store *dest, const char *name, struct err *e)
 		return 0;
 	buf_puts(&text, "{\"inherited\": true}\n");
 	if (buf_check(&text, e) < 0 ||
-	    store_set_sidecar(dest, marker_of(name, marker), &text, e) < 0)
+	    store_set_sidecar(dest, MARKER_OF(name), &text, e) < 0)
 		return -1;
 	return store_pin(dest, name, e);
 }
@@ -45,9 +44,7 @@ int pin_copy_remove(struct store *dest, const char *name, struct err *e)
 /* Look first, because the credentials may not allow deletions. */
 int pin_copy_detach(struct store *dest, const char *name, struct err *e)
 {
-	char marker[MARKER_SIZE];
-
 	if (find_marker(dest, name, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	return store_set_sidecar(dest, marker_of(name, marker), NULL, e);
+	return store_set_sidecar(dest, MARKER_OF(name), NULL, e);
 }

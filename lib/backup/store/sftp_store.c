@@ -21,6 +21,7 @@ static const struct sftp_store *of(const struct store *s)
 	return (const struct sftp_store *)s;
 }
 
+#define PATH_OF(s, name) path_of(s, name, (char[PATH_SIZE]){ 0 })
 static const char *path_of(const struct store *s, const char *name,
                            char out[PATH_SIZE])
 {
@@ -120,13 +121,12 @@ static int find_size(struct store *s, const char *name, uint64_t *out,
 static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
-	char path[PATH_SIZE];
 	AUTO(tempfile_close) struct tempfile t = TEMPFILE_INIT;
 	uint64_t size = 0;
 
 	if (find_size(s, name, &size, e) < 0 ||
 	    tempfile_open(&t, tempfile_dir(), e) < 0 ||
-	    sftp_io_read(of(s)->sftp, path_of(s, name, path), 0, size,
+	    sftp_io_read(of(s)->sftp, PATH_OF(s, name), 0, size,
 	                 write_chunk, &t, e) < 0)
 		return -1;
 	return tempfile_keep(&t, 0, out_fd, e);
@@ -151,13 +151,12 @@ static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
                  struct buf *out, struct err *e)
 {
 	struct block b = { .at = from };
-	char path[PATH_SIZE];
 
 	buf_clear(out);
 	b.data = buf_reserve(out, to - from);
 	if (b.data == NULL)
 		return err_nomem(e);
-	if (from < to && sftp_io_read(of(s)->sftp, path_of(s, name, path), from,
+	if (from < to && sftp_io_read(of(s)->sftp, PATH_OF(s, name), from,
 	                              to, copy_chunk, &b, e) < 0)
 		return -1;
 	out->len = to - from;
@@ -232,10 +231,9 @@ static int compare(const struct store *s, const char *path, const char *name,
 static int find_same(const struct store *s, const char *name, int fd,
                      struct err *e)
 {
-	char path[PATH_SIZE];
 	bool same = false;
 
-	if (compare(s, path_of(s, name, path), name, fd, &same, e) < 0)
+	if (compare(s, PATH_OF(s, name), name, fd, &same, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	return same ? 1 : err_set(e, ERR_REFUSED,
 	                          "'%s' already contains a different '%s'",
@@ -260,11 +258,9 @@ static int write_checked(const struct store *s, const char *part,
 static int write_part(const struct store *s, const char *part, const char *name,
                       int fd, struct err *e)
 {
-	char path[PATH_SIZE];
-
 	if (write_checked(s, part, name, fd, e) < 0)
 		return -1;
-	return sftp_rename(of(s)->sftp, part, path_of(s, name, path), e);
+	return sftp_rename(of(s)->sftp, part, PATH_OF(s, name), e);
 }
 
 /* Choose a random temporary name, since other nodes may upload the same
@@ -313,9 +309,7 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 static int append(struct store *s, const char *name,
                   const struct store_bytes *b, struct err *e)
 {
-	char path[PATH_SIZE];
-
-	return sftp_io_append(of(s)->sftp, path_of(s, name, path), b->at,
+	return sftp_io_append(of(s)->sftp, PATH_OF(s, name), b->at,
 	                      b->data, b->len, e);
 }
 
@@ -383,11 +377,8 @@ static int note(struct store *s, const char *name, const struct buf *text,
 static int remove_segments(struct store *s, const struct strvec *paths,
                            struct err *e)
 {
-	char path[PATH_SIZE];
-
 	for (size_t i = 0; i < paths->count; i++)
-		if (sftp_remove(of(s)->sftp, path_of(s, paths->list[i], path),
-		                e) < 0)
+		if (sftp_remove(of(s)->sftp, PATH_OF(s, paths->list[i]), e) < 0)
 			return -1;
 	return 0;
 }
