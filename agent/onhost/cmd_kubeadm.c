@@ -162,11 +162,9 @@ static void put_settings(struct jsonout *o, const struct json *all)
 	const char *pause = json_text_at(all, "sandboxImage");
 
 	jsonout_bool(o, "systemd", containerd_uses_systemd(all));
-	if (plugins[0] != '\0')
-		jsonout_str(o, "plugins", plugins);
+	jsonout_str_if_set(o, "plugins", plugins);
 	/* Not every release of containerd 2 reports its pause image. */
-	if (pause[0] != '\0')
-		jsonout_str(o, "pause", pause);
+	jsonout_str_if_set(o, "pause", pause);
 }
 
 static void put_containerd(struct jsonout *o)

@@ -124,12 +124,10 @@ static void append_file(struct jsonout *o, const struct config *c,
 	jsonout_object(o, NULL);
 	jsonout_fmt(o, "path", "%s%s", config_prefix(c), f->path);
 	jsonout_str(o, "mode", f->secret ? "0600" : "0644");
-	if (f->owner[0] != '\0')
-		jsonout_str(o, "owner", f->owner);
+	jsonout_str_if_set(o, "owner", f->owner);
 	if (from[f->kind] != NULL)
 		jsonout_str(o, "from", from[f->kind]);
-	if (f->name[0] != '\0')
-		jsonout_str(o, "name", f->name);
+	jsonout_str_if_set(o, "name", f->name);
 	if (f->kind == NODE_FILES_TEXT && !f->secret)
 		jsonout_str(o, "text", f->text.data);
 	jsonout_end(o);

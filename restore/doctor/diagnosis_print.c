@@ -186,8 +186,7 @@ static void list_findings(const struct diagnosis *d, struct jsonout *j)
 		jsonout_str(j, "member", m != NULL ? diagnosis_label(m) : NULL);
 		jsonout_str(j, "directory", m != NULL ? m->dir : NULL);
 		jsonout_str(j, "host", f->node ? f->node->address : NULL);
-		if (f->subject[0] != '\0')
-			jsonout_str(j, "subject", f->subject);
+		jsonout_str_if_set(j, "subject", f->subject);
 		jsonout_str(j, "message", f->text);
 		jsonout_str(j, "effect", effect[0] != '\0' ? effect : NULL);
 		jsonout_end(j);

@@ -113,8 +113,7 @@ static void put_ranking(struct jsonout *o, const char *key, const void *tree)
 
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", w->name[0] != '\0' ? w->name : NULL);
-		if (w->space[0] != '\0')
-			jsonout_str(o, "namespace", w->space);
+		jsonout_str_if_set(o, "namespace", w->space);
 		jsonout_u64(o, "writes", w->writes);
 		jsonout_u64(o, "bytes", w->bytes);
 		jsonout_end(o);

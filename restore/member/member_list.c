@@ -209,8 +209,7 @@ static int print_json(const struct member_list *l, struct err *e)
 			jsonout_i64(&o, "revision", s->is.revision);
 			jsonout_u64(&o, "bytes", s->is.db_size);
 		}
-		if (s->why[0] != '\0')
-			jsonout_str(&o, "error", s->why);
+		jsonout_str_if_set(&o, "error", s->why);
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);

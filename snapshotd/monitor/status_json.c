@@ -201,10 +201,8 @@ unsigned status_json_print(const struct metrics *m, struct buf *b)
 	jsonout_i64(&o, "next_run", m->next_at);
 	jsonout_u64(&o, "failures_consecutive", m->consecutive_failures);
 	jsonout_u64(&o, "failures_in_row", m->consecutive_failures);
-	if (m->space_warning[0] != '\0')
-		jsonout_str(&o, "space_warning", m->space_warning);
-	if (m->certificate.warning[0] != '\0')
-		jsonout_str(&o, "certificate_warning", m->certificate.warning);
+	jsonout_str_if_set(&o, "space_warning", m->space_warning);
+	jsonout_str_if_set(&o, "certificate_warning", m->certificate.warning);
 	if (m->database.known)
 		print_database(&m->database, &o);
 	if (m->changes.on)

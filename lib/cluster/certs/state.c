@@ -317,12 +317,9 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 
 	jsonout_object(&o, NULL);
 	jsonout_u64(&o, "schema", schema_of(s));
-	if (s->rke[0] != '\0')
-		jsonout_str(&o, "handedOver", s->rke);
-	if (s->kubernetes[0] != '\0')
-		jsonout_str(&o, "kubernetes", s->kubernetes);
-	if (s->etcd_tag[0] != '\0')
-		jsonout_str(&o, "etcdTag", s->etcd_tag);
+	jsonout_str_if_set(&o, "handedOver", s->rke);
+	jsonout_str_if_set(&o, "kubernetes", s->kubernetes);
+	jsonout_str_if_set(&o, "etcdTag", s->etcd_tag);
 	jsonout_object(&o, "certificates");
 	for (size_t i = 0; i < s->count; i++) {
 		const struct state_entry *n = s->list[i];
@@ -337,8 +334,7 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 		jsonout_str(&o, "encryption", s->encryption.data);
 	if (s->signing_key.len > 0)
 		jsonout_str(&o, "signingKey", s->signing_key.data);
-	if (s->encryption_next[0] != '\0')
-		jsonout_str(&o, "encryptionNext", s->encryption_next);
+	jsonout_str_if_set(&o, "encryptionNext", s->encryption_next);
 	if (s->hardening.loopback || s->hardening.kubelet_certs) {
 		jsonout_object(&o, "doors");
 		jsonout_bool(&o, "loopback", s->hardening.loopback);

@@ -317,8 +317,7 @@ static int describe_cluster(struct kubeconfig_in *k,
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "server", text_of(cluster, "server"));
-	if (k->server_name[0] != '\0')
-		jsonout_str(&o, "tls-server-name", k->server_name);
+	jsonout_str_if_set(&o, "tls-server-name", k->server_name);
 	if (k->insecure)
 		jsonout_bool(&o, "insecure-skip-tls-verify", true);
 	if (put_ca(&o, k, cluster, e) < 0)

@@ -52,8 +52,7 @@ static void print_list(const struct apply_set *a, const char *digest,
 	jsonout_end(&o);
 	jsonout_object(&o, "data");
 	jsonout_str(&o, "digest", digest);
-	if (a->note[0] != '\0')
-		jsonout_str(&o, "note", a->note);
+	jsonout_str_if_set(&o, "note", a->note);
 	jsonout_str(&o, "objects", objects);
 	jsonout_end(&o);
 	jsonout_end(&o);

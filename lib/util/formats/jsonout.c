@@ -113,6 +113,12 @@ void jsonout_str(struct jsonout *o, const char *key, const char *value)
 		quote(o->b, value, strlen(value));
 }
 
+void jsonout_str_if_set(struct jsonout *o, const char *key, const char *value)
+{
+	if (value != NULL && value[0] != '\0')
+		jsonout_str(o, key, value);
+}
+
 void jsonout_text(struct jsonout *o, const char *key, const void *data,
                   size_t len)
 {

@@ -33,6 +33,8 @@ void jsonout_end(struct jsonout *o);
 
 /* A string; NULL is written as null. */
 void jsonout_str(struct jsonout *o, const char *key, const char *value);
+/* The same, but write nothing if `value` is NULL or empty. */
+void jsonout_str_if_set(struct jsonout *o, const char *key, const char *value);
 /* A string of `len` bytes, which may contain NUL. */
 void jsonout_text(struct jsonout *o, const char *key, const void *data,
                   size_t len);
