@@ -130,7 +130,7 @@ static int try_keys(const struct checks *c, const struct keyspace *view,
                     const struct snapshot_parts *p, const char *name,
                     struct err *e)
 {
-	struct key_set keys;
+	AUTO(key_set_clear) struct key_set keys = { .source = "" };
 	struct key_check check = { .keys = &keys };
 	char text[KEY_CHECK_TEXT];
 	enum key_check_result result;
@@ -144,7 +144,6 @@ static int try_keys(const struct checks *c, const struct keyspace *view,
 	result = key_check_describe(&check, text);
 	if (rc == 0 && (name == NULL || result == KEY_CHECK_PASSED))
 		set_secrets(c, result, text);
-	key_set_clear(&keys);
 	return rc;
 }
 

@@ -82,21 +82,18 @@ static int add_source(const struct request *q, const char *label,
 static int try_snapshot(const struct request *q, const struct catalog_entry *en,
                         struct err *e)
 {
-	struct snapshot_parts in;
+	AUTO(snapshot_parts_clear) struct snapshot_parts in = { 0 };
 	struct err why = ERR_INIT;
 	struct snapshot_file file;
-	int rc;
 
 	backup_set_file(q->set, en->store, en->name, &file);
 	if (was_tried(q->s, file.label))
 		return 0;
 	if (snapshot_parts_read(&file, q->identity, &in, &why) < 0)
 		q->s->problem = why;
-	rc = interrupt_check(e);
-	if (rc == 0)
-		rc = add_source(q, file.label, in.parts, e);
-	snapshot_parts_clear(&in);
-	return rc;
+	if (interrupt_check(e) < 0)
+		return -1;
+	return add_source(q, file.label, in.parts, e);
 }
 
 static bool is_before(const struct catalog_entry *a,

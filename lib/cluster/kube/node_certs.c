@@ -60,7 +60,7 @@ static bool exists(const char *root, const char *path, char out[PATH_MAX])
 static int read_kubeconfig(const char *root, const char *file, struct buf *out,
                            struct err *e)
 {
-	struct kubeconfig_in k;
+	AUTO(kubeconfig_in_close) struct kubeconfig_in k = { .insecure = 0 };
 	char local[PATH_MAX];
 	int rc = kubeconfig_in_read(&k, file, NULL, e);
 
@@ -68,7 +68,6 @@ static int read_kubeconfig(const char *root, const char *file, struct buf *out,
 		rooted_path(k.cert.data.fd < 0 ? root : "", k.cert.path, local);
 		rc = pem_read_certs(local, "certificate", out, e);
 	}
-	kubeconfig_in_close(&k);
 	return rc;
 }
 

@@ -328,7 +328,7 @@ static int try_keys(struct key_trial *t, const struct node_plan_source *s,
                     struct err *e)
 {
 	const struct buf *text = node_profile_text(&s->files, s->is.encryption);
-	struct key_set keys;
+	AUTO(key_set_clear) struct key_set keys = { .source = "" };
 	struct key_check c = { .keys = &keys };
 	int rc = 0;
 
@@ -343,7 +343,6 @@ static int try_keys(struct key_trial *t, const struct node_plan_source *s,
 			rc = key_check_view(&c, &t->data.view, e);
 	}
 	t->result = key_check_describe(&c, t->text);
-	key_set_clear(&keys);
 	return rc;
 }
 

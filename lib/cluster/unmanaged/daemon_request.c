@@ -82,13 +82,11 @@ int daemon_request_set_location(struct daemon_request *r,
                                 const struct location_options *o,
                                 const char *text, struct err *e)
 {
-	struct destination p;
-	int rc = location_describe(&p, o, text, e);
+	AUTO(destination_clear) struct destination p = { .name = NULL };
 
-	if (rc >= 0)
-		rc = daemon_request_set_destination(r, &p, e);
-	destination_clear(&p);
-	return rc;
+	if (location_describe(&p, o, text, e) < 0)
+		return -1;
+	return daemon_request_set_destination(r, &p, e);
 }
 
 static int add_public_keys(struct daemon_request *r, const struct age_keys *k,
