@@ -105,7 +105,7 @@ int trust_refuse(struct err *e, const char *reason)
 int trust_check_header(const char *head, size_t len, struct err *e)
 {
 	unsigned char signer[AGE_CRYPT_KEY];
-	char text[AGE_KEY_TEXT], reason[80];
+	char reason[80];
 
 	if (age_header_signer(head, len, signer, e) < 0)
 		return e->kind != ERR_MISSING ? -1
@@ -114,7 +114,7 @@ int trust_check_header(const char *head, size_t len, struct err *e)
 		return 0;
 	/* Show only its start, because a signer must not come from a store. */
 	(void)snprintf(reason, sizeof(reason), "it is signed by an unknown "
-	               "key, %.20s...", age_signer_format(signer, text));
+	               "key, %.20s...", SHOWN_SIGNER(signer));
 	return trust_refuse(e, reason);
 }
 

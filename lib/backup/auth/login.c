@@ -1,7 +1,6 @@
 /* login.c - keep the credentials of an object store valid. */
 #include "backup/auth/login.h"
 
-#include "backup/auth/ini.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"

@@ -84,15 +84,12 @@ static void record_recipients(struct take_run *t)
 
 static int read_signer(struct take_run *t, struct err *e)
 {
-	char text[AGE_KEY_TEXT];
-
 	if (t->o->signing_key_file == NULL || t->to.count == 0)
 		return 0;
 	if (age_signer_read(&t->signer, t->o->signing_key_file, e) < 0)
 		return -1;
 	t->to.signer = &t->signer;
-	manifest_set(t->m, &t->m->signer,
-	             age_signer_format(t->signer.public, text));
+	manifest_set(t->m, &t->m->signer, SHOWN_SIGNER(t->signer.public));
 	return 0;
 }
 

@@ -156,13 +156,12 @@ static int print_signature(const struct age_signer *signer, struct buf *out,
                            struct err *e)
 {
 	unsigned char message[MESSAGE], signature[AGE_CRYPT_SIGNATURE];
-	char name[AGE_KEY_TEXT];
 
 	if (put_message(out->data, out->len, message, e) < 0 ||
 	    age_crypt_sign(signer->secret, message, MESSAGE, signature, e) < 0)
 		return -1;
 	print_note(&(struct age_note){
-		SIGNATURE, age_signer_format(signer->public, name), signature,
+		SIGNATURE, SHOWN_SIGNER(signer->public), signature,
 		sizeof(signature),
 	}, out);
 	return 0;

@@ -138,12 +138,10 @@ int age_signer_add_named(struct age_keys *k, const char *identity,
 
 void age_signer_print_all(const struct age_keys *k, struct buf *out)
 {
-	char text[AGE_KEY_TEXT];
-
 	buf_puts(out, "");
 	for (size_t i = 0; i < k->count; i++)
 		buf_printf(out, "%s%s", i > 0 ? "," : "",
-		           age_signer_format(k->list[i], text));
+		           SHOWN_SIGNER(k->list[i]));
 }
 
 int age_signer_record(const char *path, const struct age_keys *k, struct err *e)
