@@ -162,8 +162,7 @@ int kubelet_why(struct err *e)
 	if (kubelet_runs())
 		return 0;
 	kubelet_log(&output);
-	(void)printf(KUBEADM_NO_KUBELET "%s",
-	             output.data == NULL ? "" : output.data);
+	(void)printf(KUBEADM_NO_KUBELET "%s", buf_text(&output));
 	return 0;
 }
 

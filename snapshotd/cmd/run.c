@@ -202,7 +202,7 @@ static void log_start(struct daemon *d)
 	log_say(LOG_INFO_LINE, "started", LOG_TEXT("version", LIFEBOAT_VERSION),
 	        LOG_TEXT("dir", d->settings->dir),
 	        LOG_TEXT("endpoints", d->settings->etcd.endpoints),
-	        LOG_TEXT("schedule", when.data == NULL ? "" : when.data),
+	        LOG_TEXT("schedule", buf_text(&when)),
 	        LOG_TEXT("listen", d->httpd == NULL ? "off"
 	                  : httpd_address(d->httpd)));
 	if (notify_ready(&d->notify, "started", &e) < 0)

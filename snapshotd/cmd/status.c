@@ -264,7 +264,7 @@ static int run(const struct status_flags *f, struct err *e)
 		return status_destination_run(f, e);
 	if (status_daemon_fetch(&f->settings, f->json, &text, &healthy,
 	                        &why) == 0) {
-		(void)printf("%s", text.data == NULL ? "" : text.data);
+		(void)printf("%s", buf_text(&text));
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
 	}
 	if (!f->json)

@@ -348,7 +348,7 @@ static void print_text(const struct batch *b, const char *name,
 		print_report(&text, name, r);
 	else
 		print_brief(&text, name, r);
-	(void)printf("%s", text.data == NULL ? "" : text.data);
+	(void)printf("%s", buf_text(&text));
 }
 
 static void check_one(struct batch *b, const char *name, const struct target *t)

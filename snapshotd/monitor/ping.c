@@ -86,7 +86,7 @@ int ping_url(const struct settings *s, bool ok, struct buf *out, struct err *e)
 			               "name a file; set 'ping_url' to a URL");
 		if (file_read_secret(s->ping_url_file, &text, e) < 0)
 			return -1;
-		url = text.data == NULL ? "" : text.data;
+		url = buf_text(&text);
 		url += str_has_prefix(url, BOM) ? strlen(BOM) : 0;
 	}
 	return build_url(url, SETTINGS_NODE(s), ok, out, e);

@@ -33,7 +33,7 @@ void s3_sign_query(const struct strvec *query, struct buf *out)
 
 		url_escape(&one, value, "");
 		strvec_add(&all, "%.*s%s", (int)(value - query->list[i]),
-		           query->list[i], one.data == NULL ? "" : one.data);
+		           query->list[i], buf_text(&one));
 		all.failed |= one.failed;
 	}
 	ARRAY_SORT(all.list, all.count, compare);

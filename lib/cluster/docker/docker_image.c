@@ -10,7 +10,7 @@
 static int check_stream(const struct docker *d, const struct buf *text,
                         enum err_kind kind, struct err *e)
 {
-	const char *at = text->data == NULL ? "" : text->data;
+	const char *at = buf_text(text);
 	struct err ignored = ERR_INIT;
 
 	while (*at != '\0') {

@@ -17,7 +17,7 @@ static void print_literal(struct jsonout *o, const char *key, const char *text)
 	for (; *text != '\0'; text++)
 		buf_append(&escaped, *text == '$' ? "$$" : text,
 		           *text == '$' ? 2 : 1);
-	jsonout_str(o, key, escaped.data == NULL ? "" : escaped.data);
+	jsonout_str(o, key, buf_text(&escaped));
 	o->b->failed |= escaped.failed;
 }
 

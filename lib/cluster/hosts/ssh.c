@@ -120,7 +120,7 @@ int ssh_poll(struct ssh *s, struct err *e)
 		return s->ready;
 	}
 	proc_output(&s->proc, &output);
-	text = output.data == NULL ? "" : output.data;
+	text = buf_text(&output);
 	s->turned_away = !s->ready && ssh_errors_is_throttled(text);
 	s->unreachable = !s->ready && ssh_errors_is_unreachable(text);
 	(void)ssh_errors(text, s->user, s->address, e);

@@ -181,8 +181,7 @@ static int explain_exit(struct ssh_exec *x, struct err *e)
 	if (WIFEXITED(x->proc.status))
 		status = WEXITSTATUS(x->proc.status);
 	proc_output(&x->proc, &errors);
-	(void)sudo_errors(errors.data != NULL ? errors.data : "", status,
-	                  x->h->node->user, e);
+	(void)sudo_errors(buf_text(&errors), status, x->h->node->user, e);
 	return err_wrap(e, "%s", x->h->node->address);
 }
 

@@ -39,8 +39,7 @@ struct tunnel_http_cache {
 
 static int keep(struct memfile *m, const struct buf *text, struct err *e)
 {
-	return memfile_open(m, text->data == NULL ? "" : text->data, text->len,
-	                    e);
+	return memfile_open(m, buf_text(text), text->len, e);
 }
 
 static int open_credentials(struct tunnel_http_creds *c, const struct state *s,
@@ -143,7 +142,7 @@ static int status_error(const char *name, const struct tunnel_http_call *c,
                         const struct buf *response, struct err *e)
 {
 	enum err_kind kind = ERR_REMOTE;
-	const char *text = response->data == NULL ? "" : response->data;
+	const char *text = buf_text(response);
 	struct err ignored = ERR_INIT;
 	AUTO_JSON struct json *j = NULL;
 	const char *why = NULL;

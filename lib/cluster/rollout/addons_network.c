@@ -30,8 +30,7 @@ static int fetch_manifest(const struct session *session,
 {
 	if (addons_load_take(session, m->from, out, e) < 0)
 		return err_wrap(e, "cannot read the %s manifest", m->network);
-	if (digest_of_hex(out->data == NULL ? "" : out->data, out->len, sha256,
-	                  e) < 0)
+	if (digest_of_hex(buf_text(out), out->len, sha256, e) < 0)
 		return -1;
 	if (m->sha256[0] == '\0' || strcasecmp(m->sha256, sha256) == 0)
 		return 0;

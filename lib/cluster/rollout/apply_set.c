@@ -211,7 +211,7 @@ static int save_list(const struct apply_set *a, const char *digest,
 	for (size_t i = 0; a->failed > 0 && i < a->last.count; i++)
 		if (!kube_manifests_has(&a->text.objects, a->last.list[i]))
 			buf_printf(&all, "%s\n", a->last.list[i]);
-	print_list(a, digest, all.data == NULL ? "" : all.data, &body);
+	print_list(a, digest, buf_text(&all), &body);
 	if (buf_check(&all, e) < 0 || buf_check(&body, e) < 0)
 		return -1;
 	STR_COPY(kept.name, a->name);

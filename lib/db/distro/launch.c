@@ -9,11 +9,6 @@
 
 enum { NAME_MAX_LEN = 200 };
 
-static const char *text_of(const struct buf *b)
-{
-	return b->data == NULL ? "" : b->data;
-}
-
 /* ---- words ---- */
 
 /* Read one word into `word`, and return the text after it.  A quote ends with
@@ -90,7 +85,7 @@ void launch_add_command(struct launch *l, const char *text)
 			text = expand(l, text + 1, &line);
 	}
 	l->too_long |= line.failed;
-	split(text_of(&line), &l->args);
+	split(buf_text(&line), &l->args);
 }
 
 /* ---- lines ---- */
@@ -204,7 +199,7 @@ void launch_add_env_file(struct launch *l, const char *text)
 		if (read_name(text, name) != NULL) {
 			text = read_env_value(strchr(text, '=') + 1, &value);
 			l->too_long |= value.failed;
-			strvec_set(&l->env, name, "%s", text_of(&value));
+			strvec_set(&l->env, name, "%s", buf_text(&value));
 		}
 		text += strcspn(text, "\n");
 	}
@@ -255,7 +250,7 @@ void launch_add_unit(struct launch *l, const char *text, const char *name,
 	char key[NAME_MAX_LEN + 1];
 
 	while (next_line(&text, &line)) {
-		const char *raw = read_name(text_of(&line), key);
+		const char *raw = read_name(buf_text(&line), key);
 
 		l->too_long |= line.failed;
 		if (raw == NULL)
@@ -263,11 +258,11 @@ void launch_add_unit(struct launch *l, const char *text, const char *name,
 		expand_specifiers(raw, name, host, &value);
 		l->too_long |= value.failed;
 		if (strcmp(key, "Environment") == 0)
-			add_environment(l, text_of(&value));
+			add_environment(l, buf_text(&value));
 		else if (strcmp(key, "EnvironmentFile") == 0)
-			add_to_list(&l->env_files, text_of(&value));
+			add_to_list(&l->env_files, buf_text(&value));
 		else if (strcmp(key, "ExecStart") == 0)
-			add_to_list(&l->commands, text_of(&value));
+			add_to_list(&l->commands, buf_text(&value));
 	}
 }
 

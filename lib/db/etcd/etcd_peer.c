@@ -96,7 +96,7 @@ int etcd_peer_hash(struct etcd_peer *p, int64_t revision,
 		return err_wrap(e, "the response of %s", p->url);
 	if (status == 200)
 		return 0;
-	text = reply.data == NULL ? "" : reply.data;
+	text = buf_text(&reply);
 	p->fault = etcd_errors_of(text);
 	return err_set(e, ERR_REMOTE, "%s returned HTTP status %d: %.*s",
 	               p->url, status, (int)strcspn(text, "\r\n"), text);

@@ -300,7 +300,7 @@ static int put_value(struct printer *j, const char *key,
 		return 0;
 	case PROTO_SCHEMA_BYTES:
 		base64_encode(&text, in.data, in.len, false);
-		jsonout_str(j->o, key, text.data == NULL ? "" : text.data);
+		jsonout_str(j->o, key, buf_text(&text));
 		if (text.failed)
 			j->o->b->failed = true;
 		buf_close(&text);

@@ -114,7 +114,7 @@ static int sha1_id(const struct buf *b, uint64_t *out, struct err *e)
 	unsigned char md[DIGEST_SHA1_LEN];
 
 	if (buf_check(b, e) < 0 ||
-	    digest_sha1_of(b->data == NULL ? "" : b->data, b->len, md, e) < 0)
+	    digest_sha1_of(buf_text(b), b->len, md, e) < 0)
 		return -1;
 	*out = bytes_be64(md);
 	return 0;

@@ -223,7 +223,7 @@ static int read_file(struct age_keys *k, const char *path, struct err *e)
 	size_t before = k->count;
 	unsigned number = 0;
 	int rc = age_identity_read(path, &text, e);
-	const char *line = text.data == NULL ? "" : text.data;
+	const char *line = buf_text(&text);
 
 	while (rc == 0 && *line != '\0') {
 		size_t n = strcspn(line, "\n"), len = n;

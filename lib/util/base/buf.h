@@ -34,6 +34,11 @@ int buf_collect(void *b, const void *data, size_t len, struct err *e) MUST_USE;
 void *buf_reserve(struct buf *b, size_t len);
 /* Return -1 if an append has failed since the last clear, otherwise 0. */
 int buf_check(const struct buf *b, struct err *e) MUST_USE;
+/* Return the contents, or "" before the first append. */
+static inline const char *buf_text(const struct buf *b)
+{
+	return b->data == NULL ? "" : b->data;
+}
 /* Empty the buffer, but keep its memory. */
 void buf_clear(struct buf *b);
 /* Free the memory; the buffer may be used again. */

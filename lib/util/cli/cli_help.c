@@ -136,7 +136,7 @@ static void print_option(const struct cli_opt *o, struct buf *b)
 	describe_rest(o, &text);
 	if (o->dflt != NULL)
 		buf_printf(&text, " (default %s)", o->dflt);
-	wrap(b, text.data == NULL ? "" : text.data, INDENT, INDENT);
+	wrap(b, buf_text(&text), INDENT, INDENT);
 }
 
 bool cli_help_exit(int code, struct buf *b)
@@ -245,7 +245,7 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 	buf_printf(b, "usage: %s %s [OPTION...]%s%s\n\n", p->name, c->name,
 	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);
-	wrap(b, about.data == NULL ? "" : about.data, 0, 0);
+	wrap(b, buf_text(&about), 0, 0);
 	buf_puts(b, "\noptions:\n");
 	cli_help_options(p, c, opts);
 	print_topic(opts, CLI_OWN, NULL, b);

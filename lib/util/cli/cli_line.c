@@ -337,7 +337,7 @@ static int missing_command(const struct cli *cli, struct err *e)
 			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
 			           cli_subcommand(c, cli->group));
 	return err_set(e, ERR_USAGE, "'%s' needs a subcommand: %s", cli->group,
-	               names.data != NULL ? names.data : "");
+	               buf_text(&names));
 }
 
 static int foreign_option(const struct cli *cli, const char *name,

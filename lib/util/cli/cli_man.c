@@ -97,7 +97,7 @@ static void commands(const struct cli_program *p, struct buf *b)
 		markup(b, ".SS %s%s%s\n", c->name, CLI_HELP_ARGS(c));
 		buf_clear(&about);
 		cli_help_about(c, &about);
-		free_text(about.data == NULL ? "" : about.data, b);
+		free_text(buf_text(&about), b);
 		example(c->example, b);
 	}
 }

@@ -66,8 +66,7 @@ static int read_phase(struct dir_swap *s, struct err *e)
 	if (file_read(path, &text, e) < 0)
 		return -1;
 	for (enum dir_swap_phase i = 0; i < DIR_SWAP_PHASES; i++)
-		if (strcmp(text.data == NULL ? "" : text.data,
-		           phase_names[i]) == 0)
+		if (strcmp(buf_text(&text), phase_names[i]) == 0)
 			s->phase = i;
 	if (s->phase == DIR_SWAP_PHASES)
 		return err_set(e, ERR_CORRUPT,

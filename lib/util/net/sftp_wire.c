@@ -137,8 +137,7 @@ static int fail(struct sftp_wire *w, struct err *e)
 	while (!proc_exited(&w->proc) && wait_more(&end))
 		continue;
 	proc_output(&w->proc, &output);
-	(void)ssh_errors(output.data == NULL ? "" : output.data, w->user,
-	                 w->host, e);
+	(void)ssh_errors(buf_text(&output), w->user, w->host, e);
 	return -1;
 }
 

@@ -51,7 +51,7 @@ static void end(void *arg, const char *name)
 
 	if (r->stopped || --r->depth == 0)
 		return;
-	r->on_end(r->arg, r->path, r->text.data == NULL ? "" : r->text.data);
+	r->on_end(r->arg, r->path, buf_text(&r->text));
 	buf_clear(&r->text);
 	r->len -= n;
 	if (r->len > 0)
