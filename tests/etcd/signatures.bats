@@ -70,7 +70,8 @@ forge() { # OPTION...
 		forge $how
 		file=$(basename theirs/*.tar.zst*)
 		run -4 owner nas/latest -i key
-		[[ $output == *"'$file': it is "*"--accept-unsigned"*"--revision"* ]]
+		[[ $output == *"'$file': it is "*"--accept-unsigned"*"last signed state, use --revision"* ]]
+		[ "$(grep -c 'new signing key' <<<"$output")" = "$(grep -c pem <<<"$how")" ]
 		[ "$(owner nas/latest -i key --revision "${output##* }")" = ours ]
 		run -4 owner "nas/$file" -i key
 		run -4 owner "nas/${file%%.*}" -i bare.key --signer "$signer"

@@ -7,6 +7,8 @@
 #include "util/base/escape.h"
 #include "util/files/file.h"
 
+#define OTHER_KEY "it is signed by an unknown key"
+
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
 	char *chosen, *identity, *signers, *signing_key_file, *dir;
@@ -94,12 +96,13 @@ int trust_refuse(struct err *e, const char *reason)
 	(void)err_set(e, ERR_REFUSED, "%s", reason);
 	e->cause = ERR_CAUSE_DAMAGED;
 	e->sys = TRUST_UNSIGNED;
-	(void)err_hint(e, "if the cluster has a new signing key, put its "
-	               "signer in the profile and the age key file, or give "
-	               "--signer");
+	if (strstr(reason, OTHER_KEY) != NULL)
+		(void)err_hint(e, "if the cluster has a new signing key, put "
+		               "its signer in the profile and the age key "
+		               "file, or give --signer");
 	return err_hint(e, "anyone with write access to its location could "
-	                "have made it; only if you know who did, pass "
-	                "--accept-unsigned");
+	                "have made it; only if you know that this cluster did, "
+	                "pass --accept-unsigned");
 }
 
 int trust_check_header(const char *head, size_t len, struct err *e)
@@ -113,8 +116,8 @@ int trust_check_header(const char *head, size_t len, struct err *e)
 	if (age_key_has(&policy.known, signer))
 		return 0;
 	/* Show only its start, because a signer must not come from a store. */
-	(void)snprintf(reason, sizeof(reason), "it is signed by an unknown "
-	               "key, %.20s...", SHOWN_SIGNER(signer));
+	(void)snprintf(reason, sizeof(reason), OTHER_KEY ", %.20s...",
+	               SHOWN_SIGNER(signer));
 	return trust_refuse(e, reason);
 }
 

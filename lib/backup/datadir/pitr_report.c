@@ -1,5 +1,6 @@
 /* pitr_report.c - tell the operator what a recovery chose, or why it failed. */
 
+#include "backup/archive/trust.h"
 #include "backup/catalog/lineage.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
@@ -299,8 +300,10 @@ int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 	/* ERR_MISSING would mean that there are no backups. */
 	(void)err_from(e, e->kind == ERR_MISSING ? ERR_REFUSED : e->kind, e,
 	               "cannot recover the newest state%s", after);
-	(void)err_fallback(e, "to accept an earlier state, use --revision %"
-	                   PRIu64 "%s%s%s", p->point.revision,
+	(void)err_fallback(e, "to %s state, use --revision %" PRIu64 "%s%s%s",
+	                   p->incomplete.sys == TRUST_UNSIGNED
+	                   ? "recover the last signed" : "accept an earlier",
+	                   p->point.revision,
 	                   several ? " --timeline " : "",
 	                   several ? timeline_format(p->timeline->id, id) : "",
 	                   j->m->at != NULL ? " instead of --at" : "");
