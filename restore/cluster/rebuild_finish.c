@@ -152,7 +152,7 @@ static int update_nodes(const struct rebuild *b, struct err *e)
 	if (expected.count > s->c.count && recovery_has_target(b->r)) {
 		reporter_warn(&s->events, "nodes", "run 'systemctl restart "
 		              "kubelet' on the workers that --workers did not "
-		              "name, because they have seen a later state");
+		              "name, because they may have seen a later state");
 		recovery_nodes_warn_of_pods(b->r);
 	}
 	if (rc < 0)

@@ -48,7 +48,7 @@ static int explain_no_etcd(struct err *e)
 		               "'lifeboat doctor /var/lib/etcd' there as root");
 	} else {
 		(void)err_hint(e, "run it as root on an etcd or control plane "
-		               "node");
+		               "node, or name those nodes with --ssh");
 		(void)err_hint(e, "if all control plane nodes of a kubeadm "
 		               "cluster are lost, run '" DIAGNOSIS_REBUILD
 		               "'; see rebuild.md in the manual");

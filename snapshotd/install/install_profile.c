@@ -218,6 +218,9 @@ static int report(const char *name, const char *ca_hash, bool json,
 	else
 		install_report(json, "saved the profile %s; select it with "
 		               "--profile %s", p.path, name);
+	if (p.destinations.count == 0)
+		install_report(json, "the profile has no destination, so it "
+		               "finds backups only on the hosts");
 	if (p.kubeconfig == NULL && ca_hash[0] != '\0')
 		install_report(json, "neither $KUBECONFIG nor ~/.kube/config "
 		               "has this cluster; add 'kubeconfig: FILE' to "

@@ -200,7 +200,8 @@ void offsite_warnings(const struct metrics_destination *d, int64_t now,
 		strvec_add(out, "%s", v->other_cluster);
 	if (v->foreign.unexpected > 0)
 		strvec_add(out, "%s; if a node wrote it, repeat the "
-		           "installation with all nodes in --ssh",
+		           "installation with all nodes in --ssh; otherwise "
+		           "replace the destination's credentials",
 		           unsigned_files_describe(&v->foreign, text));
 	if (damaged > 0)
 		strvec_add(out, "damaged snapshots: %zu; 'lifeboat snapshot "

@@ -44,7 +44,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "signer", CLI_LIST_FIELD(backup_flags, signers),
 	  .arg = "KEY,...", .topic = CLI_KEYS,
 	  .help = "use only backups that one of these public keys has signed "
-	  "(default: those in the --identity files and in snapshotd.yml)" },
+	  "(default: those in the --identity files and in snapshotd.yml); "
+	  "files on the etcd hosts need no signature" },
 	{ .name = "accept-unsigned", CLI_FIELD(backup_flags, accept_unsigned),
 	  .topic = CLI_KEYS,
 	  .help = "also use backups that no known signer has signed; anyone "
