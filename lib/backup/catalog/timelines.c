@@ -120,6 +120,17 @@ static bool resumes(const struct timelines_item *earlier,
 	                            (later->last - earlier->last);
 }
 
+/* Was etcd empty on a node after that node had logged changes?  If the earlier
+ * snapshots are of a new etcd too, nothing else shows the loss. */
+static bool has_lost(const struct timelines_item *log,
+                     const struct timelines_item *snapshot)
+{
+	return snapshot->origin == TIMELINE_RESET &&
+	       snapshot->last < log->last &&
+	       snapshot->from_ms > log->until_ms &&
+	       strcmp(snapshot->node, log->node) == 0;
+}
+
 static bool conflict(const struct timelines *t, const struct timelines_item *a,
                      const struct timelines_item *b, bool may_resume)
 {
@@ -130,7 +141,7 @@ static bool conflict(const struct timelines *t, const struct timelines_item *a,
 	if (timeline_is_set(a->id) && timeline_is_same(a->id, b->id))
 		return false;
 	if (a->is_log != b->is_log)
-		return false;
+		return a->is_log ? has_lost(a, b) : has_lost(b, a);
 	if (!a->is_log)
 		return snapshots_conflict(t, a, b);
 	/* A node logs each revision of a timeline only once, so its change logs

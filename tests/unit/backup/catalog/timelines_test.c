@@ -194,6 +194,25 @@ static void data_loss_is_found_in_files_without_an_origin(void **state)
 	assert_non_null(strstr(ERR_TEXT(&e), "'good'"));
 }
 
+/* The only earlier snapshot is of the new etcd, and has another series. */
+static void a_second_empty_etcd_is_another_timeline(void **state)
+{
+	static const struct file files[] = {
+		{ "new", "a", { 7, 1 }, 1, 15, 0, 3, 0 },
+		{ "log", "a", { 7, 1 }, 61, 0, 0, 2, 1 },
+		{ "emptied", "a", { 8, 2 }, 1, 8, 0, 1, 0 },
+	};
+
+	(void)state;
+	add(files, COUNT(files));
+	all.items[2].origin = TIMELINE_RESET;
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
+	assert_ptr_equal(timeline_of("new"), timeline_of("log"));
+	assert_ptr_not_equal(timeline_of("new"), timeline_of("emptied"));
+	assert_null(select_by(NULL, 0));
+	assert_non_null(strstr(ERR_TEXT(&e), "is revision 61"));
+}
+
 static void a_timeline_without_a_snapshot_is_not_skipped(void **state)
 {
 	static const struct file files[] = {
@@ -439,6 +458,7 @@ int main(void)
 		cmocka_unit_test(one_slow_clock_does_not_reorder_timelines),
 		cmocka_unit_test(raft_index_separates_a_new_node),
 		cmocka_unit_test(data_loss_is_found_in_files_without_an_origin),
+		cmocka_unit_test(a_second_empty_etcd_is_another_timeline),
 		cmocka_unit_test(a_timeline_without_a_snapshot_is_not_skipped),
 		cmocka_unit_test(nodes_that_disagree_are_refused),
 		cmocka_unit_test(a_node_can_return_to_a_timeline),
