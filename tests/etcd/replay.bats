@@ -105,6 +105,27 @@ stored() { # REVISION: does the change log reach it yet?
 	done
 }
 
+@test "users come from the last snapshot before the revision, with a warning" {
+	serve "$(etcd_versions | tail -n 1)"
+	snap_to live
+	etcd_ctl_at live put before 1
+	save --name first
+	etcd_ctl_at live user add root:secret
+	etcd_ctl_at live user grant-role root root
+	etcd_ctl_at live auth enable
+	(umask 077; echo secret >"$BATS_TEST_TMPDIR/password")
+	save --name second --user root --password-file "$BATS_TEST_TMPDIR/password"
+	etcd_ctl_at live --user root:secret put /after 2
+	until_true "$restore" get "$folder/latest" /after -o raw
+
+	# Both snapshots have the same revision, and only the second has users.
+	run -0 "$restore" data-dir "$folder/latest" --data-dir "$BATS_TEST_TMPDIR/new"
+	[[ $output == *"users, roles and passwords are those of"* ]]
+	run -0 "$restore" data-dir "$folder/first.tar.zst" --revision 3 \
+		--data-dir "$BATS_TEST_TMPDIR/old"
+	[[ $output != *passwords* ]]
+}
+
 keys_gone() { [ "$(etcd_ctl_at back get short)" = "" ]; }
 
 @test "replayed leases expire after their original TTL" {

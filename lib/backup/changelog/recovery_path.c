@@ -12,7 +12,7 @@
 static bool is_better_base(const struct recovery_points *m,
                            const struct changelog_index_chain *c,
                            const struct catalog_entry *a,
-                           const struct catalog_entry *b)
+                           const struct catalog_entry *b, uint64_t target)
 {
 	bool trusted = recovery_points_is_trusted(m, a->timeline, c);
 
@@ -20,9 +20,12 @@ static bool is_better_base(const struct recovery_points *m,
 		return trusted;
 	if (a->verdict != b->verdict)
 		return a->verdict == VERDICT_VERIFIED;
-	/* Of two copies, the later one is in the nearer store. */
-	return a->revision > b->revision ||
-	       (a->revision == b->revision && strcmp(a->name, b->name) == 0);
+	if (a->revision != b->revision)
+		return a->revision > b->revision;
+	/* Of two copies, the later one is in the nearer store.  A change to
+	 * etcd's users or roles raises only the Raft index. */
+	return strcmp(a->name, b->name) == 0 ||
+	       (a->revision < target && a->raft_index > b->raft_index);
 }
 
 static const struct catalog_entry *find_base(
@@ -36,7 +39,7 @@ static const struct catalog_entry *find_base(
 
 		if (recovery_points_is_base(m, en, c) &&
 		    en->revision <= revision &&
-		    (best == NULL || is_better_base(m, c, en, best)))
+		    (best == NULL || is_better_base(m, c, en, best, revision)))
 			best = en;
 	}
 	return best;

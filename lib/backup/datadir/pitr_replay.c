@@ -4,6 +4,7 @@
 #include "backup/changelog/replay.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/pitr_run.h"
+#include "db/mvcc/buckets.h"
 
 int pitr_replay_load(struct pitr_run *j, struct err *e)
 {
@@ -82,9 +83,13 @@ static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
 static int write_database(struct pitr_run *j, const struct replay_options *o,
                           struct err *e)
 {
+	AUTO(mem_bucket_close) struct mem_bucket auth = MEM_BUCKET_INIT;
 	struct tempfile t = TEMPFILE_INIT;
 	int rc = 0;
 
+	if (buckets_copy(o->base, "auth", &auth, e) < 0)
+		return -1;
+	j->has_auth = buckets_has_auth(&auth);
 	if (j->m->into == NULL)
 		rc = tempfile_open(&t, tempfile_dir(), e);
 	else if ((t.fd = fcntl(*j->m->into, F_DUPFD_CLOEXEC, 0)) < 0)

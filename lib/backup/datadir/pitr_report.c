@@ -118,6 +118,10 @@ static void warn_uncertain(const struct pitr_run *j)
 		j->notice("hint: list them with 'lifeboat log', then select "
 		          "one with --revision");
 	}
+	if (j->has_auth && j->path.count > 0)
+		j->notice("warning: etcd's users, roles and passwords are "
+		          "those of the snapshot, because the change log does "
+		          "not record them");
 	if (j->unknown_leases > 0)
 		notice_send(j->notice, "warning: the TTL of %zu lease%s was "
 		            "not recorded, and is set to %d s",

@@ -21,6 +21,7 @@ struct pitr_run {
 	uint64_t from;                  /* its revision */
 	size_t later;                   /* the next file to search for leases */
 	size_t unknown_leases;
+	bool has_auth;                  /* in a database that was written */
 	int fd;                         /* the result of a replay, or -1 */
 };
 

@@ -40,6 +40,13 @@ static void apply_compaction(uint64_t *revision, const struct mem_bucket *meta,
 		*revision = rev.main;
 }
 
+bool buckets_has_auth(const struct mem_bucket *auth)
+{
+	const struct mem_bucket_item *on = mem_bucket_get(auth, "authEnabled");
+
+	return on != NULL && on->value_len == 1 && on->value[0] != 0;
+}
+
 uint64_t buckets_compacted(const struct mem_bucket *meta)
 {
 	uint64_t revision = 0;

@@ -16,6 +16,8 @@ int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,
                  struct err *e) MUST_USE;
 /* Return the revision of the last compaction, finished or not, or 0 if none. */
 uint64_t buckets_compacted(const struct mem_bucket *meta);
+/* Does the bucket `auth` say that clients must log in? */
+bool buckets_has_auth(const struct mem_bucket *auth);
 /* Get the current revision: that of the last entry in the `key` bucket, or the
  * compaction revision in `meta` if that is higher. */
 int buckets_revision(struct tree *t, const struct mem_bucket *meta,

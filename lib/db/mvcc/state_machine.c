@@ -2,6 +2,7 @@
  * themselves. */
 #include "db/mvcc/state_machine.h"
 
+#include "db/mvcc/buckets.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "db/mvcc/state_machine_txn.h"
@@ -107,11 +108,10 @@ static bool is_permitted(const struct state_machine *m,
                          const struct protobuf_field *header)
 {
 	const struct protobuf_field name = field_of(header, HEADER_USER);
-	const struct mem_bucket_item *on, *at, *user;
+	const struct mem_bucket_item *at, *user;
 
-	on = mem_bucket_get(m->auth, "authEnabled");
 	at = mem_bucket_get(m->auth, "authRevision");
-	if (on == NULL || on->value_len != 1 || on->value[0] == 0)
+	if (!buckets_has_auth(m->auth))
 		return true;
 	user = mem_bucket_find(m->users, name.data, name.len);
 	return user != NULL && has_root_role(user) && at != NULL &&
