@@ -26,11 +26,13 @@
 
 struct daemon_check_flags {
 	struct settings settings;
-	bool json;
+	bool json, require_etcd;
 };
 
 static const struct cli_opt opts[] = {
 	{ CLI_GROUP(settings, daemon_check_flags, settings) },
+	{ .name = "require-etcd", CLI_FIELD(daemon_check_flags, require_etcd),
+	  .help = "fail if no etcd endpoint responds, instead of warning" },
 	{ CLI_JSON(daemon_check_flags) },
 	{ .name = NULL },
 };
@@ -374,7 +376,7 @@ static void warn_about_config(const struct settings *s, struct strvec *out)
 
 /* Request the status of each member. etcd may be down temporarily, so an
  * unreachable member is only a warning. */
-static int probe_etcd(struct check *c, struct err *e)
+static int probe_etcd(struct check *c, bool is_required, struct err *e)
 {
 	struct etcd_maintenance_status_result status[ETCD_CLIENT_ENDPOINTS_MAX];
 	AUTO_ETCD_CLIENT struct etcd_client *client = settings_connect(c->s, e);
@@ -394,6 +396,8 @@ static int probe_etcd(struct check *c, struct err *e)
 		if (status[i].status.db_size > c->db_bytes)
 			c->db_bytes = status[i].status.db_size;
 	}
+	if (is_required && c->cluster_id == 0 && status[0].rc < 0)
+		return err_copy(e, &status[0].err);
 	reserve_warn(c->s, c->db_bytes, c->warnings);
 	return 0;
 }
@@ -537,7 +541,7 @@ static int report(const struct daemon_check_flags *f, struct err *e)
 	warn_about_dir(s, &warnings);
 	warn_about_config(s, &warnings);
 	destinations_warn(s, s->dests.list, s->dests.count, &warnings);
-	if (probe_etcd(&c, e) < 0 ||
+	if (probe_etcd(&c, f->require_etcd, e) < 0 ||
 	    check_destinations(&c, e) < 0 || strvec_check(&warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);

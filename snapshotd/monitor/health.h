@@ -16,7 +16,7 @@
 struct health {
 	bool ok;
 	int64_t age_s;          /* of the last verified snapshot; -1: none */
-	char why[400];
+	char why[600];
 	const struct metrics_destination *about;        /* of `why`, or NULL */
 };
 

@@ -58,7 +58,7 @@ struct metrics_destination {
 	 * that are still missing or damaged. */
 	uint64_t repaired, unrepaired;
 	int64_t repaired_at;
-	char data_loss[400];    /* as in struct metrics, but found here */
+	char data_loss[600];    /* as in struct metrics, but found here */
 	struct metrics_shipped changes;
 };
 
@@ -136,7 +136,7 @@ struct metrics {
 	uint64_t consecutive_failures;
 	char last_error[240];   /* of the last attempt, if it failed */
 	char refused[240];      /* a permanent error; "": none */
-	char data_loss[400];    /* etcd has restarted empty; "": it has not */
+	char data_loss[600];    /* etcd has restarted empty; "": it has not */
 	uint64_t steps[METRICS_STEPS + 1];      /* durations, not cumulative */
 	double duration_sum_s, duration_last_s;
 	uint64_t hashkv_mismatches;

@@ -245,6 +245,10 @@ at '0 2 * * *' in Europe/Berlin" ]
 	run --separate-stderr "${check[@]}" "${to[@]}"
 	[ "$status" -eq 0 ]
 	[ -z "$stderr" ]
+	strict=("${snapshotd%-*}" daemon check --require-etcd -c "$BATS_TEST_TMPDIR/c.yml")
+	"${strict[@]}" "${to[@]}"
+	run -1 "${strict[@]}"
+	[[ $output == *"http://127.0.0.1:1: cannot connect"* ]]
 	chmod 777 "$folder"
 	run --separate-stderr "${check[@]}" "${to[@]}"
 	[ "$status" -eq 0 ]

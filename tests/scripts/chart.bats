@@ -95,6 +95,7 @@ refuses() { # MESSAGE OPTION...
 	refuses mode -f values.yaml --set mode=null
 	refuses 'has no metrics' -f values.yaml --set mode=CronJob,monitoring.alerts=true
 	refuses 'remove config.dir' --set config.dir=/backups
+	refuses 'values under cronJob' --set mode=CronJob,config.endpoints=http://e:1,config.interval=1h
 	refuses 'set config.ping_url_file' --set config.ping_url=https://example.com/a
 }
 
@@ -134,7 +135,7 @@ refuses() { # MESSAGE OPTION...
 @test "the tests check every destination, and fail without one" {
 	local commands='.spec.containers[].command[1:] | join(" ")'
 
-	[ "$(query Pod "$commands")" = "daemon check
+	[ "$(query Pod "$commands")" = "daemon check --require-etcd
 status
 status --destination=s3://backups/prod
 status --destination=nas" ]

@@ -65,9 +65,12 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- define "lifeboat.validate" -}}
 {{- $config := .Values.config -}}
 {{- $host := include "lifeboat.host" . | fromYaml -}}
-{{- $fixed := list "dir" "listen" "node" -}}
-{{- if eq .Values.mode "CronJob" }}{{ $fixed = concat $fixed (list "cron" "timezone" "interval") }}{{ end -}}
-{{- range $fixed -}}
+{{- range list "cron" "timezone" "interval" -}}
+  {{- if and (eq $.Values.mode "CronJob") (hasKey $config .) -}}
+    {{- fail (printf "remove config.%s: the values under cronJob set the schedule" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- range list "dir" "listen" "node" -}}
   {{- if hasKey $config . }}{{ fail (printf "remove config.%s: the chart derives it from other values" .) }}{{ end -}}
 {{- end -}}
 {{- if $config.ping_url -}}

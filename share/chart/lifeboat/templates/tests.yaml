@@ -1,7 +1,7 @@
 {{- /* A destination may have backups from before this release, so its pods are
        tested too.  The tests run where those pods do, with the same files. */ -}}
 {{- $name := include "lifeboat.name" . -}}
-{{- $tests := list (list "daemon" "check") -}}
+{{- $tests := list (list "daemon" "check" "--require-etcd") -}}
 {{- if eq .Values.mode "CronJob" -}}
   {{- $tests = list (list "daemon" "run" "--once") -}}
 {{- else if eq .Values.mode "Deployment" -}}
