@@ -172,11 +172,13 @@ upgrade() {
 	long "another cluster"
 	reinstall "${masters[@]}"
 	rebuild=(restore rebuild --ssh "$ssh_hosts" "${bucket[@]}" "${identity[@]}")
-	# The snapshots of past months have no node files.
+	# The snapshots of past months have no node files, and no signatures.
 	old=$(lifeboat snapshot list "${bucket[@]}" --json | jq -r 'min_by(.revision).file')
-	says 6 --newest-files "${rebuild[@]}" "$old"
+	says 4 --accept-unsigned "${rebuild[@]}" "$old"
+	says 6 --newest-files "${rebuild[@]}" "$old" --accept-unsigned
 	# That timeline ended with the upgrade that did not start.
-	says 4 'the control plane has 1.34' "${rebuild[@]}" "$old" --newest-files
+	says 4 'the control plane has 1.34' "${rebuild[@]}" "$old" --newest-files \
+		--accept-unsigned
 	expect 0 "${rebuild[@]}" before-upgrade
 	prints v1.33.4 version
 	works
