@@ -101,7 +101,8 @@ setup() {
 	lifeboat restore data-dir first --data-dir "$D/copy/data" --name copy \
 		--initial-cluster copy=http://127.0.0.1:2380 --safe-revision now \
 		--initial-advertise-peer-urls http://127.0.0.1:2380
-	etcd_restart copy
+	etcd_relaunch copy
+	etcd_wait copy
 	mkdir spare
 	lifeboat snapshot save stray --dir spare --node spare --endpoints "$(etcd_url copy)"
 	revision=$(etcd_ctl_at copy put a b -w fields | sed -n 's/"Revision" : //p')
