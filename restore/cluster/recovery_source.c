@@ -194,6 +194,7 @@ static bool tries_another(const struct recovery *r, const struct err *why)
 int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)
 {
 	target.skips_download = true;
+	target.is_for_etcd = true;
 	target.out_archive = &r->archive;
 	recovery_source_close(r);
 	for (;;) {

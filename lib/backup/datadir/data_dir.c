@@ -388,6 +388,7 @@ static int build(struct builder *j, struct err *e)
 	j->in.identity = o->identity;
 	j->in.target = o->target;
 	j->in.target.out_highest = &j->bump.recorded;
+	j->in.target.is_for_etcd = true;
 	j->in.target.into = o->compact ? NULL : &j->to.db;
 	j->in.notice = o->notice;
 	j->in.checks_status_hash = o->status_hash != 0;

@@ -17,6 +17,7 @@ struct pitr {
 	bool looks_back;                /* the caller can read older revisions
 	                                 * from the snapshot itself */
 	bool hides_revision;            /* no notice names the result */
+	bool is_for_etcd;               /* the result will serve clients */
 	/* If set, a replay adds no digest, and this receives a compressed copy
 	 * of its result (pitr_archive.c), which the caller closes. */
 	int *out_archive;

@@ -118,7 +118,7 @@ static void warn_uncertain(const struct pitr_run *j)
 		j->notice("hint: list them with 'lifeboat log', then select "
 		          "one with --revision");
 	}
-	if (j->has_auth && j->path.count > 0)
+	if (j->m->is_for_etcd && j->has_auth && j->path.count > 0)
 		j->notice("warning: etcd's users, roles and passwords are "
 		          "those of the snapshot, because the change log does "
 		          "not record them");

@@ -146,6 +146,7 @@ static int run(struct exporter *x, struct err *e)
 	x->in.identity = o->identity;
 	x->in.target = o->target;
 	x->in.target.out_highest = &x->bump.recorded;
+	x->in.target.is_for_etcd = true;
 	x->in.target.into = o->compact ? NULL : &x->file.fd;
 	x->in.notice = o->notice;
 	if (revision_bump_parse(&x->bump, o->bump_revision, o->safe_revision, 1,
