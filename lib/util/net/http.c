@@ -26,6 +26,7 @@ struct http {
 	const char *ca_bundle;  /* used if `id` has no CA; may be NULL */
 	char *ca_file;          /* for `shares_ca`; may be NULL */
 	struct buf proxy;       /* libcurl's form of the URL; may be empty */
+	char proxy_name[HTTP_ERRORS_ORIGIN_MAX];        /* for messages */
 	bool prefers_direct, uses_proxy;
 	struct curl_slist *connect_to;
 	bool stale;             /* a call timed out: see reset_stale_pool() */
@@ -103,6 +104,9 @@ static int keep_route(struct http *h, const struct http_options *o,
 	h->proxy = (struct buf)BUF_INIT(BUF_MAX_LINE);
 	h->prefers_direct = o->proxy != NULL && o->prefers_direct;
 	h->uses_proxy = o->proxy != NULL && !o->prefers_direct;
+	if (o->proxy != NULL)
+		http_errors_origin(o->proxy, NULL, h->proxy_name,
+		                   sizeof(h->proxy_name));
 	/* With "socks5", libcurl would resolve host names itself. */
 	if (o->proxy != NULL && str_has_prefix(o->proxy, "socks5:"))
 		buf_printf(&h->proxy, "socks5h%s", strchr(o->proxy, ':'));
@@ -173,12 +177,9 @@ static void origin(const struct transfer *t, char *out, size_t size)
 		(void)snprintf(out, size, "%s", id->name);
 	else
 		http_errors_origin(t->call->url, id->unix_socket, out, size);
-	if (!t->http->uses_proxy)
-		return;
-	(void)snprintf(out + strlen(out), size - strlen(out),
-	               " through proxy ");
-	http_errors_origin(t->http->proxy.data, NULL, out + strlen(out),
-	                   size - strlen(out));
+	if (t->http->uses_proxy)
+		(void)snprintf(out + strlen(out), size - strlen(out),
+		               " through proxy %s", t->http->proxy_name);
 }
 
 static enum http_errors_what classify(CURLcode code, bool unsent)
