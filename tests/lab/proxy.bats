@@ -12,12 +12,17 @@ setup_file() {
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
-# Only Lifeboat gets the variable, because kubectl would use it for the API.
-lifeboat() { "$lab" run env HTTPS_PROXY="$(<proxy.url)" "$root/build/lifeboat" "$@"; }
+# Only Lifeboat gets the variable, because kubectl would use it for the API.  Call
+# this in a test, because setup() defines the same function.
+use_proxy() {
+	# shellcheck disable=SC2317  # the helpers call it
+	lifeboat() { "$lab" run env HTTPS_PROXY="$(<proxy.url)" "$root/build/lifeboat" "$@"; }
+}
 
 @test "the daemons and a drill reach the bucket through the proxy" {
 	long "another cluster"
-	run -1 "$lab" run "$root/build/lifeboat" snapshot list "${bucket[@]}"
+	run -1 lifeboat snapshot list "${bucket[@]}"
+	use_proxy
 	on m1 '! getent hosts bucket.test'
 	deploy shop
 	runs shop
@@ -29,6 +34,7 @@ lifeboat() { "$lab" run env HTTPS_PROXY="$(<proxy.url)" "$root/build/lifeboat" "
 
 @test "a rebuild passes the proxy on to the new daemons" {
 	long "a rebuild"
+	use_proxy
 	reinstall m1 m2 m3
 	mv snapshotd.yml hidden.yml
 	run eval "$(printed_rebuild_command)"
