@@ -79,7 +79,8 @@ def requests_on(site, timeline):
     points = [point for point in site.recovery_points() if point[0].timeline is timeline]
     if not points:
         return
-    select = '--timeline', points[-1][0].name
+    last = points[-1][0]
+    select = '--timeline', last.name
     reached = {revision for _, revision in points}
     yield Request(select, timeline.states[timeline.stored], timeline.stored in reached)
 
@@ -95,8 +96,13 @@ def requests_on(site, timeline):
         this, following = ({file.node for file, _ in points if file.time == t and not file.misdated}
                            for t in (time, time + INTERVAL_H * HOUR))
         if witnesses := this & following:
-            yield Request((*select, '--at', time + INTERVAL_H * HOUR // 2), state,
-                          len(witnesses) > 1 and revision not in timeline.erased)
+            at = '--at', time + INTERVAL_H * HOUR // 2
+            has_route = len(witnesses) > 1 and revision not in timeline.erased
+            yield Request((*select, *at), state, has_route and not last.misdated)
+            # Soon after a restore, a wrong clock looks like a second restore.
+            if last.misdated:
+                dated = [file for file, _ in points if not file.misdated][-1]
+                yield Request(('--timeline', dated.name, *at), state, has_route)
 
 
 def looks_foreign(site, timeline):
@@ -131,12 +137,25 @@ def succeeds_if_a_route_exists(request, result):
         raise Failure(f'{" ".join(result.args)}: refused despite intact files\n{result.stderr}')
 
 
+def last_signed_state(result):
+    """Return the options that a refusal recommends, or None."""
+    advice = re.search(r'last signed state, use (--revision \d+( --timeline \S+)?)$',
+                       result.stderr, re.M)
+    return advice and advice[1].split()
+
+
 def recover(sim, requests):
     for request in requests:
         result = sim.operator.read('ls', 'offsite:latest', '--json', *request.options,
                                    runner=run_tool)
         returns_the_data_or_refuses(sim, request, result)
-        succeeds_if_a_route_exists(request, result)
+        # A second writer's file can claim a later state of any timeline.
+        if (request.has_route and '--revision' not in request.options
+                and any(name in result.stderr for name in sim.forged)
+                and (advice := last_signed_state(result))):
+            recover(sim, [request._replace(options=advice)])
+        else:
+            succeeds_if_a_route_exists(request, result)
 
 
 def latest_is_right(sim, site):
@@ -177,7 +196,7 @@ def refusal_names_the_last_signed_revision(sim, site):
     if result.returncode == 0:
         raise Failure(f'latest has ignored files that claim a later state\n{result.stderr}')
     if request.has_route:
-        if not (advice := re.search(r'(--timeline \S+ )?--revision \d+$', result.stderr, re.M)):
+        if not (advice := re.search(r'--revision \d+( --timeline \S+)?$', result.stderr, re.M)):
             raise Failure(f'the refusal of latest names no revision\n{result.stderr}')
         recover(sim, [request._replace(options=advice[0].split())])
         sim.counts['advice followed'] += 1
