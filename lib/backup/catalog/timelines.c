@@ -67,18 +67,26 @@ static bool overtakes(const struct timelines *t,
 	return false;
 }
 
+/* A snapshot existed when it was stored, whatever its node's clock said. */
+static int64_t existed_ms(const struct timelines_item *it)
+{
+	return it->stored_ms != 0 && it->stored_ms < it->from_ms
+	       ? it->stored_ms : it->from_ms;
+}
+
 /* Return true if the later snapshot has less than half the Raft index of the
  * earlier one, which indicates a restore. This relies on dates, because a node
  * that was added after the restore has no record of the old timeline.
  *
- * A wrong clock is assumed instead in two cases: one node's dates contradict
- * its own Raft indexes, or each node has a further snapshot that is newer than
- * the other node's in both date and Raft index. */
+ * The dates do not count if they are contradicted: by the times of storage, by
+ * one node's own Raft indexes, or because each node has a further snapshot that
+ * is newer than the other node's in both date and Raft index. */
 static bool log_restarted(const struct timelines *t,
                           const struct timelines_item *earlier,
                           const struct timelines_item *later)
 {
-	if (earlier->from_ms >= later->from_ms || later->raft_index == 0 ||
+	if (earlier->from_ms >= later->from_ms ||
+	    existed_ms(earlier) > existed_ms(later) || later->raft_index == 0 ||
 	    later->raft_index >= earlier->raft_index / 2)
 		return false;
 	for (size_t i = 0; i < t->item_count; i++)

@@ -46,6 +46,7 @@ struct timelines_item {
 
 	/* Snapshots only. */
 	const char *address;            /* of the node; NULL or "": unknown */
+	int64_t stored_ms;              /* by the store's clock; 0: unknown */
 	enum timeline_origin origin;
 	struct timeline_fork fork;
 	uint32_t differs;               /* see timeline_differs_bit() */

@@ -137,6 +137,35 @@ static void a_corrected_clock_is_no_restore(void **state)
 	assert_int_equal(all.count, 2);
 }
 
+/* Group two snapshots of each node, which were stored that many hours ago. */
+static size_t count_if_stored(const int hours_ago[4])
+{
+	static const struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 400, 6, 5, 30, 0 },
+		{ "a2", "a", { 1, 1 }, 600, 220, 5, 24, 0 },
+		{ "b1", "b", { 2, 1 }, 402, 9, 5, 10, 0 },
+		{ "b2", "b", { 2, 1 }, 605, 226, 5, 4, 0 },
+	};
+
+	add(files, COUNT(files));
+	for (size_t i = 0; i < COUNT(files); i++)
+		all.items[i].stored_ms = NOW_MS - hours_ago[i] * HOUR_MS;
+	assert_int_equal(lineage_build(&all, NOW_MS, &e), 0);
+	return all.count;
+}
+
+static void the_store_tells_a_fast_clock_from_a_restore(void **state)
+{
+	(void)state;
+	assert_int_equal(count_if_stored((int[]){ 30, 24, 30, 24 }), 1);
+	/* The same backup was restored a second time, on node b. */
+	assert_int_equal(count_if_stored((int[]){ 30, 24, 10, 4 }), 2);
+	/* Node a uploaded late. */
+	assert_int_equal(count_if_stored((int[]){ 1, 1, 10, 4 }), 2);
+	/* The clock of the store is slow. */
+	assert_int_equal(count_if_stored((int[]){ 130, 124, 110, 104 }), 2);
+}
+
 static void one_slow_clock_does_not_reorder_timelines(void **state)
 {
 	static const struct file files[] = {
@@ -455,6 +484,7 @@ int main(void)
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
 		cmocka_unit_test(a_corrected_clock_is_no_restore),
+		cmocka_unit_test(the_store_tells_a_fast_clock_from_a_restore),
 		cmocka_unit_test(one_slow_clock_does_not_reorder_timelines),
 		cmocka_unit_test(raft_index_separates_a_new_node),
 		cmocka_unit_test(data_loss_is_found_in_files_without_an_origin),
