@@ -79,8 +79,7 @@ def requests_on(site, timeline):
     points = [point for point in site.recovery_points() if point[0].timeline is timeline]
     if not points:
         return
-    last = points[-1][0]
-    select = '--timeline', last.name
+    select = '--timeline', points[-1][0].name
     reached = {revision for _, revision in points}
     yield Request(select, timeline.states[timeline.stored], timeline.stored in reached)
 
@@ -96,13 +95,8 @@ def requests_on(site, timeline):
         this, following = ({file.node for file, _ in points if file.time == t and not file.misdated}
                            for t in (time, time + INTERVAL_H * HOUR))
         if witnesses := this & following:
-            at = '--at', time + INTERVAL_H * HOUR // 2
-            has_route = len(witnesses) > 1 and revision not in timeline.erased
-            yield Request((*select, *at), state, has_route and not last.misdated)
-            # Soon after a restore, a wrong clock looks like a second restore.
-            if last.misdated:
-                dated = [file for file, _ in points if not file.misdated][-1]
-                yield Request(('--timeline', dated.name, *at), state, has_route)
+            yield Request((*select, '--at', time + INTERVAL_H * HOUR // 2), state,
+                          len(witnesses) > 1 and revision not in timeline.erased)
 
 
 def looks_foreign(site, timeline):
@@ -144,6 +138,12 @@ def last_signed_state(result):
     return advice and advice[1].split()
 
 
+def is_refused_for_a_forgery(sim, result):
+    """The warnings before a refusal name forged files too."""
+    _, _, refusal = result.stderr.partition('cannot recover the newest state')
+    return any(name in refusal for name in sim.forged)
+
+
 def recover(sim, requests):
     for request in requests:
         result = sim.operator.read('ls', 'offsite:latest', '--json', *request.options,
@@ -151,7 +151,7 @@ def recover(sim, requests):
         returns_the_data_or_refuses(sim, request, result)
         # A second writer's file can claim a later state of any timeline.
         if (request.has_route and '--revision' not in request.options
-                and any(name in result.stderr for name in sim.forged)
+                and is_refused_for_a_forgery(sim, result)
                 and (advice := last_signed_state(result))):
             recover(sim, [request._replace(options=advice)])
         else:
@@ -196,9 +196,9 @@ def refusal_names_the_last_signed_revision(sim, site):
     if result.returncode == 0:
         raise Failure(f'latest has ignored files that claim a later state\n{result.stderr}')
     if request.has_route:
-        if not (advice := re.search(r'--revision \d+( --timeline \S+)?$', result.stderr, re.M)):
+        if not (advice := last_signed_state(result)):
             raise Failure(f'the refusal of latest names no revision\n{result.stderr}')
-        recover(sim, [request._replace(options=advice[0].split())])
+        recover(sim, [request._replace(options=advice)])
         sim.counts['advice followed'] += 1
 
 
