@@ -314,9 +314,9 @@ void diagnosis_peers_identify(struct diagnosis *d);
  * names instead, as of the last time that there were more members than now. */
 void diagnosis_backups_members(const struct diagnosis *d, bool former,
                                struct strvec *out);
-/* Add a finding if the daemon has seen the running member `m` restart empty. */
-void diagnosis_backups_check_loss(struct diagnosis *d,
-                                  const struct diagnosis_member *m);
+/* Add a finding if the daemon has seen one of the first `count` members restart
+ * empty. */
+void diagnosis_backups_check_loss(struct diagnosis *d, size_t count);
 
 /* Check the PEM text `pem`, and return whether a finding was added.  A CA
  * bundle is valid as long as one of its certificates is. */

@@ -107,7 +107,7 @@ static void report_loss(struct diagnosis *d, const struct timelines *t,
 /* A restore changes the cluster ID, a replacement the member ID, and a snapshot
  * from the old leader the member list.  The daemon may not have recorded that
  * yet. */
-static int check_loss(struct diagnosis *d, const struct diagnosis_member *m,
+static int check_loss(struct diagnosis *d, size_t count,
                       const struct recovery_points *all, struct err *e)
 {
 	const struct timelines_one *lost =
@@ -115,19 +115,19 @@ static int check_loss(struct diagnosis *d, const struct diagnosis_member *m,
 	AUTO(manifest_clear) struct manifest empty = MANIFEST_INIT;
 	const struct catalog_entry *en;
 
-	if (lost == NULL || lost->cluster_id != m->is.cluster_id)
+	if (lost == NULL)
 		return 0;
 	en = &all->snapshots->entries[lost->newest - all->timelines.items];
 	if (snapshot_parts_stored_manifest(en->store, en->name, &empty, e) < 0)
 		return -1;
-	if (empty.member_id == m->is.member_id &&
-	    empty.member_count >= d->voters)
-		report_loss(d, &all->timelines, lost);
+	for (size_t i = 0; i < count && empty.member_count >= d->voters; i++)
+		if (d->members[i].is.cluster_id == lost->cluster_id &&
+		    d->members[i].is.member_id == empty.member_id)
+			report_loss(d, &all->timelines, lost);
 	return 0;
 }
 
-void diagnosis_backups_check_loss(struct diagnosis *d,
-                                  const struct diagnosis_member *m)
+void diagnosis_backups_check_loss(struct diagnosis *d, size_t count)
 {
 	struct recovery_points all = RECOVERY_POINTS_INIT;
 	struct backups b = BACKUPS_INIT;
@@ -135,7 +135,7 @@ void diagnosis_backups_check_loss(struct diagnosis *d,
 
 	if (rc == 0 && b.list.count > 0 &&
 	    (recovery_points_read(&all, b.store, &b.list, &b.why) < 0 ||
-	     check_loss(d, m, &all, &b.why) < 0))
+	     check_loss(d, count, &all, &b.why) < 0))
 		rc = -1;
 	recovery_points_clear(&all);
 	close_backups(&b, rc);

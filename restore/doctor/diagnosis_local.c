@@ -449,7 +449,9 @@ int diagnosis_local(struct diagnosis *d, const struct diagnosis_flags *s,
 	}
 	if (local != NULL && d->member_count > 0 && d->members[0].dir != NULL &&
 	    diagnosis_is_serving(&d->members[0]))
-		diagnosis_backups_check_loss(d, &d->members[0]);
+		diagnosis_backups_check_loss(d, 1);
+	else if (local == NULL && count == 0 && diagnosis_has_quorum(d))
+		diagnosis_backups_check_loss(d, d->member_count);
 	if (s->skip_rescue || diagnosis_has_quorum(d) || d->split_undecided ||
 	    diagnosis_find(d, CAUSE_FILES) != NULL)
 		return 0;

@@ -544,6 +544,32 @@ not checked  the Kubernetes API and components" ]
 	doctor 0 "" ""
 }
 
+@test "an etcd on other hosts that has restarted empty is not healthy" {
+	local m n urls
+
+	start_three
+	snap_to m2
+	urls=$(etcd_urls m1 m2 m3)
+	echo "dir: $folder" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	for n in $(seq 10); do etcd_ctl_at m2 put key "$n"; done
+	lifeboat snapshot save "${to[@]}"
+	doctor 0 "" "" --endpoints "$urls"
+	for m in m1 m2 m3; do etcd_stop $m; done
+	for m in m1 m2 m3; do
+		rm -r "$(data $m)"
+		etcd_relaunch $m
+	done
+	for m in m1 m2 m3; do etcd_wait $m; done
+	lifeboat snapshot save --allow-lower-revision "${to[@]}"
+	doctor 3 restarted-empty "restore-backup accept-reset" --endpoints "$urls"
+
+	etcd_start other "$version" "$etcd_dir/other" --unsafe-no-fsync
+	doctor 0 "" "" --endpoints "$(etcd_url other)"
+	lifeboat snapshot save --accept-reset "${to[@]}"
+	doctor 0 "" "" --endpoints "$urls"
+}
+
 @test "after quorum loss, the data is saved by the printed commands" {
 	long
 	start_three
