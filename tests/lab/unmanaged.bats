@@ -85,12 +85,15 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	[[ $output == *"every host of --ssh must be reachable"* ]]
 
 	# w1 has no kubelet, so nothing runs its manifests.
-	on m1 tar -c -C /etc kubernetes | on w1 tar -x -C /etc
-	on w1 "sed -i 's/192.168.0.11/192.168.0.14/g; s/=m1/=w1/' $manifests/*"
+	imitate_m1() {
+		on m1 tar -c -C /etc --exclude kubelet.conf kubernetes | on w1 tar -x -C /etc
+		on w1 "sed -i 's/192.168.0.11/192.168.0.14/g; s/=m1/=w1/' $manifests/*"
+	}
+	imitate_m1
 	refused w1 "m1 and w1 belong to different clusters" : : "$ssh_hosts,w1"
 	refused w1 "uses an external etcd" "rm $manifests/etcd.yaml
 		sed -i 's/127.0.0.1:2379/192.168.0.11:2379/' $manifests/*" : w1
-	on m1 tar -c -C /etc kubernetes | on w1 tar -x -C /etc
+	imitate_m1
 	refused w1 "etcd.yaml.bak' defines etcd" \
 		"cp $manifests/etcd.yaml{,.bak}" "rm $manifests/*.bak" w1
 	refused w1 "sets force-new-cluster" \
