@@ -5,6 +5,9 @@
 #   discard_service.sh DIRECTORY UNIT
 set -u
 directory=$1 unit=$2
+# Outlive flock.  In a container with cgroup v1, systemd does not unload a unit
+# whose main process was not the last one to exit.
+trap 'exit 0' TERM
 
 # The run holds an exclusive lock on its lease.
 [ ! -e "$directory/lease" ] || flock --shared 9 9<"$directory/lease" || exit
