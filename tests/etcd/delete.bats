@@ -92,7 +92,7 @@ setup() {
 }
 
 @test "a stray timeline is deleted with its hidden objects, but never its original" {
-	later() { NO_FAKE_STAT=1 FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -m -f +10m lifeboat "$@"; }
+	later() { NO_FAKE_STAT=1 snap_faketime +10m lifeboat "$@"; }
 	id_of() { lifeboat snapshot list --dir "$1" --json | jq -r '.[0].timeline'; }
 	snap_need_preload
 	lifeboat snapshot save first "${to[@]}"

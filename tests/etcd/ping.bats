@@ -122,6 +122,7 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 		[ -n "${each#*|}" ] || [ -z "$stderr" ]
 	done
 	[ "$(grep -c ^/flaky "$D/pings")" -eq 2 ]
+	snap_need_preload
 	ping_to /silent/SECRET
 	run -0 faketime -f '+0 x10' "$snapshotd" save --config "$D/c.yml" \
 		--dir "$folder" "${to[@]}" --call-timeout 10m --connect-timeout 10m
