@@ -336,6 +336,22 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	[ "$(runs)" = a ]
 }
 
+@test "--resume repeats what a run has passed if it left something behind" {
+	long "many runs of scripts/check"
+	bare_tree
+	echo 'all:' >tree/Makefile
+	mkdir tree/tests/scripts
+	bats_file tree/tests/scripts/a.bats <<<"TEST \"a\" { echo a >>$PWD/runs; }"
+	bats_file tree/tests/scripts/b.bats <<<"TEST \"b\" { cp $PWD/litter \$TMPDIR; }"
+	check 1 tree/scripts/check scripts
+	touch litter
+	for _ in 1 2; do
+		check 1 tree/scripts/check --resume scripts
+		[[ $output == *"temporary files were left behind"* ]]
+	done
+	[ "$(cat runs)" = a ]
+}
+
 @test "--resume uses the results of other machines, and still reports their skips" {
 	long "many runs of scripts/check"
 	bare_tree
