@@ -156,6 +156,11 @@ reserve_is() { # TEXT [DIRECTORY]
 	no_parts "$host/snapshots"
 }
 
+# An extra snapshot waits 50 times as long as the preceding snapshot took.
+sleep_until_extra_is_allowed() {
+	sleep $(($(sed -n 's/.* snapshot name=.* ms=\([0-9]*\).*/\1/p' "$log" | tail -n 1) / 20))
+}
+
 @test "an extra snapshot displaces none, stays local, and gives way first" {
 	local extra
 
@@ -167,6 +172,7 @@ reserve_is() { # TEXT [DIRECTORY]
 	snap_run daemon --config "$D/config.yml" --creation 1d --listen 127.0.0.1:0
 	until_true logged verdict=verified
 	etcd_put_noise one big 2000
+	sleep_until_extra_is_allowed
 	until_true logged 'snapshot-needed.*slow to replay'
 	until_true saved '[false,true]'
 	extra=$("$lifeboat" snapshot list --dir "$folder" -q | tail -n 1)
@@ -200,6 +206,7 @@ reserve_is() { # TEXT [DIRECTORY]
 	"$lifeboat" defrag --skip-snapshot
 	etcd_put_noise one big 60000
 	has_extra() { "$lifeboat" snapshot list --dir "$D/other" --json | jq -e 'any(.extra)'; }
+	sleep_until_extra_is_allowed
 	until_true has_extra
 	until_true curl -sf "$(metrics_url)/healthz"
 	[ "$("$lifeboat" get latest /copied -o raw --dir "$D/other")" = value ]
