@@ -395,13 +395,19 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	touch "${names[@]:1}"
 	echo 'step 1 docs/backup.md' >tests/etcd/b.bats
 	[ "$(affects lib/a.c)" = 'unit a.bats b.bats c.bats d.bats' ]
-	[ "$(affects tests/etcd/lib.sh)" = 'unit a.bats b.bats c.bats d.bats' ]
+	[ "$(affects tests/etcd/lib.sh)" = 'a.bats b.bats c.bats d.bats' ]
+	[ "$(affects tests/scripts/mock.py)" = 'a.bats b.bats d.bats' ]
 	[ "$(affects docs/backup.md)" = 'b.bats d.bats' ]
 	[ "$(affects tests/etcd/a.bats)" = 'a.bats d.bats' ]
 	[ "$(affects tests/lab/cluster.bash)" = 'c.bats d.bats' ]
 	[ "$(affects tests/unit/a_test.c)" = 'unit d.bats' ]
 	mkdir -p share/dist
 	[ -z "$(affects share/dist/commit)" ]
+	# No test uses a file that its result does not depend on.
+	cd "$root/tests"
+	run -1 grep -rIE '(bench|oracle|tests/scripts)/|dist-test' \
+		lab aged etcd/{lib,pages}.sh ./*.bash
+	run -1 grep -rIE 'tests/[^ "]*\.(py|sh|bash)' unit fault fuzz tests.mk ../Makefile
 }
 
 @test "a failed download is retried, and then named in the summary" {
