@@ -61,7 +61,8 @@ managed() {
 
 	install -D lifeboat $bundle/usr/bin/lifeboat-snapshotd
 	mkdir -p $bundle/{,var/}tmp /stage
-	ldd lifeboat | grep -o '/[^ ]*' | xargs cp --parents -t $bundle
+	# The static executable has no libraries.
+	{ ldd lifeboat | grep -o '/[^ ]*' || true; } | xargs -r cp --parents -t $bundle
 	ln -s $bundle /var/lib/lifeboat/current
 	echo 'nodes: [{address: 192.0.2.1, user: rke, role: [controlplane, etcd, worker]}]' >cluster.yml
 	./daemon-spec ./lifeboat >/stage/spec.json
