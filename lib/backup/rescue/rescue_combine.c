@@ -113,12 +113,13 @@ static bool is_refuted(const struct rescue *r, const struct rescue_source *s)
 	return false;
 }
 
-/* Make the replay `d` the next version of `s`, unless another source shows
- * that it is wrong. */
+/* Make the replay `d` the next version of `s`, unless it is not exact, or
+ * another source shows that it is wrong. */
 static int keep_replay(struct rescue *r, const struct rescue_source *s,
                        struct rescue_data *d, struct err *e)
 {
 	struct rescue_source next = *s, *kept;
+	bool is_stale;
 
 	next.rows = d->known;
 	next.state = d->state;
@@ -129,7 +130,10 @@ static int keep_replay(struct rescue *r, const struct rescue_source *s,
 		next.uncommitted = d->state.index - r->log_committed;
 	if (s->kind == RESCUE_SNAPSHOT && d->aligned)
 		next.weight = RESCUE_CHECKED;
-	if (went_astray(r, &next) || (d->may_be_ahead && is_refuted(r, &next)))
+	if (rescue_end_check_replay(r, s, &next, &is_stale, e) < 0)
+		return -1;
+	if (is_stale || d->lost.count > 0 || d->doubt != NULL ||
+	    went_astray(r, &next) || (d->may_be_ahead && is_refuted(r, &next)))
 		return 0;
 	kept = rescue_revise(r, &next, e);
 	if (kept == NULL)
@@ -145,13 +149,9 @@ static int derive(struct rescue *r, const struct rescue_source *s,
                   struct err *e)
 {
 	AUTO(rescue_close_data) struct rescue_data d = RESCUE_DATA_INIT;
-	bool is_stale;
 
-	if (rescue_merge(&s, 1, &d, e) < 0 || rescue_replay(r, s, &d, e) < 0 ||
-	    rescue_end_check_replay(r, s, &d.state, &is_stale, e) < 0)
+	if (rescue_merge(&s, 1, &d, e) < 0 || rescue_replay(r, s, &d, e) < 0)
 		return -1;
-	if (is_stale || d.lost.count > 0 || d.doubt != NULL)
-		return 0;
 	return keep_replay(r, s, &d, e);
 }
 

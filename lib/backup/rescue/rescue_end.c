@@ -98,7 +98,7 @@ static bool has_hidden_row(const struct rescue *r,
 }
 
 int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
-                            const struct rescue_state *end, bool *out_stale,
+                            const struct rescue_source *next, bool *out_stale,
                             struct err *e)
 {
 	*out_stale = false;
@@ -106,10 +106,11 @@ int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
 		return 0;
 	for (size_t i = 0; !*out_stale && i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
+		const bool is_ahead = rescue_has_own_replay(w) &&
+		                      w->state.index == next->state.index &&
+		                      w->state.revision > next->state.revision;
 
-		*out_stale = rescue_has_own_replay(w) &&
-		             w->state.index == end->index &&
-		             w->state.revision > end->revision &&
+		*out_stale = (is_ahead || rescue_rows_refute(next, w)) &&
 		             has_hidden_row(r, w, s);
 	}
 	return *out_stale ? mark_stale(r, s, e) : 0;

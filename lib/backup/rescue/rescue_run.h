@@ -456,10 +456,9 @@ int rescue_end_check_roots(struct rescue *r, struct err *e) MUST_USE;
 /* After a merge, revise the end of `s` if r->wal may not continue it. */
 int rescue_end_check_wal(struct rescue *r, const struct rescue_source *s,
                          struct err *e) MUST_USE;
-/* Revise the end of `s` if its replay, which led to `end`, shows a stale root.
- */
+/* Revise the end of `s` if `next`, its replay, shows a stale root. */
 int rescue_end_check_replay(struct rescue *r, const struct rescue_source *s,
-                            const struct rescue_state *end, bool *out_stale,
+                            const struct rescue_source *next, bool *out_stale,
                             struct err *e) MUST_USE;
 /* Return whether `other` continues the last row of `s`, and has too many later
  * revisions for the index of `s`. */
