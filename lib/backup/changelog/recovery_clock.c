@@ -20,6 +20,7 @@ struct voter {
 	bool votes;
 	struct reading reading;
 	int lead;                       /* nodes that agree, less the others */
+	bool is_behind_by_own_clock;
 };
 
 struct vote {
@@ -163,6 +164,26 @@ static int compare(struct vote *v, const struct voter *a, const struct voter *b,
 	return rc;
 }
 
+/* If `b` was still watching when `a` stopped, that revision shows how their
+ * clocks differ.  The clock of `a` can then date the last change of `b`. */
+static int compare_stops(struct vote *v, struct voter *a, const struct voter *b,
+                         struct err *e)
+{
+	const struct recovery_clock *x = &a->clock, *y = &b->clock;
+	const int64_t margin_ms = v->at_ms - x->late.earliest_ms;
+	uint64_t before[2];
+
+	if (x->late.last == 0 || y->late.last == 0 ||
+	    y->around[0] <= x->around[0])
+		return 0;
+	if (changelog_index_around(&v->m->changes, &b->run,
+	                           y->late.earliest_ms - margin_ms, before,
+	                           e) < 0)
+		return recovery_faults_exclude_log(v->m, e);
+	a->is_behind_by_own_clock |= before[0] < x->around[0];
+	return 0;
+}
+
 static int count_votes(struct vote *v, struct voter *one, struct err *e)
 {
 	one->lead = 1;
@@ -173,6 +194,8 @@ static int count_votes(struct vote *v, struct voter *one, struct err *e)
 		if (other == one || !other->votes)
 			continue;
 		rc = compare(v, one, other, &opinion, e);
+		if (rc == 0)
+			rc = compare_stops(v, one, other, e);
 		if (rc != 0)
 			return rc;
 		one->lead += opinion;
@@ -197,10 +220,10 @@ static uint64_t deviation(const struct vote *v, const struct voter *one)
 	return sum;
 }
 
-/* Return whether most nodes had recorded a later revision by that time. */
+/* Return whether most clocks put a later revision before that time. */
 static bool is_behind(const struct vote *v, const struct voter *one)
 {
-	size_t all = 0, ahead = 0;
+	size_t all = 0, ahead = one->is_behind_by_own_clock;
 
 	for (size_t i = 0; i < v->count; i++) {
 		if (v->voters[i].lead <= 0)

@@ -353,6 +353,22 @@ static void an_outage_of_all_daemons_gives_the_last_timely_change(void **state)
 	assert_int_equal(recover_at(20), 10);
 }
 
+static void a_fast_clock_hides_no_change_of_the_last_daemon(void **state)
+{
+	record_outage("a", 0, 12);
+	record_outage("b", 5, 10);
+	assert_int_equal(recover_at(20), 12);
+	record_outage("c", 5, 10);
+	assert_int_equal(recover_at(20), 12);
+	/* By two of the clocks, revision 12 is from second 17. */
+	assert_int_equal(recover_at(16), 10);
+
+	assert_int_equal(reset(state), 0);
+	record_outage("a", 0, 10);
+	record_outage("b", -20, 25);
+	assert_int_equal(recover_at(20), 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
 int main(void)
@@ -368,6 +384,7 @@ int main(void)
 		TEST(a_node_that_had_stopped_breaks_no_tie),
 		TEST(a_clock_may_be_set_back_between_files),
 		TEST(an_outage_of_all_daemons_gives_the_last_timely_change),
+		TEST(a_fast_clock_hides_no_change_of_the_last_daemon),
 	};
 
 	return cmocka_run_group_tests(tests, setup, tempdir_remove);
