@@ -136,8 +136,8 @@ def flip_bit(db, used):
 
 
 def next_branch(db, used, turn=itertools.count()):
-    """Take them in turn, because the results depend on how often the root is hit."""
-    branches = [p for p in used if is_page(db, p, BRANCH)]
+    """Take those below the root in turn, because there are only a few."""
+    branches = [p for p in used[1:] if is_page(db, p, BRANCH)]
     zero(db, [branches[next(turn) % len(branches)]])
 
 
@@ -146,11 +146,12 @@ def one_percent(db, used):
 
 
 # Columns: members, the damage to each, and the most uncertain results that are
-# expected in 100 trials.  None: the members lose the same rows on purpose.
+# expected in 100 trials.  None: the damage is meant to leave a doubt.
 DAMAGE = {
     'one page': (1, lambda db, used: zero(db, [rng.choice(used)]), 0),
     '1% of pages': (1, one_percent, 4),
     'a branch page': (1, next_branch, 4),
+    'the root page': (1, lambda db, used: zero(db, used[:1]), None),
     'a stale page': (1, make_stale, 0),
     'truncation': (1, lambda db, used: db.__delitem__(
         slice(int(max(used) * PAGE * rng.uniform(0.5, 0.99)), None)), 93),
