@@ -3,6 +3,7 @@
 #include "db/etcd/etcd_kv.h"
 #include "db/mvcc/db_check.h"
 #include "restore/doctor/diagnosis.h"
+#include "util/base/wait.h"
 #include "util/files/tempfile.h"
 
 static int on_size(void *check, uint64_t bytes, struct err *e)
@@ -47,22 +48,26 @@ void diagnosis_probe_failed(struct diagnosis *d,
 	              "whether it accepts writes: %s", ERR_TEXT(why));
 }
 
-/* The read lasts until a quorum confirms the leader, or until the member has
- * given it up.  Only the status afterwards counts, because etcd can also refuse
- * the read for lack of permission. */
+/* Read until a quorum confirms the leader, or until the member has given it up,
+ * which can take two election timeouts.  Only the status afterwards counts,
+ * because etcd can also refuse the read for lack of permission. */
 void diagnosis_probe_leader(struct etcd_client *c,
                             struct etcd_maintenance_status *is)
 {
+	struct wait w = wait_begin(WAIT_LEADER);
 	struct etcd_maintenance_status now;
-	struct err ignored = ERR_INIT;
+	struct err why = ERR_INIT;
 	int64_t revision;
 
-	if (c == NULL || is->no_leader || is->learner ||
-	    etcd_kv_revision(c, 0, &revision, &ignored) == 0 ||
-	    etcd_maintenance_status(c, 0, &now, &ignored) < 0)
+	if (c == NULL || is->no_leader || is->learner)
 		return;
-	is->leader_id = now.leader_id;
-	is->no_leader = now.no_leader;
+	do {
+		if (etcd_kv_revision(c, 0, &revision, &why) == 0 ||
+		    etcd_maintenance_status(c, 0, &now, &why) < 0)
+			return;
+		is->leader_id = now.leader_id;
+		is->no_leader = now.no_leader;
+	} while (!is->no_leader && wait_retry(&w, &why));
 }
 
 static int on_pair(void *revision, const struct etcd_kv_pair *pair,

@@ -82,8 +82,6 @@ break_wal() { # NAME
 	sed -i s/THE-VALUE-THAT-CHANGES/the-value-that-changed/ "$(data "$1")"/member/wal/*.wal
 }
 
-lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_has_leader 1'; }
-
 @test "the diagnosis of damaged files matches what etcd does with them" {
 	local mode=sample seed=1 ports
 
@@ -572,10 +570,10 @@ not checked  the Kubernetes API and components" ]
 
 @test "after quorum loss, the data is saved by the printed commands" {
 	long
-	start_three
-	etcd_stop m2
-	etcd_stop m3
-	until_true lost_leader m1
+	# The survivor names its leader for longer than a request of ours waits.
+	start_three -- --election-timeout 7000
+	etcd_kill m2
+	etcd_kill m3
 	doctor 1 "m2:member-down m3:member-down quorum-lost" \
 		"check-members save-snapshot" --endpoints "$(etcd_url m1)"
 	eval "$last --dir snapshots"
