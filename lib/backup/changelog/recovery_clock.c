@@ -171,17 +171,16 @@ static int compare_stops(struct vote *v, struct voter *a, const struct voter *b,
 {
 	const struct recovery_clock *x = &a->clock, *y = &b->clock;
 	const int64_t margin_ms = v->at_ms - x->late.earliest_ms;
-	uint64_t before[2];
+	struct reading before;
+	int rc;
 
 	if (x->late.last == 0 || y->late.last == 0 ||
 	    y->around[0] <= x->around[0])
 		return 0;
-	if (changelog_index_around(&v->m->changes, &b->run,
-	                           y->late.earliest_ms - margin_ms, before,
-	                           e) < 0)
-		return recovery_faults_exclude_log(v->m, e);
-	a->is_behind_by_own_clock |= before[0] < x->around[0];
-	return 0;
+	rc = read_clock(v->m, &b->run, y->late.earliest_ms - margin_ms, &before,
+	                e);
+	a->is_behind_by_own_clock |= before.highest < x->around[0];
+	return rc;
 }
 
 static int count_votes(struct vote *v, struct voter *one, struct err *e)

@@ -121,10 +121,13 @@ static void record(const char *node, int fast_s, const enum fault *faults)
 #define RECORD(node, fast_s, ...) \
 	record(node, fast_s, (enum fault[FILES]){ __VA_ARGS__ })
 
-/* The daemon stops after revision `seen`, and catches up at second 100. */
-static void record_outage(const char *node, int fast_s, uint64_t seen)
+/* The daemon stops after revision `seen`, and catches up at second 100.  It may
+ * also have missed the revisions up to `missed`, and recorded them in a file of
+ * their own just before the next one. */
+static void record_outages(const char *node, int fast_s, uint64_t missed,
+                           enum fault fault, uint64_t seen)
 {
-	const struct changelog_writer_options o = {
+	struct changelog_writer_options o = {
 		.dir = open(tempdir, O_RDONLY | O_CLOEXEC), .node = node,
 		.cluster_id = cluster_id, .chain = 1,
 	};
@@ -133,7 +136,20 @@ static void record_outage(const char *node, int fast_s, uint64_t seen)
 	struct changelog_writer *w;
 
 	assert_int_equal(changelog_writer_new(&w, &o, 1, now_ms, &e), 0);
-	for (uint64_t revision = 2; revision <= seen; revision++)
+	for (uint64_t revision = 2; revision <= missed; revision++) {
+		assert_int_equal(changelog_writer_late(w, now_ms, &e), 0);
+		add_revision(w, revision, "same",
+		             start_ms + 1000 * (int64_t)missed);
+	}
+	if (missed > 1) {
+		now_ms = start_ms + 1000 * (int64_t)missed;
+		(void)changelog_writer_revision(w, &o.after_crc);
+		damage(changelog_writer_name(w), fault);
+		changelog_writer_free(w);
+		assert_int_equal(
+			changelog_writer_new(&w, &o, missed, now_ms, &e), 0);
+	}
+	for (uint64_t revision = missed + 1; revision <= seen; revision++)
 		add_revision(w, revision, "same", now_ms += 1000);
 	for (uint64_t revision = seen + 1; revision <= LAST; revision++) {
 		assert_int_equal(changelog_writer_late(w, now_ms, &e), 0);
@@ -141,6 +157,11 @@ static void record_outage(const char *node, int fast_s, uint64_t seen)
 	}
 	changelog_writer_free(w);
 	(void)close(o.dir);
+}
+
+static void record_outage(const char *node, int fast_s, uint64_t seen)
+{
+	record_outages(node, fast_s, 1, INTACT, seen);
 }
 
 /* Return the revision that was recovered, or 0. */
@@ -369,6 +390,19 @@ static void a_fast_clock_hides_no_change_of_the_last_daemon(void **state)
 	assert_int_equal(recover_at(20), 10);
 }
 
+/* Its clock would otherwise seem to have seen revision 10 just before 25. */
+static void a_gap_in_a_log_does_not_let_its_slow_clock_win(void **state)
+{
+	record_outage("a", 0, 10);
+	record_outages("b", -20, 23, INTACT, 25);
+	assert_int_equal(recover_at(20), 10);
+
+	assert_int_equal(reset(state), 0);
+	record_outage("a", 0, 10);
+	record_outages("b", -20, 23, SECTION, 25);
+	assert_int_equal(recover_at(20), 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
 int main(void)
@@ -385,6 +419,7 @@ int main(void)
 		TEST(a_clock_may_be_set_back_between_files),
 		TEST(an_outage_of_all_daemons_gives_the_last_timely_change),
 		TEST(a_fast_clock_hides_no_change_of_the_last_daemon),
+		TEST(a_gap_in_a_log_does_not_let_its_slow_clock_win),
 	};
 
 	return cmocka_run_group_tests(tests, setup, tempdir_remove);
