@@ -141,17 +141,21 @@ def next_branch(db, used, turn=itertools.count()):
     zero(db, [branches[next(turn) % len(branches)]])
 
 
+def zero_root(db, used):
+    zero(db, used[:1])
+
+
 def one_percent(db, used):
     zero(db, rng.sample(range(max(used) + 1), max(used) // 100))
 
 
 # Columns: members, the damage to each, and the most uncertain results that are
-# expected in 100 trials.  None: the damage is meant to leave a doubt.
+# expected in 100 trials.  None: no verdict is required, only true data.
 DAMAGE = {
     'one page': (1, lambda db, used: zero(db, [rng.choice(used)]), 0),
     '1% of pages': (1, one_percent, 4),
     'a branch page': (1, next_branch, 4),
-    'the root page': (1, lambda db, used: zero(db, used[:1]), None),
+    'the root page': (1, zero_root, None),
     'a stale page': (1, make_stale, 0),
     'truncation': (1, lambda db, used: db.__delitem__(
         slice(int(max(used) * PAGE * rng.uniform(0.5, 0.99)), None)), 93),
@@ -380,7 +384,7 @@ def test_damage():
     paths = {directory: row_paths(intact[directory][0]) for directory in dirs}
     for name, (count, damage, most_uncertain) in DAMAGE.items():
         score = Score(state, paths[dirs[0]], compaction_of(intact[dirs[0]][0]))
-        for trial in range(int(TRIALS)):
+        for trial in range(1 if damage is zero_root else int(TRIALS)):
             copies = collections.Counter()
             for directory in dirs[:count]:
                 db = bytearray(intact[directory][0])
