@@ -80,11 +80,15 @@ def clearly_differ(a, b):
         (a.kind == b.kind == MEMBER and a.cluster_id != b.cluster_id)
 
 
+def stored_revision(source):
+    return 0 if source.data_damage else source.data_revision
+
+
 def shown_revision(source):
     """The source shows that this revision existed, in spite of its damage."""
     if not source.wal_damage or source.wal_damage.startswith(WAL_GAP):
         return source.revision
-    return 0 if source.data_damage else source.data_revision
+    return stored_revision(source)
 
 
 def last_change(timeline, revision, key):
@@ -98,10 +102,22 @@ def last_change(timeline, revision, key):
     return None
 
 
+def is_first_flip(source, got, want):
+    """Whether one byte differs, and fewer than two earlier rows show that the WAL wrote the
+    row; the manual lists this limit."""
+    states = [source.timeline.state_at(revision) for revision in source.timeline.revisions()
+              if source.compacted <= revision <= source.revision]
+    earlier = {record.mod for state in states for record in state.values()
+               if source.log_start < record.mod < want.mod and record.value}
+    return len(earlier) < 2 and len(got.value) == len(want.value) and \
+        sum(a != b for a, b in zip(got.value, want.value)) == 1
+
+
 def find_witness(sources, timeline, revision, key, got):
     """Return a source that contradicts `got`, which is a wrong record of `key` or None."""
     want = timeline.state_at(revision).get(key)
-    change = last_change(timeline, revision, key) or got.mod
+    # A row with a damaged key can be later than the last change of the key that it now has.
+    change = max(last_change(timeline, revision, key) or 0, got.mod if got else 0)
     # A missing key could have been deleted at any time before the compaction.
     until = change if got else max(change, *(source.compacted for source in sources))
     is_same_write = got and want and got.mod == want.mod
@@ -112,7 +128,8 @@ def find_witness(sources, timeline, revision, key, got):
             continue
         # A request has no version or create_revision, and may reuse the previous value.
         if source.kind == CHANGES or not is_same_write or \
-           (got.value != want.value and any(want.value in frame for frame in source.frames)):
+           (got.value != want.value and any(want.value in frame for frame in source.frames) and
+                not is_first_flip(source, got, want)):
             return source
     return None
 
@@ -259,7 +276,10 @@ class Judge:
             return
         for source in sources:
             is_later = source.timeline.number > timeline.number and not source.is_damaged
-            if (source in own or is_later) and shown_revision(source) > revision or \
+            # A replayed request that depends on an undetectably damaged row may fail.
+            may_fail = wrong and source.kind == MEMBER and not is_later
+            shown = stored_revision(source) if may_fail else shown_revision(source)
+            if (source in own or is_later) and shown > revision or \
                is_later and any(count_conflicts(source, s) for s in own if not s.is_damaged):
                 raise Violation('newer data is ignored', f'{source.name}: {report}')
         self.check_end(sources, timeline, report)
