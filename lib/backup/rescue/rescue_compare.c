@@ -78,6 +78,10 @@ const char *rescue_compare_replayed(const struct rescue_source *a,
 {
 	const char *why = rescue_rows_compare(a, b);
 
+	/* Two replays of one WAL also differ if one start is damaged. */
+	if (a->derived && b->derived && !rescue_rows_refute(a, b) &&
+	    !rescue_rows_refute(b, a))
+		why = NULL;
 	if (why == NULL && (outruns_replay(a, b) || outruns_replay(b, a)))
 		return OTHER_POSITIONS;
 	return why;
@@ -160,11 +164,19 @@ static const struct rescue_input *find_head(const struct rescue *r,
 	return in;
 }
 
+/* Lost rows do not make the index of a database less certain. */
+static bool ends_before_database(const struct rescue_input *in)
+{
+	return committed_in(in) > in->log->last_index ||
+	       (in->log->damaged_end && in->source != NULL &&
+	        in->source->own_index > in->log->last_index);
+}
+
 /* Return whether the WAL ends before its own database, or is damaged before its
  * first write.  Its end then says nothing about the member. */
 static bool is_cut_off(const struct rescue_input *in)
 {
-	return committed_in(in) > in->log->last_index ||
+	return ends_before_database(in) ||
 	       (in->log->damaged_end &&
 	        rescue_match_first_write(in->log) == NULL);
 }
@@ -297,7 +309,7 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 	if (head == later || rescue_relation(r, head, later)->overlaps ||
 	    rescue_relation(r, head, later)->is_forced ||
 	    committed_in(later) <= head->log->last_index ||
-	    committed_in(head) > head->log->last_index ||
+	    ends_before_database(head) ||
 	    (head->log->restored_index == 0 &&
 	     (later->log == NULL || head->log->count == 0 ||
 	      !outruns_quorum(r, later))))

@@ -2,6 +2,7 @@
  *
  * The vote compares rows only.  It cannot see that a source has another Raft
  * history, or that a source which no other one overlaps is wrong. */
+#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
 
 enum { FIRST_REVISION = 2 };
@@ -91,6 +92,22 @@ static bool may_be_foreign(const struct rescue *r,
 	       (r->log_count > 0 && base->own_index > r->log->last_index);
 }
 
+/* A purged WAL has lost the record of a restore.  Without a member's database,
+ * only a row from that WAL shows that `s` is the later one. */
+static bool may_hide_restore(const struct rescue *r,
+                             const struct rescue_source *s)
+{
+	const struct row_store_list *known = &r->data.known;
+	uint64_t unused;
+
+	if (r->log->count == 0 || r->from_start || has_other_member(r, s))
+		return false;
+	for (size_t i = known->count; i-- > 0;)
+		if (rescue_align_entry(r->wal, &known->rows[i], &unused))
+			return false;
+	return true;
+}
+
 /* A restore resets the Raft index, but not the revision.  If no member could be
  * replayed, then the later revisions may be in the WAL alone. */
 static bool precedes_restore(const struct rescue *r,
@@ -111,8 +128,8 @@ static bool precedes_restore(const struct rescue *r,
 		replayed = replayed || s->derived;
 	}
 	return !replayed && !base->tally->continues_member &&
-	       r->log->may_be_restored &&
-	       r->log->last_index < base->own_index;
+	       r->log->last_index < base->own_index &&
+	       (r->log->may_be_restored || may_hide_restore(r, base));
 }
 
 static bool is_in_own_log(const struct rescue *r,
@@ -155,6 +172,24 @@ static uint64_t first_tainted(const struct rescue_data *d)
 	return 0;
 }
 
+/* A compaction leaves no row that one up to its revision supersedes.  Only the
+ * sources with an earlier compaction still have their lists of rows. */
+static bool supersedes_result(const struct rescue_data *d,
+                              const struct rescue_source *s)
+{
+	for (size_t i = row_store_position(&s->rows,
+	                                   revision_set_at(d->floor + 1));
+	     i-- > 0;) {
+		const struct record p = row_store_record(&s->rows.rows[i]);
+		const struct row_store_row *last =
+			row_store_find(&d->store, p.key, p.key_len);
+
+		if (last != NULL && last->main < s->rows.rows[i].main)
+			return true;
+	}
+	return false;
+}
+
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 {
 	const uint64_t tainted = first_tainted(&r->data);
@@ -178,6 +213,10 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 			doubt(r, s, FIRST_REVISION, "has keys that a source "
 			      "with a later compaction lacks; rescue without "
 			      "it, and compare the results");
+		if (supersedes_result(&r->data, s))
+			doubt(r, s, FIRST_REVISION, "has changes that a source "
+			      "with a later compaction lacks; rescue them "
+			      "separately, and compare the results");
 		if (may_have_other_entries(r, s))
 			doubt(r, s, FIRST_REVISION, "records no Raft term, so "
 			      "it may contradict the uncommitted WAL entries; "

@@ -28,6 +28,7 @@ struct trial {
 	/* The results of the last replay. */
 	uint64_t writes;
 	size_t matches, mismatches;
+	bool has_damaged_row;           /* which counts as neither */
 };
 
 /* ---- replaying ---- */
@@ -65,6 +66,10 @@ static void compare_rows(struct trial *t, size_t from)
 			continue;
 		if (row_store_equal(&own->rows[at], row))
 			t->matches++;
+		else if (!t->has_damaged_row && own->rows[at].len == row->len &&
+		         rescue_looks_damaged(own->rows[at].value, row->value,
+		                              row->len))
+			t->has_damaged_row = true;
 		else
 			t->mismatches++;
 	}
@@ -258,7 +263,8 @@ static bool may_be_put_back(const struct rescue_source *s,
 
 	return rescue_is_member(s) && rescue_has_index(s) && first != NULL &&
 	       s->own_index >= first->index &&
-	       (s->own_index > log->last_index || !timeline_is_seeded(at)) &&
+	       ((s->own_index > log->last_index && !log->damaged_end) ||
+	        !timeline_is_seeded(at)) &&
 	       revision_set_covers(&s->covered, revision_set_at(2),
 	                           revision_set_at(s->state.revision + 1));
 }

@@ -148,14 +148,15 @@ static bool continues(const struct rescue_data *d, size_t i)
 	const struct record r = row_store_record(row);
 	struct record previous;
 
-	if (row->tombstone || row->len == 0 || row->suspect ||
-	    (link == 0 && row->main <= d->compacted))
+	if (row->len == 0 || row->suspect ||
+	    ((link == 0 || row->tombstone) && row->main <= d->compacted))
 		return true;
 	if (link == 0 || s->list.rows[link - 1].tombstone)
 		return r.version == 1 && r.create_revision == r.mod_revision;
 	previous = row_store_record(&s->list.rows[link - 1]);
-	return r.version == previous.version + 1 &&
-	       r.create_revision == previous.create_revision;
+	return row->tombstone ||
+	       (r.version == previous.version + 1 &&
+	        r.create_revision == previous.create_revision);
 }
 
 /* A finished compaction leaves no earlier tombstone, and no superseded row. */

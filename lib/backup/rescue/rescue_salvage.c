@@ -52,7 +52,7 @@ bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 	    it->value_len > ROW_STORE_VALUE_MAX ||
 	    !revision_parse(&rev, it->key, it->key_len) ||
 	    rev.sub >= UINT32_MAX || rev.main >= INT64_MAX ||
-	    !record_parse(&r, it->value, it->value_len))
+	    !record_parse(&r, it->value, it->value_len) || r.has_unknown_field)
 		return false;
 	*out = (struct row_store_row){
 		.value = it->value, .len = it->value_len & ROW_STORE_VALUE_MAX,

@@ -37,6 +37,7 @@ static bool record_put(struct record *r, const struct protobuf_field *f)
 	case 6:
 		return put_varint(f, &r->lease);
 	default:
+		r->has_unknown_field = true;
 		return true;
 	}
 }

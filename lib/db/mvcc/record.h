@@ -11,6 +11,7 @@ struct record {                         /* mvccpb.KeyValue; points into input */
 	const unsigned char *key, *value;
 	size_t key_len, value_len;
 	int64_t create_revision, mod_revision, version, lease;
+	bool has_unknown_field;
 };
 
 struct record_lease {                   /* leasepb.Lease */

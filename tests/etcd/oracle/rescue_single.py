@@ -276,6 +276,30 @@ def wrong_version_is_reported_together_with_a_lost_end(judge, h):
         require(cause in str(result.report['losses']), f'the cause "{cause}"', result)
 
 
+def with_replaced(member, old, new):
+    if old not in member.data:
+        raise Failure(f'{member} lacks {old[:40]}')
+    return with_database(member, member.data.replace(old, new), FLIPPED_BIT)
+
+
+def deletion_of_a_key_that_did_not_exist_is_detected(judge, h):
+    member = remove_wal(rng, h.abandoned_member)
+    tombstones = (b't' + pack({1: key}) for key in (b'/app/a050', b'/app/q050'))
+    require_repair_or_loss(judge, with_replaced(member, *tombstones))
+
+
+def value_in_an_unknown_field_is_detected(judge, h):
+    fields = (pack({number: b'new value'}) for number in (5, 7))
+    require_repair_or_loss(judge, with_replaced(remove_wal(rng, h.member), *fields))
+
+
+def earlier_compaction_shows_a_stale_page(judge, h):
+    member = h.restored[0].but(old_databases=h.member.old_databases)
+    stale = with_stale_rows(member, back=b'old value', without=b'restored value')
+    result = judge.check([remove_wal(rng, source) for source in (stale, h.just_restored)])
+    require('has changes that' in str(result.report['losses']), 'a doubt', result)
+
+
 def with_zeroed_sector(member, fill):
     db, (key, value) = bytearray(member.data), find_row(member.data, fill * 1600)
     at = db.index(fill * 1600, db.index(key + value, leaf_with(member, value) * PAGE))
@@ -399,6 +423,24 @@ def rows_of_a_restored_member_confirm_its_snapshot(judge, h):
     require_data(judge, [damaged, h.snapshot], member, 'known')
 
 
+def damaged_row_does_not_hide_the_snapshot_of_a_restored_member(judge, h):
+    value = h.restored[0].state['/new/005'].value
+    member = with_replaced(h.restored[0], value, bytes([value[0] ^ 1]) + value[1:])
+    result = judge.check([member, h.snapshot])
+    require(result.code != 4 and 'was restored' in str(result.report['sources']), 'its origin',
+            result)
+
+
+def wal_that_is_cut_just_after_a_restore_is_the_same_history(judge, h):
+    later = remove_wal(rng, h.restored[0])
+    for text in b'/new/000', b'/new/001':
+        cut = cut_wal_at(h.just_restored, frame_with(h.just_restored, text), 100)
+        last_leaf = tree_pages(cut.data, LEAF)[-1]
+        for member in cut, with_zeroed(cut, [last_leaf], 'leaf page'):
+            result = judge.check([member, later])
+            require(result.state == later.state, 'the data of the later copy', result)
+
+
 def restored_member_with_another_snapshot_does_not_succeed(judge, h):
     for member in h.restored:
         for snapshot in h.older_snapshot, h.abandoned_snapshot:
@@ -434,4 +476,8 @@ SINGLE = [
     database_without_rows_counts_as_missing, rows_of_a_restored_member_confirm_its_snapshot,
     restored_member_with_another_snapshot_does_not_succeed,
     wrong_version_is_reported_together_with_a_lost_end,
+    deletion_of_a_key_that_did_not_exist_is_detected, value_in_an_unknown_field_is_detected,
+    earlier_compaction_shows_a_stale_page,
+    damaged_row_does_not_hide_the_snapshot_of_a_restored_member,
+    wal_that_is_cut_just_after_a_restore_is_the_same_history,
 ]
