@@ -173,8 +173,12 @@ finds() { # recent|older TEXT ARG...
 	for held in 'PUT .*\.changes$' 'prefix=a%2F(&|$)'; do
 		: >requests
 		rules "hold=$held"
-		[[ $held != PUT* ]] || kill -HUP "$daemon"      # finishes the log
-		until_true counts 1 HELD requests
+		if [[ $held == PUT* ]]; then
+			kill -HUP "$daemon"     # finishes the log
+			until_true counts 1 'HELD .*changes' requests
+		else
+			until_true counts 1 'HELD bucket/\? ' requests
+		fi
 		put $RANDOM
 		until_true eval "'$lifeboat' ls '$files/latest' --revision $revision &>/dev/null"
 		kill -USR1 "$daemon"
