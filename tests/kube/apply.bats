@@ -559,6 +559,6 @@ boats() { # VERSIONS
 	applying=$!
 	eventually grep -e 'retrying boats' -e '^restored' out
 	k delete crd ships.example.org
-	wait "$applying" || { cat out; false; }
+	wait "$applying" || { cat out; k get crd -o yaml; tail "$(etcd_home a-api)/log"; false; }
 	applying=''
 }
