@@ -129,7 +129,8 @@ old_snapshots() {
 
 	run -0 eval "$undo"
 	grep "discards changes .*/d-undone" <<<"$output" | grep -v /wiki
-	grep "recreates these deleted .*namespaces/wiki" <<<"$output" | grep -v /shop
+	# The list ends after eight keys, and Jobs come before Namespaces.
+	grep "recreates these deleted .*deployments/wiki/web" <<<"$output" | grep -v /shop
 	runs wiki
 	deploy forum
 	runs forum
