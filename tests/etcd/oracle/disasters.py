@@ -205,6 +205,7 @@ def replace_file(sim, is_snapshot, change):
         file = sim.rng.choice(files[-2:])
         sim.note(f'    {change.__name__}: {file.name}')
         file.tampered = True
+        sim.replaced.append(file.name)
         sim.store.write(file.name, change(second_writer.read_file(sim.store, file.name)))
 
 

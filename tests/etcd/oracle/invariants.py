@@ -70,8 +70,16 @@ def change_logs_replay(sim, site):
 # ---- recoveries that leave the choice of files to Lifeboat
 
 # `state` is the only right result, or None if the request is ambiguous.
-Request = namedtuple('Request', 'options state has_route')
+# `undated` has the states, by revision, that a recovery may return if it warns.
+Request = namedtuple('Request', 'options state has_route undated', defaults=[{}])
 REFUSALS = 3, 4, 6      # exit codes
+
+
+def states_of_round(timeline, time):
+    first = max((c.revision for c in timeline.checkpoints if c.time < time), default=0)
+    last = max(c.revision for c in timeline.checkpoints if c.time == time)
+    return {revision: state for revision, state in timeline.states.items()
+            if first <= revision <= last}
 
 
 def requests_on(site, timeline):
@@ -96,7 +104,8 @@ def requests_on(site, timeline):
                            for t in (time, time + INTERVAL_H * HOUR))
         if witnesses := this & following:
             yield Request((*select, '--at', time + INTERVAL_H * HOUR // 2), state,
-                          len(witnesses) > 1 and revision not in timeline.erased)
+                          len(witnesses) > 1 and revision not in timeline.erased,
+                          states_of_round(timeline, time) if len(witnesses) == 1 else {})
 
 
 def looks_foreign(site, timeline):
@@ -116,11 +125,20 @@ def request_latest(sim):
                        for file, revision in site.recovery_points()))
 
 
+def expected_state(request, result):
+    """Unless another clock confirms the only witness, `--at` may end with the log of a
+    node that died earlier in the round.  It must then name all revisions that it omits."""
+    late = re.search(r'may lack changes .* revisions (\d+) to (\d+) were', result.stderr)
+    if late and request.undated and int(late[2]) >= max(request.undated):
+        return request.undated.get(int(late[1]) - 1, request.state)
+    return request.state
+
+
 def returns_the_data_or_refuses(sim, request, result):
     if result.returncode in REFUSALS and not result.stdout:
         sim.counts['recoveries refused'] += 1
     elif result.returncode == 0 and request.state is not None:
-        check_data(sim, result, request.state)
+        check_data(sim, result, expected_state(request, result))
     else:
         raise Failure(f'{" ".join(result.args)}: exit code {result.returncode} '
                       f'instead of a refusal\n{result.stderr}')
@@ -141,7 +159,7 @@ def last_signed_state(result):
 def is_refused_for_a_forgery(sim, result):
     """The warnings before a refusal name forged files too."""
     _, _, refusal = result.stderr.partition('cannot recover the newest state')
-    return any(name in refusal for name in sim.forged)
+    return any(name in refusal for name in (*sim.forged, *sim.replaced))
 
 
 def recover(sim, requests):

@@ -65,6 +65,7 @@ class Simulation:
         self.dying = None               # the node that dies in the next round
         self.deleted = []               # the files that the last step deleted
         self.forged = {}                # name of a second writer's file -> its round
+        self.replaced = []              # the names of real files that it has overwritten
         self.cloned = None              # the node that this writer imitated last
         self.names = len(self.site.nodes)
         self.notes, self.counts = [], Counter()
