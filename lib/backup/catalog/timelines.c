@@ -368,7 +368,10 @@ static struct timelines_one *find_timeline(const struct timelines *t,
 		if (leader->is_log)
 			score = 2 * count_within(t, one, leader) +
 			        (one->from_ms <= leader->until_ms);
-		if (score >= best_score) {
+		/* The later one wins a tie.  IDs are surer than dates. */
+		if (best == NULL || score > best_score ||
+		    (score == best_score &&
+		     !timeline_precedes(one->id, best->id))) {
 			best = one;
 			best_score = score;
 		}

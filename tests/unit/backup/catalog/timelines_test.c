@@ -103,6 +103,23 @@ static void nodes_of_one_history_share_a_timeline(void **state)
 	assert_ptr_equal(select_by("4-00000002", 0), all.list[0]);
 }
 
+/* The Raft index of "next" would continue either of them. */
+static void a_new_directory_joins_the_later_timeline(void **state)
+{
+	(void)state;
+	for (int hours_ago = 2; hours_ago <= 4; hours_ago++) {
+		const struct file files[] = {
+			{ "new", "a", { 1, 2 }, 11, 15, 1, hours_ago, 0 },
+			{ "old", "a", { 1, 1 }, 13, 17, 12, 3, 0 },
+			{ "next", "a", { 2, 1 }, 20, 24, 4, 1, 0 },
+		};
+
+		GROUP(files);
+		assert_int_equal(all.count, 2);
+		assert_ptr_equal(timeline_of("next"), timeline_of("new"));
+	}
+}
+
 static void a_later_timeline_wins_against_the_clock(void **state)
 {
 	static const struct file files[] = {
@@ -482,6 +499,7 @@ int main(void)
 		cmocka_unit_test(one_conflict_is_found_among_many_files),
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
+		cmocka_unit_test(a_new_directory_joins_the_later_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
 		cmocka_unit_test(a_corrected_clock_is_no_restore),
 		cmocka_unit_test(the_store_tells_a_fast_clock_from_a_restore),
