@@ -231,18 +231,21 @@ matches_fixture() { # FILE WHAT...
 	save a.db
 	cp "$etcd_dir/a.db" kept.db
 	# The output overflows the pipe, so ls blocks until the truncation.
-	truncate_during_ls() { # LS'S OPTIONS...
-		"$restore" ls "$etcd_dir/a.db" "$@" 2>stderr | {
+	truncate_during_ls() { # SIZE [LS'S OPTION...]
+		"$restore" ls "$etcd_dir/a.db" "${@:2}" 2>stderr | {
 			head -c 1
-			truncate -s 0 "$etcd_dir/a.db"
+			truncate -s "$1" "$etcd_dir/a.db"
 			cat
 		} >listed || true
 		cat stderr
 		cat kept.db >"$etcd_dir/a.db"
 	}
-	truncate_during_ls --json
+	truncate_during_ls 0 --json
 	grep "was truncated while it was being read" stderr
-	truncate_during_ls
+	# The table is complete by then, but the file may still be being verified.
+	truncate_during_ls 0
+	grep -E "was (truncated|modified) while it was being read" stderr
+	truncate_during_ls +1
 	grep "was modified while it was being read" stderr
 }
 
