@@ -294,7 +294,8 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 	etcd_ctl_at m1 put a revision
 	for n in 1 2; do
 		snap_to "m$n"
-		check_every=10m start_daemon "m$n" nas
+		# A daemon checks again at once if its change log was still missing.
+		check_every=10m start_daemon "m$n" nas --pitr-window 0
 		start_host "$n" "$at"
 	done
 	until_true reports "$at" '.destinations[0].nodes | map(select(.active)) | length == 2'
