@@ -318,6 +318,30 @@ static bool is_other_restore(const struct timelines *t,
 	       timelines_has_id(t, one, f->parent);
 }
 
+/* Did the node of `leader` go on from `one` to data that it has now lost?  One
+ * emptied etcd looks like another, down to its cluster ID. */
+static bool is_later_loss(const struct timelines *t,
+                          const struct timelines_one *one,
+                          const struct timelines_item *leader)
+{
+	bool was_on = false, has_lost_more = false;
+
+	if (!leader->usable || leader->origin == TIMELINE_RESTORE)
+		return false;
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline == NULL || strcmp(it->node, leader->node) != 0)
+			continue;
+		was_on |= it->timeline == one;
+		has_lost_more |= it->from_ms > one->until_ms &&
+		                 it->from_ms < leader->from_ms &&
+		                 it->keys > 2 * leader->keys &&
+		                 !timeline_precedes(it->id, one->id);
+	}
+	return was_on && has_lost_more;
+}
+
 static bool fits(const struct timelines *t, const struct timelines_one *one,
                  const struct timelines_item *leader)
 {
@@ -325,6 +349,7 @@ static bool fits(const struct timelines *t, const struct timelines_one *one,
 
 	if (one->cluster_id != leader->cluster_id ||
 	    is_other_restore(t, one, &leader->fork) ||
+	    is_later_loss(t, one, leader) ||
 	    timelines_is_other_kubernetes(t, one, leader))
 		return false;
 	for (size_t i = 0; i < t->item_count; i++)

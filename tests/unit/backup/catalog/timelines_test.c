@@ -120,6 +120,37 @@ static void a_new_directory_joins_the_later_timeline(void **state)
 	}
 }
 
+static void a_second_loss_does_not_continue_the_first(void **state)
+{
+	static const struct file files[] = {
+		{ "old", "a", { 1, 1 }, 13, 17, 12, 5, 0 },
+		{ "empty", "a", { 1, 2 }, 1, 5, 0, 4, 0 },
+		{ "restored", "a", { 2, 1 }, 900, 9, 12, 3, 0 },
+		{ "empty again", "a", { 3, 1 }, 2, 6, 1, 2, 0 },
+	};
+
+	(void)state;
+	GROUP(files);
+	assert_int_equal(all.count, 4);
+	assert_ptr_equal(timeline_select_lost(&all),
+	                 timeline_of("empty again"));
+}
+
+/* The clock of "b" dates its last snapshot after the loss. */
+static void two_nodes_see_one_loss(void **state)
+{
+	static const struct file files[] = {
+		{ "old a", "a", { 1, 1 }, 100, 104, 12, 5, 0 },
+		{ "empty a", "a", { 1, 2 }, 1, 60, 0, 4, 0 },
+		{ "old b", "b", { 2, 1 }, 100, 104, 12, 3, 0 },
+		{ "empty b", "b", { 2, 2 }, 2, 61, 1, 2, 0 },
+	};
+
+	(void)state;
+	GROUP(files);
+	assert_ptr_equal(timeline_of("empty a"), timeline_of("empty b"));
+}
+
 static void a_later_timeline_wins_against_the_clock(void **state)
 {
 	static const struct file files[] = {
@@ -500,6 +531,8 @@ int main(void)
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_new_directory_joins_the_later_timeline),
+		cmocka_unit_test(a_second_loss_does_not_continue_the_first),
+		cmocka_unit_test(two_nodes_see_one_loss),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
 		cmocka_unit_test(a_corrected_clock_is_no_restore),
 		cmocka_unit_test(the_store_tells_a_fast_clock_from_a_restore),
