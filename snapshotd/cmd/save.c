@@ -15,6 +15,7 @@
 #include "snapshotd/repository/consistency_wait.h"
 #include "snapshotd/repository/repository.h"
 #include "snapshotd/repository/timeline_state.h"
+#include "snapshotd/upload/timeline_recall.h"
 #include "snapshotd/upload/upload.h"
 #include "util/base/colour.h"
 #include "util/base/priority.h"
@@ -308,6 +309,9 @@ static int save(struct save_flags *f, struct take_result *r, struct err *e)
 	o.accept_reset = f->accept_reset;
 	o.allow_lower_revision = f->allow_lower_revision || f->accept_reset;
 	o.new_cluster = f->new_cluster || f->accept_reset;
+	if (f->accept_reset && access(s->dir, F_OK) == 0 &&
+	    timeline_recall_run(s, o.node, e) < 0)
+		return -1;
 	progress_start(&bar, 2, "save", 0, false);
 	o.progress = progress_report;
 	o.arg = &bar;

@@ -6,14 +6,13 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/repository/node_backup.h"
 #include "snapshotd/repository/timeline_state.h"
+#include "util/base/array.h"
 
 static int add_snapshot(struct timeline_state *s,
                         const struct catalog_entry *en, struct err *e)
 {
 	const struct timeline_position p = { en->revision, en->raft_index };
 
-	if (en->timeline.number < s->id.number)
-		return 0;
 	if (en->timeline.number > s->id.number &&
 	    timeline_state_begin(s, s->position.revision, en->cluster_id, p,
 	                         e) < 0)
@@ -31,6 +30,16 @@ static int add_snapshot(struct timeline_state *s,
 	return 0;
 }
 
+/* Not by date, because the clock may have been set back. */
+static int by_history(const void *a, const void *b)
+{
+	const struct catalog_entry *x = a, *y = b;
+
+	if (x->timeline.number != y->timeline.number)
+		return x->timeline.number < y->timeline.number ? -1 : 1;
+	return (x->revision > y->revision) - (x->revision < y->revision);
+}
+
 struct recalled {
 	struct timeline_state state;
 	int64_t taken;                  /* of the node's newest copy */
@@ -44,6 +53,7 @@ static int read_destination(const struct settings *s, size_t i,
 	AUTO(catalog_clear) struct catalog list = CATALOG_INIT;
 	AUTO_STORE struct store *store = NULL;
 	const struct catalog_entry *newest;
+	uint32_t series;
 
 	if (destinations_open(&store, s, destinations_at(s, i), &settings_stop,
 	                      e) < 0 || catalog_read(&list, store, e) < 0)
@@ -53,11 +63,12 @@ static int read_destination(const struct settings *s, size_t i,
 	    !timeline_is_set(newest->timeline))
 		return 0;
 	*best = (struct recalled){ .taken = newest->taken };
+	series = newest->timeline.series;
+	ARRAY_SORT(list.entries, list.count, by_history);
 	for (size_t k = 0; k < list.count; k++) {
 		const struct catalog_entry *en = &list.entries[k];
 
-		if (catalog_is_usable(en) &&
-		    en->timeline.series == newest->timeline.series &&
+		if (catalog_is_usable(en) && en->timeline.series == series &&
 		    add_snapshot(&best->state, en, e) < 0)
 			return -1;
 	}

@@ -147,6 +147,99 @@ back_up_and_lose() {
 	"$lifeboat" get latest key11 -o raw --config job.yml --destination far
 }
 
+# Write more than the lost data had, and check the next backup.
+continues() {
+	write own 12
+	before=$(etcd_ctl_at own get key0 --print-value-only)
+	sleep 1                 # snapshots are named and dated to the second
+	run -0 once
+	[ "$("$lifeboat" get far/latest key0 -o raw)" = "$before" ]
+}
+
+# Restore the timeline $first, with a new cluster ID.
+restore_first() {
+	local peer
+
+	peer=$(grep -z -A 1 -x -- --initial-advertise-peer-urls "$(etcd_home own)/args" |
+		tail -z -n 1 | tr -d '\0')
+	etcd_stop own
+	rm -r "$(etcd_home own)/data"
+	"$lifeboat" restore data-dir far/latest --timeline "$first" --safe-revision now \
+		--data-dir "$(etcd_home own)/data" --name own --initial-cluster "own=$peer" \
+		--initial-advertise-peer-urls "$peer"
+	etcd_relaunch own
+	etcd_wait own
+}
+
+# Check that a run reports the loss, and that the hint leads to the last data.
+reports_loss() { # [COMMAND THAT RUNS `once`...]
+	sleep 1
+	run -1 "$@" once
+	sleep 1
+	[[ $output == *"health ok=false"*"etcd lost its data"* && $output != *"another cluster"* ]]
+	run -4 "$lifeboat" get latest key0 -o raw --config job.yml --destination far
+	[[ $output =~ with\ --timeline\ ([0-9]+-[0-9a-f]{8}) ]]
+	first=${BASH_REMATCH[1]}
+	[ "$(earlier_value key0)" = "$before" ]
+}
+
+@test "the loss of a restored etcd is not taken for an earlier loss" {
+	back_up_and_lose
+	reports_loss
+	job snapshot save --accept-reset
+	for _ in 1 2; do
+		restore_first
+		continues
+		restart_empty
+		reports_loss
+	done
+	for _ in 1 2 3; do
+		write own 8
+		reports_loss
+	done
+	job snapshot save --accept-reset
+	continues
+}
+
+@test "every loss is reported, in a random sequence of restores and accepted resets" {
+	local seed=${ONCE_SEED:-1}
+
+	long "ten losses"
+	roll() { ((seed = (seed * 1103515245 + 12345) % 2 ** 31, dice = seed / 65536 % $1, 1)); }
+	start_own
+	continues
+	for _ in {1..10}; do
+		restart_empty
+		roll 3 && write own $dice
+		reports_loss
+		roll 4 && echo "step $dice"
+		case $dice in
+		0) restore_first ;;
+		1) job snapshot save --accept-reset ;;
+		2) "$lifeboat" snapshot export far/latest "$seed.db" --timeline "$first" \
+			--safe-revision now
+			restore_with_same_id own "$seed.db" ;;
+		3) continue ;;
+		esac
+		continues
+	done
+}
+
+@test "an accepted reset stays apart from the lost data while the clock goes back" {
+	snap_need_preload
+	back_up_and_lose
+	reports_loss snap_faketime -5m
+	run -1 snap_faketime -5m once
+	[[ $output == *"restarted empty after revision 6;"* ]]
+	sleep 1
+	snap_faketime -5m job snapshot save --accept-reset
+	write own 4
+	before=$(etcd_ctl_at own get key0 --print-value-only)
+	run -0 snap_faketime -5m once
+	restart_empty
+	reports_loss snap_faketime -10m
+}
+
 @test "signed runs continue one timeline, and notice a loss without the age key" {
 	"$lifeboat" key create --identity backup.key --signing-key-file signing.key
 	printf '%s\n' "recipients: $(age-keygen -y backup.key)" \
