@@ -318,7 +318,7 @@ static bool is_other_restore(const struct timelines *t,
 	       timelines_has_id(t, one, f->parent);
 }
 
-/* Did the node of `leader` go on from `one` to data that it has now lost?  One
+/* Did the node of `leader` leave `one` for data that it has now lost?  One
  * emptied etcd looks like another, down to its cluster ID. */
 static bool is_later_loss(const struct timelines *t,
                           const struct timelines_one *one,
