@@ -39,13 +39,15 @@ teardown() { deployment_stop; }
 }
 
 @test "three daemons that prune one destination stay healthy, and take turns" {
+	# At this pace, a start or a reload can put a node two rounds ahead.  A count
+	# of 2 would then leave the others without a copy.
 	deployment_start '{"interval": "2s", "pitr_window": "1s",
-		"retention": {"count": 2, "at_least": 1, "age": 0},
+		"retention": {"count": 3, "at_least": 1, "age": 0},
 		"reconcile": {"every": "1s", "read_back": "1s"}}'
 	all_statuses() { for node in m1 m2 m3; do deployment status $node; done; }
-	for i in {1..12}; do
+	for i in {1..18}; do
 		deployment put /key "$i"
-		[ $((i % 4)) -ne 0 ] || deployment reload "m$((i / 4))"
+		[ $((i % 6)) -ne 0 ] || deployment reload "m$((i / 6))"
 		all_statuses | jq -se 'all(.healthy) or error(.)'
 		sleep 0.5
 	done
