@@ -55,16 +55,13 @@ struct buf *advice_step_add(struct diagnosis *d, const char *action,
 {
 	struct diagnosis_step *step = &d->steps[DIAGNOSIS_STEPS_MAX - 1];
 	char text[BUF_MAX_LINE];
-	va_list ap;
 
 	/* Incomplete advice must not be printed. */
 	if (d->step_count == DIAGNOSIS_STEPS_MAX)
 		step->text.failed = true;
 	else
 		step = &d->steps[d->step_count++];
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	step->action = action;
 	buf_puts(&step->text, text);
 	return &step->command;

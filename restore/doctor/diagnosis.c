@@ -61,7 +61,6 @@ void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
                    enum diagnosis_cause cause, const char *fmt, ...)
 {
 	struct diagnosis_finding *f;
-	va_list ap;
 
 	/* A full list gives up its last finding only for a more severe one. */
 	if (d->finding_count < DIAGNOSIS_FINDINGS_MAX)
@@ -70,9 +69,7 @@ void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
 		return;
 	f = &d->findings[d->finding_count - 1];
 	*f = (struct diagnosis_finding){ .cause = cause, .member = m };
-	va_start(ap, fmt);
-	(void)vsnprintf(f->text, sizeof(f->text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(f->text, fmt);
 	/* The hints of a quoted error would compete with the advice. */
 	f->text[strcspn(f->text, "\n")] = '\0';
 }

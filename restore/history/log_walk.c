@@ -22,11 +22,8 @@ __attribute__((format(printf, 2, 3)))
 static void notify(const struct log_walk *w, const char *fmt, ...)
 {
 	char line[BUF_MAX_LINE];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(line, fmt);
 	if (w->visitor->notice != NULL)
 		w->visitor->notice(w->visitor->arg, line);
 }

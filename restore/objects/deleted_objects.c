@@ -210,13 +210,10 @@ size_t deleted_objects_find(const struct deleted_objects *m,
 	const char *key = (const char *)r->key;
 	const size_t len = resource_key_prefix_len(key, r->key_len);
 	char rest[701], name[1024];
-	va_list ap;
 
 	if (len == 0 || len > 256)
 		return m->d.view.count;
-	va_start(ap, fmt);
-	(void)vsnprintf(rest, sizeof(rest), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(rest, fmt);
 	(void)snprintf(name, sizeof(name), "%.*s/%s", (int)len, key, rest);
 	return keyspace_find(&m->d.view, name, strlen(name));
 }

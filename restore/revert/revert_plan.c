@@ -80,11 +80,7 @@ size_t revert_plan_count(const struct revert_plan *p, enum revert_state state)
 void revert_plan_leave(struct revert_step *s, enum revert_state state,
                        const char *fmt, ...)
 {
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(s->why.text, sizeof(s->why.text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(s->why.text, fmt);
 	s->state = state;
 	s->why.kind = ERR_REFUSED;
 }

@@ -25,12 +25,9 @@ static void set(const struct checks *c, enum drill_check_id id,
                 enum drill_verdict verdict, const char *fmt, ...)
 {
 	struct drill_check *out = &c->w->out->findings->checks[id];
-	va_list ap;
 
 	out->verdict = verdict;
-	va_start(ap, fmt);
-	(void)vsnprintf(out->note, sizeof(out->note), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(out->note, fmt);
 	out->note[strcspn(out->note, "\n")] = '\0';
 }
 

@@ -7,11 +7,8 @@ void install_report(bool json, const char *fmt, ...)
 {
 	const struct reporter events = { .json = json };
 	char line[2 * PATH_MAX];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(line, fmt);
 	if (json)
 		reporter_change(&events, NULL, "daemon", line);
 	else

@@ -21,13 +21,9 @@ static int64_t since(const struct schedule_time *t,
 __attribute__((format(printf, 2, 3)))
 static void fail(struct health *h, const char *fmt, ...)
 {
-	va_list ap;
-
 	h->ok = false;
 	h->about = NULL;
-	va_start(ap, fmt);
-	(void)vsnprintf(h->why, sizeof(h->why), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(h->why, fmt);
 }
 
 static void check_none(const struct metrics *m, struct health *h)

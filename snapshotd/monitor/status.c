@@ -15,11 +15,8 @@ static void line(const struct lines *l, enum status_state state,
                  const char *title, const char *fmt, ...)
 {
 	char text[ESCAPE_MAX];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	if (state == STATUS_FAILING && l->is_healthy)
 		state = STATUS_WARNING;
 	l->print(l->b, state, title, text);

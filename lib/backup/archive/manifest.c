@@ -135,11 +135,8 @@ void manifest_add_check(struct manifest *m, const char *name,
 void manifest_warn(struct manifest *m, const char *fmt, ...)
 {
 	char text[MANIFEST_TEXT];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	if (can_add(m, m->warning_count, MANIFEST_WARNINGS))
 		m->warnings[m->warning_count++] = copy(m, text);
 }

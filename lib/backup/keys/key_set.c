@@ -12,12 +12,8 @@
 
 void key_set_init(struct key_set *k, const char *source_fmt, ...)
 {
-	va_list ap;
-
 	key_set_clear(k);
-	va_start(ap, source_fmt);
-	(void)vsnprintf(k->source, sizeof(k->source), source_fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(k->source, source_fmt);
 }
 
 void key_set_unknown(struct key_set *k, const char *why)

@@ -119,11 +119,8 @@ static void free_last_version(struct rescue *r)
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
 {
 	char text[BUF_MAX_LINE];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	buf_printf(&r->report.sources, "%s: %s\n", name, text);
 }
 

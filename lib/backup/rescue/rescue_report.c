@@ -11,11 +11,8 @@ void rescue_report_loss(struct rescue *r, enum rescue_finding kind,
 {
 	struct err nomem = ERR_INIT;
 	char text[BUF_MAX_LINE];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	r->findings[kind]++;
 	buf_printf(&r->report.losses, "%s\n", text);
 	if (revision_set_add(&r->report.lost, revision_set_at(from),

@@ -229,14 +229,10 @@ __attribute__((format(printf, 3, 4)))
 static void set_finding(struct sidecar_finding *out, enum verdict verdict,
                         const char *fmt, ...)
 {
-	va_list args;
-
 	*out = (struct sidecar_finding){
 		.by = SIDECAR_BY_COMPACTION, .verdict = verdict,
 	};
-	va_start(args, fmt);
-	(void)vsnprintf(out->text, sizeof(out->text), fmt, args);
-	va_end(args);
+	STR_FORMAT_ARGS(out->text, fmt);
 }
 
 static void compare(const struct consistency_deferred *l,

@@ -52,12 +52,9 @@ static void set(struct run *v, enum verify_check c, enum manifest_result result,
                 const char *fmt, ...)
 {
 	struct verify_result *res = &v->r->checks[c];
-	va_list ap;
 
 	res->result = result;
-	va_start(ap, fmt);
-	(void)vsnprintf(res->note, sizeof(res->note), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(res->note, fmt);
 }
 
 static void pass(struct run *v, enum verify_check c)

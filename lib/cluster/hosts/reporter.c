@@ -78,12 +78,9 @@ void reporter_warn(const struct reporter *ev, const char *where,
                    const char *fmt, ...)
 {
 	struct diag_item n = { .level = DIAG_WARNING };
-	va_list ap;
 
 	STR_COPY(n.path, where);
-	va_start(ap, fmt);
-	(void)vsnprintf(n.text, sizeof(n.text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(n.text, fmt);
 	reporter_note(ev, &n);
 }
 

@@ -16,11 +16,8 @@ static void report(const struct defrag *d, const struct defrag_member *m,
                    const char *what, const char *fmt, ...)
 {
 	char how[DB_USAGE_TEXT];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(how, sizeof(how), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(how, fmt);
 	reporter_change(d->events, m != NULL ? m->name : NULL, what, how);
 }
 

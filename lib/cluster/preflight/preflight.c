@@ -45,11 +45,8 @@ static void note(const struct preflight *j, size_t host, enum diag_level level,
                  const char *fmt, ...)
 {
 	char text[360];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	diag_add(j->notes, level, 0, 0, j->f->hosts[host].node->address, "%s",
 	         text);
 }

@@ -4,13 +4,10 @@
 void check_errors_add(struct check_errors *f, const char *fmt, ...)
 {
 	char line[512];
-	va_list ap;
 
 	if (f->count++ >= CHECK_ERRORS_KEPT)
 		return;
-	va_start(ap, fmt);
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(line, fmt);
 	buf_puts(&f->text, line);
 	buf_puts(&f->text, "\n");
 }

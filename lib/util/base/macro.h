@@ -28,6 +28,13 @@
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 /* Copy as much of a string as fits into an array, and NUL-terminate it. */
 #define STR_COPY(array, text) ((void)snprintf(array, COUNT(array), "%s", text))
+/* The same for the arguments of a function whose last parameter is `fmt`. */
+#define STR_FORMAT_ARGS(array, fmt) do { \
+	va_list args_; \
+	va_start(args_, fmt); \
+	(void)vsnprintf(array, COUNT(array), fmt, args_); \
+	va_end(args_); \
+} while (0)
 
 /* Scoped cleanup: `close(&variable)` runs when the variable leaves its scope,
  * in the reverse order of the declarations, and after the result of a `return`

@@ -6,10 +6,7 @@
 void notice_send(notice_fn to, const char *fmt, ...)
 {
 	char line[4096], shown[ESCAPE_LINES_MAX];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(line, sizeof(line), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(line, fmt);
 	to(escape_lines(line, shown));
 }

@@ -129,11 +129,8 @@ void jsonout_text(struct jsonout *o, const char *key, const void *data,
 void jsonout_fmt(struct jsonout *o, const char *key, const char *fmt, ...)
 {
 	char text[BUF_MAX_LINE];
-	va_list ap;
 
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
+	STR_FORMAT_ARGS(text, fmt);
 	jsonout_str(o, key, text);
 }
 
