@@ -1,6 +1,7 @@
 /* defrag.c - `lifeboat defrag` for the etcd hosts of a cluster.yml. */
 
 #include "cluster/backups/snapshots_take.h"
+#include "cluster/hosts/agent.h"
 #include "cluster/members/defrag.h"
 #include "cluster/members/member.h"
 #include "cluster/session/cluster_flags.h"
@@ -65,7 +66,7 @@ static int free_space(void *arg, const struct defrag_member *m,
 			continue;
 		if (agent_bundle_send(h, &session->own, e) < 0 ||
 		    member_find(session, h, &found, e) < 0 ||
-		    member_free_space(h, &found, out_bytes, e) < 0)
+		    agent_free_space(h, found.is.data, out_bytes, e) < 0)
 			return err_wrap(e, "cannot check the disk space");
 		return 1;
 	}

@@ -25,7 +25,7 @@ static int check_free_space(const struct recovery *r, struct fleet_host *h,
 {
 	uint64_t left = 0, needed = disk_space_for_repair(r->image_bytes);
 
-	if (member_free_space(h, &r->of[h->number].etcd, &left, e) < 0)
+	if (agent_free_space(h, r->of[h->number].etcd.is.data, &left, e) < 0)
 		return -1;
 	if (left >= needed)
 		return 0;

@@ -54,6 +54,17 @@ int agent_ask(struct fleet_host *h, const struct agent *o,
 	return 0;
 }
 
+int agent_free_space(struct fleet_host *h, const char *directory,
+                     uint64_t *out_bytes, struct err *e)
+{
+	const struct agent o = AGENT_CALL("look", AGENT_ROOT, directory);
+	AUTO_JSON struct json *facts = NULL;
+
+	if (agent_ask(h, &o, &facts, e) < 0)
+		return -1;
+	return json_get_u64(facts, "disks[0].freeBytes", out_bytes, e);
+}
+
 int agent_bad_response(const struct fleet_host *h, struct err *e)
 {
 	(void)err_reclassify(e, ERR_REMOTE);

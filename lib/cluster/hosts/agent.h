@@ -53,6 +53,9 @@ int agent_clean(struct fleet_host *h, const struct strvec *paths,
 /* Run a program that prints JSON; free *out with json_free(). */
 int agent_ask(struct fleet_host *h, const struct agent *o,
               struct json **out, struct err *e) MUST_USE;
+/* Get the free space on the disk of a directory, which need not exist. */
+int agent_free_space(struct fleet_host *h, const char *directory,
+                     uint64_t *out_bytes, struct err *e) MUST_USE;
 /* Turn the error in `e`, from parsing the program's output, into ERR_REMOTE,
  * and return -1. Otherwise a malformed response would be reported as damaged
  * data. */

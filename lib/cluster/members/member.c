@@ -94,14 +94,3 @@ int member_swap(struct fleet_host *h, const struct member *m, const char *what,
 	(void)snprintf(wal, sizeof(wal), AGENT_ROOT "%s", m->is.wal);
 	return agent_run(h, &o, output, e);
 }
-
-int member_free_space(struct fleet_host *h, const struct member *m,
-                      uint64_t *out_bytes, struct err *e)
-{
-	const struct agent o = AGENT_CALL("look", AGENT_ROOT, m->is.data);
-	AUTO_JSON struct json *facts = NULL;
-
-	if (agent_ask(h, &o, &facts, e) < 0)
-		return -1;
-	return json_get_u64(facts, "disks[0].freeBytes", out_bytes, e);
-}

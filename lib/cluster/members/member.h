@@ -40,6 +40,3 @@ int member_status(const struct fleet_host *h,
 int member_move_leader(const struct fleet_host *h,
                        const struct tunnel_http_identity *id, uint64_t to,
                        struct err *e) MUST_USE;
-/* Get the free space on the disk of the member's data directory. */
-int member_free_space(struct fleet_host *h, const struct member *m,
-                      uint64_t *out_bytes, struct err *e) MUST_USE;

@@ -3,10 +3,13 @@
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/component.h"
+#include "cluster/hosts/agent.h"
 #include "cluster/members/member.h"
 #include "cluster/session/session.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
+
+enum { MIN_LOG_BYTES = 1 << 20 };
 
 struct component {
 	const char *port;               /* as it appears in the health URL */
@@ -77,6 +80,17 @@ const char *component_health_find_error(char *log)
 	return error;
 }
 
+/* On a full disk, a component may be unable to log why it exits. */
+static bool is_log_disk_full(struct fleet_host *h)
+{
+	struct err why = ERR_INIT;
+	uint64_t left;
+
+	if (agent_free_space(h, "/var/log", &left, &why) < 0)
+		return why.cause == ERR_CAUSE_FULL;
+	return left < MIN_LOG_BYTES;
+}
+
 int component_health_check_state(struct fleet_host *h, const char *name,
                                  struct err *e)
 {
@@ -97,8 +111,13 @@ int component_health_check_state(struct fleet_host *h, const char *name,
 	 * is then restarted. */
 	if (strstr(logged, "eaderelection lost") != NULL)
 		return 0;
-	return err_set(e, ERR_REMOTE, "%s: %s exits right after starting: "
-	               "%.300s", h->node->address, name, logged);
+	(void)err_set(e, ERR_REMOTE, "%s: %s exits right after starting: "
+	              "%.300s", h->node->address, name, logged);
+	if (strcasestr(logged, "no space left") == NULL && !is_log_disk_full(h))
+		return -1;
+	e->cause = ERR_CAUSE_FULL;
+	return err_hint(e, "the host has a full disk (no space left on "
+	                "device); free up space first");
 }
 
 void component_health_hint_etcd(struct fleet_host *h, struct err *e)
@@ -107,7 +126,7 @@ void component_health_hint_etcd(struct fleet_host *h, struct err *e)
 
 	if (e->kind == ERR_REMOTE &&
 	    component_health_check_state(h, "etcd", &why) < 0 &&
-	    why.kind == ERR_REMOTE)
+	    why.kind == ERR_REMOTE && why.cause != ERR_CAUSE_FULL)
 		(void)err_hint(e, "if its data is damaged, run 'lifeboat "
 		               "member replace %s'", h->node->address);
 }

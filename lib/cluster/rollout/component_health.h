@@ -12,7 +12,7 @@ int component_health_wait(struct fleet_host *h,
                           const struct desired_container *c, struct err *e)
 	MUST_USE;
 /* Fail with ERR_REMOTE and the error from its log if the container has exited
- * or keeps crashing. */
+ * or keeps crashing. The cause is ERR_CAUSE_FULL if the host's disk is full. */
 int component_health_check_state(struct fleet_host *h, const char *name,
                                  struct err *e) MUST_USE;
 /* `e` is the failure of the etcd member on `h`, in a cluster that has quorum.

@@ -282,6 +282,18 @@ static void restarts_no_member_without_quorum_and_all_hosts(void **state)
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 }
 
+static void a_full_disk_is_not_taken_for_damage(void **state)
+{
+	(void)state;
+	world.hosts[1].troubles = ETCD_CRASHES;
+	world_crash(&world.hosts[1], "etcd");
+	scenario_expect(UP, 1, "lifeboat member replace 192.0.2.2");
+	assert_non_null(checks_output_has("full disk"));
+	world.hosts[1].troubles |= LOG_DISK_FULL;
+	scenario_expect(UP, 1, "full disk");
+	assert_non_null(checks_output_has("member replace"));
+}
+
 static void keeps_a_member_that_the_quorum_needs(void **state)
 {
 	(void)state;
@@ -601,6 +613,7 @@ int main(void)
 		SCENARIO(checks_the_container_of_a_killed_run),
 		SCENARIO(checks_the_static_pod_of_a_killed_run),
 		SCENARIO(restarts_no_member_without_quorum_and_all_hosts),
+		SCENARIO(a_full_disk_is_not_taken_for_damage),
 		SCENARIO(keeps_a_member_that_the_quorum_needs),
 		SCENARIO(counts_the_majority_of_an_even_cluster),
 		SCENARIO(removes_no_member_that_the_quorum_needs),

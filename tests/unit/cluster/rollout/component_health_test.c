@@ -45,6 +45,7 @@ static void expect(char *container, const char *want)
 	struct fleet_host h = {
 		.config = &c, .node = &node,
 		.services = &service_manager_docker,
+		.transport = &transport_docker,
 	};
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	struct err e = ERR_INIT;

@@ -89,10 +89,16 @@ static int clean(struct program *p)
 
 static int print_facts(struct program *p)
 {
+	const char *left = "90000000000";
+
+	if ((p->host->troubles & DISK_FULL) != 0)
+		left = "70000000";
+	if ((p->host->troubles & LOG_DISK_FULL) != 0 &&
+	    is(p->args[2], "/var/log"))
+		left = "0";
 	buf_printf(&p->output, "{\"memoryBytes\":8000000000,\"etcdData\":%s,"
 	           "\"disks\":[{\"folder\":\"/\",\"freeBytes\":%s}]}",
-	           p->host->data.cluster_id != 0 ? "true" : "false",
-	           p->host->troubles & DISK_FULL ? "70000000" : "90000000000");
+	           p->host->data.cluster_id != 0 ? "true" : "false", left);
 	return 0;
 }
 

@@ -99,6 +99,7 @@ enum trouble {
 	FORCES_NEW_CLUSTER = 1 << 19,   /* a flag of its etcd */
 	API_USES_REMOTE_ETCD = 1 << 20, /* and has a lease there */
 	USES_SWAP = 1 << 21,
+	LOG_DISK_FULL = 1 << 22,
 };
 
 struct host {
