@@ -82,6 +82,7 @@ struct recovery_host {
 	enum recovery_phase phase;      /* of the restore r->id */
 	bool in_place;                  /* an earlier run completed its swap */
 	bool has_files;                 /* its node files are swapped too */
+	bool had_kubelet;               /* when this run stopped them all */
 	bool half_replaced;             /* a member replacement was interrupted
 	                                 * while it moved the old data aside */
 	uint64_t revision, hash, keys;  /* of the staged data; 0 if another run

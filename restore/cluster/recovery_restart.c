@@ -13,7 +13,8 @@
 /* The grace period for stopping a component. Killing it loses nothing, because
  * all its state comes from the API. */
 enum { STOP_S = 10 };
-enum { HEAD_START_MS = 10000 };
+enum { HEAD_START_MS = 10000, RBAC_MS = 10000 };
+enum { KUBELETS_MS = 30000 };           /* they report every 10 s */
 
 /* May this run apply cluster.yml to the hosts and to the cluster? */
 static bool applies_config(const struct recovery *r)
@@ -175,17 +176,14 @@ static int restart_controllers(struct fleet_host *h, void *arg, struct err *e)
  * the kubelet restarts with the first static pod. */
 static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct recovery *r = arg;
-	bool exists = false;
+	struct recovery *r = arg;
+	bool *exists = &r->of[h->number].had_kubelet;
 
-	if (component_has(h, "kubelet", &exists, e) < 0 ||
-	    (exists && component_pause(h, "kubelet", 1, e) < 0))
-		reporter_warn(
-			&r->session.events, h->node->address,
-			"cannot stop the "
-			"kubelet, which may mark restored pods as failed: "
-			"%s",
-			ERR_TEXT(e));
+	if (component_has(h, "kubelet", exists, e) < 0 ||
+	    (*exists && component_pause(h, "kubelet", 1, e) < 0))
+		reporter_warn(&r->session.events, h->node->address,
+		              "cannot stop the kubelet, which may mark "
+		              "restored pods as failed: %s", ERR_TEXT(e));
 	return 0;
 }
 
@@ -205,6 +203,44 @@ static int restart_node(struct fleet_host *h, void *arg, struct err *e)
 		return -1;
 	return restart(r, h, "kubelet", e) < 0 ? -1
 	       : restart(r, h, "kube-proxy", e);
+}
+
+/* A kubelet has restarted once its node status differs from the restored one.
+ * The API server denies requests until it has loaded the RBAC rules. */
+static void read_status(struct recovery *r)
+{
+	struct wait w = wait_begin_ms(RBAC_MS);
+	struct err why = ERR_INIT;
+
+	while (nodes_read(&r->before, &r->session, &why) < 0 &&
+	       r->new_hosts < r->session.fleet.count) {
+		if (wait_retry(&w, &why))
+			continue;
+		reporter_warn(&r->session.events, "nodes", "cannot read their "
+		              "status before the kubelets restart, so a Ready "
+		              "status may be stale: %s", ERR_TEXT(&why));
+		break;
+	}
+}
+
+/* A restarted kubelet first reports that its node is not ready. A controller
+ * manager that starts then removes the node's pods from their Services. A node
+ * may depend on the controllers, so they also start if the wait fails. */
+static void await_kubelets(const struct recovery *r)
+{
+	AUTO(nodes_clear) struct nodes now = NODES_INIT;
+	struct wait w = wait_begin_ms(KUBELETS_MS);
+	struct err ignored = ERR_INIT;
+
+	w.what = "the kubelets to report";
+	for (size_t i = 0; i < r->session.c.count; i++) {
+		const struct nodes_one *old =
+			nodes_of(&r->before, &r->session.c.nodes[i]);
+
+		while (r->of[i].had_kubelet && old != NULL && old->ready &&
+		       !nodes_is_ready_since(&now, old) && wait_more(&w))
+			(void)!nodes_read(&now, &r->session, &ignored);
+	}
 }
 
 /* The restored leader election leases belong to stopped processes. Delete them,
@@ -244,31 +280,23 @@ static void complete(struct recovery *r, const char *what,
 int recovery_restart(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
-	struct err why = ERR_INIT;
 	struct start start = { .r = r };
 
 	/* For a restore, recovery_switch() has stopped them. */
 	if (r->task == RECOVERY_UNDO)
 		recovery_restart_stop_kubelets(r);
 	(void)fleet_each(f, CONFIG_CONTROL, start_in_turn, &start);
+	nodes_clear(&r->before);
+	if (r->task != RECOVERY_UNDO_REST)
+		read_status(r);
+	(void)fleet_each(f, ~0U, restart_node, r);
+	await_kubelets(r);
 	/* A controller that keeps running may hold its lease. */
 	if (may_be_stale(r, "kube-controller-manager"))
 		delete_leader_leases(r);
 	(void)fleet_each(f, CONFIG_CONTROL, restart_controllers, r);
 	if (r->new_hosts == 0)
 		complete(r, "nodes", rollout_steps_nodes);
-	/* A kubelet has restarted once its node status differs from the
-	 * restored one. */
-	nodes_clear(&r->before);
-	if (r->task != RECOVERY_UNDO_REST &&
-	    nodes_read(&r->before, &r->session, &why) < 0 &&
-	    r->new_hosts < f->count)
-		reporter_warn(&r->session.events, "nodes",
-		              "cannot read their status "
-		              "before the kubelets restart, so a Ready status "
-		              "may be stale: %s",
-		              ERR_TEXT(&why));
-	(void)fleet_each(f, ~0U, restart_node, r);
 	(void)fleet_each(f, CONFIG_CONTROL, finish_api, r);
 	return fleet_failure(f, CONFIG_ETCD | CONFIG_CONTROL, e);
 }

@@ -137,14 +137,18 @@ static bool has_reached(const struct nodes_one *n, enum nodes_state to)
 	return to == NODES_SEEN ? n->seen : n->ready;
 }
 
-/* Check whether the kubelet has reported since `before` was read. Until then,
+/* Check whether the kubelet has reported since `old` was read. Until then,
  * the node's conditions date from before the restore or restart. */
-static bool has_reported(const struct nodes_one *n, const struct nodes *before)
+static bool has_reported(const struct nodes_one *n, const struct nodes_one *old)
 {
-	const struct nodes_one *old = before == NULL ? NULL
-	                              : nodes_of(before, n->of);
-
 	return old == NULL || strcmp(old->heartbeat, n->heartbeat) != 0;
+}
+
+bool nodes_is_ready_since(const struct nodes *now, const struct nodes_one *old)
+{
+	const struct nodes_one *n = nodes_of(now, old->of);
+
+	return n != NULL && n->ready && has_reported(n, old);
 }
 
 static int check(const struct nodes *n, const struct fleet *f,
@@ -160,7 +164,8 @@ static int check(const struct nodes *n, const struct fleet *f,
 		if (one == NULL)
 			return err_set(e, ERR_REMOTE, "node '%s' has not "
 			               "joined the cluster", name);
-		if (!has_reported(one, before))
+		if (before != NULL &&
+		    !has_reported(one, nodes_of(before, one->of)))
 			return err_set(e, ERR_REMOTE, "node '%s' is not "
 			               "ready: the kubelet has not reported "
 			               "its status", name);

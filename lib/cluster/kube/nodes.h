@@ -53,6 +53,8 @@ enum nodes_state {
 int nodes_wait(struct nodes *out, const struct session *session,
                enum nodes_state state, const struct nodes *before,
                enum wait_limit limit, struct err *e) MUST_USE;
+/* Does `now` have a newer report than `old`, and does that say "ready"? */
+bool nodes_is_ready_since(const struct nodes *now, const struct nodes_one *old);
 /* Create the Node objects that kubelets have not registered yet. *out_all is
  * false if the kubelets must register themselves, because some of their flags
  * apply only at registration. */

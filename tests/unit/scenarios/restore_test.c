@@ -288,11 +288,19 @@ static void rolls_back_if_a_member_does_not_start(void **state)
 	scenario_assert(is_rolled_back);
 }
 
+static void services_keep_their_pods(void **state)
+{
+	(void)state;
+	scenario_options.invariant = checks_controllers_started_last;
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+}
+
 static void reports_a_node_that_does_not_return(void **state)
 {
 	(void)state;
 	world.hosts[3].troubles = NODE_STAYS_UNREADY;
 	scenario_expect(RESTORE, 1, "node 'node4' is not ready");
+	assert_int_equal(world_count_healthy("kube-controller-manager"), 3);
 }
 
 static void reports_a_failed_first_snapshot(void **state)
@@ -722,6 +730,7 @@ int main(void)
 		TEST(stops_the_kubelets_until_the_api_is_back),
 		TEST(rolls_back_if_a_member_has_other_data),
 		TEST(rolls_back_if_a_member_does_not_start),
+		TEST(services_keep_their_pods),
 		TEST(reports_a_node_that_does_not_return),
 		TEST(reports_a_failed_first_snapshot),
 		TEST(leaves_large_snapshots_to_running_daemons),

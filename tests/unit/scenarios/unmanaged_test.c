@@ -164,6 +164,21 @@ static void a_rollback_survives_faults(void **state)
 	});
 }
 
+static void load_rbac(struct host *h, const char *what)
+{
+	if (strstr(what, "\"start\",\"kube-apiserver\"") != NULL)
+		h->troubles |= API_LOADS_RBAC;
+}
+
+static void services_keep_their_pods(void **state)
+{
+	(void)state;
+	scenario_options.invariant = checks_controllers_started_last;
+	scenario_options.before_call = load_rbac;
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+	assert_non_null(checks_output_has("may be stale"));
+}
+
 static void a_rollback_restarts_the_api_servers(void **state)
 {
 	static struct world interrupted;
@@ -461,6 +476,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(an_omitted_target_is_not_a_file_named_latest),
+		TEST(services_keep_their_pods),
 		TEST(a_rollback_restarts_the_api_servers),
 		TEST(a_rollback_without_quorum_puts_all_manifests_back),
 		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),

@@ -34,18 +34,21 @@ static struct host *host_after(const struct request *r, const char *prefix,
 static void print_status(struct host *h, struct buf *out)
 {
 	const struct process *kubelet = world_running(h, "kubelet");
-	int64_t reported_ms = 0;
 	bool ready = kubelet != NULL;
 
-	if (ready && kubelet->healthy_at_ms <= world_now_ms - 5 * STARTUP_MS)
-		reported_ms = kubelet->healthy_at_ms;
-	if (reported_ms != 0 && (h->troubles & NODE_STAYS_UNREADY) != 0)
-		ready = false;
+	if (ready && kubelet->healthy_at_ms <= world_now_ms - REPORT_MS) {
+		h->heartbeat_ms = kubelet->healthy_at_ms;
+		ready = (h->troubles & NODE_STAYS_UNREADY) == 0;
+	}
+	/* Only a controller manager notices that a kubelet is silent. */
+	if (kubelet == NULL &&
+	    world_count_healthy("kube-controller-manager") == 0)
+		ready = true;
 	buf_printf(out, "\"status\":{\"allocatable\":{\"cpu\":\"%s\"},"
 	           "\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\","
 	           "\"lastHeartbeatTime\":\"%" PRId64 "\"}]}",
 	           h->troubles & CPU_RESERVED ? "600m" : "2",
-	           ready ? "True" : "Unknown", reported_ms);
+	           ready ? "True" : "Unknown", h->heartbeat_ms);
 }
 
 /* Return the host whose kubelet has the Node name that `usual` would have. */
@@ -72,6 +75,10 @@ static int list_nodes(struct request *r)
 	const bool is_rest = has(r, "&continue=a%2Bb");
 	const char *separator = "";
 
+	if ((r->host->troubles & API_LOADS_RBAC) != 0) {
+		r->host->troubles &= ~(unsigned)API_LOADS_RBAC;
+		return 403;
+	}
 	buf_puts(&r->response, "{\"items\":[");
 	EACH(h, world.hosts) {
 		const char *node = world_object(

@@ -79,6 +79,22 @@ const char *checks_cluster_serves(void)
 	return unavailable > 1 ? "several workers are unavailable" : NULL;
 }
 
+const char *checks_controllers_started_last(void)
+{
+	for (int i = 0; i < HOSTS * HOSTS; i++) {
+		const struct process *kubelet =
+			world_running(&world.hosts[i / HOSTS], "kubelet");
+		const struct process *manager = world_running(
+			&world.hosts[i % HOSTS], "kube-controller-manager");
+
+		if (kubelet != NULL && manager != NULL &&
+		    manager->healthy_at_ms > 0 &&
+		    manager->healthy_at_ms < kubelet->healthy_at_ms + REPORT_MS)
+			return "the controllers can see a node's restart";
+	}
+	return NULL;
+}
+
 const char *checks_output_has(const char *text)
 {
 	return strstr(scenario_output(), text) != NULL ? NULL

@@ -27,6 +27,8 @@ const char *checks_cluster_runs(void);
 /* etcd has quorum and its original data, an API server and the controllers are
  * healthy, and at most one kubelet of a worker is not. */
 const char *checks_cluster_serves(void);
+/* An invariant: no controller manager starts before the kubelets report. */
+const char *checks_controllers_started_last(void);
 const char *checks_output_has(const char *text);
 
 /* ---- questions ---- */

@@ -117,6 +117,7 @@ static void restore_state_file(const char *kept)
 static void settle(struct world *w)
 {
 	EACH(h, w->hosts) {
+		h->heartbeat_ms = 0;
 		EACH(p, h->containers) {
 			p->healthy_at_ms = 0;
 			if (p->attached && p->runs)

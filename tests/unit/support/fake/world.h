@@ -30,6 +30,7 @@ enum {
 	KUBEADM_COMPONENTS = 5,
 	ETCD_QUOTA = 1 << 30,
 	STARTUP_MS = 100,               /* until a process is healthy */
+	REPORT_MS = 5 * STARTUP_MS,     /* and then until a kubelet reports */
 };
 
 /* A component with this flag exits right after it starts. */
@@ -100,6 +101,7 @@ enum trouble {
 	API_USES_REMOTE_ETCD = 1 << 20, /* and has a lease there */
 	USES_SWAP = 1 << 21,
 	LOG_DISK_FULL = 1 << 22,
+	API_LOADS_RBAC = 1 << 23,       /* denies the next list of Nodes */
 };
 
 struct host {
@@ -116,6 +118,7 @@ struct host {
 	struct kubeadm_component kubeadm[KUBEADM_COMPONENTS];
 	struct file files[FILES];
 	struct etcd_data data;
+	int64_t heartbeat_ms;           /* in its Node's status */
 	uint64_t db_size;
 	bool db_is_full;                /* has no free pages */
 	struct swap swaps[SWAPS];
