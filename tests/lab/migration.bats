@@ -18,6 +18,7 @@ setup() {
 	load cluster
 	load watch
 	load kubeadm
+	load lifeboat
 	long "tests/unit/scenarios covers the logic"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
@@ -256,6 +257,7 @@ setup() {
 	run -0 restore cluster --snapshot last
 	echo "$output" >&2
 	runs_on_kubeadm
+	await_dns
 	works
 	run -0 provision up
 	run -0 provision status

@@ -196,6 +196,7 @@ fill_etcd() {
 	kubectl delete node m2 m3       # CoreDNS may have run there
 	[ -n "$(has configmap kept)" ]
 	[ -z "$(has configmap undone)" ]
+	await_dns
 	works
 }
 
