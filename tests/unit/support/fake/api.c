@@ -38,7 +38,8 @@ static void print_status(struct host *h, struct buf *out)
 
 	if (ready && kubelet->healthy_at_ms <= world_now_ms - REPORT_MS) {
 		h->heartbeat_ms = kubelet->healthy_at_ms;
-		ready = (h->troubles & NODE_STAYS_UNREADY) == 0;
+		ready = h->heartbeat_ms == 0 ||
+		        (h->troubles & NODE_STAYS_UNREADY) == 0;
 	}
 	/* Only a controller manager notices that a kubelet is silent. */
 	if (kubelet == NULL &&
