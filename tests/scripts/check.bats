@@ -401,13 +401,16 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	[ "$(affects tests/etcd/a.bats)" = 'a.bats d.bats' ]
 	[ "$(affects tests/lab/cluster.bash)" = 'c.bats d.bats' ]
 	[ "$(affects tests/unit/a_test.c)" = 'unit d.bats' ]
-	mkdir -p share/dist
+	mkdir -p share/dist tests/unit/support/fake
+	[ "$(affects tests/unit/support/fake/api.c)" = 'unit d.bats' ]
 	[ -z "$(affects share/dist/commit)" ]
 	# No test uses a file that its result does not depend on.
 	cd "$root/tests"
 	run -1 grep -rIE '(bench|oracle|tests/scripts)/|dist-test' \
 		lab aged etcd/{lib,pages}.sh ./*.bash
 	run -1 grep -rIE 'tests/[^ "]*\.(py|sh|bash)' unit fault fuzz tests.mk ../Makefile
+	run -1 grep -rIE 'support/fake|tests/unit/scenarios/\w+_test' \
+		aged bench etcd kube lab
 }
 
 @test "a failed download is retried, and then named in the summary" {
