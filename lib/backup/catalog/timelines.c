@@ -266,7 +266,8 @@ static bool is_same_cluster_restore(const struct timeline_fork *a,
  *
  * If `one` began with a restore, the index is not enough: a second restore to
  * an earlier revision reaches the same revisions with a higher index. The fork
- * record or another node's files must then show that `one` continued. */
+ * record or another node's files must then show that `one` continued: to a
+ * higher revision or, if etcd is idle, to a later time. */
 static bool can_resume(const struct timelines *t,
                        const struct timelines_one *one,
                        const struct timelines_item *leader)
@@ -277,7 +278,9 @@ static bool can_resume(const struct timelines *t,
 
 	if (leader->usable)
 		return !timelines_is_restore(one) ||
-		       one->last >= leader->last ||
+		       one->last > leader->last ||
+		       (one->last == leader->last &&
+		        one->until_ms > leader->from_ms) ||
 		       is_same_cluster_restore(&one->fork, &leader->fork);
 	return timeline_is_set(resumed) && timelines_has_id(t, one, resumed);
 }

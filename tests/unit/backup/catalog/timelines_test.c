@@ -377,6 +377,30 @@ static void a_repeated_restore_is_not_a_return(void **state)
 	assert_ptr_equal(select_by(NULL, 0), timeline_of("b2"));
 }
 
+/* One backup was restored twice, and etcd was idle until each node's first
+ * snapshot.  Only the change logs would show that the histories differ. */
+static void an_equal_revision_is_not_a_return(void **state)
+{
+	static const struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 900, 8, 400, 5, 0 },
+		{ "a2", "a", { 1, 2 }, 500, 4, 400, 4, 0 },
+		{ "a3", "a", { 1, 3 }, 900, 9, 400, 3, 0 },
+		{ "b1", "b", { 2, 1 }, 900, 8, 400, 5, 0 },
+		/* Node b has stayed on the first timeline. */
+		{ "b2", "b", { 2, 1 }, 900, 9, 400, 1, 0 },
+	};
+
+	(void)state;
+	for (size_t n = 3; n < COUNT(files); n++) {
+		group(files, n);
+		assert_ptr_not_equal(timeline_of("a3"), timeline_of("a1"));
+		assert_ptr_equal(select_by(NULL, 0), timeline_of("a3"));
+	}
+	GROUP(files);
+	assert_ptr_equal(timeline_of("a3"), timeline_of("a1"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("b2"));
+}
+
 static void one_damaged_member_does_not_end_a_timeline(void **state)
 {
 	static const struct file files[] = {
@@ -544,6 +568,7 @@ int main(void)
 		cmocka_unit_test(nodes_that_disagree_are_refused),
 		cmocka_unit_test(a_node_can_return_to_a_timeline),
 		cmocka_unit_test(a_repeated_restore_is_not_a_return),
+		cmocka_unit_test(an_equal_revision_is_not_a_return),
 		cmocka_unit_test(one_damaged_member_does_not_end_a_timeline),
 		cmocka_unit_test(a_log_resumes_only_the_timeline_that_it_names),
 	};
