@@ -205,7 +205,10 @@ setup() {
 	mv cluster.yml.good cluster.yml
 	[[ $status -eq 1 && $output != *"has not recovered"* ]]
 	[[ $output == *"the new kube-apiserver failed, so the old one was restarted"* ]]
-	run -0 provision status
+	kubectl --server https://192.168.0.11:6443 get --raw /readyz
+	# m1's kubelet uses this server.  If it was down for 40 s, the node's pods
+	# are marked as not ready until the kubelet has reconnected.
+	eventually_tries=30 eventually provision status
 	run -0 provision up
 }
 
