@@ -30,7 +30,8 @@ memory_max() { "$lab" ssh root@m1 cat "/sys/fs/cgroup/$1/memory.max"; } # GROUP
 
 is_limited() {
 	for _ in {1..60}; do
-		run kubectl exec small -- cat /sys/fs/cgroup/memory.max
+		run --separate-stderr kubectl exec small -- \
+			cat /sys/fs/cgroup/memory.max
 		[ "$status" -ne 0 ] || break
 		sleep 5
 	done

@@ -52,9 +52,11 @@ config() { # additional keys of network.manifest
 	kubectl wait --for=condition=Ready --timeout=120s pod/on-w1 pod/on-m1
 	address=$(kubectl get pod on-w1 -o 'jsonpath={.status.podIP}')
 	[[ $address == 10.42.14.* ]]
-	run -0 kubectl exec on-m1 -- wget -qO- "http://$address:8080"
+	run -0 --separate-stderr kubectl exec on-m1 -- \
+		wget -qO- "http://$address:8080"
 	[ "$output" = hello ]
-	run -0 kubectl exec on-m1 -- cat /sys/class/net/eth0/mtu
+	run -0 --separate-stderr kubectl exec on-m1 -- \
+		cat /sys/class/net/eth0/mtu
 	[ "$output" = 1400 ]
 }
 

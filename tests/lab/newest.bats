@@ -35,7 +35,7 @@ works() { # VERSION
 	[ "$(grep -c " Ready .* v$1" <<<"$output")" -eq 4 ]
 	kubectl wait --for condition=Ready --timeout 120s pod/web pod/client
 	kubectl -n kube-system rollout status --timeout 120s deployment/coredns
-	run -0 kubectl exec client -- \
+	run -0 --separate-stderr kubectl exec client -- \
 		wget -q -O - http://web.default.svc.cluster.local
 	[ "$output" = hello ]
 	run -0 provision status

@@ -24,7 +24,8 @@ setup() {
 	kubectl apply -f "$BATS_TEST_DIRNAME/pods.yml"
 	kubectl wait --for=condition=Ready --timeout=120s pod/on-w1 pod/on-m1
 	address=$(kubectl get pod on-w1 -o 'jsonpath={.status.podIP}')
-	run -0 kubectl exec on-m1 -- wget -qO- "http://$address:8080"
+	run -0 --separate-stderr kubectl exec on-m1 -- \
+		wget -qO- "http://$address:8080"
 	[ "$output" = hello ]
 
 	"$lab" ssh root@m1 'docker exec lifeboat-network sh -c ": >/etc/hosts" &&

@@ -170,10 +170,12 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	kubectl create -f "$BATS_TEST_DIRNAME/pods.yml"
 	kubectl wait --for condition=Ready --timeout 90s pod --all
 	ip=$(kubectl get pod on-w1 -o 'jsonpath={.status.podIP}')
-	run kubectl exec on-m1 -- timeout 5 wget -q -O - "http://$ip:8080/"
+	run --separate-stderr kubectl exec on-m1 -- \
+		timeout 5 wget -q -O - "http://$ip:8080/"
 	[ "$output" = hello ]
 	ip=$(kubectl get service hello -o 'jsonpath={.spec.clusterIP}')
-	run kubectl exec on-m1 -- timeout 5 wget -q -O - "http://$ip/"
+	run --separate-stderr kubectl exec on-m1 -- \
+		timeout 5 wget -q -O - "http://$ip/"
 	[ "$output" = hello ]
 }
 
