@@ -8,6 +8,7 @@
 #include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kubeconfig_in.h"
+#include "db/bolt/live_bucket.h"
 #include "db/distro/launch_read.h"
 #include "db/mvcc/stored_members.h"
 #include "db/raft/raft_roles.h"
@@ -154,6 +155,7 @@ static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
 
 	unmanaged_etcd_database(etcd, path);
 	if (file_open(path, &fd, &why) == 0 &&
+	    live_bucket_copy(&fd, "members", &why) == 0 &&
 	    stored_members_read(fd, &members, &why) == 0)
 		jsonout_str(o, "members", members.data);
 	else if (why.kind != ERR_MISSING)

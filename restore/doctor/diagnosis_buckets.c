@@ -2,6 +2,7 @@
  * or in use. */
 #include <sys/mman.h>
 
+#include "db/bolt/live_bucket.h"
 #include "db/bolt/salvage.h"
 #include "db/mvcc/buckets.h"
 #include "restore/doctor/diagnosis.h"
@@ -69,6 +70,8 @@ int diagnosis_buckets_visit(const char *path, const char *bucket,
 
 	if (file_open(path, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
+	if (live_bucket_copy(&fd, bucket, e) < 0)
+		return err_wrap(e, "'%s'", path);
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot map '%s'", path);
 	if (st.st_size == 0)

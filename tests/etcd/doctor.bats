@@ -132,6 +132,31 @@ not checked  the Kubernetes API and components" ]
 	[[ $output == *"hint: 'lifeboat doctor DATA-DIR' shows what"* ]]
 }
 
+@test "the member list of a busy etcd is read whole, however long its WAL takes" {
+	# This release has the members' URLs only in its Raft files.
+	version=$(etcd_only=3.5.16 etcd_versions)
+	[ -n "$version" ] || skip "etcd 3.5.16 is not installed"
+	start_three
+	for ((n = 0; n < 3000; n++)); do
+		[ ! -e stop ] || break
+		etcd_put_noise m1 "key-$n" 700
+	done 3>&- &
+	writer=$!
+	snap_register writer $writer
+
+	for _ in 1 2 3; do
+		LSAN_OPTIONS=detect_leaks=0 run -1 --separate-stderr \
+			strace -fqq -o trace -P "$(data m1)/member/wal" \
+			-e inject=openat:delay_enter=500ms \
+			lifeboat doctor --json "$(data m1)"
+		next=$(jq -r '.next[0].command' <<<"$output")
+		for m in m1 m2 m3; do [[ $next == *"$(etcd_url $m)"* ]]; done
+		grep -q DELAYED trace
+	done
+	touch stop
+	wait $writer
+}
+
 @test "a survivor that still names its leader is not taken for a quorum" {
 	start_three -- --election-timeout 2500 --heartbeat-interval 250
 	etcd_kill m2

@@ -1,4 +1,4 @@
-/* memfile.h - passes a secret to an API or program that only accepts a path.
+/* memfile.h - passes data, such as a secret, to code that only accepts a file.
  *
  * The file exists only in memory and disappears when this process exits. */
 #pragma once
