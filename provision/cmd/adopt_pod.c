@@ -58,16 +58,15 @@ static const char *component_of(const struct json *pod)
  * depending on the version. */
 static bool is_planned(const char *name)
 {
-	return str_list_has(
-		"advertise-address advertise-client-urls cluster-cidr "
-		"etcd-servers experimental-initial-corrupt-check "
-		"experimental-watch-progress-notify-interval "
-		"initial-advertise-peer-urls initial-cluster "
-		"initial-cluster-state listen-client-urls "
-		"listen-peer-urls name requestheader-allowed-names "
-		"service-cluster-ip-range "
-		"watch-progress-notify-interval",
-		" ", name);
+	return str_list_has("advertise-address advertise-client-urls "
+	                    "cluster-cidr etcd-servers "
+	                    "experimental-initial-corrupt-check "
+	                    "experimental-watch-progress-notify-interval "
+	                    "initial-advertise-peer-urls initial-cluster "
+	                    "initial-cluster-state listen-client-urls "
+	                    "listen-peer-urls name requestheader-allowed-names "
+	                    "service-cluster-ip-range "
+	                    "watch-progress-notify-interval", " ", name);
 }
 
 static void read_flags(const struct json *pod, struct pod_settings *out)

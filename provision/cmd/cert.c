@@ -19,8 +19,7 @@
 
 enum { LENGTH = 1024 };
 
-static int prompt(int tty, const char *key_file, struct buf *out,
-                  struct err *e)
+static int prompt(int tty, const char *key_file, struct buf *out, struct err *e)
 {
 	struct termios before, quiet;
 	char line[LENGTH];

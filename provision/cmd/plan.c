@@ -227,8 +227,7 @@ static int append_node(struct jsonout *o, const struct plan *p, size_t node,
 }
 
 /* Print node number `i`, or append it to `o` when that is not NULL. */
-static int plan_node(struct plan *p, size_t i, struct jsonout *o,
-                     struct err *e)
+static int plan_node(struct plan *p, size_t i, struct jsonout *o, struct err *e)
 {
 	bool known = p->hosts != NULL && p->hosts[i].file != NULL;
 	AUTO(desired_clear) struct desired d = { .count = 0 };

@@ -88,8 +88,7 @@ static int refuse_unknown(const char *file, const struct observed *r,
 		(void)err_set(e, ERR_USAGE,
 		              "cannot determine which node '%s' describes",
 		              file);
-	return err_hint(e, "specify the node: --running ADDRESS=%s",
-	                file);
+	return err_hint(e, "specify the node: --running ADDRESS=%s", file);
 }
 
 /* Read the containers of `node`, or of the node that they identify. */

@@ -131,12 +131,10 @@ static void check_member(const struct status_collect *l, size_t i,
 			"discards it",
 			h->node->address, m->is.cluster_id, h->node->address);
 	else if (m->data == DIVERGENCE_FOREIGN)
-		strvec_add(
-			out,
-			"%s: etcd belongs to another cluster, or to this one "
-			"before a restore: 'lifeboat cluster up' moves its "
-			"data aside and rejoins it",
-			h->node->address);
+		strvec_add(out, "%s: etcd belongs to another cluster, or to "
+		           "this one before a restore: 'lifeboat cluster up' "
+		           "moves its data aside and rejoins it",
+		           h->node->address);
 	else if (!m->answers)
 		report_member_down(l, i, out);
 	else if (m->is.leader_id == 0)
@@ -145,11 +143,9 @@ static void check_member(const struct status_collect *l, size_t i,
 		strvec_add(out, "%s: etcd is still a learner",
 		           h->node->address);
 	if (m->data == DIVERGENCE_DIFFERENT)
-		strvec_add(
-			out,
-			"%s: etcd has different data from the other members: "
-			"run 'lifeboat member replace %s'",
-			h->node->address, h->node->address);
+		strvec_add(out, "%s: etcd has different data from the other "
+		           "members: run 'lifeboat member replace %s'",
+		           h->node->address, h->node->address);
 }
 
 /* Name what fills the database if a daemon has found that out. */
@@ -208,11 +204,9 @@ static void check_alarms(const struct status_collect *l, struct strvec *out)
 	else
 		check_quota(l, out);
 	if (corrupt)
-		strvec_add(
-			out,
-			"etcd rejects writes because its members hold "
-			"different data (CORRUPT alarm): once they agree, run "
-			"'etcdctl alarm disarm'");
+		strvec_add(out, "etcd rejects writes because its members hold "
+		           "different data (CORRUPT alarm): once they agree, "
+		           "run 'etcdctl alarm disarm'");
 }
 
 /* ---- backups ---- */

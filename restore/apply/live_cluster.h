@@ -42,8 +42,7 @@ void live_cluster_forget(struct live_cluster *c);
  * one. */
 void live_cluster_select_prefix(struct live_cluster *c, struct etcd_prefix *p);
 /* Fail with ERR_REFUSED unless the snapshot is known to be of this cluster. */
-int live_cluster_check_identity(struct live_cluster *c,
-                                struct err *e) MUST_USE;
+int live_cluster_check_identity(struct live_cluster *c, struct err *e) MUST_USE;
 /* Read an object. *out is NULL if it does not exist; free it with
  * json_free(). */
 int live_cluster_get(struct live_cluster *c, const char *path,

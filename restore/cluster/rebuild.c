@@ -174,8 +174,7 @@ static int discover(struct rebuild *b, struct err *e)
 
 static int run(struct rebuild *b, const struct fleet_options *o, struct err *e)
 {
-	if (open_hosts(b, o, e) < 0 ||
-	    (!b->resumes && rebuild_plan(b, e) < 0))
+	if (open_hosts(b, o, e) < 0 || (!b->resumes && rebuild_plan(b, e) < 0))
 		return -1;
 	if (b->s->dry_run)
 		return 0;

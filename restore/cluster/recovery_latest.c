@@ -76,8 +76,7 @@ static int find_offer_before_loss(const struct recovery *r, struct offer *b,
 
 static void warn(const struct recovery *r, const struct err *why)
 {
-	reporter_warn(&r->session.events, "backups", "%s",
-	              ERR_BRIEF(why));
+	reporter_warn(&r->session.events, "backups", "%s", ERR_BRIEF(why));
 }
 
 /* Open what the intact files reach or, if the change log does not fit, the

@@ -82,8 +82,7 @@ void advice_host_address(struct diagnosis *d)
 }
 
 /* Next to a damaged database, the file may be the best copy of the data. */
-bool advice_host_leftover(struct diagnosis *d,
-                          const struct diagnosis_member *m)
+bool advice_host_leftover(struct diagnosis *d, const struct diagnosis_member *m)
 {
 	struct diagnosis_paths paths = { .db = "" };
 	struct err ignored = ERR_INIT;

@@ -68,10 +68,8 @@ int diagnosis_buckets_visit(const char *path, const char *bucket,
 	void *map;
 	int rc;
 
-	if (file_open(path, &fd, e) < 0)
+	if (file_open(path, &fd, e) < 0 || live_bucket_copy(&fd, bucket, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
-	if (live_bucket_copy(&fd, bucket, e) < 0)
-		return err_wrap(e, "'%s'", path);
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot map '%s'", path);
 	if (st.st_size == 0)

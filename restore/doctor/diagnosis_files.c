@@ -220,8 +220,7 @@ static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
                          struct database_file *f, const struct db_check *check)
 {
 	struct err pages = ERR_INIT;
-	const bool bad_pages = check_errors_check(&check->findings,
-	                                          &pages) < 0;
+	const bool bad_pages = check_errors_check(&check->findings, &pages) < 0;
 
 	f->has_index = !bad_pages;
 	f->index = check->sum.consistent_index;

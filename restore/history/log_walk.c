@@ -68,8 +68,7 @@ static void format_period(const struct log_walk *w, int64_t from_ms,
 	const struct time_parse_range *r = &w->range;
 
 	clock_format_ms(from_ms > r->since_ms ? from_ms : r->since_ms, from);
-	clock_format_ms(until_ms < r->until_ms ? until_ms : r->until_ms,
-	                until);
+	clock_format_ms(until_ms < r->until_ms ? until_ms : r->until_ms, until);
 }
 
 void log_walk_period(const struct log_walk *w, char from[CLOCK_TEXT],
@@ -336,8 +335,7 @@ static int fail_no_log(const struct log_walk *w, struct err *e)
 		              w->set->label, w->timeline);
 		return backup_set_miss(w->set, e);
 	}
-	(void)err_set(e, ERR_MISSING, "'%s' has no change log",
-	              w->set->label);
+	(void)err_set(e, ERR_MISSING, "'%s' has no change log", w->set->label);
 	if (w->set->unknown > 0)
 		return backup_set_miss(w->set, e);
 	return err_hint(e, "'lifeboat daemon run' records one next to its "

@@ -159,8 +159,7 @@ static void print_field(const char *path, bool added, const char *position,
 	(void)printf("%s\n", colour_end(colour));
 }
 
-static void print_line(void *arg, bool added,
-                       const struct line_diff_line *line)
+static void print_line(void *arg, bool added, const struct line_diff_line *line)
 {
 	const struct comparison *c = arg;
 	char position[32];

@@ -110,8 +110,7 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	                    e);
 }
 
-bool backups_is_current(const struct backups *b,
-                        const struct catalog_entry *en)
+bool backups_is_current(const struct backups *b, const struct catalog_entry *en)
 {
 	const size_t i = (size_t)(en - b->set->points.snapshots->entries);
 	const struct timelines_one *one =

@@ -82,8 +82,7 @@ static bool is_flow_of_server(const struct resource_key *n,
 /* The controller creates the default ServiceAccount in every new namespace, so
  * restoring it would fail with AlreadyExists. It is still restored if it was
  * customized. */
-static bool is_plain_account(const struct resource_key *n,
-                             const struct json *j)
+static bool is_plain_account(const struct resource_key *n, const struct json *j)
 {
 	return strcmp(n->name, "default") == 0 &&
 	       json_count(json_find(j, "imagePullSecrets")) == 0 &&

@@ -108,8 +108,7 @@ static int parse_key(const char *name, struct json **out, struct err *e)
 	return 0;
 }
 
-int field_set_list_key(const struct json *set, struct json **out,
-                       struct err *e)
+int field_set_list_key(const struct json *set, struct json **out, struct err *e)
 {
 	const struct json *unused;
 	const char *name;

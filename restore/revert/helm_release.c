@@ -113,8 +113,7 @@ static int read_cluster(struct release *r, struct live_cluster *c,
 	return 1;
 }
 
-static int advise(struct revert_plan *p, const struct release *r,
-                  struct err *e)
+static int advise(struct revert_plan *p, const struct release *r, struct err *e)
 {
 	char revision[24];
 

@@ -199,8 +199,7 @@ int revert_object_plan(struct revert_plan *p, struct revert_source *src,
 	c.s->is_kind_named = pick->word[0] != '\0' &&
 	                     strcmp(pick->word, "all") != 0;
 	rc = plan(&c, e);
-	if (rc < 0 ||
-	    (c.s->state == REVERT_UNCHANGED && c.s->notes.count == 0))
+	if (rc < 0 || (c.s->state == REVERT_UNCHANGED && c.s->notes.count == 0))
 		revert_plan_drop(p);
 	return rc;
 }

@@ -66,8 +66,7 @@ void revert_plan_drop(struct revert_plan *p);
 /* Sort the steps so that configuration is written before workloads. */
 void revert_plan_sort(struct revert_plan *p);
 /* Has a step for this object been added? */
-bool revert_plan_has(const struct revert_plan *p,
-                     const struct resource_key *n);
+bool revert_plan_has(const struct revert_plan *p, const struct resource_key *n);
 size_t revert_plan_count(const struct revert_plan *p, enum revert_state state);
 /* Set the state of a step that is not written, and the reason. */
 __attribute__((format(printf, 3, 4)))

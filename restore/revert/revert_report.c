@@ -200,8 +200,7 @@ static void put_commands(const struct revert_plan *p, struct jsonout *o)
 	jsonout_end(o);
 }
 
-int revert_report_json(const struct revert_plan *p, bool applied,
-                       struct err *e)
+int revert_report_json(const struct revert_plan *p, bool applied, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_STATE);
 	struct jsonout o = JSONOUT_INIT(&text, 1);

@@ -79,8 +79,7 @@ static int begin_chain(struct capture *f, struct err *e)
 	if (digest_random(&r->o.chain, sizeof(r->o.chain), e) < 0 ||
 	    etcd_maintenance_status(f->client, f->endpoint, &member, e) < 0 ||
 	    capture_watch_checkpoint(f, e) < 0 ||
-	    capture_watch_is_whole(f, r->checkpoint.revision, &all_rows,
-	                           e) < 0)
+	    capture_watch_is_whole(f, r->checkpoint.revision, &all_rows, e) < 0)
 		return -1;
 	if ((!all_rows ||
 	     capture_watch_after(f, r->checkpoint.revision, &crc, e) < 0) &&

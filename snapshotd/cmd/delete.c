@@ -353,8 +353,7 @@ static int cmd_delete(struct cli *cli, struct err *e)
 	if (rc == 0 && s->dest != NULL)
 		rc = check_destination(s, e);
 	else if (rc == 0 && !d.f->dry_run)
-		rc = repository_lock(&d.repo.lock, s->dir, REPOSITORY_PRUNE,
-		                     e);
+		rc = repository_lock(&d.repo.lock, s->dir, REPOSITORY_PRUNE, e);
 	if (rc == 0)
 		rc = run(&d, cli->n_args, cli->args, e);
 	free(d.chosen);

@@ -25,8 +25,7 @@ static void read_record(struct daemon *d)
 	const char *why = "";
 	char path[4096];
 
-	(void)snprintf(path, sizeof(path), "%s/" RECORD_FILE,
-	               d->settings->dir);
+	(void)snprintf(path, sizeof(path), "%s/" RECORD_FILE, d->settings->dir);
 	*m = (struct metrics_drill){ .at = 0 };
 	if (file_read(path, &text, &ignored) == 0 &&
 	    json_parse_buf(&j, &text, &ignored) == 0 &&
@@ -53,8 +52,7 @@ static void write_record(const struct daemon *d)
 	jsonout_i64(&o, "tookMs", m->took_ms);
 	jsonout_str(&o, "why", m->why);
 	jsonout_end(&o);
-	(void)snprintf(path, sizeof(path), "%s/" RECORD_FILE,
-	               d->settings->dir);
+	(void)snprintf(path, sizeof(path), "%s/" RECORD_FILE, d->settings->dir);
 	if (atomic_file_save(path, &text, 0600, true, &e) < 0)
 		log_say(LOG_WARN_LINE, "drill-not-noted",
 		        LOG_TEXT("error", ERR_TEXT(&e)));

@@ -59,8 +59,7 @@ static void run(const struct task *t, union task_result *result)
 		return;
 	(void)err_set(e, ERR_MISSING, "no intact snapshot found");
 	while (!result->usage.ok && settings_stop == 0 &&
-	       (en = catalog_newest(&repo.list, CATALOG_INTACT,
-	                            en)) != NULL) {
+	       (en = catalog_newest(&repo.list, CATALOG_INTACT, en)) != NULL) {
 		if (en->is_former)
 			continue;
 		result->usage.ok = read_snapshot(d, en->name,

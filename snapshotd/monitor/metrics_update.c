@@ -197,8 +197,7 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 	    schedule_allows_age(&schedule, m->now.wall, &m->max_age_s, e) < 0)
 		return -1;
 	metrics_update_dir(m, &repo.list);
-	if (metrics_update_windows(m, repo.store, &repo.list, NULL,
-	                           e) < 0)
+	if (metrics_update_windows(m, repo.store, &repo.list, NULL, e) < 0)
 		*warning = *e;
 	return 0;
 }

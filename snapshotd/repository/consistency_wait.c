@@ -95,8 +95,7 @@ static int check_one(struct waiter *p, const struct catalog_entry *en,
 static bool is_wanted(const struct waiter *p, const struct catalog_entry *en)
 {
 	return en->ours && catalog_is_snapshot(en) &&
-	       (p->name == NULL ||
-	        en == catalog_find(&p->repo.list, p->name));
+	       (p->name == NULL || en == catalog_find(&p->repo.list, p->name));
 }
 
 static int check_all(struct waiter *p,

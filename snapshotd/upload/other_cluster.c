@@ -12,8 +12,7 @@ bool other_cluster_find(const struct timelines *t,
 	for (size_t i = t->count; i-- > 0; ) {
 		const struct timelines_one *other = t->list[i];
 
-		if (other->newest == NULL ||
-		    !lineage_is_foreign(t, one, other))
+		if (other->newest == NULL || !lineage_is_foreign(t, one, other))
 			continue;
 		(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of "
 		               "another cluster (ID %" PRIx64 ", node %.64s), "

@@ -139,8 +139,7 @@ static int parse_warning(struct manifest *m, const struct json *j,
 	return 0;
 }
 
-static int parse_bucket(struct manifest *m, const struct json *j,
-                        struct err *e)
+static int parse_bucket(struct manifest *m, const struct json *j, struct err *e)
 {
 	const char *name = "";
 	uint64_t keys = 0;
@@ -170,8 +169,7 @@ static int parse_part(struct manifest *m, const struct json *j, struct err *e)
 	return 0;
 }
 
-static int parse_member(struct manifest *m, const struct json *j,
-                        struct err *e)
+static int parse_member(struct manifest *m, const struct json *j, struct err *e)
 {
 	struct manifest_member p = { .compact_revision = -1 };
 	const char *name = NULL, *endpoint = NULL, *reason = NULL;
@@ -196,8 +194,7 @@ static int parse_member(struct manifest *m, const struct json *j,
 	return 0;
 }
 
-static int parse_check(struct manifest *m, const struct json *j,
-                       struct err *e)
+static int parse_check(struct manifest *m, const struct json *j, struct err *e)
 {
 	const char *name = NULL, *note = NULL;
 	unsigned result = 0;

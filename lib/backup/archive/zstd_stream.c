@@ -236,8 +236,7 @@ int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t capacity,
 			break;
 	}
 	if (o.pos == 0 && f->inside)
-		return err_set(e, ERR_CORRUPT,
-		               "compressed data is truncated");
+		return err_set(e, ERR_CORRUPT, "compressed data is truncated");
 	*out_len = o.pos;
 	return 0;
 }

@@ -99,8 +99,7 @@ struct catalog {
 #define CATALOG_INIT { .entries = NULL }
 
 /* List `s`. On success, call catalog_clear(). */
-int catalog_read(struct catalog *out, struct store *s,
-                 struct err *e) MUST_USE;
+int catalog_read(struct catalog *out, struct store *s, struct err *e) MUST_USE;
 /* Like catalog_read(), for a destination. A file that matches an entry of
  * `known` reuses that entry. It is not read, so it may be unreadable. */
 int catalog_read_copies(struct catalog *out, struct store *s,

@@ -394,8 +394,7 @@ static int choose_rows(struct replay_state *j, struct err *e)
 	if (read_changes(j, add_change, e) < 0 || check_history(j, e) < 0 ||
 	    keyspace_newest(&j->rows, e) < 0)
 		return -1;
-	while (j->done < j->rows.count &&
-	       j->rows.items[j->done].record != NULL)
+	while (j->done < j->rows.count && j->rows.items[j->done].record != NULL)
 		j->done++;
 	return 0;
 }

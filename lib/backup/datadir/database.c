@@ -56,8 +56,7 @@ static int unpack(struct database *d, struct err *e)
 	return check(d, e);
 }
 
-int database_explain(struct database *d, const struct err *why,
-                     struct err *e)
+int database_explain(struct database *d, const struct err *why, struct err *e)
 {
 	if (database_check(d, e) < 0)
 		return -1;

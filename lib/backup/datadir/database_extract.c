@@ -214,8 +214,7 @@ static bool needs_digest(const struct database_extract *in)
 	return !in->checks_status_hash && !in->is_in_place;
 }
 
-static int start_check(struct database_extract *in, bool copies,
-                       struct err *e)
+static int start_check(struct database_extract *in, bool copies, struct err *e)
 {
 	if (bar.fd < 0)
 		progress_start_brief(&bar, STDERR_FILENO, "read", 0, false);

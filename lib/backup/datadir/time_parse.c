@@ -301,8 +301,7 @@ static int parse(const char *typed, int64_t now_ms, const int64_t *since_ms,
 	return 0;
 }
 
-int time_parse(const char *text, int64_t now_ms, int64_t *out_ms,
-               struct err *e)
+int time_parse(const char *text, int64_t now_ms, int64_t *out_ms, struct err *e)
 {
 	int64_t ms = 0;
 

@@ -55,8 +55,7 @@ int selector_learn(struct selector *p, const struct keyspace *v,
 void selector_warn_encrypted(const struct selector *p, notice_fn notice);
 /* Is one of the kinds a well-known one, or does `v` have a key of such a kind
  * or with the requested prefix? */
-bool selector_is_recognized(const struct selector *p,
-                            const struct keyspace *v);
+bool selector_is_recognized(const struct selector *p, const struct keyspace *v);
 /* Does the record match? `out` receives the parsed key, which is empty if the
  * key is not an object. */
 bool selector_has(const struct selector *p, const struct record *r,

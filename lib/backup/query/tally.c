@@ -34,8 +34,7 @@ static int insert(struct tally *t, size_t at, const char *name, struct err *e)
 	return 0;
 }
 
-int tally_add(struct tally *t, const char *name, uint64_t bytes,
-              struct err *e)
+int tally_add(struct tally *t, const char *name, uint64_t bytes, struct err *e)
 {
 	bool found;
 	size_t at = find(t, name, &found);

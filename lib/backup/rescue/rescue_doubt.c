@@ -132,8 +132,7 @@ static bool precedes_restore(const struct rescue *r,
 	       (r->log->may_be_restored || may_hide_restore(r, base));
 }
 
-static bool is_in_own_log(const struct rescue *r,
-                          const struct rescue_source *s)
+static bool is_in_own_log(const struct rescue *r, const struct rescue_source *s)
 {
 	for (size_t i = 0; s->origin != 0 && i < r->log_count; i++)
 		if (r->logs[i].log.member_id == s->origin &&

@@ -204,8 +204,7 @@ static int find_later(const struct rescue *r, struct trial *t,
 	return 0;
 }
 
-static bool is_only_state(const struct rescue *r,
-                          const struct rescue_source *s)
+static bool is_only_state(const struct rescue *r, const struct rescue_source *s)
 {
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i] != s && is_comparable(r->sources[i], s))

@@ -123,8 +123,7 @@ static bool is_star(char c)
 
 /* Parse "*", "?", "a" or "a-b". Before a step, "a" means from a to the
  * maximum. */
-static int read_range(struct reader *r, unsigned *a, unsigned *b,
-                      struct err *e)
+static int read_range(struct reader *r, unsigned *a, unsigned *b, struct err *e)
 {
 	const char *start = r->p;
 

@@ -55,7 +55,6 @@ int locator_find_file(struct locator *l, const char *arg,
 bool locator_is_elsewhere(const struct locator *l, const char *arg);
 /* Does the default location have a snapshot called `name` or, with `or_prefix`,
  * one whose name starts with it?  False if that is unknown. */
-bool locator_has_snapshot(struct locator *l, const char *name,
-                          bool or_prefix);
+bool locator_has_snapshot(struct locator *l, const char *name, bool or_prefix);
 /* Close all locations, which invalidates the references. */
 void locator_close(struct locator *l);

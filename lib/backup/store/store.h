@@ -124,8 +124,7 @@ struct store {
 #define STORE_ARCHIVED ENOMEDIUM
 
 /* List all items, or the recent ones. On success, call store_list_clear(). */
-int store_list(struct store *s, struct store_list *out,
-               struct err *e) MUST_USE;
+int store_list(struct store *s, struct store_list *out, struct err *e) MUST_USE;
 /* The same, but a partial listing, which takes several requests, is reused
  * once. */
 int store_list_again(struct store *s, struct store_list *out,

@@ -25,8 +25,7 @@ static void append_reason(const struct member_choice *s,
 	buf_puts(out, unusable_reason(s, policy));
 }
 
-static bool better(const struct member_choice *a,
-                   const struct member_choice *b)
+static bool better(const struct member_choice *a, const struct member_choice *b)
 {
 	if (a->applied_index != b->applied_index)
 		return a->applied_index > b->applied_index;

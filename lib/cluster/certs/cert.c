@@ -422,8 +422,7 @@ static void read_key(EVP_PKEY *k, struct cert_info *i)
 		               EVP_PKEY_get0_type_name(k));
 }
 
-int cert_read(const char *pem, size_t len, struct cert_info *out,
-              struct err *e)
+int cert_read(const char *pem, size_t len, struct cert_info *out, struct err *e)
 {
 	struct cert_info i = { .bits = 0 };
 	AUTO_X509 X509 *x = cert_pem_read(pem, len);

@@ -256,8 +256,7 @@ static void check_number(const struct cursor *s)
 		report_type(s, "expected a number, not a quoted string: write "
 		            "%lld", v);
 	else
-		report_type(s, "expected a number, not %s",
-		            type_name(s->node));
+		report_type(s, "expected a number, not %s", type_name(s->node));
 }
 
 static void check_bool(const struct cursor *s)

@@ -34,8 +34,7 @@ static int find(struct fleet_host *h, const char *name,
 	return rc;
 }
 
-static int has(struct fleet_host *h, const char *name, bool *out,
-               struct err *e)
+static int has(struct fleet_host *h, const char *name, bool *out, struct err *e)
 {
 	const struct json *j;
 	int rc = describe(h, name, false, &j, e);

@@ -29,8 +29,7 @@ static int find(struct fleet_host *h, const char *name,
 	return 0;
 }
 
-static int has(struct fleet_host *h, const char *name, bool *out,
-               struct err *e)
+static int has(struct fleet_host *h, const char *name, bool *out, struct err *e)
 {
 	return h->services->has(h, name, out, e);
 }

@@ -7,8 +7,7 @@
 /* Docker's default is 1024, so the host's own etcd has priority. */
 enum { TEMPORARY_SHARES = 128 };
 
-static int has(struct fleet_host *h, const char *name, bool *out,
-               struct err *e)
+static int has(struct fleet_host *h, const char *name, bool *out, struct err *e)
 {
 	return docker_has(docker_of(h), name, out, e);
 }

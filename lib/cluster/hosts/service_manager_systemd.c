@@ -38,8 +38,7 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 	return strvec_check(&out->managed, e);
 }
 
-static int has(struct fleet_host *h, const char *name, bool *out,
-               struct err *e)
+static int has(struct fleet_host *h, const char *name, bool *out, struct err *e)
 {
 	AUTO(service_names_clear) struct service_names names = { 0 };
 	int rc = list(h, &names, e);

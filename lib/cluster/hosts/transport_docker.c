@@ -201,8 +201,7 @@ static int run_helper(struct fleet_host *h, const struct agent *o,
 	    docker_start(&l->api, l->helper, e) < 0 ||
 	    docker_wait(&l->api, l->helper, limit, &status, e) < 0 ||
 	    (output != NULL &&
-	     docker_logs(&l->api, l->helper, DOCKER_STDOUT, 0, output,
-	                 e) < 0))
+	     docker_logs(&l->api, l->helper, DOCKER_STDOUT, 0, output, e) < 0))
 		return -1;
 	if (status == 0)
 		return output == NULL ? 0 : buf_check(output, e);

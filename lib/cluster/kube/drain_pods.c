@@ -73,8 +73,7 @@ static bool has_local_data(const struct json *pod)
 	return false;
 }
 
-bool drain_pods_evicts(const struct json *pod,
-                       const struct drain_pods_rules *r)
+bool drain_pods_evicts(const struct json *pod, const struct drain_pods_rules *r)
 {
 	if (r->spares && ((!r->force && controller(pod)[0] == '\0') ||
 	                  (!r->local_data && has_local_data(pod))))

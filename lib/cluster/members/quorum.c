@@ -165,8 +165,7 @@ static bool survives_kill(const char *version)
 	       (v.major != 3 || v.minor != 5 || v.patch > 5);
 }
 
-bool quorum_step_down(const struct fleet_host *h,
-                      const struct session *session)
+bool quorum_step_down(const struct fleet_host *h, const struct session *session)
 {
 	struct etcd_maintenance_status own, other;
 	const struct fleet_host *to = NULL;

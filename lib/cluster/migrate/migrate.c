@@ -54,8 +54,7 @@ static int refuse_rollback(const struct session *session, struct err *e)
 		              "Kubernetes %s, not %s; nothing was changed",
 		              session->state.rke,
 		              session->k.version.text);
-	return err_hint(e, "set 'engine: kubeadm' in '%s'",
-	                session->file);
+	return err_hint(e, "set 'engine: kubeadm' in '%s'", session->file);
 }
 
 int migrate_find(struct migrate *h, struct session *session, struct err *e)

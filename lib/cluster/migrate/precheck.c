@@ -10,8 +10,7 @@
 
 enum { DAY_S = 86400, SOON_DAYS = 30, YEAR_DAYS = 365 };
 
-static int check_ca(const struct state *s, struct diag *notes,
-                    struct err *e)
+static int check_ca(const struct state *s, struct diag *notes, struct err *e)
 {
 	const struct cert_pair *ca = state_get(s, PKI_CA);
 	char day[CLOCK_TEXT];

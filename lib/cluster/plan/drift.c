@@ -477,8 +477,7 @@ static int check_one(const struct desired_container *d,
 static int add_left(const struct desired *d, const struct observed_container *r,
                     struct drift *out, struct err *e)
 {
-	const char *why = why_remove(r->name,
-	                             strcmp(r->state, "running") == 0);
+	const char *why = why_remove(r->name, strcmp(r->state, "running") == 0);
 	struct drift_item *item;
 
 	if (why == NULL || desired_find(d, r->name) != NULL)

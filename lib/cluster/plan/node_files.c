@@ -81,8 +81,7 @@ static void write_section(struct buf *out, const struct yaml_node *section,
 	write_values(out, values, dashes);
 }
 
-static void write_ini(struct buf *out, const struct yaml_node *map,
-                      bool dashes)
+static void write_ini(struct buf *out, const struct yaml_node *map, bool dashes)
 {
 	for (const struct yaml_node *s = map->first; s != NULL; s = s->next) {
 		if (s->kind != YAML_MAP || type_check_is_empty(s))

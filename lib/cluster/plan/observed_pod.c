@@ -66,8 +66,7 @@ static void put_binds(struct jsonout *o, const struct yaml_node *spec,
 	jsonout_list(o, "binds");
 	for (const struct yaml_node *n = first_of(container, "volumeMounts");
 	     n != NULL; n = n->next) {
-		const char *from = dir_of(spec, config_text_in(n, "name",
-		                                               ""));
+		const char *from = dir_of(spec, config_text_in(n, "name", ""));
 
 		if (from != NULL)
 			jsonout_fmt(o, NULL, "%s:%s", from,

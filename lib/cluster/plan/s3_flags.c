@@ -42,8 +42,7 @@ static const struct cli_opt opts[] = {
 
 const struct cli_group s3_flags_group = { .opts = opts };
 
-int s3_flags_apply(const struct s3_flags *f, struct config *c,
-                   struct err *e)
+int s3_flags_apply(const struct s3_flags *f, struct config *c, struct err *e)
 {
 	AUTO(file_wipe) struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	AUTO(buf_close) struct buf ca = BUF_INIT(BUF_MAX_TEXT);

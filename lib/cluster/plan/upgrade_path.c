@@ -11,8 +11,7 @@ bool upgrade_path_lowers(const struct version *from, const struct version *to)
 
 /* The kubelet identifies a container by a hash of its spec. That hash changed
  * in nearly every version up to 1.16, and again in 1.31. */
-bool upgrade_path_restart(const struct version *from,
-                          const struct version *to)
+bool upgrade_path_restart(const struct version *from, const struct version *to)
 {
 	return to->minor > from->minor &&
 	       (from->minor < 16 || (from->minor < 31 && to->minor >= 31));

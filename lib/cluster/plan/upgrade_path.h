@@ -10,8 +10,7 @@
 bool upgrade_path_lowers(const struct version *from, const struct version *to);
 /* Return true if upgrading the kubelet from `from` to `to` restarts all
  * pods. */
-bool upgrade_path_restart(const struct version *from,
-                          const struct version *to);
+bool upgrade_path_restart(const struct version *from, const struct version *to);
 /* Append the version of each step, ending with `to`. Nothing is appended unless
  * the minor version increases. */
 void upgrade_path_list(const struct version *from, const struct version *to,

@@ -341,8 +341,7 @@ static void check_tools(const struct preflight *j, size_t host,
 		     j->k->version.text, d->docker_version);
 }
 
-bool preflight_wants_bridge(const struct config *c,
-                            const struct k8s_release *k)
+bool preflight_wants_bridge(const struct config *c, const struct k8s_release *k)
 {
 	const struct network_plugin *n = network_plugin_of(c);
 	struct version v;

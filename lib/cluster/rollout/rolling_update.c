@@ -316,8 +316,7 @@ static int end_turn(struct update *j, const struct fleet_host *h, struct err *e)
 {
 	const struct deploy_check *check = &j->deploy.check;
 	struct turn *t = &j->of[h->number];
-	bool probe =
-		deploy_migrates(&j->deploy) && !t->drained && !t->restarts;
+	bool probe = deploy_migrates(&j->deploy) && !t->drained && !t->restarts;
 	struct wait w = wait_begin(WAIT_NODE);
 	AUTO(nodes_clear) struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;

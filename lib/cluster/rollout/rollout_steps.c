@@ -389,13 +389,11 @@ static void check_addresses(const struct rollout *r, const struct nodes *all)
 		if (n->of != NULL && n->address[0] != '\0' &&
 		    strcmp(n->address, n->of->address) != 0 &&
 		    strcmp(n->address, n->of->internal) != 0)
-			reporter_warn(
-				&r->session->events, n->name,
-				"'kubectl logs' and 'kubectl exec' will fail "
-				"on this node: the kubelet's address %s is not "
-				"in its certificate; set it as "
-				"internal_address",
-				n->address);
+			reporter_warn(&r->session->events, n->name,
+			              "'kubectl logs' and 'kubectl exec' will "
+			              "fail on this node: the kubelet's "
+			              "address %s is not in its certificate; "
+			              "set it as internal_address", n->address);
 	}
 }
 

@@ -171,11 +171,10 @@ static void warn_about_key_mismatch(const struct session *session)
 			state_custom_files_find(&all->list[i], newest->path);
 
 		if (f != NULL && strcmp(f->digest, newest->digest) != 0)
-			reporter_warn(
-				&session->events, all->list[i].address,
-				"%s differs between control plane nodes; every "
-				"node needs all encryption keys",
-				f->path);
+			reporter_warn(&session->events, all->list[i].address,
+			              "%s differs between control plane nodes; "
+			              "every node needs all encryption keys",
+			              f->path);
 	}
 }
 

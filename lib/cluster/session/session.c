@@ -126,12 +126,9 @@ static int check_owner(struct session *s, struct err *e)
 		const struct fleet_host *h = &s->fleet.hosts[i];
 
 		if (h->up && h->err.kind != ERR_NONE)
-			reporter_warn(
-				&s->events, h->node->address,
-				"cannot "
-				"check which cluster the host belongs to: "
-				"%.300s",
-				FLEET_REASON(h));
+			reporter_warn(&s->events, h->node->address,
+			              "cannot check which cluster the host "
+			              "belongs to: %.300s", FLEET_REASON(h));
 	}
 	fleet_clear_errors(&s->fleet);
 	return 0;

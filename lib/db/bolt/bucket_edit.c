@@ -76,8 +76,7 @@ static int edge_branch(struct editor *ed, const struct page *p,
 		left = total / 2;
 	out->n = left == total ? 1 : 2;
 	out->up[0] = items[0];
-	if (bulk_load_page(ed->d, false, items, left, &out->up[0].child,
-	                   e) < 0)
+	if (bulk_load_page(ed->d, false, items, left, &out->up[0].child, e) < 0)
 		return -1;
 	if (out->n == 1)
 		return 0;

@@ -92,8 +92,7 @@ struct page_key page_key(const struct page *p, unsigned i)
 
 /* Check that the `len` bytes at offset `pos` from element `i` are inside the
  * page and after the element array. */
-static bool inside(const struct page *p, unsigned i, uint64_t pos,
-                   uint64_t len)
+static bool inside(const struct page *p, unsigned i, uint64_t pos, uint64_t len)
 {
 	uint64_t at = PAGE_HEADER + (uint64_t)i * PAGE_ELEMENT + pos;
 

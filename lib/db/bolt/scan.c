@@ -303,8 +303,7 @@ int scan_feed(struct scan *s, const void *data, size_t len, struct err *e)
 			return 0;
 		if (read_head(s, e) < 0)
 			return -1;
-		if (s->started && feed_pages(s, 0, s->head, s->head_len,
-		                             e) < 0)
+		if (s->started && feed_pages(s, 0, s->head, s->head_len, e) < 0)
 			return -1;
 	}
 	if (len > 0 && feed_pages(s, s->seen, p, len, e) < 0)

@@ -8,8 +8,7 @@
  *
  * The file must be complete when it is opened. tree_unchanged() detects whether
  * another program has modified it since. If another program truncates it, this
- * process dies of SIGBUS, which cli_main() explains to the user.  For a file in
- * use, see live_bucket.h.
+ * process dies of SIGBUS, which cli_main() explains. See also live_bucket.h.
  *
  * Keys and values point into the mapping and are valid until tree_close(). */
 #pragma once

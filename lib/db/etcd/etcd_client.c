@@ -227,8 +227,7 @@ static int keep_token(struct attempt *a)
 
 /* Authenticate where needed. On failure, clear due[i] and store the error in
  * a[i]. */
-static void login(struct etcd_client *c, struct attempt *a, bool *due,
-                  size_t n)
+static void login(struct etcd_client *c, struct attempt *a, bool *due, size_t n)
 {
 	Etcd__AuthenticateRequest m = ETCD__AUTHENTICATE_REQUEST__INIT;
 	AUTO(file_wipe) struct buf request = BUF_INIT(BUF_MAX_LINE);
@@ -330,8 +329,7 @@ static void call(struct etcd_client *c, struct attempt *a, size_t n,
 }
 
 /* Return whether it is safe to retry on another endpoint. */
-static bool try_next(const struct attempt *a,
-                     const struct etcd_client_rpc *rpc)
+static bool try_next(const struct attempt *a, const struct etcd_client_rpc *rpc)
 {
 	if (a->call.began)              /* part of the response has arrived */
 		return false;

@@ -95,10 +95,9 @@ static void read_member(struct db_check *c, const struct page_item *it)
 	for (uint32_t i = 0; i < it->key_len; i++)
 		if (it->key_len > 16 ||
 		    memchr("0123456789abcdef", it->key[i], 16) == NULL) {
-			check_errors_add(
-				&c->findings,
-				"bucket 'members': key '%s' is not a member ID",
-				SHOWN_DB_KEY(it->key, it->key_len));
+			check_errors_add(&c->findings, "bucket 'members': key "
+			                 "'%s' is not a member ID",
+			                 SHOWN_DB_KEY(it->key, it->key_len));
 			return;
 		}
 	keep_member(&c->members, it);

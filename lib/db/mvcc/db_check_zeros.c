@@ -12,8 +12,7 @@ enum { ZEROS_MIN = 2 };                 /* minimum used bytes in a block */
 /* Return whether a client stored a value that is all zeros. `block` is the
  * value's first zeroed disk block. The value must start before it, because
  * otherwise lost blocks alone could explain the zeros. */
-static bool is_all_zeros(const struct page_item *it,
-                         const unsigned char *block)
+static bool is_all_zeros(const struct page_item *it, const unsigned char *block)
 {
 	struct revision rev;
 	struct record r;

@@ -102,8 +102,7 @@ struct keyspace_row keyspace_item_row(const struct keyspace_item *it)
 	return row;
 }
 
-static bool is_selected(const struct loader *ld,
-                        const struct keyspace_row *row)
+static bool is_selected(const struct loader *ld, const struct keyspace_row *row)
 {
 	/* A restore that bumps the revision adds an entry without a key. */
 	return row->at.main <= ld->v->revision && row->key_len > 0 &&
@@ -159,8 +158,7 @@ int keyspace_newest(struct keyspace *v, struct err *e)
 			v->items[--kept] = *it;
 	}
 	v->count -= kept;
-	(void)memmove(v->items, v->items + kept,
-	              v->count * sizeof(*v->items));
+	(void)memmove(v->items, v->items + kept, v->count * sizeof(*v->items));
 	return 0;
 }
 

@@ -230,8 +230,7 @@ static bool put_special(struct printer *j, const char *key, const char *name,
 
 static int corrupt(const struct printer *j, const char *what)
 {
-	return err_set(j->e, ERR_CORRUPT, "the object's '%s' is damaged",
-	               what);
+	return err_set(j->e, ERR_CORRUPT, "the object's '%s' is damaged", what);
 }
 
 static bool is_list(const struct proto_schema_message *m)

@@ -39,8 +39,7 @@ static int by_age(const void *a, const void *b)
 	return (x->index > y->index) - (x->index < y->index);
 }
 
-static int collect(struct files *f, int dir, const char *suffix,
-                   struct err *e)
+static int collect(struct files *f, int dir, const char *suffix, struct err *e)
 {
 	struct dir_iter l;
 	const char *name;

@@ -27,5 +27,4 @@ const char *clock_format_ms(int64_t wall_ms, char out[CLOCK_TEXT]);
 /* Parse RFC 3339, with any offset and fraction, or the compact form. The range
  * is 1970 to April 2262, the limit of 64-bit nanoseconds. Fails with ERR_USAGE
  * and quotes the input. */
-int clock_parse(const char *text, int64_t *out_wall_ns,
-                struct err *e) MUST_USE;
+int clock_parse(const char *text, int64_t *out_wall_ns, struct err *e) MUST_USE;

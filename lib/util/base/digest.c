@@ -37,8 +37,7 @@ void digest_update(struct digest *d, const void *data, size_t len)
 		d->failed = true;
 }
 
-int digest_final(struct digest *d, unsigned char out[DIGEST_LEN],
-                 struct err *e)
+int digest_final(struct digest *d, unsigned char out[DIGEST_LEN], struct err *e)
 {
 	unsigned char md[EVP_MAX_MD_SIZE];
 	unsigned n = 0;

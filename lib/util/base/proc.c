@@ -47,8 +47,7 @@ static int wait_for_start(int from, const char *name, struct err *e)
 		return 0;
 	errno = n == sizeof(sys) ? sys : EIO;
 	if (errno == ENOENT)
-		return err_set(e, ERR_MISSING, "program '%s' not found",
-		               name);
+		return err_set(e, ERR_MISSING, "program '%s' not found", name);
 	return err_sys(e, "cannot start '%s'", name);
 }
 

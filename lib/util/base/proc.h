@@ -18,8 +18,7 @@ struct proc {
 
 /* Start argv[0], searching PATH; `argv` ends with NULL.  ERR_MISSING if there
  * is no such program.  Call proc_stop() afterwards. */
-int proc_start(struct proc *p, const char *const *argv,
-               struct err *e) MUST_USE;
+int proc_start(struct proc *p, const char *const *argv, struct err *e) MUST_USE;
 /* Start the running executable again, even if its file has been replaced.
  * argv[0] selects which program it acts as (see lifeboat/main.c). */
 int proc_start_self(struct proc *p, const char *const *argv,

@@ -202,8 +202,7 @@ int cli_value_add(const struct cli_opt *o, void *config, const char *text,
 	return rc;
 }
 
-bool cli_value_print(const struct cli_opt *o, const void *config,
-                     struct buf *b)
+bool cli_value_print(const struct cli_opt *o, const void *config, struct buf *b)
 {
 	const void *from = (const char *)config + o->offset;
 	char span[UNITS_TEXT];
@@ -251,8 +250,7 @@ void cli_value_clear(const struct cli_opt *o, void *config)
 int cli_value_defaults(const struct cli_opt *opts, void *config, struct err *e)
 {
 	for (const struct cli_opt *o = opts; o->name != NULL; o++)
-		if (o->dflt != NULL &&
-		    cli_value_set(o, config, o->dflt, e) < 0)
+		if (o->dflt != NULL && cli_value_set(o, config, o->dflt, e) < 0)
 			return err_wrap(e, "default of --%s", o->name);
 	return 0;
 }

@@ -89,8 +89,7 @@ static int hold(struct lock *l, const char *dir, const char *name)
 	return -1;
 }
 
-int lock_take(struct lock *l, const char *dir, const char *name,
-              struct err *e)
+int lock_take(struct lock *l, const char *dir, const char *name, struct err *e)
 {
 	struct lock got = LOCK_INIT;
 	char path[PATH_MAX];

@@ -6,8 +6,7 @@
 #include "util/files/fd.h"
 #include "util/files/file.h"
 
-int memfile_open(struct memfile *m, const char *text, size_t len,
-                 struct err *e)
+int memfile_open(struct memfile *m, const char *text, size_t len, struct err *e)
 {
 	*m = (struct memfile)MEMFILE_INIT;
 	m->fd = memfd_create("secret", MFD_CLOEXEC);

@@ -22,8 +22,7 @@ struct tempfile {
 const char *tempfile_dir(void);
 /* Create a file in `dir`, or in memory if `dir` is NULL. Call tempfile_close()
  * afterwards, even on failure. */
-int tempfile_open(struct tempfile *t, const char *dir,
-                  struct err *e) MUST_USE;
+int tempfile_open(struct tempfile *t, const char *dir, struct err *e) MUST_USE;
 int tempfile_write(const struct tempfile *t, uint64_t at, const void *data,
                    size_t len, struct err *e) MUST_USE;
 /* Read exactly `len` bytes at offset `at`. */

@@ -148,8 +148,7 @@ const char *yaml_text(const struct yaml_node *map, const char *key)
 	return n == NULL || n->kind != YAML_SCALAR ? "" : n->text;
 }
 
-const struct yaml_node *yaml_first(const struct yaml_node *map,
-                                   const char *key)
+const struct yaml_node *yaml_first(const struct yaml_node *map, const char *key)
 {
 	const struct yaml_node *n = yaml_get(map, key);
 

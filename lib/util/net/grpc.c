@@ -121,8 +121,7 @@ static int set_up(struct exchange *x, struct grpc_call *c)
 	                                     whole_end, x };
 	grpc_frame_init(&x->frame, c->sink != NULL ? c->sink : &x->whole,
 	                c->sink != NULL ? c->max : c->reply->max);
-	(void)snprintf(x->url, sizeof(x->url), "%s/%s", c->endpoint,
-	               c->method);
+	(void)snprintf(x->url, sizeof(x->url), "%s/%s", c->endpoint, c->method);
 	x->http = (struct http_call){
 		.method = "POST", .url = x->url, .version = HTTP_2,
 		.on_header = on_header, .on_data = on_data, .arg = x,

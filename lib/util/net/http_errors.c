@@ -176,8 +176,7 @@ static int explain(const struct http_errors *w, struct err *e)
 		return tls_rejected(w, tls, e);
 	switch (w->what) {
 	case HTTP_ERRORS_URL:
-		return err_set(e, ERR_USAGE, "invalid URL '%s'",
-			       w->where);
+		return err_set(e, ERR_USAGE, "invalid URL '%s'", w->where);
 	case HTTP_ERRORS_NOT_HTTP:
 		(void)err_set(e, ERR_REMOTE,
 		              "%s: the server does not speak HTTP", w->where);

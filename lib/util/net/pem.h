@@ -28,5 +28,4 @@ void pem_print(const char *label, const unsigned char *der, size_t len,
 unsigned char *pem_find(const char *text, size_t len, const char *label,
                         size_t *out_len);
 /* Report that a key does not match its certificate. Returns -1. */
-int pem_refuse_pair(const char *cert_file, const char *key_file,
-                    struct err *e);
+int pem_refuse_pair(const char *cert_file, const char *key_file, struct err *e);

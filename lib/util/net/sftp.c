@@ -194,8 +194,7 @@ static int move(struct sftp *s, const char *from, const char *to, bool replaces,
 	return rc;
 }
 
-int sftp_rename(struct sftp *s, const char *from, const char *to,
-                struct err *e)
+int sftp_rename(struct sftp *s, const char *from, const char *to, struct err *e)
 {
 	struct err ignored = ERR_INIT;
 	struct sftp_item existing;

@@ -38,8 +38,7 @@ bool sftp_wire_parse(struct sftp_response *a, const void *data, size_t len);
 
 /* Read the next field. These return false if it is truncated. */
 bool sftp_wire_get_u32(struct sftp_response *a, uint32_t *out);
-bool sftp_wire_get_text(struct sftp_response *a, const char **out,
-                        size_t *len);
+bool sftp_wire_get_text(struct sftp_response *a, const char **out, size_t *len);
 /* Read file attributes. */
 bool sftp_wire_get_attrs(struct sftp_response *a, struct sftp_item *out);
 /* Read a directory entry. A name that is too long is returned as "". */

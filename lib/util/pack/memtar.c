@@ -31,8 +31,7 @@ void memtar_clear(struct memtar *p)
 	file_wipe(&p->tar);
 }
 
-int memtar_read(void *arg, void *to, size_t cap, size_t *out_len,
-                struct err *e)
+int memtar_read(void *arg, void *to, size_t cap, size_t *out_len, struct err *e)
 {
 	struct memtar_reader *r = arg;
 	size_t left = r->p->tar.len - r->at;

@@ -51,8 +51,7 @@ int tarball_in_stream(struct tarball_in **out, tarball_pull pull, void *arg,
 /* Read a tar compressed with gzip, bzip2, xz, lz4 or zstd from `fd`, which the
  * caller still owns. Content that is not a tar is returned as one unnamed
  * member. */
-int tarball_in_packed(struct tarball_in **out, int fd,
-                      struct err *e) MUST_USE;
+int tarball_in_packed(struct tarball_in **out, int fd, struct err *e) MUST_USE;
 /* Read a zip file from `fd`, which the caller still owns. */
 int tarball_in_zip(struct tarball_in **out, int fd, uint64_t size,
                    struct err *e) MUST_USE;
