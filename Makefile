@@ -8,7 +8,7 @@
 # make install    install; accepts DESTDIR= and PREFIX=/usr/local
 # make deb        build a Debian package into build/
 # make dist       build the static release files into build/dist/release/
-# V=1 shows commands; SAN=1 builds with ASan and UBSan; CC=clang works as well.
+# V=1 shows commands; SAN=1 builds with ASan and UBSan; CC= selects a compiler.
 
 # Searching the built-in rules would take most of the time of a small build.
 MAKEFLAGS += --no-builtin-rules
@@ -16,7 +16,9 @@ MAKEFLAGS += --no-builtin-rules
 
 PREFIX  ?= /usr/local
 BUILD   ?= build
-CC      ?= gcc
+ifeq ($(origin CC),default)
+CC      := $(shell scripts/compiler)
+endif
 
 # The libraries and their minimum versions, as listed in docs/install.md.
 LIBRARIES := libcurl=7.87 libcrypto=3.0 libzstd=1.4.8 libarchive=3.4.3 \
@@ -37,9 +39,9 @@ else ifeq ($(findstring -O0,$(OPT)),)
 HARD += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 endif
 CPPFLAGS += -D_GNU_SOURCE -Ilib -I. -I$(BUILD)/gen
-# The target `libraries` reports missing libraries.
+# The target `requirements` reports missing libraries.
 PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
-ALL_CFLAGS = -std=c17 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
+ALL_CFLAGS = -std=c23 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
 # libarchive needs libxml2 only for a format that we do not use.
 LDLIBS = $(filter-out -lxml2,\
            $(shell pkg-config $(if $(STATIC),--static) --libs $(PKGS))) -lpthread
@@ -91,8 +93,9 @@ $(LIB): $(LIB_OBJ)
 	$(Q)rm -f $@ && $(AR) rcs $@ $^
 
 # Every object waits for the generated code, and so for this check.
-libraries:
-	$(Q)ok=true; for l in $(LIBRARIES); do \
+requirements:
+	$(Q)ok=true; scripts/compiler --check $(CC) || ok=false; \
+	for l in $(LIBRARIES); do \
 	    pkg-config --atleast-version=$${l#*=} $${l%=*} && continue; \
 	    echo "error: $${l%=*} $${l#*=} or newer is required; found:" \
 	        "$$(pkg-config --modversion $${l%=*} 2>/dev/null || echo none)"; \
@@ -100,14 +103,14 @@ libraries:
 	done >&2; \
 	$$ok || echo "hint: see 'Build from source' in docs/install.md" >&2; $$ok
 
-$(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h: lib/%.proto | libraries
+$(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h: lib/%.proto | requirements
 	$(call say,PROTO,$<)
 	$(Q)mkdir -p $(@D) && protoc-c --proto_path=lib --c_out=$(BUILD)/gen $<
 
 # Warnings are disabled for generated code.
 $(BUILD)/gen/%.o: $(BUILD)/gen/%.c
 	$(call say,CC,$<)
-	$(Q)$(CC) $(CPPFLAGS) -std=c17 $(OPT) $(HARD) -w -c -o $@ $<
+	$(Q)$(CC) $(CPPFLAGS) -std=c23 $(OPT) $(HARD) -w -c -o $@ $<
 
 define compile
 $(call say,CC,$<)
@@ -172,7 +175,7 @@ layers: all $(LIB)
 # Compiler flags for tools such as clang-tidy.  Nothing else may be printed.
 print-flags: say =
 print-flags: $(PB_C)
-	@printf '%s\n' '$(CPPFLAGS) -std=c17 $(PKG_CFLAGS)'
+	@printf '%s\n' '$(CPPFLAGS) -std=c23 $(PKG_CFLAGS)'
 
 # ---- installation ----
 
@@ -238,7 +241,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: all lib check unit-tests fault fault-tests fuzz fuzz-tests fuzz-replay \
-        layers print-flags clean install uninstall deb dist libraries
+        layers print-flags clean install uninstall deb dist requirements
 .SECONDARY:
 .DELETE_ON_ERROR:
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)

@@ -71,8 +71,8 @@ $(BUILD)/tests/fuzz/%_fuzz: $(BUILD)/tests/fuzz/%_fuzz.o $(PROG_LIB) $(LIB) \
 
 fuzz-tests: $(FUZZ)
 fuzz:
-	$(MAKE) CC=clang SAN=1 BUILD=build-fuzz CFLAGS=-fsanitize=fuzzer-no-link \
-	    FUZZ_WITH=-fsanitize=fuzzer fuzz-tests
+	$(MAKE) CC=clang-$(shell scripts/compiler --llvm) SAN=1 BUILD=build-fuzz \
+	    CFLAGS=-fsanitize=fuzzer-no-link FUZZ_WITH=-fsanitize=fuzzer fuzz-tests
 fuzz-replay: $(FUZZ)
 	$(Q)scripts/run-tests $(foreach t,$(FUZZ:$(BUILD)/tests/fuzz/%_fuzz=%),\
 	    "$(BUILD)/tests/fuzz/$t_fuzz tests/fuzz/corpus/$t")

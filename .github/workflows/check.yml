@@ -19,7 +19,7 @@ jobs:
       image: buildpack-deps:bookworm-scm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/run
         env:
           # The checkout belongs to the runner's user, and the job runs as root.
@@ -27,7 +27,7 @@ jobs:
           GIT_CONFIG_KEY_0: safe.directory
           GIT_CONFIG_VALUE_0: "*"
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           path: build/check/

@@ -14,9 +14,9 @@ jobs:
       image: buildpack-deps:bookworm-scm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: scripts/release "$GITHUB_REF_NAME"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: lifeboat-${{ github.ref_name }}
           path: build/dist/release/

@@ -359,7 +359,7 @@ static int64_t offsite_value(const struct metrics *m,
 	case DESTINATION_HEALTHY:
 		health_evaluate_destination(m, d, &h);
 		return known_if(status_of_destination(d, &h) != STATUS_WARNING,
-		                h.ok);
+		                h.ok ? 1 : 0);
 	case DESTINATION_RECOVERABLE:
 		health_evaluate_destination(m, d, &h);
 		return known_if(d->checked != 0 && !d->is_unknown &&
@@ -448,9 +448,8 @@ static void on_metrics(void *ctx, struct httpd_response *a)
 /* /livez always succeeds: the event loop serves it, so any response shows that
  * the loop is not stuck. It ignores the health of the backups, because
  * restarting the daemon would not fix that. */
-static void on_live(void *ctx, struct httpd_response *a)
+static void on_live(void *, struct httpd_response *a)
 {
-	(void)ctx;
 	buf_puts(&a->body, "ok\n");
 }
 

@@ -8,9 +8,10 @@ enum {
 	HOUR_S = 3600, DAY_S = 24 * HOUR_S,
 	SHORTEST_S = 300, LONGEST_S = 30 * DAY_S,
 	TICKS_MAX = 8,                  /* a phone labels every second one */
-	LAST_TICK_PERCENT = 85,         /* the rest is left for "now" */
-	LAST_PHONE_TICK_PERCENT = 62,
 };
+/* The rest of the axis is left for "now". */
+constexpr double LAST_TICK_PERCENT = 85;
+constexpr double LAST_PHONE_TICK_PERCENT = 62;
 
 struct chart {
 	struct buf *b;

@@ -65,7 +65,8 @@ images() { # DIR
 	layer small "$work/small"
 	image busybox:1.35 '{"Cmd": ["sh"]}' small
 
-	gcc -Os -s -static -o "$work/pause/pause" "$here/image/pause.c"
+	"$("$here/../../scripts/compiler")" -Os -s -static -o "$work/pause/pause" \
+		"$here/image/pause.c"
 	layer pause "$work/pause"
 	image pause:3.2 '{"Entrypoint": ["/pause"]}' pause
 

@@ -36,7 +36,7 @@ selected() { printf '%s\n' "$@" | scripts/changed -; }
 	commit() { git add . && git -c user.name=a -c user.email=a@b commit -qm change; }
 	mkdir -p "$BATS_TEST_TMPDIR"/tree/{scripts,a,b,tests/scripts}
 	cd "$BATS_TEST_TMPDIR/tree"
-	cp "$root"/scripts/{check,changed,inputs,results,why-failed,run-tests,lint-once} scripts
+	cp "$root"/scripts/{check,changed,compiler,inputs,results,why-failed,run-tests,lint-once} scripts
 	echo 'all lib layers test-objects:' >Makefile
 	echo build >.gitignore
 	touch sourced.sh

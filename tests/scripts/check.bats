@@ -82,7 +82,8 @@ why() { # <log
 }
 
 @test "a sanitizer's report fails a test that ignores the program's status" {
-	gcc -fsanitize=address,undefined -fno-sanitize-recover=undefined -o faulty -xc - <<-'END'
+	"$("$root/scripts/compiler")" -fsanitize=address,undefined \
+		-fno-sanitize-recover=undefined -o faulty -xc - <<-'END'
 	#include <stdlib.h>
 	int main(int argc, char **argv)
 	{
@@ -229,7 +230,7 @@ bare_tree() {
 	mkdir -p bin tree/scripts tree/tests/{kube,lab}
 	ln -s /usr/bin/* bin
 	rm -f bin/micromamba
-	cp "$root"/scripts/{check,inputs,results,why-failed,run-tests,retry,object-store} \
+	cp "$root"/scripts/{check,compiler,inputs,results,why-failed,run-tests,retry,object-store} \
 		"$root"/scripts/{kube,helm}-versions tree/scripts
 	program tree/scripts/etcd-versions <<<'echo 3.5.16 /nonexistent'
 	program tree/tests/lab/lab <<<'echo "no loop devices"; exit 1'
@@ -288,6 +289,17 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	check 0 tree/scripts/check scripts
 	[ "$(row scripts)" = "scripts skipped 0 0 1" ]
 	[ "${lines[-1]}" = "1 passed, 0 failed" ]
+}
+
+@test "avoiding a version manager's Python does not change the compiler" {
+	bare_tree
+	mkdir shims local
+	program shims/python3 <<<'exit 1'
+	program local/gcc <<<'echo GCC 16'
+	printf 'all lib test-objects:\n\tpython3 -c pass\n\tgcc >../found\n' >tree/Makefile
+	sed -i 's|^PATH=/usr/lib/ccache:.*||' tree/scripts/check
+	check 0 PATH="$PWD/shims:$PWD/local:/usr/bin" tree/scripts/check build
+	[ "$(<found)" = 'GCC 16' ]
 }
 
 @test "a failed test is not retried, and skips are counted by reason" {

@@ -7,7 +7,7 @@ setup() {
 }
 
 @test "on arm64, embedded files are addressed without the GOT" {
-	clang --target=aarch64-linux-gnu -fPIE -Ilib -x c -c \
+	"clang-$(scripts/compiler --llvm)" --target=aarch64-linux-gnu -fPIE -Ilib -x c -c \
 		-o "$BATS_TEST_TMPDIR/embed.o" - <<-'END'
 	#include "util/base/embed.h"
 	EMBED_FILE(first, "LICENSE");

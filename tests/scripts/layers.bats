@@ -31,11 +31,12 @@ add() { # FILE LINE...
 
 # Compile every file as make would, without the includes, which may not exist.
 objects() {
-	local c
+	local c cc
 
+	cc=$("${layers%/*}/compiler")
 	find lib restore -name '*.c' | while read -r c; do
 		mkdir -p "build/$(dirname "$c")"
-		sed '/^#include/d' "$c" | cc -x c -c -o "build/${c%.c}.o" -
+		sed '/^#include/d' "$c" | "$cc" -x c -c -o "build/${c%.c}.o" -
 	done
 }
 

@@ -20,7 +20,7 @@ program() { printf '#!/bin/bash\n%s\n' "$2" >"$1" && chmod +x "$1"; }
 # The benchmark named in $BROKEN fails, and the lab cannot run if $NO_LAB is set.
 bench_tree() {
 	mkdir -p bin tree/scripts tree/tests/lab
-	cp "$root"/scripts/{check,inputs,results,why-failed} tree/scripts
+	cp "$root"/scripts/{check,compiler,inputs,results,why-failed} tree/scripts
 	echo 'all bench-tools:' >tree/Makefile
 	"$root/scripts/bench" --list >list
 	program bin/micromamba true

@@ -8,7 +8,7 @@ setup() {
 	tree=$BATS_TEST_TMPDIR/tree
 	mkdir -p "$tree"/{lifeboat,share/dist,tests}
 	cd "$root" || return 1
-	cp --parents Makefile .git{attributes,ignore} scripts/{version,release} \
+	cp --parents Makefile .git{attributes,ignore} scripts/{compiler,version,release} \
 		lib/util/base/{commit.[ch],version.h} "$tree"
 	cd "$tree" || return 1
 	# shellcheck disable=SC2016  # git expands it

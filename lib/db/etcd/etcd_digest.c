@@ -40,7 +40,7 @@ int etcd_digest_read(struct etcd_client *c, uint64_t revision,
 		return -1;
 	*out = (struct etcd_digest){
 		.revision = (uint64_t)got.revision, .hash = hash.hash,
-		.keys = (uint64_t)info.count,
+		.keys = info.count,
 	};
 	STR_COPY(out->version, got.version);
 	return 0;

@@ -6,7 +6,8 @@
 
 #include "db/etcd/etcd_maintenance.h"
 
-enum { ETCD_QUOTA_WARN_PERCENT = 80, ETCD_QUOTA_TEXT = 96 };
+constexpr double ETCD_QUOTA_WARN_PERCENT = 80;
+enum { ETCD_QUOTA_TEXT = 96 };
 
 /* Read the quota of the member at `endpoint`, whose status is `is`.  Before
  * 3.6, only /metrics reports it.  Fails if the member does not serve that at

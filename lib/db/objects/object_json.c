@@ -1,5 +1,7 @@
 /* object_json.c - converts a protobuf-encoded Kubernetes object to JSON. */
 
+#include <math.h>
+
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "util/base/base64.h"
@@ -311,7 +313,7 @@ static int put_value(struct printer *j, const char *key,
 		(void)memcpy(&d, &v->varint, sizeof(d));
 		(void)snprintf(number, sizeof(number), "%.17g", d);
 		/* JSON cannot represent infinity or NaN. */
-		jsonout_raw(j->o, key, d - d == 0 ? number : "null");
+		jsonout_raw(j->o, key, isfinite(d) ? number : "null");
 		return 0;
 	default:
 		put_int(j, key, (int64_t)v->varint);

@@ -141,7 +141,7 @@ bool secret_decrypt_secretbox(const struct secret_decrypt *d,
 /* Return NULL if `key_len` is not a valid AES key length. */
 static const EVP_CIPHER *aes(size_t key_len, const char *mode)
 {
-	char name[24];
+	char name[32];
 
 	(void)snprintf(name, sizeof(name), "aes-%zu-%s", key_len * 8, mode);
 	return EVP_get_cipherbyname(name);

@@ -4,6 +4,9 @@
  *
  * Use it at file scope.  It defines a NUL-terminated `const char name[]` that
  * only that source file can use.  The path is relative to the top of the tree.
+ *
+ * Do not use #embed: Debian 12's ccache misses a change to the file, and
+ * returns the old object.  It never caches a source that uses this macro.
  */
 #pragma once
 

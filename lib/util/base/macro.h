@@ -1,4 +1,4 @@
-/* macro.h - the parts of C17 and POSIX that all of the source uses, and a few
+/* macro.h - the parts of C23 and POSIX that all of the source uses, and a few
  * additions.  err.h includes it, and no other file repeats its includes. */
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

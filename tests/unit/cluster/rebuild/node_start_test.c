@@ -37,7 +37,6 @@ static void shell(const char *script)
 	char line[BUF_MAX_LINE];
 
 	(void)snprintf(line, sizeof(line), "set -e; cd %s; %s", root, script);
-	/* NOLINTNEXTLINE(cert-env33-c) */
 	assert_int_equal(system(line), 0);
 }
 
@@ -56,24 +55,21 @@ static void finds(const char *text)
 	assert_non_null(strstr(e.text, text));
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	STR_COPY(root, "/tmp/node_start_test.XXXXXX");
 	return mkdtemp(root) != NULL ? 0 : -1;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	node_tar_clear(&files);
 	shell("rm -rf etc sys proc kms kubelet");
 	return rmdir(root);
 }
 
-static void the_kubelet_needs_its_unit_file_and_cgroups(void **state)
+static void the_kubelet_needs_its_unit_file_and_cgroups(void **)
 {
-	(void)state;
 	finds(NULL);
 	put(KUBEADM_DIR "kubelet.conf", "{}");
 	finds("not installed");
@@ -101,12 +97,11 @@ static void the_kubelet_needs_its_unit_file_and_cgroups(void **state)
 	finds(NULL);
 }
 
-static void a_kms_plugin_listens_or_is_a_static_pod(void **state)
+static void a_kms_plugin_listens_or_is_a_static_pod(void **)
 {
 	const int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 	struct sockaddr_un at = { .sun_family = AF_UNIX };
 
-	(void)state;
 	put(DISTRO_MANIFESTS "kube-apiserver.yaml", "spec: {containers: "
 	    "[command: [--encryption-provider-config=/keys]]} # /kms");
 	put("/keys", KMS("/@abstract"));
@@ -128,9 +123,8 @@ static void a_kms_plugin_listens_or_is_a_static_pod(void **state)
 	finds(NULL);
 }
 
-static void a_virtual_ip_needs_its_interface(void **state)
+static void a_virtual_ip_needs_its_interface(void **)
 {
-	(void)state;
 	put("/etc/keepalived/keepalived.conf",
 	    "# interface old0\n interface lo\n\tinterface absent1 # a\n");
 	put(DISTRO_MANIFESTS ".disabled", KUBE_VIP("absent0"));
